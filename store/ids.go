@@ -18,6 +18,9 @@ const AnyMailbox MailboxID = 1<<64 - 1
 // that id either.
 const Annotations MailboxID = 1<<64 - 2
 
+// Memos stands for the memos of an account in the same way.
+const Memos MailboxID = 1<<64 - 3
+
 // EmailID names the immutable content of a message (RFC 8474 EMAILID). Copies in several mailboxes share it.
 type EmailID uint64
 

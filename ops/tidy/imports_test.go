@@ -35,6 +35,7 @@ var importTable = []struct {
 	{"protocol/smtp/smtpd", session},
 	{"protocol/imap/imapd", session},
 	{"protocol/pop3/pop3d", session},
+	{"protocol/jmap", append([]string{"store/textindex"}, session...)},
 	{"protocol/web", session},
 
 	{"queue", append([]string{"store/durable"}, session...)},
@@ -105,7 +106,7 @@ func room(dir string) string {
 
 func isSession(dir string) bool {
 	folder, _ := entryOf(dir)
-	return folder == "protocol/smtp/smtpd" || folder == "protocol/imap/imapd" || folder == "protocol/pop3/pop3d"
+	return strings.HasPrefix(folder, "protocol/") && folder != "protocol/connection"
 }
 
 // entryOf finds the entry of the import table that counts for a folder.

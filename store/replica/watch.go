@@ -45,7 +45,7 @@ type watches struct {
 }
 
 // Watch tells of changes to a mailbox of an account, with mailbox 0 to the account's list of mailboxes, with store.AnyMailbox to any of both, and with
-// store.Annotations to annotations. Begin to watch before reading, so that no change falls between. The number of watches is bounded by that of the sessions.
+// store.Annotations or store.Memos to those. Begin to watch before reading, so that no change falls between. The number of watches is bounded by that of the sessions.
 func (r *Replica) Watch(account store.AccountID, mailbox store.MailboxID) *Watch {
 	c := make(chan struct{}, 1)
 	w := &Watch{C: c, c: c, ref: state.MailboxRef{Account: account, Mailbox: mailbox}, all: &r.watches}
@@ -86,7 +86,7 @@ func (s *watches) wake(refs []state.MailboxRef) {
 		for w := range s.of[ref] {
 			poke(w.c) // if it is full, the value that waits covers this change too
 		}
-		if ref.Mailbox == store.Annotations {
+		if ref.Mailbox == store.Annotations || ref.Mailbox == store.Memos {
 			continue
 		}
 		for w := range s.of[state.MailboxRef{Account: ref.Account, Mailbox: store.AnyMailbox}] {

@@ -282,7 +282,7 @@ func (c *checker) emails() error {
 	return nil
 }
 
-// Invariant: a tombstone is of an email that nothing shows, since that tick.
+// Invariant: a tombstone is of an email that nothing shows, since that tick; that of an upload lies ahead.
 func (c *checker) tombstones() error {
 	return each(c.v, key(tabTombstone), func(rest, _ []byte) (bool, error) {
 		r := &storepb.EmailRefs{}
@@ -292,7 +292,7 @@ func (c *checker) tombstones() error {
 		}
 		tick, id := binary.BigEndian.Uint64(rest), binary.BigEndian.Uint64(rest[8:])
 		found, err := load(c.v, key(tabRefs, id), r)
-		if err == nil && (!found || r.Refs > 0 || r.TombstoneTick != tick || tick > c.cr.TicksMs) {
+		if err == nil && (!found || r.Refs > 0 || r.TombstoneTick != tick || tick > c.cr.TicksMs+uploadKeepMs) {
 			c.broken("email %d has a tombstone of tick %d and is: %v, %v", id, tick, found, r)
 		}
 		return true, err

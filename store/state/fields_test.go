@@ -1,6 +1,7 @@
 package state
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -13,7 +14,13 @@ import (
 // A node stops at a command with a field that it does not know. So each field that the release before lacks must keep its command out of the log until
 // all nodes are upgraded, wherever in the command it stands.
 func TestNewFieldsNeedTheNewVersion(t *testing.T) {
-	raw, err := os.ReadFile("testdata/version5-fields.txt")
+	for version := uint32(5); version < CommandVersion; version++ {
+		testFieldsAfter(t, version)
+	}
+}
+
+func testFieldsAfter(t *testing.T, version uint32) {
+	raw, err := os.ReadFile(fmt.Sprintf("testdata/version%d-fields.txt", version))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,7 +29,7 @@ func TestNewFieldsNeedTheNewVersion(t *testing.T) {
 		if old[string(f.Parent().Name()+"."+f.Name())] {
 			return
 		}
-		if tried++; Needs(c) != CommandVersion {
+		if tried++; Needs(c) <= version {
 			t.Errorf("%s is new, and goes into a log of version %d: %v", f.FullName(), Needs(c), c)
 		}
 	})

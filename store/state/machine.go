@@ -19,7 +19,7 @@ import (
 
 // CommandVersion is the format of commands that this program writes, and the newest that it knows. A command's own version decides how it is
 // applied: one of an older version has the effect that it had in the programs of its time, for those may apply it beside this one.
-const CommandVersion = 6
+const CommandVersion = 7
 
 // firstVersion is what a cluster understands whose version was never raised. It is not this program's: another program would differ.
 const firstVersion = 1
@@ -31,8 +31,8 @@ type Entry struct {
 	Configuration *storepb.LogPosition // set for a change of membership: its Servers and ConfigurationIndex
 }
 
-// MailboxRef names a mailbox that changed; Mailbox is 0 when the account's list of mailboxes did, and store.Annotations when an annotation did. The zero
-// MailboxRef says that somebody may see other mailboxes of others than before.
+// MailboxRef names a mailbox that changed; Mailbox is 0 when the account's list of mailboxes did, store.Annotations when an annotation did, store.Memos
+// when a memo did. The zero MailboxRef says that somebody may see other mailboxes of others than before.
 type MailboxRef struct {
 	Account store.AccountID
 	Mailbox store.MailboxID
@@ -321,6 +321,9 @@ func (b *batch) once(c *storepb.Command, size int) (*storepb.Result, error) {
 func (b *batch) operation(c *storepb.Command) (*storepb.Result, error) {
 	switch op := c.Op.(type) {
 	case *storepb.Command_AddMessage:
+		if op.AddMessage.UploadedBy != 0 {
+			return b.keepUpload(op.AddMessage)
+		}
 		return b.addMessage(op.AddMessage)
 	case *storepb.Command_AppendMessages:
 		return b.appendMessages(op.AppendMessages)

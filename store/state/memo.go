@@ -102,6 +102,9 @@ func (b *batch) writeMemos(cr *storepb.ClusterRecord, changes []*storepb.MemoCha
 
 func (b *batch) writeMemo(cr *storepb.ClusterRecord, c *storepb.MemoChange) error {
 	k := memoKey(c.Account, c.Kind, c.Key)
+	if c.Account != 0 {
+		b.touch(c.Account, uint64(store.Memos))
+	}
 	if c.Remove {
 		return b.Delete(k)
 	}

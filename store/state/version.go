@@ -11,7 +11,7 @@ import (
 // Versions of the format of commands. 1: accounts, mailboxes and messages. 2: queues, traces, rules and routes, and messages that are
 // remembered for clients which send them again. 3: accounts that may send as others. 4: who did not get
 // a queued message can be sent it again; a node can share its queue; a notice is about entries of several nodes. 5: what IMAP and POP3 clients ask for
-// besides. 6: memos; queue entries that are quarantined or junk; rules with several conditions.
+// besides. 6: memos; queue entries that are quarantined or junk; rules with several conditions. 7: what people's own rules and JMAP need.
 
 // ruleOfSeveral is the field of rules with several conditions (queue/filter.FieldAll). Programs before version 6 leave such rules out: they wait until there are none.
 const ruleOfSeveral = "all"
@@ -22,6 +22,9 @@ func Needs(c *storepb.Command) uint32 {
 	case *storepb.Command_ChangeMemos:
 		return 6
 	case *storepb.Command_AddMessage:
+		if ofVersion7(op.AddMessage) {
+			return 7
+		}
 		if ofVersion6(op.AddMessage) {
 			return 6
 		}
@@ -42,6 +45,9 @@ func Needs(c *storepb.Command) uint32 {
 			return 5
 		}
 	case *storepb.Command_AppendMessages:
+		if slices.ContainsFunc(op.AppendMessages.Messages, ofVersion7) {
+			return 7
+		}
 		if slices.ContainsFunc(op.AppendMessages.Messages, ofVersion6) {
 			return 6
 		}
@@ -81,6 +87,10 @@ func Needs(c *storepb.Command) uint32 {
 	return 1
 }
 
+func ofVersion7(op *storepb.AddMessage) bool {
+	return op.UploadedBy != 0
+}
+
 func ofVersion6(op *storepb.AddMessage) bool {
 	return len(op.Memos) > 0 || slices.ContainsFunc(op.Queued, marked)
 }
@@ -109,5 +119,5 @@ func Plain(op *storepb.AddMessage) (*storepb.AddMessage, bool) {
 		target.Recipient = ""
 		plain.Targets = append(plain.Targets, target)
 	}
-	return plain, len(op.Queued) == 0 && len(op.Ends) == 0 && len(op.ImportKey) == 0 && len(op.Memos) == 0
+	return plain, len(op.Queued) == 0 && len(op.Ends) == 0 && len(op.ImportKey) == 0 && len(op.Memos) == 0 && !ofVersion7(op)
 }

@@ -40,6 +40,10 @@ func TestCommandsOfVersion5HaveTheirOldEffect(t *testing.T) {
 	replayAll(t, "testdata/version5-*.json.gz", 3)
 }
 
+func TestCommandsOfVersion6HaveTheirOldEffect(t *testing.T) {
+	replayAll(t, "testdata/version6-*.json.gz", 3)
+}
+
 func replayAll(t *testing.T, pattern string, logs int) {
 	files, err := filepath.Glob(pattern)
 	if err != nil || len(files) != logs {

@@ -1401,7 +1401,9 @@ type AddMessage struct {
 	// version 5
 	ImportKey []byte `protobuf:"bytes,11,opt,name=import_key,json=importKey,proto3" json:"import_key,omitempty"` // 32 bytes: what a message from another server is known by; the account, the one target, gets it once. Empty: not remembered
 	// version 6
-	Memos         []*MemoChange `protobuf:"bytes,12,rep,name=memos,proto3" json:"memos,omitempty"` // made if the message is taken and was not before; it is refused if one of them is
+	Memos []*MemoChange `protobuf:"bytes,12,rep,name=memos,proto3" json:"memos,omitempty"` // made if the message is taken and was not before; it is refused if one of them is
+	// version 7
+	UploadedBy    uint64 `protobuf:"varint,13,opt,name=uploaded_by,json=uploadedBy,proto3" json:"uploaded_by,omitempty"` // the body is a file that this account may use for a day; there is nothing but the body then
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1518,6 +1520,13 @@ func (x *AddMessage) GetMemos() []*MemoChange {
 		return x.Memos
 	}
 	return nil
+}
+
+func (x *AddMessage) GetUploadedBy() uint64 {
+	if x != nil {
+		return x.UploadedBy
+	}
+	return 0
 }
 
 // ChangeMemos makes all of its changes or none. No two are of the same memo.
@@ -7653,7 +7662,7 @@ const file_store_proto_rawDesc = "" +
 	"\x12internal_date_zone\x18\x06 \x01(\x05R\x10internalDateZone\x12#\n" +
 	"\renforce_quota\x18\a \x01(\bR\fenforceQuota\x12\x1c\n" +
 	"\trecipient\x18\b \x01(\tR\trecipient\x12\x16\n" +
-	"\x06reader\x18\t \x01(\x04R\x06reader\"\x84\x04\n" +
+	"\x06reader\x18\t \x01(\x04R\x06reader\"\xa5\x04\n" +
 	"\n" +
 	"AddMessage\x12,\n" +
 	"\x04body\x18\x01 \x01(\v2\x18.quorumail.store.BodyRefR\x04body\x12\x18\n" +
@@ -7670,7 +7679,9 @@ const file_store_proto_rawDesc = "" +
 	" \x03(\v2\x19.quorumail.store.QueueEndR\x04ends\x12\x1d\n" +
 	"\n" +
 	"import_key\x18\v \x01(\fR\timportKey\x121\n" +
-	"\x05memos\x18\f \x03(\v2\x1b.quorumail.store.MemoChangeR\x05memos\"D\n" +
+	"\x05memos\x18\f \x03(\v2\x1b.quorumail.store.MemoChangeR\x05memos\x12\x1f\n" +
+	"\vuploaded_by\x18\r \x01(\x04R\n" +
+	"uploadedBy\"D\n" +
 	"\vChangeMemos\x125\n" +
 	"\achanges\x18\x01 \x03(\v2\x1b.quorumail.store.MemoChangeR\achanges\"\xdb\x01\n" +
 	"\n" +

@@ -93,7 +93,7 @@ func nameAll(v *state.View, emails map[store.EmailID]bool) (names []string, err 
 	}
 	for id := range emails {
 		if !shown[id] {
-			names = append(names, "in no mailbox (deleted, or waiting in a queue): "+describeEmail(v, id))
+			names = append(names, "in no mailbox (deleted, uploaded, or waiting in a queue): "+describeEmail(v, id))
 		}
 	}
 	return names, nil
