@@ -38,6 +38,11 @@ require (
 )
 
 require (
+	github.com/migadu/go-sieve v1.5.5
+	rsc.io/binaryregexp v0.2.0 // indirect
+)
+
+require (
 	blitiri.com.ar/go/spf v1.6.0
 	github.com/BurntSushi/toml v1.4.1-0.20240526193622-a339e1f7089c // indirect
 	github.com/DataDog/zstd v1.5.7 // indirect
