@@ -20,6 +20,7 @@ import (
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/machine"
+	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/kv"
@@ -44,6 +45,7 @@ type node struct {
 	keys      *clusterKeys
 	rules     *siteRules
 	directory *directory.Directory
+	scripts   *scripts.Keeper
 	rates     *sendRates
 	member    *member
 	mailflow  *mailflow
@@ -137,6 +139,7 @@ func (n *node) openReplica(log replica.Log, peers replica.Peers) (err error) {
 	if err != nil {
 		return err
 	}
+	n.scripts = scripts.New(scripts.Config{Store: n.replica, Announce: n.announceForwarding})
 	n.certificate = n.newCertificate()
 	n.rules.checks.origin = &origins{hostname: n.cfg.Hostname, lookup: n.directory.Lookup, names: n.directory.OwnNames}
 	n.rules.checks.attachments = filter.Attachments{Endings: func() []string { return config.ChecksAttachments.From(n.directory.Lookup) },

@@ -51,3 +51,6 @@ func NewMessage(raw io.ReaderAt, sizeBytes int64) *Message {
 func Run(in Input, scripts ...*Script) (*Result, error) {
 	return &Result{Actions: []Action{{Kind: Keep}}}, nil
 }
+
+// Destinations are the arguments of all redirect and notify commands as written, with their variables. So far there are none.
+func (s *Script) Destinations() []string { return nil }

@@ -46,6 +46,8 @@ type Letter struct {
 	Text func(dsn.Language) (subject, body string)
 	// Memo is changed with it. If that is refused (store.ErrConflict), nothing is sent.
 	Memo *storepb.MemoChange
+	// MoreMemos are changed with it in the same way.
+	MoreMemos []*storepb.MemoChange
 }
 
 // Send delivers a letter.
@@ -53,6 +55,7 @@ func (s *Sender) Send(ctx context.Context, l Letter) error {
 	now := s.Now()
 	_, offset := now.Zone()
 	op := &storepb.AddMessage{QueueId: smtp.NewQueueID(now), Origin: &storepb.Origin{Listener: "notice"}, Memos: []*storepb.MemoChange{l.Memo}}
+	op.Memos = append(op.Memos, l.MoreMemos...)
 	for _, to := range l.To {
 		switch {
 		case to.Remote:

@@ -1,0 +1,192 @@
+package scripts
+
+import (
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// Draft is an account's scripts while they are edited. A method that fails has changed nothing. The Index is for reading.
+type Draft struct {
+	Index
+
+	keeper         *Keeper
+	view           *state.View
+	account        store.AccountID
+	owner          *storepb.Account // nil: the site
+	clusterVersion uint32
+
+	before       []Script
+	texts        map[string]*storepb.MemoChange
+	newAddresses []string // of which the owner is told
+}
+
+func (k *Keeper) newDraft(v *state.View, account store.AccountID) (*Draft, error) {
+	cr, err := v.Cluster()
+	if err != nil {
+		return nil, err
+	}
+	d := &Draft{keeper: k, view: v, account: account, clusterVersion: cr.Version, texts: map[string]*storepb.MemoChange{}}
+	if account != Site {
+		if d.owner, err = v.Account(account); err != nil {
+			return nil, err
+		}
+	}
+	d.Index, err = ReadIndex(v, account)
+	d.before = slices.Clone(d.Scripts)
+	return d, err
+}
+
+// Put checks a script and stores it, in place of the one that has its name. The errors are those of [Check], ErrName and store.ErrOverQuota.
+func (d *Draft) Put(name string, text []byte) error {
+	name, err := d.roomFor(name)
+	if err != nil {
+		return err
+	}
+	compiled, err := Check(text)
+	if err != nil {
+		return err
+	}
+	s, _ := d.Named(name)
+	hash, destinations := hashOf(text), compiled.Destinations()
+	if s != nil && s.Hash == hash {
+		return nil
+	}
+	if err := d.noteDestinations(destinations); err != nil {
+		return err
+	}
+	if s == nil {
+		d.LastID++
+		d.Scripts = append(d.Scripts, Script{ID: "S" + strconv.FormatUint(d.LastID, 10), Name: name})
+		s = &d.Scripts[len(d.Scripts)-1]
+	}
+	s.Hash, s.SizeBytes, s.Sends = hash, len(text), len(destinations) > 0
+	d.writeText(s.ID, text)
+	return nil
+}
+
+// roomFor gives the name under which a script would be put.
+func (d *Draft) roomFor(name string) (string, error) {
+	if s, _ := d.Named(name); s == nil && len(d.Scripts) >= MaxScripts {
+		return "", refuse(store.ErrOverQuota, "there are %d scripts already, which is the most: remove one first", MaxScripts)
+	}
+	return checkName(name)
+}
+
+// noteDestinations notes those that no script had before. One with a variable in it may be another after any change of any script.
+func (d *Draft) noteDestinations(destinations []string) error {
+	var known []string
+	for _, s := range d.before {
+		if !s.Sends {
+			continue
+		}
+		r, err := d.keeper.load(d.view, d.account, &s)
+		if err != nil {
+			return err
+		}
+		if r.Err == nil {
+			known = append(known, r.Script.Destinations()...)
+		}
+	}
+	d.noteAddresses(destinations, slices.DeleteFunc(known, func(a string) bool { return strings.Contains(a, "${") }))
+	return nil
+}
+
+func (d *Draft) noteAddresses(now, known []string) {
+	for _, a := range now {
+		if !slices.Contains(known, a) && !slices.Contains(d.newAddresses, a) {
+			d.newAddresses = append(d.newAddresses, a)
+		}
+	}
+}
+
+// Rename gives a script another name; an active one stays active. The errors are store.ErrNotFound, store.ErrExists and ErrName.
+func (d *Draft) Rename(name, newName string) error {
+	s, err := d.Named(name)
+	if err != nil {
+		return err
+	}
+	if newName, err = checkName(newName); err != nil {
+		return err
+	}
+	if other, _ := d.Named(newName); other != nil && other != s {
+		return refuse(store.ErrExists, "there is a script named %q already", newName)
+	}
+	s.Name = newName
+	return nil
+}
+
+// Delete removes a script. The errors are store.ErrNotFound and ErrActive.
+func (d *Draft) Delete(name string) error {
+	s, err := d.Named(name)
+	if err != nil {
+		return err
+	}
+	if s.Active {
+		return refuse(errors.Join(store.ErrConflict, ErrActive), "the script %q is active: deactivate it first", s.Name)
+	}
+	id := s.ID
+	d.Scripts = slices.DeleteFunc(d.Scripts, func(s Script) bool { return s.ID == id })
+	d.removeText(id)
+	return nil
+}
+
+// Activate makes a script the one that runs; with an empty name, none runs. The error is store.ErrNotFound.
+func (d *Draft) Activate(name string) error {
+	if d.account == Site {
+		return refuse(store.ErrInvalid, "the site's scripts are not activated: those named %q and %q always run", Before, After)
+	}
+	s, err := d.Named(name)
+	if err != nil && name != "" {
+		return err
+	}
+	for i := range d.Scripts {
+		d.Scripts[i].Active = &d.Scripts[i] == s
+	}
+	return nil
+}
+
+func (d *Draft) writeText(id string, text []byte) {
+	d.texts[id] = &storepb.MemoChange{Account: uint64(d.account), Kind: kindText, Key: []byte(id), Value: text}
+}
+
+func (d *Draft) removeText(id string) {
+	d.writeText(id, nil)
+	d.texts[id].Remove = true
+}
+
+// generate stores the script that a setting became; an empty one is none.
+func (d *Draft) generate(id, text string) error {
+	if text == "" {
+		delete(d.Generated, id)
+		d.removeText(id)
+		return nil
+	}
+	if _, err := Check([]byte(text)); err != nil {
+		return err
+	}
+	if d.Generated == nil {
+		d.Generated = map[string]string{}
+	}
+	d.Generated[id] = hashOf([]byte(text))
+	d.writeText(id, []byte(text))
+	return nil
+}
+
+// memos are the changes that make the draft true, the index first; none if it is true already.
+func (d *Draft) memos() ([]*storepb.MemoChange, error) {
+	if len(d.texts) == 0 && slices.Equal(d.Scripts, d.before) {
+		return nil, nil
+	}
+	slices.SortFunc(d.Scripts, func(a, b Script) int { return strings.Compare(a.Name, b.Name) })
+	index, err := json.Marshal(d.Index)
+	first := &storepb.MemoChange{Account: uint64(d.account), Kind: kindIndex, Value: index, IfRevision: &d.Revision}
+	return slices.AppendSeq([]*storepb.MemoChange{first}, maps.Values(d.texts)), err
+}

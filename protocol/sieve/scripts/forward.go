@@ -1,0 +1,71 @@
+package scripts
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/quorumail/quorumail/protocol/sieve"
+	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/store"
+)
+
+// Forwarding says where all of an account's mail is sent on to. Without addresses it is off.
+type Forwarding struct {
+	Addresses []string `json:"addresses"`
+	KeepCopy  bool     `json:"keep_copy"`
+}
+
+// MaxForwardAddresses bounds Forwarding.Addresses.
+const MaxForwardAddresses = 4
+
+const idForward = "forward"
+
+// Forwarding reads an account's setting.
+func (k *Keeper) Forwarding(ctx context.Context, account store.AccountID) (Forwarding, error) {
+	x, err := k.index(ctx, account)
+	return x.Forwarding, err
+}
+
+// SetForwarding changes an account's setting. Addresses that will not do are store.ErrInvalid.
+func (k *Keeper) SetForwarding(ctx context.Context, account store.AccountID, f Forwarding) error {
+	return k.Edit(ctx, account, func(d *Draft) (err error) {
+		if f.Addresses, err = checkAddresses(f.Addresses, d.owner.GetAddress()); err != nil || f.script() == d.Forwarding.script() {
+			return err
+		}
+		d.noteAddresses(f.Addresses, d.Forwarding.Addresses)
+		d.Forwarding = f
+		return d.generate(idForward, f.script())
+	})
+}
+
+// checkAddresses gives each address once.
+func checkAddresses(given []string, own string) (out []string, err error) {
+	seen := []string{}
+	for _, s := range given {
+		a, err := smtp.ParseAddress(strings.TrimSpace(s))
+		switch {
+		case err != nil:
+			return nil, refuse(store.ErrInvalid, "mail cannot be forwarded to %q: %v", s, err)
+		case a.Canonical() == own:
+			return nil, refuse(store.ErrInvalid, "%s is the account's own address: keep a copy instead", a)
+		case slices.Contains(seen, a.Canonical()):
+			continue
+		case len(out) == MaxForwardAddresses:
+			return nil, refuse(store.ErrInvalid, "mail can be forwarded to at most %d addresses", MaxForwardAddresses)
+		}
+		seen, out = append(seen, a.Canonical()), append(out, a.String())
+	}
+	return out, nil
+}
+
+func (f Forwarding) script() (text string) {
+	command := "redirect "
+	if f.KeepCopy && len(f.Addresses) > 0 {
+		text, command = "require \"copy\";\r\n", "redirect :copy "
+	}
+	for _, a := range f.Addresses {
+		text += command + sieve.Quote(a) + ";\r\n"
+	}
+	return text
+}

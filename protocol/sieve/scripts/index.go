@@ -1,0 +1,97 @@
+package scripts
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+)
+
+// Index is all that is known of an account's scripts without their texts.
+type Index struct {
+	Scripts    []Script   `json:"scripts,omitempty"` // by name
+	Forwarding Forwarding `json:"forwarding,omitzero"`
+	// Generated has the hashes of the scripts that settings became, by id; a setting that is off has none.
+	Generated map[string]string `json:"generated,omitempty"`
+	// LastID is the number in the last id given out: none is given twice.
+	LastID uint64 `json:"last_id,omitempty"`
+	// Revision is another after each change, and 0 before the first.
+	Revision uint64 `json:"-"`
+}
+
+// Script describes a stored script.
+type Script struct {
+	ID        string `json:"id"` // stays when the name or the text changes
+	Name      string `json:"name"`
+	Active    bool   `json:"active,omitempty"`
+	SizeBytes int    `json:"size_bytes"`
+	Hash      string `json:"hash"`            // of the text, in hexadecimal
+	Sends     bool   `json:"sends,omitempty"` // it can send mail, or word of it, to an address of its choice
+}
+
+// Site stands for the site where an account is asked for.
+const Site store.AccountID = 0
+
+// The names of the site's scripts that run for every account.
+const (
+	Before = "before"
+	After  = "after"
+)
+
+const (
+	kindIndex = "sieve"
+	kindText  = "sieve-text"
+)
+
+// ReadIndex reads an account's index, which is empty if it never had a script.
+func ReadIndex(v *state.View, account store.AccountID) (x Index, err error) {
+	m, err := v.Memo(account, kindIndex, nil)
+	if err != nil || m == nil {
+		return x, err
+	}
+	if err := json.Unmarshal(m.Value, &x); err != nil {
+		return x, fmt.Errorf("read the list of scripts: %w", err)
+	}
+	x.Revision = m.Revision
+	return x, nil
+}
+
+// ReadText reads the text of a script that the index of the same view names.
+func ReadText(v *state.View, account store.AccountID, id string) ([]byte, error) {
+	m, err := v.Memo(account, kindText, []byte(id))
+	if err == nil && m == nil {
+		err = fmt.Errorf("the text of script %s is missing", id)
+	}
+	return m.GetValue(), err
+}
+
+// Named finds a script by its name, however the marks in that are composed. The error is store.ErrNotFound.
+func (x *Index) Named(name string) (*Script, error) {
+	name = norm.NFC.String(name)
+	if s := x.Find(func(s Script) bool { return s.Name == name }); s != nil {
+		return s, nil
+	}
+	return nil, refuse(store.ErrNotFound, "there is no script named %q", name)
+}
+
+// Active is the account's active script, or nil.
+func (x *Index) Active() *Script { return x.Find(func(s Script) bool { return s.Active }) }
+
+// Find is the first script that fits, or nil.
+func (x *Index) Find(fits func(Script) bool) *Script {
+	if i := slices.IndexFunc(x.Scripts, fits); i >= 0 {
+		return &x.Scripts[i]
+	}
+	return nil
+}
+
+func hashOf(text []byte) string {
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:])
+}

@@ -1,0 +1,141 @@
+package scripts
+
+import (
+	"context"
+	"errors"
+
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// Keeper reads and changes scripts. A node has one.
+type Keeper struct {
+	cfg      Config
+	compiled cache
+}
+
+// Store is this node's copy of the state.
+type Store interface {
+	Propose(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error)
+	ReadBarrier(ctx context.Context) error
+	View() *state.View
+}
+
+// Config says how a Keeper works.
+type Config struct {
+	Store Store // required
+	// Announce changes the memos and, in the same command, tells the owner that mail may now go to these addresses. Nil: nobody is told.
+	Announce func(ctx context.Context, owner *storepb.Account, addresses []string, memos []*storepb.MemoChange) error
+}
+
+// New makes a Keeper.
+func New(c Config) *Keeper { return &Keeper{cfg: c} }
+
+const (
+	// sinceVersion is the version of commands from which every node runs scripts.
+	sinceVersion = 7
+	// maxTries bounds how often an edit begins again because another came in between.
+	maxTries = 10
+)
+
+// Edit makes the changes that change makes to a draft, all or none. It calls change again if another edit came in between.
+func (k *Keeper) Edit(ctx context.Context, account store.AccountID, change func(*Draft) error) error {
+	for range maxTries {
+		d, err := read(ctx, k, func(v *state.View) (*Draft, error) {
+			d, err := k.newDraft(v, account)
+			if err != nil {
+				return nil, err
+			}
+			return d, change(d)
+		})
+		if err != nil {
+			return err
+		}
+		if err := k.commit(ctx, d); !errors.Is(err, store.ErrConflict) {
+			return err
+		}
+	}
+	return refuse(store.ErrUnavailable, "somebody else is changing these scripts: try again")
+}
+
+func (k *Keeper) commit(ctx context.Context, d *Draft) error {
+	memos, err := d.memos()
+	switch {
+	case err != nil || len(memos) == 0:
+		return err
+	case d.clusterVersion < sinceVersion:
+		return refuse(errors.Join(store.ErrUnavailable, ErrUpgrading), "the cluster is being upgraded: rules can be saved when every node runs the new version")
+	case len(d.newAddresses) > 0 && d.owner != nil && k.cfg.Announce != nil:
+		return k.cfg.Announce(ctx, d.owner, d.newAddresses, memos)
+	}
+	_, err = k.cfg.Store.Propose(ctx, func(c *storepb.Command) {
+		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: memos}}
+	})
+	return err
+}
+
+// read looks at the state behind a read barrier.
+func read[T any](ctx context.Context, k *Keeper, look func(*state.View) (T, error)) (none T, err error) {
+	if err := k.cfg.Store.ReadBarrier(ctx); err != nil {
+		return none, err
+	}
+	v := k.cfg.Store.View()
+	defer v.Close()
+	return look(v)
+}
+
+func (k *Keeper) index(ctx context.Context, account store.AccountID) (Index, error) {
+	return read(ctx, k, func(v *state.View) (Index, error) { return ReadIndex(v, account) })
+}
+
+// List lists an account's scripts by name.
+func (k *Keeper) List(ctx context.Context, account store.AccountID) ([]Script, error) {
+	x, err := k.index(ctx, account)
+	return x.Scripts, err
+}
+
+// Get reads a script, byte for byte as it was put.
+func (k *Keeper) Get(ctx context.Context, account store.AccountID, name string) ([]byte, error) {
+	return read(ctx, k, func(v *state.View) ([]byte, error) {
+		x, err := ReadIndex(v, account)
+		if err != nil {
+			return nil, err
+		}
+		s, err := x.Named(name)
+		if err != nil {
+			return nil, err
+		}
+		return ReadText(v, account, s.ID)
+	})
+}
+
+// HaveSpace says whether a script of this name and size could be put.
+func (k *Keeper) HaveSpace(ctx context.Context, account store.AccountID, name string, sizeBytes int64) error {
+	return k.Edit(ctx, account, func(d *Draft) error {
+		if _, err := d.roomFor(name); err != nil {
+			return err
+		}
+		return checkSize(sizeBytes)
+	})
+}
+
+// Put is an edit with [Draft.Put] alone.
+func (k *Keeper) Put(ctx context.Context, account store.AccountID, name string, text []byte) error {
+	return k.Edit(ctx, account, func(d *Draft) error { return d.Put(name, text) })
+}
+
+// Rename is an edit with [Draft.Rename] alone.
+func (k *Keeper) Rename(ctx context.Context, account store.AccountID, name, newName string) error {
+	return k.Edit(ctx, account, func(d *Draft) error { return d.Rename(name, newName) })
+}
+
+// Delete is an edit with [Draft.Delete] alone.
+func (k *Keeper) Delete(ctx context.Context, account store.AccountID, name string) error {
+	return k.Edit(ctx, account, func(d *Draft) error { return d.Delete(name) })
+}
+
+// Activate is an edit with [Draft.Activate] alone.
+func (k *Keeper) Activate(ctx context.Context, account store.AccountID, name string) error {
+	return k.Edit(ctx, account, func(d *Draft) error { return d.Activate(name) })
+}

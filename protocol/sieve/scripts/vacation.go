@@ -1,0 +1,149 @@
+package scripts
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/quorumail/quorumail/protocol/sieve"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+)
+
+// Vacation is an account's notice of absence (RFC 8621 §8). Its words are kept while it is off.
+type Vacation struct {
+	Enabled bool      `json:"enabled"`
+	From    time.Time `json:"from,omitzero"`     // mail from this moment on is answered; zero: at once
+	Until   time.Time `json:"until,omitzero"`    // mail before this moment is; zero: until it is turned off
+	Subject string    `json:"subject,omitempty"` // empty: made from that of the message
+	Text    string    `json:"text,omitempty"`
+	HTML    string    `json:"html,omitempty"`
+}
+
+// Limits of a Vacation.
+const (
+	MaxVacationBytes        = 32 << 10 // Text and HTML together
+	MaxVacationSubjectBytes = 900
+)
+
+// What is wrong with a Vacation. Each comes with store.ErrInvalid.
+var (
+	ErrDates   = errors.New("the vacation ends before it begins")
+	ErrSubject = fmt.Errorf("the subject is one line of at most %d bytes", MaxVacationSubjectBytes)
+	ErrBody    = fmt.Errorf("the notice is a text of at most %d KiB", MaxVacationBytes>>10)
+)
+
+const (
+	idVacation      = "vacation"
+	keyVacationJSON = "vacation.json"
+	// defaultNotice is sent where the user wrote none. Nobody knows the reader's language.
+	defaultNotice = "Tôi đang vắng mặt và sẽ đọc thư của bạn khi trở lại.\n\nI am away, and will read your message when I am back.\n"
+)
+
+// ReadVacation reads an account's setting.
+func ReadVacation(v *state.View, account store.AccountID) (out Vacation, err error) {
+	m, err := v.Memo(account, kindText, []byte(keyVacationJSON))
+	if err == nil && m != nil {
+		err = json.Unmarshal(m.Value, &out)
+	}
+	return out, err
+}
+
+// Vacation reads an account's setting behind a read barrier.
+func (k *Keeper) Vacation(ctx context.Context, account store.AccountID) (Vacation, error) {
+	return read(ctx, k, func(v *state.View) (Vacation, error) { return ReadVacation(v, account) })
+}
+
+// SetVacation is an edit with [Draft.SetVacation] alone.
+func (k *Keeper) SetVacation(ctx context.Context, account store.AccountID, v Vacation) error {
+	return k.Edit(ctx, account, func(d *Draft) error { return d.SetVacation(v) })
+}
+
+// Vacation is the setting as it was when the edit began.
+func (d *Draft) Vacation() (Vacation, error) { return ReadVacation(d.view, d.account) }
+
+// SetVacation changes the setting. After any change, those who had the notice get the new one when they write again.
+func (d *Draft) SetVacation(v Vacation) error {
+	v.From, v.Until = v.From.UTC().Truncate(time.Second), v.Until.UTC().Truncate(time.Second)
+	if err := v.check(); err != nil {
+		return refuse(errors.Join(store.ErrInvalid, err), "%v", err)
+	}
+	if old, err := d.Vacation(); err != nil || old == v {
+		return err
+	}
+	raw, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	if err := d.generate(idVacation, v.script(d.Revision)); err != nil {
+		return err
+	}
+	d.writeText(keyVacationJSON, raw)
+	return nil
+}
+
+func (v Vacation) check() error {
+	switch body := v.Text + v.HTML; {
+	case !v.Until.IsZero() && !v.Until.After(v.From):
+		return ErrDates
+	case len(v.Subject) > MaxVacationSubjectBytes || !utf8.ValidString(v.Subject) || strings.ContainsFunc(v.Subject, unicode.IsControl):
+		return ErrSubject
+	case len(body) > MaxVacationBytes || !utf8.ValidString(body) || strings.Contains(body, "\x00"):
+		return ErrBody
+	}
+	return nil
+}
+
+// script does not require "variables", so "${…}" in the user's words stays as it is.
+func (v Vacation) script(revision uint64) string {
+	if !v.Enabled {
+		return ""
+	}
+	action := fmt.Sprintf(`vacation :days 7 :handle "setting-%d"`, revision)
+	if v.Subject != "" {
+		action += " :subject " + sieve.Quote(v.Subject)
+	}
+	if v.HTML != "" {
+		action += " :mime " + sieve.Quote(v.entity())
+	} else {
+		action += " " + sieve.Quote(withCRLF(cmp.Or(v.Text, defaultNotice)))
+	}
+	return fmt.Sprintf("require [\"vacation\", \"date\", \"relational\"];\r\nif allof (%s, %s) {\r\n  %s;\r\n}\r\n", nowIs("ge", v.From), nowIs("lt", v.Until), action)
+}
+
+// nowIs is a test that compares the time of delivery with t, as texts (RFC 5260 §5). Without a zone, t sorts before the same second with any.
+func nowIs(relation string, t time.Time) string {
+	if t.IsZero() {
+		return "true"
+	}
+	return fmt.Sprintf(`currentdate :zone "+0000" :value %q "iso8601" %q`, relation, t.Format("2006-01-02T15:04:05"))
+}
+
+// entity is the notice as MIME. No line of base64 can be taken for the boundary.
+func (v Vacation) entity() string {
+	if v.Text == "" {
+		return textPart("html", v.HTML)
+	}
+	return "Content-Type: multipart/alternative; boundary=notice\r\n\r\n--notice\r\n" + textPart("plain", v.Text) +
+		"--notice\r\n" + textPart("html", v.HTML) + "--notice--\r\n"
+}
+
+func textPart(subtype, text string) string {
+	part := []byte("Content-Type: text/" + subtype + "; charset=utf-8\r\nContent-Transfer-Encoding: base64\r\n\r\n")
+	for line := range slices.Chunk([]byte(withCRLF(text)), 57) { // RFC 2045 §6.8: 76 characters
+		part = append(base64.StdEncoding.AppendEncode(part, line), "\r\n"...)
+	}
+	return string(part)
+}
+
+func withCRLF(text string) string {
+	return strings.NewReplacer("\r\n", "\r\n", "\r", "\r\n", "\n", "\r\n").Replace(text)
+}
