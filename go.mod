@@ -37,6 +37,8 @@ require (
 	google.golang.org/protobuf v1.36.12
 )
 
+require github.com/arran4/golang-ical v0.3.8
+
 require (
 	github.com/migadu/go-sieve v1.5.5
 	rsc.io/binaryregexp v0.2.0 // indirect
