@@ -1,0 +1,85 @@
+package email
+
+import (
+	"bytes"
+	"io"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/quorumail/quorumail/protocol/mime"
+)
+
+// bodyValue is an EmailBodyValue (RFC 8621 §4.1.4).
+type bodyValue struct {
+	Value             string `json:"value"`
+	IsEncodingProblem bool   `json:"isEncodingProblem"`
+	IsTruncated       bool   `json:"isTruncated"`
+}
+
+// maxTextBytes bounds the body values of one message together, which are held in memory. Beyond it they are truncated: their blobs have the rest.
+const maxTextBytes = 16 << 20
+
+func (r *reader) bodyValues() map[string]bodyValue {
+	var parts []*part
+	if r.args.FetchHTMLBodyValues {
+		parts = append(parts, r.layout().html...)
+	}
+	if r.args.FetchTextBodyValues {
+		parts = append(parts, r.layout().text...)
+	}
+	if r.args.FetchAllBodyValues {
+		parts = append(parts, r.layout().leaves...)
+	}
+	values, left := map[string]bodyValue{}, maxTextBytes
+	for _, p := range parts {
+		id := p.id()
+		if _, done := values[id]; done || p.Type != "text" {
+			continue
+		}
+		limit := left
+		if asked := r.args.MaxBodyValueBytes; asked > 0 {
+			limit = int(min(asked, uint64(left)))
+		}
+		values[id] = r.bodyValue(p.Part, limit)
+		left -= len(values[id].Value)
+	}
+	return values
+}
+
+func (r *reader) bodyValue(p *mime.Part, limitBytes int) bodyValue {
+	// As text/plain, so that HTML keeps its tags. Line ends shrink to a half, and one character more shows that the text goes on.
+	var source bytes.Buffer
+	decoder := mime.DecodePart(&mime.Part{Type: "text", Subtype: "plain", Params: p.Params}, io.TeeReader(r.content(p), &source))
+	text := r.readAll(io.LimitReader(decoder, 2*int64(limitBytes+utf8.UTFMax)))
+	v := bodyValue{Value: strings.ReplaceAll(string(text), "\r\n", "\n"), IsEncodingProblem: encodingProblem(p, source.Bytes(), text)}
+	if len(v.Value) > limitBytes {
+		v.Value, v.IsTruncated = truncate(v.Value, limitBytes, p.Subtype == "html"), true
+	}
+	return v
+}
+
+// encodingProblem tells whether text, which was decoded from the beginning of source, is a guess.
+func encodingProblem(p *mime.Part, source, text []byte) bool {
+	if !slices.Contains([]string{"7bit", "8bit", "binary", "base64", "quoted-printable"}, p.Encoding) {
+		return true
+	}
+	switch charset := strings.ToLower(p.Param("charset")); charset {
+	case "", "utf-8", "utf8", "us-ascii":
+		return !bytes.HasPrefix(source, text)
+	default:
+		return !mime.KnownCharset(charset) || bytes.Contains(text, []byte("\uFFFD"))
+	}
+}
+
+// truncate cuts a longer text between two characters, and HTML outside of a tag (RFC 8621 §4.2).
+func truncate(text string, n int, html bool) string {
+	for n > 0 && !utf8.RuneStart(text[n]) {
+		n--
+	}
+	text = text[:n]
+	if open := strings.LastIndexByte(text, '<'); html && open > strings.LastIndexByte(text, '>') {
+		return text[:open]
+	}
+	return text
+}

@@ -1,0 +1,134 @@
+package email
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/quorumail/quorumail/protocol/mime"
+)
+
+// Message is a message to be read.
+type Message struct {
+	Summary *mime.Summary
+	// Open gives the raw bytes. It is called at most once, and only for what the summary does not tell.
+	Open func() (io.ReaderAt, error)
+	// BlobID names the decoded body of the part that mime.Structure.Find finds by this path.
+	BlobID func(path []int) string
+}
+
+// Read puts the selected properties of a message into an object. Its errors are those of opening and reading the message.
+func (s *Selection) Read(m Message, into map[string]any) error {
+	r := &reader{Selection: s, Message: m}
+	for _, p := range s.properties {
+		value := r.property(p)
+		if r.err != nil {
+			return fmt.Errorf("read %s: %w", p.name, r.err)
+		}
+		into[p.name] = value
+	}
+	return nil
+}
+
+// reader reads one message, and keeps what several properties need.
+type reader struct {
+	*Selection
+	Message
+
+	err          error // the first one; after it the message reads as empty
+	raw          io.ReaderAt
+	cached, full mime.Header
+	laidOut      *layout
+}
+
+func (r *reader) property(p property) any {
+	switch p.name {
+	case "headers":
+		return rawFields(r.header())
+	case "preview":
+		return cleanText(r.Summary.Preview)
+	case "hasAttachment":
+		return r.layout().hasAttachment()
+	case "bodyStructure":
+		return r.bodyPart(r.layout().root)
+	case "textBody":
+		return r.bodyParts(r.layout().text)
+	case "htmlBody":
+		return r.bodyParts(r.layout().html)
+	case "attachments":
+		return r.bodyParts(r.layout().attachments)
+	case "bodyValues":
+		return r.bodyValues()
+	}
+	return p.header.read(r.headerWith(p.header.field))
+}
+
+// headerWith is a header that has all fields of a name: the summary's, if it can be.
+func (r *reader) headerWith(field string) mime.Header {
+	if len(r.Summary.OmittedFields) > 0 || !slices.ContainsFunc(mime.CachedFields, func(name string) bool { return strings.EqualFold(name, field) }) {
+		return r.header()
+	}
+	if r.cached == nil {
+		r.cached = mime.ParseHeader(r.Summary.Fields)
+	}
+	return r.cached
+}
+
+func (r *reader) header() mime.Header {
+	if r.full == nil {
+		r.full = r.headerAt(0, r.Summary.HeaderBytes)
+	}
+	return r.full
+}
+
+func (r *reader) headerAt(start, end int64) mime.Header {
+	return mime.ParseHeader(r.readAll(r.section(start, min(end, start+mime.MaxSearchedHeaderBytes))))
+}
+
+func (r *reader) layout() *layout {
+	if r.laidOut == nil {
+		r.laidOut = layOut(r.root())
+	}
+	return r.laidOut
+}
+
+// root parses the message where the summary had no room for its structure.
+func (r *reader) root() *mime.Part {
+	if r.Summary.Structure != nil {
+		return r.Summary.Structure.Root
+	}
+	whole, err := mime.Summarize(r.section(0, r.Summary.RawBytes))
+	if err != nil {
+		r.fail(err)
+		return &mime.Part{}
+	}
+	return whole.Structure.Root
+}
+
+func (r *reader) section(start, end int64) io.Reader {
+	if r.raw == nil && r.err == nil {
+		r.raw, r.err = r.Open()
+	}
+	if r.err != nil {
+		return strings.NewReader("")
+	}
+	return io.NewSectionReader(r.raw, start, end-start)
+}
+
+// content is a part's body with its transfer encoding undone.
+func (r *reader) content(p *mime.Part) io.Reader {
+	return mime.DecodeTransfer(p.Encoding, r.section(p.BodyStart, p.End))
+}
+
+func (r *reader) readAll(from io.Reader) []byte {
+	b, err := io.ReadAll(from)
+	r.fail(err)
+	return b
+}
+
+func (r *reader) fail(err error) {
+	if r.err == nil {
+		r.err = err
+	}
+}
