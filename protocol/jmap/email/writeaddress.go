@@ -59,7 +59,7 @@ func addrSpec(email string) string {
 		return ""
 	case err != nil || a.Domain == "":
 		return quoted(email)
-	case strings.EqualFold(a.Wire(false), email):
+	case a.NeedsUTF8() || strings.EqualFold(a.Wire(false), email):
 		return email
 	}
 	return a.Wire(false) // the domain in ASCII, so that the message needs no SMTPUTF8 for it
