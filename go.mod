@@ -39,6 +39,8 @@ require (
 
 require github.com/arran4/golang-ical v0.3.8
 
+require github.com/coder/websocket v1.8.15 // indirect
+
 require (
 	github.com/migadu/go-sieve v1.5.5
 	rsc.io/binaryregexp v0.2.0 // indirect

@@ -1,0 +1,135 @@
+package jmapd
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/replica"
+	"github.com/quorumail/quorumail/store/state"
+)
+
+const (
+	// newsPause lies between two looks at an account that changes all the time.
+	newsPause = 50 * time.Millisecond
+	// healthPause is how soon the clients of a node that is cut off stop waiting for news that cannot come, and go to another.
+	healthPause = 2 * time.Second
+)
+
+// News follows the states of a user's accounts (RFC 8620 §7). It is for one goroutine.
+type News struct {
+	server *Server
+	user   User
+	types  []string
+	watch  *replica.Watch
+	told   map[string]map[string]string // states by account and type
+	missed bool                         // something may have changed before the watch began
+	looked time.Time
+}
+
+// Follow begins to watch some types; nil: all. since is the PushState that the client had last, from any node: if it is out of date, the first news
+// come at once and have all states. "": from now on. Close must be called.
+func (s *Server) Follow(ctx context.Context, u User, types []string, since string) (*News, error) {
+	n := &News{server: s, user: u, types: types, watch: s.cfg.Store.Watch(u.Account, store.AnyMailbox)}
+	if _, err := n.look(ctx); err != nil {
+		n.Close()
+		return nil, err
+	}
+	if since != "" && since != n.PushState() {
+		n.told, n.missed = nil, true
+	}
+	return n, nil
+}
+
+// Close ends the watch.
+func (n *News) Close() { n.watch.Close() }
+
+// PushState stands for all that the client knows.
+func (n *News) PushState() string { return jmap.Digest(n.told) }
+
+// Next waits for a change. It is nil if there was none within so long.
+func (n *News) Next(ctx context.Context, within time.Duration) (*jmap.StateChange, error) {
+	quiet := time.After(within)
+	for {
+		if !n.missed {
+			if woken, err := n.wait(ctx, quiet); !woken {
+				return nil, err
+			}
+		}
+		n.missed = false
+		if change, err := n.look(ctx); err != nil || len(change.Changed) > 0 {
+			return change, err
+		}
+	}
+}
+
+func (n *News) wait(ctx context.Context, quiet <-chan time.Time) (woken bool, err error) {
+	var changed <-chan struct{}
+	rested, health := time.After(newsPause-time.Since(n.looked)), time.Tick(healthPause)
+	for {
+		select {
+		case <-rested:
+			changed = n.watch.C
+		case <-changed:
+			return true, nil
+		case <-quiet:
+			return false, nil
+		case <-ctx.Done():
+			return false, ctx.Err()
+		case <-health:
+			if err := n.server.cfg.Store.Ready(); errors.Is(err, store.ErrUnavailable) {
+				return false, err
+			}
+		}
+	}
+}
+
+// look finds what differs from what was told, and takes it as told.
+func (n *News) look(ctx context.Context) (*jmap.StateChange, error) {
+	c := n.server.newCall(n.user)
+	defer c.closeViews()
+	accounts, err := c.accounts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	refs := []state.MailboxRef{{}, {Account: n.user.Account, Mailbox: store.Memos}} // the first: what is shared with whom
+	for _, a := range accounts {
+		refs = append(refs, state.MailboxRef{Account: a.ID, Mailbox: store.AnyMailbox})
+	}
+	n.watch.Follow(refs)
+	change, now := &jmap.StateChange{Type: "StateChange"}, map[string]map[string]string{}
+	for _, a := range accounts {
+		c.Account = a.ID
+		id := AccountID(a.ID)
+		if now[id], err = n.states(ctx, c); err != nil {
+			return nil, err
+		}
+		changed := maps.Clone(now[id])
+		if maps.DeleteFunc(changed, func(name, state string) bool { return n.told[id][name] == state }); len(changed) > 0 {
+			jmap.Put(&change.Changed, id, changed)
+		}
+	}
+	n.told, n.looked = now, time.Now()
+	change.PushState = n.PushState()
+	return change, nil
+}
+
+func (n *News) states(ctx context.Context, c *Call) (map[string]string, error) {
+	all := map[string]string{}
+	for _, m := range c.Modules() {
+		if m.States == nil {
+			continue
+		}
+		own, err := m.States(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(all, own)
+	}
+	maps.DeleteFunc(all, func(name, _ string) bool { return n.types != nil && !slices.Contains(n.types, name) })
+	return all, nil
+}
