@@ -35,7 +35,7 @@ func rootCommand() *cobra.Command {
 	root.PersistentFlags().StringP("config", "c", "/etc/quorumail/node.toml", "this node's configuration file")
 	root.AddCommand(serveCommand(), devCommand(), configCommand(), statusCommand(), doctorCommand(), inviteCommand(), nodeCommand(), clusterCommand(), adminCommand(),
 		accountCommand(), domainCommand(), aliasCommand("alias"), aliasCommand("group"), shareCommand(), setCommand(), queueCommand(), quarantineCommand(), traceCommand(), policyCommand(), spamCommand(), routeCommand(), dkimCommand(), checkCommand(), benchCommand(),
-		backupCommand(), restoreCommand(), recoverCommand(), importCommand(), exportCommand(), reportsCommand())
+		backupCommand(), restoreCommand(), recoverCommand(), importCommand(), exportCommand(), reportsCommand(), sieveCommand(), vacationCommand(), forwardCommand())
 	checkUsage(root)
 	return root
 }

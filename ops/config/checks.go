@@ -39,6 +39,8 @@ var (
 		"How a message is scanned that is longer than clamd's StreamMaxLength. parts: each attachment by itself, and in pieces if it is still too long. beginning: only its beginning.")
 	ChecksVirus = choiceSetting("checks.virus", "reject", []string{"reject", "quarantine"},
 		"What becomes of a message with a virus. quarantine keeps it for 30 days; see \"quorumail quarantine\".")
+	ChecksRelease = choiceSetting("checks.release", "administrator", []string{"administrator", "recipient"},
+		"Who releases mail from the quarantine. administrator: users can ask for it on the mail page. recipient: they release their own, unless its reason names a virus.")
 	ChecksAttachments = newSetting("checks.attachments", "endings", nil, "",
 		"Endings of files that nobody here wants from strangers, also within archives: their mail is treated as one with a virus. "+
 			"The word programs stands for those of programs, scripts, installers and disk images. With exe among them, programs are known under other names, too. Empty: all are welcome.",
@@ -51,7 +53,8 @@ var (
 
 // checksSettings are all of them.
 func checksSettings() []Setting {
-	return []Setting{ChecksClamd.Setting, ChecksClamdLarge.Setting, ChecksRspamd.Setting, ChecksSpamd.Setting, ChecksMilters.Setting, ChecksAbsence.Setting, ChecksTime.Setting, ChecksVirus.Setting, ChecksAttachments.Setting, ChecksMacros.Setting, ChecksForged.Setting}
+	return []Setting{ChecksClamd.Setting, ChecksClamdLarge.Setting, ChecksRspamd.Setting, ChecksSpamd.Setting, ChecksMilters.Setting, ChecksAbsence.Setting, ChecksTime.Setting, ChecksVirus.Setting,
+		ChecksRelease.Setting, ChecksAttachments.Setting, ChecksMacros.Setting, ChecksForged.Setting}
 }
 
 // programEndings are programs, scripts, installers, and the images of disks by which they are sent.

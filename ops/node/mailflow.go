@@ -96,7 +96,7 @@ func (f *mailflow) quarantine() *quarantine.Keeper {
 		return boxes, err
 	}
 	return quarantine.New(quarantine.Config{Store: queueStore{f.replica}, Leads: standings{f.member}.IsLeader, Resolve: resolve, Postmaster: f.directory.Postmaster,
-		Letters: f.letters(), Logger: f.log})
+		Letters: f.letters(), RecipientsRelease: func() bool { return config.ChecksRelease.From(f.directory.Lookup) == "recipient" }, Logger: f.log})
 }
 
 // letters sends what the site tells its own people.

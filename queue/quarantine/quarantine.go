@@ -20,7 +20,7 @@ type Store interface {
 	View() *state.View
 }
 
-// Config says how a Keeper works. All fields but the last four are required.
+// Config says how a Keeper works. All fields but the last five are required.
 type Config struct {
 	Store Store
 	// Leads tells whether this node leads: only that one works.
@@ -30,6 +30,9 @@ type Config struct {
 	// Postmaster lists who hears of what has no recipient here.
 	Postmaster func(context.Context) ([]state.Recipient, error)
 	Letters    *letter.Sender
+
+	// RecipientsRelease tells whether users may release what was kept from them; nil: no.
+	RecipientsRelease func() bool
 
 	Keep   time.Duration    // how long a message is kept; 0: 30 days
 	Hour   int              // of the day, from which the lists are sent; 0: 7
@@ -45,6 +48,9 @@ type Keeper struct {
 
 // New makes a Keeper.
 func New(c Config) *Keeper {
+	if c.RecipientsRelease == nil {
+		c.RecipientsRelease = func() bool { return false }
+	}
 	if c.Keep == 0 {
 		c.Keep = 30 * 24 * time.Hour
 	}

@@ -164,6 +164,9 @@ func (d *Draft) removeText(id string) {
 
 // generate stores the script that a setting became; an empty one is none.
 func (d *Draft) generate(id, text string) error {
+	if d.account == Site {
+		return refuse(store.ErrInvalid, "%s is a setting of accounts, not of the site", id)
+	}
 	if text == "" {
 		delete(d.Generated, id)
 		d.removeText(id)

@@ -17,7 +17,7 @@ type Forwarding struct {
 }
 
 // MaxForwardAddresses bounds Forwarding.Addresses.
-const MaxForwardAddresses = 4
+const MaxForwardAddresses = sieve.DefaultMaxRedirects
 
 const idForward = "forward"
 
@@ -27,16 +27,22 @@ func (k *Keeper) Forwarding(ctx context.Context, account store.AccountID) (Forwa
 	return x.Forwarding, err
 }
 
-// SetForwarding changes an account's setting. Addresses that will not do are store.ErrInvalid.
+// SetForwarding is an edit with [Draft.SetForwarding] alone.
 func (k *Keeper) SetForwarding(ctx context.Context, account store.AccountID, f Forwarding) error {
-	return k.Edit(ctx, account, func(d *Draft) (err error) {
-		if f.Addresses, err = checkAddresses(f.Addresses, d.owner.GetAddress()); err != nil || f.script() == d.Forwarding.script() {
-			return err
-		}
-		d.noteAddresses(f.Addresses, d.Forwarding.Addresses)
-		d.Forwarding = f
-		return d.generate(idForward, f.script())
-	})
+	return k.Edit(ctx, account, func(d *Draft) error { return d.SetForwarding(f) })
+}
+
+// SetForwarding changes the setting. Addresses that will not do are store.ErrInvalid.
+func (d *Draft) SetForwarding(f Forwarding) (err error) {
+	if f.Addresses, err = checkAddresses(f.Addresses, d.owner.GetAddress()); err != nil || f.script() == d.Forwarding.script() {
+		return err
+	}
+	if err := d.generate(idForward, f.script()); err != nil {
+		return err
+	}
+	d.noteAddresses(f.Addresses, d.Forwarding.Addresses)
+	d.Forwarding = f
+	return nil
 }
 
 // checkAddresses gives each address once.

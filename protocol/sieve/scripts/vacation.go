@@ -38,7 +38,7 @@ const (
 var (
 	ErrDates   = errors.New("the vacation ends before it begins")
 	ErrSubject = fmt.Errorf("the subject is one line of at most %d bytes", MaxVacationSubjectBytes)
-	ErrBody    = fmt.Errorf("the notice is a text of at most %d KiB", MaxVacationBytes>>10)
+	ErrBody    = fmt.Errorf("the notice is a text of at most %d KiB, without control characters", MaxVacationBytes>>10)
 )
 
 const (
@@ -91,12 +91,13 @@ func (d *Draft) SetVacation(v Vacation) error {
 }
 
 func (v Vacation) check() error {
+	unprintable := func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }
 	switch body := v.Text + v.HTML; {
 	case !v.Until.IsZero() && !v.Until.After(v.From):
 		return ErrDates
 	case len(v.Subject) > MaxVacationSubjectBytes || !utf8.ValidString(v.Subject) || strings.ContainsFunc(v.Subject, unicode.IsControl):
 		return ErrSubject
-	case len(body) > MaxVacationBytes || !utf8.ValidString(body) || strings.Contains(body, "\x00"):
+	case len(body) > MaxVacationBytes || !utf8.ValidString(body) || strings.ContainsFunc(body, unprintable):
 		return ErrBody
 	}
 	return nil

@@ -1,0 +1,79 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorumail/quorumail/ops/admin"
+)
+
+// forwardCommand is about sending all of an account's mail on.
+func forwardCommand() *cobra.Command {
+	c := &cobra.Command{Use: "forward", Short: "Send an account's mail on to other addresses"}
+	set := withJSON(&cobra.Command{Use: "set ACCOUNT ADDRESS...", Short: "Forward to these addresses, and no others", Args: cobra.MinimumNArgs(2),
+		Long:    "Works beside the account's active script. The account gets a message that names each new address.",
+		Example: "  quorumail forward set an@example.org binh@example.org\n  quorumail forward set an@example.org an@example.net --keep-copy=false", RunE: runForwardSet})
+	set.Flags().Bool("keep-copy", true, "the account gets the mail, too")
+	c.AddCommand(set,
+		withJSON(&cobra.Command{Use: "off ACCOUNT", Short: "Stop forwarding", Args: cobra.ExactArgs(1), Example: "  quorumail forward off an@example.org", RunE: runForwardSet}),
+		withJSON(&cobra.Command{Use: "show ACCOUNT", Short: "Show where an account's mail goes", Args: cobra.ExactArgs(1), Example: "  quorumail forward show an@example.org",
+			RunE: showingSetting("forward.list", showForwarding)}),
+		withJSON(&cobra.Command{Use: "list", Short: "List who forwards, also by a script", Args: cobra.NoArgs, Example: "  quorumail forward list", RunE: runForwardList}))
+	return c
+}
+
+// showingSetting is a command that prints what a method lists for one account.
+func showingSetting[T any](method string, print func(*cobra.Command, T) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		if args[0] == "" {
+			return usageError{errors.New("name the account")}
+		}
+		list, err := call[[1]T](cmd, method, admin.RulesQuery{Account: args[0]})
+		if err != nil {
+			return err
+		}
+		return print(cmd, list[0])
+	}
+}
+
+func runForwardSet(cmd *cobra.Command, args []string) error {
+	r := admin.ForwardRequest{Account: args[0], Who: who()}
+	r.KeepCopy, _ = cmd.Flags().GetBool("keep-copy")
+	for _, list := range args[1:] {
+		r.Addresses = append(r.Addresses, strings.Split(strings.Trim(list, ", "), ",")...)
+	}
+	f, err := call[admin.Forwarding](cmd, "forward.set", r)
+	if err != nil {
+		return err
+	}
+	return showForwarding(cmd, f)
+}
+
+func showForwarding(cmd *cobra.Command, f admin.Forwarding) error {
+	row := forwardingRow(f)
+	return showFields(cmd, f, [][]string{{"account", row[0]}, {"forwarded to", row[1]}, {"keeps a copy", row[2]}, {"scripts that can forward", row[3]}})
+}
+
+func forwardingRow(f admin.Forwarding) []string {
+	keeps := ""
+	if len(f.Addresses) > 0 {
+		keeps = yesOrNo(f.KeepCopy)
+	}
+	return []string{f.Account, cmp.Or(strings.Join(f.Addresses, ", "), "nobody"), keeps, strings.Trim(fmt.Sprintf("%q", f.Scripts), "[]")}
+}
+
+func runForwardList(cmd *cobra.Command, _ []string) error {
+	list, err := call[[]admin.Forwarding](cmd, "forward.list", admin.RulesQuery{})
+	if err != nil {
+		return err
+	}
+	var rows [][]string
+	for _, f := range list {
+		rows = append(rows, forwardingRow(f))
+	}
+	return show(cmd, list, "ACCOUNT TO COPY SCRIPTS", rows)
+}

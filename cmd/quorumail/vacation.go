@@ -1,0 +1,153 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorumail/quorumail/ops/admin"
+)
+
+// vacationCommand is about notices of absence.
+func vacationCommand() *cobra.Command {
+	c := &cobra.Command{Use: "vacation", Short: "Answer an account's mail while its owner is away"}
+	set := withJSON(&cobra.Command{Use: "set ACCOUNT", Short: "Turn the notice on, or change it", Args: cobra.ExactArgs(1),
+		Long: "Works beside the account's active script. Each sender is answered once in 7 days; lists, programs and spam never. What no flag names stays as it\n" +
+			"was. A time is " + vacationTimes + ", in this machine's zone unless it names one.",
+		Example: "  quorumail vacation set an@example.org --subject \"Nghỉ Tết\" --text-file away.txt --from 2027-02-05 --until 2027-02-14", RunE: runVacationSet})
+	f := set.Flags()
+	f.String("from", "", "the first day, or the moment at which it begins")
+	f.String("until", "", "the last day, or the moment at which it ends")
+	f.String("subject", "", "of the notice; empty: made from that of the message")
+	f.String("text", "", "what the notice says")
+	f.String("text-file", "", "a file with that text, or - for standard input")
+	f.String("html-file", "", "a file with the same in HTML")
+	c.AddCommand(set,
+		withJSON(&cobra.Command{Use: "off ACCOUNT", Short: "Turn the notice off; its words are kept", Args: cobra.ExactArgs(1), Example: "  quorumail vacation off an@example.org",
+			RunE: func(cmd *cobra.Command, args []string) error {
+				return setVacation(cmd, admin.VacationRequest{Account: args[0], From: new(time.Time), Until: new(time.Time)})
+			}}),
+		withJSON(&cobra.Command{Use: "show ACCOUNT", Short: "Show the notice", Args: cobra.ExactArgs(1), Example: "  quorumail vacation show an@example.org",
+			RunE: showingSetting("vacation.list", showVacation)}),
+		withJSON(&cobra.Command{Use: "list", Short: "List the notices that are on", Args: cobra.NoArgs, Example: "  quorumail vacation list", RunE: runVacationList}))
+	return c
+}
+
+const vacationTimes = `2027-02-14, "2027-02-14 17:30", 2027-02-14T17:30:00+07:00 or none`
+
+func runVacationSet(cmd *cobra.Command, args []string) (err error) {
+	r := admin.VacationRequest{Account: args[0], Enabled: true, Subject: givenText(cmd, "subject")}
+	if r.From, err = vacationTime(cmd, "from", 0); err != nil {
+		return err
+	}
+	if r.Until, err = vacationTime(cmd, "until", 1); err != nil {
+		return err
+	}
+	if r.Text, r.HTML, err = vacationWords(cmd); err != nil {
+		return err
+	}
+	return setVacation(cmd, r)
+}
+
+// givenText is nil for a flag that was not given.
+func givenText(cmd *cobra.Command, flag string) *string {
+	if f := cmd.Flag(flag); f.Changed {
+		return new(f.Value.String())
+	}
+	return nil
+}
+
+// vacationTime reads a flag. A day without a time means midnight, daysLater.
+func vacationTime(cmd *cobra.Command, flag string, daysLater int) (*time.Time, error) {
+	given := givenText(cmd, flag)
+	if given == nil {
+		return nil, nil
+	}
+	text := strings.TrimSpace(*given)
+	if text == "none" {
+		return new(time.Time), nil
+	}
+	if t, err := time.ParseInLocation("2006-1-2", text, time.Local); err == nil {
+		return new(t.AddDate(0, 0, daysLater)), nil
+	}
+	for _, layout := range []string{"2006-1-2T15:04", "2006-1-2T15:04:05", "2006-1-2T15:04Z07:00", time.RFC3339} {
+		if t, err := time.ParseInLocation(layout, strings.Replace(text, " ", "T", 1), time.Local); err == nil {
+			return &t, nil
+		}
+	}
+	return nil, usageError{fmt.Errorf("--%s %q is no date with the year first: write %s", flag, text, vacationTimes)}
+}
+
+// vacationWords gives both forms or neither: otherwise some readers would still see the old notice.
+func vacationWords(cmd *cobra.Command) (text, html *string, err error) {
+	text = givenText(cmd, "text")
+	if text != nil && cmd.Flag("text-file").Changed {
+		return nil, nil, usageError{errors.New("give either --text or --text-file")}
+	}
+	fromFile := func(flag string) *string {
+		file := givenText(cmd, flag)
+		if file == nil {
+			return nil
+		}
+		words, failed := readSavedText(cmd, *file)
+		err = errors.Join(err, failed)
+		return new(string(words))
+	}
+	if text, html = cmp.Or(text, fromFile("text-file")), fromFile("html-file"); text == nil && html == nil {
+		return nil, nil, nil
+	}
+	return cmp.Or(text, new("")), cmp.Or(html, new("")), err
+}
+
+func setVacation(cmd *cobra.Command, r admin.VacationRequest) error {
+	r.Who = who()
+	v, err := call[admin.Vacation](cmd, "vacation.set", r)
+	if err != nil {
+		return err
+	}
+	return showVacation(cmd, v)
+}
+
+func showVacation(cmd *cobra.Command, v admin.Vacation) error {
+	row := vacationRow(v, time.Now())
+	err := showFields(cmd, v, [][]string{{"account", row[0]}, {"notice", row[1]}, {"begins", row[2]}, {"ends", row[3]}, {"subject", row[4]}})
+	if words := cmp.Or(v.Text, v.HTML); words != "" {
+		say(cmd, "\n%s", strings.TrimSpace(words))
+	}
+	return err
+}
+
+func vacationRow(v admin.Vacation, now time.Time) []string {
+	when := func(t time.Time) string {
+		if t.IsZero() {
+			return ""
+		}
+		return t.Local().Format("2006-01-02 15:04 MST")
+	}
+	state := "on"
+	switch {
+	case !v.Enabled:
+		state = "off"
+	case now.Before(v.From):
+		state = "not yet"
+	case !v.Until.IsZero() && !now.Before(v.Until):
+		state = "over"
+	}
+	return []string{v.Account, state, when(v.From), when(v.Until), v.Subject}
+}
+
+func runVacationList(cmd *cobra.Command, _ []string) error {
+	list, err := call[[]admin.Vacation](cmd, "vacation.list", admin.RulesQuery{})
+	if err != nil {
+		return err
+	}
+	var rows [][]string
+	for _, v := range list {
+		rows = append(rows, vacationRow(v, time.Now()))
+	}
+	return show(cmd, list, "ACCOUNT NOTICE BEGINS ENDS SUBJECT", rows)
+}

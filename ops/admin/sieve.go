@@ -1,0 +1,82 @@
+package admin
+
+import "time"
+
+// SieveSite stands for the site where the account of a script is asked for.
+const SieveSite = "site"
+
+// SieveRequest names a script (methods "sieve.list", "sieve.get", "sieve.put", "sieve.activate", "sieve.remove").
+type SieveRequest struct {
+	Account  string `json:"account"`
+	Name     string `json:"name,omitempty"`     // empty: get reads the active script, and activate makes none active
+	Text     []byte `json:"text,omitempty"`     // of put
+	Activate bool   `json:"activate,omitempty"` // of put
+	Who      string `json:"who,omitempty"`
+}
+
+// SieveScript is a stored script.
+type SieveScript struct {
+	Name      string `json:"name"`
+	Active    bool   `json:"active"` // it runs without being included
+	SizeBytes int    `json:"size_bytes"`
+	Forwards  bool   `json:"forwards"`       // it has a redirect or a notify
+	Text      string `json:"text,omitempty"` // of get
+}
+
+// SieveTestRequest asks what would happen to the message that is uploaded with it (method "sieve.test").
+type SieveTestRequest struct {
+	Account string `json:"account"`
+	From    string `json:"from"`
+	To      string `json:"to,omitempty"` // empty: the account's address
+	// ScriptBytes says that the upload begins with a script of this length, which runs in place of the active one.
+	ScriptBytes int `json:"script_bytes,omitempty"`
+}
+
+// SieveTest is the answer.
+type SieveTest struct {
+	Steps []string `json:"steps"` // in the words of a trace
+}
+
+// RulesQuery asks for an account's setting, or without an account for all that are on (methods "vacation.list", "forward.list").
+type RulesQuery struct {
+	Account string `json:"account,omitempty"`
+}
+
+// Vacation is an account's notice of absence.
+type Vacation struct {
+	Account string    `json:"account"`
+	Enabled bool      `json:"enabled"`
+	From    time.Time `json:"from,omitzero"`
+	Until   time.Time `json:"until,omitzero"` // the first moment at which mail is no longer answered
+	Subject string    `json:"subject"`
+	Text    string    `json:"text"`
+	HTML    string    `json:"html"`
+}
+
+// VacationRequest changes it (method "vacation.set"). What is nil stays.
+type VacationRequest struct {
+	Account string     `json:"account"`
+	Enabled bool       `json:"enabled"`
+	From    *time.Time `json:"from,omitempty"`
+	Until   *time.Time `json:"until,omitempty"`
+	Subject *string    `json:"subject,omitempty"`
+	Text    *string    `json:"text,omitempty"`
+	HTML    *string    `json:"html,omitempty"`
+	Who     string     `json:"who,omitempty"`
+}
+
+// Forwarding says where an account's mail is sent on to.
+type Forwarding struct {
+	Account   string   `json:"account"`
+	Addresses []string `json:"addresses"`
+	KeepCopy  bool     `json:"keep_copy"`
+	Scripts   []string `json:"scripts,omitempty"` // of the account, that can forward besides
+}
+
+// ForwardRequest changes it (method "forward.set").
+type ForwardRequest struct {
+	Account   string   `json:"account"`
+	Addresses []string `json:"addresses"`
+	KeepCopy  bool     `json:"keep_copy"`
+	Who       string   `json:"who,omitempty"`
+}

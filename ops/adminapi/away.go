@@ -1,0 +1,99 @@
+package adminapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/protocol/sieve/scripts"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// settingReader reads one setting of an account, and says whether it is on.
+type settingReader[T any] func(v *state.View, id store.AccountID, address string) (setting T, on bool, err error)
+
+// listSettings lists the setting of the account that q names, or else of all that have it on.
+func listSettings[T any](ctx context.Context, a *API, q admin.RulesQuery, read settingReader[T]) ([]T, error) {
+	out := []T{}
+	err := a.read(ctx, func(v *state.View) (failed error) {
+		add := func(id store.AccountID, address string) error {
+			setting, on, err := read(v, id, address)
+			if on || q.Account != "" {
+				out = append(out, setting)
+			}
+			return err
+		}
+		if q.Account != "" {
+			id, err := accountNamed(v, q.Account)
+			if err != nil {
+				return err
+			}
+			return add(id, q.Account)
+		}
+		err := v.Accounts(0, func(account *storepb.Account) bool {
+			failed = add(store.AccountID(account.Id), account.Address)
+			return failed == nil
+		})
+		return errors.Join(err, failed)
+	})
+	return out, err
+}
+
+func (a sieveAPI) listVacations(ctx context.Context, q admin.RulesQuery) ([]admin.Vacation, error) {
+	return listSettings(ctx, a.API, q, func(v *state.View, id store.AccountID, address string) (admin.Vacation, bool, error) {
+		s, err := scripts.ReadVacation(v, id)
+		return shownVacation(address, s), s.Enabled, err
+	})
+}
+
+func shownVacation(address string, v scripts.Vacation) admin.Vacation {
+	return admin.Vacation{Account: address, Enabled: v.Enabled, From: v.From, Until: v.Until, Subject: v.Subject, Text: v.Text, HTML: v.HTML}
+}
+
+func (a sieveAPI) setVacation(ctx context.Context, r admin.VacationRequest) (out admin.Vacation, err error) {
+	err = a.edit(ctx, r.Account, r.Who, fmt.Sprintf("vacation notice on: %t", r.Enabled), func(d *scripts.Draft) error {
+		old, err := d.Vacation()
+		if err != nil {
+			return err
+		}
+		v := scripts.Vacation{Enabled: r.Enabled, From: *cmp.Or(r.From, &old.From), Until: *cmp.Or(r.Until, &old.Until),
+			Subject: *cmp.Or(r.Subject, &old.Subject), Text: *cmp.Or(r.Text, &old.Text), HTML: *cmp.Or(r.HTML, &old.HTML)}
+		if v.Enabled && !v.Until.IsZero() && v.Until.Before(a.cfg.Now()) {
+			return fmt.Errorf("the vacation is over already: name a later end with --until, or none: %w", store.ErrInvalid)
+		}
+		out = shownVacation(r.Account, v)
+		return d.SetVacation(v)
+	})
+	return out, err
+}
+
+func (a sieveAPI) listForwarding(ctx context.Context, q admin.RulesQuery) ([]admin.Forwarding, error) {
+	return listSettings(ctx, a.API, q, func(v *state.View, id store.AccountID, address string) (admin.Forwarding, bool, error) {
+		x, err := scripts.ReadIndex(v, id)
+		f := shownForwarding(address, x)
+		return f, len(f.Addresses)+len(f.Scripts) > 0, err
+	})
+}
+
+func shownForwarding(address string, x scripts.Index) admin.Forwarding {
+	f := admin.Forwarding{Account: address, Addresses: append([]string{}, x.Forwarding.Addresses...), KeepCopy: x.Forwarding.KeepCopy}
+	for _, s := range x.Scripts {
+		if s.Sends {
+			f.Scripts = append(f.Scripts, s.Name)
+		}
+	}
+	return f
+}
+
+func (a sieveAPI) setForwarding(ctx context.Context, r admin.ForwardRequest) (out admin.Forwarding, err error) {
+	err = a.edit(ctx, r.Account, r.Who, fmt.Sprintf("forward to %q", r.Addresses), func(d *scripts.Draft) error {
+		err := d.SetForwarding(scripts.Forwarding{Addresses: r.Addresses, KeepCopy: r.KeepCopy})
+		out = shownForwarding(r.Account, d.Index)
+		return err
+	})
+	return out, err
+}

@@ -1,0 +1,170 @@
+package quarantine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorumail/quorumail/queue"
+	"github.com/quorumail/quorumail/queue/dsn"
+	"github.com/quorumail/quorumail/queue/letter"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// Kept is a quarantined message as a user sees it: what a digest says, and nothing of its body.
+type Kept struct {
+	Message                            uint64 // its number in the queues
+	QueueID, From, To, Subject, Reason string
+	Since, Until                       time.Time
+	Outgoing                           bool // the user sent it
+	Asked                              bool // the user has asked the postmaster for it
+	MayRelease, MayDelete              bool
+
+	user *storepb.Account
+	own  []*storepb.QueueRef // the entries about which the user alone decides
+}
+
+// askedKind is that of the memos that say which messages an account has asked for. They end when the message has.
+const askedKind = "quarantine-asked"
+
+// KeptOf lists the newest messages that were kept from an account, or that it sent, and counts them all.
+func (k *Keeper) KeptOf(v *state.View, id store.AccountID) (list []*Kept, total int, err error) {
+	user, err := v.Account(id)
+	if err != nil {
+		return nil, 0, err
+	}
+	all, _, err := quarantined(v, 0)
+	if err != nil {
+		return nil, 0, err
+	}
+	of, last := stakes{view: v, user: id, byAddress: map[string]stake{}}, uint64(0)
+	for _, e := range slices.Backward(all) {
+		s, err := of.entry(e)
+		if err != nil {
+			return nil, 0, err
+		}
+		if s != noStake && e.Message != last {
+			total, last = total+1, e.Message
+		}
+		if s == noStake || total > maxListed {
+			continue
+		}
+		if len(list) < total {
+			one, err := k.newKept(v, user, e)
+			if err != nil {
+				return nil, 0, err
+			}
+			list = append(list, one)
+		}
+		k.grant(list[total-1], e, s)
+	}
+	return list, total, nil
+}
+
+func (k *Keeper) newKept(v *state.View, user *storepb.Account, e *storepb.QueueEntry) (*Kept, error) {
+	it, err := describe(v, e)
+	if err != nil {
+		return nil, err
+	}
+	asked, err := v.Memo(store.AccountID(user.Id), askedKind, strconv.AppendUint(nil, e.Message, 10))
+	return &Kept{Message: e.Message, QueueID: it.id, From: shown(it.from), To: shown(it.to), Subject: shown(it.subject), Reason: shown(it.why),
+		Since: keptSince(e), Until: keptSince(e).Add(k.cfg.Keep), Asked: asked != nil, user: user}, err
+}
+
+// grant says what the user may do for one entry's sake. A sender never releases: the check is there for when the account is stolen.
+func (k *Keeper) grant(m *Kept, e *storepb.QueueEntry, s stake) {
+	if s == sharedStake {
+		return
+	}
+	m.own = append(m.own, &storepb.QueueRef{Message: e.Message, Number: e.Number})
+	m.MayDelete, m.Outgoing = true, s == senderStake
+	m.MayRelease = s == soleStake && k.cfg.RecipientsRelease() && !strings.Contains(strings.ToLower(e.Reason), "virus")
+}
+
+// stake is what a user has to do with an entry.
+type stake int
+
+const (
+	noStake     stake = iota
+	sharedStake       // its address leads to others as well
+	soleStake         // its address leads to this user alone
+	senderStake
+)
+
+type stakes struct {
+	view      *state.View
+	user      store.AccountID
+	byAddress map[string]stake
+}
+
+func (of stakes) entry(e *storepb.QueueEntry) (stake, error) {
+	if m, err := of.view.QueueMessage(e.Message); err != nil || store.AccountID(m.Account) == of.user {
+		return senderStake, err
+	}
+	s, known := of.byAddress[e.Address]
+	if known {
+		return s, nil
+	}
+	boxes, err := of.view.Resolve(e.Address)
+	switch {
+	case err != nil && !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrTooLarge):
+		return noStake, err
+	case !slices.Contains(accountsOf(boxes), of.user):
+	case len(boxes) == 1:
+		s = soleStake
+	default:
+		s = sharedStake
+	}
+	of.byAddress[e.Address] = s
+	return s, nil
+}
+
+// Release delivers a message to the user, and to nobody else. Without MayRelease the error is store.ErrDenied.
+func (k *Keeper) Release(ctx context.Context, m *Kept) error {
+	if !m.MayRelease {
+		return fmt.Errorf("only an administrator can release this message: %w", store.ErrDenied)
+	}
+	return queue.Act(ctx, k.cfg.Store, m.own, store.ActionRelease, m.user.Address, "")
+}
+
+// Delete removes the user's copy, or withdraws what the user sent. Without MayDelete the error is store.ErrDenied.
+func (k *Keeper) Delete(ctx context.Context, m *Kept) error {
+	if !m.MayDelete {
+		return fmt.Errorf("this message is for others as well: %w", store.ErrDenied)
+	}
+	return queue.Act(ctx, k.cfg.Store, m.own, store.ActionDelete, m.user.Address, "")
+}
+
+// Ask tells the postmaster that the user wants a message: once, however often it is called. Without a postmaster the error is store.ErrDenied.
+func (k *Keeper) Ask(ctx context.Context, m *Kept) error {
+	if m.Asked {
+		return nil
+	}
+	to, err := k.cfg.Postmaster(ctx)
+	if errors.Is(err, store.ErrNotFound) || err == nil && len(to) == 0 {
+		return fmt.Errorf("this site has no postmaster to ask: %w", store.ErrDenied)
+	} else if err != nil {
+		return err
+	}
+	err = k.cfg.Letters.Send(ctx, letter.Letter{To: to, Text: m.request, Memo: &storepb.MemoChange{Account: m.user.Id, Kind: askedKind,
+		Key: strconv.AppendUint(nil, m.Message, 10), IfRevision: new(uint64), KeepMs: uint64(k.cfg.Keep.Milliseconds())}})
+	if errors.Is(err, store.ErrConflict) {
+		return nil
+	}
+	return err
+}
+
+func (m *Kept) request(l dsn.Language) (subject, body string) {
+	subject = m.user.Address + " asks for a message in the quarantine"
+	if l == dsn.Vietnamese {
+		subject = m.user.Address + " đề nghị cho chuyển một thư đang bị giữ lại"
+	}
+	return subject, subject + ".\n" + fmt.Sprintf(wording(l).item, m.QueueID, m.From, m.To, m.Subject, m.Reason) +
+		fmt.Sprintf("\n    quorumail quarantine show %[1]s\n    quorumail quarantine release %[1]s\n", m.QueueID)
+}
