@@ -12,7 +12,7 @@ VERSION   := $(or $(shell git describe --always --dirty 2>/dev/null),devel)
 # Packages that have goroutines; cmd/quorumail is left out, since its tests run whole processes, which the race detector does not see into.
 RACE := $(addsuffix /...,$(addprefix ./,$(wildcard cluster store protocol queue ops jepsen)))
 
-.PHONY: help build run test test-long race fuzz check rfc bench jepsen jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto clean
+.PHONY: help build run test test-long race fuzz check rfc bench jepsen jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page clean
 
 help: ## list these targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 24
@@ -82,6 +82,10 @@ soak: ## run the long tests in full, and those that judge how long an answer tak
 proto: ## generate the Go code of store/storepb/store.proto
 	@.ci/tools go
 	@.ci/proto store/storepb
+
+page: ## build the mail page into protocol/web/ui/dist; needs Node.js
+	@.ci/tools go
+	@.ci/page build
 
 clean: ## remove what was built, and the data of "make run"
 	rm -rf bin .quorumail-dev

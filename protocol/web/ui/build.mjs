@@ -1,0 +1,39 @@
+// Builds src/ into the folder that is named. Run it by "make page".
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+const read = (...path) => readFileSync(join(...path), 'utf8');
+
+// more.ts imports main.tsx, so all of main.tsx lies in the chunk that the two share. That chunk is page.js.
+function bundle() {
+  const dir = mkdtempSync(join(tmpdir(), 'page-'));
+  try {
+    execFileSync('go', ['tool', 'esbuild', 'src/main.tsx', 'src/more.ts', '--bundle', '--splitting', '--format=esm', '--chunk-names=page', '--minify',
+      '--target=chrome114,firefox125,safari17', '--charset=utf8', '--legal-comments=none', '--log-level=warning', `--outdir=${dir}`], { stdio: 'inherit' });
+    return { page: read(dir, 'page.js'), more: read(dir, 'more.js'), css: read(dir, 'more.css') };
+  } finally {
+    rmSync(dir, { recursive: true });
+  }
+}
+
+function licenses() {
+  const shipped = Object.entries(JSON.parse(read('package-lock.json')).packages).filter(([path, p]) => path && !p.dev);
+  return shipped.map(([path, p]) => `==== ${path.replace('node_modules/', '')} ${p.version} ====\n\n${read(path, 'LICENSE')}`).join('\n');
+}
+
+const { page, more, css } = bundle();
+const version = createHash('sha256').update(page + more + css).digest('hex').slice(0, 16);
+const notice = '// Built from protocol/web/ui/src. The licences of the libraries are in licenses.txt.\n';
+const files = {
+  'index.html': read('src/index.html'),
+  // The styles travel in the script, so that they cannot come from a node of another version.
+  'page.js': `${notice}const BUILD=${JSON.stringify({ version, css })};\n${page}`,
+  'more.js': notice + more,
+  'licenses.txt': licenses(),
+  version,
+};
+mkdirSync(process.argv[2], { recursive: true });
+for (const [name, text] of Object.entries(files)) writeFileSync(join(process.argv[2], name), text);

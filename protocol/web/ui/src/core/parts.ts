@@ -1,0 +1,50 @@
+// The places in the shell that the second script fills.
+import { signal } from '@preact/signals';
+import type { ComponentType } from 'preact';
+import type { IconName } from '../kit/Icon';
+import type { Address, Email } from './types';
+
+/** A screen with an address of its own. Its title is shown above it as h1, so its own headings begin with h2. */
+export interface Screen {
+  id: string;
+  icon: IconName;
+  title: () => string;
+  View: ComponentType;
+  /** A number to show beside the link. It may read signals. */
+  count?: () => number;
+}
+
+/** What to write. An email comes whole, as from `loadEmail`. */
+export type Writing =
+  | { mode: 'new'; to?: Address[]; mailto?: string }
+  | { mode: 'reply' | 'replyAll' | 'forward' | 'draft'; email: Email };
+
+export interface Parts {
+  Settings: ComponentType;
+
+  /** Opens the composer. */
+  compose?: (writing: Writing) => void;
+  /** Stays mounted beside all screens once the user is known, also while they have to log in again. */
+  Composer?: ComponentType;
+  /** Stands above the body of every open message, and shows nothing if that is no invitation. */
+  Invitation?: ComponentType<{ email: Email }>;
+  /** At #/settings/<id>. */
+  settings: Screen[];
+  /** At #/<id>, with a link below the folders. */
+  screens: Screen[];
+}
+
+/** Undefined until the second script has come. */
+export const parts = signal<Parts>();
+
+/** Does something with the parts as soon as they are there. */
+export function withParts(use: (parts: Parts) => void) {
+  if (parts.peek()) return use(parts.peek()!);
+  const stop = parts.subscribe(loaded => {
+    if (!loaded) return;
+    stop();
+    use(loaded);
+  });
+}
+
+export const compose = (writing: Writing) => withParts(p => p.compose?.(writing));

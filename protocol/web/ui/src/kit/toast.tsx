@@ -1,0 +1,63 @@
+// Short news at the page's edge, which screen readers say too.
+import { signal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
+import { JmapError } from '../core/jmap';
+import { common, words } from '../core/words';
+import { Button, IconButton } from './Button';
+
+const causes = words({
+  forbidden: ['This is not allowed.', 'Thao tác này không được phép.'],
+  notFound: ['This is no longer there.', 'Mục này không còn nữa.'],
+  overQuota: ['There is no room left. Delete what you no longer need.', 'Đã hết dung lượng. Hãy xóa bớt những gì không cần nữa.'],
+  rateLimit: ['Too many at once. Try again later.', 'Bạn thao tác quá nhiều lần. Hãy thử lại sau.'],
+  tooLarge: ['This is too large.', 'Dung lượng vượt quá giới hạn.'],
+  other: ['That did not work.', 'Không thực hiện được.'],
+});
+
+interface Options {
+  action?: { label: string; run: () => unknown };
+  /** Exactly how long it stays; 0 for until it is closed. By default 8, and then for as long as the pointer or the focus is on it. */
+  seconds?: number;
+  error?: boolean;
+}
+
+const shown = signal<(Options & { text: ComponentChildren; close: () => void })[]>([]);
+const spoken = signal({ text: '' });
+
+/** Returns what closes it. */
+export function toast(text: ComponentChildren, options: Options = {}): () => void {
+  const close = () => void (shown.value = shown.peek().filter(other => other.close !== close));
+  const closeUnlessUsed = (): unknown => (document.querySelector('.toasts:is(:hover, :focus-within)') ? setTimeout(closeUnlessUsed, 2000) : close());
+  shown.value = [...shown.peek().filter(other => other.action || other.text !== text).slice(-4), { ...options, text, close }];
+  if (options.seconds === undefined) setTimeout(closeUnlessUsed, 8000);
+  if (options.seconds) setTimeout(close, options.seconds * 1000);
+  return close;
+}
+
+/** An error in the user's words. Any but a JmapError is taken to be in them already. */
+export function explain(error: unknown): string {
+  if (!(error instanceof JmapError)) return error instanceof Error ? error.message : causes.other;
+  const cause = causes[error.type as keyof typeof causes];
+  return cause && !error.problem.description ? cause : `${cause ?? causes.other} (${error.message})`;
+}
+
+/** Tells the user of an error: `work().catch(fail)`. */
+export function fail(error: unknown) {
+  if ((error as Error)?.name !== 'AbortError') toast(explain(error), { error: true });
+}
+
+/** Says something to screen readers only. */
+export const announce = (text: string) => void (spoken.value = { text });
+
+export const Toasts = () => (
+  <div class="toasts" role="status" aria-atomic="false">
+    {shown.value.map(({ text, action, error, close }) => (
+      <div key={close} class={error ? 'toast row error' : 'toast row'}>
+        <span class="grow">{text}</span>
+        {action && <Button kind="quiet" onClick={() => { close(); action.run(); }}>{action.label}</Button>}
+        <IconButton icon="close" label={common.close} onClick={close} />
+      </div>
+    ))}
+    <span key={spoken.value} class="sr-only">{spoken.value.text}</span>
+  </div>
+);

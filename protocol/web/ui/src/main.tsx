@@ -1,0 +1,14 @@
+// The first script: what the first screen needs, in at most 60 KB compressed. Everything else is reached from more.ts.
+import './kit/tokens.css';
+import './kit/base.css';
+import { render } from 'preact';
+import { installStyles, loadParts } from './core/build';
+import { loadSession } from './core/jmap';
+import { listen } from './core/push';
+import { fail } from './kit/toast';
+import { App } from './shell/App';
+
+installStyles();
+render(<App />, document.getElementById('app')!);
+loadSession().then(listen, fail);
+loadParts();

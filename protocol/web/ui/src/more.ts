@@ -1,0 +1,35 @@
+// The second script: all that the first screen does not need.
+import './main';
+import type { Parts } from './core/parts';
+
+// Reading, and the frame of the settings.
+import { generalSettings } from './settings/General';
+import { Settings } from './settings/Settings';
+
+// Writing.
+
+// Rules.
+
+// The account.
+
+export const parts: Parts = {
+  // Reading.
+  Settings,
+
+  // Writing.
+
+  settings: [
+    generalSettings,
+
+    // Writing.
+
+    // Rules.
+
+    // The account.
+  ],
+  screens: [
+    // Rules.
+
+    // Writing.
+  ],
+};

@@ -1,0 +1,25 @@
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import type { Screen } from '../core/parts';
+
+export function useTitle(title: string) {
+  useEffect(() => void (document.title = `${title} – Quorumail`), [title]);
+}
+
+/** The ref for a heading that takes the focus when it appears, so that a screen reader says where the user has come to. */
+export function useArrival() {
+  const heading = useRef<HTMLHeadingElement>(null);
+  useLayoutEffect(() => {
+    if (!document.activeElement?.matches('input:not([type=checkbox]), textarea, [contenteditable]')) heading.current?.focus({ preventScroll: true });
+  }, []);
+  return heading;
+}
+
+export function ScreenView({ screen }: { screen: Screen }) {
+  useTitle(screen.title());
+  return (
+    <div class="screen">
+      <h1 ref={useArrival()} tabIndex={-1}>{screen.title()}</h1>
+      <div class="stack"><screen.View /></div>
+    </div>
+  );
+}

@@ -1,0 +1,77 @@
+package ui
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	_ "embed"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+)
+
+var (
+	//go:embed dist/index.html
+	index string
+	//go:embed dist/page.js
+	firstScript string
+	//go:embed dist/more.js
+	secondScript string
+	//go:embed dist/licenses.txt
+	licenses string
+	//go:embed dist/version
+	version string
+)
+
+// Version names this build of the page: a hash of its scripts and styles.
+func Version() string { return version }
+
+// Handler serves the page's files. It belongs at the root of a site.
+func Handler() http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("GET /{$}", serveFile("text/html", index))
+	mux.Handle("GET /page.js", serveFile("text/javascript", firstScript))
+	mux.Handle("GET /more.js", serveFile("text/javascript", secondScript))
+	mux.Handle("GET /licenses.txt", serveFile("text/plain", licenses))
+	mux.Handle("GET /version", serveFile("text/plain", version))
+	return mux
+}
+
+func serveFile(mediaType, text string) http.HandlerFunc {
+	tag := fmt.Sprintf(`W/"%.8x"`, sha256.Sum256([]byte(text)))
+	compressed := sync.OnceValue(func() []byte { return compress(text) })
+	return func(w http.ResponseWriter, r *http.Request) {
+		h := w.Header()
+		switch r.URL.Query().Get("v") {
+		case "":
+			h.Set("Cache-Control", "no-cache")
+		case version:
+			h.Set("Cache-Control", "max-age=31536000, immutable")
+		default:
+			h.Set("Cache-Control", "no-store")
+			http.Error(w, "this node has another version of the page: load it again", http.StatusConflict)
+			return
+		}
+		h.Set("Content-Type", mediaType+"; charset=utf-8")
+		h.Set("ETag", tag)
+		h.Add("Vary", "Accept-Encoding")
+		var content io.ReadSeeker = strings.NewReader(text)
+		if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
+			h.Set("Content-Encoding", "gzip")
+			content = bytes.NewReader(compressed())
+		}
+		http.ServeContent(w, r, "", time.Time{}, content)
+	}
+}
+
+// compress cannot fail: the level is valid, and it writes to memory.
+func compress(text string) []byte {
+	var b bytes.Buffer
+	z, _ := gzip.NewWriterLevel(&b, gzip.BestCompression)
+	_, _ = io.WriteString(z, text)
+	_ = z.Close()
+	return b.Bytes()
+}
