@@ -49,6 +49,16 @@ func isDue(dueUnixMs int64, now time.Time) bool {
 	return !due.After(now) || due.After(now.Add(maxDueAhead))
 }
 
+// heldBySender tells an entry that is due in days because its sender wants that (RFC 4865) from one of a wrong clock: replicated time, which no
+// clock can set, has not reached its release either.
+func heldBySender(v *state.View, e *storepb.QueueEntry, now time.Time) bool {
+	if e.DueUnixMs <= now.UnixMilli() {
+		return false
+	}
+	cr, err := v.Cluster()
+	return err != nil || cr.TicksMs < e.SinceTick
+}
+
 // fillActiveQueue takes in what the state told of, and what has become due or has room since.
 func (m *Manager) fillActiveQueue() {
 	hints, accounts, missed := m.drainHints()
@@ -86,7 +96,7 @@ func (m *Manager) reread(v *state.View, p entryID, told bool, now time.Time) {
 		m.active.removeIdle(p)
 		return
 	}
-	due := isDue(e.DueUnixMs, now)
+	due := isDue(e.DueUnixMs, now) && !heldBySender(v, e, now)
 	late := told && store.Notice(e.Notice) == store.NoticeDelayed // its sender hears of it at once, not at the next attempt
 	if !due && !late {
 		m.active.removeIdle(p)

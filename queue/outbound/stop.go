@@ -122,7 +122,7 @@ func (l *Limiter) holdQueued(ctx context.Context, id store.AccountID) error {
 	var failed error
 	v := l.Store.View()
 	err := v.QueueEntries(0, 0, func(e *storepb.QueueEntry) bool {
-		if store.Queue(e.Queue) != store.QueueRemote || e.Held || e.Attempting || e.Notice != 0 {
+		if !passedChecks(e) || e.Held || e.Attempting || e.Notice != 0 {
 			return true
 		}
 		if m.GetId() != e.Message {
@@ -135,6 +135,11 @@ func (l *Limiter) holdQueued(ctx context.Context, id store.AccountID) error {
 	})
 	v.Close()
 	return errors.Join(err, failed, queue.Act(ctx, l.Store, refs, store.ActionHold, "checks", Reason))
+}
+
+// passedChecks tells whether an entry can leave without meeting the stop, as one can that its sender has set to go out later.
+func passedChecks(e *storepb.QueueEntry) bool {
+	return store.Queue(e.Queue) == store.QueueRemote || store.Queue(e.Queue) == store.QueueIn && e.Judged
 }
 
 // forgetAfter is how long the memo of a resumed account stays: longer than the counts from before its stop.

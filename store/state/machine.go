@@ -384,6 +384,8 @@ func (b *batch) queueOperation(c *storepb.Command) (*storepb.Result, error) {
 		return b.queuePlace(op.QueuePlace)
 	case *storepb.Command_QueueAdmin:
 		return b.queueAdmin(op.QueueAdmin)
+	case *storepb.Command_QueueRecall:
+		return b.queueRecall(op.QueueRecall)
 	case *storepb.Command_QueueHandOver:
 		return b.queueHandOver(op.QueueHandOver)
 	case *storepb.Command_PutRule:

@@ -66,6 +66,8 @@ func checkMessage(op *storepb.AddMessage) *storepb.Result {
 		return refuse(store.ErrInvalid, "a message without a proper body or envelope")
 	case len(op.Targets)+len(op.Queued) == 0:
 		return refuse(store.ErrInvalid, "a message for nobody")
+	case op.HoldMs != 0 && !validHold(op):
+		return refuse(store.ErrInvalid, "a message that is held for too long, or not for all of its recipients")
 	case len(op.ImportKey) > 0 && !validImport(op):
 		return refuse(store.ErrInvalid, "a message from another server that is not for one mailbox")
 	}

@@ -25,6 +25,7 @@ func (q *queueChange) newQueued(op *storepb.AddMessage, email uint64, entries []
 	if b.cmd.Version >= 4 {
 		m.ResendKey, m.Repeated = op.ResendKey, repeated
 	}
+	holdFor(m, op.HoldMs)
 	if len(op.Ends) > 0 && op.Ends[0].Moved { // it is that message, with what the checks added: it has waited as long
 		before, err := q.message(op.Ends[0].GetRef().GetMessage())
 		if err != nil {
@@ -52,6 +53,7 @@ func (b *batch) addEntry(cr *storepb.ClusterRecord, m *storepb.QueueMessage, giv
 	e.Message, e.Number, e.Owner, e.Epoch = m.Id, m.LastNumber, b.cmd.Server, 1
 	e.SinceTick, e.SinceUnixMs = m.ReceivedTick, m.ReceivedUnixMs
 	e.DueUnixMs = max(e.DueUnixMs, b.cmd.TimeUnixMs)
+	awaitRelease(cr, m, e)
 	e.Attempts, e.Attempting = 0, false
 	return b.putEntry(cr, m, nil, e)
 }

@@ -102,5 +102,8 @@ func (q *queueChange) admin(e *storepb.QueueEntry, op *storepb.QueueAdmin, act a
 			return q.removeEntry(e)
 		}
 	}
-	return q.change(e, func(e *storepb.QueueEntry) { act.do(q.b, op, e) })
+	return q.change(e, func(e *storepb.QueueEntry) {
+		act.do(q.b, op, e)
+		awaitRelease(q.cr, m, e)
+	})
 }

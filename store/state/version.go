@@ -70,6 +70,8 @@ func Needs(c *storepb.Command) uint32 {
 			return 6
 		}
 		return 2
+	case *storepb.Command_QueueRecall:
+		return 7
 	case *storepb.Command_Expunge:
 		if op.Expunge.MaildropLock != 0 {
 			return 5
@@ -88,7 +90,7 @@ func Needs(c *storepb.Command) uint32 {
 }
 
 func ofVersion7(op *storepb.AddMessage) bool {
-	return op.UploadedBy != 0
+	return op.UploadedBy != 0 || op.HoldMs != 0
 }
 
 func ofVersion6(op *storepb.AddMessage) bool {

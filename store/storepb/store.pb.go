@@ -82,6 +82,7 @@ type Command struct {
 	//	*Command_ForgetImports
 	//	*Command_AppendMessages
 	//	*Command_ChangeMemos
+	//	*Command_QueueRecall
 	Op            isCommand_Op `protobuf_oneof:"op"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -614,6 +615,15 @@ func (x *Command) GetChangeMemos() *ChangeMemos {
 	return nil
 }
 
+func (x *Command) GetQueueRecall() *QueueRecall {
+	if x != nil {
+		if x, ok := x.Op.(*Command_QueueRecall); ok {
+			return x.QueueRecall
+		}
+	}
+	return nil
+}
+
 type isCommand_Op interface {
 	isCommand_Op()
 }
@@ -817,6 +827,10 @@ type Command_ChangeMemos struct {
 	ChangeMemos *ChangeMemos `protobuf:"bytes,96,opt,name=change_memos,json=changeMemos,proto3,oneof"`
 }
 
+type Command_QueueRecall struct {
+	QueueRecall *QueueRecall `protobuf:"bytes,110,opt,name=queue_recall,json=queueRecall,proto3,oneof"` // version 7
+}
+
 func (*Command_AddMessage) isCommand_Op() {}
 
 func (*Command_StoreFlags) isCommand_Op() {}
@@ -914,6 +928,8 @@ func (*Command_ForgetImports) isCommand_Op() {}
 func (*Command_AppendMessages) isCommand_Op() {}
 
 func (*Command_ChangeMemos) isCommand_Op() {}
+
+func (*Command_QueueRecall) isCommand_Op() {}
 
 // Result is what Apply answers to the proposer; kept until lowest passes the command.
 type Result struct {
@@ -1404,6 +1420,7 @@ type AddMessage struct {
 	Memos []*MemoChange `protobuf:"bytes,12,rep,name=memos,proto3" json:"memos,omitempty"` // made if the message is taken and was not before; it is refused if one of them is
 	// version 7
 	UploadedBy    uint64 `protobuf:"varint,13,opt,name=uploaded_by,json=uploadedBy,proto3" json:"uploaded_by,omitempty"` // the body is a file that this account may use for a day; there is nothing but the body then
+	HoldMs        uint64 `protobuf:"varint,50,opt,name=hold_ms,json=holdMs,proto3" json:"hold_ms,omitempty"`             // RFC 4865: its queue entries are due this much later
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1525,6 +1542,13 @@ func (x *AddMessage) GetMemos() []*MemoChange {
 func (x *AddMessage) GetUploadedBy() uint64 {
 	if x != nil {
 		return x.UploadedBy
+	}
+	return 0
+}
+
+func (x *AddMessage) GetHoldMs() uint64 {
+	if x != nil {
+		return x.HoldMs
 	}
 	return 0
 }
@@ -2328,7 +2352,8 @@ type QueueMessage struct {
 	Open           uint32                 `protobuf:"varint,11,opt,name=open,proto3" json:"open,omitempty"`
 	LastNumber     uint32                 `protobuf:"varint,12,opt,name=last_number,json=lastNumber,proto3" json:"last_number,omitempty"`
 	Client         string                 `protobuf:"bytes,13,opt,name=client,proto3" json:"client,omitempty"`
-	Helo           string                 `protobuf:"bytes,14,opt,name=helo,proto3" json:"helo,omitempty"` // for checks that come later
+	Helo           string                 `protobuf:"bytes,14,opt,name=helo,proto3" json:"helo,omitempty"`                                           // for checks that come later
+	ReleaseUnixMs  int64                  `protobuf:"varint,50,opt,name=release_unix_ms,json=releaseUnixMs,proto3" json:"release_unix_ms,omitempty"` // version 7: until when its sender has it held; received_tick is that moment, too. 0: not at all
 	// version 4
 	ResendKey     []byte `protobuf:"bytes,15,opt,name=resend_key,json=resendKey,proto3" json:"resend_key,omitempty"` // as in AddMessage
 	Repeated      bool   `protobuf:"varint,16,opt,name=repeated,proto3" json:"repeated,omitempty"`                   // it was sent before, and goes only to those who do not have it
@@ -2462,6 +2487,13 @@ func (x *QueueMessage) GetHelo() string {
 		return x.Helo
 	}
 	return ""
+}
+
+func (x *QueueMessage) GetReleaseUnixMs() int64 {
+	if x != nil {
+		return x.ReleaseUnixMs
+	}
+	return 0
 }
 
 func (x *QueueMessage) GetResendKey() []byte {
@@ -6819,6 +6851,75 @@ func (x *ClusterRecord) GetMemoCursor() []byte {
 	return nil
 }
 
+// QueueRecall takes a message back for the account that sent it, if so many entries of the queue "in" still wait; memos change with it.
+type QueueRecall struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	QueueId       string                 `protobuf:"bytes,1,opt,name=queue_id,json=queueId,proto3" json:"queue_id,omitempty"`
+	Account       uint64                 `protobuf:"varint,2,opt,name=account,proto3" json:"account,omitempty"`
+	Entries       uint32                 `protobuf:"varint,3,opt,name=entries,proto3" json:"entries,omitempty"`
+	Memos         []*MemoChange          `protobuf:"bytes,4,rep,name=memos,proto3" json:"memos,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueueRecall) Reset() {
+	*x = QueueRecall{}
+	mi := &file_store_proto_msgTypes[83]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueueRecall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueueRecall) ProtoMessage() {}
+
+func (x *QueueRecall) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[83]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueueRecall.ProtoReflect.Descriptor instead.
+func (*QueueRecall) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{83}
+}
+
+func (x *QueueRecall) GetQueueId() string {
+	if x != nil {
+		return x.QueueId
+	}
+	return ""
+}
+
+func (x *QueueRecall) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
+	}
+	return 0
+}
+
+func (x *QueueRecall) GetEntries() uint32 {
+	if x != nil {
+		return x.Entries
+	}
+	return 0
+}
+
+func (x *QueueRecall) GetMemos() []*MemoChange {
+	if x != nil {
+		return x.Memos
+	}
+	return nil
+}
+
 type QueueCounts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	In            uint64                 `protobuf:"varint,1,opt,name=in,proto3" json:"in,omitempty"`
@@ -6831,7 +6932,7 @@ type QueueCounts struct {
 
 func (x *QueueCounts) Reset() {
 	*x = QueueCounts{}
-	mi := &file_store_proto_msgTypes[83]
+	mi := &file_store_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6843,7 +6944,7 @@ func (x *QueueCounts) String() string {
 func (*QueueCounts) ProtoMessage() {}
 
 func (x *QueueCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[83]
+	mi := &file_store_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6856,7 +6957,7 @@ func (x *QueueCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueCounts.ProtoReflect.Descriptor instead.
 func (*QueueCounts) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{83}
+	return file_store_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *QueueCounts) GetIn() uint64 {
@@ -6908,7 +7009,7 @@ type Rule struct {
 
 func (x *Rule) Reset() {
 	*x = Rule{}
-	mi := &file_store_proto_msgTypes[84]
+	mi := &file_store_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6920,7 +7021,7 @@ func (x *Rule) String() string {
 func (*Rule) ProtoMessage() {}
 
 func (x *Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[84]
+	mi := &file_store_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6933,7 +7034,7 @@ func (x *Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rule.ProtoReflect.Descriptor instead.
 func (*Rule) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{84}
+	return file_store_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Rule) GetId() string {
@@ -7037,7 +7138,7 @@ type DomainRoute struct {
 
 func (x *DomainRoute) Reset() {
 	*x = DomainRoute{}
-	mi := &file_store_proto_msgTypes[85]
+	mi := &file_store_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7049,7 +7150,7 @@ func (x *DomainRoute) String() string {
 func (*DomainRoute) ProtoMessage() {}
 
 func (x *DomainRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[85]
+	mi := &file_store_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7062,7 +7163,7 @@ func (x *DomainRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DomainRoute.ProtoReflect.Descriptor instead.
 func (*DomainRoute) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{85}
+	return file_store_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *DomainRoute) GetDomain() string {
@@ -7135,7 +7236,7 @@ type Resend struct {
 
 func (x *Resend) Reset() {
 	*x = Resend{}
-	mi := &file_store_proto_msgTypes[86]
+	mi := &file_store_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7147,7 +7248,7 @@ func (x *Resend) String() string {
 func (*Resend) ProtoMessage() {}
 
 func (x *Resend) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[86]
+	mi := &file_store_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7160,7 +7261,7 @@ func (x *Resend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resend.ProtoReflect.Descriptor instead.
 func (*Resend) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{86}
+	return file_store_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Resend) GetQueueId() string {
@@ -7221,7 +7322,7 @@ type TraceEvent struct {
 
 func (x *TraceEvent) Reset() {
 	*x = TraceEvent{}
-	mi := &file_store_proto_msgTypes[87]
+	mi := &file_store_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7233,7 +7334,7 @@ func (x *TraceEvent) String() string {
 func (*TraceEvent) ProtoMessage() {}
 
 func (x *TraceEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[87]
+	mi := &file_store_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7246,7 +7347,7 @@ func (x *TraceEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceEvent.ProtoReflect.Descriptor instead.
 func (*TraceEvent) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{87}
+	return file_store_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *TraceEvent) GetUnixMs() int64 {
@@ -7360,7 +7461,7 @@ type AuditEvent struct {
 
 func (x *AuditEvent) Reset() {
 	*x = AuditEvent{}
-	mi := &file_store_proto_msgTypes[88]
+	mi := &file_store_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7372,7 +7473,7 @@ func (x *AuditEvent) String() string {
 func (*AuditEvent) ProtoMessage() {}
 
 func (x *AuditEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[88]
+	mi := &file_store_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7385,7 +7486,7 @@ func (x *AuditEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEvent.ProtoReflect.Descriptor instead.
 func (*AuditEvent) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{88}
+	return file_store_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *AuditEvent) GetUnixMs() int64 {
@@ -7426,7 +7527,7 @@ type SweepHold struct {
 
 func (x *SweepHold) Reset() {
 	*x = SweepHold{}
-	mi := &file_store_proto_msgTypes[89]
+	mi := &file_store_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7438,7 +7539,7 @@ func (x *SweepHold) String() string {
 func (*SweepHold) ProtoMessage() {}
 
 func (x *SweepHold) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[89]
+	mi := &file_store_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7451,7 +7552,7 @@ func (x *SweepHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SweepHold.ProtoReflect.Descriptor instead.
 func (*SweepHold) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{89}
+	return file_store_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *SweepHold) GetId() []byte {
@@ -7481,7 +7582,7 @@ type Incarnation struct {
 
 func (x *Incarnation) Reset() {
 	*x = Incarnation{}
-	mi := &file_store_proto_msgTypes[90]
+	mi := &file_store_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7493,7 +7594,7 @@ func (x *Incarnation) String() string {
 func (*Incarnation) ProtoMessage() {}
 
 func (x *Incarnation) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[90]
+	mi := &file_store_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7506,7 +7607,7 @@ func (x *Incarnation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Incarnation.ProtoReflect.Descriptor instead.
 func (*Incarnation) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{90}
+	return file_store_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Incarnation) GetLowest() uint64 {
@@ -7548,7 +7649,7 @@ var File_store_proto protoreflect.FileDescriptor
 
 const file_store_proto_rawDesc = "" +
 	"\n" +
-	"\vstore.proto\x12\x0fquorumail.store\"\x89\x1b\n" +
+	"\vstore.proto\x12\x0fquorumail.store\"\xcc\x1b\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\rR\x05group\x12 \n" +
@@ -7619,7 +7720,8 @@ const file_store_proto_rawDesc = "" +
 	"\x10furnish_accounts\x18X \x01(\v2 .quorumail.store.FurnishAccountsH\x00R\x0ffurnishAccounts\x12G\n" +
 	"\x0eforget_imports\x18Z \x01(\v2\x1e.quorumail.store.ForgetImportsH\x00R\rforgetImports\x12J\n" +
 	"\x0fappend_messages\x18\\ \x01(\v2\x1f.quorumail.store.AppendMessagesH\x00R\x0eappendMessages\x12A\n" +
-	"\fchange_memos\x18` \x01(\v2\x1c.quorumail.store.ChangeMemosH\x00R\vchangeMemosB\x04\n" +
+	"\fchange_memos\x18` \x01(\v2\x1c.quorumail.store.ChangeMemosH\x00R\vchangeMemos\x12A\n" +
+	"\fqueue_recall\x18n \x01(\v2\x1c.quorumail.store.QueueRecallH\x00R\vqueueRecallB\x04\n" +
 	"\x02opJ\x04\b:\x10;R\x12retire_incarnation\"\xa0\x02\n" +
 	"\x06Result\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x16\n" +
@@ -7662,7 +7764,7 @@ const file_store_proto_rawDesc = "" +
 	"\x12internal_date_zone\x18\x06 \x01(\x05R\x10internalDateZone\x12#\n" +
 	"\renforce_quota\x18\a \x01(\bR\fenforceQuota\x12\x1c\n" +
 	"\trecipient\x18\b \x01(\tR\trecipient\x12\x16\n" +
-	"\x06reader\x18\t \x01(\x04R\x06reader\"\xa5\x04\n" +
+	"\x06reader\x18\t \x01(\x04R\x06reader\"\xbe\x04\n" +
 	"\n" +
 	"AddMessage\x12,\n" +
 	"\x04body\x18\x01 \x01(\v2\x18.quorumail.store.BodyRefR\x04body\x12\x18\n" +
@@ -7681,7 +7783,8 @@ const file_store_proto_rawDesc = "" +
 	"import_key\x18\v \x01(\fR\timportKey\x121\n" +
 	"\x05memos\x18\f \x03(\v2\x1b.quorumail.store.MemoChangeR\x05memos\x12\x1f\n" +
 	"\vuploaded_by\x18\r \x01(\x04R\n" +
-	"uploadedBy\"D\n" +
+	"uploadedBy\x12\x17\n" +
+	"\ahold_ms\x182 \x01(\x04R\x06holdMs\"D\n" +
 	"\vChangeMemos\x125\n" +
 	"\achanges\x18\x01 \x03(\v2\x1b.quorumail.store.MemoChangeR\achanges\"\xdb\x01\n" +
 	"\n" +
@@ -7766,7 +7869,7 @@ const file_store_proto_rawDesc = "" +
 	"postmaster\x12\x16\n" +
 	"\x06judged\x18\x1a \x01(\bR\x06judged\x12 \n" +
 	"\vquarantined\x18\x1b \x01(\bR\vquarantined\x12\x12\n" +
-	"\x04junk\x18\x1c \x01(\bR\x04junk\"\xec\x03\n" +
+	"\x04junk\x18\x1c \x01(\bR\x04junk\"\x94\x04\n" +
 	"\fQueueMessage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x19\n" +
 	"\bqueue_id\x18\x02 \x01(\tR\aqueueId\x12\x14\n" +
@@ -7784,7 +7887,8 @@ const file_store_proto_rawDesc = "" +
 	"\vlast_number\x18\f \x01(\rR\n" +
 	"lastNumber\x12\x16\n" +
 	"\x06client\x18\r \x01(\tR\x06client\x12\x12\n" +
-	"\x04helo\x18\x0e \x01(\tR\x04helo\x12\x1d\n" +
+	"\x04helo\x18\x0e \x01(\tR\x04helo\x12&\n" +
+	"\x0frelease_unix_ms\x182 \x01(\x03R\rreleaseUnixMs\x12\x1d\n" +
 	"\n" +
 	"resend_key\x18\x0f \x01(\fR\tresendKey\x12\x1a\n" +
 	"\brepeated\x18\x10 \x01(\bR\brepeated\"R\n" +
@@ -8131,7 +8235,12 @@ const file_store_proto_rawDesc = "" +
 	"\tfurnished\x18\x15 \x01(\x04R\tfurnished\x12#\n" +
 	"\rmemo_revision\x18\x16 \x01(\x04R\fmemoRevision\x12\x1f\n" +
 	"\vmemo_cursor\x18\x17 \x01(\fR\n" +
-	"memoCursor\"_\n" +
+	"memoCursor\"\x8f\x01\n" +
+	"\vQueueRecall\x12\x19\n" +
+	"\bqueue_id\x18\x01 \x01(\tR\aqueueId\x12\x18\n" +
+	"\aaccount\x18\x02 \x01(\x04R\aaccount\x12\x18\n" +
+	"\aentries\x18\x03 \x01(\rR\aentries\x121\n" +
+	"\x05memos\x18\x04 \x03(\v2\x1b.quorumail.store.MemoChangeR\x05memos\"_\n" +
 	"\vQueueCounts\x12\x0e\n" +
 	"\x02in\x18\x01 \x01(\x04R\x02in\x12\x14\n" +
 	"\x05local\x18\x02 \x01(\x04R\x05local\x12\x16\n" +
@@ -8216,7 +8325,7 @@ func file_store_proto_rawDescGZIP() []byte {
 	return file_store_proto_rawDescData
 }
 
-var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
+var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 92)
 var file_store_proto_goTypes = []any{
 	(*Command)(nil),          // 0: quorumail.store.Command
 	(*Result)(nil),           // 1: quorumail.store.Result
@@ -8301,14 +8410,15 @@ var file_store_proto_goTypes = []any{
 	(*LogPosition)(nil),      // 80: quorumail.store.LogPosition
 	(*ConfiguredServer)(nil), // 81: quorumail.store.ConfiguredServer
 	(*ClusterRecord)(nil),    // 82: quorumail.store.ClusterRecord
-	(*QueueCounts)(nil),      // 83: quorumail.store.QueueCounts
-	(*Rule)(nil),             // 84: quorumail.store.Rule
-	(*DomainRoute)(nil),      // 85: quorumail.store.DomainRoute
-	(*Resend)(nil),           // 86: quorumail.store.Resend
-	(*TraceEvent)(nil),       // 87: quorumail.store.TraceEvent
-	(*AuditEvent)(nil),       // 88: quorumail.store.AuditEvent
-	(*SweepHold)(nil),        // 89: quorumail.store.SweepHold
-	(*Incarnation)(nil),      // 90: quorumail.store.Incarnation
+	(*QueueRecall)(nil),      // 83: quorumail.store.QueueRecall
+	(*QueueCounts)(nil),      // 84: quorumail.store.QueueCounts
+	(*Rule)(nil),             // 85: quorumail.store.Rule
+	(*DomainRoute)(nil),      // 86: quorumail.store.DomainRoute
+	(*Resend)(nil),           // 87: quorumail.store.Resend
+	(*TraceEvent)(nil),       // 88: quorumail.store.TraceEvent
+	(*AuditEvent)(nil),       // 89: quorumail.store.AuditEvent
+	(*SweepHold)(nil),        // 90: quorumail.store.SweepHold
+	(*Incarnation)(nil),      // 91: quorumail.store.Incarnation
 }
 var file_store_proto_depIdxs = []int32{
 	6,  // 0: quorumail.store.Command.add_message:type_name -> quorumail.store.AddMessage
@@ -8360,51 +8470,53 @@ var file_store_proto_depIdxs = []int32{
 	30, // 46: quorumail.store.Command.forget_imports:type_name -> quorumail.store.ForgetImports
 	10, // 47: quorumail.store.Command.append_messages:type_name -> quorumail.store.AppendMessages
 	7,  // 48: quorumail.store.Command.change_memos:type_name -> quorumail.store.ChangeMemos
-	2,  // 49: quorumail.store.Result.placed:type_name -> quorumail.store.PlacedMessage
-	4,  // 50: quorumail.store.BodyRef.quorum:type_name -> quorumail.store.Ack
-	3,  // 51: quorumail.store.AddMessage.body:type_name -> quorumail.store.BodyRef
-	5,  // 52: quorumail.store.AddMessage.targets:type_name -> quorumail.store.Target
-	14, // 53: quorumail.store.AddMessage.queued:type_name -> quorumail.store.QueueEntry
-	12, // 54: quorumail.store.AddMessage.envelope:type_name -> quorumail.store.Envelope
-	13, // 55: quorumail.store.AddMessage.origin:type_name -> quorumail.store.Origin
-	17, // 56: quorumail.store.AddMessage.ends:type_name -> quorumail.store.QueueEnd
-	8,  // 57: quorumail.store.AddMessage.memos:type_name -> quorumail.store.MemoChange
-	8,  // 58: quorumail.store.ChangeMemos.changes:type_name -> quorumail.store.MemoChange
-	6,  // 59: quorumail.store.AppendMessages.messages:type_name -> quorumail.store.AddMessage
-	11, // 60: quorumail.store.AppendMessages.replaced:type_name -> quorumail.store.Replaced
-	12, // 61: quorumail.store.QueueMessage.envelope:type_name -> quorumail.store.Envelope
-	16, // 62: quorumail.store.QueueEnd.ref:type_name -> quorumail.store.QueueRef
-	16, // 63: quorumail.store.QueueAttempt.refs:type_name -> quorumail.store.QueueRef
-	20, // 64: quorumail.store.QueueOutcomes.outcomes:type_name -> quorumail.store.QueueOutcome
-	16, // 65: quorumail.store.QueueOutcome.ref:type_name -> quorumail.store.QueueRef
-	16, // 66: quorumail.store.QueueRoute.ref:type_name -> quorumail.store.QueueRef
-	5,  // 67: quorumail.store.QueueRoute.targets:type_name -> quorumail.store.Target
-	14, // 68: quorumail.store.QueueRoute.entries:type_name -> quorumail.store.QueueEntry
-	16, // 69: quorumail.store.QueuePlace.refs:type_name -> quorumail.store.QueueRef
-	16, // 70: quorumail.store.QueueAdmin.refs:type_name -> quorumail.store.QueueRef
-	16, // 71: quorumail.store.QueueHandOver.refs:type_name -> quorumail.store.QueueRef
-	84, // 72: quorumail.store.PutRule.rule:type_name -> quorumail.store.Rule
-	85, // 73: quorumail.store.PutRoute.route:type_name -> quorumail.store.DomainRoute
-	71, // 74: quorumail.store.LockMaildrop.dead:type_name -> quorumail.store.MaildropLock
-	43, // 75: quorumail.store.SetMetadata.annotations:type_name -> quorumail.store.Annotation
-	66, // 76: quorumail.store.PutDomain.domain:type_name -> quorumail.store.Domain
-	67, // 77: quorumail.store.PutAccount.account:type_name -> quorumail.store.Account
-	69, // 78: quorumail.store.PutAccount.credentials:type_name -> quorumail.store.Credential
-	69, // 79: quorumail.store.PutCredential.credential:type_name -> quorumail.store.Credential
-	70, // 80: quorumail.store.PutAlias.alias:type_name -> quorumail.store.Alias
-	77, // 81: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
-	77, // 82: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
-	77, // 83: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
-	81, // 84: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
-	89, // 85: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
-	83, // 86: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
-	13, // 87: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
-	2,  // 88: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
-	89, // [89:89] is the sub-list for method output_type
-	89, // [89:89] is the sub-list for method input_type
-	89, // [89:89] is the sub-list for extension type_name
-	89, // [89:89] is the sub-list for extension extendee
-	0,  // [0:89] is the sub-list for field type_name
+	83, // 49: quorumail.store.Command.queue_recall:type_name -> quorumail.store.QueueRecall
+	2,  // 50: quorumail.store.Result.placed:type_name -> quorumail.store.PlacedMessage
+	4,  // 51: quorumail.store.BodyRef.quorum:type_name -> quorumail.store.Ack
+	3,  // 52: quorumail.store.AddMessage.body:type_name -> quorumail.store.BodyRef
+	5,  // 53: quorumail.store.AddMessage.targets:type_name -> quorumail.store.Target
+	14, // 54: quorumail.store.AddMessage.queued:type_name -> quorumail.store.QueueEntry
+	12, // 55: quorumail.store.AddMessage.envelope:type_name -> quorumail.store.Envelope
+	13, // 56: quorumail.store.AddMessage.origin:type_name -> quorumail.store.Origin
+	17, // 57: quorumail.store.AddMessage.ends:type_name -> quorumail.store.QueueEnd
+	8,  // 58: quorumail.store.AddMessage.memos:type_name -> quorumail.store.MemoChange
+	8,  // 59: quorumail.store.ChangeMemos.changes:type_name -> quorumail.store.MemoChange
+	6,  // 60: quorumail.store.AppendMessages.messages:type_name -> quorumail.store.AddMessage
+	11, // 61: quorumail.store.AppendMessages.replaced:type_name -> quorumail.store.Replaced
+	12, // 62: quorumail.store.QueueMessage.envelope:type_name -> quorumail.store.Envelope
+	16, // 63: quorumail.store.QueueEnd.ref:type_name -> quorumail.store.QueueRef
+	16, // 64: quorumail.store.QueueAttempt.refs:type_name -> quorumail.store.QueueRef
+	20, // 65: quorumail.store.QueueOutcomes.outcomes:type_name -> quorumail.store.QueueOutcome
+	16, // 66: quorumail.store.QueueOutcome.ref:type_name -> quorumail.store.QueueRef
+	16, // 67: quorumail.store.QueueRoute.ref:type_name -> quorumail.store.QueueRef
+	5,  // 68: quorumail.store.QueueRoute.targets:type_name -> quorumail.store.Target
+	14, // 69: quorumail.store.QueueRoute.entries:type_name -> quorumail.store.QueueEntry
+	16, // 70: quorumail.store.QueuePlace.refs:type_name -> quorumail.store.QueueRef
+	16, // 71: quorumail.store.QueueAdmin.refs:type_name -> quorumail.store.QueueRef
+	16, // 72: quorumail.store.QueueHandOver.refs:type_name -> quorumail.store.QueueRef
+	85, // 73: quorumail.store.PutRule.rule:type_name -> quorumail.store.Rule
+	86, // 74: quorumail.store.PutRoute.route:type_name -> quorumail.store.DomainRoute
+	71, // 75: quorumail.store.LockMaildrop.dead:type_name -> quorumail.store.MaildropLock
+	43, // 76: quorumail.store.SetMetadata.annotations:type_name -> quorumail.store.Annotation
+	66, // 77: quorumail.store.PutDomain.domain:type_name -> quorumail.store.Domain
+	67, // 78: quorumail.store.PutAccount.account:type_name -> quorumail.store.Account
+	69, // 79: quorumail.store.PutAccount.credentials:type_name -> quorumail.store.Credential
+	69, // 80: quorumail.store.PutCredential.credential:type_name -> quorumail.store.Credential
+	70, // 81: quorumail.store.PutAlias.alias:type_name -> quorumail.store.Alias
+	77, // 82: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
+	77, // 83: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
+	77, // 84: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
+	81, // 85: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
+	90, // 86: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
+	84, // 87: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
+	8,  // 88: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
+	13, // 89: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
+	2,  // 90: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
+	91, // [91:91] is the sub-list for method output_type
+	91, // [91:91] is the sub-list for method input_type
+	91, // [91:91] is the sub-list for extension type_name
+	91, // [91:91] is the sub-list for extension extendee
+	0,  // [0:91] is the sub-list for field type_name
 }
 
 func init() { file_store_proto_init() }
@@ -8462,6 +8574,7 @@ func file_store_proto_init() {
 		(*Command_ForgetImports)(nil),
 		(*Command_AppendMessages)(nil),
 		(*Command_ChangeMemos)(nil),
+		(*Command_QueueRecall)(nil),
 	}
 	file_store_proto_msgTypes[8].OneofWrappers = []any{}
 	file_store_proto_msgTypes[61].OneofWrappers = []any{}
@@ -8471,7 +8584,7 @@ func file_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_store_proto_rawDesc), len(file_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   91,
+			NumMessages:   92,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
