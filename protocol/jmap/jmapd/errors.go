@@ -66,6 +66,16 @@ func AsSetError(err error) *jmap.SetError {
 	return nil
 }
 
+// Refused enters an error that is about one record among a result's refusals. Any other is returned.
+func Refused(refusals *map[string]*jmap.SetError, id string, err error) error {
+	refusal := AsSetError(err)
+	if refusal == nil {
+		return err
+	}
+	jmap.Put(refusals, id, refusal)
+	return nil
+}
+
 func (s *Server) methodError(err error) *jmap.MethodError {
 	if e, ok := errors.AsType[*jmap.MethodError](err); ok {
 		return e

@@ -94,9 +94,7 @@ func copyBlobs(ctx context.Context, c *Call, args *copyBlobsArgs) (_ jmap.Object
 	for _, id := range args.BlobIDs {
 		if newID, err := c.copyBlob(ctx, id); err == nil {
 			jmap.Put(&copied, id, newID)
-		} else if refusal := AsSetError(err); refusal != nil {
-			jmap.Put(&notCopied, id, refusal)
-		} else {
+		} else if err := Refused(&notCopied, id, err); err != nil {
 			return nil, err
 		}
 	}

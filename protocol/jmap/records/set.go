@@ -1,0 +1,194 @@
+package records
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// maxTries bounds how often a call begins anew because other clients of the account came in between.
+const maxTries = 20
+
+// Set is RFC 8620 §5.3. All that it does is one command.
+func (t *Type) Set(ctx context.Context, c *jmapd.Call, args *jmap.SetArgs) (res *jmap.SetResult, err error) {
+	for range maxTries {
+		if res, err = t.trySet(ctx, c, args); err == nil {
+			return res, nil
+		}
+		for creationID := range args.Create {
+			c.Created(creationID, "")
+		}
+		if !errors.Is(err, store.ErrConflict) {
+			break
+		}
+	}
+	return nil, err
+}
+
+// setter is one try of a /set.
+type setter struct {
+	*snapshot
+	tx  *Tx
+	res *jmap.SetResult
+}
+
+func (t *Type) trySet(ctx context.Context, c *jmapd.Call, args *jmap.SetArgs) (*jmap.SetResult, error) {
+	before, err := t.open(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	state := before.now.String()
+	if err := args.CheckState(state); err != nil {
+		return nil, err
+	}
+	s := &setter{snapshot: before, res: &jmap.SetResult{AccountID: args.AccountID, OldState: state, NewState: state}}
+	if s.tx, err = t.Begin(s.view, c.Account); err != nil {
+		return nil, err
+	}
+	if err := s.changeAll(ctx, args); err != nil {
+		return nil, err
+	}
+	memos, err := s.tx.Memos()
+	if memos == nil {
+		return s.res, err
+	}
+	done, err := c.Store.Propose(ctx, func(cmd *storepb.Command) {
+		cmd.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: memos}}
+	})
+	s.res.NewState = position{epoch: s.now.epoch, revision: done.GetId()}.String()
+	return s.res, err
+}
+
+func (s *setter) changeAll(ctx context.Context, args *jmap.SetArgs) error {
+	for _, name := range slices.Sorted(maps.Keys(args.Create)) {
+		if err := jmapd.Refused(&s.res.NotCreated, name, s.create(ctx, name, args.Create[name])); err != nil {
+			return err
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(args.Update)) {
+		id := s.call.Resolve(name)
+		if err := jmapd.Refused(&s.res.NotUpdated, id, s.update(ctx, id, args.Update[name])); err != nil {
+			return err
+		}
+	}
+	for _, name := range args.Destroy {
+		id := s.call.Resolve(name)
+		if err := jmapd.Refused(&s.res.NotDestroyed, id, s.destroy(ctx, id)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *setter) create(ctx context.Context, creationID string, raw json.RawMessage) error {
+	var record jmap.Object
+	if json.Unmarshal(raw, &record) != nil || record == nil {
+		return jmap.Refuse("invalidProperties", "a record is an object")
+	}
+	id := NewID()
+	added, err := s.save(ctx, id, nil, record)
+	if err == nil {
+		jmap.Put(&s.res.Created, creationID, added)
+		s.call.Created(creationID, id)
+	}
+	return err
+}
+
+func (s *setter) update(ctx context.Context, id string, patch jmap.Patch) error {
+	old, err := s.existing(id)
+	if err != nil {
+		return err
+	}
+	record := clone(old)
+	if err := patch.Apply(record); err != nil {
+		return err
+	}
+	added, err := s.save(ctx, id, old, record)
+	if err == nil {
+		jmap.Put(&s.res.Updated, id, added)
+	}
+	return err
+}
+
+func (s *setter) destroy(ctx context.Context, id string) error {
+	record, err := s.existing(id)
+	if err != nil {
+		return err
+	}
+	if find(s.given, id) != nil {
+		return jmap.Refuse("forbidden", "this record comes with the account")
+	}
+	if s.CheckDestroy != nil {
+		if err := s.CheckDestroy(ctx, s.call, record); err != nil {
+			return err
+		}
+	}
+	s.res.Destroyed = append(s.res.Destroyed, id)
+	return s.tx.Delete(id)
+}
+
+func (s *setter) existing(id string) (jmap.Object, error) {
+	if record, err := s.tx.Read(id); record != nil || err != nil {
+		return record, err
+	}
+	if record := find(s.given, id); record != nil {
+		return clone(record), nil
+	}
+	return nil, store.ErrNotFound
+}
+
+// save checks and stores what a client wants a record to be. It answers with the properties that are otherwise.
+func (s *setter) save(ctx context.Context, id string, old, wanted jmap.Object) (added jmap.Object, err error) {
+	if names := slices.DeleteFunc(differing(old, wanted), func(name string) bool { return s.maySet(name, old == nil) }); len(names) > 0 {
+		return nil, &jmap.SetError{Type: "invalidProperties", Description: "these properties do not exist, or cannot be set", Properties: names}
+	}
+	record := clone(wanted)
+	if record["id"] = id; s.Check != nil {
+		if err := s.Check(ctx, s.call, old, record); err != nil {
+			return nil, err
+		}
+	}
+	record = clone(record)
+	for _, name := range differing(wanted, record) {
+		if name == "id" || s.has(name) {
+			jmap.Put(&added, name, record[name])
+		}
+	}
+	if len(differing(old, record)) == 0 {
+		return added, nil
+	}
+	delete(record, "id")
+	return added, s.tx.Put(id, record)
+}
+
+func (t *Type) has(name string) bool {
+	return t.Properties == nil || slices.Contains(t.Properties, name)
+}
+
+func (t *Type) maySet(name string, isNew bool) bool {
+	return name != "id" && t.has(name) && !slices.Contains(t.ServerSet, name) && (isNew || !slices.Contains(t.Immutable, name))
+}
+
+// differing are the properties that two records do not share; one that is missing is null.
+func differing(a, b jmap.Object) []string {
+	names := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return reflect.DeepEqual(a[name], b[name]) })
+}
+
+// clone is a deep copy, with the types that reading JSON gives.
+func clone(record jmap.Object) (out jmap.Object) {
+	raw, err := jmap.Marshal(record)
+	if err = errors.Join(err, json.Unmarshal(raw, &out)); err != nil {
+		panic(err) // a Check has put something in that is no JSON
+	}
+	return out
+}

@@ -1,0 +1,72 @@
+package records
+
+import (
+	"cmp"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// Table is where the records of one type are kept.
+type Table struct {
+	Kind     string // of its memos
+	Max      int    // records of an account
+	MaxBytes int    // of one record as JSON; a little under state.MaxMemoBytes at most
+}
+
+// maxTableBytes bounds all records of an account in one table: a query has them in memory.
+const maxTableBytes = 16 << 20
+
+const (
+	keyHead      = "h" // its counts are of records, of their bytes, and of destroyed ones
+	keyRecord    = "r"
+	keyDestroyed = "x"
+	keyForgotten = "f"
+)
+
+// Read is a record with its "id"; nil if there is none.
+func (t *Table) Read(v *state.View, a store.AccountID, id string) (jmap.Object, error) {
+	m, err := v.Memo(a, t.Kind, []byte(keyRecord+id))
+	if m == nil {
+		return nil, err
+	}
+	return decode(id, m.Value)
+}
+
+// All are an account's records in the order of their ids.
+func (t *Table) All(v *state.View, a store.AccountID) (all []jmap.Object, err error) {
+	walked := v.EachMemo(a, t.Kind, []byte(keyRecord), func(key []byte, m *storepb.Memo) bool {
+		var record jmap.Object
+		record, err = decode(string(key[1:]), m.Value)
+		all = append(all, record)
+		return err == nil
+	})
+	return all, errors.Join(walked, err)
+}
+
+// Revision is another after each change of an account's records.
+func (t *Table) Revision(v *state.View, a store.AccountID) (uint64, error) {
+	head, err := v.Memo(a, t.Kind, []byte(keyHead))
+	return head.GetRevision(), err
+}
+
+func decode(id string, value []byte) (record jmap.Object, err error) {
+	_, n := binary.Uvarint(value)
+	if err := json.Unmarshal(value[max(n, 0):], &record); err != nil {
+		return nil, fmt.Errorf("read the record %s: %w", id, err)
+	}
+	record["id"] = id
+	return record, nil
+}
+
+// created is the revision at which the record of a memo came; 0 without a memo.
+func created(m *storepb.Memo) uint64 {
+	revision, _ := binary.Uvarint(m.GetValue())
+	return cmp.Or(revision, m.GetRevision())
+}

@@ -1,0 +1,115 @@
+package records
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/store/state"
+)
+
+// Type is a JMAP data type whose records lie in a Table. Get, Changes, Set, Query and QueryChanges fit jmapd.Handle. Every function may be nil.
+type Type struct {
+	Table
+	// Properties are all that a record can have besides "id"; nil: any. What else Check leaves in a record is kept and not shown.
+	Properties []string
+	// ServerSet cannot be given or changed by clients, Immutable only not changed.
+	ServerSet, Immutable []string
+
+	// Given are records that an account has without having made them, each with its "id". They can be updated, and not destroyed.
+	Given func(context.Context, *jmapd.Call) ([]jmap.Object, error)
+	// Check looks at a record before it is stored, and completes it; old is nil for a new one. It may run again, so it has no other effect. It
+	// refuses with a *jmap.SetError.
+	Check func(ctx context.Context, c *jmapd.Call, old, record jmap.Object) error
+	// CheckDestroy is the same for a record that is to go.
+	CheckDestroy func(ctx context.Context, c *jmapd.Call, record jmap.Object) error
+
+	// Condition makes the test of a filter's condition, as jmap.CompileFilter wants it.
+	Condition func(name string, value json.RawMessage) (func(jmap.Object) bool, error)
+	// SortKeys give the text by which records are ordered, for each property that they can be sorted by.
+	SortKeys map[string]func(jmap.Object) string
+}
+
+// snapshot is an account's records at one moment.
+type snapshot struct {
+	*Type
+	call  *jmapd.Call
+	view  *state.View
+	given []jmap.Object
+	now   position
+}
+
+func (t *Type) open(ctx context.Context, c *jmapd.Call) (s *snapshot, err error) {
+	s = &snapshot{Type: t, call: c, view: c.View()}
+	if t.Given != nil {
+		if s.given, err = t.Given(ctx, c); err != nil {
+			return nil, err
+		}
+	}
+	cluster, err := s.view.Cluster()
+	if err != nil {
+		return nil, err
+	}
+	// A cluster that was restored from a backup has a new id, and gives out revisions again that clients have seen.
+	s.now.epoch = jmap.Digest(cluster.ClusterId, s.given)
+	s.now.revision, err = t.Revision(s.view, c.Account)
+	return s, err
+}
+
+func find(list []jmap.Object, id any) jmap.Object {
+	if i := slices.IndexFunc(list, func(record jmap.Object) bool { return record["id"] == id }); i >= 0 {
+		return list[i]
+	}
+	return nil
+}
+
+// records are those of some ids, and perhaps more; nil: all.
+func (s *snapshot) records(ids []string) (list []jmap.Object, err error) {
+	if ids == nil {
+		if list, err = s.All(s.view, s.call.Account); err != nil {
+			return nil, err
+		}
+	}
+	for _, id := range ids {
+		if record, err := s.Read(s.view, s.call.Account, id); err != nil {
+			return nil, err
+		} else if record != nil {
+			list = append(list, record)
+		}
+	}
+	untouched := slices.DeleteFunc(slices.Clone(s.given), func(record jmap.Object) bool { return find(list, record["id"]) != nil })
+	return append(untouched, list...), nil
+}
+
+// State is that of the type in the call's account.
+func (t *Type) State(ctx context.Context, c *jmapd.Call) (string, error) {
+	s, err := t.open(ctx, c)
+	if err != nil {
+		return "", err
+	}
+	return s.now.String(), nil
+}
+
+// List is all records of the call's account, the given ones too.
+func (t *Type) List(ctx context.Context, c *jmapd.Call) ([]jmap.Object, error) {
+	s, err := t.open(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return s.records(nil)
+}
+
+// Get is RFC 8620 §5.1.
+func (t *Type) Get(ctx context.Context, c *jmapd.Call, args *jmap.GetArgs) (*jmap.GetResult, error) {
+	s, err := t.open(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	list, err := s.records(args.IDs)
+	if err != nil {
+		return nil, err
+	}
+	return args.Answer(s.now.String(), list, t.Properties)
+}
