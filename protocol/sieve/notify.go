@@ -1,0 +1,124 @@
+package sieve
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// RFC 5435 §3. The one method is mailto, which has no options (RFC 5436 §2.5).
+var notifyCommand = &definition{
+	needs: "enotify",
+	tags: slices.Concat(fccTags(), []parameter{
+		fromTag, {name: ":importance", takes: aString, valid: oneOf("1", "2", "3")}, {name: ":options", takes: aList}, {name: ":message", takes: aString},
+	}),
+	positional: []parameter{{name: "the destination", takes: aString, valid: readableBy(parseMailto)}},
+	check:      noteDestination,
+	do:         (*run).notify,
+}
+
+func (r *run) notify(n *node) {
+	notice, _ := parseMailto(n.text("the destination"))
+	if r.dropNotified(notice); len(notice.To)+len(notice.Cc) == 0 {
+		return
+	}
+	subject := subjectLine(r.firstField("Subject"))
+	notice.From, notice.Fcc = n.text(":from"), r.fcc(n)
+	notice.Importance, _ = strconv.Atoi(cmp.Or(n.text(":importance"), "2"))
+	notice.Subject = subjectLine(cmp.Or(n.text(":message"), notice.Subject, subject)) // RFC 5436 §2.7
+	notice.Body = plainText(cmp.Or(notice.Body, subjectLine(r.firstField("From"))+"\n"+subject+"\n"))
+	r.add(Action{Kind: Notify, Notice: notice})
+}
+
+// dropNotified sees to it that nobody hears twice of one message.
+func (r *run) dropNotified(notice *Notice) {
+	var notified []string
+	for _, a := range r.actions {
+		if a.Kind == Notify {
+			notified = slices.Concat(notified, a.Notice.To, a.Notice.Cc)
+		}
+	}
+	known := func(address string) bool {
+		if containsFold(notified, address) {
+			return true
+		}
+		notified = append(notified, address)
+		return false
+	}
+	notice.To, notice.Cc = slices.DeleteFunc(notice.To, known), slices.DeleteFunc(notice.Cc, known)
+	if len(notified) > maxNotified {
+		r.fail("more than %d recipients for one message", maxNotified)
+	}
+}
+
+// parseMailto reads recipients, subject and body from a URI (RFC 6068). Other header fields are passed over as unsafe (§4).
+func parseMailto(uri string) (*Notice, error) {
+	scheme, rest, _ := strings.Cut(uri, ":")
+	if !strings.EqualFold(scheme, "mailto") {
+		return nil, fmt.Errorf(`%.100q does not begin with "mailto:", the only method there is`, uri)
+	}
+	notice := &Notice{}
+	to, query, _ := strings.Cut(rest, "?")
+	for _, pair := range append([]string{"to=" + to}, strings.SplitN(query, "&", 100)...) {
+		name, escaped, _ := strings.Cut(pair, "=")
+		text, err := url.PathUnescape(escaped)
+		if err != nil {
+			return nil, err
+		}
+		switch strings.ToLower(name) {
+		case "to":
+			notice.To, err = appendAddresses(notice.To, text)
+		case "cc":
+			notice.Cc, err = appendAddresses(notice.Cc, text)
+		case "subject":
+			notice.Subject = text
+		case "body":
+			notice.Body = text
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	if count := len(notice.To) + len(notice.Cc); count == 0 || count > maxNotified {
+		return nil, fmt.Errorf("%.100q must have from 1 to %d recipients", uri, maxNotified)
+	}
+	return notice, nil
+}
+
+func appendAddresses(addresses []string, list string) ([]string, error) {
+	for s := range strings.SplitSeq(list, ",") {
+		if s == "" || len(addresses) > maxNotified {
+			continue
+		}
+		address, err := parseAddress(s)
+		if err != nil {
+			return nil, err
+		}
+		addresses = append(addresses, address)
+	}
+	return addresses, nil
+}
+
+func (r *run) validMethod(uri string) bool {
+	return r.spend(10, workPerStep) && readableBy(parseMailto)(uri) == nil
+}
+
+// RFC 5435 §4
+var validMethodTest = &definition{
+	needs:      "enotify",
+	positional: []parameter{{name: "the methods", takes: aList}},
+	holds:      func(r *run, n *node) bool { return all(n.list("the methods"), r.validMethod) },
+}
+
+// RFC 5435 §5; RFC 5436 §2.2: nobody knows whether the reader of a mailbox is online.
+var methodCapabilityTest = &definition{
+	needs:      "enotify",
+	tags:       matchTags,
+	positional: []parameter{{name: "the method", takes: aString}, {name: "the capability", takes: aString}, keyList},
+	holds: func(r *run, n *node) bool {
+		return r.validMethod(n.text("the method")) && strings.EqualFold(n.text("the capability"), "online") && r.match(n, "maybe")
+	},
+}
