@@ -20,6 +20,7 @@ import (
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/machine"
+	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/store"
@@ -49,6 +50,7 @@ type node struct {
 	rates     *sendRates
 	member    *member
 	mailflow  *mailflow
+	jmap      *jmapd.Server
 	texts     *textindex.Index // nil: searches read every message
 
 	certificate *certificate.Keeper // that mail clients see
@@ -170,6 +172,9 @@ func (n *node) run(ctx context.Context, j *joiner) (err error) {
 	parts.start(background, "gossip's ports", n.member.watchGossip)
 	parts.start(background, "counts", func(ctx context.Context) error { return n.rates.share(ctx, n.member) })
 	if err := n.mailflow.open(); err != nil {
+		return err
+	}
+	if err := n.openJMAP(); err != nil {
 		return err
 	}
 	n.assembled.Store(true)

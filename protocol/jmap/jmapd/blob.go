@@ -18,6 +18,9 @@ import (
 // OpenBlob reads a blob of Call.Account: an upload, a message or a decoded part. The id may be a creation id. store.ErrNotFound: there is none, or the
 // user may not read it. What is whole, and no part, is also an io.ReaderAt and an io.Seeker.
 func (c *Call) OpenBlob(ctx context.Context, id string) (io.ReadCloser, error) {
+	if err := ctx.Err(); err != nil { // one call may name thousands
+		return nil, err
+	}
 	id = c.Resolve(id)
 	blobID, ok := jmap.ParseBlobID(id)
 	if !ok {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -44,14 +45,23 @@ func (c *Call) MaxUploadBytes() int64 { return c.server.cfg.MaxUploadBytes() }
 
 // Upload makes a blob that the user can name for a day, at every node and in each of his accounts.
 func (c *Call) Upload(ctx context.Context, content io.Reader) (id string, sizeBytes int64, err error) {
+	return c.UploadFrom(ctx, func(w io.Writer) error {
+		_, err := io.Copy(w, content)
+		return err
+	})
+}
+
+// UploadFrom is Upload of what a function writes.
+func (c *Call) UploadFrom(ctx context.Context, write func(io.Writer) error) (id string, sizeBytes int64, err error) {
 	body, err := c.Store.NewBody()
 	if err != nil {
 		return "", 0, err
 	}
 	defer body.Abort() // of no effect once it was added
-	if sizeBytes, err = io.Copy(body, io.LimitReader(content, c.MaxUploadBytes()+1)); err != nil {
+	if err := write(boundedUpload{body, c.MaxUploadBytes()}); err != nil {
 		return "", 0, err
 	}
+	sizeBytes = body.Size()
 	if err := c.roomForUpload(sizeBytes); err != nil {
 		return "", 0, err
 	}
@@ -61,10 +71,19 @@ func (c *Call) Upload(ctx context.Context, content io.Reader) (id string, sizeBy
 	return jmap.BlobID{Email: res.GetId()}.String(), sizeBytes, err
 }
 
-func (c *Call) roomForUpload(sizeBytes int64) error {
-	if limit := c.MaxUploadBytes(); sizeBytes > limit {
-		return fmt.Errorf("a blob of more than %d bytes: %w", limit, store.ErrTooLarge)
+type boundedUpload struct {
+	body     *replica.Upload
+	maxBytes int64
+}
+
+func (b boundedUpload) Write(p []byte) (int, error) {
+	if b.body.Size()+int64(len(p)) > b.maxBytes {
+		return 0, fmt.Errorf("a blob of more than %d bytes: %w", b.maxBytes, store.ErrTooLarge)
 	}
+	return b.body.Write(p)
+}
+
+func (c *Call) roomForUpload(sizeBytes int64) error {
 	v := c.Store.View()
 	defer v.Close()
 	if fits, err := v.UploadFits(c.User.Account, sizeBytes); err != nil || fits {

@@ -1,0 +1,19 @@
+package node
+
+import (
+	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/protocol/jmap/blobs"
+	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/protocol/jmap/quota"
+)
+
+// openJMAP makes the server for JMAP of all data types.
+func (n *node) openJMAP() (err error) {
+	modules := []jmapd.Module{
+		blobs.Module(),
+		quota.Module(),
+	}
+	n.jmap, err = jmapd.New(jmapd.Config{Store: n.replica, Modules: modules, Metrics: n.figures.jmap, Logger: n.log,
+		MaxUploadBytes: func() int64 { return config.SMTPMaxMessageBytes.From(n.directory.Lookup) }})
+	return err
+}
