@@ -29,6 +29,8 @@ const (
 	Submissions
 	// LMTP takes mail from programs of this site, with one reply for each recipient (RFC 2033). It must not face strangers.
 	LMTP
+	// JMAP takes mail from users who have logged in elsewhere (RFC 8621 §7). It has no listener: see Server.Submit.
+	JMAP
 )
 
 // String is the mode's name in logs and metrics.
@@ -42,11 +44,13 @@ func (m Mode) String() string {
 		return "submissions"
 	case LMTP:
 		return "lmtp"
+	case JMAP:
+		return "jmap"
 	}
 	return fmt.Sprintf("mode %d", int(m))
 }
 
-func (m Mode) submits() bool { return m == Submission || m == Submissions }
+func (m Mode) submits() bool { return m == Submission || m == Submissions || m == JMAP }
 
 // Body takes a message's bytes while they arrive.
 type Body interface {
@@ -231,7 +235,7 @@ type Summarizer interface {
 
 func (c *Config) validate() error {
 	switch {
-	case c.Mode < MX || c.Mode > LMTP:
+	case c.Mode < MX || c.Mode > JMAP:
 		return fmt.Errorf("smtpd: mode %d: %w", c.Mode, store.ErrInvalid)
 	case c.Hostname == "":
 		return fmt.Errorf("smtpd: no host name: %w", store.ErrInvalid)

@@ -98,6 +98,7 @@ func (s *session) accept(t *transaction, body io.Reader) (*placement, error) {
 	if err != nil {
 		return nil, err
 	}
+	m.hold()
 	// RFC 5321 §4.4: Return-Path is the first line.
 	trace := s.trace(m)
 	m.top = trace.returnPath() + m.verdict + trace.received() + m.top
@@ -135,6 +136,9 @@ func (s *session) place(m *incoming, up Body, summary []byte) (*placement, error
 		sorted := s.sort(m)
 		msg.Targets, msg.Queued = sorted.targets, sorted.queued
 		p.sorter = *sorted
+	}
+	if err := m.record(msg); err != nil {
+		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(s.w.base, s.srv.cfg.Limits.Accept+time.Duration(m.size/acceptPace)*time.Second)
 	defer cancel()

@@ -25,6 +25,8 @@ type transaction struct {
 	recipients []recipient
 	carried    int // bytes that they add to the message's command. Invariant: at most maxCarriedBytes.
 	boxes      int // behind all recipients together. Invariant: at most state.MaxTargets.
+
+	direct *Request // what came without SMTP; else nil
 }
 
 func newTransaction(queueID string, opts *gosmtp.MailOptions) *transaction {

@@ -37,6 +37,7 @@ type incoming struct {
 
 	quarantined bool // it is held because it harms or deceives
 	unchecked   bool // it is held while a checker is away
+	passed      bool // it has passed the checks, and is in the queue "in" only until its release
 }
 
 // maxForeignHeadBytes is how much is looked at of a header that a user did not submit: it shall not take a stranger's connection over a megabyte.

@@ -16,14 +16,21 @@ import (
 
 // Rcpt implements go-smtp's Session: RCPT.
 func (s *session) Rcpt(name string, opts *gosmtp.RcptOptions) error {
-	err := s.recipient(name, s.w.path, opts)
-	s.srv.cfg.Metrics.Recipients.WithLabelValues(s.srv.cfg.Mode.String(), result(err)).Inc()
-	if err != nil {
-		s.w.log.Info("recipient refused", "msg", s.queueID(), "recipient", s.w.path, "err", err)
+	if err := s.addRecipient(name, s.w.path, opts); err != nil {
 		return replyTo(err)
 	}
 	s.w.instead("250 2.1.5 Recipient ok")
 	return nil
+}
+
+// addRecipient is recipient, counted and logged.
+func (s *session) addRecipient(name string, path smtp.Address, opts *gosmtp.RcptOptions) error {
+	err := s.recipient(name, path, opts)
+	s.srv.cfg.Metrics.Recipients.WithLabelValues(s.srv.cfg.Mode.String(), result(err)).Inc()
+	if err != nil {
+		s.w.log.Info("recipient refused", "msg", s.queueID(), "recipient", path, "err", err)
+	}
+	return err
 }
 
 func (s *session) recipient(name string, path smtp.Address, opts *gosmtp.RcptOptions) error {

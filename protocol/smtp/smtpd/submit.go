@@ -34,7 +34,7 @@ func (s *session) missing(m *incoming) string {
 // SMTPUTF8 may have UTF-8 in it, or it would need it from then on.
 func (s *session) trace(m *incoming) trace {
 	t := m.t
-	tr := trace{Helo: s.helo, Remote: s.w.remote, Hostname: s.srv.cfg.Hostname, Node: s.srv.cfg.Node, TLS: s.w.tls,
+	tr := trace{Helo: s.helo, Remote: s.w.remote, Hostname: s.srv.cfg.Hostname, Node: s.srv.cfg.Node, TLS: s.w.tls, HTTP: s.srv.cfg.Mode == JMAP,
 		LMTP: s.srv.cfg.Mode == LMTP, Plain: s.w.plainHelo, Authed: s.authed, UTF8: t.utf8, QueueID: t.queueID, From: t.from.Wire(m.utf8), Date: m.now}
 	if len(t.recipients) == 1 {
 		tr.For = t.recipients[0].address.Wire(m.utf8)

@@ -16,6 +16,7 @@ type trace struct {
 	Node     string
 	TLS      *tls.ConnectionState
 	LMTP     bool
+	HTTP     bool
 	Plain    bool // HELO, not EHLO
 	Authed   bool
 	UTF8     bool
@@ -52,6 +53,8 @@ func (t trace) received() string {
 func (t trace) protocol() string {
 	name := "ESMTP"
 	switch {
+	case t.HTTP:
+		return "HTTP"
 	case t.LMTP && t.UTF8:
 		name = "UTF8LMTP"
 	case t.LMTP:

@@ -1,0 +1,123 @@
+package smtpd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/netip"
+	"time"
+
+	gosmtp "github.com/emersion/go-smtp"
+
+	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// Request is a user's message that comes whole, by another protocol.
+type Request struct {
+	User    Identity
+	Remote  netip.Addr
+	From    smtp.Address
+	Options gosmtp.MailOptions
+	To      []Recipient // at least one
+	Content io.Reader
+	// Hold is for how long the message waits for all of its recipients, and can be recalled (RFC 4865).
+	Hold time.Duration
+	// Record is asked right before the message is proposed. Its memos are written in the same command, and they alone keep a repeated request from
+	// sending twice: the store's memory of messages that are sent again is not used.
+	Record func(Receipt) ([]*storepb.MemoChange, error)
+}
+
+// Recipient is what RCPT would say.
+type Recipient struct {
+	Address smtp.Address
+	Options gosmtp.RcptOptions
+}
+
+// Receipt says how a message is taken.
+type Receipt struct {
+	QueueID  string
+	Unrouted int     // its entries in the queue "in", while all of which it can be recalled
+	To       []Route // for each of Request.To
+}
+
+// Route is how the queues and the trace know a recipient.
+type Route struct {
+	Named string
+	Boxes []state.Recipient
+}
+
+// Refusal is why a Request was not taken, with the errors that MAIL, RCPT or DATA would have answered. One of its fields is set.
+type Refusal struct {
+	Sender     error
+	Recipients map[int]error // by their places in Request.To
+	Content    error
+}
+
+// Reply is the answer that an SMTP client gets for an error.
+func Reply(err error) *gosmtp.SMTPError { return replyTo(err) }
+
+// Counts are the limits that hold now.
+func (s *Server) Counts() Counts { return s.cfg.counts() }
+
+// Submit takes a message through the steps of an SMTP submission, for all of its recipients or for none. Nil: it is durable.
+func (s *Server) Submit(ctx context.Context, r *Request) *Refusal {
+	t := newTransaction(newQueueID(s.cfg.Now()), &r.Options)
+	t.direct, t.utf8 = r, true // whether it needs SMTPUTF8 is found out from the message
+	log := s.cfg.Logger.With("pkg", "smtpd", "mode", s.cfg.Mode.String())
+	in := &session{srv: s, w: &wire{base: ctx, log: log, remote: r.Remote, counts: s.cfg.counts()}, helo: literal(r.Remote), who: r.User, authed: true}
+	if err := in.sender(t, r.From); err != nil {
+		return &Refusal{Sender: err}
+	}
+	in.mail = t
+	refused := map[int]error{}
+	for i, to := range r.To {
+		if err := in.addRecipient("", to.Address, &to.Options); err != nil {
+			if refused[i] = err; len(refused) >= in.w.counts.Errors {
+				break
+			}
+		}
+	}
+	if len(refused) > 0 {
+		return &Refusal{Recipients: refused}
+	}
+	placed, err := in.accept(t, r.Content)
+	if err == nil {
+		err = placed.whole()
+	}
+	if in.note(t, placed, err); err != nil {
+		return &Refusal{Content: err}
+	}
+	return nil
+}
+
+// hold has a judged message sorted at its release, so that it meets the directory, the quotas and the recipients' rules as they are then.
+func (m *incoming) hold() {
+	if r := m.t.direct; r != nil && r.Hold > 0 {
+		m.passed, m.later = !m.later, true
+	}
+}
+
+// record adds to a message's command what its Request asks for.
+func (m *incoming) record(msg *storepb.AddMessage) (err error) {
+	r := m.t.direct
+	if r == nil {
+		return nil
+	}
+	receipt := Receipt{QueueID: m.t.queueID}
+	if m.later {
+		receipt.Unrouted = len(msg.Queued)
+	}
+	if m.passed {
+		for _, e := range msg.Queued {
+			e.Judged, e.Reason = true, fmt.Sprintf("its sender has it held until %s", m.now.Add(r.Hold).Format(time.RFC3339))
+		}
+	}
+	for _, to := range m.t.recipients {
+		receipt.To = append(receipt.To, Route{to.named(), to.boxes})
+	}
+	msg.ResendKey, msg.HoldMs = nil, uint64(r.Hold.Milliseconds())
+	msg.Memos, err = r.Record(receipt)
+	return err
+}
