@@ -111,6 +111,7 @@ imap = "%[2]s:1143"
 imaps = "%[2]s:1993"
 pop3 = "%[2]s:1110"
 pop3s = "%[2]s:1995"
+https = "%[2]s:1443"
 admin = "%[2]s:7402"
 [tls]
 cert = %[3]q
@@ -132,6 +133,7 @@ min_free_disk = "16MiB"
 		"IMAPS":                  func() ([]byte, error) { return shownCertificate(ip + ":1993") },
 		"submissions":            func() ([]byte, error) { return shownCertificate(ip + ":2465") },
 		"STARTTLS at IMAP":       func() ([]byte, error) { return shownCertificate(ip+":1143", "a STARTTLS") },
+		"HTTPS":                  func() ([]byte, error) { return shownCertificate(ip + ":1443") },
 		"POP3S":                  func() ([]byte, error) { return shownCertificate(ip + ":1995") },
 		"STLS at POP3":           func() ([]byte, error) { return shownCertificate(ip+":1110", "STLS") },
 		"STARTTLS at submission": func() ([]byte, error) { return shownCertificate(ip+":2587", "EHLO test", "STARTTLS") },

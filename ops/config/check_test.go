@@ -23,7 +23,7 @@ import (
 func freePorts(t *testing.T) string {
 	t.Helper()
 	b := "[cluster]\n"
-	for i, key := range []string{"listen", "gossip_listen", "smtp", "submission", "submissions", "imap", "imaps", "pop3", "pop3s", "admin"} {
+	for i, key := range []string{"listen", "gossip_listen", "smtp", "submission", "submissions", "imap", "imaps", "pop3", "pop3s", "https", "admin"} {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)

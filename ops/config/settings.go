@@ -155,6 +155,7 @@ func Settings() []Setting {
 		AuthRememberLogins.Setting, AuthFreeFailures.Setting, AuthMaxDelay.Setting,
 		DeliveryQuotaGrace.Setting, DeliverySRS.Setting, DeliveryMTASTS.Setting, DeliveryDANE.Setting, QueueMaxAge.Setting, QueuePerDestination.Setting, QueueRetrySteps.Setting, QueueWarnAfter.Setting, QueueAnswerWait.Setting, NoticeLanguages.Setting, NoticeLanguagesElsewhere.Setting, TraceKeepDays.Setting, DeliveryPlusSeparator.Setting,
 	}
+	all = append(all, webSettings()...)
 	all = append(all, spamSettings()...)
 	all = append(all, sendersSettings()...)
 	all = append(all, OutboundSpam.Setting, OutboundRecipients.Setting, OutboundBulkSenders.Setting)

@@ -32,6 +32,8 @@ func guide(d Description, dir string) string {
 	if more := len(d.Accounts) - 2; more > 0 {
 		fmt.Fprintf(&b, "    and %d more: u000@example.test and so on, all with the password %s\n", more, d.Accounts[2].Password)
 	}
+	fmt.Fprintf(&b, "\nThe mail page, from whichever node lives:  %s\n", d.Page)
+	b.WriteString("(The browser warns once: the certificate is the cluster's own.)\n")
 	// Both lines go to nodes that stay when the leader is killed.
 	send, read := leader, leader
 	if len(rest) > 0 {

@@ -30,6 +30,7 @@ type Node struct {
 	IMAPS       string `json:"imaps"`
 	POP3        string `json:"pop3"`
 	POP3S       string `json:"pop3s"`
+	HTTPS       string `json:"https"`
 	Admin       string `json:"admin"`
 	Metrics     string `json:"metrics"`
 }
@@ -47,6 +48,7 @@ type Description struct {
 	CA       string    `json:"ca"`     // path of the CA certificate
 	Bin      string    `json:"bin"`    // path of the binary
 	Config   string    `json:"config"` // path of node 1's configuration
+	Page     string    `json:"page"`   // URL of the mail page, which leads to whichever node lives
 }
 
 // layout is what dev.json remembers between runs.
@@ -57,6 +59,7 @@ type layout struct {
 	Accounts []Account `json:"accounts"` // made already
 	Formed   bool      `json:"formed"`   // the cluster is whole; from now on nodes only start
 	Greeted  bool      `json:"greeted"`  // the first messages are delivered
+	PagePort int       `json:"page_port"`
 }
 
 // placed is a node's fixed ports.
@@ -68,7 +71,7 @@ type placed struct {
 // cachePercent of the machine's memory is for the caches of all nodes together: they share one machine, as the nodes of a real cluster do not.
 const cachePercent = 20
 
-var portNames = []string{"cluster", "gossip", "smtp", "submission", "submissions", "lmtp", "imap", "imaps", "pop3", "pop3s", "admin", "metrics"}
+var portNames = []string{"cluster", "gossip", "smtp", "submission", "submissions", "lmtp", "imap", "imaps", "pop3", "pop3s", "https", "admin", "metrics"}
 
 func (l *layout) path() string                    { return filepath.Join(l.dir, "dev.json") }
 func (l *layout) nodeDir(name string) string      { return filepath.Join(l.dir, name) }
@@ -266,6 +269,7 @@ imap = %q
 imaps = %q
 pop3 = %q
 pop3s = %q
+https = %q
 admin = %q
 metrics = %q
 
@@ -273,7 +277,8 @@ metrics = %q
 min_free_disk = "256MiB"
 cache = "%d%%"
 `, p.Name, p.Name+".example.test", l.dataDir(p.Name), p.address("cluster"), p.address("cluster"), p.address("gossip"),
-		p.address("smtp"), p.address("submission"), p.address("submissions"), p.address("lmtp"), p.address("imap"), p.address("imaps"), p.address("pop3"), p.address("pop3s"), p.address("admin"), p.address("metrics"),
+		p.address("smtp"), p.address("submission"), p.address("submissions"), p.address("lmtp"), p.address("imap"), p.address("imaps"), p.address("pop3"), p.address("pop3s"),
+		p.address("https"), p.address("admin"), p.address("metrics"),
 		max(1, cachePercent/len(l.Nodes)))
 	if err := os.WriteFile(l.configPath(p.Name), []byte(text+also), 0o600); err != nil {
 		return fmt.Errorf("write the configuration of node %s: %w", p.Name, err)

@@ -90,6 +90,11 @@ func (l *layout) run(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
+	var stopPage func()
+	if d.Page, stopPage, err = l.servePage(d.Nodes); err != nil {
+		return err
+	}
+	defer stopPage()
 	if o.JSON {
 		if err := json.NewEncoder(o.Out).Encode(d); err != nil {
 			return fmt.Errorf("print the description: %w", err)
@@ -177,7 +182,7 @@ func (l *layout) describe(ctx context.Context, bin string) (Description, error) 
 		}
 		d.Nodes = append(d.Nodes, Node{Name: n.Name, PID: l.pid(n.Name), Leader: st.Leader == n.Name, SMTP: st.Listeners["smtp"], Submission: st.Listeners["submission"],
 			Submissions: st.Listeners["submissions"], LMTP: st.Listeners["lmtp"], IMAP: st.Listeners["imap"], IMAPS: st.Listeners["imaps"], POP3: st.Listeners["pop3"],
-			POP3S: st.Listeners["pop3s"], Admin: st.Listeners["admin"], Metrics: st.Listeners["metrics"]})
+			POP3S: st.Listeners["pop3s"], HTTPS: st.Listeners["https"], Admin: st.Listeners["admin"], Metrics: st.Listeners["metrics"]})
 	}
 	return d, nil
 }

@@ -149,6 +149,11 @@ func (d *Directory) setAccount(ctx context.Context, address string, c AccountCha
 	if err != nil {
 		return err
 	}
+	if a.GetSuspended() {
+		if err := d.dropSessions(ctx, a); err != nil {
+			return err
+		}
+	}
 	if err := c.apply(a); err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -21,13 +22,25 @@ type Identity struct {
 // store.ErrUnavailable, with store.ErrTooMany where failures have to be waited for. Their text names account and reason for the log; the client must not learn it. An
 // unknown address takes as long as a wrong password.
 func (d *Directory) Authenticate(ctx context.Context, from Origin, user, password string) (Identity, error) {
+	return d.authenticate(ctx, from, user, password, (*login).admitProgram)
+}
+
+// admission decides about a login whose password was that of a credential.
+type admission func(*login, *storepb.Credential) (Identity, error)
+
+func (d *Directory) authenticate(ctx context.Context, from Origin, user, password string, admit admission) (Identity, error) {
 	name := canonicalUser(user)
-	return d.attempt(from, name, password, func() (Identity, error) { return d.check(ctx, name, password) })
+	return d.attempt(from, name, password, func() (Identity, error) { return d.check(ctx, name, password, admit) })
 }
 
 // attempt checks a login, unless tries are too frequent, and counts how it went. The password is "" where only the client knows it.
 func (d *Directory) attempt(from Origin, name, password string, check func() (Identity, error)) (Identity, error) {
-	attempt, wait := d.secrets.throttle.Try(from.Remote, name, password)
+	return d.attemptAs(name, from, name, password, check)
+}
+
+// attemptAs is attempt with the name under which the throttle counts.
+func (d *Directory) attemptAs(counted string, from Origin, name, password string, check func() (Identity, error)) (Identity, error) {
+	attempt, wait := d.secrets.throttle.Try(from.Remote, counted, password)
 	if wait > 0 {
 		d.cfg.Metrics.Logins.WithLabelValues("slowed").Inc()
 		return Identity{}, d.hold(from, name, wait)
@@ -38,7 +51,11 @@ func (d *Directory) attempt(from Origin, name, password string, check func() (Id
 		attempt.Succeeded()
 		d.cfg.Metrics.Logins.WithLabelValues("accepted").Inc()
 	case errors.Is(err, store.ErrDenied):
-		attempt.Failed()
+		if errors.Is(err, needsAppPassword) {
+			attempt.Cancelled() // a phone that still has the right password must not lock its owner out
+		} else {
+			attempt.Failed()
+		}
 		d.cfg.Metrics.Logins.WithLabelValues("denied").Inc()
 		err = d.refuse(from, name, err)
 	default:
@@ -50,8 +67,9 @@ func (d *Directory) attempt(from Origin, name, password string, check func() (Id
 
 // login is what a check needs of the state.
 type login struct {
-	account     *storepb.Account
-	credentials []*storepb.Credential
+	account      *storepb.Account
+	credentials  []*storepb.Credential
+	secondFactor bool
 }
 
 // credential finds one by its id; nil: there is none.
@@ -64,7 +82,7 @@ func (l *login) credential(id string) *storepb.Credential {
 	return nil
 }
 
-func (d *Directory) check(ctx context.Context, address, password string) (Identity, error) {
+func (d *Directory) check(ctx context.Context, address, password string, admit admission) (Identity, error) {
 	l, err := d.lookUp(ctx, address)
 	if err != nil {
 		return Identity{}, err
@@ -82,6 +100,14 @@ func (d *Directory) check(ctx context.Context, address, password string) (Identi
 		return Identity{}, d.notAnAccount(address)
 	case used == nil:
 		return Identity{}, wrongPassword
+	}
+	return admit(l, used)
+}
+
+// admitProgram is the admission of protocols that cannot ask for a second factor.
+func (l *login) admitProgram(used *storepb.Credential) (Identity, error) {
+	if l.secondFactor && used.GetKind() != kindApp {
+		return Identity{}, needsAppPassword
 	}
 	return l.identity(used)
 }
@@ -110,8 +136,9 @@ func (d *Directory) lookUp(ctx context.Context, address string) (*login, error) 
 		if err != nil {
 			return none(err)
 		}
-		l = &login{a, creds}
-		return nil
+		l = &login{account: a, credentials: creds}
+		l.secondFactor, err = access.HasSecondFactor(v, store.AccountID(a.GetId()))
+		return err
 	})
 	return l, err
 }

@@ -11,6 +11,9 @@
 //
 // A login by SCRAM takes two reads behind a barrier, one for the salt and one for the keys, and no Argon2 (scram.go).
 //
+// With a second factor (package access), every protocol but the mail page takes app passwords alone. That is decided after the password was checked, so
+// it holds for SCRAM and for remembered passwords alike.
+//
 // Changes are one command each, durable on a majority and applied on this node when the method returns. Everything that a command says is
 // checked here first, for clear errors, and once more, with the truth of that moment, when it is applied. Quotas and the cluster's
 // default for them are decided there alone; Room only foretells it.

@@ -31,6 +31,10 @@ const (
 	isSuspended   denied = "the account is suspended"
 	noAccount     denied = "there is no such account"
 	onlyAlias     denied = "it is an alias or a group, and only accounts can log in"
+
+	needsAppPassword denied = "the account has a second factor, so programs need an app password"
+	needsOwnPassword denied = "the mail page takes the account's own password, not an app password"
+	wrongCode        denied = "the right password, but a wrong second factor"
 )
 
 // Error implements error.

@@ -94,7 +94,7 @@ func (d *Directory) FinishSCRAM(ctx context.Context, from Origin, user string, p
 		keys := l.keys()
 		for _, k := range keys {
 			if proves(k.SCRAM) {
-				return l.identity(k.of)
+				return l.admitProgram(k.of)
 			}
 		}
 		switch {

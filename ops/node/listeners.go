@@ -24,6 +24,7 @@ func (n *node) clientListeners() []clientListener {
 		{name: "imaps", server: n.imapServer, tlsFirst: true},
 		{name: "pop3", server: n.pop3Server, dispensable: ":110"},
 		{name: "pop3s", server: n.pop3Server, tlsFirst: true, dispensable: ":995"},
+		{name: "https", server: n.httpsServer, dispensable: ":443", openWhile: n.readiness.servesReaders},
 	}
 }
 
@@ -43,6 +44,8 @@ type clientListener struct {
 	// dispensable is the address that is meant where the configuration names none, and that nodes of earlier releases did not use: another program may
 	// have it. Then the node serves without this listener.
 	dispensable string
+	// openWhile, if not nil, has the port closed whenever it says false.
+	openWhile func() bool
 }
 
 // service is a listener that is not for mail clients. What open returns serves until its context ends.
@@ -95,7 +98,7 @@ func (n *node) listenForClients(tc *tls.Config) (open []openListener, err error)
 		if o.server, err = l.server(tc); err != nil {
 			return open, err
 		}
-		if o.drain, err = n.listenClients(l.name, address); err != nil {
+		if o.drain, err = n.listenClients(l.name, address, l.openWhile); err != nil {
 			if address == l.dispensable {
 				n.log.Warn("serving without a listener whose port cannot be had; the configuration can name another, or none", "pkg", "node", "listener", l.name, "err", err)
 				err = nil
@@ -113,10 +116,13 @@ func (n *node) listenForClients(tc *tls.Config) (open []openListener, err error)
 	return open, nil
 }
 
-func (h *host) listenClients(name, address string) (*listen.Drained, error) {
+func (h *host) listenClients(name, address string, openWhile func() bool) (*listen.Drained, error) {
 	l, err := h.listen(name, address)
 	if err != nil {
 		return nil, err
+	}
+	if openWhile != nil {
+		l = listen.NewGated(l, openWhile, func(bound string) (net.Listener, error) { return h.listen(name, bound) }, h.log)
 	}
 	if len(h.cfg.Listeners.ProxyFrom) > 0 {
 		l = listen.NewProxied(l, h.cfg.Listeners.ProxyFrom, h.log)

@@ -22,6 +22,7 @@ import (
 	"github.com/quorumail/quorumail/ops/node/machine"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
+	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/kv"
@@ -46,6 +47,7 @@ type node struct {
 	keys      *clusterKeys
 	rules     *siteRules
 	directory *directory.Directory
+	access    *access.Keeper
 	scripts   *scripts.Keeper
 	rates     *sendRates
 	member    *member
@@ -142,6 +144,7 @@ func (n *node) openReplica(log replica.Log, peers replica.Peers) (err error) {
 		return err
 	}
 	n.scripts = scripts.New(scripts.Config{Store: n.replica, Announce: n.announceForwarding})
+	n.access = n.newAccess()
 	n.certificate = n.newCertificate()
 	n.rules.checks.origin = &origins{hostname: n.cfg.Hostname, lookup: n.directory.Lookup, names: n.directory.OwnNames}
 	n.rules.checks.attachments = filter.Attachments{Endings: func() []string { return config.ChecksAttachments.From(n.directory.Lookup) },

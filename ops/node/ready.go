@@ -48,8 +48,7 @@ func (r *readiness) check() error {
 // those who read.
 func (r *readiness) wait(ctx context.Context) error {
 	for {
-		err := r.replica.Ready()
-		if err == nil || errors.Is(err, store.ErrNoSpace) {
+		if r.servesReaders() {
 			return nil
 		}
 		select {
@@ -58,4 +57,10 @@ func (r *readiness) wait(ctx context.Context) error {
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
+}
+
+// servesReaders tells whether the node has a majority and is up to date, however full its disk is.
+func (r *readiness) servesReaders() bool {
+	err := r.replica.Ready()
+	return err == nil || errors.Is(err, store.ErrNoSpace)
 }

@@ -64,6 +64,12 @@ func HashRandom(password string) string {
 	return randomPrefix + base64.RawStdEncoding.EncodeToString(salt) + "$" + base64.RawStdEncoding.EncodeToString(sum[:])
 }
 
+// MatchesRandom tells whether a password is the one of which HashRandom made stored.
+func MatchesRandom(stored, password string) bool {
+	ok, err := verifyRandom(stored, password)
+	return ok && err == nil
+}
+
 func sumRandom(salt []byte, password string) [sha256.Size]byte {
 	return sha256.Sum256(append(append([]byte{}, salt...), normalizeApp(password)...))
 }

@@ -44,6 +44,9 @@ func (b *batch) changeMemos(op *storepb.ChangeMemos) (*storepb.Result, error) {
 	if err := b.writeMemos(cr, op.Changes); err != nil {
 		return nil, err
 	}
+	if op.Revoke != 0 {
+		b.applied.Revoked = append(b.applied.Revoked, store.AccountID(op.Revoke))
+	}
 	return &storepb.Result{Id: cr.MemoRevision}, b.saveCluster(cr)
 }
 

@@ -20,6 +20,9 @@ const ruleOfSeveral = "all"
 func Needs(c *storepb.Command) uint32 {
 	switch op := c.Op.(type) {
 	case *storepb.Command_ChangeMemos:
+		if op.ChangeMemos.Revoke != 0 {
+			return 7
+		}
 		return 6
 	case *storepb.Command_AddMessage:
 		if ofVersion7(op.AddMessage) {

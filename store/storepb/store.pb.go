@@ -1557,6 +1557,7 @@ func (x *AddMessage) GetHoldMs() uint64 {
 type ChangeMemos struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Changes       []*MemoChange          `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"`
+	Revoke        uint64                 `protobuf:"varint,60,opt,name=revoke,proto3" json:"revoke,omitempty"` // version 7: an account whose open sessions end, because these memos change who may log in to it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1596,6 +1597,13 @@ func (x *ChangeMemos) GetChanges() []*MemoChange {
 		return x.Changes
 	}
 	return nil
+}
+
+func (x *ChangeMemos) GetRevoke() uint64 {
+	if x != nil {
+		return x.Revoke
+	}
+	return 0
 }
 
 type MemoChange struct {
@@ -7784,9 +7792,10 @@ const file_store_proto_rawDesc = "" +
 	"\x05memos\x18\f \x03(\v2\x1b.quorumail.store.MemoChangeR\x05memos\x12\x1f\n" +
 	"\vuploaded_by\x18\r \x01(\x04R\n" +
 	"uploadedBy\x12\x17\n" +
-	"\ahold_ms\x182 \x01(\x04R\x06holdMs\"D\n" +
+	"\ahold_ms\x182 \x01(\x04R\x06holdMs\"\\\n" +
 	"\vChangeMemos\x125\n" +
-	"\achanges\x18\x01 \x03(\v2\x1b.quorumail.store.MemoChangeR\achanges\"\xdb\x01\n" +
+	"\achanges\x18\x01 \x03(\v2\x1b.quorumail.store.MemoChangeR\achanges\x12\x16\n" +
+	"\x06revoke\x18< \x01(\x04R\x06revoke\"\xdb\x01\n" +
 	"\n" +
 	"MemoChange\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x12\n" +

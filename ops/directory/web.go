@@ -1,0 +1,66 @@
+package directory
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+
+	"github.com/quorumail/quorumail/protocol/web/access"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// WebAuth is the directory as the HTTPS server asks it.
+func (d *Directory) WebAuth() access.Directory { return webAuth{d} }
+
+type webAuth struct{ d *Directory }
+
+// OwnPassword implements access.Directory. An app password would be a way around the second factor.
+func (a webAuth) OwnPassword(ctx context.Context, remote netip.Addr, user, password string) (access.Login, error) {
+	return a.logIn(ctx, Origin{remote, "web"}, user, password, func(l *login, used *storepb.Credential) (Identity, error) {
+		if used.GetKind() != kindPassword {
+			return Identity{}, needsOwnPassword
+		}
+		return l.identity(used)
+	})
+}
+
+// ProgramPassword implements access.Directory.
+func (a webAuth) ProgramPassword(ctx context.Context, remote netip.Addr, user, password string) (access.Login, error) {
+	return a.logIn(ctx, Origin{remote, "jmap"}, user, password, (*login).admitProgram)
+}
+
+// logIn takes the stamp from the very credential that was checked, which may be replaced a moment later.
+func (a webAuth) logIn(ctx context.Context, from Origin, user, password string, admit admission) (access.Login, error) {
+	var stamp string
+	id, err := a.d.authenticate(ctx, from, user, password, func(l *login, used *storepb.Credential) (Identity, error) {
+		stamp = access.Stamp(used)
+		return admit(l, used)
+	})
+	return access.Login{Account: id.Account, Address: id.Address, Stamp: stamp}, err
+}
+
+// TrySecondFactor implements access.Directory. Codes have a count of their own: that of passwords is cleared by the right one, which their guesser has.
+func (a webAuth) TrySecondFactor(remote netip.Addr, address string, check func() error) error {
+	_, err := a.d.attemptAs("code\x00"+address, Origin{remote, "web"}, address, "", func() (Identity, error) {
+		err := check()
+		if errors.Is(err, store.ErrDenied) {
+			err = fmt.Errorf("%w: %w", wrongCode, err)
+		}
+		return Identity{}, err
+	})
+	return err
+}
+
+// dropSessions keeps the sessions that a suspension has ended from coming back when it is lifted.
+func (d *Directory) dropSessions(ctx context.Context, a *storepb.Account) error {
+	op := &storepb.ChangeMemos{}
+	err := d.local(func(v *state.View) error { return access.RemoveSessions(v, op, store.AccountID(a.GetId()), "") })
+	if err != nil || len(op.Changes) == 0 {
+		return err
+	}
+	_, err = d.propose(ctx, "end the sessions of "+a.GetAddress(), func(c *storepb.Command) { c.Op = &storepb.Command_ChangeMemos{ChangeMemos: op} })
+	return err
+}

@@ -1,0 +1,115 @@
+package access
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// factors are the second factors of an account, in one memo.
+//
+// Invariant: the memo exists exactly while there is an authenticator app or a passkey.
+type factors struct {
+	TOTP          []byte    `json:"totp,omitempty"`     // the app's secret, sealed
+	LastStep      int64     `json:"lastStep,omitempty"` // the time step of the last code that was taken
+	Passkeys      []passkey `json:"passkeys,omitempty"`
+	RecoveryCodes []string  `json:"recoveryCodes,omitempty"` // hashes
+
+	account  store.AccountID
+	revision uint64
+}
+
+const factorsKind = "second-factor"
+
+// HasSecondFactor tells whether an account's own password is not enough to log in.
+func HasSecondFactor(v *state.View, account store.AccountID) (bool, error) {
+	m, err := v.Memo(account, factorsKind, nil)
+	return m != nil, err
+}
+
+func loadFactors(v *state.View, account store.AccountID) (*factors, error) {
+	m, err := v.Memo(account, factorsKind, nil)
+	f := &factors{account: account, revision: m.GetRevision()}
+	if err != nil || m == nil {
+		return f, err
+	}
+	return f, json.Unmarshal(m.Value, f)
+}
+
+// save makes a command depend on the factors being as they were read.
+func (f *factors) save(op *storepb.ChangeMemos) (err error) {
+	c := &storepb.MemoChange{Account: uint64(f.account), Kind: factorsKind, IfRevision: &f.revision, Remove: !f.on()}
+	c.Value, err = json.Marshal(f)
+	op.Changes = append(op.Changes, c)
+	return err
+}
+
+func (f *factors) on() bool { return f.TOTP != nil || len(f.Passkeys) > 0 }
+
+func (f *factors) kinds() (kinds []string) {
+	if len(f.Passkeys) > 0 {
+		kinds = append(kinds, "passkey")
+	}
+	if f.TOTP != nil {
+		kinds = append(kinds, "totp")
+	}
+	if len(f.RecoveryCodes) > 0 {
+		kinds = append(kinds, "recovery")
+	}
+	return kinds
+}
+
+// changeFactors saves what edit has changed, and tells the owner. The first factor ends, in the same command, whatever else got in by the password alone.
+func (k *Keeper) changeFactors(ctx context.Context, l Login, e Event, edit func(*factors) (changed bool, err error)) error {
+	changed := false
+	err := k.change(ctx, func(v *state.View, op *storepb.ChangeMemos) error {
+		f, err := loadFactors(v, l.Account)
+		if err != nil {
+			return err
+		}
+		wasOn := f.on()
+		if changed, err = edit(f); err != nil || !changed {
+			return err
+		}
+		if !wasOn {
+			op.Revoke = uint64(l.Account)
+			if err := RemoveSessions(v, op, l.Account, l.Session); err != nil {
+				return err
+			}
+		}
+		return f.save(op)
+	})
+	if err == nil && changed {
+		k.cfg.Tell(ctx, l, e)
+	}
+	return err
+}
+
+// RemoveFactor removes a passkey by its id, or the authenticator app by "totp". The recovery codes go with the last factor.
+func (k *Keeper) RemoveFactor(ctx context.Context, l Login, id string) error {
+	return k.changeFactors(ctx, l, FactorRemoved, func(f *factors) (bool, error) {
+		if id == "totp" && f.TOTP != nil {
+			f.TOTP = nil
+			return true, nil
+		}
+		before := len(f.Passkeys)
+		f.Passkeys = slices.DeleteFunc(f.Passkeys, func(p passkey) bool { return p.ID == id })
+		return len(f.Passkeys) < before, nil
+	})
+}
+
+// ResetFactors removes all second factors, for somebody who has lost them. The sessions end first: one of them may be on the lost phone.
+func (k *Keeper) ResetFactors(ctx context.Context, l Login) error {
+	if err := k.EndSessions(ctx, l.Account, ""); err != nil {
+		return err
+	}
+	return k.changeFactors(ctx, l, FactorRemoved, func(f *factors) (bool, error) {
+		wasOn := f.on()
+		*f = factors{account: f.account, revision: f.revision}
+		return wasOn, nil
+	})
+}

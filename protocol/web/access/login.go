@@ -1,0 +1,123 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"slices"
+
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// Login is who sent a request, and by what right.
+type Login struct {
+	Account store.AccountID
+	Address string // canonical
+	Stamp   string // of the password that it rests on; "" for a token
+	Session string // the id of a browser's session, or ""
+	Token   string // the id of a token, or ""
+}
+
+// Client is where a login comes from.
+type Client struct {
+	Remote   netip.Addr
+	Agent    string // the header User-Agent
+	Host     string // the header Host, to whose name passkeys are bound
+	Remember bool   // the session is to outlast the browser
+}
+
+// Step is how far a login has come: there is either a Cookie, or a Ticket to bring back with one of the Factors.
+type Step struct {
+	Address string   `json:"address"`
+	Cookie  string   `json:"-"`
+	Ticket  string   `json:"ticket,omitempty"`
+	Factors []string `json:"factors,omitempty"` // "passkey", "totp", "recovery"
+}
+
+// Stamp stands for a password as it is stored now, and says nothing about it. It changes even if the same password is set again.
+func Stamp(c *storepb.Credential) string { return hash(c.GetArgon2()) }
+
+// LogIn is the first step of a browser's login, and without a second factor the last.
+func (k *Keeper) LogIn(ctx context.Context, c Client, user, password string) (step Step, err error) {
+	l, err := k.cfg.Directory.OwnPassword(ctx, c.Remote, user, password)
+	if err != nil {
+		return Step{}, err
+	}
+	err = k.change(ctx, func(v *state.View, op *storepb.ChangeMemos) error {
+		f, err := loadFactors(v, l.Account)
+		if err != nil {
+			return err
+		}
+		if f.on() {
+			step = Step{Address: l.Address, Factors: f.kinds()}
+			step.Ticket, err = k.issue(v, ticket{For: forSecondFactor, Login: l})
+			return err
+		}
+		if step, err = k.openSession(v, op, l, c); err != nil {
+			return err
+		}
+		return f.save(op) // refuses the session if a second factor is turned on in this moment
+	})
+	return step, err
+}
+
+// ByPassword checks what a program sent by Basic authentication.
+func (k *Keeper) ByPassword(ctx context.Context, remote netip.Addr, user, password string) (Login, error) {
+	return k.cfg.Directory.ProgramPassword(ctx, remote, user, password)
+}
+
+// Check tells whether a login is still good, as far as this node knows: store.ErrDenied if not. It is for requests that last.
+func (k *Keeper) Check(l Login) (err error) {
+	v := k.cfg.Store.View()
+	defer v.Close()
+	switch {
+	case l.Session != "":
+		_, _, err = k.admit(v, sessions, l.Account, l.Session)
+	case l.Token != "":
+		_, _, err = k.admit(v, tokens, l.Account, l.Token)
+	default:
+		err = checkProgram(v, l)
+	}
+	return err
+}
+
+func checkProgram(v *state.View, l Login) error {
+	own, err := owner(v, l.Account)
+	if err != nil {
+		return err
+	}
+	if l.Stamp == own.Stamp {
+		if on, err := HasSecondFactor(v, l.Account); err != nil || !on {
+			return err
+		}
+		return denied("the account has a second factor now")
+	}
+	credentials, err := v.Credentials(l.Account)
+	if err == nil && !slices.ContainsFunc(credentials, func(c *storepb.Credential) bool { return Stamp(c) == l.Stamp }) {
+		return denied("the password was changed or removed")
+	}
+	return err
+}
+
+// owner is the login that the account's own password gives now; store.ErrDenied if nobody may log in to it.
+func owner(v *state.View, id store.AccountID) (Login, error) {
+	a, err := v.Account(id)
+	if errors.Is(err, store.ErrNotFound) || a.GetSuspended() {
+		return Login{}, denied("the account is suspended or gone")
+	}
+	if err != nil {
+		return Login{}, err
+	}
+	credentials, err := v.Credentials(id)
+	if err != nil {
+		return Login{}, err
+	}
+	for _, c := range credentials {
+		if c.GetKind() == "password" {
+			return Login{Account: id, Address: a.GetAddress(), Stamp: Stamp(c)}, nil
+		}
+	}
+	return Login{}, denied("the account has no password")
+}

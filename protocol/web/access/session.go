@@ -1,0 +1,105 @@
+package access
+
+import (
+	"context"
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+const (
+	// MaxSessionAge ends a session however much it is used.
+	MaxSessionAge = 365 * 24 * time.Hour
+	// confirmedFor is how long a password that was given again counts.
+	confirmedFor = 10 * time.Minute
+)
+
+// ByCookie finds a browser's session. store.ErrDenied, store.ErrUnavailable.
+func (k *Keeper) ByCookie(ctx context.Context, remote netip.Addr, cookie string) (Login, error) {
+	return k.bySecret(ctx, sessions, remote, cookie)
+}
+
+// openSession adds a session to a command. At the limit, the one that was used longest ago makes room.
+func (k *Keeper) openSession(v *state.View, op *storepb.ChangeMemos, l Login, c Client) (Step, error) {
+	others, err := sessions.list(v, l.Account)
+	if err != nil {
+		return Step{}, err
+	}
+	for _, g := range others[min(len(others), maxGrants-1):] {
+		sessions.remove(op, l.Account, g.ID)
+	}
+	cookie, now := newSecret(l.Account), k.cfg.Now()
+	g := grant{Grant: Grant{ID: hash(cookie), Label: browserOf(c.Agent), Created: now, LastUsed: now, From: c.Remote}, Stamp: l.Stamp, Remembered: c.Remember}
+	return Step{Address: l.Address, Cookie: cookie}, k.saveGrant(op, sessions, l.Account, g)
+}
+
+// ended goes by the clock although the memo expires by itself: replicated time stands still in a backup.
+func (k *Keeper) ended(session grant, own Login) bool {
+	now := k.cfg.Now()
+	return session.Stamp != own.Stamp || now.Sub(session.LastUsed) > k.cfg.IdleTime(session.Remembered) || now.Sub(session.Created) > MaxSessionAge
+}
+
+// LogOut ends the session of a cookie, if it has one.
+func (k *Keeper) LogOut(ctx context.Context, cookie string) error {
+	return k.Revoke(ctx, accountOf(cookie), hash(cookie))
+}
+
+// EndSessions ends all sessions of an account but the one with the id except.
+func (k *Keeper) EndSessions(ctx context.Context, account store.AccountID, except string) error {
+	return k.change(ctx, func(v *state.View, op *storepb.ChangeMemos) error { return RemoveSessions(v, op, account, except) })
+}
+
+// RemoveSessions adds to a command what EndSessions does.
+func RemoveSessions(v *state.View, op *storepb.ChangeMemos, account store.AccountID, except string) error {
+	return v.EachMemo(account, string(sessions), nil, func(id []byte, _ *storepb.Memo) bool {
+		if string(id) != except {
+			sessions.remove(op, account, string(id))
+		}
+		return true
+	})
+}
+
+// Confirm takes the password again in a session, so that a browser that was left open is not enough to take an account over.
+func (k *Keeper) Confirm(ctx context.Context, l Login, remote netip.Addr, password string) error {
+	if _, err := k.cfg.Directory.OwnPassword(ctx, remote, l.Address, password); err != nil {
+		return err
+	}
+	return k.change(ctx, func(v *state.View, op *storepb.ChangeMemos) error {
+		_, g, err := k.admit(v, sessions, l.Account, l.Session)
+		if err != nil {
+			return err
+		}
+		g.Confirmed = k.cfg.Now()
+		return k.saveGrant(op, sessions, l.Account, g)
+	})
+}
+
+// Confirmed tells whether the password was given again in a session within the last minutes. The caller has passed the read barrier.
+func (k *Keeper) Confirmed(account store.AccountID, session string) bool {
+	v := k.cfg.Store.View()
+	defer v.Close()
+	_, g, err := k.admit(v, sessions, account, session)
+	return err == nil && k.cfg.Now().Sub(g.Confirmed).Abs() < confirmedFor
+}
+
+// browserOf makes "Firefox, Windows" of a User-Agent, and keeps none of its text. Browsers name their ancestors too, so the order matters.
+func browserOf(agent string) string {
+	var found []string
+	for _, signs := range [][][2]string{
+		{{"coc_coc", "Cốc Cốc"}, {"Edg", "Edge"}, {"OPR/", "Opera"}, {"SamsungBrowser", "Samsung Internet"}, {"Firefox", "Firefox"}, {"FxiOS", "Firefox"},
+			{"Chrome", "Chrome"}, {"CriOS", "Chrome"}, {"Safari", "Safari"}},
+		{{"Android", "Android"}, {"iPhone", "iPhone"}, {"iPad", "iPad"}, {"Windows", "Windows"}, {"CrOS", "ChromeOS"}, {"Mac OS", "macOS"}, {"Linux", "Linux"}},
+	} {
+		for _, sign := range signs {
+			if strings.Contains(agent, sign[0]) {
+				found = append(found, sign[1])
+				break
+			}
+		}
+	}
+	return strings.Join(found, ", ")
+}
