@@ -19,7 +19,7 @@ type Store interface {
 	// Propose carries out a command; errors are those of package store.
 	Propose(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error)
 	View() *state.View
-	// OpenBody reads a message's bytes, wherever they are.
+	// OpenBody reads a message's bytes, wherever they are. For Rules the reader must be an io.ReaderAt, too.
 	OpenBody(ctx context.Context, id store.BodyID) (io.ReadCloser, error)
 	// AddMessage takes a message whose bytes write writes; write may fail, and is called once.
 	AddMessage(ctx context.Context, msg *storepb.AddMessage, write func(io.Writer) error) (*storepb.Result, error)
@@ -46,6 +46,8 @@ type Message struct {
 	Summary []byte
 	// Origin is how it came, for a Judge; nil where its trace is gone.
 	Origin *storepb.Origin
+	// PassedBy is the address of this site that passes it on, for Mail.Sign; "": none does.
+	PassedBy string
 	// Open reads its bytes as they are stored; for a Judge, below our own trace fields. It may be called more than once.
 	Open func(context.Context) (io.ReadCloser, error)
 	// LastWord is called by a Sender that has sent all of the message but its end, and says whether the end may go out to these recipients: from then on
@@ -127,6 +129,7 @@ type Config struct {
 	Sender   Sender
 	Resolver Resolver
 	Judge    Judge // nil: nothing is checked here
+	Rules    Rules // nil: nobody has rules
 	Cluster  Cluster
 	Notices  NoticeWriter
 	// Junk finds an account's folder for unwanted mail; 0: it has none, and gets that in INBOX. Nil: nobody has one.

@@ -5,7 +5,7 @@
 //	accepted with a reason to wait ─► QueueEntry of the accepting node (durable with the message) ─► Manager.Queued ─► active queue
 //	due in the store ─► scan ─► active queue: by sender, then by destination, bounded
 //	active queue ─► job ─┬ remote: Sender sends all but the end ─► attempt written ─► the end, its answer ─► outcome written: ended, due later, or waiting for a notice
-//	                     ├ local:  placed in the mailbox and ended in one command
+//	                     ├ local:  the recipient's rules, if any; placed as they say and ended in one command
 //	                     ├ in:     Judge, then routed: mailboxes and entries instead of it, in one command
 //	                     └ notice: written, addressed and taken as a message that ends the entries which it is about, in one command
 //
@@ -36,7 +36,7 @@
 // # Files
 //
 // manager.go is the loop, look.go reads what is due, active.go, destination.go and hosts.go say whose turn it is, work.go begins and ends jobs. Of the jobs
-// deliver.go with attempt.go, place.go, judge.go with rewrite.go, and notify.go with gather.go do one each. decide.go and retry.go are the policy, batch.go writes,
+// deliver.go with attempt.go, place.go with ruled.go, judge.go with rewrite.go, and notify.go with gather.go do one each. decide.go and retry.go are the policy, batch.go writes,
 // handover.go moves entries from nodes that do not work to those that do, share.go from one with too much to idle ones, leave.go ends the work of this one, accounts.go hurries what an account's change let go. sender.go, protect.go, tlsrequired.go and notices.go join the packages remote,
 // route and dsn to it. DESIGN.md says why.
 //

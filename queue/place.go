@@ -11,14 +11,17 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// placeLocal tries to put messages into mailboxes that could not take them before.
-func (m *Manager) placeLocal(ctx, writing context.Context, items []*activeEntry) error {
+// place tries to put messages into their mailboxes; with a ruling, one.
+func (m *Manager) place(ctx, writing context.Context, items []*activeEntry, ruling *storepb.Ruling) error {
+	if len(items) == 0 {
+		return nil
+	}
 	var refs []*storepb.QueueRef
 	for _, it := range items {
 		refs = append(refs, refOf(it.entry))
 	}
 	codes, err := m.proposeCodes(ctx, len(refs), func(c *storepb.Command) {
-		c.Op = &storepb.Command_QueuePlace{QueuePlace: &storepb.QueuePlace{Refs: refs, EnforceQuota: true}}
+		c.Op = &storepb.Command_QueuePlace{QueuePlace: &storepb.QueuePlace{Refs: refs, EnforceQuota: true, Ruling: ruling}}
 	})
 	if err != nil {
 		return fmt.Errorf("place %d messages: %w", len(refs), err)
@@ -27,6 +30,9 @@ func (m *Manager) placeLocal(ctx, writing context.Context, items []*activeEntry)
 	var outs []Outcome
 	for i, it := range items {
 		if out, done := placeOutcome(state.CodeError(codes[i]), m.cfg.Policy().QuotaGrace); !done {
+			if errors.Is(state.CodeError(codes[i]), store.ErrDenied) {
+				out = Outcome{Result: store.AttemptFailed, Code: 550, Status: "5.7.1", Reason: ruling.GetReason()}
+			}
 			waiting, outs = append(waiting, it), append(outs, out)
 		}
 	}

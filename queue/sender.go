@@ -157,7 +157,9 @@ func (s *Mail) compose(m *Message, original string) (remote.Message, error) {
 	msg := remote.Message{ID: m.QueueId, From: from, UTF8: e.GetUtf8(), RequireTLS: e.GetRequireTls(), Ret: e.GetRet(), EnvID: xtext(e.GetEnvid()), Open: m.Open}
 	if s.Sign != nil {
 		msg.Sign = func(ctx context.Context, open func() (io.ReadCloser, error)) ([]byte, error) {
-			return s.Sign(ctx, m, open)
+			passed := *m
+			passed.PassedBy = original
+			return s.Sign(ctx, &passed, open)
 		}
 	}
 	if original != "" {

@@ -34,6 +34,14 @@ const (
 	NotifyDelay   Notify = 8
 )
 
+// WithoutSuccess is what is left to tell of a recipient of whose success the sender hears in another way.
+func (n Notify) WithoutSuccess() Notify {
+	if n == NotifySuccess {
+		return NotifyNever
+	}
+	return n &^ NotifySuccess
+}
+
 // Notice is what the sender of a message is to be told of one recipient (RFC 3464 §2.3.3).
 type Notice uint32
 

@@ -121,8 +121,11 @@ var (
 		"How long mail for a full mailbox waits for room before it goes back to its sender. 0: it is refused at once, and the sending server keeps it; "+
 			"the copy of one of several recipients, such as a member of a group, waits as long as other mail does (queue.max_age).")
 	DeliverySRS = boolSetting("delivery.srs", true,
-		"Whether mail that aliases and groups pass on to other systems leaves with a return address of ours, from which bounces find back to its sender. "+
+		"Whether mail that aliases, groups and people's rules pass on to other systems leaves with a return address of ours, from which bounces find back to its sender. "+
 			"Without it many systems refuse such mail, for their check of the sender (SPF) fails.")
+	DeliveryARC = boolSetting("delivery.arc", true,
+		"Whether mail from outside that is passed on to other systems gets an ARC seal (RFC 8617), which tells them what our checks of its sender found. "+
+			"It takes an RSA key for DKIM of the domain that passes it on.")
 	DeliveryMTASTS = boolSetting("delivery.mta_sts", true,
 		"Whether mail goes only to servers that the domain's own policy names, and only with their certificates, where there is one (RFC 8461).")
 	DeliveryDANE = boolSetting("delivery.dane", true,
@@ -153,7 +156,7 @@ func Settings() []Setting {
 		AccountQuotaBytes.Setting, AccountQuotaMessages.Setting,
 		AuthArgon2Memory.Setting, AuthArgon2Passes.Setting, AuthSCRAMIterations.Setting, AuthMinPasswordLength.Setting,
 		AuthRememberLogins.Setting, AuthFreeFailures.Setting, AuthMaxDelay.Setting,
-		DeliveryQuotaGrace.Setting, DeliverySRS.Setting, DeliveryMTASTS.Setting, DeliveryDANE.Setting, QueueMaxAge.Setting, QueuePerDestination.Setting, QueueRetrySteps.Setting, QueueWarnAfter.Setting, QueueAnswerWait.Setting, NoticeLanguages.Setting, NoticeLanguagesElsewhere.Setting, TraceKeepDays.Setting, DeliveryPlusSeparator.Setting,
+		DeliveryQuotaGrace.Setting, DeliverySRS.Setting, DeliveryARC.Setting, DeliveryMTASTS.Setting, DeliveryDANE.Setting, QueueMaxAge.Setting, QueuePerDestination.Setting, QueueRetrySteps.Setting, QueueWarnAfter.Setting, QueueAnswerWait.Setting, NoticeLanguages.Setting, NoticeLanguagesElsewhere.Setting, TraceKeepDays.Setting, DeliveryPlusSeparator.Setting,
 	}
 	all = append(all, webSettings()...)
 	all = append(all, spamSettings()...)

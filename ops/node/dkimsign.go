@@ -15,15 +15,20 @@ import (
 )
 
 // sign makes the DKIM signatures of a message that leaves (queue.Mail.Sign): one for each key of the domain in its From field, which is what
-// DMARC compares with the domain of the signature. Mail from outside that is only forwarded is not signed.
+// DMARC compares with the domain of the signature. Mail from outside that is only forwarded is sealed instead.
 func (f *mailflow) sign(ctx context.Context, m *queue.Message, open func() (io.ReadCloser, error)) ([]byte, error) {
 	if !ownMail(m, config.SMTPTrustedNetworks.From(f.directory.Lookup)) {
-		return nil, nil
+		return f.sealForwarded(ctx, m, open)
 	}
 	domain := authorDomain(m)
 	if domain == "" {
 		return nil, nil
 	}
+	return f.signAs(domain, m, func(signer *dkim.Signer) ([]byte, error) { return signer.Sign(ctx, open) })
+}
+
+// signAs calls sign with the keys of a domain, if it has any.
+func (f *mailflow) signAs(domain string, m *queue.Message, sign func(*dkim.Signer) ([]byte, error)) ([]byte, error) {
 	signer, err := f.signers.Of(domain)
 	switch {
 	case errors.Is(err, seal.ErrOtherKey):
@@ -32,7 +37,7 @@ func (f *mailflow) sign(ctx context.Context, m *queue.Message, open func() (io.R
 	case err != nil || signer == nil:
 		return nil, err
 	}
-	fields, err := signer.Sign(ctx, open)
+	fields, err := sign(signer)
 	if errors.Is(err, dkim.ErrUnsignable) {
 		f.log.Info("a message cannot be signed", "pkg", "node", "msg", m.QueueId, "err", err)
 		return nil, nil

@@ -21,6 +21,7 @@ import (
 	"github.com/quorumail/quorumail/queue/route"
 	"github.com/quorumail/quorumail/queue/route/dns"
 	"github.com/quorumail/quorumail/queue/route/tlspolicy"
+	"github.com/quorumail/quorumail/queue/rules"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
@@ -35,6 +36,7 @@ type mailflow struct {
 	keys      *clusterKeys
 	rules     *siteRules
 	member    *member
+	sorter    *rules.Sorter
 	queue     *queue.Manager
 	client    *remote.Client
 	sts       *tlspolicy.STS
@@ -67,7 +69,7 @@ func (f *mailflow) open() error {
 	f.signers = adminapi.NewDKIMSigners(f.replica.View, &f.keys.sealer)
 	f.queue, err = queue.New(queue.Config{Self: store.ServerID(f.id.ID), Store: queueStore{f.replica}, Sender: &queue.Mail{Router: router, Client: f.client, Sign: f.sign, Return: f.directory.ReturnAddress, Protect: f.protection(resolver).Protect},
 		Resolver: queueResolver{f.directory}, Judge: &f.rules.checks, Cluster: standings{f.member}, Notices: queue.Notices{Hostname: f.cfg.Hostname, From: f.postmaster, Languages: f.languages}, Policy: f.queuePolicy, Junk: f.directory.Junk,
-		PerDestination: func() int { return config.QueuePerDestination.From(f.directory.Lookup) }, Metrics: f.figures.queue, Logger: f.log})
+		Rules: f.sorter, PerDestination: func() int { return config.QueuePerDestination.From(f.directory.Lookup) }, Metrics: f.figures.queue, Logger: f.log})
 	if err != nil {
 		return err
 	}
@@ -146,14 +148,19 @@ func (s queueStore) AddMessage(ctx context.Context, msg *storepb.AddMessage, wri
 		return nil, err
 	}
 	defer body.Abort() // does nothing after AddMessage
+	if msg.Summary, err = writeSummarized(body, write); err != nil {
+		return nil, err
+	}
+	return s.Replica.AddMessage(ctx, body, msg)
+}
+
+// writeSummarized has a message written to its body, and returns its summary.
+func writeSummarized(body io.Writer, write func(io.Writer) error) ([]byte, error) {
 	summary := newSummarizer()
 	if err := write(io.MultiWriter(body, summary)); err != nil {
 		return nil, fmt.Errorf("write the message: %w", err)
 	}
-	if msg.Summary, err = summary.Finish(); err != nil {
-		return nil, err
-	}
-	return s.Replica.AddMessage(ctx, body, msg)
+	return summary.Finish()
 }
 
 // queueResolver makes the directory a queue.Resolver.

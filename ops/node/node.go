@@ -158,6 +158,7 @@ func (n *node) openReplica(log replica.Log, peers replica.Peers) (err error) {
 	n.rates.greylist = n.rules.checks.spam.greylist
 	n.mailflow = &mailflow{host: n.host, replica: n.replica, directory: n.directory, keys: n.keys, rules: n.rules, member: n.member}
 	n.rules.checks.outbound = n.newLimiter()
+	n.mailflow.sorter = n.newSorter()
 	return nil
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/queue/remote"
 	"github.com/quorumail/quorumail/queue/route/dns"
+	"github.com/quorumail/quorumail/queue/rules"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/textindex"
 )
@@ -55,6 +56,7 @@ type figures struct {
 	pop3      *pop3d.Metrics
 	https     *web.Metrics
 	queue     *queue.Metrics
+	rules     *rules.Metrics
 	dns       *dns.Metrics
 	remote    *remote.Metrics
 	texts     *textindex.Metrics
@@ -63,14 +65,14 @@ type figures struct {
 
 func newFigures() figures {
 	return figures{replica: replica.NewMetrics(), directory: directory.NewMetrics(), smtp: smtpd.NewMetrics(), imap: imapd.NewMetrics(), pop3: pop3d.NewMetrics(),
-		https: web.NewMetrics(),
-		jmap:  jmapd.NewMetrics(), queue: queue.NewMetrics(), dns: dns.NewMetrics(), remote: remote.NewMetrics(), texts: textindex.NewMetrics(), checks: filter.NewMetrics()}
+		https: web.NewMetrics(), rules: rules.NewMetrics(),
+		jmap: jmapd.NewMetrics(), queue: queue.NewMetrics(), dns: dns.NewMetrics(), remote: remote.NewMetrics(), texts: textindex.NewMetrics(), checks: filter.NewMetrics()}
 }
 
 // openMetrics shows the node's figures.
 func (n *node) openMetrics(ctx context.Context) (func(context.Context) error, error) {
 	m, err := metrics.New(metrics.Config{Ready: n.readiness.check, Logger: n.log, Collectors: []prometheus.Collector{n.figures.replica, n.figures.directory, n.figures.smtp, n.figures.imap, n.figures.pop3,
-		n.figures.https, n.figures.queue, n.figures.dns, n.figures.remote, n.figures.texts, n.figures.checks,
+		n.figures.https, n.figures.queue, n.figures.rules, n.figures.dns, n.figures.remote, n.figures.texts, n.figures.checks,
 		n.figures.jmap,
 		metrics.Bodies(n.blobs.Stats), metrics.State(n.machine.StoreMetrics), metrics.Log(filepath.Join(n.cfg.DataDir, "raft")), metrics.Disk(n.freeBytes, n.cfg.Limits.MinFreeDiskBytes),
 		metrics.Status(func() (admin.Status, error) { return n.status(ctx, admin.Empty{}) })}})

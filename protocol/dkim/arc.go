@@ -133,12 +133,17 @@ func (m *Message) verifyMessageSignature(ctx context.Context, r Resolver, s *sig
 	case !bytes.Equal(body.sum, s.tags.binary("bh")):
 		return errChanged
 	}
+	return s.verifyDigest(ctx, r, m.headerDigest(s))
+}
+
+// headerDigest is what an ARC-Message-Signature signs (RFC 6376 §3.7).
+func (m *Message) headerDigest(s *signature) []byte {
 	var signed []byte
 	for _, f := range m.signedFields(s) {
 		signed = append(appendCanonical(signed, f, s.relaxedHeader), lineEnd...)
 	}
 	digest := sha256.Sum256(appendCanonical(signed, s.unsigned(), s.relaxedHeader))
-	return s.verifyDigest(ctx, r, digest[:])
+	return digest[:]
 }
 
 func (c Chain) failed(s *signature, err error) Chain {

@@ -1,4 +1,4 @@
-// Package dkim makes and verifies the signatures of domains: DKIM (RFC 6376, RFC 8463), and, verified only, ARC (RFC 8617).
+// Package dkim makes and verifies the signatures of domains: DKIM (RFC 6376, RFC 8463) and ARC (RFC 8617).
 //
 // # Data flow
 //
@@ -6,6 +6,7 @@
 //	the message, as it is sent ──┴─► Signer.Sign ─► DKIM-Signature fields, to be put on top of it
 //	a key ─► Key.Record ─► the TXT record of its public half
 //	a message that came ─► NewMessage ─► Verify, VerifyChain, with keys from the DNS ─► results
+//	a message that is passed on ─► ReadMessage ─► Signer.Seal ─► an ARC set, to be put on top of it
 //
 // The message must be signed in the form in which it leaves: after fields were added and content was converted. Our own Return-Path field at
 // its top, which is dropped before sending, is passed over. Trace fields (Received and the like) are never signed, for every server adds some.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/quorumail/quorumail/protocol/mime"
@@ -22,6 +23,19 @@ var signed = []string{
 	"Resent-Date", "Resent-From", "Resent-Sender", "Resent-To", "Resent-Cc", "Resent-Message-ID",
 	"List-Id", "List-Help", "List-Subscribe", "List-Post", "List-Owner", "List-Archive",
 	"List-Unsubscribe", "List-Unsubscribe-Post", // RFC 8058 §4: one-click needs both signed
+}
+
+// NamesToSign are those of the fields that our signatures cover.
+func NamesToSign() []string { return slices.Concat(overSigned, signed) }
+
+// SignedNames are those of the fields that the signatures of a header cover, valid or not.
+func SignedNames(h mime.Header) (names []string) {
+	for _, f := range h {
+		if strings.EqualFold(f.Name, "DKIM-Signature") || strings.EqualFold(f.Name, "ARC-Message-Signature") {
+			names = append(names, parseSignature(f).names...)
+		}
+	}
+	return names
 }
 
 const (
@@ -76,7 +90,7 @@ func choose(h mime.Header) (fields []byte, names []string, err error) {
 		return nil, nil, fmt.Errorf("%w: %d From fields", ErrUnsignable, counts["from"])
 	}
 	total := 0
-	for i, name := range append(append([]string{}, overSigned...), signed...) {
+	for i, name := range NamesToSign() {
 		n := counts[strings.ToLower(name)]
 		if i < len(overSigned) {
 			n++

@@ -1,6 +1,8 @@
 package dkim
 
 import (
+	"bufio"
+	"errors"
 	"io"
 	"strings"
 
@@ -22,6 +24,34 @@ func NewMessage(h mime.Header, openBody func() (io.ReadCloser, error)) *Message 
 		}
 	}
 	return m
+}
+
+// ReadMessage makes one of a message that is about to leave, and gives its header. Errors are those of reading, or wrap [ErrUnsignable].
+func ReadMessage(open func() (io.ReadCloser, error)) (*Message, mime.Header, error) {
+	h, body, err := split(open)
+	if err != nil {
+		return nil, nil, err
+	}
+	return NewMessage(h, func() (io.ReadCloser, error) {
+		_, body, err := split(open)
+		return body, err
+	}), h, body.Close()
+}
+
+func split(open func() (io.ReadCloser, error)) (mime.Header, io.ReadCloser, error) {
+	whole, err := open()
+	if err != nil {
+		return nil, nil, err
+	}
+	r := bufio.NewReader(whole)
+	h, err := readHeader(r)
+	if err != nil {
+		return nil, nil, errors.Join(err, whole.Close())
+	}
+	return h, struct {
+		io.Reader
+		io.Closer
+	}{r, whole}, nil
 }
 
 // signedFields are those that a signature covers, in its order. Fields of one name are taken from the bottom (RFC 6376 §5.4.2).

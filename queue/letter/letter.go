@@ -40,7 +40,7 @@ type Sender struct {
 
 // Letter is one message.
 type Letter struct {
-	// To get it whatever their quotas say, each once.
+	// To get it whatever their quotas and their rules say, each once.
 	To []state.Recipient
 	// Text is what it says in one language.
 	Text func(dsn.Language) (subject, body string)
@@ -63,28 +63,41 @@ func (s *Sender) Send(ctx context.Context, l Letter) error {
 		case slices.ContainsFunc(op.Targets, func(t *storepb.Target) bool { return t.Account == uint64(to.Account) }):
 			continue
 		default:
-			op.Targets = append(op.Targets, &storepb.Target{Account: uint64(to.Account), InternalDateUnix: now.Unix(), InternalDateZone: int32(offset / 60)})
+			op.Targets = append(op.Targets, &storepb.Target{Account: uint64(to.Account), InternalDateUnix: now.Unix(), InternalDateZone: int32(offset / 60),
+				Ruling: &storepb.Ruling{Kind: uint32(store.RulingExempt)}})
 		}
 		op.Origin.Recipients = append(op.Origin.Recipients, to.Address)
 	}
-	_, err := s.Store.AddMessage(ctx, op, func(w io.Writer) error { return s.write(w, l, op, now) })
+	_, err := s.Store.AddMessage(ctx, op, func(w io.Writer) error { return s.Write(w, l.Text, op.Origin.Recipients, op.QueueId) })
 	return err
 }
 
-func (s *Sender) write(w io.Writer, l Letter, op *storepb.AddMessage, now time.Time) error {
+// Write writes a letter, for a caller that delivers it by itself.
+func (s *Sender) Write(w io.Writer, text func(dsn.Language) (subject, body string), to []string, queueID string) error {
 	var subjects, bodies []string
 	for _, language := range s.Languages() {
-		subject, body := l.Text(language)
+		subject, body := text(language)
 		subjects, bodies = append(subjects, subject), append(bodies, body)
 	}
-	subject := strings.ReplaceAll(mime.QEncoding.Encode("utf-8", strings.Join(subjects, " / ")), "?= =?", "?=\r\n =?")
 	_, err := fmt.Fprintf(w, "Return-Path: <>\r\nFrom: <%s>\r\nTo: <%s>\r\nSubject: %s\r\nDate: %s\r\nMessage-ID: <%s@%s>\r\nAuto-Submitted: auto-generated\r\n"+
-		"MIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\n",
-		s.From(), strings.Join(op.Origin.Recipients, ">,\r\n <"), subject, now.Format(time.RFC1123Z), op.QueueId, s.Hostname)
+		"MIME-Version: 1.0\r\n", s.From(), strings.Join(to, ">,\r\n <"), EncodeField(strings.Join(subjects, " / ")), s.Now().Format(time.RFC1123Z), queueID, s.Hostname)
 	if err != nil {
 		return err
 	}
+	return WriteText(w, strings.Join(bodies, "\n----------\n\n"))
+}
+
+// EncodeField is a text as the value of a field such as Subject (RFC 2047).
+func EncodeField(text string) string {
+	return strings.ReplaceAll(mime.QEncoding.Encode("utf-8", text), "?= =?", "?=\r\n =?")
+}
+
+// WriteText ends a header with the fields for plain text, and writes that.
+func WriteText(w io.Writer, text string) error {
+	if _, err := io.WriteString(w, "Content-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\n"); err != nil {
+		return err
+	}
 	body := quotedprintable.NewWriter(w) // which makes CRLF of each line end
-	_, err = io.WriteString(body, strings.Join(bodies, "\n----------\n\n"))
+	_, err := io.WriteString(body, text)
 	return errors.Join(err, body.Close())
 }

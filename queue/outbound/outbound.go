@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/protocol/sharedcount"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue"
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/queue/letter"
@@ -65,6 +66,23 @@ func (l *Limiter) Judge(ctx context.Context, m *filter.Message, v filter.Verdict
 		}
 	}
 	return l.hold(s, m, v), nil
+}
+
+// Permits says whether an account's rules may write to an address at another site. Those that the rules choose count as if the account wrote to them.
+// Answers have a count of their own, which only ends them for a while: strangers could have an account stopped by writing to it.
+func (l *Limiter) Permits(ctx context.Context, account store.AccountID, to smtp.Address, answer bool) (bool, error) {
+	s, err := l.read(account)
+	if err != nil || s.Cause != "" {
+		return false, err
+	}
+	if answer {
+		limit := l.Limits(s.Address).Recipients
+		return limit == 0 || l.Counts.Take(s.counter("answers"), 1, limit), nil
+	}
+	if s.Cause, s.Limit = l.count(s, &filter.Message{Recipients: []smtp.Address{to}}, filter.Verdict{}); s.Cause == "" {
+		return true, nil
+	}
+	return false, l.stop(ctx, s)
 }
 
 // count counts a message, and says which limit that exceeds; "": none.

@@ -182,6 +182,9 @@ func hasUnknown(c *storepb.Command) bool {
 		unknown := len(c.ProtoReflect().GetUnknown()) + len(add.ProtoReflect().GetUnknown()) + len(add.GetBody().ProtoReflect().GetUnknown())
 		for _, t := range add.Targets {
 			unknown += len(t.ProtoReflect().GetUnknown())
+			if t.Ruling != nil && unknownIn(t.Ruling.ProtoReflect()) {
+				return true
+			}
 		}
 		for _, a := range add.GetBody().GetQuorum() {
 			unknown += len(a.ProtoReflect().GetUnknown())

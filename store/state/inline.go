@@ -124,7 +124,14 @@ func (m *Machine) UnsureInline() ([]UnsureBody, error) {
 // Messages are what a command brings of new messages, with their bodies.
 func Messages(c *storepb.Command) []*storepb.AddMessage {
 	if add := c.GetAddMessage(); add != nil {
-		return []*storepb.AddMessage{add}
+		list := []*storepb.AddMessage{add}
+		for _, t := range add.Targets {
+			list = append(list, ruledBodies(t.Ruling)...)
+		}
+		return list
+	}
+	if place := c.GetQueuePlace(); place != nil {
+		return ruledBodies(place.Ruling)
 	}
 	return c.GetAppendMessages().GetMessages()
 }

@@ -19,7 +19,10 @@ func (b *batch) addMessage(op *storepb.AddMessage) (*storepb.Result, error) {
 	if res := checkMessage(op); res != nil {
 		return res, nil
 	}
-	if len(op.Queued) > 0 && !validServerID(b.cmd.Server) {
+	if ruled(op.Targets, nil) && !b.bodiesDiffer() {
+		return refuse(store.ErrInvalid, "two bodies of one id"), nil
+	}
+	if (len(op.Queued) > 0 || op.Origin != nil && b.cmd.Version >= 7) && !validServerID(b.cmd.Server) {
 		return refuse(store.ErrInvalid, "a message to wait at no server"), nil
 	}
 	if res, err := b.importedBefore(op); res != nil || err != nil {
@@ -98,13 +101,14 @@ func (b *batch) placeNew(q *queueChange, op *storepb.AddMessage, known *storepb.
 	email, refs := q.cr.NextEmail, uint32(0)
 	placed := map[*storepb.Target]*storepb.PlacedMessage{}
 	has := &storepb.Resend{QueueId: op.QueueId, Accounts: known.GetAccounts(), Recipients: known.GetRecipients()}
+	m, decided := q.asQueued(op, email), false
 	for _, t := range targets {
-		p, err := b.place(t, email, op.Body.RawBytes)
+		p, n, err := q.deliver(op, t, m, &queued)
 		if err != nil {
 			return nil, err
 		}
+		refs, decided = refs+n, decided || p.Code == 0 || p.Code == codeOf(store.ErrDenied)
 		if placed[t] = p; p.Code == 0 {
-			refs++
 			has.Accounts = append(has.Accounts, t.Account)
 			if t.Recipient != "" {
 				has.Recipients = append(has.Recipients, t.Recipient)
@@ -121,7 +125,7 @@ func (b *batch) placeNew(q *queueChange, op *storepb.AddMessage, known *storepb.
 	if known != nil {
 		res.QueueId = known.QueueId
 	}
-	if refs == 0 && len(queued) == 0 {
+	if !decided && len(queued) == 0 {
 		// Nothing was written yet: place writes only when it succeeds.
 		if known == nil {
 			res.Code, res.Detail = res.Placed[0].Code, "no recipient could take the message"
@@ -149,13 +153,29 @@ func (b *batch) placeNew(q *queueChange, op *storepb.AddMessage, known *storepb.
 	if err := q.ends(op.QueueId, op.Ends); err != nil {
 		return nil, err
 	}
-	if err := q.traceAccepted(op, res.Placed, queued); err != nil {
+	if err := q.traceAccepted(op, worthTracing(op.Targets, res.Placed), queued); err != nil {
 		return nil, err
 	}
-	if err := q.finish(); err != nil {
-		return nil, err
+	if err := q.finish(); err != nil || refs == 0 { // rules may have kept nothing of it
+		return res, err
 	}
 	return res, b.newEmail(email, refs, op, good)
+}
+
+// deliver gives a new message to one target, or adds that to those who wait. refs is as obey's. What is appended or imported has no origin, and passes no rules.
+func (q *queueChange) deliver(op *storepb.AddMessage, t *storepb.Target, m *storepb.QueueMessage, queued *[]*storepb.QueueEntry) (*storepb.PlacedMessage, uint32, error) {
+	if op.Origin == nil || len(op.ImportKey) > 0 {
+		return q.placeUnruled(t, m)
+	}
+	e, err := q.awaitRules(t)
+	if err != nil {
+		return nil, 0, err
+	}
+	if e == nil {
+		return q.obey(t, m)
+	}
+	*queued = append(*queued, e)
+	return &storepb.PlacedMessage{Account: t.Account, Waits: true}, 0, nil
 }
 
 // newEmail keeps what the entries show, and its body.

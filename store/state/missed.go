@@ -33,6 +33,9 @@ func (q *queueChange) noteMissed(e *storepb.QueueEntry) error {
 	if err != nil {
 		return err
 	}
+	if err := q.keepMissed(m); err != nil {
+		return err
+	}
 	c := whoWaits(e)
 	c.Missed, c.Recipients = true, append(c.Recipients, namedBy(e))
 	return q.noteChange(m, c)

@@ -17,12 +17,8 @@ import (
 
 // newQueued puts a message into the queues for those who are not served at once. repeated: it was sent before.
 func (q *queueChange) newQueued(op *storepb.AddMessage, email uint64, entries []*storepb.QueueEntry, repeated bool) error {
-	b, cr := q.b, q.cr
-	cr.NextQueued++
-	m := &storepb.QueueMessage{Id: cr.NextQueued, QueueId: op.QueueId, Email: email, EnvelopeFrom: op.EnvelopeFrom, Envelope: op.Envelope,
-		MessageId: op.GetOrigin().GetMessageId(), ReceivedUnixMs: b.cmd.TimeUnixMs, ReceivedTick: cr.TicksMs, RawBytes: op.Body.RawBytes,
-		Account: op.GetOrigin().GetAccount(), Client: op.GetOrigin().GetClient(), Helo: op.GetOrigin().GetHelo()}
-	if b.cmd.Version >= 4 {
+	m := q.asQueued(op, email)
+	if q.b.cmd.Version >= 4 {
 		m.ResendKey, m.Repeated = op.ResendKey, repeated
 	}
 	holdFor(m, op.HoldMs)
@@ -34,6 +30,21 @@ func (q *queueChange) newQueued(op *storepb.AddMessage, email uint64, entries []
 		m.ReceivedUnixMs, m.ReceivedTick = before.ReceivedUnixMs, before.ReceivedTick
 		m.ResendKey, m.Repeated = before.ResendKey, before.Repeated
 	}
+	return q.enqueue(m, entries)
+}
+
+// asQueued is a new message as the queues would know it, without its id.
+func (q *queueChange) asQueued(op *storepb.AddMessage, email uint64) *storepb.QueueMessage {
+	return &storepb.QueueMessage{QueueId: op.QueueId, Email: email, EnvelopeFrom: op.EnvelopeFrom, Envelope: op.Envelope,
+		MessageId: op.GetOrigin().GetMessageId(), ReceivedUnixMs: q.b.cmd.TimeUnixMs, ReceivedTick: q.cr.TicksMs, RawBytes: op.Body.RawBytes,
+		Account: op.GetOrigin().GetAccount(), Client: op.GetOrigin().GetClient(), Helo: op.GetOrigin().GetHelo()}
+}
+
+// enqueue gives a message its id and its entries. The caller counts that it shows its email.
+func (q *queueChange) enqueue(m *storepb.QueueMessage, entries []*storepb.QueueEntry) error {
+	b, cr := q.b, q.cr
+	cr.NextQueued++
+	m.Id = cr.NextQueued
 	if err := b.Set(queueIDKey(m.QueueId, m.Id), nil); err != nil {
 		return err
 	}
@@ -142,6 +153,7 @@ type queueChange struct {
 	messages map[uint64]*storepb.QueueMessage
 	changed  map[uint64]bool // of these
 	noted    uint32          // changes of who has a message
+	traced   int             // events by traceBehind
 }
 
 func (b *batch) changeQueue() (*queueChange, error) {

@@ -53,12 +53,18 @@ func (q *queueChange) route(e *storepb.QueueEntry, op *storepb.QueueRoute, res *
 	if err := q.routeOnce(m, e, op); err != nil {
 		return err
 	}
+	if err := q.routeToRules(op); err != nil {
+		return err
+	}
 	inherit := func(next *storepb.QueueEntry) *storepb.QueueEntry {
 		next.Original, next.Orcpt, next.Notify, next.Judged = e.Address, e.Orcpt, e.Notify, true
+		if q.b.cmd.Version >= 7 && next.Account != 0 {
+			next.Junk = e.Junk // rules must know
+		}
 		return next
 	}
 	for _, t := range op.Targets {
-		p, err := q.b.placeQueued(m, t)
+		p, err := q.placeQueued(m, t)
 		if err != nil {
 			return err
 		}
@@ -96,16 +102,12 @@ func (q *queueChange) delivered(m *storepb.QueueMessage, e *storepb.QueueEntry) 
 }
 
 // placeQueued puts a queued message into a mailbox.
-func (b *batch) placeQueued(m *storepb.QueueMessage, t *storepb.Target) (*storepb.PlacedMessage, error) {
-	p, err := b.place(t, m.Email, m.RawBytes)
-	if err != nil || p.Code != 0 {
+func (q *queueChange) placeQueued(m *storepb.QueueMessage, t *storepb.Target) (*storepb.PlacedMessage, error) {
+	p, refs, err := q.obey(t, m)
+	if err != nil || refs == 0 {
 		return p, err
 	}
-	cr, err := b.cluster()
-	if err != nil {
-		return nil, err
-	}
-	return p, b.reference(m.Email, 1, cr.TicksMs)
+	return p, q.b.reference(m.Email, int64(refs), q.cr.TicksMs)
 }
 
 // queuePlace puts messages into the mailboxes that could not take them before.
@@ -113,20 +115,23 @@ func (b *batch) queuePlace(op *storepb.QueuePlace) (*storepb.Result, error) {
 	if len(op.Refs) == 0 || len(op.Refs) > maxQueueRefs {
 		return refuse(store.ErrInvalid, "a placing of no entry, or of over %d", maxQueueRefs), nil
 	}
+	if op.Ruling != nil && (len(op.Refs) > 1 || !b.bodiesDiffer()) {
+		return refuse(store.ErrInvalid, "a ruling for several entries, or with two bodies of one id"), nil
+	}
 	q, err := b.changeQueue()
 	if err != nil {
 		return nil, err
 	}
 	codes := make([]uint32, len(op.Refs))
 	for i, ref := range op.Refs {
-		if codes[i], err = q.placeOne(ref, op.EnforceQuota, i); err != nil {
+		if codes[i], err = q.placeOne(ref, op, i); err != nil {
 			return nil, err
 		}
 	}
 	return q.answer(codes)
 }
 
-func (q *queueChange) placeOne(ref *storepb.QueueRef, enforce bool, sub int) (uint32, error) {
+func (q *queueChange) placeOne(ref *storepb.QueueRef, op *storepb.QueuePlace, sub int) (uint32, error) {
 	e, code, err := q.owned(ref)
 	if err != nil || code != 0 {
 		return code, err
@@ -142,11 +147,17 @@ func (q *queueChange) placeOne(ref *storepb.QueueRef, enforce bool, sub int) (ui
 	if err != nil {
 		return 0, err
 	}
-	p, err := q.b.placeQueued(m, &storepb.Target{Account: e.Account, Mailbox: e.Mailbox, InternalDateUnix: q.b.cmd.TimeUnixMs / 1000, EnforceQuota: enforce})
+	if ok, err := q.holds(e.Account, op.Ruling); err != nil || !ok && a.Id != 0 {
+		return codeOf(store.ErrConflict), err // it stays due, and its rules run again
+	}
+	t := &storepb.Target{Account: e.Account, Mailbox: e.Mailbox, InternalDateUnix: q.b.cmd.TimeUnixMs / 1000, EnforceQuota: op.EnforceQuota && !e.BeyondQuota,
+		Ruling: op.Ruling}
+	p, err := q.placeQueued(m, t)
 	if err != nil || p.Code != 0 {
 		return p.GetCode(), err
 	}
-	if err := q.trace(m.QueueId, sub, &storepb.TraceEvent{Kind: "delivered", Address: e.Address, Placed: []*storepb.PlacedMessage{p}}); err != nil {
+	placed := worthTracing([]*storepb.Target{t}, []*storepb.PlacedMessage{p})
+	if err := q.trace(m.QueueId, sub, &storepb.TraceEvent{Kind: "delivered", Address: e.Address, Placed: placed}); err != nil {
 		return 0, err
 	}
 	return 0, q.delivered(m, e)

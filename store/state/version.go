@@ -60,12 +60,20 @@ func Needs(c *storepb.Command) uint32 {
 			return 4
 		}
 		return 2
+	case *storepb.Command_QueuePlace:
+		if op.QueuePlace.Ruling != nil {
+			return 7
+		}
+		return 2
 	case *storepb.Command_QueueRoute:
+		if ruled(op.QueueRoute.Targets, op.QueueRoute.Entries) {
+			return 7
+		}
 		if slices.ContainsFunc(op.QueueRoute.Entries, marked) {
 			return 6
 		}
 		return 2
-	case *storepb.Command_QueueAttempt, *storepb.Command_QueueOutcomes, *storepb.Command_QueuePlace, *storepb.Command_QueueAdmin,
+	case *storepb.Command_QueueAttempt, *storepb.Command_QueueOutcomes, *storepb.Command_QueueAdmin,
 		*storepb.Command_RemoveRule, *storepb.Command_PutRoute, *storepb.Command_RemoveRoute, *storepb.Command_RemoveSecret:
 		return 2
 	case *storepb.Command_PutRule:
@@ -93,7 +101,7 @@ func Needs(c *storepb.Command) uint32 {
 }
 
 func ofVersion7(op *storepb.AddMessage) bool {
-	return op.UploadedBy != 0 || op.HoldMs != 0
+	return ruled(op.Targets, op.Queued) || op.UploadedBy != 0 || op.HoldMs != 0
 }
 
 func ofVersion6(op *storepb.AddMessage) bool {

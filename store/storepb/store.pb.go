@@ -1065,6 +1065,7 @@ type PlacedMessage struct {
 	Email         uint64                 `protobuf:"varint,5,opt,name=email,proto3" json:"email,omitempty"`
 	Modseq        uint64                 `protobuf:"varint,6,opt,name=modseq,proto3" json:"modseq,omitempty"`
 	Code          uint32                 `protobuf:"varint,7,opt,name=code,proto3" json:"code,omitempty"`
+	Waits         bool                   `protobuf:"varint,30,opt,name=waits,proto3" json:"waits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1146,6 +1147,13 @@ func (x *PlacedMessage) GetCode() uint32 {
 		return x.Code
 	}
 	return 0
+}
+
+func (x *PlacedMessage) GetWaits() bool {
+	if x != nil {
+		return x.Waits
+	}
+	return false
 }
 
 // BodyRef says where a body is and how it got there (conditions B1, B6, B7).
@@ -1304,6 +1312,7 @@ type Target struct {
 	EnforceQuota     bool                   `protobuf:"varint,7,opt,name=enforce_quota,json=enforceQuota,proto3" json:"enforce_quota,omitempty"`
 	Recipient        string                 `protobuf:"bytes,8,opt,name=recipient,proto3" json:"recipient,omitempty"` // version 2: the RCPT that led here, canonical; for messages that are remembered
 	Reader           uint64                 `protobuf:"varint,9,opt,name=reader,proto3" json:"reader,omitempty"`      // version 5: whose \Seen that of flags is; 0: the account's own
+	Ruling           *Ruling                `protobuf:"bytes,30,opt,name=ruling,proto3" json:"ruling,omitempty"`      // version 7; it counts in an AddMessage with an origin
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1401,6 +1410,307 @@ func (x *Target) GetReader() uint64 {
 	return 0
 }
 
+func (x *Target) GetRuling() *Ruling {
+	if x != nil {
+		return x.Ruling
+	}
+	return nil
+}
+
+// Ruling is what an account's own rules decided about a message (version 7).
+type Ruling struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          uint32                 `protobuf:"varint,1,opt,name=kind,proto3" json:"kind,omitempty"`         // see store.RulingKind
+	Revision      uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"` // of the rules that ran; with another the ruling does not hold
+	Memos         []*MemoChange          `protobuf:"bytes,3,rep,name=memos,proto3" json:"memos,omitempty"`        // of the account; if one cannot be made the ruling does not hold
+	Copies        []*RuledCopy           `protobuf:"bytes,4,rep,name=copies,proto3" json:"copies,omitempty"`
+	Notes         []string               `protobuf:"bytes,5,rep,name=notes,proto3" json:"notes,omitempty"` // for the trace
+	Junk          bool                   `protobuf:"varint,6,opt,name=junk,proto3" json:"junk,omitempty"`
+	Notify        uint32                 `protobuf:"varint,7,opt,name=notify,proto3" json:"notify,omitempty"`
+	Orcpt         string                 `protobuf:"bytes,8,opt,name=orcpt,proto3" json:"orcpt,omitempty"`   // for the entry that waits if it does not hold
+	Reason        string                 `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"` // of a refusal; Apply does not read it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Ruling) Reset() {
+	*x = Ruling{}
+	mi := &file_store_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Ruling) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Ruling) ProtoMessage() {}
+
+func (x *Ruling) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Ruling.ProtoReflect.Descriptor instead.
+func (*Ruling) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Ruling) GetKind() uint32 {
+	if x != nil {
+		return x.Kind
+	}
+	return 0
+}
+
+func (x *Ruling) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *Ruling) GetMemos() []*MemoChange {
+	if x != nil {
+		return x.Memos
+	}
+	return nil
+}
+
+func (x *Ruling) GetCopies() []*RuledCopy {
+	if x != nil {
+		return x.Copies
+	}
+	return nil
+}
+
+func (x *Ruling) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+func (x *Ruling) GetJunk() bool {
+	if x != nil {
+		return x.Junk
+	}
+	return false
+}
+
+func (x *Ruling) GetNotify() uint32 {
+	if x != nil {
+		return x.Notify
+	}
+	return 0
+}
+
+func (x *Ruling) GetOrcpt() string {
+	if x != nil {
+		return x.Orcpt
+	}
+	return ""
+}
+
+func (x *Ruling) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+// RuledCopy is the message as it came, the same with an edited header, or a notice that rules wrote, and where that goes.
+type RuledCopy struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Body          *BodyRef               `protobuf:"bytes,1,opt,name=body,proto3" json:"body,omitempty"`
+	Summary       []byte                 `protobuf:"bytes,2,opt,name=summary,proto3" json:"summary,omitempty"`                                  // none: as it came
+	ThreadKeys    []uint64               `protobuf:"fixed64,9,rep,packed,name=thread_keys,json=threadKeys,proto3" json:"thread_keys,omitempty"` // as in AddMessage
+	Filings       []*Filing              `protobuf:"bytes,3,rep,name=filings,proto3" json:"filings,omitempty"`
+	Entries       []*QueueEntry          `protobuf:"bytes,4,rep,name=entries,proto3" json:"entries,omitempty"`
+	QueueId       string                 `protobuf:"bytes,5,opt,name=queue_id,json=queueId,proto3" json:"queue_id,omitempty"` // only a notice has this field, and the following
+	MessageId     string                 `protobuf:"bytes,6,opt,name=message_id,json=messageId,proto3" json:"message_id,omitempty"`
+	Once          *MemoChange            `protobuf:"bytes,7,opt,name=once,proto3" json:"once,omitempty"` // if it cannot be made the notice alone is left out
+	Note          string                 `protobuf:"bytes,8,opt,name=note,proto3" json:"note,omitempty"` // for the trace, if it is not left out
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RuledCopy) Reset() {
+	*x = RuledCopy{}
+	mi := &file_store_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RuledCopy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RuledCopy) ProtoMessage() {}
+
+func (x *RuledCopy) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RuledCopy.ProtoReflect.Descriptor instead.
+func (*RuledCopy) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *RuledCopy) GetBody() *BodyRef {
+	if x != nil {
+		return x.Body
+	}
+	return nil
+}
+
+func (x *RuledCopy) GetSummary() []byte {
+	if x != nil {
+		return x.Summary
+	}
+	return nil
+}
+
+func (x *RuledCopy) GetThreadKeys() []uint64 {
+	if x != nil {
+		return x.ThreadKeys
+	}
+	return nil
+}
+
+func (x *RuledCopy) GetFilings() []*Filing {
+	if x != nil {
+		return x.Filings
+	}
+	return nil
+}
+
+func (x *RuledCopy) GetEntries() []*QueueEntry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+func (x *RuledCopy) GetQueueId() string {
+	if x != nil {
+		return x.QueueId
+	}
+	return ""
+}
+
+func (x *RuledCopy) GetMessageId() string {
+	if x != nil {
+		return x.MessageId
+	}
+	return ""
+}
+
+func (x *RuledCopy) GetOnce() *MemoChange {
+	if x != nil {
+		return x.Once
+	}
+	return nil
+}
+
+func (x *RuledCopy) GetNote() string {
+	if x != nil {
+		return x.Note
+	}
+	return ""
+}
+
+type Filing struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Mailbox       uint64                 `protobuf:"varint,1,opt,name=mailbox,proto3" json:"mailbox,omitempty"` // 0: INBOX
+	Create        string                 `protobuf:"bytes,2,opt,name=create,proto3" json:"create,omitempty"`
+	SpecialUse    string                 `protobuf:"bytes,3,opt,name=special_use,json=specialUse,proto3" json:"special_use,omitempty"` // instead: the name of one that is made if need be
+	Flags         uint32                 `protobuf:"varint,4,opt,name=flags,proto3" json:"flags,omitempty"`
+	Keywords      []string               `protobuf:"bytes,5,rep,name=keywords,proto3" json:"keywords,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Filing) Reset() {
+	*x = Filing{}
+	mi := &file_store_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Filing) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Filing) ProtoMessage() {}
+
+func (x *Filing) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Filing.ProtoReflect.Descriptor instead.
+func (*Filing) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Filing) GetMailbox() uint64 {
+	if x != nil {
+		return x.Mailbox
+	}
+	return 0
+}
+
+func (x *Filing) GetCreate() string {
+	if x != nil {
+		return x.Create
+	}
+	return ""
+}
+
+func (x *Filing) GetSpecialUse() string {
+	if x != nil {
+		return x.SpecialUse
+	}
+	return ""
+}
+
+func (x *Filing) GetFlags() uint32 {
+	if x != nil {
+		return x.Flags
+	}
+	return 0
+}
+
+func (x *Filing) GetKeywords() []string {
+	if x != nil {
+		return x.Keywords
+	}
+	return nil
+}
+
 type AddMessage struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Body         *BodyRef               `protobuf:"bytes,1,opt,name=body,proto3" json:"body,omitempty"`
@@ -1427,7 +1737,7 @@ type AddMessage struct {
 
 func (x *AddMessage) Reset() {
 	*x = AddMessage{}
-	mi := &file_store_proto_msgTypes[6]
+	mi := &file_store_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1439,7 +1749,7 @@ func (x *AddMessage) String() string {
 func (*AddMessage) ProtoMessage() {}
 
 func (x *AddMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[6]
+	mi := &file_store_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1452,7 +1762,7 @@ func (x *AddMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMessage.ProtoReflect.Descriptor instead.
 func (*AddMessage) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{6}
+	return file_store_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *AddMessage) GetBody() *BodyRef {
@@ -1564,7 +1874,7 @@ type ChangeMemos struct {
 
 func (x *ChangeMemos) Reset() {
 	*x = ChangeMemos{}
-	mi := &file_store_proto_msgTypes[7]
+	mi := &file_store_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1576,7 +1886,7 @@ func (x *ChangeMemos) String() string {
 func (*ChangeMemos) ProtoMessage() {}
 
 func (x *ChangeMemos) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[7]
+	mi := &file_store_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1589,7 +1899,7 @@ func (x *ChangeMemos) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMemos.ProtoReflect.Descriptor instead.
 func (*ChangeMemos) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{7}
+	return file_store_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ChangeMemos) GetChanges() []*MemoChange {
@@ -1622,7 +1932,7 @@ type MemoChange struct {
 
 func (x *MemoChange) Reset() {
 	*x = MemoChange{}
-	mi := &file_store_proto_msgTypes[8]
+	mi := &file_store_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1634,7 +1944,7 @@ func (x *MemoChange) String() string {
 func (*MemoChange) ProtoMessage() {}
 
 func (x *MemoChange) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[8]
+	mi := &file_store_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1647,7 +1957,7 @@ func (x *MemoChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoChange.ProtoReflect.Descriptor instead.
 func (*MemoChange) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{8}
+	return file_store_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *MemoChange) GetAccount() uint64 {
@@ -1719,7 +2029,7 @@ type Memo struct {
 
 func (x *Memo) Reset() {
 	*x = Memo{}
-	mi := &file_store_proto_msgTypes[9]
+	mi := &file_store_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1731,7 +2041,7 @@ func (x *Memo) String() string {
 func (*Memo) ProtoMessage() {}
 
 func (x *Memo) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[9]
+	mi := &file_store_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1744,7 +2054,7 @@ func (x *Memo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Memo.ProtoReflect.Descriptor instead.
 func (*Memo) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{9}
+	return file_store_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Memo) GetValue() []byte {
@@ -1786,7 +2096,7 @@ type AppendMessages struct {
 
 func (x *AppendMessages) Reset() {
 	*x = AppendMessages{}
-	mi := &file_store_proto_msgTypes[10]
+	mi := &file_store_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1798,7 +2108,7 @@ func (x *AppendMessages) String() string {
 func (*AppendMessages) ProtoMessage() {}
 
 func (x *AppendMessages) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[10]
+	mi := &file_store_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1811,7 +2121,7 @@ func (x *AppendMessages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendMessages.ProtoReflect.Descriptor instead.
 func (*AppendMessages) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{10}
+	return file_store_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AppendMessages) GetMessages() []*AddMessage {
@@ -1839,7 +2149,7 @@ type Replaced struct {
 
 func (x *Replaced) Reset() {
 	*x = Replaced{}
-	mi := &file_store_proto_msgTypes[11]
+	mi := &file_store_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1851,7 +2161,7 @@ func (x *Replaced) String() string {
 func (*Replaced) ProtoMessage() {}
 
 func (x *Replaced) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[11]
+	mi := &file_store_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1864,7 +2174,7 @@ func (x *Replaced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replaced.ProtoReflect.Descriptor instead.
 func (*Replaced) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{11}
+	return file_store_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Replaced) GetAccount() uint64 {
@@ -1903,7 +2213,7 @@ type Envelope struct {
 
 func (x *Envelope) Reset() {
 	*x = Envelope{}
-	mi := &file_store_proto_msgTypes[12]
+	mi := &file_store_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1915,7 +2225,7 @@ func (x *Envelope) String() string {
 func (*Envelope) ProtoMessage() {}
 
 func (x *Envelope) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[12]
+	mi := &file_store_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1928,7 +2238,7 @@ func (x *Envelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Envelope.ProtoReflect.Descriptor instead.
 func (*Envelope) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{12}
+	return file_store_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Envelope) GetRet() string {
@@ -1991,7 +2301,7 @@ type Origin struct {
 
 func (x *Origin) Reset() {
 	*x = Origin{}
-	mi := &file_store_proto_msgTypes[13]
+	mi := &file_store_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2003,7 +2313,7 @@ func (x *Origin) String() string {
 func (*Origin) ProtoMessage() {}
 
 func (x *Origin) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[13]
+	mi := &file_store_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2016,7 +2326,7 @@ func (x *Origin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Origin.ProtoReflect.Descriptor instead.
 func (*Origin) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{13}
+	return file_store_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Origin) GetClient() string {
@@ -2112,15 +2422,16 @@ type QueueEntry struct {
 	Postmaster  bool                   `protobuf:"varint,25,opt,name=postmaster,proto3" json:"postmaster,omitempty"`                     // notice: the sender cannot be told, a postmaster is
 	Judged      bool                   `protobuf:"varint,26,opt,name=judged,proto3" json:"judged,omitempty"`                             // the checks are done with, or overruled
 	// version 6
-	Quarantined   bool `protobuf:"varint,27,opt,name=quarantined,proto3" json:"quarantined,omitempty"` // held: it harms or deceives, and its recipient is told that it is kept from him
-	Junk          bool `protobuf:"varint,28,opt,name=junk,proto3" json:"junk,omitempty"`               // in: it goes into the folder for unwanted mail. Apply reads neither of the two
+	Quarantined   bool `protobuf:"varint,27,opt,name=quarantined,proto3" json:"quarantined,omitempty"`                    // held: it harms or deceives, and its recipient is told that it is kept from him
+	Junk          bool `protobuf:"varint,28,opt,name=junk,proto3" json:"junk,omitempty"`                                  // in, and since version 7 local: it goes into the folder for unwanted mail
+	BeyondQuota   bool `protobuf:"varint,30,opt,name=beyond_quota,json=beyondQuota,proto3" json:"beyond_quota,omitempty"` // version 7, local: it waits only for rules, and is placed whatever the quota says
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QueueEntry) Reset() {
 	*x = QueueEntry{}
-	mi := &file_store_proto_msgTypes[14]
+	mi := &file_store_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2132,7 +2443,7 @@ func (x *QueueEntry) String() string {
 func (*QueueEntry) ProtoMessage() {}
 
 func (x *QueueEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[14]
+	mi := &file_store_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2145,7 +2456,7 @@ func (x *QueueEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueEntry.ProtoReflect.Descriptor instead.
 func (*QueueEntry) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{14}
+	return file_store_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *QueueEntry) GetMessage() uint64 {
@@ -2344,6 +2655,13 @@ func (x *QueueEntry) GetJunk() bool {
 	return false
 }
 
+func (x *QueueEntry) GetBeyondQuota() bool {
+	if x != nil {
+		return x.BeyondQuota
+	}
+	return false
+}
+
 // QueueMessage is a message that waits for at least one recipient.
 type QueueMessage struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -2363,15 +2681,18 @@ type QueueMessage struct {
 	Helo           string                 `protobuf:"bytes,14,opt,name=helo,proto3" json:"helo,omitempty"`                                           // for checks that come later
 	ReleaseUnixMs  int64                  `protobuf:"varint,50,opt,name=release_unix_ms,json=releaseUnixMs,proto3" json:"release_unix_ms,omitempty"` // version 7: until when its sender has it held; received_tick is that moment, too. 0: not at all
 	// version 4
-	ResendKey     []byte `protobuf:"bytes,15,opt,name=resend_key,json=resendKey,proto3" json:"resend_key,omitempty"` // as in AddMessage
-	Repeated      bool   `protobuf:"varint,16,opt,name=repeated,proto3" json:"repeated,omitempty"`                   // it was sent before, and goes only to those who do not have it
+	ResendKey []byte `protobuf:"bytes,15,opt,name=resend_key,json=resendKey,proto3" json:"resend_key,omitempty"` // as in AddMessage
+	Repeated  bool   `protobuf:"varint,16,opt,name=repeated,proto3" json:"repeated,omitempty"`                   // it was sent before, and goes only to those who do not have it
+	// version 7
+	Via           []uint64 `protobuf:"varint,30,rep,packed,name=via,proto3" json:"via,omitempty"`                                  // the accounts whose rules have forwarded it, in order
+	KeepIfMissed  bool     `protobuf:"varint,31,opt,name=keep_if_missed,json=keepIfMissed,proto3" json:"keep_if_missed,omitempty"` // the last of them has no copy, and gets one if a recipient does not
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QueueMessage) Reset() {
 	*x = QueueMessage{}
-	mi := &file_store_proto_msgTypes[15]
+	mi := &file_store_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2383,7 +2704,7 @@ func (x *QueueMessage) String() string {
 func (*QueueMessage) ProtoMessage() {}
 
 func (x *QueueMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[15]
+	mi := &file_store_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2396,7 +2717,7 @@ func (x *QueueMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueMessage.ProtoReflect.Descriptor instead.
 func (*QueueMessage) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{15}
+	return file_store_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *QueueMessage) GetId() uint64 {
@@ -2518,6 +2839,20 @@ func (x *QueueMessage) GetRepeated() bool {
 	return false
 }
 
+func (x *QueueMessage) GetVia() []uint64 {
+	if x != nil {
+		return x.Via
+	}
+	return nil
+}
+
+func (x *QueueMessage) GetKeepIfMissed() bool {
+	if x != nil {
+		return x.KeepIfMissed
+	}
+	return false
+}
+
 type QueueRef struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Message       uint64                 `protobuf:"varint,1,opt,name=message,proto3" json:"message,omitempty"`
@@ -2529,7 +2864,7 @@ type QueueRef struct {
 
 func (x *QueueRef) Reset() {
 	*x = QueueRef{}
-	mi := &file_store_proto_msgTypes[16]
+	mi := &file_store_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2541,7 +2876,7 @@ func (x *QueueRef) String() string {
 func (*QueueRef) ProtoMessage() {}
 
 func (x *QueueRef) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[16]
+	mi := &file_store_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2554,7 +2889,7 @@ func (x *QueueRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRef.ProtoReflect.Descriptor instead.
 func (*QueueRef) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{16}
+	return file_store_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *QueueRef) GetMessage() uint64 {
@@ -2589,7 +2924,7 @@ type QueueEnd struct {
 
 func (x *QueueEnd) Reset() {
 	*x = QueueEnd{}
-	mi := &file_store_proto_msgTypes[17]
+	mi := &file_store_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2601,7 +2936,7 @@ func (x *QueueEnd) String() string {
 func (*QueueEnd) ProtoMessage() {}
 
 func (x *QueueEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[17]
+	mi := &file_store_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2614,7 +2949,7 @@ func (x *QueueEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueEnd.ProtoReflect.Descriptor instead.
 func (*QueueEnd) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{17}
+	return file_store_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *QueueEnd) GetRef() *QueueRef {
@@ -2648,7 +2983,7 @@ type QueueAttempt struct {
 
 func (x *QueueAttempt) Reset() {
 	*x = QueueAttempt{}
-	mi := &file_store_proto_msgTypes[18]
+	mi := &file_store_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2660,7 +2995,7 @@ func (x *QueueAttempt) String() string {
 func (*QueueAttempt) ProtoMessage() {}
 
 func (x *QueueAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[18]
+	mi := &file_store_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2673,7 +3008,7 @@ func (x *QueueAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueAttempt.ProtoReflect.Descriptor instead.
 func (*QueueAttempt) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{18}
+	return file_store_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *QueueAttempt) GetRefs() []*QueueRef {
@@ -2693,7 +3028,7 @@ type QueueOutcomes struct {
 
 func (x *QueueOutcomes) Reset() {
 	*x = QueueOutcomes{}
-	mi := &file_store_proto_msgTypes[19]
+	mi := &file_store_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2705,7 +3040,7 @@ func (x *QueueOutcomes) String() string {
 func (*QueueOutcomes) ProtoMessage() {}
 
 func (x *QueueOutcomes) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[19]
+	mi := &file_store_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2718,7 +3053,7 @@ func (x *QueueOutcomes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueOutcomes.ProtoReflect.Descriptor instead.
 func (*QueueOutcomes) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{19}
+	return file_store_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *QueueOutcomes) GetOutcomes() []*QueueOutcome {
@@ -2746,7 +3081,7 @@ type QueueOutcome struct {
 
 func (x *QueueOutcome) Reset() {
 	*x = QueueOutcome{}
-	mi := &file_store_proto_msgTypes[20]
+	mi := &file_store_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2758,7 +3093,7 @@ func (x *QueueOutcome) String() string {
 func (*QueueOutcome) ProtoMessage() {}
 
 func (x *QueueOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[20]
+	mi := &file_store_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2771,7 +3106,7 @@ func (x *QueueOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueOutcome.ProtoReflect.Descriptor instead.
 func (*QueueOutcome) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{20}
+	return file_store_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *QueueOutcome) GetRef() *QueueRef {
@@ -2858,7 +3193,7 @@ type QueueRoute struct {
 
 func (x *QueueRoute) Reset() {
 	*x = QueueRoute{}
-	mi := &file_store_proto_msgTypes[21]
+	mi := &file_store_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2870,7 +3205,7 @@ func (x *QueueRoute) String() string {
 func (*QueueRoute) ProtoMessage() {}
 
 func (x *QueueRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[21]
+	mi := &file_store_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2883,7 +3218,7 @@ func (x *QueueRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRoute.ProtoReflect.Descriptor instead.
 func (*QueueRoute) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{21}
+	return file_store_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *QueueRoute) GetRef() *QueueRef {
@@ -2927,13 +3262,14 @@ type QueuePlace struct {
 	Refs          []*QueueRef            `protobuf:"bytes,1,rep,name=refs,proto3" json:"refs,omitempty"`
 	Notice        uint32                 `protobuf:"varint,2,opt,name=notice,proto3" json:"notice,omitempty"`
 	EnforceQuota  bool                   `protobuf:"varint,3,opt,name=enforce_quota,json=enforceQuota,proto3" json:"enforce_quota,omitempty"`
+	Ruling        *Ruling                `protobuf:"bytes,30,opt,name=ruling,proto3" json:"ruling,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QueuePlace) Reset() {
 	*x = QueuePlace{}
-	mi := &file_store_proto_msgTypes[22]
+	mi := &file_store_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2945,7 +3281,7 @@ func (x *QueuePlace) String() string {
 func (*QueuePlace) ProtoMessage() {}
 
 func (x *QueuePlace) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[22]
+	mi := &file_store_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2958,7 +3294,7 @@ func (x *QueuePlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueuePlace.ProtoReflect.Descriptor instead.
 func (*QueuePlace) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{22}
+	return file_store_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *QueuePlace) GetRefs() []*QueueRef {
@@ -2982,6 +3318,13 @@ func (x *QueuePlace) GetEnforceQuota() bool {
 	return false
 }
 
+func (x *QueuePlace) GetRuling() *Ruling {
+	if x != nil {
+		return x.Ruling
+	}
+	return nil
+}
+
 type QueueAdmin struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Refs          []*QueueRef            `protobuf:"bytes,1,rep,name=refs,proto3" json:"refs,omitempty"`
@@ -2994,7 +3337,7 @@ type QueueAdmin struct {
 
 func (x *QueueAdmin) Reset() {
 	*x = QueueAdmin{}
-	mi := &file_store_proto_msgTypes[23]
+	mi := &file_store_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3006,7 +3349,7 @@ func (x *QueueAdmin) String() string {
 func (*QueueAdmin) ProtoMessage() {}
 
 func (x *QueueAdmin) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[23]
+	mi := &file_store_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3019,7 +3362,7 @@ func (x *QueueAdmin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueAdmin.ProtoReflect.Descriptor instead.
 func (*QueueAdmin) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{23}
+	return file_store_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *QueueAdmin) GetRefs() []*QueueRef {
@@ -3063,7 +3406,7 @@ type QueueHandOver struct {
 
 func (x *QueueHandOver) Reset() {
 	*x = QueueHandOver{}
-	mi := &file_store_proto_msgTypes[24]
+	mi := &file_store_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3075,7 +3418,7 @@ func (x *QueueHandOver) String() string {
 func (*QueueHandOver) ProtoMessage() {}
 
 func (x *QueueHandOver) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[24]
+	mi := &file_store_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3088,7 +3431,7 @@ func (x *QueueHandOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueHandOver.ProtoReflect.Descriptor instead.
 func (*QueueHandOver) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{24}
+	return file_store_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *QueueHandOver) GetFrom() string {
@@ -3137,7 +3480,7 @@ type PutRule struct {
 
 func (x *PutRule) Reset() {
 	*x = PutRule{}
-	mi := &file_store_proto_msgTypes[25]
+	mi := &file_store_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3149,7 +3492,7 @@ func (x *PutRule) String() string {
 func (*PutRule) ProtoMessage() {}
 
 func (x *PutRule) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[25]
+	mi := &file_store_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3162,7 +3505,7 @@ func (x *PutRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRule.ProtoReflect.Descriptor instead.
 func (*PutRule) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{25}
+	return file_store_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PutRule) GetRule() *Rule {
@@ -3196,7 +3539,7 @@ type RemoveRule struct {
 
 func (x *RemoveRule) Reset() {
 	*x = RemoveRule{}
-	mi := &file_store_proto_msgTypes[26]
+	mi := &file_store_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3208,7 +3551,7 @@ func (x *RemoveRule) String() string {
 func (*RemoveRule) ProtoMessage() {}
 
 func (x *RemoveRule) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[26]
+	mi := &file_store_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3221,7 +3564,7 @@ func (x *RemoveRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRule.ProtoReflect.Descriptor instead.
 func (*RemoveRule) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{26}
+	return file_store_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RemoveRule) GetId() string {
@@ -3248,7 +3591,7 @@ type PutRoute struct {
 
 func (x *PutRoute) Reset() {
 	*x = PutRoute{}
-	mi := &file_store_proto_msgTypes[27]
+	mi := &file_store_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3260,7 +3603,7 @@ func (x *PutRoute) String() string {
 func (*PutRoute) ProtoMessage() {}
 
 func (x *PutRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[27]
+	mi := &file_store_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3273,7 +3616,7 @@ func (x *PutRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRoute.ProtoReflect.Descriptor instead.
 func (*PutRoute) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{27}
+	return file_store_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *PutRoute) GetRoute() *DomainRoute {
@@ -3300,7 +3643,7 @@ type RemoveRoute struct {
 
 func (x *RemoveRoute) Reset() {
 	*x = RemoveRoute{}
-	mi := &file_store_proto_msgTypes[28]
+	mi := &file_store_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3312,7 +3655,7 @@ func (x *RemoveRoute) String() string {
 func (*RemoveRoute) ProtoMessage() {}
 
 func (x *RemoveRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[28]
+	mi := &file_store_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3325,7 +3668,7 @@ func (x *RemoveRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRoute.ProtoReflect.Descriptor instead.
 func (*RemoveRoute) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{28}
+	return file_store_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RemoveRoute) GetDomain() string {
@@ -3351,7 +3694,7 @@ type RemoveSecret struct {
 
 func (x *RemoveSecret) Reset() {
 	*x = RemoveSecret{}
-	mi := &file_store_proto_msgTypes[29]
+	mi := &file_store_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3363,7 +3706,7 @@ func (x *RemoveSecret) String() string {
 func (*RemoveSecret) ProtoMessage() {}
 
 func (x *RemoveSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[29]
+	mi := &file_store_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3376,7 +3719,7 @@ func (x *RemoveSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSecret.ProtoReflect.Descriptor instead.
 func (*RemoveSecret) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{29}
+	return file_store_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RemoveSecret) GetName() string {
@@ -3395,7 +3738,7 @@ type ForgetImports struct {
 
 func (x *ForgetImports) Reset() {
 	*x = ForgetImports{}
-	mi := &file_store_proto_msgTypes[30]
+	mi := &file_store_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3407,7 +3750,7 @@ func (x *ForgetImports) String() string {
 func (*ForgetImports) ProtoMessage() {}
 
 func (x *ForgetImports) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[30]
+	mi := &file_store_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3420,7 +3763,7 @@ func (x *ForgetImports) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetImports.ProtoReflect.Descriptor instead.
 func (*ForgetImports) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{30}
+	return file_store_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ForgetImports) GetAccount() uint64 {
@@ -3448,7 +3791,7 @@ type StoreFlags struct {
 
 func (x *StoreFlags) Reset() {
 	*x = StoreFlags{}
-	mi := &file_store_proto_msgTypes[31]
+	mi := &file_store_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3460,7 +3803,7 @@ func (x *StoreFlags) String() string {
 func (*StoreFlags) ProtoMessage() {}
 
 func (x *StoreFlags) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[31]
+	mi := &file_store_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3473,7 +3816,7 @@ func (x *StoreFlags) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreFlags.ProtoReflect.Descriptor instead.
 func (*StoreFlags) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{31}
+	return file_store_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *StoreFlags) GetAccount() uint64 {
@@ -3560,7 +3903,7 @@ type Expunge struct {
 
 func (x *Expunge) Reset() {
 	*x = Expunge{}
-	mi := &file_store_proto_msgTypes[32]
+	mi := &file_store_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3572,7 +3915,7 @@ func (x *Expunge) String() string {
 func (*Expunge) ProtoMessage() {}
 
 func (x *Expunge) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[32]
+	mi := &file_store_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3585,7 +3928,7 @@ func (x *Expunge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expunge.ProtoReflect.Descriptor instead.
 func (*Expunge) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{32}
+	return file_store_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Expunge) GetAccount() uint64 {
@@ -3646,7 +3989,7 @@ type CopyMessages struct {
 
 func (x *CopyMessages) Reset() {
 	*x = CopyMessages{}
-	mi := &file_store_proto_msgTypes[33]
+	mi := &file_store_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3658,7 +4001,7 @@ func (x *CopyMessages) String() string {
 func (*CopyMessages) ProtoMessage() {}
 
 func (x *CopyMessages) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[33]
+	mi := &file_store_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3671,7 +4014,7 @@ func (x *CopyMessages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyMessages.ProtoReflect.Descriptor instead.
 func (*CopyMessages) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{33}
+	return file_store_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CopyMessages) GetAccount() uint64 {
@@ -3742,7 +4085,7 @@ type CreateMailbox struct {
 
 func (x *CreateMailbox) Reset() {
 	*x = CreateMailbox{}
-	mi := &file_store_proto_msgTypes[34]
+	mi := &file_store_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3754,7 +4097,7 @@ func (x *CreateMailbox) String() string {
 func (*CreateMailbox) ProtoMessage() {}
 
 func (x *CreateMailbox) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[34]
+	mi := &file_store_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3767,7 +4110,7 @@ func (x *CreateMailbox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateMailbox.ProtoReflect.Descriptor instead.
 func (*CreateMailbox) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{34}
+	return file_store_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CreateMailbox) GetAccount() uint64 {
@@ -3806,7 +4149,7 @@ type FurnishAccounts struct {
 
 func (x *FurnishAccounts) Reset() {
 	*x = FurnishAccounts{}
-	mi := &file_store_proto_msgTypes[35]
+	mi := &file_store_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3818,7 +4161,7 @@ func (x *FurnishAccounts) String() string {
 func (*FurnishAccounts) ProtoMessage() {}
 
 func (x *FurnishAccounts) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[35]
+	mi := &file_store_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3831,7 +4174,7 @@ func (x *FurnishAccounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FurnishAccounts.ProtoReflect.Descriptor instead.
 func (*FurnishAccounts) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{35}
+	return file_store_proto_rawDescGZIP(), []int{38}
 }
 
 type DeleteMailbox struct {
@@ -3844,7 +4187,7 @@ type DeleteMailbox struct {
 
 func (x *DeleteMailbox) Reset() {
 	*x = DeleteMailbox{}
-	mi := &file_store_proto_msgTypes[36]
+	mi := &file_store_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3856,7 +4199,7 @@ func (x *DeleteMailbox) String() string {
 func (*DeleteMailbox) ProtoMessage() {}
 
 func (x *DeleteMailbox) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[36]
+	mi := &file_store_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3869,7 +4212,7 @@ func (x *DeleteMailbox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteMailbox.ProtoReflect.Descriptor instead.
 func (*DeleteMailbox) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{36}
+	return file_store_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DeleteMailbox) GetAccount() uint64 {
@@ -3897,7 +4240,7 @@ type RenameMailbox struct {
 
 func (x *RenameMailbox) Reset() {
 	*x = RenameMailbox{}
-	mi := &file_store_proto_msgTypes[37]
+	mi := &file_store_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3909,7 +4252,7 @@ func (x *RenameMailbox) String() string {
 func (*RenameMailbox) ProtoMessage() {}
 
 func (x *RenameMailbox) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[37]
+	mi := &file_store_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3922,7 +4265,7 @@ func (x *RenameMailbox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenameMailbox.ProtoReflect.Descriptor instead.
 func (*RenameMailbox) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{37}
+	return file_store_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RenameMailbox) GetAccount() uint64 {
@@ -3957,7 +4300,7 @@ type SetSubscribed struct {
 
 func (x *SetSubscribed) Reset() {
 	*x = SetSubscribed{}
-	mi := &file_store_proto_msgTypes[38]
+	mi := &file_store_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3969,7 +4312,7 @@ func (x *SetSubscribed) String() string {
 func (*SetSubscribed) ProtoMessage() {}
 
 func (x *SetSubscribed) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[38]
+	mi := &file_store_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3982,7 +4325,7 @@ func (x *SetSubscribed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSubscribed.ProtoReflect.Descriptor instead.
 func (*SetSubscribed) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{38}
+	return file_store_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SetSubscribed) GetAccount() uint64 {
@@ -4018,7 +4361,7 @@ type LockMaildrop struct {
 
 func (x *LockMaildrop) Reset() {
 	*x = LockMaildrop{}
-	mi := &file_store_proto_msgTypes[39]
+	mi := &file_store_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4030,7 +4373,7 @@ func (x *LockMaildrop) String() string {
 func (*LockMaildrop) ProtoMessage() {}
 
 func (x *LockMaildrop) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[39]
+	mi := &file_store_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4043,7 +4386,7 @@ func (x *LockMaildrop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LockMaildrop.ProtoReflect.Descriptor instead.
 func (*LockMaildrop) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{39}
+	return file_store_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *LockMaildrop) GetAccount() uint64 {
@@ -4077,7 +4420,7 @@ type UnlockMaildrop struct {
 
 func (x *UnlockMaildrop) Reset() {
 	*x = UnlockMaildrop{}
-	mi := &file_store_proto_msgTypes[40]
+	mi := &file_store_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4089,7 +4432,7 @@ func (x *UnlockMaildrop) String() string {
 func (*UnlockMaildrop) ProtoMessage() {}
 
 func (x *UnlockMaildrop) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[40]
+	mi := &file_store_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4102,7 +4445,7 @@ func (x *UnlockMaildrop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlockMaildrop.ProtoReflect.Descriptor instead.
 func (*UnlockMaildrop) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{40}
+	return file_store_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *UnlockMaildrop) GetAccount() uint64 {
@@ -4134,7 +4477,7 @@ type SetRights struct {
 
 func (x *SetRights) Reset() {
 	*x = SetRights{}
-	mi := &file_store_proto_msgTypes[41]
+	mi := &file_store_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4146,7 +4489,7 @@ func (x *SetRights) String() string {
 func (*SetRights) ProtoMessage() {}
 
 func (x *SetRights) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[41]
+	mi := &file_store_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4159,7 +4502,7 @@ func (x *SetRights) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRights.ProtoReflect.Descriptor instead.
 func (*SetRights) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{41}
+	return file_store_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SetRights) GetAccount() uint64 {
@@ -4216,7 +4559,7 @@ type SetMetadata struct {
 
 func (x *SetMetadata) Reset() {
 	*x = SetMetadata{}
-	mi := &file_store_proto_msgTypes[42]
+	mi := &file_store_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4228,7 +4571,7 @@ func (x *SetMetadata) String() string {
 func (*SetMetadata) ProtoMessage() {}
 
 func (x *SetMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[42]
+	mi := &file_store_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4241,7 +4584,7 @@ func (x *SetMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetMetadata.ProtoReflect.Descriptor instead.
 func (*SetMetadata) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{42}
+	return file_store_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SetMetadata) GetAccount() uint64 {
@@ -4276,7 +4619,7 @@ type Annotation struct {
 
 func (x *Annotation) Reset() {
 	*x = Annotation{}
-	mi := &file_store_proto_msgTypes[43]
+	mi := &file_store_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4288,7 +4631,7 @@ func (x *Annotation) String() string {
 func (*Annotation) ProtoMessage() {}
 
 func (x *Annotation) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[43]
+	mi := &file_store_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4301,7 +4644,7 @@ func (x *Annotation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Annotation.ProtoReflect.Descriptor instead.
 func (*Annotation) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{43}
+	return file_store_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Annotation) GetName() string {
@@ -4335,7 +4678,7 @@ type PutDomain struct {
 
 func (x *PutDomain) Reset() {
 	*x = PutDomain{}
-	mi := &file_store_proto_msgTypes[44]
+	mi := &file_store_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4347,7 +4690,7 @@ func (x *PutDomain) String() string {
 func (*PutDomain) ProtoMessage() {}
 
 func (x *PutDomain) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[44]
+	mi := &file_store_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4360,7 +4703,7 @@ func (x *PutDomain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDomain.ProtoReflect.Descriptor instead.
 func (*PutDomain) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{44}
+	return file_store_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PutDomain) GetDomain() *Domain {
@@ -4386,7 +4729,7 @@ type RemoveDomain struct {
 
 func (x *RemoveDomain) Reset() {
 	*x = RemoveDomain{}
-	mi := &file_store_proto_msgTypes[45]
+	mi := &file_store_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4398,7 +4741,7 @@ func (x *RemoveDomain) String() string {
 func (*RemoveDomain) ProtoMessage() {}
 
 func (x *RemoveDomain) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[45]
+	mi := &file_store_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4411,7 +4754,7 @@ func (x *RemoveDomain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveDomain.ProtoReflect.Descriptor instead.
 func (*RemoveDomain) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{45}
+	return file_store_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RemoveDomain) GetName() string {
@@ -4432,7 +4775,7 @@ type PutAccount struct {
 
 func (x *PutAccount) Reset() {
 	*x = PutAccount{}
-	mi := &file_store_proto_msgTypes[46]
+	mi := &file_store_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4444,7 +4787,7 @@ func (x *PutAccount) String() string {
 func (*PutAccount) ProtoMessage() {}
 
 func (x *PutAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[46]
+	mi := &file_store_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4457,7 +4800,7 @@ func (x *PutAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutAccount.ProtoReflect.Descriptor instead.
 func (*PutAccount) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{46}
+	return file_store_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PutAccount) GetAccount() *Account {
@@ -4490,7 +4833,7 @@ type RemoveAccount struct {
 
 func (x *RemoveAccount) Reset() {
 	*x = RemoveAccount{}
-	mi := &file_store_proto_msgTypes[47]
+	mi := &file_store_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4502,7 +4845,7 @@ func (x *RemoveAccount) String() string {
 func (*RemoveAccount) ProtoMessage() {}
 
 func (x *RemoveAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[47]
+	mi := &file_store_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4515,7 +4858,7 @@ func (x *RemoveAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveAccount.ProtoReflect.Descriptor instead.
 func (*RemoveAccount) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{47}
+	return file_store_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RemoveAccount) GetAccount() uint64 {
@@ -4535,7 +4878,7 @@ type PutCredential struct {
 
 func (x *PutCredential) Reset() {
 	*x = PutCredential{}
-	mi := &file_store_proto_msgTypes[48]
+	mi := &file_store_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4547,7 +4890,7 @@ func (x *PutCredential) String() string {
 func (*PutCredential) ProtoMessage() {}
 
 func (x *PutCredential) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[48]
+	mi := &file_store_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4560,7 +4903,7 @@ func (x *PutCredential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutCredential.ProtoReflect.Descriptor instead.
 func (*PutCredential) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{48}
+	return file_store_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *PutCredential) GetAccount() uint64 {
@@ -4587,7 +4930,7 @@ type RemoveCredential struct {
 
 func (x *RemoveCredential) Reset() {
 	*x = RemoveCredential{}
-	mi := &file_store_proto_msgTypes[49]
+	mi := &file_store_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4599,7 +4942,7 @@ func (x *RemoveCredential) String() string {
 func (*RemoveCredential) ProtoMessage() {}
 
 func (x *RemoveCredential) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[49]
+	mi := &file_store_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4612,7 +4955,7 @@ func (x *RemoveCredential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveCredential.ProtoReflect.Descriptor instead.
 func (*RemoveCredential) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{49}
+	return file_store_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RemoveCredential) GetAccount() uint64 {
@@ -4639,7 +4982,7 @@ type PutAlias struct {
 
 func (x *PutAlias) Reset() {
 	*x = PutAlias{}
-	mi := &file_store_proto_msgTypes[50]
+	mi := &file_store_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4651,7 +4994,7 @@ func (x *PutAlias) String() string {
 func (*PutAlias) ProtoMessage() {}
 
 func (x *PutAlias) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[50]
+	mi := &file_store_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4664,7 +5007,7 @@ func (x *PutAlias) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutAlias.ProtoReflect.Descriptor instead.
 func (*PutAlias) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{50}
+	return file_store_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *PutAlias) GetAlias() *Alias {
@@ -4690,7 +5033,7 @@ type RemoveAlias struct {
 
 func (x *RemoveAlias) Reset() {
 	*x = RemoveAlias{}
-	mi := &file_store_proto_msgTypes[51]
+	mi := &file_store_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4702,7 +5045,7 @@ func (x *RemoveAlias) String() string {
 func (*RemoveAlias) ProtoMessage() {}
 
 func (x *RemoveAlias) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[51]
+	mi := &file_store_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4715,7 +5058,7 @@ func (x *RemoveAlias) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveAlias.ProtoReflect.Descriptor instead.
 func (*RemoveAlias) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{51}
+	return file_store_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RemoveAlias) GetAddress() string {
@@ -4736,7 +5079,7 @@ type PutSetting struct {
 
 func (x *PutSetting) Reset() {
 	*x = PutSetting{}
-	mi := &file_store_proto_msgTypes[52]
+	mi := &file_store_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4748,7 +5091,7 @@ func (x *PutSetting) String() string {
 func (*PutSetting) ProtoMessage() {}
 
 func (x *PutSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[52]
+	mi := &file_store_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4761,7 +5104,7 @@ func (x *PutSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSetting.ProtoReflect.Descriptor instead.
 func (*PutSetting) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{52}
+	return file_store_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *PutSetting) GetName() string {
@@ -4794,7 +5137,7 @@ type RegisterServer struct {
 
 func (x *RegisterServer) Reset() {
 	*x = RegisterServer{}
-	mi := &file_store_proto_msgTypes[53]
+	mi := &file_store_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4806,7 +5149,7 @@ func (x *RegisterServer) String() string {
 func (*RegisterServer) ProtoMessage() {}
 
 func (x *RegisterServer) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[53]
+	mi := &file_store_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4819,7 +5162,7 @@ func (x *RegisterServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterServer.ProtoReflect.Descriptor instead.
 func (*RegisterServer) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{53}
+	return file_store_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RegisterServer) GetServer() *Server {
@@ -4838,7 +5181,7 @@ type RemoveServer struct {
 
 func (x *RemoveServer) Reset() {
 	*x = RemoveServer{}
-	mi := &file_store_proto_msgTypes[54]
+	mi := &file_store_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4850,7 +5193,7 @@ func (x *RemoveServer) String() string {
 func (*RemoveServer) ProtoMessage() {}
 
 func (x *RemoveServer) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[54]
+	mi := &file_store_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4863,7 +5206,7 @@ func (x *RemoveServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveServer.ProtoReflect.Descriptor instead.
 func (*RemoveServer) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{54}
+	return file_store_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RemoveServer) GetId() string {
@@ -4883,7 +5226,7 @@ type PutInvite struct {
 
 func (x *PutInvite) Reset() {
 	*x = PutInvite{}
-	mi := &file_store_proto_msgTypes[55]
+	mi := &file_store_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4895,7 +5238,7 @@ func (x *PutInvite) String() string {
 func (*PutInvite) ProtoMessage() {}
 
 func (x *PutInvite) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[55]
+	mi := &file_store_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4908,7 +5251,7 @@ func (x *PutInvite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutInvite.ProtoReflect.Descriptor instead.
 func (*PutInvite) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{55}
+	return file_store_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *PutInvite) GetSecretHash() []byte {
@@ -4936,7 +5279,7 @@ type ConsumeInvite struct {
 
 func (x *ConsumeInvite) Reset() {
 	*x = ConsumeInvite{}
-	mi := &file_store_proto_msgTypes[56]
+	mi := &file_store_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4948,7 +5291,7 @@ func (x *ConsumeInvite) String() string {
 func (*ConsumeInvite) ProtoMessage() {}
 
 func (x *ConsumeInvite) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[56]
+	mi := &file_store_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4961,7 +5304,7 @@ func (x *ConsumeInvite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumeInvite.ProtoReflect.Descriptor instead.
 func (*ConsumeInvite) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{56}
+	return file_store_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ConsumeInvite) GetSecretHash() []byte {
@@ -4995,7 +5338,7 @@ type Have struct {
 
 func (x *Have) Reset() {
 	*x = Have{}
-	mi := &file_store_proto_msgTypes[57]
+	mi := &file_store_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5007,7 +5350,7 @@ func (x *Have) String() string {
 func (*Have) ProtoMessage() {}
 
 func (x *Have) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[57]
+	mi := &file_store_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5020,7 +5363,7 @@ func (x *Have) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Have.ProtoReflect.Descriptor instead.
 func (*Have) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{57}
+	return file_store_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Have) GetServer() string {
@@ -5047,7 +5390,7 @@ type Lost struct {
 
 func (x *Lost) Reset() {
 	*x = Lost{}
-	mi := &file_store_proto_msgTypes[58]
+	mi := &file_store_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5059,7 +5402,7 @@ func (x *Lost) String() string {
 func (*Lost) ProtoMessage() {}
 
 func (x *Lost) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[58]
+	mi := &file_store_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5072,7 +5415,7 @@ func (x *Lost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lost.ProtoReflect.Descriptor instead.
 func (*Lost) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{58}
+	return file_store_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Lost) GetServer() string {
@@ -5100,7 +5443,7 @@ type Reconfigure struct {
 
 func (x *Reconfigure) Reset() {
 	*x = Reconfigure{}
-	mi := &file_store_proto_msgTypes[59]
+	mi := &file_store_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5112,7 +5455,7 @@ func (x *Reconfigure) String() string {
 func (*Reconfigure) ProtoMessage() {}
 
 func (x *Reconfigure) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[59]
+	mi := &file_store_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5125,7 +5468,7 @@ func (x *Reconfigure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reconfigure.ProtoReflect.Descriptor instead.
 func (*Reconfigure) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{59}
+	return file_store_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Reconfigure) GetTargetVoters() []string {
@@ -5158,7 +5501,7 @@ type AdvanceEpoch struct {
 
 func (x *AdvanceEpoch) Reset() {
 	*x = AdvanceEpoch{}
-	mi := &file_store_proto_msgTypes[60]
+	mi := &file_store_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5170,7 +5513,7 @@ func (x *AdvanceEpoch) String() string {
 func (*AdvanceEpoch) ProtoMessage() {}
 
 func (x *AdvanceEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[60]
+	mi := &file_store_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5183,7 +5526,7 @@ func (x *AdvanceEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceEpoch.ProtoReflect.Descriptor instead.
 func (*AdvanceEpoch) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{60}
+	return file_store_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *AdvanceEpoch) GetFrom() uint64 {
@@ -5203,7 +5546,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_store_proto_msgTypes[61]
+	mi := &file_store_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5215,7 +5558,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[61]
+	mi := &file_store_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5228,7 +5571,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{61}
+	return file_store_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Tick) GetMs() uint64 {
@@ -5255,7 +5598,7 @@ type Sweep struct {
 
 func (x *Sweep) Reset() {
 	*x = Sweep{}
-	mi := &file_store_proto_msgTypes[62]
+	mi := &file_store_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5267,7 +5610,7 @@ func (x *Sweep) String() string {
 func (*Sweep) ProtoMessage() {}
 
 func (x *Sweep) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[62]
+	mi := &file_store_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5280,7 +5623,7 @@ func (x *Sweep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sweep.ProtoReflect.Descriptor instead.
 func (*Sweep) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{62}
+	return file_store_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Sweep) GetEmails() []uint64 {
@@ -5308,7 +5651,7 @@ type HoldSweeps struct {
 
 func (x *HoldSweeps) Reset() {
 	*x = HoldSweeps{}
-	mi := &file_store_proto_msgTypes[63]
+	mi := &file_store_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5320,7 +5663,7 @@ func (x *HoldSweeps) String() string {
 func (*HoldSweeps) ProtoMessage() {}
 
 func (x *HoldSweeps) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[63]
+	mi := &file_store_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5333,7 +5676,7 @@ func (x *HoldSweeps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldSweeps.ProtoReflect.Descriptor instead.
 func (*HoldSweeps) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{63}
+	return file_store_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *HoldSweeps) GetId() []byte {
@@ -5368,7 +5711,7 @@ type PutSecret struct {
 
 func (x *PutSecret) Reset() {
 	*x = PutSecret{}
-	mi := &file_store_proto_msgTypes[64]
+	mi := &file_store_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5380,7 +5723,7 @@ func (x *PutSecret) String() string {
 func (*PutSecret) ProtoMessage() {}
 
 func (x *PutSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[64]
+	mi := &file_store_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5393,7 +5736,7 @@ func (x *PutSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSecret.ProtoReflect.Descriptor instead.
 func (*PutSecret) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{64}
+	return file_store_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *PutSecret) GetName() string {
@@ -5426,7 +5769,7 @@ type RaiseVersion struct {
 
 func (x *RaiseVersion) Reset() {
 	*x = RaiseVersion{}
-	mi := &file_store_proto_msgTypes[65]
+	mi := &file_store_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5438,7 +5781,7 @@ func (x *RaiseVersion) String() string {
 func (*RaiseVersion) ProtoMessage() {}
 
 func (x *RaiseVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[65]
+	mi := &file_store_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5451,7 +5794,7 @@ func (x *RaiseVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseVersion.ProtoReflect.Descriptor instead.
 func (*RaiseVersion) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{65}
+	return file_store_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RaiseVersion) GetVersion() uint32 {
@@ -5474,7 +5817,7 @@ type Domain struct {
 
 func (x *Domain) Reset() {
 	*x = Domain{}
-	mi := &file_store_proto_msgTypes[66]
+	mi := &file_store_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5486,7 +5829,7 @@ func (x *Domain) String() string {
 func (*Domain) ProtoMessage() {}
 
 func (x *Domain) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[66]
+	mi := &file_store_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5499,7 +5842,7 @@ func (x *Domain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Domain.ProtoReflect.Descriptor instead.
 func (*Domain) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{66}
+	return file_store_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Domain) GetName() string {
@@ -5548,7 +5891,7 @@ type Account struct {
 
 func (x *Account) Reset() {
 	*x = Account{}
-	mi := &file_store_proto_msgTypes[67]
+	mi := &file_store_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5560,7 +5903,7 @@ func (x *Account) String() string {
 func (*Account) ProtoMessage() {}
 
 func (x *Account) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[67]
+	mi := &file_store_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5573,7 +5916,7 @@ func (x *Account) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Account.ProtoReflect.Descriptor instead.
 func (*Account) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{67}
+	return file_store_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Account) GetId() uint64 {
@@ -5656,7 +5999,7 @@ type MailboxRights struct {
 
 func (x *MailboxRights) Reset() {
 	*x = MailboxRights{}
-	mi := &file_store_proto_msgTypes[68]
+	mi := &file_store_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5668,7 +6011,7 @@ func (x *MailboxRights) String() string {
 func (*MailboxRights) ProtoMessage() {}
 
 func (x *MailboxRights) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[68]
+	mi := &file_store_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5681,7 +6024,7 @@ func (x *MailboxRights) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailboxRights.ProtoReflect.Descriptor instead.
 func (*MailboxRights) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{68}
+	return file_store_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *MailboxRights) GetGranted() uint32 {
@@ -5712,7 +6055,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_store_proto_msgTypes[69]
+	mi := &file_store_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5724,7 +6067,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[69]
+	mi := &file_store_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5737,7 +6080,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{69}
+	return file_store_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Credential) GetId() string {
@@ -5794,7 +6137,7 @@ type Alias struct {
 
 func (x *Alias) Reset() {
 	*x = Alias{}
-	mi := &file_store_proto_msgTypes[70]
+	mi := &file_store_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5806,7 +6149,7 @@ func (x *Alias) String() string {
 func (*Alias) ProtoMessage() {}
 
 func (x *Alias) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[70]
+	mi := &file_store_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5819,7 +6162,7 @@ func (x *Alias) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alias.ProtoReflect.Descriptor instead.
 func (*Alias) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{70}
+	return file_store_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Alias) GetAddress() string {
@@ -5861,7 +6204,7 @@ type MaildropLock struct {
 
 func (x *MaildropLock) Reset() {
 	*x = MaildropLock{}
-	mi := &file_store_proto_msgTypes[71]
+	mi := &file_store_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5873,7 +6216,7 @@ func (x *MaildropLock) String() string {
 func (*MaildropLock) ProtoMessage() {}
 
 func (x *MaildropLock) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[71]
+	mi := &file_store_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5886,7 +6229,7 @@ func (x *MaildropLock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaildropLock.ProtoReflect.Descriptor instead.
 func (*MaildropLock) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{71}
+	return file_store_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *MaildropLock) GetIncarnation() []byte {
@@ -5920,7 +6263,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_store_proto_msgTypes[72]
+	mi := &file_store_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5932,7 +6275,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[72]
+	mi := &file_store_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5945,7 +6288,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{72}
+	return file_store_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Usage) GetBytes() int64 {
@@ -5984,7 +6327,7 @@ type Mailbox struct {
 
 func (x *Mailbox) Reset() {
 	*x = Mailbox{}
-	mi := &file_store_proto_msgTypes[73]
+	mi := &file_store_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5996,7 +6339,7 @@ func (x *Mailbox) String() string {
 func (*Mailbox) ProtoMessage() {}
 
 func (x *Mailbox) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[73]
+	mi := &file_store_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6009,7 +6352,7 @@ func (x *Mailbox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mailbox.ProtoReflect.Descriptor instead.
 func (*Mailbox) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{73}
+	return file_store_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Mailbox) GetId() uint64 {
@@ -6119,7 +6462,7 @@ type Entry struct {
 
 func (x *Entry) Reset() {
 	*x = Entry{}
-	mi := &file_store_proto_msgTypes[74]
+	mi := &file_store_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6131,7 +6474,7 @@ func (x *Entry) String() string {
 func (*Entry) ProtoMessage() {}
 
 func (x *Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[74]
+	mi := &file_store_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6144,7 +6487,7 @@ func (x *Entry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Entry.ProtoReflect.Descriptor instead.
 func (*Entry) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{74}
+	return file_store_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Entry) GetEmail() uint64 {
@@ -6219,7 +6562,7 @@ type Email struct {
 
 func (x *Email) Reset() {
 	*x = Email{}
-	mi := &file_store_proto_msgTypes[75]
+	mi := &file_store_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6231,7 +6574,7 @@ func (x *Email) String() string {
 func (*Email) ProtoMessage() {}
 
 func (x *Email) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[75]
+	mi := &file_store_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6244,7 +6587,7 @@ func (x *Email) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Email.ProtoReflect.Descriptor instead.
 func (*Email) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{75}
+	return file_store_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Email) GetBodyId() []byte {
@@ -6313,7 +6656,7 @@ type EmailRefs struct {
 
 func (x *EmailRefs) Reset() {
 	*x = EmailRefs{}
-	mi := &file_store_proto_msgTypes[76]
+	mi := &file_store_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6325,7 +6668,7 @@ func (x *EmailRefs) String() string {
 func (*EmailRefs) ProtoMessage() {}
 
 func (x *EmailRefs) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[76]
+	mi := &file_store_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6338,7 +6681,7 @@ func (x *EmailRefs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EmailRefs.ProtoReflect.Descriptor instead.
 func (*EmailRefs) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{76}
+	return file_store_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *EmailRefs) GetRefs() uint32 {
@@ -6370,7 +6713,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_store_proto_msgTypes[77]
+	mi := &file_store_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6382,7 +6725,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[77]
+	mi := &file_store_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6395,7 +6738,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{77}
+	return file_store_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Server) GetId() string {
@@ -6456,7 +6799,7 @@ type ServerList struct {
 
 func (x *ServerList) Reset() {
 	*x = ServerList{}
-	mi := &file_store_proto_msgTypes[78]
+	mi := &file_store_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6468,7 +6811,7 @@ func (x *ServerList) String() string {
 func (*ServerList) ProtoMessage() {}
 
 func (x *ServerList) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[78]
+	mi := &file_store_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6481,7 +6824,7 @@ func (x *ServerList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerList.ProtoReflect.Descriptor instead.
 func (*ServerList) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{78}
+	return file_store_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ServerList) GetServers() []*Server {
@@ -6502,7 +6845,7 @@ type Invite struct {
 
 func (x *Invite) Reset() {
 	*x = Invite{}
-	mi := &file_store_proto_msgTypes[79]
+	mi := &file_store_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6514,7 +6857,7 @@ func (x *Invite) String() string {
 func (*Invite) ProtoMessage() {}
 
 func (x *Invite) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[79]
+	mi := &file_store_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6527,7 +6870,7 @@ func (x *Invite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invite.ProtoReflect.Descriptor instead.
 func (*Invite) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{79}
+	return file_store_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Invite) GetSecretHash() []byte {
@@ -6563,7 +6906,7 @@ type LogPosition struct {
 
 func (x *LogPosition) Reset() {
 	*x = LogPosition{}
-	mi := &file_store_proto_msgTypes[80]
+	mi := &file_store_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6575,7 +6918,7 @@ func (x *LogPosition) String() string {
 func (*LogPosition) ProtoMessage() {}
 
 func (x *LogPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[80]
+	mi := &file_store_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6588,7 +6931,7 @@ func (x *LogPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPosition.ProtoReflect.Descriptor instead.
 func (*LogPosition) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{80}
+	return file_store_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *LogPosition) GetIndex() uint64 {
@@ -6630,7 +6973,7 @@ type ConfiguredServer struct {
 
 func (x *ConfiguredServer) Reset() {
 	*x = ConfiguredServer{}
-	mi := &file_store_proto_msgTypes[81]
+	mi := &file_store_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6642,7 +6985,7 @@ func (x *ConfiguredServer) String() string {
 func (*ConfiguredServer) ProtoMessage() {}
 
 func (x *ConfiguredServer) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[81]
+	mi := &file_store_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6655,7 +6998,7 @@ func (x *ConfiguredServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfiguredServer.ProtoReflect.Descriptor instead.
 func (*ConfiguredServer) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{81}
+	return file_store_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ConfiguredServer) GetId() string {
@@ -6705,7 +7048,7 @@ type ClusterRecord struct {
 
 func (x *ClusterRecord) Reset() {
 	*x = ClusterRecord{}
-	mi := &file_store_proto_msgTypes[82]
+	mi := &file_store_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6717,7 +7060,7 @@ func (x *ClusterRecord) String() string {
 func (*ClusterRecord) ProtoMessage() {}
 
 func (x *ClusterRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[82]
+	mi := &file_store_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6730,7 +7073,7 @@ func (x *ClusterRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterRecord.ProtoReflect.Descriptor instead.
 func (*ClusterRecord) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{82}
+	return file_store_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ClusterRecord) GetVersion() uint32 {
@@ -6872,7 +7215,7 @@ type QueueRecall struct {
 
 func (x *QueueRecall) Reset() {
 	*x = QueueRecall{}
-	mi := &file_store_proto_msgTypes[83]
+	mi := &file_store_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6884,7 +7227,7 @@ func (x *QueueRecall) String() string {
 func (*QueueRecall) ProtoMessage() {}
 
 func (x *QueueRecall) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[83]
+	mi := &file_store_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6897,7 +7240,7 @@ func (x *QueueRecall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRecall.ProtoReflect.Descriptor instead.
 func (*QueueRecall) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{83}
+	return file_store_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *QueueRecall) GetQueueId() string {
@@ -6940,7 +7283,7 @@ type QueueCounts struct {
 
 func (x *QueueCounts) Reset() {
 	*x = QueueCounts{}
-	mi := &file_store_proto_msgTypes[84]
+	mi := &file_store_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6952,7 +7295,7 @@ func (x *QueueCounts) String() string {
 func (*QueueCounts) ProtoMessage() {}
 
 func (x *QueueCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[84]
+	mi := &file_store_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6965,7 +7308,7 @@ func (x *QueueCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueCounts.ProtoReflect.Descriptor instead.
 func (*QueueCounts) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{84}
+	return file_store_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *QueueCounts) GetIn() uint64 {
@@ -7017,7 +7360,7 @@ type Rule struct {
 
 func (x *Rule) Reset() {
 	*x = Rule{}
-	mi := &file_store_proto_msgTypes[85]
+	mi := &file_store_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7029,7 +7372,7 @@ func (x *Rule) String() string {
 func (*Rule) ProtoMessage() {}
 
 func (x *Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[85]
+	mi := &file_store_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7042,7 +7385,7 @@ func (x *Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rule.ProtoReflect.Descriptor instead.
 func (*Rule) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{85}
+	return file_store_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Rule) GetId() string {
@@ -7146,7 +7489,7 @@ type DomainRoute struct {
 
 func (x *DomainRoute) Reset() {
 	*x = DomainRoute{}
-	mi := &file_store_proto_msgTypes[86]
+	mi := &file_store_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7158,7 +7501,7 @@ func (x *DomainRoute) String() string {
 func (*DomainRoute) ProtoMessage() {}
 
 func (x *DomainRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[86]
+	mi := &file_store_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7171,7 +7514,7 @@ func (x *DomainRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DomainRoute.ProtoReflect.Descriptor instead.
 func (*DomainRoute) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{86}
+	return file_store_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *DomainRoute) GetDomain() string {
@@ -7244,7 +7587,7 @@ type Resend struct {
 
 func (x *Resend) Reset() {
 	*x = Resend{}
-	mi := &file_store_proto_msgTypes[87]
+	mi := &file_store_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7256,7 +7599,7 @@ func (x *Resend) String() string {
 func (*Resend) ProtoMessage() {}
 
 func (x *Resend) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[87]
+	mi := &file_store_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7269,7 +7612,7 @@ func (x *Resend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resend.ProtoReflect.Descriptor instead.
 func (*Resend) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{87}
+	return file_store_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Resend) GetQueueId() string {
@@ -7330,7 +7673,7 @@ type TraceEvent struct {
 
 func (x *TraceEvent) Reset() {
 	*x = TraceEvent{}
-	mi := &file_store_proto_msgTypes[88]
+	mi := &file_store_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7342,7 +7685,7 @@ func (x *TraceEvent) String() string {
 func (*TraceEvent) ProtoMessage() {}
 
 func (x *TraceEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[88]
+	mi := &file_store_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7355,7 +7698,7 @@ func (x *TraceEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceEvent.ProtoReflect.Descriptor instead.
 func (*TraceEvent) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{88}
+	return file_store_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *TraceEvent) GetUnixMs() int64 {
@@ -7469,7 +7812,7 @@ type AuditEvent struct {
 
 func (x *AuditEvent) Reset() {
 	*x = AuditEvent{}
-	mi := &file_store_proto_msgTypes[89]
+	mi := &file_store_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7481,7 +7824,7 @@ func (x *AuditEvent) String() string {
 func (*AuditEvent) ProtoMessage() {}
 
 func (x *AuditEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[89]
+	mi := &file_store_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7494,7 +7837,7 @@ func (x *AuditEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEvent.ProtoReflect.Descriptor instead.
 func (*AuditEvent) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{89}
+	return file_store_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *AuditEvent) GetUnixMs() int64 {
@@ -7535,7 +7878,7 @@ type SweepHold struct {
 
 func (x *SweepHold) Reset() {
 	*x = SweepHold{}
-	mi := &file_store_proto_msgTypes[90]
+	mi := &file_store_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7547,7 +7890,7 @@ func (x *SweepHold) String() string {
 func (*SweepHold) ProtoMessage() {}
 
 func (x *SweepHold) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[90]
+	mi := &file_store_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7560,7 +7903,7 @@ func (x *SweepHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SweepHold.ProtoReflect.Descriptor instead.
 func (*SweepHold) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{90}
+	return file_store_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *SweepHold) GetId() []byte {
@@ -7590,7 +7933,7 @@ type Incarnation struct {
 
 func (x *Incarnation) Reset() {
 	*x = Incarnation{}
-	mi := &file_store_proto_msgTypes[91]
+	mi := &file_store_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7602,7 +7945,7 @@ func (x *Incarnation) String() string {
 func (*Incarnation) ProtoMessage() {}
 
 func (x *Incarnation) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[91]
+	mi := &file_store_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7615,7 +7958,7 @@ func (x *Incarnation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Incarnation.ProtoReflect.Descriptor instead.
 func (*Incarnation) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{91}
+	return file_store_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Incarnation) GetLowest() uint64 {
@@ -7743,7 +8086,7 @@ const file_store_proto_rawDesc = "" +
 	"\bqueue_id\x18\t \x01(\tR\aqueueId\x12\x14\n" +
 	"\x05codes\x18\n" +
 	" \x03(\rR\x05codes\x12\x14\n" +
-	"\x05count\x18\v \x01(\x04R\x05count\"\xba\x01\n" +
+	"\x05count\x18\v \x01(\x04R\x05count\"\xd0\x01\n" +
 	"\rPlacedMessage\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x18\n" +
 	"\amailbox\x18\x02 \x01(\x04R\amailbox\x12\x10\n" +
@@ -7751,7 +8094,8 @@ const file_store_proto_rawDesc = "" +
 	"\fuid_validity\x18\x04 \x01(\rR\vuidValidity\x12\x14\n" +
 	"\x05email\x18\x05 \x01(\x04R\x05email\x12\x16\n" +
 	"\x06modseq\x18\x06 \x01(\x04R\x06modseq\x12\x12\n" +
-	"\x04code\x18\a \x01(\rR\x04code\"\xdd\x01\n" +
+	"\x04code\x18\a \x01(\rR\x04code\x12\x14\n" +
+	"\x05waits\x18\x1e \x01(\bR\x05waits\"\xdd\x01\n" +
 	"\aBodyRef\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1b\n" +
 	"\traw_bytes\x18\x02 \x01(\x03R\brawBytes\x12#\n" +
@@ -7762,7 +8106,7 @@ const file_store_proto_rawDesc = "" +
 	"\x05epoch\x18\a \x01(\x04R\x05epoch\"H\n" +
 	"\x03Ack\x12\x16\n" +
 	"\x06server\x18\x01 \x01(\tR\x06server\x12)\n" +
-	"\x10data_incarnation\x18\x02 \x01(\fR\x0fdataIncarnation\"\xa5\x02\n" +
+	"\x10data_incarnation\x18\x02 \x01(\fR\x0fdataIncarnation\"\xd6\x02\n" +
 	"\x06Target\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x18\n" +
 	"\amailbox\x18\x02 \x01(\x04R\amailbox\x12\x14\n" +
@@ -7772,7 +8116,37 @@ const file_store_proto_rawDesc = "" +
 	"\x12internal_date_zone\x18\x06 \x01(\x05R\x10internalDateZone\x12#\n" +
 	"\renforce_quota\x18\a \x01(\bR\fenforceQuota\x12\x1c\n" +
 	"\trecipient\x18\b \x01(\tR\trecipient\x12\x16\n" +
-	"\x06reader\x18\t \x01(\x04R\x06reader\"\xbe\x04\n" +
+	"\x06reader\x18\t \x01(\x04R\x06reader\x12/\n" +
+	"\x06ruling\x18\x1e \x01(\v2\x17.quorumail.store.RulingR\x06ruling\"\x8f\x02\n" +
+	"\x06Ruling\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\x121\n" +
+	"\x05memos\x18\x03 \x03(\v2\x1b.quorumail.store.MemoChangeR\x05memos\x122\n" +
+	"\x06copies\x18\x04 \x03(\v2\x1a.quorumail.store.RuledCopyR\x06copies\x12\x14\n" +
+	"\x05notes\x18\x05 \x03(\tR\x05notes\x12\x12\n" +
+	"\x04junk\x18\x06 \x01(\bR\x04junk\x12\x16\n" +
+	"\x06notify\x18\a \x01(\rR\x06notify\x12\x14\n" +
+	"\x05orcpt\x18\b \x01(\tR\x05orcpt\x12\x16\n" +
+	"\x06reason\x18\t \x01(\tR\x06reason\"\xdd\x02\n" +
+	"\tRuledCopy\x12,\n" +
+	"\x04body\x18\x01 \x01(\v2\x18.quorumail.store.BodyRefR\x04body\x12\x18\n" +
+	"\asummary\x18\x02 \x01(\fR\asummary\x12\x1f\n" +
+	"\vthread_keys\x18\t \x03(\x06R\n" +
+	"threadKeys\x121\n" +
+	"\afilings\x18\x03 \x03(\v2\x17.quorumail.store.FilingR\afilings\x125\n" +
+	"\aentries\x18\x04 \x03(\v2\x1b.quorumail.store.QueueEntryR\aentries\x12\x19\n" +
+	"\bqueue_id\x18\x05 \x01(\tR\aqueueId\x12\x1d\n" +
+	"\n" +
+	"message_id\x18\x06 \x01(\tR\tmessageId\x12/\n" +
+	"\x04once\x18\a \x01(\v2\x1b.quorumail.store.MemoChangeR\x04once\x12\x12\n" +
+	"\x04note\x18\b \x01(\tR\x04note\"\x8d\x01\n" +
+	"\x06Filing\x12\x18\n" +
+	"\amailbox\x18\x01 \x01(\x04R\amailbox\x12\x16\n" +
+	"\x06create\x18\x02 \x01(\tR\x06create\x12\x1f\n" +
+	"\vspecial_use\x18\x03 \x01(\tR\n" +
+	"specialUse\x12\x14\n" +
+	"\x05flags\x18\x04 \x01(\rR\x05flags\x12\x1a\n" +
+	"\bkeywords\x18\x05 \x03(\tR\bkeywords\"\xbe\x04\n" +
 	"\n" +
 	"AddMessage\x12,\n" +
 	"\x04body\x18\x01 \x01(\v2\x18.quorumail.store.BodyRefR\x04body\x12\x18\n" +
@@ -7841,7 +8215,7 @@ const file_store_proto_rawDesc = "" +
 	"\n" +
 	"recipients\x18\b \x03(\tR\n" +
 	"recipients\x12\x16\n" +
-	"\x06checks\x18\t \x01(\tR\x06checks\"\xe3\x05\n" +
+	"\x06checks\x18\t \x01(\tR\x06checks\"\x86\x06\n" +
 	"\n" +
 	"QueueEntry\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\x04R\amessage\x12\x16\n" +
@@ -7878,7 +8252,8 @@ const file_store_proto_rawDesc = "" +
 	"postmaster\x12\x16\n" +
 	"\x06judged\x18\x1a \x01(\bR\x06judged\x12 \n" +
 	"\vquarantined\x18\x1b \x01(\bR\vquarantined\x12\x12\n" +
-	"\x04junk\x18\x1c \x01(\bR\x04junk\"\x94\x04\n" +
+	"\x04junk\x18\x1c \x01(\bR\x04junk\x12!\n" +
+	"\fbeyond_quota\x18\x1e \x01(\bR\vbeyondQuota\"\xcc\x04\n" +
 	"\fQueueMessage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x19\n" +
 	"\bqueue_id\x18\x02 \x01(\tR\aqueueId\x12\x14\n" +
@@ -7900,7 +8275,9 @@ const file_store_proto_rawDesc = "" +
 	"\x0frelease_unix_ms\x182 \x01(\x03R\rreleaseUnixMs\x12\x1d\n" +
 	"\n" +
 	"resend_key\x18\x0f \x01(\fR\tresendKey\x12\x1a\n" +
-	"\brepeated\x18\x10 \x01(\bR\brepeated\"R\n" +
+	"\brepeated\x18\x10 \x01(\bR\brepeated\x12\x10\n" +
+	"\x03via\x18\x1e \x03(\x04R\x03via\x12$\n" +
+	"\x0ekeep_if_missed\x18\x1f \x01(\bR\fkeepIfMissed\"R\n" +
 	"\bQueueRef\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\x04R\amessage\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x14\n" +
@@ -7933,12 +8310,13 @@ const file_store_proto_rawDesc = "" +
 	"\atargets\x18\x02 \x03(\v2\x17.quorumail.store.TargetR\atargets\x125\n" +
 	"\aentries\x18\x03 \x03(\v2\x1b.quorumail.store.QueueEntryR\aentries\x12\x16\n" +
 	"\x06checks\x18\x04 \x01(\tR\x06checks\x12\x12\n" +
-	"\x04hold\x18\x05 \x01(\bR\x04hold\"x\n" +
+	"\x04hold\x18\x05 \x01(\bR\x04hold\"\xa9\x01\n" +
 	"\n" +
 	"QueuePlace\x12-\n" +
 	"\x04refs\x18\x01 \x03(\v2\x19.quorumail.store.QueueRefR\x04refs\x12\x16\n" +
 	"\x06notice\x18\x02 \x01(\rR\x06notice\x12#\n" +
-	"\renforce_quota\x18\x03 \x01(\bR\fenforceQuota\"}\n" +
+	"\renforce_quota\x18\x03 \x01(\bR\fenforceQuota\x12/\n" +
+	"\x06ruling\x18\x1e \x01(\v2\x17.quorumail.store.RulingR\x06ruling\"}\n" +
 	"\n" +
 	"QueueAdmin\x12-\n" +
 	"\x04refs\x18\x01 \x03(\v2\x19.quorumail.store.QueueRefR\x04refs\x12\x16\n" +
@@ -8334,7 +8712,7 @@ func file_store_proto_rawDescGZIP() []byte {
 	return file_store_proto_rawDescData
 }
 
-var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 92)
+var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 95)
 var file_store_proto_goTypes = []any{
 	(*Command)(nil),          // 0: quorumail.store.Command
 	(*Result)(nil),           // 1: quorumail.store.Result
@@ -8342,190 +8720,201 @@ var file_store_proto_goTypes = []any{
 	(*BodyRef)(nil),          // 3: quorumail.store.BodyRef
 	(*Ack)(nil),              // 4: quorumail.store.Ack
 	(*Target)(nil),           // 5: quorumail.store.Target
-	(*AddMessage)(nil),       // 6: quorumail.store.AddMessage
-	(*ChangeMemos)(nil),      // 7: quorumail.store.ChangeMemos
-	(*MemoChange)(nil),       // 8: quorumail.store.MemoChange
-	(*Memo)(nil),             // 9: quorumail.store.Memo
-	(*AppendMessages)(nil),   // 10: quorumail.store.AppendMessages
-	(*Replaced)(nil),         // 11: quorumail.store.Replaced
-	(*Envelope)(nil),         // 12: quorumail.store.Envelope
-	(*Origin)(nil),           // 13: quorumail.store.Origin
-	(*QueueEntry)(nil),       // 14: quorumail.store.QueueEntry
-	(*QueueMessage)(nil),     // 15: quorumail.store.QueueMessage
-	(*QueueRef)(nil),         // 16: quorumail.store.QueueRef
-	(*QueueEnd)(nil),         // 17: quorumail.store.QueueEnd
-	(*QueueAttempt)(nil),     // 18: quorumail.store.QueueAttempt
-	(*QueueOutcomes)(nil),    // 19: quorumail.store.QueueOutcomes
-	(*QueueOutcome)(nil),     // 20: quorumail.store.QueueOutcome
-	(*QueueRoute)(nil),       // 21: quorumail.store.QueueRoute
-	(*QueuePlace)(nil),       // 22: quorumail.store.QueuePlace
-	(*QueueAdmin)(nil),       // 23: quorumail.store.QueueAdmin
-	(*QueueHandOver)(nil),    // 24: quorumail.store.QueueHandOver
-	(*PutRule)(nil),          // 25: quorumail.store.PutRule
-	(*RemoveRule)(nil),       // 26: quorumail.store.RemoveRule
-	(*PutRoute)(nil),         // 27: quorumail.store.PutRoute
-	(*RemoveRoute)(nil),      // 28: quorumail.store.RemoveRoute
-	(*RemoveSecret)(nil),     // 29: quorumail.store.RemoveSecret
-	(*ForgetImports)(nil),    // 30: quorumail.store.ForgetImports
-	(*StoreFlags)(nil),       // 31: quorumail.store.StoreFlags
-	(*Expunge)(nil),          // 32: quorumail.store.Expunge
-	(*CopyMessages)(nil),     // 33: quorumail.store.CopyMessages
-	(*CreateMailbox)(nil),    // 34: quorumail.store.CreateMailbox
-	(*FurnishAccounts)(nil),  // 35: quorumail.store.FurnishAccounts
-	(*DeleteMailbox)(nil),    // 36: quorumail.store.DeleteMailbox
-	(*RenameMailbox)(nil),    // 37: quorumail.store.RenameMailbox
-	(*SetSubscribed)(nil),    // 38: quorumail.store.SetSubscribed
-	(*LockMaildrop)(nil),     // 39: quorumail.store.LockMaildrop
-	(*UnlockMaildrop)(nil),   // 40: quorumail.store.UnlockMaildrop
-	(*SetRights)(nil),        // 41: quorumail.store.SetRights
-	(*SetMetadata)(nil),      // 42: quorumail.store.SetMetadata
-	(*Annotation)(nil),       // 43: quorumail.store.Annotation
-	(*PutDomain)(nil),        // 44: quorumail.store.PutDomain
-	(*RemoveDomain)(nil),     // 45: quorumail.store.RemoveDomain
-	(*PutAccount)(nil),       // 46: quorumail.store.PutAccount
-	(*RemoveAccount)(nil),    // 47: quorumail.store.RemoveAccount
-	(*PutCredential)(nil),    // 48: quorumail.store.PutCredential
-	(*RemoveCredential)(nil), // 49: quorumail.store.RemoveCredential
-	(*PutAlias)(nil),         // 50: quorumail.store.PutAlias
-	(*RemoveAlias)(nil),      // 51: quorumail.store.RemoveAlias
-	(*PutSetting)(nil),       // 52: quorumail.store.PutSetting
-	(*RegisterServer)(nil),   // 53: quorumail.store.RegisterServer
-	(*RemoveServer)(nil),     // 54: quorumail.store.RemoveServer
-	(*PutInvite)(nil),        // 55: quorumail.store.PutInvite
-	(*ConsumeInvite)(nil),    // 56: quorumail.store.ConsumeInvite
-	(*Have)(nil),             // 57: quorumail.store.Have
-	(*Lost)(nil),             // 58: quorumail.store.Lost
-	(*Reconfigure)(nil),      // 59: quorumail.store.Reconfigure
-	(*AdvanceEpoch)(nil),     // 60: quorumail.store.AdvanceEpoch
-	(*Tick)(nil),             // 61: quorumail.store.Tick
-	(*Sweep)(nil),            // 62: quorumail.store.Sweep
-	(*HoldSweeps)(nil),       // 63: quorumail.store.HoldSweeps
-	(*PutSecret)(nil),        // 64: quorumail.store.PutSecret
-	(*RaiseVersion)(nil),     // 65: quorumail.store.RaiseVersion
-	(*Domain)(nil),           // 66: quorumail.store.Domain
-	(*Account)(nil),          // 67: quorumail.store.Account
-	(*MailboxRights)(nil),    // 68: quorumail.store.MailboxRights
-	(*Credential)(nil),       // 69: quorumail.store.Credential
-	(*Alias)(nil),            // 70: quorumail.store.Alias
-	(*MaildropLock)(nil),     // 71: quorumail.store.MaildropLock
-	(*Usage)(nil),            // 72: quorumail.store.Usage
-	(*Mailbox)(nil),          // 73: quorumail.store.Mailbox
-	(*Entry)(nil),            // 74: quorumail.store.Entry
-	(*Email)(nil),            // 75: quorumail.store.Email
-	(*EmailRefs)(nil),        // 76: quorumail.store.EmailRefs
-	(*Server)(nil),           // 77: quorumail.store.Server
-	(*ServerList)(nil),       // 78: quorumail.store.ServerList
-	(*Invite)(nil),           // 79: quorumail.store.Invite
-	(*LogPosition)(nil),      // 80: quorumail.store.LogPosition
-	(*ConfiguredServer)(nil), // 81: quorumail.store.ConfiguredServer
-	(*ClusterRecord)(nil),    // 82: quorumail.store.ClusterRecord
-	(*QueueRecall)(nil),      // 83: quorumail.store.QueueRecall
-	(*QueueCounts)(nil),      // 84: quorumail.store.QueueCounts
-	(*Rule)(nil),             // 85: quorumail.store.Rule
-	(*DomainRoute)(nil),      // 86: quorumail.store.DomainRoute
-	(*Resend)(nil),           // 87: quorumail.store.Resend
-	(*TraceEvent)(nil),       // 88: quorumail.store.TraceEvent
-	(*AuditEvent)(nil),       // 89: quorumail.store.AuditEvent
-	(*SweepHold)(nil),        // 90: quorumail.store.SweepHold
-	(*Incarnation)(nil),      // 91: quorumail.store.Incarnation
+	(*Ruling)(nil),           // 6: quorumail.store.Ruling
+	(*RuledCopy)(nil),        // 7: quorumail.store.RuledCopy
+	(*Filing)(nil),           // 8: quorumail.store.Filing
+	(*AddMessage)(nil),       // 9: quorumail.store.AddMessage
+	(*ChangeMemos)(nil),      // 10: quorumail.store.ChangeMemos
+	(*MemoChange)(nil),       // 11: quorumail.store.MemoChange
+	(*Memo)(nil),             // 12: quorumail.store.Memo
+	(*AppendMessages)(nil),   // 13: quorumail.store.AppendMessages
+	(*Replaced)(nil),         // 14: quorumail.store.Replaced
+	(*Envelope)(nil),         // 15: quorumail.store.Envelope
+	(*Origin)(nil),           // 16: quorumail.store.Origin
+	(*QueueEntry)(nil),       // 17: quorumail.store.QueueEntry
+	(*QueueMessage)(nil),     // 18: quorumail.store.QueueMessage
+	(*QueueRef)(nil),         // 19: quorumail.store.QueueRef
+	(*QueueEnd)(nil),         // 20: quorumail.store.QueueEnd
+	(*QueueAttempt)(nil),     // 21: quorumail.store.QueueAttempt
+	(*QueueOutcomes)(nil),    // 22: quorumail.store.QueueOutcomes
+	(*QueueOutcome)(nil),     // 23: quorumail.store.QueueOutcome
+	(*QueueRoute)(nil),       // 24: quorumail.store.QueueRoute
+	(*QueuePlace)(nil),       // 25: quorumail.store.QueuePlace
+	(*QueueAdmin)(nil),       // 26: quorumail.store.QueueAdmin
+	(*QueueHandOver)(nil),    // 27: quorumail.store.QueueHandOver
+	(*PutRule)(nil),          // 28: quorumail.store.PutRule
+	(*RemoveRule)(nil),       // 29: quorumail.store.RemoveRule
+	(*PutRoute)(nil),         // 30: quorumail.store.PutRoute
+	(*RemoveRoute)(nil),      // 31: quorumail.store.RemoveRoute
+	(*RemoveSecret)(nil),     // 32: quorumail.store.RemoveSecret
+	(*ForgetImports)(nil),    // 33: quorumail.store.ForgetImports
+	(*StoreFlags)(nil),       // 34: quorumail.store.StoreFlags
+	(*Expunge)(nil),          // 35: quorumail.store.Expunge
+	(*CopyMessages)(nil),     // 36: quorumail.store.CopyMessages
+	(*CreateMailbox)(nil),    // 37: quorumail.store.CreateMailbox
+	(*FurnishAccounts)(nil),  // 38: quorumail.store.FurnishAccounts
+	(*DeleteMailbox)(nil),    // 39: quorumail.store.DeleteMailbox
+	(*RenameMailbox)(nil),    // 40: quorumail.store.RenameMailbox
+	(*SetSubscribed)(nil),    // 41: quorumail.store.SetSubscribed
+	(*LockMaildrop)(nil),     // 42: quorumail.store.LockMaildrop
+	(*UnlockMaildrop)(nil),   // 43: quorumail.store.UnlockMaildrop
+	(*SetRights)(nil),        // 44: quorumail.store.SetRights
+	(*SetMetadata)(nil),      // 45: quorumail.store.SetMetadata
+	(*Annotation)(nil),       // 46: quorumail.store.Annotation
+	(*PutDomain)(nil),        // 47: quorumail.store.PutDomain
+	(*RemoveDomain)(nil),     // 48: quorumail.store.RemoveDomain
+	(*PutAccount)(nil),       // 49: quorumail.store.PutAccount
+	(*RemoveAccount)(nil),    // 50: quorumail.store.RemoveAccount
+	(*PutCredential)(nil),    // 51: quorumail.store.PutCredential
+	(*RemoveCredential)(nil), // 52: quorumail.store.RemoveCredential
+	(*PutAlias)(nil),         // 53: quorumail.store.PutAlias
+	(*RemoveAlias)(nil),      // 54: quorumail.store.RemoveAlias
+	(*PutSetting)(nil),       // 55: quorumail.store.PutSetting
+	(*RegisterServer)(nil),   // 56: quorumail.store.RegisterServer
+	(*RemoveServer)(nil),     // 57: quorumail.store.RemoveServer
+	(*PutInvite)(nil),        // 58: quorumail.store.PutInvite
+	(*ConsumeInvite)(nil),    // 59: quorumail.store.ConsumeInvite
+	(*Have)(nil),             // 60: quorumail.store.Have
+	(*Lost)(nil),             // 61: quorumail.store.Lost
+	(*Reconfigure)(nil),      // 62: quorumail.store.Reconfigure
+	(*AdvanceEpoch)(nil),     // 63: quorumail.store.AdvanceEpoch
+	(*Tick)(nil),             // 64: quorumail.store.Tick
+	(*Sweep)(nil),            // 65: quorumail.store.Sweep
+	(*HoldSweeps)(nil),       // 66: quorumail.store.HoldSweeps
+	(*PutSecret)(nil),        // 67: quorumail.store.PutSecret
+	(*RaiseVersion)(nil),     // 68: quorumail.store.RaiseVersion
+	(*Domain)(nil),           // 69: quorumail.store.Domain
+	(*Account)(nil),          // 70: quorumail.store.Account
+	(*MailboxRights)(nil),    // 71: quorumail.store.MailboxRights
+	(*Credential)(nil),       // 72: quorumail.store.Credential
+	(*Alias)(nil),            // 73: quorumail.store.Alias
+	(*MaildropLock)(nil),     // 74: quorumail.store.MaildropLock
+	(*Usage)(nil),            // 75: quorumail.store.Usage
+	(*Mailbox)(nil),          // 76: quorumail.store.Mailbox
+	(*Entry)(nil),            // 77: quorumail.store.Entry
+	(*Email)(nil),            // 78: quorumail.store.Email
+	(*EmailRefs)(nil),        // 79: quorumail.store.EmailRefs
+	(*Server)(nil),           // 80: quorumail.store.Server
+	(*ServerList)(nil),       // 81: quorumail.store.ServerList
+	(*Invite)(nil),           // 82: quorumail.store.Invite
+	(*LogPosition)(nil),      // 83: quorumail.store.LogPosition
+	(*ConfiguredServer)(nil), // 84: quorumail.store.ConfiguredServer
+	(*ClusterRecord)(nil),    // 85: quorumail.store.ClusterRecord
+	(*QueueRecall)(nil),      // 86: quorumail.store.QueueRecall
+	(*QueueCounts)(nil),      // 87: quorumail.store.QueueCounts
+	(*Rule)(nil),             // 88: quorumail.store.Rule
+	(*DomainRoute)(nil),      // 89: quorumail.store.DomainRoute
+	(*Resend)(nil),           // 90: quorumail.store.Resend
+	(*TraceEvent)(nil),       // 91: quorumail.store.TraceEvent
+	(*AuditEvent)(nil),       // 92: quorumail.store.AuditEvent
+	(*SweepHold)(nil),        // 93: quorumail.store.SweepHold
+	(*Incarnation)(nil),      // 94: quorumail.store.Incarnation
 }
 var file_store_proto_depIdxs = []int32{
-	6,  // 0: quorumail.store.Command.add_message:type_name -> quorumail.store.AddMessage
-	31, // 1: quorumail.store.Command.store_flags:type_name -> quorumail.store.StoreFlags
-	32, // 2: quorumail.store.Command.expunge:type_name -> quorumail.store.Expunge
-	33, // 3: quorumail.store.Command.copy_messages:type_name -> quorumail.store.CopyMessages
-	34, // 4: quorumail.store.Command.create_mailbox:type_name -> quorumail.store.CreateMailbox
-	36, // 5: quorumail.store.Command.delete_mailbox:type_name -> quorumail.store.DeleteMailbox
-	37, // 6: quorumail.store.Command.rename_mailbox:type_name -> quorumail.store.RenameMailbox
-	38, // 7: quorumail.store.Command.set_subscribed:type_name -> quorumail.store.SetSubscribed
-	44, // 8: quorumail.store.Command.put_domain:type_name -> quorumail.store.PutDomain
-	45, // 9: quorumail.store.Command.remove_domain:type_name -> quorumail.store.RemoveDomain
-	46, // 10: quorumail.store.Command.put_account:type_name -> quorumail.store.PutAccount
-	47, // 11: quorumail.store.Command.remove_account:type_name -> quorumail.store.RemoveAccount
-	48, // 12: quorumail.store.Command.put_credential:type_name -> quorumail.store.PutCredential
-	49, // 13: quorumail.store.Command.remove_credential:type_name -> quorumail.store.RemoveCredential
-	50, // 14: quorumail.store.Command.put_alias:type_name -> quorumail.store.PutAlias
-	51, // 15: quorumail.store.Command.remove_alias:type_name -> quorumail.store.RemoveAlias
-	52, // 16: quorumail.store.Command.put_setting:type_name -> quorumail.store.PutSetting
-	53, // 17: quorumail.store.Command.register_server:type_name -> quorumail.store.RegisterServer
-	55, // 18: quorumail.store.Command.put_invite:type_name -> quorumail.store.PutInvite
-	56, // 19: quorumail.store.Command.consume_invite:type_name -> quorumail.store.ConsumeInvite
-	57, // 20: quorumail.store.Command.have:type_name -> quorumail.store.Have
-	58, // 21: quorumail.store.Command.lost:type_name -> quorumail.store.Lost
-	59, // 22: quorumail.store.Command.reconfigure:type_name -> quorumail.store.Reconfigure
-	60, // 23: quorumail.store.Command.advance_epoch:type_name -> quorumail.store.AdvanceEpoch
-	61, // 24: quorumail.store.Command.tick:type_name -> quorumail.store.Tick
-	62, // 25: quorumail.store.Command.sweep:type_name -> quorumail.store.Sweep
-	64, // 26: quorumail.store.Command.put_secret:type_name -> quorumail.store.PutSecret
-	65, // 27: quorumail.store.Command.raise_version:type_name -> quorumail.store.RaiseVersion
-	54, // 28: quorumail.store.Command.remove_server:type_name -> quorumail.store.RemoveServer
-	63, // 29: quorumail.store.Command.hold_sweeps:type_name -> quorumail.store.HoldSweeps
-	18, // 30: quorumail.store.Command.queue_attempt:type_name -> quorumail.store.QueueAttempt
-	19, // 31: quorumail.store.Command.queue_outcomes:type_name -> quorumail.store.QueueOutcomes
-	21, // 32: quorumail.store.Command.queue_route:type_name -> quorumail.store.QueueRoute
-	22, // 33: quorumail.store.Command.queue_place:type_name -> quorumail.store.QueuePlace
-	23, // 34: quorumail.store.Command.queue_admin:type_name -> quorumail.store.QueueAdmin
-	24, // 35: quorumail.store.Command.queue_hand_over:type_name -> quorumail.store.QueueHandOver
-	25, // 36: quorumail.store.Command.put_rule:type_name -> quorumail.store.PutRule
-	26, // 37: quorumail.store.Command.remove_rule:type_name -> quorumail.store.RemoveRule
-	27, // 38: quorumail.store.Command.put_route:type_name -> quorumail.store.PutRoute
-	28, // 39: quorumail.store.Command.remove_route:type_name -> quorumail.store.RemoveRoute
-	29, // 40: quorumail.store.Command.remove_secret:type_name -> quorumail.store.RemoveSecret
-	39, // 41: quorumail.store.Command.lock_maildrop:type_name -> quorumail.store.LockMaildrop
-	40, // 42: quorumail.store.Command.unlock_maildrop:type_name -> quorumail.store.UnlockMaildrop
-	41, // 43: quorumail.store.Command.set_rights:type_name -> quorumail.store.SetRights
-	42, // 44: quorumail.store.Command.set_metadata:type_name -> quorumail.store.SetMetadata
-	35, // 45: quorumail.store.Command.furnish_accounts:type_name -> quorumail.store.FurnishAccounts
-	30, // 46: quorumail.store.Command.forget_imports:type_name -> quorumail.store.ForgetImports
-	10, // 47: quorumail.store.Command.append_messages:type_name -> quorumail.store.AppendMessages
-	7,  // 48: quorumail.store.Command.change_memos:type_name -> quorumail.store.ChangeMemos
-	83, // 49: quorumail.store.Command.queue_recall:type_name -> quorumail.store.QueueRecall
+	9,  // 0: quorumail.store.Command.add_message:type_name -> quorumail.store.AddMessage
+	34, // 1: quorumail.store.Command.store_flags:type_name -> quorumail.store.StoreFlags
+	35, // 2: quorumail.store.Command.expunge:type_name -> quorumail.store.Expunge
+	36, // 3: quorumail.store.Command.copy_messages:type_name -> quorumail.store.CopyMessages
+	37, // 4: quorumail.store.Command.create_mailbox:type_name -> quorumail.store.CreateMailbox
+	39, // 5: quorumail.store.Command.delete_mailbox:type_name -> quorumail.store.DeleteMailbox
+	40, // 6: quorumail.store.Command.rename_mailbox:type_name -> quorumail.store.RenameMailbox
+	41, // 7: quorumail.store.Command.set_subscribed:type_name -> quorumail.store.SetSubscribed
+	47, // 8: quorumail.store.Command.put_domain:type_name -> quorumail.store.PutDomain
+	48, // 9: quorumail.store.Command.remove_domain:type_name -> quorumail.store.RemoveDomain
+	49, // 10: quorumail.store.Command.put_account:type_name -> quorumail.store.PutAccount
+	50, // 11: quorumail.store.Command.remove_account:type_name -> quorumail.store.RemoveAccount
+	51, // 12: quorumail.store.Command.put_credential:type_name -> quorumail.store.PutCredential
+	52, // 13: quorumail.store.Command.remove_credential:type_name -> quorumail.store.RemoveCredential
+	53, // 14: quorumail.store.Command.put_alias:type_name -> quorumail.store.PutAlias
+	54, // 15: quorumail.store.Command.remove_alias:type_name -> quorumail.store.RemoveAlias
+	55, // 16: quorumail.store.Command.put_setting:type_name -> quorumail.store.PutSetting
+	56, // 17: quorumail.store.Command.register_server:type_name -> quorumail.store.RegisterServer
+	58, // 18: quorumail.store.Command.put_invite:type_name -> quorumail.store.PutInvite
+	59, // 19: quorumail.store.Command.consume_invite:type_name -> quorumail.store.ConsumeInvite
+	60, // 20: quorumail.store.Command.have:type_name -> quorumail.store.Have
+	61, // 21: quorumail.store.Command.lost:type_name -> quorumail.store.Lost
+	62, // 22: quorumail.store.Command.reconfigure:type_name -> quorumail.store.Reconfigure
+	63, // 23: quorumail.store.Command.advance_epoch:type_name -> quorumail.store.AdvanceEpoch
+	64, // 24: quorumail.store.Command.tick:type_name -> quorumail.store.Tick
+	65, // 25: quorumail.store.Command.sweep:type_name -> quorumail.store.Sweep
+	67, // 26: quorumail.store.Command.put_secret:type_name -> quorumail.store.PutSecret
+	68, // 27: quorumail.store.Command.raise_version:type_name -> quorumail.store.RaiseVersion
+	57, // 28: quorumail.store.Command.remove_server:type_name -> quorumail.store.RemoveServer
+	66, // 29: quorumail.store.Command.hold_sweeps:type_name -> quorumail.store.HoldSweeps
+	21, // 30: quorumail.store.Command.queue_attempt:type_name -> quorumail.store.QueueAttempt
+	22, // 31: quorumail.store.Command.queue_outcomes:type_name -> quorumail.store.QueueOutcomes
+	24, // 32: quorumail.store.Command.queue_route:type_name -> quorumail.store.QueueRoute
+	25, // 33: quorumail.store.Command.queue_place:type_name -> quorumail.store.QueuePlace
+	26, // 34: quorumail.store.Command.queue_admin:type_name -> quorumail.store.QueueAdmin
+	27, // 35: quorumail.store.Command.queue_hand_over:type_name -> quorumail.store.QueueHandOver
+	28, // 36: quorumail.store.Command.put_rule:type_name -> quorumail.store.PutRule
+	29, // 37: quorumail.store.Command.remove_rule:type_name -> quorumail.store.RemoveRule
+	30, // 38: quorumail.store.Command.put_route:type_name -> quorumail.store.PutRoute
+	31, // 39: quorumail.store.Command.remove_route:type_name -> quorumail.store.RemoveRoute
+	32, // 40: quorumail.store.Command.remove_secret:type_name -> quorumail.store.RemoveSecret
+	42, // 41: quorumail.store.Command.lock_maildrop:type_name -> quorumail.store.LockMaildrop
+	43, // 42: quorumail.store.Command.unlock_maildrop:type_name -> quorumail.store.UnlockMaildrop
+	44, // 43: quorumail.store.Command.set_rights:type_name -> quorumail.store.SetRights
+	45, // 44: quorumail.store.Command.set_metadata:type_name -> quorumail.store.SetMetadata
+	38, // 45: quorumail.store.Command.furnish_accounts:type_name -> quorumail.store.FurnishAccounts
+	33, // 46: quorumail.store.Command.forget_imports:type_name -> quorumail.store.ForgetImports
+	13, // 47: quorumail.store.Command.append_messages:type_name -> quorumail.store.AppendMessages
+	10, // 48: quorumail.store.Command.change_memos:type_name -> quorumail.store.ChangeMemos
+	86, // 49: quorumail.store.Command.queue_recall:type_name -> quorumail.store.QueueRecall
 	2,  // 50: quorumail.store.Result.placed:type_name -> quorumail.store.PlacedMessage
 	4,  // 51: quorumail.store.BodyRef.quorum:type_name -> quorumail.store.Ack
-	3,  // 52: quorumail.store.AddMessage.body:type_name -> quorumail.store.BodyRef
-	5,  // 53: quorumail.store.AddMessage.targets:type_name -> quorumail.store.Target
-	14, // 54: quorumail.store.AddMessage.queued:type_name -> quorumail.store.QueueEntry
-	12, // 55: quorumail.store.AddMessage.envelope:type_name -> quorumail.store.Envelope
-	13, // 56: quorumail.store.AddMessage.origin:type_name -> quorumail.store.Origin
-	17, // 57: quorumail.store.AddMessage.ends:type_name -> quorumail.store.QueueEnd
-	8,  // 58: quorumail.store.AddMessage.memos:type_name -> quorumail.store.MemoChange
-	8,  // 59: quorumail.store.ChangeMemos.changes:type_name -> quorumail.store.MemoChange
-	6,  // 60: quorumail.store.AppendMessages.messages:type_name -> quorumail.store.AddMessage
-	11, // 61: quorumail.store.AppendMessages.replaced:type_name -> quorumail.store.Replaced
-	12, // 62: quorumail.store.QueueMessage.envelope:type_name -> quorumail.store.Envelope
-	16, // 63: quorumail.store.QueueEnd.ref:type_name -> quorumail.store.QueueRef
-	16, // 64: quorumail.store.QueueAttempt.refs:type_name -> quorumail.store.QueueRef
-	20, // 65: quorumail.store.QueueOutcomes.outcomes:type_name -> quorumail.store.QueueOutcome
-	16, // 66: quorumail.store.QueueOutcome.ref:type_name -> quorumail.store.QueueRef
-	16, // 67: quorumail.store.QueueRoute.ref:type_name -> quorumail.store.QueueRef
-	5,  // 68: quorumail.store.QueueRoute.targets:type_name -> quorumail.store.Target
-	14, // 69: quorumail.store.QueueRoute.entries:type_name -> quorumail.store.QueueEntry
-	16, // 70: quorumail.store.QueuePlace.refs:type_name -> quorumail.store.QueueRef
-	16, // 71: quorumail.store.QueueAdmin.refs:type_name -> quorumail.store.QueueRef
-	16, // 72: quorumail.store.QueueHandOver.refs:type_name -> quorumail.store.QueueRef
-	85, // 73: quorumail.store.PutRule.rule:type_name -> quorumail.store.Rule
-	86, // 74: quorumail.store.PutRoute.route:type_name -> quorumail.store.DomainRoute
-	71, // 75: quorumail.store.LockMaildrop.dead:type_name -> quorumail.store.MaildropLock
-	43, // 76: quorumail.store.SetMetadata.annotations:type_name -> quorumail.store.Annotation
-	66, // 77: quorumail.store.PutDomain.domain:type_name -> quorumail.store.Domain
-	67, // 78: quorumail.store.PutAccount.account:type_name -> quorumail.store.Account
-	69, // 79: quorumail.store.PutAccount.credentials:type_name -> quorumail.store.Credential
-	69, // 80: quorumail.store.PutCredential.credential:type_name -> quorumail.store.Credential
-	70, // 81: quorumail.store.PutAlias.alias:type_name -> quorumail.store.Alias
-	77, // 82: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
-	77, // 83: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
-	77, // 84: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
-	81, // 85: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
-	90, // 86: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
-	84, // 87: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
-	8,  // 88: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
-	13, // 89: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
-	2,  // 90: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
-	91, // [91:91] is the sub-list for method output_type
-	91, // [91:91] is the sub-list for method input_type
-	91, // [91:91] is the sub-list for extension type_name
-	91, // [91:91] is the sub-list for extension extendee
-	0,  // [0:91] is the sub-list for field type_name
+	6,  // 52: quorumail.store.Target.ruling:type_name -> quorumail.store.Ruling
+	11, // 53: quorumail.store.Ruling.memos:type_name -> quorumail.store.MemoChange
+	7,  // 54: quorumail.store.Ruling.copies:type_name -> quorumail.store.RuledCopy
+	3,  // 55: quorumail.store.RuledCopy.body:type_name -> quorumail.store.BodyRef
+	8,  // 56: quorumail.store.RuledCopy.filings:type_name -> quorumail.store.Filing
+	17, // 57: quorumail.store.RuledCopy.entries:type_name -> quorumail.store.QueueEntry
+	11, // 58: quorumail.store.RuledCopy.once:type_name -> quorumail.store.MemoChange
+	3,  // 59: quorumail.store.AddMessage.body:type_name -> quorumail.store.BodyRef
+	5,  // 60: quorumail.store.AddMessage.targets:type_name -> quorumail.store.Target
+	17, // 61: quorumail.store.AddMessage.queued:type_name -> quorumail.store.QueueEntry
+	15, // 62: quorumail.store.AddMessage.envelope:type_name -> quorumail.store.Envelope
+	16, // 63: quorumail.store.AddMessage.origin:type_name -> quorumail.store.Origin
+	20, // 64: quorumail.store.AddMessage.ends:type_name -> quorumail.store.QueueEnd
+	11, // 65: quorumail.store.AddMessage.memos:type_name -> quorumail.store.MemoChange
+	11, // 66: quorumail.store.ChangeMemos.changes:type_name -> quorumail.store.MemoChange
+	9,  // 67: quorumail.store.AppendMessages.messages:type_name -> quorumail.store.AddMessage
+	14, // 68: quorumail.store.AppendMessages.replaced:type_name -> quorumail.store.Replaced
+	15, // 69: quorumail.store.QueueMessage.envelope:type_name -> quorumail.store.Envelope
+	19, // 70: quorumail.store.QueueEnd.ref:type_name -> quorumail.store.QueueRef
+	19, // 71: quorumail.store.QueueAttempt.refs:type_name -> quorumail.store.QueueRef
+	23, // 72: quorumail.store.QueueOutcomes.outcomes:type_name -> quorumail.store.QueueOutcome
+	19, // 73: quorumail.store.QueueOutcome.ref:type_name -> quorumail.store.QueueRef
+	19, // 74: quorumail.store.QueueRoute.ref:type_name -> quorumail.store.QueueRef
+	5,  // 75: quorumail.store.QueueRoute.targets:type_name -> quorumail.store.Target
+	17, // 76: quorumail.store.QueueRoute.entries:type_name -> quorumail.store.QueueEntry
+	19, // 77: quorumail.store.QueuePlace.refs:type_name -> quorumail.store.QueueRef
+	6,  // 78: quorumail.store.QueuePlace.ruling:type_name -> quorumail.store.Ruling
+	19, // 79: quorumail.store.QueueAdmin.refs:type_name -> quorumail.store.QueueRef
+	19, // 80: quorumail.store.QueueHandOver.refs:type_name -> quorumail.store.QueueRef
+	88, // 81: quorumail.store.PutRule.rule:type_name -> quorumail.store.Rule
+	89, // 82: quorumail.store.PutRoute.route:type_name -> quorumail.store.DomainRoute
+	74, // 83: quorumail.store.LockMaildrop.dead:type_name -> quorumail.store.MaildropLock
+	46, // 84: quorumail.store.SetMetadata.annotations:type_name -> quorumail.store.Annotation
+	69, // 85: quorumail.store.PutDomain.domain:type_name -> quorumail.store.Domain
+	70, // 86: quorumail.store.PutAccount.account:type_name -> quorumail.store.Account
+	72, // 87: quorumail.store.PutAccount.credentials:type_name -> quorumail.store.Credential
+	72, // 88: quorumail.store.PutCredential.credential:type_name -> quorumail.store.Credential
+	73, // 89: quorumail.store.PutAlias.alias:type_name -> quorumail.store.Alias
+	80, // 90: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
+	80, // 91: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
+	80, // 92: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
+	84, // 93: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
+	93, // 94: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
+	87, // 95: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
+	11, // 96: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
+	16, // 97: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
+	2,  // 98: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
+	99, // [99:99] is the sub-list for method output_type
+	99, // [99:99] is the sub-list for method input_type
+	99, // [99:99] is the sub-list for extension type_name
+	99, // [99:99] is the sub-list for extension extendee
+	0,  // [0:99] is the sub-list for field type_name
 }
 
 func init() { file_store_proto_init() }
@@ -8585,15 +8974,15 @@ func file_store_proto_init() {
 		(*Command_ChangeMemos)(nil),
 		(*Command_QueueRecall)(nil),
 	}
-	file_store_proto_msgTypes[8].OneofWrappers = []any{}
-	file_store_proto_msgTypes[61].OneofWrappers = []any{}
+	file_store_proto_msgTypes[11].OneofWrappers = []any{}
+	file_store_proto_msgTypes[64].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_store_proto_rawDesc), len(file_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   92,
+			NumMessages:   95,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -45,7 +45,7 @@ const (
 )
 
 const (
-	kindIndex = "sieve"
+	kindIndex = state.RulesMemo
 	kindText  = "sieve-text"
 )
 

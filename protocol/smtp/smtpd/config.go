@@ -182,6 +182,8 @@ type Config struct {
 
 	// Checks judge each message; nil: none are made.
 	Checks Checks
+	// Rules are the recipients' own; nil: they run from the queue.
+	Rules Rules
 	// Junk finds an account's folder for unwanted mail; 0: it has none, and gets that in INBOX. Nil: nobody has one.
 	Junk func(store.AccountID) store.MailboxID
 	// SpoolDir is where large messages lie while they are judged; "": the system's folder for temporary files.

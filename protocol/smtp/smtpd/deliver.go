@@ -113,8 +113,11 @@ func (s *session) store(m *incoming) (*placement, error) {
 	}
 	defer up.Abort() // does nothing after AddMessage
 	summary := s.srv.cfg.NewSummarizer()
-	if err := m.writeTo(io.MultiWriter(up, summary)); err != nil {
+	if err := s.writeForRules(m, io.MultiWriter(up, summary)); err != nil {
 		return nil, err
+	}
+	if m.content != nil {
+		defer m.content.close()
 	}
 	sum, err := summary.Finish()
 	if err != nil {
@@ -135,6 +138,7 @@ func (s *session) place(m *incoming, up Body, summary []byte) (*placement, error
 	} else {
 		sorted := s.sort(m)
 		msg.Targets, msg.Queued = sorted.targets, sorted.queued
+		s.runRules(m, msg, sorted)
 		p.sorter = *sorted
 	}
 	if err := m.record(msg); err != nil {
@@ -150,6 +154,11 @@ func (s *session) place(m *incoming, up Body, summary []byte) (*placement, error
 		return nil, err
 	}
 	p.placed = res.GetPlaced()
+	for _, placed := range p.placed {
+		if placed.GetWaits() {
+			p.waiting[store.AccountID(placed.Account)] = true
+		}
+	}
 	if id := res.GetQueueId(); id != "" {
 		p.queueID, p.again = id, true
 	}

@@ -33,10 +33,12 @@ func (s *session) sort(m *incoming) *sorter {
 		// where a refusal can be told. Of others the copies for full mailboxes wait, and what arrives in this moment goes over the quota by that much.
 		told := alone || s.srv.cfg.Mode == LMTP && len(r.boxes) == 1
 		o.add(r, told && !s.grace(), func(box state.Recipient) *storepb.Target {
-			return &storepb.Target{Account: uint64(box.Account), Mailbox: uint64(box.Mailbox), InternalDateUnix: m.now.Unix(), InternalDateZone: int32(offset / 60), EnforceQuota: told}
+			return &storepb.Target{Account: uint64(box.Account), Mailbox: uint64(box.Mailbox), InternalDateUnix: m.now.Unix(), InternalDateZone: int32(offset / 60),
+				EnforceQuota: told, Ruling: s.blankRuling(m, r)}
 		})
 	}
 	for _, e := range o.queued {
+		e.Junk = m.junk && e.Account != 0 // rules must know
 		if m.junk && !s.authed && store.Queue(e.Queue) == store.QueueRemote && e.Original != "" {
 			e.Held, e.Quarantined, e.Reason = true, true, store.ReasonJunkForward
 		}

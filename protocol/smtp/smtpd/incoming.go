@@ -23,6 +23,8 @@ type incoming struct {
 	rest io.Reader // what comes below, with its line ends judged
 	top  string    // the fields that are put above the head
 
+	content *spool // all of it as it is stored, where a recipient has rules
+
 	raw       hash.Hash // of the client's bytes, before any repair
 	eightBit  eightBit
 	utf8      bool   // it needs SMTPUTF8

@@ -57,6 +57,9 @@ func (p *placement) account(id store.AccountID) error {
 	if !ok || i >= len(p.placed) {
 		return store.ErrUnknownOutcome // the store said less than it must
 	}
+	if r := p.refusal(id); r != nil && p.placed[i].GetCode() != 0 {
+		return refusedBy(r)
+	}
 	return state.ResultError(&storepb.Result{Code: p.placed[i].GetCode()})
 }
 

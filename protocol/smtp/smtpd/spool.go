@@ -75,9 +75,17 @@ func noSpace(err error) error {
 // open reads from the start.
 func (s *spool) open() (io.ReadCloser, error) {
 	if s.file == nil {
-		return io.NopCloser(bytes.NewReader(s.mem.Bytes())), nil
+		return io.NopCloser(bytes.NewReader(s.mem.Bytes())), nil // which is copied without a buffer
 	}
-	return io.NopCloser(io.NewSectionReader(s.file, 0, s.size)), nil
+	return io.NopCloser(s.section()), nil
+}
+
+// section reads anywhere.
+func (s *spool) section() *io.SectionReader {
+	if s.file == nil {
+		return io.NewSectionReader(bytes.NewReader(s.mem.Bytes()), 0, s.size)
+	}
+	return io.NewSectionReader(s.file, 0, s.size)
 }
 
 // close ends it; no reader is used after.

@@ -1,0 +1,80 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorumail/quorumail/queue/filter/origin"
+)
+
+// Each of these says why a message must not cause further mail; "": no reason of its kind.
+
+// unwanted is about spam and bounces.
+func (r *run) unwanted() withheld {
+	switch {
+	case r.junk:
+		return "it is spam"
+	case r.message.EnvelopeFrom == "":
+		return "it has no sender, as bounces and automatic answers have none"
+	}
+	return ""
+}
+
+// automatic is about what a program wrote (RFC 3834 §2, RFC 5436 §2.7).
+func (r *run) automatic() withheld {
+	switch {
+	case r.senderName() == "mailer-daemon", firstWord(r.header.Get("Content-Type")) == "multipart/report":
+		return "it is a bounce or a report"
+	case slices.ContainsFunc(r.header.Values("Auto-Submitted"), func(v string) bool { return firstWord(v) != "no" }),
+		firstWord(r.header.Get("Precedence")) == "auto_reply", r.hasField("X-Autoreply", "X-Autorespond"):
+		return "it is automatic mail"
+	}
+	return ""
+}
+
+// fromList is about mailing lists (RFC 5230 §4.6).
+func (r *run) fromList() withheld {
+	name := r.senderName()
+	if r.hasField("List-Id", "List-Help", "List-Subscribe", "List-Unsubscribe", "List-Post", "List-Owner", "List-Archive", "Mailing-List") ||
+		slices.Contains([]string{"bulk", "list", "junk"}, firstWord(r.header.Get("Precedence"))) || name == "listserv" || name == "majordomo" ||
+		strings.HasPrefix(name, "owner-") || strings.HasSuffix(name, "-request") || strings.HasSuffix(name, "-bounces") {
+		return "it comes from a mailing list"
+	}
+	return ""
+}
+
+// forged is about senders whose own domain disowns the machine that sent the message. Whoever fakes the field only goes without an answer.
+func (r *run) forged() withheld {
+	if origin.Says(r.header.Get("Authentication-Results"), "spf=fail") {
+		return "its sender is forged, by SPF"
+	}
+	return ""
+}
+
+// wantsNoAnswer is about senders who say so, by their name or in the way of Exchange.
+func (r *run) wantsNoAnswer() withheld {
+	name := strings.NewReplacer("-", "", "_", "", ".", "").Replace(r.senderName())
+	suppress := strings.ToLower(r.header.Get("X-Auto-Response-Suppress"))
+	if strings.Contains(name, "noreply") || strings.Contains(name, "donotreply") || strings.Contains(suppress, "oof") || strings.Contains(suppress, "all") {
+		return "its sender wants no answer"
+	}
+	return ""
+}
+
+// senderName is the local part of the envelope's sender in lower case, without a detail.
+func (r *run) senderName() string {
+	from := strings.ToLower(r.message.EnvelopeFrom)
+	return from[:max(0, strings.IndexAny(from, "+@"))]
+}
+
+func (r *run) hasField(names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return len(r.header.Values(name)) > 0 })
+}
+
+// firstWord is the value of a field in lower case, without parameters or a comment behind it.
+func firstWord(value string) string {
+	for word := range strings.FieldsFuncSeq(value, func(c rune) bool { return c <= ' ' || c == ';' || c == '(' }) {
+		return strings.ToLower(word)
+	}
+	return ""
+}

@@ -1,0 +1,86 @@
+package rules
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/quorumail/quorumail/protocol/sieve"
+	"github.com/quorumail/quorumail/protocol/sieve/scripts"
+	"github.com/quorumail/quorumail/queue/dsn"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// toldFor is how long nobody is told again of a line that fails, unless the rules change.
+const toldFor = 365 * 24 * time.Hour
+
+// fail notes a failure, if there is one. The owner hears of the first.
+func (r *run) fail(e *sieve.Error) {
+	if e != nil {
+		r.note(sieve.Action{Script: e.Script, Line: e.Line}, "failed: %s", e.Reason)
+		r.failure = cmp.Or(r.failure, e)
+	}
+}
+
+// tellOfFailure adds a letter to the ruling (RFC 5228 §2.10.6): for the account, or for the postmaster where the script is the site's.
+func (r *run) tellOfFailure(ctx context.Context) error {
+	if r.failure == nil {
+		return nil
+	}
+	whose, index, err := r.ownerOf(r.failure.Script)
+	if err != nil {
+		return err
+	}
+	once, before, err := r.memo(whose, memoFailure, toldFor, r.failure.Script, fmt.Sprint(r.failure.Line, index.Revision))
+	if err != nil || before {
+		return err
+	}
+	c, to := &storepb.RuledCopy{Once: once, Filings: []*storepb.Filing{{}}}, r.owner.Address
+	if whose == scripts.Site {
+		boxes, err := r.Directory.Postmaster(ctx)
+		if err != nil || len(boxes) == 0 {
+			return nil // the message does not wait for that; the next one tries again
+		}
+		c.Filings, c.Entries, to = nil, entriesOf(boxes), boxes[0].Address
+	}
+	c.Note = oneLine("a letter about the failure to " + to)
+	return r.addNotice(ctx, c, func(w io.Writer) error { return r.Letters.Write(w, r.failureText, []string{to}, c.QueueId) })
+}
+
+// ownerOf finds whose a script is. An account may have named its own as those of the site are shown.
+func (r *run) ownerOf(script string) (store.AccountID, scripts.Index, error) {
+	index, err := scripts.ReadIndex(r.view, r.account)
+	if own, _ := index.Named(script); err != nil || own != nil || !strings.HasPrefix(script, "site/") {
+		return r.account, index, err
+	}
+	index, err = scripts.ReadIndex(r.view, scripts.Site)
+	return scripts.Site, index, err
+}
+
+func (r *run) failureText(l dsn.Language) (subject, body string) {
+	subject, body = "A mail filter failed", `A filter failed on a message for %s. The message is not lost: it was kept in the inbox (in Junk, if it is spam).
+
+    Script:   %s
+    Line:     %d
+    Reason:   %s
+    Queue id: %s
+
+Please correct the filter. You will not be told of this line again until the filters are changed.
+`
+	if l == dsn.Vietnamese {
+		subject, body = "Một bộ lọc thư bị lỗi", `Một bộ lọc bị lỗi khi xử lý thư gửi đến %s. Thư không bị mất: thư được giữ trong hộp thư đến (hoặc trong Thư rác, nếu là thư rác).
+
+    Tập lệnh: %s
+    Dòng:     %d
+    Lý do:    %s
+    Mã thư:   %s
+
+Vui lòng sửa bộ lọc. Bạn sẽ không nhận thêm thông báo về dòng này cho đến khi các bộ lọc được thay đổi.
+`
+	}
+	return subject, fmt.Sprintf(body, r.owner.Address, r.failure.Script, r.failure.Line, oneLine(r.failure.Reason), r.message.QueueId)
+}

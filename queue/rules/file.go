@@ -1,0 +1,161 @@
+package rules
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/sieve"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// maxCopies bounds the different forms in which one account has a message stored: each takes the room of the whole.
+const maxCopies = 4
+
+// file does keep and fileinto.
+func (r *run) file(ctx context.Context, a sieve.Action) (err error) {
+	f, did := &storepb.Filing{Mailbox: r.mailbox}, "kept"
+	if a.Kind == sieve.FileInto {
+		var mb *storepb.Mailbox
+		if f, mb, err = r.folder(a.Target); err != nil {
+			return err
+		}
+		did, r.junk = fmt.Sprintf("filed into %q", mb.Name), r.junk || mb.SpecialUse == state.JunkUse
+	}
+	c, err := r.copyWith(ctx, a.Edits)
+	if err != nil {
+		return err
+	}
+	if len(a.Flags) > 0 {
+		did += " with " + strings.Join(a.Flags, " ")
+	}
+	c.Filings = append(c.Filings, flagged(f, a.Flags))
+	r.note(a, "%s%s", did, editedWords(a.Edits))
+	return nil
+}
+
+func editedWords(e sieve.HeaderEdits) string {
+	if e.None() {
+		return ""
+	}
+	return ", its header edited"
+}
+
+// filed tells whether any copy of the message goes into a mailbox that fits.
+func (r *run) filed(fits func(*storepb.Filing) bool) bool {
+	return slices.ContainsFunc(r.ruling.Copies, func(c *storepb.RuledCopy) bool { return c.QueueId == "" && slices.ContainsFunc(c.Filings, fits) })
+}
+
+func (r *run) stored() bool { return r.filed(func(*storepb.Filing) bool { return true }) }
+
+// folder finds the mailbox that a target names, or says how it is to be made.
+func (r *run) folder(t sieve.Target) (*storepb.Filing, *storepb.Mailbox, error) {
+	mb, err := r.mailboxWithUse(t.SpecialUse)
+	if err == nil && mb == nil {
+		mb, err = r.mailboxNamed(t.Mailbox)
+	}
+	top, _, _ := strings.Cut(t.Mailbox, state.Separator)
+	switch {
+	case err != nil || mb != nil:
+		return &storepb.Filing{Mailbox: mb.GetId()}, mb, err
+	case top == "Shared" || top == "Other Users": // as IMAP shows them
+		return nil, nil, fault(fmt.Sprintf("%.200q is another account's folder: redirect to its address instead", t.Mailbox))
+	case !t.Create:
+		return nil, nil, fault(fmt.Sprintf("there is no folder %.200q", t.Mailbox))
+	case state.NameFault(t.Mailbox) != "":
+		return nil, nil, fault(fmt.Sprintf("the folder %.200q cannot be made: %s", t.Mailbox, state.NameFault(t.Mailbox)))
+	}
+	use := state.SpecialUse(t.SpecialUse)
+	return &storepb.Filing{Create: t.Mailbox, SpecialUse: use}, &storepb.Mailbox{Name: t.Mailbox, SpecialUse: use}, nil
+}
+
+// mailboxNamed is nil where there is none, and so is mailboxWithUse.
+func (r *run) mailboxNamed(name string) (*storepb.Mailbox, error) {
+	name, ok := state.CanonicalName(name)
+	if !ok {
+		return nil, nil
+	}
+	mb, err := r.view.MailboxByName(r.account, name)
+	if err != nil {
+		return nil, unlessMissing(err)
+	}
+	return mb, nil
+}
+
+func (r *run) mailboxWithUse(use string) (*storepb.Mailbox, error) {
+	if use = state.SpecialUse(use); use == "" {
+		return nil, nil
+	}
+	mb, known := r.uses[use] // finding one reads all mailboxes, and a script may ask thousands of times
+	if known {
+		return mb, nil
+	}
+	id, err := r.view.MailboxForUse(r.account, use)
+	if err == nil {
+		mb, err = r.view.Mailbox(r.account, id)
+	}
+	r.uses[use] = mb
+	return mb, unlessMissing(err)
+}
+
+func (r *run) mailboxExists(name string) (bool, error) {
+	mb, err := r.mailboxNamed(name)
+	return mb != nil, err
+}
+
+func (r *run) hasSpecialUse(name, use string) (bool, error) {
+	if name == "" {
+		mb, err := r.mailboxWithUse(use)
+		return mb != nil, err
+	}
+	mb, err := r.mailboxNamed(name)
+	return mb != nil && strings.EqualFold(mb.SpecialUse, use), err
+}
+
+var systemFlags = map[string]store.Flags{`\Seen`: store.FlagSeen, `\Answered`: store.FlagAnswered, `\Flagged`: store.FlagFlagged,
+	`\Deleted`: store.FlagDeleted, `\Draft`: store.FlagDraft}
+
+// flagged gives a filing those of the flags that can be stored; the others are ignored (RFC 5232 §5).
+func flagged(f *storepb.Filing, flags []string) *storepb.Filing {
+	for _, name := range flags {
+		if strings.HasPrefix(name, `\`) {
+			f.Flags |= uint32(systemFlags[name])
+		} else if len(name) <= store.MaxKeywordBytes && len(f.Keywords) < store.MaxKeywords {
+			f.Keywords = append(f.Keywords, name)
+		}
+	}
+	return f
+}
+
+// copyWith is the ruling's copy of the message that has these edits.
+func (r *run) copyWith(ctx context.Context, e sieve.HeaderEdits) (*storepb.RuledCopy, error) {
+	key := fmt.Sprintf("%q %q %v", e.Top, e.Bottom, e.Deleted)
+	if c := r.copies[key]; c != nil {
+		return c, nil
+	}
+	c := &storepb.RuledCopy{}
+	if !e.None() {
+		if len(r.copies) >= maxCopies {
+			return nil, fault(fmt.Sprintf("more than %d copies with different headers", maxCopies))
+		}
+		if err := r.Store.PutBody(ctx, c, func(w io.Writer) error { return r.writeEdited(w, e) }); err != nil {
+			return nil, fmt.Errorf("store an edited copy: %w", err)
+		}
+	}
+	r.copies[key], r.ruling.Copies = c, append(r.ruling.Copies, c)
+	return c, nil
+}
+
+// writeEdited leaves our Return-Path the first field, where it is taken off when the message goes on (RFC 5321 §4.4).
+func (r *run) writeEdited(w io.Writer, e sieve.HeaderEdits) error {
+	if len(r.header) > 0 && r.header[0].Name == "Return-Path" {
+		e.Top, e.Deleted = string(r.header[0].Raw)+e.Top, append(slices.Clip(e.Deleted), mime.HeaderChange{Name: "Return-Path", Nth: 1})
+	}
+	_, err := io.Copy(w, r.mail.Edited(e))
+	return err
+}

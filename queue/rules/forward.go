@@ -1,0 +1,159 @@
+package rules
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorumail/quorumail/protocol/dkim"
+	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/sieve"
+	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+const (
+	// maxVia bounds the accounts here that forward a message one after the other.
+	maxVia = 10
+	// forwardedFor is how long an account does not forward the same message to the same address again. That ends a loop through a site that takes our
+	// fields off, and the flood when many members of a group forward to it.
+	forwardedFor = 12 * time.Hour
+
+	goesRound withheld = "it would go round in a loop"
+)
+
+// forward does redirect (RFC 5228 §4.2). The entries name the account as who passes the message on: so it leaves with Delivered-To, a return address of
+// ours and a seal, as the mail of an alias does.
+func (r *run) forward(ctx context.Context, a sieve.Action) error {
+	if why := cmp.Or(r.unwanted(), r.automatic(), r.fromList()); why != "" {
+		return why
+	}
+	id := cmp.Or(r.header.Get("Message-ID"), r.message.QueueId)
+	memo, before, err := r.memo(r.account, memoForwarded, forwardedFor, id, r.header.Get("Date"), r.header.Get("Subject"), strings.ToLower(a.Address))
+	switch {
+	case err != nil:
+		return err
+	case len(r.message.Via) >= maxVia || r.wasDeliveredTo(r.owner.Address) || r.wasDeliveredTo(a.Address):
+		return goesRound
+	case before:
+		return withheld("the same message was forwarded there before")
+	}
+	entries, err := r.entriesFor(ctx, a.Address, false)
+	if err != nil {
+		return err
+	}
+	entries = slices.DeleteFunc(entries, func(e *storepb.QueueEntry) bool {
+		return e.Account == r.owner.Id || slices.Contains(r.message.Via, e.Account)
+	})
+	if len(entries) == 0 {
+		return goesRound
+	}
+	if r.falsifies(a.Edits) {
+		a.Edits = sieve.HeaderEdits{}
+	}
+	c, err := r.copyWith(ctx, a.Edits)
+	if err != nil || !r.remember(memo) { // a script and the setting may name the same address
+		return err
+	}
+	for _, e := range entries {
+		e.Original, e.Notify = r.owner.Address, uint32(r.notify.WithoutSuccess())
+		if !slices.ContainsFunc(c.Entries, func(other *storepb.QueueEntry) bool { return strings.EqualFold(other.Address, e.Address) }) {
+			c.Entries = append(c.Entries, e)
+		}
+	}
+	r.note(a, "forwarded to %s%s", a.Address, editedWords(a.Edits))
+	return nil
+}
+
+func (r *run) wasDeliveredTo(address string) bool {
+	return slices.ContainsFunc(r.header.Values("Delivered-To"), func(v string) bool { return strings.EqualFold(mime.DecodeHeader(strings.Trim(v, "<> \t")), address) })
+}
+
+// silenceForwards keeps the sender from hearing that a message did not arrive of which its recipient has a copy.
+func (r *run) silenceForwards() {
+	if !r.stored() {
+		return
+	}
+	for _, c := range r.copies {
+		for _, e := range c.Entries {
+			e.Notify = uint32(store.NotifyNever)
+		}
+	}
+}
+
+// guardedFields say who wrote a message, who vouches for that, and where it has been.
+var guardedFields = []string{"from", "sender", "return-path", "received", "delivered-to", "dkim-signature", "authentication-results", "arc-seal", "arc-message-signature",
+	"arc-authentication-results"}
+
+// falsifies tells whether edits must be left out of a forwarded message: they would break a signature, or have this site vouch for what its author did
+// not write.
+func (r *run) falsifies(e sieve.HeaderEdits) bool {
+	if e.None() {
+		return false
+	}
+	guarded := append(dkim.SignedNames(r.header), guardedFields...)
+	if r.message.Account != 0 || r.writtenHere() { // it is signed when it leaves
+		guarded = append(guarded, dkim.NamesToSign()...)
+	}
+	touches := func(name string) bool {
+		return slices.ContainsFunc(guarded, func(g string) bool { return strings.EqualFold(g, name) })
+	}
+	return slices.ContainsFunc(e.Deleted, func(c mime.HeaderChange) bool { return touches(c.Name) }) ||
+		slices.ContainsFunc(mime.ParseHeader([]byte(e.Top+e.Bottom)), func(f mime.Field) bool { return touches(f.Name) })
+}
+
+// writtenHere tells whether the author's domain is one of this site.
+func (r *run) writtenHere() bool {
+	return slices.ContainsFunc(r.addressesIn("From"), func(a smtp.Address) bool {
+		_, err := r.view.Domain(a.Domain)
+		return err == nil
+	})
+}
+
+// entriesFor has a message of the account's rules wait for all who are behind an address. Those here get it from the queue "local", through their own rules.
+func (r *run) entriesFor(ctx context.Context, address string, answer bool) ([]*storepb.QueueEntry, error) {
+	to, err := smtp.ParseAddress(address)
+	if err != nil {
+		return nil, fault(fmt.Sprintf("%.200q is no address: %v", address, err))
+	}
+	boxes, local, err := r.Directory.Resolve(ctx, to)
+	switch {
+	case errors.Is(err, store.ErrNotFound), errors.Is(err, store.ErrTooLarge):
+		return nil, fault(fmt.Sprintf("%s leads to nobody here, or to too many", to))
+	case err != nil:
+		if d, unknown := r.view.Domain(to.Domain); unknown == nil && d.Suspended {
+			return nil, withheld("its domain is suspended")
+		}
+		return nil, err
+	case !local:
+		boxes = []state.Recipient{{Address: to.String(), Remote: true}}
+	}
+	if slices.ContainsFunc(boxes, func(b state.Recipient) bool { return b.Remote }) {
+		if ok, err := r.Limiter.Permits(ctx, r.account, to, answer); err != nil || !ok {
+			return nil, cmp.Or[error](err, withheld("the account is stopped, or has written to too many within an hour"))
+		}
+	}
+	entries := entriesOf(boxes)
+	if len(boxes) == 1 && !boxes[0].Remote {
+		entries[0].Address = to.Canonical() // with its detail
+	}
+	return entries, nil
+}
+
+// entriesOf are entries of whose failure nobody is told.
+func entriesOf(boxes []state.Recipient) (entries []*storepb.QueueEntry) {
+	for _, b := range boxes {
+		e := &storepb.QueueEntry{Queue: uint32(store.QueueLocal), Address: b.Address, Account: uint64(b.Account), Notify: uint32(store.NotifyNever)}
+		if b.Remote {
+			e.Queue = uint32(store.QueueRemote)
+		}
+		entries = append(entries, e)
+	}
+	return entries
+}

@@ -1,0 +1,147 @@
+package rules
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/quorumail/quorumail/protocol/sieve"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// withheld is why an action is not done although nothing is wrong with its rule.
+type withheld string
+
+func (w withheld) Error() string { return string(w) }
+
+// fault is why an action cannot be done until somebody changes its rule.
+type fault string
+
+func (f fault) Error() string { return string(f) }
+
+// decide makes the ruling.
+func (r *run) decide(ctx context.Context) error {
+	actions, err := r.actions()
+	if err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(actions, is(sieve.Reject, sieve.Ereject)); i >= 0 {
+		return r.do(ctx, actions[i]) // of a message that is refused nothing else comes
+	}
+	// What is filed comes first: a message that its owner's rules put into Junk is neither answered nor forwarded.
+	files := is(sieve.Keep, sieve.FileInto)
+	for _, first := range []bool{true, false} {
+		for _, a := range actions {
+			if files(a) != first {
+				continue
+			}
+			if err := r.do(ctx, a); err != nil {
+				return err
+			}
+		}
+	}
+	if proto.Size(r.ruling) > maxRulingBytes {
+		r.ruling.Copies, r.ruling.Memos, r.ruling.Notes, r.keep = nil, nil, nil, sieve.Action{Kind: sieve.Keep}
+		clear(r.copies)
+		r.fail(&sieve.Error{Script: actions[0].Script, Line: actions[0].Line, Reason: "the rules ask for more than one delivery can do"})
+	}
+	return r.finish(ctx)
+}
+
+// finish keeps a message with which something went wrong.
+func (r *run) finish(ctx context.Context) error {
+	kept := r.filed(func(f *storepb.Filing) bool { return f.Mailbox == r.mailbox && f.Create == "" })
+	if r.failure != nil && !kept || r.mustKeep && !r.stored() {
+		if len(r.copies) >= maxCopies {
+			r.keep.Edits = sieve.HeaderEdits{}
+		}
+		if err := r.file(ctx, r.keep); err != nil {
+			return err
+		}
+	}
+	r.silenceForwards()
+	return r.tellOfFailure(ctx)
+}
+
+// do adds an action to the ruling, or notes why not. Its error is the store's.
+func (r *run) do(ctx context.Context, a sieve.Action) (err error) {
+	switch a.Kind {
+	case sieve.Keep, sieve.FileInto:
+		err = r.file(ctx, a)
+	case sieve.Redirect:
+		err = r.forward(ctx, a)
+		r.mustKeep = r.mustKeep || err != nil
+	case sieve.Vacation:
+		err = r.answer(ctx, a)
+	case sieve.Notify:
+		err = r.notifyOthers(ctx, a)
+	case sieve.Reject, sieve.Ereject:
+		r.refuse(a)
+	case sieve.Discard:
+		r.note(a, "discarded")
+	}
+	result := "withheld"
+	switch why := err.(type) {
+	case nil:
+		result = "done"
+	case withheld:
+		r.note(a, "%s: %s", undone(a), why)
+	case fault:
+		r.fail(&sieve.Error{Script: a.Script, Line: a.Line, Reason: string(why)})
+	default:
+		return err
+	}
+	r.Metrics.Actions.WithLabelValues(string(a.Kind), result).Inc()
+	return nil
+}
+
+func undone(a sieve.Action) string {
+	switch a.Kind {
+	case sieve.Redirect:
+		return "not forwarded to " + a.Address
+	case sieve.Vacation:
+		return "no vacation notice"
+	}
+	return "no notification"
+}
+
+// refuse has the message refused. After its 250 that takes a notice, which is not sent to an address that is likely to be forged (RFC 5429 §2.1).
+func (r *run) refuse(a sieve.Action) {
+	if why := cmp.Or(r.unwanted(), r.forged()); r.taken && why != "" {
+		r.note(a, "discarded, and its sender is not told of the refusal: %s", why)
+		return
+	}
+	r.ruling.Kind, r.ruling.Reason = uint32(store.RulingRefused), cmp.Or(oneLine(a.Reason), "Refused by a rule of the recipient")
+	r.note(a, "refused: %s", r.ruling.Reason)
+}
+
+// note adds a line to the message's trace.
+func (r *run) note(a sieve.Action, format string, args ...any) {
+	if len(r.ruling.Notes) < state.MaxRulingNotes {
+		r.ruling.Notes = append(r.ruling.Notes, said(a, fmt.Sprintf(format, args...)))
+	}
+}
+
+// said says which rule did something.
+func said(a sieve.Action, what string) string {
+	switch {
+	case a.Rule != "":
+		what = fmt.Sprintf("rule %.60q (%s, line %d): %s", a.Rule, a.Script, a.Line, what)
+	case a.Script != "":
+		what = fmt.Sprintf("%s, line %d: %s", a.Script, a.Line, what)
+	}
+	return oneLine(what)
+}
+
+// oneLine makes a text fit for a command and for a screen: scripts may put into it what a stranger wrote.
+func oneLine(s string) string {
+	s = strings.Join(strings.FieldsFunc(s, unicode.IsControl), " ")
+	return strings.ToValidUTF8(s[:min(len(s), state.MaxNoteBytes)], "")
+}

@@ -1,0 +1,94 @@
+package rules
+
+import (
+	"cmp"
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/sieve"
+	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// answer does vacation (RFC 5230).
+func (r *run) answer(ctx context.Context, a sieve.Action) error {
+	if why := cmp.Or(r.unwanted(), r.automatic(), r.fromList(), r.forged(), r.wantsNoAnswer()); why != "" {
+		return why
+	}
+	sender, err := smtp.ParseAddress(r.message.EnvelopeFrom)
+	if err != nil {
+		return withheld("its sender's address cannot be read")
+	}
+	named := r.addressesIn("To", "Cc", "Bcc", "Resent-To", "Resent-Cc", "Resent-Bcc")
+	owns := r.ownAddresses(a.Notice.Addresses)
+	i := slices.IndexFunc(named, owns)
+	switch {
+	case owns(sender):
+		return withheld("it is the account's own")
+	case i < 0: // RFC 5230 §4.5
+		return withheld("it does not name the account in To or Cc")
+	}
+	c := &storepb.RuledCopy{Note: said(a, "a vacation notice to "+sender.String())}
+	if period := a.Notice.Period; period > 0 {
+		var before bool
+		if c.Once, before, err = r.memo(r.account, memoAnswered, period, a.Notice.Handle, strings.ToLower(sender.Canonical())); err != nil || before {
+			return cmp.Or[error](err, withheld("its sender had one lately"))
+		}
+	}
+	c.Entries, err = r.entriesFor(ctx, sender.String(), true)
+	if why, ok := err.(fault); ok { // which is the sender's
+		return withheld(why)
+	} else if err != nil {
+		return err
+	}
+	if len(c.Entries) > 1 {
+		return withheld("its sender is a group")
+	}
+	return r.send(ctx, a, c, named[i].String(), "To: <"+sender.Wire(sender.NeedsUTF8())+">\r\nAuto-Submitted: auto-replied\r\n"+r.references())
+}
+
+// ownAddresses tells the account's address, more that its script names, and that by which the message came unless it is a group's.
+func (r *run) ownAddresses(more []string) func(smtp.Address) bool {
+	own := map[string]bool{r.owner.Address: true}
+	for _, s := range more {
+		if a, err := smtp.ParseAddress(s); err == nil {
+			own[strings.ToLower(a.Canonical())] = true
+		}
+	}
+	if boxes, err := r.view.Resolve(r.to); err == nil && len(boxes) == 1 && boxes[0].Account == r.account {
+		own[r.to] = true
+	}
+	return func(a smtp.Address) bool { return own[strings.ToLower(a.Canonical())] }
+}
+
+// addressesIn lists those of some fields that mail can be sent to.
+func (r *run) addressesIn(fields ...string) (list []smtp.Address) {
+	for _, name := range fields {
+		for _, value := range r.header.Values(name) {
+			for _, found := range mime.ParseAddressList(value) {
+				if a, err := smtp.ParseAddress(smtp.Quote(found.Mailbox) + "@" + found.Host); err == nil {
+					list = append(list, a)
+				}
+			}
+		}
+	}
+	return list
+}
+
+// messageID matches ids that are safe to repeat: a stranger wrote them.
+var messageID = regexp.MustCompile(`<[!-;=?-~]{1,900}>`)
+
+const maxReferences = 20
+
+// references are the fields that put an answer into the message's thread (RFC 5230 §5.8).
+func (r *run) references() string {
+	id := messageID.FindString(r.header.Get("Message-ID"))
+	if id == "" {
+		return ""
+	}
+	before := messageID.FindAllString(cmp.Or(r.header.Get("References"), r.header.Get("In-Reply-To")), maxReferences)
+	return "In-Reply-To: " + id + "\r\nReferences: " + strings.Join(append(before, id), "\r\n ") + "\r\n"
+}
