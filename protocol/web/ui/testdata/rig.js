@@ -1,0 +1,28 @@
+// The browser's half of rigactions_test.go.
+globalThis.rig = {
+  names: e => [e.getAttribute('aria-label'), e.innerText, ...[...(e.labels ?? [])].map(label => label.innerText)].map(name => name?.trim() ?? ''),
+
+  // The visible element that fits best: one in the uppermost menu or dialog first, and one with exactly that text before one that contains it.
+  find(selector, text = '') {
+    const top = document.querySelector(':popover-open') ?? [...document.querySelectorAll(':modal')].at(-1);
+    const found = [...document.querySelectorAll(selector)].filter(e => e.checkVisibility() && rig.names(e).some(name => name.includes(text)));
+    const rank = e => (top?.contains(e) ? 2 : 0) + (text && rig.names(e).includes(text) ? 1 : 0);
+    return found.sort((a, b) => rank(b) - rank(a))[0];
+  },
+
+  // Whether a click in the element's middle would reach it. rig.aimed says where that is.
+  aim(e) {
+    e.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+    const box = e.getClientRects()[0];
+    rig.aimed = [box.x + box.width / 2, box.y + box.height / 2];
+    return !e.disabled && e.contains(document.elementFromPoint(...rig.aimed));
+  },
+
+  // The document of the open message that has a text.
+  mail: (text = '') => [...document.querySelectorAll('.message iframe')].map(f => f.contentDocument).find(d => d.body?.textContent.includes(text)),
+
+  async violations() {
+    const { violations } = await axe.run({ iframes: false, resultTypes: ['violations'], runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'] });
+    return violations.map(v => `${v.id}, ${v.nodes.length} times: ${v.nodes[0].html}\n${v.nodes[0].failureSummary}`).join('\n');
+  },
+};
