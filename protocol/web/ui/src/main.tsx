@@ -6,9 +6,12 @@ import { installStyles, loadParts } from './core/build';
 import { loadSession } from './core/jmap';
 import { listen } from './core/push';
 import { fail } from './kit/toast';
+import { followNews } from './mail/news';
 import { App } from './shell/App';
+import { onShortcut } from './shortcuts/shortcuts';
 
 installStyles();
 render(<App />, document.getElementById('app')!);
-loadSession().then(listen, fail);
+document.addEventListener('keydown', onShortcut);
+loadSession().then(followNews).then(listen, fail);
 loadParts();

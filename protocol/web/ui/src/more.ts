@@ -3,6 +3,7 @@ import './main';
 import type { Parts } from './core/parts';
 
 // Reading, and the frame of the settings.
+import { Reader } from './reader/Reader';
 import { generalSettings } from './settings/General';
 import { Settings } from './settings/Settings';
 
@@ -14,6 +15,7 @@ import { Settings } from './settings/Settings';
 
 export const parts: Parts = {
   // Reading.
+  Reader,
   Settings,
 
   // Writing.

@@ -5,7 +5,7 @@ globalThis.rig = {
   // The visible element that fits best: one in the uppermost menu or dialog first, and one with exactly that text before one that contains it.
   find(selector, text = '') {
     const top = document.querySelector(':popover-open') ?? [...document.querySelectorAll(':modal')].at(-1);
-    const found = [...document.querySelectorAll(selector)].filter(e => e.checkVisibility() && rig.names(e).some(name => name.includes(text)));
+    const found = [...document.querySelectorAll(selector)].filter(e => e.checkVisibility({ visibilityProperty: true }) && rig.names(e).some(name => name.includes(text)));
     const rank = e => (top?.contains(e) ? 2 : 0) + (text && rig.names(e).includes(text) ? 1 : 0);
     return found.sort((a, b) => rank(b) - rank(a))[0];
   },

@@ -73,8 +73,8 @@ export async function set<T = { id: string }>(type: string, args: object): Promi
 }
 
 /** An email with the default properties of RFC 8621 §4.2, and the values of its text and HTML bodies. */
-export async function loadEmail(id: string): Promise<Email> {
-  const [email] = await get<Email>('Email', { ids: [id], fetchHTMLBodyValues: true, fetchTextBodyValues: true });
+export async function loadEmail(id: string, maxBodyValueBytes = 0): Promise<Email> {
+  const [email] = await get<Email>('Email', { ids: [id], fetchHTMLBodyValues: true, fetchTextBodyValues: true, maxBodyValueBytes });
   if (!email) throw new JmapError({ type: 'notFound' });
   return email;
 }

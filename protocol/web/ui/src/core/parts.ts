@@ -2,6 +2,7 @@
 import { signal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import type { IconName } from '../kit/Icon';
+import type { Listing } from '../mail/listing';
 import type { Address, Email } from './types';
 
 /** A screen with an address of its own. Its title is shown above it as h1, so its own headings begin with h2. */
@@ -20,6 +21,7 @@ export type Writing =
   | { mode: 'reply' | 'replyAll' | 'forward' | 'draft'; email: Email };
 
 export interface Parts {
+  Reader: ComponentType<{ list: Listing; threadId: string }>;
   Settings: ComponentType;
 
   /** Opens the composer. */

@@ -15,7 +15,9 @@ const editorProperties = /^(color|background-color|font|text-(align|decoration)|
 
 /** For the frame in which mail is read: an html element with head and body, and the mail's style sheets. */
 export function sanitizeForFrame(html: string): HTMLElement {
-  const root = DOMPurify.sanitize(html, { ...options([], []), WHOLE_DOCUMENT: true, RETURN_DOM: true }) as HTMLElement;
+  const root = DOMPurify.sanitize(html, { ...options([], []), WHOLE_DOCUMENT: true, RETURN_DOM: true }) as HTMLElement | null;
+  // A frameset has no body.
+  if (!root?.querySelector('body')) return new DOMParser().parseFromString('', 'text/html').documentElement;
   for (const element of [root, ...root.querySelectorAll<HTMLElement>('*')]) disarm(element);
   for (const style of root.querySelectorAll('style')) style.textContent = cleanSheet(style.textContent ?? '');
   return root;

@@ -10,7 +10,7 @@ type Widened<P> = P extends string ? string : P extends (...facts: infer F) => s
  */
 export function words<T extends Record<string, readonly [Phrase, Phrase]>>(pairs: T & { [K in keyof T]: readonly [unknown, Widened<T[K][0]>] }) {
   const table = {};
-  for (const key in pairs) Object.defineProperty(table, key, { get: () => pairs[key][language.value === 'vi' ? 1 : 0] });
+  for (const key in pairs) Object.defineProperty(table, key, { enumerable: true, get: () => pairs[key][language.value === 'vi' ? 1 : 0] });
   return table as { readonly [K in keyof T]: Widened<T[K][0]> };
 }
 

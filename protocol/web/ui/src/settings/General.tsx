@@ -1,7 +1,8 @@
 import type { Screen } from '../core/parts';
-import { language, shortcutsOn, theme, type Language, type Theme } from '../core/preferences';
+import { language, theme, type Language, type Theme } from '../core/preferences';
 import { words } from '../core/words';
-import { Checkbox, Section, Select } from '../kit';
+import { Section, Select } from '../kit';
+import { ShortcutsSwitch } from '../shortcuts/shortcuts';
 
 const t = words({
   general: ['General', 'Chung'],
@@ -13,8 +14,6 @@ const t = words({
   light: ['Light', 'Sáng'],
   dark: ['Dark', 'Tối'],
   keyboard: ['Keyboard', 'Bàn phím'],
-  shortcuts: ['Use keyboard shortcuts', 'Dùng phím tắt'],
-  shortcutsHint: ['Press ? to see them all.', 'Nhấn ? để xem danh sách phím tắt.'],
   about: ['About', 'Giới thiệu'],
   licenses: ['Open source licences', 'Giấy phép mã nguồn mở'],
 });
@@ -28,7 +27,7 @@ const General = () => (
         options={[['system', t.system], ['light', t.light], ['dark', t.dark]]} />
     </Section>
     <Section title={t.keyboard}>
-      <Checkbox name="shortcuts" label={t.shortcuts} hint={t.shortcutsHint} value={shortcutsOn.value} onValue={on => (shortcutsOn.value = on)} />
+      <ShortcutsSwitch />
     </Section>
     <Section title={t.about}>
       <p><a href="/licenses.txt" target="_blank">{t.licenses}</a></p>

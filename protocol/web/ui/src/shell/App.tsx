@@ -1,10 +1,8 @@
 // The page as a whole.
 import './shell.css';
-import { useEffect } from 'preact/hooks';
 import { outdated, reload } from '../core/build';
 import { loginNeeded, stalled } from '../core/http';
 import { session } from '../core/jmap';
-import { loadMailboxes } from '../core/mailboxes';
 import { parts } from '../core/parts';
 import { phone } from '../core/preferences';
 import { route } from '../core/router';
@@ -12,9 +10,12 @@ import { Button } from '../kit/Button';
 import { Dialogs } from '../kit/Dialog';
 import { Pending } from '../kit/load';
 import { fail, Toasts } from '../kit/toast';
+import { listing } from '../mail/listing';
+import { Mail } from '../mail/Mail';
+import { showsMail } from '../mail/view';
 import { Gate } from './Gate';
 import { ScreenView } from './ScreenView';
-import { ComposeButton, Sidebar } from './Sidebar';
+import { Sidebar } from './Sidebar';
 import { TopBar } from './TopBar';
 import { t } from './words';
 
@@ -28,7 +29,6 @@ export const App = () => (
 );
 
 function Shell() {
-  useEffect(() => void loadMailboxes(), []);
   const Composer = parts.value?.Composer;
   return (
     <>
@@ -44,11 +44,12 @@ function Shell() {
 }
 
 function Content() {
+  if (showsMail.value) return listing.value ? <Mail key={listing.value} list={listing.value} /> : <Pending />;
   const loaded = parts.value;
   if (!loaded) return <Pending />;
   if (route.value[0] === 'settings') return <loaded.Settings />;
   const screen = loaded.screens.find(({ id }) => id === route.value[0]);
-  return screen ? <ScreenView key={screen.id} screen={screen} /> : phone.value ? <ComposeButton /> : null;
+  return screen ? <ScreenView key={screen.id} screen={screen} /> : <p class="empty">{t.nowhere}</p>;
 }
 
 const Banners = () => (

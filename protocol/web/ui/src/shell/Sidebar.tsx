@@ -5,6 +5,7 @@ import { compose, parts } from '../core/parts';
 import { phone } from '../core/preferences';
 import { href, route } from '../core/router';
 import { common } from '../core/words';
+import { Folders } from '../folders/Folders';
 import { Button, IconButton } from '../kit/Button';
 import { ask, useModal } from '../kit/Dialog';
 import { Icon, type IconName } from '../kit/Icon';
@@ -18,7 +19,7 @@ export const ComposeButton = () => <Button kind="primary" class="compose-button"
 export const Sidebar = () => (
   <nav class="sidebar" aria-label={t.folders}>
     {!phone.value && <ComposeButton />}
-    <div class="sidebar-folders"></div>
+    <Folders />
     {parts.value?.screens.map(screen => <Place key={screen.id} id={screen.id} icon={screen.icon} title={screen.title()} count={screen.count?.()} />)}
     <Place id="settings" icon="settings" title={common.settings} />
     <Quota />

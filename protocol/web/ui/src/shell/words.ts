@@ -10,6 +10,7 @@ export const t = words({
   skip: ['Skip to content', 'Đến nội dung chính'],
   stalled: ['Reconnecting… Keep this page open, and nothing is lost.', 'Đang kết nối lại… Hãy để trang này mở để không mất dữ liệu.'],
   outdated: ['A new version of this page is ready.', 'Trang này đã có phiên bản mới.'],
+  nowhere: ['There is nothing at this address.', 'Không tìm thấy trang này.'],
   reload: ['Reload', 'Tải lại'],
   used: [(used: string, all: string) => `${used} of ${all} used`, (used: string, all: string) => `Đã dùng ${used} / ${all}`],
 });

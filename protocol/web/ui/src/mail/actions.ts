@@ -1,0 +1,94 @@
+// What buttons, keys and dragging do to conversations.
+import { mailboxById, mailboxByRole, mailboxName, needMailbox, type Role } from '../core/mailboxes';
+import { go } from '../core/router';
+import type { EmailState, Mailbox } from '../core/types';
+import { pickFolder } from '../folders/Picker';
+import { confirm } from '../kit/Dialog';
+import { fail } from '../kit/toast';
+import { expunge, inTurn, patchEmails, type Patch } from './changes';
+import { listing } from './listing';
+import { allIds, type Member, type Row } from './rows';
+import type { Target } from './selection';
+import { isOwn, movedIn, openThreadId } from './view';
+import { t } from './words';
+
+export const roleIn = ({ view }: Target) => mailboxById(view.mailboxId)?.role;
+
+const covers = ({ conversations, allBut }: Target, threadId: string) => !!allBut !== conversations.some(c => c.threadId === threadId);
+
+async function idsOf({ view, conversations, allBut }: Target, choose = (emails: Member[]) => movedIn(view, emails)): Promise<string[]> {
+  if (!allBut) return conversations.flatMap(c => choose(c.emails)).map(email => email.id);
+  const spared = new Set(conversations.flatMap(c => c.emails).map(email => email.id));
+  return (await allIds(view.filter)).filter(id => !spared.has(id));
+}
+
+/** The list on the screen, if the target is of that. */
+const listOf = (target: Target) => (listing.value?.view === target.view ? listing.value : undefined);
+
+export function closeReader() {
+  const list = listing.value!;
+  go(...list.view.path);
+  list.moveCursor(list.cursor.value.index);
+}
+
+function leave(target: Target, work: Promise<unknown>) {
+  const list = listOf(target);
+  if (!list) return;
+  list.selection.clear();
+  if (!openThreadId.value || covers(target, openThreadId.value)) closeReader();
+  if (target.view.mailboxId && !target.allBut) list.edit(rows => rows.filter(row => !covers(target, row.threadId)), work);
+}
+
+/** Moves from one mailbox, or from all. Into and out of Junk it sets the keywords of RFC 8621 §4.1.1; throwing junk away says nothing. */
+export function movePatch(email: EmailState, fromId: string | undefined, to: Mailbox): Patch {
+  if (fromId && !email.mailboxIds[fromId]) return {};
+  const from = fromId ? [fromId] : Object.keys(email.mailboxIds);
+  const patch: Patch = { ...Object.fromEntries(from.map(id => [`mailboxIds/${id}`, null])), [`mailboxIds/${to.id}`]: true };
+  if (to.role === 'junk') return { ...patch, 'keywords/$junk': true, 'keywords/$notjunk': null };
+  if (to.role !== 'trash' && from.some(id => id === mailboxByRole('junk')?.id)) return { ...patch, 'keywords/$junk': null, 'keywords/$notjunk': true };
+  return patch;
+}
+
+export function move(target: Target, where: Mailbox | Role) {
+  if (typeof where === 'string' ? where === roleIn(target) : where.id === target.view.mailboxId) return;
+  leave(target, inTurn(async () => {
+    const to = typeof where === 'string' ? await needMailbox(where) : where;
+    await patchEmails(await idsOf(target), email => movePatch(email, target.view.mailboxId, to), n => t.moved(n, mailboxName(to)));
+  }));
+}
+
+export async function moveByChoice(target: Target) {
+  const to = await pickFolder(t.move, mailbox => mailbox.id !== target.view.mailboxId && mailbox.role !== 'drafts');
+  if (to) move(target, to);
+}
+
+export const toggleJunk = (target: Target) => move(target, roleIn(target) === 'junk' ? 'inbox' : 'junk');
+
+export const remove = (target: Target) => (roleIn(target) === 'trash' ? destroy(target) : move(target, 'trash'));
+
+export async function destroy(target: Target) {
+  const ids = await idsOf(target).catch(fail);
+  if (!ids?.length || !(await confirm({ title: t.reallyDestroy(ids.length), text: t.noWayBack, action: t.destroy, danger: true }))) return;
+  leave(target, inTurn(() => expunge(ids, target.view.mailboxId!)));
+}
+
+export const hasUnread = (emails: EmailState[]) => emails.some(email => !email.keywords.$seen && !email.keywords.$draft);
+export const hasStar = (emails: EmailState[]) => emails.some(email => email.keywords.$flagged);
+
+/** One email makes its conversation starred or unread, so only the newest is made so; the opposite is done to all. */
+export function mark(target: Target, keyword: '$seen' | '$flagged', on: boolean) {
+  const newest = (emails: Member[]) => [movedIn(target.view, emails).at(-1) ?? emails.findLast(email => !isOwn(email)) ?? emails.at(-1)!];
+  const choose = (keyword === '$flagged') === on ? newest : (emails: Member[]) => emails;
+  const many = target.allBut || target.conversations.length > 1;
+  const work = inTurn(async () => patchEmails(await idsOf(target, choose), () => ({ [`keywords/${keyword}`]: on || null }), many ? t.marked : undefined));
+
+  const list = listOf(target);
+  if (list && keyword === '$seen' && !on && openThreadId.value && covers(target, openThreadId.value)) closeReader();
+  const chosen = new Set(target.conversations.flatMap(c => choose(c.emails)).map(email => email.id));
+  const marked = (row: Row) => ({ ...row, emails: row.emails.map(e => (chosen.has(e.id) ? { ...e, keywords: { ...e.keywords, [keyword]: on } } : e)) });
+  if (!target.allBut) list?.edit(rows => rows.map(marked), work);
+}
+
+export const isStarred = (target: Target) => (target.allBut ? target.view.path[1] === 'starred' : target.conversations.every(c => hasStar(c.emails)));
+
+export const toggleStar = (target: Target) => mark(target, '$flagged', !isStarred(target));

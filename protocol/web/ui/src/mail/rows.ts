@@ -1,0 +1,78 @@
+// Asks the server for rows of a list.
+import { batch, call, get, limit, ref, type Call } from '../core/jmap';
+import type { EmailSummary, GetResult, QueryResult, Thread } from '../core/types';
+import type { Filter } from '../search/parse';
+import { shownIn, type View } from './view';
+
+export type Member = Pick<EmailSummary, 'id' | 'threadId' | 'mailboxIds' | 'keywords' | 'from' | 'hasAttachment'>;
+
+export interface Conversation {
+  threadId: string;
+  /** The oldest first. */
+  emails: Member[];
+}
+
+export interface Row extends Conversation {
+  /** The newest email that the filter finds. */
+  hit: EmailSummary;
+  snippet?: Snippet;
+}
+
+interface Snippet {
+  emailId: string;
+  subject: string | null;
+  preview: string | null;
+}
+
+/** Rows that follow each other in a list. */
+export interface Slice {
+  position: number;
+  total: number;
+  rows: Row[];
+}
+
+const memberProperties = ['threadId', 'mailboxIds', 'keywords', 'from', 'hasAttachment'];
+export const summaryProperties = [...memberProperties, 'to', 'subject', 'receivedAt', 'preview'];
+
+export const chunkSize = () => Math.min(500, limit('maxObjectsInGet'), limit('maxObjectsInSet'));
+
+/** Any number of emails, in the order of `ids`, without those that have gone. */
+export async function getEmails<E extends { id: string }>(ids: string[], properties: string[]): Promise<E[]> {
+  const found = new Map<string, E>();
+  for (let at = 0; at < ids.length; at += chunkSize()) {
+    for (const email of await get<E>('Email', { ids: ids.slice(at, at + chunkSize()), properties })) found.set(email.id, email);
+  }
+  return ids.flatMap(id => found.get(id) ?? []);
+}
+
+export async function fetchRows(view: View, position: number, count: number): Promise<Slice> {
+  const { filter } = view;
+  const hitIds = ref(0, 'Email/query', '/ids');
+  const calls: Call[] = [
+    ['Email/query', { filter, sort: [{ property: 'receivedAt', isAscending: false }], collapseThreads: true, calculateTotal: true, position, limit: count }],
+    ['Email/get', { '#ids': hitIds, properties: summaryProperties }],
+    ['Thread/get', { '#ids': ref(1, 'Email/get', '/list/*/threadId') }],
+  ];
+  if (view.path[0] === 'search') calls.push(['SearchSnippet/get', { filter, '#emailIds': hitIds }]);
+  const [query, hits, threads, snippets] = await batch<[QueryResult, GetResult<EmailSummary>, GetResult<Thread>, GetResult<Snippet>?]>(calls);
+
+  // Not by a reference: long threads have more emails than one call may get.
+  const others = await getEmails<Member>(threads.list.flatMap(thread => thread.emailIds).filter(id => !query.ids.includes(id)), memberProperties);
+  const members = new Map([...hits.list, ...others].map(email => [email.id, email]));
+  const rows = query.ids.flatMap(id => hits.list.find(hit => hit.id === id) ?? []).map(hit => {
+    const emailIds = threads.list.find(thread => thread.id === hit.threadId)?.emailIds ?? [hit.id];
+    const emails = shownIn(view, emailIds.flatMap(id => members.get(id) ?? []));
+    return { threadId: hit.threadId, hit, emails, snippet: snippets?.list.find(snippet => snippet.emailId === hit.id) };
+  });
+  return { position, total: query.total, rows };
+}
+
+/** The id of every email that a filter finds. They are asked for from the oldest on, so that new mail shifts nothing. */
+export async function allIds(filter: Filter): Promise<string[]> {
+  let ids: string[] = [];
+  for (;;) {
+    const found = await call<QueryResult>('Email/query', { filter, sort: [{ property: 'receivedAt' }], position: ids.length, calculateTotal: true });
+    ids = ids.concat(found.ids);
+    if (!found.ids.length || ids.length >= found.total) return [...new Set(ids)];
+  }
+}

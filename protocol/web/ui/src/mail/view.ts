@@ -1,0 +1,64 @@
+// Which mail the address asks for.
+import { computed } from '@preact/signals';
+import { mailboxById, mailboxByRole, mailboxes, mailboxName } from '../core/mailboxes';
+import { route } from '../core/router';
+import type { EmailState } from '../core/types';
+import { all, parseSearch, type Filter } from '../search/parse';
+import { t } from './words';
+
+export interface View {
+  /** The address of the list; a thread's id may follow. */
+  path: [kind: string, which: string];
+  filter: Filter;
+  /** The one folder that is looked at, if it is one. */
+  mailboxId?: string;
+  /** Junk and Trash, unless they are looked at. */
+  hidden: string[];
+  /** Why nothing can be listed. */
+  problem?: string;
+}
+
+export const showsMail = computed(() => ['mail', 'unread', 'search'].includes(route.value[0] || 'mail'));
+export const openThreadId = computed(() => (showsMail.value ? route.value[2] : undefined));
+
+function describe(kind: string, which: string): View {
+  const path: View['path'] = [kind, which];
+  const bins = [mailboxByRole('junk'), mailboxByRole('trash')].flatMap(m => m?.id ?? []);
+  try {
+    const { filter, mailboxId, namesPlace } = kind === 'search' ? parseSearch(which) : which === 'starred' ? parseSearch('is:starred') : folder(which);
+    const conditions = [filter];
+    if (!namesPlace && bins.length) conditions.push({ inMailboxOtherThan: bins });
+    if (kind === 'unread') conditions.push({ notKeyword: '$seen' });
+    return { path, filter: all(conditions), mailboxId, hidden: namesPlace && !mailboxId ? [] : bins.filter(id => id !== mailboxId) };
+  } catch (error) {
+    return { path, filter: {}, hidden: bins, problem: (error as Error).message };
+  }
+}
+
+function folder(idOrRole: string) {
+  const mailboxId = mailboxes.value.find(m => m.id === idOrRole || m.role === idOrRole)?.id;
+  if (!mailboxId) throw new Error(t.noFolder);
+  return { filter: { inMailbox: mailboxId } as Filter, mailboxId, namesPlace: true };
+}
+
+// By way of text, so that the view stays the same object while only counters or the open thread change.
+const described = computed(() =>
+  JSON.stringify(showsMail.value && mailboxes.value.length ? describe(route.value[0] || 'mail', route.value[1] || 'inbox') : null));
+export const view = computed<View | null>(() => JSON.parse(described.value));
+
+export function titleOf({ path, mailboxId, problem }: View): string {
+  const mailbox = mailboxById(mailboxId);
+  return path[0] === 'search' ? t.results : mailbox ? mailboxName(mailbox) : (problem ?? t.starred);
+}
+
+const orAll = <E>(emails: E[], wanted: (email: E) => unknown) => (emails.some(wanted) ? emails.filter(wanted) : emails);
+
+/** Whether the user wrote it. The From field would not tell: anybody can put the user's address there. */
+export const isOwn = (email: EmailState) => [mailboxByRole('sent'), mailboxByRole('drafts')].some(m => m && email.mailboxIds[m.id]);
+
+/** The emails of a thread that a view shows. */
+export const shownIn = <E extends EmailState>({ hidden }: View, thread: E[]) => orAll(thread, e => Object.keys(e.mailboxIds).some(id => !hidden.includes(id)));
+
+/** The emails of a conversation that go along when it is moved or deleted. One's own answers stay in Sent. */
+export const movedIn = <E extends EmailState>({ mailboxId }: View, shown: E[]) =>
+  mailboxId ? shown.filter(e => e.mailboxIds[mailboxId]) : orAll(shown, e => !isOwn(e));

@@ -1,0 +1,99 @@
+// A conversation, from all folders, with the user's own answers.
+import './reader.css';
+import { signal } from '@preact/signals';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { get } from '../core/jmap';
+import { go } from '../core/router';
+import type { EmailSummary, Thread } from '../core/types';
+import { common } from '../core/words';
+import { fail, IconButton, Pending, useLoad } from '../kit';
+import { ActionBar } from '../mail/ActionBar';
+import { closeReader, hasStar, hasUnread, mark, toggleStar } from '../mail/actions';
+import { inReader, type Listing } from '../mail/listing';
+import { getEmails, summaryProperties } from '../mail/rows';
+import { shownIn } from '../mail/view';
+import { t as mailWords } from '../mail/words';
+import { useArrival } from '../shell/ScreenView';
+import { forgetImages } from './images';
+import { Message } from './Message';
+import { print } from './print';
+import { t } from './words';
+
+/** Each open message costs a request and a frame. */
+const maxOpenedAtOnce = 20;
+
+const watched = signal(!document.hidden);
+document.addEventListener('visibilitychange', () => (watched.value = !document.hidden));
+
+async function loadThread(id: string) {
+  const [thread] = await get<Thread>('Thread', { ids: [id] });
+  return getEmails<EmailSummary>(thread?.emailIds ?? [], summaryProperties);
+}
+
+const BackButton = () => <IconButton icon="back" label={common.back} onClick={closeReader} />;
+
+export function Reader({ list, threadId }: { list: Listing; threadId: string }) {
+  const thread = useLoad(() => loadThread(threadId), [], 'Email');
+  useLayoutEffect(() => forgetImages, []);
+  if (thread.value?.length) return <Conversation list={list} threadId={threadId} emails={shownIn(list.view, thread.value)} />;
+  return (
+    <>
+      <div class="pane-head row"><BackButton /></div>
+      {thread.value ? <p class="empty">{t.gone}</p> : <Pending of={thread} />}
+    </>
+  );
+}
+
+function Conversation({ list, threadId, emails }: { list: Listing; threadId: string; emails: EmailSummary[] }) {
+  const { view } = list;
+  const index = list.indexOf(threadId);
+  const target = { view, conversations: [{ threadId, emails }] };
+  const finished = emails.filter(email => !email.keywords.$draft);
+  const subject = emails[0].subject || common.noSubject;
+  const printAll = () => print((finished.length ? finished : emails).map(email => email.id)).catch(fail);
+  const [open, setOpen] = useState(() => [list.rowAt(index)?.hit.id]);
+
+  // Each message is opened and marked once, when the user can see it: one that they mark as unread again stays so.
+  const known = useRef(new Set<string>());
+  useLayoutEffect(() => {
+    const fresh = finished.filter(email => !known.current.has(email.id));
+    if (!fresh.length || !watched.value) return;
+    for (const email of fresh) known.current.add(email.id);
+    setOpen([...open, ...fresh.filter(email => !email.keywords.$seen || email === finished.at(-1)).slice(-maxOpenedAtOnce).map(email => email.id)]);
+    if (hasUnread(fresh)) mark({ view, conversations: [{ threadId, emails: fresh }] }, '$seen', true);
+  }, [emails, watched.value]);
+  useLayoutEffect(() => void (inReader.value = { threadId, emails, print: printAll }), [emails]);
+
+  const neighbour = (by: number) => {
+    const row = index < 0 ? undefined : list.rowAt(index + by);
+    return { class: 'reader-step', disabled: !row, onClick: () => go(...view.path, row!.threadId) };
+  };
+  const firstOpen = emails.findIndex(email => open.includes(email.id));
+  const scroller = useRef<HTMLElement>(null);
+  useLayoutEffect(() => void (firstOpen > 3 && scroller.current!.querySelectorAll('.message')[firstOpen - 1].scrollIntoView()), [open.length > 1]);
+
+  return (
+    <>
+      <div class="pane-head row">
+        <BackButton />
+        <ActionBar target={target} more={[
+          { icon: 'print', label: t.print, run: printAll },
+          { icon: 'down', label: t.expandAll, run: () => setOpen(emails.map(email => email.id)) },
+        ]} />
+        <span class="grow reader-step" />
+        <IconButton icon="up" label={t.newer} {...neighbour(-1)} />
+        <IconButton icon="down" label={t.older} {...neighbour(1)} />
+      </div>
+      <section ref={scroller} class="conversation" aria-label={subject}>
+        <div class="row conversation-title">
+          <h2 ref={useArrival()} class="grow" tabIndex={-1}>{subject}</h2>
+          <IconButton class="star" icon="star" label={mailWords.star} aria-pressed={hasStar(emails)} onClick={() => toggleStar(target)} />
+        </div>
+        {emails.map((email, i) => (
+          <Message key={email.id} view={view} summary={email} first={i === 0} last={email === finished.at(-1)} open={open.includes(email.id)}
+            toggle={() => setOpen(open.includes(email.id) ? open.filter(id => id !== email.id) : [...open, email.id])} />
+        ))}
+      </section>
+    </>
+  );
+}
