@@ -26,6 +26,8 @@ type Input struct {
 type Host struct {
 	// MailboxExists tells whether mail can be filed into a mailbox. Names are UTF-8 in NFC.
 	MailboxExists func(name string) (bool, error)
+	// MailboxWithID is the name of the mailbox that has an OBJECTID, or "".
+	MailboxWithID func(id string) (string, error)
 	// HasSpecialUse tells whether the mailbox has a use such as `\Junk`; with the name "", whether any has.
 	HasSpecialUse func(mailbox, use string) (bool, error)
 	// Seen tells whether an earlier delivery left a Tracked with this id that has not expired.

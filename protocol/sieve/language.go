@@ -8,7 +8,7 @@ func Extensions() []string { return slices.Clone(extensions) }
 var extensions = []string{
 	"body", "comparator-i;ascii-casemap", "comparator-i;ascii-numeric", "comparator-i;octet", "comparator-i;unicode-casemap", "copy", "date", "duplicate",
 	"editheader", "encoded-character", "enotify", "envelope", "environment", "ereject", "extracttext", "fcc", "fileinto", "foreverypart", "ihave",
-	"imap4flags", "include", "index", "mailbox", "mime", "regex", "reject", "relational", "spamtest", "spamtestplus", "special-use", "subaddress",
+	"imap4flags", "include", "index", "mailbox", "mailboxid", "mime", "regex", "reject", "relational", "spamtest", "spamtestplus", "special-use", "subaddress",
 	"vacation", "vacation-seconds", "variables", "virustest",
 }
 
@@ -44,7 +44,7 @@ var tests = map[string]*definition{
 	"true": constantTest, "false": constantTest, "not": notTest, "allof": allofTest, "anyof": anyofTest, "ihave": ihaveTest,
 	"header": headerTest, "exists": existsTest, "address": addressTest, "envelope": envelopeTest, "size": sizeTest, "body": bodyTest,
 	"date": dateTest, "currentdate": currentdateTest, "string": stringTest, "hasflag": hasflagTest,
-	"mailboxexists": mailboxexistsTest, "specialuse_exists": specialuseTest, "duplicate": duplicateTest,
+	"mailboxexists": mailboxexistsTest, "mailboxidexists": mailboxidTest, "specialuse_exists": specialuseTest, "duplicate": duplicateTest,
 	"environment": environmentTest, "spamtest": spamTest, "virustest": virusTest,
 	"valid_notify_method": validMethodTest, "notify_method_capability": methodCapabilityTest,
 }

@@ -12,11 +12,14 @@ import (
 	"github.com/quorumail/quorumail/protocol/imap"
 )
 
-var targetTags = []parameter{flagsTag, {name: ":create", needs: "mailbox"}, {name: ":specialuse", needs: "special-use", takes: aString, valid: validUse}}
+var targetTags = []parameter{flagsTag, mailboxidTag, {name: ":create", needs: "mailbox"}, {name: ":specialuse", needs: "special-use", takes: aString, valid: validUse}}
 
 func (r *run) target(n *node, mailbox string, flags []string) Target {
 	if n.has(":flags") {
 		flags = r.flagSet(n.list(":flags")...)
+	}
+	if name := r.mailboxWithID(n.text(":mailboxid")); name != "" {
+		return Target{Mailbox: name, Flags: slices.Clone(flags)}
 	}
 	return Target{Mailbox: mailboxName(mailbox), SpecialUse: useName(n.text(":specialuse")), Create: n.has(":create"), Flags: slices.Clone(flags)}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/store"
@@ -106,6 +107,18 @@ func (r *run) mailboxWithUse(use string) (*storepb.Mailbox, error) {
 func (r *run) mailboxExists(name string) (bool, error) {
 	mb, err := r.mailboxNamed(name)
 	return mb != nil, err
+}
+
+func (r *run) mailboxWithID(id string) (string, error) {
+	n, ok := jmap.ParseID('M', id)
+	if !ok || n == 0 {
+		return "", nil
+	}
+	mb, err := r.view.Mailbox(r.account, store.MailboxID(n))
+	if err != nil {
+		return "", unlessMissing(err)
+	}
+	return mb.Name, nil
 }
 
 func (r *run) hasSpecialUse(name, use string) (bool, error) {

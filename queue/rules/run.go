@@ -167,7 +167,7 @@ func (r *run) execute(list []*sieve.Script) (res *sieve.Result, err error) {
 func (r *run) input() sieve.Input {
 	in := sieve.Input{Message: r.mail, From: r.message.EnvelopeFrom, To: r.to, Now: r.now,
 		Environment: map[string]string{"domain": domainOf(r.owner.Address), "host": r.Letters.Hostname, "version": r.Version},
-		Host:        sieve.Host{MailboxExists: r.mailboxExists, HasSpecialUse: r.hasSpecialUse, Seen: r.seen, Script: r.included}}
+		Host:        sieve.Host{MailboxExists: r.mailboxExists, MailboxWithID: r.mailboxWithID, HasSpecialUse: r.hasSpecialUse, Seen: r.seen, Script: r.included}}
 	in.Separators, _ = r.view.Setting(store.SettingPlusSeparator) // else the default
 	if r.message.Client != "" {
 		in.Environment["remote-ip"] = r.message.Client
