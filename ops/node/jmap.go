@@ -3,6 +3,7 @@ package node
 import (
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/protocol/jmap/blobs"
+	"github.com/quorumail/quorumail/protocol/jmap/filters"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/jmap/quota"
 )
@@ -11,6 +12,9 @@ import (
 func (n *node) openJMAP() (err error) {
 	modules := []jmapd.Module{
 		blobs.Module(),
+		filters.Scripts(n.scripts, n.mayForward),
+		filters.Vacation(n.scripts),
+		n.mailflow.quarantine().Module(),
 		quota.Module(),
 	}
 	n.jmap, err = jmapd.New(jmapd.Config{Store: n.replica, Modules: modules, Metrics: n.figures.jmap, Logger: n.log,

@@ -64,8 +64,8 @@ func checkSize(sizeBytes int64) error {
 	return nil
 }
 
-// checkName gives a name as it is stored (RFC 5804 §1.6).
-func checkName(name string) (string, error) {
+// CheckName gives a name as it is stored (RFC 5804 §1.6).
+func CheckName(name string) (string, error) {
 	name = norm.NFC.String(name)
 	forbidden := func(r rune) bool { return unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp) }
 	if name == "" || len(name) > MaxNameBytes || !utf8.ValidString(name) || strings.ContainsFunc(name, forbidden) {

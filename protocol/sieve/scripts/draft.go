@@ -77,7 +77,7 @@ func (d *Draft) roomFor(name string) (string, error) {
 	if s, _ := d.Named(name); s == nil && len(d.Scripts) >= MaxScripts {
 		return "", refuse(store.ErrOverQuota, "there are %d scripts already, which is the most: remove one first", MaxScripts)
 	}
-	return checkName(name)
+	return CheckName(name)
 }
 
 // noteDestinations notes those that no script had before. One with a variable in it may be another after any change of any script.
@@ -107,13 +107,24 @@ func (d *Draft) noteAddresses(now, known []string) {
 	}
 }
 
+// MayForwardMore tells whether the changes so far can have scripts send mail on that stayed here before. Scripts include each other, so any that is
+// written, renamed or activated counts, as long as one of them sends.
+func (d *Draft) MayForwardMore() bool {
+	changed := func(s Script) bool {
+		whileActive := s
+		whileActive.Active = true
+		return !slices.Contains(d.before, s) && !slices.Contains(d.before, whileActive)
+	}
+	return d.Find(changed) != nil && d.Find(func(s Script) bool { return s.Sends }) != nil
+}
+
 // Rename gives a script another name; an active one stays active. The errors are store.ErrNotFound, store.ErrExists and ErrName.
 func (d *Draft) Rename(name, newName string) error {
 	s, err := d.Named(name)
 	if err != nil {
 		return err
 	}
-	if newName, err = checkName(newName); err != nil {
+	if newName, err = CheckName(newName); err != nil {
 		return err
 	}
 	if other, _ := d.Named(newName); other != nil && other != s {

@@ -36,7 +36,7 @@ const (
 
 // What is wrong with a Vacation. Each comes with store.ErrInvalid.
 var (
-	ErrDates   = errors.New("the vacation ends before it begins")
+	ErrDates   = errors.New("the vacation must end after it begins, in a year of four digits")
 	ErrSubject = fmt.Errorf("the subject is one line of at most %d bytes", MaxVacationSubjectBytes)
 	ErrBody    = fmt.Errorf("the notice is a text of at most %d KiB, without control characters", MaxVacationBytes>>10)
 )
@@ -93,7 +93,7 @@ func (d *Draft) SetVacation(v Vacation) error {
 func (v Vacation) check() error {
 	unprintable := func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }
 	switch body := v.Text + v.HTML; {
-	case !v.Until.IsZero() && !v.Until.After(v.From):
+	case !v.Until.IsZero() && !v.Until.After(v.From), min(v.From.Year(), v.Until.Year()) < 1, max(v.From.Year(), v.Until.Year()) > 9999:
 		return ErrDates
 	case len(v.Subject) > MaxVacationSubjectBytes || !utf8.ValidString(v.Subject) || strings.ContainsFunc(v.Subject, unicode.IsControl):
 		return ErrSubject
