@@ -70,6 +70,7 @@ func TestCommands(t *testing.T) {
 	t.Run("app passwords", func(t *testing.T) { commandLine{t, c.config}.appPasswords(d) })
 	t.Run("aliases and groups", func(t *testing.T) { commandLine{t, c.config}.aliases() })
 	t.Run("settings", func(t *testing.T) { commandLine{t, c.config}.settings() })
+	t.Run("own rules", func(t *testing.T) { commandLine{t, c.config}.ownRules(d) })
 	t.Run("certificate", func(t *testing.T) { commandLine{t, c.config}.certificate(d) })
 	t.Run("log level", func(t *testing.T) { commandLine{t, c.config}.logLevel(d) })
 	t.Run("usage", func(t *testing.T) { commandLine{t, c.config}.usage() })

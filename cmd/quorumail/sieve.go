@@ -22,7 +22,7 @@ func sieveCommand() *cobra.Command {
 		Long:    "Takes the place of a script of that name. One with a mistake is refused, and the old one stays.",
 		Example: "  quorumail sieve put an@example.org main rules.sieve --activate\n  quorumail sieve put site before office.sieve", RunE: runSievePut})
 	put.Flags().Bool("activate", false, "make it the active script")
-	c.AddCommand(put,
+	c.AddCommand(put, sieveTestCommand(),
 		withJSON(&cobra.Command{Use: "list ACCOUNT", Short: "List the scripts", Args: cobra.ExactArgs(1),
 			Example: "  quorumail sieve list an@example.org\n  quorumail sieve list site", RunE: runSieveList}),
 		withJSON(&cobra.Command{Use: "get ACCOUNT [NAME]", Short: "Print a script; without a name, the active one", Args: cobra.RangeArgs(1, 2),

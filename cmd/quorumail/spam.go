@@ -56,7 +56,7 @@ func runSpamStatus(cmd *cobra.Command, _ []string) error {
 }
 
 func runSpamScore(cmd *cobra.Command, args []string) error {
-	message, err := scoredPart(cmd, args[0])
+	message, err := savedBeginning(cmd, args[0], score.MaxBytes)
 	if err != nil {
 		return err
 	}
@@ -78,8 +78,8 @@ func runSpamScore(cmd *cobra.Command, args []string) error {
 	return showFields(cmd, s, facts)
 }
 
-// scoredPart is as much of a saved message as the filter looks at.
-func scoredPart(cmd *cobra.Command, file string) ([]byte, error) {
+// savedBeginning is a saved message, cut off after maxBytes.
+func savedBeginning(cmd *cobra.Command, file string, maxBytes int64) ([]byte, error) {
 	open, err := opener(cmd.InOrStdin(), file)
 	if err != nil {
 		return nil, err
@@ -89,7 +89,7 @@ func scoredPart(cmd *cobra.Command, file string) ([]byte, error) {
 		return nil, err
 	}
 	defer r.Close()
-	return io.ReadAll(io.LimitReader(r, score.MaxBytes))
+	return io.ReadAll(io.LimitReader(r, maxBytes))
 }
 
 func runSpamLearn(cmd *cobra.Command, args []string) error {

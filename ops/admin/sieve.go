@@ -28,13 +28,19 @@ type SieveTestRequest struct {
 	Account string `json:"account"`
 	From    string `json:"from"`
 	To      string `json:"to,omitempty"` // empty: the account's address
+	Spam    bool   `json:"spam,omitempty"`
 	// ScriptBytes says that the upload begins with a script of this length, which runs in place of the active one.
-	ScriptBytes int `json:"script_bytes,omitempty"`
+	ScriptBytes int    `json:"script_bytes,omitempty"`
+	ScriptName  string `json:"script_name,omitempty"`
 }
+
+// MaxSieveTestBytes bounds that upload.
+const MaxSieveTestBytes = 100 << 20
 
 // SieveTest is the answer.
 type SieveTest struct {
-	Steps []string `json:"steps"` // in the words of a trace
+	Steps  []string `json:"steps"` // in the words of a trace
+	Failed bool     `json:"failed"`
 }
 
 // RulesQuery asks for an account's setting, or without an account for all that are on (methods "vacation.list", "forward.list").

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
+	"github.com/quorumail/quorumail/queue/rules"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 )
@@ -14,11 +15,13 @@ import (
 type sieveAPI struct {
 	*API
 	scripts *scripts.Keeper
+	sorter  *rules.Sorter
 }
 
 // RegisterSieve makes the methods about scripts, vacation notices and forwarding known.
-func (a *API) RegisterSieve(s *admin.Server, k *scripts.Keeper) {
-	api := sieveAPI{a, k}
+func (a *API) RegisterSieve(s *admin.Server, k *scripts.Keeper, sorter *rules.Sorter) {
+	api := sieveAPI{a, k, sorter}
+	admin.HandleUpload(s, "sieve.test", api.try)
 	admin.Handle(s, "sieve.list", api.list)
 	admin.Handle(s, "sieve.get", api.get)
 	admin.Handle(s, "sieve.put", api.editing("put", putScript))

@@ -32,7 +32,7 @@ func (n *node) registerAdmin(s *admin.Server) {
 	api := adminapi.New(adminapi.Config{Store: n.replica, Self: string(n.id.ID), Secrets: &n.keys.sealer, Reporter: n.mailflow.reporter, Logger: n.log})
 	api.Register(s)
 	api.RegisterSpam(s, n.rules.checks.spam.site, n.directory.Lookup)
-	api.RegisterSieve(s, n.scripts)
+	api.RegisterSieve(s, n.scripts, n.mailflow.sorter)
 	n.member.registerBackup(s)
 	intake.New(n.replica).Register(s)
 	admin.Handle(s, "status", n.status)
