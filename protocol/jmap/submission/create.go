@@ -1,0 +1,192 @@
+package submission
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/jmap/email"
+	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/blob"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// sending is the creation of one submission. Its record begins as what the client gave.
+type sending struct {
+	*Service
+	record
+	call  *jmapd.Call
+	marks []*storepb.MemoChange // each on the condition that it is as it was read
+}
+
+func (s *Service) newSending(c *jmapd.Call, raw json.RawMessage) (*sending, error) {
+	var given map[string]json.RawMessage
+	if json.Unmarshal(raw, &given) != nil {
+		return nil, jmap.Refuse("invalidProperties", "a submission is an object")
+	}
+	x := &sending{Service: s, call: c}
+	fields := map[string]any{"identityId": &x.IdentityID, "emailId": &x.EmailID, "envelope": &x.Envelope, "undoStatus": &x.UndoStatus}
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		if jmap.IsNull(given[name]) {
+			continue
+		}
+		if fields[name] == nil {
+			return nil, jmap.InvalidProperty(name, "this property does not exist, or cannot be set")
+		}
+		if err := jmap.Decode(given[name], fields[name]); err != nil {
+			return nil, jmap.InvalidProperty(name, "%v", err)
+		}
+	}
+	if x.UndoStatus != "" && x.UndoStatus != pending && x.UndoStatus != final { // some clients say one of these, and the answer corrects it
+		return nil, jmap.InvalidProperty("undoStatus", "the server sets it")
+	}
+	x.IdentityID, x.EmailID = c.Resolve(x.IdentityID), c.Resolve(x.EmailID)
+	return x, nil
+}
+
+// sendOnce sends the email, unless that was done.
+func (x *sending) sendOnce(ctx context.Context) (*sent, error) {
+	if before, err := x.sentBefore(x.EmailID); before != nil || err != nil {
+		return before, err
+	}
+	body, header, err := x.open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer body.Close()
+	names := []string{x.EmailID}
+	if header.Get("message-id") != "" { // without one, two messages with the same bytes may be meant
+		digest := sha256.New()
+		if _, err := io.Copy(digest, io.NewSectionReader(body, 0, body.Size())); err != nil {
+			return nil, fmt.Errorf("read the email: %w", err)
+		}
+		names = append(names, hex.EncodeToString(digest.Sum(nil)))
+		if before, err := x.sentBefore(names[1]); before != nil || err != nil {
+			return before, err
+		}
+	}
+	done, err := x.send(ctx, header, io.NewSectionReader(body, 0, body.Size()))
+	if err == nil {
+		return done, nil
+	}
+	for _, name := range names { // the same request may have won at another node meanwhile
+		if before, _ := x.sentBefore(name); before != nil {
+			return before, nil
+		}
+	}
+	if errors.Is(err, store.ErrConflict) {
+		return nil, jmap.Refuse("forbiddenToSend", "another request has just sent this message, and it was canceled or has failed")
+	}
+	return nil, err
+}
+
+// open finds the email and its thread, and reads its header. The caller closes the body.
+func (x *sending) open(ctx context.Context) (_ blob.Reader, _ mime.Header, err error) {
+	id, ok := jmap.ParseID('E', x.EmailID)
+	if x.ThreadID, err = x.cfg.Thread(x.call.Account, store.EmailID(id)); !ok || errors.Is(err, store.ErrNotFound) {
+		return nil, nil, jmap.InvalidProperty("emailId", "there is no email %.40q", x.EmailID)
+	} else if err != nil {
+		return nil, nil, err
+	}
+	stored, err := x.call.View().Email(store.EmailID(id))
+	if err != nil {
+		return nil, nil, err
+	}
+	body, err := x.cfg.Store.OpenBody(ctx, store.BodyID(stored.BodyId))
+	if err != nil {
+		return nil, nil, err
+	}
+	top, err := io.ReadAll(io.NewSectionReader(body, 0, mime.MaxSearchedHeaderBytes)) // SMTP refuses a longer header
+	if err != nil {
+		return nil, nil, errors.Join(err, body.Close())
+	}
+	return body, mime.ParseHeader(top), nil
+}
+
+func (x *sending) send(ctx context.Context, header mime.Header, content *io.SectionReader) (_ *sent, err error) {
+	r := x.record
+	if r.Envelope, err = x.envelope(ctx, header); err != nil {
+		return nil, err
+	}
+	now, limits := x.cfg.Now(), x.cfg.SMTP.Counts()
+	request, err := r.Envelope.request(now, limits.Recipients)
+	if err != nil {
+		return nil, err
+	}
+	if r.SendAt = now.Add(request.Hold).UTC().Truncate(time.Second); request.Hold > shortHold {
+		r.HeldBytes = content.Size()
+		if err := x.checkHeld(r.HeldBytes); err != nil {
+			return nil, err
+		}
+	}
+	user := x.call.User
+	request.User, request.Remote = smtpd.Identity{Account: user.Account, Address: user.Address}, user.Remote
+	request.Content, request.Options.Size = content, content.Size()
+	request.Record = func(receipt smtpd.Receipt) ([]*storepb.MemoChange, error) {
+		r.begin(receipt)
+		return x.memos(&r, request.Hold)
+	}
+	if refusal := x.cfg.SMTP.Submit(ctx, request); refusal != nil {
+		return nil, r.Envelope.refused(refusal, limits)
+	}
+	return r.sent(), nil
+}
+
+func (r *record) sent() *sent { return &sent{r.ID, r.ThreadID, r.SendAt, r.UndoStatus} }
+
+func (x *sending) envelope(ctx context.Context, header mime.Header) (*envelope, error) {
+	switch identity, err := x.identities.address(ctx, x.call, x.IdentityID); {
+	case err != nil:
+		return nil, err
+	case identity == "":
+		return nil, jmap.InvalidProperty("identityId", "there is no identity %.40q", x.IdentityID)
+	case len(email.Addresses(header.Get("from"))) == 0:
+		return nil, invalidEmail("from", "the email says nothing of whom it is from")
+	case x.Envelope == nil:
+		return envelopeOf(header, identity)
+	}
+	return x.Envelope, nil
+}
+
+// No quota counts what is in the queues. So what an account has held for longer than it takes to undo a sending has a limit of its own.
+const (
+	shortHold    = 5 * time.Minute
+	maxHeldBytes = 1 << 30
+)
+
+func (x *sending) checkHeld(moreBytes int64) error {
+	all, err := x.submissions.All(x.call.View(), x.call.Account)
+	for _, r := range all {
+		held, _ := r["heldBytes"].(float64)
+		moreBytes += int64(held)
+	}
+	if moreBytes > maxHeldBytes {
+		return jmap.Refuse("overQuota", "an account can have %d MiB of mail that waits to be sent later", maxHeldBytes>>20)
+	}
+	return err
+}
+
+// memos are the record and its marks.
+func (x *sending) memos(r *record, hold time.Duration) ([]*storepb.MemoChange, error) {
+	value, err := json.Marshal(r.sent())
+	if err != nil {
+		return nil, err
+	}
+	for _, mark := range x.marks {
+		mark.Value, mark.KeepMs = value, uint64((hold + markKeep).Milliseconds())
+		r.Marks = append(r.Marks, mark.Key)
+	}
+	memos, err := x.submissions.Add(x.call.View(), x.call.Account, r.ID, r)
+	return append(memos, x.marks...), err
+}
