@@ -10,12 +10,16 @@ import (
 
 // openJMAP makes the server for JMAP of all data types.
 func (n *node) openJMAP() (err error) {
+	if err := n.openSubmissions(); err != nil {
+		return err
+	}
 	modules := []jmapd.Module{
 		blobs.Module(),
 		filters.Scripts(n.scripts, n.mayForward),
 		filters.Vacation(n.scripts),
 		n.mailflow.quarantine().Module(),
 		quota.Module(),
+		n.mailflow.submissions.Module(),
 	}
 	n.jmap, err = jmapd.New(jmapd.Config{Store: n.replica, Modules: modules, Metrics: n.figures.jmap, Logger: n.log,
 		MaxUploadBytes: func() int64 { return config.SMTPMaxMessageBytes.From(n.directory.Lookup) }})

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumail/quorumail/ops/adminapi"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/directory"
+	"github.com/quorumail/quorumail/protocol/jmap/submission"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/queue"
@@ -42,6 +43,8 @@ type mailflow struct {
 	sts       *tlspolicy.STS
 	reporter  *reports.Reporter
 	signers   *adminapi.DKIMSigners
+
+	submissions *submission.Service
 }
 
 // open makes the queue and connects it with the state, the DNS and the network.

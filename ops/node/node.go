@@ -183,6 +183,7 @@ func (n *node) run(ctx context.Context, j *joiner) (err error) {
 	}
 	n.assembled.Store(true)
 	parts.start(background, "queue", n.mailflow.serve)
+	parts.start(background, "submissions", n.mailflow.submissions.Run)
 	parts.start(background, "spam filter", n.rules.checks.spam.run)
 	parts.start(background, "reports", n.mailflow.reporter.Run)
 	parts.start(background, "policies", n.mailflow.tendPolicies)

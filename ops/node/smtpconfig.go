@@ -7,12 +7,20 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/protocol/jmap/submission"
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 )
 
 // smtpServer makes the server of a listener for mail.
 func (n *node) smtpServer(mode smtpd.Mode) func(*tls.Config) (sessionServer, error) {
 	return func(tc *tls.Config) (sessionServer, error) { return smtpd.New(n.smtpConfig(mode, tc)) }
+}
+
+// openSubmissions makes what sends the mail of JMAP's clients.
+func (n *node) openSubmissions() error {
+	server, err := smtpd.New(n.smtpConfig(smtpd.JMAP, nil))
+	n.mailflow.submissions = submission.New(submission.Config{Store: n.replica, SMTP: server, MaySendAs: n.directory.MaySendAs, Now: time.Now, Logger: n.log})
+	return err
 }
 
 // smtpConfig says how a listener for mail behaves. What is a setting is asked for each time.
@@ -32,8 +40,9 @@ func (n *node) smtpConfig(mode smtpd.Mode, tc *tls.Config) smtpd.Config {
 		Metrics: n.figures.smtp, Logger: n.log}
 }
 
-// listenerNames are the listeners' names in the configuration.
-var listenerNames = map[smtpd.Mode]string{smtpd.MX: "smtp", smtpd.Submission: "submission", smtpd.Submissions: "submissions", smtpd.LMTP: "lmtp"}
+// listenerNames are the listeners' names in the configuration. JMAP has the limits of port 465.
+var listenerNames = map[smtpd.Mode]string{smtpd.MX: "smtp", smtpd.Submission: "submission", smtpd.Submissions: "submissions", smtpd.LMTP: "lmtp",
+	smtpd.JMAP: "submissions"}
 
 // smtpCounts are a listener's limits as the settings say; most is how many connections the node itself bears.
 func smtpCounts(listener string, most int, lookup config.Lookup) smtpd.Counts {

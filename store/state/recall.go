@@ -32,7 +32,7 @@ func holdFor(m *storepb.QueueMessage, ms uint64) {
 // awaitRelease keeps an entry from being due before its message's release, also when the whole queue is retried. A release that replicated time has
 // left well behind was written by a wrong clock, and does not count.
 func awaitRelease(cr *storepb.ClusterRecord, m *storepb.QueueMessage, e *storepb.QueueEntry) {
-	const slackMs = 5 * 60 * 1000
+	const slackMs = 30_000 // three ticks
 	if m.ReleaseUnixMs != 0 && Unrouted(e) && cr.TicksMs < m.ReceivedTick+slackMs {
 		e.DueUnixMs = max(e.DueUnixMs, m.ReleaseUnixMs)
 	}

@@ -10,6 +10,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
@@ -55,34 +56,15 @@ func (s *Service) newSending(c *jmapd.Call, raw json.RawMessage) (*sending, erro
 	return x, nil
 }
 
-// sendOnce sends the email, unless that was done.
+// sendOnce sends the email, unless that was done before, or at another node meanwhile.
 func (x *sending) sendOnce(ctx context.Context) (*sent, error) {
-	if before, err := x.sentBefore(x.EmailID); before != nil || err != nil {
-		return before, err
-	}
-	body, header, err := x.open(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer body.Close()
-	names := []string{x.EmailID}
-	if header.Get("message-id") != "" { // without one, two messages with the same bytes may be meant
-		digest := sha256.New()
-		if _, err := io.Copy(digest, io.NewSectionReader(body, 0, body.Size())); err != nil {
-			return nil, fmt.Errorf("read the email: %w", err)
-		}
-		names = append(names, hex.EncodeToString(digest.Sum(nil)))
-		if before, err := x.sentBefore(names[1]); before != nil || err != nil {
-			return before, err
-		}
-	}
-	done, err := x.send(ctx, header, io.NewSectionReader(body, 0, body.Size()))
+	done, err := x.sendUnmarked(ctx)
 	if err == nil {
 		return done, nil
 	}
-	for _, name := range names { // the same request may have won at another node meanwhile
-		if before, _ := x.sentBefore(name); before != nil {
-			return before, nil
+	for _, mark := range x.marks {
+		if other, _ := x.readMark(mark); other != nil {
+			return other, nil
 		}
 	}
 	if errors.Is(err, store.ErrConflict) {
@@ -91,13 +73,47 @@ func (x *sending) sendOnce(ctx context.Context) (*sent, error) {
 	return nil, err
 }
 
+func (x *sending) sendUnmarked(ctx context.Context) (*sent, error) {
+	if before, err := x.sentBefore(x.EmailID); before != nil || err != nil {
+		return before, err
+	}
+	body, header, err := x.open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer body.Close()
+	if header.Get("message-id") != "" { // without one, two messages with the same bytes may be meant
+		digest := sha256.New()
+		if _, err := io.Copy(digest, io.NewSectionReader(body, 0, body.Size())); err != nil {
+			return nil, fmt.Errorf("read the email: %w", err)
+		}
+		if before, err := x.sentBefore(hex.EncodeToString(digest.Sum(nil))); before != nil || err != nil {
+			return before, err
+		}
+	}
+	return x.send(ctx, header, io.NewSectionReader(body, 0, body.Size()))
+}
+
+// thread asks the module for mail, which names one only for an email that is in the account.
+func (x *sending) thread(ctx context.Context, emailID uint64) (string, error) {
+	for _, m := range x.call.Modules() {
+		if find := m.Referrers["Thread"]; find != nil {
+			if ids, err := find(ctx, x.call, jmap.BlobID{Email: emailID}.String()); len(ids) > 0 || err != nil {
+				return strings.Join(ids, ""), err
+			}
+		}
+	}
+	return "", nil
+}
+
 // open finds the email and its thread, and reads its header. The caller closes the body.
 func (x *sending) open(ctx context.Context) (_ blob.Reader, _ mime.Header, err error) {
 	id, ok := jmap.ParseID('E', x.EmailID)
-	if x.ThreadID, err = x.cfg.Thread(x.call.Account, store.EmailID(id)); !ok || errors.Is(err, store.ErrNotFound) {
-		return nil, nil, jmap.InvalidProperty("emailId", "there is no email %.40q", x.EmailID)
-	} else if err != nil {
+	if x.ThreadID, err = x.thread(ctx, id); err != nil {
 		return nil, nil, err
+	}
+	if !ok || x.ThreadID == "" {
+		return nil, nil, jmap.InvalidProperty("emailId", "there is no email %.40q", x.EmailID)
 	}
 	stored, err := x.call.View().Email(store.EmailID(id))
 	if err != nil {

@@ -28,11 +28,11 @@ const (
 )
 
 // Run keeps the submissions of the accounts that use this node up to date until ctx ends, so that push tells what becomes of them.
-func (s *Service) Run(ctx context.Context) {
+func (s *Service) Run(ctx context.Context) error {
 	for ticks := time.Tick(minPause); ; {
 		select {
 		case <-ctx.Done():
-			return
+			return nil
 		case <-ticks:
 		}
 		for _, account := range s.followed.takeDue(time.Now()) {

@@ -34,11 +34,16 @@ func (x *sending) sentBefore(message string) (*sent, error) {
 		return nil, err
 	}
 	key := sha256.Sum256(named)
+	mark := &storepb.MemoChange{Account: uint64(x.call.Account), Kind: markKind, Key: key[:]}
+	x.marks = append(x.marks, mark)
+	return x.readMark(mark)
+}
+
+func (x *sending) readMark(mark *storepb.MemoChange) (*sent, error) {
 	v := x.cfg.Store.View()
 	defer v.Close()
-	memo, err := v.Memo(x.call.Account, markKind, key[:])
-	x.marks = append(x.marks, &storepb.MemoChange{Account: uint64(x.call.Account), Kind: markKind, Key: key[:], IfRevision: new(memo.GetRevision())})
-	if len(memo.GetValue()) == 0 {
+	memo, err := v.Memo(x.call.Account, markKind, mark.Key)
+	if mark.IfRevision = new(memo.GetRevision()); len(memo.GetValue()) == 0 {
 		return nil, err
 	}
 	before := &sent{}

@@ -22,10 +22,8 @@ type Config struct {
 	SMTP  *smtpd.Server // of the mode smtpd.JMAP
 	// MaySendAs is that of smtpd.Auth.
 	MaySendAs func(context.Context, store.AccountID, smtp.Address) (bool, error)
-	// Thread is the id of the thread of an account's email; store.ErrNotFound if the account has no such email.
-	Thread func(store.AccountID, store.EmailID) (string, error)
-	Now    func() time.Time
-	Logger *slog.Logger
+	Now       func() time.Time
+	Logger    *slog.Logger
 }
 
 // Service has the methods of the capability for submission.

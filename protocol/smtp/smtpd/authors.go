@@ -20,7 +20,7 @@ type author struct {
 
 // checkAuthors makes sure that a message names nobody as its author whom its user may not speak for. What is resent keeps its first author (RFC 5322
 // §3.6.6): there it is the one who resends that counts.
-func (s *session) checkAuthors(h *head) error {
+func (s *intake) checkAuthors(h *head) error {
 	field := "From"
 	if h.count("resent-from") > 0 {
 		field = "Resent-From" // the first one is the newest
@@ -49,7 +49,7 @@ func (s *session) checkAuthors(h *head) error {
 
 // checkSender takes a Sender field away that names somebody else, as programs on web servers add: RFC 6409 §8.1 lets it be replaced, and who
 // submitted the message stands in From.
-func (s *session) checkSender(h *head) {
+func (s *intake) checkSender(h *head) {
 	for _, value := range h.values("sender") {
 		list, err := readAuthors(value)
 		if err != nil || len(list) != 1 || s.owns(list[0].address, "Sender") != nil || h.count("sender") > 1 {

@@ -99,7 +99,7 @@ func (v Verdict) said() string {
 
 // judge asks the checks. Without an answer in time the message is to be judged later, from the queue "in". The end that comes back must be
 // called when the message was read.
-func (s *session) judge(m *incoming) (end func(), err error) {
+func (s *intake) judge(m *incoming) (end func(), err error) {
 	end = func() {}
 	checks := s.srv.cfg.Checks
 	if checks == nil {
@@ -118,11 +118,11 @@ func (s *session) judge(m *incoming) (end func(), err error) {
 			return end, err
 		}
 	}
-	ctx, cancel := context.WithTimeout(s.w.base, s.srv.cfg.Limits.Check)
+	ctx, cancel := context.WithTimeout(s.base, s.srv.cfg.Limits.Check)
 	defer cancel()
 	v, err := checks.Check(ctx, c)
 	if err != nil {
-		s.w.log.Warn("message not judged, it will be later", "msg", m.t.queueID, "err", err)
+		s.log.Warn("message not judged, it will be later", "msg", m.t.queueID, "err", err)
 		s.srv.cfg.Metrics.Judged.WithLabelValues(s.srv.cfg.Mode.String(), "late").Inc()
 		m.later, m.checks = true, "not judged in time"
 		return end, nil
@@ -130,15 +130,15 @@ func (s *session) judge(m *incoming) (end func(), err error) {
 	return end, s.obey(m, v)
 }
 
-func (s *session) spoolRoom() SpoolRoom {
+func (s *intake) spoolRoom() SpoolRoom {
 	if s.srv.cfg.SpoolRoom == nil {
 		return unbounded{}
 	}
 	return s.srv.cfg.SpoolRoom()
 }
 
-func (s *session) checked(m *incoming) *CheckedMessage {
-	c := &CheckedMessage{QueueID: m.t.queueID, Client: s.w.remote, Helo: s.helo, TLS: s.w.tls, From: m.t.from, Account: s.who.Account, Login: s.who.Address, Submitted: s.mayRelay()}
+func (s *intake) checked(m *incoming) *CheckedMessage {
+	c := &CheckedMessage{QueueID: m.t.queueID, Client: s.remote, Helo: s.helo, TLS: s.tls, From: m.t.from, Account: s.who.Account, Login: s.who.Address, Submitted: s.mayRelay()}
 	for _, r := range m.t.recipients {
 		c.Recipients = append(c.Recipients, r.address)
 	}
@@ -146,11 +146,11 @@ func (s *session) checked(m *incoming) *CheckedMessage {
 }
 
 // obey does what the verdict says; an error is the refusal.
-func (s *session) obey(m *incoming, v Verdict) error {
+func (s *intake) obey(m *incoming, v Verdict) error {
 	s.srv.cfg.Metrics.Judged.WithLabelValues(s.srv.cfg.Mode.String(), v.Action.word()).Inc()
 	m.checks = v.said()
 	if m.checks != "" {
-		s.w.log.Info("message judged", "msg", m.t.queueID, "verdict", m.checks)
+		s.log.Info("message judged", "msg", m.t.queueID, "verdict", m.checks)
 	}
 	switch v.Action {
 	case Reject:

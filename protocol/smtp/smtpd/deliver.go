@@ -47,16 +47,16 @@ func (s *session) LMTPData(_ io.Reader, status gosmtp.StatusCollector) error {
 }
 
 // note logs and counts what became of a message.
-func (s *session) note(t *transaction, p *placement, err error) {
+func (s *intake) note(t *transaction, p *placement, err error) {
 	s.srv.cfg.Metrics.Messages.WithLabelValues(s.srv.cfg.Mode.String(), result(err)).Inc()
 	switch {
 	case t == nil:
 	case err != nil:
-		s.w.log.Info("message not taken", "msg", t.queueID, "remote", s.w.remote, "err", err)
+		s.log.Info("message not taken", "msg", t.queueID, "remote", s.remote, "err", err)
 	case p.again:
-		s.w.log.Info("message sent again", "msg", p.queueID, "remote", s.w.remote, "recipients", len(t.recipients))
+		s.log.Info("message sent again", "msg", p.queueID, "remote", s.remote, "recipients", len(t.recipients))
 	default:
-		s.w.log.Info("message taken", "msg", t.queueID, "remote", s.w.remote, "recipients", len(t.recipients), "queued", len(p.queued))
+		s.log.Info("message taken", "msg", t.queueID, "remote", s.remote, "recipients", len(t.recipients), "queued", len(p.queued))
 	}
 }
 
@@ -67,7 +67,7 @@ func (s *session) receive(t *transaction) (*placement, error) {
 	if err == nil {
 		s.w.wellBehaved()
 	}
-	body.finish(s.w.counts.MessageBytes)
+	body.finish(s.counts.MessageBytes)
 	if c, ok := body.(*chunks); ok && !c.last && err != nil && !errors.Is(err, errBody) && s.srv.cfg.Mode == LMTP {
 		s.refuseChunk(replyTo(err))
 	}
@@ -82,7 +82,7 @@ func (s *session) refuseChunk(a *gosmtp.SMTPError) {
 }
 
 // accept stores the message that body holds for every recipient, in one command.
-func (s *session) accept(t *transaction, body io.Reader) (*placement, error) {
+func (s *intake) accept(t *transaction, body io.Reader) (*placement, error) {
 	if err := s.srv.cfg.Store.Ready(); err != nil {
 		return nil, err
 	}
@@ -106,7 +106,7 @@ func (s *session) accept(t *transaction, body io.Reader) (*placement, error) {
 }
 
 // store has the message kept, and proposes it.
-func (s *session) store(m *incoming) (*placement, error) {
+func (s *intake) store(m *incoming) (*placement, error) {
 	up, err := s.srv.cfg.Store.NewBody()
 	if err != nil {
 		return nil, err
@@ -130,7 +130,7 @@ func (s *session) store(m *incoming) (*placement, error) {
 const acceptPace = 100_000
 
 // place proposes the message.
-func (s *session) place(m *incoming, up Body, summary []byte) (*placement, error) {
+func (s *intake) place(m *incoming, up Body, summary []byte) (*placement, error) {
 	msg := &storepb.AddMessage{Summary: summary, QueueId: m.t.queueID, EnvelopeFrom: m.t.from.String(), Envelope: m.envelope(), ResendKey: m.resendKey(), Origin: s.origin(m)}
 	p := &placement{queueID: m.t.queueID, later: m.later}
 	if m.later {
@@ -144,7 +144,7 @@ func (s *session) place(m *incoming, up Body, summary []byte) (*placement, error
 	if err := m.record(msg); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(s.w.base, s.srv.cfg.Limits.Accept+time.Duration(m.size/acceptPace)*time.Second)
+	ctx, cancel := context.WithTimeout(s.base, s.srv.cfg.Limits.Accept+time.Duration(m.size/acceptPace)*time.Second)
 	defer cancel()
 	res, err := s.srv.cfg.Store.AddMessage(ctx, up, msg)
 	if err != nil {

@@ -66,7 +66,7 @@ func (s *Server) Submit(ctx context.Context, r *Request) *Refusal {
 	t := newTransaction(newQueueID(s.cfg.Now()), &r.Options)
 	t.direct, t.utf8 = r, true // whether it needs SMTPUTF8 is found out from the message
 	log := s.cfg.Logger.With("pkg", "smtpd", "mode", s.cfg.Mode.String())
-	in := &session{srv: s, w: &wire{base: ctx, log: log, remote: r.Remote, counts: s.cfg.counts()}, helo: literal(r.Remote), who: r.User, authed: true}
+	in := &intake{srv: s, peer: &peer{base: ctx, log: log, remote: r.Remote, counts: s.cfg.counts()}, helo: literal(r.Remote), who: r.User, authed: true}
 	if err := in.sender(t, r.From); err != nil {
 		return &Refusal{Sender: err}
 	}
@@ -74,7 +74,7 @@ func (s *Server) Submit(ctx context.Context, r *Request) *Refusal {
 	refused := map[int]error{}
 	for i, to := range r.To {
 		if err := in.addRecipient("", to.Address, &to.Options); err != nil {
-			if refused[i] = err; len(refused) >= in.w.counts.Errors {
+			if refused[i] = err; len(refused) >= in.counts.Errors {
 				break
 			}
 		}

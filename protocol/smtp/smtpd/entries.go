@@ -21,7 +21,7 @@ type sorter struct {
 
 // sort looks at every recipient. Each account and each address elsewhere stands there once, however many recipients lead to it; an account gets
 // the message in the mailbox that the first of its addresses names.
-func (s *session) sort(m *incoming) *sorter {
+func (s *intake) sort(m *incoming) *sorter {
 	_, offset := m.now.Zone()
 	o := &sorter{index: map[store.AccountID]int{}, waiting: map[store.AccountID]bool{}, remote: map[string]bool{}, full: s.findFull(m)}
 	alone := m.t.alone()
@@ -47,7 +47,7 @@ func (s *session) sort(m *incoming) *sorter {
 }
 
 // junkOf leads the mailboxes behind a recipient to their accounts' folders for unwanted mail.
-func (s *session) junkOf(boxes []state.Recipient) []state.Recipient {
+func (s *intake) junkOf(boxes []state.Recipient) []state.Recipient {
 	if s.srv.cfg.Junk == nil {
 		return boxes
 	}

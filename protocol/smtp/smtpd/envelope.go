@@ -138,13 +138,13 @@ func (t *transaction) needsUTF8(h *head) bool {
 }
 
 // origin is how the message came.
-func (s *session) origin(m *incoming) *storepb.Origin {
+func (s *intake) origin(m *incoming) *storepb.Origin {
 	o := &storepb.Origin{Helo: heloText(s.helo), Listener: s.srv.cfg.Mode.String(), MessageId: noted(m.messageID), Checks: noted(m.checks)}
-	if s.w.remote.IsValid() {
-		o.Client = s.w.remote.String()
+	if s.remote.IsValid() {
+		o.Client = s.remote.String()
 	}
-	if s.w.tls != nil {
-		o.Tls = tlsText(s.w.tls)
+	if s.tls != nil {
+		o.Tls = tlsText(s.tls)
 	}
 	if s.authed {
 		o.Account, o.AccountAddress = uint64(s.who.Account), s.who.Address

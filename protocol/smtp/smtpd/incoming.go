@@ -46,10 +46,10 @@ type incoming struct {
 const maxForeignHeadBytes = 128 << 10
 
 // open reads the head, and does to it what has to be done.
-func (s *session) open(t *transaction, body io.Reader) (*incoming, error) {
+func (s *intake) open(t *transaction, body io.Reader) (*incoming, error) {
 	cfg := &s.srv.cfg
 	m := &incoming{t: t, now: cfg.Now(), raw: sha256.New()}
-	sized := &sizeLimit{r: io.TeeReader(body, m.raw), left: s.w.counts.MessageBytes}
+	sized := &sizeLimit{r: io.TeeReader(body, m.raw), left: s.counts.MessageBytes}
 	var source io.Reader = sized
 	if t.binary {
 		source = newTextual(sized)
@@ -85,7 +85,7 @@ func (s *session) open(t *transaction, body io.Reader) (*incoming, error) {
 
 // repairs is whether line ends of this client that are not CRLF are made so. Strangers get no repairs: a message whose lines we read otherwise
 // than the next server does is how mail is smuggled.
-func (s *session) repairs(t *transaction) bool {
+func (s *intake) repairs(t *transaction) bool {
 	return !s.stranger() && !t.binary // there, what is left of lone CRs is in a part that should have none
 }
 
@@ -98,7 +98,7 @@ func firstOf(values []string) string {
 
 // loops refuses a message that has been here too often: by its Received fields, or because an alias passes it on once more that did so before
 // (a Delivered-To field with the very address says that). long: the header goes on below the head.
-func (s *session) loops(m *incoming, long bool) error {
+func (s *intake) loops(m *incoming, long bool) error {
 	hops := s.srv.cfg.Limits.Hops - m.head.count("received")
 	if hops < 0 {
 		return errLoop

@@ -17,28 +17,28 @@ import (
 // Rcpt implements go-smtp's Session: RCPT.
 func (s *session) Rcpt(name string, opts *gosmtp.RcptOptions) error {
 	if err := s.addRecipient(name, s.w.path, opts); err != nil {
-		return replyTo(err)
+		return s.refuse(err)
 	}
 	s.w.instead("250 2.1.5 Recipient ok")
 	return nil
 }
 
 // addRecipient is recipient, counted and logged.
-func (s *session) addRecipient(name string, path smtp.Address, opts *gosmtp.RcptOptions) error {
+func (s *intake) addRecipient(name string, path smtp.Address, opts *gosmtp.RcptOptions) error {
 	err := s.recipient(name, path, opts)
 	s.srv.cfg.Metrics.Recipients.WithLabelValues(s.srv.cfg.Mode.String(), result(err)).Inc()
 	if err != nil {
-		s.w.log.Info("recipient refused", "msg", s.queueID(), "recipient", path, "err", err)
+		s.log.Info("recipient refused", "msg", s.queueID(), "recipient", path, "err", err)
 	}
 	return err
 }
 
-func (s *session) recipient(name string, path smtp.Address, opts *gosmtp.RcptOptions) error {
+func (s *intake) recipient(name string, path smtp.Address, opts *gosmtp.RcptOptions) error {
 	t := s.mail
 	if t == nil {
 		return reply(503, 5, 5, 1, "MAIL comes first")
 	}
-	if len(t.recipients) >= s.w.counts.Recipients {
+	if len(t.recipients) >= s.counts.Recipients {
 		return errNoMore
 	}
 	if rate := s.srv.cfg.AccountRate; rate != nil && s.authed && !rate.Room(s.account(), len(t.recipients)+1) {
@@ -76,7 +76,7 @@ func (s *session) recipient(name string, path smtp.Address, opts *gosmtp.RcptOpt
 	return nil
 }
 
-func (s *session) resolve(path smtp.Address, utf8 bool) ([]state.Recipient, error) {
+func (s *intake) resolve(path smtp.Address, utf8 bool) ([]state.Recipient, error) {
 	if err := s.plain(utf8); err != nil {
 		return nil, err
 	}
@@ -102,11 +102,11 @@ func (s *session) resolve(path smtp.Address, utf8 bool) ([]state.Recipient, erro
 }
 
 // mayRelay is whether this client's mail may go to other sites without an alias that says so.
-func (s *session) mayRelay() bool { return s.authed || s.w.trusted }
+func (s *intake) mayRelay() bool { return s.authed || s.trusted }
 
 // elsewhere asks whether mail may go to an address of another site. One of many behind an alias is not asked for: the others get the message, and
 // the sender hears of that one from the queue.
-func (s *session) elsewhere(ctx context.Context, address string) error {
+func (s *intake) elsewhere(ctx context.Context, address string) error {
 	a, err := smtp.ParseAddress(address)
 	if err != nil {
 		return reply(550, 5, 1, 3, "The address that this one leads to cannot be read")
@@ -120,10 +120,10 @@ func (s *session) elsewhere(ctx context.Context, address string) error {
 }
 
 // grace is whether mail for a full mailbox is taken, and waits.
-func (s *session) grace() bool { return s.srv.cfg.QuotaGrace != nil && s.srv.cfg.QuotaGrace() > 0 }
+func (s *intake) grace() bool { return s.srv.cfg.QuotaGrace != nil && s.srv.cfg.QuotaGrace() > 0 }
 
 // room is nil when any of the recipient's accounts has room, else store.ErrOverQuota: a full member of a group does not stop the others' mail.
-func (s *session) room(boxes []state.Recipient, size int64) error {
+func (s *intake) room(boxes []state.Recipient, size int64) error {
 	var full error
 	for _, b := range boxes {
 		if b.Remote || b.Suspended {
@@ -138,14 +138,14 @@ func (s *session) room(boxes []state.Recipient, size int64) error {
 	return full
 }
 
-func (s *session) roomOf(account store.AccountID, size int64) error {
+func (s *intake) roomOf(account store.AccountID, size int64) error {
 	ctx, cancel := s.lookup()
 	defer cancel()
 	return s.srv.cfg.Resolver.Room(ctx, account, size)
 }
 
 // findFull finds the accounts that have no room for the message, now that its size is known: SIZE need not be said, and need not be true.
-func (s *session) findFull(m *incoming) map[store.AccountID]bool {
+func (s *intake) findFull(m *incoming) map[store.AccountID]bool {
 	t := m.t
 	if t.alone() && !s.grace() && t.recipients[0].notify&notifySuccess == 0 {
 		return nil // it is refused when the message is placed: most messages are spared the question

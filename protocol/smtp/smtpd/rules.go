@@ -23,7 +23,7 @@ type Rules interface {
 }
 
 // writeForRules writes the message, and keeps it in m.content if rules will read it. The caller closes that.
-func (s *session) writeForRules(m *incoming, w io.Writer) (err error) {
+func (s *intake) writeForRules(m *incoming, w io.Writer) (err error) {
 	rules := s.srv.cfg.Rules
 	if rules == nil || m.later || !slices.ContainsFunc(m.t.recipients, func(r recipient) bool { return rules.Exist(r.boxes) }) {
 		return m.writeTo(w)
@@ -33,7 +33,7 @@ func (s *session) writeForRules(m *incoming, w io.Writer) (err error) {
 }
 
 // blankRuling says how a recipient waits for rules, if it comes to that; nil where there is nothing to say. Of success an entry of its own tells.
-func (s *session) blankRuling(m *incoming, r recipient) *storepb.Ruling {
+func (s *intake) blankRuling(m *incoming, r recipient) *storepb.Ruling {
 	if s.srv.cfg.Rules == nil || m.content == nil && !m.junk && r.notify == 0 {
 		return nil
 	}
@@ -45,13 +45,14 @@ func (s *session) blankRuling(m *incoming, r recipient) *storepb.Ruling {
 }
 
 // runRules has the rules of the message's targets run. A refusal that no reply can tell is left to the queue, which writes a notice (RFC 5429 §2.1.1).
-func (s *session) runRules(m *incoming, msg *storepb.AddMessage, o *sorter) {
+func (s *intake) runRules(m *incoming, msg *storepb.AddMessage, o *sorter) {
 	if m.content == nil {
 		return
 	}
-	s.srv.cfg.Rules.Sort(s.w.base, msg, m.content.section())
+	s.srv.cfg.Rules.Sort(s.base, msg, m.content.section())
 	for _, replied := range s.replyGroups(m.t) {
-		if !slices.ContainsFunc(replied, func(b state.Recipient) bool { return o.refusal(b.Account) == nil }) {
+		// A Request is recorded as sent by the same command, so its sender always gets the notice.
+		if m.t.direct == nil && !slices.ContainsFunc(replied, func(b state.Recipient) bool { return o.refusal(b.Account) == nil }) {
 			continue
 		}
 		for _, b := range replied {
@@ -64,7 +65,7 @@ func (s *session) runRules(m *incoming, msg *storepb.AddMessage, o *sorter) {
 }
 
 // replyGroups lists for each reply to the message for whom it speaks.
-func (s *session) replyGroups(t *transaction) (groups [][]state.Recipient) {
+func (s *intake) replyGroups(t *transaction) (groups [][]state.Recipient) {
 	for _, r := range t.recipients {
 		groups = append(groups, r.boxes)
 	}

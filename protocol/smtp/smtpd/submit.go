@@ -6,7 +6,7 @@ import (
 )
 
 // submit makes a user's message fit for the world (RFC 6409 §6): its authors must be the user, and Bcc does not leave.
-func (s *session) submit(m *incoming) error {
+func (s *intake) submit(m *incoming) error {
 	h := m.head
 	if err := s.checkAuthors(h); err != nil {
 		return err
@@ -18,7 +18,7 @@ func (s *session) submit(m *incoming) error {
 }
 
 // missing are the fields that every message has, and this one has not (RFC 6409 §8). Messages of other servers are left as they are.
-func (s *session) missing(m *incoming) string {
+func (s *intake) missing(m *incoming) string {
 	var added strings.Builder
 	if m.head.count("message-id") == 0 {
 		m.messageID = fmt.Sprintf("<%s.%s@%s>", m.t.queueID, newQueueID(m.now), s.srv.cfg.Hostname)
@@ -32,10 +32,10 @@ func (s *session) missing(m *incoming) string {
 
 // trace is the session's part of a message's Received field. RFC 6531 §3.7.3: only a message that needs
 // SMTPUTF8 may have UTF-8 in it, or it would need it from then on.
-func (s *session) trace(m *incoming) trace {
+func (s *intake) trace(m *incoming) trace {
 	t := m.t
-	tr := trace{Helo: s.helo, Remote: s.w.remote, Hostname: s.srv.cfg.Hostname, Node: s.srv.cfg.Node, TLS: s.w.tls, HTTP: s.srv.cfg.Mode == JMAP,
-		LMTP: s.srv.cfg.Mode == LMTP, Plain: s.w.plainHelo, Authed: s.authed, UTF8: t.utf8, QueueID: t.queueID, From: t.from.Wire(m.utf8), Date: m.now}
+	tr := trace{Helo: s.helo, Remote: s.remote, Hostname: s.srv.cfg.Hostname, Node: s.srv.cfg.Node, TLS: s.tls, HTTP: s.srv.cfg.Mode == JMAP,
+		LMTP: s.srv.cfg.Mode == LMTP, Plain: s.plainHelo, Authed: s.authed, UTF8: t.utf8, QueueID: t.queueID, From: t.from.Wire(m.utf8), Date: m.now}
 	if len(t.recipients) == 1 {
 		tr.For = t.recipients[0].address.Wire(m.utf8)
 	}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/netip"
 	"os"
@@ -37,35 +36,28 @@ const (
 // The library's goroutine for this connection is the only reader, except within LMTP's DATA, where the session's is while the library's
 // waits for it. Writers: the library's goroutine.
 type wire struct {
-	srv    *Server
-	log    *slog.Logger
-	id     string // names the connection in logs
-	remote netip.Addr
-	since  time.Time
-	base   context.Context // the server's, without its cancellation; the library's interfaces carry no context
+	peer
+	srv   *Server
+	id    string // names the connection in logs
+	since time.Time
 
 	br   *bufio.Reader
 	conn net.Conn // the transport: TCP, or TLS over it
-	tls  *tls.ConnectionState
 
 	// Reading.
-	pending   []byte       // of a line, not yet taken by the library
-	line      []byte       // backs pending
-	bdat      *chunks      // the message that comes by BDAT, or whose BDAT the library refused
-	replay    []byte       // a command that was read within a body, and is the next one
-	readErr   error        // sticky
-	path      smtp.Address // of the last MAIL or RCPT, as the client wrote it
-	pathASCII bool         // it was written without UTF-8
-	binary    bool         // the last MAIL said BODY=BINARYMIME
-	plainHelo bool         // the client said HELO, not EHLO
-	endBody   bool         // the library is owed the end of a body that it did not see
-	current   *side
-	linger    bool // this side ends the connection
+	pending []byte       // of a line, not yet taken by the library
+	line    []byte       // backs pending
+	bdat    *chunks      // the message that comes by BDAT, or whose BDAT the library refused
+	replay  []byte       // a command that was read within a body, and is the next one
+	readErr error        // sticky
+	path    smtp.Address // of the last MAIL or RCPT, as the client wrote it
+	binary  bool         // the last MAIL said BODY=BINARYMIME
+	endBody bool         // the library is owed the end of a body that it did not see
+	current *side
+	linger  bool // this side ends the connection
 
-	counts     Counts // that hold for it now
 	place      *sasl.Place[store.AccountID]
 	session    *session // of the library's server that serves it now
-	trusted    bool     // a client of a trusted network
 	commands   int      // but for RCPT, since the last message that was taken
 	unknown    int      // commands that were not recognised
 	binaryMail bool     // the message under way is of BODY=BINARYMIME; set by the session
@@ -93,7 +85,7 @@ type wire struct {
 }
 
 func newWire(srv *Server, base context.Context, conn net.Conn) *wire {
-	w := &wire{srv: srv, base: base, conn: conn, since: time.Now(), id: newQueueID(time.Now()), counts: srv.cfg.counts()}
+	w := &wire{peer: peer{base: base, counts: srv.cfg.counts()}, srv: srv, conn: conn, since: time.Now(), id: newQueueID(time.Now())}
 	w.remote = addrOf(conn.RemoteAddr())
 	w.log = srv.cfg.Logger.With("pkg", "smtpd", "conn", w.id, "mode", srv.cfg.Mode.String())
 	w.bind(conn)
