@@ -11,7 +11,6 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/store"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // maxTries bounds how often a call begins anew because other clients of the account came in between.
@@ -49,21 +48,15 @@ func (t *Type) trySet(ctx context.Context, c *jmapd.Call, args *jmap.SetArgs) (*
 	if err := args.CheckState(state); err != nil {
 		return nil, err
 	}
-	s := &setter{snapshot: before, res: &jmap.SetResult{AccountID: args.AccountID, OldState: state, NewState: state}}
+	s := &setter{snapshot: before, res: &jmap.SetResult{AccountID: args.AccountID, OldState: state}}
 	if s.tx, err = t.Begin(s.view, c.Account); err != nil {
 		return nil, err
 	}
 	if err := s.changeAll(ctx, args); err != nil {
 		return nil, err
 	}
-	memos, err := s.tx.Memos()
-	if memos == nil {
-		return s.res, err
-	}
-	done, err := c.Store.Propose(ctx, func(cmd *storepb.Command) {
-		cmd.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: memos}}
-	})
-	s.res.NewState = position{epoch: s.now.epoch, revision: done.GetId()}.String()
+	s.now.revision, err = s.tx.Commit(ctx, c.Store)
+	s.res.NewState = s.now.String()
 	return s.res, err
 }
 
@@ -136,7 +129,7 @@ func (s *setter) destroy(ctx context.Context, id string) error {
 }
 
 func (s *setter) existing(id string) (jmap.Object, error) {
-	if record, err := s.tx.Read(id); record != nil || err != nil {
+	if record, err := s.tx.Read(id); record != nil && !s.hidden(record) || err != nil {
 		return record, err
 	}
 	if record := find(s.given, id); record != nil {

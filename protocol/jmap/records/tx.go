@@ -2,6 +2,7 @@ package records
 
 import (
 	"cmp"
+	"context"
 	"crypto/rand"
 	"encoding/binary"
 	"maps"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -100,6 +102,18 @@ func (tx *Tx) Delete(id string) error {
 		tx.changed[id], tx.records, tx.bytes = nil, tx.records-1, tx.bytes-int64(len(old))
 	}
 	return err
+}
+
+// Commit makes the changes in a command of their own, and answers with the table's revision.
+func (tx *Tx) Commit(ctx context.Context, r *replica.Replica) (uint64, error) {
+	memos, err := tx.Memos()
+	if memos == nil {
+		return tx.revision, err
+	}
+	res, err := r.Propose(ctx, func(c *storepb.Command) {
+		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: memos}}
+	})
+	return res.GetId(), err
 }
 
 // Memos are the changes for one command; none if nothing has changed. The command is refused with store.ErrConflict if another Tx came in between.

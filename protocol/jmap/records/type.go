@@ -20,6 +20,8 @@ type Type struct {
 
 	// Given are records that an account has without having made them, each with its "id". They can be updated, and not destroyed.
 	Given func(context.Context, *jmapd.Call) ([]jmap.Object, error)
+	// Hides keeps a record from a call, as if there were none. Changes does not heed it.
+	Hides func(c *jmapd.Call, record jmap.Object) bool
 	// Check looks at a record before it is stored, and completes it; old is nil for a new one. It may run again, so it has no other effect. It
 	// refuses with a *jmap.SetError.
 	Check func(ctx context.Context, c *jmapd.Call, old, record jmap.Object) error
@@ -80,8 +82,10 @@ func (s *snapshot) records(ids []string) (list []jmap.Object, err error) {
 		}
 	}
 	untouched := slices.DeleteFunc(slices.Clone(s.given), func(record jmap.Object) bool { return find(list, record["id"]) != nil })
-	return append(untouched, list...), nil
+	return slices.DeleteFunc(append(untouched, list...), s.hidden), nil
 }
+
+func (s *snapshot) hidden(record jmap.Object) bool { return s.Hides != nil && s.Hides(s.call, record) }
 
 // State is that of the type in the call's account.
 func (t *Type) State(ctx context.Context, c *jmapd.Call) (string, error) {

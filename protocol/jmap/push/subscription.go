@@ -1,0 +1,141 @@
+package push
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"net/url"
+	"slices"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/store"
+)
+
+// maxLife is how far ahead a subscription can expire. RFC 8620 §7.2: a week at least.
+const maxLife = 30 * 24 * time.Hour
+
+var shownProperties = []string{"deviceClientId", "verificationCode", "expires", "types"}
+
+// subscription is a record as it is stored.
+type subscription struct {
+	ID, DeviceClientID, URL, VerificationCode, Expires string
+	Keys                                               *deviceKeys
+	Types                                              []string
+
+	// What clients never see: the code that was sent, the login, and the server's key of that time.
+	Code, Credential, ServerKey string
+}
+
+func readSubscription(record jmap.Object) (s subscription, err error) {
+	raw, err := json.Marshal(record)
+	if err == nil {
+		err = json.Unmarshal(raw, &s)
+	}
+	return s, err
+}
+
+// get is RFC 8620 §7.2.1.
+func (p *Pusher) get(ctx context.Context, c *jmapd.Call, args *jmap.GetArgs) (*jmap.GetResult, error) {
+	if slices.Contains(args.Properties, "url") || slices.Contains(args.Properties, "keys") {
+		return nil, jmap.Fail("forbidden", "url and keys are the device's secrets")
+	}
+	own, err := p.subscriptions.List(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return args.Answer("", own, shownProperties)
+}
+
+// set is RFC 8620 §7.2.2.
+func (p *Pusher) set(ctx context.Context, c *jmapd.Call, args *jmap.SetArgs) (*jmap.SetResult, error) {
+	res, err := p.subscriptions.Set(ctx, c, args)
+	if err != nil {
+		return nil, err
+	}
+	res.OldState, res.NewState = "", ""
+	for creationID, created := range res.Created {
+		id := created["id"].(string)
+		if err := p.verify(ctx, c, id); err != nil {
+			// It could never be verified. Why is not told: that would show what is behind an address.
+			p.cfg.Logger.Info("a push service took no verification", "account", c.User.Address, "err", errors.Join(err, p.remove(ctx, c.Account, id)))
+			delete(res.Created, creationID)
+			c.Created(creationID, "")
+			jmap.Put(&res.NotCreated, creationID, jmap.InvalidProperty("url", "no public push service took the verification at this address"))
+		}
+	}
+	return res, nil
+}
+
+func (p *Pusher) verify(ctx context.Context, c *jmapd.Call, id string) error {
+	record, err := p.subscriptions.Read(c.View(), c.Account, id)
+	if record == nil {
+		return err
+	}
+	s, err := readSubscription(record)
+	if err != nil {
+		return err
+	}
+	return p.send(ctx, s, jmap.Object{"@type": "PushVerification", "pushSubscriptionId": id, "verificationCode": s.Code})
+}
+
+func (p *Pusher) check(_ context.Context, c *jmapd.Call, old, record jmap.Object) error {
+	for name, value := range record {
+		if _, err := readSubscription(jmap.Object{name: value}); err != nil {
+			return jmap.InvalidProperty(name, "the value has the wrong type")
+		}
+	}
+	s, _ := readSubscription(record) // each of its properties could be read
+	if s.VerificationCode != "" && s.VerificationCode != s.Code {
+		return jmap.InvalidProperty("verificationCode", "this is not the code that was sent to the device")
+	}
+	latest := p.cfg.Now().Add(maxLife)
+	if expires, err := time.Parse(time.RFC3339, s.Expires); s.Expires == "" || expires.After(latest) {
+		record["expires"] = jmap.UTCDate(latest)
+	} else if err != nil || expires.Before(p.cfg.Now()) {
+		return jmap.InvalidProperty("expires", "a date to come is wanted, such as %s", jmap.UTCDate(latest))
+	}
+	if old != nil {
+		return nil
+	}
+	if err := p.checkNew(c.Account, s); err != nil {
+		return err
+	}
+	key, err := p.vapid()
+	if err == nil {
+		record["code"], record["credential"], record["serverKey"] = rand.Text(), c.User.Credential, key.public
+	}
+	return err
+}
+
+func (p *Pusher) checkNew(account store.AccountID, s subscription) error {
+	if s.DeviceClientID == "" {
+		return jmap.InvalidProperty("deviceClientId", "it is needed")
+	}
+	if u, err := url.Parse(s.URL); err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil {
+		return jmap.InvalidProperty("url", "it begins with https:// and a host")
+	}
+	if s.Keys != nil {
+		if _, _, err := s.Keys.parse(); err != nil {
+			return jmap.InvalidProperty("keys", "p256dh is a point of P-256 and auth 16 bytes, in base64url")
+		}
+	}
+	if !p.mayCreate(account) {
+		return jmap.Refuse("rateLimit", "too many subscriptions were made lately")
+	}
+	return nil
+}
+
+// mayCreate bounds the requests to strangers that a user can cause (RFC 8620 §8.6).
+func (p *Pusher) mayCreate(account store.AccountID) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.creations[account] == nil {
+		p.creations[account] = rate.NewLimiter(rate.Every(time.Minute), 30)
+	}
+	return p.creations[account].AllowN(p.cfg.Now(), 1)
+}
