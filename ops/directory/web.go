@@ -7,6 +7,7 @@ import (
 	"net/netip"
 
 	"github.com/quorumail/quorumail/protocol/web/access"
+	"github.com/quorumail/quorumail/protocol/web/selfservice"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -52,6 +53,23 @@ func (a webAuth) TrySecondFactor(remote netip.Addr, address string, check func()
 		return Identity{}, err
 	})
 	return err
+}
+
+// SelfService is the directory as people change their own passwords in it.
+func (d *Directory) SelfService() selfservice.Passwords { return ownPasswords{d} }
+
+type ownPasswords struct{ *Directory }
+
+// AppPasswords implements selfservice.Passwords.
+func (p ownPasswords) AppPasswords(ctx context.Context, address string) ([]access.Grant, error) {
+	info, err := p.Account(ctx, address)
+	return each(info.AppPasswords, func(a AppPassword) access.Grant { return access.Grant{ID: a.ID, Label: a.Label, Created: a.Created} }), err
+}
+
+// AddAppPassword implements selfservice.Passwords.
+func (p ownPasswords) AddAppPassword(ctx context.Context, address, label string) (id, password string, err error) {
+	made, err := p.Directory.AddAppPassword(ctx, address, label)
+	return made.ID, made.Password, err
 }
 
 // dropSessions keeps the sessions that a suspension has ended from coming back when it is lifted.

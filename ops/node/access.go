@@ -11,6 +11,7 @@ import (
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/protocol/web/access"
+	"github.com/quorumail/quorumail/protocol/web/selfservice"
 	"github.com/quorumail/quorumail/queue/dsn"
 	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
@@ -21,6 +22,11 @@ import (
 func (n *node) newAccess() *access.Keeper {
 	return access.New(access.Config{Store: n.replica, Directory: n.directory.WebAuth(), Sealer: &n.keys.sealer, TicketKey: n.keys.ticketKey,
 		IdleTime: n.sessionIdleTime, Tell: n.tellOwner, Now: func() time.Time { return n.member.now() }})
+}
+
+func (n *node) selfService() selfservice.Service {
+	return selfservice.Service{Access: n.access, Passwords: n.directory.SelfService(), Scripts: n.scripts,
+		MinPasswordLength: func() int { return config.AuthMinPasswordLength.From(n.directory.Lookup) }}
 }
 
 func (n *node) sessionIdleTime(remembered bool) time.Duration {

@@ -29,6 +29,7 @@ func (n *node) openAdmin(context.Context) (func(context.Context) error, error) {
 // registerAdmin says who answers which method.
 func (n *node) registerAdmin(s *admin.Server) {
 	n.directory.Register(s)
+	n.directory.RegisterAccess(s, n.access)
 	api := adminapi.New(adminapi.Config{Store: n.replica, Self: string(n.id.ID), Secrets: &n.keys.sealer, Reporter: n.mailflow.reporter, Logger: n.log})
 	api.Register(s)
 	api.RegisterSpam(s, n.rules.checks.spam.site, n.directory.Lookup)

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"net"
@@ -15,6 +14,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/web"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/protocol/web/imageproxy"
+	"github.com/quorumail/quorumail/protocol/web/public"
 	"github.com/quorumail/quorumail/protocol/web/ui"
 	"github.com/quorumail/quorumail/store"
 )
@@ -22,8 +22,7 @@ import (
 // httpsServer makes the server of the mail page and of JMAP.
 func (n *node) httpsServer(tc *tls.Config) (sessionServer, error) {
 	lookup := n.directory.Lookup
-	images := imageproxy.New(imageproxy.Config{Lookup: net.DefaultResolver.LookupNetIP, Dial: new(net.Dialer).DialContext,
-		Own: (&siteNetworks{n: n}).list, Exceptions: func() []netip.AddrPort { return config.WebImageServers.From(lookup) }})
+	images := imageproxy.New(n.publicDialer(func() []netip.AddrPort { return config.WebImageServers.From(lookup) }))
 	return web.New(web.Config{TLS: tc, StrictTransport: n.cfg.TLS.Cert != "", Page: ui.Handler(), PageVersion: ui.Version(),
 		JMAP: n.serveJMAP, Access: n.access, Images: images, Serves: n.readiness.servesReaders, WatchMemos: n.watchMemos,
 		MaxConnections: n.cfg.Limits.MaxConnections, PerAddress: func() int { return config.WebMaxConnectionsPerAddress.From(lookup) },
@@ -32,12 +31,17 @@ func (n *node) httpsServer(tc *tls.Config) (sessionServer, error) {
 
 func (n *node) serveJMAP(w http.ResponseWriter, r *http.Request, who access.Login, remote netip.Addr) {
 	n.jmap.Serve(w, r, jmapd.User{Account: who.Account, Address: who.Address, Remote: remote, Session: who.Session,
-		Credential: cmp.Or(who.Session, who.Token, who.Stamp)})
+		Credential: who.Credential()})
 }
 
 func (n *node) watchMemos(account store.AccountID) (changed <-chan struct{}, stop func()) {
 	w := n.replica.Watch(account, store.Memos)
 	return w.C, w.Close
+}
+
+// publicDialer connects to servers that users or strangers name.
+func (n *node) publicDialer(exceptions func() []netip.AddrPort) public.Dialer {
+	return public.Dialer{Lookup: net.DefaultResolver.LookupNetIP, Dial: new(net.Dialer).DialContext, Own: (&siteNetworks{n: n}).list, Exceptions: exceptions}
 }
 
 // siteNetworks are where a request from this node may be trusted more than a stranger's: the networks that its machine is in, and the nodes' addresses.

@@ -15,6 +15,7 @@ func (n *node) openJMAP() (err error) {
 	}
 	modules := []jmapd.Module{
 		blobs.Module(),
+		n.selfService().Module(),
 		filters.Scripts(n.scripts, n.mayForward),
 		filters.Vacation(n.scripts),
 		n.mailflow.quarantine().Module(),

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/protocol/web/imageproxy"
+	"github.com/quorumail/quorumail/protocol/web/public"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -40,7 +41,7 @@ var problems = []struct {
 	{errCrossOrigin, problem{http.StatusForbidden, "forbidden", ""}},
 	{errNotJSON, problem{http.StatusUnsupportedMediaType, "invalid", ""}},
 	{errNoLogin, problem{http.StatusUnauthorized, "denied", ""}},
-	{imageproxy.ErrForbidden, problem{http.StatusForbidden, "forbidden", ""}},
+	{public.ErrForbidden, problem{http.StatusForbidden, "forbidden", ""}},
 	{imageproxy.ErrBusy, problem{http.StatusTooManyRequests, "tooMany", ""}},
 	{imageproxy.ErrNoImage, problem{http.StatusUnprocessableEntity, "noImage", ""}}, // not 502, which says that the node is at fault
 	{access.ErrExpired, problem{http.StatusUnauthorized, "expired", ""}},

@@ -38,7 +38,7 @@ func (s *Server) watch(ctx context.Context, st *stream) {
 	defer st.end()
 	changed, stop := s.cfg.WatchMemos(st.who.Account)
 	defer stop()
-	for s.cfg.Serves() && s.cfg.Access.Check(st.who) == nil {
+	for s.cfg.Serves() && s.cfg.Access.Check(st.who.Account, st.who.Credential()) == nil {
 		select {
 		case <-ctx.Done():
 			return

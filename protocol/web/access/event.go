@@ -51,5 +51,13 @@ func (e Event) Memo(l Login) *storepb.MemoChange {
 	return &storepb.MemoChange{Account: uint64(l.Account), Kind: "web-told", Key: []byte{byte(e)}, IfRevision: new(uint64), KeepMs: uint64(time.Minute.Milliseconds())}
 }
 
-// Tell lets the owner know of an event that happened outside the Keeper.
-func (k *Keeper) Tell(ctx context.Context, l Login, e Event) { k.cfg.Tell(ctx, l, e) }
+// Telling makes a change and tells the owner. Both go on when the client hangs up, or an intruder could have the one without the other.
+func (k *Keeper) Telling(ctx context.Context, l Login, e Event, change func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 20*time.Second)
+	defer cancel()
+	err := change(ctx)
+	if err == nil {
+		k.cfg.Tell(ctx, l, e)
+	}
+	return err
+}

@@ -1,8 +1,10 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 
 	"github.com/quorumail/quorumail/store"
@@ -65,15 +67,14 @@ func (f *factors) kinds() (kinds []string) {
 
 // changeFactors saves what edit has changed, and tells the owner. The first factor ends, in the same command, whatever else got in by the password alone.
 func (k *Keeper) changeFactors(ctx context.Context, l Login, e Event, edit func(*factors) (changed bool, err error)) error {
-	changed := false
-	err := k.change(ctx, func(v *state.View, op *storepb.ChangeMemos) error {
+	plan := func(v *state.View, op *storepb.ChangeMemos) error {
 		f, err := loadFactors(v, l.Account)
 		if err != nil {
 			return err
 		}
 		wasOn := f.on()
-		if changed, err = edit(f); err != nil || !changed {
-			return err
+		if changed, err := edit(f); err != nil || !changed {
+			return cmp.Or(err, errUnchanged)
 		}
 		if !wasOn {
 			op.Revoke = uint64(l.Account)
@@ -82,12 +83,15 @@ func (k *Keeper) changeFactors(ctx context.Context, l Login, e Event, edit func(
 			}
 		}
 		return f.save(op)
-	})
-	if err == nil && changed {
-		k.cfg.Tell(ctx, l, e)
+	}
+	err := k.Telling(ctx, l, e, func(ctx context.Context) error { return k.change(ctx, plan) })
+	if errors.Is(err, errUnchanged) {
+		return nil
 	}
 	return err
 }
+
+var errUnchanged = errors.New("the factors are so already")
 
 // RemoveFactor removes a passkey by its id, or the authenticator app by "totp". The recovery codes go with the last factor.
 func (k *Keeper) RemoveFactor(ctx context.Context, l Login, id string) error {

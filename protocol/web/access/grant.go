@@ -152,18 +152,19 @@ func (kind grantKind) list(v *state.View, account store.AccountID) (list []grant
 	return list, errors.Join(err, damage)
 }
 
-// Revoke ends a session or a token by its id. That there is none is no error.
-func (k *Keeper) Revoke(ctx context.Context, account store.AccountID, id string) error {
+// Revoke ends sessions and tokens by their ids. An id that none has is no error.
+func (k *Keeper) Revoke(ctx context.Context, account store.AccountID, ids ...string) error {
+	named := func(id string) bool { return slices.Contains(ids, id) }
 	return k.change(ctx, func(v *state.View, op *storepb.ChangeMemos) error {
-		for _, kind := range []grantKind{sessions, tokens} {
-			m, err := v.Memo(account, string(kind), []byte(id))
-			if err != nil {
-				return err
-			}
-			if m != nil {
-				kind.remove(op, account, id)
-			}
+		return errors.Join(sessions.removeIf(v, op, account, named), tokens.removeIf(v, op, account, named))
+	})
+}
+
+func (kind grantKind) removeIf(v *state.View, op *storepb.ChangeMemos, account store.AccountID, meant func(id string) bool) error {
+	return v.EachMemo(account, string(kind), nil, func(id []byte, _ *storepb.Memo) bool {
+		if meant(string(id)) {
+			kind.remove(op, account, string(id))
 		}
-		return nil
+		return true
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -68,19 +69,26 @@ func (k *Keeper) ByPassword(ctx context.Context, remote netip.Addr, user, passwo
 	return k.cfg.Directory.ProgramPassword(ctx, remote, user, password)
 }
 
-// Check tells whether a login is still good, as far as this node knows: store.ErrDenied if not. It is for requests that last.
-func (k *Keeper) Check(l Login) (err error) {
-	v := k.cfg.Store.View()
-	defer v.Close()
+// Credential names what was logged in with, the same at each node. It is no secret.
+func (l Login) Credential() string {
 	switch {
 	case l.Session != "":
-		_, _, err = k.admit(v, sessions, l.Account, l.Session)
+		return string(sessions) + ":" + l.Session
 	case l.Token != "":
-		_, _, err = k.admit(v, tokens, l.Account, l.Token)
-	default:
-		err = checkProgram(v, l)
+		return string(tokens) + ":" + l.Token
 	}
-	return err
+	return l.Stamp
+}
+
+// Check tells whether a login's Credential is still good, as far as this node knows: store.ErrDenied if not. It is for what outlasts a request.
+func (k *Keeper) Check(account store.AccountID, credential string) error {
+	v := k.cfg.Store.View()
+	defer v.Close()
+	if kind, id, ok := strings.Cut(credential, ":"); ok {
+		_, _, err := k.admit(v, grantKind(kind), account, id)
+		return err
+	}
+	return checkProgram(v, Login{Account: account, Stamp: credential})
 }
 
 func checkProgram(v *state.View, l Login) error {

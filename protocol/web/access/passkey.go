@@ -29,7 +29,10 @@ type passkey struct {
 	Credential webauthn.Credential `json:"credential"`
 }
 
-const maxPasskeys = 20
+const (
+	maxPasskeys    = 20
+	maxAnswerBytes = 64 << 10
+)
 
 // Challenge is what a browser needs to make or use a passkey. The ticket comes back with its answer.
 type Challenge struct {
@@ -138,6 +141,9 @@ func verifyNewPasskey(t ticket, host string, answer []byte) (*webauthn.Credentia
 	party, err := relyingParty(host)
 	if err != nil {
 		return nil, err
+	}
+	if len(answer) > maxAnswerBytes {
+		return nil, store.ErrTooLarge
 	}
 	parsed, err := protocol.ParseCredentialCreationResponseBytes(answer)
 	if err != nil {

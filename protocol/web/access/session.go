@@ -55,12 +55,7 @@ func (k *Keeper) EndSessions(ctx context.Context, account store.AccountID, excep
 
 // RemoveSessions adds to a command what EndSessions does.
 func RemoveSessions(v *state.View, op *storepb.ChangeMemos, account store.AccountID, except string) error {
-	return v.EachMemo(account, string(sessions), nil, func(id []byte, _ *storepb.Memo) bool {
-		if string(id) != except {
-			sessions.remove(op, account, string(id))
-		}
-		return true
-	})
+	return sessions.removeIf(v, op, account, func(id string) bool { return id != except })
 }
 
 // Confirm takes the password again in a session, so that a browser that was left open is not enough to take an account over.

@@ -2,10 +2,8 @@
 //
 // # Data flow
 //
-// URL ─► the account's share ─► name lookup ─► address check ─► connection to that very address ─► each redirect the same way ─► bytes of bounded size
-// ─► their type, as the bytes themselves show it. Nothing is kept.
-//
-// Strangers write these URLs and the node stands inside a network, so only public addresses that are not the site's own are dialled, at ports 80 and 443.
+// URL ─► the account's share ─► a connection by package public, also for each redirect ─► bytes of bounded size ─► their type, as the bytes themselves
+// show it. Nothing is kept.
 //
 // # Goroutines
 //

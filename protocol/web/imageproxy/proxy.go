@@ -5,37 +5,26 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
-	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/protocol/web/public"
 	"github.com/quorumail/quorumail/store"
 )
 
 // Proxy fetches images. It is safe for concurrent use.
 type Proxy struct {
-	cfg    Config
 	client *http.Client
 	shares *shares
 }
 
-// Config is a Proxy's way to the network. All of it is required.
-type Config struct {
-	Lookup     func(ctx context.Context, network, host string) ([]netip.Addr, error) // as net.Resolver.LookupNetIP
-	Dial       func(ctx context.Context, network, address string) (net.Conn, error)  // as net.Dialer.DialContext
-	Own        func(context.Context) ([]netip.Prefix, error)                         // the site's networks, which are refused although they are public
-	Exceptions func() []netip.AddrPort                                               // servers that are allowed wherever they are
-}
-
 // Why there is no image. The texts are for the client.
 var (
-	ErrForbidden = errors.New("images are fetched only by http and https from public addresses, at ports 80 and 443")
-	ErrBusy      = errors.New("too many images in a short time")
-	ErrNoImage   = errors.New("the server gave no image of a known type and at most 10 MiB in time")
+	ErrBusy    = errors.New("too many images in a short time")
+	ErrNoImage = errors.New("the server gave no image of a known type and at most 10 MiB in time")
 )
 
 const (
@@ -49,28 +38,28 @@ const (
 var imageTypes = []string{"image/png", "image/jpeg", "image/gif", "image/webp", "image/avif", "image/bmp", "image/x-icon"}
 
 // New makes a Proxy.
-func New(cfg Config) *Proxy {
-	p := &Proxy{cfg: cfg, shares: newShares()}
-	p.client = &http.Client{CheckRedirect: checkRedirect, Transport: &http.Transport{DialContext: p.dial, MaxResponseHeaderBytes: 64 << 10,
+func New(dialer public.Dialer) *Proxy {
+	p := &Proxy{shares: newShares()}
+	p.client = &http.Client{CheckRedirect: checkRedirect, Transport: &http.Transport{DialContext: dialer.DialContext, MaxResponseHeaderBytes: 64 << 10,
 		TLSHandshakeTimeout: fetchTime, MaxIdleConns: fetchesAtOnce, MaxIdleConnsPerHost: fetchesPerAccount, IdleConnTimeout: 10 * time.Second}}
 	return p
 }
 
-// Fetch gets an image and hands it to deliver, which keeps the account's place until it returns. ErrForbidden, ErrBusy, ErrNoImage.
+// Fetch gets an image and hands it to deliver, which keeps the account's place until it returns. public.ErrForbidden, ErrBusy, ErrNoImage.
 func (p *Proxy) Fetch(ctx context.Context, account store.AccountID, address string, deliver func(mediaType string, image []byte)) error {
 	ctx, cancel := context.WithTimeout(ctx, fetchTime)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil || !plainURL(req.URL) {
-		return ErrForbidden
+		return public.ErrForbidden
 	}
 	req.Header.Set("User-Agent", "Mozilla/5.0 (compatible; Quorumail image proxy)")
 	req.Header.Set("Accept", strings.Join(imageTypes, ","))
 	return p.shares.inTurn(ctx, account, func() error {
 		image, err := p.get(req)
 		switch mediaType := typeOf(image); {
-		case errors.Is(err, ErrForbidden):
-			return ErrForbidden
+		case errors.Is(err, public.ErrForbidden):
+			return public.ErrForbidden
 		case err != nil || !slices.Contains(imageTypes, mediaType):
 			return ErrNoImage // the cause would tell of the network that the node is in
 		default:
@@ -99,7 +88,7 @@ func plainURL(u *url.URL) bool {
 func checkRedirect(next *http.Request, before []*http.Request) error {
 	next.Header.Del("Referer")
 	if !plainURL(next.URL) {
-		return ErrForbidden
+		return public.ErrForbidden
 	}
 	if len(before) > maxRedirects {
 		return ErrNoImage

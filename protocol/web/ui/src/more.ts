@@ -12,6 +12,8 @@ import { Settings } from './settings/Settings';
 // Rules.
 
 // The account.
+import { forwardingSettings } from './security/Forwarding';
+import { securitySettings } from './security/Security';
 
 export const parts: Parts = {
   // Reading.
@@ -28,6 +30,8 @@ export const parts: Parts = {
     // Rules.
 
     // The account.
+    forwardingSettings,
+    securitySettings,
   ],
   screens: [
     // Rules.

@@ -1,4 +1,4 @@
-package imageproxy
+package public
 
 import (
 	"net/netip"
@@ -28,8 +28,8 @@ func prefixes(texts ...string) (list []netip.Prefix) {
 	return list
 }
 
-// public tells whether an address is a stranger's on the internet. An IPv4 address inside an IPv6 one counts as itself.
-func public(a netip.Addr, own []netip.Prefix) bool {
+// isPublic tells whether an address is a stranger's on the internet. An IPv4 address inside an IPv6 one counts as itself.
+func isPublic(a netip.Addr, own []netip.Prefix) bool {
 	a = a.Unmap()
 	if nat64.Contains(a) {
 		a = netip.AddrFrom4([4]byte(a.AsSlice()[12:]))
