@@ -54,14 +54,14 @@ bench: ## run the benchmarks of the packages, each for BENCHTIME (1s); as root a
 	go test -timeout 1h -run '^$$' -bench . -benchmem -benchtime $(BENCHTIME) ./...
 
 jepsen: jepsen-build ## break a cluster in every way for 5 minutes, and see whether it keeps its promises
-	bin/jepsen run --checks --nemesis all --time 5m --processes 3
+	bin/jepsen run --checks --rules --nemesis all --time 5m --processes 3
 
 jepsen-long: jepsen-build ## the same for an hour, with clients that pause now and then: every fault, then every pair of faults
 	bin/jepsen run --nemesis all --pairs --time 1h --processes 3 --hold 3s --pause 300ms
 
 jepsen-ci: jepsen-build ## kill, partition, power loss, drain, failing name servers and sites for 3 minutes, half of it with a seed that never changes
 	bin/jepsen run --nemesis kill,partition,power,drain,dns,sites --time 80s --processes 3 --hold 3s --seed 1
-	bin/jepsen run --checks --nemesis kill,partition,power,drain,dns,sites,scanner --time 80s --processes 3 --hold 3s
+	bin/jepsen run --checks --rules --nemesis kill,partition,power,drain,dns,sites,scanner --time 80s --processes 3 --hold 3s
 
 jepsen-bites: ## show that builds which lack a safety measure are caught; 5 to 10 minutes
 	@.ci/tools go packages

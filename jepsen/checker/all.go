@@ -15,9 +15,11 @@ type Options struct {
 
 // All runs every checker over a history. A checker that knows none of its operations says Nothing.
 func All(h *history.History, o Options) []Result {
+	rules := Rules(h)
+	h = splitRules(h, false)
 	x := newIndex(h)
 	return []Result{
-		deliver(x), imap(x), linearizable(x, o), session(x), watch(x), resync(x), pop3(x), Queue(h), Resend(h), Accounts(h), Hashes(h), Bodies(h), Logs(h), Recovery(h), availability(h),
+		deliver(x), imap(x), linearizable(x, o), session(x), watch(x), resync(x), pop3(x), Queue(h), Resend(h), rules, Accounts(h), Hashes(h), Bodies(h), Logs(h), Recovery(h), availability(h),
 	}
 }
 

@@ -30,6 +30,10 @@ const (
 	Notice   Kind = "notice"   // a read of Box at Node showed a notice (RFC 3464), as message UID, that ID did not get to Dest: "" when the notice does not say to whom
 )
 
+// RulesWorkload is the workload whose recipients have rules. Its Deliver says what they do: Box is the folder, Flag is set there, and the mailbox Dest
+// gets the message forwarded.
+const RulesWorkload = "deliver-rules"
+
 // Op is one operation of one client.
 type Op struct {
 	Workload string        `json:"workload"`
@@ -52,6 +56,7 @@ type Op struct {
 	ModSeq  uint64   `json:"modseq,omitempty"`  // of the changed message, when the server told
 	Value   string   `json:"value,omitempty"`   // of Login and Password: the password; of Store: "gone" if the answer did not show the message; of Deliver, Accept and Sink: the queue id, when it was told
 	Queued  bool     `json:"queued,omitempty"`  // of Deliver and Accept, where mail is checked: it may wait to be judged, for the node said "queued", or it was sent before
+	Answer  string   `json:"answer,omitempty"`  // of Deliver with rules: the keyword of the one answer that its sender gets
 	Attempt int      `json:"attempt,omitempty"` // from 1: tries of the same message, one after the other
 	Mailbox *Mailbox `json:"mailbox,omitempty"` // what a Read that is OK saw
 	Told    *Told    `json:"told,omitempty"`    // of a Read by a client that keeps a copy: how it heard of changes before

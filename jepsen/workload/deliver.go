@@ -74,6 +74,8 @@ type sender struct {
 	node   [2]string       // where they go
 	again  bool            // send a message again when its outcome is unknown
 	deaf   bool            // do not wait for the answer to the next message
+
+	ruled func(history.Op, Account) history.Op // in place of about, where recipients have rules
 }
 
 func (s *sender) hangUp() {
@@ -134,7 +136,7 @@ func (s *sender) attempt(ctx context.Context, submit, attempt int, id, from stri
 		c.Deaf, s.deaf = s.deaf, false
 		errs = c.Deliver(ctx, from, addresses, msg)
 		// A node says "delivered" of a message that it knows, also while the first copy waits to be judged.
-		op.Value, op.Queued = c.QueueID(), s.env.Checks && (c.Queued() || s.again && attempt > 1)
+		op.Value, op.Queued = c.QueueID(), (s.env.Checks || s.ruled != nil) && (c.Queued() || s.again && attempt > 1)
 	}
 	for i, a := range to {
 		switch s.recordOutcome(s.about(op, a), errs[i]); client.Outcome(errs[i]) {
@@ -151,6 +153,9 @@ func (s *sender) attempt(ctx context.Context, submit, attempt int, id, from stri
 
 // about makes an operation that of one recipient: one here, or one at another site.
 func (s *sender) about(op history.Op, a Account) history.Op {
+	if s.ruled != nil {
+		return s.ruled(op, a)
+	}
 	if s.env.elsewhere(a.Address) {
 		op.Kind, op.Dest = history.Accept, a.Address
 	} else {

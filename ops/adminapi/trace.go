@@ -124,7 +124,7 @@ func traceEvent(v *state.View, e *storepb.TraceEvent, servers names) (admin.Trac
 			}
 		}
 	}
-	if e.Kind == "accepted" {
+	if e.Kind == "accepted" || e.Kind == "refused" {
 		out.Sender = &e.EnvelopeFrom
 	}
 	for _, p := range e.Placed {

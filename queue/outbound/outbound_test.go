@@ -98,3 +98,19 @@ func TestAMassOfRecipientsIsHeldUpToABound(t *testing.T) {
 	}
 	r.send(l, filter.Verdict{}, filter.Tempfail)
 }
+
+func TestRulesAreNoWayRoundTheStop(t *testing.T) {
+	r := newRig(t)
+	l := r.node()
+	for _, answer := range []bool{true, false} { // too many answers stop nobody
+		for i, name := range []string{"a", "b", "c", "d"} {
+			if ok, err := l.Permits(t.Context(), store.AccountID(r.an), smtp.Address{Local: name, Domain: "far.test"}, answer); err != nil || ok != (i < 3) {
+				t.Errorf("to %s, as an answer %t: %t, %v", name, answer, ok, err)
+			}
+		}
+	}
+	r.send(l, filter.Verdict{}, filter.Hold)
+	if ok, _ := r.node().Permits(t.Context(), store.AccountID(r.an), smtp.Address{Local: "a", Domain: "far.test"}, true); ok {
+		t.Error("a stopped account answers")
+	}
+}

@@ -75,9 +75,9 @@ func (r *run) wasDeliveredTo(address string) bool {
 	return slices.ContainsFunc(r.header.Values("Delivered-To"), func(v string) bool { return strings.EqualFold(mime.DecodeHeader(strings.Trim(v, "<> \t")), address) })
 }
 
-// silenceForwards keeps the sender from hearing that a message did not arrive of which its recipient has a copy.
+// silenceForwards keeps the sender from hearing that a message did not arrive of which its recipient has a copy, or that he did not send.
 func (r *run) silenceForwards() {
-	if !r.stored() {
+	if !r.stored() && r.forged() == "" {
 		return
 	}
 	for _, c := range r.copies {

@@ -35,6 +35,9 @@ func (r *run) decide(ctx context.Context) error {
 	if i := slices.IndexFunc(actions, is(sieve.Reject, sieve.Ereject)); i >= 0 {
 		return r.do(ctx, actions[i]) // of a message that is refused nothing else comes
 	}
+	if i := slices.IndexFunc(actions, is(sieve.Discard)); i >= 0 {
+		r.discards = actions[i].Script
+	}
 	// What is filed comes first: a message that its owner's rules put into Junk is neither answered nor forwarded.
 	files := is(sieve.Keep, sieve.FileInto)
 	for _, first := range []bool{true, false} {
@@ -77,7 +80,8 @@ func (r *run) do(ctx context.Context, a sieve.Action) (err error) {
 		err = r.file(ctx, a)
 	case sieve.Redirect:
 		err = r.forward(ctx, a)
-		r.mustKeep = r.mustKeep || err != nil
+		// A copy that the site wants of all mail must not bring back what the account discards.
+		r.mustKeep = r.mustKeep || err != nil && (r.discards == "" || r.discards == a.Script)
 	case sieve.Vacation:
 		err = r.answer(ctx, a)
 	case sieve.Notify:

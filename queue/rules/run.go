@@ -36,6 +36,7 @@ type run struct {
 	copies   map[string]*storepb.RuledCopy // of the message, by their edits
 	keep     sieve.Action                  // how it is kept if an action cannot be done
 	mustKeep bool                          // one could not
+	discards string                        // the script that threw the message away, if any
 	failure  *sieve.Error
 }
 

@@ -101,13 +101,13 @@ func (b *batch) placeNew(q *queueChange, op *storepb.AddMessage, known *storepb.
 	email, refs := q.cr.NextEmail, uint32(0)
 	placed := map[*storepb.Target]*storepb.PlacedMessage{}
 	has := &storepb.Resend{QueueId: op.QueueId, Accounts: known.GetAccounts(), Recipients: known.GetRecipients()}
-	m, decided := q.asQueued(op, email), false
+	m, taken, refused := q.asQueued(op, email), false, false
 	for _, t := range targets {
 		p, n, err := q.deliver(op, t, m, &queued)
 		if err != nil {
 			return nil, err
 		}
-		refs, decided = refs+n, decided || p.Code == 0 || p.Code == codeOf(store.ErrDenied)
+		refs, taken, refused = refs+n, taken || p.Code == 0, refused || p.Code == codeOf(store.ErrDenied)
 		if placed[t] = p; p.Code == 0 {
 			has.Accounts = append(has.Accounts, t.Account)
 			if t.Recipient != "" {
@@ -125,7 +125,10 @@ func (b *batch) placeNew(q *queueChange, op *storepb.AddMessage, known *storepb.
 	if known != nil {
 		res.QueueId = known.QueueId
 	}
-	if !decided && len(queued) == 0 {
+	if !taken && len(queued) == 0 {
+		if refused {
+			return res, q.traceArrival("refused", op, nil, nil)
+		}
 		// Nothing was written yet: place writes only when it succeeds.
 		if known == nil {
 			res.Code, res.Detail = res.Placed[0].Code, "no recipient could take the message"

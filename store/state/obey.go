@@ -188,13 +188,13 @@ func (q *queueChange) traceBehind(queueID string, e *storepb.TraceEvent) error {
 	return q.trace(queueID, MaxTargets+q.traced, e)
 }
 
-// keepMissed puts a message that could not be forwarded into the INBOX of who forwards it and has no copy.
+// keepMissed puts a message that could not be forwarded into the INBOX of who forwards it and has no copy, whatever the quota says.
 func (q *queueChange) keepMissed(m *storepb.QueueMessage) error {
 	if !m.KeepIfMissed {
 		return nil
 	}
 	m.KeepIfMissed, q.changed[m.Id] = false, true
-	p, err := q.placeQueued(m, &storepb.Target{Account: m.Via[len(m.Via)-1], InternalDateUnix: q.b.cmd.TimeUnixMs / 1000, EnforceQuota: true})
+	p, err := q.placeQueued(m, &storepb.Target{Account: m.Via[len(m.Via)-1], InternalDateUnix: q.b.cmd.TimeUnixMs / 1000})
 	if err != nil {
 		return err
 	}

@@ -49,10 +49,14 @@ func (q *queueChange) index(queueID string, words ...string) error {
 
 // traceAccepted begins a message's trace.
 func (q *queueChange) traceAccepted(op *storepb.AddMessage, placed []*storepb.PlacedMessage, queued []*storepb.QueueEntry) error {
+	return q.traceArrival("accepted", op, placed, queued)
+}
+
+func (q *queueChange) traceArrival(kind string, op *storepb.AddMessage, placed []*storepb.PlacedMessage, queued []*storepb.QueueEntry) error {
 	if op.Origin == nil {
 		return nil // APPEND, or a program of the time before traces
 	}
-	e := &storepb.TraceEvent{Kind: "accepted", Origin: op.Origin, EnvelopeFrom: op.EnvelopeFrom, RawBytes: op.Body.RawBytes, Placed: placed}
+	e := &storepb.TraceEvent{Kind: kind, Origin: op.Origin, EnvelopeFrom: op.EnvelopeFrom, RawBytes: op.Body.RawBytes, Placed: placed}
 	words := append([]string{op.Origin.MessageId, op.EnvelopeFrom}, op.Origin.Recipients...)
 	for _, x := range queued {
 		e.Queued = append(e.Queued, store.Queue(x.Queue).String()+": "+x.Address)

@@ -34,6 +34,7 @@ type options struct {
 	most        int
 	repeats     int
 	checks      bool
+	rules       bool
 	pairs       bool
 	porcupine   time.Duration
 	verbose     bool
@@ -64,6 +65,7 @@ func (o *options) flags(f *pflag.FlagSet) {
 	f.IntVar(&o.most, "most", 2, "faults at once")
 	f.IntVar(&o.repeats, "repeats", 0, "cause every chosen fault in turn, so many times, instead of at random until the time is over")
 	f.BoolVar(&o.checks, "checks", false, "have all mail pass a virus scanner, and, in namespaces, that of strangers SPF, DKIM, DMARC and the spam score")
+	f.BoolVar(&o.rules, "rules", false, "also deliver to accounts whose Sieve rules file, flag, answer and forward")
 	f.BoolVar(&o.pairs, "pairs", false, "cause every chosen fault once alone, then every pair of them that may come together, until the time is over")
 	f.DurationVar(&o.porcupine, "linearizable-time", time.Minute, "how long the checker of linearizability may think")
 	f.BoolVar(&o.verbose, "verbose", false, "log every fault and every step")
@@ -106,6 +108,11 @@ func (o *options) parse() ([]workload.Workload, []nemesis.Fault, error) {
 	if o.checks && (o.oldBin != "" || o.own.cluster != "") {
 		err = errors.Join(err, errors.New("--checks goes neither with --old-bin nor with --cluster: it changes settings, which every node must know"))
 	}
+	if o.rules {
+		if loads = append(loads, workload.NewDeliverRules()); o.oldBin != "" || o.own.cluster != "" {
+			err = errors.Join(err, errors.New("--rules goes neither with --old-bin nor with --cluster: it makes accounts with scripts, which every node must know"))
+		}
+	}
 	if o.seed == 0 {
 		o.seed = rand.Uint64()>>1 + 1
 	}
@@ -118,6 +125,9 @@ func (o *options) args() []string {
 		fmt.Sprintf("--processes=%d", o.processes), fmt.Sprintf("--accounts=%d", o.accounts), "--disk=" + o.disk, "--lab=" + o.lab, "--log-store=" + o.logStore,
 		fmt.Sprintf("--hold=%v", o.hold), fmt.Sprintf("--quiet=%v", o.quiet), fmt.Sprintf("--heal=%v", o.heal), fmt.Sprintf("--most=%d", o.most), fmt.Sprintf("--repeats=%d", o.repeats), fmt.Sprintf("--pairs=%v", o.pairs)}
 	out = append(out, "--fill="+o.fill.String(), fmt.Sprintf("--pause=%v", o.pause), fmt.Sprintf("--lead=%v", o.lead))
+	if o.rules {
+		out = append(out, "--rules")
+	}
 	if o.checks {
 		out = append(out, "--checks")
 	}

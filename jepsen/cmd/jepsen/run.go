@@ -274,7 +274,7 @@ func (r *running) final(ctx context.Context) error {
 		return fmt.Errorf("only %d of %d nodes can be read: the others' certificates are not known", len(known), len(nodes))
 	}
 	var errs []error
-	if len(r.env.Elsewhere) > 0 {
+	if len(r.env.Elsewhere) > 0 || r.rules {
 		if err := workload.Drain(ctx, r.env); err != nil {
 			return err
 		}
