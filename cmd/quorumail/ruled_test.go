@@ -59,9 +59,9 @@ func TestRulesRunOnEveryWayIn(t *testing.T) {
 	if err := submit(c.Nodes[1], an, []string{an.Address, "refuse.me@elsewhere.test"}, "From: "+an.Address+"\nSubject: own\n\nHello.\n"); err != nil {
 		t.Fatal(err)
 	}
-	cli.good("", "account", "suspend", an.Address)
+	cli.good("", "account", "set", an.Address, "--suspended")
 	send(text("suspended"), an.Address)
-	cli.good("", "account", "resume", an.Address)
+	cli.good("", "account", "set", an.Address, "--suspended=false")
 	send(text("refuse"), an.Address, binh.Address)
 	c.awaitEmptyQueues(t)
 

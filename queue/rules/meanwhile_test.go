@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/store"
@@ -104,7 +105,7 @@ func TestForwardsThatFailAreKeptOnce(t *testing.T) {
 }
 
 func TestSpamThatIsRoutedLateCausesNoMail(t *testing.T) {
-	for script, want := range map[string]string{`reject "No.";`: "", everything + `addflag "$x";`: "an/INBOX$x"} {
+	for script, want := range map[string]string{`reject "No.";`: "", everything + `keep :flags "$x";`: "an/INBOX$x"} {
 		r := newRig(t)
 		r.put(r.an, "own", script)
 		op := r.sort(post{})
@@ -140,4 +141,15 @@ func TestRulingsThatDoNotFitOneCommandComeLater(t *testing.T) {
 		}
 	}
 	r.want(want)
+}
+
+func TestSlowRulesDelayNobodyElse(t *testing.T) {
+	r := newRig(t)
+	r.put(r.an, "own", `fileinto "Sent";`)
+	r.sorter.Letters.Now = func() time.Time { r.Now = r.Now.Add(time.Second); return r.Now }
+	r.take(r.sort(post{}))
+	r.take(r.sort(post{also: []store.AccountID{r.binh}}))
+	r.want("an/Sent binh/INBOX")
+	r.drain()
+	r.want("an/Sent an/Sent binh/INBOX")
 }

@@ -3,6 +3,7 @@ package rules
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -11,7 +12,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
@@ -53,6 +53,8 @@ type Sorter struct {
 	Version   string         // of the program
 	Metrics   *Metrics
 	Logger    *slog.Logger
+
+	slow sync.Map // of the accounts whose last run took over slowRun
 }
 
 // delivery is a message on its way to one account.
@@ -64,12 +66,15 @@ type delivery struct {
 	mailbox uint64 // where it goes without rules; 0: INBOX
 	junk    bool
 	notify  store.Notify
+	shared  bool // other recipients wait for the same command
 	taken   bool // its sender has the 250
 }
 
 const (
 	// sortTime is how long a client, and so the other recipients, wait for rules.
 	sortTime = 2 * time.Second
+	// slowRun is how long an account's rules may take if others are to wait for them the next time, too.
+	slowRun = 200 * time.Millisecond
 	// atOnce is for how many recipients of a message rules run side by side.
 	atOnce = 4
 	// maxRulingBytes leaves a command room for a short body.
@@ -102,7 +107,7 @@ func (s *Sorter) Sort(ctx context.Context, msg *storepb.AddMessage, content *io.
 		for i := next.Add(1); i <= int64(len(msg.Targets)); i = next.Add(1) {
 			t := msg.Targets[i-1]
 			r, err := s.rule(ctx, barrier, delivery{message: m, content: content, account: store.AccountID(t.Account), to: t.Recipient, mailbox: t.Mailbox,
-				junk: t.Ruling.Junk, notify: store.Notify(t.Ruling.Notify)})
+				junk: t.Ruling.Junk, notify: store.Notify(t.Ruling.Notify), shared: len(msg.Targets)+len(msg.Queued) > 1})
 			if size := int64(proto.Size(r)); err != nil || size > 0 && room.Add(-size) < 0 {
 				room.Add(size)
 				s.Metrics.Runs.WithLabelValues("later").Inc()
@@ -135,12 +140,15 @@ func (s *Sorter) rule(ctx context.Context, barrier func() error, d delivery) (*s
 	if revision, idle, err := s.idle(ctx, d.account); idle || err != nil {
 		return &storepb.Ruling{Revision: revision}, err
 	}
+	if _, slow := s.slow.Load(d.account); slow && d.shared {
+		return nil, errSlow
+	}
 	if err := barrier(); err != nil {
 		return nil, err
 	}
 	v := s.Store.View()
 	defer v.Close()
-	defer prometheus.NewTimer(s.Metrics.Seconds).ObserveDuration()
+	defer s.noteTime(d.account, s.Letters.Now())
 	r, err := s.newRun(ctx, v, d)
 	if err != nil {
 		return nil, err
@@ -154,6 +162,17 @@ func (s *Sorter) rule(ctx context.Context, barrier func() error, d delivery) (*s
 		s.Metrics.Runs.WithLabelValues("done").Inc()
 	}
 	return r.ruling, nil
+}
+
+var errSlow = errors.New("they were slow the last time")
+
+func (s *Sorter) noteTime(account store.AccountID, began time.Time) {
+	took := s.Letters.Now().Sub(began)
+	if s.Metrics.Seconds.Observe(took.Seconds()); took > slowRun {
+		s.slow.Store(account, true)
+	} else {
+		s.slow.Delete(account)
+	}
 }
 
 // idle tells whether no script is in force for an account.
