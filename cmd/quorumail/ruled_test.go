@@ -17,7 +17,7 @@ func (c *devCluster) putRules(t *testing.T, account int, script string) {
 
 // inFolder counts an account's messages with a text in them.
 func (c *devCluster) inFolder(t *testing.T, node, account int, folder, text string) (n int) {
-	session := login(t, c.Nodes[node].IMAP, c.Accounts[account])
+	session := loginUTF8(t, c.Nodes[node].IMAP, c.Accounts[account])
 	defer session.Close()
 	for _, m := range fetchFolder(t, session, folder) {
 		if bytes.Contains(m, []byte(text)) {
@@ -89,7 +89,6 @@ func TestRulesRunOnEveryWayIn(t *testing.T) {
 	await(t, "a refusal before the 250", func() bool { // on a busy machine rules may be late
 		return strings.Contains(send(text("refuse")+rand.Text(), an.Address), "5.7.1 Toi da chuyen di")
 	})
-	t.Log(story)
 	c.check()
 }
 
