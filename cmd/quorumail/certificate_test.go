@@ -111,6 +111,7 @@ imap = "%[2]s:1143"
 imaps = "%[2]s:1993"
 pop3 = "%[2]s:1110"
 pop3s = "%[2]s:1995"
+managesieve = ""
 https = "%[2]s:1443"
 admin = "%[2]s:7402"
 [tls]

@@ -140,6 +140,7 @@ imap = "%s:1143"
 imaps = ""
 pop3 = "%s:1110"
 pop3s = ""
+managesieve = ""
 https = ""
 admin = "%s:7402"
 [raft]

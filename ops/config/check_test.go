@@ -23,7 +23,7 @@ import (
 func freePorts(t *testing.T) string {
 	t.Helper()
 	b := "[cluster]\n"
-	for i, key := range []string{"listen", "gossip_listen", "smtp", "submission", "submissions", "imap", "imaps", "pop3", "pop3s", "https", "admin"} {
+	for i, key := range []string{"listen", "gossip_listen", "smtp", "submission", "submissions", "imap", "imaps", "pop3", "pop3s", "managesieve", "https", "admin"} {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
@@ -117,8 +117,8 @@ func TestCheckLooksAtTheMachine(t *testing.T) {
 		{"another's key", tls("good.crt", "other.key"), `node.toml:6: tls.key: ` + dir + `/good.crt and ` + dir + `/other.key: the key is not that of the certificate: name the two that were made together`},
 		{"out of date", tls("old.crt", "old.key"), `node.toml:5: tls.cert: the certificate ran out on 2026-01-02: get a new one`},
 		{"another name", tls("foreign.crt", "foreign.key"), `node.toml:5: tls.cert: the certificate is not for hostname, which is mail1.example.test; it is for www.example.test`},
-		{"port taken", minimal + ports + fmt.Sprintf("metrics = %q\n", taken.Addr()), fmt.Sprintf("node.toml:17: listeners.metrics: %q is taken by another program: end that, or choose another port", taken.Addr())},
-		{"foreign address", minimal + ports + "metrics = \"192.0.2.77:9100\"\n", `node.toml:17: listeners.metrics: "192.0.2.77:9100" is no address of this machine`},
+		{"port taken", minimal + ports + fmt.Sprintf("metrics = %q\n", taken.Addr()), fmt.Sprintf("node.toml:18: listeners.metrics: %q is taken by another program: end that, or choose another port", taken.Addr())},
+		{"foreign address", minimal + ports + "metrics = \"192.0.2.77:9100\"\n", `node.toml:18: listeners.metrics: "192.0.2.77:9100" is no address of this machine`},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			path := filepath.Join(dir, "node.toml")

@@ -51,6 +51,8 @@ var fields = []field{
 	{"listeners.imaps", "Mailboxes (TLS from the start).", ":993", false, text(func(c *Config) *string { return &c.Listeners.IMAPS }, off(listenAddress))},
 	{"listeners.pop3", "Mailboxes for programs that fetch mail by POP3 (STLS). A node whose port 110 belongs to another program serves without it.", ":110", false, text(func(c *Config) *string { return &c.Listeners.POP3 }, off(listenAddress))},
 	{"listeners.pop3s", "The same (TLS from the start).", ":995", false, text(func(c *Config) *string { return &c.Listeners.POP3S }, off(listenAddress))},
+	{"listeners.managesieve", "Where mail programs edit their users' rules (ManageSieve, STARTTLS). A node whose port 4190 belongs to another program serves without it.", ":4190", false,
+		text(func(c *Config) *string { return &c.Listeners.ManageSieve }, off(listenAddress))},
 	{"listeners.https", "The mail page and JMAP. A node whose port 443 belongs to another program serves without it.", ":443", false, text(func(c *Config) *string { return &c.Listeners.HTTPS }, off(listenAddress))},
 	{"listeners.admin", "For the quorumail command on this machine: a loopback address, or \"unix:/path\".", "127.0.0.1:7402", false, text(func(c *Config) *string { return &c.Listeners.Admin }, off(adminAddress))},
 	{"listeners.metrics", "Metrics for Prometheus (HTTP, /metrics).", "", false, text(func(c *Config) *string { return &c.Listeners.Metrics }, off(listenAddress))},

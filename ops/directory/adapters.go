@@ -7,6 +7,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/imap/imapd"
 	"github.com/quorumail/quorumail/protocol/pop3/pop3d"
 	"github.com/quorumail/quorumail/protocol/sasl"
+	"github.com/quorumail/quorumail/protocol/sieve/managesieved"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/store"
@@ -32,6 +33,23 @@ func (a imapAuth) SCRAMParameters(ctx context.Context, user string) ([]byte, int
 func (a imapAuth) FinishSCRAM(ctx context.Context, remote netip.Addr, user string, proves func(sasl.SCRAM) bool) (imapd.Identity, error) {
 	id, err := a.d.FinishSCRAM(ctx, Origin{remote, "imap"}, user, proves)
 	return imapd.Identity{Account: id.Account, Address: id.Address}, err
+}
+
+// ManageSieveAuth is the directory as managesieved asks it.
+func (d *Directory) ManageSieveAuth() managesieved.Auth { return manageSieveAuth{d} }
+
+type manageSieveAuth struct{ *Directory }
+
+// Authenticate implements managesieved.Auth.
+func (a manageSieveAuth) Authenticate(ctx context.Context, remote netip.Addr, user, password string) (managesieved.Identity, error) {
+	id, err := a.Directory.Authenticate(ctx, Origin{remote, "managesieve"}, user, password)
+	return managesieved.Identity{Account: id.Account, Address: id.Address}, err
+}
+
+// FinishSCRAM implements managesieved.Auth.
+func (a manageSieveAuth) FinishSCRAM(ctx context.Context, remote netip.Addr, user string, proves func(sasl.SCRAM) bool) (managesieved.Identity, error) {
+	id, err := a.Directory.FinishSCRAM(ctx, Origin{remote, "managesieve"}, user, proves)
+	return managesieved.Identity{Account: id.Account, Address: id.Address}, err
 }
 
 // POP3Auth is the directory as pop3d asks it.

@@ -24,6 +24,7 @@ func (n *node) clientListeners() []clientListener {
 		{name: "imaps", server: n.imapServer, tlsFirst: true},
 		{name: "pop3", server: n.pop3Server, dispensable: ":110"},
 		{name: "pop3s", server: n.pop3Server, tlsFirst: true, dispensable: ":995"},
+		{name: "managesieve", server: n.manageSieveServer, dispensable: ":4190"},
 		{name: "https", server: n.httpsServer, dispensable: ":443", openWhile: n.readiness.servesReaders},
 	}
 }

@@ -34,6 +34,7 @@ var importTable = []struct {
 	{"protocol/connection", []string{"=store", "protocol/sasl"}},
 	{"protocol/smtp/smtpd", session},
 	{"protocol/sieve/scripts", session},
+	{"protocol/sieve/managesieved", session},
 	{"protocol/imap/imapd", session},
 	{"protocol/pop3/pop3d", session},
 	{"protocol/jmap", append([]string{"store/textindex"}, session...)},

@@ -1,0 +1,79 @@
+package managesieved
+
+import (
+	"context"
+	"strconv"
+
+	"github.com/quorumail/quorumail/protocol/sieve/scripts"
+)
+
+// RFC 5804 §2.5
+func (s *session) haveSpace(ctx context.Context, args []string) *response {
+	size, err := strconv.ParseUint(args[1], 10, 63)
+	if err != nil {
+		return misuse("The size is not a number")
+	}
+	return s.outcome(s.cfg.Scripts.HaveSpace(ctx, s.owner.Account, args[0], int64(size)))
+}
+
+// RFC 5804 §2.6
+func (s *session) putScript(ctx context.Context, args []string) *response {
+	if args[1] == "" {
+		return no("", "The script is empty")
+	}
+	return s.compile(ctx, args[1], func(text []byte) error { return s.cfg.Scripts.Put(ctx, s.owner.Account, args[0], text) })
+}
+
+// RFC 5804 §2.12
+func (s *session) checkScript(ctx context.Context, args []string) *response {
+	return s.compile(ctx, args[0], func(text []byte) error {
+		_, err := scripts.Check(text)
+		return err
+	})
+}
+
+// compile waits for its turn to do something that compiles a script.
+func (s *session) compile(ctx context.Context, text string, do func([]byte) error) *response {
+	if s.compiling.Acquire(ctx, int64(len(text))) != nil {
+		return no(tryLater, "The server is busy, nothing was done")
+	}
+	defer s.compiling.Release(int64(len(text)))
+	return s.outcome(do([]byte(text)))
+}
+
+// RFC 5804 §2.7
+func (s *session) listScripts(ctx context.Context, _ []string) *response {
+	list, err := s.cfg.Scripts.List(ctx, s.owner.Account)
+	for _, script := range list {
+		if script.Active {
+			s.line(quoted(script.Name) + " ACTIVE")
+		} else {
+			s.line(quoted(script.Name))
+		}
+	}
+	return s.outcome(err)
+}
+
+// RFC 5804 §2.8
+func (s *session) setActive(ctx context.Context, args []string) *response {
+	return s.outcome(s.cfg.Scripts.Activate(ctx, s.owner.Account, args[0]))
+}
+
+// RFC 5804 §2.9
+func (s *session) getScript(ctx context.Context, args []string) *response {
+	text, err := s.cfg.Scripts.Get(ctx, s.owner.Account, args[0])
+	if err == nil {
+		s.line(literal(string(text)))
+	}
+	return s.outcome(err)
+}
+
+// RFC 5804 §2.10
+func (s *session) deleteScript(ctx context.Context, args []string) *response {
+	return s.outcome(s.cfg.Scripts.Delete(ctx, s.owner.Account, args[0]))
+}
+
+// RFC 5804 §2.11
+func (s *session) renameScript(ctx context.Context, args []string) *response {
+	return s.outcome(s.cfg.Scripts.Rename(ctx, s.owner.Account, args[0], args[1]))
+}
