@@ -24,6 +24,9 @@ const Memos MailboxID = 1<<64 - 3
 // EmailID names the immutable content of a message (RFC 8474 EMAILID). Copies in several mailboxes share it.
 type EmailID uint64
 
+// ThreadID names the conversation that an email belongs to, for ever (RFC 8474 THREADID). Zero is none.
+type ThreadID uint64
+
 // UID is a message's number in its mailbox, strictly ascending and never used again (RFC 9051 §2.3.1.1). Zero is none.
 type UID uint32
 
@@ -41,3 +44,6 @@ func (id MailboxID) String() string { return fmt.Sprintf("M%x", uint64(id)) }
 
 // String is the id as IMAP's OBJECTID shows it.
 func (id EmailID) String() string { return fmt.Sprintf("E%x", uint64(id)) }
+
+// String is the id as IMAP's OBJECTID shows it.
+func (id ThreadID) String() string { return fmt.Sprintf("T%x", uint64(id)) }

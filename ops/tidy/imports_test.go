@@ -28,7 +28,7 @@ var importTable = []struct {
 	{"store/blob", []string{"=store", "=store/storepb", "store/durable", "=store/broken"}},
 	{"store/state", []string{"=store", "=store/storepb", "=store/kv", "=store/blob", "=store/broken"}},
 	{"store/textindex", []string{"=store", "=store/storepb", "=store/kv", "=protocol/mime"}},
-	{"store/replica", []string{"=store", "=store/storepb", "store/state", "=store/kv", "=store/blob", "=store/broken"}},
+	{"store/replica", []string{"=store", "=store/storepb", "store/state", "=store/kv", "=store/blob", "=store/broken", "=protocol/mime"}},
 
 	{"protocol", []string{"protocol"}},
 	{"protocol/connection", []string{"=store", "protocol/sasl"}},

@@ -31,6 +31,7 @@ func (r *Replica) AppendMessages(ctx context.Context, ups []*Upload, op *storepb
 	return r.proposeAnew(ctx, func(ctx context.Context) (func(*storepb.Command), error) {
 		for _, msg := range op.Messages {
 			msg.Body = nil
+			r.addThreadKeys(msg)
 		}
 		room := int64(MaxCommandBytes - proto.Size(probe) - refBytes*(len(ups)+1))
 		if room < 0 {

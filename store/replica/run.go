@@ -36,6 +36,7 @@ func (r *Replica) Run(ctx context.Context) error {
 		{"advance the upload epoch", i.Epoch, r.leading(r.advanceEpoch)},
 		{"sweep", i.Sweep, r.leading(r.sweep)},
 		{"make standard mailboxes", i.Tick, r.leading(r.furnish)},
+		{"give threads to older mail", i.Tick / 10, r.leading(r.threadOlderMail)},
 	} {
 		loop(func(ctx context.Context) error { return r.every(ctx, l.every, l.every, l.what, l.do) })
 	}

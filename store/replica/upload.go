@@ -210,6 +210,7 @@ func (r *Replica) AddMessage(ctx context.Context, up *Upload, msg *storepb.AddMe
 	return r.proposeAnew(ctx, func(ctx context.Context) (func(*storepb.Command), error) {
 		ref, err := up.Finish(ctx)
 		msg.Body = ref
+		r.addThreadKeys(msg)
 		return func(c *storepb.Command) { c.Op = &storepb.Command_AddMessage{AddMessage: msg} }, err
 	})
 }

@@ -67,7 +67,7 @@ func checkAppended(op *storepb.AppendMessages) *storepb.Result {
 		}
 		to := op.Messages[0].GetTargets()
 		if len(to) != 1 || len(msg.Targets) != 1 || to[0].Mailbox == 0 || msg.Targets[0].Account != to[0].Account || msg.Targets[0].Mailbox != to[0].Mailbox ||
-			len(msg.Queued)+len(msg.Ends)+len(msg.ResendKey)+len(msg.ImportKey)+len(msg.Memos) > 0 || msg.Origin != nil || bodies[string(msg.Body.Id)] {
+			len(msg.Queued)+len(msg.Ends)+len(msg.ResendKey)+len(msg.ImportKey)+len(msg.Memos) > 0 || msg.Origin != nil || msg.IfUnchanged != nil || bodies[string(msg.Body.Id)] {
 			return refuse(store.ErrInvalid, "messages that are not all for one mailbox, or for a queue")
 		}
 		bodies[string(msg.Body.Id)] = true

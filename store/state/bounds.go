@@ -30,6 +30,14 @@ const (
 	// MaxWrittenBytes bounds the entries of mailboxes that one STORE, COPY or MOVE writes, as they are stored. 5,000 of the largest ones fit, which is
 	// as many as proposers take at a time; only a COPY is not divided.
 	MaxWrittenBytes = 32 << 20
+	// MaxNamed bounds the messages that one ChangeMessages names, each as often as it is named. As many always fit MaxWrittenBytes.
+	MaxNamed = 5000
+	// MaxThreaded bounds the emails of one ThreadEmails, MaxThreadKeys the keys of an email that are looked at.
+	MaxThreaded   = 2000
+	MaxThreadKeys = 8
+	// keptEvents and keptEventsMs bound the journal of an account.
+	keptEvents   = 250_000
+	keptEventsMs = 30 * dayMs
 	// maxEntryBytes is the largest entry: its keywords, and seven numbers.
 	maxEntryBytes = store.MaxKeywords*(store.MaxKeywordBytes+2) + 7*11
 
@@ -45,7 +53,7 @@ const (
 	maxReasonBytes = 2000
 
 	maxNameBytes     = 1000
-	maxNameDepth     = 20
+	MaxNameDepth     = 20
 	maxSubscriptions = 20_000
 	// maxRenames bounds the mailboxes that one RENAME takes along: each writes its name three times. An account has fewer unless the site raised
 	// store.SettingMaxMailboxes a lot.

@@ -475,7 +475,7 @@ func fillTexts(m protoreflect.Message, text string, long int) (texts int) {
 				return protoreflect.ValueOfBool(false)
 			case protoreflect.Uint32Kind:
 				return protoreflect.ValueOfUint32(1)
-			case protoreflect.Uint64Kind:
+			case protoreflect.Uint64Kind, protoreflect.Fixed64Kind:
 				return protoreflect.ValueOfUint64(1)
 			case protoreflect.Int32Kind:
 				return protoreflect.ValueOfInt32(1)

@@ -106,6 +106,7 @@ type entryChanges struct {
 	modseq  uint64 // of the change
 	entries []byte // the beginning of their keys, with room for the rest
 	notes   []byte
+	events  *eventWriter
 
 	pending []changedEntry
 	values  []byte     // of pending
@@ -137,6 +138,7 @@ const (
 // changeEntries begins a change of up to n entries.
 func (b *batch) changeEntries(account uint64, mb *storepb.Mailbox, n int) (*entryChanges, error) {
 	w := &entryChanges{b: b, to: b.Batch, mb: mb, account: account, modseq: mb.HighestModseq + 1, entries: key(tabEntry, account, mb.Id), notes: key(tabChange, account, mb.Id)}
+	w.events = b.eventsOf(account)
 	if n < bulkEntries {
 		return w, nil
 	}
@@ -200,6 +202,8 @@ func (w *entryChanges) setAll(c storedEntry, change func(*storepb.Entry) (uint32
 func (w *entryChanges) add(c storedEntry, flags uint32, from int) error {
 	count(w.mb, &storepb.Entry{Flags: c.flags}, -1)
 	count(w.mb, &storepb.Entry{Flags: flags}, 1)
+	email, _ := protowire.ConsumeVarint(w.values[from+1:]) // behind tagEmail
+	w.events.flags(w.mb.Id, c.uid, email, c.flags, flags)
 	at := len(w.pending)
 	w.pending = append(w.pending, changedEntry{c.uid, from, len(w.values)})
 	if n := len(w.old); n > 0 && !w.torn && !c.apart && w.old[n-1].modseq == c.modseq {

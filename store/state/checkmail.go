@@ -54,7 +54,7 @@ func (c *checker) accounts() error {
 	}); err != nil {
 		return err
 	}
-	for _, table := range []byte{tabCredential, tabUsage, tabMailbox, tabName, tabSubscribed, tabEntry, tabChange, tabMaildrop} {
+	for _, table := range []byte{tabCredential, tabUsage, tabMailbox, tabName, tabSubscribed, tabEntry, tabChange, tabMaildrop, tabJournal, tabEvents} {
 		if err := c.owners(table); err != nil {
 			return err
 		}

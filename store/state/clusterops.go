@@ -50,6 +50,8 @@ func (b *batch) clusterOperation(c *storepb.Command) (*storepb.Result, error) {
 		return b.holdSweeps(op.HoldSweeps)
 	case *storepb.Command_FurnishAccounts:
 		return b.furnishAccounts()
+	case *storepb.Command_ThreadEmails:
+		return b.threadEmails(op.ThreadEmails)
 	case *storepb.Command_PutSecret:
 		return b.putSecret(op.PutSecret)
 	case *storepb.Command_RemoveSecret:
@@ -184,6 +186,9 @@ func (b *batch) raiseVersion(version uint32) (*storepb.Result, error) {
 		ok := version > cr.Version
 		if cr.Version < 5 && version >= 5 {
 			cr.ToFurnish = cr.NextAccount
+		}
+		if cr.Version < 7 && version >= 7 {
+			cr.ToThread = cr.NextEmail
 		}
 		cr.Version = version
 		return ok

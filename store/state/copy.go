@@ -79,6 +79,9 @@ func (b *batch) copyTo(how copying, src, dst *storepb.Mailbox, uids store.UIDSet
 		return nil, err
 	}
 	if len(list) > 0 {
+		if how.from != how.to {
+			b.eventsOf(how.to).delivered()
+		}
 		if err := b.saveMailbox(how.to, dst); err != nil {
 			return nil, err
 		}
@@ -94,26 +97,32 @@ func (b *batch) copyTo(how copying, src, dst *storepb.Mailbox, uids store.UIDSet
 
 // checkCopy refuses copies that would not all fit, and counts the others as used. Those of a move within an account are free: they are counted down again.
 func (b *batch) checkCopy(a *storepb.Account, dst *storepb.Mailbox, list []chosen, free bool) (*storepb.Result, error) {
-	u := &storepb.Usage{}
-	if _, err := load(b, key(tabUsage, a.Id), u); err != nil {
-		return nil, err
-	}
-	for _, c := range list {
-		u.Bytes, u.Messages = u.Bytes+c.entry.RawBytes, u.Messages+1
-	}
-	l, err := b.limits()
+	u, over, err := b.usageWith(a, list)
 	if err != nil {
 		return nil, err
 	}
 	switch {
 	case !fits(dst, int64(len(list))):
 		return refuse(store.ErrTooLarge, "the mailbox %s has no more UIDs", dst.Name), nil
-	case !free && l.over(a, u):
+	case !free && over:
 		return refuse(store.ErrOverQuota, "the copies would exceed the quota"), nil
 	case len(list) == 0:
 		return nil, nil
 	}
 	return nil, b.save(key(tabUsage, a.Id), u)
+}
+
+// usageWith is what an account would use with some copies more, and whether that is over its quota.
+func (b *batch) usageWith(a *storepb.Account, list []chosen) (*storepb.Usage, bool, error) {
+	u := &storepb.Usage{}
+	if _, err := load(b, key(tabUsage, a.Id), u); err != nil {
+		return nil, false, err
+	}
+	for _, c := range list {
+		u.Bytes, u.Messages = u.Bytes+c.entry.RawBytes, u.Messages+1
+	}
+	l, err := b.limits()
+	return u, err == nil && l.over(a, u), err
 }
 
 // fits tells whether a mailbox has UIDs for n more messages (RFC 9051 §2.3.1.1: they are 32 bits wide, and never used again).

@@ -32,7 +32,8 @@ type generation struct {
 
 func newGeneration(db kv.Store, name string) *generation {
 	// Each message brings a body and a key by which it is known when it comes again, both random and new. The latter go by the hour.
-	db = kv.Filtered(db, kv.Table{Prefix: key(tabBody)}, kv.Table{Prefix: key(tabResend), PartBytes: 8})
+	// An answer brings a new thread key as well.
+	db = kv.Filtered(db, kv.Table{Prefix: key(tabBody)}, kv.Table{Prefix: key(tabResend), PartBytes: 8}, kv.Table{Prefix: key(tabThreadLink)})
 	g := &generation{Store: db, name: name}
 	g.users.Store(1)
 	return g

@@ -170,7 +170,8 @@ func (b *batch) removeAccount(op *storepb.RemoveAccount) (*storepb.Result, error
 			return nil, err
 		}
 	}
-	for _, table := range []byte{tabCredential, tabSubscribed, tabUsage, tabMemo} {
+	delete(b.events, a.Id)
+	for _, table := range []byte{tabCredential, tabSubscribed, tabUsage, tabMemo, tabJournal, tabEvents} {
 		if err := b.DeleteRange(key(table, a.Id), after(key(table, a.Id))); err != nil {
 			return nil, err
 		}

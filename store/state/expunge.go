@@ -63,9 +63,11 @@ func (b *batch) removeEntries(account uint64, mb *storepb.Mailbox, list []chosen
 		if err := b.removeEntry(account, mb, c); err != nil {
 			return err
 		}
-		if err := b.reference(c.entry.Email, -1, cr.TicksMs); err != nil {
+		r := &storepb.EmailRefs{}
+		if err := b.referenceInto(r, c.entry.Email, -1, cr.TicksMs); err != nil {
 			return err
 		}
+		b.eventsOf(account).expunged(mb.Id, c, threadOf(c.entry.Email, r))
 	}
 	if err := b.save(key(tabUsage, account), u); err != nil {
 		return err
@@ -90,7 +92,11 @@ func (b *batch) removeEntry(account uint64, mb *storepb.Mailbox, c chosen) error
 // reference counts how many entries show an email. The last one's end begins its tombstone, at the tick
 // that it is now, and a new one ends it (B7).
 func (b *batch) reference(email uint64, by int64, tick uint64) error {
-	r := &storepb.EmailRefs{}
+	return b.referenceInto(&storepb.EmailRefs{}, email, by, tick)
+}
+
+// referenceInto is reference for a caller that needs the record.
+func (b *batch) referenceInto(r *storepb.EmailRefs, email uint64, by int64, tick uint64) error {
 	found, err := load(b, key(tabRefs, email), r)
 	if err != nil {
 		return err

@@ -53,6 +53,9 @@ import (
 //	R group 'V' account mailbox reader   (there is such a row)
 //	R group 'm' account mailbox name     value of an annotation; mailbox 0: of the server, as the account sees it
 //	R group 'k' account kind 0 key       Memo; account 0: the site's
+//	R group 'J' account                  Journal
+//	R group 'c' account number           the events of one command, up to that number (events.go)
+//	R group 'f' thread key               ThreadLink
 //	L 'p'                                LogPosition
 //	L 'a'                                (every live body must be fetched)
 //	L 'i' index body                     (an inline body that may not be durable yet)
@@ -100,6 +103,9 @@ const (
 	tabMetadata    = 'm'
 	tabImported    = 'i'
 	tabMemo        = 'k'
+	tabJournal     = 'J'
+	tabEvents      = 'c'
+	tabThreadLink  = 'f'
 )
 
 // group is the one group that there is.

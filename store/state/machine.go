@@ -184,7 +184,8 @@ type batch struct {
 	cmd     *storepb.Command
 	applied Applied
 	changed map[MailboxRef]bool
-	lim     *limits // nil until they are needed
+	lim     *limits                 // nil until they are needed
+	events  map[uint64]*eventWriter // of the command, by account
 }
 
 // commitBytes is how much a batch collects before it is committed, between two entries. One entry may add MaxWrittenBytes and what belongs to them.
@@ -315,6 +316,9 @@ func (b *batch) once(c *storepb.Command, size int) (*storepb.Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := b.writeJournals(); err != nil {
+		return nil, err
+	}
 	return b.keepResult(c, res)
 }
 
@@ -333,6 +337,10 @@ func (b *batch) operation(c *storepb.Command) (*storepb.Result, error) {
 		return b.expunge(op.Expunge)
 	case *storepb.Command_CopyMessages:
 		return b.copyMessages(op.CopyMessages)
+	case *storepb.Command_ChangeMessages:
+		return b.changeMessages(op.ChangeMessages)
+	case *storepb.Command_PutMailbox:
+		return b.putMailbox(op.PutMailbox)
 	case *storepb.Command_CreateMailbox:
 		return b.createMailbox(op.CreateMailbox)
 	case *storepb.Command_DeleteMailbox:

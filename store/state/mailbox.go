@@ -47,8 +47,8 @@ func NameFault(name string) string {
 	}
 	parts := strings.Split(nfc15(name), Separator)
 	switch {
-	case len(parts) > maxNameDepth:
-		return fmt.Sprintf("the name has more than %d levels", maxNameDepth)
+	case len(parts) > MaxNameDepth:
+		return fmt.Sprintf("the name has more than %d levels", MaxNameDepth)
 	case slices.Contains(parts, ""):
 		return fmt.Sprintf("the name begins or ends with %q, or has two of them in a row", Separator)
 	case slices.ContainsFunc(parts, func(p string) bool { return strings.ContainsFunc(p, unicode.IsControl) }):
@@ -110,6 +110,10 @@ func (b *batch) makeMailbox(account uint64, name, use string) (*storepb.Mailbox,
 	mb := &storepb.Mailbox{Id: cr.NextMailbox, Name: name, UidValidity: cr.NextUidValidity, UidNext: 1, HighestModseq: 1, SpecialUse: use, CreatedUnixMs: b.cmd.TimeUnixMs}
 	b.touch(account, 0)
 	if err := b.Set(key(tabName, account, name), binary.BigEndian.AppendUint64(nil, mb.Id)); err != nil {
+		return nil, err
+	}
+	b.eventsOf(account).mailbox(MailboxMade, mb.Id)
+	if err := b.noteBelow(account, name); err != nil {
 		return nil, err
 	}
 	if err := b.inheritRights(account, mb); err != nil {
@@ -237,8 +241,17 @@ func (b *batch) deleteMailbox(op *storepb.DeleteMailbox) (*storepb.Result, error
 	if mb.Name == inbox {
 		return refuse(store.ErrInvalid, "INBOX cannot be deleted"), nil
 	}
+	if res, err := b.checkUnchanged(op.IfUnchanged); res != nil || err != nil {
+		return res, err
+	}
+	if op.OnlyEmpty && mb.Messages > mb.Deleted {
+		return refuse(store.ErrExists, "the mailbox has messages"), nil
+	}
 	if mb.Messages > MaxMessages {
 		return refuse(store.ErrTooLarge, "the mailbox has %d messages, and at most %d may be left when it is deleted", mb.Messages, MaxMessages), nil
+	}
+	if err := b.noteBelow(op.Account, mb.Name); err != nil {
+		return nil, err
 	}
 	return &storepb.Result{}, b.dropMailbox(op.Account, mb)
 }
@@ -260,6 +273,7 @@ func (b *batch) dropMailbox(account uint64, mb *storepb.Mailbox) error {
 	}
 	b.touch(account, 0)
 	b.touch(account, mb.Id)
+	b.eventsOf(account).mailbox(MailboxDeleted, mb.Id)
 	changes := key(tabChange, account, mb.Id)
 	if err := b.DeleteRange(changes, after(changes)); err != nil {
 		return err
@@ -304,6 +318,10 @@ func (b *batch) renameMailbox(op *storepb.RenameMailbox) (*storepb.Result, error
 		if err := b.moveSubscriptions(op.Account, mb.Name, to); err != nil {
 			return nil, err
 		}
+	}
+	b.eventsOf(op.Account).mailbox(MailboxChanged, mb.Id)
+	if err := b.noteBelow(op.Account, to); err != nil {
+		return nil, err
 	}
 	b.touch(op.Account, 0)
 	return &storepb.Result{Id: mb.Id}, b.makePlain(op.Account, above)
@@ -428,9 +446,14 @@ func (b *batch) setSubscribed(op *storepb.SetSubscribed) (*storepb.Result, error
 		if res, err := b.subscribe(op.Account, name); res != nil || err != nil {
 			return res, err
 		}
-		return &storepb.Result{}, nil
+	} else if err := b.Delete(key(tabSubscribed, op.Account, name)); err != nil {
+		return nil, err
 	}
-	return &storepb.Result{}, b.Delete(key(tabSubscribed, op.Account, name))
+	id, found, err := mailboxID(b, op.Account, name)
+	if found {
+		b.eventsOf(op.Account).mailbox(MailboxChanged, id)
+	}
+	return &storepb.Result{}, err
 }
 
 // subscribe notes a canonical name. There need be no mailbox of that name (RFC 9051 §6.3.7).

@@ -25,6 +25,9 @@ func (b *batch) addMessage(op *storepb.AddMessage) (*storepb.Result, error) {
 	if (len(op.Queued) > 0 || op.Origin != nil && b.cmd.Version >= 7) && !validServerID(b.cmd.Server) {
 		return refuse(store.ErrInvalid, "a message to wait at no server"), nil
 	}
+	if res, err := b.checkUnchanged(op.IfUnchanged); res != nil || err != nil {
+		return res, err
+	}
 	if res, err := b.importedBefore(op); res != nil || err != nil {
 		return res, err
 	}
@@ -189,7 +192,11 @@ func (b *batch) newEmail(email uint64, refs uint32, op *storepb.AddMessage, good
 	if err := b.save(key(tabEmail, email), e); err != nil {
 		return err
 	}
-	if err := b.save(key(tabRefs, email), &storepb.EmailRefs{Refs: refs}); err != nil {
+	r := &storepb.EmailRefs{Refs: refs}
+	if err := b.joinThread(r, op.ThreadKeys); err != nil {
+		return err
+	}
+	if err := b.save(key(tabRefs, email), r); err != nil {
 		return err
 	}
 	if err := b.Set(key(tabBody, ref.Id), binary.BigEndian.AppendUint64(nil, email)); err != nil {
@@ -251,6 +258,7 @@ func (b *batch) place(t *storepb.Target, email uint64, rawBytes int64) (*storepb
 			return nil, err
 		}
 	}
+	b.eventsOf(t.Account).delivered()
 	p.Uid, p.UidValidity, p.Modseq = uint32(uid), mb.UidValidity, mb.HighestModseq
 	return p, b.saveMailbox(t.Account, mb)
 }
@@ -277,6 +285,7 @@ func (b *batch) appendToMailbox(account uint64, mb *storepb.Mailbox, e *storepb.
 	mb.HighestModseq++
 	e.Modseq = mb.HighestModseq
 	count(mb, e, 1)
+	b.eventsOf(account).flags(mb.Id, uid, e.Email, absent, e.Flags)
 	if err := b.save(entryKey(account, mb.Id, uid), e); err != nil {
 		return 0, err
 	}

@@ -186,6 +186,7 @@ func (b *batch) storeFlagsAs(op *storepb.StoreFlags, mb *storepb.Mailbox, uids s
 		e.Flags, e.Keywords, e.Modseq = flags&^uint32(store.FlagSeen)|owners, kw, next
 		count(mb, e, 1)
 		changed++
+		b.eventsOf(op.Account).flags(mb.Id, c.uid, e.Email, was, flags)
 		if err := b.Set(changeKey(op.Account, mb.Id, next, c.uid), []byte{changeFlags}); err != nil {
 			return nil, err
 		}

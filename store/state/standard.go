@@ -111,6 +111,7 @@ func (b *batch) furnish(account uint64) (looked int, err error) {
 		if mb.SpecialUse == "" {
 			mb.SpecialUse = s.use
 			b.touch(account, 0)
+			b.eventsOf(account).mailbox(UseChanged, mb.Id)
 			if err := b.saveMailbox(account, mb); err != nil {
 				return 0, err
 			}

@@ -58,7 +58,7 @@ func (b *batch) drop(email uint64, r *storepb.EmailRefs, e *storepb.Email, missi
 			return err
 		}
 	}
-	return nil
+	return b.leaveThread(r)
 }
 
 // missingServers are the servers that are noted as lacking any body, members or not.

@@ -19,6 +19,12 @@ const ruleOfSeveral = "all"
 // Needs is the lowest version of commands that one is part of.
 func Needs(c *storepb.Command) uint32 {
 	switch op := c.Op.(type) {
+	case *storepb.Command_ChangeMessages, *storepb.Command_PutMailbox, *storepb.Command_ThreadEmails:
+		return 7
+	case *storepb.Command_DeleteMailbox:
+		if op.DeleteMailbox.OnlyEmpty || op.DeleteMailbox.IfUnchanged != nil {
+			return 7
+		}
 	case *storepb.Command_ChangeMemos:
 		if op.ChangeMemos.Revoke != 0 {
 			return 7
@@ -101,7 +107,7 @@ func Needs(c *storepb.Command) uint32 {
 }
 
 func ofVersion7(op *storepb.AddMessage) bool {
-	return ruled(op.Targets, op.Queued) || op.UploadedBy != 0 || op.HoldMs != 0
+	return ruled(op.Targets, op.Queued) || op.UploadedBy != 0 || op.HoldMs != 0 || len(op.ThreadKeys) > 0 || op.IfUnchanged != nil
 }
 
 func ofVersion6(op *storepb.AddMessage) bool {

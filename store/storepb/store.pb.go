@@ -82,6 +82,9 @@ type Command struct {
 	//	*Command_ForgetImports
 	//	*Command_AppendMessages
 	//	*Command_ChangeMemos
+	//	*Command_ChangeMessages
+	//	*Command_PutMailbox
+	//	*Command_ThreadEmails
 	//	*Command_QueueRecall
 	Op            isCommand_Op `protobuf_oneof:"op"`
 	unknownFields protoimpl.UnknownFields
@@ -615,6 +618,33 @@ func (x *Command) GetChangeMemos() *ChangeMemos {
 	return nil
 }
 
+func (x *Command) GetChangeMessages() *ChangeMessages {
+	if x != nil {
+		if x, ok := x.Op.(*Command_ChangeMessages); ok {
+			return x.ChangeMessages
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetPutMailbox() *PutMailbox {
+	if x != nil {
+		if x, ok := x.Op.(*Command_PutMailbox); ok {
+			return x.PutMailbox
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetThreadEmails() *ThreadEmails {
+	if x != nil {
+		if x, ok := x.Op.(*Command_ThreadEmails); ok {
+			return x.ThreadEmails
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetQueueRecall() *QueueRecall {
 	if x != nil {
 		if x, ok := x.Op.(*Command_QueueRecall); ok {
@@ -827,8 +857,21 @@ type Command_ChangeMemos struct {
 	ChangeMemos *ChangeMemos `protobuf:"bytes,96,opt,name=change_memos,json=changeMemos,proto3,oneof"`
 }
 
+type Command_ChangeMessages struct {
+	// version 7
+	ChangeMessages *ChangeMessages `protobuf:"bytes,104,opt,name=change_messages,json=changeMessages,proto3,oneof"`
+}
+
+type Command_PutMailbox struct {
+	PutMailbox *PutMailbox `protobuf:"bytes,105,opt,name=put_mailbox,json=putMailbox,proto3,oneof"`
+}
+
+type Command_ThreadEmails struct {
+	ThreadEmails *ThreadEmails `protobuf:"bytes,106,opt,name=thread_emails,json=threadEmails,proto3,oneof"`
+}
+
 type Command_QueueRecall struct {
-	QueueRecall *QueueRecall `protobuf:"bytes,110,opt,name=queue_recall,json=queueRecall,proto3,oneof"` // version 7
+	QueueRecall *QueueRecall `protobuf:"bytes,110,opt,name=queue_recall,json=queueRecall,proto3,oneof"`
 }
 
 func (*Command_AddMessage) isCommand_Op() {}
@@ -928,6 +971,12 @@ func (*Command_ForgetImports) isCommand_Op() {}
 func (*Command_AppendMessages) isCommand_Op() {}
 
 func (*Command_ChangeMemos) isCommand_Op() {}
+
+func (*Command_ChangeMessages) isCommand_Op() {}
+
+func (*Command_PutMailbox) isCommand_Op() {}
+
+func (*Command_ThreadEmails) isCommand_Op() {}
 
 func (*Command_QueueRecall) isCommand_Op() {}
 
@@ -1729,8 +1778,10 @@ type AddMessage struct {
 	// version 6
 	Memos []*MemoChange `protobuf:"bytes,12,rep,name=memos,proto3" json:"memos,omitempty"` // made if the message is taken and was not before; it is refused if one of them is
 	// version 7
-	UploadedBy    uint64 `protobuf:"varint,13,opt,name=uploaded_by,json=uploadedBy,proto3" json:"uploaded_by,omitempty"` // the body is a file that this account may use for a day; there is nothing but the body then
-	HoldMs        uint64 `protobuf:"varint,50,opt,name=hold_ms,json=holdMs,proto3" json:"hold_ms,omitempty"`             // RFC 4865: its queue entries are due this much later
+	ThreadKeys    []uint64   `protobuf:"fixed64,40,rep,packed,name=thread_keys,json=threadKeys,proto3" json:"thread_keys,omitempty"` // as in ThreadKeys
+	IfUnchanged   *Unchanged `protobuf:"bytes,41,opt,name=if_unchanged,json=ifUnchanged,proto3" json:"if_unchanged,omitempty"`
+	UploadedBy    uint64     `protobuf:"varint,13,opt,name=uploaded_by,json=uploadedBy,proto3" json:"uploaded_by,omitempty"` // the body is a file that this account may use for a day; there is nothing but the body then
+	HoldMs        uint64     `protobuf:"varint,50,opt,name=hold_ms,json=holdMs,proto3" json:"hold_ms,omitempty"`             // RFC 4865: its queue entries are due this much later
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1845,6 +1896,20 @@ func (x *AddMessage) GetImportKey() []byte {
 func (x *AddMessage) GetMemos() []*MemoChange {
 	if x != nil {
 		return x.Memos
+	}
+	return nil
+}
+
+func (x *AddMessage) GetThreadKeys() []uint64 {
+	if x != nil {
+		return x.ThreadKeys
+	}
+	return nil
+}
+
+func (x *AddMessage) GetIfUnchanged() *Unchanged {
+	if x != nil {
+		return x.IfUnchanged
 	}
 	return nil
 }
@@ -4181,6 +4246,8 @@ type DeleteMailbox struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Account       uint64                 `protobuf:"varint,1,opt,name=account,proto3" json:"account,omitempty"`
 	Mailbox       uint64                 `protobuf:"varint,2,opt,name=mailbox,proto3" json:"mailbox,omitempty"`
+	OnlyEmpty     bool                   `protobuf:"varint,40,opt,name=only_empty,json=onlyEmpty,proto3" json:"only_empty,omitempty"`      // version 7: refused if it has a message without \Deleted
+	IfUnchanged   *Unchanged             `protobuf:"bytes,41,opt,name=if_unchanged,json=ifUnchanged,proto3" json:"if_unchanged,omitempty"` // version 7
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4227,6 +4294,20 @@ func (x *DeleteMailbox) GetMailbox() uint64 {
 		return x.Mailbox
 	}
 	return 0
+}
+
+func (x *DeleteMailbox) GetOnlyEmpty() bool {
+	if x != nil {
+		return x.OnlyEmpty
+	}
+	return false
+}
+
+func (x *DeleteMailbox) GetIfUnchanged() *Unchanged {
+	if x != nil {
+		return x.IfUnchanged
+	}
+	return nil
 }
 
 type RenameMailbox struct {
@@ -4349,6 +4430,411 @@ func (x *SetSubscribed) GetSubscribed() bool {
 	return false
 }
 
+// Unchanged is a condition: the account's Journal still has these numbers.
+type Unchanged struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Account       uint64                 `protobuf:"varint,1,opt,name=account,proto3" json:"account,omitempty"`
+	Last          *uint64                `protobuf:"varint,2,opt,name=last,proto3,oneof" json:"last,omitempty"`
+	Emails        *uint64                `protobuf:"varint,3,opt,name=emails,proto3,oneof" json:"emails,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Unchanged) Reset() {
+	*x = Unchanged{}
+	mi := &file_store_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Unchanged) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Unchanged) ProtoMessage() {}
+
+func (x *Unchanged) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Unchanged.ProtoReflect.Descriptor instead.
+func (*Unchanged) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *Unchanged) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
+	}
+	return 0
+}
+
+func (x *Unchanged) GetLast() uint64 {
+	if x != nil && x.Last != nil {
+		return *x.Last
+	}
+	return 0
+}
+
+func (x *Unchanged) GetEmails() uint64 {
+	if x != nil && x.Emails != nil {
+		return *x.Emails
+	}
+	return 0
+}
+
+// ChangeMessages changes flags, copies and expunges within one account, in that order, all or nothing. It is refused unless all messages that it names are there.
+type ChangeMessages struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Account       uint64                 `protobuf:"varint,1,opt,name=account,proto3" json:"account,omitempty"`
+	Flags         []*StoreFlags          `protobuf:"bytes,2,rep,name=flags,proto3" json:"flags,omitempty"`
+	Copies        []*CopyMessages        `protobuf:"bytes,3,rep,name=copies,proto3" json:"copies,omitempty"`
+	Expunged      []*Messages            `protobuf:"bytes,4,rep,name=expunged,proto3" json:"expunged,omitempty"`
+	Kept          []*Messages            `protobuf:"bytes,5,rep,name=kept,proto3" json:"kept,omitempty"` // the copies that are to be left of what is expunged
+	IfUnchanged   *Unchanged             `protobuf:"bytes,6,opt,name=if_unchanged,json=ifUnchanged,proto3" json:"if_unchanged,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeMessages) Reset() {
+	*x = ChangeMessages{}
+	mi := &file_store_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeMessages) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeMessages) ProtoMessage() {}
+
+func (x *ChangeMessages) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeMessages.ProtoReflect.Descriptor instead.
+func (*ChangeMessages) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *ChangeMessages) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
+	}
+	return 0
+}
+
+func (x *ChangeMessages) GetFlags() []*StoreFlags {
+	if x != nil {
+		return x.Flags
+	}
+	return nil
+}
+
+func (x *ChangeMessages) GetCopies() []*CopyMessages {
+	if x != nil {
+		return x.Copies
+	}
+	return nil
+}
+
+func (x *ChangeMessages) GetExpunged() []*Messages {
+	if x != nil {
+		return x.Expunged
+	}
+	return nil
+}
+
+func (x *ChangeMessages) GetKept() []*Messages {
+	if x != nil {
+		return x.Kept
+	}
+	return nil
+}
+
+func (x *ChangeMessages) GetIfUnchanged() *Unchanged {
+	if x != nil {
+		return x.IfUnchanged
+	}
+	return nil
+}
+
+type Messages struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Mailbox       uint64                 `protobuf:"varint,1,opt,name=mailbox,proto3" json:"mailbox,omitempty"`
+	Uids          []byte                 `protobuf:"bytes,2,opt,name=uids,proto3" json:"uids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Messages) Reset() {
+	*x = Messages{}
+	mi := &file_store_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Messages) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Messages) ProtoMessage() {}
+
+func (x *Messages) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Messages.ProtoReflect.Descriptor instead.
+func (*Messages) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *Messages) GetMailbox() uint64 {
+	if x != nil {
+		return x.Mailbox
+	}
+	return 0
+}
+
+func (x *Messages) GetUids() []byte {
+	if x != nil {
+		return x.Uids
+	}
+	return nil
+}
+
+// PutMailbox changes what it names of a mailbox, all or nothing; with mailbox 0 it makes one.
+type PutMailbox struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Account       uint64                 `protobuf:"varint,1,opt,name=account,proto3" json:"account,omitempty"`
+	Mailbox       uint64                 `protobuf:"varint,2,opt,name=mailbox,proto3" json:"mailbox,omitempty"`
+	Name          *string                `protobuf:"bytes,3,opt,name=name,proto3,oneof" json:"name,omitempty"`
+	SpecialUse    *string                `protobuf:"bytes,4,opt,name=special_use,json=specialUse,proto3,oneof" json:"special_use,omitempty"`
+	SortOrder     *uint32                `protobuf:"varint,5,opt,name=sort_order,json=sortOrder,proto3,oneof" json:"sort_order,omitempty"`
+	Subscribed    *bool                  `protobuf:"varint,6,opt,name=subscribed,proto3,oneof" json:"subscribed,omitempty"`
+	IfUnchanged   *Unchanged             `protobuf:"bytes,7,opt,name=if_unchanged,json=ifUnchanged,proto3" json:"if_unchanged,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PutMailbox) Reset() {
+	*x = PutMailbox{}
+	mi := &file_store_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PutMailbox) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PutMailbox) ProtoMessage() {}
+
+func (x *PutMailbox) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PutMailbox.ProtoReflect.Descriptor instead.
+func (*PutMailbox) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *PutMailbox) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
+	}
+	return 0
+}
+
+func (x *PutMailbox) GetMailbox() uint64 {
+	if x != nil {
+		return x.Mailbox
+	}
+	return 0
+}
+
+func (x *PutMailbox) GetName() string {
+	if x != nil && x.Name != nil {
+		return *x.Name
+	}
+	return ""
+}
+
+func (x *PutMailbox) GetSpecialUse() string {
+	if x != nil && x.SpecialUse != nil {
+		return *x.SpecialUse
+	}
+	return ""
+}
+
+func (x *PutMailbox) GetSortOrder() uint32 {
+	if x != nil && x.SortOrder != nil {
+		return *x.SortOrder
+	}
+	return 0
+}
+
+func (x *PutMailbox) GetSubscribed() bool {
+	if x != nil && x.Subscribed != nil {
+		return *x.Subscribed
+	}
+	return false
+}
+
+func (x *PutMailbox) GetIfUnchanged() *Unchanged {
+	if x != nil {
+		return x.IfUnchanged
+	}
+	return nil
+}
+
+// ThreadEmails gives threads to the emails behind one id and up to another, which are older than version 7.
+type ThreadEmails struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
+	UpTo          uint64                 `protobuf:"varint,2,opt,name=up_to,json=upTo,proto3" json:"up_to,omitempty"`
+	Emails        []*ThreadKeys          `protobuf:"bytes,3,rep,name=emails,proto3" json:"emails,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ThreadEmails) Reset() {
+	*x = ThreadEmails{}
+	mi := &file_store_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ThreadEmails) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ThreadEmails) ProtoMessage() {}
+
+func (x *ThreadEmails) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ThreadEmails.ProtoReflect.Descriptor instead.
+func (*ThreadEmails) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{46}
+}
+
+func (x *ThreadEmails) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *ThreadEmails) GetUpTo() uint64 {
+	if x != nil {
+		return x.UpTo
+	}
+	return 0
+}
+
+func (x *ThreadEmails) GetEmails() []*ThreadKeys {
+	if x != nil {
+		return x.Emails
+	}
+	return nil
+}
+
+// ThreadKeys are hashes of message ids, each with the subject: the email's own (0: it has none), then those that it answers, the nearest first.
+type ThreadKeys struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Email         uint64                 `protobuf:"varint,1,opt,name=email,proto3" json:"email,omitempty"`
+	Keys          []uint64               `protobuf:"fixed64,2,rep,packed,name=keys,proto3" json:"keys,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ThreadKeys) Reset() {
+	*x = ThreadKeys{}
+	mi := &file_store_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ThreadKeys) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ThreadKeys) ProtoMessage() {}
+
+func (x *ThreadKeys) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ThreadKeys.ProtoReflect.Descriptor instead.
+func (*ThreadKeys) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *ThreadKeys) GetEmail() uint64 {
+	if x != nil {
+		return x.Email
+	}
+	return 0
+}
+
+func (x *ThreadKeys) GetKeys() []uint64 {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
 // LockMaildrop gives an account's maildrop to one session (RFC 1939 §4). Number is the proposing process's name for it, not 0.
 type LockMaildrop struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4361,7 +4847,7 @@ type LockMaildrop struct {
 
 func (x *LockMaildrop) Reset() {
 	*x = LockMaildrop{}
-	mi := &file_store_proto_msgTypes[42]
+	mi := &file_store_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4373,7 +4859,7 @@ func (x *LockMaildrop) String() string {
 func (*LockMaildrop) ProtoMessage() {}
 
 func (x *LockMaildrop) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[42]
+	mi := &file_store_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4386,7 +4872,7 @@ func (x *LockMaildrop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LockMaildrop.ProtoReflect.Descriptor instead.
 func (*LockMaildrop) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{42}
+	return file_store_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *LockMaildrop) GetAccount() uint64 {
@@ -4420,7 +4906,7 @@ type UnlockMaildrop struct {
 
 func (x *UnlockMaildrop) Reset() {
 	*x = UnlockMaildrop{}
-	mi := &file_store_proto_msgTypes[43]
+	mi := &file_store_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4432,7 +4918,7 @@ func (x *UnlockMaildrop) String() string {
 func (*UnlockMaildrop) ProtoMessage() {}
 
 func (x *UnlockMaildrop) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[43]
+	mi := &file_store_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4445,7 +4931,7 @@ func (x *UnlockMaildrop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlockMaildrop.ProtoReflect.Descriptor instead.
 func (*UnlockMaildrop) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{43}
+	return file_store_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *UnlockMaildrop) GetAccount() uint64 {
@@ -4477,7 +4963,7 @@ type SetRights struct {
 
 func (x *SetRights) Reset() {
 	*x = SetRights{}
-	mi := &file_store_proto_msgTypes[44]
+	mi := &file_store_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4489,7 +4975,7 @@ func (x *SetRights) String() string {
 func (*SetRights) ProtoMessage() {}
 
 func (x *SetRights) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[44]
+	mi := &file_store_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4502,7 +4988,7 @@ func (x *SetRights) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRights.ProtoReflect.Descriptor instead.
 func (*SetRights) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{44}
+	return file_store_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SetRights) GetAccount() uint64 {
@@ -4559,7 +5045,7 @@ type SetMetadata struct {
 
 func (x *SetMetadata) Reset() {
 	*x = SetMetadata{}
-	mi := &file_store_proto_msgTypes[45]
+	mi := &file_store_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4571,7 +5057,7 @@ func (x *SetMetadata) String() string {
 func (*SetMetadata) ProtoMessage() {}
 
 func (x *SetMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[45]
+	mi := &file_store_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4584,7 +5070,7 @@ func (x *SetMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetMetadata.ProtoReflect.Descriptor instead.
 func (*SetMetadata) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{45}
+	return file_store_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SetMetadata) GetAccount() uint64 {
@@ -4619,7 +5105,7 @@ type Annotation struct {
 
 func (x *Annotation) Reset() {
 	*x = Annotation{}
-	mi := &file_store_proto_msgTypes[46]
+	mi := &file_store_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4631,7 +5117,7 @@ func (x *Annotation) String() string {
 func (*Annotation) ProtoMessage() {}
 
 func (x *Annotation) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[46]
+	mi := &file_store_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4644,7 +5130,7 @@ func (x *Annotation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Annotation.ProtoReflect.Descriptor instead.
 func (*Annotation) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{46}
+	return file_store_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Annotation) GetName() string {
@@ -4678,7 +5164,7 @@ type PutDomain struct {
 
 func (x *PutDomain) Reset() {
 	*x = PutDomain{}
-	mi := &file_store_proto_msgTypes[47]
+	mi := &file_store_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4690,7 +5176,7 @@ func (x *PutDomain) String() string {
 func (*PutDomain) ProtoMessage() {}
 
 func (x *PutDomain) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[47]
+	mi := &file_store_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4703,7 +5189,7 @@ func (x *PutDomain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutDomain.ProtoReflect.Descriptor instead.
 func (*PutDomain) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{47}
+	return file_store_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *PutDomain) GetDomain() *Domain {
@@ -4729,7 +5215,7 @@ type RemoveDomain struct {
 
 func (x *RemoveDomain) Reset() {
 	*x = RemoveDomain{}
-	mi := &file_store_proto_msgTypes[48]
+	mi := &file_store_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4741,7 +5227,7 @@ func (x *RemoveDomain) String() string {
 func (*RemoveDomain) ProtoMessage() {}
 
 func (x *RemoveDomain) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[48]
+	mi := &file_store_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4754,7 +5240,7 @@ func (x *RemoveDomain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveDomain.ProtoReflect.Descriptor instead.
 func (*RemoveDomain) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{48}
+	return file_store_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RemoveDomain) GetName() string {
@@ -4775,7 +5261,7 @@ type PutAccount struct {
 
 func (x *PutAccount) Reset() {
 	*x = PutAccount{}
-	mi := &file_store_proto_msgTypes[49]
+	mi := &file_store_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4787,7 +5273,7 @@ func (x *PutAccount) String() string {
 func (*PutAccount) ProtoMessage() {}
 
 func (x *PutAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[49]
+	mi := &file_store_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4800,7 +5286,7 @@ func (x *PutAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutAccount.ProtoReflect.Descriptor instead.
 func (*PutAccount) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{49}
+	return file_store_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *PutAccount) GetAccount() *Account {
@@ -4833,7 +5319,7 @@ type RemoveAccount struct {
 
 func (x *RemoveAccount) Reset() {
 	*x = RemoveAccount{}
-	mi := &file_store_proto_msgTypes[50]
+	mi := &file_store_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4845,7 +5331,7 @@ func (x *RemoveAccount) String() string {
 func (*RemoveAccount) ProtoMessage() {}
 
 func (x *RemoveAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[50]
+	mi := &file_store_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4858,7 +5344,7 @@ func (x *RemoveAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveAccount.ProtoReflect.Descriptor instead.
 func (*RemoveAccount) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{50}
+	return file_store_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RemoveAccount) GetAccount() uint64 {
@@ -4878,7 +5364,7 @@ type PutCredential struct {
 
 func (x *PutCredential) Reset() {
 	*x = PutCredential{}
-	mi := &file_store_proto_msgTypes[51]
+	mi := &file_store_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4890,7 +5376,7 @@ func (x *PutCredential) String() string {
 func (*PutCredential) ProtoMessage() {}
 
 func (x *PutCredential) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[51]
+	mi := &file_store_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4903,7 +5389,7 @@ func (x *PutCredential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutCredential.ProtoReflect.Descriptor instead.
 func (*PutCredential) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{51}
+	return file_store_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *PutCredential) GetAccount() uint64 {
@@ -4930,7 +5416,7 @@ type RemoveCredential struct {
 
 func (x *RemoveCredential) Reset() {
 	*x = RemoveCredential{}
-	mi := &file_store_proto_msgTypes[52]
+	mi := &file_store_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4942,7 +5428,7 @@ func (x *RemoveCredential) String() string {
 func (*RemoveCredential) ProtoMessage() {}
 
 func (x *RemoveCredential) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[52]
+	mi := &file_store_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4955,7 +5441,7 @@ func (x *RemoveCredential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveCredential.ProtoReflect.Descriptor instead.
 func (*RemoveCredential) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{52}
+	return file_store_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RemoveCredential) GetAccount() uint64 {
@@ -4982,7 +5468,7 @@ type PutAlias struct {
 
 func (x *PutAlias) Reset() {
 	*x = PutAlias{}
-	mi := &file_store_proto_msgTypes[53]
+	mi := &file_store_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4994,7 +5480,7 @@ func (x *PutAlias) String() string {
 func (*PutAlias) ProtoMessage() {}
 
 func (x *PutAlias) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[53]
+	mi := &file_store_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5007,7 +5493,7 @@ func (x *PutAlias) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutAlias.ProtoReflect.Descriptor instead.
 func (*PutAlias) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{53}
+	return file_store_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *PutAlias) GetAlias() *Alias {
@@ -5033,7 +5519,7 @@ type RemoveAlias struct {
 
 func (x *RemoveAlias) Reset() {
 	*x = RemoveAlias{}
-	mi := &file_store_proto_msgTypes[54]
+	mi := &file_store_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5045,7 +5531,7 @@ func (x *RemoveAlias) String() string {
 func (*RemoveAlias) ProtoMessage() {}
 
 func (x *RemoveAlias) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[54]
+	mi := &file_store_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5058,7 +5544,7 @@ func (x *RemoveAlias) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveAlias.ProtoReflect.Descriptor instead.
 func (*RemoveAlias) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{54}
+	return file_store_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RemoveAlias) GetAddress() string {
@@ -5079,7 +5565,7 @@ type PutSetting struct {
 
 func (x *PutSetting) Reset() {
 	*x = PutSetting{}
-	mi := &file_store_proto_msgTypes[55]
+	mi := &file_store_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5091,7 +5577,7 @@ func (x *PutSetting) String() string {
 func (*PutSetting) ProtoMessage() {}
 
 func (x *PutSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[55]
+	mi := &file_store_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5104,7 +5590,7 @@ func (x *PutSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSetting.ProtoReflect.Descriptor instead.
 func (*PutSetting) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{55}
+	return file_store_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *PutSetting) GetName() string {
@@ -5137,7 +5623,7 @@ type RegisterServer struct {
 
 func (x *RegisterServer) Reset() {
 	*x = RegisterServer{}
-	mi := &file_store_proto_msgTypes[56]
+	mi := &file_store_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5149,7 +5635,7 @@ func (x *RegisterServer) String() string {
 func (*RegisterServer) ProtoMessage() {}
 
 func (x *RegisterServer) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[56]
+	mi := &file_store_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5162,7 +5648,7 @@ func (x *RegisterServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterServer.ProtoReflect.Descriptor instead.
 func (*RegisterServer) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{56}
+	return file_store_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RegisterServer) GetServer() *Server {
@@ -5181,7 +5667,7 @@ type RemoveServer struct {
 
 func (x *RemoveServer) Reset() {
 	*x = RemoveServer{}
-	mi := &file_store_proto_msgTypes[57]
+	mi := &file_store_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5193,7 +5679,7 @@ func (x *RemoveServer) String() string {
 func (*RemoveServer) ProtoMessage() {}
 
 func (x *RemoveServer) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[57]
+	mi := &file_store_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5206,7 +5692,7 @@ func (x *RemoveServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveServer.ProtoReflect.Descriptor instead.
 func (*RemoveServer) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{57}
+	return file_store_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RemoveServer) GetId() string {
@@ -5226,7 +5712,7 @@ type PutInvite struct {
 
 func (x *PutInvite) Reset() {
 	*x = PutInvite{}
-	mi := &file_store_proto_msgTypes[58]
+	mi := &file_store_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5238,7 +5724,7 @@ func (x *PutInvite) String() string {
 func (*PutInvite) ProtoMessage() {}
 
 func (x *PutInvite) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[58]
+	mi := &file_store_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5251,7 +5737,7 @@ func (x *PutInvite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutInvite.ProtoReflect.Descriptor instead.
 func (*PutInvite) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{58}
+	return file_store_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *PutInvite) GetSecretHash() []byte {
@@ -5279,7 +5765,7 @@ type ConsumeInvite struct {
 
 func (x *ConsumeInvite) Reset() {
 	*x = ConsumeInvite{}
-	mi := &file_store_proto_msgTypes[59]
+	mi := &file_store_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5291,7 +5777,7 @@ func (x *ConsumeInvite) String() string {
 func (*ConsumeInvite) ProtoMessage() {}
 
 func (x *ConsumeInvite) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[59]
+	mi := &file_store_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5304,7 +5790,7 @@ func (x *ConsumeInvite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumeInvite.ProtoReflect.Descriptor instead.
 func (*ConsumeInvite) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{59}
+	return file_store_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ConsumeInvite) GetSecretHash() []byte {
@@ -5338,7 +5824,7 @@ type Have struct {
 
 func (x *Have) Reset() {
 	*x = Have{}
-	mi := &file_store_proto_msgTypes[60]
+	mi := &file_store_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5350,7 +5836,7 @@ func (x *Have) String() string {
 func (*Have) ProtoMessage() {}
 
 func (x *Have) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[60]
+	mi := &file_store_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5363,7 +5849,7 @@ func (x *Have) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Have.ProtoReflect.Descriptor instead.
 func (*Have) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{60}
+	return file_store_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Have) GetServer() string {
@@ -5390,7 +5876,7 @@ type Lost struct {
 
 func (x *Lost) Reset() {
 	*x = Lost{}
-	mi := &file_store_proto_msgTypes[61]
+	mi := &file_store_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5402,7 +5888,7 @@ func (x *Lost) String() string {
 func (*Lost) ProtoMessage() {}
 
 func (x *Lost) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[61]
+	mi := &file_store_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5415,7 +5901,7 @@ func (x *Lost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lost.ProtoReflect.Descriptor instead.
 func (*Lost) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{61}
+	return file_store_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Lost) GetServer() string {
@@ -5443,7 +5929,7 @@ type Reconfigure struct {
 
 func (x *Reconfigure) Reset() {
 	*x = Reconfigure{}
-	mi := &file_store_proto_msgTypes[62]
+	mi := &file_store_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5455,7 +5941,7 @@ func (x *Reconfigure) String() string {
 func (*Reconfigure) ProtoMessage() {}
 
 func (x *Reconfigure) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[62]
+	mi := &file_store_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5468,7 +5954,7 @@ func (x *Reconfigure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reconfigure.ProtoReflect.Descriptor instead.
 func (*Reconfigure) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{62}
+	return file_store_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Reconfigure) GetTargetVoters() []string {
@@ -5501,7 +5987,7 @@ type AdvanceEpoch struct {
 
 func (x *AdvanceEpoch) Reset() {
 	*x = AdvanceEpoch{}
-	mi := &file_store_proto_msgTypes[63]
+	mi := &file_store_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5513,7 +5999,7 @@ func (x *AdvanceEpoch) String() string {
 func (*AdvanceEpoch) ProtoMessage() {}
 
 func (x *AdvanceEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[63]
+	mi := &file_store_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5526,7 +6012,7 @@ func (x *AdvanceEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceEpoch.ProtoReflect.Descriptor instead.
 func (*AdvanceEpoch) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{63}
+	return file_store_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *AdvanceEpoch) GetFrom() uint64 {
@@ -5546,7 +6032,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_store_proto_msgTypes[64]
+	mi := &file_store_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5558,7 +6044,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[64]
+	mi := &file_store_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5571,7 +6057,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{64}
+	return file_store_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Tick) GetMs() uint64 {
@@ -5598,7 +6084,7 @@ type Sweep struct {
 
 func (x *Sweep) Reset() {
 	*x = Sweep{}
-	mi := &file_store_proto_msgTypes[65]
+	mi := &file_store_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5610,7 +6096,7 @@ func (x *Sweep) String() string {
 func (*Sweep) ProtoMessage() {}
 
 func (x *Sweep) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[65]
+	mi := &file_store_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5623,7 +6109,7 @@ func (x *Sweep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sweep.ProtoReflect.Descriptor instead.
 func (*Sweep) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{65}
+	return file_store_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Sweep) GetEmails() []uint64 {
@@ -5651,7 +6137,7 @@ type HoldSweeps struct {
 
 func (x *HoldSweeps) Reset() {
 	*x = HoldSweeps{}
-	mi := &file_store_proto_msgTypes[66]
+	mi := &file_store_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5663,7 +6149,7 @@ func (x *HoldSweeps) String() string {
 func (*HoldSweeps) ProtoMessage() {}
 
 func (x *HoldSweeps) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[66]
+	mi := &file_store_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5676,7 +6162,7 @@ func (x *HoldSweeps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldSweeps.ProtoReflect.Descriptor instead.
 func (*HoldSweeps) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{66}
+	return file_store_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *HoldSweeps) GetId() []byte {
@@ -5711,7 +6197,7 @@ type PutSecret struct {
 
 func (x *PutSecret) Reset() {
 	*x = PutSecret{}
-	mi := &file_store_proto_msgTypes[67]
+	mi := &file_store_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5723,7 +6209,7 @@ func (x *PutSecret) String() string {
 func (*PutSecret) ProtoMessage() {}
 
 func (x *PutSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[67]
+	mi := &file_store_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5736,7 +6222,7 @@ func (x *PutSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSecret.ProtoReflect.Descriptor instead.
 func (*PutSecret) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{67}
+	return file_store_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *PutSecret) GetName() string {
@@ -5769,7 +6255,7 @@ type RaiseVersion struct {
 
 func (x *RaiseVersion) Reset() {
 	*x = RaiseVersion{}
-	mi := &file_store_proto_msgTypes[68]
+	mi := &file_store_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5781,7 +6267,7 @@ func (x *RaiseVersion) String() string {
 func (*RaiseVersion) ProtoMessage() {}
 
 func (x *RaiseVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[68]
+	mi := &file_store_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5794,7 +6280,7 @@ func (x *RaiseVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseVersion.ProtoReflect.Descriptor instead.
 func (*RaiseVersion) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{68}
+	return file_store_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *RaiseVersion) GetVersion() uint32 {
@@ -5817,7 +6303,7 @@ type Domain struct {
 
 func (x *Domain) Reset() {
 	*x = Domain{}
-	mi := &file_store_proto_msgTypes[69]
+	mi := &file_store_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5829,7 +6315,7 @@ func (x *Domain) String() string {
 func (*Domain) ProtoMessage() {}
 
 func (x *Domain) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[69]
+	mi := &file_store_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5842,7 +6328,7 @@ func (x *Domain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Domain.ProtoReflect.Descriptor instead.
 func (*Domain) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{69}
+	return file_store_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Domain) GetName() string {
@@ -5891,7 +6377,7 @@ type Account struct {
 
 func (x *Account) Reset() {
 	*x = Account{}
-	mi := &file_store_proto_msgTypes[70]
+	mi := &file_store_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5903,7 +6389,7 @@ func (x *Account) String() string {
 func (*Account) ProtoMessage() {}
 
 func (x *Account) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[70]
+	mi := &file_store_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5916,7 +6402,7 @@ func (x *Account) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Account.ProtoReflect.Descriptor instead.
 func (*Account) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{70}
+	return file_store_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Account) GetId() uint64 {
@@ -5999,7 +6485,7 @@ type MailboxRights struct {
 
 func (x *MailboxRights) Reset() {
 	*x = MailboxRights{}
-	mi := &file_store_proto_msgTypes[71]
+	mi := &file_store_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6011,7 +6497,7 @@ func (x *MailboxRights) String() string {
 func (*MailboxRights) ProtoMessage() {}
 
 func (x *MailboxRights) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[71]
+	mi := &file_store_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6024,7 +6510,7 @@ func (x *MailboxRights) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailboxRights.ProtoReflect.Descriptor instead.
 func (*MailboxRights) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{71}
+	return file_store_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *MailboxRights) GetGranted() uint32 {
@@ -6055,7 +6541,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_store_proto_msgTypes[72]
+	mi := &file_store_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6067,7 +6553,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[72]
+	mi := &file_store_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6080,7 +6566,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{72}
+	return file_store_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Credential) GetId() string {
@@ -6137,7 +6623,7 @@ type Alias struct {
 
 func (x *Alias) Reset() {
 	*x = Alias{}
-	mi := &file_store_proto_msgTypes[73]
+	mi := &file_store_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6149,7 +6635,7 @@ func (x *Alias) String() string {
 func (*Alias) ProtoMessage() {}
 
 func (x *Alias) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[73]
+	mi := &file_store_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6162,7 +6648,7 @@ func (x *Alias) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alias.ProtoReflect.Descriptor instead.
 func (*Alias) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{73}
+	return file_store_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Alias) GetAddress() string {
@@ -6204,7 +6690,7 @@ type MaildropLock struct {
 
 func (x *MaildropLock) Reset() {
 	*x = MaildropLock{}
-	mi := &file_store_proto_msgTypes[74]
+	mi := &file_store_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6216,7 +6702,7 @@ func (x *MaildropLock) String() string {
 func (*MaildropLock) ProtoMessage() {}
 
 func (x *MaildropLock) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[74]
+	mi := &file_store_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6229,7 +6715,7 @@ func (x *MaildropLock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaildropLock.ProtoReflect.Descriptor instead.
 func (*MaildropLock) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{74}
+	return file_store_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *MaildropLock) GetIncarnation() []byte {
@@ -6263,7 +6749,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_store_proto_msgTypes[75]
+	mi := &file_store_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6275,7 +6761,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[75]
+	mi := &file_store_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6288,7 +6774,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{75}
+	return file_store_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Usage) GetBytes() int64 {
@@ -6321,13 +6807,15 @@ type Mailbox struct {
 	// version 3
 	ForgottenModseq uint64 `protobuf:"varint,12,opt,name=forgotten_modseq,json=forgottenModseq,proto3" json:"forgotten_modseq,omitempty"` // notes of messages that were expunged up to this mod-sequence are gone: who knows the mailbox as it was before must compare all of it
 	Forgotten       uint32 `protobuf:"varint,13,opt,name=forgotten,proto3" json:"forgotten,omitempty"`                                    // how many such notes
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// version 7
+	SortOrder     uint32 `protobuf:"varint,40,opt,name=sort_order,json=sortOrder,proto3" json:"sort_order,omitempty"` // RFC 8621 §2
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Mailbox) Reset() {
 	*x = Mailbox{}
-	mi := &file_store_proto_msgTypes[76]
+	mi := &file_store_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6339,7 +6827,7 @@ func (x *Mailbox) String() string {
 func (*Mailbox) ProtoMessage() {}
 
 func (x *Mailbox) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[76]
+	mi := &file_store_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6352,7 +6840,7 @@ func (x *Mailbox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mailbox.ProtoReflect.Descriptor instead.
 func (*Mailbox) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{76}
+	return file_store_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Mailbox) GetId() uint64 {
@@ -6446,6 +6934,151 @@ func (x *Mailbox) GetForgotten() uint32 {
 	return 0
 }
 
+func (x *Mailbox) GetSortOrder() uint32 {
+	if x != nil {
+		return x.SortOrder
+	}
+	return 0
+}
+
+// Journal says how far the events of an account are, which are numbered from 1.
+type Journal struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Last          uint64                 `protobuf:"varint,1,opt,name=last,proto3" json:"last,omitempty"`
+	Emails        uint64                 `protobuf:"varint,2,opt,name=emails,proto3" json:"emails,omitempty"`                           // the last that is about a message
+	Threads       uint64                 `protobuf:"varint,3,opt,name=threads,proto3" json:"threads,omitempty"`                         // the last by which a message came or went
+	Delivery      uint64                 `protobuf:"varint,4,opt,name=delivery,proto3" json:"delivery,omitempty"`                       // the last by which a message came from outside the account
+	Forgotten     uint64                 `protobuf:"varint,5,opt,name=forgotten,proto3" json:"forgotten,omitempty"`                     // those up to this one are gone
+	OldestTick    uint64                 `protobuf:"varint,6,opt,name=oldest_tick,json=oldestTick,proto3" json:"oldest_tick,omitempty"` // of those that are kept
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Journal) Reset() {
+	*x = Journal{}
+	mi := &file_store_proto_msgTypes[83]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Journal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Journal) ProtoMessage() {}
+
+func (x *Journal) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[83]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Journal.ProtoReflect.Descriptor instead.
+func (*Journal) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{83}
+}
+
+func (x *Journal) GetLast() uint64 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
+func (x *Journal) GetEmails() uint64 {
+	if x != nil {
+		return x.Emails
+	}
+	return 0
+}
+
+func (x *Journal) GetThreads() uint64 {
+	if x != nil {
+		return x.Threads
+	}
+	return 0
+}
+
+func (x *Journal) GetDelivery() uint64 {
+	if x != nil {
+		return x.Delivery
+	}
+	return 0
+}
+
+func (x *Journal) GetForgotten() uint64 {
+	if x != nil {
+		return x.Forgotten
+	}
+	return 0
+}
+
+func (x *Journal) GetOldestTick() uint64 {
+	if x != nil {
+		return x.OldestTick
+	}
+	return 0
+}
+
+// ThreadLink leads from the key of an answer to its thread, as long as there are emails with that key.
+type ThreadLink struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Thread        uint64                 `protobuf:"fixed64,1,opt,name=thread,proto3" json:"thread,omitempty"`
+	Emails        uint32                 `protobuf:"varint,2,opt,name=emails,proto3" json:"emails,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ThreadLink) Reset() {
+	*x = ThreadLink{}
+	mi := &file_store_proto_msgTypes[84]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ThreadLink) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ThreadLink) ProtoMessage() {}
+
+func (x *ThreadLink) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[84]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ThreadLink.ProtoReflect.Descriptor instead.
+func (*ThreadLink) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{84}
+}
+
+func (x *ThreadLink) GetThread() uint64 {
+	if x != nil {
+		return x.Thread
+	}
+	return 0
+}
+
+func (x *ThreadLink) GetEmails() uint32 {
+	if x != nil {
+		return x.Emails
+	}
+	return 0
+}
+
 type Entry struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Email            uint64                 `protobuf:"varint,1,opt,name=email,proto3" json:"email,omitempty"`
@@ -6462,7 +7095,7 @@ type Entry struct {
 
 func (x *Entry) Reset() {
 	*x = Entry{}
-	mi := &file_store_proto_msgTypes[77]
+	mi := &file_store_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6474,7 +7107,7 @@ func (x *Entry) String() string {
 func (*Entry) ProtoMessage() {}
 
 func (x *Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[77]
+	mi := &file_store_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6487,7 +7120,7 @@ func (x *Entry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Entry.ProtoReflect.Descriptor instead.
 func (*Entry) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{77}
+	return file_store_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Entry) GetEmail() uint64 {
@@ -6562,7 +7195,7 @@ type Email struct {
 
 func (x *Email) Reset() {
 	*x = Email{}
-	mi := &file_store_proto_msgTypes[78]
+	mi := &file_store_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6574,7 +7207,7 @@ func (x *Email) String() string {
 func (*Email) ProtoMessage() {}
 
 func (x *Email) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[78]
+	mi := &file_store_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6587,7 +7220,7 @@ func (x *Email) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Email.ProtoReflect.Descriptor instead.
 func (*Email) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{78}
+	return file_store_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Email) GetBodyId() []byte {
@@ -6650,13 +7283,15 @@ type EmailRefs struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Refs          uint32                 `protobuf:"varint,1,opt,name=refs,proto3" json:"refs,omitempty"`
 	TombstoneTick uint64                 `protobuf:"varint,2,opt,name=tombstone_tick,json=tombstoneTick,proto3" json:"tombstone_tick,omitempty"`
+	Thread        uint64                 `protobuf:"fixed64,3,opt,name=thread,proto3" json:"thread,omitempty"`
+	Link          uint64                 `protobuf:"fixed64,4,opt,name=link,proto3" json:"link,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EmailRefs) Reset() {
 	*x = EmailRefs{}
-	mi := &file_store_proto_msgTypes[79]
+	mi := &file_store_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6668,7 +7303,7 @@ func (x *EmailRefs) String() string {
 func (*EmailRefs) ProtoMessage() {}
 
 func (x *EmailRefs) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[79]
+	mi := &file_store_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6681,7 +7316,7 @@ func (x *EmailRefs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EmailRefs.ProtoReflect.Descriptor instead.
 func (*EmailRefs) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{79}
+	return file_store_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *EmailRefs) GetRefs() uint32 {
@@ -6694,6 +7329,20 @@ func (x *EmailRefs) GetRefs() uint32 {
 func (x *EmailRefs) GetTombstoneTick() uint64 {
 	if x != nil {
 		return x.TombstoneTick
+	}
+	return 0
+}
+
+func (x *EmailRefs) GetThread() uint64 {
+	if x != nil {
+		return x.Thread
+	}
+	return 0
+}
+
+func (x *EmailRefs) GetLink() uint64 {
+	if x != nil {
+		return x.Link
 	}
 	return 0
 }
@@ -6713,7 +7362,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_store_proto_msgTypes[80]
+	mi := &file_store_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6725,7 +7374,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[80]
+	mi := &file_store_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6738,7 +7387,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{80}
+	return file_store_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Server) GetId() string {
@@ -6799,7 +7448,7 @@ type ServerList struct {
 
 func (x *ServerList) Reset() {
 	*x = ServerList{}
-	mi := &file_store_proto_msgTypes[81]
+	mi := &file_store_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6811,7 +7460,7 @@ func (x *ServerList) String() string {
 func (*ServerList) ProtoMessage() {}
 
 func (x *ServerList) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[81]
+	mi := &file_store_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6824,7 +7473,7 @@ func (x *ServerList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerList.ProtoReflect.Descriptor instead.
 func (*ServerList) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{81}
+	return file_store_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ServerList) GetServers() []*Server {
@@ -6845,7 +7494,7 @@ type Invite struct {
 
 func (x *Invite) Reset() {
 	*x = Invite{}
-	mi := &file_store_proto_msgTypes[82]
+	mi := &file_store_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6857,7 +7506,7 @@ func (x *Invite) String() string {
 func (*Invite) ProtoMessage() {}
 
 func (x *Invite) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[82]
+	mi := &file_store_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6870,7 +7519,7 @@ func (x *Invite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invite.ProtoReflect.Descriptor instead.
 func (*Invite) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{82}
+	return file_store_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Invite) GetSecretHash() []byte {
@@ -6906,7 +7555,7 @@ type LogPosition struct {
 
 func (x *LogPosition) Reset() {
 	*x = LogPosition{}
-	mi := &file_store_proto_msgTypes[83]
+	mi := &file_store_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6918,7 +7567,7 @@ func (x *LogPosition) String() string {
 func (*LogPosition) ProtoMessage() {}
 
 func (x *LogPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[83]
+	mi := &file_store_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6931,7 +7580,7 @@ func (x *LogPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPosition.ProtoReflect.Descriptor instead.
 func (*LogPosition) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{83}
+	return file_store_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *LogPosition) GetIndex() uint64 {
@@ -6973,7 +7622,7 @@ type ConfiguredServer struct {
 
 func (x *ConfiguredServer) Reset() {
 	*x = ConfiguredServer{}
-	mi := &file_store_proto_msgTypes[84]
+	mi := &file_store_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6985,7 +7634,7 @@ func (x *ConfiguredServer) String() string {
 func (*ConfiguredServer) ProtoMessage() {}
 
 func (x *ConfiguredServer) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[84]
+	mi := &file_store_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6998,7 +7647,7 @@ func (x *ConfiguredServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfiguredServer.ProtoReflect.Descriptor instead.
 func (*ConfiguredServer) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{84}
+	return file_store_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ConfiguredServer) GetId() string {
@@ -7042,13 +7691,15 @@ type ClusterRecord struct {
 	Furnished       uint64                 `protobuf:"varint,21,opt,name=furnished,proto3" json:"furnished,omitempty"` // version 5: FurnishAccounts looks at accounts up to the one, and has looked at those up to the other
 	MemoRevision    uint64                 `protobuf:"varint,22,opt,name=memo_revision,json=memoRevision,proto3" json:"memo_revision,omitempty"`
 	MemoCursor      []byte                 `protobuf:"bytes,23,opt,name=memo_cursor,json=memoCursor,proto3" json:"memo_cursor,omitempty"` // version 6: the last revision given out; where the look for expired memos goes on
+	ToThread        uint64                 `protobuf:"varint,40,opt,name=to_thread,json=toThread,proto3" json:"to_thread,omitempty"`
+	Threaded        uint64                 `protobuf:"varint,41,opt,name=threaded,proto3" json:"threaded,omitempty"` // version 7: ThreadEmails is for emails up to the one, and was done for those up to the other
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ClusterRecord) Reset() {
 	*x = ClusterRecord{}
-	mi := &file_store_proto_msgTypes[85]
+	mi := &file_store_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7060,7 +7711,7 @@ func (x *ClusterRecord) String() string {
 func (*ClusterRecord) ProtoMessage() {}
 
 func (x *ClusterRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[85]
+	mi := &file_store_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7073,7 +7724,7 @@ func (x *ClusterRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterRecord.ProtoReflect.Descriptor instead.
 func (*ClusterRecord) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{85}
+	return file_store_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *ClusterRecord) GetVersion() uint32 {
@@ -7202,6 +7853,20 @@ func (x *ClusterRecord) GetMemoCursor() []byte {
 	return nil
 }
 
+func (x *ClusterRecord) GetToThread() uint64 {
+	if x != nil {
+		return x.ToThread
+	}
+	return 0
+}
+
+func (x *ClusterRecord) GetThreaded() uint64 {
+	if x != nil {
+		return x.Threaded
+	}
+	return 0
+}
+
 // QueueRecall takes a message back for the account that sent it, if so many entries of the queue "in" still wait; memos change with it.
 type QueueRecall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -7215,7 +7880,7 @@ type QueueRecall struct {
 
 func (x *QueueRecall) Reset() {
 	*x = QueueRecall{}
-	mi := &file_store_proto_msgTypes[86]
+	mi := &file_store_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7227,7 +7892,7 @@ func (x *QueueRecall) String() string {
 func (*QueueRecall) ProtoMessage() {}
 
 func (x *QueueRecall) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[86]
+	mi := &file_store_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7240,7 +7905,7 @@ func (x *QueueRecall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRecall.ProtoReflect.Descriptor instead.
 func (*QueueRecall) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{86}
+	return file_store_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *QueueRecall) GetQueueId() string {
@@ -7283,7 +7948,7 @@ type QueueCounts struct {
 
 func (x *QueueCounts) Reset() {
 	*x = QueueCounts{}
-	mi := &file_store_proto_msgTypes[87]
+	mi := &file_store_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7295,7 +7960,7 @@ func (x *QueueCounts) String() string {
 func (*QueueCounts) ProtoMessage() {}
 
 func (x *QueueCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[87]
+	mi := &file_store_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7308,7 +7973,7 @@ func (x *QueueCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueCounts.ProtoReflect.Descriptor instead.
 func (*QueueCounts) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{87}
+	return file_store_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *QueueCounts) GetIn() uint64 {
@@ -7360,7 +8025,7 @@ type Rule struct {
 
 func (x *Rule) Reset() {
 	*x = Rule{}
-	mi := &file_store_proto_msgTypes[88]
+	mi := &file_store_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7372,7 +8037,7 @@ func (x *Rule) String() string {
 func (*Rule) ProtoMessage() {}
 
 func (x *Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[88]
+	mi := &file_store_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7385,7 +8050,7 @@ func (x *Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rule.ProtoReflect.Descriptor instead.
 func (*Rule) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{88}
+	return file_store_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Rule) GetId() string {
@@ -7489,7 +8154,7 @@ type DomainRoute struct {
 
 func (x *DomainRoute) Reset() {
 	*x = DomainRoute{}
-	mi := &file_store_proto_msgTypes[89]
+	mi := &file_store_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7501,7 +8166,7 @@ func (x *DomainRoute) String() string {
 func (*DomainRoute) ProtoMessage() {}
 
 func (x *DomainRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[89]
+	mi := &file_store_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7514,7 +8179,7 @@ func (x *DomainRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DomainRoute.ProtoReflect.Descriptor instead.
 func (*DomainRoute) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{89}
+	return file_store_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *DomainRoute) GetDomain() string {
@@ -7587,7 +8252,7 @@ type Resend struct {
 
 func (x *Resend) Reset() {
 	*x = Resend{}
-	mi := &file_store_proto_msgTypes[90]
+	mi := &file_store_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7599,7 +8264,7 @@ func (x *Resend) String() string {
 func (*Resend) ProtoMessage() {}
 
 func (x *Resend) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[90]
+	mi := &file_store_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7612,7 +8277,7 @@ func (x *Resend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resend.ProtoReflect.Descriptor instead.
 func (*Resend) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{90}
+	return file_store_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Resend) GetQueueId() string {
@@ -7673,7 +8338,7 @@ type TraceEvent struct {
 
 func (x *TraceEvent) Reset() {
 	*x = TraceEvent{}
-	mi := &file_store_proto_msgTypes[91]
+	mi := &file_store_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7685,7 +8350,7 @@ func (x *TraceEvent) String() string {
 func (*TraceEvent) ProtoMessage() {}
 
 func (x *TraceEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[91]
+	mi := &file_store_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7698,7 +8363,7 @@ func (x *TraceEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceEvent.ProtoReflect.Descriptor instead.
 func (*TraceEvent) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{91}
+	return file_store_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *TraceEvent) GetUnixMs() int64 {
@@ -7812,7 +8477,7 @@ type AuditEvent struct {
 
 func (x *AuditEvent) Reset() {
 	*x = AuditEvent{}
-	mi := &file_store_proto_msgTypes[92]
+	mi := &file_store_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7824,7 +8489,7 @@ func (x *AuditEvent) String() string {
 func (*AuditEvent) ProtoMessage() {}
 
 func (x *AuditEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[92]
+	mi := &file_store_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7837,7 +8502,7 @@ func (x *AuditEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEvent.ProtoReflect.Descriptor instead.
 func (*AuditEvent) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{92}
+	return file_store_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *AuditEvent) GetUnixMs() int64 {
@@ -7878,7 +8543,7 @@ type SweepHold struct {
 
 func (x *SweepHold) Reset() {
 	*x = SweepHold{}
-	mi := &file_store_proto_msgTypes[93]
+	mi := &file_store_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7890,7 +8555,7 @@ func (x *SweepHold) String() string {
 func (*SweepHold) ProtoMessage() {}
 
 func (x *SweepHold) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[93]
+	mi := &file_store_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7903,7 +8568,7 @@ func (x *SweepHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SweepHold.ProtoReflect.Descriptor instead.
 func (*SweepHold) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{93}
+	return file_store_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *SweepHold) GetId() []byte {
@@ -7933,7 +8598,7 @@ type Incarnation struct {
 
 func (x *Incarnation) Reset() {
 	*x = Incarnation{}
-	mi := &file_store_proto_msgTypes[94]
+	mi := &file_store_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7945,7 +8610,7 @@ func (x *Incarnation) String() string {
 func (*Incarnation) ProtoMessage() {}
 
 func (x *Incarnation) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[94]
+	mi := &file_store_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7958,7 +8623,7 @@ func (x *Incarnation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Incarnation.ProtoReflect.Descriptor instead.
 func (*Incarnation) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{94}
+	return file_store_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *Incarnation) GetLowest() uint64 {
@@ -8000,7 +8665,7 @@ var File_store_proto protoreflect.FileDescriptor
 
 const file_store_proto_rawDesc = "" +
 	"\n" +
-	"\vstore.proto\x12\x0fquorumail.store\"\xcc\x1b\n" +
+	"\vstore.proto\x12\x0fquorumail.store\"\x9e\x1d\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\rR\x05group\x12 \n" +
@@ -8071,7 +8736,11 @@ const file_store_proto_rawDesc = "" +
 	"\x10furnish_accounts\x18X \x01(\v2 .quorumail.store.FurnishAccountsH\x00R\x0ffurnishAccounts\x12G\n" +
 	"\x0eforget_imports\x18Z \x01(\v2\x1e.quorumail.store.ForgetImportsH\x00R\rforgetImports\x12J\n" +
 	"\x0fappend_messages\x18\\ \x01(\v2\x1f.quorumail.store.AppendMessagesH\x00R\x0eappendMessages\x12A\n" +
-	"\fchange_memos\x18` \x01(\v2\x1c.quorumail.store.ChangeMemosH\x00R\vchangeMemos\x12A\n" +
+	"\fchange_memos\x18` \x01(\v2\x1c.quorumail.store.ChangeMemosH\x00R\vchangeMemos\x12J\n" +
+	"\x0fchange_messages\x18h \x01(\v2\x1f.quorumail.store.ChangeMessagesH\x00R\x0echangeMessages\x12>\n" +
+	"\vput_mailbox\x18i \x01(\v2\x1b.quorumail.store.PutMailboxH\x00R\n" +
+	"putMailbox\x12D\n" +
+	"\rthread_emails\x18j \x01(\v2\x1d.quorumail.store.ThreadEmailsH\x00R\fthreadEmails\x12A\n" +
 	"\fqueue_recall\x18n \x01(\v2\x1c.quorumail.store.QueueRecallH\x00R\vqueueRecallB\x04\n" +
 	"\x02opJ\x04\b:\x10;R\x12retire_incarnation\"\xa0\x02\n" +
 	"\x06Result\x12\x12\n" +
@@ -8146,7 +8815,7 @@ const file_store_proto_rawDesc = "" +
 	"\vspecial_use\x18\x03 \x01(\tR\n" +
 	"specialUse\x12\x14\n" +
 	"\x05flags\x18\x04 \x01(\rR\x05flags\x12\x1a\n" +
-	"\bkeywords\x18\x05 \x03(\tR\bkeywords\"\xbe\x04\n" +
+	"\bkeywords\x18\x05 \x03(\tR\bkeywords\"\x9e\x05\n" +
 	"\n" +
 	"AddMessage\x12,\n" +
 	"\x04body\x18\x01 \x01(\v2\x18.quorumail.store.BodyRefR\x04body\x12\x18\n" +
@@ -8164,6 +8833,9 @@ const file_store_proto_rawDesc = "" +
 	"\n" +
 	"import_key\x18\v \x01(\fR\timportKey\x121\n" +
 	"\x05memos\x18\f \x03(\v2\x1b.quorumail.store.MemoChangeR\x05memos\x12\x1f\n" +
+	"\vthread_keys\x18( \x03(\x06R\n" +
+	"threadKeys\x12=\n" +
+	"\fif_unchanged\x18) \x01(\v2\x1a.quorumail.store.UnchangedR\vifUnchanged\x12\x1f\n" +
 	"\vuploaded_by\x18\r \x01(\x04R\n" +
 	"uploadedBy\x12\x17\n" +
 	"\ahold_ms\x182 \x01(\x04R\x06holdMs\"\\\n" +
@@ -8382,10 +9054,13 @@ const file_store_proto_rawDesc = "" +
 	"\vspecial_use\x18\x03 \x01(\tR\n" +
 	"specialUse\x12\x1c\n" +
 	"\tsubscribe\x18\x04 \x01(\bR\tsubscribe\"\x11\n" +
-	"\x0fFurnishAccounts\"C\n" +
+	"\x0fFurnishAccounts\"\xa1\x01\n" +
 	"\rDeleteMailbox\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x18\n" +
-	"\amailbox\x18\x02 \x01(\x04R\amailbox\"W\n" +
+	"\amailbox\x18\x02 \x01(\x04R\amailbox\x12\x1d\n" +
+	"\n" +
+	"only_empty\x18( \x01(\bR\tonlyEmpty\x12=\n" +
+	"\fif_unchanged\x18) \x01(\v2\x1a.quorumail.store.UnchangedR\vifUnchanged\"W\n" +
 	"\rRenameMailbox\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x18\n" +
 	"\amailbox\x18\x02 \x01(\x04R\amailbox\x12\x12\n" +
@@ -8395,7 +9070,48 @@ const file_store_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
 	"subscribed\x18\x03 \x01(\bR\n" +
-	"subscribed\"s\n" +
+	"subscribed\"o\n" +
+	"\tUnchanged\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x17\n" +
+	"\x04last\x18\x02 \x01(\x04H\x00R\x04last\x88\x01\x01\x12\x1b\n" +
+	"\x06emails\x18\x03 \x01(\x04H\x01R\x06emails\x88\x01\x01B\a\n" +
+	"\x05_lastB\t\n" +
+	"\a_emails\"\xb9\x02\n" +
+	"\x0eChangeMessages\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\x04R\aaccount\x121\n" +
+	"\x05flags\x18\x02 \x03(\v2\x1b.quorumail.store.StoreFlagsR\x05flags\x125\n" +
+	"\x06copies\x18\x03 \x03(\v2\x1d.quorumail.store.CopyMessagesR\x06copies\x125\n" +
+	"\bexpunged\x18\x04 \x03(\v2\x19.quorumail.store.MessagesR\bexpunged\x12-\n" +
+	"\x04kept\x18\x05 \x03(\v2\x19.quorumail.store.MessagesR\x04kept\x12=\n" +
+	"\fif_unchanged\x18\x06 \x01(\v2\x1a.quorumail.store.UnchangedR\vifUnchanged\"8\n" +
+	"\bMessages\x12\x18\n" +
+	"\amailbox\x18\x01 \x01(\x04R\amailbox\x12\x12\n" +
+	"\x04uids\x18\x02 \x01(\fR\x04uids\"\xbe\x02\n" +
+	"\n" +
+	"PutMailbox\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x18\n" +
+	"\amailbox\x18\x02 \x01(\x04R\amailbox\x12\x17\n" +
+	"\x04name\x18\x03 \x01(\tH\x00R\x04name\x88\x01\x01\x12$\n" +
+	"\vspecial_use\x18\x04 \x01(\tH\x01R\n" +
+	"specialUse\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"sort_order\x18\x05 \x01(\rH\x02R\tsortOrder\x88\x01\x01\x12#\n" +
+	"\n" +
+	"subscribed\x18\x06 \x01(\bH\x03R\n" +
+	"subscribed\x88\x01\x01\x12=\n" +
+	"\fif_unchanged\x18\a \x01(\v2\x1a.quorumail.store.UnchangedR\vifUnchangedB\a\n" +
+	"\x05_nameB\x0e\n" +
+	"\f_special_useB\r\n" +
+	"\v_sort_orderB\r\n" +
+	"\v_subscribed\"n\n" +
+	"\fThreadEmails\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x13\n" +
+	"\x05up_to\x18\x02 \x01(\x04R\x04upTo\x123\n" +
+	"\x06emails\x18\x03 \x03(\v2\x1b.quorumail.store.ThreadKeysR\x06emails\"6\n" +
+	"\n" +
+	"ThreadKeys\x12\x14\n" +
+	"\x05email\x18\x01 \x01(\x04R\x05email\x12\x12\n" +
+	"\x04keys\x18\x02 \x03(\x06R\x04keys\"s\n" +
 	"\fLockMaildrop\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x121\n" +
@@ -8532,7 +9248,7 @@ const file_store_proto_rawDesc = "" +
 	"\x06server\x18\x03 \x01(\tR\x06server\"9\n" +
 	"\x05Usage\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x1a\n" +
-	"\bmessages\x18\x02 \x01(\x03R\bmessages\"\x91\x03\n" +
+	"\bmessages\x18\x02 \x01(\x03R\bmessages\"\xb0\x03\n" +
 	"\aMailbox\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -8549,7 +9265,21 @@ const file_store_proto_rawDesc = "" +
 	"specialUse\x12&\n" +
 	"\x0fcreated_unix_ms\x18\v \x01(\x03R\rcreatedUnixMs\x12)\n" +
 	"\x10forgotten_modseq\x18\f \x01(\x04R\x0fforgottenModseq\x12\x1c\n" +
-	"\tforgotten\x18\r \x01(\rR\tforgotten\"\x8b\x02\n" +
+	"\tforgotten\x18\r \x01(\rR\tforgotten\x12\x1d\n" +
+	"\n" +
+	"sort_order\x18( \x01(\rR\tsortOrder\"\xaa\x01\n" +
+	"\aJournal\x12\x12\n" +
+	"\x04last\x18\x01 \x01(\x04R\x04last\x12\x16\n" +
+	"\x06emails\x18\x02 \x01(\x04R\x06emails\x12\x18\n" +
+	"\athreads\x18\x03 \x01(\x04R\athreads\x12\x1a\n" +
+	"\bdelivery\x18\x04 \x01(\x04R\bdelivery\x12\x1c\n" +
+	"\tforgotten\x18\x05 \x01(\x04R\tforgotten\x12\x1f\n" +
+	"\voldest_tick\x18\x06 \x01(\x04R\n" +
+	"oldestTick\"<\n" +
+	"\n" +
+	"ThreadLink\x12\x16\n" +
+	"\x06thread\x18\x01 \x01(\x06R\x06thread\x12\x16\n" +
+	"\x06emails\x18\x02 \x01(\rR\x06emails\"\x8b\x02\n" +
 	"\x05Entry\x12\x14\n" +
 	"\x05email\x18\x01 \x01(\x04R\x05email\x12\x16\n" +
 	"\x06modseq\x18\x02 \x01(\x04R\x06modseq\x12\x14\n" +
@@ -8568,10 +9298,12 @@ const file_store_proto_rawDesc = "" +
 	"\bqueue_id\x18\x06 \x01(\tR\aqueueId\x12(\n" +
 	"\x10received_unix_ms\x18\a \x01(\x03R\x0ereceivedUnixMs\x12#\n" +
 	"\renvelope_from\x18\b \x01(\tR\fenvelopeFromJ\x04\b\t\x10\n" +
-	"R\x05index\"F\n" +
+	"R\x05index\"r\n" +
 	"\tEmailRefs\x12\x12\n" +
 	"\x04refs\x18\x01 \x01(\rR\x04refs\x12%\n" +
-	"\x0etombstone_tick\x18\x02 \x01(\x04R\rtombstoneTick\"\xd8\x01\n" +
+	"\x0etombstone_tick\x18\x02 \x01(\x04R\rtombstoneTick\x12\x16\n" +
+	"\x06thread\x18\x03 \x01(\x06R\x06thread\x12\x12\n" +
+	"\x04link\x18\x04 \x01(\x06R\x04link\"\xd8\x01\n" +
 	"\x06Server\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -8597,7 +9329,7 @@ const file_store_proto_rawDesc = "" +
 	"\x10ConfiguredServer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
-	"\x05voter\x18\x03 \x01(\bR\x05voter\"\xfa\x04\n" +
+	"\x05voter\x18\x03 \x01(\bR\x05voter\"\xb3\x05\n" +
 	"\rClusterRecord\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x19\n" +
@@ -8622,7 +9354,9 @@ const file_store_proto_rawDesc = "" +
 	"\tfurnished\x18\x15 \x01(\x04R\tfurnished\x12#\n" +
 	"\rmemo_revision\x18\x16 \x01(\x04R\fmemoRevision\x12\x1f\n" +
 	"\vmemo_cursor\x18\x17 \x01(\fR\n" +
-	"memoCursor\"\x8f\x01\n" +
+	"memoCursor\x12\x1b\n" +
+	"\tto_thread\x18( \x01(\x04R\btoThread\x12\x1a\n" +
+	"\bthreaded\x18) \x01(\x04R\bthreaded\"\x8f\x01\n" +
 	"\vQueueRecall\x12\x19\n" +
 	"\bqueue_id\x18\x01 \x01(\tR\aqueueId\x12\x18\n" +
 	"\aaccount\x18\x02 \x01(\x04R\aaccount\x12\x18\n" +
@@ -8712,7 +9446,7 @@ func file_store_proto_rawDescGZIP() []byte {
 	return file_store_proto_rawDescData
 }
 
-var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 95)
+var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 103)
 var file_store_proto_goTypes = []any{
 	(*Command)(nil),          // 0: quorumail.store.Command
 	(*Result)(nil),           // 1: quorumail.store.Result
@@ -8756,165 +9490,185 @@ var file_store_proto_goTypes = []any{
 	(*DeleteMailbox)(nil),    // 39: quorumail.store.DeleteMailbox
 	(*RenameMailbox)(nil),    // 40: quorumail.store.RenameMailbox
 	(*SetSubscribed)(nil),    // 41: quorumail.store.SetSubscribed
-	(*LockMaildrop)(nil),     // 42: quorumail.store.LockMaildrop
-	(*UnlockMaildrop)(nil),   // 43: quorumail.store.UnlockMaildrop
-	(*SetRights)(nil),        // 44: quorumail.store.SetRights
-	(*SetMetadata)(nil),      // 45: quorumail.store.SetMetadata
-	(*Annotation)(nil),       // 46: quorumail.store.Annotation
-	(*PutDomain)(nil),        // 47: quorumail.store.PutDomain
-	(*RemoveDomain)(nil),     // 48: quorumail.store.RemoveDomain
-	(*PutAccount)(nil),       // 49: quorumail.store.PutAccount
-	(*RemoveAccount)(nil),    // 50: quorumail.store.RemoveAccount
-	(*PutCredential)(nil),    // 51: quorumail.store.PutCredential
-	(*RemoveCredential)(nil), // 52: quorumail.store.RemoveCredential
-	(*PutAlias)(nil),         // 53: quorumail.store.PutAlias
-	(*RemoveAlias)(nil),      // 54: quorumail.store.RemoveAlias
-	(*PutSetting)(nil),       // 55: quorumail.store.PutSetting
-	(*RegisterServer)(nil),   // 56: quorumail.store.RegisterServer
-	(*RemoveServer)(nil),     // 57: quorumail.store.RemoveServer
-	(*PutInvite)(nil),        // 58: quorumail.store.PutInvite
-	(*ConsumeInvite)(nil),    // 59: quorumail.store.ConsumeInvite
-	(*Have)(nil),             // 60: quorumail.store.Have
-	(*Lost)(nil),             // 61: quorumail.store.Lost
-	(*Reconfigure)(nil),      // 62: quorumail.store.Reconfigure
-	(*AdvanceEpoch)(nil),     // 63: quorumail.store.AdvanceEpoch
-	(*Tick)(nil),             // 64: quorumail.store.Tick
-	(*Sweep)(nil),            // 65: quorumail.store.Sweep
-	(*HoldSweeps)(nil),       // 66: quorumail.store.HoldSweeps
-	(*PutSecret)(nil),        // 67: quorumail.store.PutSecret
-	(*RaiseVersion)(nil),     // 68: quorumail.store.RaiseVersion
-	(*Domain)(nil),           // 69: quorumail.store.Domain
-	(*Account)(nil),          // 70: quorumail.store.Account
-	(*MailboxRights)(nil),    // 71: quorumail.store.MailboxRights
-	(*Credential)(nil),       // 72: quorumail.store.Credential
-	(*Alias)(nil),            // 73: quorumail.store.Alias
-	(*MaildropLock)(nil),     // 74: quorumail.store.MaildropLock
-	(*Usage)(nil),            // 75: quorumail.store.Usage
-	(*Mailbox)(nil),          // 76: quorumail.store.Mailbox
-	(*Entry)(nil),            // 77: quorumail.store.Entry
-	(*Email)(nil),            // 78: quorumail.store.Email
-	(*EmailRefs)(nil),        // 79: quorumail.store.EmailRefs
-	(*Server)(nil),           // 80: quorumail.store.Server
-	(*ServerList)(nil),       // 81: quorumail.store.ServerList
-	(*Invite)(nil),           // 82: quorumail.store.Invite
-	(*LogPosition)(nil),      // 83: quorumail.store.LogPosition
-	(*ConfiguredServer)(nil), // 84: quorumail.store.ConfiguredServer
-	(*ClusterRecord)(nil),    // 85: quorumail.store.ClusterRecord
-	(*QueueRecall)(nil),      // 86: quorumail.store.QueueRecall
-	(*QueueCounts)(nil),      // 87: quorumail.store.QueueCounts
-	(*Rule)(nil),             // 88: quorumail.store.Rule
-	(*DomainRoute)(nil),      // 89: quorumail.store.DomainRoute
-	(*Resend)(nil),           // 90: quorumail.store.Resend
-	(*TraceEvent)(nil),       // 91: quorumail.store.TraceEvent
-	(*AuditEvent)(nil),       // 92: quorumail.store.AuditEvent
-	(*SweepHold)(nil),        // 93: quorumail.store.SweepHold
-	(*Incarnation)(nil),      // 94: quorumail.store.Incarnation
+	(*Unchanged)(nil),        // 42: quorumail.store.Unchanged
+	(*ChangeMessages)(nil),   // 43: quorumail.store.ChangeMessages
+	(*Messages)(nil),         // 44: quorumail.store.Messages
+	(*PutMailbox)(nil),       // 45: quorumail.store.PutMailbox
+	(*ThreadEmails)(nil),     // 46: quorumail.store.ThreadEmails
+	(*ThreadKeys)(nil),       // 47: quorumail.store.ThreadKeys
+	(*LockMaildrop)(nil),     // 48: quorumail.store.LockMaildrop
+	(*UnlockMaildrop)(nil),   // 49: quorumail.store.UnlockMaildrop
+	(*SetRights)(nil),        // 50: quorumail.store.SetRights
+	(*SetMetadata)(nil),      // 51: quorumail.store.SetMetadata
+	(*Annotation)(nil),       // 52: quorumail.store.Annotation
+	(*PutDomain)(nil),        // 53: quorumail.store.PutDomain
+	(*RemoveDomain)(nil),     // 54: quorumail.store.RemoveDomain
+	(*PutAccount)(nil),       // 55: quorumail.store.PutAccount
+	(*RemoveAccount)(nil),    // 56: quorumail.store.RemoveAccount
+	(*PutCredential)(nil),    // 57: quorumail.store.PutCredential
+	(*RemoveCredential)(nil), // 58: quorumail.store.RemoveCredential
+	(*PutAlias)(nil),         // 59: quorumail.store.PutAlias
+	(*RemoveAlias)(nil),      // 60: quorumail.store.RemoveAlias
+	(*PutSetting)(nil),       // 61: quorumail.store.PutSetting
+	(*RegisterServer)(nil),   // 62: quorumail.store.RegisterServer
+	(*RemoveServer)(nil),     // 63: quorumail.store.RemoveServer
+	(*PutInvite)(nil),        // 64: quorumail.store.PutInvite
+	(*ConsumeInvite)(nil),    // 65: quorumail.store.ConsumeInvite
+	(*Have)(nil),             // 66: quorumail.store.Have
+	(*Lost)(nil),             // 67: quorumail.store.Lost
+	(*Reconfigure)(nil),      // 68: quorumail.store.Reconfigure
+	(*AdvanceEpoch)(nil),     // 69: quorumail.store.AdvanceEpoch
+	(*Tick)(nil),             // 70: quorumail.store.Tick
+	(*Sweep)(nil),            // 71: quorumail.store.Sweep
+	(*HoldSweeps)(nil),       // 72: quorumail.store.HoldSweeps
+	(*PutSecret)(nil),        // 73: quorumail.store.PutSecret
+	(*RaiseVersion)(nil),     // 74: quorumail.store.RaiseVersion
+	(*Domain)(nil),           // 75: quorumail.store.Domain
+	(*Account)(nil),          // 76: quorumail.store.Account
+	(*MailboxRights)(nil),    // 77: quorumail.store.MailboxRights
+	(*Credential)(nil),       // 78: quorumail.store.Credential
+	(*Alias)(nil),            // 79: quorumail.store.Alias
+	(*MaildropLock)(nil),     // 80: quorumail.store.MaildropLock
+	(*Usage)(nil),            // 81: quorumail.store.Usage
+	(*Mailbox)(nil),          // 82: quorumail.store.Mailbox
+	(*Journal)(nil),          // 83: quorumail.store.Journal
+	(*ThreadLink)(nil),       // 84: quorumail.store.ThreadLink
+	(*Entry)(nil),            // 85: quorumail.store.Entry
+	(*Email)(nil),            // 86: quorumail.store.Email
+	(*EmailRefs)(nil),        // 87: quorumail.store.EmailRefs
+	(*Server)(nil),           // 88: quorumail.store.Server
+	(*ServerList)(nil),       // 89: quorumail.store.ServerList
+	(*Invite)(nil),           // 90: quorumail.store.Invite
+	(*LogPosition)(nil),      // 91: quorumail.store.LogPosition
+	(*ConfiguredServer)(nil), // 92: quorumail.store.ConfiguredServer
+	(*ClusterRecord)(nil),    // 93: quorumail.store.ClusterRecord
+	(*QueueRecall)(nil),      // 94: quorumail.store.QueueRecall
+	(*QueueCounts)(nil),      // 95: quorumail.store.QueueCounts
+	(*Rule)(nil),             // 96: quorumail.store.Rule
+	(*DomainRoute)(nil),      // 97: quorumail.store.DomainRoute
+	(*Resend)(nil),           // 98: quorumail.store.Resend
+	(*TraceEvent)(nil),       // 99: quorumail.store.TraceEvent
+	(*AuditEvent)(nil),       // 100: quorumail.store.AuditEvent
+	(*SweepHold)(nil),        // 101: quorumail.store.SweepHold
+	(*Incarnation)(nil),      // 102: quorumail.store.Incarnation
 }
 var file_store_proto_depIdxs = []int32{
-	9,  // 0: quorumail.store.Command.add_message:type_name -> quorumail.store.AddMessage
-	34, // 1: quorumail.store.Command.store_flags:type_name -> quorumail.store.StoreFlags
-	35, // 2: quorumail.store.Command.expunge:type_name -> quorumail.store.Expunge
-	36, // 3: quorumail.store.Command.copy_messages:type_name -> quorumail.store.CopyMessages
-	37, // 4: quorumail.store.Command.create_mailbox:type_name -> quorumail.store.CreateMailbox
-	39, // 5: quorumail.store.Command.delete_mailbox:type_name -> quorumail.store.DeleteMailbox
-	40, // 6: quorumail.store.Command.rename_mailbox:type_name -> quorumail.store.RenameMailbox
-	41, // 7: quorumail.store.Command.set_subscribed:type_name -> quorumail.store.SetSubscribed
-	47, // 8: quorumail.store.Command.put_domain:type_name -> quorumail.store.PutDomain
-	48, // 9: quorumail.store.Command.remove_domain:type_name -> quorumail.store.RemoveDomain
-	49, // 10: quorumail.store.Command.put_account:type_name -> quorumail.store.PutAccount
-	50, // 11: quorumail.store.Command.remove_account:type_name -> quorumail.store.RemoveAccount
-	51, // 12: quorumail.store.Command.put_credential:type_name -> quorumail.store.PutCredential
-	52, // 13: quorumail.store.Command.remove_credential:type_name -> quorumail.store.RemoveCredential
-	53, // 14: quorumail.store.Command.put_alias:type_name -> quorumail.store.PutAlias
-	54, // 15: quorumail.store.Command.remove_alias:type_name -> quorumail.store.RemoveAlias
-	55, // 16: quorumail.store.Command.put_setting:type_name -> quorumail.store.PutSetting
-	56, // 17: quorumail.store.Command.register_server:type_name -> quorumail.store.RegisterServer
-	58, // 18: quorumail.store.Command.put_invite:type_name -> quorumail.store.PutInvite
-	59, // 19: quorumail.store.Command.consume_invite:type_name -> quorumail.store.ConsumeInvite
-	60, // 20: quorumail.store.Command.have:type_name -> quorumail.store.Have
-	61, // 21: quorumail.store.Command.lost:type_name -> quorumail.store.Lost
-	62, // 22: quorumail.store.Command.reconfigure:type_name -> quorumail.store.Reconfigure
-	63, // 23: quorumail.store.Command.advance_epoch:type_name -> quorumail.store.AdvanceEpoch
-	64, // 24: quorumail.store.Command.tick:type_name -> quorumail.store.Tick
-	65, // 25: quorumail.store.Command.sweep:type_name -> quorumail.store.Sweep
-	67, // 26: quorumail.store.Command.put_secret:type_name -> quorumail.store.PutSecret
-	68, // 27: quorumail.store.Command.raise_version:type_name -> quorumail.store.RaiseVersion
-	57, // 28: quorumail.store.Command.remove_server:type_name -> quorumail.store.RemoveServer
-	66, // 29: quorumail.store.Command.hold_sweeps:type_name -> quorumail.store.HoldSweeps
-	21, // 30: quorumail.store.Command.queue_attempt:type_name -> quorumail.store.QueueAttempt
-	22, // 31: quorumail.store.Command.queue_outcomes:type_name -> quorumail.store.QueueOutcomes
-	24, // 32: quorumail.store.Command.queue_route:type_name -> quorumail.store.QueueRoute
-	25, // 33: quorumail.store.Command.queue_place:type_name -> quorumail.store.QueuePlace
-	26, // 34: quorumail.store.Command.queue_admin:type_name -> quorumail.store.QueueAdmin
-	27, // 35: quorumail.store.Command.queue_hand_over:type_name -> quorumail.store.QueueHandOver
-	28, // 36: quorumail.store.Command.put_rule:type_name -> quorumail.store.PutRule
-	29, // 37: quorumail.store.Command.remove_rule:type_name -> quorumail.store.RemoveRule
-	30, // 38: quorumail.store.Command.put_route:type_name -> quorumail.store.PutRoute
-	31, // 39: quorumail.store.Command.remove_route:type_name -> quorumail.store.RemoveRoute
-	32, // 40: quorumail.store.Command.remove_secret:type_name -> quorumail.store.RemoveSecret
-	42, // 41: quorumail.store.Command.lock_maildrop:type_name -> quorumail.store.LockMaildrop
-	43, // 42: quorumail.store.Command.unlock_maildrop:type_name -> quorumail.store.UnlockMaildrop
-	44, // 43: quorumail.store.Command.set_rights:type_name -> quorumail.store.SetRights
-	45, // 44: quorumail.store.Command.set_metadata:type_name -> quorumail.store.SetMetadata
-	38, // 45: quorumail.store.Command.furnish_accounts:type_name -> quorumail.store.FurnishAccounts
-	33, // 46: quorumail.store.Command.forget_imports:type_name -> quorumail.store.ForgetImports
-	13, // 47: quorumail.store.Command.append_messages:type_name -> quorumail.store.AppendMessages
-	10, // 48: quorumail.store.Command.change_memos:type_name -> quorumail.store.ChangeMemos
-	86, // 49: quorumail.store.Command.queue_recall:type_name -> quorumail.store.QueueRecall
-	2,  // 50: quorumail.store.Result.placed:type_name -> quorumail.store.PlacedMessage
-	4,  // 51: quorumail.store.BodyRef.quorum:type_name -> quorumail.store.Ack
-	6,  // 52: quorumail.store.Target.ruling:type_name -> quorumail.store.Ruling
-	11, // 53: quorumail.store.Ruling.memos:type_name -> quorumail.store.MemoChange
-	7,  // 54: quorumail.store.Ruling.copies:type_name -> quorumail.store.RuledCopy
-	3,  // 55: quorumail.store.RuledCopy.body:type_name -> quorumail.store.BodyRef
-	8,  // 56: quorumail.store.RuledCopy.filings:type_name -> quorumail.store.Filing
-	17, // 57: quorumail.store.RuledCopy.entries:type_name -> quorumail.store.QueueEntry
-	11, // 58: quorumail.store.RuledCopy.once:type_name -> quorumail.store.MemoChange
-	3,  // 59: quorumail.store.AddMessage.body:type_name -> quorumail.store.BodyRef
-	5,  // 60: quorumail.store.AddMessage.targets:type_name -> quorumail.store.Target
-	17, // 61: quorumail.store.AddMessage.queued:type_name -> quorumail.store.QueueEntry
-	15, // 62: quorumail.store.AddMessage.envelope:type_name -> quorumail.store.Envelope
-	16, // 63: quorumail.store.AddMessage.origin:type_name -> quorumail.store.Origin
-	20, // 64: quorumail.store.AddMessage.ends:type_name -> quorumail.store.QueueEnd
-	11, // 65: quorumail.store.AddMessage.memos:type_name -> quorumail.store.MemoChange
-	11, // 66: quorumail.store.ChangeMemos.changes:type_name -> quorumail.store.MemoChange
-	9,  // 67: quorumail.store.AppendMessages.messages:type_name -> quorumail.store.AddMessage
-	14, // 68: quorumail.store.AppendMessages.replaced:type_name -> quorumail.store.Replaced
-	15, // 69: quorumail.store.QueueMessage.envelope:type_name -> quorumail.store.Envelope
-	19, // 70: quorumail.store.QueueEnd.ref:type_name -> quorumail.store.QueueRef
-	19, // 71: quorumail.store.QueueAttempt.refs:type_name -> quorumail.store.QueueRef
-	23, // 72: quorumail.store.QueueOutcomes.outcomes:type_name -> quorumail.store.QueueOutcome
-	19, // 73: quorumail.store.QueueOutcome.ref:type_name -> quorumail.store.QueueRef
-	19, // 74: quorumail.store.QueueRoute.ref:type_name -> quorumail.store.QueueRef
-	5,  // 75: quorumail.store.QueueRoute.targets:type_name -> quorumail.store.Target
-	17, // 76: quorumail.store.QueueRoute.entries:type_name -> quorumail.store.QueueEntry
-	19, // 77: quorumail.store.QueuePlace.refs:type_name -> quorumail.store.QueueRef
-	6,  // 78: quorumail.store.QueuePlace.ruling:type_name -> quorumail.store.Ruling
-	19, // 79: quorumail.store.QueueAdmin.refs:type_name -> quorumail.store.QueueRef
-	19, // 80: quorumail.store.QueueHandOver.refs:type_name -> quorumail.store.QueueRef
-	88, // 81: quorumail.store.PutRule.rule:type_name -> quorumail.store.Rule
-	89, // 82: quorumail.store.PutRoute.route:type_name -> quorumail.store.DomainRoute
-	74, // 83: quorumail.store.LockMaildrop.dead:type_name -> quorumail.store.MaildropLock
-	46, // 84: quorumail.store.SetMetadata.annotations:type_name -> quorumail.store.Annotation
-	69, // 85: quorumail.store.PutDomain.domain:type_name -> quorumail.store.Domain
-	70, // 86: quorumail.store.PutAccount.account:type_name -> quorumail.store.Account
-	72, // 87: quorumail.store.PutAccount.credentials:type_name -> quorumail.store.Credential
-	72, // 88: quorumail.store.PutCredential.credential:type_name -> quorumail.store.Credential
-	73, // 89: quorumail.store.PutAlias.alias:type_name -> quorumail.store.Alias
-	80, // 90: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
-	80, // 91: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
-	80, // 92: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
-	84, // 93: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
-	93, // 94: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
-	87, // 95: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
-	11, // 96: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
-	16, // 97: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
-	2,  // 98: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
-	99, // [99:99] is the sub-list for method output_type
-	99, // [99:99] is the sub-list for method input_type
-	99, // [99:99] is the sub-list for extension type_name
-	99, // [99:99] is the sub-list for extension extendee
-	0,  // [0:99] is the sub-list for field type_name
+	9,   // 0: quorumail.store.Command.add_message:type_name -> quorumail.store.AddMessage
+	34,  // 1: quorumail.store.Command.store_flags:type_name -> quorumail.store.StoreFlags
+	35,  // 2: quorumail.store.Command.expunge:type_name -> quorumail.store.Expunge
+	36,  // 3: quorumail.store.Command.copy_messages:type_name -> quorumail.store.CopyMessages
+	37,  // 4: quorumail.store.Command.create_mailbox:type_name -> quorumail.store.CreateMailbox
+	39,  // 5: quorumail.store.Command.delete_mailbox:type_name -> quorumail.store.DeleteMailbox
+	40,  // 6: quorumail.store.Command.rename_mailbox:type_name -> quorumail.store.RenameMailbox
+	41,  // 7: quorumail.store.Command.set_subscribed:type_name -> quorumail.store.SetSubscribed
+	53,  // 8: quorumail.store.Command.put_domain:type_name -> quorumail.store.PutDomain
+	54,  // 9: quorumail.store.Command.remove_domain:type_name -> quorumail.store.RemoveDomain
+	55,  // 10: quorumail.store.Command.put_account:type_name -> quorumail.store.PutAccount
+	56,  // 11: quorumail.store.Command.remove_account:type_name -> quorumail.store.RemoveAccount
+	57,  // 12: quorumail.store.Command.put_credential:type_name -> quorumail.store.PutCredential
+	58,  // 13: quorumail.store.Command.remove_credential:type_name -> quorumail.store.RemoveCredential
+	59,  // 14: quorumail.store.Command.put_alias:type_name -> quorumail.store.PutAlias
+	60,  // 15: quorumail.store.Command.remove_alias:type_name -> quorumail.store.RemoveAlias
+	61,  // 16: quorumail.store.Command.put_setting:type_name -> quorumail.store.PutSetting
+	62,  // 17: quorumail.store.Command.register_server:type_name -> quorumail.store.RegisterServer
+	64,  // 18: quorumail.store.Command.put_invite:type_name -> quorumail.store.PutInvite
+	65,  // 19: quorumail.store.Command.consume_invite:type_name -> quorumail.store.ConsumeInvite
+	66,  // 20: quorumail.store.Command.have:type_name -> quorumail.store.Have
+	67,  // 21: quorumail.store.Command.lost:type_name -> quorumail.store.Lost
+	68,  // 22: quorumail.store.Command.reconfigure:type_name -> quorumail.store.Reconfigure
+	69,  // 23: quorumail.store.Command.advance_epoch:type_name -> quorumail.store.AdvanceEpoch
+	70,  // 24: quorumail.store.Command.tick:type_name -> quorumail.store.Tick
+	71,  // 25: quorumail.store.Command.sweep:type_name -> quorumail.store.Sweep
+	73,  // 26: quorumail.store.Command.put_secret:type_name -> quorumail.store.PutSecret
+	74,  // 27: quorumail.store.Command.raise_version:type_name -> quorumail.store.RaiseVersion
+	63,  // 28: quorumail.store.Command.remove_server:type_name -> quorumail.store.RemoveServer
+	72,  // 29: quorumail.store.Command.hold_sweeps:type_name -> quorumail.store.HoldSweeps
+	21,  // 30: quorumail.store.Command.queue_attempt:type_name -> quorumail.store.QueueAttempt
+	22,  // 31: quorumail.store.Command.queue_outcomes:type_name -> quorumail.store.QueueOutcomes
+	24,  // 32: quorumail.store.Command.queue_route:type_name -> quorumail.store.QueueRoute
+	25,  // 33: quorumail.store.Command.queue_place:type_name -> quorumail.store.QueuePlace
+	26,  // 34: quorumail.store.Command.queue_admin:type_name -> quorumail.store.QueueAdmin
+	27,  // 35: quorumail.store.Command.queue_hand_over:type_name -> quorumail.store.QueueHandOver
+	28,  // 36: quorumail.store.Command.put_rule:type_name -> quorumail.store.PutRule
+	29,  // 37: quorumail.store.Command.remove_rule:type_name -> quorumail.store.RemoveRule
+	30,  // 38: quorumail.store.Command.put_route:type_name -> quorumail.store.PutRoute
+	31,  // 39: quorumail.store.Command.remove_route:type_name -> quorumail.store.RemoveRoute
+	32,  // 40: quorumail.store.Command.remove_secret:type_name -> quorumail.store.RemoveSecret
+	48,  // 41: quorumail.store.Command.lock_maildrop:type_name -> quorumail.store.LockMaildrop
+	49,  // 42: quorumail.store.Command.unlock_maildrop:type_name -> quorumail.store.UnlockMaildrop
+	50,  // 43: quorumail.store.Command.set_rights:type_name -> quorumail.store.SetRights
+	51,  // 44: quorumail.store.Command.set_metadata:type_name -> quorumail.store.SetMetadata
+	38,  // 45: quorumail.store.Command.furnish_accounts:type_name -> quorumail.store.FurnishAccounts
+	33,  // 46: quorumail.store.Command.forget_imports:type_name -> quorumail.store.ForgetImports
+	13,  // 47: quorumail.store.Command.append_messages:type_name -> quorumail.store.AppendMessages
+	10,  // 48: quorumail.store.Command.change_memos:type_name -> quorumail.store.ChangeMemos
+	43,  // 49: quorumail.store.Command.change_messages:type_name -> quorumail.store.ChangeMessages
+	45,  // 50: quorumail.store.Command.put_mailbox:type_name -> quorumail.store.PutMailbox
+	46,  // 51: quorumail.store.Command.thread_emails:type_name -> quorumail.store.ThreadEmails
+	94,  // 52: quorumail.store.Command.queue_recall:type_name -> quorumail.store.QueueRecall
+	2,   // 53: quorumail.store.Result.placed:type_name -> quorumail.store.PlacedMessage
+	4,   // 54: quorumail.store.BodyRef.quorum:type_name -> quorumail.store.Ack
+	6,   // 55: quorumail.store.Target.ruling:type_name -> quorumail.store.Ruling
+	11,  // 56: quorumail.store.Ruling.memos:type_name -> quorumail.store.MemoChange
+	7,   // 57: quorumail.store.Ruling.copies:type_name -> quorumail.store.RuledCopy
+	3,   // 58: quorumail.store.RuledCopy.body:type_name -> quorumail.store.BodyRef
+	8,   // 59: quorumail.store.RuledCopy.filings:type_name -> quorumail.store.Filing
+	17,  // 60: quorumail.store.RuledCopy.entries:type_name -> quorumail.store.QueueEntry
+	11,  // 61: quorumail.store.RuledCopy.once:type_name -> quorumail.store.MemoChange
+	3,   // 62: quorumail.store.AddMessage.body:type_name -> quorumail.store.BodyRef
+	5,   // 63: quorumail.store.AddMessage.targets:type_name -> quorumail.store.Target
+	17,  // 64: quorumail.store.AddMessage.queued:type_name -> quorumail.store.QueueEntry
+	15,  // 65: quorumail.store.AddMessage.envelope:type_name -> quorumail.store.Envelope
+	16,  // 66: quorumail.store.AddMessage.origin:type_name -> quorumail.store.Origin
+	20,  // 67: quorumail.store.AddMessage.ends:type_name -> quorumail.store.QueueEnd
+	11,  // 68: quorumail.store.AddMessage.memos:type_name -> quorumail.store.MemoChange
+	42,  // 69: quorumail.store.AddMessage.if_unchanged:type_name -> quorumail.store.Unchanged
+	11,  // 70: quorumail.store.ChangeMemos.changes:type_name -> quorumail.store.MemoChange
+	9,   // 71: quorumail.store.AppendMessages.messages:type_name -> quorumail.store.AddMessage
+	14,  // 72: quorumail.store.AppendMessages.replaced:type_name -> quorumail.store.Replaced
+	15,  // 73: quorumail.store.QueueMessage.envelope:type_name -> quorumail.store.Envelope
+	19,  // 74: quorumail.store.QueueEnd.ref:type_name -> quorumail.store.QueueRef
+	19,  // 75: quorumail.store.QueueAttempt.refs:type_name -> quorumail.store.QueueRef
+	23,  // 76: quorumail.store.QueueOutcomes.outcomes:type_name -> quorumail.store.QueueOutcome
+	19,  // 77: quorumail.store.QueueOutcome.ref:type_name -> quorumail.store.QueueRef
+	19,  // 78: quorumail.store.QueueRoute.ref:type_name -> quorumail.store.QueueRef
+	5,   // 79: quorumail.store.QueueRoute.targets:type_name -> quorumail.store.Target
+	17,  // 80: quorumail.store.QueueRoute.entries:type_name -> quorumail.store.QueueEntry
+	19,  // 81: quorumail.store.QueuePlace.refs:type_name -> quorumail.store.QueueRef
+	6,   // 82: quorumail.store.QueuePlace.ruling:type_name -> quorumail.store.Ruling
+	19,  // 83: quorumail.store.QueueAdmin.refs:type_name -> quorumail.store.QueueRef
+	19,  // 84: quorumail.store.QueueHandOver.refs:type_name -> quorumail.store.QueueRef
+	96,  // 85: quorumail.store.PutRule.rule:type_name -> quorumail.store.Rule
+	97,  // 86: quorumail.store.PutRoute.route:type_name -> quorumail.store.DomainRoute
+	42,  // 87: quorumail.store.DeleteMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
+	34,  // 88: quorumail.store.ChangeMessages.flags:type_name -> quorumail.store.StoreFlags
+	36,  // 89: quorumail.store.ChangeMessages.copies:type_name -> quorumail.store.CopyMessages
+	44,  // 90: quorumail.store.ChangeMessages.expunged:type_name -> quorumail.store.Messages
+	44,  // 91: quorumail.store.ChangeMessages.kept:type_name -> quorumail.store.Messages
+	42,  // 92: quorumail.store.ChangeMessages.if_unchanged:type_name -> quorumail.store.Unchanged
+	42,  // 93: quorumail.store.PutMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
+	47,  // 94: quorumail.store.ThreadEmails.emails:type_name -> quorumail.store.ThreadKeys
+	80,  // 95: quorumail.store.LockMaildrop.dead:type_name -> quorumail.store.MaildropLock
+	52,  // 96: quorumail.store.SetMetadata.annotations:type_name -> quorumail.store.Annotation
+	75,  // 97: quorumail.store.PutDomain.domain:type_name -> quorumail.store.Domain
+	76,  // 98: quorumail.store.PutAccount.account:type_name -> quorumail.store.Account
+	78,  // 99: quorumail.store.PutAccount.credentials:type_name -> quorumail.store.Credential
+	78,  // 100: quorumail.store.PutCredential.credential:type_name -> quorumail.store.Credential
+	79,  // 101: quorumail.store.PutAlias.alias:type_name -> quorumail.store.Alias
+	88,  // 102: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
+	88,  // 103: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
+	88,  // 104: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
+	92,  // 105: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
+	101, // 106: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
+	95,  // 107: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
+	11,  // 108: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
+	16,  // 109: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
+	2,   // 110: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
+	111, // [111:111] is the sub-list for method output_type
+	111, // [111:111] is the sub-list for method input_type
+	111, // [111:111] is the sub-list for extension type_name
+	111, // [111:111] is the sub-list for extension extendee
+	0,   // [0:111] is the sub-list for field type_name
 }
 
 func init() { file_store_proto_init() }
@@ -8972,17 +9726,22 @@ func file_store_proto_init() {
 		(*Command_ForgetImports)(nil),
 		(*Command_AppendMessages)(nil),
 		(*Command_ChangeMemos)(nil),
+		(*Command_ChangeMessages)(nil),
+		(*Command_PutMailbox)(nil),
+		(*Command_ThreadEmails)(nil),
 		(*Command_QueueRecall)(nil),
 	}
 	file_store_proto_msgTypes[11].OneofWrappers = []any{}
-	file_store_proto_msgTypes[64].OneofWrappers = []any{}
+	file_store_proto_msgTypes[42].OneofWrappers = []any{}
+	file_store_proto_msgTypes[45].OneofWrappers = []any{}
+	file_store_proto_msgTypes[70].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_store_proto_rawDesc), len(file_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   95,
+			NumMessages:   103,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,121 @@
+package state
+
+import (
+	"slices"
+
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// changeMessages does several commands' work in one step. Nothing can be taken back once it is written, so whatever may speak against a part is looked
+// at first. store.ErrNotFound says that the proposer's picture of the account is out of date.
+func (b *batch) changeMessages(op *storepb.ChangeMessages) (*storepb.Result, error) {
+	if res, err := b.checkUnchanged(op.IfUnchanged); res != nil || err != nil {
+		return res, err
+	}
+	c := &changeCheck{b: b, account: op.Account}
+	for _, check := range []func(*storepb.ChangeMessages) (*storepb.Result, error){c.flags, c.copies, c.expunges} {
+		if res, err := check(op); res != nil || err != nil {
+			return res, err
+		}
+	}
+	for _, part := range op.Flags {
+		if res, err := b.storeFlags(part); err != nil || res.Code != 0 {
+			return res, err
+		}
+	}
+	for _, part := range op.Copies {
+		if res, err := b.copyMessages(part); err != nil || res.Code != 0 {
+			return res, err
+		}
+	}
+	for _, part := range op.Expunged {
+		if res, err := b.expunge(&storepb.Expunge{Account: op.Account, Mailbox: part.Mailbox, Uids: part.Uids}); err != nil || res.Code != 0 {
+			return res, err
+		}
+	}
+	return &storepb.Result{}, nil
+}
+
+// changeCheck looks at the parts of a ChangeMessages.
+type changeCheck struct {
+	b       *batch
+	account uint64
+	named   uint64 // messages so far
+}
+
+// present reads messages, all of which must be there without \Deleted.
+func (c *changeCheck) present(mailbox uint64, packed []byte) ([]chosen, *storepb.Result, error) {
+	uids, err := store.UnpackUIDs(packed)
+	if err != nil || len(uids) == 0 {
+		return nil, refuse(store.ErrInvalid, "a bad set of UIDs"), nil
+	}
+	if c.named += uids.Len(); c.named > MaxNamed {
+		return nil, refuse(store.ErrTooLarge, "a change of more than %d messages", MaxNamed), nil
+	}
+	list, res, err := c.b.choose(c.account, mailbox, uids)
+	if res == nil && (uint64(len(list)) != uids.Len() || slices.ContainsFunc(list, func(c chosen) bool { return c.entry.Flags&absent != 0 })) {
+		res = refuse(store.ErrNotFound, "a message was moved or deleted meanwhile")
+	}
+	return list, res, err
+}
+
+func (c *changeCheck) flags(op *storepb.ChangeMessages) (*storepb.Result, error) {
+	for _, part := range op.Flags {
+		if _, ok := cleanKeywords(part.Keywords); !ok || part.Mode > FlagsRemove || part.Account != c.account {
+			return refuse(store.ErrInvalid, "no proper change of flags"), nil
+		}
+		if _, res, err := c.present(part.Mailbox, part.Uids); res != nil || err != nil {
+			return res, err
+		}
+	}
+	return nil, nil
+}
+
+func (c *changeCheck) copies(op *storepb.ChangeMessages) (*storepb.Result, error) {
+	var more []chosen
+	for _, part := range op.Copies {
+		dst, err := c.b.mailbox(c.account, part.DestMailbox)
+		switch {
+		case err != nil:
+			return nil, err
+		case part.Account != c.account || part.DestAccount != 0:
+			return refuse(store.ErrInvalid, "a copy between accounts"), nil
+		case dst == nil:
+			return refuse(store.ErrNotFound, "there is no such destination"), nil
+		case !fits(dst, MaxNamed):
+			return refuse(store.ErrTooLarge, "the mailbox %s has no more UIDs", dst.Name), nil
+		}
+		list, res, err := c.present(part.Mailbox, part.Uids)
+		if res != nil || err != nil {
+			return res, err
+		}
+		if !part.Move {
+			more = append(more, list...)
+		}
+	}
+	return c.quota(more)
+}
+
+func (c *changeCheck) quota(more []chosen) (*storepb.Result, error) {
+	if len(more) == 0 {
+		return nil, nil
+	}
+	a := &storepb.Account{}
+	if err := must(c.b, key(tabAccount, c.account), a); err != nil {
+		return nil, err
+	}
+	if _, over, err := c.b.usageWith(a, more); err != nil || over {
+		return refuse(store.ErrOverQuota, "the copies would exceed the quota"), err
+	}
+	return nil, nil
+}
+
+func (c *changeCheck) expunges(op *storepb.ChangeMessages) (*storepb.Result, error) {
+	for _, part := range slices.Concat(op.Expunged, op.Kept) {
+		if _, res, err := c.present(part.Mailbox, part.Uids); res != nil || err != nil {
+			return res, err
+		}
+	}
+	return nil, nil
+}
