@@ -61,6 +61,8 @@ type View interface {
 	// Emails calls f for the immutable parts of messages, in the order of ids, until f answers false. i is the id's place in ids; those that do
 	// not exist are left out.
 	Emails(ids []store.EmailID, f func(i int, e *storepb.Email) bool) error
+	// Threads are those of emails, in the same order; 0 where there is none yet.
+	Threads(ids []store.EmailID) ([]store.ThreadID, error)
 	// Quota is what an account uses and may use.
 	Quota(account store.AccountID) (Quota, error)
 	// Subscriptions are the names of the mailboxes to which an account is subscribed; they need not exist.

@@ -517,3 +517,11 @@ func (v *fakeView) Subscriptions(store.AccountID) ([]string, error) {
 func (*fakeView) Outline(store.AccountID, store.MailboxID, func([]string)) (_, _ uint32, ok bool) {
 	return 0, 0, false
 }
+
+// Threads makes each email a thread of its own.
+func (v *fakeView) Threads(ids []store.EmailID) (threads []store.ThreadID, _ error) {
+	for _, id := range ids {
+		threads = append(threads, store.ThreadID(id))
+	}
+	return threads, nil
+}

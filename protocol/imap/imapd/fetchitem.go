@@ -33,7 +33,7 @@ func simply(f func(*imap.FetchWriter)) writeItem {
 // ofEntry tells whether an item says no more than the message's entry.
 func ofEntry(kind imap.FetchKind) bool {
 	switch kind {
-	case imap.FetchUID, imap.FetchFlags, imap.FetchInternalDate, imap.FetchRFC822Size, imap.FetchModSeq, imap.FetchEmailID, imap.FetchThreadID, imap.FetchSaveDate:
+	case imap.FetchUID, imap.FetchFlags, imap.FetchInternalDate, imap.FetchRFC822Size, imap.FetchModSeq, imap.FetchEmailID, imap.FetchSaveDate:
 		return true
 	}
 	return false
@@ -55,8 +55,6 @@ func (s *session) showEntry(f *imap.FetchWriter, it *item, kind imap.FetchKind) 
 		f.ModSeq(it.entry.GetModseq())
 	case imap.FetchEmailID:
 		f.EmailID(store.EmailID(it.entry.GetEmail()).String())
-	case imap.FetchThreadID:
-		f.ThreadID("")
 	case imap.FetchSaveDate:
 		f.SaveDate(it.saveDate())
 	}
@@ -67,6 +65,9 @@ func (s *session) prepareItem(ctx context.Context, m *message, it *imap.FetchIte
 	case imap.FetchEnvelope:
 		env, err := m.envelope(ctx)
 		return simply(func(f *imap.FetchWriter) { f.Envelope(env) }), err
+	case imap.FetchThreadID:
+		id, err := m.threadID()
+		return simply(func(f *imap.FetchWriter) { f.ThreadID(id) }), err
 	case imap.FetchPreview:
 		sum, err := m.stored(ctx)
 		return simply(func(f *imap.FetchWriter) { f.Preview(sum.Preview, true) }), err

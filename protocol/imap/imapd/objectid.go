@@ -20,3 +20,14 @@ func (s *session) createNamed(ctx context.Context, cmd *imap.Command) (answer, e
 	}
 	return ans, nil
 }
+
+// threadID is the message's THREADID (RFC 8474 §5.2), which is JMAP's threadId; "" while the cluster is being upgraded.
+func (m *message) threadID() (string, error) {
+	v := m.store.View()
+	defer v.Close()
+	threads, err := v.Threads([]store.EmailID{m.id()})
+	if err != nil || threads[0] == 0 {
+		return "", err
+	}
+	return threads[0].String(), nil
+}

@@ -132,17 +132,16 @@ S: * STATUS old (MAILBOXID (M5))
 S: c OK ...
 C: d CREATE old
 S: d NO [ALREADYEXISTS] ...`},
-		// RFC 8474 §5.1: "MUST return the same EMAILID as the source message for the matching destination message in the COPYUID pairing". §5.2: "it MUST return NIL
-		// to all FETCH responses for the THREADID data item, and a SEARCH for THREADID MUST NOT match any messages".
+		// RFC 8474 §5.1: "MUST return the same EMAILID as the source message for the matching destination message in the COPYUID pairing". §5.2: so with THREADID.
 		{"RFC 8474 EMAILID and THREADID", three + `C: a COPY 1 INBOX
 S: * 4 EXISTS
 S: * ... RECENT
 S: a OK ...
 C: b FETCH 1,4 (EMAILID THREADID)
-S: * 1 FETCH (EMAILID (E5) THREADID NIL)
-S: * 4 FETCH (EMAILID (E5) THREADID NIL)
+S: * 1 FETCH (EMAILID (E5) THREADID (T5))
+S: * 4 FETCH (EMAILID (E5) THREADID (T5))
 S: b OK ...
-C: c SEARCH EMAILID E5
+C: c SEARCH EMAILID E5 THREADID T5
 S: * SEARCH 1 4
 S: c OK ...
 C: d SEARCH OR EMAILID e5 THREADID E5

@@ -152,6 +152,11 @@ func (s *session) compileNumber(key *imap.SearchKey) test {
 		return onEntry(func(m *message) bool { return m.entry.GetModseq() >= key.Number })
 	case imap.SearchEmailID:
 		return onEntry(func(m *message) bool { return m.id().String() == key.Text })
+	case imap.SearchThreadID:
+		return onEmail(costSummary, func(_ context.Context, m *message) (bool, error) {
+			id, err := m.threadID()
+			return id != "" && id == key.Text, err
+		})
 	}
 	return always(false)
 }
