@@ -1,0 +1,77 @@
+package mailindex
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+)
+
+// ErrUpgrading says that journals and threads are not there yet. It is a store.ErrUnavailable.
+var ErrUpgrading = fmt.Errorf("the cluster is being upgraded: %w", store.ErrUnavailable)
+
+// Scope is what one reader sees of an account: all of his own, and of another the mailboxes that are shared with him.
+type Scope struct {
+	Reader, Owner store.AccountID
+
+	rights map[store.MailboxID]store.Rights // nil for the owner
+	// era is a part of each state. A cluster that was restored from a backup gives the same numbers to other events, and a reader whose rights changed
+	// sees other mail without any event: both begin a new era, and clients then read everything anew.
+	era string
+}
+
+// NewScope reads a scope.
+func NewScope(v *state.View, reader, owner store.AccountID) (Scope, error) {
+	s := Scope{Reader: reader, Owner: owner}
+	cr, err := v.Cluster()
+	if err != nil {
+		return s, err
+	}
+	if !state.Threaded(cr) {
+		return s, ErrUpgrading
+	}
+	if reader != owner {
+		shared, err := v.SharedWith(reader)
+		if err != nil {
+			return s, err
+		}
+		s.rights = map[store.MailboxID]store.Rights{}
+		for _, m := range shared {
+			if m.Owner == owner {
+				s.rights[m.Mailbox] = m.Rights
+			}
+		}
+	}
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d %d", cr.ClusterId, owner, s.rights)) // fmt sorts the map
+	s.era = fmt.Sprintf("%x-", sum[:4])
+	return s, nil
+}
+
+// Rights are the reader's in a mailbox.
+func (s *Scope) Rights(m store.MailboxID) store.Rights {
+	if s.rights == nil {
+		return store.AllRights
+	}
+	return s.rights[m]
+}
+
+// State is what clients are told for the number of an event.
+func (s *Scope) State(number uint64) string { return s.era + strconv.FormatUint(number, 10) }
+
+// Number is State undone; false for what is no state of this era.
+func (s *Scope) Number(state string) (uint64, bool) {
+	digits, ok := strings.CutPrefix(state, s.era)
+	n, err := strconv.ParseUint(digits, 10, 64)
+	return n, ok && err == nil
+}
+
+// sees tells whether an event concerns the reader.
+func (s *Scope) sees(e state.Event) bool {
+	if e.Email == 0 {
+		return s.Rights(e.Mailbox).Has(store.RightLookup)
+	}
+	return s.Rights(e.Mailbox).Has(store.RightRead)
+}
