@@ -5,6 +5,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap/blobs"
 	"github.com/quorumail/quorumail/protocol/jmap/filters"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/protocol/jmap/mail"
 	"github.com/quorumail/quorumail/protocol/jmap/quota"
 )
 
@@ -15,6 +16,7 @@ func (n *node) openJMAP() (err error) {
 	}
 	modules := []jmapd.Module{
 		blobs.Module(),
+		mail.Module(mail.Config{Store: n.replica, Texts: n.texts}),
 		n.selfService().Module(),
 		filters.Scripts(n.scripts, n.mayForward),
 		filters.Vacation(n.scripts),

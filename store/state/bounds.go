@@ -52,7 +52,8 @@ const (
 	maxQueueRefs   = 1000
 	maxReasonBytes = 2000
 
-	maxNameBytes     = 1000
+	maxNameBytes = 1000
+	// MaxNameDepth bounds the levels of a mailbox's name.
 	MaxNameDepth     = 20
 	maxSubscriptions = 20_000
 	// maxRenames bounds the mailboxes that one RENAME takes along: each writes its name three times. An account has fewer unless the site raised

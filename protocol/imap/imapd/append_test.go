@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -135,7 +136,7 @@ func TestAppendOfBareLineFeeds(t *testing.T) {
 	want := strings.ReplaceAll(strings.ReplaceAll(raw, "\r\n", "\n"), "\n", "\r\n")
 	for size := 1; size <= len(raw); size++ {
 		var out bytes.Buffer
-		l := &lineEnds{w: &out}
+		l := mime.WithCRLF(&out)
 		for rest := []byte(raw); len(rest) > 0; {
 			n := min(size, len(rest))
 			if k, err := l.Write(rest[:n]); k != n || err != nil {

@@ -34,6 +34,7 @@ type Copy struct {
 	SizeBytes    uint32
 	Flags        store.Flags
 	keywords     uint32 // its place in Index.keywords
+	threadNumber uint32 // of an email's first copy: the place of its thread among those of the index
 }
 
 // Email is all copies of one, which must not be changed. Id, thread, date and size are those of the first.
@@ -130,5 +131,17 @@ func (x *Index) Threads() iter.Seq[[]Email] {
 	}
 }
 
+// ThreadSet is some threads of one index, a bit each: a map would take longer than all the rest of a query.
+type ThreadSet []uint64
+
+// NewThreadSet makes an empty one.
+func (x *Index) NewThreadSet() ThreadSet { return make(ThreadSet, x.Len()/64+1) }
+
+// Add adds the thread of an email.
+func (s ThreadSet) Add(e Email) { s[e[0].threadNumber/64] |= 1 << (e[0].threadNumber % 64) }
+
+// Has tells whether it has the thread of an email.
+func (s ThreadSet) Has(e Email) bool { return s[e[0].threadNumber/64]&(1<<(e[0].threadNumber%64)) != 0 }
+
 // sizeBytes is about what the index takes in memory.
-func (x *Index) sizeBytes() int { return 1024 + 56*cap(x.copies) + x.keywords.sizeBytes }
+func (x *Index) sizeBytes() int { return 1024 + 64*cap(x.copies) + x.keywords.sizeBytes }

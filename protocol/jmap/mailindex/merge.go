@@ -34,6 +34,18 @@ func (x *Index) merge(old *Index, changed []store.EmailID, fresh []Copy) {
 	addUpTo(1<<64 - 1)
 	x.byDate = mergeOrder(old.byDate, moved, added, x.compareDates)
 	x.byThread = mergeOrder(old.byThread, moved, added, x.compareThreads)
+	x.numberThreads()
+}
+
+func (x *Index) numberThreads() {
+	number, last := uint32(0), store.ThreadID(0)
+	for _, first := range x.byThread {
+		c := &x.copies[first]
+		if c.Thread != last {
+			number, last = number+1, c.Thread
+		}
+		c.threadNumber = number
+	}
 }
 
 func (x *Index) compareDates(a, b int32) int {

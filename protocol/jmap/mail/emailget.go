@@ -1,0 +1,121 @@
+package mail
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/jmap/email"
+	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
+	"github.com/quorumail/quorumail/protocol/jmap/mailquery"
+)
+
+// metadata are the properties of an Email that do not come from its bytes (RFC 8621 §4.1.1).
+var metadata = []string{"id", "blobId", "threadId", "mailboxIds", "keywords", "size", "receivedAt"}
+
+type emailGetArgs struct {
+	jmap.GetArgs
+	email.Args
+}
+
+// getEmails is RFC 8621 §4.2.
+func (a *account) getEmails(ctx context.Context, args *emailGetArgs) (*jmap.GetResult, error) {
+	if args.Properties == nil {
+		args.Properties = slices.Concat(metadata, email.DefaultProperties)
+	}
+	selection, err := email.Select(args.Properties, args.Args)
+	if err != nil {
+		return nil, jmap.InvalidArguments("%v", err)
+	}
+	if args.IDs == nil {
+		if a.Len() > jmap.MaxGet {
+			return nil, tooMany(jmap.MaxGet)
+		}
+		for e := range a.ByDate(true) {
+			args.IDs = append(args.IDs, e.ID().String())
+		}
+	}
+	res := &jmap.GetResult{AccountID: args.AccountID, State: a.emailState()}
+	var size answerSize
+	for _, id := range args.IDs {
+		e := a.email(id)
+		if e == nil {
+			res.NotFound = append(res.NotFound, id)
+			continue
+		}
+		raw, err := size.add(a.emailObject(ctx, e, args.Properties, selection))
+		if err != nil {
+			return nil, err
+		}
+		res.List = append(res.List, raw)
+	}
+	return res, nil
+}
+
+func tooMany(limit int) error {
+	return jmap.Fail("requestTooLarge", "one call takes at most %d emails", limit)
+}
+
+// answerSize counts the bytes of the emails in an answer, all of which are in memory at once.
+type answerSize int
+
+// maxAnswerBytes is from where on no further email is added.
+const maxAnswerBytes = 32 << 20
+
+func (n *answerSize) add(object jmap.Object, err error) (json.RawMessage, error) {
+	if err != nil {
+		return nil, err
+	}
+	if *n > maxAnswerBytes {
+		return nil, jmap.Fail("requestTooLarge", "these emails make more than %d bytes: ask for fewer, or set maxBodyValueBytes", maxAnswerBytes)
+	}
+	raw, err := jmap.Marshal(object)
+	*n += answerSize(len(raw))
+	return raw, err
+}
+
+func (a *account) emailObject(ctx context.Context, e mailindex.Email, properties []string, selection *email.Selection) (jmap.Object, error) {
+	object := a.metadata(e, properties...)
+	if selection.Empty() {
+		return object, nil
+	}
+	record, err := a.view.Email(e.ID())
+	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return nil, err
+	}
+	m := mailquery.Message{Store: a.call.Store, Record: record}
+	defer m.Close()
+	summary, err := m.Summary(ctx, selection.NeedsStructure())
+	if err != nil {
+		return nil, err
+	}
+	return object, selection.Read(email.Message{Summary: summary, Open: func() (io.ReaderAt, error) { return m.Open(ctx) },
+		BlobID: func(part []int) string { return jmap.BlobID{Email: uint64(e.ID()), Part: part}.String() }}, object)
+}
+
+// metadata has the id, and those of the properties that the index knows.
+func (a *account) metadata(e mailindex.Email, properties ...string) jmap.Object {
+	object := make(jmap.Object, len(properties)+1)
+	object["id"] = e.ID().String()
+	for _, p := range properties {
+		switch p {
+		case "blobId":
+			object[p] = jmap.BlobID{Email: uint64(e.ID())}.String()
+		case "threadId":
+			object[p] = e[0].Thread.String()
+		case "mailboxIds":
+			object[p] = asSet(formatIDs(e.Mailboxes()))
+		case "keywords":
+			object[p] = asSet(a.Keywords(e))
+		case "size":
+			object[p] = e[0].SizeBytes
+		case "receivedAt":
+			object[p] = jmap.UTCDate(time.Unix(e[0].ReceivedUnix, 0))
+		}
+	}
+	return object
+}

@@ -1,0 +1,97 @@
+package mail
+
+import (
+	"cmp"
+	"encoding/json"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+)
+
+var (
+	mutableMailboxProperties = []string{"name", "parentId", "role", "sortOrder", "isSubscribed"}
+	// uses are IMAP's names for the roles that can be given (RFC 6154 §2).
+	uses = map[string]string{"all": `\All`, "archive": `\Archive`, "drafts": `\Drafts`, "flagged": `\Flagged`, "important": `\Important`,
+		"junk": `\Junk`, "sent": `\Sent`, "trash": `\Trash`}
+)
+
+// readMailbox checks what a client wants a mailbox to be. old is empty for a new one.
+func (a *account) readMailbox(all mailboxes, old *mailbox, want jmap.Object) (*mailbox, error) {
+	m, parentID := &mailbox{id: old.id, path: old.path, subscribed: true}, ""
+	read := func(property string, into any) error {
+		if raw, err := json.Marshal(want[property]); err != nil || json.Unmarshal(raw, into) != nil {
+			return jmap.InvalidProperty(property, "%s cannot be %.100s", property, raw)
+		}
+		return nil
+	}
+	err := cmp.Or(read("name", &m.name), read("parentId", &parentID), read("role", &m.role), read("sortOrder", &m.sortOrder), read("isSubscribed", &m.subscribed))
+	switch m.parent = all.byID(a.number('M', parentID)); {
+	case err != nil:
+		return nil, err
+	case m.parent == nil && want["parentId"] != nil:
+		return nil, jmap.InvalidProperty("parentId", "there is no mailbox %.60q", parentID)
+	case m.sortOrder > math.MaxInt32:
+		return nil, jmap.InvalidProperty("sortOrder", "sortOrder is at most %d", math.MaxInt32)
+	case a.guest() != 0 && (m.role != old.role || m.sortOrder != old.sortOrder || !m.subscribed):
+		return nil, jmap.Refuse("forbidden", "role, order and subscription of a shared mailbox cannot be changed")
+	case old.role == inboxRole && (m.name != old.name || m.parent != nil || m.role != old.role):
+		return nil, jmap.Refuse("forbidden", "the inbox keeps its name, its place and its role")
+	}
+	if m.role != old.role && m.role != "" {
+		err = all.checkRole(m.role)
+	}
+	if err == nil && (old.id == 0 || m.name != old.name || m.parent != old.parent) {
+		err = cmp.Or(a.mayPlace(m), all.place(m, old))
+	}
+	return m, err
+}
+
+func (all mailboxes) checkRole(role string) error {
+	if other := all.withRole(role); other != 0 {
+		return jmap.InvalidProperty("role", "the mailbox %s has that role", other)
+	}
+	if uses[role] == "" {
+		return jmap.InvalidProperty("role", "a role is one of %s", strings.Join(sortedKeys(uses), ", "))
+	}
+	return nil
+}
+
+// mayPlace asks for the rights that IMAP's CREATE and RENAME take (RFC 4314 §4).
+func (a *account) mayPlace(m *mailbox) (err error) {
+	if m.parent != nil {
+		err = a.need(m.parent.id, store.RightCreate)
+	} else if a.guest() != 0 {
+		err = jmap.Refuse("forbidden", "only its owner puts mailboxes at the top of an account")
+	}
+	if m.id == 0 {
+		return err
+	}
+	return cmp.Or(err, a.need(m.id, store.RightDeleteMailbox))
+}
+
+// place gives a mailbox the path that follows from its name and its parent.
+func (all mailboxes) place(m, old *mailbox) error {
+	path, above := m.name, m.parent.line()
+	if m.parent != nil {
+		path = m.parent.path + state.Separator + m.name
+	}
+	var ok bool
+	switch m.path, ok = state.CanonicalName(path); {
+	case slices.Contains(above, old):
+		return jmap.InvalidProperty("parentId", "a mailbox cannot be below itself")
+	case len(above) >= state.MaxNameDepth:
+		return jmap.InvalidProperty("parentId", "mailboxes can be %d levels deep", state.MaxNameDepth)
+	case m.name == "" || m.name != old.name && (len(m.name) > maxMailboxNameBytes || strings.Contains(m.name, state.Separator)):
+		return jmap.InvalidProperty("name", "a name has 1 to %d bytes, and no %q", maxMailboxNameBytes, state.Separator)
+	case !ok:
+		return jmap.InvalidProperty("name", "%s", state.NameFault(path))
+	}
+	if other := all.find(func(other *mailbox) bool { return other.path == m.path && other != old }); other != nil {
+		return &jmap.SetError{Type: "alreadyExists", Description: "there is a mailbox of that name in that place", ExistingID: other.id.String()}
+	}
+	return nil
+}

@@ -1,0 +1,109 @@
+package mail
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
+	"github.com/quorumail/quorumail/protocol/jmap/mailquery"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/replica"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/textindex"
+)
+
+// Config says what the methods work with.
+type Config struct {
+	Store *replica.Replica // required
+	Texts *textindex.Index // nil: a search for a text reads every message
+	// IndexBytes bounds the indexes of accounts in memory; 64 MiB, which is a million messages.
+	IndexBytes int
+}
+
+// The limits that the session announces (RFC 8621 §1.3.1).
+const (
+	maxMailboxesPerEmail = 100
+	maxMailboxNameBytes  = 490
+)
+
+type service struct {
+	indexes  *mailindex.Cache
+	searcher mailquery.Searcher
+}
+
+// Module makes the methods.
+func Module(cfg Config) jmapd.Module {
+	s := &service{indexes: mailindex.NewCache(cfg.Store.View, cmp.Or(cfg.IndexBytes, 64<<20)), searcher: mailquery.Searcher{Texts: cfg.Texts}}
+	return jmapd.Module{Capability: jmap.Mail, Shared: true, ForAccount: limits, States: states, Accounts: sharedAccounts, Shows: s.shows, Referrers: s.referrers(),
+		Methods: map[string]jmapd.Method{
+			"Mailbox/get":          method(s, (*account).getMailboxes),
+			"Mailbox/changes":      method(s, (*account).mailboxChanges),
+			"Mailbox/query":        method(s, (*account).queryMailboxes),
+			"Mailbox/queryChanges": method(s, (*account).mailboxQueryChanges),
+			"Mailbox/set":          method(s, (*account).setMailboxes),
+			"Thread/get":           method(s, (*account).getThreads),
+			"Thread/changes":       method(s, (*account).threadChanges),
+			"Email/get":            method(s, (*account).getEmails),
+			"Email/changes":        method(s, (*account).emailChanges),
+			"Email/query":          method(s, (*account).queryEmails),
+			"Email/queryChanges":   method(s, (*account).emailQueryChanges),
+			"Email/set":            method(s, (*account).setEmails),
+			"Email/copy":           method(s, (*account).copyEmails),
+			"Email/import":         method(s, (*account).importEmails),
+			"Email/parse":          jmapd.Handle(parseEmails),
+			"SearchSnippet/get":    method(s, (*account).getSnippets),
+		}}
+}
+
+func method[A, R any](s *service, f func(*account, context.Context, *A) (R, error)) jmapd.Method {
+	return jmapd.Handle(func(ctx context.Context, c *jmapd.Call, args *A) (none R, _ error) {
+		a, err := s.open(c, c.Account)
+		if errors.Is(err, mailindex.ErrUpgrading) {
+			return none, jmap.Fail("serverUnavailable", "the cluster is being upgraded: older mail is being sorted into conversations")
+		} else if err != nil {
+			return none, err
+		}
+		defer a.close()
+		return f(a, ctx, args)
+	})
+}
+
+func limits(_ context.Context, c *jmapd.Call) (jmap.Object, error) {
+	// In base64, 57 bytes make a line of 78. The rest is left for the text.
+	return jmap.Object{"maxSizeAttachmentsPerEmail": c.MaxUploadBytes() * 7 / 10, "maxMailboxesPerEmail": maxMailboxesPerEmail,
+		"maxMailboxDepth": state.MaxNameDepth, "maxSizeMailboxName": maxMailboxNameBytes, "emailQuerySortOptions": mailquery.SortOptions,
+		"mayCreateTopLevelMailbox": c.Account == c.User.Account}, nil
+}
+
+// states needs no index, so a client that only waits for news takes no memory.
+func states(_ context.Context, c *jmapd.Call) (map[string]string, error) {
+	v := c.View()
+	scope, err := mailindex.NewScope(v, c.User.Account, c.Account)
+	if err != nil {
+		return nil, err
+	}
+	j, err := v.Journal(c.Account)
+	return map[string]string{"Mailbox": scope.State(j.Last), "Email": scope.State(j.Emails), "Thread": scope.State(j.Threads),
+		"EmailDelivery": scope.State(j.Delivery)}, err
+}
+
+func sharedAccounts(_ context.Context, c *jmapd.Call) (accounts []jmapd.Account, _ error) {
+	v := c.View()
+	shared, err := v.SharedWith(c.User.Account)
+	for _, m := range shared {
+		if len(accounts) == 0 || accounts[len(accounts)-1].ID != m.Owner {
+			owner, err := v.Account(m.Owner)
+			if err != nil {
+				return nil, err
+			}
+			accounts = append(accounts, jmapd.Account{ID: m.Owner, Name: cmp.Or(owner.Shared, owner.Address), ReadOnly: true})
+		}
+		if m.Rights&^(store.RightLookup|store.RightRead|store.RightPost) != 0 {
+			accounts[len(accounts)-1].ReadOnly = false
+		}
+	}
+	return accounts, err
+}

@@ -1,0 +1,124 @@
+package mailquery
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/jmap/email"
+	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
+	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/textindex"
+)
+
+// maxTerms bounds the words and phrases of one filter: each is a search of its own.
+const maxTerms = 64
+
+// onContent makes the test for a condition on what a message says; nil for another name.
+func (q *Query) onContent(ctx context.Context, name string, raw json.RawMessage) (test, error) {
+	switch name {
+	case "hasAttachment":
+		want, err := Value[bool](name, raw)
+		return q.onStructure(ctx, func(s *mime.Structure) bool { return email.HasAttachment(s) == want }), err
+	case "header":
+		words, err := Value[[]string](name, raw)
+		if err != nil || len(words) == 0 || len(words) > 2 || words[0] == "" {
+			return nil, jmap.InvalidArguments(`the condition "header" is a list of a name and, if wanted, a text`)
+		}
+		return q.inField(ctx, strings.ToLower(words[0]), mime.NewPattern(strings.Join(words[1:], ""))), nil
+	case "text", "body", "from", "to", "cc", "bcc", "subject":
+		text, err := Value[string](name, raw)
+		var tests []test
+		for _, p := range terms(text) {
+			if q.terms++; q.terms > maxTerms {
+				return nil, jmap.Fail("unsupportedFilter", "a search can have %d words", maxTerms)
+			}
+			tests = append(tests, q.onText(ctx, name, p))
+		}
+		return all(tests...), err
+	}
+	return nil, nil
+}
+
+func (q *Query) onText(ctx context.Context, where string, p *mime.Pattern) test {
+	switch where {
+	case "body":
+		return q.inBody(ctx, p)
+	case "text":
+		return q.anywhere(ctx, p)
+	}
+	return q.inField(ctx, where, p)
+}
+
+// anywhere looks at what people see of a message. IMAP's TEXT looks at all header fields, whose signatures have almost every short word in them; but
+// it rules most messages out with one look into the index.
+func (q *Query) anywhere(ctx context.Context, p *mime.Pattern) test {
+	var places []test
+	for _, field := range []string{"subject", "from", "to", "cc", "bcc"} {
+		places = append(places, q.inField(ctx, field, p))
+	}
+	inFileName := q.onStructure(ctx, func(s *mime.Structure) (found bool) {
+		s.Walk(func(part *mime.Part) { found = found || p.In(part.FileName()) })
+		return found
+	})
+	return all(q.indexed(ctx, textindex.Query{Pattern: p, Headers: true}, all()), some(append(places, q.inBody(ctx, p), inFileName)...))
+}
+
+func (q *Query) inField(ctx context.Context, name string, p *mime.Pattern) test {
+	t := q.onMessage(ctx, func(ctx context.Context, m *Message) (bool, error) {
+		values, err := m.fieldValues(ctx, name)
+		return slices.ContainsFunc(values, func(v string) bool { return p.Empty() || slices.ContainsFunc(mime.SearchedValues(name, v), p.In) }), err
+	})
+	return q.indexed(ctx, textindex.Query{Pattern: p, Field: name}, t)
+}
+
+func (q *Query) inBody(ctx context.Context, p *mime.Pattern) test {
+	searcher := mime.NewSearcher(p, false)
+	return q.indexed(ctx, textindex.Query{Pattern: p}, q.onMessage(ctx, func(ctx context.Context, m *Message) (bool, error) {
+		structure, raw, err := m.parts(ctx)
+		if err != nil {
+			return false, err
+		}
+		return searcher.Find(structure, raw)
+	}))
+}
+
+func (q *Query) onStructure(ctx context.Context, f func(*mime.Structure) bool) test {
+	return q.onMessage(ctx, func(ctx context.Context, m *Message) (bool, error) {
+		s, err := m.Summary(ctx, true)
+		return err == nil && f(s.Structure), err
+	})
+}
+
+func (q *Query) onMessage(ctx context.Context, f func(context.Context, *Message) (bool, error)) test {
+	return func(e mailindex.Email) bool { return read(ctx, q, e.ID(), f) }
+}
+
+// readWithoutIndex is how many messages are read before the index of texts is asked: that takes about as long.
+const readWithoutIndex = 64
+
+// indexed lets the index of texts decide where it knows the message, and another test elsewhere.
+func (q *Query) indexed(ctx context.Context, what textindex.Query, otherwise test) test {
+	tried, of := 0, map[store.MailboxID]*textindex.Found{}
+	return func(e mailindex.Email) bool {
+		if tried++; tried <= readWithoutIndex || q.searcher.Texts == nil {
+			return otherwise(e)
+		}
+		found, uid := of[e[0].Mailbox], e[0].UID
+		if found == nil {
+			found = &textindex.Found{}
+			if known, err := q.searcher.Texts.Find(ctx, q.account.Owner, e[0].Mailbox, what); err == nil { // else the messages are read
+				*found = known
+			}
+			of[e[0].Mailbox] = found
+		}
+		if _, may := slices.BinarySearch(found.May, uid); may || uid >= found.Below {
+			return otherwise(e)
+		}
+		_, has := slices.BinarySearch(found.Has, uid)
+		return has
+	}
+}

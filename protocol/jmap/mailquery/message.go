@@ -1,0 +1,97 @@
+package mailquery
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/replica"
+	"github.com/quorumail/quorumail/store/storepb"
+	"github.com/quorumail/quorumail/store/textindex"
+)
+
+// Message reads of a stored email no more than it is asked for. Close it.
+type Message struct {
+	Store  *replica.Replica
+	Record *storepb.Email
+
+	summary *mime.Summary
+	body    textindex.Body
+}
+
+// Close gives the body back.
+func (m *Message) Close() {
+	if m.body != nil {
+		_ = m.body.Close() // it was only read
+	}
+}
+
+// Open gives the raw bytes.
+func (m *Message) Open(ctx context.Context) (*io.SectionReader, error) {
+	if m.body == nil {
+		body, err := m.Store.OpenBody(ctx, store.BodyID(m.Record.BodyId))
+		if err != nil {
+			return nil, fmt.Errorf("open a message: %w", err)
+		}
+		m.body = body
+	}
+	return io.NewSectionReader(m.body, 0, m.body.Size()), nil
+}
+
+// Summary is the stored one, or one made from the body where that cannot be read or lacks a structure that is needed.
+func (m *Message) Summary(ctx context.Context, withStructure bool) (_ *mime.Summary, err error) {
+	enough := func() bool { return m.summary != nil && (!withStructure || m.summary.Structure != nil) }
+	if enough() {
+		return m.summary, nil
+	}
+	decode := mime.UnmarshalHead
+	if withStructure {
+		decode = mime.UnmarshalSummary
+	}
+	if m.summary, err = decode(m.Record.Summary); err == nil && enough() {
+		return m.summary, nil
+	}
+	raw, err := m.Open(ctx)
+	if err == nil {
+		m.summary, err = mime.Summarize(raw)
+	}
+	return m.summary, err
+}
+
+// fieldValues are the unfolded values of all header fields of a name.
+func (m *Message) fieldValues(ctx context.Context, name string) ([]string, error) {
+	s, err := m.Summary(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	if values, known := s.FieldValues(name); known {
+		return values, nil
+	}
+	raw, err := m.Open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	header, err := io.ReadAll(io.LimitReader(raw, min(s.HeaderBytes, mime.MaxSearchedHeaderBytes)))
+	return mime.ParseHeader(header).Values(name), err
+}
+
+// field is the value that a property shows: the last one (RFC 8621 §4.1.3).
+func (m *Message) field(ctx context.Context, name string) (string, error) {
+	values, err := m.fieldValues(ctx, name)
+	if len(values) == 0 {
+		return "", err
+	}
+	return values[len(values)-1], err
+}
+
+// parts are the structure and the bytes that it speaks of.
+func (m *Message) parts(ctx context.Context) (*mime.Structure, *io.SectionReader, error) {
+	s, err := m.Summary(ctx, true)
+	if err != nil {
+		return nil, nil, err
+	}
+	raw, err := m.Open(ctx)
+	return s.Structure, raw, err
+}

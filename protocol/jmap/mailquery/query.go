@@ -1,0 +1,105 @@
+package mailquery
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/replica"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/textindex"
+)
+
+// Searcher makes queries. The zero value is ready.
+type Searcher struct {
+	Texts *textindex.Index // nil: a search for a text reads every message
+
+	verdicts verdicts
+}
+
+// Account is the mail that is searched, at one moment.
+type Account struct {
+	*mailindex.Index
+	View  *state.View
+	Store *replica.Replica
+	// Resolve gives the id that a creation id stands for.
+	Resolve func(string) string
+}
+
+// Query is a filter and an order.
+type Query struct {
+	// OnKeywords and OnThreads say that the place of an email among the results depends on keywords, and on the other emails of its thread.
+	OnKeywords, OnThreads bool
+
+	searcher *Searcher
+	account  Account
+	filter   *jmap.Filter
+	matches  test
+	order    []sortKey
+	collapse bool
+	terms    int // of all conditions on texts
+
+	// Tests only say yes or no. What they share is here: the message that was read last, and the first error, after which they read nothing.
+	message   Message
+	messageID store.EmailID
+	err       error
+}
+
+type test = func(mailindex.Email) bool
+
+// Compile makes a query, which must be used before ctx ends. Its error is a *jmap.MethodError.
+func (s *Searcher) Compile(ctx context.Context, a Account, search *jmap.Search, collapseThreads bool) (_ *Query, err error) {
+	q := &Query{searcher: s, account: a, collapse: collapseThreads, OnThreads: collapseThreads}
+	if q.filter, err = jmap.ParseFilter(search.Filter); err != nil {
+		return nil, err
+	}
+	cheapestFirst(q.filter)
+	q.matches, err = jmap.CompileFilter(q.filter, func(name string, value json.RawMessage) (test, error) { return q.condition(ctx, name, value) })
+	if err != nil {
+		return nil, err
+	}
+	return q, q.compileOrder(ctx, search.Sort)
+}
+
+// Run lists the results. It may stop once it has enough of them.
+func (q *Query) Run(ctx context.Context, enough int) ([]store.EmailID, error) {
+	defer q.leaveMessage()
+	candidates, matches := q.account.ByDate(!q.order[0].descending), q.matches
+	if len(q.order) > 1 || !q.order[0].byDate {
+		candidates, matches = slices.Values(q.sorted()), func(mailindex.Email) bool { return true }
+	}
+	var ids []store.EmailID
+	shown := q.account.NewThreadSet()
+	for e := range candidates {
+		if len(ids) >= enough || q.err != nil {
+			break
+		}
+		if !(q.collapse && shown.Has(e)) && matches(e) {
+			ids = append(ids, e.ID())
+			shown.Add(e)
+		}
+	}
+	return ids, cmp.Or(q.err, ctx.Err())
+}
+
+// read asks something about the message of an email.
+func read[T any](ctx context.Context, q *Query, id store.EmailID, f func(context.Context, *Message) (T, error)) (answer T) {
+	if q.err = cmp.Or(q.err, ctx.Err()); q.err == nil && q.messageID != id {
+		q.leaveMessage()
+		q.messageID = id
+		q.message.Record, q.err = q.account.View.Email(id)
+	}
+	if q.err == nil {
+		answer, q.err = f(ctx, &q.message)
+	}
+	return answer
+}
+
+func (q *Query) leaveMessage() {
+	q.message.Close()
+	q.message, q.messageID = Message{Store: q.account.Store}, 0
+}

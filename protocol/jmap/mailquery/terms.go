@@ -1,0 +1,24 @@
+package mailquery
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/quorumail/quorumail/protocol/mime"
+)
+
+var (
+	// term is a phrase in quotes that match, or a word. A quote within a word, as in O'Brien, is a letter.
+	term     = regexp.MustCompile(`"((?:\\.|[^"\\])*)"|'((?:\\.|[^'\\])*)'|([^\s\p{Z}]+)`)
+	unescape = strings.NewReplacer(`\"`, `"`, `\'`, `'`, `\\`, `\`)
+)
+
+// terms are the words and phrases of a text, all of which must be found (RFC 8621 §4.4.1).
+func terms(text string) (patterns []*mime.Pattern) {
+	for _, m := range term.FindAllStringSubmatch(text, -1) {
+		if p := mime.NewPattern(unescape.Replace(m[1]+m[2]) + m[3]); !p.Empty() {
+			patterns = append(patterns, p)
+		}
+	}
+	return patterns
+}
