@@ -10,6 +10,9 @@ import { Settings } from './settings/Settings';
 // Writing.
 
 // Rules.
+import { filterSettings } from './filters/Filters';
+import { quarantineScreen } from './quarantine/Quarantine';
+import { vacationSettings } from './vacation/Vacation';
 
 // The account.
 import { forwardingSettings } from './security/Forwarding';
@@ -28,6 +31,8 @@ export const parts: Parts = {
     // Writing.
 
     // Rules.
+    filterSettings,
+    vacationSettings,
 
     // The account.
     forwardingSettings,
@@ -35,6 +40,7 @@ export const parts: Parts = {
   ],
   screens: [
     // Rules.
+    quarantineScreen,
 
     // Writing.
   ],

@@ -1,0 +1,32 @@
+package ui_test
+
+import "testing"
+
+func TestQuarantine(t *testing.T) {
+	eachVariant(t, func(p *page) {
+		for _, setting := range [][3]string{{"checks.attachments", "programs", ""}, {"checks.virus", "quarantine", "reject"}, {"checks.release", "administrator", "administrator"}} {
+			p.cluster.run(p.t, "set", setting[0], setting[1])
+			defer p.cluster.run(p.t, "set", setting[0], setting[2])
+		}
+		for _, subject := range []string{"Phần mềm kế toán", "<b>Trúng thưởng</b>"} {
+			p.hoaWrites(subject + "\nContent-Type: application/octet-stream; name=run.exe")
+		}
+		eventually(p.t, "two messages in the quarantine", func() bool { return len(p.get("QuarantinedEmail", nil)) == 2 })
+		p.open("quarantine")
+		p.see(".quarantined h2", "<b>Trúng thưởng</b>")
+		p.press("Ask the administrator", "Nhờ quản trị viên")
+		p.see(".quarantined .notice", "")
+		p.inspect("list")
+
+		p.cluster.run(p.t, "set", "checks.release", "recipient")
+		p.midway()
+		for _, action := range []string{p.say("Delete", "Xóa"), p.say("Deliver it to me", "Nhận thư này")} {
+			p.click(".quarantined button", action)
+			p.click("dialog button", action)
+		}
+		p.see(".empty", p.say("No mail", "Không có thư nào"))
+		if p.holds("inbox", 1); p.emails("inbox")[0]["subject"] != "Phần mềm kế toán" {
+			p.t.Error("the wrong message was released")
+		}
+	})
+}

@@ -1,0 +1,91 @@
+import { words } from '../core/words';
+
+export const t = words({
+  filters: ['Filters', 'Bộ lọc'],
+  intro: [
+    'Filters sort new mail as it arrives, from the top down, on all your devices.',
+    'Bộ lọc sắp xếp thư mới ngay khi thư đến, lần lượt từ trên xuống, cho mọi thiết bị của bạn.',
+  ],
+  none: ['You have no filters yet.', 'Bạn chưa có bộ lọc nào.'],
+  newFilter: ['New filter', 'Tạo bộ lọc'],
+  editFilter: ['Edit filter', 'Sửa bộ lọc'],
+  paused: ['Another program has turned these filters off.', 'Một chương trình khác đã tắt các bộ lọc này.'],
+  resume: ['Turn them on', 'Bật lại'],
+  up: ['Move up', 'Chuyển lên'],
+  down: ['Move down', 'Chuyển xuống'],
+  place: [(n: number, of: number) => `Now ${n} of ${of}`, (n: number, of: number) => `Vị trí ${n} trên ${of}`],
+  deleted: ['Filter deleted', 'Đã xóa bộ lọc'],
+  and: [' and ', ' và '],
+  or: [' or ', ' hoặc '],
+
+  name: ['Name', 'Tên'],
+  match: ['Apply to', 'Áp dụng cho'],
+  all: ['Mail that meets all conditions', 'Thư thỏa mọi điều kiện'],
+  any: ['Mail that meets any condition', 'Thư thỏa ít nhất một điều kiện'],
+  always: ['All mail', 'Mọi thư'],
+  condition: ['Condition', 'Điều kiện'],
+  addCondition: ['Add a condition', 'Thêm điều kiện'],
+  field: ['Part of the message', 'Phần của thư'],
+  relation: ['Comparison', 'Cách so sánh'],
+  value: ['Value', 'Giá trị'],
+  headerName: ['Name of the header', 'Tên trường'],
+  actions: ['Do this', 'Thực hiện'],
+  action: ['Action', 'Hành động'],
+  addAction: ['Add an action', 'Thêm hành động'],
+  folder: ['Folder', 'Thư mục'],
+  newFolder: ['New folder…', 'Thư mục mới…'],
+  folderName: ['Name of the folder', 'Tên thư mục'],
+  address: ['Address', 'Địa chỉ'],
+  reason: ['Reason', 'Lý do'],
+  stop: ['Apply no further filters to this mail', 'Không áp dụng các bộ lọc tiếp theo cho thư này'],
+  spam: ['Also apply to mail that looks like spam', 'Áp dụng cả cho thư bị coi là thư rác'],
+  forwardHint: ['Spam, automatic mail and mailing lists are not forwarded: they stay here.', 'Thư rác, thư tự động và thư từ danh sách thư sẽ được giữ lại, không chuyển tiếp.'],
+  alone: ['Refusing or discarding a message must be a filter’s only action.', 'Bộ lọc từ chối hoặc hủy thư thì không thể có hành động nào khác.'],
+  noAddress: [(text: string) => `“${text}” is not one email address.`, (text: string) => `“${text}” không phải là một địa chỉ email.`],
+
+  scripts: ['Sieve scripts', 'Tập lệnh Sieve'],
+  scriptsHint: [
+    'For what filters cannot say. The script that is ticked runs after the filters.',
+    'Dành cho các quy tắc phức tạp hơn. Tập lệnh được đánh dấu sẽ chạy sau các bộ lọc.',
+  ],
+  included: ['Runs because another script includes it', 'Đang chạy vì được một tập lệnh khác gọi'],
+  newScript: ['New script', 'Tạo tập lệnh'],
+  script: ['Script', 'Tập lệnh'],
+  line: ['Line', 'Dòng'],
+  deleteScript: [(name: string) => `Delete the script “${name}” for good?`, (name: string) => `Xóa vĩnh viễn tập lệnh “${name}”?`],
+  replace: ['Replace', 'Ghi đè'],
+  replaceText: ['A different text has been saved under this name. Replace it with yours?', 'Đã có nội dung khác được lưu với tên này. Ghi đè bằng nội dung của bạn?'],
+  notSaved: ['Nothing was saved.', 'Chưa lưu thay đổi nào.'],
+});
+
+export const fields = words({
+  from: ['Sender', 'Người gửi'],
+  to: ['To or Cc', 'Người nhận hoặc Cc'],
+  subject: ['Subject', 'Tiêu đề'],
+  body: ['Text', 'Nội dung'],
+  list: ['Mailing list', 'Danh sách thư'],
+  size: ['Size (MB)', 'Dung lượng (MB)'],
+  header: ['Other header', 'Trường khác'],
+});
+
+export const relations = words({
+  contains: ['contains', 'có chứa'],
+  lacks: ['does not contain', 'không chứa'],
+  is: ['is', 'là'],
+  isNot: ['is not', 'không phải là'],
+  begins: ['begins with', 'bắt đầu bằng'],
+  ends: ['ends with', 'kết thúc bằng'],
+  over: ['is over', 'lớn hơn'],
+  under: ['is under', 'nhỏ hơn'],
+});
+
+export const verbs = words({
+  move: ['Move to', 'Chuyển vào'],
+  copy: ['Copy to', 'Sao chép vào'],
+  read: ['Mark as read', 'Đánh dấu đã đọc'],
+  star: ['Star', 'Gắn sao'],
+  forward: ['Forward a copy to', 'Chuyển tiếp bản sao đến'],
+  redirect: ['Forward, keeping no copy, to', 'Chuyển tiếp (không giữ lại) đến'],
+  reject: ['Refuse with the reason', 'Từ chối với lý do'],
+  discard: ['Discard for good', 'Hủy vĩnh viễn'],
+});

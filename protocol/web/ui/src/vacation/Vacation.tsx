@@ -1,0 +1,91 @@
+// The notice of absence (RFC 8621 §8).
+import { useState } from 'preact/hooks';
+import { longDate } from '../core/format';
+import { get, set } from '../core/jmap';
+import type { Screen } from '../core/parts';
+import { common, words } from '../core/words';
+import { Checkbox, Form, Pending, TextArea, TextField, toast, useLoad } from '../kit';
+
+const t = words({
+  vacation: ['Vacation notice', 'Trả lời khi vắng mặt'],
+  enabled: ['Answer my mail automatically', 'Tự động trả lời thư của tôi'],
+  hint: ['Each sender is answered once in 7 days; mailing lists and spam never.', 'Mỗi người gửi được trả lời một lần trong 7 ngày, trừ danh sách thư và thư rác.'],
+  first: ['First day', 'Từ ngày'],
+  firstHint: ['Empty: from now on', 'Để trống: bắt đầu ngay'],
+  last: ['Last day', 'Đến hết ngày'],
+  lastHint: ['Empty: until you turn it off', 'Để trống: đến khi bạn tắt'],
+  subject: ['Subject', 'Tiêu đề'],
+  subjectHint: ['Empty: taken from the message', 'Để trống: lấy theo thư gửi đến'],
+  text: ['Message', 'Nội dung'],
+  formatted: ['Another program has saved a formatted message. What you write here replaces it.', 'Một chương trình khác đã lưu nội dung có định dạng. Nếu bạn sửa ở đây, nội dung đó sẽ bị thay thế.'],
+  backwards: ['The last day is before the first.', 'Ngày kết thúc đang ở trước ngày bắt đầu.'],
+  over: ['The last day has passed, so nobody is answered.', 'Ngày kết thúc đã qua nên sẽ không có thư nào được trả lời.'],
+  answering: ['Your mail is being answered.', 'Thư của bạn đang được tự động trả lời.'],
+  waiting: [(when: string) => `Your mail will be answered from ${when}.`, (when: string) => `Thư của bạn sẽ được tự động trả lời từ ${when}.`],
+});
+
+export const vacationSettings: Screen = { id: 'vacation', icon: 'sun', title: () => t.vacation, View: Vacation };
+
+type Notice = { isEnabled: boolean } & Record<'fromDate' | 'toDate' | 'subject' | 'textBody' | 'htmlBody', string | null>;
+
+/** What the user has changed. Only that is saved, so hours and HTML that another program has set stay. */
+type Typed = Partial<{ isEnabled: boolean; first: string; last: string; subject: string; textBody: string }>;
+
+/** The day in the browser's zone, as a date field has it. */
+function dayOf(moment: string | null, shiftMs = 0): string {
+  if (!moment) return '';
+  const date = new Date(Date.parse(moment) + shiftMs);
+  return new Date(+date - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
+}
+
+function midnight(day: string, daysLater: number): string | null {
+  if (!day) return null;
+  const date = new Date(`${day}T00:00`);
+  date.setDate(date.getDate() + daysLater);
+  return date.toISOString().replace('.000', '');
+}
+
+const patchOf = ({ first, last, ...rest }: Typed): Partial<Notice> => ({
+  ...rest,
+  ...(first !== undefined && { fromDate: midnight(first, 0) }),
+  ...(last !== undefined && { toDate: midnight(last, 1) }),
+  ...(rest.textBody !== undefined && { htmlBody: null }),
+});
+
+const isOver = ({ toDate }: Notice) => !!toDate && Date.parse(toDate) <= Date.now();
+
+function standing(notice: Notice): string {
+  if (isOver(notice)) return t.over;
+  return notice.fromDate && Date.parse(notice.fromDate) > Date.now() ? t.waiting(longDate(notice.fromDate)) : t.answering;
+}
+
+function Vacation() {
+  const loaded = useLoad(() => get<Notice>('VacationResponse'), [], 'VacationResponse');
+  const [typed, setTyped] = useState<Typed>({});
+  if (!loaded.value) return <Pending of={loaded} />;
+  const [stored] = loaded.value;
+  const bound = <K extends keyof Typed, V extends Typed[K]>(name: K, saved: V) => (
+    { name, value: (typed[name] ?? saved) as V, onValue: (value: V) => setTyped(last => ({ ...last, [name]: value })) }
+  );
+  async function save() {
+    const wanted = { ...stored, ...patchOf(typed) };
+    if (wanted.fromDate && wanted.toDate && wanted.toDate <= wanted.fromDate) throw new Error(t.backwards);
+    if (wanted.isEnabled && isOver(wanted)) throw new Error(t.over);
+    await set('VacationResponse', { update: { singleton: patchOf(typed) } });
+    toast(common.saved);
+    loaded.reload();
+  }
+  return (
+    <Form onSubmit={save}>
+      {stored.isEnabled && <p class="notice warning">{standing(stored)}</p>}
+      <Checkbox label={t.enabled} hint={t.hint} {...bound('isEnabled', stored.isEnabled)} />
+      <div class="row wrap">
+        <TextField type="date" max="2999-12-31" label={t.first} hint={t.firstHint} {...bound('first', dayOf(stored.fromDate))} />
+        <TextField type="date" max="2999-12-31" label={t.last} hint={t.lastHint} {...bound('last', dayOf(stored.toDate, -1))} />
+      </div>
+      <TextField label={t.subject} hint={t.subjectHint} maxLength={200} autocomplete="off" {...bound('subject', stored.subject ?? '')} />
+      <TextArea label={t.text} hint={stored.htmlBody ? t.formatted : undefined} rows={8} maxLength={10_000}
+        required={(typed.isEnabled ?? stored.isEnabled) && !stored.htmlBody} {...bound('textBody', stored.textBody ?? '')} />
+    </Form>
+  );
+}
