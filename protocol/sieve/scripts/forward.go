@@ -2,6 +2,7 @@ package scripts
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -34,7 +35,7 @@ func (k *Keeper) SetForwarding(ctx context.Context, account store.AccountID, f F
 
 // SetForwarding changes the setting. Addresses that will not do are store.ErrInvalid.
 func (d *Draft) SetForwarding(f Forwarding) (err error) {
-	if f.Addresses, err = checkAddresses(f.Addresses, d.owner.GetAddress()); err != nil || f.script() == d.Forwarding.script() {
+	if f.Addresses, err = d.checkAddresses(f.Addresses); err != nil || f.script() == d.Forwarding.script() {
 		return err
 	}
 	if err := d.generate(idForward, f.script()); err != nil {
@@ -46,15 +47,17 @@ func (d *Draft) SetForwarding(f Forwarding) (err error) {
 }
 
 // checkAddresses gives each address once.
-func checkAddresses(given []string, own string) (out []string, err error) {
+func (d *Draft) checkAddresses(given []string) (out []string, err error) {
 	seen := []string{}
 	for _, s := range given {
 		a, err := smtp.ParseAddress(strings.TrimSpace(s))
 		switch {
 		case err != nil:
 			return nil, refuse(store.ErrInvalid, "mail cannot be forwarded to %q: %v", s, err)
-		case a.Canonical() == own:
+		case a.Canonical() == d.owner.GetAddress():
 			return nil, refuse(store.ErrInvalid, "%s is the account's own address: keep a copy instead", a)
+		case d.leadsNowhere(a):
+			return nil, refuse(store.ErrInvalid, "there is no address %s here", a)
 		case slices.Contains(seen, a.Canonical()):
 			continue
 		case len(out) == MaxForwardAddresses:
@@ -63,6 +66,15 @@ func checkAddresses(given []string, own string) (out []string, err error) {
 		seen, out = append(seen, a.Canonical()), append(out, a.String())
 	}
 	return out, nil
+}
+
+// leadsNowhere finds a slip in an address of this site. Every domain has a postmaster (RFC 5321 §4.5.1).
+func (d *Draft) leadsNowhere(a smtp.Address) bool {
+	if _, err := d.view.Domain(a.Domain); err != nil || strings.EqualFold(a.Local, "postmaster") {
+		return false
+	}
+	_, err := d.view.Resolve(a.Canonical())
+	return errors.Is(err, store.ErrNotFound)
 }
 
 func (f Forwarding) script() (text string) {

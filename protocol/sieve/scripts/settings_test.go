@@ -76,7 +76,7 @@ func TestForwarding(t *testing.T) {
 			t.Errorf("keep %t: %+v", keep, res.Actions)
 		}
 	}
-	for _, address := range []string{"AN@example.org", "nobody", ""} {
+	for _, address := range []string{"AN@example.org", "nobody", "nobody@example.org", ""} {
 		r.want(store.ErrInvalid, r.SetForwarding(ctx, r.an, Forwarding{Addresses: []string{address}}))
 	}
 	if r.want(nil, r.SetForwarding(ctx, r.an, Forwarding{})); !r.plan().Empty() || !slices.Equal(r.told, []string{"x@far.test", "y@far.test"}) {
