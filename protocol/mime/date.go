@@ -13,6 +13,9 @@ var errDate = errors.New("mime: no date")
 // seconds, no or named zones, two-digit years, and the forms of asctime and ISO 8601. The result is in the zone of the field.
 func ParseDate(s string) (time.Time, error) {
 	s = strings.TrimSpace(stripComments(s))
+	if strings.Contains(s, " :") || strings.Contains(s, ": ") { // RFC 5322 §4.3 allows blanks within the time
+		s = strings.NewReplacer(" : ", ":", " :", ":", ": ", ":").Replace(strings.Join(strings.Fields(s), " "))
+	}
 	if t, ok := parseDateFields(s); ok {
 		return t, nil
 	}
