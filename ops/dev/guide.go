@@ -25,7 +25,11 @@ func guide(d Description, dir string) string {
 		fmt.Fprintf(&b, row, n.Name, fmt.Sprint(n.PID), n.SMTP, n.Submission, n.IMAP, n.Admin)
 		fmt.Fprintf(&b, row, "", mark, n.LMTP, n.Submissions, n.IMAPS, n.Metrics)
 	}
-	b.WriteString("\n  accounts\n")
+	b.WriteString("\n  managesieve   ")
+	for _, n := range d.Nodes {
+		fmt.Fprintf(&b, " %s", n.ManageSieve)
+	}
+	b.WriteString("\n\n  accounts\n")
 	for _, a := range d.Accounts[:2] {
 		fmt.Fprintf(&b, "    %-20s %s\n", a.Address, a.Password)
 	}

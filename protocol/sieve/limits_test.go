@@ -49,6 +49,8 @@ func TestLimits(t *testing.T) {
 		{"questions", strings.Repeat(`if mailboxexists "a" {}`, 2600), "", "too much work"},
 		{"many stars are cheap", doubling + `if not string :matches "${a}" "` + strings.Repeat("*a", 200) + `*b" { discard; }`, "", "discard"},
 		{"an endless header", `if header "a" "b" { discard; }`, "A: b\r\nB: " + strings.Repeat("x", 1<<20), "discard"},
+		{"a long list against many recipients", `if address "to" [` + numberedCopies(2000, `"blocked#@example.com",`) + `"u499@example.com"] { discard; }`,
+			"To: " + numberedCopies(500, "u#@example.com,"), "discard"},
 		{"a long body is no failure", numberedCopies(100, `if body :contains "word#" {}`) + `if body :contains "needle" { discard; }`,
 			messageA + strings.Repeat("hay hay hay hay\r\n", 200_000) + "needle", "discard"},
 	} {

@@ -91,8 +91,12 @@ func (r *run) matcher(n *node, text string) func(*value) bool {
 		return r.regexMatcher(c, key.text)
 	}
 	relation := strings.ToLower(n.text("match"))
+	work := 1
+	if c == unicodeCasemap { // it decomposes both
+		work = workPerByte
+	}
 	return func(v *value) bool {
-		return r.spend(len(v.text)+len(key.text), workPerByte) && related(relation, c.compare(v, key))
+		return r.spend(len(v.text)+len(key.text), work) && related(relation, c.compare(v, key))
 	}
 }
 
