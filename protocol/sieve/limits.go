@@ -35,7 +35,7 @@ const (
 	maxSubjectBytes   = 900
 )
 
-// Work is counted and not timed, so that a busy node decides as an idle one does. A unit is about a nanosecond in the worst case.
+// Work is counted and not timed, so that a busy node decides as an idle one does. A unit is a nanosecond or two in the worst case.
 const (
 	maxWork = 500_000_000 // of one script with all that it includes
 

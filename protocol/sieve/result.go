@@ -8,7 +8,7 @@ import (
 // Result is what the scripts want done.
 type Result struct {
 	// Actions are in the order in which the scripts came to them, except that Keep, explicit or implicit, is the last. No mailbox name and no address
-	// occurs twice. Without a Keep or a FileInto the message is not stored.
+	// occurs twice, but two actions may still lead to one mailbox. Without a Keep or a FileInto the message is not stored.
 	Actions []Action
 	// Tracked is to be remembered together with the delivery, and only with it (RFC 7352 §3).
 	Tracked []Tracked
