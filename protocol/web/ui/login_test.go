@@ -1,0 +1,173 @@
+package ui_test
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/pquerna/otp/totp"
+)
+
+// typeLogin uses the keyboard alone.
+func (p *page) typeLogin(password string) {
+	p.t.Helper()
+	p.wait("document.activeElement.name === 'address'")
+	p.keys(p.address + "\t" + password + "\r")
+}
+
+func (p *page) givePasswordAgain() {
+	p.t.Helper()
+	p.see("dialog", p.say("Confirm that it is you", "Xác nhận đây là bạn"))
+	p.fill(p.say("Password", "Mật khẩu"), password)
+	p.keys("\r")
+}
+
+func (p *page) leaveByMenu() {
+	p.t.Helper()
+	p.click("header button", p.say("Account", "Tài khoản"))
+	p.press("Log out", "Đăng xuất")
+	p.wait("!document.querySelector('main') && document.querySelector('.login')")
+}
+
+func (p *page) seeMailPage() {
+	p.t.Helper()
+	p.wait("document.querySelector('main') && !document.querySelector('.login')")
+}
+
+// takeSecret reads what is shown once, and closes its dialog.
+func (p *page) takeSecret(name string) []string {
+	p.t.Helper()
+	p.see("dialog button", p.say("Copy", "Sao chép"))
+	p.inspect(name)
+	secret := p.eval("document.querySelector('.security-secret').innerText").(string)
+	p.press("Done", "Xong")
+	return strings.Fields(secret)
+}
+
+// loseFirstAnswerTo lets a node carry a method out, and keeps the page from hearing so.
+func (p *page) loseFirstAnswerTo(method string) {
+	var lost atomic.Bool
+	p.intercept(func(w http.ResponseWriter, r *http.Request, nodes http.Handler) {
+		body, _ := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		if bytes.Contains(body, []byte(method)) && !lost.Swap(true) {
+			nodes.ServeHTTP(httptest.NewRecorder(), r)
+			panic(http.ErrAbortHandler)
+		}
+		nodes.ServeHTTP(w, r)
+	})
+}
+
+func TestLoginAndPasskey(t *testing.T) {
+	eachVariant(t, func(p *page) {
+		p.cdp("WebAuthn.enable", object{})
+		p.cdp("WebAuthn.addVirtualAuthenticator", object{"options": object{"protocol": "ctap2", "transport": "internal",
+			"hasResidentKey": true, "hasUserVerification": true, "isUserVerified": true}})
+		p.visit("/#/settings/security")
+		p.typeLogin(password + "x")
+		p.see("[role=alert]", p.say("is wrong", "không đúng"))
+		p.inspect("login")
+		p.keys("\b\r")
+		p.press("Add a passkey", "Thêm khóa truy cập")
+		p.givePasswordAgain()
+		p.fill(p.say("Name", "Tên"), "Máy của Mai")
+		p.midway() // between the challenge and its answer
+		p.keys("\r")
+		p.takeSecret("recovery")
+		p.see("li", "Máy của Mai")
+		p.inspect("security")
+		p.leaveByMenu()
+		p.press("Use a passkey", "Dùng khóa truy cập")
+		p.seeMailPage()
+		if long {
+			p.leaveByMenu()
+			p.typeLogin(password)
+			p.see("h1", p.say("Two-step", "hai bước"))
+			p.press("Use a passkey", "Dùng khóa truy cập")
+			p.seeMailPage()
+		}
+	})
+}
+
+func TestAuthenticatorApp(t *testing.T) {
+	onlyLong(t)
+	eachVariant(t, func(p *page) {
+		p.open("settings/security")
+		p.press("Add an authenticator app", "Thêm ứng dụng xác thực")
+		p.givePasswordAgain()
+		p.wait("document.querySelector('.security-qr').naturalWidth")
+		p.inspect("setup")
+		secret := p.eval("document.querySelector('.security-secret').innerText.replaceAll(' ', '')").(string)
+		typeCode := func(ahead time.Duration) {
+			p.wait("document.activeElement.name === 'code'")
+			code, err := totp.GenerateCode(secret, time.Now().Add(ahead))
+			must(p.t, err)
+			p.keys(code + "\r")
+		}
+		typeCode(0)
+		recovery := p.takeSecret("recovery")
+		p.leaveByMenu()
+		p.typeLogin(password)
+		p.see("input[name=code]", "")
+		p.inspect("code")
+		p.midway() // between the two steps
+		typeCode(30 * time.Second)
+		p.seeMailPage()
+		p.leaveByMenu()
+		p.typeLogin(password)
+		p.press("Use a recovery code", "Dùng mã khôi phục")
+		p.fill(p.say("Recovery code", "Mã khôi phục"), recovery[3])
+		p.keys("\r")
+		p.seeMailPage()
+		if shown := p.cluster.run(p.t, "account", "second-factor", "show", p.address); !bytes.HasSuffix(shown, []byte(" 9\n")) {
+			p.t.Errorf("the administrator sees:\n%s", shown)
+		}
+		p.cluster.run(p.t, "account", "second-factor", "reset", p.address, "--yes")
+		p.see(".login", "")
+		p.holds("inbox", 3) // letters: the factor was added, a recovery code used, the factor removed
+	})
+}
+
+func TestSelfService(t *testing.T) {
+	onlyLong(t)
+	eachVariant(t, func(p *page) {
+		p.open("") // a session that is left behind
+		p.open("settings/forwarding")
+		p.press("Forward my mail", "Chuyển tiếp thư của tôi")
+		p.fill(p.say("Forward to", "Chuyển tiếp đến"), "binh@example.test")
+		p.inspect("forwarding")
+		p.keys("\r")
+		p.givePasswordAgain()
+		p.holds("inbox", 1) // the letter about it
+		p.midway()
+
+		p.goTo("settings/security")
+		p.loseFirstAnswerTo("AppPassword/add")
+		p.press("New app password", "Tạo mật khẩu ứng dụng")
+		p.fill(p.say("Name", "Tên"), "Điện thoại")
+		p.keys("\r")
+		p.password = p.takeSecret("app-password")[0]
+		p.wait("document.querySelector('main').innerText.match(/Điện thoại/g).length === 1")
+		p.press("Log out everywhere else", "Đăng xuất ở mọi nơi khác")
+		p.wait("document.querySelectorAll('.security-item').length === 2 && document.activeElement.tagName === 'H2'")
+		p.inspect("sessions")
+
+		if p.phone {
+			p.loseFirstAnswerTo("Password/set")
+		}
+		p.press("Change password", "Đổi mật khẩu")
+		p.wait("document.activeElement.name === 'current'")
+		p.inspect("password")
+		p.keys(password + "\tmật khẩu mới tinh\tmật khẩu mới tinh\r")
+		p.see(".login", p.say("Your password is changed", "Đã đổi mật khẩu"))
+		p.wait("document.activeElement.name === 'password'")
+		p.keys("mật khẩu mới tinh\r")
+		p.gone("dialog:modal", "")
+		p.holds("inbox", 3) // read with the app password
+	})
+}
