@@ -24,7 +24,22 @@ func (d *document) checkTogether(c *Config) {
 		d.report(have, fmt.Sprintf("needs %s beside it; leave both out for a certificate from the cluster's own CA", need))
 	}
 	d.checkAdvertise(c)
+	d.yieldPort(c, "listeners.https", &c.Listeners.HTTPS)
+	d.yieldPort(c, "listeners.managesieve", &c.Listeners.ManageSieve)
 	d.checkPorts(c)
+}
+
+// yieldPort switches a listener off that the file does not name, if the file gives its port to another: it may be older than that listener.
+func (d *document) yieldPort(c *Config, key string, address *string) {
+	if _, named := d.given[key]; named {
+		return
+	}
+	_, own, _ := splitAddress(*address)
+	for other := range d.given {
+		if _, port, err := splitAddress(c.listener(other)); err == nil && port == own {
+			*address = ""
+		}
+	}
 }
 
 func (d *document) checkAdvertise(c *Config) {

@@ -171,3 +171,16 @@ func TestPortsOfTheRunningNodeAreItsOwn(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestOlderFileKeepsAPortThatIsNowADefault(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "node.toml")
+	const file = "name = 'n1'\nhostname = 'n1.example.test'\ndata_dir = '/data'\n[listeners]\nimaps = ':443'\n"
+	write(t, path, file)
+	if c, err := Load(path); err != nil || c.Listeners.HTTPS != "" || c.Listeners.ManageSieve == "" {
+		t.Errorf("%+v, %v", c, err)
+	}
+	write(t, path, file+"https = ':443'\n")
+	if _, err := Load(path); err == nil {
+		t.Error("two listeners were given one port")
+	}
+}

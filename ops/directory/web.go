@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 
+	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/protocol/web/selfservice"
 	"github.com/quorumail/quorumail/store"
@@ -81,4 +82,16 @@ func (d *Directory) dropSessions(ctx context.Context, a *storepb.Account) error 
 	}
 	_, err = d.propose(ctx, "end the sessions of "+a.GetAddress(), func(c *storepb.Command) { c.Op = &storepb.Command_ChangeMemos{ChangeMemos: op} })
 	return err
+}
+
+// SealedTOTP lists the secrets of all authenticator apps.
+func SealedTOTP(v *state.View) (secrets []seal.Secret, err error) {
+	err = eachAccount(v, func(a *storepb.Account) error {
+		name, sealed, err := access.SealedTOTP(v, store.AccountID(a.GetId()))
+		if sealed != nil {
+			secrets = append(secrets, seal.Secret{What: "the authenticator app of " + a.GetAddress(), Name: name, Sealed: sealed})
+		}
+		return err
+	})
+	return secrets, err
 }

@@ -84,10 +84,13 @@ func TestCodeAtTwoNodesAtOnceLetsOneIn(t *testing.T) {
 
 func TestTicketIsForOneLogin(t *testing.T) {
 	for name, spoil := range map[string]func(owner *visitor, ticket, secret string) string{
-		"changed":      func(_ *visitor, ticket, _ string) string { return ticket[:len(ticket)-4] + "AAAA" },
-		"old":          func(v *visitor, ticket, _ string) string { v.pass(16 * time.Minute); return ticket },
-		"of a setup":   func(v *visitor, _, _ string) string { return v.call("Totp/begin").Text("ticket") },
-		"new password": func(v *visitor, ticket, _ string) string { v.call("Password/set", "password", maisPassword); return ticket },
+		"changed":    func(_ *visitor, ticket, _ string) string { return ticket[:len(ticket)-4] + "AAAA" },
+		"old":        func(v *visitor, ticket, _ string) string { v.pass(16 * time.Minute); return ticket },
+		"of a setup": func(v *visitor, _, _ string) string { return v.call("Totp/begin").Text("ticket") },
+		"new password": func(v *visitor, ticket, _ string) string {
+			v.call("Password/set", "password", maisPassword)
+			return ticket
+		},
 		"used": func(v *visitor, ticket, secret string) string {
 			v.post("/auth/code", `{"ticket": $1, "code": $2}`, ticket, v.code(secret, 30*time.Second)).Is("type", "null")
 			return ticket

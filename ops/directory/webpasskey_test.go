@@ -61,7 +61,9 @@ func (v *visitor) sign(d device, ticket string) (send func() jmaptest.Value) {
 	sum := sha256.Sum256(clientData)
 	answer := d.credential(map[string]string{"clientDataJSON": base64URL(clientData), "authenticatorData": base64URL(authData), "userHandle": d.user,
 		"signature": base64URL(ed25519.Sign(d.key, slices.Concat(authData, sum[:])))})
-	return func() jmaptest.Value { return v.post("/auth/passkey/finish", `{"ticket": $1, "credential": $2}`, challenge.Text("ticket"), answer) }
+	return func() jmaptest.Value {
+		return v.post("/auth/passkey/finish", `{"ticket": $1, "credential": $2}`, challenge.Text("ticket"), answer)
+	}
 }
 
 // Passkeys that are synchronised between devices keep their counter at 0, so it cannot be what stops a replay.

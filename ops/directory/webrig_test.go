@@ -76,8 +76,10 @@ func (s *webSite) start(key *seal.Key, tc *tls.Config) webNode {
 	sealer := &seal.Sealer{}
 	sealer.Use(key)
 	k := access.New(access.Config{Store: s.Store, Directory: d.WebAuth(), Sealer: sealer, Now: s.now, TicketKey: func() ([]byte, error) { return key.Content(), nil },
-		IdleTime: func(remembered bool) time.Duration { return map[bool]time.Duration{false: time.Hour, true: 200 * 24 * time.Hour}[remembered] },
-		Tell:     func(_ context.Context, _ access.Login, e access.Event) { s.told[e].Add(1) }})
+		IdleTime: func(remembered bool) time.Duration {
+			return map[bool]time.Duration{false: time.Hour, true: 200 * 24 * time.Hour}[remembered]
+		},
+		Tell: func(_ context.Context, _ access.Login, e access.Event) { s.told[e].Add(1) }})
 	service := selfservice.Service{Access: k, Passwords: d.SelfService(), Scripts: scripts.New(scripts.Config{Store: s.Store}), MinPasswordLength: func() int { return 10 }}
 	api, err := jmapd.New(jmapd.Config{Store: s.Store, Modules: []jmapd.Module{service.Module()}})
 	must(s.t, err)
@@ -86,7 +88,10 @@ func (s *webSite) start(key *seal.Key, tc *tls.Config) webNode {
 		JMAP: func(w http.ResponseWriter, r *http.Request, who access.Login, remote netip.Addr) {
 			api.Serve(w, r, jmapd.User{Account: who.Account, Address: who.Address, Remote: remote, Session: who.Session})
 		},
-		WatchMemos: func(a store.AccountID) (<-chan struct{}, func()) { w := s.Store.Watch(a, store.Memos); return w.C, w.Close }})
+		WatchMemos: func(a store.AccountID) (<-chan struct{}, func()) {
+			w := s.Store.Watch(a, store.Memos)
+			return w.C, w.Close
+		}})
 	s.Store.OnRevoked(server.EndSessions)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(s.t, err)

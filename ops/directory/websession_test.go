@@ -33,13 +33,20 @@ func TestSessionHoldsAtEveryNode(t *testing.T) {
 
 func TestSessionEndsWithItsStreams(t *testing.T) {
 	for name, end := range map[string]func(*visitor){
-		"logout":       func(v *visitor) { v.post("/auth/logout", `{}`) },
-		"from another": func(v *visitor) { v.loggedIn().call("Session/remove", "id", v.call("Security/get").Text("thisSession")) },
-		"all others":   func(v *visitor) { other := v.loggedIn(); other.call("Session/removeOthers"); other.gets(200) },
-		"new password": func(v *visitor) { v.confirmed().call("Password/set", "password", "another password"); v.wasTold(access.PasswordChanged, 1) },
+		"logout": func(v *visitor) { v.post("/auth/logout", `{}`) },
+		"from another": func(v *visitor) {
+			v.loggedIn().call("Session/remove", "id", v.call("Security/get").Text("thisSession"))
+		},
+		"all others": func(v *visitor) { other := v.loggedIn(); other.call("Session/removeOthers"); other.gets(200) },
+		"new password": func(v *visitor) {
+			v.confirmed().call("Password/set", "password", "another password")
+			v.wasTold(access.PasswordChanged, 1)
+		},
 		"first factor": func(v *visitor) { v.loggedIn().confirmed().addApp() },
-		"reset":        func(v *visitor) { must(v.t, v.nodes[0].keeper.ResetFactors(v.t.Context(), access.Login{Account: v.mai})) },
-		"removal":      func(v *visitor) { must(v.t, v.nodes[0].RemoveAccount(v.t.Context(), mai)) },
+		"reset": func(v *visitor) {
+			must(v.t, v.nodes[0].keeper.ResetFactors(v.t.Context(), access.Login{Account: v.mai}))
+		},
+		"removal": func(v *visitor) { must(v.t, v.nodes[0].RemoveAccount(v.t.Context(), mai)) },
 		"suspension, also once it is lifted": func(v *visitor) {
 			for _, suspended := range []bool{true, false} {
 				must(v.t, v.nodes[0].SetAccount(v.t.Context(), mai, AccountChange{Suspended: &suspended}))
@@ -137,7 +144,10 @@ func TestNoSecretIsStored(t *testing.T) {
 	must(t, err)
 	stored := []string{string(sealed)}
 	for _, kind := range []string{"web-session", "web-token", "second-factor"} {
-		must(t, view.EachMemo(v.mai, kind, nil, func(key []byte, m *storepb.Memo) bool { stored = append(stored, string(key)+string(m.Value)); return true }))
+		must(t, view.EachMemo(v.mai, kind, nil, func(key []byte, m *storepb.Memo) bool {
+			stored = append(stored, string(key)+string(m.Value))
+			return true
+		}))
 	}
 	for _, secret := range secrets {
 		if len(stored) != 4 || strings.Contains(fmt.Sprint(stored), secret[len(secret)-20:]) {

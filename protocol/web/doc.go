@@ -2,7 +2,7 @@
 //
 // # Data flow
 //
-//	connection (counted) ─► TLS, HTTP/2 or 1.1 ─► guard: headers, pace, origin ─┬─ /auth/…       ─► package access ─► cookie
+//	connection (counted) ─► TLS, HTTP/2 or 1.1 ─► guard: headers, time, origin ─┬─ /auth/…       ─► package access ─► cookie
 //	                                                                            ├─ /jmap/…       ─► cookie, Basic or Bearer ─► Config.JMAP
 //	                                                                            ├─ /proxy/image  ─► cookie ─► package imageproxy
 //	                                                                            └─ anything else ─► Config.Page

@@ -24,7 +24,7 @@ var (
 	errNoLogin     = errors.New("log in first")
 )
 
-// problem is the body of a refusal, in the form of RFC 9457.
+// problem is the body of a refusal, in the form of RFC 7807.
 type problem struct {
 	Status int    `json:"status"`
 	Type   string `json:"type"`

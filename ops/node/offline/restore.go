@@ -76,7 +76,11 @@ func lostSecrets(v *state.View, key *seal.Key) (lost []string, err error) {
 	if sealed, err := v.Secret(adminapi.RspamdSecret); err == nil {
 		secrets = append(secrets, seal.Secret{What: "the password of rspamd's controller", Name: adminapi.RspamdSecret, Sealed: sealed})
 	}
-	for _, s := range secrets {
+	apps, err := directory.SealedTOTP(v)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range append(secrets, apps...) {
 		if key == nil {
 			lost = append(lost, s.What)
 		} else if _, err := key.Open(s.Name, s.Sealed); err != nil {

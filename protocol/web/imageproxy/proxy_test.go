@@ -38,7 +38,9 @@ func madeUpNetwork(t *testing.T, connect func() (net.Conn, error)) public.Dialer
 			}
 			return connect()
 		},
-		Own:        func(context.Context) ([]netip.Prefix, error) { return []netip.Prefix{netip.MustParsePrefix("11.0.0.2/32")}, nil },
+		Own: func(context.Context) ([]netip.Prefix, error) {
+			return []netip.Prefix{netip.MustParsePrefix("11.0.0.2/32")}, nil
+		},
 		Exceptions: func() []netip.AddrPort { return []netip.AddrPort{netip.MustParseAddrPort("10.0.0.5:8080")} },
 	}
 }

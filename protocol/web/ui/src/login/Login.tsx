@@ -1,6 +1,6 @@
 // Logging in: a password and perhaps a second factor, or a passkey alone.
 import { signal } from '@preact/signals';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { loggedIn, postJSON } from '../core/http';
 import { JmapError, session } from '../core/jmap';
 import { common } from '../core/words';
@@ -40,7 +40,7 @@ export function Login() {
   const [recovering, setRecovering] = useState(false);
   const [error, setError] = useState('');
   const frame = useRef<HTMLDivElement>(null);
-  useEffect(() => [...frame.current!.querySelectorAll<HTMLInputElement>('.input, button')].find(control => !control.value)?.focus(), [ticket, recovering]);
+  useLayoutEffect(() => [...frame.current!.querySelectorAll<HTMLInputElement>('.input, button')].find(control => !control.value)?.focus(), [ticket, recovering]);
 
   async function take(step: Promise<Step>, wrong: string) {
     setError('');
@@ -68,7 +68,8 @@ export function Login() {
       {!ticket && (
         <Form action={t.logIn} onSubmit={() => take(auth('login', { address, password, remember }), t.wrongLogin)}>
           <TextField label={t.address} name="address" inputMode="email" autocomplete="username" {...verbatim} value={address} onValue={setAddress} />
-          <TextField label={t.password} name="password" type="password" autocomplete="current-password" required value={password} onValue={setPassword} />
+          <TextField label={t.password} name="password" type="password" autocomplete="current-password" required autofocus={!!session.peek()}
+            value={password} onValue={setPassword} />
           <Checkbox label={t.remember} name="remember" value={remember} onValue={setRemember} />
         </Form>
       )}

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { saveEverything } from '../core/build';
 import { loginNeeded } from '../core/http';
+import { call, type JmapError } from '../core/jmap';
 import { ask, Button, Checkbox, Dialog, Form, Section, TextField } from '../kit';
 import { passwordChanged } from '../login/Login';
 import { t as login } from '../login/words';
@@ -25,9 +26,16 @@ function ChangeDialog({ least, close }: { least: number; close: () => void }) {
     if (password !== again) throw new Error(t.notTheSame);
     await selfService('Password/confirm', { password: current });
     await saveEverything();
-    await selfService('Password/set', { password });
+    passwordChanged.value = true;
+    try {
+      await call('Password/set', { password });
+      loginNeeded.value = true;
+    } catch (error) {
+      passwordChanged.value = false;
+      // If the answer was lost, the request is repeated after the login with the new password, in a session that has not confirmed it.
+      if ((error as JmapError).type !== 'passwordRequired') throw error;
+    }
     close();
-    passwordChanged.value = loginNeeded.value = true;
   }
   const field = { type: shown ? 'text' : 'password', required: true, spellcheck: false, autocapitalize: 'none', autocomplete: 'new-password' } as const;
   return (

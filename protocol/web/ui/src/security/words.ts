@@ -76,7 +76,10 @@ export const t = words({
 
   forwarding: ['Forwarding', 'Chuyển tiếp'],
   forwardTitle: ['Automatic forwarding', 'Tự động chuyển tiếp'],
-  forwardHint: ['You get a message whenever an address is added.', 'Bạn sẽ nhận được thư báo mỗi khi có địa chỉ được thêm vào.'],
+  forwardHint: [
+    'Junk, mail from lists and automatic mail stay here. You get a message whenever an address is added.',
+    'Thư rác, thư gửi hàng loạt và thư tự động vẫn ở lại đây. Bạn sẽ nhận được thư báo mỗi khi có địa chỉ được thêm vào.',
+  ],
   forwardOn: ['Forward my mail', 'Chuyển tiếp thư của tôi'],
   forwardTo: ['Forward to', 'Chuyển tiếp đến'],
   forwardToHint: ['Put commas between several addresses.', 'Ngăn cách các địa chỉ bằng dấu phẩy.'],
