@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/quorumail/quorumail/queue/rules"
+	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -24,6 +25,7 @@ func (s queueStore) PutBody(ctx context.Context, c *storepb.RuledCopy, write fun
 	if c.Summary, err = writeSummarized(body, write); err != nil {
 		return err
 	}
+	c.ThreadKeys = replica.ThreadKeys(c.Summary)
 	c.Body, err = body.Finish(ctx)
 	return err
 }

@@ -148,7 +148,8 @@ func (d *delivery) addCopy(c *storepb.RuledCopy, m *storepb.QueueMessage) error 
 	if err != nil || refs == 0 {
 		return err
 	}
-	return d.b.newEmail(m.Email, refs, &storepb.AddMessage{Body: c.Body, Summary: c.Summary, QueueId: m.QueueId, EnvelopeFrom: m.EnvelopeFrom}, good)
+	op := &storepb.AddMessage{Body: c.Body, Summary: c.Summary, ThreadKeys: c.ThreadKeys, QueueId: m.QueueId, EnvelopeFrom: m.EnvelopeFrom}
+	return d.b.newEmail(m.Email, refs, op, good)
 }
 
 // spread puts the email of m into the copy's mailboxes and queues, and says how many show it.
