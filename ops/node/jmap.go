@@ -3,7 +3,9 @@ package node
 import (
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/protocol/jmap/blobs"
+	"github.com/quorumail/quorumail/protocol/jmap/contacts"
 	"github.com/quorumail/quorumail/protocol/jmap/filters"
+	"github.com/quorumail/quorumail/protocol/jmap/invitations"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/jmap/mail"
 	"github.com/quorumail/quorumail/protocol/jmap/quota"
@@ -16,6 +18,8 @@ func (n *node) openJMAP() (err error) {
 	}
 	modules := []jmapd.Module{
 		blobs.Module(),
+		contacts.Module(),
+		invitations.Module(),
 		mail.Module(mail.Config{Store: n.replica, Texts: n.texts}),
 		n.selfService().Module(),
 		filters.Scripts(n.scripts, n.mayForward),

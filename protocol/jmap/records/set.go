@@ -61,6 +61,11 @@ func (t *Type) trySet(ctx context.Context, c *jmapd.Call, args *jmap.SetArgs) (*
 }
 
 func (s *setter) changeAll(ctx context.Context, args *jmap.SetArgs) error {
+	if s.Start != nil {
+		if err := s.Start(s.view, s.tx); err != nil {
+			return err
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(args.Create)) {
 		if err := jmapd.Refused(&s.res.NotCreated, name, s.create(ctx, name, args.Create[name])); err != nil {
 			return err
@@ -77,6 +82,9 @@ func (s *setter) changeAll(ctx context.Context, args *jmap.SetArgs) error {
 		if err := jmapd.Refused(&s.res.NotDestroyed, id, s.destroy(ctx, id)); err != nil {
 			return err
 		}
+	}
+	if s.Finish != nil {
+		return s.Finish(s.res)
 	}
 	return nil
 }

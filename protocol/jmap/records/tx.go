@@ -31,6 +31,7 @@ type Tx struct {
 	counts         [3]int64          // of the head, as it was read
 	records, bytes int64             // more than that
 	changed        map[string][]byte // values by id; nil: destroyed
+	along          []*storepb.MemoChange
 }
 
 // Begin starts from what a view shows, which must stay open.
@@ -116,6 +117,9 @@ func (tx *Tx) Commit(ctx context.Context, r *replica.Replica) (uint64, error) {
 	return res.GetId(), err
 }
 
+// Along has changes of other memos go into the command, if a record changes.
+func (tx *Tx) Along(changes ...*storepb.MemoChange) { tx.along = append(tx.along, changes...) }
+
 // Memos are the changes for one command; none if nothing has changed. The command is refused with store.ErrConflict if another Tx came in between.
 func (tx *Tx) Memos() ([]*storepb.MemoChange, error) {
 	if len(tx.changed) == 0 {
@@ -137,7 +141,7 @@ func (tx *Tx) Memos() ([]*storepb.MemoChange, error) {
 	for _, c := range changes {
 		c.Account, c.Kind = uint64(tx.account), tx.table.Kind
 	}
-	return changes, nil
+	return append(changes, tx.along...), nil
 }
 
 // writes are the new values of memos by key, nil to remove one, and how many more of them are of destroyed records.

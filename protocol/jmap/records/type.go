@@ -27,6 +27,9 @@ type Type struct {
 	Check func(ctx context.Context, c *jmapd.Call, old, record jmap.Object) error
 	// CheckDestroy is the same for a record that is to go.
 	CheckDestroy func(ctx context.Context, c *jmapd.Call, record jmap.Object) error
+	// Start begins each try of a /set, and Finish ends it. They are for rules that span several records.
+	Start  func(*state.View, *Tx) error
+	Finish func(*jmap.SetResult) error
 
 	// Condition makes the test of a filter's condition, as jmap.CompileFilter wants it.
 	Condition func(name string, value json.RawMessage) (func(jmap.Object) bool, error)

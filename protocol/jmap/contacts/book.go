@@ -1,0 +1,175 @@
+package contacts
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/protocol/jmap/records"
+	"github.com/quorumail/quorumail/store/state"
+)
+
+const (
+	firstBookID      = "Rpersonal"
+	maxBookNameBytes = 255 // RFC 9610 §2
+)
+
+func bookType() *records.Type {
+	return &records.Type{
+		Table:      records.Table{Kind: "jmap-address-book", Max: 100, MaxBytes: 8 << 10},
+		Properties: []string{"name", "description", "sortOrder", "isDefault", "isSubscribed", "shareWith", "myRights"},
+		ServerSet:  []string{"isDefault", "myRights"},
+		Given:      func(context.Context, *jmapd.Call) ([]jmap.Object, error) { return []jmap.Object{firstBook()}, nil },
+		Check:      checkBook,
+	}
+}
+
+// firstBook is the one that comes with an account. It stays, so that there is always one to be the default.
+func firstBook() jmap.Object {
+	return completeBook(jmap.Object{"id": firstBookID, "name": "Personal", "isDefault": true})
+}
+
+func completeBook(book jmap.Object) jmap.Object {
+	rights := jmap.Object{"mayRead": true, "mayWrite": true, "mayShare": false, "mayDelete": book["id"] != firstBookID}
+	setDefaults(book, jmap.Object{"sortOrder": 0.0, "isDefault": false, "isSubscribed": true, "myRights": rights})
+	return book
+}
+
+func setDefaults(record, defaults jmap.Object) {
+	for name, value := range defaults {
+		if record[name] == nil {
+			record[name] = value
+		}
+	}
+}
+
+func checkBook(_ context.Context, _ *jmapd.Call, _, book jmap.Object) error {
+	completeBook(book)
+	order, isNumber := book["sortOrder"].(float64)
+	switch name := text(book["name"]); {
+	case name == "" || len(name) > maxBookNameBytes:
+		return jmap.InvalidProperty("name", "a name has 1 to %d bytes", maxBookNameBytes)
+	case book["description"] != nil && !is[string](book["description"]):
+		return jmap.InvalidProperty("description", "a description is a string or null")
+	case !isNumber || order < 0 || order > math.MaxInt32 || order != math.Trunc(order):
+		return jmap.InvalidProperty("sortOrder", "sortOrder is a whole number from 0 to %d", math.MaxInt32)
+	case !is[bool](book["isSubscribed"]):
+		return jmap.InvalidProperty("isSubscribed", "isSubscribed is true or false")
+	case book["shareWith"] != nil:
+		return jmap.Refuse("forbidden", "address books cannot be shared")
+	}
+	return nil
+}
+
+type bookSetArgs struct {
+	jmap.SetArgs
+	OnDestroyRemoveContents bool   `json:"onDestroyRemoveContents"`
+	OnSuccessSetIsDefault   string `json:"onSuccessSetIsDefault"`
+}
+
+// bookSetter is one AddressBook/set (RFC 9610 §2.3). What follows args is of its present try.
+type bookSetter struct {
+	call *jmapd.Call
+	args *bookSetArgs
+
+	tx            *records.Tx
+	formerDefault string
+	cards         []jmap.Object // read only if a book is to be destroyed
+}
+
+func setBooks(ctx context.Context, c *jmapd.Call, args *bookSetArgs) (*jmap.SetResult, error) {
+	books, s := bookType(), &bookSetter{call: c, args: args}
+	books.Start, books.CheckDestroy, books.Finish = s.start, s.checkEmpty, s.finish
+	if args.OnDestroyRemoveContents {
+		now, err := books.State(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		if err := args.CheckState(now); err != nil {
+			return nil, err
+		}
+		if err := emptyBooks(ctx, c, args.Destroy); err != nil {
+			return nil, err
+		}
+	}
+	return books.Set(ctx, c, &args.SetArgs)
+}
+
+func (s *bookSetter) start(v *state.View, tx *records.Tx) error {
+	s.tx, s.formerDefault = tx, firstBookID
+	books, err := bookType().All(v, s.call.Account)
+	for _, book := range books {
+		if book["isDefault"] == true {
+			s.formerDefault = text(book["id"])
+		}
+	}
+	if err == nil && len(s.args.Destroy) > 0 {
+		s.cards, err = cardType().All(v, s.call.Account)
+	}
+	return errors.Join(err, excludeOthers(v, tx, s.call.Account))
+}
+
+func (s *bookSetter) checkEmpty(_ context.Context, _ *jmapd.Call, book jmap.Object) error {
+	if slices.ContainsFunc(s.cards, func(card jmap.Object) bool { return booksOf(card)[text(book["id"])] != nil }) {
+		return jmap.Refuse("addressBookHasContents", "there are cards in the address book")
+	}
+	return nil
+}
+
+func (s *bookSetter) finish(res *jmap.SetResult) error {
+	next, err := s.nextDefault(res)
+	if err != nil || next == s.formerDefault {
+		return err
+	}
+	return errors.Join(s.setDefault(res, s.formerDefault, false), s.setDefault(res, next, true))
+}
+
+// nextDefault passes over a wish that cannot be met, as RFC 9610 §2.3 wants. One such is a table with no room to note that the first book has changed.
+func (s *bookSetter) nextDefault(res *jmap.SetResult) (string, error) {
+	first, err := s.tx.Read(firstBookID)
+	if err != nil {
+		return "", err
+	}
+	candidates := []string{s.call.Resolve(s.args.OnSuccessSetIsDefault), s.formerDefault}
+	if len(res.NotCreated)+len(res.NotUpdated)+len(res.NotDestroyed) > 0 || first == nil && s.tx.Len() >= bookType().Max {
+		candidates = candidates[1:]
+	}
+	for _, id := range candidates {
+		if book, err := s.read(id); book != nil || err != nil {
+			return id, err
+		}
+	}
+	return firstBookID, nil
+}
+
+func (s *bookSetter) read(id string) (jmap.Object, error) {
+	book, err := s.tx.Read(id)
+	if book == nil && err == nil && id == firstBookID {
+		book = firstBook()
+	}
+	return book, err
+}
+
+// setDefault changes a book, unless it is destroyed, and tells of that where the answer speaks of the book.
+func (s *bookSetter) setDefault(res *jmap.SetResult, id string, isDefault bool) error {
+	book, err := s.read(id)
+	if book == nil {
+		return err
+	}
+	told := res.Updated[id]
+	for _, created := range res.Created {
+		if created["id"] == id {
+			told = created
+		}
+	}
+	if told == nil {
+		told = jmap.Object{}
+		jmap.Put(&res.Updated, id, told)
+	}
+	book["isDefault"], told["isDefault"] = isDefault, isDefault
+	delete(book, "id")
+	return s.tx.Put(id, book)
+}
