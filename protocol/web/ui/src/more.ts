@@ -8,6 +8,11 @@ import { generalSettings } from './settings/General';
 import { Settings } from './settings/Settings';
 
 // Writing.
+import { contactsScreen } from './contacts/Contacts';
+import { writingSettings } from './identities/WritingSettings';
+import { Invitation } from './invitations/Invitation';
+import { Composer } from './write/Composer';
+import { compose } from './write/desk';
 
 // Rules.
 import { filterSettings } from './filters/Filters';
@@ -24,11 +29,15 @@ export const parts: Parts = {
   Settings,
 
   // Writing.
+  compose,
+  Composer,
+  Invitation,
 
   settings: [
     generalSettings,
 
     // Writing.
+    writingSettings,
 
     // Rules.
     filterSettings,
@@ -43,5 +52,6 @@ export const parts: Parts = {
     quarantineScreen,
 
     // Writing.
+    contactsScreen,
   ],
 };

@@ -1,0 +1,69 @@
+// The address book's screen.
+import './contacts.css';
+import { computed } from '@preact/signals';
+import { useState } from 'preact/hooks';
+import { fold } from '../core/format';
+import { set } from '../core/jmap';
+import { compose, type Screen } from '../core/parts';
+import { language } from '../core/preferences';
+import { common } from '../core/words';
+import { ask, Avatar, Button, confirm, fail, Icon, IconButton, Pending, TextField, useLoad } from '../kit';
+import { CardDialog } from './CardDialog';
+import { addressesOf, cards, fullName, listNames, loadCards, newCard, valuesOf, type Card } from './cards';
+import { t } from './words';
+
+export const contactsScreen: Screen = { id: 'contacts', icon: 'person', title: () => t.contacts, View };
+
+const pageSize = 100;
+
+const sorted = computed(() => {
+  const { compare } = new Intl.Collator(language.value);
+  return cards.value.map(card => {
+    const texts = [fullName(card), ...listNames.flatMap(list => valuesOf(card, list))];
+    const digits = valuesOf(card, 'phones').map(number => number.replace(/\D/g, ''));
+    return { card, title: texts.find(Boolean) ?? t.nameless, searched: fold([...texts, ...digits].join(' ')) };
+  }).sort((a, b) => compare(a.title, b.title));
+});
+
+const edit = (card: Card) => ask(close => <CardDialog card={card} close={close} />);
+
+function View() {
+  const loaded = useLoad(loadCards, [], 'ContactCard');
+  const [search, setSearch] = useState('');
+  const [shown, setShown] = useState(pageSize);
+  if (!loaded.value) return <Pending of={loaded} />;
+  const wanted = fold(search).split(/\s+/);
+  const found = sorted.value.filter(({ searched }) => wanted.every(word => searched.includes(word)));
+  return (
+    <>
+      <div class="row">
+        <div class="grow"><TextField type="search" hideLabel label={t.search} placeholder={t.search} autocomplete="off" value={search} onValue={setSearch} /></div>
+        <Button kind="primary" icon="plus" onClick={() => edit(newCard())}>{t.add}</Button>
+      </div>
+      {cards.value.length ? <p class="muted" role="status">{t.count(found.length)}</p> : <p class="empty"><Icon name="person" />{t.none}</p>}
+      <ul class="items contacts">{found.slice(0, shown).map(({ card, title }) => <Row key={card.id} card={card} title={title} />)}</ul>
+      {found.length > shown && <Button onClick={() => setShown(shown + pageSize)}>{t.more}</Button>}
+    </>
+  );
+}
+
+function Row({ card, title }: { card: Card; title: string }) {
+  const [address] = addressesOf(card);
+  const details = [address?.email, valuesOf(card, 'phones')[0], valuesOf(card, 'organizations')[0]].filter(detail => detail && detail !== title);
+  async function remove() {
+    if (!(await confirm({ title: `${t.delete(title)}?`, action: common.delete, danger: true }))) return;
+    await set('ContactCard', { destroy: [card.id] });
+    await loadCards();
+    document.querySelector<HTMLElement>('main h1')?.focus();
+  }
+  return (
+    <li>
+      <Avatar address={{ name: title, email: address?.email ?? title }} />
+      <button type="button" class="grow contact" title={t.edit} onClick={() => edit(card)}>
+        <b class="clip">{title}</b><span class="clip muted">{details.join(' · ')}</span>
+      </button>
+      {address && <IconButton icon="mail" label={t.write(title)} onClick={() => compose({ mode: 'new', to: [address] })} />}
+      <IconButton icon="trash" label={t.delete(title)} onClick={() => remove().catch(fail)} />
+    </li>
+  );
+}

@@ -1,0 +1,43 @@
+// The names and addresses under which the user writes (RFC 8621 §6). The server lists the account's own address first.
+import { computed, signal } from '@preact/signals';
+import { call } from '../core/jmap';
+import { onChange } from '../core/push';
+import type { Address, GetResult } from '../core/types';
+import { sameAddress } from '../write/addresses';
+
+export interface Identity {
+  id: string;
+  name: string;
+  email: string;
+  replyTo: Address[] | null;
+  bcc: Address[] | null;
+  textSignature: string;
+  htmlSignature: string;
+  mayDelete: boolean;
+}
+
+const all = signal<Identity[]>([]);
+
+/** Without "*@domain", which is no address: it only lets the user add an identity for any address there. */
+export const identities = computed(() => all.value.filter(({ email }) => !email.startsWith('*@')));
+
+export async function loadIdentities() {
+  const result = await call<GetResult<Identity>>('Identity/get');
+  all.value = result.list;
+  return result;
+}
+
+export const needIdentities = async () => all.peek().length || loadIdentities();
+
+// If this fails, those that are known stay in use.
+onChange('Identity', () => loadIdentities().catch(() => {}));
+
+/** The identity that an address belongs to, also with a tag as in "an+shop@". Among several, the name decides. */
+export function identityOf(address: Address): Identity | undefined {
+  const exact = identities.value.filter(identity => sameAddress(identity, address));
+  const untagged = { email: address.email.replace(/\+.*@/, '@') };
+  return exact.find(({ name }) => name === address.name) ?? exact[0] ?? identities.value.find(identity => sameAddress(identity, untagged));
+}
+
+/** The identity of the first address that has one, or else the account's own. */
+export const identityFor = (addresses: Address[]) => addresses.map(identityOf).find(Boolean) ?? identities.value[0];

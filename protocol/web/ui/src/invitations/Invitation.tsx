@@ -1,0 +1,82 @@
+// The card above a message that has an event.
+import './invitation.css';
+import { useEffect, useState } from 'preact/hooks';
+import { fullAddress, locale, nameOf } from '../core/format';
+import type { Email } from '../core/types';
+import { common } from '../core/words';
+import { identityOf, needIdentities } from '../identities/identities';
+import { Button, fail, toast, useLoad } from '../kit';
+import { answers, calendarOf, eventsOf, keywordOf, laterVersion, sendAnswer, type Answer, type CalendarEvent } from './event';
+import { period, repetition, toDate } from './when';
+import { says, t } from './words';
+
+const namedGuests = 10;
+
+export const Invitation = ({ email }: { email: Email }) => (calendarOf(email) ? <Card key={email.id} email={email} /> : null);
+
+async function load(email: Email) {
+  const [[event]] = await Promise.all([eventsOf([email]), needIdentities()]);
+  return event && { event, later: await laterVersion(email, event) };
+}
+
+function Card({ email }: { email: Email }) {
+  const { event, later } = useLoad(() => load(email), [], 'EmailDelivery').value ?? {};
+  // What cannot be read is still there as an attachment.
+  if (!event) return null;
+  const obsolete = event.cancelled || !!later;
+  const day = event.start && toDate(event.start);
+  return (
+    <div class={obsolete ? 'card invitation obsolete' : 'card invitation'} role="group" aria-label={t.event}>
+      {day && <div class="invitation-day" aria-hidden="true"><span>{day.toLocaleDateString(locale.value, { month: 'short' })}</span>{day.getDate()}</div>}
+      <div class="grow stack">
+        <div><p class="invitation-kind">{kindOf(event, later)}</p><p class="invitation-title">{event.title || common.noSubject}</p></div>
+        <Facts event={event} />
+        {event.description && <details><summary>{t.details}</summary><p>{event.description}</p></details>}
+        {event.method === 'request' && !obsolete && event.organizer && !identityOf(event.organizer) && <Answers email={email} event={event} />}
+      </div>
+    </div>
+  );
+}
+
+function kindOf({ method, sequence, cancelled, attendees: [guest] }: CalendarEvent, later?: CalendarEvent): string {
+  if (method === 'reply' && answers.includes(guest?.status as Answer)) return `${nameOf(guest)} ${says[guest.status as Answer]}`;
+  if (cancelled || later?.cancelled) return t.cancelled;
+  if (later) return t.outdated;
+  if (method === 'request') return sequence ? t.updated : t.invitation;
+  return method === 'counter' ? t.proposal : t.event;
+}
+
+function Facts({ event: { start, end, occurrence, repeats, location, organizer, attendees } }: { event: CalendarEvent }) {
+  const facts = [
+    [t.when, start ? period(start, end) : occurrence && period(occurrence)],
+    [t.repeats, occurrence ? t.occurrence : repeats && repetition(repeats)],
+    [t.where, /^https:\/\/\S+$/.test(location) ? <a href={location} target="_blank" rel="noreferrer">{location}</a> : location],
+    // With the address, as that is where the answer goes, whoever sent the message.
+    [t.organizer, organizer && fullAddress(organizer)],
+    [t.guests, attendees.slice(0, namedGuests).map(nameOf).join(', ') + (attendees.length > namedGuests ? t.others(attendees.length - namedGuests) : '')],
+  ];
+  return <dl>{facts.map(([name, fact]) => fact && <><dt class="muted">{name}</dt><dd>{fact}</dd></>)}</dl>;
+}
+
+function Answers({ email, event }: { email: Email; event: CalendarEvent }) {
+  const stored = answers.find(answer => email.keywords[keywordOf(answer)]);
+  const [given, setGiven] = useState(stored);
+  const [busy, setBusy] = useState(false);
+  useEffect(() => setGiven(stored), [stored]);
+  async function give(answer: Answer) {
+    if (busy || answer === given) return;
+    setBusy(true);
+    await sendAnswer(email, event, answer).finally(() => setBusy(false));
+    setGiven(answer);
+    toast(t.answered(nameOf(event.organizer!)));
+  }
+  return (
+    <div class="row wrap" role="group" aria-label={t.answer} aria-busy={busy}>
+      {answers.map(answer => (
+        <Button {...(answer === given && { kind: 'primary', icon: 'check' })} aria-pressed={answer === given} aria-disabled={busy} onClick={() => give(answer).catch(fail)}>
+          {t[answer]}
+        </Button>
+      ))}
+    </div>
+  );
+}

@@ -1,0 +1,86 @@
+// The event in a message, and the user's answer to it (iMIP, RFC 6047). The server reads and writes iCalendar: see protocol/jmap/invitations.
+import { nameOf } from '../core/format';
+import { batch, call, ref, set } from '../core/jmap';
+import { mailboxByRole } from '../core/mailboxes';
+import type { Address, Email, GetResult } from '../core/types';
+import { identityOf } from '../identities/identities';
+import { sameAddress } from '../write/addresses';
+import { answeringIdentity, threading } from '../write/begin';
+import { blank, emailHeader } from '../write/content';
+import { submit } from '../write/submit';
+import { createVersion, destroyVersions } from '../write/versions';
+import { says, subjects } from './words';
+
+export const answers = ['accepted', 'tentative', 'declined'] as const;
+export type Answer = (typeof answers)[number];
+
+/** A time is a moment ("…Z"), a time on any clock, or a date. */
+export interface CalendarEvent {
+  method: string;
+  uid: string;
+  sequence: number;
+  cancelled: boolean;
+  title: string;
+  location: string;
+  description: string;
+  start?: string;
+  end?: string;
+  occurrence?: string;
+  repeats: { frequency: string; interval: number; weekdays?: number[]; count?: number; until?: string } | null;
+  organizer: Address | null;
+  attendees: (Address & { status: string })[];
+}
+
+export function calendarOf({ attachments }: Email) {
+  const part = attachments.find(({ type }) => type === 'text/calendar') ?? attachments.find(({ name }) => /\.ics$/i.test(name ?? ''));
+  return part && { blobId: part.blobId, charset: part.charset };
+}
+
+export async function eventsOf(emails: Email[]) {
+  const parsed = emails.length ? await batch<{ invitation: CalendarEvent | null }[]>(emails.map(email => ['Invitation/parse', calendarOf(email)!])) : [];
+  return parsed.map(({ invitation }) => invitation);
+}
+
+const maxLaterEmails = 50;
+
+/** The latest word on an event, if that is not this email's. Only the same sender counts: every guest knows the UID, and could cancel it otherwise. */
+export async function laterVersion(email: Email, event: CalendarEvent): Promise<CalendarEvent | undefined> {
+  const from = email.from?.[0];
+  if (!from || event.method !== 'request') return undefined;
+  const filter = { from: from.email, after: email.receivedAt, inMailboxOtherThan: [mailboxByRole('junk')?.id ?? []].flat() };
+  const [, { list }] = await batch<[unknown, GetResult<Email>]>([
+    ['Email/query', { filter, sort: [{ property: 'receivedAt', isAscending: false }], limit: maxLaterEmails }],
+    ['Email/get', { '#ids': ref(0, 'Email/query', '/ids'), properties: ['from', 'attachments'] }],
+  ]);
+  const events = await eventsOf(list.filter(other => calendarOf(other) && other.from?.some(address => sameAddress(address, from))));
+  const same = (other: CalendarEvent) => other.uid === event.uid && (other.occurrence === event.occurrence || (other.cancelled && !other.occurrence));
+  // RFC 5546 §2.1.5: the highest sequence counts. Some programs do not raise it when they cancel.
+  const rank = ({ sequence, cancelled }: CalendarEvent) => 2 * sequence + Number(cancelled);
+  return events.filter(other => !!other).filter(other => same(other) && rank(other) > rank(event)).sort((a, b) => rank(b) - rank(a))[0];
+}
+
+/** The answer is a keyword of the invitation, so that every device shows it. */
+export const keywordOf = (answer: Answer) => `invitation-${answer}`;
+
+export async function sendAnswer(email: Email, event: CalendarEvent, status: Answer) {
+  // The organizer's calendar knows the user by the address that was invited.
+  const invited = event.attendees.find(identityOf);
+  const identity = invited ? identityOf(invited)! : await answeringIdentity(email);
+  const attendee = { name: identity.name, email: (invited ?? identity).email, status };
+  const { calendar } = await call<{ calendar: string }>('Invitation/reply', { ...calendarOf(email), attendee });
+  const to = [{ name: event.organizer!.name, email: event.organizer!.email }];
+  const content = { ...blank(identity), ...threading(email), to, subject: `${subjects[status]}: ${event.title.slice(0, 200)}` };
+  const { id, former } = await createVersion(content.messageId, {
+    ...emailHeader(content),
+    // RFC 6047 §2.4: the method stands in the type, too.
+    bodyStructure: { type: 'multipart/alternative', subParts: [{ partId: 'text' }, { partId: 'calendar', type: 'text/calendar; method=REPLY' }] },
+    bodyValues: { text: { value: `${nameOf(identity)} ${says[status]}.\n` }, calendar: { value: calendar } },
+  });
+  await destroyVersions(former);
+  await submit(id, content, 0).catch(async error => {
+    await destroyVersions([], id);
+    throw error;
+  });
+  const keywords = Object.fromEntries(answers.map(answer => [`keywords/${keywordOf(answer)}`, answer === status || null]));
+  await set('Email', { update: { [email.id]: { ...keywords, 'keywords/$answered': true } } });
+}

@@ -1,0 +1,128 @@
+// What a message holds before the first key is pressed: new, as an answer, forwarded, or reopened.
+import { longDate } from '../core/format';
+import { batch, get, ref } from '../core/jmap';
+import type { Writing } from '../core/parts';
+import type { Address, BodyPart, Email, GetResult } from '../core/types';
+import { identityFor, identityOf, type Identity } from '../identities/identities';
+import { distinct, formatAddress, parseMailto } from './addresses';
+import { clean, cleanQuote, ownClasses } from './clean';
+import { blank, cidOf, ownImages, type Attachment, type Content } from './content';
+import { plainByDefault } from './preferences';
+import { signatureBlock } from './signature';
+import { escapeHTML, htmlToText, inert, textToHTML } from './text';
+import { t } from './words';
+
+const emptyLine = '<div><br></div>';
+const maxReferences = 20;
+
+export async function begin(writing: Writing): Promise<Content> {
+  if (writing.mode === 'draft') return reopened(writing.email);
+  const identity = writing.mode === 'new' ? identityFor([]) : await answeringIdentity(writing.email);
+  const content = { ...blank(identity), ...(writing.mode === 'new' ? fresh(writing, identity) : answer(writing.mode, writing.email, identity)) };
+  content.bcc = distinct([...content.bcc, ...(identity.bcc ?? [])]);
+  return plainByDefault.value && writing.mode !== 'forward' ? { ...content, plain: true, body: htmlToText(content.body), files: [] } : content;
+}
+
+function fresh({ to, mailto = '' }: { to?: Address[]; mailto?: string }, identity: Identity): Partial<Content> {
+  const link = parseMailto(mailto);
+  return { ...link, to: to ?? link.to, body: textToHTML(link.body) + signatureBlock(identity) };
+}
+
+/** The identity that wrote an email, or to which it came, be it by a list or as a blind copy. */
+export async function answeringIdentity(email: Email): Promise<Identity> {
+  const named = [email.from, email.to, email.cc, email.bcc].flatMap(list => list ?? []);
+  if (named.some(identityOf)) return identityFor(named);
+  const property = 'header:Received:all';
+  const [trace] = await get<Record<string, string[]>>('Email', { ids: [email.id], properties: [property] });
+  return identityFor((trace?.[property] ?? []).map(field => ({ email: /\sfor\s+<(.+?)>/.exec(field)?.[1] ?? '' })));
+}
+
+function answer(mode: Writing['mode'], email: Email, identity: Identity): Partial<Content> {
+  const quote = cleanQuote(htmlOf(email));
+  const files = filesOf(email, quote);
+  const above = (quoted: string) => `${emptyLine}${signatureBlock(identity)}<div class="${ownClasses.quote}">${emptyLine}${quoted}</div>`;
+  if (mode === 'forward') {
+    const subject = 'Fwd: ' + (email.subject ?? '').replace(/^(\s*fwd?\s*:)+\s*/i, '');
+    return { subject, references: threading(email).references, body: above(forwardedHeader(email) + quote), files, mark: markOf(email, '$forwarded') };
+  }
+  const attribution = escapeHTML(t.wrote(longDate(email.sentAt ?? email.receivedAt), listed(email.from)));
+  return {
+    ...replyRecipients(email, mode === 'replyAll'),
+    ...threading(email),
+    subject: 'Re: ' + (email.subject ?? '').normalize().replace(/^(\s*(re|trả lời)(\[\d+\])?\s*:)+\s*/i, ''),
+    body: above(`<div>${attribution}</div><blockquote type="cite">${quote}</blockquote>`),
+    files: files.filter(file => file.cid),
+    mark: markOf(email, '$answered'),
+  };
+}
+
+const markOf = (email: Email, keyword: '$answered' | '$forwarded') => (email.keywords[keyword] ? undefined : { id: email.id, keyword });
+
+function replyRecipients(email: Email, all: boolean) {
+  const others = (list: Address[] | null) => (list ?? []).filter(address => address.email && !identityOf(address));
+  const author = (email.replyTo?.length ? email.replyTo : email.from) ?? [];
+  // An answer to one's own message goes to those whom that went to. A web form that writes from and to the user names the customer in Reply-To.
+  const to = distinct(email.from?.some(identityOf) && others(email.to).length ? others(email.to) : author);
+  return { to, cc: all ? distinct([...others(email.to), ...others(email.cc)], to) : [] };
+}
+
+/** An id that a header field can hold. Another, taken from a malformed message, would keep the answer from being saved. */
+const isId = (id: string) => /^[!-;=?-~]{1,250}$/.test(id);
+
+/** RFC 5322 §3.6.4. Of a long chain the first and the latest are kept. */
+export function threading({ messageId, inReplyTo, references }: Email) {
+  const chain = [...(references ?? (inReplyTo?.length === 1 ? inReplyTo : [])), ...(messageId ?? [])].filter(isId);
+  return { inReplyTo: messageId?.filter(isId), references: chain.filter((_, i) => i === 0 || i > chain.length - maxReferences) };
+}
+
+const listed = (addresses: Address[] | null) => (addresses ?? []).map(formatAddress).join(', ');
+
+function forwardedHeader({ from, to, cc, subject, sentAt, receivedAt }: Email): string {
+  const fields = [[t.from, listed(from)], [t.date, longDate(sentAt ?? receivedAt)], [t.subject, subject], [t.to, listed(to)], [t.cc, listed(cc)]];
+  return textToHTML([`---------- ${t.forwarded} ----------`, ...fields.filter(([, value]) => value).map(field => field.join(': ')), ''].join('\n'));
+}
+
+const valueOf = (email: Email, part: BodyPart) => email.bodyValues[part.partId]?.value ?? '';
+
+const htmlOf = (email: Email) =>
+  email.htmlBody.map(part => (part.type === 'text/html' ? valueOf(email, part) : textToHTML(valueOf(email, part).trimEnd()))).join('');
+
+function filesOf(email: Email, cleanHTML: string): Attachment[] {
+  const shown = ownImages(inert(cleanHTML)).map(cidOf).filter(isId);
+  // Apple Mail puts pictures between parts of text, where they are no attachments.
+  const parts = new Map([...email.attachments, ...email.htmlBody.filter(part => !part.type.startsWith('text/'))].map(part => [part.partId, part]));
+  return [...parts.values()].map(({ blobId, name, type, size, charset, cid }) => ({
+    key: blobId, blobId, type, size, name: name?.slice(-200) || nameFor(type),
+    // "us-ascii" is also what the server says of a file that names no charset.
+    charset: charset !== 'us-ascii' && /^[\w-]+$/.test(charset ?? '') ? charset : null,
+    cid: cid && shown.includes(cid) ? cid : undefined,
+  }));
+}
+
+export const nameFor = (type: string) => ({ 'message/rfc822': 'message.eml', 'text/calendar': 'invite.ics' })[type] ?? type.replace('/', '.');
+
+async function reopened(email: Email): Promise<Content> {
+  const content = blank(identityFor(email.from ?? []));
+  const plain = !email.htmlBody.some(part => part.type === 'text/html');
+  const holder = inert('');
+  holder.append(clean(htmlOf(email)));
+  const body = plain ? email.textBody.map(part => valueOf(email, part)).join('\n') : holder.innerHTML;
+  // The server keeps what is not yet an address in quotes.
+  const [to, cc, bcc] = [email.to, email.cc, email.bcc].map(list => (list ?? []).map(each => ({ ...each, email: each.email.replace(/^"(.*)"@?$/, '$1') })));
+  return {
+    ...content, to, cc, bcc, plain, body, messageId: email.messageId?.find(isId) ?? content.messageId, subject: email.subject ?? '', replyTo: email.replyTo,
+    inReplyTo: email.inReplyTo, references: email.references, files: filesOf(email, holder.innerHTML), mark: await markOfDraft(email),
+  };
+}
+
+/** A draft that refers to an email without being in reply to it forwards it. */
+async function markOfDraft(draft: Email): Promise<Content['mark']> {
+  const parent = draft.inReplyTo?.[0] ?? draft.references?.at(-1);
+  if (!parent) return undefined;
+  const thread = await batch<[unknown, GetResult<Email>]>([
+    ['Thread/get', { ids: [draft.threadId] }],
+    ['Email/get', { '#ids': ref(0, 'Thread/get', '/list/*/emailIds'), properties: ['messageId', 'keywords'] }],
+  ]).catch(() => undefined); // A conversation that is too long to get must not keep the draft shut.
+  const original = thread?.[1].list.find(email => email.messageId?.includes(parent));
+  return original && markOf(original, draft.inReplyTo && !/^fwd?:/i.test(draft.subject ?? '') ? '$answered' : '$forwarded');
+}

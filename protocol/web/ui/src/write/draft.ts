@@ -1,0 +1,127 @@
+// One message that is being written. Each change goes into the browser's journal at once, and to the server when the typing pauses.
+import { signal } from '@preact/signals';
+import { JmapError } from '../core/jmap';
+import { explain } from '../kit';
+import { emailBody, emailHeader, filesInUse, totalSize, type Content } from './content';
+import { Files } from './files';
+import type { Claim } from './journal';
+import { attachmentsOf, createVersion, destroyVersions, findVersions } from './versions';
+import { t } from './words';
+
+const pauseMs = 2000;
+const longestUnsavedMs = 20_000;
+/** Each version is a whole message on every node, so one with large files is saved less often. */
+const waitMsPerByte = 0.005;
+
+export class Draft {
+  readonly content;
+  readonly files = new Files(this);
+  /** Whether the server lacks a change. */
+  readonly unsaved = signal(false);
+  /** What the user has asked for and waits for. Nothing can be changed meanwhile. */
+  readonly busy = signal<'sending' | 'saving' | 'discarding'>();
+  readonly problem = signal('');
+  readonly since: number;
+  /** Whether the user has changed anything. Until then there is nothing to save. */
+  touched = false;
+
+  private changes = 0;
+  private timer = 0;
+  private deadline = Infinity;
+  private ended = false;
+  private lastTask: Promise<unknown> = Promise.resolve();
+
+  /** `emailId` is the latest version on the server. */
+  constructor(content: Content, private readonly claim: Claim, public emailId?: string) {
+    this.content = signal(content);
+    this.since = claim.left?.since ?? Date.now();
+    if (claim.left?.unsaved) this.change(claim.left.unsaved);
+    else this.note();
+  }
+
+  /** A change by the user. */
+  change(change: Partial<Content>) {
+    if (this.ended) return;
+    this.touched = this.unsaved.value = true;
+    this.changes++;
+    this.amend(change);
+    const slower = this.emailId ? totalSize(this.content.peek().files) * waitMsPerByte : 0;
+    this.deadline = Math.min(this.deadline, Date.now() + longestUnsavedMs + slower);
+    clearTimeout(this.timer);
+    this.timer = setTimeout(() => this.autosave(), Math.min(pauseMs + slower, this.deadline - Date.now()));
+  }
+
+  /** A change that is no reason to save. */
+  amend(change: Partial<Content>) {
+    this.content.value = { ...this.content.peek(), ...change };
+    this.note();
+  }
+
+  private note() {
+    if (this.ended || !(this.touched || this.emailId)) return;
+    const content = this.content.peek();
+    this.claim.write({ messageId: content.messageId, emailId: this.emailId, since: this.since, unsaved: this.complete ? undefined : content });
+  }
+
+  /** The files that belong to the message and that the server does not have. */
+  get missingFiles() {
+    return filesInUse(this.content.peek()).filter(file => !file.blobId);
+  }
+
+  /** Whether nothing would be lost with the browser. */
+  get complete() {
+    return !this.touched || (!this.unsaved.peek() && !this.missingFiles.length);
+  }
+
+  async autosave() {
+    try {
+      await this.save();
+    } catch (error) {
+      this.problem.value = t.notSaved(explain(error));
+      clearTimeout(this.timer);
+      this.timer = setTimeout(() => this.autosave(), longestUnsavedMs);
+    }
+  }
+
+  save = () => this.inTurn(async () => this.unsaved.peek() && this.write());
+
+  /** Runs a task when those before it have ended, so that no save overtakes another, or brings back a draft that was sent or discarded. */
+  inTurn(task: () => Promise<unknown>): Promise<unknown> {
+    const result = this.lastTask.then(() => (this.ended ? undefined : task()));
+    this.lastTask = result.catch(() => {});
+    return result;
+  }
+
+  /** Saves a version. Only for tasks whose turn it is. */
+  async write() {
+    try {
+      await this.writeVersion();
+    } catch (error) {
+      if (!(error instanceof JmapError && error.type === 'blobNotFound')) throw error;
+      const gone = (error.problem as { notFound?: string[] }).notFound ?? [];
+      this.files.recover(gone, await attachmentsOf(await findVersions(this.content.peek().messageId)));
+      await this.files.uploaded;
+      await this.writeVersion();
+    }
+  }
+
+  private async writeVersion() {
+    this.deadline = Infinity;
+    const [content, changes] = [this.content.peek(), this.changes];
+    const files = filesInUse(content).filter(file => file.blobId);
+    const { id, former } = await createVersion(content.messageId, { ...emailHeader(content), ...emailBody(content, files) });
+    if (files.length) this.files.moveTo(files, await attachmentsOf([id]));
+    await destroyVersions(former, this.emailId === id ? undefined : this.emailId);
+    this.emailId = id;
+    this.unsaved.value = changes !== this.changes;
+    if (this.problem.peek().startsWith(t.notSaved(''))) this.problem.value = '';
+    this.note();
+  }
+
+  end() {
+    this.ended = true;
+    clearTimeout(this.timer);
+    this.files.close();
+    this.claim.release(true);
+  }
+}
