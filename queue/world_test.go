@@ -223,6 +223,7 @@ type mail struct {
 	queued         []*storepb.QueueEntry
 	text           string
 	envelope       *storepb.Envelope
+	hold           time.Duration
 }
 
 func (w *world) accept(x mail) {
@@ -235,7 +236,7 @@ func (w *world) accept(x mail) {
 		w.t.Fatal(err)
 	}
 	c := &storepb.Command{Server: x.node, Op: &storepb.Command_AddMessage{AddMessage: &storepb.AddMessage{Body: ref, QueueId: x.id, EnvelopeFrom: x.from, Queued: x.queued, Envelope: x.envelope,
-		Origin: &storepb.Origin{MessageId: "<" + x.id + "@here.test>", Account: x.account}}}}
+		Origin: &storepb.Origin{MessageId: "<" + x.id + "@here.test>", Account: x.account}, HoldMs: uint64(x.hold.Milliseconds())}}}
 	w.do(c)
 }
 
