@@ -13,16 +13,19 @@ type Options struct {
 	Porcupine time.Duration // how long the linearizability checker may search, in all; 60 s when it is 0
 }
 
-// All runs every checker over a history. A checker that knows none of its operations says Nothing; Rules is left out then.
+// All runs every checker over a history. A checker that knows none of its operations says Nothing; Rules and JMAP are left out then.
 func All(h *history.History, o Options) []Result {
 	rules := Rules(h)
 	h = splitRules(h, false)
 	x := newIndex(h)
 	results := []Result{
-		deliver(x), imap(x), linearizable(x, o), session(x), watch(x), resync(x), pop3(x), Queue(h), Resend(h), Accounts(h), Hashes(h), Bodies(h), Logs(h), Recovery(h), availability(h),
+		deliver(x), imap(x), linearizable(x, o), session(x), watch(x), resync(x), pop3(x),
+		Queue(h), Resend(h), Accounts(h), Hashes(h), Bodies(h), Logs(h), Recovery(h), availability(h),
 	}
-	if rules.Verdict != Nothing {
-		results = append(results, rules)
+	for _, r := range []Result{rules, JMAP(h, o)} {
+		if r.Verdict != Nothing {
+			results = append(results, r)
+		}
 	}
 	return results
 }

@@ -79,7 +79,7 @@ func Quantiles(gaps []Gap) []Spread {
 }
 
 func isWrite(k history.Kind) bool {
-	return slices.Contains([]history.Kind{history.Deliver, history.Append, history.Store, history.Expunge, history.Move, history.Accept}, k)
+	return slices.Contains([]history.Kind{history.Deliver, history.Append, history.Store, history.Expunge, history.Move, history.Accept, history.Set}, k)
 }
 
 // writes are the times of successful writes, sorted, with the first invocation of any write before and the last return of any after them:
@@ -122,7 +122,7 @@ func lastFailures(h *history.History) []*history.Op {
 			k.what = o.Dest // its Value is what it was told
 		}
 		switch {
-		case o.Outcome == history.OK:
+		case o.Outcome == history.OK || o.Error == history.Undone:
 			if o.Attempt > 1 {
 				delete(last, k)
 			}

@@ -56,6 +56,6 @@ func judgedLate(h *history.History) func(history.Op) bool {
 		}
 	}
 	return func(o history.Op) bool {
-		return o.Queued && o.Kind == history.Deliver && o.Outcome == history.OK && (note < 0 || late[o.Value])
+		return o.Kind == history.Deliver && o.Outcome == history.OK && (o.Held || o.Queued && (note < 0 || late[o.Value]))
 	}
 }

@@ -53,7 +53,8 @@ func IsRefusal(err error) bool {
 	var mailbox *imap.Error
 	var admin *AdminError
 	var pop *POP3Error
-	return errors.As(err, &mail) || errors.As(err, &mailbox) || errors.As(err, &admin) || errors.As(err, &pop)
+	var jmap *JMAPError
+	return errors.As(err, &jmap) || errors.As(err, &mail) || errors.As(err, &mailbox) || errors.As(err, &admin) || errors.As(err, &pop)
 }
 
 // failed makes an error of what cannot have happened.
@@ -82,7 +83,10 @@ func answered(err error) history.Outcome {
 	var mailbox *imap.Error
 	var admin *AdminError
 	var pop *POP3Error
+	var jmap *JMAPError
 	switch {
+	case errors.As(err, &jmap):
+		return jmapOutcome(jmap)
 	case errors.As(err, &mail):
 		return smtpOutcome(mail)
 	case errors.As(err, &mailbox):

@@ -37,6 +37,7 @@ type Config struct {
 	MinFreeDisk     string                                 // limits.min_free_disk; default "16MiB"
 	NameServer      string                                 // whom the nodes ask where mail for elsewhere goes; "": as the machine says, and there are no sites
 	RemotePort      int                                    // with a NameServer, delivery.port; default 25
+	HTTPS           bool                                   // the configuration names the listener https, which earlier versions of the program do not know
 }
 
 func (c Config) withDefaults() Config {

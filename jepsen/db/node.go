@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -29,6 +30,7 @@ const (
 	portSMTP    = 2525
 	portSubmit  = 2465
 	portIMAP    = 2993
+	portHTTPS   = 2443
 	portPOP3    = 995 // what a configuration without a word of it means: earlier versions of the program do not know the key
 )
 
@@ -150,6 +152,9 @@ snapshot_entries = %d
 min_free_disk = %q
 `, n.name, n.hostname(), n.dataDir(), n.at(PortCluster), n.at(PortCluster), n.at(PortGossip), n.at(PortGossip), n.at(portSMTP),
 		n.at(portSubmit), n.at(portIMAP), n.at(portMetrics), "unix:"+n.socket(), n.c.cfg.LogStore, n.c.cfg.Heartbeat, n.c.cfg.SnapshotEntries, n.c.cfg.MinFreeDisk)
+	if n.c.cfg.HTTPS {
+		text = strings.Replace(text, "[listeners]\n", fmt.Sprintf("[listeners]\nhttps = %q\n", n.at(portHTTPS)), 1)
+	}
 	if n.c.cfg.NameServer != "" { // else the file is one that earlier versions of the program read, too
 		text += fmt.Sprintf("[dns]\nservers = %q\n[delivery]\nport = %d\nsource = %q\n", n.c.cfg.NameServer, n.c.cfg.RemotePort, n.c.cfg.Lab.Address(n.name))
 	}
@@ -172,7 +177,7 @@ func (n *Node) Client() client.Node {
 		}
 	}
 	return client.Node{Name: n.name, SMTP: n.at(portSMTP), Submissions: n.at(portSubmit), IMAPS: n.at(portIMAP), POP3S: n.at(portPOP3), TLS: n.tls,
-		Admin: "unix:" + n.socket(), AdminPath: filepath.Join(n.dataDir(), "admin.token")}
+		HTTPS: n.at(portHTTPS), Admin: "unix:" + n.socket(), AdminPath: filepath.Join(n.dataDir(), "admin.token")}
 }
 
 // Admin asks the node as its administrator does.

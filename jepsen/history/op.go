@@ -28,11 +28,16 @@ const (
 	Accept   Kind = "accept"   // SMTP or submission: message ID for the recipient Dest, an address at a remote server; one Op per recipient
 	Sink     Kind = "sink"     // that remote server received message ID for Dest, in Invoke (its MAIL) to Return (its answer to the data), from Node
 	Notice   Kind = "notice"   // a read of Box at Node showed a notice (RFC 3464), as message UID, that ID did not get to Dest: "" when the notice does not say to whom
+	Set      Kind = "set"      // JMAP Email/import or Email/set gives properties of an email these Values
+	Get      Kind = "get"      // JMAP Email/get, or a copy that follows Email/changes, shows these Values
 )
 
 // RulesWorkload is the workload whose recipients have rules. Its Deliver says what they do: Box is the folder, Flag is set there, and the mailbox Dest
 // gets the message forwarded.
 const RulesWorkload = "deliver-rules"
+
+// Undone is the Error of a Deliver or Accept that was acknowledged, and then taken back by its sender. Its Outcome is Fail.
+const Undone = "undone"
 
 // Op is one operation of one client.
 type Op struct {
@@ -60,6 +65,9 @@ type Op struct {
 	Attempt int      `json:"attempt,omitempty"` // from 1: tries of the same message, one after the other
 	Mailbox *Mailbox `json:"mailbox,omitempty"` // what a Read that is OK saw
 	Told    *Told    `json:"told,omitempty"`    // of a Read by a client that keeps a copy: how it heard of changes before
+
+	Held   bool              `json:"held,omitempty"`   // of Deliver and Accept: its sender has it wait for a moment
+	Values map[string]string `json:"values,omitempty"` // of Set and Get, by email and property
 }
 
 // Mailbox is what a client saw of a mailbox in one read.

@@ -135,7 +135,7 @@ func startDev(bin, dir string, more ...string) (*cluster, func(), error) {
 // describe makes a cluster of what dev prints.
 func describe(bin, dir string, line []byte) (*cluster, error) {
 	var d struct {
-		Nodes    []struct{ Name, SMTP, Submissions, IMAPS, POP3S, Admin string }
+		Nodes    []struct{ Name, SMTP, Submissions, IMAPS, POP3S, HTTPS, Admin string }
 		Accounts []Account
 		CA       string
 	}
@@ -152,7 +152,7 @@ func describe(bin, dir string, line []byte) (*cluster, error) {
 	}
 	c := &cluster{bin: bin, dir: dir, accounts: d.Accounts}
 	for _, n := range d.Nodes {
-		c.nodes = append(c.nodes, client.Node{Name: n.Name, SMTP: n.SMTP, Submissions: n.Submissions, IMAPS: n.IMAPS, POP3S: n.POP3S,
+		c.nodes = append(c.nodes, client.Node{Name: n.Name, SMTP: n.SMTP, Submissions: n.Submissions, IMAPS: n.IMAPS, POP3S: n.POP3S, HTTPS: n.HTTPS,
 			TLS: &tls.Config{RootCAs: pool, ServerName: n.Name + ".example.test"}, Admin: n.Admin, AdminPath: filepath.Join(dir, n.Name, "data", "admin.token")})
 	}
 	return c, nil

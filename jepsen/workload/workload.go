@@ -59,7 +59,8 @@ type Env struct {
 
 // All makes one of each workload.
 func All() []Workload {
-	return []Workload{NewDeliver(), NewFlags(), NewAppendExpunge(), NewMove(), NewSession(), NewAccounts(), NewQueueRemote(), NewResend(), NewStorm(), NewPOP3(), NewWatch()}
+	return []Workload{NewDeliver(), NewFlags(), NewAppendExpunge(), NewMove(), NewSession(), NewAccounts(), NewQueueRemote(), NewResend(), NewStorm(), NewPOP3(),
+		NewWatch(), NewJMAP()}
 }
 
 // ByName makes a workload; nil: there is none of that name.

@@ -50,6 +50,8 @@ func TestSpamAtAllNodesStopsOnceUntilResumed(t *testing.T) {
 	a, b, junk := r.node(), r.node(), filter.Verdict{Action: filter.Junk}
 	r.Send(statetest.Queued{ID: "his", To: statetest.RemoteEntries("x@far.test"), Origin: &storepb.Origin{Account: r.an}})
 	r.Send(statetest.Queued{ID: "others", To: statetest.RemoteEntries("x@far.test")})
+	later := []*storepb.QueueEntry{{Queue: uint32(store.QueueIn), Address: "x@far.test", Judged: true}}
+	r.Send(statetest.Queued{ID: "his, for later", To: later, Origin: &storepb.Origin{Account: r.an}})
 	r.send(a, junk, filter.Junk)
 	r.send(a, filter.Verdict{Action: filter.Reject}, filter.Reject)
 	if err := b.Counts.Import(a.Counts.Export(1000)); err != nil {
@@ -63,8 +65,8 @@ func TestSpamAtAllNodesStopsOnceUntilResumed(t *testing.T) {
 	if len(r.Told) != 1 || !strings.Contains(r.Told[0], "To: <an@example.org>,\r\n <postmaster@example.org>") {
 		t.Errorf("told %q", r.Told)
 	}
-	if !r.Entry(1, 1).Held || r.Entry(2, 1).Held {
-		t.Errorf("there waits %v and %v", r.Entry(1, 1), r.Entry(2, 1))
+	if !r.Entry(1, 1).Held || r.Entry(2, 1).Held || !r.Entry(3, 1).Held {
+		t.Errorf("there waits %v, %v and %v", r.Entry(1, 1), r.Entry(2, 1), r.Entry(3, 1))
 	}
 	if was, err := b.Resume(t.Context(), smtp.Address{Local: "An", Domain: "example.org"}); !was || err != nil {
 		t.Fatal(was, err)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
@@ -93,6 +94,9 @@ func (o *options) parse() ([]workload.Workload, []nemesis.Fault, error) {
 		}
 		loads = append(loads, w)
 	}
+	if o.oldBin != "" {
+		loads, err = o.withoutJMAP(loads, "does not go with --old-bin: a cluster offers JMAP only once it is upgraded for good")
+	}
 	if o.nodes < 1 || o.nodes > 5 {
 		err = errors.Join(err, fmt.Errorf("--nodes is %d: choose 1 to 5", o.nodes))
 	}
@@ -117,6 +121,16 @@ func (o *options) parse() ([]workload.Workload, []nemesis.Fault, error) {
 		o.seed = rand.Uint64()>>1 + 1
 	}
 	return loads, faults, err
+}
+
+func speaksJMAP(w workload.Workload) bool { return w.Name() == "jmap" }
+
+// withoutJMAP leaves that workload out of "all", and says why it cannot run if it was asked for by name.
+func (o *options) withoutJMAP(loads []workload.Workload, why string) ([]workload.Workload, error) {
+	if strings.Contains(o.workloads, "jmap") {
+		return nil, errors.New("the workload jmap " + why)
+	}
+	return slices.DeleteFunc(loads, speaksJMAP), nil
 }
 
 // args are what "jepsen run" has to be told to repeat the run.

@@ -99,6 +99,11 @@ func (r *own) check() (err error) {
 	r.loads = slices.DeleteFunc(r.loads, func(w workload.Workload) bool {
 		return (makesAccounts(w) || needsSites(w)) && r.workloads == "all"
 	})
+	if slices.ContainsFunc(r.nodes, func(n client.Node) bool { return n.HTTPS == "" }) {
+		if r.loads, err = r.withoutJMAP(r.loads, "needs https at each node in the file of --cluster"); err != nil {
+			return err
+		}
+	}
 	if slices.ContainsFunc(r.loads, makesAccounts) {
 		return errors.New("the workloads accounts, storm and pop3 make accounts, and the first changes settings, which stay: they are not for a cluster of your own")
 	}

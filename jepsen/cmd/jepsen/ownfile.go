@@ -25,6 +25,7 @@ name        = "n1"
 smtp        = "mx1.example.org:25"    # mail from other servers
 submissions = "mx1.example.org:465"   # mail from users, TLS from the start
 imaps       = "mx1.example.org:993"
+https       = "mx1.example.org:443"   # optional: for the workload jmap
 server_name = "mx1.example.org"       # in the certificate; default: the host of imaps
 ca          = "ca.pem"                # the certificates that verify it; default: the system's
 admin       = "unix:/run/quorumail/admin"  # optional: state hashes are compared where every node has one
@@ -35,6 +36,7 @@ name        = "n2"
 smtp        = "mx2.example.org:25"
 submissions = "mx2.example.org:465"
 imaps       = "mx2.example.org:993"
+https       = "mx2.example.org:443"
 
 [[account]]                           # made for the test: its mailboxes fill up; some eight are good
 address  = "jepsen1@example.org"
@@ -48,6 +50,7 @@ type ownCluster struct {
 		SMTP        string `toml:"smtp"`
 		Submissions string `toml:"submissions"`
 		IMAPS       string `toml:"imaps"`
+		HTTPS       string `toml:"https"`
 		ServerName  string `toml:"server_name"`
 		CA          string `toml:"ca"`
 		Admin       string `toml:"admin"`
@@ -107,7 +110,7 @@ func (c *ownCluster) nodes(dir string) (nodes []client.Node, err error) {
 		if (n.Admin == "") != (n.AdminToken == "") {
 			err = errors.Join(err, fmt.Errorf("node %s: admin and admin_token go together", n.Name))
 		}
-		nodes = append(nodes, client.Node{Name: n.Name, SMTP: n.SMTP, Submissions: n.Submissions, IMAPS: n.IMAPS, TLS: tlsConfig,
+		nodes = append(nodes, client.Node{Name: n.Name, SMTP: n.SMTP, Submissions: n.Submissions, IMAPS: n.IMAPS, HTTPS: n.HTTPS, TLS: tlsConfig,
 			Admin: n.Admin, AdminPath: beside(dir, n.AdminToken)})
 	}
 	return nodes, err

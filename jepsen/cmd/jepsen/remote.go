@@ -39,7 +39,7 @@ func needsSites(w workload.Workload) bool {
 
 // openRemote starts name server and sites, if checks or a workload can use them. Without them the nodes' configuration is one that earlier versions read, too.
 func (r *running) openRemote(ctx context.Context) (err error) {
-	if !r.checks && !slices.ContainsFunc(r.loads, func(w workload.Workload) bool { return needsSites(w) || w.Name() == "resend" }) {
+	if !r.checks && !slices.ContainsFunc(r.loads, func(w workload.Workload) bool { return needsSites(w) || w.Name() == "resend" || speaksJMAP(w) }) {
 		return nil
 	}
 	if r.remote.dns, err = r.lab.StartDNS(ctx); err != nil {

@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -126,7 +127,7 @@ func (r *running) open(ctx context.Context) (err error) {
 		return err
 	}
 	r.cluster, err = db.New(db.Config{Bin: r.bin, Founder: r.oldBin, Dir: r.work, Lab: r.lab, History: r.history, Logger: r.log, Env: r.options.env, LogStore: r.logStore, Volume: r.volume,
-		NameServer: r.remote.nameServer(), RemotePort: sitePort})
+		NameServer: r.remote.nameServer(), RemotePort: sitePort, HTTPS: slices.ContainsFunc(r.loads, speaksJMAP)})
 	if err != nil {
 		return err
 	}
