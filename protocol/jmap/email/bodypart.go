@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"io"
-	"strings"
 	"sync"
 
 	"github.com/quorumail/quorumail/protocol/mime"
@@ -66,10 +65,9 @@ func (r *reader) partProperty(p *part, name string) any {
 	case "disposition":
 		return orNull(p.Disposition)
 	case "cid":
-		if ids := mime.ParseMessageIDs(p.ID); len(ids) > 0 {
+		if ids := messageIDs("<" + p.ID + ">"); len(ids) > 0 { // some senders forget the brackets
 			return ids[0]
 		}
-		return orNull(strings.Trim(p.ID, "<> "))
 	case "language":
 		return p.Language
 	case "location":

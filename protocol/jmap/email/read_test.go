@@ -209,10 +209,14 @@ func blobOf(raw, id string) string {
 
 func FuzzRead(f *testing.F) {
 	f.Add(listed, uint8(3))
+	f.Add("References: <<a@b> <\x01@c>\r\n\r\n", uint8(0))
 	f.Add("X: g: <a@b>, (c;\r\nContent-Type: text/html; charset=utf-16\r\nContent-Transfer-Encoding: base64\r\n\r\nPGI+", uint8(1))
 	f.Fuzz(func(t *testing.T, raw string, limit uint8) {
 		o := get(t, stored(raw), Args{BodyProperties: partProperties, FetchAllBodyValues: true, MaxBodyValueBytes: uint64(limit)},
 			append([]string{"headers", "bodyStructure", "header:x:asGroupedAddresses", "header:x:asURLs:all"}, DefaultProperties...)...)
+		if _, err := ParseDraft(object{"references": o["references"], "inReplyTo": o["messageId"], "subject": o["subject"]}); err != nil {
+			t.Errorf("it cannot be answered: %v", err)
+		}
 		for id, v := range parse[map[string]bodyValue](o["bodyValues"]) {
 			if limit > 0 && len(v.Value) > int(limit) {
 				t.Errorf("part %s has %d bytes", id, len(v.Value))

@@ -58,7 +58,7 @@ func (as form) read(f mime.Field) any {
 	case asGroups:
 		return groups(f.Value())
 	case asMessageIDs:
-		return mime.ParseMessageIDs(f.Value())
+		return messageIDs(f.Value())
 	case asDate:
 		return date(f.Value())
 	case asURLs:
@@ -143,6 +143,17 @@ func groups(value string) []Group {
 		open = a.Kind != mime.GroupEnd
 	}
 	return list
+}
+
+// messageIDs leaves out what a draft would be refused for: clients copy these into their answers, and a broken message must not prevent one.
+func messageIDs(value string) (ids []string) {
+	for _, id := range mime.ParseMessageIDs(value) {
+		id = strings.ToValidUTF8(id[strings.LastIndexByte(id, '<')+1:], "")
+		if _, err := bracket(id); err == nil && len(id) <= maxParameterBytes && !strings.ContainsFunc(id, unicode.IsControl) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // date keeps the zone of the field. It is null for what RFC 3339 cannot say.
