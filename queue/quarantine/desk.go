@@ -84,7 +84,14 @@ func (k *Keeper) grant(m *Kept, e *storepb.QueueEntry, s stake) {
 	}
 	m.own = append(m.own, &storepb.QueueRef{Message: e.Message, Number: e.Number})
 	m.MayDelete, m.Outgoing = true, s == senderStake
-	m.MayRelease = s == soleStake && k.cfg.RecipientsRelease() && !strings.Contains(strings.ToLower(e.Reason), "virus")
+	m.MayRelease = s == soleStake && k.cfg.RecipientsRelease() && !mayHaveVirus(e.Reason)
+}
+
+// wholeReasonBytes is the length up to which no reason was cut. A sender could push the word of a virus out of a longer one, by a file's name.
+const wholeReasonBytes = 96
+
+func mayHaveVirus(reason string) bool {
+	return len(reason) > wholeReasonBytes || strings.Contains(strings.ToLower(reason), "virus")
 }
 
 // stake is what a user has to do with an entry.

@@ -84,6 +84,12 @@ func TestUsersDecideOnlyAboutTheirOwn(t *testing.T) {
 	o.Client("binh@example.org").Call("QuarantinedEmail/get", `{}`).Is("list/*/id", `["Q5", "Q3", "Q2", "Q1"]`)
 }
 
+func TestAReasonThatWasCutMayHideAVirus(t *testing.T) {
+	o := newOffice(t, true)
+	o.keep(0, "attachment: "+strings.Repeat("x", 88), "an@example.org")
+	o.an.Call("QuarantinedEmail/get", `{}`).Is("list/0/mayRelease", `false`)
+}
+
 func TestThePostmasterIsAskedOnce(t *testing.T) {
 	o := newOffice(t, false)
 	o.keep(0, "forged", "an@example.org")

@@ -54,13 +54,14 @@ func TestFiltersSortMail(t *testing.T) {
 		p.midway()
 		p.saveRule()
 		p.call("Mailbox/set", object{"update": object{p.mailbox("Hóa đơn")["id"].(string): object{"name": "Kế toán"}}})
-		p.hoaWrites("HÓA ĐƠN 1")
+		p.hoaWrites("HOÁ ĐƠN 1") // with its tone on the other vowel
 		if p.holds("Kế toán", 1); p.mailbox("Kế toán")["unreadEmails"] != 0.0 {
 			p.t.Error("the message is not marked as read")
 		}
 
 		p.beginFilter("Đơn", "đơn")
 		p.saveRule()
+		p.see(".filter-list li:nth-child(2)", "")
 		p.press("Move down: Hóa đơn", "Chuyển xuống: Hóa đơn")
 		p.wait(`document.activeElement.matches('.filter-list li:nth-child(2) button')`)
 		p.inspect("list")
@@ -96,6 +97,7 @@ func TestFiltersLeaveAHandWrittenScriptAlone(t *testing.T) {
 	if p.scriptText("filters") != mine || strings.Count(p.scriptText("filters-2"), "rule:[") != 1 || !lost.Load() {
 		t.Errorf("the scripts are\n%s\n%s", p.scriptText("filters"), p.scriptText("filters-2"))
 	}
+	p.see(".filter-list li", "")
 	p.hoaWrites("đơn")
 	p.hoaWrites("khác")
 	p.holds("Đơn", 1)
@@ -112,6 +114,12 @@ func TestFiltersLeaveAHandWrittenScriptAlone(t *testing.T) {
 	p.saveRule()
 	p.hoaWrites("khác nữa")
 	p.holds("inbox", 1)
+
+	p.click("button", "Xóa: filters")
+	p.click("dialog button", "Xóa")
+	if p.gone(".filter-scripts li", ""); strings.Contains(p.scriptText(""), "# next") {
+		t.Error("the filters still lead to the script that is gone")
+	}
 
 	p.activateScript("changed", p.scriptText("filters-2")+"discard;\n")
 	p.see(".filter-scripts li", "changed")
@@ -148,7 +156,7 @@ func TestSavedFiltersStayReadable(t *testing.T) {
 	p := newPage(t, variant{language: "en"})
 	saved, err := os.ReadFile("testdata/filters.sieve")
 	must(t, err)
-	p.activateScript("filters", string(saved))
+	p.activateScript("filters", strings.ReplaceAll(string(saved), "\n", "\r\n"))
 	p.open("settings/filters")
 	p.click("button", "Edit: lacks")
 	p.inspect("form")

@@ -13,11 +13,11 @@ if allof (spamtest :value "lt" :comparator "i;ascii-numeric" "6",
   stop;
 }
 
-# filter: {"id":"3","name":"ends","on":true,"match":"any","conditions":[{"field":"from","relation":"ends","value":"@shop.test"},{"field":"from","relation":"contains","value":"Casino"}],"actions":[{"verb":"reject","value":"no"}],"stop":true,"spam":false}
+# filter: {"id":"3","name":"ends","on":true,"match":"any","conditions":[{"field":"from","relation":"ends","value":"@shop.test"},{"field":"from","relation":"contains","value":"Quý Thuý hoàn của Hòa"}],"actions":[{"verb":"reject","value":"no"}],"stop":true,"spam":false}
 # rule:[ends]
 if allof (spamtest :value "lt" :comparator "i;ascii-numeric" "6",
           anyof (address :comparator "i;unicode-casemap" :matches "from" "*@shop.test",
-          header :comparator "i;unicode-casemap" :contains "from" "Casino")) {
+          header :comparator "i;unicode-casemap" :contains "from" ["Quý Thuý hoàn của Hòa", "Quý Thúy hoàn của Hòa", "Quý Thuý hoàn của Hoà"])) {
   reject "no";
   stop;
 }

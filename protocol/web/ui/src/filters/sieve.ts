@@ -45,6 +45,13 @@ export interface Forms {
 export const quote = (text: string) => `"${text.replace(/["\\]/g, '\\$&')}"`;
 const oneLine = (text: string) => text.replace(/[\p{Cc}\u2028\u2029]/gu, ' ');
 
+/** Vietnamese is written both "hóa" and "hoá", "thúy" and "thuý", as each one's keyboard has it. A filter finds both. */
+function writeKey(key: string): string {
+  const toneLast = key.normalize('NFD').replace(/(o|(?<!q)u)([\u0300\u0301\u0303\u0309\u0323])((?<=o.)[ae]|(?<=u.)y)(?![\p{L}\p{M}])/giu, '$1$3$2');
+  const toneFirst = toneLast.replace(/(o|(?<!q)u)((?<=o)[ae]|(?<=u)y)([\u0300\u0301\u0303\u0309\u0323])(?![\p{L}\p{M}])/giu, '$1$3$2');
+  return toneFirst === toneLast ? quote(key) : `[${[...new Set([key, toneFirst.normalize(), toneLast.normalize()])].map(quote).join(', ')}]`;
+}
+
 function writeTest({ field, relation, value, header }: Condition): string {
   if (field === 'size') return `size :${relation === 'over' ? 'over' : 'under'} ${Math.round(Number(value) * 1024)}K`;
   const literal = value.replace(/[*?\\]/g, '\\$&');
@@ -53,7 +60,7 @@ function writeTest({ field, relation, value, header }: Condition): string {
   // "Contains" also looks at people's names; the others mean the address.
   const test = field === 'body' ? 'body' : (field === 'from' || field === 'to') && match !== ':contains' ? 'address' : 'header';
   const where = { from: '"from"', to: '["to", "cc"]', subject: '"subject"', list: '"list-id"', header: quote(header ?? ''), body: ':text' }[field];
-  return `${relation === 'lacks' || relation === 'isNot' ? 'not ' : ''}${test} :comparator "i;unicode-casemap" ${match} ${where} ${quote(key)}`;
+  return `${relation === 'lacks' || relation === 'isNot' ? 'not ' : ''}${test} :comparator "i;unicode-casemap" ${match} ${where} ${writeKey(key)}`;
 }
 
 function writeAction({ verb, value, mailboxId }: Action): string {

@@ -17,6 +17,9 @@ const t = words({
   to: ['To', 'Người nhận'],
   date: ['Date', 'Ngày'],
   reason: ['Reason', 'Lý do'],
+  virus: ['It has a virus', 'Thư có virus'],
+  attachment: ['An attachment may be dangerous', 'Tệp đính kèm có thể nguy hiểm'],
+  suspect: ['It did not pass the checks', 'Thư không qua được bước kiểm tra'],
   number: ['Number', 'Số'],
   until: ['Kept until', 'Giữ đến'],
   release: ['Deliver it to me', 'Nhận thư này'],
@@ -52,6 +55,12 @@ function Quarantine() {
   );
 }
 
+/** The checks' own words are for administrators, and in English. */
+function explained(reason: string): string {
+  const kind = reason.includes('clamd: virus') ? t.virus : reason.includes('attachment: ') ? t.attachment : t.suspect;
+  return `${kind} (${reason.replace(/^quarantined /, '')})`;
+}
+
 function Card({ kept, reload }: { kept: Kept; reload: () => void }) {
   const title = kept.subject || common.noSubject;
   // A release that is repeated at another node finds nothing.
@@ -64,7 +73,7 @@ function Card({ kept, reload }: { kept: Kept; reload: () => void }) {
   async function remove() {
     if (await confirm({ title, text: t.forGood, action: common.delete, danger: true })) await act({ destroy: [kept.id] }, t.deleted);
   }
-  const facts = [[t.from, kept.from], [t.to, kept.to], [t.date, longDate(kept.receivedAt)], [t.reason, kept.reason], [t.number, kept.queueId],
+  const facts = [[t.from, kept.from], [t.to, kept.to], [t.date, longDate(kept.receivedAt)], [t.reason, explained(kept.reason)], [t.number, kept.queueId],
     [t.until, shortDate(kept.expiresAt)]];
   return (
     <article class="card stack quarantined" aria-label={title}>
