@@ -14,6 +14,15 @@ const (
 	turnTime   = 10 * time.Minute // for a body that waits until JMAP reads it
 )
 
+// withDeadlines stands in front of the routes, since ServeMux answers some requests itself.
+func withDeadlines(next http.Handler) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		limitBody(w, r, bodyTime)
+		limitAnswer(w, time.Now().Add(answerTime))
+		next.ServeHTTP(w, r)
+	}
+}
+
 // limitBody also holds for a body that no handler wants, since net/http reads that itself. Without a body a deadline would cancel the request.
 func limitBody(w http.ResponseWriter, r *http.Request, d time.Duration) {
 	if r.ContentLength != 0 {

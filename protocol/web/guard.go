@@ -17,8 +17,6 @@ func (s *Server) guard(part string, next http.HandlerFunc) http.HandlerFunc {
 		began := time.Now()
 		defer s.logPanic(part)
 		s.setHeaders(w.Header())
-		limitBody(w, r, bodyTime)
-		limitAnswer(w, began.Add(answerTime))
 		answer := &statusWriter{w, http.StatusOK}
 		next(answer, r)
 		s.cfg.Metrics.Requests.WithLabelValues(part, strconv.Itoa(answer.status)).Inc()
@@ -35,7 +33,6 @@ func (s *Server) setHeaders(h http.Header) {
 	h.Set("X-DNS-Prefetch-Control", "off")
 	h.Set("Referrer-Policy", "no-referrer")
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
-	h.Set("Cross-Origin-Opener-Policy", "same-origin-allow-popups") // links in mail open from a sandboxed frame
 	h.Set("Cache-Control", "no-store")
 	h.Set("Quorumail-Page", s.cfg.PageVersion)
 	if s.cfg.StrictTransport {

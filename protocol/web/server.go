@@ -73,7 +73,7 @@ func (s *Server) routes() http.Handler {
 	mux.Handle("/jmap/", s.api("jmap", s.serveJMAP))
 	mux.Handle("/jmap/events", s.api("stream", s.serveStream))
 	mux.Handle("/jmap/ws", s.api("stream", s.serveStream))
-	return mux
+	return withDeadlines(mux)
 }
 
 // Serve speaks TLS on the connections of l until ctx ends. Then streams end at once, and other requests get a few seconds.
@@ -81,7 +81,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	base, cut := context.WithCancel(context.WithoutCancel(ctx))
 	defer cut()
 	requests := &inFlight{next: s.routes()}
-	server := &http.Server{Handler: requests, TLSConfig: s.cfg.TLS.Clone(),
+	server := &http.Server{Handler: requests, TLSConfig: s.cfg.TLS.Clone(), DisableGeneralOptionsHandler: true,
 		ReadHeaderTimeout: headerTime, IdleTimeout: idleTime, MaxHeaderBytes: 32 << 10,
 		HTTP2:       &http.HTTP2Config{MaxConcurrentStreams: 100, MaxReadFrameSize: 64 << 10, SendPingTimeout: time.Minute, WriteByteTimeout: time.Minute},
 		BaseContext: func(net.Listener) context.Context { return base }, ConnContext: withPlace,

@@ -118,7 +118,7 @@ func TestSlowClientsAreDropped(t *testing.T) {
 	const unfinished = " HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: 9\r\n\r\n{"
 	whileServing(t, http.NotFound, func(t *testing.T, l pipes, _ func()) {
 		for request, limit := range map[string]time.Duration{"GET / HTTP/1.1\r\nHost": headerTime, "GET / HTTP/1.1\r\nHost: a\r\n\r\n": idleTime,
-			"POST /auth/login" + unfinished: bodyTime, "POST /jmap/api" + unfinished: bodyTime} {
+			"POST /auth/login" + unfinished: bodyTime, "POST /jmap/api" + unfinished: bodyTime, "POST /jmap" + unfinished: bodyTime} {
 			c, began := l.dial(1), time.Now()
 			io.WriteString(c, request)
 			io.Copy(io.Discard, c)
