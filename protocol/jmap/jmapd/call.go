@@ -2,6 +2,7 @@ package jmapd
 
 import (
 	"context"
+	"crypto/tls"
 	"net/netip"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ type User struct {
 	Account store.AccountID
 	Address string // the account's canonical address
 	Remote  netip.Addr
+	TLS     *tls.ConnectionState // Serve sets it
 	// Session is the id of the login at the mail page; "" for a program.
 	Session string
 	// Credential names what was logged in with, the same at each node and with each request.

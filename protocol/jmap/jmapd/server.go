@@ -69,6 +69,7 @@ func New(cfg Config) (*Server, error) {
 func (s *Server) Serve(w http.ResponseWriter, r *http.Request, u User) {
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
+	u.TLS = r.TLS
 	if err := s.route(w, r, u); err != nil {
 		s.writeProblem(w, r, err)
 	}

@@ -147,7 +147,7 @@ func (x *sending) send(ctx context.Context, header mime.Header, content *io.Sect
 		}
 	}
 	user := x.call.User
-	request.User, request.Remote = smtpd.Identity{Account: user.Account, Address: user.Address}, user.Remote
+	request.User, request.Remote, request.TLS = smtpd.Identity{Account: user.Account, Address: user.Address}, user.Remote, user.TLS
 	request.Content, request.Options.Size = content, content.Size()
 	request.Record = func(receipt smtpd.Receipt) ([]*storepb.MemoChange, error) {
 		r.begin(receipt)

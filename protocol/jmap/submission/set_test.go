@@ -21,7 +21,8 @@ func TestSendingWithoutAnEnvelope(t *testing.T) {
 	res.Is("*/0", `["EmailSubmission/set","Email/set","Email/get"]`).Is("2/1/list/0/keywords", `{"$seen":true}`)
 	s.has(1, 1)
 	copy, _ := s.binh.Download(s.binh.Call("Email/get", `{}`).Text("list/0/blobId"))
-	if strings.Contains(copy, "far@") || !strings.HasPrefix(copy, "Return-Path: <an@x.vn>\r\nReceived: ") || !strings.Contains(copy, "\r\nDate: ") {
+	if strings.Contains(copy, "far@") || !strings.HasPrefix(copy, "Return-Path: <an@x.vn>\r\nReceived: ") || !strings.Contains(copy, "\r\nDate: ") ||
+		!strings.Contains(copy, "version=TLS") {
 		t.Errorf("the recipient has:\n%s", copy)
 	}
 	id := res.Text("0/1/created/k/id")

@@ -2,6 +2,7 @@ package smtpd
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 	"io"
 	"net/netip"
@@ -18,6 +19,7 @@ import (
 type Request struct {
 	User    Identity
 	Remote  netip.Addr
+	TLS     *tls.ConnectionState
 	From    smtp.Address
 	Options gosmtp.MailOptions
 	To      []Recipient // at least one
@@ -66,7 +68,8 @@ func (s *Server) Submit(ctx context.Context, r *Request) *Refusal {
 	t := newTransaction(newQueueID(s.cfg.Now()), &r.Options)
 	t.direct, t.utf8 = r, true // whether it needs SMTPUTF8 is found out from the message
 	log := s.cfg.Logger.With("pkg", "smtpd", "mode", s.cfg.Mode.String())
-	in := &intake{srv: s, peer: &peer{base: ctx, log: log, remote: r.Remote, counts: s.cfg.counts()}, helo: literal(r.Remote), who: r.User, authed: true}
+	in := &intake{srv: s, peer: &peer{base: ctx, log: log, remote: r.Remote, tls: r.TLS, counts: s.cfg.counts()},
+		helo: literal(r.Remote), who: r.User, authed: true}
 	if err := in.sender(t, r.From); err != nil {
 		return &Refusal{Sender: err}
 	}
