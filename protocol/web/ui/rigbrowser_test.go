@@ -18,6 +18,7 @@ var rigScript string
 var sharedBrowser = sync.OnceValues(func() (context.Context, error) {
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath("chromium"), chromedp.DisableGPU, chromedp.IgnoreCertErrors,
 		chromedp.Flag("no-sandbox", os.Geteuid() == 0), chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true),
+		chromedp.Flag("blink-settings", "primaryHoverType=2,availableHoverTypes=2"), // as with a mouse
 		chromedp.Flag("no-proxy-server", true), chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1"))
 	allocator, endAllocator := chromedp.NewExecAllocator(context.Background(), options...)
 	browser, endBrowser := chromedp.NewContext(allocator)
@@ -92,6 +93,7 @@ func (p *page) emulate() {
 	screen := object{"width": 1360, "height": 820, "deviceScaleFactor": 1, "mobile": p.phone}
 	if p.phone {
 		screen["width"], screen["height"] = 375, 740
+		p.cdp("Emulation.setTouchEmulationEnabled", object{"enabled": true})
 	}
 	p.cdp("Emulation.setDeviceMetricsOverride", screen)
 	p.cdp("Emulation.setFocusEmulationEnabled", object{"enabled": true})

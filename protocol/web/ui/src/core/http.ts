@@ -39,8 +39,8 @@ export function answered(path: string, send: (attempt: number) => Promise<Respon
   return persist(async attempt => {
     for (;;) {
       const response = await send(attempt).catch(() => undefined);
-      // From the image proxy, 502 and 504 speak of the stranger's server; elsewhere they are a balancer's word for a dead node.
-      if (!response || (path.startsWith('/proxy/') ? [503] : [502, 503, 504]).includes(response.status)) return undefined;
+      // 502 and 504 are a balancer's word for a dead node.
+      if (!response || [502, 503, 504].includes(response.status)) return undefined;
       if (response.status !== 401 || path.startsWith('/auth/')) return response;
       loginNeeded.value = true;
       await new Promise<void>(resume => waitingForLogin.push(resume));

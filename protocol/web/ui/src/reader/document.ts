@@ -1,7 +1,7 @@
 // Makes one harmless document of the parts that are a message's body.
-import { sanitizeForFrame } from '../core/sanitize';
 import type { BodyPart, Email } from '../core/types';
 import { isPicture } from './images';
+import { sanitizeForFrame } from './sanitize';
 import { t } from './words';
 
 // In a layer, plain rules give way to all of the mail's, and important ones beat all of the mail's.

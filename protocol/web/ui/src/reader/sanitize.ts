@@ -1,4 +1,4 @@
-// Makes a stranger's HTML harmless. The frame's sandbox and the Content-Security-Policy stand behind this, and each would hold alone.
+// Makes a stranger's HTML harmless. The frame's sandbox and the Content-Security-Policy stand behind this.
 //
 // Nothing that comes out loads anything: an image's address (cid:, http: or https:) is moved from src to data-src, a background's to data-background,
 // and the page decides what to fetch. The result is nodes, which are never written out and parsed again.
@@ -10,42 +10,23 @@ const embeddedImage = /^data:image\/(png|jpe?g|gif|webp|avif|bmp)[;,]/i;
 const fetchable = /^(https?:\/\/|cid:)/i;
 // A backslash can spell any of the others where the browser has not parsed the value yet, as in a variable.
 const loadsSomething = /url\(|image(-set)?\(|src\(|\\/i;
-// In the editor a mail is part of the page, and must not lay itself over it or hide text that the user then sends.
-const editorProperties = /^(color|background-color|font|text-(align|decoration)|line-height|margin|padding|border|list-style|white-space|vertical-align|(max-)?width|height)/;
 
 /** For the frame in which mail is read: an html element with head and body, and the mail's style sheets. */
 export function sanitizeForFrame(html: string): HTMLElement {
-  const root = DOMPurify.sanitize(html, { ...options([], []), WHOLE_DOCUMENT: true, RETURN_DOM: true }) as HTMLElement | null;
+  const root = DOMPurify.sanitize(html, {
+    USE_PROFILES: { html: true },
+    ALLOW_DATA_ATTR: false,
+    FORBID_TAGS: forbiddenTags,
+    FORBID_ATTR: forbiddenAttributes,
+    WHOLE_DOCUMENT: true,
+    RETURN_DOM: true,
+  }) as HTMLElement | null;
   // A frameset has no body.
   if (!root?.querySelector('body')) return new DOMParser().parseFromString('', 'text/html').documentElement;
   for (const element of [root, ...root.querySelectorAll<HTMLElement>('*')]) disarm(element);
   for (const style of root.querySelectorAll('style')) style.textContent = cleanSheet(style.textContent ?? '');
   return root;
 }
-
-/** For what is quoted or pasted in the editor: also without style sheets, classes, ids and positions. */
-export function sanitizeForEditor(html: string): DocumentFragment {
-  const fragment = DOMPurify.sanitize(html, {
-    ...options(['style', 'label'], ['class', 'id', 'name', 'role', 'hidden', 'background']),
-    ALLOW_ARIA_ATTR: false,
-    RETURN_DOM_FRAGMENT: true,
-  }) ?? new DocumentFragment();
-  for (const element of fragment.querySelectorAll<HTMLElement>('*')) {
-    disarm(element);
-    delete element.dataset.background;
-    const { style } = element;
-    if (style.display === 'none') element.remove();
-    for (const name of [...style]) if (!editorProperties.test(name) || /-[\d.]|calc/.test(style.getPropertyValue(name))) style.removeProperty(name);
-  }
-  return fragment;
-}
-
-const options = (tags: string[], attributes: string[]) => ({
-  USE_PROFILES: { html: true },
-  ALLOW_DATA_ATTR: false,
-  FORBID_TAGS: [...forbiddenTags, ...tags],
-  FORBID_ATTR: [...forbiddenAttributes, ...attributes],
-});
 
 function take(element: Element, attribute: string): string {
   const address = element.getAttribute(attribute) ?? '';

@@ -1,0 +1,67 @@
+package ui_test
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+
+	"github.com/chromedp/chromedp/kb"
+)
+
+func TestActionsOutlastLostAnswersAndLogins(t *testing.T) {
+	onlyLong(t)
+	p := newPage(t, variant{language: "en"})
+	p.fillOffice()
+	var changes atomic.Int32
+	p.intercept(func(w http.ResponseWriter, r *http.Request, nodes http.Handler) {
+		body, _ := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		if bytes.Contains(body, []byte(`/set"`)) && changes.Add(1)%2 == 1 {
+			nodes.ServeHTTP(httptest.NewRecorder(), r)
+			panic(http.ErrAbortHandler)
+		}
+		nodes.ServeHTTP(w, r)
+	})
+	p.open("")
+	p.click(".thread input", "Shipping")
+	p.keys("v")
+	p.fill("Find a folder", "Ships")
+	p.click("button", "Create “Ships”")
+	p.holds("Ships", 1)
+	p.see(".toast", "1 message moved to Ships")
+
+	p.cdp("Network.clearBrowserCookies", nil)
+	p.eval("rig.find('.toast button', 'Undo').click()")
+	p.fill("Password", p.password)
+	p.inspect("login")
+	p.keys(kb.Enter)
+	p.lists("Báo giá", "Lịch nghỉ", "Hóa đơn", "Shipping")
+	p.holds("Ships", 0)
+}
+
+func TestNewVersionIsOffered(t *testing.T) {
+	onlyLong(t)
+	p := newPage(t, variant{language: "en"})
+	var refused, upgraded atomic.Bool
+	p.intercept(func(w http.ResponseWriter, r *http.Request, nodes http.Handler) {
+		switch {
+		case r.URL.Path == "/more.js" && !refused.Swap(true):
+			w.WriteHeader(http.StatusConflict)
+		case r.URL.Path == "/jmap/events":
+			w.WriteHeader(http.StatusServiceUnavailable)
+		case r.URL.Path == "/version" && upgraded.Load():
+			io.WriteString(w, "another")
+		default:
+			nodes.ServeHTTP(w, r)
+		}
+	})
+	p.open("settings/general")
+	p.choose("Language", "vi")
+	upgraded.Store(true)
+	p.click(".banners button", "Tải lại")
+	p.wait("performance.getEntriesByType('navigation')[0].type == 'reload'")
+	p.see("h1", "Chung")
+}

@@ -1,0 +1,143 @@
+package ui_test
+
+import (
+	"encoding/json"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+)
+
+func TestSorting(t *testing.T) {
+	eachVariant(t, func(p *page) {
+		p.fillOffice()
+		p.open("")
+		archiveAndUndo(p)
+		useShortcuts(p)
+		p.midway()
+		teachJunk(p)
+		arrangeFolders(p)
+		deleteMany(p)
+	})
+}
+
+func archiveAndUndo(p *page) {
+	p.click(".thread a", "Báo giá")
+	p.click(".action-bar button", p.say("Archive", "Lưu trữ"))
+	p.lists("Lịch nghỉ", "Hóa đơn", "Shipping")
+	p.holds("archive", 2)
+	p.holds("sent", 1)
+	p.keys("z")
+	p.see(".thread", "Báo giá")
+	p.holds("archive", 1)
+}
+
+func useShortcuts(p *page) {
+	p.keys(kb.Home + "j")
+	p.see(".thread a:focus", "Lịch nghỉ")
+	p.keys("s")
+	p.see(".thread:has(.star[aria-pressed=true])", "Lịch nghỉ")
+	p.keys(kb.Enter)
+	p.see("h2:focus", "Lịch nghỉ")
+	p.unreadIn("inbox", 0)
+	p.keys("U")
+	p.see(".thread.unread a:focus", "Lịch nghỉ")
+	p.unreadIn("inbox", 1)
+
+	// Neither Telex in a field nor a key that is switched off archives or deletes.
+	p.keys("/te\bêt\b\bết#")
+	p.wait(`document.activeElement.value == 'tết#'`)
+	p.click(".thread input", "Shipping")
+	p.keys("?")
+	p.press("Use keyboard shortcuts", "Dùng phím tắt")
+	p.inspect("shortcuts")
+	p.keys(kb.Escape)
+	p.gone("dialog", "")
+	p.keys("e#")
+	p.lists("Báo giá", "Lịch nghỉ", "Hóa đơn", "Shipping")
+}
+
+func teachJunk(p *page) {
+	type lessons struct{ Spam, Ham int }
+	taught := func(want lessons) {
+		eventually(p.t, "the filter to learn "+js(want), func() bool {
+			var status struct {
+				ByAccount map[string]lessons `json:"by_account"`
+			}
+			must(p.t, json.Unmarshal(p.cluster.run(p.t, "spam", "status", "--json"), &status))
+			return status.ByAccount[p.address] == want
+		})
+	}
+	p.press("Report junk", "Báo cáo thư rác")
+	p.holds("junk", 1)
+	taught(lessons{Spam: 1})
+	p.goTo("mail/junk")
+	p.click(".thread a", "Shipping")
+	p.press("Not junk", "Không phải thư rác")
+	p.holds("inbox", 4)
+	taught(lessons{Ham: 1})
+	p.goTo("mail/inbox")
+}
+
+func (p *page) dragOntoFolder(selector, text, folder string) {
+	fromX, fromY := p.point(selector, text)
+	toX, toY := p.point(".folder a", folder)
+	p.do(chromedp.DragAndDropXY(fromX, fromY, toX, toY))
+}
+
+func arrangeFolders(p *page) {
+	p.click(".thread input", "Hóa đơn")
+	p.press("Move to…", "Chuyển đến…")
+	p.fill(p.say("Find a folder", "Tìm thư mục"), "Thuế")
+	p.press("Create “Thuế”", "Tạo “Thuế”")
+	p.holds("Thuế", 1)
+
+	name := p.say("Name", "Tên thư mục")
+	p.showFolders()
+	p.see(".quota", "1 GB")
+	p.press("New folder", "Tạo thư mục")
+	p.fill(name, "Thuế")
+	p.keys(kb.Enter)
+	p.see("[role=alert]", "Thuế")
+	p.inspect("folder-form")
+	p.fill(name, "Công việc")
+	p.keys(kb.Enter)
+	p.gone(".dialog", "")
+	if !p.phone {
+		p.dragOntoFolder(".thread a", "Shipping", "Thuế")
+		p.holds("Thuế", 2)
+		p.dragOntoFolder(".folder a", "Thuế", "Công việc")
+		p.see("li li .folder", "Thuế")
+	}
+	p.press("Options for Thuế", "Tùy chọn cho Thuế")
+	p.press("Rename or move", "Đổi tên hoặc di chuyển")
+	p.fill(name, "Sổ sách")
+	if p.phone {
+		p.choose("Inside", p.mailbox("Công việc")["id"].(string))
+	}
+	p.press("Save", "Lưu")
+	p.see("li li .folder", "Sổ sách")
+	p.inspect("folders")
+
+	p.press("Options for Sổ sách", "Tùy chọn cho Sổ sách")
+	p.press("Delete", "Xóa")
+	p.click(".dialog .danger", "")
+	p.gone(".folder", "Sổ sách")
+	p.click(".folder a", p.say("Inbox", "Hộp thư đến"))
+}
+
+func deleteMany(p *page) {
+	p.click(".thread:first-child input", "")
+	p.click(".thread:last-child input", "", chromedp.ButtonModifiers(kb.ModifierShift))
+	p.inspect("selection")
+	p.press("Delete", "Xóa")
+	p.holds("trash", 4) // with those of the deleted folder
+	p.goTo("mail/trash")
+	p.lists("Báo giá", "Lịch nghỉ", "Hóa đơn", "Shipping")
+	p.click("input", p.say("Select all", "Chọn tất cả"))
+	p.press("Delete forever", "Xóa vĩnh viễn")
+	p.click(".dialog .danger", "")
+	p.holds("trash", 0)
+	p.holds("sent", 1)
+	p.holds("archive", 1)
+}
