@@ -39,7 +39,7 @@ const leftovers = `[...document.querySelectorAll('.message iframe')].flatMap(fra
 	e.matches('[href]:not([href^="http://127.0.0.1"][target=_blank][rel="noopener noreferrer"])') ||
 	e.getAttributeNames().some(name => name.startsWith('on'))).map(e => e.outerHTML).join('\n')`
 
-// A script that ran, and one that the browser had to block, would both show on the console, which fails the test.
+// A script that ran, and a request that the browser had to block, would both show on the console, which fails the test.
 func TestHostileMailReachesNobody(t *testing.T) {
 	p := newPage(t, variant{language: "en"})
 	var connections atomic.Int32

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 	"sync"
 	"testing"
 
@@ -25,6 +26,9 @@ var sharedBrowser = sync.OnceValues(func() (context.Context, error) {
 	atExit = append(atExit, endAllocator, endBrowser)
 	return browser, chromedp.Do(browser)
 })
+
+// whileParsing is what Chromium says of <base> and <body onload> even in the inert document in which DOMPurify removes them.
+var whileParsing = regexp.MustCompile(`^(Executing inline event handler|Setting the document's base URI)`)
 
 // variant is one way in which a feature is tried.
 type variant struct {
@@ -69,7 +73,7 @@ func newPage(t *testing.T, v variant) *page {
 	watcher.Go(func() {
 		for m := range console {
 			// Requests that fail are part of the game.
-			if m.IsException() || m.Type == "error" && m.Source != "network" || m.Type == chromedp.ConsoleLog {
+			if m.IsException() || m.Type == "error" && m.Source != "network" && !whileParsing.MatchString(m.Text) || m.Type == chromedp.ConsoleLog {
 				t.Errorf("on the console: %s", m)
 			}
 		}

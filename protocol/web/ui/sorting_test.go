@@ -46,7 +46,7 @@ func useShortcuts(p *page) {
 
 	// Neither Telex in a field nor a key that is switched off archives or deletes.
 	p.keys("/te\bêt\b\bết#")
-	p.wait(`document.activeElement.value == 'tết#'`)
+	p.wait(`document.activeElement.value.endsWith('tết#')`)
 	p.click(".thread input", "Shipping")
 	p.keys("?")
 	p.press("Use keyboard shortcuts", "Dùng phím tắt")

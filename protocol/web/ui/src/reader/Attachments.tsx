@@ -15,7 +15,7 @@ export const fileName = (part: BodyPart) => part.name?.replace(/[\p{Cf}\p{Cc}]/g
 
 /** All parts but the texts, and the pictures that stand in them. */
 export function filesOf(email: Email): BodyPart[] {
-  const texts = email.htmlBody.map(part => email.bodyValues[part.partId]?.value ?? '');
+  const texts = email.htmlBody.map(part => email.bodyValues[part.partId]?.value ?? '').map(text => text.replaceAll('%40', '@'));
   const inText = (part: BodyPart) => isPicture(part) && part.disposition !== 'attachment' && part.cid && texts.some(text => text.includes(`cid:${part.cid}`));
   const files = [...email.htmlBody.filter(part => !part.type.startsWith('text/')), ...email.attachments].filter(part => !inText(part));
   return [...new Map(files.map(part => [part.partId, part])).values()];
