@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -25,6 +26,9 @@ func benchCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if !cmd.Flags().Changed("seed") {
+				o.Seed = rand.Uint64() // the messages of the run before would be known, and not delivered again
+			}
 			o.Accounts = []bench.Account{{Address: args[0], Password: password}}
 			if o.Spent, err = spentBy(cmd); err != nil {
 				return err
@@ -40,7 +44,7 @@ func benchCommand() *cobra.Command {
 	c.Flags().IntVar(&o.Clients, "clients", 16, "how many send at once")
 	c.Flags().IntVar(&o.Messages, "messages", 2000, "how many messages in all")
 	c.Flags().IntVar(&o.SizeBytes, "bytes", 20<<10, "how large each is")
-	c.Flags().Uint64Var(&o.Seed, "seed", 1, "of the bodies")
+	c.Flags().Uint64Var(&o.Seed, "seed", 0, "of the bodies (default: another one each time)")
 	return c
 }
 
