@@ -141,14 +141,14 @@ imaps = ""
 pop3 = "%s:1110"
 pop3s = ""
 managesieve = ""
-https = ""
+https = "%s:8443"
 admin = "%s:7402"
 [raft]
 log_store = %q
 snapshot_entries = 24
 [limits]
 min_free_disk = "16MiB"
-`, n.name, n.name, n.data(), n.ip, n.ip, n.ip, n.ip, n.ip, n.ip, n.ip, n.rig.logStore)
+`, n.name, n.name, n.data(), n.ip, n.ip, n.ip, n.ip, n.ip, n.ip, n.ip, n.ip, n.rig.logStore)
 	if err := os.WriteFile(n.config(), []byte(text), 0o600); err != nil {
 		n.rig.t.Fatal(err)
 	}

@@ -18,10 +18,13 @@ var (
 	WebImageServers = newSetting("web.image_servers", "addresses with ports", nil, "",
 		"Servers of your own network from which the mail page may show images, such as \"10.0.0.5:443\", with commas between them. Any message can name any URL there.",
 		parseServers, func([]netip.AddrPort) error { return nil }, formatServers)
+	WebPushServers = newSetting("web.push_servers", "addresses with ports", nil, "",
+		"Push services of your own network to which JMAP clients may have news sent, such as \"10.0.0.6:443\", with commas between them.",
+		parseServers, func([]netip.AddrPort) error { return nil }, formatServers)
 )
 
 func webSettings() []Setting {
-	return []Setting{WebMaxConnectionsPerAddress.Setting, WebSessionIdle.Setting, WebRememberedSessionIdle.Setting, WebImageServers.Setting}
+	return []Setting{WebMaxConnectionsPerAddress.Setting, WebSessionIdle.Setting, WebRememberedSessionIdle.Setting, WebImageServers.Setting, WebPushServers.Setting}
 }
 
 func parseServers(s string) (list []netip.AddrPort, err error) {

@@ -28,6 +28,8 @@ func (n *node) openJMAP() (err error) {
 		quota.Module(),
 		n.mailflow.submissions.Module(),
 	}
+	n.pusher = n.newPusher()
+	modules = append(modules, n.pusher.Modules()...)
 	n.jmap, err = jmapd.New(jmapd.Config{Store: n.replica, Modules: modules, Metrics: n.figures.jmap, Logger: n.log,
 		MaxUploadBytes: func() int64 { return config.SMTPMaxMessageBytes.From(n.directory.Lookup) }})
 	return err

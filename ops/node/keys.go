@@ -69,13 +69,15 @@ func (k *clusterKeys) authority() (*transport.CA, error) {
 	return transport.ParseCA(cert, key)
 }
 
-// saltKey is a secret that is the same at all nodes. It is derived from the key of the cluster's CA, which cannot be computed back from it.
-func (k *clusterKeys) saltKey() ([]byte, error) {
+func (k *clusterKeys) saltKey() ([]byte, error) { return k.derive("quorumail scram salts 1") }
+
+// derive gives a secret for one purpose that is the same at all nodes. It is derived from the key of the cluster's CA, which cannot be computed back from it.
+func (k *clusterKeys) derive(purpose string) ([]byte, error) {
 	v := k.replica.View()
 	defer v.Close()
 	key, err := v.Secret(identity.CAKeySecret)
 	if err != nil {
 		return nil, err
 	}
-	return hkdf.Key(sha256.New, key, nil, "quorumail scram salts 1", sha256.Size)
+	return hkdf.Key(sha256.New, key, nil, purpose, sha256.Size)
 }

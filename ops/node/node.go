@@ -21,6 +21,7 @@ import (
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/machine"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/protocol/jmap/push"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/queue/filter"
@@ -53,6 +54,7 @@ type node struct {
 	member    *member
 	mailflow  *mailflow
 	jmap      *jmapd.Server
+	pusher    *push.Pusher
 	texts     *textindex.Index // nil: searches read every message
 
 	certificate *certificate.Keeper // that mail clients see
@@ -191,6 +193,7 @@ func (n *node) run(ctx context.Context, j *joiner) (err error) {
 		return n.rules.checks.scanners.watch(ctx, n.mailflow.queue.RetryChecks)
 	})
 	parts.start(background, "quarantine", n.mailflow.quarantine().Run)
+	parts.start(background, "push", func(ctx context.Context) error { return n.pusher.Run(ctx, n.jmap) })
 	parts.start(background, "secrets key", n.keys.keeper.Run)
 	if err := n.startServices(background, &parts); err != nil {
 		return err
