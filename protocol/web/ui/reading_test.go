@@ -59,7 +59,7 @@ func printConversation(p *page) {
 	p.press("More actions", "Thao tác khác")
 	p.press("Print", "In")
 	p.wait(`/40 bộ.*giảm thêm.*chiết khấu/s.test(printed)`)
-	p.eval(`document.querySelector('.paper').style = 'visibility: visible; width: 100%; height: 100%; background: white'`)
+	p.eval(`document.querySelector('.paper').style = 'visibility: visible; right: 0; width: 100%; height: 100%; background: white'`)
 	p.screenshot("paper")
 	p.eval(`document.querySelector('.paper').style = ''`)
 }

@@ -123,6 +123,7 @@ func arrangeFolders(p *page) {
 	p.press("Delete", "Xóa")
 	p.click(".dialog .danger", "")
 	p.gone(".folder", "Sổ sách")
+	p.point(".toast", p.say("Folder deleted", "Đã xóa thư mục")) // also above the drawer
 	p.click(".folder a", p.say("Inbox", "Hộp thư đến"))
 }
 

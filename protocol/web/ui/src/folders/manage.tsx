@@ -9,7 +9,7 @@ import { ask, confirm, Dialog } from '../kit/Dialog';
 import { Form, Select, TextField } from '../kit/fields';
 import { fail, toast } from '../kit/toast';
 import { movePatch } from '../mail/actions';
-import { inTurn, patchEmails } from '../mail/changes';
+import { inTurn, patchEmails, reportFinal } from '../mail/changes';
 import { allIds } from '../mail/rows';
 import { view } from '../mail/view';
 import { t } from './words';
@@ -58,6 +58,6 @@ export async function deleteFolder(folder: Mailbox) {
     const trash = await needMailbox('trash');
     await patchEmails(await allIds({ inMailbox: folder.id }), email => movePatch(email, folder.id, trash));
     await set('Mailbox', { destroy: [folder.id] });
-    toast(t.deleted);
+    reportFinal(t.deleted);
   });
 }

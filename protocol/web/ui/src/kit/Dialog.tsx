@@ -5,6 +5,9 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { common } from '../core/words';
 import { Button, IconButton } from './Button';
 
+/** The open dialogs, the uppermost last. */
+export const modals = signal<HTMLDialogElement[]>([]);
+
 /** The ref for a dialog element that is open for as long as it is mounted. */
 export function useModal() {
   const ref = useRef<HTMLDialogElement>(null);
@@ -12,7 +15,11 @@ export function useModal() {
     const dialog = ref.current!;
     dialog.showModal();
     (dialog.querySelector<HTMLElement>('[autofocus]') ?? dialog.querySelector<HTMLElement>('.input'))?.focus();
-    return () => dialog.close();
+    modals.value = [...modals.peek(), dialog];
+    return () => {
+      modals.value = modals.peek().filter(other => other !== dialog);
+      dialog.close();
+    };
   }, []);
   return ref;
 }

@@ -1,9 +1,10 @@
 // Short news at the page's edge, which screen readers say too.
 import { signal } from '@preact/signals';
-import type { ComponentChildren } from 'preact';
+import { createPortal, type ComponentChildren } from 'preact';
 import { JmapError } from '../core/jmap';
 import { common, words } from '../core/words';
 import { Button, IconButton } from './Button';
+import { modals } from './Dialog';
 
 const causes = words({
   forbidden: ['This is not allowed.', 'Thao tác này không được phép.'],
@@ -21,14 +22,14 @@ interface Options {
   error?: boolean;
 }
 
-const shown = signal<(Options & { text: ComponentChildren; close: () => void })[]>([]);
-const spoken = signal({ text: '' });
+const shown = signal<(Options & { text: ComponentChildren; close: () => void; modal?: HTMLDialogElement })[]>([]);
+const spoken = signal<{ text: string; modal?: HTMLDialogElement }>({ text: '' });
 
 /** Returns what closes it. */
 export function toast(text: ComponentChildren, options: Options = {}): () => void {
   const close = () => void (shown.value = shown.peek().filter(other => other.close !== close));
   const closeUnlessUsed = (): unknown => (document.querySelector('.toasts:is(:hover, :focus-within)') ? setTimeout(closeUnlessUsed, 2000) : close());
-  shown.value = [...shown.peek().filter(other => other.action || other.text !== text).slice(-4), { ...options, text, close }];
+  shown.value = [...shown.peek().filter(other => other.action || other.text !== text).slice(-4), { ...options, text, close, modal: modals.peek().at(-1) }];
   if (options.seconds === undefined) setTimeout(closeUnlessUsed, 8000);
   if (options.seconds) setTimeout(close, options.seconds * 1000);
   return close;
@@ -47,17 +48,27 @@ export function fail(error: unknown) {
 }
 
 /** Says something to screen readers only. */
-export const announce = (text: string) => void (spoken.value = { text });
+export const announce = (text: string) => void (spoken.value = { text, modal: modals.peek().at(-1) });
 
+/** Beneath a modal dialog nothing can be pressed or heard, so what is told while one is open is told inside it. */
 export const Toasts = () => (
+  <>
+    <Stack />
+    {modals.value.map(modal => createPortal(<Stack key={modal} modal={modal} />, modal))}
+  </>
+);
+
+const stillOpen = (modal?: HTMLDialogElement) => modals.value.find(open => open === modal);
+
+const Stack = ({ modal }: { modal?: HTMLDialogElement }) => (
   <div class="toasts" role="status" aria-atomic="false">
-    {shown.value.map(({ text, action, error, close }) => (
+    {shown.value.filter(one => stillOpen(one.modal) === modal).map(({ text, action, error, close }) => (
       <div key={close} class={error ? 'toast row error' : 'toast row'}>
         <span class="grow">{text}</span>
         {action && <Button kind="quiet" onClick={() => { close(); action.run(); }}>{action.label}</Button>}
         <IconButton icon="close" label={common.close} onClick={close} />
       </div>
     ))}
-    <span key={spoken.value} class="sr-only">{spoken.value.text}</span>
+    <span key={spoken.value} class="sr-only">{spoken.value.modal === modal && spoken.value.text}</span>
   </div>
 );

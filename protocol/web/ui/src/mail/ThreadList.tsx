@@ -1,6 +1,7 @@
 // The windowed list: only the rows near the screen are elements.
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { offerFocus } from '../shell/ScreenView';
 import type { Listing } from './listing';
 import { ThreadRow } from './ThreadRow';
 import { openThreadId } from './view';
@@ -41,7 +42,12 @@ export function ThreadList({ list, children }: { list: Listing; children: Compon
   }, []);
   useLayoutEffect(() => list.show(topRow, topRow + screenRows), [topRow, screenRows]);
   useSteadyRows(list, topRow, rows => top > 0 && scrollTo(scroller.current!.scrollTop * scale + rows * rowHeight));
-  useLayoutEffect(() => void (cursor.wantsFocus && reveal(cursor.index)), [cursor]);
+  useLayoutEffect(() => {
+    if (!cursor.wantsFocus) return;
+    // Until the row has come, the list takes the keys.
+    if (!list.rowAt(cursor.index)) offerFocus(scroller.current);
+    reveal(cursor.index);
+  }, [cursor]);
   useLayoutEffect(() => {
     const index = list.indexOf(openThreadId.value);
     if (index < 0) return;
@@ -63,7 +69,7 @@ export function ThreadList({ list, children }: { list: Listing; children: Compon
     return row ? <ThreadRow key={row.threadId} list={list} row={row} index={index} tabStop={index === tabStop} /> : <li key={index} class="thread absent" />;
   });
   return (
-    <div ref={scroller} class={list.selection.size ? 'threads selecting' : 'threads'} onScroll={measure} onKeyDown={onKeyDown}>
+    <div ref={scroller} class={list.selection.size ? 'threads selecting' : 'threads'} tabIndex={-1} onScroll={measure} onKeyDown={onKeyDown}>
       {!total || list.error.value ? children : (
         <div class="threads-space" style={`height:${height}px`}>
           <ul style={`--row:${rowHeight}px;top:${first * rowHeight - top + scrollTop}px`}>{rows}</ul>

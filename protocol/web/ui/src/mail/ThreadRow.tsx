@@ -11,6 +11,7 @@ import { Avatar } from '../kit/Avatar';
 import { IconButton } from '../kit/Button';
 import { Icon } from '../kit/Icon';
 import { fail } from '../kit/toast';
+import { offerFocus } from '../shell/ScreenView';
 import { hasStar, hasUnread, toggleStar } from './actions';
 import type { Listing } from './listing';
 import type { Row } from './rows';
@@ -32,7 +33,7 @@ export function ThreadRow({ list, row, index, tabStop }: { list: Listing; row: R
   const wantsFocus = list.cursor.value.wantsFocus && list.cursor.value.index === index;
   useLayoutEffect(() => {
     if (!wantsFocus) return;
-    link.current!.focus({ preventScroll: true });
+    offerFocus(link.current);
     list.moveCursor(index, false);
   });
 

@@ -98,6 +98,11 @@ export async function expunge(ids: string[], mailboxId: string) {
       destroy: emails.filter(email => !copied.includes(email)).map(email => email.id),
     });
   });
+  reportFinal(t.destroyed(done));
+}
+
+/** Tells of an action that cannot be undone. Neither can the one before it, from now on. */
+export function reportFinal(text: string) {
   last?.closeToast();
-  last = { patches: [], closeToast: toast(t.destroyed(done)) };
+  last = { patches: [], closeToast: toast(text) };
 }

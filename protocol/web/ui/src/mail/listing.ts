@@ -39,7 +39,7 @@ export class Listing {
   }
 
   moveCursor(index: number, wantsFocus = true) {
-    this.cursor.value = { index: Math.max(0, Math.min(this.total - 1, index)), wantsFocus };
+    this.cursor.value = { index: Math.max(0, Math.min(this.total - 1, index)), wantsFocus: wantsFocus && this.total > 0 };
   }
 
   /** Says which rows are on the screen. */

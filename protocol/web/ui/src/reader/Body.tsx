@@ -8,7 +8,7 @@ import { common } from '../core/words';
 import { Button, Icon } from '../kit';
 import { onShortcut } from '../shortcuts/shortcuts';
 import { darken } from './dark';
-import { documentOf } from './document';
+import { documentOf, fitWidth } from './document';
 import { hasRemoteImages, showImages } from './images';
 import { t } from './words';
 
@@ -20,7 +20,6 @@ export const emptyDocument = '<!doctype html><meta http-equiv="x-dns-prefetch-co
   + `<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; img-src data: blob:">`;
 
 const maxHeight = 200_000;
-const minZoom = 0.5;
 
 export function Body({ email, foldQuote, ownColours }: { email: Email; foldQuote?: boolean; ownColours?: boolean }) {
   const frame = useRef<HTMLIFrameElement>(null);
@@ -66,13 +65,7 @@ function install(frame: HTMLIFrameElement, root: HTMLElement) {
 
   let width = 0;
   function fit() {
-    if (width !== frame.clientWidth) {
-      width = frame.clientWidth;
-      // A newsletter of a fixed width is made smaller, as far as it stays legible; the rest scrolls sideways.
-      const { style } = root.querySelector('body')!;
-      style.zoom = '';
-      if (root.scrollWidth > width) style.zoom = String(Math.max(minZoom, (width - 1) / root.scrollWidth));
-    }
+    if (width !== frame.clientWidth || (root.scrollWidth > width && !root.hasAttribute('data-reflow'))) fitWidth(root, (width = frame.clientWidth));
     const scrollBar = root.scrollWidth > width ? 18 : 0;
     frame.style.height = `${Math.min(maxHeight, root.offsetHeight + 1 + scrollBar)}px`;
   }

@@ -28,7 +28,7 @@ export const t = words({
   unnamed: ['attachment', 'tệp đính kèm'],
   quoted: ['Quoted text', 'Nội dung trích dẫn'],
   body: [(name: string) => `Message from ${name}`, (name: string) => `Thư của ${name}`],
-  blocked: ['Images are hidden, so the sender cannot tell that you read this.', 'Hình ảnh đã được ẩn để người gửi không biết bạn đã mở thư.'],
+  blocked: ['Images are hidden for your privacy.', 'Đã ẩn hình ảnh để bảo vệ quyền riêng tư.'],
   showImages: ['Show images', 'Hiện hình ảnh'],
   imagesFailed: ['Some images could not be loaded.', 'Không tải được một số hình ảnh.'],
   truncated: ['This is only the beginning of a long message.', 'Thư quá dài nên chỉ hiện phần đầu.'],

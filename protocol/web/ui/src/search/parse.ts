@@ -87,13 +87,13 @@ export function parseSearch(text: string): { filter: Filter; namesPlace: boolean
   const tokens = (tidied.match(/[()]|-(?=\S)|(?!-)(?:"[^"]*"?|[^\s()"])+/g) ?? []).slice(0, maxTokens);
   let namesPlace = false;
 
-  function term(): Filter {
+  function term(negated = false): Filter {
     const token = tokens.shift() ?? '';
     if (token === '(') return all(sequence());
-    if (token === '-') return { operator: 'NOT', conditions: [term()] };
+    if (token === '-') return { operator: 'NOT', conditions: [term(true)] };
     const [, name = '', value] = /^([^":]+):(.+)$/.exec(token) ?? [];
     const operator = lookUp(operators, name);
-    namesPlace ||= operator === operators['in trong'];
+    namesPlace ||= !negated && operator === operators['in trong'];
     return operator ? operator(value) : { text: token };
   }
 

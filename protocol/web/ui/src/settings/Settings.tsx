@@ -1,5 +1,6 @@
 // The frame around the screens of the settings.
 import './settings.css';
+import { useEffect } from 'preact/hooks';
 import { parts } from '../core/parts';
 import { href, route } from '../core/router';
 import { common } from '../core/words';
@@ -9,6 +10,7 @@ import { ScreenView } from '../shell/ScreenView';
 export function Settings() {
   const screens = parts.value!.settings;
   const current = screens.find(screen => screen.id === route.value[1]) ?? screens[0];
+  useEffect(() => void document.querySelector('.settings [aria-current=page]')?.scrollIntoView({ block: 'nearest', inline: 'center' }), [current]);
   return (
     <div class="settings">
       <nav aria-label={common.settings}>

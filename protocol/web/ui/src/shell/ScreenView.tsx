@@ -5,12 +5,15 @@ export function useTitle(title: string) {
   useEffect(() => void (document.title = `${title} – Quorumail`), [title]);
 }
 
+/** Moves the focus, unless the user is typing: the rest of their word would be taken for shortcuts. */
+export function offerFocus(element: HTMLElement | null) {
+  if (!document.activeElement?.matches('input:not([type=checkbox]), textarea, [contenteditable]')) element?.focus({ preventScroll: true });
+}
+
 /** The ref for a heading that takes the focus when it appears, so that a screen reader says where the user has come to. */
 export function useArrival() {
   const heading = useRef<HTMLHeadingElement>(null);
-  useLayoutEffect(() => {
-    if (!document.activeElement?.matches('input:not([type=checkbox]), textarea, [contenteditable]')) heading.current?.focus({ preventScroll: true });
-  }, []);
+  useLayoutEffect(() => offerFocus(heading.current), []);
   return heading;
 }
 
