@@ -11,7 +11,8 @@ import { t } from './words';
 const thumbnails = { most: 12, maxBytes: 2 << 20 };
 
 /** Without the characters that turn the direction of writing, by which "gpj.exe" reads "exe.jpg". */
-export const fileName = (part: BodyPart) => part.name?.replace(/[\p{Cf}\p{Cc}]/gu, '') || t.unnamed + (part.type === 'message/rfc822' ? '.eml' : '');
+export const fileName = (part: BodyPart) =>
+  part.name?.replace(/[\p{Cf}\p{Cc}]/gu, '') || t.unnamed + (part.type === 'message/rfc822' ? '.eml' : /^message|^text.(plain|rfc822)/.test(part.type) ? '.txt' : '');
 
 /** All parts but the texts, and the pictures that stand in them. */
 export function filesOf(email: Email): BodyPart[] {
