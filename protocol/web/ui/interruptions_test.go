@@ -30,8 +30,8 @@ func TestActionsOutlastLostAnswersAndLogins(t *testing.T) {
 	p.keys("v")
 	p.fill("Find a folder", "Ships")
 	p.click("button", "Create “Ships”")
+	p.click(".toast span", "1 message moved to Ships") // it stays while the pointer is on it
 	p.holds("Ships", 1)
-	p.see(".toast", "1 message moved to Ships")
 
 	p.cdp("Network.clearBrowserCookies", nil)
 	p.eval("rig.find('.toast button', 'Undo').click()")

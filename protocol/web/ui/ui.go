@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"crypto/sha256"
-	_ "embed"
+	"embed"
 	"fmt"
 	"io"
 	"net/http"
@@ -13,18 +13,19 @@ import (
 	"time"
 )
 
-var (
-	//go:embed dist/index.html
-	index string
-	//go:embed dist/page.js
-	firstScript string
-	//go:embed dist/more.js
-	secondScript string
-	//go:embed dist/licenses.txt
-	licenses string
-	//go:embed dist/version
-	version string
-)
+//go:embed dist
+var dist embed.FS
+
+var version = built("version")
+
+// built returns a file of dist, which must be there.
+func built(name string) string {
+	raw, err := dist.ReadFile("dist/" + name)
+	if err != nil {
+		panic(err)
+	}
+	return string(raw)
+}
 
 // Version names this build of the page: a hash of its scripts and styles.
 func Version() string { return version }
@@ -32,10 +33,10 @@ func Version() string { return version }
 // Handler serves the page's files. It belongs at the root of a site.
 func Handler() http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("GET /{$}", serveFile("text/html", index))
-	mux.Handle("GET /page.js", serveFile("text/javascript", firstScript))
-	mux.Handle("GET /more.js", serveFile("text/javascript", secondScript))
-	mux.Handle("GET /licenses.txt", serveFile("text/plain", licenses))
+	mux.Handle("GET /{$}", serveFile("text/html", built("index.html")))
+	mux.Handle("GET /page.js", serveFile("text/javascript", built("page.js")))
+	mux.Handle("GET /more.js", serveFile("text/javascript", built("more.js")))
+	mux.Handle("GET /licenses.txt", serveFile("text/plain", built("licenses.txt")))
 	mux.Handle("GET /version", serveFile("text/plain", version))
 	return mux
 }
