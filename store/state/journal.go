@@ -91,6 +91,8 @@ func (b *batch) forgetEvents(account uint64, j *storepb.Journal, now uint64) err
 	if err != nil {
 		return err
 	}
+	// Clients are given these numbers, and must be able to ask what happened since.
+	j.Emails, j.Threads = max(j.Emails, j.Forgotten), max(j.Threads, j.Forgotten)
 	return b.DeleteRange(key(tabEvents, account), key(tabEvents, account, j.Forgotten+1))
 }
 

@@ -273,6 +273,9 @@ func (b *batch) dropMailbox(account uint64, mb *storepb.Mailbox) error {
 	}
 	b.touch(account, 0)
 	b.touch(account, mb.Id)
+	if mb.SpecialUse != "" {
+		b.eventsOf(account).mailbox(UseChanged, mb.Id)
+	}
 	b.eventsOf(account).mailbox(MailboxDeleted, mb.Id)
 	changes := key(tabChange, account, mb.Id)
 	if err := b.DeleteRange(changes, after(changes)); err != nil {

@@ -45,8 +45,6 @@ func (a *account) addEach(ifInState *string, records map[string]json.RawMessage,
 	return jmap.Object{"accountId": r.AccountID, "oldState": orNull(r.OldState), "newState": r.NewState, "created": r.Created, "notCreated": r.NotCreated}, nil
 }
 
-const byteOrderMark = "\uFEFF"
-
 func (s *setter) importEmail(ctx context.Context, raw json.RawMessage) (jmap.Object, error) {
 	given, err := readProperties(raw, "blobId", "mailboxIds", "keywords", "receivedAt")
 	if err != nil {
@@ -64,7 +62,7 @@ func (s *setter) importEmail(ctx context.Context, raw json.RawMessage) (jmap.Obj
 	if err != nil {
 		return nil, err
 	}
-	if head = bytes.TrimPrefix(head, []byte(byteOrderMark)); !messageStart.Match(head) {
+	if head = head[len(preamble.Find(head)):]; !messageStart.Match(head) {
 		return nil, errNoMessage
 	}
 	return s.addEmail(ctx, given, jmap.Object{"receivedAt": jmap.UTCDate(lastReceived(head))}, func(w io.Writer) error {

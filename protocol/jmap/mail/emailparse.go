@@ -30,8 +30,10 @@ type parseResult struct {
 }
 
 var (
-	// messageStart is a header field, or the line that files of the mbox format have before it. Whatever follows can be read somehow.
-	messageStart = regexp.MustCompile(`^([A-Za-z0-9][!-9;-~]*[ \t]*:|From )`)
+	// preamble is what files may have before a message: a byte order mark, and the line of the mbox format.
+	preamble = regexp.MustCompile(`^\x{FEFF}?(From +[^: ].*\n)?`)
+	// messageStart is a header field. Whatever follows can be read somehow.
+	messageStart = regexp.MustCompile(`^[A-Za-z0-9][!-9;-~]*[ \t]*:`)
 	errNoMessage = jmap.Refuse("invalidEmail", "the blob is no message: it does not begin with a header field")
 )
 
@@ -73,7 +75,7 @@ func parseBlob(ctx context.Context, c *jmapd.Call, id string, properties []strin
 		return nil, err
 	}
 	blob, ok := jmap.ParseBlobID(id)
-	if !ok || !messageStart.Match(bytes.TrimPrefix(raw, []byte(byteOrderMark))) {
+	if !ok || !messageStart.Match(raw[len(preamble.Find(raw)):]) {
 		return nil, errNoMessage
 	}
 	summary, err := mime.Summarize(bytes.NewReader(raw))

@@ -9,7 +9,6 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
 	"github.com/quorumail/quorumail/protocol/jmap/mailquery"
-	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/textindex"
@@ -101,7 +100,7 @@ func sharedAccounts(_ context.Context, c *jmapd.Call) (accounts []jmapd.Account,
 			}
 			accounts = append(accounts, jmapd.Account{ID: m.Owner, Name: cmp.Or(owner.Shared, owner.Address), ReadOnly: true})
 		}
-		if m.Rights&^(store.RightLookup|store.RightRead|store.RightPost) != 0 {
+		if mailindex.AllowChanges(m.Rights) {
 			accounts[len(accounts)-1].ReadOnly = false
 		}
 	}

@@ -29,6 +29,9 @@ type setter struct {
 
 // begin takes the state of the type, and the condition that it stays so.
 func (a *account) begin(ifInState *string, state string, same *storepb.Unchanged) (*setter, error) {
+	if a.ReadOnly() {
+		return nil, jmap.Fail("accountReadOnly", "this account is shared for reading only")
+	}
 	s := &setter{account: a, result: jmap.SetResult{AccountID: a.id(), OldState: state}}
 	if ifInState != nil {
 		s.condition, same.Account = same, uint64(a.Owner)

@@ -18,7 +18,7 @@ type MailboxChange struct {
 func (h *History) Mailboxes(upTo uint64, all []store.MailboxID) []MailboxChange {
 	of, threads := map[store.MailboxID]MailboxChange{}, map[store.ThreadID]bool{}
 	events, later := h.events[:upTo-h.since], h.events[upTo-h.since:]
-	var counted []store.MailboxID
+	roles := false
 	for _, e := range events {
 		c := of[e.Mailbox]
 		switch e.Kind {
@@ -30,8 +30,8 @@ func (h *History) Mailboxes(upTo uint64, all []store.MailboxID) []MailboxChange 
 			c.Deleted = true
 		case state.MailboxChanged:
 			c.Changed = true
-		case state.UseChanged: // another one may be the trash now
-			c.Changed, counted = true, slices.Clip(all)
+		case state.UseChanged:
+			c.Changed, roles = true, true
 		default:
 			threads[h.ThreadOf(e.Email)] = true
 		}
@@ -39,12 +39,16 @@ func (h *History) Mailboxes(upTo uint64, all []store.MailboxID) []MailboxChange 
 	}
 	for t := range threads { // whether a thread is unread shows in every mailbox that has a part of it
 		for _, e := range h.x.Thread(t) {
-			counted = append(counted, e.Mailboxes()...)
+			for _, c := range e {
+				if _, known := of[c.Mailbox]; !known {
+					of[c.Mailbox] = MailboxChange{}
+				}
+			}
 		}
 	}
-	for _, m := range counted {
-		if _, known := of[m]; !known {
-			of[m] = MailboxChange{}
+	if roles { // another mailbox with the same special use may have the role now, and the trash counts differently
+		for _, m := range all {
+			of[m] = MailboxChange{Made: of[m].Made, Changed: true}
 		}
 	}
 	for _, e := range later {

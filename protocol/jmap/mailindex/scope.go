@@ -3,6 +3,8 @@ package mailindex
 import (
 	"crypto/sha256"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -56,6 +58,16 @@ func (s *Scope) Rights(m store.MailboxID) store.Rights {
 		return store.AllRights
 	}
 	return s.rights[m]
+}
+
+// AllowChanges tells whether rights are for more than reading.
+func AllowChanges(r store.Rights) bool {
+	return r&^(store.RightLookup|store.RightRead|store.RightPost) != 0
+}
+
+// ReadOnly tells whether the reader can change nothing.
+func (s *Scope) ReadOnly() bool {
+	return s.rights != nil && !slices.ContainsFunc(slices.Collect(maps.Values(s.rights)), AllowChanges)
 }
 
 // State is what clients are told for the number of an event.
