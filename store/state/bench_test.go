@@ -95,8 +95,9 @@ func (r *mailRoom) deliveries(n int) []Entry {
 	for range n {
 		id := store.NewBodyID([32]byte{byte(r.seq), byte(r.seq >> 8), byte(r.seq >> 16), byte(r.seq >> 24)}, [8]byte{})
 		batch = append(batch, r.command(&storepb.Command{Op: &storepb.Command_AddMessage{AddMessage: &storepb.AddMessage{Summary: make([]byte, 800),
-			Body:    &storepb.BodyRef{Id: id[:], RawBytes: 20 << 10, EncodedBytes: 13 << 10, Quorum: r.acks, Configuration: 1, Epoch: 1},
-			Targets: []*storepb.Target{{Account: 1}}}}}))
+			ThreadKeys: []uint64{1<<63 | r.seq},
+			Body:       &storepb.BodyRef{Id: id[:], RawBytes: 20 << 10, EncodedBytes: 13 << 10, Quorum: r.acks, Configuration: 1, Epoch: 1},
+			Targets:    []*storepb.Target{{Account: 1}}}}}))
 	}
 	return batch
 }

@@ -38,10 +38,7 @@ func (a *account) beginEmails(ifInState *string) (*setter, error) {
 // finishEmails withholds oldState if other emails have changed during the call: a client that has that state would take the new one, and never hear of them.
 func (s *setter) finishEmails() {
 	s.result.NewState = s.emailState()
-	own := asSet(slices.Concat(sortedKeys(s.result.Updated), s.result.Destroyed))
-	for _, object := range s.result.Created {
-		own[object["id"].(string)] = true
-	}
+	own := s.reported()
 	if h, err := s.history(s.result.OldState); err == nil {
 		c := h.Emails(math.MaxInt, true)
 		if !slices.ContainsFunc(slices.Concat(c.Created, c.Updated, c.Destroyed), func(id store.EmailID) bool { return own[id.String()] == nil }) {

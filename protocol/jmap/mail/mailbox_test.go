@@ -32,7 +32,7 @@ func TestMailboxSet(t *testing.T) {
 	u := newUser(t)
 	before := u.state("Mailbox")
 	u.Call("Mailbox/set", `{"ifInState": $1, "create": {"a": {"name": "Vie\u0302\u0323t", "parentId": "#b"}, "b": {"name": "Khách", "sortOrder": 3}}}`, before).
-		Is("created/a/name", `"Việt"`).Is("created/a/parentId", `"M7"`).Is("created/b/isSubscribed", `true`).Is("notCreated", `null`)
+		Is("created/a/name", `"Việt"`).Is("created/a/parentId", `"M7"`).Is("created/b/isSubscribed", `true`).Is("oldState", `$1`, before)
 	u.Fails("stateMismatch", "Mailbox/set", `{"ifInState": $1}`, before)
 	u.Call("Mailbox/set", `{"update": {"M2": {"role": "junk", "isSubscribed": false}, "M4": {"role": null}, "M7": {"name": "Bạn", "parentId": "M1"}}}`).
 		Is("updated", `{"M2": null, "M4": null, "M7": null}`)
@@ -45,7 +45,8 @@ func TestMailboxSet(t *testing.T) {
 	for id, want := range map[string]string{"M1": "forbidden", "M7": "mailboxHasChild", "M8": "mailboxHasEmail", "M99": "notFound"} {
 		u.Call("Mailbox/set", `{"destroy": [$1]}`, id).Is("notDestroyed/"+id+"/type", `$1`, want)
 	}
-	u.Call("Mailbox/set", `{"destroy": ["M7", "M8"], "onDestroyRemoveEmails": true}`).Is("destroyed", `["M8", "M7"]`)
+	u.Call("Mailbox/set", `{"destroy": ["M7", "M8"], "onDestroyRemoveEmails": true}`).Is("destroyed", `["M8", "M7"]`).
+		Is("oldState", `null`) // the counts of M1 may be others, which the answer does not tell
 	u.Call("Email/get", `{"properties": ["mailboxIds"]}`).Is("list", `[{"id": "E2", "mailboxIds": {"M1": true}}]`)
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
@@ -34,8 +35,18 @@ func (a *account) setMailboxes(ctx context.Context, args *mailboxSetArgs) (*jmap
 			return nil, err
 		}
 	}
-	r.NewState = s.mailboxState()
+	s.finishMailboxes()
 	return r, nil
+}
+
+// finishMailboxes is finishEmails for mailboxes.
+func (s *setter) finishMailboxes() {
+	s.result.NewState = s.mailboxState()
+	own := s.reported()
+	changes, err := s.changedMailboxes(s.result.OldState, s.Journal.Last)
+	if err != nil || slices.ContainsFunc(changes, func(c mailindex.MailboxChange) bool { return own[c.ID.String()] == nil }) {
+		s.result.OldState = ""
+	}
 }
 
 // tryMailboxes tries all that is not done yet.

@@ -81,6 +81,15 @@ func (s *setter) createEach(ids []string, create func(id string) (jmap.Object, e
 	return nil
 }
 
+// reported is the set of the records that the answer names as changed.
+func (s *setter) reported() jmap.Object {
+	own := asSet(slices.Concat(sortedKeys(s.result.Updated), s.result.Destroyed))
+	for _, object := range s.result.Created {
+		own[object["id"].(string)] = true
+	}
+	return own
+}
+
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // onlyChanged refuses a record in which other properties than some are not as before. A client may send back what it cannot change (RFC 8620 §5.3).
