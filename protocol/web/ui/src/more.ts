@@ -13,6 +13,7 @@ import { writingSettings } from './identities/WritingSettings';
 import { Invitation } from './invitations/Invitation';
 import { Composer } from './write/Composer';
 import { compose } from './write/desk';
+import { undoSending } from './write/send';
 
 // Rules.
 import { filterSettings } from './filters/Filters';
@@ -30,6 +31,7 @@ export const parts: Parts = {
 
   // Writing.
   compose,
+  undoSending,
   Composer,
   Invitation,
 

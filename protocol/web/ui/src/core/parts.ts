@@ -26,6 +26,8 @@ export interface Parts {
 
   /** Opens the composer. */
   compose?: (writing: Writing) => void;
+  /** Takes back the message that was just sent, and tells whether there was one. */
+  undoSending: () => boolean;
   /** Stays mounted beside all screens once the user is known, also while they have to log in again. */
   Composer?: ComponentType;
   /** Stands above the body of every open message, and shows nothing if that is no invitation. */

@@ -1,6 +1,6 @@
 // Keyboard shortcuts, with the keys that people know from other mail pages.
 import './shortcuts.css';
-import { compose } from '../core/parts';
+import { compose, parts } from '../core/parts';
 import { shortcutsOn } from '../core/preferences';
 import { go } from '../core/router';
 import { pickFolder } from '../folders/Picker';
@@ -62,7 +62,7 @@ const shortcuts: [name: keyof typeof t, keys: string[], run: () => unknown][] = 
   ['star', ['s'], onTarget(toggleStar)],
   ['read', ['Shift+I'], onTarget(target => mark(target, '$seen', true))],
   ['unread', ['Shift+U'], onTarget(target => mark(target, '$seen', false))],
-  ['undo', ['z'], undo],
+  ['undo', ['z'], () => parts.value?.undoSending() || undo()],
 ];
 
 function meantForSomethingElse(event: KeyboardEvent): boolean {

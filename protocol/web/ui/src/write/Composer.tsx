@@ -1,4 +1,4 @@
-// The window in which one writes. It stands beside the mail, which can be read meanwhile; on a phone it takes the screen.
+// The window in which one writes. It floats over the page, which can be used meanwhile; on a phone it takes the screen.
 import './composer.css';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { phone, remembered } from '../core/preferences';
@@ -10,13 +10,14 @@ import { discard, drafts, front, saveAndClose, watchDrafts } from './desk';
 import type { Draft } from './draft';
 import { filesIn } from './Editor';
 import { Header } from './Header';
-import { composing } from './Recipients';
+import { composing } from './keys';
 import { send } from './send';
 import { learnPeople } from './suggestions';
 import { t } from './words';
 
 const large = remembered<boolean>('largeComposer', false);
 const titleOf = (draft: Draft) => draft.content.value.subject.trim() || t.newMessage;
+const problemOf = (draft: Draft) => draft.problem.value || draft.saveProblem.value;
 
 export function Composer() {
   useEffect(watchDrafts, []);
@@ -29,7 +30,7 @@ export function Composer() {
         <section class="desk-tabs" aria-label={t.openDrafts}>
           {minimized.map(draft => (
             <div key={draft} class="row">
-              <button type="button" class={draft.problem.value ? 'grow clip field-error' : 'grow clip'} onClick={() => (front.value = draft)}>{titleOf(draft)}</button>
+              <button type="button" class={problemOf(draft) ? 'grow clip field-error' : 'grow clip'} onClick={() => (front.value = draft)}>{titleOf(draft)}</button>
               <IconButton icon="close" label={t.saveAndClose} onClick={() => saveAndClose(draft)} />
             </div>
           ))}
@@ -76,7 +77,7 @@ function Window({ draft }: { draft: Draft }) {
         <Body draft={draft} />
         <Attachments draft={draft} onRemoved={focusBody} />
       </div>
-      {draft.problem.value && <p class="notice error" role="alert">{draft.problem.value}</p>}
+      {problemOf(draft) && <p class="notice error" role="alert">{problemOf(draft)}</p>}
       <div class="row composer-actions">
         <Button kind="primary" icon="sent" title="Ctrl+Enter" aria-disabled={!!busy} onClick={() => send(draft)}>{t.send}</Button>
         <FilePicker name="files" icon="attach" label={t.attach} onFiles={attach} />

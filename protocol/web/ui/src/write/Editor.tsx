@@ -4,8 +4,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import Squire from 'squire-rte';
 import { fail } from '../kit';
 import { clean, imageTypes, ownClasses } from './clean';
-import { editLink } from './Link';
-import { composing } from './Recipients';
+import { onBeforeInput, onKey, zeroWidthSpace } from './keys';
 import { escapeHTML, htmlToText, inert } from './text';
 import { Toolbar } from './Toolbar';
 
@@ -22,8 +21,6 @@ interface Props {
   /** Gives an address under which an image that has none can be shown. */
   imageURL?: (image: HTMLImageElement) => Promise<string> | undefined;
 }
-
-const zeroWidthSpace = '\u200b';
 
 export function Editor(props: Props) {
   const root = useRef<HTMLDivElement>(null);
@@ -75,7 +72,8 @@ export function Editor(props: Props) {
 
   return (
     <div class="editor">
-      <div class="editor-paper" onPasteCapture={onFiles} onDropCapture={onFiles} onKeyDownCapture={event => onKey(squire!, event)}>
+      <div class="editor-paper" onPasteCapture={onFiles} onDropCapture={onFiles}
+        onKeyDownCapture={event => onKey(squire!, event)} onBeforeInputCapture={event => onBeforeInput(squire!, event)}>
         <div ref={root} class="editor-text" role="textbox" aria-multiline="true" aria-label={props.label} tabIndex={0} />
       </div>
       {squire && <Toolbar squire={squire} onImages={insertImages} />}
@@ -107,24 +105,4 @@ function htmlOf(squire: Squire): string {
 export function filesIn(event: ClipboardEvent | DragEvent): File[] {
   if (event instanceof DragEvent) return event.dataTransfer!.getData('text/html').includes('data-source=') ? [] : [...event.dataTransfer!.files];
   return inert(event.clipboardData!.getData('text/html')).textContent!.trim() ? [] : [...event.clipboardData!.files];
-}
-
-function onKey(squire: Squire, event: KeyboardEvent) {
-  if (composing(event)) return;
-  const command = event.ctrlKey || event.metaKey;
-  if (command && event.key === 'k') editLink(squire);
-  else if (command || event.key !== 'Backspace' || !emptyButKeepFormat(squire)) return;
-  event.preventDefault();
-}
-
-/** Telex makes "đ" of "d" by Backspace and the new letter. If "d" was the first bold letter, the boldness would go with it. */
-function emptyButKeepFormat(squire: Squire): boolean {
-  const range = squire.getSelection();
-  const text = range.startContainer;
-  if (!range.collapsed || !(text instanceof Text) || range.startOffset < text.length) return false;
-  if (!text.parentElement!.matches('b,i,u,s,span') || text.data.replaceAll(zeroWidthSpace, '').length !== 1) return false;
-  text.data = zeroWidthSpace;
-  range.setStart(text, 1);
-  squire.setSelection(range);
-  return true;
 }

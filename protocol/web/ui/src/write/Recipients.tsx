@@ -8,13 +8,11 @@ import { announce, Avatar, Icon, IconButton } from '../kit';
 import { distinct, formatAddress, isAddress, parseAddresses } from './addresses';
 import { addressesIn, type AddressField } from './content';
 import type { Draft } from './draft';
+import { composing } from './keys';
 import { learnOlder, suggest } from './suggestions';
 import { t } from './words';
 
 const searchPauseMs = 400;
-
-/** Whether a key belongs to an input method. Safari ends the composition before it tells of the key that did so. */
-export const composing = (event: KeyboardEvent) => event.isComposing || event.keyCode === 229;
 
 /** What can be done to one field. Each reads the draft anew, as events can follow each other before the field is drawn again. */
 function editing(draft: Draft, field: AddressField) {

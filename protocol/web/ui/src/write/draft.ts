@@ -1,10 +1,10 @@
 // One message that is being written. Each change goes into the browser's journal at once, and to the server when the typing pauses.
 import { signal } from '@preact/signals';
 import { JmapError } from '../core/jmap';
-import { explain } from '../kit';
-import { emailBody, emailHeader, filesInUse, totalSize, type Content } from './content';
+import { explain, toast } from '../kit';
+import { emailBody, emailHeader, filesInUse, newMessageId, totalSize, type Content } from './content';
 import { Files } from './files';
-import type { Claim } from './journal';
+import { claim, type Claim } from './journal';
 import { attachmentsOf, createVersion, destroyVersions, findVersions } from './versions';
 import { t } from './words';
 
@@ -20,7 +20,10 @@ export class Draft {
   readonly unsaved = signal(false);
   /** What the user has asked for and waits for. Nothing can be changed meanwhile. */
   readonly busy = signal<'sending' | 'saving' | 'discarding'>();
+  /** Why the draft was not sent or closed, until the user changes it. */
   readonly problem = signal('');
+  /** Why it could not be saved by itself, until it could. */
+  readonly saveProblem = signal('');
   readonly since: number;
   /** Whether the user has changed anything. Until then there is nothing to save. */
   touched = false;
@@ -32,10 +35,10 @@ export class Draft {
   private lastTask: Promise<unknown> = Promise.resolve();
 
   /** `emailId` is the latest version on the server. */
-  constructor(content: Content, private readonly claim: Claim, public emailId?: string) {
+  constructor(content: Content, private claimed: Claim, public emailId?: string) {
     this.content = signal(content);
-    this.since = claim.left?.since ?? Date.now();
-    if (claim.left?.unsaved) this.change(claim.left.unsaved);
+    this.since = claimed.left?.since ?? Date.now();
+    if (claimed.left?.unsaved) this.change(claimed.left.unsaved);
     else this.note();
   }
 
@@ -43,6 +46,7 @@ export class Draft {
   change(change: Partial<Content>) {
     if (this.ended) return;
     this.touched = this.unsaved.value = true;
+    this.problem.value = '';
     this.changes++;
     this.amend(change);
     const slower = this.emailId ? totalSize(this.content.peek().files) * waitMsPerByte : 0;
@@ -60,7 +64,7 @@ export class Draft {
   private note() {
     if (this.ended || !(this.touched || this.emailId)) return;
     const content = this.content.peek();
-    this.claim.write({ messageId: content.messageId, emailId: this.emailId, since: this.since, unsaved: this.complete ? undefined : content });
+    this.claimed.write({ messageId: content.messageId, emailId: this.emailId, since: this.since, unsaved: this.complete ? undefined : content });
   }
 
   /** The files that belong to the message and that the server does not have. */
@@ -77,7 +81,7 @@ export class Draft {
     try {
       await this.save();
     } catch (error) {
-      this.problem.value = t.notSaved(explain(error));
+      this.saveProblem.value = t.notSaved(explain(error));
       clearTimeout(this.timer);
       this.timer = setTimeout(() => this.autosave(), longestUnsavedMs);
     }
@@ -94,12 +98,18 @@ export class Draft {
 
   /** Saves a version. Only for tasks whose turn it is. */
   async write() {
+    const versions = await findVersions(this.content.peek().messageId);
+    // Another device has replaced our version. What was written there is kept, and this becomes a draft of its own.
+    if (this.emailId && versions.length && !versions.includes(this.emailId)) {
+      await this.renew();
+      toast(t.forked);
+    }
     try {
       await this.writeVersion();
     } catch (error) {
       if (!(error instanceof JmapError && error.type === 'blobNotFound')) throw error;
       const gone = (error.problem as { notFound?: string[] }).notFound ?? [];
-      this.files.recover(gone, await attachmentsOf(await findVersions(this.content.peek().messageId)));
+      this.files.recover(gone, await attachmentsOf(versions));
       await this.files.uploaded;
       await this.writeVersion();
     }
@@ -111,17 +121,28 @@ export class Draft {
     const files = filesInUse(content).filter(file => file.blobId);
     const { id, former } = await createVersion(content.messageId, { ...emailHeader(content), ...emailBody(content, files) });
     if (files.length) this.files.moveTo(files, await attachmentsOf([id]));
-    await destroyVersions(former, this.emailId === id ? undefined : this.emailId);
+    const replaced = this.emailId === id ? undefined : this.emailId;
     this.emailId = id;
-    this.unsaved.value = changes !== this.changes;
-    if (this.problem.peek().startsWith(t.notSaved(''))) this.problem.value = '';
     this.note();
+    await destroyVersions(former, replaced);
+    this.unsaved.value = changes !== this.changes;
+    this.saveProblem.value = '';
+    this.note();
+  }
+
+  /** Gives the draft a new Message-ID. */
+  async renew() {
+    const messageId = newMessageId(this.content.peek().from);
+    const claimed = (await claim(messageId))!;
+    this.claimed.release(true);
+    this.claimed = claimed;
+    this.change({ messageId });
   }
 
   end() {
     this.ended = true;
     clearTimeout(this.timer);
     this.files.close();
-    this.claim.release(true);
+    this.claimed.release(true);
   }
 }

@@ -87,7 +87,8 @@ export class Files {
   /** Replaces blobs that are gone: by the file itself if it is still here, else by its like among the parts that another device has saved. */
   recover(gone: string[], parts: BodyPart[]) {
     for (const file of this.list.filter(({ blobId }) => gone.includes(blobId!))) {
-      const at = this.canUpload(file) ? -1 : parts.findIndex(part => (file.cid ? part.cid === file.cid : part.name === file.name && part.size === file.size));
+      const alike = (part: BodyPart) => (file.cid ? part.cid === file.cid : (part.name || nameFor(part.type)) === file.name && part.size === file.size);
+      const at = this.canUpload(file) ? -1 : parts.findIndex(alike);
       this.update(file.key, { blobId: at < 0 ? undefined : parts.splice(at, 1)[0].blobId });
       if (this.canUpload(file)) this.upload(file);
     }

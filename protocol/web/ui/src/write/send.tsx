@@ -6,7 +6,7 @@ import { common } from '../core/words';
 import { confirm, fail, toast } from '../kit';
 import { isAddress } from './addresses';
 import { ownClasses } from './clean';
-import { filesInUse, newMessageId, recipients, type Content } from './content';
+import { filesInUse, recipients, type Content } from './content';
 import { openDraft, putAway, whileBusy } from './desk';
 import type { Draft } from './draft';
 import { undoSeconds } from './preferences';
@@ -20,10 +20,11 @@ const graceSeconds = 3;
 const dayMs = 86_400_000;
 
 export async function send(draft: Draft) {
+  if (draft.busy.value) return;
   const content = draft.content.value;
   const malformed = recipients(content).find(({ email }) => !isAddress(email));
   draft.problem.value = malformed ? t.malformed(malformed.email) : recipients(content).length ? '' : t.noRecipient;
-  if (draft.problem.value || draft.busy.value) return;
+  if (draft.problem.value) return document.querySelector<HTMLElement>(malformed ? '.recipient.invalid ~ input' : '.composer [name=to]')?.focus();
   const doubt = forgotFile(content) ? t.forgotFile : !content.subject.trim() && t.forgotSubject;
   if (doubt && !(await confirm({ title: t.sendQuestion, text: doubt, action: t.sendAnyway }))) return;
   await whileBusy(draft, 'sending', () => draft.files.uploaded.then(() => draft.inTurn(() => saveAndSubmit(draft))));
@@ -41,7 +42,7 @@ async function saveAndSubmit(draft: Draft) {
   if (await wasSent(draft)) {
     if (!(await confirm({ title: t.sendQuestion, text: t.sentBefore, action: t.sendAnyway }))) return;
     // Under the same id, the recipients' servers would drop it as a duplicate.
-    draft.amend({ messageId: newMessageId(draft.content.value.from) });
+    await draft.renew();
   }
   await draft.write();
   if (draft.missingFiles.length) throw new Error(t.fileMissing(draft.missingFiles[0].name));
@@ -54,7 +55,26 @@ async function saveAndSubmit(draft: Draft) {
   const marked = markOriginal(content, true);
   if (end <= Date.now()) return toast(t.sent);
   const run = () => undo(submission, content).then(() => marked).then(() => markOriginal(content, null), fail);
-  toast(<Countdown end={end} />, { seconds: (end - Date.now()) / 1000, action: { label: common.undo, run } });
+  offerUndo(end, run);
+}
+
+let lastOffer: { end: number; take: () => void } | undefined;
+
+function offerUndo(end: number, run: () => unknown) {
+  const take = () => {
+    lastOffer = undefined;
+    close();
+    run();
+  };
+  const close = toast(<Countdown end={end} />, { seconds: (end - Date.now()) / 1000, action: { label: common.undo, run: take } });
+  lastOffer = { end, take };
+}
+
+/** For the keyboard: takes back the message that was just sent. Returns whether there was one. */
+export function undoSending(): boolean {
+  if (!lastOffer || lastOffer.end < Date.now()) return false;
+  lastOffer.take();
+  return true;
 }
 
 /** Whether the draft has gone out since it was opened: from another device, or by an attempt that seemed to fail. */

@@ -29,6 +29,7 @@ export const t = words({
   saveAndClose: ['Save and close', 'Lưu và đóng'],
   keptInDrafts: ['Saved in Drafts.', 'Đã lưu vào Thư nháp.'],
   notSaved: [(why: string) => `The draft is not saved. ${why}`, (why: string) => `Chưa lưu được thư nháp. ${why}`],
+  forked: ['This draft was also changed elsewhere. Both versions are in Drafts.', 'Thư nháp này cũng được sửa ở nơi khác. Cả hai bản đều có trong Thư nháp.'],
   openElsewhere: ['This draft is open in another tab.', 'Thư nháp này đang được mở ở thẻ khác.'],
   discard: ['Discard draft', 'Xóa thư nháp'],
   discardQuestion: ['Discard this draft?', 'Xóa thư nháp này?'],

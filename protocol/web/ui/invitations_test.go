@@ -1,0 +1,74 @@
+package ui_test
+
+import (
+	"fmt"
+	"testing"
+)
+
+func invitationMail(from, subject, method, organizer, guest, lines string) string {
+	return officeMail(from, subject, fmt.Sprintf(`--b
+
+Mời chị dự họp.
+--b
+Content-Type: text/calendar; charset=utf-8; method=%[1]s
+
+BEGIN:VCALENDAR
+METHOD:%[1]s
+BEGIN:VEVENT
+UID:quarter
+SUMMARY:Họp tổng kết quý
+LOCATION:Phòng 2\, tầng 5
+ORGANIZER;CN=Hùng:mailto:%s
+ATTENDEE;CN=Mai;RSVP=TRUE:mailto:%s
+%s
+END:VEVENT
+END:VCALENDAR
+--b--`, method, organizer, guest, lines), "Content-Type: multipart/alternative; boundary=b")
+}
+
+func TestInvitations(t *testing.T) {
+	onlyLong(t)
+	eachVariant(t, func(p *page) {
+		host := newAccount(p.t)
+		invite := func(from, subject, method, lines string) string {
+			return p.put("inbox", invitationMail(from, subject, method, host.address, p.address, lines))
+		}
+		read := func(subject string) {
+			p.closeToasts()
+			p.goTo("")
+			p.click(".thread a", subject)
+		}
+		first := invite(hung, "First", "REQUEST", "DTSTART;TZID=Pacific Standard Time:20270705T190000\nDURATION:PT90M\nRRULE:FREQ=WEEKLY;COUNT=4")
+		invite("guest@x.test", "Forged", "CANCEL", "SEQUENCE:9")
+		p.cdp("Emulation.setTimezoneOverride", object{"timezoneId": "Asia/Ho_Chi_Minh"})
+		p.loseEachFirstAnswer()
+		p.open("")
+		read("First")
+		for _, text := range []string{"9:00", "10:30", p.say("6 July", "6 tháng 7"), p.say("Every week", "Hằng tuần"), "Phòng 2, tầng 5"} {
+			p.see(".invitation", text)
+		}
+		p.midway()
+		for i, answer := range [][3]string{{"Decline", "Từ chối", "DECLINED"}, {"Maybe", "Có thể", "TENTATIVE"}, {"Accept", "Tham dự", "ACCEPTED"}} {
+			p.click(".invitation [aria-disabled=false]", p.say(answer[0], answer[1]))
+			got := host.newest("inbox", i+1)
+			textMatches(p.t, host.blobText(got.Text("blobId")), `text/calendar;[^:]*method="?REPLY`)
+			textMatches(p.t, host.blobText(got.Text("attachments/0/blobId")), "METHOD:REPLY\r\n", "UID:quarter", answer[2], "DTSTART:20270706T020000Z")
+			p.see(".invitation [aria-pressed=true][aria-disabled=false]", p.say(answer[0], answer[1]))
+			p.closeToasts()
+		}
+		p.hasKeyword(first, "invitation-accepted", true)
+		p.hasKeyword(first, "invitation-declined", false)
+		p.holds("drafts", 0)
+		p.inspect("invitation")
+
+		invite(hung, "Moved", "REQUEST", "SEQUENCE:1\nDTSTART;VALUE=DATE:20270708\nDTEND;VALUE=DATE:20270709")
+		read("Moved")
+		p.see(".invitation", p.say("8 July 2027", "8 tháng 7, 2027"))
+		read("First")
+		p.see(".invitation", p.say("A later message", "thư mới hơn"))
+		invite(hung, "Off", "CANCEL", "SEQUENCE:1")
+		read("Moved")
+		p.see(".invitation", p.say("cancelled", "đã bị hủy"))
+		p.gone(".invitation button", "")
+	})
+}
