@@ -4,13 +4,13 @@ import (
 	"slices"
 	"strings"
 	"time"
-	_ "time/tzdata" // A machine need not have the zones, and all nodes are to tell the same time.
 
 	ics "github.com/arran4/golang-ical"
 )
 
 // inZone is the moment at which clocks in a zone show wall. A name from the IANA database comes first, as senders shorten its rules. The rules that
 // came along go before a name of Windows: Outlook translates those names and makes up others, but always sends the rules.
+// They also serve on a machine that lacks the database.
 func inZone(calendar *ics.Calendar, name string, wall time.Time) (at time.Time, known bool) {
 	if name == "" || name == "Local" {
 		return wall, false

@@ -12,7 +12,8 @@ const thumbnails = { most: 12, maxBytes: 2 << 20 };
 
 /** Without the characters that turn the direction of writing, by which "gpj.exe" reads "exe.jpg". */
 export const fileName = (part: BodyPart) =>
-  part.name?.replace(/[\p{Cf}\p{Cc}]/gu, '') || t.unnamed + (part.type === 'message/rfc822' ? '.eml' : /^message|^text.(plain|rfc822)/.test(part.type) ? '.txt' : '');
+  part.name?.replace(/[\p{Cf}\p{Cc}]/gu, '') ||
+  t.unnamed + ({ 'message/rfc822': '.eml', 'text/calendar': '.ics' }[part.type] ?? (/^message|^text.(plain|rfc822)/.test(part.type) ? '.txt' : ''));
 
 /** All parts but the texts, and the pictures that stand in them. */
 export function filesOf(email: Email): BodyPart[] {
