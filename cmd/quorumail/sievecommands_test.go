@@ -57,12 +57,13 @@ func (c commandLine) ownRules(d *devCluster) {
 
 func (c commandLine) vacationAndForwarding(d *devCluster) {
 	t := c.t
+	c.good("", "set", "site.time_zone", "Asia/Ho_Chi_Minh")
 	c.bad(exitUsage, "year first", "", "vacation", "set", ruledAccount, "--until", "1/2/2099")
 	c.bad(exitFailed, "over already", "", "vacation", "set", ruledAccount, "--until", "2020-01-02")
 	c.bad(exitFailed, "not of the site", "", "forward", "set", "site", "an@example.test")
 	c.good("", "vacation", "set", ruledAccount, "--text-file", c.fromNotepad("Nghỉ Tết\n"), "--until", "2099-02-28")
 	c.good("", "vacation", "set", ruledAccount, "--subject", "Vắng")
-	if v := as[[1]admin.Vacation](t, c.good("", "vacation", "list", "--json"))[0]; v.Text != "Nghỉ Tết\n" || !v.Until.Equal(time.Date(2099, 3, 1, 0, 0, 0, 0, time.Local)) {
+	if v := as[[1]admin.Vacation](t, c.good("", "vacation", "list", "--json"))[0]; v.Text != "Nghỉ Tết\n" || !v.Until.Equal(time.Date(2099, 2, 28, 17, 0, 0, 0, time.UTC)) {
 		t.Errorf("the notice is %+v", v)
 	}
 	for range 2 {

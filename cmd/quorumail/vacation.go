@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/config"
 )
 
 // vacationCommand is about notices of absence.
@@ -17,7 +18,7 @@ func vacationCommand() *cobra.Command {
 	c := &cobra.Command{Use: "vacation", Short: "Answer an account's mail while its owner is away"}
 	set := withJSON(&cobra.Command{Use: "set ACCOUNT", Short: "Turn the notice on, or change it", Args: cobra.ExactArgs(1),
 		Long: "Works beside the account's active script. Each sender is answered once in 7 days; lists, programs and spam never. What no flag names stays as it\n" +
-			"was. A time is " + vacationTimes + ", in this machine's zone unless it names one.",
+			"was. A time is " + vacationTimes + ", in the zone of the setting site.time_zone unless it names one.",
 		Example: "  quorumail vacation set an@example.org --subject \"Nghỉ Tết\" --text-file away.txt --from 2027-02-05 --until 2027-02-14", RunE: runVacationSet})
 	f := set.Flags()
 	f.String("from", "", "the first day, or the moment at which it begins")
@@ -39,18 +40,35 @@ func vacationCommand() *cobra.Command {
 
 const vacationTimes = `2027-02-14, "2027-02-14 17:30", 2027-02-14T17:30:00+07:00 or none`
 
-func runVacationSet(cmd *cobra.Command, args []string) (err error) {
-	r := admin.VacationRequest{Account: args[0], Enabled: true, Subject: givenText(cmd, "subject")}
-	if r.From, err = vacationTime(cmd, "from", 0); err != nil {
+func runVacationSet(cmd *cobra.Command, args []string) error {
+	zone, err := siteZone(cmd)
+	if err != nil {
 		return err
 	}
-	if r.Until, err = vacationTime(cmd, "until", 1); err != nil {
+	r := admin.VacationRequest{Account: args[0], Enabled: true, Subject: givenText(cmd, "subject")}
+	if r.From, err = vacationTime(cmd, "from", 0, zone); err != nil {
+		return err
+	}
+	if r.Until, err = vacationTime(cmd, "until", 1, zone); err != nil {
 		return err
 	}
 	if r.Text, r.HTML, err = vacationWords(cmd); err != nil {
 		return err
 	}
 	return setVacation(cmd, r)
+}
+
+// siteZone asks the cluster, so that a day means the same on whichever machine it is typed.
+func siteZone(cmd *cobra.Command) (*time.Location, error) {
+	list, err := call[[]admin.Setting](cmd, "settings", admin.SettingRequest{})
+	return config.SiteTimeZone.From(func(name string) (string, bool) {
+		for _, s := range list {
+			if s.Name == name {
+				return s.Value, true
+			}
+		}
+		return "", false
+	}), err
 }
 
 // givenText is nil for a flag that was not given.
@@ -62,7 +80,7 @@ func givenText(cmd *cobra.Command, flag string) *string {
 }
 
 // vacationTime reads a flag. A day without a time means midnight, daysLater.
-func vacationTime(cmd *cobra.Command, flag string, daysLater int) (*time.Time, error) {
+func vacationTime(cmd *cobra.Command, flag string, daysLater int, zone *time.Location) (*time.Time, error) {
 	given := givenText(cmd, flag)
 	if given == nil {
 		return nil, nil
@@ -71,11 +89,11 @@ func vacationTime(cmd *cobra.Command, flag string, daysLater int) (*time.Time, e
 	if text == "none" {
 		return new(time.Time), nil
 	}
-	if t, err := time.ParseInLocation("2006-1-2", text, time.Local); err == nil {
+	if t, err := time.ParseInLocation("2006-1-2", text, zone); err == nil {
 		return new(t.AddDate(0, 0, daysLater)), nil
 	}
 	for _, layout := range []string{"2006-1-2T15:04", "2006-1-2T15:04:05", "2006-1-2T15:04Z07:00", time.RFC3339} {
-		if t, err := time.ParseInLocation(layout, strings.Replace(text, " ", "T", 1), time.Local); err == nil {
+		if t, err := time.ParseInLocation(layout, strings.Replace(text, " ", "T", 1), zone); err == nil {
 			return &t, nil
 		}
 	}
@@ -113,8 +131,12 @@ func setVacation(cmd *cobra.Command, r admin.VacationRequest) error {
 }
 
 func showVacation(cmd *cobra.Command, v admin.Vacation) error {
-	row := vacationRow(v, time.Now())
-	err := showFields(cmd, v, [][]string{{"account", row[0]}, {"notice", row[1]}, {"begins", row[2]}, {"ends", row[3]}, {"subject", row[4]}})
+	zone, err := siteZone(cmd)
+	if err != nil {
+		return err
+	}
+	row := vacationRow(v, time.Now().In(zone))
+	err = showFields(cmd, v, [][]string{{"account", row[0]}, {"notice", row[1]}, {"begins", row[2]}, {"ends", row[3]}, {"subject", row[4]}})
 	if words := cmp.Or(v.Text, v.HTML); words != "" {
 		say(cmd, "\n%s", strings.TrimSpace(words))
 	}
@@ -126,7 +148,7 @@ func vacationRow(v admin.Vacation, now time.Time) []string {
 		if t.IsZero() {
 			return ""
 		}
-		return t.Local().Format("2006-01-02 15:04 MST")
+		return t.In(now.Location()).Format("2006-01-02 15:04 MST")
 	}
 	state := "on"
 	switch {
@@ -145,9 +167,13 @@ func runVacationList(cmd *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
+	zone, err := siteZone(cmd)
+	if err != nil {
+		return err
+	}
 	var rows [][]string
 	for _, v := range list {
-		rows = append(rows, vacationRow(v, time.Now()))
+		rows = append(rows, vacationRow(v, time.Now().In(zone)))
 	}
 	return show(cmd, list, "ACCOUNT NOTICE BEGINS ENDS SUBJECT", rows)
 }

@@ -3,7 +3,9 @@ package node
 import (
 	"context"
 	"io"
+	"time"
 
+	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/queue/rules"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -12,7 +14,8 @@ import (
 // newSorter makes what runs people's own rules.
 func (n *node) newSorter() *rules.Sorter {
 	return &rules.Sorter{Store: queueStore{n.replica}, Scripts: n.scripts, Directory: queueResolver{n.directory}, Limiter: n.rules.checks.outbound,
-		Letters: n.mailflow.letters(), Version: n.version, Metrics: n.figures.rules, Logger: n.log}
+		Letters: n.mailflow.letters(), Version: n.version, Metrics: n.figures.rules, Logger: n.log,
+		Zone: func() *time.Location { return config.SiteTimeZone.From(n.directory.Lookup) }}
 }
 
 // PutBody implements rules.Store.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -34,7 +35,7 @@ func newRig(t *testing.T) *rig {
 	r.an, r.binh = store.AccountID(r.AddAccount("an@example.org")), store.AccountID(r.AddAccount("binh@example.org"))
 	r.AddAccount("postmaster@example.org")
 	r.sorter = &Sorter{Store: r, Scripts: scripts.New(scripts.Config{Store: r}), Directory: r, Limiter: r, Letters: r.Sender(), Metrics: NewMetrics(),
-		Logger: slog.New(slog.DiscardHandler)}
+		Logger: slog.New(slog.DiscardHandler), Zone: func() *time.Location { return time.UTC }}
 	return r
 }
 

@@ -49,7 +49,7 @@ const (
 )
 
 func (s *Sorter) newRun(ctx context.Context, v *state.View, d delivery) (r *run, err error) {
-	r = &run{Sorter: s, delivery: d, view: v, now: s.Letters.Now(), ruling: &storepb.Ruling{Kind: uint32(store.RulingMade)},
+	r = &run{Sorter: s, delivery: d, view: v, now: s.Letters.Now().In(s.Zone()), ruling: &storepb.Ruling{Kind: uint32(store.RulingMade)},
 		uses: map[string]*storepb.Mailbox{}, copies: map[string]*storepb.RuledCopy{}, keep: sieve.Action{Kind: sieve.Keep}}
 	if r.owner, err = v.Account(d.account); err != nil {
 		return nil, err

@@ -54,6 +54,9 @@ type Sorter struct {
 	Metrics   *Metrics
 	Logger    *slog.Logger
 
+	// Zone is the site's time zone. With that of the machine, nodes would decide differently.
+	Zone func() *time.Location
+
 	slow sync.Map // of the accounts whose last run took over slowRun
 }
 

@@ -1,0 +1,31 @@
+package config
+
+import (
+	"fmt"
+	"regexp"
+	"time"
+	_ "time/tzdata" // A machine need not have the zones.
+)
+
+// SiteTimeZone is where the site's people live, which need not be where its nodes stand.
+var SiteTimeZone = newSetting("site.time_zone", "time zone", time.UTC, "",
+	"The zone of Sieve's date tests that name none, and of the days of `quorumail vacation`: a name such as \"Asia/Ho_Chi_Minh\", or an offset such as \"+07:00\".",
+	parseZone, func(*time.Location) error { return nil }, (*time.Location).String)
+
+// zoneName leaves out names that mean something else on each machine, such as "Local" and "localtime", and those like "EST" that know no summer time.
+var zoneName = regexp.MustCompile(`^(UTC|[A-Z]\w+(/[A-Z][\w+-]+)+)$`)
+
+func parseZone(s string) (*time.Location, error) {
+	for _, layout := range []string{"-07:00", "-0700", "-07"} {
+		if t, err := time.Parse(layout, s); err == nil {
+			_, offset := t.Zone()
+			return time.FixedZone(t.Format("-07:00"), offset), nil
+		}
+	}
+	if zoneName.MatchString(s) {
+		if zone, err := time.LoadLocation(s); err == nil {
+			return zone, nil
+		}
+	}
+	return nil, fmt.Errorf("%q is no time zone: write one such as Asia/Ho_Chi_Minh, Europe/Berlin, UTC or +07:00", s)
+}
