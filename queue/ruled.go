@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -16,6 +17,8 @@ import (
 type Rules interface {
 	// Rule says what becomes of the message of an entry of the queue "local". After an error it is asked again.
 	Rule(ctx context.Context, m *storepb.QueueMessage, e *storepb.QueueEntry, content *io.SectionReader) (*storepb.Ruling, error)
+	// ForwardFailed hears that a message which rules forwarded has not reached an entry's recipient, and will not.
+	ForwardFailed(ctx context.Context, m *storepb.QueueMessage, e *storepb.QueueEntry, reason string) error
 }
 
 // ruledAtOnce is for how many accounts one job runs rules side by side.
@@ -81,4 +84,44 @@ func (m *Manager) rule(ctx context.Context, e *storepb.QueueEntry) (*storepb.Rul
 		return nil, errors.New("the store reads messages only from their start")
 	}
 	return m.cfg.Rules.Rule(ctx, msg.QueueMessage, e, io.NewSectionReader(content, 0, msg.RawBytes))
+}
+
+// failedForward is a recipient of a forward who is given up.
+type failedForward struct {
+	message *storepb.QueueMessage
+	entry   *storepb.QueueEntry
+	reason  string
+}
+
+// failedForwards must be asked before the outcomes are written, which may end their entries.
+func (m *Manager) failedForwards(outcomes []*storepb.QueueOutcome) (list []failedForward) {
+	v := m.cfg.Store.View()
+	defer v.Close()
+	for _, o := range outcomes {
+		if store.AttemptResult(o.Result) != store.AttemptFailed || m.cfg.Rules == nil {
+			continue
+		}
+		msg, err := v.QueueMessage(o.Ref.Message)
+		if err != nil || len(msg.Via) == 0 {
+			continue
+		}
+		if e, err := v.QueueEntry(o.Ref.Message, o.Ref.Number); err == nil {
+			list = append(list, failedForward{msg, e, Outcome{Code: o.Code, Status: o.Status, Reason: o.Reason}.answer()})
+		}
+	}
+	return list
+}
+
+// tellForwardersTime bounds how long a job waits for letters about its forwards.
+const tellForwardersTime = 10 * time.Second
+
+// tellForwarders is not tried again, for no mail depends on it: if it fails, or the node dies before it, the next forward that fails brings the letter.
+func (m *Manager) tellForwarders(ctx context.Context, list []failedForward) {
+	ctx, cancel := context.WithTimeout(ctx, tellForwardersTime)
+	defer cancel()
+	for _, f := range list {
+		if err := m.cfg.Rules.ForwardFailed(ctx, f.message, f.entry, f.reason); err != nil {
+			m.cfg.Logger.Warn("tell of a forward that failed", "msg", f.message.QueueId, "err", err)
+		}
+	}
 }

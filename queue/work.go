@@ -202,6 +202,7 @@ func (m *Manager) recordOutcomes(ctx context.Context, outcomes []*storepb.QueueO
 	for _, o := range outcomes {
 		m.cfg.Metrics.Attempts.WithLabelValues(resultName(store.AttemptResult(o.Result))).Inc()
 	}
+	forwards := m.failedForwards(outcomes)
 	var failed error
 	for len(outcomes) > 0 {
 		n := min(len(outcomes), maxRefs/2)
@@ -210,6 +211,9 @@ func (m *Manager) recordOutcomes(ctx context.Context, outcomes []*storepb.QueueO
 			failed = err
 		}
 		outcomes = outcomes[n:]
+	}
+	if failed == nil && len(forwards) > 0 {
+		m.tellForwarders(ctx, forwards)
 	}
 	return failed
 }

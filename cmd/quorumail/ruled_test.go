@@ -121,3 +121,18 @@ func TestRulesActOnceWhenNodesAreKilled(t *testing.T) {
 	}
 	c.check()
 }
+
+func TestRulesObeyThePolicyAndTellOfRefusals(t *testing.T) {
+	s := newSink(t)
+	c := startClusterWith(t, 1, 1, elsewhere(t, s, "elsewhere.test", "rival.test"))
+	c.at(t, 0).good("", "policy", "add", "--action", "block", "--direction", "out", "--recipient", "*@rival.test")
+	c.putRules(t, 0, `redirect :copy "ok@rival.test"; redirect :copy "refuse.me@elsewhere.test";`)
+	if _, err := sendOnce(c.Nodes[0], []string{c.Accounts[0].Address}, "From: x@example.net\r\nSubject: plans\r\n\r\nHello.", func() {}); err != nil {
+		t.Fatal(err)
+	}
+	c.awaitEmptyQueues(t)
+	if left := s.all(); len(left) > 0 {
+		t.Fatalf("mail left for %v", left[0].to)
+	}
+	await(t, "a letter about each", func() bool { return c.inFolder(t, 0, 0, "INBOX", "could not be sent") == 2 })
+}

@@ -59,12 +59,17 @@ func filterRule(r *storepb.Rule) filter.Rule {
 	return filter.Rule{ID: r.Id, Action: r.Action, Field: r.Field, Header: r.Header, Pattern: r.Pattern, Direction: r.Direction, Note: r.Note, Reply: r.Reply}
 }
 
+// policy is the site's rules alone.
+func (c *checks) policy() filter.Chain {
+	if set := c.rules.Load(); set != nil {
+		return filter.Chain{set}
+	}
+	return nil
+}
+
 // chain is everything that judges: the site's rules first, for they may exempt a message from most questions, and the others side by side.
 func (c *checks) chain() filter.Chain {
-	chain := filter.Chain{c.origin.scrubber()}
-	if set := c.rules.Load(); set != nil {
-		chain = append(chain, set)
-	}
+	chain := append(filter.Chain{c.origin.scrubber()}, c.policy()...)
 	others := filter.Beside{&c.attachments}
 	if o := c.origin.checker(); o != nil {
 		others = append(others, o)

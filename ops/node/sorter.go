@@ -14,7 +14,7 @@ import (
 // newSorter makes what runs people's own rules.
 func (n *node) newSorter() *rules.Sorter {
 	return &rules.Sorter{Store: queueStore{n.replica}, Scripts: n.scripts, Directory: queueResolver{n.directory}, Limiter: n.rules.checks.outbound,
-		Letters: n.mailflow.letters(), Version: n.version, Metrics: n.figures.rules, Logger: n.log,
+		Policy: n.rules.checks.policy, Letters: n.mailflow.letters(), Version: n.version, Metrics: n.figures.rules, Logger: n.log,
 		Zone: func() *time.Location { return config.SiteTimeZone.From(n.directory.Lookup) }}
 }
 

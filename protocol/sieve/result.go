@@ -41,6 +41,8 @@ type Action struct {
 	Script string
 	Line   int
 	Rule   string
+	// Root is the script given to Run that asked for it, by itself or by one that it includes; nil for Keep.
+	Root *Script
 
 	Target              // of FileInto; Keep has only Flags
 	Address string      // of Redirect: a valid address without name or brackets

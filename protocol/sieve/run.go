@@ -31,6 +31,9 @@ func Run(in Input, scripts ...*Script) (*Result, error) {
 		} else if r.err != nil {
 			return nil, r.err
 		}
+		for i := r.earlier; i < len(r.actions); i++ {
+			r.actions[i].Root = script
+		}
 		result.Actions, result.Tracked = r.actions, r.tracked
 		switch {
 		case r.keep != nil:

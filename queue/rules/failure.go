@@ -39,8 +39,13 @@ func (r *run) tellOfFailure(ctx context.Context) error {
 	if err != nil || before {
 		return err
 	}
+	return r.addLetter(ctx, once, r.failureText)
+}
+
+// addLetter adds a letter to the ruling for the account whose memo once is; for the postmaster where that is the site's.
+func (r *run) addLetter(ctx context.Context, once *storepb.MemoChange, text func(dsn.Language) (subject, body string)) error {
 	c, to := &storepb.RuledCopy{Once: once, Filings: []*storepb.Filing{{}}}, r.owner.Address
-	if whose == scripts.Site {
+	if store.AccountID(once.Account) == scripts.Site {
 		boxes, err := r.Directory.Postmaster(ctx)
 		if err != nil || len(boxes) == 0 {
 			return nil // the message does not wait for that; the next one tries again
@@ -48,7 +53,7 @@ func (r *run) tellOfFailure(ctx context.Context) error {
 		c.Filings, c.Entries, to = nil, entriesOf(boxes), boxes[0].Address
 	}
 	c.Note = oneLine("a letter about the failure to " + to)
-	return r.addNotice(ctx, c, func(w io.Writer) error { return r.Letters.Write(w, r.failureText, []string{to}, c.QueueId) })
+	return r.addNotice(ctx, c, func(w io.Writer) error { return r.Letters.Write(w, text, []string{to}, c.QueueId) })
 }
 
 // ownerOf finds whose a script is. An account may have named its own as those of the site are shown.

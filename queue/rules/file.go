@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -17,6 +18,9 @@ import (
 
 // maxCopies bounds the different forms in which one account has a message stored: each takes the room of the whole.
 const maxCopies = 4
+
+// maxCreated bounds the folders that one message makes for an account, with those above them. Every node makes them while all other commands wait.
+const maxCreated = state.MaxNameDepth
 
 // file does keep and fileinto.
 func (r *run) file(ctx context.Context, a sieve.Action) (err error) {
@@ -71,8 +75,29 @@ func (r *run) folder(t sieve.Target) (*storepb.Filing, *storepb.Mailbox, error) 
 	case state.NameFault(t.Mailbox) != "":
 		return nil, nil, fault(fmt.Sprintf("the folder %.200q cannot be made: %s", t.Mailbox, state.NameFault(t.Mailbox)))
 	}
+	if err := r.countCreated(t.Mailbox); err != nil {
+		return nil, nil, err
+	}
 	use := state.SpecialUse(t.SpecialUse)
 	return &storepb.Filing{Create: t.Mailbox, SpecialUse: use}, &storepb.Mailbox{Name: t.Mailbox, SpecialUse: use}, nil
+}
+
+// countCreated counts a new folder and the missing ones above it, unless they are too many.
+func (r *run) countCreated(name string) error {
+	created, levels := maps.Clone(r.created), strings.Split(name, state.Separator)
+	for i := range levels {
+		path := strings.Join(levels[:i+1], state.Separator)
+		if exists, err := r.mailboxExists(path); err != nil {
+			return err
+		} else if !exists {
+			created[path] = true
+		}
+	}
+	if len(created) > maxCreated {
+		return fault(fmt.Sprintf("more than %d new folders for one message", maxCreated))
+	}
+	r.created = created
+	return nil
 }
 
 // mailboxNamed is nil where there is none, and so is mailboxWithUse.

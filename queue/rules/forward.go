@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -57,12 +58,15 @@ func (r *run) forward(ctx context.Context, a sieve.Action) error {
 	if r.falsifies(a.Edits) {
 		a.Edits = sieve.HeaderEdits{}
 	}
+	if err := r.checkPolicy(ctx, a, []string{a.Address}, entries, func() io.Reader { return r.mail.Edited(a.Edits) }); err != nil {
+		return err
+	}
 	c, err := r.copyWith(ctx, a.Edits)
 	if err != nil || !r.remember(memo) { // a script and the setting may name the same address
 		return err
 	}
 	for _, e := range entries {
-		e.Original, e.Notify = r.owner.Address, uint32(r.notify.WithoutSuccess())
+		e.Original, e.Notify, e.SiteCopy = r.owner.Address, uint32(r.notify.WithoutSuccess()), r.isSiteCopy(a)
 		if !slices.ContainsFunc(c.Entries, func(other *storepb.QueueEntry) bool { return strings.EqualFold(other.Address, e.Address) }) {
 			c.Entries = append(c.Entries, e)
 		}
@@ -75,13 +79,18 @@ func (r *run) wasDeliveredTo(address string) bool {
 	return slices.ContainsFunc(r.header.Values("Delivered-To"), func(v string) bool { return strings.EqualFold(mime.DecodeHeader(strings.Trim(v, "<> \t")), address) })
 }
 
-// silenceForwards keeps the sender from hearing that a message did not arrive of which its recipient has a copy, or that he did not send.
+// silenceForwards keeps the sender from hearing that a message did not arrive of which its recipient has a copy, or that he did not send. Nor does
+// he hear of a copy for the site.
 func (r *run) silenceForwards() {
-	if !r.stored() && r.forged() == "" {
-		return
-	}
+	var entries []*storepb.QueueEntry
 	for _, c := range r.copies {
-		for _, e := range c.Entries {
+		entries = append(entries, c.Entries...)
+	}
+	silent := r.stored() || r.forged() != ""
+	// Where the account forwards to the same address as the site, the site's copy may be the only one.
+	spare := r.stored() || r.discards || slices.ContainsFunc(entries, func(e *storepb.QueueEntry) bool { return !e.SiteCopy })
+	for _, e := range entries {
+		if e.SiteCopy = e.SiteCopy && spare; silent || e.SiteCopy {
 			e.Notify = uint32(store.NotifyNever)
 		}
 	}

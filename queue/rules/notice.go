@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -36,7 +37,7 @@ func (r *run) notifyOthers(ctx context.Context, a sieve.Action) error {
 	}
 	// RFC 5436 §2.7.1: whoever gets it learns whom to ask to stop.
 	fields := fmt.Sprintf("Auto-Submitted: auto-notified; owner-email=%q\r\n", r.owner.Address)
-	return r.send(ctx, a, c, r.owner.Address, addressField("To", a.Notice.To)+addressField("Cc", a.Notice.Cc)+fields+importanceFields[a.Notice.Importance])
+	return r.send(ctx, a, c, all, r.owner.Address, addressField("To", a.Notice.To)+addressField("Cc", a.Notice.Cc)+fields+importanceFields[a.Notice.Importance])
 }
 
 func addressField(name string, list []string) string {
@@ -48,7 +49,7 @@ func addressField(name string, list []string) string {
 
 // send writes the notice of an action, with some more fields. from is its author if the action names none. It has no envelope sender, so that nothing
 // answers it (RFC 5230 §5.1).
-func (r *run) send(ctx context.Context, a sieve.Action, c *storepb.RuledCopy, from, fields string) error {
+func (r *run) send(ctx context.Context, a sieve.Action, c *storepb.RuledCopy, to []string, from, fields string) error {
 	author, err := r.author(ctx, a, from)
 	if err != nil {
 		return err
@@ -63,14 +64,26 @@ func (r *run) send(ctx context.Context, a sieve.Action, c *storepb.RuledCopy, fr
 		}
 		c.Filings = append(c.Filings, flagged(f, fcc.Flags))
 	}
+	var text bytes.Buffer
+	if err := r.writeNotice(&text, a.Notice, author, fields); err != nil {
+		return err
+	}
+	if err := r.checkPolicy(ctx, a, to, c.Entries, func() io.Reader { return bytes.NewReader(text.Bytes()) }); err != nil {
+		return err
+	}
 	return r.addNotice(ctx, c, func(w io.Writer) error {
-		_, err := fmt.Fprintf(w, "Return-Path: <>\r\nFrom: %s\r\n%sSubject: %s\r\nDate: %s\r\nMessage-ID: %s\r\nX-Auto-Response-Suppress: All\r\nMIME-Version: 1.0\r\n",
-			author, fields, letter.EncodeField(oneLine(a.Notice.Subject)), r.now.Format(time.RFC1123Z), c.MessageId)
-		if a.Notice.MIME {
-			return errors.Join(err, writeEntity(w, a.Notice.Body))
-		}
-		return errors.Join(err, letter.WriteText(w, strings.TrimRight(a.Notice.Body, "\r\n")+"\n"))
+		_, err := fmt.Fprintf(w, "Return-Path: <>\r\nMessage-ID: %s\r\n%s", c.MessageId, text.Bytes())
+		return err
 	})
+}
+
+func (r *run) writeNotice(w io.Writer, n *sieve.Notice, author, fields string) error {
+	_, err := fmt.Fprintf(w, "From: %s\r\n%sSubject: %s\r\nDate: %s\r\nX-Auto-Response-Suppress: All\r\nMIME-Version: 1.0\r\n",
+		author, fields, letter.EncodeField(oneLine(n.Subject)), r.now.Format(time.RFC1123Z))
+	if n.MIME {
+		return errors.Join(err, writeEntity(w, n.Body))
+	}
+	return errors.Join(err, letter.WriteText(w, strings.TrimRight(n.Body, "\r\n")+"\n"))
 }
 
 // addNotice gives a notice its ids and its body, and adds it to the ruling.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/queue/letter/lettertest"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
@@ -28,6 +29,7 @@ type rig struct {
 	an, binh store.AccountID
 	texts    map[string]string // by body id
 	stopped  bool
+	policy   filter.Chain
 }
 
 func newRig(t *testing.T) *rig {
@@ -35,7 +37,7 @@ func newRig(t *testing.T) *rig {
 	r.an, r.binh = store.AccountID(r.AddAccount("an@example.org")), store.AccountID(r.AddAccount("binh@example.org"))
 	r.AddAccount("postmaster@example.org")
 	r.sorter = &Sorter{Store: r, Scripts: scripts.New(scripts.Config{Store: r}), Directory: r, Limiter: r, Letters: r.Sender(), Metrics: NewMetrics(),
-		Logger: slog.New(slog.DiscardHandler), Zone: func() *time.Location { return time.UTC }}
+		Policy: func() filter.Chain { return r.policy }, Logger: slog.New(slog.DiscardHandler), Zone: func() *time.Location { return time.UTC }}
 	return r
 }
 

@@ -35,9 +35,7 @@ func (r *run) decide(ctx context.Context) error {
 	if i := slices.IndexFunc(actions, is(sieve.Reject, sieve.Ereject)); i >= 0 {
 		return r.do(ctx, actions[i]) // of a message that is refused nothing else comes
 	}
-	if i := slices.IndexFunc(actions, is(sieve.Discard)); i >= 0 {
-		r.discards = actions[i].Script
-	}
+	r.discards = slices.ContainsFunc(actions, is(sieve.Discard))
 	// What is filed comes first: a message that its owner's rules put into Junk is neither answered nor forwarded.
 	files := is(sieve.Keep, sieve.FileInto)
 	for _, first := range []bool{true, false} {
@@ -79,9 +77,9 @@ func (r *run) do(ctx context.Context, a sieve.Action) (err error) {
 	case sieve.Keep, sieve.FileInto:
 		err = r.file(ctx, a)
 	case sieve.Redirect:
-		err = r.forward(ctx, a)
-		// A copy that the site wants of all mail must not bring back what the account discards.
-		r.mustKeep = r.mustKeep || err != nil && (r.discards == "" || r.discards == a.Script)
+		if err = r.forward(ctx, a); err != nil {
+			r.keepInstead(a)
+		}
 	case sieve.Vacation:
 		err = r.answer(ctx, a)
 	case sieve.Notify:
@@ -104,6 +102,11 @@ func (r *run) do(ctx context.Context, a sieve.Action) (err error) {
 	}
 	r.Metrics.Actions.WithLabelValues(string(a.Kind), result).Inc()
 	return nil
+}
+
+// keepInstead has the message kept because a forward does not leave. A copy that the site wants of all mail must not bring back what is discarded.
+func (r *run) keepInstead(a sieve.Action) {
+	r.mustKeep = r.mustKeep || !r.discards || !r.isSiteCopy(a)
 }
 
 func undone(a sieve.Action) string {

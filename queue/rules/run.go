@@ -36,7 +36,9 @@ type run struct {
 	copies   map[string]*storepb.RuledCopy // of the message, by their edits
 	keep     sieve.Action                  // how it is kept if an action cannot be done
 	mustKeep bool                          // one could not
-	discards string                        // the script that threw the message away, if any
+	discards bool                          // a script threw the message away
+	ender    *sieve.Script                 // the one at which keep ended, if any
+	created  map[string]bool               // the folders that the ruling makes
 	failure  *sieve.Error
 }
 
@@ -46,11 +48,12 @@ const (
 	memoForwarded = "sieve-forwarded"
 	memoAnswered  = "sieve-answered"
 	memoFailure   = "sieve-failure"
+	memoUnsent    = "sieve-unsent"
 )
 
 func (s *Sorter) newRun(ctx context.Context, v *state.View, d delivery) (r *run, err error) {
 	r = &run{Sorter: s, delivery: d, view: v, now: s.Letters.Now().In(s.Zone()), ruling: &storepb.Ruling{Kind: uint32(store.RulingMade)},
-		uses: map[string]*storepb.Mailbox{}, copies: map[string]*storepb.RuledCopy{}, keep: sieve.Action{Kind: sieve.Keep}}
+		created: map[string]bool{}, uses: map[string]*storepb.Mailbox{}, copies: map[string]*storepb.RuledCopy{}, keep: sieve.Action{Kind: sieve.Keep}}
 	if r.owner, err = v.Account(d.account); err != nil {
 		return nil, err
 	}
@@ -92,6 +95,8 @@ func (r *run) actions() ([]sieve.Action, error) {
 	list := res.Actions
 	if res.Kept() {
 		r.keep = list[len(list)-1]
+	} else if len(list) > 0 {
+		r.ender = list[len(list)-1].Root
 	}
 	if !r.reachesOwner(res) {
 		return list, nil
@@ -113,8 +118,15 @@ func (r *run) actions() ([]sieve.Action, error) {
 // reachesOwner is false for a message that is thrown away or refused, or that the site's first script takes for itself.
 func (r *run) reachesOwner(res *sieve.Result) bool {
 	return res.Kept() || slices.ContainsFunc(res.Actions, func(a sieve.Action) bool {
-		return is(sieve.FileInto, sieve.Redirect)(a) && (r.plan.Before == nil || a.Script != r.plan.Before.Name)
+		return is(sieve.FileInto, sieve.Redirect)(a) && !askedBy(r.plan.Before, a)
 	})
+}
+
+func askedBy(s *scripts.Runnable, a sieve.Action) bool { return s != nil && a.Root == s.Script }
+
+// isSiteCopy tells whether an action is of one of the site's scripts which let the message go on.
+func (r *run) isSiteCopy(a sieve.Action) bool {
+	return a.Root != r.ender && (askedBy(r.plan.Before, a) || askedBy(r.plan.After, a))
 }
 
 func is(kinds ...sieve.Kind) func(sieve.Action) bool {
@@ -201,11 +213,15 @@ func unlessMissing(err error) error {
 	return err
 }
 
-// memo looks for the memo about something, and gives the change that writes it. Of two nodes that both find none, only one can make theirs.
-func (r *run) memo(of store.AccountID, kind string, keep time.Duration, about ...string) (c *storepb.MemoChange, found bool, err error) {
+func (r *run) memo(of store.AccountID, kind string, keep time.Duration, about ...string) (*storepb.MemoChange, bool, error) {
+	return findMemo(r.view, of, kind, keep, about...)
+}
+
+// findMemo looks for the memo about something, and gives the change that writes it. Of two nodes that both find none, only one can make theirs.
+func findMemo(v *state.View, of store.AccountID, kind string, keep time.Duration, about ...string) (c *storepb.MemoChange, found bool, err error) {
 	sum := sha256.Sum256([]byte(strings.Join(about, "\x00")))
 	c = &storepb.MemoChange{Account: uint64(of), Kind: kind, Key: sum[:16], KeepMs: uint64(max(1, keep.Milliseconds()))}
-	m, err := r.view.Memo(of, kind, c.Key)
+	m, err := v.Memo(of, kind, c.Key)
 	if m == nil {
 		c.IfRevision = new(uint64)
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -49,8 +50,9 @@ type Sorter struct {
 	Scripts   *scripts.Keeper
 	Directory Directory
 	Limiter   Limiter
-	Letters   *letter.Sender // also this node's name, and its clock
-	Version   string         // of the program
+	Policy    func() filter.Chain // the site's, as it is now
+	Letters   *letter.Sender      // also this node's name, and its clock
+	Version   string              // of the program
 	Metrics   *Metrics
 	Logger    *slog.Logger
 

@@ -47,7 +47,8 @@ func (r *run) answer(ctx context.Context, a sieve.Action) error {
 	if len(c.Entries) > 1 {
 		return withheld("its sender is a group")
 	}
-	return r.send(ctx, a, c, named[i].String(), "To: <"+sender.Wire(sender.NeedsUTF8())+">\r\nAuto-Submitted: auto-replied\r\n"+r.references())
+	fields := "To: <" + sender.Wire(sender.NeedsUTF8()) + ">\r\nAuto-Submitted: auto-replied\r\n" + r.references()
+	return r.send(ctx, a, c, []string{sender.String()}, named[i].String(), fields)
 }
 
 // ownAddresses tells the account's address, more that its script names, and that by which the message came unless it is a group's.
@@ -58,8 +59,10 @@ func (r *run) ownAddresses(more []string) func(smtp.Address) bool {
 			own[strings.ToLower(a.Canonical())] = true
 		}
 	}
-	if boxes, err := r.view.Resolve(r.to); err == nil && len(boxes) == 1 && boxes[0].Account == r.account {
-		own[r.to] = true
+	named, _ := smtp.ParseAddress(r.to) // the queue has it as its sender spelled it
+	to := strings.ToLower(named.Canonical())
+	if boxes, err := r.view.Resolve(to); err == nil && len(boxes) == 1 && boxes[0].Account == r.account {
+		own[to] = true
 	}
 	return func(a smtp.Address) bool { return own[strings.ToLower(a.Canonical())] }
 }

@@ -33,7 +33,7 @@ func (q *queueChange) noteMissed(e *storepb.QueueEntry) error {
 	if err != nil {
 		return err
 	}
-	if err := q.keepMissed(m); err != nil {
+	if err := q.keepMissed(m, e); err != nil {
 		return err
 	}
 	c := whoWaits(e)

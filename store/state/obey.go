@@ -189,15 +189,17 @@ func (q *queueChange) traceBehind(queueID string, e *storepb.TraceEvent) error {
 	return q.trace(queueID, MaxTargets+q.traced, e)
 }
 
-// keepMissed puts a message that could not be forwarded into the INBOX of who forwards it and has no copy, whatever the quota says.
-func (q *queueChange) keepMissed(m *storepb.QueueMessage) error {
-	if !m.KeepIfMissed {
+// keepMissed puts a message that could not be forwarded into the INBOX of who forwards it and has no copy. The quota counts unless the message
+// would vanish without a word to its sender.
+func (q *queueChange) keepMissed(m *storepb.QueueMessage, e *storepb.QueueEntry) error {
+	if !m.KeepIfMissed || e.SiteCopy {
 		return nil
 	}
-	m.KeepIfMissed, q.changed[m.Id] = false, true
-	p, err := q.placeQueued(m, &storepb.Target{Account: m.Via[len(m.Via)-1], InternalDateUnix: q.b.cmd.TimeUnixMs / 1000})
-	if err != nil {
+	bounces := e.Notify == 0 || store.Notify(e.Notify)&store.NotifyFailure != 0
+	p, err := q.placeQueued(m, &storepb.Target{Account: m.Via[len(m.Via)-1], InternalDateUnix: q.b.cmd.TimeUnixMs / 1000, EnforceQuota: bounces})
+	if err != nil || p.Code != 0 {
 		return err
 	}
+	m.KeepIfMissed, q.changed[m.Id] = false, true
 	return q.traceBehind(m.QueueId, &storepb.TraceEvent{Kind: "kept", Text: "it could not be forwarded", Placed: []*storepb.PlacedMessage{p}})
 }

@@ -157,7 +157,7 @@ func (q *queueChange) routeToRules(op *storepb.QueueRoute) error {
 // ruled tells whether targets or entries have fields of rulings.
 func ruled(targets []*storepb.Target, entries []*storepb.QueueEntry) bool {
 	return slices.ContainsFunc(targets, func(t *storepb.Target) bool { return t.Ruling != nil }) ||
-		slices.ContainsFunc(entries, func(e *storepb.QueueEntry) bool { return e.BeyondQuota })
+		slices.ContainsFunc(entries, func(e *storepb.QueueEntry) bool { return e.BeyondQuota || e.SiteCopy })
 }
 
 // Unruled is a message as versions before 7 know it. Nobody has rules then, so its rulings say nothing.

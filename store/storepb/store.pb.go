@@ -2490,6 +2490,7 @@ type QueueEntry struct {
 	Quarantined   bool `protobuf:"varint,27,opt,name=quarantined,proto3" json:"quarantined,omitempty"`                    // held: it harms or deceives, and its recipient is told that it is kept from him
 	Junk          bool `protobuf:"varint,28,opt,name=junk,proto3" json:"junk,omitempty"`                                  // in, and since version 7 local: it goes into the folder for unwanted mail
 	BeyondQuota   bool `protobuf:"varint,30,opt,name=beyond_quota,json=beyondQuota,proto3" json:"beyond_quota,omitempty"` // version 7, local: it waits only for rules, and is placed whatever the quota says
+	SiteCopy      bool `protobuf:"varint,31,opt,name=site_copy,json=siteCopy,proto3" json:"site_copy,omitempty"`          // version 7: a script of the site forwards it on the side; only the postmaster cares if it fails
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2723,6 +2724,13 @@ func (x *QueueEntry) GetJunk() bool {
 func (x *QueueEntry) GetBeyondQuota() bool {
 	if x != nil {
 		return x.BeyondQuota
+	}
+	return false
+}
+
+func (x *QueueEntry) GetSiteCopy() bool {
+	if x != nil {
+		return x.SiteCopy
 	}
 	return false
 }
@@ -8887,7 +8895,7 @@ const file_store_proto_rawDesc = "" +
 	"\n" +
 	"recipients\x18\b \x03(\tR\n" +
 	"recipients\x12\x16\n" +
-	"\x06checks\x18\t \x01(\tR\x06checks\"\x86\x06\n" +
+	"\x06checks\x18\t \x01(\tR\x06checks\"\xa3\x06\n" +
 	"\n" +
 	"QueueEntry\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\x04R\amessage\x12\x16\n" +
@@ -8925,7 +8933,8 @@ const file_store_proto_rawDesc = "" +
 	"\x06judged\x18\x1a \x01(\bR\x06judged\x12 \n" +
 	"\vquarantined\x18\x1b \x01(\bR\vquarantined\x12\x12\n" +
 	"\x04junk\x18\x1c \x01(\bR\x04junk\x12!\n" +
-	"\fbeyond_quota\x18\x1e \x01(\bR\vbeyondQuota\"\xcc\x04\n" +
+	"\fbeyond_quota\x18\x1e \x01(\bR\vbeyondQuota\x12\x1b\n" +
+	"\tsite_copy\x18\x1f \x01(\bR\bsiteCopy\"\xcc\x04\n" +
 	"\fQueueMessage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x19\n" +
 	"\bqueue_id\x18\x02 \x01(\tR\aqueueId\x12\x14\n" +

@@ -1,0 +1,72 @@
+package rules
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/quorumail/quorumail/protocol/sieve/scripts"
+	"github.com/quorumail/quorumail/queue/dsn"
+	"github.com/quorumail/quorumail/queue/letter"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// unsentFor is how long nobody is told again of an address that takes no forwards, or of a rule of the policy that blocks them.
+const unsentFor = 30 * 24 * time.Hour
+
+// ForwardFailed tells the account that forwarded m last that it did not reach an entry's recipient; of a copy for the site it tells the postmaster.
+func (s *Sorter) ForwardFailed(ctx context.Context, m *storepb.QueueMessage, e *storepb.QueueEntry, reason string) error {
+	whose := whoseForward(store.AccountID(m.Via[len(m.Via)-1]), e.SiteCopy)
+	v := s.Store.View()
+	once, before, err := findMemo(v, whose, memoUnsent, unsentFor, strings.ToLower(e.Address))
+	v.Close()
+	if err != nil || before {
+		return err
+	}
+	to := []state.Recipient{{Account: whose, Address: e.Original}}
+	if whose == scripts.Site {
+		if to, err = s.Directory.Postmaster(ctx); err != nil || len(to) == 0 {
+			return err
+		}
+	}
+	err = s.Letters.Send(ctx, letter.Letter{To: to, Memo: once, Text: unsentText(e.Original, e.Address, reason, m.QueueId)})
+	if errors.Is(err, store.ErrConflict) { // another node has told of it
+		return nil
+	}
+	return unlessMissing(err)
+}
+
+func whoseForward(account store.AccountID, siteCopy bool) store.AccountID {
+	if siteCopy {
+		return scripts.Site
+	}
+	return account
+}
+
+func unsentText(owner, to, reason, queueID string) func(dsn.Language) (subject, body string) {
+	return func(l dsn.Language) (subject, body string) {
+		subject, body = "A forward or an automatic message was not sent", `A message could not be sent by the forwarding, the vacation notice or a filter of %s.
+
+    To:       %s
+    Reason:   %s
+    Queue id: %s
+
+Please check these settings, or ask your administrator. You will not be told of this again for %d days.
+`
+		if l == dsn.Vietnamese {
+			subject, body = "Không gửi được thư chuyển tiếp hoặc thư tự động", `Chức năng chuyển tiếp, trả lời tự động hoặc một bộ lọc của %s không gửi được thư.
+
+    Gửi đến: %s
+    Lý do:   %s
+    Mã thư:  %s
+
+Vui lòng kiểm tra các cài đặt này hoặc hỏi quản trị viên. Bạn sẽ không nhận thêm thông báo về việc này trong %d ngày.
+`
+		}
+		return subject, fmt.Sprintf(body, owner, to, oneLine(reason), queueID, int(unsentFor.Hours()/24))
+	}
+}
