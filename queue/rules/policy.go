@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/filter"
@@ -50,7 +52,7 @@ func (r *run) checkPolicy(ctx context.Context, a sieve.Action, to []string, entr
 func (r *run) tellOfBlock(ctx context.Context, a sieve.Action, to string, v filter.Verdict) error {
 	whose := whoseForward(r.account, r.isSiteCopy(a))
 	once, before, err := r.memo(whose, memoUnsent, unsentFor, slices.Concat([]string{string(a.Kind)}, v.Rules)...)
-	if err != nil || before {
+	if err != nil || before || slices.ContainsFunc(r.ruling.Copies, func(c *storepb.RuledCopy) bool { return proto.Equal(c.Once, once) }) {
 		return err
 	}
 	return r.addLetter(ctx, once, unsentText(r.owner.Address, to, v.Reply, r.message.QueueId))

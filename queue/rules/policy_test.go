@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
@@ -68,5 +69,15 @@ func TestFailedForwardIsToldOnce(t *testing.T) {
 			r.must(r.sorter.ForwardFailed(t.Context(), m, e, "no such user"))
 		})
 		r.want(test.want)
+	}
+}
+
+func TestTrialShowsThePolicyAndOneLetter(t *testing.T) {
+	r := newRig(t)
+	r.setPolicy(filter.Block, "recipient", "*@far.test")
+	r.put(r.an, "own", `redirect "f@far.test"; redirect "g@far.test";`)
+	lines, _, err := r.sorter.Try(t.Context(), Trial{Account: r.an, From: "x@far.test", Message: []byte("To: an@example.org\r\n\r\n")})
+	if all := strings.Join(lines, "\n"); err != nil || strings.Count(all, "blocked") != 2 || strings.Count(all, "a letter") != 1 {
+		t.Errorf("%s, %v", all, err)
 	}
 }
