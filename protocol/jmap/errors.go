@@ -58,6 +58,9 @@ type SetError struct {
 	InvalidRecipients []string `json:"invalidRecipients,omitempty"`
 	MaxRecipients     int      `json:"maxRecipients,omitempty"`
 	MaxSize           int64    `json:"maxSize,omitempty"`
+
+	// Reasons is our own: what is wrong with a script, by language.
+	Reasons map[string]string `json:"reasons,omitempty"`
 }
 
 // Refuse makes a SetError of a type, such as "overQuota".

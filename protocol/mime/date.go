@@ -11,12 +11,17 @@ var errDate = errors.New("mime: no date")
 
 // ParseDate reads the value of a Date field (RFC 5322 §3.3 and §4.3), tolerant of what senders make of it: comments, no weekday, no
 // seconds, no or named zones, two-digit years, and the forms of asctime and ISO 8601. The result is in the zone of the field.
-func ParseDate(s string) (time.Time, error) {
+func ParseDate(s string) (time.Time, error) { return parseDate(s, false) }
+
+// ParseCalendarDate is ParseDate, but refuses a day such as 30 February, which that takes for one in March.
+func ParseCalendarDate(s string) (time.Time, error) { return parseDate(s, true) }
+
+func parseDate(s string, exactDay bool) (time.Time, error) {
 	s = strings.TrimSpace(stripComments(s))
 	if strings.Contains(s, " :") || strings.Contains(s, ": ") { // RFC 5322 §4.3 allows blanks within the time
 		s = strings.NewReplacer(" : ", ":", " :", ":", ": ", ":").Replace(strings.Join(strings.Fields(s), " "))
 	}
-	if t, ok := parseDateFields(s); ok {
+	if t, ok := parseDateFields(s, exactDay); ok {
 		return t, nil
 	}
 	for _, layout := range [...]string{time.RFC3339, "2006-01-02 15:04:05 -0700", "2006-01-02 15:04:05", "2006-01-02T15:04:05", "2006-01-02"} {
@@ -28,7 +33,7 @@ func ParseDate(s string) (time.Time, error) {
 }
 
 // parseDateFields reads [weekday] day month year [time [zone]], and asctime's weekday month day time year.
-func parseDateFields(s string) (time.Time, bool) {
+func parseDateFields(s string, exactDay bool) (time.Time, bool) {
 	var day, year int
 	var month time.Month
 	var clock []string
@@ -61,7 +66,8 @@ func parseDateFields(s string) (time.Time, bool) {
 	if !ok || day == 0 || day > 31 || month == 0 || year < 1900 || year > 9999 {
 		return time.Time{}, false
 	}
-	return time.Date(year, month, day, h, m, sec, 0, zone), true
+	t := time.Date(year, month, day, h, m, sec, 0, zone)
+	return t, !exactDay || t.Day() == day
 }
 
 // fullYear: RFC 5322 §4.3.

@@ -1,8 +1,8 @@
 package sieve
 
 import (
-	"fmt"
 	"net/mail"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -30,7 +30,7 @@ var addressTest = &definition{
 // mayHoldAddresses refuses only fields that are known to hold none: programs keep inventing ones that do.
 func mayHoldAddresses(name string) error {
 	if containsFold([]string{"subject", "date", "received", "comments", "keywords", "content-type", "mime-version"}, name) {
-		return fmt.Errorf("%s holds no addresses: use the test header", name)
+		return reasonf("%s holds no addresses: use the test header", name)
 	}
 	return nil
 }
@@ -83,10 +83,13 @@ func (r *run) addressParts(n *node, list string) (texts []string) {
 	return texts
 }
 
+// spacedDomain finds blanks that RFC 5322 §3.4.1 allows and net/mail does not.
+var spacedDomain = regexp.MustCompile(` *@ *([^@" >]+) *(>?) *$`)
+
 // parseAddress reads one address to or from which mail is to be sent (RFC 5228 §2.4.2.3), and returns it without its name.
 func parseAddress(s string) (string, error) {
 	if len(s) <= maxSubjectBytes && !strings.ContainsFunc(s, unicode.IsControl) {
-		if named, err := mail.ParseAddress(s); err == nil {
+		if named, err := mail.ParseAddress(spacedDomain.ReplaceAllString(s, "@$1$2")); err == nil {
 			at := strings.LastIndexByte(named.Address, '@')
 			address := smtp.Quote(named.Address[:at]) + named.Address[at:]
 			if _, err := smtp.ParseAddress(address); err == nil {
@@ -94,5 +97,5 @@ func parseAddress(s string) (string, error) {
 			}
 		}
 	}
-	return "", fmt.Errorf("%.100q is no mail address", s)
+	return "", reasonf("%.100q is no mail address", s)
 }

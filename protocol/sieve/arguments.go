@@ -1,8 +1,6 @@
 package sieve
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -72,13 +70,13 @@ func (c *compiler) bind(n *node, args []parser.Arg) error {
 	}
 	if len(args) > 0 {
 		if tag, ok := args[0].(parser.TagArg); ok {
-			return fmt.Errorf(":%s must stand before the other arguments", tag.Value)
+			return reasonf(":%s must stand before the other arguments", tag.Value)
 		}
-		return errors.New("too many arguments")
+		return reasonf("too many arguments")
 	}
 	for _, a := range n.arguments {
 		if a.with != "" && !n.has(a.with) {
-			return fmt.Errorf("%s needs %s", a.name, a.with)
+			return reasonf("%s needs %s", a.name, a.with)
 		}
 	}
 	return nil
@@ -92,13 +90,13 @@ func (c *compiler) bindTags(n *node, args []parser.Arg) (rest []parser.Arg, err 
 		}
 		i := slices.IndexFunc(n.def.tags, func(p parameter) bool { return strings.EqualFold(p.name[1:], tag.Value) })
 		if i < 0 {
-			return nil, fmt.Errorf("unknown tag :%s", tag.Value)
+			return nil, reasonf("unknown tag :%s", tag.Value)
 		}
 		switch p := &n.def.tags[i]; {
 		case n.has(p.name):
-			err = fmt.Errorf("%s is given twice", p.name)
+			err = reasonf("%s is given twice", p.name)
 		case p.group != "" && n.has(p.group):
-			err = fmt.Errorf("%s and %s exclude each other", n.chosen(p.group), p.name)
+			err = reasonf("%s and %s exclude each other", n.chosen(p.group), p.name)
 		default:
 			args, err = c.bindValue(n, p, args[1:])
 		}
@@ -108,12 +106,12 @@ func (c *compiler) bindTags(n *node, args []parser.Arg) (rest []parser.Arg, err 
 
 func (c *compiler) bindValue(n *node, p *parameter, args []parser.Arg) (rest []parser.Arg, err error) {
 	if err := c.need(p.needs); err != nil {
-		return nil, fmt.Errorf("%s %w", p.name, err)
+		return nil, reasonf("%s %v", term(p.name), err)
 	}
 	a := argument{parameter: p}
 	if p.takes != "" {
 		if len(args) == 0 {
-			return nil, fmt.Errorf("%s is missing for %s", p.takes, p.name)
+			return nil, reasonf("%s is missing for %s", term(p.takes), term(p.name))
 		}
 		fits := false
 		switch arg := args[0].(type) {
@@ -125,7 +123,7 @@ func (c *compiler) bindValue(n *node, p *parameter, args []parser.Arg) (rest []p
 			a.texts, fits = arg.Value, p.takes == aList && len(arg.Value) > 0
 		}
 		if !fits {
-			return nil, fmt.Errorf("%s must be %s", p.name, p.takes)
+			return nil, reasonf("%s must be %s", term(p.name), term(p.takes))
 		}
 		args, err = args[1:], c.readStrings(&a)
 	}
@@ -157,7 +155,7 @@ func (c *compiler) readStrings(a *argument) (err error) {
 func oneOf(words ...string) func(string) error {
 	return func(s string) error {
 		if !slices.Contains(words, strings.ToLower(s)) {
-			return fmt.Errorf("%.100q is none of %s", s, strings.Join(words, ", "))
+			return reasonf("%.100q is none of %s", s, strings.Join(words, ", "))
 		}
 		return nil
 	}

@@ -1,7 +1,6 @@
 package sieve
 
 import (
-	"errors"
 	"slices"
 	"strings"
 
@@ -14,7 +13,7 @@ var sizeTest = &definition{
 	positional: []parameter{{name: "the limit", takes: aNumber}},
 	check: func(_ *compiler, n *node) error {
 		if !n.has("side") {
-			return errors.New("needs :over or :under")
+			return reasonf("needs :over or :under")
 		}
 		return nil
 	},
@@ -80,12 +79,21 @@ func (r *run) passages(n *node) (found []passage) {
 		case p.IsMultipart():
 			found = append(found, r.aroundParts(p)...)
 		case p.Message != nil:
-			found = append(found, passage{start: p.BodyStart, end: p.Message.Root.BodyStart})
+			found = append(found, r.enclosedHeader(p))
 		default: // without its subtype, HTML keeps its tags
 			found = append(found, passage{p.BodyStart, p.End, &mime.Part{Type: p.Type, Params: p.Params, Encoding: p.Encoding}})
 		}
 	}
 	return found
+}
+
+// enclosedHeader is the header of an attached message, without the blank line behind it (RFC 5173 §5.2).
+func (r *run) enclosedHeader(p *mime.Part) passage {
+	header := passage{start: p.BodyStart, end: p.Message.Root.BodyStart}
+	if r.read(passage{start: max(header.start, header.end-3), end: header.end}, 3) == "\n\r\n" {
+		header.end -= 2
+	}
+	return header
 }
 
 func hasType(p *mime.Part, wanted string) bool {

@@ -1,10 +1,12 @@
 package sieve
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -12,12 +14,50 @@ import (
 
 // A file in testdata has cases. Each is "== name", a script, and any number of trials: lines of a message, each behind "<", and "=> outcome".
 // A trial without a message has messageA. Scripts of one file can include each other by their names.
+// A line "with what value" changes a circumstance of the next trial: see (trial).input.
 type scriptCase struct {
 	name, source string
 	trials       []trial
 }
 
-type trial struct{ message, want string }
+type trial struct {
+	message, want string
+	with          []string
+}
+
+func (tr trial) input(t *testing.T) Input {
+	in := input(tr.message)
+	for _, line := range tr.with {
+		var err error
+		switch what, value, _ := strings.Cut(line, " "); what {
+		case "from":
+			in.From = value
+		case "to":
+			in.To = value
+		case "now":
+			in.Now, err = time.Parse(time.RFC3339, value)
+		case "spam":
+			in.Spam, err = strconv.Atoi(value)
+		case "virus":
+			in.Virus, err = strconv.Atoi(value)
+		case "size":
+			var size int
+			size, err = strconv.Atoi(value)
+			in.Message = input(tr.message + strings.Repeat("x", size-len(tr.message))).Message
+		case "seen":
+			handle, id, _ := strings.Cut(value, "/")
+			in.Host.Seen = func(asked string) (bool, error) { return asked == digest(handle, id), nil }
+		case "no-mailboxes":
+			in.Host.MailboxExists = nil
+		default:
+			t.Fatalf("there is no circumstance %q", what)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return in
+}
 
 // messageA has the header of the first message in RFC 5228 §1.2.
 const messageA = "Date: Tue, 1 Apr 1997 09:06:31 -0800 (PST)\r\nFrom: coyote@desert.example.org\r\nTo: roadrunner@acme.example.com\r\n" +
@@ -28,18 +68,18 @@ func readCases(t testing.TB, file string) (cases []*scriptCase) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, message := &scriptCase{}, ""
+	c, next := &scriptCase{}, trial{}
 	for line := range strings.SplitSeq(string(text), "\n") {
 		switch mark, rest, _ := strings.Cut(line, " "); {
 		case mark == "==":
 			c = &scriptCase{name: rest}
 			cases = append(cases, c)
 		case mark == "<":
-			message += rest + "\r\n"
-		case mark == "=>" && message == "":
-			c.trials = append(c.trials, trial{messageA, rest})
+			next.message += rest + "\r\n"
+		case mark == "with":
+			next.with = append(next.with, rest)
 		case mark == "=>":
-			c.trials, message = append(c.trials, trial{message, rest}), ""
+			c.trials, next = append(c.trials, trial{cmp.Or(next.message, messageA), rest, next.with}), trial{}
 		case c.trials == nil:
 			c.source += line + "\n"
 		}
@@ -134,7 +174,7 @@ func runCases(t *testing.T, file string) {
 	}
 	for _, c := range cases {
 		for i, trial := range c.trials {
-			in := input(trial.message)
+			in := trial.input(t)
 			in.Host.Script = find
 			if got := outcome(in, c.source); got != trial.want {
 				t.Errorf("%s, trial %d:\n got %s\nwant %s", c.name, i+1, got, trial.want)
@@ -143,5 +183,16 @@ func runCases(t *testing.T, file string) {
 	}
 }
 
-func TestExamplesOfTheRFCs(t *testing.T)    { runCases(t, "rfc5228"); runCases(t, "extensions") }
+func TestExamplesOfTheRFCs(t *testing.T) {
+	files, _ := filepath.Glob("testdata/examples/*.txt")
+	if len(files) == 0 {
+		t.Fatal("there are no examples")
+	}
+	for _, file := range files {
+		name := strings.TrimSuffix(filepath.Base(file), ".txt")
+		t.Run(name, func(t *testing.T) { runCases(t, "examples/"+name) })
+	}
+}
+
+func TestExtensions(t *testing.T)           { runCases(t, "extensions") }
 func TestCornersOfTheLanguage(t *testing.T) { runCases(t, "corners") }

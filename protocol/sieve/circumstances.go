@@ -63,7 +63,7 @@ var environmentTest = &definition{
 	},
 }
 
-var fixedEnvironment = map[string]string{"name": "Quorumail", "location": "MDA", "phase": "during"}
+var fixedEnvironment = map[string]string{"name": "Quorumail", "location": "MDA", "phase": "during", "remote-host": ""}
 
 // RFC 5235 §3.2
 var spamTest = &definition{

@@ -1,8 +1,6 @@
 package sieve
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -29,7 +27,8 @@ func Compile(name, source string) (*Script, error) {
 	parsed, ruleNames, fault := parse(source)
 	if fault == nil {
 		script := &Script{name: name, id: digest(name, source), work: int64(len(source)) * workPerScriptByte}
-		c := compiler{script: script, ruleNames: ruleNames, required: map[string]bool{"": true, "comparator-i;octet": true, "comparator-i;ascii-casemap": true}}
+		c := compiler{script: script, ruleNames: ruleNames, asked: map[string]bool{},
+			required: map[string]bool{"": true, "comparator-i;octet": true, "comparator-i;ascii-casemap": true}}
 		if script.commands, fault = c.block(parsed, true); fault == nil {
 			return script, nil
 		}
@@ -47,15 +46,18 @@ type node struct {
 	arguments []argument
 	tests     []*node
 	block     []*node
-	fault     *Error // it cannot be understood, which matters only if it is reached
+	ifAsked   []string // the extensions that it may use only after an ihave
+	fault     *Error   // it cannot be understood, which matters only if it is reached
 }
 
 type compiler struct {
 	script    *Script
 	required  map[string]bool
-	begun     bool     // there was a command other than require
-	tolerant  bool     // ihave has asked for an extension that we lack
-	loops     []string // the names of the loops around, the innermost last
+	asked     map[string]bool // the extensions that an ihave names
+	at        *node           // that is being checked
+	begun     bool            // there was a command other than require
+	tolerant  bool            // ihave has asked for an extension that we lack
+	loops     []string        // the names of the loops around, the innermost last
 	ruleNames map[int]string
 	rule      string // the name of the rule that is being read
 	line      int    // of the last command
@@ -91,7 +93,7 @@ func (c *compiler) block(parsed []parser.Cmd, outermost bool) ([]*node, *Error) 
 func (c *compiler) node(cmd parser.Cmd, kind string, known map[string]*definition) (n *node, fault *Error) {
 	n = &node{name: strings.ToLower(cmd.Id), line: cmd.Line, rule: c.rule}
 	if n.def = known[n.name]; n.def == nil {
-		n.fault = errorAt(n.line, "unknown %s %q", kind, cmd.Id)
+		n.fault = errorAt(n.line, "unknown %s %q", term(kind), cmd.Id)
 	} else if err := c.check(n, cmd); err != nil {
 		n.fault = errorAt(n.line, "%s: %v", n.name, err)
 	}
@@ -120,6 +122,7 @@ func (c *compiler) node(cmd parser.Cmd, kind string, known map[string]*definitio
 
 // check holds a command or a test against its definition.
 func (c *compiler) check(n *node, cmd parser.Cmd) error {
+	c.at = n
 	if err := c.need(n.def.needs); err != nil {
 		return err
 	}
@@ -138,31 +141,35 @@ func (c *compiler) check(n *node, cmd parser.Cmd) error {
 func checkShape(def *definition, cmd parser.Cmd) error {
 	switch {
 	case def.tests == 0 && len(cmd.Tests) > 0 && def.do != nil && !def.block:
-		return fmt.Errorf(`unexpected %q: a ";" is missing before it, or quotes around it`, cmd.Tests[0].Id)
+		return reasonf(`unexpected %q: a ";" is missing before it, or quotes around it`, cmd.Tests[0].Id)
 	case def.tests == 0 && len(cmd.Tests) > 0:
-		return fmt.Errorf("unexpected %q", cmd.Tests[0].Id)
+		return reasonf("unexpected %q", cmd.Tests[0].Id)
 	case def.tests != 0 && len(cmd.Tests) == 0:
-		return errors.New("a test is missing")
+		return reasonf("a test is missing")
 	case def.tests == 1 && len(cmd.Tests) > 1:
-		return fmt.Errorf("takes one test, not %d: join them with allof or anyof", len(cmd.Tests))
+		return reasonf("takes one test, not %d: join them with allof or anyof", len(cmd.Tests))
 	case def.block && cmd.Block == nil:
-		return errors.New("a block in { } is missing")
+		return reasonf("a block in { } is missing")
 	case !def.block && cmd.Block != nil:
-		return errors.New("takes no block")
+		return reasonf("takes no block")
 	}
 	return nil
 }
 
 // need refuses what the script has not required (RFC 5228 §2.10.5).
 func (c *compiler) need(extension string) error {
-	if !c.required[extension] {
-		return fmt.Errorf("needs require %q at the top of the script", extension)
+	switch {
+	case c.required[extension]:
+	case c.asked[extension]:
+		c.at.ifAsked = append(c.at.ifAsked, extension)
+	default:
+		return reasonf("needs require %q at the top of the script", extension)
 	}
 	return nil
 }
 
-func (c *compiler) enable(names []string) {
+func enable(enabled map[string]bool, names []string) {
 	for _, name := range names {
-		c.required[name], c.required[implied[name]] = true, true
+		enabled[name], enabled[implied[name]] = true, true
 	}
 }

@@ -1,8 +1,6 @@
 package sieve
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 )
 
@@ -13,14 +11,14 @@ var requireCommand = &definition{
 	positional: extensionList,
 	check: func(c *compiler, n *node) error {
 		if c.begun {
-			return errors.New("must stand before all other commands")
+			return reasonf("must stand before all other commands")
 		}
 		for _, name := range n.list("the extensions") {
 			if !slices.Contains(extensions, name) {
-				return fmt.Errorf("unknown extension %q", name)
+				return reasonf("unknown extension %q", name)
 			}
 		}
-		c.enable(n.list("the extensions"))
+		enable(c.required, n.list("the extensions"))
 		return nil
 	},
 	do: func(*run, *node) {},
@@ -58,14 +56,32 @@ var ihaveTest = &definition{
 	needs:      "ihave",
 	positional: extensionList,
 	check: func(c *compiler, n *node) error {
-		if names := n.list("the extensions"); all(names, canHave) {
-			c.enable(names)
+		if names := n.list("the extensions"); slices.ContainsFunc(names, c.varies) {
+			return reasonf("takes no variables")
+		} else if all(names, canHave) {
+			enable(c.asked, names)
 		} else {
 			c.tolerant = true
 		}
 		return nil
 	},
-	holds: func(_ *run, n *node) bool { return all(n.list("the extensions"), canHave) },
+	holds: func(r *run, n *node) bool {
+		names := n.list("the extensions")
+		if !all(names, canHave) {
+			return false
+		}
+		enable(r.asked, names)
+		return true
+	},
+}
+
+// checkAsked fails where the script has gone around the ihave that a command depends on (RFC 5463 §4).
+func (r *run) checkAsked(n *node) {
+	for _, extension := range n.ifAsked {
+		if r.spend(1, workPerString) && !r.asked[extension] {
+			r.fail("needs require %q at the top of the script", extension)
+		}
+	}
 }
 
 // canHave says no to the extensions that change how strings are read: only require can bring those (RFC 5463 §4).

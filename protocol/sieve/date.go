@@ -1,7 +1,6 @@
 package sieve
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -33,7 +32,7 @@ var dateTest = &definition{
 			text := r.header.fields[places[0]].Value()
 			r.spendOn(text)
 			for _, date := range []string{text[strings.LastIndexByte(text, ';')+1:], text} { // Received has it behind a semicolon
-				if t, err := mime.ParseDate(clip(date, maxSubjectBytes)); err == nil {
+				if t, err := mime.ParseCalendarDate(clip(date, maxSubjectBytes)); err == nil {
 					return r.matchDate(n, t)
 				}
 			}
@@ -72,7 +71,7 @@ func (r *run) matchDate(n *node, t time.Time) bool {
 func parseZone(s string) (*time.Location, error) {
 	t, err := time.Parse("-0700", s)
 	if err != nil {
-		return nil, fmt.Errorf(`%.100q is no zone such as "+0700"`, s)
+		return nil, reasonf(`%.100q is no zone such as "+0700"`, s)
 	}
 	_, offset := t.Zone()
 	return time.FixedZone("", offset), nil

@@ -2,7 +2,6 @@ package sieve
 
 import (
 	"encoding/base64"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -30,7 +29,7 @@ func (h editedHeader) edits() HeaderEdits {
 
 var fieldName = parameter{name: "the field name", takes: aString, valid: func(name string) error {
 	if name == "" || len(name) > 76 || strings.ContainsFunc(name, func(c rune) bool { return c <= ' ' || c > '~' || c == ':' }) {
-		return fmt.Errorf("%.100q is no name for a header field", name)
+		return reasonf("%.100q is no name for a header field", name)
 	}
 	return nil
 }}

@@ -1,7 +1,6 @@
 package sieve
 
 import (
-	"errors"
 	"slices"
 	"strings"
 
@@ -85,7 +84,7 @@ func (f field) decoded() string { return mime.DecodeHeader(f.Value()) }
 
 func checkIndex(_ *compiler, n *node) error {
 	if n.has(":index") && n.number(":index") == 0 {
-		return errors.New(":index counts from 1")
+		return reasonf(":index counts from 1")
 	}
 	return nil
 }

@@ -1,10 +1,9 @@
 package sieve
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
+	"unicode"
 
 	"golang.org/x/text/unicode/norm"
 )
@@ -15,8 +14,8 @@ var includeCommand = &definition{
 	tags:       []parameter{{name: ":personal", group: "location"}, {name: ":global", group: "location"}, {name: ":once"}, {name: ":optional"}},
 	positional: []parameter{{name: "the script", takes: aString}},
 	check: func(c *compiler, n *node) error {
-		if name := n.text("the script"); name == "" || c.varies(name) {
-			return errors.New("needs the name of a script, without variables")
+		if name := n.text("the script"); name == "" || strings.ContainsFunc(name, unicode.IsControl) || c.varies(name) {
+			return reasonf("needs the name of a script, without variables")
 		}
 		return nil
 	},
@@ -71,7 +70,7 @@ func (c *compiler) checkNamespace(name string) (string, error) {
 	case !found:
 		return name, nil
 	case !strings.EqualFold(namespace, "global") || validIdentifier(rest) != nil:
-		return "", fmt.Errorf("the variable %q is in an unknown namespace", name)
+		return "", reasonf("the variable %q is in an unknown namespace", name)
 	}
 	return rest, c.need("include")
 }

@@ -1,7 +1,6 @@
 package sieve
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"unicode"
@@ -42,7 +41,7 @@ func (r *run) fcc(n *node) *Target {
 
 func validMailbox(name string) error {
 	if name == "" || len(name) > maxMailboxBytes || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {
-		return fmt.Errorf("%.100q is no name for a mailbox", name)
+		return reasonf("%.100q is no name for a mailbox", name)
 	}
 	return nil
 }
@@ -56,7 +55,7 @@ func mailboxName(name string) string {
 
 func validUse(use string) error {
 	if word, ok := strings.CutPrefix(use, `\`); !ok || !imap.ValidKeyword(word) || len(use) > maxFlagBytes {
-		return fmt.Errorf(`%.100q is no special use such as "\\Junk"`, use)
+		return reasonf(`%.100q is no special use such as "\\Junk"`, use)
 	}
 	return nil
 }

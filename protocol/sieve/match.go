@@ -1,7 +1,6 @@
 package sieve
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,7 +24,7 @@ func (c *compiler) checkMatch(n *node) error {
 		return err
 	}
 	if comparatorOf(n) == asciiNumeric && (n.has(":contains") || n.has(":matches") || n.has(":regex")) {
-		return fmt.Errorf("%s does not work with %s", n.chosen("match"), asciiNumeric)
+		return reasonf("%s does not work with %s", n.chosen("match"), asciiNumeric)
 	}
 	if n.has(":regex") {
 		return c.checkRegexes(n.list("the keys"))

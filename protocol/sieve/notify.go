@@ -2,8 +2,8 @@ package sieve
 
 import (
 	"cmp"
-	"fmt"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,15 +13,44 @@ import (
 var notifyCommand = &definition{
 	needs: "enotify",
 	tags: slices.Concat(fccTags(), []parameter{
-		fromTag, {name: ":importance", takes: aString, valid: oneOf("1", "2", "3")}, {name: ":options", takes: aList}, {name: ":message", takes: aString},
+		fromTag, {name: ":importance", takes: aString, valid: oneOf("1", "2", "3")},
+		{name: ":options", takes: aList, valid: validOption}, {name: ":message", takes: aString},
 	}),
-	positional: []parameter{{name: "the destination", takes: aString, valid: readableBy(parseMailto)}},
+	positional: []parameter{{name: "the destination", takes: aString, valid: validURI}},
 	check:      noteDestination,
 	do:         (*run).notify,
 }
 
+var (
+	uriScheme    = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]*:`)
+	notifyOption = regexp.MustCompile(`^[A-Za-z0-9][\w.-]*=[^\x00\r\n]*$`) // RFC 5435 §3.5
+	mailtoField  = regexp.MustCompile(`^[\w%.~!$'()*+,;@-]+=`)             // RFC 6068 §2
+)
+
+// validURI lets other methods pass: they fail only when they are reached, so that a script can ask first (RFC 5435 §3.2).
+func validURI(uri string) error {
+	if scheme := uriScheme.FindString(uri); scheme != "" && !strings.EqualFold(scheme, "mailto:") {
+		return nil
+	}
+	return readableBy(parseMailto)(uri)
+}
+
+func validOption(option string) error {
+	if !notifyOption.MatchString(option) {
+		return reasonf(`%.100q is not of the form "name=value"`, option)
+	}
+	return nil
+}
+
 func (r *run) notify(n *node) {
-	notice, _ := parseMailto(n.text("the destination"))
+	notice, err := parseMailto(n.text("the destination"))
+	if err == nil && len(notice.To)+len(notice.Cc) == 0 {
+		err = reasonf("%.100q has no recipient", n.text("the destination"))
+	}
+	if err != nil {
+		r.fail("%v", err)
+		return
+	}
 	if r.dropNotified(notice); len(notice.To)+len(notice.Cc) == 0 {
 		return
 	}
@@ -56,17 +85,20 @@ func (r *run) dropNotified(notice *Notice) {
 
 // parseMailto reads recipients, subject and body from a URI (RFC 6068). Other header fields are passed over as unsafe (§4).
 func parseMailto(uri string) (*Notice, error) {
-	scheme, rest, _ := strings.Cut(uri, ":")
-	if !strings.EqualFold(scheme, "mailto") {
-		return nil, fmt.Errorf(`%.100q does not begin with "mailto:", the only method there is`, uri)
+	scheme, rest, found := strings.Cut(uri, ":")
+	if !found || !strings.EqualFold(scheme, "mailto") {
+		return nil, reasonf(`%.100q does not begin with "mailto:", the only method there is`, uri)
 	}
 	notice := &Notice{}
 	to, query, _ := strings.Cut(rest, "?")
 	for _, pair := range append([]string{"to=" + to}, strings.SplitN(query, "&", 100)...) {
+		if pair != "" && !mailtoField.MatchString(pair) {
+			return nil, reasonf(`%.100q is not of the form "name=value"`, pair)
+		}
 		name, escaped, _ := strings.Cut(pair, "=")
 		text, err := url.PathUnescape(escaped)
 		if err != nil {
-			return nil, err
+			return nil, reasonf("%.100q has a percent sign without two hexadecimal digits", escaped)
 		}
 		switch strings.ToLower(name) {
 		case "to":
@@ -82,8 +114,8 @@ func parseMailto(uri string) (*Notice, error) {
 			return nil, err
 		}
 	}
-	if count := len(notice.To) + len(notice.Cc); count == 0 || count > maxNotified {
-		return nil, fmt.Errorf("%.100q must have from 1 to %d recipients", uri, maxNotified)
+	if len(notice.To)+len(notice.Cc) > maxNotified {
+		return nil, reasonf("more than %d recipients for one message", maxNotified)
 	}
 	return notice, nil
 }
@@ -113,12 +145,16 @@ var validMethodTest = &definition{
 	holds:      func(r *run, n *node) bool { return all(n.list("the methods"), r.validMethod) },
 }
 
-// RFC 5435 §5; RFC 5436 §2.2: nobody knows whether the reader of a mailbox is online.
+// mailtoCapabilities are those of RFC 5436 §2.2 and RFC 8580 §6.1.
+var mailtoCapabilities = map[string]string{"online": "maybe", "fcc": "yes"}
+
+// RFC 5435 §5
 var methodCapabilityTest = &definition{
 	needs:      "enotify",
 	tags:       matchTags,
 	positional: []parameter{{name: "the method", takes: aString}, {name: "the capability", takes: aString}, keyList},
 	holds: func(r *run, n *node) bool {
-		return r.validMethod(n.text("the method")) && strings.EqualFold(n.text("the capability"), "online") && r.match(n, "maybe")
+		answer, known := mailtoCapabilities[strings.ToLower(n.text("the capability"))]
+		return known && r.validMethod(n.text("the method")) && r.match(n, answer)
 	},
 }

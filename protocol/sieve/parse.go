@@ -1,7 +1,6 @@
 package sieve
 
 import (
-	"fmt"
 	"regexp"
 	"strings"
 	"unicode/utf8"
@@ -37,25 +36,35 @@ func parse(source string) (commands []parser.Cmd, ruleNames map[int]string, faul
 	}
 	switch {
 	case err != nil:
-		return nil, nil, errorAt(line, "%s", plainWords.Replace(parserPrefix.ReplaceAllString(err.Error(), "")))
+		return nil, nil, errorAt(line, "%s", grammarReason(err))
 	case last != nil: // the parser takes it for the end, and would drop all rules behind it
 		return nil, nil, errorAt(line, `this "}" closes no block`)
 	}
 	return commands, ruleNames, nil
 }
 
+// grammarReason puts an error of the library's parser into plain words.
+func grammarReason(err error) Reason {
+	text := parserValue.ReplaceAllString(parserPrefix.ReplaceAllString(err.Error(), ""), "$1()")
+	text = plainWords.Replace(text)
+	return Reason{text, grammarInVietnamese.Replace(text)}
+}
+
 var (
+	parserValue  = regexp.MustCompile(`(?s)(String|Number)\(.*`)
 	lineFeeds    = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 	parserPrefix = regexp.MustCompile(`^(\d+:\d+: )?(reading (command|arguments): )?`)
 	plainWords   = strings.NewReplacer(
 		"semicolon or arguments or block.", `";" or "{",`, "semicolon or arguments or block", `";" or "{"`, "an identifier or closing brace", "a command",
 		"a closing brace", `"}"`, "closing brace", "the end of the list", "identifier", "a name", "EOF", "the end of the script", "reading ", "in a ",
 		"BlockStart()", `"{"`, "BlockEnd()", `"}"`, "TestListStart()", `"("`, "TestListEnd()", `")"`, "ListStart()", `"["`, "ListEnd()", `"]"`,
-		"Comma()", `","`, "Semicolon()", `";"`, "Colon()", `":"`)
+		"Comma()", `","`, "Semicolon()", `";"`, "Colon()", `":"`, "String()", "string", "Number()", "number")
 
 	// notable finds strings, comments, and what the lexer would refuse. The first group of each that needs an end is empty if it has none.
 	notable = regexp.MustCompile(`"(?s:[^"\\]|\\.)*("|\z)|/\*(?s:.*?)(\*/|\z)|(?i:\btext:)[ \t]*(?:#.*)?\n(?:.*\n)*?(\.\n|\z)|#.*` +
 		`|(?i:\btext:)|\b\d{19,}|\b_|[^\w \t\n\[\]{}(),:;]`)
+	unclosed = []Reason{term(`this string has no closing quote`), term(`this comment has no closing "*/"`),
+		term(`this text has no line with a single "." at its end`)}
 	ruleComment = regexp.MustCompile(`^#\s*rule:\[(.{1,200})\]`)
 )
 
@@ -71,9 +80,9 @@ func prepare(source string) (prepared string, ruleNames map[int]string, fault *E
 		}
 		before, found := source[:at[0]], source[at[0]:at[1]]
 		line += strings.Count(before, "\n")
-		for i, what := range []string{`string has no closing quote`, `comment has no closing "*/"`, `text has no line with a single "." at its end`} {
+		for i, what := range unclosed {
 			if at[2*i+2] == len(source) {
-				return "", nil, errorAt(line, "this %s", what)
+				return "", nil, errorAt(line, "%s", what)
 			}
 		}
 		switch {
@@ -93,9 +102,4 @@ func prepare(source string) (prepared string, ruleNames map[int]string, fault *E
 		line += strings.Count(found, "\n")
 		source = source[at[1]:]
 	}
-}
-
-// errorAt keeps the reason to one short line, whatever it quotes of a script or a message.
-func errorAt(line int, format string, args ...any) *Error {
-	return &Error{Line: line, Reason: oneLine(clip(fmt.Sprintf(format, args...), 400))}
 }

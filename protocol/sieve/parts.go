@@ -1,8 +1,7 @@
 package sieve
 
 import (
-	"errors"
-	"fmt"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -36,7 +35,7 @@ var breakCommand = &definition{
 	tags:  loopName,
 	check: func(c *compiler, n *node) error {
 		if n.has(":name") && !slices.Contains(c.loops, n.text(":name")) {
-			return fmt.Errorf("there is no loop %q around it", n.text(":name"))
+			return reasonf("there is no loop %q around it", n.text(":name"))
 		}
 		return c.inLoop()
 	},
@@ -45,7 +44,7 @@ var breakCommand = &definition{
 
 func (c *compiler) inLoop() error {
 	if len(c.loops) == 0 {
-		return errors.New("must stand within foreverypart")
+		return reasonf("must stand within foreverypart")
 	}
 	return nil
 }
@@ -55,7 +54,7 @@ var extracttextCommand = &definition{
 	needs:      "extracttext",
 	tags:       slices.Concat(modifierTags, []parameter{{name: ":first", takes: aNumber}}),
 	positional: []parameter{variableName},
-	check:      func(c *compiler, n *node) error { return errors.Join(c.inLoop(), c.checkVariable(n)) },
+	check:      func(c *compiler, n *node) error { return cmp.Or(c.inLoop(), c.checkVariable(n)) },
 	do: func(r *run, n *node) {
 		var text []rune
 		if p := r.part; p.Type == "text" {

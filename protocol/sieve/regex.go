@@ -1,7 +1,7 @@
 package sieve
 
 import (
-	"fmt"
+	"errors"
 	"regexp"
 	"regexp/syntax"
 	"strings"
@@ -75,15 +75,17 @@ func regexParseWork(key string) int {
 // weighRegex checks an expression, and says about how many states it has once its repeats are written out.
 func weighRegex(key string) (int, error) {
 	if len(key) > maxRegexBytes {
-		return 0, fmt.Errorf("a regular expression is longer than %d bytes", maxRegexBytes)
+		return 0, reasonf("a regular expression is longer than %d bytes", maxRegexBytes)
 	}
 	tree, err := syntax.Parse(key, syntax.Perl)
-	if err != nil {
+	if wrong, ok := errors.AsType[*syntax.Error](err); ok {
+		return 0, reasonf("the regular expression is wrong at %.100q: %s", wrong.Expr, term(wrong.Code))
+	} else if err != nil {
 		return 0, err
 	}
 	weight := states(tree)
 	if weight > maxRegexWeight || tree.MaxCap() > maxRegexGroups {
-		return 0, fmt.Errorf("the regular expression %.100q repeats too much, or has more than %d groups", key, maxRegexGroups)
+		return 0, reasonf("the regular expression %.100q repeats too much, or has more than %d groups", key, maxRegexGroups)
 	}
 	return weight, nil
 }

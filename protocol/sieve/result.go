@@ -88,7 +88,7 @@ type Tracked struct {
 type Error struct {
 	Script string
 	Line   int // from 1
-	Reason string
+	Reason Reason
 }
 
 // Error returns the form in which editors look for the line (RFC 5804 §2.6).

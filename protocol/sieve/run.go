@@ -86,6 +86,7 @@ type frame struct {
 	at        *node
 	variables map[string]string
 	imported  map[string]bool // the names that are declared global
+	asked     map[string]bool // the extensions to which ihave has said yes
 	matched   []string
 	decided   bool  // a branch of the current if has been taken
 	leaving   *node // the return or break that is under way
@@ -103,7 +104,7 @@ func (r *run) guarded(script *Script) {
 
 func (r *run) enter(script *Script) {
 	outer := r.frame
-	r.frame = frame{script: script, variables: map[string]string{}, imported: map[string]bool{}}
+	r.frame = frame{script: script, variables: map[string]string{}, imported: map[string]bool{}, asked: map[string]bool{}}
 	r.running, r.ran = append(r.running, script.id), append(r.ran, script.id)
 	r.block(script.commands)
 	r.variableCount -= len(r.variables)
@@ -134,6 +135,7 @@ func (r *run) step(n *node) *node {
 	if n.fault != nil {
 		r.abort(&Error{Script: r.script.name, Line: n.line, Reason: n.fault.Reason})
 	}
+	r.checkAsked(n)
 	r.spend(1, workPerStep)
 	n = r.expanded(n)
 	for _, a := range n.arguments {
@@ -159,7 +161,7 @@ func (r *run) spendOn(text string) bool {
 // fail blames the current command.
 func (r *run) fail(format string, args ...any) {
 	if r.err == nil {
-		fault := errorAt(r.at.line, r.at.name+": "+format, args...)
+		fault := errorAt(r.at.line, "%s: %s", r.at.name, reasonf(format, args...))
 		fault.Script, r.err = r.script.name, fault
 	}
 }

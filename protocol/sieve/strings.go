@@ -33,7 +33,7 @@ func decodeCharacters(s string) (decoded string, err error) {
 			case utf8.ValidRune(rune(n)):
 				out = utf8.AppendRune(out, rune(n))
 			default:
-				err = fmt.Errorf("there is no character U+%s", digits)
+				err = reasonf("there is no character U+%s", digits)
 			}
 		}
 		return string(out)

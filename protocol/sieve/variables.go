@@ -1,7 +1,6 @@
 package sieve
 
 import (
-	"fmt"
 	"net/url"
 	"regexp"
 	"slices"
@@ -18,7 +17,7 @@ var (
 
 func validIdentifier(name string) error {
 	if !identifier.MatchString(name) {
-		return fmt.Errorf("%.100q is no name for a variable", name)
+		return reasonf("%.100q is no name for a variable", name)
 	}
 	return nil
 }

@@ -92,3 +92,12 @@ func TestStrangersTextsSpoilNoCommand(t *testing.T) {
 		}
 	}
 }
+
+// RFC 8579 §4
+func TestOfTwoFoldersWithAUseTheNamedOneIsTaken(t *testing.T) {
+	r := newRig(t)
+	r.Do(&storepb.Command{Op: &storepb.Command_CreateMailbox{CreateMailbox: &storepb.CreateMailbox{Account: uint64(r.an), Name: "Rác", SpecialUse: `\Trash`}}})
+	r.put(r.an, "own", `fileinto :specialuse "\\Trash" "Rác";`)
+	r.deliver(post{})
+	r.want("an/Rác")
+}

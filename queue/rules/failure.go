@@ -76,7 +76,9 @@ func (r *run) failureText(l dsn.Language) (subject, body string) {
 
 Please correct the filter. You will not be told of this line again until the filters are changed.
 `
+	reason := r.failure.Reason.English
 	if l == dsn.Vietnamese {
+		reason = r.failure.Reason.Vietnamese
 		subject, body = "Một bộ lọc thư bị lỗi", `Một bộ lọc bị lỗi khi xử lý thư gửi đến %s. Thư không bị mất: thư được giữ trong hộp thư đến (hoặc trong Thư rác, nếu là thư rác).
 
     Tập lệnh: %s
@@ -87,5 +89,5 @@ Please correct the filter. You will not be told of this line again until the fil
 Vui lòng sửa bộ lọc. Bạn sẽ không nhận thêm thông báo về dòng này cho đến khi các bộ lọc được thay đổi.
 `
 	}
-	return subject, fmt.Sprintf(body, r.owner.Address, r.failure.Script, r.failure.Line, oneLine(r.failure.Reason), r.message.QueueId)
+	return subject, fmt.Sprintf(body, r.owner.Address, r.failure.Script, r.failure.Line, reason, r.message.QueueId)
 }

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -60,20 +61,19 @@ func (r *run) stored() bool { return r.filed(func(*storepb.Filing) bool { return
 
 // folder finds the mailbox that a target names, or says how it is to be made.
 func (r *run) folder(t sieve.Target) (*storepb.Filing, *storepb.Mailbox, error) {
-	mb, err := r.mailboxWithUse(t.SpecialUse)
-	if err == nil && mb == nil {
-		mb, err = r.mailboxNamed(t.Mailbox)
-	}
+	mb, err := r.mailboxOf(t)
 	top, _, _ := strings.Cut(t.Mailbox, state.Separator)
 	switch {
 	case err != nil || mb != nil:
 		return &storepb.Filing{Mailbox: mb.GetId()}, mb, err
 	case top == "Shared" || top == "Other Users": // as IMAP shows them
-		return nil, nil, fault(fmt.Sprintf("%.200q is another account's folder: redirect to its address instead", t.Mailbox))
+		return nil, nil, faultf("%.200q is another account's folder: redirect to its address instead",
+			"%.200q là thư mục của tài khoản khác: hãy dùng redirect đến địa chỉ của tài khoản đó", t.Mailbox)
 	case !t.Create:
-		return nil, nil, fault(fmt.Sprintf("there is no folder %.200q", t.Mailbox))
+		return nil, nil, faultf("there is no folder %.200q", "không có thư mục %.200q", t.Mailbox)
 	case state.NameFault(t.Mailbox) != "":
-		return nil, nil, fault(fmt.Sprintf("the folder %.200q cannot be made: %s", t.Mailbox, state.NameFault(t.Mailbox)))
+		why := sieve.Reason{English: state.NameFault(t.Mailbox), Vietnamese: `tên quá dài, có quá nhiều cấp, hoặc có dấu "/" đặt sai chỗ`}
+		return nil, nil, faultf("the folder %.200q cannot be made: %s", "không thể tạo thư mục %.200q: %s", t.Mailbox, why)
 	}
 	if err := r.countCreated(t.Mailbox); err != nil {
 		return nil, nil, err
@@ -94,10 +94,20 @@ func (r *run) countCreated(name string) error {
 		}
 	}
 	if len(created) > maxCreated {
-		return fault(fmt.Sprintf("more than %d new folders for one message", maxCreated))
+		return faultf("more than %d new folders for one message", "vượt quá %d thư mục mới cho một thư", maxCreated)
 	}
 	r.created = created
 	return nil
+}
+
+// mailboxOf goes by the special use first. Of several mailboxes that have it, the one that is named is taken (RFC 8579 §4).
+func (r *run) mailboxOf(t sieve.Target) (*storepb.Mailbox, error) {
+	named, err := r.mailboxNamed(t.Mailbox)
+	if err != nil || named.GetSpecialUse() == state.SpecialUse(t.SpecialUse) {
+		return named, err
+	}
+	withUse, err := r.mailboxWithUse(t.SpecialUse)
+	return cmp.Or(withUse, named), err
 }
 
 // mailboxNamed is nil where there is none, and so is mailboxWithUse.
@@ -179,7 +189,7 @@ func (r *run) copyWith(ctx context.Context, e sieve.HeaderEdits) (*storepb.Ruled
 	c := &storepb.RuledCopy{}
 	if !e.None() {
 		if len(r.copies) >= maxCopies {
-			return nil, fault(fmt.Sprintf("more than %d copies with different headers", maxCopies))
+			return nil, faultf("more than %d copies with different headers", "vượt quá %d bản sao có phần đầu thư khác nhau", maxCopies)
 		}
 		if err := r.Store.PutBody(ctx, c, func(w io.Writer) error { return r.writeEdited(w, e) }); err != nil {
 			return nil, fmt.Errorf("store an edited copy: %w", err)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -129,12 +128,12 @@ func (r *run) writtenHere() bool {
 func (r *run) entriesFor(ctx context.Context, address string, answer bool) ([]*storepb.QueueEntry, error) {
 	to, err := smtp.ParseAddress(address)
 	if err != nil {
-		return nil, fault(fmt.Sprintf("%.200q is no address: %v", address, err))
+		return nil, faultf("%.200q is no address", "%.200q không phải là địa chỉ thư", address)
 	}
 	boxes, local, err := r.Directory.Resolve(ctx, to)
 	switch {
 	case errors.Is(err, store.ErrNotFound), errors.Is(err, store.ErrTooLarge):
-		return nil, fault(fmt.Sprintf("%s leads to nobody here, or to too many", to))
+		return nil, faultf("%s leads to nobody here, or to too many", "%s không dẫn đến ai ở đây, hoặc dẫn đến quá nhiều người", to)
 	case err != nil:
 		if d, unknown := r.view.Domain(to.Domain); unknown == nil && d.Suspended {
 			return nil, withheld("its domain is suspended")

@@ -22,9 +22,11 @@ type withheld string
 func (w withheld) Error() string { return string(w) }
 
 // fault is why an action cannot be done until somebody changes its rule.
-type fault string
+type fault struct{ sieve.Reason }
 
-func (f fault) Error() string { return string(f) }
+func faultf(english, vietnamese string, args ...any) error {
+	return fault{sieve.NewReason(english, vietnamese, args...)}
+}
 
 // decide makes the ruling.
 func (r *run) decide(ctx context.Context) error {
@@ -51,7 +53,8 @@ func (r *run) decide(ctx context.Context) error {
 	if proto.Size(r.ruling) > maxRulingBytes {
 		r.ruling.Copies, r.ruling.Memos, r.ruling.Notes, r.keep = nil, nil, nil, sieve.Action{Kind: sieve.Keep}
 		clear(r.copies)
-		r.fail(&sieve.Error{Script: actions[0].Script, Line: actions[0].Line, Reason: "the rules ask for more than one delivery can do"})
+		r.fail(&sieve.Error{Script: actions[0].Script, Line: actions[0].Line,
+			Reason: sieve.NewReason("the rules ask for more than one delivery can do", "các bộ lọc yêu cầu quá nhiều việc cho một lần phát thư")})
 	}
 	return r.finish(ctx)
 }
@@ -96,7 +99,7 @@ func (r *run) do(ctx context.Context, a sieve.Action) (err error) {
 	case withheld:
 		r.note(a, "%s: %s", undone(a), why)
 	case fault:
-		r.fail(&sieve.Error{Script: a.Script, Line: a.Line, Reason: string(why)})
+		r.fail(&sieve.Error{Script: a.Script, Line: a.Line, Reason: why.Reason})
 	default:
 		return err
 	}

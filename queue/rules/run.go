@@ -139,7 +139,7 @@ func (r *run) chain(list ...*scripts.Runnable) (*sieve.Result, error) {
 	var unreadable *sieve.Error
 	for _, s := range slices.DeleteFunc(list, func(s *scripts.Runnable) bool { return s == nil }) {
 		if s.Err != nil {
-			unreadable = &sieve.Error{Script: s.Name, Line: 1, Reason: s.Err.Error()}
+			unreadable = &sieve.Error{Script: s.Name, Line: 1, Reason: sieve.NewReason("the script cannot be read: %v", "không đọc được tập lệnh: %v", s.Err)}
 			errors.As(s.Err, &unreadable)
 			break
 		}
@@ -171,7 +171,7 @@ func (r *run) execute(list []*sieve.Script) (res *sieve.Result, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			r.Logger.Error("a script panics", "pkg", "rules", "msg", r.message.QueueId, "err", p, "stack", string(debug.Stack()))
-			res.Failure = &sieve.Error{Script: list[0].Name(), Line: 1, Reason: "an error of the server"}
+			res.Failure = &sieve.Error{Script: list[0].Name(), Line: 1, Reason: sieve.NewReason("an error of the server", "lỗi của máy chủ")}
 		}
 	}()
 	return sieve.Run(r.input(), list...)

@@ -40,7 +40,7 @@ func (r *run) answer(ctx context.Context, a sieve.Action) error {
 	}
 	c.Entries, err = r.entriesFor(ctx, sender.String(), true)
 	if why, ok := err.(fault); ok { // which is the sender's
-		return withheld(why)
+		return withheld(why.English)
 	} else if err != nil {
 		return err
 	}

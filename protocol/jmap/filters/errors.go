@@ -15,7 +15,8 @@ var blamed = map[error][]string{scripts.ErrName: {"name"}, scripts.ErrDates: {"t
 // setError is jmapd.AsSetError with the errors of RFC 9661 §2.4.
 func setError(err error) *jmap.SetError {
 	if mistake, ok := errors.AsType[*sieve.Error](err); ok {
-		return jmap.Refuse("invalidSieve", "%v", mistake)
+		reasons := map[string]string{"en": mistake.Reason.English, "vi": mistake.Reason.Vietnamese}
+		return &jmap.SetError{Type: "invalidSieve", Description: mistake.Error(), Reasons: reasons}
 	}
 	if errors.Is(err, scripts.ErrActive) {
 		return jmap.Refuse("sieveIsActive", "%v", err)

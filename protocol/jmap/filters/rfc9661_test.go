@@ -108,6 +108,7 @@ func TestValidate(t *testing.T) {
 	c := serve(jmaptest.New(t))
 	validate := func(blob string) jmaptest.Value { return c.Call("SieveScript/validate", `{"blobId": $1}`, blob) }
 	validate(c.blob("keep;")).Is("error", `null`)
+	validate(c.blob("kep;")).Is("error/reasons/vi", `"không có lệnh \"kep\""`)
 	validate("none").Is("error/type", `"blobNotFound"`)
 	if said := validate(c.blob("keep;\nkep;")).Is("error/type", `"invalidSieve"`).Text("error/description"); !strings.HasPrefix(said, "line 2: ") {
 		t.Errorf("it says %q", said)

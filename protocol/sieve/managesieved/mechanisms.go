@@ -36,7 +36,7 @@ func (x *exchange) ask(challenge string) ([]byte, error) {
 	}
 	decoded, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
-		return nil, misuse("The response is not base64")
+		return nil, sasl.ErrResponse // it counts as a failed login, as in the example of RFC 5804 §2.1
 	}
 	return decoded, nil
 }

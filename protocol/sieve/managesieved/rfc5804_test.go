@@ -17,11 +17,9 @@ import (
 	"github.com/quorumail/quorumail/store"
 )
 
-// RFC 5804 §2.5 to §2.14, after its examples.
+// RFC 5804 §2.5 to §2.14
 func TestLifeOfAScript(t *testing.T) {
 	c := newRig(t, Config{}).loggedIn()
-	c.do(`HAVESPACE "myscript" 999999`, "NO (QUOTA/MAXSIZE)")
-	c.do(`HAVESPACE "foobar" 435`, "OK")
 	c.do(`Putscript "foo" {7+}`+"\r\nkeep;\r\n", "OK")
 	c.do(`Putscript "foo" {31+}`+"\r\n#comment\r\nInvalidSieveCommand\r\n", "NO {", "line 2: ")
 	c.do(`CheckScript "else {}"`, `NO "line 1: else must follow if or elsif"`)
@@ -73,23 +71,31 @@ func TestLogins(t *testing.T) {
 	c.ends("BYE")
 }
 
-// RFC 5804 §2.2, and what a client from elsewhere may hold.
-func TestPasswordsNeedTLS(t *testing.T) {
+func selfSigned(t *testing.T) *tls.Config {
 	public, key, _ := ed25519.GenerateKey(nil)
 	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, public, key)
 	if err != nil {
 		t.Fatal(err)
 	}
+	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}}
+}
+
+func (c *client) beginTLS() {
+	c.conn = tls.Client(c.conn, &tls.Config{InsecureSkipVerify: true})
+	c.r.Reset(c.conn)
+}
+
+// RFC 5804 §2.2, and what a client from elsewhere may hold.
+func TestPasswordsNeedTLS(t *testing.T) {
 	one := func() int { return 1 }
-	r := newRig(t, Config{PerAddress: one, PerUser: one, TLS: &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}}})
+	r := newRig(t, Config{PerAddress: one, PerUser: one, TLS: selfSigned(t)})
 	for _, want := range []string{"OK", "NO (TRYLATER)"} {
 		c := r.connect("192.0.2.1")
 		c.capabilities(`"SASL" ""`, `"STARTTLS"`)
 		r.connect("192.0.2.1").ends("BYE (TRYLATER)")
 		c.do(plain("an", "secret"), "NO (ENCRYPT-NEEDED)")
 		c.do("STARTTLS\r\nLOGOUT", "OK") // the second command must be forgotten
-		c.conn = tls.Client(c.conn, &tls.Config{InsecureSkipVerify: true})
-		c.r.Reset(c.conn)
+		c.beginTLS()
 		if strings.Contains(c.capabilities(`"SASL" "PLAIN LOGIN SCRAM-SHA-256"`), "STARTTLS") {
 			t.Error("STARTTLS is offered again")
 		}

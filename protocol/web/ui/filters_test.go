@@ -107,7 +107,7 @@ func TestFiltersLeaveAHandWrittenScriptAlone(t *testing.T) {
 	p.click("button", "Sửa: filters")
 	p.fill("Tập lệnh", "# của tôi\nkep;\nstop;")
 	p.click("button", "Lưu")
-	p.see("[role=alert]", "Dòng 2: ")
+	p.see("[role=alert]", `Dòng 2: không có lệnh "kep"`)
 	p.wait(`getSelection().toString() === 'kep;'`)
 	p.inspect("mistake")
 	p.keys("keep;")

@@ -88,6 +88,7 @@ export interface Problem {
   description?: string;
   properties?: string[];
   existingId?: string;
+  reasons?: Record<string, string>;
 }
 
 export interface SetResult<T = { id: string }> {

@@ -1,6 +1,7 @@
 // Hand-written scripts, as text.
 import { useRef, useState } from 'preact/hooks';
 import { JmapError } from '../core/jmap';
+import { language } from '../core/preferences';
 import { common } from '../core/words';
 import { ask, Button, Checkbox, confirm, Dialog, fail, Form, IconButton, Section, TextArea, TextField, toast } from '../kit';
 import { chooseScript, deleteScript, runs, saveScript, type Script, type Stored } from './store';
@@ -46,9 +47,10 @@ function ScriptForm({ script, onClose }: { script?: Script; onClose: () => void 
     try {
       await saveScript(name.trim().normalize(), text, script, () => confirm({ title: name, text: t.replaceText, action: t.replace, danger: true }));
     } catch (error) {
-      const found = error instanceof JmapError && error.type === 'invalidSieve' && /^line (\d+): (.*)/.exec(error.message);
+      if (!(error instanceof JmapError)) throw error;
+      const found = error.type === 'invalidSieve' && /^line (\d+): (.*)/.exec(error.message);
       if (!found) throw error;
-      setMistake(`${t.line} ${found[1]}: ${found[2]}`);
+      setMistake(`${t.line} ${found[1]}: ${error.problem.reasons?.[language.value] ?? found[2]}`);
       return selectLine(box.current!.querySelector('textarea')!, Number(found[1]));
     }
     toast(common.saved);

@@ -1,0 +1,147 @@
+package sieve
+
+import "strings"
+
+// inVietnamese has the formats and terms of reasons by their English. A test finds those that are missing.
+var inVietnamese = map[string]string{
+	// The text of a script
+	"the script is larger than %d KiB":                   "tập lệnh lớn hơn %d KiB",
+	"this is not text in UTF-8":                          "đây không phải là văn bản UTF-8",
+	`this "}" closes no block`:                           `dấu "}" này không đóng khối nào`,
+	"this string has no closing quote":                   "chuỗi này thiếu dấu nháy kép để đóng",
+	`this comment has no closing "*/"`:                   `chú thích này thiếu "*/" để đóng`,
+	`this text has no line with a single "." at its end`: `đoạn văn bản này thiếu dòng kết thúc chỉ có một dấu "."`,
+	`a text begins in the line after "text:"`:            `văn bản phải bắt đầu ở dòng sau "text:"`,
+	"unexpected %.30q":                                   "không thể có %.30q ở đây",
+	"there is no character U+%s":                         "không có ký tự U+%s",
+
+	// Commands and tests
+	"command":                    "lệnh",
+	"test":                       "điều kiện",
+	"unknown %s %q":              "không có %s %q",
+	"unexpected %q":              "không thể có %q ở đây",
+	"%s must follow if or elsif": "%s phải đứng sau if hoặc elsif",
+	"a test is missing":          "thiếu điều kiện",
+	"a block in { } is missing":  "thiếu khối lệnh trong { }",
+	"takes no block":             "không nhận khối lệnh",
+	"takes no variables":         "không nhận biến",
+	"needs require %q at the top of the script":                      "cần có require %q ở đầu tập lệnh",
+	"must stand before all other commands":                           "phải đứng trước mọi lệnh khác",
+	"unknown extension %q":                                           "không hỗ trợ phần mở rộng %q",
+	"there is no loop %q around it":                                  "không nằm trong vòng lặp nào tên là %q",
+	"must stand within foreverypart":                                 "phải nằm trong foreverypart",
+	`unexpected %q: a ";" is missing before it, or quotes around it`: `không thể có %q ở đây: thiếu ";" phía trước hoặc dấu nháy kép bao quanh`,
+	"takes one test, not %d: join them with allof or anyof":          "chỉ nhận một điều kiện, không phải %d: hãy nối chúng bằng allof hoặc anyof",
+
+	// Arguments
+	":%s must stand before the other arguments": ":%s phải đứng trước các đối số khác",
+	"too many arguments":                        "quá nhiều đối số",
+	"%s needs %s":                               "%s cần đi kèm %s",
+	"unknown tag :%s":                           "không có tùy chọn :%s",
+	"%s is given twice":                         "%s được ghi hai lần",
+	"%s and %s exclude each other":              "không thể dùng đồng thời %s và %s",
+	"%s is missing for %s":                      "thiếu %s cho %s",
+	"%s must be %s":                             "%s phải là %s",
+	"needs :over or :under":                     "cần có :over hoặc :under",
+	":index counts from 1":                      ":index được đếm từ 1",
+	"%s does not work with %s":                  "%s không dùng được với %s",
+
+	// What arguments are called
+	"a number":                      "một số",
+	"a string":                      "một chuỗi",
+	"a string or a list of strings": "một chuỗi hoặc một danh sách chuỗi",
+	"the capability":                "tên khả năng",
+	"the date part":                 "thành phần ngày giờ",
+	"the destination":               "nơi nhận",
+	"the envelope parts":            "các phần của phong bì thư",
+	"the extensions":                "các phần mở rộng",
+	"the field name":                "tên trường",
+	"the flags":                     "các cờ",
+	"the header name":               "tên trường đầu thư",
+	"the header names":              "tên các trường đầu thư",
+	"the ids":                       "các mã",
+	"the item":                      "tên mục",
+	"the keys":                      "các giá trị so sánh",
+	"the limit":                     "giới hạn",
+	"the mailbox":                   "tên thư mục",
+	"the mailboxes":                 "tên các thư mục",
+	"the message":                   "thông báo",
+	"the method":                    "phương thức",
+	"the methods":                   "các phương thức",
+	"the names":                     "các tên",
+	"the reason":                    "lý do",
+	"the script":                    "tên tập lệnh",
+	"the source":                    "chuỗi nguồn",
+	"the uses":                      "các công dụng",
+	"the value":                     "giá trị",
+	"the variable":                  "tên biến",
+
+	// Values
+	"%.100q is none of %s":                                           "%.100q không thuộc các giá trị %s",
+	`%.100q is no zone such as "+0700"`:                              `%.100q không phải là múi giờ dạng "+0700"`,
+	"%.100q is no mail address":                                      "%.100q không phải là địa chỉ thư",
+	"%.100q is no name for a mailbox":                                "%.100q không thể là tên thư mục",
+	"%.100q is no name for a variable":                               "%.100q không thể là tên biến",
+	"%.100q is no name for a header field":                           "%.100q không thể là tên trường đầu thư",
+	`%.100q is no special use such as "\\Junk"`:                      `%.100q không phải là công dụng thư mục dạng "\\Junk"`,
+	`%.100q is not of the form "name=value"`:                         `%.100q không có dạng "tên=giá trị"`,
+	"%.100q has no recipient":                                        "%.100q không có người nhận",
+	"%s holds no addresses: use the test header":                     "%s không chứa địa chỉ: hãy dùng điều kiện header",
+	"the variable %q is in an unknown namespace":                     "biến %q thuộc một không gian tên không xác định",
+	"needs the name of a script, without variables":                  "cần tên của một tập lệnh, không chứa biến",
+	"%.100q has a percent sign without two hexadecimal digits":       "%.100q có dấu phần trăm không kèm hai chữ số thập lục phân",
+	`%.100q does not begin with "mailto:", the only method there is`: `%.100q không bắt đầu bằng "mailto:", phương thức duy nhất được hỗ trợ`,
+
+	// Regular expressions
+	"the regular expression is wrong at %.100q: %s":                              "biểu thức chính quy sai ở %.100q: %s",
+	"a regular expression is longer than %d bytes":                               "một biểu thức chính quy dài hơn %d byte",
+	"the regular expressions of the script are too much work":                    "các biểu thức chính quy của tập lệnh quá phức tạp",
+	"the regular expression %.100q repeats too much, or has more than %d groups": "biểu thức chính quy %.100q lặp quá nhiều hoặc có hơn %d nhóm",
+
+	// The errors of regexp/syntax
+	"invalid character class":                 "lớp ký tự không hợp lệ",
+	"invalid character class range":           "khoảng ký tự không hợp lệ",
+	"invalid escape sequence":                 "chuỗi thoát không hợp lệ",
+	"invalid named capture":                   "tên nhóm không hợp lệ",
+	"invalid or unsupported Perl syntax":      "cú pháp Perl sai hoặc không được hỗ trợ",
+	"invalid nested repetition operator":      "các toán tử lặp đứng liền nhau",
+	"invalid repeat count":                    "số lần lặp không hợp lệ",
+	"invalid UTF-8":                           "UTF-8 không hợp lệ",
+	"missing closing ]":                       "thiếu dấu ] để đóng",
+	"missing closing )":                       "thiếu dấu ) để đóng",
+	"missing argument to repetition operator": "không có gì đứng trước toán tử lặp",
+	"trailing backslash at end of expression": `thừa dấu \ ở cuối biểu thức`,
+	"unexpected )":                            "thừa dấu )",
+	"expression nests too deeply":             "biểu thức lồng nhau quá sâu",
+	"expression too large":                    "biểu thức quá lớn",
+
+	// While a script runs
+	"internal error: %v":                         "lỗi nội bộ: %v",
+	"does not go together with %s (%q, line %d)": "không thể dùng cùng với %s (%q, dòng %d)",
+	"may be done only once for a message":        "chỉ được thực hiện một lần cho mỗi thư",
+	"there is no script %q":                      "không có tập lệnh %q",
+	"%q includes itself":                         "%q tự gọi lại chính nó",
+	"%q is already a variable of this script":    "%q đã là một biến của tập lệnh này",
+
+	// Limits
+	"the script is too much work for this message":            "tập lệnh vượt quá giới hạn xử lý đối với thư này",
+	"a pattern is longer than %d KiB":                         "một mẫu so khớp dài hơn %d KiB",
+	"its variables come to more than %d KiB":                  "các biến của lệnh cộng lại vượt quá %d KiB",
+	"more than %d addresses for one message":                  "vượt quá %d địa chỉ cho một thư",
+	"more than %d actions for one message":                    "vượt quá %d hành động cho một thư",
+	"more than %d recipients for one message":                 "vượt quá %d người nhận cho một thư",
+	"more than %d ids for one message":                        "vượt quá %d mã cho một thư",
+	"more than %d variables":                                  "vượt quá %d biến",
+	"more than %d flags":                                      "vượt quá %d cờ",
+	"more than %d KiB of added fields":                        "các trường được thêm vượt quá %d KiB",
+	"more than %d deleted fields":                             "xóa quá %d trường",
+	"more than %d scripts, or more than %d within each other": "vượt quá %d tập lệnh, hoặc quá %d tập lệnh lồng nhau",
+}
+
+// grammarInVietnamese has the phrases of which the parser's errors are made. Of two that begin alike, the longer comes first.
+var grammarInVietnamese = strings.NewReplacer(
+	"block nesting limit exceeded", "các khối lồng nhau quá sâu", "nesting limit exceeded", "các điều kiện lồng nhau quá sâu",
+	"in a test list", "trong danh sách điều kiện", "in a string list", "trong danh sách chuỗi", "unexpected token", "ký hiệu đặt sai chỗ",
+	"the end of the script", "phần cuối tập lệnh", "the end of the list", "dấu đóng danh sách", "list end", "dấu đóng danh sách",
+	"expected", "cần", "got", "nhưng lại gặp", " or ", " hoặc ", "is out of range", "quá lớn", "a command", "một lệnh", "a name", "một tên",
+	"semicolon", "dấu chấm phẩy", "comma", "dấu phẩy", "block", "khối lệnh", "string", "chuỗi", "number", "số")
