@@ -58,7 +58,7 @@ func NewAt(t testing.TB, dir string, version uint32) *Rig {
 		r.must(r.Machine.Close())
 	})
 	for r.Store.Ready() != nil {
-		time.Sleep(time.Millisecond)
+		time.Sleep(time.Millisecond) // the replica has no signal for it
 	}
 	r.Do(&storepb.Command{Op: &storepb.Command_RaiseVersion{RaiseVersion: &storepb.RaiseVersion{Version: version}}})
 	return r
