@@ -111,6 +111,9 @@ func refusal(resp *http.Response, raw []byte) error {
 	var e errorBody
 	if json.Unmarshal(raw, &e) != nil || e.Error == "" {
 		e.Error = fmt.Sprintf("the node answered %s", resp.Status)
+		if resp.StatusCode == http.StatusNotFound {
+			e.Error += ": it does not know this command; if its program was upgraded, restart it"
+		}
 	}
 	return errorOf(resp.StatusCode, e.Error)
 }
