@@ -24,6 +24,7 @@ import (
 	"github.com/emersion/go-imap/v2/imapclient"
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/moving"
 	"github.com/quorumail/quorumail/queue/remote/remotetest"
@@ -324,7 +325,7 @@ func (s *oldServer) reads(t *testing.T, dir string, want map[string][]string) {
 func TestImportOutlastsKills(t *testing.T) {
 	c := startCluster(t, 3, 1)
 	an := c.Accounts[2] // the first two have mail
-	const messages = 3000
+	messages := clustertest.Sized[int64](1000, 3000, 3000)
 	dir := t.TempDir()
 	for _, sub := range []string{"cur", "new", "tmp"} {
 		if err := os.Mkdir(filepath.Join(dir, sub), 0o700); err != nil {
@@ -333,7 +334,7 @@ func TestImportOutlastsKills(t *testing.T) {
 	}
 	var want []string
 	for i := range messages {
-		text := fmt.Sprintf("Subject: number %d\r\n\r\n%s\r\n", i, strings.Repeat("x", i%7*5000))
+		text := fmt.Sprintf("Subject: number %d\r\n\r\n%s\r\n", i, strings.Repeat("x", int(i%7*5000)))
 		want = append(want, text)
 		if err := os.WriteFile(filepath.Join(dir, "cur", fmt.Sprintf("%d.x:2,S", 1_600_000_000+i)), []byte(text), 0o600); err != nil {
 			t.Fatal(err)

@@ -20,6 +20,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/dkim"
 	"github.com/quorumail/quorumail/queue/route/routetest"
@@ -202,6 +203,11 @@ func TestTLSIsReportedInSpiteOfItsFailure(t *testing.T) {
 		"old.test":      {new(i.ca.issue(func(c *x509.Certificate) { c.DNSNames, c.NotAfter = []string{"mx.old.test"}, c.NotBefore })), "enforce", "certificate-expired"},
 		"pinned.test":   {new(i.self.forNames("mx.pinned.test")), "none", `"policy-type":"tlsa","policy-string":["3 1 1 `},
 		"clear.test":    {nil, "none", "starttls-not-supported"},
+	}
+	if clustertest.Sized(true, false, false) { // a host that took no mail is left alone for 30 s, by reports too
+		delete(cases, "misnamed.test")
+		delete(cases, "old.test")
+		delete(cases, "pinned.test")
 	}
 	i.tlsa("pinned.test", 3, 1, []byte("another key"))
 	c, sinks := startClusterWith(t, 1, 0, i.configuration()), map[string]*sink{}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/emersion/go-imap/v2"
 
+	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/ops/dev"
 )
 
@@ -103,6 +104,11 @@ func onlyTrace(text []byte) bool {
 // TestCorpusThroughRealTools sends every message with each tool at node 1, and reads it with each tool at nodes 2 and 3.
 func TestCorpusThroughRealTools(t *testing.T) {
 	messages := carriable(t)
+	for i, name := range slices.Sorted(maps.Keys(messages)) {
+		if i%clustertest.Sized(3, 1, 1) != 0 { // curl is a process for each message
+			delete(messages, name)
+		}
+	}
 	c := startCluster(t, 3, 8)
 	box := 2
 	take := func() dev.Account { box++; return c.Accounts[box-1] }
