@@ -32,6 +32,8 @@ const (
 	MaxWrittenBytes = 32 << 20
 	// MaxNamed bounds the messages that one ChangeMessages names, each as often as it is named. As many always fit MaxWrittenBytes.
 	MaxNamed = 5000
+	// MaxCopyParts bounds its copies and moves: however few messages one is about, it walks its mailbox's readers and the account's lessons.
+	MaxCopyParts = 100
 	// MaxThreaded bounds the emails of one ThreadEmails, MaxThreadKeys the keys of an email that are looked at.
 	MaxThreaded   = 2000
 	MaxThreadKeys = 8
@@ -208,6 +210,7 @@ func hasUnknown(c *storepb.Command) bool {
 			unknown += len(m.ProtoReflect().GetUnknown())
 		}
 		unknown += len(add.GetEnvelope().ProtoReflect().GetUnknown()) + len(add.GetOrigin().ProtoReflect().GetUnknown())
+		unknown += len(add.GetIfUnchanged().ProtoReflect().GetUnknown())
 		return unknown > 0
 	}
 	return unknownIn(c.ProtoReflect())

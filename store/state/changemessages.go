@@ -73,6 +73,9 @@ func (c *changeCheck) flags(op *storepb.ChangeMessages) (*storepb.Result, error)
 }
 
 func (c *changeCheck) copies(op *storepb.ChangeMessages) (*storepb.Result, error) {
+	if len(op.Copies) > MaxCopyParts {
+		return refuse(store.ErrTooLarge, "copies between more than %d pairs of mailboxes", MaxCopyParts), nil
+	}
 	var more []chosen
 	for _, part := range op.Copies {
 		dst, err := c.b.mailbox(c.account, part.DestMailbox)

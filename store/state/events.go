@@ -62,6 +62,7 @@ type eventWriter struct {
 	raw   []byte
 	prev  Event
 	count storepb.Journal // as if these events were the account's first
+	below string          // the mailboxes whose names begin so were noted last
 }
 
 func (w *eventWriter) add(e Event) {

@@ -3,6 +3,7 @@ package state
 import (
 	"encoding/binary"
 	"fmt"
+	"strings"
 
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -23,10 +24,15 @@ func (b *batch) eventsOf(account uint64) *eventWriter {
 	return w
 }
 
-// noteBelow notes that the mailboxes below a name have another one above them.
+// noteBelow notes that the mailboxes below a name have another one above them. Of levels that are made together the topmost does it for all.
 func (b *batch) noteBelow(account uint64, name string) error {
-	return each(b, key(tabName, account, name, Separator), func(_, id []byte) (bool, error) {
-		b.eventsOf(account).mailbox(MailboxChanged, binary.BigEndian.Uint64(id))
+	w := b.eventsOf(account)
+	if w.below != "" && strings.HasPrefix(name, w.below) {
+		return nil
+	}
+	w.below = name + Separator
+	return each(b, key(tabName, account, w.below), func(_, id []byte) (bool, error) {
+		w.mailbox(MailboxChanged, binary.BigEndian.Uint64(id))
 		return true, nil
 	})
 }

@@ -78,6 +78,7 @@ func TestChangeMessagesDoesAllOrNothing(t *testing.T) {
 		{&storepb.ChangeMessages{Copies: []*storepb.CopyMessages{{Account: an, Mailbox: 1, Uids: packedUpTo(1), DestMailbox: 99}}}, store.ErrNotFound},
 		{&storepb.ChangeMessages{Copies: []*storepb.CopyMessages{{Account: an, Mailbox: 1, Uids: packedUpTo(2), DestMailbox: 2}}}, store.ErrNotFound},
 		{&storepb.ChangeMessages{Copies: []*storepb.CopyMessages{{Account: an + 1}}}, store.ErrInvalid},
+		{&storepb.ChangeMessages{Copies: slices.Repeat([]*storepb.CopyMessages{{Account: an, Mailbox: 1, Uids: packedUpTo(1), DestMailbox: 2}}, 101)}, store.ErrTooLarge},
 		{&storepb.ChangeMessages{Kept: []*storepb.Messages{{Mailbox: 1, Uids: packedUpTo(MaxNamed)}}}, store.ErrTooLarge},
 		{&storepb.ChangeMessages{IfUnchanged: &storepb.Unchanged{Account: an, Emails: new(uint64(0))}}, store.ErrConflict},
 	} {
@@ -127,5 +128,51 @@ func TestLinkToAThreadEndsWithItsLastEmail(t *testing.T) {
 		if there, err := has(b.db, key(tabThreadLink, uint64(20))); err != nil || there != (email == 1) {
 			t.Errorf("after %d emails the link is there: %v, %v", email, there, err)
 		}
+	}
+}
+
+func TestNewLevelsNoteTheMailboxesBelowOnce(t *testing.T) {
+	b := newBench(t, "")
+	an := b.account("an@example.test")
+	top := b.do(&storepb.Command{Op: &storepb.Command_CreateMailbox{CreateMailbox: &storepb.CreateMailbox{Account: an, Name: "x"}}}).Id
+	b.do(&storepb.Command{Op: &storepb.Command_RenameMailbox{RenameMailbox: &storepb.RenameMailbox{Account: an, Mailbox: top, Name: "a/b/c/d/e/x"}}})
+	events, err := b.eventsSince(0)
+	if events = slices.DeleteFunc(events, func(e Event) bool { return e.Kind != MailboxChanged }); err != nil || len(events) != 2 {
+		t.Errorf("%v, %v; want one for the name and one for the levels", events, err)
+	}
+}
+
+func TestNewClusterKeepsBackWhatItsSenderHadHeld(t *testing.T) {
+	for name, begin := range map[string]func(*bench) error{
+		"restored": func(b *bench) error { return b.BecomeNewCluster("new") },
+		"alone": func(b *bench) error {
+			return b.GoOnAlone(Survivor{ClusterID: "new", Server: servers[0], HoldRemote: "why"})
+		},
+	} {
+		b := newBench(t, "")
+		for _, holdMs := range []uint64{0, dayMs} {
+			c := add(b.beside("a", "b"))
+			c.Server = "a"
+			m := c.GetAddMessage()
+			m.QueueId, m.HoldMs, m.Queued = "q", holdMs, []*storepb.QueueEntry{{Queue: uint32(store.QueueIn), Address: "far@example.org"}}
+			b.do(c)
+		}
+		if err := begin(b); err != nil {
+			t.Fatal(err)
+		}
+		var held []bool
+		v := b.View()
+		err := v.QueueEntries(0, 0, func(e *storepb.QueueEntry) bool { held = append(held, e.Held); return true })
+		if v.Close(); err != nil || !slices.Equal(held, []bool{false, true}) {
+			t.Errorf("%s: held are %v, %v", name, held, err)
+		}
+	}
+}
+
+func TestUnknownConditionIsNoticed(t *testing.T) {
+	c, condition := add(nil, 1), &storepb.Unchanged{}
+	condition.ProtoReflect().SetUnknown([]byte{15 << 3, 1})
+	if c.GetAddMessage().IfUnchanged = condition; !hasUnknown(c) {
+		t.Error("it would be passed over")
 	}
 }

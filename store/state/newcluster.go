@@ -112,7 +112,10 @@ func (b *batch) takeQueues(server, hold string) error {
 		}
 		clear(q.messages) // none of them changes, and there may be very many
 		n++
-		if err := q.handOver(e, server, n); err != nil || hold == "" || store.Queue(e.Queue) != store.QueueRemote {
+		if err := q.handOver(e, server, n); err != nil || hold == "" {
+			return err == nil, err
+		}
+		if left, err := b.mayHaveLeft(e); err != nil || !left {
 			return err == nil, err
 		}
 		if e, err = q.entry(&storepb.QueueRef{Message: e.Message, Number: e.Number}); err != nil {
@@ -145,7 +148,10 @@ func (b *batch) holdRemote(why string) error {
 	}
 	err = each(b.m.db, key(tabQueueEntry), func(_, raw []byte) (bool, error) {
 		e := &storepb.QueueEntry{}
-		if err := unmarshal(raw, e); err != nil || store.Queue(e.Queue) != store.QueueRemote {
+		if err := unmarshal(raw, e); err != nil {
+			return false, err
+		}
+		if left, err := b.mayHaveLeft(e); err != nil || !left {
 			return err == nil, err
 		}
 		held := proto.CloneOf(e)
@@ -157,6 +163,17 @@ func (b *batch) holdRemote(why string) error {
 		return err
 	}
 	return b.saveCluster(cr)
+}
+
+// mayHaveLeft tells whether the former cluster may have ended an entry in a way that still counts: it is for another system, or its sender had it held.
+// Where the latter leads is not known yet, and he may have taken it back.
+func (b *batch) mayHaveLeft(e *storepb.QueueEntry) (bool, error) {
+	if !Unrouted(e) || e.Held {
+		return store.Queue(e.Queue) == store.QueueRemote, nil
+	}
+	m := &storepb.QueueMessage{}
+	err := must(b, key(tabQueued, e.Message), m)
+	return m.ReleaseUnixMs != 0, err
 }
 
 // keepBack holds an entry. If it failed, its sender is still to be told why.
