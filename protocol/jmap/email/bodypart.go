@@ -20,9 +20,9 @@ func (r *reader) bodyPart(p *part) map[string]any {
 	for _, want := range r.ofParts {
 		switch {
 		case want.header != nil:
-			p.object[want.name] = want.header.read(header())
+			p.object[want.name] = want.header.read(header(), &r.partFields)
 		case want.name == "headers":
-			p.object[want.name] = rawFields(header())
+			p.object[want.name] = rawFields(header(), &r.partFields)
 		default:
 			p.object[want.name] = r.partProperty(p, want.name)
 		}

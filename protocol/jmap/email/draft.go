@@ -42,12 +42,16 @@ const (
 	maxParts       = 500
 	maxDepth       = 20
 	maxHeaderBytes = 512 << 10 // of all headers together
+	maxJSONBytes   = 1 << 20   // of all but bodyValues: each level of parts holds a copy of those below it
 	maxComplaints  = 20
 )
 
 // ParseDraft reads the properties of an Email to be created, and passes over mailboxIds, keywords and receivedAt. Its error is an *InvalidError.
 func ParseDraft(properties map[string]json.RawMessage) (*Draft, error) {
 	p := &draftParser{}
+	if p.checkSize(properties); p.invalid != nil {
+		return nil, p.invalid
+	}
 	d := &Draft{header: header{}}
 	digest := sha256.New()
 	for _, name := range given(properties) {
@@ -97,6 +101,19 @@ func (p *draftParser) refuse(path, format string, args ...any) {
 	}
 	if list := p.invalid.Properties; len(list) < maxComplaints && !slices.Contains(list, path) {
 		p.invalid.Properties = append(list, path)
+	}
+}
+
+func (p *draftParser) checkSize(properties object) {
+	sizeBytes := 0
+	for _, name := range given(properties) {
+		if name == "bodyValues" {
+			continue
+		}
+		if sizeBytes += len(name) + len(properties[name]); sizeBytes > maxJSONBytes {
+			p.refuse(name, "besides bodyValues, an email can have %d bytes of JSON", maxJSONBytes)
+			return
+		}
 	}
 }
 

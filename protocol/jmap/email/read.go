@@ -40,12 +40,14 @@ type reader struct {
 	raw          io.ReaderAt
 	cached, full mime.Header
 	laidOut      *layout
+
+	ownFields, partFields allowance // apart, so that no part can hide who wrote the message
 }
 
 func (r *reader) property(p property) any {
 	switch p.name {
 	case "headers":
-		return rawFields(r.header())
+		return rawFields(r.header(), &r.ownFields)
 	case "preview":
 		return cleanText(r.Summary.Preview)
 	case "hasAttachment":
@@ -61,7 +63,7 @@ func (r *reader) property(p property) any {
 	case "bodyValues":
 		return r.bodyValues()
 	}
-	return p.header.read(r.headerWith(p.header.field))
+	return p.header.read(r.headerWith(p.header.field), &r.ownFields)
 }
 
 // headerWith is a header that has all fields of a name: the summary's, if it can be.

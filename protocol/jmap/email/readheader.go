@@ -30,11 +30,33 @@ type rawField struct {
 	Value string `json:"value"`
 }
 
+// allowance counts the header fields that are given out of one message. Each of thousands of parts can have a long header, and each field can be asked
+// for in a hundred spellings.
+type allowance struct{ spentBytes int }
+
+const (
+	allowanceBytes = 2 << 20
+	bytesPerField  = 32 // what even an empty one takes
+)
+
+// admits tells whether a field still fits. One that does not is left out, as those behind mime.MaxSearchedHeaderBytes are.
+func (a *allowance) admits(f mime.Field) bool {
+	spent := a.spentBytes + bytesPerField + len(f.Raw)
+	if spent > allowanceBytes {
+		return false
+	}
+	a.spentBytes = spent
+	return true
+}
+
 // read is the property's value in a header.
-func (p headerProperty) read(h mime.Header) any {
+func (p headerProperty) read(h mime.Header, a *allowance) any {
 	if !p.all {
 		for i := len(h) - 1; i >= 0; i-- {
 			if strings.EqualFold(h[i].Name, p.field) {
+				if !a.admits(h[i]) {
+					break
+				}
 				return p.form.read(h[i])
 			}
 		}
@@ -42,7 +64,7 @@ func (p headerProperty) read(h mime.Header) any {
 	}
 	values := []any{}
 	for _, f := range h {
-		if strings.EqualFold(f.Name, p.field) {
+		if strings.EqualFold(f.Name, p.field) && a.admits(f) {
 			values = append(values, p.form.read(f))
 		}
 	}
@@ -67,10 +89,10 @@ func (as form) read(f mime.Field) any {
 	return rawValue(f)
 }
 
-func rawFields(h mime.Header) []rawField {
-	list := make([]rawField, 0, len(h))
+func rawFields(h mime.Header, a *allowance) []rawField {
+	list := []rawField{}
 	for _, f := range h {
-		if f.Name != "" {
+		if f.Name != "" && a.admits(f) {
 			list = append(list, rawField{f.Name, rawValue(f)})
 		}
 	}

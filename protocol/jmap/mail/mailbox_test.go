@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -105,4 +106,16 @@ func TestMailboxesThatOnlyIMAPCanMake(t *testing.T) {
 			t.Errorf("updated: %v", updated)
 		}
 	}
+}
+
+func TestCopiesBetweenManyMailboxesTakeSeveralCommands(t *testing.T) {
+	u := newUser(t)
+	create, into := map[string]any{}, map[string]bool{}
+	for m := range store.MailboxID(100) {
+		create[m.String()], into["#"+m.String()] = map[string]string{"name": m.String()}, true
+	}
+	u.put(1, "Subject: one||")
+	u.put(2, "Subject: two||")
+	u.Calls(`[["Mailbox/set", {"create": $1}, "a"], ["Email/set", {"update": {"E1": {"mailboxIds": $2}, "E2": {"mailboxIds": $2}}}, "b"]]`, create, into).
+		Is("1/1/updated", `{"E1": null, "E2": null}`)
 }

@@ -52,6 +52,9 @@ func (s *setter) finishMailboxes() {
 // tryMailboxes tries all that is not done yet.
 func (s *setter) tryMailboxes(ctx context.Context, args *mailboxSetArgs) error {
 	r := &s.result
+	if err := ctx.Err(); err != nil { // what is refused proposes nothing, and would not notice
+		return s.refuse(nil, "", err)
+	}
 	open := without(sortedKeys(args.Create), sortedKeys(r.Created))
 	for _, id := range open {
 		s.call.Created(id, "") // an earlier call may have used it for something else

@@ -24,7 +24,7 @@ type Config struct {
 
 // The limits that the session announces (RFC 8621 §1.3.1).
 const (
-	maxMailboxesPerEmail = 100
+	maxMailboxesPerEmail = state.MaxCopyParts // so that one command can put it into all
 	maxMailboxNameBytes  = 490
 )
 

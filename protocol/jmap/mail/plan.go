@@ -44,9 +44,10 @@ func (a *account) planKeywords(e mailindex.Email, want filing) (p plan, _ error)
 	if slices.Equal(had, want.keywords) && slices.Equal(e.Mailboxes(), want.mailboxes) {
 		return nil, nil
 	}
+	leaves := len(without(e.Mailboxes(), want.mailboxes)) > 0
 	for i, c := range e {
 		// Where a copy goes, the others must say what all said together. Else they keep what the patch is not about.
-		if len(without(e.Mailboxes(), want.mailboxes)) > 0 {
+		if leaves {
 			had = a.Keywords(e[i : i+1])
 		}
 		for v, keywords := range [][]string{removeKeywords: without(had, want.keywords), addKeywords: without(want.keywords, had)} {

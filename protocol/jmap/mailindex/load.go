@@ -3,6 +3,7 @@ package mailindex
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"math"
 	"slices"
 
@@ -23,7 +24,7 @@ func current(v *state.View, reader, owner store.AccountID, old *Index) (*Index, 
 	}
 	l := &loader{v: v, x: &Index{Scope: scope, Journal: j}}
 	switch {
-	case old == nil || old.era != scope.era || !old.worthFollowing(j):
+	case old == nil || old.era != scope.era || !maps.Equal(old.rights, scope.rights) || !old.worthFollowing(j): // an era is too short to guard rights
 		old, err = &Index{}, l.readAll()
 	case old.Journal.Last == j.Last:
 		return old, nil
