@@ -30,7 +30,40 @@ type admission func(*login, *storepb.Credential) (Identity, error)
 
 func (d *Directory) authenticate(ctx context.Context, from Origin, user, password string, admit admission) (Identity, error) {
 	name := canonicalUser(user)
+	find := func(l *login) *storepb.Credential { return d.secrets.appPassword(ctx, l, password) }
+	if id, done, err := d.pastThrottle(ctx, from, name, find, admit); done {
+		return id, err
+	}
 	return d.attempt(from, name, password, func() (Identity, error) { return d.check(ctx, name, password, admit) })
+}
+
+// pastThrottle lets an account's programs in while something beside them fails. find looks at app passwords alone, which cannot be guessed and cost no
+// slow hash. A login that is not done here goes through the throttle.
+func (d *Directory) pastThrottle(ctx context.Context, from Origin, name string, find func(*login) *storepb.Credential, admit admission) (_ Identity, done bool, _ error) {
+	if !d.secrets.throttle.KnownAndFailing(from.Remote, name) {
+		return Identity{}, false, nil
+	}
+	l, err := d.lookUp(ctx, name)
+	if err != nil {
+		d.cfg.Metrics.Logins.WithLabelValues("unavailable").Inc()
+		return Identity{}, true, fmt.Errorf("log in: %w", unavailable(err))
+	}
+	if l == nil {
+		return Identity{}, false, nil
+	}
+	if used := find(l); used != nil {
+		if id, err := admit(l, used); err == nil {
+			d.acceptProgram(from, name)
+			return id, true, nil
+		}
+	}
+	return Identity{}, false, nil
+}
+
+// acceptProgram leaves the failures as they are, or the holder of an app password could guess the account's own without end.
+func (d *Directory) acceptProgram(from Origin, name string) {
+	d.secrets.throttle.LoggedIn(from.Remote, name)
+	d.cfg.Metrics.Logins.WithLabelValues("accepted").Inc()
 }
 
 // attempt checks a login, unless tries are too frequent, and counts how it went. The password is "" where only the client knows it.
@@ -47,6 +80,9 @@ func (d *Directory) attemptAs(counted string, from Origin, name, password string
 	}
 	id, err := check()
 	switch {
+	case err == nil && id.AppPassword != "":
+		attempt.Cancelled()
+		d.acceptProgram(from, counted)
 	case err == nil:
 		attempt.Succeeded()
 		d.cfg.Metrics.Logins.WithLabelValues("accepted").Inc()

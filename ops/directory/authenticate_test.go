@@ -135,6 +135,44 @@ func TestAppPasswords(t *testing.T) {
 	}
 }
 
+func TestAppPasswordsForgiveNoGuessAndWaitForNone(t *testing.T) {
+	const alice = "alice@example.test"
+	d, _ := testDirectory(t, nil)
+	var programs []string
+	for range 4 {
+		p, err := d.AddAppPassword(t.Context(), alice, "a program")
+		must(t, err)
+		programs = append(programs, p.Password)
+	}
+	logIn := func(password string) error {
+		_, err := d.Authenticate(t.Context(), phone, alice, password)
+		return err
+	}
+	guess := func(times int) (answered int) {
+		for i := range times {
+			if errors.Is(logIn(fmt.Sprint("guess ", i)), store.ErrDenied) {
+				answered++
+			}
+			for _, password := range programs {
+				must(t, logIn(password))
+			}
+		}
+		return answered
+	}
+	for _, times := range []int{15, 30} {
+		must(t, logIn("alice's secret")) // after a few guesses too many the owner still passes
+		if answered := guess(times); answered != 10 {
+			t.Fatalf("%d of %d guesses were answered", answered, times)
+		}
+	}
+	_, err := scramLogin(t, d, alice, programs[0])
+	must(t, err)
+	_, scram := scramLogin(t, d, alice, "alice's secret")
+	if plain := logIn("alice's secret"); !errors.Is(plain, store.ErrTooMany) || !errors.Is(scram, store.ErrTooMany) {
+		t.Errorf("a right guess is told from a wrong one: %v, %v", plain, scram)
+	}
+}
+
 func TestLoginWithoutQuorumIsUnavailable(t *testing.T) {
 	d, n := testDirectory(t, nil)
 	for _, err := range []error{fmt.Errorf("x: %w", store.ErrUnavailable), context.DeadlineExceeded} {

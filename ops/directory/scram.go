@@ -83,6 +83,10 @@ func (l *login) keys() []scramKeys {
 // failures count as those of a password do.
 func (d *Directory) FinishSCRAM(ctx context.Context, from Origin, user string, proves func(sasl.SCRAM) bool) (Identity, error) {
 	name := canonicalUser(user)
+	find := func(l *login) *storepb.Credential { return l.provenAppPassword(proves) }
+	if id, done, err := d.pastThrottle(ctx, from, name, find, (*login).admitProgram); done {
+		return id, err
+	}
 	return d.attempt(from, name, "", func() (Identity, error) {
 		l, err := d.lookUp(ctx, name)
 		switch {
@@ -105,6 +109,16 @@ func (d *Directory) FinishSCRAM(ctx context.Context, from Origin, user string, p
 		}
 		return Identity{}, wrongPassword
 	})
+}
+
+// provenAppPassword is the app password that the client knows; nil: none.
+func (l *login) provenAppPassword(proves func(sasl.SCRAM) bool) *storepb.Credential {
+	for _, k := range l.keys() {
+		if k.of.GetKind() == kindApp && proves(k.SCRAM) {
+			return k.of
+		}
+	}
+	return nil
 }
 
 // scramFor makes the keys of a further password of an account, with the salt of those that it keeps; nil: there are none.

@@ -147,6 +147,16 @@ func (s *secrets) verify(ctx context.Context, l *login, password string) (*store
 	return own, nil
 }
 
+// appPassword is verify for app passwords alone.
+func (s *secrets) appPassword(ctx context.Context, l *login, password string) *storepb.Credential {
+	for _, c := range l.credentials {
+		if c.GetKind() == kindApp && s.matches(ctx, c, password) {
+			return c
+		}
+	}
+	return nil
+}
+
 // matches tries an app password. One that cannot be read is nobody's, and does not keep the others from being tried.
 func (s *secrets) matches(ctx context.Context, c *storepb.Credential, password string) bool {
 	ok, err := s.hasher.Verify(ctx, c.GetArgon2(), password)

@@ -2,6 +2,7 @@ package sasl
 
 import (
 	"fmt"
+	"net/netip"
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/sharedcount"
@@ -93,6 +94,23 @@ func (k *knownLogins) evict() {
 	}
 	delete(k.seen, victim)
 	delete(k.dirty, victim)
+}
+
+// LoggedIn notes a login that forgives no failure, because it does not show that the client knows the password which may have been guessed at.
+func (t *Throttle) LoggedIn(remote netip.Addr, account string) {
+	pair := keyOf('p', prefixOf(remote), account)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.known.succeeded(pair, 0, t.now())
+}
+
+// KnownAndFailing tells whether an account has both logged in and failed to from an address lately.
+func (t *Throttle) KnownAndFailing(remote netip.Addr, account string) bool {
+	pair := keyOf('p', prefixOf(remote), account)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	now := t.now()
+	return t.known.has(pair, now) && t.entries[pair].failedLately(now)
 }
 
 // ExportKnown returns who logged in here, as a batch of at most maxBytes for the other nodes, or nil when there is nothing to tell. It is called as
