@@ -2,11 +2,13 @@ package directory
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/protocol/web/selfservice"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -67,6 +69,42 @@ func TestSessionEndsWithItsStreams(t *testing.T) {
 			v.gets(401)
 			awaitEnd()
 		})
+	}
+}
+
+func TestRequestThatWasHeldBackEndsWithItsLogin(t *testing.T) {
+	v := newWebSite(t).loggedIn()
+	body, send := io.Pipe()
+	r, err := http.NewRequestWithContext(t.Context(), "POST", v.nodes[0].url+"/jmap/api", body)
+	must(t, err)
+	r.Header = v.header.Clone()
+	r.AddCookie(v.cookie)
+	answered := make(chan bool)
+	go func() {
+		res, err := v.client.Do(r)
+		if err == nil {
+			res.Body.Close()
+		}
+		answered <- err == nil
+	}()
+	_, err = io.WriteString(send, strings.Repeat(" ", 3<<20)) // more than HTTP/2 takes before the handler reads
+	must(t, err)
+	v.post("/auth/logout", `{}`)
+	io.WriteString(send, `{"using": [], "methodCalls": []}`)
+	send.Close()
+	if <-answered {
+		t.Error("it was answered")
+	}
+}
+
+func TestDownloadEndsWithItsLogin(t *testing.T) {
+	v := newWebSite(t).loggedIn()
+	account := jmapd.AccountID(v.mai)
+	blob := v.post("/jmap/upload/"+account, "$1", strings.Repeat("a", 6<<20)).Text("blobId") // more than HTTP/2 sends before the client reads
+	res := v.open("GET", "/jmap/download/"+account+"/"+blob+"/a", nil)
+	v.post("/auth/logout", `{}`)
+	if n, err := io.Copy(io.Discard, res.Body); err == nil {
+		t.Errorf("%s with all %d bytes", res.Status, n)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 func (s *Server) serveJMAP(w http.ResponseWriter, r *http.Request) error {
 	who, err := s.authenticate(r)
 	if err == nil {
+		w, r = s.whileLoggedIn(w, r, who)
 		s.handToJMAP(w, r, who)
 	}
 	return err
@@ -35,6 +36,7 @@ func (s *Server) authenticate(r *http.Request) (who access.Login, err error) {
 	}
 	if err == nil {
 		s.claimPlace(r, who.Account)
+		leaveStrangers(r)
 	}
 	return who, err
 }

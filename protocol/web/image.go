@@ -14,6 +14,7 @@ func (s *Server) serveImage(w http.ResponseWriter, r *http.Request) error {
 	if err := readJSON(r, &req); err != nil {
 		return err
 	}
+	leaveStrangers(r)
 	return s.cfg.Images.Fetch(r.Context(), who.Account, req.URL, func(mediaType string, image []byte) {
 		w.Header().Set("Content-Type", mediaType)
 		w.Header().Set("Content-Security-Policy", "default-src 'none'; sandbox")

@@ -5,7 +5,7 @@ import "github.com/prometheus/client_golang/prometheus"
 // Metrics are the figures of a Server. The parts are page, auth, jmap, stream and image.
 type Metrics struct {
 	Connections prometheus.Gauge         // open now
-	Refused     *prometheus.CounterVec   // connections, by reason: connections, address
+	Refused     *prometheus.CounterVec   // connections and requests without a login, by reason: connections, address
 	Requests    *prometheus.CounterVec   // by part and status
 	Seconds     *prometheus.HistogramVec // by part, without streams
 	Panics      prometheus.Counter
@@ -16,7 +16,7 @@ func NewMetrics() *Metrics {
 	const prefix = "quorumail_https_"
 	return &Metrics{
 		Connections: prometheus.NewGauge(prometheus.GaugeOpts{Name: prefix + "connections", Help: "Open connections."}),
-		Refused:     prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "refused_total", Help: "Connections that were not served."}, []string{"reason"}),
+		Refused:     prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "refused_total", Help: "Connections, and requests without a login, that were not served."}, []string{"reason"}),
 		Requests:    prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "requests_total", Help: "Answered requests."}, []string{"part", "status"}),
 		Seconds:     prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: prefix + "request_seconds", Help: "How long answers took."}, []string{"part"}),
 		Panics:      prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "panics_total", Help: "Requests that ended in a panic."}),

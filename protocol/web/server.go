@@ -73,7 +73,7 @@ func (s *Server) routes() http.Handler {
 	mux.Handle("/jmap/", s.api("jmap", s.serveJMAP))
 	mux.Handle("/jmap/events", s.api("stream", s.serveStream))
 	mux.Handle("/jmap/ws", s.api("stream", s.serveStream))
-	return withDeadlines(mux)
+	return s.limitStrangers(withDeadlines(mux))
 }
 
 // Serve speaks TLS on the connections of l until ctx ends. Then streams end at once, and other requests get a few seconds.

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -112,6 +113,39 @@ func TestConnectionsAreLimited(t *testing.T) {
 			<-time.After(2 * headerTime) // they say nothing, and lose their places
 		}
 	})
+}
+
+func TestRequestsWithoutLoginAreLimited(t *testing.T) {
+	var served atomic.Int32
+	whileServing(t, func(http.ResponseWriter, *http.Request) { served.Add(1); <-time.After(time.Second) }, func(t *testing.T, l pipes, _ func()) {
+		first, second := l.dialHTTP2(t, 1), l.dialHTTP2(t, 2)
+		defer first.Close()
+		defer second.Close()
+		flood := func(c *http.ClientConn) int32 {
+			for range 20 {
+				r, _ := http.NewRequest("GET", "https://mail.example.test/", nil)
+				go c.RoundTrip(r)
+				synctest.Wait()
+			}
+			return served.Swap(0)
+		}
+		for range 2 {
+			if a, b := flood(first), flood(second); a != 4 || b != 2 {
+				t.Errorf("%d requests of one address and %d of the next were served at once", a, b)
+			}
+			<-time.After(2 * time.Second)
+		}
+	})
+}
+
+func (p pipes) dialHTTP2(t *testing.T, host byte) *http.ClientConn {
+	transport := &http.Transport{ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
+		DialContext: func(context.Context, string, string) (net.Conn, error) { return p.dial(host).NetConn(), nil }}
+	c, err := transport.NewClientConn(t.Context(), "https", "mail.example.test:443")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
 }
 
 func TestSlowClientsAreDropped(t *testing.T) {
