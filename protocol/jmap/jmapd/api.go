@@ -33,6 +33,9 @@ func (s *Server) serveAPI(w http.ResponseWriter, r *http.Request, u User) error 
 	if err != nil {
 		return err
 	}
+	if err := checkValues(raw); err != nil {
+		return err
+	}
 	res, err := s.process(r.Context(), u, raw)
 	if err != nil {
 		return err
@@ -91,6 +94,9 @@ func (x *exchange) call(ctx context.Context, call jmap.Invocation) (json.RawMess
 	args, err := jmap.ResolveReferences(call.Args, x.answers)
 	if err != nil {
 		return nil, err
+	}
+	if countValues(args) > maxCallValues {
+		return nil, jmap.Fail("requestTooLarge", "the arguments of a call can have %d values: make several calls", maxCallValues)
 	}
 	return x.run(ctx, call.Name, args)
 }

@@ -137,6 +137,14 @@ func TestEchoesCannotDoubleWithoutEnd(t *testing.T) {
 	c.Calls(calls+"]", strings.Repeat("a", jmap.MaxRequestBytes/4)).Is("1/0", `"Core/echo"`).Is("2/1/type", `"requestTooLarge"`)
 }
 
+func TestValuesAreBounded(t *testing.T) {
+	_, c := serve(t)
+	const first = `{"resultOf": "0", "name": "Core/echo", "path": "/a"}`
+	c.Calls(`[["Core/echo", {"a": $1, "text": $2}, "0"], ["Core/echo", {"#a": `+first+`, "#b": `+first+`}, "1"]]`, make([]int, 60_000), `"`+strings.Repeat(",", 60_000)).
+		Is("0/0", `"Core/echo"`).Is("1/1/type", `"requestTooLarge"`)
+	post(t, c, "application/json", `{"methodCalls": [], "using": [`+strings.Repeat(`"",`, 500_000)+`""]}`).Is("limit", `"maxValuesInRequest"`)
+}
+
 func TestNodeWithoutMajorityShowsNothing(t *testing.T) {
 	rig, c := serve(t)
 	rig.CutOff()

@@ -3,8 +3,11 @@ package jmapd
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
+	"runtime/debug"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
@@ -18,6 +21,8 @@ const (
 	newsPause = 50 * time.Millisecond
 	// healthPause is how soon the clients of a node that is cut off stop waiting for news that cannot come, and go to another.
 	healthPause = 2 * time.Second
+	// maxTypesBytes bounds the names that a stream keeps for as long as it lasts.
+	maxTypesBytes = 8 << 10
 )
 
 // News follows the states of a user's accounts (RFC 8620 §7). It is for one goroutine.
@@ -34,6 +39,9 @@ type News struct {
 // Follow begins to watch some types; nil: all. since is the PushState that the client had last, from any node: if it is out of date, the first news
 // come at once and have all states. "": from now on. Close must be called.
 func (s *Server) Follow(ctx context.Context, u User, types []string, since string) (*News, error) {
+	if len(strings.Join(types, ",")) > maxTypesBytes {
+		return nil, fmt.Errorf("the names of the types have more than %d bytes: %w", maxTypesBytes, store.ErrInvalid)
+	}
 	n := &News{server: s, user: u, types: types, watch: s.cfg.Store.Watch(u.Account, store.AnyMailbox)}
 	if _, err := n.look(ctx); err != nil {
 		n.Close()
@@ -89,7 +97,13 @@ func (n *News) wait(ctx context.Context, quiet <-chan time.Time) (woken bool, er
 }
 
 // look finds what differs from what was told, and takes it as told.
-func (n *News) look(ctx context.Context) (*jmap.StateChange, error) {
+func (n *News) look(ctx context.Context) (_ *jmap.StateChange, err error) {
+	defer func() { // push runs outside any request, and at one leader after the other
+		if p := recover(); p != nil {
+			err = errors.New("the states of the account cannot be read")
+			n.server.cfg.Logger.Error("a look for news ended in a panic", "account", n.user.Address, "err", p, "stack", string(debug.Stack()))
+		}
+	}()
 	c := n.server.newCall(n.user)
 	defer c.closeViews()
 	accounts, err := c.accounts(ctx)

@@ -2,6 +2,7 @@ package jmapd_test
 
 import (
 	"bufio"
+	"context"
 	"net/http"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/jmap/jmaptest"
 )
 
@@ -122,5 +124,20 @@ func TestPageOfAnotherOriginGetsNoWebSocket(t *testing.T) {
 	c.Header.Set("Origin", "https://other.example")
 	if conn, err := dial(t, c); err == nil {
 		t.Error("it got one", conn.CloseNow())
+	}
+}
+
+func TestTypesOfAStreamAreBounded(t *testing.T) {
+	rig, _ := serve(t)
+	if news, err := rig.Server.Follow(t.Context(), jmapd.User{Account: rig.Account(user)}, make([]string, 10_000), ""); err == nil {
+		news.Close()
+		t.Error("it keeps 10,000 names")
+	}
+}
+
+func TestPanicOverNewsIsAnError(t *testing.T) {
+	rig := jmaptest.New(t).Serve(jmapd.Module{Capability: jmap.Mail, States: func(context.Context, *jmapd.Call) (map[string]string, error) { panic("damage") }})
+	if _, err := rig.Server.Follow(t.Context(), jmapd.User{Account: rig.Account(user)}, nil, ""); err == nil {
+		t.Error("it went unnoticed")
 	}
 }

@@ -98,6 +98,9 @@ func (k *socket) handle(ctx context.Context, m *socketMessage, raw []byte) (*jma
 	if !json.Valid(raw) {
 		return nil, jmap.NewProblem(http.StatusBadRequest, "notJSON", "the message is not JSON")
 	}
+	if err := checkValues(raw); err != nil {
+		return nil, err
+	}
 	if json.Unmarshal(raw, m) != nil {
 		m.Type = ""
 	}

@@ -186,3 +186,17 @@ func TestOldestDestroyedRecordsAreForgotten(t *testing.T) {
 	c.Fails("tooManyChanges", "Note/queryChanges", `{"sinceQueryState": $1, "maxChanges": 5}`, states[2])
 	c.Fails("invalidArguments", "Note/changes", `{"sinceState": $1, "maxChanges": 0}`, states[2])
 }
+
+func TestTinyObjectsFillATableSooner(t *testing.T) {
+	rig := jmaptest.New(t)
+	account := rig.Account("an@example.test")
+	v := rig.Store.View()
+	defer v.Close()
+	tx, err := (&records.Table{Kind: "dense", Max: 20, MaxBytes: 200_000}).Begin(v, account)
+	for err == nil {
+		err = tx.Put(records.NewID(), json.RawMessage(`{"a":[`+strings.Repeat("{},", 50_000)+`0]}`))
+	}
+	if tx.Len() != 10 {
+		t.Errorf("%d records of 50,000 objects, then: %v", tx.Len(), err)
+	}
+}

@@ -1,6 +1,7 @@
 package records
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
@@ -83,7 +84,7 @@ func (tx *Tx) Put(id string, record any) error {
 		return err
 	}
 	value := append(binary.AppendUvarint(nil, created(stored)), raw...)
-	more := int64(len(value) - len(old))
+	more := weight(value) - weight(old)
 	switch limit := min(tx.table.MaxBytes, state.MaxMemoBytes-binary.MaxVarintLen64); {
 	case len(raw) > limit:
 		return jmap.Refuse("tooLarge", "such a record can have %d bytes", limit)
@@ -96,11 +97,17 @@ func (tx *Tx) Put(id string, record any) error {
 	return nil
 }
 
+// weight is what a record takes of maxTableBytes. An object of five bytes takes hundreds in memory, so none counts for less than a usual one.
+func weight(value []byte) int64 {
+	const objectBytes = 32
+	return int64(max(len(value), objectBytes*bytes.Count(value, []byte("{"))))
+}
+
 // Delete destroys a record, if there is one.
 func (tx *Tx) Delete(id string) error {
 	old, _, err := tx.value(id)
 	if old != nil && err == nil {
-		tx.changed[id], tx.records, tx.bytes = nil, tx.records-1, tx.bytes-int64(len(old))
+		tx.changed[id], tx.records, tx.bytes = nil, tx.records-1, tx.bytes-weight(old)
 	}
 	return err
 }
