@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -59,21 +60,24 @@ func (c *devCluster) newLone(name string) *lone {
 	return l
 }
 
+// Ports are given out in turn, and above those that "dev" takes: one that is free now may be meant for a node that has not started yet.
+var (
+	firstMappedPort = mathrand.Int32N(2700)
+	mappedPorts     atomic.Int32
+)
+
 // portMap gives each address a free port, the same each time.
 func portMap(t testing.TB) func(string) string {
-	known, taken := map[string]string{}, map[string]bool{}
+	known := map[string]string{}
 	return func(old string) string {
 		for known[old] == "" {
 			// Below what the kernel gives to outgoing connections: none of those shall sit on it while the node is down.
-			address := fmt.Sprintf("127.0.0.1:%d", 20000+mathrand.IntN(10000))
-			if taken[address] {
-				continue
-			}
+			address := fmt.Sprintf("127.0.0.1:%d", 30000+(firstMappedPort+mappedPorts.Add(1))%2700)
 			l, err := net.Listen("tcp", address)
 			if err != nil {
 				continue
 			}
-			known[old], taken[address] = address, true
+			known[old] = address
 			if err := l.Close(); err != nil {
 				t.Fatal(err)
 			}

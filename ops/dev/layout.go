@@ -155,10 +155,17 @@ func (l *layout) givePorts() error {
 }
 
 // freePort finds a port that is free now, below the range that the kernel gives to outgoing connections, so that none of those can
-// sit on it while a node is down.
+// sit on it while a node is down. The ports of a cluster lie side by side: scattered, two clusters that are laid out at once would often share one.
 func freePort(taken map[int]bool) (int, error) {
-	for range 1000 {
-		port := 20000 + rand.IntN(10000)
+	last := 0
+	for port := range taken {
+		last = max(last, port)
+	}
+	if last == 0 {
+		last = rand.IntN(10000)
+	}
+	for i := range 10000 {
+		port := 20000 + (last+i)%10000
 		if taken[port] || checkPort(port) != nil {
 			continue
 		}
