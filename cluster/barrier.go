@@ -293,7 +293,7 @@ func (w *waiter) wait(ctx context.Context, stop <-chan struct{}, index uint64) e
 		case <-stop:
 			return fmt.Errorf("%w: %w", ErrUnavailable, errStopping)
 		case <-ctx.Done():
-			return fmt.Errorf("%w: this node is behind: %w", ErrUnavailable, ctx.Err())
+			return fmt.Errorf("%w: %w", ErrBehind, ctx.Err())
 		}
 	}
 }

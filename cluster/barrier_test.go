@@ -24,7 +24,7 @@ func TestBarrierAtADeposedLeaderSeesTheNewLeadersWrites(t *testing.T) {
 	if err := others[0].Propose(inTime(t), []byte("later")); err != nil {
 		t.Fatal(err)
 	}
-	if err := old.ReadBarrier(brief(t)); !errors.Is(err, ErrUnavailable) {
+	if err := old.ReadBarrier(brief(t)); !errors.Is(err, ErrUnavailable) || errors.Is(err, ErrBehind) {
 		t.Errorf("a barrier at the one that is cut off: %v", err)
 	}
 	l.heal()
@@ -170,6 +170,17 @@ func TestBarrierIsAskedAgainWhenTheLeaderChanges(t *testing.T) {
 	if err := <-done; err != nil {
 		t.Error(err)
 	}
+}
+
+func TestBarrierTellsThatOnlyThisNodeIsBehind(t *testing.T) {
+	l := newSteadyLab(t, 3)
+	l.leader().Handle("barrier", func(context.Context, ServerID, []byte) ([]byte, error) {
+		return binary.BigEndian.AppendUint64(nil, 1<<40), nil
+	})
+	l.until("a follower says so", func() bool { // on a busy machine the leader's answer may come too late for one try
+		err := l.followers()[0].ReadBarrier(brief(t))
+		return errors.Is(err, ErrBehind) && errors.Is(err, ErrUnavailable)
+	})
 }
 
 // After a restart the log may end in entries that no Machine sees, such as those with which leaders begin: nobody may wait for them.

@@ -15,13 +15,16 @@ var (
 	// ErrUnknownOutcome: it may have been appended.
 	ErrUnknownOutcome = errors.New("the outcome is not known")
 	// ErrBusy: too much is under way; nothing was appended.
-	ErrBusy = busyError{}
+	ErrBusy error = unavailableError("too many proposals are under way")
+	// ErrBehind: the leader has answered a read barrier, and this node has not applied as much yet.
+	ErrBehind error = unavailableError("this node is behind")
 )
 
-type busyError struct{}
+// unavailableError is ErrUnavailable for another reason than a missing leader.
+type unavailableError string
 
-func (busyError) Error() string        { return "too many proposals are under way" }
-func (busyError) Is(target error) bool { return target == ErrUnavailable }
+func (e unavailableError) Error() string      { return string(e) }
+func (unavailableError) Is(target error) bool { return target == ErrUnavailable }
 
 // Server is a member.
 type Server struct {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -18,6 +19,7 @@ func TestDrainIsRefusedWithItsReason(t *testing.T) {
 		"takes three voting nodes":    func(s *site) { s.servers[2].Voter = false },
 		"knows no drain":              func(s *site) { s.older = n1 },
 		"no majority":                 func(s *site) { s.state.BarrierError = store.ErrUnavailable },
+		"still catching up":           func(s *site) { s.state.BarrierError = cluster.ErrBehind },
 		"only n2, n3":                 func(s *site) { s.servers = s.servers[1:] },
 	} {
 		s := newSite(t)

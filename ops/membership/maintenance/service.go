@@ -2,6 +2,7 @@ package maintenance
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"time"
@@ -106,7 +107,10 @@ const majorityTime = 10 * time.Second
 func (s *Service) catchUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, majorityTime)
 	defer cancel()
-	if err := s.cfg.Store.ReadBarrier(ctx); err != nil {
+	switch err := s.cfg.Store.ReadBarrier(ctx); {
+	case errors.Is(err, cluster.ErrBehind):
+		return fmt.Errorf("this node is still catching up with the others, so nothing was changed: %w", store.ErrUnavailable)
+	case err != nil:
 		return fmt.Errorf("this node reaches no majority, so nothing was changed: %w", store.ErrUnavailable)
 	}
 	return nil
