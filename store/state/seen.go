@@ -307,6 +307,9 @@ func flagsOf(r store.Rights) uint32 {
 	return uint32(flags)
 }
 
+// fewSeenRows are deleted one by one, for each deleted range slows down the reads that follow. More go as a range: there is no bound to them.
+const fewSeenRows = 16
+
 // dropSeen takes along what others have read of a mailbox that ends.
 func (b *batch) dropSeen(account, mailbox uint64) error {
 	prefix := key(tabReader, account, mailbox)
@@ -314,22 +317,24 @@ func (b *batch) dropSeen(account, mailbox uint64) error {
 	if err != nil {
 		return err
 	}
-	for _, k := range readers {
-		if err := b.dropSeenBy(binary.BigEndian.Uint64(k[len(prefix):]), account, mailbox); err != nil {
+	var ranges [][]byte
+	for _, reader := range readers {
+		his := key(tabSeen, binary.BigEndian.Uint64(reader[len(prefix):]), account, mailbox)
+		rows, err := keysOf(b, his, after(his), fewSeenRows+1)
+		if err != nil {
 			return err
 		}
+		if len(rows) > fewSeenRows {
+			ranges, rows = append(ranges, his), nil
+		}
+		for _, k := range append(rows, reader) {
+			if err := b.Delete(k); err != nil {
+				return err
+			}
+		}
 	}
-	return nil
-}
-
-func (b *batch) dropSeenBy(reader, account, mailbox uint64) error {
-	prefix := key(tabSeen, reader, account, mailbox)
-	rows, err := keysOf(b, prefix, after(prefix), 1<<32/seenRow)
-	if err != nil {
-		return err
-	}
-	for _, k := range append(rows, key(tabReader, account, mailbox, reader)) {
-		if err := b.Delete(k); err != nil {
+	for _, his := range ranges {
+		if err := b.DeleteRange(his, after(his)); err != nil {
 			return err
 		}
 	}
@@ -338,15 +343,21 @@ func (b *batch) dropSeenBy(reader, account, mailbox uint64) error {
 
 // dropReader takes along what an account that ends has read of others' mailboxes.
 func (b *batch) dropReader(reader uint64) error {
-	for prefix := key(tabSeen, reader); ; {
-		k, err := keysOf(b, prefix, after(prefix), 1)
-		if err != nil || len(k) == 0 {
+	prefix := key(tabSeen, reader)
+	for from := prefix; ; {
+		k, err := keysOf(b, from, after(prefix), 1)
+		if err != nil {
 			return err
+		}
+		if len(k) == 0 {
+			return b.DeleteRange(prefix, after(prefix))
 		}
 		of := k[0][len(prefix):]
-		if err := b.dropSeenBy(reader, binary.BigEndian.Uint64(of), binary.BigEndian.Uint64(of[8:])); err != nil {
+		account, mailbox := binary.BigEndian.Uint64(of), binary.BigEndian.Uint64(of[8:])
+		if err := b.Delete(key(tabReader, account, mailbox, reader)); err != nil {
 			return err
 		}
+		from = after(key(tabSeen, reader, account, mailbox))
 	}
 }
 

@@ -228,6 +228,46 @@ func TestEachReaderHasSeenOfHisOwn(t *testing.T) {
 	b.do(&storepb.Command{Op: &storepb.Command_RemoveAccount{RemoveAccount: &storepb.RemoveAccount{Account: binh}}}) // Check says whether all went along
 }
 
+// The rows of what was read in a mailbox with a long past have no bound, so a command must not write something for each.
+func TestWhatWasSeenGoesInFewBytes(t *testing.T) {
+	const commit, rows = 10 << 10, 5000
+	for _, ends := range []string{"mailbox", "reader"} {
+		b := newBenchOf(t, Config{commitBytes: commit})
+		an, binh, chi := b.account("an@example.test"), b.account("binh@example.test"), b.account("chi@example.test")
+		inbox, box := b.crowd(an, 1).Id, b.do(create(an, "Old")).Id
+		b.do(copyOf(an, inbox, box, 1, false))
+		for _, mb := range []uint64{inbox, box} {
+			b.do(flagAs(an, mb, binh, "lrs", t, FlagsAdd, store.FlagSeen))
+			b.do(flagAs(an, mb, chi, "lrs", t, FlagsAdd, store.FlagSeen))
+		}
+		past := b.db.NewBatch()
+		for row := range uint32(rows) {
+			if err := past.Set(seenKey(binh, an, box, row+1), new(seenBits)[:]); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := errors.Join(past.Commit(false), past.Close()); err != nil {
+			t.Fatal(err)
+		}
+		end := &storepb.Command{Op: &storepb.Command_DeleteMailbox{DeleteMailbox: &storepb.DeleteMailbox{Account: an, Mailbox: box}}}
+		if ends == "reader" {
+			end.Op = &storepb.Command_RemoveAccount{RemoveAccount: &storepb.RemoveAccount{Account: binh}}
+		}
+		commits := 0
+		b.OnApplied(func(Applied) { commits++ })
+		b.index += 2
+		if err := b.Apply([]Entry{{Index: b.index - 1, Term: 1, Command: b.command(end)}, {Index: b.index, Term: 1, Command: b.command(create(an, "New"))}}); err != nil {
+			t.Fatal(err)
+		}
+		if commits != 1 {
+			t.Errorf("the end of the %s wrote more than %d bytes", ends, commit)
+		}
+		if b.unseen(chi, an, inbox) != 0 { // Check says whether the rest went
+			t.Errorf("with the %s went what another one had read elsewhere", ends)
+		}
+	}
+}
+
 // A copy for another account shares the message's bytes, counts for the destination's quota, and is as read as the original to who made it.
 func TestCopiesBetweenAccounts(t *testing.T) {
 	b := newBench(t, "")
