@@ -79,14 +79,26 @@ func withClusterPort(host string, v config.Values) string {
 	return net.JoinHostPort(host, cmp.Or(port, "7400"))
 }
 
+// notAgain goes before the first question of "init": with its only disk a machine loses the configuration, too, and nothing shows what it was.
+const notAgain = `This begins a new, empty site. Was this machine part of a cluster? Then press Ctrl-C, or the site's mail is refused here.
+  If other nodes run: "quorumail node replace NAME" there, and "quorumail join TOKEN" here.
+  If none is left: "quorumail restore BACKUP".
+
+`
+
 // complete proposes what the command line left open. Nodes seek each other by address, so that they need no DNS.
 func (o *Options) complete(v config.Values, peers []string) (err error) {
+	var preface string
+	if o.Init {
+		preface = notAgain
+	}
 	settle := func(key, question, proposal string) {
 		if v[key] != "" || err != nil {
 			return
 		}
 		if v[key] = proposal; o.Ask != nil {
-			v[key], err = o.Ask(question, proposal)
+			v[key], err = o.Ask(preface+question, proposal)
+			preface = ""
 		}
 	}
 	settle("hostname", "This machine's name in the DNS", ownHostname(o.Domain))
