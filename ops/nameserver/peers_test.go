@@ -145,6 +145,8 @@ func validate(t *testing.T, r *rig, server peer) {
  outgoing-interface: 127.0.0.1
  do-not-query-localhost: no
  aggressive-nsec: no
+ # Else it gives up on a server that was quick and then stands still for a second or two.
+ infra-cache-min-rtt: 30000
  trust-anchor-signaling: no
  local-zone: "test." nodefault
  trust-anchor: %q
