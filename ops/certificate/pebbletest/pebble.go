@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"reflect"
 	"strings"
 	"sync"
 	"testing"
@@ -22,6 +23,7 @@ import (
 	"github.com/letsencrypt/pebble/v2/db"
 	"github.com/letsencrypt/pebble/v2/va"
 	"github.com/letsencrypt/pebble/v2/wfe"
+	"github.com/miekg/dns"
 )
 
 // How the paths begin that tests count or intercept.
@@ -77,7 +79,11 @@ func Start(t *testing.T, cfg Config) *Server {
 	}
 	const day = 24 * 60 * 60
 	authority := ca.New(quiet, s.db, "", "ecdsa", 0, 1, map[string]ca.Profile{"default": {ValidityPeriod: 90 * day}})
-	front := wfe.New(quiet, s.db, va.New(quiet, cfg.HTTPPort, cfg.TLSPort, true, cfg.DNS, s.db), authority, []string{"pebble.test"}, true, len(cfg.Bindings) > 0, 0, 0)
+	validator := va.New(quiet, cfg.HTTPPort, cfg.TLSPort, true, cfg.DNS, s.db)
+	// Pebble asks the name server once, waits 2 s, and has no setting for that.
+	client := reflect.ValueOf(validator).Elem().FieldByName("dnsClient")
+	reflect.NewAt(client.Type().Elem(), client.UnsafePointer()).Interface().(*dns.Client).Timeout = time.Minute
+	front := wfe.New(quiet, s.db, validator, authority, []string{"pebble.test"}, true, len(cfg.Bindings) > 0, 0, 0)
 	server := httptest.NewUnstartedServer(s.watched(front.Handler()))
 	server.Config.ErrorLog = quiet
 	server.StartTLS()
