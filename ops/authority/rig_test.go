@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -47,8 +48,10 @@ func writeConfig(t *testing.T) string {
 	dir := must(os.MkdirTemp("", "api")) // short enough for a socket
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	args := []any{dir, routetest.Serve(t, routetest.New())}
+	// At 127.0.0.1 any other test's listener or client could get a port before the node has taken it.
+	host := fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(250), rand.IntN(256), 1+rand.IntN(250))
 	for range 5 {
-		l := must(net.Listen("tcp", "127.0.0.1:0"))
+		l := must(net.Listen("tcp", host+":0"))
 		defer l.Close()
 		args = append(args, l.Addr().String())
 	}

@@ -3,6 +3,7 @@ package authority_test
 import (
 	"encoding/base64"
 	"fmt"
+	"net"
 	"net/http"
 	"net/smtp"
 	"os"
@@ -97,10 +98,10 @@ func (s *site) send(from string, to []string) {
 	if stranger {
 		address = s.cfg.Listeners.SMTP
 	}
-	c := must(smtp.Dial(address))
+	c := must(smtp.NewClient(must(net.Dial("tcp", address)), "localhost")) // only to this name does it send a password in clear
 	defer c.Close()
 	if !stranger {
-		must(0, c.Auth(smtp.PlainAuth("", from, password, "127.0.0.1")))
+		must(0, c.Auth(smtp.PlainAuth("", from, password, "localhost")))
 	}
 	must(0, c.Mail(from))
 	for _, recipient := range to {
