@@ -3,6 +3,7 @@ package ui_test
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -11,6 +12,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -51,6 +53,9 @@ func (a *account) request(method, path string, body []byte, answer any) {
 		r.SetBasicAuth(a.address, a.password)
 		r.Header.Set("Content-Type", "application/json")
 		response, err := a.cluster.client.Do(r)
+		if errors.Is(err, syscall.ECONNREFUSED) { // a node closes its port while it hears no majority
+			return false
+		}
 		must(a.t, err)
 		defer response.Body.Close()
 		raw, err := io.ReadAll(response.Body)
