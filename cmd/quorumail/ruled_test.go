@@ -56,6 +56,7 @@ func TestRulesRunOnEveryWayIn(t *testing.T) {
 		large += "\r\n" + rand.Text()
 	}
 	id := send(large, an.Address)
+	c.awaitEmptyQueues(t) // on a busy machine rules may be late, and another message would get the one vacation notice
 	if err := submit(c.Nodes[1], an, []string{an.Address, "refuse.me@elsewhere.test"}, "From: "+an.Address+"\nSubject: own\n\nHello.\n"); err != nil {
 		t.Fatal(err)
 	}
