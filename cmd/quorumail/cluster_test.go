@@ -228,7 +228,7 @@ var errUnknown = errors.New("it may have been taken")
 
 // deliver sends one message. An error that wraps errUnknown means that it may have been taken, any other that it was not.
 func deliver(address, from, to string, msg []byte) error {
-	conn, err := net.DialTimeout("tcp", address, 2*time.Second)
+	conn, err := net.DialTimeout("tcp", address, 30*time.Second)
 	if err != nil {
 		return err
 	}

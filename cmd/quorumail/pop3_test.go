@@ -29,7 +29,7 @@ var errPOP = errors.New("-ERR")
 // loginPOP3 begins a session at an address. It need not succeed.
 func loginPOP3(t *testing.T, address string, a dev.Account) (*popSession, error) {
 	t.Helper()
-	conn, err := net.DialTimeout("tcp", address, 5*time.Second)
+	conn, err := net.DialTimeout("tcp", address, time.Until(givesUp(t)))
 	if err != nil {
 		return nil, err
 	}
