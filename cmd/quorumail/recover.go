@@ -29,6 +29,11 @@ func recoverCommand() *cobra.Command {
 	return c
 }
 
+// afterRecovery is what belonged to the former cluster, and stands still without a word from the administrator.
+const afterRecovery = `If the site has front ends, no mail comes in until they have joined anew, with empty data folders: "quorumail invite --frontend"
+If it has scheduled backups, none is made until: "quorumail backup target PLACE --adopt"
+`
+
 func runRecover(cmd *cobra.Command, _ []string) error {
 	cfg, err := loadConfig(cmd)
 	if err != nil {
@@ -50,6 +55,7 @@ func runRecover(cmd *cobra.Command, _ []string) error {
 		return fmt.Errorf("recover: %w; run the command again to go on", err)
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), "%s is a cluster of its own now: start it with \"quorumail serve\", and let new nodes join it with \"quorumail invite\"\n", cfg.Name)
+	fmt.Fprint(cmd.OutOrStdout(), afterRecovery)
 	return nil
 }
 

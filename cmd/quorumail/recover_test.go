@@ -59,6 +59,8 @@ func (l *lone) recover() {
 		killed := ctx.Err() != nil
 		cancel()
 		switch {
+		case err == nil && !strings.Contains(string(out), afterRecovery):
+			l.t.Fatalf("recover does not say what is left to do:\n%s", out)
 		case err == nil, strings.Contains(string(out), "the only one of its cluster"): // it was killed when all was done
 			return
 		case !killed:
