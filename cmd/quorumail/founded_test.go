@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -65,7 +66,11 @@ func foundCluster(bin string, nodes int) (*founded, error) {
 		}
 		c := &devCluster{dir: dir}
 		if err := c.start(bin, nodes, 0); err == nil {
-			c.stop()
+			// On a slow machine a finding lasts long enough for a letter to the first account, whose mail tests count.
+			out, err := exec.Command(bin, "set", "health.alert_after", "1d", "--config", c.configOf(0)).CombinedOutput()
+			if c.stop(); err != nil {
+				return nil, fmt.Errorf("%w: %s", err, out)
+			}
 			return &founded{dir: dir, nodes: nodes, ports: ports}, nil
 		} else if !portTaken(err) {
 			return nil, err

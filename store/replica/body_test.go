@@ -95,14 +95,12 @@ func TestB1Majority(t *testing.T) {
 
 // TestB1SlowVoterIsNotAwaited: a majority is enough; a voter that hangs delays by the straggler's wait only.
 func TestB1SlowVoterIsNotAwaited(t *testing.T) {
-	c := newTestCluster(t)
+	c := newTestCluster(t, func(c *Config) { // no limit would end a wait for it
+		c.Intervals.Propose, c.Intervals.Stream, c.Intervals.StreamIdle = time.Hour, time.Hour, time.Hour
+	})
 	account := c.account()
 	release := c.nodes[2].holdBodies("n1")
-	started := time.Now()
 	id := c.nodes[0].mustAdd(account, message(20_000))
-	if d := time.Since(started); d > 2*time.Second {
-		t.Errorf("took %v with a hung voter", d)
-	}
 	release()
 	c.wait("the slow voter to have it", func() bool { return c.nodes[2].has(id) && c.nodes[0].missing("n3") == 0 })
 }

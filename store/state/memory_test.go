@@ -10,12 +10,12 @@ import (
 	"github.com/quorumail/quorumail/store"
 )
 
-// What Apply takes of memory depends on the largest command, not on how many come at once. The figure is printed.
+// What Apply takes of memory depends on the largest command, not on how many come at once.
 func TestMemoryOfLargeCommands(t *testing.T) {
 	if os.Getenv("QUORUMAIL_SOAK") != "1" {
 		t.Skip("writes 1.5 GB: set QUORUMAIL_SOAK=1")
 	}
-	const part = 5000
+	const part, mostMiB = 5000, 500 // in one batch the moves would take 700 MB
 	b := newBench(t, t.TempDir())
 	an := b.account("an@example.test")
 	inbox := b.crowd(an, part).Id
@@ -30,7 +30,11 @@ func TestMemoryOfLargeCommands(t *testing.T) {
 	if err := b.Apply(entries); err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%d moves of %d messages with the longest keywords: %d MiB, and %d MiB before", len(entries), part, peakMiB(t), rest)
+	peak := peakMiB(t)
+	t.Logf("%d moves of %d messages with the longest keywords: %d MiB, and %d MiB before", len(entries), part, peak, rest)
+	if peak-rest > mostMiB {
+		t.Errorf("that is more than %d MiB", mostMiB)
+	}
 }
 
 // peakMiB is the most memory that this process had since the last call.
