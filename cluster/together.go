@@ -20,6 +20,7 @@ import (
 //   - One that does not get closer in a trial even so gets a second one, with leastShare. Who does not then either, behind a very slow line, is given up, and any
 //     after longestWait.
 //   - Who was given up, or needed the second trial, is not waited for again for restFactor times as long. So it costs the cluster a few percent at most.
+//     That is for one that cannot keep up: one that was close, and is behind because it was away, begins anew.
 const (
 	lookAtMembers  = 500 * time.Millisecond
 	slowedShare    = 0.6
@@ -62,6 +63,7 @@ type follower struct {
 	lacked  float64       // entries, when this trial began
 	share   float64       // of their rate that clients keep in this trial
 	rest    time.Time     // until then it is not waited for
+	keptUp  bool          // it was not far behind at the last look
 }
 
 // progress is how far a member was.
@@ -98,11 +100,12 @@ func (a *admission) adjust(now time.Time, commit uint64, applied map[ServerID]ui
 	limit := rate.Inf
 	for id, at := range applied {
 		m := a.members[id]
-		if m == nil {
+		if m == nil || m.keptUp && m.wasAway(now) {
 			m = &follower{}
 			a.members[id] = m
 		}
 		m.look(now, at)
+		m.keptUp = m.unapplied(commit) <= max(caughtUpEntries, m.speed*farBehind.Seconds())
 		if a.looks < firstLooks {
 			continue
 		}
@@ -132,6 +135,11 @@ func (m *follower) look(now time.Time, applied uint64) {
 	if elapsed := now.Sub(first.at); elapsed > 0 {
 		m.speed = float64(applied-first.applied) / elapsed.Seconds()
 	}
+}
+
+// wasAway tells whether a member that has answered before has been silent for long enough to be behind.
+func (m *follower) wasAway(now time.Time) bool {
+	return now.Sub(m.looks[len(m.looks)-1].at) > farBehind
 }
 
 func (m *follower) unapplied(commit uint64) float64 { return float64(commit - min(m.applied, commit)) }

@@ -131,6 +131,30 @@ func TestMemberCatchesUpWhereEachEntryCostsMuch(t *testing.T) {
 	}
 }
 
+// A rolling upgrade follows on a crash: what the member needed the first time is not held against it.
+func TestMemberThatIsAwayAgainIsAwaitedAgain(t *testing.T) {
+	c := newCrowd(func(committed float64) float64 {
+		if committed > 500 { // it comes closer in the second trial only
+			return committed
+		}
+		return 1000
+	})
+	for absence := 1; absence <= 3; absence++ {
+		for range 20 {
+			c.now, c.commit = c.now.Add(lookAtMembers), c.commit+c.full*lookAtMembers.Seconds()
+			c.a.adjust(c.now, uint64(c.commit), nil)
+		}
+		for began := c.now; c.commit-c.applied > c.full; c.step() {
+			if c.now.Sub(began) > time.Minute {
+				t.Fatalf("after absence %d it lacks %.0f entries after %v", absence, c.commit-c.applied, c.now.Sub(began))
+			}
+		}
+		for range 10 {
+			c.step()
+		}
+	}
+}
+
 // A member behind a very slow line never catches up under this load. The others do not go at its pace.
 func TestHopelessMemberCostsLittle(t *testing.T) {
 	for name, speed := range map[string]float64{"slow": 20, "nearly there": 590, "stands still": 0} {
