@@ -9,7 +9,7 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// raftWarnings passes Raft's warnings on to the log. Those that Raft repeats with every try, for as long as a member or the majority is away, are told
+// raftWarnings passes Raft's warnings on to the log. Those that Raft repeats with every try, as while a member or the majority is away, are told
 // once an hour; level debug has them all.
 type raftWarnings struct {
 	log      *slog.Logger
@@ -19,7 +19,8 @@ type raftWarnings struct {
 func newRaftWarnings(log *slog.Logger) raftWarnings {
 	w := raftWarnings{log, map[string]*rate.Sometimes{}}
 	for _, words := range []string{"failed to heartbeat to", "failed to appendEntries to", "failed to contact:", "failed to make requestVote RPC",
-		"failed to install snapshot", "failed to send snapshot to", "Election timeout reached", "pre-vote campaign failed", "rejecting pre-vote request"} {
+		"failed to install snapshot", "failed to send snapshot to", "Election timeout reached", "pre-vote campaign failed", "rejecting pre-vote request",
+		"nothing new to snapshot"} {
 		w.repeated[words] = &rate.Sometimes{Interval: time.Hour}
 	}
 	return w
