@@ -59,7 +59,7 @@ rfc: ## which sections of which RFCs the code and the tests cite
 bench: ## run the benchmarks of the packages, each for BENCHTIME (1s); as root also those against Postfix and Dovecot
 	@.ci/tools go
 	@[ "$$(id -u)" != 0 ] || .ci/tools bench || echo "Without them, the benchmarks against them are skipped."
-	go test -timeout 1h -run '^$$' -bench . -benchmem -benchtime $(BENCHTIME) ./...
+	QUORUMAIL_SOAK=1 QUORUMAIL_STORED=$${QUORUMAIL_STORED:-100000} go test -timeout 3h -run '^$$' -bench . -benchmem -benchtime $(BENCHTIME) ./...
 
 jepsen: jepsen-build ## break a cluster in every way for 5 minutes, and see whether it keeps its promises
 	bin/jepsen run --checks --rules --nemesis all --time 5m --processes 3

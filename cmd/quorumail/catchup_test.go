@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"net/smtp"
@@ -9,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -76,7 +78,7 @@ func sendUntil(ctx context.Context, address, to string, acked *atomic.Int64) {
 	for ctx.Err() == nil {
 		c, err := smtp.Dial(address)
 		for k := 0; err == nil && ctx.Err() == nil; k++ {
-			if err = sendOne(c, to, fmt.Sprintf("Message-ID: <%d.%d@client.test>\r\nSubject: %d\r\n\r\n%01000d\r\n", time.Now().UnixNano(), k, k, k)); err == nil {
+			if err = sendOne(c, to, catchUpMessage(k)); err == nil {
 				acked.Add(1)
 			}
 		}
@@ -84,6 +86,16 @@ func sendUntil(ctx context.Context, address, to string, acked *atomic.Int64) {
 			_ = c.Close()
 		}
 	}
+}
+
+// catchUpMessage has 1 KiB. Every 50th is too large to travel in the log, so that who comes back has bodies to fetch as well.
+func catchUpMessage(k int) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "Message-ID: <%d.%d@client.test>\r\nSubject: %d\r\n\r\n%01000d\r\n", time.Now().UnixNano(), k, k, k)
+	for k%50 == 49 && b.Len() < 40<<10 {
+		b.WriteString(rand.Text() + rand.Text() + "\r\n")
+	}
+	return b.String()
 }
 
 func sendOne(c *smtp.Client, to, msg string) error {
