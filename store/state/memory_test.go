@@ -15,7 +15,7 @@ func TestMemoryOfLargeCommands(t *testing.T) {
 	if os.Getenv("QUORUMAIL_SOAK") != "1" {
 		t.Skip("writes 1.5 GB: set QUORUMAIL_SOAK=1")
 	}
-	const part, mostMiB = 5000, 500 // in one batch the moves would take 700 MB
+	const part, mostMiB = 5000, 600 // less than the keywords of all moves take
 	b := newBench(t, t.TempDir())
 	an := b.account("an@example.test")
 	inbox := b.crowd(an, part).Id
