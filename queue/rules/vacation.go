@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/sieve"
@@ -81,17 +82,17 @@ func (r *run) addressesIn(fields ...string) (list []smtp.Address) {
 	return list
 }
 
-// messageID matches ids that are safe to repeat: a stranger wrote them.
-var messageID = regexp.MustCompile(`<[!-;=?-~]{1,900}>`)
+// messageID matches ids that are safe to repeat: a stranger wrote them. It takes milliseconds to compile, which no command should wait for.
+var messageID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`<[!-;=?-~]{1,900}>`) })
 
 const maxReferences = 20
 
 // references are the fields that put an answer into the message's thread (RFC 5230 §5.8).
 func (r *run) references() string {
-	id := messageID.FindString(r.header.Get("Message-ID"))
+	id := messageID().FindString(r.header.Get("Message-ID"))
 	if id == "" {
 		return ""
 	}
-	before := messageID.FindAllString(cmp.Or(r.header.Get("References"), r.header.Get("In-Reply-To")), maxReferences)
+	before := messageID().FindAllString(cmp.Or(r.header.Get("References"), r.header.Get("In-Reply-To")), maxReferences)
 	return "In-Reply-To: " + id + "\r\nReferences: " + strings.Join(append(before, id), "\r\n ") + "\r\n"
 }

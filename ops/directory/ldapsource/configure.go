@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -19,7 +20,10 @@ const (
 	commandVersion = 8
 )
 
-var directoryName = regexp.MustCompile(`^[\pL\pN][\pL\pN\pM._-]{0,62}$`)
+// maxNameLength is not a part of the pattern, which would take milliseconds to compile at every start of the program.
+const maxNameLength = 63
+
+var directoryName = regexp.MustCompile(`^[\pL\pN][\pL\pN\pM._-]*$`)
 
 // Add tries a new directory, keeps it, and syncs it.
 func (s *Service) Add(ctx context.Context, r admin.DirectoryRequest) (admin.SyncReport, error) {
@@ -34,7 +38,7 @@ func (s *Service) Add(ctx context.Context, r admin.DirectoryRequest) (admin.Sync
 }
 
 func (s *Service) checkNew(ctx context.Context, name string) error {
-	if !directoryName.MatchString(name) {
+	if utf8.RuneCountInString(name) > maxNameLength || !directoryName.MatchString(name) {
 		return fmt.Errorf("%q is no name for a directory: use up to 63 letters, digits, dots and hyphens: %w", name, store.ErrInvalid)
 	}
 	if err := s.barrier(ctx); err != nil {
