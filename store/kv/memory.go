@@ -113,15 +113,17 @@ func (b *memoryBatch) DeleteRange(lower, upper []byte) error {
 	return nil
 }
 
-// state applies the changes to the store's newest tree; only new ones if that tree is still the one of the last read.
-func (b *memoryBatch) state() memorySnapshot {
-	if root := b.store.state(); root != b.base || b.applied == 0 {
+func (b *memoryBatch) state() memorySnapshot { return memorySnapshot{b.appliedTo(b.store.state())} }
+
+// appliedTo applies the changes to a tree; only new ones if that tree is still the one of the last read.
+func (b *memoryBatch) appliedTo(root *node) *node {
+	if root != b.base || b.applied == 0 {
 		b.base, b.view, b.applied = root, root, 0
 	}
 	for ; b.applied < len(b.changes); b.applied++ {
 		b.view = b.changes[b.applied](b.view)
 	}
-	return memorySnapshot{b.view}
+	return b.view
 }
 
 func (b *memoryBatch) Get(key []byte) ([]byte, error) { return b.state().Get(key) }
@@ -139,9 +141,7 @@ func (b *memoryBatch) Commit(bool) error {
 	b.done = true
 	b.store.mu.Lock()
 	defer b.store.mu.Unlock()
-	for _, change := range b.changes {
-		b.store.root = change(b.store.root)
-	}
+	b.store.root = b.appliedTo(b.store.root)
 	return nil
 }
 

@@ -48,15 +48,33 @@ func merge(a, b *node) *node {
 
 // insert sets a key. The tree keeps both slices.
 func insert(n *node, key, value []byte) *node {
-	before, _, after := split(n, key)
-	own := &node{key: key, value: value, priority: maphash.Bytes(prioritySeed, key)}
-	return merge(merge(before, own), after)
+	return place(n, &node{key: key, value: value, priority: maphash.Bytes(prioritySeed, key)})
+}
+
+// place puts a new node where its priority belongs. An older one of its key has the same priority, so that it lies at or below that place.
+func place(n, own *node) *node {
+	switch {
+	case n == nil || own.priority >= n.priority:
+		own.left, _, own.right = split(n, own.key)
+		return own
+	case bytes.Compare(own.key, n.key) < 0:
+		return &node{n.key, n.value, n.priority, place(n.left, own), n.right}
+	}
+	return &node{n.key, n.value, n.priority, n.left, place(n.right, own)}
 }
 
 // remove deletes a key.
 func remove(n *node, key []byte) *node {
-	before, _, after := split(n, key)
-	return merge(before, after)
+	if n == nil {
+		return nil
+	}
+	switch c := bytes.Compare(key, n.key); {
+	case c < 0:
+		return &node{n.key, n.value, n.priority, remove(n.left, key), n.right}
+	case c > 0:
+		return &node{n.key, n.value, n.priority, n.left, remove(n.right, key)}
+	}
+	return merge(n.left, n.right)
 }
 
 // removeRange deletes the keys in [lower, upper).
