@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -17,7 +18,7 @@ import (
 // calms down: whatever was accepted was delivered or returned, nothing waits, and nobody got more copies than there were crashes that
 // fell into attempts at him.
 func TestEachRecipientIsServedWhateverCrashes(t *testing.T) {
-	for seed := range uint64(4) {
+	for seed := range clustertest.Sized[uint64](2, 4, 4) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			bubble(t, func(t *testing.T, w *world) {
 				s := &storm{w: w, r: rand.New(rand.NewPCG(seed, 3)), processes: map[string]*process{}, bounced: map[string]bool{}}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/queue/route"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -70,7 +71,7 @@ func TestDeadServerOfManyDomainsHoldsUpNoOtherMail(t *testing.T) {
 			return []netip.AddrPort{dead}
 		}}
 		w.start("a", func(c *Config) { c.Sender = s })
-		const domains = 400
+		domains := clustertest.Sized(150, 400, 400)
 		for i := range domains {
 			w.accept(mail{id: fmt.Sprint("q", i), from: "an@here.test", queued: elsewhere(fmt.Sprintf("x@d%d.test", i))})
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -30,17 +31,18 @@ func TestBulkRunDelaysNoOtherSender(t *testing.T) {
 			elapse(100 * time.Millisecond)
 			return Outcome{Result: store.AttemptDelivered}
 		})
-		w.bulk(20, 1000)
+		messages := clustertest.Sized(3, 20, 20)
+		w.bulk(messages, 1000)
 		w.accept(mail{id: "behind", from: "an@here.test", queued: elsewhere("y@far.test")}) // due after all of these
 		w.start("a", func(c *Config) { c.InMemory, c.Jobs = 300, 20 })
 		elapse(2 * time.Second)
 		w.accept(mail{id: "new", from: "binh@here.test", queued: elsewhere("y@far.test")})
 		elapse(2 * time.Second)
-		if a, b, left := w.sender.copies("behind y@far.test"), w.sender.copies("new y@far.test"), len(w.entries()); a != 1 || b != 1 || left < 5000 {
+		if a, b, left := w.sender.copies("behind y@far.test"), w.sender.copies("new y@far.test"), len(w.entries()); a != 1 || b != 1 || left < messages*250 {
 			t.Errorf("the others have %d and %d copies while %d wait", a, b, left)
 		}
 		w.pass(time.Hour)
-		if left := len(w.entries()); left != 0 || len(w.sender.got) != 20_002 {
+		if left := len(w.entries()); left != 0 || len(w.sender.got) != messages*1000+2 {
 			t.Errorf("%d were served, and there wait %d", len(w.sender.got), left)
 		}
 	})

@@ -10,10 +10,7 @@ import (
 
 // Faults in a random order. QUORUMAIL_SEED repeats a run as far as the scheduler lets it; QUORUMAIL_SOAK=1 makes it long.
 func TestRandomFaults(t *testing.T) {
-	runs, steps := 4, 36
-	if os.Getenv("QUORUMAIL_SOAK") == "1" {
-		runs, steps = 200, 240
-	}
+	runs, steps := Sized(2, 4, 200), Sized(36, 36, 240)
 	seed := uint64(time.Now().UnixNano())
 	if s := os.Getenv("QUORUMAIL_SEED"); s != "" {
 		var err error

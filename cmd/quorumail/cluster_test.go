@@ -188,26 +188,30 @@ func (c *devCluster) restart(i int) {
 }
 
 // leader is the index of the node that leads now.
-func (c *devCluster) leader() int {
+func (c *devCluster) leader() (i int) {
 	c.t.Helper()
-	for deadline := givesUp(c.t); time.Now().Before(deadline); {
-		for i, n := range c.Nodes {
-			out, _ := exec.Command(c.Bin, "status", "--json", "--config", filepath.Join(c.dir, n.Name, "node.toml")).Output() // it prints the status also where it ends with a failure
-			var st struct{ State string }
-			if json.Unmarshal(out, &st) == nil && st.State == "leader" {
-				return i
+	c.until("a node leads", func() bool {
+		for i = range c.Nodes {
+			if st, ok := c.statusOf(i); ok && st.State == "leader" {
+				return true
 			}
 		}
-	}
-	c.t.Fatal("nobody leads")
-	return -1
+		return false
+	})
+	return i
 }
 
 // admin asks a node one thing.
 func (c *devCluster) admin(i int, method string, req, res any) error {
 	ctx, cancel := context.WithDeadline(context.Background(), givesUp(c.t))
 	defer cancel()
-	return admin.NewClient(c.Nodes[i].Admin, filepath.Join(c.dir, c.Nodes[i].Name, "data")).Call(ctx, method, req, res)
+	node := c.adminOf(i)
+	defer node.Close()
+	return node.Call(ctx, method, req, res)
+}
+
+func (c *devCluster) adminOf(i int) *admin.Client {
+	return admin.NewClient(c.Nodes[i].Admin, filepath.Join(c.dir, c.Nodes[i].Name, "data"))
 }
 
 // check demands that every invariant holds on every node and that all have the same state.

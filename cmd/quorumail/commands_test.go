@@ -211,7 +211,9 @@ func (c commandLine) aliases() {
 
 func (c commandLine) settings() {
 	t := c.t
-	c.good("", "set", "health.alert_after", "--reset") // of foundCluster
+	for name := range foundedSettings {
+		c.good("", "set", name, "--reset")
+	}
 	all := as[[]admin.Setting](t, c.good("", "set", "--json"))
 	if len(all) != len(config.Settings()) {
 		t.Errorf("%d settings listed of %d", len(all), len(config.Settings()))

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,6 +15,9 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
+
+	"github.com/quorumail/quorumail/ops/admin"
 )
 
 // founded is the folder of a cluster that was founded once and stopped. Founding takes many seconds of waiting for nodes that join one by one; a
@@ -66,10 +70,9 @@ func foundCluster(bin string, nodes int) (*founded, error) {
 		}
 		c := &devCluster{dir: dir}
 		if err := c.start(bin, nodes, 0); err == nil {
-			// On a slow machine a finding lasts long enough for a letter to the first account, whose mail tests count.
-			out, err := exec.Command(bin, "set", "health.alert_after", "1d", "--config", c.configOf(0)).CombinedOutput()
+			err := c.setFoundedSettings(bin)
 			if c.stop(); err != nil {
-				return nil, fmt.Errorf("%w: %s", err, out)
+				return nil, err
 			}
 			return &founded{dir: dir, nodes: nodes, ports: ports}, nil
 		} else if !portTaken(err) {
@@ -77,6 +80,31 @@ func foundCluster(bin string, nodes int) (*founded, error) {
 		}
 		// The lock stays: others need not try these ports.
 	}
+}
+
+// foundedSettings are those in which a founded cluster differs from a site's.
+var foundedSettings = map[string]string{
+	"health.alert_after": "1d",   // on a slow machine a finding lasts long enough for a letter to the first account, whose mail tests count
+	"auth.argon2_memory": "8MiB", // at their usual costs, hashes take a fifth of these tests' processor time
+	"auth.argon2_passes": "1",
+}
+
+// setFoundedSettings sets them, and then the passwords that dev has given once more, at the new costs.
+func (c *devCluster) setFoundedSettings(bin string) error {
+	for name, value := range foundedSettings {
+		if out, err := exec.Command(bin, "set", name, value, "--config", c.configOf(0)).CombinedOutput(); err != nil {
+			return fmt.Errorf("%w: %s", err, out)
+		}
+	}
+	time.Sleep(time.Second) // the directory reads its settings anew twice a second; a hash of the old costs would only be slower
+	node := c.adminOf(0)
+	defer node.Close()
+	for _, a := range c.Accounts {
+		if err := node.Call(context.Background(), "account.passwd", admin.AccountRequest{Address: a.Address, Password: a.Password}, nil); err != nil {
+			return fmt.Errorf("the password of %s: %w", a.Address, err)
+		}
+	}
+	return nil
 }
 
 // portTaken tells whether a cluster did not start because another program has one of its ports.

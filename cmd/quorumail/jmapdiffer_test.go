@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net/http"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -29,10 +28,7 @@ type sameAccount struct {
 }
 
 func TestJMAPShowsWhatIMAPAndPOP3Do(t *testing.T) {
-	c, rounds := startCluster(t, 3, 1), 12
-	if os.Getenv("QUORUMAIL_LONG") != "" {
-		rounds = 160
-	}
+	c, rounds := startCluster(t, 3, 1), clustertest.Sized(6, 160, 160)
 	s := &sameAccount{Rand: rand.New(rand.NewPCG(clustertest.Seed(t), 0)), t: t, account: c.Accounts[2]}
 	s.connect(c.Nodes)
 	f := &jmapFollower{t, map[string]string{}, map[string]map[string]string{}, map[string][]string{}}

@@ -47,7 +47,8 @@ func (l *ledger) note(id string, msg []byte, err error, tries int) {
 // node after a definite refusal, and does not send again after an unknown outcome. In full that is 20,000 messages over
 // 6 minutes, and 36 kills.
 func TestKilledNodesLoseAndDoubleNothing(t *testing.T) {
-	clients, messages, kills, pace := 64, clustertest.Sized(512, 1600, 20032), clustertest.Sized(2, 5, 36), clustertest.Sized(10*time.Second, 30*time.Second, 6*time.Minute)
+	clustertest.OnlyLong(t, "kills nodes under load, as TestCrashesLoseAndDoubleNoMail does with other clients")
+	clients, messages, kills, pace := 64, clustertest.Sized(1600, 1600, 20032), clustertest.Sized(5, 5, 36), clustertest.Sized(30*time.Second, 30*time.Second, 6*time.Minute)
 	seed := clustertest.Seed(t)
 	c := startCluster(t, 3, 8)
 	l := newLedger()

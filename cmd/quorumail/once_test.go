@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/quorumail/quorumail/cluster/clustertest"
 )
 
 // sendsElsewhere submits messages with an ID each to ID@elsewhere.test, all at once, by the node that of names.
@@ -40,12 +42,10 @@ func (c *devCluster) sendsElsewhere(ids []string, of func(i int) int) {
 // cameOnce waits until nothing is on its way, and demands one copy of each message.
 func (c *devCluster) cameOnce(s *sink, ids []string) {
 	c.t.Helper()
-	for c.t.Context().Err() == nil {
+	c.until("the remote queue is empty", func() bool {
 		st, ok := c.statusOf(0)
-		if ok && s.looks() == 0 && st.Queues.Remote == 0 {
-			break
-		}
-	}
+		return ok && s.looks() == 0 && st.Queues.Remote == 0
+	})
 	copies := map[int]int{}
 	for _, id := range ids {
 		copies[s.copies(id+"@elsewhere.test", "<"+id+"@example.test>")]++
@@ -112,7 +112,7 @@ func TestMailGoesOnceWithoutGossip(t *testing.T) {
 
 // A node is stopped, as for an upgrade, while another system still looks at what it was sent.
 func TestPlannedStopSendsOnce(t *testing.T) {
-	for _, leads := range []bool{false, true} {
+	for _, leads := range clustertest.Few(1, []bool{true, false}) {
 		t.Run(fmt.Sprint("leads ", leads), func(t *testing.T) {
 			s := newSink(t)
 			s.slow(8 * time.Second)

@@ -25,7 +25,8 @@ import (
 // session ended, or that finds nobody at a node, goes on at the next node, and must succeed there. The gaps are logged: how long they are is
 // the machine's matter too.
 func TestRollingRestartIsHardlyNoticed(t *testing.T) {
-	rounds := clustertest.Sized(1, 2, 12)
+	clustertest.OnlyLong(t, "restarts nodes under load, as TestWholeLife does with other clients")
+	rounds := clustertest.Sized(2, 2, 12)
 	seed := clustertest.Seed(t)
 	c := startCluster(t, 3, 6)
 	load := &rollingLoad{c: c, stop: make(chan struct{})}

@@ -2,9 +2,7 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"syscall"
@@ -14,12 +12,14 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 )
 
-// statusOf asks node i how it sees the cluster; false when it does not answer.
+// statusOf asks node i how it sees the cluster; false when it does not answer. Tests poll with it, so it starts no process.
 func (c *devCluster) statusOf(i int) (st admin.Status, ok bool) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), 5*time.Second)
 	defer cancel()
-	out, _ := exec.CommandContext(ctx, c.Bin, "status", "--json", "--config", c.configOf(i)).Output() // it prints the status also where it ends with a failure
-	return st, json.Unmarshal(out, &st) == nil
+	node := c.adminOf(i)
+	defer node.Close()
+	err := node.Call(ctx, "status", admin.Empty{}, &st)
+	return st, err == nil
 }
 
 func (c *devCluster) configOf(i int) string {

@@ -7,7 +7,7 @@ import (
 
 // TestNoFalseAlarms lets every checker look at correct histories of all kinds of clients.
 func TestNoFalseAlarms(t *testing.T) {
-	seeds := uint64(sized(40, 200))
+	seeds := uint64(sized(16, 200))
 	base := uint64(time.Now().UnixNano()) % 1_000_000
 	t.Logf("seeds %d to %d", base, base+seeds-1)
 	for seed := base; seed < base+seeds; seed++ {

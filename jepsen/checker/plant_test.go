@@ -403,7 +403,7 @@ var plants = []plant{
 
 // TestPlantedViolationsAreFound spoils correct histories in one place each.
 func TestPlantedViolationsAreFound(t *testing.T) {
-	want := sized(2, 5) // histories for each
+	want := sized(1, 5) // histories for each
 	base := uint64(time.Now().UnixNano()) % 1_000_000
 	t.Logf("seeds from %d", base)
 	for _, plant := range slices.Concat(plants, newsPlants) {

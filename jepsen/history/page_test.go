@@ -92,7 +92,7 @@ func TestPageOfNothing(t *testing.T) {
 
 // TestPageOfMillionOperations: the page's size is that of the time, not of the operations.
 func TestPageOfMillionOperations(t *testing.T) {
-	h := &History{}
+	h := &History{Ops: make([]Op, 0, 1_000_000)}
 	for i := range 1_000_000 {
 		end := time.Duration(i) * 4 * time.Millisecond
 		h.Ops = append(h.Ops, Op{Kind: Append, Node: "n1", Invoke: end - time.Duration(i%1000)*time.Microsecond, Return: end, Outcome: OK})

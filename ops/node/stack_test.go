@@ -158,7 +158,9 @@ func TestStackThatLostPowerEverywhereLosesNoMail(t *testing.T) {
 		all := []string{"n1", "n2", "n3"}
 		s.net.Slow(15*time.Millisecond, 10*time.Millisecond, 0, 0) // so that something is always under way
 		rounds := []struct{ keep, besideEvery int }{{0, 2}, {50, 6}, {90, 0}, {90, 0}, {85, 0}, {90, 0}, {85, 0}, {0, 0}}
-		for round, of := range rounds {
+		// Beyond the least number of rounds it goes on until the power has cut something off, which is a matter of chance.
+		for round, unknown := 0, 0; round < clustertest.Sized(4, len(rounds), len(rounds)) || unknown == 0 && round < 50; round++ {
+			of := rounds[round%len(rounds)]
 			stop := s.load(of.besideEvery, all...)
 			time.Sleep(time.Duration(4+s.rng.IntN(4)) * time.Second) // how long the load runs
 			for _, name := range all {
@@ -174,6 +176,7 @@ func TestStackThatLostPowerEverywhereLosesNoMail(t *testing.T) {
 				}
 			}
 			s.check()
+			_, _, unknown = s.ledger.count()
 		}
 		acked, denied, unknown := s.ledger.count()
 		if acked == 0 || unknown == 0 {

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -59,7 +60,8 @@ func TestAccentsInKeywords(t *testing.T) {
 
 // The walk goes letter by letter, and relies on each being one without its accents.
 func TestLettersWithoutAccentsAreOne(t *testing.T) {
-	for r := rune(0); r <= unicode.MaxRune; r++ {
+	last := clustertest.Sized(0x1FFFF, unicode.MaxRune, unicode.MaxRune) // no letter beyond the first two planes has a case
+	for r := range last + 1 {
 		for _, folded := range mime.FoldCase(string(r)) {
 			if plain := mime.PlainLetter(folded); utf8.RuneCountInString(plain) > 1 {
 				t.Errorf("%U becomes %U and %q", r, folded, plain)
@@ -109,8 +111,8 @@ func TestKeywordsAgreeWithANaiveSearch(t *testing.T) {
 		}
 		return b.String()
 	}
-	found := 0
-	for range 800 {
+	found, rounds := 0, clustertest.Sized(200, 800, 800)
+	for range rounds {
 		var keywords []keyword
 		for range 10 {
 			p := random(5, "a", "á", "b", "đ", "a", "b", "*", " ", ".", "1")
@@ -133,7 +135,7 @@ func TestKeywordsAgreeWithANaiveSearch(t *testing.T) {
 			}
 		}
 	}
-	if found < 500 {
+	if found < rounds/2 {
 		t.Errorf("seed %d: only %d matches, which tells little", seed, found)
 	}
 }

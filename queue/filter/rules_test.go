@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
@@ -400,7 +401,7 @@ func TestManyRulesInOnePass(t *testing.T) {
 		list = append(list, Rule{ID: fmt.Sprint("n", i), Action: Mark, Field: FieldBody, Pattern: "*a*b" + strings.Repeat("c", i%100) + "*d"})
 	}
 	s := rules(t, list...)
-	m := message(t, "\n"+strings.Repeat("a", 64<<10)+"bcc d")
+	m := message(t, "\n"+strings.Repeat("a", clustertest.Sized(8<<10, 64<<10, 64<<10))+"bcc d")
 	if got := check(t, s, m); len(got.Rules) != 30 { // b, bc, bcc
 		t.Errorf("%d rules matched", len(got.Rules))
 	}

@@ -2,6 +2,7 @@ package remote
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -37,15 +38,15 @@ func taker(t *testing.T, chunking bool, whole chan<- string, answer func() strin
 				fmt.Fprint(conn, answer(), "\r\n")
 			case word == "DATA":
 				fmt.Fprint(conn, "354 go on\r\n")
-				text := ""
-				for !strings.HasSuffix(text, "\r\n.\r\n") {
+				var text []byte
+				for !bytes.HasSuffix(text, []byte("\r\n.\r\n")) {
 					line, err := br.ReadString('\n')
 					if err != nil {
 						return
 					}
-					text += line
+					text = append(text, line...)
 				}
-				whole <- strings.TrimSuffix(text, ".\r\n")
+				whole <- strings.TrimSuffix(string(text), ".\r\n")
 				fmt.Fprint(conn, answer(), "\r\n")
 			case word == "QUIT":
 				return

@@ -16,6 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
+	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -250,7 +251,7 @@ func TestTornTails(t *testing.T) {
 	whole, err := fs.UnsafeGetFileDataBuffer(path)
 	must(t, err)
 	whole = slices.Clone(whole)
-	for n := recordsBegin; n < len(whole); n += 3 {
+	for n := recordsBegin; n < len(whole); n += clustertest.Sized(7, 3, 3) {
 		for _, tail := range []string{"nothing", "zeros", "noise"} {
 			after := vfs.NewMem()
 			must(t, after.MkdirAll("/data/blob", 0o700))
@@ -312,10 +313,7 @@ func TestFlippedBitsAreFound(t *testing.T) {
 	all := vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(1, 1))}
 	last := entries[len(entries)-1]
 	end := last.at.offset + total(last.length)
-	step := int64(3)
-	if os.Getenv("QUORUMAIL_SOAK") == "1" {
-		step = 1
-	}
+	step := clustertest.Sized[int64](7, 3, 1)
 	for at := int64(0); at < end; at += step {
 		for _, rebuild := range []bool{false, true} {
 			after := fs.CrashClone(all)

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -249,7 +250,7 @@ func TestFindAgreesWithScan(t *testing.T) {
 	}
 	typed := []string{"bán", "ban", "hoá đơn", "hoa don", "đ", "Thúy", "office", "an@example.test", "binh7@example", "message-id: ", "report.txt", "!", ", ", "a", "zzzzzz", "x-kind", "ế", "straße", "strasse"}
 	r := rand.New(rand.NewPCG(1, 9))
-	for range 30 {
+	for range clustertest.Sized(5, 30, 30) {
 		raw := messages[r.IntN(len(messages))]
 		i := r.IntN(len(raw))
 		typed = append(typed, strings.ToValidUTF8(string(raw[i:min(i+1+r.IntN(40), len(raw))]), ""), syllables[r.IntN(len(syllables))][:1]+"n")

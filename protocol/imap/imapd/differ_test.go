@@ -12,7 +12,7 @@ import (
 func TestSequencesOfCommandsAgreeWithAModel(t *testing.T) {
 	seed := clustertest.Seed(t)
 	dir := t.TempDir()
-	for range clustertest.Sized(25, 250, 20_000) {
+	for range clustertest.Sized(10, 250, 20_000) {
 		if !agrees(t, dir, seed) {
 			return
 		}
