@@ -198,31 +198,19 @@ func (s *installStory) watchdog(t *testing.T) {
 	for _, m := range []*bareMachine{s.a, s.b, s.c, s.d} {
 		m.kill(t)
 	}
-	systemd, err := net.ListenPacket("unixgram", "@quorumail-test-"+s.a.ip)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer systemd.Close()
-	_ = systemd.SetReadDeadline(givesUp(t))
-	hear := func(text string) {
-		for buf, n := make([]byte, 4096), 0; !strings.Contains(string(buf[:n]), text); {
-			if n, _, err = systemd.ReadFrom(buf); err != nil {
-				t.Fatalf("waiting for %q: %v", text, err)
-			}
-		}
-	}
+	systemd := newSystemd(t)
 	cmd := s.a.command("serve")
-	cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+systemd.LocalAddr().String(), "WATCHDOG_USEC=400000")
+	cmd.Env = append(os.Environ(), systemd.variable(), "WATCHDOG_USEC=400000")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	hear("READY=1")
+	systemd.hear("READY=1")
 	for range 5 {
-		hear("WATCHDOG=1\nSTATUS=not serving")
+		systemd.hear("WATCHDOG=1\nSTATUS=not serving")
 	}
 	s.a.says(t, exitTryAgain, "goes on by itself", append(s.readme["init"], "--wait", "1s")...)
 	_ = cmd.Process.Signal(syscall.SIGTERM)
-	hear("STOPPING=1")
+	systemd.hear("STOPPING=1")
 	s.a.kill(t)
 	_ = cmd.Wait()
 }

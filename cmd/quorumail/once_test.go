@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/textproto"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -53,6 +54,36 @@ func (c *devCluster) cameOnce(s *sink, ids []string) {
 	if copies[1] != len(ids) {
 		c.t.Errorf("messages by their number of copies: %v, want one of each", copies)
 	}
+}
+
+// A site may think for ten minutes (RFC 5321 §4.5.3.2.6), which is longer than systemd lets a service stop unless it is asked to.
+func TestStoppingNodeAsksSystemdForTheTimeThatASiteMayTake(t *testing.T) {
+	clustertest.OnlyLong(t, "waits for over a minute")
+	s := newSink(t)
+	s.slow(75 * time.Second)
+	c := startClusterWith(t, 1, 1, elsewhere(t, s, "elsewhere.test"))
+	systemd := newSystemd(t)
+	c.takeDown(0, syscall.SIGTERM)
+	node := endWithTests(exec.Command(c.Bin, "serve", "--config", c.configOf(0)))
+	node.Env = append(os.Environ(), systemd.variable())
+	if err := node.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer node.Process.Kill()
+	c.until("the node serves", func() bool { st, ok := c.statusOf(0); return ok && st.Ready })
+	ids := []string{"slow"}
+	c.sendsElsewhere(ids, func(int) int { return 0 })
+	c.until("it is looked at", func() bool { return s.looks() == 1 })
+	if err := node.Process.Signal(syscall.SIGTERM); err != nil {
+		t.Fatal(err)
+	}
+	systemd.hear(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d\nSTATUS=stopping: other sites", (11 * time.Minute).Microseconds()))
+	if err := node.Wait(); err != nil || s.looks() != 0 {
+		t.Errorf("the node ended with %v, while the site looked at %d messages", err, s.looks())
+	}
+	s.slow(0)
+	c.restart(0)
+	c.cameOnce(s, ids)
 }
 
 // deaf is an address at which nothing is ever heard, as behind a firewall.

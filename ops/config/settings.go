@@ -115,9 +115,9 @@ var (
 		"How long a message waits after each failed attempt for its next one; the last step is that after all further ones. Each wait is a tenth shorter or longer, at random.")
 	QueueWarnAfter = durationSetting("queue.warn_after", 4*time.Hour, 0, 30*day,
 		"How long a message waits before its sender is told that it is delayed. 0 switches it off.")
-	QueueAnswerWait = durationSetting("queue.answer_wait", time.Minute, 0, 10*time.Minute,
+	QueueAnswerWait = durationSetting("queue.answer_wait", 10*time.Minute, 0, 10*time.Minute,
 		"How long a node that stops still waits for other systems that have a whole message and did not say yet whether they take it. Who has not "+
-			"answered then may get it twice. Let the service manager wait for half a minute more (systemd: TimeoutStopSec) before it kills the node.")
+			"answered then may get it twice. The node asks systemd for that time; let another service manager wait for a minute more before it kills the node.")
 
 	DeliveryQuotaGrace = durationSetting("delivery.quota_grace", 0, 0, 30*day,
 		"How long mail for a full mailbox waits for room before it goes back to its sender. 0: it is refused at once, and the sending server keeps it; "+

@@ -267,7 +267,7 @@ func (n *node) run(ctx context.Context, j *joiner) (err error) {
 	if err := n.serveClients(ctx, &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: n.certificate.Get}, fail); err != nil {
 		return err
 	}
-	n.mailflow.awaitAnswers(ctx)
+	n.mailflow.awaitAnswers(ctx, n.supervisor)
 	n.mailflow.flushReports(ctx)
 	n.flushTally(ctx)
 	return stopped(ctx)

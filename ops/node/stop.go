@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/node/supervisor"
 )
 
 // handOverTimeout bounds the search for another leader at the end. Without a majority there is none.
@@ -35,17 +36,22 @@ func (f *mailflow) leaveQueue(ctx context.Context) {
 	}
 }
 
+// restOfAStop is what a node asks of systemd for all that follows on the wait for answers.
+const restOfAStop = time.Minute
+
 // awaitAnswers waits for other systems that have a whole message of this node's and did not say yet whether they take it: nobody else can hear that, and
 // without it they would get the message again. The node serves no client any more, but votes and keeps its copy. It ends with queue.answer_wait,
 // or when the node is told once more to stop.
-func (f *mailflow) awaitAnswers(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), config.QueueAnswerWait.From(f.directory.Lookup))
+func (f *mailflow) awaitAnswers(ctx context.Context, systemd *supervisor.Notifier) {
+	longest := config.QueueAnswerWait.From(f.directory.Lookup)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), longest)
 	defer cancel()
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if k := f.queue.Unanswered(); k > 0 {
 		f.log.Info("other systems have messages and did not say yet whether they take them: this node waits; tell it again to stop, and they may come twice",
-			"pkg", "node", "count", k, "longest", config.QueueAnswerWait.From(f.directory.Lookup))
+			"pkg", "node", "count", k, "longest", longest)
+		systemd.Delay(longest+restOfAStop, "other sites have not said yet whether they take its last messages")
 	}
 	unanswered, err := f.queue.AwaitAnswers(ctx)
 	if unanswered > 0 {

@@ -2,6 +2,7 @@ package supervisor
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"os"
 	"strings"
@@ -34,6 +35,11 @@ func Start(ctx context.Context, log *slog.Logger) *Notifier {
 
 // Ready says, once, that the node has started. From now on the watchdog is fed only as long as condition returns, whatever it says.
 func (n *Notifier) Ready(condition func() string) { n.ready <- condition }
+
+// Delay asks that the node, which is stopping, is not killed for so long, whatever its unit says; "systemctl status" shows why.
+func (n *Notifier) Delay(longest time.Duration, why string) {
+	n.send(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d\nSTATUS=stopping: %s", longest.Microseconds(), why))
+}
 
 // Close ends the notifications.
 func (n *Notifier) Close() {
