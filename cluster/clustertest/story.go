@@ -320,12 +320,9 @@ var verbs = map[string]func(c *Cluster, a *args) string{
 	},
 	"burst": func(c *Cluster, a *args) string {
 		var wg sync.WaitGroup
+		node, timeout := a.word(0), a.duration("timeout", 5*time.Second) // here, for args notes its errors without a lock
 		for i := range a.number(a.word(1)) {
-			wg.Add(1)
-			go func() {
-				defer wg.Done()
-				_, _ = c.Propose(a.word(0), fmt.Sprintf("burst-%d", i), 1, a.duration("timeout", 5*time.Second)) // whatever becomes of it
-			}()
+			wg.Go(func() { _, _ = c.Propose(node, fmt.Sprintf("burst-%d", i), 1, timeout) }) // whatever becomes of it
 		}
 		wg.Wait()
 		return "ok"
