@@ -18,6 +18,7 @@ func TestLoneClientWaitsForTheNetworkOnly(t *testing.T) {
 		}
 		const delay = time.Millisecond
 		c.net.Slow(delay, 0, 0, 0)
+		time.Sleep(5 * time.Second) // the first time that a heartbeat meets another message, the leader makes a second connection
 		leader, err := c.Leader()
 		if err != nil {
 			t.Fatal(err)

@@ -147,13 +147,15 @@ func TestOnTaken(t *testing.T) {
 	s, address, h := start(t)
 	told := make(chan string, 2)
 	s.OnTaken(func(from string) { told <- fmt.Sprint(from, " after ", len(h.History().Ops)) })
-	for range 2 {
+	for i := range 2 {
 		if err := send(address, traced("m1", "q1"), "a@site1.test"); err != nil {
 			t.Fatal(err)
 		}
-	}
-	if got := <-told; got != "n2 after 1" {
-		t.Error(got)
+		if i == 0 { // the sender may have its answer before the site tells
+			if got := <-told; got != "n2 after 1" {
+				t.Error(got)
+			}
+		}
 	}
 	if len(told) > 0 {
 		t.Error("told again")
