@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -121,6 +122,8 @@ func TestTLSReportsGoToNoVictim(t *testing.T) {
 }
 
 func TestRunReportsByItselfToThoseWhoAsk(t *testing.T) {
+	// A compressor that is made in the bubble is of no use outside it, and leaves its pool with the second collection.
+	t.Cleanup(func() { runtime.GC(); runtime.GC() })
 	synctest.Test(t, func(t *testing.T) {
 		s := newSite(t)
 		r := s.node()
