@@ -254,8 +254,12 @@ func (g *Gossip) takeBeat(raw []byte) {
 	p := g.peerOf(b.ID)
 	isNew := p.newer(b, time.Now())
 	g.mu.Unlock()
-	if isNew {
-		g.broadcastBeat(b)
+	if !isNew {
+		return
+	}
+	g.broadcastBeat(b)
+	if b.Bye { // memberlist's own word that the node is gone may have come first
+		g.changeState(b.ID, []State{Dead}, Left)
 	}
 }
 

@@ -176,7 +176,7 @@ func TestCrashIsSuspectedAndThenDead(t *testing.T) {
 }
 
 func TestGoodbyeIsNoCrash(t *testing.T) {
-	for range 5 { // a busy machine may hold it for dead before its goodbye arrives, which then says nothing new
+	for range 5 { // on a busy machine it may end before its goodbye is sent
 		l := newLab(t, 3)
 		l.nodes[2].stop()
 		left := l.allSee(Left, "n2")
@@ -188,11 +188,37 @@ func TestGoodbyeIsNoCrash(t *testing.T) {
 			}
 			return true
 		})
-		if left() {
-			return
+		for range 200 {
+			if left() {
+				return
+			}
+			time.Sleep(10 * time.Millisecond) // polls a condition
 		}
 	}
 	t.Error("goodbyes are never heard")
+}
+
+// memberlist may tell that a node is gone before it hands over the goodbye that came in the same packet.
+func TestGoodbyeThatComesLateCounts(t *testing.T) {
+	n := newLab(t, 1).nodes[0]
+	hear := func(b beat) {
+		raw, err := b.encode()
+		if err != nil {
+			t.Fatal(err)
+		}
+		n.takeBeat(raw)
+	}
+	hear(beat{ID: "other", Run: 1, Seq: 8})
+	hear(beat{ID: "other", Run: 2, Seq: 1})
+	(*events)(n.Gossip).NotifyLeave(&memberlist.Node{Name: "other"})
+	hear(beat{ID: "other", Run: 1, Seq: 9, Bye: true})
+	if got := n.Member("other").State; got != Dead {
+		t.Errorf("after the goodbye of an earlier run it is %s", got)
+	}
+	hear(beat{ID: "other", Run: 2, Seq: 2, Bye: true})
+	if got := n.Member("other").State; got != Left {
+		t.Errorf("after its goodbye it is %s", got)
+	}
 }
 
 func TestNodeComesBackAtAnotherAddress(t *testing.T) {
