@@ -111,7 +111,7 @@ func (s *intake) judge(m *incoming) (end func(), err error) {
 		if err != nil {
 			return end, err
 		}
-		end = content.close
+		m.checked, end = content, content.close
 		c.Open = content.open
 		m.top, m.head = "", nil // they are in the spool
 		if m.rest, err = content.open(); err != nil {
@@ -121,6 +121,9 @@ func (s *intake) judge(m *incoming) (end func(), err error) {
 	ctx, cancel := context.WithTimeout(s.base, s.srv.cfg.Limits.Check)
 	defer cancel()
 	v, err := checks.Check(ctx, c)
+	if err := m.checked.failure(); err != nil {
+		return end, err
+	}
 	if err != nil {
 		s.log.Warn("message not judged, it will be later", "msg", m.t.queueID, "err", err)
 		s.srv.cfg.Metrics.Judged.WithLabelValues(s.srv.cfg.Mode.String(), "late").Inc()

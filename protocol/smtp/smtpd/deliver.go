@@ -141,6 +141,9 @@ func (s *intake) place(m *incoming, up Body, summary []byte) (*placement, error)
 		s.runRules(m, msg, sorted)
 		p.sorter = *sorted
 	}
+	if err := errors.Join(m.checked.failure(), m.content.failure()); err != nil {
+		return nil, err
+	}
 	if err := m.record(msg); err != nil {
 		return nil, err
 	}

@@ -11,7 +11,7 @@
 // A message is answered with 250 only after Store.AddMessage returned: by then the command is committed on a majority and applied here, and
 // the body is durable on a majority (conditions B1 and B2). One command names every recipient: mailboxes that get the message at once (targets),
 // and entries of the queues for those for whom it waits, so that either all of them are provided for or none. Nothing is kept on this node
-// beside it; a spool is a file without a name, and gone with the process.
+// beside it; a spool is a file without a name, and gone with the process. Its checksums are in memory: if a read from it fails, the client gets 451.
 //
 // Who waits, and where: an address elsewhere, to which an alias leads or a user or a trusted network sends, in "remote"; a suspended account, and one of several whose
 // mailbox is full, in "local"; everybody in "in", when the Checks did not answer in time or hold the message. An entry beside a mailbox makes the queue tell the sender of

@@ -23,6 +23,7 @@ type incoming struct {
 	rest io.Reader // what comes below, with its line ends judged
 	top  string    // the fields that are put above the head
 
+	checked *spool // all of it as it came, where the checks read it
 	content *spool // all of it as it is stored, where a recipient has rules
 
 	raw       hash.Hash // of the client's bytes, before any repair

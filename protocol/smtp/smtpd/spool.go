@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"os"
 
 	"github.com/quorumail/quorumail/store"
 )
@@ -17,7 +16,7 @@ type spool struct {
 	dir  string
 	room SpoolRoom
 	mem  bytes.Buffer
-	file *os.File
+	file *spoolFile
 	size int64
 }
 
@@ -45,23 +44,17 @@ func (s *spool) Write(b []byte) (int, error) {
 	if s.file == nil {
 		return s.mem.Write(b)
 	}
-	n, err := s.file.Write(b)
-	return n, noSpace(err)
+	return s.file.Write(b)
 }
 
 // spill moves what there is to a file.
-func (s *spool) spill() error {
-	f, err := os.CreateTemp(s.dir, "smtpd-*.tmp")
-	if err != nil {
-		return noSpace(err)
+func (s *spool) spill() (err error) {
+	if s.file, err = newSpoolFile(s.dir); err != nil {
+		return err
 	}
-	s.file = f
-	if err := os.Remove(f.Name()); err != nil {
-		return fmt.Errorf("spool a message: %w", err)
-	}
-	_, err = f.Write(s.mem.Bytes())
+	_, err = s.file.Write(s.mem.Bytes())
 	s.mem = bytes.Buffer{}
-	return noSpace(err)
+	return err
 }
 
 // noSpace: whatever keeps a file from being written, this node cannot take the message now.
@@ -85,13 +78,24 @@ func (s *spool) section() *io.SectionReader {
 	if s.file == nil {
 		return io.NewSectionReader(bytes.NewReader(s.mem.Bytes()), 0, s.size)
 	}
-	return io.NewSectionReader(s.file, 0, s.size)
+	return io.NewSectionReader(&spoolReader{file: s.file}, 0, s.size)
+}
+
+// failure is the error of a read, if any has failed: its reader may have taken that for the end of the message, or for a fault of the sender's.
+func (s *spool) failure() error {
+	if s == nil || s.file == nil {
+		return nil
+	}
+	if err := s.file.failed.Load(); err != nil {
+		return *err
+	}
+	return nil
 }
 
 // close ends it; no reader is used after.
 func (s *spool) close() {
 	if s.file != nil {
-		_ = s.file.Close() // the file is gone with it
+		_ = s.file.f.Close() // the file is gone with it
 		s.file = nil
 	}
 	s.room.Release()
