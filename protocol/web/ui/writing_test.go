@@ -75,6 +75,32 @@ func formatText(p *page) {
 	p.keys("\r")
 }
 
+func TestFormatSurvivesKeysThatOvertakeTimers(t *testing.T) {
+	p := newPage(t, variant{language: "en"})
+	p.openToWrite("", 0)
+	p.beginMessage("", "Formats")
+	bold := func() { p.keys("b", kb.ModifierCtrl) }
+	for _, c := range []struct {
+		name, want string
+		burst      func()
+	}{
+		{"bold after Backspace", "a<b>án</b>", func() { p.keys("ax\b"); bold() }},
+		{"bold after Delete", "a<b>án</b>", func() { p.keys("ax" + kb.ArrowLeft + kb.Delete); bold() }},
+		{"Telex takes back a whole bold word", "a<b>án</b>", func() { p.keys("a"); bold(); p.keys("an\b\b") }},
+		{"a deleted word leaves no format behind", "aán", func() { p.keys("a"); bold(); p.keys("x" + kb.ArrowLeft + kb.Delete) }},
+	} {
+		p.eval("rig.holdTimers()")
+		c.burst()
+		p.eval("rig.runTimers()")
+		p.keys("án")
+		if got := p.eval(`rig.find('.editor-text div').innerHTML.replace(/\u200b|<br>/g, '')`); got != c.want {
+			t.Errorf("%s: %q, want %q", c.name, got, c.want)
+		}
+		p.eval("document.execCommand('selectAll')")
+		p.keys("\b")
+	}
+}
+
 func (p *page) fileNamed(name string) []string {
 	path := filepath.Join(p.t.TempDir(), name)
 	must(p.t, os.WriteFile(path, []byte("in "+name), 0o600))

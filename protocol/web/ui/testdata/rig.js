@@ -30,6 +30,13 @@ globalThis.rig = {
     rig.missed = () => { over.abort(); return missed; };
   },
 
+  // A busy browser handles keys and clicks before timers that are due. From here on such timers wait for runTimers().
+  holdTimers() {
+    const setTimer = setTimeout, held = [];
+    globalThis.setTimeout = (run, ms, ...rest) => (ms ? setTimer(run, ms, ...rest) : held.push(() => run(...rest)) && 0);
+    rig.runTimers = () => { globalThis.setTimeout = setTimer; held.forEach(run => run()); };
+  },
+
   // The document of the open message that has a text.
   mail: (text = '') => [...document.querySelectorAll('.message iframe')].map(f => f.contentDocument).find(d => d.body?.textContent.includes(text)),
 

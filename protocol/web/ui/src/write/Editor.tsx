@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import Squire from 'squire-rte';
 import { fail } from '../kit';
 import { clean, imageTypes, ownClasses } from './clean';
-import { onBeforeInput, onKey, zeroWidthSpace } from './keys';
+import { onBeforeInput, onKey, tidyRightAfterDeleting, zeroWidthSpace } from './keys';
 import { escapeHTML, htmlToText, inert } from './text';
 import { Toolbar } from './Toolbar';
 
@@ -40,6 +40,7 @@ export function Editor(props: Props) {
 
   useLayoutEffect(() => {
     const editor = newSquire(root.current!, fragment => latest.current.onEnter?.(fragment));
+    tidyRightAfterDeleting(editor);
     // Squire's own event passes over some changes, and none may be missed.
     const observer = new MutationObserver(() => report(editor, true));
     observer.observe(root.current!, { subtree: true, childList: true, characterData: true, attributes: true });

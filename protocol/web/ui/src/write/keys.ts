@@ -38,3 +38,32 @@ function emptyButKeepFormat(squire: Squire): boolean {
   squire.setSelection(range);
   return true;
 }
+
+/**
+ * When the browser has deleted a letter, Squire removes an empty format at the caret, by a timer. Keys and clicks overtake timers, so it could be a format
+ * that was switched on, or kept, since. Here that work is taken from the timer and done as soon as the letter is gone.
+ */
+export function tidyRightAfterDeleting(squire: Squire) {
+  let tidy: (() => void) | undefined;
+  for (const key of ['Backspace', 'Delete']) {
+    const handle = squire._keyHandlers[key]!;
+    squire.setKeyHandler(key, (...given) => (tidy = timerOf(() => handle(...given))));
+  }
+  squire.getRoot().addEventListener('input', event => {
+    if ((event as InputEvent).inputType.startsWith('delete')) tidy?.();
+    tidy = undefined;
+  });
+}
+
+/** Runs `work`, and gives what that wanted a timer to do at once. That timer is not set. */
+function timerOf(work: () => void): (() => void) | undefined {
+  const { setTimeout } = window;
+  let wanted: (() => void) | undefined;
+  Object.assign(window, { setTimeout: (run: () => void, ms?: number) => (ms ? setTimeout(run, ms) : void (wanted = run)) });
+  try {
+    work();
+  } finally {
+    Object.assign(window, { setTimeout });
+  }
+  return wanted;
+}
