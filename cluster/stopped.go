@@ -30,7 +30,8 @@ func OpenStoppedLog(ctx context.Context, dataDir, kind string, logger *slog.Logg
 }
 
 func openLog(ctx context.Context, dataDir, kind string, logger *slog.Logger) (*raftlog.Log, error) {
-	return raftlog.Open(ctx, raftlog.Config{Dir: filepath.Join(dataDir, raftFolder), Kind: kind, Logger: logger, OnFatal: func(error) {}}) // what fails afterwards says so
+	return raftlog.Open(ctx, raftlog.Config{Dir: filepath.Join(dataDir, raftFolder), Kind: kind, Logger: logger, Salvage: true,
+		OnFatal: func(error) {}}) // what fails afterwards says so
 }
 
 // Close lets the log go.

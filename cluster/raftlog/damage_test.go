@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io/fs"
 	"math/rand/v2"
 	"os"
@@ -146,6 +147,8 @@ func TestFlippedBitsAreFound(t *testing.T) {
 
 // readAll reads a log and tells how damage was found: "refused" by Open, when "read", or "" not at all.
 func readAll(t *testing.T, cfg Config) (string, error) {
+	// With its newest meta page damaged bbolt is as after a crash in its last write, which here cut off the end. Raft had not answered for that yet.
+	mayBeUncut := cfg.Kind == "bolt" && hasBadMetaPage(cfg)
 	var f fatals
 	cfg.OnFatal = f.add
 	l, err := Open(t.Context(), cfg)
@@ -157,8 +160,8 @@ func readAll(t *testing.T, cfg Config) (string, error) {
 	if err != nil {
 		return "read", nil
 	}
-	if first != 11 || last != damageEntries {
-		return "", errors.New("the log has other bounds")
+	if first != 11 || last != damageEntries && (!mayBeUncut || last != damageEntries+20) {
+		return "", fmt.Errorf("the log has other bounds: %d to %d", first, last)
 	}
 	term, err := l.GetUint64([]byte("CurrentTerm"))
 	vote, verr := l.Get([]byte("LastVoteCand"))

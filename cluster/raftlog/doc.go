@@ -20,6 +20,8 @@
 // acknowledged; a log that ends before it is damaged (ErrRot). It is written without fsync, after the entries were fsynced, so it is
 // never ahead of them; it is lowered, with fsync, before entries at the end are removed.
 //
+// bbolt's pages have no checksums, and a wrong bit in them can send it in a circle. So Open reads its whole file and checks the tree first.
+//
 // # Disk
 //
 // Everything is in one folder, locked by LOCK: "wal" or "bolt" with the entries, "stable" with term and vote, "end". The small files

@@ -1,6 +1,7 @@
 package raftlog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,7 @@ type Config struct {
 	Hang    time.Duration // how long the disk may write nothing before it counts as dead; default 3 s
 	OnFatal func(error)   // must end the process; may be called again until it did
 	Logger  *slog.Logger  // default: silent
+	Salvage bool          // only the newest entries are wanted, of a node that does not run: damage elsewhere is not looked for
 
 	FS           vfs.FS // default: the operating system's; "bolt" can have no other
 	SegmentBytes int    // of raft-wal's files; default 64 MiB
@@ -165,6 +167,10 @@ func (l *Log) checkEnd() error {
 	}
 	if last < l.end.index {
 		return fmt.Errorf("the log ends at entry %d, it was written up to %d: %w", last, l.end.index, ErrRot)
+	}
+	if l.cfg.Kind == "bolt" && !l.cfg.Salvage && last > 0 {
+		// Its bounds are its first and last key, which only the entries' checksums cover.
+		return cmp.Or(l.read(first, &raft.Log{}), l.read(last, &raft.Log{}))
 	}
 	return nil
 }

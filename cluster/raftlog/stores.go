@@ -55,7 +55,13 @@ func openBolt(cfg Config, dir string) (entryStore, error) {
 	if cfg.FS != nil && vfs.Root(cfg.FS) != vfs.Default {
 		return nil, errors.New("bolt maps its file into memory: it needs the operating system's file system")
 	}
-	b, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(dir, "log.db"), NoSync: broken.On(broken.FsyncLog), BoltOptions: &bbolt.Options{Timeout: 5 * time.Second}})
+	path := filepath.Join(dir, "log.db")
+	if !cfg.Salvage {
+		if err := checkBoltPages(path); err != nil {
+			return nil, openError(err)
+		}
+	}
+	b, err := raftboltdb.New(raftboltdb.Options{Path: path, NoSync: broken.On(broken.FsyncLog), BoltOptions: &bbolt.Options{Timeout: 5 * time.Second}})
 	if err != nil {
 		return nil, openError(err, bbolt.ErrInvalid, bbolt.ErrChecksum, bbolt.ErrVersionMismatch)
 	}
