@@ -43,6 +43,10 @@ func (c *devCluster) sendsElsewhere(ids []string, of func(i int) int) {
 // cameOnce waits until nothing is on its way, and demands one copy of each message.
 func (c *devCluster) cameOnce(s *sink, ids []string) {
 	c.t.Helper()
+	// An empty queue alone says nothing: a follower's status may not know yet of what another node has just taken.
+	for _, id := range ids {
+		c.until("the site has "+id, func() bool { return s.copies(id+"@elsewhere.test", "<"+id+"@example.test>") > 0 })
+	}
 	c.until("the remote queue is empty", func() bool {
 		st, ok := c.statusOf(0)
 		return ok && s.looks() == 0 && st.Queues.Remote == 0
