@@ -141,9 +141,11 @@ var severalTimes = regexp.MustCompile(`^(\d{1,3}) times`)
 // excused counts the copies that followed on one that was not answered, or was in flight at a fault, each fault once.
 func (e *queueEntry) excused(crashes []history.Fault) int {
 	used := make([]bool, len(crashes))
+	// In the order in which they were sent: a site may still think about the copy of a killed node when it has taken the next.
+	copies := slices.SortedStableFunc(slices.Values(e.copies), func(a, b *history.Op) int { return cmp.Compare(a.Invoke, b.Invoke) })
 	n := 0
-	for i := range len(e.copies) - 1 {
-		a, b := e.copies[i], e.copies[i+1]
+	for i := range len(copies) - 1 {
+		a, b := copies[i], copies[i+1]
 		if a.Outcome == history.Unknown {
 			n++
 			continue
