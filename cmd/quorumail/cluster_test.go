@@ -27,13 +27,17 @@ import (
 	"github.com/quorumail/quorumail/ops/dev"
 )
 
-// binary builds the program once for all whole-binary tests.
+// binary builds the program once for all whole-binary tests. QUORUMAIL_BINARY names a binary to test
+// instead, such as an earlier release, to show that a test fails there.
 var binary = sync.OnceValues(func() (string, error) {
 	dir, err := os.MkdirTemp("", fmt.Sprint(scratchName, os.Getpid(), "-"))
 	if err != nil {
 		return "", err
 	}
 	bin := filepath.Join(dir, "quorumail")
+	if given := os.Getenv("QUORUMAIL_BINARY"); given != "" {
+		return bin, os.Symlink(given, bin)
+	}
 	cmd := exec.Command("go", "build", "-ldflags=-w -X main.version="+linkedVersion, "-tags", buildTags, "-o", bin, ".")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {

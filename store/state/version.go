@@ -12,7 +12,8 @@ import (
 // remembered for clients which send them again. 3: accounts that may send as others. 4: who did not get
 // a queued message can be sent it again; a node can share its queue; a notice is about entries of several nodes. 5: what IMAP and POP3 clients ask for
 // besides. 6: memos; queue entries that are quarantined or junk; rules with several conditions. 7: what people's own rules and JMAP need.
-// 8: what was deleted is kept for a while; accounts from other systems.
+// 8: what was deleted is kept for a while; accounts from other systems. 9: storage that the quota does not show is limited; waiting mail and rights
+// are bound to account ids; a hold records who placed it.
 
 // ruleOfSeveral is the field of rules with several conditions (queue/filter.FieldAll). Programs before version 6 leave such rules out: they wait until there are none.
 const ruleOfSeveral = "all"
@@ -47,7 +48,12 @@ func Needs(c *storepb.Command) uint32 {
 		if a := op.AddMessage; len(a.Queued) > 0 || a.Envelope != nil || len(a.ResendKey) > 0 || a.Origin != nil || len(a.Ends) > 0 {
 			return 2
 		}
-	case *storepb.Command_SetRights, *storepb.Command_SetMetadata:
+	case *storepb.Command_SetRights:
+		if op.SetRights.SiteWide {
+			return 9
+		}
+		return 5
+	case *storepb.Command_SetMetadata:
 		return 5
 	case *storepb.Command_StoreFlags:
 		if op.StoreFlags.Reader != 0 {
@@ -83,7 +89,12 @@ func Needs(c *storepb.Command) uint32 {
 			return 6
 		}
 		return 2
-	case *storepb.Command_QueueAttempt, *storepb.Command_QueueOutcomes, *storepb.Command_QueueAdmin,
+	case *storepb.Command_QueueAdmin:
+		if op.QueueAdmin.ByDomainAdmin {
+			return 9
+		}
+		return 2
+	case *storepb.Command_QueueAttempt, *storepb.Command_QueueOutcomes,
 		*storepb.Command_RemoveRule, *storepb.Command_PutRoute, *storepb.Command_RemoveRoute, *storepb.Command_RemoveSecret:
 		return 2
 	case *storepb.Command_PutRule:

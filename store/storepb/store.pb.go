@@ -2552,12 +2552,15 @@ type QueueEntry struct {
 	Postmaster  bool                   `protobuf:"varint,25,opt,name=postmaster,proto3" json:"postmaster,omitempty"`                     // notice: the sender cannot be told, a postmaster is
 	Judged      bool                   `protobuf:"varint,26,opt,name=judged,proto3" json:"judged,omitempty"`                             // the checks are done with, or overruled
 	// version 6
-	Quarantined   bool `protobuf:"varint,27,opt,name=quarantined,proto3" json:"quarantined,omitempty"`                    // held: it harms or deceives, and its recipient is told that it is kept from him
-	Junk          bool `protobuf:"varint,28,opt,name=junk,proto3" json:"junk,omitempty"`                                  // in, and since version 7 local: it goes into the folder for unwanted mail
-	BeyondQuota   bool `protobuf:"varint,30,opt,name=beyond_quota,json=beyondQuota,proto3" json:"beyond_quota,omitempty"` // version 7, local: it waits only for rules, and is placed whatever the quota says
-	SiteCopy      bool `protobuf:"varint,31,opt,name=site_copy,json=siteCopy,proto3" json:"site_copy,omitempty"`          // version 7: a script of the site forwards it on the side; only the postmaster cares if it fails
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Quarantined bool `protobuf:"varint,27,opt,name=quarantined,proto3" json:"quarantined,omitempty"`                    // held: it harms or deceives, and its recipient is told that it is kept from him
+	Junk        bool `protobuf:"varint,28,opt,name=junk,proto3" json:"junk,omitempty"`                                  // in, and since version 7 local: it goes into the folder for unwanted mail
+	BeyondQuota bool `protobuf:"varint,30,opt,name=beyond_quota,json=beyondQuota,proto3" json:"beyond_quota,omitempty"` // version 7, local: it waits only for rules, and is placed whatever the quota says
+	SiteCopy    bool `protobuf:"varint,31,opt,name=site_copy,json=siteCopy,proto3" json:"site_copy,omitempty"`          // version 7: a script of the site forwards it on the side; only the postmaster cares if it fails
+	// version 9
+	HeldBy            string `protobuf:"bytes,32,opt,name=held_by,json=heldBy,proto3" json:"held_by,omitempty"`                                       // who placed the hold; "": a filter or a policy rule, or the hold is older than version 9
+	HeldByDomainAdmin bool   `protobuf:"varint,33,opt,name=held_by_domain_admin,json=heldByDomainAdmin,proto3" json:"held_by_domain_admin,omitempty"` // a domain administrator placed the hold, so a domain administrator may release it
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *QueueEntry) Reset() {
@@ -2796,6 +2799,20 @@ func (x *QueueEntry) GetBeyondQuota() bool {
 func (x *QueueEntry) GetSiteCopy() bool {
 	if x != nil {
 		return x.SiteCopy
+	}
+	return false
+}
+
+func (x *QueueEntry) GetHeldBy() string {
+	if x != nil {
+		return x.HeldBy
+	}
+	return ""
+}
+
+func (x *QueueEntry) GetHeldByDomainAdmin() bool {
+	if x != nil {
+		return x.HeldByDomainAdmin
 	}
 	return false
 }
@@ -3468,7 +3485,8 @@ type QueueAdmin struct {
 	Refs          []*QueueRef            `protobuf:"bytes,1,rep,name=refs,proto3" json:"refs,omitempty"`
 	Action        uint32                 `protobuf:"varint,2,opt,name=action,proto3" json:"action,omitempty"`
 	Who           string                 `protobuf:"bytes,3,opt,name=who,proto3" json:"who,omitempty"`
-	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`                                       // action: 1 retry, 2 hold, 3 release, 4 bounce, 5 delete; epochs are not looked at
+	ByDomainAdmin bool                   `protobuf:"varint,5,opt,name=by_domain_admin,json=byDomainAdmin,proto3" json:"by_domain_admin,omitempty"` // version 9: a domain administrator asks, who cannot lift or take over the site's holds
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3529,6 +3547,13 @@ func (x *QueueAdmin) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *QueueAdmin) GetByDomainAdmin() bool {
+	if x != nil {
+		return x.ByDomainAdmin
+	}
+	return false
 }
 
 type QueueHandOver struct {
@@ -5299,10 +5324,11 @@ type SetRights struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Account       uint64                 `protobuf:"varint,1,opt,name=account,proto3" json:"account,omitempty"`
 	Mailbox       uint64                 `protobuf:"varint,2,opt,name=mailbox,proto3" json:"mailbox,omitempty"`
-	Who           string                 `protobuf:"bytes,3,opt,name=who,proto3" json:"who,omitempty"`            // "anyone", or the canonical address of an account or a group
-	Mode          uint32                 `protobuf:"varint,4,opt,name=mode,proto3" json:"mode,omitempty"`         // 0 replace, 1 add, 2 remove
-	Rights        uint32                 `protobuf:"varint,5,opt,name=rights,proto3" json:"rights,omitempty"`     // see store.Rights
-	Negative      bool                   `protobuf:"varint,6,opt,name=negative,proto3" json:"negative,omitempty"` // they are taken away, whatever else gives them
+	Who           string                 `protobuf:"bytes,3,opt,name=who,proto3" json:"who,omitempty"`                            // "anyone", or the canonical address of an account or a group
+	Mode          uint32                 `protobuf:"varint,4,opt,name=mode,proto3" json:"mode,omitempty"`                         // 0 replace, 1 add, 2 remove
+	Rights        uint32                 `protobuf:"varint,5,opt,name=rights,proto3" json:"rights,omitempty"`                     // see store.Rights
+	Negative      bool                   `protobuf:"varint,6,opt,name=negative,proto3" json:"negative,omitempty"`                 // they are taken away, whatever else gives them
+	SiteWide      bool                   `protobuf:"varint,7,opt,name=site_wide,json=siteWide,proto3" json:"site_wide,omitempty"` // version 9: a site administrator grants them, so "anyone" means the accounts of all domains
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5375,6 +5401,13 @@ func (x *SetRights) GetRights() uint32 {
 func (x *SetRights) GetNegative() bool {
 	if x != nil {
 		return x.Negative
+	}
+	return false
+}
+
+func (x *SetRights) GetSiteWide() bool {
+	if x != nil {
+		return x.SiteWide
 	}
 	return false
 }
@@ -6932,7 +6965,8 @@ func (x *AccountSource) GetHasQuota() bool {
 type MailboxRights struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Granted       uint32                 `protobuf:"varint,1,opt,name=granted,proto3" json:"granted,omitempty"`
-	Denied        uint32                 `protobuf:"varint,2,opt,name=denied,proto3" json:"denied,omitempty"`
+	Denied        uint32                 `protobuf:"varint,2,opt,name=denied,proto3" json:"denied,omitempty"`                           // see store.Rights
+	DomainOnly    bool                   `protobuf:"varint,3,opt,name=domain_only,json=domainOnly,proto3" json:"domain_only,omitempty"` // version 9: "anyone" means the accounts of the owner's domain
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6979,6 +7013,13 @@ func (x *MailboxRights) GetDenied() uint32 {
 		return x.Denied
 	}
 	return 0
+}
+
+func (x *MailboxRights) GetDomainOnly() bool {
+	if x != nil {
+		return x.DomainOnly
+	}
+	return false
 }
 
 type Credential struct {
@@ -7730,6 +7771,8 @@ type DeletedRights struct {
 	Who           string                 `protobuf:"bytes,1,opt,name=who,proto3" json:"who,omitempty"`
 	Granted       uint32                 `protobuf:"varint,2,opt,name=granted,proto3" json:"granted,omitempty"`
 	Denied        uint32                 `protobuf:"varint,3,opt,name=denied,proto3" json:"denied,omitempty"`
+	DomainOnly    bool                   `protobuf:"varint,4,opt,name=domain_only,json=domainOnly,proto3" json:"domain_only,omitempty"` // version 9: as in MailboxRights
+	Account       uint64                 `protobuf:"varint,5,opt,name=account,proto3" json:"account,omitempty"`                         // version 9: the account that had the address; 0: a group or anyone
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7781,6 +7824,20 @@ func (x *DeletedRights) GetGranted() uint32 {
 func (x *DeletedRights) GetDenied() uint32 {
 	if x != nil {
 		return x.Denied
+	}
+	return 0
+}
+
+func (x *DeletedRights) GetDomainOnly() bool {
+	if x != nil {
+		return x.DomainOnly
+	}
+	return false
+}
+
+func (x *DeletedRights) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
 	}
 	return 0
 }
@@ -7903,11 +7960,14 @@ func (x *Kept) GetRemovedAs() string {
 }
 
 type RemovedAccount struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Account       *Account               `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
-	Credentials   []*Credential          `protobuf:"bytes,2,rep,name=credentials,proto3" json:"credentials,omitempty"`
-	LastEvent     uint64                 `protobuf:"varint,3,opt,name=last_event,json=lastEvent,proto3" json:"last_event,omitempty"`
-	UnixMs        int64                  `protobuf:"varint,4,opt,name=unix_ms,json=unixMs,proto3" json:"unix_ms,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Account     *Account               `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	Credentials []*Credential          `protobuf:"bytes,2,rep,name=credentials,proto3" json:"credentials,omitempty"`
+	LastEvent   uint64                 `protobuf:"varint,3,opt,name=last_event,json=lastEvent,proto3" json:"last_event,omitempty"`
+	UnixMs      int64                  `protobuf:"varint,4,opt,name=unix_ms,json=unixMs,proto3" json:"unix_ms,omitempty"`
+	// version 9
+	Rights        []*RemovedRights `protobuf:"bytes,5,rep,name=rights,proto3" json:"rights,omitempty"`                     // its entries in the ACLs of other accounts' mailboxes
+	MemberOf      []string         `protobuf:"bytes,6,rep,name=member_of,json=memberOf,proto3" json:"member_of,omitempty"` // the groups and aliases that named it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7970,6 +8030,88 @@ func (x *RemovedAccount) GetUnixMs() int64 {
 	return 0
 }
 
+func (x *RemovedAccount) GetRights() []*RemovedRights {
+	if x != nil {
+		return x.Rights
+	}
+	return nil
+}
+
+func (x *RemovedAccount) GetMemberOf() []string {
+	if x != nil {
+		return x.MemberOf
+	}
+	return nil
+}
+
+type RemovedRights struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Account       uint64                 `protobuf:"varint,1,opt,name=account,proto3" json:"account,omitempty"`
+	Mailbox       uint64                 `protobuf:"varint,2,opt,name=mailbox,proto3" json:"mailbox,omitempty"`
+	Granted       uint32                 `protobuf:"varint,3,opt,name=granted,proto3" json:"granted,omitempty"`
+	Denied        uint32                 `protobuf:"varint,4,opt,name=denied,proto3" json:"denied,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemovedRights) Reset() {
+	*x = RemovedRights{}
+	mi := &file_store_proto_msgTypes[96]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemovedRights) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemovedRights) ProtoMessage() {}
+
+func (x *RemovedRights) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[96]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemovedRights.ProtoReflect.Descriptor instead.
+func (*RemovedRights) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{96}
+}
+
+func (x *RemovedRights) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
+	}
+	return 0
+}
+
+func (x *RemovedRights) GetMailbox() uint64 {
+	if x != nil {
+		return x.Mailbox
+	}
+	return 0
+}
+
+func (x *RemovedRights) GetGranted() uint32 {
+	if x != nil {
+		return x.Granted
+	}
+	return 0
+}
+
+func (x *RemovedRights) GetDenied() uint32 {
+	if x != nil {
+		return x.Denied
+	}
+	return 0
+}
+
 // ThreadLink leads from the key of an answer to its thread, as long as there are emails with that key.
 type ThreadLink struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -7981,7 +8123,7 @@ type ThreadLink struct {
 
 func (x *ThreadLink) Reset() {
 	*x = ThreadLink{}
-	mi := &file_store_proto_msgTypes[96]
+	mi := &file_store_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7993,7 +8135,7 @@ func (x *ThreadLink) String() string {
 func (*ThreadLink) ProtoMessage() {}
 
 func (x *ThreadLink) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[96]
+	mi := &file_store_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8006,7 +8148,7 @@ func (x *ThreadLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadLink.ProtoReflect.Descriptor instead.
 func (*ThreadLink) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{96}
+	return file_store_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *ThreadLink) GetThread() uint64 {
@@ -8039,7 +8181,7 @@ type Entry struct {
 
 func (x *Entry) Reset() {
 	*x = Entry{}
-	mi := &file_store_proto_msgTypes[97]
+	mi := &file_store_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8051,7 +8193,7 @@ func (x *Entry) String() string {
 func (*Entry) ProtoMessage() {}
 
 func (x *Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[97]
+	mi := &file_store_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8064,7 +8206,7 @@ func (x *Entry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Entry.ProtoReflect.Descriptor instead.
 func (*Entry) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{97}
+	return file_store_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Entry) GetEmail() uint64 {
@@ -8139,7 +8281,7 @@ type Email struct {
 
 func (x *Email) Reset() {
 	*x = Email{}
-	mi := &file_store_proto_msgTypes[98]
+	mi := &file_store_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8151,7 +8293,7 @@ func (x *Email) String() string {
 func (*Email) ProtoMessage() {}
 
 func (x *Email) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[98]
+	mi := &file_store_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8164,7 +8306,7 @@ func (x *Email) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Email.ProtoReflect.Descriptor instead.
 func (*Email) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{98}
+	return file_store_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Email) GetBodyId() []byte {
@@ -8235,7 +8377,7 @@ type EmailRefs struct {
 
 func (x *EmailRefs) Reset() {
 	*x = EmailRefs{}
-	mi := &file_store_proto_msgTypes[99]
+	mi := &file_store_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8247,7 +8389,7 @@ func (x *EmailRefs) String() string {
 func (*EmailRefs) ProtoMessage() {}
 
 func (x *EmailRefs) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[99]
+	mi := &file_store_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8260,7 +8402,7 @@ func (x *EmailRefs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EmailRefs.ProtoReflect.Descriptor instead.
 func (*EmailRefs) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{99}
+	return file_store_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *EmailRefs) GetRefs() uint32 {
@@ -8306,7 +8448,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_store_proto_msgTypes[100]
+	mi := &file_store_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8318,7 +8460,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[100]
+	mi := &file_store_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8331,7 +8473,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{100}
+	return file_store_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *Server) GetId() string {
@@ -8392,7 +8534,7 @@ type ServerList struct {
 
 func (x *ServerList) Reset() {
 	*x = ServerList{}
-	mi := &file_store_proto_msgTypes[101]
+	mi := &file_store_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8404,7 +8546,7 @@ func (x *ServerList) String() string {
 func (*ServerList) ProtoMessage() {}
 
 func (x *ServerList) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[101]
+	mi := &file_store_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8417,7 +8559,7 @@ func (x *ServerList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerList.ProtoReflect.Descriptor instead.
 func (*ServerList) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{101}
+	return file_store_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *ServerList) GetServers() []*Server {
@@ -8438,7 +8580,7 @@ type Invite struct {
 
 func (x *Invite) Reset() {
 	*x = Invite{}
-	mi := &file_store_proto_msgTypes[102]
+	mi := &file_store_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8450,7 +8592,7 @@ func (x *Invite) String() string {
 func (*Invite) ProtoMessage() {}
 
 func (x *Invite) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[102]
+	mi := &file_store_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8463,7 +8605,7 @@ func (x *Invite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invite.ProtoReflect.Descriptor instead.
 func (*Invite) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{102}
+	return file_store_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *Invite) GetSecretHash() []byte {
@@ -8499,7 +8641,7 @@ type LogPosition struct {
 
 func (x *LogPosition) Reset() {
 	*x = LogPosition{}
-	mi := &file_store_proto_msgTypes[103]
+	mi := &file_store_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8511,7 +8653,7 @@ func (x *LogPosition) String() string {
 func (*LogPosition) ProtoMessage() {}
 
 func (x *LogPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[103]
+	mi := &file_store_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8524,7 +8666,7 @@ func (x *LogPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPosition.ProtoReflect.Descriptor instead.
 func (*LogPosition) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{103}
+	return file_store_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *LogPosition) GetIndex() uint64 {
@@ -8566,7 +8708,7 @@ type ConfiguredServer struct {
 
 func (x *ConfiguredServer) Reset() {
 	*x = ConfiguredServer{}
-	mi := &file_store_proto_msgTypes[104]
+	mi := &file_store_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8578,7 +8720,7 @@ func (x *ConfiguredServer) String() string {
 func (*ConfiguredServer) ProtoMessage() {}
 
 func (x *ConfiguredServer) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[104]
+	mi := &file_store_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8591,7 +8733,7 @@ func (x *ConfiguredServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfiguredServer.ProtoReflect.Descriptor instead.
 func (*ConfiguredServer) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{104}
+	return file_store_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ConfiguredServer) GetId() string {
@@ -8644,7 +8786,7 @@ type ClusterRecord struct {
 
 func (x *ClusterRecord) Reset() {
 	*x = ClusterRecord{}
-	mi := &file_store_proto_msgTypes[105]
+	mi := &file_store_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8656,7 +8798,7 @@ func (x *ClusterRecord) String() string {
 func (*ClusterRecord) ProtoMessage() {}
 
 func (x *ClusterRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[105]
+	mi := &file_store_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8669,7 +8811,7 @@ func (x *ClusterRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterRecord.ProtoReflect.Descriptor instead.
 func (*ClusterRecord) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{105}
+	return file_store_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ClusterRecord) GetVersion() uint32 {
@@ -8832,7 +8974,7 @@ type QueueRecall struct {
 
 func (x *QueueRecall) Reset() {
 	*x = QueueRecall{}
-	mi := &file_store_proto_msgTypes[106]
+	mi := &file_store_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8844,7 +8986,7 @@ func (x *QueueRecall) String() string {
 func (*QueueRecall) ProtoMessage() {}
 
 func (x *QueueRecall) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[106]
+	mi := &file_store_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8857,7 +8999,7 @@ func (x *QueueRecall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRecall.ProtoReflect.Descriptor instead.
 func (*QueueRecall) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{106}
+	return file_store_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *QueueRecall) GetQueueId() string {
@@ -8900,7 +9042,7 @@ type QueueCounts struct {
 
 func (x *QueueCounts) Reset() {
 	*x = QueueCounts{}
-	mi := &file_store_proto_msgTypes[107]
+	mi := &file_store_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8912,7 +9054,7 @@ func (x *QueueCounts) String() string {
 func (*QueueCounts) ProtoMessage() {}
 
 func (x *QueueCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[107]
+	mi := &file_store_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8925,7 +9067,7 @@ func (x *QueueCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueCounts.ProtoReflect.Descriptor instead.
 func (*QueueCounts) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{107}
+	return file_store_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *QueueCounts) GetIn() uint64 {
@@ -8977,7 +9119,7 @@ type Rule struct {
 
 func (x *Rule) Reset() {
 	*x = Rule{}
-	mi := &file_store_proto_msgTypes[108]
+	mi := &file_store_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8989,7 +9131,7 @@ func (x *Rule) String() string {
 func (*Rule) ProtoMessage() {}
 
 func (x *Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[108]
+	mi := &file_store_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9002,7 +9144,7 @@ func (x *Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rule.ProtoReflect.Descriptor instead.
 func (*Rule) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{108}
+	return file_store_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *Rule) GetId() string {
@@ -9106,7 +9248,7 @@ type DomainRoute struct {
 
 func (x *DomainRoute) Reset() {
 	*x = DomainRoute{}
-	mi := &file_store_proto_msgTypes[109]
+	mi := &file_store_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9118,7 +9260,7 @@ func (x *DomainRoute) String() string {
 func (*DomainRoute) ProtoMessage() {}
 
 func (x *DomainRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[109]
+	mi := &file_store_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9131,7 +9273,7 @@ func (x *DomainRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DomainRoute.ProtoReflect.Descriptor instead.
 func (*DomainRoute) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{109}
+	return file_store_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *DomainRoute) GetDomain() string {
@@ -9204,7 +9346,7 @@ type Resend struct {
 
 func (x *Resend) Reset() {
 	*x = Resend{}
-	mi := &file_store_proto_msgTypes[110]
+	mi := &file_store_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9216,7 +9358,7 @@ func (x *Resend) String() string {
 func (*Resend) ProtoMessage() {}
 
 func (x *Resend) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[110]
+	mi := &file_store_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9229,7 +9371,7 @@ func (x *Resend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resend.ProtoReflect.Descriptor instead.
 func (*Resend) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{110}
+	return file_store_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *Resend) GetQueueId() string {
@@ -9290,7 +9432,7 @@ type TraceEvent struct {
 
 func (x *TraceEvent) Reset() {
 	*x = TraceEvent{}
-	mi := &file_store_proto_msgTypes[111]
+	mi := &file_store_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9302,7 +9444,7 @@ func (x *TraceEvent) String() string {
 func (*TraceEvent) ProtoMessage() {}
 
 func (x *TraceEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[111]
+	mi := &file_store_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9315,7 +9457,7 @@ func (x *TraceEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceEvent.ProtoReflect.Descriptor instead.
 func (*TraceEvent) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{111}
+	return file_store_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *TraceEvent) GetUnixMs() int64 {
@@ -9429,7 +9571,7 @@ type AuditEvent struct {
 
 func (x *AuditEvent) Reset() {
 	*x = AuditEvent{}
-	mi := &file_store_proto_msgTypes[112]
+	mi := &file_store_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9441,7 +9583,7 @@ func (x *AuditEvent) String() string {
 func (*AuditEvent) ProtoMessage() {}
 
 func (x *AuditEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[112]
+	mi := &file_store_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9454,7 +9596,7 @@ func (x *AuditEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEvent.ProtoReflect.Descriptor instead.
 func (*AuditEvent) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{112}
+	return file_store_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *AuditEvent) GetUnixMs() int64 {
@@ -9495,7 +9637,7 @@ type SweepHold struct {
 
 func (x *SweepHold) Reset() {
 	*x = SweepHold{}
-	mi := &file_store_proto_msgTypes[113]
+	mi := &file_store_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9507,7 +9649,7 @@ func (x *SweepHold) String() string {
 func (*SweepHold) ProtoMessage() {}
 
 func (x *SweepHold) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[113]
+	mi := &file_store_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9520,7 +9662,7 @@ func (x *SweepHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SweepHold.ProtoReflect.Descriptor instead.
 func (*SweepHold) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{113}
+	return file_store_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *SweepHold) GetId() []byte {
@@ -9550,7 +9692,7 @@ type Incarnation struct {
 
 func (x *Incarnation) Reset() {
 	*x = Incarnation{}
-	mi := &file_store_proto_msgTypes[114]
+	mi := &file_store_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9562,7 +9704,7 @@ func (x *Incarnation) String() string {
 func (*Incarnation) ProtoMessage() {}
 
 func (x *Incarnation) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[114]
+	mi := &file_store_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9575,7 +9717,7 @@ func (x *Incarnation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Incarnation.ProtoReflect.Descriptor instead.
 func (*Incarnation) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{114}
+	return file_store_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *Incarnation) GetLowest() uint64 {
@@ -9843,7 +9985,7 @@ const file_store_proto_rawDesc = "" +
 	"\n" +
 	"recipients\x18\b \x03(\tR\n" +
 	"recipients\x12\x16\n" +
-	"\x06checks\x18\t \x01(\tR\x06checks\"\xa3\x06\n" +
+	"\x06checks\x18\t \x01(\tR\x06checks\"\xed\x06\n" +
 	"\n" +
 	"QueueEntry\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\x04R\amessage\x12\x16\n" +
@@ -9882,7 +10024,9 @@ const file_store_proto_rawDesc = "" +
 	"\vquarantined\x18\x1b \x01(\bR\vquarantined\x12\x12\n" +
 	"\x04junk\x18\x1c \x01(\bR\x04junk\x12!\n" +
 	"\fbeyond_quota\x18\x1e \x01(\bR\vbeyondQuota\x12\x1b\n" +
-	"\tsite_copy\x18\x1f \x01(\bR\bsiteCopy\"\xcc\x04\n" +
+	"\tsite_copy\x18\x1f \x01(\bR\bsiteCopy\x12\x17\n" +
+	"\aheld_by\x18  \x01(\tR\x06heldBy\x12/\n" +
+	"\x14held_by_domain_admin\x18! \x01(\bR\x11heldByDomainAdmin\"\xcc\x04\n" +
 	"\fQueueMessage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x19\n" +
 	"\bqueue_id\x18\x02 \x01(\tR\aqueueId\x12\x14\n" +
@@ -9945,13 +10089,14 @@ const file_store_proto_rawDesc = "" +
 	"\x04refs\x18\x01 \x03(\v2\x19.quorumail.store.QueueRefR\x04refs\x12\x16\n" +
 	"\x06notice\x18\x02 \x01(\rR\x06notice\x12#\n" +
 	"\renforce_quota\x18\x03 \x01(\bR\fenforceQuota\x12/\n" +
-	"\x06ruling\x18\x1e \x01(\v2\x17.quorumail.store.RulingR\x06ruling\"}\n" +
+	"\x06ruling\x18\x1e \x01(\v2\x17.quorumail.store.RulingR\x06ruling\"\xa5\x01\n" +
 	"\n" +
 	"QueueAdmin\x12-\n" +
 	"\x04refs\x18\x01 \x03(\v2\x19.quorumail.store.QueueRefR\x04refs\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\rR\x06action\x12\x10\n" +
 	"\x03who\x18\x03 \x01(\tR\x03who\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\"\x8c\x01\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x12&\n" +
+	"\x0fby_domain_admin\x18\x05 \x01(\bR\rbyDomainAdmin\"\x8c\x01\n" +
 	"\rQueueHandOver\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x03(\tR\x02to\x12\x14\n" +
@@ -10091,14 +10236,15 @@ const file_store_proto_rawDesc = "" +
 	"\x04dead\x18\x03 \x01(\v2\x1d.quorumail.store.MaildropLockR\x04dead\"B\n" +
 	"\x0eUnlockMaildrop\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x16\n" +
-	"\x06number\x18\x02 \x01(\x04R\x06number\"\x99\x01\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\"\xb6\x01\n" +
 	"\tSetRights\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x18\n" +
 	"\amailbox\x18\x02 \x01(\x04R\amailbox\x12\x10\n" +
 	"\x03who\x18\x03 \x01(\tR\x03who\x12\x12\n" +
 	"\x04mode\x18\x04 \x01(\rR\x04mode\x12\x16\n" +
 	"\x06rights\x18\x05 \x01(\rR\x06rights\x12\x1a\n" +
-	"\bnegative\x18\x06 \x01(\bR\bnegative\"\x80\x01\n" +
+	"\bnegative\x18\x06 \x01(\bR\bnegative\x12\x1b\n" +
+	"\tsite_wide\x18\a \x01(\bR\bsiteWide\"\x80\x01\n" +
 	"\vSetMetadata\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x18\n" +
 	"\amailbox\x18\x02 \x01(\x04R\amailbox\x12=\n" +
@@ -10208,10 +10354,12 @@ const file_store_proto_rawDesc = "" +
 	"\x05state\x18\x03 \x01(\tR\x05state\x12%\n" +
 	"\x0esuspended_here\x18\x04 \x01(\bR\rsuspendedHere\x12\x19\n" +
 	"\bhas_name\x18\x05 \x01(\bR\ahasName\x12\x1b\n" +
-	"\thas_quota\x18\x06 \x01(\bR\bhasQuota\"A\n" +
+	"\thas_quota\x18\x06 \x01(\bR\bhasQuota\"b\n" +
 	"\rMailboxRights\x12\x18\n" +
 	"\agranted\x18\x01 \x01(\rR\agranted\x12\x16\n" +
-	"\x06denied\x18\x02 \x01(\rR\x06denied\"\xb2\x01\n" +
+	"\x06denied\x18\x02 \x01(\rR\x06denied\x12\x1f\n" +
+	"\vdomain_only\x18\x03 \x01(\bR\n" +
+	"domainOnly\"\xb2\x01\n" +
 	"\n" +
 	"Credential\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
@@ -10283,11 +10431,14 @@ const file_store_proto_rawDesc = "" +
 	"subscribed\x12\x1d\n" +
 	"\n" +
 	"sort_order\x18\x02 \x01(\rR\tsortOrder\x126\n" +
-	"\x06rights\x18\x03 \x03(\v2\x1e.quorumail.store.DeletedRightsR\x06rights\"S\n" +
+	"\x06rights\x18\x03 \x03(\v2\x1e.quorumail.store.DeletedRightsR\x06rights\"\x8e\x01\n" +
 	"\rDeletedRights\x12\x10\n" +
 	"\x03who\x18\x01 \x01(\tR\x03who\x12\x18\n" +
 	"\agranted\x18\x02 \x01(\rR\agranted\x12\x16\n" +
-	"\x06denied\x18\x03 \x01(\rR\x06denied\"\x88\x02\n" +
+	"\x06denied\x18\x03 \x01(\rR\x06denied\x12\x1f\n" +
+	"\vdomain_only\x18\x04 \x01(\bR\n" +
+	"domainOnly\x12\x18\n" +
+	"\aaccount\x18\x05 \x01(\x04R\aaccount\"\x88\x02\n" +
 	"\x04Kept\x12\x12\n" +
 	"\x04last\x18\x01 \x01(\x04R\x04last\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x04R\x05first\x12\x1d\n" +
@@ -10302,13 +10453,20 @@ const file_store_proto_rawDesc = "" +
 	"\aremoval\x18\t \x01(\x04R\aremoval\x12\x1d\n" +
 	"\n" +
 	"removed_as\x18\n" +
-	" \x01(\tR\tremovedAs\"\xbb\x01\n" +
+	" \x01(\tR\tremovedAs\"\x90\x02\n" +
 	"\x0eRemovedAccount\x122\n" +
 	"\aaccount\x18\x01 \x01(\v2\x18.quorumail.store.AccountR\aaccount\x12=\n" +
 	"\vcredentials\x18\x02 \x03(\v2\x1b.quorumail.store.CredentialR\vcredentials\x12\x1d\n" +
 	"\n" +
 	"last_event\x18\x03 \x01(\x04R\tlastEvent\x12\x17\n" +
-	"\aunix_ms\x18\x04 \x01(\x03R\x06unixMs\"<\n" +
+	"\aunix_ms\x18\x04 \x01(\x03R\x06unixMs\x126\n" +
+	"\x06rights\x18\x05 \x03(\v2\x1e.quorumail.store.RemovedRightsR\x06rights\x12\x1b\n" +
+	"\tmember_of\x18\x06 \x03(\tR\bmemberOf\"u\n" +
+	"\rRemovedRights\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x18\n" +
+	"\amailbox\x18\x02 \x01(\x04R\amailbox\x12\x18\n" +
+	"\agranted\x18\x03 \x01(\rR\agranted\x12\x16\n" +
+	"\x06denied\x18\x04 \x01(\rR\x06denied\"<\n" +
 	"\n" +
 	"ThreadLink\x12\x16\n" +
 	"\x06thread\x18\x01 \x01(\x06R\x06thread\x12\x16\n" +
@@ -10481,7 +10639,7 @@ func file_store_proto_rawDescGZIP() []byte {
 	return file_store_proto_rawDescData
 }
 
-var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 115)
+var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 116)
 var file_store_proto_goTypes = []any{
 	(*Command)(nil),          // 0: quorumail.store.Command
 	(*Result)(nil),           // 1: quorumail.store.Result
@@ -10579,25 +10737,26 @@ var file_store_proto_goTypes = []any{
 	(*DeletedRights)(nil),    // 93: quorumail.store.DeletedRights
 	(*Kept)(nil),             // 94: quorumail.store.Kept
 	(*RemovedAccount)(nil),   // 95: quorumail.store.RemovedAccount
-	(*ThreadLink)(nil),       // 96: quorumail.store.ThreadLink
-	(*Entry)(nil),            // 97: quorumail.store.Entry
-	(*Email)(nil),            // 98: quorumail.store.Email
-	(*EmailRefs)(nil),        // 99: quorumail.store.EmailRefs
-	(*Server)(nil),           // 100: quorumail.store.Server
-	(*ServerList)(nil),       // 101: quorumail.store.ServerList
-	(*Invite)(nil),           // 102: quorumail.store.Invite
-	(*LogPosition)(nil),      // 103: quorumail.store.LogPosition
-	(*ConfiguredServer)(nil), // 104: quorumail.store.ConfiguredServer
-	(*ClusterRecord)(nil),    // 105: quorumail.store.ClusterRecord
-	(*QueueRecall)(nil),      // 106: quorumail.store.QueueRecall
-	(*QueueCounts)(nil),      // 107: quorumail.store.QueueCounts
-	(*Rule)(nil),             // 108: quorumail.store.Rule
-	(*DomainRoute)(nil),      // 109: quorumail.store.DomainRoute
-	(*Resend)(nil),           // 110: quorumail.store.Resend
-	(*TraceEvent)(nil),       // 111: quorumail.store.TraceEvent
-	(*AuditEvent)(nil),       // 112: quorumail.store.AuditEvent
-	(*SweepHold)(nil),        // 113: quorumail.store.SweepHold
-	(*Incarnation)(nil),      // 114: quorumail.store.Incarnation
+	(*RemovedRights)(nil),    // 96: quorumail.store.RemovedRights
+	(*ThreadLink)(nil),       // 97: quorumail.store.ThreadLink
+	(*Entry)(nil),            // 98: quorumail.store.Entry
+	(*Email)(nil),            // 99: quorumail.store.Email
+	(*EmailRefs)(nil),        // 100: quorumail.store.EmailRefs
+	(*Server)(nil),           // 101: quorumail.store.Server
+	(*ServerList)(nil),       // 102: quorumail.store.ServerList
+	(*Invite)(nil),           // 103: quorumail.store.Invite
+	(*LogPosition)(nil),      // 104: quorumail.store.LogPosition
+	(*ConfiguredServer)(nil), // 105: quorumail.store.ConfiguredServer
+	(*ClusterRecord)(nil),    // 106: quorumail.store.ClusterRecord
+	(*QueueRecall)(nil),      // 107: quorumail.store.QueueRecall
+	(*QueueCounts)(nil),      // 108: quorumail.store.QueueCounts
+	(*Rule)(nil),             // 109: quorumail.store.Rule
+	(*DomainRoute)(nil),      // 110: quorumail.store.DomainRoute
+	(*Resend)(nil),           // 111: quorumail.store.Resend
+	(*TraceEvent)(nil),       // 112: quorumail.store.TraceEvent
+	(*AuditEvent)(nil),       // 113: quorumail.store.AuditEvent
+	(*SweepHold)(nil),        // 114: quorumail.store.SweepHold
+	(*Incarnation)(nil),      // 115: quorumail.store.Incarnation
 }
 var file_store_proto_depIdxs = []int32{
 	9,   // 0: quorumail.store.Command.add_message:type_name -> quorumail.store.AddMessage
@@ -10652,7 +10811,7 @@ var file_store_proto_depIdxs = []int32{
 	43,  // 49: quorumail.store.Command.change_messages:type_name -> quorumail.store.ChangeMessages
 	45,  // 50: quorumail.store.Command.put_mailbox:type_name -> quorumail.store.PutMailbox
 	46,  // 51: quorumail.store.Command.thread_emails:type_name -> quorumail.store.ThreadEmails
-	106, // 52: quorumail.store.Command.queue_recall:type_name -> quorumail.store.QueueRecall
+	107, // 52: quorumail.store.Command.queue_recall:type_name -> quorumail.store.QueueRecall
 	48,  // 53: quorumail.store.Command.undelete_messages:type_name -> quorumail.store.UndeleteMessages
 	49,  // 54: quorumail.store.Command.undelete_mailbox:type_name -> quorumail.store.UndeleteMailbox
 	50,  // 55: quorumail.store.Command.undelete_account:type_name -> quorumail.store.UndeleteAccount
@@ -10689,8 +10848,8 @@ var file_store_proto_depIdxs = []int32{
 	6,   // 86: quorumail.store.QueuePlace.ruling:type_name -> quorumail.store.Ruling
 	19,  // 87: quorumail.store.QueueAdmin.refs:type_name -> quorumail.store.QueueRef
 	19,  // 88: quorumail.store.QueueHandOver.refs:type_name -> quorumail.store.QueueRef
-	108, // 89: quorumail.store.PutRule.rule:type_name -> quorumail.store.Rule
-	109, // 90: quorumail.store.PutRoute.route:type_name -> quorumail.store.DomainRoute
+	109, // 89: quorumail.store.PutRule.rule:type_name -> quorumail.store.Rule
+	110, // 90: quorumail.store.PutRoute.route:type_name -> quorumail.store.DomainRoute
 	42,  // 91: quorumail.store.DeleteMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
 	34,  // 92: quorumail.store.ChangeMessages.flags:type_name -> quorumail.store.StoreFlags
 	36,  // 93: quorumail.store.ChangeMessages.copies:type_name -> quorumail.store.CopyMessages
@@ -10708,27 +10867,28 @@ var file_store_proto_depIdxs = []int32{
 	84,  // 105: quorumail.store.PutAccount.credentials:type_name -> quorumail.store.Credential
 	84,  // 106: quorumail.store.PutCredential.credential:type_name -> quorumail.store.Credential
 	85,  // 107: quorumail.store.PutAlias.alias:type_name -> quorumail.store.Alias
-	100, // 108: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
-	100, // 109: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
+	101, // 108: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
+	101, // 109: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
 	82,  // 110: quorumail.store.Account.source:type_name -> quorumail.store.AccountSource
 	91,  // 111: quorumail.store.Deletion.messages:type_name -> quorumail.store.DeletedMessage
 	92,  // 112: quorumail.store.Deletion.end:type_name -> quorumail.store.DeletedMailbox
-	97,  // 113: quorumail.store.DeletedMessage.entry:type_name -> quorumail.store.Entry
+	98,  // 113: quorumail.store.DeletedMessage.entry:type_name -> quorumail.store.Entry
 	93,  // 114: quorumail.store.DeletedMailbox.rights:type_name -> quorumail.store.DeletedRights
 	81,  // 115: quorumail.store.RemovedAccount.account:type_name -> quorumail.store.Account
 	84,  // 116: quorumail.store.RemovedAccount.credentials:type_name -> quorumail.store.Credential
-	100, // 117: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
-	104, // 118: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
-	113, // 119: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
-	107, // 120: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
-	11,  // 121: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
-	16,  // 122: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
-	2,   // 123: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
-	124, // [124:124] is the sub-list for method output_type
-	124, // [124:124] is the sub-list for method input_type
-	124, // [124:124] is the sub-list for extension type_name
-	124, // [124:124] is the sub-list for extension extendee
-	0,   // [0:124] is the sub-list for field type_name
+	96,  // 117: quorumail.store.RemovedAccount.rights:type_name -> quorumail.store.RemovedRights
+	101, // 118: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
+	105, // 119: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
+	114, // 120: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
+	108, // 121: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
+	11,  // 122: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
+	16,  // 123: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
+	2,   // 124: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
+	125, // [125:125] is the sub-list for method output_type
+	125, // [125:125] is the sub-list for method input_type
+	125, // [125:125] is the sub-list for extension type_name
+	125, // [125:125] is the sub-list for extension extendee
+	0,   // [0:125] is the sub-list for field type_name
 }
 
 func init() { file_store_proto_init() }
@@ -10805,7 +10965,7 @@ func file_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_store_proto_rawDesc), len(file_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   115,
+			NumMessages:   116,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
