@@ -1,6 +1,9 @@
 package store
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+)
 
 // The errors that callers act on. Each protocol has one table from these to its replies.
 var (
@@ -14,6 +17,10 @@ var (
 	ErrInvalid = errors.New("invalid")
 	// ErrOverQuota: the account's quota would be exceeded.
 	ErrOverQuota = errors.New("over quota")
+	// ErrBacklogFull is ErrOverQuota for a recipient: too much mail already waits for it.
+	ErrBacklogFull = fmt.Errorf("too much mail is waiting for the recipient: %w", ErrOverQuota)
+	// ErrOutboxFull is ErrOverQuota for a sender: too much of its mail is still queued or scheduled.
+	ErrOutboxFull = fmt.Errorf("too much outgoing mail is waiting: %w", ErrOverQuota)
 	// ErrTooLarge: over a size limit.
 	ErrTooLarge = errors.New("too large")
 	// ErrDenied: wrong credentials, or not allowed.

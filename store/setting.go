@@ -25,6 +25,16 @@ const (
 	SettingUndeleteWindow = "mailbox.undelete_window"
 	// SettingUndeleteExtraBytes: how much more may be kept for an account than it had in its mailboxes, as ParseSize reads it.
 	SettingUndeleteExtraBytes = "mailbox.undelete_extra_bytes"
+	// SettingMinAllowanceBytes and SettingMaxAllowanceBytes bound an account's storage allowance,
+	// which otherwise equals its quota. ParseSize reads them.
+	SettingMinAllowanceBytes = "account.min_allowance_bytes"
+	SettingMaxAllowanceBytes = "account.max_allowance_bytes"
+)
+
+// The defaults of SettingMinAllowanceBytes and SettingMaxAllowanceBytes.
+const (
+	DefaultMinAllowanceBytes = 64 << 20
+	DefaultMaxAllowanceBytes = 1 << 30
 )
 
 // The defaults of SettingUndeleteWindow and SettingUndeleteExtraBytes.

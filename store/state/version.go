@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -20,6 +21,9 @@ const ruleOfSeveral = "all"
 
 // Needs is the lowest version of commands that one is part of.
 func Needs(c *storepb.Command) uint32 {
+	if c.Guest != 0 {
+		return store.FormatGuards
+	}
 	if hasImportedHash(c) {
 		return 8
 	}
@@ -49,8 +53,8 @@ func Needs(c *storepb.Command) uint32 {
 			return 2
 		}
 	case *storepb.Command_SetRights:
-		if op.SetRights.SiteWide {
-			return 9
+		if op.SetRights.SiteWide || op.SetRights.ByAdmin {
+			return store.FormatGuards
 		}
 		return 5
 	case *storepb.Command_SetMetadata:
@@ -91,7 +95,7 @@ func Needs(c *storepb.Command) uint32 {
 		return 2
 	case *storepb.Command_QueueAdmin:
 		if op.QueueAdmin.ByDomainAdmin {
-			return 9
+			return store.FormatGuards
 		}
 		return 2
 	case *storepb.Command_QueueAttempt, *storepb.Command_QueueOutcomes,

@@ -31,6 +31,7 @@ type Command struct {
 	Lowest      uint64                 `protobuf:"varint,5,opt,name=lowest,proto3" json:"lowest,omitempty"`                             // lowest seq of that incarnation still outstanding
 	TimeUnixMs  int64                  `protobuf:"varint,6,opt,name=time_unix_ms,json=timeUnixMs,proto3" json:"time_unix_ms,omitempty"` // the proposer's clock, for what users see
 	Server      string                 `protobuf:"bytes,7,opt,name=server,proto3" json:"server,omitempty"`                              // server id of the proposer
+	Guest       uint64                 `protobuf:"varint,8,opt,name=guest,proto3" json:"guest,omitempty"`                               // version 9: the account that changes another account's mailbox; 0: the owner or an administrator does
 	// Types that are valid to be assigned to Op:
 	//
 	//	*Command_AddMessage
@@ -172,6 +173,13 @@ func (x *Command) GetServer() string {
 		return x.Server
 	}
 	return ""
+}
+
+func (x *Command) GetGuest() uint64 {
+	if x != nil {
+		return x.Guest
+	}
+	return 0
 }
 
 func (x *Command) GetOp() isCommand_Op {
@@ -2559,8 +2567,12 @@ type QueueEntry struct {
 	// version 9
 	HeldBy            string `protobuf:"bytes,32,opt,name=held_by,json=heldBy,proto3" json:"held_by,omitempty"`                                       // who placed the hold; "": a filter or a policy rule, or the hold is older than version 9
 	HeldByDomainAdmin bool   `protobuf:"varint,33,opt,name=held_by_domain_admin,json=heldByDomainAdmin,proto3" json:"held_by_domain_admin,omitempty"` // a domain administrator placed the hold, so a domain administrator may release it
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Apply sets the following fields.
+	Pool          string `protobuf:"bytes,34,opt,name=pool,proto3" json:"pool,omitempty"`                             // the storage allowance that the entry is charged to (store/state/pools.go); "": none
+	OverLimit     bool   `protobuf:"varint,35,opt,name=over_limit,json=overLimit,proto3" json:"over_limit,omitempty"` // that allowance was used up, so the entry fails instead of waiting for a second attempt
+	Addressee     uint64 `protobuf:"varint,36,opt,name=addressee,proto3" json:"addressee,omitempty"`                  // queue "in": the one account that the address led to on acceptance; 0: none, or several
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QueueEntry) Reset() {
@@ -2815,6 +2827,27 @@ func (x *QueueEntry) GetHeldByDomainAdmin() bool {
 		return x.HeldByDomainAdmin
 	}
 	return false
+}
+
+func (x *QueueEntry) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
+func (x *QueueEntry) GetOverLimit() bool {
+	if x != nil {
+		return x.OverLimit
+	}
+	return false
+}
+
+func (x *QueueEntry) GetAddressee() uint64 {
+	if x != nil {
+		return x.Addressee
+	}
+	return 0
 }
 
 // QueueMessage is a message that waits for at least one recipient.
@@ -5329,6 +5362,7 @@ type SetRights struct {
 	Rights        uint32                 `protobuf:"varint,5,opt,name=rights,proto3" json:"rights,omitempty"`                     // see store.Rights
 	Negative      bool                   `protobuf:"varint,6,opt,name=negative,proto3" json:"negative,omitempty"`                 // they are taken away, whatever else gives them
 	SiteWide      bool                   `protobuf:"varint,7,opt,name=site_wide,json=siteWide,proto3" json:"site_wide,omitempty"` // version 9: a site administrator grants them, so "anyone" means the accounts of all domains
+	ByAdmin       bool                   `protobuf:"varint,8,opt,name=by_admin,json=byAdmin,proto3" json:"by_admin,omitempty"`    // version 9: an administrator grants them, so they also hold while the owner is suspended
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5408,6 +5442,13 @@ func (x *SetRights) GetNegative() bool {
 func (x *SetRights) GetSiteWide() bool {
 	if x != nil {
 		return x.SiteWide
+	}
+	return false
+}
+
+func (x *SetRights) GetByAdmin() bool {
+	if x != nil {
+		return x.ByAdmin
 	}
 	return false
 }
@@ -6965,8 +7006,9 @@ func (x *AccountSource) GetHasQuota() bool {
 type MailboxRights struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Granted       uint32                 `protobuf:"varint,1,opt,name=granted,proto3" json:"granted,omitempty"`
-	Denied        uint32                 `protobuf:"varint,2,opt,name=denied,proto3" json:"denied,omitempty"`                           // see store.Rights
-	DomainOnly    bool                   `protobuf:"varint,3,opt,name=domain_only,json=domainOnly,proto3" json:"domain_only,omitempty"` // version 9: "anyone" means the accounts of the owner's domain
+	Denied        uint32                 `protobuf:"varint,2,opt,name=denied,proto3" json:"denied,omitempty"`                              // see store.Rights
+	DomainOnly    uint32                 `protobuf:"varint,3,opt,name=domain_only,json=domainOnly,proto3" json:"domain_only,omitempty"`    // version 9: the granted rights of "anyone" that hold only in the owner's domain
+	UserGranted   uint32                 `protobuf:"varint,4,opt,name=user_granted,json=userGranted,proto3" json:"user_granted,omitempty"` // version 9: the granted rights that a user gave; they do not hold while the owner is suspended
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7015,11 +7057,18 @@ func (x *MailboxRights) GetDenied() uint32 {
 	return 0
 }
 
-func (x *MailboxRights) GetDomainOnly() bool {
+func (x *MailboxRights) GetDomainOnly() uint32 {
 	if x != nil {
 		return x.DomainOnly
 	}
-	return false
+	return 0
+}
+
+func (x *MailboxRights) GetUserGranted() uint32 {
+	if x != nil {
+		return x.UserGranted
+	}
+	return 0
 }
 
 type Credential struct {
@@ -7251,9 +7300,13 @@ func (x *MaildropLock) GetServer() string {
 }
 
 type Usage struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Bytes         int64                  `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	Messages      int64                  `protobuf:"varint,2,opt,name=messages,proto3" json:"messages,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Bytes    int64                  `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Messages int64                  `protobuf:"varint,2,opt,name=messages,proto3" json:"messages,omitempty"`
+	// version 9: storage that the quota does not show. Only what was stored since that version counts.
+	OverheadBytes int64 `protobuf:"varint,3,opt,name=overhead_bytes,json=overheadBytes,proto3" json:"overhead_bytes,omitempty"` // keywords, and what small messages lack of the minimum weight
+	ExcessBytes   int64 `protobuf:"varint,4,opt,name=excess_bytes,json=excessBytes,proto3" json:"excess_bytes,omitempty"`       // mail that was delivered although the quota was exceeded
+	ContactBytes  int64 `protobuf:"varint,5,opt,name=contact_bytes,json=contactBytes,proto3" json:"contact_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7298,6 +7351,27 @@ func (x *Usage) GetBytes() int64 {
 func (x *Usage) GetMessages() int64 {
 	if x != nil {
 		return x.Messages
+	}
+	return 0
+}
+
+func (x *Usage) GetOverheadBytes() int64 {
+	if x != nil {
+		return x.OverheadBytes
+	}
+	return 0
+}
+
+func (x *Usage) GetExcessBytes() int64 {
+	if x != nil {
+		return x.ExcessBytes
+	}
+	return 0
+}
+
+func (x *Usage) GetContactBytes() int64 {
+	if x != nil {
+		return x.ContactBytes
 	}
 	return 0
 }
@@ -7550,6 +7624,7 @@ type Deletion struct {
 	Messages      []*DeletedMessage      `protobuf:"bytes,8,rep,name=messages,proto3" json:"messages,omitempty"`
 	End           *DeletedMailbox        `protobuf:"bytes,9,opt,name=end,proto3" json:"end,omitempty"`
 	Successor     uint64                 `protobuf:"varint,10,opt,name=successor,proto3" json:"successor,omitempty"` // the mailbox that UndeleteMailbox put in its place
+	By            uint64                 `protobuf:"varint,11,opt,name=by,proto3" json:"by,omitempty"`               // version 9: the account that deleted; the owner's id also stands for an administrator
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7650,6 +7725,13 @@ func (x *Deletion) GetEnd() *DeletedMailbox {
 func (x *Deletion) GetSuccessor() uint64 {
 	if x != nil {
 		return x.Successor
+	}
+	return 0
+}
+
+func (x *Deletion) GetBy() uint64 {
+	if x != nil {
+		return x.By
 	}
 	return 0
 }
@@ -7771,8 +7853,9 @@ type DeletedRights struct {
 	Who           string                 `protobuf:"bytes,1,opt,name=who,proto3" json:"who,omitempty"`
 	Granted       uint32                 `protobuf:"varint,2,opt,name=granted,proto3" json:"granted,omitempty"`
 	Denied        uint32                 `protobuf:"varint,3,opt,name=denied,proto3" json:"denied,omitempty"`
-	DomainOnly    bool                   `protobuf:"varint,4,opt,name=domain_only,json=domainOnly,proto3" json:"domain_only,omitempty"` // version 9: as in MailboxRights
-	Account       uint64                 `protobuf:"varint,5,opt,name=account,proto3" json:"account,omitempty"`                         // version 9: the account that had the address; 0: a group or anyone
+	DomainOnly    uint32                 `protobuf:"varint,4,opt,name=domain_only,json=domainOnly,proto3" json:"domain_only,omitempty"`
+	UserGranted   uint32                 `protobuf:"varint,6,opt,name=user_granted,json=userGranted,proto3" json:"user_granted,omitempty"` // version 9: as in MailboxRights
+	Account       uint64                 `protobuf:"varint,5,opt,name=account,proto3" json:"account,omitempty"`                            // version 9: the account that had the address; 0: a group or anyone
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7828,11 +7911,18 @@ func (x *DeletedRights) GetDenied() uint32 {
 	return 0
 }
 
-func (x *DeletedRights) GetDomainOnly() bool {
+func (x *DeletedRights) GetDomainOnly() uint32 {
 	if x != nil {
 		return x.DomainOnly
 	}
-	return false
+	return 0
+}
+
+func (x *DeletedRights) GetUserGranted() uint32 {
+	if x != nil {
+		return x.UserGranted
+	}
+	return 0
 }
 
 func (x *DeletedRights) GetAccount() uint64 {
@@ -7844,19 +7934,22 @@ func (x *DeletedRights) GetAccount() uint64 {
 
 // Kept sums up the deletions of an account, which are numbered from 1.
 type Kept struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Last          uint64                 `protobuf:"varint,1,opt,name=last,proto3" json:"last,omitempty"`
-	First         uint64                 `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`
-	FirstTick     uint64                 `protobuf:"varint,3,opt,name=first_tick,json=firstTick,proto3" json:"first_tick,omitempty"` // no deletion is before these
-	Messages      int64                  `protobuf:"varint,4,opt,name=messages,proto3" json:"messages,omitempty"`
-	Bytes         int64                  `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	Weight        int64                  `protobuf:"varint,6,opt,name=weight,proto3" json:"weight,omitempty"` // bytes, and what the records take; 0: nothing is kept
-	Peak          int64                  `protobuf:"varint,7,opt,name=peak,proto3" json:"peak,omitempty"`     // the greatest weight that the account's mailboxes had at a deletion, since nothing was kept
-	LastUnixMs    int64                  `protobuf:"varint,8,opt,name=last_unix_ms,json=lastUnixMs,proto3" json:"last_unix_ms,omitempty"`
-	Removal       uint64                 `protobuf:"varint,9,opt,name=removal,proto3" json:"removal,omitempty"`                      // the last deletion of the account's last removal
-	RemovedAs     string                 `protobuf:"bytes,10,opt,name=removed_as,json=removedAs,proto3" json:"removed_as,omitempty"` // its address then
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Last       uint64                 `protobuf:"varint,1,opt,name=last,proto3" json:"last,omitempty"`
+	First      uint64                 `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`
+	FirstTick  uint64                 `protobuf:"varint,3,opt,name=first_tick,json=firstTick,proto3" json:"first_tick,omitempty"` // no deletion is before these
+	Messages   int64                  `protobuf:"varint,4,opt,name=messages,proto3" json:"messages,omitempty"`
+	Bytes      int64                  `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Weight     int64                  `protobuf:"varint,6,opt,name=weight,proto3" json:"weight,omitempty"` // bytes, and what the records take; 0: nothing is kept
+	Peak       int64                  `protobuf:"varint,7,opt,name=peak,proto3" json:"peak,omitempty"`     // the greatest weight that the account's mailboxes had at a deletion, since nothing was kept
+	LastUnixMs int64                  `protobuf:"varint,8,opt,name=last_unix_ms,json=lastUnixMs,proto3" json:"last_unix_ms,omitempty"`
+	Removal    uint64                 `protobuf:"varint,9,opt,name=removal,proto3" json:"removal,omitempty"`                      // the last deletion of the account's last removal
+	RemovedAs  string                 `protobuf:"bytes,10,opt,name=removed_as,json=removedAs,proto3" json:"removed_as,omitempty"` // its address then
+	// version 9
+	Shares           []*KeptShare `protobuf:"bytes,11,rep,name=shares,proto3" json:"shares,omitempty"`                                              // one for each account that has deletions with "by"
+	AttributedWeight int64        `protobuf:"varint,12,opt,name=attributed_weight,json=attributedWeight,proto3" json:"attributed_weight,omitempty"` // the part of weight that belongs to those deletions
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Kept) Reset() {
@@ -7959,6 +8052,81 @@ func (x *Kept) GetRemovedAs() string {
 	return ""
 }
 
+func (x *Kept) GetShares() []*KeptShare {
+	if x != nil {
+		return x.Shares
+	}
+	return nil
+}
+
+func (x *Kept) GetAttributedWeight() int64 {
+	if x != nil {
+		return x.AttributedWeight
+	}
+	return 0
+}
+
+// KeptShare sums up the deletions that one account made in the mailboxes of an owner.
+type KeptShare struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	By            uint64                 `protobuf:"varint,1,opt,name=by,proto3" json:"by,omitempty"`
+	Weight        int64                  `protobuf:"varint,2,opt,name=weight,proto3" json:"weight,omitempty"` // as in Kept, but each body counts once
+	First         uint64                 `protobuf:"varint,3,opt,name=first,proto3" json:"first,omitempty"`   // none of its deletions is before this one
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeptShare) Reset() {
+	*x = KeptShare{}
+	mi := &file_store_proto_msgTypes[95]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeptShare) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeptShare) ProtoMessage() {}
+
+func (x *KeptShare) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[95]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeptShare.ProtoReflect.Descriptor instead.
+func (*KeptShare) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{95}
+}
+
+func (x *KeptShare) GetBy() uint64 {
+	if x != nil {
+		return x.By
+	}
+	return 0
+}
+
+func (x *KeptShare) GetWeight() int64 {
+	if x != nil {
+		return x.Weight
+	}
+	return 0
+}
+
+func (x *KeptShare) GetFirst() uint64 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
 type RemovedAccount struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Account     *Account               `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
@@ -7966,15 +8134,17 @@ type RemovedAccount struct {
 	LastEvent   uint64                 `protobuf:"varint,3,opt,name=last_event,json=lastEvent,proto3" json:"last_event,omitempty"`
 	UnixMs      int64                  `protobuf:"varint,4,opt,name=unix_ms,json=unixMs,proto3" json:"unix_ms,omitempty"`
 	// version 9
-	Rights        []*RemovedRights `protobuf:"bytes,5,rep,name=rights,proto3" json:"rights,omitempty"`                     // its entries in the ACLs of other accounts' mailboxes
-	MemberOf      []string         `protobuf:"bytes,6,rep,name=member_of,json=memberOf,proto3" json:"member_of,omitempty"` // the groups and aliases that named it
+	Detached      bool             `protobuf:"varint,5,opt,name=detached,proto3" json:"detached,omitempty"`                // the references below were taken away
+	MemberOf      []*RemovedTarget `protobuf:"bytes,6,rep,name=member_of,json=memberOf,proto3" json:"member_of,omitempty"` // the groups, aliases and catch-alls that led to it
+	Senders       []uint64         `protobuf:"varint,7,rep,packed,name=senders,proto3" json:"senders,omitempty"`           // the accounts that could send as it
+	Settings      []string         `protobuf:"bytes,8,rep,name=settings,proto3" json:"settings,omitempty"`                 // the settings that named it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RemovedAccount) Reset() {
 	*x = RemovedAccount{}
-	mi := &file_store_proto_msgTypes[95]
+	mi := &file_store_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7986,7 +8156,7 @@ func (x *RemovedAccount) String() string {
 func (*RemovedAccount) ProtoMessage() {}
 
 func (x *RemovedAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[95]
+	mi := &file_store_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7999,7 +8169,7 @@ func (x *RemovedAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedAccount.ProtoReflect.Descriptor instead.
 func (*RemovedAccount) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{95}
+	return file_store_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *RemovedAccount) GetAccount() *Account {
@@ -8030,45 +8200,58 @@ func (x *RemovedAccount) GetUnixMs() int64 {
 	return 0
 }
 
-func (x *RemovedAccount) GetRights() []*RemovedRights {
+func (x *RemovedAccount) GetDetached() bool {
 	if x != nil {
-		return x.Rights
+		return x.Detached
 	}
-	return nil
+	return false
 }
 
-func (x *RemovedAccount) GetMemberOf() []string {
+func (x *RemovedAccount) GetMemberOf() []*RemovedTarget {
 	if x != nil {
 		return x.MemberOf
 	}
 	return nil
 }
 
-type RemovedRights struct {
+func (x *RemovedAccount) GetSenders() []uint64 {
+	if x != nil {
+		return x.Senders
+	}
+	return nil
+}
+
+func (x *RemovedAccount) GetSettings() []string {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
+}
+
+// RemovedTarget is a reference to a removed account. source is a group or an alias, or "@" and a domain for its catch-all; detail is the "+detail" of the target.
+type RemovedTarget struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Account       uint64                 `protobuf:"varint,1,opt,name=account,proto3" json:"account,omitempty"`
-	Mailbox       uint64                 `protobuf:"varint,2,opt,name=mailbox,proto3" json:"mailbox,omitempty"`
-	Granted       uint32                 `protobuf:"varint,3,opt,name=granted,proto3" json:"granted,omitempty"`
-	Denied        uint32                 `protobuf:"varint,4,opt,name=denied,proto3" json:"denied,omitempty"`
+	Source        string                 `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
+	Detail        string                 `protobuf:"bytes,2,opt,name=detail,proto3" json:"detail,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RemovedRights) Reset() {
-	*x = RemovedRights{}
-	mi := &file_store_proto_msgTypes[96]
+func (x *RemovedTarget) Reset() {
+	*x = RemovedTarget{}
+	mi := &file_store_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RemovedRights) String() string {
+func (x *RemovedTarget) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RemovedRights) ProtoMessage() {}
+func (*RemovedTarget) ProtoMessage() {}
 
-func (x *RemovedRights) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[96]
+func (x *RemovedTarget) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8079,37 +8262,23 @@ func (x *RemovedRights) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RemovedRights.ProtoReflect.Descriptor instead.
-func (*RemovedRights) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{96}
+// Deprecated: Use RemovedTarget.ProtoReflect.Descriptor instead.
+func (*RemovedTarget) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{97}
 }
 
-func (x *RemovedRights) GetAccount() uint64 {
+func (x *RemovedTarget) GetSource() string {
 	if x != nil {
-		return x.Account
+		return x.Source
 	}
-	return 0
+	return ""
 }
 
-func (x *RemovedRights) GetMailbox() uint64 {
+func (x *RemovedTarget) GetDetail() string {
 	if x != nil {
-		return x.Mailbox
+		return x.Detail
 	}
-	return 0
-}
-
-func (x *RemovedRights) GetGranted() uint32 {
-	if x != nil {
-		return x.Granted
-	}
-	return 0
-}
-
-func (x *RemovedRights) GetDenied() uint32 {
-	if x != nil {
-		return x.Denied
-	}
-	return 0
+	return ""
 }
 
 // ThreadLink leads from the key of an answer to its thread, as long as there are emails with that key.
@@ -8123,7 +8292,7 @@ type ThreadLink struct {
 
 func (x *ThreadLink) Reset() {
 	*x = ThreadLink{}
-	mi := &file_store_proto_msgTypes[97]
+	mi := &file_store_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8135,7 +8304,7 @@ func (x *ThreadLink) String() string {
 func (*ThreadLink) ProtoMessage() {}
 
 func (x *ThreadLink) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[97]
+	mi := &file_store_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8148,7 +8317,7 @@ func (x *ThreadLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadLink.ProtoReflect.Descriptor instead.
 func (*ThreadLink) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{97}
+	return file_store_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *ThreadLink) GetThread() uint64 {
@@ -8181,7 +8350,7 @@ type Entry struct {
 
 func (x *Entry) Reset() {
 	*x = Entry{}
-	mi := &file_store_proto_msgTypes[98]
+	mi := &file_store_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8193,7 +8362,7 @@ func (x *Entry) String() string {
 func (*Entry) ProtoMessage() {}
 
 func (x *Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[98]
+	mi := &file_store_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8206,7 +8375,7 @@ func (x *Entry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Entry.ProtoReflect.Descriptor instead.
 func (*Entry) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{98}
+	return file_store_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Entry) GetEmail() uint64 {
@@ -8281,7 +8450,7 @@ type Email struct {
 
 func (x *Email) Reset() {
 	*x = Email{}
-	mi := &file_store_proto_msgTypes[99]
+	mi := &file_store_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8293,7 +8462,7 @@ func (x *Email) String() string {
 func (*Email) ProtoMessage() {}
 
 func (x *Email) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[99]
+	mi := &file_store_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8306,7 +8475,7 @@ func (x *Email) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Email.ProtoReflect.Descriptor instead.
 func (*Email) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{99}
+	return file_store_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *Email) GetBodyId() []byte {
@@ -8377,7 +8546,7 @@ type EmailRefs struct {
 
 func (x *EmailRefs) Reset() {
 	*x = EmailRefs{}
-	mi := &file_store_proto_msgTypes[100]
+	mi := &file_store_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8389,7 +8558,7 @@ func (x *EmailRefs) String() string {
 func (*EmailRefs) ProtoMessage() {}
 
 func (x *EmailRefs) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[100]
+	mi := &file_store_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8402,7 +8571,7 @@ func (x *EmailRefs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EmailRefs.ProtoReflect.Descriptor instead.
 func (*EmailRefs) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{100}
+	return file_store_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *EmailRefs) GetRefs() uint32 {
@@ -8448,7 +8617,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_store_proto_msgTypes[101]
+	mi := &file_store_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8460,7 +8629,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[101]
+	mi := &file_store_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8473,7 +8642,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{101}
+	return file_store_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *Server) GetId() string {
@@ -8534,7 +8703,7 @@ type ServerList struct {
 
 func (x *ServerList) Reset() {
 	*x = ServerList{}
-	mi := &file_store_proto_msgTypes[102]
+	mi := &file_store_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8546,7 +8715,7 @@ func (x *ServerList) String() string {
 func (*ServerList) ProtoMessage() {}
 
 func (x *ServerList) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[102]
+	mi := &file_store_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8559,7 +8728,7 @@ func (x *ServerList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerList.ProtoReflect.Descriptor instead.
 func (*ServerList) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{102}
+	return file_store_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *ServerList) GetServers() []*Server {
@@ -8580,7 +8749,7 @@ type Invite struct {
 
 func (x *Invite) Reset() {
 	*x = Invite{}
-	mi := &file_store_proto_msgTypes[103]
+	mi := &file_store_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8592,7 +8761,7 @@ func (x *Invite) String() string {
 func (*Invite) ProtoMessage() {}
 
 func (x *Invite) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[103]
+	mi := &file_store_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8605,7 +8774,7 @@ func (x *Invite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invite.ProtoReflect.Descriptor instead.
 func (*Invite) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{103}
+	return file_store_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Invite) GetSecretHash() []byte {
@@ -8641,7 +8810,7 @@ type LogPosition struct {
 
 func (x *LogPosition) Reset() {
 	*x = LogPosition{}
-	mi := &file_store_proto_msgTypes[104]
+	mi := &file_store_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8653,7 +8822,7 @@ func (x *LogPosition) String() string {
 func (*LogPosition) ProtoMessage() {}
 
 func (x *LogPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[104]
+	mi := &file_store_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8666,7 +8835,7 @@ func (x *LogPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPosition.ProtoReflect.Descriptor instead.
 func (*LogPosition) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{104}
+	return file_store_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *LogPosition) GetIndex() uint64 {
@@ -8708,7 +8877,7 @@ type ConfiguredServer struct {
 
 func (x *ConfiguredServer) Reset() {
 	*x = ConfiguredServer{}
-	mi := &file_store_proto_msgTypes[105]
+	mi := &file_store_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8720,7 +8889,7 @@ func (x *ConfiguredServer) String() string {
 func (*ConfiguredServer) ProtoMessage() {}
 
 func (x *ConfiguredServer) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[105]
+	mi := &file_store_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8733,7 +8902,7 @@ func (x *ConfiguredServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfiguredServer.ProtoReflect.Descriptor instead.
 func (*ConfiguredServer) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{105}
+	return file_store_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ConfiguredServer) GetId() string {
@@ -8786,7 +8955,7 @@ type ClusterRecord struct {
 
 func (x *ClusterRecord) Reset() {
 	*x = ClusterRecord{}
-	mi := &file_store_proto_msgTypes[106]
+	mi := &file_store_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8798,7 +8967,7 @@ func (x *ClusterRecord) String() string {
 func (*ClusterRecord) ProtoMessage() {}
 
 func (x *ClusterRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[106]
+	mi := &file_store_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8811,7 +8980,7 @@ func (x *ClusterRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterRecord.ProtoReflect.Descriptor instead.
 func (*ClusterRecord) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{106}
+	return file_store_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *ClusterRecord) GetVersion() uint32 {
@@ -8974,7 +9143,7 @@ type QueueRecall struct {
 
 func (x *QueueRecall) Reset() {
 	*x = QueueRecall{}
-	mi := &file_store_proto_msgTypes[107]
+	mi := &file_store_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8986,7 +9155,7 @@ func (x *QueueRecall) String() string {
 func (*QueueRecall) ProtoMessage() {}
 
 func (x *QueueRecall) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[107]
+	mi := &file_store_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8999,7 +9168,7 @@ func (x *QueueRecall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRecall.ProtoReflect.Descriptor instead.
 func (*QueueRecall) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{107}
+	return file_store_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *QueueRecall) GetQueueId() string {
@@ -9042,7 +9211,7 @@ type QueueCounts struct {
 
 func (x *QueueCounts) Reset() {
 	*x = QueueCounts{}
-	mi := &file_store_proto_msgTypes[108]
+	mi := &file_store_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9054,7 +9223,7 @@ func (x *QueueCounts) String() string {
 func (*QueueCounts) ProtoMessage() {}
 
 func (x *QueueCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[108]
+	mi := &file_store_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9067,7 +9236,7 @@ func (x *QueueCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueCounts.ProtoReflect.Descriptor instead.
 func (*QueueCounts) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{108}
+	return file_store_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *QueueCounts) GetIn() uint64 {
@@ -9119,7 +9288,7 @@ type Rule struct {
 
 func (x *Rule) Reset() {
 	*x = Rule{}
-	mi := &file_store_proto_msgTypes[109]
+	mi := &file_store_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9131,7 +9300,7 @@ func (x *Rule) String() string {
 func (*Rule) ProtoMessage() {}
 
 func (x *Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[109]
+	mi := &file_store_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9144,7 +9313,7 @@ func (x *Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rule.ProtoReflect.Descriptor instead.
 func (*Rule) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{109}
+	return file_store_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Rule) GetId() string {
@@ -9248,7 +9417,7 @@ type DomainRoute struct {
 
 func (x *DomainRoute) Reset() {
 	*x = DomainRoute{}
-	mi := &file_store_proto_msgTypes[110]
+	mi := &file_store_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9260,7 +9429,7 @@ func (x *DomainRoute) String() string {
 func (*DomainRoute) ProtoMessage() {}
 
 func (x *DomainRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[110]
+	mi := &file_store_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9273,7 +9442,7 @@ func (x *DomainRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DomainRoute.ProtoReflect.Descriptor instead.
 func (*DomainRoute) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{110}
+	return file_store_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *DomainRoute) GetDomain() string {
@@ -9346,7 +9515,7 @@ type Resend struct {
 
 func (x *Resend) Reset() {
 	*x = Resend{}
-	mi := &file_store_proto_msgTypes[111]
+	mi := &file_store_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9358,7 +9527,7 @@ func (x *Resend) String() string {
 func (*Resend) ProtoMessage() {}
 
 func (x *Resend) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[111]
+	mi := &file_store_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9371,7 +9540,7 @@ func (x *Resend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resend.ProtoReflect.Descriptor instead.
 func (*Resend) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{111}
+	return file_store_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *Resend) GetQueueId() string {
@@ -9432,7 +9601,7 @@ type TraceEvent struct {
 
 func (x *TraceEvent) Reset() {
 	*x = TraceEvent{}
-	mi := &file_store_proto_msgTypes[112]
+	mi := &file_store_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9444,7 +9613,7 @@ func (x *TraceEvent) String() string {
 func (*TraceEvent) ProtoMessage() {}
 
 func (x *TraceEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[112]
+	mi := &file_store_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9457,7 +9626,7 @@ func (x *TraceEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceEvent.ProtoReflect.Descriptor instead.
 func (*TraceEvent) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{112}
+	return file_store_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *TraceEvent) GetUnixMs() int64 {
@@ -9571,7 +9740,7 @@ type AuditEvent struct {
 
 func (x *AuditEvent) Reset() {
 	*x = AuditEvent{}
-	mi := &file_store_proto_msgTypes[113]
+	mi := &file_store_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9583,7 +9752,7 @@ func (x *AuditEvent) String() string {
 func (*AuditEvent) ProtoMessage() {}
 
 func (x *AuditEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[113]
+	mi := &file_store_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9596,7 +9765,7 @@ func (x *AuditEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEvent.ProtoReflect.Descriptor instead.
 func (*AuditEvent) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{113}
+	return file_store_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *AuditEvent) GetUnixMs() int64 {
@@ -9637,7 +9806,7 @@ type SweepHold struct {
 
 func (x *SweepHold) Reset() {
 	*x = SweepHold{}
-	mi := &file_store_proto_msgTypes[114]
+	mi := &file_store_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9649,7 +9818,7 @@ func (x *SweepHold) String() string {
 func (*SweepHold) ProtoMessage() {}
 
 func (x *SweepHold) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[114]
+	mi := &file_store_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9662,7 +9831,7 @@ func (x *SweepHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SweepHold.ProtoReflect.Descriptor instead.
 func (*SweepHold) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{114}
+	return file_store_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *SweepHold) GetId() []byte {
@@ -9692,7 +9861,7 @@ type Incarnation struct {
 
 func (x *Incarnation) Reset() {
 	*x = Incarnation{}
-	mi := &file_store_proto_msgTypes[115]
+	mi := &file_store_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9704,7 +9873,7 @@ func (x *Incarnation) String() string {
 func (*Incarnation) ProtoMessage() {}
 
 func (x *Incarnation) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[115]
+	mi := &file_store_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9717,7 +9886,7 @@ func (x *Incarnation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Incarnation.ProtoReflect.Descriptor instead.
 func (*Incarnation) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{115}
+	return file_store_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *Incarnation) GetLowest() uint64 {
@@ -9759,7 +9928,7 @@ var File_store_proto protoreflect.FileDescriptor
 
 const file_store_proto_rawDesc = "" +
 	"\n" +
-	"\vstore.proto\x12\x0fquorumail.store\"\xd4\x1f\n" +
+	"\vstore.proto\x12\x0fquorumail.store\"\xea\x1f\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\rR\x05group\x12 \n" +
@@ -9768,7 +9937,8 @@ const file_store_proto_rawDesc = "" +
 	"\x06lowest\x18\x05 \x01(\x04R\x06lowest\x12 \n" +
 	"\ftime_unix_ms\x18\x06 \x01(\x03R\n" +
 	"timeUnixMs\x12\x16\n" +
-	"\x06server\x18\a \x01(\tR\x06server\x12>\n" +
+	"\x06server\x18\a \x01(\tR\x06server\x12\x14\n" +
+	"\x05guest\x18\b \x01(\x04R\x05guest\x12>\n" +
 	"\vadd_message\x18\x10 \x01(\v2\x1b.quorumail.store.AddMessageH\x00R\n" +
 	"addMessage\x12>\n" +
 	"\vstore_flags\x18\x11 \x01(\v2\x1b.quorumail.store.StoreFlagsH\x00R\n" +
@@ -9985,7 +10155,7 @@ const file_store_proto_rawDesc = "" +
 	"\n" +
 	"recipients\x18\b \x03(\tR\n" +
 	"recipients\x12\x16\n" +
-	"\x06checks\x18\t \x01(\tR\x06checks\"\xed\x06\n" +
+	"\x06checks\x18\t \x01(\tR\x06checks\"\xbe\a\n" +
 	"\n" +
 	"QueueEntry\x12\x18\n" +
 	"\amessage\x18\x01 \x01(\x04R\amessage\x12\x16\n" +
@@ -10026,7 +10196,11 @@ const file_store_proto_rawDesc = "" +
 	"\fbeyond_quota\x18\x1e \x01(\bR\vbeyondQuota\x12\x1b\n" +
 	"\tsite_copy\x18\x1f \x01(\bR\bsiteCopy\x12\x17\n" +
 	"\aheld_by\x18  \x01(\tR\x06heldBy\x12/\n" +
-	"\x14held_by_domain_admin\x18! \x01(\bR\x11heldByDomainAdmin\"\xcc\x04\n" +
+	"\x14held_by_domain_admin\x18! \x01(\bR\x11heldByDomainAdmin\x12\x12\n" +
+	"\x04pool\x18\" \x01(\tR\x04pool\x12\x1d\n" +
+	"\n" +
+	"over_limit\x18# \x01(\bR\toverLimit\x12\x1c\n" +
+	"\taddressee\x18$ \x01(\x04R\taddressee\"\xcc\x04\n" +
 	"\fQueueMessage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x19\n" +
 	"\bqueue_id\x18\x02 \x01(\tR\aqueueId\x12\x14\n" +
@@ -10236,7 +10410,7 @@ const file_store_proto_rawDesc = "" +
 	"\x04dead\x18\x03 \x01(\v2\x1d.quorumail.store.MaildropLockR\x04dead\"B\n" +
 	"\x0eUnlockMaildrop\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x16\n" +
-	"\x06number\x18\x02 \x01(\x04R\x06number\"\xb6\x01\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\"\xd1\x01\n" +
 	"\tSetRights\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x18\n" +
 	"\amailbox\x18\x02 \x01(\x04R\amailbox\x12\x10\n" +
@@ -10244,7 +10418,8 @@ const file_store_proto_rawDesc = "" +
 	"\x04mode\x18\x04 \x01(\rR\x04mode\x12\x16\n" +
 	"\x06rights\x18\x05 \x01(\rR\x06rights\x12\x1a\n" +
 	"\bnegative\x18\x06 \x01(\bR\bnegative\x12\x1b\n" +
-	"\tsite_wide\x18\a \x01(\bR\bsiteWide\"\x80\x01\n" +
+	"\tsite_wide\x18\a \x01(\bR\bsiteWide\x12\x19\n" +
+	"\bby_admin\x18\b \x01(\bR\abyAdmin\"\x80\x01\n" +
 	"\vSetMetadata\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x18\n" +
 	"\amailbox\x18\x02 \x01(\x04R\amailbox\x12=\n" +
@@ -10354,12 +10529,13 @@ const file_store_proto_rawDesc = "" +
 	"\x05state\x18\x03 \x01(\tR\x05state\x12%\n" +
 	"\x0esuspended_here\x18\x04 \x01(\bR\rsuspendedHere\x12\x19\n" +
 	"\bhas_name\x18\x05 \x01(\bR\ahasName\x12\x1b\n" +
-	"\thas_quota\x18\x06 \x01(\bR\bhasQuota\"b\n" +
+	"\thas_quota\x18\x06 \x01(\bR\bhasQuota\"\x85\x01\n" +
 	"\rMailboxRights\x12\x18\n" +
 	"\agranted\x18\x01 \x01(\rR\agranted\x12\x16\n" +
 	"\x06denied\x18\x02 \x01(\rR\x06denied\x12\x1f\n" +
-	"\vdomain_only\x18\x03 \x01(\bR\n" +
-	"domainOnly\"\xb2\x01\n" +
+	"\vdomain_only\x18\x03 \x01(\rR\n" +
+	"domainOnly\x12!\n" +
+	"\fuser_granted\x18\x04 \x01(\rR\vuserGranted\"\xb2\x01\n" +
 	"\n" +
 	"Credential\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
@@ -10378,10 +10554,13 @@ const file_store_proto_rawDesc = "" +
 	"\fMaildropLock\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\fR\vincarnation\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x16\n" +
-	"\x06server\x18\x03 \x01(\tR\x06server\"9\n" +
+	"\x06server\x18\x03 \x01(\tR\x06server\"\xa8\x01\n" +
 	"\x05Usage\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x1a\n" +
-	"\bmessages\x18\x02 \x01(\x03R\bmessages\"\xb0\x03\n" +
+	"\bmessages\x18\x02 \x01(\x03R\bmessages\x12%\n" +
+	"\x0eoverhead_bytes\x18\x03 \x01(\x03R\roverheadBytes\x12!\n" +
+	"\fexcess_bytes\x18\x04 \x01(\x03R\vexcessBytes\x12#\n" +
+	"\rcontact_bytes\x18\x05 \x01(\x03R\fcontactBytes\"\xb0\x03\n" +
 	"\aMailbox\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -10408,7 +10587,7 @@ const file_store_proto_rawDesc = "" +
 	"\bdelivery\x18\x04 \x01(\x04R\bdelivery\x12\x1c\n" +
 	"\tforgotten\x18\x05 \x01(\x04R\tforgotten\x12\x1f\n" +
 	"\voldest_tick\x18\x06 \x01(\x04R\n" +
-	"oldestTick\"\xcf\x02\n" +
+	"oldestTick\"\xdf\x02\n" +
 	"\bDeletion\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x12\n" +
 	"\x04tick\x18\x02 \x01(\x04R\x04tick\x12\x17\n" +
@@ -10421,7 +10600,8 @@ const file_store_proto_rawDesc = "" +
 	"\bmessages\x18\b \x03(\v2\x1f.quorumail.store.DeletedMessageR\bmessages\x121\n" +
 	"\x03end\x18\t \x01(\v2\x1f.quorumail.store.DeletedMailboxR\x03end\x12\x1c\n" +
 	"\tsuccessor\x18\n" +
-	" \x01(\x04R\tsuccessor\"P\n" +
+	" \x01(\x04R\tsuccessor\x12\x0e\n" +
+	"\x02by\x18\v \x01(\x04R\x02by\"P\n" +
 	"\x0eDeletedMessage\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\rR\x03uid\x12,\n" +
 	"\x05entry\x18\x02 \x01(\v2\x16.quorumail.store.EntryR\x05entry\"\x87\x01\n" +
@@ -10431,14 +10611,15 @@ const file_store_proto_rawDesc = "" +
 	"subscribed\x12\x1d\n" +
 	"\n" +
 	"sort_order\x18\x02 \x01(\rR\tsortOrder\x126\n" +
-	"\x06rights\x18\x03 \x03(\v2\x1e.quorumail.store.DeletedRightsR\x06rights\"\x8e\x01\n" +
+	"\x06rights\x18\x03 \x03(\v2\x1e.quorumail.store.DeletedRightsR\x06rights\"\xb1\x01\n" +
 	"\rDeletedRights\x12\x10\n" +
 	"\x03who\x18\x01 \x01(\tR\x03who\x12\x18\n" +
 	"\agranted\x18\x02 \x01(\rR\agranted\x12\x16\n" +
 	"\x06denied\x18\x03 \x01(\rR\x06denied\x12\x1f\n" +
-	"\vdomain_only\x18\x04 \x01(\bR\n" +
-	"domainOnly\x12\x18\n" +
-	"\aaccount\x18\x05 \x01(\x04R\aaccount\"\x88\x02\n" +
+	"\vdomain_only\x18\x04 \x01(\rR\n" +
+	"domainOnly\x12!\n" +
+	"\fuser_granted\x18\x06 \x01(\rR\vuserGranted\x12\x18\n" +
+	"\aaccount\x18\x05 \x01(\x04R\aaccount\"\xe9\x02\n" +
 	"\x04Kept\x12\x12\n" +
 	"\x04last\x18\x01 \x01(\x04R\x04last\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x04R\x05first\x12\x1d\n" +
@@ -10453,20 +10634,26 @@ const file_store_proto_rawDesc = "" +
 	"\aremoval\x18\t \x01(\x04R\aremoval\x12\x1d\n" +
 	"\n" +
 	"removed_as\x18\n" +
-	" \x01(\tR\tremovedAs\"\x90\x02\n" +
+	" \x01(\tR\tremovedAs\x122\n" +
+	"\x06shares\x18\v \x03(\v2\x1a.quorumail.store.KeptShareR\x06shares\x12+\n" +
+	"\x11attributed_weight\x18\f \x01(\x03R\x10attributedWeight\"I\n" +
+	"\tKeptShare\x12\x0e\n" +
+	"\x02by\x18\x01 \x01(\x04R\x02by\x12\x16\n" +
+	"\x06weight\x18\x02 \x01(\x03R\x06weight\x12\x14\n" +
+	"\x05first\x18\x03 \x01(\x04R\x05first\"\xca\x02\n" +
 	"\x0eRemovedAccount\x122\n" +
 	"\aaccount\x18\x01 \x01(\v2\x18.quorumail.store.AccountR\aaccount\x12=\n" +
 	"\vcredentials\x18\x02 \x03(\v2\x1b.quorumail.store.CredentialR\vcredentials\x12\x1d\n" +
 	"\n" +
 	"last_event\x18\x03 \x01(\x04R\tlastEvent\x12\x17\n" +
-	"\aunix_ms\x18\x04 \x01(\x03R\x06unixMs\x126\n" +
-	"\x06rights\x18\x05 \x03(\v2\x1e.quorumail.store.RemovedRightsR\x06rights\x12\x1b\n" +
-	"\tmember_of\x18\x06 \x03(\tR\bmemberOf\"u\n" +
-	"\rRemovedRights\x12\x18\n" +
-	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x18\n" +
-	"\amailbox\x18\x02 \x01(\x04R\amailbox\x12\x18\n" +
-	"\agranted\x18\x03 \x01(\rR\agranted\x12\x16\n" +
-	"\x06denied\x18\x04 \x01(\rR\x06denied\"<\n" +
+	"\aunix_ms\x18\x04 \x01(\x03R\x06unixMs\x12\x1a\n" +
+	"\bdetached\x18\x05 \x01(\bR\bdetached\x12;\n" +
+	"\tmember_of\x18\x06 \x03(\v2\x1e.quorumail.store.RemovedTargetR\bmemberOf\x12\x18\n" +
+	"\asenders\x18\a \x03(\x04R\asenders\x12\x1a\n" +
+	"\bsettings\x18\b \x03(\tR\bsettings\"?\n" +
+	"\rRemovedTarget\x12\x16\n" +
+	"\x06source\x18\x01 \x01(\tR\x06source\x12\x16\n" +
+	"\x06detail\x18\x02 \x01(\tR\x06detail\"<\n" +
 	"\n" +
 	"ThreadLink\x12\x16\n" +
 	"\x06thread\x18\x01 \x01(\x06R\x06thread\x12\x16\n" +
@@ -10639,7 +10826,7 @@ func file_store_proto_rawDescGZIP() []byte {
 	return file_store_proto_rawDescData
 }
 
-var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 116)
+var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 117)
 var file_store_proto_goTypes = []any{
 	(*Command)(nil),          // 0: quorumail.store.Command
 	(*Result)(nil),           // 1: quorumail.store.Result
@@ -10736,27 +10923,28 @@ var file_store_proto_goTypes = []any{
 	(*DeletedMailbox)(nil),   // 92: quorumail.store.DeletedMailbox
 	(*DeletedRights)(nil),    // 93: quorumail.store.DeletedRights
 	(*Kept)(nil),             // 94: quorumail.store.Kept
-	(*RemovedAccount)(nil),   // 95: quorumail.store.RemovedAccount
-	(*RemovedRights)(nil),    // 96: quorumail.store.RemovedRights
-	(*ThreadLink)(nil),       // 97: quorumail.store.ThreadLink
-	(*Entry)(nil),            // 98: quorumail.store.Entry
-	(*Email)(nil),            // 99: quorumail.store.Email
-	(*EmailRefs)(nil),        // 100: quorumail.store.EmailRefs
-	(*Server)(nil),           // 101: quorumail.store.Server
-	(*ServerList)(nil),       // 102: quorumail.store.ServerList
-	(*Invite)(nil),           // 103: quorumail.store.Invite
-	(*LogPosition)(nil),      // 104: quorumail.store.LogPosition
-	(*ConfiguredServer)(nil), // 105: quorumail.store.ConfiguredServer
-	(*ClusterRecord)(nil),    // 106: quorumail.store.ClusterRecord
-	(*QueueRecall)(nil),      // 107: quorumail.store.QueueRecall
-	(*QueueCounts)(nil),      // 108: quorumail.store.QueueCounts
-	(*Rule)(nil),             // 109: quorumail.store.Rule
-	(*DomainRoute)(nil),      // 110: quorumail.store.DomainRoute
-	(*Resend)(nil),           // 111: quorumail.store.Resend
-	(*TraceEvent)(nil),       // 112: quorumail.store.TraceEvent
-	(*AuditEvent)(nil),       // 113: quorumail.store.AuditEvent
-	(*SweepHold)(nil),        // 114: quorumail.store.SweepHold
-	(*Incarnation)(nil),      // 115: quorumail.store.Incarnation
+	(*KeptShare)(nil),        // 95: quorumail.store.KeptShare
+	(*RemovedAccount)(nil),   // 96: quorumail.store.RemovedAccount
+	(*RemovedTarget)(nil),    // 97: quorumail.store.RemovedTarget
+	(*ThreadLink)(nil),       // 98: quorumail.store.ThreadLink
+	(*Entry)(nil),            // 99: quorumail.store.Entry
+	(*Email)(nil),            // 100: quorumail.store.Email
+	(*EmailRefs)(nil),        // 101: quorumail.store.EmailRefs
+	(*Server)(nil),           // 102: quorumail.store.Server
+	(*ServerList)(nil),       // 103: quorumail.store.ServerList
+	(*Invite)(nil),           // 104: quorumail.store.Invite
+	(*LogPosition)(nil),      // 105: quorumail.store.LogPosition
+	(*ConfiguredServer)(nil), // 106: quorumail.store.ConfiguredServer
+	(*ClusterRecord)(nil),    // 107: quorumail.store.ClusterRecord
+	(*QueueRecall)(nil),      // 108: quorumail.store.QueueRecall
+	(*QueueCounts)(nil),      // 109: quorumail.store.QueueCounts
+	(*Rule)(nil),             // 110: quorumail.store.Rule
+	(*DomainRoute)(nil),      // 111: quorumail.store.DomainRoute
+	(*Resend)(nil),           // 112: quorumail.store.Resend
+	(*TraceEvent)(nil),       // 113: quorumail.store.TraceEvent
+	(*AuditEvent)(nil),       // 114: quorumail.store.AuditEvent
+	(*SweepHold)(nil),        // 115: quorumail.store.SweepHold
+	(*Incarnation)(nil),      // 116: quorumail.store.Incarnation
 }
 var file_store_proto_depIdxs = []int32{
 	9,   // 0: quorumail.store.Command.add_message:type_name -> quorumail.store.AddMessage
@@ -10811,7 +10999,7 @@ var file_store_proto_depIdxs = []int32{
 	43,  // 49: quorumail.store.Command.change_messages:type_name -> quorumail.store.ChangeMessages
 	45,  // 50: quorumail.store.Command.put_mailbox:type_name -> quorumail.store.PutMailbox
 	46,  // 51: quorumail.store.Command.thread_emails:type_name -> quorumail.store.ThreadEmails
-	107, // 52: quorumail.store.Command.queue_recall:type_name -> quorumail.store.QueueRecall
+	108, // 52: quorumail.store.Command.queue_recall:type_name -> quorumail.store.QueueRecall
 	48,  // 53: quorumail.store.Command.undelete_messages:type_name -> quorumail.store.UndeleteMessages
 	49,  // 54: quorumail.store.Command.undelete_mailbox:type_name -> quorumail.store.UndeleteMailbox
 	50,  // 55: quorumail.store.Command.undelete_account:type_name -> quorumail.store.UndeleteAccount
@@ -10848,8 +11036,8 @@ var file_store_proto_depIdxs = []int32{
 	6,   // 86: quorumail.store.QueuePlace.ruling:type_name -> quorumail.store.Ruling
 	19,  // 87: quorumail.store.QueueAdmin.refs:type_name -> quorumail.store.QueueRef
 	19,  // 88: quorumail.store.QueueHandOver.refs:type_name -> quorumail.store.QueueRef
-	109, // 89: quorumail.store.PutRule.rule:type_name -> quorumail.store.Rule
-	110, // 90: quorumail.store.PutRoute.route:type_name -> quorumail.store.DomainRoute
+	110, // 89: quorumail.store.PutRule.rule:type_name -> quorumail.store.Rule
+	111, // 90: quorumail.store.PutRoute.route:type_name -> quorumail.store.DomainRoute
 	42,  // 91: quorumail.store.DeleteMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
 	34,  // 92: quorumail.store.ChangeMessages.flags:type_name -> quorumail.store.StoreFlags
 	36,  // 93: quorumail.store.ChangeMessages.copies:type_name -> quorumail.store.CopyMessages
@@ -10867,28 +11055,29 @@ var file_store_proto_depIdxs = []int32{
 	84,  // 105: quorumail.store.PutAccount.credentials:type_name -> quorumail.store.Credential
 	84,  // 106: quorumail.store.PutCredential.credential:type_name -> quorumail.store.Credential
 	85,  // 107: quorumail.store.PutAlias.alias:type_name -> quorumail.store.Alias
-	101, // 108: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
-	101, // 109: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
+	102, // 108: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
+	102, // 109: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
 	82,  // 110: quorumail.store.Account.source:type_name -> quorumail.store.AccountSource
 	91,  // 111: quorumail.store.Deletion.messages:type_name -> quorumail.store.DeletedMessage
 	92,  // 112: quorumail.store.Deletion.end:type_name -> quorumail.store.DeletedMailbox
-	98,  // 113: quorumail.store.DeletedMessage.entry:type_name -> quorumail.store.Entry
+	99,  // 113: quorumail.store.DeletedMessage.entry:type_name -> quorumail.store.Entry
 	93,  // 114: quorumail.store.DeletedMailbox.rights:type_name -> quorumail.store.DeletedRights
-	81,  // 115: quorumail.store.RemovedAccount.account:type_name -> quorumail.store.Account
-	84,  // 116: quorumail.store.RemovedAccount.credentials:type_name -> quorumail.store.Credential
-	96,  // 117: quorumail.store.RemovedAccount.rights:type_name -> quorumail.store.RemovedRights
-	101, // 118: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
-	105, // 119: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
-	114, // 120: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
-	108, // 121: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
-	11,  // 122: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
-	16,  // 123: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
-	2,   // 124: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
-	125, // [125:125] is the sub-list for method output_type
-	125, // [125:125] is the sub-list for method input_type
-	125, // [125:125] is the sub-list for extension type_name
-	125, // [125:125] is the sub-list for extension extendee
-	0,   // [0:125] is the sub-list for field type_name
+	95,  // 115: quorumail.store.Kept.shares:type_name -> quorumail.store.KeptShare
+	81,  // 116: quorumail.store.RemovedAccount.account:type_name -> quorumail.store.Account
+	84,  // 117: quorumail.store.RemovedAccount.credentials:type_name -> quorumail.store.Credential
+	97,  // 118: quorumail.store.RemovedAccount.member_of:type_name -> quorumail.store.RemovedTarget
+	102, // 119: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
+	106, // 120: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
+	115, // 121: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
+	109, // 122: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
+	11,  // 123: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
+	16,  // 124: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
+	2,   // 125: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
+	126, // [126:126] is the sub-list for method output_type
+	126, // [126:126] is the sub-list for method input_type
+	126, // [126:126] is the sub-list for extension type_name
+	126, // [126:126] is the sub-list for extension extendee
+	0,   // [0:126] is the sub-list for field type_name
 }
 
 func init() { file_store_proto_init() }
@@ -10965,7 +11154,7 @@ func file_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_store_proto_rawDesc), len(file_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   116,
+			NumMessages:   117,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
