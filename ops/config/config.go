@@ -99,10 +99,11 @@ type Raft struct {
 
 // Limits protect the node.
 type Limits struct {
-	MinFreeDiskBytes int64  // below it, no new mail is taken
-	MaxConnections   int    // of each listener
-	DNSAnswers       int    // a second over UDP to one network; 0: no limit
-	Cache            Memory // for what was read of the state and the index of the bodies
+	MinFreeDiskBytes   int64  // below it, no new mail is taken
+	MaxConnections     int    // of each listener
+	DNSAnswers         int    // a second over UDP to one network; 0: no limit
+	RequestMemoryBytes int64  // 0: automatic; see RequestBudget
+	Cache              Memory // for what was read of the state and the index of the bodies
 }
 
 // DNS says who is asked where mail goes.

@@ -89,8 +89,10 @@ var fields = []field{
 		"1GiB", false, size(func(c *Config) *int64 { return &c.Limits.MinFreeDiskBytes }, 16<<20, 1<<50)},
 	{"limits.max_connections", "Connections of each listener at once, as many as this machine can bear. smtp.max_connections (\"quorumail set\") can say less for all nodes.", int64(10_000), false, number(func(c *Config) *int { return &c.Limits.MaxConnections }, 1, 1_000_000)},
 	{"limits.dns_answers", "Answers a second that the name server sends over UDP to one network (/24, /56) other than loopback, so that forged questions flood nobody. Beyond that, clients are sent to TCP. 0: no limit.", int64(200), false, number(func(c *Config) *int { return &c.Limits.DNSAnswers }, 0, 1_000_000)},
-	{"limits.cache", "Memory in which the node keeps what it read of mailboxes and queue: a share of the machine's memory, or of what a container may use, which comes to 64 MiB at least and 4 GiB at most; or a size, such as \"512MiB\". It is taken as mail is read; a node needs up to some 400 MiB besides.",
+	{"limits.cache", "Memory in which the node keeps what it read of mailboxes and queue: a share of the machine's memory, or of what a container may use, which comes to 64 MiB at least and 4 GiB at most; or a size, such as \"512MiB\". It is taken as mail is read; a node needs limits.request_memory and up to some 400 MiB besides.",
 		"20%", false, memory(func(c *Config) *Memory { return &c.Limits.Cache })},
+	{"limits.request_memory", "Memory that the requests of IMAP, JMAP, ManageSieve, the image proxy and the admin API may use together, such as \"1GiB\". One request may use half of it. \"\": a fifth of the machine's memory, at least 128 MiB and at most 256 MiB.",
+		"", false, requestMemory},
 
 	{"dns.servers", "Name servers, with commas between them: \"192.0.2.1, [2001:db8::1]:5353\". \"\": those of /etc/resolv.conf.",
 		"", false, text(func(c *Config) *string { return &c.DNS.Servers }, nameServers)},

@@ -3,10 +3,13 @@ package config
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"path"
+	"runtime/debug"
 	"strconv"
 	"strings"
 
@@ -62,9 +65,46 @@ func memory(at func(*Config) *Memory) setter {
 	}
 }
 
+// Bounds of the automatic budget for requests. The lower one lets a request handle a message of
+// 50 MiB. The upper one is enough for ordinary use on any machine.
+const (
+	leastRequestMemory = 128 << 20
+	mostRequestMemory  = 256 << 20
+)
+
+// RequestBudget returns the size of the memory budget for requests on a node that may use
+// available bytes; 0 means that the amount is unknown.
+func (l Limits) RequestBudget(available int64) int64 {
+	switch {
+	case l.RequestMemoryBytes > 0:
+		return l.RequestMemoryBytes
+	case available == 0:
+		return mostRequestMemory
+	}
+	return min(max(available/5, leastRequestMemory), mostRequestMemory)
+}
+
+func requestMemory(c *Config, v any) error {
+	if v == "" {
+		c.Limits.RequestMemoryBytes = 0
+		return nil
+	}
+	return size(func(c *Config) *int64 { return &c.Limits.RequestMemoryBytes }, leastRequestMemory, mostNamedBytes)(c, v)
+}
+
 // AvailableMemory is how many bytes this process may use: those of the machine, or fewer where a control group limits it, as containers and
-// service managers do. 0 where the system does not say.
-func AvailableMemory() int64 { return availableMemory(os.DirFS("/")) }
+// service managers do, or GOMEMLIMIT does. 0 where the system does not say.
+func AvailableMemory() int64 {
+	available := availableMemory(os.DirFS("/"))
+	if os.Getenv("GOMEMLIMIT") == "" {
+		return available
+	}
+	// A negative argument only reads the limit. "off" is the largest int64.
+	if limit := debug.SetMemoryLimit(-1); limit < cmp.Or(available, math.MaxInt64) {
+		return limit
+	}
+	return available
+}
 
 func availableMemory(root fs.FS) int64 {
 	available := machineMemory(root)

@@ -38,9 +38,36 @@ func gcPercent(live, cache int64) int {
 	return int((garbage*100 + cache*cacheGarbagePercent) / live)
 }
 
+// baseBytes is the memory that the Go runtime may use besides the cache and the budget for
+// requests. With what lies outside of its view, that makes the 400 MiB of docs/setup.md.
+const baseBytes = 320 << 20
+
+// limitHeap makes the collector run early enough that garbage does not take the node beyond the
+// memory that the manual promises. GOMEMLIMIT, where it is set, holds.
+func limitHeap(budgetBytes int64, cacheBytes func() int64) {
+	if os.Getenv("GOMEMLIMIT") != "" {
+		return
+	}
+	limit := func() {
+		live := liveHeap() + runtimeBytes("/memory/classes/heap/stacks:bytes")
+		debug.SetMemoryLimit(memoryLimit(live, cacheBytes(), budgetBytes))
+	}
+	limit()
+	afterEachCollection(limit)
+}
+
+// memoryLimit returns the runtime's soft limit. It stays well above the memory in use, for example
+// by very many connections: a limit that cannot be met would have the collector run all the time.
+func memoryLimit(live, cache, budget int64) int64 {
+	other := max(0, live-cache)
+	return cache + cache*cacheGarbagePercent/100 + max(baseBytes+budget, other+other/3)
+}
+
 // liveHeap is what the last collection found in use.
-func liveHeap() int64 {
-	s := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+func liveHeap() int64 { return runtimeBytes("/gc/heap/live:bytes") }
+
+func runtimeBytes(metric string) int64 {
+	s := []metrics.Sample{{Name: metric}}
 	metrics.Read(s)
 	if s[0].Value.Kind() != metrics.KindUint64 {
 		return 0 // a runtime that does not tell

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"errors"
+
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/protocol/jmap/blobs"
 	"github.com/quorumail/quorumail/protocol/jmap/contacts"
@@ -9,6 +11,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/jmap/mail"
 	"github.com/quorumail/quorumail/protocol/jmap/quota"
+	"github.com/quorumail/quorumail/store"
 )
 
 // openJMAP makes the server for JMAP of all data types.
@@ -30,7 +33,10 @@ func (n *node) openJMAP() (err error) {
 	}
 	n.pusher = n.newPusher()
 	modules = append(modules, n.pusher.Modules()...)
-	n.jmap, err = jmapd.New(jmapd.Config{Store: n.replica, Modules: modules, Metrics: n.figures.jmap, Logger: n.log,
+	n.jmap, err = jmapd.New(jmapd.Config{Store: n.replica, Modules: modules, Metrics: n.figures.jmap, Logger: n.log, Memory: n.memory,
+		Revoked: func(a store.AccountID, credential string) bool {
+			return errors.Is(n.access.Check(a, credential), store.ErrDenied)
+		},
 		MaxUploadBytes: func() int64 { return config.SMTPMaxMessageBytes.From(n.directory.Lookup) }})
 	return err
 }

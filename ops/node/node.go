@@ -28,6 +28,7 @@ import (
 	"github.com/quorumail/quorumail/ops/node/supervisor"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/jmap/push"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/queue/filter"
@@ -49,7 +50,8 @@ type Options struct {
 type node struct {
 	*host
 	*storage
-	replica   *replica.Replica // this node's copy of the state: reads it, and proposes changes
+	memory    *membudget.Budget // for the requests of all protocols
+	replica   *replica.Replica  // this node's copy of the state: reads it, and proposes changes
 	readiness *readiness
 	keys      *clusterKeys
 	rules     *siteRules
@@ -98,9 +100,12 @@ func Serve(ctx context.Context, cfg *config.Config, o Options) (err error) {
 	if err != nil {
 		return err
 	}
-	cache := kv.NewCache(cfg.Limits.Cache.Of(config.AvailableMemory()))
+	available := config.AvailableMemory()
+	n.memory = membudget.New(cfg.Limits.RequestBudget(available))
+	cache := kv.NewCache(cfg.Limits.Cache.Of(available))
 	defer cache.Close()
 	paceCollector(cache.Bytes)
+	limitHeap(n.memory.Size(), cache.Bytes)
 	if n.storage, err = openStorage(n.host, cache); err != nil {
 		return err
 	}

@@ -82,7 +82,7 @@ func newFigures() figures {
 func (n *node) openMetrics(ctx context.Context) (func(context.Context) error, error) {
 	m, err := metrics.New(metrics.Config{Ready: n.readiness.probe, Status: n.watch.statusPage(), Logger: n.log, Collectors: []prometheus.Collector{n.figures.replica, n.figures.directory, n.figures.smtp, n.figures.imap, n.figures.pop3,
 		n.figures.https, n.figures.queue, n.figures.rules, n.figures.dns, n.figures.remote, n.figures.texts, n.figures.checks,
-		n.figures.jmap, n.figures.sieve, n.figures.ldapd, n.figures.dnsd, n.figures.acme, n.office,
+		n.figures.jmap, n.figures.sieve, n.figures.ldapd, n.figures.dnsd, n.figures.acme, n.office, n.memory,
 		metrics.Bodies(n.blobs.Stats), metrics.State(n.machine.StoreMetrics), metrics.Log(filepath.Join(n.cfg.DataDir, "raft")), metrics.Disk(n.freeBytes, n.cfg.Limits.MinFreeDiskBytes),
 		metrics.Status(func() (admin.Status, error) { return n.status(ctx, admin.Empty{}) })}})
 	if err != nil {

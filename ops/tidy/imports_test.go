@@ -32,6 +32,7 @@ var importTable = []struct {
 
 	{"protocol", []string{"protocol"}},
 	{"protocol/connection", []string{"=store", "protocol/sasl", "protocol/carry"}},
+	{"protocol/membudget", []string{"=store"}},
 	{"protocol/smtp/smtpd", session},
 	{"protocol/sieve/scripts", session},
 	{"protocol/sieve/managesieved", session},

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/imap"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -250,6 +251,11 @@ type Config struct {
 	// Credentials is a text that changes whenever the sessions of an account have to end. Nil: the session of a front end's client cannot go on at
 	// another node once it has logged in.
 	Credentials func(store.AccountID) (string, error)
+	// RequireDatedBookmarks reports whether to refuse a front end's bookmark that has no time of
+	// issue, as nodes before format 9 write it. Nil: such bookmarks are accepted.
+	RequireDatedBookmarks func() bool
+	// Memory is the budget that commands draw on; nil: no bound.
+	Memory *membudget.Budget
 	// Texts spares searches the reading of messages; nil: all are read.
 	Texts TextIndex
 

@@ -82,6 +82,9 @@ type exchange struct {
 }
 
 func (x *exchange) call(ctx context.Context, call jmap.Invocation) (json.RawMessage, error) {
+	if revoked := x.server.cfg.Revoked; revoked != nil && len(x.answers) > 0 && revoked(x.User.Account, x.User.Credential) {
+		return nil, jmap.Fail("forbidden", "the login has ended: log in again")
+	}
 	if m := x.server.methods[call.Name]; m != nil && !x.Uses(m.Capability) {
 		return nil, jmap.Fail("unknownMethod", `%s needs %q in "using"`, call.Name, m.Capability)
 	}

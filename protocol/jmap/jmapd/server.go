@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
 )
@@ -20,6 +21,11 @@ type Config struct {
 	Modules []Module
 	// MaxUploadBytes is asked with each upload, so that it can follow a setting; nil: 50 MB.
 	MaxUploadBytes func() int64
+	// Revoked reports whether a login, by its User.Credential, has ended. It is checked before each
+	// method call but the first, so that a long request does not outlast its login. Nil: never.
+	Revoked func(account store.AccountID, credential string) bool
+	// Memory is the budget that requests draw on; nil: no bound.
+	Memory *membudget.Budget
 
 	Metrics *Metrics     // nil: none
 	Logger  *slog.Logger // nil: none

@@ -12,7 +12,6 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
-	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -89,7 +88,7 @@ func (c *Call) roomForUpload(sizeBytes int64) error {
 	if fits, err := v.UploadFits(c.User.Account, sizeBytes); err != nil || fits {
 		return err
 	}
-	return fmt.Errorf("an account can upload %d files and %d MiB within a day: %w", state.MaxUploads, state.MaxUploadedBytes>>20, store.ErrOverQuota)
+	return fmt.Errorf("the account has reached its limit of uploads within a day: %w", store.ErrOverQuota)
 }
 
 type copyBlobsArgs struct {
