@@ -58,6 +58,10 @@ func decide(p Policy, at moment, from string, e *storepb.QueueEntry, o Outcome) 
 			out.Notice = uint32(store.NoticeRelayed) // RFC 3461 §6.2.7.1: nobody behind us will say more
 		}
 	case store.AttemptDeferred:
+		if e.OverLimit && !o.Untried {
+			return decide(p, at, from, e, Outcome{Result: store.AttemptFailed, Code: 552, Status: "5.2.2", Peer: o.Peer,
+				Reason: "too much mail is already waiting, so this message was tried only once: " + o.answer()})
+		}
 		if o.GiveUpAfter > 0 && at.age(e) >= o.GiveUpAfter {
 			return decide(p, at, from, e, Outcome{Result: store.AttemptFailed, Code: 554, Status: "5" + o.Status[1:], Peer: o.Peer,
 				Reason: fmt.Sprintf("%s, for %s by now", o.Reason, days(at.age(e)))})
