@@ -13,6 +13,7 @@ type Script struct {
 	id           string // tells it from a script of the same name that belongs to somebody else
 	commands     []*node
 	destinations []string
+	includes     []Include
 	work         int64 // that it took to compile
 }
 

@@ -8,6 +8,15 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
+// Include names a script that another one includes.
+type Include struct {
+	Name   string
+	Global bool // It is a script of the site.
+}
+
+// Includes returns the scripts that its include commands name.
+func (s *Script) Includes() []Include { return slices.Clone(s.includes) }
+
 // RFC 6609 §3.2
 var includeCommand = &definition{
 	needs:      "include",
@@ -17,6 +26,7 @@ var includeCommand = &definition{
 		if name := n.text("the script"); name == "" || strings.ContainsFunc(name, unicode.IsControl) || c.varies(name) {
 			return reasonf("needs the name of a script, without variables")
 		}
+		c.script.includes = append(c.script.includes, Include{Name: n.text("the script"), Global: n.has(":global")})
 		return nil
 	},
 	do: (*run).include,

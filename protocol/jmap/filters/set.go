@@ -27,7 +27,11 @@ type setArgs struct {
 // RFC 9661 §2.4.
 func (m scriptSetter) set(ctx context.Context, c *jmapd.Call, a *setArgs) (*jmap.SetResult, error) {
 	var e *edit
-	err := m.keeper.Edit(ctx, c.Account, func(d *scripts.Draft) error {
+	editor := scripts.MailClient
+	if c.User.Session != "" {
+		editor = scripts.Webmail
+	}
+	err := m.keeper.EditAs(ctx, editor, c.Account, func(d *scripts.Draft) error {
 		e = &edit{Draft: d, call: c, res: &jmap.SetResult{AccountID: a.AccountID, OldState: stateOf(d.Index)}}
 		if err := e.apply(ctx, a); err != nil || !d.MayForwardMore() {
 			return err

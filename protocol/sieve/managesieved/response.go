@@ -67,6 +67,8 @@ var storeResponses = []struct {
 	{context.DeadlineExceeded, tryLater, notKnown},
 	{context.Canceled, tryLater, notKnown},
 	{scripts.ErrActive, "ACTIVE", "The active script cannot be deleted"},
+	{scripts.ErrNeedsWebmail, "", "Forwarding can be set up only in webmail"},
+	{scripts.ErrTooManyChanges, "QUOTA", "Forwarding was changed too often today"},
 	{store.ErrConflict, tryLater, "The scripts are being changed from elsewhere, nothing was done"},
 	{store.ErrNotFound, "NONEXISTENT", "There is no such script"},
 	{store.ErrExists, "ALREADYEXISTS", "There is a script of that name"},

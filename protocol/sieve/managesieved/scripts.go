@@ -21,7 +21,13 @@ func (s *session) putScript(ctx context.Context, args []string) *response {
 	if args[1] == "" {
 		return no("", "The script is empty")
 	}
-	return s.compile(ctx, args[1], func(text []byte) error { return s.cfg.Scripts.Put(ctx, s.owner.Account, args[0], text) })
+	return s.compile(ctx, args[1], func(text []byte) error {
+		return s.edit(ctx, func(d *scripts.Draft) error { return d.Put(args[0], text) })
+	})
+}
+
+func (s *session) edit(ctx context.Context, change func(*scripts.Draft) error) error {
+	return s.cfg.Scripts.EditAs(ctx, scripts.MailClient, s.owner.Account, change)
 }
 
 // RFC 5804 §2.12
@@ -56,7 +62,7 @@ func (s *session) listScripts(ctx context.Context, _ []string) *response {
 
 // RFC 5804 §2.8
 func (s *session) setActive(ctx context.Context, args []string) *response {
-	return s.outcome(s.cfg.Scripts.Activate(ctx, s.owner.Account, args[0]))
+	return s.outcome(s.edit(ctx, func(d *scripts.Draft) error { return d.Activate(args[0]) }))
 }
 
 // RFC 5804 §2.9
@@ -70,10 +76,10 @@ func (s *session) getScript(ctx context.Context, args []string) *response {
 
 // RFC 5804 §2.10
 func (s *session) deleteScript(ctx context.Context, args []string) *response {
-	return s.outcome(s.cfg.Scripts.Delete(ctx, s.owner.Account, args[0]))
+	return s.outcome(s.edit(ctx, func(d *scripts.Draft) error { return d.Delete(args[0]) }))
 }
 
 // RFC 5804 §2.11
 func (s *session) renameScript(ctx context.Context, args []string) *response {
-	return s.outcome(s.cfg.Scripts.Rename(ctx, s.owner.Account, args[0], args[1]))
+	return s.outcome(s.edit(ctx, func(d *scripts.Draft) error { return d.Rename(args[0], args[1]) }))
 }

@@ -6,6 +6,7 @@
 //
 // Data flow: [Keeper.Edit] reads behind a read barrier ─► a [Draft] checks each change ─► one command writes the index and the texts, if the index is
 // still as it was read; otherwise the edit begins again. Where mail is to go to a new address, that command also delivers the letter that says so.
+// [Keeper.EditAs] adds the guards for users: see [Editor].
 // Delivery asks [Keeper.ToRun], which reads two indexes and finds the compiled scripts in memory.
 //
 // Format: memos. Kind "sieve", with an empty key, is an account's [Index] as JSON. Kind "sieve-text" has the text of each script under its id, the

@@ -1,6 +1,7 @@
 package scripts
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -22,18 +23,23 @@ type Draft struct {
 	account        store.AccountID
 	owner          *storepb.Account // nil: the site
 	clusterVersion uint32
+	cancelled      func() error // the Err method of the edit's context
 
 	before       []Script
 	texts        map[string]*storepb.MemoChange
-	newAddresses []string // of which the owner is told
+	outlines     map[string]outline // of the scripts put or read in this edit, by hash
+	stored       map[string]bool    // the destinations of before; nil until they are needed
+	newAddresses map[string]bool    // of which the owner is told
+	counters     []*storepb.MemoChange
 }
 
-func (k *Keeper) newDraft(v *state.View, account store.AccountID) (*Draft, error) {
+func (k *Keeper) newDraft(ctx context.Context, v *state.View, account store.AccountID) (*Draft, error) {
 	cr, err := v.Cluster()
 	if err != nil {
 		return nil, err
 	}
-	d := &Draft{keeper: k, view: v, account: account, clusterVersion: cr.Version, texts: map[string]*storepb.MemoChange{}}
+	d := &Draft{keeper: k, view: v, account: account, clusterVersion: cr.Version, cancelled: ctx.Err,
+		texts: map[string]*storepb.MemoChange{}, outlines: map[string]outline{}, newAddresses: map[string]bool{}}
 	if account != Site {
 		if d.owner, err = v.Account(account); err != nil {
 			return nil, err
@@ -48,6 +54,9 @@ func (k *Keeper) newDraft(v *state.View, account store.AccountID) (*Draft, error
 func (d *Draft) Put(name string, text []byte) error {
 	name, err := d.roomFor(name)
 	if err != nil {
+		return err
+	}
+	if err := d.cancelled(); err != nil {
 		return err
 	}
 	compiled, err := Check(text)
@@ -68,6 +77,7 @@ func (d *Draft) Put(name string, text []byte) error {
 		s = &d.Scripts[len(d.Scripts)-1]
 	}
 	s.Hash, s.SizeBytes, s.Sends = hash, len(text), len(destinations) > 0
+	d.outlines[hash] = outlineOf(compiled)
 	d.writeText(s.ID, text)
 	return nil
 }
@@ -78,33 +88,6 @@ func (d *Draft) roomFor(name string) (string, error) {
 		return "", refuse(store.ErrOverQuota, "there are %d scripts already, which is the most: remove one first", MaxScripts)
 	}
 	return CheckName(name)
-}
-
-// noteDestinations notes those that no script had before. One with a variable in it may be another after any change of any script.
-func (d *Draft) noteDestinations(destinations []string) error {
-	var known []string
-	for _, s := range d.before {
-		if !s.Sends {
-			continue
-		}
-		r, err := d.keeper.load(d.view, d.account, &s)
-		if err != nil {
-			return err
-		}
-		if r.Err == nil {
-			known = append(known, r.Script.Destinations()...)
-		}
-	}
-	d.noteAddresses(destinations, slices.DeleteFunc(known, func(a string) bool { return strings.Contains(a, "${") }))
-	return nil
-}
-
-func (d *Draft) noteAddresses(now, known []string) {
-	for _, a := range now {
-		if !slices.Contains(known, a) && !slices.Contains(d.newAddresses, a) {
-			d.newAddresses = append(d.newAddresses, a)
-		}
-	}
 }
 
 // MayForwardMore tells whether the changes so far can have scripts send mail on that stayed here before. Scripts include each other, so any that is
@@ -202,5 +185,5 @@ func (d *Draft) memos() ([]*storepb.MemoChange, error) {
 	slices.SortFunc(d.Scripts, func(a, b Script) int { return strings.Compare(a.Name, b.Name) })
 	index, err := json.Marshal(d.Index)
 	first := &storepb.MemoChange{Account: uint64(d.account), Kind: kindIndex, Value: index, IfRevision: &d.Revision}
-	return slices.AppendSeq([]*storepb.MemoChange{first}, maps.Values(d.texts)), err
+	return slices.AppendSeq(append([]*storepb.MemoChange{first}, d.counters...), maps.Values(d.texts)), err
 }

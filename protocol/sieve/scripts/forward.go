@@ -28,9 +28,9 @@ func (k *Keeper) Forwarding(ctx context.Context, account store.AccountID) (Forwa
 	return x.Forwarding, err
 }
 
-// SetForwarding is an edit with [Draft.SetForwarding] alone.
+// SetForwarding is an edit by the owner in [Webmail] with [Draft.SetForwarding] alone.
 func (k *Keeper) SetForwarding(ctx context.Context, account store.AccountID, f Forwarding) error {
-	return k.Edit(ctx, account, func(d *Draft) error { return d.SetForwarding(f) })
+	return k.EditAs(ctx, Webmail, account, func(d *Draft) error { return d.SetForwarding(f) })
 }
 
 // SetForwarding changes the setting. Addresses that will not do are store.ErrInvalid.
@@ -41,7 +41,11 @@ func (d *Draft) SetForwarding(f Forwarding) (err error) {
 	if err := d.generate(idForward, f.script()); err != nil {
 		return err
 	}
-	d.noteAddresses(f.Addresses, d.Forwarding.Addresses)
+	for _, a := range f.Addresses {
+		if !slices.Contains(d.Forwarding.Addresses, a) {
+			d.newAddresses[a] = true
+		}
+	}
 	d.Forwarding = f
 	return nil
 }

@@ -3,6 +3,8 @@ package scripts
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -27,6 +29,8 @@ type Config struct {
 	Store Store // required
 	// Announce changes the memos and, in the same command, tells the owner that mail may now go to these addresses. Nil: nobody is told.
 	Announce func(ctx context.Context, owner *storepb.Account, addresses []string, memos []*storepb.MemoChange) error
+	// HasSecondFactor reports whether an account uses 2FA. Nil: none does.
+	HasSecondFactor func(*state.View, store.AccountID) (bool, error)
 }
 
 // New makes a Keeper.
@@ -41,13 +45,21 @@ const (
 
 // Edit makes the changes that change makes to a draft, all or none. It calls change again if another edit came in between.
 func (k *Keeper) Edit(ctx context.Context, account store.AccountID, change func(*Draft) error) error {
+	return k.EditAs(ctx, Administrator, account, change)
+}
+
+// EditAs is Edit with the guards that apply to the editor. Their errors are ErrNeedsWebmail and ErrTooManyChanges.
+func (k *Keeper) EditAs(ctx context.Context, editor Editor, account store.AccountID, change func(*Draft) error) error {
 	for range maxTries {
 		d, err := read(ctx, k, func(v *state.View) (*Draft, error) {
-			d, err := k.newDraft(v, account)
+			d, err := k.newDraft(ctx, v, account)
 			if err != nil {
 				return nil, err
 			}
-			return d, change(d)
+			if err := change(d); err != nil {
+				return nil, err
+			}
+			return d, d.authorize(editor)
 		})
 		if err != nil {
 			return err
@@ -67,7 +79,7 @@ func (k *Keeper) commit(ctx context.Context, d *Draft) error {
 	case d.clusterVersion < sinceVersion:
 		return refuse(errors.Join(store.ErrUnavailable, ErrUpgrading), "the cluster is being upgraded: rules can be saved after quorumail upgrade finish")
 	case len(d.newAddresses) > 0 && d.owner != nil && k.cfg.Announce != nil:
-		return k.cfg.Announce(ctx, d.owner, d.newAddresses, memos)
+		return k.cfg.Announce(ctx, d.owner, slices.Sorted(maps.Keys(d.newAddresses)), memos)
 	}
 	_, err = k.cfg.Store.Propose(ctx, func(c *storepb.Command) {
 		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: memos}}
