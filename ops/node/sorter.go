@@ -15,6 +15,7 @@ import (
 func (n *node) newSorter() *rules.Sorter {
 	return &rules.Sorter{Store: queueStore{n.replica}, Scripts: n.scripts, Directory: queueResolver{n.directory}, Limiter: n.rules.checks.outbound,
 		Policy: n.rules.checks.policy, Letters: n.mailflow.letters(), Version: n.version, Metrics: n.figures.rules, Logger: n.log,
+		Scan: n.rules.checks.scan, Budget: n.replica,
 		Zone: func() *time.Location { return config.SiteTimeZone.From(n.directory.Lookup) }}
 }
 

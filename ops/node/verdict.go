@@ -14,14 +14,20 @@ import (
 
 // decide is the last word on a message, in time or late.
 func (c *checks) decide(ctx context.Context, m *filter.Message) (filter.Verdict, error) {
-	v, err := c.judge(ctx, m)
-	if err == nil && v.Final {
-		v, err = filter.Allowed(ctx, m, v, c.binding(), c.origin.checker())
-	}
+	v, err := c.scan(ctx, m)
 	if err != nil {
 		return v, err
 	}
 	return c.outbound.Judge(ctx, m, v)
+}
+
+// scan is decide without the outbound limits.
+func (c *checks) scan(ctx context.Context, m *filter.Message) (filter.Verdict, error) {
+	v, err := c.judge(ctx, m)
+	if err == nil && v.Final {
+		return filter.Allowed(ctx, m, v, c.binding(), c.origin.checker())
+	}
+	return v, err
 }
 
 // binding are the checks from which no rule exempts a message.

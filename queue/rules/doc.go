@@ -4,7 +4,7 @@
 //
 //	message, account ─► the site's and the account's scripts ─► actions ─► what of them may be done ─► storepb.Ruling
 //
-// Nothing here is durable. The caller puts the ruling into the command that delivers the message; folders, flags, forwards, notices and the memos of who
+// Only the claims of budget.go are durable here. The caller puts the ruling into the command that delivers the message; folders, flags, forwards, notices and the memos of who
 // was answered come about with that command, or not at all. So rules may run any number of times for one message. The bodies of notices and of edited
 // copies are stored beforehand, as any body is, and collected if no command names them.
 //
@@ -14,7 +14,8 @@
 // # Files
 //
 // sorter.go and trial.go are the ways in; run.go runs the scripts; ruling.go goes through their actions, for which there are file.go, forward.go,
-// vacation.go and notice.go; automatic.go tells what no person wrote; policy.go asks the site's policy; failure.go tells the owner of a
+// vacation.go and notice.go; automatic.go tells what no person wrote; policy.go asks the site's policy and the scanners;
+// budget.go limits the copies of one message; failure.go tells the owner of a
 // rule that fails, and unsent.go of mail that did not leave.
 //
 // # Goroutines

@@ -53,6 +53,7 @@ func (r *run) addLetter(ctx context.Context, once *storepb.MemoChange, text func
 		c.Filings, c.Entries, to = nil, entriesOf(boxes), boxes[0].Address
 	}
 	c.Note = oneLine("a letter about the failure to " + to)
+	r.identify(c)
 	return r.addNotice(ctx, c, func(w io.Writer) error { return r.Letters.Write(w, text, []string{to}, c.QueueId) })
 }
 

@@ -54,6 +54,13 @@ func (r *run) forward(ctx context.Context, a sieve.Action) error {
 	if len(entries) == 0 {
 		return goesRound
 	}
+	if entries = r.notReached(a, entries); len(entries) == 0 { // for example, a script and the setting name the same address
+		r.note(a, "no second copy for %s: another redirect reaches the same recipient", a.Address)
+		return nil
+	}
+	if entries, err = r.withinBudget(ctx, a, entries); err != nil {
+		return err
+	}
 	if r.falsifies(a.Edits) {
 		a.Edits = sieve.HeaderEdits{}
 	}
@@ -61,15 +68,15 @@ func (r *run) forward(ctx context.Context, a sieve.Action) error {
 		return err
 	}
 	c, err := r.copyWith(ctx, a.Edits)
-	if err != nil || !r.remember(memo) { // a script and the setting may name the same address
+	if err != nil {
 		return err
 	}
+	r.remember(memo)
+	r.markReached(a, entries)
 	for _, e := range entries {
 		e.Original, e.Notify, e.SiteCopy = r.owner.Address, uint32(r.notify.WithoutSuccess()), r.isSiteCopy(a)
-		if !slices.ContainsFunc(c.Entries, func(other *storepb.QueueEntry) bool { return strings.EqualFold(other.Address, e.Address) }) {
-			c.Entries = append(c.Entries, e)
-		}
 	}
+	c.Entries = append(c.Entries, entries...)
 	r.note(a, "forwarded to %s%s", a.Address, editedWords(a.Edits))
 	return nil
 }

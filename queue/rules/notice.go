@@ -22,7 +22,7 @@ import (
 var importanceFields = map[int]string{1: "Importance: high\r\n", 3: "Importance: low\r\n"}
 
 // notifyOthers does notify (RFC 5436).
-func (r *run) notifyOthers(ctx context.Context, a sieve.Action) error {
+func (r *run) notifyOthers(ctx context.Context, a sieve.Action) (err error) {
 	if why := cmp.Or(r.unwanted(), r.automatic()); why != "" {
 		return why
 	}
@@ -35,6 +35,13 @@ func (r *run) notifyOthers(ctx context.Context, a sieve.Action) error {
 		}
 		c.Entries = append(c.Entries, entries...)
 	}
+	if c.Entries = r.notReached(a, c.Entries); len(c.Entries) == 0 {
+		return withheld("another notify reaches the same recipients")
+	}
+	if c.Entries, err = r.withinBudget(ctx, a, c.Entries); err != nil {
+		return err
+	}
+	r.markReached(a, c.Entries)
 	// RFC 5436 §2.7.1: whoever gets it learns whom to ask to stop.
 	fields := fmt.Sprintf("Auto-Submitted: auto-notified; owner-email=%q\r\n", r.owner.Address)
 	return r.send(ctx, a, c, all, r.owner.Address, addressField("To", a.Notice.To)+addressField("Cc", a.Notice.Cc)+fields+importanceFields[a.Notice.Importance])
@@ -64,15 +71,16 @@ func (r *run) send(ctx context.Context, a sieve.Action, c *storepb.RuledCopy, to
 		}
 		c.Filings = append(c.Filings, flagged(f, fcc.Flags))
 	}
-	var text bytes.Buffer
-	if err := r.writeNotice(&text, a.Notice, author, fields); err != nil {
+	r.identify(c)
+	text := bytes.NewBufferString("Message-ID: " + c.MessageId + "\r\n")
+	if err := r.writeNotice(text, a.Notice, author, fields); err != nil {
 		return err
 	}
 	if err := r.checkPolicy(ctx, a, to, c.Entries, func() io.Reader { return bytes.NewReader(text.Bytes()) }); err != nil {
 		return err
 	}
 	return r.addNotice(ctx, c, func(w io.Writer) error {
-		_, err := fmt.Fprintf(w, "Return-Path: <>\r\nMessage-ID: %s\r\n%s", c.MessageId, text.Bytes())
+		_, err := fmt.Fprintf(w, "Return-Path: <>\r\n%s", text.Bytes())
 		return err
 	})
 }
@@ -86,10 +94,14 @@ func (r *run) writeNotice(w io.Writer, n *sieve.Notice, author, fields string) e
 	return errors.Join(err, letter.WriteText(w, strings.TrimRight(n.Body, "\r\n")+"\n"))
 }
 
-// addNotice gives a notice its ids and its body, and adds it to the ruling.
-func (r *run) addNotice(ctx context.Context, c *storepb.RuledCopy, write func(io.Writer) error) error {
+// identify gives a notice its queue id and its Message-ID.
+func (r *run) identify(c *storepb.RuledCopy) {
 	c.QueueId = smtp.NewQueueID(r.now)
 	c.MessageId = "<" + c.QueueId + "@" + r.Letters.Hostname + ">"
+}
+
+// addNotice stores the body of a notice that has its ids, and adds the notice to the ruling.
+func (r *run) addNotice(ctx context.Context, c *storepb.RuledCopy, write func(io.Writer) error) error {
 	if err := r.Store.PutBody(ctx, c, write); err != nil {
 		return fmt.Errorf("store a notice: %w", err)
 	}

@@ -1,7 +1,10 @@
 package rules
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -17,6 +20,35 @@ import (
 // checkPolicy judges what an action sends to some addresses as if the account had submitted it, and holds its entries where the policy says so. There is
 // no client to try again, so what the policy defers is held, too.
 func (r *run) checkPolicy(ctx context.Context, a sieve.Action, to []string, entries []*storepb.QueueEntry, content func() io.Reader) error {
+	v, err := r.verdict(ctx, a, to, content)
+	by := decidedBy(v)
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case err != nil: // it may fail each time, and must not keep the message from its recipient
+		return withheld("it cannot be checked: " + err.Error())
+	case v.Unchecked: // Releasing a held entry would send it unscanned.
+		return withheld("it cannot be checked: " + by)
+	case blocks(v):
+		if err := r.tellOfBlock(ctx, a, strings.Join(to, ", "), v); err != nil {
+			return err
+		}
+		return withheld("blocked by " + by)
+	case v.Action >= filter.Tempfail:
+		for _, e := range entries {
+			e.Held, e.Reason = true, oneLine("held by "+by)
+		}
+		r.note(a, "mail to %s is held by %s", strings.Join(to, ", "), by)
+		if a.Kind == sieve.Redirect {
+			r.keepInstead(a)
+		}
+	}
+	return nil
+}
+
+// verdict checks what an action sends. Content that a script wrote or edited is scanned. An
+// unedited forward was scanned on arrival, so it passes only the policy.
+func (r *run) verdict(ctx context.Context, a sieve.Action, to []string, content func() io.Reader) (filter.Verdict, error) {
 	m := &filter.Message{QueueID: r.message.QueueId, Account: r.owner.Id, Login: r.owner.Address, Direction: filter.Out,
 		Open: func() (io.ReadCloser, error) { return io.NopCloser(content()), nil }}
 	m.From, _ = smtp.ParseAddress(r.owner.Address)
@@ -24,28 +56,49 @@ func (r *run) checkPolicy(ctx context.Context, a sieve.Action, to []string, entr
 		recipient, _ := smtp.ParseAddress(address) // entriesFor has read it
 		m.Recipients = append(m.Recipients, recipient)
 	}
-	v, err := r.Policy().Check(ctx, m)
-	rules := "the site's policy, rule " + strings.Join(v.Rules, ", ")
-	switch {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case err != nil: // it may fail each time, and must not keep the message from its recipient
-		return withheld("the site's policy cannot judge it: " + err.Error())
-	case v.Action == filter.Reject:
-		if err := r.tellOfBlock(ctx, a, strings.Join(to, ", "), v); err != nil {
-			return err
-		}
-		return withheld("blocked by " + rules)
-	case v.Action >= filter.Tempfail:
-		for _, e := range entries {
-			e.Held, e.Reason = true, oneLine("held by "+rules)
-		}
-		r.note(a, "mail to %s is held by %s", strings.Join(to, ", "), rules)
-		if a.Kind == sieve.Redirect {
-			r.keepInstead(a)
-		}
+	if r.Scan == nil || a.Kind == sieve.Redirect && a.Edits.None() {
+		return r.Policy().Check(ctx, m)
 	}
-	return nil
+	return r.Scan(ctx, m)
+}
+
+// blocks reports whether a verdict keeps a rule's mail from being sent at all. External senders
+// decide how often rules run, so what a scanner finds is not quarantined, and spam is dropped
+// instead of counting towards the stop of the account.
+func blocks(v filter.Verdict) bool {
+	return v.Action >= filter.Quarantine || v.Action == filter.Junk || v.Junk
+}
+
+// decidedBy names the policy rules and the findings of scanners that led to a verdict.
+func decidedBy(v filter.Verdict) string {
+	by := v.Notes
+	if len(v.Rules) > 0 {
+		by = append([]string{"the site's policy, rule " + strings.Join(v.Rules, ", ")}, by...)
+	}
+	return strings.Join(by, "; ")
+}
+
+// checkedReason returns the text of a reject action, or "" if it may not be sent to the sender.
+func (r *run) checkedReason(ctx context.Context, a sieve.Action) (string, error) {
+	reason := oneLine(a.Reason)
+	if r.Scan == nil || reason == "" || r.message.EnvelopeFrom == "" {
+		return reason, nil
+	}
+	var text bytes.Buffer
+	fields := fmt.Sprintf("To: <%s>\r\nMessage-ID: <%s@%s>\r\n", r.message.EnvelopeFrom, smtp.NewQueueID(r.now), r.Letters.Hostname)
+	if err := r.writeNotice(&text, &sieve.Notice{Subject: "Message refused", Body: reason}, "<"+r.owner.Address+">", fields); err != nil {
+		return "", err
+	}
+	v, err := r.verdict(ctx, a, []string{r.message.EnvelopeFrom}, func() io.Reader { return bytes.NewReader(text.Bytes()) })
+	switch {
+	case err != nil:
+		r.note(a, "the text of the refusal is left out, because it cannot be checked: %v", err)
+	case blocks(v) || v.Action >= filter.Tempfail:
+		r.note(a, "the text of the refusal is left out, because of %s", decidedBy(v))
+	default:
+		return reason, nil
+	}
+	return "", ctx.Err()
 }
 
 // tellOfBlock adds a letter to the ruling, one for all addresses that a rule blocks: strangers choose where vacation notices go.
@@ -55,5 +108,5 @@ func (r *run) tellOfBlock(ctx context.Context, a sieve.Action, to string, v filt
 	if err != nil || before || slices.ContainsFunc(r.ruling.Copies, func(c *storepb.RuledCopy) bool { return proto.Equal(c.Once, once) }) {
 		return err
 	}
-	return r.addLetter(ctx, once, unsentText(r.owner.Address, to, v.Reply, r.message.QueueId))
+	return r.addLetter(ctx, once, unsentText(r.owner.Address, to, cmp.Or(v.Reply, decidedBy(v)), r.message.QueueId))
 }

@@ -88,7 +88,7 @@ func (r *run) do(ctx context.Context, a sieve.Action) (err error) {
 	case sieve.Notify:
 		err = r.notifyOthers(ctx, a)
 	case sieve.Reject, sieve.Ereject:
-		r.refuse(a)
+		err = r.refuse(ctx, a)
 	case sieve.Discard:
 		r.note(a, "discarded")
 	}
@@ -123,13 +123,18 @@ func undone(a sieve.Action) string {
 }
 
 // refuse has the message refused. After its 250 that takes a notice, which is not sent to an address that is likely to be forged (RFC 5429 §2.1).
-func (r *run) refuse(a sieve.Action) {
+func (r *run) refuse(ctx context.Context, a sieve.Action) error {
 	if why := cmp.Or(r.unwanted(), r.forged()); r.taken && why != "" {
 		r.note(a, "discarded, and its sender is not told of the refusal: %s", why)
-		return
+		return nil
 	}
-	r.ruling.Kind, r.ruling.Reason = uint32(store.RulingRefused), cmp.Or(oneLine(a.Reason), "Refused by a rule of the recipient")
+	reason, err := r.checkedReason(ctx, a)
+	if err != nil {
+		return err
+	}
+	r.ruling.Kind, r.ruling.Reason = uint32(store.RulingRefused), cmp.Or(reason, "Refused by a rule of the recipient")
 	r.note(a, "refused: %s", r.ruling.Reason)
+	return nil
 }
 
 // note adds a line to the message's trace.

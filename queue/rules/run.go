@@ -39,21 +39,23 @@ type run struct {
 	discards bool                          // a script threw the message away
 	ender    *sieve.Script                 // the one at which keep ended, if any
 	created  map[string]bool               // the folders that the ruling makes
+	reached  map[reach]bool
 	failure  *sieve.Error
 }
 
 // Kinds of memos, all of which expire. How many there are of an account is bounded by the mail that it gets meanwhile.
 const (
-	memoDuplicate = "sieve-duplicate"
-	memoForwarded = "sieve-forwarded"
-	memoAnswered  = "sieve-answered"
-	memoFailure   = "sieve-failure"
-	memoUnsent    = "sieve-unsent"
+	memoDuplicate   = "sieve-duplicate"
+	memoForwarded   = "sieve-forwarded"
+	memoAnswered    = "sieve-answered"
+	memoFailure     = "sieve-failure"
+	memoUnsent      = "sieve-unsent"
+	memoUnsentCount = "sieve-unsent-count"
 )
 
 func (s *Sorter) newRun(ctx context.Context, v *state.View, d delivery) (r *run, err error) {
 	r = &run{Sorter: s, delivery: d, view: v, now: s.Letters.Now().In(s.Zone()), ruling: &storepb.Ruling{Kind: uint32(store.RulingMade)},
-		created: map[string]bool{}, uses: map[string]*storepb.Mailbox{}, copies: map[string]*storepb.RuledCopy{}, keep: sieve.Action{Kind: sieve.Keep}}
+		reached: map[reach]bool{}, created: map[string]bool{}, uses: map[string]*storepb.Mailbox{}, copies: map[string]*storepb.RuledCopy{}, keep: sieve.Action{Kind: sieve.Keep}}
 	if r.owner, err = v.Account(d.account); err != nil {
 		return nil, err
 	}
@@ -219,13 +221,17 @@ func (r *run) memo(of store.AccountID, kind string, keep time.Duration, about ..
 
 // findMemo looks for the memo about something, and gives the change that writes it. Of two nodes that both find none, only one can make theirs.
 func findMemo(v *state.View, of store.AccountID, kind string, keep time.Duration, about ...string) (c *storepb.MemoChange, found bool, err error) {
-	sum := sha256.Sum256([]byte(strings.Join(about, "\x00")))
-	c = &storepb.MemoChange{Account: uint64(of), Kind: kind, Key: sum[:16], KeepMs: uint64(max(1, keep.Milliseconds()))}
+	c = &storepb.MemoChange{Account: uint64(of), Kind: kind, Key: memoKey(about...), KeepMs: uint64(max(1, keep.Milliseconds()))}
 	m, err := v.Memo(of, kind, c.Key)
 	if m == nil {
 		c.IfRevision = new(uint64)
 	}
 	return c, m != nil, err
+}
+
+func memoKey(about ...string) []byte {
+	sum := sha256.Sum256([]byte(strings.Join(about, "\x00")))
+	return sum[:16]
 }
 
 // remember adds a memo to the ruling; false: it has that already.

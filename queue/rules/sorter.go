@@ -44,7 +44,7 @@ type Limiter interface {
 	Permits(ctx context.Context, account store.AccountID, to smtp.Address, answer bool) (bool, error)
 }
 
-// Sorter runs rules. All fields are required.
+// Sorter runs rules. All fields but Scan and Budget are required.
 type Sorter struct {
 	Store     Store
 	Scripts   *scripts.Keeper
@@ -58,6 +58,11 @@ type Sorter struct {
 
 	// Zone is the site's time zone. With that of the machine, nodes would decide differently.
 	Zone func() *time.Location
+
+	// Scan asks the policy, the attachment check and the scanners, as for a submission. Nil: only Policy is asked.
+	Scan func(context.Context, *filter.Message) (filter.Verdict, error)
+	// Budget records how many copies of a message each recipient got from rules. Nil: they are not counted.
+	Budget Proposer
 
 	slow sync.Map // of the accounts whose last run took over slowRun
 }
@@ -73,6 +78,8 @@ type delivery struct {
 	notify  store.Notify
 	shared  bool // other recipients wait for the same command
 	taken   bool // its sender has the 250
+
+	forwardedAs string // identifies the queue entry of a forwarded copy; "" for the original
 }
 
 const (
@@ -135,7 +142,7 @@ func (s *Sorter) Rule(ctx context.Context, m *storepb.QueueMessage, e *storepb.Q
 	d := delivery{message: m, content: content, account: store.AccountID(e.Account), to: cmp.Or(e.Original, e.Address), mailbox: e.Mailbox, junk: e.Junk,
 		notify: store.Notify(e.Notify), taken: true}
 	if len(m.Via) > 0 { // Original is who forwards it
-		d.to = e.Address
+		d.to, d.forwardedAs = e.Address, fmt.Sprint(e.Message, e.Number)
 	}
 	return s.rule(ctx, func() error { return s.Store.ReadBarrier(ctx) }, d)
 }

@@ -29,7 +29,7 @@ func (s *Sorter) Try(ctx context.Context, t Trial) (lines []string, failure *sie
 	}
 	v := s.Store.View()
 	defer v.Close()
-	dry := &Sorter{Store: dryRun{s.Store}, Limiter: dryRun{}, Metrics: NewMetrics(), Zone: s.Zone,
+	dry := &Sorter{Store: dryRun{s.Store}, Limiter: dryRun{}, Metrics: NewMetrics(), Zone: s.Zone, Scan: s.Scan,
 		Scripts: s.Scripts, Policy: s.Policy, Directory: s.Directory, Letters: s.Letters, Version: s.Version, Logger: s.Logger}
 	r, err := dry.newRun(ctx, v, delivery{message: &storepb.QueueMessage{EnvelopeFrom: t.From}, account: t.Account, to: t.To, junk: t.Junk,
 		content: io.NewSectionReader(bytes.NewReader(t.Message), 0, int64(len(t.Message)))})

@@ -18,13 +18,18 @@ import (
 // unsentFor is how long nobody is told again of an address that takes no forwards, or of a rule of the policy that blocks them.
 const unsentFor = 30 * 24 * time.Hour
 
+// maxUnsentPerDay limits an account's notifications about failed forwards. They are delivered even
+// to a full mailbox, and a script with variables can fail at any number of addresses.
+const maxUnsentPerDay = 10
+
 // ForwardFailed tells the account that forwarded m last that it did not reach an entry's recipient; of a copy for the site it tells the postmaster.
 func (s *Sorter) ForwardFailed(ctx context.Context, m *storepb.QueueMessage, e *storepb.QueueEntry, reason string) error {
 	whose := whoseForward(store.AccountID(m.Via[len(m.Via)-1]), e.SiteCopy)
 	v := s.Store.View()
 	once, before, err := findMemo(v, whose, memoUnsent, unsentFor, strings.ToLower(e.Address))
+	today, count, uncounted := v.DailyCount(whose, memoUnsentCount)
 	v.Close()
-	if err != nil || before {
+	if err := errors.Join(err, uncounted); err != nil || before || today >= maxUnsentPerDay {
 		return err
 	}
 	to := []state.Recipient{{Account: whose, Address: e.Original}}
@@ -33,7 +38,8 @@ func (s *Sorter) ForwardFailed(ctx context.Context, m *storepb.QueueMessage, e *
 			return err
 		}
 	}
-	err = s.Letters.Send(ctx, letter.Letter{To: to, Memo: once, Text: unsentText(e.Original, e.Address, reason, m.QueueId)})
+	err = s.Letters.Send(ctx, letter.Letter{To: to, Memo: once, MoreMemos: []*storepb.MemoChange{count},
+		Text: unsentText(e.Original, e.Address, reason, m.QueueId)})
 	if errors.Is(err, store.ErrConflict) { // another node has told of it
 		return nil
 	}
