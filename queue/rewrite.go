@@ -22,10 +22,11 @@ func (m *Manager) rewrite(ctx, writing context.Context, msg *Message, items []*a
 	}
 	op := &storepb.AddMessage{QueueId: msg.QueueId, EnvelopeFrom: msg.EnvelopeFrom, Envelope: msg.Envelope,
 		Origin: &storepb.Origin{Client: msg.Client, Helo: msg.Helo, Account: msg.Account, MessageId: msg.MessageId, Listener: "checks", Checks: clip(v.Reason, 900)}}
+	forged := msg.Account == 0 && (v.Junk || v.Quarantine) // as likely as not, so its sender gets no DSN
 	for _, it := range items {
 		address, err := m.addresseeOf(it.entry) // the new entry counts as accepted now
 		if errors.Is(err, store.ErrNotFound) {
-			if err := m.failUnknown(writing, it); err != nil {
+			if err := m.failRemoved(writing, it, forged); err != nil {
 				return err
 			}
 			continue
@@ -35,6 +36,9 @@ func (m *Manager) rewrite(ctx, writing context.Context, msg *Message, items []*a
 		op.Ends = append(op.Ends, &storepb.QueueEnd{Ref: refOf(it.entry), Moved: true})
 		e := &storepb.QueueEntry{Queue: uint32(store.QueueIn), Address: address, Original: it.entry.Original, Warned: it.entry.Warned, Orcpt: it.entry.Orcpt, Notify: it.entry.Notify,
 			Judged: true, Status: status, Junk: v.Junk && !v.Quarantine, Held: v.Hold || v.Quarantine, Quarantined: v.Quarantine}
+		if forged && e.Junk {
+			e.Notify = uint32(store.NotifyNever)
+		}
 		if e.Held {
 			e.Reason = clip(v.Reason, 900)
 		}
@@ -55,6 +59,15 @@ func (m *Manager) rewrite(ctx, writing context.Context, msg *Message, items []*a
 		return fmt.Errorf("add what the checks say to %s: %w", msg.QueueId, err)
 	}
 	return nil
+}
+
+// failRemoved ends an entry whose account was removed. With silent set, no bounce is sent.
+func (m *Manager) failRemoved(writing context.Context, it *activeEntry, silent bool) error {
+	if !silent {
+		return m.failUnknown(writing, it)
+	}
+	return m.recordOutcomes(writing, []*storepb.QueueOutcome{{Ref: refOf(it.entry), Result: uint32(store.AttemptFailed), Code: 550, Status: "5.1.1",
+		Reason: "the account was removed"}})
 }
 
 // withHeaders copies a message with fields on top, and with changes of those that it came with; Return-Path stays the first.

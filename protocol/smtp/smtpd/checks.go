@@ -171,6 +171,11 @@ func (s *intake) obey(m *incoming, v Verdict) error {
 	case Quarantine:
 		m.later, m.held, m.quarantined = true, true, true
 	}
+	if m.junk && !s.authed { // The sender of spam is usually forged, so it gets no DSN of any kind.
+		for i := range m.t.recipients {
+			m.t.recipients[i].notify = notifyNever
+		}
+	}
 	m.verdict = strings.Join(v.Headers, "")
 	if m.head == nil { // else no check has seen the fields
 		m.rest = mime.ChangeHeader(m.rest, v.Changes)
