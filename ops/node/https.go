@@ -46,7 +46,7 @@ func (n *node) watchMemos(account store.AccountID) (changed <-chan struct{}, sto
 
 // publicDialer connects to servers that users or strangers name.
 func (n *node) publicDialer(exceptions func() []netip.AddrPort) public.Dialer {
-	return public.Dialer{Lookup: net.DefaultResolver.LookupNetIP, Dial: new(net.Dialer).DialContext, Own: (&siteNetworks{n: n}).list, Exceptions: exceptions}
+	return public.Dialer{Lookup: n.lookupHost, Dial: new(net.Dialer).DialContext, Own: (&siteNetworks{n: n}).list, Exceptions: exceptions}
 }
 
 // siteNetworks are where a request from this node may be trusted more than a stranger's: the networks that its machine is in, and the nodes' addresses.

@@ -1,12 +1,21 @@
 package node
 
 import (
+	"context"
+	"net/netip"
+
 	miekg "github.com/miekg/dns"
 
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/nameserver/office"
 	"github.com/quorumail/quorumail/queue/route/dns"
 )
+
+// lookupHost resolves a name that a user or a sender chose. It asks dns.servers, as mail delivery does.
+func (n *node) lookupHost(ctx context.Context, _, host string) ([]netip.Addr, error) {
+	answer, err := n.mailflow.resolver.LookupAddrs(ctx, host, dns.Any)
+	return answer.Records, err
+}
 
 // openResolver makes the one resolver that mail and the office ask.
 func (n *node) openResolver() (err error) {
