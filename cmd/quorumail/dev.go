@@ -36,7 +36,7 @@ func devCommand() *cobra.Command {
 				}
 				o.Also = "\n" + string(raw)
 			}
-			o.Out, o.Err = cmd.OutOrStdout(), cmd.ErrOrStderr()
+			o.Out, o.Err = unescaped(cmd.OutOrStdout()), unescaped(cmd.ErrOrStderr()) // It draws a status line.
 			return dev.Run(cmd.Context(), o)
 		}}
 	c.Flags().IntVar(&o.Nodes, "nodes", dev.DefaultNodes, "how many nodes, 1 to 9; a folder that holds a cluster keeps its number")

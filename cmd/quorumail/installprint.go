@@ -78,7 +78,7 @@ func printChecks(out io.Writer, checks []preflight.Check) {
 
 // screenColumns is 0 for what is no terminal.
 func screenColumns(out io.Writer) (columns int) {
-	if f, ok := out.(*os.File); ok {
+	if f, ok := unescaped(out).(*os.File); ok {
 		columns, _, _ = term.GetSize(int(f.Fd()))
 	}
 	return columns
@@ -95,7 +95,7 @@ type joinBar struct {
 func (b *joinBar) show(p install.Progress) {
 	line := strings.TrimSuffix(fmt.Sprintf("[%-20s] %3d%% %s: %s", strings.Repeat("#", p.Percent/5), p.Percent, p.Step, p.Detail), ": ")
 	if b.columns > 0 {
-		fmt.Fprintf(b.out, "\r\x1b[K%.*s", b.columns-1, line)
+		fmt.Fprintf(unescaped(b.out), "\r\x1b[K%.*s", b.columns-1, escapeControls(line, ""))
 	} else if p.Step != b.step || time.Since(b.shown) > 10*time.Second {
 		fmt.Fprintln(b.out, line)
 		b.step, b.shown = p.Step, time.Now()

@@ -18,8 +18,16 @@ import (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if err := rootCommand().ExecuteContext(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "quorumail:", err)
+	stdout, flushOut := protectTerminal(os.Stdout)
+	stderr, flushErr := protectTerminal(os.Stderr)
+	root := rootCommand()
+	root.SetOut(stdout)
+	root.SetErr(stderr)
+	err := root.ExecuteContext(ctx)
+	flushOut()
+	flushErr()
+	if err != nil {
+		fmt.Fprintln(stderr, "quorumail:", err)
 		stop()
 		os.Exit(exitCode(err))
 	}

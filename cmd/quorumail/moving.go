@@ -87,7 +87,7 @@ const (
 
 // showProgress draws a bar on a terminal, and writes a line now and then elsewhere, until the function that it returns is called.
 func showProgress(out io.Writer, p *moving.Progress) (stop func()) {
-	f, isFile := out.(*os.File)
+	f, isFile := unescaped(out).(*os.File)
 	drawn := isFile && term.IsTerminal(int(f.Fd()))
 	every := lineEvery
 	if drawn {
@@ -102,7 +102,7 @@ func showProgress(out io.Writer, p *moving.Progress) (stop func()) {
 			case <-end:
 				t.Stop()
 				if drawn {
-					fmt.Fprint(out, "\r\x1b[K")
+					fmt.Fprint(f, "\r\x1b[K")
 				}
 				return
 			case <-t.C:
@@ -116,7 +116,7 @@ func showProgress(out io.Writer, p *moving.Progress) (stop func()) {
 			if err != nil || width < 20 {
 				width = 80
 			}
-			fmt.Fprint(out, "\r"+cutToWidth(progressBar(p.State())+" "+text, width-1)+"\x1b[K")
+			fmt.Fprint(f, "\r"+cutToWidth(progressBar(p.State())+" "+escapeControls(text, ""), width-1)+"\x1b[K")
 		}
 	}()
 	return func() { close(end); <-ended }

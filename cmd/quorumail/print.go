@@ -55,7 +55,7 @@ func printTable(out io.Writer, rows [][]string) error { return printAligned(out,
 
 // printAligned is printTable for a table that comes in pieces: no column is narrower than in the pieces before.
 func printAligned(out io.Writer, rows [][]string, columns *[]int) error {
-	widths := *columns
+	rows, widths := escapeCells(out, rows), *columns
 	for _, r := range rows {
 		for i, cell := range r {
 			if i == len(widths) {

@@ -71,7 +71,7 @@ func askStatus(ctx context.Context, node *admin.Client) (s statusScreen, err err
 // watchStatus goes on while the node is away: that is when people watch.
 func watchStatus(cmd *cobra.Command, node *admin.Client) error {
 	ctx, between := cmd.Context(), "\n"
-	if f, ok := cmd.OutOrStdout().(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+	if f, ok := unescaped(cmd.OutOrStdout()).(*os.File); ok && term.IsTerminal(int(f.Fd())) {
 		between = "\x1b[H\x1b[2J" // clears the screen
 	}
 	for {
@@ -79,7 +79,9 @@ func watchStatus(cmd *cobra.Command, node *admin.Client) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		say(cmd, "%s%s", between, time.Now().Format(time.DateTime))
+		if !wantsJSON(cmd) {
+			fmt.Fprintln(unescaped(cmd.OutOrStdout()), between+time.Now().Format(time.DateTime))
+		}
 		switch {
 		case err == nil:
 			err = s.print(cmd)
