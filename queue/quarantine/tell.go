@@ -40,16 +40,18 @@ func (k *Keeper) tellSenders(ctx context.Context) error {
 		return err
 	}
 	of := lists{}
+	var failed error
 	for _, e := range all {
 		m, err := v.QueueMessage(e.Message)
 		if err != nil {
-			return err
+			failed = err
+			continue
 		}
 		if id := store.AccountID(m.Account); id != 0 {
 			of[id] = append(of[id], e)
 		}
 	}
-	if err := k.tellAll(ctx, v, sender, of); err != nil {
+	if err := errors.Join(failed, k.tellAll(ctx, v, sender, of)); err != nil {
 		return err
 	}
 	k.seen = cr.NextQueued
@@ -68,29 +70,32 @@ func (k *Keeper) sendDigests(ctx context.Context, v *state.View, all []*storepb.
 		all = all[:len(all)-1]
 	}
 	of, readers := lists{}, map[string][]store.AccountID{}
+	var failed error // An entry that fails is skipped, and the last error is reported.
 	for _, e := range all {
 		address, err := addressee.Of(v, e)
 		if err != nil && !errors.Is(err, store.ErrNotFound) { // the postmaster hears of what is nobody's
-			return err
+			failed = fmt.Errorf("find the recipient %s: %w", e.Address, err)
+			continue
 		}
 		if _, known := readers[address]; !known {
-			ids, err := k.readers(ctx, address)
-			if err != nil {
-				return err
+			if readers[address], err = k.readers(ctx, v, address); err != nil {
+				failed = fmt.Errorf("find who gets the digest for %s: %w", e.Address, err)
 			}
-			readers[address] = ids
 		}
 		for _, id := range readers[address] {
 			of[id] = append(of[id], e)
 		}
 	}
-	return k.tellAll(ctx, v, recipient, of)
+	return errors.Join(failed, k.tellAll(ctx, v, recipient, of))
 }
 
 // readers are the accounts behind an address, or the postmaster's if there are none.
-func (k *Keeper) readers(ctx context.Context, address string) ([]store.AccountID, error) {
+func (k *Keeper) readers(ctx context.Context, v *state.View, address string) ([]store.AccountID, error) {
 	if a, err := smtp.ParseAddress(address); err == nil {
 		boxes, err := k.cfg.Resolve(ctx, a)
+		if errors.Is(err, store.ErrUnavailable) { // The domain is suspended, but its quarantine goes on expiring.
+			boxes, err = v.Resolve(a.Canonical())
+		}
 		if ids := accountsOf(boxes); len(ids) > 0 || err != nil && !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrInvalid) {
 			return ids, err
 		}
@@ -139,7 +144,8 @@ func (k *Keeper) tell(ctx context.Context, v *state.View, id store.AccountID, as
 	for _, e := range entries[:len(entries)-l.more] {
 		one, err := describe(v, e)
 		if err != nil {
-			return err
+			k.cfg.Logger.Warn("failed to read a quarantined message for the digest", "pkg", "quarantine", "account", account.Address, "err", err)
+			one = item{to: e.Address, why: e.Reason}
 		}
 		l.items = append(l.items, one)
 	}
