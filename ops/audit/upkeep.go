@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -63,8 +64,8 @@ func (l *Log) spool(e entry) error {
 
 // flush may run twice at once.
 func (l *Log) flush(ctx context.Context) error {
-	files, err := os.ReadDir(l.cfg.SpoolDir)
-	if errors.Is(err, os.ErrNotExist) {
+	files, failed := os.ReadDir(l.cfg.SpoolDir)
+	if errors.Is(failed, os.ErrNotExist) {
 		return nil
 	}
 	for _, f := range files {
@@ -72,10 +73,12 @@ func (l *Log) flush(ctx context.Context) error {
 			continue
 		}
 		if err := l.flushFile(ctx, filepath.Join(l.cfg.SpoolDir, f.Name())); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return err
+			if failed = err; store.IsOutage(err) {
+				break
+			}
 		}
 	}
-	return err
+	return failed
 }
 
 func (l *Log) flushFile(ctx context.Context, path string) error {

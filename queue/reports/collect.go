@@ -69,14 +69,15 @@ func (r *Reporter) collectFrom(ctx context.Context, box mailbox) error {
 }
 
 // mailboxes are those that the addresses lead to, and Junk beside them.
-func (r *Reporter) mailboxes(ctx context.Context) (out []mailbox, err error) {
+func (r *Reporter) mailboxes(ctx context.Context) (out []mailbox, _ error) {
 	v := r.cfg.Store.View()
 	defer v.Close()
-	recipients, err := r.recipients(ctx, v)
+	recipients, failed := r.recipients(ctx, v)
 	for _, to := range recipients {
 		all, err := v.Mailboxes(to.Account)
 		if err != nil {
-			return nil, err
+			failed = errors.Join(failed, err)
+			continue
 		}
 		junk, _ := v.MailboxForUse(to.Account, state.JunkUse) // 0 if there is none
 		for _, m := range all {
@@ -86,7 +87,7 @@ func (r *Reporter) mailboxes(ctx context.Context) (out []mailbox, err error) {
 			}
 		}
 	}
-	return out, err
+	return out, failed
 }
 
 // recipients lists the accounts behind addresses. One that was named and leads nowhere is an error, which comes with the others.
@@ -108,7 +109,10 @@ func (r *Reporter) recipients(ctx context.Context, v *state.View) (out []state.R
 		a, _ := smtp.ParseAddress(address) // it was checked when it was set
 		found, err := r.cfg.Resolve(ctx, a)
 		if errors.Is(err, store.ErrUnavailable) {
-			return nil, err
+			if d, _ := v.Domain(a.Domain); !d.GetSuspended() || len(named) > 0 { // A suspended domain gets no reports, which is no fault.
+				failed = errors.Join(failed, err)
+			}
+			continue
 		}
 		if found = slices.DeleteFunc(found, func(to state.Recipient) bool { return to.Remote }); len(found) == 0 && len(named) > 0 {
 			failed = errors.Join(failed, fmt.Errorf("%s leads to no mailbox of this site", address))

@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"compress/gzip"
+	"context"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -11,6 +12,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
 )
 
 // aggregate is in the form of RFC 7489, and about the day before that of a site.
@@ -128,4 +134,26 @@ func FuzzSourcesAreShortAndPrintable(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestOneDomainDoesNotStopCollecting(t *testing.T) {
+	s := newSite(t)
+	s.receive(announced, aggregate(1))
+	r := s.node()
+	resolve := r.cfg.Resolve
+	r.cfg.Addresses = func() []string { return []string{"postmaster@suspended.test", "postmaster@example.org"} }
+	r.cfg.Resolve = func(ctx context.Context, a smtp.Address) ([]state.Recipient, error) {
+		if a.Domain == "suspended.test" {
+			return nil, store.ErrUnavailable
+		}
+		return resolve(ctx, a)
+	}
+	if err := r.Collect(t.Context()); !errors.Is(err, store.ErrUnavailable) {
+		t.Errorf("the failure is reported as %v", err)
+	}
+	v := s.View()
+	defer v.Close()
+	if all, err := Sum(v, "", time.Time{}); err != nil || len(all) != 1 {
+		t.Errorf("collected %v, %v", all, err)
+	}
 }

@@ -12,7 +12,8 @@ import (
 )
 
 // Readers are the administrators of the whole site and those whom some more addresses reach, each once. An address of the site that is nobody's any longer is left out.
-func Readers(v *state.View, roles []admin.Role, addresses []string) (to []state.Recipient, err error) {
+// An address that cannot be resolved is an error only if there is no other reader.
+func Readers(v *state.View, roles []admin.Role, addresses []string) (to []state.Recipient, failed error) {
 	for _, role := range roles {
 		if role.Site {
 			addresses = append(slices.Clip(addresses), role.Address)
@@ -21,13 +22,16 @@ func Readers(v *state.View, roles []admin.Role, addresses []string) (to []state.
 	for _, address := range addresses {
 		found, err := resolve(v, address)
 		if err != nil && !errors.Is(err, store.ErrNotFound) {
-			return nil, fmt.Errorf("find %s: %w", address, err)
+			failed = fmt.Errorf("find %s: %w", address, err)
 		}
 		for _, r := range found {
 			if !r.Suspended && !slices.ContainsFunc(to, func(known state.Recipient) bool { return known.Address == r.Address }) {
 				to = append(to, r)
 			}
 		}
+	}
+	if len(to) == 0 {
+		return nil, failed
 	}
 	return to, nil
 }

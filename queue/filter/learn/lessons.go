@@ -58,7 +58,10 @@ func (s *Site) Learn(ctx context.Context) error {
 			continue
 		}
 		if err := s.change(ctx, changes...); err != nil && !errors.Is(err, store.ErrConflict) {
-			return fmt.Errorf("record what was learned: %w", err)
+			if failed = fmt.Errorf("record what was learned: %w", err); store.IsOutage(err) {
+				break
+			}
+			continue
 		}
 		done++
 	}

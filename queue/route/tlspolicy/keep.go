@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/net/publicsuffix"
+
+	"github.com/quorumail/quorumail/store"
 )
 
 const (
@@ -74,7 +76,7 @@ func (s *STS) save(ctx context.Context, domain string, p Kept, isNew bool) {
 // still written to are fetched again before they expire. One node should call it, several times a day.
 func (s *STS) Tend(ctx context.Context, renew bool) error {
 	kept, err := s.forget(ctx)
-	if err != nil || !renew {
+	if !renew {
 		return err
 	}
 	var all sync.WaitGroup
@@ -92,7 +94,7 @@ func (s *STS) Tend(ctx context.Context, renew bool) error {
 		}
 		all.Go(func() { s.again(ctx, domain); <-places })
 	}
-	return nil
+	return err
 }
 
 // again renews a policy if that is due still. It has no flight: mail that comes meanwhile has the kept policy and need not wait.
@@ -105,7 +107,7 @@ func (s *STS) again(ctx context.Context, domain string) {
 	s.renew(ctx, domain, kept, renewAfter(kept.Policy), kept.lastUse())
 }
 
-// forget removes what has expired or is too much, and returns the rest.
+// forget removes what has expired or is too much, and returns the rest, even if a removal fails.
 func (s *STS) forget(ctx context.Context) (map[string]Kept, error) {
 	list, err := s.cfg.Store.List(ctx)
 	if err != nil {
@@ -118,13 +120,16 @@ func (s *STS) forget(ctx context.Context) (map[string]Kept, error) {
 			gone = append(gone, domain)
 		}
 	}
+	var failed error
 	for _, domain := range gone {
 		if err := s.cfg.Store.Remove(ctx, domain); err != nil {
-			return nil, fmt.Errorf("forget the MTA-STS policy of %s: %w", domain, err)
+			if failed = fmt.Errorf("forget the MTA-STS policy of %s: %w", domain, err); store.IsOutage(err) {
+				return nil, failed
+			}
 		}
 		delete(list, domain)
 	}
-	return list, nil
+	return list, failed
 }
 
 // surplus lists what has to go when there is more than limit, and room for some that will come. Whoever has one domain may have a million
