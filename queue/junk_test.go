@@ -140,3 +140,21 @@ func TestLateChangesCountBelowOurTrace(t *testing.T) {
 		t.Errorf("got %q, %v", &out, err)
 	}
 }
+
+// The sender of spam is usually forged, so it hears of neither a delay nor a failure.
+func TestLateJunkCausesNoDSN(t *testing.T) {
+	for _, to := range []string{"an@here.test", "gone@here.test"} {
+		bubble(t, func(t *testing.T, w *world) {
+			w.account("an@here.test")
+			forged := w.account("binh@here.test")
+			w.start("a", judging(Verdict{Junk: true}, nil))
+			queued := one(store.QueueIn, to, 0, 0)
+			queued[0].Notify = uint32(store.NotifySuccess | store.NotifyFailure)
+			w.accept(mail{id: "q1", from: "binh@here.test", queued: queued})
+			w.pass(time.Hour)
+			if got := w.inbox(forged); len(got) != 0 || len(w.entries()) != 0 {
+				t.Errorf("for %s the sender got %q; there waits %v", to, got, w.entries())
+			}
+		})
+	}
+}

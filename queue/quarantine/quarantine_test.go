@@ -167,3 +167,30 @@ func TestNextHolderOfAnAddressSeesNothingOfWhatWasKept(t *testing.T) {
 		t.Errorf("told %q, %v", s.Told, err)
 	}
 }
+
+func TestOneAddressDoesNotStopTheDigests(t *testing.T) {
+	s := &site{Site: lettertest.New(t), t: t}
+	broken := errors.New("broken")
+	failures := map[string]error{"suspended": store.ErrUnavailable, "broken": broken}
+	s.Now = time.Date(2026, 12, 20, 15, 0, 0, 0, time.Local)
+	for _, name := range []string{"broken", "suspended", "an"} {
+		s.AddAccount(name + "@example.org")
+		s.keep(name, name+"@example.org", "forged")
+	}
+	k := s.keeper()
+	resolve := k.cfg.Resolve
+	k.cfg.Resolve = func(ctx context.Context, a smtp.Address) ([]state.Recipient, error) {
+		if err := failures[a.Local]; err != nil {
+			return nil, err
+		}
+		return resolve(ctx, a)
+	}
+	s.Now = s.Now.AddDate(0, 0, 1)
+	if err := k.Look(t.Context()); !errors.Is(err, broken) || len(s.Told) != 2 {
+		t.Fatalf("got %v and %d digests, want the failure and 2", err, len(s.Told))
+	}
+	clear(failures)
+	if err := k.Look(t.Context()); err != nil || len(s.Told) != 3 {
+		t.Errorf("got %v and %d digests, want the skipped one too", err, len(s.Told))
+	}
+}

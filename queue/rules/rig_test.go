@@ -36,7 +36,7 @@ func newRig(t *testing.T) *rig {
 	r := &rig{Site: lettertest.New(t), t: t, texts: map[string]string{}}
 	r.an, r.binh = store.AccountID(r.AddAccount("an@example.org")), store.AccountID(r.AddAccount("binh@example.org"))
 	r.AddAccount("postmaster@example.org")
-	r.sorter = &Sorter{Store: r, Scripts: scripts.New(scripts.Config{Store: r}), Directory: r, Limiter: r, Letters: r.Sender(), Metrics: NewMetrics(),
+	r.sorter = &Sorter{Store: r, Budget: r, Scripts: scripts.New(scripts.Config{Store: r}), Directory: r, Limiter: r, Letters: r.Sender(), Metrics: NewMetrics(),
 		Policy: func() filter.Chain { return r.policy }, Logger: slog.New(slog.DiscardHandler), Zone: func() *time.Location { return time.UTC }}
 	return r
 }

@@ -25,7 +25,7 @@ func TestJunkGoesIntoItsFolder(t *testing.T) {
 	if m.msg.Origin.Checks != "filed as junk rspamd: add header" {
 		t.Errorf("the trace says %q", m.msg.Origin.Checks)
 	}
-	sameEntries(t, m.msg.Queued, &storepb.QueueEntry{Queue: 3, Address: "f@elsewhere.example", Original: "forward@example.test",
+	sameEntries(t, m.msg.Queued, &storepb.QueueEntry{Queue: 3, Address: "f@elsewhere.example", Original: "forward@example.test", Notify: notifyNever,
 		Held: true, Quarantined: true, Reason: store.ReasonJunkForward})
 }
 
