@@ -14,7 +14,8 @@ func shareCommand() *cobra.Command {
 to nobody, below "Shared". Mail clients that know rights (ACL) can share mailboxes, too.
 
 A MAILBOX is the address of its account and its name, such as an@example.org/Projects. Of an account that is nobody's the address alone means
-all its mailboxes. WHO is the address of an account or a group, or "anyone". RIGHTS are "read", "write" (read, and put in, flag and delete messages), "all" (also
+all its mailboxes. WHO is the address of an account or a group, or "anyone": all accounts of the site if a site administrator grants it, otherwise those of
+the owner's domain. RIGHTS are "read", "write" (read, and put in, flag and delete messages), "all" (also
 make and delete mailboxes below, and share them), or letters as in RFC 4314.`,
 		Example: `  quorumail share name sales@example.org Sales            mail to sales@example.org lands in Shared/Sales
   quorumail share add sales@example.org team@example.org write

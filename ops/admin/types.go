@@ -232,8 +232,9 @@ type Share struct {
 	Mailbox    string `json:"mailbox"`
 	SharedName string `json:"shared_name,omitempty"` // the account's below "Shared/", if it is nobody's
 	Who        string `json:"who"`
-	Rights     string `json:"rights"`           // letters of RFC 4314
-	Denied     string `json:"denied,omitempty"` // whatever else gives them
+	Rights     string `json:"rights"`              // letters of RFC 4314
+	Denied     string `json:"denied,omitempty"`    // whatever else gives them
+	SiteWide   bool   `json:"site_wide,omitempty"` // Who is "anyone" in all domains, not only in the owner's
 }
 
 // SettingRequest names a setting of the cluster and, for "set", its new value (methods "set", "settings"; there no name means all).

@@ -217,7 +217,7 @@ func (d *Directory) Aliases(ctx context.Context, group bool) ([]AliasInfo, error
 }
 
 func aliasInfo(v *state.View, a *storepb.Alias) (AliasInfo, error) {
-	info := AliasInfo{Address: a.GetAddress(), Targets: a.GetTargets(), Group: a.GetGroup(), Description: a.GetDescription(), Directory: a.GetSource()}
+	info := AliasInfo{Address: a.GetAddress(), Targets: append([]string{}, a.GetTargets()...), Group: a.GetGroup(), Description: a.GetDescription(), Directory: a.GetSource()}
 	for _, t := range a.GetTargets() {
 		switch _, err := v.Domain(domainOf(t)); {
 		case errors.Is(err, store.ErrNotFound):

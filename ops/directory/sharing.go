@@ -66,8 +66,13 @@ func sharedBoxes(v *state.View, name string) (owner *storepb.Account, boxes []*s
 }
 
 // Share gives somebody rights in a mailbox instead of those that he has there; without any, it takes them all away. who is an account, a group or
-// "anyone"; denied rights are taken away, whatever else gives them.
+// "anyone"; denied rights are taken away, whatever else gives them. It acts as a site administrator, so "anyone" means all domains.
 func (d *Directory) Share(ctx context.Context, mailbox, who string, rights store.Rights, denied bool) error {
+	return d.share(ctx, mailbox, who, rights, denied, true)
+}
+
+// share is Share for any administrator. Without siteWide, "anyone" means the owner's domain.
+func (d *Directory) share(ctx context.Context, mailbox, who string, rights store.Rights, denied, siteWide bool) error {
 	if who = strings.TrimSpace(who); !strings.EqualFold(who, state.Anyone) {
 		a, err := canonical(who)
 		if err != nil {
@@ -79,8 +84,11 @@ func (d *Directory) Share(ctx context.Context, mailbox, who string, rights store
 	}
 	var owner *storepb.Account
 	var boxes []*storepb.Mailbox
+	var cluster *storepb.ClusterRecord
 	if err := d.read(ctx, func(v *state.View) (err error) {
-		owner, boxes, err = sharedBoxes(v, mailbox)
+		if cluster, err = v.Cluster(); err == nil {
+			owner, boxes, err = sharedBoxes(v, mailbox)
+		}
 		return err
 	}); err != nil {
 		return err
@@ -92,6 +100,9 @@ func (d *Directory) Share(ctx context.Context, mailbox, who string, rights store
 				op.Rights = uint32(rights)
 			} else if rights != 0 {
 				continue
+			}
+			if !negative && op.Rights != 0 && cluster.GetVersion() >= store.FormatGuards {
+				op.ByAdmin, op.SiteWide = true, siteWide && who == state.Anyone
 			}
 			if _, err := d.propose(ctx, "share "+mb.GetName()+" with "+who, func(cmd *storepb.Command) { cmd.Op = &storepb.Command_SetRights{SetRights: op} }); err != nil {
 				return err
@@ -152,13 +163,20 @@ func sharesOf(v *state.View, a *storepb.Account) (list []admin.Share, err error)
 		return nil, err
 	}
 	slices.SortFunc(boxes, func(a, b *storepb.Mailbox) int { return strings.Compare(a.GetName(), b.GetName()) })
-	for _, mb := range boxes {
-		rights, err := v.MailboxRights(id, store.MailboxID(mb.GetId()))
-		if err != nil {
-			return nil, err
+	entries, err := v.SharesOf(id)
+	if err != nil {
+		return nil, err
+	}
+	acls := map[store.MailboxID][]state.ACLEntry{}
+	for _, e := range entries {
+		if !e.Removed {
+			acls[e.Mailbox] = append(acls[e.Mailbox], e)
 		}
-		for _, r := range rights {
-			list = append(list, admin.Share{Mailbox: a.GetAddress() + "/" + mb.GetName(), SharedName: a.GetShared(), Who: r.Who, Rights: r.Granted.String(), Denied: r.Denied.String()})
+	}
+	for _, mb := range boxes {
+		for _, e := range acls[store.MailboxID(mb.GetId())] {
+			list = append(list, admin.Share{Mailbox: a.GetAddress() + "/" + mb.GetName(), SharedName: a.GetShared(), Who: e.Who, Rights: e.Granted.String(),
+				Denied: e.Denied.String(), SiteWide: e.SiteWide})
 		}
 	}
 	if len(list) == 0 && a.GetShared() != "" { // nobody sees it yet, and somebody should
@@ -173,7 +191,7 @@ func (d *Directory) registerShares(s *admin.Server) {
 		if err != nil {
 			return admin.Empty{}, err
 		}
-		return done(d.Share(ctx, r.Mailbox, r.Who, rights, r.Deny))
+		return done(d.share(ctx, r.Mailbox, r.Who, rights, r.Deny, admin.CallerOf(ctx).Site))
 	})
 	admin.Handle(s, "share.remove", func(ctx context.Context, r admin.ShareRequest) (admin.Empty, error) {
 		return done(d.Share(ctx, r.Mailbox, r.Who, 0, false))

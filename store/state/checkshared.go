@@ -3,6 +3,7 @@ package state
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -27,19 +28,46 @@ func (c *checker) rights() error {
 			return nil
 		}
 		account, mailbox, who := binary.BigEndian.Uint64(rest), binary.BigEndian.Uint64(rest[8:]), string(rest[16:])
-		kind, err := kindOf(c.v, who)
+		to, err := c.granteeOf(account, mailbox, who, r)
 		if err != nil {
 			return err
 		}
-		if kind == "" || r.Granted|r.Denied == 0 || (r.Granted|r.Denied)&^uint32(store.AllRights) != 0 {
+		if to.kind == "" || r.Granted|r.Denied == 0 || (r.Granted|r.Denied)&^uint32(store.AllRights) != 0 || (r.DomainOnly|r.UserGranted)&^r.Granted != 0 {
 			c.broken("mailbox %d has rights %v for %q, who is none that can have any", mailbox, r, who)
 			return nil
 		}
 		if err := c.exists(key(tabMailbox, account, mailbox), "mailbox %d has a list of rights and does not exist", mailbox); err != nil {
 			return err
 		}
-		return c.exists(grantKey(kind, who, account, mailbox), "%s cannot find its rights in mailbox %d", who, mailbox)
+		return c.exists(grantKey(to.kind, to.name, account, mailbox), "%s cannot find its rights in mailbox %d", who, mailbox)
 	})
+}
+
+// granteeOf returns the grantee under which an ACL entry must be indexed; its kind is "" if there is none.
+func (c *checker) granteeOf(owner, mailbox uint64, who string, r *storepb.MailboxRights) (grantee, error) {
+	if id, ok := removedAccountOf(who); ok {
+		if kept, err := has(c.v, key(tabRemoved, id)); err != nil || !kept {
+			return grantee{}, err
+		}
+		return removedGrantee(id), nil
+	}
+	kind, err := kindOf(c.v, who)
+	switch {
+	case err != nil:
+		return grantee{}, err
+	case kind == "" && r.Granted == 0 && validAddress(who):
+		kind = whoGroup // the denial of a removed group
+	case kind == whoAnyone && r.Granted&^r.DomainOnly == 0:
+		to, err := domainGrantee(c.v, owner)
+		if err != nil && !errors.Is(err, store.ErrNotFound) {
+			return to, err
+		}
+		// Before format 9, a denial for anyone was indexed for the whole site.
+		if found, err := has(c.v, grantKey(to.kind, to.name, owner, mailbox)); err != nil || found {
+			return to, err
+		}
+	}
+	return grantee{kind, who}, nil
 }
 
 func (c *checker) grants() error {
@@ -49,7 +77,11 @@ func (c *checker) grants() error {
 			c.broken("rights of nobody: %q", rest)
 			return true, nil
 		}
-		return true, c.exists(key(tabRights, of, who[1:]), "%s is said to have rights in mailbox %x, and has none", who, of)
+		name := string(who[1:])
+		if string(who[:1]) == whoDomain {
+			name = Anyone
+		}
+		return true, c.exists(key(tabRights, of, name), "%s is said to have rights in mailbox %x, and has none", who, of)
 	})
 }
 

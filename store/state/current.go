@@ -24,7 +24,8 @@ var storeName = regexp.MustCompile(`^kv-[1-9][0-9]{0,17}$`)
 // generation is the store between two restores. It is closed when the machine and all views have let go of it.
 type generation struct {
 	kv.Store
-	memory  kv.Memory    // of Apply's batches: the records that each command reads
+	memory  kv.Memory // of Apply's batches: the records that each command reads
+	acls    aclCache
 	name    string       // of its folder in Config.Dir; empty: in memory
 	users   atomic.Int64 // the machine is one of them
 	dropped func() error // removes the folder of a store that was replaced; set before the machine lets go

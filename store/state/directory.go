@@ -2,6 +2,7 @@ package state
 
 import (
 	"encoding/binary"
+	"errors"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -60,7 +61,7 @@ func (b *batch) removeDomain(op *storepb.RemoveDomain) (*storepb.Result, error) 
 	if used != "" {
 		return refuse(store.ErrConflict, "the domain %s is not empty: remove %s and the others first", op.Name, used), nil
 	}
-	return &storepb.Result{}, b.Delete(key(tabDomain, op.Name))
+	return &storepb.Result{}, errors.Join(b.forgetSource("@"+op.Name), b.Delete(key(tabDomain, op.Name)))
 }
 
 // checkFree refuses an address that is taken or whose domain is not ours.
@@ -115,6 +116,11 @@ func (b *batch) putAccount(op *storepb.PutAccount) (*storepb.Result, error) {
 		if a.Suspended && !old.Suspended {
 			b.applied.Revoked = append(b.applied.Revoked, store.AccountID(a.Id))
 		}
+		if a.Suspended != old.Suspended || a.Shared != old.Shared { // see standing
+			if err := b.touchGrantees(a.Id, key(tabRights, a.Id)); err != nil {
+				return nil, err
+			}
+		}
 		a.CreatedUnixMs, a.CredentialGeneration = old.CreatedUnixMs, old.CredentialGeneration+1
 		b.applied.Credentials = append(b.applied.Credentials, store.AccountID(a.Id))
 		if err := b.nameShared(a, old.Shared); err != nil {
@@ -124,6 +130,9 @@ func (b *batch) putAccount(op *storepb.PutAccount) (*storepb.Result, error) {
 	}
 	if res, err := b.checkFree(a.Address); res != nil || err != nil {
 		return res, err
+	}
+	if err := b.clearAddress(a.Address); err != nil {
+		return nil, err
 	}
 	cr, err := b.cluster()
 	if err != nil {
@@ -290,8 +299,14 @@ func (b *batch) saveAlias(a *storepb.Alias) error {
 	if err != nil {
 		return err
 	}
-	b.touchSharing() // rights that a group has are its members'
+	b.aliasesChanged()
 	return b.Set(key(tabAddress, a.Address), append([]byte{'l'}, raw...))
+}
+
+// aliasesChanged notes that group memberships, and so rights in shared mailboxes, may have changed.
+func (b *batch) aliasesChanged() {
+	b.m.db.acls.changed(aliasesOwner, b.pos.Index)
+	b.touchSharing()
 }
 
 func (b *batch) removeAlias(op *storepb.RemoveAlias) (*storepb.Result, error) {
@@ -299,8 +314,8 @@ func (b *batch) removeAlias(op *storepb.RemoveAlias) (*storepb.Result, error) {
 	if found, err := loadAlias(b, op.Address, &storepb.Alias{}); err != nil || !found {
 		return refuse(store.ErrNotFound, "there is no %s", op.Address), err
 	}
-	b.touchSharing()
-	if err := b.dropGrants(whoGroup, op.Address); err != nil {
+	b.aliasesChanged()
+	if err := errors.Join(b.retireGroupEntries(op.Address), b.forgetSource(op.Address)); err != nil {
 		return nil, err
 	}
 	return &storepb.Result{}, b.Delete(key(tabAddress, op.Address))

@@ -95,12 +95,8 @@ func (b *batch) keepMailbox(account uint64, mb *storepb.Mailbox) error {
 	if end.Subscribed, err = has(b, key(tabSubscribed, account, mb.Name)); err != nil {
 		return err
 	}
-	rights, err := rightsOf(b, account, mb.Id)
-	if err != nil {
+	if end.Rights, err = b.deletedRights(account, mb.Id); err != nil {
 		return err
-	}
-	for _, r := range rights {
-		end.Rights = append(end.Rights, &storepb.DeletedRights{Who: r.Who, Granted: uint32(r.Granted), Denied: uint32(r.Denied)})
 	}
 	if err := k.add(mb, &storepb.Deletion{End: end}); err != nil {
 		return err

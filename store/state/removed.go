@@ -25,6 +25,10 @@ func (b *batch) keepAccount(a *storepb.Account) error {
 	if err != nil {
 		return err
 	}
+	r := &storepb.RemovedAccount{Account: a, UnixMs: b.cmd.TimeUnixMs}
+	if err := b.detach(r); err != nil {
+		return err
+	}
 	if k.Weight == 0 {
 		return b.forgetAccount(a.Id)
 	}
@@ -32,7 +36,7 @@ func (b *batch) keepAccount(a *storepb.Account) error {
 	if _, err := load(b, key(tabJournal, a.Id), j); err != nil {
 		return err
 	}
-	r := &storepb.RemovedAccount{Account: a, LastEvent: j.Last, UnixMs: b.cmd.TimeUnixMs}
+	r.LastEvent = j.Last
 	if err := each(b, key(tabCredential, a.Id), func(_, raw []byte) (bool, error) {
 		c := &storepb.Credential{}
 		r.Credentials = append(r.Credentials, c)
@@ -62,7 +66,8 @@ func (b *batch) dropPassingMemos(account uint64) error {
 func (b *batch) forgetAccount(account uint64) error {
 	b.spent.released += maxDeleted // each range that is deleted slows down the rest of the batch
 	memos := key(tabMemo, account)
-	return errors.Join(b.DeleteRange(memos, after(memos)), b.Delete(key(tabKept, account)), b.Delete(key(tabRemoved, account)))
+	return errors.Join(b.DeleteRange(memos, after(memos)), b.dropGrants(whoRemoved, removedGrantee(account).name),
+		b.Delete(key(tabKept, account)), b.Delete(key(tabRemoved, account)))
 }
 
 // undeleteAccount gives the account its id again: passkeys and sealed secrets are bound to that.
@@ -77,6 +82,9 @@ func (b *batch) undeleteAccount(op *storepb.UndeleteAccount) (*storepb.Result, e
 	}
 	if res, err := b.checkShared(a); res != nil || err != nil {
 		return res, err
+	}
+	if err := b.reattach(r, op.Address); err != nil {
+		return nil, err
 	}
 	a.Address, a.CredentialGeneration = op.Address, a.CredentialGeneration+1
 	b.applied.Credentials = append(b.applied.Credentials, store.AccountID(a.Id))

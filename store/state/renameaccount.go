@@ -35,8 +35,10 @@ func (b *batch) renameAccount(a *storepb.Account, from string) (*storepb.Result,
 	b.applied.Revoked = append(b.applied.Revoked, store.AccountID(a.Id)) // sessions know their address
 	return nil, errors.Join(
 		b.dropGrants(whoGroup, a.Address),
-		b.moveGrants(from, a.Address),
+		b.moveGrants(grantee{whoAccount, from}, grantee{whoAccount, a.Address}),
+		b.moveDomainGrants(a.Id, domainOf(from), domainOf(a.Address)),
 		b.moveCatchAlls(from, a.Address),
+		b.moveReferences(from, a.Address),
 		b.Set(key(tabAddress, a.Address), binary.BigEndian.AppendUint64([]byte{'a'}, a.Id)))
 }
 
@@ -61,22 +63,18 @@ func (b *batch) retargetedAliases(from, to string) (list []*storepb.Alias, size 
 	return list, size, err
 }
 
-func (b *batch) moveGrants(from, to string) error {
-	prefix := key(tabGrant, whoAccount, from, "\x00")
+// moveDomainGrants moves an owner's entries for anyone in its domain to the index of its new domain.
+func (b *batch) moveDomainGrants(owner uint64, from, to string) error {
+	if from == to {
+		return nil
+	}
+	prefix := key(tabGrant, whoDomain, from, "\x00", owner)
 	keys, err := keysOf(b, prefix, after(prefix), maxGrants)
-	if err != nil {
-		return err
-	}
 	for _, k := range keys {
-		owner, mailbox, rights := binary.BigEndian.Uint64(k[len(prefix):]), binary.BigEndian.Uint64(k[len(prefix)+8:]), &storepb.MailboxRights{}
-		if err := must(b, key(tabRights, owner, mailbox, from), rights); err != nil {
-			return err
-		}
-		if err := b.saveRight(whoAccount, to, owner, mailbox, rights); err != nil {
-			return err
-		}
+		b.touch(owner, lastNumber(k))
+		err = errors.Join(err, b.Delete(k), b.Set(grantKey(whoDomain, to, owner, lastNumber(k)), nil))
 	}
-	return b.dropGrants(whoAccount, from)
+	return err
 }
 
 func (b *batch) moveCatchAlls(from, to string) error {

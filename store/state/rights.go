@@ -1,7 +1,7 @@
 package state
 
 import (
-	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -25,6 +25,8 @@ const (
 	whoAnyone  = "a"
 	whoGroup   = "g"
 	whoAccount = "u"
+	whoDomain  = "d" // anyone in the owner's domain; the index names that domain
+	whoRemoved = "r" // a removed account that undelete can restore; see removedGrantee
 )
 
 // Modes of SetRights.
@@ -32,6 +34,13 @@ const (
 	RightsReplace = 0
 	RightsAdd     = 1
 	RightsRemove  = 2
+)
+
+// A grantee with maxGrants ACL entries takes more only from owners who have given it fewer than
+// reservedGrants, up to maxGranteeEntries. So one owner cannot use up a grantee's limit for the rest.
+const (
+	reservedGrants    = 1000
+	maxGranteeEntries = 2 * maxGrants
 )
 
 func grantKey(kind, who string, account, mailbox uint64) []byte {
@@ -65,126 +74,266 @@ func kindOf(r kv.Reader, who string) (string, error) {
 	return whoGroup, nil
 }
 
+// indexKind returns the kind under which an existing ACL entry is indexed. An entry whose grantee
+// does not exist is the denial of a removed group.
+func indexKind(r kv.Reader, who string) (string, error) {
+	if isRemovedGrantee(who) {
+		return whoRemoved, nil
+	}
+	kind, err := kindOf(r, who)
+	return cmp.Or(kind, whoGroup), err
+}
+
+// guardsRights reports whether the rules of format 9 apply. The cluster's version counts too, because
+// a node that has not yet seen it raised must not break the invariants of format 9.
+func (b *batch) guardsRights() (bool, error) {
+	cr, err := b.cluster()
+	return max(cr.GetVersion(), b.cmd.Version) >= store.FormatGuards, err
+}
+
 func (b *batch) setRights(op *storepb.SetRights) (*storepb.Result, error) {
-	rights := op.Rights & uint32(store.AllRights)
-	if op.Mode > RightsRemove || rights != op.Rights {
+	if op.Mode > RightsRemove || op.Rights&^uint32(store.AllRights) != 0 {
 		return refuse(store.ErrInvalid, "there is no way %d to set the rights %b", op.Mode, op.Rights), nil
 	}
 	if mb, err := b.mailbox(op.Account, op.Mailbox); err != nil || mb == nil {
 		return refuse(store.ErrNotFound, "there is no such mailbox"), err
 	}
-	kind, err := kindOf(b, op.Who)
+	guarded, err := b.guardsRights()
 	if err != nil {
 		return nil, err
 	}
-	k, r := key(tabRights, op.Account, op.Mailbox, op.Who), &storepb.MailboxRights{}
-	found, err := load(b, k, r)
+	old, owner := &storepb.MailboxRights{}, &storepb.Account{}
+	found, err := load(b, key(tabRights, op.Account, op.Mailbox, op.Who), old)
 	if err != nil {
 		return nil, err
 	}
-	owner := &storepb.Account{}
 	if err := must(b, key(tabAccount, op.Account), owner); err != nil {
 		return nil, err
 	}
+	r := changedRights(old, op, guarded)
+	kind, err := kindOf(b, op.Who)
+	if err == nil && kind == "" && found && r.Granted&^old.Granted == 0 && r.Denied&^old.Denied == 0 {
+		kind, err = indexKind(b, op.Who) // the entry of a removed grantee can be reduced
+	}
 	switch {
+	case err != nil:
+		return nil, err
 	case kind == "":
 		return refuse(store.ErrNotFound, "there is no account and no group %q", op.Who), nil
 	case owner.Address == op.Who:
 		return refuse(store.ErrInvalid, "%s has all rights, for the mailbox is its own", op.Who), nil
+	case r.Granted|r.Denied == 0 && !found:
+		return &storepb.Result{}, nil
+	case !found:
+		if res, err := b.roomForEntry(kind, op); res != nil || err != nil {
+			return res, err
+		}
 	}
+	if kind == whoAnyone && r.Denied != old.Denied { // it also concerns grantees in other domains
+		if err := b.touchGrantees(op.Account, key(tabRights, op.Account, op.Mailbox)); err != nil {
+			return nil, err
+		}
+	}
+	if r.Granted|r.Denied == 0 {
+		return &storepb.Result{}, b.dropRight(kind, op.Who, op.Account, op.Mailbox)
+	}
+	return &storepb.Result{}, b.saveRight(kind, op.Who, op.Account, op.Mailbox, r)
+}
+
+// changedRights returns an ACL entry as op leaves it. From format 9 on, each granted right records
+// who gave it. A user who repeats an administrator's grant neither widens nor narrows it.
+func changedRights(old *storepb.MailboxRights, op *storepb.SetRights, guarded bool) *storepb.MailboxRights {
+	r := proto.CloneOf(old)
 	side := &r.Granted
 	if op.Negative {
 		side = &r.Denied
 	}
 	switch op.Mode {
 	case RightsReplace:
-		*side = rights
+		*side = op.Rights
 	case RightsAdd:
-		*side |= rights
+		*side |= op.Rights
 	case RightsRemove:
-		*side &^= rights
+		*side &^= op.Rights
 	}
-	if r.Granted|r.Denied == 0 {
-		if !found {
-			return &storepb.Result{}, nil
-		}
-		return &storepb.Result{}, b.dropRight(kind, op.Who, op.Account, op.Mailbox)
+	if !guarded || op.Negative {
+		return r
 	}
-	if !found {
-		for _, limit := range []struct {
-			in   []byte
-			n    int
-			what string
-		}{{key(tabRights, op.Account, op.Mailbox), maxRights, "entries in the mailbox's list of rights"},
-			{key(tabRights, op.Account), maxGrants, "entries in the lists of rights of one account"},
-			{key(tabGrant, kind, op.Who, "\x00"), maxGrants, "mailboxes that are shared with " + op.Who}} {
-			if res, err := b.roomIn(limit.in, limit.n, limit.what); res != nil || err != nil {
-				return res, err
-			}
-		}
+	added := r.Granted &^ old.Granted
+	if op.ByAdmin || op.SiteWide {
+		r.UserGranted &^= op.Rights
+	} else {
+		r.UserGranted |= added
 	}
-	return &storepb.Result{}, b.saveRight(kind, op.Who, op.Account, op.Mailbox, r)
+	if op.SiteWide {
+		r.DomainOnly &^= op.Rights
+	} else if op.Who == Anyone {
+		r.DomainOnly |= added
+	}
+	r.UserGranted, r.DomainOnly = r.UserGranted&r.Granted, r.DomainOnly&r.Granted
+	return r
 }
 
-// touchSharing tells those who watch the mailboxes of others to look again which ones they may see.
+func (b *batch) roomForEntry(kind string, op *storepb.SetRights) (*storepb.Result, error) {
+	if res, err := b.roomIn(key(tabRights, op.Account, op.Mailbox), maxRights, "entries in the mailbox's list of rights"); res != nil || err != nil {
+		return res, err
+	}
+	if res, err := b.roomIn(key(tabRights, op.Account), maxGrants, "entries in the lists of rights of one account"); res != nil || err != nil {
+		return res, err
+	}
+	return b.roomForGrantee(kind, op.Who, op.Account)
+}
+
+// roomForGrantee refuses one more ACL entry of an owner for a grantee. The limit bounds the work of
+// removing the grantee, so anyone needs none.
+func (b *batch) roomForGrantee(kind, who string, owner uint64) (*storepb.Result, error) {
+	guarded, err := b.guardsRights()
+	if err != nil || guarded && kind == whoAnyone {
+		return nil, err
+	}
+	all, what := key(tabGrant, kind, who, "\x00"), "mailboxes that are shared with "+who
+	if res, err := b.roomIn(all, maxGrants, what); res == nil || err != nil || !guarded {
+		return res, err
+	}
+	if res, err := b.roomIn(key(tabGrant, kind, who, "\x00", owner), reservedGrants, what+" by this account"); res != nil || err != nil {
+		return res, err
+	}
+	return b.roomIn(all, maxGranteeEntries, what)
+}
+
+// touchSharing tells all who watch the mailboxes of others to look again which ones they may see. It
+// is for changes that only administrators make.
 func (b *batch) touchSharing() { b.touch(0, 0) }
 
-func (b *batch) saveRight(kind, who string, account, mailbox uint64, r *storepb.MailboxRights) error {
-	b.touch(account, mailbox) // whoever watches it looks again
-	b.touchSharing()
-	if err := b.Set(grantKey(kind, who, account, mailbox), nil); err != nil {
-		return err
-	}
-	return b.save(key(tabRights, account, mailbox, who), r)
-}
-
-func (b *batch) dropRight(kind, who string, account, mailbox uint64) error {
+// touchEntry tells those who watch a mailbox, and the grantee of one of its ACL entries.
+func (b *batch) touchEntry(to grantee, account, mailbox uint64) {
 	b.touch(account, mailbox)
-	b.touchSharing()
-	if err := b.Delete(grantKey(kind, who, account, mailbox)); err != nil {
-		return err
-	}
-	return b.Delete(key(tabRights, account, mailbox, who))
+	b.changed[to.watch()] = true
 }
 
-// inheritRights gives a new mailbox the rights of the one above it (RFC 4314 §4), as far as there is one and its owner has room for all of them.
-func (b *batch) inheritRights(account uint64, mb *storepb.Mailbox) error {
-	above := ""
-	if i := strings.LastIndex(mb.Name, Separator); i > 0 {
-		above = mb.Name[:i]
-	} else if a := (&storepb.Account{}); mb.Name != inbox {
-		// The mailboxes of an account that is nobody's are shown below its INBOX.
-		if found, err := load(b, key(tabAccount, account), a); err != nil || !found || a.Shared == "" {
-			return err
-		}
-		above = inbox
-	}
-	id, found, err := mailboxID(b, account, above)
-	if above == "" || err != nil || !found {
+// touchGrantees is touchEntry for an owner's ACL entries whose keys begin with prefix.
+func (b *batch) touchGrantees(owner uint64, prefix []byte) error {
+	list, err := aclEntries(b, prefix)
+	if err != nil {
 		return err
 	}
-	list, err := rightsOf(b, account, id)
-	if err != nil || len(list) == 0 {
-		return err
-	}
-	if res, err := b.roomIn(key(tabRights, account), maxGrants-len(list)+1, ""); res != nil || err != nil {
-		return err
-	}
-	for _, r := range list {
-		kind, err := kindOf(b, r.Who)
+	for _, e := range list {
+		kind, err := indexKind(b, e.who)
 		if err != nil {
 			return err
 		}
-		if res, err := b.roomIn(key(tabGrant, kind, r.Who, "\x00"), maxGrants, ""); err != nil {
+		to, err := b.indexedAs(kind, e.who, owner, e.MailboxRights)
+		if err != nil {
 			return err
-		} else if res != nil {
-			continue
 		}
-		if err := b.saveRight(kind, r.Who, account, mb.Id, &storepb.MailboxRights{Granted: uint32(r.Granted), Denied: uint32(r.Denied)}); err != nil {
+		b.touchEntry(to, owner, e.mailbox)
+	}
+	return nil
+}
+
+// indexedAs returns the grantee under which an ACL entry is to be indexed.
+func (b *batch) indexedAs(kind, who string, owner uint64, r *storepb.MailboxRights) (grantee, error) {
+	if kind != whoAnyone || r.Granted&^r.DomainOnly != 0 {
+		return grantee{kind, who}, nil
+	}
+	if guarded, err := b.guardsRights(); err != nil || !guarded {
+		return grantee{kind, who}, err
+	}
+	return domainGrantee(b, owner)
+}
+
+// domainGrantee returns the grantee that stands for anyone in an owner's domain.
+func domainGrantee(r kv.Reader, owner uint64) (grantee, error) {
+	a := &storepb.Account{}
+	err := must(r, key(tabAccount, owner), a)
+	return grantee{whoDomain, domainOf(a.Address)}, err
+}
+
+func (b *batch) saveRight(kind, who string, account, mailbox uint64, r *storepb.MailboxRights) error {
+	to, err := b.indexedAs(kind, who, account, r)
+	if err != nil {
+		return err
+	}
+	if err := b.unindex(kind, who, account, mailbox); err != nil {
+		return err
+	}
+	b.touchEntry(to, account, mailbox)
+	return errors.Join(b.Set(grantKey(to.kind, to.name, account, mailbox), nil), b.save(key(tabRights, account, mailbox, who), r))
+}
+
+func (b *batch) dropRight(kind, who string, account, mailbox uint64) error {
+	return errors.Join(b.unindex(kind, who, account, mailbox), b.Delete(key(tabRights, account, mailbox, who)))
+}
+
+// unindex removes an ACL entry that is about to change from the index, if it is there.
+func (b *batch) unindex(kind, who string, account, mailbox uint64) error {
+	b.m.db.acls.changed(account, b.pos.Index)
+	from := grantee{kind, who}
+	found, err := has(b, grantKey(kind, who, account, mailbox))
+	if err == nil && !found && kind == whoAnyone {
+		if from, err = domainGrantee(b, account); err == nil {
+			found, err = has(b, grantKey(from.kind, from.name, account, mailbox))
+		}
+	}
+	if err != nil || !found {
+		return err
+	}
+	b.touchEntry(from, account, mailbox)
+	return b.Delete(grantKey(from.kind, from.name, account, mailbox))
+}
+
+// inheritRights gives a new mailbox the ACL of the one above it (RFC 4314 §4), if there is one.
+func (b *batch) inheritRights(account uint64, mb *storepb.Mailbox) error {
+	owner := &storepb.Account{}
+	if _, err := load(b, key(tabAccount, account), owner); err != nil {
+		return err
+	}
+	above := inbox // the mailboxes of a shared account are shown below its INBOX
+	if i := strings.LastIndex(mb.Name, Separator); i > 0 {
+		above = mb.Name[:i]
+	} else if mb.Name == inbox || owner.Shared == "" {
+		return nil
+	}
+	id, found, err := mailboxID(b, account, above)
+	if err != nil || !found {
+		return err
+	}
+	list, err := aclEntries(b, key(tabRights, account, id))
+	if err != nil || len(list) == 0 {
+		return err
+	}
+	if res, err := b.roomFor(len(list), key(tabRights, account), maxGrants, ""); res != nil || err != nil {
+		return err
+	}
+	guarded, err := b.guardsRights()
+	if err != nil {
+		return err
+	}
+	for _, e := range list {
+		if guarded && e.who == Anyone && owner.Shared == "" {
+			e.DomainOnly = e.Granted // a user cannot multiply a site-wide grant
+		}
+		added, err := b.addACLEntry(account, mb.Id, e)
+		if err != nil {
 			return err
+		}
+		if !added && guarded && e.Denied != 0 {
+			return b.dropRights(account, mb.Id) // an ACL without one of its denials would give too much
 		}
 	}
 	return nil
+}
+
+// addACLEntry copies an ACL entry to a mailbox, and reports whether its grantee had room for it.
+func (b *batch) addACLEntry(account, mailbox uint64, e aclEntry) (bool, error) {
+	kind, err := indexKind(b, e.who)
+	if err != nil {
+		return false, err
+	}
+	if full, err := b.roomForGrantee(kind, e.who, account); full != nil || err != nil {
+		return false, err
+	}
+	return true, b.saveRight(kind, e.who, account, mailbox, e.MailboxRights)
 }
 
 // dropShared takes along what others have to do with a mailbox that ends, and its annotations.
@@ -199,7 +348,7 @@ func (b *batch) dropShared(account, mailbox uint64) error {
 
 // leaveShared takes along what an account that ends has to do with others' mailboxes, its name under "Shared/", and its annotations of the server.
 func (b *batch) leaveShared(a *storepb.Account) error {
-	if err := b.dropGrants(whoAccount, a.Address); err != nil {
+	if err := b.retireAccountEntries(a); err != nil {
 		return err
 	}
 	if err := b.dropReader(a.Id); err != nil {
@@ -213,16 +362,16 @@ func (b *batch) leaveShared(a *storepb.Account) error {
 
 // dropRights takes along the list of rights of a mailbox that ends.
 func (b *batch) dropRights(account, mailbox uint64) error {
-	list, err := rightsOf(b, account, mailbox)
+	list, err := aclEntries(b, key(tabRights, account, mailbox))
 	if err != nil {
 		return err
 	}
-	for _, r := range list {
-		kind, err := kindOf(b, r.Who)
+	for _, e := range list {
+		kind, err := indexKind(b, e.who)
 		if err != nil {
 			return err
 		}
-		if err := b.dropRight(kind, r.Who, account, mailbox); err != nil {
+		if err := b.dropRight(kind, e.who, account, mailbox); err != nil {
 			return err
 		}
 	}
@@ -231,174 +380,33 @@ func (b *batch) dropRights(account, mailbox uint64) error {
 
 // dropGrants takes along the rights of an account or a group that ends.
 func (b *batch) dropGrants(kind, who string) error {
-	prefix := key(tabGrant, kind, who, "\x00")
-	keys, err := keysOf(b, prefix, after(prefix), maxGrants)
+	return b.eachEntryOf(grantee{kind, who}, func(owner, mailbox uint64, _ *storepb.MailboxRights) error {
+		return b.dropRight(kind, who, owner, mailbox)
+	})
+}
+
+// moveGrants gives the ACL entries of an account another name.
+func (b *batch) moveGrants(from, to grantee) error {
+	return b.eachEntryOf(from, func(owner, mailbox uint64, r *storepb.MailboxRights) error {
+		return errors.Join(b.dropRight(from.kind, from.name, owner, mailbox), b.saveRight(to.kind, to.name, owner, mailbox, r))
+	})
+}
+
+// eachEntryOf calls f for the ACL entries of an account or a group. f may change them.
+func (b *batch) eachEntryOf(g grantee, f func(owner, mailbox uint64, r *storepb.MailboxRights) error) error {
+	prefix := g.prefix()
+	keys, err := keysOf(b, prefix, after(prefix), maxGranteeEntries)
 	if err != nil {
 		return err
 	}
 	for _, k := range keys {
-		of := k[len(prefix):]
-		if err := b.dropRight(kind, who, binary.BigEndian.Uint64(of), binary.BigEndian.Uint64(of[8:])); err != nil {
+		owner, mailbox, r := binary.BigEndian.Uint64(k[len(prefix):]), lastNumber(k), &storepb.MailboxRights{}
+		if err := must(b, key(tabRights, owner, mailbox, g.name), r); err != nil {
+			return err
+		}
+		if err := f(owner, mailbox, r); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-func rightsOf(r kv.Reader, account, mailbox uint64) (out []store.MailboxRights, err error) {
-	err = each(r, key(tabRights, account, mailbox), func(rest, raw []byte) (bool, error) {
-		e := &storepb.MailboxRights{}
-		if err := proto.Unmarshal(raw, e); err != nil {
-			return false, fmt.Errorf("decode the rights of %s: %w", rest, err)
-		}
-		out = append(out, store.MailboxRights{Who: string(rest), Granted: store.Rights(e.Granted), Denied: store.Rights(e.Denied)})
-		return true, nil
-	})
-	return out, err
-}
-
-// MailboxRights lists who may do what with a mailbox besides its owner, by name.
-func (v *View) MailboxRights(a store.AccountID, m store.MailboxID) ([]store.MailboxRights, error) {
-	return rightsOf(v, uint64(a), uint64(m))
-}
-
-// Rights are what an account may do with a mailbox: all with its own, and with another's what was granted to it, to a group that it is in, or to
-// anyone, less what was denied to one of these.
-func (v *View) Rights(reader, owner store.AccountID, m store.MailboxID) (store.Rights, error) {
-	if reader == owner {
-		return store.AllRights, nil
-	}
-	who, err := v.identity(reader)
-	if err != nil {
-		return 0, err
-	}
-	return who.rights(owner, m)
-}
-
-// identity is an account as lists of rights know it.
-type identity struct {
-	v       *View
-	address string
-	in      map[string]bool // the groups that were looked at
-}
-
-func (v *View) identity(a store.AccountID) (*identity, error) {
-	account, err := v.Account(a)
-	if err != nil {
-		return nil, err
-	}
-	return &identity{v, account.Address, map[string]bool{}}, nil
-}
-
-func (i *identity) rights(owner store.AccountID, m store.MailboxID) (store.Rights, error) {
-	list, err := i.v.MailboxRights(owner, m)
-	granted, denied := store.Rights(0), store.Rights(0)
-	for _, r := range list {
-		is := r.Who == Anyone || r.Who == i.address
-		if !is {
-			if is, err = i.isIn(r.Who); err != nil {
-				return 0, err
-			}
-		}
-		if is {
-			granted, denied = granted|r.Granted, denied|r.Denied
-		}
-	}
-	return granted &^ denied, err
-}
-
-// isIn tells whether the account gets the mail of a group: it is a member, or an alias or a group that leads to it is.
-func (i *identity) isIn(group string) (bool, error) {
-	if is, known := i.in[group]; known {
-		return is, nil
-	}
-	seen := map[string]bool{group: true}
-	for todo := []string{group}; len(todo) > 0; todo = todo[1:] {
-		a := &storepb.Alias{}
-		if found, err := loadAlias(i.v, todo[0], a); err != nil {
-			return false, err
-		} else if !found {
-			continue
-		}
-		for _, t := range a.Targets {
-			if t == i.address {
-				i.in[group] = true
-				return true, nil
-			}
-			if !seen[t] && len(seen) < maxRecipients {
-				seen[t] = true
-				todo = append(todo, t)
-			}
-		}
-	}
-	i.in[group] = false
-	return false, nil
-}
-
-// SharedWith lists the mailboxes of others that an account may look up, by owner and mailbox.
-func (v *View) SharedWith(reader store.AccountID) ([]store.SharedMailbox, error) {
-	who, err := v.identity(reader)
-	if err != nil {
-		return nil, err
-	}
-	found := map[MailboxRef]bool{}
-	collect := func(kind, name string) error {
-		return each(v, key(tabGrant, kind, name, "\x00"), func(rest, _ []byte) (bool, error) {
-			found[MailboxRef{store.AccountID(binary.BigEndian.Uint64(rest)), store.MailboxID(binary.BigEndian.Uint64(rest[8:]))}] = true
-			return true, nil
-		})
-	}
-	if err := errors.Join(collect(whoAnyone, Anyone), collect(whoAccount, who.address)); err != nil {
-		return nil, err
-	}
-	if err := v.eachGrantedGroup(func(group string) error {
-		if is, err := who.isIn(group); err != nil || !is {
-			return err
-		}
-		return collect(whoGroup, group)
-	}); err != nil {
-		return nil, err
-	}
-	var out []store.SharedMailbox
-	for ref := range found {
-		if ref.Account == reader {
-			continue
-		}
-		rights, err := who.rights(ref.Account, ref.Mailbox)
-		if err != nil {
-			return nil, err
-		}
-		if rights.Has(store.RightLookup) {
-			out = append(out, store.SharedMailbox{Owner: ref.Account, Mailbox: ref.Mailbox, Rights: rights})
-		}
-	}
-	sortShared(out)
-	return out, nil
-}
-
-// Grantors are the addresses of the accounts that name an account's or a group's address in the rights of a mailbox, once for each mailbox.
-func (v *View) Grantors(who string) (owners []string, err error) {
-	collect := func(rest, _ []byte) (bool, error) {
-		owner, err := v.Account(store.AccountID(binary.BigEndian.Uint64(rest)))
-		owners = append(owners, owner.GetAddress())
-		return true, err
-	}
-	err = errors.Join(each(v, key(tabGrant, whoAccount, who, "\x00"), collect), each(v, key(tabGrant, whoGroup, who, "\x00"), collect))
-	return owners, err
-}
-
-// eachGrantedGroup calls f for each group with which something is shared.
-func (v *View) eachGrantedGroup(f func(string) error) error {
-	prefix := key(tabGrant, whoGroup)
-	for from, end := prefix, after(prefix); ; {
-		k, err := keysOf(v, from, end, 1)
-		if err != nil || len(k) == 0 {
-			return err
-		}
-		group, _, _ := bytes.Cut(k[0][len(prefix):], []byte{0})
-		if err := f(string(group)); err != nil {
-			return err
-		}
-		from = key(tabGrant, whoGroup, group, "\x01")
-	}
 }

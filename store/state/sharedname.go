@@ -1,10 +1,8 @@
 package state
 
 import (
-	"cmp"
 	"encoding/binary"
 	"errors"
-	"slices"
 	"strings"
 
 	"github.com/quorumail/quorumail/store"
@@ -66,10 +64,4 @@ func (v *View) SharedAccounts() (out []*storepb.Account, err error) {
 		return true, err
 	})
 	return out, err
-}
-
-func sortShared(list []store.SharedMailbox) {
-	slices.SortFunc(list, func(a, b store.SharedMailbox) int {
-		return cmp.Or(cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.Mailbox, b.Mailbox))
-	})
 }

@@ -94,34 +94,7 @@ func (b *batch) restoreProperties(account, id uint64, d *storepb.Deletion) error
 	if err := b.saveMailbox(account, mb); err != nil {
 		return err
 	}
-	if err := b.dropRights(account, id); err != nil {
-		return err
-	}
-	rights := d.End.GetRights()
-	if len(rights) == 0 {
-		return nil
-	}
-	if full, err := b.roomFor(len(rights), key(tabRights, account), maxGrants, ""); full != nil || err != nil {
-		return err
-	}
-	for _, r := range rights {
-		kind, err := b.formerGrantee(account, r.Who, d.UnixMs)
-		if err != nil {
-			return err
-		}
-		if kind == "" {
-			continue
-		}
-		if full, err := b.roomIn(key(tabGrant, kind, r.Who, "\x00"), maxGrants, ""); err != nil {
-			return err
-		} else if full != nil {
-			return b.dropRights(account, id) // a list without one of its denials would give too much
-		}
-		if err := b.saveRight(kind, r.Who, account, id, &storepb.MailboxRights{Granted: r.Granted, Denied: r.Denied}); err != nil {
-			return err
-		}
-	}
-	return nil
+	return b.restoreRights(account, id, d)
 }
 
 // formerGrantee is kindOf, but "" for an address that has become the owner's, or that of an account which was made after a moment.

@@ -74,7 +74,7 @@ func (e export) accounts(hashes bool) (admin.ListExport, error) {
 func (e export) aliases() (admin.ListExport, error) {
 	var list []listfile.Alias
 	err := e.view.Aliases("", func(a *storepb.Alias) bool {
-		if e.scope.Manages(a.Address) {
+		if e.scope.Manages(a.Address) && len(a.Targets) > 0 { // an import refuses an alias without targets
 			list = append(list, listfile.Alias{Entry: listfile.Entry{Address: a.Address}, Targets: a.Targets, Group: &a.Group, Description: a.Description})
 		}
 		return true

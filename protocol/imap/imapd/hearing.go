@@ -57,7 +57,9 @@ func (s *session) listen(v View, w *wishes) (*hearing, error) {
 	if !others {
 		return now, nil
 	}
-	now.refs = []state.MailboxRef{{}}
+	if now.refs, err = shareWatches(v, s.account()); err != nil {
+		return nil, err
+	}
 	return now, s.eachShared(v, func(name string, p *place) {
 		if last := now.refs[len(now.refs)-1]; last.Account != p.owner {
 			now.refs = append(now.refs, state.MailboxRef{Account: p.owner})
@@ -67,6 +69,17 @@ func (s *session) listen(v View, w *wishes) (*hearing, error) {
 			now.boxes[p.id()] = heard{*p, name}
 		}
 	})
+}
+
+// shareWatches returns what changes with the shares that concern a reader. A View that does not have
+// the method of state.View must report every such change under the zero MailboxRef.
+func shareWatches(v View, reader store.AccountID) ([]state.MailboxRef, error) {
+	if v, ok := v.(interface {
+		ShareWatches(store.AccountID) ([]state.MailboxRef, error)
+	}); ok {
+		return v.ShareWatches(reader)
+	}
+	return []state.MailboxRef{{}}, nil
 }
 
 func (h *hearing) byName() []heard {

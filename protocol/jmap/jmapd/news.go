@@ -31,6 +31,7 @@ type News struct {
 	user   User
 	types  []string
 	watch  *replica.Watch
+	refs   []state.MailboxRef           // that watch follows
 	told   map[string]map[string]string // states by account and type
 	missed bool                         // something may have changed before the watch began
 	looked time.Time
@@ -106,15 +107,10 @@ func (n *News) look(ctx context.Context) (_ *jmap.StateChange, err error) {
 	}()
 	c := n.server.newCall(n.user)
 	defer c.closeViews()
-	accounts, err := c.accounts(ctx)
+	accounts, err := n.followAccounts(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	refs := []state.MailboxRef{{}, {Account: n.user.Account, Mailbox: store.Memos}} // the first: what is shared with whom
-	for _, a := range accounts {
-		refs = append(refs, state.MailboxRef{Account: a.ID, Mailbox: store.AnyMailbox})
-	}
-	n.watch.Follow(refs)
 	change, now := &jmap.StateChange{Type: "StateChange"}, map[string]map[string]string{}
 	for _, a := range accounts {
 		c.Account = a.ID
@@ -130,6 +126,31 @@ func (n *News) look(ctx context.Context) (_ *jmap.StateChange, err error) {
 	n.told, n.looked = now, time.Now()
 	change.PushState = n.PushState()
 	return change, nil
+}
+
+// followAccounts lists the user's accounts, and watches them and the shares that concern the user. It
+// lists them again after the watch has changed, so that no change falls in between.
+func (n *News) followAccounts(ctx context.Context, c *Call) ([]Account, error) {
+	for {
+		accounts, err := c.accounts(ctx)
+		if err != nil {
+			return nil, err
+		}
+		refs, err := c.View().ShareWatches(n.user.Account)
+		if err != nil {
+			return nil, err
+		}
+		refs = append(refs, state.MailboxRef{Account: n.user.Account, Mailbox: store.Memos})
+		for _, a := range accounts {
+			refs = append(refs, state.MailboxRef{Account: a.ID, Mailbox: store.AnyMailbox})
+		}
+		if slices.Equal(refs, n.refs) {
+			return accounts, nil
+		}
+		n.watch.Follow(refs)
+		n.refs = refs
+		c.closeViews()
+	}
 }
 
 func (n *News) states(ctx context.Context, c *Call) (map[string]string, error) {

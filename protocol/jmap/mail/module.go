@@ -79,30 +79,18 @@ func limits(_ context.Context, c *jmapd.Call) (jmap.Object, error) {
 
 // states needs no index, so a client that only waits for news takes no memory.
 func states(_ context.Context, c *jmapd.Call) (map[string]string, error) {
-	v := c.View()
-	scope, err := mailindex.NewScope(v, c.User.Account, c.Account)
-	if err != nil {
-		return nil, err
-	}
-	j, err := v.Journal(c.Account)
-	return map[string]string{"Mailbox": scope.State(j.Last), "Email": scope.State(j.Emails), "Thread": scope.State(j.Threads),
-		"EmailDelivery": scope.State(j.Delivery)}, err
+	return mailindex.States(c.View(), c.User.Account, c.Account)
 }
 
 func sharedAccounts(_ context.Context, c *jmapd.Call) (accounts []jmapd.Account, _ error) {
 	v := c.View()
-	shared, err := v.SharedWith(c.User.Account)
-	for _, m := range shared {
-		if len(accounts) == 0 || accounts[len(accounts)-1].ID != m.Owner {
-			owner, err := v.Account(m.Owner)
-			if err != nil {
-				return nil, err
-			}
-			accounts = append(accounts, jmapd.Account{ID: m.Owner, Name: cmp.Or(owner.Shared, owner.Address), ReadOnly: true})
+	list, err := v.GuestAccesses(c.User.Account)
+	for _, access := range list {
+		owner, err := v.Account(access.Owner)
+		if err != nil {
+			return nil, err
 		}
-		if mailindex.AllowChanges(m.Rights) {
-			accounts[len(accounts)-1].ReadOnly = false
-		}
+		accounts = append(accounts, jmapd.Account{ID: access.Owner, Name: cmp.Or(owner.Shared, owner.Address), ReadOnly: !mailindex.AllowChanges(access.Any)})
 	}
 	return accounts, err
 }

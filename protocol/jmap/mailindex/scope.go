@@ -27,29 +27,46 @@ type Scope struct {
 
 // NewScope reads a scope.
 func NewScope(v *state.View, reader, owner store.AccountID) (Scope, error) {
-	s := Scope{Reader: reader, Owner: owner}
+	s, access, err := readEra(v, reader, owner)
+	if access != nil {
+		s.rights = make(map[store.MailboxID]store.Rights, len(access.Mailboxes))
+		for _, m := range access.Mailboxes {
+			s.rights[m.Mailbox] = m.Rights
+		}
+	}
+	return s, err
+}
+
+// States returns the JMAP states of an account's mail as a reader sees them, by type. Its cost does
+// not depend on how many mailboxes are shared.
+func States(v *state.View, reader, owner store.AccountID) (map[string]string, error) {
+	s, _, err := readEra(v, reader, owner)
+	if err != nil {
+		return nil, err
+	}
+	j, err := v.Journal(owner)
+	return map[string]string{"Mailbox": s.State(j.Last), "Email": s.State(j.Emails), "Thread": s.State(j.Threads), "EmailDelivery": s.State(j.Delivery)}, err
+}
+
+// readEra returns a scope without its rights, and the reader's access unless the reader is the owner.
+func readEra(v *state.View, reader, owner store.AccountID) (s Scope, access *state.GuestAccess, err error) {
+	s = Scope{Reader: reader, Owner: owner}
 	cr, err := v.Cluster()
 	if err != nil {
-		return s, err
+		return s, nil, err
 	}
 	if !state.Threaded(cr) {
-		return s, ErrUpgrading
+		return s, nil, ErrUpgrading
 	}
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d map[]", cr.ClusterId, owner))
 	if reader != owner {
-		shared, err := v.SharedWith(reader)
-		if err != nil {
-			return s, err
+		if access, err = v.GuestAccess(reader, owner); err != nil {
+			return s, nil, err
 		}
-		s.rights = map[store.MailboxID]store.Rights{}
-		for _, m := range shared {
-			if m.Owner == owner {
-				s.rights[m.Mailbox] = m.Rights
-			}
-		}
+		sum = access.Digest
 	}
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d %d", cr.ClusterId, owner, s.rights)) // fmt sorts the map
 	s.era = fmt.Sprintf("%x-", sum[:4])
-	return s, nil
+	return s, access, nil
 }
 
 // Rights are the reader's in a mailbox.
