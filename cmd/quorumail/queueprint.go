@@ -104,6 +104,8 @@ func nextStep(e admin.QueueEntry, now time.Time) string {
 	switch {
 	case e.Trying:
 		return "under way"
+	case e.Held && e.HeldBy != "":
+		return "held by " + plain(e.HeldBy)
 	case e.Held:
 		return "held"
 	case !e.RecipientWaits():

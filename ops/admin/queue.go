@@ -75,6 +75,11 @@ type QueueEntry struct {
 	Reason    string    `json:"reason,omitempty"`      //
 	Peer      string    `json:"peer,omitempty"`        // who said so
 	Account   string    `json:"account,omitempty"`     // whose mailbox it waits for
+
+	// HeldBy is the administrator who placed the hold, or "checks" for the stop of an account. It is
+	// empty if a filter or a policy rule placed it, which Reason names, and for holds from older versions.
+	HeldBy            string `json:"held_by,omitempty"`
+	HeldByDomainAdmin bool   `json:"held_by_domain_admin,omitempty"`
 }
 
 // RecipientWaits tells whether the recipient is not dealt with yet. Else only the sender is to be told what came of it.

@@ -84,7 +84,7 @@ func reasonOf(e *storepb.QueueEntry, now time.Time) string {
 func queueEntry(v *state.View, e *storepb.QueueEntry, m *storepb.QueueMessage, servers names, now time.Time) (admin.QueueEntry, error) {
 	account, err := addressOf(v, e.Account)
 	return admin.QueueEntry{QueueID: m.QueueId, Message: e.Message, Number: e.Number, Queue: store.Queue(e.Queue).String(), Sender: m.EnvelopeFrom, Recipient: e.Address,
-		Original: e.Original, Bytes: m.RawBytes, Since: moment(e.SinceUnixMs), Attempts: e.Attempts, Trying: e.Attempting, Held: e.Held, Kept: e.Held && e.Quarantined, Notice: noticeNames[store.Notice(e.Notice)],
+		Original: e.Original, Bytes: m.RawBytes, Since: moment(e.SinceUnixMs), Attempts: e.Attempts, Trying: e.Attempting, Held: e.Held, HeldBy: e.HeldBy, HeldByDomainAdmin: state.HeldByDomainAdmin(e), Kept: e.Held && e.Quarantined, Notice: noticeNames[store.Notice(e.Notice)],
 		Warned: e.Warned, Next: moment(e.DueUnixMs), Owner: servers.of(e.Owner), OwnerID: e.Owner, Last: moment(e.LastUnixMs), Code: e.Code, Status: e.Status, Reason: reasonOf(e, now),
 		Peer: e.Peer, Account: account}, err
 }
@@ -202,7 +202,7 @@ type queueAction struct {
 
 var queueActions = map[string]queueAction{
 	"retry":   {store.ActionRetry, func(e *storepb.QueueEntry) bool { return !e.Held && !e.Attempting }},
-	"hold":    {store.ActionHold, func(e *storepb.QueueEntry) bool { return !e.Held }},
+	"hold":    {store.ActionHold, func(e *storepb.QueueEntry) bool { return !e.Held || state.HeldByDomainAdmin(e) }}, // the site takes it over
 	"release": {store.ActionRelease, func(e *storepb.QueueEntry) bool { return e.Held }},
 	"bounce":  {store.ActionBounce, func(e *storepb.QueueEntry) bool { return !onlyNotice(e) }}, // what was delivered must not be reported as failed
 	"delete":  {store.ActionDelete, func(*storepb.QueueEntry) bool { return true }},
@@ -225,40 +225,42 @@ func (a *API) actOnQueue(ctx context.Context, r admin.QueueActRequest) (out admi
 	if !ok {
 		return out, fmt.Errorf("%q is nothing that can be done with queue entries: %w", r.Action, store.ErrInvalid)
 	}
-	var refs []*storepb.QueueRef
+	op := &storepb.QueueAdmin{Action: uint32(act.action), Who: r.Who, Reason: r.Reason}
 	err = a.scanned(ctx, r.Filter, func(s *queueScan, _ names) (err error) {
-		out.Next, err = s.each(r.From, maxQueueScan, func(e *storepb.QueueEntry, _ *storepb.QueueMessage) (bool, error) {
+		s.tenant.sign(op)
+		out.Next, err = s.each(r.From, maxQueueScan, func(e *storepb.QueueEntry, m *storepb.QueueMessage) (bool, error) {
 			switch {
 			case r.UpTo != 0 && e.Message > r.UpTo:
 				return false, nil
-			case act.fits(e) && !staysQuarantined(e, act.action, r.Filter) && (act.action != store.ActionRelease || s.tenant.mayRelease(e)):
-				refs = append(refs, &storepb.QueueRef{Message: e.Message, Number: e.Number, Epoch: e.Epoch})
+			case act.fits(e) && !staysQuarantined(e, act.action, r.Filter) && s.tenant.mayAct(act.action, e, m):
+				op.Refs = append(op.Refs, &storepb.QueueRef{Message: e.Message, Number: e.Number, Epoch: e.Epoch})
 			default:
 				out.Skipped++
 			}
-			return len(refs) < maxQueueAct, nil
+			return len(op.Refs) < maxQueueAct, nil
 		})
 		if out.Next != nil && r.UpTo != 0 && out.Next.Message > r.UpTo {
 			out.Next = nil
 		}
 		return err
 	})
-	if err != nil || len(refs) == 0 {
+	if err != nil || len(op.Refs) == 0 {
 		return out, err
 	}
-	return out, a.proposeAction(ctx, r, act.action, refs, &out)
+	return out, a.proposeAction(ctx, r, op, &out)
 }
 
-func (a *API) proposeAction(ctx context.Context, r admin.QueueActRequest, action store.QueueAction, refs []*storepb.QueueRef, out *admin.QueueActed) error {
-	res, err := a.cfg.Store.Propose(ctx, func(c *storepb.Command) {
-		c.Op = &storepb.Command_QueueAdmin{QueueAdmin: &storepb.QueueAdmin{Refs: refs, Action: uint32(action), Who: r.Who, Reason: r.Reason}}
-	})
+func (a *API) proposeAction(ctx context.Context, r admin.QueueActRequest, op *storepb.QueueAdmin, out *admin.QueueActed) error {
+	res, err := a.cfg.Store.Propose(ctx, func(c *storepb.Command) { c.Op = &storepb.Command_QueueAdmin{QueueAdmin: op} })
 	if err != nil {
-		return fmt.Errorf("%s %d entries: %w", r.Action, len(refs), err)
+		return fmt.Errorf("%s %d entries: %w", r.Action, len(op.Refs), err)
 	}
 	for _, code := range res.Codes {
 		if err := state.CodeError(code); errors.Is(err, store.ErrNotFound) {
 			out.Gone++
+			continue
+		} else if errors.Is(err, store.ErrDenied) { // the site has placed a hold since the scan
+			out.Skipped++
 			continue
 		} else if err != nil {
 			return fmt.Errorf("%s: %w", r.Action, err)

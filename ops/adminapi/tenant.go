@@ -51,11 +51,6 @@ func (t *tenant) hasAccount(id uint64) bool {
 	return err == nil && t.Manages(a.Address)
 }
 
-// mayRelease: what checks keep from leaving the site could spoil the name of all its domains.
-func (t *tenant) mayRelease(e *storepb.QueueEntry) bool {
-	return t == nil || t.Manages(e.Address) || store.Queue(e.Queue) != store.QueueIn && !e.Quarantined
-}
-
 // counts are the figures of the queues as far as the caller sees them.
 func (s *queueScan) counts() (counts admin.QueueCounts, err error) {
 	if s.tenant == nil {

@@ -122,7 +122,7 @@ func (l *Limiter) holdQueued(ctx context.Context, id store.AccountID) error {
 	var failed error
 	v := l.Store.View()
 	err := v.QueueEntries(0, 0, func(e *storepb.QueueEntry) bool {
-		if !passedChecks(e) || e.Held || e.Attempting || e.Notice != 0 {
+		if !passedChecks(e) || !stopApplies(e) {
 			return true
 		}
 		if m.GetId() != e.Message {
@@ -135,6 +135,15 @@ func (l *Limiter) holdQueued(ctx context.Context, id store.AccountID) error {
 	})
 	v.Close()
 	return errors.Join(err, failed, queue.Act(ctx, l.Store, refs, store.ActionHold, "checks", Reason))
+}
+
+// stopApplies reports whether the stop must hold an entry. It takes over the hold of a domain
+// administrator, who could otherwise release the entry later.
+func stopApplies(e *storepb.QueueEntry) bool {
+	if e.Held {
+		return state.HeldByDomainAdmin(e)
+	}
+	return !e.Attempting && e.Notice == 0
 }
 
 // passedChecks tells whether an entry can leave without meeting the stop, as one can that its sender has set to go out later.

@@ -33,7 +33,15 @@ func (b *batch) queueAdmin(op *storepb.QueueAdmin) (*storepb.Result, error) {
 			codes[i] = codeOf(store.ErrNotFound)
 			continue
 		}
-		if err := q.admin(e, op, act, i); err != nil {
+		m, err := q.message(e.Message)
+		if err != nil {
+			return nil, err
+		}
+		if b.byDomainAdmin(op) && !DomainAdminMay(store.QueueAction(op.Action), e, m) {
+			codes[i] = codeOf(store.ErrDenied)
+			continue
+		}
+		if err := q.admin(e, m, op, act, i); err != nil {
 			return nil, err
 		}
 	}
@@ -53,10 +61,15 @@ var adminActions = map[store.QueueAction]adminAction{
 			e.Reason = op.Reason
 		}
 	}},
-	store.ActionRelease: {"released", func(b *batch, _ *storepb.QueueAdmin, e *storepb.QueueEntry) {
+	store.ActionRelease: {"released", func(b *batch, op *storepb.QueueAdmin, e *storepb.QueueEntry) {
+		// A release overrules the filters. A domain administrator must not gain that by holding mail
+		// which the filters have not seen yet.
+		if !b.byDomainAdmin(op) || e.Held && !HeldByDomainAdmin(e) {
+			e.Judged = true
+		}
 		e.Quarantined = false // no entry has it before version 6
 		// It may have been held for so long that its owner is gone.
-		if e.Held, e.Judged, e.DueUnixMs = false, true, b.cmd.TimeUnixMs; !waitsForNotice(e) {
+		if e.Held, e.DueUnixMs = false, b.cmd.TimeUnixMs; !waitsForNotice(e) {
 			e.Reason = ""
 		}
 		if e.Owner != b.cmd.Server && !e.Attempting {
@@ -77,11 +90,7 @@ var adminActions = map[store.QueueAction]adminAction{
 	store.ActionDelete: {"deleted", func(*batch, *storepb.QueueAdmin, *storepb.QueueEntry) {}},
 }
 
-func (q *queueChange) admin(e *storepb.QueueEntry, op *storepb.QueueAdmin, act adminAction, sub int) error {
-	m, err := q.message(e.Message)
-	if err != nil {
-		return err
-	}
+func (q *queueChange) admin(e *storepb.QueueEntry, m *storepb.QueueMessage, op *storepb.QueueAdmin, act adminAction, sub int) error {
 	event := &storepb.TraceEvent{Kind: act.kind, Address: e.Address, Text: op.Reason}
 	if op.Who != "" {
 		event.Text = strings.TrimSuffix(op.Who+": "+op.Reason, ": ")
@@ -104,6 +113,7 @@ func (q *queueChange) admin(e *storepb.QueueEntry, op *storepb.QueueAdmin, act a
 	}
 	return q.change(e, func(e *storepb.QueueEntry) {
 		act.do(q.b, op, e)
+		q.b.recordHolder(op, e)
 		awaitRelease(q.cr, m, e)
 	})
 }
