@@ -15,7 +15,7 @@ import (
 )
 
 // givesNoAccess are the changes by which nobody gets into an account or at its mail. Any other is taken to be such a one.
-var givesNoAccess = []string{"account.set", "account.remove", "account.session.end", "account.app-password.remove", "vacation.set"}
+var givesNoAccess = []string{"account.set", "account.remove", "account.session.end", "account.app-password.remove", "vacation.set", "account.secure"}
 
 // protect keeps a caller from gaining rights by taking over an address that has them.
 func (a *Authority) protect(ctx context.Context, subject string) error {

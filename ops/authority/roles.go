@@ -55,6 +55,19 @@ func Roles(v *state.View) ([]admin.Role, error) {
 	return roles, errors.Join(err, failed)
 }
 
+// Administrators lists the roles, followed by the scopes of the tokens as roles without an address.
+func Administrators(v *state.View) ([]admin.Role, error) {
+	roles, err := Roles(v)
+	if err != nil {
+		return nil, err
+	}
+	tokens, err := tokensWhere(v, func(t token) bool { return !t.ReadOnly })
+	for _, t := range tokens {
+		roles = append(roles, admin.Role{Site: t.Site, Domains: t.Domains})
+	}
+	return roles, err
+}
+
 func (a *Authority) listRoles(ctx context.Context, _ admin.Empty) ([]admin.Role, error) {
 	v, err := a.latest(ctx)
 	if err != nil {

@@ -155,12 +155,12 @@ func Settings() []Setting {
 		IMAPMaxSearchDepth.Setting, IMAPMaxSetRanges.Setting, IMAPIdleTime.Setting, IMAPWriteTime.Setting, IMAPSCRAMPlus.Setting,
 		SMTPMaxCommands.Setting, SMTPMaxErrors.Setting, SMTPMaxUnrecognised.Setting, SMTPMaxFailedLogins.Setting,
 		MailboxUndeleteWindow.Setting, MailboxUndeleteExtraBytes.Setting, MailboxMaxPerAccount.Setting,
-		AccountQuotaBytes.Setting, AccountQuotaMessages.Setting,
+		AccountQuotaBytes.Setting, AccountQuotaMessages.Setting, AccountMinAllowanceBytes.Setting, AccountMaxAllowanceBytes.Setting,
 		AuthArgon2Memory.Setting, AuthArgon2Passes.Setting, AuthSCRAMIterations.Setting, AuthMinPasswordLength.Setting,
 		AuthRememberLogins.Setting, AuthFreeFailures.Setting, AuthMaxDelay.Setting,
 		DeliveryQuotaGrace.Setting, DeliverySRS.Setting, DeliveryARC.Setting, DeliveryMTASTS.Setting, DeliveryDANE.Setting, QueueMaxAge.Setting, QueuePerDestination.Setting, QueueRetrySteps.Setting, QueueWarnAfter.Setting, QueueAnswerWait.Setting, NoticeLanguages.Setting, NoticeLanguagesElsewhere.Setting, TraceKeepDays.Setting, DeliveryPlusSeparator.Setting,
 	}
-	all = append(all, ClusterDrainNotice.Setting, ClusterFinishUpgradeAfter.Setting, SiteTimeZone.Setting)
+	all = append(all, ClusterDrainNotice.Setting, ClusterFinishUpgradeAfter.Setting, SiteTimeZone.Setting, SitePostmaster.Setting)
 	all = append(all, webSettings()...)
 	all = append(all, frontEndSettings()...)
 	all = append(all, tlsSettings()...)

@@ -40,6 +40,14 @@ type Config struct {
 	// Sources check the passwords of accounts that come from LDAP. Nil: those can use app passwords alone.
 	Sources Sources
 
+	// EndAccess ends the access paths that must not outlast an account's suspension, or its removal
+	// if removing is set. Nil: only browser sessions are ended.
+	EndAccess func(ctx context.Context, account *storepb.Account, removing bool) error
+
+	// Administrators lists the roles, from which the site's postmaster follows. A role without an
+	// address is that of a token. Nil: there are none.
+	Administrators func(*state.View) ([]admin.Role, error)
+
 	// Try says what is wrong with the new value of a setting that names other programs. Nil: nothing is tried.
 	Try func(ctx context.Context, name, value string) error
 

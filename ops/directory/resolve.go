@@ -11,7 +11,6 @@ import (
 	"github.com/quorumail/quorumail/protocol/srs"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // Resolve lists who gets an address's mail, aliases, groups, catch-all and plus-addressing followed: mailboxes here, and addresses elsewhere to
@@ -78,7 +77,7 @@ func (d *Directory) resolve(read func(func(*state.View) error) error, address sm
 		}
 		list, err = v.Resolve(address.Canonical())
 		if errors.Is(err, store.ErrNotFound) && isPostmaster(address) {
-			list, err = postmaster(v) // RFC 5321 §4.5.1: every domain has one
+			list, err = d.PostmasterIn(v) // RFC 5321 §4.5.1: every domain has one
 		}
 		return err
 	})
@@ -89,73 +88,3 @@ func (d *Directory) resolve(read func(func(*state.View) error) error, address sm
 }
 
 func isPostmaster(a smtp.Address) bool { return strings.EqualFold(a.Local, "postmaster") }
-
-// Postmaster lists who gets mail to <postmaster> without a domain: that of the first domain that has one, else the oldest
-// account.
-func (d *Directory) Postmaster(context.Context) ([]state.Recipient, error) {
-	var list []state.Recipient
-	err := d.local(func(v *state.View) (err error) {
-		list, err = postmaster(v)
-		return err
-	})
-	return list, err
-}
-
-func postmaster(v *state.View) ([]state.Recipient, error) {
-	var wanted []string
-	domains, err := v.Domains()
-	if err != nil {
-		return nil, err
-	}
-	for _, domain := range domains {
-		wanted = append(wanted, "postmaster@"+domain.GetName())
-	}
-	for _, address := range wanted {
-		list, err := v.Resolve(address)
-		switch {
-		case none(err) != nil:
-			return nil, err
-		case err == nil && len(list) > 0:
-			return list, nil
-		}
-	}
-	var oldest *storepb.Account
-	err = eachAccount(v, func(a *storepb.Account) error {
-		if oldest == nil || a.GetId() < oldest.GetId() {
-			oldest = a
-		}
-		return nil
-	})
-	switch {
-	case err != nil:
-		return nil, err
-	case len(domains) == 0:
-		return nil, fmt.Errorf("find the postmaster: %w: %w", smtpd.ErrNoDomains, store.ErrNotFound)
-	case oldest == nil:
-		return nil, fmt.Errorf("find the postmaster: there is no account: %w", store.ErrNotFound)
-	}
-	return []state.Recipient{{Account: store.AccountID(oldest.GetId()), Address: oldest.GetAddress(), Suspended: oldest.GetSuspended()}}, nil
-}
-
-// Room is store.ErrOverQuota when a message of that many bytes would take the account over its quota, as far as this node's copy knows.
-// It spares senders the transfer of what would be refused; the same quota, [state.View.Quota], decides when the message is placed.
-func (d *Directory) Room(_ context.Context, id store.AccountID, sizeBytes int64) error {
-	return d.local(func(v *state.View) error {
-		a, err := v.Account(id)
-		if err != nil {
-			return err
-		}
-		used, err := v.Usage(id)
-		if err != nil {
-			return err
-		}
-		bytes, messages, err := v.Quota(a)
-		if err != nil {
-			return err
-		}
-		if bytes > 0 && used.GetBytes()+sizeBytes > bytes || bytes > 0 && used.GetBytes() >= bytes || messages > 0 && used.GetMessages() >= messages {
-			return fmt.Errorf("account %s: %w", a.GetAddress(), store.ErrOverQuota)
-		}
-		return nil
-	})
-}

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
+	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/adminapi"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/directory"
@@ -107,7 +109,7 @@ func (f *mailflow) quarantine() *quarantine.Keeper {
 
 // letters sends what the site tells its own people.
 func (f *mailflow) letters() *letter.Sender {
-	return &letter.Sender{Store: queueStore{f.replica}, From: f.postmaster, Hostname: f.cfg.Hostname, Now: time.Now,
+	return &letter.Sender{Store: queueStore{f.replica}, From: f.postmaster, Local: f.local, Hostname: f.cfg.Hostname, Now: time.Now,
 		Languages: func() []dsn.Language { return f.languages(false) }}
 }
 
@@ -128,12 +130,16 @@ func (f *mailflow) languages(elsewhere bool) []dsn.Language {
 	return config.NoticeLanguages.From(f.directory.Lookup)
 }
 
-// postmaster is whom notices come from about messages that have to do with no domain of this site: that of the first domain, or of this host.
+// postmaster returns the sender of mail that concerns no particular domain of this site: postmaster@
+// at the domain of the site's postmaster. If that is external, the first domain or this host stands in.
 func (f *mailflow) postmaster() smtp.Address {
 	a := smtp.Address{Local: "postmaster", Domain: f.cfg.Hostname}
 	v := f.replica.View()
 	defer v.Close()
-	if domains, err := v.Domains(); err == nil && len(domains) > 0 {
+	recipients, _ := f.directory.PostmasterIn(v) // or nobody
+	if i := slices.IndexFunc(recipients, func(r state.Recipient) bool { return !r.Remote }); i >= 0 {
+		a.Domain = admin.DomainOf(recipients[i].Address)
+	} else if domains, err := v.Domains(); err == nil && len(domains) > 0 {
 		a.Domain = domains[0].Name
 	}
 	return a

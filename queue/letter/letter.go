@@ -29,13 +29,16 @@ type Store interface {
 	AddMessage(ctx context.Context, msg *storepb.AddMessage, write func(io.Writer) error) (*storepb.Result, error)
 }
 
-// Sender sends letters. All fields are required.
+// Sender sends letters. All fields but Local are required.
 type Sender struct {
 	Store     Store
 	From      func() smtp.Address // whom a reader can answer
 	Hostname  string
 	Languages func() []dsn.Language
 	Now       func() time.Time
+	// Local reports whether a domain is of this site. A letter to such a domain comes from its own
+	// postmaster, so that a reply does not reach another domain. Nil: all letters come from From.
+	Local func(domain string) bool
 }
 
 // Letter is one message.
@@ -80,11 +83,21 @@ func (s *Sender) Write(w io.Writer, text func(dsn.Language) (subject, body strin
 		subjects, bodies = append(subjects, subject), append(bodies, body)
 	}
 	_, err := fmt.Fprintf(w, "Return-Path: <>\r\nFrom: <%s>\r\nTo: <%s>\r\nSubject: %s\r\nDate: %s\r\nMessage-ID: <%s@%s>\r\nAuto-Submitted: auto-generated\r\n"+
-		"MIME-Version: 1.0\r\n", s.From(), strings.Join(to, ">,\r\n <"), EncodeField(strings.Join(subjects, " / ")), s.Now().Format(time.RFC1123Z), queueID, s.Hostname)
+		"MIME-Version: 1.0\r\n", s.sender(to), strings.Join(to, ">,\r\n <"), EncodeField(strings.Join(subjects, " / ")), s.Now().Format(time.RFC1123Z), queueID, s.Hostname)
 	if err != nil {
 		return err
 	}
 	return WriteText(w, strings.Join(bodies, "\n----------\n\n"))
+}
+
+// sender returns the From address for a list of recipients. The first local one decides.
+func (s *Sender) sender(to []string) smtp.Address {
+	for _, recipient := range to {
+		if a, err := smtp.ParseAddress(recipient); err == nil && s.Local != nil && s.Local(a.Domain) {
+			return smtp.Address{Local: "postmaster", Domain: a.Domain}
+		}
+	}
+	return s.From()
 }
 
 // EncodeField is a text as the value of a field such as Subject (RFC 2047).
