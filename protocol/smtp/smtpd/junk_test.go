@@ -61,7 +61,11 @@ func TestHeldMailKeepsItsVerdictOrIsLeftAsItCame(t *testing.T) {
 		c.startData("alice@example.test")
 		c.data(plainMessage, "250*")
 		m := r.one()
-		sameEntries(t, m.msg.Queued, &storepb.QueueEntry{Queue: 1, Address: "alice@example.test", Held: true, Junk: !unchecked, Status: status, Reason: "held a b"})
+		want := &storepb.QueueEntry{Queue: 1, Address: "alice@example.test", Held: true, Junk: !unchecked, Status: status, Reason: "held a b"}
+		if want.Junk {
+			want.Notify = notifyNever
+		}
+		sameEntries(t, m.msg.Queued, want)
 		if bytes.Contains(m.raw, []byte("X-New")) == unchecked {
 			t.Errorf("unchecked %t: stored %q", unchecked, m.raw)
 		}
