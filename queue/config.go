@@ -132,6 +132,9 @@ type Config struct {
 	Rules    Rules // nil: nobody has rules
 	Cluster  Cluster
 	Notices  NoticeWriter
+	// Scheduled is asked before scheduled mail leaves. Nil: only the suspension or removal of its
+	// sender holds it, and nobody is notified.
+	Scheduled ScheduledSenders
 	// Junk finds an account's folder for unwanted mail; 0: it has none, and gets that in INBOX. Nil: nobody has one.
 	Junk func(store.AccountID) store.MailboxID
 

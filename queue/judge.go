@@ -22,6 +22,9 @@ func (m *Manager) judge(ctx, writing context.Context, items []*activeEntry) erro
 	if err != nil {
 		return err
 	}
+	if held, err := m.holdIfRevoked(ctx, msg, items); held || err != nil {
+		return err
+	}
 	var fresh, released, done []*activeEntry // an administrator may have released some recipients only
 	for _, it := range items {
 		switch {

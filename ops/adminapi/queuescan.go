@@ -29,7 +29,7 @@ type queueScan struct {
 	queue     store.Queue
 	sender    glob
 	recipient glob
-	account   uint64
+	submitted func(*storepb.QueueMessage) bool // by the filter's account; nil: it names none
 	domain    string
 	reason    string
 	owners    map[string]bool
@@ -59,11 +59,9 @@ func newQueueScan(v *state.View, f admin.QueueFilter, servers names, now time.Ti
 		}
 	}
 	if f.Account != "" {
-		a, err := v.AccountByAddress(canonicalText(f.Account))
-		if err != nil {
+		if s.submitted, err = submittedBy(v, canonicalText(f.Account)); err != nil {
 			return nil, fmt.Errorf("find the account %q (see: quorumail account list): %w", f.Account, err)
 		}
-		s.account = a.Id
 	}
 	if f.Owner != "" { // a node that has not got so far as to have a name is not meant
 		if s.owners = servers.ids(f.Owner); len(s.owners) == 0 {
@@ -159,7 +157,7 @@ func (s *queueScan) chosen(e *storepb.QueueEntry) (*storepb.QueueMessage, bool, 
 		}
 		s.last = m
 	}
-	return s.last, s.sender.matches(s.last.EnvelopeFrom) && (s.account == 0 || s.last.Account == s.account) && s.tenant.hasEntry(e, s.last), nil
+	return s.last, s.sender.matches(s.last.EnvelopeFrom) && (s.submitted == nil || s.submitted(s.last)) && s.tenant.hasEntry(e, s.last), nil
 }
 
 func (s *queueScan) entryChosen(e *storepb.QueueEntry) bool {

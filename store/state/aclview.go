@@ -62,6 +62,12 @@ func (v *View) MailboxRights(a store.AccountID, m store.MailboxID) ([]store.Mail
 	return rightsOf(v, uint64(a), uint64(m))
 }
 
+// IsGrantee reports whether rights can be granted to a name: Anyone, an account or a group.
+func (v *View) IsGrantee(who string) (bool, error) {
+	kind, err := kindOf(v, who)
+	return kind != "", err
+}
+
 // ACLEntry is an entry in the ACL of a mailbox.
 type ACLEntry struct {
 	Mailbox         store.MailboxID

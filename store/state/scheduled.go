@@ -20,6 +20,14 @@ func (s Scheduled) Refs() []*storepb.QueueRef {
 	return refs
 }
 
+// QueueMessages calls f for every queued message, the oldest first. f may keep what it gets.
+func (v *View) QueueMessages(f func(*storepb.QueueMessage)) error {
+	return eachNumbered(v, key(tabQueued), 0, func(_ uint64, m *storepb.QueueMessage) (bool, error) {
+		f(m)
+		return true, nil
+	})
+}
+
 // ScheduledMail lists an account's scheduled messages that have not left yet, in the order of their
 // submission. It reads the record of every queued message.
 func (v *View) ScheduledMail(account store.AccountID) (list []Scheduled, err error) {

@@ -1,0 +1,83 @@
+package letter
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorumail/quorumail/queue/dsn"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+const (
+	// maxPerDay bounds the notifications of one kind about one account.
+	maxPerDay = 20
+	// sinceVersion is the command format that can deliver a notification past the recipient's rules.
+	sinceVersion = 7
+)
+
+// topic says what a notification is about.
+type topic struct {
+	kind    string // of the memo that lists the day's subjects
+	account uint64
+	subject string // one line
+}
+
+// sendLimited sends a letter unless one about the same topic, or maxPerDay of its kind about the
+// account, were sent that day. The day begins with the first letter.
+func (s *Sender) sendLimited(ctx context.Context, view func() *state.View, t topic, l Letter) error {
+	for tries := 1; ; tries++ {
+		memo, last, err := t.memo(view)
+		if memo == nil || err != nil {
+			return err
+		}
+		next := Letter{To: l.To, Text: l.Text, Memo: memo}
+		if last {
+			next.Text = lastOfDay(l.Text)
+		}
+		if err := s.Send(ctx, next); !errors.Is(err, store.ErrConflict) || tries > maxPerDay {
+			return err
+		}
+	}
+}
+
+// memo returns the change that records a letter about the topic, or nil if none is to be sent.
+func (t topic) memo(view func() *state.View) (change *storepb.MemoChange, last bool, err error) {
+	v := view()
+	defer v.Close()
+	cluster, err := v.Cluster()
+	if err != nil || cluster.Version < sinceVersion {
+		return nil, false, err
+	}
+	// The memo is the site's, because the account may have been removed.
+	change = &storepb.MemoChange{Kind: t.kind, Key: binary.BigEndian.AppendUint64(nil, t.account), KeepMs: uint64((24 * time.Hour).Milliseconds())}
+	old, err := v.Memo(0, t.kind, change.Key)
+	if err != nil {
+		return nil, false, err
+	}
+	var sent []string
+	if old != nil {
+		sent, change.KeepMs = strings.Split(string(old.Value), "\n"), old.UntilTick-cluster.TicksMs
+	}
+	if len(sent) >= maxPerDay || slices.Contains(sent, t.subject) {
+		return nil, false, nil
+	}
+	sent = append(sent, t.subject)
+	change.Value, change.IfRevision = []byte(strings.Join(sent, "\n")), new(old.GetRevision())
+	return change, len(sent) == maxPerDay, nil
+}
+
+func lastOfDay(text func(dsn.Language) (subject, body string)) func(dsn.Language) (subject, body string) {
+	return func(l dsn.Language) (string, string) {
+		subject, body := text(l)
+		if l == dsn.Vietnamese {
+			return subject, body + "\nĐã có quá nhiều thông báo loại này. Trong tối đa 24 giờ tới sẽ không có thêm thông báo nào như vậy.\n"
+		}
+		return subject, body + "\nThere have been many notifications of this kind. No more will be sent for up to 24 hours.\n"
+	}
+}
