@@ -62,11 +62,13 @@ type throttleKey [16]byte
 // counter is guarded by Throttle.mu.
 type counter struct {
 	score    float64   // failures, as of at
-	at       time.Time // when score was right
+	repeated float64   // the part of score that repeated a wrong password, as of at
+	forgiven float64   // failures that successful logins took off score, as of at
+	at       time.Time // when the fading counts were last updated
 	last     time.Time // the last failure
 	inFlight int
 	wrong    [remembered]uint64 // digests of passwords that failed, newest first
-	refused  int                // other passwords that came while the pair had to wait, and were not checked
+	refused  float64            // other passwords that came while the pair had to wait, as of at
 	unsent   uint16             // tenths of failures here that the other nodes do not know; resetMark for a success
 }
 
@@ -114,7 +116,7 @@ func (t *Throttle) Try(remote netip.Addr, account, password string) (attempt *At
 	a.noPrefix = remote.Unmap().IsLoopback() || t.known.has(a.pair, now)
 	pair, most := t.entries[a.pair], t.maxDelay()
 	wait = t.wait(pair, now, free, most)
-	if wait > 0 && t.isOwner(pair, a, free) {
+	if wait > 0 && t.isOwner(pair, a, free, now) {
 		wait = 0
 	}
 	if !a.noPrefix {
@@ -135,8 +137,9 @@ func (t *Throttle) Try(remote netip.Addr, account, password string) (attempt *At
 
 // isOwner tells whether the password is the one that was right here last. Its owner does not wait because of a device that goes on with an old one, or
 // a guesser beside him. Since this answers a guess without a delay, it does so only until a few other passwords have come. It needs t.mu.
-func (t *Throttle) isOwner(pair *counter, a *Attempt, free int) bool {
-	if a.password == 0 || pair.refused >= free {
+func (t *Throttle) isOwner(pair *counter, a *Attempt, free int, now time.Time) bool {
+	pair.fade(now)
+	if a.password == 0 || math.Round(pair.refused) >= float64(free) {
 		return false
 	}
 	if t.known.password(a.pair) == a.password {
@@ -167,17 +170,34 @@ func (t *Throttle) wait(c *counter, now time.Time, free int, most time.Duration)
 func (c *counter) failedLately(now time.Time) bool { return c != nil && c.now(now) >= 0.5 }
 
 // now is the score at a time.
-func (c *counter) now(now time.Time) float64 {
-	age := now.Sub(c.at)
-	if age <= 0 {
-		return c.score
-	}
-	return c.score * math.Exp2(-age.Hours()/halfLife.Hours())
+func (c *counter) now(now time.Time) float64 { return c.score * c.remaining(now) }
+
+// remaining returns the fraction of each count that has not faded yet.
+func (c *counter) remaining(now time.Time) float64 {
+	return math.Exp2(-max(now.Sub(c.at), 0).Hours() / halfLife.Hours())
+}
+
+// fade brings the counts up to date.
+func (c *counter) fade(now time.Time) {
+	f := c.remaining(now)
+	c.score, c.repeated, c.forgiven, c.refused, c.at = c.score*f, c.repeated*f, c.forgiven*f, c.refused*f, now
 }
 
 func (c *counter) add(weight float64, now time.Time) {
-	c.score, c.at = min(c.now(now)+weight, maxScore), now
-	c.last = now
+	c.fade(now)
+	c.score, c.last = min(c.score+weight, maxScore), now
+}
+
+// forgive takes failures off the score after a successful login, and reports whether none is left.
+// The owner may share an address with a guesser, so all logins together forgive only budget
+// failures, and that budget recovers as slowly as failures fade. Repeats of a wrong password are
+// not guesses, and are forgiven outside the budget.
+func (c *counter) forgive(budget int, now time.Time) bool {
+	c.fade(now)
+	guesses := max(c.score-c.repeated, 0)
+	taken := min(guesses, max(float64(budget)-c.forgiven, 0))
+	c.score, c.repeated, c.forgiven = guesses-taken, 0, c.forgiven+taken
+	return c.score == 0
 }
 
 // Failed ends the attempt: the password was wrong. A password that failed lately for the same pair weighs little, so that a device with an
@@ -197,6 +217,9 @@ func (a *Attempt) Failed() {
 		weight = repeatWeight
 	}
 	c.add(weight, now)
+	if weight == repeatWeight {
+		c.repeated += weight
+	}
 	t.tell(a.pair, c, weight)
 	if !a.noPrefix {
 		p := t.entry(a.prefix, now)
@@ -205,10 +228,12 @@ func (a *Attempt) Failed() {
 	}
 }
 
-// Succeeded ends the attempt: the password was right. The pair's failures are forgotten; the prefix's stay, or a guesser could clear them
-// with an account of his own.
+// Succeeded ends the attempt: the password was right. It forgives the pair's failures, up to a
+// budget of ThrottleConfig.Free that recovers over hours. The prefix's failures stay, or a guesser
+// could clear them with an account of their own.
 func (a *Attempt) Succeeded() {
 	t := a.t
+	free := t.free()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if a.over {
@@ -217,9 +242,7 @@ func (a *Attempt) Succeeded() {
 	now := t.now()
 	c := t.finish(a, now)
 	t.known.succeeded(a.pair, a.password, now)
-	failed := c.score > 0
-	c.score, c.wrong, c.refused = 0, [remembered]uint64{}, 0
-	if failed {
+	if c.score > 0 && c.forgive(free, now) {
 		c.unsent = resetMark
 		t.dirty[a.pair] = struct{}{}
 		return
@@ -248,7 +271,7 @@ func (t *Throttle) finish(a *Attempt, now time.Time) *counter {
 
 // forgetIdle needs t.mu. It keeps successful logins from filling the table.
 func (t *Throttle) forgetIdle(k throttleKey, c *counter) {
-	if c.inFlight == 0 && c.score == 0 && c.unsent == 0 {
+	if c.inFlight == 0 && c.score == 0 && c.unsent == 0 && c.forgiven+c.refused < 0.5 {
 		delete(t.entries, k)
 	}
 }
@@ -271,7 +294,7 @@ func (t *Throttle) evict(now time.Time) {
 	var victim throttleKey
 	least, n := math.Inf(1), 0
 	for k, c := range t.entries {
-		if s := c.now(now) + float64(c.inFlight); s < least {
+		if s := (c.score+c.forgiven)*c.remaining(now) + float64(c.inFlight); s < least {
 			victim, least = k, s
 		}
 		if n++; n == evictSample {

@@ -58,6 +58,7 @@ func (t *Throttle) Export(maxBytes int) []byte {
 // Import adds the counts of another node's batch. One that arrives twice counts once; one of this node's own is ignored. Errors wrap
 // ErrBatch.
 func (t *Throttle) Import(batch []byte) error {
+	free := t.free()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	entries, err := t.exchange.Take(batch)
@@ -65,19 +66,19 @@ func (t *Throttle) Import(batch []byte) error {
 		return fmt.Errorf("%w: %w", ErrBatch, err)
 	}
 	for now := t.now(); len(entries) > 0; entries = entries[batchEntryBytes:] {
-		t.merge(throttleKey(entries[:16]), binary.BigEndian.Uint16(entries[16:]), now)
+		t.merge(throttleKey(entries[:16]), binary.BigEndian.Uint16(entries[16:]), free, now)
 	}
 	return nil
 }
 
 // merge needs t.mu.
-func (t *Throttle) merge(k throttleKey, tenths uint16, now time.Time) {
+func (t *Throttle) merge(k throttleKey, tenths uint16, free int, now time.Time) {
 	if tenths != resetMark {
 		t.entry(k, now).add(min(float64(tenths)/10, maxScore), now)
 		return
 	}
 	if c := t.entries[k]; c != nil {
-		c.score = 0
+		c.forgive(free, now)
 		t.forgetIdle(k, c)
 	}
 }

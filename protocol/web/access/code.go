@@ -25,6 +25,9 @@ const (
 	triesTime    = 24 * time.Hour
 )
 
+// forgivenKind counts, for each UTC day, the wrong codes that the owner's logins have cleared.
+const forgivenKind = "second-factor-forgiven"
+
 // ErrCodesBarred means that too many codes were wrong in a row, from whatever addresses.
 var ErrCodesBarred = errors.New("too many wrong codes: use a passkey or a recovery code, or wait for a day")
 
@@ -58,7 +61,7 @@ func (k *Keeper) byTOTP(ctx context.Context, c Client, t ticket, code string) (S
 }
 
 // countTry comes before the look at a code, so that tries at the same moment cannot slip through.
-func (k *Keeper) countTry(ctx context.Context, t ticket) (tries uint64, err error) {
+func (k *Keeper) countTry(ctx context.Context, t ticket) (tries int64, err error) {
 	err = k.change(ctx, func(v *state.View, op *storepb.ChangeMemos) error {
 		if _, err := factorsOf(v, t); err != nil {
 			return err
@@ -67,10 +70,7 @@ func (k *Keeper) countTry(ctx context.Context, t ticket) (tries uint64, err erro
 		if err != nil {
 			return err
 		}
-		if tries = 1; len(m.GetCounts()) > 0 {
-			tries += m.Counts[0]
-		}
-		if tries > maxCodeTries {
+		if tries = countOf(m) + 1; tries > maxCodeTries {
 			return ErrCodesBarred
 		}
 		op.Changes = append(op.Changes, &storepb.MemoChange{Account: uint64(t.Login.Account), Kind: triesKind, Key: []byte(t.Login.Stamp),
@@ -102,16 +102,53 @@ func (k *Keeper) finish(ctx context.Context, c Client, t ticket, spend func(*fac
 		if err != nil {
 			return err
 		}
+		lastStep := f.LastStep // changes only when a code of the authenticator app is spent
 		if err := spend(f); err != nil {
 			return err
 		}
 		if step, err = k.openSession(v, op, t.Login, c); err != nil {
 			return err
 		}
-		op.Changes = append(op.Changes, &storepb.MemoChange{Account: uint64(t.Login.Account), Kind: triesKind, Key: []byte(t.Login.Stamp), Remove: true})
+		if err := k.forgiveTries(v, op, t.Login, f.LastStep != lastStep); err != nil {
+			return err
+		}
 		return f.save(op)
 	})
 	return step, err
+}
+
+// forgiveTries adds to a login's command the clearing of wrong codes. It clears at most
+// maxCodeTries a day, or each login of the owner would give a guesser new tries. counted says that
+// the login itself was counted as a try.
+func (k *Keeper) forgiveTries(v *state.View, op *storepb.ChangeMemos, l Login, counted bool) error {
+	tries, err := v.Memo(l.Account, triesKind, []byte(l.Stamp))
+	if err != nil || tries == nil {
+		return err
+	}
+	today := []byte(k.cfg.Now().UTC().Format(time.DateOnly))
+	forgiven, err := v.Memo(l.Account, forgivenKind, today)
+	if err != nil {
+		return err
+	}
+	wrong, keepMs := countOf(tries), uint64(triesTime.Milliseconds())
+	if counted {
+		wrong--
+	}
+	cleared := min(wrong, maxCodeTries-countOf(forgiven))
+	op.Changes = append(op.Changes, &storepb.MemoChange{Account: uint64(l.Account), Kind: triesKind, Key: []byte(l.Stamp),
+		Remove: cleared == wrong, Add: []int64{wrong - cleared - countOf(tries)}, KeepMs: keepMs})
+	if cleared > 0 {
+		op.Changes = append(op.Changes, &storepb.MemoChange{Account: uint64(l.Account), Kind: forgivenKind, Key: today, Add: []int64{cleared}, KeepMs: keepMs})
+	}
+	return nil
+}
+
+// countOf returns the first count of a memo, or 0 if there is none.
+func countOf(m *storepb.Memo) int64 {
+	if len(m.GetCounts()) == 0 {
+		return 0
+	}
+	return int64(m.Counts[0])
 }
 
 // RenewRecoveryCodes replaces the recovery codes. They cannot be shown again. store.ErrInvalid without a second factor.
