@@ -12,6 +12,10 @@
 // becomes a memo of the account that expires. That hash decides only while no server gives a verdict. A wrong password is noted in memory and not tried
 // again until the user's password changes.
 //
+// Domain controllers accept the previous password for a while after a change. For their accounts, a
+// second sealed memo has the hashes of the current and the previous password (history.go). The sync
+// or login that notices a change updates that memo before it replaces the placeholder.
+//
 // # Goroutines
 //
 // Run starts, for each directory, at most one sync and one probe of failed servers at a time, and waits for them. A sync proposes several steps at once.

@@ -133,6 +133,9 @@ func (l *login) decide(ctx context.Context) error {
 	case err != nil:
 		return fmt.Errorf("the directory %s does not answer, and no password is remembered: %w", l.src.name, err)
 	case verdict == ldapclient.Accepted:
+		if err := l.refusePrevious(ctx, p); err != nil {
+			return err
+		}
 		l.confirmed = true
 		return l.accept(ctx, p)
 	}

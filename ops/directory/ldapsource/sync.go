@@ -160,10 +160,11 @@ func (s *Service) takeSteps(ctx context.Context, src *source, steps []reconcile.
 		if m, err := s.memo(0, kindDirectory, src.name); err != nil || m.GetRevision() != src.revision {
 			return errors.Join(err, fmt.Errorf("the directory %s was changed during the sync: %w", src.name, store.ErrConflict))
 		}
-		switch err := s.takeStep(ctx, step); {
+		switch err := s.takeStep(ctx, src, step); {
 		case err == nil:
 			s.log.Info("taken from a directory", "directory", src.name, "action", step.Action, "account", step.Address, "detail", step.Detail)
-		case isRace(err) || errors.Is(err, store.ErrInvalid) || errors.Is(err, store.ErrTooLarge):
+		case isRace(err) || errors.Is(err, store.ErrInvalid) || errors.Is(err, store.ErrTooLarge),
+			errors.Is(err, store.ErrDenied) || errors.Is(err, store.ErrOverQuota) || errors.Is(err, store.ErrTooMany):
 			refusals[i] = err
 		default:
 			return err
@@ -173,7 +174,10 @@ func (s *Service) takeSteps(ctx context.Context, src *source, steps []reconcile.
 	return refusals, err
 }
 
-func (s *Service) takeStep(ctx context.Context, step reconcile.Step) error {
+func (s *Service) takeStep(ctx context.Context, src *source, step reconcile.Step) error {
+	if err := s.notePasswordChanges(ctx, src, step.Commands); err != nil {
+		return err
+	}
 	if step.Action == admin.SyncPassword {
 		put := step.Commands[0].GetPutCredential()
 		if now, err := s.placeholder(put.Account); err != nil || now.GetLabel() == put.Credential.Label {
