@@ -22,7 +22,12 @@ type bookmark struct {
 	Commands, Failed               int       `json:",omitempty"` // before the login
 	Idle                           string    `json:",omitempty"` // the tag of the IDLE that the client is in
 	Mailbox                        *mailboxBookmark
+	IssuedUnix                     int64 `json:",omitempty"` // 0: by a node before format 9
 }
+
+// bookmarkGrace is how much longer than the idle timeout a bookmark is valid. It allows for the
+// failover itself, and for differences between the clocks of nodes.
+const bookmarkGrace = 10 * time.Minute
 
 // bookmarkFormat rises when a program before would misread a bookmark.
 const bookmarkFormat = 1
@@ -66,6 +71,7 @@ func (s *session) bookmark() []byte {
 	}
 	e := s.enabled
 	b := bookmark{Format: bookmarkFormat, User: s.user, Credentials: s.credentials, UTF8: e.utf8, CondStore: e.condStore, QResync: e.qresync, Rev2: e.rev2, Idle: s.idleTag}
+	b.IssuedUnix = s.cfg.Now().Unix()
 	if s.user == nil {
 		b.Plus, b.Commands, b.Failed = s.plus, s.strange, s.failed
 	}
@@ -87,7 +93,19 @@ func (s *session) noteCredentials(account store.AccountID) {
 	}
 }
 
-var errCannotResume = errors.New("imapd: the session cannot go on at this node")
+var (
+	errCannotResume    = errors.New("imapd: the session cannot go on at this node")
+	errBookmarkExpired = errors.New("imapd: the front end's bookmark of the session has expired")
+)
+
+// expired reports whether a bookmark is older than any live session's can be. Each response renews
+// the bookmark, and a session that is silent for longer than the idle timeout is closed.
+func (s *session) expired(b *bookmark) bool {
+	if b.IssuedUnix == 0 {
+		return s.cfg.RequireDatedBookmarks != nil && s.cfg.RequireDatedBookmarks()
+	}
+	return s.cfg.Now().Sub(time.Unix(b.IssuedUnix, 0)).Abs() > s.counts.Idle+bookmarkGrace
+}
 
 // resume goes on with a session that was at another node. The client notices nothing, or is told BYE.
 func (s *session) resume(ctx context.Context, state []byte) {
@@ -116,6 +134,9 @@ func (s *session) restore(ctx context.Context, b *bookmark) error {
 	s.plus, s.strange, s.failed = b.Plus, b.Commands, b.Failed
 	if b.User == nil {
 		return nil
+	}
+	if s.expired(b) {
+		return errBookmarkExpired
 	}
 	// Behind the barrier this node knows all that the client was told, and of every changed password.
 	if err := s.barrier(ctx); err != nil {
