@@ -78,9 +78,13 @@ func resetSecondFactors(cmd *cobra.Command, args []string) error {
 	if err := confirm(cmd, fmt.Sprintf("The password alone will open %s, and its sessions at the mail page end", args[0])); err != nil {
 		return err
 	}
-	if _, err := call[admin.Access](cmd, "account.second-factor.reset", admin.AccountRequest{Address: args[0]}); err != nil {
+	answer, err := call[admin.Access](cmd, "account.second-factor.reset", admin.AccountRequest{Address: args[0]})
+	if err != nil {
 		return err
 	}
 	say(cmd, "%s: has no second factor now", args[0])
+	for _, s := range answer.RemovedShares {
+		say(cmd, "removed its access to %s", plain(s.Mailbox))
+	}
 	return nil
 }

@@ -83,7 +83,8 @@ func restoreCluster(cmd *cobra.Command, location string, asOf time.Time) error {
 	if err != nil {
 		return err
 	}
-	m, lost, err := offline.Restore(cfg, from, key, node.NewLogger(cfg, new(slog.LevelVar)))
+	var paths offline.RestoredAccess
+	m, lost, err := offline.Restore(cfg, from.Reporting(&paths), key, node.NewLogger(cfg, new(slog.LevelVar)))
 	if errors.Is(err, backup.ErrDamaged) {
 		return fmt.Errorf("%w; choose an earlier one with --as-of, or take what can be read with --skip-damaged", err)
 	}
@@ -91,7 +92,8 @@ func restoreCluster(cmd *cobra.Command, location string, asOf time.Time) error {
 		return err
 	}
 	if wantsJSON(cmd) {
-		return printJSON(cmd.OutOrStdout(), map[string]any{"taken": m.Taken, "messages": m.Bodies, "lost": m.Lost, "lost_secrets": append([]string{}, lost...)})
+		return printJSON(cmd.OutOrStdout(), map[string]any{"taken": m.Taken, "messages": m.Bodies, "lost": m.Lost, "lost_secrets": append([]string{}, lost...),
+			"access_ended": paths.Ended, "access_restored": paths.Restored})
 	}
 	say(cmd, "restored %d messages as of %s; start the node with \"quorumail serve\", and let others join it", m.Bodies, m.Taken.Format(time.RFC3339))
 	if m.Lost > 0 {
@@ -101,6 +103,7 @@ func restoreCluster(cmd *cobra.Command, location string, asOf time.Time) error {
 		say(cmd, "not restored, for want of the former cluster's %s: %s. Empty the data folder and restore again with --secrets-key FILE, or make these anew (quorumail dkim rotate, quorumail route set).",
 			seal.File, strings.Join(lost, ", "))
 	}
+	sayRestoredAccess(cmd, paths)
 	if repository.IsAt(location) {
 		say(cmd, "the new cluster makes no backups until \"quorumail backup target\" names a new place, or this one with --adopt")
 	}

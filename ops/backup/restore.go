@@ -26,6 +26,8 @@ type Target struct {
 	// Look, if set, may refuse what was restored, when all of it is there.
 	Look   func(*state.View) error
 	Logger *slog.Logger
+	// DropMemos are the kinds of memos that must not pass on to the new cluster. Look still sees them.
+	DropMemos []string
 }
 
 // Restore verifies a backup and makes it the state and the bodies of a node that is to found a new cluster. If it is interrupted it can be
@@ -109,10 +111,13 @@ func (t Target) fill(ctx context.Context, from Reader, bodies AllBodies, to *blo
 	}
 	if t.Look != nil {
 		v := machine.View()
-		defer v.Close()
-		if err := t.Look(v); err != nil {
+		err := t.Look(v)
+		if v.Close(); err != nil {
 			return err
 		}
+	}
+	if err := machine.DropMemos(t.DropMemos...); err != nil {
+		return err
 	}
 	if err := machine.ClearNeedsAllBodies(machine.Generation()); err != nil {
 		return err

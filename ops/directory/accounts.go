@@ -154,8 +154,9 @@ func (d *Directory) setAccount(ctx context.Context, address string, c AccountCha
 	if err != nil {
 		return err
 	}
-	if a.GetSuspended() {
-		if err := d.dropSessions(ctx, a); err != nil {
+	wasSuspended := a.GetSuspended()
+	if wasSuspended { // the suspension may be lifted now, and what it should have ended must not return
+		if err := d.endAccess(ctx, a, false); err != nil {
 			return err
 		}
 	}
@@ -165,7 +166,13 @@ func (d *Directory) setAccount(ctx context.Context, address string, c AccountCha
 	_, err = d.propose(ctx, "set account "+a.GetAddress(), func(cmd *storepb.Command) {
 		cmd.Op = &storepb.Command_PutAccount{PutAccount: &storepb.PutAccount{Account: a}}
 	})
-	return err
+	if err != nil || wasSuspended || !a.GetSuspended() {
+		return err
+	}
+	if err := d.endAccess(ctx, a, false); err != nil { // the suspension holds, and lifting it tries again
+		d.cfg.Logger.Warn("failed to delete the sessions of a suspended account", "account", a.GetAddress(), "err", err)
+	}
+	return nil
 }
 
 // RemoveAccount removes an account and its mail. store.ErrNotFound. Where that is very much mail, the account is suspended, and then its mail
@@ -175,6 +182,9 @@ func (d *Directory) RemoveAccount(ctx context.Context, address string) error {
 	a, err := d.find(ctx, address)
 	if err != nil {
 		return err
+	}
+	if err := d.endAccess(ctx, a, true); err != nil {
+		return fmt.Errorf("remove account %s: %w", a.GetAddress(), err)
 	}
 	err = replica.RemoveWhole(ctx, d.cfg.Store.Propose, func(cmd *storepb.Command) {
 		cmd.Op = &storepb.Command_RemoveAccount{RemoveAccount: &storepb.RemoveAccount{Account: a.GetId()}}

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/sasl"
+	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -45,7 +47,17 @@ func (d *Directory) SetPassword(ctx context.Context, address, password string) e
 	return d.putCredential(ctx, a, cred)
 }
 
+// putCredential checks the requester again. Hashing can take seconds, and an intruder who was shut
+// out meanwhile must not get a new password.
 func (d *Directory) putCredential(ctx context.Context, a *storepb.Account, cred *storepb.Credential) error {
+	if err := d.read(ctx, func(v *state.View) error { return access.CheckSession(ctx, v) }); err != nil {
+		return err
+	}
+	if recheck := admin.CallerOf(ctx).Recheck; recheck != nil {
+		if err := recheck(); err != nil {
+			return err
+		}
+	}
 	_, err := d.propose(ctx, "set a password of "+a.GetAddress(), func(cmd *storepb.Command) {
 		cmd.Op = &storepb.Command_PutCredential{PutCredential: &storepb.PutCredential{Account: a.GetId(), Credential: cred}}
 	})

@@ -73,8 +73,11 @@ func (p ownPasswords) AddAppPassword(ctx context.Context, address, label string)
 	return made.ID, made.Password, err
 }
 
-// dropSessions keeps the sessions that a suspension has ended from coming back when it is lifted.
-func (d *Directory) dropSessions(ctx context.Context, a *storepb.Account) error {
+// endAccess ends what must not return when a suspension is lifted or a removal is undone.
+func (d *Directory) endAccess(ctx context.Context, a *storepb.Account, removing bool) error {
+	if d.cfg.EndAccess != nil {
+		return d.cfg.EndAccess(ctx, a, removing)
+	}
 	op := &storepb.ChangeMemos{}
 	err := d.local(func(v *state.View) error { return access.RemoveSessions(v, op, store.AccountID(a.GetId()), "") })
 	if err != nil || len(op.Changes) == 0 {

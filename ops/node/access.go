@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/node/internal/accesspath"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/protocol/web/selfservice"
@@ -16,6 +17,7 @@ import (
 	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // newAccess makes the keeper of sessions, tokens and second factors. It goes by the time of most nodes: a wrong clock here would refuse every code.
@@ -26,7 +28,21 @@ func (n *node) newAccess() *access.Keeper {
 
 func (n *node) selfService() selfservice.Service {
 	return selfservice.Service{Access: n.access, Passwords: n.directory.SelfService(), Scripts: n.scripts, Setup: n.clientSetup(),
+		AccessPaths: n.accessPaths(),
 		MinPasswordLength: func() int { return config.AuthMinPasswordLength.From(n.directory.Lookup) }}
+}
+
+// accessPaths returns the list of all ways into an account. The list has no state of its own.
+func (n *node) accessPaths() *accesspath.List {
+	return &accesspath.List{Store: n.replica, Directory: n.directory, Access: n.access, Scripts: n.scripts, Logger: n.log}
+}
+
+// endAccess is directory.Config.EndAccess.
+func (n *node) endAccess(ctx context.Context, a *storepb.Account, removing bool) error {
+	if removing {
+		return n.accessPaths().EndFor(ctx, a, accesspath.Removal)
+	}
+	return n.accessPaths().EndFor(ctx, a, accesspath.Suspension)
 }
 
 func (n *node) sessionIdleTime(remembered bool) time.Duration {

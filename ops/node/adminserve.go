@@ -34,6 +34,7 @@ func (n *node) registerAdmin(s *admin.Server) {
 	n.lists.Register(s)
 	ruletrial.Register(s, n.directory)
 	n.directory.RegisterAccess(s, n.access)
+	n.accessPaths().Register(s)
 	api := adminapi.New(adminapi.Config{Store: n.replica, Self: string(n.id.ID), Secrets: &n.keys.sealer, Reporter: n.mailflow.reporter, Logger: n.log})
 	api.Register(s)
 	api.RegisterSpam(s, n.rules.checks.spam.site, n.directory.Lookup)

@@ -1,9 +1,11 @@
 package state
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -31,6 +33,30 @@ func (m *Machine) BecomeNewCluster(clusterID string, dropSecrets ...string) erro
 	}
 	m.synced.Store(0)
 	m.noted = 0
+	return nil
+}
+
+// DropMemos deletes all memos of some kinds, of the site and of every account. It bypasses the log,
+// so call it only after BecomeNewCluster and before the first Apply. It is durable when it returns.
+func (m *Machine) DropMemos(kinds ...string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	b := m.db.NewBatch()
+	defer b.Close()
+	err := each(m.db, key(tabMemo), func(rest, _ []byte) (bool, error) {
+		kind, _, _ := bytes.Cut(rest[min(8, len(rest)):], []byte{0})
+		if !slices.Contains(kinds, string(kind)) {
+			return true, nil
+		}
+		return true, b.Delete(key(tabMemo, rest))
+	})
+	if err == nil {
+		err = b.Commit(true)
+	}
+	if err != nil {
+		return fmt.Errorf("drop the memos of the kinds %q: %w", kinds, err)
+	}
+	m.db.memory = kv.Memory{} // as in becomeNewCluster
 	return nil
 }
 

@@ -34,6 +34,9 @@ const (
 	idLength = 16
 )
 
+// MemoKinds returns the kinds of the memos that admit front ends: their keys and their invites.
+func MemoKinds() []string { return []string{recordKind, inviteKind} }
+
 // record is a front end's memo. Its names are those with which it joined: it cannot choose others, for which it would get certificates.
 type record struct {
 	Name     string    `json:"name"`

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/adminapi"
 	"github.com/quorumail/quorumail/ops/backup"
 	"github.com/quorumail/quorumail/ops/backup/jobs"
@@ -14,8 +15,10 @@ import (
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/ops/directory/ldapsource"
+	"github.com/quorumail/quorumail/ops/frontend/gateway"
 	"github.com/quorumail/quorumail/ops/nameserver"
 	"github.com/quorumail/quorumail/ops/node/identity"
+	"github.com/quorumail/quorumail/ops/node/internal/accesspath"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/store/durable"
 	"github.com/quorumail/quorumail/store/state"
@@ -29,6 +32,25 @@ const restoringFile = "restoring"
 
 // Restorer fills a target from one backup.
 type Restorer func(backup.Target) (backup.Manifest, error)
+
+// RestoredAccess says what a restore did with the access paths in the backup.
+type RestoredAccess struct {
+	Ended, Restored []admin.AccessPath
+}
+
+// Reporting returns a Restorer that also fills in report.
+func (from Restorer) Reporting(report *RestoredAccess) Restorer {
+	return func(t backup.Target) (backup.Manifest, error) {
+		look := t.Look
+		t.Look = func(v *state.View) (err error) {
+			if report.Ended, report.Restored, err = accesspath.InBackup(v); err != nil || look == nil {
+				return err
+			}
+			return look(v)
+		}
+		return from(t)
+	}
+}
 
 // Restore makes a data folder the first node of a new cluster, with the mail of a backup, and an identity and an authority of its own (B5).
 // node.json comes last: until then there is no node, and the restore can be run again. lost are the secrets that only the former cluster's key,
@@ -46,6 +68,7 @@ func Restore(cfg *config.Config, from Restorer, key *seal.Key, log *slog.Logger)
 	}
 	m, err = from(backup.Target{StateDir: filepath.Join(cfg.DataDir, "state"), BlobDir: filepath.Join(cfg.DataDir, "blobs"),
 		CacheBytes: cfg.Limits.Cache.Of(config.AvailableMemory()), ClusterID: identity.RandomHex(16), DropSecrets: clusterSecrets, Logger: log,
+		DropMemos: append(accesspath.EndedByRestore(), gateway.MemoKinds()...),
 		Look: func(v *state.View) (err error) {
 			lost, err = lostSecrets(v, key)
 			return err

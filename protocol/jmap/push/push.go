@@ -53,7 +53,7 @@ func New(cfg Config) *Pusher {
 	cfg.Pause = cmp.Or(cfg.Pause, 2*time.Second)
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler)).With("pkg", "push")
 	p := &Pusher{cfg: cfg, creations: map[store.AccountID]*rate.Limiter{}}
-	p.subscriptions = &records.Type{Table: records.Table{Kind: "push", Max: 20, MaxBytes: 8 << 10}, Check: p.check,
+	p.subscriptions = &records.Type{Table: table(), Check: p.check,
 		Properties: append([]string{"url", "keys"}, shownProperties...), Immutable: []string{"deviceClientId", "url", "keys"},
 		Hides: func(c *jmapd.Call, record jmap.Object) bool { return record["credential"] != c.User.Credential }}
 	return p

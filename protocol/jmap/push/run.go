@@ -151,14 +151,5 @@ func (s *senders) follow(ctx context.Context, d device) (sent bool, err error) {
 }
 
 func (p *Pusher) remove(ctx context.Context, account store.AccountID, id string) error {
-	v := p.cfg.Store.View()
-	defer v.Close()
-	tx, err := p.subscriptions.Begin(v, account)
-	if err == nil {
-		err = tx.Delete(id)
-	}
-	if err == nil {
-		_, err = tx.Commit(ctx, p.cfg.Store)
-	}
-	return err
+	return Unsubscribe(ctx, p.cfg.Store, account, id)
 }

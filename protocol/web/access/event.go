@@ -55,7 +55,7 @@ func (e Event) Memo(l Login) *storepb.MemoChange {
 func (k *Keeper) Telling(ctx context.Context, l Login, e Event, change func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 20*time.Second)
 	defer cancel()
-	err := change(ctx)
+	err := change(k.onBehalfOf(ctx, l))
 	if err == nil {
 		k.cfg.Tell(ctx, l, e)
 	}

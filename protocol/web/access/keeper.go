@@ -100,6 +100,9 @@ func (k *Keeper) changeOnce(ctx context.Context, plan func(*state.View, *storepb
 	if cluster.GetVersion() < since {
 		return ErrUpgrading
 	}
+	if err := CheckSession(ctx, v); err != nil {
+		return err
+	}
 	op := &storepb.ChangeMemos{}
 	if err := plan(v, op); err != nil || len(op.Changes) == 0 {
 		return err

@@ -24,22 +24,40 @@ func (k *Keeper) Overview(ctx context.Context, account store.AccountID) (Overvie
 		return Overview{}, err
 	}
 	defer v.Close()
+	o, err := Stored(v, account)
+	if err == nil {
+		o.Sessions, err = k.liveSessions(v, account)
+	}
+	return o, err
+}
+
+// SessionMemos is the kind of the memos that hold browser sessions.
+const SessionMemos = string(sessions)
+
+// Stored is Overview as a view has it. It includes sessions that are not valid now, because lifting
+// a suspension could make them valid again.
+func Stored(v *state.View, account store.AccountID) (Overview, error) {
 	f, err := loadFactors(v, account)
 	if err != nil {
 		return Overview{}, err
 	}
-	o := Overview{Tokens: []Grant{}, Passkeys: []Passkey{}, TOTP: f.TOTP != nil, RecoveryCodes: len(f.RecoveryCodes)}
+	o := Overview{Passkeys: []Passkey{}, TOTP: f.TOTP != nil, RecoveryCodes: len(f.RecoveryCodes)}
 	for _, p := range f.Passkeys {
 		o.Passkeys = append(o.Passkeys, p.Passkey)
 	}
-	if o.Sessions, err = k.liveSessions(v, account); err != nil {
-		return Overview{}, err
-	}
-	list, err := tokens.list(v, account)
-	for _, g := range list {
-		o.Tokens = append(o.Tokens, g.Grant)
+	if o.Sessions, err = sessions.grants(v, account); err == nil {
+		o.Tokens, err = tokens.grants(v, account)
 	}
 	return o, err
+}
+
+func (kind grantKind) grants(v *state.View, account store.AccountID) ([]Grant, error) {
+	grants := []Grant{}
+	list, err := kind.list(v, account)
+	for _, g := range list {
+		grants = append(grants, g.Grant)
+	}
+	return grants, err
 }
 
 func (k *Keeper) liveSessions(v *state.View, account store.AccountID) ([]Grant, error) {

@@ -12,13 +12,14 @@ import (
 	"github.com/quorumail/quorumail/store"
 )
 
-// Service is what the methods work with. All of it is required.
+// Service is what the methods work with. All but AccessPaths is required.
 type Service struct {
 	Access            *access.Keeper
 	Passwords         Passwords
 	Scripts           *scripts.Keeper
 	Setup             *setup.Service
 	MinPasswordLength func() int
+	AccessPaths       AccessPaths // nil: Security/get lists none
 }
 
 // Module has all methods. Shutting somebody out takes no password; letting somebody in does.
@@ -34,6 +35,7 @@ func (s Service) Module() jmapd.Module {
 		"Token/remove":         handle(inSession, s.revoke),
 		"Session/remove":       handle(inSession, s.revoke),
 		"Session/removeOthers": handle(inSession, s.endOtherSessions),
+		"AccessPath/remove":    handle(inSession, s.removeAccessPath),
 		"Totp/begin":           handle(s.confirmed, s.beginTOTP),
 		"Totp/add":             handle(s.confirmed, s.addTOTP),
 		"Passkey/begin":        handle(s.confirmed, s.beginPasskey),

@@ -25,6 +25,7 @@ type overview struct {
 	ThisSession       string         `json:"thisSession"`
 	MinPasswordLength int            `json:"minPasswordLength"`
 	PasswordElsewhere bool           `json:"passwordElsewhere,omitempty"`
+	AccessPaths       []AccessPath   `json:"accessPaths"`
 }
 
 func (s Service) overview(ctx context.Context, u jmapd.User, _ *inAccount) (o overview, err error) {
@@ -34,6 +35,9 @@ func (s Service) overview(ctx context.Context, u jmapd.User, _ *inAccount) (o ov
 	}
 	if err == nil {
 		o.PasswordElsewhere, err = s.Passwords.PasswordElsewhere(ctx, u.Address)
+	}
+	if o.AccessPaths = []AccessPath{}; err == nil && s.AccessPaths != nil {
+		o.AccessPaths, err = s.AccessPaths.ForOwner(ctx, u.Account)
 	}
 	return o, err
 }

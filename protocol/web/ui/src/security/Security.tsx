@@ -2,6 +2,7 @@
 import { useEffect, useRef } from 'preact/hooks';
 import type { Screen } from '../core/parts';
 import { Button, fail, Pending, Section, toast, useLoad } from '../kit';
+import { AccessPaths } from './AccessPaths';
 import { Factors } from './Factors';
 import { loadOverview, usage, type SectionProps } from './overview';
 import { Password } from './Password';
@@ -42,6 +43,7 @@ function Security() {
       <Programs {...props} kind="appPasswords" />
       <Sessions {...props} />
       <Programs {...props} kind="tokens" />
+      <AccessPaths {...props} />
     </>
   );
 }

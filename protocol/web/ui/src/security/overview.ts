@@ -11,6 +11,14 @@ export interface Grant {
   from?: string;
 }
 
+/** A way to the account's mail that is not a login. */
+export interface AccessPath {
+  kind: string;
+  id: string;
+  name: string;
+  to: string[];
+}
+
 export interface Overview {
   sessions: Grant[];
   thisSession: string;
@@ -21,6 +29,7 @@ export interface Overview {
   recoveryCodes: number;
   minPasswordLength: number;
   passwordElsewhere?: boolean;
+  accessPaths?: AccessPath[]; // older nodes do not send it
 }
 
 export interface SectionProps {

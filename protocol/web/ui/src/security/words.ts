@@ -78,6 +78,28 @@ export const t = words({
   logOutOthers: ['Log out everywhere else', 'Đăng xuất ở mọi nơi khác'],
   loggedOut: ['Logged out', 'Đã đăng xuất'],
 
+  accessPaths: ['Sharing and other access', 'Chia sẻ và quyền truy cập khác'],
+  accessPathsHint: [
+    'These continue to work after you change your password. Remove any that you do not recognise.',
+    'Các mục này vẫn hoạt động sau khi bạn đổi mật khẩu. Hãy gỡ những mục bạn không nhận ra.',
+  ],
+  noAccessPaths: ['You share no folders and forward no mail.', 'Bạn không chia sẻ thư mục nào và không chuyển tiếp thư.'],
+  sharedFolder: ['Shared folder', 'Thư mục được chia sẻ'],
+  anyone: ['Everyone', 'Mọi người'],
+  shareEnds: ['They will no longer be able to open this folder.', 'Họ sẽ không mở được thư mục này nữa.'],
+  forwardingEnds: ['Your mail will no longer be forwarded to this address.', 'Thư của bạn sẽ không được chuyển tiếp đến địa chỉ này nữa.'],
+  sendingFilters: ['Filters that forward mail', 'Bộ lọc chuyển tiếp thư'],
+  filtersEnd: [
+    'All filters in this script will be turned off. To remove only one, edit it under Filters.',
+    'Mọi bộ lọc trong tập lệnh này sẽ bị tắt. Nếu chỉ muốn gỡ một bộ lọc, hãy sửa trong mục Bộ lọc.',
+  ],
+  identityCopies: ['Automatic Bcc or Reply-To', 'Bcc hoặc địa chỉ trả lời tự động'],
+  identityCopiesEnd: ['These addresses will no longer be added to mail that you write.', 'Các địa chỉ này sẽ không được thêm vào thư bạn soạn nữa.'],
+  scheduledMail: ['Scheduled message', 'Thư đã lên lịch gửi'],
+  scheduledMailEnds: ['The message will not be sent.', 'Thư này sẽ không được gửi đi.'],
+  pushSubscription: ['Push notifications', 'Thông báo đẩy'],
+  adminToken: ['Admin token', 'Mã truy cập quản trị'],
+
   forwarding: ['Forwarding', 'Chuyển tiếp'],
   forwardTitle: ['Automatic forwarding', 'Tự động chuyển tiếp'],
   forwardHint: [

@@ -2,6 +2,7 @@
 import { number } from '../../core/format';
 import { LabelDialog } from '../../security/pieces';
 import { ActionButton, ask, change, confirm, confirmRemoval, Facts, Noted, Section, Show, showOnce, Table, terms, told, useRead, when } from '../kit';
+import { SecureAccount } from './Secure';
 import type { Account } from './state';
 import { t } from './words';
 
@@ -37,6 +38,7 @@ export function Access({ address }: { address: string }) {
             columns={[[t.device, s => s.label], [t.from, s => s.from], [t.lastUsed, s => when(s.last_used ?? s.created)]]} />
           {sessions.length > 0 && <ActionButton run={() => ifSure(t.endAll, 'account.session.end')}>{t.endAll}</ActionButton>}
         </Section>
+        <SecureAccount address={address} />
       </>
     )}</Show>
   );

@@ -27,6 +27,7 @@ export const deeds: Record<string, string> = words({
   'account.export-hashes': ['Export password hashes', 'Xuất mã băm mật khẩu'],
   'account.app-password.add': ['Make app password', 'Tạo mật khẩu ứng dụng'],
   'account.app-password.remove': ['Remove app password', 'Xóa mật khẩu ứng dụng'],
+  'account.secure': ['Secure account', 'Bảo vệ tài khoản'],
   'account.second-factor.reset': ['Reset second factor', 'Đặt lại xác minh hai bước'],
   'account.session.end': ['End sessions', 'Kết thúc phiên đăng nhập'],
   'forward.set': ['Set forwarding', 'Đặt chuyển tiếp'],

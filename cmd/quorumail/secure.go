@@ -1,0 +1,89 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/node/offline"
+)
+
+func secureCommand() *cobra.Command {
+	c := withJSON(&cobra.Command{Use: "secure ADDRESS", Short: "End every way into a compromised account", Args: cobra.ExactArgs(1), RunE: secureAccount,
+		Long: "Ends every way into an account, at once and on all nodes, and prints what it found: the password, app passwords,\n" +
+			"sessions, tokens, 2FA, push subscriptions, shares, forwarding, scripts that redirect or notify, automatic Bcc and\n" +
+			"Reply-To addresses, and scheduled mail. No mail is deleted. It is safe to run again.\n\n" +
+			"The owner cannot log in until you set a new password. An LDAP account is suspended instead: reset its password\n" +
+			"in the directory, then lift the suspension.",
+		Example: "  quorumail account secure an@example.org\n  quorumail account passwd an@example.org"})
+	c.Flags().BoolP("yes", "y", false, "accepted for scripts; the command never asks")
+	return c
+}
+
+func secureAccount(cmd *cobra.Command, args []string) error {
+	s, err := call[admin.Secured](cmd, "account.secure", admin.SecureRequest{Address: args[0]})
+	if err != nil {
+		return err
+	}
+	if wantsJSON(cmd) {
+		return printJSON(cmd.OutOrStdout(), s)
+	}
+	if len(s.Ended) == 0 {
+		say(cmd, "%s: no way into the account was open.", s.Address)
+	} else {
+		say(cmd, "%s: closed all connections, and ended:", s.Address)
+		rows := [][]string{{"KIND", "NAME", "TO"}}
+		for _, p := range s.Ended {
+			rows = append(rows, []string{kindName(p), plain(cmp.Or(p.Name, "-")), plain(cmp.Or(strings.Join(p.To, ", "), "-"))})
+		}
+		if err := printTable(cmd.OutOrStdout(), rows); err != nil {
+			return err
+		}
+	}
+	say(cmd, "\nTo let the owner back in:")
+	if s.Directory == "" {
+		say(cmd, "  quorumail account passwd %s", s.Address)
+	} else {
+		say(cmd, "  reset the password in the directory %s (the account is suspended, because the old one would still work)", s.Directory)
+	}
+	if s.Suspended {
+		say(cmd, "  quorumail account set %s --suspended=false", s.Address)
+	}
+	return nil
+}
+
+func kindName(p admin.AccessPath) string { return strings.ReplaceAll(p.Kind, "_", " ") }
+
+func sayRestoredAccess(cmd *cobra.Command, paths offline.RestoredAccess) {
+	if len(paths.Ended) > 0 {
+		say(cmd, "Ended, because they may have been revoked after the backup:")
+		sayPathsByKind(cmd, paths.Ended)
+	}
+	if len(paths.Restored) > 0 {
+		say(cmd, "Restored as of the backup, even if they were changed or revoked later:")
+		sayPathsByKind(cmd, paths.Restored)
+		say(cmd, "Suspensions and admin roles are also as of the backup. For each account that was compromised since, run \"quorumail account secure\".")
+	}
+}
+
+// sayPathsByKind prints one line for each kind in a list that is ordered by kind.
+func sayPathsByKind(cmd *cobra.Command, paths []admin.AccessPath) {
+	const maxNamed = 10
+	for len(paths) > 0 {
+		var names []string
+		count := 0
+		for ; count < len(paths) && paths[count].Kind == paths[0].Kind; count++ {
+			if p := paths[count]; count < maxNamed {
+				names = append(names, plain(strings.Join(strings.Fields(fmt.Sprint(p.Account, " ", p.Name, " ", strings.Join(p.To, " "))), " ")))
+			}
+		}
+		if count > maxNamed {
+			names = append(names, "and more, which --json lists")
+		}
+		say(cmd, "  %s: %d (%s)", kindName(paths[0]), count, strings.Join(names, "; "))
+		paths = paths[count:]
+	}
+}
