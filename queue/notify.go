@@ -185,14 +185,33 @@ func (m *Manager) postmaster(ctx context.Context, domain string) ([]state.Recipi
 	return m.cfg.Resolver.Postmaster(ctx)
 }
 
+// leadsElsewhere reports whether the entries for a notice say that its recipient is not local.
+func (n *Notice) leadsElsewhere(entries []*storepb.QueueEntry) bool {
+	return len(entries) == 1 && entries[0].Address == n.To
+}
+
+// senderRemoved reports whether the account that submitted a message no longer exists.
+func (m *Manager) senderRemoved(msg *Message) bool {
+	if msg.Account == 0 {
+		return false
+	}
+	v := m.cfg.Store.View()
+	defer v.Close()
+	_, err := v.Account(store.AccountID(msg.Account))
+	return errors.Is(err, store.ErrNotFound)
+}
+
 // address finds who gets a notice. What its sender's own site does not know goes to a postmaster, if it is bad news.
 func (m *Manager) address(ctx context.Context, n *Notice, op *storepb.AddMessage) error {
 	if !n.Postmaster {
 		targets, entries, err := m.resolveAddress(ctx, n.To, false)
+		if err == nil && (!n.leadsElsewhere(entries) || entries[0].Account != 0) && m.senderRemoved(n.Message) {
+			err = store.ErrNotFound // whoever has the address now must not read that account's mail
+		}
 		switch {
 		case err == nil:
 			op.Targets, op.Queued = targets, entries
-			n.Elsewhere = len(entries) == 1 && entries[0].Address == n.To
+			n.Elsewhere = n.leadsElsewhere(entries)
 			return nil
 		case !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrInvalid):
 			return fmt.Errorf("find the sender %s: %w", n.To, err)

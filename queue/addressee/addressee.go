@@ -43,6 +43,39 @@ func Reassign(ctx context.Context, s Store, address string, change func() error)
 	return note(ctx, s, address, account) // for what was accepted in between
 }
 
+// Remove runs change, which removes an account. It keeps the mail that was queued for the account
+// before format 9 from the next holder of its address. Later entries name their account themselves.
+func Remove(ctx context.Context, s Store, account *storepb.Account, change func() error) error {
+	addresses, err := waitingAddresses(s, store.AccountID(account.Id))
+	if err != nil {
+		return err
+	}
+	for _, address := range addresses {
+		if err := note(ctx, s, address, account.Id); err != nil {
+			return err
+		}
+	}
+	return change()
+}
+
+// waitingAddresses lists the addresses that lead to the account alone and have entries without an addressee.
+func waitingAddresses(s Store, id store.AccountID) (addresses []string, err error) {
+	v := s.View()
+	defer v.Close()
+	seen := map[string]bool{}
+	err = v.QueueEntries(0, 0, func(e *storepb.QueueEntry) bool {
+		if e.Addressee != 0 || !state.Unrouted(e) || seen[e.Address] {
+			return true
+		}
+		seen[e.Address] = true
+		if boxes, err := v.Resolve(e.Address); err == nil && len(boxes) == 1 && boxes[0].Account == id {
+			addresses = append(addresses, e.Address)
+		}
+		return true
+	})
+	return addresses, err
+}
+
 // holder is the one account to which an alias leads. store.ErrNotFound.
 func holder(s Store, address string) (uint64, error) {
 	v := s.View()
@@ -95,6 +128,9 @@ func formerHolder(v *state.View, address string, message uint64) (id store.Accou
 
 // Of is the address by which an entry's recipient is reached today. store.ErrNotFound: the account that had the entry's address was removed.
 func Of(v *state.View, e *storepb.QueueEntry) (string, error) {
+	if e.Addressee != 0 {
+		return ofAccount(v, e.Address, store.AccountID(e.Addressee))
+	}
 	id, err := formerHolder(v, e.Address, e.Message)
 	var base, detail string
 	if id == 0 && err == nil {
@@ -105,9 +141,26 @@ func Of(v *state.View, e *storepb.QueueEntry) (string, error) {
 	if id == 0 || err != nil {
 		return e.Address, err
 	}
+	return addressOf(v, id, detail)
+}
+
+// ofAccount returns the address if it still leads to the account alone, else the account's own.
+func ofAccount(v *state.View, address string, id store.AccountID) (string, error) {
+	if boxes, err := v.Resolve(address); err == nil && len(boxes) == 1 && boxes[0].Account == id {
+		return address, nil
+	}
+	_, detail, err := cutDetail(v, address)
+	if err != nil {
+		return "", err
+	}
+	return addressOf(v, id, detail)
+}
+
+// addressOf returns an account's address with a "+detail". store.ErrNotFound: it was removed.
+func addressOf(v *state.View, id store.AccountID, detail string) (string, error) {
 	a, err := v.Account(id)
 	if err != nil {
-		return "", fmt.Errorf("find who had %s: %w", e.Address, err)
+		return "", fmt.Errorf("find the recipient, account %d: %w", id, err)
 	}
 	at := strings.LastIndexByte(a.Address, '@')
 	return a.Address[:at] + detail + a.Address[at:], nil

@@ -201,6 +201,9 @@ func (r *Replica) encode(seq, lowest uint64, fill func(*storepb.Command)) ([]byt
 		return nil, fmt.Errorf("a command without an operation: %w", store.ErrInvalid)
 	}
 	c.Version, c.Group, c.Server = r.commandVersion(), 0, string(r.cfg.Self)
+	if c.Version < store.FormatGuards {
+		c.Guest = 0
+	}
 	if add := c.GetAddMessage(); add != nil && c.Version < 7 {
 		c.Op = &storepb.Command_AddMessage{AddMessage: state.Unruled(add)}
 	}

@@ -104,33 +104,27 @@ func (b *batch) roomForAll(op *storepb.AppendMessages, old []chosen) (*storepb.R
 	case !fits(mb, int64(len(op.Messages))):
 		return refuse(store.ErrTooLarge, "the mailbox %s has no more UIDs", mb.Name), nil
 	}
-	more := &storepb.Usage{}
+	var more growth
 	enforce := false
 	for _, msg := range op.Messages {
 		t := msg.Targets[0]
-		if _, ok := cleanKeywords(t.Keywords); !ok {
+		keywords, ok := cleanKeywords(t.Keywords)
+		if !ok {
 			return refuse(store.ErrInvalid, "a message with keywords that cannot be"), nil
 		}
-		more.Bytes, more.Messages = more.Bytes+msg.Body.RawBytes, more.Messages+1
+		more = more.plus(growthOf(msg.Body.RawBytes, keywords))
 		enforce = enforce || t.EnforceQuota
 		t.EnforceQuota = false // of all together, here
 	}
 	if op.Replaced.GetAccount() == to.Account {
-		for _, c := range old {
-			more.Bytes, more.Messages = more.Bytes-c.entry.RawBytes, more.Messages-1
-		}
+		more = more.plus(growthOfAll(old).negated())
 	}
-	if !enforce || more.Bytes <= 0 && more.Messages <= 0 {
+	if !enforce {
 		return nil, nil
 	}
-	u := &storepb.Usage{}
-	if _, err := load(b, key(tabUsage, a.Id), u); err != nil {
+	u, err := b.usageOf(a)
+	if err != nil || more.bytes <= 0 && more.messages <= 0 && u.overheadFits(more.overhead) || u.fits(more) {
 		return nil, err
 	}
-	u.Bytes, u.Messages = u.Bytes+more.Bytes, u.Messages+more.Messages
-	l, err := b.limits()
-	if err == nil && l.over(a, u) {
-		return refuse(store.ErrOverQuota, "the messages would exceed the quota"), nil
-	}
-	return nil, err
+	return refuse(store.ErrOverQuota, "the messages would exceed the quota"), nil
 }

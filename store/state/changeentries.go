@@ -28,10 +28,7 @@ type storedEntry struct {
 
 // chooseStored is choose for a change of flags.
 func (b *batch) chooseStored(account, mailbox uint64, uids store.UIDSet, keywords []string) ([]storedEntry, *storepb.Result, error) {
-	more := 0
-	for _, k := range keywords {
-		more += len(k) + 2
-	}
+	more := int(keywordWeight(keywords))
 	var list []storedEntry
 	var slab []byte // holds the copies of many entries
 	written := 0
@@ -113,6 +110,7 @@ type entryChanges struct {
 	old     []oldNotes // of pending, which go
 	torn    bool       // the next note does not follow on the last one
 	changed uint64     // entries
+	more    growth     // of their keywords
 }
 
 type changedEntry struct {
@@ -189,6 +187,7 @@ func (w *entryChanges) setAll(c storedEntry, change func(*storepb.Entry) (uint32
 		w.leave(c)
 		return nil
 	}
+	w.more.overhead += keywordWeight(keywords) - keywordWeight(e.Keywords)
 	e.Flags, e.Keywords, e.Modseq = flags, keywords, w.modseq
 	from := len(w.values)
 	var err error
@@ -256,6 +255,9 @@ func (w *entryChanges) write() error {
 // finish writes the rest, and the mailbox if it changed.
 func (w *entryChanges) finish() error {
 	if err := w.write(); err != nil || w.changed == 0 {
+		return err
+	}
+	if err := w.b.grow(w.account, w.more); err != nil {
 		return err
 	}
 	w.mb.HighestModseq = w.modseq

@@ -20,12 +20,12 @@ func (b *batch) changeMessages(op *storepb.ChangeMessages) (*storepb.Result, err
 		}
 	}
 	for _, part := range op.Flags {
-		if res, err := b.storeFlags(part); err != nil || res.Code != 0 {
+		if res, err := b.storeFlags(part, true); err != nil || res.Code != 0 {
 			return res, err
 		}
 	}
 	for _, part := range op.Copies {
-		if res, err := b.copyMessages(part); err != nil || res.Code != 0 {
+		if res, err := b.copyMessages(part, b.hasGuards()); err != nil || res.Code != 0 {
 			return res, err
 		}
 	}
@@ -42,6 +42,8 @@ type changeCheck struct {
 	b       *batch
 	account uint64
 	named   uint64 // messages so far
+
+	keywordBytes int64 // that the changes of flags add
 }
 
 // present reads messages, all of which must be there without \Deleted.
@@ -62,12 +64,19 @@ func (c *changeCheck) present(mailbox uint64, packed []byte) ([]chosen, *storepb
 
 func (c *changeCheck) flags(op *storepb.ChangeMessages) (*storepb.Result, error) {
 	for _, part := range op.Flags {
-		if _, ok := cleanKeywords(part.Keywords); !ok || part.Mode > FlagsRemove || part.Account != c.account {
+		keywords, ok := cleanKeywords(part.Keywords)
+		if !ok || part.Mode > FlagsRemove || part.Account != c.account {
 			return refuse(store.ErrInvalid, "no proper change of flags"), nil
 		}
 		if _, res, err := c.present(part.Mailbox, part.Uids); res != nil || err != nil {
 			return res, err
 		}
+		uids, _ := store.UnpackUIDs(part.Uids) // present has read them
+		more, err := c.b.keywordGrowth(part, uids, keywords)
+		if err != nil {
+			return nil, err
+		}
+		c.keywordBytes += max(0, more)
 	}
 	return nil, nil
 }
@@ -100,16 +109,20 @@ func (c *changeCheck) copies(op *storepb.ChangeMessages) (*storepb.Result, error
 	return c.quota(more)
 }
 
-func (c *changeCheck) quota(more []chosen) (*storepb.Result, error) {
-	if len(more) == 0 {
+func (c *changeCheck) quota(copied []chosen) (*storepb.Result, error) {
+	if len(copied) == 0 && c.keywordBytes == 0 {
 		return nil, nil
 	}
-	a := &storepb.Account{}
-	if err := must(c.b, key(tabAccount, c.account), a); err != nil {
+	u, err := c.b.usageByID(c.account)
+	more := growthOfAll(copied)
+	more.overhead += c.keywordBytes
+	switch {
+	case err != nil:
 		return nil, err
-	}
-	if _, over, err := c.b.usageWith(a, more); err != nil || over {
-		return refuse(store.ErrOverQuota, "the copies would exceed the quota"), err
+	case !u.overheadFits(c.keywordBytes):
+		return refuseKeywords(), nil
+	case len(copied) > 0 && !u.fits(more):
+		return refuse(store.ErrOverQuota, "the copies would exceed the quota"), nil
 	}
 	return nil, nil
 }

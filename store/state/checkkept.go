@@ -40,6 +40,9 @@ func (c *checker) deletions() error {
 			sum != nil && (k.First > sum.First || k.FirstTick > sum.FirstTick || k.Last < sum.Last) {
 			c.broken("the deletions of account %d are said to be %v and are %v", account, k, sum)
 		}
+		if err := c.keptShares(account, k); err != nil {
+			return err
+		}
 		if removed, err := has(c.v, key(tabRemoved, account)); err != nil || removed {
 			return err
 		}

@@ -96,6 +96,9 @@ func (c *checker) mailboxes() error {
 		if u.Bytes != used.Bytes || u.Messages != used.Messages {
 			c.broken("account %d is said to use %d bytes in %d messages and uses %d in %d", of, u.Bytes, u.Messages, used.Bytes, used.Messages)
 		}
+		if u.OverheadBytes < 0 || u.OverheadBytes > used.OverheadBytes || u.ExcessBytes < 0 || u.ContactBytes < 0 {
+			c.broken("account %d has %d bytes of overhead and is charged %v", of, used.OverheadBytes, u)
+		}
 		used.Reset()
 		return nil
 	}
@@ -195,6 +198,7 @@ func (c *checker) mailbox(account uint64, mb *storepb.Mailbox, used *storepb.Usa
 		c.refs.add(e.Email)
 		count(sum, e, 1)
 		used.Bytes, used.Messages = used.Bytes+e.RawBytes, used.Messages+1
+		used.OverheadBytes += growthOf(e.RawBytes, e.Keywords).overhead
 		if uid == 0 || uint32(uid) >= mb.UidNext || e.Modseq > mb.HighestModseq || e.Email > c.cr.NextEmail {
 			c.broken("UID %d with modseq %d lies beyond mailbox %d's %d and %d", uid, e.Modseq, mb.Id, mb.UidNext, mb.HighestModseq)
 		}

@@ -27,7 +27,51 @@ func (c *checker) queues() error {
 	if q := c.cr.Queue; q.GetIn() != counted.Queue.GetIn() || q.GetLocal() != counted.Queue.GetLocal() || q.GetRemote() != counted.Queue.GetRemote() || q.GetHeld() != counted.Queue.GetHeld() {
 		c.broken("the queues are said to hold %v and hold %v", q, counted.Queue)
 	}
+	if err := c.pools(); err != nil {
+		return err
+	}
 	return c.queuePlaces()
+}
+
+// Invariant: each pool counts the entries that name it, and each of their messages once.
+func (c *checker) pools() error {
+	pools, messages := map[string]int64{}, map[string]int64{}
+	e, m := &storepb.QueueEntry{}, &storepb.QueueMessage{}
+	if err := c.walk(tabQueueEntry, e, func([]byte) error {
+		if e.Pool == "" {
+			return nil
+		}
+		pool, message := string(key(tabPool, e.Pool)), string(poolMessageKey(e.Pool, e.Message))
+		pools[pool] += recordWeight
+		if messages[message]++; messages[message] > 1 {
+			return nil
+		}
+		_, err := load(c.v, key(tabQueued, e.Message), m)
+		pools[pool] += bodyWeight(m.RawBytes)
+		return err
+	}); err != nil {
+		return err
+	}
+	if err := c.counts(key(tabPool), pools); err != nil {
+		return err
+	}
+	return c.counts(key(tabPoolMessage), messages)
+}
+
+// counts compares the numbers below a prefix with those that should be there. It empties want.
+func (c *checker) counts(prefix []byte, want map[string]int64) error {
+	err := each(c.v, prefix, func(rest, raw []byte) (bool, error) {
+		k := string(prefix) + string(rest)
+		if len(raw) != 8 || int64(binary.BigEndian.Uint64(raw)) != want[k] || want[k] == 0 {
+			c.broken("the count %q is %x and should be %d", k, raw, want[k])
+		}
+		delete(want, k)
+		return true, nil
+	})
+	for k, n := range want {
+		c.broken("the count %q is missing and should be %d", k, n)
+	}
+	return err
 }
 
 // waiting are the entries that were found of a message.

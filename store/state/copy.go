@@ -7,12 +7,12 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-func (b *batch) copyMessages(op *storepb.CopyMessages) (*storepb.Result, error) {
+func (b *batch) copyMessages(op *storepb.CopyMessages, checked bool) (*storepb.Result, error) {
 	src, uids, res, err := b.selected(op.Account, op.Mailbox, op.Uids)
 	if res != nil || err != nil {
 		return res, err
 	}
-	c := copying{from: op.Account, to: cmp.Or(op.DestAccount, op.Account), reader: cmp.Or(op.Reader, op.Account), rights: op.Rights, move: op.Move}
+	c := copying{from: op.Account, to: cmp.Or(op.DestAccount, op.Account), reader: cmp.Or(op.Reader, op.Account), rights: op.Rights, move: op.Move, checked: checked}
 	dst, err := b.mailbox(c.to, op.DestMailbox)
 	if err != nil {
 		return nil, err
@@ -35,14 +35,16 @@ type copying struct {
 	reader   uint64 // who does it
 	rights   uint32 // his in the destination; 0: all
 	move     bool
+	checked  bool // the quota was checked for all parts of the command together
+}
+
+// dropsKeywords reports whether the copies lose their keywords, for lack of the right to set them.
+func (how copying) dropsKeywords() bool {
+	return how.rights != 0 && !store.Rights(how.rights).Has(store.RightWrite)
 }
 
 // copyTo copies or moves messages, all or none of them (RFC 9051 §6.4.7).
 func (b *batch) copyTo(how copying, src, dst *storepb.Mailbox, uids store.UIDSet) (*storepb.Result, error) {
-	a := &storepb.Account{}
-	if err := must(b, key(tabAccount, how.to), a); err != nil {
-		return nil, err
-	}
 	list, res, err := b.choose(how.from, src.Id, uids)
 	if res != nil || err != nil {
 		return res, err
@@ -50,7 +52,7 @@ func (b *batch) copyTo(how copying, src, dst *storepb.Mailbox, uids store.UIDSet
 	if res := b.checkWritten(list); res != nil {
 		return res, nil
 	}
-	if res, err := b.checkCopy(a, dst, list, how.move && how.from == how.to); res != nil || err != nil {
+	if res, err := b.checkCopy(how, dst, list); res != nil || err != nil {
 		return res, err
 	}
 	cr, err := b.cluster()
@@ -96,33 +98,26 @@ func (b *batch) copyTo(how copying, src, dst *storepb.Mailbox, uids store.UIDSet
 }
 
 // checkCopy refuses copies that would not all fit, and counts the others as used. Those of a move within an account are free: they are counted down again.
-func (b *batch) checkCopy(a *storepb.Account, dst *storepb.Mailbox, list []chosen, free bool) (*storepb.Result, error) {
-	u, over, err := b.usageWith(a, list)
+func (b *batch) checkCopy(how copying, dst *storepb.Mailbox, list []chosen) (*storepb.Result, error) {
+	u, err := b.usageByID(how.to)
 	if err != nil {
 		return nil, err
 	}
-	switch {
+	more := growthOfAll(list)
+	if how.dropsKeywords() {
+		for _, c := range list {
+			more.overhead -= c.keywordBytes
+		}
+	}
+	switch free := how.checked || how.move && how.from == how.to; {
 	case !fits(dst, int64(len(list))):
 		return refuse(store.ErrTooLarge, "the mailbox %s has no more UIDs", dst.Name), nil
-	case !free && over:
+	case !free && !u.fits(more):
 		return refuse(store.ErrOverQuota, "the copies would exceed the quota"), nil
 	case len(list) == 0:
 		return nil, nil
 	}
-	return nil, b.save(key(tabUsage, a.Id), u)
-}
-
-// usageWith is what an account would use with some copies more, and whether that is over its quota.
-func (b *batch) usageWith(a *storepb.Account, list []chosen) (*storepb.Usage, bool, error) {
-	u := &storepb.Usage{}
-	if _, err := load(b, key(tabUsage, a.Id), u); err != nil {
-		return nil, false, err
-	}
-	for _, c := range list {
-		u.Bytes, u.Messages = u.Bytes+c.entry.RawBytes, u.Messages+1
-	}
-	l, err := b.limits()
-	return u, err == nil && l.over(a, u), err
+	return nil, u.grow(more)
 }
 
 // fits tells whether a mailbox has UIDs for n more messages (RFC 9051 §2.3.1.1: they are 32 bits wide, and never used again).

@@ -56,6 +56,8 @@ type chosen struct {
 	entry    *storepb.Entry
 	bytes    int  // of the whole entry, as it is stored
 	keywords bool // it has some
+
+	keywordBytes int64 // their weight
 }
 
 // whole is a chosen entry with its keywords. It is the caller's to change.
@@ -76,7 +78,7 @@ func (b *batch) choose(account, mailbox uint64, uids store.UIDSet) ([]chosen, *s
 		if err := proto.Unmarshal(raw, e); err != nil {
 			return fmt.Errorf("decode an entry: %w", err)
 		}
-		c := chosen{uid, e, len(raw), len(e.Keywords) > 0}
+		c := chosen{uid, e, len(raw), len(e.Keywords) > 0, keywordWeight(e.Keywords)}
 		e.Keywords = nil
 		list = append(list, c)
 		return nil

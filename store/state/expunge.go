@@ -53,10 +53,6 @@ func (b *batch) takeOut(account uint64, mb *storepb.Mailbox, list []chosen, refs
 	if len(list) == 0 {
 		return nil
 	}
-	u := &storepb.Usage{}
-	if _, err := load(b, key(tabUsage, account), u); err != nil {
-		return err
-	}
 	cr, err := b.cluster()
 	if err != nil {
 		return err
@@ -64,7 +60,6 @@ func (b *batch) takeOut(account uint64, mb *storepb.Mailbox, list []chosen, refs
 	mb.HighestModseq++
 	for _, c := range list {
 		count(mb, c.entry, -1)
-		u.Bytes, u.Messages = u.Bytes-c.entry.RawBytes, u.Messages-1
 		if err := b.removeEntry(account, mb, c); err != nil {
 			return err
 		}
@@ -74,7 +69,7 @@ func (b *batch) takeOut(account uint64, mb *storepb.Mailbox, list []chosen, refs
 		}
 		b.eventsOf(account).expunged(mb.Id, c, threadOf(c.entry.Email, r))
 	}
-	if err := b.save(key(tabUsage, account), u); err != nil {
+	if err := b.grow(account, growthOfAll(list).negated()); err != nil {
 		return err
 	}
 	if err := b.forgetNotes(account, mb, len(list)); err != nil {

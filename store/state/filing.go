@@ -16,8 +16,12 @@ func (d *delivery) fileAll(c *storepb.RuledCopy, m *storepb.QueueMessage) (refs 
 		if !notice && d.filed[mailbox] {
 			continue
 		}
+		keywords, err := d.affordable(f.Keywords)
+		if err != nil {
+			return 0, err
+		}
 		further := !notice && d.first != nil || notice && len(c.Entries) > 0
-		p, err := d.b.place(&storepb.Target{Account: d.account.Id, Mailbox: mailbox, Flags: f.Flags, Keywords: f.Keywords,
+		p, err := d.b.place(&storepb.Target{Account: d.account.Id, Mailbox: mailbox, Flags: f.Flags, Keywords: keywords,
 			InternalDateUnix: d.target.InternalDateUnix, InternalDateZone: d.target.InternalDateZone, EnforceQuota: further}, m.Email, m.RawBytes)
 		if err == nil && p.Code != 0 {
 			err = d.traceRule(&storepb.TraceEvent{Text: "a further copy is left out", Placed: []*storepb.PlacedMessage{p}})
@@ -36,6 +40,19 @@ func (d *delivery) fileAll(c *storepb.RuledCopy, m *storepb.QueueMessage) (refs 
 		}
 	}
 	return refs, nil
+}
+
+// affordable returns a filing's keywords, or none if the account has too many. Keywords are no reason
+// to refuse incoming mail.
+func (d *delivery) affordable(keywords []string) ([]string, error) {
+	if len(keywords) == 0 {
+		return nil, nil
+	}
+	u, err := d.b.usageOf(d.account)
+	if err != nil || u.overheadFits(keywordWeight(keywords)) {
+		return keywords, err
+	}
+	return nil, d.note("the keywords are left out: the account has too many for its quota")
 }
 
 // mailboxFor finds or makes the mailbox of a filing. INBOX stands for one that cannot be had.

@@ -14,7 +14,9 @@ const (
 	FlagsRemove  = 2
 )
 
-func (b *batch) storeFlags(op *storepb.StoreFlags) (*storepb.Result, error) {
+// storeFlags changes flags and keywords. checked tells that the room for the keywords was checked for
+// all parts of the command together.
+func (b *batch) storeFlags(op *storepb.StoreFlags, checked bool) (*storepb.Result, error) {
 	if op.Mode > FlagsRemove {
 		return refuse(store.ErrInvalid, "there is no way %d to store flags", op.Mode), nil
 	}
@@ -25,6 +27,11 @@ func (b *batch) storeFlags(op *storepb.StoreFlags) (*storepb.Result, error) {
 	keywords, ok := cleanKeywords(op.Keywords)
 	if !ok {
 		return refuse(store.ErrInvalid, "too many or too long keywords"), nil
+	}
+	if !checked {
+		if res, err := b.roomForKeywords(op, uids, keywords); res != nil || err != nil {
+			return res, err
+		}
 	}
 	if op.Reader != 0 && op.Reader != op.Account {
 		return b.storeFlagsAs(op, mb, uids, keywords)

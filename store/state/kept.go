@@ -58,7 +58,7 @@ func (b *batch) deleteEntries(account uint64, mb *storepb.Mailbox, list []chosen
 	if _, err := load(b, key(tabUsage, account), u); err != nil {
 		return err
 	}
-	k.Peak = max(k.Peak, u.Bytes+2*recordWeight*u.Messages) // each message may come to have a deletion of its own
+	k.Peak = max(k.Peak, u.Bytes+u.OverheadBytes+2*recordWeight*u.Messages) // each message may come to have a deletion of its own
 	for part := range slices.Chunk(list, maxDeleted) {
 		if err := k.addMessages(mb, part); err != nil {
 			return err
@@ -117,7 +117,10 @@ func (k *keeping) add(mb *storepb.Mailbox, d *storepb.Deletion) error {
 	d.Number, d.Tick, d.UnixMs = k.Last, k.now, k.LastUnixMs
 	d.Mailbox, d.Name, d.SpecialUse = mb.Id, mb.Name, mb.SpecialUse
 	d.WithAccount = a.Suspended // see beginRemoval
-	weigh(k.Kept, d, 1)
+	d.By = k.deleter()
+	if err := k.count(d, 1); err != nil {
+		return err
+	}
 	return k.b.save(key(tabDeletion, k.account, d.Number), d)
 }
 
@@ -135,6 +138,7 @@ func weigh(k *storepb.Kept, d *storepb.Deletion, by int64) {
 
 // finish saves the sums. A removed account ends with its last deletion.
 func (k *keeping) finish() error {
+	k.Shares = slices.DeleteFunc(k.Shares, func(s *storepb.KeptShare) bool { return s.Weight == 0 })
 	if k.Weight == 0 {
 		k.Peak = 0
 		live, err := has(k.b, key(tabAccount, k.account))

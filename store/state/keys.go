@@ -59,6 +59,9 @@ import (
 //	R group 'X' account number           Deletion
 //	R group 'B' account                  Kept
 //	R group 'O' account                  RemovedAccount
+//	R group 'F' account deleter email    count of the email's kept copies in that share (keptshares.go)
+//	R group 'Q' pool                     bytes of queue entries that are charged to it (pools.go)
+//	R group 'R' message pool             count of the message's entries in that pool
 //	L 'p'                                LogPosition
 //	L 'a'                                (every live body must be fetched)
 //	L 'i' index body                     (an inline body that may not be durable yet)
@@ -112,6 +115,9 @@ const (
 	tabDeletion    = 'X'
 	tabKept        = 'B'
 	tabRemoved     = 'O'
+	tabKeptBody    = 'F'
+	tabPool        = 'Q'
+	tabPoolMessage = 'R'
 )
 
 // group is the one group that there is.

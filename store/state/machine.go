@@ -334,11 +334,11 @@ func (b *batch) operation(c *storepb.Command) (*storepb.Result, error) {
 	case *storepb.Command_AppendMessages:
 		return b.appendMessages(op.AppendMessages)
 	case *storepb.Command_StoreFlags:
-		return b.storeFlags(op.StoreFlags)
+		return b.storeFlags(op.StoreFlags, false)
 	case *storepb.Command_Expunge:
 		return b.expunge(op.Expunge)
 	case *storepb.Command_CopyMessages:
-		return b.copyMessages(op.CopyMessages)
+		return b.copyMessages(op.CopyMessages, false)
 	case *storepb.Command_ChangeMessages:
 		return b.changeMessages(op.ChangeMessages)
 	case *storepb.Command_PutMailbox:

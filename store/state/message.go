@@ -104,13 +104,18 @@ func (b *batch) placeNew(q *queueChange, op *storepb.AddMessage, known *storepb.
 	email, refs := q.cr.NextEmail, uint32(0)
 	placed := map[*storepb.Target]*storepb.PlacedMessage{}
 	has := &storepb.Resend{QueueId: op.QueueId, Accounts: known.GetAccounts(), Recipients: known.GetRecipients()}
-	m, taken, refused := q.asQueued(op, email), false, false
+	m, taken, stored, refused := q.asQueued(op, email), false, false, false
+	arrival, refusal, err := q.arrive(op, m, queued)
+	if refusal != nil || err != nil {
+		return refusal, err
+	}
 	for _, t := range targets {
-		p, n, err := q.deliver(op, t, m, &queued)
+		p, n, err := q.deliver(op, t, m, &arrival.late)
 		if err != nil {
 			return nil, err
 		}
 		refs, taken, refused = refs+n, taken || p.Code == 0, refused || p.Code == codeOf(store.ErrDenied)
+		stored = stored || p.Code == 0 && !p.Waits
 		if placed[t] = p; p.Code == 0 {
 			has.Accounts = append(has.Accounts, t.Account)
 			if t.Recipient != "" {
@@ -128,11 +133,17 @@ func (b *batch) placeNew(q *queueChange, op *storepb.AddMessage, known *storepb.
 	if known != nil {
 		res.QueueId = known.QueueId
 	}
+	if queued, refusal, err = arrival.entries(stored); refusal != nil || err != nil {
+		return refusal, err
+	}
 	if !taken && len(queued) == 0 {
 		if refused {
 			return res, q.traceArrival("refused", op, nil, nil)
 		}
 		// Nothing was written yet: place writes only when it succeeds.
+		if known == nil && len(res.Placed) == 0 { // its only entries were held, and had no room
+			return refuse(store.ErrBacklogFull, "no recipient could take the message"), nil
+		}
 		if known == nil {
 			res.Code, res.Detail = res.Placed[0].Code, "no recipient could take the message"
 		}
@@ -178,7 +189,17 @@ func (q *queueChange) deliver(op *storepb.AddMessage, t *storepb.Target, m *stor
 		return nil, 0, err
 	}
 	if e == nil {
-		return q.obey(t, m)
+		p, refs, err := q.obey(t, m)
+		if err != nil || t.EnforceQuota || p.Code != codeOf(store.ErrOverQuota) {
+			return p, refs, err
+		}
+		// The mailbox is too far over its quota even for this message, and nobody can be told now.
+		if e, err = q.entryFor(t); err != nil {
+			return nil, 0, err
+		}
+		if op.EnvelopeFrom == "" {
+			e.Notify = uint32(store.NotifyNever) // or the postmaster would pay for it instead
+		}
 	}
 	*queued = append(*queued, e)
 	return &storepb.PlacedMessage{Account: t.Account, Waits: true}, 0, nil
@@ -237,11 +258,18 @@ func (b *batch) place(t *storepb.Target, email uint64, rawBytes int64) (*storepb
 	if !fits(mb, 1) {
 		return fail(store.ErrTooLarge)
 	}
-	if ok, err := b.chargeQuota(a, rawBytes, t.EnforceQuota); err != nil || !ok {
-		if err != nil {
-			return nil, err
-		}
+	u, err := b.usageOf(a)
+	if err != nil {
+		return nil, err
+	}
+	more := growthOf(rawBytes, keywords)
+	if u.fits(more) {
+		u.ExcessBytes = 0
+	} else if t.EnforceQuota {
 		return fail(store.ErrOverQuota)
+	}
+	if err := u.grow(more); err != nil {
+		return nil, err
 	}
 	e := &storepb.Entry{Email: email, Flags: t.Flags & uint32(store.AllFlags), Keywords: keywords, InternalDateUnix: t.InternalDateUnix, InternalDateZone: t.InternalDateZone,
 		RawBytes: rawBytes, SaveDateUnixMs: b.cmd.TimeUnixMs}
@@ -261,21 +289,6 @@ func (b *batch) place(t *storepb.Target, email uint64, rawBytes int64) (*storepb
 	b.eventsOf(t.Account).delivered()
 	p.Uid, p.UidValidity, p.Modseq = uint32(uid), mb.UidValidity, mb.HighestModseq
 	return p, b.saveMailbox(t.Account, mb)
-}
-
-// chargeQuota adds to the account's usage, if its quota allows that.
-func (b *batch) chargeQuota(a *storepb.Account, rawBytes int64, enforce bool) (bool, error) {
-	u := &storepb.Usage{}
-	if _, err := load(b, key(tabUsage, a.Id), u); err != nil {
-		return false, err
-	}
-	u.Bytes, u.Messages = u.Bytes+rawBytes, u.Messages+1
-	if enforce {
-		if l, err := b.limits(); err != nil || l.over(a, u) {
-			return false, err
-		}
-	}
-	return true, b.save(key(tabUsage, a.Id), u)
 }
 
 // appendToMailbox gives an entry the mailbox's next UID, and counts it. The caller saves the mailbox: it may enter many.

@@ -23,11 +23,19 @@ type delivery struct {
 // obey gives a message to an account as its ruling, which holds, says. refs is how many more show the message's email; the caller counts them. With a
 // code that is not 0 nothing was done. A message that no mailbox gets has no UID.
 func (q *queueChange) obey(t *storepb.Target, m *storepb.QueueMessage) (p *storepb.PlacedMessage, refs uint32, err error) {
-	if kind := rulingKind(t.Ruling); kind != store.RulingMade && kind != store.RulingRefused {
+	kind := rulingKind(t.Ruling)
+	ruled := kind == store.RulingMade || kind == store.RulingRefused
+	p = &storepb.PlacedMessage{Account: t.Account}
+	if q.b.hasGuards() && !t.EnforceQuota && (!ruled || stores(t.Ruling)) {
+		if ok, err := q.b.chargeExcess(t.Account, m.RawBytes); err != nil || !ok {
+			p.Code = codeOf(store.ErrOverQuota)
+			return p, 0, err
+		}
+	}
+	if !ruled {
 		return q.placeUnruled(t, m)
 	}
 	d := &delivery{queueChange: q, target: t, account: &storepb.Account{}, source: m, filed: map[uint64]bool{}}
-	p = &storepb.PlacedMessage{Account: t.Account}
 	if p.Code, err = d.obstacle(); err != nil || p.Code != 0 {
 		return p, 0, err
 	}
@@ -60,7 +68,7 @@ func (d *delivery) obstacle() (uint32, error) {
 	if found, err := load(d.b, key(tabAccount, d.target.Account), d.account); err != nil || !found {
 		return codeOf(store.ErrNotFound), err
 	}
-	if !d.stores() {
+	if !stores(d.target.Ruling) {
 		return 0, nil
 	}
 	if mb, err := d.usable(0); err != nil || mb == 0 {
@@ -69,20 +77,15 @@ func (d *delivery) obstacle() (uint32, error) {
 	if !d.target.EnforceQuota {
 		return 0, nil
 	}
-	u := &storepb.Usage{}
-	if _, err := load(d.b, key(tabUsage, d.account.Id), u); err != nil {
-		return 0, err
-	}
-	u.Bytes, u.Messages = u.Bytes+d.source.RawBytes, u.Messages+1
-	if l, err := d.b.limits(); err != nil || l.over(d.account, u) {
+	if u, err := d.b.usageOf(d.account); err != nil || !u.fits(growthOf(d.source.RawBytes, nil)) {
 		return codeOf(store.ErrOverQuota), err
 	}
 	return 0, nil
 }
 
 // stores tells whether the ruling puts the message into a mailbox.
-func (d *delivery) stores() bool {
-	return slices.ContainsFunc(d.target.Ruling.Copies, func(c *storepb.RuledCopy) bool { return c.QueueId == "" && len(c.Filings) > 0 })
+func stores(r *storepb.Ruling) bool {
+	return slices.ContainsFunc(r.Copies, func(c *storepb.RuledCopy) bool { return c.QueueId == "" && len(c.Filings) > 0 })
 }
 
 func (d *delivery) makeCopies() (refs uint32, err error) {
@@ -107,7 +110,7 @@ func (d *delivery) makeCopies() (refs uint32, err error) {
 func (d *delivery) forwarded() *storepb.QueueMessage {
 	m := proto.CloneOf(d.source)
 	m.Open, m.LastNumber, m.ResendKey, m.Repeated = 0, 0, nil, false
-	m.Via, m.KeepIfMissed = append(m.Via, d.account.Id), !d.stores()
+	m.Via, m.KeepIfMissed = append(m.Via, d.account.Id), !stores(d.target.Ruling)
 	return m
 }
 
@@ -157,13 +160,34 @@ func (d *delivery) spread(c *storepb.RuledCopy, m *storepb.QueueMessage) (refs u
 	if refs, err = d.fileAll(c, m); err != nil || len(c.Entries) == 0 {
 		return refs, err
 	}
-	for _, e := range c.Entries {
+	entries, err := d.admission(m, accountPool(poolForwarded, d.account.Id)).admit(c.Entries)
+	if err != nil {
+		return 0, err
+	}
+	if d.b.hasGuards() && m.KeepIfMissed && allFailed(entries) { // no forward is tried, so the account keeps the message
+		if refs, err = d.keepInstead(m); err != nil {
+			return 0, err
+		}
+	}
+	if len(entries) == 0 {
+		return refs, nil
+	}
+	for _, e := range entries {
 		if err := d.index(m.QueueId, e.Address); err != nil {
 			return 0, err
 		}
 	}
 	m.ReceivedUnixMs, m.ReceivedTick = d.b.cmd.TimeUnixMs, d.cr.TicksMs
-	return refs + 1, d.enqueue(m, c.Entries)
+	return refs + 1, d.enqueue(m, entries)
+}
+
+// keepInstead puts a message that cannot be forwarded into INBOX, if the allowance has room.
+func (d *delivery) keepInstead(m *storepb.QueueMessage) (refs uint32, err error) {
+	m.KeepIfMissed = false
+	if ok, err := d.b.chargeExcess(d.account.Id, m.RawBytes); err != nil || !ok {
+		return 0, err
+	}
+	return d.fileAll(&storepb.RuledCopy{Filings: []*storepb.Filing{{}}}, m)
 }
 
 func (d *delivery) note(lines ...string) error {
@@ -197,6 +221,9 @@ func (q *queueChange) keepMissed(m *storepb.QueueMessage, e *storepb.QueueEntry)
 	}
 	bounces := e.Notify == 0 || store.Notify(e.Notify)&store.NotifyFailure != 0
 	p, err := q.placeQueued(m, &storepb.Target{Account: m.Via[len(m.Via)-1], InternalDateUnix: q.b.cmd.TimeUnixMs / 1000, EnforceQuota: bounces})
+	if err == nil && p.Code != 0 && q.b.hasGuards() {
+		return q.traceBehind(m.QueueId, &storepb.TraceEvent{Kind: "rule", Text: "it could not be forwarded, and the mailbox has no room to keep it", Placed: []*storepb.PlacedMessage{p}})
+	}
 	if err != nil || p.Code != 0 {
 		return err
 	}

@@ -66,6 +66,9 @@ func (b *batch) addEntry(cr *storepb.ClusterRecord, m *storepb.QueueMessage, giv
 	e.DueUnixMs = max(e.DueUnixMs, b.cmd.TimeUnixMs)
 	awaitRelease(cr, m, e)
 	e.Attempts, e.Attempting = 0, false
+	if err := b.chargeEntry(m, e, 1); err != nil {
+		return err
+	}
 	return b.putEntry(cr, m, nil, e)
 }
 
@@ -229,6 +232,9 @@ func (q *queueChange) removeEntry(e *storepb.QueueEntry) error {
 	}
 	m.Open--
 	q.changed[m.Id] = true
+	if err := q.b.chargeEntry(m, e, -1); err != nil {
+		return err
+	}
 	return q.b.putEntry(q.cr, m, e, nil)
 }
 

@@ -63,6 +63,7 @@ func (q *queueChange) route(e *storepb.QueueEntry, op *storepb.QueueRoute, res *
 		}
 		return next
 	}
+	var entries []*storepb.QueueEntry
 	for _, t := range op.Targets {
 		p, err := q.placeQueued(m, t)
 		if err != nil {
@@ -70,14 +71,19 @@ func (q *queueChange) route(e *storepb.QueueEntry, op *storepb.QueueRoute, res *
 		}
 		res.Placed = append(res.Placed, p)
 		if p.Code != 0 { // it is full, or gone: the queue "local" finds out, and tells the sender
-			next := inherit(&storepb.QueueEntry{Queue: uint32(store.QueueLocal), Address: e.Address, Account: t.Account, Mailbox: t.Mailbox})
-			if err := q.add(m, next); err != nil {
-				return err
-			}
+			entries = append(entries, inherit(&storepb.QueueEntry{Queue: uint32(store.QueueLocal), Address: e.Address, Account: t.Account, Mailbox: t.Mailbox}))
 		}
 	}
 	for _, next := range op.Entries {
-		if err := q.add(m, inherit(next)); err != nil {
+		entries = append(entries, inherit(next))
+	}
+	ad := q.admission(m, inheritedPool(e))
+	ad.senderOver = e.OverLimit
+	if entries, err = ad.admit(entries); err != nil {
+		return err
+	}
+	for _, next := range entries {
+		if err := q.add(m, next); err != nil {
 			return err
 		}
 	}

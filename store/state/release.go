@@ -1,35 +1,57 @@
 package state
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// over tells whether more is kept than the account is allowed: all that it had at once, and some more.
-func (k *keeping) over() bool { return k.Weight-k.Peak > k.limits.undeleteExtraBytes }
+// over reports whether more is kept than the account is allowed: all that it had at once, and some
+// more. It judges only an account without deletions of format 9; displaceAll judges the others.
+func (k *keeping) over() bool {
+	return k.AttributedWeight == 0 && k.Weight-k.Peak > k.limits.undeleteExtraBytes
+}
 
 // due tells whether the oldest deletion may have to go.
 func (k *keeping) due() bool {
 	return k.Weight > 0 && (k.over() || k.FirstTick+k.limits.undeleteMs <= k.now)
 }
 
-// trim lets go of the oldest deletions while there is a reason and the command has not released its share of messages, and finishes.
-func (k *keeping) trim(reason func() bool, share int) error {
-	var numbers, emails []uint64
+// trim drops the oldest deletions while there is a reason, then those of shares that are over their
+// limit, and finishes. The command stops once it has done work for that many messages.
+func (k *keeping) trim(reason func() bool, work int) error {
 	if reason() {
-		if err := eachNumbered(k.b, key(tabDeletion, k.account), k.First, func(n uint64, d *storepb.Deletion) (bool, error) {
-			if k.First, k.FirstTick = n, d.Tick; !reason() || k.b.spent.released >= share {
-				return false, nil
-			}
-			weigh(k.Kept, d, -1)
-			k.b.spent.released += max(1, len(d.Messages)+len(d.End.GetRights()))
-			numbers, emails = append(numbers, n), appendEmails(emails, d.Messages)
-			return true, nil
-		}); err != nil {
+		more := func(d *storepb.Deletion) bool {
+			k.First, k.FirstTick = d.Number, d.Tick
+			return reason()
+		}
+		if err := k.drop(k.First, work, more, func(*storepb.Deletion) bool { return true }); err != nil {
 			return err
 		}
+	}
+	if err := k.displaceAll(work); err != nil {
+		return err
+	}
+	return k.finish()
+}
+
+// drop goes through the deletions from a number on while more is true, and drops the chosen ones.
+func (k *keeping) drop(from uint64, work int, more, chosen func(*storepb.Deletion) bool) error {
+	var numbers, emails []uint64
+	if err := eachNumbered(k.b, key(tabDeletion, k.account), from, func(n uint64, d *storepb.Deletion) (bool, error) {
+		if !more(d) || k.b.spent.released >= work {
+			return false, nil
+		}
+		k.b.spent.released += max(1, len(d.Messages)+len(d.End.GetRights()))
+		if !chosen(d) {
+			return true, nil
+		}
+		numbers, emails = append(numbers, n), appendEmails(emails, d.Messages)
+		return true, k.count(d, -1)
+	}); err != nil {
+		return err
 	}
 	for _, n := range numbers {
 		if err := k.b.Delete(key(tabDeletion, k.account, n)); err != nil {
@@ -46,14 +68,14 @@ func appendEmails(emails []uint64, list []*storepb.DeletedMessage) []uint64 {
 	return emails
 }
 
-// release counts down the references that deletions had, and finishes.
+// release counts down the references that deletions had.
 func (k *keeping) release(emails []uint64) error {
 	for _, email := range emails {
 		if err := k.b.reference(email, -1, k.now); err != nil {
 			return err
 		}
 	}
-	return k.finish()
+	return nil
 }
 
 // expireDeletions is a tick's look at the next accounts. Before version 8 there are none, and nothing changes.
@@ -79,7 +101,7 @@ func (b *batch) expireDeletions() error {
 			cr.KeptCursor = k.account
 			break
 		}
-		if !k.due() {
+		if !k.due() && !k.mayBeOver() {
 			continue
 		}
 		if err := k.trim(k.due, releasedPerTick); err != nil {
@@ -101,7 +123,10 @@ func (b *batch) purgeDeleted(op *storepb.PurgeDeleted) (*storepb.Result, error) 
 	if err != nil {
 		return nil, err
 	}
-	return &storepb.Result{Count: uint64(len(list))}, k.release(appendEmails(nil, list))
+	if err := k.release(appendEmails(nil, list)); err != nil {
+		return nil, err
+	}
+	return &storepb.Result{Count: uint64(len(list))}, k.finish()
 }
 
 func checkParts(parts []*storepb.DeletionPart) *storepb.Result {
@@ -122,7 +147,9 @@ func (k *keeping) take(parts []*storepb.DeletionPart) (taken []*storepb.DeletedM
 		if !found {
 			continue
 		}
-		weigh(k.Kept, d, -1)
+		if err := k.count(d, -1); err != nil {
+			return nil, err
+		}
 		var left []*storepb.DeletedMessage
 		for _, m := range d.Messages {
 			if slices.Contains(p.Uids, m.Uid) {
@@ -134,8 +161,7 @@ func (k *keeping) take(parts []*storepb.DeletionPart) (taken []*storepb.DeletedM
 		if d.Messages = left; len(left) == 0 {
 			err = k.b.Delete(at)
 		} else {
-			weigh(k.Kept, d, 1)
-			err = k.b.save(at, d)
+			err = errors.Join(k.count(d, 1), k.b.save(at, d))
 		}
 		if err != nil {
 			return nil, err

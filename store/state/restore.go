@@ -160,7 +160,8 @@ func eachPair(r io.Reader, f func(k, v []byte) error) (*storepb.LogPosition, err
 var tables = string([]byte{tabCluster, tabServer, tabInvite, tabSecret, tabSetting, tabDomain, tabAccount, tabAddress, tabCredential, tabUsage, tabMailbox, tabName,
 	tabSubscribed, tabEntry, tabChange, tabEmail, tabRefs, tabTombstone, tabBody, tabMissing, tabIncarnation, tabResult,
 	tabQueued, tabQueueEntry, tabQueueID, tabDue, tabAttempting, tabResend, tabTrace, tabTraceTerm, tabAudit, tabRule, tabRoute, tabMaildrop,
-	tabRights, tabGrant, tabSharedName, tabSeen, tabReader, tabMetadata, tabImported, tabMemo, tabJournal, tabEvents, tabThreadLink, tabDeletion, tabKept, tabRemoved})
+	tabRights, tabGrant, tabSharedName, tabSeen, tabReader, tabMetadata, tabImported, tabMemo, tabJournal, tabEvents, tabThreadLink, tabDeletion, tabKept, tabRemoved,
+	tabKeptBody, tabPool, tabPoolMessage})
 
 func isReplicated(k []byte) bool {
 	prefix := key(0)

@@ -3,6 +3,7 @@ package state
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -50,10 +51,11 @@ func (m *Machine) LookupResult(incarnation [16]byte, seq uint64) (*storepb.Resul
 // CodeUnavailable is the code of a definite rejection that a new attempt, under new ids, may not meet.
 var CodeUnavailable = codeOf(store.ErrUnavailable)
 
-var codes = []error{nil, store.ErrNotFound, store.ErrExists, store.ErrConflict, store.ErrInvalid, store.ErrOverQuota, store.ErrTooLarge, store.ErrDenied, store.ErrUnavailable}
+var codes = []error{nil, store.ErrNotFound, store.ErrExists, store.ErrConflict, store.ErrInvalid, store.ErrOverQuota, store.ErrTooLarge, store.ErrDenied, store.ErrUnavailable,
+	store.ErrBacklogFull, store.ErrOutboxFull}
 
 func codeOf(err error) uint32 {
-	for i, e := range codes {
+	for i, e := range slices.Backward(codes) { // the later ones wrap earlier ones
 		if i > 0 && errors.Is(err, e) {
 			return uint32(i)
 		}

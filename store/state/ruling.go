@@ -118,6 +118,11 @@ func (q *queueChange) awaitRules(t *storepb.Target) (*storepb.QueueEntry, error)
 	if ok, err := q.holds(t.Account, t.Ruling); ok || err != nil {
 		return nil, err
 	}
+	return q.entryFor(t)
+}
+
+// entryFor returns the entry by which a target waits in the queue "local"; nil if its account is gone.
+func (q *queueChange) entryFor(t *storepb.Target) (*storepb.QueueEntry, error) {
 	a, r := &storepb.Account{}, t.Ruling
 	if found, err := load(q.b, key(tabAccount, t.Account), a); err != nil || !found {
 		return nil, err

@@ -134,12 +134,9 @@ func (b *batch) storeFlagsAs(op *storepb.StoreFlags, mb *storepb.Mailbox, uids s
 	if res != nil || err != nil {
 		return res, err
 	}
-	more, sum := 0, 0
-	for _, k := range keywords {
-		more += len(k) + 2
-	}
+	added, sum := int(keywordWeight(keywords)), 0
 	for _, c := range list {
-		sum += min(c.bytes+more, max(c.bytes, maxEntryBytes))
+		sum += min(c.bytes+added, max(c.bytes, maxEntryBytes))
 	}
 	if res := b.checkWrittenBytes(sum); res != nil {
 		return res, nil
@@ -148,6 +145,7 @@ func (b *batch) storeFlagsAs(op *storepb.StoreFlags, mb *storepb.Mailbox, uids s
 	seen := b.seen(op.Reader, op.Account, mb.Id)
 	next, changed := mb.HighestModseq+1, uint64(0)
 	var modified store.UIDSet
+	var more growth
 	for _, c := range list {
 		if op.HasUnchangedSince && c.entry.Modseq > op.UnchangedSince {
 			modified.Add(c.uid)
@@ -183,6 +181,7 @@ func (b *batch) storeFlagsAs(op *storepb.StoreFlags, mb *storepb.Mailbox, uids s
 		if err := b.Delete(changeKey(op.Account, mb.Id, e.Modseq, c.uid)); err != nil {
 			return nil, err
 		}
+		more.overhead += keywordWeight(kw) - keywordWeight(e.Keywords)
 		e.Flags, e.Keywords, e.Modseq = flags&^uint32(store.FlagSeen)|owners, kw, next
 		count(mb, e, 1)
 		changed++
@@ -194,7 +193,7 @@ func (b *batch) storeFlagsAs(op *storepb.StoreFlags, mb *storepb.Mailbox, uids s
 			return nil, err
 		}
 	}
-	if err := seen.finish(); err != nil {
+	if err := errors.Join(seen.finish(), b.grow(op.Account, more)); err != nil {
 		return nil, err
 	}
 	if changed > 0 {
@@ -219,9 +218,9 @@ func (b *batch) markSeen(reader, account, mailbox uint64, uid store.UID) error {
 func (how copying) limit(e *storepb.Entry) {
 	if how.rights != 0 {
 		e.Flags &= flagsOf(store.Rights(how.rights)) | uint32(store.FlagSeen)
-		if !store.Rights(how.rights).Has(store.RightWrite) {
-			e.Keywords = nil
-		}
+	}
+	if how.dropsKeywords() {
+		e.Keywords = nil
 	}
 	if how.from != how.to {
 		e.Flags &^= uint32(store.FlagSeen)

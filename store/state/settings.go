@@ -18,6 +18,9 @@ type limits struct {
 
 	undeleteMs         uint64
 	undeleteExtraBytes int64
+	undeleteExtraSet   bool // it is not the default
+
+	minAllowanceBytes, maxAllowanceBytes int64
 }
 
 // readers read the settings that Apply itself uses. A value that they refuse is refused when it is put, so that no node ever has to
@@ -51,7 +54,20 @@ var readers = map[string]func(*limits, string) error{
 	},
 	store.SettingUndeleteExtraBytes: func(l *limits, s string) error {
 		if n, err := store.ParseSize(s); err == nil {
-			l.undeleteExtraBytes = n
+			l.undeleteExtraBytes, l.undeleteExtraSet = n, true
+		}
+		return nil
+	},
+	// The same holds for these two before version 9.
+	store.SettingMinAllowanceBytes: func(l *limits, s string) error {
+		if n, err := store.ParseSize(s); err == nil && n > 0 {
+			l.minAllowanceBytes = n
+		}
+		return nil
+	},
+	store.SettingMaxAllowanceBytes: func(l *limits, s string) error {
+		if n, err := store.ParseSize(s); err == nil && n > 0 {
+			l.maxAllowanceBytes = n
 		}
 		return nil
 	},
@@ -59,7 +75,8 @@ var readers = map[string]func(*limits, string) error{
 
 func readLimits(r kv.Reader) (*limits, error) {
 	l := &limits{mailboxes: store.DefaultMaxMailboxes, traceDays: store.DefaultTraceDays,
-		undeleteMs: uint64(store.DefaultUndeleteWindow.Milliseconds()), undeleteExtraBytes: store.DefaultUndeleteExtraBytes}
+		undeleteMs: uint64(store.DefaultUndeleteWindow.Milliseconds()), undeleteExtraBytes: store.DefaultUndeleteExtraBytes,
+		minAllowanceBytes: store.DefaultMinAllowanceBytes, maxAllowanceBytes: store.DefaultMaxAllowanceBytes}
 	for name, read := range readers { // each has a field of its own: their order does not matter
 		raw, err := r.Get(key(tabSetting, name))
 		if err == nil {

@@ -13,7 +13,8 @@ import (
 const (
 	uploadMemo   = "upload"
 	uploadKeepMs = 24 * 3600 * 1000
-	// MaxUploads and MaxUploadedBytes bound what an account has uploaded within a day. Its quota does not count them.
+	// MaxUploads and MaxUploadedBytes bound what an account has uploaded within a day. An account with a small quota
+	// may upload fewer bytes (allowance.go).
 	MaxUploads       = 5000
 	MaxUploadedBytes = 1 << 30
 )
@@ -59,23 +60,39 @@ func (b *batch) keepUpload(op *storepb.AddMessage) (*storepb.Result, error) {
 func uploadKey(email uint64) []byte { return binary.BigEndian.AppendUint64(nil, email) }
 
 func (b *batch) roomForUpload(cr *storepb.ClusterRecord, account uint64, sizeBytes int64) (*storepb.Result, error) {
-	fits, err := uploadFits(b, cr, account, sizeBytes)
+	fits, err := uploadFits(b, cr, b.cmd.Version, account, sizeBytes)
 	if err != nil || fits {
 		return nil, err
 	}
-	return refuse(store.ErrOverQuota, "an account can upload %d files and %d MiB within a day", MaxUploads, MaxUploadedBytes>>20), nil
+	return refuse(store.ErrOverQuota, "the account has reached its limit of uploads within a day"), nil
 }
 
-func uploadFits(r kv.Reader, cr *storepb.ClusterRecord, account uint64, sizeBytes int64) (bool, error) {
+func uploadFits(r kv.Reader, cr *storepb.ClusterRecord, version uint32, account uint64, sizeBytes int64) (bool, error) {
+	limit, err := uploadLimit(r, version, account)
+	if err != nil {
+		return false, err
+	}
 	m, files := &storepb.Memo{}, 1
-	err := each(r, memoKey(account, uploadMemo, nil), func(_, raw []byte) (bool, error) {
+	err = each(r, memoKey(account, uploadMemo, nil), func(_, raw []byte) (bool, error) {
 		err := unmarshal(raw, m)
 		if err == nil && !expired(m, cr) && len(m.Counts) > 0 {
 			files, sizeBytes = files+1, sizeBytes+int64(m.Counts[0])
 		}
 		return true, err
 	})
-	return files <= MaxUploads && sizeBytes <= MaxUploadedBytes, err
+	return files <= MaxUploads && sizeBytes <= limit, err
+}
+
+func uploadLimit(r kv.Reader, version uint32, account uint64) (bytes int64, err error) {
+	a := &storepb.Account{}
+	if found, err := load(r, key(tabAccount, account), a); err != nil || !found || version < store.FormatGuards {
+		return MaxUploadedBytes, err
+	}
+	l, err := readLimits(r)
+	if err != nil {
+		return 0, err
+	}
+	return l.uploadLimit(a), nil
 }
 
 // UploadFits tells whether an account may upload so much more. To ask first spares all nodes a body that would be refused.
@@ -84,7 +101,7 @@ func (v *View) UploadFits(a store.AccountID, sizeBytes int64) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	return uploadFits(v, cr, uint64(a), sizeBytes)
+	return uploadFits(v, cr, cr.Version, uint64(a), sizeBytes)
 }
 
 // Uploaded tells whether an email is an upload that the account may still use.

@@ -21,7 +21,7 @@ const ruleOfSeveral = "all"
 
 // Needs is the lowest version of commands that one is part of.
 func Needs(c *storepb.Command) uint32 {
-	if c.Guest != 0 {
+	if c.Guest != 0 || hasGuardedEntry(c) {
 		return store.FormatGuards
 	}
 	if hasImportedHash(c) {
@@ -132,6 +132,22 @@ func Needs(c *storepb.Command) uint32 {
 		}
 	}
 	return 1
+}
+
+// hasGuardedEntry reports whether a command carries a queue entry with a field of format 9.
+func hasGuardedEntry(c *storepb.Command) bool {
+	guarded := func(e *storepb.QueueEntry) bool {
+		return e.HeldBy != "" || e.HeldByDomainAdmin || e.Pool != "" || e.OverLimit || e.Addressee != 0
+	}
+	inRuling := func(r *storepb.Ruling) bool {
+		return slices.ContainsFunc(r.GetCopies(), func(c *storepb.RuledCopy) bool { return slices.ContainsFunc(c.Entries, guarded) })
+	}
+	in := func(targets []*storepb.Target, entries []*storepb.QueueEntry) bool {
+		return slices.ContainsFunc(entries, guarded) || slices.ContainsFunc(targets, func(t *storepb.Target) bool { return inRuling(t.Ruling) })
+	}
+	inMessage := func(op *storepb.AddMessage) bool { return in(op.GetTargets(), op.GetQueued()) }
+	return inMessage(c.GetAddMessage()) || slices.ContainsFunc(c.GetAppendMessages().GetMessages(), inMessage) ||
+		in(c.GetQueueRoute().GetTargets(), c.GetQueueRoute().GetEntries()) || inRuling(c.GetQueuePlace().GetRuling())
 }
 
 func ofVersion7(op *storepb.AddMessage) bool {

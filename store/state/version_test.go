@@ -48,6 +48,10 @@ func TestCommandsOfVersion7HaveTheirOldEffect(t *testing.T) {
 	replayAll(t, "testdata/version7-*.json.gz", 3)
 }
 
+func TestCommandsOfVersion8HaveTheirOldEffect(t *testing.T) {
+	replayAll(t, "testdata/version8-*.json.gz", 3)
+}
+
 func replayAll(t *testing.T, pattern string, logs int) {
 	files, err := filepath.Glob(pattern)
 	if err != nil || len(files) != logs {

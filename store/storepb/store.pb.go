@@ -8233,6 +8233,7 @@ type RemovedTarget struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Source        string                 `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
 	Detail        string                 `protobuf:"bytes,2,opt,name=detail,proto3" json:"detail,omitempty"`
+	Sole          bool                   `protobuf:"varint,3,opt,name=sole,proto3" json:"sole,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8279,6 +8280,13 @@ func (x *RemovedTarget) GetDetail() string {
 		return x.Detail
 	}
 	return ""
+}
+
+func (x *RemovedTarget) GetSole() bool {
+	if x != nil {
+		return x.Sole
+	}
+	return false
 }
 
 // ThreadLink leads from the key of an answer to its thread, as long as there are emails with that key.
@@ -10650,10 +10658,11 @@ const file_store_proto_rawDesc = "" +
 	"\bdetached\x18\x05 \x01(\bR\bdetached\x12;\n" +
 	"\tmember_of\x18\x06 \x03(\v2\x1e.quorumail.store.RemovedTargetR\bmemberOf\x12\x18\n" +
 	"\asenders\x18\a \x03(\x04R\asenders\x12\x1a\n" +
-	"\bsettings\x18\b \x03(\tR\bsettings\"?\n" +
+	"\bsettings\x18\b \x03(\tR\bsettings\"S\n" +
 	"\rRemovedTarget\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12\x16\n" +
-	"\x06detail\x18\x02 \x01(\tR\x06detail\"<\n" +
+	"\x06detail\x18\x02 \x01(\tR\x06detail\x12\x12\n" +
+	"\x04sole\x18\x03 \x01(\bR\x04sole\"<\n" +
 	"\n" +
 	"ThreadLink\x12\x16\n" +
 	"\x06thread\x18\x01 \x01(\x06R\x06thread\x12\x16\n" +

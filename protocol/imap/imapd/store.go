@@ -83,6 +83,17 @@ func (s *session) proposer(what string) replica.Proposer {
 	}
 }
 
+// deleter is proposer for commands that delete in an account's mailboxes. It names the user if they
+// are a guest there, whose deletions must not displace the owner's from undelete.
+func (s *session) deleter(what string, owner store.AccountID) replica.Proposer {
+	return func(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error) {
+		return s.propose(ctx, what, func(c *storepb.Command) {
+			fill(c)
+			c.Guest = s.readerOf(owner)
+		})
+	}
+}
+
 // mailboxName brings a client's name into the one form that the store keeps: INBOX in capitals, also above its children, and NFC
 // (RFC 9051 §5.1).
 func mailboxName(name string) string {

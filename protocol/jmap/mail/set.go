@@ -42,7 +42,10 @@ func (a *account) begin(ifInState *string, state string, same *storepb.Unchanged
 func (s *setter) propose(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
-	return s.outcome(s.call.Store.Propose(ctx, fill))
+	return s.outcome(s.call.Store.Propose(ctx, func(c *storepb.Command) {
+		fill(c)
+		c.Guest = s.guest()
+	}))
 }
 
 // outcome takes note of what came of a command, and goes on to the moment after it.

@@ -25,6 +25,8 @@ func (e *envelope) refused(r *smtpd.Refusal, limits smtpd.Counts) error {
 		return own
 	}
 	switch reply := smtpd.Reply(err); {
+	case errors.Is(err, store.ErrOutboxFull):
+		return jmap.Refuse("overQuota", "%s", reply.Message)
 	case reply.Code == 553 && r.Sender != nil:
 		return jmap.Refuse("forbiddenMailFrom", "%s", reply.Message)
 	case reply.Code == 553:

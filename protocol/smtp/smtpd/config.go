@@ -107,7 +107,8 @@ type Resolver interface {
 	Elsewhere(ctx context.Context, address smtp.Address) error
 	// Postmaster lists who gets mail to <postmaster> without a domain (RFC 5321 §4.5.1).
 	Postmaster(ctx context.Context) ([]state.Recipient, error)
-	// Room is store.ErrOverQuota when the account has no room for a message of that many bytes.
+	// Room is store.ErrOverQuota when the account has no room for a message of that many bytes,
+	// and store.ErrBacklogFull when the message could not wait for room either.
 	Room(ctx context.Context, account store.AccountID, sizeBytes int64) error
 }
 

@@ -67,7 +67,7 @@ func (s *intake) recipient(name string, path smtp.Address, opts *gosmtp.RcptOpti
 	case t.boxes+r.count() > state.MaxTargets || t.carried+carried > maxCarriedBytes:
 		return errNoMore
 	}
-	if err := s.room(boxes, t.size); err != nil && !(s.grace() && errors.Is(err, store.ErrOverQuota)) {
+	if err := s.room(boxes, t.size); err != nil {
 		return err
 	}
 	t.boxes += r.count()
@@ -122,16 +122,20 @@ func (s *intake) elsewhere(ctx context.Context, address string) error {
 // grace is whether mail for a full mailbox is taken, and waits.
 func (s *intake) grace() bool { return s.srv.cfg.QuotaGrace != nil && s.srv.cfg.QuotaGrace() > 0 }
 
-// room is nil when any of the recipient's accounts has room, else store.ErrOverQuota: a full member of a group does not stop the others' mail.
+// room is nil when any of the recipient's accounts can take the message or have it wait, else
+// store.ErrOverQuota: a full member of a group does not stop the others' mail.
 func (s *intake) room(boxes []state.Recipient, size int64) error {
 	var full error
 	for _, b := range boxes {
-		if b.Remote || b.Suspended {
-			return nil // its mail waits elsewhere than in a mailbox
+		if b.Remote {
+			return nil
 		}
 		err := s.roomOf(b.Account, size)
-		if err == nil || !errors.Is(err, store.ErrOverQuota) {
+		if !errors.Is(err, store.ErrOverQuota) {
 			return err
+		}
+		if waits := b.Suspended || s.grace(); waits && !errors.Is(err, store.ErrBacklogFull) {
+			return nil
 		}
 		full = err
 	}

@@ -47,6 +47,7 @@ var replies = []struct {
 	{ErrNoDomains, reply(451, 4, 3, 5, "This site has no domains yet, try again later")}, // before ErrNotLocal, which it is as well
 	{ErrNotLocal, reply(550, 5, 7, 1, "Relay access denied")},
 	{store.ErrNoSpace, reply(452, 4, 3, 1, "Not enough disk space, try again later")},
+	{store.ErrOutboxFull, reply(452, 4, 3, 1, "Too much of your mail is still queued or scheduled; try again when some of it has been delivered")},
 	{store.ErrOverQuota, reply(452, 4, 2, 2, "Mailbox is full")}, // as RCPT says: the sender keeps it, and tries again,
 	{store.ErrTooLarge, reply(552, 5, 3, 4, "Message is too large")},
 	{ErrReturnForged, reply(550, 5, 1, 1, "This return address was not made here, or was changed on its way")}, // these two before ErrNotFound
