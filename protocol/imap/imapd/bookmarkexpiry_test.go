@@ -67,6 +67,7 @@ func carrySession(t *testing.T, cfg Config, bookmark []byte, command string) (he
 func TestBookmarksEnd(t *testing.T) {
 	cfg, issued := startServer(t, func(*Config) {}).srv.cfg, time.Now()
 	cfg.Credentials = func(store.AccountID) (string, error) { return "1", nil }
+	cfg.Now = func() time.Time { return issued }
 	_, dated := carrySession(t, cfg, nil, "a LOGIN an@example.test secret")
 	undated := regexp.MustCompile(`,"IssuedUnix":\d+`).ReplaceAll(dated, nil)
 	for _, c := range []struct {
