@@ -33,27 +33,34 @@ func (b *batch) detach(r *storepb.RemovedAccount) (err error) {
 	if err := errors.Join(b.detachFromAliases(r, m), b.detachFromCatchAlls(r, m)); err != nil {
 		return err
 	}
-	if r.Senders, err = b.replaceSendAs(m.address, ""); err != nil {
+	if r.Senders, err = b.removeSendAs(m.address); err != nil {
 		return err
 	}
-	r.Settings, err = b.replaceInSettings(m, "")
+	r.Settings, err = b.removeFromSettings(m)
 	return err
 }
 
-// moveReferences gives the send-as rights and settings that name a renamed account its new address.
-func (b *batch) moveReferences(from, to string) error {
-	if guarded, err := b.guardsRights(); err != nil || !guarded {
-		return err
+// attach makes the references that detach recorded name an address.
+func (b *batch) attach(r *storepb.RemovedAccount, address string) (err error) {
+	for _, t := range r.MemberOf {
+		err = errors.Join(err, b.attachTarget(t, withDetail(address, t.Detail)))
 	}
-	m, err := b.matcherOf(from)
-	if err != nil {
-		return err
+	for _, sender := range r.Senders {
+		err = errors.Join(err, b.addSendAs(sender, address))
 	}
-	if _, err := b.replaceSendAs(from, to); err != nil {
-		return err
+	for _, name := range r.Settings {
+		err = errors.Join(err, b.addToSetting(name, address))
 	}
-	_, err = b.replaceInSettings(m, to)
 	return err
+}
+
+// moveReferences gives the references that still name a renamed account its new address.
+func (b *batch) moveReferences(from, to string) error {
+	r := &storepb.RemovedAccount{Account: &storepb.Account{Address: from}}
+	if err := b.detach(r); err != nil {
+		return err
+	}
+	return b.attach(r, to)
 }
 
 // clearAddress removes what an account would inherit at a free address: the denials of a removed
@@ -86,17 +93,7 @@ func (b *batch) reattach(r *storepb.RemovedAccount, address string) error {
 	if err == nil && !r.Detached && !taken { // it was removed before format 9
 		err = b.detach(r)
 	}
-	err = errors.Join(err, b.clearAddress(address))
-	for _, t := range r.MemberOf {
-		err = errors.Join(err, b.reattachTarget(t.Source, withDetail(address, t.Detail)))
-	}
-	for _, sender := range r.Senders {
-		err = errors.Join(err, b.addSendAs(sender, address))
-	}
-	for _, name := range r.Settings {
-		err = errors.Join(err, b.addToSetting(name, address))
-	}
-	return errors.Join(err, b.moveGrants(removedGrantee(r.Account.Id), grantee{whoAccount, address}))
+	return errors.Join(err, b.clearAddress(address), b.attach(r, address), b.moveGrants(removedGrantee(r.Account.Id), grantee{whoAccount, address}))
 }
 
 // forgetSource keeps removed accounts from returning to a later group, alias or domain of the same name.
@@ -191,7 +188,7 @@ func (b *batch) detachFromAliases(r *storepb.RemovedAccount, m addressMatcher) e
 		}
 		details, others, err := m.split(a.Targets)
 		for _, detail := range details {
-			r.MemberOf = append(r.MemberOf, &storepb.RemovedTarget{Source: a.Address, Detail: detail})
+			r.MemberOf = append(r.MemberOf, &storepb.RemovedTarget{Source: a.Address, Detail: detail, Sole: len(a.Targets) == 1 && !a.Group})
 		}
 		if a.Targets = others; len(details) > 0 {
 			changed = append(changed, a)
@@ -222,10 +219,10 @@ func (b *batch) detachFromCatchAlls(r *storepb.RemovedAccount, m addressMatcher)
 	return nil
 }
 
-// reattachTarget adds a target to a group or an alias, or makes it a catch-all unless the domain has
-// been given another one.
-func (b *batch) reattachTarget(source, target string) error {
-	if name, ok := strings.CutPrefix(source, "@"); ok {
+// attachTarget adds a target to a group, an alias or a catch-all. A catch-all, or an alias of this
+// account alone, that has been pointed elsewhere meanwhile stays as it is.
+func (b *batch) attachTarget(t *storepb.RemovedTarget, target string) error {
+	if name, ok := strings.CutPrefix(t.Source, "@"); ok {
 		d := &storepb.Domain{}
 		if found, err := load(b, key(tabDomain, name), d); err != nil || !found || d.CatchAll != "" {
 			return err
@@ -234,26 +231,37 @@ func (b *batch) reattachTarget(source, target string) error {
 		return b.save(key(tabDomain, name), d)
 	}
 	a := &storepb.Alias{}
-	if found, err := loadAlias(b, source, a); err != nil || !found || slices.Contains(a.Targets, target) || len(a.Targets) >= maxAliasTargets {
+	if found, err := loadAlias(b, t.Source, a); err != nil || !found {
 		return err
+	}
+	if t.Sole && len(a.Targets) > 0 || slices.Contains(a.Targets, target) || len(a.Targets) >= maxAliasTargets {
+		return nil
 	}
 	a.Targets = append(a.Targets, target)
 	return b.saveAlias(a)
 }
 
-// replaceSendAs replaces an address in the send-as lists of accounts, or removes it if to is "". It
+// removeSendAs removes an address from the send-as lists of other accounts, removed ones included. It
 // returns the accounts that had it.
-func (b *batch) replaceSendAs(from, to string) (senders []uint64, err error) {
-	accounts, err := recordsWith[storepb.Account](b, tabAccount, from)
+func (b *batch) removeSendAs(address string) (senders []uint64, err error) {
+	remove := func(a *storepb.Account) bool {
+		i := slices.Index(a.MaySendAs, address)
+		if i < 0 || a.Address == address {
+			return false
+		}
+		a.MaySendAs, senders = slices.Delete(a.MaySendAs, i, i+1), append(senders, a.Id)
+		return true
+	}
+	accounts, err := recordsWith[storepb.Account](b, tabAccount, address)
 	for _, a := range accounts {
-		if a.Address != from && replaceAddress(&a.MaySendAs, from, to) {
-			senders, err = append(senders, a.Id), errors.Join(err, b.saveSendAs(a))
+		if remove(a) {
+			err = errors.Join(err, b.saveSendAs(a))
 		}
 	}
-	removed, failed := recordsWith[storepb.RemovedAccount](b, tabRemoved, from)
+	removed, failed := recordsWith[storepb.RemovedAccount](b, tabRemoved, address)
 	for _, r := range removed {
-		if replaceAddress(&r.Account.MaySendAs, from, to) {
-			senders, err = append(senders, r.Account.Id), errors.Join(err, b.save(key(tabRemoved, r.Account.Id), r))
+		if remove(r.Account) {
+			err = errors.Join(err, b.save(key(tabRemoved, r.Account.Id), r))
 		}
 	}
 	return senders, errors.Join(err, failed)
@@ -263,7 +271,7 @@ func (b *batch) replaceSendAs(from, to string) (senders []uint64, err error) {
 func (b *batch) addSendAs(sender uint64, address string) error {
 	add := func(a *storepb.Account) {
 		if len(a.MaySendAs) < maxSendAs {
-			a.MaySendAs = withAddress(a.MaySendAs, address)
+			a.MaySendAs = slices.Compact(slices.Sorted(slices.Values(append(a.MaySendAs, address))))
 		}
 	}
 	a, r := &storepb.Account{}, &storepb.RemovedAccount{}
@@ -287,24 +295,8 @@ func (b *batch) saveSendAs(a *storepb.Account) error {
 	return b.save(key(tabAccount, a.Id), a)
 }
 
-// replaceAddress reports whether the list had the address.
-func replaceAddress(list *[]string, from, to string) bool {
-	i := slices.Index(*list, from)
-	if i < 0 {
-		return false
-	}
-	if *list = slices.Delete(*list, i, i+1); to != "" {
-		*list = withAddress(*list, to)
-	}
-	return true
-}
-
-func withAddress(list []string, address string) []string {
-	return slices.Compact(slices.Sorted(slices.Values(append(list, address))))
-}
-
-// replaceInSettings is replaceSendAs for accountSettings. It returns the names of those that changed.
-func (b *batch) replaceInSettings(m addressMatcher, to string) (names []string, err error) {
+// removeFromSettings removes an account from accountSettings, and returns the names of those that had it.
+func (b *batch) removeFromSettings(m addressMatcher) (names []string, err error) {
 	for _, name := range accountSettings {
 		list, err := b.settingList(name)
 		if err != nil {
@@ -316,9 +308,6 @@ func (b *batch) replaceInSettings(m addressMatcher, to string) (names []string, 
 		}
 		if len(details) == 0 {
 			continue
-		}
-		if to != "" {
-			others = append(others, withDetail(to, details[0]))
 		}
 		if err := b.saveSettingList(name, others); err != nil {
 			return nil, err

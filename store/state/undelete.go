@@ -25,10 +25,9 @@ func (b *batch) undeleteMessages(op *storepb.UndeleteMessages) (*storepb.Result,
 	if err != nil {
 		return nil, err
 	}
-	owner := &storepb.Account{Id: op.Account}
 	for _, m := range list {
 		m.Entry.Flags &^= uint32(store.FlagDeleted) // or clients would hide it, and the next EXPUNGE take it again
-		if _, err := b.chargeQuota(owner, m.Entry.RawBytes, false); err != nil {
+		if err := b.grow(op.Account, growthOf(m.Entry.RawBytes, m.Entry.Keywords)); err != nil {
 			return nil, err
 		}
 		if _, err := b.appendToMailbox(op.Account, mb, m.Entry); err != nil {

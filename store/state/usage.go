@@ -103,15 +103,6 @@ func (b *batch) grow(account uint64, g growth) error {
 	return u.grow(g)
 }
 
-// chargeQuota adds a message without keywords to the account's usage, if its quota allows that.
-func (b *batch) chargeQuota(a *storepb.Account, rawBytes int64, enforce bool) (bool, error) {
-	u, err := b.usageOf(a)
-	if g := growthOf(rawBytes, nil); err == nil && (!enforce || u.fits(g)) {
-		return true, u.grow(g)
-	}
-	return false, err
-}
-
 // Some mail is delivered whatever the quota says: bounces, notifications, mail whose forward failed,
 // and mail for several recipients, of whom SMTP cannot refuse one after DATA. It counts as excess.
 
