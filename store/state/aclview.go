@@ -289,7 +289,7 @@ func (v *View) SharedWith(reader store.AccountID) (out []store.SharedMailbox, er
 // others may have changed. The list itself can change whenever one of its references does.
 func (v *View) ShareWatches(reader store.AccountID) ([]MailboxRef, error) {
 	g, err := v.guest(reader)
-	refs := []MailboxRef{{}} // groups and the names of shared accounts
+	var refs []MailboxRef
 	for _, name := range append(g.anyone(), g.named...) {
 		refs = append(refs, name.watch())
 	}

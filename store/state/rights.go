@@ -203,12 +203,18 @@ func (b *batch) roomForGrantee(kind, who string, owner uint64) (*storepb.Result,
 
 // touchSharing tells all who watch the mailboxes of others to look again which ones they may see. It
 // is for changes that only administrators make.
-func (b *batch) touchSharing() { b.touch(0, 0) }
+func (b *batch) touchSharing() { b.touchGrantee(grantee{whoAnyone, Anyone}) }
+
+// touchGrantee tells those who watch a grantee, and those who watch all sharing: the zero MailboxRef.
+func (b *batch) touchGrantee(g grantee) {
+	b.touch(0, 0)
+	b.changed[g.watch()] = true
+}
 
 // touchEntry tells those who watch a mailbox, and the grantee of one of its ACL entries.
 func (b *batch) touchEntry(to grantee, account, mailbox uint64) {
 	b.touch(account, mailbox)
-	b.changed[to.watch()] = true
+	b.touchGrantee(to)
 }
 
 // touchGrantees is touchEntry for an owner's ACL entries whose keys begin with prefix.

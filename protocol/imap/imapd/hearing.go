@@ -71,8 +71,8 @@ func (s *session) listen(v View, w *wishes) (*hearing, error) {
 	})
 }
 
-// shareWatches returns what changes with the shares that concern a reader. A View that does not have
-// the method of state.View must report every such change under the zero MailboxRef.
+// shareWatches returns what changes with the shares that concern a reader. For a View without the
+// method of state.View that is the zero MailboxRef, which changes with everybody's shares.
 func shareWatches(v View, reader store.AccountID) ([]state.MailboxRef, error) {
 	if v, ok := v.(interface {
 		ShareWatches(store.AccountID) ([]state.MailboxRef, error)
