@@ -13,7 +13,7 @@ const maxReferences = 8
 
 // ResolveReferences puts values of earlier answers in the place of arguments that begin with "#" (RFC 8620 §3.7). Its error is a *MethodError.
 func ResolveReferences(args json.RawMessage, earlier []Invocation) (json.RawMessage, error) {
-	if !bytes.Contains(args, []byte(`"#`)) && !bytes.Contains(args, []byte(`"\u0023`)) {
+	if !MayHaveReferences(args) {
 		return args, nil
 	}
 	var given map[string]json.RawMessage
@@ -40,6 +40,11 @@ func ResolveReferences(args json.RawMessage, earlier []Invocation) (json.RawMess
 		resolved[name] = value
 	}
 	return Marshal(resolved)
+}
+
+// MayHaveReferences reports whether ResolveReferences has to decode the arguments.
+func MayHaveReferences(args json.RawMessage) bool {
+	return bytes.Contains(args, []byte(`"#`)) || bytes.Contains(args, []byte(`"\u0023`))
 }
 
 func follow(reference json.RawMessage, earlier []Invocation) (json.RawMessage, error) {

@@ -51,7 +51,11 @@ type Header []Field
 // ParseHeader splits the bytes of a header, with or without its blank line, into fields. Nothing is refused: a line that is
 // neither a field nor a continuation becomes a Field without a name.
 func ParseHeader(raw []byte) Header {
-	h := make(Header, 0, 16)
+	fields := 16
+	if len(raw) > MaxHeaderBytes { // growing a long list would take several times its memory
+		fields = countFields(raw)
+	}
+	h := make(Header, 0, fields)
 	for len(raw) > 0 {
 		n := fieldLen(raw)
 		if isBlankLine(raw[:n]) {
@@ -64,6 +68,17 @@ func ParseHeader(raw []byte) Header {
 		return nil
 	}
 	return h
+}
+
+func countFields(raw []byte) (fields int) {
+	for ; len(raw) > 0; fields++ {
+		n := fieldLen(raw)
+		if isBlankLine(raw[:n]) {
+			break
+		}
+		raw = raw[n:]
+	}
+	return fields
 }
 
 // fieldLen returns the length of the first field: its line and the continuation lines after it.

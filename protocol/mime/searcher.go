@@ -26,6 +26,11 @@ const wholePart = 64 << 10
 
 // Find tells whether a message has the pattern in it, given its structure and its raw bytes. Its errors are those of body.
 func (s *Searcher) Find(st *Structure, body io.ReaderAt) (bool, error) {
+	defer func() {
+		if cap(s.buf) > wholePart { // a search can have many Searchers, and a header a mebibyte
+			s.buf = nil
+		}
+	}()
 	for _, h := range st.SearchedHeaders() {
 		if !h.InBody && !s.headers {
 			continue

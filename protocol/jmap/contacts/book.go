@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"math"
-	"slices"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
@@ -77,12 +76,13 @@ type bookSetter struct {
 
 	tx            *records.Tx
 	formerDefault string
-	cards         []jmap.Object // read only if a book is to be destroyed
+	used          map[string]bool // the books that have cards; read only if a book is to be destroyed
 }
 
 func setBooks(ctx context.Context, c *jmapd.Call, args *bookSetArgs) (*jmap.SetResult, error) {
 	books, s := bookType(), &bookSetter{call: c, args: args}
-	books.Start, books.CheckDestroy, books.Finish = s.start, s.checkEmpty, s.finish
+	books.Start = func(v *state.View, tx *records.Tx) error { return s.start(ctx, v, tx) }
+	books.CheckDestroy, books.Finish = s.checkEmpty, s.finish
 	if args.OnDestroyRemoveContents {
 		now, err := books.State(ctx, c)
 		if err != nil {
@@ -98,7 +98,7 @@ func setBooks(ctx context.Context, c *jmapd.Call, args *bookSetArgs) (*jmap.SetR
 	return books.Set(ctx, c, &args.SetArgs)
 }
 
-func (s *bookSetter) start(v *state.View, tx *records.Tx) error {
+func (s *bookSetter) start(ctx context.Context, v *state.View, tx *records.Tx) error {
 	s.tx, s.formerDefault = tx, firstBookID
 	books, err := bookType().All(v, s.call.Account)
 	for _, book := range books {
@@ -107,13 +107,19 @@ func (s *bookSetter) start(v *state.View, tx *records.Tx) error {
 		}
 	}
 	if err == nil && len(s.args.Destroy) > 0 {
-		s.cards, err = cardType().All(v, s.call.Account)
+		s.used = map[string]bool{}
+		err = cardType().Each(ctx, v, s.call.Account, func(card jmap.Object) error {
+			for book := range booksOf(card) {
+				s.used[book] = true
+			}
+			return nil
+		})
 	}
 	return errors.Join(err, excludeOthers(v, tx, s.call.Account))
 }
 
 func (s *bookSetter) checkEmpty(_ context.Context, _ *jmapd.Call, book jmap.Object) error {
-	if slices.ContainsFunc(s.cards, func(card jmap.Object) bool { return booksOf(card)[text(book["id"])] != nil }) {
+	if s.used[text(book["id"])] {
 		return jmap.Refuse("addressBookHasContents", "there are cards in the address book")
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"time"
@@ -61,7 +62,7 @@ func (s *cardSetter) check(ctx context.Context, c *jmapd.Call, old, card jmap.Ob
 	if card["uid"] == old["uid"] {
 		return nil
 	}
-	return s.claimUID(card)
+	return s.claimUID(ctx, card)
 }
 
 // newUID is a random UUID (RFC 9562 §5.4), as RFC 9553 §2.1.9 recommends.
@@ -92,16 +93,17 @@ func (s *cardSetter) checkBooks(card jmap.Object) error {
 }
 
 // claimUID holds RFC 9610 §3: no two cards have one uid. That also lets a client repeat a creation whose answer it has lost.
-func (s *cardSetter) claimUID(card jmap.Object) error {
+func (s *cardSetter) claimUID(ctx context.Context, card jmap.Object) error {
 	if s.byUID == nil {
-		all, err := cardType().All(s.view, s.call.Account)
+		byUID := map[string]string{}
+		err := cardType().Each(ctx, s.view, s.call.Account, func(other jmap.Object) error {
+			byUID[text(other["uid"])] = text(other["id"])
+			return s.call.Memory().Grow(int64(100 + len(text(other["uid"]))))
+		})
 		if err != nil {
 			return err
 		}
-		s.byUID = map[string]string{}
-		for _, other := range all {
-			s.byUID[text(other["uid"])] = text(other["id"])
-		}
+		s.byUID = byUID
 	}
 	uid := text(card["uid"])
 	// The card that asked for it may have been refused after all, or have taken another since.
@@ -123,7 +125,15 @@ func emptyBooks(ctx context.Context, c *jmapd.Call, ids []string) error {
 	if err != nil {
 		return err
 	}
-	all, err := cardType().List(ctx, c)
+	var all []jmap.Object // the cards in those books, with only what takeOut looks at
+	err = cardType().Each(ctx, c.View(), c.Account, func(card jmap.Object) error {
+		books := booksOf(card)
+		if !slices.ContainsFunc(slices.Collect(maps.Keys(books)), func(book string) bool { return going[book] }) {
+			return nil
+		}
+		all = append(all, jmap.Object{"id": card["id"], "addressBookIds": books})
+		return c.Memory().Grow(int64(800 + 80*len(books)))
+	})
 	if err != nil {
 		return err
 	}
@@ -133,7 +143,9 @@ func emptyBooks(ctx context.Context, c *jmapd.Call, ids []string) error {
 		for _, card := range cards {
 			takeOut(args, card, going)
 		}
+		held := c.Memory().Held()
 		res, err := setCards(ctx, c, args)
+		c.Memory().Settle(held)
 		if err != nil {
 			return jmap.Fail("serverPartialFail", "the address book may be emptied in part; try again: %v", err)
 		}

@@ -12,7 +12,8 @@ import (
 // bodyPart makes an EmailBodyPart (RFC 8621 §4.1.4). A multipart has its subParts whether they were asked for or not: they are not among the
 // default properties, and bodyStructure says nothing without them.
 func (r *reader) bodyPart(p *part) map[string]any {
-	if p.object != nil {
+	if p.object != nil || r.err != nil {
+		r.charge(encodingFactor * p.jsonBytes) // the part is in several lists
 		return p.object
 	}
 	p.object = make(map[string]any, len(r.ofParts))
@@ -26,7 +27,9 @@ func (r *reader) bodyPart(p *part) map[string]any {
 		default:
 			p.object[want.name] = r.partProperty(p, want.name)
 		}
+		p.jsonBytes += int64(len(want.name)) + jsonBytes(p.object[want.name])
 	}
+	r.charge(propertyBytes*int64(len(r.ofParts)) + encodingFactor*p.jsonBytes)
 	if p.IsMultipart() {
 		p.object["subParts"] = r.bodyParts(p.children)
 	}

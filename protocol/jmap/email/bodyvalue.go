@@ -42,19 +42,27 @@ func (r *reader) bodyValues() map[string]bodyValue {
 			limit = int(min(asked, uint64(left)))
 		}
 		values[id] = r.bodyValue(p.Part, limit)
+		r.charge(4*propertyBytes + encodingFactor*jsonBytes(values[id].Value))
 		left -= len(values[id].Value)
 	}
 	return values
 }
 
 func (r *reader) bodyValue(p *mime.Part, limitBytes int) bodyValue {
+	scratch := r.Memory.Scratch()
+	defer scratch.Release()
+	// The source, the decoded text and the value, each in a buffer that grows.
+	if r.fail(scratch.Need(6 * min(p.Size(), 2*int64(limitBytes)))); r.err != nil {
+		return bodyValue{}
+	}
 	// As text/plain, so that HTML keeps its tags. Line ends shrink to a half, and one character more shows that the text goes on.
 	var source bytes.Buffer
 	decoder := mime.DecodePart(&mime.Part{Type: "text", Subtype: "plain", Params: p.Params}, io.TeeReader(r.content(p), &source))
 	text := r.readAll(io.LimitReader(decoder, 2*int64(limitBytes+utf8.UTFMax)))
 	v := bodyValue{Value: strings.ReplaceAll(string(text), "\r\n", "\n"), IsEncodingProblem: encodingProblem(p, source.Bytes(), text)}
 	if len(v.Value) > limitBytes {
-		v.Value, v.IsTruncated = truncate(v.Value, limitBytes, p.Subtype == "html"), true
+		// A copy, so that the rest of the text can be freed.
+		v.Value, v.IsTruncated = strings.Clone(truncate(v.Value, limitBytes, p.Subtype == "html")), true
 	}
 	return v
 }

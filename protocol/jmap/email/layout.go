@@ -18,10 +18,11 @@ type layout struct {
 // part is a node of the MIME tree. An attached message is a leaf.
 type part struct {
 	*mime.Part
-	path     []int // as IMAP numbers it
-	children []*part
-	related  bool           // it is a child of a multipart/related
-	object   map[string]any // the EmailBodyPart, once it was made
+	path      []int // as IMAP numbers it
+	children  []*part
+	related   bool           // it is a child of a multipart/related
+	object    map[string]any // the EmailBodyPart, once it was made
+	jsonBytes int64          // of object, without its subParts
 }
 
 // HasAttachment tells whether a message has a part that a reader would want to download.

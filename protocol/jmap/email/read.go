@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -16,11 +17,16 @@ type Message struct {
 	Open func() (io.ReaderAt, error)
 	// BlobID names the decoded body of the part that mime.Structure.Find finds by this path.
 	BlobID func(path []int) string
+	// Memory is charged for the properties and for encoding them as JSON; nil: no bound. The
+	// caller gives that memory back.
+	Memory *membudget.Lease
 }
 
-// Read puts the selected properties of a message into an object. Its errors are those of opening and reading the message.
+// Read puts the selected properties of a message into an object. Its errors are those of opening and reading the message,
+// and those of Message.Memory.
 func (s *Selection) Read(m Message, into map[string]any) error {
-	r := &reader{Selection: s, Message: m}
+	r := &reader{Selection: s, Message: m, headers: m.Memory.Scratch()}
+	defer r.headers.Release()
 	for _, p := range s.properties {
 		value := r.property(p)
 		if r.err != nil {
@@ -41,13 +47,15 @@ type reader struct {
 	cached, full mime.Header
 	laidOut      *layout
 
+	headers membudget.Scratch // for parsing one header at a time
+
 	ownFields, partFields allowance // apart, so that no part can hide who wrote the message
 }
 
 func (r *reader) property(p property) any {
 	switch p.name {
 	case "headers":
-		return rawFields(r.header(), &r.ownFields)
+		return r.charged(rawFields(r.header(), &r.ownFields))
 	case "preview":
 		return cleanText(r.Summary.Preview)
 	case "hasAttachment":
@@ -63,7 +71,7 @@ func (r *reader) property(p property) any {
 	case "bodyValues":
 		return r.bodyValues()
 	}
-	return p.header.read(r.headerWith(p.header.field), &r.ownFields)
+	return r.charged(p.header.read(r.headerWith(p.header.field), &r.ownFields))
 }
 
 // headerWith is a header that has all fields of a name: the summary's, if it can be.
@@ -85,6 +93,7 @@ func (r *reader) header() mime.Header {
 }
 
 func (r *reader) headerAt(start, end int64) mime.Header {
+	r.fail(r.headers.Need(mime.HeaderMemory(end - start)))
 	return mime.ParseHeader(r.readAll(r.section(start, min(end, start+mime.MaxSearchedHeaderBytes))))
 }
 
@@ -100,6 +109,7 @@ func (r *reader) root() *mime.Part {
 	if r.Summary.Structure != nil {
 		return r.Summary.Structure.Root
 	}
+	r.fail(r.Memory.Grow(mime.SummarizeMemory(r.Summary.RawBytes)))
 	whole, err := mime.Summarize(r.section(0, r.Summary.RawBytes))
 	if err != nil {
 		r.fail(err)

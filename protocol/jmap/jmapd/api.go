@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"maps"
 	"mime"
 	"net/http"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/membudget"
 )
 
 const (
@@ -29,23 +29,24 @@ func (s *Server) serveAPI(w http.ResponseWriter, r *http.Request, u User) error 
 	if err != nil {
 		return err
 	}
-	raw, err := io.ReadAll(body)
+	raw, err := membudget.From(r.Context()).ReadAll(body)
 	if err != nil {
-		return err
-	}
-	if err := checkValues(raw); err != nil {
 		return err
 	}
 	res, err := s.process(r.Context(), u, raw)
 	if err != nil {
 		return err
 	}
-	return writeJSON(w, r, http.StatusOK, res)
+	text, err := encodeResponse(nil, res)
+	if err == nil {
+		writePieces(w, r, http.StatusOK, text)
+	}
+	return err
 }
 
 // process runs the calls of a request in order (RFC 8620 §3.10).
 func (s *Server) process(ctx context.Context, u User, raw []byte) (*jmap.Response, error) {
-	req, err := jmap.ParseRequest(raw)
+	req, err := parseRequest(membudget.From(ctx), raw)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +61,8 @@ func (s *Server) process(ctx context.Context, u User, raw []byte) (*jmap.Respons
 	if err != nil {
 		return nil, err
 	}
-	x := &exchange{Call: s.newCall(u), answers: []jmap.Invocation{}}
+	x := &exchange{Call: s.newLeasedCall(ctx, u), answers: []jmap.Invocation{}}
+	x.requestBytes = x.memory.Held()
 	x.using, x.created = req.Using, map[string]string{}
 	maps.Copy(x.created, req.CreatedIDs)
 	for _, call := range req.MethodCalls {
@@ -77,8 +79,9 @@ func (s *Server) process(ctx context.Context, u User, raw []byte) (*jmap.Respons
 // exchange is a request that is being answered.
 type exchange struct {
 	*Call
-	answers     []jmap.Invocation
-	answerBytes int
+	answers      []jmap.Invocation
+	answerBytes  int
+	requestBytes int64 // what the lease holds besides the answers
 }
 
 func (x *exchange) call(ctx context.Context, call jmap.Invocation) (json.RawMessage, error) {
@@ -94,12 +97,9 @@ func (x *exchange) call(ctx context.Context, call jmap.Invocation) (json.RawMess
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	args, err := jmap.ResolveReferences(call.Args, x.answers)
+	args, err := x.arguments(call)
 	if err != nil {
 		return nil, err
-	}
-	if countValues(args) > maxCallValues {
-		return nil, jmap.Fail("requestTooLarge", "the arguments of a call can have %d values: make several calls", maxCallValues)
 	}
 	return x.run(ctx, call.Name, args)
 }
@@ -117,6 +117,7 @@ func (x *exchange) run(ctx context.Context, name string, args json.RawMessage) (
 		x.server.cfg.Metrics.called(name, err, time.Since(start))
 	}(time.Now())
 	method := m.Methods[name]
+	x.parsing = x.memory.Scratch()
 	if x.Account = x.User.Account; !method.noAccount {
 		if err := x.enterAccount(ctx, m, args); err != nil {
 			return nil, err
@@ -126,7 +127,7 @@ func (x *exchange) run(ctx context.Context, name string, args json.RawMessage) (
 	if err != nil {
 		return nil, err
 	}
-	return jmap.Marshal(result)
+	return encodeResult(result)
 }
 
 func (x *exchange) enterAccount(ctx context.Context, m *Module, args json.RawMessage) (err error) {
@@ -149,6 +150,7 @@ func (x *exchange) answer(ctx context.Context, name, callID string, result json.
 	}
 	x.answers = append(x.answers, jmap.Invocation{Name: name, Args: result, CallID: callID})
 	x.answerBytes += len(result)
+	x.memory.Settle(x.requestBytes + int64(x.answerBytes))
 	for _, next := range then {
 		args, err := jmap.Marshal(next.args)
 		if err == nil {

@@ -7,10 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
-	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -34,32 +33,90 @@ func (c *Call) OpenBlob(ctx context.Context, id string) (io.ReadCloser, error) {
 	if err != nil || len(blobID.Part) == 0 {
 		return body, err
 	}
-	content, err := openPart(io.NewSectionReader(body, 0, body.Size()), email.Summary, blobID.Part, maxNesting)
+	part := &partBlob{Closer: body}
+	part.source, err = findPart(c.memory, storedSource(io.NewSectionReader(body, 0, body.Size())), email.Summary, blobID.Part)
+	if err == nil {
+		part.Reader, err = part.source.openAll()
+	}
 	if err != nil {
 		return nil, errors.Join(err, body.Close())
 	}
-	return struct {
-		io.Reader
-		io.Closer
-	}{content, body}, nil
+	return part, nil
 }
 
+// partBlob is an open blob that is a part of a message.
+type partBlob struct {
+	io.Reader
+	io.Closer
+	source source
+}
+
+// WithBlob calls f with random access to a blob. Only a part with a transfer encoding is read into
+// memory for that. store.ErrTooLarge: the blob has more than maxBytes.
+func (c *Call) WithBlob(ctx context.Context, id string, maxBytes int64, f func(*io.SectionReader) error) error {
+	blob, err := c.OpenBlob(ctx, id)
+	if err != nil {
+		return err
+	}
+	defer blob.Close()
+	scratch := c.memory.Scratch()
+	defer scratch.Release()
+	content, err := randomAccess(&scratch, blob, maxBytes)
+	if err != nil {
+		return err
+	}
+	if content.Size() > maxBytes {
+		return blobTooLarge(maxBytes)
+	}
+	return f(content)
+}
+
+func randomAccess(scratch *membudget.Scratch, blob io.Reader, maxBytes int64) (*io.SectionReader, error) {
+	part, isPart := blob.(*partBlob)
+	if !isPart {
+		whole := blob.(interface {
+			io.ReaderAt
+			Size() int64
+		})
+		return io.NewSectionReader(whole, 0, whole.Size()), nil
+	}
+	if part.source.stored != nil {
+		return part.source.stored, nil
+	}
+	room := min(part.source.maxBytes, maxBytes) + bytes.MinRead // so that the buffer never grows
+	if err := scratch.Need(room); err != nil {
+		return nil, err
+	}
+	decoded := bytes.NewBuffer(make([]byte, 0, room+1))
+	size, err := decoded.ReadFrom(io.LimitReader(part, maxBytes+1))
+	return io.NewSectionReader(bytes.NewReader(decoded.Bytes()), 0, size), err
+}
+
+// parsedFactor is how much memory a Sieve script or a calendar takes once it is parsed, for each
+// of its bytes.
+const parsedFactor = 100
+
 // ReadBlob is OpenBlob for what must be in memory. store.ErrTooLarge: it has more than maxBytes.
+// Until the call ends, it reserves the memory for the blob, and for parsing one blob at a time.
 func (c *Call) ReadBlob(ctx context.Context, id string, maxBytes int64) ([]byte, error) {
 	r, err := c.OpenBlob(ctx, id)
 	if err != nil {
 		return nil, err
 	}
 	defer r.Close()
-	return readAtMost(r, maxBytes)
+	content, err := c.memory.ReadAll(io.LimitReader(r, maxBytes+1))
+	if err != nil {
+		return nil, err
+	}
+	if int64(len(content)) > maxBytes {
+		c.memory.Shrink(int64(len(content)))
+		return nil, blobTooLarge(maxBytes)
+	}
+	return content, c.parsing.Need(parsedFactor * int64(len(content)))
 }
 
-func readAtMost(r io.Reader, maxBytes int64) ([]byte, error) {
-	content, err := io.ReadAll(io.LimitReader(r, maxBytes+1))
-	if int64(len(content)) > maxBytes {
-		return nil, fmt.Errorf("a blob of more than %d bytes: %w", maxBytes, store.ErrTooLarge)
-	}
-	return content, err
+func blobTooLarge(maxBytes int64) error {
+	return fmt.Errorf("a blob of more than %d bytes: %w", maxBytes, store.ErrTooLarge)
 }
 
 // readable is the record of an email that the user has uploaded, or is shown.
@@ -94,37 +151,4 @@ func (c *Call) openModuleBlob(ctx context.Context, id string) (io.ReadCloser, er
 		}
 	}
 	return nil, store.ErrNotFound
-}
-
-// An attached message is decoded into memory to get at its parts.
-const (
-	maxNesting     = 5
-	maxNestedBytes = 64 << 20
-)
-
-// openPart decodes a part of a message, whose stored summary spares reading all of it.
-func openPart(message *io.SectionReader, stored []byte, path []int, nesting int) (io.Reader, error) {
-	summary, err := mime.UnmarshalSummary(stored)
-	if err != nil || summary.Structure == nil {
-		if summary, err = mime.Summarize(message); err != nil {
-			return nil, err
-		}
-	}
-	end := slices.Index(path, 0)
-	if end < 0 {
-		end = len(path)
-	}
-	part := summary.Structure.Find(path[:end])
-	if part == nil || end == 0 || nesting == 0 {
-		return nil, store.ErrNotFound
-	}
-	content := mime.DecodeTransfer(part.Encoding, io.NewSectionReader(message, part.BodyStart, part.Size()))
-	if end == len(path) {
-		return content, nil
-	}
-	inner, err := readAtMost(content, maxNestedBytes)
-	if err != nil {
-		return nil, err
-	}
-	return openPart(io.NewSectionReader(bytes.NewReader(inner), 0, int64(len(inner))), nil, path[end+1:], nesting-1)
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
@@ -33,6 +34,8 @@ type Call struct {
 	Store   *replica.Replica
 
 	server  *Server
+	memory  *membudget.Lease
+	parsing membudget.Scratch // of the current method, for what ReadBlob returns
 	using   []string
 	created map[string]string // ids by creation id, of the whole request
 	views   []*state.View
@@ -46,6 +49,13 @@ type implicit struct {
 
 func (s *Server) newCall(u User) *Call {
 	return &Call{User: u, Account: u.Account, Store: s.cfg.Store, server: s}
+}
+
+// newLeasedCall returns a call that draws on the lease of ctx.
+func (s *Server) newLeasedCall(ctx context.Context, u User) *Call {
+	c := s.newCall(u)
+	c.memory = membudget.From(ctx)
+	return c
 }
 
 // View is a new snapshot of the state, which is closed when the call ends.

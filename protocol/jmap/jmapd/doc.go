@@ -4,6 +4,10 @@
 // acknowledged, and no state that a client brings can be newer than this node's. Then its methods run in order. What a method or an upload answers as
 // done is durable on a majority. A node without a majority answers 503, upon which a client asks again, at best another node.
 //
+// Memory: each request has a lease on the node's budget (package membudget). The server reserves
+// memory for the request's text, the decoded arguments and the answers. A method reserves whatever
+// else grows with its input or with the account, from Call.Memory.
+//
 // Goroutines: those of the HTTP server, and one for each WebSocket that wants news. Streams end with their request's context, which the caller
 // cancels when the login is revoked or the node stops.
 package jmapd

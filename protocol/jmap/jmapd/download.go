@@ -43,7 +43,7 @@ func (s *Server) serveDownload(w http.ResponseWriter, r *http.Request, u User) e
 }
 
 func (s *Server) openDownload(ctx context.Context, u User, account, id string) (_ io.ReadCloser, err error) {
-	c := s.newCall(u)
+	c := s.newLeasedCall(ctx, u)
 	defer c.closeViews()
 	if c.Account, err = c.FindAccount(ctx, account); err != nil {
 		return nil, err

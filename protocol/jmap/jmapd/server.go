@@ -87,13 +87,13 @@ type endpoint func(http.ResponseWriter, *http.Request, User) error
 func (s *Server) endpointOf(path string) (method string, limit *turns, serve endpoint) {
 	switch {
 	case path == "/.well-known/jmap" || path == "/jmap/session":
-		return http.MethodGet, s.requests, s.serveSession
+		return http.MethodGet, s.requests, s.leased(requestBaseBytes, s.serveSession)
 	case path == "/jmap/api":
-		return http.MethodPost, s.requests, s.serveAPI
+		return http.MethodPost, s.requests, s.leased(requestBaseBytes, s.serveAPI)
 	case strings.HasPrefix(path, uploadPath):
-		return http.MethodPost, s.uploads, s.serveUpload
+		return http.MethodPost, s.uploads, s.leased(transferBaseBytes, s.serveUpload)
 	case strings.HasPrefix(path, downloadPath):
-		return http.MethodGet, s.downloads, s.serveDownload
+		return http.MethodGet, s.downloads, s.leased(transferBaseBytes, s.serveDownload)
 	case path == "/jmap/events":
 		return http.MethodGet, s.streams, s.serveEvents
 	case path == "/jmap/ws":

@@ -77,7 +77,7 @@ type boundedUpload struct {
 
 func (b boundedUpload) Write(p []byte) (int, error) {
 	if b.body.Size()+int64(len(p)) > b.maxBytes {
-		return 0, fmt.Errorf("a blob of more than %d bytes: %w", b.maxBytes, store.ErrTooLarge)
+		return 0, blobTooLarge(b.maxBytes)
 	}
 	return b.body.Write(p)
 }

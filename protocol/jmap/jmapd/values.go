@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/membudget"
 )
 
 // A value of a few bytes takes hundreds once it is decoded, so the size of a request does not bound its memory.
@@ -12,27 +13,10 @@ const (
 	maxCallValues    = 100_000
 )
 
-func checkValues(request []byte) error {
-	if countValues(request) > maxRequestValues {
-		return jmap.OverLimit(http.StatusBadRequest, "maxValuesInRequest", maxRequestValues)
+func measureRequest(request []byte) (membudget.JSON, error) {
+	size := membudget.MeasureJSON(request)
+	if size.Values > maxRequestValues {
+		return size, jmap.OverLimit(http.StatusBadRequest, "maxValuesInRequest", maxRequestValues)
 	}
-	return nil
-}
-
-// countValues counts the members of all lists and objects in JSON; an empty one counts as if it had one.
-func countValues(raw []byte) (n int) {
-	inText := false
-	for i := 0; i < len(raw); i++ {
-		switch raw[i] {
-		case '\\':
-			i++
-		case '"':
-			inText = !inText
-		case '[', '{', ',':
-			if !inText {
-				n++
-			}
-		}
-	}
-	return n
+	return size, nil
 }

@@ -3,14 +3,17 @@ package jmapd
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/coder/websocket"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/membudget"
 )
 
 // socket is a client of RFC 8887. Its requests are answered in order.
@@ -71,13 +74,16 @@ func (k *socket) serveNext(ctx context.Context) error {
 		return err
 	}
 	defer release()
-	slow := time.AfterFunc(requestTimeout, func() { _ = k.conn.CloseNow() })
-	raw, err := io.ReadAll(in)
-	if slow.Stop(); err != nil {
+	leased, lease := k.server.cfg.Memory.Lease(ctx, k.user.Account)
+	defer lease.Release()
+	raw, err := k.read(lease, in)
+	if errors.Is(err, membudget.ErrBusy) {
+		return errors.Join(err, k.conn.Close(websocket.StatusTryAgainLater, later))
+	} else if err != nil {
 		return err
 	}
 	var m socketMessage
-	res, err := k.handle(ctx, &m, raw)
+	res, err := k.handle(ctx, leased, &m, raw)
 	switch {
 	case err != nil:
 		return k.send(ctx, struct {
@@ -85,20 +91,30 @@ func (k *socket) serveNext(ctx context.Context) error {
 			*jmap.Problem
 		}{socketHead{"RequestError", m.ID}, k.server.problem(err)})
 	case res != nil:
-		return k.send(ctx, struct {
-			socketHead
-			*jmap.Response
-		}{socketHead{"Response", m.ID}, res})
+		text, err := encodeResponse(&socketHead{"Response", m.ID}, res)
+		if err != nil {
+			return err
+		}
+		return k.write(leased, text)
 	}
 	return nil
 }
 
-// handle reads a message into m and acts on it. Those about push have no answer.
-func (k *socket) handle(ctx context.Context, m *socketMessage, raw []byte) (*jmap.Response, error) {
+// read reads a message into the lease's memory.
+func (k *socket) read(lease *membudget.Lease, in io.Reader) ([]byte, error) {
+	slow := time.AfterFunc(requestTimeout, func() { _ = k.conn.CloseNow() })
+	defer slow.Stop()
+	defer lease.AwaitClient(func() { slow.Reset(0) })()
+	return lease.ReadAll(in)
+}
+
+// handle reads a message into m and acts on it. Those about push have no answer, and their
+// effect outlasts the lease that leased carries.
+func (k *socket) handle(ctx, leased context.Context, m *socketMessage, raw []byte) (*jmap.Response, error) {
 	if !json.Valid(raw) {
 		return nil, jmap.NewProblem(http.StatusBadRequest, "notJSON", "the message is not JSON")
 	}
-	if err := checkValues(raw); err != nil {
+	if _, err := measureRequest(raw); err != nil {
 		return nil, err
 	}
 	if json.Unmarshal(raw, m) != nil {
@@ -109,7 +125,7 @@ func (k *socket) handle(ctx context.Context, m *socketMessage, raw []byte) (*jma
 	}
 	switch m.Type {
 	case "Request":
-		return k.server.process(ctx, k.user, raw)
+		return k.server.process(leased, k.user, raw)
 	case "WebSocketPushEnable":
 		return nil, k.startPush(ctx, m)
 	case "WebSocketPushDisable":
@@ -148,7 +164,19 @@ func (k *socket) send(ctx context.Context, v any) error {
 	if err != nil {
 		return err
 	}
+	return k.write(ctx, pieces{raw})
+}
+
+func (k *socket) write(ctx context.Context, text pieces) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	return k.conn.Write(ctx, websocket.MessageText, raw)
+	defer membudget.From(ctx).AwaitClient(cancel)()
+	if text.size() <= joinUpToBytes {
+		return k.conn.Write(ctx, websocket.MessageText, slices.Concat(text...))
+	}
+	w, err := k.conn.Writer(ctx, websocket.MessageText)
+	if err != nil {
+		return err
+	}
+	return errors.Join(text.writeTo(w), w.Close())
 }

@@ -1,6 +1,7 @@
 package jmapd
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"io"
@@ -69,28 +70,46 @@ func (b pacedBody) Read(p []byte) (int, error) {
 
 func writeJSON(w http.ResponseWriter, r *http.Request, status int, v any) error {
 	raw, err := jmap.Marshal(v)
-	if err != nil {
-		return err
+	if err == nil {
+		writePieces(w, r, status, pieces{raw})
 	}
+	return err
+}
+
+// writePieces sends JSON. It reports no errors, since a client that is gone cannot be told.
+func writePieces(w http.ResponseWriter, r *http.Request, status int, text pieces) {
 	w.Header().Set("Content-Type", "application/json")
 	if status >= http.StatusBadRequest {
 		w.Header().Set("Content-Type", "application/problem+json")
 	}
-	if len(raw) >= compressFromBytes && strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
+	compressed := text.size() >= compressFromBytes && strings.Contains(r.Header.Get("Accept-Encoding"), "gzip")
+	if compressed {
 		w.Header().Set("Content-Encoding", "gzip")
-		raw = compress(raw)
 	}
-	w.Header().Set("Content-Length", strconv.Itoa(len(raw)))
+	if text.size() <= joinUpToBytes {
+		text = pieces{slices.Concat(text...)}
+		if compressed {
+			var out bytes.Buffer
+			compress(&out, text)
+			text, compressed = pieces{out.Bytes()}, false
+		}
+	}
+	if !compressed {
+		w.Header().Set("Content-Length", strconv.Itoa(text.size()))
+	}
 	w.WriteHeader(status)
-	_, _ = pacedWriter{w}.Write(raw) // a client that is gone cannot be told so
-	return nil
+	out := bufio.NewWriterSize(pacedWriter{w}, min(text.size(), pieceBytes))
+	if compressed {
+		compress(out, text)
+	} else {
+		_ = text.writeTo(out)
+	}
+	_ = out.Flush()
 }
 
-// compress needs no tables, which would cost more to clear than most answers to write. A buffer does not fail.
-func compress(raw []byte) []byte {
-	var out bytes.Buffer
-	z, _ := gzip.NewWriterLevel(&out, gzip.StatelessCompression)
-	_, _ = z.Write(raw)
+// compress needs no tables, which would cost more to clear than most answers to write.
+func compress(w io.Writer, text pieces) {
+	z, _ := gzip.NewWriterLevel(w, gzip.StatelessCompression)
+	_ = text.writeTo(z)
 	_ = z.Close()
-	return out.Bytes()
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 )
@@ -17,21 +18,29 @@ type account struct {
 	view    *state.View
 	call    *jmapd.Call
 	service *service
+	// The memory for the index, and for the list of mailboxes.
+	indexMemory, listMemory *membudget.Scratch
 }
 
 func (s *service) open(c *jmapd.Call, owner store.AccountID) (*account, error) {
-	v, x, err := s.indexes.Open(c.User.Account, owner)
-	return &account{x, v, c, s}, err
+	a := &account{call: c, service: s, indexMemory: new(c.Memory().Scratch()), listMemory: new(c.Memory().Scratch())}
+	var err error
+	a.view, a.Index, err = s.indexes.OpenWithin(a.indexMemory, c.User.Account, owner)
+	return a, err
 }
 
-func (a *account) close() { a.view.Close() }
+// close leaves listMemory to the end of the call, since the result may need it.
+func (a *account) close() {
+	a.view.Close()
+	a.indexMemory.Release()
+}
 
 // refresh goes on to the present moment.
 func (a *account) refresh() error {
-	now, err := a.service.open(a.call, a.Owner)
+	v, x, err := a.service.indexes.OpenWithin(a.indexMemory, a.Reader, a.Owner)
 	if err == nil {
-		a.close()
-		*a = *now
+		a.view.Close()
+		a.view, a.Index = v, x
 	}
 	return err
 }
@@ -68,6 +77,13 @@ func (a *account) need(m store.MailboxID, rights store.Rights) error {
 
 // history is what happened since a state. The request has passed the read barrier, so this node knows every state that any node has given out.
 func (a *account) history(since string) (*mailindex.History, error) {
+	const eventBytes = 200 // the event, and its record in the maps and lists of changes
+	if n, ok := a.Number(since); ok && n >= a.Journal.Forgotten && n < a.Journal.Last {
+		scratch := a.call.Memory().Scratch()
+		if err := scratch.Need(eventBytes * int64(a.Journal.Last-n)); err != nil {
+			return nil, err
+		}
+	}
 	h, err := a.Since(a.view, since)
 	if errors.Is(err, store.ErrNotFound) {
 		return nil, unknownState(since)

@@ -44,6 +44,11 @@ func (s *setter) createEmail(ctx context.Context, raw json.RawMessage) (jmap.Obj
 	if err != nil {
 		return nil, err
 	}
+	scratch := s.call.Memory().Scratch()
+	defer scratch.Release()
+	if err := scratch.Need(email.DraftMemory(given)); err != nil {
+		return nil, err
+	}
 	draft, err := email.ParseDraft(given)
 	if invalid, ok := errors.AsType[*email.InvalidError](err); ok {
 		return nil, &jmap.SetError{Type: "invalidProperties", Description: invalid.Reason, Properties: invalid.Properties}
@@ -81,6 +86,12 @@ func (s *setter) findBlobs(ctx context.Context, ids []string) error {
 func (s *setter) addEmail(ctx context.Context, given properties, defaults jmap.Object, write func(io.Writer) error) (jmap.Object, error) {
 	targets, err := s.targets(given, defaults)
 	if err != nil {
+		return nil, err
+	}
+	const bufferBytes = 1 << 20 // a frame of the blob that is read, and one of the message that is written
+	scratch := s.call.Memory().Scratch()
+	defer scratch.Release()
+	if err := scratch.Need(bufferBytes); err != nil {
 		return nil, err
 	}
 	body, err := s.call.Store.NewBody()

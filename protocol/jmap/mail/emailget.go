@@ -12,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap/email"
 	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
 	"github.com/quorumail/quorumail/protocol/jmap/mailquery"
+	"github.com/quorumail/quorumail/protocol/membudget"
 )
 
 // metadata are the properties of an Email that do not come from its bytes (RFC 8621 §4.1.1).
@@ -40,14 +41,14 @@ func (a *account) getEmails(ctx context.Context, args *emailGetArgs) (*jmap.GetR
 		}
 	}
 	res := &jmap.GetResult{AccountID: args.AccountID, State: a.emailState()}
-	var size answerSize
+	answer := newAnswer(a.call.Memory(), 2)
 	for _, id := range args.IDs {
 		e := a.email(id)
 		if e == nil {
 			res.NotFound = append(res.NotFound, id)
 			continue
 		}
-		raw, err := size.add(a.emailObject(ctx, e, args.Properties, selection))
+		raw, err := answer.add(func() (jmap.Object, error) { return a.emailObject(ctx, e, args.Properties, selection) })
 		if err != nil {
 			return nil, err
 		}
@@ -60,22 +61,39 @@ func tooMany(limit int) error {
 	return jmap.Fail("requestTooLarge", "one call takes at most %d emails", limit)
 }
 
-// answerSize counts the bytes of the emails in an answer, all of which are in memory at once.
-type answerSize int
+// answer counts the emails of one answer, all of which are in memory at once.
+type answer struct {
+	lease     *membudget.Lease
+	copies    int64 // of its JSON that exist while the answer is encoded
+	sizeBytes int64
+}
 
 // maxAnswerBytes is from where on no further email is added.
 const maxAnswerBytes = 32 << 20
 
-func (n *answerSize) add(object jmap.Object, err error) (json.RawMessage, error) {
+func newAnswer(lease *membudget.Lease, copies int64) *answer {
+	return &answer{lease: lease, copies: copies}
+}
+
+// add encodes the email that read returns. Of the memory that read reserves, the lease keeps only
+// what the JSON needs.
+func (a *answer) add(read func() (jmap.Object, error)) (json.RawMessage, error) {
+	if a.sizeBytes > maxAnswerBytes {
+		return nil, jmap.Fail("requestTooLarge", "these emails make more than %d bytes: ask for fewer, or set maxBodyValueBytes", maxAnswerBytes)
+	}
+	before := a.lease.Held()
+	object, err := read()
+	var raw json.RawMessage
+	if err == nil {
+		raw, err = jmap.Marshal(object)
+	}
+	size := int64(len(raw))
+	a.sizeBytes += size
+	a.lease.Settle(before + size)
 	if err != nil {
 		return nil, err
 	}
-	if *n > maxAnswerBytes {
-		return nil, jmap.Fail("requestTooLarge", "these emails make more than %d bytes: ask for fewer, or set maxBodyValueBytes", maxAnswerBytes)
-	}
-	raw, err := jmap.Marshal(object)
-	*n += answerSize(len(raw))
-	return raw, err
+	return raw, a.lease.Grow((a.copies - 1) * size)
 }
 
 func (a *account) emailObject(ctx context.Context, e mailindex.Email, properties []string, selection *email.Selection) (jmap.Object, error) {
@@ -93,7 +111,7 @@ func (a *account) emailObject(ctx context.Context, e mailindex.Email, properties
 	if err != nil {
 		return nil, err
 	}
-	return object, selection.Read(email.Message{Summary: summary, Open: func() (io.ReaderAt, error) { return m.Open(ctx) },
+	return object, selection.Read(email.Message{Summary: summary, Memory: a.call.Memory(), Open: func() (io.ReaderAt, error) { return m.Open(ctx) },
 		BlobID: func(part []int) string { return jmap.BlobID{Email: uint64(e.ID()), Part: part}.String() }}, object)
 }
 

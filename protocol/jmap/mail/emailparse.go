@@ -1,7 +1,6 @@
 package mail
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,6 +11,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/email"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 )
@@ -50,9 +50,12 @@ func parseEmails(ctx context.Context, c *jmapd.Call, args *parseArgs) (*parseRes
 		return nil, jmap.InvalidArguments("%v", err)
 	}
 	res := &parseResult{AccountID: args.AccountID}
-	var size answerSize
+	answer := newAnswer(c.Memory(), 3)
 	for _, id := range args.BlobIDs {
-		switch raw, err := size.add(parseBlob(ctx, c, c.Resolve(id), args.Properties, selection)); {
+		raw, err := answer.add(func() (jmap.Object, error) { return parseBlob(ctx, c, c.Resolve(id), args.Properties, selection) })
+		switch {
+		case errors.Is(err, membudget.ErrTooLarge):
+			return nil, err
 		case errors.Is(err, store.ErrNotFound):
 			res.NotFound = append(res.NotFound, id)
 		case errors.Is(err, errNoMessage) || errors.Is(err, store.ErrTooLarge):
@@ -67,27 +70,40 @@ func parseEmails(ctx context.Context, c *jmapd.Call, args *parseArgs) (*parseRes
 }
 
 func parseBlob(ctx context.Context, c *jmapd.Call, id string, properties []string, selection *email.Selection) (jmap.Object, error) {
-	if err := ctx.Err(); err != nil {
+	object := jmap.Object{}
+	return object, c.WithBlob(ctx, id, c.MaxUploadBytes(), func(raw *io.SectionReader) error {
+		blob, ok := jmap.ParseBlobID(id)
+		if !ok {
+			return errNoMessage
+		}
+		scratch := c.Memory().Scratch()
+		defer scratch.Release()
+		summary, err := summarize(&scratch, raw)
+		if err != nil {
+			return err
+		}
+		known := jmap.Object{"blobId": id, "size": raw.Size()}
+		for _, p := range metadata {
+			if slices.Contains(properties, p) {
+				object[p] = known[p]
+			}
+		}
+		return selection.Read(email.Message{Summary: summary, Memory: c.Memory(), Open: func() (io.ReaderAt, error) { return raw, nil },
+			BlobID: func(part []int) string { return blob.Within(part).String() }}, object)
+	})
+}
+
+// summarize parses a blob, or returns errNoMessage.
+func summarize(scratch *membudget.Scratch, raw *io.SectionReader) (*mime.Summary, error) {
+	if err := scratch.Need(mime.SummarizeMemory(raw.Size())); err != nil {
 		return nil, err
 	}
-	raw, err := c.ReadBlob(ctx, id, c.MaxUploadBytes())
+	head, err := io.ReadAll(io.NewSectionReader(raw, 0, min(raw.Size(), mime.MaxHeaderBytes)))
 	if err != nil {
 		return nil, err
 	}
-	blob, ok := jmap.ParseBlobID(id)
-	if !ok || !messageStart.Match(raw[len(preamble.Find(raw)):]) {
+	if !messageStart.Match(head[len(preamble.Find(head)):]) {
 		return nil, errNoMessage
 	}
-	summary, err := mime.Summarize(bytes.NewReader(raw))
-	if err != nil {
-		return nil, err
-	}
-	object, known := jmap.Object{}, jmap.Object{"blobId": id, "size": len(raw)}
-	for _, p := range metadata {
-		if slices.Contains(properties, p) {
-			object[p] = known[p]
-		}
-	}
-	return object, selection.Read(email.Message{Summary: summary, Open: func() (io.ReaderAt, error) { return bytes.NewReader(raw), nil },
-		BlobID: func(part []int) string { return blob.Within(part).String() }}, object)
+	return mime.Summarize(raw)
 }

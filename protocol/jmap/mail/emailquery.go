@@ -112,6 +112,10 @@ func (a *account) getSnippets(ctx context.Context, args *snippetArgs) (jmap.Obje
 	if err != nil {
 		return nil, err
 	}
+	const workBytes, snippetBytes = 4 << 20, 8 << 10 // the text of one message as runes; one result
+	if err := a.call.Memory().Grow(workBytes + snippetBytes*int64(len(args.EmailIDs))); err != nil {
+		return nil, err
+	}
 	list, notFound := []jmap.Object{}, []string(nil)
 	for _, id := range args.EmailIDs {
 		e := a.email(id)

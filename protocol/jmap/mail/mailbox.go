@@ -31,12 +31,21 @@ type mailbox struct {
 // mailboxes are in the order of their ids.
 type mailboxes []*mailbox
 
+// The memory of a mailbox with its JMAP object, and the most of a subscription.
+const mailboxBytes, subscriptionBytes = 4 << 10, 1 << 10
+
 func (a *account) mailboxes() (mailboxes, error) {
 	records, err := a.view.Mailboxes(a.Owner)
 	if err != nil {
 		return nil, err
 	}
 	subscriptions, err := a.view.Subscriptions(a.Owner)
+	if err == nil {
+		err = a.listMemory.Need(mailboxBytes*int64(len(records)) + subscriptionBytes*int64(len(subscriptions)))
+	}
+	if err != nil {
+		return nil, err
+	}
 	var boxes mailboxes
 	byPath, taken := map[string]*mailbox{}, map[string]bool{}
 	for _, r := range records {
@@ -59,7 +68,7 @@ func (a *account) mailboxes() (mailboxes, error) {
 			}
 		}
 	}
-	return boxes, err
+	return boxes, nil
 }
 
 func (all mailboxes) find(f func(*mailbox) bool) *mailbox {

@@ -3,6 +3,7 @@ package mailindex
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -12,8 +13,9 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// current is the index of a view's moment. old is an earlier one or nil, and must not be given twice.
-func current(v *state.View, reader, owner store.AccountID, old *Index) (*Index, error) {
+// current is the index of a view's moment. old is an earlier one or nil, and must not be given again once a newer one
+// was returned. If the index takes more than room bytes to build, the error is a shortage.
+func current(v *state.View, reader, owner store.AccountID, old *Index, room int) (*Index, error) {
 	scope, err := NewScope(v, reader, owner)
 	if err != nil {
 		return nil, err
@@ -22,7 +24,7 @@ func current(v *state.View, reader, owner store.AccountID, old *Index) (*Index, 
 	if err != nil {
 		return nil, err
 	}
-	l := &loader{v: v, x: &Index{Scope: scope, Journal: j}}
+	l := &loader{v: v, room: room, x: &Index{Scope: scope, Journal: j}}
 	switch {
 	case old == nil || old.era != scope.era || !maps.Equal(old.rights, scope.rights) || !old.worthFollowing(j): // an era is too short to guard rights
 		old, err = &Index{}, l.readAll()
@@ -41,12 +43,27 @@ func current(v *state.View, reader, owner store.AccountID, old *Index) (*Index, 
 // worthFollowing: to look for one entry costs as much as to go past eight, and only a new index is rid of keywords that no message has any more.
 func (x *Index) worthFollowing(j *storepb.Journal) bool {
 	const few = 500
-	return x.Journal.Last >= j.Forgotten && j.Last-x.Journal.Last <= uint64(few+len(x.copies)/8) && len(x.keywords.list) <= few+len(x.copies)
+	return x.Journal.Last >= j.Forgotten && j.Last-x.Journal.Last <= uint64(few+len(x.copies)/8) && len(x.keywords.list) <= few+len(x.copies) &&
+		x.keywords.sizeBytes <= maxKeywordBytes
 }
+
+// shortage is the error of a load that needs so many bytes.
+type shortage int
+
+func (s shortage) Error() string { return fmt.Sprintf("the index needs %d bytes", int(s)) }
+
+const (
+	// loadBytes is the memory for each message while an index is built: two copies, and its ids.
+	loadBytes = 150
+	// maxKeywordBytes bounds the distinct combinations of keywords in an index. That is enough for
+	// some 200,000 ordinary combinations.
+	maxKeywordBytes = 64 << 20
+)
 
 // loader reads what a new index lacks.
 type loader struct {
 	v       *state.View
+	room    int // bytes that are reserved
 	x       *Index
 	changed []store.EmailID // of which the old index is out of date, ascending
 	copies  []Copy          // all that they have now
@@ -58,21 +75,47 @@ func (l *loader) readAll() error {
 		return err
 	}
 	l.x.keywords.places = map[string]uint32{}
+	boxes = slices.DeleteFunc(slices.Clone(boxes), func(mb *storepb.Mailbox) bool { return !l.x.Rights(store.MailboxID(mb.Id)).Has(store.RightRead) })
+	messages := 0
+	for _, mb := range boxes {
+		messages += int(mb.Messages)
+	}
+	if err := l.fits(messages * loadBytes); err != nil {
+		return err
+	}
+	l.copies = make([]Copy, 0, messages)
 	for _, mb := range boxes {
 		m := store.MailboxID(mb.Id)
-		if !l.x.Rights(m).Has(store.RightRead) {
-			continue
-		}
-		l.copies = slices.Grow(l.copies, int(mb.Messages))
-		if err := l.v.ScanEntries(l.x.Owner, m, func(uid store.UID, e *storepb.Entry) bool { l.add(m, uid, e); return true }); err != nil {
+		var full error
+		err := l.v.ScanEntries(l.x.Owner, m, func(uid store.UID, e *storepb.Entry) bool {
+			l.add(m, uid, e)
+			full = l.fits(messages * loadBytes)
+			return full == nil
+		})
+		if err := cmp.Or(err, full); err != nil {
 			return err
 		}
 	}
 	return l.complete()
 }
 
+// fits returns an error unless there is room for so many bytes and the keywords so far.
+func (l *loader) fits(bytes int) error {
+	switch keywords := l.x.keywords.sizeBytes; {
+	case keywords > maxKeywordBytes:
+		return fmt.Errorf("the account's messages have too many different combinations of keywords: %w", store.ErrTooLarge)
+	case bytes+keywords > l.room:
+		return shortage(bytes + 4*keywords) // there may be more of them
+	}
+	return nil
+}
+
 // readChanged reads every copy of the emails that events are about.
 func (l *loader) readChanged(old *Index) error {
+	// A shortage must come before the keywords, which old shares, are added to.
+	if need := old.sizeBytes() + 2*loadBytes*int(l.x.Journal.Last-old.Journal.Last); need > l.room {
+		return shortage(need)
+	}
 	events, err := l.v.EventsSince(l.x.Owner, old.Journal.Last)
 	if err != nil {
 		return err

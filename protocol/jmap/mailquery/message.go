@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
@@ -19,10 +20,25 @@ type Message struct {
 
 	summary *mime.Summary
 	body    textindex.Body
+	// Memory for parsing the message and its header, from the lease of the first context that needs it.
+	structure, header *membudget.Scratch
+}
+
+// reserve makes one of the message's scratch spaces hold n bytes until Close.
+func reserve(ctx context.Context, s **membudget.Scratch, n int64) error {
+	if *s == nil {
+		*s = new(membudget.From(ctx).Scratch())
+	}
+	return (*s).Need(n)
 }
 
 // Close gives the body back.
 func (m *Message) Close() {
+	for _, s := range []*membudget.Scratch{m.structure, m.header} {
+		if s != nil {
+			s.Release()
+		}
+	}
 	if m.body != nil {
 		_ = m.body.Close() // it was only read
 	}
@@ -55,6 +71,9 @@ func (m *Message) Summary(ctx context.Context, withStructure bool) (_ *mime.Summ
 	}
 	raw, err := m.Open(ctx)
 	if err == nil {
+		err = reserve(ctx, &m.structure, mime.SummarizeMemory(raw.Size()))
+	}
+	if err == nil {
 		m.summary, err = mime.Summarize(raw)
 	}
 	return m.summary, err
@@ -73,6 +92,9 @@ func (m *Message) fieldValues(ctx context.Context, name string) ([]string, error
 	if err != nil {
 		return nil, err
 	}
+	if err := reserve(ctx, &m.header, mime.HeaderMemory(s.HeaderBytes)); err != nil {
+		return nil, err
+	}
 	header, err := io.ReadAll(io.LimitReader(raw, min(s.HeaderBytes, mime.MaxSearchedHeaderBytes)))
 	return mime.ParseHeader(header).Values(name), err
 }
@@ -89,6 +111,9 @@ func (m *Message) field(ctx context.Context, name string) (string, error) {
 // parts are the structure and the bytes that it speaks of.
 func (m *Message) parts(ctx context.Context) (*mime.Structure, *io.SectionReader, error) {
 	s, err := m.Summary(ctx, true)
+	if err == nil {
+		err = reserve(ctx, &m.header, mime.HeaderMemory(s.HeaderBytes))
+	}
 	if err != nil {
 		return nil, nil, err
 	}

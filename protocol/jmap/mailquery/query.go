@@ -8,6 +8,8 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
+	"github.com/quorumail/quorumail/protocol/membudget"
+	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
@@ -49,17 +51,28 @@ type Query struct {
 	err       error
 }
 
+// maxFilterMemory is what the largest filter that jmap.ParseFilter accepts takes to parse.
+const maxFilterMemory = 24 << 20
+
 type test = func(mailindex.Email) bool
 
 // Compile makes a query, which must be used before ctx ends. Its error is a *jmap.MethodError.
 func (s *Searcher) Compile(ctx context.Context, a Account, search *jmap.Search, collapseThreads bool) (_ *Query, err error) {
 	q := &Query{searcher: s, account: a, collapse: collapseThreads, OnThreads: collapseThreads}
+	// Each level of a filter holds a copy of those below it.
+	size, scratch := membudget.MeasureJSON(search.Filter), membudget.From(ctx).Scratch()
+	if err := scratch.Need(min(2*size.Bytes*size.Objects, maxFilterMemory)); err != nil {
+		return nil, err
+	}
 	if q.filter, err = jmap.ParseFilter(search.Filter); err != nil {
 		return nil, err
 	}
 	cheapestFirst(q.filter)
 	q.matches, err = jmap.CompileFilter(q.filter, func(name string, value json.RawMessage) (test, error) { return q.condition(ctx, name, value) })
 	if err != nil {
+		return nil, err
+	}
+	if err := scratch.Need(int64(q.terms) * mime.SearcherMemory); err != nil {
 		return nil, err
 	}
 	return q, q.compileOrder(ctx, search.Sort)
@@ -70,7 +83,7 @@ func (q *Query) Run(ctx context.Context, enough int) ([]store.EmailID, error) {
 	defer q.leaveMessage()
 	candidates, matches := q.account.ByDate(!q.order[0].descending), q.matches
 	if len(q.order) > 1 || !q.order[0].byDate {
-		candidates, matches = slices.Values(q.sorted()), func(mailindex.Email) bool { return true }
+		candidates, matches = slices.Values(q.sorted(membudget.From(ctx))), func(mailindex.Email) bool { return true }
 	}
 	var ids []store.EmailID
 	shown := q.account.NewThreadSet()

@@ -9,6 +9,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/email"
 	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -107,16 +108,27 @@ func Collate(collation, text string) string {
 
 // sorted lists the emails that match. It sorts by one key after the other, from the last, so that only one key's values are in memory. Emails that are
 // equal stay in the order of their arrival, in the direction of the last key.
-func (q *Query) sorted() (emails []mailindex.Email) {
+func (q *Query) sorted(lease *membudget.Lease) (emails []mailindex.Email) {
 	for e := range q.account.ByDate(!q.order[len(q.order)-1].descending) {
 		if q.matches(e) {
 			emails = append(emails, e)
 		}
 	}
+	const emailBytes, step = 128, 1 << 20 // the four lists; texts are reserved in steps
+	scratch := lease.Scratch()
+	defer scratch.Release()
+	if q.err = cmp.Or(q.err, scratch.Need(emailBytes*int64(len(emails)))); q.err != nil {
+		return nil
+	}
 	values, places := make([]sortValue, len(emails)), make([]int, len(emails))
 	for _, key := range slices.Backward(q.order) {
+		need := emailBytes * int64(len(emails))
 		for i, e := range emails {
 			values[i], places[i] = key.of(e), i
+			need += int64(len(values[i].text))
+			if q.err = cmp.Or(q.err, scratch.Need(need/step*step)); q.err != nil {
+				return nil
+			}
 		}
 		slices.SortFunc(places, func(a, b int) int { return cmp.Or(key.compare(values[a], values[b]), a-b) })
 		before := slices.Clone(emails)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -52,16 +53,24 @@ func (t *Type) search(ctx context.Context, c *jmapd.Call, q *jmap.Search) (*snap
 	if err != nil {
 		return nil, nil, err
 	}
-	all, err := s.records(nil)
-	if err != nil {
-		return nil, nil, err
-	}
-	ids, err := t.Select(all, q)
+	ids, err := t.selectEach(c.Memory(), q, func(f func(jmap.Object) error) error { return s.each(ctx, f) })
 	return s, ids, err
 }
 
 // Select filters and sorts records, wherever they are from, by Condition and SortKeys.
 func (t *Type) Select(all []jmap.Object, q *jmap.Search) (ids []string, err error) {
+	return t.selectEach(nil, q, func(f func(jmap.Object) error) error {
+		for _, record := range all {
+			if err := f(record); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// selectEach is Select for the records that each walks. It keeps only their ids and sort keys.
+func (t *Type) selectEach(lease *membudget.Lease, q *jmap.Search, each func(func(jmap.Object) error) error) (ids []string, err error) {
 	filter, err := jmap.ParseFilter(q.Filter)
 	if err != nil {
 		return nil, err
@@ -76,15 +85,21 @@ func (t *Type) Select(all []jmap.Object, q *jmap.Search) (ids []string, err erro
 		}
 	}
 	keys := map[string][]string{}
-	for _, record := range all {
+	err = each(func(record jmap.Object) error {
 		if !matches(record) {
-			continue
+			return nil
 		}
 		id := record["id"].(string)
 		ids = append(ids, id)
+		sizeBytes := 128
 		for _, by := range q.Sort {
-			keys[id] = append(keys[id], collate(by.Collation, t.SortKeys[by.Property](record)))
+			key := collate(by.Collation, t.SortKeys[by.Property](record))
+			keys[id], sizeBytes = append(keys[id], key), sizeBytes+32+len(key)
 		}
+		return lease.Grow(int64(sizeBytes))
+	})
+	if err != nil {
+		return nil, err
 	}
 	slices.SortFunc(ids, func(a, b string) int { return cmp.Or(compare(q.Sort, keys[a], keys[b]), cmp.Compare(a, b)) })
 	return ids, nil

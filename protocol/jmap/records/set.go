@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -18,7 +19,9 @@ const maxTries = 20
 
 // Set is RFC 8620 §5.3. All that it does is one command.
 func (t *Type) Set(ctx context.Context, c *jmapd.Call, args *jmap.SetArgs) (res *jmap.SetResult, err error) {
+	held := c.Memory().Held()
 	for range maxTries {
+		c.Memory().Settle(held)
 		if res, err = t.trySet(ctx, c, args); err == nil {
 			return res, nil
 		}
@@ -35,9 +38,13 @@ func (t *Type) Set(ctx context.Context, c *jmapd.Call, args *jmap.SetArgs) (res 
 // setter is one try of a /set.
 type setter struct {
 	*snapshot
-	tx  *Tx
-	res *jmap.SetResult
+	tx      *Tx
+	res     *jmap.SetResult
+	scratch membudget.Scratch // for the copies of one record
 }
+
+// workCopies is how many decoded copies of a record exist while it is saved.
+const workCopies = 4
 
 func (t *Type) trySet(ctx context.Context, c *jmapd.Call, args *jmap.SetArgs) (*jmap.SetResult, error) {
 	before, err := t.open(ctx, c)
@@ -48,7 +55,7 @@ func (t *Type) trySet(ctx context.Context, c *jmapd.Call, args *jmap.SetArgs) (*
 	if err := args.CheckState(state); err != nil {
 		return nil, err
 	}
-	s := &setter{snapshot: before, res: &jmap.SetResult{AccountID: args.AccountID, OldState: state}}
+	s := &setter{snapshot: before, scratch: c.Memory().Scratch(), res: &jmap.SetResult{AccountID: args.AccountID, OldState: state}}
 	if s.tx, err = t.Begin(s.view, c.Account); err != nil {
 		return nil, err
 	}
@@ -90,6 +97,9 @@ func (s *setter) changeAll(ctx context.Context, args *jmap.SetArgs) error {
 }
 
 func (s *setter) create(ctx context.Context, creationID string, raw json.RawMessage) error {
+	if err := s.reserve(membudget.MeasureJSON(raw).DecodedBytes()); err != nil {
+		return err
+	}
 	var record jmap.Object
 	if json.Unmarshal(raw, &record) != nil || record == nil {
 		return jmap.Refuse("invalidProperties", "a record is an object")
@@ -104,7 +114,11 @@ func (s *setter) create(ctx context.Context, creationID string, raw json.RawMess
 }
 
 func (s *setter) update(ctx context.Context, id string, patch jmap.Patch) error {
-	old, err := s.existing(id)
+	var patchBytes int64
+	for _, raw := range patch {
+		patchBytes += membudget.MeasureJSON(raw).DecodedBytes()
+	}
+	old, err := s.existing(id, patchBytes)
 	if err != nil {
 		return err
 	}
@@ -120,7 +134,7 @@ func (s *setter) update(ctx context.Context, id string, patch jmap.Patch) error 
 }
 
 func (s *setter) destroy(ctx context.Context, id string) error {
-	record, err := s.existing(id)
+	record, err := s.existing(id, 0)
 	if err != nil {
 		return err
 	}
@@ -136,7 +150,18 @@ func (s *setter) destroy(ctx context.Context, id string) error {
 	return s.tx.Delete(id)
 }
 
-func (s *setter) existing(id string) (jmap.Object, error) {
+// reserve makes room for working on a record that takes so many bytes once it is decoded.
+func (s *setter) reserve(decodedBytes int64) error { return s.scratch.Need(workCopies * decodedBytes) }
+
+// existing reads a record, with room for it to grow by moreBytes.
+func (s *setter) existing(id string, moreBytes int64) (jmap.Object, error) {
+	value, _, err := s.tx.value(id)
+	if err == nil {
+		err = s.reserve(measure(value) + moreBytes)
+	}
+	if err != nil {
+		return nil, err
+	}
 	if record, err := s.tx.Read(id); record != nil && !s.hidden(record) || err != nil {
 		return record, err
 	}
@@ -167,7 +192,17 @@ func (s *setter) save(ctx context.Context, id string, old, wanted jmap.Object) (
 		return added, nil
 	}
 	delete(record, "id")
+	if err := s.keep(added, record); err != nil {
+		return nil, err
+	}
 	return added, s.tx.Put(id, record)
+}
+
+// keep reserves what stays in memory of a saved record: its JSON, and the properties to report.
+func (s *setter) keep(added, record jmap.Object) error {
+	reported, _ := jmap.Marshal(added) // clone has encoded both
+	stored, _ := jmap.Marshal(record)
+	return s.call.Memory().Grow(membudget.MeasureJSON(reported).DecodedBytes() + int64(min(len(stored), s.MaxBytes)))
 }
 
 func (t *Type) has(name string) bool {

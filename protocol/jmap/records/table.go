@@ -2,12 +2,14 @@ package records
 
 import (
 	"cmp"
+	"context"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -20,7 +22,7 @@ type Table struct {
 	MaxBytes int    // of one record as JSON; a little under state.MaxMemoBytes at most
 }
 
-// maxTableBytes bounds all records of an account in one table: a query has them in memory.
+// maxTableBytes bounds all records of an account in one table.
 const maxTableBytes = 16 << 20
 
 const (
@@ -48,6 +50,36 @@ func (t *Table) All(v *state.View, a store.AccountID) (all []jmap.Object, err er
 		return err == nil
 	})
 	return all, errors.Join(walked, err)
+}
+
+// Each calls f for an account's records in the order of their ids, until f fails. Unlike All it
+// has one record in memory at a time, which it reserves from the lease of ctx. Decoded, a record
+// can take a hundred times its size.
+func (t *Table) Each(ctx context.Context, v *state.View, a store.AccountID, f func(jmap.Object) error) (err error) {
+	scratch := membudget.From(ctx).Scratch()
+	defer scratch.Release()
+	walked := v.EachMemo(a, t.Kind, []byte(keyRecord), func(key []byte, m *storepb.Memo) bool {
+		var record jmap.Object
+		if record, err = decodeWithin(&scratch, string(key[1:]), m.Value); err == nil {
+			err = cmp.Or(ctx.Err(), f(record))
+		}
+		return err == nil
+	})
+	return cmp.Or(err, walked)
+}
+
+// measure estimates the memory of a memo's record once it is decoded.
+func measure(value []byte) int64 {
+	_, n := binary.Uvarint(value)
+	return membudget.MeasureJSON(value[max(n, 0):]).DecodedBytes()
+}
+
+// decodeWithin is decode after reserving the memory for the record.
+func decodeWithin(scratch *membudget.Scratch, id string, value []byte) (jmap.Object, error) {
+	if err := scratch.Need(measure(value)); err != nil {
+		return nil, err
+	}
+	return decode(id, value)
 }
 
 // Revision is another after each change of an account's records.

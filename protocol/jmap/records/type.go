@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store/state"
 )
 
@@ -70,22 +71,37 @@ func find(list []jmap.Object, id any) jmap.Object {
 	return nil
 }
 
-// records are those of some ids, and perhaps more; nil: all.
-func (s *snapshot) records(ids []string) (list []jmap.Object, err error) {
-	if ids == nil {
-		if list, err = s.All(s.view, s.call.Account); err != nil {
-			return nil, err
+// each calls f for all records that the call may see, the given ones first.
+func (s *snapshot) each(ctx context.Context, f func(jmap.Object) error) error {
+	show := func(record jmap.Object) error {
+		if s.hidden(record) {
+			return nil
+		}
+		return f(record)
+	}
+	for _, record := range s.given {
+		stored, err := s.view.Memo(s.call.Account, s.Kind, []byte(keyRecord+record["id"].(string)))
+		if stored == nil && err == nil {
+			err = show(record)
+		}
+		if err != nil {
+			return err
 		}
 	}
-	for _, id := range ids {
-		if record, err := s.Read(s.view, s.call.Account, id); err != nil {
-			return nil, err
-		} else if record != nil {
-			list = append(list, record)
-		}
+	return s.Each(ctx, s.view, s.call.Account, show)
+}
+
+// one returns the record of an id, or nil if the call sees none.
+func (s *snapshot) one(scratch *membudget.Scratch, id string) (jmap.Object, error) {
+	stored, err := s.view.Memo(s.call.Account, s.Kind, []byte(keyRecord+id))
+	record := find(s.given, id)
+	if stored != nil {
+		record, err = decodeWithin(scratch, id, stored.Value)
 	}
-	untouched := slices.DeleteFunc(slices.Clone(s.given), func(record jmap.Object) bool { return find(list, record["id"]) != nil })
-	return slices.DeleteFunc(append(untouched, list...), s.hidden), nil
+	if record == nil || err != nil || s.hidden(record) {
+		return nil, err
+	}
+	return record, nil
 }
 
 func (s *snapshot) hidden(record jmap.Object) bool { return s.Hides != nil && s.Hides(s.call, record) }
@@ -105,7 +121,9 @@ func (t *Type) List(ctx context.Context, c *jmapd.Call) ([]jmap.Object, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.records(nil)
+	var list []jmap.Object
+	err = s.each(ctx, func(record jmap.Object) error { list = append(list, record); return nil })
+	return list, err
 }
 
 // Get is RFC 8620 §5.1.
@@ -114,9 +132,44 @@ func (t *Type) Get(ctx context.Context, c *jmapd.Call, args *jmap.GetArgs) (*jma
 	if err != nil {
 		return nil, err
 	}
-	list, err := s.records(args.IDs)
+	res, err := args.Answer(s.now.String(), nil, t.Properties)
 	if err != nil {
 		return nil, err
 	}
-	return args.Answer(s.now.String(), list, t.Properties)
+	res.NotFound = nil
+	add := func(record jmap.Object) error { return t.addEncoded(c.Memory(), res, args.Properties, record) }
+	if args.IDs == nil {
+		return res, s.each(ctx, add)
+	}
+	scratch := c.Memory().Scratch()
+	for _, id := range args.IDs {
+		record, err := s.one(&scratch, id)
+		if record != nil {
+			err = add(record)
+		} else {
+			res.NotFound = append(res.NotFound, id)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return res, nil
+}
+
+// addEncoded adds some properties of a record to a result as JSON, so that the decoded record need
+// not stay in memory.
+func (t *Type) addEncoded(lease *membudget.Lease, res *jmap.GetResult, properties []string, record jmap.Object) error {
+	if len(res.List) == jmap.MaxGet {
+		return jmap.Fail("requestTooLarge", "there are more than %d records: ask by id", jmap.MaxGet)
+	}
+	one, err := (&jmap.GetArgs{Properties: properties}).Answer("", []jmap.Object{record}, t.Properties)
+	if err != nil {
+		return err
+	}
+	raw, err := jmap.Marshal(one.List[0])
+	if err != nil {
+		return err
+	}
+	res.List = append(res.List, json.RawMessage(raw))
+	return lease.Grow(2 * int64(len(raw))) // the answer is a copy
 }
