@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -11,6 +12,8 @@ import (
 	"reflect"
 	"strings"
 	"time"
+
+	"github.com/quorumail/quorumail/protocol/membudget"
 )
 
 // Call is a request as it is judged and audited.
@@ -41,8 +44,13 @@ func (s *Server) Answer(w http.ResponseWriter, r *http.Request, caller Caller, m
 		Refuse(w, err)
 		return
 	}
+	w, r, lease := s.Memory.LeaseHTTP(w, r, caller.Account)
+	defer lease.Release()
 	req, err := rt.decode(w, r, cmp.Or(m.MaxRequestBytes, maxRequestBytes))
-	if err != nil {
+	if errors.Is(err, membudget.ErrBusy) || errors.Is(err, membudget.ErrTooLarge) {
+		Refuse(w, err)
+		return
+	} else if err != nil {
 		reply(w, http.StatusBadRequest, errorBody{"read the request: " + err.Error()})
 		return
 	}
@@ -74,7 +82,11 @@ func (rt *route) decode(w http.ResponseWriter, r *http.Request, maxBytes int64) 
 	if rt.Upload {
 		return req, json.Unmarshal([]byte(r.Header.Get(RequestHeader)), req)
 	}
-	dec := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBytes))
+	raw, err := readWithin(membudget.From(r.Context()), http.MaxBytesReader(w, r.Body, maxBytes))
+	if err != nil {
+		return nil, err
+	}
+	dec := json.NewDecoder(bytes.NewReader(raw))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(req); err != nil && !errors.Is(err, io.EOF) {
 		return nil, err

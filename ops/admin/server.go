@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
 )
@@ -47,6 +48,8 @@ type Server struct {
 	Audit func(ctx context.Context, c Call, do func() error) error
 	// Lacking says why a method is not there; "": the program may be an older one.
 	Lacking string
+	// Memory is the budget that large requests draw on; nil: no bound.
+	Memory *membudget.Budget
 
 	routes    map[string]*route
 	described map[string]Method

@@ -28,7 +28,7 @@ func (n *node) newAccess() *access.Keeper {
 
 func (n *node) selfService() selfservice.Service {
 	return selfservice.Service{Access: n.access, Passwords: n.directory.SelfService(), Scripts: n.scripts, Setup: n.clientSetup(),
-		AccessPaths: n.accessPaths(),
+		AccessPaths:       n.accessPaths(),
 		MinPasswordLength: func() int { return config.AuthMinPasswordLength.From(n.directory.Lookup) }}
 }
 

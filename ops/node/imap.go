@@ -12,7 +12,7 @@ import (
 func (n *node) imapServer(tc *tls.Config) (sessionServer, error) {
 	return imapd.New(imapd.Config{Hostname: n.cfg.Hostname, TLS: tc, AllowPlainAuth: n.cfg.InsecureLoopbackAuth, WithholdSCRAM: n.sources.WithholdSCRAM,
 		Limits: imapd.Limits{Sessions: n.cfg.Limits.MaxConnections}, Counts: n.imapCounts, OfferChannelBinding: func() bool { return config.IMAPSCRAMPlus.From(n.directory.Lookup) },
-		Store: imapStore{n.replica}, Texts: n.imapTexts(), Credentials: n.credentials, RequireDatedBookmarks: n.hasFormatGuards, Memory: n.memory,
+		Store: imapStore{n.replica}, Texts: n.imapTexts(), Credentials: n.credentials, RequireDatedBookmarks: n.hasFormatGuards, AnnounceShare: n.announceShare, Memory: n.memory,
 		Auth: n.directory.IMAPAuth(), OnCrowded: n.directory.Crowded("imap"), Metrics: n.figures.imap, Logger: n.log})
 }
 

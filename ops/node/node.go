@@ -15,6 +15,7 @@ import (
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/cluster/transport"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/authority"
 	"github.com/quorumail/quorumail/ops/certificate"
 	"github.com/quorumail/quorumail/ops/certificate/renewal"
 	"github.com/quorumail/quorumail/ops/config"
@@ -176,7 +177,7 @@ func (n *node) openReplica(log replica.Log, peers replica.Peers) (err error) {
 	if n.sources, err = n.newSources(); err != nil {
 		return err
 	}
-	n.directory, err = directory.New(directory.Config{Store: n.replica, Sources: n.sources, SaltKey: n.keys.saltKey, Elsewhere: n.rules.elsewhere, Seal: n.keys.sealer.Seal, Try: n.rules.checks.try, Metrics: n.figures.directory, Logger: n.log,
+	n.directory, err = directory.New(directory.Config{Store: n.replica, Administrators: authority.Administrators, EndAccess: n.endAccess, Sources: n.sources, SaltKey: n.keys.saltKey, Elsewhere: n.rules.elsewhere, Seal: n.keys.sealer.Seal, Try: n.rules.checks.try, Metrics: n.figures.directory, Logger: n.log,
 		Node: n.cfg.Name, RefusedElsewhere: func(ctx context.Context, id store.AccountID) ([]admin.RefusedLogin, []string) {
 			return n.member.refusedElsewhere(ctx, id)
 		}})
@@ -184,7 +185,7 @@ func (n *node) openReplica(log replica.Log, peers replica.Peers) (err error) {
 		return err
 	}
 	n.lists = lists.New(lists.Config{Store: n.replica, Directory: n.directory, Logger: n.log})
-	n.scripts = scripts.New(scripts.Config{Store: n.replica, Announce: n.announceForwarding})
+	n.scripts = n.newScripts()
 	n.access = n.newAccess()
 	n.renewal = n.newRenewal()
 	n.gateway = n.newGateway()

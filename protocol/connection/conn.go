@@ -32,6 +32,9 @@ type Conn struct {
 	// Wrapped says that what is read is not yet what the client typed, but compressed: Begun alone says when a command has begun. It belongs to the
 	// goroutine that reads.
 	Wrapped bool
+	// OnWait, when set, is called before each read from the network and each write to it, and done
+	// afterwards. Until then, abort makes the read or write fail. It must be set before the first.
+	OnWait func(abort func()) (done func())
 
 	srv     *Server
 	net     net.Conn // what is read and written: raw, or TLS over it
@@ -149,7 +152,9 @@ func (c *Conn) Read(p []byte) (int, error) {
 	if err := c.arm(); err != nil {
 		return 0, err
 	}
+	done := c.wait()
 	n, err := c.net.Read(p)
+	done()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if n > 0 && !c.Wrapped {
@@ -183,7 +188,15 @@ func (c *Conn) Write(p []byte) (int, error) {
 	if err := c.armWrite(); err != nil {
 		return 0, err
 	}
+	defer c.wait()()
 	return c.net.Write(p)
+}
+
+func (c *Conn) wait() (done func()) {
+	if c.OnWait == nil {
+		return func() {}
+	}
+	return c.OnWait(func() { _ = c.raw.SetDeadline(time.Unix(1, 0)) })
 }
 
 func (c *Conn) armWrite() error {

@@ -15,6 +15,8 @@ func (s *Server) serveImage(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	leaveStrangers(r)
+	w, r, lease := s.cfg.Memory.LeaseHTTP(w, r, who.Account)
+	defer lease.Release()
 	return s.cfg.Images.Fetch(r.Context(), who.Account, req.URL, func(mediaType string, image []byte) {
 		w.Header().Set("Content-Type", mediaType)
 		w.Header().Set("Content-Security-Policy", "default-src 'none'; sandbox")

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/protocol/web/imageproxy"
 	"github.com/quorumail/quorumail/store"
@@ -29,6 +30,7 @@ type Config struct {
 	Admin       func(w http.ResponseWriter, r *http.Request, v Visitor)
 	Access      *access.Keeper
 	Images      *imageproxy.Proxy
+	Memory      *membudget.Budget // that fetched images draw on; nil: no bound
 
 	// Serves tells whether the node can answer for the cluster now.
 	Serves func() bool

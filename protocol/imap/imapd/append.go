@@ -119,6 +119,9 @@ func (s *session) receive(to *place, msg *imap.AppendMessage) (Body, *storepb.Ad
 	if msg.Size == 0 {
 		return nil, nil, no(imap.CodeCannot, "A message without a byte")
 	}
+	if err := s.lease.Load().Grow(appendBytes(msg.Size)); err != nil {
+		return nil, nil, err
+	}
 	body, err := s.cfg.Store.NewBody()
 	if err != nil {
 		return nil, nil, err

@@ -106,6 +106,8 @@ func (s *session) state() stateSet {
 
 // execute runs one command and writes its tagged answer.
 func (s *session) execute(ctx context.Context, cmd *imap.Command) {
+	ctx, release := s.leaseMemory(ctx, cmd)
+	defer release()
 	row, known := commands[cmd.Name]
 	var ans answer
 	var err error
@@ -118,6 +120,9 @@ func (s *session) execute(ctx context.Context, cmd *imap.Command) {
 		err = no(imap.CodeReadOnly, "Mailbox is selected read-only")
 	default:
 		if err = s.permitted(ctx, row); err != nil {
+			break
+		}
+		if err = s.reserveFor(ctx, cmd); err != nil {
 			break
 		}
 		if asksCondStore(cmd) && s.enableCondStore() {

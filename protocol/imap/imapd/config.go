@@ -254,6 +254,9 @@ type Config struct {
 	// RequireDatedBookmarks reports whether to refuse a front end's bookmark that has no time of
 	// issue, as nodes before format 9 write it. Nil: such bookmarks are accepted.
 	RequireDatedBookmarks func() bool
+	// AnnounceShare is called before a user changes an ACL, to notify the mailbox's owner. If it fails,
+	// the ACL stays as it is. Nil: nobody is notified.
+	AnnounceShare func(ctx context.Context, actor store.AccountID, op *storepb.SetRights) error
 	// Memory is the budget that commands draw on; nil: no bound.
 	Memory *membudget.Budget
 	// Texts spares searches the reading of messages; nil: all are read.

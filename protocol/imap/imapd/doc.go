@@ -26,6 +26,8 @@
 // it is told. Changes are found by comparing the mailboxes with how they were told last: hearing.go, annotations.go. Another goroutine reads the next command
 // meanwhile. What a client may see of others' mailboxes is looked at each time: news end with the right to them.
 //
+// Each command of a client that has logged in has a lease on the node's memory budget: memory.go.
+//
 // Goroutines: one for each connection, started and waited for by Serve; IDLE adds one that waits for the client's line, which ends with
 // IDLE, and SEARCH and FETCH some that read messages, which end with them: for all sessions together no more than there are processors.
 package imapd

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/quorumail/quorumail/protocol/imap"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
 )
@@ -49,6 +50,8 @@ var storeReplies = []struct {
 }{
 	// Never success, never a permanent failure: it may have happened.
 	{store.ErrUnknownOutcome, refusal{imap.CodeUnavailable, "Outcome unknown: it may have been done, look before trying again"}},
+	{membudget.ErrBusy, refusal{imap.CodeUnavailable, "Server is short of memory, try again later"}},
+	{membudget.ErrTooLarge, refusal{imap.CodeLimit, "Command needs too much memory"}},
 	{store.ErrOverQuota, refusal{imap.CodeOverQuota, "Quota exceeded"}},
 	{store.ErrNoSpace, refusal{imap.CodeUnavailable, "Server has no room for new mail just now"}},
 	{store.ErrUnavailable, refusal{imap.CodeUnavailable, "Service unavailable just now, nothing was done"}},

@@ -2,6 +2,7 @@ package imapd
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -27,8 +28,9 @@ type node struct {
 
 // tree is an account's hierarchy, by name.
 type tree struct {
-	nodes  []*node
-	byName map[string]*node
+	nodes     []*node
+	byName    map[string]*node
+	sizeBytes int64 // of the nodes, and of a response that lists them all
 }
 
 func (t *tree) at(name string) *node {
@@ -37,6 +39,7 @@ func (t *tree) at(name string) *node {
 		n = &node{name: name}
 		t.byName[name] = n
 		t.nodes = append(t.nodes, n)
+		t.sizeBytes += 600 + 3*int64(len(name))
 	}
 	return n
 }
@@ -48,7 +51,32 @@ func (t *tree) above(name string, f func(*node)) {
 	}
 }
 
+// tree reads the hierarchy into memory that the command keeps reserved. Its size shows only while
+// it is built, so a tree that outgrows its room is dropped before the wait for more.
 func (s *session) tree(v View) (*tree, error) {
+	lease := s.lease.Load()
+	if lease == nil { // NOTIFY between commands
+		_, lease = s.cfg.Memory.Lease(s.draining, s.account())
+		defer lease.Release()
+	}
+	for room := int64(1 << 20); ; room *= 3 {
+		if err := lease.Grow(room); err != nil {
+			return nil, err
+		}
+		t, err := s.buildTree(v, room)
+		if err == nil {
+			lease.Shrink(room - t.sizeBytes)
+			return t, nil
+		}
+		if lease.Shrink(room); err != errTreeTooLarge {
+			return nil, err
+		}
+	}
+}
+
+var errTreeTooLarge = errors.New("imapd: the hierarchy needs more memory")
+
+func (s *session) buildTree(v View, room int64) (*tree, error) {
 	boxes, err := v.Mailboxes(s.account())
 	if err != nil {
 		return nil, err
@@ -61,13 +89,22 @@ func (s *session) tree(v View) (*tree, error) {
 	for _, mb := range boxes {
 		t.at(mb.GetName()).mailbox = mb
 		t.above(mb.GetName(), func(n *node) { n.children = true })
+		if t.sizeBytes > room {
+			return nil, errTreeTooLarge
+		}
 	}
 	for _, name := range subscriptions {
 		t.at(name).subscribed = true
 		t.above(name, func(n *node) { n.subscribedBelow = true })
+		if t.sizeBytes > room {
+			return nil, errTreeTooLarge
+		}
 	}
 	if err := s.addShared(v, t); err != nil {
 		return nil, err
+	}
+	if t.sizeBytes > room {
+		return nil, errTreeTooLarge
 	}
 	slices.SortFunc(t.nodes, func(a, b *node) int {
 		if (a.name == "INBOX") != (b.name == "INBOX") { // first, as clients show it

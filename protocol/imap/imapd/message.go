@@ -6,6 +6,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 )
@@ -27,11 +28,15 @@ type message struct {
 	head       []byte
 	headAt     mime.Span
 	parsedHead mime.Header // the message's own; nil until a field is asked for
+
+	parsedMemory, headMemory membudget.Scratch
 }
 
 func newMessage(st Store, it *item) *message { return &message{item: it, store: st} }
 
 func (m *message) close() {
+	m.parsedMemory.Release()
+	m.headMemory.Release()
 	if m.body != nil {
 		_ = m.body.Close() // it was only read
 	}
@@ -54,6 +59,9 @@ func (m *message) stored(ctx context.Context) (*mime.Summary, error) {
 func (m *message) parse(ctx context.Context) (*mime.Summary, error) {
 	if m.parsed != nil {
 		return m.parsed, nil
+	}
+	if err := m.reserve(ctx, &m.parsedMemory, mime.SummarizeMemory(m.size())); err != nil {
+		return nil, err
 	}
 	r, err := m.open(ctx, 0, m.size())
 	if err != nil {
@@ -120,6 +128,11 @@ func (m *message) header(ctx context.Context) ([]byte, error) {
 func (m *message) read(ctx context.Context, span mime.Span) ([]byte, error) {
 	if m.head != nil && m.headAt == span {
 		return m.head, nil
+	}
+	if span.Len() > ordinaryHeaderBytes {
+		if err := m.reserve(ctx, &m.headMemory, mime.HeaderMemory(span.Len())); err != nil {
+			return nil, err
+		}
 	}
 	r, err := m.open(ctx, span.Start, min(span.End, span.Start+maxFilterBytes))
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 )
@@ -76,6 +77,9 @@ func (t *textTest) known(ctx context.Context, uid store.UID) (has, known bool) {
 
 func (t *textTest) ask(ctx context.Context) {
 	found, err := t.s.cfg.Texts.Find(ctx, t.s.sel.owner, t.s.sel.id, t.query)
+	if err == nil {
+		err = membudget.From(ctx).Grow(4 * int64(cap(found.Has)+cap(found.May)))
+	}
 	if err != nil {
 		t.s.log.Debug("a search does without the index", "err", err)
 		return

@@ -9,7 +9,6 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/connection"
 	"github.com/quorumail/quorumail/protocol/imap"
-	"github.com/quorumail/quorumail/store"
 )
 
 // Server answers IMAP clients. Make it with New. Serve accepts connections until its context ends; EndSessions ends those of an account whose
@@ -20,7 +19,6 @@ type Server struct {
 	recents recents
 
 	searchers *semaphore.Weighted // goroutines that help sessions to search, all together
-	sorting   sortRoom
 }
 
 // New checks the configuration and makes a server.
@@ -29,8 +27,7 @@ func New(cfg Config) (*Server, error) {
 		return nil, err
 	}
 	cfg.fill()
-	s := &Server{cfg: cfg, recents: recents{first: map[recentKey]uint32{}}, searchers: semaphore.NewWeighted(int64(runtime.GOMAXPROCS(0))),
-		sorting: sortRoom{of: map[store.AccountID]*accountRoom{}}}
+	s := &Server{cfg: cfg, recents: recents{first: map[recentKey]uint32{}}, searchers: semaphore.NewWeighted(int64(runtime.GOMAXPROCS(0)))}
 	l := cfg.Limits
 	s.Server = connection.New(connection.Config{
 		Name: "imapd", TLS: cfg.TLS, Limits: connection.Limits{Sessions: l.Sessions, Rest: l.Literal, Write: l.Write, Handshake: l.Handshake, Drain: l.Drain},

@@ -8,12 +8,14 @@ import (
 	"net/netip"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
 
 	"github.com/quorumail/quorumail/protocol/connection"
 	"github.com/quorumail/quorumail/protocol/imap"
+	"github.com/quorumail/quorumail/protocol/membudget"
 )
 
 // session is one client's dialogue. It belongs to one goroutine.
@@ -29,7 +31,8 @@ type session struct {
 
 	recents   *recents            // the server's
 	searchers *semaphore.Weighted // the server's
-	sorting   *sortRoom           // the server's
+
+	lease atomic.Pointer[membudget.Lease] // of the command in progress; nil: none
 
 	draining context.Context // ends when the server stops
 	user     *Identity       // nil: not authenticated
@@ -54,9 +57,9 @@ type session struct {
 
 func newSession(srv *Server, c *connection.Conn) *session {
 	cfg := &srv.cfg
-	s := &session{cfg: cfg, conn: c, remote: c.Remote(), began: time.Now(), counts: cfg.counts(), recents: &srv.recents, searchers: srv.searchers, sorting: &srv.sorting}
+	s := &session{cfg: cfg, conn: c, remote: c.Remote(), began: time.Now(), counts: cfg.counts(), recents: &srv.recents, searchers: srv.searchers}
 	s.log = cfg.Logger.With("pkg", "imapd", "remote", s.remote)
-	c.WriteWithin = s.counts.Write
+	c.WriteWithin, c.OnWait = s.counts.Write, s.awaitClient
 	c.MustLogIn(s.began.Add(cfg.Limits.NotAuthenticated))
 	s.attach()
 	return s

@@ -5,17 +5,14 @@ import (
 	"slices"
 
 	"github.com/quorumail/quorumail/protocol/imap"
+	"github.com/quorumail/quorumail/protocol/membudget"
 )
 
 // sort: RFC 5256 §3, RFC 5957, and the return options of RFC 5267 §3.1. The messages are read once, in the order of the mailbox; of each only a short key
 // is kept.
 func (s *session) sort(ctx context.Context, cmd *imap.Command) (answer, error) {
 	args := cmd.Args.(*imap.SortArgs)
-	done, err := s.sorting.take(ctx, s.account(), len(s.sel.uids))
-	if err != nil {
-		return answer{}, err
-	}
-	defer done()
+	scratch := membudget.From(ctx).Scratch()
 	keys := sortKeys{criteria: args.Criteria}
 	var found searchResult
 	var modSeqs []uint64
@@ -25,7 +22,10 @@ func (s *session) sort(ctx context.Context, cmd *imap.Command) (answer, error) {
 		if withModSeq {
 			modSeqs = append(modSeqs, m.entry.GetModseq())
 		}
-		return keys.add(ctx, m)
+		if err := keys.add(ctx, m); err != nil {
+			return err
+		}
+		return needAhead(&scratch, keys.sizeBytes())
 	})
 	if err != nil {
 		if slices.Contains(args.Search.Return, imap.ReturnSave) {

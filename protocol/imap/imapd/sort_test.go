@@ -135,37 +135,3 @@ func TestSortKeysInBlocks(t *testing.T) {
 		t.Errorf("beyond the bound: %v", err)
 	}
 }
-
-// The sessions of one account take turns where they sort very much, and hold up nobody else.
-func TestSortsOfOneAccountTakeTurns(t *testing.T) {
-	ts := startServer(t, nil)
-	c := ts.login()
-	c.appendMessage("INBOX", "Subject: x\r\n\r\n")
-	c.ok("a SELECT INBOX")
-	done, err := ts.srv.sorting.take(t.Context(), fakeAccount, 10*sortedAtOnce)
-	if err != nil {
-		t.Fatal(err)
-	}
-	other, err := ts.srv.sorting.take(t.Context(), fakeAccount+1, 10*sortedAtOnce)
-	if err != nil {
-		t.Fatal(err)
-	}
-	other()
-	for _, command := range []string{"SORT (SUBJECT) UTF-8 ALL", "THREAD REFS UTF-8 ALL"} {
-		c.send("b " + command)
-		for waits := false; !waits; time.Sleep(time.Millisecond) { // polls a condition
-			ts.srv.sorting.mu.Lock()
-			waits = ts.srv.sorting.of[fakeAccount].sessions == 2
-			ts.srv.sorting.mu.Unlock()
-		}
-		done()
-		c.until("b")
-		if done, err = ts.srv.sorting.take(t.Context(), fakeAccount, 10*sortedAtOnce); err != nil {
-			t.Fatal(err)
-		}
-	}
-	done()
-	if len(ts.srv.sorting.of) != 0 {
-		t.Errorf("%d accounts are remembered", len(ts.srv.sorting.of))
-	}
-}

@@ -106,6 +106,13 @@ func (k *sortKeys) keep() error {
 	return nil
 }
 
+// sizeBytes is the memory of the keys so far, and of putting their messages in order.
+func (k *sortKeys) sizeBytes() int64 {
+	const messageBytes = 32
+	last := len(k.blocks) - 1
+	return int64(last*sortBlock + cap(k.blocks[last]) + messageBytes*len(k.at))
+}
+
 // order is the messages, by the order in which they were added, sorted.
 func (k *sortKeys) order() []uint32 {
 	order := make([]uint32, len(k.at))

@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/imap"
 	"github.com/quorumail/quorumail/protocol/imap/thread"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -13,6 +14,10 @@ var threadAlgorithms = map[string]thread.Algorithm{
 	"ORDEREDSUBJECT": thread.OrderedSubject, "REFERENCES": thread.References, "REFS": thread.Refs,
 }
 
+// maxThreadBytes bounds the memory of one THREAD as that of a SORT is bounded: it is enough for
+// two million messages.
+const maxThreadBytes = maxSortBlocks * sortBlock
+
 // thread: RFC 5256 §3.
 func (s *session) thread(ctx context.Context, cmd *imap.Command) (answer, error) {
 	args := cmd.Args.(*imap.ThreadArgs)
@@ -20,13 +25,15 @@ func (s *session) thread(ctx context.Context, cmd *imap.Command) (answer, error)
 	if !known {
 		return answer{}, bad("Unknown threading algorithm")
 	}
-	done, err := s.sorting.take(ctx, s.account(), len(s.sel.uids))
-	if err != nil {
-		return answer{}, err
-	}
-	defer done()
+	scratch := membudget.From(ctx).Scratch()
 	b := thread.NewBuilder(how)
 	missing, err := s.eachFound(ctx, &args.Search.Key, true, func(m *message) error {
+		if b.SizeBytes() > maxThreadBytes {
+			return no(imap.CodeLimit, "Too many messages to thread at once")
+		}
+		if err := needAhead(&scratch, b.SizeBytes()); err != nil {
+			return err
+		}
 		h, err := m.fields(ctx)
 		if err != nil {
 			return err

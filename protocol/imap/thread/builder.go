@@ -64,6 +64,12 @@ func NewBuilder(how Algorithm) *Builder {
 	return b
 }
 
+// SizeBytes estimates the memory that the messages added so far take until their threads are built.
+func (b *Builder) SizeBytes() int64 {
+	const nodeBytes = 128 // the node, its id in the map, and room for both to grow
+	return nodeBytes * int64(len(b.nodes))
+}
+
 func (b *Builder) add(n node) int32 {
 	n.parent = none
 	b.nodes = append(b.nodes, n)

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/quorumail/quorumail/protocol/membudget"
 )
 
 const (
@@ -32,7 +34,7 @@ var (
 
 // readRequest reads a line with its literals. After an error that is a NO, all of the request has been read, so that no line of a script is ever taken
 // for a command. After any other the session cannot go on.
-func readRequest(r *bufio.Reader, maxLiteralBytes int) (words []word, fault error) {
+func readRequest(r *bufio.Reader, maxLiteralBytes int, lease *membudget.Lease) (words []word, fault error) {
 	for range maxWords {
 		raw, err := r.ReadSlice('\n')
 		if errors.Is(err, bufio.ErrBufferFull) {
@@ -59,6 +61,8 @@ func readRequest(r *bufio.Reader, maxLiteralBytes int) (words []word, fault erro
 			into, fault = io.Discard, no(tooLarge, "That is larger than "+strconv.Itoa(maxLiteralBytes>>10)+" KiB")
 		case len(words) > 2: // no command takes that many
 			into = io.Discard
+		case lease.Grow(2*int64(size)) != nil: // the builder doubles
+			into, fault = io.Discard, no(tryLater, "The server is busy, nothing was done")
 		}
 		if _, err := io.CopyN(into, r, int64(size)); err != nil {
 			return nil, err

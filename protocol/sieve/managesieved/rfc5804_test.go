@@ -165,8 +165,8 @@ func FuzzRequest(f *testing.F) {
 	f.Add("PUTSCRIPT \"a\\\"\" {1+}\r\nx\r\n")
 	f.Add(`a\ {1}`)
 	f.Fuzz(func(t *testing.T, text string) {
-		_, _ = readRequest(bufio.NewReader(strings.NewReader(text)), 100)
-		words, err := readRequest(bufio.NewReader(strings.NewReader("NOOP "+quoted(text)+"\r\n")), len(text))
+		_, _ = readRequest(bufio.NewReader(strings.NewReader(text)), 100, nil)
+		words, err := readRequest(bufio.NewReader(strings.NewReader("NOOP "+quoted(text)+"\r\n")), len(text), nil)
 		if err != nil || !slices.Equal(words, []word{{"NOOP", false}, {text, true}}) {
 			t.Fatal(words, err)
 		}

@@ -58,7 +58,7 @@ func (s *session) read() ([]word, error) {
 		limit = scripts.MaxScriptBytes
 	}
 	s.conn.Await(time.Now().Add(maxIdle))
-	words, err := readRequest(s.r, limit)
+	words, err := readRequest(s.r, limit, nil)
 	_, refused := errors.AsType[*response](err)
 	switch {
 	// This is asked after reading: a thief must not keep a script half sent, and finish it when the password has been changed.

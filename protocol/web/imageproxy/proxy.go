@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/web/public"
 	"github.com/quorumail/quorumail/store"
 )
@@ -46,6 +46,7 @@ func New(dialer public.Dialer) *Proxy {
 }
 
 // Fetch gets an image and hands it to deliver, which keeps the account's place until it returns. public.ErrForbidden, ErrBusy, ErrNoImage.
+// The image draws on the memory lease of ctx.
 func (p *Proxy) Fetch(ctx context.Context, account store.AccountID, address string, deliver func(mediaType string, image []byte)) error {
 	ctx, cancel := context.WithTimeout(ctx, fetchTime)
 	defer cancel()
@@ -60,6 +61,8 @@ func (p *Proxy) Fetch(ctx context.Context, account store.AccountID, address stri
 		switch mediaType := typeOf(image); {
 		case errors.Is(err, public.ErrForbidden):
 			return public.ErrForbidden
+		case errors.Is(err, membudget.ErrBusy):
+			return ErrBusy
 		case err != nil || !slices.Contains(imageTypes, mediaType):
 			return ErrNoImage // the cause would tell of the network that the node is in
 		default:
@@ -78,7 +81,7 @@ func (p *Proxy) get(req *http.Request) ([]byte, error) {
 	if res.StatusCode != http.StatusOK || res.ContentLength > maxImageBytes {
 		return nil, fmt.Errorf("%s with %d bytes", res.Status, res.ContentLength)
 	}
-	return io.ReadAll(http.MaxBytesReader(nil, res.Body, maxImageBytes))
+	return membudget.From(req.Context()).ReadAll(http.MaxBytesReader(nil, res.Body, maxImageBytes))
 }
 
 func plainURL(u *url.URL) bool {

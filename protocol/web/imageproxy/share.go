@@ -11,7 +11,7 @@ import (
 	"github.com/quorumail/quorumail/store"
 )
 
-// An account may open a few newsletters in a row, and cannot take all places. Memory is bounded by fetchesAtOnce images.
+// An account may open a few newsletters in a row, and cannot take all places.
 const (
 	burst             = 500
 	fetchesPerSecond  = 5
