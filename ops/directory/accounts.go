@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/queue/addressee"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
@@ -186,7 +187,15 @@ func (d *Directory) RemoveAccount(ctx context.Context, address string) error {
 	if err := d.endAccess(ctx, a, true); err != nil {
 		return fmt.Errorf("remove account %s: %w", a.GetAddress(), err)
 	}
-	err = replica.RemoveWhole(ctx, d.cfg.Store.Propose, func(cmd *storepb.Command) {
+	if err := addressee.Remove(ctx, d.cfg.Store, a, func() error { return d.removeWhole(ctx, a) }); err != nil {
+		return fmt.Errorf("remove account %s: %w", a.GetAddress(), err)
+	}
+	return nil
+}
+
+// removeWhole removes an account in one command, or in parts if it has too much mail for one.
+func (d *Directory) removeWhole(ctx context.Context, a *storepb.Account) error {
+	return replica.RemoveWhole(ctx, d.cfg.Store.Propose, func(cmd *storepb.Command) {
 		cmd.Op = &storepb.Command_RemoveAccount{RemoveAccount: &storepb.RemoveAccount{Account: a.GetId()}}
 	}, func(ctx context.Context) error {
 		suspended := true
@@ -195,10 +204,6 @@ func (d *Directory) RemoveAccount(ctx context.Context, address string) error {
 		}
 		return d.emptyAccount(ctx, store.AccountID(a.GetId()))
 	})
-	if err != nil {
-		return fmt.Errorf("remove account %s: %w", a.GetAddress(), err)
-	}
-	return nil
 }
 
 // emptyAccount expunges the mail of all mailboxes.
