@@ -9,6 +9,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
 	"github.com/quorumail/quorumail/protocol/jmap/mailquery"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/textindex"
@@ -20,6 +21,8 @@ type Config struct {
 	Texts *textindex.Index // nil: a search for a text reads every message
 	// IndexBytes bounds the indexes of accounts in memory; 64 MiB, which is a million messages.
 	IndexBytes int
+	// Memory is the budget whose free memory the indexes use; nil: only IndexBytes bounds them.
+	Memory *membudget.Budget
 }
 
 // The limits that the session announces (RFC 8621 §1.3.1).
@@ -36,6 +39,7 @@ type service struct {
 // Module makes the methods.
 func Module(cfg Config) jmapd.Module {
 	s := &service{indexes: mailindex.NewCache(cfg.Store.View, cmp.Or(cfg.IndexBytes, 64<<20)), searcher: mailquery.Searcher{Texts: cfg.Texts}}
+	cfg.Memory.SetCache(s.indexes)
 	return jmapd.Module{Capability: jmap.Mail, Shared: true, ForAccount: limits, States: states, Accounts: sharedAccounts, Shows: s.shows, Referrers: s.referrers(),
 		Methods: map[string]jmapd.Method{
 			"Mailbox/get":          method(s, (*account).getMailboxes),
