@@ -74,11 +74,21 @@ func (s *session) setACL(ctx context.Context, cmd *imap.Command) (answer, error)
 	if err != nil {
 		return answer{}, err
 	}
-	_, err = s.propose(ctx, "set rights", func(c *storepb.Command) {
-		c.Op = &storepb.Command_SetRights{SetRights: &storepb.SetRights{Account: uint64(p.owner), Mailbox: uint64(p.id()), Who: id.who, Mode: aclModes[args.Mode],
-			Rights: uint32(rights), Negative: id.negative}}
-	})
+	op := &storepb.SetRights{Account: uint64(p.owner), Mailbox: uint64(p.id()), Who: id.who, Mode: aclModes[args.Mode], Rights: uint32(rights), Negative: id.negative}
+	if err := s.announceShare(ctx, op); err != nil {
+		return answer{}, fmt.Errorf("notify the owner of a share: %w", err)
+	}
+	_, err = s.propose(ctx, "set rights", func(c *storepb.Command) { c.Op = &storepb.Command_SetRights{SetRights: op} })
 	return answer{}, identifierRefused(id, err)
+}
+
+func (s *session) announceShare(ctx context.Context, op *storepb.SetRights) error {
+	if s.cfg.AnnounceShare == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.cfg.Limits.Propose)
+	defer cancel()
+	return s.cfg.AnnounceShare(ctx, s.account(), op)
 }
 
 // getACL: RFC 4314 §3.3.
