@@ -16,7 +16,7 @@ import (
 func accountCommand() *cobra.Command {
 	c := &cobra.Command{Use: "account", Short: "Accounts: who has a mailbox here"}
 	c.AddCommand(addAccountCommand(), setAccountCommand(), passwdCommand(), resumeCommand(), removeAccountCommand(), listAccountsCommand(), showAccountCommand(), appPasswordCommand())
-	c.AddCommand(sessionCommand(), secondFactorCommand(), importAccountsCommand(), exportAccountsCommand())
+	c.AddCommand(secureCommand(), sessionCommand(), secondFactorCommand(), importAccountsCommand(), exportAccountsCommand())
 	return c
 }
 
@@ -142,10 +142,14 @@ func passwdCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if _, err := call[admin.Empty](cmd, "account.passwd", admin.AccountRequest{Address: args[0], Password: password}); err != nil {
+			changed, err := call[admin.PasswordChanged](cmd, "account.passwd", admin.AccountRequest{Address: args[0], Password: password})
+			if err != nil {
 				return err
 			}
 			say(cmd, "%s: the password is changed", args[0])
+			for _, share := range changed.RemovedShares {
+				say(cmd, "removed its access to %s", plain(share.Mailbox))
+			}
 			return nil
 		}})
 }

@@ -29,6 +29,9 @@ type Caller struct {
 	Presence Presence        `json:"-"` // of a session's owner
 	// Recheck, if not nil, fails once he has lost his rights: a request can take long to come, and a stream to end.
 	Recheck func() error `json:"-"`
+	// GetsOthersMail, if not nil, reports whether the site sends the mail of other domains to an address
+	// in the caller's scope, such as an archive. Queues and traces hide that mail from the caller.
+	GetsOthersMail func(address string) bool `json:"-"`
 }
 
 func (c Caller) recheck() error {

@@ -16,14 +16,21 @@ import (
 // accounts and aliases send to other sites. The envelope's sender decides nothing, for anybody can forge it.
 type tenant struct {
 	admin.Scope
-	v *state.View
+	v              *state.View
+	getsOthersMail func(address string) bool // may be nil
+	removed        map[uint64]string         // addresses by account id; read when first needed
 }
 
 func tenantOf(ctx context.Context, v *state.View) *tenant {
 	if c := admin.CallerOf(ctx); !c.Site {
-		return &tenant{c.Scope, v}
+		return &tenant{Scope: c.Scope, v: v, getsOthersMail: c.GetsOthersMail}
 	}
 	return nil
+}
+
+// Manages leaves out the addresses to which the site sends the mail of other domains.
+func (t *tenant) Manages(address string) bool {
+	return t.Scope.Manages(address) && (t.getsOthersMail == nil || !t.getsOthersMail(address))
 }
 
 // neighbour tells whether an address is of another domain of this site. In doubt it is.
@@ -46,9 +53,25 @@ func (t *tenant) hasEntry(e *storepb.QueueEntry, m *storepb.QueueMessage) bool {
 	return t.Manages(e.Original) || t.hasAccount(m.Account)
 }
 
+// hasAccount counts a removed account too, whose mail can still be in the queue.
 func (t *tenant) hasAccount(id uint64) bool {
 	a, err := t.v.Account(store.AccountID(id))
+	if errors.Is(err, store.ErrNotFound) && id != 0 {
+		return t.Manages(t.removedAddress(id))
+	}
 	return err == nil && t.Manages(a.Address)
+}
+
+// removedAddress returns "" for an account of which nothing is kept.
+func (t *tenant) removedAddress(id uint64) string {
+	if t.removed == nil {
+		t.removed = map[uint64]string{}
+		list, _ := t.v.RemovedAccounts() // if they cannot be read, none is the caller's
+		for _, r := range list {
+			t.removed[r.Account.Id] = r.Account.Address
+		}
+	}
+	return t.removed[id]
 }
 
 // counts are the figures of the queues as far as the caller sees them.

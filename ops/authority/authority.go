@@ -12,12 +12,17 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// Config is what an Authority needs. All of it is required.
+// Config is what an Authority needs. Fields without a default are required.
 type Config struct {
 	Server *admin.Server
 	Store  Store
 	Now    func() time.Time
 	Logger *slog.Logger
+
+	// Postmaster lists the site's postmaster, whose accounts are then protected. Nil: nobody.
+	Postmaster func(*state.View) ([]state.Recipient, error)
+	// CheckPassword reports why an account cannot get a password. Nil: it is not checked in advance.
+	CheckPassword func(ctx context.Context, address, password string) error
 }
 
 // Store is the node's copy of the state; *replica.Replica is one.
@@ -63,10 +68,14 @@ func (a *Authority) barrier(ctx context.Context) error {
 }
 
 func (a *Authority) change(ctx context.Context, changes ...*storepb.MemoChange) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*clusterTimeout)
-	defer cancel()
-	_, err := a.cfg.Store.Propose(ctx, func(c *storepb.Command) {
+	return a.propose(ctx, func(c *storepb.Command) {
 		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: changes}}
 	})
+}
+
+func (a *Authority) propose(ctx context.Context, fill func(*storepb.Command)) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*clusterTimeout)
+	defer cancel()
+	_, err := a.cfg.Store.Propose(ctx, fill)
 	return err
 }

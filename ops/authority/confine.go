@@ -1,6 +1,7 @@
 package authority
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -12,10 +13,12 @@ import (
 	"github.com/quorumail/quorumail/queue/reports"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // confine holds administrators of some domains to those, where a method's Subject does not.
 func (a *Authority) confine(s *admin.Server) {
+	a.allowNarrowing() // first, so that it runs after the checks below: it can write
 	nothing := func(admin.Empty) string { return "" }
 	account := func(q admin.RulesQuery) string { return q.Account }
 	confineList(s, "domain.list", nothing, func(d admin.Domain) string { return d.Name })
@@ -27,19 +30,22 @@ func (a *Authority) confine(s *admin.Server) {
 		confineList(s, kind+".list", nothing, func(a admin.Alias) string { return a.Address })
 		checkFirst[admin.Alias](a, checkTargets, kind+".add", kind+".set")
 	}
-	checkFirst[admin.Empty](a, checkSendAs, "account.add", "account.set")
-	checkFirst[admin.Empty](a, checkRemoval, "account.remove")
-	checkFirst[admin.UndeletePlan](a, checkRemoved, "undelete.restore")
-	checkFirst[admin.Empty](a, checkDomain, "domain.set")
+	checkFirst[admin.Empty](a, a.checkSendAs, "account.add", "account.set")
+	checkFirst[admin.UndeletePlan](a, a.checkRemoved, "undelete.restore")
+	checkFirst[admin.Empty](a, a.checkDomain, "domain.set")
 	checkFirst[[]admin.Setting](a, checkSetting, "settings")
 	admin.Confine(s, "reports", confineReports)
 	admin.Confine(s, "undelete.restore", a.confineRestore)
+	admin.Confine(s, "account.passwd", a.confinePassword)
+	admin.Confine(s, "account.second-factor.reset", a.confineFactorReset)
+	admin.Confine(s, "share.list", confineShareList)
+	admin.Confine(s, "share.remove", a.confineShareRemoval)
 }
 
 // confineRestore protects the address that a removed account is to get.
 func (a *Authority) confineRestore(ctx context.Context, r admin.UndeleteRequest, next func(admin.UndeleteRequest) (admin.UndeletePlan, error)) (admin.UndeletePlan, error) {
 	if admin.CallerOf(ctx).Manages(r.As) { // the method refuses any other
-		if err := a.protect(ctx, r.As); err != nil {
+		if err := a.protectAgainst(ctx, r.As, gainsAll); err != nil {
 			return admin.UndeletePlan{}, err
 		}
 	}
@@ -69,11 +75,11 @@ func confineReports(ctx context.Context, r admin.ReportsRequest, next func(admin
 	return out, err
 }
 
-func checkFirst[Res, Req any](a *Authority, check func(*state.View, admin.Scope, Req) error, methods ...string) {
+func checkFirst[Res, Req any](a *Authority, check func(context.Context, *state.View, Req) error, methods ...string) {
 	for _, method := range methods {
 		admin.Confine(a.cfg.Server, method, func(ctx context.Context, r Req, next func(Req) (Res, error)) (none Res, err error) {
 			v := a.cfg.Store.View()
-			err = check(v, admin.CallerOf(ctx).Scope, r)
+			err = check(ctx, v, r)
 			v.Close()
 			if err != nil {
 				return none, err
@@ -92,7 +98,8 @@ func checkTarget(v *state.View, s admin.Scope, target string) error {
 }
 
 // checkTargets, like the checks below, lets stand what an administrator of all has put there. What cannot be read has nothing that stands.
-func checkTargets(v *state.View, s admin.Scope, r admin.AliasRequest) error {
+func checkTargets(ctx context.Context, v *state.View, r admin.AliasRequest) error {
+	s := admin.CallerOf(ctx).Scope
 	address, _ := smtp.ParseAddress(strings.TrimSpace(r.Address))
 	old, _ := v.Alias(address.Canonical())
 	for _, target := range slices.Concat(r.Targets, r.Add) {
@@ -103,50 +110,74 @@ func checkTargets(v *state.View, s admin.Scope, r admin.AliasRequest) error {
 	return nil
 }
 
-func checkSendAs(v *state.View, s admin.Scope, r admin.AccountRequest) error {
+func (a *Authority) checkSendAs(ctx context.Context, v *state.View, r admin.AccountRequest) error {
 	if r.MaySendAs == nil {
 		return nil
 	}
+	m, err := a.trustMapOf(ctx, v)
+	if err != nil {
+		return err
+	}
 	old, _ := accountAt(v, r.Address)
 	for _, sender := range *r.MaySendAs {
-		if !managesSender(s, sender) && !slices.Contains(old.GetMaySendAs(), sender) {
+		name := cmp.Or(canonical(sender), admin.DomainOf(strings.TrimPrefix(strings.TrimSpace(sender), "@")))
+		switch {
+		case slices.Contains(old.GetMaySendAs(), sender):
+		case !managesSender(m.scope, sender):
 			return admin.Denied("only an administrator of all can let an account send as %.300q", sender)
+		case slices.ContainsFunc(m.exempt, func(p addressPattern) bool { return p.matches(name) }):
+			return admin.Denied("a policy rule exempts mail from %.300q: only a site administrator can let an account send as it", sender)
 		}
 	}
 	return nil
 }
 
-// checkRemoved refuses to bring back an account that may send as another domain: its password may be known.
-func checkRemoved(v *state.View, s admin.Scope, r admin.UndeleteRequest) error {
+// checkRemoved refuses to bring back an account that may send as another domain, or that returns to a
+// trusted group or to a setting: its password may be known.
+func (a *Authority) checkRemoved(ctx context.Context, v *state.View, r admin.UndeleteRequest) error {
 	if _, err := accountAt(v, r.Address); err == nil && r.ID == 0 && r.As == "" {
 		return nil // the account that has the address now is meant
 	}
-	address, _ := smtp.ParseAddress(strings.TrimSpace(r.Address))
+	m, err := a.trustMapOf(ctx, v)
+	if err != nil {
+		return err
+	}
+	trusted := func(t *storepb.RemovedTarget) bool {
+		group := strings.TrimPrefix(t.Source, "@") // with "@" it is a catch-all
+		return !m.scope.Manages(group) || m.of(group) != untrusted
+	}
 	removed, err := v.RemovedAccounts()
 	for _, former := range removed {
-		if a := former.Account; a.Address == address.Canonical() && (r.ID == 0 || r.ID == a.Id) && sendsAsOthers(s, a) {
-			return admin.Denied("%s may send as a domain that you do not administer: ask an administrator of all to bring it back", a.Address)
+		switch account := former.Account; {
+		case account.Address != canonical(r.Address) || r.ID != 0 && r.ID != account.Id:
+		case sendsAsOthers(m.scope, account):
+			return admin.Denied("%s may send as a domain that you do not administer: ask an administrator of all to bring it back", account.Address)
+		case slices.ContainsFunc(former.MemberOf, trusted) || len(former.Settings) > 0:
+			return admin.Denied("%s would regain mail or rights from outside your domains: ask a site administrator to restore it", account.Address)
 		}
 	}
 	return err
 }
 
-func checkDomain(v *state.View, s admin.Scope, r admin.DomainRequest) error {
-	old, _ := v.Domain(admin.DomainOf(r.Name))
-	if r.Suspended != nil && *r.Suspended != old.GetSuspended() {
+func (a *Authority) checkDomain(ctx context.Context, v *state.View, r admin.DomainRequest) error {
+	domain := admin.DomainOf(r.Name)
+	old, _ := v.Domain(domain)
+	switch {
+	case r.Suspended != nil && *r.Suspended != old.GetSuspended():
 		return admin.Denied("only an administrator of all suspends a domain, or lifts that")
-	}
-	if r.CatchAll == nil || *r.CatchAll == "" || *r.CatchAll == old.GetCatchAll() {
+	case r.CatchAll == nil || *r.CatchAll == old.GetCatchAll():
 		return nil
+	case *r.CatchAll == "":
+		return a.keepProtection(ctx, v, domain, []string{old.GetCatchAll()})
 	}
-	if err := protectCatchAll(v, s, admin.DomainOf(r.Name)); err != nil {
+	if err := a.protectCatchAll(ctx, v, domain); err != nil {
 		return err
 	}
-	return checkTarget(v, s, *r.CatchAll)
+	return checkTarget(v, admin.CallerOf(ctx).Scope, *r.CatchAll)
 }
 
 // checkSetting lets pass the two that the daily work needs.
-func checkSetting(_ *state.View, _ admin.Scope, r admin.SettingRequest) error {
+func checkSetting(_ context.Context, _ *state.View, r admin.SettingRequest) error {
 	if r.Name != config.SiteTimeZone.Name && r.Name != config.AuthMinPasswordLength.Name {
 		return admin.Denied("the settings are for administrators of all domains")
 	}

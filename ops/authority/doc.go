@@ -4,6 +4,9 @@
 // node is gone at all, it becomes an admin.Caller, whom package admin holds against the catalogue. What the catalogue cannot say is here too:
 // which accounts a caller must not take over, and what of requests and answers is another domain's (ADR 0110).
 //
+// reachOf (trust.go) answers "whose mail or trust leads to this address?". protect.go refuses a change by which a domain administrator would gain
+// that, and narrow.go lets through the changes that only remove access.
+//
 // A role is a memo of its account and ends with it. A token is a memo of the site, with the SHA-256 of its secret. Both are durable on a majority
 // when their method answers.
 //

@@ -39,7 +39,11 @@ func (a *Authority) Serve(w http.ResponseWriter, r *http.Request, visitor web.Vi
 	}
 	visitor.Admit(caller.Account)
 	caller.From = visitor.Remote.String()
-	a.cfg.Server.Answer(w, r, caller, method)
+	ctx := withTrustCache(admin.WithCaller(r.Context(), caller))
+	if !caller.Site {
+		caller.GetsOthersMail = a.getsOthersMail(ctx)
+	}
+	a.cfg.Server.Answer(w, r.WithContext(ctx), caller, method)
 }
 
 func (a *Authority) bySession(r *http.Request, visitor web.Visitor) (none admin.Caller, err error) {

@@ -7,42 +7,117 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/ops/admin"
-	"github.com/quorumail/quorumail/ops/config"
-	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// givesNoAccess are the changes by which nobody gets into an account or at its mail. Any other is taken to be such a one.
-var givesNoAccess = []string{"account.set", "account.remove", "account.session.end", "account.app-password.remove", "vacation.set", "account.secure"}
+// gain is what a method can give its caller of the address that it changes.
+type gain int
+
+const (
+	// gainsAll is the default, so that a new method is refused for a protected address.
+	gainsAll gain = iota
+	// gainsLogin is for a method that first removes the account's shares from outside (shares.go).
+	gainsLogin
+	// gainsMail is for a method that affects the account's own mail, and no mailbox shared with it.
+	gainsMail
+	// gainsNothing is for a method that only removes access, or gives none.
+	gainsNothing
+	// gainsByRequest is for a method that narrow.go judges, because it can add or remove access.
+	gainsByRequest
+)
+
+var gains = map[string]gain{
+	"account.passwd":              gainsLogin,
+	"account.second-factor.reset": gainsLogin,
+
+	"sieve.put":        gainsMail,
+	"undelete.purge":   gainsMail,
+	"undelete.restore": gainsMail,
+
+	"account.app-password.remove": gainsNothing,
+	"account.secure":              gainsNothing,
+	"account.session.end":         gainsNothing,
+	"account.set":                 gainsNothing,
+	"share.remove":                gainsNothing,
+	"sieve.get":                   gainsNothing,
+	"sieve.remove":                gainsNothing,
+	"vacation.set":                gainsNothing,
+
+	"account.remove": gainsByRequest,
+	"alias.remove":   gainsByRequest,
+	"alias.set":      gainsByRequest,
+	"forward.set":    gainsByRequest,
+	"group.remove":   gainsByRequest,
+	"group.set":      gainsByRequest,
+	"sieve.activate": gainsByRequest,
+}
+
+// endsForwarding are the methods that remove scripts, and with them possibly the path of trusted mail.
+var endsForwarding = []string{"account.secure", "sieve.remove"}
 
 // protect keeps a caller from gaining rights by taking over an address that has them.
 func (a *Authority) protect(ctx context.Context, subject string) error {
+	return a.protectAgainst(ctx, subject, gains[admin.CallerOf(ctx).Method])
+}
+
+func (a *Authority) protectAgainst(ctx context.Context, subject string, g gain) error {
 	caller := admin.CallerOf(ctx)
 	v := a.cfg.Store.View() // the caller was found behind the read barrier
 	defer v.Close()
 	if domain, ok := strings.CutPrefix(subject, "@"); ok { // as lists name a catch-all
-		return protectCatchAll(v, caller.Scope, domain)
+		return a.protectCatchAll(ctx, v, domain)
 	}
-	address, err := smtp.ParseAddress(strings.TrimSpace(subject))
-	if err != nil || caller.Covers(admin.Scope{Site: true}) && caller.Prove(admin.JustLoggedIn) == nil {
+	address := canonical(subject)
+	if address == "" || caller.Covers(admin.Scope{Site: true}) && caller.Prove(admin.JustLoggedIn) == nil {
 		return nil // what is no address is a domain, or the method's to refuse
 	}
-	account, err := v.AccountByAddress(address.Canonical())
+	account, err := v.AccountByAddress(address)
 	if err == nil {
 		err = protectRole(v, caller, account)
 	} else if errors.Is(err, store.ErrNotFound) {
-		err = nil
+		account, err = nil, nil
 	}
-	if err != nil || caller.Site || slices.Contains(givesNoAccess, caller.Method) {
+	if err != nil || caller.Site {
 		return err
 	}
-	trusted, err := trustedElsewhere(v, caller.Scope, address.Canonical())
-	if trusted || sendsAsOthers(caller.Scope, account) {
-		return admin.Denied("%s has rights in a domain that you do not administer (a shared mailbox, a group, or sending as it): ask an administrator of all", address)
+	if account != nil && slices.Contains(endsForwarding, caller.Method) {
+		if err := a.keepProtectionOfRecipients(ctx, v, account); err != nil {
+			return err
+		}
 	}
-	return err
+	return a.protectReach(ctx, v, address, g)
+}
+
+// protectReach refuses a change that would give the caller what reaches an address from outside.
+func (a *Authority) protectReach(ctx context.Context, v *state.View, address string, g gain) error {
+	if g >= gainsNothing {
+		return nil
+	}
+	r, err := a.reachOf(ctx, v, address)
+	switch {
+	case err != nil:
+		return err
+	case r.trust >= bySite:
+		return admin.Denied("%s is used by the site (a site script, a policy rule, a setting or the postmaster): ask a site administrator", address)
+	case r.trust == byDomain || r.sendsAs:
+		return admin.Denied("%s has rights in a domain that you do not administer (a shared mailbox, a group, or sending as it): ask an administrator of all", address)
+	case r.formerly && g != gainsMail:
+		return admin.Denied("%s still holds mail from outside your domains: ask a site administrator", address)
+	}
+	var shares []share
+	switch g {
+	case gainsAll:
+		shares = append(r.shares, r.groupShares...)
+	case gainsLogin:
+		shares = r.groupShares // the other members would lose them too, so the caller must decide
+	}
+	if i := slices.IndexFunc(shares, share.grants); i >= 0 {
+		return admin.Denied("%s has access to a mailbox that you may not read, through a share with %s: remove that share first (quorumail share list), or ask a site administrator",
+			address, shares[i].Who)
+	}
+	return nil
 }
 
 func protectRole(v *state.View, caller admin.Caller, account *storepb.Account) error {
@@ -56,99 +131,20 @@ func protectRole(v *state.View, caller admin.Caller, account *storepb.Account) e
 	return caller.Prove(admin.JustLoggedIn) // or a new password would do in the place of the old one
 }
 
-// protectCatchAll refuses a new catch-all while another domain's mail is led to an address that nobody has.
-func protectCatchAll(v *state.View, s admin.Scope, domain string) error {
-	trusted, err := trustedElsewhere(v, s, domain)
-	if trusted {
+// protectCatchAll refuses a new catch-all while mail from outside is led to a vacant address of the domain.
+func (a *Authority) protectCatchAll(ctx context.Context, v *state.View, domain string) error {
+	if admin.CallerOf(ctx).Site {
+		return nil
+	}
+	r, err := a.reachOf(ctx, v, domain)
+	if r.trust != untrusted {
 		return admin.Denied("the catch-all of %s would get mail of a domain that you do not administer: ask an administrator of all", domain)
 	}
 	return err
 }
 
-// checkRemoval keeps the catch-all from inheriting what another domain has given an account.
-func checkRemoval(v *state.View, s admin.Scope, r admin.AccountRequest) error {
-	account, err := accountAt(v, r.Address)
-	if err != nil {
-		return err
-	}
-	if domain, err := v.Domain(admin.DomainOf(account.Address)); err != nil || domain.CatchAll == "" {
-		return err
-	}
-	trusted, err := trustedElsewhere(v, s, account.Address)
-	if trusted {
-		return admin.Denied("another domain trusts %s, and the catch-all would take its place: suspend it, or ask an administrator of all", account.Address)
-	}
-	return err
-}
-
-func sendsAsOthers(s admin.Scope, account *storepb.Account) bool {
-	return slices.ContainsFunc(account.GetMaySendAs(), func(sender string) bool { return !managesSender(s, sender) })
-}
-
-// managesSender takes an address or "@domain".
-func managesSender(s admin.Scope, sender string) bool {
-	return s.Manages(strings.TrimPrefix(strings.TrimSpace(sender), "@"))
-}
-
-// trustedElsewhere tells whether mail or mailboxes from outside the scope come to an address, also by way of groups.
-func trustedElsewhere(v *state.View, s admin.Scope, address string) (bool, error) {
-	sources, err := sourcesOfMail(v)
-	if err != nil {
-		return false, err
-	}
-	seen := map[string]bool{}
-	for todo := []string{address}; len(todo) > 0; todo = todo[1:] {
-		name := todo[0]
-		if seen[name] {
-			continue
-		}
-		seen[name] = true
-		owners, err := v.Grantors(name)
-		if err != nil {
-			return false, err
-		}
-		if slices.ContainsFunc(append(owners, name), func(x string) bool { return !s.Manages(x) }) {
-			return true, nil
-		}
-		todo = append(todo, sources[name]...)
-	}
-	return false, nil
-}
-
-// sourcesOfMail maps an address to the aliases and groups that lead to it, and to the domains whose catch-all it is; and a domain to those that lead to
-// an address of it which nobody has.
-func sourcesOfMail(v *state.View) (map[string][]string, error) {
-	settings, err := v.Settings()
-	if err != nil {
-		return nil, err
-	}
-	separator := config.DeliveryPlusSeparator.From(func(name string) (string, bool) { value, ok := settings[name]; return value, ok })
-	sources := map[string][]string{}
-	add := func(source string, targets ...string) bool {
-		for _, target := range targets {
-			if address, err := smtp.ParseAddress(target); err == nil {
-				base, _, _ := address.SplitDetail(separator)
-				sources[base.Canonical()] = append(sources[base.Canonical()], source)
-				if vacant(v, base.Canonical()) {
-					domain := admin.DomainOf(target)
-					sources[domain] = append(sources[domain], source)
-				}
-			}
-		}
-		return true
-	}
-	domains, err := v.Domains()
-	for _, d := range domains {
-		add(d.Name, d.CatchAll)
-	}
-	return sources, errors.Join(err, v.Aliases("", func(a *storepb.Alias) bool { return add(a.Address, a.Targets...) }))
-}
-
-// vacant tells whether no account, alias or group has an address. In doubt none has.
-func vacant(v *state.View, address string) bool {
-	_, err := v.AccountByAddress(address)
-	if err != nil {
-		_, err = v.Alias(address)
-	}
-	return err != nil
+func (a *Authority) reachNow(ctx context.Context, address string) (reach, error) {
+	v := a.cfg.Store.View()
+	defer v.Close()
+	return a.reachOf(ctx, v, address)
 }

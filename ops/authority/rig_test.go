@@ -61,7 +61,7 @@ func writeConfig(t *testing.T) string {
 }
 
 func startSite(t *testing.T) *site {
-	s := &site{cfg: must(config.Load(writeConfig(t))), callers: map[string]http.Header{}, values: map[string]string{"password": password}, answered: map[string]bool{}}
+	s := &site{cfg: must(config.Load(writeConfig(t))), callers: map[string]http.Header{}, values: map[string]string{"password": password, "dollar": "$"}, answered: map[string]bool{}}
 	ended := make(chan error, 1)
 	go func() {
 		ended <- node.Serve(t.Context(), s.cfg, node.Options{Init: true, Version: "test"})

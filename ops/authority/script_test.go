@@ -17,7 +17,7 @@ import (
 // play runs a script. Its lines are
 //
 //	CALLER METHOD REQUEST -> STATUS PATTERN…   the answer matches each; !PATTERN: it does not; NAME=PATTERN keeps its group as $NAME
-//	await CALLER METHOD …                      the same, as soon as it has that status
+//	await CALLER METHOD …                      the same, as soon as the answer is like that
 //	login CALLER ADDRESS                       the caller has a browser's cookie
 //	confirm CALLER                             the caller gives the password again
 //	header CALLER NAME VALUE                   the caller sends this
@@ -55,13 +55,18 @@ func encoded(text string) string {
 
 func (s *site) playCall(t *testing.T, line string) error {
 	line, waits := strings.CutPrefix(line, "await ")
+	err := s.tryCall(t, line)
+	for try := 0; waits && err != nil && try < 600; try++ {
+		time.Sleep(100 * time.Millisecond) // between polls
+		err = s.tryCall(t, line)
+	}
+	return err
+}
+
+func (s *site) tryCall(t *testing.T, line string) error {
 	asked, wanted, _ := strings.Cut(encoded(line), " -> ")
 	call, want := strings.SplitN(asked, " ", 3), strings.Fields(wanted)
 	status, answer := s.call(t, call[0], call[1], call[2])
-	for try := 0; waits && strconv.Itoa(status) != want[0] && try < 600; try++ {
-		time.Sleep(100 * time.Millisecond) // between polls
-		status, answer = s.call(t, call[0], call[1], call[2])
-	}
 	if strconv.Itoa(status) != want[0] {
 		return fmt.Errorf("%d %.600s; want %s", status, answer, want[0])
 	}

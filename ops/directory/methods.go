@@ -42,9 +42,9 @@ func describeMethods(s *admin.Server) {
 	}...)
 	s.Describe([]admin.Method{
 		{Name: "share.add", Summary: "Give rights to a mailbox", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "mailbox who rights deny"},
-		{Name: "share.remove", Summary: "Take rights to a mailbox back", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "mailbox who"},
+		{Name: "share.remove", Summary: "Take rights to a mailbox back", Effect: admin.Changes, Who: admin.DomainAdmins, Logged: "mailbox who"},
 		{Name: "share.name", Summary: "Make an account's mailboxes the office's", Effect: admin.Changes, Who: admin.SiteAdmins, Subject: "mailbox", Logged: "name"},
-		{Name: "share.list", Summary: "List what is shared", Effect: admin.Reads, Who: admin.SiteAdmins},
+		{Name: "share.list", Summary: "List what is shared", Effect: admin.Reads, Who: admin.DomainAdmins},
 	}...)
 	s.Describe([]admin.Method{
 		{Name: "set", Summary: "Change a setting", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "name value reset force"},

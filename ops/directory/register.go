@@ -55,8 +55,8 @@ func (d *Directory) registerAccounts(s *admin.Server) {
 	admin.Handle(s, "account.set", func(ctx context.Context, r admin.AccountRequest) (admin.Empty, error) {
 		return done(d.SetAccount(ctx, r.Address, accountChange(r)))
 	})
-	admin.Handle(s, "account.passwd", func(ctx context.Context, r admin.AccountRequest) (admin.Empty, error) {
-		return done(d.SetPassword(ctx, r.Address, r.Password))
+	admin.Handle(s, "account.passwd", func(ctx context.Context, r admin.AccountRequest) (admin.PasswordChanged, error) {
+		return admin.PasswordChanged{}, d.SetPassword(ctx, r.Address, r.Password)
 	})
 	admin.Handle(s, "account.remove", func(ctx context.Context, r admin.AccountRequest) (admin.Empty, error) {
 		return done(d.RemoveAccount(ctx, r.Address))

@@ -27,9 +27,11 @@ func (n *node) makeAdmin() error {
 	if err != nil {
 		return err
 	}
+	s.Memory = n.memory
 	n.registerAdmin(s)
 	now := func() time.Time { return n.member.now() }
-	n.admin = administration{server: s, authority: authority.New(authority.Config{Server: s, Store: n.replica, Now: now, Logger: n.log})}
+	n.admin = administration{server: s, authority: authority.New(authority.Config{Server: s, Store: n.replica, Now: now, Logger: n.log,
+		Postmaster: n.directory.PostmasterIn, CheckPassword: n.directory.CheckNewPassword})}
 	n.admin.audit = audit.New(audit.Config{Store: n.replica, Node: n.cfg.Name, SpoolDir: filepath.Join(n.cfg.DataDir, "audit"), Now: now, Logger: n.log})
 	n.admin.audit.Register(s)
 	openapi.Register(s, n.version)

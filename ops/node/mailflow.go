@@ -75,7 +75,7 @@ func (f *mailflow) open() error {
 	f.refusals.Sender = &queue.Mail{Router: router, Client: f.client, Sign: f.sign, Return: f.directory.ReturnAddress, Protect: f.protection(resolver).Protect}
 	f.queue, err = queue.New(queue.Config{Self: store.ServerID(f.id.ID), Store: queueStore{f.replica}, Sender: &f.refusals,
 		Resolver: queueResolver{f.directory}, Judge: &f.rules.checks, Cluster: standings{f.member}, Notices: queue.Notices{Hostname: f.cfg.Hostname, From: f.postmaster, Languages: f.languages}, Policy: f.queuePolicy, Junk: f.directory.Junk,
-		Rules: f.sorter, PerDestination: func() int { return config.QueuePerDestination.From(f.directory.Lookup) }, Metrics: f.figures.queue, Logger: f.log})
+		Scheduled: scheduledSenders{f}, Rules: f.sorter, PerDestination: func() int { return config.QueuePerDestination.From(f.directory.Lookup) }, Metrics: f.figures.queue, Logger: f.log})
 	if err != nil {
 		return err
 	}

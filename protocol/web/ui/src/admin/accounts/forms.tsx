@@ -6,6 +6,7 @@ import { AddressFields, chosenAddress, domainChoices } from '../domains/address'
 import {
   askForm, change, changed, changeQuietly, confirm, confirmByName, listOf, may, me, refresh, showOnce, terms, TextArea, TextField, toast, verbatim, type PartBinder, type MenuItem,
 } from '../kit';
+import { showRemovedShares, type Reset } from './removedShares';
 import type { Account } from './state';
 import { t } from './words';
 
@@ -88,7 +89,7 @@ async function newPassword(address: string) {
     initial: { password: '' },
     fields: field => <>{ifOwn(address) && <p class="notice warning">{t.yourself}</p>}<PasswordField field={field} /></>,
     // Not by `change`: after one's own password, reading again would put the login form over the only sight of it.
-    submit: ({ password }) => changeQuietly('account.passwd', { address, password: password || made }).then(() => password),
+    submit: ({ password }) => changeQuietly<Reset>('account.passwd', { address, password: password || made }).then(showRemovedShares).then(() => password),
   });
   if (typed !== undefined) await handOver(address, typed ? undefined : made);
   refresh();

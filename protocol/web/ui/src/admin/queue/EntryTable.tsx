@@ -6,7 +6,7 @@ import type { Entry, Shown } from './entries';
 import { states, t } from './words';
 
 function State({ entry: e }: { entry: Entry }) {
-  if (e.held) return e.quarantined ? <Badge tone="bad">{states.quarantined}</Badge> : <Badge tone="warning">{states.held}</Badge>;
+  if (e.held) return e.quarantined ? <Badge tone="bad">{states.quarantined}</Badge> : <Noted note={e.held_by}><Badge tone="warning">{states.held}</Badge></Noted>;
   if (e.trying) return <Badge tone="good">{states.trying}</Badge>;
   return <Noted note={`${t.nextTry} ${when(e.next)}`}><Badge>{e.notice && e.notice !== 'delayed' ? states.notice : states[e.queue]}</Badge></Noted>;
 }

@@ -30,6 +30,7 @@ export interface Entry extends Place {
   next: string;
   trying?: boolean;
   held?: boolean;
+  held_by?: string;
   quarantined?: boolean;
   notice?: string;
   code?: number;

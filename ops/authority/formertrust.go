@@ -1,0 +1,67 @@
+package authority
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// A domain administrator may cut the path on which mail from outside reaches an account, for example
+// by removing it from a group. The account still holds the mail that came earlier, so it must not
+// lose its protection by that.
+
+// formerTrustKind is a memo of the site, keyed by account id, so that it outlasts removal and undelete.
+const formerTrustKind = "former-trust"
+
+const memosPerCommand = 100
+
+func formerTrustKey(account uint64) []byte { return strconv.AppendUint(nil, account, 10) }
+
+func formerlyTrusted(v *state.View, account uint64) (bool, error) {
+	memo, err := v.Memo(0, formerTrustKind, formerTrustKey(account))
+	return memo != nil, err
+}
+
+// keepProtection comes before a change that stops the mail of source from reaching targets. If source
+// is trusted, it marks the caller's accounts to which the targets lead.
+func (a *Authority) keepProtection(ctx context.Context, v *state.View, source string, targets []string) error {
+	m, err := a.trustMapOf(ctx, v)
+	if err != nil || m.allDomains || m.of(source) == untrusted || len(targets) == 0 {
+		return err
+	}
+	reached, err := reachedFrom(v, m.scope, targets)
+	if err != nil {
+		return err
+	}
+	var marks []*storepb.MemoChange
+	for _, address := range reached {
+		account, err := v.AccountByAddress(address)
+		if err != nil && !errors.Is(err, store.ErrNotFound) {
+			return err
+		}
+		if err == nil && m.scope.Manages(address) && store.AccountID(account.Id) != admin.CallerOf(ctx).Account {
+			marks = append(marks, &storepb.MemoChange{Kind: formerTrustKind, Key: formerTrustKey(account.Id), Value: []byte(source)})
+		}
+	}
+	for part := range slices.Chunk(marks, memosPerCommand) {
+		if err := a.change(ctx, part...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// keepProtectionOfRecipients is keepProtection for a change that ends an account's forwarding or scripts.
+func (a *Authority) keepProtectionOfRecipients(ctx context.Context, v *state.View, account *storepb.Account) error {
+	recipients, err := scriptRecipients(v, store.AccountID(account.Id))
+	if err != nil {
+		return err
+	}
+	return a.keepProtection(ctx, v, account.Address, recipients)
+}
