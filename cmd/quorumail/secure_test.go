@@ -179,7 +179,7 @@ func restoreEndsSessionsAndAdminTokens(t *testing.T, x *takeover) {
 	if err := os.Rename(data, data+".old"); err != nil {
 		t.Fatal(err)
 	}
-	out := cli.good("", "restore", backup, "--secrets-key", filepath.Join(data+".old", "secrets.key"))
+	out := x.command(0, "restore", backup, "--secrets-key", filepath.Join(data+".old", "secrets.key"))
 	ended, restored, _ := strings.Cut(out, "Restored as of")
 	if !strings.Contains(ended, "of-the-node") || !strings.Contains(ended, "session") || !strings.Contains(restored, x.victim.Address+" phone") {
 		t.Errorf("restore said:\n%s", out)
