@@ -23,7 +23,7 @@ func (n *node) openJMAP() (err error) {
 		blobs.Module(),
 		contacts.Module(),
 		invitations.Module(),
-		mail.Module(mail.Config{Store: n.replica, Texts: n.texts}),
+		mail.Module(mail.Config{Store: n.replica, Texts: n.texts, Memory: n.memory}),
 		n.selfService().Module(),
 		filters.Scripts(n.scripts, n.mayForward),
 		filters.Vacation(n.scripts),

@@ -22,7 +22,7 @@ func Module() jmapd.Module {
 			"AddressBook/get":          jmapd.Handle(books.Get),
 			"AddressBook/changes":      jmapd.Handle(books.Changes),
 			"AddressBook/set":          jmapd.Handle(setBooks),
-			"ContactCard/get":          jmapd.Handle(cards.Get),
+			"ContactCard/get":          jmapd.Handle(cards.GetEncoded),
 			"ContactCard/changes":      jmapd.Handle(cards.Changes),
 			"ContactCard/query":        jmapd.Handle(cards.Query),
 			"ContactCard/queryChanges": jmapd.Handle(cards.QueryChanges),

@@ -126,8 +126,24 @@ func (t *Type) List(ctx context.Context, c *jmapd.Call) ([]jmap.Object, error) {
 	return list, err
 }
 
-// Get is RFC 8620 §5.1.
+// Get is RFC 8620 §5.1. Each item of the result's list is a jmap.Object.
 func (t *Type) Get(ctx context.Context, c *jmapd.Call, args *jmap.GetArgs) (*jmap.GetResult, error) {
+	return t.get(ctx, c, args, func(record any, raw json.RawMessage) (any, int64) {
+		return record, membudget.MeasureJSON(raw).DecodedBytes()
+	})
+}
+
+// GetEncoded is Get with a json.RawMessage for each record, which can take a hundredth of the
+// memory. It is for types whose records clients can shape freely.
+func (t *Type) GetEncoded(ctx context.Context, c *jmapd.Call, args *jmap.GetArgs) (*jmap.GetResult, error) {
+	return t.get(ctx, c, args, func(_ any, raw json.RawMessage) (any, int64) { return raw, 0 })
+}
+
+// listItem chooses between a record and its JSON, and returns the memory that the choice takes
+// besides the JSON.
+type listItem func(record any, raw json.RawMessage) (item any, sizeBytes int64)
+
+func (t *Type) get(ctx context.Context, c *jmapd.Call, args *jmap.GetArgs, item listItem) (*jmap.GetResult, error) {
 	s, err := t.open(ctx, c)
 	if err != nil {
 		return nil, err
@@ -137,7 +153,7 @@ func (t *Type) Get(ctx context.Context, c *jmapd.Call, args *jmap.GetArgs) (*jma
 		return nil, err
 	}
 	res.NotFound = nil
-	add := func(record jmap.Object) error { return t.addEncoded(c.Memory(), res, args.Properties, record) }
+	add := func(record jmap.Object) error { return t.addTo(res, c.Memory(), args.Properties, record, item) }
 	if args.IDs == nil {
 		return res, s.each(ctx, add)
 	}
@@ -156,9 +172,8 @@ func (t *Type) Get(ctx context.Context, c *jmapd.Call, args *jmap.GetArgs) (*jma
 	return res, nil
 }
 
-// addEncoded adds some properties of a record to a result as JSON, so that the decoded record need
-// not stay in memory.
-func (t *Type) addEncoded(lease *membudget.Lease, res *jmap.GetResult, properties []string, record jmap.Object) error {
+// addTo adds some properties of a record to a result.
+func (t *Type) addTo(res *jmap.GetResult, lease *membudget.Lease, properties []string, record jmap.Object, item listItem) error {
 	if len(res.List) == jmap.MaxGet {
 		return jmap.Fail("requestTooLarge", "there are more than %d records: ask by id", jmap.MaxGet)
 	}
@@ -170,6 +185,7 @@ func (t *Type) addEncoded(lease *membudget.Lease, res *jmap.GetResult, propertie
 	if err != nil {
 		return err
 	}
-	res.List = append(res.List, json.RawMessage(raw))
-	return lease.Grow(2 * int64(len(raw))) // the answer is a copy
+	listed, sizeBytes := item(one.List[0], raw)
+	res.List = append(res.List, listed)
+	return lease.Grow(sizeBytes + 2*int64(len(raw))) // the answer is a copy
 }
