@@ -31,7 +31,7 @@ func (n *node) webConfig(tc *tls.Config) web.Config {
 	return web.Config{TLS: n.answeringChallenges(tc), StrictTransport: n.strictTransport, Page: page, PageVersion: ui.Version(),
 		JMAP: n.serveJMAP, Admin: n.serveRemoteAdmin, Access: n.access, Images: images, Serves: n.readiness.servesReaders, WatchMemos: n.watchMemos,
 		MaxConnections: n.cfg.Limits.MaxConnections, PerAddress: func() int { return config.WebMaxConnectionsPerAddress.From(lookup) },
-		Metrics: n.figures.https, Logger: n.log}
+		Memory: n.memory, Metrics: n.figures.https, Logger: n.log}
 }
 
 func (n *node) serveJMAP(w http.ResponseWriter, r *http.Request, who access.Login, remote netip.Addr) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strconv"
 
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 )
 
@@ -40,10 +41,10 @@ func (s *session) checkScript(ctx context.Context, args []string) *response {
 
 // compile waits for its turn to do something that compiles a script.
 func (s *session) compile(ctx context.Context, text string, do func([]byte) error) *response {
-	if s.compiling.Acquire(ctx, int64(len(text))) != nil {
+	const compiledFactor = 100 // memory for each byte of a script
+	if membudget.From(ctx).Grow(compiledFactor*int64(len(text))) != nil {
 		return no(tryLater, "The server is busy, nothing was done")
 	}
-	defer s.compiling.Release(int64(len(text)))
 	return s.outcome(do([]byte(text)))
 }
 

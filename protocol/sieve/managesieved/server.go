@@ -10,9 +10,8 @@ import (
 	"net/netip"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
 	"github.com/quorumail/quorumail/protocol/connection"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/store"
@@ -21,8 +20,7 @@ import (
 // Server answers ManageSieve clients. Make it with New. EndSessions ends those of an account whose credentials changed.
 type Server struct {
 	*connection.Server
-	cfg       Config
-	compiling *semaphore.Weighted // bytes of scripts
+	cfg Config
 }
 
 // Config says how a Server behaves.
@@ -44,6 +42,9 @@ type Config struct {
 	PerAddress, PerUser func() int
 	// OnCrowded is told of an account whose login was refused because of PerUser; nil: nobody is.
 	OnCrowded func(account store.AccountID, remote netip.Addr)
+
+	// Memory is the budget that scripts draw on while they are received and compiled; nil: no bound.
+	Memory *membudget.Budget
 
 	Metrics *Metrics     // nil: none
 	Logger  *slog.Logger // nil: none
@@ -72,12 +73,8 @@ const (
 	maxMisuses      = 25 // in a row
 )
 
-const (
-	// answerWithin bounds the wait for the cluster. Over it: NO (TRYLATER).
-	answerWithin = 8 * time.Second
-	// maxCompilingBytes bounds the scripts that are checked at once, which takes a hundred times their size in memory. Others wait.
-	maxCompilingBytes = 2 * scripts.MaxScriptBytes
-)
+// answerWithin bounds the wait for the cluster. Over it: NO (TRYLATER).
+const answerWithin = 8 * time.Second
 
 // New checks the configuration and makes a server.
 func New(cfg Config) (*Server, error) {
@@ -90,7 +87,7 @@ func New(cfg Config) (*Server, error) {
 			*limit = func() int { return 100 }
 		}
 	}
-	s := &Server{cfg: cfg, compiling: semaphore.NewWeighted(maxCompilingBytes)}
+	s := &Server{cfg: cfg}
 	s.Server = connection.New(connection.Config{
 		Name: "managesieved", TLS: cfg.TLS, PerAddress: cfg.PerAddress, Session: s.runSession,
 		Limits: connection.Limits{Sessions: cmp.Or(cfg.MaxSessions, 4000), Rest: time.Minute, Write: time.Minute, Handshake: 30 * time.Second, Drain: 10 * time.Second},
