@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// maxACLCacheBytes bounds the cached GuestAccess values. A full cache starts again empty.
-	maxACLCacheBytes = 16 << 20
+	// maxACLCacheBytes bounds each of aclCache.tables and aclCache.accesses. A full one is emptied.
+	maxACLCacheBytes = 8 << 20
 	// aliasesOwner stands for the aliases and groups in aclCache.changedAt. No account has this id.
 	aliasesOwner = 0
 )
@@ -21,9 +21,18 @@ const (
 type aclCache struct {
 	mu        sync.Mutex
 	changedAt map[uint64]uint64 // by owner: the log index of the last change of its ACLs
-	accesses  map[accessKey]*cached[*GuestAccess]
-	sizeBytes int
-	sources   *cached[map[string][]string] // the aliases and groups that name each address
+	tables    cacheMap[store.AccountID, aclTable]
+	accesses  cacheMap[accessKey, *GuestAccess]
+	sources   cacheMap[struct{}, map[string][]string] // the aliases and groups that name each address
+}
+
+// aclTable has the ACL entries of one owner by grantee, each list sorted by mailbox.
+type aclTable map[string][]aclEntry
+
+// cacheMap is guarded by aclCache.mu.
+type cacheMap[K comparable, V any] struct {
+	values    map[K]*cached[V]
+	sizeBytes int // of all values since it was last emptied
 }
 
 type accessKey struct {
@@ -39,19 +48,6 @@ type cached[T any] struct {
 	err     error
 }
 
-// get returns the value. An error is not shared: later callers compute the value for themselves.
-func (c *cached[T]) get(compute func() (T, error)) (T, error) {
-	first := false
-	c.once.Do(func() {
-		first = true
-		c.value, c.err = compute()
-	})
-	if c.err != nil && !first {
-		return compute()
-	}
-	return c.value, c.err
-}
-
 // changed must be called before the change is committed, so that no View shows it earlier.
 func (c *aclCache) changed(owner, index uint64) {
 	c.mu.Lock()
@@ -62,61 +58,63 @@ func (c *aclCache) changed(owner, index uint64) {
 	c.changedAt[owner] = index
 }
 
-// version returns a log index at which an owner's ACLs were the same as at index. It needs c.mu.
-func (c *aclCache) version(owner, index uint64) uint64 { return min(c.changedAt[owner], index) }
-
-func (c *aclCache) access(k accessKey, index uint64) *cached[*GuestAccess] {
+// get returns a value that depends only on k and on an owner's ACLs as v shows them.
+func (m *cacheMap[K, V]) get(v *View, owner uint64, k K, compute func() (value V, sizeBytes int, err error)) (value V, err error) {
+	pos, err := readPosition(v)
+	if err != nil {
+		return value, err
+	}
+	c := &v.of.acls
 	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.accesses == nil || c.sizeBytes > maxACLCacheBytes {
-		c.accesses, c.sizeBytes = map[accessKey]*cached[*GuestAccess]{}, 0
+	if m.values == nil || m.sizeBytes > maxACLCacheBytes {
+		m.values, m.sizeBytes = map[K]*cached[V]{}, 0
 	}
-	version := c.version(uint64(k.owner), index)
-	if e := c.accesses[k]; e == nil || e.version != version {
-		c.accesses[k] = &cached[*GuestAccess]{version: version}
+	version, e := min(c.changedAt[owner], pos.Index), m.values[k] // the view may be older than the last change
+	if e == nil || e.version != version {
+		e = &cached[V]{version: version}
+		m.values[k] = e
 	}
-	return c.accesses[k]
+	c.mu.Unlock()
+	e.once.Do(func() {
+		sizeBytes := 0
+		e.value, sizeBytes, e.err = compute()
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if m.sizeBytes += sizeBytes; e.err != nil {
+			delete(m.values, k)
+		}
+	})
+	return e.value, e.err
 }
 
-func (c *aclCache) grow(bytes int) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.sizeBytes += bytes
-}
-
-func (c *aclCache) aliasSources(index uint64) *cached[map[string][]string] {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if version := c.version(aliasesOwner, index); c.sources == nil || c.sources.version != version {
-		c.sources = &cached[map[string][]string]{version: version}
-	}
-	return c.sources
+func (v *View) aclTable(owner store.AccountID) (aclTable, error) {
+	const tableBytes, entryBytes = 512, 160
+	return v.of.acls.tables.get(v, uint64(owner), owner, func() (aclTable, int, error) {
+		list, err := aclEntries(v, key(tabRights, uint64(owner)))
+		table := aclTable{}
+		for _, e := range list {
+			table[e.who] = append(table[e.who], e)
+		}
+		return table, tableBytes + entryBytes*len(list), err
+	})
 }
 
 // cachedAccess is evaluate by way of the cache.
 func (v *View) cachedAccess(owner store.AccountID, s standing) (*GuestAccess, error) {
-	const entryBytes, mailboxBytes = 256, 24
-	pos, err := readPosition(v)
-	if err != nil {
-		return nil, err
-	}
+	const accessBytes, mailboxBytes = 256, 24
 	k := accessKey{owner, fmt.Sprintf("%q %t %t", s.named, s.sameDomain, s.suspended)}
-	return v.of.acls.access(k, pos.Index).get(func() (*GuestAccess, error) {
+	return v.of.acls.accesses.get(v, uint64(owner), k, func() (*GuestAccess, int, error) {
 		access, err := v.evaluate(owner, s)
-		if err == nil {
-			v.of.acls.grow(entryBytes + len(k.standing) + mailboxBytes*cap(access.Mailboxes))
+		if err != nil {
+			return nil, 0, err
 		}
-		return access, err
+		return access, accessBytes + len(k.standing) + mailboxBytes*cap(access.Mailboxes), nil
 	})
 }
 
 // groupsOf lists the groups and aliases that lead to an address, directly or through others.
 func (v *View) groupsOf(address string) ([]string, error) {
-	pos, err := readPosition(v)
-	if err != nil {
-		return nil, err
-	}
-	sources, err := v.of.acls.aliasSources(pos.Index).get(v.aliasSources)
+	sources, err := v.of.acls.sources.get(v, aliasesOwner, struct{}{}, v.aliasSources)
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +130,8 @@ func (v *View) groupsOf(address string) ([]string, error) {
 	return found[1:], nil
 }
 
-func (v *View) aliasSources() (map[string][]string, error) {
+// aliasSources reports no size: only its newest value is kept.
+func (v *View) aliasSources() (map[string][]string, int, error) {
 	sources := map[string][]string{}
 	err := v.Aliases("", func(a *storepb.Alias) bool {
 		for _, target := range a.Targets {
@@ -140,5 +139,5 @@ func (v *View) aliasSources() (map[string][]string, error) {
 		}
 		return true
 	})
-	return sources, err
+	return sources, 0, err
 }

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
@@ -244,16 +245,21 @@ func (v *View) accessOf(g guest, owner store.AccountID, named []grantee) (*Guest
 	return v.cachedAccess(owner, g.standingWith(a, named))
 }
 
-// evaluate reads all ACLs of an owner.
+// evaluate goes through those ACL entries of an owner that concern a guest.
 func (v *View) evaluate(owner store.AccountID, s standing) (*GuestAccess, error) {
 	cr, err := v.Cluster()
 	if err != nil {
 		return nil, err
 	}
-	list, err := aclEntries(v, key(tabRights, uint64(owner)))
+	table, err := v.aclTable(owner)
 	if err != nil {
 		return nil, err
 	}
+	list := slices.Clone(table[Anyone])
+	for _, name := range s.named {
+		list = append(list, table[name.name]...)
+	}
+	slices.SortStableFunc(list, func(a, b aclEntry) int { return cmp.Compare(a.mailbox, b.mailbox) })
 	access := &GuestAccess{Owner: owner}
 	// JMAP states contain the digest, so its text must stay the same between versions.
 	text := fmt.Appendf(nil, "%s %d map[", cr.ClusterId, owner)
