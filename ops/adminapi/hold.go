@@ -25,7 +25,7 @@ func (t *tenant) mayAct(action store.QueueAction, e *storepb.QueueEntry, m *stor
 		return true
 	case state.HeldByDomainAdmin(e):
 		// Before store.FormatGuards every release also skips the filters that have not run yet.
-		return t.recordsHolders() || e.Judged || store.Queue(e.Queue) != store.QueueIn
+		return t.recordsHolders || e.Judged || store.Queue(e.Queue) != store.QueueIn
 	}
 	return t.deliversWithin(e.Address)
 }
@@ -36,16 +36,11 @@ func (t *tenant) deliversWithin(address string) bool {
 	return err == nil && !slices.ContainsFunc(recipients, func(r state.Recipient) bool { return r.Remote || !t.Manages(r.Address) })
 }
 
-func (t *tenant) recordsHolders() bool {
-	cluster, err := t.v.Cluster()
-	return err == nil && cluster.Version >= store.FormatGuards
-}
-
 // sign marks a command as that of a domain administrator, in the way that the cluster's format allows.
 func (t *tenant) sign(op *storepb.QueueAdmin) {
 	switch {
 	case t == nil:
-	case t.recordsHolders():
+	case t.recordsHolders:
 		op.ByDomainAdmin = true
 	case store.QueueAction(op.Action) == store.ActionHold:
 		op.Reason = strings.TrimSuffix(state.DomainHoldReason+": "+op.Reason, ": ")

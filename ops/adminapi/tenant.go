@@ -18,14 +18,17 @@ type tenant struct {
 	admin.Scope
 	v              *state.View
 	getsOthersMail func(address string) bool // may be nil
+	recordsHolders bool                      // the cluster's format records who placed a hold
 	removed        map[uint64]string         // addresses by account id; read when first needed
 }
 
 func tenantOf(ctx context.Context, v *state.View) *tenant {
-	if c := admin.CallerOf(ctx); !c.Site {
-		return &tenant{Scope: c.Scope, v: v, getsOthersMail: c.GetsOthersMail}
+	c := admin.CallerOf(ctx)
+	if c.Site {
+		return nil
 	}
-	return nil
+	cluster, _ := v.Cluster() // if it cannot be read, the older format is the safe choice
+	return &tenant{Scope: c.Scope, v: v, getsOthersMail: c.GetsOthersMail, recordsHolders: cluster.GetVersion() >= store.FormatGuards}
 }
 
 // Manages leaves out the addresses to which the site sends the mail of other domains.
