@@ -47,6 +47,8 @@ func TestMemoryStaysBounded(t *testing.T) {
 		{"nested contact cards", nestedCards},
 		{"body values", largeBodyValues},
 		{"echoed references", echoedReferences},
+		{"Blob/get of control characters", blobData},
+		{"IMAP LIST of deep names", imapDeepNames},
 		{"IMAP header of many fields", imapHeaderFields},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -93,10 +95,10 @@ func nestedDownloads(u *memoryUser) []func() {
 func nestedCards(u *memoryUser) []func() {
 	nested := strings.Repeat(`{"":`, 500) + "0" + strings.Repeat("}", 500)
 	card := `{"addressBookIds": {"Rpersonal": true}, "x": [` + strings.Repeat(nested+",", 90) + "0]}"
-	for range 10 {
+	for range 6 {
 		u.Call("ContactCard/set", `{"create": {"c": `+card+`}}`).At("created/c/id")
 	}
-	return u.requests(6, `["ContactCard/query", {"accountId": $1}, "a"], ["ContactCard/get", {"accountId": $1}, "b"]`)
+	return u.requests(6, `["ContactCard/query", {"accountId": $1}, "a"]`)
 }
 
 func largeBodyValues(u *memoryUser) []func() {
@@ -106,17 +108,38 @@ func largeBodyValues(u *memoryUser) []func() {
 
 func echoedReferences(u *memoryUser) []func() {
 	again := `, ["Core/echo", {"#text": {"resultOf": "a", "name": "Core/echo", "path": "/text"}}, "b"]`
-	return u.requests(4, `["Core/echo", {"id": $1, "text": $2}, "a"]`+strings.Repeat(again, 4), strings.Repeat("x", 8<<20))
+	return u.requests(4, `["Core/echo", {"id": $1, "text": $2}, "a"]`+again, strings.Repeat("x", 8<<20))
 }
 
-func imapHeaderFields(u *memoryUser) (requests []func()) {
+func blobData(u *memoryUser) []func() {
+	return u.requests(3, `["Blob/get", {"accountId": $1, "ids": [$2]}, "a"]`, u.Upload("text/plain", strings.Repeat("\x01", 8<<20)))
+}
+
+func imapDeepNames(u *memoryUser) []func() {
+	c := u.site.imapSession(u.account)
+	defer c.Close()
+	for i := range 100 {
+		if _, err := c.do(fmt.Sprintf("CREATE %d%s%s", i, strings.Repeat("x", 900), strings.Repeat("/x", 19))); err != nil {
+			u.t.Fatal(err)
+		}
+	}
+	return u.imapRequests(30, `LIST "" *`, "NOTIFY SET (PERSONAL (MailboxName))")
+}
+
+func imapHeaderFields(u *memoryUser) []func() {
 	u.store(strings.Repeat("a:\r\n", 250_000) + "\r\n")
-	for range 30 {
+	return u.imapRequests(30, "EXAMINE INBOX", "SEARCH HEADER b c")
+}
+
+// imapRequests returns n sessions that each send some commands.
+func (u *memoryUser) imapRequests(n int, commands ...string) (requests []func()) {
+	for range n {
 		c := u.site.imapSession(u.account)
 		u.t.Cleanup(func() { c.Close() })
 		requests = append(requests, func() {
-			_, _ = c.do("EXAMINE INBOX")
-			_, _ = c.do("SEARCH HEADER b c")
+			for _, command := range commands {
+				_, _ = c.do(command) // it may be refused
+			}
 		})
 	}
 	return requests

@@ -52,3 +52,18 @@ func TestMemoryHasAFloorAndACeiling(t *testing.T) {
 		}
 	}
 }
+
+func TestRequestBudget(t *testing.T) {
+	const mib = 1 << 20
+	for _, tc := range []struct{ set, available, want int64 }{
+		{0, 0, 256 * mib},
+		{0, 512 * mib, 128 * mib},
+		{0, 1000 * mib, 200 * mib},
+		{0, 64_000 * mib, 256 * mib},
+		{2000 * mib, 64_000 * mib, 2000 * mib},
+	} {
+		if got := (Limits{RequestMemoryBytes: tc.set}).RequestBudget(tc.available); got != tc.want {
+			t.Errorf("%+v: got %d", tc, got)
+		}
+	}
+}

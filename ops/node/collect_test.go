@@ -39,3 +39,16 @@ func TestAfterEachCollection(t *testing.T) {
 		<-called
 	}
 }
+
+func TestMemoryLimitStaysAboveWhatIsInUse(t *testing.T) {
+	const mib = 1 << 20
+	for _, tc := range []struct{ live, cache, want int64 }{
+		{50 * mib, 0, 520 * mib},
+		{400 * mib, 100 * mib, 632 * mib},
+		{900 * mib, 0, 1200 * mib},
+	} {
+		if got := memoryLimit(tc.live, tc.cache, 200*mib); got != tc.want {
+			t.Errorf("with %d in use, %d of it by the cache, the limit is %d, want %d", tc.live, tc.cache, got, tc.want)
+		}
+	}
+}

@@ -14,5 +14,5 @@ func (n *node) manageSieveServer(tc *tls.Config) (sessionServer, error) {
 	perUser := func() int { return cmp.Or(config.IMAPMaxConnectionsPerUser.From(n.directory.Lookup), perAddress()) }
 	return managesieved.New(managesieved.Config{Scripts: n.scripts, Auth: n.directory.ManageSieveAuth(), TLS: tc, AllowPlainAuth: n.cfg.InsecureLoopbackAuth, WithholdSCRAM: n.sources.WithholdSCRAM,
 		MaxSessions: n.cfg.Limits.MaxConnections, PerAddress: perAddress, PerUser: perUser, OnCrowded: n.directory.Crowded("managesieve"),
-		Metrics: n.figures.sieve, Logger: n.log})
+		Memory: n.memory, Metrics: n.figures.sieve, Logger: n.log})
 }

@@ -33,7 +33,7 @@ type Conn struct {
 	// goroutine that reads.
 	Wrapped bool
 	// OnWait, when set, is called before each read from the network and each write to it, and done
-	// afterwards. Until then, abort makes the read or write fail. It must be set before the first.
+	// afterwards. Until then, abort makes the read or write fail. It must not change during either.
 	OnWait func(abort func()) (done func())
 
 	srv     *Server

@@ -29,13 +29,63 @@ func (s *session) leaseMemory(ctx context.Context, cmd *imap.Command) (_ context
 	ctx, lease := s.cfg.Memory.Lease(ctx, s.account())
 	s.lease.Store(lease)
 	return ctx, func() {
+		s.stateLease().Settle(s.stateBytes(s.notify.hearing()))
 		s.lease.Store(nil)
 		lease.Release()
 	}
 }
 
 // awaitClient is the connection's OnWait.
-func (s *session) awaitClient(abort func()) (done func()) { return s.lease.Load().AwaitClient(abort) }
+func (s *session) awaitClient(abort func()) (done func()) {
+	command, state := s.lease.Load().AwaitClient(abort), s.kept.Load().AwaitClient(abort)
+	return func() { command(); state() }
+}
+
+// stateLease returns the lease for what the session keeps between commands. A session that keeps
+// much is disconnected if it is idle while others wait for memory.
+func (s *session) stateLease() *membudget.Lease {
+	if s.kept.Load() == nil {
+		_, lease := s.cfg.Memory.Lease(s.draining, s.account())
+		s.kept.Store(lease)
+	}
+	return s.kept.Load()
+}
+
+// stateBytes estimates what the session keeps of its selected mailbox and for NOTIFY, beyond what
+// any connection may take. It is 0 for ordinary sessions.
+func (s *session) stateBytes(known *hearing) int64 {
+	const freeBytes, keywordBytes, mailboxBytes = 512 << 10, 150, 400
+	n := 0
+	if sel := s.sel; sel != nil {
+		n += 4*cap(sel.saved) + keywordBytes*len(sel.spelled)
+		if cap(sel.uids) > len(sel.uids) { // a shared list has no room
+			n += 4 * cap(sel.uids)
+		}
+	}
+	if known != nil {
+		for _, m := range known.boxes {
+			n += mailboxBytes + len(m.called)
+		}
+		for name := range known.subscribed {
+			n += 50 + len(name)
+		}
+	}
+	return int64(max(0, n-freeBytes))
+}
+
+// hearing returns what NOTIFY remembers, or nil.
+func (n *notifier) hearing() *hearing {
+	if n == nil {
+		return nil
+	}
+	return n.known
+}
+
+// mayKeep reports whether there is memory for NOTIFY to remember a new state of the mailboxes.
+func (s *session) mayKeep(now *hearing) bool {
+	lease := s.stateLease()
+	return lease.Grow(s.stateBytes(now)-lease.Held()) == nil
+}
 
 // reserveFor reserves what a command takes whichever messages it meets. LIST, APPEND and the
 // reading of unusual messages reserve their own.
@@ -46,6 +96,12 @@ func (s *session) reserveFor(ctx context.Context, cmd *imap.Command) error {
 	}
 	if key := searchKeyOf(cmd); key != nil {
 		return scratch.Need(recordsBytes + framesBytes + searchKeyBytes(key) + foundBytes*int64(len(s.sel.uids)))
+	}
+	if args, ok := cmd.Args.(*imap.NotifyArgs); ok && len(args.Groups) > 0 {
+		return s.view(func(v View) error { // the tree takes more than what NOTIFY reads
+			_, err := s.tree(v)
+			return err
+		})
 	}
 	return nil
 }

@@ -241,7 +241,7 @@ func (s *session) compare(v View, n *notifier) error {
 	if err != nil {
 		return err
 	}
-	if len(now.boxes) > maxNotified { // RFC 5465 §5.8: "behave as if a NOTIFY NONE command had just been received"
+	if len(now.boxes) > maxNotified || !s.mayKeep(now) { // RFC 5465 §5.8: "behave as if a NOTIFY NONE command had just been received"
 		s.w.Status("", imap.StatusOK, imap.CodeNotificationOverflow, "Too many mailboxes")
 		s.endNotify()
 		s.notify = &notifier{}

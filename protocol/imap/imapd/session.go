@@ -33,6 +33,7 @@ type session struct {
 	searchers *semaphore.Weighted // the server's
 
 	lease atomic.Pointer[membudget.Lease] // of the command in progress; nil: none
+	kept  atomic.Pointer[membudget.Lease] // see stateLease
 
 	draining context.Context // ends when the server stops
 	user     *Identity       // nil: not authenticated
@@ -106,6 +107,7 @@ func (s *session) continueLiteral() error {
 func (s *session) run(ctx, draining context.Context) {
 	s.draining = draining
 	defer s.endNotify()
+	defer func() { s.kept.Load().Release() }()
 	defer func() {
 		if p := recover(); p != nil {
 			s.cfg.Metrics.Panics.Inc()

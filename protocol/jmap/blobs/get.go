@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -73,7 +74,7 @@ func get(ctx context.Context, c *jmapd.Call, args *getArgs) (*jmap.GetResult, er
 			return nil, jmap.InvalidArguments("there is no property %q", p)
 		}
 	}
-	res, data := &jmap.GetResult{AccountID: args.AccountID}, &boundedData{}
+	res, data := &jmap.GetResult{AccountID: args.AccountID}, &boundedData{memory: c.Memory().Scratch()}
 	for _, id := range args.IDs {
 		switch blob, err := args.read(ctx, c, id, data); {
 		case errors.Is(err, store.ErrNotFound):
@@ -88,11 +89,21 @@ func get(ctx context.Context, c *jmapd.Call, args *getArgs) (*jmap.GetResult, er
 }
 
 // boundedData holds the data of all blobs of an answer.
-type boundedData struct{ all bytes.Buffer }
+type boundedData struct {
+	all    bytes.Buffer
+	memory membudget.Scratch
+}
+
+// dataFactor is the memory for each byte of data: the buffer, the text and its base64, and their
+// JSON, in which a control character takes six bytes.
+const dataFactor = 20
 
 func (d *boundedData) Write(p []byte) (int, error) {
 	if d.all.Len()+len(p) > maxDataBytes {
 		return 0, jmap.Fail("requestTooLarge", "an answer has at most %d bytes of data: ask for a range, or download the blob", maxDataBytes)
+	}
+	if err := d.memory.Need(dataFactor * int64(d.all.Len()+len(p))); err != nil {
+		return 0, err
 	}
 	return d.all.Write(p)
 }

@@ -137,7 +137,7 @@ func (k *socket) handle(ctx, leased context.Context, m *socketMessage, raw []byt
 
 func (k *socket) startPush(ctx context.Context, m *socketMessage) error {
 	k.stopPush()
-	news, err := k.server.Follow(ctx, k.user, m.DataTypes, m.PushState)
+	news, err := k.server.Follow(ctx, k.user, slices.Clone(m.DataTypes), m.PushState) // a copy has no spare capacity
 	if err != nil {
 		return err
 	}

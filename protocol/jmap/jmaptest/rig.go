@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
@@ -25,6 +26,8 @@ type Rig struct {
 	Store   *replica.Replica
 	Machine *state.Machine
 	Server  *jmapd.Server // after Serve
+	// Memory is the budget that Serve gives the server. All of it must be free when the test ends.
+	Memory *membudget.Budget
 
 	t   testing.TB
 	log *alone
@@ -40,7 +43,7 @@ func New(t testing.TB) *Rig { return NewAt(t, "", state.CommandVersion) }
 // NewAt starts one whose state is in a folder ("": in memory), and whose commands are of some version.
 func NewAt(t testing.TB, dir string, version uint32) *Rig {
 	t.Helper()
-	r, blobs := &Rig{t: t}, blob.NewMemory()
+	r, blobs := &Rig{t: t, Memory: membudget.New(256 << 20)}, blob.NewMemory()
 	var err error
 	r.Machine, err = state.Open(state.Config{Dir: dir, Self: Self, Blobs: blobs, OnFatal: func(err error) { t.Error(err) }})
 	r.must(err)
@@ -85,7 +88,7 @@ func (r *Rig) Do(c *storepb.Command) *storepb.Result {
 // Serve starts a server with some modules, to which clients go from now on. Any password is right there.
 func (r *Rig) Serve(modules ...jmapd.Module) *Rig {
 	r.t.Helper()
-	server, err := jmapd.New(jmapd.Config{Store: r.Store, Modules: modules, Logger: slog.New(slog.NewTextHandler(r.t.Output(), nil))})
+	server, err := jmapd.New(jmapd.Config{Store: r.Store, Modules: modules, Memory: r.Memory, Logger: slog.New(slog.NewTextHandler(r.t.Output(), nil))})
 	r.must(err)
 	var serving sync.WaitGroup // the HTTP server does not wait for WebSockets
 	r.Server, r.web = server, httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
@@ -95,7 +98,11 @@ func (r *Rig) Serve(modules ...jmapd.Module) *Rig {
 		server.Serve(w, req, jmapd.User{Account: r.Account(address), Address: address, Remote: netip.IPv6Loopback(), Credential: password,
 			Session: req.Header.Get(SessionHeader)})
 	}))
-	r.t.Cleanup(serving.Wait)
+	r.t.Cleanup(func() {
+		if serving.Wait(); r.Memory.Used() != 0 {
+			r.t.Errorf("requests did not give back %d bytes of memory", r.Memory.Used())
+		}
+	})
 	r.t.Cleanup(r.web.Close)
 	return r
 }

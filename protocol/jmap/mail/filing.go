@@ -94,6 +94,7 @@ func (a *account) patched(ctx context.Context, e mailindex.Email, given jmap.Pat
 	if err != nil {
 		return filing{}, jmap.Refuse("invalidPatch", "%v", err)
 	}
+	defer a.call.Memory().Settle(a.call.Memory().Held()) // the email is read only to compare it
 	before, err := a.emailObject(ctx, e, properties, selection)
 	if err != nil {
 		return filing{}, err

@@ -16,6 +16,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/email"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/store"
@@ -77,7 +78,9 @@ func (x *sending) sendUnmarked(ctx context.Context) (*sent, error) {
 	if before, err := x.sentBefore(x.EmailID); before != nil || err != nil {
 		return before, err
 	}
-	body, header, err := x.open(ctx)
+	scratch := x.call.Memory().Scratch()
+	defer scratch.Release()
+	body, header, err := x.open(ctx, &scratch)
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +110,7 @@ func (x *sending) thread(ctx context.Context, emailID uint64) (string, error) {
 }
 
 // open finds the email and its thread, and reads its header. The caller closes the body.
-func (x *sending) open(ctx context.Context) (_ blob.Reader, _ mime.Header, err error) {
+func (x *sending) open(ctx context.Context, scratch *membudget.Scratch) (_ blob.Reader, _ mime.Header, err error) {
 	id, ok := jmap.ParseID('E', x.EmailID)
 	if x.ThreadID, err = x.thread(ctx, id); err != nil {
 		return nil, nil, err
@@ -117,6 +120,14 @@ func (x *sending) open(ctx context.Context) (_ blob.Reader, _ mime.Header, err e
 	}
 	stored, err := x.call.View().Email(store.EmailID(id))
 	if err != nil {
+		return nil, nil, err
+	}
+	const buffersBytes = 3 << 20 // the top of the email, and frames to read and to write
+	headerBytes := stored.RawBytes
+	if summary, err := mime.UnmarshalHead(stored.Summary); err == nil {
+		headerBytes = summary.HeaderBytes
+	}
+	if err := scratch.Need(min(buffersBytes, 4*stored.RawBytes) + mime.HeaderMemory(headerBytes)); err != nil {
 		return nil, nil, err
 	}
 	body, err := x.cfg.Store.OpenBody(ctx, store.BodyID(stored.BodyId))

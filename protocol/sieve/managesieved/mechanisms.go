@@ -23,7 +23,7 @@ func (x *exchange) ask(challenge string) ([]byte, error) {
 	if len(x.initial) == 0 {
 		x.line(quoted(base64.StdEncoding.EncodeToString([]byte(challenge))))
 		x.flush()
-		words, err := x.read()
+		words, err := x.read(nil)
 		if err != nil {
 			return nil, err
 		} else if len(words) != 1 {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/connection"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 )
 
@@ -43,22 +44,33 @@ func (srv *Server) runSession(ctx, draining context.Context, c *connection.Conn)
 		if s.r.Buffered() == 0 {
 			c.Between(s.w.Flush)
 		}
-		if words, err := s.read(); err != nil {
-			s.respond(s.outcome(err))
-		} else if len(words) > 0 { // some clients send one line end too many behind a literal
-			s.respond(s.execute(ctx, words))
-		}
+		s.serveNext(ctx)
+	}
+}
+
+// serveNext answers one request. After the login it has a lease on the memory budget.
+func (s *session) serveNext(ctx context.Context) {
+	var lease *membudget.Lease
+	if s.loggedIn() {
+		ctx, lease = s.cfg.Memory.Lease(ctx, s.owner.Account)
+		defer lease.Release()
+	}
+	s.conn.OnWait = lease.AwaitClient
+	if words, err := s.read(lease); err != nil {
+		s.respond(s.outcome(err))
+	} else if len(words) > 0 { // some clients send one line end too many behind a literal
+		s.respond(s.execute(ctx, words))
 	}
 }
 
 // read waits for a request. Its error is a *response.
-func (s *session) read() ([]word, error) {
+func (s *session) read(lease *membudget.Lease) ([]word, error) {
 	limit := maxLineBytes
 	if s.loggedIn() {
 		limit = scripts.MaxScriptBytes
 	}
 	s.conn.Await(time.Now().Add(maxIdle))
-	words, err := readRequest(s.r, limit, nil)
+	words, err := readRequest(s.r, limit, lease)
 	_, refused := errors.AsType[*response](err)
 	switch {
 	// This is asked after reading: a thief must not keep a script half sent, and finish it when the password has been changed.
