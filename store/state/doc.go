@@ -15,6 +15,7 @@
 // has every bound on what a command may carry; unicode.go has what may be done with text; results.go, inline.go, current.go, checkpoint.go and restore.go are the machine's parts;
 // journal.go (with events.go) notes what each command did to an account; thread.go says which emails are one conversation;
 // kept.go and removed.go keep what was deleted, undelete.go brings it back, release.go lets go of it;
+// allowance.go has the limits that follow from a quota; usage.go, pools.go (with admit.go, holder.go) and keptshares.go count against them;
 // view.go reads; listing.go (with listingblock.go, outline.go) keeps in memory what mailboxes hold that are read often, and decode.go decodes records fast;
 // check*.go verify every invariant.
 //
