@@ -44,7 +44,7 @@ func TestStorageStaysWithinAMultipleOfTheQuota(t *testing.T) {
 	h := &hoarder{guardSite: s, r: rand.New(rand.NewPCG(seed, 0)), user: s.account("u@example.test", fields{"quota_bytes": quotaBytes})}
 	s.must("group.add", fields{"address": "all@example.test", "targets": []string{h.user.Address}})
 	operations := []func(){h.receivePlain, h.receiveProgram, h.receiveSuspended, h.receiveByLMTP, h.submitBySMTP, h.appendAndCopy,
-		h.appendAndExpunge, h.deleteByPOP3, h.upload, h.submitByJMAP, h.addContact, h.switchForwarding}
+		h.appendAndExpunge, h.deleteByPOP3, h.upload, h.submitByJMAP, h.switchForwarding}
 	rounds := 25
 	if os.Getenv("QUORUMAIL_LONG") != "" {
 		rounds = 80
@@ -198,12 +198,6 @@ func (h *hoarder) appendAndExpunge() {
 func (h *hoarder) upload() {
 	c := h.jmap(h.user)
 	c.Do("POST", c.URL("uploadUrl"), "text/plain", []byte(h.own()))
-}
-
-func (h *hoarder) addContact() {
-	c := h.jmap(h.user)
-	book := c.Call("AddressBook/get", `{}`).Text("list/0/id")
-	c.Call("ContactCard/set", `{"create": {"c": {"addressBookIds": {$1: true}, "notes": {"n": {"note": $2}}}}}`, book, strings.Repeat("n", 250_000))
 }
 
 func (h *hoarder) submitByJMAP() {

@@ -140,7 +140,7 @@ func guestCannotFlushUndelete(s *guardSite) {
 		s.t.Fatal(err)
 	}
 	const expunge = `STORE 1:* +FLAGS (\Deleted)`
-	run(s.imapSession(owner), "CREATE Team", "SETACL Team "+guest.Address+" lrswite", "SELECT INBOX", expunge, "EXPUNGE")
+	run(s.imapSession(owner), "SELECT INBOX", expunge, "EXPUNGE", "CREATE Team", "SETACL Team "+guest.Address+" lrswite")
 	c := s.imapSession(guest)
 	_, folder, _ := strings.Cut(strings.TrimSpace(run(c, `LIST "" *Team`)), ` "/" `)
 	for range 8 {

@@ -207,6 +207,9 @@ func (q *queueChange) arrive(op *storepb.AddMessage, m *storepb.QueueMessage, qu
 	a := &arrival{admission: q.admission(m, senderPool(op)), moved: len(op.Ends) > 0 && op.Ends[0].Moved}
 	a.refusable = op.Origin != nil && op.Origin.Listener != "notice" && len(op.Ends) == 0
 	a.scheduled = op.HoldMs != 0
+	if res, err := q.b.roomForWarning(op); res != nil || err != nil {
+		return nil, res, err
+	}
 	if a.moved { // the same message with other header fields stays where it was charged
 		before, err := q.entry(op.Ends[0].GetRef())
 		if err != nil {
@@ -220,6 +223,28 @@ func (q *queueChange) arrive(op *storepb.AddMessage, m *storepb.QueueMessage, qu
 	}
 	res, err := a.refusal(a.given, false)
 	return a, res, err
+}
+
+// roomForWarning refuses a change of rules whose notification would not reach the mailbox at once.
+// Otherwise a thief could fill the mailbox and then add a redirect unnoticed.
+func (b *batch) roomForWarning(op *storepb.AddMessage) (*storepb.Result, error) {
+	if !b.hasGuards() || !slices.ContainsFunc(op.Memos, func(c *storepb.MemoChange) bool { return c.Kind == RulesMemo }) {
+		return nil, nil
+	}
+	for _, t := range op.Targets {
+		a := &storepb.Account{}
+		if _, err := load(b, key(tabAccount, t.Account), a); err != nil {
+			return nil, err
+		}
+		u, err := b.usageOf(a)
+		if err != nil {
+			return nil, err
+		}
+		if _, ok := u.excessOf(op.Body.RawBytes); !ok {
+			return refuse(store.ErrOverQuota, "the mailbox has no room for the notification of this change"), nil
+		}
+	}
+	return nil, nil
 }
 
 // entries returns all entries to add. stored tells that a target has taken the message; until then

@@ -69,9 +69,3 @@ func (l *limits) overheadFits(a *storepb.Account, u *storepb.Usage, moreBytes in
 	limit := l.scaled(a, minLimitBytes)
 	return moreBytes <= 0 || limit == 0 || u.OverheadBytes+moreBytes <= limit
 }
-
-// contactsFit reports whether the account has room for more bytes of contacts.
-func (l *limits) contactsFit(a *storepb.Account, u *storepb.Usage, moreBytes int64) bool {
-	limit := l.scaled(a, l.minAllowanceBytes)
-	return moreBytes <= 0 || limit == 0 || u.ContactBytes+moreBytes <= limit
-}

@@ -180,6 +180,13 @@ func TestMailThatIgnoresTheQuotaIsLimitedToo(t *testing.T) {
 	if n := b.inbox(b.id).Messages; n != 4 || len(q) != 3 || q[1].OverLimit || !q[2].OverLimit {
 		t.Fatalf("INBOX has %d messages, want 2 within the quota and 2 beyond; these wait: %v", n, q)
 	}
+	forwarding := b.arriving(1000, func(op *storepb.AddMessage) {
+		op.Origin.Listener, op.Targets = "notice", []*storepb.Target{{Account: b.id}}
+		op.Memos = []*storepb.MemoChange{{Account: b.id, Kind: RulesMemo}}
+	})
+	if _, err := b.try(forwarding); !errors.Is(err, store.ErrOverQuota) {
+		t.Errorf("rules were changed although their notification has no room: %v", err)
+	}
 	b.expungeInbox(b.id)
 	for range 4 {
 		notify()
@@ -262,19 +269,8 @@ func TestTheUpgradeTakesNoAccountOverALimit(t *testing.T) {
 	b.deleteEntry(b.queued()[0])
 }
 
-func TestContactsAndUploadsFollowTheQuota(t *testing.T) {
+func TestUploadsFollowTheQuota(t *testing.T) {
 	b := newLimited(t, mib)
-	card := func(n uint64, remove bool) *storepb.Command {
-		return &storepb.Command{Op: &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: []*storepb.MemoChange{
-			{Account: b.id, Kind: contactMemo, Key: uploadKey(n), Value: make([]byte, mib/4), Remove: remove}}}}}
-	}
-	first := b.seq
-	if n := b.accepted(store.ErrOverQuota, func() *storepb.Command { return card(b.seq, false) }); n != 4 {
-		t.Errorf("%d contacts of 256 KiB fit into 1 MiB", n)
-	}
-	b.do(card(first, false)) // replacing one needs no room
-	b.do(card(first, true))
-	b.do(card(b.seq, false))
 	if n := b.accepted(store.ErrOverQuota, func() *storepb.Command {
 		return b.arriving(mib/2, func(op *storepb.AddMessage) { op.UploadedBy = b.id })
 	}); n != 4 {

@@ -96,7 +96,7 @@ func (c *checker) mailboxes() error {
 		if u.Bytes != used.Bytes || u.Messages != used.Messages {
 			c.broken("account %d is said to use %d bytes in %d messages and uses %d in %d", of, u.Bytes, u.Messages, used.Bytes, used.Messages)
 		}
-		if u.OverheadBytes < 0 || u.OverheadBytes > used.OverheadBytes || u.ExcessBytes < 0 || u.ContactBytes < 0 {
+		if u.OverheadBytes < 0 || u.OverheadBytes > used.OverheadBytes || u.ExcessBytes < 0 {
 			c.broken("account %d has %d bytes of overhead and is charged %v", of, used.OverheadBytes, u)
 		}
 		used.Reset()

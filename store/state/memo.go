@@ -15,7 +15,7 @@ import (
 // nothing of their meaning, so a new kind needs no new version of commands. A memo has a value and counts, which nodes can add to without knowing of
 // each other; a change can depend on the memo's being as it was read. One that has expired is not there, whenever its key is dropped.
 //
-// Whoever has a kind bounds how many there can be of it: of all kinds, only contacts are charged to a quota (usage.go).
+// Whoever has a kind bounds how many there can be of it: no quota counts them.
 
 func memoKey(account uint64, kind string, k []byte) []byte {
 	return key(tabMemo, account, kind, []byte{0}, k)
@@ -75,7 +75,7 @@ func (b *batch) checkMemos(cr *storepb.ClusterRecord, changes []*storepb.MemoCha
 			return refuse(store.ErrConflict, "a memo (%s) has changed meanwhile", c.Kind), err
 		}
 	}
-	return b.roomForContacts(changes)
+	return nil, nil
 }
 
 func validMemoChange(c *storepb.MemoChange) bool {
@@ -108,9 +108,6 @@ func (b *batch) writeMemo(cr *storepb.ClusterRecord, c *storepb.MemoChange) erro
 	k := memoKey(c.Account, c.Kind, c.Key)
 	if c.Account != 0 {
 		b.touch(c.Account, uint64(store.Memos))
-	}
-	if err := b.chargeContact(c); err != nil {
-		return err
 	}
 	if c.Remove {
 		return b.Delete(k)

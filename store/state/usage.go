@@ -7,11 +7,11 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// An account's Usage counts the mail in its mailboxes, which the quota shows, and three amounts that
-// it does not show: overhead, excess and contacts. These count only what was stored since format 9.
+// An account's Usage counts the mail in its mailboxes, which the quota shows, and two amounts that
+// it does not show: overhead and excess. These count only what was stored since format 9.
 // Releasing something older takes them down to zero at most.
 //
-// Invariant: none of the three is negative or more than what is really stored.
+// Invariant: neither is negative, and the overhead is at most what is really stored.
 
 // growth is what a command adds to an account's mailboxes. Its fields may be negative.
 type growth struct{ bytes, messages, overhead int64 }
@@ -169,58 +169,4 @@ func (b *batch) roomForKeywords(op *storepb.StoreFlags, uids store.UIDSet, keywo
 
 func refuseKeywords() *storepb.Result {
 	return refuse(store.ErrOverQuota, "the account has too many keywords for its quota")
-}
-
-// contactMemo is the one kind of memo of which a user can store gigabytes.
-const contactMemo = "jmap-contact-card"
-
-// contactGrowth is the number of bytes that a change of a memo adds to its account's contacts.
-func (b *batch) contactGrowth(c *storepb.MemoChange) (int64, error) {
-	if c.Kind != contactMemo || c.Account == 0 {
-		return 0, nil
-	}
-	old := &storepb.Memo{}
-	_, err := load(b, memoKey(c.Account, c.Kind, c.Key), old)
-	if c.Remove {
-		return -int64(len(old.Value)), err
-	}
-	return int64(len(c.Value) - len(old.Value)), err
-}
-
-// roomForContacts refuses changes of memos that would exceed an account's limit on contacts.
-func (b *batch) roomForContacts(changes []*storepb.MemoChange) (*storepb.Result, error) {
-	if !b.hasGuards() {
-		return nil, nil
-	}
-	more := map[uint64]int64{}
-	for _, c := range changes {
-		n, err := b.contactGrowth(c)
-		if err != nil {
-			return nil, err
-		}
-		if n != 0 {
-			more[c.Account] += n
-		}
-	}
-	for _, account := range sortedKeys(more) {
-		u, err := b.usageByID(account)
-		if err != nil || !u.limits.contactsFit(u.account, u.Usage, more[account]) {
-			return refuse(store.ErrOverQuota, "the account has too many contacts for its quota"), err
-		}
-	}
-	return nil, nil
-}
-
-// chargeContact counts a change of a memo, before it is written.
-func (b *batch) chargeContact(c *storepb.MemoChange) error {
-	n, err := b.contactGrowth(c)
-	if err != nil || n == 0 || n > 0 && !b.hasGuards() {
-		return err
-	}
-	u, err := b.usageOf(&storepb.Account{Id: c.Account})
-	if err != nil || n < 0 && u.ContactBytes == 0 {
-		return err
-	}
-	u.ContactBytes = max(0, u.ContactBytes+n)
-	return u.save()
 }

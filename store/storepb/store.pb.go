@@ -7306,7 +7306,6 @@ type Usage struct {
 	// version 9: storage that the quota does not show. Only what was stored since that version counts.
 	OverheadBytes int64 `protobuf:"varint,3,opt,name=overhead_bytes,json=overheadBytes,proto3" json:"overhead_bytes,omitempty"` // keywords, and what small messages lack of the minimum weight
 	ExcessBytes   int64 `protobuf:"varint,4,opt,name=excess_bytes,json=excessBytes,proto3" json:"excess_bytes,omitempty"`       // mail that was delivered although the quota was exceeded
-	ContactBytes  int64 `protobuf:"varint,5,opt,name=contact_bytes,json=contactBytes,proto3" json:"contact_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7365,13 +7364,6 @@ func (x *Usage) GetOverheadBytes() int64 {
 func (x *Usage) GetExcessBytes() int64 {
 	if x != nil {
 		return x.ExcessBytes
-	}
-	return 0
-}
-
-func (x *Usage) GetContactBytes() int64 {
-	if x != nil {
-		return x.ContactBytes
 	}
 	return 0
 }
@@ -10562,13 +10554,12 @@ const file_store_proto_rawDesc = "" +
 	"\fMaildropLock\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\fR\vincarnation\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x16\n" +
-	"\x06server\x18\x03 \x01(\tR\x06server\"\xa8\x01\n" +
+	"\x06server\x18\x03 \x01(\tR\x06server\"\x83\x01\n" +
 	"\x05Usage\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x1a\n" +
 	"\bmessages\x18\x02 \x01(\x03R\bmessages\x12%\n" +
 	"\x0eoverhead_bytes\x18\x03 \x01(\x03R\roverheadBytes\x12!\n" +
-	"\fexcess_bytes\x18\x04 \x01(\x03R\vexcessBytes\x12#\n" +
-	"\rcontact_bytes\x18\x05 \x01(\x03R\fcontactBytes\"\xb0\x03\n" +
+	"\fexcess_bytes\x18\x04 \x01(\x03R\vexcessBytes\"\xb0\x03\n" +
 	"\aMailbox\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
