@@ -77,7 +77,7 @@ func (sh *share) text(l dsn.Language) (subject, body string) {
 			who = "mọi người (anyone)"
 		}
 		return "Một thư mục vừa được chia sẻ", fmt.Sprintf("Tài khoản %q vừa chia sẻ thư mục %.200q của %q với:\n\n    %s\n\n"+
-			"Các thư mục khác cũng có thể đã được chia sẻ. Trang bảo mật trong webmail liệt kê tất cả các thư mục bạn đang chia sẻ.\n\n"+
+			"Các thư mục khác cũng có thể đã được chia sẻ. Mục Cài đặt > Bảo mật trong webmail liệt kê tất cả các thư mục bạn đang chia sẻ.\n\n"+
 			"Nếu bạn không yêu cầu việc này, hãy ngừng chia sẻ, đổi mật khẩu, xóa các mật khẩu ứng dụng, rồi báo cho quản trị viên. "+
 			"Chỉ đổi mật khẩu thì việc chia sẻ vẫn còn hiệu lực.\n", sh.actor.Address, sh.folder, sh.owner.Address, who)
 	}
@@ -85,7 +85,7 @@ func (sh *share) text(l dsn.Language) (subject, body string) {
 		who = "everybody (anyone)"
 	}
 	return "A folder was shared", fmt.Sprintf("The account %q has just shared the folder %.200q of %q with:\n\n    %s\n\n"+
-		"Other folders may have been shared too. The security page in webmail lists all folders that you share.\n\n"+
+		"Other folders may have been shared too. Settings > Security in webmail lists all folders that you share.\n\n"+
 		"If you did not ask for this, stop the sharing, change your password, remove your app passwords, and tell your administrator. "+
 		"A new password alone does not end the sharing.\n", sh.actor.Address, sh.folder, sh.owner.Address, who)
 }
