@@ -78,7 +78,7 @@ func groupMemberIsLimited(s *guardSite) {
 	await(s.t, "bounces for the three copies that cannot wait", func() bool {
 		bounces := 0
 		for _, m := range s.far.all() {
-			if strings.Contains(m.raw, gone.Address) && strings.Contains(m.raw, "5.2.2") {
+			if strings.Contains(m.raw, "rfc822; team@example.test") && strings.Contains(m.raw, "Status: 5.2.2") {
 				bounces++
 			}
 		}
