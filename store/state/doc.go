@@ -16,6 +16,8 @@
 // journal.go (with events.go) notes what each command did to an account; thread.go says which emails are one conversation;
 // kept.go and removed.go keep what was deleted, undelete.go brings it back, release.go lets go of it;
 // allowance.go has the limits that follow from a quota; usage.go, pools.go (with admit.go, holder.go) and keptshares.go count against them;
+// rights.go changes ACLs, aclview.go (with aclcache.go) evaluates them, aclremoved.go keeps those of removed accounts and mailboxes;
+// references.go follows what names an account by its address;
 // view.go reads; listing.go (with listingblock.go, outline.go) keeps in memory what mailboxes hold that are read often, and decode.go decodes records fast;
 // check*.go verify every invariant.
 //

@@ -47,7 +47,7 @@ import (
 //	R group 'Z' rule                     Rule
 //	R group 'z' domain                   DomainRoute
 //	R group 'a' account mailbox who      MailboxRights
-//	R group 'g' kind who 0 account mailbox (somebody has rights there)
+//	R group 'g' kind who 0 account mailbox (somebody has rights there; rights.go has the kinds)
 //	R group 'H' name                     account whose mailboxes are shown as "Shared/" and the name
 //	R group 'v' reader account mailbox row   what an account has seen of another's mailbox, a bit for each UID
 //	R group 'V' account mailbox reader   (there is such a row)
