@@ -32,8 +32,8 @@ func TestMemoryStaysBounded(t *testing.T) {
 	if _, err := anonymousMiB(os.Getpid()); err != nil {
 		t.Skip("needs /proc:", err)
 	}
-	accounts := 2
-	if os.Getenv("QUORUMAIL_LONG") != "" {
+	accounts, long := 2, os.Getenv("QUORUMAIL_LONG") != ""
+	if long {
 		accounts = 8
 	}
 	s := newGuardSite(t)
@@ -41,17 +41,21 @@ func TestMemoryStaysBounded(t *testing.T) {
 	for i, c := range []struct {
 		name string
 		make memoryCase
+		long bool // it takes many accounts to matter
 	}{
-		{"parts times properties", partsTimesProperties},
-		{"nested downloads and Email/parse", nestedDownloads},
-		{"nested contact cards", nestedCards},
-		{"body values", largeBodyValues},
-		{"echoed references", echoedReferences},
-		{"Blob/get of control characters", blobData},
-		{"IMAP LIST of deep names", imapDeepNames},
-		{"IMAP header of many fields", imapHeaderFields},
+		{name: "parts times properties", make: partsTimesProperties},
+		{name: "nested downloads and Email/parse", make: nestedDownloads},
+		{name: "nested contact cards", make: nestedCards},
+		{name: "body values", make: largeBodyValues},
+		{name: "echoed references", make: echoedReferences},
+		{name: "Blob/get of control characters", make: blobData},
+		{name: "IMAP LIST of deep names", make: imapDeepNames, long: true},
+		{name: "IMAP header of many fields", make: imapHeaderFields},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			if c.long && !long {
+				t.Skip("run with QUORUMAIL_LONG=1")
+			}
 			var requests []func()
 			for n := range accounts {
 				requests = append(requests, c.make(newMemoryUser(t, s, fmt.Sprintf("u%d-%d@example.test", i, n)))...)

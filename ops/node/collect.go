@@ -39,8 +39,8 @@ func gcPercent(live, cache int64) int {
 }
 
 // baseBytes is the memory that the Go runtime may use besides the cache and the budget for
-// requests. With what lies outside of its view, that makes the 400 MiB of docs/setup.md.
-const baseBytes = 320 << 20
+// requests. The limit is soft, so it leaves a margin to the 400 MiB of docs/setup.md.
+const baseBytes = 256 << 20
 
 // limitHeap makes the collector run early enough that garbage does not take the node beyond the
 // memory that the manual promises. GOMEMLIMIT, where it is set, holds.

@@ -43,8 +43,8 @@ func TestAfterEachCollection(t *testing.T) {
 func TestMemoryLimitStaysAboveWhatIsInUse(t *testing.T) {
 	const mib = 1 << 20
 	for _, tc := range []struct{ live, cache, want int64 }{
-		{50 * mib, 0, 520 * mib},
-		{400 * mib, 100 * mib, 632 * mib},
+		{50 * mib, 0, 456 * mib},
+		{400 * mib, 100 * mib, 568 * mib},
 		{900 * mib, 0, 1200 * mib},
 	} {
 		if got := memoryLimit(tc.live, tc.cache, 200*mib); got != tc.want {

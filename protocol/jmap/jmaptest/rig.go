@@ -56,6 +56,9 @@ func NewAt(t testing.TB, dir string, version uint32) *Rig {
 	running.Go(func() { _ = r.Store.Run(t.Context()) })
 	t.Cleanup(func() {
 		running.Wait()
+		if used := r.Memory.Used(); used != 0 { // all servers of the rig have stopped by now
+			t.Errorf("requests did not give back %d bytes of memory", used)
+		}
 		r.must(r.Store.Close())
 		r.must(r.Machine.Check())
 		r.must(r.Machine.Close())
@@ -98,11 +101,7 @@ func (r *Rig) Serve(modules ...jmapd.Module) *Rig {
 		server.Serve(w, req, jmapd.User{Account: r.Account(address), Address: address, Remote: netip.IPv6Loopback(), Credential: password,
 			Session: req.Header.Get(SessionHeader)})
 	}))
-	r.t.Cleanup(func() {
-		if serving.Wait(); r.Memory.Used() != 0 {
-			r.t.Errorf("requests did not give back %d bytes of memory", r.Memory.Used())
-		}
-	})
+	r.t.Cleanup(serving.Wait)
 	r.t.Cleanup(r.web.Close)
 	return r
 }
