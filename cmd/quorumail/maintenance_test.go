@@ -111,7 +111,7 @@ func TestReplaceAWipedAndARunningNode(t *testing.T) {
 
 func TestUpgradeWaitsToBeFinished(t *testing.T) {
 	clustertest.OnlyLong(t, "starts a node")
-	w, n := startFirst(t)
+	w, n := startOnRelease(t, releaseOfFormat2)
 	run := func(args ...string) string {
 		out, _ := exec.Command(n.rig.bin, append(args, "--config", n.config())...).CombinedOutput() // what it says is judged
 		return string(out)

@@ -47,9 +47,16 @@ type seenBefore struct {
 	Bytes  int         `json:"bytes"`
 }
 
-func unpackFirst(t *testing.T) first {
+// The commits of the released formats. The archive of format 8 holds the same mail, after that release
+// had upgraded it, and a deleted folder "Gone" with one message that was shared with anyone.
+const (
+	releaseOfFormat2 = "e061ced"
+	releaseOfFormat8 = "fdd7e8a0"
+)
+
+func unpackRelease(t *testing.T, commit string) first {
 	t.Helper()
-	f, err := os.Open("testdata/e061ced.tar.zst")
+	f, err := os.Open("testdata/" + commit + ".tar.zst")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,8 +102,8 @@ func unpackEntry(dir string, h *tar.Header, r io.Reader) error {
 	return errors.Join(err, f.Close())
 }
 
-// startFirst starts this program on that data folder.
-func startFirst(t *testing.T) (first, *rigNode) {
+// startOnRelease starts this binary on the data directory of a release.
+func startOnRelease(t *testing.T, commit string) (first, *rigNode) {
 	if testing.Short() {
 		t.Skip("starts a real process; run without -short")
 	}
@@ -104,10 +111,17 @@ func startFirst(t *testing.T) (first, *rigNode) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := unpackFirst(t)
+	w := unpackRelease(t, commit)
 	n := &rigNode{rig: &rig{t: t, bin: bin, logStore: "wal"}, name: "n1", ip: loopback(t), dir: w.dir}
 	n.admin = admin.NewClient(n.ip+":7402", n.data())
 	n.writeConfig()
+	text, err := os.ReadFile(n.config())
+	if err == nil { // the queue has remote recipients, so the node needs a name server
+		err = os.WriteFile(n.config(), append(text, elsewhere(t, newSink(t))...), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 	n.start()
 	t.Cleanup(n.kill)
 	n.ready()
@@ -116,13 +130,28 @@ func startFirst(t *testing.T) (first, *rigNode) {
 
 // The folder opens, all that was in it is there, and as long as the cluster's version was not raised it stays one that the program before opens.
 func TestDataFolderOfTheFirstFormat(t *testing.T) {
-	w, n := startFirst(t)
+	w, n := startOnRelease(t, releaseOfFormat2)
 	if err := n.call("check", admin.Empty{}, nil); err != nil {
 		t.Error(err)
 	}
 	w.check(t, n.imap())
 	n.stop()
 	w.checkFormats(t, n.data())
+}
+
+func TestDataDirectoryOfFormat8(t *testing.T) {
+	w, n := startOnRelease(t, releaseOfFormat8)
+	node := commandLine{t, n.config()}
+	w.check(t, n.imap())
+	await(t, "the upgrade to finish", func() bool { _, _, err := node.run("", "upgrade", "finish"); return err == nil })
+	node.good("", "undelete", w.Account.Address, "--folder", "Gone", "--yes")
+	if got := fetchFolder(t, login(t, n.imap(), w.Account), "Gone"); len(got) != 1 {
+		t.Errorf("the restored folder has %d messages", len(got))
+	}
+	w.check(t, n.imap())
+	if err := n.call("check", admin.Empty{}, nil); err != nil {
+		t.Error(err)
+	}
 }
 
 // check compares what IMAP shows.
@@ -205,8 +234,12 @@ func openFolder(t *testing.T, dataDir string) (*state.Machine, *blob.Disk) {
 	return m, blobs
 }
 
-func TestBackupOfTheFirstFormat(t *testing.T) {
-	w := unpackFirst(t)
+func TestBackupOfTheFirstFormat(t *testing.T) { restoreRelease(t, releaseOfFormat2, 23) }
+
+func TestBackupOfFormat8(t *testing.T) { restoreRelease(t, releaseOfFormat8, 25) }
+
+func restoreRelease(t *testing.T, commit string, bodies int) {
+	w := unpackRelease(t, commit)
 	raw, err := os.ReadFile(filepath.Join(w.dir, "data", seal.File))
 	if err != nil {
 		t.Fatal(err)
@@ -220,7 +253,7 @@ func TestBackupOfTheFirstFormat(t *testing.T) {
 		return backup.Restore(t.Context(), filepath.Join(w.dir, "backup"), to)
 	}
 	m, lost, err := offline.Restore(cfg, from, secrets, slog.New(slog.DiscardHandler))
-	if err != nil || len(lost) > 0 || m.Bodies != 23 {
+	if err != nil || len(lost) > 0 || int(m.Bodies) != bodies {
 		t.Fatalf("%+v, lost %v, %v", m, lost, err)
 	}
 	machine, blobs := openFolder(t, cfg.DataDir)
