@@ -10,6 +10,9 @@ func (b *Budget) Describe(ch chan<- *prometheus.Desc) { prometheus.DescribeByCol
 
 // Collect implements prometheus.Collector.
 func (b *Budget) Collect(ch chan<- prometheus.Metric) {
+	if b == nil {
+		return
+	}
 	b.mu.Lock()
 	used, waiting, counts := b.usedBytes, len(b.waiters), b.counts
 	b.mu.Unlock()
