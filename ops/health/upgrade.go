@@ -23,6 +23,8 @@ func WaitingFeatures(version uint32) []Text {
 		{6, Text{"quarantine, teaching the spam filter", "cách ly thư, dạy bộ lọc thư rác"}},
 		{7, Text{"the web pages, JMAP, people's own rules", "các trang web, JMAP, quy tắc riêng của người dùng"}},
 		{8, Text{"undelete, accounts from LDAP, imported password hashes, rotating the CA", "khôi phục thư đã xóa, tài khoản từ LDAP, nhập mã băm mật khẩu, đổi khóa CA"}},
+		{9, Text{"limits on storage outside the quota, stricter rules for shares, holds and removed accounts",
+			"giới hạn dung lượng ngoài hạn mức, quy tắc chặt hơn về chia sẻ, thư bị giữ và tài khoản đã xóa"}},
 	} {
 		if version != 0 && version < f.since {
 			out = append(out, f.what)

@@ -5,6 +5,12 @@ import (
 	"testing"
 )
 
+func TestUpgradeFromFormat8SaysWhatItSwitchesOn(t *testing.T) {
+	if len(WaitingFeatures(8)) == 0 {
+		t.Error("no feature is named")
+	}
+}
+
 func TestUpgradeThatStopsMailToOtherSitesIsCritical(t *testing.T) {
 	for version, want := range map[uint32]Severity{1: Critical, 2: Warning} {
 		found := Facts{Versions: Versions{Cluster: version, All: 8, Some: 8}}.unfinishedUpgrade()
