@@ -3,6 +3,7 @@ package filters
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -38,6 +39,10 @@ func (m scriptSetter) set(ctx context.Context, c *jmapd.Call, a *setArgs) (*jmap
 		}
 		return m.mayForward(ctx, c)
 	})
+	if editor == scripts.Webmail && errors.Is(err, scripts.ErrTooManyChanges) {
+		// The webmail translates errors by type. Other clients get the standard "forbidden".
+		return nil, jmap.Fail("forwardingLimit", "%v", err)
+	}
 	if err != nil {
 		return nil, err
 	}

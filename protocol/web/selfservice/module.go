@@ -95,6 +95,8 @@ func methodError(err error) error {
 		return jmap.Fail("tooMany", "too many failed logins: wait some minutes")
 	case errors.Is(err, store.ErrDenied):
 		return jmap.Fail("denied", "the password or code is wrong")
+	case errors.Is(err, scripts.ErrTooManyChanges):
+		return jmap.Fail("forwardingLimit", "%v", err)
 	case errors.Is(err, access.ErrExpired):
 		return jmap.Fail("expired", "%v", err)
 	}

@@ -8,6 +8,10 @@ import { modals } from './Dialog';
 
 const causes = words({
   forbidden: ['This is not allowed.', 'Thao tác này không được phép.'],
+  forwardingLimit: [
+    'You have added forwarding addresses too often today. Try again tomorrow.',
+    'Hôm nay bạn đã thêm địa chỉ chuyển tiếp quá nhiều lần. Hãy thử lại vào ngày mai.',
+  ],
   notFound: ['This is no longer there.', 'Mục này không còn nữa.'],
   overQuota: ['There is no room left. Delete what you no longer need.', 'Đã hết dung lượng. Hãy xóa bớt những gì không cần nữa.'],
   rateLimit: ['Too many at once. Try again later.', 'Bạn thao tác quá nhiều lần. Hãy thử lại sau.'],
@@ -39,6 +43,7 @@ export function toast(text: ComponentChildren, options: Options = {}): () => voi
 export function explain(error: unknown): string {
   if (!(error instanceof JmapError)) return error instanceof Error ? error.message : causes.other;
   const cause = causes[error.type as keyof typeof causes];
+  if (error.type === 'forwardingLimit') return cause; // the description would repeat it in English
   return cause && !error.problem.description ? cause : `${cause ?? causes.other} (${error.message})`;
 }
 

@@ -40,6 +40,7 @@ function refusal(error: unknown): string {
   const facts = error.problem as { invalidRecipients?: string[]; maxRecipients?: number };
   if (facts.invalidRecipients) return t.invalidRecipients(facts.invalidRecipients.join(', '));
   if (facts.maxRecipients) return t.tooManyRecipients(facts.maxRecipients);
+  if (error.type === 'overQuota') return t.outboxFull;
   return /^forbidden(Mail)?From$/.test(error.type) ? t.forbiddenFrom : explain(error);
 }
 

@@ -68,6 +68,10 @@ export const t = words({
   notSent: [(why: string) => `Not sent. ${why}`, (why: string) => `Thư chưa được gửi. ${why}`],
   invalidRecipients: [(list: string) => `Mail cannot be delivered to ${list}.`, (list: string) => `Không thể gửi thư đến ${list}.`],
   tooManyRecipients: [(most: number) => `A message can have ${most} recipients.`, (most: number) => `Mỗi thư chỉ gửi được cho tối đa ${most} người.`],
+  outboxFull: [
+    'Too much of your mail is still waiting to be sent. Try again when some of it has been delivered.',
+    'Bạn còn quá nhiều thư đang chờ gửi. Hãy thử lại sau khi các thư đó được gửi đi.',
+  ],
   forbiddenFrom: ['You may not send from this address.', 'Bạn không có quyền gửi thư từ địa chỉ này.'],
   undoing: ['Undoing…', 'Đang hoàn tác…'],
   undone: ['Sending undone.', 'Đã hủy gửi thư.'],
