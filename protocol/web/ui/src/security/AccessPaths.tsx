@@ -1,5 +1,6 @@
 // Shares, forwarding and the other ways to the account's mail that are not logins.
 import { longDate } from '../core/format';
+import { roleNames } from '../core/mailboxes';
 import { confirm, Section, toast } from '../kit';
 import type { AccessPath, SectionProps } from './overview';
 import { Item } from './pieces';
@@ -20,12 +21,23 @@ export function describeKind(kind: string): [title: string, effect: string] {
   return known[kind] ?? [kind, t.stopsWorking];
 }
 
-function titleOf({ kind, name }: AccessPath) {
-  const [title] = describeKind(kind);
-  return name ? `${title}: ${kind === 'scheduled_mail' ? longDate(name) : name}` : title;
+/** The webmail shows the standard folders under these names. */
+function folderName(name: string) {
+  const standard: Record<string, string> = {
+    INBOX: roleNames.inbox, Drafts: roleNames.drafts, Sent: roleNames.sent, Archive: roleNames.archive, Junk: roleNames.junk, Trash: roleNames.trash,
+  };
+  return Object.hasOwn(standard, name) ? standard[name] : name;
 }
 
-const recipientsOf = ({ to }: AccessPath) => to.map(who => (who === 'anyone' ? t.anyone : who)).join(', ');
+/** Returns the name of an access path in the reader's language and time zone. */
+export function nameOf({ kind, name = '' }: { kind: string; name?: string }) {
+  if (kind === 'scheduled_mail') return longDate(name);
+  return kind === 'share' ? folderName(name) : name;
+}
+
+const titleOf = (path: AccessPath) => [describeKind(path.kind)[0], nameOf(path)].filter(Boolean).join(': ');
+
+export const recipientsOf = ({ to = [] }: { to?: string[] }) => to.map(who => (who === 'anyone' ? t.anyone : who)).join(', ');
 
 async function removePath(path: AccessPath) {
   const title = t.removeIt([titleOf(path), recipientsOf(path)].filter(Boolean).join(' → '));

@@ -1,7 +1,7 @@
 // Ends every way into a compromised account, and shows what was found.
-import { describeKind } from '../../security/AccessPaths';
+import { describeKind, nameOf, recipientsOf } from '../../security/AccessPaths';
 import { t as security } from '../../security/words';
-import { ActionButton, ask, change, confirm, Dialog, Section, Table, terms } from '../kit';
+import { ActionButton, ask, changeQuietly, confirm, Dialog, me, refresh, Section, Table, terms } from '../kit';
 import { t } from './words';
 
 interface Secured {
@@ -19,15 +19,18 @@ function kindTitle(kind: string) {
 }
 
 async function secure(address: string) {
-  if (!(await confirm({ title: `${t.secure}?`, text: t.secureHint, action: t.secure, danger: true }))) return;
-  const { ended, suspended, directory } = await change<Secured>('account.secure', { address });
-  await ask(close => (
-    <Dialog title={t.endedAccess} onClose={close}>
-      <p class="notice">{directory ? t.securedInDirectory : suspended ? t.securedSuspended : t.securedLocal}</p>
-      <Table rows={ended} empty={terms.none} columns={[[t.accessKind, p => kindTitle(p.kind)], [terms.name, p => p.name], [t.recipients, p => p.to?.join(', ')]]} />
-    </Dialog>
-  ));
+  const text = `${t.secureHint} ${address === me.value?.name ? t.locksYouOut : t.locksOwnerOut}`;
+  if (!(await confirm({ title: t.secureIt(address), text, action: t.secure, danger: true }))) return;
+  // Refresh last: for the administrator's own account, it replaces the list with the login form.
+  await changeQuietly<Secured>('account.secure', { address }).then(showEnded).finally(refresh);
 }
+
+const showEnded = ({ ended, suspended, directory }: Secured) => ask(close => (
+  <Dialog title={t.endedAccess} onClose={close} wide>
+    <p class="notice">{directory ? t.securedInDirectory : suspended ? t.securedSuspended : t.securedLocal}</p>
+    <Table rows={ended} empty={terms.none} columns={[[t.accessKind, p => kindTitle(p.kind)], [terms.name, nameOf], [t.recipients, recipientsOf]]} />
+  </Dialog>
+));
 
 export const SecureAccount = ({ address }: { address: string }) => (
   <Section title={t.takenOver} hint={t.secureHint}>

@@ -66,7 +66,13 @@ export const t = words({
   secure: ['Secure this account', 'Bảo vệ tài khoản này'],
   secureHint: [
     'Ends the password, app passwords, 2FA, sessions, tokens, shares, forwarding and scheduled mail. No mail is deleted.',
-    'Hủy mật khẩu, mật khẩu ứng dụng, xác minh hai bước, phiên đăng nhập, mã truy cập, chia sẻ, chuyển tiếp và thư đã lên lịch gửi. Không có thư nào bị xóa.',
+    'Hủy mật khẩu, mật khẩu ứng dụng, xác minh hai bước, phiên đăng nhập, mã truy cập, chia sẻ, chuyển tiếp và thư hẹn giờ gửi. Không có thư nào bị xóa.',
+  ],
+  secureIt: [(address: string) => `Secure ${address}?`, (address: string) => `Bảo vệ tài khoản ${address}?`],
+  locksOwnerOut: ['The owner cannot log in until the password is reset.', 'Chủ tài khoản sẽ không đăng nhập được cho đến khi mật khẩu được đặt lại.'],
+  locksYouOut: [
+    'This is your own account: you cannot log in until another administrator resets your password.',
+    'Đây là tài khoản của chính bạn: bạn sẽ không đăng nhập được cho đến khi quản trị viên khác đặt lại mật khẩu.',
   ],
   securedLocal: ['Set a new password to let the owner back in.', 'Hãy đặt mật khẩu mới để chủ tài khoản đăng nhập lại.'],
   securedSuspended: [

@@ -5,8 +5,14 @@ import { entryActions } from './actions';
 import type { Entry, Shown } from './entries';
 import { states, t } from './words';
 
+function holder({ held_by: who }: Entry) {
+  if (who === 'checks') return t.heldAsStolen;
+  if (who === 'sender check') return t.heldWhenDue;
+  return who && t.heldBy(who);
+}
+
 function State({ entry: e }: { entry: Entry }) {
-  if (e.held) return e.quarantined ? <Badge tone="bad">{states.quarantined}</Badge> : <Noted note={e.held_by}><Badge tone="warning">{states.held}</Badge></Noted>;
+  if (e.held) return e.quarantined ? <Badge tone="bad">{states.quarantined}</Badge> : <Noted note={holder(e)}><Badge tone="warning">{states.held}</Badge></Noted>;
   if (e.trying) return <Badge tone="good">{states.trying}</Badge>;
   return <Noted note={`${t.nextTry} ${when(e.next)}`}><Badge>{e.notice && e.notice !== 'delayed' ? states.notice : states[e.queue]}</Badge></Noted>;
 }
