@@ -72,3 +72,19 @@ func TestOldDeviceDoesNotUseUpForgiveness(t *testing.T) {
 		logIn(t, th, "an", "")
 	}
 }
+
+// The other node learns only the weight of the failures, and must still tell repeats from guesses.
+func TestOldDeviceDoesNotDelayTheOwnerAtAnotherNode(t *testing.T) {
+	clk := newClock()
+	first, second := newThrottle(t, clk, 0), newThrottle(t, clk, 0)
+	for i := range 200 {
+		a, wait := first.Try(home, "an", "old")
+		if wait != 0 {
+			t.Fatalf("try %d is delayed by %v", i, wait)
+		}
+		a.Failed()
+		share(t, first, second)
+		logIn(t, second, "an", "")
+		share(t, second, first)
+	}
+}

@@ -74,7 +74,9 @@ func (t *Throttle) Import(batch []byte) error {
 // merge needs t.mu.
 func (t *Throttle) merge(k throttleKey, tenths uint16, free int, now time.Time) {
 	if tenths != resetMark {
-		t.entry(k, now).add(min(float64(tenths)/10, maxScore), now)
+		c := t.entry(k, now)
+		c.add(min(float64(tenths)/10, maxScore), now)
+		c.repeated += float64(tenths%10) / 10 // a guess weighs a whole failure, so a fraction is of repeats
 		return
 	}
 	if c := t.entries[k]; c != nil {
