@@ -79,10 +79,15 @@ func (s *Service) historyAt(ctx context.Context, account uint64, version string)
 // changedTo returns the history after a password change.
 func (h history) changedTo(version string, now time.Time) history {
 	previous := cmp.Or(h.Current, h.Previous)
-	if h.Displaced != "" && now.Sub(h.DisplacedAt).Abs() < maxLag {
+	if h.displacedLately(now) {
 		previous = h.Displaced
 	}
 	return history{Version: version, Previous: previous, Noticed: now, account: h.account, revision: h.revision}
+}
+
+// displacedLately reports whether a password change may still be on its way to the server that answers.
+func (h history) displacedLately(now time.Time) bool {
+	return h.Displaced != "" && now.Sub(h.DisplacedAt).Abs() < maxLag
 }
 
 func (s *Service) loadHistory(account uint64) (history, error) {
@@ -147,6 +152,12 @@ func (l *login) refusePrevious(ctx context.Context, p ldapclient.Person) error {
 		return err
 	} else if previous {
 		return l.denyPrevious(ctx, p)
+	}
+	if h.displacedLately(l.cfg.Now()) {
+		// A device with the old password must not make the new one count as the previous one.
+		if displaced, err := l.hasher.Verify(ctx, h.Displaced, l.password); err != nil || displaced {
+			return err
+		}
 	}
 	if err := l.makeHash(ctx); err != nil {
 		return err

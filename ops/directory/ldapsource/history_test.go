@@ -120,6 +120,13 @@ func TestPreviousPasswordIsRefusedAfterAReset(t *testing.T) {
 			s.must(s.logIn("an", "second"))
 			dc.change(func() { dc.pwdLastSet++ })
 		},
+		"both were used before pwdLastSet was replicated": func(s *site, dc *mockDC) {
+			dc.change(func() { dc.previous, dc.password = "first", "second" })
+			s.must(s.logIn("an", "second"))
+			s.restart()
+			s.must(s.logIn("an", "first")) // a phone that still has the old one
+			dc.change(func() { dc.pwdLastSet++ })
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, dc := newDCSite(t)
