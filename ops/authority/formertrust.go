@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -35,7 +36,7 @@ func (a *Authority) keepProtection(ctx context.Context, v *state.View, source st
 	if err != nil || m.allDomains || m.of(source) == untrusted || len(targets) == 0 {
 		return err
 	}
-	reached, err := reachedFrom(v, m.scope, targets)
+	reached, err := reachedFrom(ctx, v, m.scope, targets)
 	if err != nil {
 		return err
 	}
@@ -59,7 +60,7 @@ func (a *Authority) keepProtection(ctx context.Context, v *state.View, source st
 
 // keepProtectionOfRecipients is keepProtection for a change that ends an account's forwarding or scripts.
 func (a *Authority) keepProtectionOfRecipients(ctx context.Context, v *state.View, account *storepb.Account) error {
-	recipients, err := scriptRecipients(v, store.AccountID(account.Id))
+	recipients, err := scriptRecipients(membudget.From(ctx), v, store.AccountID(account.Id))
 	if err != nil {
 		return err
 	}

@@ -69,19 +69,6 @@ func (a *Authority) checkMembers(ctx context.Context, v *state.View, r admin.Ali
 	return a.checkLeaving(ctx, v, address, without(old.GetTargets(), staying))
 }
 
-// checkLeaving refuses to take members out of a group that is denied rights in a mailbox outside the
-// scope, because that would add to their access.
-func (a *Authority) checkLeaving(ctx context.Context, v *state.View, group string, members []string) error {
-	r, err := a.reachOf(ctx, v, group)
-	if err != nil || len(members) == 0 {
-		return err
-	}
-	if slices.ContainsFunc(append(r.shares, r.groupShares...), share.denies) {
-		return admin.Denied("the members of %s are denied access to a mailbox that you may not read, and leaving would lift that: ask a site administrator", group)
-	}
-	return a.keepProtection(ctx, v, group, members)
-}
-
 func (a *Authority) checkAccountRemoval(ctx context.Context, v *state.View, r admin.AccountRequest) error {
 	if err := a.checkRemoval(ctx, v, r.Address); err != nil {
 		return err

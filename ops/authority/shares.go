@@ -21,7 +21,6 @@ type share struct {
 }
 
 func (s share) grants() bool { return s.Granted != 0 }
-func (s share) denies() bool { return s.Denied != 0 }
 
 func (s share) shown() admin.Share {
 	return admin.Share{Mailbox: s.owner.Address + "/" + s.mailbox.Name, SharedName: s.owner.Shared, Who: s.Who, Rights: s.Granted.String()}

@@ -130,13 +130,15 @@ func (a *Authority) trustMapOf(ctx context.Context, v *state.View) (*trustMap, e
 	if !ok {
 		cache = &trustCache{}
 	}
-	cache.once.Do(func() { cache.m, cache.err = a.buildTrustMap(v, admin.CallerOf(ctx).Scope) })
+	cache.once.Do(func() { cache.m, cache.err = a.buildTrustMap(ctx, v, admin.CallerOf(ctx).Scope) })
 	return cache.m, cache.err
 }
 
 // getsOthersMail implements admin.Caller.GetsOthersMail. If the state cannot be read, it says yes.
 func (a *Authority) getsOthersMail(ctx context.Context) func(address string) bool {
 	load := sync.OnceValues(func() (*trustMap, error) {
+		ctx, lease := a.cfg.Server.Memory.Lease(ctx, admin.CallerOf(ctx).Account) // ctx is older than the request's lease
+		defer lease.Release()
 		v := a.cfg.Store.View()
 		defer v.Close()
 		return a.trustMapOf(ctx, v)

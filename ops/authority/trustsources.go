@@ -1,6 +1,7 @@
 package authority
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -23,6 +25,7 @@ import (
 type trustBuilder struct {
 	*trustMap
 	v        *state.View
+	memory   *membudget.Lease
 	settings map[string]string
 	domains  map[string]*storepb.Domain
 	aliases  map[string][]string // the targets, by address
@@ -34,13 +37,13 @@ type trustedAddress struct {
 	trust   trust
 }
 
-func newTrustBuilder(v *state.View, scope admin.Scope) *trustBuilder {
-	return &trustBuilder{v: v, domains: map[string]*storepb.Domain{}, aliases: map[string][]string{},
+func newTrustBuilder(ctx context.Context, v *state.View, scope admin.Scope) *trustBuilder {
+	return &trustBuilder{v: v, memory: membudget.From(ctx), domains: map[string]*storepb.Domain{}, aliases: map[string][]string{},
 		trustMap: &trustMap{scope: scope, levels: map[string]trust{}, namedBy: map[string][]string{}, allDomains: true}}
 }
 
-func (a *Authority) buildTrustMap(v *state.View, scope admin.Scope) (*trustMap, error) {
-	b := newTrustBuilder(v, scope)
+func (a *Authority) buildTrustMap(ctx context.Context, v *state.View, scope admin.Scope) (*trustMap, error) {
+	b := newTrustBuilder(ctx, v, scope)
 	fromPostmaster := func() error { return b.fromPostmaster(a.cfg.Postmaster) }
 	for _, step := range []func() error{b.fromSettings, b.fromDomains, b.fromAliases, b.fromSiteScripts, b.fromPolicy, fromPostmaster, b.matchPatterns, b.follow} {
 		if err := step(); err != nil {
@@ -51,8 +54,8 @@ func (a *Authority) buildTrustMap(v *state.View, scope admin.Scope) (*trustMap, 
 }
 
 // reachedFrom lists the local names that are looked up for the mail of some addresses.
-func reachedFrom(v *state.View, scope admin.Scope, addresses []string) ([]string, error) {
-	b := newTrustBuilder(v, scope)
+func reachedFrom(ctx context.Context, v *state.View, scope admin.Scope, addresses []string) ([]string, error) {
+	b := newTrustBuilder(ctx, v, scope)
 	if err := errors.Join(b.fromSettings(), b.fromDomains(), b.fromAliases()); err != nil {
 		return nil, err
 	}
@@ -123,7 +126,7 @@ func (b *trustBuilder) fromAliases() error {
 
 // fromSiteScripts counts every script of the site, because any of them can be included.
 func (b *trustBuilder) fromSiteScripts() error {
-	recipients, err := scriptRecipients(b.v, scripts.Site)
+	recipients, err := scriptRecipients(b.memory, b.v, scripts.Site)
 	for _, recipient := range recipients {
 		b.addPattern(getsSiteMail, recipient)
 	}
@@ -220,14 +223,19 @@ func (b *trustBuilder) targetsOf(name string, level trust) (targets []string, ta
 	if err != nil || !b.scope.Manages(name) && level < getsSiteMail {
 		return nil, true, err
 	}
-	targets, err = scriptRecipients(b.v, store.AccountID(account.Id))
+	targets, err = scriptRecipients(b.memory, b.v, store.AccountID(account.Id))
 	return targets, true, err
 }
 
 // scriptRecipients lists where the forwarding and the scripts of an account or of the site can send mail.
-func scriptRecipients(v *state.View, owner store.AccountID) ([]string, error) {
+func scriptRecipients(lease *membudget.Lease, v *state.View, owner store.AccountID) ([]string, error) {
 	index, err := scripts.ReadIndex(v, owner)
 	if err != nil {
+		return nil, err
+	}
+	memory := lease.Scratch()
+	defer memory.Release()
+	if err := memory.Need(index.SendingMemory()); err != nil {
 		return nil, err
 	}
 	recipients := slices.Clone(index.Forwarding.Addresses)

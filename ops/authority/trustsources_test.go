@@ -1,9 +1,14 @@
 package authority
 
 import (
+	"context"
+	"errors"
+	"strings"
 	"testing"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/protocol/membudget"
+	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/store/state/statetest"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -14,7 +19,7 @@ func TestUnknownSettingProtectsTheAddressesInIt(t *testing.T) {
 	s.Do(&storepb.Command{Op: &storepb.Command_PutSetting{PutSetting: &storepb.PutSetting{Name: "future.text", Value: "daily=mailto:An@example.org; Binh <binh@example.org>"}}})
 	v := s.View()
 	defer v.Close()
-	m, err := new(Authority).buildTrustMap(v, admin.Scope{Domains: []string{"example.org"}})
+	m, err := new(Authority).buildTrustMap(t.Context(), v, admin.Scope{Domains: []string{"example.org"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,5 +27,24 @@ func TestUnknownSettingProtectsTheAddressesInIt(t *testing.T) {
 		if got := m.of(address); got != want {
 			t.Errorf("%s has trust %d; want %d", address, got, want)
 		}
+	}
+}
+
+func TestCompilingScriptsDrawsOnTheMemoryBudget(t *testing.T) {
+	s := statetest.New(t)
+	text := `redirect "an@example.org"; #` + strings.Repeat("x", 20<<10)
+	if err := scripts.New(scripts.Config{Store: s}).Put(t.Context(), scripts.Site, scripts.Before, []byte(text)); err != nil {
+		t.Fatal(err)
+	}
+	budget := membudget.New(8 << 20)
+	_, other := budget.Lease(t.Context(), 1)
+	other.Settle(budget.Size())
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel() // so that the lease does not wait
+	ctx, _ = budget.Lease(ctx, 2)
+	v := s.View()
+	defer v.Close()
+	if _, err := new(Authority).buildTrustMap(ctx, v, admin.Scope{Domains: []string{"example.org"}}); !errors.Is(err, membudget.ErrBusy) {
+		t.Errorf("with no memory free: %v", err)
 	}
 }

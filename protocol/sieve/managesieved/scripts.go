@@ -22,9 +22,7 @@ func (s *session) putScript(ctx context.Context, args []string) *response {
 	if args[1] == "" {
 		return no("", "The script is empty")
 	}
-	return s.compile(ctx, args[1], func(text []byte) error {
-		return s.edit(ctx, func(d *scripts.Draft) error { return d.Put(args[0], text) })
-	})
+	return s.outcome(s.edit(ctx, func(d *scripts.Draft) error { return d.Put(args[0], []byte(args[1])) }))
 }
 
 func (s *session) edit(ctx context.Context, change func(*scripts.Draft) error) error {
@@ -33,19 +31,11 @@ func (s *session) edit(ctx context.Context, change func(*scripts.Draft) error) e
 
 // RFC 5804 §2.12
 func (s *session) checkScript(ctx context.Context, args []string) *response {
-	return s.compile(ctx, args[0], func(text []byte) error {
-		_, err := scripts.Check(text)
-		return err
-	})
-}
-
-// compile waits for its turn to do something that compiles a script.
-func (s *session) compile(ctx context.Context, text string, do func([]byte) error) *response {
-	const compiledFactor = 100 // memory for each byte of a script
-	if membudget.From(ctx).Grow(compiledFactor*int64(len(text))) != nil {
-		return no(tryLater, "The server is busy, nothing was done")
+	err := membudget.From(ctx).Grow(scripts.CompileMemory(len(args[0])))
+	if err == nil {
+		_, err = scripts.Check([]byte(args[0]))
 	}
-	return s.outcome(do([]byte(text)))
+	return s.outcome(err)
 }
 
 // RFC 5804 §2.7

@@ -64,7 +64,7 @@ func (d *Draft) outline(of store.AccountID, s *Script) (outline, error) {
 	if o, ok := d.outlines[s.Hash]; ok {
 		return o, nil
 	}
-	if err := d.cancelled(); err != nil {
+	if err := d.prepareToCompile(s.SizeBytes); err != nil {
 		return outline{}, err
 	}
 	r, err := d.keeper.load(d.view, of, s)

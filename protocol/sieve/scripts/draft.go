@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -23,7 +24,8 @@ type Draft struct {
 	account        store.AccountID
 	owner          *storepb.Account // nil: the site
 	clusterVersion uint32
-	cancelled      func() error // the Err method of the edit's context
+	cancelled      func() error      // the Err method of the edit's context
+	memory         membudget.Scratch // for compiling one script at a time
 
 	before       []Script
 	texts        map[string]*storepb.MemoChange
@@ -38,7 +40,7 @@ func (k *Keeper) newDraft(ctx context.Context, v *state.View, account store.Acco
 	if err != nil {
 		return nil, err
 	}
-	d := &Draft{keeper: k, view: v, account: account, clusterVersion: cr.Version, cancelled: ctx.Err,
+	d := &Draft{keeper: k, view: v, account: account, clusterVersion: cr.Version, cancelled: ctx.Err, memory: membudget.From(ctx).Scratch(),
 		texts: map[string]*storepb.MemoChange{}, outlines: map[string]outline{}, newAddresses: map[string]bool{}}
 	if account != Site {
 		if d.owner, err = v.Account(account); err != nil {
@@ -56,7 +58,7 @@ func (d *Draft) Put(name string, text []byte) error {
 	if err != nil {
 		return err
 	}
-	if err := d.cancelled(); err != nil {
+	if err := d.prepareToCompile(len(text)); err != nil {
 		return err
 	}
 	compiled, err := Check(text)
@@ -80,6 +82,14 @@ func (d *Draft) Put(name string, text []byte) error {
 	d.outlines[hash] = outlineOf(compiled)
 	d.writeText(s.ID, text)
 	return nil
+}
+
+// prepareToCompile waits for the memory to compile a script, and fails if the edit was cancelled.
+func (d *Draft) prepareToCompile(sizeBytes int) error {
+	if err := d.cancelled(); err != nil {
+		return err
+	}
+	return d.memory.Need(CompileMemory(min(sizeBytes, MaxScriptBytes)))
 }
 
 // roomFor gives the name under which a script would be put.

@@ -44,6 +44,7 @@ const (
 )
 
 // Edit makes the changes that change makes to a draft, all or none. It calls change again if another edit came in between.
+// Compiling draws on the memory lease of ctx.
 func (k *Keeper) Edit(ctx context.Context, account store.AccountID, change func(*Draft) error) error {
 	return k.EditAs(ctx, Administrator, account, change)
 }
@@ -56,6 +57,7 @@ func (k *Keeper) EditAs(ctx context.Context, editor Editor, account store.Accoun
 			if err != nil {
 				return nil, err
 			}
+			defer d.memory.Release()
 			if err := change(d); err != nil {
 				return nil, err
 			}

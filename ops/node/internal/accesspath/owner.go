@@ -5,14 +5,17 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/quorumail/quorumail/protocol/membudget"
+	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/protocol/web/selfservice"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // ForOwner implements selfservice.AccessPaths.
 func (l *List) ForOwner(ctx context.Context, account store.AccountID) ([]selfservice.AccessPath, error) {
 	kinds, list := kindsEndedBy(ownerRequest), []selfservice.AccessPath{}
-	_, found, err := l.find(ctx, account, kinds)
+	_, found, err := l.findForOwner(ctx, account, kinds)
 	for _, k := range kinds {
 		for _, p := range found[k.name] {
 			list = append(list, selfservice.AccessPath{Kind: p.Kind, ID: p.ID, Name: p.Name, To: append([]string{}, p.To...)})
@@ -27,9 +30,24 @@ func (l *List) EndForOwner(ctx context.Context, account store.AccountID, kindNam
 	if len(kinds) == 0 {
 		return fmt.Errorf("%.50q is not a kind of access path that can be removed here: %w", kindName, store.ErrInvalid)
 	}
-	a, found, err := l.find(ctx, account, kinds)
+	a, found, err := l.findForOwner(ctx, account, kinds)
 	if err != nil {
 		return err
 	}
 	return l.endPaths(ctx, a, kinds[0], slices.DeleteFunc(found[kindName], func(p path) bool { return p.ID != id }))
+}
+
+// findForOwner is find within the memory budget, because listing a script compiles it.
+func (l *List) findForOwner(ctx context.Context, account store.AccountID, kinds []kind) (*storepb.Account, map[string][]path, error) {
+	v := l.Store.View()
+	index, err := scripts.ReadIndex(v, account)
+	if v.Close(); err != nil {
+		return nil, nil, err
+	}
+	memory := membudget.From(ctx).Scratch()
+	defer memory.Release()
+	if err := memory.Need(index.SendingMemory()); err != nil {
+		return nil, nil, err
+	}
+	return l.find(ctx, account, kinds)
 }
