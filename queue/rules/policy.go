@@ -56,10 +56,16 @@ func (r *run) verdict(ctx context.Context, a sieve.Action, to []string, content 
 		recipient, _ := smtp.ParseAddress(address) // entriesFor has read it
 		m.Recipients = append(m.Recipients, recipient)
 	}
-	if r.Scan == nil || a.Kind == sieve.Redirect && a.Edits.None() {
+	if r.Scan == nil || a.Kind == sieve.Redirect && (a.Edits.None() || r.isArchiveCopy(a)) {
 		return r.Policy().Check(ctx, m)
 	}
 	return r.Scan(ctx, m)
+}
+
+// isArchiveCopy reports whether a redirect is the site's copy for an address that its script names.
+// No user chooses that address, and a scanner's outage or verdict must not leave gaps in an archive.
+func (r *run) isArchiveCopy(a sieve.Action) bool {
+	return r.isSiteCopy(a) && slices.ContainsFunc(a.Root.Destinations(), func(d string) bool { return strings.EqualFold(d, a.Address) })
 }
 
 // blocks reports whether a verdict keeps a rule's mail from being sent at all. External senders

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/queue/filter"
 )
 
@@ -53,4 +54,13 @@ func TestTextOfARefusalIsScanned(t *testing.T) {
 			t.Errorf("the reason is %q, want %q", got, want)
 		}
 	}
+}
+
+func TestAScannerOutageLeavesNoGapInTheSitesArchive(t *testing.T) {
+	r := newRig(t)
+	r.scanFor(filter.Verdict{}, filter.ErrUndecided)
+	r.put(scripts.Site, scripts.Before, `addheader "X-A" "EVIL"; redirect :copy "archive@far.test";`)
+	r.put(r.an, "own", `redirect :copy "f@far.test";`)
+	r.deliver(post{})
+	r.want(">archive@far.test an/INBOX")
 }
