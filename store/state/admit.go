@@ -139,17 +139,20 @@ func (ad *admission) refusal(entries []*storepb.QueueEntry, onlyWaits bool) (*st
 }
 
 // limit marks the entries whose pool is full, of a message that can no longer be refused, and returns
-// the entries to add. A held entry gets no attempt, so it fails at once.
+// the entries to add. A held entry gets no attempt, so it fails at once. So does what an account's
+// rules send far beyond the limit: the account can choose a destination that delays every attempt.
 func (ad *admission) limit(entries []*storepb.QueueEntry) (kept []*storepb.QueueEntry, err error) {
 	for _, e := range entries {
+		noAttempt := e.Held
 		if e.Pool != "" {
 			p, err := ad.pool(e.Pool)
 			if err != nil {
 				return nil, err
 			}
 			e.OverLimit = e.OverLimit || p.full() && !p.is(poolOutgoing) && !p.is(poolHeld)
+			noAttempt = noAttempt || p.name == ad.sender && p.is(poolForwarded) && p.used/forwardAllowances >= p.limit
 		}
-		if e.OverLimit && e.Held {
+		if e.OverLimit && noAttempt {
 			if keep, err := ad.fail(e); err != nil {
 				return nil, err
 			} else if !keep {
@@ -161,9 +164,9 @@ func (ad *admission) limit(entries []*storepb.QueueEntry) (kept []*storepb.Queue
 	return kept, nil
 }
 
-// fail turns a held entry into a bounce, and reports false if its sender is not to be told.
+// fail turns an entry into a bounce, and reports false if its sender is not to be told.
 func (ad *admission) fail(e *storepb.QueueEntry) (keep bool, err error) {
-	const why = "too much mail is already held for this recipient"
+	const why = "too much mail is already waiting to be forwarded"
 	asked := store.Notify(e.Notify)
 	keep = !e.Quarantined && !e.Junk && ad.m.EnvelopeFrom != "" && (asked == 0 || asked&store.NotifyFailure != 0)
 	e.Held, e.Quarantined, e.Notice, e.LastUnixMs = false, false, uint32(store.NoticeFailed), ad.q.b.cmd.TimeUnixMs
@@ -188,9 +191,9 @@ func inheritedPool(e *storepb.QueueEntry) string {
 	return e.GetPool()
 }
 
-// allFailed reports whether none of the entries will get an attempt.
-func allFailed(entries []*storepb.QueueEntry) bool {
-	return !slices.ContainsFunc(entries, func(e *storepb.QueueEntry) bool { return !waitsForNotice(e) })
+// anyFailed reports whether admit has failed one of the given entries.
+func anyFailed(given, admitted []*storepb.QueueEntry) bool {
+	return len(admitted) < len(given) || slices.ContainsFunc(admitted, waitsForNotice)
 }
 
 // arrival is the admission of a message that a command brings.

@@ -15,7 +15,8 @@ const (
 	minEntryWeight = 1 << 10
 	// minLimitBytes is the least of the limits that otherwise equal the quota.
 	minLimitBytes = 1 << 20
-	// uploadAllowances and undeleteAllowances are limits as multiples of the allowance.
+	// These limits are multiples of the allowance.
+	forwardAllowances  = 2 // of what rules send, including what waits for its only attempt
 	uploadAllowances   = 2
 	undeleteAllowances = 4
 )

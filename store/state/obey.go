@@ -109,7 +109,7 @@ func (d *delivery) makeCopies() (refs uint32, err error) {
 // forwarded is the message as it waits for those to whom the account passes it on. What becomes of them does not change who has it (missed.go).
 func (d *delivery) forwarded() *storepb.QueueMessage {
 	m := proto.CloneOf(d.source)
-	m.Open, m.LastNumber, m.ResendKey, m.Repeated = 0, 0, nil, false
+	m.Id, m.Open, m.LastNumber, m.ResendKey, m.Repeated = 0, 0, 0, nil, false
 	m.Via, m.KeepIfMissed = append(m.Via, d.account.Id), !stores(d.target.Ruling)
 	return m
 }
@@ -164,7 +164,7 @@ func (d *delivery) spread(c *storepb.RuledCopy, m *storepb.QueueMessage) (refs u
 	if err != nil {
 		return 0, err
 	}
-	if d.b.hasGuards() && m.KeepIfMissed && allFailed(entries) { // no forward is tried, so the account keeps the message
+	if d.b.hasGuards() && m.KeepIfMissed && anyFailed(c.Entries, entries) { // as in keepMissed, the account keeps the message
 		if refs, err = d.keepInstead(m); err != nil {
 			return 0, err
 		}
