@@ -131,11 +131,11 @@ func Of(v *state.View, e *storepb.QueueEntry) (string, error) {
 	if e.Addressee != 0 {
 		return ofAccount(v, e.Address, store.AccountID(e.Addressee))
 	}
-	id, err := formerHolder(v, e.Address, e.Message)
+	id, err := earlierHolder(v, e.Address, e)
 	var base, detail string
 	if id == 0 && err == nil {
 		if base, detail, err = cutDetail(v, e.Address); detail != "" {
-			id, err = formerHolder(v, base, e.Message)
+			id, err = earlierHolder(v, base, e)
 		}
 	}
 	if id == 0 || err != nil {
