@@ -161,7 +161,8 @@ func TestSelfService(t *testing.T) {
 		p.password = p.takeSecret("app-password")[0]
 		p.wait("document.querySelector('main').innerText.match(/Điện thoại/g).length === 1")
 		p.press("Log out everywhere else", "Đăng xuất ở mọi nơi khác")
-		p.wait("document.querySelectorAll('.security-item').length === 2 && document.activeElement.tagName === 'H2'")
+		// The app password, this session and the forwarding are left.
+		p.wait("document.querySelectorAll('.security-item').length === 3 && document.activeElement.tagName === 'H2'")
 		p.inspect("sessions")
 
 		if p.phone {
