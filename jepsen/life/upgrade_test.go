@@ -52,7 +52,10 @@ func TestUpgradeFromHistory(t *testing.T) {
 		must(t, n3.Stop(ctx))
 		n3.SetBin(old)
 		r.refused(ctx, n3, "version", "serve")
-		r.roll(ctx, n3, r.Bin(), thisVersion)
+		// The node is down, so it cannot be drained first.
+		must(t, n3.Upgrade(ctx, r.Bin()))
+		must(t, n3.WaitReady(ctx))
+		r.letWork(ctx)
 	})
 	r.step("every mailbox at every node", func(ctx context.Context) { r.settle(ctx) })
 }
