@@ -55,7 +55,7 @@ func TestUpgradeFromHistory(t *testing.T) {
 		// The node is down, so it cannot be drained first.
 		must(t, n3.Upgrade(ctx, r.Bin()))
 		must(t, n3.WaitReady(ctx))
-		r.letWork(ctx)
+		r.workWith(ctx, n3, thisVersion)
 	})
 	r.step("every mailbox at every node", func(ctx context.Context) { r.settle(ctx) })
 }
@@ -64,6 +64,12 @@ func TestUpgradeFromHistory(t *testing.T) {
 func (r *rig) roll(ctx context.Context, n *db.Node, bin, version string) {
 	r.t.Helper()
 	must(r.t, n.Roll(ctx, bin))
+	r.workWith(ctx, n, version)
+}
+
+// workWith checks that a node runs a version, and lets clients work.
+func (r *rig) workWith(ctx context.Context, n *db.Node, version string) {
+	r.t.Helper()
 	if s, err := n.Status(ctx); err != nil || s.Version != version {
 		r.t.Fatalf("%s runs %q, want %q (%v)", n.Name(), s.Version, version, err)
 	}
