@@ -10,8 +10,13 @@ import (
 	"golang.org/x/mod/modfile"
 )
 
-// importTable says which of our packages those under a folder may import: the folders listed, and those under them, unless the list says
-// so with a "=" for that package alone. The longest folder that fits counts. Packages under one entry may import each other.
+// importTable lists what the packages under a folder may import. Imports run downwards:
+// cmd → ops → queue → protocol, cluster → store → internal.
+//
+// An allowed folder includes its subfolders, unless it starts with "=". The entry with the longest
+// matching folder applies, and the packages under one entry may import each other. In addition,
+// every package outside jepsen may import internal, and store/record is allowed wherever
+// store/state is.
 var importTable = []struct {
 	folder string
 	may    []string
@@ -27,8 +32,9 @@ var importTable = []struct {
 	{"store/kv", []string{"=store", "store/durable"}},
 	{"store/blob", []string{"=store", "=store/storepb", "store/durable", "=store/broken"}},
 	{"store/state", []string{"=store", "=store/storepb", "=store/kv", "=store/blob", "=store/broken"}},
-	{"store/textindex", []string{"=store", "=store/storepb", "=store/kv", "=protocol/mime"}},
-	{"store/replica", []string{"=store", "=store/storepb", "store/state", "=store/kv", "=store/blob", "=store/broken", "=protocol/mime"}},
+	{"store/record", []string{"=store", "=store/storepb", "=store/state"}},
+	{"store/textindex", []string{"=store", "=store/storepb", "=store/kv"}},
+	{"store/replica", []string{"=store", "=store/storepb", "store/state", "=store/kv", "=store/blob", "=store/broken"}},
 
 	{"protocol", []string{"protocol"}},
 	{"protocol/connection", []string{"=store", "protocol/sasl", "protocol/carry"}},
@@ -44,21 +50,32 @@ var importTable = []struct {
 
 	{"queue", append([]string{"store/durable"}, session...)},
 	{"ops", []string{"cluster", "store", "protocol", "queue"}},
+	{"internal", nil},
 	{"jepsen", nil},
 }
 
 // session is what the code of one session may import.
 var session = []string{"=store", "=store/storepb", "store/replica", "=store/state", "=store/blob", "protocol"}
 
-// sharedRooms are the rooms of ops on which the others stand. Only cmd and ops/node, which put things together, import any room.
-var sharedRooms = []string{"ops/admin", "ops/config", "ops/health", "ops/seal"}
+// opsLayers lists the layers of ops from the bottom up. A package may import its own layer and the
+// layers below it. It belongs to the layer with the longest matching folder.
+var opsLayers = [][]string{
+	// Basics. The two packages under ops/node are leaves that keep their released import paths.
+	{"ops/admin", "ops/config", "ops/health", "ops/seal", "ops/node/identity", "ops/node/machine"},
+	// The directory of domains and accounts.
+	{"ops/directory"},
+	// Features: every folder that is not listed elsewhere.
+	{"ops"},
+	// The node, which wires the features together.
+	{"ops/node"},
+}
 
 // suites are the packages that tests alone may import besides.
 var suites = []string{"store/kv/kvtest", "store/blob/blobtest", "store/state/statetest", "cluster/clustertest", "store/kv", "store/blob", "store/durable", "store/durable/durabletest", "jepsen/disk/faultfs", "jepsen/clock",
 	"ops/directory/slapdtest", "queue/route/routetest", "ops/config", "ops/node"}
 
 // topFolders is the whole list.
-var topFolders = []string{"cmd", "cluster", "store", "protocol", "queue", "ops", "jepsen", "docs"}
+var topFolders = []string{"cmd", "cluster", "store", "protocol", "queue", "ops", "internal", "jepsen", "docs"}
 
 func checkImports(f *goFile) []finding {
 	if f.dir == "." {
@@ -80,8 +97,13 @@ func mayImport(from, to string) bool {
 	if folder == "" {
 		return false
 	}
-	if under(from, "ops") && under(to, "ops") {
-		return under(from, "ops/node") || room(from) == room(to) || slices.Contains(sharedRooms, to)
+	switch {
+	case under(to, "internal"):
+		return !under(from, "jepsen")
+	case under(from, "ops") && under(to, "ops"):
+		return opsLayer(to) <= opsLayer(from)
+	case to == "store/record" && folder != "store/state":
+		to = "store/state"
 	}
 	if under(to, folder) {
 		// Within one entry, but not down into a deeper one that has rules of its own, unless it is named.
@@ -103,10 +125,17 @@ func mayImport(from, to string) bool {
 	return false
 }
 
-// room is the folder right below ops to which a folder belongs.
-func room(dir string) string {
-	inner, _, _ := strings.Cut(strings.TrimPrefix(dir, "ops/"), "/")
-	return inner
+// opsLayer returns the index in opsLayers of the layer that dir belongs to.
+func opsLayer(dir string) (layer int) {
+	longest := ""
+	for i, folders := range opsLayers {
+		for _, folder := range folders {
+			if under(dir, folder) && len(folder) > len(longest) {
+				layer, longest = i, folder
+			}
+		}
+	}
+	return layer
 }
 
 func isSession(dir string) bool {
