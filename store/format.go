@@ -1,5 +1,34 @@
 package store
 
-// FormatGuards is the command format that limits the storage outside the visible quota, binds
-// waiting mail and rights to account ids, and records who placed a hold.
-const FormatGuards = 9
+// Features by the command format that introduced them. A feature may be used once the cluster's
+// format (ClusterRecord.Version) has reached it, and Apply honours it for commands of that format
+// (Command.Version). The numbers are stored data and never change.
+const (
+	// FormatQueues added queues, traces, policy rules, routes and the detection of resent messages.
+	FormatQueues = 2
+	// FormatSendAs added accounts that may send as others.
+	FormatSendAs = 3
+	// FormatWriteLimits bounds how much a single command may write.
+	FormatWriteLimits = 3
+	// FormatQueueSharing lets a node hand part of its queue to others, and a client resend a message
+	// to the recipients who did not get it.
+	FormatQueueSharing = 4
+	// FormatIMAPExtensions added ACLs, metadata, special-use folders, POP3 locks and import keys.
+	FormatIMAPExtensions = 5
+	// FormatRecords added replicated records (memos).
+	FormatRecords = 6
+	// FormatFiltering added quarantined and junk queue entries, spam training, and policy rules with
+	// several conditions.
+	FormatFiltering = 6
+	// FormatSieve added users' Sieve scripts and notifications that bypass them.
+	FormatSieve = 7
+	// FormatJMAP added threads, scheduled sending and web sessions.
+	FormatJMAP = 7
+	// FormatUndelete keeps deleted messages, folders and accounts for a while.
+	FormatUndelete = 8
+	// FormatExternalAccounts added accounts from LDAP directories and imported password hashes.
+	FormatExternalAccounts = 8
+	// FormatGuards limits the storage outside the visible quota, binds waiting mail and rights to
+	// account ids, and records who placed a hold.
+	FormatGuards = 9
+)

@@ -1,0 +1,107 @@
+package i18n
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// Stored text can quote a remote server, so these bound the work that one text can cause.
+const (
+	maxRecognizedBytes = 2000
+	maxRecognizedParts = 16
+)
+
+// Stored returns English text that will be stored or sent to other nodes as a plain string, and
+// that Recognize can translate later. The code is only read by this package's tests, which keep
+// stored/ complete.
+func Stored(code, format string, args ...any) string { return fmt.Sprintf(format, args...) }
+
+// Recognize turns English text back into a message, using the formats in stored/. A format may
+// match the whole text, or the part after a ": ". Unknown text becomes a literal.
+func Recognize(text string) Message {
+	budget := maxRecognizedParts
+	return recognize(text, &budget)
+}
+
+func recognize(text string, budget *int) Message {
+	if *budget == 0 || len(text) > maxRecognizedBytes {
+		return Literal(text)
+	}
+	var best *pattern
+	var at []int
+	for _, p := range patterns() {
+		if !strings.Contains(text, p.longest) {
+			continue
+		}
+		if found := p.regexp.FindStringSubmatchIndex(text); found != nil && (best == nil || found[2] < at[2]) {
+			best, at = p, found
+		}
+	}
+	if best == nil {
+		return Literal(text)
+	}
+	*budget--
+	m := Message{Code: best.code, Text: text[at[2]:], Args: make([]Message, best.args)}
+	for i, v := range best.verbs {
+		m.Args[v.arg] = recognize(text[at[4+2*i]:at[5+2*i]], budget)
+	}
+	return Join("", Literal(text[:at[2]]), m)
+}
+
+// pattern matches the texts that one format produces.
+type pattern struct {
+	code    string
+	regexp  *regexp.Regexp // group 1 is the message, and each further group a verb
+	verbs   []verb
+	args    int
+	longest string // the longest literal piece, which rules out most texts cheaply
+	literal int    // the length of all literal pieces
+}
+
+// patterns returns the patterns of stored/, the most specific first.
+var patterns = sync.OnceValue(func() (all []*pattern) {
+	for code, formats := range load[[]string]("stored") {
+		for _, format := range formats {
+			all = append(all, compile(code, format))
+		}
+	}
+	slices.SortFunc(all, func(a, b *pattern) int { return cmp.Or(b.literal-a.literal, cmp.Compare(a.code, b.code)) })
+	return all
+})
+
+func compile(code, format string) *pattern {
+	p := &pattern{code: code, verbs: verbsOf(format)}
+	source, end := `(?s)(?:^|: )(`, 0
+	literal := func(piece string) {
+		piece = strings.ReplaceAll(piece, "%%", "%")
+		source += regexp.QuoteMeta(piece)
+		p.literal += len(piece)
+		if len(piece) > len(p.longest) {
+			p.longest = piece
+		}
+	}
+	for _, v := range p.verbs {
+		literal(format[end:v.start])
+		source, end, p.args = source+v.group(), v.end, max(p.args, v.arg+1)
+	}
+	literal(format[end:])
+	p.regexp = regexp.MustCompile(source + `)$`)
+	return p
+}
+
+// group returns the regular expression for what the verb prints.
+func (v verb) group() string {
+	switch {
+	case strings.HasSuffix(v.verb, "d"):
+		return `(-?\d+)`
+	case strings.HasSuffix(v.verb, "q"):
+		return `(["'].*?)`
+	case v.start == 0:
+		return `((?:[^:]|:+[^: ])*?)` // without ": ", or it would swallow the context before it
+	}
+	return `(.*?)`
+}
