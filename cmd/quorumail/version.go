@@ -1,29 +1,40 @@
 package main
 
 import (
+	"regexp"
 	"runtime/debug"
+	"strings"
 
 	"github.com/quorumail/quorumail/store/broken"
 )
 
-// version is set in builds of the Makefile, by -ldflags "-X main.version=…".
+// release is the release number of this source tree. Between releases it ends in "-dev".
+const release = "0.3.0-dev"
+
+// version identifies the build, normally by its commit. The Makefile sets it with
+// -ldflags "-X main.version=...".
 var version string
 
-// programVersion is what this program says of itself, here and to other nodes.
+// programVersion returns the version that this binary prints and reports to other nodes.
 func programVersion() string {
 	info, _ := debug.ReadBuildInfo()
 	return versionOf(version, info)
 }
 
-// versionOf is the version that the build was given or, as after "go install", the one that the Go toolchain wrote into the program.
-func versionOf(given string, info *debug.BuildInfo) string {
-	switch {
-	case given != "":
-		return given
-	case info == nil || info.Main.Version == "" || info.Main.Version == "(devel)":
-		return "devel"
+// pseudoVersionPrefix matches the part of a Go pseudo-version that precedes the commit.
+var pseudoVersionPrefix = regexp.MustCompile(`^v.*[-.]\d{14}-`)
+
+// versionOf returns the release number, followed by "+" and the build if that is known. The build
+// comes from the linker or, failing that, from the module version that the Go toolchain recorded.
+func versionOf(build string, info *debug.BuildInfo) string {
+	if build == "" && info != nil {
+		build = strings.ReplaceAll(pseudoVersionPrefix.ReplaceAllString(info.Main.Version, ""), "+", "-")
 	}
-	return info.Main.Version
+	switch build {
+	case "", "devel", "(devel)", "v" + release:
+		return release
+	}
+	return release + "+" + build
 }
 
 // versionText is the version, with what a deliberately broken build has to say.

@@ -14,11 +14,15 @@ func TestVersionIsThatOfTheBuild(t *testing.T) {
 		info  *debug.BuildInfo
 		want  string
 	}{
-		"make build":         {"v1.2-3-gabc", of("v1.2.0"), "v1.2-3-gabc"},
-		"go install":         {"", of("v1.2.0"), "v1.2.0"},
-		"go run":             {"", of("(devel)"), "devel"},
-		"without modules":    {"", of(""), "devel"},
-		"without build info": {"", nil, "devel"},
+		"make build":           {"19a1badc-dirty", of("v1.2.0"), release + "+19a1badc-dirty"},
+		"make without git":     {"devel", of("(devel)"), release},
+		"release tag":          {"v" + release, nil, release},
+		"go install of a tag":  {"", of("v" + release), release},
+		"go install of commit": {"", of("v0.0.0-20261226161000-19a1badc0123"), release + "+19a1badc0123"},
+		"go build with edits":  {"", of("v0.2.1-0.20261226161000-19a1badc0123+dirty"), release + "+19a1badc0123-dirty"},
+		"go run":               {"", of("(devel)"), release},
+		"without modules":      {"", of(""), release},
+		"without build info":   {"", nil, release},
 	} {
 		if got := versionOf(tt.given, tt.info); got != tt.want {
 			t.Errorf("%s: %q, want %q", name, got, tt.want)
@@ -39,7 +43,7 @@ func TestVersionFromTheLinker(t *testing.T) {
 		t.Fatal(err)
 	}
 	out, err := exec.Command(bin, "--version").CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "version "+linkedVersion+"\n") {
+	if err != nil || !strings.Contains(string(out), "version "+release+"+"+linkedVersion+"\n") {
 		t.Errorf("--version says %q (%v)", out, err)
 	}
 }

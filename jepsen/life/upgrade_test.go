@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/quorumail/quorumail/jepsen/db"
@@ -67,10 +68,11 @@ func (r *rig) roll(ctx context.Context, n *db.Node, bin, version string) {
 	r.workWith(ctx, n, version)
 }
 
-// workWith checks that a node runs a version, and lets clients work.
+// workWith checks that a node runs a build, and lets clients work. Binaries since 0.3.0 put the
+// release number before the name of the build.
 func (r *rig) workWith(ctx context.Context, n *db.Node, version string) {
 	r.t.Helper()
-	if s, err := n.Status(ctx); err != nil || s.Version != version {
+	if s, err := n.Status(ctx); err != nil || s.Version != version && !strings.HasSuffix(s.Version, "+"+version) {
 		r.t.Fatalf("%s runs %q, want %q (%v)", n.Name(), s.Version, version, err)
 	}
 	r.letWork(ctx)
