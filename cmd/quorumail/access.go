@@ -13,11 +13,11 @@ import (
 )
 
 func sessionCommand() *cobra.Command {
-	c := &cobra.Command{Use: "session", Short: "Logins at the mail page, and tokens of programs"}
-	end := &cobra.Command{Use: "end ADDRESS [ID]", Short: "End one, or all, at once and on all nodes", Args: cobra.RangeArgs(1, 2), RunE: endSessions,
-		Example: "  quorumail account session end an@example.org --all"}
-	end.Flags().Bool("all", false, "end every session and every token of the account")
-	c.AddCommand(withJSON(&cobra.Command{Use: "list ADDRESS", Short: "List them", Args: cobra.ExactArgs(1), RunE: listSessions}), end)
+	c := &cobra.Command{Use: "session", Short: "Manage webmail sessions and access tokens"}
+	end := &cobra.Command{Use: "revoke ADDRESS [ID]", Short: "Revoke one session or all sessions, on all nodes", Args: cobra.RangeArgs(1, 2), RunE: endSessions,
+		Example: "  quorumail account session revoke an@example.org --all"}
+	end.Flags().Bool("all", false, "revoke all sessions and tokens of the account")
+	c.AddCommand(withJSON(&cobra.Command{Use: "list ADDRESS", Short: "List an account's sessions and tokens", Args: cobra.ExactArgs(1), RunE: listSessions}), end)
 	return c
 }
 
@@ -34,7 +34,7 @@ func listSessions(cmd *cobra.Command, args []string) error {
 		}
 		rows = append(rows, []string{s.ID, s.Kind, day(s.Created), used, cmp.Or(s.From, "-"), s.Label})
 	}
-	return show(cmd, a.Sessions, "ID KIND MADE USED FROM LABEL", rows)
+	return show(cmd, a.Sessions, "ID KIND CREATED LAST-USED FROM LABEL", rows)
 }
 
 func endSessions(cmd *cobra.Command, args []string) error {
@@ -43,21 +43,25 @@ func endSessions(cmd *cobra.Command, args []string) error {
 		r.ID = args[1]
 	}
 	if all, _ := cmd.Flags().GetBool("all"); all == (r.ID != "") {
-		return usageError{errors.New("give either an id that \"account session list\" shows, or --all")}
+		return usageError{errors.New("give either a session ID (see \"quorumail account session list\") or --all")}
 	}
 	if _, err := call[admin.Access](cmd, "account.session.end", r); err != nil {
 		return err
 	}
-	say(cmd, "%s: ended", cmp.Or(r.ID, "all sessions and tokens of "+r.Address))
+	say(cmd, "%s: revoked", cmp.Or(r.ID, "all sessions and tokens of "+r.Address))
 	return nil
 }
 
 func secondFactorCommand() *cobra.Command {
-	c := &cobra.Command{Use: "second-factor", Short: "Authenticator apps, passkeys and recovery codes",
-		Long: "People set second factors up themselves, at the mail page. With one, their mail programs need app passwords."}
+	c := &cobra.Command{Use: "2fa", Short: "Show or reset two-factor authentication (2FA)",
+		Long: `Show or reset two-factor authentication (2FA): authenticator apps, passkeys and
+recovery codes.
+
+Users set up 2FA themselves in webmail. Once it is on, their mail clients need
+app passwords.`}
 	c.AddCommand(
-		withJSON(&cobra.Command{Use: "show ADDRESS", Short: "Show those of an account", Args: cobra.ExactArgs(1), RunE: showSecondFactors}),
-		withYes(&cobra.Command{Use: "reset ADDRESS", Short: "Remove all of them, for somebody who has lost them", Args: cobra.ExactArgs(1), RunE: resetSecondFactors}))
+		withJSON(&cobra.Command{Use: "show ADDRESS", Short: "Show an account's 2FA methods", Args: cobra.ExactArgs(1), RunE: showSecondFactors}),
+		withYes(&cobra.Command{Use: "reset ADDRESS", Short: "Remove all 2FA methods of a user who has lost them", Args: cobra.ExactArgs(1), RunE: resetSecondFactors}))
 	return c
 }
 
@@ -75,14 +79,14 @@ func showSecondFactors(cmd *cobra.Command, args []string) error {
 }
 
 func resetSecondFactors(cmd *cobra.Command, args []string) error {
-	if err := confirm(cmd, fmt.Sprintf("The password alone will open %s, and its sessions at the mail page end", args[0])); err != nil {
+	if err := confirm(cmd, fmt.Sprintf("This turns off two-factor authentication for %s and revokes its webmail sessions", args[0])); err != nil {
 		return err
 	}
 	answer, err := call[admin.Access](cmd, "account.second-factor.reset", admin.AccountRequest{Address: args[0]})
 	if err != nil {
 		return err
 	}
-	say(cmd, "%s: has no second factor now", args[0])
+	say(cmd, "%s: two-factor authentication reset", args[0])
 	for _, s := range answer.RemovedShares {
 		say(cmd, "removed its access to %s", plain(s.Mailbox))
 	}

@@ -14,15 +14,18 @@ import (
 )
 
 func accountCommand() *cobra.Command {
-	c := &cobra.Command{Use: "account", Short: "Accounts: who has a mailbox here"}
+	c := &cobra.Command{Use: "account", Short: "Manage user accounts"}
 	c.AddCommand(addAccountCommand(), setAccountCommand(), passwdCommand(), resumeCommand(), removeAccountCommand(), listAccountsCommand(), showAccountCommand(), appPasswordCommand())
 	c.AddCommand(secureCommand(), sessionCommand(), secondFactorCommand(), importAccountsCommand(), exportAccountsCommand())
 	return c
 }
 
 func addAccountCommand() *cobra.Command {
-	c := withPassword(&cobra.Command{Use: "add ADDRESS", Short: "Make an account with its mailboxes", Args: cobra.ExactArgs(1),
-		Long: "Makes an account with its mailboxes. The domain must have been added before. The password is asked for twice, or read from the first line of\nstandard input; it never stands on the command line.",
+	c := withPassword(&cobra.Command{Use: "add ADDRESS", Short: "Create an account", Args: cobra.ExactArgs(1),
+		Long: `Create an account with the default folders. Add its domain first.
+
+The command prompts for the password twice, or reads it from the first line of
+standard input. It never takes a password as an argument.`,
 		Example: `  quorumail account add an@example.org --name "Nguyễn Văn An" --quota 5GiB
   quorumail account add an@example.org --password-stdin < password-file`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -36,7 +39,7 @@ func addAccountCommand() *cobra.Command {
 			if _, err := call[admin.Empty](cmd, "account.add", r); err != nil {
 				return err
 			}
-			say(cmd, "%s: made", args[0])
+			say(cmd, "%s: created", args[0])
 			return nil
 		}})
 	accountFlags(c)
@@ -44,11 +47,14 @@ func addAccountCommand() *cobra.Command {
 }
 
 func setAccountCommand() *cobra.Command {
-	c := &cobra.Command{Use: "set ADDRESS", Short: "Change an account", Args: cobra.ExactArgs(1),
-		Long: "Changes an account; what no flag names stays as it is. A suspended account cannot log in, and its mail waits in the queue\n\"local\" until it is suspended no more.",
+	c := &cobra.Command{Use: "set ADDRESS", Short: "Change an account's name, quota, sender addresses or state", Args: cobra.ExactArgs(1),
+		Long: `Change an account. Only the options that you give are changed.
+
+A suspended account cannot log in. Its mail waits in the "local" queue until the
+suspension is lifted.`,
 		Example: `  quorumail account set an@example.org --quota 10GiB
-  quorumail account set an@example.org --quota none          no limit, whatever the cluster's default is
-  quorumail account set an@example.org --quota default       the cluster's default: quorumail set account.quota_bytes
+  quorumail account set an@example.org --quota none      # unlimited
+  quorumail account set an@example.org --quota default   # use account.quota_bytes
   quorumail account set an@example.org --may-send-as boss@example.org,@shop.example.org
   quorumail account set an@example.org --suspended
   quorumail account set an@example.org --suspended=false`,
@@ -58,12 +64,12 @@ func setAccountCommand() *cobra.Command {
 				return err
 			}
 			if r == (admin.AccountRequest{Address: args[0]}) {
-				return usageError{fmt.Errorf("say what to change, with --name, --quota, --quota-messages, --may-send-as or --suspended")}
+				return usageError{fmt.Errorf("nothing to change: give --name, --quota, --quota-messages, --may-send-as or --suspended")}
 			}
 			if _, err := call[admin.Empty](cmd, "account.set", r); err != nil {
 				return err
 			}
-			say(cmd, "%s: changed", args[0])
+			say(cmd, "%s: updated", args[0])
 			return nil
 		}}
 	accountFlags(c)
@@ -71,11 +77,11 @@ func setAccountCommand() *cobra.Command {
 }
 
 func accountFlags(cmd *cobra.Command) {
-	cmd.Flags().String("name", "", "the owner's name")
-	cmd.Flags().String("quota", "default", "most bytes in its mailboxes: a size such as 5GiB, \"none\", or \"default\"")
-	cmd.Flags().String("quota-messages", "default", "most messages in its mailboxes: a number, \"none\", or \"default\"")
-	cmd.Flags().StringSlice("may-send-as", nil, "all that it may name as the sender of its mail besides its own addresses: addresses, \"@domain\" for all\nof a domain, or \"none\"")
-	cmd.Flags().Bool("suspended", false, "refuse its logins; its mail waits in the queue \"local\"")
+	cmd.Flags().String("name", "", "the user's display name")
+	cmd.Flags().String("quota", "default", "storage quota: a size such as 5GiB, \"none\" or \"default\"")
+	cmd.Flags().String("quota-messages", "default", "maximum number of messages: a number, \"none\" or \"default\"")
+	cmd.Flags().StringSlice("may-send-as", nil, "additional sender addresses that the account may use: addresses, \"@domain\" for a whole domain, or \"none\"; replaces the current list")
+	cmd.Flags().Bool("suspended", false, "block logins and keep new mail in the \"local\" queue")
 }
 
 func accountRequest(cmd *cobra.Command, address string) (r admin.AccountRequest, err error) {
@@ -102,7 +108,7 @@ func accountRequest(cmd *cobra.Command, address string) (r admin.AccountRequest,
 	r.QuotaMessages, err = quotaFlag(cmd, "quota-messages", func(s string) (int64, error) {
 		n, err := strconv.ParseUint(s, 10, 63)
 		if err != nil {
-			return 0, fmt.Errorf("%q is no whole number", s)
+			return 0, fmt.Errorf("%q is not a whole number", s)
 		}
 		return int64(n), nil
 	})
@@ -123,10 +129,10 @@ func quotaFlag(cmd *cobra.Command, name string, parse func(string) (int64, error
 	default:
 		var err error
 		if n, err = parse(text); err != nil {
-			return nil, usageError{fmt.Errorf("--%s: %w, or \"none\" or \"default\"", name, err)}
+			return nil, usageError{fmt.Errorf("--%s: %w (\"none\" and \"default\" are also accepted)", name, err)}
 		}
 		if n == 0 {
-			return nil, usageError{fmt.Errorf("--%s: 0 would keep out everything: write \"none\" for no limit, or --suspended to keep the owner out", name)}
+			return nil, usageError{fmt.Errorf("--%s: a quota of 0 would block all mail; use \"none\" for no limit, or --suspended to block the account", name)}
 		}
 	}
 	return &n, nil
@@ -134,7 +140,11 @@ func quotaFlag(cmd *cobra.Command, name string, parse func(string) (int64, error
 
 func passwdCommand() *cobra.Command {
 	return withPassword(&cobra.Command{Use: "passwd ADDRESS", Short: "Change an account's password", Args: cobra.ExactArgs(1),
-		Long: "Changes an account's own password, at once and on all nodes; its app passwords stay. The password is asked for twice, or read from the first\nline of standard input.",
+		Long: `Change an account's password. The change takes effect immediately on all nodes.
+App passwords remain valid.
+
+The command prompts for the password twice, or reads it from the first line of
+standard input.`,
 		Example: `  quorumail account passwd an@example.org
   quorumail account passwd an@example.org --password-stdin < password-file`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -146,7 +156,7 @@ func passwdCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			say(cmd, "%s: the password is changed", args[0])
+			say(cmd, "%s: password changed", args[0])
 			for _, share := range changed.RemovedShares {
 				say(cmd, "removed its access to %s", plain(share.Mailbox))
 			}
@@ -156,7 +166,10 @@ func passwdCommand() *cobra.Command {
 
 func removeAccountCommand() *cobra.Command {
 	return withYes(&cobra.Command{Use: "remove ADDRESS", Short: "Remove an account and its mail", Args: cobra.ExactArgs(1),
-		Long:    "Removes an account and its mail. For as long as the setting mailbox.undelete_window says, \"quorumail undelete\" brings it back, or purges it.",
+		Long: `Remove an account and its mail.
+
+The account is retained for the period set in mailbox.undelete_window. During
+that time, "quorumail undelete" can restore it or delete it permanently.`,
 		Example: "  quorumail account remove an@example.org --yes",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a, err := call[admin.Account](cmd, "account.show", admin.AccountRequest{Address: args[0]})
@@ -175,7 +188,7 @@ func removeAccountCommand() *cobra.Command {
 }
 
 func listAccountsCommand() *cobra.Command {
-	return withJSON(&cobra.Command{Use: "list", Short: "List the accounts", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+	return withJSON(&cobra.Command{Use: "list", Short: "List accounts", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 		list, err := call[[]admin.Account](cmd, "account.list", admin.Empty{})
 		if err != nil {
 			return err
@@ -189,19 +202,19 @@ func listAccountsCommand() *cobra.Command {
 }
 
 func showAccountCommand() *cobra.Command {
-	return withJSON(&cobra.Command{Use: "show ADDRESS", Short: "Show one account", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
+	return withJSON(&cobra.Command{Use: "show ADDRESS", Short: "Show an account's details and recent failed logins", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
 		a, err := call[admin.Account](cmd, "account.show", admin.AccountRequest{Address: args[0]})
 		if err != nil {
 			return err
 		}
-		facts := [][]string{{"address", a.Address}, {"name", a.Name}, {"state", accountState(a)}, {"comes from", accountSource(a)},
+		facts := [][]string{{"address", a.Address}, {"name", a.Name}, {"state", accountState(a)}, {"source", accountSource(a)},
 			{"bytes", humanSize(a.UsedBytes) + " of " + limitOf(a.LimitBytes, humanSize) + whose(a.QuotaBytes)},
 			{"messages", strconv.FormatInt(a.Messages, 10) + " of " + limitOf(a.LimitMessages, decimal) + whose(a.QuotaMessages)}}
 		if len(a.MaySendAs) > 0 {
 			facts = append(facts, []string{"may send as", strings.Join(a.MaySendAs, ", ")})
 		}
 		if a.SharedName != "" {
-			facts = append(facts, []string{"shown as", "Shared/" + a.SharedName})
+			facts = append(facts, []string{"shared as", "Shared/" + a.SharedName})
 		}
 		for _, p := range a.AppPasswords {
 			facts = append(facts, []string{"app password", p.ID + "  " + day(p.Created) + "  " + p.Label})
@@ -229,9 +242,9 @@ func limitOf(n int64, format func(int64) string) string {
 // whose says where a limit comes from.
 func whose(quota int64) string {
 	if quota == 0 {
-		return " (the cluster's default)"
+		return " (cluster default)"
 	}
-	return " (its own quota)"
+	return " (set for this account)"
 }
 
 // humanSize is a size in three digits or so.
@@ -250,10 +263,11 @@ func humanSize(n int64) string {
 func day(t time.Time) string { return t.Local().Format(time.DateOnly) }
 
 func appPasswordCommand() *cobra.Command {
-	c := &cobra.Command{Use: "app-password", Short: "Passwords for single programs",
-		Long: "An app password lets one program in beside the account's own password, and can be taken back without changing it elsewhere."}
+	c := &cobra.Command{Use: "app-password", Short: "Manage app passwords",
+		Long: `Manage app passwords. An app password gives one mail client access to an
+account. It can be revoked without changing the account's password.`}
 	c.AddCommand(
-		withJSON(&cobra.Command{Use: "add ADDRESS LABEL", Short: "Make one; it is printed once and cannot be shown again", Args: cobra.ExactArgs(2),
+		withJSON(&cobra.Command{Use: "add ADDRESS LABEL", Short: "Generate an app password; it is shown only once", Args: cobra.ExactArgs(2),
 			Example: `  quorumail account app-password add an@example.org "phone"`,
 			RunE: func(cmd *cobra.Command, args []string) error {
 				p, err := call[admin.AppPassword](cmd, "account.app-password.add", admin.AccountRequest{Address: args[0], Label: args[1]})
@@ -262,7 +276,7 @@ func appPasswordCommand() *cobra.Command {
 				}
 				return show(cmd, p, "ID PASSWORD LABEL", [][]string{{p.ID, p.Password, p.Label}})
 			}}),
-		withJSON(&cobra.Command{Use: "list ADDRESS", Short: "List them", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
+		withJSON(&cobra.Command{Use: "list ADDRESS", Short: "List an account's app passwords", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
 			a, err := call[admin.Account](cmd, "account.show", admin.AccountRequest{Address: args[0]})
 			if err != nil {
 				return err
@@ -272,10 +286,10 @@ func appPasswordCommand() *cobra.Command {
 			for _, p := range list {
 				rows = append(rows, []string{p.ID, day(p.Created), p.Label})
 			}
-			return show(cmd, list, "ID MADE LABEL", rows)
+			return show(cmd, list, "ID CREATED LABEL", rows)
 		}}),
-		withYes(&cobra.Command{Use: "remove ADDRESS ID", Short: "Take one back; \"list\" shows its id", Args: cobra.ExactArgs(2), RunE: func(cmd *cobra.Command, args []string) error {
-			if err := confirm(cmd, fmt.Sprintf("The program that uses app password %s of %s will be locked out", args[1], args[0])); err != nil {
+		withYes(&cobra.Command{Use: "remove ADDRESS ID", Short: "Revoke an app password; \"list\" shows the IDs", Args: cobra.ExactArgs(2), RunE: func(cmd *cobra.Command, args []string) error {
+			if err := confirm(cmd, fmt.Sprintf("The mail client that uses app password %s of %s will no longer be able to log in", args[1], args[0])); err != nil {
 				return err
 			}
 			if _, err := call[admin.Empty](cmd, "account.app-password.remove", admin.AccountRequest{Address: args[0], ID: args[1]}); err != nil {

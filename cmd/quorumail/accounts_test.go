@@ -309,9 +309,9 @@ func TestLinesToPasteWork(t *testing.T) {
 	if out := runTool(t, nil, "bash", "-c", swaks[strings.Index(swaks, "swaks "):]); !strings.Contains(out, "250") {
 		t.Errorf("swaks: %s", out)
 	}
-	g.waitFor("ended; start it again with: ")
+	g.waitFor("exited; restart it with: ")
 	g.stop()
-	if text := g.text(); !strings.HasSuffix(text, "stopping; the mail stays in "+g.dir+"\n") || strings.Contains(strings.ToLower(text), "error") {
+	if text := g.text(); !strings.HasSuffix(text, "stopping; the data is kept in "+g.dir+"\n") || strings.Contains(strings.ToLower(text), "error") {
 		t.Errorf("the end of what dev printed: %q", text[max(0, len(text)-400):])
 	}
 }
@@ -326,6 +326,6 @@ func startGuide(t *testing.T, bin string) *devGuide {
 	}
 	g.out = out
 	g.start(bin)
-	g.waitFor("Ctrl-C stops all of it")
+	g.waitFor("Press Ctrl-C to stop the cluster")
 	return g
 }

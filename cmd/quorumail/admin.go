@@ -13,17 +13,20 @@ import (
 )
 
 func adminCommand() *cobra.Command {
-	c := &cobra.Command{Use: "admin", Short: "Looking inside"}
+	c := &cobra.Command{Use: "admin", Short: "Debug a node: log level, profiles, state hashes"}
 	c.AddCommand(stateHashCommand(), logLevelCommand(), profileCommand(), spentCommand())
 	return c
 }
 
 func stateHashCommand() *cobra.Command {
 	wait := time.Minute
-	c := withJSON(&cobra.Command{Use: "state-hash", Short: "The digest of the replicated state, of this node or of all; nodes at the same index must agree", Args: cobra.NoArgs,
-		Long: "Prints the digest of this node's replicated state and the index of the log that it is of.\n" +
-			"With --all it asks every member, again and again while commands arrive, until all have answered for one index, and says whether they agree.\n" +
-			"The exit code is 1 when they differ, and 75 when they could not be compared, because a member does not answer or is too far behind.",
+	c := withJSON(&cobra.Command{Use: "state-hash", Short: "Print the hash of the replicated state, or compare all nodes", Args: cobra.NoArgs,
+		Long: `Print the hash of this node's replicated state and the log index that it belongs
+to. Nodes at the same index must have the same hash.
+
+With --all, query every node repeatedly until all of them answer for the same
+index, then compare the hashes. The command exits with status 1 if they differ,
+and with 75 if a node is unreachable or too far behind to compare.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if all, _ := cmd.Flags().GetBool("all"); all {
 				return showHashes(cmd, wait)
@@ -34,14 +37,14 @@ func stateHashCommand() *cobra.Command {
 			}
 			return show(cmd, h, "INDEX HASH", [][]string{{strconv.FormatUint(h.Index, 10), h.Hash}})
 		}})
-	c.Flags().Bool("all", false, "ask every member of the cluster and compare")
-	c.Flags().DurationVar(&wait, "wait", wait, "with --all: how long to ask until all answer for one index")
+	c.Flags().Bool("all", false, "query every node and compare the hashes")
+	c.Flags().DurationVar(&wait, "wait", wait, "with --all: how long to wait for all nodes to reach the same index")
 	return c
 }
 
 func showHashes(cmd *cobra.Command, wait time.Duration) error {
 	if wait <= 0 {
-		return usageError{fmt.Errorf("--wait %v: name a time such as 30s", wait)}
+		return usageError{fmt.Errorf("--wait %v: give a positive duration, such as 30s", wait)}
 	}
 	r, err := call[admin.StateHashes](cmd, "state-hash.all", admin.StateHashesRequest{WaitMs: wait.Milliseconds()})
 	if err != nil {
@@ -63,13 +66,13 @@ func showHashes(cmd *cobra.Command, wait time.Duration) error {
 		say(cmd, "\nall nodes have the same state at index %d", r.Index)
 		return nil
 	case admin.HashesDiffer:
-		return fmt.Errorf("the nodes have different states at index %d: at least one of them is wrong", r.Index)
+		return fmt.Errorf("the nodes have different states at index %d: at least one replica is corrupt", r.Index)
 	}
-	return fmt.Errorf("the nodes did not answer for one index within %v: %w", wait, store.ErrUnavailable)
+	return store.Errorf(store.ErrUnavailable, "cannot compare the state hashes: the nodes did not answer for the same index within %v", wait)
 }
 
 func logLevelCommand() *cobra.Command {
-	return withJSON(&cobra.Command{Use: "log-level [LEVEL]", Short: "Show or change how much this node logs, until it starts again: debug, info, warn or error", Args: cobra.MaximumNArgs(1),
+	return withJSON(&cobra.Command{Use: "log-level [LEVEL]", Short: "Show or set this node's log level until restart: debug, info, warn or error", Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var r admin.LogLevel
 			if len(args) == 1 {
@@ -84,7 +87,7 @@ func logLevelCommand() *cobra.Command {
 }
 
 func spentCommand() *cobra.Command {
-	return withJSON(&cobra.Command{Use: "spent", Short: "What all nodes have used since they started: processor time, and bytes written to disk", Args: cobra.NoArgs,
+	return withJSON(&cobra.Command{Use: "resource-usage", Short: "Show the CPU time and disk writes of all nodes since they started", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			s, err := call[bench.Spent](cmd, "spent", admin.Empty{})
 			if err != nil {

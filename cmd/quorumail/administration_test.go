@@ -71,7 +71,7 @@ func administerQueue(t *testing.T, s *sink, an dev.Account, node commandLine, se
 	if e := entries[0]; e.Recipient != "r@slow.test" || e.Sender != an.Address || e.Code != 451 || e.Owner != "n1" {
 		t.Errorf("it waits as %+v", e)
 	}
-	if out := node.good("", "status"); !strings.Contains(out, "\nqueues: in: 0, local: 0, remote: 1; held, of these: 0\n") {
+	if out := node.good("", "status"); !strings.Contains(out, "\nqueues: in: 0, local: 0, remote: 1; held: 0\n") {
 		t.Errorf("status:\n%s", out)
 	}
 	id := entries[0].QueueID

@@ -12,13 +12,13 @@ import (
 )
 
 func alertCommand() *cobra.Command {
-	c := &cobra.Command{Use: "alert", Short: "Alerts: who is told by mail and webhook when something is wrong"}
+	c := &cobra.Command{Use: "alert", Short: "Configure and test alerts by mail and webhook"}
 	c.AddCommand(alertWebhookCommand(),
-		withJSON(&cobra.Command{Use: "show", Short: "Show who is told", Args: cobra.NoArgs,
+		withJSON(&cobra.Command{Use: "show", Short: "Show where alerts are sent", Args: cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error { return showAlerts(cmd, "alert.show", admin.Empty{}) }}),
 		withJSON(&cobra.Command{Use: "test", Short: "Send a test alert by mail and to the webhook", Args: cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error { return showAlerts(cmd, "alert.test", admin.Empty{}) }}),
-		withJSON(&cobra.Command{Use: "weekly", Short: "Print the weekly report for the last seven days; other nodes' counts lag by up to five minutes", Args: cobra.NoArgs,
+		withJSON(&cobra.Command{Use: "weekly", Short: "Print the report for the last 7 days (other nodes' counts may be 5 minutes old)", Args: cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error {
 				w, err := call[admin.Week](cmd, "alert.weekly", admin.Empty{})
 				if err != nil {
@@ -31,8 +31,11 @@ func alertCommand() *cobra.Command {
 }
 
 func alertWebhookCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "webhook [URL]", Short: "Name the URL to which alerts are posted", Args: cobra.MaximumNArgs(1),
-		Long:    "Names the URL to which alerts are posted as JSON. Without URL it is read from standard input, where other users of the machine cannot see it.",
+	c := withJSON(&cobra.Command{Use: "webhook [URL]", Short: "Set or remove the webhook URL for alerts", Args: cobra.MaximumNArgs(1),
+		Long: `Set the URL to which alerts are posted as JSON.
+
+If URL is omitted, it is read from standard input. This hides it from other
+users of the machine.`,
 		Example: "  quorumail alert webhook https://chat.example.org/hooks/abc\n  quorumail alert webhook --remove",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			remove, _ := cmd.Flags().GetBool("remove")
@@ -50,7 +53,7 @@ func alertWebhookCommand() *cobra.Command {
 			}
 			return showAlerts(cmd, "alert.webhook", r)
 		}})
-	c.Flags().Bool("remove", false, "post no more alerts")
+	c.Flags().Bool("remove", false, "remove the webhook")
 	return c
 }
 
@@ -59,5 +62,5 @@ func showAlerts(cmd *cobra.Command, method string, req any) error {
 	if err != nil {
 		return err
 	}
-	return showFields(cmd, a, [][]string{{"mail to", cmp.Or(strings.Join(a.MailTo, ", "), "nobody")}, {"webhook", cmp.Or(a.Webhook, "none")}})
+	return showFields(cmd, a, [][]string{{"mail to", cmp.Or(strings.Join(a.MailTo, ", "), "none")}, {"webhook", cmp.Or(a.Webhook, "none")}})
 }

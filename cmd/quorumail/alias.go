@@ -10,45 +10,46 @@ import (
 )
 
 // aliasWords are what differs between the two: both send an address's mail to others, but a group is kept and listed as one.
-type aliasWords struct{ short, example string }
+type aliasWords struct{ article, plural, short, example string }
 
 var aliasKinds = map[string]aliasWords{
-	"alias": {"Aliases: further addresses of an account, or of somebody elsewhere", "  quorumail alias add info@example.org an@example.org\n  quorumail alias set info@example.org binh@example.org"},
-	"group": {"Groups: addresses whose mail every member gets", "  quorumail group add team@example.org an@example.org binh@example.org\n  quorumail group set team@example.org --add chi@example.org --remove an@example.org"},
+	"alias": {"an alias", "aliases", "Manage aliases: additional addresses for local or external recipients", "  quorumail alias add info@example.org an@example.org\n  quorumail alias set info@example.org binh@example.org"},
+	"group": {"a group", "groups", "Manage groups: addresses that deliver to all members", "  quorumail group add team@example.org an@example.org binh@example.org\n  quorumail group set team@example.org --add chi@example.org --remove an@example.org"},
 }
 
 // aliasCommand is for aliases and for groups.
 func aliasCommand(kind string) *cobra.Command {
+	article := aliasKinds[kind].article
 	c := &cobra.Command{Use: kind, Short: aliasKinds[kind].short, Example: aliasKinds[kind].example}
-	add := &cobra.Command{Use: "add ADDRESS TARGET...", Short: "Make one", Args: cobra.MinimumNArgs(2), Example: aliasKinds[kind].example, RunE: changeAlias(kind+".add", "made")}
-	set := &cobra.Command{Use: "set ADDRESS [TARGET...]", Short: "Change one: targets on the command line replace all that it has", Args: cobra.MinimumNArgs(1), Example: aliasKinds[kind].example,
+	add := &cobra.Command{Use: "add ADDRESS TARGET...", Short: "Create " + article, Args: cobra.MinimumNArgs(2), Example: aliasKinds[kind].example, RunE: changeAlias(kind+".add", "created")}
+	set := &cobra.Command{Use: "set ADDRESS [TARGET...]", Short: "Change " + article + "; targets given as arguments replace the current ones", Args: cobra.MinimumNArgs(1), Example: aliasKinds[kind].example,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f := cmd.Flags()
 			if len(args) == 1 && !f.Changed("add") && !f.Changed("remove") && !f.Changed("description") {
-				return usageError{fmt.Errorf("say what to change: name the targets, or use --add, --remove or --description")}
+				return usageError{fmt.Errorf("nothing to change: give the targets, --add, --remove or --description")}
 			}
-			return changeAlias(kind+".set", "changed")(cmd, args)
+			return changeAlias(kind+".set", "updated")(cmd, args)
 		}}
-	set.Flags().StringSlice("add", nil, "add this target, and leave the others")
-	set.Flags().StringSlice("remove", nil, "remove this target, and leave the others")
+	set.Flags().StringSlice("add", nil, "add this target and keep the others")
+	set.Flags().StringSlice("remove", nil, "remove this target and keep the others")
 	for _, cmd := range []*cobra.Command{add, set} {
-		cmd.Flags().String("description", "", "what it is for")
+		cmd.Flags().String("description", "", "free-text description")
 	}
-	remove := withYes(&cobra.Command{Use: "remove ADDRESS", Short: "Remove one", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
-		if err := confirm(cmd, fmt.Sprintf("Mail for %s will be refused", args[0])); err != nil {
+	remove := withYes(&cobra.Command{Use: "remove ADDRESS", Short: "Remove " + article, Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
+		if err := confirm(cmd, fmt.Sprintf("Mail for %s will be rejected", args[0])); err != nil {
 			return err
 		}
 		return changeAlias(kind+".remove", "removed")(cmd, args)
 	}})
 	c.AddCommand(add, set, remove,
-		withJSON(&cobra.Command{Use: "list", Short: "List them", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+		withJSON(&cobra.Command{Use: "list", Short: "List " + aliasKinds[kind].plural, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 			list, err := call[[]admin.Alias](cmd, kind+".list", admin.Empty{})
 			if err != nil {
 				return err
 			}
 			return showAliases(cmd, list, list)
 		}}),
-		withJSON(&cobra.Command{Use: "show ADDRESS", Short: "Show one", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
+		withJSON(&cobra.Command{Use: "show ADDRESS", Short: "Show " + article, Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
 			a, err := call[admin.Alias](cmd, kind+".show", admin.AliasRequest{Address: args[0]})
 			if err != nil {
 				return err
@@ -79,7 +80,7 @@ func changeAlias(method, done string) func(*cobra.Command, []string) error {
 		}
 		say(cmd, "%s: %s", args[0], done)
 		if len(made.Elsewhere) > 0 { // a domain that is mistyped looks like another system
-			say(cmd, "passes mail on to other systems: %s", strings.Join(made.Elsewhere, ", "))
+			say(cmd, "forwards mail to external addresses: %s", strings.Join(made.Elsewhere, ", "))
 		}
 		return nil
 	}

@@ -44,12 +44,12 @@ func newPassword(cmd *cobra.Command) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	second, err := prompt(cmd, fd, "Once more: ")
+	second, err := prompt(cmd, fd, "Retype new password: ")
 	if err != nil {
 		return "", err
 	}
 	if first != second {
-		return "", errors.New("the two passwords differ: nothing was changed")
+		return "", errors.New("the passwords do not match; nothing was changed")
 	}
 	return first, nil
 }
@@ -75,7 +75,7 @@ func readPassword(cmd *cobra.Command) (string, error) {
 		return "", fmt.Errorf("read the password from standard input: %w", err)
 	}
 	if line == "" {
-		return "", errors.New("standard input held no password: write it there as one line, or run the command at a terminal to be asked for it")
+		return "", errors.New("no password on standard input: provide it as one line, or run the command in a terminal to be prompted")
 	}
 	return line, nil
 }
@@ -96,7 +96,7 @@ func prompt(cmd *cobra.Command, fd int, text string) (string, error) {
 
 // withYes adds the flag of everything that destroys something.
 func withYes(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().BoolP("yes", "y", false, "do not ask whether you are sure")
+	cmd.Flags().BoolP("yes", "y", false, "do not ask for confirmation")
 	return cmd
 }
 
@@ -106,15 +106,15 @@ func confirm(cmd *cobra.Command, what string) error {
 		return nil
 	}
 	if _, ok := terminal(cmd); !ok {
-		return usageError{fmt.Errorf("%s: add --yes to do this without being asked", what)}
+		return usageError{fmt.Errorf("%s: add --yes to confirm", what)}
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "%s. Type yes to go on: ", what)
+	fmt.Fprintf(cmd.ErrOrStderr(), "%s. Type yes to continue: ", what)
 	line, err := readLine(cmd.InOrStdin())
 	if err != nil {
 		return fmt.Errorf("read the answer: %w", err)
 	}
 	if !strings.EqualFold(strings.TrimSpace(line), "yes") {
-		return errors.New("nothing was changed")
+		return errors.New("cancelled; nothing was changed")
 	}
 	return nil
 }

@@ -14,8 +14,12 @@ import (
 
 func auditCommand() *cobra.Command {
 	var q admin.AuditQuery
-	c := withJSON(&cobra.Command{Use: "audit [TEXT]", Short: "Show who changed what, the newest first", Args: cobra.MaximumNArgs(1),
-		Long: "Shows what administrators changed, and whose mail they read, at all nodes. The outcome \"unknown\" means that it is under way, or that its node\ndied or lost the majority meanwhile: it may have happened.",
+	c := withJSON(&cobra.Command{Use: "audit [TEXT]", Short: "Show the audit log, newest first", Args: cobra.MaximumNArgs(1),
+		Long: `Show the audit log of all nodes, newest first: what administrators changed, and
+whose mail they read. TEXT limits the output to entries that contain it.
+
+The outcome "unknown" means that the action is still in progress, or that its
+node crashed or lost quorum. The action may have taken effect.`,
 		Example: `  quorumail audit an@example.org
   quorumail audit --method account --since 7d
   quorumail audit --limit 0 --json > audit.json`,
@@ -33,14 +37,14 @@ func auditCommand() *cobra.Command {
 			}
 			return showAuditLog(cmd, page)
 		}})
-	c.Flags().StringVar(&q.Who, "who", "", "only of administrators and tokens with this in their names")
-	c.Flags().StringVar(&q.Method, "method", "", "only this method or family, such as account or account.passwd")
-	c.Flags().StringVar(&q.Domain, "domain", "", "only about this domain and its addresses")
-	c.Flags().StringVar(&q.Outcome, "outcome", "", "only done, failed, denied or unknown")
-	c.Flags().String("since", "", "from this day (2026-03-01), moment (RFC 3339) or age (12h, 7d) on")
-	c.Flags().String("until", "", "up to the end of this day, or to this moment or age")
-	c.Flags().StringVar(&q.Before, "before", "", "go on behind the entry with this id")
-	c.Flags().IntVar(&q.Limit, "limit", 50, "at most so many entries; 0: all")
+	c.Flags().StringVar(&q.Who, "actor", "", "only actions by administrators or tokens whose name contains this text")
+	c.Flags().StringVar(&q.Method, "method", "", "only this API method or method family, such as account or account.passwd")
+	c.Flags().StringVar(&q.Domain, "domain", "", "only actions on this domain and its addresses")
+	c.Flags().StringVar(&q.Outcome, "outcome", "", "only this outcome: done, failed, denied or unknown")
+	c.Flags().String("since", "", "start at this date (2026-03-01), time (RFC 3339) or age (12h, 7d)")
+	c.Flags().String("until", "", "end at this date (inclusive), time or age")
+	c.Flags().StringVar(&q.Before, "before", "", "only entries older than the entry with this ID")
+	c.Flags().IntVar(&q.Limit, "limit", 50, "maximum number of entries; 0 for all")
 	return c
 }
 
@@ -54,7 +58,7 @@ func auditTime(cmd *cobra.Command, flag string, daysLater int) (time.Time, error
 	}
 	age, err := parseAge(text)
 	if err != nil {
-		return time.Time{}, usageError{fmt.Errorf("--%s is %q: write a day (2026-03-01), a moment (2026-03-01T08:00:00+07:00) or an age (7d)", flag, text)}
+		return time.Time{}, usageError{fmt.Errorf("--%s: invalid time %q; use a date (2026-03-01), a timestamp (2026-03-01T08:00:00+07:00) or an age (7d)", flag, text)}
 	}
 	return time.Now().Add(-age), nil
 }
@@ -83,9 +87,9 @@ func showAuditLog(cmd *cobra.Command, page admin.AuditPage) error {
 	for _, e := range page.Entries {
 		rows = append(rows, []string{e.Time.Local().Format(time.DateTime), e.Node, plain(e.Who), cmp.Or(e.From, e.Via), e.Outcome, e.Method, plain(strings.TrimSpace(e.Subject + " " + e.Text))})
 	}
-	err := show(cmd, page, "TIME NODE WHO FROM OUTCOME METHOD WHAT", rows)
+	err := show(cmd, page, "TIME NODE ACTOR FROM OUTCOME METHOD DETAILS", rows)
 	if page.Next != "" {
-		say(cmd, "There are older ones: add --before %s", page.Next)
+		say(cmd, "To see older entries, add --before %s", page.Next)
 	}
 	return err
 }

@@ -24,22 +24,27 @@ import (
 )
 
 func backupCommand() *cobra.Command {
-	c := &cobra.Command{Use: "backup DIR", Short: "Copy the whole cluster's mail and settings, through this node, into a folder; again, to bring it up to date", Args: cobra.ExactArgs(1),
+	c := &cobra.Command{Use: "backup DIR", Short: "Back up to a directory, or manage scheduled backups", Args: cobra.ExactArgs(1),
+		Long: `Back up the whole cluster's mail and settings to DIR, through this node. Running
+the command again updates the backup in place.
+
+The subcommands manage the scheduled backups that the cluster makes itself.
+Start with "quorumail backup target".`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r, err := takeBackup(cmd, args[0])
 			if err != nil {
-				return fmt.Errorf("back up: %w", err)
+				return fmt.Errorf("backup failed: %w", err)
 			}
 			if r.Lost > 0 {
-				say(cmd, "Of %d of the messages no node holds the text any longer: the backup has their place, sender and subject.\n", r.Lost)
+				say(cmd, "The content of %d messages is missing on every node. The backup contains only their folder, sender and subject.\n", r.Lost)
 			}
-			say(cmd, "The backup does not hold the file %s of the nodes' data folders, without which DKIM keys and passwords of smarthosts cannot be restored: keep a copy of it elsewhere.\n", seal.File)
+			say(cmd, "The backup does not include %s from the data directory. Keep a copy of that file elsewhere: it is needed to restore DKIM keys and relay host passwords.\n", seal.File)
 			return show(cmd, r, "TAKEN INDEX MESSAGES COPIED COPIED_BYTES DROPPED", [][]string{{r.Taken.Format(time.RFC3339), strconv.FormatUint(r.Index, 10), strconv.FormatInt(r.Bodies, 10),
 				strconv.FormatInt(r.Copied, 10), strconv.FormatInt(r.CopiedBytes, 10), strconv.FormatInt(r.Dropped, 10)}})
 		}}
-	c.Flags().Bool("offline", false, "copy the data folder of --config, whose node is stopped: what this node has, without the others")
+	c.Flags().Bool("offline", false, "back up the data directory of the stopped node named by --config; includes only that node's data")
 	c.AddCommand(withAsOf(withPlace(&cobra.Command{Use: "verify [LOCATION]", Args: cobra.MaximumNArgs(1), RunE: verifyBackup,
-		Short: "Restore a backup into a scratch store and compare every digest: the cluster's, or, without a node, one at a place"})))
+		Short: "Verify a backup with a trial restore: the cluster's backup, or one at LOCATION"})))
 	c.AddCommand(backupJobCommands()...)
 	return withJSON(c)
 }
@@ -88,7 +93,7 @@ func verifyBackupFolder(cmd *cobra.Command, dir string, asOf time.Time) error {
 // claimFolder knows a cluster by its secrets key, which lasts through a recovery and a restore.
 func claimFolder(dir, dataDir string) error {
 	if repository.IsAt(dir) {
-		return errors.New("that is a place for scheduled backups: name it with \"quorumail backup target\", then run \"quorumail backup now\"")
+		return errors.New("this location holds scheduled backups: select it with \"quorumail backup target\", then run \"quorumail backup now\"")
 	}
 	if key, err := seal.ReadFile(dataDir); err == nil && key != nil {
 		return backup.Claim(dir, key.ID())
@@ -134,7 +139,7 @@ func recordBackup(cmd *cobra.Command, b health.Backup) {
 		err = node.Call(ctx, "backup.record", b, nil)
 	}
 	if err != nil && !wantsJSON(cmd) {
-		fmt.Fprintf(cmd.ErrOrStderr(), "The backup is good, but \"quorumail status\" will not say so: %v\n", err)
+		fmt.Fprintf(cmd.ErrOrStderr(), "The backup is valid, but it could not be recorded, so \"quorumail status\" will not show it: %v\n", err)
 	}
 }
 

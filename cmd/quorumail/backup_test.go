@@ -127,7 +127,7 @@ func (s *backedUp) refusals(t *testing.T) {
 	q.ends(1, "refuses the access key", "backup", "target", s.bucket.url, "--access-key", "mistyped")
 	q.ends(1, "no bucket", "backup", "target", strings.Replace(s.bucket.url, "backups", "others", 1), "--access-key", "ours")
 	q.ends(1, "needs --access-key", "backup", "target", s.bucket.url)
-	q.ends(exitUsage, "need --account", "restore", s.dir, "--dry-run")
+	q.ends(exitUsage, "require --account", "restore", s.dir, "--dry-run")
 	q.ends(exitUsage, "--as-of", "restore", s.dir, "--as-of", "soon")
 }
 
@@ -159,7 +159,7 @@ func (s *backedUp) account(t *testing.T) {
 		}
 	}
 	q.ends(0, "", "backup", s.copy)
-	q.ends(0, "no backup yet", "backup", "target", s.dir)
+	q.ends(0, "no backups yet", "backup", "target", s.dir)
 	before := q.job("backup", "now").Backup
 	lose()
 	q.ends(0, "is verified", "backup", "now")
@@ -170,7 +170,7 @@ func (s *backedUp) account(t *testing.T) {
 	restore(1, "has no folder", "--folder", "Hợp đồng")
 	restore(1, "no backup is so old", "--as-of", "3d")
 	restore(0, "would be restored: 3;", "--as-of", before.ID, "--dry-run")
-	restore(0, "restored: 3; still in the account: 0", "--as-of", before.Taken.Format(time.RFC3339Nano), "--folder", "hợp đồng")
+	restore(0, "restored: 3; already in the account: 0", "--as-of", before.Taken.Format(time.RFC3339Nano), "--folder", "hợp đồng")
 	restore(0, "restored: 0;", "--as-of", before.ID)
 	isBack("Hợp đồng")
 	lose()

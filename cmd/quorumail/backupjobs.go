@@ -18,13 +18,13 @@ import (
 )
 
 func backupJobCommands() []*cobra.Command {
-	prune := &cobra.Command{Use: "prune", Short: "Remove the backups that the settings do not keep; never the last good one", Args: cobra.NoArgs, RunE: pruneBackups}
+	prune := &cobra.Command{Use: "prune", Short: "Remove expired backups; the last good backup is always kept", Args: cobra.NoArgs, RunE: pruneBackups}
 	prune.Flags().Bool("dry-run", false, "only list what would be removed")
 	return []*cobra.Command{backupTargetCommand(), withJSON(prune),
-		withPlace(&cobra.Command{Use: "list [LOCATION]", Short: "List the cluster's backups, or, without a node, those at a place", Args: cobra.MaximumNArgs(1), RunE: listBackups}),
-		withJSON(&cobra.Command{Use: "now", Short: "Make a backup at the target, verify it, and remove expired ones", Args: cobra.NoArgs,
+		withPlace(&cobra.Command{Use: "list [LOCATION]", Short: "List the cluster's backups, or those at LOCATION (needs no running node)", Args: cobra.MaximumNArgs(1), RunE: listBackups}),
+		withJSON(&cobra.Command{Use: "now", Short: "Back up to the target now, verify the backup and remove expired ones", Args: cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error { return runBackupJob(cmd, "backup.now", admin.Empty{}) }}),
-		withJSON(&cobra.Command{Use: "cancel", Short: "End the backup, verification or restore that the cluster is at", Args: cobra.NoArgs,
+		withJSON(&cobra.Command{Use: "cancel", Short: "Cancel the running backup, verification or restore", Args: cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error {
 				_, err := call[admin.Empty](cmd, "backup.cancel", admin.Empty{})
 				if err == nil {
@@ -82,19 +82,19 @@ func backupTime(t time.Time) string {
 }
 
 func showBackups(cmd *cobra.Command, all admin.Backups) error {
-	target, running := cmp.Or(all.Location, "none; name one: quorumail backup target LOCATION"), ""
+	target, running := cmp.Or(all.Location, "none; set one with: quorumail backup target LOCATION"), ""
 	if all.Encrypted {
 		target += " (encrypted)"
 	}
 	if j := all.Running; j != nil {
-		running = fmt.Sprintf("%s, since %s, at %s", j.Kind, backupTime(j.Began), cmp.Or(j.Node, "no node yet"))
+		running = fmt.Sprintf("%s, since %s, on %s", j.Kind, backupTime(j.Began), cmp.Or(j.Node, "no node yet"))
 	}
 	err := showFields(cmd, all, [][]string{{"target", target}, {"schedule", all.Schedule}, {"next", backupTime(all.Next)}, {"running", running}, {"failed", all.Failure}})
 	if err != nil || wantsJSON(cmd) || all.Location == "" {
 		return err
 	}
 	if say(cmd, ""); len(all.Backups) == 0 {
-		say(cmd, "There is no backup yet. To make one at once: quorumail backup now")
+		say(cmd, "There are no backups yet. To create one, run: quorumail backup now")
 		return nil
 	}
 	return showBackupTable(cmd, all, all.Backups...)
@@ -110,7 +110,7 @@ func showBackupTable(cmd *cobra.Command, asJSON any, list ...admin.Backup) error
 			verdict = "verified"
 		}
 		if b.Lost > 0 {
-			verdict += fmt.Sprintf(", %d without text", b.Lost)
+			verdict += fmt.Sprintf(", %d without content", b.Lost)
 		}
 		if b.Expired {
 			verdict += ", expired"
@@ -131,16 +131,16 @@ func runBackupJob(cmd *cobra.Command, method string, request any) error {
 	if err := c.Call(cmd.Context(), method, request, &j); err != nil {
 		return err
 	}
-	say(cmd, "The cluster is at it, and goes on if you stop waiting.")
+	say(cmd, "The job has started. It continues if you interrupt this command.")
 	if j, err = awaitBackupJob(cmd.Context(), c, j.ID); err != nil {
-		return fmt.Errorf("wait for the job (\"quorumail backup list\" tells how it goes on): %w", err)
+		return fmt.Errorf("wait for the job (\"quorumail backup list\" shows its progress): %w", err)
 	}
 	if wantsJSON(cmd) {
 		err = printJSON(cmd.OutOrStdout(), j)
 	}
 	sayOutcome(cmd, j)
 	if j.Error != "" {
-		return fmt.Errorf("%s at %s: %s", j.Kind, cmp.Or(j.Node, "no node"), j.Error)
+		return fmt.Errorf("%s failed on %s: %s", j.Kind, cmp.Or(j.Node, "no node"), j.Error)
 	}
 	return err
 }
@@ -171,13 +171,13 @@ func sayOutcome(cmd *cobra.Command, j admin.BackupJob) {
 	case j.Error != "" && (j.Mail == nil || j.Mail.Restored == 0):
 		return
 	case j.Mail != nil && j.Request.DryRun:
-		say(cmd, "From the backup of %s, messages that would be restored: %d; still in the account: %d.", taken, j.Mail.Missing, j.Mail.Present)
+		say(cmd, "Backup of %s: messages that would be restored: %d; already in the account: %d.", taken, j.Mail.Missing, j.Mail.Present)
 	case j.Mail != nil:
-		say(cmd, "From the backup of %s, messages restored: %d; still in the account: %d.", taken, j.Mail.Restored, j.Mail.Present)
+		say(cmd, "Backup of %s: messages restored: %d; already in the account: %d.", taken, j.Mail.Restored, j.Mail.Present)
 	case j.Kind != admin.JobPrune:
-		say(cmd, "The backup of %s is verified. Messages in it: %d.", taken, j.Backup.Messages)
+		say(cmd, "The backup of %s is verified. Messages: %d.", taken, j.Backup.Messages)
 	}
 	if j.Kind == admin.JobPrune || j.Pruned > 0 {
-		say(cmd, "Backups removed: %d, which freed %s.", j.Pruned, humanSize(j.FreedBytes))
+		say(cmd, "Backups removed: %d. Space freed: %s.", j.Pruned, humanSize(j.FreedBytes))
 	}
 }

@@ -17,8 +17,8 @@ import (
 
 // withPlace adds the flags that open a place of backups.
 func withPlace(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().String("access-key", "", "the access key of an S3 store; its secret is asked for, or read from standard input")
-	cmd.Flags().String("age-key", "", "the file with the secret key of encrypted backups")
+	cmd.Flags().String("access-key", "", "S3 access key ID; the secret key is prompted for or read from standard input")
+	cmd.Flags().String("age-key", "", "file with the age secret key for encrypted backups")
 	return withJSON(cmd)
 }
 
@@ -37,9 +37,9 @@ func placeOf(cmd *cobra.Command, location string) (p admin.BackupPlace, err erro
 		return p, nil
 	}
 	if fd, ok := terminal(cmd); ok {
-		p.SecretKey, err = prompt(cmd, fd, "Secret of the access key: ")
+		p.SecretKey, err = prompt(cmd, fd, "S3 secret key: ")
 	} else if p.SecretKey, err = readLine(cmd.InOrStdin()); err != nil {
-		err = fmt.Errorf("read the access key's secret from standard input: %w", err)
+		err = fmt.Errorf("read the S3 secret key from standard input: %w", err)
 	}
 	p.SecretKey = strings.TrimSpace(p.SecretKey)
 	return p, err
@@ -62,10 +62,10 @@ func findSnapshot(cmd *cobra.Command, location, scratch string, asOf time.Time) 
 	return repo.Find(cmd.Context(), asOf)
 }
 
-const asOfForms = "a backup's id, a day (2026-03-01, its end), a time of this machine (\"2026-03-01 14:30\") or an age (3d)"
+const asOfForms = "a backup ID, a date (2026-03-01, inclusive), a local time (\"2026-03-01 14:30\") or an age (3d)"
 
 func withAsOf(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().String("as-of", "", "take the newest backup up to then: "+asOfForms)
+	cmd.Flags().String("as-of", "", "use the newest backup up to this time: "+asOfForms)
 	return cmd
 }
 
@@ -91,16 +91,16 @@ func asOfFlag(cmd *cobra.Command) (time.Time, error) {
 	if ago, err := parseAge(text); err == nil {
 		return time.Now().Add(-ago), nil
 	}
-	return time.Time{}, usageError{fmt.Errorf("--as-of %q: write %s", text, asOfForms)}
+	return time.Time{}, usageError{fmt.Errorf("--as-of: invalid time %q; use %s", text, asOfForms)}
 }
 
 func backupTargetCommand() *cobra.Command {
-	c := &cobra.Command{Use: "target LOCATION", Short: "Say where scheduled backups go: a folder, https://HOST/BUCKET/FOLDER of an S3 store, or \"none\"", Args: cobra.ExactArgs(1),
+	c := &cobra.Command{Use: "target LOCATION", Short: "Set the target of scheduled backups: a directory, an S3 URL or \"none\"", Args: cobra.ExactArgs(1),
 		Example: "  quorumail backup target /backup/nightly\n  quorumail backup target https://s3.example.net/backups/mail --access-key KEY --encrypt --age-key /safe/backup.key",
 		RunE:    setBackupTarget}
-	c.Flags().Bool("encrypt", false, "make the file of --age-key, if it is not there yet")
-	c.Flags().Bool("unencrypted", false, "go on without a key, though the target so far is encrypted")
-	c.Flags().Bool("adopt", false, "take over the backups of a cluster that is gone; they are pruned like this one's")
+	c.Flags().Bool("encrypt", false, "generate the --age-key file if it does not exist")
+	c.Flags().Bool("unencrypted", false, "stop encrypting, although the current target is encrypted")
+	c.Flags().Bool("adopt", false, "take over the backups of a former cluster; they are then pruned like this cluster's")
 	return withPlace(c)
 }
 
@@ -127,12 +127,12 @@ func setBackupTarget(cmd *cobra.Command, args []string) (err error) {
 		return err
 	}
 	if all.Encrypted {
-		say(cmd, "Keep %s away from the nodes and from the backups. Once the cluster is gone, nothing else can read them.", keyFile)
+		say(cmd, "Store %s separately from the nodes and the backups. If the cluster is lost, the backups cannot be read without it.", keyFile)
 	} else if all.Location != "" {
-		say(cmd, "These backups are not encrypted: whoever can read them can read all mail.")
+		say(cmd, "These backups are not encrypted: anyone who can read them can read all mail.")
 	}
 	if all.Location != "" {
-		say(cmd, "Keep a copy of the data folder's %s elsewhere: it is in no backup.\n", seal.File)
+		say(cmd, "Keep a copy of %s from the data directory elsewhere: backups do not include it.\n", seal.File)
 	}
 	return showBackups(cmd, all)
 }

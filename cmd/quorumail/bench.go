@@ -16,11 +16,15 @@ import (
 // benchCommand measures a cluster with one account, whose password is asked for.
 func benchCommand() *cobra.Command {
 	o := bench.Options{}
-	c := withPassword(withJSON(&cobra.Command{Use: "bench ACCOUNT", Short: "Send messages, wait until each is visible at another node, and print how that went", Args: cobra.ExactArgs(1),
-		Long: "Sends messages to ACCOUNT at the nodes of --smtp, watches its INBOX at the nodes of --imap, and prints rates and latencies.\nThe messages stay in the INBOX. The account's password comes from a prompt or from standard input.",
+	c := withPassword(withJSON(&cobra.Command{Use: "bench ACCOUNT", Short: "Measure delivery throughput and latency", Args: cobra.ExactArgs(1),
+		Long: `Measure delivery throughput and latency. The command sends messages to ACCOUNT
+through the --smtp nodes, and waits until each one appears in its INBOX on the
+--imap nodes. The messages stay in the INBOX.
+
+The account's password is prompted for or read from standard input.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(o.SMTP) == 0 || len(o.IMAP) == 0 || o.Clients < 1 || o.Messages < o.Clients || o.SizeBytes < 256 {
-				return usageError{errors.New("name nodes with --smtp and --imap, at least one client, as many messages, and 256 bytes")}
+				return usageError{errors.New("--smtp and --imap are required; --clients must be at least 1, --messages at least --clients, and --bytes at least 256")}
 			}
 			password, err := knownPassword(cmd)
 			if err != nil {
@@ -39,12 +43,12 @@ func benchCommand() *cobra.Command {
 			}
 			return printBench(cmd, r)
 		}}))
-	c.Flags().StringSliceVar(&o.SMTP, "smtp", nil, "where to send: host:port, several with commas")
-	c.Flags().StringSliceVar(&o.IMAP, "imap", nil, "where to watch: host:port, several with commas")
-	c.Flags().IntVar(&o.Clients, "clients", 16, "how many send at once")
-	c.Flags().IntVar(&o.Messages, "messages", 2000, "how many messages in all")
-	c.Flags().IntVar(&o.SizeBytes, "bytes", 20<<10, "how large each is")
-	c.Flags().Uint64Var(&o.Seed, "seed", 0, "of the bodies (default: another one each time)")
+	c.Flags().StringSliceVar(&o.SMTP, "smtp", nil, "SMTP servers to send to (comma-separated host:port)")
+	c.Flags().StringSliceVar(&o.IMAP, "imap", nil, "IMAP servers to watch (comma-separated host:port)")
+	c.Flags().IntVar(&o.Clients, "clients", 16, "number of concurrent SMTP clients")
+	c.Flags().IntVar(&o.Messages, "messages", 2000, "total number of messages")
+	c.Flags().IntVar(&o.SizeBytes, "bytes", 20<<10, "size of each message")
+	c.Flags().Uint64Var(&o.Seed, "seed", 0, "seed for the message bodies (default: random)")
 	return c
 }
 
@@ -52,7 +56,7 @@ func benchCommand() *cobra.Command {
 func spentBy(cmd *cobra.Command) (func(context.Context) (bench.Spent, error), error) {
 	c, err := client(cmd)
 	if err != nil {
-		fmt.Fprintf(cmd.ErrOrStderr(), "Processor time and bytes written are not told: %v\n", err)
+		fmt.Fprintf(cmd.ErrOrStderr(), "CPU time and bytes written will not be reported: %v\n", err)
 		return nil, nil
 	}
 	return func(ctx context.Context) (s bench.Spent, err error) {

@@ -15,16 +15,19 @@ import (
 )
 
 func certificateCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "certificate", Short: "Show the certificate that clients see, or have it issued and renewed by ACME", Args: cobra.NoArgs,
+	c := withJSON(&cobra.Command{Use: "certificate", Short: "Show the TLS certificate, or manage it with ACME (Let's Encrypt)", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return changeCertificate(cmd, "certificate.show", admin.Empty{})
 		}})
-	renew := withOrderWait(&cobra.Command{Use: "renew", Short: "Order a new certificate now, due or not", Args: cobra.NoArgs,
-		Long: "Order a new certificate now, due or not. Let's Encrypt gives five a week for the same names; to try what failed, \"retry\" is enough.",
+	renew := withOrderWait(&cobra.Command{Use: "renew", Short: "Order a new certificate now, even if renewal is not due", Args: cobra.NoArgs,
+		Long: `Order a new certificate now, even if renewal is not due.
+
+Let's Encrypt issues at most five certificates a week for the same names. To
+repeat a failed order, use "quorumail certificate retry".`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return orderCertificate(cmd, "certificate.renew", admin.Empty{})
 		}})
-	retry := withOrderWait(&cobra.Command{Use: "retry", Short: "Try the names and the order that failed again now", Args: cobra.NoArgs,
+	retry := withOrderWait(&cobra.Command{Use: "retry", Short: "Retry failed validations and orders now", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return orderCertificate(cmd, "certificate.retry", admin.Empty{})
 		}})
@@ -33,36 +36,39 @@ func certificateCommand() *cobra.Command {
 }
 
 func newCertificateKeyCommand() *cobra.Command {
-	c := withYes(withOrderWait(&cobra.Command{Use: "new-key", Short: "Make the key of later certificates", Args: cobra.NoArgs,
-		Long: "Make the key of later certificates, and print its TLSA record. The first order after two days takes it, and \"renew\" at once.\n" +
-			"With --revoke, for a key that others may have, the certificate is replaced now and then revoked.",
+	c := withYes(withOrderWait(&cobra.Command{Use: "new-key", Short: "Generate a new key for future certificates", Args: cobra.NoArgs,
+		Long: `Generate a new key for future certificates and print its TLSA record. The key is
+used by the first order after two days, or immediately by "renew".
+
+If the current key is compromised, use --revoke to replace the certificate now
+and then revoke it.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			keyType, _ := cmd.Flags().GetString("key-type")
 			if revoke, _ := cmd.Flags().GetBool("revoke"); !revoke {
 				return changeCertificate(cmd, "certificate.new-key", admin.ACMEKeyRequest{KeyType: keyType})
 			}
-			if err := confirm(cmd, "The certificate is replaced now and then revoked. Every node and front end gets the new key, and TLSA records that you keep by hand become wrong"); err != nil {
+			if err := confirm(cmd, "This replaces the certificate now and then revokes it. Every node and front end gets the new key, and you must update any TLSA records that you maintain manually"); err != nil {
 				return err
 			}
 			return orderCertificate(cmd, "certificate.new-key", admin.ACMEKeyRequest{KeyType: keyType, Revoke: true})
 		}}))
-	c.Flags().Bool("revoke", false, "replace the certificate now, and have it revoked")
-	c.Flags().String("key-type", "", "ecdsa or rsa (default: as before)")
+	c.Flags().Bool("revoke", false, "replace the certificate now and revoke the old one")
+	c.Flags().String("key-type", "", "key type: ecdsa or rsa (default: the current type)")
 	return c
 }
 
 func certificateOffCommand() *cobra.Command {
-	c := withYes(withJSON(&cobra.Command{Use: "off", Short: "End the renewals; the certificate is shown until it runs out", Args: cobra.NoArgs,
+	c := withYes(withJSON(&cobra.Command{Use: "off", Short: "Turn off ACME renewal; the certificate stays in use until it expires", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			discard, _ := cmd.Flags().GetBool("discard")
 			if discard {
-				if err := confirm(cmd, "The certificate, its key and the account are deleted, and browsers that have seen it will refuse the cluster's own"); err != nil {
+				if err := confirm(cmd, "This deletes the certificate, its key and the ACME account. Browsers that have seen the certificate will reject the cluster's self-signed one"); err != nil {
 					return err
 				}
 			}
 			return changeCertificate(cmd, "certificate.off", admin.ACMEOffRequest{Discard: discard})
 		}}))
-	c.Flags().Bool("discard", false, "delete the certificate, its key and the account now")
+	c.Flags().Bool("discard", false, "also delete the certificate, its key and the ACME account now")
 	return c
 }
 
@@ -75,7 +81,7 @@ func changeCertificate(cmd *cobra.Command, method string, req any) error {
 }
 
 func withOrderWait(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().Duration("wait", 10*time.Minute, "how long to follow the order, which goes on by itself; 0 only begins it")
+	cmd.Flags().Duration("wait", 10*time.Minute, "how long to wait for the order, which continues in the background; 0 does not wait")
 	return withJSON(cmd)
 }
 
@@ -83,7 +89,7 @@ func withOrderWait(cmd *cobra.Command) *cobra.Command {
 func orderCertificate(cmd *cobra.Command, method string, req any) error {
 	wait, _ := cmd.Flags().GetDuration("wait")
 	if wait < 0 {
-		return usageError{fmt.Errorf("--wait %s is negative", wait)}
+		return usageError{fmt.Errorf("--wait %s: the duration must not be negative", wait)}
 	}
 	c, err := call[admin.ClientCertificate](cmd, method, req)
 	if err == nil && wait > 0 {
@@ -98,15 +104,15 @@ func orderCertificate(cmd *cobra.Command, method string, req any) error {
 	failed := slices.IndexFunc(c.Names, func(n admin.CertifiedName) bool { return n.Needed && n.Trouble != "" })
 	switch {
 	case c.Working:
-		return fmt.Errorf("the order has not ended, and goes on by itself (\"quorumail certificate\" shows it): %w", store.ErrUnavailable)
+		return store.Errorf(store.ErrUnavailable, "the order has not finished and continues in the background; check it with \"quorumail certificate\"")
 	case c.Error != "":
-		return fmt.Errorf("there is no new certificate: %s", c.Error)
+		return fmt.Errorf("failed to obtain a new certificate: %s", c.Error)
 	case c.Revoking.Serial != "":
 		return fmt.Errorf("the certificate %s is not revoked yet: %s", c.Revoking.Serial, revocationState(c.Revoking))
 	case failed >= 0:
-		return fmt.Errorf("%s cannot be validated: it must lead to the nodes, at port 443 or 80; then: quorumail certificate retry", c.Names[failed].Name)
+		return fmt.Errorf("%s cannot be validated: it must resolve to the nodes, with port 443 or 80 reachable; then run: quorumail certificate retry", c.Names[failed].Name)
 	case c.Issued.Serial == "":
-		return errors.New("there is no certificate, for no name could be validated")
+		return errors.New("no certificate was issued because no name could be validated")
 	}
 	return nil
 }
@@ -114,7 +120,7 @@ func orderCertificate(cmd *cobra.Command, method string, req any) error {
 // followOrder outlasts a restart of the node that it asks.
 func followOrder(cmd *cobra.Command, c admin.ClientCertificate, until time.Time) (admin.ClientCertificate, error) {
 	if c.Working {
-		fmt.Fprintf(cmd.ErrOrStderr(), "asking %s\n", c.Server.Directory)
+		fmt.Fprintf(cmd.ErrOrStderr(), "ordering a certificate from %s\n", c.Server.Directory)
 	}
 	for c.Working && time.Now().Before(until) {
 		select {
@@ -138,12 +144,12 @@ func showClientCertificate(cmd *cobra.Command, c admin.ClientCertificate) error 
 	var rows [][]string
 	var causes []string
 	for _, n := range c.Names {
-		state, need := "lacking", "optional"
+		state, need := "missing", "optional"
 		if n.Certified {
 			state = "certified"
 		}
 		if n.Needed {
-			need = "needed"
+			need = "required"
 		}
 		rows = append(rows, []string{n.Name, need, state, cmp.Or(n.Challenge, "-"), minute(n.NextTry)})
 		if n.Trouble != "" {
@@ -151,7 +157,7 @@ func showClientCertificate(cmd *cobra.Command, c admin.ClientCertificate) error 
 		}
 	}
 	say(cmd, "")
-	if err := show(cmd, c, "NAME NEED STATE CHALLENGE RETRY", rows); err != nil || len(causes) == 0 {
+	if err := show(cmd, c, "NAME REQUIREMENT STATE CHALLENGE RETRY", rows); err != nil || len(causes) == 0 {
 		return err
 	}
 	say(cmd, "\n%s", strings.Join(causes, "\n"))
@@ -159,8 +165,8 @@ func showClientCertificate(cmd *cobra.Command, c admin.ClientCertificate) error 
 }
 
 func certificateFacts(c admin.ClientCertificate) [][]string {
-	origins := map[string]string{"files": "the files of its configuration, which come before ACME", "acme": "the certificate by ACME", "cluster": "a certificate of the cluster's own CA"}
-	facts := [][]string{{"this node shows", origins[c.Origin]}, {"valid until", minute(c.Until)}}
+	origins := map[string]string{"files": "the configured certificate files (these take precedence over ACME)", "acme": "the ACME certificate", "cluster": "a certificate from the cluster's own CA"}
+	facts := [][]string{{"this node uses", origins[c.Origin]}, {"valid until", minute(c.Until)}}
 	if c.On {
 		facts = append(facts, []string{"ACME", c.Server.Directory}, []string{"account", c.Account})
 	} else {
@@ -173,22 +179,22 @@ func certificateFacts(c admin.ClientCertificate) [][]string {
 		facts = append(facts, []string{[]string{"key (TLSA)", "next key (TLSA)"}[min(i, 1)], value})
 	}
 	if c.Revoking.Serial != "" {
-		facts = append(facts, []string{"to be revoked", c.Revoking.Serial + ": " + revocationState(c.Revoking)})
+		facts = append(facts, []string{"pending revocation", c.Revoking.Serial + ": " + revocationState(c.Revoking)})
 	}
 	if c.Working {
-		facts = append(facts, []string{"order", "under way"})
+		facts = append(facts, []string{"order", "in progress"})
 	}
 	if c.Error != "" {
-		facts = append(facts, []string{"order", "failed: " + c.Error}, []string{"next try", minute(c.NextTry)})
+		facts = append(facts, []string{"order", "failed: " + c.Error}, []string{"next attempt", minute(c.NextTry)})
 	}
 	return facts
 }
 
 func revocationState(r admin.Revocation) string {
 	if r.Shown {
-		return "it is shown until there is a new one"
+		return "it stays in use until a new one is issued"
 	}
-	return cmp.Or(r.Error, "under way")
+	return cmp.Or(r.Error, "in progress")
 }
 
 func minute(t time.Time) string {

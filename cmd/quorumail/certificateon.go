@@ -13,21 +13,27 @@ import (
 )
 
 func certificateOnCommand() *cobra.Command {
-	c := withOrderWait(&cobra.Command{Use: "on", Short: "Have the certificate issued and renewed by an ACME server", Args: cobra.NoArgs, RunE: runCertificateOn,
-		Long: "Register with an ACME server, and get one certificate for all nodes, which the cluster renews from then on. The names must lead to the nodes at port 443 or 80,\n" +
-			"or be in a zone of the cluster's; with such zones, the first order waits 75 seconds for the TLSA records. Public servers publish the names.\n" +
-			"Run again, it changes what is named and keeps the rest.\n\n" +
-			"It exits with 1 if a name that mail depends on cannot be validated, and with 75 if --wait is over first. ACME stays on in both cases.",
+	c := withOrderWait(&cobra.Command{Use: "on", Short: "Obtain and renew the certificate automatically with ACME", Args: cobra.NoArgs, RunE: runCertificateOn,
+		Long: `Register with an ACME server and obtain one certificate for all nodes. The
+cluster renews it automatically. Public servers publish the certified names.
+
+Each name must resolve to the nodes, with port 443 or 80 reachable, or be in a
+DNS zone that the cluster hosts. With hosted zones, the first order waits 75
+seconds for the TLSA records.
+
+Running the command again changes only the options that you give. It exits with
+status 1 if a name that mail depends on cannot be validated, and with 75 if
+--wait expires. ACME stays on in both cases.`,
 		Example: "  quorumail certificate on\n  quorumail certificate on --server https://ca.example.org/acme/directory --ca root.pem --agree-tos"})
 	f := c.Flags()
-	f.String("server", "", "letsencrypt, letsencrypt-staging, or the URL of a directory (default: the one from before, or else letsencrypt)")
-	f.Bool("agree-tos", false, "agree to the server's terms without being asked")
-	f.String("contact", "", "a mail address at which the server's operator reaches you")
-	f.String("ca", "", "a file with the CA of the server's own certificate, where the system does not know it")
-	f.String("eab-id", "", "the id of an external account binding; its key is asked for, or read from standard input")
-	f.StringSlice("challenge", nil, "which of dns-01, tls-alpn-01 and http-01 to try, in this order (default: all)")
-	f.String("profile", "", "a profile of certificates that the server offers")
-	f.String("key-type", "", "of the first key: ecdsa or rsa (default ecdsa)")
+	f.String("server", "", "letsencrypt, letsencrypt-staging or an ACME directory URL (default: the current server, or letsencrypt)")
+	f.Bool("agree-tos", false, "agree to the server's terms of service without a prompt")
+	f.String("contact", "", "contact address for the ACME account")
+	f.String("ca", "", "file with the CA certificate of the ACME server, if the system does not trust it")
+	f.String("eab-id", "", "external account binding ID; its key is prompted for or read from standard input")
+	f.StringSlice("challenge", nil, "challenge types to try, in order: dns-01, tls-alpn-01, http-01 (default: all)")
+	f.String("profile", "", "certificate profile offered by the server")
+	f.String("key-type", "", "type of the first key: ecdsa or rsa (default ecdsa)")
 	return c
 }
 
@@ -93,11 +99,11 @@ func agreeToTerms(cmd *cobra.Command, server admin.ACMEServer) error {
 		return nil
 	}
 	if _, ok := terminal(cmd); !ok {
-		return usageError{fmt.Errorf("the terms of %s must be agreed to: add --agree-tos, or run this at a terminal to be shown them", server.Directory)}
+		return usageError{fmt.Errorf("you must agree to the terms of service of %s: add --agree-tos, or run the command in a terminal to see them", server.Directory)}
 	}
 	terms, err := call[admin.ACMETerms](cmd, "certificate.terms", server)
 	if err != nil {
 		return err
 	}
-	return confirm(cmd, fmt.Sprintf("You agree to the terms of %s (%q), which may publish the names of the certificate", server.Directory, cmp.Or(terms.URL, "it names none")))
+	return confirm(cmd, fmt.Sprintf("You agree to the terms of service of %s (%q). The server may publish the names in the certificate", server.Directory, cmp.Or(terms.URL, "no URL given")))
 }

@@ -181,7 +181,7 @@ func TestNodesAgreeOnTheState(t *testing.T) {
 		t.Errorf("the table is\n%s", text)
 	}
 	c.kill(2)
-	cmd.bad(exitTryAgain, "did not answer for one index within 2s", "", "admin", "state-hash", "--all", "--wait", "2s")
+	cmd.bad(exitTryAgain, "did not answer for the same index within 2s", "", "admin", "state-hash", "--all", "--wait", "2s")
 }
 
 func TestAccountsAreAdministeredAtAnyNode(t *testing.T) {

@@ -103,9 +103,9 @@ func (c commandLine) accounts(d *devCluster) {
 	c.bad(exitFailed, "already exists", "a good password\n", "account", "add", "CHI@example.test")
 	c.bad(exitFailed, "add it first", "a good password\n", "account", "add", "chi@elsewhere.test")
 	c.bad(exitFailed, "fewer than 10", "short\n", "account", "add", "dung@example.test")
-	c.bad(exitFailed, "held no password", "", "account", "add", "dung@example.test")
+	c.bad(exitFailed, "no password on standard input", "", "account", "add", "dung@example.test")
 	c.bad(exitUsage, `"none" or "default"`, "x\n", "account", "add", "dung@example.test", "--quota", "much")
-	c.bad(exitUsage, "say what to change", "", "account", "set", "chi@example.test")
+	c.bad(exitUsage, "nothing to change", "", "account", "set", "chi@example.test")
 	if err := loginOver("imap", node, devAccount("chi@example.test", "a good password")); err != nil {
 		t.Errorf("log in: %v", err)
 	}
@@ -119,7 +119,7 @@ func (c commandLine) accounts(d *devCluster) {
 	if got.Name != "Lê Thị Chi 東京" || got.QuotaBytes != 5<<30 || got.LimitBytes != 5<<30 || got.Suspended {
 		t.Errorf("account %+v", got)
 	}
-	if out := c.good("", "account", "show", "chi@example.test"); !strings.Contains(out, "bytes:     0 B of 5 GiB (its own quota)\n") || !strings.Contains(out, "messages:  0 of no limit (the cluster's default)\n") {
+	if out := c.good("", "account", "show", "chi@example.test"); !strings.Contains(out, "bytes:     0 B of 5 GiB (set for this account)\n") || !strings.Contains(out, "messages:  0 of no limit (cluster default)\n") {
 		t.Errorf("show:\n%s", out)
 	}
 	c.good("", "account", "set", "chi@example.test", "--suspended", "--quota", "none", "--quota-messages", "1000")
@@ -201,7 +201,7 @@ func (c commandLine) aliases() {
 		t.Errorf("groups %s", out)
 	}
 	c.bad(exitFailed, "not found", "", "alias", "remove", "team@example.test", "--yes")
-	c.bad(exitUsage, "say what to change", "", "group", "set", "team@example.test")
+	c.bad(exitUsage, "nothing to change", "", "group", "set", "team@example.test")
 	c.good("", "group", "remove", "team@example.test", "--yes")
 	c.good("", "alias", "remove", "info@example.test", "--yes")
 	if out := c.good("", "alias", "list", "--json"); out != "[]\n" {
@@ -235,7 +235,7 @@ func (c commandLine) settings() {
 	c.bad(exitFailed, `did you mean "account.quota_bytes"?`, "", "set", "account.quota_byte", "1MiB")
 	c.bad(exitFailed, "is no size: write a whole number with its unit", "", "set", "account.quota_bytes", "much")
 	c.bad(exitFailed, "out of range: choose 100 to 10000", "", "set", "smtp.max_recipients", "1")
-	c.bad(exitUsage, "--reset goes with one name", "", "set", "--reset")
+	c.bad(exitUsage, "--reset takes a setting name", "", "set", "--reset")
 	c.good("", "set", "account.quota_bytes", "--reset")
 	if out := c.good("", "set", "delivery.plus_separator", ""); out != "delivery.plus_separator = \"\"\n" {
 		t.Errorf("set to nothing: %q", out)
@@ -281,7 +281,7 @@ func (c commandLine) usage() {
 
 func (c commandLine) configuration() {
 	t := c.t
-	if out := c.good("", "config", "check"); !strings.HasSuffix(out, "node.toml: good\n") {
+	if out := c.good("", "config", "check"); !strings.HasSuffix(out, "node.toml: OK\n") {
 		t.Errorf("check: %q", out)
 	}
 	inForce := c.good("", "config", "show")

@@ -10,9 +10,12 @@ import (
 )
 
 func configCommand() *cobra.Command {
-	c := &cobra.Command{Use: "config", Short: "The node's configuration file"}
-	check := &cobra.Command{Use: "check [FILE]", Short: "Say what is wrong in a configuration, and what would be right", Args: cobra.MaximumNArgs(1),
-		Long: "Reads a configuration and looks at what it names on this machine: the certificate, the data folder, the ports. It changes nothing, and its exit\ncode is 0 when a node could start.",
+	c := &cobra.Command{Use: "config", Short: "Check or print the node's configuration file"}
+	check := &cobra.Command{Use: "check [FILE]", Short: "Check a configuration file for errors", Args: cobra.MaximumNArgs(1),
+		Long: `Check a configuration file and the resources that it names on this machine: the
+certificate, the data directory and the ports.
+
+The command changes nothing. It exits with status 0 if a node could start.`,
 		Example: `  quorumail config check
   quorumail config check ./node.toml`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -23,10 +26,10 @@ func configCommand() *cobra.Command {
 			if err := config.Check(path, time.Now()); err != nil {
 				return explainMissing(path, err)
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "%s: good\n", path)
+			fmt.Fprintf(cmd.OutOrStdout(), "%s: OK\n", path)
 			return nil
 		}}
-	show := &cobra.Command{Use: "show", Short: "Print the configuration as it is in force, or with --defaults every key with what it means", Args: cobra.NoArgs,
+	show := &cobra.Command{Use: "show", Short: "Print the effective configuration, or the documented defaults", Args: cobra.NoArgs,
 		Example: `  quorumail config show
   quorumail config show --defaults > node.toml`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -42,7 +45,7 @@ func configCommand() *cobra.Command {
 			_, err = fmt.Fprint(cmd.OutOrStdout(), text)
 			return err
 		}}
-	show.Flags().Bool("defaults", false, "print every key with its default and what it means")
+	show.Flags().Bool("defaults", false, "print every key with its default and description")
 	c.AddCommand(check, show)
 	return c
 }

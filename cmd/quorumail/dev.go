@@ -14,8 +14,13 @@ import (
 
 func devCommand() *cobra.Command {
 	o, also := dev.Options{}, ""
-	c := &cobra.Command{Use: "dev", Short: "Run a whole cluster on this machine, to try it", Args: cobra.NoArgs,
-		Long: "Runs a cluster of several nodes on this machine, each a process of its own, on loopback only. The first start makes a domain and two accounts with\nrandom passwords and delivers a few messages; later ones find it all again. The nodes end with this command, however it ends.",
+	c := &cobra.Command{Use: "dev", Short: "Run a local test cluster", Args: cobra.NoArgs,
+		Long: `Run a test cluster on this machine. Each node is a separate process and listens
+on loopback only.
+
+The first run creates a domain and two accounts with random passwords, and
+delivers a few messages. Later runs reuse that data. The nodes stop when this
+command exits, even if it is killed.`,
 		Example: `  quorumail dev
   quorumail dev --nodes 3 --dir /tmp/try --accounts 8 --json
   quorumail dev restart n2 --dir /tmp/try`,
@@ -32,19 +37,19 @@ func devCommand() *cobra.Command {
 					raw, err = textfile.Decode(raw)
 				}
 				if err != nil {
-					return fmt.Errorf("read what is also in the configuration: %w", err)
+					return fmt.Errorf("read --extra-config: %w", err)
 				}
 				o.Also = "\n" + string(raw)
 			}
 			o.Out, o.Err = unescaped(cmd.OutOrStdout()), unescaped(cmd.ErrOrStderr()) // It draws a status line.
 			return dev.Run(cmd.Context(), o)
 		}}
-	c.Flags().IntVar(&o.Nodes, "nodes", dev.DefaultNodes, "how many nodes, 1 to 9; a folder that holds a cluster keeps its number")
-	c.PersistentFlags().StringVar(&o.Dir, "dir", ".quorumail-dev", "folder for everything")
-	c.Flags().IntVar(&o.Accounts, "accounts", 0, "further accounts u000@example.test and so on, all with one password")
-	c.Flags().StringVar(&also, "also", "", "file with further configuration of each node, such as name servers")
-	c.Flags().BoolVar(&o.JSON, "json", false, "print one JSON object on one line once the cluster serves, and nothing else")
-	c.AddCommand(&cobra.Command{Use: "restart NODE", Short: "Start a node of a running dev cluster again that was killed", Args: cobra.ExactArgs(1),
+	c.Flags().IntVar(&o.Nodes, "nodes", dev.DefaultNodes, "number of nodes, 1 to 9; an existing cluster keeps its size")
+	c.PersistentFlags().StringVar(&o.Dir, "dir", ".quorumail-dev", "directory for the cluster's data, configuration and logs")
+	c.Flags().IntVar(&o.Accounts, "accounts", 0, "number of additional accounts (u000@example.test, ...), which share one password")
+	c.Flags().StringVar(&also, "extra-config", "", "file to append to each node's configuration, for example to set name servers")
+	c.Flags().BoolVar(&o.JSON, "json", false, "print only one line of JSON, when the cluster is ready")
+	c.AddCommand(&cobra.Command{Use: "restart NODE", Short: "Restart a killed node of a running test cluster", Args: cobra.ExactArgs(1),
 		Example: "  quorumail dev restart n2 --dir /tmp/try",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			bin, err := ownFile()
@@ -59,14 +64,14 @@ func devCommand() *cobra.Command {
 func ownFile() (string, error) {
 	bin, err := os.Executable()
 	if err != nil {
-		return "", fmt.Errorf("find this program's own file: %w", err)
+		return "", fmt.Errorf("locate the quorumail executable: %w", err)
 	}
 	return bin, nil
 }
 
 // devFlags are what "dev" tells the nodes that it starts.
 func devFlags(serve *cobra.Command) {
-	serve.Flags().String("dev-lock", "", "end when whoever holds this file locked ends")
+	serve.Flags().String("dev-lock", "", "exit when the process that has locked this file exits")
 	_ = serve.Flags().MarkHidden("dev-lock") // fails only for a flag that is not there
 }
 

@@ -80,13 +80,13 @@ func TestDevDescribesItself(t *testing.T) {
 	}
 	t.Run("refuses a second one", func(t *testing.T) {
 		out, err := exec.Command(c.Bin, "dev", "--dir", c.dir).CombinedOutput()
-		if err == nil || !strings.Contains(string(out), fmt.Sprintf("runs in %s already, as process %d", c.dir, c.cmd.Process.Pid)) {
+		if err == nil || !strings.Contains(string(out), fmt.Sprintf("already running in %s as process %d", c.dir, c.cmd.Process.Pid)) {
 			t.Errorf("%v, %s", err, out)
 		}
 	})
 	t.Run("refuses to restart what runs", func(t *testing.T) {
 		out, err := exec.Command(c.Bin, "dev", "restart", "n1", "--dir", c.dir).CombinedOutput()
-		if err == nil || !strings.Contains(string(out), "n1 runs already") {
+		if err == nil || !strings.Contains(string(out), "n1 is already running") {
 			t.Errorf("%v, %s", err, out)
 		}
 	})
@@ -131,7 +131,7 @@ func TestDevLeavesNothingBehindAndFindsItsMailAgain(t *testing.T) {
 			t.Errorf("%s is still listened on", address)
 		}
 	}
-	if out, err := exec.Command(c.Bin, "dev", "restart", "n1", "--dir", c.dir).CombinedOutput(); err == nil || !strings.Contains(string(out), "no cluster runs in") {
+	if out, err := exec.Command(c.Bin, "dev", "restart", "n1", "--dir", c.dir).CombinedOutput(); err == nil || !strings.Contains(string(out), "no cluster is running in") {
 		t.Errorf("restart without dev: %v, %s", err, out)
 	}
 
@@ -186,10 +186,10 @@ func TestDevSaysWhatIsWrong(t *testing.T) {
 	}{
 		{[]string{"--nodes", "12", "--dir", filepath.Join(dir, "many")}, "--nodes is 12: choose 1 to 9"},
 		{[]string{"--accounts", "-1", "--dir", filepath.Join(dir, "few")}, "--accounts is -1"},
-		{[]string{"--dir", plan("taken", `{"nodes":[{"name":"n1","ports":{"smtp":`+port+`}}]}`)}, "port " + port + ", which node n1 uses for smtp, is taken by another program"},
-		{[]string{"--dir", plan("damaged", "{")}, "dev.json is damaged"},
-		{[]string{"--nodes", "2", "--dir", plan("other", `{"nodes":[{"name":"n1","ports":{}}]}`)}, "holds a cluster of 1 nodes, not 2"},
-		{[]string{"--dir", filepath.Join(dir, "taken", "dev.json")}, "make the folder of the cluster"},
+		{[]string{"--dir", plan("taken", `{"nodes":[{"name":"n1","ports":{"smtp":`+port+`}}]}`)}, "port " + port + ", which node n1 uses for smtp, is in use by another program"},
+		{[]string{"--dir", plan("damaged", "{")}, "dev.json is corrupt"},
+		{[]string{"--nodes", "2", "--dir", plan("other", `{"nodes":[{"name":"n1","ports":{}}]}`)}, "contains a cluster of 1 nodes, not 2"},
+		{[]string{"--dir", filepath.Join(dir, "taken", "dev.json")}, "create the cluster directory"},
 	} {
 		out, err := exec.Command(bin, append([]string{"dev"}, tc.args...)...).CombinedOutput()
 		if err == nil || !strings.Contains(string(out), tc.want) {

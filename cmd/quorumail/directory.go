@@ -17,28 +17,38 @@ import (
 )
 
 func directoryCommand() *cobra.Command {
-	c := &cobra.Command{Use: "directory", Short: "Accounts from LDAP or Active Directory",
-		Long: "Takes accounts, aliases and groups from an LDAP directory, and checks passwords there. Where a site has one directory, its NAME may be left out."}
+	c := &cobra.Command{Use: "directory", Short: "Sync accounts from LDAP or Active Directory",
+		Long: `Sync accounts, aliases and groups from an LDAP directory, and authenticate users
+against it. NAME is optional if only one directory is configured.`}
 	c.AddCommand(addDirectoryCommand(), setDirectoryCommand(), testDirectoryCommand(), syncDirectoryCommand(), showDirectoryCommand(), listDirectoriesCommand(), removeDirectoryCommand())
 	return c
 }
 
 func addDirectoryCommand() *cobra.Command {
-	return withDirectorySettings("directory.add", &cobra.Command{Use: "add NAME", Short: "Try a directory, keep it, and take its accounts", Args: cobra.ExactArgs(1),
-		Long: "Needs --url, --base-dn and, unless NAME is the domain, --domain. The preset gives the filters and attributes. The service account's password is\n" +
-			"asked for, or read from the first line of standard input; it is kept encrypted and never shown.",
+	return withDirectorySettings("directory.add", &cobra.Command{Use: "add NAME", Short: "Add an LDAP directory and sync its accounts", Args: cobra.ExactArgs(1),
+		Long: `Test the connection to an LDAP directory, save its settings and sync its
+accounts.
+
+--url and --base-dn are required, and so is --domain unless NAME is the domain.
+--preset supplies the default filters and attributes.
+
+The service account's password is prompted for, or read from the first line of
+standard input. It is stored encrypted and never shown.`,
 		Example: `  quorumail directory add example.org --preset ad --url ldaps://dc1.example.org,ldaps://dc2.example.org --ca ca.cer --base-dn dc=example,dc=org --bind-dn mail@example.org
   quorumail directory add office --domain example.org --url ldap://ldap.example.org --base-dn dc=example,dc=org --dry-run`})
 }
 
 func setDirectoryCommand() *cobra.Command {
-	return withDirectorySettings("directory.set", &cobra.Command{Use: "set [NAME]", Short: "Try other settings for a directory, and keep them", Args: cobra.MaximumNArgs(1),
-		Long: "What no flag names stays as it is; an empty value goes back to the preset's. A new server needs the service account's password again.",
-		Example: `  quorumail directory set office --remember 3d
+	return withDirectorySettings("directory.set", &cobra.Command{Use: "set [NAME]", Short: "Test and save new settings for a directory", Args: cobra.MaximumNArgs(1),
+		Long: `Test and save new settings for a directory. Only the options that you give are
+changed. An empty value restores the preset's default.
+
+If you add a server, you must give the service account's password again.`,
+		Example: `  quorumail directory set office --password-cache-ttl 3d
   quorumail directory set office --password-stdin < password-file`})
 }
 
-const adoptHelp = "existing accounts, aliases and groups that go to the entries which have their addresses, or \"all\""
+const adoptHelp = "link these existing accounts, aliases and groups (or \"all\") to the LDAP entries with the same addresses"
 
 func withDirectorySettings(method string, c *cobra.Command) *cobra.Command {
 	var r admin.DirectoryRequest
@@ -51,14 +61,14 @@ func withDirectorySettings(method string, c *cobra.Command) *cobra.Command {
 		case s.Name == "ca":
 			f.String(s.Name, "", "a `FILE` with "+s.Doc)
 		case s.Presets != nil:
-			f.String(s.Name, "", s.Doc+" (default: the preset's)")
+			f.String(s.Name, "", s.Doc+" (default: from the preset)")
 		default:
 			f.String(s.Name, s.Default, s.Doc)
 		}
 	}
 	f.StringSliceVar(&r.Adopt, "adopt", nil, adoptHelp)
-	f.BoolVar(&r.DryRun, "dry-run", false, "keep nothing, and only tell what would change")
-	f.BoolVar(&r.Force, "force", false, "keep the settings even if no server answers, or they leave out many who have accounts")
+	f.BoolVar(&r.DryRun, "dry-run", false, "show what would change without saving anything")
+	f.BoolVar(&r.Force, "force", false, "save the settings even if no server answers or many existing accounts would be dropped")
 	c.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		r.Name = strings.Join(args, "")
 		if r.Settings, err = directorySettings(cmd); err != nil {
@@ -91,7 +101,7 @@ func directorySettings(cmd *cobra.Command) (settings map[string]string, err erro
 	}
 	if path := settings["ca"]; path != "" {
 		if settings["ca"], err = readAuthority(path); err != nil {
-			return nil, fmt.Errorf("--ca wants a file with a certificate in PEM or DER: %w", err)
+			return nil, fmt.Errorf("--ca requires a certificate file in PEM or DER format: %w", err)
 		}
 	}
 	return settings, nil
@@ -106,7 +116,7 @@ func readAuthority(path string) (string, error) {
 	defer file.Close()
 	raw, err := io.ReadAll(io.LimitReader(file, 256<<10))
 	if err != nil || len(raw) == 0 {
-		return "", errors.Join(err, fmt.Errorf("%s holds nothing", path))
+		return "", errors.Join(err, fmt.Errorf("%s is empty", path))
 	}
 	if _, err := x509.ParseCertificate(raw); err == nil {
 		return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: raw})), nil
@@ -116,11 +126,14 @@ func readAuthority(path string) (string, error) {
 }
 
 func testDirectoryCommand() *cobra.Command {
-	c := withJSON(withPassword(&cobra.Command{Use: "test [NAME] USER", Short: "Tell what the directory says of one user, and whether they can log in", Args: cobra.RangeArgs(1, 2),
-		Long: "USER is an address, a login name or a full name. Nothing is changed. The exit code is 1 if the user cannot log in.",
+	c := withJSON(withPassword(&cobra.Command{Use: "test [NAME] USER", Short: "Look up a user in the directory and check whether they can log in", Args: cobra.RangeArgs(1, 2),
+		Long: `Look up a user in the directory and check whether they can log in. USER is an
+address, a login name or a full name.
+
+The command changes nothing. It exits with status 1 if the user cannot log in.`,
 		Example: `  quorumail directory test an@example.org
   quorumail directory test office "Nguyễn Văn An" --ask-password`}))
-	ask := c.Flags().Bool("ask-password", false, "ask for the user's password, and try it")
+	ask := c.Flags().Bool("ask-password", false, "prompt for the user's password and test it")
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		r := admin.DirectoryTestRequest{Name: strings.Join(args[:len(args)-1], ""), User: args[len(args)-1]}
 		if stdin, _ := cmd.Flags().GetBool("password-stdin"); stdin || *ask {
@@ -144,8 +157,12 @@ func testDirectoryCommand() *cobra.Command {
 
 func syncDirectoryCommand() *cobra.Command {
 	var r admin.SyncRequest
-	c := withJSON(&cobra.Command{Use: "sync [NAME]", Short: "Take the directory's changes now", Args: cobra.MaximumNArgs(1),
-		Long: "Does now what the cluster does by itself every half minute. No mailbox is ever removed. The exit code is 1 if the sync is held back, and 75\nif the directory cannot be read.",
+	c := withJSON(&cobra.Command{Use: "sync [NAME]", Short: "Sync with the directory now", Args: cobra.MaximumNArgs(1),
+		Long: `Sync with the directory now. By default, the cluster also syncs automatically
+every 30 seconds. A sync never deletes a mailbox.
+
+The command exits with status 1 if the sync is blocked because it would drop too
+many entries, and with 75 if the directory cannot be read.`,
 		Example: `  quorumail directory sync --force --dry-run
   quorumail directory sync office --adopt an@example.org`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -157,12 +174,12 @@ func syncDirectoryCommand() *cobra.Command {
 			if err := printSync(cmd, report, r.DryRun); err != nil || report.Held == "" {
 				return err
 			}
-			return errors.New("the sync is held back, and nothing was dropped")
+			return errors.New("the sync is blocked and nothing was dropped; review the changes with --force --dry-run")
 		}})
 	c.Flags().StringSliceVar(&r.Adopt, "adopt", nil, adoptHelp)
-	c.Flags().StringSliceVar(&r.SetAside, "set-aside", nil, "mailboxes of people who have left, to be renamed so that others can have their addresses")
-	c.Flags().BoolVar(&r.DryRun, "dry-run", false, "only tell what would change")
-	c.Flags().BoolVar(&r.Force, "force", false, "drop what the directory no longer lists, however much that is")
+	c.Flags().StringSliceVar(&r.SetAside, "release-address", nil, "rename these accounts of former users so that their addresses can be reused")
+	c.Flags().BoolVar(&r.DryRun, "dry-run", false, "show what would change without changing anything")
+	c.Flags().BoolVar(&r.Force, "force", false, "drop entries that the directory no longer lists, even beyond the max-drop limit")
 	return c
 }
 
@@ -177,7 +194,7 @@ func showDirectoryCommand() *cobra.Command {
 }
 
 func listDirectoriesCommand() *cobra.Command {
-	return withJSON(&cobra.Command{Use: "list", Short: "List the directories", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+	return withJSON(&cobra.Command{Use: "list", Short: "List directories", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 		list, err := call[[]admin.Directory](cmd, "directory.list", admin.Empty{})
 		if err != nil {
 			return err
@@ -191,8 +208,8 @@ func listDirectoriesCommand() *cobra.Command {
 }
 
 func removeDirectoryCommand() *cobra.Command {
-	return withJSON(withYes(&cobra.Command{Use: "remove NAME", Short: "Stop using a directory; its accounts stay, as local ones", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
-		if err := confirm(cmd, "The accounts of "+args[0]+" become local ones. Remembered passwords go on working; everybody else needs a new one"); err != nil {
+	return withJSON(withYes(&cobra.Command{Use: "remove NAME", Short: "Remove a directory; its accounts become local accounts", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
+		if err := confirm(cmd, "The accounts of "+args[0]+" will become local accounts. Cached passwords remain valid; all other users need a new password"); err != nil {
 			return err
 		}
 		done, err := call[admin.Empty](cmd, "directory.remove", admin.DirectoryName{Name: args[0]})

@@ -26,7 +26,7 @@ func printSync(cmd *cobra.Command, r admin.SyncReport, dryRun bool) error {
 	}
 	changes := fmt.Sprint(len(r.Changes))
 	if dryRun {
-		changes += ", not made: this is a dry run, and what follows is how it would end"
+		changes += " (dry run: nothing was changed; the expected result follows)"
 	}
 	return showFields(cmd, r, append([][]string{{"changes", changes}}, outcomeFacts(r.SyncOutcome)...))
 }
@@ -36,11 +36,11 @@ func syncState(o admin.SyncOutcome) string {
 	case o.Error != "":
 		return "cannot be read: " + o.Error
 	case o.Held != "":
-		return "held back: " + o.Held
+		return "blocked: " + o.Held
 	case len(o.Problems) > 0:
 		return "in sync, with problems"
 	case o.Accounts == 0:
-		return "no user has an address in its domains: ask about one with \"quorumail directory test\""
+		return "no user has an address in its domains; look up a user with \"quorumail directory test\""
 	}
 	return "in sync"
 }
@@ -51,29 +51,29 @@ func outcomeFacts(o admin.SyncOutcome) [][]string {
 	for _, p := range o.Problems {
 		facts = append(facts, []string{"problem", strings.TrimPrefix(p.DN+": "+p.Text, ": ")})
 		if p.Kind != "" {
-			settle = "\"quorumail directory sync\" with --adopt ADDRESS or --set-aside ADDRESS"
+			settle = "run \"quorumail directory sync\" with --adopt ADDRESS or --release-address ADDRESS"
 		}
 	}
 	if o.MoreProblems > 0 {
-		facts = append(facts, []string{"problem", fmt.Sprintf("%d more, which \"quorumail directory sync\" lists", o.MoreProblems)})
+		facts = append(facts, []string{"problem", fmt.Sprintf("%d more; \"quorumail directory sync\" lists them all", o.MoreProblems)})
 	}
-	return append(facts, []string{"settle by", settle})
+	return append(facts, []string{"fix", settle})
 }
 
 func directoryFacts(d admin.Directory) [][]string {
 	facts := append([][]string{{"name", d.Name}}, outcomeFacts(d.SyncOutcome)...)
 	if !d.Since.IsZero() {
-		facts = append(facts, []string{"like this since", d.Since.Local().Format(time.DateTime)})
+		facts = append(facts, []string{"unchanged since", d.Since.Local().Format(time.DateTime)})
 	}
 	for _, s := range d.Servers {
-		facts = append(facts, []string{"server", s.URL + ": " + cmp.Or(s.Error, "answers")})
+		facts = append(facts, []string{"server", s.URL + ": " + cmp.Or(s.Error, "reachable")})
 	}
 	for _, s := range ldapsource.Settings() {
 		value := d.Settings[s.Name]
 		if s.Name == "ca" && value != "" {
-			value = "its own (--json shows it)"
+			value = "custom (shown by --json)"
 		}
-		facts = append(facts, []string{s.Name, value})
+		facts = append(facts, []string{cmp.Or(flagAliases["directory"][s.Name], s.Name), value})
 	}
 	return facts
 }
@@ -98,7 +98,7 @@ func accountSource(a admin.Account) string {
 	if a.Directory == "" {
 		return ""
 	}
-	return "the directory " + a.Directory + map[string]string{admin.DirectoryDisabled: ", where it is disabled", admin.DirectoryGone: ", which no longer lists it"}[a.DirectoryState]
+	return "LDAP directory " + a.Directory + map[string]string{admin.DirectoryDisabled: " (disabled there)", admin.DirectoryGone: " (no longer listed there)"}[a.DirectoryState]
 }
 
 // insertSources puts a column before the rows' last one, if any account comes from a directory, and gives its heading.

@@ -11,20 +11,25 @@ import (
 )
 
 func dkimCommand() *cobra.Command {
-	c := &cobra.Command{Use: "dkim", Short: "DKIM: keys with which a domain's mail is signed, and their records for the DNS",
-		Long: "Each domain signs with a pair of keys, rsa-2048 and ed25519, which all nodes have; they are kept encrypted under the file secrets.key of the data\n" +
-			"folders. What is printed is a piece of a zone file: paste it into the zone of the domain."}
-	show := withJSON(&cobra.Command{Use: "show [DOMAIN]", Short: "Print the records that must stand in the DNS", Args: cobra.MaximumNArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
+	c := &cobra.Command{Use: "dkim", Short: "Manage DKIM signing keys",
+		Long: `Manage DKIM signing keys.
+
+Each domain signs with two keys, rsa-2048 and ed25519. The keys are replicated
+to all nodes and encrypted with the file secrets.key in the data directory.
+
+The commands print DNS records in zone file format. Publish them in the domain's
+zone.`}
+	show := withJSON(&cobra.Command{Use: "show [DOMAIN]", Short: "Print the DKIM records to publish in DNS", Args: cobra.MaximumNArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
 		return callDKIM(cmd, "dkim.show", args)
 	}})
-	create := dkimChange("create DOMAIN", "dkim.create", "Make a domain's keys, and sign with them",
-		"Mail is signed at once; until the records stand in the DNS, others take it as not signed. With --wait nothing is signed until \"dkim activate\".")
-	rotate := dkimChange("rotate DOMAIN", "dkim.rotate", "Make new keys, and sign with these from now on",
-		"The records of the former keys must stay in the DNS for 7 days more, for mail that they signed. With --wait the former keys go on to sign until\n\"dkim activate\": so there is time to put the new records into the DNS before.")
+	create := dkimChange("create DOMAIN", "dkim.create", "Generate DKIM keys for a domain and start signing",
+		"Signing starts immediately. Receivers treat the mail as unsigned until the\nrecords are published. With --no-activate, signing starts only when you run\n\"dkim activate\".")
+	rotate := dkimChange("rotate DOMAIN", "dkim.rotate", "Generate new DKIM keys and switch to them",
+		"Keep the old records in DNS for 7 more days, so that mail in transit can still\nbe verified. With --no-activate, the old keys continue to sign until you run\n\"dkim activate\", which gives you time to publish the new records first.")
 	for _, cmd := range []*cobra.Command{create, rotate} {
-		cmd.Flags().Bool("wait", false, "do not sign with the new keys before \"dkim activate\"")
+		cmd.Flags().Bool("no-activate", false, "do not sign with the new keys until \"dkim activate\" is run")
 	}
-	c.AddCommand(show, create, rotate, dkimChange("activate DOMAIN", "dkim.activate", "Sign with the newest keys from now on", "It ends the signing with all keys before them."), dkimRemoveCommand())
+	c.AddCommand(show, create, rotate, dkimChange("activate DOMAIN", "dkim.activate", "Start signing with the newest keys", "All older keys stop signing."), dkimRemoveCommand())
 	return c
 }
 
@@ -40,7 +45,7 @@ func callDKIM(cmd *cobra.Command, method string, args []string) error {
 	if len(args) > 0 {
 		r.Domain = args[0]
 	}
-	r.Wait, _ = cmd.Flags().GetBool("wait")
+	r.Wait, _ = cmd.Flags().GetBool("no-activate")
 	list, err := call[[]admin.DKIMKeys](cmd, method, r)
 	if err != nil {
 		return err
@@ -52,14 +57,14 @@ func callDKIM(cmd *cobra.Command, method string, args []string) error {
 }
 
 func dkimRemoveCommand() *cobra.Command {
-	c := withYes(&cobra.Command{Use: "remove DOMAIN", Short: "Remove a domain's keys: its mail is no longer signed", Args: cobra.ExactArgs(1),
+	c := withYes(&cobra.Command{Use: "remove DOMAIN", Short: "Delete a domain's DKIM keys and stop signing its mail", Args: cobra.ExactArgs(1),
 		Example: "  quorumail dkim remove example.org --keys qm202611a",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r := admin.DKIMRequest{Domain: args[0], Who: who()}
 			r.Keys, _ = cmd.Flags().GetString("keys")
-			what := fmt.Sprintf("All DKIM keys of %s will be lost, and its mail no longer signed", args[0])
+			what := fmt.Sprintf("This deletes all DKIM keys of %s; its mail will no longer be signed", args[0])
 			if r.Keys != "" {
-				what = fmt.Sprintf("The DKIM keys %s of %s will be lost", r.Keys, args[0])
+				what = fmt.Sprintf("This deletes the DKIM keys %s of %s", r.Keys, args[0])
 			}
 			if err := confirm(cmd, what); err != nil {
 				return err
@@ -68,20 +73,20 @@ func dkimRemoveCommand() *cobra.Command {
 				return err
 			}
 			if r.Keys != "" {
-				say(cmd, "%s, keys %s: removed; if they signed, their records can go from the DNS in 7 days", args[0], r.Keys)
+				say(cmd, "%s, keys %s: removed; if they were in use, keep their DNS records for 7 more days", args[0], r.Keys)
 				return nil
 			}
-			say(cmd, "%s: removed; its records can go from the DNS in 7 days", args[0])
+			say(cmd, "%s: removed; keep its DKIM records in DNS for 7 more days", args[0])
 			return nil
 		}})
-	c.Flags().String("keys", "", "only the pair of this name")
+	c.Flags().String("keys", "", "delete only the key pair with this name")
 	return c
 }
 
 // printDKIM prints a piece of a zone file, which says in comments what it is.
 func printDKIM(out io.Writer, list []admin.DKIMKeys, now time.Time) error {
 	for _, k := range list {
-		if _, err := fmt.Fprintf(out, "; %s, keys %s, made %s: %s\n", k.Domain, k.Keys, day(k.Made), dkimState(k, now)); err != nil {
+		if _, err := fmt.Fprintf(out, "; %s, keys %s, created %s: %s\n", k.Domain, k.Keys, day(k.Made), dkimState(k, now)); err != nil {
 			return err
 		}
 		for _, r := range k.Records {
@@ -91,7 +96,7 @@ func printDKIM(out io.Writer, list []admin.DKIMKeys, now time.Time) error {
 		}
 	}
 	if len(list) == 0 {
-		_, err := fmt.Fprintln(out, "; no domain has DKIM keys: make them with \"quorumail dkim create DOMAIN\"")
+		_, err := fmt.Fprintln(out, "; no domain has DKIM keys; generate them with \"quorumail dkim create DOMAIN\"")
 		return err
 	}
 	return nil
@@ -102,11 +107,11 @@ func dkimState(k admin.DKIMKeys, now time.Time) string {
 	case k.Trouble != "":
 		return "CANNOT SIGN: " + k.Trouble
 	case k.State == admin.DKIMWaits:
-		return fmt.Sprintf("wait; sign with them by: quorumail dkim activate %s", k.Domain)
+		return fmt.Sprintf("not active yet; to start signing, run: quorumail dkim activate %s", k.Domain)
 	case k.State == admin.DKIMSigns:
-		return "sign"
+		return "active"
 	case now.Before(k.Until):
 		return fmt.Sprintf("retired; keep these records until %s", day(k.Until))
 	}
-	return fmt.Sprintf("retired; remove these records, and then: quorumail dkim remove %s --keys %s", k.Domain, k.Keys)
+	return fmt.Sprintf("retired; remove these records, then run: quorumail dkim remove %s --keys %s", k.Domain, k.Keys)
 }

@@ -84,7 +84,7 @@ func TestDKIMKeysFromTheFirstToTheLast(t *testing.T) {
 		t.Errorf("rotated: %s", got)
 	}
 	text := c.good("", "dkim", "show", "example.test")
-	for _, want := range []string{"; example.test, keys qm202611a, made 2026-11-30: retired; ", "qm202611c-ed._domainkey.example.test. IN TXT ( \"v=DKIM1; k=ed25519; p=", ": sign\n"} {
+	for _, want := range []string{"; example.test, keys qm202611a, created 2026-11-30: retired; ", "qm202611c-ed._domainkey.example.test. IN TXT ( \"v=DKIM1; k=ed25519; p=", ": active\n"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is not in\n%s", want, text)
 		}
@@ -154,7 +154,7 @@ func TestDKIMSaysHowLongRecordsMustStay(t *testing.T) {
 	if got := dkimState(admin.DKIMKeys{State: admin.DKIMSigns, Trouble: "no key"}, now); got != "CANNOT SIGN: no key" {
 		t.Error(got)
 	}
-	if got := dkimState(k, now.Add(2*time.Hour)); got != "retired; remove these records, and then: quorumail dkim remove example.test --keys qm202611a" {
+	if got := dkimState(k, now.Add(2*time.Hour)); got != "retired; remove these records, then run: quorumail dkim remove example.test --keys qm202611a" {
 		t.Error(got)
 	}
 }

@@ -14,12 +14,19 @@ import (
 )
 
 func dnsCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "dns [DOMAIN]", Short: "Print the records that a domain should have in the DNS", Args: cobra.MaximumNArgs(1), RunE: runDNS,
-		Long: "Print the records that a domain should have in the DNS, or all domains, as a piece of a zone file. Records that belong into another zone are comments."})
-	c.AddCommand(withJSON(&cobra.Command{Use: "check DOMAIN", Short: "Compare what the DNS says with what it should say", Args: cobra.ExactArgs(1), RunE: runDNSCheck,
-		Long: "Compare what the DNS says with what it should say, and print the records to put right. A record that is written otherwise and does the same is right.\n" +
-			"Where the nodes answer for a zone themselves, it also checks the zone above: delegation, glue and DS. DOMAIN may then be that zone.\n\n" +
-			"It exits with 1 if a record that is not optional is missing or wrong, and with 75 if the DNS could not be asked."}))
+	c := withJSON(&cobra.Command{Use: "dns [DOMAIN]", Short: "Print or check a domain's DNS records, or host DNS zones", Args: cobra.MaximumNArgs(1), RunE: runDNS,
+		Long: `Print the DNS records that a domain needs, in zone file format. Without DOMAIN,
+print the records of all domains. Records that belong in another zone are
+printed as comments.`})
+	c.AddCommand(withJSON(&cobra.Command{Use: "check DOMAIN", Short: "Check a domain's published DNS records", Args: cobra.ExactArgs(1), RunE: runDNSCheck,
+		Long: `Compare a domain's published DNS records with the expected ones, and print the
+records that need fixing. Equivalent records count as correct.
+
+For a zone that the nodes host, the command also checks the delegation, glue and
+DS records in the parent zone. DOMAIN may also be the name of such a zone.
+
+The command exits with status 1 if a record that is not optional is missing or
+wrong, and with 75 if a DNS query fails.`}))
 	c.AddCommand(dnsZoneCommand(), dnsRecordCommand())
 	return c
 }
@@ -33,7 +40,7 @@ func runDNS(cmd *cobra.Command, args []string) error {
 		return printJSON(cmd.OutOrStdout(), domains)
 	}
 	if len(domains) == 0 {
-		say(cmd, "; there is no domain yet: quorumail domain add DOMAIN")
+		say(cmd, "; there are no domains yet; add one with: quorumail domain add DOMAIN")
 	}
 	for _, d := range domains {
 		say(cmd, "; %s\n%s", d.Domain, zoneText(d))
@@ -58,28 +65,28 @@ func runDNSCheck(cmd *cobra.Command, args []string) error {
 			todo.Parent = append(todo.Parent, r)
 		}
 	}
-	if err := show(cmd, d, "VERDICT NEED TYPE NAME WHY", rows); err != nil {
+	if err := show(cmd, d, "VERDICT REQUIREMENT TYPE NAME DETAILS", rows); err != nil {
 		return err
 	}
 	if text := zoneText(todo); text != "" && !wantsJSON(cmd) {
-		say(cmd, "\n; To put right:\n%s", text)
+		say(cmd, "\n; Records to add or fix:\n%s", text)
 	}
 	switch d.Verdict {
 	case admin.DNSMissing, admin.DNSWrong:
-		return fmt.Errorf("records of %s are missing or wrong", d.Domain)
+		return fmt.Errorf("some DNS records of %s are missing or wrong", d.Domain)
 	case admin.DNSUnknown:
-		return fmt.Errorf("the DNS could not be asked for all records of %s: %w", d.Domain, store.ErrUnavailable)
+		return store.Errorf(store.ErrUnavailable, "cannot check all records of %s: some DNS queries failed", d.Domain)
 	}
 	return nil
 }
 
 // zoneText can be pasted into the domain's zone as it is.
 func zoneText(d admin.DNSDomain) string {
-	headings := map[string]string{"mx": "Where mail for the domain goes", "node": "The nodes", "spf": "Who may send in its name (SPF)",
-		"dkim": "The keys that sign its mail (DKIM)", "dmarc": "What others do with forged mail (DMARC)", "tlsrpt": "Who hears of failed TLS (TLS-RPT)",
-		"clients": "The name for mail programs and the mail page", "autoconfig": "Where Thunderbird and Outlook ask",
-		"mta-sts": "Where senders learn that TLS is to be used (MTA-STS)",
-		"srv":     "Where other programs ask", "ptr": "The names of the addresses, set by whoever gave you these"}
+	headings := map[string]string{"mx": "Mail servers (MX)", "node": "Node addresses", "spf": "Authorized senders (SPF)",
+		"dkim": "Signing keys (DKIM)", "dmarc": "Policy for forged mail (DMARC)", "tlsrpt": "TLS failure reports (TLS-RPT)",
+		"clients": "Host name for mail clients and webmail", "autoconfig": "Autoconfiguration for Thunderbird and Outlook",
+		"mta-sts": "TLS policy for inbound mail (MTA-STS)",
+		"srv":     "Service discovery for other clients (SRV)", "ptr": "Reverse DNS (PTR), set by the provider of the IP addresses"}
 	var b strings.Builder
 	for _, n := range d.Notes {
 		fmt.Fprintf(&b, "; Note: %s\n", n.Text)
@@ -90,13 +97,13 @@ func zoneText(d admin.DNSDomain) string {
 			fmt.Fprintf(&b, "\n; %s\n", headings[r.Purpose])
 		}
 		for _, found := range r.Found {
-			fmt.Fprintf(&b, "; now: %q\n", found)
+			fmt.Fprintf(&b, "; currently: %q\n", found)
 		}
 		for line := range strings.Lines(r.Zone) {
 			if r.Replaced {
-				line = "; records by hand take the place of: " + strings.TrimPrefix(line, "; ")
+				line = "; overridden by a manual record: " + strings.TrimPrefix(line, "; ")
 			} else if r.Served {
-				line = "; the nodes answer: " + strings.TrimPrefix(line, "; ")
+				line = "; served by the nodes: " + strings.TrimPrefix(line, "; ")
 			} else if !dmarc.Within(r.Name, zone) {
 				line = "; in another zone: " + strings.TrimPrefix(line, "; ")
 			}

@@ -40,7 +40,7 @@ func TestSiteIsFoundByDNSAndPrograms(t *testing.T) {
 	for rr, ok := parser.Next(); ok; rr, ok = parser.Next() {
 		zone.Add(rr.String())
 	}
-	if out := quorumail(0, "dns", "check", "example.test"); parser.Err() != nil || strings.Contains(out, "To put right") {
+	if out := quorumail(0, "dns", "check", "example.test"); parser.Err() != nil || strings.Contains(out, "Records to add or fix") {
 		t.Errorf("after pasting: %v\n%s", parser.Err(), out)
 	}
 	zone.Fail(routetest.All, routetest.ServFail)

@@ -10,9 +10,12 @@ import (
 )
 
 func dnsRecordCommand() *cobra.Command {
-	c := &cobra.Command{Use: "record", Short: "Records by hand in the nodes' own zones",
-		Long: "Records by hand take the place of the generated ones of the same name and type; of TXT records, only of those for the same purpose, such as\n" +
-			"v=spf1. All names are written whole."}
+	c := &cobra.Command{Use: "record", Short: "Manage manual records in hosted zones",
+		Long: `Manage manual records in the zones that the nodes host. Use fully qualified
+names.
+
+A manual record overrides the generated records with the same name and type. A
+manual TXT record overrides only those with the same purpose, such as v=spf1.`}
 	add := withJSON(&cobra.Command{Use: "add NAME TYPE VALUE...", Short: "Add a record", Args: cobra.MinimumNArgs(3),
 		Example: `  quorumail dns record add www.example.org A 192.0.2.80
   quorumail dns record add example.org TXT "v=spf1 mx include:provider.example -all"
@@ -22,12 +25,12 @@ func dnsRecordCommand() *cobra.Command {
 			r.TTL, _ = cmd.Flags().GetUint32("ttl")
 			return callZoneChange(cmd, "dns.record.add", r)
 		}})
-	add.Flags().Uint32("ttl", 0, "seconds for which resolvers remember all records of this name and type; default: as the others, or 300")
-	remove := withJSON(&cobra.Command{Use: "remove NAME TYPE [VALUE...]", Short: "Remove a record by hand, or all of a name and type", Args: cobra.MinimumNArgs(2),
+	add.Flags().Uint32("ttl", 0, "TTL in seconds for all records with this name and type (default: their current TTL, or 300)")
+	remove := withJSON(&cobra.Command{Use: "remove NAME TYPE [VALUE...]", Short: "Remove a manual record, or all with the given name and type", Args: cobra.MinimumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return callZoneChange(cmd, "dns.record.remove", recordRequest(args))
 		}})
-	list := withJSON(&cobra.Command{Use: "list NAME", Short: "List the records of a zone, or of a name in one and those below it", Args: cobra.ExactArgs(1), RunE: runRecordList})
+	list := withJSON(&cobra.Command{Use: "list NAME", Short: "List the records of a zone, or of a name and its subdomains", Args: cobra.ExactArgs(1), RunE: runRecordList})
 	c.AddCommand(add, remove, list)
 	return c
 }
@@ -58,12 +61,12 @@ func runRecordList(cmd *cobra.Command, args []string) error {
 	for _, r := range records {
 		from := "generated"
 		if r.ByHand {
-			from = "by hand"
+			from = "manual"
 		}
 		if r.Absent != "" {
 			from += ", " + r.Absent
 		}
 		rows = append(rows, []string{r.Name, fmt.Sprint(r.TTL), r.Type, from, r.Value})
 	}
-	return show(cmd, records, "NAME TTL TYPE FROM VALUE", rows)
+	return show(cmd, records, "NAME TTL TYPE SOURCE VALUE", rows)
 }

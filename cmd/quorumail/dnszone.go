@@ -14,19 +14,22 @@ import (
 )
 
 func dnsZoneCommand() *cobra.Command {
-	c := &cobra.Command{Use: "zone", Short: "Zones that the nodes answer for themselves",
-		Long: "The nodes that have listeners.dns answer for these zones. Their records for mail follow from what the cluster knows, and the names for\n" +
-			"clients lead to the nodes that are ready."}
-	add := zoneOptionsCommand("add", "Have the nodes answer for a zone")
+	c := &cobra.Command{Use: "zone", Short: "Manage DNS zones hosted on the nodes",
+		Long: `Manage the zones for which the nodes are authoritative name servers. Every node
+with listeners.dns set serves them.
+
+The cluster generates the mail records automatically. The host names for clients
+resolve to the nodes that are ready.`}
+	add := zoneOptionsCommand("add", "Host a zone on the nodes")
 	add.Example = "  quorumail dns zone add example.org\n  quorumail dns zone add 192.0.2.0/24   # the reverse zone of a network"
 	set := zoneOptionsCommand("set", "Change the options of a zone")
-	set.Flags().Bool("now", false, "with --dnssec=false: drop the keys at once; if the zone above has a DS record, resolvers refuse the zone")
-	set.Flags().Uint32("serial-above", 0, "go on above this serial, which a secondary has from a former primary")
+	set.Flags().Bool("now", false, "with --dnssec=false: delete the keys immediately; validation fails while the parent zone has a DS record")
+	set.Flags().Uint32("serial-above", 0, "raise the serial above this value, which a secondary has from a former primary")
 	set.Example = "  quorumail dns zone set example.org --secondaries 192.0.2.53 --name-servers ns1.provider.example,ns2.provider.example"
-	show := withJSON(&cobra.Command{Use: "show ZONE", Short: "Show a zone, and what the zone above needs", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
+	show := withJSON(&cobra.Command{Use: "show ZONE", Short: "Show a zone and the records needed in its parent zone", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
 		return callZone(cmd, "dns.zone.show", admin.ZoneName{Zone: args[0]})
 	}})
-	roll := withJSON(&cobra.Command{Use: "roll ZONE ksk|zsk", Short: "Begin to replace a DNSSEC key before its time", Args: cobra.ExactArgs(2), RunE: func(cmd *cobra.Command, args []string) error {
+	roll := withJSON(&cobra.Command{Use: "rollover ZONE ksk|zsk", Short: "Start a DNSSEC key rollover ahead of schedule", Args: cobra.ExactArgs(2), RunE: func(cmd *cobra.Command, args []string) error {
 		return callZone(cmd, "dns.zone.roll", admin.ZoneRollRequest{Zone: args[0], Role: args[1]})
 	}})
 	c.AddCommand(add, set, show, roll, zoneListCommand(), zoneRemoveCommand(), transferKeyCommand(), zoneExportCommand(), zoneImportCommand())
@@ -38,12 +41,12 @@ func zoneOptionsCommand(verb, short string) *cobra.Command {
 		return callZone(cmd, "dns.zone."+verb, zoneRequest(cmd, args[0]))
 	}})
 	f := c.Flags()
-	f.String("name-servers", "", "the names for its NS records, with commas between them; \"\": the nodes that have listeners.dns")
-	f.String("secondaries", "", "addresses of servers that are notified of changes, and take the zone with its transfer key")
-	f.String("contact", "", "the address in its SOA record; \"\": the zone's postmaster")
-	f.Uint32("client-ttl", 5, "seconds for which resolvers remember which nodes are ready")
-	f.Bool("dnssec", true, "sign the zone; with =false, signing ends once the zone above has no DS record")
-	f.String("dane", admin.DANESafe, "TLSA records for the nodes: safe (not for certificates from files, whose keys change without notice), always or off")
+	f.String("name-servers", "", "host names for the NS records, comma-separated; \"\" for the nodes with listeners.dns")
+	f.String("secondaries", "", "addresses of secondary servers, which receive NOTIFY and transfer the zone with its TSIG key")
+	f.String("contact", "", "contact address in the SOA record; \"\" for the zone's postmaster")
+	f.Uint32("client-ttl", 5, "TTL in seconds of the records that point clients to ready nodes")
+	f.Bool("dnssec", true, "sign the zone; with =false, signing stops once the parent zone has no DS record")
+	f.String("dane", admin.DANESafe, "publish TLSA records: safe (except for certificate files, whose keys can change without notice), always or off")
 	return c
 }
 
@@ -76,7 +79,7 @@ func callZone(cmd *cobra.Command, method string, request any) error {
 		return err
 	}
 	facts := [][]string{{"zone", z.Zone}, {"serial", fmt.Sprint(z.Serial)}, {"name servers", strings.Join(z.NameServers, ", ")}, {"contact", z.Contact},
-		{"TTL for clients", fmt.Sprint(z.ClientTTL, "s")}, {"records by hand", fmt.Sprint(z.ByHand)}, {"DNSSEC", z.DNSSEC}, {"DS above", z.ParentDS}, {"DANE", z.DANE}}
+		{"client TTL", fmt.Sprint(z.ClientTTL, "s")}, {"manual records", fmt.Sprint(z.ByHand)}, {"DNSSEC", z.DNSSEC}, {"parent DS", z.ParentDS}, {"DANE", z.DANE}}
 	for _, k := range z.Keys {
 		facts = append(facts, []string{fmt.Sprint(strings.ToUpper(k.Role), " ", k.Tag), k.State + " since " + day(k.Since)})
 	}
@@ -98,10 +101,10 @@ func callZone(cmd *cobra.Command, method string, request any) error {
 // parentText can be pasted into the zone above.
 func parentText(records []admin.DNSRecord) string {
 	var b strings.Builder
-	b.WriteString("; For the zone above: give these to your registrar, or to whoever keeps that zone\n")
+	b.WriteString("; Records for the parent zone: give these to your registrar or the parent zone's operator\n")
 	for _, r := range records {
 		for _, found := range r.Found {
-			fmt.Fprintf(&b, "; now: %q\n", found)
+			fmt.Fprintf(&b, "; currently: %q\n", found)
 		}
 		b.WriteString(r.Zone)
 	}
@@ -115,7 +118,7 @@ func sayNotes(cmd *cobra.Command, notes []string) {
 }
 
 func zoneListCommand() *cobra.Command {
-	return withJSON(&cobra.Command{Use: "list", Short: "List the zones", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+	return withJSON(&cobra.Command{Use: "list", Short: "List hosted zones", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 		zones, err := call[[]admin.Zone](cmd, "dns.zone.list", admin.Empty{})
 		if err != nil {
 			return err
@@ -124,13 +127,13 @@ func zoneListCommand() *cobra.Command {
 		for _, z := range zones {
 			rows = append(rows, []string{z.Zone, fmt.Sprint(z.Serial), z.DNSSEC, fmt.Sprint(z.ByHand), fmt.Sprint(len(z.Secondaries)), strings.Join(z.NameServers, ", ")})
 		}
-		return show(cmd, zones, "ZONE SERIAL DNSSEC BY-HAND SECONDARIES NAME-SERVERS", rows)
+		return show(cmd, zones, "ZONE SERIAL DNSSEC MANUAL SECONDARIES NAME-SERVERS", rows)
 	}})
 }
 
 func zoneRemoveCommand() *cobra.Command {
 	return withYes(&cobra.Command{Use: "remove ZONE", Short: "Remove a zone with its records and keys", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
-		if err := confirm(cmd, fmt.Sprintf("The nodes will no longer answer for %s, and its records by hand and its keys will be lost", args[0])); err != nil {
+		if err := confirm(cmd, fmt.Sprintf("The nodes will stop serving %s, and its manual records and keys will be deleted", args[0])); err != nil {
 			return err
 		}
 		if _, err := call[admin.Empty](cmd, "dns.zone.remove", admin.ZoneName{Zone: args[0]}); err != nil {
@@ -142,13 +145,13 @@ func zoneRemoveCommand() *cobra.Command {
 }
 
 func transferKeyCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "transfer-key ZONE", Short: "Show or replace the TSIG key with which secondaries take a zone", Args: cobra.ExactArgs(1), RunE: runTransferKey,
+	c := withJSON(&cobra.Command{Use: "transfer-key ZONE", Short: "Show or replace the TSIG key for zone transfers", Args: cobra.ExactArgs(1), RunE: runTransferKey,
 		Example: "  quorumail dns zone transfer-key example.org --name provider-key --algorithm hmac-sha512 --secret-stdin < secret-file"})
 	f := c.Flags()
-	f.Bool("new", false, "make a new key; the former one ends at once")
-	f.Bool("secret-stdin", false, "take the provider's key: read its secret, in base64, from the first line of standard input")
-	f.String("name", "", "of the new key; default: the zone's")
-	f.String("algorithm", "", "of the new key: hmac-sha256 (the default), hmac-sha384, hmac-sha512 or hmac-sha1")
+	f.Bool("new", false, "generate a new key; the old key stops working immediately")
+	f.Bool("secret-stdin", false, "use an existing key: read its base64 secret from the first line of standard input")
+	f.String("name", "", "name of the new key (default: the zone name)")
+	f.String("algorithm", "", "algorithm of the new key: hmac-sha256 (default), hmac-sha384, hmac-sha512 or hmac-sha1")
 	return c
 }
 
@@ -159,7 +162,7 @@ func runTransferKey(cmd *cobra.Command, args []string) (err error) {
 	fresh, _ := f.GetBool("new")
 	if stdin, _ := f.GetBool("secret-stdin"); stdin {
 		if r.Secret, err = readLine(cmd.InOrStdin()); err != nil || r.Secret == "" {
-			return usageError{fmt.Errorf("standard input held no secret: write it there as one line")}
+			return usageError{fmt.Errorf("no secret on standard input: provide it as one line")}
 		}
 	}
 	var key admin.TransferKey
@@ -167,7 +170,7 @@ func runTransferKey(cmd *cobra.Command, args []string) (err error) {
 	case fresh || r.Secret != "":
 		key, err = call[admin.TransferKey](cmd, "dns.zone.set-transfer-key", r)
 	case r.Name != "" || r.Algorithm != "":
-		return usageError{fmt.Errorf("--name and --algorithm go with --new or --secret-stdin")}
+		return usageError{fmt.Errorf("--name and --algorithm require --new or --secret-stdin")}
 	default:
 		key, err = call[admin.TransferKey](cmd, "dns.zone.transfer-key", admin.ZoneName{Zone: r.Zone})
 	}
@@ -181,7 +184,7 @@ func zoneExportCommand() *cobra.Command {
 	c := withJSON(&cobra.Command{Use: "export ZONE", Short: "Print a zone as a zone file", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
 		r := admin.ZoneFileRequest{Zone: args[0]}
 		r.Signed, _ = cmd.Flags().GetBool("signed")
-		r.ByHand, _ = cmd.Flags().GetBool("by-hand")
+		r.ByHand, _ = cmd.Flags().GetBool("manual")
 		file, err := call[admin.ZoneFile](cmd, "dns.zone.export", r)
 		if err != nil {
 			return err
@@ -192,15 +195,18 @@ func zoneExportCommand() *cobra.Command {
 		_, err = io.WriteString(cmd.OutOrStdout(), file.Text)
 		return err
 	}})
-	c.Flags().Bool("signed", false, "with the keys and signatures of DNSSEC")
-	c.Flags().Bool("by-hand", false, "only the records that were added by hand")
+	c.Flags().Bool("signed", false, "include DNSSEC keys and signatures")
+	c.Flags().Bool("manual", false, "export only the manual records")
 	return c
 }
 
 func zoneImportCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "import ZONE FILE", Short: "Add the records of a zone file, all or none", Args: cobra.ExactArgs(2),
-		Long: "Add the records of a zone file to those by hand, all or none. FILE may be - for standard input. Left out are the SOA record, the zone's own NS records,\n" +
-			"those of DNSSEC, and those that are generated anyway. The serial goes on above the file's.",
+	c := withJSON(&cobra.Command{Use: "import ZONE FILE", Short: "Import the records of a zone file", Args: cobra.ExactArgs(2),
+		Long: `Import the records of a zone file as manual records. Either all records are
+imported or none. Use - as FILE to read standard input.
+
+The SOA record, the zone's own NS records, DNSSEC records and records that the
+cluster generates are skipped. The zone's serial is raised above the file's.`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			r := admin.ZoneImportRequest{Zone: args[0]}
 			r.Replace, _ = cmd.Flags().GetBool("replace")
@@ -209,12 +215,12 @@ func zoneImportCommand() *cobra.Command {
 				return fmt.Errorf("read the zone file: %w", err)
 			}
 			if r.DryRun {
-				say(cmd, "Nothing is changed; this would be the outcome:")
+				say(cmd, "Dry run: nothing is changed. The result would be:")
 			}
 			return callZoneChange(cmd, "dns.zone.import", r)
 		}})
-	c.Flags().Bool("replace", false, "remove the records by hand that the file lacks")
-	c.Flags().Bool("dry-run", false, "only say what would change")
+	c.Flags().Bool("replace", false, "remove manual records that are not in the file")
+	c.Flags().Bool("dry-run", false, "show what would change without changing anything")
 	return c
 }
 
@@ -235,7 +241,7 @@ func readZoneFile(in io.Reader, path string) (string, error) {
 		return "", err
 	}
 	if len(raw) > maxZoneFileBytes {
-		return "", fmt.Errorf("it has more than %d MiB", maxZoneFileBytes>>20)
+		return "", fmt.Errorf("the file is larger than %d MiB", maxZoneFileBytes>>20)
 	}
 	text, err := textfile.Decode(raw)
 	return string(text), err

@@ -14,9 +14,12 @@ import (
 )
 
 func doctorCommand() *cobra.Command {
-	return withJSON(&cobra.Command{Use: "doctor", Short: "Find what is wrong at any node, and say what mends it", Args: cobra.NoArgs,
-		Long: "Has every node examine itself and try each checker of mail now, and looks at queues, backups and the DNS. It changes nothing. The exit code\n" +
-			"is 0 when there is nothing but advice, 1 when a problem was found, and 75 when this node cannot be asked.",
+	return withJSON(&cobra.Command{Use: "doctor", Short: "Diagnose problems on all nodes and suggest fixes", Args: cobra.NoArgs,
+		Long: `Run diagnostics on every node, test each scanner, and check the queues, backups
+and DNS records. The command changes nothing.
+
+It exits with status 0 if there are no problems (advice does not count), 1 if it
+finds a problem, and 75 if this node is unreachable.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			d, err := call[admin.Diagnosis](cmd, "doctor", admin.Empty{})
 			if err != nil {
@@ -29,7 +32,7 @@ func doctorCommand() *cobra.Command {
 			if len(d.Findings) > 0 {
 				return errors.Join(err, fmt.Errorf("%s found", plural(len(d.Findings), "problem", "problems")))
 			}
-			say(cmd, "nothing is wrong at %s", strings.Join(d.Examined, ", "))
+			say(cmd, "no problems found on %s", strings.Join(d.Examined, ", "))
 			return err
 		}})
 }
@@ -40,6 +43,6 @@ func printDiagnosis(cmd *cobra.Command, d admin.Diagnosis) {
 		say(cmd, "%s\n", d.Verdict)
 	}
 	for _, f := range slices.Concat(d.Findings, d.Advice) {
-		say(cmd, "%s: %s [%s, seen by %s]\n  to mend it: %s\n", cmp.Or(f.Severity, health.Warning), f.Problem, cmp.Or(f.Code, f.Topic), strings.Join(f.Nodes, ", "), f.Remedy)
+		say(cmd, "%s: %s [%s, reported by %s]\n  fix: %s\n", cmp.Or(f.Severity, health.Warning), f.Problem, cmp.Or(f.Code, f.Topic), strings.Join(f.Nodes, ", "), f.Remedy)
 	}
 }

@@ -97,3 +97,14 @@ func words(line string) (out []string) {
 	}
 	return out
 }
+
+func TestHelpExamplesAreValidCommands(t *testing.T) {
+	eachCommand(rootCommand(), func(c *cobra.Command) {
+		for line := range strings.Lines(c.Example) {
+			_, args, _ := strings.Cut(strings.TrimSpace(line), "quorumail ")
+			if err := understood(rootCommand(), words(args)); err != nil {
+				t.Errorf("example of %s: quorumail %s: %v", c.CommandPath(), args, err)
+			}
+		}
+	})
+}

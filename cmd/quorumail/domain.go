@@ -10,38 +10,38 @@ import (
 )
 
 func domainCommand() *cobra.Command {
-	c := &cobra.Command{Use: "domain", Short: "Domains: whose mail is taken here"}
-	add := &cobra.Command{Use: "add DOMAIN", Short: "Take a domain's mail", Args: cobra.ExactArgs(1),
+	c := &cobra.Command{Use: "domain", Short: "Manage mail domains"}
+	add := &cobra.Command{Use: "add DOMAIN", Short: "Add a domain and accept mail for it", Args: cobra.ExactArgs(1),
 		Example: "  quorumail domain add example.org\n  quorumail domain add müller.example",
 		RunE:    changeDomain("domain.add", "added")}
-	set := &cobra.Command{Use: "set DOMAIN", Short: "Change a domain", Args: cobra.ExactArgs(1),
+	set := &cobra.Command{Use: "set DOMAIN", Short: "Set a domain's catch-all address, or suspend the domain", Args: cobra.ExactArgs(1),
 		Example: "  quorumail domain set example.org --catch-all an@example.org\n  quorumail domain set example.org --catch-all \"\"\n  quorumail domain set example.org --suspended",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !cmd.Flags().Changed("catch-all") && !cmd.Flags().Changed("suspended") {
-				return usageError{fmt.Errorf("say what to change, with --catch-all or --suspended")}
+				return usageError{fmt.Errorf("nothing to change: give --catch-all or --suspended")}
 			}
-			return changeDomain("domain.set", "changed")(cmd, args)
+			return changeDomain("domain.set", "updated")(cmd, args)
 		}}
 	for _, cmd := range []*cobra.Command{add, set} {
-		cmd.Flags().String("catch-all", "", "address that gets the mail for unknown recipients; \"\" for none")
-		cmd.Flags().Bool("suspended", false, "put its mail off: senders are told to try again later")
+		cmd.Flags().String("catch-all", "", "address that receives mail for unknown recipients; \"\" for none")
+		cmd.Flags().Bool("suspended", false, "defer all mail for the domain, so that senders retry later")
 	}
-	remove := withYes(&cobra.Command{Use: "remove DOMAIN", Short: "Take its mail no longer; its accounts, aliases and groups must be removed first", Args: cobra.ExactArgs(1),
+	remove := withYes(&cobra.Command{Use: "remove DOMAIN", Short: "Remove a domain; remove its accounts, aliases and groups first", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := confirm(cmd, fmt.Sprintf("Mail for %s will be refused", args[0])); err != nil {
+			if err := confirm(cmd, fmt.Sprintf("Mail for %s will be rejected", args[0])); err != nil {
 				return err
 			}
 			return changeDomain("domain.remove", "removed")(cmd, args)
 		}})
 	c.AddCommand(add, set, remove,
-		withJSON(&cobra.Command{Use: "list", Short: "List the domains", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+		withJSON(&cobra.Command{Use: "list", Short: "List domains", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 			list, err := call[[]admin.Domain](cmd, "domain.list", admin.Empty{})
 			if err != nil {
 				return err
 			}
 			return showDomains(cmd, list, list)
 		}}),
-		withJSON(&cobra.Command{Use: "show DOMAIN", Short: "Show one domain", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
+		withJSON(&cobra.Command{Use: "show DOMAIN", Short: "Show a domain", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
 			d, err := call[admin.Domain](cmd, "domain.show", admin.DomainRequest{Name: args[0]})
 			if err != nil {
 				return err

@@ -14,28 +14,35 @@ import (
 )
 
 func drainCommand() *cobra.Command {
-	return withDrainFlags(&cobra.Command{Use: "drain [NODE]", Short: "Move a node's clients and work to the others, so that it can be stopped",
-		Long: "Drains NODE, a name or an id, or else this node: /readyz turns, its ports close, the lead and its queue go to the others, and its sessions\n" +
-			"end between their commands. It still votes and keeps its copy, and stays drained, also after a restart, until \"quorumail undrain\".\n" +
-			"It is refused if the other nodes would have no quorum without it.",
+	return withDrainFlags(&cobra.Command{Use: "drain [NODE]", Short: "Move clients and work off a node before maintenance",
+		Long: `Drain a node so that it can be stopped safely. NODE is a name or an ID; the
+default is this node.
+
+The node reports not ready on /readyz, closes its client ports, hands leadership
+and its queue entries to the other nodes, and closes sessions between commands.
+It still votes and replicates data. It stays drained, even after a restart,
+until you run "quorumail undrain".
+
+The command fails if the other nodes would have no quorum without this node.`,
 		Example: "  quorumail drain\n  quorumail drain node2 --json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			d, err := awaitDrain(cmd, "node.drain", args)
 			if err == nil {
-				say(cmd, "%[1]s is drained, and may be stopped. Sessions ended: %[2]d. Client operations cut: %[3]d.\nTo let it serve again: quorumail undrain %[1]s", d.Node, d.SessionsEnded, d.Cut)
+				say(cmd, "%[1]s is drained and can be stopped. Sessions closed: %[2]d. Client operations interrupted: %[3]d.\nTo return it to service, run: quorumail undrain %[1]s", d.Node, d.SessionsEnded, d.Cut)
 			}
 			return err
 		}})
 }
 
 func undrainCommand() *cobra.Command {
-	return withDrainFlags(&cobra.Command{Use: "undrain [NODE]", Short: "Let a drained node serve again",
-		Long:    "Ends the drain of NODE, a name or an id, or else of this node, and waits until it serves. Then the next node can be drained.",
+	return withDrainFlags(&cobra.Command{Use: "undrain [NODE]", Short: "Return a drained node to service",
+		Long: `Return a drained node to service and wait until it is ready. You can then drain
+the next node. NODE is a name or an ID; the default is this node.`,
 		Example: "  quorumail undrain\n  quorumail undrain node2",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			d, err := awaitDrain(cmd, "node.undrain", args)
 			if err == nil {
-				say(cmd, "%s serves clients.", d.Node)
+				say(cmd, "%s is serving clients.", d.Node)
 			}
 			return err
 		}})
@@ -43,7 +50,7 @@ func undrainCommand() *cobra.Command {
 
 func withDrainFlags(c *cobra.Command) *cobra.Command {
 	c.Args = cobra.MaximumNArgs(1)
-	c.Flags().Duration("timeout", 5*time.Minute, "stop waiting after this long, with exit code 75; the node goes on")
+	c.Flags().Duration("timeout", 5*time.Minute, "stop waiting after this long and exit with status 75; the node continues")
 	return withJSON(c)
 }
 
@@ -51,7 +58,7 @@ func withDrainFlags(c *cobra.Command) *cobra.Command {
 func awaitDrain(cmd *cobra.Command, method string, args []string) (admin.Drain, error) {
 	wish, err := call[admin.Drain](cmd, method, admin.NodeRequest{ID: strings.Join(args, "")})
 	if admin.IsUnknownMethod(err) {
-		return wish, errors.New("this node still runs a program that knows no drain; just restart it, and it hands its work over")
+		return wish, errors.New("this node runs an older version that does not support drain; restart it instead, and it will hand over its work")
 	} else if err != nil {
 		return wish, err
 	}
@@ -60,13 +67,13 @@ func awaitDrain(cmd *cobra.Command, method string, args []string) (admin.Drain, 
 	err = followNodes(cmd, func(list admin.Nodes) (bool, error) {
 		i := slices.IndexFunc(list.Nodes, func(n admin.Node) bool { return n.ID == wish.ID && n.Drain.Drained == wish.Drained })
 		if i < 0 {
-			return false, fmt.Errorf("somebody else has drained, undrained or removed %s meanwhile", wish.Node)
+			return false, fmt.Errorf("%s was drained, undrained or removed by someone else in the meantime", wish.Node)
 		}
 		said := d.Waiting
 		switch d = list.Nodes[i].Drain; {
 		case d.Done:
 		case time.Since(began) >= timeout, d.Drained && !list.Nodes[i].Alive:
-			return false, fmt.Errorf("%s will follow as soon as it can, but has not yet: %s: %w", d.Node, d.Waiting, store.ErrUnavailable)
+			return false, store.Errorf(store.ErrUnavailable, "%s has not finished yet and will continue as soon as it can: %s", d.Node, d.Waiting)
 		case d.Waiting != said && (d.Drained || time.Since(began) > time.Second):
 			fmt.Fprintf(cmd.ErrOrStderr(), "waiting for %s: %s\n", d.Node, d.Waiting)
 		case d.Waiting != said:
@@ -99,7 +106,7 @@ func followNodes(cmd *cobra.Command, look func(admin.Nodes) (enough bool, err er
 		}
 		select {
 		case <-ctx.Done():
-			return errors.New("no longer waiting; the cluster goes on with it, and the same command shows how far it is")
+			return errors.New("stopped waiting; the operation continues, and running the command again shows its progress")
 		case <-time.After(250 * time.Millisecond):
 		}
 	}

@@ -13,16 +13,19 @@ import (
 
 // forwardCommand is about sending all of an account's mail on.
 func forwardCommand() *cobra.Command {
-	c := &cobra.Command{Use: "forward", Short: "Send an account's mail on to other addresses"}
-	set := withJSON(&cobra.Command{Use: "set ACCOUNT ADDRESS...", Short: "Forward to these addresses, and no others", Args: cobra.MinimumNArgs(2),
-		Long:    "Works beside the account's active script. The account gets a message that names each new address.",
+	c := &cobra.Command{Use: "forward", Short: "Manage mail forwarding for accounts"}
+	set := withJSON(&cobra.Command{Use: "set ACCOUNT ADDRESS...", Short: "Set an account's forwarding addresses", Args: cobra.MinimumNArgs(2),
+		Long: `Set an account's forwarding addresses, replacing the current list.
+
+Forwarding applies in addition to the account's active Sieve script. The user
+receives a notification that names each new address.`,
 		Example: "  quorumail forward set an@example.org binh@example.org\n  quorumail forward set an@example.org an@example.net --keep-copy=false", RunE: runForwardSet})
-	set.Flags().Bool("keep-copy", true, "the account gets the mail, too")
+	set.Flags().Bool("keep-copy", true, "also deliver the mail to the account")
 	c.AddCommand(set,
 		withJSON(&cobra.Command{Use: "off ACCOUNT", Short: "Stop forwarding", Args: cobra.ExactArgs(1), Example: "  quorumail forward off an@example.org", RunE: runForwardSet}),
-		withJSON(&cobra.Command{Use: "show ACCOUNT", Short: "Show where an account's mail goes", Args: cobra.ExactArgs(1), Example: "  quorumail forward show an@example.org",
+		withJSON(&cobra.Command{Use: "show ACCOUNT", Short: "Show an account's forwarding settings", Args: cobra.ExactArgs(1), Example: "  quorumail forward show an@example.org",
 			RunE: showingSetting("forward.list", showForwarding)}),
-		withJSON(&cobra.Command{Use: "list", Short: "List who forwards, also by a script", Args: cobra.NoArgs, Example: "  quorumail forward list", RunE: runForwardList}))
+		withJSON(&cobra.Command{Use: "list", Short: "List accounts that forward mail, including by Sieve script", Args: cobra.NoArgs, Example: "  quorumail forward list", RunE: runForwardList}))
 	return c
 }
 
@@ -30,7 +33,7 @@ func forwardCommand() *cobra.Command {
 func showingSetting[T any](method string, print func(*cobra.Command, T) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		if args[0] == "" {
-			return usageError{errors.New("name the account")}
+			return usageError{errors.New("the account must not be empty")}
 		}
 		list, err := call[[1]T](cmd, method, admin.RulesQuery{Account: args[0]})
 		if err != nil {
@@ -63,7 +66,7 @@ func forwardingRow(f admin.Forwarding) []string {
 	if len(f.Addresses) > 0 {
 		keeps = yesOrNo(f.KeepCopy)
 	}
-	return []string{f.Account, cmp.Or(strings.Join(f.Addresses, ", "), "nobody"), keeps, strings.Trim(fmt.Sprintf("%q", f.Scripts), "[]")}
+	return []string{f.Account, cmp.Or(strings.Join(f.Addresses, ", "), "none"), keeps, strings.Trim(fmt.Sprintf("%q", f.Scripts), "[]")}
 }
 
 func runForwardList(cmd *cobra.Command, _ []string) error {

@@ -17,7 +17,7 @@ func (s statusScreen) printFrontEnd(cmd *cobra.Command) error {
 	for _, l := range s.Stores {
 		rows = append(rows, []string{l.Address, cmp.Or(l.ID, "-"), fmt.Sprintf("%.1fms", l.RoundTripMs), strconv.Itoa(l.Sessions), readyText(l.Ready, l.NotReady)})
 	}
-	return show(cmd, s, "STORE ID DISTANCE SESSIONS HEALTH", rows)
+	return show(cmd, s, "NODE ID RTT SESSIONS HEALTH", rows)
 }
 
 func readyText(ready bool, whyNot string) string {
@@ -29,9 +29,9 @@ func readyText(ready bool, whyNot string) string {
 
 // frontEndRow is a line in the table of nodes.
 func frontEndRow(f admin.FrontEnd) []string {
-	how, sessions := "not heard", "-"
+	how, sessions := "unreachable", "-"
 	if f.Reached {
-		how, sessions = readyText(f.Ready, "its own status says why"), strconv.Itoa(f.Sessions)
+		how, sessions = readyText(f.Ready, "run \"quorumail status\" there for details"), strconv.Itoa(f.Sessions)
 	}
 	return []string{f.Name, f.ID, f.Hostname, "false", "frontend", cmp.Or(f.Version, "-"), "-", "-", "-", sessions, how}
 }

@@ -22,31 +22,35 @@ import (
 )
 
 func importCommand() *cobra.Command {
-	c := &cobra.Command{Use: "import", Short: "Bring in mail from another server, or from files",
-		Long: "Brings in mail with its folders, flags and dates. No password of the account here is needed. The source is not changed. An import can be stopped at any\n" +
-			"moment and started again: what came before is not brought in twice, also if its owner has moved or deleted it since. Run it once early, and once\n" +
-			"more when mail arrives here, for what came meanwhile."}
+	c := &cobra.Command{Use: "import", Short: "Migrate mail from an IMAP server, or from Maildir, mbox or EML files",
+		Long: `Import mail with its folders, flags and dates. The source is not modified, and
+the password of the destination account is not needed.
+
+You can interrupt an import and run it again. Messages that were already
+imported are skipped, even if the user has since moved or deleted them. To
+migrate, run the import once in advance, and again after new mail has started to
+arrive here.`}
 	c.AddCommand(importIMAPCommand(),
-		importFilesCommand("maildir", "Bring in Maildirs: Dovecot's, Courier's, Thunderbird's", `  quorumail import maildir /srv/vmail/an an@example.org
-  quorumail import maildir --list moving.csv              with columns "address" and "path"`),
-		importFilesCommand("mbox", "Bring in mbox files: a single one, Thunderbird's profile, Google Takeout, Apple Mail's exports", `  quorumail import mbox /var/mail/an an@example.org
+		importFilesCommand("maildir", "Import Maildirs from Dovecot, Courier or Thunderbird", `  quorumail import maildir /srv/vmail/an an@example.org
+  quorumail import maildir --list accounts.csv   # columns: address, path`),
+		importFilesCommand("mbox", "Import mbox files, a Thunderbird profile, Google Takeout or Apple Mail exports", `  quorumail import mbox /var/mail/an an@example.org
   quorumail import mbox ~/.thunderbird/x1y2z3.default an@example.org
   quorumail import mbox "Takeout/Mail/All mail Including Spam and Trash.mbox" an@example.org
   quorumail import mbox old.mbox an@example.org --into "Archive/2019"`),
-		importFilesCommand("eml", "Bring in folders of .eml or .emlx files, such as Outlook's after readpst", `  readpst -e -o outlook mail.pst && quorumail import eml outlook an@example.org
+		importFilesCommand("eml", "Import .eml or .emlx files, such as Outlook mail converted by readpst", `  readpst -e -o outlook mail.pst && quorumail import eml outlook an@example.org
   quorumail import eml contract.eml an@example.org --into Contracts`))
 	return c
 }
 
 func withImportFlags(c *cobra.Command) *cobra.Command {
 	f := c.Flags()
-	f.String("list", "", "bring in several accounts: a CSV file with a line of headings")
-	f.String("into", "", "put everything into this folder and below it")
+	f.String("list", "", "import the accounts listed in this CSV file, which has a header row")
+	f.String("into", "", "import everything below this folder")
 	f.Bool("seen", false, "mark all messages as read")
-	f.Bool("over-quota", false, "also what the account's quota has no room for")
-	f.Bool("again", false, "forget what came before: everything comes anew, and what is still here is there twice then")
-	f.Bool("dry-run", false, "only list the folders, and where they would go")
-	f.Int("parallel", 4, "folders that are read at the same time")
+	f.Bool("ignore-quota", false, "import even if the account goes over its quota")
+	f.Bool("reimport", false, "ignore earlier imports and import everything again; this can create duplicates")
+	f.Bool("dry-run", false, "only list the folders and their destinations")
+	f.Int("parallel", 4, "number of folders to read concurrently")
 	return withJSON(c)
 }
 
@@ -58,7 +62,7 @@ type mover struct {
 
 func importFilesCommand(kind, short, example string) *cobra.Command {
 	return withImportFlags(&cobra.Command{Use: kind + " PATH ADDRESS", Short: short, Example: example, Args: cobra.MaximumNArgs(2),
-		Long: short + ". What lies below PATH is told by what is in it, whichever of\nmaildir, mbox and eml is written.",
+		Long: short + ".\n\nThe format is detected from the contents of PATH, so the maildir, mbox and eml\ncommands are interchangeable.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			list, err := movers(cmd, args, "PATH ADDRESS", 0)
 			if err != nil {
@@ -70,7 +74,7 @@ func importFilesCommand(kind, short, example string) *cobra.Command {
 				if file == "" {
 					m.Path = args[0]
 				} else if m.Path == "" {
-					return fmt.Errorf("%s, line %d: %s has no path: the column is called \"path\"", file, m.Line, m.Address)
+					return fmt.Errorf("%s, line %d: %s has no value in the \"path\" column", file, m.Line, m.Address)
 				} else if !filepath.IsAbs(m.Path) {
 					m.Path = filepath.Join(filepath.Dir(file), m.Path)
 				}
@@ -87,12 +91,12 @@ func movers(cmd *cobra.Command, args []string, usage string, withList int) ([]mo
 	file, _ := cmd.Flags().GetString("list")
 	if file == "" {
 		if len(args) != 2 || !strings.Contains(args[1], "@") {
-			return nil, usageError{fmt.Errorf("it is: %s %s, or --list FILE (see %s --help)", cmd.CommandPath(), usage, cmd.CommandPath())}
+			return nil, usageError{fmt.Errorf("usage: %s %s, or --list FILE (see %s --help)", cmd.CommandPath(), usage, cmd.CommandPath())}
 		}
 		return []moving.Mover{{Address: args[1]}}, nil
 	}
 	if len(args) != withList {
-		return nil, usageError{fmt.Errorf("with --list the addresses stand in the file, not on the command line (see %s --help)", cmd.CommandPath())}
+		return nil, usageError{fmt.Errorf("with --list, give the addresses in the file and not on the command line (see %s --help)", cmd.CommandPath())}
 	}
 	raw, err := os.ReadFile(file)
 	if err != nil {
@@ -106,23 +110,27 @@ func movers(cmd *cobra.Command, args []string, usage string, withList int) ([]mo
 }
 
 func importIMAPCommand() *cobra.Command {
-	c := withImportFlags(&cobra.Command{Use: "imap HOST[:PORT] ADDRESS", Short: "Bring in mail from another IMAP server", Args: cobra.RangeArgs(1, 2),
-		Long: "Brings in the mail of an account at another IMAP server. The password there is asked for, or read from --password-file or standard input. With\n" +
-			"--master-user one password opens all accounts; else --list has a column \"password\". Connections are protected by TLS.",
+	c := withImportFlags(&cobra.Command{Use: "imap HOST[:PORT] ADDRESS", Short: "Import mail from another IMAP server", Args: cobra.RangeArgs(1, 2),
+		Long: `Import an account's mail from another IMAP server. Connections use TLS by
+default.
+
+The password for the source server is prompted for, or read from --password-file
+or standard input. With --list, either add a "password" column or use
+--master-user, whose password opens all accounts.`,
 		Example: `  quorumail import imap mail.old.example an@example.org
   quorumail import imap mail.old.example an@example.org --user an.nguyen --password-file password.txt
-  quorumail import imap mail.old.example --list moving.csv                  with columns "address", "user" and "password"
-  quorumail import imap mail.old.example --list moving.csv --master-user admin --password-file password.txt
-  quorumail import imap imap.gmail.com an@example.org --user an@gmail.com   with an app password (myaccount.google.com)
+  quorumail import imap mail.old.example --list accounts.csv   # columns: address, user, password
+  quorumail import imap mail.old.example --list accounts.csv --master-user admin --password-file password.txt
+  quorumail import imap imap.gmail.com an@example.org --user an@gmail.com   # needs a Google app password
   quorumail import imap outlook.office365.com an@example.org --token-file token.txt`,
 		RunE: importIMAP})
 	f := c.Flags()
-	f.String("user", "", "the name there, if it is not the address")
-	f.String("master-user", "", "log in as this user for the account (SASL PLAIN with an authorization identity, as Dovecot and Cyrus have it)")
+	f.String("user", "", "login name on the source server (default: ADDRESS)")
+	f.String("master-user", "", "log in as this master user on behalf of the account (SASL PLAIN authorization identity, as in Dovecot and Cyrus)")
 	f.String("password-file", "", "read the password from the first line of this file")
-	f.String("token-file", "", "log in with an access token for OAuth 2.0 (XOAUTH2); the file is read at each login")
-	f.String("security", "", "\"tls\" (default, port 993), \"starttls\" (default for port 143) or \"none\", which shows the password to everybody on the way")
-	f.String("ca", "", "trust the certificates in this file (PEM), instead of the machine's")
+	f.String("token-file", "", "log in with the OAuth 2.0 access token (XOAUTH2) in this file, which is read at each login")
+	f.String("security", "", "\"tls\" (default, port 993), \"starttls\" (default for port 143) or \"none\", which sends the password unencrypted")
+	f.String("ca", "", "trust the CA certificates in this PEM file instead of the system's")
 	return withPassword(c)
 }
 
@@ -156,7 +164,7 @@ func importIMAP(cmd *cobra.Command, args []string) error {
 			c.Password = m.Password
 		}
 		if c.Password == "" && c.TokenFile == "" {
-			return fmt.Errorf("line %d of --list: %s has no password: the column is called \"password\"; or name a --master-user", m.Line, m.Address)
+			return fmt.Errorf("line %d of --list: %s has no password; add a \"password\" column or use --master-user", m.Line, m.Address)
 		}
 		all = append(all, mover{m, func(ctx context.Context) (moving.Source, error) { return remote.Open(ctx, c) }})
 	}
@@ -174,7 +182,7 @@ func imapConfig(cmd *cobra.Command, where string) (c remote.Config, err error) {
 		}
 	}
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 || host == "" {
-		return c, usageError{fmt.Errorf("%q is no server: write mail.example.org or mail.example.org:993", where)}
+		return c, usageError{fmt.Errorf("invalid server %q: use HOST or HOST:PORT, such as mail.example.org:993", where)}
 	}
 	if security == "" {
 		if security = string(remote.TLS); port == "143" {
@@ -185,7 +193,7 @@ func imapConfig(cmd *cobra.Command, where string) (c remote.Config, err error) {
 	switch c.Security {
 	case remote.TLS, remote.STARTTLS, remote.None:
 	default:
-		return c, usageError{fmt.Errorf("--security %q: it is \"tls\", \"starttls\" or \"none\"", security)}
+		return c, usageError{fmt.Errorf("--security %q: use \"tls\", \"starttls\" or \"none\"", security)}
 	}
 	c.Master, _ = flags.GetString("master-user")
 	c.TokenFile, _ = flags.GetString("token-file")
@@ -203,7 +211,7 @@ func imapConfig(cmd *cobra.Command, where string) (c remote.Config, err error) {
 	}
 	c.TLS = &tls.Config{RootCAs: x509.NewCertPool()}
 	if !c.TLS.RootCAs.AppendCertsFromPEM(pem) {
-		return c, fmt.Errorf("--ca %s: there is no certificate in it (PEM, from -----BEGIN CERTIFICATE-----)", ca)
+		return c, fmt.Errorf("--ca %s: the file contains no PEM certificate (-----BEGIN CERTIFICATE-----)", ca)
 	}
 	return c, nil
 }
@@ -221,7 +229,7 @@ func sourcePassword(cmd *cobra.Command) (string, error) {
 	defer f.Close()
 	line, err := readLine(f)
 	if err == nil && line == "" {
-		err = errors.New("its first line is empty")
+		err = errors.New("the first line is empty")
 	}
 	if err != nil {
 		return "", fmt.Errorf("--password-file %s: %w", path, err)
@@ -239,7 +247,7 @@ func runImports(cmd *cobra.Command, all []mover) error {
 	if dry, _ := cmd.Flags().GetBool("dry-run"); dry {
 		return planImports(cmd, all)
 	}
-	return moveAll(cmd, len(all), "brought in", func(i int, p *moving.Progress) (moving.Report, error) {
+	return moveAll(cmd, len(all), "imported", func(i int, p *moving.Progress) (moving.Report, error) {
 		return importOne(cmd, running, all[i], p)
 	})
 }
@@ -248,8 +256,8 @@ func importOptions(cmd *cobra.Command, p *moving.Progress) (o moving.Options) {
 	f := cmd.Flags()
 	o.Into, _ = f.GetString("into")
 	o.Seen, _ = f.GetBool("seen")
-	o.OverQuota, _ = f.GetBool("over-quota")
-	o.Again, _ = f.GetBool("again")
+	o.OverQuota, _ = f.GetBool("ignore-quota")
+	o.Again, _ = f.GetBool("reimport")
 	o.Parallel, _ = f.GetInt("parallel")
 	o.Progress = p
 	return o
@@ -289,9 +297,9 @@ func planImports(cmd *cobra.Command, all []mover) error {
 			rows = append(rows, []string{m.Address, f.Into, size, f.Folder})
 		}
 		for _, p := range problems {
-			rows = append(rows, []string{m.Address, "(left out)", "", p.Where + ": " + p.Reason})
+			rows = append(rows, []string{m.Address, "(skipped)", "", p.Where + ": " + p.Reason})
 		}
 		plans = append(plans, plan{m.Address, folders, problems})
 	}
-	return show(cmd, plans, "ADDRESS INTO SIZE FROM", rows)
+	return show(cmd, plans, "ADDRESS DESTINATION SIZE SOURCE", rows)
 }

@@ -9,11 +9,11 @@ import (
 )
 
 func checkCommand() *cobra.Command {
-	return &cobra.Command{Use: "check", Short: "Verify every invariant of this node's state", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+	return &cobra.Command{Use: "check", Short: "Check the consistency of this node's data", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 		if _, err := call[admin.Empty](cmd, "check", admin.Empty{}); err != nil {
 			return err
 		}
-		fmt.Fprintln(cmd.OutOrStdout(), "every invariant holds")
+		fmt.Fprintln(cmd.OutOrStdout(), "no inconsistencies found")
 		return nil
 	}}
 }

@@ -21,19 +21,26 @@ import (
 	"github.com/quorumail/quorumail/protocol/textfile"
 )
 
-const installHelp = "\n\nAt a terminal it asks for what the flags leave open. A configuration that exists is used as it is. It can be run again at any time, and goes on\n" +
-	"where it was. The exit code is 75 if the node does not vote and serve within --wait."
+const installHelp = `
+
+In a terminal, the command prompts for values that the flags do not set. An
+existing configuration file is used unchanged. You can run the command again at
+any time, and it resumes where it stopped. It exits with status 75 if the node
+is not voting and serving clients before --wait expires.`
 
 func initCommand() *cobra.Command {
 	var r installRun
-	return r.withFlags(withPassword(&cobra.Command{Use: "init ADDRESS", Short: "Set up the first machine of a new site", Args: cobra.ExactArgs(1),
-		Long: "Looks at this machine, writes its configuration and starts the node. ADDRESS becomes the first account, which administers the site.\n" +
-			"It prints the account's password, the records to publish in the DNS, and the invites for the other machines." + installHelp,
+	return r.withFlags(withPassword(&cobra.Command{Use: "init ADDRESS", Short: "Set up the first node of a new cluster", Args: cobra.ExactArgs(1),
+		Long: `Check this machine, write its configuration and start the first node of a new
+cluster. ADDRESS becomes the first account and the site administrator.
+
+The command prints the account's password, the DNS records to publish and the
+join tokens for the other nodes.` + installHelp,
 		Example: "  sudo quorumail init postmaster@example.org\n  sudo quorumail init postmaster@example.org --hostname mail1.example.org --yes",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a, err := smtp.ParseAddress(strings.TrimSpace(args[0]))
 			if err != nil || a.Domain == "" || strings.HasPrefix(a.Domain, "[") {
-				return usageError{fmt.Errorf("%q is no mail address: name the first account, such as postmaster@example.org", args[0])}
+				return usageError{fmt.Errorf("%q is not a mail address: give the address of the first account, such as postmaster@example.org", args[0])}
 			}
 			r.Init, r.Domain, r.account = true, a.Domain, a.String()
 			if given, _ := cmd.Flags().GetBool("password-stdin"); given {
@@ -47,9 +54,12 @@ func initCommand() *cobra.Command {
 
 func joinCommand() *cobra.Command {
 	var r installRun
-	return r.withFlags(&cobra.Command{Use: "join TOKEN", Short: "Set up a further machine, with an invite of the cluster", Args: cobra.ExactArgs(1),
-		Long: "Looks at this machine and at the cluster, writes the configuration, starts the node and follows it until it has all mail and votes.\n" +
-			"TOKEN was printed by \"quorumail init\" or \"quorumail invite\", and lets one machine in. With one of \"quorumail invite --frontend\" it becomes a front end." + installHelp,
+	return r.withFlags(&cobra.Command{Use: "join TOKEN", Short: "Set up this machine and join an existing cluster", Args: cobra.ExactArgs(1),
+		Long: `Check this machine and the cluster, write the configuration, start the node, and
+wait until it has copied all mail and become a voter.
+
+TOKEN is a join token from "quorumail init" or "quorumail invite". Each token
+admits one node. A token from "quorumail invite --frontend" sets up a front end.` + installHelp,
 		Example: "  sudo quorumail join TOKEN --hostname mail2.example.org",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r.Join = strings.Join(strings.Fields(args[0]), "") // a letter may have wrapped it
@@ -58,7 +68,7 @@ func joinCommand() *cobra.Command {
 }
 
 func inviteCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "invite", Short: "Make a token with which one new node may join", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+	c := withJSON(&cobra.Command{Use: "invite", Short: "Create a join token for one new node", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 		minutes, _ := cmd.Flags().GetInt("minutes")
 		front, _ := cmd.Flags().GetBool("frontend")
 		res, err := call[admin.InviteResponse](cmd, "invite", admin.InviteRequest{ValidMinutes: minutes, FrontEnd: front})
@@ -76,8 +86,8 @@ func inviteCommand() *cobra.Command {
 		say(cmd, "%s", res.Token)
 		return nil
 	}})
-	c.Flags().Int("minutes", 60, "how long the token is good for")
-	c.Flags().Bool("frontend", false, "for a front end, which keeps no mail; the token lets no store node in")
+	c.Flags().Int("minutes", 60, "lifetime of the token in minutes")
+	c.Flags().Bool("frontend", false, "create a token that admits only a front end, which stores no mail")
 	return c
 }
 
@@ -92,17 +102,17 @@ type installRun struct {
 
 func (r *installRun) withFlags(c *cobra.Command) *cobra.Command {
 	f := c.Flags()
-	f.String("hostname", "", "this machine's name in the DNS (default: what it calls itself)")
-	f.String("name", "", "its name in the cluster (default: the first part of the hostname)")
-	f.String("data-dir", "", "the folder for the mail (default "+config.DefaultDataDir+")")
-	f.StringVar(&r.Advertise, "advertise", "", "the address or name at which the other nodes reach it (default: one of its addresses)")
-	f.StringVar(&r.Address, "address", "", "listen at this IP address alone")
-	f.StringArrayVar(&r.set, "set", nil, "any key of the configuration, such as listeners.smtp=:2525; can be repeated")
-	f.StringVar(&r.Start, "start", install.Auto, "who runs the node: systemd, background, or auto for systemd where the package is installed")
-	f.BoolVar(&r.Offline, "offline", false, "try neither the DNS nor port 25 outwards")
-	f.StringVar(&r.ProbeDomain, "probe-domain", "gmail.com", "port 25 is tried by connecting to a mail server of this domain")
-	f.DurationVar(&r.wait, "wait", 10*time.Minute, "how long to follow the node")
-	f.BoolVarP(&r.yes, "yes", "y", false, "ask nothing, and take the defaults")
+	f.String("hostname", "", "this machine's DNS name (default: the system host name)")
+	f.String("name", "", "node name in the cluster (default: the first label of the host name)")
+	f.String("data-dir", "", "data directory (default "+config.DefaultDataDir+")")
+	f.StringVar(&r.Advertise, "advertise", "", "address or host name at which other nodes reach this node (default: one of its addresses)")
+	f.StringVar(&r.Address, "address", "", "listen only on this IP address")
+	f.StringArrayVar(&r.set, "set", nil, "set a configuration key, such as listeners.smtp=:2525; can be repeated")
+	f.StringVar(&r.Start, "start", install.Auto, "how to start the node: systemd, background, or auto (systemd if the package is installed)")
+	f.BoolVar(&r.Offline, "offline", false, "skip the DNS and outbound port 25 checks")
+	f.StringVar(&r.ProbeDomain, "probe-domain", "gmail.com", "test outbound port 25 by connecting to a mail server of this domain")
+	f.DurationVar(&r.wait, "wait", 10*time.Minute, "how long to wait for the node to become ready")
+	f.BoolVarP(&r.yes, "yes", "y", false, "do not prompt; use the defaults")
 	return withJSON(c)
 }
 
@@ -112,7 +122,7 @@ func (r *installRun) readFlags(cmd *cobra.Command) error {
 	for _, pair := range r.set {
 		key, value, ok := strings.Cut(pair, "=")
 		if !ok {
-			return fmt.Errorf("--set %s: write KEY=VALUE, such as listeners.smtp=:2525", pair)
+			return fmt.Errorf("--set %s: use KEY=VALUE, such as listeners.smtp=:2525", pair)
 		}
 		r.Values[strings.ToLower(strings.TrimSpace(key))] = strings.TrimSpace(value)
 	}
@@ -126,13 +136,13 @@ func (r *installRun) readFlags(cmd *cobra.Command) error {
 	}
 	switch _, err := netip.ParseAddr(r.Address); {
 	case r.Address != "" && err != nil:
-		return fmt.Errorf("--address %s: name an IP address of this machine, without a port", r.Address)
+		return fmt.Errorf("--address %s: give an IP address of this machine, without a port", r.Address)
 	case !slices.Contains([]string{install.Auto, install.Systemd, install.Background}, r.Start):
-		return fmt.Errorf("--start %s: choose auto, systemd or background", r.Start)
+		return fmt.Errorf("--start %s: use auto, systemd or background", r.Start)
 	case remoteURL(cmd) != "":
-		return errors.New("this sets up the machine that it runs on: leave out --admin-url and $QUORUMAIL_ADMIN_URL")
+		return errors.New("this command sets up the local machine: omit --admin-url and unset $QUORUMAIL_ADMIN_URL")
 	case r.wait <= 0:
-		return fmt.Errorf("--wait %v: name a time such as 10m", r.wait)
+		return fmt.Errorf("--wait %v: give a positive duration, such as 10m", r.wait)
 	}
 	return nil
 }
@@ -158,7 +168,7 @@ func askWithProposal(cmd *cobra.Command) func(question, proposal string) (string
 			}
 			return cmp.Or(strings.TrimSpace(line), proposal), nil
 		case <-cmd.Context().Done():
-			return "", errors.New("nothing was changed")
+			return "", errors.New("cancelled; nothing was changed")
 		}
 	}
 }
@@ -186,7 +196,7 @@ func (r *installRun) run(cmd *cobra.Command) error {
 // steps fills res as far as it gets.
 func (r *installRun) steps(cmd *cobra.Command, in *install.Installation, res *installed) (err error) {
 	ctx, out := cmd.Context(), cmd.ErrOrStderr()
-	fmt.Fprintf(out, "Looking at this machine, %s:\n", in.Config.Hostname)
+	fmt.Fprintf(out, "Checking this machine (%s):\n", in.Config.Hostname)
 	res.Checks, err = in.Look(ctx)
 	if printChecks(out, res.Checks); err != nil {
 		return err

@@ -48,7 +48,7 @@ func (s *installStory) found(t *testing.T) {
 		t.Fatalf("%+v", f)
 	}
 	account := s.founded.Account
-	if again := s.a.says(t, 0, "v=DKIM1", s.readme["init"]...); !strings.Contains(again, "password: as before") {
+	if again := s.a.says(t, 0, "v=DKIM1", s.readme["init"]...); !strings.Contains(again, "password: unchanged") {
 		t.Error("the second init speaks of another password")
 	}
 	login(t, s.a.ip+":1143", dev.Account{Address: account.Address, Password: account.Password})
@@ -232,13 +232,13 @@ func (s *installStory) lostDisk(t *testing.T) {
 
 func TestInstallNamesMistakesInItsFlags(t *testing.T) {
 	c := commandLine{t, filepath.Join(t.TempDir(), "node.toml")}
-	c.bad(exitUsage, "no mail address", "", "init", "example.org", "--offline")
+	c.bad(exitUsage, "not a mail address", "", "init", "example.org", "--offline")
 	for flag, want := range map[string]struct {
 		exit int
 		text string
 	}{
 		"--set=smtp":              {exitUsage, "KEY=VALUE"},
-		"--start=later":           {exitUsage, "choose auto"},
+		"--start=later":           {exitUsage, "use auto"},
 		"--address=mail":          {exitUsage, "an IP address"},
 		"--set=listeners.smpt=":   {exitFailed, "unknown key"},
 		"--set=delivery.port=any": {exitFailed, "must be"},

@@ -34,33 +34,33 @@ func (r installed) print(cmd *cobra.Command, cfg *config.Config) {
 	}
 	switch r.Service {
 	case install.Systemd:
-		say(cmd, "\nThe node runs as the service quorumail, and starts with the machine.\n  configuration: %s\n  log:           journalctl -u quorumail", r.Config)
+		say(cmd, "\nThe node runs as the service quorumail and starts at boot.\n  configuration: %s\n  log:           journalctl -u quorumail", r.Config)
 	case install.Background:
-		say(cmd, "\nThe node runs in the background, as process %d, and logs to %s.\nIt will NOT start with the machine: have that run \"quorumail serve --config %s\".", r.PID, r.Log, r.Config)
+		say(cmd, "\nThe node runs in the background as process %d and logs to %s.\nIt will NOT start at boot. Configure your init system to run \"quorumail serve --config %s\".", r.PID, r.Log, r.Config)
 	}
 	if r.Site != nil {
 		printNewSite(cmd, r.Site, cfg)
 	} else if r.Service != install.Running {
-		say(cmd, "\nThis machine belongs into the DNS, too: \"quorumail dns\" prints the records.")
+		say(cmd, "\nAdd this node to DNS as well: \"quorumail dns\" prints the records.")
 	}
 	say(cmd, "\n%s", r.Sentence)
 }
 
 func printNewSite(cmd *cobra.Command, s *install.Site, cfg *config.Config) {
 	for _, d := range s.DNS {
-		say(cmd, "\nPublish these records in the DNS, then try them with \"quorumail dns check %s\":\n\n%s", d.Domain, strings.TrimSpace(zoneText(d)))
+		say(cmd, "\nPublish these DNS records, then check them with \"quorumail dns check %s\":\n\n%s", d.Domain, strings.TrimSpace(zoneText(d)))
 	}
-	say(cmd, "\nThe first account:\n  login:    %s", s.Account.Address)
+	say(cmd, "\nAdministrator account:\n  login:    %s", s.Account.Address)
 	if s.Account.Password != "" {
-		say(cmd, "  password: %s   (shown only this once)", s.Account.Password)
+		say(cmd, "  password: %s   (shown only once)", s.Account.Password)
 	} else if !s.Account.Created {
-		say(cmd, "  password: as before; for a new one: quorumail account passwd %s", s.Account.Address)
+		say(cmd, "  password: unchanged; to reset it, run: quorumail account passwd %s", s.Account.Address)
 	}
 	if _, port, err := net.SplitHostPort(cfg.Listeners.HTTPS); err == nil {
-		say(cmd, "  pages:    https://%s/admin/", strings.TrimSuffix(cfg.Hostname+":"+port, ":443"))
+		say(cmd, "  admin UI: https://%s/admin/", strings.TrimSuffix(cfg.Hostname+":"+port, ":443"))
 	}
 	if len(s.Invites) > 0 {
-		say(cmd, "\nOn each further machine run one of these lines, within %d hours (\"quorumail invite\" makes more):", install.InviteHours)
+		say(cmd, "\nRun one of these commands on each additional machine within %d hours (\"quorumail invite\" creates more join tokens):", install.InviteHours)
 	}
 	for _, token := range s.Invites {
 		say(cmd, "\n  sudo quorumail join %s", token)

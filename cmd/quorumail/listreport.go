@@ -36,9 +36,9 @@ func (r listReport) printPlan(cmd *cobra.Command) error {
 		say(cmd, "columns: %s", strings.Join(r.Columns, ", "))
 	}
 	if len(r.Ignored) > 0 {
-		say(cmd, "columns that are ignored: %q", r.Ignored)
+		say(cmd, "ignored columns: %q", r.Ignored)
 	}
-	say(cmd, "%d to create, %d to change, %d unchanged, %d refused", r.Created, r.Changed, r.Unchanged, r.Refused)
+	say(cmd, "%d to create, %d to change, %d unchanged, %d rejected", r.Created, r.Changed, r.Unchanged, r.Refused)
 	return nil
 }
 
@@ -73,13 +73,13 @@ func (r listReport) conclude(cmd *cobra.Command) error {
 	case r.Applied:
 		say(cmd, "done: %d created, %d changed", r.Created, r.Changed)
 	case r.hasWork():
-		say(cmd, "nothing was changed: --yes imports the list")
+		say(cmd, "nothing was changed; add --yes to import the list")
 	}
 	if r.Strengthening > 0 {
-		say(cmd, "%d passwords get their full hashes in the background after the import; if the node stops meanwhile, import the list again", r.Strengthening)
+		say(cmd, "%d passwords will be rehashed at full strength in the background after the import; if the node stops before that, import the list again", r.Strengthening)
 	}
 	if r.Refused > 0 {
-		return fmt.Errorf("%d of %d entries cannot be taken", r.Refused, len(r.Lines))
+		return fmt.Errorf("%d of %d entries cannot be imported", r.Refused, len(r.Lines))
 	}
 	return nil
 }

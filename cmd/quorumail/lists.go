@@ -17,31 +17,39 @@ import (
 )
 
 const listImportHelp = `
-It shows what it would do, and does it when you agree, or with --yes. It removes nothing and can be run again. Each line that it cannot take is
-named, the others are taken, and the exit code is then 1. FILE "-" is standard input.`
+The command shows the planned changes and applies them when you confirm or give
+--yes. It never removes anything and is safe to run again. Invalid lines are
+reported and skipped, and the command then exits with status 1. Use - as FILE to
+read standard input.`
 
 func importAccountsCommand() *cobra.Command {
-	c := listImportCommand("account", &cobra.Command{Short: "Make and change accounts from a CSV file or Dovecot's passwd-file",
-		Long: `Reads CSV as spreadsheets save it, with columns such as email, name, password and quota, or Dovecot's passwd-file. A password may be another
-server's hash. New accounts without one get a random one, written to a file first. The password of an account that exists is never changed.
+	c := listImportCommand("account", &cobra.Command{Short: "Create and update accounts from a CSV file or a Dovecot passwd-file",
+		Long: `Create and update accounts from a Dovecot passwd-file, or from a CSV file with
+columns such as email, name, password and quota.
+
+A password may be a hash from another server. New accounts without a password
+get a random one, which is written to a file first. The password of an existing
+account is never changed.
 ` + listImportHelp,
 		Example: "  quorumail account import staff.csv\n  quorumail account import /etc/dovecot/users --domain example.org --yes"})
-	c.Flags().String("passwords", "", "the file for random passwords; what it has is kept (default: beside the list, staff-passwords.csv for staff.csv)")
+	c.Flags().String("passwords", "", "file to which generated passwords are added (default: staff-passwords.csv next to staff.csv)")
 	return c
 }
 
 func importAliasesCommand() *cobra.Command {
-	return listImportCommand("alias", &cobra.Command{Short: "Make and change aliases and groups from a CSV file, /etc/aliases or Postfix's virtual map",
-		Long:    "Reads CSV with the columns address and targets, /etc/aliases, or Postfix's virtual map. Import the accounts first.\n" + listImportHelp,
+	return listImportCommand("alias", &cobra.Command{Short: "Import aliases and groups from CSV, /etc/aliases or a Postfix virtual map",
+		Long: `Create and update aliases and groups from /etc/aliases, a Postfix virtual map,
+or a CSV file with the columns address and targets. Import the accounts first.
+` + listImportHelp,
 		Example: "  quorumail alias import /etc/aliases --domain example.org\n  quorumail alias import /etc/postfix/virtual --yes"})
 }
 
 func listImportCommand(noun string, c *cobra.Command) *cobra.Command {
 	var r admin.ListRequest
 	c.Use, c.Args = "import FILE", cobra.ExactArgs(1)
-	c.Flags().StringVar(&r.Domain, "domain", "", "the domain of names without one (default: the site's only domain)")
-	c.Flags().StringVar(&r.Encoding, "encoding", "", "the file's encoding, such as windows-1258 (default: found out)")
-	c.Flags().Bool("dry-run", false, "only show what would be done")
+	c.Flags().StringVar(&r.Domain, "domain", "", "domain for names that have none (default: the only configured domain)")
+	c.Flags().StringVar(&r.Encoding, "encoding", "", "character encoding of the file, such as windows-1258 (default: detected)")
+	c.Flags().Bool("dry-run", false, "show what would change without changing anything")
 	c.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		r.Name = filepath.Base(args[0])
 		if r.File, err = readListFile(cmd, args[0]); err != nil {
@@ -73,14 +81,14 @@ func importList(cmd *cobra.Command, noun string, r admin.ListRequest, passwords 
 	}
 	if preview.Passwords != nil {
 		if err := keepPasswords(passwords, r.Passwords, preview.Passwords); err != nil {
-			return report, fmt.Errorf("nothing was changed, for the random passwords cannot be kept (name a file with --passwords): %w", err)
+			return report, fmt.Errorf("nothing was changed because the generated passwords cannot be saved (choose a file with --passwords): %w", err)
 		}
 		r.Passwords = preview.Passwords
 	}
 	if len(r.Passwords) == 0 {
 		passwords = ""
 	} else {
-		say(cmd, "the random passwords are in %s: hand them out, then delete it", passwords)
+		say(cmd, "the generated passwords are in %s; give them to the users, then delete the file", passwords)
 	}
 	if report, err = call[listReport](cmd, noun+".import", r); err != nil {
 		return report, err
@@ -129,7 +137,7 @@ func readIfThere(path string) ([]byte, error) {
 		return nil, nil
 	}
 	if err == nil && (!info.Mode().IsRegular() || info.Size() > listfile.MaxBytes) {
-		return nil, fmt.Errorf("%s cannot be a file of passwords", path)
+		return nil, fmt.Errorf("%s cannot be used as a password file: it is too large or not a regular file", path)
 	}
 	return os.ReadFile(path)
 }
@@ -149,20 +157,20 @@ func keepPasswords(path string, before, after []byte) error {
 // writePrivately replaces a file by one for its owner alone. A link or a device such as /dev/stdout is not replaced.
 func writePrivately(path string, data []byte) error {
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
-		return fmt.Errorf("%s is no ordinary file", path)
+		return fmt.Errorf("%s is not a regular file", path)
 	}
 	return durable.WriteFile(path, data, 0o600)
 }
 
 func exportAccountsCommand() *cobra.Command {
 	c := listExportCommand("account", "accounts")
-	c.Flags().Bool("hashes", false, "with the hashes of the passwords, as Dovecot and \"import\" read them")
+	c.Flags().Bool("hashes", false, "include password hashes, in the format that Dovecot and \"import\" read")
 	return c
 }
 
 func listExportCommand(noun, what string) *cobra.Command {
 	var r admin.ListExportRequest
-	c := &cobra.Command{Use: "export [FILE]", Short: "Write the " + what + " as CSV, for a spreadsheet or for \"import\"", Args: cobra.MaximumNArgs(1),
+	c := &cobra.Command{Use: "export [FILE]", Short: "Export " + what + " as CSV", Args: cobra.MaximumNArgs(1),
 		Example: fmt.Sprintf("  quorumail %s export list.csv\n  quorumail %[1]s export --domain example.org --separator tab", noun),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			method := noun + ".export"
@@ -185,7 +193,7 @@ func listExportCommand(noun, what string) *cobra.Command {
 			_, err = io.WriteString(cmd.OutOrStdout(), list.CSV)
 			return err
 		}}
-	c.Flags().StringVar(&r.Domain, "domain", "", "only those of this domain")
-	c.Flags().StringVar(&r.Separator, "separator", ",", `between the cells: ",", "tab", or ";" as Excel wants it in Vietnam`)
+	c.Flags().StringVar(&r.Domain, "domain", "", "export only this domain")
+	c.Flags().StringVar(&r.Separator, "separator", ",", "field separator: \",\", \"tab\" or \";\" (which Excel expects in some locales, such as Vietnamese)")
 	return withJSON(c)
 }

@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/store"
 )
 
 func main() {
@@ -27,38 +29,56 @@ func main() {
 	flushOut()
 	flushErr()
 	if err != nil {
-		fmt.Fprintln(stderr, "quorumail:", err)
+		fmt.Fprintln(stderr, "quorumail:", store.ErrorText(err))
 		stop()
 		os.Exit(exitCode(err))
 	}
 }
 
+const rootHelp = `Quorumail is a highly available mail server with Raft replication.
+
+To set up a cluster, run "quorumail init" on the first machine and
+"quorumail join" on the others. To try it locally, run "quorumail dev".`
+
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:           "quorumail",
-		Short:         "A mail server of several nodes, any of which may die at any moment",
+		Short:         "Highly available mail server with Raft replication",
+		Long:          rootHelp,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		Version:       versionText(),
 	}
-	root.PersistentFlags().StringP("config", "c", config.DefaultPath, "this node's configuration file")
-	root.AddCommand(undeleteCommand())
-	root.AddCommand(serveCommand(), devCommand(), configCommand(), statusCommand(), doctorCommand(), alertCommand(), inviteCommand(), nodeCommand(), clusterCommand(), adminCommand(),
-		accountCommand(), domainCommand(), aliasCommand("alias"), aliasCommand("group"), shareCommand(), setCommand(), queueCommand(), quarantineCommand(), traceCommand(), policyCommand(), spamCommand(), routeCommand(), dkimCommand(), dnsCommand(), checkCommand(), benchCommand(),
-		backupCommand(), restoreCommand(), recoverCommand(), importCommand(), exportCommand(), reportsCommand(), sieveCommand(), vacationCommand(), forwardCommand())
-	root.AddCommand(initCommand(), joinCommand(), manualCommand())
-	root.AddCommand(roleCommand(), whoamiCommand(), tokenCommand(), auditCommand(), openAPICommand())
-	root.AddCommand(directoryCommand())
-	root.AddCommand(certificateCommand())
-	root.AddCommand(drainCommand(), undrainCommand(), upgradeCommand())
+	root.PersistentFlags().StringP("config", "c", config.DefaultPath, "configuration file of this node")
+	addGroup(root, "Setup", initCommand(), joinCommand(), inviteCommand(), serveCommand(), configCommand(), devCommand())
+	addGroup(root, "Users and domains", domainCommand(), accountCommand(), aliasCommand("alias"), aliasCommand("group"), shareCommand(),
+		directoryCommand(), forwardCommand(), vacationCommand(), sieveCommand(), importCommand(), exportCommand())
+	addGroup(root, "Mail flow", queueCommand(), traceCommand(), routeCommand(), quarantineCommand(), policyCommand(), spamCommand())
+	addGroup(root, "DNS and TLS", dnsCommand(), dkimCommand(), reportsCommand(), certificateCommand())
+	addGroup(root, "Access control", roleCommand(), tokenCommand(), whoamiCommand(), auditCommand(), openAPICommand())
+	addGroup(root, "Monitoring", statusCommand(), doctorCommand(), alertCommand(), checkCommand(), adminCommand(), benchCommand())
+	addGroup(root, "Cluster", setCommand(), nodeCommand(), clusterCommand(), drainCommand(), undrainCommand(), upgradeCommand())
+	addGroup(root, "Backup and recovery", backupCommand(), restoreCommand(), undeleteCommand(), recoverCommand())
+	root.AddCommand(manualCommand())
+	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", ".FlagUsagesWrapped 100"))
+	addAliases(root)
 	remoteFlags(root)
 	checkUsage(root)
 	return root
 }
 
+// addGroup adds commands that --help lists under one heading.
+func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+	for _, c := range commands {
+		c.GroupID = title
+	}
+	root.AddCommand(commands...)
+}
+
 func loadConfig(cmd *cobra.Command) (*config.Config, error) {
 	if remoteURL(cmd) != "" {
-		return nil, usageError{fmt.Errorf("%s works on this machine's files, not on the node of --admin-url or $QUORUMAIL_ADMIN_URL: name them with --config alone", cmd.CommandPath())}
+		return nil, usageError{fmt.Errorf("%s works on local files and cannot use --admin-url or $QUORUMAIL_ADMIN_URL: use --config instead", cmd.CommandPath())}
 	}
 	path, err := cmd.Flags().GetString("config")
 	if err != nil {
@@ -71,7 +91,7 @@ func loadConfig(cmd *cobra.Command) (*config.Config, error) {
 // explainMissing says what to do when there is no configuration.
 func explainMissing(path string, err error) error {
 	if errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("there is no configuration at %s: name one with --config, or begin with \"quorumail init ADDRESS\" or \"quorumail join TOKEN\"; by hand: quorumail config show --defaults > node.toml", path)
+		return fmt.Errorf("configuration file %s not found: give its path with --config, or set up a node with \"quorumail init ADDRESS\" or \"quorumail join TOKEN\"; to write one manually, start from: quorumail config show --defaults > node.toml", path)
 	}
 	return err
 }

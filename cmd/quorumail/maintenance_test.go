@@ -47,7 +47,7 @@ func TestDrainedNodeRestsButVotes(t *testing.T) {
 
 	var drain sync.WaitGroup
 	defer drain.Wait()
-	drain.Go(func() { mentions(t, c.command(other, "drain", n.Name), "is drained", "operations cut: 1.") })
+	drain.Go(func() { mentions(t, c.command(other, "drain", n.Name), "is drained", "operations interrupted: 1.") })
 	c.until("/readyz turns", func() bool { return !c.readyz(at) })
 	late := dialRaw(t, n.SMTP) // a load balancer has not seen it yet
 	late.say("", "220 ")
@@ -67,7 +67,7 @@ func TestDrainedNodeRestsButVotes(t *testing.T) {
 	c.cameOnce(sink, []string{"waits", "after"})
 
 	c.command(at, "set", "cluster.drain_notice", "0")
-	mentions(t, c.command(at, "drain"), "operations cut: 0.")
+	mentions(t, c.command(at, "drain"), "operations interrupted: 0.")
 	c.takeDown(at, syscall.SIGTERM)
 	c.restart(at)
 	c.takeDown(third, syscall.SIGKILL)

@@ -30,6 +30,9 @@ func manualCommands(b *strings.Builder, parent *cobra.Command) {
 			continue
 		}
 		fmt.Fprintf(b, ".SS %s\n%s\n", roff(parent.CommandPath()+" "+c.Use), roff(cmp.Or(c.Long, c.Short+".")))
+		if len(c.Aliases) > 0 {
+			fmt.Fprintf(b, ".PP\nAliases: %s\n", roff(strings.Join(c.Aliases, ", ")))
+		}
 		manualFlags(b, c.LocalFlags())
 		if c.Example != "" {
 			fmt.Fprintf(b, ".PP\n.EX\n%s\n.EE\n", roff(c.Example))
@@ -70,20 +73,35 @@ quorumail \- %s
 .SH SYNOPSIS
 \fBquorumail\fR \fIcommand\fR [\fIarguments\fR] [\fIflags\fR]
 .SH DESCRIPTION
-Begin with \fBquorumail init\fR on the first machine and \fBquorumail join\fR on the others.
-Most other commands ask the node of this machine, and need root or the node's user.
+Quorumail is a mail server that replicates mail and settings across the nodes of a cluster.
+To set up a cluster, run \fBquorumail init\fR on the first machine and \fBquorumail join\fR on the others.
+Most other commands connect to the node on this machine, and must be run as root or as the node's user.
 .SH OPTIONS
 `
 
 const manualFoot = `.SH EXIT STATUS
-0: done. 1: refused or failed. 2: the command line cannot be understood. 3: the node stopped itself, for safety. 75: try again later.
+.TP
+0
+Success.
+.TP
+1
+The request was rejected or failed.
+.TP
+2
+Invalid command line.
+.TP
+3
+The node stopped itself because it could not continue safely.
+.TP
+75
+Temporary failure: the node is unreachable, there is no quorum, or the outcome is unknown. Try again later.
 .SH FILES
 .TP
 /etc/quorumail/node.toml
-This node's configuration.
+Configuration file of this node.
 .TP
 /var/lib/quorumail
-Its mail and its keys.
+Data directory, which contains mail and keys.
 .TP
 /usr/share/doc/quorumail/docs
 The manual.

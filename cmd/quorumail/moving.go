@@ -28,7 +28,7 @@ func moveAll(cmd *cobra.Command, accounts int, done string, move func(i int, p *
 		stop()
 		if err != nil {
 			if errors.Is(cmd.Context().Err(), context.Canceled) {
-				err = errors.New("stopped; the same command goes on from here")
+				err = errors.New("interrupted; run the same command to resume")
 			}
 			r.Error = err.Error()
 			if failed++; first == nil {
@@ -54,11 +54,11 @@ func moveAll(cmd *cobra.Command, accounts int, done string, move func(i int, p *
 	}
 	switch {
 	case failed > 1:
-		return fmt.Errorf("%d accounts of %d were not finished; the first: %w", failed, accounts, first)
+		return fmt.Errorf("%d of %d accounts did not finish; first error: %w", failed, accounts, first)
 	case first != nil:
 		return first
 	case refused > 0:
-		return fmt.Errorf("%d could not be taken: see above", refused)
+		return fmt.Errorf("%d failed; see the details above", refused)
 	}
 	return nil
 }
@@ -66,10 +66,10 @@ func moveAll(cmd *cobra.Command, accounts int, done string, move func(i int, p *
 func sayReport(cmd *cobra.Command, r moving.Report, done string) {
 	text := fmt.Sprintf("%s: %d messages %s (%s)", r.Address, r.Imported, done, humanSize(r.Bytes))
 	if r.Known > 0 {
-		text += fmt.Sprintf(", %d came before", r.Known)
+		text += fmt.Sprintf(", %d already imported", r.Known)
 	}
 	if r.Refused > 0 {
-		text += fmt.Sprintf(", %d could not be taken", r.Refused)
+		text += fmt.Sprintf(", %d failed", r.Refused)
 	}
 	say(cmd, "%s", text)
 	for _, p := range r.Problems {
@@ -134,7 +134,7 @@ func progressText(s moving.State, since time.Duration) string {
 		return fmt.Sprintf("%d messages; waiting for %s: %s", s.Messages, time.Since(s.Waiting).Round(time.Second), s.Reason)
 	}
 	if s.Total == 0 {
-		return "looking at the folders"
+		return "scanning folders"
 	}
 	text := fmt.Sprintf("%d%%, %d messages, %.0f/s", min(s.Done, s.Total)*100/s.Total, s.Messages, float64(s.Messages)/since.Seconds())
 	if s.Done > 0 && s.Done < s.Total && since > 5*time.Second {

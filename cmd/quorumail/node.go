@@ -13,12 +13,20 @@ import (
 )
 
 func nodeCommand() *cobra.Command {
-	c := &cobra.Command{Use: "node", Short: "Members of the cluster"}
-	c.AddCommand(&cobra.Command{Use: "remove ID", Short: "Remove a node for ever, such as one whose disk is lost; its replacement joins under a new id", Args: cobra.ExactArgs(1),
-		Long: "Remove a node for ever, by its id or its name. It waits until the other nodes hold every message on a majority of them, and says what it waits for.\n" +
-			"Interrupt it to give up. A node that was removed does not come back: empty its data folder and let it join anew with an invite.\n" +
-			"A front end is removed at once, and its key counts no more.\n" +
-			"If somebody else may have a store node's keys, follow with \"quorumail cluster rotate-ca\" and \"quorumail cluster rotate-keys\".",
+	c := &cobra.Command{Use: "node", Short: "Remove, replace or readdress cluster nodes"}
+	c.AddCommand(&cobra.Command{Use: "remove ID", Short: "Remove a node from the cluster permanently", Args: cobra.ExactArgs(1),
+		Long: `Remove a node from the cluster permanently, for example after its disk has
+failed. Give its ID or its name.
+
+The command waits until a quorum of the remaining nodes holds every message, and
+reports what it is waiting for. Interrupt it to cancel the removal. A front end
+is removed immediately, and its key is no longer accepted.
+
+To use the machine again, empty its data directory and join it with a new join
+token. It gets a new ID.
+
+If a storage node's keys may be compromised, also run "quorumail cluster
+rotate-ca" and "quorumail cluster rotate-keys".`,
 		RunE: func(cmd *cobra.Command, args []string) error { return removeUntilDone(cmd, args[0]) }})
 	c.AddCommand(nodeAddressCommand(), replaceCommand())
 	return c
@@ -31,7 +39,7 @@ func removeUntilDone(cmd *cobra.Command, id string) error {
 		res, err := call[admin.Removal](cmd, "node.remove", admin.NodeRequest{ID: id})
 		switch {
 		case err == nil && res.Done:
-			fmt.Fprintf(cmd.OutOrStdout(), "node %s is removed\n", id)
+			fmt.Fprintf(cmd.OutOrStdout(), "node %s removed\n", id)
 			return nil
 		case errors.Is(err, store.ErrUnavailable) && failures < 60:
 			failures++
@@ -47,35 +55,43 @@ func removeUntilDone(cmd *cobra.Command, id string) error {
 		}
 		select {
 		case <-cmd.Context().Done():
-			return fmt.Errorf("given up while waiting: %s", said)
+			return fmt.Errorf("cancelled while waiting: %s", said)
 		case <-time.After(500 * time.Millisecond):
 		}
 	}
 }
 
 func clusterCommand() *cobra.Command {
-	c := &cobra.Command{Use: "cluster", Short: "What concerns all nodes together"}
+	c := &cobra.Command{Use: "cluster", Short: "Manage the cluster's internal certificates and keys"}
 	c.AddCommand(certificatesCommand(), rotateCACommand())
-	c.AddCommand(&cobra.Command{Use: "rotate-keys", Short: "Replace the key with which the nodes' gossip is encrypted", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+	c.AddCommand(&cobra.Command{Use: "rotate-keys", Short: "Rotate the gossip encryption key", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 		if _, err := call[admin.Empty](cmd, "cluster.rotate-keys", admin.Empty{}); err != nil {
 			return err
 		}
-		fmt.Fprintln(cmd.OutOrStdout(), "every node uses the new key, and the old one is forgotten")
+		fmt.Fprintln(cmd.OutOrStdout(), "all nodes use the new gossip key; the old key was deleted")
 		return nil
 	}})
 	return c
 }
 
 func nodeAddressCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "address NODE [HOST:PORT]", Short: "Show or set where the other nodes reach a node, such as one that moved to another network", Args: cobra.RangeArgs(1, 2),
-		Long: "Without an address it shows where this node seeks NODE, a name or an id, and whether it answers there. With one, that address is tried first from now on,\n" +
-			"by this node and by all that it reaches. Nodes that moved find each other by themselves as long as one of them knows where another one is.\n" +
-			"If all moved at once, none may: give each its new cluster.advertise, start it, and name the others to one of them. It needs no majority.",
+	c := withJSON(&cobra.Command{Use: "address NODE [HOST:PORT]", Short: "Show or set the address at which other nodes reach a node", Args: cobra.RangeArgs(1, 2),
+		Long: `Show or set the address at which other nodes reach NODE, a name or an ID. The
+command does not need quorum.
+
+Without HOST:PORT, it shows the addresses that this node tries, and whether NODE
+answers. With HOST:PORT, this node and all nodes that it can reach try that
+address first.
+
+After an address change, nodes find each other automatically as long as one of
+them can still reach another. If all addresses change at once, set the new
+cluster.advertise on each node, start the nodes, and run this command on one
+node for each of the others.`,
 		Example: `  quorumail node address n2
   quorumail node address n2 192.0.2.12:7400
   quorumail node address n2 --reset`,
 		RunE: runNodeAddress})
-	c.Flags().Bool("reset", false, "forget the address that was set")
+	c.Flags().Bool("reset", false, "clear the address that was set manually")
 	return c
 }
 
@@ -84,7 +100,7 @@ func runNodeAddress(cmd *cobra.Command, args []string) error {
 	reset, _ := cmd.Flags().GetBool("reset")
 	switch {
 	case reset && len(args) == 2:
-		return usageError{fmt.Errorf("--reset goes without an address")}
+		return usageError{fmt.Errorf("--reset cannot be combined with an address")}
 	case reset:
 		r.Address = new(string)
 	case len(args) == 2:
@@ -96,7 +112,7 @@ func runNodeAddress(cmd *cobra.Command, args []string) error {
 	}
 	answers := "yes"
 	if a.Unreachable != "" {
-		answers = "no, and is tried again and again: " + a.Unreachable
+		answers = "no (retrying): " + a.Unreachable
 	}
-	return showFields(cmd, a, [][]string{{"node", a.Name}, {"id", a.ID}, {"sought at", strings.Join(a.Addresses, ", ")}, {"answers", answers}})
+	return showFields(cmd, a, [][]string{{"node", a.Name}, {"id", a.ID}, {"addresses", strings.Join(a.Addresses, ", ")}, {"reachable", answers}})
 }

@@ -13,51 +13,64 @@ import (
 )
 
 func policyCommand() *cobra.Command {
-	c := &cobra.Command{Use: "policy", Short: "Rules of your own: block, hold or mark mail by where it comes from and what it says",
-		Long: "A rule does one thing with messages that have all that it looks for. The first rule that allows a message ends the look; of those that matched before it the\n" +
-			"strongest action counts: block, hold, defer, tag. Every change is written down (policy log) and holds at all nodes within a second.\n\n" + keywordHelp}
+	c := &cobra.Command{Use: "policy", Short: "Manage policy rules that block, hold or tag mail",
+		Long: `Manage policy rules, which block, hold, defer, tag or allow mail based on its
+origin and content.
+
+A rule matches a message if all of its conditions match. Rules are evaluated in
+order, up to the first matching allow rule. Among the rules that matched before
+that, the strongest action applies: block, then hold, defer and tag.
+
+Changes take effect on all nodes within a second and appear in "policy log".
+
+` + keywordHelp}
 	c.AddCommand(policyListCommand(), policyAddCommand(), policySetCommand(), policyRemoveCommand(), policyTestCommand(), policyLogCommand())
 	return c
 }
 
 // keywordHelp says how texts are found.
-const keywordHelp = `Texts (--subject, --body, --attachment, --contains) are whole words, in any letter case:
-  hoa don      typed without diacritics, it finds them all: "Hóa đơn", "HOA DON"
-  hóa đơn      typed with some, it finds the same or none: "Hoá Đơn", "hoa don", not "hòa đơn"
-  "hóa đơn"    in quotes, these diacritics alone: "Hóa đơn", not "hoa don"
-  trúng*       a star is anything, up to 64 characters: words that begin so; *thưởng: that end so
-A shell takes quotes and stars away: write '"hóa đơn"' and 'trúng*'.`
+const keywordHelp = `Text patterns (--subject, --body, --attachment, --contains) match whole words
+and ignore case:
+  hoa don      without diacritics, matches any: "Hóa đơn", "HOA DON"
+  hóa đơn      matches the same diacritics or none: "Hoá Đơn", "hoa don",
+               but not "hòa đơn"
+  "hóa đơn"    in quotes, matches only these diacritics: "Hóa đơn", not "hoa don"
+  trúng*       * matches up to 64 characters: trúng* is a prefix, *thưởng a suffix
+Protect quotes and * from the shell: write '"hóa đơn"' and 'trúng*'.`
 
 // ruleFields are the flags that say what a rule looks at, and its pattern.
 var ruleFields = []struct{ flag, field, help string }{
-	{"client", filter.FieldClient, "the client's `address`: 192.0.2.7 or 192.0.2.0/24"},
+	{"client", filter.FieldClient, "the client IP `address`: 192.0.2.7 or 192.0.2.0/24"},
 	{"sender", filter.FieldSender, "the envelope `sender`: an@example.org, example.org, '*.example.org', 'news*@example.org', '<>'"},
-	{"recipient", filter.FieldRecipient, "an envelope `recipient`, written alike"},
-	{"from", filter.FieldFrom, "an `address` of the From field, written alike"},
-	{"subject", filter.FieldSubject, "`words` in the Subject"},
-	{"body", filter.FieldBody, "`words` in the text parts"},
-	{"attachment", filter.FieldAttachment, "`words` in the name of an attachment, or of a file in an attached archive: .exe"},
+	{"recipient", filter.FieldRecipient, "an envelope `recipient` (same syntax as --sender)"},
+	{"from", filter.FieldFrom, "an `address` in the From header (same syntax as --sender)"},
+	{"subject", filter.FieldSubject, "`words` in the subject"},
+	{"body", filter.FieldBody, "`words` in the message body"},
+	{"attachment", filter.FieldAttachment, "`words` in the name of an attachment or of a file in an attached archive, such as .exe"},
 }
 
 // ruleFlags are those that say what a rule shall be.
 func ruleFlags(c *cobra.Command) {
 	f := c.Flags()
-	f.String("action", "", "block, hold, tag, defer (refuse for now) or allow")
+	f.String("action", "", "block, hold, tag, defer (reject temporarily) or allow")
 	for _, r := range ruleFields {
-		f.StringArray(r.flag, nil, "look at "+r.help)
+		f.StringArray(r.flag, nil, "match "+r.help)
 	}
-	f.StringArray("header", nil, "look at the header field of this `name`, for --contains; * for any")
-	f.StringArray("contains", nil, "`words` in the field that --header names; * for \"it is there\"")
-	f.String("direction", "both", "in, out or both")
-	f.String("reply", "", "what a refused sender reads")
-	f.String("note", "", "for yourself")
-	f.Uint32("position", 0, "rules with lower ones come first (default: behind all others)")
-	f.Bool("disabled", false, "keep the rule, and do not look at it")
+	f.StringArray("header", nil, "match --contains against the header field with this `name`; * for any field")
+	f.StringArray("contains", nil, "`words` to match in the --header field; * matches if the field is present")
+	f.String("direction", "both", "apply to inbound or outbound mail: in, out or both")
+	f.String("reply", "", "SMTP reply text for rejected senders")
+	f.String("note", "", "comment for administrators")
+	f.Uint32("position", 0, "evaluation order, lowest first (default: after all other rules)")
+	f.Bool("disabled", false, "keep the rule but do not apply it")
 }
 
 func policyAddCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "add", Short: "Make a rule", Args: cobra.NoArgs,
-		Long: "Makes a rule. Of several things to look at, all must be there: --sender and --subject together are about mail of that sender with that subject.\n\n" + keywordHelp,
+	c := withJSON(&cobra.Command{Use: "add", Short: "Create a rule", Args: cobra.NoArgs,
+		Long: `Create a policy rule. If you give several conditions, all of them must match:
+--sender with --subject matches only mail from that sender with that subject.
+
+` + keywordHelp,
 		Example: `  quorumail policy add --action block --client 192.0.2.0/24
   quorumail policy add --action hold --sender '*@spam.test' --note "until they answer"
   quorumail policy add --action block --header Subject --contains 'tiền thưởng' --direction in
@@ -69,19 +82,20 @@ func policyAddCommand() *cobra.Command {
 				return err
 			}
 			if r.Action == nil || r.Field == nil {
-				return usageError{fmt.Errorf("a rule needs --action and something to look at: --client, --sender, --recipient, --from, --subject, --body, --attachment, or --header with --contains")}
+				return usageError{fmt.Errorf("a rule needs --action and at least one condition: --client, --sender, --recipient, --from, --subject, --body, --attachment, or --header with --contains")}
 			}
 			r.ID, _ = cmd.Flags().GetString("id")
-			return changeRule(cmd, "policy.add", "made", r)
+			return changeRule(cmd, "policy.add", "created", r)
 		}})
 	ruleFlags(c)
-	c.Flags().String("id", "", "its name in replies and traces (default: a short one is chosen)")
+	c.Flags().String("id", "", "rule ID, shown in SMTP replies and traces (default: generated)")
 	return c
 }
 
 func policySetCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "set ID", Short: "Change a rule; what no flag names stays as it is", Args: cobra.ExactArgs(1),
-		Long:    "Changes a rule. What no flag names stays as it is, but for what the rule looks at: name all of that, or nothing.",
+	c := withJSON(&cobra.Command{Use: "set ID", Short: "Change a rule", Args: cobra.ExactArgs(1),
+		Long: `Change a policy rule. Only the options that you give are changed, except for the
+conditions: giving any condition replaces all of them.`,
 		Example: "  quorumail policy set r7k2m --action hold\n  quorumail policy set r7k2m --disabled",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r, err := ruleRequest(cmd)
@@ -89,10 +103,10 @@ func policySetCommand() *cobra.Command {
 				return err
 			}
 			if r == (admin.RuleRequest{Who: r.Who}) {
-				return usageError{fmt.Errorf("say what to change (see %s --help)", cmd.CommandPath())}
+				return usageError{fmt.Errorf("nothing to change: give at least one option (see %s --help)", cmd.CommandPath())}
 			}
 			r.ID = args[0]
-			return changeRule(cmd, "policy.set", "changed", r)
+			return changeRule(cmd, "policy.set", "updated", r)
 		}})
 	ruleFlags(c)
 	return c
@@ -144,11 +158,11 @@ func ruleLook(cmd *cobra.Command, r *admin.RuleRequest) error {
 	headers, _ := f.GetStringArray("header")
 	texts, _ := f.GetStringArray("contains")
 	if len(headers) != len(texts) {
-		return usageError{fmt.Errorf("--header NAME and --contains TEXT go together")}
+		return usageError{fmt.Errorf("each --header NAME needs a matching --contains TEXT")}
 	}
 	for i, h := range headers {
 		if strings.ContainsFunc(h, unicode.IsSpace) {
-			return usageError{fmt.Errorf("--header %q is no name of a header field", h)}
+			return usageError{fmt.Errorf("--header %q is not a valid header field name", h)}
 		}
 		list = append(list, filter.Condition{Field: filter.FieldHeader, Header: h, Pattern: texts[i]})
 	}
@@ -161,7 +175,7 @@ func ruleLook(cmd *cobra.Command, r *admin.RuleRequest) error {
 
 func policyRemoveCommand() *cobra.Command {
 	return withYes(&cobra.Command{Use: "remove ID", Short: "Remove a rule", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
-		if err := confirm(cmd, fmt.Sprintf("Mail will pass that rule %s stopped or marked", args[0])); err != nil {
+		if err := confirm(cmd, fmt.Sprintf("Mail will no longer be filtered by rule %s", args[0])); err != nil {
 			return err
 		}
 		if _, err := call[admin.Empty](cmd, "policy.remove", admin.RuleRequest{ID: args[0], Who: who()}); err != nil {
@@ -173,7 +187,7 @@ func policyRemoveCommand() *cobra.Command {
 }
 
 func policyListCommand() *cobra.Command {
-	return withJSON(&cobra.Command{Use: "list", Short: "List the rules in their order", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+	return withJSON(&cobra.Command{Use: "list", Short: "List rules in evaluation order", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 		list, err := call[[]admin.Rule](cmd, "policy.list", admin.Empty{})
 		if err != nil {
 			return err
@@ -182,7 +196,7 @@ func policyListCommand() *cobra.Command {
 		for _, r := range list {
 			rows = append(rows, ruleRow(r))
 		}
-		return show(cmd, list, "ID POSITION ACTION DIRECTION LOOKS-AT PATTERN CHANGED BY NOTE", rows)
+		return show(cmd, list, "ID POSITION ACTION DIRECTION FIELD PATTERN CHANGED BY NOTE", rows)
 	}})
 }
 
@@ -203,10 +217,10 @@ func ruleRow(r admin.Rule) []string {
 }
 
 func policyLogCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "log", Short: "Who changed rules, routes and DKIM keys, the newest first", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+	c := withJSON(&cobra.Command{Use: "log", Short: "Show changes to rules, routes and DKIM keys, newest first", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 		limit, _ := cmd.Flags().GetInt("limit")
 		if limit < 1 {
-			return usageError{fmt.Errorf("--limit takes a number of changes")}
+			return usageError{fmt.Errorf("--limit must be at least 1")}
 		}
 		list, err := call[[]admin.AuditEvent](cmd, "policy.log", admin.AuditRequest{Limit: limit})
 		if err != nil {
@@ -221,8 +235,8 @@ func policyLogCommand() *cobra.Command {
 		for _, e := range list {
 			rows = append(rows, []string{e.Time.Local().Format(storyTime), e.Node, plain(e.Who), plain(e.Text)})
 		}
-		return show(cmd, list, "TIME NODE WHO WHAT", rows)
+		return show(cmd, list, "TIME NODE ACTOR CHANGE", rows)
 	}})
-	c.Flags().Int("limit", 100, "print at most so many changes")
+	c.Flags().Int("limit", 100, "maximum number of changes to show")
 	return c
 }

@@ -25,9 +25,9 @@ func TestPolicyRules(t *testing.T) {
 	c.bad(exitFailed, "a note is one line", "", "policy", "add", "--action", "block", "--client", "192.0.2.0/24", "--note", "a\nb")
 	c.bad(exitFailed, "expected allow, block, hold, tag or defer", "", "policy", "add", "--action", "burn", "--sender", "x@y.test")
 	c.bad(exitFailed, "policy set", "", "policy", "add", "--id", "bonus", "--action", "block", "--sender", "x@y.test")
-	c.bad(exitUsage, "go together", "", "policy", "add", "--action", "block", "--header", "Subject")
+	c.bad(exitUsage, "needs a matching --contains", "", "policy", "add", "--action", "block", "--header", "Subject")
 	c.bad(exitUsage, "a rule needs --action", "", "policy", "add", "--action", "block")
-	c.bad(exitUsage, "say what to change", "", "policy", "set", "bonus")
+	c.bad(exitUsage, "nothing to change", "", "policy", "set", "bonus")
 	c.bad(exitFailed, "quorumail policy list", "", "policy", "set", "none", "--disabled")
 
 	list := as[[]admin.Rule](t, c.good("", "policy", "list", "--json"))
@@ -86,7 +86,7 @@ func TestPolicyRuleOfSeveralConditions(t *testing.T) {
 		t.Errorf("one flag twice: %+v", twice)
 	}
 	c.bad(exitFailed, `client "x", expected`, "", "policy", "add", "--action", "block", "--body", "x", "--client", "x")
-	c.bad(exitUsage, "go together", "", "policy", "add", "--action", "block", "--header", "a", "--contains", "x", "--contains", "y")
+	c.bad(exitUsage, "needs a matching --contains", "", "policy", "add", "--action", "block", "--header", "a", "--contains", "x", "--contains", "y")
 	if log := c.good("", "policy", "log", "--limit", "100"); !strings.Contains(log, "sender *@there.test  and subject tiền thưởng  and header:X-Mailer bulk") {
 		t.Errorf("the log is\n%s", log)
 	}
@@ -109,7 +109,7 @@ func TestPolicyTestSaysWhatWouldHappen(t *testing.T) {
 	}
 	c.good("", "policy", "add", "--id", "friend", "--action", "allow", "--sender", "x@there.test", "--position", "1")
 	text := c.good(bonusMail, "policy", "test", "-", "--from", "x@there.test")
-	if !strings.Contains(text, "no, allowed before") || !strings.Contains(text, "verdict: accept\n") {
+	if !strings.Contains(text, "no (allowed by an earlier rule)") || !strings.Contains(text, "verdict: accept\n") {
 		t.Errorf("allowed:\n%s", text)
 	}
 	if out := c.good("Subject: hello\r\n\r\nhello\r\n", "policy", "test", "-", "--client", "192.0.2.9", "--direction", "out"); out != "no rule matches\nverdict: accept\n" {
@@ -120,7 +120,7 @@ func TestPolicyTestSaysWhatWouldHappen(t *testing.T) {
 	if out := c.good(bonusMail, "policy", "test", "-", "--from", "x@there.test"); !strings.HasSuffix(out, "verdict: reject, with the reply: No lotteries here\n") {
 		t.Errorf("nothing is put on top of what is refused:\n%s", out)
 	}
-	c.bad(exitUsage, "is a folder", "", "policy", "test", t.TempDir())
+	c.bad(exitUsage, "is a directory", "", "policy", "test", t.TempDir())
 	c.bad(exitUsage, "standard input has no message", "", "policy", "test", "-")
 	c.bad(exitUsage, "write 192.0.2.7", bonusMail, "policy", "test", "-", "--client", "192.0.2")
 	c.bad(exitFailed, "no such file", "", "policy", "test", filepath.Join(t.TempDir(), "none.eml"))
@@ -229,8 +229,8 @@ func TestRoutes(t *testing.T) {
 	c.bad(exitFailed, "no codes", "", "route", "set", "b.test", "--reject", "550 5.7.1 go away")
 	c.bad(exitFailed, "write example.org", "", "route", "set", "b c", "--discard")
 	c.bad(exitFailed, "TLS", "", "route", "set", "b.test", "--mx", "--tls", "maybe")
-	c.bad(exitUsage, "say where the mail goes", "", "route", "set", "b.test", "--mx", "--discard")
-	c.bad(exitUsage, "goes with --user", "x\n", "route", "set", "b.test", "--mx", "--password-stdin")
+	c.bad(exitUsage, "give exactly one of", "", "route", "set", "b.test", "--mx", "--discard")
+	c.bad(exitUsage, "requires --user", "x\n", "route", "set", "b.test", "--mx", "--password-stdin")
 	c.good("", "route", "remove", "*.invalid", "--yes")
 	c.bad(exitFailed, "not found", "", "route", "remove", "*.invalid", "--yes")
 }
@@ -238,10 +238,10 @@ func TestRoutes(t *testing.T) {
 func TestAliasToAnotherSystemSaysSo(t *testing.T) {
 	c := newAdminLine(t)
 	c.AddAccount("an@example.test")
-	if out := c.good("", "alias", "add", "info@example.test", "an@example.test", "an@elsewhere.test"); out != "info@example.test: made\npasses mail on to other systems: an@elsewhere.test\n" {
+	if out := c.good("", "alias", "add", "info@example.test", "an@example.test", "an@elsewhere.test"); out != "info@example.test: created\nforwards mail to external addresses: an@elsewhere.test\n" {
 		t.Errorf("add: %q", out)
 	}
-	if out := c.good("", "alias", "set", "info@example.test", "--remove", "an@elsewhere.test"); out != "info@example.test: changed\n" {
+	if out := c.good("", "alias", "set", "info@example.test", "--remove", "an@elsewhere.test"); out != "info@example.test: updated\n" {
 		t.Errorf("set: %q", out)
 	}
 }

@@ -20,16 +20,20 @@ import (
 const maxTestMessageBytes = 100 << 20
 
 func policyTestCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "test MESSAGE", Short: "Say what the rules would do with a message: a file, or - for standard input", Args: cobra.ExactArgs(1),
-		Long: "Judges a message by the rules that are in force, here and now, and says which of them match, and where. Nothing is sent. What the envelope is, the\n" +
-			"flags say; without --from it is the null sender. The message may have been saved by any editor or mail program as a text, also in UTF-16.",
-		Example: "  quorumail policy test letter.eml --client 192.0.2.7 --from an@example.net --to binh@example.org",
+	c := withJSON(&cobra.Command{Use: "test MESSAGE", Short: "Test a message against the policy rules", Args: cobra.ExactArgs(1),
+		Long: `Test a message against the current policy rules, and show which rules match and
+where. Nothing is sent.
+
+MESSAGE is a text file saved by any editor or mail client (UTF-16 is accepted),
+or - for standard input. The flags supply the envelope. Without --from, the null
+sender is used.`,
+		Example: "  quorumail policy test message.eml --client 192.0.2.7 --from an@example.net --to binh@example.org",
 		RunE:    runPolicyTest})
 	f := c.Flags()
-	f.String("client", "", "address that the message comes from")
+	f.String("client", "", "IP address of the sending client")
 	f.String("from", "", "envelope sender")
 	f.StringSlice("to", nil, "envelope recipients")
-	f.String("direction", "in", "in: for mailboxes here; out: for other systems")
+	f.String("direction", "in", "in (to local accounts) or out (to external recipients)")
 	return c
 }
 
@@ -44,11 +48,11 @@ func runPolicyTest(cmd *cobra.Command, args []string) error {
 	}
 	set, err := compileShown(rules)
 	if err != nil {
-		return fmt.Errorf("a rule that another program wrote: use the program of the nodes: %w", err)
+		return fmt.Errorf("this version cannot evaluate one of the rules; use the version that the nodes run: %w", err)
 	}
 	e, err := set.Explain(cmd.Context(), m)
 	if err != nil {
-		return fmt.Errorf("judge the message: %w", err)
+		return fmt.Errorf("evaluate the rules: %w", err)
 	}
 	return showExplanation(cmd, e)
 }
@@ -86,7 +90,7 @@ func opener(stdin io.Reader, file string) (func() (io.ReadCloser, error), error)
 	}
 	info, err := os.Stat(file)
 	if err == nil && info.IsDir() {
-		return nil, usageError{fmt.Errorf("%s is a folder: name the file of one message, or - for standard input", file)}
+		return nil, usageError{fmt.Errorf("%s is a directory: give a message file, or - for standard input", file)}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the message: %w", err)
@@ -134,7 +138,7 @@ func readOnce(in io.Reader, name string) (func() (io.ReadCloser, error), error) 
 	case err != nil:
 		return nil, fmt.Errorf("read the message from %s: %w", name, err)
 	case len(raw) > maxTestMessageBytes:
-		return nil, fmt.Errorf("the message from %s is longer than %s: write it into a file", name, humanSize(maxTestMessageBytes))
+		return nil, fmt.Errorf("the message from %s is larger than %s: save it to a file first", name, humanSize(maxTestMessageBytes))
 	}
 	return func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(raw)), nil }, nil
 }
@@ -154,7 +158,7 @@ func showExplanation(cmd *cobra.Command, e filter.Explanation) error {
 	for _, m := range e.Matches {
 		counts := "yes"
 		if !m.Counts {
-			counts = "no, allowed before"
+			counts = "no (allowed by an earlier rule)"
 		}
 		rows = append(rows, []string{m.Rule.ID, m.Rule.Action, counts, m.Where, plain(m.Excerpt)})
 	}
@@ -163,12 +167,12 @@ func showExplanation(cmd *cobra.Command, e filter.Explanation) error {
 	}
 	if len(rows) == 0 {
 		say(cmd, "no rule matches")
-	} else if err := show(cmd, out, "RULE ACTION COUNTS WHERE TEXT", rows); err != nil {
+	} else if err := show(cmd, out, "RULE ACTION APPLIES WHERE TEXT", rows); err != nil {
 		return err
 	}
 	say(cmd, "verdict: %s", verdictText(out))
 	if out.Truncated {
-		say(cmd, "the message has more text or files than rules look at; the rest was not read")
+		say(cmd, "the message exceeds the scan limit for text or attachments; the rest was not checked")
 	}
 	return nil
 }
@@ -179,7 +183,7 @@ func verdictText(v admin.RuleVerdict) string {
 		text += ", with the reply: " + v.Reply
 	}
 	if len(v.Headers) > 0 {
-		text += ", with " + strings.Join(v.Headers, " and ") + " on top"
+		text += ", adding " + strings.Join(v.Headers, " and ") + " to the header"
 	}
 	return text
 }

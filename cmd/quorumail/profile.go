@@ -7,7 +7,7 @@ import (
 )
 
 func profileCommand() *cobra.Command {
-	c := &cobra.Command{Use: "profile KIND", Short: "Write a profile of the node's process (cpu, heap, allocs, goroutine, mutex, block) to standard output, for go tool pprof",
+	c := &cobra.Command{Use: "profile KIND", Short: "Write a pprof profile (cpu, heap, allocs, goroutine, mutex, block) to stdout",
 		Args: cobra.ExactArgs(1), Example: "  quorumail admin profile cpu --seconds 10 >cpu.pprof", RunE: func(cmd *cobra.Command, args []string) error {
 			seconds, _ := cmd.Flags().GetInt("seconds")
 			p, err := call[admin.Profile](cmd, "profile", admin.ProfileRequest{Kind: args[0], Seconds: seconds})
@@ -17,6 +17,6 @@ func profileCommand() *cobra.Command {
 			_, err = cmd.OutOrStdout().Write(p.Data)
 			return err
 		}}
-	c.Flags().Int("seconds", 10, "how long a cpu profile takes")
+	c.Flags().Int("seconds", 10, "duration of a cpu profile in seconds")
 	return c
 }

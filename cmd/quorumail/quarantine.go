@@ -6,16 +6,19 @@ import (
 
 // quarantineCommand is about the messages that checks keep from their recipients. They are entries of the queue "in", and its commands serve them.
 func quarantineCommand() *cobra.Command {
-	c := &cobra.Command{Use: "quarantine", Short: "Mail that checks keep from its recipients: viruses, and what deceives",
-		Long: "What harms or deceives is kept for 30 days, and its recipients get a list of it once a day, with its numbers: the queue ids. Who released a message has\n" +
-			"overruled the checks: it is delivered at once."}
+	c := &cobra.Command{Use: "quarantine", Short: "List, release or delete quarantined mail",
+		Long: `Manage mail that filtering has quarantined, such as viruses and phishing.
+
+Quarantined messages are kept for 30 days. Their recipients get a daily digest
+that lists the queue IDs. Releasing a message overrides filtering and delivers
+it immediately.`}
 	list := queueListCommand()
-	list.Short, list.Example = "List what is kept, the oldest first", "  quorumail quarantine list\n  quorumail quarantine list --recipient an@example.org"
+	list.Short, list.Example = "List quarantined messages, oldest first", "  quorumail quarantine list\n  quorumail quarantine list --recipient an@example.org"
 	show := queueShowCommand()
-	show.Short = "Show who sent a message, what it is about, and why it is kept"
-	release := queueActCommand("release", "Deliver messages in spite of the checks")
+	show.Short = "Show a message's sender, subject and reason for quarantine"
+	release := queueActCommand("release", "Deliver quarantined messages")
 	release.Example = "  quorumail quarantine release 4mz8qk2c1x"
-	remove := queueActCommand("delete", "Delete messages, and tell nobody")
+	remove := queueActCommand("delete", "Delete quarantined messages without notifying anyone")
 	remove.Example = "  quorumail quarantine delete 4mz8qk2c1x\n  quorumail quarantine delete --older-than 7d"
 	c.AddCommand(list, show, release, remove)
 	return c

@@ -15,7 +15,7 @@ func TestFlagsOfTheQueueLeaveTheQuarantineAlone(t *testing.T) {
 	}
 	s.drained()
 	for _, action := range []string{"release", "bounce"} {
-		hasAll(t, s.good("", "queue", action, "--held", "--yes"), "left alone: 1", "quarantine")
+		hasAll(t, s.good("", "queue", action, "--held", "--yes"), "skipped: 1", "quarantine")
 	}
 	if left := s.waiting(admin.QueueFilter{Quarantined: true}); len(left) != 1 {
 		t.Fatalf("the quarantine has %v", left)

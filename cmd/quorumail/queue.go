@@ -12,12 +12,17 @@ import (
 )
 
 func queueCommand() *cobra.Command {
-	c := &cobra.Command{Use: "queue", Short: "Queues: the messages that wait, for whom and why",
-		Long: "A message without a reason to wait is in no queue. In \"in\" it waits for its checks, in \"local\" for a mailbox that cannot take it now (over quota, or\n" +
-			"its account is suspended), in \"remote\" for another system. An entry is one recipient of a message. All commands work at any node."}
-	c.AddCommand(queueListCommand(), queueSummaryCommand(), queueShowCommand(), queueActCommand("retry", "Try again now, instead of when the next attempt is due"),
-		queueActCommand("hold", "Try no more until it is released"), queueActCommand("release", "Go on with what is held, and take its checks as passed"),
-		queueActCommand("bounce", "Give up, and tell the senders"), queueActCommand("delete", "Give up, and tell nobody"), queueFlushCommand())
+	c := &cobra.Command{Use: "queue", Short: "Inspect and manage the mail queue",
+		Long: `Inspect and manage the mail queue. All commands work on any node.
+
+A message is queued only if it cannot be delivered immediately. Each recipient
+is a separate entry in one of three queues:
+  in       waiting for filtering
+  local    waiting for a local account that is over quota or suspended
+  remote   waiting for delivery to a remote server`}
+	c.AddCommand(queueListCommand(), queueSummaryCommand(), queueShowCommand(), queueActCommand("retry", "Retry delivery now"),
+		queueActCommand("hold", "Put messages on hold until they are released"), queueActCommand("release", "Release held messages and skip further filtering"),
+		queueActCommand("bounce", "Stop delivery and send bounces to the senders"), queueActCommand("delete", "Delete messages without sending bounces"), queueFlushCommand())
 	return c
 }
 
@@ -25,16 +30,16 @@ func queueCommand() *cobra.Command {
 func queueFlags(c *cobra.Command) {
 	f := c.Flags()
 	f.String("queue", "", "only this queue: in, local or remote")
-	f.String("sender", "", "only from this sender; * stands for anything, <> for no sender: '*@example.org'")
-	f.String("account", "", "only what this account submitted, under whatever sender")
-	f.String("recipient", "", "only for this recipient; * stands for anything")
-	f.String("domain", "", "only for recipients of this domain")
-	f.String("older-than", "", "only what was accepted longer ago than this: 30m, 1h, 2d")
+	f.String("sender", "", "only mail from this sender, such as '*@example.org'; * is a wildcard, <> the null sender")
+	f.String("account", "", "only mail submitted by this account, with any sender address")
+	f.String("recipient", "", "only mail for this recipient; * is a wildcard")
+	f.String("domain", "", "only recipients in this domain")
+	f.String("older-than", "", "only mail older than this, such as 30m, 1h or 2d")
 	if f.Lookup("reason") == nil {
-		f.String("reason", "", "only where the column REASON has this text, whatever its case and diacritics")
+		f.String("reason", "", "only entries whose REASON contains this text, ignoring case and diacritics")
 	}
-	f.Bool("held", false, "only what is held")
-	f.String("owner", "", "only what this node works on: its name or id")
+	f.Bool("held", false, "only held entries")
+	f.String("owner", "", "only entries owned by this node (name or ID)")
 }
 
 func queueFilter(cmd *cobra.Command, ids []string, reasonFlag string) (admin.QueueFilter, error) {
@@ -63,7 +68,7 @@ func queueFilter(cmd *cobra.Command, ids []string, reasonFlag string) (admin.Que
 func emptyFlag(cmd *cobra.Command, names ...string) error {
 	for _, name := range names {
 		if v, err := cmd.Flags().GetString(name); err == nil && cmd.Flags().Changed(name) && strings.TrimSpace(v) == "" {
-			return usageError{fmt.Errorf("--%s is empty: say what to choose by, or leave it out", name)}
+			return usageError{fmt.Errorf("--%s is empty: give a value or omit the flag", name)}
 		}
 	}
 	return nil
@@ -78,13 +83,13 @@ func parseAge(s string) (time.Duration, error) {
 	}
 	d, err := time.ParseDuration(s)
 	if err != nil || d < 0 {
-		return 0, fmt.Errorf("%q is no length of time: write 90s, 30m, 1h or 2d", s)
+		return 0, fmt.Errorf("invalid duration %q: use a form such as 90s, 30m, 1h or 2d", s)
 	}
 	return d, nil
 }
 
 func queueListCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "list [QUEUE-ID...]", Short: "List what waits, the oldest first",
+	c := withJSON(&cobra.Command{Use: "list [QUEUE-ID...]", Short: "List queued messages, oldest first",
 		Example: `  quorumail queue list
   quorumail queue list --queue remote --domain example.org --older-than 1h
   quorumail queue list --reason "connection refused" --limit 0 --json`,
@@ -95,12 +100,12 @@ func queueListCommand() *cobra.Command {
 			}
 			limit, _ := cmd.Flags().GetInt("limit")
 			if limit < 0 {
-				return usageError{fmt.Errorf("--limit takes a number of entries; 0 for all")}
+				return usageError{fmt.Errorf("--limit must not be negative; use 0 for all entries")}
 			}
 			return listQueue(cmd, filter, limit)
 		}})
 	queueFlags(c)
-	c.Flags().Int("limit", 1000, "print at most so many entries; 0: all")
+	c.Flags().Int("limit", 1000, "maximum number of entries; 0 for all")
 	return c
 }
 
@@ -132,7 +137,7 @@ func listQueue(cmd *cobra.Command, filter admin.QueueFilter, limit int) error {
 }
 
 func queueShowCommand() *cobra.Command {
-	return withJSON(&cobra.Command{Use: "show QUEUE-ID", Short: "Show all that is known of a message that waits, and what became of it so far", Args: cobra.ExactArgs(1),
+	return withJSON(&cobra.Command{Use: "show QUEUE-ID", Short: "Show a queued message and its delivery history", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := call[admin.QueueShow](cmd, "queue.show", admin.QueueShowRequest{ID: args[0]})
 			if err != nil {

@@ -79,7 +79,7 @@ func TestQueueListChoosesEntries(t *testing.T) {
 	c.bad(exitFailed, "choose in, local or remote", "", "queue", "list", "--queue", "out")
 	c.bad(exitFailed, "quorumail status", "", "queue", "list", "--owner", "n9")
 	c.bad(exitFailed, "*@example.org", "", "queue", "list", "--sender", "example")
-	c.bad(exitUsage, "write 90s, 30m, 1h or 2d", "", "queue", "list", "--older-than", "long")
+	c.bad(exitUsage, "such as 90s, 30m, 1h or 2d", "", "queue", "list", "--older-than", "long")
 }
 
 func TestQueueListIsCutAtItsLimitAndGoesOn(t *testing.T) {
@@ -116,7 +116,7 @@ func TestQueueTable(t *testing.T) {
 	if err := p.printEnd(true); err != nil {
 		t.Fatal(err)
 	}
-	want := `in: 1, local: 0, remote: 3; held, of these: 1
+	want := `in: 1, local: 0, remote: 3; held: 1
 
 QUEUE-ID  QUEUE   SIZE  AGE    TRIES  NEXT  OWNER  SENDER               RECIPIENT    REASON
 q1        remote  18 B  1h00m  1      now   n1     <an@example.test>    a@far.test   mx.far.test: 451 4.7.1 Từ chối tạm thời
@@ -124,7 +124,7 @@ q1        remote  18 B  1h00m  0      now   n1     <an@example.test>    b@far.te
 q2        remote  18 B  30m00s  0      now   n2     <>                   a@wide.test  waits for a free slot, or for an answer
 q3        in      18 B  30m00s  0      held  n1     <bulk@example.test>  c@far.test   a rule
 
-There may be more: --limit 0 lists all.
+There may be more entries; use --limit 0 to list all.
 `
 	squeeze := func(s string) string {
 		lines := strings.Split(s, "\n")
@@ -166,7 +166,7 @@ func TestQueueShowTellsEverything(t *testing.T) {
 		t.Errorf("trace %v, want %v", kinds, want)
 	}
 	text := c.good("", "queue", "show", "q1")
-	for _, want := range []string{"message id:  <q1@there.test>\n", "needs:       8BITMIME\n", "recipient:   a@far.test\n", "mx.far.test: 451 4.7.1", "n1 (" + statetest.ServerA + ")", "message q1\n"} {
+	for _, want := range []string{"message id:  <q1@there.test>\n", "requires:    8BITMIME\n", "recipient:   a@far.test\n", "mx.far.test: 451 4.7.1", "n1 (" + statetest.ServerA + ")", "message q1\n"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is not in\n%s", want, text)
 		}
@@ -182,7 +182,7 @@ func TestQueueActions(t *testing.T) {
 	if e := c.Entry(1, 2); !e.Held || e.Reason != "is it spam?" || c.Entry(1, 1).Held {
 		t.Errorf("held: %v", e)
 	}
-	if out := c.good("", "queue", "retry", "q1"); out != "1 entry will be tried at once\nleft alone: 1 that are held (see: quorumail queue release) or being tried right now\n" {
+	if out := c.good("", "queue", "retry", "q1"); out != "1 entry scheduled for immediate retry\nskipped: 1 that are held (see \"quorumail queue release\") or being delivered\n" {
 		t.Errorf("retry: %q", out)
 	}
 	if e := c.Entry(1, 1); e.DueUnixMs != c.Now.UnixMilli() {
@@ -191,13 +191,13 @@ func TestQueueActions(t *testing.T) {
 	if out := c.good("", "queue", "release", "--held", "--yes"); out != "2 entries released\n" {
 		t.Errorf("release: %q", out)
 	}
-	if out := c.good("", "queue", "bounce", "--recipient", "a@wide.test", "--reason", "gone"); !strings.HasPrefix(out, "1 entry given up") {
+	if out := c.good("", "queue", "bounce", "--recipient", "a@wide.test", "--reason", "gone"); !strings.HasPrefix(out, "1 entry bounced") {
 		t.Errorf("bounce: %q", out)
 	}
 	if e := c.Entry(2, 1); e.Notice != uint32(store.NoticeFailed) || e.Reason != "returned by the administrator: gone" {
 		t.Errorf("bounced: %v", e)
 	}
-	c.bad(exitFailed, "is chosen by this", "", "queue", "delete", "--domain", "nowhere.test", "--yes")
+	c.bad(exitFailed, "no queued messages match the filter", "", "queue", "delete", "--domain", "nowhere.test", "--yes")
 	c.bad(exitUsage, "--yes", "", "queue", "delete", "q3")
 	if out := c.good("", "queue", "delete", "q3", "--yes"); out != "1 entry deleted\n" {
 		t.Errorf("delete: %q", out)
@@ -215,11 +215,11 @@ func TestQueueActionsAskBeforeTheyHitMuch(t *testing.T) {
 	c := fourEntries(t)
 	c.bad(exitUsage, "hold: 3 entries of 2 messages: add --yes", "", "queue", "hold", "--domain", "far.test")
 	c.bad(exitUsage, "release: 4 entries of 3 messages: add --yes", "", "queue", "release", "--recipient", "*")
-	c.bad(exitUsage, "say which", "", "queue", "bounce", "--reason", "all of it", "--yes")
-	if out := c.good("", "queue", "flush", "--domain", "wide.test"); out != "1 entry will be tried at once\n" {
+	c.bad(exitUsage, "no messages selected", "", "queue", "bounce", "--reason", "all of it", "--yes")
+	if out := c.good("", "queue", "flush", "--domain", "wide.test"); out != "1 entry scheduled for immediate retry\n" {
 		t.Errorf("flush of one message: %q", out)
 	}
-	if out := c.good("", "queue", "flush"); !strings.HasPrefix(out, "3 entries will be tried at once\nleft alone: 1 ") {
+	if out := c.good("", "queue", "flush"); !strings.HasPrefix(out, "3 entries scheduled for immediate retry\nskipped: 1 ") {
 		t.Errorf("flush: %q", out)
 	}
 }
@@ -229,7 +229,7 @@ func TestEmptyFlagsChooseNothing(t *testing.T) {
 	c := fourEntries(t)
 	for _, args := range [][]string{{"flush", "--domain", ""}, {"delete", "--domain", "far.test", "--sender", " ", "--yes"}, {"retry", "--older-than", ""}, {"list", "--reason", ""},
 		{"bounce", "--domain", "far.test", "--last-reason", "", "--yes"}} {
-		c.bad(exitUsage, "is empty: say what to choose by, or leave it out", "", append([]string{"queue"}, args...)...)
+		c.bad(exitUsage, "is empty: give a value or omit the flag", "", append([]string{"queue"}, args...)...)
 	}
 }
 
@@ -249,7 +249,7 @@ func TestQueueReasonIsWhatTheListShows(t *testing.T) {
 
 func TestQueueListSaysThatNothingFits(t *testing.T) {
 	c := fourEntries(t)
-	if out := c.good("", "queue", "list", "--domain", "nowhere.test"); !strings.Contains(out, "remote: 3") || !strings.HasSuffix(out, "\nNothing of this is what was asked for.\n") {
+	if out := c.good("", "queue", "list", "--domain", "nowhere.test"); !strings.Contains(out, "remote: 3") || !strings.HasSuffix(out, "\nNo queued messages match the filter.\n") {
 		t.Errorf("%s", out)
 	}
 	if out := newAdminLine(t).good("", "queue", "list"); strings.Contains(out, "Nothing") {
@@ -286,7 +286,7 @@ func TestQueueActionTellsWhatIsGone(t *testing.T) {
 	c.Before = func(*storepb.Command) {
 		c.Attempt(1, 1, &storepb.QueueOutcome{Result: uint32(store.AttemptDelivered), Code: 250})
 	}
-	if out := c.good("", "queue", "retry", "q1"); out != "1 entry will be tried at once\nnot found any more: 1, which ended meanwhile\n" {
+	if out := c.good("", "queue", "retry", "q1"); out != "1 entry scheduled for immediate retry\nno longer in the queue: 1\n" {
 		t.Errorf("retry: %q", out)
 	}
 }
@@ -328,7 +328,7 @@ func TestQueueActionsComeInBatches(t *testing.T) {
 func TestWhatWasDeliveredIsNotBounced(t *testing.T) {
 	c := fourEntries(t)
 	c.Attempt(1, 1, &storepb.QueueOutcome{Result: uint32(store.AttemptDelivered), Code: 250, Notice: uint32(store.NoticeDelivered)})
-	if out := c.good("", "queue", "bounce", "q1", "--recipient", "a@far.test"); !strings.Contains(out, "only the notice to the sender is left") {
+	if out := c.good("", "queue", "bounce", "q1", "--recipient", "a@far.test"); !strings.Contains(out, "only waiting for their DSN to be sent") {
 		t.Errorf("bounce: %q", out)
 	}
 	if e := c.Entry(1, 1); e.Notice != uint32(store.NoticeDelivered) {

@@ -14,38 +14,38 @@ import (
 type queueActWords struct{ done, skipped, example string }
 
 var queueActs = map[string]queueActWords{
-	"retry":   {"will be tried at once", "are held (see: quorumail queue release) or being tried right now", "  quorumail queue retry 4mz8qk2c1x\n  quorumail queue retry --domain example.org"},
-	"hold":    {"held", "are held already", "  quorumail queue hold --sender '*@example.org' --yes --note \"is it spam?\""},
-	"release": {"released", "are not held, or are in quarantine (see: quorumail quarantine release)", "  quorumail queue release 4mz8qk2c1x"},
-	"bounce": {"given up: their senders will be told", "are dealt with, and only the notice to the sender is left, or are in quarantine",
-		"  quorumail queue bounce 4mz8qk2c1x --recipient an@example.org --reason \"the address was left\""},
+	"retry":   {"scheduled for immediate retry", "are held (see \"quorumail queue release\") or being delivered", "  quorumail queue retry 4mz8qk2c1x\n  quorumail queue retry --domain example.org"},
+	"hold":    {"held", "are already held", "  quorumail queue hold --sender '*@example.org' --yes --note \"is it spam?\""},
+	"release": {"released", "are not held, or are in quarantine (see \"quorumail quarantine release\")", "  quorumail queue release 4mz8qk2c1x"},
+	"bounce": {"bounced; the senders will be notified", "are only waiting for their DSN to be sent, or are in quarantine",
+		"  quorumail queue bounce 4mz8qk2c1x --recipient an@example.org --reason \"address no longer in use\""},
 	"delete": {"deleted", "", "  quorumail queue delete --sender '*@spam.test' --older-than 1h"},
 }
 
 // askFirst is what is said of questions before an action; "" for trying again, which does no harm.
-var askFirst = map[string]string{"hold": askForMany, "release": askForMany, "bounce": askForMany, "delete": " It asks before, or needs --yes."}
+var askFirst = map[string]string{"hold": askForMany, "release": askForMany, "bounce": askForMany, "delete": "\nIt asks for confirmation unless you give --yes."}
 
-const askForMany = " More than one\nmessage that flags choose needs --yes, or an answer."
+const askForMany = "\nIf a filter selects several messages, it asks for confirmation unless you give\n--yes."
 
 // queueActCommand does something with the entries of queue ids, or with those that flags choose.
 func queueActCommand(action, short string) *cobra.Command {
 	c := withYes(withJSON(&cobra.Command{Use: action + " [QUEUE-ID...]", Short: short, Example: queueActs[action].example,
-		Long: short + ".\n\nIt is about all recipients of the messages with these queue ids, or about what the flags choose; with both, about what fits both." + askFirst[action],
+		Long: short + ".\n\nThe command acts on all recipients of the given queue IDs, or on the entries\nthat the filter flags select. If you give both, an entry must match both." + askFirst[action],
 		RunE: func(cmd *cobra.Command, args []string) error { return actOnQueue(cmd, action, args) }}))
 	note := "note"
 	if action == "bounce" {
 		note = "reason" // what the sender reads
 	}
-	c.Flags().String(note, "", map[string]string{"note": "why; the trace tells it", "reason": "why; the senders read it"}[note])
+	c.Flags().String(note, "", map[string]string{"note": "comment to record in the message trace", "reason": "reason to include in the bounce"}[note])
 	if action == "bounce" {
-		c.Flags().String("last-reason", "", "only where the column REASON of the list has this text, whatever its case and diacritics")
+		c.Flags().String("last-reason", "", "only entries whose REASON contains this text, ignoring case and diacritics")
 	}
 	queueFlags(c)
 	return c
 }
 
 func queueFlushCommand() *cobra.Command {
-	c := withYes(withJSON(&cobra.Command{Use: "flush", Short: "Try all that waits again now, or all for one domain", Args: cobra.NoArgs, Example: "  quorumail queue flush --domain example.org",
+	c := withYes(withJSON(&cobra.Command{Use: "flush", Short: "Retry all queued mail now, or all mail for one domain", Args: cobra.NoArgs, Example: "  quorumail queue flush --domain example.org",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := emptyFlag(cmd, "domain"); err != nil {
 				return err
@@ -53,7 +53,7 @@ func queueFlushCommand() *cobra.Command {
 			domain, _ := cmd.Flags().GetString("domain")
 			return runQueueAct(cmd, "retry", admin.QueueActRequest{Filter: admin.QueueFilter{Domain: domain}})
 		}}))
-	c.Flags().String("domain", "", "only for recipients of this domain")
+	c.Flags().String("domain", "", "only recipients in this domain")
 	return c
 }
 
@@ -69,7 +69,7 @@ func actOnQueue(cmd *cobra.Command, action string, ids []string) error {
 	empty := filter
 	empty.IDs = nil
 	if len(ids) == 0 && emptyFilter(empty) {
-		return usageError{fmt.Errorf("say which: name queue ids, or choose with flags such as --domain, --sender or --older-than (see %s --help)", cmd.CommandPath())}
+		return usageError{fmt.Errorf("no messages selected: give queue IDs, or a filter such as --domain, --sender or --older-than (see %s --help)", cmd.CommandPath())}
 	}
 	r := admin.QueueActRequest{Filter: filter}
 	r.Reason, _ = cmd.Flags().GetString(why)
@@ -88,7 +88,7 @@ func emptyFilter(f admin.QueueFilter) bool {
 func checkQueueID(cmd *cobra.Command, id string) error {
 	n, err := countQueue(cmd, admin.QueueFilter{IDs: []string{id}})
 	if err == nil && n.entries == 0 {
-		err = fmt.Errorf("nothing waits under the queue id %q; what became of it tells \"quorumail trace %s\": %w", id, id, store.ErrNotFound)
+		err = store.Errorf(store.ErrNotFound, "no queued message has the ID %q; to see what happened to it, run \"quorumail trace %s\"", id, id)
 	}
 	return err
 }
@@ -132,7 +132,7 @@ func runQueueAct(cmd *cobra.Command, action string, r admin.QueueActRequest) err
 		return err
 	}
 	if total.entries == 0 {
-		return fmt.Errorf("nothing that waits is chosen by this: %w", store.ErrNotFound)
+		return store.Errorf(store.ErrNotFound, "no queued messages match the filter")
 	}
 	if asks := askFirst[action] != ""; action == "delete" || asks && total.messages > 1 && len(r.Filter.IDs) == 0 {
 		if err := confirm(cmd, fmt.Sprintf("%s: %s of %s", action, plural(total.entries, "entry", "entries"), plural(total.messages, "message", "messages"))); err != nil {
@@ -172,10 +172,10 @@ func sayActed(cmd *cobra.Command, action string, sum admin.QueueActed) error {
 	}
 	say(cmd, "%s %s", plural(sum.Done, "entry", "entries"), queueActs[action].done)
 	if sum.Skipped > 0 {
-		say(cmd, "left alone: %d that %s", sum.Skipped, queueActs[action].skipped)
+		say(cmd, "skipped: %d that %s", sum.Skipped, queueActs[action].skipped)
 	}
 	if sum.Gone > 0 {
-		say(cmd, "not found any more: %d, which ended meanwhile", sum.Gone)
+		say(cmd, "no longer in the queue: %d", sum.Gone)
 	}
 	return nil
 }

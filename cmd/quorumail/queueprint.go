@@ -80,15 +80,15 @@ func (p *queuePrinter) printEnd(more bool) (err error) {
 	case p.json:
 		_, err = fmt.Fprintf(p.out, "],\"more\":%t}\n", more)
 	case more:
-		_, err = fmt.Fprintf(p.out, "\nThere may be more: --limit 0 lists all.\n")
+		_, err = fmt.Fprintf(p.out, "\nThere may be more entries; use --limit 0 to list all.\n")
 	case p.chosen && p.printed == 0:
-		_, err = fmt.Fprintf(p.out, "\nNothing of this is what was asked for.\n")
+		_, err = fmt.Fprintf(p.out, "\nNo queued messages match the filter.\n")
 	}
 	return err
 }
 
 func queueSummary(q admin.QueueCounts) string {
-	return fmt.Sprintf("in: %d, local: %d, remote: %d; held, of these: %d", q.In, q.Local, q.Remote, q.Held)
+	return fmt.Sprintf("in: %d, local: %d, remote: %d; held: %d", q.In, q.Local, q.Remote, q.Held)
 }
 
 func queueRow(e admin.QueueEntry, now time.Time) []string {
@@ -99,17 +99,17 @@ func queueRow(e admin.QueueEntry, now time.Time) []string {
 // nextStep is what an entry waits for.
 func nextStep(e admin.QueueEntry, now time.Time) string {
 	if n := e.Notice; !e.RecipientWaits() && !e.Held && e.Next.After(now) {
-		return "notice: " + n + ", not told yet, again in " + humanSpan(e.Next.Sub(now))
+		return "DSN pending: " + n + ", retry in " + humanSpan(e.Next.Sub(now))
 	}
 	switch {
 	case e.Trying:
-		return "under way"
+		return "in progress"
 	case e.Held && e.HeldBy != "":
 		return "held by " + plain(e.HeldBy)
 	case e.Held:
 		return "held"
 	case !e.RecipientWaits():
-		return "notice: " + e.Notice
+		return "DSN pending: " + e.Notice
 	case !e.Next.After(now):
 		return "now"
 	}
@@ -148,7 +148,7 @@ func printQueueShow(out io.Writer, s admin.QueueShow, now time.Time) error {
 		}
 	}
 	if len(s.Messages) == 0 {
-		if _, err := fmt.Fprintf(out, "nothing waits under this queue id any more\n\n"); err != nil {
+		if _, err := fmt.Fprintf(out, "this message is no longer in the queue\n\n"); err != nil {
 			return err
 		}
 	}
@@ -168,27 +168,27 @@ func messageFacts(m admin.QueueMessage, now time.Time) (rows [][]string) {
 	fact("queue id", m.QueueID)
 	fact("message id", m.MessageID)
 	fact("from", "<"+m.Sender+">")
-	fact("written by", m.From)
+	fact("header from", m.From)
 	fact("subject", m.Subject)
 	fact("accepted", m.Received.Local().Format(storyTime)+", "+humanSpan(now.Sub(m.Received))+" ago")
 	fact("size", humanSize(m.Bytes))
 	fact("submitted by", m.Account)
 	fact("client", strings.TrimSpace(m.Client+" "+m.Helo))
-	fact("needs", needs(m))
+	fact("requires", needs(m))
 	fact("ret", m.Ret)
 	fact("envid", m.EnvID)
 	for _, e := range m.Entries {
 		rows = append(rows, []string{""})
 		fact("recipient", e.Recipient)
-		fact("named as", e.Original)
-		fact("mailbox of", e.Account)
+		fact("original recipient", e.Original)
+		fact("account", e.Account)
 		fact("queue", e.Queue)
 		fact("next", nextAt(e, now))
 		fact("attempts", strconv.Itoa(int(e.Attempts)))
-		fact("last", lastAt(e))
+		fact("reason", lastAt(e))
 		fact("owner", e.Owner+" ("+e.OwnerID+")")
 		if e.Warned {
-			fact("delay", "the sender was told")
+			fact("delay", "the sender was notified")
 		}
 	}
 	return append(rows, []string{""})

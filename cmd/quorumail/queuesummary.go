@@ -14,7 +14,7 @@ import (
 )
 
 func queueSummaryCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "summary", Short: "Count what waits on all nodes, by domain and reason, the most first", Args: cobra.NoArgs,
+	c := withJSON(&cobra.Command{Use: "summary", Short: "Summarize the queue by domain and reason, largest first", Args: cobra.NoArgs,
 		Example: `  quorumail queue summary
   quorumail queue summary --queue remote --older-than 1h --limit 10`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -24,7 +24,7 @@ func queueSummaryCommand() *cobra.Command {
 			}
 			limit, _ := cmd.Flags().GetInt("limit")
 			if limit < 0 {
-				return usageError{fmt.Errorf("--limit takes a number of lines; 0 for all")}
+				return usageError{fmt.Errorf("--limit must not be negative; use 0 for all lines")}
 			}
 			s, err := summarizeQueue(cmd, filter)
 			if err != nil {
@@ -33,7 +33,7 @@ func queueSummaryCommand() *cobra.Command {
 			return printSummary(cmd, s, limit)
 		}})
 	queueFlags(c)
-	c.Flags().Int("limit", 50, "print at most so many lines; 0: all")
+	c.Flags().Int("limit", 50, "maximum number of lines; 0 for all")
 	return c
 }
 
@@ -90,7 +90,7 @@ func printSummary(cmd *cobra.Command, s queueOverview, limit int) error {
 	if err := printTable(out, rows); err != nil || !s.More {
 		return err
 	}
-	_, err := fmt.Fprintf(out, "\nThere are more: --limit 0 prints all.\n")
+	_, err := fmt.Fprintf(out, "\nThere are more lines; use --limit 0 to print all.\n")
 	return err
 }
 

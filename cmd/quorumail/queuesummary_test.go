@@ -21,11 +21,11 @@ func TestQueueSummaryCountsByDomainAndReason(t *testing.T) {
 		t.Errorf("%+v:\n%s", got.Queues, strings.Join(list, "\n"))
 	}
 	out := c.good("", "queue", "summary", "--domain", "far.test", "--queue", "remote", "--limit", "1")
-	if !strings.HasPrefix(out, "in: 1, local: 0, remote: 3; held, of these: 1\n\nENTRIES") || strings.Count(out, "far.test") != 1 || strings.Contains(out, "wide.test") || !strings.Contains(out, "--limit 0 prints all") {
+	if !strings.HasPrefix(out, "in: 1, local: 0, remote: 3; held: 1\n\nENTRIES") || strings.Count(out, "far.test") != 1 || strings.Contains(out, "wide.test") || !strings.Contains(out, "--limit 0 to print all") {
 		t.Errorf("the table is\n%s", out)
 	}
 	if out := c.good("", "queue", "summary", "--domain", "none.test"); strings.Contains(out, "ENTRIES") {
 		t.Errorf("of nothing the table is\n%s", out)
 	}
-	c.bad(exitUsage, "--limit takes a number of lines", "", "queue", "summary", "--limit", "-1")
+	c.bad(exitUsage, "--limit must not be negative", "", "queue", "summary", "--limit", "-1")
 }

@@ -111,7 +111,7 @@ func TestOneNodeOfThreeIsRecovered(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if said := c.fails(2, "recover"); !strings.Contains(said, "--yes") || !strings.Contains(said, "It holds all") {
+	if said := c.fails(2, "recover"); !strings.Contains(said, "--yes") || !strings.Contains(said, "It has the content of all") {
 		t.Errorf("without a word of consent: %s", said)
 	}
 	copied := filepath.Join(t.TempDir(), "copy")
@@ -135,7 +135,7 @@ func TestOneNodeOfThreeIsRecovered(t *testing.T) {
 	})
 	equalMessages(t, fetchAll(t, login(t, c.Nodes[2].IMAP, c.Accounts[0])), want)
 	c.fill(t, 2, 4)
-	if out := c.command(2, "check"); !strings.Contains(out, "every invariant holds") {
+	if out := c.command(2, "check"); !strings.Contains(out, "no inconsistencies found") {
 		t.Error(out)
 	}
 

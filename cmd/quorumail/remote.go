@@ -17,9 +17,9 @@ import (
 // remoteFlags have none for the token itself, which other users of the machine could read there.
 func remoteFlags(root *cobra.Command) {
 	flags := root.PersistentFlags()
-	flags.String("admin-url", "", "ask the node at https://host or unix:/path instead (or $QUORUMAIL_ADMIN_URL)")
-	flags.String("admin-token-file", "", "file with the token for it (or the token in $QUORUMAIL_ADMIN_TOKEN)")
-	flags.String("admin-ca", "", "file with the authority of its certificate (or $QUORUMAIL_ADMIN_CA)")
+	flags.String("admin-url", "", "manage the node at this https://host or unix:/path (or set $QUORUMAIL_ADMIN_URL)")
+	flags.String("admin-token-file", "", "file with the API token for --admin-url (or set $QUORUMAIL_ADMIN_TOKEN to the token)")
+	flags.String("admin-ca", "", "file with the CA certificate for --admin-url (or set $QUORUMAIL_ADMIN_CA)")
 }
 
 // remoteURL is "" for the node of --config. What is typed counts for more than the environment.
@@ -37,11 +37,11 @@ func remoteClient(cmd *cobra.Command, url string) (_ *admin.Client, err error) {
 	token := os.Getenv("QUORUMAIL_ADMIN_TOKEN")
 	if path, _ := cmd.Flags().GetString("admin-token-file"); path != "" {
 		if token, err = fileText(path); err != nil {
-			return nil, fmt.Errorf("read the token: %w", err)
+			return nil, fmt.Errorf("read the API token: %w", err)
 		}
 	}
 	if token = strings.TrimSpace(token); token == "" {
-		return nil, usageError{errors.New("--admin-url needs a token, in --admin-token-file or $QUORUMAIL_ADMIN_TOKEN: make one with \"quorumail token add\"")}
+		return nil, usageError{errors.New("--admin-url needs an API token in --admin-token-file or $QUORUMAIL_ADMIN_TOKEN; create one with \"quorumail token add\"")}
 	}
 	roots, err := remoteRoots(cmd)
 	if err != nil {
@@ -62,11 +62,11 @@ func remoteRoots(cmd *cobra.Command) (*x509.CertPool, error) {
 	}
 	text, err := fileText(path)
 	if err != nil {
-		return nil, fmt.Errorf("read the authority: %w", err)
+		return nil, fmt.Errorf("read the CA certificate: %w", err)
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM([]byte(text)) {
-		return nil, fmt.Errorf("%s holds no certificate in PEM", path)
+		return nil, fmt.Errorf("%s contains no PEM certificate", path)
 	}
 	return roots, nil
 }

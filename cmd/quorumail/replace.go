@@ -10,14 +10,19 @@ import (
 )
 
 func replaceCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "replace OLD", Short: "Put a new machine, or the same one with an empty disk, in the place of a node", Args: cobra.ExactArgs(1),
-		Long: "Prints the invite for the new machine, and follows it until it has every message and votes. Then OLD, a name or an id, is drained, if it still\n" +
-			"runs, and removed. The new node may have its name and, if OLD is dead, its address. The cluster goes on when this command is cut off;\n" +
-			"run it again to see how far it is. With --json it prints a line for each step.",
+	c := withJSON(&cobra.Command{Use: "replace OLD", Short: "Replace a node with a new machine, or with the same machine and an empty disk", Args: cobra.ExactArgs(1),
+		Long: `Replace the node OLD, a name or an ID. The command prints a join token for the
+new machine and waits until that has copied all mail and become a voter. OLD is
+then drained, if it is still running, and removed.
+
+The new node may reuse the name of OLD, and also its address if OLD is down.
+
+The replacement continues if you interrupt the command. Run it again to see the
+progress. With --json, it prints one line for each step.`,
 		Example: "  quorumail node replace node2\n  quorumail node replace node2 --cancel",
 		RunE:    runReplace})
-	c.Flags().Bool("no-wait", false, "print the invite, or how far it is, and end")
-	c.Flags().Bool("cancel", false, "keep OLD after all")
+	c.Flags().Bool("no-wait", false, "print the join token or the current progress, and exit")
+	c.Flags().Bool("cancel", false, "cancel the replacement and keep OLD")
 	return c
 }
 
@@ -37,7 +42,7 @@ func runReplace(cmd *cobra.Command, args []string) error {
 	return followNodes(cmd, func(list admin.Nodes) (done bool, err error) {
 		i := slices.IndexFunc(list.Replacements, func(r admin.Replacement) bool { return r.OldID == last.OldID })
 		if i < 0 {
-			return false, fmt.Errorf("%s is not replaced: it was cancelled, the invite has expired, or the new node was removed", last.Old)
+			return false, fmt.Errorf("%s was not replaced: the replacement was cancelled, the join token expired, or the new node was removed", last.Old)
 		}
 		r := list.Replacements[i]
 		if r.Step != last.Step {
@@ -47,7 +52,7 @@ func runReplace(cmd *cobra.Command, args []string) error {
 			fmt.Fprintf(cmd.ErrOrStderr(), "waiting: %s\n", r.Waiting)
 		}
 		if last = r; r.Step == admin.StepRemoving && r.OldID == list.Self {
-			fmt.Fprintf(cmd.ErrOrStderr(), "This node will not hear of the end. Before you switch it off, see it at another: quorumail node replace %s\n", r.OldID)
+			fmt.Fprintf(cmd.ErrOrStderr(), "This node is being removed and cannot report completion. Before you shut it down, confirm on another node with: quorumail node replace %s\n", r.OldID)
 			return true, err
 		}
 		return r.Step == admin.StepDone, err
@@ -59,15 +64,15 @@ func printReplacement(cmd *cobra.Command, r admin.Replacement) error {
 	case wantsJSON(cmd):
 		return printJSON(cmd.OutOrStdout(), r)
 	case r.Token != "":
-		say(cmd, "On the machine that replaces %s, with an empty data folder, within a day:\n\n    quorumail join %s\n", r.Old, r.Token)
+		say(cmd, "Within a day, run this on the machine that replaces %s. Its data directory must be empty.\n\n    quorumail join %s\n", r.Old, r.Token)
 	case r.Step == admin.StepCopying:
-		say(cmd, "%s has joined, and is copying the mail.", r.New)
+		say(cmd, "%s has joined and is copying mail.", r.New)
 	case r.Step == admin.StepRemoving:
-		say(cmd, "%s has every message, and votes. The old node is being removed.", r.New)
+		say(cmd, "%s has copied all mail and is a voter. The old node is being removed.", r.New)
 	case r.Step == admin.StepDone:
-		say(cmd, "%s (%s) has replaced %s (%s), which is removed for good.", r.New, r.NewID, r.Old, r.OldID)
+		say(cmd, "%s (%s) has replaced %s (%s), which was removed permanently.", r.New, r.NewID, r.Old, r.OldID)
 	case r.Step == admin.StepCancelled:
-		say(cmd, "%s is not replaced. A machine that has joined by the invite, or still does, is one more node.", r.Old)
+		say(cmd, "The replacement of %s was cancelled. A machine that uses the join token, or has already used it, becomes an additional node.", r.Old)
 	}
 	return nil
 }

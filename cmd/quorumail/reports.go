@@ -14,9 +14,13 @@ import (
 
 func reportsCommand() *cobra.Command {
 	var r admin.ReportsRequest
-	c := withJSON(&cobra.Command{Use: "reports", Short: "Sum up what other sites report of your domains (DMARC, TLS)", Args: cobra.NoArgs,
-		Long: "Other sites report daily who sent mail in the name of your domains (DMARC), and how TLS to your servers went. Reports are read from the mail of\n" +
-			"the addresses in the setting reports.addresses, else of each domain's postmaster. Your records in the DNS must ask for them.",
+	c := withJSON(&cobra.Command{Use: "reports", Short: "Summarize DMARC and TLS reports about your domains", Args: cobra.NoArgs,
+		Long: `Summarize the daily reports that other mail providers send about your domains:
+who sent mail using them (DMARC), and whether TLS connections to your servers
+succeeded (TLS-RPT).
+
+Reports are read from mail to the addresses in reports.addresses or, by default,
+to each domain's postmaster. Your DNS records must request the reports.`,
 		Example: "  quorumail reports\n  quorumail reports --domain example.org --days 7 --json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			all, err := call[admin.Reports](cmd, "reports", r)
@@ -31,9 +35,9 @@ func reportsCommand() *cobra.Command {
 			}
 			return printReports(cmd.OutOrStdout(), all)
 		}})
-	c.Flags().StringVar(&r.Domain, "domain", "", "only this domain and the names below it")
-	c.Flags().IntVar(&r.Days, "days", 30, "how many days back")
-	c.AddCommand(withJSON(&cobra.Command{Use: "send", Short: "Send this site's own reports now, about the day so far", Args: cobra.NoArgs,
+	c.Flags().StringVar(&r.Domain, "domain", "", "only this domain and its subdomains")
+	c.Flags().IntVar(&r.Days, "days", 30, "number of days to include")
+	c.AddCommand(withJSON(&cobra.Command{Use: "send", Short: "Send today's outgoing DMARC and TLS reports now", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			sent, err := call[admin.ReportsSent](cmd, "reports.send", admin.Empty{})
 			if err != nil {
@@ -50,7 +54,7 @@ const shownSources = 15
 func printReports(out io.Writer, all admin.Reports) error {
 	since := all.Since.Format(time.DateOnly)
 	if len(all.Domains) == 0 {
-		fmt.Fprintf(out, "No reports since %s. They come if rua= in your records _dmarc and _smtp._tls names the postmaster, or one of reports.addresses.\n", since)
+		fmt.Fprintf(out, "No reports since %s. To receive reports, set rua= in your _dmarc and _smtp._tls records to the postmaster or to an address in reports.addresses.\n", since)
 	}
 	for _, s := range all.Domains {
 		var reporters []string
@@ -63,7 +67,7 @@ func printReports(out io.Writer, all admin.Reports) error {
 			return err
 		}
 		if len(s.Sources) > shownSources || len(s.Reporters) > shownSources {
-			fmt.Fprintln(out, "--json lists more")
+			fmt.Fprintln(out, "use --json to see more")
 		}
 		fmt.Fprintln(out)
 	}
@@ -72,7 +76,7 @@ func printReports(out io.Writer, all admin.Reports) error {
 
 func sourceRows(s reports.Summary) (rows [][]string) {
 	for i, x := range s.Sources[:min(len(s.Sources), shownSources)] {
-		header, row := "CLIENT PASSED FAILED STOPPED", []string{x.Name, fmt.Sprint(x.Passed), fmt.Sprint(x.Failed), fmt.Sprint(x.Stopped)}
+		header, row := "CLIENT PASSED FAILED BLOCKED", []string{x.Name, fmt.Sprint(x.Passed), fmt.Sprint(x.Failed), fmt.Sprint(x.Stopped)}
 		if s.Kind == reports.TLS {
 			header, row = "SERVER FAILED PROBLEM", []string{x.Name, fmt.Sprint(x.Failed), x.Problem}
 		}

@@ -19,19 +19,25 @@ import (
 )
 
 func restoreCommand() *cobra.Command {
-	c := &cobra.Command{Use: "restore [LOCATION]", Short: "Found a new cluster from a backup, or bring an account's mail back into the running one", Args: cobra.MaximumNArgs(1),
-		Long: "Founds a new cluster from a backup: makes the empty data folder of --config its first node. DKIM keys and passwords of smarthosts are in the backup in\n" +
-			"encrypted form; --secrets-key names the file secrets.key of a data folder of the former cluster, which opens them.\n\n" +
-			"With --account, the running cluster gets back the messages that the account has no longer, from its own backups or from LOCATION.\n" +
-			"Nothing is removed or changed, and running it again doubles nothing.",
+	c := &cobra.Command{Use: "restore [LOCATION]", Short: "Restore a whole cluster, or one account's mail, from a backup", Args: cobra.MaximumNArgs(1),
+		Long: `Restore a whole cluster, or one account's mail, from a backup.
+
+Without --account, create a new cluster from the backup at LOCATION. The node
+named by --config becomes its first node, and its data directory must be empty.
+DKIM keys and relay host passwords are encrypted in the backup. To restore them,
+pass the former cluster's secrets.key file with --secrets-key.
+
+With --account, restore the messages that are missing from that account into the
+running cluster, from the cluster's own backups or from LOCATION. Existing mail
+is not changed, and running the command again creates no duplicates.`,
 		Example: "  quorumail restore /backup/mail --secrets-key /safe/secrets.key --config /etc/quorumail/node.toml\n" +
 			"  quorumail restore --account an@example.org --folder Projects --as-of 2026-03-01",
 		RunE: runRestore}
-	c.Flags().String("secrets-key", "", "the former cluster's file secrets.key")
-	c.Flags().Bool("skip-damaged", false, "found the cluster even if the text of some messages cannot be read from a target's backup")
+	c.Flags().String("secrets-key", "", "the former cluster's secrets.key file")
+	c.Flags().Bool("skip-damaged", false, "restore the cluster even if the content of some messages in a scheduled backup is unreadable")
 	c.Flags().String("account", "", "restore this account's mail into the running cluster")
-	c.Flags().String("folder", "", "with --account: only this folder and those below it")
-	c.Flags().String("into", "", "with --account: put the mail below this folder, not where it was")
+	c.Flags().String("folder", "", "with --account: only this folder and its subfolders")
+	c.Flags().String("into", "", "with --account: restore below this folder instead of to the original folders")
 	c.Flags().Bool("dry-run", false, "with --account: only count what would be restored")
 	return withAsOf(withPlace(c))
 }
@@ -44,9 +50,9 @@ func runRestore(cmd *cobra.Command, args []string) error {
 	case given("account"):
 		return restoreAccount(cmd, args, asOf)
 	case given("folder") || given("into") || given("dry-run"):
-		return usageError{errors.New("--folder, --into and --dry-run need --account")}
+		return usageError{errors.New("--folder, --into and --dry-run require --account")}
 	case len(args) == 0:
-		return usageError{errors.New("it is: quorumail restore LOCATION, or quorumail restore --account ADDRESS (see quorumail restore --help)")}
+		return usageError{errors.New("usage: quorumail restore LOCATION, or quorumail restore --account ADDRESS (see quorumail restore --help)")}
 	}
 	if err := restoreCluster(cmd, args[0], asOf); err != nil {
 		return fmt.Errorf("restore: %w", err)
@@ -86,7 +92,7 @@ func restoreCluster(cmd *cobra.Command, location string, asOf time.Time) error {
 	var paths offline.RestoredAccess
 	m, lost, err := offline.Restore(cfg, from.Reporting(&paths), key, node.NewLogger(cfg, new(slog.LevelVar)))
 	if errors.Is(err, backup.ErrDamaged) {
-		return fmt.Errorf("%w; choose an earlier one with --as-of, or take what can be read with --skip-damaged", err)
+		return fmt.Errorf("%w; choose an earlier backup with --as-of, or restore what is readable with --skip-damaged", err)
 	}
 	if err != nil {
 		return err
@@ -95,17 +101,17 @@ func restoreCluster(cmd *cobra.Command, location string, asOf time.Time) error {
 		return printJSON(cmd.OutOrStdout(), map[string]any{"taken": m.Taken, "messages": m.Bodies, "lost": m.Lost, "lost_secrets": append([]string{}, lost...),
 			"access_ended": paths.Ended, "access_restored": paths.Restored})
 	}
-	say(cmd, "restored %d messages as of %s; start the node with \"quorumail serve\", and let others join it", m.Bodies, m.Taken.Format(time.RFC3339))
+	say(cmd, "restored %d messages as of %s; start the node with \"quorumail serve\", then join the other nodes", m.Bodies, m.Taken.Format(time.RFC3339))
 	if m.Lost > 0 {
-		say(cmd, "%d of them have their place, sender and subject, but no text", m.Lost)
+		say(cmd, "%d of them have their folder, sender and subject, but no content", m.Lost)
 	}
 	if len(lost) > 0 {
-		say(cmd, "not restored, for want of the former cluster's %s: %s. Empty the data folder and restore again with --secrets-key FILE, or make these anew (quorumail dkim rotate, quorumail route set).",
+		say(cmd, "not restored because the former cluster's %s is missing: %s. Empty the data directory and restore again with --secrets-key FILE, or recreate these secrets (quorumail dkim rotate, quorumail route set).",
 			seal.File, strings.Join(lost, ", "))
 	}
 	sayRestoredAccess(cmd, paths)
 	if repository.IsAt(location) {
-		say(cmd, "the new cluster makes no backups until \"quorumail backup target\" names a new place, or this one with --adopt")
+		say(cmd, "scheduled backups are paused until you run \"quorumail backup target\" with a new location, or with this location and --adopt")
 	}
 	return nil
 }
@@ -126,7 +132,7 @@ func restorerOf(cmd *cobra.Command, location, scratch string, asOf time.Time) (o
 	}
 	snapshot, err := find(cmd.Context(), asOf)
 	if err == nil && !snapshot.Good() {
-		cmd.PrintErrf("the backup %s has not passed a verification\n", snapshot.ID)
+		cmd.PrintErrf("the backup %s has not passed verification\n", snapshot.ID)
 	}
 	return func(t backup.Target) (backup.Manifest, error) { return snapshot.Restore(cmd.Context(), t, skip) }, err
 }

@@ -12,13 +12,17 @@ import (
 )
 
 func resumeCommand() *cobra.Command {
-	c := withYes(withJSON(&cobra.Command{Use: "resume ADDRESS", Short: "Let an account that was stopped for spam send again", Args: cobra.ExactArgs(1),
-		Long: "Lets an account send again that exceeded outbound.spam_per_hour or outbound.recipients_per_hour, and releases or deletes the mail that was held\n" +
-			"for that. If it was stolen, change its password and remove its app passwords first.",
+	c := withYes(withJSON(&cobra.Command{Use: "resume ADDRESS", Short: "Unblock an account that was blocked from sending", Args: cobra.ExactArgs(1),
+		Long: `Unblock an account that exceeded outbound.spam_per_hour or
+outbound.recipients_per_hour, and release or delete the mail that was held as a
+result.
+
+If the account was compromised, first change its password and remove its app
+passwords.`,
 		Example: "  quorumail queue list --held --account an@example.org\n  quorumail account resume an@example.org --release",
 		RunE:    func(cmd *cobra.Command, args []string) error { return resume(cmd, args[0]) }}))
-	c.Flags().Bool("release", false, "send what was held")
-	c.Flags().Bool("delete", false, "delete what was held, and tell nobody")
+	c.Flags().Bool("release", false, "send the held mail")
+	c.Flags().Bool("delete", false, "delete the held mail without sending bounces")
 	return c
 }
 
@@ -27,7 +31,7 @@ func resume(cmd *cobra.Command, address string) error {
 	release, _ := cmd.Flags().GetBool("release")
 	remove, _ := cmd.Flags().GetBool("delete")
 	if release == remove || address == "" {
-		return usageError{errors.New("name the account, and say what becomes of its held mail: either --release or --delete")}
+		return usageError{errors.New("give the account, and either --release or --delete for its held mail")}
 	}
 	act := admin.QueueActRequest{Action: "release", Who: who(), Filter: admin.QueueFilter{Account: address, Held: true, Reason: outbound.Reason}}
 	held, err := countQueue(cmd, act.Filter)
@@ -45,7 +49,7 @@ func resume(cmd *cobra.Command, address string) error {
 		return err
 	}
 	if !resumed.WasStopped && held.entries == 0 {
-		return fmt.Errorf("%s is not stopped, and none of its mail is held for that: %w", address, store.ErrNotFound)
+		return store.Errorf(store.ErrNotFound, "%s is not blocked from sending, and none of its mail is held for that reason", address)
 	}
 	say(cmd, "%s may send again", address)
 	sum, err := actAll(cmd, act)

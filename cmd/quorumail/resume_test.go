@@ -51,7 +51,7 @@ func TestAStolenAccountIsStoppedAtAllNodes(t *testing.T) {
 		t.Error("the doctor does not say once what to do")
 	}
 	s.bad(exitUsage, "--release or --delete", "", "account", "resume", s.an.Address)
-	s.bad(exitFailed, "is not stopped", "", "account", "resume", postmaster.Address, "--release")
+	s.bad(exitFailed, "is not blocked from sending", "", "account", "resume", postmaster.Address, "--release")
 	s.bad(exitFailed, "find the account", "", "account", "resume", "nobody@example.test", "--release")
 	s.good("", "account", "resume", s.an.Address, "--release")
 	if arrived(3); stopped() {

@@ -12,7 +12,7 @@ import (
 )
 
 func certificatesCommand() *cobra.Command {
-	return withJSON(&cobra.Command{Use: "certificates", Short: "Show the cluster's CA, and when each node renews its certificate", Args: cobra.NoArgs,
+	return withJSON(&cobra.Command{Use: "certificates", Short: "Show the cluster's CA and when each node renews its certificate", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := call[admin.Certificates](cmd, "cluster.certificates", admin.Empty{})
 			if err != nil {
@@ -23,20 +23,26 @@ func certificatesCommand() *cobra.Command {
 }
 
 func rotateCACommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "rotate-ca", Short: "Replace the key of the cluster's CA and those of all nodes, without a stop", Args: cobra.NoArgs,
-		Long: "Makes a new CA. In three steps all nodes trust it, get new keys and certificates from it, and stop trusting the old one. Mail flows meanwhile,\n" +
-			"and mail programs that trust the old ca.pem go on working. Each step waits for every node: start or remove one that is down.\n" +
-			"The cluster goes on if this command is interrupted. Run during a rotation, it follows that one. The exit code is 75 if --wait is over first.",
+	c := withJSON(&cobra.Command{Use: "rotate-ca", Short: "Rotate the cluster's CA and all node keys without downtime", Args: cobra.NoArgs,
+		Long: `Replace the cluster's CA in three steps: the nodes trust the new CA, get new
+keys and certificates from it, and stop trusting the old CA. Mail service
+continues, and mail clients that trust the old ca.pem keep working.
+
+Each step waits for every node, so start or remove any node that is down.
+
+The rotation continues if you interrupt the command. If a rotation is already in
+progress, the command waits for that one. It exits with status 75 if --wait
+expires.`,
 		Example: "  quorumail cluster rotate-ca\n  quorumail cluster rotate-ca --wait 0 --json",
 		RunE:    runRotateCA})
-	c.Flags().Duration("wait", 10*time.Minute, "how long to follow the rotation; 0 only begins it")
+	c.Flags().Duration("wait", 10*time.Minute, "how long to wait for the rotation; 0 starts it without waiting")
 	return c
 }
 
 func runRotateCA(cmd *cobra.Command, _ []string) error {
 	wait, _ := cmd.Flags().GetDuration("wait")
 	if wait < 0 {
-		return usageError{fmt.Errorf("--wait %s is negative", wait)}
+		return usageError{fmt.Errorf("--wait %s: the duration must not be negative", wait)}
 	}
 	c, err := call[admin.Certificates](cmd, "cluster.rotate-ca", admin.Empty{})
 	if err == nil && wait > 0 {
@@ -63,7 +69,7 @@ func followRotation(cmd *cobra.Command, c admin.Certificates, until time.Time) (
 		case <-time.After(500 * time.Millisecond):
 		}
 		if cmd.Context().Err() != nil || time.Now().After(until) {
-			return c, fmt.Errorf("the rotation has not ended, and goes on by itself (\"quorumail cluster certificates\" shows it): %w", store.ErrUnavailable)
+			return c, store.Errorf(store.ErrUnavailable, "the rotation has not finished and continues in the background; check it with \"quorumail cluster certificates\"")
 		}
 		switch next, err := call[admin.Certificates](cmd, "cluster.certificates", admin.Empty{}); {
 		case err != nil && exitCode(err) != exitTryAgain:
@@ -77,9 +83,9 @@ func followRotation(cmd *cobra.Command, c admin.Certificates, until time.Time) (
 
 func rotationProgress(c admin.Certificates) string {
 	parts := []string{map[admin.RotationStep]string{
-		admin.StepTrust:  "step 1 of 3: the nodes learn to trust the new CA",
-		admin.StepSwitch: "step 2 of 3: the nodes get new keys and certificates",
-		admin.StepRetire: "step 3 of 3: the nodes stop trusting the old CA",
+		admin.StepTrust:  "step 1 of 3: distributing the new CA to the nodes",
+		admin.StepSwitch: "step 2 of 3: issuing new node keys and certificates",
+		admin.StepRetire: "step 3 of 3: retiring the old CA",
 	}[c.Step]}
 	for _, n := range c.Nodes {
 		if !n.Current && n.Trouble != "" {
@@ -94,7 +100,7 @@ func showCertificates(cmd *cobra.Command, c admin.Certificates) error {
 	if c.Step != "" {
 		rotation = rotationProgress(c)
 	} else if c.Rotations > 0 {
-		rotation = "ended " + c.Rotated.Local().Format(time.DateTime)
+		rotation = "finished " + c.Rotated.Local().Format(time.DateTime)
 	}
 	facts := [][]string{{"CA (SHA-256)", c.Fingerprint}, {"valid until", c.Until.Local().Format(time.DateOnly)}, {"rotation", rotation}}
 	for _, n := range c.Nodes {
@@ -102,7 +108,7 @@ func showCertificates(cmd *cobra.Command, c admin.Certificates) error {
 		if n.Trouble != "" {
 			state = n.Trouble + " (id " + n.ID + ")"
 		} else if n.Renews.IsZero() {
-			state = "is starting"
+			state = "starting"
 		}
 		facts = append(facts, []string{"node " + n.Name, state})
 	}

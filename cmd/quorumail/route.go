@@ -10,28 +10,35 @@ import (
 )
 
 func routeCommand() *cobra.Command {
-	c := &cobra.Command{Use: "route", Short: "Routes: where mail for other domains goes, if not where their MX says"}
+	c := &cobra.Command{Use: "route", Short: "Manage outbound routes and relay hosts (smarthosts)"}
 	c.AddCommand(routeListCommand(), routeSetCommand(), routeRemoveCommand())
 	return c
 }
 
 func routeSetCommand() *cobra.Command {
-	c := withPassword(&cobra.Command{Use: "set DOMAIN", Short: "Make a domain's route, in place of one that it has", Args: cobra.ExactArgs(1),
-		Long: "DOMAIN is example.org; *.example.org, for all domains below it; or \"*\", for all that have none of their own. The longest that fits counts. The password\n" +
-			"of a smarthost is asked for, or read from the first line of standard input; it is kept encrypted and never shown.\n" +
-			"What waits already takes the new way when it is tried next; \"quorumail queue retry\" does not wait for that.",
+	c := withPassword(&cobra.Command{Use: "set DOMAIN", Short: "Create or replace the route for a domain", Args: cobra.ExactArgs(1),
+		Long: `Create or replace the route for mail to a remote domain.
+
+DOMAIN is a name such as example.org, *.example.org for all of its subdomains,
+or "*" for the default route. The most specific route applies.
+
+The relay host's password is prompted for, or read from the first line of
+standard input. It is stored encrypted and never shown.
+
+Queued mail uses the new route at its next attempt. To retry it now, run
+"quorumail queue flush".`,
 		Example: `  quorumail route set '*' --smarthost mail.isp.test:587 --tls verify --user example --password-stdin < password-file
   quorumail route set partner.example --mx --tls verify
   quorumail route set '*.invalid' --reject "There is no such domain"
   quorumail route set test.example --discard`,
 		RunE: runRouteSet})
 	f := c.Flags()
-	f.String("smarthost", "", "hand the mail to this host, which passes it on: HOST[:PORT], or several: HOST,HOST[:PORT]")
-	f.Bool("mx", false, "send it where the MX says, as without a route; with --tls, or as an exception from a wider route")
-	f.Bool("discard", false, "take it, and throw it away")
-	f.String("reject", "", "refuse it with this text")
-	f.String("tls", "", "none, may (when offered), encrypt, verify (and check the certificate) or implicit (from the first byte)")
-	f.String("user", "", "log in at the smarthost as this user")
+	f.String("smarthost", "", "send through this relay host: HOST[:PORT], or several separated by commas")
+	f.Bool("mx", false, "deliver to the domain's MX hosts; use it with --tls, or as an exception to a broader route")
+	f.Bool("discard", false, "accept the mail and discard it")
+	f.String("reject", "", "reject the mail with this text")
+	f.String("tls", "", "TLS policy: none, may (opportunistic), encrypt, verify (also check the certificate) or implicit (as on port 465)")
+	f.String("user", "", "user name for authenticating to the relay host")
 	return c
 }
 
@@ -44,7 +51,7 @@ func runRouteSet(cmd *cobra.Command, args []string) error {
 	r.TLS, _ = f.GetString("tls")
 	r.User, _ = f.GetString("user")
 	if stdin, _ := f.GetBool("password-stdin"); stdin && r.User == "" {
-		return usageError{fmt.Errorf("--password-stdin goes with --user")}
+		return usageError{fmt.Errorf("--password-stdin requires --user")}
 	}
 	if r.User != "" {
 		var err error
@@ -55,7 +62,7 @@ func runRouteSet(cmd *cobra.Command, args []string) error {
 	if _, err := call[admin.Empty](cmd, "route.set", r); err != nil {
 		return err
 	}
-	say(cmd, "%s: set", args[0])
+	say(cmd, "%s: route saved", args[0])
 	return nil
 }
 
@@ -70,7 +77,7 @@ func routeKind(cmd *cobra.Command, r *admin.RouteRequest) error {
 		}
 	}
 	if n != 1 {
-		return usageError{fmt.Errorf("say where the mail goes, with one of --smarthost, --mx, --discard and --reject")}
+		return usageError{fmt.Errorf("give exactly one of --smarthost, --mx, --discard and --reject")}
 	}
 	r.Hosts, _ = f.GetString("smarthost")
 	r.Text, _ = f.GetString("reject")
@@ -78,8 +85,8 @@ func routeKind(cmd *cobra.Command, r *admin.RouteRequest) error {
 }
 
 func routeRemoveCommand() *cobra.Command {
-	return withYes(&cobra.Command{Use: "remove DOMAIN", Short: "Remove a route: the mail goes where a wider route or the MX says", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
-		if err := confirm(cmd, fmt.Sprintf("Mail for %s will go where a wider route or its MX says", args[0])); err != nil {
+	return withYes(&cobra.Command{Use: "remove DOMAIN", Short: "Remove a route; mail then follows a broader route or the MX records", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
+		if err := confirm(cmd, fmt.Sprintf("Mail for %s will follow a broader route or its MX records", args[0])); err != nil {
 			return err
 		}
 		if _, err := call[admin.Empty](cmd, "route.remove", admin.RouteRequest{Domain: args[0], Who: who()}); err != nil {
@@ -91,7 +98,7 @@ func routeRemoveCommand() *cobra.Command {
 }
 
 func routeListCommand() *cobra.Command {
-	return withJSON(&cobra.Command{Use: "list", Short: "List the routes", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+	return withJSON(&cobra.Command{Use: "list", Short: "List routes", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 		list, err := call[[]admin.Route](cmd, "route.list", admin.Empty{})
 		if err != nil {
 			return err

@@ -12,12 +12,15 @@ import (
 )
 
 func secureCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "secure ADDRESS", Short: "End every way into a compromised account", Args: cobra.ExactArgs(1), RunE: secureAccount,
-		Long: "Ends every way into an account, at once and on all nodes, and prints what it found: the password, app passwords,\n" +
-			"sessions, tokens, 2FA, push subscriptions, shares, forwarding, scripts that redirect or notify, automatic Bcc and\n" +
-			"Reply-To addresses, and scheduled mail. No mail is deleted. It is safe to run again.\n\n" +
-			"The owner cannot log in until you set a new password. An LDAP account is suspended instead: reset its password\n" +
-			"in the directory, then lift the suspension.",
+	c := withJSON(&cobra.Command{Use: "secure ADDRESS", Short: "Revoke all access to a compromised account", Args: cobra.ExactArgs(1), RunE: secureAccount,
+		Long: `Revoke all access to an account immediately, on all nodes, and print what was
+revoked: the password, app passwords, sessions, tokens, 2FA, push subscriptions,
+shares, forwarding, scripts that redirect or notify, automatic Bcc and Reply-To
+addresses, and scheduled mail. No mail is deleted. It is safe to run again.
+
+The user cannot log in until you set a new password. An LDAP account is
+suspended instead: reset its password in the directory, then lift the
+suspension.`,
 		Example: "  quorumail account secure an@example.org\n  quorumail account passwd an@example.org"})
 	c.Flags().BoolP("yes", "y", false, "accepted for scripts; the command never asks")
 	return c
@@ -32,9 +35,9 @@ func secureAccount(cmd *cobra.Command, args []string) error {
 		return printJSON(cmd.OutOrStdout(), s)
 	}
 	if len(s.Ended) == 0 {
-		say(cmd, "%s: no way into the account was open.", s.Address)
+		say(cmd, "%s: there was no access to revoke.", s.Address)
 	} else {
-		say(cmd, "%s: closed all connections, and ended:", s.Address)
+		say(cmd, "%s: closed all connections and revoked:", s.Address)
 		rows := [][]string{{"KIND", "NAME", "TO"}}
 		for _, p := range s.Ended {
 			rows = append(rows, []string{kindName(p), plain(cmp.Or(p.Name, "-")), plain(cmp.Or(strings.Join(p.To, ", "), "-"))})
@@ -43,7 +46,7 @@ func secureAccount(cmd *cobra.Command, args []string) error {
 			return err
 		}
 	}
-	say(cmd, "\nTo let the owner back in:")
+	say(cmd, "\nTo restore the user's access:")
 	if s.Directory == "" {
 		say(cmd, "  quorumail account passwd %s", s.Address)
 	} else {
@@ -59,7 +62,7 @@ func kindName(p admin.AccessPath) string { return strings.ReplaceAll(p.Kind, "_"
 
 func sayRestoredAccess(cmd *cobra.Command, paths offline.RestoredAccess) {
 	if len(paths.Ended) > 0 {
-		say(cmd, "Ended, because they may have been revoked after the backup:")
+		say(cmd, "Revoked, because they may have been revoked after the backup was taken:")
 		sayPathsByKind(cmd, paths.Ended)
 	}
 	if len(paths.Restored) > 0 {

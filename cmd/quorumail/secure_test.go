@@ -142,7 +142,7 @@ func securingEndsEverything(t *testing.T, x *takeover) {
 		"recovery_codes", "forwarding", "forwarding", "script", "scheduled_mail", "share", "identity"]`)
 	x.expectLogins("")
 	await(t, "the end of the IMAP connection", func() bool { _, err := open.do("NOOP"); return err != nil })
-	if out := cli.good("", "account", "secure", x.victim.Address); !strings.Contains(out, "no way into") || !strings.Contains(out, "account passwd") {
+	if out := cli.good("", "account", "secure", x.victim.Address); !strings.Contains(out, "no access to revoke") || !strings.Contains(out, "account passwd") {
 		t.Errorf("the second run said:\n%s", out)
 	}
 	if log := cli.good("", "audit"); !strings.Contains(log, "account.secure") {

@@ -8,7 +8,7 @@ import (
 
 func serveCommand() *cobra.Command {
 	o := node.Options{Version: programVersion()}
-	c := &cobra.Command{Use: "serve", Short: "Run this node", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+	c := &cobra.Command{Use: "serve", Short: "Run the mail server node", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 		cfg, err := loadConfig(cmd)
 		if err != nil {
 			return err
@@ -21,7 +21,7 @@ func serveCommand() *cobra.Command {
 		return node.Serve(ctx, cfg, o)
 	}}
 	devFlags(c)
-	c.Flags().BoolVar(&o.Init, "init", false, "first start: found a new cluster")
-	c.Flags().StringVar(&o.Join, "join", "", "first start: join a cluster with the token that \"quorumail invite\" printed there")
+	c.Flags().BoolVar(&o.Init, "init", false, "first start only: create a new cluster")
+	c.Flags().StringVar(&o.Join, "join", "", "first start only: join a cluster with this token from \"quorumail invite\"")
 	return c
 }

@@ -10,16 +10,20 @@ import (
 
 // setCommand shows and changes the settings that all nodes share.
 func setCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "set [NAME [VALUE]]", Short: "Show or change what the whole cluster shares", Args: cobra.MaximumNArgs(2),
-		Long: "Without a name it lists all settings, with one it shows that setting, with a value it changes it: on all nodes, within a second, for good.\nSizes are written as 50MiB or 1GiB, times as 30s, 5m, 12h or 7d.",
+	c := withJSON(&cobra.Command{Use: "set [NAME [VALUE]]", Short: "Show or change cluster-wide settings", Args: cobra.MaximumNArgs(2),
+		Long: `Show or change cluster-wide settings. Without arguments, list all settings. With
+NAME, show that setting. With NAME and VALUE, change it. Changes are persistent
+and reach all nodes within a second.
+
+Write sizes as 50MiB or 1GiB, and durations as 30s, 5m, 12h or 7d.`,
 		Example: `  quorumail set
   quorumail set account.quota_bytes
   quorumail set account.quota_bytes 5GiB
   quorumail set account.quota_bytes --reset
   quorumail set delivery.plus_separator ""`,
 		RunE: runSet})
-	c.Flags().Bool("reset", false, "give the setting its default again")
-	c.Flags().Bool("force", false, "change it also if a program that the value names, such as a virus scanner, does not answer")
+	c.Flags().Bool("reset", false, "reset the setting to its default")
+	c.Flags().Bool("force", false, "change the setting even if a service that it names, such as a virus scanner, is unreachable")
 	return c
 }
 
@@ -27,7 +31,7 @@ func runSet(cmd *cobra.Command, args []string) error {
 	reset, _ := cmd.Flags().GetBool("reset")
 	switch {
 	case reset && len(args) != 1:
-		return usageError{fmt.Errorf("--reset goes with one name and no value")}
+		return usageError{fmt.Errorf("--reset takes a setting name and no value")}
 	case len(args) == 2 || reset:
 		r := admin.SettingRequest{Name: args[0], Reset: reset}
 		if !reset {
@@ -59,11 +63,11 @@ func runSet(cmd *cobra.Command, args []string) error {
 	for _, s := range list {
 		rows = append(rows, []string{s.Name, shown(s.Value), shown(s.Default), s.Type, s.Doc})
 	}
-	return show(cmd, list, "NAME VALUE DEFAULT UNIT WHAT-IT-DOES", rows)
+	return show(cmd, list, "NAME VALUE DEFAULT UNIT DESCRIPTION", rows)
 }
 
 func showSetting(cmd *cobra.Command, s admin.Setting) error {
-	return showFields(cmd, s, [][]string{{"name", s.Name}, {"value", shown(s.Value)}, {"default", shown(s.Default)}, {"unit", s.Type}, {"range", s.Range}, {"about", s.Doc}})
+	return showFields(cmd, s, [][]string{{"name", s.Name}, {"value", shown(s.Value)}, {"default", shown(s.Default)}, {"unit", s.Type}, {"range", s.Range}, {"description", s.Doc}})
 }
 
 // shown makes an empty value visible.

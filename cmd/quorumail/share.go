@@ -9,26 +9,35 @@ import (
 )
 
 func shareCommand() *cobra.Command {
-	c := &cobra.Command{Use: "share", Short: "Shared mailboxes: who may do what with whose",
-		Long: `Shared mailboxes: who may do what with whose. People see what others share with them below "Other Users", and mailboxes of the office, which belong
-to nobody, below "Shared". Mail clients that know rights (ACL) can share mailboxes, too.
+	c := &cobra.Command{Use: "share", Short: "Manage shared mailboxes and folder permissions",
+		Long: `Manage shared mailboxes and folder permissions. Users see folders that other
+users share with them under "Other Users", and shared mailboxes under "Shared".
+Mail clients that support IMAP ACL can also share folders.
 
-A MAILBOX is the address of its account and its name, such as an@example.org/Projects. Of an account that is nobody's the address alone means
-all its mailboxes. WHO is the address of an account or a group, or "anyone": all accounts of the site if a site administrator grants it, otherwise those of
-the owner's domain. RIGHTS are "read", "write" (read, and put in, flag and delete messages), "all" (also
-make and delete mailboxes below, and share them), or letters as in RFC 4314.`,
-		Example: `  quorumail share name sales@example.org Sales            mail to sales@example.org lands in Shared/Sales
+MAILBOX is an account's address and a folder name, such as
+an@example.org/Projects. For a shared mailbox, the address alone means all of
+its folders.
+
+WHO is the address of an account or group, or "anyone". Granted by a site
+administrator, "anyone" means all accounts. Otherwise it means the accounts in
+the owner's domain.
+
+RIGHTS is a string of RFC 4314 letters, or one of:
+  read    read messages
+  write   also add, flag and delete messages
+  all     also create, delete and share subfolders`,
+		Example: `  quorumail share name sales@example.org Sales   # its mail appears in Shared/Sales
   quorumail share add sales@example.org team@example.org write
   quorumail share add an@example.org/Projects binh@example.org read
   quorumail share remove an@example.org/Projects binh@example.org
   quorumail share list`}
-	add := &cobra.Command{Use: "add MAILBOX WHO RIGHTS", Short: "Give somebody rights, instead of those that he has there", Args: cobra.ExactArgs(3),
+	add := &cobra.Command{Use: "add MAILBOX WHO RIGHTS", Short: "Grant rights on a folder, replacing the grantee's current rights", Args: cobra.ExactArgs(3),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			deny, _ := cmd.Flags().GetBool("deny")
 			return callShare(cmd, "share.add", admin.ShareRequest{Mailbox: args[0], Who: args[1], Rights: args[2], Deny: deny}, "shared with "+args[1])
 		}}
-	add.Flags().Bool("deny", false, "take these rights from him, also where a group or \"anyone\" has them")
-	list := withJSON(&cobra.Command{Use: "list [ADDRESS]", Short: "List what is shared, of all accounts or of one", Args: cobra.MaximumNArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
+	add.Flags().Bool("deny", false, "deny these rights instead, even if a group or \"anyone\" has them")
+	list := withJSON(&cobra.Command{Use: "list [ADDRESS]", Short: "List the shared folders of all accounts, or of one", Args: cobra.MaximumNArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
 		r := admin.ShareRequest{}
 		if len(args) > 0 {
 			r.Mailbox = args[0]
@@ -45,19 +54,22 @@ make and delete mailboxes below, and share them), or letters as in RFC 4314.`,
 			}
 			rows = append(rows, []string{s.Mailbox, s.Who, s.Rights, s.Denied, name})
 		}
-		return show(cmd, shares, "MAILBOX WHO RIGHTS DENIED BELOW", rows)
+		return show(cmd, shares, "MAILBOX WHO RIGHTS DENIED SHARED-AS", rows)
 	}})
 	c.AddCommand(add, list,
-		&cobra.Command{Use: "remove MAILBOX WHO", Short: "Take all rights back", Args: cobra.ExactArgs(2), RunE: func(cmd *cobra.Command, args []string) error {
-			return callShare(cmd, "share.remove", admin.ShareRequest{Mailbox: args[0], Who: args[1]}, "shared with "+args[1]+" no more")
+		&cobra.Command{Use: "remove MAILBOX WHO", Short: "Revoke a grantee's rights on a folder", Args: cobra.ExactArgs(2), RunE: func(cmd *cobra.Command, args []string) error {
+			return callShare(cmd, "share.remove", admin.ShareRequest{Mailbox: args[0], Who: args[1]}, "no longer shared with "+args[1])
 		}},
-		&cobra.Command{Use: "name ADDRESS [NAME]", Short: "Make an account nobody's, and its mailboxes the office's, below \"Shared/NAME\"", Args: cobra.RangeArgs(1, 2),
-			Long: `Makes an account nobody's: its mailboxes are the office's, and people see those that are shared with them below "Shared/NAME". Mail to its address lands there.
-If there is no such account, it is made, without a password. Without NAME it is a person's account again.`,
+		&cobra.Command{Use: "name ADDRESS [NAME]", Short: "Turn an account into a shared mailbox, shown as \"Shared/NAME\"", Args: cobra.RangeArgs(1, 2),
+			Long: `Turn an account into a shared mailbox. Users with rights on it see its folders
+under "Shared/NAME", and mail to its address is delivered there.
+
+If the account does not exist, it is created without a password. Without NAME,
+the shared mailbox becomes a personal account again.`,
 			RunE: func(cmd *cobra.Command, args []string) error {
-				r, done := admin.ShareRequest{Mailbox: args[0]}, "a person's account"
+				r, done := admin.ShareRequest{Mailbox: args[0]}, "now a personal account"
 				if len(args) > 1 {
-					r.Name, done = args[1], fmt.Sprintf("shown as Shared/%s to those with whom it is shared", args[1])
+					r.Name, done = args[1], fmt.Sprintf("shown as Shared/%s to users with rights on it", args[1])
 				}
 				return callShare(cmd, "share.name", r, done)
 			}})

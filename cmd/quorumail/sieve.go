@@ -15,25 +15,31 @@ import (
 
 // sieveCommand is about the scripts of accounts and of the site.
 func sieveCommand() *cobra.Command {
-	c := &cobra.Command{Use: "sieve", Short: "Scripts that sort, answer and forward mail",
-		Long: "An account has Sieve scripts, of which one is active. With the word site for ACCOUNT, the commands are about the site's scripts: those named\n" +
-			"before and after run around everybody's own, and the others are for \"include :global\"."}
-	put := withJSON(&cobra.Command{Use: "put ACCOUNT NAME FILE", Short: "Check and store a script: a file, or - for standard input", Args: cobra.ExactArgs(3),
-		Long:    "Takes the place of a script of that name. One with a mistake is refused, and the old one stays.",
+	c := &cobra.Command{Use: "sieve", Short: "Manage Sieve filter scripts",
+		Long: `Manage Sieve filter scripts. An account can have several scripts, of which one
+is active.
+
+Use "site" as ACCOUNT to manage the site-wide scripts. The site scripts named
+"before" and "after" run before and after each user's script. The others are
+available through "include :global".`}
+	put := withJSON(&cobra.Command{Use: "put ACCOUNT NAME FILE", Short: "Check and store a script", Args: cobra.ExactArgs(3),
+		Long: `Check and store a script, replacing any script with the same name. Use - as FILE
+to read standard input. If the script has an error, it is rejected and the
+existing script is kept.`,
 		Example: "  quorumail sieve put an@example.org main rules.sieve --activate\n  quorumail sieve put site before office.sieve", RunE: runSievePut})
 	put.Flags().Bool("activate", false, "make it the active script")
 	c.AddCommand(put, sieveTestCommand(),
-		withJSON(&cobra.Command{Use: "list ACCOUNT", Short: "List the scripts", Args: cobra.ExactArgs(1),
+		withJSON(&cobra.Command{Use: "list ACCOUNT", Short: "List an account's scripts", Args: cobra.ExactArgs(1),
 			Example: "  quorumail sieve list an@example.org\n  quorumail sieve list site", RunE: runSieveList}),
-		withJSON(&cobra.Command{Use: "get ACCOUNT [NAME]", Short: "Print a script; without a name, the active one", Args: cobra.RangeArgs(1, 2),
+		withJSON(&cobra.Command{Use: "get ACCOUNT [NAME]", Short: "Print a script (by default, the active one)", Args: cobra.RangeArgs(1, 2),
 			Example: "  quorumail sieve get an@example.org > rules.sieve", RunE: runSieveGet}),
-		&cobra.Command{Use: "activate ACCOUNT NAME", Short: "Make a script the one that runs", Args: cobra.ExactArgs(2),
+		&cobra.Command{Use: "activate ACCOUNT NAME", Short: "Make a script the active one", Args: cobra.ExactArgs(2),
 			Example: "  quorumail sieve activate an@example.org main", RunE: runSieveActivate},
-		&cobra.Command{Use: "deactivate ACCOUNT", Short: "Let no script of the account run; its vacation notice and forwarding go on", Args: cobra.ExactArgs(1),
+		&cobra.Command{Use: "deactivate ACCOUNT", Short: "Deactivate the account's script; auto-reply and forwarding still apply", Args: cobra.ExactArgs(1),
 			Example: "  quorumail sieve deactivate an@example.org", RunE: runSieveActivate},
 		withYes(&cobra.Command{Use: "remove ACCOUNT NAME", Short: "Remove a script", Args: cobra.ExactArgs(2),
 			Example: "  quorumail sieve remove an@example.org old", RunE: runSieveRemove}),
-		&cobra.Command{Use: "check FILE", Short: "Check a script; this needs no node", Args: cobra.ExactArgs(1),
+		&cobra.Command{Use: "check FILE", Short: "Check a script for errors (needs no running node)", Args: cobra.ExactArgs(1),
 			Example: "  quorumail sieve check rules.sieve", RunE: runSieveCheck})
 	return c
 }
@@ -90,11 +96,11 @@ func runSievePut(cmd *cobra.Command, args []string) (err error) {
 	case wantsJSON(cmd):
 		return printJSON(cmd.OutOrStdout(), s)
 	case s.Active:
-		say(cmd, "stored %q, which runs from the next message on", s.Name)
+		say(cmd, "stored %q; it is active for new mail", s.Name)
 	case r.Account == admin.SieveSite:
-		say(cmd, "stored %[1]q, which runs where a script says: include :global %[1]q;", s.Name)
+		say(cmd, "stored %[1]q; to use it in a script, write: include :global %[1]q;", s.Name)
 	default:
-		say(cmd, "stored %[1]q, which is not active: quorumail sieve activate %[2]s %[1]q", s.Name, r.Account)
+		say(cmd, "stored %[1]q; to activate it, run: quorumail sieve activate %[2]s %[1]q", s.Name, r.Account)
 	}
 	return nil
 }
@@ -159,7 +165,7 @@ func readSavedText(cmd *cobra.Command, file string) ([]byte, error) {
 		return nil, err
 	}
 	if len(raw) > maxSavedTextBytes {
-		return nil, fmt.Errorf("%s is too long: it has more than %d KiB", inputName(file), maxSavedTextBytes>>10)
+		return nil, fmt.Errorf("%s is too large: the limit is %d KiB", inputName(file), maxSavedTextBytes>>10)
 	}
 	text, err := textfile.Decode(raw)
 	if err != nil {

@@ -16,15 +16,18 @@ import (
 )
 
 func sieveTestCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "test ACCOUNT MESSAGE", Short: "Say what would happen to a message: a file, or - for standard input", Args: cobra.ExactArgs(2),
-		Long: "Runs the site's scripts and the account's, with its vacation notice and forwarding, as a delivery would now. Nothing is stored or sent.\n" +
-			"The exit code is 1 if a rule would fail.",
-		Example: "  quorumail sieve test an@example.org letter.eml\n  quorumail sieve test an@example.org letter.eml --script new.sieve", RunE: runSieveTest})
+	c := withJSON(&cobra.Command{Use: "test ACCOUNT MESSAGE", Short: "Show how an account's filters would handle a message", Args: cobra.ExactArgs(2),
+		Long: `Run the site's and the account's scripts, auto-reply and forwarding on a
+message, as delivery would. Nothing is stored or sent. MESSAGE is a file, or -
+for standard input.
+
+The command exits with status 1 if a rule would fail.`,
+		Example: "  quorumail sieve test an@example.org message.eml\n  quorumail sieve test an@example.org message.eml --script new.sieve", RunE: runSieveTest})
 	f := c.Flags()
-	f.String("script", "", "a file to try in place of the active script")
+	f.String("script", "", "test this script file instead of the active script")
 	f.String("from", "", "envelope sender, <> for a bounce (default: the message's Return-Path, or its From)")
 	f.String("to", "", "envelope recipient (default: the account's address)")
-	f.Bool("spam", false, "as if the checks had called it spam")
+	f.Bool("spam", false, "treat the message as spam")
 	return c
 }
 
@@ -44,7 +47,7 @@ func runSieveTest(cmd *cobra.Command, args []string) error {
 	say(cmd, "If this message came from <%s> for <%s>:", r.From, cmp.Or(r.To, r.Account))
 	for _, step := range res.Steps {
 		if step == "kept" {
-			step = "kept where it goes without rules: in INBOX, or in Junk if it is spam"
+			step = "kept in the default folder: INBOX, or Junk if it is spam"
 		}
 		say(cmd, "  %s", step)
 	}
@@ -85,7 +88,7 @@ func envelopeFlag(cmd *cobra.Command, flag, otherwise string) (string, error) {
 	}
 	a, err := smtp.ParseAddress(text)
 	if err != nil {
-		return "", usageError{fmt.Errorf("%q: %w: name an address with --%s", text, err, flag)}
+		return "", usageError{fmt.Errorf("%q: %w: give a valid address with --%s", text, err, flag)}
 	}
 	return a.String(), nil
 }

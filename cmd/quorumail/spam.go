@@ -16,22 +16,32 @@ import (
 
 // spamCommand is about the built-in spam filter.
 func spamCommand() *cobra.Command {
-	c := &cobra.Command{Use: "spam", Short: "The built-in spam filter: what it has learned, and what it makes of a message",
-		Long: "The filter learns when users move mail into and out of Junk. Its thresholds and DNS lists are the settings spam.* of \"quorumail set\"."}
-	status := withJSON(&cobra.Command{Use: "status", Short: "Show what has been learned, and from whom", Args: cobra.NoArgs, Example: "  quorumail spam status", RunE: runSpamStatus})
-	scoring := withJSON(&cobra.Command{Use: "score MESSAGE", Short: "Score a saved message: a file, or - for standard input", Args: cobra.ExactArgs(1),
-		Long: "Scores it as a stranger's, by its header and content. Nothing is sent or learned. What the DNS said of its client and sender is not a part of\n" +
-			"that: it stands in the field " + score.Field + " of a delivered message.",
-		Example: "  quorumail spam score letter.eml", RunE: runSpamScore})
-	learn := &cobra.Command{Use: "learn spam|ham ACCOUNT FOLDER", Short: "Learn from a folder of spam, or of wanted mail (ham)", Args: cobra.ExactArgs(3),
-		Long:    fmt.Sprintf("Learns from the newest %d messages of the folder, as if its owner had moved them. A message counts once.", state.MaxLessons),
+	c := &cobra.Command{Use: "spam", Short: "Train and test the built-in spam filter",
+		Long: `Train and test the built-in spam filter. The filter also learns when users move
+mail into or out of Junk.
+
+To configure its thresholds and DNS blocklists, change the spam.* settings with
+"quorumail set".`}
+	status := withJSON(&cobra.Command{Use: "status", Short: "Show training statistics by language and account", Args: cobra.NoArgs, Example: "  quorumail spam status", RunE: runSpamStatus})
+	scoring := withJSON(&cobra.Command{Use: "score MESSAGE", Short: "Show the spam score of a saved message", Args: cobra.ExactArgs(1),
+		Long: `Score a saved message by its header and content, as if it came from an external
+sender. MESSAGE is a file, or - for standard input. Nothing is sent or learned.
+
+The score does not include DNS checks of the client and sender. For those, see
+the ` + score.Field + " header field of a delivered message.",
+		Example: "  quorumail spam score message.eml", RunE: runSpamScore})
+	learn := &cobra.Command{Use: "learn spam|ham ACCOUNT FOLDER", Short: "Train the filter on a folder of spam or legitimate mail (ham)", Args: cobra.ExactArgs(3),
+		Long:    fmt.Sprintf("Train the filter on the newest %d messages in a folder, as if the user had\nmoved them. Each message is counted only once.", state.MaxLessons),
 		Example: "  quorumail spam learn ham an@example.org INBOX\n  quorumail spam learn spam an@example.org Junk", RunE: runSpamLearn}
-	forget := withYes(&cobra.Command{Use: "forget [ACCOUNT]", Short: "Forget what an account has taught, or everything", Args: cobra.MaximumNArgs(1),
-		Long: "What rspamd and spamd were taught stays with them.", Example: "  quorumail spam forget an@example.org", RunE: runSpamForget})
-	password := withPassword(&cobra.Command{Use: "rspamd-password", Short: "Set the password with which rspamd's controller is taught", Args: cobra.NoArgs,
-		Long:    "The password is asked for, or read from the first line of standard input; it is kept encrypted and never shown.",
+	forget := withYes(&cobra.Command{Use: "forget [ACCOUNT]", Short: "Delete the training data of one account, or of all accounts", Args: cobra.MaximumNArgs(1),
+		Long: `Delete the built-in filter's training data from one account or, without ACCOUNT,
+from all accounts. The training data of rspamd and spamd is not affected.`, Example: "  quorumail spam forget an@example.org", RunE: runSpamForget})
+	password := withPassword(&cobra.Command{Use: "rspamd-password", Short: "Set the rspamd controller password, used for training", Args: cobra.NoArgs,
+		Long: `Set the rspamd controller password, which is used for training. The password is
+prompted for, or read from the first line of standard input. It is stored
+encrypted and never shown.`,
 		Example: "  quorumail spam rspamd-password --password-stdin < password-file", RunE: runRspamdPassword})
-	password.Flags().Bool("remove", false, "teach it without a password from now on")
+	password.Flags().Bool("remove", false, "remove the stored password")
 	c.AddCommand(status, scoring, learn, forget, password)
 	return c
 }
@@ -44,11 +54,11 @@ func runSpamStatus(cmd *cobra.Command, _ []string) error {
 	counts := func(n admin.SpamExamples) string { return fmt.Sprintf("%d spam, %d ham", n.Spam, n.Ham) }
 	language := func(n admin.SpamExamples) string {
 		if min(n.Spam, n.Ham) < s.Needed {
-			return fmt.Sprintf("%s: not in use before it has %d of each (quorumail spam learn)", counts(n), s.Needed)
+			return fmt.Sprintf("%s: inactive until it has %d of each (see quorumail spam learn)", counts(n), s.Needed)
 		}
-		return counts(n) + ": in use"
+		return counts(n) + ": active"
 	}
-	facts := [][]string{{"Vietnamese", language(s.Vietnamese)}, {"other languages", language(s.Other)}, {"yet to be learned", fmt.Sprint(s.Waiting)}}
+	facts := [][]string{{"Vietnamese", language(s.Vietnamese)}, {"other languages", language(s.Other)}, {"waiting to be learned", fmt.Sprint(s.Waiting)}}
 	for _, account := range slices.Sorted(maps.Keys(s.ByAccount)) {
 		facts = append(facts, []string{"from " + account, counts(s.ByAccount[account])})
 	}
@@ -64,12 +74,12 @@ func runSpamScore(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	verdict, opinion := "not spam", "no opinion"
+	verdict, opinion := "not spam", "no result"
 	if s.Junk {
 		verdict = "spam"
 	}
 	if s.BayesClues > 0 {
-		opinion = fmt.Sprintf("%.1f%% spam, by %d clues", 100*s.Bayes, s.BayesClues)
+		opinion = fmt.Sprintf("%.1f%% spam, based on %d tokens", 100*s.Bayes, s.BayesClues)
 	}
 	facts := [][]string{{"score", fmt.Sprintf("%.1f, %s", s.Score, verdict)}, {"Bayes filter", opinion}}
 	for _, sign := range s.Signs {
@@ -94,17 +104,17 @@ func savedBeginning(cmd *cobra.Command, file string, maxBytes int64) ([]byte, er
 
 func runSpamLearn(cmd *cobra.Command, args []string) error {
 	if args[0] != "spam" && args[0] != "ham" {
-		return usageError{fmt.Errorf("%q is neither spam nor ham: say first what the folder holds", args[0])}
+		return usageError{fmt.Errorf("the first argument must be spam or ham, not %q", args[0])}
 	}
 	n, err := call[admin.SpamCount](cmd, "spam.learn", admin.SpamLearnRequest{Account: args[1], Mailbox: args[2], Spam: args[0] == "spam"})
 	if err == nil {
-		say(cmd, "messages to be learned as %s: %d", args[0], n.Messages)
+		say(cmd, "messages queued for training as %s: %d", args[0], n.Messages)
 	}
 	return err
 }
 
 func runSpamForget(cmd *cobra.Command, args []string) error {
-	r, what := admin.SpamForgetRequest{All: true}, "The spam filter will forget all that it has learned"
+	r, what := admin.SpamForgetRequest{All: true}, "This deletes all spam training data"
 	if len(args) == 1 {
 		r, what = admin.SpamForgetRequest{Account: args[0]}, what+" from "+args[0]
 	}
@@ -113,7 +123,7 @@ func runSpamForget(cmd *cobra.Command, args []string) error {
 	}
 	n, err := call[admin.SpamCount](cmd, "spam.forget", r)
 	if err == nil {
-		say(cmd, "messages forgotten: %d", n.Messages)
+		say(cmd, "messages removed from the training data: %d", n.Messages)
 	}
 	return err
 }
@@ -125,12 +135,12 @@ func runRspamdPassword(cmd *cobra.Command, _ []string) (err error) {
 			return err
 		}
 		if r.Password == "" {
-			return usageError{errors.New("the password is empty: --remove takes it away")}
+			return usageError{errors.New("the password is empty; to delete the stored password, use --remove")}
 		}
 		done = "set"
 	}
 	if _, err = call[admin.Empty](cmd, "spam.rspamd-password", r); err == nil {
-		say(cmd, "the password of rspamd's controller: %s", done)
+		say(cmd, "rspamd controller password %s", done)
 	}
 	return err
 }

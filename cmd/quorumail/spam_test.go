@@ -80,7 +80,7 @@ func movesTeach(t *testing.T, c *devCluster, an dev.Account) {
 	all := spamtest.Messages(t)
 	ham, spam := all[:22], all[50:72]
 	again := string(spam[1].Raw)
-	hasAll(t, c.at(t, 0).good(again, "spam", "score", "-"), "not spam", "no opinion")
+	hasAll(t, c.at(t, 0).good(again, "spam", "score", "-"), "not spam", "no result")
 	appendSamples(t, c, an, "Archive", ham)
 	appendSamples(t, c, an, "INBOX", spam)
 	hasAll(t, c.fails(0, "spam", "learn", "ham", an.Address, "Nowhere"), `"Nowhere"`)

@@ -35,9 +35,13 @@ const (
 )
 
 func statusCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "status", Short: "How the cluster is, and whether a machine may fail now", Args: cobra.NoArgs,
-		Long: "Shows on one screen how the cluster is, as this node sees it, and what to do. It needs no majority. The exit code is 0 while every node\n" +
-			"serves, 1 when something is critical (a node is down or takes no mail), and 75 without a majority or when this node cannot be asked.",
+	c := withJSON(&cobra.Command{Use: "status", Short: "Show cluster health and fault tolerance", Args: cobra.NoArgs,
+		Long: `Show the health of the cluster as this node sees it, with suggested fixes. The
+command does not need quorum.
+
+It exits with status 0 if every node is serving, 1 if there is a critical
+problem (a node is down or not accepting mail), and 75 if there is no quorum or
+this node is unreachable.`,
 		Example: "  quorumail status --watch\n  quorumail status --json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			node, err := client(cmd)
@@ -54,7 +58,7 @@ func statusCommand() *cobra.Command {
 			}
 			return errors.Join(s.print(cmd), s.outcome())
 		}})
-	c.Flags().BoolP("watch", "w", false, "show it anew every two seconds until Ctrl-C; with --json, a line each time")
+	c.Flags().BoolP("watch", "w", false, "refresh every two seconds until interrupted; with --json, print one line each time")
 	return c
 }
 
@@ -103,13 +107,13 @@ func watchStatus(cmd *cobra.Command, node *admin.Client) error {
 func (s statusScreen) outcome() error {
 	switch {
 	case s.State == config.RoleFrontEnd && !s.Ready:
-		return fmt.Errorf("%s serves no client: %w", s.Name, store.ErrUnavailable)
+		return store.Errorf(store.ErrUnavailable, "%s is not serving clients", s.Name)
 	case s.Health != nil && s.Health.Verdict.Removed:
 		return fmt.Errorf("%s was removed from the cluster", s.Name)
 	case s.Health == nil && s.Leader == "" && !s.Ready, s.Health != nil && !s.Health.Verdict.Majority:
-		return fmt.Errorf("%s has no majority: %w", s.Name, store.ErrUnavailable)
+		return store.Errorf(store.ErrUnavailable, "%s has no quorum", s.Name)
 	case s.Health != nil && s.Health.Verdict.Severity == health.Critical:
-		return errors.New("the cluster needs attention now")
+		return errors.New("the cluster has a critical problem")
 	}
 	return nil
 }
@@ -124,8 +128,8 @@ func (s statusScreen) print(cmd *cobra.Command) error {
 			return nil // what it remembers of the others is stale
 		}
 	}
-	say(cmd, "%s is %s; %s leads in term %d; %d applied of %d committed; bodies to fetch: %d; %s\nqueues: %s",
-		s.Name, s.State, cmp.Or(s.Leader, "nobody"), s.Term, s.Applied, s.Commit, s.Missing, readyText(s.Ready, s.NotReady), queueSummary(s.Queues))
+	say(cmd, "%s is %s; leader: %s; term %d; applied %d of %d committed entries; message bodies to fetch: %d; %s\nqueues: %s",
+		s.Name, s.State, cmp.Or(s.Leader, "none"), s.Term, s.Applied, s.Commit, s.Missing, readyText(s.Ready, s.NotReady), queueSummary(s.Queues))
 	if h := s.Health; h != nil {
 		say(cmd, "last backup: %s; last verified: %s", backupAge(h.Backups.Last, h.At), backupAge(h.Backups.Verified, h.At))
 	} else {
@@ -141,7 +145,7 @@ func (s statusScreen) print(cmd *cobra.Command) error {
 	for _, f := range s.FrontEnds {
 		rows = append(rows, frontEndRow(f))
 	}
-	return show(cmd, s, "NODE ID ADDRESS VOTES STATE VERSION LAG LOAD FREE SESSIONS HEALTH", rows)
+	return show(cmd, s, "NODE ID ADDRESS VOTER STATE VERSION LAG LOAD FREE SESSIONS HEALTH", rows)
 }
 
 // printAdvice shows the most urgent problems or, without any, the next step.
@@ -152,10 +156,10 @@ func printAdvice(cmd *cobra.Command, d admin.Diagnosis) {
 		shown = d.Advice[:min(len(d.Advice), 1)]
 	}
 	for _, f := range shown {
-		say(cmd, "%s: %s\n  to mend it: %s", f.Severity, f.Problem, f.Remedy)
+		say(cmd, "%s: %s\n  fix: %s", f.Severity, f.Problem, f.Remedy)
 	}
 	if more := len(d.Findings) - len(shown); more > 0 {
-		say(cmd, "and %d more: quorumail doctor", more)
+		say(cmd, "and %d more; see quorumail doctor", more)
 	}
 	if len(shown) > 0 {
 		say(cmd, "")
@@ -182,7 +186,7 @@ func (s statusScreen) nodeOf(m admin.Member) health.Node {
 func memberRow(m admin.Member, n health.Node) []string {
 	how, lag, free, sessions := "ready", strconv.FormatUint(n.Lag, 10), "-", "-"
 	if !n.Reached {
-		how, lag = "not reached at "+cmp.Or(m.Unreachable, m.Address), "-"
+		how, lag = "unreachable at "+cmp.Or(m.Unreachable, m.Address), "-"
 		if m.Alive {
 			m.State = "suspect" // gossip is some seconds behind
 		}
@@ -192,7 +196,7 @@ func memberRow(m admin.Member, n health.Node) []string {
 		how = "not ready: " + n.NotReady
 	}
 	if m.Waiting != "" {
-		how += "; waits: " + m.Waiting
+		how += "; waiting: " + m.Waiting
 	}
 	if v := n.Vitals; v != nil {
 		free, sessions = strings.ReplaceAll(health.Size(v.Disk.FreeBytes), " ", ""), strconv.Itoa(v.Sessions)

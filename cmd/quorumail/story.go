@@ -13,9 +13,12 @@ import (
 )
 
 func traceCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "trace QUEUE-ID|MESSAGE-ID|ADDRESS", Short: "Tell the whole story of a message: who, when, at which node, with which answers", Args: cobra.ExactArgs(1),
-		Long: "Tells what became of a message, at any node. It is found by its queue id, which senders saw in the 250, or by its Message-ID. An address\n" +
-			"finds the messages from it and to it, the newest last. Traces are kept for the days of the setting trace.keep_days.",
+	c := withJSON(&cobra.Command{Use: "trace QUEUE-ID|MESSAGE-ID|ADDRESS", Short: "Show the delivery history of a message", Args: cobra.ExactArgs(1),
+		Long: `Show the delivery history of a message across all nodes. Identify it by its
+Message-ID or by its queue ID, which the sender received in the 250 reply. An
+address selects the messages from and to that address, newest last.
+
+Traces are kept for the number of days set in trace.keep_days.`,
 		Example: `  quorumail trace 4mz8qk2c1x
   quorumail trace '<20261130.1234@example.org>'
   quorumail trace an@example.org --limit 3 --last 5`,
@@ -24,7 +27,7 @@ func traceCommand() *cobra.Command {
 			r.Limit, _ = cmd.Flags().GetInt("limit")
 			r.Last, _ = cmd.Flags().GetInt("last")
 			if r.Limit < 1 || r.Limit > admin.MaxTraces || r.Last < 0 {
-				return usageError{fmt.Errorf("--limit takes 1 to %d messages, and --last a number of events", admin.MaxTraces)}
+				return usageError{fmt.Errorf("--limit must be between 1 and %d, and --last must not be negative", admin.MaxTraces)}
 			}
 			list, err := call[[]admin.Trace](cmd, "trace", r)
 			if err != nil {
@@ -35,8 +38,8 @@ func traceCommand() *cobra.Command {
 			}
 			return printTraces(cmd.OutOrStdout(), list)
 		}})
-	c.Flags().Int("limit", admin.DefaultTraces, "of the messages of an address, so many of the newest")
-	c.Flags().Int("last", 0, "of the events of a message, only so many of the last; 0: all")
+	c.Flags().Int("limit", admin.DefaultTraces, "for an address: number of recent messages to show")
+	c.Flags().Int("last", 0, "number of recent events to show per message; 0 for all")
 	return c
 }
 
@@ -64,7 +67,7 @@ func printTraces(out io.Writer, list []admin.Trace) error {
 func storyRows(t admin.Trace, zone *time.Location) [][]string {
 	var rows [][]string
 	if t.Omitted > 0 {
-		rows = append(rows, []string{"", "", "", fmt.Sprintf("(%d events before)", t.Omitted)})
+		rows = append(rows, []string{"", "", "", fmt.Sprintf("(%d earlier events)", t.Omitted)})
 	}
 	for _, e := range t.Events {
 		lines := storyLines(e)
@@ -86,26 +89,26 @@ func storyLines(e admin.TraceEvent) []string {
 	case e.Sender != nil:
 		lines = acceptedLines(e)
 	case e.Kind == "resent" && e.Related != "":
-		add("the same message as %s, which was taken before: its trace tells the rest", e.Related)
+		add("duplicate of message %s, which was accepted earlier; see its trace", e.Related)
 	case e.Kind == "rule" && e.Related != "":
 		add("%s, in message %s", outcomeLine(e), e.Related)
 	case e.Related != "":
-		add("%s: the sender was told in message %s", e.Address, e.Related)
+		add("%s: the sender was notified in message %s", e.Address, e.Related)
 	default:
 		add("%s", outcomeLine(e))
 	}
 	for _, p := range e.Placed {
 		if p.Error != "" {
-			add("not into %s of %s: %s", p.Mailbox, p.Account, p.Error)
+			add("not stored in %s of %s: %s", p.Mailbox, p.Account, p.Error)
 		} else if p.UID != 0 {
-			add("into %s of %s, UID %d", p.Mailbox, p.Account, p.UID)
+			add("stored in %s of %s, UID %d", p.Mailbox, p.Account, p.UID)
 		} else {
-			add("is in %s of %s already", p.Mailbox, p.Account)
+			add("already in %s of %s", p.Mailbox, p.Account)
 		}
 	}
 	for _, q := range e.Queued {
 		name, address, _ := strings.Cut(q, ": ")
-		add("waits for %s in the queue %q", address, name)
+		add("queued for %s in the %q queue", address, name)
 	}
 	return lines
 }
@@ -123,7 +126,7 @@ func acceptedLines(e admin.TraceEvent) []string {
 		lines = append(lines, "for "+strings.Join(e.Recipients, ", "))
 	}
 	if e.Checks != "" {
-		lines = append(lines, "checks: "+e.Checks)
+		lines = append(lines, "filtering: "+e.Checks)
 	}
 	if e.Text != "" {
 		lines = append(lines, e.Text)
@@ -135,7 +138,7 @@ func acceptedLines(e admin.TraceEvent) []string {
 func originLine(e admin.TraceEvent) string {
 	var parts []string
 	if e.Listener != "" {
-		parts = append(parts, "by "+e.Listener)
+		parts = append(parts, "via "+e.Listener)
 	}
 	if e.Client != "" {
 		helo := ""

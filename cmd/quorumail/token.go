@@ -11,13 +11,13 @@ import (
 )
 
 func tokenCommand() *cobra.Command {
-	c := &cobra.Command{Use: "token", Short: "Tokens with which programs and other machines administer the site",
+	c := &cobra.Command{Use: "token", Short: "Manage API tokens for scripts and remote administration",
 		Example: `  quorumail token add monitoring --read-only
   quorumail token add hr --domain example.org --methods account,group --expires 365d > hr.token
   quorumail account list --admin-url https://mail.example.org --admin-token-file hr.token
   quorumail token revoke hr`}
-	c.AddCommand(tokenAddCommand(), withJSON(&cobra.Command{Use: "list", Short: "List the tokens", Args: cobra.NoArgs, RunE: runTokenList}),
-		withJSON(&cobra.Command{Use: "revoke NAME|ID", Short: "Revoke a token, at once and at all nodes", Args: cobra.ExactArgs(1),
+	c.AddCommand(tokenAddCommand(), withJSON(&cobra.Command{Use: "list", Short: "List API tokens", Args: cobra.NoArgs, RunE: runTokenList}),
+		withJSON(&cobra.Command{Use: "revoke NAME|ID", Short: "Revoke an API token immediately on all nodes", Args: cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				t, err := call[admin.Token](cmd, "token.revoke", admin.RevokeRequest{Name: args[0]})
 				if err != nil {
@@ -30,11 +30,11 @@ func tokenCommand() *cobra.Command {
 
 func tokenAddCommand() *cobra.Command {
 	r, expires := admin.TokenRequest{}, ""
-	c := withJSON(&cobra.Command{Use: "add NAME", Short: "Make a token and print it, this once", Args: cobra.ExactArgs(1),
+	c := withJSON(&cobra.Command{Use: "add NAME", Short: "Create an API token; it is shown only once", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			for flag, values := range map[string][]string{"domain": r.Domains, "methods": r.Families} {
 				if cmd.Flags().Changed(flag) && len(values) == 0 { // as from a script's variable that is not set
-					return usageError{fmt.Errorf("--%s is empty: leave it out if you mean all", flag)}
+					return usageError{fmt.Errorf("--%s is empty: omit it to allow all", flag)}
 				}
 			}
 			r.Name = args[0]
@@ -48,14 +48,14 @@ func tokenAddCommand() *cobra.Command {
 			if wantsJSON(cmd) {
 				return printJSON(cmd.OutOrStdout(), t)
 			}
-			fmt.Fprintf(cmd.ErrOrStderr(), "Keep this token: it is not shown again. Administers: %s. Expires: %s.\n", scopeText(t.Scope), tokenExpiry(t))
+			fmt.Fprintf(cmd.ErrOrStderr(), "Save this token now: it will not be shown again. Scope: %s. Expires: %s.\n", scopeText(t.Scope), tokenExpiry(t))
 			_, err = fmt.Fprintln(cmd.OutOrStdout(), t.Secret)
 			return err
 		}})
-	c.Flags().BoolVar(&r.ReadOnly, "read-only", false, "it changes nothing, and exports no mail")
-	c.Flags().StringSliceVar(&r.Domains, "domain", nil, "only for this domain; may be repeated")
-	c.Flags().StringSliceVar(&r.Families, "methods", nil, "only these methods or families of them, such as account,queue.list")
-	c.Flags().StringVar(&expires, "expires", "90d", "after this time, such as 12h or 365d, or never")
+	c.Flags().BoolVar(&r.ReadOnly, "read-only", false, "do not allow changes or mail export")
+	c.Flags().StringSliceVar(&r.Domains, "domain", nil, "limit the token to this domain; can be repeated")
+	c.Flags().StringSliceVar(&r.Families, "methods", nil, "limit the token to these API methods or method families, such as account,queue.list")
+	c.Flags().StringVar(&expires, "expires", "90d", "lifetime of the token, such as 12h or 365d, or \"never\"")
 	return c
 }
 
@@ -65,7 +65,7 @@ func validSeconds(expires string) (int64, error) {
 	}
 	d, err := parseAge(expires)
 	if err != nil || d < time.Second {
-		return 0, usageError{fmt.Errorf("--expires is %q: write a time such as 12h or 365d, or never", expires)}
+		return 0, usageError{fmt.Errorf("--expires: invalid duration %q; use a form such as 12h or 365d, or never", expires)}
 	}
 	return int64(d / time.Second), nil
 }
@@ -86,11 +86,11 @@ func runTokenList(cmd *cobra.Command, _ []string) error {
 	for _, t := range tokens {
 		rows = append(rows, []string{t.ID, t.Name, scopeText(t.Scope), t.Maker, tokenExpiry(t), t.Trouble})
 	}
-	return show(cmd, tokens, "ID NAME ADMINISTERS MAKER EXPIRES TROUBLE", rows)
+	return show(cmd, tokens, "ID NAME SCOPE CREATED-BY EXPIRES PROBLEM", rows)
 }
 
 func openAPICommand() *cobra.Command {
-	c := &cobra.Command{Use: "openapi", Short: "Print the OpenAPI description of a running node's Admin API", Args: cobra.NoArgs,
+	c := &cobra.Command{Use: "openapi", Short: "Print the OpenAPI description of the admin API", Args: cobra.NoArgs,
 		Example: "  quorumail openapi > quorumail.json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			description, err := call[json.RawMessage](cmd, "openapi", admin.Empty{})
@@ -103,6 +103,6 @@ func openAPICommand() *cobra.Command {
 			}
 			return enc.Encode(description)
 		}}
-	c.Flags().Bool("json", false, "print it on one line")
+	c.Flags().Bool("json", false, "print compact JSON on one line")
 	return c
 }

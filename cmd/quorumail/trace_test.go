@@ -67,12 +67,12 @@ func TestTraceTellsTheStory(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := `2026-11-30 12:00:00.000  n1  accepted   from <binh@example.test>, 18 B, Message-ID <one@example.test>
-                                        by submission, from 198.51.100.4 (laptop), submitted by an@example.test, TLS 1.3
+                                        via submission, from 198.51.100.4 (laptop), submitted by an@example.test, TLS 1.3
                                         for an@example.test, a@far.test, b@far.test
-                                        checks: tagged by rule r1
-                                        into INBOX of an@example.test, UID 1
-                                        waits for a@far.test in the queue "remote"
-                                        waits for b@far.test in the queue "remote"
+                                        filtering: tagged by rule r1
+                                        stored in INBOX of an@example.test, UID 1
+                                        queued for a@far.test in the "remote" queue
+                                        queued for b@far.test in the "remote" queue
 2026-11-30 12:00:01.000  n1  deferred   a@far.test, attempt 1: mx.far.test said: 451 later
 2026-11-30 12:01:01.000  n1  delivered  a@far.test, attempt 2: mx.far.test said: 250 ok (TLS 1.2)
 2026-11-30 12:01:01.000  n1  failed     b@far.test, attempt 1: mx.far.test said: 550 no such user
@@ -84,7 +84,7 @@ func TestTraceTellsTheStory(t *testing.T) {
 
 func TestTraceNamesTheNoticeAndTheAdministrator(t *testing.T) {
 	lines := map[string]admin.TraceEvent{
-		"b@far.test: the sender was told in message q7":      {Kind: "noticed", Address: "b@far.test", Related: "q7"},
+		"b@far.test: the sender was notified in message q7":  {Kind: "noticed", Address: "b@far.test", Related: "q7"},
 		"b@far.test: root: is it spam?":                      {Kind: "held", Address: "b@far.test", Text: "root: is it spam?"},
 		"sent again, and known: nothing was done":            {Kind: "resent", Text: "sent again, and known: nothing was done"},
 		"b@far.test, attempt 3: at mx.far.test: no greeting": {Kind: "deferred", Address: "b@far.test", Attempt: 3, Peer: "mx.far.test", Text: "no greeting"},

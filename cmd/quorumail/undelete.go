@@ -14,9 +14,14 @@ import (
 
 func undeleteCommand() *cobra.Command {
 	var r admin.UndeleteRequest
-	c := withYes(withJSON(&cobra.Command{Use: "undelete [ADDRESS]", Short: "List deleted messages, folders and accounts, and bring them back", Args: cobra.MaximumNArgs(1),
-		Long: "Without an account it lists those of which something deleted is kept. With one it shows what would come back, and asks.\n" +
-			"It can be cut off and run again: nothing comes back twice. The setting mailbox.undelete_window says how long things are kept.",
+	c := withYes(withJSON(&cobra.Command{Use: "undelete [ADDRESS]", Short: "Restore recently deleted messages, folders and accounts", Args: cobra.MaximumNArgs(1),
+		Long: `Restore recently deleted messages, folders and accounts. Deleted items are
+retained for the period set in mailbox.undelete_window.
+
+Without ADDRESS, list the accounts that have deleted items. With ADDRESS, show
+what would be restored and ask for confirmation.
+
+You can interrupt the command and run it again. Nothing is restored twice.`,
 		Example: `  quorumail undelete
   quorumail undelete an@example.org --dry-run
   quorumail undelete an@example.org --folder INBOX --since 2h
@@ -32,16 +37,16 @@ func undeleteCommand() *cobra.Command {
 			return runUndelete(cmd, r)
 		}}))
 	f := c.Flags()
-	f.StringVar(&r.Address, "account", "", "the same as ADDRESS")
-	f.StringVar(&r.Folder, "folder", "", "only this folder and those below it")
-	f.String("since", "", "only what was deleted then or later: "+deletionTimes)
-	f.String("until", "", "only what was deleted before then; a day counts whole")
+	f.StringVar(&r.Address, "account", "", "the account; same as ADDRESS")
+	f.StringVar(&r.Folder, "folder", "", "only this folder and its subfolders")
+	f.String("since", "", "only items deleted at or after this time: "+deletionTimes)
+	f.String("until", "", "only items deleted before this time; a date includes the whole day")
 	f.StringVar(&r.MessageID, "message-id", "", "only the message with this Message-ID")
-	f.BoolVar(&r.Moved, "moved", false, "also messages that have a copy in another folder, and older versions of drafts")
-	f.StringVar(&r.As, "as", "", "bring a removed account back under this address")
-	f.Uint64Var(&r.ID, "id", 0, "which account, where several had the address; the list shows it")
-	f.Bool("purge", false, "destroy it for good instead of bringing it back")
-	f.Bool("dry-run", false, "only show what would be done")
+	f.BoolVar(&r.Moved, "moved", false, "include messages that have a copy in another folder, and older versions of drafts")
+	f.StringVar(&r.As, "as", "", "restore a removed account under this address")
+	f.Uint64Var(&r.ID, "id", 0, "account ID from the list, if several accounts have had the address")
+	f.Bool("purge", false, "delete the items permanently instead of restoring them")
+	f.Bool("dry-run", false, "show what would change without changing anything")
 	return c
 }
 
@@ -55,7 +60,7 @@ func completeUndelete(cmd *cobra.Command, args []string, r *admin.UndeleteReques
 	}
 	if len(args) == 1 {
 		if r.Address != "" {
-			return usageError{errors.New("name the account once, with --account or without")}
+			return usageError{errors.New("give the account either as an argument or with --account, not both")}
 		}
 		r.Address = args[0]
 	}
@@ -66,12 +71,12 @@ func completeUndelete(cmd *cobra.Command, args []string, r *admin.UndeleteReques
 		return err
 	}
 	if r.Address == "" && (*r != admin.UndeleteRequest{} || cmd.Flags().Changed("purge") || cmd.Flags().Changed("yes")) {
-		return usageError{errors.New(`name an account: "quorumail undelete" alone lists them`)}
+		return usageError{errors.New("an account is required; run \"quorumail undelete\" without options to list them")}
 	}
 	return nil
 }
 
-const deletionTimes = `an age (2h, 3d), a day (2026-03-01) or a moment ("2026-03-01 08:30")`
+const deletionTimes = "an age (2h, 3d), a date (2026-03-01) or a time (\"2026-03-01 08:30\")"
 
 func deletionTime(cmd *cobra.Command, flag string, daysLater int) (time.Time, error) {
 	text := givenText(cmd, flag)
@@ -83,7 +88,7 @@ func deletionTime(cmd *cobra.Command, flag string, daysLater int) (time.Time, er
 	}
 	at, err := vacationTime(cmd, flag, daysLater, time.Local)
 	if err != nil {
-		return time.Time{}, usageError{fmt.Errorf("--%s %q is no time: write %s", flag, *text, deletionTimes)}
+		return time.Time{}, usageError{fmt.Errorf("--%s: invalid time %q; use %s", flag, *text, deletionTimes)}
 	}
 	return *at, nil
 }
@@ -94,9 +99,9 @@ func listKept(cmd *cobra.Command) error {
 		return err
 	}
 	if kept.WindowSeconds == 0 {
-		say(cmd, "What is deleted is not kept: the setting mailbox.undelete_window is 0.\n")
+		say(cmd, "Deleted items are not retained, because mailbox.undelete_window is 0.\n")
 	} else {
-		say(cmd, "What is deleted is kept for %s. To see more of an account: quorumail undelete ADDRESS --dry-run\n", humanSpan(time.Duration(kept.WindowSeconds)*time.Second))
+		say(cmd, "Deleted items are retained for %s. For details of an account, run: quorumail undelete ADDRESS --dry-run\n", humanSpan(time.Duration(kept.WindowSeconds)*time.Second))
 	}
 	var rows [][]string
 	for _, a := range kept.Accounts {
@@ -110,9 +115,9 @@ func listKept(cmd *cobra.Command) error {
 }
 
 func runUndelete(cmd *cobra.Command, r admin.UndeleteRequest) error {
-	method, does, did := "undelete.restore", "This brings back", "brought back"
+	method, does, did := "undelete.restore", "This restores", "restored"
 	if purge, _ := cmd.Flags().GetBool("purge"); purge {
-		method, does, did = "undelete.purge", "This destroys for good", "purged"
+		method, does, did = "undelete.purge", "This permanently deletes", "permanently deleted"
 	}
 	p, err := call[admin.UndeletePlan](cmd, method+".preview", r)
 	if err != nil {
@@ -127,7 +132,7 @@ func runUndelete(cmd *cobra.Command, r admin.UndeleteRequest) error {
 	case dry:
 		say(cmd, "%s %s. Nothing was changed.", does, undeleteSum(p))
 	case p.Taken:
-		return fmt.Errorf("the address %s is taken: name a free one with --as", p.Address)
+		return fmt.Errorf("the address %s is in use: choose another with --as", p.Address)
 	default:
 		if err := confirm(cmd, does+" "+undeleteSum(p)); err != nil {
 			return err
@@ -161,12 +166,12 @@ func printDeletions(cmd *cobra.Command, p admin.UndeletePlan) error {
 			say(cmd, format, args...)
 		}
 	}
-	note(p.Unlisted > 0, "Older lines that are not shown, and count too: %d.", p.Unlisted)
-	note(p.Skipped > 0, "Left out as moved, replaced or there again: %s (see --moved).", plural(p.Skipped, "message", "messages"))
-	note(p.Namesake != 0, "A removed account had this address before: choose it with --id %d, and give it another address with --as.", p.Namesake)
-	note(p.Taken, "The address %s is somebody else's now.", p.Address)
-	note(p.Suspended, "The account comes back suspended: quorumail account set %s --suspended=false", p.Address)
-	note(p.OverQuota, "The account will be over its quota, and take no new mail until that is mended.")
+	note(p.Unlisted > 0, "Older rows that are included but not shown: %d.", p.Unlisted)
+	note(p.Skipped > 0, "Skipped because they were moved, replaced or already restored: %s (see --moved).", plural(p.Skipped, "message", "messages"))
+	note(p.Namesake != 0, "A removed account previously had this address. To restore it, select it with --id %d and give it another address with --as.", p.Namesake)
+	note(p.Taken, "The address %s is now in use by another account or alias.", p.Address)
+	note(p.Suspended, "The account is restored as suspended. To activate it, run: quorumail account set %s --suspended=false", p.Address)
+	note(p.OverQuota, "The account will be over quota. It receives no new mail until you raise the quota or mail is deleted.")
 	return nil
 }
 

@@ -10,9 +10,13 @@ import (
 )
 
 func upgradeCommand() *cobra.Command {
-	c := &cobra.Command{Use: "upgrade", Short: "Go over to a new program, one node at a time"}
-	c.AddCommand(withJSON(&cobra.Command{Use: "check", Short: "Say how far an upgrade is, and what would happen next", Args: cobra.NoArgs,
-		Long:    "Changes nothing. Run it with the new program, even before any node runs that: it also shows that the program accepts the configuration.",
+	c := &cobra.Command{Use: "upgrade", Short: "Check or finish a rolling upgrade"}
+	c.AddCommand(withJSON(&cobra.Command{Use: "check", Short: "Show the progress of a rolling upgrade and the next step", Args: cobra.NoArgs,
+		Long: `Show the progress of a rolling upgrade and the next step. The command changes
+nothing.
+
+Run it with the new binary, even before any node is upgraded. That also confirms
+that the new version accepts the configuration.`,
 		Example: "  quorumail upgrade check",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			u, err := checkUpgrade(cmd)
@@ -21,8 +25,12 @@ func upgradeCommand() *cobra.Command {
 			}
 			return printUpgrade(cmd, u)
 		}}))
-	c.AddCommand(withJSON(&cobra.Command{Use: "finish", Short: "Switch on what the new program brings; no node can go back afterwards", Args: cobra.NoArgs,
-		Long:    "It is refused until every node answers and runs the new program. No node restarts, and no client notices it.",
+	c.AddCommand(withJSON(&cobra.Command{Use: "finish", Short: "Enable the new version's features; nodes cannot be downgraded afterwards", Args: cobra.NoArgs,
+		Long: `Finish a rolling upgrade and enable the new version's features. Nodes cannot be
+downgraded afterwards.
+
+The command fails unless every node is reachable and runs the new version. No
+node restarts, and clients are not affected.`,
 		Example: "  quorumail upgrade finish",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			u, err := call[admin.Upgrade](cmd, "upgrade.finish", admin.Empty{})
@@ -48,33 +56,33 @@ func checkUpgrade(cmd *cobra.Command) (admin.Upgrade, error) {
 func printUpgrade(cmd *cobra.Command, u admin.Upgrade) error {
 	var rows [][]string
 	for _, n := range u.Nodes {
-		state := "old"
+		state := "old version"
 		if !n.Alive {
-			state = "not reached"
+			state = "unreachable"
 		} else if n.Upgraded {
 			state = "up to date"
 		}
 		rows = append(rows, []string{n.Name, cmp.Or(n.Program, "-"), state})
 	}
-	if err := show(cmd, u, "NODE PROGRAM STATE", rows); err != nil {
+	if err := show(cmd, u, "NODE VERSION STATE", rows); err != nil {
 		return err
 	}
-	say(cmd, "\nThis program takes over clusters of formats %d (the first release) to %d.", u.OldestVersion, u.ProgramVersion)
+	say(cmd, "\nThis version supports cluster formats %d (the first release) to %d.", u.OldestVersion, u.ProgramVersion)
 	switch {
 	case u.State == admin.UpgradeCurrent:
-		say(cmd, "The cluster has format %d: the upgrade is finished, and programs of older formats cannot take part.", u.ClusterVersion)
+		say(cmd, "The cluster has format %d: the upgrade is finished, and versions with an older format can no longer join.", u.ClusterVersion)
 		return nil
 	case u.ClusterVersion == 0:
-		say(cmd, "The node that was asked is too old to tell the cluster's format.")
+		say(cmd, "The node that answered is too old to report the cluster format.")
 	default:
-		say(cmd, "The cluster has format %d. Finishing raises it to %d, and switches on:", u.ClusterVersion, u.ProgramVersion)
+		say(cmd, "The cluster has format %d. Finishing the upgrade raises it to %d and enables:", u.ClusterVersion, u.ProgramVersion)
 	}
 	for _, f := range u.WaitingFeatures {
 		say(cmd, "  %s", f.EN)
 	}
-	say(cmd, "Until the upgrade is finished each node can go back to the old program; afterwards none can.\n")
+	say(cmd, "Nodes can be downgraded until the upgrade is finished, but not afterwards.\n")
 	if u.State == admin.UpgradeMixed {
-		say(cmd, "First install it and restart, one node at a time, in any order:")
+		say(cmd, "First install the new version and restart the nodes, one at a time, in any order:")
 	}
 	for _, o := range u.Obstacles {
 		say(cmd, "  %s", o.EN)

@@ -50,7 +50,7 @@ func checkUsage(root *cobra.Command) {
 	if check := root.Args; check != nil {
 		root.Args = func(cmd *cobra.Command, args []string) error {
 			if check(cmd, args) != nil {
-				return usageError{fmt.Errorf("it is: %s (see %s --help)", cmd.UseLine(), cmd.CommandPath())}
+				return usageError{fmt.Errorf("usage: %s (see %s --help)", cmd.UseLine(), cmd.CommandPath())}
 			}
 			return nil
 		}
@@ -68,10 +68,10 @@ func chooseCommand(cmd *cobra.Command, args []string) error {
 			names = append(names, c.Name())
 		}
 	}
-	text := "there are " + strings.Join(names, ", ")
+	text := "available commands: " + strings.Join(names, ", ")
 	cmd.SuggestionsMinimumDistance = 2
 	if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
 		text = fmt.Sprintf("did you mean %q?", near[0])
 	}
-	return usageError{fmt.Errorf("there is no command %q in %s; %s", args[0], cmd.CommandPath(), text)}
+	return usageError{fmt.Errorf("unknown command %q for %s; %s", args[0], cmd.CommandPath(), text)}
 }

@@ -15,26 +15,31 @@ import (
 
 // vacationCommand is about notices of absence.
 func vacationCommand() *cobra.Command {
-	c := &cobra.Command{Use: "vacation", Short: "Answer an account's mail while its owner is away"}
-	set := withJSON(&cobra.Command{Use: "set ACCOUNT", Short: "Turn the notice on, or change it", Args: cobra.ExactArgs(1),
-		Long: "Works beside the account's active script. Each sender is answered once in 7 days; lists, programs and spam never. What no flag names stays as it\n" +
-			"was. A time is " + vacationTimes + ", in the zone of the setting site.time_zone unless it names one.",
+	c := &cobra.Command{Use: "vacation", Short: "Manage out-of-office auto-replies"}
+	set := withJSON(&cobra.Command{Use: "set ACCOUNT", Short: "Turn on or change an auto-reply", Args: cobra.ExactArgs(1),
+		Long: `Turn on or change an account's auto-reply. Only the options that you give are
+changed. The auto-reply applies in addition to the active Sieve script.
+
+Each sender gets at most one reply in 7 days. Mailing lists, automated mail and
+spam get no reply.
+
+Write a time as ` + vacationTimes + ".\nTimes without an offset are in the time zone set in site.time_zone.",
 		Example: "  quorumail vacation set an@example.org --subject \"Nghỉ Tết\" --text-file away.txt --from 2027-02-05 --until 2027-02-14", RunE: runVacationSet})
 	f := set.Flags()
-	f.String("from", "", "the first day, or the moment at which it begins")
-	f.String("until", "", "the last day, or the moment at which it ends")
-	f.String("subject", "", "of the notice; empty: made from that of the message")
-	f.String("text", "", "what the notice says")
-	f.String("text-file", "", "a file with that text, or - for standard input")
-	f.String("html-file", "", "a file with the same in HTML")
+	f.String("from", "", "first day, or start time")
+	f.String("until", "", "last day, or end time")
+	f.String("subject", "", "subject of the auto-reply; if empty, it is based on the original subject")
+	f.String("text", "", "text of the auto-reply")
+	f.String("text-file", "", "file with the text, or - for standard input")
+	f.String("html-file", "", "file with an HTML version of the text")
 	c.AddCommand(set,
-		withJSON(&cobra.Command{Use: "off ACCOUNT", Short: "Turn the notice off; its words are kept", Args: cobra.ExactArgs(1), Example: "  quorumail vacation off an@example.org",
+		withJSON(&cobra.Command{Use: "off ACCOUNT", Short: "Turn off an auto-reply and keep its text", Args: cobra.ExactArgs(1), Example: "  quorumail vacation off an@example.org",
 			RunE: func(cmd *cobra.Command, args []string) error {
 				return setVacation(cmd, admin.VacationRequest{Account: args[0], From: new(time.Time), Until: new(time.Time)})
 			}}),
-		withJSON(&cobra.Command{Use: "show ACCOUNT", Short: "Show the notice", Args: cobra.ExactArgs(1), Example: "  quorumail vacation show an@example.org",
+		withJSON(&cobra.Command{Use: "show ACCOUNT", Short: "Show an account's auto-reply", Args: cobra.ExactArgs(1), Example: "  quorumail vacation show an@example.org",
 			RunE: showingSetting("vacation.list", showVacation)}),
-		withJSON(&cobra.Command{Use: "list", Short: "List the notices that are on", Args: cobra.NoArgs, Example: "  quorumail vacation list", RunE: runVacationList}))
+		withJSON(&cobra.Command{Use: "list", Short: "List the auto-replies that are turned on", Args: cobra.NoArgs, Example: "  quorumail vacation list", RunE: runVacationList}))
 	return c
 }
 
@@ -97,7 +102,7 @@ func vacationTime(cmd *cobra.Command, flag string, daysLater int, zone *time.Loc
 			return &t, nil
 		}
 	}
-	return nil, usageError{fmt.Errorf("--%s %q is no date with the year first: write %s", flag, text, vacationTimes)}
+	return nil, usageError{fmt.Errorf("--%s: invalid date %q; use %s", flag, text, vacationTimes)}
 }
 
 // vacationWords gives both forms or neither: otherwise some readers would still see the old notice.
@@ -136,7 +141,7 @@ func showVacation(cmd *cobra.Command, v admin.Vacation) error {
 		return err
 	}
 	row := vacationRow(v, time.Now().In(zone))
-	err = showFields(cmd, v, [][]string{{"account", row[0]}, {"notice", row[1]}, {"begins", row[2]}, {"ends", row[3]}, {"subject", row[4]}})
+	err = showFields(cmd, v, [][]string{{"account", row[0]}, {"auto-reply", row[1]}, {"begins", row[2]}, {"ends", row[3]}, {"subject", row[4]}})
 	if words := cmp.Or(v.Text, v.HTML); words != "" {
 		say(cmd, "\n%s", strings.TrimSpace(words))
 	}
@@ -155,9 +160,9 @@ func vacationRow(v admin.Vacation, now time.Time) []string {
 	case !v.Enabled:
 		state = "off"
 	case now.Before(v.From):
-		state = "not yet"
+		state = "scheduled"
 	case !v.Until.IsZero() && !now.Before(v.Until):
-		state = "over"
+		state = "expired"
 	}
 	return []string{v.Account, state, when(v.From), when(v.Until), v.Subject}
 }
@@ -175,5 +180,5 @@ func runVacationList(cmd *cobra.Command, _ []string) error {
 	for _, v := range list {
 		rows = append(rows, vacationRow(v, time.Now().In(zone)))
 	}
-	return show(cmd, list, "ACCOUNT NOTICE BEGINS ENDS SUBJECT", rows)
+	return show(cmd, list, "ACCOUNT AUTO-REPLY BEGINS ENDS SUBJECT", rows)
 }

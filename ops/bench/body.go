@@ -55,7 +55,7 @@ var words = strings.Fields(`the of and to in that is was for on with as by at fr
 func compressed(r *rand.Rand, sizeBytes int) (raw, packed float64, err error) {
 	enc, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
 	if err != nil {
-		return 0, 0, fmt.Errorf("make a compressor: %w", err)
+		return 0, 0, fmt.Errorf("create a zstd encoder: %w", err)
 	}
 	defer enc.Close()
 	const samples = 200

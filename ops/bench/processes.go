@@ -23,7 +23,7 @@ func ProcessesSpent(roots ...int) (sum Spent, err error) {
 	err = eachProcess(roots, func(pid int) error {
 		s, err := processSpent(pid)
 		if err != nil {
-			return fmt.Errorf("read what process %d used: %w", pid, err)
+			return fmt.Errorf("read the resource usage of process %d: %w", pid, err)
 		}
 		sum.CPUSeconds, sum.WrittenBytes = sum.CPUSeconds+s.CPUSeconds, sum.WrittenBytes+s.WrittenBytes
 		return nil
@@ -37,13 +37,13 @@ func ProcessesMemory(roots ...int) (sum int64, err error) {
 	err = eachProcess(roots, func(pid int) error {
 		raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/smaps_rollup", pid))
 		if err != nil {
-			return fmt.Errorf("read what memory process %d has: %w", pid, err)
+			return fmt.Errorf("read the memory usage of process %d: %w", pid, err)
 		}
 		for line := range bytes.Lines(raw) {
 			if v, ok := bytes.CutPrefix(line, []byte("Pss:")); ok {
 				kib, err := strconv.ParseInt(string(bytes.TrimSpace(bytes.TrimSuffix(bytes.TrimSpace(v), []byte("kB")))), 10, 64)
 				if err != nil {
-					return fmt.Errorf("read what memory process %d has: %w", pid, err)
+					return fmt.Errorf("read the memory usage of process %d: %w", pid, err)
 				}
 				sum += kib << 10
 			}

@@ -93,7 +93,7 @@ func (b *remoteRun) connect(ctx context.Context) error {
 	for i := range b.o.Clients {
 		c, err := smtpHello(ctx, b.address(i))
 		if err != nil {
-			return fmt.Errorf("begin SMTP at %s: %w", b.address(i), err)
+			return fmt.Errorf("connect to SMTP at %s: %w", b.address(i), err)
 		}
 		b.conns = append(b.conns, c)
 		if err := c.authenticate(b.o.From); err != nil {
@@ -158,7 +158,7 @@ func (b *remoteRun) allArrived(ctx context.Context) error {
 			last, progress = n, time.Now()
 		}
 		if time.Since(progress) > replyTimeout {
-			return fmt.Errorf("%d of %d messages have not arrived, and for %v none did", b.want-n, b.o.Messages, replyTimeout)
+			return fmt.Errorf("%d of %d messages have not arrived, with no progress for %v", b.want-n, b.o.Messages, replyTimeout)
 		}
 		select {
 		case <-ctx.Done():

@@ -130,7 +130,7 @@ func (b *run) client(ctx context.Context, i int) error {
 	address := b.o.sendAt(at, i/len(b.accounts))
 	c, err := smtpHello(ctx, address)
 	if err != nil {
-		return fmt.Errorf("begin SMTP at %s: %w", address, err)
+		return fmt.Errorf("connect to SMTP at %s: %w", address, err)
 	}
 	defer c.Close()
 	to := b.o.Accounts[at].Address

@@ -112,7 +112,7 @@ func (b *run) allVisible(ctx context.Context) error {
 			last, progress = missing, time.Now()
 		}
 		if time.Since(progress) > replyTimeout {
-			return fmt.Errorf("%d of %d messages are not visible, and for %v none became so", missing, b.o.Messages, replyTimeout)
+			return fmt.Errorf("%d of %d messages are not visible over IMAP, with no progress for %v", missing, b.o.Messages, replyTimeout)
 		}
 		select {
 		case <-ctx.Done():

@@ -44,7 +44,7 @@ func TestPlanIsKept(t *testing.T) {
 	if again, err = openLayout(dir, 2); err != nil || again.Nodes[0].Ports["metrics"] == 0 || again.Nodes[0].Ports["imap"] != kept {
 		t.Errorf("an older plan: %+v, %v", again, err)
 	}
-	if _, err := openLayout(dir, 3); err == nil || !strings.Contains(err.Error(), "leave --nodes out") {
+	if _, err := openLayout(dir, 3); err == nil || !strings.Contains(err.Error(), "omit --nodes") {
 		t.Errorf("another number of nodes: %v", err)
 	}
 }
@@ -78,7 +78,7 @@ func TestOneDevForEachFolder(t *testing.T) {
 	if !locked(dir) {
 		t.Error("not locked")
 	}
-	if _, err := lock(dir); err == nil || !strings.Contains(err.Error(), "runs in "+dir+" already, as process ") {
+	if _, err := lock(dir); err == nil || !strings.Contains(err.Error(), "already running in "+dir+" as process ") {
 		t.Errorf("a second lock: %v", err)
 	}
 	release()

@@ -115,13 +115,13 @@ func openLayout(dir string, n int) (*layout, error) {
 		return l, l.plan(n)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the plan of this cluster: %w", err)
+		return nil, fmt.Errorf("read dev.json: %w", err)
 	}
 	if err := json.Unmarshal(raw, l); err != nil || len(l.Nodes) == 0 {
-		return nil, fmt.Errorf("%s is damaged (%v): remove the folder %s to begin anew", l.path(), err, dir)
+		return nil, fmt.Errorf("%s is corrupt (%v): delete the directory %s to start over", l.path(), err, dir)
 	}
 	if n > 0 && n != len(l.Nodes) {
-		return nil, fmt.Errorf("%s holds a cluster of %d nodes, not %d: leave --nodes out, or name another folder with --dir", dir, len(l.Nodes), n)
+		return nil, fmt.Errorf("%s contains a cluster of %d nodes, not %d: omit --nodes, or choose another directory with --dir", dir, len(l.Nodes), n)
 	}
 	return l, l.givePorts()
 }
@@ -137,7 +137,7 @@ func (l *layout) plan(n int) error {
 		p := placed{Name: "n" + strconv.Itoa(i+1), Ports: map[string]int{}}
 		l.Nodes = append(l.Nodes, p)
 		if err := os.MkdirAll(l.nodeDir(p.Name), 0o700); err != nil {
-			return fmt.Errorf("make the folder of node %s: %w", p.Name, err)
+			return fmt.Errorf("create the directory of node %s: %w", p.Name, err)
 		}
 	}
 	return l.givePorts()
@@ -209,7 +209,7 @@ func (l *layout) checkPorts() error {
 	for _, n := range l.Nodes {
 		for _, name := range portNames {
 			if err := checkPort(n.Ports[name]); err != nil {
-				return fmt.Errorf("port %d, which node %s uses for %s, is taken by another program: end that program, or name another folder with --dir",
+				return fmt.Errorf("port %d, which node %s uses for %s, is in use by another program: stop that program, or choose another directory with --dir",
 					n.Ports[name], n.Name, name)
 			}
 		}
@@ -220,10 +220,10 @@ func (l *layout) checkPorts() error {
 func (l *layout) save() error {
 	raw, err := json.MarshalIndent(l, "", "  ")
 	if err != nil {
-		return fmt.Errorf("encode the plan: %w", err)
+		return fmt.Errorf("encode dev.json: %w", err)
 	}
 	if err := durable.WriteFile(l.path(), append(raw, '\n'), 0o600); err != nil {
-		return fmt.Errorf("write the plan: %w", err)
+		return fmt.Errorf("write dev.json: %w", err)
 	}
 	return nil
 }

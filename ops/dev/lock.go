@@ -20,7 +20,7 @@ const lockName = "dev.lock"
 func lock(dir string) (release func(), err error) {
 	f, err := os.OpenFile(filepath.Join(dir, lockName), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("lock the folder %s: %w", dir, err)
+		return nil, fmt.Errorf("lock the directory %s: %w", dir, err)
 	}
 	// Nodes of a dev that was killed hold the lock for a moment each, when they learn of it.
 	for try := 0; ; try++ {
@@ -33,14 +33,14 @@ func lock(dir string) (release func(), err error) {
 	if errors.Is(err, syscall.EWOULDBLOCK) {
 		pid, _ := os.ReadFile(f.Name())
 		_ = f.Close()
-		return nil, fmt.Errorf("a cluster runs in %s already, as process %s: end that one first, or name another folder with --dir", dir, strings.TrimSpace(string(pid)))
+		return nil, fmt.Errorf("a cluster is already running in %s as process %s: stop it first, or choose another directory with --dir", dir, strings.TrimSpace(string(pid)))
 	}
 	if err == nil {
 		err = errors.Join(f.Truncate(0), writeAt(f, strconv.Itoa(os.Getpid())+"\n"))
 	}
 	if err != nil {
 		_ = f.Close()
-		return nil, fmt.Errorf("lock the folder %s: %w", dir, err)
+		return nil, fmt.Errorf("lock the directory %s: %w", dir, err)
 	}
 	return func() { _ = f.Close() }, nil // closing lets go of the lock
 }
@@ -76,7 +76,7 @@ const grace = 5 * time.Second
 func Follow(ctx context.Context, lockPath string, kill func()) (context.Context, error) {
 	f, err := os.Open(lockPath)
 	if err != nil {
-		return nil, fmt.Errorf("follow the dev that started this node: %w", err)
+		return nil, fmt.Errorf("open the lock file of \"quorumail dev\": %w", err)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	// Nobody waits for this goroutine: what it waits for in the kernel cannot be interrupted, and it ends with the process.

@@ -23,7 +23,7 @@ func (l *layout) makeAccounts(ctx context.Context, more int) error {
 	c := l.client(l.Nodes[0].Name)
 	if len(l.Accounts) == 0 {
 		if err := c.Call(ctx, "domain.add", admin.DomainRequest{Name: domain}, nil); err != nil && !errors.Is(err, store.ErrExists) {
-			return fmt.Errorf("make the domain: %w", err)
+			return fmt.Errorf("create the domain: %w", err)
 		}
 	}
 	have := map[string]bool{}
@@ -55,7 +55,7 @@ func (l *layout) makeAccounts(ctx context.Context, more int) error {
 		l.Accounts = append(l.Accounts, Account{a.Address, a.Password})
 	}
 	if err := c.Call(ctx, "role.set", admin.Role{Address: l.Accounts[0].Address, Site: true}, nil); err != nil && !errors.Is(err, store.ErrNotFound) {
-		return fmt.Errorf("make the administrator: %w", err)
+		return fmt.Errorf("grant the administrator role: %w", err)
 	}
 	return l.save()
 }
@@ -67,7 +67,7 @@ func (l *layout) makeAccount(ctx context.Context, c *admin.Client, a admin.Accou
 		err = c.Call(ctx, "account.passwd", admin.AccountRequest{Address: a.Address, Password: a.Password}, nil)
 	}
 	if err != nil {
-		return fmt.Errorf("make the account %s: %w", a.Address, err)
+		return fmt.Errorf("create the account %s: %w", a.Address, err)
 	}
 	return nil
 }
@@ -86,13 +86,13 @@ func (l *layout) deliverFirstMail(ctx context.Context) error {
 	an, binh := "an@"+domain, "binh@"+domain
 	mails := []struct{ from, to, subject, text string }{
 		{binh, an, "Chào mừng đến với Quorumail", "Chào An,\r\n\r\nThư này đã nằm trên đĩa của đa số các nút trước khi người gửi nhận được lời xác nhận.\r\n\r\nBình"},
-		{an, binh, "Welcome to Quorumail", "Hello Bình,\r\n\r\nthis message went in at one node and can be read at every other one.\r\n\r\nAn"},
+		{an, binh, "Welcome to Quorumail", "Hello Bình,\r\n\r\nThis message was received by one node and can be read on all of them.\r\n\r\nAn"},
 		{an, binh, "Họp nhóm ngày thứ Hai", "Bình ơi,\r\n\r\nmai họp lúc chín giờ nhé.\r\n\r\nAn"},
 	}
 	for i, m := range mails {
 		p := l.Nodes[i%len(l.Nodes)]
 		if err := send(ctx, p.address("smtp"), m.from, m.to, m.subject, m.text); err != nil {
-			return fmt.Errorf("deliver a first message at node %s: %w", p.Name, err)
+			return fmt.Errorf("deliver a sample message to node %s: %w", p.Name, err)
 		}
 	}
 	l.Greeted = true

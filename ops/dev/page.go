@@ -25,7 +25,7 @@ func (l *layout) servePage(nodes []Node) (url string, stop func(), err error) {
 	}
 	certificate, err := tls.LoadX509KeyPair(cmp.Or(cfg.TLS.Cert, filepath.Join(cfg.DataDir, "tls.crt")), cmp.Or(cfg.TLS.Key, filepath.Join(cfg.DataDir, "tls.key")))
 	if err != nil {
-		return "", nil, fmt.Errorf("read the certificate for the mail page: %w", err)
+		return "", nil, fmt.Errorf("read the certificate for webmail: %w", err)
 	}
 	port, err := l.listenForPage()
 	if err != nil {
@@ -36,7 +36,7 @@ func (l *layout) servePage(nodes []Node) (url string, stop func(), err error) {
 		Handler: &httputil.ReverseProxy{Transport: toLivingNode(nodes), ErrorLog: quiet,
 			Rewrite: func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "https", "localhost" },
 			ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) {
-				http.Error(w, "no node answers", http.StatusServiceUnavailable)
+				http.Error(w, "no node is reachable", http.StatusServiceUnavailable)
 			}}}
 	served := make(chan error)
 	go func() { served <- server.ServeTLS(port, "", "") }()
@@ -50,7 +50,7 @@ func (l *layout) listenForPage() (net.Listener, error) {
 		port, err = net.Listen("tcp", "127.0.0.1:0")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("listen for the mail page: %w", err)
+		return nil, fmt.Errorf("listen for webmail connections: %w", err)
 	}
 	l.PagePort = port.Addr().(*net.TCPAddr).Port
 	if err := l.save(); err != nil {

@@ -19,7 +19,7 @@ import (
 // turn, and so that a node that "dev restart" started outlives that command. It ends with the dev that holds the lock.
 func (l *layout) start(bin, name string, extra ...string) (*exec.Cmd, error) {
 	if pid := l.pid(name); pid != 0 {
-		return nil, fmt.Errorf("node %s runs already, as process %d", name, pid)
+		return nil, fmt.Errorf("node %s is already running as process %d", name, pid)
 	}
 	log, err := os.OpenFile(l.logPath(name), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -100,11 +100,11 @@ func (l *layout) waitFor(ctx context.Context, name, what string, good func(admin
 			last = errors.New(st.NotReady)
 		}
 		if l.pid(name) == 0 {
-			return fmt.Errorf("node %s ended while starting; the end of its log (%s):\n%s", name, l.logPath(name), tail(l.logPath(name)))
+			return fmt.Errorf("node %s exited during startup; last lines of its log (%s):\n%s", name, l.logPath(name), tail(l.logPath(name)))
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("waited for node %s to %s: %w (last answer: %v); the end of its log (%s):\n%s", name, what, ctx.Err(), last, l.logPath(name), tail(l.logPath(name)))
+			return fmt.Errorf("wait for node %s to %s: %w (last response: %v); last lines of its log (%s):\n%s", name, what, ctx.Err(), last, l.logPath(name), tail(l.logPath(name)))
 		case <-time.After(50 * time.Millisecond):
 		}
 	}

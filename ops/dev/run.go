@@ -43,10 +43,10 @@ func Run(ctx context.Context, o Options) error {
 	}
 	dir, err := filepath.Abs(o.Dir)
 	if err != nil {
-		return fmt.Errorf("find the folder %s: %w", o.Dir, err)
+		return fmt.Errorf("resolve the directory %s: %w", o.Dir, err)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("make the folder of the cluster: %w", err)
+		return fmt.Errorf("create the cluster directory: %w", err)
 	}
 	release, err := lock(dir)
 	if err != nil {
@@ -105,7 +105,7 @@ func (l *layout) run(ctx context.Context, o Options) error {
 	out := newScreen(o.Out)
 	out.say("%s", guide(d, l.dir))
 	l.watch(ctx, out, o.Bin, true)
-	out.say("stopping; the mail stays in %s", l.dir)
+	out.say("stopping; the data is kept in %s", l.dir)
 	return nil
 }
 
@@ -155,7 +155,7 @@ func (l *layout) firstStart(ctx context.Context, i int) ([]string, error) {
 	}
 	var inv admin.InviteResponse
 	if err := l.client(l.Nodes[0].Name).Call(ctx, "invite", admin.InviteRequest{ValidMinutes: 10}, &inv); err != nil {
-		return nil, fmt.Errorf("get an invite for node %s: %w", l.Nodes[i].Name, err)
+		return nil, fmt.Errorf("create a join token for node %s: %w", l.Nodes[i].Name, err)
 	}
 	return []string{"--join", inv.Token}, nil
 }
@@ -193,17 +193,17 @@ func (l *layout) describe(ctx context.Context, bin string) (Description, error) 
 func Restart(ctx context.Context, dir, name, bin string, out io.Writer) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
-		return fmt.Errorf("find the folder %s: %w", dir, err)
+		return fmt.Errorf("resolve the directory %s: %w", dir, err)
 	}
 	if !locked(dir) {
-		return fmt.Errorf("no cluster runs in %s: start it with: %s dev --dir %s", dir, bin, dir)
+		return fmt.Errorf("no cluster is running in %s; start it with: %s dev --dir %s", dir, bin, dir)
 	}
 	l, err := openLayout(dir, 0)
 	if err != nil {
 		return err
 	}
 	if _, ok := l.find(name); !ok {
-		return fmt.Errorf("%s holds no node %q: there are %s", dir, name, strings.Join(l.names(), ", "))
+		return fmt.Errorf("the cluster in %s has no node %q; its nodes are %s", dir, name, strings.Join(l.names(), ", "))
 	}
 	cmd, err := l.start(bin, name)
 	if err != nil {

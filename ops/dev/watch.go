@@ -23,9 +23,9 @@ func (l *layout) watch(ctx context.Context, s *screen, bin string, line bool) {
 			pid := l.pid(n.Name)
 			switch {
 			case pid == 0 && up[n.Name] != 0 && ctx.Err() == nil:
-				s.say("node %s (process %d) ended; start it again with: %s dev restart %s --dir %s", n.Name, up[n.Name], bin, n.Name, l.dir)
+				s.say("node %s (process %d) exited; restart it with: %s dev restart %s --dir %s", n.Name, up[n.Name], bin, n.Name, l.dir)
 			case pid != 0 && pid != up[n.Name]:
-				s.say("node %s runs again, as process %d", n.Name, pid)
+				s.say("node %s is running again as process %d", n.Name, pid)
 			}
 			up[n.Name] = pid
 		}
@@ -41,7 +41,7 @@ func (l *layout) watch(ctx context.Context, s *screen, bin string, line bool) {
 }
 
 func (l *layout) liveLine(ctx context.Context) string {
-	leader, parts := "nobody", []string{}
+	leader, parts := "none", []string{}
 	for _, n := range l.Nodes {
 		var st admin.Status
 		ask, cancel := context.WithTimeout(ctx, time.Second)
@@ -59,5 +59,5 @@ func (l *layout) liveLine(ctx context.Context) string {
 			leader = fmt.Sprintf("%s (process %d)", st.Name, l.pid(n.Name))
 		}
 	}
-	return "leads: " + leader + " | applied: " + strings.Join(parts, ", ")
+	return "leader: " + leader + " | applied: " + strings.Join(parts, ", ")
 }

@@ -8,9 +8,9 @@ priority: optional
 maintainer: ${DEB_MAINTAINER}
 license: Apache-2.0
 description: |-
-  replicated mail server for three machines
-  Every node serves SMTP, IMAP, POP3, JMAP and a mail page. Any one may
-  fail at any moment without the loss of an acknowledged message.
+  highly available mail server with Raft replication
+  Every node serves SMTP, IMAP, POP3, JMAP and webmail. In a cluster of three
+  nodes, any one node can fail without losing an acknowledged message.
 depends: [passwd]
 # Not recommended, or apt would insist on fetching them where there is no Internet.
 suggests: [ca-certificates, systemd-timesyncd | time-daemon, bash-completion]

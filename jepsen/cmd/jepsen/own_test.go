@@ -42,7 +42,7 @@ func TestExampleOfAClusterIsGood(t *testing.T) {
 		"smtp = / smpt = ":             "smpt",
 		":993/":                        "imaps",
 		`name        = "n2"/name="n1"`: "no other node",
-		`admin_token = "admin.token"/`: "go together",
+		`admin_token = "admin.token"/`: "needs a matching --contains",
 		"jepsen1@example.org/jepsen1":  "must be an address",
 	} {
 		text := strings.Replace(ownExample, "smtp        =", "smtp =", 1)
@@ -196,7 +196,7 @@ func (c *devCluster) restart(node string) ([]byte, error) {
 		if err == nil {
 			return raw, nil
 		}
-		ending := strings.Contains(errs.String(), "runs already") || strings.Contains(errs.String(), "resource temporarily unavailable")
+		ending := strings.Contains(errs.String(), "is already running") || strings.Contains(errs.String(), "resource temporarily unavailable")
 		if !ending || time.Now().After(deadline) {
 			return nil, fmt.Errorf("%w: %s", err, errs.String())
 		}
