@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
@@ -41,7 +42,7 @@ const messagePace = 32 * MessageCost
 func (a AccountRestore) Run(ctx context.Context) (out admin.Restored, err error) {
 	address, err := smtp.ParseAddress(strings.TrimSpace(a.Address))
 	if err != nil {
-		return out, fmt.Errorf("address %q: %w: %w", a.Address, err, store.ErrInvalid)
+		return out, i18n.Errorf(store.ErrInvalid, "directory.invalid-address", "invalid address %q: %w", a.Address, err)
 	}
 	a.Address = address.Canonical()
 	then, now, err := a.read(ctx)
@@ -50,7 +51,7 @@ func (a AccountRestore) Run(ctx context.Context) (out admin.Restored, err error)
 	}
 	folders := then.within(a.Folder)
 	if len(folders) == 0 {
-		return out, fmt.Errorf("in that backup %s has no folder %q: %w", a.Address, a.Folder, store.ErrNotFound)
+		return out, i18n.Errorf(store.ErrNotFound, "backup.no-folder", "in that backup, %s has no folder %q", a.Address, a.Folder)
 	}
 	gone, present := missing(then.messages, now.messages, folders)
 	out = admin.Restored{Missing: len(gone), Present: present}
@@ -63,7 +64,7 @@ func (a AccountRestore) Run(ctx context.Context) (out admin.Restored, err error)
 	}
 	out.Restored, err = a.bring(ctx, places)
 	if err == nil && out.Restored < out.Missing {
-		err = fmt.Errorf("the backup lacks the text of %d messages: try an earlier one", out.Missing-out.Restored)
+		err = fmt.Errorf("the bodies of %d messages are missing from this backup: try an earlier backup", out.Missing-out.Restored)
 	}
 	return out, err
 }
@@ -73,7 +74,7 @@ func (a AccountRestore) read(ctx context.Context) (then, now holdings, err error
 		v := m.View()
 		defer v.Close()
 		if then, err = readHoldings(v, a.Address); errors.Is(err, store.ErrNotFound) {
-			return fmt.Errorf("that backup has no account %s: %w", a.Address, store.ErrNotFound)
+			return i18n.Errorf(store.ErrNotFound, "backup.no-account", "that backup does not contain account %s", a.Address)
 		}
 		return err
 	})
@@ -86,7 +87,7 @@ func (a AccountRestore) read(ctx context.Context) (then, now holdings, err error
 	}
 	defer v.Close()
 	if now, err = readHoldings(v, a.Address); errors.Is(err, store.ErrNotFound) {
-		err = fmt.Errorf("there is no account %s now; undelete it or add it first: %w", a.Address, store.ErrNotFound)
+		err = i18n.Errorf(store.ErrNotFound, "backup.account-gone", "account %s no longer exists: undelete or create it first", a.Address)
 	}
 	return then, now, err
 }
@@ -99,7 +100,7 @@ func (a AccountRestore) place(ctx context.Context, folders map[string]admin.Move
 		if !ok {
 			var err error
 			if at, err = a.makeFolder(ctx, folders[m.folder]); err != nil {
-				return nil, fmt.Errorf("make the folder %q: %w", m.folder, err)
+				return nil, fmt.Errorf("create folder %q: %w", m.folder, err)
 			}
 			made[m.folder] = at
 		}

@@ -34,7 +34,7 @@ func Claim(dir, owner string) error {
 		return durable.WriteFile(path, []byte(owner), 0o600)
 	}
 	if err == nil && string(known) != owner {
-		return fmt.Errorf("%s holds the backup of another cluster, which this would replace: name another folder, or remove the file %s if that is wanted", dir, path)
+		return fmt.Errorf("%s contains a backup of another cluster, which would be overwritten: choose another directory, or delete the file %s to overwrite it", dir, path)
 	}
 	return err
 }
@@ -67,7 +67,7 @@ func OfFileSystem(name string) bool {
 
 // NotEmpty refuses a place that has something else in it.
 func NotEmpty(location, name string) error {
-	return fmt.Errorf("%s has other things in it, such as %q: name a new or empty folder: %w", location, name, store.ErrInvalid)
+	return store.Errorf(store.ErrInvalid, "%s is not empty (it contains %q): choose a new or empty directory", location, name)
 }
 
 // Folder is the backup in a folder that Take wrote. It is a Reader.

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -25,7 +26,7 @@ func Holding(ctx context.Context, src StateSource, log *slog.Logger, copy func(c
 		return err
 	}
 	if err := h.src.Hold(ctx, id, holdFor, false); err != nil {
-		return fmt.Errorf("hold sweeps: %w", err)
+		return fmt.Errorf("pause garbage collection of messages: %w", err)
 	}
 	defer h.letGo(ctx, id)
 	if err := h.holding(ctx, id); err != nil {
@@ -33,7 +34,7 @@ func Holding(ctx context.Context, src StateSource, log *slog.Logger, copy func(c
 	}
 	// Had the hold lapsed for a moment, this would be refused: so nothing went while the bodies were copied.
 	if err := h.src.Hold(ctx, id, holdFor, true); err != nil {
-		return fmt.Errorf("the hold on sweeps did not last: %w", err)
+		return fmt.Errorf("garbage collection of messages resumed before the backup finished: %w", err)
 	}
 	return nil
 }
@@ -63,27 +64,20 @@ func (h holder) letGo(ctx context.Context, id [16]byte) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
 	if err := h.src.Hold(ctx, id, 0, false); err != nil {
-		h.log.Warn("the hold on sweeps was not ended, and ends by itself", "pkg", "backup", "err", err)
+		h.log.Warn("failed to resume garbage collection after a backup; it will resume automatically", "pkg", "backup", "err", err)
 	}
 }
 
 // keepHolding renews the hold until ctx ends. It ends ctx when the hold has lapsed.
 func (h holder) keepHolding(ctx context.Context, cancel context.CancelCauseFunc, id [16]byte) {
-	tick := time.NewTicker(renewEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for task.Sleep(ctx, renewEvery) {
 		err := h.src.Hold(ctx, id, holdFor, true)
 		if errors.Is(err, store.ErrNotFound) {
-			cancel(fmt.Errorf("the hold on sweeps has lapsed: %w", err))
+			cancel(fmt.Errorf("garbage collection of messages resumed before the backup finished: %w", err))
 			return
 		}
 		if err != nil && ctx.Err() == nil {
-			h.log.Warn("renew the hold on sweeps", "pkg", "backup", "err", err)
+			h.log.Warn("failed to extend the garbage collection pause for a backup", "pkg", "backup", "err", err)
 		}
 	}
 }

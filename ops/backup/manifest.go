@@ -62,7 +62,7 @@ func ReadManifest(dir string) (Manifest, error) {
 	var m Manifest
 	raw, err := durable.OS.ReadFile(filepath.Join(dir, manifestFile), maxManifestBytes)
 	if errors.Is(err, os.ErrNotExist) {
-		return m, fmt.Errorf("%s holds no finished backup: %w", dir, store.ErrNotFound)
+		return m, store.Errorf(store.ErrNotFound, "%s contains no completed backup", dir)
 	}
 	if err != nil {
 		return m, fmt.Errorf("read the backup's manifest: %w", err)
@@ -71,7 +71,7 @@ func ReadManifest(dir string) (Manifest, error) {
 		return m, fmt.Errorf("read the backup's manifest: %w", err)
 	}
 	if m.Format > manifestFormat {
-		return m, fmt.Errorf("the backup has format %d, and this program knows %d: %w", m.Format, manifestFormat, ErrVersion)
+		return m, fmt.Errorf("the backup has format %d, but this binary supports format %d: %w", m.Format, manifestFormat, ErrVersion)
 	}
 	if sum, err := m.sum(); err != nil || sum != m.Checksum || filepath.Base(m.State) != m.State {
 		return m, fmt.Errorf("the backup's manifest is damaged (%v)", err)

@@ -18,7 +18,7 @@ import (
 
 var (
 	// ErrVersion is a backup that this program must neither read nor write.
-	ErrVersion = errors.New("it is of another version of quorumail")
+	ErrVersion = errors.New("the backup was created by a different version of Quorumail")
 	// ErrDamaged is a backup that is not as it was written, unlike one that cannot be reached.
 	ErrDamaged = errors.New("the backup is damaged")
 )
@@ -49,7 +49,7 @@ const scratchReserve = 256 << 20
 func NeedRoom(scratch string, sizeBytes int64) error {
 	free, err := durable.FreeBytes(scratch)
 	if need := uint64(sizeBytes + scratchReserve); err == nil && free < need {
-		return fmt.Errorf("the scratch folder %s needs %d MiB and has %d: %w", scratch, need>>20, free>>20, store.ErrNoSpace)
+		return store.Errorf(store.ErrNoSpace, "not enough disk space in the temporary directory %s: %d MiB needed, %d MiB free", scratch, need>>20, free>>20)
 	}
 	return err
 }
@@ -72,7 +72,7 @@ func WithState(ctx context.Context, from Reader, scratch string, use func(*state
 	}
 	defer func() { err = errors.Join(err, machine.Close()) }()
 	if err := machine.Restore(checkpoint); err != nil {
-		return fmt.Errorf("restore the state into a scratch store: %w", err)
+		return fmt.Errorf("restore the state into a temporary database: %w", err)
 	}
 	return use(machine)
 }
@@ -108,5 +108,5 @@ func WithBodies(scratch string, use func(*blob.Disk) error) error {
 
 // NoneSoOld refuses a time before the oldest backup.
 func NoneSoOld(oldest time.Time) error {
-	return fmt.Errorf("no backup is so old; the oldest is of %s: %w", oldest.Format(time.RFC3339), store.ErrNotFound)
+	return store.Errorf(store.ErrNotFound, "there is no backup that old; the oldest is from %s", oldest.Format(time.RFC3339))
 }

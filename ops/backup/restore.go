@@ -90,7 +90,7 @@ func (t Target) fill(ctx context.Context, from Reader, bodies AllBodies, to *blo
 		return to.Put(ctx, id, 1, encoded, size, false)
 	})
 	if err != nil {
-		return fmt.Errorf("copy the bodies: %w", err)
+		return fmt.Errorf("copy message bodies: %w", err)
 	}
 	if err := to.Sync(); err != nil {
 		return err
@@ -138,7 +138,7 @@ func checkRestored(machine *state.Machine, bodies *blob.Disk, lost int64) error 
 			lost--
 		}
 		if lost < 0 {
-			err = fmt.Errorf("body %v was not restored: %w", id, store.ErrNotFound)
+			err = store.Errorf(store.ErrNotFound, "message body %v was not restored", id)
 		}
 		return err
 	})

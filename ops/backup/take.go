@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/durable"
@@ -62,7 +63,7 @@ func Take(ctx context.Context, src Source, dir string, log *slog.Logger) (Report
 	}
 	err := t.run(ctx)
 	if errors.Is(err, blob.ErrNoSpace) || durable.IsNoSpace(err) {
-		err = fmt.Errorf("the target %s is full: %w", dir, store.ErrNoSpace)
+		err = i18n.Errorf(store.ErrNoSpace, "backup.target-full", "the backup target %s is full", dir)
 	}
 	return t.report, errors.Join(err, t.bodies.Close())
 }
@@ -88,7 +89,7 @@ func (t *taker) open() (err error) {
 func openBodies(dir string) (*blob.Disk, error) {
 	b, err := blob.Open(blob.Config{Dir: filepath.Join(dir, bodiesDir), OnFatal: func(error) {}}) // what fails afterwards says so
 	if err != nil {
-		return nil, fmt.Errorf("open the backup (is another process at it?): %w", err)
+		return nil, fmt.Errorf("open the backup (is another process using it?): %w", err)
 	}
 	return b, nil
 }
@@ -110,7 +111,7 @@ func (t *taker) copy(ctx context.Context) error {
 	}
 	lost, err := t.src.Lost(ctx)
 	if err != nil {
-		return fmt.Errorf("ask for bodies that are lost: %w", err)
+		return fmt.Errorf("list lost message bodies: %w", err)
 	}
 	t.lost = make(map[store.BodyID]bool, len(lost))
 	for _, id := range lost {
@@ -131,7 +132,7 @@ func (t *taker) copy(ctx context.Context) error {
 		err = t.bring(ctx, missing)
 	}
 	if err != nil {
-		return fmt.Errorf("copy the bodies: %w", err)
+		return fmt.Errorf("copy message bodies: %w", err)
 	}
 	return t.close()
 }
@@ -190,7 +191,7 @@ func (t *taker) bring(ctx context.Context, ids []store.BodyID) error {
 		if err = t.ask(ctx, left); err == nil || ctx.Err() != nil || errors.Is(err, blob.ErrNoSpace) {
 			break
 		}
-		t.log.Warn("copy bodies, and try again", "pkg", "backup", "err", err)
+		t.log.Warn("failed to copy message bodies; retrying", "pkg", "backup", "err", err)
 	}
 	if err != nil {
 		return err
@@ -200,7 +201,7 @@ func (t *taker) bring(ctx context.Context, ids []store.BodyID) error {
 	}
 	for _, id := range ids {
 		if err := t.bodies.Verify(id); err != nil {
-			return fmt.Errorf("read body %v back: %w", id, err)
+			return fmt.Errorf("verify the copy of message body %v: %w", id, err)
 		}
 	}
 	return nil
@@ -235,7 +236,7 @@ func (t *taker) close() error {
 			return nil
 		}
 		if err == nil && !has {
-			err = fmt.Errorf("body %v is not there after all: %w", id, store.ErrNotFound)
+			err = store.Errorf(store.ErrNotFound, "message body %v is missing after the copy", id)
 		}
 		return err
 	})
@@ -267,16 +268,16 @@ func (t *taker) prune(ctx context.Context) error {
 		_, more = <-needed
 	}
 	if err := errors.Join(err, <-failed); err != nil {
-		return fmt.Errorf("look for bodies that are needed no longer: %w", err)
+		return fmt.Errorf("find unreferenced message bodies: %w", err)
 	}
 	for _, id := range dead {
 		if err := t.bodies.Delete(id); err != nil {
-			return fmt.Errorf("drop a body: %w", err)
+			return fmt.Errorf("delete an unreferenced message body: %w", err)
 		}
 		t.report.Dropped++
 	}
 	if err := t.bodies.Compact(ctx); err != nil {
-		return fmt.Errorf("give the space of dropped bodies back: %w", err)
+		return fmt.Errorf("reclaim the space of deleted message bodies: %w", err)
 	}
 	return t.pruneStates()
 }
@@ -284,12 +285,12 @@ func (t *taker) prune(ctx context.Context) error {
 func (t *taker) pruneStates() error {
 	list, err := os.ReadDir(t.dir)
 	if err != nil {
-		return fmt.Errorf("look for older states: %w", err)
+		return fmt.Errorf("list old state snapshots: %w", err)
 	}
 	for _, e := range list {
 		if name := e.Name(); strings.HasPrefix(name, statePrefix) && leftOver.MatchString(name) && name != t.report.State {
 			if err := durable.Remove(filepath.Join(t.dir, name)); err != nil {
-				return fmt.Errorf("remove an older state: %w", err)
+				return fmt.Errorf("remove an old state snapshot: %w", err)
 			}
 		}
 	}
@@ -318,7 +319,7 @@ func readState(dir string, m Manifest, f func(store.BodyID) error) (position, er
 		return position{}, fmt.Errorf("read the backup's state: %w", err)
 	}
 	if h.n != m.StateBytes || hex.EncodeToString(h.h.Sum(nil)) != m.StateSHA256 {
-		return position{}, errors.New("the backup's state is not the one that its manifest names")
+		return position{}, errors.New("the backup's state snapshot does not match the checksum in its manifest")
 	}
 	return position{pos.Index, pos.Term}, nil
 }

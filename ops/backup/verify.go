@@ -58,10 +58,10 @@ func verify(ctx context.Context, dir string, m Manifest, bodies *blob.Disk) erro
 		return err
 	}
 	if n != m.Bodies || hex.EncodeToString(h.Sum(nil)) != m.BodiesHash {
-		bad = append(bad, fmt.Errorf("the state refers to %d bodies, and the manifest names %d or others", n, m.Bodies))
+		bad = append(bad, fmt.Errorf("the %d message bodies that the state refers to do not match the %d in the manifest", n, m.Bodies))
 	}
 	if lost.n != m.Lost || lost.sum() != m.LostHash {
-		bad = append(bad, fmt.Errorf("%d bodies are not there, and the manifest says so of %d or others", lost.n, m.Lost))
+		bad = append(bad, fmt.Errorf("%d message bodies are missing, which does not match the %d that the manifest lists as lost", lost.n, m.Lost))
 	}
 	return errors.Join(bad...)
 }

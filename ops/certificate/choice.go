@@ -60,7 +60,7 @@ func (k *Keeper) byACME() *tls.Certificate {
 // main is the certificate that most clients see, and what to do when it runs out; nil before there is one.
 func (k *Keeper) main() (leaf *x509.Certificate, advice string) {
 	if public := k.byACME(); public != nil {
-		return public.Leaf, `"quorumail certificate" says why it was not renewed`
+		return public.Leaf, `run "quorumail certificate" to see why it was not renewed`
 	}
 	return k.leaf(), k.from.advice()
 }

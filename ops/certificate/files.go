@@ -23,7 +23,7 @@ type fileMark struct {
 	inode    uint64
 }
 
-func (f *files) advice() string { return "put a new one into " + f.cert }
+func (f *files) advice() string { return "install a new certificate at " + f.cert }
 
 func (f *files) look(before *tls.Certificate) (*tls.Certificate, error) {
 	marks, err := f.marks()
@@ -45,7 +45,7 @@ func (f *files) marks() (m [2]fileMark, err error) {
 	for i, path := range []string{f.cert, f.key} {
 		info, err := os.Stat(path)
 		if err != nil {
-			return m, fmt.Errorf("look at the certificate: %w", err)
+			return m, fmt.Errorf("check the certificate files: %w", err)
 		}
 		m[i] = fileMark{modified: info.ModTime(), bytes: info.Size(), inode: inode(info)}
 	}

@@ -49,10 +49,10 @@ func TestFilesThatRunOutAreWarnedOf(t *testing.T) {
 		want        string
 	}{
 		{"three months, a month left", 90 * day, 30 * day, ""},
-		{"three months, ten days left", 90 * day, 10 * day, "the certificate that mail clients see at n1 runs out on 2027-01-12: put a new one into " + dir + "/mail.crt"},
+		{"three months, ten days left", 90 * day, 10 * day, "the TLS certificate for mail clients on n1 expires on 2027-01-12: install a new certificate at " + dir + "/mail.crt"},
 		{"six days, two left", 6 * day, 2 * day, ""},
-		{"six days, one left", 6 * day, day, "runs out on 2027-01-03"},
-		{"run out", 90 * day, -day, "ran out on 2027-01-01, and they refuse to connect"},
+		{"six days, one left", 6 * day, day, "expires on 2027-01-03"},
+		{"run out", 90 * day, -day, "expired on 2027-01-01, so clients refuse to connect"},
 		{"renewed", 90 * day, 89 * day, ""},
 	} {
 		until := now.Add(tc.until)
@@ -92,7 +92,7 @@ func TestWarningIsLoggedOnceADay(t *testing.T) {
 		go func() { done <- k.Run(ctx) }()
 		time.Sleep(day + time.Hour) // of the bubble's time
 		cancel()
-		if err := <-done; err != nil || strings.Count(log.String(), "runs out on") != 2 {
+		if err := <-done; err != nil || strings.Count(log.String(), "expires on") != 2 {
 			t.Errorf("%v; the log is\n%s", err, log.String())
 		}
 	})

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/internal/task"
 )
 
 const (
@@ -89,10 +90,10 @@ func (k *Keeper) local() *tls.Certificate {
 	switch {
 	case err != nil && k.trouble != err.Error():
 		k.trouble = err.Error()
-		k.cfg.Logger.Error("there is no new certificate for mail clients, the one from before is shown on", "pkg", "certificate", "err", err)
+		k.cfg.Logger.Error("failed to update the TLS certificate for mail clients; still using the previous certificate", "pkg", "certificate", "err", err)
 	case err == nil && next != k.shown:
 		k.shown, k.trouble = next, ""
-		k.cfg.Logger.Info("mail clients see a new certificate", "pkg", "certificate", "until", next.Leaf.NotAfter)
+		k.cfg.Logger.Info("using a new TLS certificate for mail clients", "pkg", "certificate", "until", next.Leaf.NotAfter)
 	}
 	return k.shown
 }
@@ -111,14 +112,7 @@ func (k *Keeper) FollowSigner(ca *transport.CA) {
 
 // Run looks after the certificate until ctx ends, also while no client comes.
 func (k *Keeper) Run(ctx context.Context) error {
-	tick := time.NewTicker(lookEvery)
-	defer tick.Stop()
-	for told, at := "", (time.Time{}); ; {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		}
+	for told, at := "", (time.Time{}); task.Sleep(ctx, lookEvery); {
 		k.local()
 		text, now := k.Warning(), k.cfg.Now()
 		if text != "" && (text != told || now.Sub(at).Abs() >= tellEvery) {
@@ -126,6 +120,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 			told, at = text, now
 		}
 	}
+	return nil
 }
 
 func (k *Keeper) leaf() *x509.Certificate {
@@ -162,9 +157,9 @@ func (k *Keeper) Warning() string {
 	left, day := leaf.NotAfter.Sub(k.cfg.Now()), leaf.NotAfter.Local().Format(time.DateOnly)
 	switch {
 	case left <= 0:
-		return fmt.Sprintf("the certificate that mail clients see at %s ran out on %s, and they refuse to connect: %s", k.cfg.Node, day, advice)
+		return fmt.Sprintf("the TLS certificate for mail clients on %s expired on %s, so clients refuse to connect: %s", k.cfg.Node, day, advice)
 	case left < min(soon, leaf.NotAfter.Sub(leaf.NotBefore)/5):
-		return fmt.Sprintf("the certificate that mail clients see at %s runs out on %s: %s", k.cfg.Node, day, advice)
+		return fmt.Sprintf("the TLS certificate for mail clients on %s expires on %s: %s", k.cfg.Node, day, advice)
 	}
 	return ""
 }

@@ -55,7 +55,7 @@ func (o *own) authority() (*transport.CA, error) {
 	return o.cfg.Authority()
 }
 
-func (o *own) advice() string { return "the cluster's authority could not sign a new one, see the log" }
+func (o *own) advice() string { return "the cluster CA failed to issue a new certificate; see the log" }
 
 func (o *own) path(name string) string { return filepath.Join(o.cfg.DataDir, name) }
 

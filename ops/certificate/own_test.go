@@ -168,7 +168,7 @@ func TestAuthorityThatCannotSign(t *testing.T) {
 	first := shown(t, k)
 	s.ill = errors.New("not now")
 	s.now = first.NotAfter.Add(-13 * day)
-	if !shown(t, k).Equal(first) || !strings.Contains(k.Warning(), "at n1 runs out on ") {
+	if !shown(t, k).Equal(first) || !strings.Contains(k.Warning(), "on n1 expires on ") {
 		t.Errorf("the warning is %q", k.Warning())
 	}
 	s.ill = nil

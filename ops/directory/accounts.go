@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,8 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/addressee"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -70,7 +73,7 @@ func (c AccountChange) apply(a *storepb.Account) (err error) {
 			continue
 		}
 		if *q.from < store.Unlimited {
-			return fmt.Errorf("quota of %s: %d is less than nothing: %w", q.what, *q.from, store.ErrInvalid)
+			return store.Errorf(store.ErrInvalid, "the quota in %s cannot be negative (%d)", q.what, *q.from)
 		}
 		*q.to = *q.from
 	}
@@ -116,36 +119,21 @@ func (d *Directory) CreateAccount(ctx context.Context, address, password string,
 func (d *Directory) free(ctx context.Context, address string) error {
 	return d.read(ctx, func(v *state.View) error {
 		if _, err := v.Domain(domainOf(address)); err != nil {
-			return fmt.Errorf("domain %s: add it first: %w", domainOf(address), err)
+			return ifNotFound(err, i18n.New("directory.add-domain-first", "domain %s does not exist: add it first", domainOf(address)))
 		}
 		if _, err := v.AccountByAddress(address); !errors.Is(err, store.ErrNotFound) {
-			return existing("account", address, err)
+			return cmp.Or(err, i18n.Errorf(store.ErrExists, "directory.account-exists", "account %s already exists", address))
 		}
 		if _, err := v.Alias(address); !errors.Is(err, store.ErrNotFound) {
-			return existing("alias or group", address, err)
+			return cmp.Or(err, i18n.Errorf(store.ErrExists, "directory.alias-exists", "an alias or group %s already exists", address))
 		}
 		return nil
 	})
 }
 
-func existing(what, address string, err error) error {
-	if err == nil {
-		err = store.ErrExists
-	}
-	return fmt.Errorf("%s %s: %w", what, address, err)
-}
-
-// setTries is how often a change is tried on top of those that others make in the same moment.
-const setTries = 20
-
 // SetAccount changes an account. store.ErrNotFound, store.ErrInvalid; store.ErrConflict when others keep changing it.
-func (d *Directory) SetAccount(ctx context.Context, address string, c AccountChange) (err error) {
-	for range setTries {
-		if err = d.setAccount(ctx, address, c); !errors.Is(err, store.ErrConflict) {
-			return err
-		}
-	}
-	return err
+func (d *Directory) SetAccount(ctx context.Context, address string, c AccountChange) error {
+	return record.Retry(ctx, func() error { return d.setAccount(ctx, address, c) })
 }
 
 // setAccount changes the account as it was read, or not at all: a field that another administrator changed at another node in the same
@@ -220,7 +208,7 @@ func (d *Directory) emptyAccount(ctx context.Context, id store.AccountID) error 
 	}
 	for _, mb := range boxes {
 		if err := replica.Empty(ctx, d.cfg.Store.Propose, read, id, store.MailboxID(mb.GetId())); err != nil {
-			return fmt.Errorf("empty the mailbox %s: %w", mb.GetName(), err)
+			return fmt.Errorf("empty folder %s: %w", mb.GetName(), err)
 		}
 	}
 	return nil
@@ -235,7 +223,7 @@ func (d *Directory) find(ctx context.Context, address string) (*storepb.Account,
 	var found *storepb.Account
 	err = d.read(ctx, func(v *state.View) (err error) {
 		if found, err = v.AccountByAddress(a.Canonical()); err != nil {
-			return fmt.Errorf("account %s: %w", a, err)
+			return ifNotFound(err, noSuchAccount(a))
 		}
 		return nil
 	})

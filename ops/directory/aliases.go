@@ -3,9 +3,9 @@ package directory
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -49,7 +49,7 @@ func (d *Directory) SetAlias(ctx context.Context, address string, spec AliasSpec
 	if err != nil {
 		return err
 	}
-	if err := keptElsewhere(a.GetAddress(), a.GetSource()); err != nil {
+	if err := keptElsewhere(i18n.Literal(a.GetAddress()), a.GetSource()); err != nil {
 		return err
 	}
 	if len(spec.Targets) == 0 {
@@ -73,7 +73,7 @@ func without(list, remove []string) ([]string, error) {
 			return err == nil && a.Canonical() == gone.Canonical()
 		})
 		if len(left) == len(list) {
-			return nil, fmt.Errorf("%s is no target: %w", gone, store.ErrNotFound)
+			return nil, i18n.Errorf(store.ErrNotFound, "directory.not-a-target", "%s is not one of the targets", gone)
 		}
 		list = left
 	}
@@ -90,7 +90,7 @@ func (d *Directory) putAlias(ctx context.Context, record *storepb.Alias, spec Al
 	if record.Targets, err = d.targets(ctx, record.GetAddress(), spec.Targets); err != nil {
 		return err
 	}
-	_, err = d.propose(ctx, "put "+aliasKind(spec.Group)+" "+record.GetAddress(), func(cmd *storepb.Command) {
+	_, err = d.propose(ctx, "save "+aliasKind(spec.Group)+" "+record.GetAddress(), func(cmd *storepb.Command) {
 		cmd.Op = &storepb.Command_PutAlias{PutAlias: &storepb.PutAlias{Alias: record, Create: create}}
 	})
 	return err
@@ -99,7 +99,8 @@ func (d *Directory) putAlias(ctx context.Context, record *storepb.Alias, spec Al
 // targets checks where an alias leads: to addresses that get mail here, or of other systems, each once, not back to itself.
 func (d *Directory) targets(ctx context.Context, address string, targets []string) ([]string, error) {
 	if len(targets) == 0 || len(targets) > MaxTargets {
-		return nil, fmt.Errorf("%s: %d targets, want 1 to %d: %w", address, len(targets), MaxTargets, store.ErrInvalid)
+		return nil, i18n.Errorf(store.ErrInvalid, "directory.target-count",
+			"%s has %d targets, but must have 1 to %d", address, len(targets), MaxTargets)
 	}
 	var list []string
 	seen := map[string]bool{}
@@ -111,7 +112,7 @@ func (d *Directory) targets(ctx context.Context, address string, targets []strin
 		name := a.Canonical()
 		switch {
 		case name == address:
-			return nil, fmt.Errorf("%s leads to itself: %w", address, store.ErrInvalid)
+			return nil, i18n.Errorf(store.ErrInvalid, "directory.self-target", "%s cannot be its own target", address)
 		case seen[name]:
 			continue
 		}
@@ -132,7 +133,7 @@ func (d *Directory) noLoop(ctx context.Context, address string, targets []string
 		for todo := append([]string(nil), targets...); len(todo) > 0; todo = todo[1:] {
 			name := todo[0]
 			if name == address {
-				return fmt.Errorf("%s would lead back to itself: %w", address, store.ErrInvalid)
+				return i18n.Errorf(store.ErrInvalid, "directory.alias-loop", "the targets of %s would create a mail loop", address)
 			}
 			if seen[name] {
 				continue
@@ -154,7 +155,7 @@ func (d *Directory) RemoveAlias(ctx context.Context, address string, group bool)
 	if err != nil {
 		return err
 	}
-	if err := keptElsewhere(a.GetAddress(), a.GetSource()); err != nil {
+	if err := keptElsewhere(i18n.Literal(a.GetAddress()), a.GetSource()); err != nil {
 		return err
 	}
 	_, err = d.propose(ctx, "remove "+aliasKind(group)+" "+a.GetAddress(), func(cmd *storepb.Command) {
@@ -189,10 +190,7 @@ func (d *Directory) alias(ctx context.Context, address string, group bool) (*sto
 		if err == nil && found.GetGroup() != group {
 			err = store.ErrNotFound
 		}
-		if errors.Is(err, store.ErrNotFound) {
-			return fmt.Errorf("%s %s: %w", aliasKind(group), a, err)
-		}
-		return err
+		return ifNotFound(err, noSuchAlias(a, group))
 	})
 	if err != nil {
 		return nil, err

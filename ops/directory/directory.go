@@ -10,15 +10,14 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // Store is the node's copy of the state; *replica.Replica is one.
 type Store interface {
-	Propose(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error)
-	ReadBarrier(ctx context.Context) error
-	View() *state.View
+	record.Store
 	OnCredentials(func(store.AccountID))
 	OnSettings(func())
 }
@@ -82,7 +81,7 @@ type Directory struct {
 // New makes a Directory.
 func New(cfg Config) (*Directory, error) {
 	if cfg.Store == nil {
-		return nil, fmt.Errorf("directory: no store: %w", store.ErrInvalid)
+		return nil, store.Errorf(store.ErrInvalid, "directory: Config.Store is required")
 	}
 	if cfg.ConcurrentHashes == 0 {
 		cfg.ConcurrentHashes = 2
@@ -114,7 +113,7 @@ func (d *Directory) read(ctx context.Context, f func(*state.View) error) error {
 	ctx, cancel := context.WithTimeout(ctx, d.cfg.Barrier)
 	defer cancel()
 	if err := d.cfg.Store.ReadBarrier(ctx); err != nil {
-		return fmt.Errorf("read the directory: %w", unavailable(err))
+		return fmt.Errorf("read accounts and domains: %w", unavailable(err))
 	}
 	return d.local(f)
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -47,11 +48,11 @@ func (d *Directory) putDomain(ctx context.Context, name string, c DomainChange, 
 		old, err := v.Domain(name)
 		switch {
 		case create && err == nil:
-			return fmt.Errorf("domain %s: %w", name, store.ErrExists)
+			return i18n.Errorf(store.ErrExists, "directory.domain-exists", "domain %s already exists", name)
 		case create && errors.Is(err, store.ErrNotFound):
 			return nil
 		case err != nil:
-			return fmt.Errorf("domain %s: %w", name, err)
+			return ifNotFound(err, noSuchDomain(name))
 		}
 		record = old
 		return nil
@@ -67,7 +68,7 @@ func (d *Directory) putDomain(ctx context.Context, name string, c DomainChange, 
 			return err
 		}
 	}
-	_, err = d.propose(ctx, "put domain "+name, func(cmd *storepb.Command) {
+	_, err = d.propose(ctx, "save domain "+name, func(cmd *storepb.Command) {
 		cmd.Op = &storepb.Command_PutDomain{PutDomain: &storepb.PutDomain{Domain: record, Create: create}}
 	})
 	return err
@@ -104,7 +105,7 @@ func (d *Directory) delivers(ctx context.Context, a smtp.Address) (string, error
 			_, err = v.Alias(a.Canonical())
 		}
 		if errors.Is(err, store.ErrNotFound) {
-			return fmt.Errorf("%s is neither an account nor an alias nor a group here: %w", a, store.ErrInvalid)
+			return i18n.Errorf(store.ErrInvalid, "directory.unknown-target", "%s is not an existing account, alias or group", a)
 		}
 		return err
 	})
@@ -112,13 +113,14 @@ func (d *Directory) delivers(ctx context.Context, a smtp.Address) (string, error
 		return a.Canonical(), err
 	}
 	if err := d.Elsewhere(ctx, a); err != nil && !errors.Is(err, store.ErrUnavailable) { // what is not known now is known when mail comes
-		return "", fmt.Errorf("no mail may go to %s (see: quorumail route list): %w: %w", a, err, store.ErrInvalid)
+		return "", i18n.Errorf(store.ErrInvalid, "directory.target-blocked",
+			"mail to %s is not allowed (see: quorumail route list): %w", a, err)
 	}
 	return a.String(), nil
 }
 
 // errElsewhere: the domain is not of this site.
-var errElsewhere = errors.New("the domain is not of this site")
+var errElsewhere = errors.New("the domain is not local")
 
 // RemoveDomain ends the taking of a domain's mail. store.ErrConflict while it has accounts or aliases.
 func (d *Directory) RemoveDomain(ctx context.Context, name string) error {
@@ -170,5 +172,5 @@ func (d *Directory) Domain(ctx context.Context, name string) (DomainInfo, error)
 			return info, nil
 		}
 	}
-	return DomainInfo{}, fmt.Errorf("domain %s: %w", name, store.ErrNotFound)
+	return DomainInfo{}, noSuchDomain(name).Err(store.ErrNotFound)
 }

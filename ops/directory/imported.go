@@ -77,7 +77,7 @@ func (d *Directory) rehash(ctx context.Context, a *storepb.Account, used *storep
 	ctx, cancel := context.WithTimeout(ctx, d.cfg.Barrier)
 	defer cancel()
 	if err := d.replaceHash(ctx, a, used, password); err != nil {
-		d.secrets.log.Warn("an imported hash stays until the next login", "account", a.GetAddress(), "err", err)
+		d.secrets.log.Warn("failed to upgrade an imported password hash; will retry at the next login", "account", a.GetAddress(), "err", err)
 	}
 }
 

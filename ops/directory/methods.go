@@ -12,51 +12,51 @@ func describeMethods(s *admin.Server) {
 		{Name: "domain.list", Summary: "List the domains", Effect: admin.Reads, Who: admin.DomainAdmins},
 	}...)
 	s.Describe([]admin.Method{
-		{Name: "account.add", Summary: "Make an account", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address",
+		{Name: "account.add", Summary: "Create an account", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address",
 			Logged: "name new_name quota_bytes quota_messages suspended may_send_as"},
 		{Name: "account.set", Summary: "Change an account", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address",
 			Logged: "new_name quota_bytes quota_messages suspended may_send_as"},
-		{Name: "account.passwd", Summary: "Give an account a new password", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address"},
+		{Name: "account.passwd", Summary: "Set an account's password", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address"},
 		{Name: "account.remove", Summary: "Remove an account with its mail", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address"},
 		{Name: "account.show", Summary: "Show an account", Effect: admin.Reads, Who: admin.DomainAdmins, Subject: "address"},
 		{Name: "account.list", Summary: "List the accounts", Effect: admin.Reads, Who: admin.DomainAdmins},
-		{Name: "account.app-password.add", Summary: "Make an app password", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address", Logged: "label"},
+		{Name: "account.app-password.add", Summary: "Create an app password", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address", Logged: "label"},
 		{Name: "account.app-password.remove", Summary: "Revoke an app password", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address", Logged: "id"},
-		{Name: "account.access", Summary: "Show an account's sessions and second factors", Effect: admin.Reads, Who: admin.DomainAdmins, Subject: "address"},
-		{Name: "account.second-factor.reset", Summary: "Remove an account's second factors", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address"},
-		{Name: "account.session.end", Summary: "End sessions of an account", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address", Logged: "id"},
+		{Name: "account.access", Summary: "Show an account's sessions and two-factor authentication methods", Effect: admin.Reads, Who: admin.DomainAdmins, Subject: "address"},
+		{Name: "account.second-factor.reset", Summary: "Reset an account's two-factor authentication", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address"},
+		{Name: "account.session.end", Summary: "Revoke an account's sessions", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address", Logged: "id"},
 	}...)
 	s.Describe([]admin.Method{
-		{Name: "alias.add", Summary: "Make an alias", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address", Logged: "targets add description"},
+		{Name: "alias.add", Summary: "Create an alias", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address", Logged: "targets add description"},
 		{Name: "alias.set", Summary: "Change an alias", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address", Logged: "targets add remove description"},
 		{Name: "alias.remove", Summary: "Remove an alias", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address"},
 		{Name: "alias.show", Summary: "Show an alias", Effect: admin.Reads, Who: admin.DomainAdmins, Subject: "address"},
 		{Name: "alias.list", Summary: "List the aliases", Effect: admin.Reads, Who: admin.DomainAdmins},
 	}...)
 	s.Describe([]admin.Method{
-		{Name: "group.add", Summary: "Make a group", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address", Logged: "targets add description"},
+		{Name: "group.add", Summary: "Create a group", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address", Logged: "targets add description"},
 		{Name: "group.set", Summary: "Change a group", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address", Logged: "targets add remove description"},
 		{Name: "group.remove", Summary: "Remove a group", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address"},
 		{Name: "group.show", Summary: "Show a group", Effect: admin.Reads, Who: admin.DomainAdmins, Subject: "address"},
 		{Name: "group.list", Summary: "List the groups", Effect: admin.Reads, Who: admin.DomainAdmins},
 	}...)
 	s.Describe([]admin.Method{
-		{Name: "share.add", Summary: "Give rights to a mailbox", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "mailbox who rights deny"},
-		{Name: "share.remove", Summary: "Take rights to a mailbox back", Effect: admin.Changes, Who: admin.DomainAdmins, Logged: "mailbox who"},
-		{Name: "share.name", Summary: "Make an account's mailboxes the office's", Effect: admin.Changes, Who: admin.SiteAdmins, Subject: "mailbox", Logged: "name"},
-		{Name: "share.list", Summary: "List what is shared", Effect: admin.Reads, Who: admin.DomainAdmins},
+		{Name: "share.add", Summary: "Grant access to a mailbox", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "mailbox who rights deny"},
+		{Name: "share.remove", Summary: "Revoke access to a mailbox", Effect: admin.Changes, Who: admin.DomainAdmins, Logged: "mailbox who"},
+		{Name: "share.name", Summary: "Turn an account into a shared mailbox", Effect: admin.Changes, Who: admin.SiteAdmins, Subject: "mailbox", Logged: "name"},
+		{Name: "share.list", Summary: "List shared mailboxes and folders", Effect: admin.Reads, Who: admin.DomainAdmins},
 	}...)
 	s.Describe([]admin.Method{
 		{Name: "set", Summary: "Change a setting", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "name value reset force"},
-		{Name: "settings", Summary: "List the settings with their explanations", Effect: admin.Reads, Who: admin.DomainAdmins},
-		{Name: "policy.list", Summary: "List the site's rules", Effect: admin.Reads, Who: admin.SiteAdmins},
+		{Name: "settings", Summary: "List the settings with their descriptions", Effect: admin.Reads, Who: admin.DomainAdmins},
+		{Name: "policy.list", Summary: "List the policy rules", Effect: admin.Reads, Who: admin.SiteAdmins},
 		{Name: "policy.add", Summary: "Add a rule", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "id position action field header pattern direction disabled"},
 		{Name: "policy.set", Summary: "Change a rule", Effect: admin.Changes, Who: admin.SiteAdmins,
 			Logged: "id position action field header pattern direction disabled"},
 		{Name: "policy.remove", Summary: "Remove a rule", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "id"},
-		{Name: "policy.log", Summary: "List the changes of rules and routes", Effect: admin.Reads, Who: admin.SiteAdmins},
+		{Name: "policy.log", Summary: "List the change history of policy rules and routes", Effect: admin.Reads, Who: admin.SiteAdmins},
 		{Name: "route.list", Summary: "List the routes", Effect: admin.Reads, Who: admin.SiteAdmins},
-		{Name: "route.set", Summary: "Say where a domain's mail goes", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "domain kind hosts tls user"},
+		{Name: "route.set", Summary: "Set the route for a domain", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "domain kind hosts tls user"},
 		{Name: "route.remove", Summary: "Remove a route", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "domain"},
 	}...)
 }

@@ -16,9 +16,9 @@ func NewMetrics() *Metrics {
 		return prometheus.CounterOpts{Namespace: "quorumail", Subsystem: "directory", Name: name, Help: help}
 	}
 	return &Metrics{
-		Hashes:     prometheus.NewCounter(opts("password_hashes_total", "Passwords hashed to check a login.")),
-		Remembered: prometheus.NewCounter(opts("remembered_logins_total", "Logins whose password was right a short while ago.")),
-		Received:   prometheus.NewCounter(opts("failed_login_batches_total", "Batches of failed logins that other nodes told of.")),
+		Hashes:     prometheus.NewCounter(opts("password_hashes_total", "Password hashes computed to verify logins.")),
+		Remembered: prometheus.NewCounter(opts("remembered_logins_total", "Logins verified from the cache of recently accepted passwords.")),
+		Received:   prometheus.NewCounter(opts("failed_login_batches_total", "Batches of failed logins received from other nodes.")),
 		Logins:     prometheus.NewCounterVec(opts("logins_total", "Logins by result."), []string{"result"}),
 	}
 }

@@ -2,13 +2,13 @@ package directory
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -27,7 +27,7 @@ const (
 func canonical(address string) (smtp.Address, error) {
 	a, err := smtp.ParseAddress(strings.TrimSpace(address))
 	if err != nil {
-		return a, fmt.Errorf("address %q: %w: %w", address, err, store.ErrInvalid)
+		return a, i18n.Errorf(store.ErrInvalid, "directory.invalid-address", "invalid address %q: %w", address, err)
 	}
 	return a, nil
 }
@@ -39,7 +39,8 @@ func (d *Directory) accountAddress(address string) (smtp.Address, error) {
 		return a, err
 	}
 	if d.base(a).Canonical() != a.Canonical() {
-		return a, fmt.Errorf("address %s: what stands behind the separator belongs to whoever sends, it cannot be part of an address here: %w", a, store.ErrInvalid)
+		return a, i18n.Errorf(store.ErrInvalid, "directory.address-separator",
+			"address %s cannot contain the subaddress separator (usually +)", a)
 	}
 	return a, nil
 }
@@ -47,7 +48,7 @@ func (d *Directory) accountAddress(address string) (smtp.Address, error) {
 func canonicalDomain(name string) (string, error) {
 	canonical, err := smtp.ParseDomain(strings.TrimSpace(name))
 	if err != nil {
-		return "", fmt.Errorf("domain %q: %w: %w", name, err, store.ErrInvalid)
+		return "", i18n.Errorf(store.ErrInvalid, "directory.invalid-domain", "invalid domain %q: %w", name, err)
 	}
 	return canonical, nil
 }
@@ -65,10 +66,11 @@ func domainOf(address string) string { return address[strings.LastIndexByte(addr
 func text(what, s string) (string, error) {
 	s = norm.NFC.String(strings.TrimSpace(s))
 	if len(s) > MaxNameBytes {
-		return "", fmt.Errorf("%s: %d bytes, no more than %d are kept: %w", what, len(s), MaxNameBytes, store.ErrInvalid)
+		return "", i18n.Errorf(store.ErrInvalid, "directory.text-too-long",
+			"the %s is too long: %d bytes, the limit is %d", what, len(s), MaxNameBytes)
 	}
 	if !utf8.ValidString(s) || strings.ContainsFunc(s, unicode.IsControl) {
-		return "", fmt.Errorf("%s: it has control characters or is not UTF-8: %w", what, store.ErrInvalid)
+		return "", i18n.Errorf(store.ErrInvalid, "directory.text-invalid", "the %s contains control characters or is not valid UTF-8", what)
 	}
 	return s, nil
 }

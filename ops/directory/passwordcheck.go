@@ -1,6 +1,10 @@
 package directory
 
-import "context"
+import (
+	"context"
+
+	"github.com/quorumail/quorumail/internal/i18n"
+)
 
 // CheckNewPassword reports why SetPassword would refuse a password for an account, or nil.
 func (d *Directory) CheckNewPassword(ctx context.Context, address, password string) error {
@@ -8,7 +12,8 @@ func (d *Directory) CheckNewPassword(ctx context.Context, address, password stri
 	if err != nil {
 		return err
 	}
-	if err := keptElsewhere("the password of "+a.GetAddress(), a.GetSource().GetDirectory()); err != nil {
+	if err := keptElsewhere(i18n.New("directory.password-of",
+		"the password of %s", a.GetAddress()), a.GetSource().GetDirectory()); err != nil {
 		return err
 	}
 	return d.newPassword(password)

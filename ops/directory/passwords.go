@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/protocol/web/access"
@@ -16,10 +17,10 @@ import (
 // newPassword checks a password that a person chose.
 func (d *Directory) newPassword(password string) error {
 	if _, err := sasl.Prepare(password); err != nil {
-		return fmt.Errorf("%w: %w", err, store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "%w", err)
 	}
 	if least := d.secrets.tuning.Load().minPassword; utf8.RuneCountInString(password) < least {
-		return fmt.Errorf("password: fewer than %d characters: %w", least, store.ErrInvalid)
+		return i18n.Errorf(store.ErrInvalid, "directory.password-short", "the password must have at least %d characters", least)
 	}
 	return nil
 }
@@ -30,7 +31,8 @@ func (d *Directory) SetPassword(ctx context.Context, address, password string) e
 	if err != nil {
 		return err
 	}
-	if err := keptElsewhere("the password of "+a.GetAddress(), a.GetSource().GetDirectory()); err != nil {
+	if err := keptElsewhere(i18n.New("directory.password-of",
+		"the password of %s", a.GetAddress()), a.GetSource().GetDirectory()); err != nil {
 		return err
 	}
 	if err := d.newPassword(password); err != nil {
@@ -87,7 +89,7 @@ func (d *Directory) AddAppPassword(ctx context.Context, address, label string) (
 	}
 	keys, err := d.secrets.scramFor(ctx, p.Password, kept)
 	if err != nil {
-		return AppPassword{}, fmt.Errorf("make the SCRAM keys: %w", unavailable(err))
+		return AppPassword{}, fmt.Errorf("derive SCRAM keys: %w", unavailable(err))
 	}
 	return p, d.putCredential(ctx, a, &storepb.Credential{Id: id, Kind: kindApp, Argon2: sasl.HashRandom(p.Password), Scram: keys.String(), Label: label,
 		CreatedUnixMs: p.Created.UnixMilli()})
@@ -104,7 +106,8 @@ func (d *Directory) freshID(account store.AccountID) (string, error) {
 		return none(err)
 	})
 	if err == nil && len(taken) > MaxAppPasswords {
-		err = fmt.Errorf("app password: the account has %d already: %w", MaxAppPasswords, store.ErrInvalid)
+		err = i18n.Errorf(store.ErrInvalid, "directory.app-password-limit",
+			"the account already has %d app passwords: revoke one first", MaxAppPasswords)
 	}
 	for err == nil {
 		if id := sasl.NewPassword()[:6]; !taken[id] {
@@ -130,7 +133,7 @@ func (d *Directory) RemoveAppPassword(ctx context.Context, address, id string) e
 		if none(err) != nil {
 			return err
 		}
-		return fmt.Errorf("app password %s of %s: %w", id, a.GetAddress(), store.ErrNotFound)
+		return i18n.Errorf(store.ErrNotFound, "directory.no-app-password", "app password %s of %s does not exist", id, a.GetAddress())
 	})
 	if err != nil {
 		return err

@@ -40,7 +40,7 @@ func (d *Directory) PostmasterIn(v *state.View) (list []state.Recipient, err err
 		return nil, err
 	}
 	if len(s.domains) == 0 {
-		return nil, fmt.Errorf("find the postmaster: %w: %w", smtpd.ErrNoDomains, store.ErrNotFound)
+		return nil, store.Errorf(store.ErrNotFound, "find the postmaster: %w", smtpd.ErrNoDomains)
 	}
 	if d.cfg.Administrators != nil {
 		if s.roles, err = d.cfg.Administrators(v); err != nil {
@@ -52,7 +52,7 @@ func (d *Directory) PostmasterIn(v *state.View) (list []state.Recipient, err err
 			return list, err
 		}
 	}
-	return nil, fmt.Errorf("find the postmaster: there is no account: %w", store.ErrNotFound)
+	return nil, store.Errorf(store.ErrNotFound, "find the postmaster: no accounts exist")
 }
 
 type postmasterSearch struct {

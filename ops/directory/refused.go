@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lru"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -18,23 +20,25 @@ import (
 const (
 	maxRefused         = 10     // of an account, at each node, and shown of all nodes
 	maxRefusedAccounts = 10_000 // with any
-	refusedSample      = 16     // accounts of which the one that was refused longest ago is forgotten
 )
 
 // denied is why a login was refused, for administrators and the log. Clients never learn which it was. It is a store.ErrDenied.
 type denied string
 
-const (
-	wrongPassword denied = "wrong password"
-	wrongForSCRAM denied = "wrong password, or one that works with PLAIN and LOGIN only because it is older than SCRAM here"
-	noSCRAMKeys   denied = "its password is older than SCRAM here, and works with PLAIN and LOGIN only: set it again or, if it was imported, log in once with these"
-	isSuspended   denied = "the account is suspended"
-	noAccount     denied = "there is no such account"
-	onlyAlias     denied = "it is an alias or a group, and only accounts can log in"
+var (
+	wrongPassword = denied(i18n.Stored("directory.wrong-password", "wrong password"))
+	wrongForSCRAM = denied(i18n.Stored("directory.wrong-for-scram",
+		"wrong password, or a password without SCRAM keys, which works only with PLAIN and LOGIN"))
+	noSCRAMKeys = denied(i18n.Stored("directory.no-scram-keys",
+		"the password has no SCRAM keys and works only with PLAIN and LOGIN: set it again or, if it was imported, log in once with PLAIN or LOGIN"))
+	isSuspended = denied(i18n.Stored("directory.suspended", "the account is suspended"))
+	noAccount   = denied("there is no such account")
+	onlyAlias   = denied("the address is an alias or group; only accounts can log in")
 
-	needsAppPassword denied = "the account has a second factor, so programs need an app password"
-	needsOwnPassword denied = "the mail page takes the account's own password, not an app password"
-	wrongCode        denied = "the right password, but a wrong second factor"
+	needsAppPassword = denied(i18n.Stored("directory.needs-app-password",
+		"the account uses two-factor authentication, so mail clients need an app password"))
+	needsOwnPassword = denied(i18n.Stored("directory.needs-own-password", "webmail requires the account password, not an app password"))
+	wrongCode        = denied(i18n.Stored("directory.wrong-code", "correct password, but wrong two-factor authentication code"))
 )
 
 // Error implements error.
@@ -44,9 +48,9 @@ func (d denied) Error() string { return string(d) }
 func (d denied) Unwrap() error { return store.ErrDenied }
 
 // What is refused without a look at the password.
-const (
-	tooManyFailures    = "too many wrong passwords, or tries at once, from that address"
-	tooManyConnections = "too many connections of the account from that address"
+var (
+	tooManyFailures    = i18n.Stored("directory.throttled", "too many failed or concurrent login attempts from this IP address")
+	tooManyConnections = i18n.Stored("directory.too-many-connections", "too many connections for the account from this IP address")
 )
 
 // Origin is where a login comes from.
@@ -58,52 +62,34 @@ type Origin struct {
 // refusedLogins remembers the last refused logins of accounts, at this node and in memory: strangers must not be able to write to the log. The zero value is ready.
 type refusedLogins struct {
 	mu        sync.Mutex
-	byAccount map[store.AccountID][]admin.RefusedLogin // each the newest first; guarded by mu
+	byAccount *lru.Cache[store.AccountID, []admin.RefusedLogin] // each the newest first; guarded by mu
 }
 
 // add notes a refusal. Those that are alike are counted together, so that one forgotten device does not hide the others.
 func (r *refusedLogins) add(account store.AccountID, one admin.RefusedLogin) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	list := r.byAccount[account]
-	if list == nil {
-		r.makeRoom()
+	if r.byAccount == nil {
+		r.byAccount = lru.New[store.AccountID, []admin.RefusedLogin](maxRefusedAccounts)
 	}
+	list, _ := r.byAccount.Peek(account)
 	if i := slices.IndexFunc(list, func(o admin.RefusedLogin) bool {
 		return o.From == one.From && o.Protocol == one.Protocol && o.Reason == one.Reason
 	}); i >= 0 {
 		one.First, one.Times = list[i].First, list[i].Times+1
 		list = slices.Delete(list, i, i+1)
 	}
-	r.byAccount[account] = slices.Insert(list[:min(len(list), maxRefused-1)], 0, one)
-}
-
-// makeRoom needs r.mu. The random order of a map makes it a sample.
-func (r *refusedLogins) makeRoom() {
-	if r.byAccount == nil {
-		r.byAccount = map[store.AccountID][]admin.RefusedLogin{}
-	}
-	if len(r.byAccount) < maxRefusedAccounts {
-		return
-	}
-	var victim store.AccountID
-	var oldest time.Time
-	n := 0
-	for id, list := range r.byAccount {
-		if n == 0 || list[0].Last.Before(oldest) {
-			victim, oldest = id, list[0].Last
-		}
-		if n++; n == refusedSample {
-			break
-		}
-	}
-	delete(r.byAccount, victim)
+	r.byAccount.Add(account, slices.Insert(list[:min(len(list), maxRefused-1)], 0, one))
 }
 
 func (r *refusedLogins) of(account store.AccountID) []admin.RefusedLogin {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.Clone(r.byAccount[account])
+	if r.byAccount == nil {
+		return nil
+	}
+	list, _ := r.byAccount.Peek(account)
+	return slices.Clone(list)
 }
 
 func (d *Directory) noteRefused(account store.AccountID, from Origin, reason string, until time.Time) {
@@ -128,7 +114,7 @@ func (d *Directory) hold(from Origin, name string, wait time.Duration) error {
 	if id != 0 {
 		d.noteRefused(id, from, tooManyFailures, until)
 	}
-	return fmt.Errorf("log in%s: %s, until %s: %w: %w", as, tooManyFailures, until.Format(time.RFC3339), store.ErrTooMany, store.ErrUnavailable)
+	return store.Errorf(errors.Join(store.ErrTooMany, store.ErrUnavailable), "log in%s: %s; blocked until %s", as, tooManyFailures, until.Format(time.RFC3339))
 }
 
 // named finds the account that a client named, as this node knows it, and what the log may say of the name: nothing, where its domain is not of this site. People type

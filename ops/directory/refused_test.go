@@ -39,10 +39,10 @@ func TestRefusedLoginsNameAccountAndReason(t *testing.T) {
 	for i := range 10 {
 		login(phone, "Alice@example.test", fmt.Sprint("guess ", i), "log in as alice@example.test: wrong password")
 	}
-	login(phone, "alice@example.test", "alice's secret", "log in as alice@example.test: too many wrong passwords, or tries at once, from that address, until 1970-01-12T")
+	login(phone, "alice@example.test", "alice's secret", "log in as alice@example.test: too many failed or concurrent login attempts from this IP address; blocked until 1970-01-12T")
 	office := Origin{netip.MustParseAddr("198.51.100.1"), "smtp"}
 	login(office, "alice@example.test", "old one", "wrong password")
-	want := []string{"1 smtp 198.51.100.1: wrong password", "1 imap 192.0.2.7: too many wrong passwords, or tries at once, from that address", "10 imap 192.0.2.7: wrong password"}
+	want := []string{"1 smtp 198.51.100.1: wrong password", "1 imap 192.0.2.7: too many failed or concurrent login attempts from this IP address", "10 imap 192.0.2.7: wrong password"}
 	if got := refusedOf(t, d, "alice@example.test"); strings.Join(got, "\n") != strings.Join(want, "\n") {
 		t.Errorf("got %q", got)
 	}
@@ -56,7 +56,7 @@ func TestRefusedLoginsNameAccountAndReason(t *testing.T) {
 	must(t, d.SetAccount(t.Context(), "bob@example.test", AccountChange{Suspended: &yes}))
 	login(office, "bob@example.test", "bob's secret", "bob@example.test: the account is suspended")
 	must(t, d.CreateAlias(t.Context(), "info@example.test", AliasSpec{Targets: []string{"bob@example.test"}}))
-	login(office, "info@example.test", "bob's secret", "info@example.test: it is an alias or a group")
+	login(office, "info@example.test", "bob's secret", "info@example.test: the address is an alias or group")
 	login(office, "carol@example.test", "x y z", "carol@example.test: there is no such account")
 	for _, typed := range []string{"hunter2", "hunter2@elsewhere.test"} { // the password, in the wrong place
 		if _, err := d.Authenticate(t.Context(), office, typed, "x y z"); err == nil || strings.Contains(err.Error(), "hunter2") {
@@ -84,7 +84,7 @@ func TestPasswordsWithoutSCRAMKeysAreNamed(t *testing.T) {
 	}
 	refused("wrong password")
 	old("phone", kindApp)
-	refused("one that works with PLAIN and LOGIN only")
+	refused("a password without SCRAM keys, which works only with PLAIN and LOGIN")
 	old(passwordID, kindPassword)
 	refused("set it again")
 }
@@ -103,8 +103,8 @@ func TestRefusedLoginsAreBounded(t *testing.T) {
 	for i := range maxRefusedAccounts + 100 {
 		r.add(store.AccountID(2+i), at(1000+i))
 	}
-	if len(r.byAccount) > maxRefusedAccounts || len(r.of(store.AccountID(maxRefusedAccounts+101))) != 1 {
-		t.Errorf("%d accounts", len(r.byAccount))
+	if r.byAccount.Len() > maxRefusedAccounts || len(r.of(store.AccountID(maxRefusedAccounts+101))) != 1 {
+		t.Errorf("%d accounts", r.byAccount.Len())
 	}
 }
 

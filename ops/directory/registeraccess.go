@@ -2,9 +2,9 @@ package directory
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/store"
@@ -33,7 +33,8 @@ func (d *Directory) RegisterAccess(s *admin.Server, k *access.Keeper) {
 			return had, k.Revoke(ctx, owner.Account, ids...)
 		}
 		if !slices.Contains(ids, r.ID) {
-			return had, fmt.Errorf("session or token %s of %s: %w", r.ID, owner.Address, store.ErrNotFound)
+			return had, i18n.Errorf(store.ErrNotFound, "directory.no-session",
+				"session or token %s of %s does not exist", r.ID, owner.Address)
 		}
 		return had, k.Revoke(ctx, owner.Account, r.ID)
 	})

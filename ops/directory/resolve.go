@@ -69,7 +69,7 @@ func (d *Directory) resolve(read func(func(*state.View) error) error, address sm
 		case err != nil:
 			return err
 		case domain.GetSuspended():
-			return fmt.Errorf("resolve %s: the domain is suspended: %w", address, store.ErrUnavailable)
+			return store.Errorf(store.ErrUnavailable, "resolve %s: the domain is suspended", address)
 		}
 		if srs.Is(address) && !exactly(v, address) { // before a catch-all takes it
 			list, err = d.returned(v, address)
@@ -82,7 +82,7 @@ func (d *Directory) resolve(read func(func(*state.View) error) error, address sm
 		return err
 	})
 	if err == nil && len(list) == 0 {
-		err = fmt.Errorf("resolve %s: %w", address, store.ErrNotFound)
+		err = store.Errorf(store.ErrNotFound, "resolve %s: the address has no recipients", address)
 	}
 	return list, err
 }

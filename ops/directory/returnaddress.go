@@ -23,7 +23,7 @@ func (d *Directory) ReturnAddress(sender smtp.Address, passedBy string) (smtp.Ad
 	}
 	by, err := smtp.ParseAddress(passedBy)
 	if err != nil {
-		return smtp.Address{}, fmt.Errorf("read the address that passes mail on: %w", err)
+		return smtp.Address{}, fmt.Errorf("parse the forwarding address: %w", err)
 	}
 	known := false
 	err = d.local(func(v *state.View) error {
@@ -52,7 +52,7 @@ func (d *Directory) ReturnAddress(sender smtp.Address, passedBy string) (smtp.Ad
 func (d *Directory) returnKey() (srs.Key, error) {
 	secret, err := d.saltKey()
 	if err != nil {
-		return nil, fmt.Errorf("read the key of return addresses: %w", unavailable(err))
+		return nil, fmt.Errorf("read the SRS key: %w", unavailable(err))
 	}
 	return hkdf.Key(sha256.New, secret, nil, "quorumail return addresses 1", sha256.Size)
 }

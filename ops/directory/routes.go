@@ -2,12 +2,12 @@ package directory
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/route"
 	"github.com/quorumail/quorumail/store"
@@ -58,7 +58,7 @@ func routeRule(domain, kind, hosts, tls, user, text string) (route.Rule, error) 
 	if m := portBehind.FindStringSubmatch(hosts); m != nil {
 		port, err := strconv.ParseUint(m[2], 10, 16)
 		if err != nil || port == 0 {
-			return rule, fmt.Errorf("port %q: write a number from 1 to 65535", m[2])
+			return rule, i18n.Errorf(nil, "directory.route-port", "invalid port %q: use a number from 1 to 65535", m[2])
 		}
 		rule.Host, rule.Port = m[1], uint16(port)
 	}
@@ -79,7 +79,7 @@ func (d *Directory) SetRoute(ctx context.Context, spec RouteSpec, who string) er
 		return err
 	}
 	if err := checkRoute(record, spec.Password); err != nil {
-		return fmt.Errorf("%w: %w", err, store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "%w", err)
 	}
 	if err := d.foreign(ctx, record.Domain); err != nil {
 		return err
@@ -89,7 +89,7 @@ func (d *Directory) SetRoute(ctx context.Context, spec RouteSpec, who string) er
 			return err
 		}
 	}
-	_, err = d.propose(ctx, "put route for "+record.Domain, func(cmd *storepb.Command) {
+	_, err = d.propose(ctx, "save route for "+record.Domain, func(cmd *storepb.Command) {
 		cmd.Op = &storepb.Command_PutRoute{PutRoute: &storepb.PutRoute{Route: record, Who: who}}
 	})
 	return err
@@ -102,11 +102,12 @@ func checkRoute(r *storepb.DomainRoute, password string) error {
 	case err != nil:
 		return err
 	case (r.Username == "") != (password == ""):
-		return errors.New("a login needs both a user and a password")
+		return i18n.Errorf(nil, "directory.route-login", "authentication requires both a user name and a password")
 	case rule.Kind == route.Smarthost && rule.Host == "":
-		return errors.New("a smarthost needs a host: mail.isp.test:587")
+		return i18n.Errorf(nil, "directory.route-host", "a relay host route requires a host, such as mail.isp.test:587")
 	case rule.Kind != route.Reject && r.Text != "", rule.Kind == route.Reject && replyCodes.MatchString(r.Text):
-		return errors.New("a text is for \"reject\", and has no codes: senders read 550 5.7.1 before it")
+		return i18n.Errorf(nil, "directory.route-text",
+			`a reply text is allowed only for "reject" routes and must not begin with a status code: 550 5.7.1 is added automatically`)
 	}
 	_, err = route.NewTable([]route.Rule{rule})
 	return err
@@ -117,7 +118,8 @@ func (d *Directory) foreign(ctx context.Context, domain string) error {
 	return d.read(ctx, func(v *state.View) error {
 		_, err := v.Domain(domain)
 		if err == nil {
-			return fmt.Errorf("the domain %s is of this site, and its mail is delivered here: remove it first (quorumail domain remove %s), or leave it: %w", domain, domain, store.ErrConflict)
+			return i18n.Errorf(store.ErrConflict, "directory.route-local-domain",
+				"%s is a local domain and cannot have a route: to route its mail to another server, remove the domain first (quorumail domain remove %s)", domain, domain)
 		}
 		return none(err)
 	})
@@ -125,11 +127,11 @@ func (d *Directory) foreign(ctx context.Context, domain string) error {
 
 func (d *Directory) seal(name, password string) ([]byte, error) {
 	if d.cfg.Seal == nil {
-		return nil, fmt.Errorf("keep a password: this node cannot seal it: %w", store.ErrUnavailable)
+		return nil, store.Errorf(store.ErrUnavailable, "this node cannot encrypt the password for storage")
 	}
 	sealed, err := d.cfg.Seal(name, []byte(password))
 	if err != nil {
-		return nil, fmt.Errorf("seal the password: %w", err)
+		return nil, fmt.Errorf("encrypt the password: %w", err)
 	}
 	return sealed, nil
 }
@@ -143,7 +145,8 @@ func routeDomain(s string) (string, error) {
 	domain, wild := strings.CutPrefix(s, "*.")
 	canonical, err := smtp.ParseDomain(domain)
 	if err != nil {
-		return "", fmt.Errorf("domain %q: %w: write example.org, *.example.org or \"*\": %w", s, err, store.ErrInvalid)
+		return "", i18n.Errorf(store.ErrInvalid, "directory.route-domain",
+			`invalid domain %q: %w: use example.org, *.example.org or "*"`, s, err)
 	}
 	if wild {
 		canonical = "*." + canonical

@@ -5,11 +5,11 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/base32"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -86,7 +86,8 @@ func (d *Directory) AddRule(ctx context.Context, id string, c RuleChange, who st
 		id = freshRuleID(rules)
 	}
 	if findRule(rules, id) != nil {
-		return nil, fmt.Errorf("rule %s: change it with \"policy set\", or choose another id: %w", id, store.ErrExists)
+		return nil, i18n.Errorf(store.ErrExists, "directory.rule-exists",
+			`rule %s already exists: change it with "policy set", or choose another ID`, id)
 	}
 	r := &storepb.Rule{Id: id, Direction: "both", Position: positionStep}
 	if len(rules) > 0 {
@@ -105,7 +106,7 @@ func (d *Directory) SetRule(ctx context.Context, id string, c RuleChange, who st
 	}
 	r := findRule(rules, id)
 	if r == nil {
-		return nil, fmt.Errorf("rule %s (see: quorumail policy list): %w", id, store.ErrNotFound)
+		return nil, i18n.Errorf(store.ErrNotFound, "directory.no-rule", "rule %s does not exist (see: quorumail policy list)", id)
 	}
 	return d.putRule(ctx, rules, r, c, who, false)
 }
@@ -115,15 +116,15 @@ func (d *Directory) putRule(ctx context.Context, rules []*storepb.Rule, r *store
 	c.apply(r)
 	r.ChangedUnixMs, r.ChangedBy = d.cfg.Now().UnixMilli(), who // as Apply will write it, up to the clock
 	if err := FilterRule(r).Check(); err != nil {               // also of one that is disabled
-		return nil, fmt.Errorf("%w: %w", err, store.ErrInvalid)
+		return nil, store.Errorf(store.ErrInvalid, "%w", err)
 	}
 	if create {
 		rules = append(rules, r)
 	}
 	if _, err := CompileRules(rules); err != nil {
-		return nil, fmt.Errorf("with the other rules: %w: %w", err, store.ErrInvalid)
+		return nil, store.Errorf(store.ErrInvalid, "the rule cannot be combined with the existing rules: %w", err)
 	}
-	_, err := d.propose(ctx, "put rule "+r.Id, func(cmd *storepb.Command) {
+	_, err := d.propose(ctx, "save rule "+r.Id, func(cmd *storepb.Command) {
 		cmd.Op = &storepb.Command_PutRule{PutRule: &storepb.PutRule{Rule: r, Create: create, Who: who}}
 	})
 	return r, err

@@ -22,7 +22,7 @@ func (d *Directory) SCRAMParameters(ctx context.Context, user string) (salt []by
 	name := canonicalUser(user)
 	l, err := d.lookUp(ctx, name)
 	if err != nil {
-		return nil, 0, fmt.Errorf("look up the keys of a login: %w", unavailable(err))
+		return nil, 0, fmt.Errorf("look up SCRAM keys: %w", unavailable(err))
 	}
 	if l != nil {
 		if keys := l.keys(); len(keys) > 0 {
@@ -31,7 +31,7 @@ func (d *Directory) SCRAMParameters(ctx context.Context, user string) (salt []by
 	}
 	key, err := d.saltKey()
 	if err != nil {
-		return nil, 0, fmt.Errorf("look up the keys of a login: %w", unavailable(err))
+		return nil, 0, fmt.Errorf("look up SCRAM keys: %w", unavailable(err))
 	}
 	return sasl.FakeSalt(key, name), d.secrets.tuning.Load().scramRounds, nil
 }

@@ -3,7 +3,6 @@ package directory
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -20,7 +19,7 @@ const (
 )
 
 func (d *Directory) registerSearch(s *admin.Server) {
-	s.Describe(admin.Method{Name: "account.search", Summary: "List a page of the accounts that match", Effect: admin.Reads, Who: admin.DomainAdmins})
+	s.Describe(admin.Method{Name: "account.search", Summary: "Search accounts", Effect: admin.Reads, Who: admin.DomainAdmins})
 	admin.Handle(s, "account.search", d.SearchAccounts)
 }
 
@@ -28,7 +27,7 @@ func (d *Directory) registerSearch(s *admin.Server) {
 func (d *Directory) SearchAccounts(ctx context.Context, r admin.AccountSearch) (admin.AccountPage, error) {
 	page := admin.AccountPage{Accounts: []admin.Account{}}
 	if r.Offset < 0 || r.Limit < 0 || r.Limit > maxAccountPage || len(r.Text) > maxSearchBytes {
-		return page, fmt.Errorf("a search takes an offset from 0, a limit up to %d and a text of up to %d bytes: %w", maxAccountPage, maxSearchBytes, store.ErrInvalid)
+		return page, store.Errorf(store.ErrInvalid, "invalid search: the offset must not be negative, the limit must be 0 to %d, and the text must be at most %d bytes", maxAccountPage, maxSearchBytes)
 	}
 	err := d.read(ctx, func(v *state.View) error {
 		found, err := matchingAccounts(v, r, admin.CallerOf(ctx).Scope)

@@ -106,7 +106,7 @@ func (s *secrets) credential(ctx context.Context, password string, now time.Time
 	}
 	keys, err := s.scramFor(ctx, password, kept)
 	if err != nil {
-		return nil, fmt.Errorf("make the SCRAM keys: %w", unavailable(err))
+		return nil, fmt.Errorf("derive SCRAM keys: %w", unavailable(err))
 	}
 	return &storepb.Credential{Id: passwordID, Kind: kindPassword, Argon2: hash, Scram: keys.String(), CreatedUnixMs: now.UnixMilli()}, nil
 }
@@ -161,7 +161,7 @@ func (s *secrets) appPassword(ctx context.Context, l *login, password string) *s
 func (s *secrets) matches(ctx context.Context, c *storepb.Credential, password string) bool {
 	ok, err := s.hasher.Verify(ctx, c.GetArgon2(), password)
 	if err != nil && ctx.Err() == nil {
-		s.log.Error("an app password cannot be checked", "credential", c.GetId(), "err", err)
+		s.log.Error("failed to verify an app password", "credential", c.GetId(), "err", err)
 	}
 	return err == nil && ok
 }

@@ -2,10 +2,10 @@ package directory
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -14,7 +14,8 @@ import (
 // sendAsList reads what an account may send as, as an administrator writes it: addresses, and "@domain" for all of a domain.
 func sendAsList(list []string) ([]string, error) {
 	if len(list) > MaxSendAs {
-		return nil, fmt.Errorf("%d addresses to send as, the most is %d: %w", len(list), MaxSendAs, store.ErrInvalid)
+		return nil, i18n.Errorf(store.ErrInvalid, "directory.send-as-limit",
+			"too many send-as addresses: %d, the limit is %d", len(list), MaxSendAs)
 	}
 	var read []string
 	for _, s := range list {

@@ -53,7 +53,7 @@ func (d *Directory) Setting(ctx context.Context, name string) (SettingInfo, erro
 func findSetting(name string) (config.Setting, error) {
 	s, err := config.FindSetting(name)
 	if err != nil {
-		return s, fmt.Errorf("%w: %w", err, store.ErrNotFound)
+		return s, store.Errorf(store.ErrNotFound, "%w", err)
 	}
 	return s, nil
 }
@@ -76,7 +76,7 @@ func (d *Directory) SetSetting(ctx context.Context, name, value string) error {
 		return err
 	}
 	if value, err = s.Normalize(value); err != nil {
-		return fmt.Errorf("%w: %w", err, store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "%w", err)
 	}
 	return d.putSetting(ctx, &storepb.PutSetting{Name: name, Value: value})
 }

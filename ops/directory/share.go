@@ -24,7 +24,7 @@ func (d *Directory) Receive(batch []byte) error {
 		take = d.secrets.throttle.ImportKnown
 	}
 	if err := take(batch); err != nil {
-		return fmt.Errorf("take logins of another node: %w", err)
+		return fmt.Errorf("import login counters from another node: %w", err)
 	}
 	d.cfg.Metrics.Received.Inc()
 	return nil

@@ -3,10 +3,10 @@ package directory
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -32,7 +32,7 @@ func parseRights(s string) (store.Rights, error) {
 	if r, ok := store.ParseRights(s); ok && r != 0 {
 		return r, nil
 	}
-	return 0, fmt.Errorf("rights %q: write \"read\", \"write\" or \"all\", or letters of \"lrswipkxtea\": %w", s, store.ErrInvalid)
+	return 0, store.Errorf(store.ErrInvalid, `invalid rights %q: use "read", "write", "all", or letters from "lrswipkxtea"`, s)
 }
 
 // sharedBoxes finds the mailboxes that an administrator names: "an@example.org/Projects", or the address alone for all of an account that is nobody's.
@@ -48,18 +48,18 @@ func sharedBoxes(v *state.View, name string) (owner *storepb.Account, boxes []*s
 		return nil, nil, err
 	}
 	if owner, err = v.AccountByAddress(a.Canonical()); err != nil {
-		return nil, nil, fmt.Errorf("account %s: %w", a, err)
+		return nil, nil, ifNotFound(err, noSuchAccount(a))
 	}
 	id := store.AccountID(owner.GetId())
 	switch {
 	case folder != "":
 		mb, err := v.MailboxByName(id, folder)
 		if err != nil {
-			return nil, nil, fmt.Errorf("mailbox %s of %s: %w", folder, a, err)
+			return nil, nil, ifNotFound(err, i18n.New("directory.no-folder", "%s has no folder %s", a, folder))
 		}
 		return owner, []*storepb.Mailbox{mb}, nil
 	case owner.GetShared() == "":
-		return nil, nil, fmt.Errorf("%s is a person's account: name one mailbox, such as %s/INBOX: %w", a, a, store.ErrInvalid)
+		return nil, nil, store.Errorf(store.ErrInvalid, "%s is a personal account: specify one folder, such as %s/INBOX", a, a)
 	}
 	boxes, err = v.Mailboxes(id)
 	return owner, boxes, err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -20,12 +21,14 @@ type Sources interface {
 
 // ErrUnconfirmed is about a password that is not the remembered one while its directory does not answer. It may be a new one, so the client is told to try
 // later. It counts as a failure all the same, or the remembered one could be guessed without end.
-var ErrUnconfirmed = errors.New("its directory does not answer, and this is not the remembered password")
+var ErrUnconfirmed = errors.New(i18n.Stored("directory.unconfirmed",
+	"the LDAP directory is unreachable, and the password does not match the cached password"))
 
 // Denial is a store.ErrDenied whose reason administrators are shown with the account.
 func Denial(reason string) error { return denied(reason) }
 
-const noSCRAMForSourced denied = "its password is in a directory, and works with PLAIN and LOGIN only; SCRAM takes app passwords"
+var noSCRAMForSourced = denied(i18n.Stored("directory.no-scram-for-ldap",
+	"LDAP passwords work only with PLAIN and LOGIN; SCRAM requires an app password"))
 
 // checkSourced tries app passwords first: the directory would count each as a wrong password, and lock the user out of everything.
 func (d *Directory) checkSourced(ctx context.Context, l *login, password string, admit admission) (Identity, error) {
@@ -33,7 +36,7 @@ func (d *Directory) checkSourced(ctx context.Context, l *login, password string,
 		return admit(l, used)
 	}
 	if d.cfg.Sources == nil {
-		return Identity{}, fmt.Errorf("log in: no directory can be asked: %w", store.ErrUnavailable)
+		return Identity{}, store.Errorf(store.ErrUnavailable, "log in: LDAP authentication is not available on this node")
 	}
 	used, err := d.cfg.Sources.CheckPassword(ctx, d.secrets.hasher, l.account, l.credential(passwordID), password)
 	switch {
@@ -60,11 +63,11 @@ func loginAccount(v *state.View, address string) (*storepb.Account, error) {
 }
 
 // keptElsewhere refuses a change to what comes from a directory: the next sync would undo it.
-func keptElsewhere(what, directory string) error {
+func keptElsewhere(what i18n.Message, directory string) error {
 	if directory == "" {
 		return nil
 	}
-	return fmt.Errorf("%s comes from the directory %s: change it there: %w", what, directory, store.ErrInvalid)
+	return i18n.Errorf(store.ErrInvalid, "directory.managed", "%s is managed by LDAP directory %s: change it there", what, directory)
 }
 
 // respectSource refuses what the account's directory decides. It notes an administrator's suspension apart from the directory's, so that neither
@@ -73,12 +76,12 @@ func (c *AccountChange) respectSource(a *storepb.Account) error {
 	switch source := a.Source; {
 	case source == nil:
 	case source.HasName && c.Name != nil && *c.Name != a.DisplayName:
-		return keptElsewhere("the name of "+a.Address, source.Directory)
+		return keptElsewhere(i18n.New("directory.name-of", "the name of %s", a.Address), source.Directory)
 	case source.HasQuota && c.QuotaBytes != nil && *c.QuotaBytes != a.QuotaBytes:
-		return keptElsewhere("the quota of "+a.Address, source.Directory)
+		return keptElsewhere(i18n.New("directory.quota-of", "the quota of %s", a.Address), source.Directory)
 	case c.Suspended == nil:
 	case !*c.Suspended && !source.SuspendedHere && source.State != "":
-		return keptElsewhere("the suspension of "+a.Address, source.Directory)
+		return keptElsewhere(i18n.New("directory.suspension-of", "the suspension of %s", a.Address), source.Directory)
 	default:
 		source.SuspendedHere = *c.Suspended
 		c.Suspended = new(source.SuspendedHere || source.State != "")

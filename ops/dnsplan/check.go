@@ -85,7 +85,7 @@ type judgement struct{ verdict, reason, detail string }
 func right() judgement                       { return judgement{verdict: admin.DNSRight} }
 func wrong(reason, detail string) judgement  { return judgement{admin.DNSWrong, reason, detail} }
 func partly(reason, detail string) judgement { return judgement{admin.DNSPartly, reason, detail} }
-func missing() judgement                     { return judgement{admin.DNSMissing, "absent", "there is no such record"} }
+func missing() judgement                     { return judgement{admin.DNSMissing, "absent", "the record does not exist"} }
 func unknown(why string) judgement           { return judgement{admin.DNSUnknown, "no-answer", why} }
 
 // failed is what an error of the resolver says.

@@ -92,10 +92,10 @@ func referralTo(ctx context.Context, zone string, resolver *dns.Client, ask AskS
 		if m, err = ask(ctx, addrs.Records[0], query); err == nil && (m.Rcode == miekg.RcodeSuccess || m.Rcode == miekg.RcodeNameError) {
 			return m, nil
 		} else if err == nil {
-			err = fmt.Errorf("%s answers %s", server, miekg.RcodeToString[m.Rcode])
+			err = fmt.Errorf("%s returned %s", server, miekg.RcodeToString[m.Rcode])
 		}
 	}
-	return nil, fmt.Errorf("ask the servers of the zone above: %w", err)
+	return nil, fmt.Errorf("query the parent zone's name servers: %w", err)
 }
 
 func serversAbove(ctx context.Context, zone string, resolver *dns.Client) ([]string, error) {
@@ -107,7 +107,7 @@ func serversAbove(ctx context.Context, zone string, resolver *dns.Client) ([]str
 			return answer.Records, nil
 		}
 	}
-	return nil, errors.New("there is no zone above it")
+	return nil, errors.New("no parent zone was found")
 }
 
 // delegated judges the NS records of a referral, or its glue.
@@ -119,7 +119,7 @@ func delegated(r *admin.DNSRecord, referral *miekg.Msg, zone string) judgement {
 	}
 	slices.Sort(r.Found)
 	if r.Found = slices.Compact(r.Found); len(r.Found) == 0 {
-		return judgement{admin.DNSMissing, "absent", "the zone above " + zone + " has no such record"}
+		return judgement{admin.DNSMissing, "absent", "the parent zone of " + zone + " has no such record"}
 	}
 	return new(checker).coverage(r.Values, r.Found, without(r.Found, r.Values))
 }
@@ -145,11 +145,11 @@ func vouching(ctx context.Context, r *admin.DNSRecord, z admin.Zone, resolver *d
 	switch {
 	case len(named) == 0:
 		r.Need = admin.DNSRequired
-		return wrong("other-key", "it names no key of the zone: resolvers that check DNSSEC refuse all of its answers")
+		return wrong("other-key", "the DS record matches no key of the zone, so validating resolvers reject all of the zone's answers")
 	case z.DNSSEC != "on":
-		return partly("other-key", "the zone stays signed until it is removed")
+		return partly("other-key", "the zone stays signed until the DS record is removed")
 	case !slices.Contains(named, "active"):
-		return partly("other-key", "it does not name the present key")
+		return partly("other-key", "the DS record does not match the active key")
 	}
 	return right()
 }

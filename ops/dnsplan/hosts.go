@@ -78,11 +78,11 @@ func (c *checker) coverage(want, found, strangers []string) judgement {
 	lacking := without(want, found)
 	switch {
 	case len(lacking) == len(want):
-		return wrong("elsewhere", "it does not lead to "+strings.Join(want, ", "))
+		return wrong("elsewhere", "the record does not point to "+strings.Join(want, ", "))
 	case len(strangers) > 0 && len(c.Unknown) == 0:
-		return partly("also-elsewhere", "it also leads to "+strings.Join(strangers, ", "))
+		return partly("also-elsewhere", "the record also points to "+strings.Join(strangers, ", "))
 	case len(lacking) > 0:
-		return partly("lacks-nodes", "it leaves out "+strings.Join(lacking, ", "))
+		return partly("lacks-nodes", "the record omits "+strings.Join(lacking, ", "))
 	}
 	return right()
 }
@@ -132,7 +132,7 @@ func (c *checker) leadsHere(ctx context.Context, host string) judgement {
 	case err != nil:
 		return failed(err)
 	}
-	return wrong("elsewhere", "it leads to none of the nodes")
+	return wrong("elsewhere", "the record does not point to any node")
 }
 
 func (c *checker) service(ctx context.Context, r *admin.DNSRecord) judgement {
@@ -144,7 +144,7 @@ func (c *checker) service(ctx context.Context, r *admin.DNSRecord) judgement {
 	for _, srv := range first(answer.Records) {
 		r.Found = append(r.Found, fmt.Sprintf("%d %d %d %s.", srv.Priority, srv.Weight, srv.Port, srv.Host))
 		if strconv.Itoa(int(srv.Port)) != port && !c.listens(srv.Host, srv.Port) {
-			v = wrong("elsewhere", fmt.Sprintf("it names port %d instead of %s", srv.Port, port))
+			v = wrong("elsewhere", fmt.Sprintf("the record has port %d instead of %s", srv.Port, port))
 		} else if v == right() {
 			v = c.leadsHere(ctx, srv.Host)
 		}
@@ -180,7 +180,7 @@ func (c *checker) pointer(ctx context.Context, r *admin.DNSRecord) judgement {
 	case err != nil:
 		return failed(err)
 	case name == "":
-		return wrong("elsewhere", "the name does not lead back to "+addr.String())
+		return wrong("elsewhere", "the name does not resolve back to "+addr.String())
 	}
-	return partly("elsewhere", "it is not the name with which the node greets")
+	return partly("elsewhere", "the name differs from the node's EHLO hostname")
 }

@@ -13,18 +13,18 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/queue/route/tlspolicy"
+	storerecord "github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 const (
 	policyHost = "mta-sts."
 	policyPath = "/.well-known/mta-sts.txt"
-
-	// hostMemo is the kind of memo that is kept alive under each name that the policy has of the site itself, and that outlasts it for formerKeep.
-	hostMemo   = "mta-sts-host"
-	formerKeep = 30 * 24 * time.Hour
 )
+
+// policyHosts holds the date on which each of the cluster's own MX names was last in use. A name
+// stays in the policy until its record expires.
+var policyHosts = storerecord.Strings("mta-sts-host", 30*24*time.Hour)
 
 // Policy is the site's own MTA-STS policy (RFC 8461), the same for all its domains. Without a mode there is none.
 type Policy struct {
@@ -76,10 +76,10 @@ func (s Site) policyUnreadable() bool {
 func (c *checker) announcement(ctx context.Context, r *admin.DNSRecord) judgement {
 	id, ok := tlspolicy.STSRecord(r.Found)
 	if !ok {
-		return wrong("invalid", "senders find no id in it")
+		return wrong("invalid", "the record has no valid policy ID")
 	}
 	if id != c.Policy.id() {
-		return wrong("old-id", "it has the id of another policy, so senders that keep one do not fetch the new one")
+		return wrong("old-id", "the record has an outdated policy ID, so senders that cached the old policy do not fetch the new one")
 	}
 	answer, err := c.resolver.LookupMX(ctx, ascii(c.Domain))
 	if err != nil || c.Policy.Mode == tlspolicy.STSNone {
@@ -88,7 +88,7 @@ func (c *checker) announcement(ctx context.Context, r *admin.DNSRecord) judgemen
 	allowed := tlspolicy.STSPolicy{MX: slices.Concat(c.Policy.MX, c.Policy.Former)}
 	for _, mx := range first(answer.Records) {
 		if !allowed.Match(mx.Host) {
-			return wrong("lacks-mx", "the policy lacks "+mx.Host+" of the MX records: add it to mta_sts.more_mx")
+			return wrong("lacks-mx", "the policy does not list the MX host "+mx.Host+": add it to mta_sts.extra_mx")
 		}
 	}
 	return right()
@@ -107,9 +107,9 @@ func (p *Planner) policy(v *state.View, s Site) (out Policy, err error) {
 	out.MX = slices.Concat(config.MTASTSMoreMX.From(p.Lookup), p.clientName(), hostnames(s.Nodes), hostnames(s.Senders))
 	slices.Sort(out.MX)
 	out.MX = slices.Compact(out.MX)
-	err = v.EachMemo(0, hostMemo, nil, func(host []byte, _ *storepb.Memo) bool {
-		if !slices.Contains(out.MX, string(host)) {
-			out.Former = append(out.Former, string(host))
+	err = policyHosts.Each(v, storerecord.Site, "", func(host storerecord.Row[string]) bool {
+		if !slices.Contains(out.MX, host.Key) {
+			out.Former = append(out.Former, host.Key)
 		}
 		return len(out.Former) < 100
 	})
@@ -127,15 +127,15 @@ func hostnames(nodes []Node) (names []string) {
 }
 
 // keepHostnames are the changes that keep the names of this node, of the front ends and for mail programs in the policy, once a day.
-func (p *Planner) keepHostnames(v *state.View) (changes []*storepb.MemoChange) {
+func (p *Planner) keepHostnames(v *state.View) (changes []storerecord.Change) {
 	hosts, today := append(p.clientName(), ascii(p.Node.Hostname)), time.Now().UTC().Format(time.DateOnly)
 	for _, f := range p.Fronts() {
 		hosts = append(hosts, f.Hostname)
 	}
 	slices.Sort(hosts)
 	for _, host := range slices.Compact(hosts) {
-		if known, err := v.Memo(0, hostMemo, []byte(host)); err != nil || string(known.GetValue()) != today {
-			changes = append(changes, &storepb.MemoChange{Kind: hostMemo, Key: []byte(host), Value: []byte(today), KeepMs: uint64(formerKeep.Milliseconds())})
+		if known, err := policyHosts.Get(v, storerecord.Site, host); err != nil || known.Value != today {
+			changes = append(changes, policyHosts.Put(storerecord.Site, host, today))
 		}
 	}
 	return changes
@@ -150,7 +150,7 @@ func (p *Planner) Before(next http.Handler) http.HandlerFunc {
 		}
 		switch policy, err := p.policyAt(r.Host); {
 		case err != nil:
-			p.Logger.Error("serve the MTA-STS policy", "pkg", "dnsplan", "err", err)
+			p.Logger.Error("failed to serve the MTA-STS policy", "pkg", "dnsplan", "err", err)
 			http.Error(w, "the policy cannot be read", http.StatusInternalServerError)
 		case policy.Mode == "":
 			http.NotFound(w, r)

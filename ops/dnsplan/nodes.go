@@ -1,7 +1,6 @@
 package dnsplan
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"net"
@@ -10,26 +9,33 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/config"
+	storerecord "github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// nodeMemo is the kind of memo that holds a [Node] under the id of each member that there ever was.
-const nodeMemo = "dns-node"
+// nodeRecords holds a [Node] as JSON under the ID of each current or former member.
+var nodeRecords = storerecord.Strings("dns-node", 0)
+
+// announcedNode returns what a member has published about itself; ok is false if it has published
+// nothing readable.
+func announcedNode(v *state.View, id string) (n Node, ok bool, err error) {
+	row, err := nodeRecords.Get(v, storerecord.Site, id)
+	ok = json.Unmarshal([]byte(row.Value), &n) == nil
+	return n, ok, err
+}
 
 // Announce tells the cluster under which name and addresses this node is known, and again when they change, until ctx ends.
 func (p *Planner) Announce(ctx context.Context) error {
 	for {
 		pause := time.Minute
 		if err := p.announce(ctx); err != nil {
-			p.Logger.Debug("announce this node's name", "pkg", "dnsplan", "err", err)
+			p.Logger.Debug("failed to publish this node's hostname to the cluster", "pkg", "dnsplan", "err", err)
 			pause = 5 * time.Second
 		}
-		select {
-		case <-ctx.Done():
+		if !task.Sleep(ctx, pause) {
 			return nil
-		case <-time.After(pause):
 		}
 	}
 }
@@ -40,20 +46,15 @@ func (p *Planner) announce(ctx context.Context) error {
 		return err
 	}
 	v := p.Store.View()
-	known, err := v.Memo(0, nodeMemo, []byte(p.Self))
+	known, err := nodeRecords.Get(v, storerecord.Site, p.Self)
 	changes := p.keepHostnames(v)
 	v.Close()
-	if err != nil || !bytes.Equal(known.GetValue(), value) {
-		changes = append(changes, &storepb.MemoChange{Kind: nodeMemo, Key: []byte(p.Self), Value: value})
-	}
-	if len(changes) == 0 {
-		return nil
+	if err != nil || known.Value != string(value) {
+		changes = append(changes, nodeRecords.Put(storerecord.Site, p.Self, string(value)))
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	_, err = p.Store.Propose(ctx, func(c *storepb.Command) {
-		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: changes}}
-	})
+	_, err = storerecord.Commit(ctx, p.Store, changes...)
 	return err
 }
 
@@ -101,12 +102,11 @@ func (p *Planner) nodes(v *state.View) (nodes []Node, unknown []string, err erro
 		if server.Removed || server.Id == p.Self {
 			continue
 		}
-		memo, err := v.Memo(0, nodeMemo, []byte(server.Id))
+		n, ok, err := announcedNode(v, server.Id)
 		if err != nil {
 			return nil, nil, err
 		}
-		var n Node
-		if json.Unmarshal(memo.GetValue(), &n) != nil {
+		if !ok {
 			unknown = append(unknown, server.Name)
 		} else {
 			nodes = withNode(nodes, n)

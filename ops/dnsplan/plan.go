@@ -9,6 +9,7 @@ import (
 
 	miekg "github.com/miekg/dns"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/dkim"
 	"github.com/quorumail/quorumail/protocol/dmarc"
@@ -160,12 +161,13 @@ func (s Site) notes() []admin.DNSNote {
 			notes = append(notes, admin.DNSNote{Reason: reason, Text: text})
 		}
 	}
-	add(len(s.DKIM) == 0, "no-dkim", "the domain has no DKIM keys: quorumail dkim create "+s.Domain)
-	add(s.ClientName == "" && len(s.Nodes) > 1, "no-client-name", "mail programs are sent to a single node: quorumail set clients.hostname mail."+s.Domain)
-	add(len(s.Unknown) > 0, "unknown-node", "left out until they have run this version of the program: "+strings.Join(s.Unknown, ", "))
-	add(s.Smarthost, "smarthost", `mail leaves through a smarthost: add its provider's "include:" to the SPF record, and then end it with "-all"`)
+	add(len(s.DKIM) == 0, "no-dkim", "the domain has no DKIM keys; create them with: quorumail dkim create "+s.Domain)
+	add(s.ClientName == "" && len(s.Nodes) > 1, "no-client-name", "mail clients are directed to a single node; for failover, run: quorumail set clients.hostname mail."+s.Domain)
+	add(len(s.Unknown) > 0, "unknown-node", "these nodes are omitted until they have run this version: "+strings.Join(s.Unknown, ", "))
+	add(s.Smarthost, "smarthost", `outgoing mail uses a relay host: add the provider's "include:" to the SPF record, then end the record with "-all"`)
 	lacking := s.uncertified()
-	add(len(lacking) > 0, "certificate", "mail programs try names that the certificate lacks (see quorumail certificate, tls.client_names and listeners.http): "+strings.Join(lacking, ", "))
+	add(len(lacking) > 0, "certificate", i18n.Stored("certificate.uncovered-names",
+		"the certificate does not cover names that mail clients try (see quorumail certificate, tls.client_names and listeners.http): %s", strings.Join(lacking, ", ")))
 	add(s.policyUnreadable(), "mta-sts", "senders cannot fetch the MTA-STS policy without a public certificate for mta-sts."+ascii(s.Domain)+": quorumail certificate")
 	return notes
 }

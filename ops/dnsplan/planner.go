@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/protocol/dmarc"
@@ -44,8 +45,8 @@ type Planner struct {
 func (p *Planner) Register(s *admin.Server) {
 	admin.Handle(s, "dns.records", p.Records)
 	admin.Handle(s, "dns.check", p.Check)
-	s.Describe(admin.Method{Name: "dns.records", Summary: "The records that a domain should have in the DNS, or all domains", Effect: admin.Reads, Who: admin.DomainAdmins, Subject: "domain"})
-	s.Describe(admin.Method{Name: "dns.check", Summary: "Compare a domain's records with what the DNS says", Effect: admin.Reads, Who: admin.DomainAdmins, Subject: "domain"})
+	s.Describe(admin.Method{Name: "dns.records", Summary: "List the recommended DNS records of one domain or all domains", Effect: admin.Reads, Who: admin.DomainAdmins, Subject: "domain"})
+	s.Describe(admin.Method{Name: "dns.check", Summary: "Check a domain's published DNS records", Effect: admin.Reads, Who: admin.DomainAdmins, Subject: "domain"})
 }
 
 // Records is the plan for a domain, or for all. store.ErrNotFound, store.ErrInvalid.
@@ -77,7 +78,7 @@ func (p *Planner) zones(ctx context.Context) ([]admin.Zone, error) {
 // store.ErrInvalid.
 func (p *Planner) Check(ctx context.Context, r admin.DNSRequest) (admin.DNSDomain, error) {
 	if r.Domain == "" {
-		return admin.DNSDomain{}, fmt.Errorf("name the domain to check: %w", store.ErrInvalid)
+		return admin.DNSDomain{}, store.Errorf(store.ErrInvalid, "specify the domain to check")
 	}
 	zones, err := p.zones(ctx)
 	if err != nil {
@@ -120,7 +121,7 @@ func (p *Planner) resolver() (*dns.Client, error) {
 	return dns.New(dns.Config{Servers: config.List(p.Node.DNS.Servers), HostsFile: os.DevNull, Logger: p.Logger})
 }
 
-const reservedText = "the name is reserved for trials, and is asked for only at dns.servers"
+const reservedText = "the name is reserved for testing and is looked up only if dns.servers is set"
 
 // asks tells whether the DNS is asked about a name. The world's has nothing to say of the reverse zones of networks that are private or for documentation.
 func (p *Planner) asks(name string) bool {
@@ -189,11 +190,14 @@ func chosenDomains(v *state.View, name string) ([]*storepb.Domain, error) {
 	}
 	canonical, err := smtp.ParseDomain(name)
 	if err != nil {
-		return nil, fmt.Errorf("domain %q: %w: %w", name, err, store.ErrInvalid)
+		return nil, i18n.Errorf(store.ErrInvalid, "directory.invalid-domain", "invalid domain %q: %w", name, err)
 	}
 	d, err := v.Domain(canonical)
+	if errors.Is(err, store.ErrNotFound) {
+		return nil, i18n.Errorf(err, "directory.no-domain", "domain %s does not exist (see: quorumail domain list)", canonical)
+	}
 	if err != nil {
-		return nil, fmt.Errorf("domain %s (see: quorumail domain list): %w", canonical, err)
+		return nil, fmt.Errorf("read domain %s: %w", canonical, err)
 	}
 	return []*storepb.Domain{d}, nil
 }

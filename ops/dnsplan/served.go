@@ -2,7 +2,6 @@ package dnsplan
 
 import (
 	"cmp"
-	"encoding/json"
 	"maps"
 	"net/netip"
 	"slices"
@@ -27,14 +26,14 @@ func (p *Planner) Members(v *state.View) (members []Member, err error) {
 		return nil, err
 	}
 	for _, server := range servers {
-		memo, err := v.Memo(0, nodeMemo, []byte(server.Id))
+		n, ok, err := announcedNode(v, server.Id)
 		if err != nil {
 			return nil, err
 		}
-		m := Member{ID: server.Id}
+		m := Member{ID: server.Id, Node: n}
 		if server.Id == p.Self {
 			m.Node = p.self()
-		} else if json.Unmarshal(memo.GetValue(), &m.Node) != nil {
+		} else if !ok {
 			continue
 		}
 		if m.KnowsZones = m.Ports != nil; !m.KnowsZones { // an older program does not say

@@ -20,7 +20,7 @@ func mixed(t *testing.T) (*Planner, *state.View) {
 	for id, said := range map[string]string{old: `{"hostname":"a.example.test"}`, full: `{"hostname":"b.example.test","ports":{"imaps":993,"https":443}}`, voter: `{}`} {
 		s.Do(&storepb.Command{Op: &storepb.Command_RegisterServer{RegisterServer: &storepb.RegisterServer{Server: &storepb.Server{Id: id, Name: id,
 			DataIncarnation: []byte(id), MaxVersion: state.CommandVersion}}}})
-		s.Do(&storepb.Command{Op: &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: []*storepb.MemoChange{{Kind: nodeMemo, Key: []byte(id), Value: []byte(said)}}}}})
+		s.Do(&storepb.Command{Op: &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: []*storepb.MemoChange{{Kind: "dns-node", Key: []byte(id), Value: []byte(said)}}}}})
 	}
 	v := s.View()
 	t.Cleanup(func() { v.Close() })
@@ -70,7 +70,13 @@ func TestFormerNameForClientsStaysInThePolicy(t *testing.T) {
 	p := &Planner{Node: &config.Config{Hostname: "a.example.test"}, Lookup: func(key string) (string, bool) { return name, key == "clients.hostname" }}
 	before := s.View()
 	defer before.Close()
-	s.Do(&storepb.Command{Op: &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: p.keepHostnames(before)}}})
+	for _, change := range p.keepHostnames(before) {
+		memo, err := change.Memo()
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.Do(&storepb.Command{Op: &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: []*storepb.MemoChange{memo}}}})
+	}
 	name = "post.example.test"
 	after := s.View()
 	defer after.Close()

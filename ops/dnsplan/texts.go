@@ -34,7 +34,7 @@ func (c *checker) text(ctx context.Context, r *admin.DNSRecord) judgement {
 	case r.Purpose == "dkim":
 		return sameKey(tags(r.Values[0]), tags(r.Found[0]))
 	case r.Purpose == "tlsrpt" && tags(r.Found[0])["rua"] == "":
-		return wrong("no-reports", "it names nobody to report to")
+		return wrong("no-reports", "the record has no report address (rua)")
 	}
 	return right()
 }
@@ -48,9 +48,9 @@ func (c *checker) senders(ctx context.Context, domain string) judgement {
 		case value == "temperror":
 			return unknown(why)
 		case value == "permerror":
-			return wrong("invalid", "receivers cannot evaluate it: "+why)
+			return wrong("invalid", "receivers cannot evaluate the record: "+why)
 		case value == "pass" && a == stranger:
-			return wrong("allows-all", "it lets everybody send in the domain's name")
+			return wrong("allows-all", "the record allows any host to send mail for the domain")
 		case value != "pass" && a != stranger:
 			refused = append(refused, a)
 		}
@@ -58,7 +58,7 @@ func (c *checker) senders(ctx context.Context, domain string) judgement {
 	switch {
 	case c.Smarthost:
 	case len(refused) > 0:
-		return wrong("lacks-nodes", "it does not allow "+strings.Join(texts(refused), ", "))
+		return wrong("lacks-nodes", "the record does not authorize "+strings.Join(texts(refused), ", "))
 	case c.unsure != nil || len(addrsOf(c.sending())) == 0:
 		return unknown("the addresses of the nodes are not known")
 	}
@@ -71,9 +71,9 @@ func (c *checker) policy(ctx context.Context, r *admin.DNSRecord) judgement {
 	case res.Record != nil:
 		return right()
 	case res.Value == "temperror":
-		return unknown("no answer from the DNS about the domains above")
+		return unknown("the DNS lookup of the parent domains failed")
 	case len(r.Found) > 0:
-		return wrong("invalid", "receivers find no policy in it")
+		return wrong("invalid", "the record has no valid DMARC policy")
 	}
 	return missing()
 }
@@ -81,7 +81,7 @@ func (c *checker) policy(ctx context.Context, r *admin.DNSRecord) judgement {
 // sameKey: RFC 6376 §3.6.1.
 func sameKey(want, found map[string]string) judgement {
 	if want["p"] != found["p"] || cmp.Or(want["k"], "rsa") != cmp.Or(found["k"], "rsa") {
-		return wrong("other-key", "it has another key, or only a part of it")
+		return wrong("other-key", "the record has a different or truncated key")
 	}
 	return right()
 }

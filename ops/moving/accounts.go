@@ -46,7 +46,7 @@ func ReadMovers(raw []byte) ([]Mover, error) {
 	}
 	columns, start := findHeadings(rows)
 	if columns == nil {
-		return nil, errors.New(`no line has the heading "address": write one above the accounts, such as "address,user,password" or "address,path"`)
+		return nil, errors.New(`no header row with an "address" column: add one above the accounts, such as "address,user,password" or "address,path"`)
 	}
 	var out []Mover
 	lines := map[string]int{}
@@ -62,19 +62,19 @@ func ReadMovers(raw []byte) ([]Mover, error) {
 			continue
 		}
 		if !strings.Contains(m.Address, "@") {
-			return nil, fmt.Errorf("line %d: %q is no address of an account: it has no @", r.line, m.Address)
+			return nil, fmt.Errorf("line %d: %q is not an email address: it has no @", r.line, m.Address)
 		}
 		key := strings.ToLower(m.Address) + "\x00" + m.User + "\x00" + m.Path
 		if before := lines[key]; before != 0 {
-			return nil, fmt.Errorf("line %d: %s stands in line %d already", r.line, m.Address, before)
+			return nil, fmt.Errorf("line %d: %s is already listed on line %d", r.line, m.Address, before)
 		}
 		lines[key] = r.line
 		if out = append(out, m); len(out) > maxMovers {
-			return nil, fmt.Errorf("more than %d accounts: divide the list", maxMovers)
+			return nil, fmt.Errorf("more than %d accounts: split the list", maxMovers)
 		}
 	}
 	if len(out) == 0 {
-		return nil, errors.New("there are no accounts below the headings")
+		return nil, errors.New("there are no accounts below the header row")
 	}
 	return out, nil
 }

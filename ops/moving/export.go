@@ -84,11 +84,11 @@ func exportFolder(ctx context.Context, n *node, c Streamer, account uint64, f ad
 				return nil
 			}
 			if err != nil {
-				return fmt.Errorf("the node broke off: %w: %w", store.ErrUnavailable, err)
+				return store.Errorf(store.ErrUnavailable, "the connection to the node was interrupted: %w", err)
 			}
 			ask.From = m.UID + 1
 			if m.Bytes < 0 {
-				r.add(Problem{Where: fmt.Sprintf("%s, UID %d", f.Name, m.UID), Reason: "no node that can be reached has its text"})
+				r.add(Problem{Where: fmt.Sprintf("%s, UID %d", f.Name, m.UID), Reason: "no reachable node has the message body"})
 				continue
 			}
 			if err := out.Message(m); err != nil {

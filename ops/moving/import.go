@@ -143,7 +143,7 @@ func (im *importing) prepare(ctx context.Context, folders []Folder) error {
 	defer im.mu.Unlock()
 	for i, f := range got.Folders {
 		if f.Error != "" {
-			im.report.add(Problem{Where: folders[i].Name, Reason: "the folder cannot be made here: " + f.Error})
+			im.report.add(Problem{Where: folders[i].Name, Reason: "cannot create the folder: " + f.Error})
 		}
 		im.boxes[f.Use+" "+f.Name] = f
 	}
@@ -246,7 +246,7 @@ func (im *importing) message(ctx context.Context, f Folder, it *Item, s *spool) 
 		return err
 	}
 	if box == 0 {
-		it.Problem = "its folder cannot be made here"
+		it.Problem = "the message's folder could not be created"
 		im.refused(it)
 		return nil
 	}
@@ -262,8 +262,8 @@ func (im *importing) message(ctx context.Context, f Folder, it *Item, s *spool) 
 	case errors.Is(err, store.ErrExists):
 		im.count(it, &im.report.Known, 0)
 	case errors.Is(err, store.ErrOverQuota):
-		return fmt.Errorf("the quota of %s is full; raise it (quorumail account set %s --quota ...), or add --over-quota, and run the same command again: %w",
-			im.report.Address, im.report.Address, err)
+		return store.Errorf(err, "%s is over quota; raise the quota (quorumail account set %s --quota ...) or add --ignore-quota, then run the same command again",
+			im.report.Address, im.report.Address)
 	case errors.Is(err, store.ErrTooLarge), errors.Is(err, store.ErrInvalid), errors.Is(err, store.ErrNotFound):
 		it.Problem = err.Error()
 		im.refused(it)

@@ -213,7 +213,7 @@ func TestImportStopsWhenTheQuotaIsFull(t *testing.T) {
 		return nil
 	}
 	r, err := Import(t.Context(), fakeSource{[]Folder{{Name: "INBOX", At: manyMessages(300)}}}, n, "an@example.org", Options{})
-	if !errors.Is(err, store.ErrOverQuota) || !strings.Contains(err.Error(), "--over-quota") || r.Imported == 0 {
+	if !errors.Is(err, store.ErrOverQuota) || !strings.Contains(err.Error(), "--ignore-quota") || r.Imported == 0 {
 		t.Errorf("%d came, %v", r.Imported, err)
 	}
 }
@@ -242,10 +242,10 @@ func TestReadMovers(t *testing.T) {
 		}
 	}
 	for raw, want := range map[string]string{
-		"an@example.org,an,x\n": `heading "address"`,
-		"":                      `heading "address"`,
+		"an@example.org,an,x\n": `header row with an "address" column`,
+		"":                      `header row with an "address" column`,
 		"address,path\nan,x\n":  "line 2",
-		"Accounts\n\nsep\naddress,path\na@b,x\nA@b,x\n": "line 6: A@b stands in line 5",
+		"Accounts\n\nsep\naddress,path\na@b,x\nA@b,x\n": "line 6: A@b is already listed on line 5",
 		"address\n": "no accounts",
 	} {
 		if _, err := ReadMovers([]byte(raw)); err == nil || !strings.Contains(err.Error(), want) {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
 )
@@ -39,9 +40,7 @@ func (n *node) patiently(ctx context.Context, call func() error) error {
 		}
 		n.waiting(err)
 		waits = true
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !task.Sleep(ctx, pause) {
 			return ctx.Err()
 		}
 	}
@@ -59,7 +58,7 @@ func (n *node) folders(ctx context.Context, address string, folders []admin.Move
 		return out, err
 	}
 	if len(out.Folders) != len(folders) {
-		return out, fmt.Errorf("the node answered for %d folders of %d", len(out.Folders), len(folders))
+		return out, fmt.Errorf("the node returned results for %d of %d folders", len(out.Folders), len(folders))
 	}
 	return out, nil
 }
@@ -78,7 +77,7 @@ func (n *node) known(ctx context.Context, account uint64, items []*Item) ([]bool
 		return nil, err
 	}
 	if len(out.Known) != len(items) {
-		return nil, fmt.Errorf("the node answered for %d messages of %d", len(out.Known), len(items))
+		return nil, fmt.Errorf("the node returned results for %d of %d messages", len(out.Known), len(items))
 	}
 	return out.Known, nil
 }

@@ -30,10 +30,10 @@ func (s *spool) fill(r io.Reader) (err error) {
 	}
 	if s.file == nil {
 		if s.file, err = os.CreateTemp("", "quorumail-import-"); err != nil {
-			return fmt.Errorf("make room for a long message: %w", err)
+			return fmt.Errorf("create a temporary file for a large message: %w", err)
 		}
 		if err := os.Remove(s.file.Name()); err != nil {
-			return fmt.Errorf("make room for a long message: %w", err)
+			return fmt.Errorf("create a temporary file for a large message: %w", err)
 		}
 	}
 	if _, err := s.file.Seek(0, io.SeekStart); err != nil {

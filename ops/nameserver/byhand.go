@@ -45,7 +45,7 @@ func (s *Service) addRecord(ctx context.Context, r admin.ZoneRecordRequest) (adm
 }
 
 func unsafeText(rr dns.RR) string {
-	return fmt.Sprintf("a %s record by hand at %s would make other sites refuse mail when the node's key changes: the zone makes TLSA records itself (see: quorumail dns zone set --help)",
+	return fmt.Sprintf("a manual %s record at %s would make remote servers fail to deliver mail when the node's key changes: TLSA records are generated automatically (see: quorumail dns zone set --help)",
 		dns.Type(rr.Header().Rrtype), plain(rr.Header().Name))
 }
 
@@ -65,7 +65,7 @@ func (s *Service) removeRecord(ctx context.Context, r admin.ZoneRecordRequest) (
 			return rr.Header().Name == name && rr.Header().Rrtype == kind && (only == nil || dns.IsDuplicate(rr, only))
 		})
 		if len(rest) == len(records) {
-			return nil, fmt.Errorf("no such record was added by hand; a generated one goes when one by hand takes its place (see: quorumail dns record list %s): %w", plain(name), store.ErrNotFound)
+			return nil, store.Errorf(store.ErrNotFound, "no such manual record exists; to replace a generated record, add a manual record of the same name and type (see: quorumail dns record list %s)", plain(name))
 		}
 		return rest, nil
 	})
@@ -121,7 +121,7 @@ func (z *stored) editByHand(edit func(*stored, []dns.RR) ([]dns.RR, error)) (adm
 	}
 	slices.Sort(lines)
 	if storedBytes(lines) > maxByHandBytes {
-		return out, fmt.Errorf("the records by hand of %s would have more than %d KiB: make a part of it a zone of its own: %w", plain(z.Origin), maxByHandBytes>>10, store.ErrTooLarge)
+		return out, store.Errorf(store.ErrTooLarge, "the manual records of %s would exceed %d KiB: move some of them to a separate zone", plain(z.Origin), maxByHandBytes>>10)
 	}
 	out.Added, out.Removed = countLacking(lines, z.ByHand), countLacking(z.ByHand, lines)
 	z.ByHand = lines
@@ -146,7 +146,7 @@ func (z *stored) consequences(before, after []record) (notes []string) {
 	was, now := z.hidden(before), z.hidden(after)
 	for _, set := range now {
 		if !slices.Contains(was, set) {
-			notes = append(notes, "the generated "+set.Type+" of "+set.Name+" has given way to records by hand, which do not follow the cluster")
+			notes = append(notes, "the generated "+set.Type+" of "+set.Name+" is replaced by manual records, which are not updated when the cluster changes")
 		}
 	}
 	known := z.deadEnds(before)
@@ -167,7 +167,7 @@ func (z *stored) deadEnds(records []record) (notes []string) {
 	for _, r := range records {
 		if target, m := zone.Target(r.RR), new(dns.Msg); r.byHand && zone.Within(target, z.Origin) {
 			if built.Answer(m, target, dns.TypeCNAME, false); m.Rcode == dns.RcodeNameError {
-				notes = append(notes, fmt.Sprintf("the %s of %s leads to %s, which does not exist", dns.Type(r.Header().Rrtype), plain(r.Header().Name), plain(target)))
+				notes = append(notes, fmt.Sprintf("the %s record of %s points to %s, which does not exist", dns.Type(r.Header().Rrtype), plain(r.Header().Name), plain(target)))
 			}
 		}
 	}

@@ -37,7 +37,7 @@ func (c challenge) record() dns.RR {
 // have had their time. store.ErrNotFound: no zone has the name.
 func (s *Service) Publish(ctx context.Context, name, txt string) error {
 	if txt == "" || len(txt) > 255 || strings.ContainsFunc(txt, func(r rune) bool { return r < ' ' || r > '~' || r == '\\' || r == '"' }) {
-		return invalid(fmt.Errorf("%.100q is no text for a challenge", txt))
+		return invalid(fmt.Errorf("%.100q is not a valid ACME challenge value", txt))
 	}
 	z, err := s.changeChallenge(ctx, name, txt, func(z *stored, c challenge) error {
 		byHand, err := parseLines(z.ByHand)
@@ -45,9 +45,9 @@ func (s *Service) Publish(ctx context.Context, name, txt string) error {
 		case err != nil:
 			return err
 		case slices.ContainsFunc(byHand, func(rr dns.RR) bool { return keyOf(rr) == setKey{name: c.Name, kind: dns.TypeCNAME} }):
-			return invalid(errors.New(plain(c.Name) + " is an alias, and can have no text"))
+			return invalid(errors.New(plain(c.Name) + " is a CNAME and cannot have a TXT record"))
 		case len(z.Challenges) >= maxChallenges:
-			return fmt.Errorf("the zone %s has %d challenges already: %w", plain(z.Origin), maxChallenges, store.ErrTooLarge)
+			return store.Errorf(store.ErrTooLarge, "zone %s already has %d ACME challenges", plain(z.Origin), maxChallenges)
 		}
 		z.Challenges = append(z.Challenges, c)
 		return nil
@@ -56,7 +56,7 @@ func (s *Service) Publish(ctx context.Context, name, txt string) error {
 		return err
 	}
 	if err := s.spread(ctx); err != nil {
-		return fmt.Errorf("wait for the other nodes to answer %s: %w", name, err)
+		return fmt.Errorf("wait for the other nodes to serve %s: %w", name, err)
 	}
 	s.awaitSecondaries(ctx, z)
 	return ctx.Err()

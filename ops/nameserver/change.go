@@ -6,15 +6,14 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/nameserver/dnssec"
 	"github.com/quorumail/quorumail/store"
+	storerecord "github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // MethodRevision is the call that a node answers when it serves a revision of the zones.
@@ -33,23 +32,18 @@ const (
 func (s *Service) change(ctx context.Context, edit func(*shelf) (*stored, error)) (z *stored, err error) {
 	ctx, cancel := context.WithTimeout(ctx, changeTime)
 	defer cancel()
-	for {
-		if err := s.cfg.Store.ReadBarrier(ctx); err != nil {
-			return nil, err
-		}
-		sh, f, err := s.gather()
+	_, err = storerecord.Transact(ctx, s.cfg.Store, func(v *state.View) ([]storerecord.Change, error) {
+		sh, f, err := s.gather(v)
 		if err != nil {
 			return nil, err
 		}
 		if z, err = edit(sh); err != nil {
 			return nil, err
 		}
-		err = s.save(ctx, sh, f, z)
-		if !errors.Is(err, store.ErrConflict) || !sleep(ctx, rand.N(50*time.Millisecond)) {
-			s.follow()
-			return z, err
-		}
-	}
+		return s.changesFor(sh, f, z)
+	})
+	s.follow()
+	return z, err
 }
 
 // changeZone is change for a zone that exists; it also waits a while for the other nodes.
@@ -74,7 +68,7 @@ func (s *Service) changeEverywhere(ctx context.Context, edit func(*shelf) (*stor
 
 func (s *Service) spreadOrLog(ctx context.Context) {
 	if err := s.spread(ctx); err != nil {
-		s.cfg.Logger.Debug("wait for the other nodes to serve a change", "pkg", "nameserver", "err", err)
+		s.cfg.Logger.Debug("failed to confirm that the other nodes serve a zone change", "pkg", "nameserver", "err", err)
 	}
 }
 
@@ -92,7 +86,7 @@ func (s *Service) spread(ctx context.Context) error {
 // AwaitRevision answers MethodRevision.
 func (s *Service) AwaitRevision(ctx context.Context, request []byte) error {
 	if len(request) != 8 {
-		return fmt.Errorf("a revision of %d bytes: %w", len(request), store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "invalid revision length of %d bytes", len(request))
 	}
 	ctx, cancel := context.WithTimeout(ctx, spreadTime)
 	defer cancel()
@@ -101,8 +95,8 @@ func (s *Service) AwaitRevision(ctx context.Context, request []byte) error {
 			s.follow()
 			return err
 		}
-		if !sleep(ctx, 5*time.Millisecond) {
-			return fmt.Errorf("%s is behind: %w", s.cfg.Name, store.ErrUnavailable)
+		if !task.Sleep(ctx, 5*time.Millisecond) {
+			return store.Errorf(store.ErrUnavailable, "%s has not applied the zone change yet", s.cfg.Name)
 		}
 	}
 }
@@ -115,9 +109,7 @@ type facts struct {
 	now     time.Time
 }
 
-func (s *Service) gather() (*shelf, *facts, error) {
-	v := s.cfg.Store.View()
-	defer v.Close()
+func (s *Service) gather(v *state.View) (*shelf, *facts, error) {
 	sh, err := s.load(v)
 	if err != nil {
 		return nil, nil, err
@@ -134,8 +126,9 @@ func (s *Service) gather() (*shelf, *facts, error) {
 	return sh, f, err
 }
 
-// save brings what is generated up to date, and writes the zone under a new serial if anything has changed. store.ErrConflict: somebody else has written it.
-func (s *Service) save(ctx context.Context, sh *shelf, f *facts, z *stored) error {
+// changesFor regenerates the zone's records and returns the changes that store it under a new
+// serial. It returns none if the zone is unchanged.
+func (s *Service) changesFor(sh *shelf, f *facts, z *stored) ([]storerecord.Change, error) {
 	z.Generated, z.Exchangers = generate(sh, f, z)
 	if z.Cluster != f.cluster && z.revision != 0 {
 		z.SerialAhead += restoreLeap
@@ -149,50 +142,60 @@ func (s *Service) save(ctx context.Context, sh *shelf, f *facts, z *stored) erro
 		z.SignedAt, z.SignedBefore = f.now, z.SignedAt
 	}
 	if before := sh.Zones[z.Origin]; before != nil && bytes.Equal(before.encode(), z.encode()) {
-		return nil
+		return nil, nil
 	}
 	z.raiseSerial(f.now)
 	value := z.encode()
 	if len(value) > state.MaxMemoBytes {
-		return fmt.Errorf("the zone %s would have more than %d KiB: make a part of it a zone of its own: %w", plain(z.Origin), state.MaxMemoBytes>>10, store.ErrTooLarge)
+		return nil, store.Errorf(store.ErrTooLarge, "zone %s would exceed %d KiB: move some of its records to a separate zone", plain(z.Origin), state.MaxMemoBytes>>10)
 	}
-	return s.write(ctx, &storepb.MemoChange{Kind: zoneMemo, Key: []byte(z.Origin), Value: value, IfRevision: &z.revision}, &storepb.MemoChange{Kind: shelfMemo})
+	write := zoneRecords.Put(storerecord.Site, z.Origin, string(value)).IfRevision(z.revision)
+	return []storerecord.Change{write, touchShelf()}, nil
+}
+
+// keepsZones reports whether this node is the one that makes the automatic changes to the zones.
+func (s *Service) keepsZones() bool { return len(s.Zones()) > 0 && s.cfg.Leads() && s.cfg.CaughtUp() }
+
+// tend updates the zones for as long as this node keeps them.
+func (s *Service) tend(ctx context.Context) {
+	if !s.keepsZones() {
+		s.forgetTroubles(notUpdated)
+		return
+	}
+	begun := time.Now()
+	if err := task.WhileLeader(ctx, s.keepsZones, s.updateZones); err != nil {
+		s.cfg.Logger.Warn("failed to read the data for generating DNS zones", "pkg", "nameserver", "err", err)
+	}
+	task.Sleep(ctx, min(10*time.Since(begun), 5*time.Second)) // limits CPU use with very many zones
+}
+
+// updateZones advances key rollovers and regenerates the records of each zone. A failure in one
+// zone becomes a finding and does not end the round.
+func (s *Service) updateZones(ctx context.Context) error {
+	v := s.cfg.Store.View()
+	sh, f, err := s.gather(v)
+	v.Close()
+	if err != nil {
+		return err
+	}
+	return task.ForEach(ctx, sh.origins(), func(origin string) error {
+		ctx, cancel := context.WithTimeout(ctx, changeTime)
+		defer cancel()
+		z := sh.Zones[origin].clone()
+		rollErr := z.Ring.Advance(origin, f.now, z.rollWait(), s.cfg.Sealer)
+		changes, err := s.changesFor(sh, f, z)
+		if err == nil {
+			_, err = storerecord.Commit(ctx, s.cfg.Store, changes...)
+		}
+		if errors.Is(err, store.ErrConflict) || errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrUnknownOutcome) || ctx.Err() != nil {
+			return nil // the next round tries again
+		}
+		s.note(trouble{notUpdated, origin}, errors.Join(rollErr, err))
+		return nil
+	})
 }
 
 func (z *stored) encode() []byte {
 	raw, _ := json.Marshal(z) // none of its types can fail
 	return raw
-}
-
-func (s *Service) write(ctx context.Context, changes ...*storepb.MemoChange) error {
-	_, err := s.cfg.Store.Propose(ctx, func(c *storepb.Command) {
-		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: changes}}
-	})
-	return err
-}
-
-// tend is the leader's look at all zones: it writes those that no longer fit what the cluster knows, or whose keys or signatures are due.
-func (s *Service) tend(ctx context.Context) {
-	if len(s.Zones()) == 0 || !s.cfg.Leads() || !s.cfg.CaughtUp() {
-		s.forgetTroubles(notUpdated)
-		return
-	}
-	begun := time.Now()
-	sh, f, err := s.gather()
-	if err != nil {
-		s.cfg.Logger.Warn("read what the zones are made of", "pkg", "nameserver", "err", err)
-		return
-	}
-	for _, origin := range sh.origins() {
-		z := sh.Zones[origin].clone()
-		rollErr := z.Ring.Advance(origin, f.now, z.rollWait(), s.cfg.Sealer)
-		saving, cancel := context.WithTimeout(ctx, changeTime)
-		err := s.save(saving, sh, f, z)
-		cancel()
-		if errors.Is(err, store.ErrConflict) || errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrUnknownOutcome) || saving.Err() == context.DeadlineExceeded || ctx.Err() != nil {
-			continue // the next look tries again
-		}
-		s.note(trouble{notUpdated, origin}, errors.Join(rollErr, err))
-	}
-	sleep(ctx, min(10*time.Since(begun), 5*time.Second)) // a site with very many zones does not spend a core on this
 }

@@ -11,20 +11,22 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
+	storerecord "github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 const (
-	// keysMemo holds the shownKeys under a host's id. It expires, so that a node that is long down, or runs an older program again, has no TLSA record
-	// when its key may have changed.
-	keysMemo  = "dns-keys"
 	keysLast  = time.Hour
 	keysEvery = 500 * time.Millisecond
 
 	tlsaLabels = "_25._tcp."
 )
+
+// keyRecords holds each host's shownKeys as JSON under its ID. A record expires, so that a node that
+// stays down or is downgraded has no TLSA record.
+var keyRecords = storerecord.Strings("dns-keys", keysLast)
 
 // shownKeys are the keys that a host shows to other mail servers, or is about to.
 type shownKeys struct {
@@ -39,12 +41,12 @@ func readKeys(v *state.View, hosts []Host) (map[string]shownKeys, error) {
 			all[h.ID] = hashKeys(h.Keys, h.Foreseen)
 			continue
 		}
-		m, err := v.Memo(0, keysMemo, []byte(h.ID))
+		row, err := keyRecords.Get(v, storerecord.Site, h.ID)
 		if err != nil {
 			return nil, err
 		}
 		var keys shownKeys
-		if json.Unmarshal(m.GetValue(), &keys) == nil {
+		if json.Unmarshal([]byte(row.Value), &keys) == nil {
 			all[h.ID] = keys
 		}
 	}
@@ -78,7 +80,7 @@ func (z *stored) unsafe(rr dns.RR) bool {
 func (s *Service) announceKeys(ctx context.Context) {
 	var told []byte
 	var at time.Time
-	every(ctx, keysEvery, func() {
+	task.Every(ctx, keysEvery, func(ctx context.Context) {
 		if len(s.Zones()) == 0 || !s.cfg.CaughtUp() {
 			return
 		}
@@ -88,8 +90,8 @@ func (s *Service) announceKeys(ctx context.Context) {
 		}
 		ctx, cancel := context.WithTimeout(ctx, changeTime)
 		defer cancel()
-		if err := s.write(ctx, &storepb.MemoChange{Kind: keysMemo, Key: []byte(s.cfg.Self), Value: value, KeepMs: uint64(keysLast.Milliseconds())}); err != nil {
-			s.cfg.Logger.Debug("announce this node's keys", "pkg", "nameserver", "err", err)
+		if _, err := storerecord.Commit(ctx, s.cfg.Store, keyRecords.Put(storerecord.Site, s.cfg.Self, string(value))); err != nil {
+			s.cfg.Logger.Debug("failed to publish this node's TLS keys for DANE", "pkg", "nameserver", "err", err)
 			told = nil // it may have been written
 			return
 		}

@@ -20,7 +20,7 @@ func (s *Service) export(ctx context.Context, r admin.ZoneFileRequest) (admin.Zo
 		return admin.ZoneFile{}, err
 	}
 	if r.Signed && (r.ByHand || !z.Ring.Signed()) {
-		return admin.ZoneFile{}, invalid(errors.New("only the whole of a zone with DNSSEC can be exported signed"))
+		return admin.ZoneFile{}, invalid(errors.New("a signed export requires DNSSEC and must include the whole zone"))
 	}
 	lines := z.ByHand
 	if !r.ByHand {
@@ -106,7 +106,7 @@ func (z *stored) merge(sh *shelf, records, file []dns.RR) (_ []dns.RR, notes []s
 	for _, rr := range file {
 		switch h := rr.Header(); {
 		case !zone.Within(h.Name, z.Origin):
-			return nil, nil, invalid(fmt.Errorf("the file has %s, which is not in the zone %s", plain(h.Name), plain(z.Origin)))
+			return nil, nil, invalid(fmt.Errorf("the file contains %s, which is outside zone %s", plain(h.Name), plain(z.Origin)))
 		case zone.Automatic(z.Origin, rr):
 			automatic++
 		case sh.holder(h.Name) != sh.holder(z.Origin):
@@ -114,7 +114,7 @@ func (z *stored) merge(sh *shelf, records, file []dns.RR) (_ []dns.RR, notes []s
 		case !differs[keyOf(rr)] && !slices.ContainsFunc(known[h.Name], func(o dns.RR) bool { return keyOf(o) == keyOf(rr) }):
 			same++
 		case z.unsafe(rr):
-			notes = append(notes, "left out: "+unsafeText(rr))
+			notes = append(notes, "skipped: "+unsafeText(rr))
 		case !zone.Contains(known[h.Name], rr):
 			if rr = dns.Copy(rr); h.Ttl > zone.MaxTTL {
 				rr.Header().Ttl, shortened = zone.MaxTTL, shortened+1
@@ -125,8 +125,8 @@ func (z *stored) merge(sh *shelf, records, file []dns.RR) (_ []dns.RR, notes []s
 	for _, n := range []struct {
 		count int
 		text  string
-	}{{automatic, "left out: %d of SOA, DNSSEC and the zone's own NS, which the server makes itself"}, {same, "left out: %d that are generated anyway"},
-		{below, "left out: %d that belong into another of our zones"}, {shortened, "the TTL was cut to two days: %d"}} {
+	}{{automatic, "skipped %d SOA, DNSSEC and apex NS records, which the server generates"}, {same, "skipped %d records that are generated automatically"},
+		{below, "skipped %d records that belong to another local zone"}, {shortened, "reduced the TTL of %d records to two days"}} {
 		if n.count > 0 {
 			notes = append(notes, fmt.Sprintf(n.text, n.count))
 		}

@@ -18,8 +18,8 @@ type trouble struct {
 }
 
 const (
-	notServed  = "a zone cannot be served as it should be"
-	notUpdated = "a zone cannot be brought up to date"
+	notServed  = "failed to serve a DNS zone"
+	notUpdated = "failed to update a DNS zone"
 )
 
 // note remembers an error, or with nil that it is over. The log hears of each once.

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/nameserver/dnssec"
 	"github.com/quorumail/quorumail/ops/nameserver/zone"
 	"github.com/quorumail/quorumail/ops/seal"
@@ -68,12 +69,7 @@ func (s *Service) follow() {
 func (s *Service) AwaitHosts(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, listenFirst)
 	defer cancel()
-	for !s.knowsHosts() {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(followEvery / 10):
-		}
+	for !s.knowsHosts() && task.Sleep(ctx, followEvery/10) {
 	}
 }
 
@@ -195,7 +191,7 @@ func (s *Service) keep(sh *shelf) {
 		err = durable.WriteFile(filepath.Join(s.cfg.DataDir, keptFile), raw, 0o600)
 	}
 	if err != nil {
-		s.cfg.Logger.Warn("keep the zones for the next start", "pkg", "nameserver", "err", err)
+		s.cfg.Logger.Warn("failed to save the DNS zones for the next start", "pkg", "nameserver", "err", err)
 	}
 }
 
@@ -215,7 +211,7 @@ func (s *Service) readKept() *shelf {
 		}
 	}
 	if err != nil {
-		s.cfg.Logger.Warn("read the zones of the last start", "pkg", "nameserver", "err", err)
+		s.cfg.Logger.Warn("failed to read the saved DNS zones", "pkg", "nameserver", "err", err)
 		return nil
 	}
 	return sh

@@ -94,7 +94,7 @@ func TestSlipsOfThePenAreNotServed(t *testing.T) {
 		return r.importFile(t.Context(), admin.ZoneImportRequest{Zone: "example.test", Text: text})
 	}
 	for _, bad := range []string{"shop.example.test 300 IN A 192.0.2.80", "@ MX 10 a.example.test"} {
-		if _, err := take(bad); err == nil || !strings.Contains(err.Error(), "final dot") {
+		if _, err := take(bad); err == nil || !strings.Contains(err.Error(), "trailing dot") {
 			t.Errorf("%s: %v", bad, err)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/miekg/dns"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/nameserver/zone"
 )
 
@@ -44,7 +45,7 @@ func (s *Service) notify(ctx context.Context) {
 	var telling errgroup.Group
 	telling.SetLimit(notifyAtOnce)
 	defer telling.Wait()
-	every(ctx, notifyEvery, func() {
+	task.Every(ctx, notifyEvery, func(ctx context.Context) {
 		zones := s.Zones()
 		for _, sec := range s.due(zones) {
 			telling.Go(func() error {
@@ -89,7 +90,7 @@ func (p *progress) begin(serial uint32, now time.Time) bool {
 	}
 	if p.wanted != serial {
 		if p.trouble == "" {
-			p.trouble, p.behind = "it is being notified", now
+			p.trouble, p.behind = "NOTIFY is in progress", now
 		}
 		p.wanted, p.next, p.pause = serial, now, 250*time.Millisecond
 	}
@@ -121,18 +122,18 @@ func (s *Service) tell(ctx context.Context, sec secondary, z *zone.Served) (has 
 	case err == nil && has == soa.Serial:
 		return has, nil
 	case err == nil && !zone.Newer(soa.Serial, has): // of a former primary, or from before a restore
-		return has, fmt.Errorf("it takes nothing, for its serial is above the zone's %d: quorumail dns zone set %s --serial-above %d", soa.Serial, plain(sec.origin), has)
+		return has, fmt.Errorf("the secondary does not transfer the zone because its serial is higher than the zone's serial %d; run: quorumail dns zone set %s --serial-above %d", soa.Serial, plain(sec.origin), has)
 	case noticeErr != nil:
 		return has, fmt.Errorf("NOTIFY: %w", noticeErr)
 	case err == nil:
-		return has, fmt.Errorf("it has the serial %d instead of %d", has, soa.Serial)
+		return has, fmt.Errorf("the secondary has serial %d instead of %d", has, soa.Serial)
 	case errors.Is(err, errNotLoaded):
 		return 0, err
 	}
 	return 0, nil
 }
 
-var errNotLoaded = errors.New("it answers SERVFAIL: it has not taken the zone")
+var errNotLoaded = errors.New("the secondary returns SERVFAIL: it has not loaded the zone")
 
 func (s *Service) serialAt(ctx context.Context, sec secondary) (uint32, error) {
 	query := new(dns.Msg).SetQuestion(sec.origin, dns.TypeSOA)
@@ -149,7 +150,7 @@ func (s *Service) serialAt(ctx context.Context, sec secondary) (uint32, error) {
 			return soa.Serial, nil
 		}
 	}
-	return 0, errors.New("it does not have the zone")
+	return 0, errors.New("the secondary does not serve the zone")
 }
 
 // exchange also returns an answer whose code is an error.
@@ -170,7 +171,7 @@ func (s *Service) exchange(ctx context.Context, to netip.AddrPort, query *dns.Ms
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	m, _, err := c.ExchangeWithConnContext(ctx, query, conn)
 	if m != nil && m.Rcode != dns.RcodeSuccess {
-		return m, fmt.Errorf("it answers %s", dns.RcodeToString[m.Rcode])
+		return m, fmt.Errorf("the secondary returns %s", dns.RcodeToString[m.Rcode])
 	}
 	return m, err
 }
@@ -182,7 +183,7 @@ func (s *Service) awaitSecondaries(ctx context.Context, z *stored) {
 	for _, address := range z.Secondaries {
 		for {
 			has, err := s.serialAt(ctx, secondary{z.Origin, address})
-			if err == nil && !zone.Newer(z.Serial, has) || !sleep(ctx, 250*time.Millisecond) {
+			if err == nil && !zone.Newer(z.Serial, has) || !task.Sleep(ctx, 250*time.Millisecond) {
 				break
 			}
 		}

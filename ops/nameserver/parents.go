@@ -2,7 +2,10 @@ package nameserver
 
 import (
 	"context"
+	"maps"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/task"
 )
 
 const (
@@ -16,24 +19,24 @@ const (
 // watchParents has the leader look at the DS records of the signed zones, until ctx ends.
 func (s *Service) watchParents(ctx context.Context) {
 	due := map[string]time.Time{}
-	every(ctx, parentsEvery, func() {
+	task.OnLeader(ctx, parentsEvery, s.keepsZones, func(ctx context.Context) error {
 		sh, err := s.current()
-		if err != nil || len(sh.Zones) == 0 || !s.cfg.Leads() || !s.cfg.CaughtUp() {
-			return
+		if err != nil {
+			return err
 		}
-		next := map[string]time.Time{}
-		for origin, z := range sh.Zones {
-			if next[origin] = due[origin]; !z.Ring.Signed() || time.Now().Before(due[origin]) {
-				continue
+		maps.DeleteFunc(due, func(origin string, _ time.Time) bool { return sh.Zones[origin] == nil })
+		return task.ForEach(ctx, sh.origins(), func(origin string) error {
+			if !sh.Zones[origin].Ring.Signed() || time.Now().Before(due[origin]) {
+				return nil
 			}
-			next[origin] = time.Now().Add(askAgain)
+			due[origin] = time.Now().Add(askAgain)
 			if err := s.askParent(ctx, origin); err != nil {
-				s.cfg.Logger.Debug("ask for a zone's DS records", "pkg", "nameserver", "zone", origin, "err", err)
-				next[origin] = time.Now().Add(askSooner)
+				s.cfg.Logger.Debug("failed to look up a zone's DS records", "pkg", "nameserver", "zone", origin, "err", err)
+				due[origin] = time.Now().Add(askSooner)
 			}
-		}
-		due = next
-	})
+			return nil
+		})
+	}, func(error) {}) // follow reports a state that cannot be read
 }
 
 // askParent changes nothing where there is no answer: no key goes on a guess.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/nameserver/dnssec"
 	"github.com/quorumail/quorumail/ops/nameserver/zone"
@@ -99,8 +100,8 @@ func New(cfg Config) *Service {
 // Run works until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
-	wg.Go(func() { every(ctx, followEvery, s.follow) })
-	wg.Go(func() { every(ctx, tendEvery, func() { s.tend(ctx) }) })
+	wg.Go(func() { task.Every(ctx, followEvery, func(context.Context) { s.follow() }) })
+	wg.Go(func() { task.Every(ctx, tendEvery, s.tend) })
 	wg.Go(func() { s.watchParents(ctx) })
 	wg.Go(func() { s.announceKeys(ctx) })
 	if s.cfg.Listener {
@@ -108,22 +109,6 @@ func (s *Service) Run(ctx context.Context) error {
 	}
 	wg.Wait()
 	return nil
-}
-
-func every(ctx context.Context, pause time.Duration, f func()) {
-	for sleep(ctx, pause) {
-		f()
-	}
-}
-
-// sleep is false when ctx has ended.
-func sleep(ctx context.Context, pause time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(pause):
-		return true
-	}
 }
 
 // Zones are those that this node answers from now.

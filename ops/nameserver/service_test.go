@@ -16,8 +16,8 @@ import (
 	"github.com/quorumail/quorumail/ops/nameserver/zone"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/store"
+	storerecord "github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state/statetest"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 const (
@@ -129,7 +129,7 @@ func TestChallengesComeGoAndExpire(t *testing.T) {
 
 func (r *rig) announce(id, value string) {
 	r.t.Helper()
-	if err := r.write(r.t.Context(), &storepb.MemoChange{Kind: keysMemo, Key: []byte(id), Value: []byte(value)}); err != nil {
+	if _, err := storerecord.Commit(r.t.Context(), r.cfg.Store, keyRecords.Put(storerecord.Site, id, value)); err != nil {
 		r.t.Fatal(err)
 	}
 	r.then(func() {})
@@ -194,7 +194,7 @@ func TestRestoredSiteGoesOnAboveItsFormerSerials(t *testing.T) {
 	}
 	former := r.serial()
 	backup.Cluster = "the former one"
-	if err := r.write(t.Context(), &storepb.MemoChange{Kind: zoneMemo, Key: []byte(backup.Origin), Value: backup.encode()}, &storepb.MemoChange{Kind: shelfMemo}); err != nil {
+	if _, err := storerecord.Commit(t.Context(), r.cfg.Store, zoneRecords.Put(storerecord.Site, backup.Origin, string(backup.encode())), touchShelf()); err != nil {
 		t.Fatal(err)
 	}
 	if r.then(func() {}); !zone.Newer(r.serial(), former) {

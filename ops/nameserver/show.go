@@ -82,7 +82,7 @@ func (s *Service) describe(z *stored, hosts []Host) (admin.Zone, error) {
 	}
 	for _, server := range out.NameServers {
 		if s.Holds(server) && zone.Within(server+".", z.Origin) && !slices.ContainsFunc(out.Parent, func(r admin.DNSRecord) bool { return r.Purpose == "glue" && r.Name == server }) {
-			out.Notes = append(out.Notes, "the name server "+server+" has no address in the zone: quorumail dns record add "+server+" A ADDRESS")
+			out.Notes = append(out.Notes, "the name server "+server+" has no address record in the zone; add one with: quorumail dns record add "+server+" A ADDRESS")
 		}
 	}
 	for _, f := range s.findingsOf(z, hosts) {
@@ -96,7 +96,7 @@ func (s *Service) describeSecondaries(z *stored) []admin.ZoneSecondary {
 	defer s.mu.Unlock()
 	out := []admin.ZoneSecondary{}
 	for _, address := range z.Secondaries {
-		one := admin.ZoneSecondary{Address: address.String(), Trouble: "this node has not notified it"}
+		one := admin.ZoneSecondary{Address: address.String(), Trouble: "this node has not notified the secondary"}
 		if p := s.secondaries[secondary{z.Origin, address}]; p != nil {
 			one.Serial, one.Trouble = p.has, p.trouble
 		}

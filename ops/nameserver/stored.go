@@ -12,16 +12,19 @@ import (
 	"github.com/quorumail/quorumail/ops/nameserver/zone"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/store"
+	storerecord "github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// The kinds of memos.
-const (
-	zoneMemo = "dns-zone" // a stored, under its origin
-	// shelfMemo is written with each zone, so that one look tells whether any has changed.
-	shelfMemo = "dns-zones"
+var (
+	// zoneRecords holds each zone as JSON under its origin. readShelf decodes only those that changed.
+	zoneRecords = storerecord.Strings("dns-zone", 0)
+	// shelfRecords holds one empty record that is written together with any zone, so its revision
+	// tells whether a zone has changed.
+	shelfRecords = storerecord.Strings("dns-zones", 0)
 )
+
+func touchShelf() storerecord.Change { return shelfRecords.Put(storerecord.Site, "", "") }
 
 const maxZones = 1000
 
@@ -125,7 +128,7 @@ func (sh *shelf) zone(name string) (*stored, error) {
 		return nil, invalid(err)
 	}
 	if sh.Zones[origin] == nil {
-		return nil, fmt.Errorf("there is no zone %s (see: quorumail dns zone list): %w", plain(origin), store.ErrNotFound)
+		return nil, store.Errorf(store.ErrNotFound, "zone %s does not exist (see: quorumail dns zone list)", plain(origin))
 	}
 	return sh.Zones[origin], nil
 }
@@ -134,12 +137,12 @@ func (sh *shelf) zone(name string) (*stored, error) {
 func (sh *shelf) zoneOf(name string) (*stored, error) {
 	z := sh.holder(name)
 	if z == nil {
-		return nil, fmt.Errorf("%s lies in none of the zones: write the whole name, or add its zone (see: quorumail dns zone list): %w", plain(name), store.ErrNotFound)
+		return nil, store.Errorf(store.ErrNotFound, "%s is not in any zone: use the fully qualified name, or add its zone (see: quorumail dns zone list)", plain(name))
 	}
 	return z, nil
 }
 
-func invalid(err error) error { return fmt.Errorf("%w: %w", err, store.ErrInvalid) }
+func invalid(err error) error { return store.Errorf(store.ErrInvalid, "%w", err) }
 
 // load reads only what has changed since it was last called.
 func (s *Service) load(v *state.View) (*shelf, error) {
@@ -158,20 +161,20 @@ func (s *Service) current() (*shelf, error) {
 }
 
 func readShelf(v *state.View, before *shelf) (*shelf, error) {
-	mark, err := v.Memo(0, shelfMemo, nil)
-	if err != nil || before != nil && before.Revision == mark.GetRevision() {
+	mark, err := shelfRecords.Get(v, storerecord.Site, "")
+	if err != nil || before != nil && before.Revision == mark.Revision {
 		return before, err
 	}
-	sh := &shelf{Revision: mark.GetRevision(), Zones: map[string]*stored{}}
+	sh := &shelf{Revision: mark.Revision, Zones: map[string]*stored{}}
 	var bad error
-	err = v.EachMemo(0, zoneMemo, nil, func(key []byte, m *storepb.Memo) bool {
-		origin := string(key)
-		if before != nil && before.Zones[origin] != nil && before.Zones[origin].revision == m.Revision {
+	err = zoneRecords.Each(v, storerecord.Site, "", func(row storerecord.Row[string]) bool {
+		origin := row.Key
+		if before != nil && before.Zones[origin] != nil && before.Zones[origin].revision == row.Revision {
 			sh.Zones[origin] = before.Zones[origin]
 			return true
 		}
-		sh.Zones[origin] = &stored{revision: m.Revision}
-		if err := json.Unmarshal(m.Value, sh.Zones[origin]); err != nil {
+		sh.Zones[origin] = &stored{revision: row.Revision}
+		if err := json.Unmarshal([]byte(row.Value), sh.Zones[origin]); err != nil {
 			bad = fmt.Errorf("read the zone %s: %w", origin, err)
 		}
 		return bad == nil

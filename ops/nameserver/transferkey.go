@@ -30,7 +30,7 @@ func (s *Service) shownTransferKey(z *stored, err error) (admin.TransferKey, err
 		return admin.TransferKey{}, err
 	}
 	if z.TransferKey == nil {
-		return admin.TransferKey{}, fmt.Errorf("the zone %s has no transfer key: name its secondaries, or make one with --new: %w", plain(z.Origin), store.ErrNotFound)
+		return admin.TransferKey{}, store.Errorf(store.ErrNotFound, "zone %s has no transfer key: configure its secondaries, or generate a key with --new", plain(z.Origin))
 	}
 	key, err := s.openTransferKey(z)
 	if err != nil {
@@ -42,7 +42,7 @@ func (s *Service) shownTransferKey(z *stored, err error) (admin.TransferKey, err
 func (s *Service) sealTransferKey(z *stored, r admin.TransferKeyRequest) (err error) {
 	key := &transferKey{Algorithm: dns.CanonicalName(cmp.Or(r.Algorithm, dns.HmacSHA256))}
 	if !slices.Contains([]string{dns.HmacSHA1, dns.HmacSHA256, dns.HmacSHA384, dns.HmacSHA512}, key.Algorithm) {
-		return invalid(fmt.Errorf("there is no algorithm %.40q: choose hmac-sha256, hmac-sha384, hmac-sha512 or hmac-sha1", r.Algorithm))
+		return invalid(fmt.Errorf("unknown algorithm %.40q: choose hmac-sha256, hmac-sha384, hmac-sha512 or hmac-sha1", r.Algorithm))
 	}
 	if key.Name, err = zone.ParseName(cmp.Or(r.Name, z.Origin)); err != nil {
 		return invalid(err)
@@ -51,7 +51,7 @@ func (s *Service) sealTransferKey(z *stored, r admin.TransferKeyRequest) (err er
 	_, _ = rand.Read(secret) // never fails: crypto/rand ends the program instead
 	if r.Secret != "" {
 		if secret, err = base64.StdEncoding.DecodeString(strings.TrimSpace(r.Secret)); err != nil || len(secret) < 16 || len(secret) > 512 {
-			return invalid(errors.New("the secret must be 16 to 512 bytes, written in base64"))
+			return invalid(errors.New("the secret must be 16 to 512 bytes, encoded in base64"))
 		}
 	}
 	key.Sealed, err = s.cfg.Sealer.Seal(z.transferSealName(), secret)

@@ -13,7 +13,7 @@ import (
 	"github.com/quorumail/quorumail/ops/nameserver/dnssec"
 	"github.com/quorumail/quorumail/ops/nameserver/zone"
 	"github.com/quorumail/quorumail/store"
-	"github.com/quorumail/quorumail/store/storepb"
+	storerecord "github.com/quorumail/quorumail/store/record"
 )
 
 // maxServers bounds the name servers of a zone, and its secondaries.
@@ -30,9 +30,9 @@ func (s *Service) addZone(ctx context.Context, r admin.ZoneRequest) (admin.Zone,
 	_, err = s.change(ctx, func(sh *shelf) (*stored, error) {
 		switch {
 		case sh.Zones[origin] != nil:
-			return nil, fmt.Errorf("the zone %s: %w", plain(origin), store.ErrExists)
+			return nil, store.Errorf(store.ErrExists, "zone %s already exists", plain(origin))
 		case len(sh.Zones) >= maxZones:
-			return nil, fmt.Errorf("there are %d zones already: %w", maxZones, store.ErrTooLarge)
+			return nil, store.Errorf(store.ErrTooLarge, "the limit of %d zones is reached", maxZones)
 		}
 		if err := hidesNothing(sh.holder(origin), origin); err != nil {
 			return nil, err
@@ -55,7 +55,7 @@ func hidesNothing(above *stored, origin string) error {
 	records, err := parseLines(above.ByHand)
 	for _, rr := range records {
 		if zone.Within(rr.Header().Name, origin) {
-			return invalid(fmt.Errorf("the zone %s has records by hand there, which the new zone would hide: remove them first (see: quorumail dns record list %s)", plain(above.Origin), plain(origin)))
+			return invalid(fmt.Errorf("zone %s has manual records that the new zone would hide: remove them first (see: quorumail dns record list %s)", plain(above.Origin), plain(origin)))
 		}
 	}
 	return err
@@ -83,12 +83,12 @@ func (s *Service) setOptions(z *stored, r admin.ZoneRequest) (err error) {
 	}
 	if r.ClientTTL != nil {
 		if z.ClientTTL = *r.ClientTTL; z.ClientTTL < 1 || z.ClientTTL > 3600 {
-			return invalid(fmt.Errorf("a TTL of %d seconds for clients: choose 1 to 3600", z.ClientTTL))
+			return invalid(fmt.Errorf("a client TTL of %d seconds is out of range: choose 1 to 3600", z.ClientTTL))
 		}
 	}
 	if r.DANE != nil {
 		if z.DANE = strings.ToLower(*r.DANE); !slices.Contains([]string{admin.DANESafe, admin.DANEAlways, admin.DANEOff}, z.DANE) {
-			return invalid(fmt.Errorf("DANE cannot be %.40q: choose safe, always or off", *r.DANE))
+			return invalid(fmt.Errorf("unknown DANE mode %.40q: choose safe, always or off", *r.DANE))
 		}
 	}
 	if r.SerialAbove != nil {
@@ -105,7 +105,7 @@ func (s *Service) setOptions(z *stored, r admin.ZoneRequest) (err error) {
 func (s *Service) setSigning(z *stored, r admin.ZoneRequest) error {
 	switch {
 	case r.Now && (r.DNSSEC == nil || *r.DNSSEC):
-		return invalid(errors.New("only the end of DNSSEC can be asked for at once"))
+		return invalid(errors.New("--now applies only when turning DNSSEC off"))
 	case r.DNSSEC == nil:
 	case *r.DNSSEC:
 		return z.Ring.Begin(z.Origin, s.cfg.Now().UTC().Truncate(time.Second), s.cfg.Sealer)
@@ -119,7 +119,7 @@ func (s *Service) setSigning(z *stored, r admin.ZoneRequest) error {
 
 func parseServers[T comparable](texts []string, parse func(string) (T, error)) (out []T, err error) {
 	if len(texts) > maxServers {
-		return nil, fmt.Errorf("%d servers: name %d at most", len(texts), maxServers)
+		return nil, fmt.Errorf("too many servers: %d, the limit is %d", len(texts), maxServers)
 	}
 	for _, text := range texts {
 		server, err := parse(strings.TrimSpace(text))
@@ -136,7 +136,7 @@ func parseServers[T comparable](texts []string, parse func(string) (T, error)) (
 func parseNameServer(text string) (string, error) {
 	name, err := zone.ParseOrigin(text)
 	if err != nil || zone.IsReverse(name) {
-		return "", fmt.Errorf("%.100q is no name of a name server: write one such as ns1.example.net", text)
+		return "", fmt.Errorf("%.100q is not a valid name server hostname, such as ns1.example.net", text)
 	}
 	return name, nil
 }
@@ -147,7 +147,7 @@ func parseSecondary(text string) (netip.AddrPort, error) {
 		at, err = netip.AddrPortFrom(a, 53), nil
 	}
 	if err != nil || at.Port() == 0 || at.Addr().IsUnspecified() || at.Addr().IsMulticast() {
-		return at, fmt.Errorf("%.100q is no address of a secondary: write one such as 192.0.2.53 or [2001:db8::53]:5353", text)
+		return at, fmt.Errorf("%.100q is not a valid secondary address, such as 192.0.2.53 or [2001:db8::53]:5353", text)
 	}
 	return netip.AddrPortFrom(at.Addr().Unmap(), at.Port()), nil
 }
@@ -159,7 +159,7 @@ func parseContact(text string) (string, error) {
 	local, domain, _ := strings.Cut(strings.ToLower(text), "@")
 	name, err := zone.ParseOrigin(domain)
 	if err != nil || local == "" || len(local) > 50 || strings.HasPrefix(local, ".") || strings.Contains(local, "..") || strings.Trim(local, "abcdefghijklmnopqrstuvwxyz0123456789-_+.") != "" {
-		return "", fmt.Errorf("%.100q is no address for an SOA record: write one such as hostmaster@example.org", text)
+		return "", fmt.Errorf("%.100q is not a valid SOA contact address, such as hostmaster@example.org", text)
 	}
 	return local + "@" + plain(name), nil
 }
@@ -172,7 +172,7 @@ func (s *Service) removeZone(ctx context.Context, r admin.ZoneName) (admin.Empty
 	if err != nil {
 		return admin.Empty{}, err
 	}
-	if err := s.write(ctx, &storepb.MemoChange{Kind: zoneMemo, Key: []byte(z.Origin), Remove: true}, &storepb.MemoChange{Kind: shelfMemo}); err != nil {
+	if _, err := storerecord.Commit(ctx, s.cfg.Store, zoneRecords.Delete(storerecord.Site, z.Origin), touchShelf()); err != nil {
 		return admin.Empty{}, err
 	}
 	s.follow()
@@ -183,7 +183,7 @@ func (s *Service) removeZone(ctx context.Context, r admin.ZoneName) (admin.Empty
 func (s *Service) roll(ctx context.Context, r admin.ZoneRollRequest) (admin.Zone, error) {
 	role := strings.ToLower(r.Role)
 	if role != "ksk" && role != "zsk" {
-		return admin.Zone{}, invalid(fmt.Errorf("there is no key %.40q: choose ksk or zsk", r.Role))
+		return admin.Zone{}, invalid(fmt.Errorf("unknown key role %.40q: choose ksk or zsk", r.Role))
 	}
 	return s.described(s.changeZone(ctx, r.Zone, func(z *stored) error {
 		return z.Ring.Roll(z.Origin, role == "ksk", s.cfg.Now().UTC().Truncate(time.Second), s.cfg.Sealer)

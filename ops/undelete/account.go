@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -54,7 +54,7 @@ func normalize(r *admin.UndeleteRequest, do action) (err error) {
 	}
 	if r.As != "" {
 		if do.purge {
-			return fmt.Errorf("a purge takes no new address: %w", store.ErrInvalid)
+			return store.Errorf(store.ErrInvalid, "a new address cannot be given when deleting permanently")
 		}
 		if r.As, err = canonical(r.As); err != nil {
 			return err
@@ -63,17 +63,17 @@ func normalize(r *admin.UndeleteRequest, do action) (err error) {
 	if r.Folder != "" {
 		name, ok := state.CanonicalName(strings.TrimSuffix(r.Folder, state.Separator))
 		if !ok {
-			return fmt.Errorf("folder %q: %s: %w", r.Folder, state.NameFault(r.Folder), store.ErrInvalid)
+			return store.Errorf(store.ErrInvalid, "invalid folder name %q: %s", r.Folder, state.NameFault(r.Folder))
 		}
 		r.Folder = name
 	}
 	if r.MessageID != "" {
 		if r.MessageID = bareID(r.MessageID); r.MessageID == "" {
-			return fmt.Errorf("the Message-ID is empty: %w", store.ErrInvalid)
+			return store.Errorf(store.ErrInvalid, "the Message-ID is empty")
 		}
 	}
 	if !r.Until.IsZero() && !r.Since.Before(r.Until) {
-		return fmt.Errorf("the span of time ends before it begins: %w", store.ErrInvalid)
+		return i18n.Errorf(store.ErrInvalid, "undelete.time-range", "the end of the time range must be after its start")
 	}
 	return nil
 }
@@ -81,7 +81,7 @@ func normalize(r *admin.UndeleteRequest, do action) (err error) {
 func canonical(address string) (string, error) {
 	a, err := smtp.ParseAddress(strings.TrimSpace(address))
 	if err != nil {
-		return "", fmt.Errorf("address %q: %w: %w", address, err, store.ErrInvalid)
+		return "", i18n.Errorf(store.ErrInvalid, "directory.invalid-address", "invalid address %q: %w", address, err)
 	}
 	return a.Canonical(), nil
 }
@@ -101,11 +101,14 @@ func findAccount(v *state.View, r admin.UndeleteRequest) (_ *storepb.Account, re
 	case a != nil || err != nil:
 		return a, true, err
 	case r.ID != 0:
-		return nil, false, fmt.Errorf("no account %s with the id %d is kept: %w", r.Address, r.ID, store.ErrNotFound)
+		return nil, false, i18n.Errorf(store.ErrNotFound, "undelete.no-account-id",
+			"no recoverable account %s with ID %d was found", r.Address, r.ID)
 	case r.As != "":
-		return nil, false, fmt.Errorf("no removed account %s is kept, and only such a one can get a new address: %w", r.Address, store.ErrNotFound)
+		return nil, false, i18n.Errorf(store.ErrNotFound, "undelete.not-deleted",
+			"no deleted account %s was found; only a deleted account can be restored under a new address", r.Address)
 	}
-	return nil, false, fmt.Errorf("there is no account %s, and no removed one is kept: %w", r.Address, store.ErrNotFound)
+	return nil, false, i18n.Errorf(store.ErrNotFound, "undelete.no-account",
+		"account %s does not exist and is not among the recoverable deleted accounts", r.Address)
 }
 
 // lastRemoved is the last removed account of an address, and of an id unless that is 0; nil if none is kept.
@@ -129,7 +132,7 @@ func taken(v *state.View, address string) (bool, error) {
 	separator := config.DeliveryPlusSeparator.From(func(name string) (string, bool) { value, ok := settings[name]; return value, ok })
 	a, _ := smtp.ParseAddress(address) // it is canonical
 	if base, _, _ := a.SplitDetail(separator); base.Canonical() != address {
-		return false, fmt.Errorf("the address of an account cannot have %q in it: %w", separator, store.ErrInvalid)
+		return false, i18n.Errorf(store.ErrInvalid, "undelete.separator", "an account address cannot contain %q", separator)
 	}
 	if _, err = v.AccountByAddress(address); errors.Is(err, store.ErrNotFound) {
 		_, err = v.Alias(address)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -17,19 +18,20 @@ const stepTimeout = 30 * time.Second
 // execute carries a plan out, and notes in it how many messages that came to: somebody else may have been quicker.
 func (s *Service) execute(ctx context.Context, p *plan) error {
 	if p.Taken {
-		return fmt.Errorf("the address %s is taken: bring the account back under another one: %w", p.Address, store.ErrExists)
+		return i18n.Errorf(store.ErrExists, "undelete.address-taken",
+			"address %s is already in use: restore the account under a different address", p.Address)
 	}
 	if p.Account && !p.purge {
 		op := &storepb.UndeleteAccount{Account: p.ID, Address: p.Address}
 		if _, err := s.propose(ctx, &storepb.Command{Op: &storepb.Command_UndeleteAccount{UndeleteAccount: op}}); err != nil {
-			return fmt.Errorf("bring back the account %s: %w", p.Address, err)
+			return fmt.Errorf("restore account %s: %w", p.Address, err)
 		}
 	}
 	planned := p.Messages
 	p.Messages = 0
 	for _, f := range p.folders.chosen() {
 		if err := s.executeFolder(ctx, p, f); err != nil {
-			return fmt.Errorf("stopped at the folder %q after %d of %d messages; the same request goes on from there: %w", f.name, p.Messages, planned, err)
+			return fmt.Errorf("stopped at folder %q after %d of %d messages; repeat the request to continue: %w", f.name, p.Messages, planned, err)
 		}
 	}
 	p.Done = true

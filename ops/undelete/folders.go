@@ -2,11 +2,11 @@ package undelete
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -63,7 +63,8 @@ func (all folders) below(name string) (map[*folder]bool, error) {
 			return found, nil
 		}
 	}
-	return nil, fmt.Errorf("there is no folder %q, and no deleted one is kept: %w", name, store.ErrNotFound)
+	return nil, i18n.Errorf(store.ErrNotFound, "undelete.no-folder",
+		"folder %q does not exist and is not among the recoverable deleted folders", name)
 }
 
 // chosen lists the folders that a plan is about, each before those below it.

@@ -2,19 +2,17 @@ package undelete
 
 import (
 	"context"
-	"fmt"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // Store is this node's copy of the state.
 type Store interface {
-	View() *state.View
-	ReadBarrier(context.Context) error
-	Propose(context.Context, func(*storepb.Command)) (*storepb.Result, error)
+	record.Store
 }
 
 // Service answers the methods of the family "undelete".
@@ -32,16 +30,16 @@ type action struct{ purge, preview bool }
 // Register adds the methods to the admin API.
 func (s *Service) Register(server *admin.Server) {
 	admin.Handle(server, "undelete.list", s.list)
-	server.Describe(admin.Method{Name: "undelete.list", Summary: "List the accounts of which something deleted is kept", Effect: admin.Reads, Who: admin.DomainAdmins})
+	server.Describe(admin.Method{Name: "undelete.list", Summary: "List the accounts that have recoverable deleted items", Effect: admin.Reads, Who: admin.DomainAdmins})
 	for _, m := range []struct {
 		name, summary string
 		effect        admin.Effect
 		action
 	}{
-		{"undelete.restore.preview", "Show what undelete.restore would bring back", admin.Reads, action{preview: true}},
-		{"undelete.restore", "Bring back deleted messages, folders or an account", admin.Changes, action{}},
-		{"undelete.purge.preview", "Show what undelete.purge would destroy", admin.Reads, action{purge: true, preview: true}},
-		{"undelete.purge", "Destroy deleted messages, folders or an account for good", admin.Changes, action{purge: true}},
+		{"undelete.restore.preview", "Preview what undelete.restore would restore", admin.Reads, action{preview: true}},
+		{"undelete.restore", "Restore deleted messages, folders or an account", admin.Changes, action{}},
+		{"undelete.purge.preview", "Preview what undelete.purge would delete permanently", admin.Reads, action{purge: true, preview: true}},
+		{"undelete.purge", "Permanently delete recoverable messages, folders or an account", admin.Changes, action{purge: true}},
 	} {
 		admin.HandleLong(server, m.name, func(ctx context.Context, r admin.UndeleteRequest) (admin.UndeletePlan, error) {
 			return s.run(ctx, m.action, r)
@@ -85,17 +83,18 @@ func (s *Service) makePlan(ctx context.Context, do action, r admin.UndeleteReque
 func (s *Service) read(ctx context.Context, f func(*state.View) error) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	if err := s.store.ReadBarrier(ctx); err != nil {
+	v, err := record.Latest(ctx, s.store)
+	if err != nil {
 		return err
 	}
-	v := s.store.View()
 	defer v.Close()
 	cr, err := v.Cluster()
 	if err != nil {
 		return err
 	}
-	if cr.Version < 8 {
-		return fmt.Errorf("deleted mail is kept only after quorumail upgrade finish: %w", store.ErrConflict)
+	if cr.Version < store.FormatUndelete {
+		return i18n.Errorf(store.ErrConflict, "undelete.needs-upgrade",
+			"deleted mail is retained only after the upgrade is finished: run quorumail upgrade finish")
 	}
 	return f(v)
 }

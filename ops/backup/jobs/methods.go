@@ -2,8 +2,8 @@ package jobs
 
 import (
 	"context"
-	"fmt"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/store"
@@ -29,14 +29,14 @@ func (s *Service) Register(server *admin.Server) {
 	})
 	const restoreFields, limit = "folder into as_of dry_run", 4 << 10
 	server.Describe([]admin.Method{
-		{Name: "backup.list", Summary: "List the backups and the jobs on them", Effect: admin.Reads, Who: admin.SiteAdmins},
-		{Name: "backup.target", Summary: "Say where backups go", Who: admin.Local, Logged: "adopt unencrypted", MaxRequestBytes: limit},
-		{Name: "backup.cancel", Summary: "Cancel the job on the backups", Who: admin.SiteAdmins},
-		{Name: "backup.now", Summary: "Begin a backup", Who: admin.SiteAdmins},
-		{Name: "backup.prune", Summary: "Begin to remove expired backups", Who: admin.SiteAdmins},
-		{Name: "backup.verify", Summary: "Begin to verify a backup", Who: admin.SiteAdmins, Logged: "as_of"},
-		{Name: "backup.restore", Summary: "Begin to restore an account's mail", Who: admin.SiteAdmins, Subject: "address", Logged: restoreFields, MaxRequestBytes: limit},
-		{Name: "backup.restore-from", Summary: "Begin to restore an account's mail from another place", Who: admin.Local, Subject: "address", Logged: restoreFields, MaxRequestBytes: limit},
+		{Name: "backup.list", Summary: "List backups and backup jobs", Effect: admin.Reads, Who: admin.SiteAdmins},
+		{Name: "backup.target", Summary: "Set the backup target", Who: admin.Local, Logged: "adopt unencrypted", MaxRequestBytes: limit},
+		{Name: "backup.cancel", Summary: "Cancel the running backup job", Who: admin.SiteAdmins},
+		{Name: "backup.now", Summary: "Start a backup", Who: admin.SiteAdmins},
+		{Name: "backup.prune", Summary: "Start pruning expired backups", Who: admin.SiteAdmins},
+		{Name: "backup.verify", Summary: "Start verifying a backup", Who: admin.SiteAdmins, Logged: "as_of"},
+		{Name: "backup.restore", Summary: "Start restoring an account's mail", Who: admin.SiteAdmins, Subject: "address", Logged: restoreFields, MaxRequestBytes: limit},
+		{Name: "backup.restore-from", Summary: "Start restoring an account's mail from another location", Who: admin.Local, Subject: "address", Logged: restoreFields, MaxRequestBytes: limit},
 	}...)
 }
 
@@ -86,7 +86,7 @@ func (s *Service) restoreFrom(ctx context.Context, request admin.RestoreFromRequ
 func (s *Service) Cancel(ctx context.Context, none admin.Empty) (admin.Empty, error) {
 	_, err := s.update(ctx, func(r *record) error {
 		if r.Job == nil {
-			return fmt.Errorf("no job is at work on the backups: %w", store.ErrNotFound)
+			return i18n.Errorf(store.ErrNotFound, "backup.no-job", "no backup job is running")
 		}
 		r.end(r.Job.BackupJob, errCancelled, s.cfg.Now())
 		return nil

@@ -3,23 +3,21 @@ package jobs
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/backup"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/store"
+	storerecord "github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 const (
-	memoKind = "backup-jobs"
 	sealName = "backup.place"
 	// askTimeout is how long the cluster may take to answer.
 	askTimeout = 15 * time.Second
@@ -32,6 +30,9 @@ const (
 	maxEnded     = 10
 	maxTextBytes = 1000
 )
+
+// jobRecords holds a single record, under the empty key.
+var jobRecords = storerecord.Table[record]{Kind: "backup-jobs"}
 
 // record is the memo.
 type record struct {
@@ -69,11 +70,9 @@ func readRecord(v *state.View) (*record, error) {
 	if err != nil {
 		return nil, err
 	}
-	m, err := v.Memo(0, memoKind, nil)
-	r := &record{revision: m.GetRevision()}
-	if m != nil {
-		err = json.Unmarshal(m.Value, r)
-	}
+	row, err := jobRecords.Get(v, storerecord.Site, "")
+	r := &row.Value
+	r.revision = row.Revision
 	if r.Cluster != cluster.ClusterId { // each backup holds the job that made it, and the failures before
 		r.Cluster, r.Job, r.Failure, r.Failures = cluster.ClusterId, nil, admin.BackupJob{}, 0
 	}
@@ -86,7 +85,7 @@ func Sealed(v *state.View) ([]seal.Secret, error) {
 	if err != nil || r.Target.Sealed == nil {
 		return nil, err
 	}
-	return []seal.Secret{{What: "the keys of the backups' target", Name: sealName, Sealed: r.Target.Sealed}}, nil
+	return []seal.Secret{{What: "the backup target's credentials and key", Name: sealName, Sealed: r.Target.Sealed}}, nil
 }
 
 // next is when a backup is due; the zero time for never. A time that was missed stays due.
@@ -106,14 +105,16 @@ func (r *record) next(lookup config.Lookup) time.Time {
 // idle refuses while there is a job.
 func (r *record) idle() error {
 	if r.Job != nil {
-		return fmt.Errorf("another job (%s) is at work on the backups: wait for it, or cancel it: %w", r.Job.Kind, store.ErrConflict)
+		return i18n.Errorf(store.ErrConflict, "backup.busy",
+			"another backup job (%s) is running: wait for it to finish, or cancel it", r.Job.Kind)
 	}
 	return nil
 }
 
 func (r *record) begin(kind string, request admin.RestoreRequest, at place, now time.Time) error {
 	if at.Location == "" {
-		return fmt.Errorf("the cluster has no place for backups yet; name one: quorumail backup target LOCATION: %w", store.ErrNotFound)
+		return i18n.Errorf(store.ErrNotFound, "backup.no-target",
+			"no backup target is configured; set one with: quorumail backup target LOCATION")
 	}
 	if err := r.idle(); err != nil {
 		return err
@@ -159,10 +160,7 @@ func (s *Service) local() (*record, error) {
 func (s *Service) latestView(ctx context.Context) (*state.View, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	if err := s.cfg.Store.ReadBarrier(ctx); err != nil {
-		return nil, err
-	}
-	return s.cfg.Store.View(), nil
+	return storerecord.Latest(ctx, s.cfg.Store)
 }
 
 func (s *Service) latest(ctx context.Context) (*record, error) {
@@ -176,31 +174,29 @@ func (s *Service) latest(ctx context.Context) (*record, error) {
 
 // save is store.ErrConflict if the memo has changed since r was read.
 func (s *Service) save(ctx context.Context, r *record) error {
-	r.Backups = r.Backups[:min(len(r.Backups), maxListed)]
-	value, err := json.Marshal(r)
-	if err != nil {
-		return err
-	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	change := &storepb.MemoChange{Kind: memoKind, Value: value, IfRevision: &r.revision}
-	_, err = s.cfg.Store.Propose(ctx, func(c *storepb.Command) {
-		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: []*storepb.MemoChange{change}}}
-	})
+	_, err := storerecord.Commit(ctx, s.cfg.Store, r.write())
 	return err
 }
 
-func (s *Service) update(ctx context.Context, change func(*record) error) (*record, error) {
-	for {
-		r, err := s.latest(ctx)
-		if err == nil {
-			err = change(r)
-		}
-		if err != nil {
+// write returns the change that stores r, unless another node has written it since it was read.
+func (r *record) write() storerecord.Change {
+	r.Backups = r.Backups[:min(len(r.Backups), maxListed)]
+	return jobRecords.Put(storerecord.Site, "", *r).IfRevision(r.revision)
+}
+
+func (s *Service) update(ctx context.Context, change func(*record) error) (r *record, err error) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	_, err = storerecord.Transact(ctx, s.cfg.Store, func(v *state.View) (_ []storerecord.Change, err error) {
+		if r, err = readRecord(v); err != nil {
 			return nil, err
 		}
-		if err := s.save(ctx, r); !errors.Is(err, store.ErrConflict) {
-			return r, err
+		if err := change(r); err != nil {
+			return nil, err
 		}
-	}
+		return []storerecord.Change{r.write()}, nil
+	})
+	return r, err
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/backup"
 	"github.com/quorumail/quorumail/ops/backup/repository"
@@ -36,7 +37,7 @@ func (x *run) complete(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	x.cfg.Logger.Info("a backup job has ended", "pkg", "jobs", "kind", x.job.Kind, "backup", x.job.Backup.ID, "err", failed)
+	x.cfg.Logger.Info("backup job finished", "pkg", "jobs", "kind", x.job.Kind, "backup", x.job.Backup.ID, "err", failed)
 	for {
 		_, err := x.update(ctx, func(r *record) error {
 			if err := x.holds(r); err != nil {
@@ -48,7 +49,7 @@ func (x *run) complete(ctx context.Context) error {
 			r.end(x.job.BackupJob, failed, x.cfg.Now())
 			return nil
 		})
-		if err == nil || errors.Is(err, errNotOurs) || !pause(ctx, lookEvery) {
+		if err == nil || errors.Is(err, errNotOurs) || !task.Sleep(ctx, lookEvery) {
 			return err
 		}
 	}
@@ -63,7 +64,7 @@ func (x *run) holds(r *record) error {
 
 // keepClaim returns when ctx ends or the claim is lost.
 func (x *run) keepClaim(ctx context.Context) {
-	for pause(ctx, renewEvery) {
+	for task.Sleep(ctx, renewEvery) {
 		if _, err := x.update(ctx, x.holds); errors.Is(err, errNotOurs) {
 			return
 		}
@@ -77,7 +78,7 @@ func (x *run) fence(ctx context.Context) error {
 		if err == nil {
 			return x.holds(r)
 		}
-		if !errors.Is(err, store.ErrUnavailable) || !pause(ctx, lookEvery) {
+		if !errors.Is(err, store.ErrUnavailable) || !task.Sleep(ctx, lookEvery) {
 			return err
 		}
 	}
@@ -85,7 +86,7 @@ func (x *run) fence(ctx context.Context) error {
 
 func (x *run) work(ctx context.Context) error {
 	if x.job.Claims > maxClaims {
-		return fmt.Errorf("it was begun %d times, and each time its node stopped", maxClaims)
+		return fmt.Errorf("the job was started %d times, and its node stopped each time", maxClaims)
 	}
 	at, err := x.unseal(x.job.Place)
 	if err != nil {
@@ -133,7 +134,7 @@ func (x *run) workAt(ctx context.Context, repo *repository.Repository) error {
 	case admin.JobRestore:
 		return x.restore(ctx, snapshot)
 	}
-	return fmt.Errorf("the program of %s knows no job %q", x.cfg.Name, x.job.Kind)
+	return fmt.Errorf("the version running on %s does not support backup jobs of kind %q", x.cfg.Name, x.job.Kind)
 }
 
 func (x *run) backUp(ctx context.Context, repo *repository.Repository) error {
@@ -153,7 +154,7 @@ func (x *run) verify(ctx context.Context, snapshot *repository.Snapshot, trust t
 	}
 	x.job.Backup = snapshot.Backup
 	if err := x.cfg.Verified(ctx, x.job.Place.Location, snapshot.Backup); err != nil {
-		x.cfg.Logger.Warn("the backup is good, but the status will not say so", "pkg", "jobs", "err", err)
+		x.cfg.Logger.Warn("failed to record a verified backup in the cluster status", "pkg", "jobs", "err", err)
 	}
 	return nil
 }

@@ -9,20 +9,19 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/backup"
 	"github.com/quorumail/quorumail/ops/backup/repository"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/seal"
-	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
+	storerecord "github.com/quorumail/quorumail/store/record"
 )
 
 // Store is this node's copy of the state.
 type Store interface {
-	View() *state.View
-	ReadBarrier(context.Context) error
-	Propose(context.Context, func(*storepb.Command)) (*storepb.Result, error)
+	storerecord.Store
 }
 
 // Config is what a Service works with. All but Pacer is required.
@@ -67,8 +66,8 @@ const (
 )
 
 var (
-	errCancelled = errors.New("it was cancelled")
-	errNotOurs   = errors.New("the job was cancelled, or taken over by another node")
+	errCancelled = i18n.Errorf(nil, "backup.cancelled", "the job was cancelled")
+	errNotOurs   = errors.New("the job was cancelled or taken over by another node")
 )
 
 // Failure says why the last backup failed, or what damage was found since; "" if all is well.
@@ -82,25 +81,17 @@ func (s *Service) scratch() string { return filepath.Join(s.cfg.DataDir, "backup
 // Run does jobs until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
 	s.dropScratch()
-	for pause(ctx, lookEvery) {
+	task.Every(ctx, lookEvery, func(ctx context.Context) {
 		if err := s.look(ctx); err != nil {
-			s.cfg.Logger.Debug("look for a backup job", "pkg", "jobs", "err", err)
+			s.cfg.Logger.Debug("failed to check for backup jobs", "pkg", "jobs", "err", err)
 		}
-	}
+	})
 	return nil
-}
-
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-	return ctx.Err() == nil
 }
 
 func (s *Service) dropScratch() {
 	if err := os.RemoveAll(s.scratch()); err != nil {
-		s.cfg.Logger.Warn("remove the scratch folder of backups", "pkg", "jobs", "err", err)
+		s.cfg.Logger.Warn("failed to remove the temporary backup directory", "pkg", "jobs", "err", err)
 	}
 }
 

@@ -45,11 +45,11 @@ func (s *Service) SetTarget(ctx context.Context, request admin.BackupTargetReque
 // prepare makes a place this cluster's repository, and lists it.
 func (s *Service) prepare(ctx context.Context, request admin.BackupTargetRequest) ([]admin.Backup, error) {
 	if within, err := filepath.Rel(s.cfg.DataDir, request.Location); err == nil && filepath.IsLocal(within) {
-		return nil, fmt.Errorf("%s is within the node's data folder, and would be lost with it: %w", request.Location, store.ErrInvalid)
+		return nil, store.Errorf(store.ErrInvalid, "%s is inside the node's data directory and would be lost with it: choose another location", request.Location)
 	}
 	r, err := s.update(ctx, func(r *record) error {
 		if r.Target.Encrypted && request.AgeKey == "" && !request.Unencrypted {
-			return fmt.Errorf("backups are encrypted so far, and would be so no longer: give --age-key FILE, or --unencrypted if that is meant: %w", store.ErrInvalid)
+			return store.Errorf(store.ErrInvalid, "backups are currently encrypted: give --age-key FILE to keep encrypting them, or --unencrypted to stop")
 		}
 		r.Site = cmp.Or(r.Site, rand.Text())
 		return r.idle()
@@ -59,7 +59,7 @@ func (s *Service) prepare(ctx context.Context, request admin.BackupTargetRequest
 	}
 	repo, err := repository.Init(ctx, repository.Config{BackupPlace: request.BackupPlace, Fence: context.Cause}, r.owner(), request.Adopt)
 	if errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.EROFS) {
-		return nil, fmt.Errorf("%w: the node itself writes there, so make the folder, outside /home, and give it to the node's user", err)
+		return nil, fmt.Errorf("%w: the node writes the backups, so create the directory outside /home and make the node's user its owner", err)
 	}
 	if err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func (s *Service) unseal(at place) (admin.BackupPlace, error) {
 	}
 	raw, err := s.cfg.Sealer.Open(sealName, at.Sealed)
 	if err != nil {
-		return p, fmt.Errorf("open the keys of %s (give them anew: quorumail backup target): %w", at.Location, err)
+		return p, fmt.Errorf(`decrypt the credentials for %s (set them again with "quorumail backup target"): %w`, at.Location, err)
 	}
 	err = json.Unmarshal(raw, &p)
 	return p, err

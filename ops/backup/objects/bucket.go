@@ -14,6 +14,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -34,10 +35,10 @@ type bucket struct {
 func openBucket(location, accessKey, secretKey string) (Store, error) {
 	u, err := url.Parse(location)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil || strings.Trim(u.Path, "/") == "" {
-		return nil, fmt.Errorf("write an S3 store as https://HOST/BUCKET/FOLDER, without a password in it: %w", store.ErrInvalid)
+		return nil, store.Errorf(store.ErrInvalid, "invalid S3 location: use https://HOST/BUCKET/FOLDER, without credentials in the URL")
 	}
 	if accessKey == "" || secretKey == "" {
-		return nil, fmt.Errorf("an S3 store needs --access-key and its secret: %w", store.ErrInvalid)
+		return nil, store.Errorf(store.ErrInvalid, "an S3 location requires --access-key and its secret key")
 	}
 	b := &bucket{}
 	b.name, b.prefix, _ = strings.Cut(strings.Trim(u.Path, "/")+"/", "/")
@@ -46,7 +47,7 @@ func openBucket(location, accessKey, secretKey string) (Store, error) {
 		Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, DialContext: dial, IdleConnTimeout: stallTimeout / 4, DisableCompression: true},
 	})
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w: %w", location, err, store.ErrInvalid)
+		return nil, store.Errorf(store.ErrInvalid, "invalid S3 location %s: %w", location, err)
 	}
 	return b, nil
 }
@@ -89,15 +90,15 @@ func (b *bucket) explain(name string, err error) error {
 	case err == nil:
 		return nil
 	case answer.Code == minio.NoSuchKey:
-		return fmt.Errorf("%s: %w", name, store.ErrNotFound)
+		return store.Errorf(store.ErrNotFound, "backup object %s does not exist", name)
 	case answer.Code == minio.NoSuchBucket:
-		return fmt.Errorf("%s has no bucket %q: make it there first", host, b.name)
+		return fmt.Errorf("%s has no bucket %q: create the bucket first", host, b.name)
 	case answer.StatusCode == http.StatusInsufficientStorage || strings.Contains(answer.Code, "QuotaExceeded"):
-		return fmt.Errorf("the target %s is full: %w", host+"/"+b.name, store.ErrNoSpace)
+		return i18n.Errorf(store.ErrNoSpace, "backup.target-full", "the backup target %s is full", host+"/"+b.name)
 	case answer.StatusCode == http.StatusForbidden:
-		return fmt.Errorf("%s refuses the access key or its secret: %w", host, err)
+		return i18n.Errorf(nil, "backup.credentials", "%s rejected the access key or secret key: %w", host, err)
 	}
-	return fmt.Errorf("ask %s for %s: %w", host, name, err)
+	return fmt.Errorf("request to %s for %s failed: %w", host, name, err)
 }
 
 func dial(ctx context.Context, network, address string) (net.Conn, error) {

@@ -3,11 +3,11 @@ package objects
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
 )
@@ -22,7 +22,7 @@ func (f folder) path(name string) string { return filepath.Join(string(f), name)
 func (f folder) Put(_ context.Context, name string, content *io.SectionReader) error {
 	err := writeFile(f.path(name), content)
 	if durable.IsNoSpace(err) {
-		return fmt.Errorf("the target %s is full: %w", f, store.ErrNoSpace)
+		return i18n.Errorf(store.ErrNoSpace, "backup.target-full", "the backup target %s is full", f)
 	}
 	return err
 }
@@ -48,7 +48,7 @@ func writeFile(path string, content io.Reader) error {
 func (f folder) Get(_ context.Context, name string) (io.ReadCloser, error) {
 	file, err := os.Open(f.path(name))
 	if errors.Is(err, os.ErrNotExist) {
-		return nil, fmt.Errorf("%s: %w", name, store.ErrNotFound)
+		return nil, store.Errorf(store.ErrNotFound, "backup object %s does not exist", name)
 	}
 	return file, err
 }

@@ -2,7 +2,6 @@ package objects
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"path/filepath"
 	"strings"
@@ -31,7 +30,7 @@ func Open(location, accessKey, secretKey string) (Store, error) {
 		return openBucket(location, accessKey, secretKey)
 	}
 	if !filepath.IsAbs(location) {
-		return nil, fmt.Errorf("%q is neither a whole path nor a URL: %w", location, store.ErrInvalid)
+		return nil, store.Errorf(store.ErrInvalid, "%q is neither an absolute path nor a URL", location)
 	}
 	return folder(location), nil
 }

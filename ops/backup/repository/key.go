@@ -48,7 +48,7 @@ func parseKey(text string) (*age.X25519Identity, error) {
 			return key, nil
 		}
 	}
-	return nil, fmt.Errorf("this is no secret key of age, which is a line that begins with AGE-SECRET-KEY-1: %w", store.ErrInvalid)
+	return nil, store.Errorf(store.ErrInvalid, "not an age secret key: expected a line that begins with AGE-SECRET-KEY-1")
 }
 
 func keyDigest(key *age.X25519Identity) string {

@@ -59,7 +59,7 @@ func (r *Repository) Prune(ctx context.Context, keep Retention) (pruned int, fre
 			continue
 		}
 		if s.State == "" {
-			return 0, 0, fmt.Errorf("make a new backup before pruning: %w", damage{snapshotsDir + s.ID})
+			return 0, 0, fmt.Errorf("create a new backup before pruning: %w", damage{snapshotsDir + s.ID})
 		}
 		needed[s.State] = true
 		for _, pack := range s.Packs {

@@ -16,6 +16,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/backup"
 	"github.com/quorumail/quorumail/ops/backup/objects"
@@ -107,8 +108,8 @@ func Init(ctx context.Context, c Config, owner string, adopt bool) (*Repository,
 // OwnedBy refuses a repository that another cluster writes to.
 func (r *Repository) OwnedBy(owner string) error {
 	if r.label.Owner != owner {
-		return fmt.Errorf("%s holds the backups of another cluster: name another place, or, if that cluster is gone, take them over with \"quorumail backup target\" and --adopt: %w",
-			r.cfg.Location, store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, `%s contains the backups of another cluster: choose another location or, if that cluster no longer exists, take them over with "quorumail backup target" and --adopt`,
+			r.cfg.Location)
 	}
 	return nil
 }
@@ -117,19 +118,20 @@ func (r *Repository) readLabel(ctx context.Context) error {
 	err, at := r.getJSON(ctx, labelName, &r.label), r.cfg.Location
 	switch {
 	case errors.Is(err, store.ErrNotFound):
-		return fmt.Errorf("there are no backups at %s (is its disk mounted, is its node up?): %w", at, store.ErrNotFound)
+		return i18n.Errorf(store.ErrNotFound, "backup.not-found",
+			"no backups found at %s (is the disk mounted, and is its node running?)", at)
 	case err != nil:
 		return err
 	case r.label.Format != format:
-		return fmt.Errorf("%s has format %d, and this program knows %d: %w", at, r.label.Format, format, backup.ErrVersion)
+		return fmt.Errorf("%s has format %d, but this binary supports format %d: %w", at, r.label.Format, format, backup.ErrVersion)
 	case r.label.Key == keyDigest(r.key):
 		return nil
 	case r.key == nil:
-		return fmt.Errorf("the backups at %s are encrypted: name their key with --age-key: %w", at, store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "the backups at %s are encrypted: give their key with --age-key", at)
 	case r.label.Key == "":
-		return fmt.Errorf("the backups at %s are not encrypted: leave the key out, or name a new place for encrypted ones: %w", at, store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "the backups at %s are not encrypted: omit the key, or choose a new location for encrypted backups", at)
 	}
-	return fmt.Errorf("the backups at %s are encrypted with another key: %w", at, store.ErrInvalid)
+	return store.Errorf(store.ErrInvalid, "the backups at %s are encrypted with a different key", at)
 }
 
 func (r *Repository) checkEmpty(ctx context.Context) error {
@@ -172,7 +174,7 @@ type damage []string
 func (d damage) Unwrap() error { return backup.ErrDamaged }
 
 func (d damage) Error() string {
-	return fmt.Sprintf("the backup is damaged: %s is missing or has changed (%d in all)", d[0], len(d))
+	return i18n.Stored("backup.damaged", "the backup is damaged: %s is missing or modified (%d in total)", d[0], len(d))
 }
 
 // orNil is no error where there is no damage.

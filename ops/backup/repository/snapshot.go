@@ -105,7 +105,7 @@ func (r *Repository) Find(ctx context.Context, asOf time.Time) (*Snapshot, error
 		return nil, err
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("%s holds no finished backup: %w", r.cfg.Location, store.ErrNotFound)
+		return nil, store.Errorf(store.ErrNotFound, "%s contains no completed backup", r.cfg.Location)
 	}
 	for _, s := range all {
 		if asOf.IsZero() || !s.Taken.After(asOf) {
@@ -126,11 +126,11 @@ func (r *Repository) FindToRestore(ctx context.Context, asOf time.Time) (*Snapsh
 	if err != nil {
 		return nil, err
 	}
-	other := "no earlier one is known to be good"
+	other := "no earlier backup has passed verification"
 	if i := slices.IndexFunc(all, func(x *Snapshot) bool { return x.Good() && x.Taken.Before(s.Taken) }); i >= 0 {
-		other = "--as-of " + all[i].ID + " takes the last good one"
+		other = "--as-of " + all[i].ID + " selects the last verified backup"
 	}
-	return nil, fmt.Errorf("%w: %s failed its verification; %s, and --as-of %s tries this one all the same", backup.ErrDamaged, s.ID, other, s.ID)
+	return nil, fmt.Errorf("%w: %s failed verification; %s, and --as-of %s tries the damaged backup anyway", backup.ErrDamaged, s.ID, other, s.ID)
 }
 
 // OpenState implements backup.Reader.
@@ -139,7 +139,7 @@ func (s *Snapshot) OpenState(ctx context.Context) (io.ReadCloser, error) {
 		return nil, damage{snapshotsDir + s.ID}
 	}
 	if s.Version > state.CommandVersion {
-		return nil, fmt.Errorf("the backup %s was made by a newer program: %w", s.ID, backup.ErrVersion)
+		return nil, fmt.Errorf("backup %s requires a newer binary: %w", s.ID, backup.ErrVersion)
 	}
 	if err := backup.NeedRoom(s.repo.cfg.Scratch, 2*s.StateBytes); err != nil {
 		return nil, err

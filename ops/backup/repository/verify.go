@@ -68,7 +68,7 @@ func (s *Snapshot) rehearse(ctx context.Context, trusted map[string]bool) error 
 		return s.rehearsePack(ctx, pack, w)
 	})
 	if err == nil && (w.left != s.Lost || int64(len(ids)) != s.Messages) {
-		return fmt.Errorf("%d of %d messages are in no pack: %w", w.left, len(ids), damage{s.State})
+		return fmt.Errorf("%d of %d messages are missing from the pack files: %w", w.left, len(ids), damage{s.State})
 	}
 	return err
 }

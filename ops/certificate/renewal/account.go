@@ -5,7 +5,6 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/pem"
-	"fmt"
 	"maps"
 	"net/url"
 	"slices"
@@ -26,25 +25,25 @@ const (
 )
 
 func invalid(format string, args ...any) error {
-	return fmt.Errorf("%s: %w", fmt.Sprintf(format, args...), store.ErrInvalid)
+	return store.Errorf(store.ErrInvalid, format, args...)
 }
 
 // checkServer returns what an administrator typed as it is kept.
 func checkServer(s admin.ACMEServer) (_ admin.ACMEServer, err error) {
 	s.Directory, s.Profile = strings.TrimSpace(s.Directory), strings.TrimSpace(s.Profile)
 	if u, err := url.Parse(s.Directory); err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil || len(s.Directory) > maxURLBytes {
-		return s, invalid("%.100q is no directory of an ACME server: write it as in https://ca.example.org/acme/directory", s.Directory)
+		return s, invalid("%.100q is not an ACME directory URL: use the form https://ca.example.org/acme/directory", s.Directory)
 	}
 	if s.Contact = strings.TrimPrefix(strings.TrimSpace(s.Contact), "mailto:"); s.Contact != "" {
 		if a, err := smtp.ParseAddress(s.Contact); err != nil || a.Domain == "" {
-			return s, invalid("the contact %.100q is no mail address", s.Contact)
+			return s, invalid("the contact %.100q is not an email address", s.Contact)
 		}
 	}
 	var challenges []string
 	for _, typed := range s.Challenges {
 		kind := strings.TrimSuffix(strings.ToLower(strings.TrimSpace(typed)), "-01") + "-01"
 		if !slices.Contains(challengeTypes(), kind) {
-			return s, invalid("%.100q is no challenge: there are %s", typed, strings.Join(challengeTypes(), ", "))
+			return s, invalid("unknown challenge type %.100q: choose from %s", typed, strings.Join(challengeTypes(), ", "))
 		}
 		if !slices.Contains(challenges, kind) {
 			challenges = append(challenges, kind)
@@ -62,15 +61,15 @@ func checkRoots(text string) (roots string, err error) {
 			continue
 		}
 		if _, err := x509.ParseCertificate(block.Bytes); err != nil {
-			return "", invalid("a certificate of the ACME server's CA cannot be read (%v)", err)
+			return "", invalid("cannot parse a CA certificate of the ACME server (%v)", err)
 		}
 		roots += string(pem.EncodeToMemory(&pem.Block{Type: block.Type, Bytes: block.Bytes}))
 	}
 	switch {
 	case len(roots) > maxRootsBytes:
-		return "", invalid("these are too many certificates: name only the CA of the ACME server")
+		return "", invalid("too many CA certificates: give only the CA of the ACME server")
 	case roots == "" && text != "":
-		return "", invalid("there is no certificate in what was named as the ACME server's CA")
+		return "", invalid("no PEM certificate found in the CA file for the ACME server")
 	}
 	return roots, nil
 }
@@ -82,10 +81,10 @@ func checkBinding(r admin.ACMERequest) (*acme.EAB, error) {
 		return nil, nil
 	}
 	if id == "" || key == "" {
-		return nil, invalid("an external account binding has both an id and a key")
+		return nil, invalid("an external account binding requires both an ID and a key")
 	}
 	if _, err := base64.RawURLEncoding.DecodeString(key); err != nil {
-		return nil, invalid("the key of the external account binding is not in Base64")
+		return nil, invalid("the external account binding key is not valid Base64")
 	}
 	return &acme.EAB{KeyID: id, MACKey: key}, nil
 }
@@ -107,7 +106,7 @@ func (s *Service) Terms(ctx context.Context, server admin.ACMEServer) (admin.ACM
 func (c *client) meta(ctx context.Context) (acme.DirectoryMeta, error) {
 	directory, err := c.GetDirectory(ctx)
 	if err != nil {
-		return acme.DirectoryMeta{}, invalid("no ACME server answers at %s: %s", c.Directory, oneLine(explain(err)))
+		return acme.DirectoryMeta{}, invalid("cannot reach an ACME server at %s: %s", c.Directory, oneLine(explain(err)))
 	}
 	if directory.Meta == nil {
 		return acme.DirectoryMeta{}, nil
@@ -139,7 +138,7 @@ func (s *Service) register(ctx context.Context, server admin.ACMEServer, key *se
 	p, _ := problemOf(err)
 	switch missing := p.Type == acme.ProblemTypeAccountDoesNotExist; {
 	case missing && meta.ExternalAccountRequired && binding == nil:
-		return "", invalid("this ACME server needs an external account binding: name its id with --eab-id, and give its key")
+		return "", invalid("this ACME server requires an external account binding: give its ID with --eab-id, and its key")
 	case missing:
 		account, err = c.create(ctx, contact, binding)
 	case err == nil && contact != nil && !slices.Equal(account.Contact, contact):
@@ -147,9 +146,9 @@ func (s *Service) register(ctx context.Context, server admin.ACMEServer, key *se
 	}
 	switch {
 	case err != nil:
-		return "", invalid("the ACME server gives no account: %s", oneLine(explain(err)))
+		return "", invalid("failed to register an ACME account: %s", oneLine(explain(err)))
 	case account.Location == "" || len(account.Location) > maxURLBytes:
-		return "", invalid("the ACME server does not say where the account is")
+		return "", invalid("the ACME server did not return a valid account URL")
 	}
 	return account.Location, nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -14,22 +13,23 @@ import (
 	"github.com/mholt/acmez/v3/acme"
 
 	"github.com/quorumail/quorumail/store"
-	"github.com/quorumail/quorumail/store/storepb"
+	storerecord "github.com/quorumail/quorumail/store/record"
 )
 
 const (
-	// challengeMemo is the kind of memo that holds a key authorization (RFC 8555 §8.1), under the type of challenge and what the server asks by.
-	challengeMemo = "acme-challenge"
-	challengeKeep = time.Hour
 	challengePath = "/.well-known/acme-challenge/"
 	maxTokenBytes = 300
 	// catchUpTimeout is how long a node that is asked for a challenge waits for the log.
 	catchUpTimeout = 3 * time.Second
 )
 
-func memoKey(kind, asked string) []byte { return []byte(kind + " " + asked) }
+// challenges holds the key authorizations (RFC 8555 §8.1) of pending challenges, keyed by the
+// challenge type and by the token or name that the ACME server will ask for.
+var challenges = storerecord.Strings("acme-challenge", time.Hour)
 
-func memoKeyOf(ch acme.Challenge) []byte {
+func memoKey(kind, asked string) string { return kind + " " + asked }
+
+func memoKeyOf(ch acme.Challenge) string {
 	if ch.Type == acme.ChallengeTypeHTTP01 {
 		return memoKey(ch.Type, ch.Token)
 	}
@@ -42,7 +42,7 @@ func (s *Service) present(ctx context.Context, ch acme.Challenge) error {
 	case len(ch.Token) > maxTokenBytes || len(ch.Identifier.Value) > maxTokenBytes:
 		return errors.New("the server's token or name is too long")
 	case ch.Type != acme.ChallengeTypeDNS01:
-		_, err := s.change(ctx, &storepb.MemoChange{Kind: challengeMemo, Key: memoKeyOf(ch), Value: []byte(ch.KeyAuthorization), KeepMs: uint64(challengeKeep.Milliseconds())})
+		_, err := s.change(ctx, challenges.Put(storerecord.Site, memoKeyOf(ch), ch.KeyAuthorization))
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, validationTimeout)
@@ -57,10 +57,10 @@ func (s *Service) withdraw(ctx context.Context, ch acme.Challenge) {
 	if ch.Type == acme.ChallengeTypeDNS01 {
 		err = s.cfg.Zone.Withdraw(ctx, ch.DNS01TXTRecordName(), ch.DNS01KeyAuthorization())
 	} else {
-		_, err = s.change(ctx, &storepb.MemoChange{Kind: challengeMemo, Key: memoKeyOf(ch), Remove: true})
+		_, err = s.change(ctx, challenges.Delete(storerecord.Site, memoKeyOf(ch)))
 	}
 	if err != nil {
-		s.cfg.Logger.Debug("withdraw a challenge, which will expire", "err", err)
+		s.cfg.Logger.Debug("failed to remove an ACME challenge; it will expire", "err", err)
 	}
 }
 
@@ -72,13 +72,12 @@ func (s *Service) answer(ctx context.Context, kind, asked string) string {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	_ = s.cfg.Store.ReadBarrier(ctx) // without a majority, what this node has is the best there is
-	v := s.cfg.Store.View()
-	defer v.Close()
-	m, _ := v.Memo(0, challengeMemo, memoKey(kind, asked)) // a state that cannot be read is a finding of its own
-	if m != nil {
+
+	row, _ := challenges.Local(s.cfg.Store, storerecord.Site, memoKey(kind, asked)) // a state that cannot be read is a finding of its own
+	if row.Exists() {
 		s.cfg.Metrics.Answered.WithLabelValues(kind).Inc()
 	}
-	return string(m.GetValue())
+	return row.Value
 }
 
 // Before answers HTTP-01 (RFC 8555 §8.3), and leaves other requests to next. It serves by HTTPS too, to where a web server on port 80 may redirect.
@@ -113,7 +112,7 @@ func (s *Service) ChallengeCertificate(ctx context.Context, host string) (*tls.C
 	host = strings.ToLower(host)
 	answer := s.answer(ctx, acme.ChallengeTypeTLSALPN01, host)
 	if answer == "" {
-		return nil, fmt.Errorf("no challenge is open for %.300q: %w", host, store.ErrNotFound)
+		return nil, store.Errorf(store.ErrNotFound, "no ACME challenge is pending for %.300q", host)
 	}
 	return acmez.TLSALPN01ChallengeCert(acme.Challenge{Identifier: acme.Identifier{Type: "dns", Value: host}, KeyAuthorization: answer})
 }

@@ -62,7 +62,7 @@ type wire struct {
 
 func (w *wire) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.URL.Scheme != "https" {
-		return nil, errors.New("ACME is spoken only by HTTPS") // RFC 8555 §6.1
+		return nil, errors.New("ACME requires HTTPS") // RFC 8555 §6.1
 	}
 	answer, err := w.Transport.RoundTrip(r)
 	if err != nil {
@@ -109,7 +109,7 @@ func explain(err error) string {
 		return describe(p)
 	}
 	if bad, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return fmt.Sprintf("the ACME server's own certificate is not trusted (%v); name its CA: quorumail certificate on --ca FILE", bad.Err)
+		return fmt.Sprintf("the ACME server's TLS certificate is not trusted (%v); specify its CA: quorumail certificate on --ca FILE", bad.Err)
 	}
 	text := err.Error()
 	if _, cause, found := strings.Cut(text, "performing request: "); found {
@@ -119,12 +119,12 @@ func explain(err error) string {
 }
 
 func describe(p acme.Problem) string {
-	text := fmt.Sprintf("%s (%s)", cmp.Or(p.Detail, p.Title, "the server gives no reason"), strings.TrimPrefix(p.Type, acme.ProblemTypeNamespace))
+	text := fmt.Sprintf("%s (%s)", cmp.Or(p.Detail, p.Title, "the server gave no reason"), strings.TrimPrefix(p.Type, acme.ProblemTypeNamespace))
 	switch p.Type {
 	case acme.ProblemTypeAccountDoesNotExist, acme.ProblemTypeUserActionRequired:
 		return "run \"quorumail certificate on\" again: " + text
 	case acme.ProblemTypeBadCSR, acme.ProblemTypeBadPublicKey: // servers block a key that is known to others, and ours stays over renewals
-		return "if the key is refused, run \"quorumail certificate new-key\", then \"renew\": " + text
+		return `if the key was rejected, run "quorumail certificate new-key", then "renew": ` + text
 	}
 	return text
 }

@@ -45,7 +45,7 @@ func (k *sealedKey) tlsa() string { return fmt.Sprintf("3 1 1 %x", sha256.Sum256
 func parseKeyType(typed string) (string, error) {
 	kind := strings.ToLower(strings.TrimSpace(typed))
 	if kind != "" && kind != keyECDSA && kind != keyRSA {
-		return "", fmt.Errorf("%q is no type of key: choose ecdsa or rsa: %w", typed, store.ErrInvalid)
+		return "", store.Errorf(store.ErrInvalid, "unknown key type %q: choose ecdsa or rsa", typed)
 	}
 	return kind, nil
 }
@@ -75,7 +75,7 @@ func (s *Service) newKey(sealName, kind string) (_ *sealedKey, err error) {
 func (s *Service) openKey(sealName string, k *sealedKey) (crypto.Signer, error) {
 	private, err := s.cfg.Sealer.Open(sealName, k.Sealed)
 	if err != nil {
-		return nil, fmt.Errorf("open the key for certificates: %w", err)
+		return nil, fmt.Errorf("decrypt the ACME private key: %w", err)
 	}
 	key, err := x509.ParsePKCS8PrivateKey(private)
 	if err != nil {
@@ -113,5 +113,5 @@ func Sealed(v *state.View) ([]seal.Secret, error) {
 	if err != nil || r.AccountKey == nil {
 		return nil, err
 	}
-	return []seal.Secret{{What: "the certificate by ACME and its account", Name: accountSeal, Sealed: r.AccountKey.Sealed}}, nil
+	return []seal.Secret{{What: "the ACME certificate and account", Name: accountSeal, Sealed: r.AccountKey.Sealed}}, nil
 }

@@ -3,7 +3,6 @@ package renewal
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
@@ -21,14 +20,14 @@ func (s *Service) Register(a *admin.Server) {
 	admin.Handle(a, "certificate.new-key", s.NewKey)
 	admin.Handle(a, "certificate.off", s.TurnOff)
 	a.Describe([]admin.Method{
-		{Name: "certificate.show", Summary: "Show the certificate that clients see, and how its renewal goes", Effect: admin.Reads, Who: admin.SiteAdmins},
+		{Name: "certificate.show", Summary: "Show the TLS certificate for clients and its renewal status", Effect: admin.Reads, Who: admin.SiteAdmins},
 		// It counts as a change, for it has the node connect to where the caller says.
-		{Name: "certificate.terms", Summary: "Ask an ACME server for its terms", Who: admin.SiteAdmins, Logged: "directory"},
-		{Name: "certificate.on", Summary: "Have the certificate issued and renewed by an ACME server", Who: admin.SiteAdmins, Logged: "directory contact profile agree_to_terms key_type"},
+		{Name: "certificate.terms", Summary: "Get an ACME server's terms of service", Who: admin.SiteAdmins, Logged: "directory"},
+		{Name: "certificate.on", Summary: "Enable automatic certificates from an ACME server", Who: admin.SiteAdmins, Logged: "directory contact profile agree_to_terms key_type"},
 		{Name: "certificate.renew", Summary: "Order a new certificate now", Who: admin.SiteAdmins},
-		{Name: "certificate.retry", Summary: "Try the names and the order that failed again now", Who: admin.SiteAdmins},
-		{Name: "certificate.new-key", Summary: "Make the key of later certificates", Who: admin.SiteAdmins, Logged: "key_type revoke"},
-		{Name: "certificate.off", Summary: "End the renewals by ACME", Who: admin.SiteAdmins, Logged: "discard"},
+		{Name: "certificate.retry", Summary: "Retry failed names and the failed order now", Who: admin.SiteAdmins},
+		{Name: "certificate.new-key", Summary: "Generate a new key for future certificates", Who: admin.SiteAdmins, Logged: "key_type revoke"},
+		{Name: "certificate.off", Summary: "Disable ACME renewal", Who: admin.SiteAdmins, Logged: "discard"},
 	}...)
 }
 
@@ -47,12 +46,12 @@ func (s *Service) TurnOn(ctx context.Context, req admin.ACMERequest) (none admin
 		return none, err
 	}
 	if !req.AgreeToTerms {
-		return none, invalid("the ACME server's terms must be agreed to")
+		return none, invalid("you must agree to the ACME server's terms of service")
 	}
 	// The key is durable before the server hears of it: a binding may be good only once.
 	prepared, err := s.update(ctx, func(r *record) error {
 		if r.leaf != nil && staging(server) && !staging(r.Server) && !s.keysLost(r) {
-			return invalid("nobody trusts what a staging server issues, and it would replace the present certificate; if you want that, first: quorumail certificate off --discard")
+			return invalid("clients do not trust certificates from a staging server, and the current certificate would be replaced; to continue, first run: quorumail certificate off --discard")
 		}
 		return s.makeKeys(r, keyType)
 	})
@@ -65,7 +64,7 @@ func (s *Service) TurnOn(ctx context.Context, req admin.ACMERequest) (none admin
 	}
 	return s.command(ctx, func(r *record) error {
 		if r.AccountKey == nil || r.AccountKey.tlsa() != prepared.AccountKey.tlsa() {
-			return invalid("another administrator has discarded the account meanwhile")
+			return invalid("another administrator discarded the ACME account in the meantime: try again")
 		}
 		if r.Account != account {
 			r.Order, r.Names, r.Issued, r.LimitedUntil = nil, map[string]nameState{}, nil, time.Time{}
@@ -102,7 +101,7 @@ func (s *Service) makeKeys(r *record, keyType string) (err error) {
 	switch {
 	case r.Key != nil && (keyType == "" || keyType == r.Key.Type):
 	case r.leaf != nil:
-		return invalid("the certificate has a key of the type %s; for another: quorumail certificate new-key --key-type %s", r.Key.Type, keyType)
+		return invalid("the certificate has an %s key; to change the key type, run: quorumail certificate new-key --key-type %s", r.Key.Type, keyType)
 	default:
 		r.Key, err = s.newKey(keySeal, keyType)
 	}
@@ -127,7 +126,7 @@ func (s *Service) hurry(r *record) error {
 		return err
 	}
 	if s.cfg.Now().Before(r.LimitedUntil) {
-		return fmt.Errorf("the ACME server wants no order before %s (%s): %w", r.LimitedUntil.UTC().Format(time.RFC3339), cmp.Or(r.Error, "a limit is reached"), store.ErrUnavailable)
+		return store.Errorf(store.ErrUnavailable, "the ACME server accepts no new order before %s (%s)", r.LimitedUntil.UTC().Format(time.RFC3339), cmp.Or(r.Error, "rate limit reached"))
 	}
 	r.hurry()
 	return nil
@@ -135,7 +134,7 @@ func (s *Service) hurry(r *record) error {
 
 func (s *Service) mustBeOn(r *record) error {
 	if !r.On || s.keysLost(r) {
-		return invalid("certificates by ACME are off; to turn them on: quorumail certificate on")
+		return invalid("ACME is disabled; to enable it, run: quorumail certificate on")
 	}
 	return nil
 }

@@ -20,8 +20,8 @@ type Metrics struct {
 func NewMetrics() *Metrics {
 	const prefix = "quorumail_acme_"
 	return &Metrics{
-		Orders:   prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "orders_total", Help: "Orders at the ACME server that this node has ended."}, []string{"result"}),
-		Answered: prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "challenges_total", Help: "Challenges by HTTP or TLS that this node has answered."}, []string{"type"}),
+		Orders:   prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "orders_total", Help: "ACME orders finished by this node, by result."}, []string{"result"}),
+		Answered: prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "challenges_total", Help: "ACME http-01 and tls-alpn-01 challenges answered by this node."}, []string{"type"}),
 	}
 }
 

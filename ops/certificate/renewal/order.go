@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/mholt/acmez/v3/acme"
+
+	"github.com/quorumail/quorumail/internal/task"
 )
 
 const (
@@ -22,7 +24,7 @@ const (
 )
 
 // errUseless marks what makes an order not worth coming back to.
-var errUseless = errors.New("the order is given up")
+var errUseless = errors.New("the order was abandoned")
 
 // attempt places an order, or goes on with the one that is placed, and notes how it ends.
 func (s *Service) attempt(ctx context.Context, r *record, j job) error {
@@ -52,7 +54,7 @@ func (s *Service) attempt(ctx context.Context, r *record, j job) error {
 		return err
 	}
 	s.cfg.Metrics.Orders.WithLabelValues(result).Inc()
-	s.cfg.Logger.Info("an order at the ACME server has ended", "result", result, "names", j.Names)
+	s.cfg.Logger.Info("ACME order finished", "result", result, "names", j.Names)
 	return nil
 }
 
@@ -136,8 +138,8 @@ func (s *Service) finalize(ctx context.Context, c *client, r *record, order acme
 		}
 	}
 	for pause := firstPoll; order.Status == acme.StatusProcessing; pause = min(2*pause, longestPoll) {
-		if err := sleep(ctx, pause); err != nil {
-			return nil, fmt.Errorf("wait for the certificate: %w", err)
+		if !task.Sleep(ctx, pause) {
+			return nil, fmt.Errorf("wait for the certificate: %w", ctx.Err())
 		}
 		if order, err = c.GetOrder(ctx, c.account, order); err != nil {
 			return nil, err
@@ -156,18 +158,18 @@ func (s *Service) finalize(ctx context.Context, c *client, r *record, order acme
 // take makes a certificate the cluster's, if it is what was ordered.
 func (r *record) take(chain []byte, now time.Time) error {
 	if len(chain) > maxChainBytes {
-		return fmt.Errorf("the server sent a chain of %d bytes, and at most %d are taken", len(chain), maxChainBytes)
+		return fmt.Errorf("the server sent a certificate chain of %d bytes; the limit is %d", len(chain), maxChainBytes)
 	}
 	leaf, err := parseLeaf(chain)
 	if err != nil {
 		return err
 	}
 	if i := slices.IndexFunc(r.Order.Names, func(host string) bool { return leaf.VerifyHostname(host) != nil }); i >= 0 {
-		return fmt.Errorf("the server sent a certificate without %s", r.Order.Names[i])
+		return fmt.Errorf("the server sent a certificate that does not cover %s", r.Order.Names[i])
 	}
 	switch {
 	case !now.Before(leaf.NotAfter):
-		return fmt.Errorf("the server sent a certificate that ran out at %s", leaf.NotAfter.Format(time.RFC3339))
+		return fmt.Errorf("the server sent a certificate that expired at %s", leaf.NotAfter.Format(time.RFC3339))
 	case r.NextKey != nil && bytes.Equal(leaf.RawSubjectPublicKeyInfo, r.NextKey.Public):
 		r.Key, r.NextKey = r.NextKey, nil
 	case !bytes.Equal(leaf.RawSubjectPublicKeyInfo, r.Key.Public):
@@ -219,7 +221,7 @@ func (s *Service) noteError(r *record, j job, err error, limitedUntil time.Time)
 	if j.Trial && r.Order == nil {
 		r.postpone(j)
 	}
-	s.cfg.Logger.Warn("the ACME server gives no certificate", "err", r.Error, "next_try", r.earliest(j))
+	s.cfg.Logger.Warn("failed to obtain a certificate from the ACME server", "err", r.Error, "next_try", r.earliest(j))
 	return resultFailed
 }
 
@@ -279,7 +281,7 @@ func (s *Service) askWhenToRenew(ctx context.Context, r *record) error {
 	}
 	wait := 6 * time.Hour
 	if err != nil {
-		s.cfg.Logger.Debug("ask when to renew the certificate", "err", err)
+		s.cfg.Logger.Debug("failed to get ACME renewal information", "err", err)
 	} else if start := advice.SuggestedWindow.Start; !start.Equal(r.Window) {
 		r.Window, r.RenewAt, r.Urgent = start, advice.SelectedTime, advice.SuggestedWindow.End.Before(s.cfg.Now())
 		if last := r.leaf.NotAfter.Add(-r.life() / 4); r.RenewAt.After(last) {

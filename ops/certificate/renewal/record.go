@@ -3,23 +3,23 @@ package renewal
 import (
 	"context"
 	"crypto/x509"
-	"encoding/json"
 	"encoding/pem"
 	"errors"
 	"fmt"
 	"time"
 
 	"github.com/quorumail/quorumail/ops/admin"
-	"github.com/quorumail/quorumail/store"
+	storerecord "github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 const (
-	recordMemo = "acme"
 	// askTimeout is how long the cluster may take to answer.
 	askTimeout = 15 * time.Second
 )
+
+// acmeRecords holds a single record, under the empty key.
+var acmeRecords = storerecord.Table[record]{Kind: "acme"}
 
 // record is the memo. The limits on names, causes, roots and the chain keep it within a memo's size.
 type record struct {
@@ -81,22 +81,20 @@ type nameState struct {
 }
 
 func readRecord(v *state.View) (*record, error) {
-	m, err := v.Memo(0, recordMemo, nil)
-	if err != nil {
-		return nil, err
+	row, err := acmeRecords.Get(v, storerecord.Site, "")
+	r := &row.Value
+	r.revision = row.Revision
+	if r.Names == nil {
+		r.Names = map[string]nameState{}
 	}
-	r := &record{revision: m.GetRevision(), Names: map[string]nameState{}}
-	if m == nil {
-		return r, nil
-	}
-	if err = json.Unmarshal(m.Value, r); err == nil && r.Chain != "" {
+	if err == nil && r.Chain != "" {
 		r.leaf, err = parseLeaf([]byte(r.Chain))
 	}
 	if err == nil && r.Stolen != nil {
 		r.Stolen.leaf, err = x509.ParseCertificate(r.Stolen.Certificate)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read what the cluster knows of its certificate: %w", err)
+		return nil, fmt.Errorf("read the ACME state: %w", err)
 	}
 	return r, nil
 }
@@ -104,7 +102,7 @@ func readRecord(v *state.View) (*record, error) {
 func parseLeaf(chain []byte) (*x509.Certificate, error) {
 	block, _ := pem.Decode(chain)
 	if block == nil {
-		return nil, errors.New("the certificate is not in PEM")
+		return nil, errors.New("the certificate is not in PEM format")
 	}
 	return x509.ParseCertificate(block.Bytes)
 }
@@ -125,15 +123,11 @@ func (s *Service) latest(ctx context.Context) (*record, error) {
 }
 
 // errUnsaved marks what the cluster did not take, which is no failure of the ACME server's.
-var errUnsaved = errors.New("tell the cluster")
+var errUnsaved = errors.New("save the ACME state")
 
 // save is store.ErrConflict if the memo has changed since r was read or saved.
 func (s *Service) save(ctx context.Context, r *record) error {
-	value, err := json.Marshal(r)
-	if err != nil {
-		return err
-	}
-	revision, err := s.change(ctx, &storepb.MemoChange{Kind: recordMemo, Value: value, IfRevision: new(r.revision)})
+	revision, err := s.change(ctx, r.write())
 	if err == nil {
 		r.revision = revision
 		s.shown.expire()
@@ -141,29 +135,36 @@ func (s *Service) save(ctx context.Context, r *record) error {
 	return err
 }
 
-func (s *Service) change(ctx context.Context, change *storepb.MemoChange) (revision uint64, err error) {
+func (s *Service) change(ctx context.Context, change storerecord.Change) (revision uint64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	res, err := s.cfg.Store.Propose(ctx, func(c *storepb.Command) {
-		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: []*storepb.MemoChange{change}}}
-	})
-	if err != nil {
+	if revision, err = storerecord.Commit(ctx, s.cfg.Store, change); err != nil {
 		return 0, fmt.Errorf("%w: %w", errUnsaved, err)
 	}
-	return res.Id, nil
+	return revision, nil
 }
 
-func (s *Service) update(ctx context.Context, change func(*record) error) (*record, error) {
-	for {
-		r, err := s.latest(ctx)
-		if err == nil {
-			err = change(r)
-		}
-		if err != nil {
+// write returns the change that stores r, unless another node has written it since it was read.
+func (r *record) write() storerecord.Change {
+	return acmeRecords.Put(storerecord.Site, "", *r).IfRevision(r.revision)
+}
+
+func (s *Service) update(ctx context.Context, change func(*record) error) (r *record, err error) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	revision, err := storerecord.Transact(ctx, s.cfg.Store, func(v *state.View) (_ []storerecord.Change, err error) {
+		if r, err = readRecord(v); err != nil {
 			return nil, err
 		}
-		if err := s.save(ctx, r); !errors.Is(err, store.ErrConflict) {
-			return r, err
+		if err := change(r); err != nil {
+			return nil, err
 		}
+		return []storerecord.Change{r.write()}, nil
+	})
+	if err != nil {
+		return nil, err
 	}
+	r.revision = revision
+	s.shown.expire()
+	return r, nil
 }

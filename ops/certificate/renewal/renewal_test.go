@@ -284,18 +284,18 @@ func TestTurningOnSaysWhatIsWrong(t *testing.T) {
 	key := bytes.Repeat([]byte{0xfb}, 32)
 	s := newSite(t, pebbletest.Config{Bindings: map[string]string{"id": base64.RawURLEncoding.EncodeToString(key)}})
 	for want, change := range map[string]func(*admin.ACMERequest){
-		"must be agreed":    func(r *admin.ACMERequest) { r.AgreeToTerms = false },
-		"is no directory":   func(r *admin.ACMERequest) { r.Directory = "http://127.0.0.1/" },
-		"no ACME server":    func(r *admin.ACMERequest) { r.Directory += "/nothing" },
-		"--ca FILE":         func(r *admin.ACMERequest) { r.Roots, r.Directory = s.pebble.Issuer, r.Directory+"?new" },
-		"no certificate in": func(r *admin.ACMERequest) { r.Roots = "words" },
-		"no mail address":   func(r *admin.ACMERequest) { r.Contact = "me" },
-		"is no challenge":   func(r *admin.ACMERequest) { r.Challenges = []string{"smtp"} },
-		"no type of key":    func(r *admin.ACMERequest) { r.KeyType = "dsa" },
-		"offers [default]":  func(r *admin.ACMERequest) { r.Profile = "long" },
-		"--eab-id":          func(*admin.ACMERequest) {},
-		"not in Base64":     func(r *admin.ACMERequest) { r.BindingID, r.BindingKey = "id", "a key!" },
-		"gives no account":  func(r *admin.ACMERequest) { r.BindingID, r.BindingKey = "id", "AAAA" },
+		"must agree":            func(r *admin.ACMERequest) { r.AgreeToTerms = false },
+		"not an ACME directory": func(r *admin.ACMERequest) { r.Directory = "http://127.0.0.1/" },
+		"cannot reach":          func(r *admin.ACMERequest) { r.Directory += "/nothing" },
+		"--ca FILE":             func(r *admin.ACMERequest) { r.Roots, r.Directory = s.pebble.Issuer, r.Directory+"?new" },
+		"no PEM certificate":    func(r *admin.ACMERequest) { r.Roots = "words" },
+		"not an email address":  func(r *admin.ACMERequest) { r.Contact = "me" },
+		"unknown challenge":     func(r *admin.ACMERequest) { r.Challenges = []string{"smtp"} },
+		"unknown key type":      func(r *admin.ACMERequest) { r.KeyType = "dsa" },
+		"offers [default]":      func(r *admin.ACMERequest) { r.Profile = "long" },
+		"--eab-id":              func(*admin.ACMERequest) {},
+		"not valid Base64":      func(r *admin.ACMERequest) { r.BindingID, r.BindingKey = "id", "a key!" },
+		"failed to register":    func(r *admin.ACMERequest) { r.BindingID, r.BindingKey = "id", "AAAA" },
 	} {
 		r := s.request()
 		change(&r)

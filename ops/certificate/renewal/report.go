@@ -16,7 +16,7 @@ const (
 	showTimeout = 2 * time.Second // after which this node's copy has to do
 	// toldFailures is after how many failed orders a renewal is a finding: servers have their hiccups.
 	toldFailures = 4
-	keysLost     = "the keys for ACME were sealed under another " + seal.File + ", and new ones are made by: quorumail certificate on"
+	keysLost     = "the ACME keys were encrypted with a different " + seal.File + "; to generate new keys, run: quorumail certificate on"
 )
 
 // Show tells how things are. It works without a majority.
@@ -57,7 +57,7 @@ func (s *Service) report(r *record) (admin.ClientCertificate, error) {
 	}
 	for _, n := range surplus {
 		out.Names = append(out.Names, admin.CertifiedName{Name: n.Host, Needed: n.Needed, Certified: r.certifies(n.Host),
-			Trouble: fmt.Sprintf("a certificate has at most %d names; tls.acme_skip makes room", r.room())})
+			Trouble: fmt.Sprintf("a certificate can have at most %d names; exclude some with tls.acme_skip", r.room())})
 	}
 	j, found := r.next(wanted, s.cfg.Now())
 	switch out.Issued.Renews = r.RenewAt; {
@@ -66,7 +66,7 @@ func (s *Service) report(r *record) (admin.ClientCertificate, error) {
 	case !found && r.Error != "":
 		out.Error = "" // it was a trial that failed, which its names tell, or what failed is wanted no more
 	case found && (r.Error != "" || s.cfg.Now().Before(r.LimitedUntil)):
-		out.Error, out.NextTry = cmp.Or(r.Error, "the ACME server has asked for a pause"), r.earliest(j)
+		out.Error, out.NextTry = cmp.Or(r.Error, "the ACME server asked to retry later"), r.earliest(j)
 	default:
 		out.Working = out.Working || found
 	}

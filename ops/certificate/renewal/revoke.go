@@ -33,9 +33,9 @@ func (r *record) exposed() bool {
 func (r *record) giveUpKey() error {
 	switch {
 	case r.leaf == nil:
-		return invalid("there is no certificate by ACME to revoke")
+		return invalid("there is no ACME certificate to revoke")
 	case r.Stolen != nil && !r.exposed():
-		return invalid("the certificate before this one is not revoked yet (see: quorumail certificate); new-key without --revoke, and then renew, change the key meanwhile")
+		return invalid("the previous certificate has not been revoked yet (see: quorumail certificate); to change the key now, run new-key without --revoke, then renew")
 	}
 	r.Stolen = &stolen{Certificate: r.leaf.Raw, Key: r.Key, Server: r.Server, leaf: r.leaf}
 	r.hurry()
@@ -63,10 +63,10 @@ func (s *Service) revoke(ctx context.Context, r *record) error {
 		return err
 	case err == nil || p.Type == acme.ProblemTypeAlreadyRevoked || s.cfg.Now().After(old.leaf.NotAfter):
 		r.Stolen = nil
-		s.cfg.Logger.Info("the former certificate is revoked, or has run out", "serial", old.leaf.SerialNumber.Text(16))
+		s.cfg.Logger.Info("the previous certificate was revoked or has expired", "serial", old.leaf.SerialNumber.Text(16))
 	default:
 		old.Error, old.NotBefore = oneLine(explain(err)), later(old.NotBefore, c.limitedUntil(s.cfg.Now()))
-		s.cfg.Logger.Warn("the ACME server has not revoked the former certificate", "err", old.Error, "next_try", old.NotBefore)
+		s.cfg.Logger.Warn("failed to revoke the previous certificate", "err", old.Error, "next_try", old.NotBefore)
 	}
 	return s.save(ctx, r)
 }

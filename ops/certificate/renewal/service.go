@@ -6,11 +6,10 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
-	"sync"
 	"time"
 
-	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
+	"github.com/quorumail/quorumail/internal/task"
+	storerecord "github.com/quorumail/quorumail/store/record"
 )
 
 const lookEvery = 500 * time.Millisecond
@@ -36,9 +35,7 @@ type Config struct {
 
 // Store is the node's copy of the state; *replica.Replica is one.
 type Store interface {
-	Propose(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error)
-	ReadBarrier(ctx context.Context) error
-	View() *state.View
+	storerecord.Store
 }
 
 // Sealer encrypts under the cluster's key. It should open as soon as the node starts, or clients are shown another certificate for a moment.
@@ -70,36 +67,14 @@ func New(cfg Config) *Service {
 
 // Run does what is due while this node leads, until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
-	tick := time.NewTicker(lookEvery)
-	defer tick.Stop()
-	for told := ""; ; {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
+	logged := ""
+	task.OnLeader(ctx, lookEvery, s.cfg.IsLeader, s.step, func(err error) {
+		if err.Error() != logged {
+			logged = err.Error()
+			s.cfg.Logger.Info("certificate renewal was interrupted", "err", err)
 		}
-		if !s.cfg.IsLeader() {
-			continue
-		}
-		if err := s.whileLeading(ctx, s.step); err != nil && ctx.Err() == nil && err.Error() != told {
-			told = err.Error()
-			s.cfg.Logger.Info("the work on the certificate was interrupted", "err", err)
-		}
-	}
-}
-
-// whileLeading cancels the work when the lead is lost, for the next leader goes on with it.
-func (s *Service) whileLeading(ctx context.Context, work func(context.Context) error) error {
-	var watcher sync.WaitGroup
-	defer watcher.Wait()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	watcher.Go(func() {
-		for sleep(ctx, lookEvery) == nil && s.cfg.IsLeader() {
-		}
-		cancel()
 	})
-	return work(ctx)
+	return nil
 }
 
 // step does the next thing that the record calls for. A copy of it that is behind does no harm: nothing is ordered before it has been saved.
@@ -164,15 +139,6 @@ func (s *Service) wanted(r *record) (fitting, surplus []Name, err error) {
 
 // room is how many names a certificate may have.
 func (r *record) room() int { return cmp.Or(r.MaxNames, maxNames) }
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
-}
 
 func interrupted(ctx context.Context, err error) bool {
 	return err != nil && (ctx.Err() != nil || errors.Is(err, errUnsaved))

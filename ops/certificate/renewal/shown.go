@@ -63,7 +63,7 @@ func (s *Service) refresh() {
 	}
 	if next, err := s.keyPair(r); err == nil {
 		if c.chain, c.certificate = r.Chain, next; next != nil {
-			s.cfg.Logger.Info("this node has a certificate by ACME", "until", next.Leaf.NotAfter)
+			s.cfg.Logger.Info("loaded an ACME certificate", "until", next.Leaf.NotAfter)
 		}
 	}
 }

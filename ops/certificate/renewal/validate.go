@@ -9,6 +9,8 @@ import (
 
 	"github.com/mholt/acmez/v3/acme"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/quorumail/quorumail/internal/task"
 )
 
 const (
@@ -35,7 +37,7 @@ type verdict struct {
 // passed, for the next order.
 func (s *Service) validate(ctx context.Context, c *client, r *record, order acme.Order) (passed bool, err error) {
 	if len(order.Authorizations) > maxNames {
-		return false, fmt.Errorf("%w: the server wants %d validations", errUseless, len(order.Authorizations))
+		return false, fmt.Errorf("%w: the server requires too many validations (%d)", errUseless, len(order.Authorizations))
 	}
 	verdicts := make([]verdict, len(order.Authorizations))
 	var all errgroup.Group
@@ -54,7 +56,7 @@ func (s *Service) validate(ctx context.Context, c *client, r *record, order acme
 		case v.failed != nil:
 			passed = false
 			r.fail(v.host, *v.failed, s.cfg.Now())
-			s.cfg.Logger.Info("a name for the certificate was not validated", "name", v.host, "err", v.failed.cause)
+			s.cfg.Logger.Info("ACME validation failed for a name", "name", v.host, "err", v.failed.cause)
 		default:
 			r.pass(v.host, v.by)
 		}
@@ -86,7 +88,7 @@ func (s *Service) validateName(ctx context.Context, c *client, r *record, url st
 	case void:
 		return verdict{}, nil
 	case len(left) == 0:
-		return verdict{host: host, failed: &failure{cause: "no challenge is left that the server offers and the cluster can answer; dns-01 needs the name in a zone of the cluster's"}}, nil
+		return verdict{host: host, failed: &failure{cause: "none of the remaining challenge types is supported by both the ACME server and the cluster; dns-01 requires the name to be in a zone that the cluster serves"}}, nil
 	}
 	// A former leader may have begun, and with another type.
 	i := slices.IndexFunc(authz.Challenges, func(ch acme.Challenge) bool { return ch.Status == acme.StatusProcessing })
@@ -135,8 +137,8 @@ func (s *Service) usable(r *record, authz acme.Authorization) (types []string) {
 
 func awaitValidation(ctx context.Context, c *client, authz acme.Authorization) (_ acme.Authorization, err error) {
 	for pause, waited := firstPoll, time.Duration(0); authz.Status == acme.StatusPending && waited < validationTimeout; pause = min(2*pause, longestPoll) {
-		if err := sleep(ctx, pause); err != nil {
-			return authz, err
+		if !task.Sleep(ctx, pause) {
+			return authz, ctx.Err()
 		}
 		waited += pause
 		if authz, err = c.GetAuthorization(ctx, c.account, authz.Location); err != nil {
@@ -148,7 +150,7 @@ func awaitValidation(ctx context.Context, c *client, authz acme.Authorization) (
 
 // judge reads the end of a validation. Tried is the type of challenge that this node answered; "": none.
 func judge(authz acme.Authorization, tried string, left []string) verdict {
-	v, p := verdict{host: authz.Identifier.Value}, acme.Problem{Type: authz.Status, Detail: "the server came to no result"}
+	v, p := verdict{host: authz.Identifier.Value}, acme.Problem{Type: authz.Status, Detail: "the server did not complete the validation"}
 	for _, ch := range authz.Challenges {
 		if ch.Status == acme.StatusValid {
 			v.by = ch.Type

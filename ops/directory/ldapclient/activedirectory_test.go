@@ -36,7 +36,7 @@ func TestReasonsForARefusedBind(t *testing.T) {
 			t.Errorf("%s: %q", data, got)
 		}
 	}
-	if e := (&ldap.Error{ResultCode: 8}); refusal(e) != "" || !strings.Contains(explain(e).Error(), "without TLS") {
+	if e := (&ldap.Error{ResultCode: 8}); refusal(e) != "" || !strings.Contains(explain(e).Error(), "requires TLS") {
 		t.Errorf("code 8: %v", explain(e))
 	}
 }

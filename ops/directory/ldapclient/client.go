@@ -112,7 +112,7 @@ func (c *Client) askAny(ctx context.Context, timeout time.Duration, q question) 
 	case c.slots <- struct{}{}:
 		defer func() { <-c.slots }()
 	case <-ctx.Done():
-		return fmt.Errorf("%d questions to the directory are waiting for their answers: %w", maxAtOnce, ctx.Err())
+		return fmt.Errorf("%d LDAP requests are already in progress: %w", maxAtOnce, ctx.Err())
 	}
 	var problems []string
 	for _, s := range slices.Concat(c.byHealth()) {

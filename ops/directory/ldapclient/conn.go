@@ -5,20 +5,22 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"net"
 	"net/url"
 	"strings"
 	"time"
 
 	"github.com/go-ldap/ldap/v3"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // ParseURL reads the address of a server, and gives it its port.
 func ParseURL(text string) (*url.URL, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme != "ldap" && u.Scheme != "ldaps" || u.Hostname() == "" || u.User != nil || strings.Trim(u.Path, "/") != "" {
-		return nil, fmt.Errorf("%q is no server: write ldaps://HOST[:PORT] or ldap://HOST[:PORT]", text)
+		return nil, i18n.Errorf(nil, "ldap.invalid-url",
+			"%q is not an LDAP server URL: use ldaps://HOST[:PORT] or ldap://HOST[:PORT]", text)
 	}
 	port := cmp.Or(u.Port(), map[string]string{"ldap": "389", "ldaps": "636"}[u.Scheme])
 	return &url.URL{Scheme: u.Scheme, Host: net.JoinHostPort(u.Hostname(), port)}, nil
@@ -88,7 +90,7 @@ func (c *Client) dialAsService(ctx context.Context, u *url.URL) (*conn, error) {
 		if errors.Is(err, errSlow) {
 			return nil, err
 		}
-		return nil, fmt.Errorf("log in as the service account %s: %w", c.cfg.BindDN, err)
+		return nil, i18n.Errorf(nil, "ldap.bind-failed", "cannot bind as the service account %s: %w", c.cfg.BindDN, err)
 	}
 	return l, nil
 }

@@ -9,13 +9,15 @@ import (
 	"strings"
 
 	"github.com/go-ldap/ldap/v3"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // The texts here stay the same while the trouble does: they name no local port and no time. A sync stores its outcome whenever that changes.
 var (
-	errSlow   = errors.New("no answer in time")
-	errBroken = errors.New("the connection broke")
-	errCut    = errors.New("the server cut its answer short")
+	errSlow   = i18n.Errorf(nil, "ldap.timeout", "the LDAP server did not respond in time")
+	errBroken = i18n.Errorf(nil, "ldap.connection-lost", "the connection to the LDAP server was lost")
+	errCut    = errors.New("the server returned incomplete results")
 )
 
 // result is the server's answer in an error of the library; nil: it gave none.
@@ -38,23 +40,24 @@ func explain(err error) error {
 	code := fmt.Sprintf("code %d, %s", e.ResultCode, strings.ToLower(ldap.LDAPResultCodeMap[e.ResultCode]))
 	switch e.ResultCode {
 	case ldap.LDAPResultStrongAuthRequired, ldap.LDAPResultConfidentialityRequired:
-		return fmt.Errorf("the server refuses passwords without TLS: use ldaps://, or set tls to starttls (%s)", code)
+		return i18n.Errorf(nil, "ldap.tls-required",
+			"the server requires TLS for passwords: use ldaps://, or set tls to starttls (%s)", code)
 	case ldap.LDAPResultSizeLimitExceeded, ldap.LDAPResultTimeLimitExceeded, ldap.LDAPResultAdminLimitExceeded:
 		return fmt.Errorf("%w (%s)", errCut, code)
 	case ldap.LDAPResultInvalidCredentials:
 		return fmt.Errorf("%s (%s)", refusal(e), code)
 	case ldap.LDAPResultNoSuchObject, ldap.LDAPResultReferral:
-		return fmt.Errorf("the server has no such entry, or does not show it to the service account (%s)", code)
+		return i18n.Errorf(nil, "ldap.no-entry", "the entry does not exist, or the service account may not read it (%s)", code)
 	}
-	return fmt.Errorf("the server says %.200q (%s)", fmt.Sprint(e.Err), code)
+	return i18n.Errorf(nil, "ldap.server-error", "the LDAP server returned %.200q (%s)", fmt.Sprint(e.Err), code)
 }
 
 func explainDial(err error) error {
 	if e, ok := errors.AsType[*net.DNSError](err); ok {
-		return fmt.Errorf("the DNS gives no address for %s", e.Name)
+		return i18n.Errorf(nil, "ldap.dns", "cannot resolve the LDAP server name %s", e.Name)
 	}
 	if e, ok := errors.AsType[*net.OpError](err); ok && !e.Timeout() {
-		return fmt.Errorf("cannot connect: %w", cmp.Or(errors.Unwrap(e.Err), e.Err))
+		return i18n.Errorf(nil, "ldap.connect", "cannot connect to the LDAP server: %w", cmp.Or(errors.Unwrap(e.Err), e.Err))
 	}
 	return errSlow
 }
@@ -67,17 +70,19 @@ func explainTLS(err error) error {
 	case errors.Is(err, context.DeadlineExceeded):
 		return errSlow
 	case result(err) != nil:
-		return fmt.Errorf("the server does not offer StartTLS: use ldaps://, or set tls to none: %w", explain(err))
+		return i18n.Errorf(nil, "ldap.no-starttls",
+			"the server does not offer StartTLS: use ldaps://, or set tls to none: %w", explain(err))
 	}
 	_, why, ofCertificate := strings.Cut(err.Error(), "x509: ")
 	if !ofCertificate {
-		return errors.New("the TLS handshake failed: see that the port fits ldap:// or ldaps://, and that the server has a certificate and TLS 1.2")
+		return i18n.Errorf(nil, "ldap.handshake",
+			"the TLS handshake failed: check that the port matches ldap:// or ldaps://, and that the server has a certificate and supports TLS 1.2")
 	}
 	if strings.Contains(why, "unknown authority") {
-		return errors.New("the server's certificate is signed by an unknown authority: give that authority's certificate as ca")
+		return i18n.Errorf(nil, "ldap.unknown-ca", "the server's certificate is signed by an unknown CA: set ca to that CA's certificate")
 	}
 	why, _, _ = strings.Cut(strings.TrimSuffix(why, ")"), ": current time")
-	return fmt.Errorf("the server's certificate is refused: %s", why)
+	return i18n.Errorf(nil, "ldap.bad-certificate", "the LDAP server's certificate was rejected: %s", why)
 }
 
 // refusal is why a bind was refused; "" if the error is not about the person.

@@ -81,7 +81,7 @@ func (c *Client) search(ctx context.Context, l *conn, base, filter string, attri
 			entries = append(entries, page.Entries...)
 		}
 		if err != nil {
-			return entries, fmt.Errorf("search below %s: %w", base, err)
+			return entries, fmt.Errorf("search under %s: %w", base, err)
 		}
 		next, _ := ldap.FindControl(page.Controls, ldap.ControlTypePaging).(*ldap.ControlPaging)
 		if next == nil || len(next.Cookie) == 0 {
@@ -89,7 +89,7 @@ func (c *Client) search(ctx context.Context, l *conn, base, filter string, attri
 		}
 		paging.SetCookie(next.Cookie)
 	}
-	return entries, fmt.Errorf("more than %d entries below %s: %w", maxEntries, base, errCut)
+	return entries, fmt.Errorf("more than %d entries under %s: %w", maxEntries, base, errCut)
 }
 
 func (c *Client) page(ctx context.Context, l *conn, request *ldap.SearchRequest) (page *ldap.SearchResult, err error) {

@@ -3,12 +3,12 @@ package ldapsource
 import (
 	"context"
 	"errors"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
@@ -16,8 +16,6 @@ import (
 
 const (
 	maxDirectories = 50
-	// commandVersion is the first in which accounts have a source. A node of an older program would refuse their logins.
-	commandVersion = 8
 )
 
 // maxNameLength is not a part of the pattern, which would take milliseconds to compile at every start of the program.
@@ -39,7 +37,8 @@ func (s *Service) Add(ctx context.Context, r admin.DirectoryRequest) (admin.Sync
 
 func (s *Service) checkNew(ctx context.Context, name string) error {
 	if utf8.RuneCountInString(name) > maxNameLength || !directoryName.MatchString(name) {
-		return fmt.Errorf("%q is no name for a directory: use up to 63 letters, digits, dots and hyphens: %w", name, store.ErrInvalid)
+		return i18n.Errorf(store.ErrInvalid, "ldap.invalid-name",
+			"%q is not a valid directory name: use up to 63 letters, digits, dots and hyphens", name)
 	}
 	if err := s.barrier(ctx); err != nil {
 		return err
@@ -52,12 +51,13 @@ func (s *Service) checkNew(ctx context.Context, name string) error {
 	}
 	list, err := records(v)
 	switch {
-	case cluster.Version < commandVersion:
-		return fmt.Errorf("a directory can be added once every node runs this program: run quorumail upgrade finish first: %w", store.ErrUnavailable)
+	case cluster.Version < store.FormatExternalAccounts:
+		return i18n.Errorf(store.ErrUnavailable, "ldap.needs-upgrade",
+			"an LDAP directory can be added only after the upgrade is finished: run quorumail upgrade finish first")
 	case slices.ContainsFunc(list, func(r record) bool { return r.name == name }):
-		return fmt.Errorf("directory %s: %w", name, store.ErrExists)
+		return i18n.Errorf(store.ErrExists, "ldap.exists", "LDAP directory %s already exists", name)
 	case len(list) >= maxDirectories:
-		return fmt.Errorf("a site has at most %d directories: %w", maxDirectories, store.ErrInvalid)
+		return i18n.Errorf(store.ErrInvalid, "ldap.too-many", "the limit of %d LDAP directories is reached", maxDirectories)
 	}
 	return err
 }
@@ -83,7 +83,8 @@ func (s *Service) configure(ctx context.Context, rec record, r admin.DirectoryRe
 		return report, err
 	}
 	if report, err = s.Sync(ctx, admin.SyncRequest{Name: rec.name, Adopt: r.Adopt}); err != nil && report.Error == "" {
-		return report, fmt.Errorf("the settings are kept, and the next sync goes on where this one ended: %w", err)
+		return report, i18n.Errorf(nil, "ldap.sync-interrupted",
+			"the settings were saved, but the sync did not finish and will resume automatically: %w", err)
 	}
 	return report, nil
 }
@@ -93,7 +94,7 @@ func (s *Service) change(rec *record, r admin.DirectoryRequest) (err error) {
 	before := effective(rec.Settings)
 	for name, value := range r.Settings {
 		if _, known := before[name]; !known || len(value) > maxSettingBytes {
-			return fmt.Errorf("%.100q is no setting of a directory, or its value has more than %d bytes: %w", name, maxSettingBytes, store.ErrInvalid)
+			return store.Errorf(store.ErrInvalid, "%.100q is not a directory setting, or its value exceeds %d bytes", name, maxSettingBytes)
 		}
 		if rec.Settings[name] = strings.TrimSpace(value); rec.Settings[name] == "" {
 			delete(rec.Settings, name)
@@ -103,17 +104,19 @@ func (s *Service) change(rec *record, r admin.DirectoryRequest) (err error) {
 	newServer := slices.ContainsFunc(splitList(after["url"]), func(u string) bool { return !slices.Contains(splitList(before["url"]), u) })
 	switch {
 	case after["bind-dn"] == "" && r.Password != "":
-		return fmt.Errorf("bind-dn: name the service account that the password is of: %w", store.ErrInvalid)
+		return i18n.Errorf(store.ErrInvalid, "ldap.bind-dn-required", "bind-dn is required when a service account password is given")
 	case after["bind-dn"] == "":
 		rec.Password = nil
 	case r.Password != "":
 		rec.Password, err = s.cfg.Sealer.Seal(rec.sealName(), []byte(r.Password))
 	case rec.Password == nil:
-		return fmt.Errorf("the service account's password is empty: %w", store.ErrInvalid)
+		return i18n.Errorf(store.ErrInvalid, "ldap.password-empty", "the service account's password is empty")
 	case newServer: // or whoever may change settings could have it sent to a server of theirs
-		return fmt.Errorf("give the service account's password again: the stored one is not sent to a new server: %w", store.ErrInvalid)
+		return i18n.Errorf(store.ErrInvalid, "ldap.password-new-server",
+			"enter the service account's password again: the stored password is not sent to a new server")
 	case lessProtected(before, after):
-		return fmt.Errorf("give the service account's password again: the stored one is not sent without TLS or under another authority: %w", store.ErrInvalid)
+		return i18n.Errorf(store.ErrInvalid, "ldap.password-less-protected",
+			"enter the service account's password again: the stored password is not sent after TLS is disabled or the CA changes")
 	}
 	return err
 }
@@ -139,10 +142,11 @@ func (s *Service) try(ctx context.Context, rec record, r admin.DirectoryRequest)
 	case failed && r.Force && !r.DryRun:
 		return report, nil
 	case failed:
-		return report, fmt.Errorf("%v: %w", why, store.ErrInvalid)
+		return report, store.Errorf(store.ErrInvalid, "%v", why)
 	case report.Held != "" && !report.Cut && !r.Force && !r.DryRun:
 		what, _, _ := strings.Cut(report.Held, ":")
-		return report, fmt.Errorf("with these settings %s, so they are kept only if you force them: %w", what, store.ErrInvalid)
+		return report, i18n.Errorf(store.ErrInvalid, "ldap.settings-held",
+			"the settings were not saved because with them %s; force the change to save them anyway", what)
 	}
 	return report, err
 }
@@ -152,7 +156,7 @@ func (s *Service) checkDomains(src *source) error {
 	list, err := s.records()
 	for _, other := range list {
 		if i := slices.IndexFunc(src.domains, other.serves); i >= 0 && other.name != src.name {
-			return fmt.Errorf("the domain %s has the directory %s: %w", src.domains[i], other.name, store.ErrExists)
+			return i18n.Errorf(store.ErrExists, "ldap.domain-taken", "domain %s already uses directory %s", src.domains[i], other.name)
 		}
 	}
 	return err

@@ -73,7 +73,7 @@ func TestLaggingServerDoesNotUndoANewPassword(t *testing.T) {
 	s.must(s.logIn("an", "the new one"))
 	first.Kill()
 	s.restart()
-	s.refused(s.logIn("an", "an-secret"), store.ErrUnavailable, "older password")
+	s.refused(s.logIn("an", "an-secret"), store.ErrUnavailable, "has not replicated")
 	s.must(s.logIn("an", "the new one"))
 
 	s.now = s.now.Add(2 * maxLag) // so the directory was restored from a backup
@@ -90,7 +90,7 @@ func TestUsersAreDisabledWhileGroupsCannotBeRead(t *testing.T) {
 	server.Change("all", "changetype: delete")
 	server.Replace("binh", "pwdAccountLockedTime", "000001010000Z")
 	_, err := s.Sync(s.ctx, admin.SyncRequest{Force: true})
-	s.refused(err, store.ErrUnavailable, "no such entry")
+	s.refused(err, store.ErrUnavailable, "entry does not exist")
 	s.has("all=an an binh!")
 }
 

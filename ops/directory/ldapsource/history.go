@@ -10,10 +10,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/ops/directory/ldapclient"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/store"
+	storerecord "github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -28,11 +30,11 @@ const (
 	// controllers that are configured with a longer period.
 	refuseReplacedFor = 24 * time.Hour
 
-	kindHistory = "ldap-password-history"
 	keepHistory = 365 * 24 * time.Hour
 )
 
-var errPreviousPassword = directory.Denial("the password was changed in the directory, and this is the previous password")
+var errPreviousPassword = directory.Denial(i18n.Stored("ldap.previous-password",
+	"the password was changed in the directory, and this is the previous password"))
 
 // history has the Argon2 hashes of an account's last two passwords. Unlike the cached password, it
 // outlasts a lockout, an expired password and a new placeholder, which often precede a reset.
@@ -61,19 +63,17 @@ func (o options) needsHistory() bool {
 
 // historyAt returns an account's history, after it has stored that the password is now of the
 // given version. The cached password stands in for a history that is missing or cannot be read.
-func (s *Service) historyAt(ctx context.Context, account uint64, version string) (history, error) {
-	h, err := s.loadHistory(account)
-	if err != nil || !(ldapclient.Person{PasswordChanged: version}).PasswordChangedSince(h.Version) {
-		return h, err
-	}
-	if h = h.changedTo(version, s.cfg.Now()); h.Previous == "" {
-		return h, nil
-	}
-	if err := s.saveHistory(ctx, h); err != nil && !errors.Is(err, store.ErrConflict) {
-		return h, err
-	}
-	// After a conflict, another node has noticed the change first. The next round reads its memo.
-	return s.historyAt(ctx, account, version)
+func (s *Service) historyAt(ctx context.Context, account uint64, version string) (h history, err error) {
+	err = storerecord.Retry(ctx, func() (err error) { // a conflict means that another node noticed the change first
+		if h, err = s.loadHistory(account); err != nil || !(ldapclient.Person{PasswordChanged: version}).PasswordChangedSince(h.Version) {
+			return err
+		}
+		if h = h.changedTo(version, s.cfg.Now()); h.Previous == "" {
+			return nil
+		}
+		return s.saveHistory(ctx, &h)
+	})
+	return h, err
 }
 
 // changedTo returns the history after a password change.
@@ -97,13 +97,13 @@ func (s *Service) loadHistory(account uint64) (history, error) {
 		return history{}, err
 	}
 	cached := s.recall(account, own, keepHistory)
-	m, err := s.memo(account, kindHistory, "")
-	h := history{account: account, revision: m.GetRevision()}
+	row, err := histories.Local(s.cfg.Store, store.AccountID(account), "")
+	h := history{account: account, revision: row.Revision}
 	if err != nil {
 		return h, err
 	}
-	raw, err := s.cfg.Sealer.Open(h.sealName(), m.GetValue())
-	if m != nil && errors.Is(err, seal.ErrNoKey) {
+	raw, err := s.cfg.Sealer.Open(h.sealName(), []byte(row.Value))
+	if row.Exists() && errors.Is(err, seal.ErrNoKey) {
 		return h, err
 	}
 	if err != nil || json.Unmarshal(raw, &h) != nil {
@@ -112,9 +112,9 @@ func (s *Service) loadHistory(account uint64) (history, error) {
 	return h, nil
 }
 
-func (h history) sealName() string { return fmt.Sprint(kindHistory, "/", h.account) }
+func (h history) sealName() string { return fmt.Sprint(histories.Kind, "/", h.account) }
 
-func (s *Service) saveHistory(ctx context.Context, h history) error {
+func (s *Service) saveHistory(ctx context.Context, h *history) error {
 	raw, err := json.Marshal(h)
 	if err != nil {
 		return err
@@ -123,8 +123,10 @@ func (s *Service) saveHistory(ctx context.Context, h history) error {
 	if err != nil {
 		return err
 	}
-	return s.changeMemos(ctx, &storepb.MemoChange{Account: h.account, Kind: kindHistory, Value: sealed,
-		IfRevision: &h.revision, KeepMs: uint64(keepHistory.Milliseconds())})
+	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
+	defer cancel()
+	h.revision, err = storerecord.Commit(ctx, s.cfg.Store, histories.Put(store.AccountID(h.account), "", string(sealed)).IfRevision(h.revision))
+	return err
 }
 
 // refusesPrevious reports whether the previous password is still refused.
@@ -165,7 +167,7 @@ func (l *login) refusePrevious(ctx context.Context, p ldapclient.Person) error {
 	if h.Current != l.hash {
 		h.Displaced, h.DisplacedAt, h.Current = h.Current, l.cfg.Now(), l.hash
 	}
-	if err := l.saveHistory(ctx, h); err != nil && !errors.Is(err, store.ErrConflict) {
+	if err := l.saveHistory(ctx, &h); err != nil && !errors.Is(err, store.ErrConflict) {
 		l.log.Warn("failed to store the hash of an LDAP password for the next password change", "account", l.account.Address, "err", err)
 	}
 	return nil

@@ -109,9 +109,7 @@ func TestPreviousPasswordIsRefusedAfterAReset(t *testing.T) {
 			dc.reset("second")
 		},
 		"cached by an older version": func(s *site, dc *mockDC) {
-			history := forgetting(uint64(s.account("an").ID))
-			history.Kind = "ldap-password-history"
-			s.must(s.changeMemos(s.ctx, history))
+			s.must(s.commit(s.ctx, histories.Delete(s.account("an").ID, "")))
 			dc.reset("second")
 			s.syncNow()
 		},
@@ -142,7 +140,7 @@ func TestPreviousPasswordIsRefusedAfterAReset(t *testing.T) {
 			s.must(dc.listener.Close())
 			s.restart()
 			s.must(s.logIn("an", "second"))
-			s.refused(s.logIn("an", "first"), store.ErrUnavailable, "not the remembered")
+			s.refused(s.logIn("an", "first"), store.ErrUnavailable, "does not match the cached")
 		})
 	}
 }
@@ -172,7 +170,7 @@ func TestChangeBackToAnEarlierPassword(t *testing.T) {
 
 func TestRememberZeroStoresNoHistory(t *testing.T) {
 	s, _ := newDCSite(t, "remember", "0")
-	if m, err := s.memo(uint64(s.account("an").ID), "ldap-password-history", ""); m != nil || err != nil {
+	if m, err := histories.Local(s.cfg.Store, s.account("an").ID, ""); m.Exists() || err != nil {
 		t.Errorf("got %v, %v", m, err)
 	}
 }

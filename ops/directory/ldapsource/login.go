@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/ops/directory/ldapclient"
 	"github.com/quorumail/quorumail/ops/directory/reconcile"
 	"github.com/quorumail/quorumail/protocol/sasl"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -42,7 +44,7 @@ type login struct {
 // CheckPassword implements directory.Sources.
 func (s *Service) CheckPassword(ctx context.Context, h *sasl.Hasher, a *storepb.Account, own *storepb.Credential, password string) (*storepb.Credential, error) {
 	if password == "" || len(password) > sasl.MaxPasswordBytes { // a server hangs up on a huge one, and would count as down
-		return nil, directory.Denial("an empty or overlong password")
+		return nil, directory.Denial("the password is empty or too long")
 	}
 	if s.trusts(a.Id, own, password) {
 		return own, nil
@@ -131,7 +133,7 @@ func (l *login) decide(ctx context.Context) error {
 	case err != nil && l.last.Hash != "":
 		return fmt.Errorf("%w: %w", directory.ErrUnconfirmed, err)
 	case err != nil:
-		return fmt.Errorf("the directory %s does not answer, and no password is remembered: %w", l.src.name, err)
+		return fmt.Errorf("LDAP directory %s is unreachable, and no password is cached: %w", l.src.name, err)
 	case verdict == ldapclient.Accepted:
 		if err := l.refusePrevious(ctx, p); err != nil {
 			return err
@@ -140,9 +142,9 @@ func (l *login) decide(ctx context.Context) error {
 		return l.accept(ctx, p)
 	}
 	if err := l.refuse(ctx, p, verdict); err != nil {
-		l.log.Warn("forget a password that the directory refuses", "account", l.account.Address, "err", err)
+		l.log.Warn("failed to remove a cached LDAP password that the directory rejects", "account", l.account.Address, "err", err)
 	}
-	return directory.Denial(fmt.Sprintf("the directory %s says: %s", l.src.name, verdict))
+	return directory.Denial(i18n.Stored("ldap.login-denied", "LDAP directory %s rejected the login: %s", l.src.name, verdict))
 }
 
 // ask leaves a part of the client's time for what follows.
@@ -159,7 +161,7 @@ func (l *login) ask(ctx context.Context) (ldapclient.Person, ldapclient.Verdict,
 		return lags || l.knownWrong(p)
 	})
 	if lags { // it would take the former password and refuse the new one
-		err = errors.New("the server that answers still has an older password")
+		err = errors.New("the responding LDAP server has not replicated the latest password change")
 	}
 	return p, verdict, err
 }
@@ -181,7 +183,7 @@ func (l *login) accept(ctx context.Context, p ldapclient.Person) error {
 	}
 	if l.src.remember > 0 && (changed || !l.isLast || l.last.stale(l.cfg.Now(), l.src.remember)) {
 		if err := l.rememberPassword(ctx); err != nil {
-			l.log.Warn("remember a password", "account", l.account.Address, "err", err)
+			l.log.Warn("failed to cache LDAP password for offline login", "account", l.account.Address, "err", err)
 		}
 	}
 	return nil
@@ -198,7 +200,7 @@ func (l *login) refuse(ctx context.Context, p ldapclient.Person, verdict ldapcli
 	case verdict == ldapclient.Wrong:
 		return l.endFormerPassword(ctx, p)
 	}
-	return l.changeMemos(ctx, forgetting(l.account.Id))
+	return l.commit(ctx, cachedPasswords.Delete(store.AccountID(l.account.Id), ""))
 }
 
 // endFormerPassword ends its sessions, and makes its remembered hash unreadable.

@@ -3,7 +3,6 @@ package ldapsource
 import (
 	"cmp"
 	"crypto/x509"
-	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/go-ldap/ldap/v3"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/directory/ldapclient"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -61,8 +61,8 @@ type parser struct {
 	err    error
 }
 
-func (p *parser) fail(name, format string, args ...any) {
-	p.err = cmp.Or(p.err, fmt.Errorf("%s: %s: %w", name, fmt.Sprintf(format, args...), store.ErrInvalid))
+func (p *parser) fail(name string, err error) {
+	p.err = cmp.Or(p.err, store.Errorf(store.ErrInvalid, "%s: %w", name, err))
 }
 
 func (p *parser) schema() ldapclient.Schema {
@@ -90,12 +90,12 @@ func parseList[T any](p *parser, name string, least, most int, one func(string) 
 	for _, text := range splitList(p.values[name]) {
 		value, err := one(text)
 		if err != nil {
-			p.fail(name, "%v", err)
+			p.fail(name, err)
 		}
 		list = append(list, value)
 	}
 	if len(list) < least || len(list) > most {
-		p.fail(name, "name at least %d and at most %d", least, most)
+		p.fail(name, i18n.Errorf(nil, "ldap.value-count", "give at least %d and at most %d values", least, most))
 	}
 	return list
 }
@@ -104,7 +104,7 @@ var attributeName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]{0,99}$`)
 
 func parseAttribute(text string) (string, error) {
 	if !attributeName.MatchString(text) {
-		return "", fmt.Errorf("%q is no name of an attribute", text)
+		return "", i18n.Errorf(nil, "ldap.invalid-attribute", "%q is not a valid attribute name", text)
 	}
 	return text, nil
 }
@@ -112,7 +112,7 @@ func parseAttribute(text string) (string, error) {
 func (p *parser) oneOf(name string, allowed ...string) string {
 	value := strings.ToLower(p.values[name])
 	if !slices.Contains(allowed, value) {
-		p.fail(name, "%q is not one of %s", value, strings.Join(allowed, ", "))
+		p.fail(name, i18n.Errorf(nil, "ldap.invalid-choice", "%q is not one of %s", value, strings.Join(allowed, ", ")))
 	}
 	return value
 }
@@ -120,9 +120,9 @@ func (p *parser) oneOf(name string, allowed ...string) string {
 func (p *parser) duration(name string, least, most time.Duration) time.Duration {
 	d, err := config.ParseDuration(p.values[name])
 	if err != nil {
-		p.fail(name, "%v", err)
+		p.fail(name, err)
 	} else if d < least || d > most {
-		p.fail(name, "%s is not between %v and %v", p.values[name], least, most)
+		p.fail(name, i18n.Errorf(nil, "ldap.out-of-range", "%s is not between %v and %v", p.values[name], least, most))
 	}
 	return d
 }
@@ -130,14 +130,14 @@ func (p *parser) duration(name string, least, most time.Duration) time.Duration 
 func (p *parser) number(name string, least, most int) int {
 	n, err := strconv.Atoi(strings.TrimSuffix(p.values[name], "%"))
 	if err != nil || n < least || n > most {
-		p.fail(name, "%q is no number from %d to %d", p.values[name], least, most)
+		p.fail(name, i18n.Errorf(nil, "ldap.invalid-number", "%q is not a number from %d to %d", p.values[name], least, most))
 	}
 	return n
 }
 
 func (p *parser) dn(name string) string {
 	if _, err := ldap.ParseDN(p.values[name]); err != nil || p.values[name] == "" {
-		p.fail(name, "%q is no DN: write it like dc=example,dc=org", p.values[name])
+		p.fail(name, i18n.Errorf(nil, "ldap.invalid-dn", "%q is not a valid DN, such as dc=example,dc=org", p.values[name]))
 	}
 	return p.values[name]
 }
@@ -148,10 +148,12 @@ func (p *parser) filter(name string) string {
 		filter = "(" + filter + ")"
 	}
 	if _, err := ldap.CompileFilter(filter); err != nil || strings.Count(filter, "(") != strings.Count(filter, ")") {
-		p.fail(name, "%q is no filter: write it like (&(objectClass=person)(mail=*))", p.values[name])
+		p.fail(name, i18n.Errorf(nil, "ldap.invalid-filter",
+			"%q is not a valid LDAP filter, such as (&(objectClass=person)(mail=*))", p.values[name]))
 	}
 	if strings.Contains(filter, "=%") { // as other mail servers' filters have it
-		p.fail(name, "the filter selects all entries at once, so it takes no placeholder such as %%s or %%u")
+		p.fail(name, i18n.Errorf(nil, "ldap.filter-placeholder",
+			"the filter selects all entries at once and cannot contain a placeholder such as %%s or %%u"))
 	}
 	return filter
 }
@@ -162,9 +164,9 @@ func (p *parser) roots(name string) *x509.CertPool {
 	}
 	pool := x509.NewCertPool()
 	if strings.Contains(p.values[name], "PRIVATE KEY") {
-		p.fail(name, "there is a private key in it: give the certificate alone")
+		p.fail(name, i18n.Errorf(nil, "ldap.ca-private-key", "the value contains a private key: give only the certificate"))
 	} else if !pool.AppendCertsFromPEM([]byte(p.values[name])) {
-		p.fail(name, "there is no certificate in it: one begins with -----BEGIN CERTIFICATE-----")
+		p.fail(name, i18n.Errorf(nil, "ldap.ca-missing", "no certificate found: a certificate begins with -----BEGIN CERTIFICATE-----"))
 	}
 	return pool
 }

@@ -2,23 +2,24 @@ package ldapsource
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/store"
+	storerecord "github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// Kinds of memos. The first two are the site's, under a directory's name; of the third an account has at most one.
-const (
-	kindDirectory = "ldap-directory"
-	kindOutcome   = "ldap-outcome"
-	kindPassword  = "ldap-password"
+var (
+	// directories and outcomes hold each directory's settings and last sync result under its name.
+	directories = storerecord.Table[record]{Kind: "ldap-directory"}
+	outcomes    = storerecord.Table[outcome]{Kind: "ldap-outcome"}
+	// cachedPasswords and histories hold one encrypted value per account, under the empty key.
+	cachedPasswords = storerecord.Strings("ldap-password", 0)
+	histories       = storerecord.Strings("ldap-password-history", keepHistory)
 )
 
 // record is a directory as it is stored.
@@ -35,14 +36,20 @@ func (r record) sealName() string { return "ldap/" + r.name }
 
 // records lists the directories by name.
 func records(v *state.View) (list []record, err error) {
-	var unreadable error
-	err = v.EachMemo(0, kindDirectory, nil, func(key []byte, m *storepb.Memo) bool {
-		r := record{name: string(key), revision: m.Revision}
-		unreadable = json.Unmarshal(m.Value, &r)
-		list = append(list, r)
-		return unreadable == nil
-	})
-	return list, errors.Join(err, unreadable)
+	rows, err := directories.List(v, storerecord.Site, "")
+	for _, row := range rows {
+		list = append(list, recordOf(row))
+	}
+	return list, err
+}
+
+func recordOf(row storerecord.Row[record]) record {
+	row.Value.name, row.Value.revision = row.Key, row.Revision
+	return row.Value
+}
+
+func noSuchDirectory(name string) error {
+	return i18n.Errorf(store.ErrNotFound, "ldap.not-found", "LDAP directory %s does not exist", name)
 }
 
 func (s *Service) records() ([]record, error) {
@@ -51,37 +58,25 @@ func (s *Service) records() ([]record, error) {
 	return records(v)
 }
 
-func (s *Service) memo(account uint64, kind, key string) (*storepb.Memo, error) {
-	v := s.cfg.Store.View()
-	defer v.Close()
-	return v.Memo(store.AccountID(account), kind, []byte(key))
-}
-
 func (s *Service) record(name string) (record, error) {
-	m, err := s.memo(0, kindDirectory, name)
-	if err != nil {
-		return record{}, err
+	row, err := directories.Local(s.cfg.Store, storerecord.Site, name)
+	if err == nil && !row.Exists() {
+		err = noSuchDirectory(name)
 	}
-	if m == nil {
-		return record{}, fmt.Errorf("directory %s: %w", name, store.ErrNotFound)
-	}
-	r := record{name: name, revision: m.Revision}
-	err = json.Unmarshal(m.Value, &r)
-	return r, err
+	return recordOf(row), err
 }
 
 // save stores a record unless it has changed since it was read.
 func (s *Service) save(ctx context.Context, r record) error {
 	defer s.offer.Store(nil)
-	raw, err := json.Marshal(r)
-	if err != nil {
-		return err
-	}
-	return s.changeMemos(ctx, &storepb.MemoChange{Kind: kindDirectory, Key: []byte(r.name), Value: raw, IfRevision: &r.revision})
+	return s.commit(ctx, directories.Put(storerecord.Site, r.name, r).IfRevision(r.revision))
 }
 
-func (s *Service) changeMemos(ctx context.Context, changes ...*storepb.MemoChange) error {
-	return s.propose(ctx, &storepb.Command{Op: &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: changes}}})
+func (s *Service) commit(ctx context.Context, changes ...storerecord.Change) error {
+	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
+	defer cancel()
+	_, err := storerecord.Commit(ctx, s.cfg.Store, changes...)
+	return err
 }
 
 // propose proposes commands one after the other, up to the first that fails.
@@ -102,12 +97,9 @@ type outcome struct {
 	Since time.Time `json:"since"`
 }
 
-func (s *Service) outcome(name string) (o outcome, err error) {
-	m, err := s.memo(0, kindOutcome, name)
-	if m != nil {
-		err = json.Unmarshal(m.Value, &o)
-	}
-	return o, err
+func (s *Service) outcome(name string) (outcome, error) {
+	row, err := outcomes.Local(s.cfg.Store, storerecord.Site, name)
+	return row.Value, err
 }
 
 // Sealed lists the passwords of the service accounts.
@@ -115,7 +107,7 @@ func Sealed(v *state.View) (secrets []seal.Secret, err error) {
 	list, err := records(v)
 	for _, r := range list {
 		if len(r.Password) > 0 {
-			secrets = append(secrets, seal.Secret{What: "the password for the directory " + r.name, Name: r.sealName(), Sealed: r.Password})
+			secrets = append(secrets, seal.Secret{What: "the service account password for LDAP directory " + r.name, Name: r.sealName(), Sealed: r.Password})
 		}
 	}
 	return secrets, err

@@ -9,17 +9,17 @@ import (
 // Register serves the methods directory.*.
 func (s *Service) Register(server *admin.Server) {
 	server.Describe([]admin.Method{
-		{Name: "directory.add", Summary: "Try an LDAP directory, keep it, and take its accounts", Effect: admin.Changes, Who: admin.SiteAdmins, GivesAll: true, Needs: admin.JustLoggedIn,
+		{Name: "directory.add", Summary: "Test and add an LDAP directory, and sync its accounts", Effect: admin.Changes, Who: admin.SiteAdmins, GivesAll: true, Needs: admin.JustLoggedIn,
 			Logged: "name settings adopt force dry_run"},
-		{Name: "directory.set", Summary: "Try other settings for a directory, and keep them", Effect: admin.Changes, Who: admin.SiteAdmins, GivesAll: true, Needs: admin.JustLoggedIn,
+		{Name: "directory.set", Summary: "Test and save new settings for an LDAP directory", Effect: admin.Changes, Who: admin.SiteAdmins, GivesAll: true, Needs: admin.JustLoggedIn,
 			Logged: "name settings adopt force dry_run"},
-		{Name: "directory.sync", Summary: "Take a directory's changes now", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "name adopt set_aside force dry_run"},
+		{Name: "directory.sync", Summary: "Sync an LDAP directory now", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "name adopt set_aside force dry_run"},
 		// A test can try passwords, so it is audited and closed to tokens that only read.
-		{Name: "directory.test", Summary: "Ask a directory about one user", Effect: admin.Discloses, Who: admin.SiteAdmins, Logged: "name user"},
-		{Name: "directory.show", Summary: "Show a directory, and try its servers", Effect: admin.Reads, Who: admin.SiteAdmins},
-		{Name: "directory.remove", Summary: "Stop using a directory; its accounts become local", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "name"},
-		{Name: "directory.list", Summary: "List the directories", Effect: admin.Reads, Who: admin.SiteAdmins},
-		{Name: "directory.settings", Summary: "Describe the settings and presets of directories", Effect: admin.Reads, Who: admin.SiteAdmins},
+		{Name: "directory.test", Summary: "Test a user against an LDAP directory", Effect: admin.Discloses, Who: admin.SiteAdmins, Logged: "name user"},
+		{Name: "directory.show", Summary: "Show an LDAP directory and test its servers", Effect: admin.Reads, Who: admin.SiteAdmins},
+		{Name: "directory.remove", Summary: "Remove an LDAP directory; its accounts become local", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "name"},
+		{Name: "directory.list", Summary: "List the LDAP directories", Effect: admin.Reads, Who: admin.SiteAdmins},
+		{Name: "directory.settings", Summary: "Describe the LDAP directory settings and presets", Effect: admin.Reads, Who: admin.SiteAdmins},
 	}...)
 	admin.HandleLong(server, "directory.add", s.Add)
 	admin.HandleLong(server, "directory.set", s.Set)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -31,11 +32,11 @@ func rememberedSealName(account uint64, placeholder *storepb.Credential) string 
 
 // recall is zero if nothing is remembered, or it is too old, or it cannot be read.
 func (s *Service) recall(account uint64, placeholder *storepb.Credential, keep time.Duration) (r remembered) {
-	m, err := s.memo(account, kindPassword, "")
-	if err != nil || m == nil {
+	row, err := cachedPasswords.Local(s.cfg.Store, store.AccountID(account), "")
+	if err != nil || !row.Exists() {
 		return r
 	}
-	raw, err := s.cfg.Sealer.Open(rememberedSealName(account, placeholder), m.Value)
+	raw, err := s.cfg.Sealer.Open(rememberedSealName(account, placeholder), []byte(row.Value))
 	if err != nil || json.Unmarshal(raw, &r) != nil || !r.lasts(s.cfg.Now(), keep) {
 		return remembered{}
 	}
@@ -55,9 +56,6 @@ func (l *login) rememberPassword(ctx context.Context) error {
 		return err
 	}
 	l.matching.Remember(l.account.Id, 0, l.password, l.hash)
-	return l.changeMemos(ctx, &storepb.MemoChange{Account: l.account.Id, Kind: kindPassword, Value: sealed, KeepMs: uint64(max(l.src.remember.Milliseconds(), 1))})
-}
-
-func forgetting(account uint64) *storepb.MemoChange {
-	return &storepb.MemoChange{Account: account, Kind: kindPassword, Remove: true}
+	cached := cachedPasswords.Put(store.AccountID(l.account.Id), "", string(sealed))
+	return l.commit(ctx, cached.ExpireAfter(max(l.src.remember, time.Millisecond)))
 }

@@ -3,11 +3,11 @@ package ldapsource
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/quorumail/quorumail/ops/directory/reconcile"
 	"github.com/quorumail/quorumail/store"
+	storerecord "github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -15,7 +15,7 @@ import (
 // first and goes last, so the leader finishes what is broken off.
 func (s *Service) Remove(ctx context.Context, name string) error {
 	if name == "" {
-		return fmt.Errorf("name the directory: %w", store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "specify the directory name")
 	}
 	rec, err := s.named(ctx, name)
 	if errors.Is(err, store.ErrNotFound) { // a removed account may have been brought back since
@@ -37,8 +37,7 @@ func (s *Service) Remove(ctx context.Context, name string) error {
 			return err
 		}
 	}
-	key := []byte(rec.name)
-	return s.changeMemos(ctx, &storepb.MemoChange{Kind: kindDirectory, Key: key, Remove: true}, &storepb.MemoChange{Kind: kindOutcome, Key: key, Remove: true})
+	return s.commit(ctx, directories.Delete(storerecord.Site, rec.name), outcomes.Delete(storerecord.Site, rec.name))
 }
 
 // release makes local what comes from a directory, and tells whether there was any.

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 )
 
@@ -18,18 +19,11 @@ func (s *Service) Run(ctx context.Context) error {
 	defer s.closeAllBut(nil)
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
 	known := map[string]*chores{}
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		}
+	for task.Sleep(ctx, time.Second) {
 		list, err := s.records()
 		if err != nil {
-			s.log.Error("read the directories", "err", err)
+			s.log.Error("failed to read the LDAP directory configuration", "err", err)
 			continue
 		}
 		s.closeAllBut(list)
@@ -42,6 +36,7 @@ func (s *Service) Run(ctx context.Context) error {
 			s.tend(ctx, &wg, r, known[r.name])
 		}
 	}
+	return nil
 }
 
 // chores are what is done for one directory.
@@ -77,14 +72,16 @@ func (s *Service) tend(ctx context.Context, wg *sync.WaitGroup, r record, c *cho
 	}
 }
 
+// syncOrRemove syncs a directory or finishes its removal, and stops if this node loses leadership.
 func (s *Service) syncOrRemove(ctx context.Context, r record) {
-	var err error
-	if r.Removing {
-		err = s.Remove(ctx, r.name)
-	} else {
-		_, err = s.Sync(ctx, admin.SyncRequest{Name: r.name})
-	}
-	if _, noted := errors.AsType[unreadable](err); err != nil && !noted && ctx.Err() == nil {
-		s.log.Warn("sync a directory", "directory", r.name, "err", err)
+	err := task.WhileLeader(ctx, s.cfg.Leads, func(ctx context.Context) error {
+		if r.Removing {
+			return s.Remove(ctx, r.name)
+		}
+		_, err := s.Sync(ctx, admin.SyncRequest{Name: r.name})
+		return err
+	})
+	if _, noted := errors.AsType[unreadable](err); err != nil && !noted {
+		s.log.Warn("failed to sync an LDAP directory", "directory", r.name, "err", err)
 	}
 }

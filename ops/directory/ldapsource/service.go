@@ -17,8 +17,7 @@ import (
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/store"
-	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
+	storerecord "github.com/quorumail/quorumail/store/record"
 )
 
 // clusterTimeout bounds a read barrier, and the commands of one step.
@@ -26,9 +25,7 @@ const clusterTimeout = 15 * time.Second
 
 // Store is the node's copy of the state; *replica.Replica is one.
 type Store interface {
-	Propose(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error)
-	ReadBarrier(ctx context.Context) error
-	View() *state.View
+	storerecord.Store
 }
 
 // Config says how a Service works. All fields are required.
@@ -113,7 +110,7 @@ func (s *Service) open(r record) (*source, error) {
 	if len(r.Password) > 0 {
 		password, err := s.cfg.Sealer.Open(r.sealName(), r.Password)
 		if err != nil {
-			return nil, fmt.Errorf("unseal the service account's password (if the key for secrets is lost, set the password again): %w", err)
+			return nil, fmt.Errorf("decrypt the service account's password (if the secrets key is lost, set the password again): %w", err)
 		}
 		cfg.Password = string(password)
 	}

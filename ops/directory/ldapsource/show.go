@@ -2,10 +2,10 @@ package ldapsource
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/directory/ldapclient"
 	"github.com/quorumail/quorumail/ops/directory/reconcile"
@@ -30,11 +30,11 @@ func (s *Service) named(ctx context.Context, name string) (record, error) {
 	case i >= 0:
 		return list[i], nil
 	case len(list) == 0:
-		return record{}, fmt.Errorf("this site has no directory: add one first: %w", store.ErrNotFound)
+		return record{}, i18n.Errorf(store.ErrNotFound, "ldap.none", "no LDAP directory is configured: add one first")
 	case name == "":
-		return record{}, fmt.Errorf("this site has %d directories: name one: %w", len(list), store.ErrInvalid)
+		return record{}, store.Errorf(store.ErrInvalid, "there are %d LDAP directories: specify one by name", len(list))
 	}
-	return record{}, fmt.Errorf("directory %s: %w", name, store.ErrNotFound)
+	return record{}, noSuchDirectory(name)
 }
 
 // List tells of all directories as this node's copy has them. It asks no server.
@@ -76,7 +76,7 @@ func (s *Service) Show(ctx context.Context, r admin.DirectoryName) (admin.Direct
 // Test tells what a directory says of one user now. It changes nothing.
 func (s *Service) Test(ctx context.Context, r admin.DirectoryTestRequest) (admin.DirectoryTest, error) {
 	if r.User = strings.TrimSpace(r.User); r.User == "" {
-		return admin.DirectoryTest{}, fmt.Errorf("name a user: %w", store.ErrInvalid)
+		return admin.DirectoryTest{}, i18n.Errorf(store.ErrInvalid, "ldap.user-required", "specify a user")
 	}
 	rec, err := s.named(ctx, r.Name)
 	if a, bad := smtp.ParseAddress(r.User); err != nil && r.Name == "" && bad == nil {
@@ -107,9 +107,10 @@ func (s *Service) test(ctx context.Context, src *source, r admin.DirectoryTestRe
 	case err != nil:
 		return t, unreadable{err}
 	case len(found) == 0:
-		return admin.DirectoryTest{Outcome: "not-found", Text: fmt.Sprintf("no entry below %s has %q as its address, login name or name", src.ldap.Schema.BaseDN, r.User)}, nil
+		return admin.DirectoryTest{Outcome: "not-found", Text: i18n.Stored("ldap.test-not-found",
+			"no entry under %s has %q as its address, login name or name", src.ldap.Schema.BaseDN, r.User)}, nil
 	case len(found) > 1:
-		t.Outcome, t.Text = "several", fmt.Sprintf("%d entries fit %q: ask by the login name", len(found), r.User)
+		t.Outcome, t.Text = "several", i18n.Stored("ldap.test-several", "%d entries match %q: search by login name", len(found), r.User)
 		for _, p := range found[:min(len(found), maxNamesakes)] {
 			t.Problems = append(t.Problems, p.DN)
 		}
@@ -125,7 +126,7 @@ func (s *Service) test(ctx context.Context, src *source, r admin.DirectoryTestRe
 	case verdict == ldapclient.Accepted:
 		t.Text += ", and " + string(verdict)
 	default:
-		t.OK, t.Outcome, t.Text = false, "refused", fmt.Sprintf("the directory refuses the login: %s", verdict)
+		t.OK, t.Outcome, t.Text = false, "refused", i18n.Stored("ldap.test-denied", "the directory rejected the login: %s", verdict)
 	}
 	return t, nil
 }

@@ -1,7 +1,6 @@
 package ldapsource
 
 import (
-	"bytes"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -88,12 +87,12 @@ func TestWhyAServerCannotBeUsed(t *testing.T) {
 	server := slapdtest.Start(t, user("an"))
 	s := newSite(t)
 	for words, settings := range map[string][]string{
-		"refuses passwords without TLS": {"tls", "none"},
-		"unknown authority":             {"ca", ""},
+		"requires TLS for passwords": {"tls", "none"},
+		"unknown CA":             {"ca", ""},
 		"signed by an unknown":          {"ca", "", "url", server.SecureURL},
 		"handshake failed":              {"url", strings.Replace(server.URL, "ldap:", "ldaps:", 1)},
 		"service account cn=an":         {"bind-dn", slapdtest.DN("an")},
-		"no such entry":                 {"base-dn", "ou=nobody," + slapdtest.BaseDN},
+		"entry does not exist":                 {"base-dn", "ou=nobody," + slapdtest.BaseDN},
 		"add it first":                  {"domain", "other.test"},
 	} {
 		_, err := s.Add(s.ctx, request(server, settings...))
@@ -107,15 +106,15 @@ func TestWhyAServerCannotBeUsed(t *testing.T) {
 func TestLoginsWhileTheServerIsDown(t *testing.T) {
 	s, server := office(t, "remember", "2d")
 	s.must(s.logIn("an", "an-secret"))
-	if m, _ := s.memo(uint64(s.account("an").ID), kindPassword, ""); m == nil || bytes.Contains(m.Value, []byte("argon2")) {
+	if m, _ := cachedPasswords.Local(s.cfg.Store, s.account("an").ID, ""); !m.Exists() || strings.Contains(m.Value, "argon2") {
 		t.Fatalf("the hash is not there, or not sealed: %v", m)
 	}
 	server.Kill()
 	s.restart()
 	s.now = s.now.Add(47 * time.Hour)
 	s.must(s.logIn("an", "an-secret"))
-	s.refused(s.logIn("binh", "binh-secret"), store.ErrUnavailable, "no password is remembered")
-	s.refused(s.logIn("an", "another"), store.ErrUnavailable, "not the remembered")
+	s.refused(s.logIn("binh", "binh-secret"), store.ErrUnavailable, "no password is cached")
+	s.refused(s.logIn("an", "another"), store.ErrUnavailable, "does not match the cached")
 	commands := s.commands
 	for range 3 {
 		_, err := s.Sync(s.ctx, admin.SyncRequest{})
@@ -131,13 +130,13 @@ func TestLoginsWhileTheServerIsDown(t *testing.T) {
 	for i := range 12 {
 		err = s.logIn("an", fmt.Sprint("guess", i))
 	}
-	s.refused(err, store.ErrTooMany, "too many wrong passwords")
+	s.refused(err, store.ErrTooMany, "too many failed")
 	s.now = s.now.Add(time.Hour)
-	s.refused(s.logIn("an", "an-secret"), store.ErrUnavailable, "no password is remembered")
+	s.refused(s.logIn("an", "an-secret"), store.ErrUnavailable, "no password is cached")
 	server.Restart()
 	s.must(s.logIn("an", "an-secret"))
 	s.syncNow()
-	s.refused(s.logIn("binh", strings.Repeat("x", 1<<20)), store.ErrDenied, "overlong")
+	s.refused(s.logIn("binh", strings.Repeat("x", 1<<20)), store.ErrDenied, "too long")
 	s.finds("")
 }
 
@@ -183,7 +182,7 @@ func TestFormerPasswordEndsHoweverTheChangeIsNoticed(t *testing.T) {
 				t.Errorf("sessions were ended %d times", s.revoked)
 			}
 			server.Kill()
-			s.refused(s.logIn("an", "an-secret"), store.ErrUnavailable, "does not answer")
+			s.refused(s.logIn("an", "an-secret"), store.ErrUnavailable, "is unreachable")
 		})
 	}
 }
@@ -213,7 +212,7 @@ func TestSCRAMTakesAppPasswordsAlone(t *testing.T) {
 		_, err := s.local.IMAPAuth().FinishSCRAM(s.ctx, netip.IPv6Loopback(), "an"+at, func(sasl.SCRAM) bool { return true })
 		return err
 	}
-	s.refused(finish(), store.ErrDenied, "PLAIN and LOGIN only")
+	s.refused(finish(), store.ErrDenied, "only with PLAIN and LOGIN")
 	_, err := s.local.AddAppPassword(s.ctx, "an"+at, "phone")
 	s.must(err)
 	s.must(finish())

@@ -3,7 +3,6 @@ package ldapsource
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
@@ -11,12 +10,14 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/directory/ldapclient"
 	"github.com/quorumail/quorumail/ops/directory/reconcile"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/addressee"
 	"github.com/quorumail/quorumail/store"
+	storerecord "github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -56,7 +57,7 @@ func (s *Service) syncInTurn(ctx context.Context, name string, r admin.SyncReque
 	case err != nil:
 		return admin.SyncReport{}, unreadable{err}
 	case src.Removing:
-		return admin.SyncReport{}, fmt.Errorf("the directory %s is being removed: %w", name, store.ErrConflict)
+		return admin.SyncReport{}, i18n.Errorf(store.ErrConflict, "ldap.being-removed", "directory %s is being removed", name)
 	}
 	select {
 	case src.syncing <- struct{}{}:
@@ -98,7 +99,7 @@ func (src *source) planOptions(r admin.SyncRequest) (o reconcile.Options, err er
 			if a, bad := smtp.ParseAddress(text); bad == nil {
 				text = a.Canonical()
 			} else if text != reconcile.AdoptAll {
-				err = fmt.Errorf("address %q: %w: %w", text, bad, store.ErrInvalid)
+				err = i18n.Errorf(store.ErrInvalid, "directory.invalid-address", "invalid address %q: %w", text, bad)
 			}
 			out = append(out, text)
 		}
@@ -114,7 +115,7 @@ func (s *Service) read(ctx context.Context, src *source) (site reconcile.Site, l
 	site, err = reconcile.ReadSite(v)
 	for _, domain := range src.domains {
 		if _, missing := v.Domain(domain); missing != nil {
-			err = unreadable{fmt.Errorf("the domain %s is not of this site: add it first", domain)}
+			err = unreadable{i18n.Errorf(nil, "ldap.unknown-domain", "the directory's domain %s does not exist: add it first", domain)}
 		}
 	}
 	v.Close()
@@ -157,12 +158,13 @@ func isRace(err error) bool {
 func (s *Service) takeSteps(ctx context.Context, src *source, steps []reconcile.Step) (refusals []error, _ error) {
 	refusals = make([]error, len(steps))
 	err := inParallel(ctx, steps, func(ctx context.Context, i int, step reconcile.Step) error {
-		if m, err := s.memo(0, kindDirectory, src.name); err != nil || m.GetRevision() != src.revision {
-			return errors.Join(err, fmt.Errorf("the directory %s was changed during the sync: %w", src.name, store.ErrConflict))
+		if row, err := directories.Local(s.cfg.Store, storerecord.Site, src.name); err != nil || row.Revision != src.revision {
+			return errors.Join(err, i18n.Errorf(store.ErrConflict, "ldap.changed-during-sync",
+				"directory %s was changed during the sync: sync again", src.name))
 		}
 		switch err := s.takeStep(ctx, src, step); {
 		case err == nil:
-			s.log.Info("taken from a directory", "directory", src.name, "action", step.Action, "account", step.Address, "detail", step.Detail)
+			s.log.Info("applied a change from an LDAP directory", "directory", src.name, "action", step.Action, "account", step.Address, "detail", step.Detail)
 		case isRace(err) || errors.Is(err, store.ErrInvalid) || errors.Is(err, store.ErrTooLarge),
 			errors.Is(err, store.ErrDenied) || errors.Is(err, store.ErrOverQuota) || errors.Is(err, store.ErrTooMany):
 			refusals[i] = err
@@ -233,11 +235,7 @@ func (s *Service) noteOutcome(ctx context.Context, name string, now admin.SyncOu
 		return nil
 	}
 	if now.Error != "" || now.Held != "" {
-		s.log.Warn("a directory is not in sync", "directory", name, "err", now.Error, "held", now.Held)
+		s.log.Warn("failed to fully sync an LDAP directory", "directory", name, "err", now.Error, "held", now.Held)
 	}
-	raw, err := json.Marshal(outcome{now, s.cfg.Now()})
-	if err != nil {
-		return err
-	}
-	return s.changeMemos(ctx, &storepb.MemoChange{Kind: kindOutcome, Key: []byte(name), Value: raw})
+	return s.commit(ctx, outcomes.Put(storerecord.Site, name, outcome{now, s.cfg.Now()}))
 }

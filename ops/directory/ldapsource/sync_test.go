@@ -167,7 +167,7 @@ func TestSuspensionsDoNotLiftEachOther(t *testing.T) {
 		return s.local.SetAccount(s.ctx, "an"+at, directory.AccountChange{Suspended: &on})
 	}
 	s.take("1:an!")
-	s.refused(suspend(false), store.ErrInvalid, "comes from the directory office")
+	s.refused(suspend(false), store.ErrInvalid, "is managed by LDAP directory office")
 	s.must(suspend(true))
 	s.take("1:an")
 	s.has("an!")

@@ -2,12 +2,13 @@ package listfile
 
 import (
 	"cmp"
-	"errors"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/sasl/foreign"
+	"github.com/quorumail/quorumail/store"
 )
 
 // Account is what a list says of one. What is empty or nil is not said.
@@ -67,21 +68,23 @@ func ReadAccounts(raw []byte, encoding string) (List[Account], error) {
 	case !t.has(colPassword) && slices.ContainsFunc(t.headings, func(h string) bool { return oneOf(key(h), "targets target goto destination") }):
 		return List[Account]{}, errAliases
 	case !t.choose(colAddress, colEmail, colAddress, colUser):
-		return List[Account]{}, invalid(`no column has the addresses: head one with "email", and put commas, semicolons or tabs between the columns`)
+		return List[Account]{}, i18n.Errorf(store.ErrInvalid, "lists.no-address-column",
+			`no address column found: name one column "email", and separate the columns with commas, semicolons or tabs`)
 	}
 	l := listOf(t, t.account)
 	refuseStrayWords(l.Entries)
 	return l, nil
 }
 
-var errAliases = invalid("the file is a list of aliases, not of accounts")
+var errAliases = i18n.Errorf(store.ErrInvalid, "lists.aliases-not-accounts", "the file contains aliases, not accounts")
 
 func (t *table) account(r row) Account {
 	a := Account{Entry: t.entry(r), Name: oneLine(t.name(r)), Hash: t.cell(r, colHash), Shared: t.cell(r, colShared),
 		MaySendAs: splitAddresses(t.cell(r, colMaySendAs))}
 	a.setPassword(t.raw(r, colPassword))
 	if lostLetter.MatchString(a.Name) && t.raw(r, colQuotaMessages) == "" { // what we have exported has that cell, and has lost nothing
-		a.fail(errors.New("letters of the name were lost when the file was saved in another encoding: save it as CSV UTF-8"))
+		a.fail(i18n.Errorf(nil, "lists.lost-letters",
+			"characters in the name were lost because the file was saved in the wrong encoding: save the original as CSV UTF-8"))
 	}
 	var err error
 	a.QuotaBytes, err = parseLimit(t.cell(r, colQuota), sizeIn(unitOf(t.heading(colQuota))))
@@ -114,7 +117,8 @@ func (a *Account) setPassword(cell string) {
 	case foreign.LooksHashed(cell):
 		a.Hash = cmp.Or(a.Hash, cell)
 	case computed.MatchString(cell):
-		a.fail(errors.New("the spreadsheet took the password for a number or a formula: format the column as text, and type it again"))
+		a.fail(i18n.Errorf(nil, "lists.password-converted",
+			"the spreadsheet converted the password to a number or formula: format the column as text and enter it again"))
 	default:
 		a.Password = cell
 	}
@@ -127,7 +131,7 @@ func refuseStrayWords(accounts []Account) {
 	}
 	for i := range accounts {
 		if a := &accounts[i]; !hasAt(a.Address) {
-			a.fail(errors.New(`its address has no "@", as those of other lines have`))
+			a.fail(i18n.Errorf(nil, "lists.no-at-sign", `the address has no "@", unlike those on other lines`))
 		}
 	}
 }

@@ -1,9 +1,11 @@
 package listfile
 
 import (
-	"errors"
 	"regexp"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/store"
 )
 
 // Alias is what a list says of an alias, of a group or, with the address "@domain", of a catch-all.
@@ -63,7 +65,8 @@ func (t *table) aliases() (List[Alias], error) {
 		t.choose(colTargets, colEmail, colAddress)
 	}
 	if !t.choose(colAddress, colAlias, colEmail, colAddress, colGroup) || !t.has(colTargets) {
-		return List[Alias]{}, invalid(`a list of aliases needs the columns "address" and "targets"`)
+		return List[Alias]{}, i18n.Errorf(store.ErrInvalid, "lists.alias-columns",
+			`an alias file requires the columns "address" and "targets"`)
 	}
 	l := listOf(t, t.alias)
 	l.Entries = mergeRows(l.Entries)
@@ -85,11 +88,11 @@ func (t *table) alias(r row) Alias {
 	case oneOf(kind, "group nhom") || aliasHeadings.column(t.heading(colAddress)) == colGroup:
 		a.Group = new(true)
 	case kind != "":
-		a.fail(errors.New(`its kind is neither "alias" nor "group"`))
+		a.fail(i18n.Errorf(nil, "lists.invalid-kind", `the kind must be "alias" or "group"`))
 	}
 	off, err := parseSuspended(colActive, t.cell(r, colActive))
 	if a.fail(err); off != nil && *off {
-		a.fail(errors.New("it is not active, and an alias cannot be switched off here"))
+		a.fail(i18n.Errorf(nil, "lists.inactive-alias", "the alias is inactive, and inactive aliases are not supported"))
 	}
 	return a
 }
@@ -117,9 +120,9 @@ func readMap(text, format string, form *regexp.Regexp) List[Alias] {
 		a := Alias{Entry: Entry{Line: r.line}}
 		switch m := form.FindStringSubmatch(strings.Join(r.cells, " ")); {
 		case m == nil:
-			a.fail(errors.New("it is not an address followed by its targets, as the other lines are"))
+			a.fail(i18n.Errorf(nil, "lists.alias-syntax", "expected an address followed by its targets"))
 		case strings.HasPrefix(m[1], "/"):
-			a.fail(errors.New("patterns are not supported: name each address"))
+			a.fail(i18n.Errorf(nil, "lists.pattern", "patterns are not supported: list each address"))
 		default:
 			a.Address = strings.Trim(m[1], `"`)
 			a.setTargets(m[2])
@@ -149,25 +152,25 @@ func logicalLines(text string) (rows []row) {
 }
 
 // unsupported are the targets that are no address, by how they begin.
-var unsupported = map[string]string{
-	"|":         "it hands mail to a program, and no programs are run here",
-	"/":         "it writes mail into a file, which is not done here",
-	":include:": "its targets are in another file (:include:): write them into the line",
-	"@":         "it maps a whole domain to another: name each address",
-	"{":         "it is a line of a passwd-file: import that as accounts",
+var unsupported = map[string]error{
+	"|":         i18n.Errorf(nil, "lists.pipe", "delivery to a program is not supported"),
+	"/":         i18n.Errorf(nil, "lists.file-target", "delivery to a file is not supported"),
+	":include:": i18n.Errorf(nil, "lists.include", ":include: is not supported: list the targets on the line itself"),
+	"@":         i18n.Errorf(nil, "lists.domain-mapping", "mapping a whole domain to another is not supported: list each address"),
+	"{":         i18n.Errorf(nil, "lists.passwd-line", "this is a passwd-file line: import the file as accounts"),
 }
 
 func (a *Alias) setTargets(text string) {
 	for _, target := range unquoted(splitAddresses(text)) {
 		for prefix, why := range unsupported {
 			if strings.HasPrefix(target, prefix) {
-				a.fail(errors.New(why))
+				a.fail(why)
 			}
 		}
 		a.Targets = append(a.Targets, strings.TrimPrefix(target, `\`)) // Sendmail's sign for a mailbox
 	}
 	if len(a.Targets) == 0 {
-		a.fail(errors.New("it has no target"))
+		a.fail(i18n.Errorf(nil, "lists.no-target", "the alias has no target"))
 	}
 }
 

@@ -3,10 +3,11 @@ package listfile
 import (
 	"encoding/csv"
 	"errors"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // row is a record of CSV that is not empty, without the empty cells at its end.
@@ -25,7 +26,7 @@ const (
 var (
 	separatorLine = regexp.MustCompile(`(?i)^"?sep=([\t;,|:])"?[\t;, ]*$`)
 	loneAddress   = regexp.MustCompile(`^[^\s@,;|"]*@[^\s@,;|"]+\.[^\s@,;|"\d][^\s@,;|"]+$`)
-	errQuote      = errors.New("a quotation mark is not closed, or not at the end of its cell")
+	errQuote      = i18n.Errorf(nil, "lists.quote", "a quotation mark is not closed, or is not at the end of its cell")
 )
 
 // readCSV finds the separator, and reads all rows with it.
@@ -76,7 +77,7 @@ func readRows(lines []string, separator rune, limit int) (rows []row) {
 			cells = cells[:len(cells)-1]
 		}
 		if len(cells) > maxColumns {
-			cells, err = nil, fmt.Errorf("it has more than %d cells", maxColumns)
+			cells, err = nil, i18n.Errorf(nil, "lists.too-many-cells", "the row has more than %d cells", maxColumns)
 		}
 		if len(cells) > 0 || err != nil {
 			rows = append(rows, row{at + 1, slices.Clone(cells), err})

@@ -11,31 +11,37 @@ import (
 	"golang.org/x/text/encoding/htmlindex"
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/textfile"
+	"github.com/quorumail/quorumail/store"
 )
 
 // mistakes are the files that people take for their list.
 var mistakes = []struct {
-	offset      int
-	magic, what string
+	offset int
+	magic  string
+	err    error
 }{
-	{0, "PK\x03\x04", "a workbook (.xlsx or .ods) or another ZIP archive: save it as CSV UTF-8"},
-	{0, "\xd0\xcf\x11\xe0", "a workbook (.xls, or .xlsx with a password): save it as CSV UTF-8"},
-	{0, "<?xml", "XML: save it as CSV UTF-8"},
-	{0, "%PDF-", "PDF: take the spreadsheet that it was made from"},
-	{0, "\x1f\x8b", "compressed with gzip: unpack it"},
-	{12, "\x61\x15\x06\x00", "a database of postmap or newaliases: take the file without .db"},
+	{0, "PK\x03\x04", i18n.Errorf(store.ErrInvalid, "lists.file-zip",
+		"the file is a workbook (.xlsx or .ods) or another ZIP archive: save it as CSV UTF-8")},
+	{0, "\xd0\xcf\x11\xe0", i18n.Errorf(store.ErrInvalid, "lists.file-xls",
+		"the file is a workbook (.xls, or .xlsx with a password): save it as CSV UTF-8")},
+	{0, "<?xml", i18n.Errorf(store.ErrInvalid, "lists.file-xml", "the file is XML: save it as CSV UTF-8")},
+	{0, "%PDF-", i18n.Errorf(store.ErrInvalid, "lists.file-pdf", "the file is a PDF: use the original spreadsheet")},
+	{0, "\x1f\x8b", i18n.Errorf(store.ErrInvalid, "lists.file-gzip", "the file is compressed with gzip: decompress it")},
+	{12, "\x61\x15\x06\x00", i18n.Errorf(store.ErrInvalid, "lists.file-db",
+		"the file is a postmap or newaliases database: use the source file without .db")},
 }
 
 // decode makes a text of a file. Without the name of an encoding it finds that out.
 func decode(raw []byte, encoding string) (string, error) {
 	if len(raw) > MaxBytes {
-		return "", invalid("the file has more than %d MiB: split it", MaxBytes>>20)
+		return "", i18n.Errorf(store.ErrInvalid, "lists.file-too-large", "the file is larger than %d MiB: split it", MaxBytes>>20)
 	}
 	for _, m := range mistakes {
 		if len(raw) > m.offset && bytes.HasPrefix(raw[m.offset:], []byte(m.magic)) {
-			return "", invalid("the file is %s", m.what)
+			return "", m.err
 		}
 	}
 	raw, err := transcode(raw, encoding)
@@ -44,7 +50,7 @@ func decode(raw []byte, encoding string) (string, error) {
 	}
 	decoded, err := textfile.Decode(raw)
 	if err != nil {
-		return "", invalid("%v, or name its encoding", err)
+		return "", i18n.Errorf(store.ErrInvalid, "lists.unknown-encoding", "%v, or specify its encoding", err)
 	}
 	text := strings.TrimRight(norm.NFC.String(string(decoded)), "\x1a") // DOS ends a file so
 	return text, checkSize(text)
@@ -59,11 +65,12 @@ func transcode(raw []byte, encoding string) ([]byte, error) {
 	}
 	e, err := htmlindex.Get(encoding)
 	if err != nil {
-		return nil, invalid("the encoding %q is not known: name one such as windows-1258", encoding)
+		return nil, i18n.Errorf(store.ErrInvalid, "lists.invalid-encoding",
+			"unknown encoding %q: use a name such as windows-1258", encoding)
 	}
 	text, err := e.NewDecoder().Bytes(raw)
 	if err != nil || bytes.ContainsRune(text, utf8.RuneError) {
-		return nil, invalid("the file is not in %s", encoding)
+		return nil, i18n.Errorf(store.ErrInvalid, "lists.wrong-encoding", "the file is not encoded in %s", encoding)
 	}
 	return text, nil
 }
@@ -91,14 +98,14 @@ func checkSize(text string) error {
 	n := 0
 	for line := range strings.Lines(text) {
 		if n++; n > MaxLines {
-			return invalid("the file has more than %d lines: split it", MaxLines)
+			return i18n.Errorf(store.ErrInvalid, "lists.too-many-lines", "the file has more than %d lines: split it", MaxLines)
 		}
 		if len(line) > maxLineBytes {
-			return invalid("line %d has more than %d KiB", n, maxLineBytes>>10)
+			return i18n.Errorf(store.ErrInvalid, "lists.line-too-long", "line %d is longer than %d KiB", n, maxLineBytes>>10)
 		}
 	}
 	if trim(text) == "" {
-		return invalid("the file is empty")
+		return i18n.Errorf(store.ErrInvalid, "lists.empty", "the file is empty")
 	}
 	return nil
 }

@@ -4,7 +4,9 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/sasl/foreign"
+	"github.com/quorumail/quorumail/store"
 )
 
 var (
@@ -39,7 +41,8 @@ func (t *table) guessColumns() error {
 		case len(v) == 0 || column == looksSerial && i == 0:
 			column = ""
 		case column == looksSerial || column == looksUnclear || t.has(column):
-			return invalid(`nothing tells what column %d holds: begin the file with a line of headings, such as "email,name,password,quota"`, i+1)
+			return i18n.Errorf(store.ErrInvalid, "lists.unknown-column",
+				`cannot determine what column %d contains: add a header row, such as "email,name,password,quota"`, i+1)
 		}
 		t.columns = append(t.columns, column)
 	}

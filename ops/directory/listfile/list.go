@@ -1,11 +1,5 @@
 package listfile
 
-import (
-	"fmt"
-
-	"github.com/quorumail/quorumail/store"
-)
-
 // Limits of a file.
 const (
 	MaxBytes     = 16 << 20
@@ -35,11 +29,3 @@ func (e *Entry) fail(err error) {
 		e.Err = err
 	}
 }
-
-// fileError is store.ErrInvalid in words of its own.
-type fileError string
-
-func (e fileError) Error() string { return string(e) }
-func (fileError) Unwrap() error   { return store.ErrInvalid }
-
-func invalid(format string, args ...any) error { return fileError(fmt.Sprintf(format, args...)) }

@@ -1,10 +1,10 @@
 package listfile
 
 import (
-	"errors"
 	"regexp"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/sasl/foreign"
 )
 
@@ -39,11 +39,11 @@ func passwdAccount(number int, line string) Account {
 	}
 	switch plain, ok := foreign.Plain(password); {
 	case !strings.Contains(line, ":"):
-		a.fail(errors.New("it is not of the form user:password"))
+		a.fail(i18n.Errorf(nil, "lists.passwd-syntax", "the line is not in the form user:password"))
 	case ok:
 		a.Password = plain
 	case password == "x" || password == "*" || password == "" && fields[1] != "":
-		a.fail(errors.New("it has no password: it is an account of the system, or its hash is in /etc/shadow"))
+		a.fail(i18n.Errorf(nil, "lists.system-account", "the entry has no password: it is a system account, or its hash is in /etc/shadow"))
 	default:
 		a.Hash = password
 	}

@@ -1,13 +1,13 @@
 package listfile
 
 import (
-	"errors"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/store"
 )
 
 // Columns, by the headings that we write.
@@ -102,7 +102,8 @@ func readTable(text string, known headings) (*table, error) {
 	for _, heading := range t.headings {
 		column := known.column(heading)
 		if column != "" && column != colTargets && t.has(column) {
-			return nil, invalid("line %d: the columns %q and %q mean the same: remove or rename one", rows[at].line, t.heading(column), heading)
+			return nil, i18n.Errorf(store.ErrInvalid, "lists.duplicate-column",
+				"line %d: columns %q and %q have the same meaning: remove or rename one", rows[at].line, t.heading(column), heading)
 		}
 		t.columns = append(t.columns, column)
 	}
@@ -144,10 +145,11 @@ func (t *table) cell(r row, column string) string { return unescapeFormula(t.raw
 func (t *table) entry(r row) Entry {
 	e := Entry{Line: r.line, Address: bareAddress(t.cell(r, colAddress)), Err: r.err}
 	if len(r.cells) > len(t.columns) && t.columns[len(t.columns)-1] != colTargets {
-		e.fail(fmt.Errorf("it has %d cells for %d columns: a cell with the separator in it needs quotation marks", len(r.cells), len(t.columns)))
+		e.fail(i18n.Errorf(nil, "lists.cell-count",
+			"the row has %d cells for %d columns: put quotation marks around cells that contain the separator", len(r.cells), len(t.columns)))
 	}
 	if e.Address == "" {
-		e.fail(errors.New("it has no address"))
+		e.fail(i18n.Errorf(nil, "lists.no-address", "the address is missing"))
 	} else if domain := t.cell(r, colDomain); domain != "" && !hasAt(e.Address) {
 		e.Address += "@" + strings.TrimPrefix(domain, "@")
 	}

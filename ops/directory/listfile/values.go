@@ -2,13 +2,12 @@ package listfile
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 )
@@ -61,7 +60,8 @@ func parseLimit(cell string, number func(string) (int64, error)) (*int64, error)
 // sizeIn reads sizes such as "5GiB", "1,5 GB" and Dovecot's "500M". A bare number is of the unit; "": it is refused.
 func sizeIn(unit string) func(string) (int64, error) {
 	return func(text string) (int64, error) {
-		errSize := errors.New(`the quota is no size: write it with its unit and without separators of thousands, such as 500MiB or 1.5GB, or "none"`)
+		errSize := i18n.Errorf(nil, "lists.invalid-quota",
+			`invalid quota: use a size with a unit and no thousands separators, such as 500MiB or 1.5GB, or "none"`)
 		m := sizeForm.FindStringSubmatch(text)
 		if m == nil || m[3]+unit == "" {
 			return 0, errSize
@@ -92,7 +92,7 @@ func unitOf(heading string) string {
 func parseCount(text string) (int64, error) {
 	n, err := strconv.ParseUint(text, 10, 63)
 	if err != nil {
-		return 0, errors.New("the quota of messages is no whole number: write its digits alone")
+		return 0, i18n.Errorf(nil, "lists.invalid-message-limit", "the message limit must be a whole number, written with digits only")
 	}
 	return int64(n), nil
 }
@@ -111,5 +111,5 @@ func parseSuspended(column, cell string) (*bool, error) {
 	case oneOf(w, "suspended disabled inactive locked khoa bikhoa dakhoa tamkhoa tamngung tamdung"):
 		return new(true), nil
 	}
-	return nil, fmt.Errorf("the column %q has neither yes nor no", column)
+	return nil, i18n.Errorf(nil, "lists.yes-or-no", "column %q must be yes or no", column)
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -16,7 +17,7 @@ type Separator rune
 func ParseSeparator(name string) (Separator, error) {
 	s, ok := map[string]Separator{"": ',', ",": ',', ";": ';', "tab": '\t', "\t": '\t'}[name]
 	if !ok {
-		return 0, invalid(`the separator %q is none of ",", ";" and "tab"`, name)
+		return 0, i18n.Errorf(store.ErrInvalid, "lists.invalid-separator", `invalid separator %q: use ",", ";" or "tab"`, name)
 	}
 	return s, nil
 }

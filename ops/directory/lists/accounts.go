@@ -2,11 +2,10 @@ package lists
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/directory"
@@ -20,15 +19,13 @@ import (
 const (
 	// shortList accounts get their full hashes at once, in about two seconds.
 	shortList = 50
-	// importedHashVersion is the version of commands from which all nodes check the hashes of package foreign.
-	importedHashVersion = 8
 )
 
 // accountPlan is a plan for accounts.
 type accountPlan struct {
 	*plan
 	random   *randomPasswords
-	upgraded bool // the cluster has importedHashVersion
+	upgraded bool // the cluster has store.FormatExternalAccounts
 	long     bool
 }
 
@@ -42,7 +39,7 @@ func (p *plan) accounts(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	ap := accountPlan{plan: p, upgraded: cluster.GetVersion() >= importedHashVersion, long: len(list.Entries) > shortList}
+	ap := accountPlan{plan: p, upgraded: cluster.GetVersion() >= store.FormatExternalAccounts, long: len(list.Entries) > shortList}
 	if ap.random, err = readRandomPasswords(p.request.Passwords); err != nil {
 		return err
 	}
@@ -61,9 +58,9 @@ func (p accountPlan) decide(ctx context.Context, s *step, a listfile.Account) er
 	case err != nil:
 		return err
 	case strings.HasPrefix(s.Address, "@"):
-		return because("address", errors.New(`the address has nothing before its "@"`))
+		return because("address", i18n.Errorf(nil, "lists.no-local-part", `the address has nothing before the "@"`))
 	case alias != nil:
-		return because("taken", errors.New("an alias or a group has this address"))
+		return because("taken", i18n.Errorf(nil, "lists.taken-by-alias", "the address is already used by an alias or group"))
 	case old == nil:
 		old = &storepb.Account{}
 	}
@@ -103,7 +100,7 @@ func (p accountPlan) permit(old, next *storepb.Account) error {
 		}
 	}
 	if next.GetShared() != old.GetShared() && !p.caller.Site {
-		return admin.Denied("shared mailboxes are named by administrators of all domains")
+		return i18n.Errorf(store.ErrDenied, "lists.shared-denied", "only a site administrator can name a shared mailbox")
 	}
 	return nil
 }
@@ -147,7 +144,8 @@ func (p accountPlan) create(s *step, a listfile.Account) (err error) {
 	default:
 		s.Password = admin.PasswordGiven
 		if err := p.cfg.Directory.CheckPassword(a.Password); err != nil {
-			return because("password", fmt.Errorf("choose another password, or none for a random one (see %s): %w", config.AuthMinPasswordLength.Name, err))
+			return because("password", i18n.Errorf(nil, "lists.bad-password",
+				"%w; choose another password, or leave it empty to generate one (see %s)", err, config.AuthMinPasswordLength.Name))
 		}
 		if quick {
 			s.weak = a.Password
@@ -165,7 +163,8 @@ func (p accountPlan) create(s *step, a listfile.Account) (err error) {
 func (p accountPlan) createHashed(s *step, a listfile.Account) error {
 	hash, err := foreign.Parse(a.Hash)
 	if err == nil && !p.upgraded {
-		err = errors.New("the cluster is being upgraded: hashes are taken after quorumail upgrade finish")
+		err = i18n.Errorf(nil, "lists.needs-upgrade",
+			"password hashes can be imported only after the upgrade is finished: run quorumail upgrade finish")
 	}
 	if err != nil {
 		return because("hash", err)

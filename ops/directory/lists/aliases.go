@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/ops/directory/listfile"
@@ -59,7 +59,8 @@ func (p *plan) decideAlias(ctx context.Context, s *step, a listfile.Alias) (err 
 	case account != nil && slices.Equal(s.Targets, []string{s.Address}): // that is how Postfix keeps a mailbox from a catch-all
 		return nil
 	case account != nil:
-		return because("taken", errors.New(`an account has this address: its mail is passed on with "quorumail forward"`))
+		return because("taken", i18n.Errorf(nil, "lists.taken-by-account",
+			`the address belongs to an account: use "quorumail forward" to forward its mail`))
 	}
 	return p.putAlias(s, a, old)
 }
@@ -80,7 +81,8 @@ func (p *plan) putAlias(s *step, a listfile.Alias, old *storepb.Alias) error {
 		return p.mayChange(noun, old.GetTargets(), s.Targets)
 	}
 	if spec.Group != old.GetGroup() {
-		return because("taken", fmt.Errorf("the address exists and is no %s: remove it first", noun))
+		return because("taken", i18n.Errorf(nil, "lists.other-kind",
+			"the address already exists with a kind other than %s: remove it first", noun))
 	}
 	s.note("targets", !slices.Equal(slices.Sorted(slices.Values(old.GetTargets())), slices.Sorted(slices.Values(s.Targets))))
 	s.note("description", description != old.GetDescription())
@@ -88,7 +90,8 @@ func (p *plan) putAlias(s *step, a listfile.Alias, old *storepb.Alias) error {
 		return nil
 	}
 	if source := old.GetSource(); source != "" {
-		return because("taken", fmt.Errorf("%s comes from the directory %s: change it there", s.Address, source))
+		return because("taken", i18n.Errorf(nil, "directory.managed",
+			"%s is managed by LDAP directory %s: change it there", s.Address, source))
 	}
 	s.do = func(ctx context.Context) error { return p.cfg.Directory.SetAlias(ctx, s.Address, spec) }
 	return p.mayChange(noun, old.GetTargets(), s.Targets)
@@ -117,7 +120,8 @@ func (p *plan) decideCatchAll(s *step) error {
 	case err != nil:
 		return err
 	case len(s.Targets) > 1:
-		return because("target", errors.New("a catch-all has one target: make a group of these, and name that"))
+		return because("target", i18n.Errorf(nil, "lists.catch-all-targets",
+			"a catch-all can have only one target: create a group and use it as the target"))
 	case domain.GetCatchAll() == s.Targets[0]:
 		return nil
 	}
@@ -132,7 +136,8 @@ func (p *plan) decideCatchAll(s *step) error {
 // targets returns each once, as the directory keeps them.
 func (p *plan) targets(ctx context.Context, written []string) (list []string, err error) {
 	if len(written) > directory.MaxTargets {
-		return nil, because("target", fmt.Errorf("it has %d targets, at most %d are kept", len(written), directory.MaxTargets))
+		return nil, because("target", i18n.Errorf(nil, "lists.too-many-targets",
+			"too many targets: %d, the limit is %d", len(written), directory.MaxTargets))
 	}
 	seen := map[string]bool{}
 	for _, target := range written {
@@ -141,7 +146,7 @@ func (p *plan) targets(ctx context.Context, written []string) (list []string, er
 		}
 		a, err := smtp.ParseAddress(target)
 		if err != nil {
-			return nil, because("target", fmt.Errorf("the target %q: %w", target, err))
+			return nil, because("target", i18n.Errorf(nil, "lists.invalid-target", "invalid target %q: %w", target, err))
 		}
 		if target, err = p.keptForm(ctx, a); err != nil {
 			return nil, err
@@ -158,7 +163,7 @@ func (p *plan) keptForm(ctx context.Context, a smtp.Address) (string, error) {
 		return a.Canonical(), err
 	}
 	if err := p.cfg.Directory.Elsewhere(ctx, a); err != nil && !errors.Is(err, store.ErrUnavailable) {
-		return "", because("target", fmt.Errorf("no mail may go to %s: %w", a, err))
+		return "", because("target", i18n.Errorf(nil, "lists.target-blocked", "mail to %s is not allowed: %w", a, err))
 	}
 	return a.String(), nil
 }

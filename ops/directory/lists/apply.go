@@ -2,12 +2,13 @@ package lists
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 const (
@@ -28,7 +29,7 @@ func (p *plan) apply(ctx context.Context) error {
 	}
 	for _, round := range slices.Sorted(maps.Keys(rounds)) {
 		if err := takeSteps(ctx, rounds[round]); err != nil {
-			return fmt.Errorf("the import broke off, and goes on when it is run again: %w", err)
+			return i18n.Errorf(nil, "lists.interrupted", "the import was interrupted; run it again to continue: %w", err)
 		}
 	}
 	return nil

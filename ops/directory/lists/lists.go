@@ -2,13 +2,13 @@ package lists
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"runtime"
 	"sync/atomic"
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/ops/directory/listfile"
@@ -55,18 +55,18 @@ func New(cfg Config) *Lists {
 func (l *Lists) Register(s *admin.Server) {
 	l.server = s
 	s.Describe([]admin.Method{
-		{Name: "account.import.preview", Summary: "Say what a list of accounts would do, and make its random passwords", Effect: admin.Reads,
+		{Name: "account.import.preview", Summary: "Preview an account import and generate its random passwords", Effect: admin.Reads,
 			Who: admin.DomainAdmins, MaxRequestBytes: maxRequestBytes},
-		{Name: "account.import", Summary: "Make and change the accounts of a list", Effect: admin.Changes, Who: admin.DomainAdmins, Logged: "name domain",
+		{Name: "account.import", Summary: "Create and update accounts from a file", Effect: admin.Changes, Who: admin.DomainAdmins, Logged: "name domain",
 			MaxRequestBytes: maxRequestBytes},
-		{Name: "account.export", Summary: "Write the accounts as CSV", Effect: admin.Reads, Who: admin.DomainAdmins},
-		{Name: "account.export-hashes", Summary: "Write the accounts as CSV with the hashes of their passwords", Effect: admin.Discloses, Who: admin.Local,
+		{Name: "account.export", Summary: "Export the accounts as CSV", Effect: admin.Reads, Who: admin.DomainAdmins},
+		{Name: "account.export-hashes", Summary: "Export the accounts as CSV with their password hashes", Effect: admin.Discloses, Who: admin.Local,
 			Logged: "domain"},
-		{Name: "alias.import.preview", Summary: "Say what a list of aliases would do", Effect: admin.Reads, Who: admin.DomainAdmins,
+		{Name: "alias.import.preview", Summary: "Preview an alias import", Effect: admin.Reads, Who: admin.DomainAdmins,
 			MaxRequestBytes: maxRequestBytes},
-		{Name: "alias.import", Summary: "Make and change the aliases, groups and catch-alls of a list", Effect: admin.Changes, Who: admin.DomainAdmins,
+		{Name: "alias.import", Summary: "Create and update aliases, groups and catch-alls from a file", Effect: admin.Changes, Who: admin.DomainAdmins,
 			Logged: "name domain", MaxRequestBytes: maxRequestBytes},
-		{Name: "alias.export", Summary: "Write the aliases, groups and catch-alls as CSV", Effect: admin.Reads, Who: admin.DomainAdmins},
+		{Name: "alias.export", Summary: "Export the aliases, groups and catch-alls as CSV", Effect: admin.Reads, Who: admin.DomainAdmins},
 	}...)
 	admin.HandleLong(s, "account.import.preview", l.importer((*plan).accounts, false))
 	admin.HandleLong(s, "account.import", l.importer((*plan).accounts, true))
@@ -82,7 +82,7 @@ func (l *Lists) read(ctx context.Context, f func(*state.View) error) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	if err := l.cfg.Store.ReadBarrier(ctx); err != nil {
-		return fmt.Errorf("read the directory: %w: %w", store.ErrUnavailable, err)
+		return store.Errorf(store.ErrUnavailable, "read accounts and domains: %w", err)
 	}
 	v := l.cfg.Store.View()
 	defer v.Close()
@@ -96,7 +96,7 @@ func knownDomain(v *state.View, caller admin.Caller, name string) (string, error
 	}
 	d, err := v.Domain(admin.DomainOf(name))
 	if err != nil {
-		return "", fmt.Errorf("the domain %q is not of this site, add it first: %w", name, err)
+		return "", i18n.Errorf(err, "lists.unknown-domain", "domain %q does not exist: add it first", name)
 	}
 	return d.GetName(), nil
 }

@@ -2,8 +2,8 @@ package lists
 
 import (
 	"errors"
-	"fmt"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
@@ -34,7 +34,7 @@ func (p *plan) orderAliases() error {
 
 func (o ordering) visit(address string) (round int, err error) {
 	if round, ok := o.rounds[address]; round == visiting {
-		return 0, because("target", fmt.Errorf("it leads back to itself by way of %s", address))
+		return 0, because("target", i18n.Errorf(nil, "lists.loop", "the alias would create a mail loop through %s", address))
 	} else if ok {
 		return round, nil
 	}
@@ -79,9 +79,10 @@ func (o ordering) visitExisting(address string) (int, error) {
 	case alias.GetAddress() == address:
 		return o.after(alias.GetTargets())
 	case o.byAddress[address] != nil:
-		return 0, because("target", fmt.Errorf("it leads to %s, whose line %d is refused", address, o.byAddress[address].Line))
+		return 0, because("target", i18n.Errorf(nil, "lists.target-rejected",
+			"the target %s was rejected on line %d", address, o.byAddress[address].Line))
 	}
-	return 0, because("target", fmt.Errorf("%s is neither an account nor an alias nor a group here", address))
+	return 0, because("target", i18n.Errorf(nil, "directory.unknown-target", "%s is not an existing account, alias or group", address))
 }
 
 func (o ordering) withoutDetail(address string) string {

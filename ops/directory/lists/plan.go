@@ -3,10 +3,10 @@ package lists
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/directory/listfile"
 	"github.com/quorumail/quorumail/store"
@@ -111,7 +111,7 @@ func (p *plan) claim(s *step, written string) error {
 		return err
 	}
 	if first := p.byAddress[address]; first != nil {
-		return because("duplicate", fmt.Errorf("line %d has the same address", first.Line))
+		return because("duplicate", i18n.Errorf(nil, "lists.duplicate", "duplicate of the address on line %d", first.Line))
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func (p *plan) qualify(name string) (string, error) {
 	case strings.Contains(name, "@"):
 		return name, nil
 	case p.domain == "":
-		return "", because("domain", errors.New("a name has no domain: say which one is meant (--domain)"))
+		return "", because("domain", i18n.Errorf(nil, "lists.no-domain", "the address has no domain: specify a default domain (--domain)"))
 	}
 	return name + "@" + p.domain, nil
 }

@@ -1,10 +1,9 @@
 package lists
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/directory/listfile"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/store"
@@ -26,7 +25,7 @@ func readRandomPasswords(raw []byte) (*randomPasswords, error) {
 	list, err := listfile.ReadAccounts(raw, "")
 	edited := func(a listfile.Account) bool { return a.Err != nil || !sasl.LooksRandom(a.Password) }
 	if err != nil || len(list.Columns) != 2 || len(list.Ignored) > 0 || slices.ContainsFunc(list.Entries, edited) {
-		return nil, fmt.Errorf("the file of random passwords is not as an import wrote it: name another (--passwords): %w", store.ErrInvalid)
+		return nil, store.Errorf(store.ErrInvalid, "the file of random passwords was not written by an import, or was edited: choose another file (--passwords)")
 	}
 	r.entries = list.Entries
 	for _, a := range r.entries {
@@ -42,7 +41,8 @@ func (r *randomPasswords) of(address string, preview bool) (string, error) {
 		return password, nil
 	}
 	if !preview {
-		return "", because("password", errors.New("it has no password, and the random ones of a preview did not come along"))
+		return "", because("password", i18n.Errorf(nil, "lists.no-password",
+			"the account has no password, and the random passwords from the preview were not provided"))
 	}
 	a := listfile.Account{Entry: listfile.Entry{Address: address}, Password: sasl.NewPassword()}
 	r.entries = append(r.entries, a)

@@ -3,7 +3,6 @@ package lists
 import (
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
@@ -27,7 +26,6 @@ func (s *step) settle(err error) error {
 		return nil
 	}
 	r, _ := errors.AsType[refusal](err)
-	problem := err.Error()
 	for _, c := range causes {
 		if r.cause == "" && errors.Is(err, c.error) {
 			r = c
@@ -36,9 +34,6 @@ func (s *step) settle(err error) error {
 	if r.cause == "" {
 		return fmt.Errorf("line %d: %w", s.Line, err)
 	}
-	for _, saysNothing := range []error{store.ErrInvalid, store.ErrNotFound} {
-		problem = strings.TrimSuffix(problem, ": "+saysNothing.Error())
-	}
-	*s = step{ListLine: admin.ListLine{Line: s.Line, Address: s.Address, Action: admin.ListRefuse, Cause: r.cause, Problem: fmt.Sprintf("%.500s", problem)}}
+	*s = step{ListLine: admin.ListLine{Line: s.Line, Address: s.Address, Action: admin.ListRefuse, Cause: r.cause, Problem: fmt.Sprintf("%.500s", store.ErrorText(err))}}
 	return nil
 }

@@ -60,13 +60,13 @@ func (l *Lists) Run(ctx context.Context) error {
 	for {
 		var retry <-chan time.Time
 		if done, err := l.strengthen(ctx); err != nil && ctx.Err() == nil {
-			log.Warn("an imported password waits for its full hash", "err", err)
+			log.Warn("failed to upgrade the temporary hash of an imported password; retrying", "err", err)
 			retry = time.After(retryPause)
 		} else if err == nil && done > 0 {
-			log.Info("the imported passwords have their full hashes")
+			log.Info("upgraded the temporary hashes of all imported passwords")
 		}
 		if err := l.findOverdue(time.Now()); err != nil {
-			log.Warn("look for passwords without their full hash", "err", err)
+			log.Warn("failed to check for temporary password hashes", "err", err)
 		}
 		select {
 		case <-time.After(overdueInterval):
@@ -74,7 +74,7 @@ func (l *Lists) Run(ctx context.Context) error {
 		case <-retry:
 		case <-ctx.Done():
 			if _, _, waiting := l.weak.pick(); waiting > 0 {
-				log.Warn("imported passwords keep a quick hash until their next login: run the import again", "accounts", waiting)
+				log.Warn("failed to upgrade temporary password hashes before shutdown; they stay until the next login unless the import is run again", "accounts", waiting)
 			}
 			return nil
 		}

@@ -2,12 +2,12 @@ package reconcile
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -103,7 +103,7 @@ func (p *planner) described(one *person, old *storepb.Account) *storepb.Account 
 	case err == nil:
 		a.QuotaBytes, source.HasQuota = bytes, true
 	case one.Quota != "":
-		p.problem(one.DN, "the quota %.100q is no size", one.Quota)
+		p.problem(one.DN, i18n.Stored("ldap.invalid-quota", "the quota %.100q is not a valid size", one.Quota))
 	case source.HasQuota:
 		a.QuotaBytes, source.HasQuota = 0, false
 	}
@@ -139,7 +139,7 @@ func (p *planner) createAccounts() {
 // mayHaveAddress tells whether a person's main address can become their account's, and reports why not.
 func (p *planner) mayHaveAddress(one *person) bool {
 	if one.contested {
-		p.problem(one.DN, "%s is the main address of another user, too", one.address)
+		p.problem(one.DN, i18n.Stored("ldap.duplicate-address", "%s is also the primary address of another user", one.address))
 		return false
 	}
 	return p.mayTake(one.DN, one.address) && !(p.cautious() && p.aliases[one.address] != nil)
@@ -150,17 +150,19 @@ func (p *planner) mayTake(dn, address string) bool {
 	problem := admin.DirectoryProblem{DN: dn, Address: address}
 	switch a, alias := p.accounts[address], p.aliases[address]; {
 	case a.GetSource().GetState() == admin.DirectoryGone:
-		problem.Kind, problem.Text = admin.TakenByFormer, "%s is the mailbox of somebody who has left the directory: adopt it if this is the same person, or set it aside"
+		problem.Kind, problem.Text = admin.TakenByFormer, i18n.Stored("ldap.taken-by-former",
+			"%s belongs to a user who has left the directory: adopt the mailbox if this is the same person, or release the address", address)
 	case a.GetSource() != nil || a.GetShared() != "":
-		problem.Text = "%s is the address of another mailbox"
+		problem.Text = i18n.Stored("ldap.taken-by-mailbox", "%s is the address of another mailbox", address)
 	case a != nil:
-		problem.Kind, problem.Text = admin.TakenByLocal, "%s is a local account: adopt it if it is this user's mailbox, or remove it"
+		problem.Kind, problem.Text = admin.TakenByLocal, i18n.Stored("ldap.taken-by-account",
+			"%s is a local account: adopt it if it is this user's mailbox, or remove it", address)
 	case alias != nil && alias.Source != p.Directory && !p.adopts(address):
-		problem.Kind, problem.Text = admin.TakenByLocal, "%s is a local alias or group: adopt or remove it"
+		problem.Kind, problem.Text = admin.TakenByLocal, i18n.Stored("ldap.taken-by-alias",
+			"%s is a local alias or group: adopt or remove it", address)
 	default:
 		return true
 	}
-	problem.Text = fmt.Sprintf(problem.Text, address)
 	p.Problems = append(p.Problems, problem)
 	return false
 }

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/ops/directory/ldapclient"
@@ -39,7 +40,7 @@ func (p *planner) wantAliases(wanted map[string]*storepb.Alias, dn, target strin
 		switch {
 		case address == target || !p.mayTake(dn, address):
 		case wanted[address].GetGroup(): // its members have its rights in shared mailboxes
-			p.problem(dn, "%s is the address of a group", address)
+			p.problem(dn, i18n.Stored("ldap.taken-by-group", "%s is the address of a group", address))
 		default:
 			wanted[address] = &storepb.Alias{Address: address, Source: p.Directory, Targets: append(wanted[address].GetTargets(), target)}
 		}
@@ -59,12 +60,13 @@ func (p *planner) wantGroups(wanted map[string]*storepb.Alias, listing ldapclien
 		targets := p.recipients(membership.Of(g), accounts)
 		switch {
 		case wanted[address] != nil:
-			p.problem(g.DN, "%s is the address of another group, too", address)
+			p.problem(g.DN, i18n.Stored("ldap.duplicate-group", "%s is also the address of another group", address))
 			continue
 		case len(targets) == 0:
 			continue
 		case len(targets) >= directory.MaxTargets:
-			p.problem(g.DN, "mail to %s is refused, because it has %d members or more", address, directory.MaxTargets)
+			p.problem(g.DN, i18n.Stored("ldap.group-too-large",
+				"mail to %s is rejected because the group has %d or more members", address, directory.MaxTargets))
 		}
 		wanted[address] = &storepb.Alias{Address: address, Source: p.Directory, Group: true, Description: displayName(g.Name), Targets: targets}
 		p.wantAliases(wanted, g.DN, address, all)

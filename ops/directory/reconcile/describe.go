@@ -20,13 +20,13 @@ func Describe(site Site, listing ldapclient.Listing, o Options, entry ldapclient
 	}
 	switch i := slices.IndexFunc(p.people, func(one *person) bool { return one.DN == entry.DN }); {
 	case !listed && listing.Cut != nil:
-		t.Outcome, t.Text, t.Problems = "blocked", "the entry is there, but a sync does not get as far as it", []string{listing.Cut.Error()}
+		t.Outcome, t.Text, t.Problems = "blocked", "the entry exists, but the sync stops before reaching it", []string{listing.Cut.Error()}
 	case !listed:
-		t.Outcome, t.Text = "filtered", "the entry is there, but user-filter leaves it out"
+		t.Outcome, t.Text = "filtered", "the entry exists, but user-filter excludes it"
 	case i < 0 && len(t.Problems) == 0:
-		t.Outcome, t.Text = "no-address", "the user has no address in the directory's domains, and so gets no mailbox"
+		t.Outcome, t.Text = "no-address", "the user has no address in the directory's domains and gets no mailbox"
 	case i < 0 || p.people[i].account == nil:
-		t.Outcome, t.Text = "blocked", "the user gets no mailbox until the problem is settled"
+		t.Outcome, t.Text = "blocked", "the user gets no mailbox until the problem is fixed"
 	default:
 		p.describeAccount(&t, p.people[i])
 	}
@@ -46,9 +46,9 @@ func (p *planner) describeAccount(t *admin.DirectoryTest, one *person) {
 	}
 	switch {
 	case one.Disabled != "":
-		t.Outcome, t.Text = "disabled", "the user is disabled in the directory, by "+one.Disabled
+		t.Outcome, t.Text = "disabled", "the user is disabled in the directory by the attribute "+one.Disabled
 	case one.account.Suspended:
-		t.Outcome, t.Text = "suspended", "the directory lets the user in, but an administrator has suspended the account here"
+		t.Outcome, t.Text = "suspended", "the directory accepts the user, but an administrator has suspended the local account"
 	case one.account.Id == 0:
 		t.OK, t.Outcome, t.Text = true, "ok", "the user can log in as "+t.Address+" after the next sync"
 	default:

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/ops/directory/ldapclient"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -39,9 +40,9 @@ func (p *planner) readPeople(list []ldapclient.Person) {
 		switch {
 		case one.address == "":
 		case entry.ID == "":
-			p.problem(entry.DN, "the entry has none of the attributes that id-attribute names")
+			p.problem(entry.DN, i18n.Stored("ldap.no-id", "the entry has none of the attributes listed in id-attribute"))
 		case seen[entry.ID] != "":
-			p.problem(entry.DN, "the entry has the same id as %s", seen[entry.ID])
+			p.problem(entry.DN, i18n.Stored("ldap.duplicate-id", "the entry has the same ID as %s", seen[entry.ID]))
 		default:
 			seen[entry.ID] = entry.DN
 			p.people = append(p.people, one)
@@ -66,13 +67,14 @@ func (p *planner) usable(dn string, addresses []string) (list []string) {
 	for _, text := range addresses {
 		a, err := smtp.ParseAddress(strings.TrimSpace(text))
 		if err != nil {
-			p.problem(dn, "%.100q is no address: %v", text, err)
+			p.problem(dn, i18n.Stored("ldap.invalid-address", "%.100q is not a valid email address: %v", text, err))
 			continue
 		}
 		switch base, _, _ := a.SplitDetail(p.separator); {
 		case !slices.Contains(p.Domains, a.Domain):
 		case base.Canonical() != a.Canonical():
-			p.problem(dn, "%s has the separator %q in it, which no address here can have", a, p.separator)
+			p.problem(dn, i18n.Stored("ldap.address-separator",
+				"%s contains the recipient delimiter %q, which is not allowed in an address", a, p.separator))
 		default:
 			list = append(list, a.Canonical())
 		}

@@ -1,10 +1,10 @@
 package reconcile
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/directory/ldapclient"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -41,7 +41,8 @@ type Step struct {
 // Make makes a plan.
 func Make(site Site, listing ldapclient.Listing, o Options) Plan {
 	if listing.Cut != nil {
-		return plan(site, listing, o, fmt.Sprintf("%v: raise the server's limits for the service account, or lower page-size", listing.Cut)).Plan
+		return plan(site, listing, o, i18n.Stored("ldap.incomplete",
+			"%v: raise the server's limits for the service account, or lower page-size", listing.Cut)).Plan
 	}
 	p := plan(site, listing, o, "")
 	if why := p.suspicious(site); why != "" && !o.Force {
@@ -82,8 +83,8 @@ func (p *planner) step(action, address, detail string, commands ...*storepb.Comm
 	*last = append(*last, Step{admin.DirectoryChange{Action: action, Address: address, Detail: detail}, commands})
 }
 
-func (p *planner) problem(dn, format string, args ...any) {
-	p.Problems = append(p.Problems, admin.DirectoryProblem{DN: dn, Text: fmt.Sprintf(format, args...)})
+func (p *planner) problem(dn, text string) {
+	p.Problems = append(p.Problems, admin.DirectoryProblem{DN: dn, Text: text})
 }
 
 func (p *planner) adopts(address string) bool {
@@ -105,7 +106,8 @@ func (p *planner) suspicious(before Site) string {
 	}{{"accounts", admin.SyncGone, 0}, {"groups", admin.SyncRemoveGroup, 2}, {"aliases", admin.SyncRemoveAlias, freeDrops}} {
 		lost, all := steps[k.action], had[k.kind]
 		if p.MaxDropPercent < 100 && lost*100 > all*p.MaxDropPercent && (lost > freeDrops || lost == all && lost > k.freeOfAll) {
-			return fmt.Sprintf("the directory no longer lists %d of its %d %s: look at the filters, and force the sync if that is right", lost, max(all, lost), k.kind)
+			return i18n.Stored("ldap.held",
+				"the directory no longer lists %d of its %d %s: check the filters, and force the sync if this is intended", lost, max(all, lost), k.kind)
 		}
 	}
 	return ""

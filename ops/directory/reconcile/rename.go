@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -17,7 +18,8 @@ func (p *planner) renameAccounts() {
 		if a := p.accounts[address]; a.GetSource().GetDirectory() == p.Directory && a.Source.State == admin.DirectoryGone {
 			p.rename(a, asideAddress(a))
 		} else {
-			p.problem("", "%s is not set aside: it is no mailbox of somebody who has left the directory", address)
+			p.problem("", i18n.Stored("ldap.cannot-release",
+				"cannot release %s: it does not belong to a user who has left the directory", address))
 		}
 	}
 	if p.cautious() {

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/protocol/textfile"
@@ -20,23 +21,24 @@ import (
 func Envelope(r admin.RuleTrial) (*filter.Message, error) {
 	m := &filter.Message{Direction: map[string]filter.Direction{"in": filter.In, "out": filter.Out}[r.Direction]}
 	if m.Direction == 0 {
-		return nil, invalid{fmt.Errorf("direction is in or out")}
+		return nil, store.Errorf(store.ErrInvalid, `the direction must be "in" or "out"`)
 	}
 	var err error
 	if r.Client != "" {
 		if m.Client, err = netip.ParseAddr(r.Client); err != nil {
-			return nil, invalid{fmt.Errorf("client: %q is no address: write 192.0.2.7 or 2001:db8::7", r.Client)}
+			return nil, i18n.Errorf(store.ErrInvalid, "directory.trial-client",
+				"client: %q is not an IP address, such as 192.0.2.7 or 2001:db8::7", r.Client)
 		}
 	}
 	if from := strings.Trim(r.From, "<> "); from != "" {
 		if m.From, err = smtp.ParseAddress(from); err != nil {
-			return nil, invalid{fmt.Errorf("from %q: %w", from, err)}
+			return nil, i18n.Errorf(store.ErrInvalid, "directory.trial-sender", "invalid sender %q: %w", from, err)
 		}
 	}
 	for _, s := range r.To {
 		a, err := smtp.ParseAddress(strings.Trim(s, "<> "))
 		if err != nil {
-			return nil, invalid{fmt.Errorf("to %q: %w", s, err)}
+			return nil, i18n.Errorf(store.ErrInvalid, "directory.trial-recipient", "invalid recipient %q: %w", s, err)
 		}
 		m.Recipients = append(m.Recipients, a)
 	}
@@ -57,17 +59,13 @@ func Saved(in io.Reader, name string) (io.Reader, error) {
 	fields := bytes.TrimLeft(start, "\r\n")
 	switch {
 	case len(start) == 0:
-		return nil, invalid{fmt.Errorf("%s has no message", name)}
+		return nil, i18n.Errorf(store.ErrInvalid, "directory.trial-empty", "%s is empty", name)
 	case firstField.Match(fields): // lines above it came by copying
 		_, err = r.Discard(len(start) - len(fields))
 		return r, err
 	case len(fields) < len(start) && bytes.IndexByte(start, 0) < 0: // it has no header at all
 		return r, nil
 	}
-	return nil, invalid{fmt.Errorf("%s is no message: it does not begin with header fields such as From and Subject. Save the message as .eml, or as its source text", name)}
+	return nil, i18n.Errorf(store.ErrInvalid, "directory.trial-not-message",
+		"%s is not an email message: it does not begin with header fields such as From and Subject. Save the message as .eml, or copy its source text", name)
 }
-
-// invalid is store.ErrInvalid in other words.
-type invalid struct{ error }
-
-func (invalid) Unwrap() error { return store.ErrInvalid }

@@ -17,7 +17,7 @@ const maxRequestBytes = 14 << 20
 
 // Register serves "policy.try".
 func Register(s *admin.Server, d *directory.Directory) {
-	s.Describe(admin.Method{Name: "policy.try", Summary: "Tell what the site's rules would do with a message", Effect: admin.Reads, Who: admin.SiteAdmins,
+	s.Describe(admin.Method{Name: "policy.try", Summary: "Test the policy rules against a message", Effect: admin.Reads, Who: admin.SiteAdmins,
 		MaxRequestBytes: maxRequestBytes})
 	admin.Handle(s, "policy.try", func(ctx context.Context, r admin.RuleTrial) (admin.RuleVerdict, error) {
 		records, err := d.Rules(ctx)

@@ -119,7 +119,7 @@ func plainMessage(path string, keys *keeper) *found {
 		return m
 	}
 	if !looksLikeMail(header) {
-		m.Problem = "this is no message: it does not begin with header fields such as From and Subject"
+		m.Problem = "not an email message: the file does not begin with header fields such as From and Subject"
 	}
 	if m.Date = arrival(header); m.Date.IsZero() {
 		m.Date = info.ModTime()
@@ -144,7 +144,7 @@ const appleDeleted = 1
 func appleMessage(path string, keys *keeper) *found {
 	m := &found{Item: moving.Item{Where: path}}
 	if strings.HasSuffix(path, ".partial.emlx") {
-		m.Problem = "Apple Mail keeps its attachments in other files. In Mail, choose Mailbox > Export Mailbox, and import what that makes"
+		m.Problem = "Apple Mail stores this message's attachments in separate files. In Mail, choose Mailbox > Export Mailbox, and import the exported mailbox"
 		return m
 	}
 	m.open = func() (io.ReadCloser, error) {
@@ -192,11 +192,11 @@ func appleStart(f io.Reader) (*bufio.Reader, int64, error) {
 	r := bufio.NewReader(f)
 	line, err := r.ReadSlice('\n')
 	if err != nil {
-		return nil, 0, fmt.Errorf("this is no .emlx file: %w", err)
+		return nil, 0, fmt.Errorf("not an .emlx file: %w", err)
 	}
 	length, err := strconv.ParseInt(strings.TrimSpace(string(line)), 10, 64)
 	if err != nil || length <= 0 {
-		return nil, 0, errors.New("this is no .emlx file: it does not begin with a length")
+		return nil, 0, errors.New("not an .emlx file: it does not begin with a length")
 	}
 	return r, length, nil
 }
@@ -216,7 +216,7 @@ func appleProperties(path string) (flags uint64, received int64, err error) {
 		return 0, 0, err
 	}
 	if _, err := io.CopyN(io.Discard, r, length); err != nil {
-		return 0, 0, fmt.Errorf("the file is cut off: %w", err)
+		return 0, 0, fmt.Errorf("the file is truncated: %w", err)
 	}
 	key, text := "", ""
 	for d := xml.NewDecoder(io.LimitReader(r, maxProperties)); ; {

@@ -201,7 +201,7 @@ func TestLinksAndPipesInAMaildir(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := Open(dir, Options{}); err == nil || !strings.Contains(err.Error(), "no ordinary file") {
+	if _, err := Open(dir, Options{}); err == nil || !strings.Contains(err.Error(), "not a regular file") {
 		t.Errorf("a list of folders that is a pipe: %v", err)
 	}
 	if err := os.Remove(filepath.Join(dir, manifestFile)); err != nil {
@@ -311,7 +311,7 @@ func TestMboxFlags(t *testing.T) {
 	if c := got.content["c"]; !strings.HasPrefix(c, "Status: of the case\r\nReceived:") {
 		t.Errorf("more was taken out than the mark: %q", c)
 	}
-	if len(got.problems) != 2 || !strings.Contains(got.problems[0], "readpst -e") || !strings.Contains(got.problems[1], "notes: this is no mail") {
+	if len(got.problems) != 2 || !strings.Contains(got.problems[0], "readpst -e") || !strings.Contains(got.problems[1], "notes: skipped: not a mail file") {
 		t.Errorf("problems %q", got.problems)
 	}
 }
@@ -405,7 +405,7 @@ func TestKeysStay(t *testing.T) {
 
 func TestNothingToRead(t *testing.T) {
 	for name, files := range map[string]map[string]string{"empty": {}, "no mail": {"a.txt": "x", "b/c.doc": "x"}} {
-		if _, err := Open(write(t, files), Options{}); err == nil || !strings.Contains(err.Error(), "there is no mail in") {
+		if _, err := Open(write(t, files), Options{}); err == nil || !strings.Contains(err.Error(), "no mail found in") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

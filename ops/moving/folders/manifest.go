@@ -41,7 +41,7 @@ func readManifest(dir string) (map[string]manifestFolder, error) {
 	}
 	var m manifest
 	if err := json.Unmarshal(raw, &m); err != nil {
-		return nil, fmt.Errorf("read %s (without that file, names are taken from the folders): %w", path, err)
+		return nil, fmt.Errorf("read %s (remove the file to use the directory names as folder names): %w", path, err)
 	}
 	out := map[string]manifestFolder{}
 	for _, f := range m.Folders {
@@ -68,7 +68,7 @@ func newExport(dir, account string) (*export, error) {
 		return nil, err
 	}
 	if len(entries) > 0 {
-		return nil, fmt.Errorf("%s is not empty: name a new folder", dir)
+		return nil, fmt.Errorf("%s is not empty: choose a new directory", dir)
 	}
 	return &export{dir: dir, manifest: manifest{Account: account, Folders: []manifestFolder{}}, taken: map[string]bool{}}, nil
 }

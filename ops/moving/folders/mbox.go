@@ -39,7 +39,7 @@ func isMbox(path string) (is, labelled bool, err error) {
 		return false, false, err
 	}
 	if start = start[:n]; bytes.HasPrefix(start, []byte("\xff\xfeF\x00r\x00")) || bytes.HasPrefix(start, []byte("\xfe\xff\x00F\x00r")) {
-		return false, false, errors.New("an editor saved this mbox file as UTF-16: take the one that was there before, or save it as UTF-8")
+		return false, false, errors.New("this mbox file was saved as UTF-16: use the original file, or save it as UTF-8")
 	}
 	header, _, _ := bytes.Cut(bytes.ReplaceAll(start, []byte("\r\n"), []byte("\n")), []byte("\n\n"))
 	return bytes.HasPrefix(bytes.TrimPrefix(start, []byte(mark)), fromLine), bytes.Contains(header, []byte("\nX-Gmail-Labels:")), nil

@@ -96,15 +96,15 @@ func ignoredFile(name string) bool {
 func adviceFor(path string) string {
 	switch strings.ToLower(filepath.Ext(path)) {
 	case ".pst", ".ost":
-		return "this is Outlook's own data file. Unpack it with readpst (Debian's package pst-utils), into an empty folder: readpst -e -o FOLDER FILE.pst; then: quorumail import eml FOLDER ADDRESS"
+		return "this is an Outlook data file. Extract it into an empty directory with readpst (Debian package pst-utils): readpst -e -o FOLDER FILE.pst; then run: quorumail import eml FOLDER ADDRESS"
 	case ".msg":
-		return "this is one message in Outlook's own format. msgconvert (Debian's package libemail-outlook-message-perl) makes an .eml file of it; or export the whole mailbox from Outlook as .pst"
+		return "this is an Outlook .msg file. Convert it to .eml with msgconvert (Debian package libemail-outlook-message-perl), or export the whole mailbox from Outlook as .pst"
 	case ".olm":
-		return "this is an export of Outlook for Mac, which only Outlook reads. Move the mail by IMAP instead: quorumail import imap --help"
+		return "this is an Outlook for Mac archive, which only Outlook can read. Migrate the mail over IMAP instead: quorumail import imap --help"
 	case ".dbx":
-		return "this is a folder of Outlook Express. Unpack it with undbx (Debian's package of that name), then: quorumail import eml FOLDER ADDRESS"
+		return "this is an Outlook Express folder. Extract it with undbx (Debian package undbx), then run: quorumail import eml FOLDER ADDRESS"
 	case ".zip", ".tgz", ".gz", ".7z", ".rar", ".xz", ".bz2", ".zst", ".tar":
-		return "this is packed: unpack it first, and import what comes out"
+		return "this is a compressed archive: extract it first, then import the extracted files"
 	}
 	return ""
 }

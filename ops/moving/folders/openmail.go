@@ -16,7 +16,7 @@ func openMail(path string) (*os.File, error) {
 		return nil, err
 	}
 	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
-		return nil, errors.Join(err, &os.PathError{Op: "open", Path: path, Err: errors.New("this is no ordinary file")}, f.Close())
+		return nil, errors.Join(err, &os.PathError{Op: "open", Path: path, Err: errors.New("not a regular file")}, f.Close())
 	}
 	return f, nil
 }

@@ -35,7 +35,7 @@ func (k *keeper) scan(m *found) (header []byte, err error) {
 		return nil, err
 	}
 	if n == 0 {
-		return nil, errors.New("it is empty")
+		return nil, errors.New("the message is empty")
 	}
 	sum := [sha256.Size]byte(digest.Sum(nil))
 	m.Key = moving.NewKey("file", k.folder, string(sum[:]), k.seen[sum])

@@ -67,7 +67,7 @@ func Open(path string, o Options) (*Tree, error) {
 		return nil, err
 	}
 	if len(t.boxes) == 0 && len(t.problems) == 0 {
-		return nil, fmt.Errorf("there is no mail in %s: neither a Maildir (a folder with \"cur\" and \"new\"), nor mbox files, nor .eml files", path)
+		return nil, fmt.Errorf(`no mail found in %s: expected a Maildir (a directory with "cur" and "new"), mbox files or .eml files`, path)
 	}
 	t.subscribe()
 	if !info.IsDir() {
@@ -103,9 +103,9 @@ func (t *Tree) Folders(context.Context) (out []moving.Folder, problems []moving.
 	}
 	problems = slices.Clone(t.problems)
 	if t.others > 0 {
-		reason := "this is no mail, and was left out"
+		reason := "skipped: not a mail file"
 		if t.others > 1 {
-			reason = fmt.Sprintf("these %d files are no mail, and were left out", t.others)
+			reason = fmt.Sprintf("skipped %d files that are not mail files", t.others)
 		}
 		problems = append(problems, moving.Problem{Where: strings.Join(t.strange, ", "), Reason: reason, Note: true})
 	}

@@ -123,7 +123,7 @@ func (s *maildirSink) letters(m moving.Message) string {
 // Close writes Dovecot's files.
 func (s *maildirSink) Close() error {
 	if len(s.left) > 0 {
-		s.m.problems = append(s.m.problems, moving.Problem{Where: s.f.Name, Reason: "a Maildir has 26 keywords for each folder; left out: " + strings.Join(s.left, ", ") + " (export mbox keeps all)"})
+		s.m.problems = append(s.m.problems, moving.Problem{Where: s.f.Name, Reason: "Maildir supports 26 keywords per folder; omitted: " + strings.Join(s.left, ", ") + " (export mbox keeps all)"})
 	}
 	head := fmt.Sprintf("3 V%d N%d\n", s.f.UIDValidity, s.f.UIDNext)
 	if err := os.WriteFile(filepath.Join(s.path, "dovecot-uidlist"), append([]byte(head), s.uids.Bytes()...), 0o600); err != nil {

@@ -166,7 +166,7 @@ func TestMaildirKeywordsBeyondItsLetters(t *testing.T) {
 		t.Fatal(err)
 	}
 	problems, err := m.Close()
-	if err != nil || len(problems) != 1 || !strings.Contains(problems[0].Reason, "left out: k26 ") {
+	if err != nil || len(problems) != 1 || !strings.Contains(problems[0].Reason, "omitted: k26 ") {
 		t.Errorf("%v, %v", problems, err)
 	}
 }

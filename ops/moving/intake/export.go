@@ -108,7 +108,7 @@ func (i *Intake) exportMessage(ctx context.Context, m exported, w io.Writer) err
 	}
 	n, err := io.Copy(w, body)
 	if err == nil && n != m.head.Bytes {
-		err = fmt.Errorf("it has %d bytes, and %d came", m.head.Bytes, n)
+		err = fmt.Errorf("expected %d bytes, read %d", m.head.Bytes, n)
 	}
 	return err
 }

@@ -51,7 +51,7 @@ func (i *Intake) view(ctx context.Context) (*state.View, error) {
 	ctx, cancel := context.WithTimeout(ctx, barrierTimeout)
 	defer cancel()
 	if err := i.replica.ReadBarrier(ctx); err != nil {
-		return nil, fmt.Errorf("ask the cluster for its latest state: %w", err)
+		return nil, fmt.Errorf("read the latest cluster state: %w", err)
 	}
 	return i.replica.View(), nil
 }
@@ -60,11 +60,11 @@ func (i *Intake) view(ctx context.Context) (*state.View, error) {
 func account(v *state.View, address string) (*storepb.Account, error) {
 	a, err := smtp.ParseAddress(strings.TrimSpace(address))
 	if err != nil {
-		return nil, fmt.Errorf("address %q: %w: %w", address, err, store.ErrInvalid)
+		return nil, store.Errorf(store.ErrInvalid, "invalid address %q: %w", address, err)
 	}
 	found, err := v.AccountByAddress(a.Canonical())
 	if errors.Is(err, store.ErrNotFound) {
-		return nil, fmt.Errorf("there is no account %s; make it first: quorumail account add %s: %w", a, a, store.ErrNotFound)
+		return nil, store.Errorf(store.ErrNotFound, "account %s does not exist; create it first: quorumail account add %s", a, a)
 	}
 	return found, err
 }
@@ -102,7 +102,7 @@ func (i *Intake) Folders(ctx context.Context, r admin.ImportFoldersRequest) (out
 func (i *Intake) mailbox(ctx context.Context, account uint64, have []*storepb.Mailbox, f admin.MovedFolder) (uint64, error) {
 	name, ok := state.CanonicalName(f.Name)
 	if !ok {
-		return 0, fmt.Errorf("no mailbox can be named %q: %w", f.Name, store.ErrInvalid)
+		return 0, store.Errorf(store.ErrInvalid, "%q is not a valid folder name", f.Name)
 	}
 	named := uint64(0)
 	for _, mb := range have {
@@ -133,7 +133,7 @@ func (i *Intake) mailbox(ctx context.Context, account uint64, have []*storepb.Ma
 
 func (i *Intake) known(ctx context.Context, r admin.ImportKnownRequest) (out admin.ImportKnown, err error) {
 	if len(r.Keys) > admin.MaxKnownKeys {
-		return out, fmt.Errorf("%d keys, at most %d: %w", len(r.Keys), admin.MaxKnownKeys, store.ErrTooLarge)
+		return out, store.Errorf(store.ErrTooLarge, "too many keys: %d, the limit is %d", len(r.Keys), admin.MaxKnownKeys)
 	}
 	v, err := i.view(ctx)
 	if err != nil {
@@ -173,7 +173,7 @@ func (i *Intake) Message(ctx context.Context, r admin.MovedMessage, in io.Reader
 		return out, laterIfFull(err)
 	}
 	if body.Size() == 0 {
-		return out, fmt.Errorf("a message without a byte: %w", store.ErrInvalid)
+		return out, store.Errorf(store.ErrInvalid, "the message is empty")
 	}
 	ctx, cancel := context.WithTimeout(ctx, addTimeout+time.Duration(body.Size()/addPace)*time.Second)
 	defer cancel()

@@ -92,7 +92,7 @@ func (c Config) connect(ctx context.Context) (*imapclient.Client, error) {
 func explainTLS(err error) error {
 	var unknown *tls.CertificateVerificationError
 	if errors.As(err, &unknown) {
-		return permanent{fmt.Errorf("%w; if it is the server's own certificate or its own CA's, name its file with --ca", err)}
+		return permanent{fmt.Errorf("%w; to trust a self-signed certificate or a private CA, give its file with --ca", err)}
 	}
 	return err
 }
@@ -126,7 +126,7 @@ func (c Config) login(client *imapclient.Client) error {
 	}
 	var refused *imap.Error
 	if errors.As(err, &refused) && refused.Code != imap.ResponseCodeUnavailable {
-		return permanent{fmt.Errorf("the server does not let %s in: %w", c.who(), err)}
+		return permanent{fmt.Errorf("the server rejected the login of %s: %w", c.who(), err)}
 	}
 	if err == nil && client.Caps().Has(imap.CapIMAP4rev2) { // where a server knows it, the client sends names in UTF-8, which has to be agreed on
 		_, err = client.Enable(imap.CapIMAP4rev2).Wait()

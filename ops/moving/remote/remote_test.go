@@ -152,7 +152,7 @@ func TestConnectionsThatBreakOff(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%.1000s", diff)
 	}
-	if len(refused) != 1 || !strings.Contains(refused[0], "UID 151: the server does not give it out") {
+	if len(refused) != 1 || !strings.Contains(refused[0], "UID 151: the server did not return the message") {
 		t.Errorf("refused %q", refused)
 	}
 	if l.conns < 8 {
@@ -163,7 +163,7 @@ func TestConnectionsThatBreakOff(t *testing.T) {
 func TestLogin(t *testing.T) {
 	_, cfg, _ := serve(t, 0)
 	cfg.Password = "wrong"
-	if _, err := Open(t.Context(), cfg); err == nil || !strings.Contains(err.Error(), "does not let an in") {
+	if _, err := Open(t.Context(), cfg); err == nil || !strings.Contains(err.Error(), "rejected the login of an") {
 		t.Errorf("a wrong password: %v", err)
 	}
 }

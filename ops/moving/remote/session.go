@@ -10,6 +10,7 @@ import (
 	"github.com/emersion/go-imap/v2"
 	"github.com/emersion/go-imap/v2/imapclient"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/moving"
 	"github.com/quorumail/quorumail/protocol/textfile"
 )
@@ -47,11 +48,9 @@ func (s *session) ready(ctx context.Context) error {
 			return err
 		}
 		if try == reconnects {
-			return fmt.Errorf("%w, after %d tries: %w", errAway, try, err)
+			return fmt.Errorf("%w after %d attempts: %w", errAway, try, err)
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !task.Sleep(ctx, pause) {
 			return ctx.Err()
 		}
 	}
@@ -68,7 +67,7 @@ func (s *session) connect(ctx context.Context) error {
 		return errors.Join(refusal(err), client.Close())
 	}
 	if s.validity != 0 && s.validity != data.UIDValidity {
-		return errors.Join(permanent{fmt.Errorf("the folder %s was made anew at the server: run the same command again", s.folder)}, client.Close())
+		return errors.Join(permanent{fmt.Errorf("folder %s was recreated on the server (UIDVALIDITY changed): run the same command again", s.folder)}, client.Close())
 	}
 	s.client, s.validity = client, data.UIDValidity
 	return nil

@@ -32,7 +32,7 @@ func Open(ctx context.Context, cfg Config) (*Source, error) {
 	s := &Source{cfg: cfg, open: map[string]*session{}}
 	s.first = &session{cfg: cfg}
 	if err := s.first.connect(ctx); err != nil {
-		return nil, fmt.Errorf("log in at %s: %w", cfg.Address, err)
+		return nil, fmt.Errorf("log in to %s: %w", cfg.Address, err)
 	}
 	return s, nil
 }
@@ -223,7 +223,7 @@ func (s *Source) elsewhere(ctx context.Context) (map[moving.Key]bool, error) {
 		}
 		c.close()
 		if err != nil {
-			return nil, fmt.Errorf("look for what is in %s, too: %w", name, err)
+			return nil, fmt.Errorf("check %s for duplicates: %w", name, err)
 		}
 	}
 	return out, nil
@@ -275,7 +275,7 @@ func (s *Source) Contents(ctx context.Context, f moving.Folder, items []*moving.
 		if errors.Is(err, errAway) {
 			return err // it is not about this message
 		}
-		left[0].Problem = "the server does not give it out"
+		left[0].Problem = "the server did not return the message"
 		if err != nil {
 			left[0].Problem += ": " + err.Error()
 		}

@@ -135,7 +135,7 @@ func (s *Server) pack(x *exchange, buf []byte) []byte {
 		wire, err = x.wire(buf)
 	}
 	if err != nil {
-		s.cfg.Logger.Debug("pack an answer", "pkg", "dnsd", "err", err)
+		s.cfg.Logger.Debug("failed to encode a DNS response", "pkg", "dnsd", "err", err)
 		r.Rcode = dns.RcodeServerFailure
 	}
 	if err != nil || len(wire) > x.room() {

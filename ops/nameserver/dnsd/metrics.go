@@ -23,12 +23,12 @@ func NewMetrics() *Metrics {
 		return prometheus.CounterOpts{Namespace: "quorumail", Subsystem: "nameserver", Name: name, Help: help}
 	}
 	m := &Metrics{
-		answers:     prometheus.NewCounterVec(opts("answers_total", "Answers of the name server, by their code."), []string{"code"}),
+		answers:     prometheus.NewCounterVec(opts("answers_total", "DNS responses sent by the name server, by response code."), []string{"code"}),
 		byCode:      map[int]prometheus.Counter{},
-		limited:     prometheus.NewCounter(opts("limited_total", "Questions over UDP that got no answer, or an empty one, because there were too many.")),
-		transfers:   prometheus.NewCounter(opts("transfers_total", "Zones and differences that secondaries took.")),
-		connections: prometheus.NewGauge(prometheus.GaugeOpts(opts("connections", "Open connections of TCP and TLS."))),
-		refused:     prometheus.NewCounterVec(opts("refused_connections_total", "Connections that were closed at once, by the limit that they met."), []string{"reason"}),
+		limited:     prometheus.NewCounter(opts("limited_total", "UDP queries dropped or truncated by response rate limiting.")),
+		transfers:   prometheus.NewCounter(opts("transfers_total", "Zone transfers (AXFR and IXFR) sent to secondaries.")),
+		connections: prometheus.NewGauge(prometheus.GaugeOpts(opts("connections", "Open DNS over TCP and DNS over TLS connections."))),
+		refused:     prometheus.NewCounterVec(opts("refused_connections_total", "Connections rejected by a connection limit, by reason."), []string{"reason"}),
 	}
 	for _, code := range []int{dns.RcodeSuccess, dns.RcodeFormatError, dns.RcodeServerFailure, dns.RcodeNameError, dns.RcodeNotImplemented, dns.RcodeRefused, dns.RcodeNotAuth} {
 		m.byCode[code] = m.answers.WithLabelValues(strings.ToLower(dns.RcodeToString[code]))

@@ -35,7 +35,7 @@ func (s *Server) session(_, draining context.Context, c *connection.Conn) {
 			err = writeMessage(c, s.pack(x, nil))
 		}
 		if err != nil {
-			s.cfg.Logger.Debug("answer", "pkg", "dnsd", "remote", x.client, "err", err)
+			s.cfg.Logger.Debug("failed to send a DNS response", "pkg", "dnsd", "remote", x.client, "err", err)
 			return
 		}
 	}
@@ -48,7 +48,7 @@ func readMessage(r io.Reader) ([]byte, error) {
 		return nil, err
 	}
 	if length > maxQueryBytes {
-		return nil, fmt.Errorf("a query of %d bytes", length)
+		return nil, fmt.Errorf("a query of %d bytes is too large", length)
 	}
 	raw := make([]byte, length)
 	_, err := io.ReadFull(r, raw)

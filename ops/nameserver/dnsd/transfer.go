@@ -103,6 +103,6 @@ func (s *Server) sendTransfer(w io.Writer, x *exchange) error {
 		x.signature.before, x.signature.later = x.signature.made, true
 	}
 	s.cfg.Metrics.transfers.Inc()
-	s.cfg.Logger.Info("a secondary took a zone", "pkg", "dnsd", "zone", x.query.Question[0].Name, "remote", x.client, "records", len(x.transfer))
+	s.cfg.Logger.Info("sent a zone transfer", "pkg", "dnsd", "zone", x.query.Question[0].Name, "remote", x.client, "records", len(x.transfer))
 	return nil
 }

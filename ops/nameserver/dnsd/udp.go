@@ -11,6 +11,8 @@ import (
 	"golang.org/x/net/ipv4"
 	"golang.org/x/net/ipv6"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/quorumail/quorumail/internal/task"
 )
 
 const (
@@ -53,8 +55,8 @@ func (s *Server) ServeUDP(ctx context.Context, conn *net.UDPConn) error {
 		case errors.Is(err, net.ErrClosed):
 			return fmt.Errorf("read at %v: %w", conn.LocalAddr(), err)
 		case err != nil: // out of memory or the like: it passes
-			s.cfg.Logger.Warn("read questions", "pkg", "dnsd", "err", err)
-			time.Sleep(100 * time.Millisecond)
+			s.cfg.Logger.Warn("failed to read DNS queries", "pkg", "dnsd", "err", err)
+			task.Sleep(ctx, 100*time.Millisecond)
 			continue
 		}
 		replies, now := 0, time.Since(d.begun)
@@ -109,7 +111,7 @@ func (d *datagrams) replyLater(ctx context.Context, x *exchange, to *net.UDPAddr
 // survive keeps one datagram from ending the node.
 func (d *datagrams) survive() {
 	if p := recover(); p != nil {
-		d.cfg.Logger.Error("a question made the name server panic", "pkg", "dnsd", "err", p, "stack", string(debug.Stack()))
+		d.cfg.Logger.Error("panic while handling a DNS query", "pkg", "dnsd", "err", p, "stack", string(debug.Stack()))
 	}
 }
 

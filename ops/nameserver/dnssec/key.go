@@ -83,7 +83,7 @@ func (r *Ring) addKey(origin string, k Key, sealer Sealer) error {
 			return err
 		}
 		if k.Sealed, err = sealer.Seal(k.SealName(origin), secret); err != nil {
-			return fmt.Errorf("seal a key of %s: %w", origin, err)
+			return fmt.Errorf("encrypt a DNSSEC key of %s: %w", origin, err)
 		}
 		r.Keys = append(r.Keys, k)
 		return nil

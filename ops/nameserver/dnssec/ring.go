@@ -1,7 +1,6 @@
 package dnssec
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -64,9 +63,9 @@ func (r *Ring) rolling(ksk bool) bool {
 func (r *Ring) Roll(origin string, ksk bool, now time.Time, sealer Sealer) error {
 	switch {
 	case !r.Signed() || r.Leaving:
-		return fmt.Errorf("the zone is not signed, or shall no longer be: %w", store.ErrConflict)
+		return store.Errorf(store.ErrConflict, "DNSSEC is off or being turned off for the zone")
 	case r.rolling(ksk):
-		return fmt.Errorf("this key is being replaced already: %w", store.ErrConflict)
+		return store.Errorf(store.ErrConflict, "a rollover of this key is already in progress")
 	}
 	return r.addKey(origin, Key{KSK: ksk, State: Published, Since: now}, sealer)
 }

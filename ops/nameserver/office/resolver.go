@@ -12,7 +12,9 @@ import (
 
 	miekg "github.com/miekg/dns"
 	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/time/rate"
 
+	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/queue/route/dns"
@@ -21,6 +23,11 @@ import (
 const (
 	answerTime = 10 * time.Second // clients have given up by then
 	loopPause  = 5 * time.Minute
+
+	burstSeconds     = 10     // a browser that restores its tabs looks up hundreds of names at once
+	maxClients       = 16_384 // addresses with their own rate limit; all others share one
+	maxWaiting       = 512    // queries in progress
+	maxWaitingOfEach = 128    // queries in progress for one address
 )
 
 // Config is what a [Resolver] needs. All fields are required.
@@ -38,7 +45,7 @@ type Resolver struct {
 	settings  atomic.Pointer[settings]
 	following sync.Mutex // or older settings could be stored after newer ones
 	changed   chan struct{}
-	limiter   limiter
+	limiter   *ratelimit.Limiter[netip.Addr]
 	loops     atomic.Pointer[[]netip.AddrPort]
 }
 
@@ -52,7 +59,8 @@ type settings struct {
 // New makes a resolver that follows the settings as they are now.
 func New(cfg Config) *Resolver {
 	r := &Resolver{cfg: cfg, changed: make(chan struct{}, 1), CounterVec: prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "quorumail_resolver_queries_total", Help: "Queries to the resolver for the office, by what came of them."}, []string{"result"})}
+		Name: "quorumail_resolver_queries_total", Help: "Queries to the LAN resolver, by result."}, []string{"result"})}
+	r.limiter = ratelimit.New[netip.Addr](ratelimit.Config{MaxKeys: maxClients, ShareOverflow: true, MaxActive: maxWaiting, MaxActivePerKey: maxWaitingOfEach})
 	r.loops.Store(new([]netip.AddrPort))
 	r.Follow()
 	return r
@@ -86,7 +94,7 @@ func (r *Resolver) Answer(ctx context.Context, from netip.Addr, query *miekg.Msg
 	r.WithLabelValues(result).Inc()
 	if r.settings.Load().log && result != "refused" && result != "limited" { // or a flood would fill the disk
 		q := query.Question[0]
-		r.cfg.Logger.Info("a name was looked up", "pkg", "office", "from", from.Unmap(), "name", q.Name, "type", miekg.Type(q.Qtype).String(), "answer", miekg.RcodeToString[reply.Rcode])
+		r.cfg.Logger.Info("resolved a DNS query", "pkg", "office", "from", from.Unmap(), "name", q.Name, "type", miekg.Type(q.Qtype).String(), "answer", miekg.RcodeToString[reply.Rcode])
 	}
 	return reply
 }
@@ -95,7 +103,9 @@ func (r *Resolver) answer(ctx context.Context, query *miekg.Msg, from netip.Addr
 	if !r.Serves(from) || !ordinary(query) {
 		return new(miekg.Msg).SetRcode(query, miekg.RcodeRefused), "refused"
 	}
-	done, ok := r.limiter.admit(from.Unmap(), r.settings.Load().rate, time.Now())
+	perSecond := r.settings.Load().rate
+	r.limiter.SetRate(rate.Limit(perSecond), burstSeconds*perSecond)
+	done, ok := r.limiter.Acquire(from.Unmap(), time.Now())
 	if !ok {
 		return new(miekg.Msg).SetRcode(query, miekg.RcodeRefused), "limited" // the client asks the next node at once
 	}
@@ -151,7 +161,7 @@ func (r *Resolver) Run(ctx context.Context) error {
 // Findings tell of such servers.
 func (r *Resolver) Findings(node string) (out []health.Finding) {
 	for _, server := range *r.loops.Load() {
-		out = append(out, health.ResolverLoop.Of(node, fmt.Sprintf("%s asks the name server %s, which sends the questions back to it", node, server))...)
+		out = append(out, health.ResolverLoop.Of(node, fmt.Sprintf("%s forwards queries to the name server %s, which sends them back", node, server))...)
 	}
 	return out
 }

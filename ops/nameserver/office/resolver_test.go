@@ -105,8 +105,8 @@ func TestEachAddressHasItsRate(t *testing.T) {
 			t.Errorf("answered %d at once, %d of another, and %d a second later", first, other, later)
 		}
 		time.Sleep(time.Minute) // on the clock of the bubble
-		if answered("192.168.1.11"); len(r.limiter.clients) != 1 {
-			t.Errorf("%d addresses are remembered", len(r.limiter.clients))
+		if answered("192.168.1.11"); r.limiter.Len() != 1 {
+			t.Errorf("%d addresses are remembered", r.limiter.Len())
 		}
 	})
 }

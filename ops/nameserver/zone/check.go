@@ -48,33 +48,33 @@ func checkAlone(origin string, rr dns.RR) error {
 	case !Within(h.Name, origin):
 		return fmt.Errorf("the name is not in the zone %s", origin)
 	case h.Class != dns.ClassINET:
-		return errors.New("only the class IN is served")
+		return errors.New("only class IN is supported")
 	case strings.Contains(strings.TrimPrefix(h.Name, "*."), "*"):
-		return errors.New("a * can only be the whole first part of a name")
+		return errors.New("* is allowed only as the entire first label of a name")
 	case strings.ContainsAny(h.Name, "@$"):
-		return errors.New("a name has no @ and no $: write it whole, as in www." + origin)
+		return errors.New("a name cannot contain @ or $: use the full name, such as www." + origin)
 	case h.Ttl > MaxTTL:
-		return fmt.Errorf("its TTL is more than %d seconds", MaxTTL)
+		return fmt.Errorf("the TTL exceeds %d seconds", MaxTTL)
 	case h.Rrtype == dns.TypeNS && h.Name == origin:
-		return fmt.Errorf("the zone's own name servers are named by: quorumail dns zone set %s --name-servers NAMES", strings.TrimSuffix(origin, "."))
+		return fmt.Errorf("set the zone's own name servers with: quorumail dns zone set %s --name-servers NAMES", strings.TrimSuffix(origin, "."))
 	case Automatic(origin, rr):
-		return errors.New("the server makes records of this type itself")
+		return errors.New("records of this type are generated automatically")
 	case h.Rrtype == dns.TypeDNAME || h.Rrtype == dns.TypeOPT || h.Rrtype == 0 || h.Rrtype >= 128 && h.Rrtype <= 255:
-		return errors.New("this type is not served")
+		return errors.New("this record type is not supported")
 	case h.Rrtype == dns.TypeCNAME && h.Name == origin:
-		return errors.New("the name of a zone cannot be an alias: give it A and AAAA records")
+		return errors.New("the zone apex cannot be a CNAME: use A and AAAA records")
 	case wildcard && (h.Rrtype == dns.TypeNS || h.Rrtype == dns.TypeDS):
 		return errors.New("a wildcard cannot be delegated") // RFC 4592 §4.2
 	}
 	if host := target(rr); host != nil {
 		if _, err := netip.ParseAddr(strings.TrimSuffix(strings.TrimSuffix(*host, origin), ".")); err == nil && !IsReverse(*host) {
-			return errors.New("it must lead to a name, not to an address")
+			return errors.New("the target must be a hostname, not an IP address")
 		}
 		if strings.Contains(*host, ":") {
-			return errors.New("it must lead to a name alone, without http:// or a port")
+			return errors.New("the target must be a hostname without http:// or a port")
 		}
 		if dns.CountLabel(*host) == 1 && *host != origin && h.Rrtype != dns.TypePTR {
-			return fmt.Errorf("it must lead to a whole name, such as %s%s", *host, strings.TrimSuffix(origin, "."))
+			return fmt.Errorf("the target must be a fully qualified name, such as %s%s", *host, strings.TrimSuffix(origin, "."))
 		}
 	}
 	return nil
@@ -86,17 +86,17 @@ func checkAmong(rr dns.RR, sizes map[string]map[uint16]int) error {
 	own, host := sizes[h.Name], target(rr)
 	switch {
 	case own[h.Rrtype] > maxSetBytes:
-		return fmt.Errorf("the records of one name and type have more than %d bytes", maxSetBytes)
+		return fmt.Errorf("the records of one name and type exceed %d bytes", maxSetBytes)
 	case h.Rrtype == dns.TypeCNAME && (len(own) > 1 || own[dns.TypeCNAME] != dns.Len(rr)):
-		return errors.New("an alias must be the only record of its name") // RFC 2181 §10.1
+		return errors.New("a CNAME must be the only record of its name") // RFC 2181 §10.1
 	case h.Rrtype == dns.TypeCNAME && *host == h.Name:
-		return errors.New("it leads to itself")
+		return errors.New("the CNAME points to itself")
 	case h.Rrtype == dns.TypeDS && own[dns.TypeNS] == 0:
-		return errors.New("it needs NS records of the same name; this zone's own DS record belongs into the zone above")
+		return errors.New("a DS record requires NS records of the same name; this zone's own DS record belongs in the parent zone")
 	case own[dns.TypeNS] > 0 && !slices.Contains([]uint16{dns.TypeNS, dns.TypeDS, dns.TypeA, dns.TypeAAAA}, h.Rrtype):
 		return errors.New("the name is delegated to other servers by NS records")
 	case h.Rrtype == dns.TypeNS && Within(*host, h.Name) && sizes[*host][dns.TypeA]+sizes[*host][dns.TypeAAAA] == 0:
-		return fmt.Errorf("nobody could find %s without an A or AAAA record of it in this zone", *host)
+		return fmt.Errorf("name server %s needs a glue record (A or AAAA) in this zone", *host)
 	}
 	return nil
 }

@@ -58,14 +58,14 @@ func ParseName(text string) (string, error) {
 		}
 		var err error
 		if labels[i], err = idna.Lookup.ToASCII(label); err != nil {
-			return "", fmt.Errorf("%.100q is no name for the DNS: %w", text, err)
+			return "", fmt.Errorf("%.100q is not a valid DNS name: %w", text, err)
 		}
 	}
 	var wire [255]byte
 	_, err := dns.PackDomainName(dns.Fqdn(strings.Join(labels, ".")), wire[:], 0, nil, false)
 	name, _, unpackErr := dns.UnpackDomainName(wire[:], 0)
 	if text == "" || err != nil || unpackErr != nil {
-		return "", fmt.Errorf("%.100q is no name for the DNS: its parts have 1 to 63 characters each, and 253 together", text)
+		return "", fmt.Errorf("%.100q is not a valid DNS name: each label must have 1 to 63 characters, and the name at most 253", text)
 	}
 	return strings.ToLower(name), nil
 }
@@ -76,14 +76,14 @@ func ParseOrigin(text string) (string, error) {
 		return reverseOrigin(network)
 	}
 	if _, err := netip.ParseAddr(text); err == nil {
-		return "", fmt.Errorf("%s is an address: name a zone such as example.org, or a network such as 192.0.2.0/24", text)
+		return "", fmt.Errorf("%s is an IP address: give a zone such as example.org, or a network such as 192.0.2.0/24", text)
 	}
 	name, err := ParseName(text)
 	if err != nil {
 		return "", err
 	}
 	if name == "." || len(name) > maxOriginBytes || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-_./") != "" || strings.Contains(name, "/") && !IsReverse(name) {
-		return "", fmt.Errorf("%.100q is no name of a zone: write one such as example.org, of at most %d characters", text, maxOriginBytes)
+		return "", fmt.Errorf("%.100q is not a valid zone name: use a name such as example.org, of at most %d characters", text, maxOriginBytes)
 	}
 	return name, nil
 }
@@ -98,7 +98,7 @@ func reverseOrigin(network netip.Prefix) (string, error) {
 	}
 	name, err := dns.ReverseAddr(network.Addr().String())
 	if err != nil || network.Bits() == 0 || network.Bits()%bitsPerLabel != 0 {
-		return "", fmt.Errorf("the network %s is no zone: its length must be a multiple of %d; else name the zone that your provider delegates", network, bitsPerLabel)
+		return "", fmt.Errorf("network %s has no reverse zone of its own: the prefix length must be a multiple of %d; otherwise give the name of the zone that your provider delegates", network, bitsPerLabel)
 	}
 	for range (network.Addr().BitLen() - network.Bits()) / bitsPerLabel {
 		name = Parent(name)

@@ -25,7 +25,7 @@ func ParseType(text string) (uint16, error) {
 	kind, known := dns.StringToType[upper]
 	if !known {
 		if _, err := fmt.Sscanf(upper, "TYPE%d", &kind); err != nil {
-			return 0, fmt.Errorf("%.40q is no type of record: there are A, AAAA, CNAME, MX, TXT, SRV, CAA, NS, PTR and more", text)
+			return 0, fmt.Errorf("unknown record type %.40q: use A, AAAA, CNAME, MX, TXT, SRV, CAA, NS, PTR or another standard type", text)
 		}
 	}
 	return kind, nil
@@ -35,7 +35,7 @@ func ParseType(text string) (uint16, error) {
 func ParseRecord(name string, kind uint16, value string, ttl uint32) (dns.RR, error) {
 	value = strings.TrimSpace(value)
 	if strings.ContainsAny(value, "\r\n") {
-		return nil, errors.New("the value of a record is one line")
+		return nil, errors.New("the value of a record must be a single line")
 	}
 	if kind == dns.TypeTXT && value != "" {
 		var err error
@@ -49,7 +49,7 @@ func ParseRecord(name string, kind uint16, value string, ttl uint32) (dns.RR, er
 		return normal(rr)
 	}
 	why, _, _ := strings.Cut(strings.TrimPrefix(fmt.Sprint(err), "dns: "), " at line: ")
-	return nil, fmt.Errorf("%.100q is no value of a record of type %s (%.200s)%s", value, dns.Type(kind), why, example(kind))
+	return nil, fmt.Errorf("%.100q is not a valid %s record value (%.200s)%s", value, dns.Type(kind), why, example(kind))
 }
 
 func example(kind uint16) string {
@@ -58,7 +58,7 @@ func example(kind uint16) string {
 	if text == "" {
 		return ""
 	}
-	return ": write it as in " + text
+	return "; example: " + text
 }
 
 // quoted is a text as a zone file has it, which it may be already.
@@ -66,11 +66,11 @@ func quoted(text string) (string, error) {
 	inner := strings.Trim(text, "() \t")
 	switch {
 	case strings.HasPrefix(text, "“") || strings.HasPrefix(text, "„"):
-		return "", errors.New(`the text stands in the curly quotes of a word processor: write it with " or without quotes`)
+		return "", errors.New(`the text is in curly quotes: use straight quotes (") or no quotes`)
 	case !strings.HasPrefix(inner, `"`):
 		return quote(text), nil
 	case !strings.HasSuffix(inner, `"`): // what follows a semicolon would be dropped as a comment
-		return "", errors.New("only a part of the text stands in quotes: put all of it into them, or none")
+		return "", errors.New("only part of the text is quoted: quote all of it, or none")
 	}
 	return text, nil
 }
@@ -98,7 +98,7 @@ func ParseFile(origin, text string) (records []dns.RR, err error) {
 		}
 		for _, name := range []string{rr.Header().Name, Target(rr)} {
 			if Within(name, origin+origin) && !Automatic(origin, rr) {
-				return nil, fmt.Errorf("%s lacks its final dot, and so stands for %s", strings.TrimSuffix(name, "."+origin), name)
+				return nil, fmt.Errorf("%s has no trailing dot, so it would mean %s", strings.TrimSuffix(name, "."+origin), name)
 			}
 		}
 		records = append(records, rr)
@@ -120,7 +120,7 @@ func normal(rr dns.RR) (dns.RR, error) {
 			continue
 		}
 		if *name == "" {
-			return fail("it has no value" + example(h.Rrtype))
+			return fail("the value is missing" + example(h.Rrtype))
 		}
 		parsed, err := ParseName(*name)
 		if err != nil {
@@ -138,10 +138,10 @@ func normal(rr dns.RR) (dns.RR, error) {
 		return fail(err)
 	}
 	if back.Header().Rdlength == 0 {
-		return fail("it has no value" + example(h.Rrtype))
+		return fail("the value is missing" + example(h.Rrtype))
 	}
 	if again, err := dns.NewRR(back.String()); err != nil || again == nil || again.String() != back.String() {
-		return fail("its value is not whole, or cannot stand in a zone")
+		return fail("the value is incomplete or not allowed in a zone")
 	}
 	return back, nil
 }
