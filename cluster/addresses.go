@@ -73,7 +73,7 @@ func openAddressBook(disk durable.Disk, dataDir string, log *slog.Logger) *addre
 		err = json.Unmarshal(raw, &known)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		log.Warn("the last known addresses of the other nodes cannot be read, and are gathered anew", "pkg", "cluster", "err", err)
+		log.Warn("failed to read the saved addresses of the other nodes; discovering them again", "pkg", "cluster", "err", err)
 	}
 	for id, w := range known {
 		if w != nil {
@@ -116,7 +116,7 @@ func (b *addressBook) setByAdmin(id ServerID, address string) error {
 	w := b.entry(id)
 	if w == nil {
 		b.mu.Unlock()
-		return fmt.Errorf("the addresses of %d nodes are noted already", maxKnownServers)
+		return fmt.Errorf("the limit of %d saved node addresses is reached", maxKnownServers)
 	}
 	w.update(serverAddresses{Set: address, Edition: w.Edition + 1}, false)
 	b.unsaved = true
@@ -211,7 +211,7 @@ func (b *addressBook) save() error {
 		b.mu.Lock()
 		b.unsaved = true
 		b.mu.Unlock()
-		return fmt.Errorf("keep the addresses of the other nodes: %w", err)
+		return fmt.Errorf("save the addresses of the other nodes: %w", err)
 	}
 	return nil
 }

@@ -61,7 +61,7 @@ func (n *Node) boundCommit(a *raft.AppendEntriesRequest) {
 	a.LeaderCommitIndex = r.commitToTell(min(a.LeaderCommitIndex, a.PrevLogEntry+uint64(len(a.Entries))), n.appliedUpTo(r.top), window)
 }
 
-var errFull = errors.New("this node has too much to apply to take more")
+var errFull = errors.New("this node is too far behind in applying the log to accept more entries")
 
 // full tells whether entries have to wait, or the log would grow until the disk is full: what the Machine has not applied cannot be truncated. By then the
 // leader's log hardly reaches back so far, and a checkpoint brings this node forward.
@@ -89,7 +89,7 @@ func (n *Node) committed() uint64 { return max(n.backlog.known.Load(), n.raft.Co
 // yieldFor is how many heartbeats a node that is far behind leaves it to the others to lead.
 const yieldFor = 6
 
-var errYields = errors.New("this node has much to apply yet, and lets others lead")
+var errYields = errors.New("this node is still applying its log and does not stand for election")
 
 // letsOthersLead tells why this node does not want to lead. As a leader, Raft hands the Machine all that is committed before it does anything else: where that is
 // much, the cluster would stand still for as long. But a node that has what the others lack must lead, so it waits for them for a while only.

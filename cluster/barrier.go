@@ -110,7 +110,7 @@ func (n *Node) askBarrier() (uint64, error) {
 		return 0, err
 	}
 	if len(res) != 8 && len(res) != commitNewsBytes {
-		return 0, errors.New("the leader's answer to a read barrier is no index")
+		return 0, errors.New("the leader sent a malformed reply to a read barrier")
 	}
 	n.hearNews(leader, res)
 	return binary.BigEndian.Uint64(res), nil
@@ -235,7 +235,7 @@ func (n *Node) confirmTerm(ctx context.Context, term uint64) error {
 	}
 	for left := len(others); need > 0; left-- {
 		if left < need {
-			return fmt.Errorf("%w: no majority confirms term %d", ErrUnavailable, term)
+			return fmt.Errorf("%w: no quorum confirms term %d", ErrUnavailable, term)
 		}
 		select {
 		case yes := <-answers:

@@ -120,7 +120,7 @@ func bindAddress(id raft.ServerID, to raft.ServerAddress) raft.ServerAddress {
 func splitBound(to raft.ServerAddress) (id, addr string, err error) {
 	id, addr, ok := strings.Cut(string(to), boundSeparator)
 	if !ok || id == "" {
-		return "", "", errors.New("a message of Raft is bound to no server id")
+		return "", "", errors.New("a Raft message has no server id")
 	}
 	return id, addr, nil
 }

@@ -11,7 +11,7 @@ type ServerID string
 // The errors of Propose and ReadBarrier.
 var (
 	// ErrUnavailable: nothing was appended; try later.
-	ErrUnavailable = errors.New("the cluster has no leader that answers")
+	ErrUnavailable = errors.New("the cluster has no reachable leader")
 	// ErrUnknownOutcome: it may have been appended.
 	ErrUnknownOutcome = errors.New("the outcome is not known")
 	// ErrBusy: too much is under way; nothing was appended.

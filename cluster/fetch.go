@@ -28,7 +28,7 @@ const checkpointHead = 24
 func (n *Node) sendCheckpoint(c net.Conn, method string) {
 	pos, size, r, err := n.cfg.Machine.Checkpoint()
 	if err != nil {
-		n.cfg.Logger.Error("take a checkpoint for a new node", "pkg", "cluster", "err", err)
+		n.cfg.Logger.Error("failed to take a snapshot for a new node", "pkg", "cluster", "err", err)
 		return
 	}
 	defer r.Close()
@@ -44,7 +44,7 @@ func (n *Node) sendCheckpoint(c net.Conn, method string) {
 	}
 }
 
-var errNotSent = errors.New("the node sends no checkpoint")
+var errNotSent = errors.New("the node did not send a snapshot")
 
 // FetchCheckpoint brings the whole state of a member at address into machine, before this node takes part. The node must be new: what
 // it has of a log would be dropped. A nil file system is the operating system's.
@@ -101,7 +101,7 @@ func (f fetcher) restore(mark installMark, r io.Reader) error {
 		return err
 	}
 	if err := f.machine.Restore(r); err != nil {
-		return fmt.Errorf("take in the state: %w", err)
+		return fmt.Errorf("install the snapshot: %w", err)
 	}
 	if got := f.machine.Position(); !mark.is(got) {
 		return fmt.Errorf("the state that was fetched is at entry %d, it was announced for %d", got.Index, mark.Index)

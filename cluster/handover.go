@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/quorumail/quorumail/internal/task"
 )
 
 // HandOver hands the lead, if this node has it, to a voter that is close, and returns when another node is known to lead. Proposals wait
@@ -23,8 +25,8 @@ func (n *Node) HandOver(ctx context.Context, but ...ServerID) error {
 		if err == nil {
 			return n.awaitOther(ctx)
 		}
-		if !pause(ctx, retryAfter) {
-			return fmt.Errorf("hand over the lead: %w: %w", ctx.Err(), err)
+		if !task.Sleep(ctx, retryAfter) {
+			return fmt.Errorf("transfer leadership: %w: %w", ctx.Err(), err)
 		}
 	}
 	return nil
@@ -40,7 +42,7 @@ func (n *Node) awaitOther(ctx context.Context) error {
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return fmt.Errorf("hand over the lead: nobody leads yet: %w", ctx.Err())
+			return fmt.Errorf("transfer leadership: no new leader yet: %w", ctx.Err())
 		}
 	}
 }
@@ -80,14 +82,4 @@ func (n *Node) handOverTo(ctx context.Context, others []Server) error {
 		return n.raft.LeadershipTransferToServer(raft.ServerID(a.s.ID), raft.ServerAddress(a.s.Address)).Error()
 	}
 	return errors.Join(errs...)
-}
-
-// pause is false when ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -44,7 +44,7 @@ func (i *installs) markBegun(m installMark) error {
 		return err
 	}
 	if err := i.disk.WriteFile(i.path, raw, 0o600); err != nil {
-		return fmt.Errorf("note that a checkpoint is being installed: %w", err)
+		return fmt.Errorf("record the start of a snapshot installation: %w", err)
 	}
 	i.on.Store(true)
 	return nil
@@ -59,7 +59,7 @@ func (i *installs) readMark() (m installMark, found bool, err error) {
 		err = json.Unmarshal(raw, &m)
 	}
 	if err != nil {
-		return m, false, fmt.Errorf("read the note of a checkpoint that was being installed: %w", err)
+		return m, false, fmt.Errorf("read the record of an interrupted snapshot installation: %w", err)
 	}
 	i.on.Store(true)
 	return m, true, nil
@@ -67,14 +67,14 @@ func (i *installs) readMark() (m installMark, found bool, err error) {
 
 func (i *installs) removeMark() error {
 	if err := i.disk.Remove(i.path); err != nil {
-		return fmt.Errorf("note that a checkpoint is installed: %w", err)
+		return fmt.Errorf("record the end of a snapshot installation: %w", err)
 	}
 	i.on.Store(false)
 	return nil
 }
 
 // ErrLostDisk: the log does not reach what this node's state has seen. It acknowledged entries that it no longer has.
-var ErrLostDisk = errors.New("the log ends before the state does, so entries that this node acknowledged are gone: remove the node from the cluster and join anew under a new id")
+var ErrLostDisk = errors.New("the Raft log ends before the state does, so entries that this node acknowledged are lost; remove the node from the cluster and join it again as a new node")
 
 // checkLog refuses a log that forgot what the state knows to be committed, and finishes an installation that the process did not live
 // to finish. The process may have died
@@ -86,7 +86,7 @@ var ErrLostDisk = errors.New("the log ends before the state does, so entries tha
 func (n *Node) checkLog() error {
 	err := n.checkWholeLog()
 	if err != nil && broken.On(broken.LogDropped) {
-		n.cfg.Logger.Error("dropped a log that does not fit the state", "pkg", "cluster", "err", err)
+		n.cfg.Logger.Error("the Raft log does not match the state and was discarded", "pkg", "cluster", "err", err)
 		return n.log.Reset()
 	}
 	return err
@@ -146,12 +146,12 @@ func agrees(log *raftlog.Log, pos Position) (empty bool, err error) {
 
 // errNotNeeded: the message is old. Raft's paper (figure 13, rule 6) keeps a log that has the checkpoint's last entry; hashicorp/raft
 // would take the state back and forget entries that this node acknowledged since.
-var errNotNeeded = errors.New("this node has what the checkpoint holds")
+var errNotNeeded = errors.New("this node already has everything in the snapshot")
 
 // ErrStartAgain, given to Config.OnFatal, asks for a new process, which will go on well: hashicorp/raft removes the old log after a
 // checkpoint, but goes on believing in its last entry: it refuses the entries that follow (#697), or is elected for entries that it does not
 // have. Only a new start makes it forget.
-var ErrStartAgain = errors.New("a checkpoint replaced a log that went further: the process must start again")
+var ErrStartAgain = errors.New("a snapshot replaced a longer Raft log; the node must restart")
 
 // errHalfRestored: nobody knows what the state is.
 var errHalfRestored = errors.New("the state is neither the old nor the new one")
@@ -165,7 +165,7 @@ func (n *Node) hasCommitted(index, term uint64) bool {
 // install replaces the state by a checkpoint that the leader sent, whose last entry is at index.
 func (n *Node) install(index, term uint64, r io.Reader) error {
 	if n.hasCommitted(index, term) {
-		return fmt.Errorf("refuse a checkpoint of entry %d: %w", index, errNotNeeded)
+		return fmt.Errorf("reject the snapshot at entry %d: %w", index, errNotNeeded)
 	}
 	pos := n.cfg.Machine.Position()
 	last, err := n.log.LastIndex()
@@ -179,13 +179,13 @@ func (n *Node) install(index, term uint64, r io.Reader) error {
 	switch now := n.cfg.Machine.Position(); {
 	case now.Index == index && now.Term == term && restored == nil:
 	case now.Index == pos.Index && now.Term == pos.Term && restored != nil:
-		return fmt.Errorf("restore a checkpoint: %w", restored)
+		return fmt.Errorf("restore a snapshot: %w", restored)
 	default:
-		err := fmt.Errorf("a checkpoint of entry %d left the state at %d: %w", index, now.Index, errors.Join(errHalfRestored, restored))
+		err := fmt.Errorf("the snapshot at entry %d left the state at entry %d: %w", index, now.Index, errors.Join(errHalfRestored, restored))
 		n.fatal(err)
 		return err
 	}
-	n.cfg.Logger.Info("a checkpoint of the leader replaced the state: this node was behind for longer than the log reaches back", "pkg", "cluster",
+	n.cfg.Logger.Info("installed a snapshot from the leader, because this node was too far behind to catch up from the log", "pkg", "cluster",
 		"index", index, "term", term, "before", pos.Index)
 	if last >= index {
 		n.fatal(ErrStartAgain)

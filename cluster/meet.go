@@ -100,7 +100,7 @@ func (n *Node) handleMeet(_ context.Context, from ServerID, raw []byte) ([]byte,
 
 func (n *Node) hearGreeting(from ServerID, raw []byte) (g greeting, err error) {
 	if err := json.Unmarshal(raw, &g); err != nil {
-		return g, fmt.Errorf("read where a node is: %w", err)
+		return g, fmt.Errorf("decode a node's address: %w", err)
 	}
 	for id, w := range g.Servers {
 		if id != n.cfg.ID && n.admitted(string(id)) != nil {
@@ -110,7 +110,7 @@ func (n *Node) hearGreeting(from ServerID, raw []byte) (g greeting, err error) {
 			w.Said = "" // where this node is it knows itself; what an administrator says of it, it passes on
 		}
 		if n.book.update(id, w, id == from) {
-			n.cfg.Logger.Info("a node is reached at another address now", "pkg", "cluster", "node", id, "addresses", n.book.ways(id))
+			n.cfg.Logger.Info("a node's address has changed", "pkg", "cluster", "node", id, "addresses", n.book.ways(id))
 		}
 	}
 	return g, nil
@@ -126,7 +126,7 @@ func (n *Node) meetOthers() {
 		err := n.book.save()
 		if err != nil && err.Error() != said {
 			said = err.Error()
-			n.cfg.Logger.Warn("after the next start this node may have to search for the others", "pkg", "cluster", "err", err)
+			n.cfg.Logger.Warn("failed to save the addresses of the other nodes; this node may have to discover them after a restart", "pkg", "cluster", "err", err)
 		}
 		select {
 		case <-n.ctx.Done():

@@ -115,7 +115,7 @@ func (n *Node) handleMember(ctx context.Context, _ ServerID, raw []byte) ([]byte
 			return nil, nil // a request that was sent again
 		}
 		if s.Address == r.Address {
-			return nil, fmt.Errorf("the address %s is that of node %s: remove that one first, or give the new node its own", r.Address, s.ID)
+			return nil, fmt.Errorf("the address %s belongs to node %s; remove that node first, or give the new node another address", r.Address, s.ID)
 		}
 	}
 	return nil, n.change(ctx, n.raft.AddNonvoter(raft.ServerID(r.ID), raft.ServerAddress(r.Address), 0, configTimeout))
@@ -128,7 +128,7 @@ func (n *Node) AddVoter(ctx context.Context, id ServerID, address string, prevIn
 		return errNoPrevIndex
 	}
 	if err := n.change(ctx, n.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(address), prevIndex, configTimeout)); err != nil {
-		return fmt.Errorf("let %s vote: %w", id, err)
+		return fmt.Errorf("promote %s to voter: %w", id, err)
 	}
 	return nil
 }
@@ -142,7 +142,7 @@ func (n *Node) Readdress(ctx context.Context, m Server, address string, prevInde
 		return errNoPrevIndex
 	}
 	if err := n.change(ctx, n.raft.AddNonvoter(raft.ServerID(m.ID), raft.ServerAddress(address), prevIndex, configTimeout)); err != nil {
-		return fmt.Errorf("note the address %s of %s: %w", address, m.ID, err)
+		return fmt.Errorf("record the address %s of %s: %w", address, m.ID, err)
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ func (n *Node) RemoveServer(ctx context.Context, id ServerID, prevIndex uint64) 
 }
 
 // errNoPrevIndex: with 0, Raft would change whatever configuration there is.
-var errNoPrevIndex = errors.New("the configuration to change has no index yet: try again when it is applied here")
+var errNoPrevIndex = errors.New("this node has not applied the latest membership change yet; try again shortly")
 
 // change waits for a change of the membership, no longer than ctx: it may still happen afterwards.
 func (n *Node) change(ctx context.Context, f raft.IndexFuture) error {
@@ -207,7 +207,7 @@ func (n *Node) CaughtUp(ctx context.Context, id ServerID) error {
 	f.last = now
 	n.follows[id] = f
 	if now.Sub(f.since) < stabilisation {
-		return errors.New("it has caught up just now")
+		return errors.New("the node has only just caught up")
 	}
 	return nil
 }
@@ -217,13 +217,13 @@ func (n *Node) isClose(ctx context.Context, id ServerID) error {
 	commit := n.raft.CommitIndex()
 	raw, err := n.Call(ctx, id, "applied", nil)
 	if err != nil {
-		return fmt.Errorf("it does not answer: %w", err)
+		return fmt.Errorf("the node does not respond: %w", err)
 	}
 	if len(raw) != 8 {
-		return errors.New("its answer is no index")
+		return errors.New("the node sent a malformed log index")
 	}
 	if applied := binary.BigEndian.Uint64(raw); applied+caughtUpEntries < commit {
-		return fmt.Errorf("it has applied %d entries of %d", applied, commit)
+		return fmt.Errorf("the node has applied %d of %d entries", applied, commit)
 	}
 	return nil
 }
@@ -242,7 +242,7 @@ func (n *Node) serveJoin(c transport.Conn) {
 	defer c.Close()
 	transport.ServeCalls(n.ctx, c, func(ctx context.Context, _, method string, req []byte) ([]byte, error) {
 		if method != "join" || n.cfg.Join == nil {
-			return nil, errors.New("nobody can join here")
+			return nil, errors.New("this node does not accept join requests")
 		}
 		ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 		defer cancel()

@@ -217,7 +217,7 @@ func (n *Node) boundLog() {
 			}
 			rc.SnapshotThreshold, rc.TrailingLogs = persist, trailing
 			if err := n.raft.ReloadConfig(rc); err != nil {
-				n.cfg.Logger.Error("bound the log", "pkg", "cluster", "err", err)
+				n.cfg.Logger.Error("failed to truncate the Raft log", "pkg", "cluster", "err", err)
 			}
 		}
 	}
@@ -235,7 +235,7 @@ func logBounds(cfg Config, averageBytes int64) (persist, trailing uint64) {
 func (n *Node) Bootstrap() error {
 	err := n.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(n.cfg.ID), Address: raft.ServerAddress(n.cfg.Advertise)}}}).Error()
 	if err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
-		return fmt.Errorf("found the cluster: %w", err)
+		return fmt.Errorf("bootstrap the cluster: %w", err)
 	}
 	return nil
 }

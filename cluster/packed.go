@@ -30,7 +30,7 @@ type packer struct {
 func pack(c net.Conn) (net.Conn, error) {
 	z, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(packedWindow))
 	if err != nil {
-		return nil, fmt.Errorf("compress a checkpoint: %w", err)
+		return nil, fmt.Errorf("compress a snapshot: %w", err)
 	}
 	return &packer{Conn: c, z: z}, nil
 }
@@ -47,7 +47,7 @@ func (p *packer) Write(b []byte) (int, error) {
 func unpack(c net.Conn) (net.Conn, error) {
 	z, err := zstd.NewReader(c, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(packedWindow))
 	if err != nil {
-		return nil, fmt.Errorf("decompress a checkpoint: %w", err)
+		return nil, fmt.Errorf("decompress a snapshot: %w", err)
 	}
 	return readAhead{c, z}, nil
 }

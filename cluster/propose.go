@@ -82,7 +82,7 @@ func (n *Node) Propose(ctx context.Context, cmd []byte) error {
 }
 
 // ErrTooLarge: the command has more than MaxCommandBytes; nothing was appended.
-var ErrTooLarge = errors.New("larger than a command may be")
+var ErrTooLarge = errors.New("exceeds the size limit of a Raft command")
 
 var errStopping = errors.New("the node is stopping")
 
@@ -145,7 +145,7 @@ const (
 
 func readVerdict(res []byte) (maybe bool, err error) {
 	if len(res) == 0 {
-		return true, errors.New("the leader's answer to a proposal is empty")
+		return true, errors.New("the leader sent an empty reply to a proposal")
 	}
 	switch res[0] {
 	case verdictCommitted:
@@ -153,7 +153,7 @@ func readVerdict(res []byte) (maybe bool, err error) {
 	case verdictRefused:
 		return false, fmt.Errorf("the leader refused: %s", res[1:])
 	}
-	return true, fmt.Errorf("the leader does not know: %s", res[1:])
+	return true, fmt.Errorf("the leader does not know the outcome: %s", res[1:])
 }
 
 // applyHere gives cmd to this node's own Raft, and waits for the answer. Without an error, index is the place of the entry in the log.

@@ -20,7 +20,7 @@ const nextWayAfter = 250 * time.Millisecond
 func (n *Node) reach(ctx context.Context, proto string, id ServerID, configured ...string) (net.Conn, error) {
 	ways := n.book.ways(id, configured...)
 	if len(ways) == 0 {
-		return nil, fmt.Errorf("%s is no member", id)
+		return nil, fmt.Errorf("%s is not a member of the cluster", id)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -50,7 +50,7 @@ func (f fsm) Restore(r io.ReadCloser) error {
 	}
 	in, ok := from.(*received)
 	if !ok {
-		return errors.New("a checkpoint that was not received from the leader")
+		return errors.New("the snapshot was not received from the leader")
 	}
 	return f.n.install(in.meta.Index, in.meta.Term, r)
 }
@@ -104,12 +104,12 @@ func (s *snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	meta := s.got
 	s.mu.Unlock()
 	if meta == nil {
-		return nil, nil, fmt.Errorf("no checkpoint %q arrived", id)
+		return nil, nil, fmt.Errorf("snapshot %q was not received", id)
 	}
 	path := s.fs.PathJoin(s.dir, incoming)
 	f, err := s.fs.Open(path)
 	if err != nil {
-		return nil, nil, fmt.Errorf("open the checkpoint that arrived: %w", err)
+		return nil, nil, fmt.Errorf("open the received snapshot: %w", err)
 	}
 	return meta, &received{File: f, meta: meta, remove: func() error { return s.fs.Remove(path) }}, nil
 }
@@ -119,7 +119,7 @@ func (s *snapshots) openLive() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	p, size, r, err := s.machine.Checkpoint()
 	if err != nil {
 		kept.end()
-		return nil, nil, fmt.Errorf("take a checkpoint: %w", err)
+		return nil, nil, fmt.Errorf("take a snapshot: %w", err)
 	}
 	m := liveMeta(p)
 	m.Size, kept.ReadCloser = size, r
@@ -163,7 +163,7 @@ func (s *sink) Write(p []byte) (int, error) {
 	if s.f == nil {
 		f, err := s.to.fs.Create(s.path(), vfs.WriteCategoryUnspecified)
 		if err != nil {
-			return 0, fmt.Errorf("take in a checkpoint: %w", err)
+			return 0, fmt.Errorf("receive a snapshot: %w", err)
 		}
 		s.f = f
 	}

@@ -85,7 +85,7 @@ func (n *Node) answer(ctx context.Context, from ServerID, method string, req []b
 	h := n.handlers[method]
 	n.mu.Unlock()
 	if h == nil {
-		return nil, fmt.Errorf("there is no call %q", method)
+		return nil, fmt.Errorf("unknown RPC method %q", method)
 	}
 	return h(ctx, from, req)
 }

@@ -3,7 +3,6 @@ package store
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 )
 
 // BodyIDBytes is the length of a BodyID.
@@ -28,10 +27,10 @@ func NewBodyID(digest [sha256.Size]byte, nonce [NonceBytes]byte) BodyID {
 func ParseBodyID(s string) (BodyID, error) {
 	var id BodyID
 	if len(s) != hex.EncodedLen(BodyIDBytes) {
-		return BodyID{}, fmt.Errorf("body id of %d characters, want %d: %w", len(s), hex.EncodedLen(BodyIDBytes), ErrInvalid)
+		return BodyID{}, Errorf(ErrInvalid, "body id of %d characters, want %d", len(s), hex.EncodedLen(BodyIDBytes))
 	}
 	if _, err := hex.Decode(id[:], []byte(s)); err != nil {
-		return BodyID{}, fmt.Errorf("body id %q: %w", s, ErrInvalid)
+		return BodyID{}, Errorf(ErrInvalid, "body id %q", s)
 	}
 	return id, nil
 }
@@ -39,7 +38,7 @@ func ParseBodyID(s string) (BodyID, error) {
 // BodyIDFromBytes reads the binary form, as commands and keys carry it. The error wraps ErrInvalid.
 func BodyIDFromBytes(b []byte) (BodyID, error) {
 	if len(b) != BodyIDBytes {
-		return BodyID{}, fmt.Errorf("body id of %d bytes, want %d: %w", len(b), BodyIDBytes, ErrInvalid)
+		return BodyID{}, Errorf(ErrInvalid, "body id of %d bytes, want %d", len(b), BodyIDBytes)
 	}
 	return BodyID(b), nil
 }

@@ -26,7 +26,7 @@ var (
 	// ErrDenied: wrong credentials, or not allowed.
 	ErrDenied = errors.New("denied")
 	// ErrTooMany: too many tries failed lately; this one was not looked at. It comes with ErrUnavailable, for another may be, later.
-	ErrTooMany = errors.New("too many tries")
+	ErrTooMany = errors.New("too many attempts")
 	// ErrNoSpace: this node's disk is too full to take new mail. Nothing happened; try later or another node.
 	ErrNoSpace = errors.New("not enough disk space")
 	// ErrUnavailable: nothing happened; try later.

@@ -1,11 +1,12 @@
 package store
 
 import (
-	"fmt"
 	"math"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // Settings of the cluster that Apply itself reads. Their names, their defaults and how their values are read are part of the replicated
@@ -68,7 +69,7 @@ func ParseSize(s string) (bytes int64, err error) {
 	}
 	n, err := strconv.ParseUint(digits, 10, 63)
 	if err != nil || int64(n) > math.MaxInt64/unit {
-		return 0, fmt.Errorf("%q is no size: write a whole number with its unit, such as \"512KiB\", \"50MiB\" or \"1GiB\"", s)
+		return 0, i18n.Errorf(nil, "store.invalid-size", "%q is not a valid size: use a whole number with its unit, such as \"512KiB\", \"50MiB\" or \"1GiB\"", s)
 	}
 	return int64(n) * unit, nil
 }
@@ -94,7 +95,7 @@ func ParseDuration(s string) (time.Duration, error) {
 	}
 	d, err := time.ParseDuration(s)
 	if err != nil || d < 0 {
-		return 0, fmt.Errorf("%q is no length of time: write a number with its unit, such as \"250ms\", \"10s\", \"5m\", \"12h\" or \"7d\"", s)
+		return 0, i18n.Errorf(nil, "store.invalid-duration", "%q is not a valid duration: use a number with its unit, such as \"250ms\", \"10s\", \"5m\", \"12h\" or \"7d\"", s)
 	}
 	return d, nil
 }

@@ -2,7 +2,6 @@ package store
 
 import (
 	"encoding/binary"
-	"fmt"
 	"slices"
 )
 
@@ -83,15 +82,15 @@ func UnpackUIDs(b []byte) (UIDSet, error) {
 	for len(b) > 0 {
 		first, n := binary.Uvarint(b)
 		if n <= 0 {
-			return nil, fmt.Errorf("UID set: broken number: %w", ErrInvalid)
+			return nil, Errorf(ErrInvalid, "UID set: broken number")
 		}
 		last, m := binary.Uvarint(b[n:])
 		if m <= 0 {
-			return nil, fmt.Errorf("UID set: broken number: %w", ErrInvalid)
+			return nil, Errorf(ErrInvalid, "UID set: broken number")
 		}
 		b = b[n+m:]
 		if first <= before || last < first || last > 1<<32-1 || len(s) == MaxUIDRanges {
-			return nil, fmt.Errorf("UID set: range %d:%d after %d, number %d: %w", first, last, before, len(s), ErrInvalid)
+			return nil, Errorf(ErrInvalid, "UID set: range %d:%d after %d, number %d", first, last, before, len(s))
 		}
 		before = last
 		// Touching ranges are taken, and joined.

@@ -86,7 +86,7 @@ func Start(ctx context.Context, cfg Config) (*Gossip, error) {
 		return nil, err
 	}
 	if g.list, err = memberlist.Create(mc); err != nil {
-		return nil, fmt.Errorf("listen for gossip at %s, UDP and TCP (is another program there?): %w", cfg.Listen, err)
+		return nil, fmt.Errorf("listen for gossip on %s, UDP and TCP (is the port in use?): %w", cfg.Listen, err)
 	}
 	return g, nil
 }
@@ -104,7 +104,7 @@ func (g *Gossip) memberlistConfig(ctx context.Context) (*memberlist.Config, erro
 		}
 	}
 	if g.ring, err = memberlist.NewKeyring(g.cfg.Keys.Keys, g.cfg.Keys.Keys[0]); err != nil {
-		return nil, fmt.Errorf("take the keys of the gossip: %w", err)
+		return nil, fmt.Errorf("load the gossip keys: %w", err)
 	}
 	c.Keyring = g.ring
 	c.ProbeInterval, c.ProbeTimeout, c.SuspicionMult = g.cfg.Probe, g.cfg.Probe/2, 3
@@ -120,11 +120,11 @@ func (g *Gossip) memberlistConfig(ctx context.Context) (*memberlist.Config, erro
 func hostPort(ctx context.Context, address string) (string, int, error) {
 	host, p, err := net.SplitHostPort(address)
 	if err != nil {
-		return "", 0, fmt.Errorf("read the address of the gossip: %w", err)
+		return "", 0, fmt.Errorf("parse the gossip address: %w", err)
 	}
 	port, err := strconv.Atoi(p)
 	if err != nil {
-		return "", 0, fmt.Errorf("read the address of the gossip: %w", err)
+		return "", 0, fmt.Errorf("parse the gossip address: %w", err)
 	}
 	if host == "" {
 		return "0.0.0.0", port, nil
@@ -134,7 +134,7 @@ func hostPort(ctx context.Context, address string) (string, int, error) {
 	}
 	ips, err := net.DefaultResolver.LookupHost(ctx, host)
 	if err != nil {
-		return "", 0, fmt.Errorf("find the address of %s for the gossip: %w", host, err)
+		return "", 0, fmt.Errorf("resolve the gossip address %s: %w", host, err)
 	}
 	return ips[0], port, nil
 }
@@ -190,7 +190,7 @@ func (g *Gossip) askNoMore() {
 	g.ended = true
 }
 
-var errEnded = errors.New("the gossip has ended")
+var errEnded = errors.New("gossip has stopped")
 
 func (g *Gossip) refuse(id string) error {
 	g.asking.RLock()
@@ -239,7 +239,7 @@ func (g *Gossip) sendBeat(bye bool) {
 func (g *Gossip) broadcastBeat(b beat) {
 	raw, err := b.encode()
 	if err != nil || len(raw) > maxBeatBytes {
-		g.cfg.Logger.Warn("a node says more of itself than fits", "pkg", "gossip", "node", b.ID, "err", err)
+		g.cfg.Logger.Warn("failed to publish this node's gossip metadata: it is too large", "pkg", "gossip", "node", b.ID, "err", err)
 		return
 	}
 	g.queue(broadcast{of: b.ID, raw: append([]byte{kindBeat}, raw...)})
@@ -372,16 +372,16 @@ func (g *Gossip) SetKeys(k Keys) error {
 	}
 	for _, key := range k.Keys {
 		if err := g.ring.AddKey(key); err != nil {
-			return fmt.Errorf("install a key of the gossip: %w", err)
+			return fmt.Errorf("install a gossip key: %w", err)
 		}
 	}
 	if err := g.ring.UseKey(k.Keys[0]); err != nil {
-		return fmt.Errorf("use a key of the gossip: %w", err)
+		return fmt.Errorf("activate a gossip key: %w", err)
 	}
 	for _, key := range g.ring.GetKeys() {
 		if !slices.ContainsFunc(k.Keys, func(x []byte) bool { return string(x) == string(key) }) {
 			if err := g.ring.RemoveKey(key); err != nil {
-				return fmt.Errorf("remove a key of the gossip: %w", err)
+				return fmt.Errorf("remove a gossip key: %w", err)
 			}
 		}
 	}

@@ -266,7 +266,7 @@ func TestWrongKeyIsRefusedAndSaid(t *testing.T) {
 	l := newLab(t, 2)
 	stranger := l.start("n9", func(c *Config) { c.Keys = NewKeys() })
 	l.until("the refusal is in a log", func() bool {
-		return l.nodes[0].log.has("none of this cluster's keys opens") || l.nodes[1].log.has("none of this cluster's keys opens")
+		return l.nodes[0].log.has("failed to decrypt gossip") || l.nodes[1].log.has("failed to decrypt gossip")
 	})
 	for _, n := range l.nodes[:2] {
 		if m := n.Member("n9"); m.State != Unknown {
@@ -326,7 +326,7 @@ func TestTakenPortIsSaid(t *testing.T) {
 	defer taken.Close()
 	l := &lab{t: t, keys: NewKeys()}
 	_, err = Start(t.Context(), Config{ID: "a", Listen: taken.Addr().String(), Keys: l.keys, Logger: slog.New(slog.DiscardHandler)})
-	if err == nil || !strings.Contains(err.Error(), "is another program there?") || !strings.Contains(err.Error(), taken.Addr().String()) {
+	if err == nil || !strings.Contains(err.Error(), "is the port in use?") || !strings.Contains(err.Error(), taken.Addr().String()) {
 		t.Errorf("a taken port: %v", err)
 	}
 }
@@ -406,14 +406,14 @@ func TestRotationDoesNotSplit(t *testing.T) {
 		t.Errorf("after the rotation: generation %d, %d keys", k.Generation, len(k.Keys))
 	}
 	for _, n := range l.nodes {
-		if n.log.has("keys opens") {
+		if n.log.has("failed to decrypt gossip") {
 			t.Errorf("%s refused a message while the keys were rotated:\n%s", n.id, n.log.buf.String())
 		}
 	}
 	// The old key opens nothing any more.
 	l.start("n9", func(c *Config) { c.Keys = l.keys })
 	l.until("the old key is refused", func() bool {
-		return slices.ContainsFunc(l.nodes[:3], func(n *node) bool { return n.log.has("keys opens") })
+		return slices.ContainsFunc(l.nodes[:3], func(n *node) bool { return n.log.has("failed to decrypt gossip") })
 	})
 }
 

@@ -59,18 +59,18 @@ func (k Keys) Marshal() ([]byte, error) { return json.Marshal(k) }
 func ParseKeys(raw []byte) (Keys, error) {
 	var k Keys
 	if err := json.Unmarshal(raw, &k); err != nil {
-		return k, fmt.Errorf("read the keys of the gossip: %w", err)
+		return k, fmt.Errorf("read the gossip keys: %w", err)
 	}
 	return k, k.check()
 }
 
 func (k Keys) check() error {
 	if len(k.Keys) == 0 || len(k.Keys) > maxKeys {
-		return fmt.Errorf("%d keys for the gossip", len(k.Keys))
+		return fmt.Errorf("unexpected number of gossip keys: %d", len(k.Keys))
 	}
 	for _, key := range k.Keys {
 		if len(key) != keyBytes {
-			return errors.New("a key of the gossip has the wrong length")
+			return errors.New("a gossip key has the wrong length")
 		}
 	}
 	return nil

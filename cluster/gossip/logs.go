@@ -50,7 +50,7 @@ func (g *Gossip) refused(text string) {
 	}
 	g.mu.Unlock()
 	if !quiet {
-		g.cfg.Logger.Warn("refused gossip that none of this cluster's keys opens: a stranger, or a node that missed a rotation of the keys and must catch up",
+		g.cfg.Logger.Warn("failed to decrypt gossip: the sender is not in this cluster, or missed a key rotation and must catch up",
 			"pkg", "gossip", "conn", from, "count", count)
 	}
 }

@@ -23,7 +23,7 @@ const (
 )
 
 // ErrTooLarge: the news have more than MaxNewsBytes.
-var ErrTooLarge = errors.New("news larger than a datagram of the gossip may be")
+var ErrTooLarge = errors.New("the gossip message does not fit in a datagram")
 
 // Tell spreads news to all nodes that are alive, this one excepted. They may be lost.
 func (g *Gossip) Tell(news []byte) error {

@@ -93,7 +93,7 @@ func (l *Log) orDrop(err error) error {
 	if !errors.Is(err, ErrRot) || !broken.On(broken.LogDropped) {
 		return err
 	}
-	l.cfg.Logger.Error("dropped a damaged log", "pkg", "raftlog", "err", err)
+	l.cfg.Logger.Error("the Raft log is damaged and was discarded", "pkg", "raftlog", "err", err)
 	if err := l.dropFiles(); err != nil {
 		return err
 	}

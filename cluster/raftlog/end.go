@@ -38,7 +38,7 @@ func openEnd(disk durable.Disk, path, kind string) (*endFile, error) {
 		return e, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read where the log ends: %w", err)
+		return nil, fmt.Errorf("read the end-of-log marker: %w", err)
 	}
 	e.made = true
 	for _, off := range []int{0, slotOffset} {
@@ -50,7 +50,7 @@ func openEnd(disk durable.Disk, path, kind string) (*endFile, error) {
 		return nil, fmt.Errorf("%s: %w", path, ErrRot)
 	}
 	if e.kind != kind[0] {
-		return nil, fmt.Errorf("the log of this node is not kept by %q: to change the store, replace the node under a new id", kind)
+		return nil, fmt.Errorf("this node's Raft log is not in the %q log store; to change the store, replace the node", kind)
 	}
 	return e, e.open()
 }
@@ -66,7 +66,7 @@ func (e *endFile) readSlot(slot []byte) {
 func (e *endFile) open() error {
 	f, err := e.fs().OpenReadWrite(e.path, vfs.WriteCategoryUnspecified)
 	if err != nil {
-		return fmt.Errorf("open the note of where the log ends: %w", err)
+		return fmt.Errorf("open the end-of-log marker: %w", err)
 	}
 	e.f = f
 	return nil
@@ -99,7 +99,7 @@ func (e *endFile) setSoon(index uint64) error {
 func (e *endFile) writeSlot(index uint64) error {
 	b, at := e.slot(index)
 	if _, err := e.f.WriteAt(b, at); err != nil && err != io.EOF {
-		return fmt.Errorf("note where the log ends: %w", err)
+		return fmt.Errorf("write the end-of-log marker: %w", err)
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ import (
 )
 
 // ErrRot: the log is not what was written.
-var ErrRot = errors.New("the log is damaged: this node must be replaced under a new id")
+var ErrRot = errors.New("the Raft log is damaged; this node must be replaced under a new id")
 
 // Config says where the log lives.
 type Config struct {
@@ -161,7 +161,7 @@ func (l *Log) checkEnd() error {
 	l.first.Store(first)
 	if !l.end.made {
 		if last > 0 || !l.stable.empty() {
-			return fmt.Errorf("the file that says where the log ends is missing: %w", ErrRot)
+			return fmt.Errorf("the end-of-log marker is missing: %w", ErrRot)
 		}
 		return l.end.set(0)
 	}
@@ -370,7 +370,7 @@ func (l *Log) write(what string, f func() error) error {
 }
 
 func (l *Log) hung(what string) {
-	_ = l.fail(fmt.Errorf("%s: it has taken longer than %v, the disk hangs", what, l.cfg.Hang))
+	_ = l.fail(fmt.Errorf("%s: the disk did not respond within %v", what, l.cfg.Hang))
 }
 
 // probe writes a few bytes beside the log. An error is an answer too: the disk does not hang.

@@ -24,7 +24,7 @@ const (
 )
 
 // ErrNewer: the log has a format that this program does not know yet.
-var ErrNewer = errors.New("written by a newer program: use that one")
+var ErrNewer = errors.New("written by a newer version of Quorumail; run that version")
 
 // stable keeps term and vote.
 type stable struct {
@@ -106,7 +106,7 @@ func (l *Log) GetUint64(key []byte) (uint64, error) {
 		return 0, err
 	}
 	if len(raw) != 8 {
-		return 0, fmt.Errorf("%q is no number: %w", key, ErrRot)
+		return 0, fmt.Errorf("%q is not a number: %w", key, ErrRot)
 	}
 	return binary.BigEndian.Uint64(raw), nil
 }

@@ -31,7 +31,7 @@ func openStore(cfg Config, dir string, end *endFile) (entryStore, error) {
 	case "bolt":
 		return openBolt(cfg, dir)
 	}
-	return nil, fmt.Errorf("there is no log store %q: choose \"wal\" or \"bolt\"", cfg.Kind)
+	return nil, fmt.Errorf("unknown log store %q: use \"wal\" or \"bolt\"", cfg.Kind)
 }
 
 func openWAL(cfg Config, dir string, end *endFile) (entryStore, error) {

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/quorumail/quorumail/internal/task"
 )
 
 // Verify reads every entry from index on. ErrRot when one is damaged.
@@ -26,7 +28,7 @@ func (l *Log) Verify(index uint64) error {
 // Scrub reads the whole log once in each interval, at no more than bytesPerSecond, until ctx ends: what is damaged must be found while
 // other nodes still hold it. A finding ends the process.
 func (l *Log) Scrub(ctx context.Context, interval time.Duration, bytesPerSecond int64) {
-	for l.scrubOnce(ctx, bytesPerSecond) && pause(ctx, interval) {
+	for l.scrubOnce(ctx, bytesPerSecond) && task.Sleep(ctx, interval) {
 	}
 }
 
@@ -46,7 +48,7 @@ func (l *Log) scrubOnce(ctx context.Context, bytesPerSecond int64) bool {
 		}
 		// A pause for each piece, so that the rate holds in the small, too.
 		if read += int64(len(e.Data)) + 64; read >= scrubPiece {
-			if !pause(ctx, time.Duration(read*int64(time.Second)/bytesPerSecond)) {
+			if !task.Sleep(ctx, time.Duration(read*int64(time.Second)/bytesPerSecond)) {
 				return false
 			}
 			read = 0
@@ -60,14 +62,3 @@ func (l *Log) scrubOnce(ctx context.Context, bytesPerSecond int64) bool {
 }
 
 const scrubPiece = 256 << 10
-
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-t.C:
-		return true
-	}
-}

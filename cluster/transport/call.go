@@ -17,7 +17,7 @@ func (e RemoteError) Error() string { return e.Text }
 
 var (
 	// ErrNotAdmitted: the peer knows who this node is, and refuses it (Port.Admit).
-	ErrNotAdmitted = errors.New("the node takes nothing from this one")
+	ErrNotAdmitted = errors.New("the other node does not accept requests from this node")
 	// errLost: the connection broke while a call was under way; the peer may have acted on it.
 	errLost = errors.New("the connection to the node was lost")
 	// errClosed: the caller was closed; nothing was sent.
@@ -65,7 +65,7 @@ func (c *Caller) Call(ctx context.Context, method string, req []byte) (res []byt
 			return nil, false, err
 		}
 		if !l.w.awaitRoom(ctx, f) {
-			return nil, false, fmt.Errorf("wait for the line to the node: %w", ctx.Err())
+			return nil, false, fmt.Errorf("wait for the connection to the node: %w", ctx.Err())
 		}
 		id, ch := l.sendRequest(f)
 		if ch == nil {

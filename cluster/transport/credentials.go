@@ -8,7 +8,7 @@ import (
 )
 
 // ErrSuperseded: the peer's authority is a successor of this node's, and this node was never told of it.
-var ErrSuperseded = errors.New("the cluster has replaced its CA without this node")
+var ErrSuperseded = errors.New("the cluster rotated its CA while this node was away")
 
 // credentials are what a port shows and whom it believes. They are never changed, only replaced.
 type credentials struct {

@@ -60,7 +60,7 @@ func (g *Guest) Dial(ctx context.Context, proto, address string, pins [][32]byte
 		VerifyConnection:   func(cs tls.ConnectionState) error { return verifyPinned(cs, pins, errForeign) }})
 	if err != nil {
 		if strings.Contains(err.Error(), "no application protocol") { // the alert has no type of its own
-			err = errors.New("it runs an older program, which knows no front ends")
+			err = errors.New("the node runs an older version, which does not support front ends")
 		}
 		return nil, fmt.Errorf("connect to the node at %s: %w", address, err)
 	}

@@ -28,7 +28,7 @@ func (c *CA) Successor(now time.Time) (*CA, error) {
 	template.SerialNumber = serial()
 	der, err := x509.CreateCertificate(rand.Reader, &template, c.Cert, next.Cert.PublicKey, c.key)
 	if err != nil {
-		return nil, fmt.Errorf("cross-certify the new authority: %w", err)
+		return nil, fmt.Errorf("cross-sign the new CA: %w", err)
 	}
 	cross, err := x509.ParseCertificate(der)
 	if err != nil {
@@ -85,7 +85,7 @@ func ParseCertificates(raw []byte) (all []*x509.Certificate, err error) {
 		all = append(all, c)
 	}
 	if len(all) == 0 {
-		return nil, errors.New("the certificate is no PEM")
+		return nil, errors.New("the certificate is not in PEM format")
 	}
 	return all, nil
 }

@@ -41,13 +41,13 @@ func newCA(clusterName string, now time.Time) (*CA, error) {
 func selfSigned(name pkix.Name, from, until time.Time) (*CA, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make the key of the authority: %w", err)
+		return nil, fmt.Errorf("generate the CA key: %w", err)
 	}
 	tmpl := &x509.Certificate{SerialNumber: serial(), Subject: name, NotBefore: from, NotAfter: until, IsCA: true, BasicConstraintsValid: true,
 		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign}
 	der, err := x509.CreateCertificate(rand.Reader, tmpl, tmpl, &key.PublicKey, key)
 	if err != nil {
-		return nil, fmt.Errorf("sign the authority: %w", err)
+		return nil, fmt.Errorf("sign the CA certificate: %w", err)
 	}
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
@@ -64,7 +64,7 @@ func ParseCA(certPEM, keyPEM []byte) (*CA, error) {
 	}
 	key, err := parseKey(keyPEM)
 	if err != nil {
-		return nil, fmt.Errorf("read the key of the authority: %w", err)
+		return nil, fmt.Errorf("read the CA key: %w", err)
 	}
 	return &CA{Cert: chain[0], key: key, lineage: chain[1:]}, nil
 }
@@ -82,7 +82,7 @@ func (c *CA) Pin() [32]byte { return sha256.Sum256(c.Cert.Raw) }
 func NewKey() (key, request []byte, err error) {
 	k, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, nil, fmt.Errorf("make the node's key: %w", err)
+		return nil, nil, fmt.Errorf("generate the node's key: %w", err)
 	}
 	if key, err = keyPEM(k); err != nil {
 		return nil, nil, err
@@ -99,7 +99,7 @@ func Request(key []byte) ([]byte, error) {
 	}
 	request, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, k)
 	if err != nil {
-		return nil, fmt.Errorf("make the certificate request: %w", err)
+		return nil, fmt.Errorf("create the certificate request: %w", err)
 	}
 	return request, nil
 }
@@ -107,7 +107,7 @@ func Request(key []byte) ([]byte, error) {
 func parseKey(raw []byte) (*ecdsa.PrivateKey, error) {
 	block, _ := pem.Decode(raw)
 	if block == nil {
-		return nil, errors.New("the key is no PEM")
+		return nil, errors.New("the key is not in PEM format")
 	}
 	return x509.ParseECPrivateKey(block.Bytes)
 }
@@ -159,7 +159,7 @@ func (c *CA) sign(request []byte, chain []*x509.Certificate, t *x509.Certificate
 func ParseCertificate(raw []byte) (*x509.Certificate, error) {
 	block, _ := pem.Decode(raw)
 	if block == nil {
-		return nil, errors.New("the certificate is no PEM")
+		return nil, errors.New("the certificate is not in PEM format")
 	}
 	return x509.ParseCertificate(block.Bytes)
 }
@@ -184,7 +184,7 @@ func serial() *big.Int {
 	return n
 }
 
-var errNoCertificate = errors.New("the peer showed no certificate")
+var errNoCertificate = errors.New("the peer presented no certificate")
 
 // peerID is the server id in a verified peer's certificate.
 func peerID(cs tls.ConnectionState) (string, error) {

@@ -67,7 +67,7 @@ func answerOf(ctx context.Context, from string, f frame, h Handler) frame {
 }
 
 // ErrTooLarge: a request or an answer does not fit into a frame. Nothing was sent.
-var ErrTooLarge = errors.New("larger than a frame between nodes")
+var ErrTooLarge = errors.New("exceeds the frame size limit between nodes")
 
 // callLimit bounds what is under way, or waits for the line, by number and bytes.
 type callLimit struct {

@@ -105,7 +105,7 @@ func Open(cfg Config) (*Port, error) {
 	p.server = &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: p.configFor}
 	p.listener, err = cfg.Network.Listen(cfg.Listen)
 	if err != nil {
-		return nil, fmt.Errorf("listen for the other nodes at %s (is another program there?): %w", cfg.Listen, err)
+		return nil, fmt.Errorf("listen for the other nodes on %s (is the port in use?): %w", cfg.Listen, err)
 	}
 	return p, nil
 }
@@ -151,7 +151,7 @@ func (p *Port) Serve() {
 			if errors.Is(err, net.ErrClosed) {
 				return
 			}
-			p.cfg.Logger.Warn("accept a node's connection", "pkg", "transport", "err", err)
+			p.cfg.Logger.Warn("failed to accept a connection from another node", "pkg", "transport", "err", err)
 			time.Sleep(10 * time.Millisecond) // out of file descriptors: do not spin
 			continue
 		}
@@ -396,7 +396,7 @@ func DialJoin(ctx context.Context, address string, pin [32]byte) (net.Conn, erro
 		MinVersion: tls.VersionTLS13, NextProtos: []string{ProtoJoin},
 		InsecureSkipVerify: true, // the pin decides
 		VerifyConnection: func(cs tls.ConnectionState) error {
-			return verifyPinned(cs, [][32]byte{pin}, errors.New("this is not the cluster that the invite names"))
+			return verifyPinned(cs, [][32]byte{pin}, errors.New("this is not the cluster that issued the join token"))
 		}})
 	if err != nil {
 		return nil, fmt.Errorf("connect to the cluster at %s: %w", address, err)

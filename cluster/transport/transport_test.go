@@ -298,7 +298,7 @@ func TestJoinNeedsThePin(t *testing.T) {
 	if res, err := join(l.ca.Pin(), nil); err != nil || string(res) != "welcome" {
 		t.Errorf("the right pin: %q %v", res, err)
 	}
-	if _, err := join([32]byte{1}, nil); err == nil || !strings.Contains(err.Error(), "not the cluster that the invite names") {
+	if _, err := join([32]byte{1}, nil); err == nil || !strings.Contains(err.Error(), "not the cluster that issued the join token") {
 		t.Errorf("a wrong pin: %v", err)
 	}
 	if _, err := join(l.ca.Pin(), make([]byte, maxJoinFrameBytes)); err == nil {

@@ -21,7 +21,8 @@ const (
 func Stored(code, format string, args ...any) string { return fmt.Sprintf(format, args...) }
 
 // Recognize turns English text back into a message, using the formats in stored/. A format may
-// match the whole text, or the part after a ": ". Unknown text becomes a literal.
+// match the whole text, or the part after a ": ". Unknown text becomes a literal. A former
+// wording without arguments is replaced by the current one.
 func Recognize(text string) Message {
 	budget := maxRecognizedParts
 	return recognize(text, &budget)
@@ -45,7 +46,7 @@ func recognize(text string, budget *int) Message {
 		return Literal(text)
 	}
 	*budget--
-	m := Message{Code: best.code, Text: text[at[2]:], Args: make([]Message, best.args)}
+	m := Message{Code: best.code, Text: cmp.Or(best.current, text[at[2]:]), Args: make([]Message, best.args)}
 	for i, v := range best.verbs {
 		m.Args[v.arg] = recognize(text[at[4+2*i]:at[5+2*i]], budget)
 	}
@@ -58,6 +59,7 @@ type pattern struct {
 	regexp  *regexp.Regexp // group 1 is the message, and each further group a verb
 	verbs   []verb
 	args    int
+	current string // for a format without verbs: today's wording
 	longest string // the longest literal piece, which rules out most texts cheaply
 	literal int    // the length of all literal pieces
 }
@@ -66,7 +68,11 @@ type pattern struct {
 var patterns = sync.OnceValue(func() (all []*pattern) {
 	for code, formats := range load[[]string]("stored") {
 		for _, format := range formats {
-			all = append(all, compile(code, format))
+			p := compile(code, format)
+			if !strings.Contains(format+formats[0], "%") {
+				p.current = formats[0]
+			}
+			all = append(all, p)
 		}
 	}
 	slices.SortFunc(all, func(a, b *pattern) int { return cmp.Or(b.literal-a.literal, cmp.Compare(a.code, b.code)) })

@@ -33,8 +33,10 @@ var importTable = []struct {
 	{"store/blob", []string{"=store", "=store/storepb", "store/durable", "=store/broken"}},
 	{"store/state", []string{"=store", "=store/storepb", "=store/kv", "=store/blob", "=store/broken"}},
 	{"store/record", []string{"=store", "=store/storepb", "=store/state"}},
-	{"store/textindex", []string{"=store", "=store/storepb", "=store/kv"}},
-	{"store/replica", []string{"=store", "=store/storepb", "store/state", "=store/kv", "=store/blob", "=store/broken"}},
+	// The only upward import. The released API pins it: textindex.Query holds a mime.Pattern, and
+	// replica.ThreadKeys parses a mime.Summary. protocol/mime itself imports nothing of ours.
+	{"store/textindex", []string{"=store", "=store/storepb", "=store/kv", "=protocol/mime"}},
+	{"store/replica", []string{"=store", "=store/storepb", "store/state", "=store/kv", "=store/blob", "=store/broken", "=protocol/mime"}},
 
 	{"protocol", []string{"protocol"}},
 	{"protocol/connection", []string{"=store", "protocol/sasl", "protocol/carry"}},

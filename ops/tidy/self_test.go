@@ -38,7 +38,7 @@ func TestRules(t *testing.T) {
 		{"imports", "everything imports internal", "store/durable/a.go", `package durable; import "github.com/quorumail/quorumail/internal/task"`, ""},
 		{"imports", "except jepsen", "jepsen/a.go", `package jepsen; import "github.com/quorumail/quorumail/internal/task"`, "may not import internal/task"},
 		{"imports", "internal is the bottom", "internal/task/a.go", `package task; import "github.com/quorumail/quorumail/store"`, "may not import store"},
-		{"imports", "store does not import protocol", "store/textindex/a.go", `package textindex; import "github.com/quorumail/quorumail/protocol/mime"`, "may not import protocol/mime"},
+		{"imports", "store does not import protocol", "store/textindex/a.go", `package textindex; import "github.com/quorumail/quorumail/protocol/imap"`, "may not import protocol/imap"},
 		{"imports", "records come with the state", "queue/a.go", `package queue; import "github.com/quorumail/quorumail/store/record"`, ""},
 		{"imports", "the state does not import records", "store/state/a.go", `package state; import "github.com/quorumail/quorumail/store/record"`, "may not import store/record"},
 		{"imports", "nobody imports cmd", "ops/dev/a.go", `package dev; import "github.com/quorumail/quorumail/cmd/quorumail"`, "may not import cmd/quorumail"},

@@ -15,9 +15,9 @@ var (
 	// ErrNotFound: the store has no such body. It is also a store.ErrNotFound.
 	ErrNotFound = fmt.Errorf("body %w", store.ErrNotFound)
 	// ErrCorrupt: stored or given bytes fail a checksum. A stored body that does so counts as missing until it is put again.
-	ErrCorrupt = errors.New("body is corrupt")
+	ErrCorrupt = errors.New("message body is corrupt")
 	// ErrNewer: segments have a format that this program does not know yet. Nothing was changed.
-	ErrNewer = errors.New("written by a newer program: use that one")
+	ErrNewer = errors.New("written by a newer version of Quorumail; run that version")
 	// ErrNoSpace: the disk is too full for this body. Nothing was stored. It is also a store.ErrNoSpace.
 	ErrNoSpace = fmt.Errorf("body store: %w", store.ErrNoSpace)
 )

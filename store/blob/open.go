@@ -140,7 +140,7 @@ func (d *Disk) newIndex(files map[uint64]bool, reason error) error {
 		return err
 	}
 	if d.next > 1 { // a store without segments is a new one
-		d.log.Warn("the index of the bodies is rebuilt from the segments", "err", reason)
+		d.log.Warn("failed to open the index of message bodies; rebuilding it from the segments", "err", reason)
 	}
 	if err := d.disk.WriteFile(d.path(badIndex), []byte("rebuild\n"), 0o600); err != nil {
 		return err

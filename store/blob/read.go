@@ -208,7 +208,7 @@ func (d *Disk) markCorrupt(id store.BodyID, at location, cause error) {
 		_ = d.fail(err)
 		return
 	}
-	d.log.Error("body is corrupt", "body", id.String(), "segment", at.segment, "offset", at.offset, "err", cause)
+	d.log.Error("message body is corrupt", "body", id.String(), "segment", at.segment, "offset", at.offset, "err", cause)
 }
 
 // encodedReader reads a container and checks the record's checksum at its end.

@@ -87,7 +87,7 @@ func (r *recovery) recoverSegment(number uint64) error {
 	}
 	if size < s.synced {
 		// No crash does that: synced bytes are gone. The bodies that were there will be found corrupt when they are read, and repaired from other nodes.
-		r.d.log.Error("segment is shorter than it was", "segment", number, "bytes", size, "want", s.synced)
+		r.d.log.Error("segment file is damaged: it has been truncated", "segment", number, "bytes", size, "want", s.synced)
 		s.sealed = true
 		return f.Close()
 	}
@@ -137,7 +137,7 @@ func (r *recovery) readHeader(s *segment, number uint64, f vfs.File, size int64)
 		return nil, r.d.disk.Remove(r.d.segmentPath(number)) // the process died while it created the file
 	}
 	lost := r.d.path(fmt.Sprintf("%s%016d", lostPrefix, number))
-	r.d.log.Error("segment cannot be read, and is put aside", "segment", number, "file", lost, "bytes", size)
+	r.d.log.Error("failed to read a segment file; moved it aside", "segment", number, "file", lost, "bytes", size)
 	return nil, r.d.disk.Rename(r.d.segmentPath(number), lost)
 }
 
@@ -261,7 +261,7 @@ func (r *recovery) applyTombstone(c *change, x foundTombstone) error {
 func (r *recovery) dropMissingSegment(number uint64) error {
 	s := r.d.segments[number]
 	if s.bodies > 0 {
-		r.d.log.Error("segment is missing", "segment", number, "bodies", s.bodies, "bytes", s.live)
+		r.d.log.Error("segment file is missing", "segment", number, "bodies", s.bodies, "bytes", s.live)
 	}
 	c := r.d.change()
 	if err := r.forgetFrom(c, s, 0); err != nil {

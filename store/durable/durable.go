@@ -111,11 +111,11 @@ func (d Disk) fill(f vfs.File, temp string, data []byte, perm os.FileMode) error
 func (d Disk) SyncDir(path string) error {
 	f, err := d.fs().OpenDir(path)
 	if err != nil {
-		return fmt.Errorf("open folder %s to fsync it: %w", path, err)
+		return fmt.Errorf("open directory %s to fsync it: %w", path, err)
 	}
 	err = errors.Join(f.Sync(), f.Close())
 	if err != nil {
-		return fmt.Errorf("fsync folder %s: %w", path, err)
+		return fmt.Errorf("fsync directory %s: %w", path, err)
 	}
 	return nil
 }
@@ -132,7 +132,7 @@ func (d Disk) MkdirAll(path string, perm os.FileMode) error {
 		missing = append(missing, p)
 	}
 	if err := fs.MkdirAll(path, perm); err != nil {
-		return fmt.Errorf("create folder %s: %w", path, err)
+		return fmt.Errorf("create directory %s: %w", path, err)
 	}
 	for i := len(missing) - 1; i >= 0; i-- {
 		if err := d.SyncDir(fs.PathDir(missing[i])); err != nil {

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrNewer: the files have a format that this program does not know yet.
-var ErrNewer = errors.New("written by a newer program: use that one")
+var ErrNewer = errors.New("written by a newer version of Quorumail; run that version")
 
 // versionFormat says in which format Pebble may write once every program of the cluster knows a version of commands.
 type versionFormat struct {
@@ -57,7 +57,7 @@ func checkFormat(fs vfs.FS, dir string) error {
 	}
 	format, err := strconv.ParseUint(name, 10, 32)
 	if err == nil && pebble.FormatMajorVersion(format) > pebble.FormatNewest { // else Pebble says what is wrong
-		return fmt.Errorf("format %d, of which this program knows %d: %w", format, pebble.FormatNewest, ErrNewer)
+		return fmt.Errorf("format %d, but this version supports only %d: %w", format, pebble.FormatNewest, ErrNewer)
 	}
 	return nil
 }

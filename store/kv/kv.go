@@ -25,9 +25,9 @@ var (
 	// ErrInvalid: an empty key or an unbounded range to delete. It is also a store.ErrInvalid.
 	ErrInvalid = fmt.Errorf("key or range %w", store.ErrInvalid)
 	// ErrStopped: the disk failed while a store was opened. Its files may be sound, and are still in use until the process ends.
-	ErrStopped = fmt.Errorf("the disk failed: %w", store.ErrUnavailable)
+	ErrStopped = store.Errorf(store.ErrUnavailable, "the disk failed")
 	// ErrReadOnly: a change in a store that was opened for reading.
-	ErrReadOnly = fmt.Errorf("store is read-only: %w", store.ErrDenied)
+	ErrReadOnly = store.Errorf(store.ErrDenied, "store is read-only")
 )
 
 // Reader reads keys. A Snapshot reads one state for ever, a Store the newest one at each call, a Batch the newest one with its own

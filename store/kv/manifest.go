@@ -48,7 +48,7 @@ func (s seal) encode() []byte {
 func decodeSeal(raw []byte) (s seal, err error) {
 	var sum uint32
 	if _, err := fmt.Sscanf(string(raw), "%s %d %x %x\n", &s.name, &s.size, &s.crc, &sum); err != nil || sum != crc32.Checksum([]byte(s.text()), castagnoli) {
-		return s, fmt.Errorf("%w: its seal cannot be read", errManifest)
+		return s, fmt.Errorf("%w: its checksum file cannot be read", errManifest)
 	}
 	return s, nil
 }
@@ -60,7 +60,7 @@ func checkManifest(fsys vfs.FS, dir string) error {
 		return nil // nothing was ever removed here
 	}
 	if err != nil {
-		return fmt.Errorf("read the seal of the manifest: %w", err)
+		return fmt.Errorf("read the manifest's checksum file: %w", err)
 	}
 	want, err := decodeSeal(raw)
 	if err != nil {
@@ -79,7 +79,7 @@ func checkManifest(fsys vfs.FS, dir string) error {
 	}
 	got, err := extendSeal(fsys, dir, seal{name: name}, want.size)
 	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) || errors.Is(err, fs.ErrNotExist) || err == nil && got != want {
-		return fmt.Errorf("%w: %s is not what was sealed", errManifest, name)
+		return fmt.Errorf("%w: %s does not match its checksum", errManifest, name)
 	}
 	return err
 }
@@ -137,7 +137,7 @@ func (s *sealingFS) sealFor(name string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.seal(); err != nil {
-		return fmt.Errorf("seal the manifest: %w", err)
+		return fmt.Errorf("write the manifest's checksum file: %w", err)
 	}
 	return nil
 }

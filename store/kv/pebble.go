@@ -222,7 +222,7 @@ type pebbleLogger struct {
 func (l pebbleLogger) Infof(string, ...any) {}
 
 func (l pebbleLogger) Errorf(format string, args ...any) {
-	l.logger.Warn("key-value store complains", "pkg", "kv", "dir", l.dir, "err", fmt.Sprintf(format, args...))
+	l.logger.Warn("the key-value store reported an error", "pkg", "kv", "dir", l.dir, "err", fmt.Sprintf(format, args...))
 }
 
 // Fatalf is how Pebble reports what it cannot survive. It expects that the process ends here. Should OnFatal not end it, the file system is stopped at

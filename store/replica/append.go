@@ -26,7 +26,7 @@ func (r *Replica) AppendMessages(ctx context.Context, ups []*Upload, op *storepb
 	}
 	probe := &storepb.Command{Op: &storepb.Command_AppendMessages{AppendMessages: op}}
 	if needs := state.Needs(probe); needs > r.commandVersion() {
-		return nil, fmt.Errorf("the cluster is being upgraded: several messages at once come with version %d, after quorumail upgrade finish: %w", needs, store.ErrUnavailable)
+		return nil, store.Errorf(store.ErrUnavailable, "appending several messages at once needs data format %d; complete the upgrade with \"quorumail upgrade finish\"", needs)
 	}
 	return r.proposeAnew(ctx, func(ctx context.Context) (func(*storepb.Command), error) {
 		for _, msg := range op.Messages {
@@ -35,7 +35,7 @@ func (r *Replica) AppendMessages(ctx context.Context, ups []*Upload, op *storepb
 		}
 		room := int64(MaxCommandBytes - proto.Size(probe) - refBytes*(len(ups)+1))
 		if room < 0 {
-			return nil, fmt.Errorf("messages whose headers are too long for one command: %w", store.ErrTooLarge)
+			return nil, fmt.Errorf("the headers of these messages are too long for one command: %w", store.ErrTooLarge)
 		}
 		for i, up := range ups {
 			ref, err := up.finish(ctx, min(room, r.cfg.InlineBytes))

@@ -56,7 +56,7 @@ func (c *clock) elapsed(ticks uint64) (time.Duration, bool) {
 // answerClock tells a peer how long ago this node applied a tick.
 func (r *Replica) answerClock(_ context.Context, _ store.ServerID, req []byte) ([]byte, error) {
 	if len(req) != 8 {
-		return nil, fmt.Errorf("a request of %d bytes: %w", len(req), store.ErrInvalid)
+		return nil, store.Errorf(store.ErrInvalid, "a request of %d bytes", len(req))
 	}
 	d, known := r.clock.elapsed(binary.BigEndian.Uint64(req))
 	res := make([]byte, 1, 9)
@@ -77,13 +77,13 @@ func (r *Replica) askClock(ctx context.Context, peer store.ServerID, ticks uint6
 		return 0, false, err
 	}
 	if len(res) != 9 {
-		return 0, false, fmt.Errorf("an answer of %d bytes: %w", len(res), store.ErrInvalid)
+		return 0, false, store.Errorf(store.ErrInvalid, "an answer of %d bytes", len(res))
 	}
 	return time.Duration(binary.BigEndian.Uint64(res[1:])) * time.Millisecond, res[0] == 1, nil
 }
 
 // errClocks: the clocks of the voters run differently.
-var errClocks = errors.New("the clocks of the nodes disagree, so nothing expires: check which node's clock runs fast")
+var errClocks = errors.New("the nodes' clocks disagree, so nothing expires; check the time synchronisation (NTP) of each node")
 
 // ClocksDisagree is an error where this node leads and found at its last tick that the clocks of the voters disagree, so that nothing
 // expires; it says by how much. Someone must look after the clocks.
@@ -187,7 +187,7 @@ func (r *Replica) agreedTime(ctx context.Context, ticks uint64) (passed time.Dur
 		}
 	}
 	if reached < need || need == 0 {
-		return 0, false, fmt.Errorf("%d of %d clocks answer: %w", reached, len(voters), store.ErrUnavailable)
+		return 0, false, store.Errorf(store.ErrUnavailable, "only %d of %d nodes reported their time", reached, len(voters))
 	}
 	var known bool
 	now.own, known = r.clock.elapsed(ticks)
@@ -241,7 +241,7 @@ func (r *Replica) compareClocks(now clockRound, majority time.Duration, need int
 		r.doubted = now
 		return 0, true, nil
 	case since.ahead(gone):
-		return 0, false, fmt.Errorf("%v here, %v by a majority: %w", since.own, gone, errClocks)
+		return 0, false, fmt.Errorf("%v on this node, %v on a quorum: %w", since.own, gone, errClocks)
 	}
 	return min(now.own, majority), true, nil
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/state"
@@ -216,7 +217,7 @@ func (n *testNode) proposeOnLog(ctx context.Context, cmd []byte) error {
 		f = c.faults(c.tries[string(cmd)])
 	}
 	c.mu.Unlock()
-	if f.delay > 0 && !pause(ctx, f.delay) {
+	if f.delay > 0 && !task.Sleep(ctx, f.delay) {
 		return fmt.Errorf("%w: %w", store.ErrUnknownOutcome, ctx.Err())
 	}
 	if f.refuse {

@@ -62,7 +62,7 @@ const sweepGrace = 10 * time.Minute
 // sweep is the leader's: it proposes to drop what nothing has referred to for the undelete window. The state checks again.
 func (r *Replica) sweep(ctx context.Context) error {
 	window := uint64(max(0, r.cfg.Undelete()).Milliseconds())
-	if r.commandVersion() >= 8 {
+	if r.commandVersion() >= store.FormatUndelete {
 		window = min(window, uint64(sweepGrace.Milliseconds()))
 	}
 	for {
@@ -167,7 +167,7 @@ func (r *Replica) dropUnreferenced(page []stored) error {
 		if !errors.Is(err, store.ErrNotFound) {
 			return err
 		}
-		r.cfg.Logger.Info("dropping a body that nothing refers to", "body", o.id.String(), "epoch", o.epoch)
+		r.cfg.Logger.Info("deleting an unreferenced message body", "body", o.id.String(), "epoch", o.epoch)
 		if err := r.cfg.Blobs.Delete(o.id); err != nil {
 			return err
 		}

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"net"
 	"time"
@@ -131,10 +130,10 @@ func orDefault[T comparable](v *T, d T) {
 // withDefaults fills in what is not set and refuses what cannot work.
 func (c Config) withDefaults() (Config, error) {
 	if c.Self == "" || c.Machine == nil || c.Blobs == nil || c.Log == nil || c.Peers == nil || c.DataIncarnation == [16]byte{} {
-		return c, fmt.Errorf("replica: a required field is not set: %w", store.ErrInvalid)
+		return c, store.Errorf(store.ErrInvalid, "replica: a required field is not set")
 	}
 	if c.InlineBytes < 0 || c.InlineBytes > 64<<10 {
-		return c, fmt.Errorf("replica: inline bodies of %d bytes, must be up to 64 KiB: %w", c.InlineBytes, store.ErrInvalid)
+		return c, store.Errorf(store.ErrInvalid, "replica: inline bodies of %d bytes, must be up to 64 KiB", c.InlineBytes)
 	}
 	orDefault(&c.MaxVersion, state.CommandVersion)
 	orDefault(&c.InlineBytes, 16<<10)

@@ -32,7 +32,7 @@ func (r *Replica) replicate(ctx context.Context, u *Upload, id store.BodyID, ref
 	}
 	voters, configuration := r.cfg.Peers.Voters()
 	if len(voters) == 0 {
-		return fmt.Errorf("no voters are known: %w", store.ErrUnavailable)
+		return store.Errorf(store.ErrUnavailable, "no voting nodes are known")
 	}
 	sets := [][]store.ServerID{voters}
 	future, err := r.targetVoters()

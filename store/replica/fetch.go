@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -104,7 +105,7 @@ func (r *Replica) repairLoop(ctx context.Context) error {
 			return nil
 		case <-now:
 			t.Stop()
-			if !pause(ctx, min(fetchDelay, r.cfg.Intervals.Fetch)) {
+			if !task.Sleep(ctx, min(fetchDelay, r.cfg.Intervals.Fetch)) {
 				return nil
 			}
 		case <-t.C:
@@ -116,7 +117,7 @@ func (r *Replica) repairLoop(ctx context.Context) error {
 			continue
 		}
 		if err := r.repair(ctx); err != nil && ctx.Err() == nil {
-			r.cfg.Logger.Warn("bring missing bodies", "err", err)
+			r.cfg.Logger.Warn("failed to fetch missing message bodies", "err", err)
 			wait, now = min(2*wait, maxFetchWait), nil
 			continue
 		}
@@ -132,7 +133,7 @@ func (r *Replica) repair(ctx context.Context) error {
 	var all error
 	if r.cfg.Machine.NeedsAllBodies() {
 		if all = r.fetchAll(ctx); all != nil {
-			all = fmt.Errorf("fetch the bodies of a checkpoint: %w", all)
+			all = fmt.Errorf("fetch the message bodies of a snapshot: %w", all)
 		}
 	}
 	return errors.Join(lost, missing, all)
@@ -206,7 +207,7 @@ func (r *Replica) declareLost(ctx context.Context) error {
 			}
 			return fmt.Errorf("declare %d bodies lost: %w", len(lost), err)
 		}
-		r.cfg.Logger.Warn("bodies are absent or corrupt on this node and will be fetched again", "count", n)
+		r.cfg.Logger.Warn("message bodies are missing or corrupt on this node and will be fetched again", "count", n)
 		for _, id := range lost[:n] {
 			r.cfg.Metrics.Lost.WithLabelValues(causes[store.BodyID(id)]).Inc()
 		}
@@ -289,7 +290,7 @@ func (r *Replica) bring(ctx context.Context, ids []store.BodyID, tell bool) erro
 	if tell && len(have) > 0 {
 		op := &storepb.Have{Server: string(r.cfg.Self), Bodies: have}
 		if err := r.maintain(ctx, func(c *storepb.Command) { c.Op = &storepb.Command_Have{Have: op} }); err != nil {
-			failures = append(failures, fmt.Errorf("tell of %d fetched bodies: %w", len(have), err))
+			failures = append(failures, fmt.Errorf("report %d fetched bodies: %w", len(have), err))
 		}
 	}
 	if err := vain.Load(); err != nil {
@@ -298,7 +299,7 @@ func (r *Replica) bring(ctx context.Context, ids []store.BodyID, tell bool) erro
 		failures = append(failures, err)
 	}
 	if len(failures) > 0 {
-		return fmt.Errorf("%d of %d bodies were brought: %w", len(have), len(ids), failures[0])
+		return fmt.Errorf("only %d of %d bodies were fetched: %w", len(have), len(ids), failures[0])
 	}
 	return nil
 }
@@ -361,7 +362,7 @@ func (r *Replica) fetchAll(ctx context.Context) error {
 		if ids = slices.DeleteFunc(ids, func(id store.BodyID) bool { return noted[id] }); len(ids) == 0 {
 			continue
 		}
-		r.cfg.Logger.Info("fetching bodies of a checkpoint", "count", len(ids), "bytes_per_second", int64(r.pace.limiter.Limit()))
+		r.cfg.Logger.Info("fetching the message bodies of a snapshot", "count", len(ids), "bytes_per_second", int64(r.pace.limiter.Limit()))
 		if err := r.bring(ctx, ids, false); failed.noteBatch(ctx, err) {
 			break
 		}
@@ -547,14 +548,14 @@ func encodeMissing(ids []store.BodyID) []byte {
 
 func decodeMissing(b []byte) (total int64, ids []store.BodyID, err error) {
 	if len(b) < 8 || (len(b)-8)%store.BodyIDBytes != 0 {
-		return 0, nil, fmt.Errorf("an answer of %d bytes: %w", len(b), store.ErrInvalid)
+		return 0, nil, store.Errorf(store.ErrInvalid, "an answer of %d bytes", len(b))
 	}
 	n := binary.BigEndian.Uint64(b)
 	for raw := range slices.Chunk(b[8:], store.BodyIDBytes) {
 		ids = append(ids, store.BodyID(raw))
 	}
 	if n > math.MaxInt64 || uint64(len(ids)) > n {
-		return 0, nil, fmt.Errorf("%d bodies of %d: %w", len(ids), n, store.ErrInvalid)
+		return 0, nil, store.Errorf(store.ErrInvalid, "%d bodies of %d", len(ids), n)
 	}
 	return int64(n), ids, nil
 }

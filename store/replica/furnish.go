@@ -24,7 +24,7 @@ func (r *Replica) furnish(ctx context.Context) error {
 			return nil // the next time goes on
 		}
 		if err != nil {
-			return fmt.Errorf("make the standard mailboxes of %d accounts: %w", left, err)
+			return fmt.Errorf("create the standard folders of %d accounts: %w", left, err)
 		}
 	}
 	return nil

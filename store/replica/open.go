@@ -68,13 +68,13 @@ func (r *Replica) openElsewhere(ctx context.Context, id store.BodyID) (blob.Read
 }
 
 // errNobody: no peer could be reached at all.
-var errNobody = fmt.Errorf("no other node can be reached: %w", store.ErrUnavailable)
+var errNobody = store.Errorf(store.ErrUnavailable, "no other node can be reached")
 
 // errNoRoom: this node has no room for another node's body now.
-var errNoRoom = fmt.Errorf("this node has no room for it: %w", store.ErrUnavailable)
+var errNoRoom = store.Errorf(store.ErrUnavailable, "this node has no room for it")
 
 // errNowhere: every peer answered, and none has the body.
-var errNowhere = fmt.Errorf("no other node has it: %w", store.ErrUnavailable)
+var errNowhere = store.Errorf(store.ErrUnavailable, "no other node has it")
 
 // fetch brings a body's container from any peer that has it, and verifies it. Peers that could not be reached lately are asked last. With a
 // pacer it takes its time.

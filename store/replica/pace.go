@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
+
+	"github.com/quorumail/quorumail/internal/task"
 )
 
 // The pace of the repair. A node that lacks everything could take all that the disks, the network and the processors of its peers can give,
@@ -132,7 +134,7 @@ func (p *pacer) measureCalm(ctx context.Context) {
 	rest := make(chan struct{})
 	p.setRest(rest)
 	defer func() { p.setRest(nil); close(rest) }()
-	if !pause(ctx, 2*paceProbeGap) { // for what is on its way
+	if !task.Sleep(ctx, 2*paceProbeGap) { // for what is on its way
 		return
 	}
 	took, ok := p.measure(ctx)
@@ -160,7 +162,7 @@ func (p *pacer) measure(ctx context.Context) (took time.Duration, ok bool) {
 			return 0, false
 		}
 		all = append(all, time.Since(start))
-		pause(ctx, paceProbeGap)
+		task.Sleep(ctx, paceProbeGap)
 	}
 	if len(all) < fewestProbes {
 		return 0, false

@@ -9,6 +9,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -59,7 +61,7 @@ func (p *proposals) register() (w *waiter, lowest uint64, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.underWay >= p.max {
-		return nil, 0, fmt.Errorf("%d proposals are under way: %w", p.underWay, store.ErrUnavailable)
+		return nil, 0, store.Errorf(store.ErrUnavailable, "the node is overloaded: %d proposals are in progress", p.underWay)
 	}
 	p.underWay++
 	p.lastSeq++
@@ -85,7 +87,7 @@ func (p *proposals) reserveBytes(size int) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.bytes+int64(size) > p.maxBytes {
-		return fmt.Errorf("%d bytes of proposals are under way: %w", p.bytes, store.ErrUnavailable)
+		return store.Errorf(store.ErrUnavailable, "the node is overloaded: %d bytes of proposals are in progress", p.bytes)
 	}
 	p.bytes += int64(size)
 	return nil
@@ -137,7 +139,7 @@ func (r *Replica) propose(ctx context.Context, fill func(*storepb.Command)) (res
 	select {
 	case <-r.registered:
 	case <-lost:
-		return nil, fmt.Errorf("propose: the quorum was lost: %w", store.ErrUnavailable)
+		return nil, store.Errorf(store.ErrUnavailable, "propose: the quorum was lost")
 	case <-ctx.Done():
 		return nil, fmt.Errorf("propose: this node has not registered yet: %w: %w", store.ErrUnavailable, ctx.Err())
 	}
@@ -198,16 +200,16 @@ func (r *Replica) encode(seq, lowest uint64, fill func(*storepb.Command)) ([]byt
 	c := &storepb.Command{}
 	fill(c)
 	if c.Op == nil {
-		return nil, fmt.Errorf("a command without an operation: %w", store.ErrInvalid)
+		return nil, store.Errorf(store.ErrInvalid, "a command without an operation")
 	}
 	c.Version, c.Group, c.Server = r.commandVersion(), 0, string(r.cfg.Self)
 	if c.Version < store.FormatGuards {
 		c.Guest = 0
 	}
-	if add := c.GetAddMessage(); add != nil && c.Version < 7 {
+	if add := c.GetAddMessage(); add != nil && c.Version < store.FormatSieve {
 		c.Op = &storepb.Command_AddMessage{AddMessage: state.Unruled(add)}
 	}
-	if add := c.GetAddMessage(); add != nil && c.Version < 6 {
+	if add := c.GetAddMessage(); add != nil && c.Version < store.FormatFiltering {
 		c.Op = &storepb.Command_AddMessage{AddMessage: state.Unmarked(add)}
 	}
 	if add := c.GetAddMessage(); add != nil && state.Needs(c) > c.Version {
@@ -217,7 +219,7 @@ func (r *Replica) encode(seq, lowest uint64, fill func(*storepb.Command)) ([]byt
 		}
 	}
 	if needs := state.Needs(c); needs > c.Version {
-		return nil, fmt.Errorf("the cluster is being upgraded: this needs format %d, which comes with quorumail upgrade finish: %w", needs, store.ErrUnavailable)
+		return nil, i18n.Errorf(store.ErrUnavailable, "store.upgrade-unfinished", "this feature needs data format %d; complete the upgrade with \"quorumail upgrade finish\"", needs)
 	}
 	c.Incarnation, c.Seq, c.Lowest = r.incarnation[:], seq, lowest
 	c.TimeUnixMs = r.cfg.Now().UnixMilli()
@@ -244,7 +246,7 @@ func (r *Replica) appendUntilCommitted(ctx context.Context, raw []byte) error {
 			return err
 		}
 		maybeAppended = maybeAppended || !neverAppended(err)
-		if !pause(ctx, wait) {
+		if !task.Sleep(ctx, wait) {
 			return fmt.Errorf("%w: %w", store.ErrUnknownOutcome, err)
 		}
 	}
@@ -253,18 +255,6 @@ func (r *Replica) appendUntilCommitted(ctx context.Context, raw []byte) error {
 // neverAppended tells whether an error of the log says for certain that nothing was appended.
 func neverAppended(err error) bool {
 	return errors.Is(err, store.ErrUnavailable) && !errors.Is(err, store.ErrUnknownOutcome)
-}
-
-// pause waits, unless ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // awaitResult waits until the command is applied on this node (B2), or the log says that it was not appended, or ctx ends. When this node loses the

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -45,7 +46,7 @@ func (r *Replica) watchHealth(ctx context.Context) error {
 		if h.quorum != nil || h.early {
 			wait = min(wait, 50*time.Millisecond)
 		}
-		pause(ctx, wait)
+		task.Sleep(ctx, wait)
 	}
 	return nil
 }
@@ -73,11 +74,11 @@ func (r *Replica) checkHealth(ctx context.Context) *healthReport {
 	select {
 	case <-r.registered:
 	default:
-		return &healthReport{early: true, err: fmt.Errorf("this node has not registered yet: %w", store.ErrUnavailable)}
+		return &healthReport{early: true, err: store.Errorf(store.ErrUnavailable, "this node has not registered yet")}
 	}
 	if r.cfg.Lag != nil {
 		if lag := r.cfg.Lag(); lag > r.cfg.MaxLag {
-			return &healthReport{err: fmt.Errorf("%d entries behind, limit %d: %w", lag, r.cfg.MaxLag, store.ErrUnavailable)}
+			return &healthReport{err: store.Errorf(store.ErrUnavailable, "%d entries behind, limit %d", lag, r.cfg.MaxLag)}
 		}
 	}
 	return &healthReport{err: space}
@@ -90,7 +91,7 @@ func (r *Replica) checkDisk() error {
 	}
 	free, err := r.cfg.FreeBytes()
 	if err != nil {
-		r.cfg.Logger.Error("ask for the free disk space", "err", err)
+		r.cfg.Logger.Error("failed to determine the free disk space", "err", err)
 		return nil // not a reason to refuse mail
 	}
 	limit := r.cfg.MinFreeBytes

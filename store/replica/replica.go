@@ -71,7 +71,7 @@ func New(cfg Config) (*Replica, error) {
 	r.clock.now = cfg.Now
 	r.pace = newPacer(func(ctx context.Context) error { return r.barrier(ctx, cfg.Intervals.Barrier) }, cfg.Intervals.Stream/5)
 	r.suspects.ids = map[store.BodyID]struct{}{}
-	r.health.Store(&healthReport{lost: make(chan struct{}), err: fmt.Errorf("the node has not asked for the quorum yet: %w", store.ErrUnavailable)})
+	r.health.Store(&healthReport{lost: make(chan struct{}), err: store.Errorf(store.ErrUnavailable, "waiting for quorum")})
 	cfg.Machine.OnApplied(r.onApplied)
 	cfg.Peers.HandleStream(methodPut, r.servePut)
 	cfg.Peers.HandleStream(methodGet, r.serveGet)
@@ -170,7 +170,7 @@ func (r *Replica) restored(a *state.Applied) {
 		return true
 	})
 	if err != nil {
-		r.cfg.Logger.Error("list the accounts of a checkpoint", "err", err)
+		r.cfg.Logger.Error("failed to list the accounts after installing a snapshot", "err", err)
 	}
 	a.Revoked, a.Settings, a.Directory = []store.AccountID{0}, true, true
 }
@@ -223,7 +223,7 @@ func (r *Replica) clusterChanged() {
 	defer v.Close()
 	c, err := v.Cluster()
 	if err != nil {
-		r.cfg.Logger.Error("read the cluster's record", "err", err)
+		r.cfg.Logger.Error("failed to read the cluster record", "err", err)
 		return
 	}
 	r.clock.applied(c.TicksMs)

@@ -27,7 +27,7 @@ func (s *spools) reserve(mine, more, limit int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.bytes > mine && s.bytes+more > limit {
-		return fmt.Errorf("%d bytes of bodies are coming in: %w", s.bytes, store.ErrUnavailable)
+		return store.Errorf(store.ErrUnavailable, "the node is overloaded: %d bytes of messages are being received", s.bytes)
 	}
 	s.bytes += more
 	return nil
@@ -125,7 +125,7 @@ func (r *Replica) roomFor(coming int64) error {
 	if err != nil || free-r.cfg.MinFreeBytes/2 >= coming { // the readiness loop logs an error; not a reason to refuse mail
 		return nil
 	}
-	return fmt.Errorf("%d MiB free, %d MiB of bodies are coming in: %w", free>>20, coming>>20, blob.ErrNoSpace)
+	return fmt.Errorf("%d MiB free, and %d MiB of messages are being received: %w", free>>20, coming>>20, blob.ErrNoSpace)
 }
 
 // spoolRepair finds room for a body that is fetched to stay: in its file, and then in the store.

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -25,32 +26,36 @@ func (r *Replica) Run(ctx context.Context) error {
 	loop(r.repairLoop)
 	loop(r.deleteLoop)
 	loop(func(ctx context.Context) error {
-		return r.every(ctx, i.StreamIdle, i.StreamIdle, "close idle streams", func(context.Context) error { r.pools.reap(i.StreamIdle); return nil })
+		return r.every(ctx, i.StreamIdle, i.StreamIdle, "failed to close idle streams", func(context.Context) error { r.pools.reap(i.StreamIdle); return nil })
 	})
 	for _, l := range []struct {
 		what  string
 		every time.Duration
 		do    func(context.Context) error
 	}{
-		{"tick", i.Tick, r.tickWhereLeading},
-		{"advance the upload epoch", i.Epoch, r.leading(r.advanceEpoch)},
-		{"sweep", i.Sweep, r.leading(r.sweep)},
-		{"make standard mailboxes", i.Tick, r.leading(r.furnish)},
-		{"give threads to older mail", i.Tick / 10, r.leading(r.threadOlderMail)},
+		{"failed to advance the cluster clock", i.Tick, r.tickWhereLeading},
+		{"failed to advance the upload epoch", i.Epoch, r.leading(r.advanceEpoch)},
+		{"failed to collect deleted messages", i.Sweep, r.leading(r.sweep)},
+		{"failed to create standard folders", i.Tick, r.leading(r.furnish)},
+		{"failed to assign threads to older mail", i.Tick / 10, r.leading(r.threadOlderMail)},
 	} {
 		loop(func(ctx context.Context) error { return r.every(ctx, l.every, l.every, l.what, l.do) })
 	}
 	loop(func(ctx context.Context) error {
-		return r.every(ctx, i.Reconcile/60, i.Reconcile, "reconcile", r.reconcile)
+		return r.every(ctx, i.Reconcile/60, i.Reconcile, "failed to compare the stored message bodies with the state", r.reconcile)
 	})
-	loop(func(ctx context.Context) error { return r.every(ctx, i.Compact, i.Compact, "compact", r.compact) })
-	loop(func(ctx context.Context) error { return r.every(ctx, i.Scrub/10, i.Scrub, "scrub", r.scrub) })
+	loop(func(ctx context.Context) error {
+		return r.every(ctx, i.Compact, i.Compact, "failed to compact the message store", r.compact)
+	})
+	loop(func(ctx context.Context) error {
+		return r.every(ctx, i.Scrub/10, i.Scrub, "failed to scrub the message store", r.scrub)
+	})
 	return g.Wait()
 }
 
-// every does something again and again; what fails is logged and tried again the next time.
+// every runs a job periodically. A failure is logged with the message what, and the job runs again.
 func (r *Replica) every(ctx context.Context, first, then time.Duration, what string, do func(context.Context) error) error {
-	for wait := first; pause(ctx, wait); wait = then {
+	for wait := first; task.Sleep(ctx, wait); wait = then {
 		err := do(ctx)
 		switch {
 		case err == nil || ctx.Err() != nil:
@@ -63,14 +68,10 @@ func (r *Replica) every(ctx context.Context, first, then time.Duration, what str
 	return nil
 }
 
-// leading does something only where this node leads. Two nodes that both think so do no harm: the commands are checked when applied.
+// leading makes a job run only on the leader. Two nodes that both believe they lead do no harm,
+// because commands are checked when they are applied.
 func (r *Replica) leading(do func(context.Context) error) func(context.Context) error {
-	return func(ctx context.Context) error {
-		if !r.cfg.Peers.IsLeader() {
-			return nil
-		}
-		return do(ctx)
-	}
+	return func(ctx context.Context) error { return task.WhileLeader(ctx, r.cfg.Peers.IsLeader, do) }
 }
 
 // maintain proposes a background command.
@@ -99,7 +100,7 @@ func (r *Replica) register(ctx context.Context) error {
 			return fmt.Errorf("register this node: %w", err)
 		}
 		r.cfg.Logger.Debug("register this node", "err", err)
-		if !pause(ctx, wait) {
+		if !task.Sleep(ctx, wait) {
 			return nil
 		}
 	}

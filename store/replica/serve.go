@@ -78,7 +78,7 @@ func (r *Replica) takeBody(ctx context.Context, from store.ServerID, id store.Bo
 		return 0, io.ErrUnexpectedEOF // the sender gave up; a Put of what came was refused
 	}
 	if err != nil {
-		r.cfg.Logger.Warn("refused a body from a peer", "body", id.String(), "err", err)
+		r.cfg.Logger.Warn("failed to store a message body from another node", "body", id.String(), "err", err)
 	} else {
 		r.cfg.Metrics.ReceivedBytes.Add(float64(size))
 	}

@@ -67,7 +67,7 @@ func statusError(status byte) error {
 	case statusNoSpace:
 		return fmt.Errorf("the peer's %w", blob.ErrNoSpace)
 	}
-	return errors.New("the peer could not do it")
+	return errors.New("the request failed on the other node")
 }
 
 // stream is one side's end of a connection for bodies. While it is in use it fails when it makes no progress for a while.

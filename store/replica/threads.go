@@ -70,7 +70,7 @@ func topic(subject string) string {
 }
 
 func (r *Replica) addThreadKeys(msg *storepb.AddMessage) {
-	if r.commandVersion() >= 7 {
+	if r.commandVersion() >= store.FormatJMAP {
 		msg.ThreadKeys = ThreadKeys(msg.Summary)
 	}
 }
@@ -90,7 +90,7 @@ func (r *Replica) threadOlderMail(ctx context.Context) error {
 			return nil // the next time goes on
 		}
 		if err != nil {
-			return fmt.Errorf("go on behind email %d: %w", op.After, err)
+			return fmt.Errorf("assign threads after email %d: %w", op.After, err)
 		}
 	}
 	return nil

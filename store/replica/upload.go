@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/state"
@@ -32,7 +33,7 @@ func (u *uploads) start() error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.n >= u.max {
-		return fmt.Errorf("%d bodies are coming in: %w", u.n, store.ErrUnavailable)
+		return store.Errorf(store.ErrUnavailable, "the node is overloaded: %d messages are being received", u.n)
 	}
 	u.n++
 	return nil
@@ -49,7 +50,7 @@ func (u *uploads) reserveBytes(size int64) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.bytes > 0 && u.bytes+size > u.maxBytes {
-		return fmt.Errorf("%d bytes of bodies are on their way: %w", u.bytes, store.ErrUnavailable)
+		return store.Errorf(store.ErrUnavailable, "the node is overloaded: %d bytes of messages are being replicated", u.bytes)
 	}
 	u.bytes += size
 	return nil
@@ -92,7 +93,7 @@ func (r *Replica) NewBody() (*Upload, error) {
 // store.ErrUnavailable when all bodies that are coming in together take too much of it.
 func (u *Upload) Write(p []byte) (int, error) {
 	if err := u.room.Take(int64(len(p))); err != nil {
-		return 0, fmt.Errorf("take a body: %w", err)
+		return 0, fmt.Errorf("receive a message body: %w", err)
 	}
 	return u.encoder.Write(p)
 }
@@ -110,7 +111,7 @@ func (u *Upload) Abort() {
 		return
 	}
 	if err := u.encoder.Close(); err != nil {
-		u.r.cfg.Logger.Warn("close a spool file", "err", err)
+		u.r.cfg.Logger.Warn("failed to close a spool file", "err", err)
 	}
 	u.r.uploads.finish()
 	u.release()
@@ -134,7 +135,7 @@ func (u *Upload) release() {
 		return
 	}
 	if err := u.encoded.Close(); err != nil {
-		u.r.cfg.Logger.Warn("close a spool file", "err", err)
+		u.r.cfg.Logger.Warn("failed to close a spool file", "err", err)
 	}
 }
 
@@ -177,7 +178,7 @@ func (u *Upload) finishEncoding() error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.ended {
-		return fmt.Errorf("it was ended before: %w", os.ErrClosed)
+		return fmt.Errorf("the upload has already ended: %w", os.ErrClosed)
 	}
 	if u.encoded != nil {
 		return nil
@@ -228,9 +229,9 @@ func (r *Replica) proposeAnew(ctx context.Context, prepare func(context.Context)
 		if err != nil {
 			return nil, fmt.Errorf("add a message: %w", err)
 		}
-		if res.Code != state.CodeUnavailable || attempt == maxAttempts || !pause(ctx, time.Duration(attempt)*20*time.Millisecond) {
+		if res.Code != state.CodeUnavailable || attempt == maxAttempts || !task.Sleep(ctx, time.Duration(attempt)*20*time.Millisecond) {
 			return res, state.ResultError(res)
 		}
-		r.cfg.Logger.Info("message was rejected, trying anew", "attempt", attempt, "detail", res.Detail)
+		r.cfg.Logger.Info("retrying a message that the cluster could not apply", "attempt", attempt, "detail", res.Detail)
 	}
 }

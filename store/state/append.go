@@ -58,7 +58,7 @@ func (b *batch) appendMessages(op *storepb.AppendMessages) (*storepb.Result, err
 // checkAppended refuses what no program of ours proposes.
 func checkAppended(op *storepb.AppendMessages) *storepb.Result {
 	if n := len(op.Messages); n == 0 || n > MaxAppended {
-		return refuse(store.ErrTooLarge, "%d messages for a mailbox, of which one command takes 1 to %d", n, MaxAppended)
+		return refuse(store.ErrTooLarge, "cannot append %d messages: one command takes 1 to %d", n, MaxAppended)
 	}
 	bodies := map[string]bool{}
 	for _, msg := range op.Messages {
@@ -68,7 +68,7 @@ func checkAppended(op *storepb.AppendMessages) *storepb.Result {
 		to := op.Messages[0].GetTargets()
 		if len(to) != 1 || len(msg.Targets) != 1 || to[0].Mailbox == 0 || msg.Targets[0].Account != to[0].Account || msg.Targets[0].Mailbox != to[0].Mailbox ||
 			len(msg.Queued)+len(msg.Ends)+len(msg.ResendKey)+len(msg.ImportKey)+len(msg.Memos) > 0 || msg.Origin != nil || msg.IfUnchanged != nil || bodies[string(msg.Body.Id)] {
-			return refuse(store.ErrInvalid, "messages that are not all for one mailbox, or for a queue")
+			return refuse(store.ErrInvalid, "all appended messages must be for the same mailbox, and none for a queue")
 		}
 		bodies[string(msg.Body.Id)] = true
 	}
@@ -110,7 +110,7 @@ func (b *batch) roomForAll(op *storepb.AppendMessages, old []chosen) (*storepb.R
 		t := msg.Targets[0]
 		keywords, ok := cleanKeywords(t.Keywords)
 		if !ok {
-			return refuse(store.ErrInvalid, "a message with keywords that cannot be"), nil
+			return refuse(store.ErrInvalid, "a message has invalid keywords"), nil
 		}
 		more = more.plus(growthOf(msg.Body.RawBytes, keywords))
 		enforce = enforce || t.EnforceQuota

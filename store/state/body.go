@@ -144,7 +144,7 @@ func (b *batch) applyLost(op *storepb.Lost) (*storepb.Result, error) {
 
 func checkBodies(server string, bodies [][]byte) *storepb.Result {
 	if !validServerID(server) || len(bodies) > maxBodiesPerCommand {
-		return refuse(store.ErrInvalid, "no proper server, or over %d bodies", maxBodiesPerCommand)
+		return refuse(store.ErrInvalid, "invalid server id, or more than %d bodies", maxBodiesPerCommand)
 	}
 	for _, id := range bodies {
 		if len(id) != store.BodyIDBytes {

@@ -50,10 +50,10 @@ type changeCheck struct {
 func (c *changeCheck) present(mailbox uint64, packed []byte) ([]chosen, *storepb.Result, error) {
 	uids, err := store.UnpackUIDs(packed)
 	if err != nil || len(uids) == 0 {
-		return nil, refuse(store.ErrInvalid, "a bad set of UIDs"), nil
+		return nil, refuse(store.ErrInvalid, "invalid UID set"), nil
 	}
 	if c.named += uids.Len(); c.named > MaxNamed {
-		return nil, refuse(store.ErrTooLarge, "a change of more than %d messages", MaxNamed), nil
+		return nil, refuse(store.ErrTooLarge, "one command cannot change more than %d messages", MaxNamed), nil
 	}
 	list, res, err := c.b.choose(c.account, mailbox, uids)
 	if res == nil && (uint64(len(list)) != uids.Len() || slices.ContainsFunc(list, func(c chosen) bool { return c.entry.Flags&absent != 0 })) {
@@ -66,7 +66,7 @@ func (c *changeCheck) flags(op *storepb.ChangeMessages) (*storepb.Result, error)
 	for _, part := range op.Flags {
 		keywords, ok := cleanKeywords(part.Keywords)
 		if !ok || part.Mode > FlagsRemove || part.Account != c.account {
-			return refuse(store.ErrInvalid, "no proper change of flags"), nil
+			return refuse(store.ErrInvalid, "invalid flag change"), nil
 		}
 		if _, res, err := c.present(part.Mailbox, part.Uids); res != nil || err != nil {
 			return res, err
@@ -92,9 +92,9 @@ func (c *changeCheck) copies(op *storepb.ChangeMessages) (*storepb.Result, error
 		case err != nil:
 			return nil, err
 		case part.Account != c.account || part.DestAccount != 0:
-			return refuse(store.ErrInvalid, "a copy between accounts"), nil
+			return refuse(store.ErrInvalid, "this command cannot copy between accounts"), nil
 		case dst == nil:
-			return refuse(store.ErrNotFound, "there is no such destination"), nil
+			return refuse(store.ErrNotFound, "the destination mailbox does not exist"), nil
 		case !fits(dst, MaxNamed):
 			return refuse(store.ErrTooLarge, "the mailbox %s has no more UIDs", dst.Name), nil
 		}

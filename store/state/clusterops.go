@@ -57,7 +57,7 @@ func (b *batch) clusterOperation(c *storepb.Command) (*storepb.Result, error) {
 	case *storepb.Command_RemoveSecret:
 		return b.removeSecret(op.RemoveSecret.Name)
 	}
-	return nil, fmt.Errorf("an operation %T unknown to this program: upgrade this node", c.Op)
+	return nil, fmt.Errorf("this version does not support the operation %T; upgrade this node", c.Op)
 }
 
 // changeCluster changes the cluster's record, unless change says that the command came too late.
@@ -109,7 +109,7 @@ func (b *batch) tick(op *storepb.Tick) (*storepb.Result, error) {
 // removed, whoever leads then (B5).
 func (b *batch) reconfigure(op *storepb.Reconfigure) (*storepb.Result, error) {
 	if !op.End && !validVoters(op.TargetVoters) {
-		return refuse(store.ErrInvalid, "no proper set of target voters"), nil
+		return refuse(store.ErrInvalid, "invalid set of target voters"), nil
 	}
 	var left []string
 	res, err := b.changeCluster(func(cr *storepb.ClusterRecord) bool {
@@ -122,7 +122,7 @@ func (b *batch) reconfigure(op *storepb.Reconfigure) (*storepb.Result, error) {
 		if len(cr.TargetVoters) > 0 && (cr.ReconfigureId != op.Id || !slices.Equal(cr.TargetVoters, op.TargetVoters)) {
 			return false
 		}
-		if len(cr.TargetVoters) == 0 && b.cmd.Version >= 3 {
+		if len(cr.TargetVoters) == 0 && b.cmd.Version >= store.FormatWriteLimits {
 			cr.Leaving = b.leaving(op.TargetVoters)
 		}
 		cr.TargetVoters, cr.ReconfigureId = op.TargetVoters, op.Id
@@ -179,18 +179,18 @@ func (b *batch) raiseVersion(version uint32) (*storepb.Result, error) {
 			return nil, err
 		}
 		if s.MaxVersion < version {
-			return refuse(store.ErrConflict, "server %s knows commands up to version %d only: upgrade it first", m.Id, s.MaxVersion), nil
+			return refuse(store.ErrConflict, "node %s supports data formats only up to %d; upgrade it first", m.Id, s.MaxVersion), nil
 		}
 	}
 	if version > CommandVersion {
-		return nil, fmt.Errorf("the cluster goes on to version %d, and this program knows %d: upgrade this node", version, CommandVersion)
+		return nil, fmt.Errorf("the cluster is moving to data format %d, but this version supports only %d; upgrade this node", version, CommandVersion)
 	}
 	return b.changeCluster(func(cr *storepb.ClusterRecord) bool {
 		ok := version > cr.Version
-		if cr.Version < 5 && version >= 5 {
+		if cr.Version < store.FormatIMAPExtensions && version >= store.FormatIMAPExtensions {
 			cr.ToFurnish = cr.NextAccount
 		}
-		if cr.Version < 7 && version >= 7 {
+		if cr.Version < store.FormatJMAP && version >= store.FormatJMAP {
 			cr.ToThread = cr.NextEmail
 		}
 		cr.Version = version
@@ -200,7 +200,7 @@ func (b *batch) raiseVersion(version uint32) (*storepb.Result, error) {
 
 func (b *batch) putSecret(op *storepb.PutSecret) (*storepb.Result, error) {
 	if op.Name == "" || !validText(op.Name, maxSecretNameBytes) || len(op.Value) > maxSecretBytes {
-		return refuse(store.ErrInvalid, "no proper secret"), nil
+		return refuse(store.ErrInvalid, "invalid secret"), nil
 	}
 	k := key(tabSecret, op.Name)
 	if found, err := has(b, k); err != nil || found && op.Create {

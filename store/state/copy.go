@@ -18,7 +18,7 @@ func (b *batch) copyMessages(op *storepb.CopyMessages, checked bool) (*storepb.R
 		return nil, err
 	}
 	if dst == nil {
-		return refuse(store.ErrNotFound, "there is no such destination"), nil
+		return refuse(store.ErrNotFound, "the destination mailbox does not exist"), nil
 	}
 	if src.Id == dst.Id {
 		dst = src // one record, for both are changed

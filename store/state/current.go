@@ -87,7 +87,7 @@ func (m *Machine) currentName() (string, error) {
 			return "", err
 		}
 		if len(list) > 0 {
-			return "", fmt.Errorf("the file %s is gone, which says which of %v is the state: the data folder is damaged", m.path(currentFile), list)
+			return "", fmt.Errorf("the data directory is damaged: the file %s, which selects the current state among %v, is missing", m.path(currentFile), list)
 		}
 		return firstName, m.disk().WriteFile(m.path(currentFile), []byte(firstName), 0o600)
 	}
@@ -101,7 +101,7 @@ func (m *Machine) currentName() (string, error) {
 	}
 	begun := name == firstName && len(list) == 0 // a crash came between the file and the folder
 	if !storeName.MatchString(name) || !begun && !slices.Contains(list, name) {
-		return "", fmt.Errorf("the file %s says %q, and the states that are there are %v: the data folder is damaged", m.path(currentFile), name, list)
+		return "", fmt.Errorf("the data directory is damaged: the file %s selects the state %q, but only %v exist", m.path(currentFile), name, list)
 	}
 	return name, nil
 }
@@ -148,7 +148,7 @@ func (m *Machine) openStore(name string) (kv.Store, error) {
 // explain says what to do about files that rotted: what they held is at the other nodes.
 func explain(err error) error {
 	if kv.IsCorrupt(err) {
-		return fmt.Errorf("the files of this node's state are damaged: remove the node from the cluster, empty its data folder, and let it join anew: %w", err)
+		return fmt.Errorf("the files of this node's state are damaged; remove the node from the cluster, empty its data directory, and join it again: %w", err)
 	}
 	return err
 }

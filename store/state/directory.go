@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -21,7 +22,7 @@ func (b *batch) putDomain(op *storepb.PutDomain) (*storepb.Result, error) {
 	b.applied.Directory = true
 	d := op.GetDomain()
 	if !validDomain(d.GetName()) || d.CatchAll != "" && !validAddress(d.CatchAll) {
-		return refuse(store.ErrInvalid, "no proper domain, or no proper catch-all address"), nil
+		return refuse(store.ErrInvalid, "invalid domain or catch-all address"), nil
 	}
 	k, old := key(tabDomain, d.Name), &storepb.Domain{}
 	found, err := load(b, k, old)
@@ -29,10 +30,10 @@ func (b *batch) putDomain(op *storepb.PutDomain) (*storepb.Result, error) {
 		return nil, err
 	}
 	if op.Create && found {
-		return refuse(store.ErrExists, "the domain %s exists", d.Name), nil
+		return refuse(store.ErrExists, "%s", i18n.Stored("state.domain-exists", "domain %s already exists", d.Name)), nil
 	}
 	if !op.Create && !found {
-		return refuse(store.ErrNotFound, "there is no domain %s", d.Name), nil
+		return refuse(store.ErrNotFound, "%s", i18n.Stored("state.no-domain", "domain %s does not exist", d.Name)), nil
 	}
 	if found {
 		d.CreatedUnixMs = old.CreatedUnixMs
@@ -43,10 +44,10 @@ func (b *batch) putDomain(op *storepb.PutDomain) (*storepb.Result, error) {
 func (b *batch) removeDomain(op *storepb.RemoveDomain) (*storepb.Result, error) {
 	b.applied.Directory = true
 	if !validDomain(op.Name) {
-		return refuse(store.ErrInvalid, "no proper domain"), nil
+		return refuse(store.ErrInvalid, "invalid domain"), nil
 	}
 	if found, err := has(b, key(tabDomain, op.Name)); err != nil || !found {
-		return refuse(store.ErrNotFound, "there is no domain %s", op.Name), err
+		return refuse(store.ErrNotFound, "%s", i18n.Stored("state.no-domain", "domain %s does not exist", op.Name)), err
 	}
 	used := ""
 	err := eachAddress(b, func(address string, _ []byte) bool {
@@ -59,7 +60,7 @@ func (b *batch) removeDomain(op *storepb.RemoveDomain) (*storepb.Result, error) 
 		return nil, err
 	}
 	if used != "" {
-		return refuse(store.ErrConflict, "the domain %s is not empty: remove %s and the others first", op.Name, used), nil
+		return refuse(store.ErrConflict, "%s", i18n.Stored("state.domain-not-empty", "domain %s is not empty; remove %s and its other addresses first", op.Name, used)), nil
 	}
 	return &storepb.Result{}, errors.Join(b.forgetSource("@"+op.Name), b.Delete(key(tabDomain, op.Name)))
 }
@@ -67,13 +68,13 @@ func (b *batch) removeDomain(op *storepb.RemoveDomain) (*storepb.Result, error) 
 // checkFree refuses an address that is taken or whose domain is not ours.
 func (b *batch) checkFree(address string) (*storepb.Result, error) {
 	if !validAddress(address) {
-		return refuse(store.ErrInvalid, "no proper address"), nil
+		return refuse(store.ErrInvalid, "invalid address"), nil
 	}
 	if found, err := has(b, key(tabDomain, domainOf(address))); err != nil || !found {
-		return refuse(store.ErrNotFound, "the domain %s is not served here: add it first", domainOf(address)), err
+		return refuse(store.ErrNotFound, "%s", i18n.Stored("state.domain-not-hosted", "domain %s is not hosted here; add it first", domainOf(address))), err
 	}
 	if found, err := has(b, key(tabAddress, address)); err != nil || found {
-		return refuse(store.ErrExists, "the address %s is taken", address), err
+		return refuse(store.ErrExists, "%s", i18n.Stored("state.address-taken", "the address %s is already in use", address)), err
 	}
 	return nil, nil
 }
@@ -82,19 +83,19 @@ func (b *batch) putAccount(op *storepb.PutAccount) (*storepb.Result, error) {
 	b.applied.Directory = true
 	a := proto.CloneOf(op.GetAccount())
 	if a == nil || a.QuotaBytes < store.Unlimited || a.QuotaMessages < store.Unlimited || proto.Size(a.Source) > maxTextBytes {
-		return refuse(store.ErrInvalid, "no proper account"), nil
+		return refuse(store.ErrInvalid, "invalid account"), nil
 	}
 	for _, s := range a.MaySendAs {
 		if !validText(s, maxAddressBytes) {
-			return refuse(store.ErrInvalid, "no proper address to send as"), nil
+			return refuse(store.ErrInvalid, "invalid send-as address"), nil
 		}
 	}
 	if !validText(a.DisplayName, maxTextBytes) || len(op.Credentials) > maxCredentials || len(a.MaySendAs) > maxSendAs {
-		return refuse(store.ErrTooLarge, "an account over the limits: a name of %d bytes, %d credentials", len(a.DisplayName), len(op.Credentials)), nil
+		return refuse(store.ErrTooLarge, "the account exceeds a limit: its name has %d bytes, and it has %d credentials", len(a.DisplayName), len(op.Credentials)), nil
 	}
 	for _, c := range op.Credentials {
 		if !validCredential(c) {
-			return refuse(store.ErrInvalid, "no proper credential"), nil
+			return refuse(store.ErrInvalid, "invalid credential"), nil
 		}
 	}
 	if res, err := b.checkShared(a); res != nil || err != nil {
@@ -230,7 +231,7 @@ func (b *batch) credentialsChanged(account uint64) (*storepb.Result, error) {
 func (b *batch) putCredential(op *storepb.PutCredential) (*storepb.Result, error) {
 	c := op.GetCredential()
 	if !validCredential(c) {
-		return refuse(store.ErrInvalid, "no proper credential"), nil
+		return refuse(store.ErrInvalid, "invalid credential"), nil
 	}
 	if op.Rehash {
 		return b.rehash(op.Account, c)
@@ -268,14 +269,14 @@ func (b *batch) putAlias(op *storepb.PutAlias) (*storepb.Result, error) {
 	b.applied.Directory = true
 	a := op.GetAlias()
 	if len(a.GetTargets()) == 0 || len(a.Targets) > maxAliasTargets {
-		return refuse(store.ErrInvalid, "an alias needs targets, at most %d", maxAliasTargets), nil
+		return refuse(store.ErrInvalid, "an alias needs 1 to %d targets", maxAliasTargets), nil
 	}
 	if !validText(a.Description, maxTextBytes) || !validText(a.Source, maxTextBytes) {
-		return refuse(store.ErrTooLarge, "a description of %d bytes", len(a.Description)), nil
+		return refuse(store.ErrTooLarge, "the description is too long (%d bytes)", len(a.Description)), nil
 	}
 	for _, t := range a.Targets {
 		if !validAddress(t) {
-			return refuse(store.ErrInvalid, "a target that is no address"), nil
+			return refuse(store.ErrInvalid, "a target is not a valid address"), nil
 		}
 	}
 	old := &storepb.Alias{}

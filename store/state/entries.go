@@ -23,7 +23,7 @@ func (b *batch) selected(account, mailbox uint64, packed []byte) (*storepb.Mailb
 	}
 	uids, err := store.UnpackUIDs(packed)
 	if err != nil {
-		return nil, nil, refuse(store.ErrInvalid, "a bad set of UIDs"), nil
+		return nil, nil, refuse(store.ErrInvalid, "invalid UID set"), nil
 	}
 	return mb, below(uids, mb.UidNext), nil, nil
 }
@@ -90,7 +90,7 @@ func (b *batch) choose(account, mailbox uint64, uids store.UIDSet) ([]chosen, *s
 // range of UIDs. It refuses the entry after MaxMessages, and a set of more ranges: to look for each costs something, also where there is none.
 func (b *batch) eachStored(account, mailbox uint64, uids store.UIDSet, f func(uid store.UID, first bool, raw []byte) error) (*storepb.Result, error) {
 	if len(uids) > MaxMessages {
-		return refuse(store.ErrTooLarge, "a set of %d ranges of UIDs, at most %d", len(uids), MaxMessages), nil
+		return refuse(store.ErrTooLarge, "the UID set has %d ranges; the limit is %d", len(uids), MaxMessages), nil
 	}
 	if len(uids) == 0 {
 		return nil, nil
@@ -121,7 +121,7 @@ func (b *batch) eachStored(account, mailbox uint64, uids store.UIDSet, f func(ui
 				break
 			}
 			if count++; count > MaxMessages {
-				return refuse(store.ErrTooLarge, "a command about more than %d messages", MaxMessages), nil
+				return refuse(store.ErrTooLarge, "one command cannot affect more than %d messages", MaxMessages), nil
 			}
 			if err := f(uid, first, it.Value()); err != nil {
 				return nil, err
@@ -146,7 +146,7 @@ func (b *batch) checkWritten(list []chosen) *storepb.Result {
 }
 
 func (b *batch) checkWrittenBytes(sum int) *storepb.Result {
-	if b.cmd.Version < 3 || sum <= MaxWrittenBytes {
+	if b.cmd.Version < store.FormatWriteLimits || sum <= MaxWrittenBytes {
 		return nil
 	}
 	return refuse(store.ErrTooLarge, "the flags of so many messages take over %d MiB", MaxWrittenBytes>>20)

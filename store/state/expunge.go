@@ -11,7 +11,7 @@ import (
 func (b *batch) expunge(op *storepb.Expunge) (*storepb.Result, error) {
 	if op.MaildropLock != 0 {
 		if own, err := b.ownsMaildrop(op.Account, op.MaildropLock); err != nil || !own {
-			return refuse(store.ErrConflict, "the lock of the maildrop is gone"), err
+			return refuse(store.ErrConflict, "the maildrop lock was lost"), err
 		}
 	}
 	mb, uids, res, err := b.selected(op.Account, op.Mailbox, op.Uids)

@@ -18,7 +18,7 @@ const (
 // all parts of the command together.
 func (b *batch) storeFlags(op *storepb.StoreFlags, checked bool) (*storepb.Result, error) {
 	if op.Mode > FlagsRemove {
-		return refuse(store.ErrInvalid, "there is no way %d to store flags", op.Mode), nil
+		return refuse(store.ErrInvalid, "unknown flag operation %d", op.Mode), nil
 	}
 	mb, uids, res, err := b.selected(op.Account, op.Mailbox, op.Uids)
 	if res != nil || err != nil {
@@ -65,7 +65,7 @@ func (b *batch) storeFlags(op *storepb.StoreFlags, checked bool) (*storepb.Resul
 		return nil, err
 	}
 	res = &storepb.Result{Modseq: mb.HighestModseq, Uids: store.PackUIDs(modified)}
-	if b.cmd.Version >= 5 {
+	if b.cmd.Version >= store.FormatIMAPExtensions {
 		res.Count = w.changed
 	}
 	return res, nil

@@ -64,7 +64,7 @@ func (b *batch) importedBefore(op *storepb.AddMessage) (*storepb.Result, error) 
 	if found, err := imported(b, cr, op.Targets[0].Account, op.ImportKey); err != nil || !found {
 		return nil, err
 	}
-	return refuse(store.ErrExists, "the message came before"), nil
+	return refuse(store.ErrExists, "the message was already imported"), nil
 }
 
 func (b *batch) rememberImport(cr *storepb.ClusterRecord, importKey []byte, placed []*storepb.PlacedMessage) error {

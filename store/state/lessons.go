@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -51,7 +52,7 @@ func teaches(src, dst *storepb.Mailbox) (spam, ok bool) {
 // noteLessons leaves those of a copy that was made.
 func (b *batch) noteLessons(account uint64, src, dst *storepb.Mailbox, placed []*storepb.PlacedMessage) error {
 	spam, ok := teaches(src, dst)
-	if !ok || b.cmd.Version < 6 {
+	if !ok || b.cmd.Version < store.FormatFiltering {
 		return nil
 	}
 	lessons, err := b.chooseLessons(account, placed, spam)

@@ -1,11 +1,11 @@
 package state
 
 import (
-	"container/list"
 	"errors"
 	"slices"
 	"sync"
 
+	"github.com/quorumail/quorumail/internal/lru"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/kv"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -133,10 +133,8 @@ type listings struct {
 	most  int64     // bytes of all
 
 	mu     sync.Mutex
-	of     map[MailboxRef]*list.Element // guarded by mu, as all below
-	order  *list.List                   // of *listed, the last used first
-	bytes  int64
-	taken  []func() // give back pieces of the cache
+	of     *lru.Cache[MailboxRef, *listed] // sized in bytes; guarded by mu, as all below
+	taken  []func()                        // give back pieces of the cache
 	closed bool
 }
 
@@ -145,8 +143,6 @@ type listed struct {
 	ref MailboxRef
 	mu  sync.Mutex // held while the listing is brought up to date, so that of many sessions one does it
 	now *listing   // guarded by mu
-	// bytes are those that listings counts for it; guarded by listings.mu.
-	bytes int64
 }
 
 const (
@@ -157,22 +153,19 @@ const (
 )
 
 func newListings(cache *kv.Cache) *listings {
-	l := &listings{cache: cache, most: defaultListingBytes, of: map[MailboxRef]*list.Element{}, order: list.New()}
+	l := &listings{cache: cache, most: defaultListingBytes}
 	if cache != nil {
 		l.most = max(l.most, cache.Capacity()/4)
 	}
+	l.of = lru.New[MailboxRef, *listed](l.most)
 	return l
 }
 
 func (c *listings) find(ref MailboxRef) *listed {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	e := c.of[ref]
-	if e == nil {
-		return nil
-	}
-	c.order.MoveToFront(e)
-	return e.Value.(*listed)
+	x, _ := c.of.Get(ref)
+	return x
 }
 
 // put keeps a listing that was read as a whole, unless it is too large.
@@ -183,19 +176,16 @@ func (c *listings) put(ref MailboxRef, l *listing) {
 	if l.bytes > c.most || c.closed {
 		return
 	}
-	if old := c.of[ref]; old != nil {
-		c.remove(old)
-	}
-	c.of[ref] = c.order.PushFront(x)
-	c.resize(x, l.bytes)
+	c.of.AddSized(ref, x, l.bytes)
+	c.balance()
 }
 
 // drop forgets a mailbox.
 func (c *listings) drop(x *listed) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if e := c.of[x.ref]; e != nil && e.Value == x {
-		c.remove(e)
+	if cached, _ := c.of.Peek(x.ref); cached == x {
+		c.of.Remove(x.ref)
 		c.balance()
 	}
 }
@@ -204,26 +194,10 @@ func (c *listings) drop(x *listed) {
 func (c *listings) grown(x *listed, bytes int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if e := c.of[x.ref]; e != nil && e.Value == x {
-		c.resize(x, bytes)
+	if cached, _ := c.of.Peek(x.ref); cached == x {
+		c.of.AddSized(x.ref, x, bytes)
+		c.balance()
 	}
-}
-
-// remove needs c.mu.
-func (c *listings) remove(e *list.Element) {
-	x := c.order.Remove(e).(*listed)
-	delete(c.of, x.ref)
-	c.bytes -= x.bytes
-}
-
-// resize counts a listing's bytes and makes room for them. It needs c.mu.
-func (c *listings) resize(x *listed, bytes int64) {
-	c.bytes += bytes - x.bytes
-	x.bytes = bytes
-	for c.bytes > c.most {
-		c.remove(c.order.Back())
-	}
-	c.balance()
 }
 
 // balance takes from the cache what the listings need, and gives back the rest. It needs c.mu.
@@ -231,10 +205,10 @@ func (c *listings) balance() {
 	if c.cache == nil {
 		return
 	}
-	for c.bytes > int64(len(c.taken))*listingPiece {
+	for c.of.Size() > int64(len(c.taken))*listingPiece {
 		c.taken = append(c.taken, c.cache.Reserve(listingPiece))
 	}
-	for n := len(c.taken); n > 0 && c.bytes < int64(n-2)*listingPiece; n-- {
+	for n := len(c.taken); n > 0 && c.of.Size() < int64(n-2)*listingPiece; n-- {
 		c.taken[n-1]()
 		c.taken = c.taken[:n-1]
 	}
@@ -245,9 +219,7 @@ func (c *listings) close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.closed = true
-	for c.order.Len() > 0 {
-		c.remove(c.order.Back())
-	}
+	c.of.Clear()
 	for _, giveBack := range c.taken {
 		giveBack()
 	}

@@ -88,15 +88,15 @@ func TestListingsKeepTheirBound(t *testing.T) {
 			l.add(uid+1, &storepb.Entry{Email: i})
 		}
 		c.put(MailboxRef{Account: store.AccountID(i)}, l)
-		if c.bytes > c.most || c.find(MailboxRef{Account: store.AccountID(i)}) == nil {
-			t.Fatalf("%d bytes after %d mailboxes, at most %d", c.bytes, i+1, c.most)
+		if c.of.Size() > c.most || c.find(MailboxRef{Account: store.AccountID(i)}) == nil {
+			t.Fatalf("%d bytes after %d mailboxes, at most %d", c.of.Size(), i+1, c.most)
 		}
 	}
-	if c.find(MailboxRef{Account: 0}) != nil || c.order.Len() != len(c.of) {
+	if c.find(MailboxRef{Account: 0}) != nil {
 		t.Error("the mailbox that was used longest ago is still there")
 	}
 	c.close()
-	if c.bytes != 0 || len(c.of) != 0 {
-		t.Errorf("%d bytes and %d mailboxes after the end", c.bytes, len(c.of))
+	if c.of.Size() != 0 || c.of.Len() != 0 {
+		t.Errorf("%d bytes and %d mailboxes after the end", c.of.Size(), c.of.Len())
 	}
 }

@@ -145,7 +145,7 @@ func clusterVersion(r kv.Reader) (uint32, error) {
 		return 0, err
 	}
 	if cr.Version > CommandVersion {
-		return 0, fmt.Errorf("the cluster is at version %d, and this program knows %d: use a newer program", cr.Version, CommandVersion)
+		return 0, fmt.Errorf("the cluster uses data format %d, but this version supports only %d; upgrade this node", cr.Version, CommandVersion)
 	}
 	return cr.Version, nil
 }
@@ -267,11 +267,11 @@ func (b *batch) applyCommand(raw []byte) error {
 		return fmt.Errorf("decode the command: %w", err)
 	}
 	if c.Version == 0 || c.Version > CommandVersion || c.Group != group || c.Op == nil || hasUnknown(c) {
-		return fmt.Errorf("a command of version %d, group %d, with an operation or a field unknown to this program: upgrade this node", c.Version, c.Group)
+		return fmt.Errorf("a command (format %d, group %d) has an operation or field that this version does not support; upgrade this node", c.Version, c.Group)
 	}
 	if !properID(c) {
 		// No node proposes such a thing. To stop at it would stop all nodes, for ever; to skip it is the same on all of them.
-		b.m.cfg.Logger.Error("skipped a command without a proper id", "pkg", "state", "index", b.pos.Index)
+		b.m.cfg.Logger.Error("skipped a command with an invalid id", "pkg", "state", "index", b.pos.Index)
 		return nil
 	}
 	b.cmd, b.spent = c, keptWork{}
@@ -293,7 +293,7 @@ func (b *batch) once(c *storepb.Command, size int) (*storepb.Result, error) {
 		return nil, err
 	}
 	if inc.Retired || c.Seq < inc.Lowest && !broken.On(broken.Dedupe) {
-		return refuse(store.ErrUnavailable, "the proposer gave this command up"), nil
+		return refuse(store.ErrUnavailable, "the proposing node abandoned this command"), nil
 	}
 	if c.Seq <= inc.Highest && !broken.On(broken.Dedupe) { // above it is new, and need not be looked for
 		old := &storepb.Result{}
@@ -312,7 +312,7 @@ func (b *batch) once(c *storepb.Command, size int) (*storepb.Result, error) {
 		return nil, err
 	}
 	if size > MaxCommandBytes {
-		return b.keepResult(c, refuse(store.ErrTooLarge, "a command of %d bytes, at most %d", size, MaxCommandBytes))
+		return b.keepResult(c, refuse(store.ErrTooLarge, "the command has %d bytes; the limit is %d", size, MaxCommandBytes))
 	}
 	res, err := b.operation(c)
 	if err != nil {

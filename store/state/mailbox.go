@@ -63,7 +63,7 @@ const wildcards = "*%"
 // mailboxName is CanonicalName for a name in the command.
 func (b *batch) mailboxName(name string) (string, bool) {
 	name, ok := CanonicalName(name)
-	return name, ok && (b.cmd.Version >= 5 || !strings.ContainsAny(name, wildcards))
+	return name, ok && (b.cmd.Version >= store.FormatIMAPExtensions || !strings.ContainsAny(name, wildcards))
 }
 
 // mailboxID finds the mailbox of a canonical name.
@@ -140,7 +140,7 @@ var specialUses = []string{"", "\\All", "\\Archive", "\\Drafts", "\\Flagged", "\
 func (b *batch) createMailbox(op *storepb.CreateMailbox) (*storepb.Result, error) {
 	name, ok := b.mailboxName(op.Name)
 	if !ok || !slices.Contains(specialUses, op.SpecialUse) {
-		return refuse(store.ErrInvalid, "a mailbox cannot be named so, or have that special use"), nil
+		return refuse(store.ErrInvalid, "invalid mailbox name or special use"), nil
 	}
 	if found, err := has(b, key(tabAccount, op.Account)); err != nil || !found {
 		return refuse(store.ErrNotFound, "there is no such account"), err
@@ -161,7 +161,7 @@ func (b *batch) createMailbox(op *storepb.CreateMailbox) (*storepb.Result, error
 		}
 	}
 	use := op.SpecialUse
-	if use == "" && b.cmd.Version >= 5 {
+	if use == "" && b.cmd.Version >= store.FormatIMAPExtensions {
 		if use, err = b.vacantUse(op.Account, name); err != nil {
 			return nil, err
 		}
@@ -178,7 +178,7 @@ func (b *batch) createMailbox(op *storepb.CreateMailbox) (*storepb.Result, error
 
 // missingAbove lists the names above one that no mailbox has, from the top. Before version 5 the proposer makes them one by one.
 func (b *batch) missingAbove(account uint64, name string) (above []string, err error) {
-	if b.cmd.Version < 5 {
+	if b.cmd.Version < store.FormatIMAPExtensions {
 		return nil, nil
 	}
 	for i := range name {
@@ -300,7 +300,7 @@ func (b *batch) renameMailbox(op *storepb.RenameMailbox) (*storepb.Result, error
 	}
 	to, ok := b.mailboxName(op.Name)
 	if !ok || strings.HasPrefix(to, mb.Name+Separator) {
-		return refuse(store.ErrInvalid, "%q cannot be the new name", op.Name), nil
+		return refuse(store.ErrInvalid, "%q is not valid as the new name", op.Name), nil
 	}
 	if _, found, err := mailboxID(b, op.Account, to); err != nil || found {
 		return refuse(store.ErrExists, "the mailbox %q exists", to), err
@@ -320,7 +320,7 @@ func (b *batch) renameMailbox(op *storepb.RenameMailbox) (*storepb.Result, error
 	if res, err := b.moveNames(op.Account, mb.Name, to); res != nil || err != nil {
 		return res, err
 	}
-	if b.cmd.Version >= 5 {
+	if b.cmd.Version >= store.FormatIMAPExtensions {
 		if err := b.moveSubscriptions(op.Account, mb.Name, to); err != nil {
 			return nil, err
 		}
@@ -377,13 +377,13 @@ func (b *batch) moveNames(account uint64, from, to string) (*storepb.Result, err
 	}); err != nil {
 		return nil, err
 	}
-	if len(moves) > maxRenames && b.cmd.Version >= 3 {
-		return refuse(store.ErrTooLarge, "%d mailboxes, of which one command may rename %d", len(moves), maxRenames), nil
+	if len(moves) > maxRenames && b.cmd.Version >= store.FormatWriteLimits {
+		return refuse(store.ErrTooLarge, "cannot rename %d mailboxes at once; the limit is %d", len(moves), maxRenames), nil
 	}
 	for _, x := range moves {
 		name := to + strings.TrimPrefix(x.Name, from)
 		if _, ok := b.mailboxName(name); !ok {
-			return refuse(store.ErrInvalid, "%q cannot name a mailbox", name), nil
+			return refuse(store.ErrInvalid, "%q is not a valid mailbox name", name), nil
 		}
 		if _, found, err := mailboxID(b, account, name); err != nil || found && !leaving[name] {
 			return refuse(store.ErrExists, "the mailbox %q exists", name), err
@@ -409,7 +409,7 @@ func (b *batch) moveNames(account uint64, from, to string) (*storepb.Result, err
 // emptyInbox renames INBOX: its messages move, and it stays, empty (RFC 9051 §6.3.6).
 func (b *batch) emptyInbox(account uint64, mb *storepb.Mailbox, to string, above []string) (*storepb.Result, error) {
 	if mb.Messages > MaxMessages {
-		return refuse(store.ErrTooLarge, "INBOX has %d messages, of which one command may move %d", mb.Messages, MaxMessages), nil
+		return refuse(store.ErrTooLarge, "INBOX has %d messages, but at most %d can be moved at once", mb.Messages, MaxMessages), nil
 	}
 	list, res, err := b.choose(account, mb.Id, everyUID(mb))
 	if res != nil || err != nil {
@@ -442,7 +442,7 @@ func (b *batch) emptyInbox(account uint64, mb *storepb.Mailbox, to string, above
 func (b *batch) setSubscribed(op *storepb.SetSubscribed) (*storepb.Result, error) {
 	name, ok := b.mailboxName(op.Name)
 	if !ok {
-		return refuse(store.ErrInvalid, "%q cannot name a mailbox", op.Name), nil
+		return refuse(store.ErrInvalid, "%q is not a valid mailbox name", op.Name), nil
 	}
 	if found, err := has(b, key(tabAccount, op.Account)); err != nil || !found {
 		return refuse(store.ErrNotFound, "there is no such account"), err

@@ -54,13 +54,13 @@ func (b *batch) changeMemos(op *storepb.ChangeMemos) (*storepb.Result, error) {
 // checkMemos refuses changes of which one cannot be made.
 func (b *batch) checkMemos(cr *storepb.ClusterRecord, changes []*storepb.MemoChange) (*storepb.Result, error) {
 	if len(changes) > MaxMemoChanges {
-		return refuse(store.ErrTooLarge, "changes of %d memos, at most %d", len(changes), MaxMemoChanges), nil
+		return refuse(store.ErrTooLarge, "cannot change %d records at once; the limit is %d", len(changes), MaxMemoChanges), nil
 	}
 	seen := map[string]bool{}
 	for _, c := range changes {
 		k := memoKey(c.Account, c.Kind, c.Key)
 		if !validMemoChange(c) || seen[string(k)] {
-			return refuse(store.ErrInvalid, "no proper change of a memo, or two of one"), nil
+			return refuse(store.ErrInvalid, "invalid or duplicate change of a record"), nil
 		}
 		seen[string(k)] = true
 		if c.Account != 0 {
@@ -72,7 +72,7 @@ func (b *batch) checkMemos(cr *storepb.ClusterRecord, changes []*storepb.MemoCha
 			continue
 		}
 		if m, err := loadMemo(b, cr, k); err != nil || m.GetRevision() != *c.IfRevision {
-			return refuse(store.ErrConflict, "a memo (%s) has changed meanwhile", c.Kind), err
+			return refuse(store.ErrConflict, "a record (%s) was changed concurrently; try again", c.Kind), err
 		}
 	}
 	return nil, nil

@@ -22,8 +22,8 @@ func (b *batch) addMessage(op *storepb.AddMessage) (*storepb.Result, error) {
 	if ruled(op.Targets, nil) && !b.bodiesDiffer() {
 		return refuse(store.ErrInvalid, "two bodies of one id"), nil
 	}
-	if (len(op.Queued) > 0 || op.Origin != nil && b.cmd.Version >= 7) && !validServerID(b.cmd.Server) {
-		return refuse(store.ErrInvalid, "a message to wait at no server"), nil
+	if (len(op.Queued) > 0 || op.Origin != nil && b.cmd.Version >= store.FormatSieve) && !validServerID(b.cmd.Server) {
+		return refuse(store.ErrInvalid, "a queued message needs an owning node"), nil
 	}
 	if res, err := b.checkUnchanged(op.IfUnchanged); res != nil || err != nil {
 		return res, err
@@ -40,7 +40,7 @@ func (b *batch) addMessage(op *storepb.AddMessage) (*storepb.Result, error) {
 		return nil, err
 	}
 	if waited, err := q.awaited(op.Ends); err != nil || !waited {
-		return refuse(store.ErrConflict, "nobody waits for this notice any more"), err
+		return refuse(store.ErrConflict, "the queue entries of this bounce no longer exist"), err
 	}
 	known, err := b.remembered(q.cr, op.ResendKey)
 	if err != nil {
@@ -67,19 +67,19 @@ func checkMessage(op *storepb.AddMessage) *storepb.Result {
 	ref := op.GetBody()
 	switch {
 	case len(op.Summary) > maxSummaryBytes || len(ref.GetInline()) > maxInlineBytes || len(op.Targets)+len(op.Queued) > MaxTargets || len(op.Ends) > maxQueueRefs:
-		return refuse(store.ErrTooLarge, "a message over the limits of one command")
+		return refuse(store.ErrTooLarge, "the message exceeds the limits of one command")
 	case !validBody(ref) || !validText(op.QueueId, maxQueueIDBytes) || len(op.EnvelopeFrom) > maxEnvelopeBytes || !validEntries(op.Queued) || !validOrigin(op):
-		return refuse(store.ErrInvalid, "a message without a proper body or envelope")
+		return refuse(store.ErrInvalid, "the message has an invalid body or envelope")
 	case len(op.Targets)+len(op.Queued) == 0:
-		return refuse(store.ErrInvalid, "a message for nobody")
+		return refuse(store.ErrInvalid, "the message has no recipients")
 	case op.HoldMs != 0 && !validHold(op):
-		return refuse(store.ErrInvalid, "a message that is held for too long, or not for all of its recipients")
+		return refuse(store.ErrInvalid, "the message is scheduled too far ahead, or not for all of its recipients")
 	case len(op.ImportKey) > 0 && !validImport(op):
-		return refuse(store.ErrInvalid, "a message from another server that is not for one mailbox")
+		return refuse(store.ErrInvalid, "an imported message must be for exactly one mailbox")
 	}
 	for _, t := range op.Targets {
 		if !validText(t.Recipient, maxAddressBytes) {
-			return refuse(store.ErrInvalid, "a recipient of %d bytes", len(t.Recipient))
+			return refuse(store.ErrInvalid, "a recipient address is too long (%d bytes)", len(t.Recipient))
 		}
 	}
 	return nil

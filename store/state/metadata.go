@@ -27,7 +27,7 @@ func (b *batch) setMetadata(op *storepb.SetMetadata) (*storepb.Result, error) {
 	more := 0
 	for _, a := range op.Annotations {
 		if !validAnnotation(a) {
-			return refuse(store.ErrInvalid, "an annotation of %d bytes, or a name that is none", len(a.Value)), nil
+			return refuse(store.ErrInvalid, "the annotation (%d bytes) is too long or has an invalid name", len(a.Value)), nil
 		}
 		if a.Remove {
 			delete(have, a.Name)
@@ -39,7 +39,7 @@ func (b *batch) setMetadata(op *storepb.SetMetadata) (*storepb.Result, error) {
 		}
 	}
 	if more > 0 && len(have) > store.MaxAnnotations {
-		return refuse(store.ErrTooLarge, "%d annotations, at most %d", len(have), store.MaxAnnotations), nil
+		return refuse(store.ErrTooLarge, "%d annotations exceed the limit of %d", len(have), store.MaxAnnotations), nil
 	}
 	if more > 0 {
 		if res, err := b.roomFor(more, key(tabMetadata, op.Account), maxAnnotated, "annotations of one account"); res != nil || err != nil {

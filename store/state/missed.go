@@ -88,7 +88,7 @@ func (q *queueChange) noteRouted(m *storepb.QueueMessage, e *storepb.QueueEntry,
 // From version 6 on it does so for any message with a ResendKey: who is behind its name may have got the one that was sent again.
 func (q *queueChange) leaveOut(e *storepb.QueueEntry, op *storepb.QueueRoute) error {
 	m, err := q.message(e.Message)
-	if err != nil || !m.Repeated && q.b.cmd.Version < 6 || op.Hold {
+	if err != nil || !m.Repeated && q.b.cmd.Version < store.FormatFiltering || op.Hold {
 		return err
 	}
 	r, err := q.b.remembered(q.cr, m.ResendKey)

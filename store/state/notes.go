@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -26,7 +27,7 @@ func notes(mb *storepb.Mailbox) int64 {
 
 // forgetNotes drops the oldest notes of a mailbox that has too many, after expunged messages were taken out of it. The caller saves the mailbox.
 func (b *batch) forgetNotes(account uint64, mb *storepb.Mailbox, expunged int) error {
-	if b.cmd.Version < 3 || notes(mb) <= b.m.cfg.keptNotes {
+	if b.cmd.Version < store.FormatWriteLimits || notes(mb) <= b.m.cfg.keptNotes {
 		return nil
 	}
 	old, err := b.oldNotes(account, mb, 2*expunged+forgetStep)

@@ -49,7 +49,7 @@ func (b *batch) checkPutMailbox(op *storepb.PutMailbox) (*storepb.Result, error)
 	case mb == nil && op.Mailbox != 0:
 		return refuse(store.ErrNotFound, "there is no such mailbox"), nil
 	case mb.GetName() == inbox && (op.Name != nil || use != ""):
-		return refuse(store.ErrInvalid, "INBOX keeps its name and its use"), nil
+		return refuse(store.ErrInvalid, "INBOX cannot be renamed or given another special use"), nil
 	case !slices.Contains(specialUses, use):
 		return refuse(store.ErrInvalid, "there is no such special use"), nil
 	}

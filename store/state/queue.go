@@ -18,7 +18,7 @@ import (
 // newQueued puts a message into the queues for those who are not served at once. repeated: it was sent before.
 func (q *queueChange) newQueued(op *storepb.AddMessage, email uint64, entries []*storepb.QueueEntry, repeated bool) error {
 	m := q.asQueued(op, email)
-	if q.b.cmd.Version >= 4 {
+	if q.b.cmd.Version >= store.FormatQueueSharing {
 		m.ResendKey, m.Repeated = op.ResendKey, repeated
 	}
 	holdFor(m, op.HoldMs)

@@ -10,7 +10,7 @@ import (
 // queueAdmin does what an administrator wants with entries, whoever owns them. The new epoch keeps what is under way from undoing it.
 func (b *batch) queueAdmin(op *storepb.QueueAdmin) (*storepb.Result, error) {
 	if len(op.Refs) == 0 || len(op.Refs) > maxQueueRefs || !validText(op.Who, maxTextBytes) || !validText(op.Reason, maxTextBytes) {
-		return refuse(store.ErrInvalid, "an action on no entry, or on over %d", maxQueueRefs), nil
+		return refuse(store.ErrInvalid, "a queue action needs 1 to %d entries", maxQueueRefs), nil
 	}
 	act := adminActions[store.QueueAction(op.Action)]
 	if act.do == nil {

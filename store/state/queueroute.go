@@ -12,7 +12,7 @@ import (
 // queueRoute puts what became of an entry of the queue "in" into its place: mailboxes, entries of the other queues, or a hold.
 func (b *batch) queueRoute(op *storepb.QueueRoute) (*storepb.Result, error) {
 	if len(op.Targets)+len(op.Entries) > MaxTargets || len(op.Checks) > maxTextBytes || !validEntries(op.Entries) {
-		return refuse(store.ErrInvalid, "no proper routing of a message"), nil
+		return refuse(store.ErrInvalid, "invalid routing of a message"), nil
 	}
 	q, err := b.changeQueue()
 	if err != nil {
@@ -58,7 +58,7 @@ func (q *queueChange) route(e *storepb.QueueEntry, op *storepb.QueueRoute, res *
 	}
 	inherit := func(next *storepb.QueueEntry) *storepb.QueueEntry {
 		next.Original, next.Orcpt, next.Notify, next.Judged = e.Address, e.Orcpt, e.Notify, true
-		if q.b.cmd.Version >= 7 && next.Account != 0 {
+		if q.b.cmd.Version >= store.FormatSieve && next.Account != 0 {
 			next.Junk = e.Junk // rules must know
 		}
 		return next
@@ -172,7 +172,7 @@ func (q *queueChange) placeOne(ref *storepb.QueueRef, op *storepb.QueuePlace, su
 // queueHandOver gives entries of a server that is gone, or goes, to others. It begins with those that had an attempt under way.
 func (b *batch) queueHandOver(op *storepb.QueueHandOver) (*storepb.Result, error) {
 	if !validServerID(op.From) || len(op.To) == 0 || len(op.To) > maxTargetVoters || (op.Limit == 0) != (len(op.Refs) > 0) || op.Limit > maxQueueRefs || len(op.Refs) > maxQueueRefs {
-		return refuse(store.ErrInvalid, "no proper hand-over"), nil
+		return refuse(store.ErrInvalid, "invalid queue handover"), nil
 	}
 	for _, id := range op.To {
 		if !validServerID(id) || id == op.From {

@@ -81,7 +81,7 @@ func (v *View) Due(owner store.ServerID, behind DueEntry, until int64, f func(Du
 	for ok := it.First(); ok; ok = it.Next() {
 		d, ok := dueEntry(it.Key()[len(prefix):], it.Value())
 		if !ok {
-			return fmt.Errorf("an owner's work at nothing: %w", store.ErrInvalid)
+			return store.Errorf(store.ErrInvalid, "an owner's work at nothing")
 		}
 		if d.DueUnixMs > until || !f(d) {
 			return nil
@@ -94,7 +94,7 @@ func (v *View) Due(owner store.ServerID, behind DueEntry, until int64, f func(Du
 func (v *View) Attempting(owner store.ServerID, limit int) (out []*storepb.QueueEntry, err error) {
 	err = each(v, key(tabAttempting, string(owner), []byte{0}), func(rest, _ []byte) (bool, error) {
 		if len(rest) != 12 {
-			return false, fmt.Errorf("an attempt at nothing: %w", store.ErrInvalid)
+			return false, store.Errorf(store.ErrInvalid, "an attempt at nothing")
 		}
 		e, err := v.QueueEntry(binary.BigEndian.Uint64(rest), binary.BigEndian.Uint32(rest[8:]))
 		out = append(out, e)

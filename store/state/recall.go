@@ -46,7 +46,7 @@ func Unrouted(e *storepb.QueueEntry) bool {
 // queueRecall takes a message back from all of its recipients, or from none: store.ErrNotFound.
 func (b *batch) queueRecall(op *storepb.QueueRecall) (*storepb.Result, error) {
 	if op.Account == 0 || op.Entries == 0 || !validText(op.QueueId, maxQueueIDBytes) {
-		return refuse(store.ErrInvalid, "no proper recall of a message"), nil
+		return refuse(store.ErrInvalid, "invalid recall of a message"), nil
 	}
 	q, err := b.changeQueue()
 	if err != nil {
@@ -60,7 +60,7 @@ func (b *batch) queueRecall(op *storepb.QueueRecall) (*storepb.Result, error) {
 		return nil, err
 	}
 	if !Recallable(entries, int(op.Entries)) {
-		return refuse(store.ErrNotFound, "the message does not wait for all of its recipients any more"), nil
+		return refuse(store.ErrNotFound, "the message has already been sent to some of its recipients"), nil
 	}
 	for i, e := range entries {
 		if err := q.trace(op.QueueId, i, &storepb.TraceEvent{Kind: "deleted", Address: e.Address, Text: "its sender took it back"}); err != nil {

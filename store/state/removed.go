@@ -74,7 +74,7 @@ func (b *batch) forgetAccount(account uint64) error {
 func (b *batch) undeleteAccount(op *storepb.UndeleteAccount) (*storepb.Result, error) {
 	r := &storepb.RemovedAccount{}
 	if found, err := load(b, key(tabRemoved, op.Account), r); err != nil || !found {
-		return refuse(store.ErrNotFound, "no such removed account is kept"), err
+		return refuse(store.ErrNotFound, "the removed account is no longer retained"), err
 	}
 	a := r.Account
 	if res, err := b.checkFree(op.Address); res != nil || err != nil {

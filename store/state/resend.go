@@ -3,6 +3,7 @@ package state
 import (
 	"slices"
 
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -40,7 +41,7 @@ func (b *batch) remembered(cr *storepb.ClusterRecord, resendKey []byte) (*storep
 // remember keeps who has the message, in the place of what was known of it.
 func (b *batch) remember(cr *storepb.ClusterRecord, resendKey []byte, known, r *storepb.Resend) error {
 	most := 2 * MaxTargets
-	if b.cmd.Version >= 4 {
+	if b.cmd.Version >= store.FormatQueueSharing {
 		most = 4 * MaxTargets // a recipient may stand there by his name, his address and his account
 		slices.Sort(r.Accounts)
 		r.Accounts = slices.Compact(r.Accounts)
@@ -81,7 +82,7 @@ func fresh(r *storepb.Resend, op *storepb.AddMessage, version uint32) (targets [
 		}
 	}
 	for _, e := range op.Queued {
-		if !recipients[namedBy(e)] && (version < 4 || !recipients[e.Address]) && (e.Account == 0 || !accounts[e.Account]) {
+		if !recipients[namedBy(e)] && (version < store.FormatQueueSharing || !recipients[e.Address]) && (e.Account == 0 || !accounts[e.Account]) {
 			queued = append(queued, e)
 		}
 	}
@@ -92,7 +93,7 @@ func fresh(r *storepb.Resend, op *storepb.AddMessage, version uint32) (targets [
 // miss it.
 func (b *batch) noteWaiting(r *storepb.Resend, e *storepb.QueueEntry) {
 	r.Recipients = append(r.Recipients, namedBy(e))
-	if b.cmd.Version < 4 {
+	if b.cmd.Version < store.FormatQueueSharing {
 		return
 	}
 	r.Recipients = append(r.Recipients, e.Address)

@@ -29,7 +29,7 @@ func (m *Machine) Restore(r io.Reader) error {
 	}
 	pos, err := readCheckpoint(r, db)
 	if err != nil {
-		err = errors.Join(fmt.Errorf("read a checkpoint: %w", err), db.Close())
+		err = errors.Join(fmt.Errorf("read a snapshot: %w", err), db.Close())
 		if name != "" {
 			err = errors.Join(err, m.cfg.FS.RemoveAll(m.path(name)))
 		}
@@ -49,7 +49,7 @@ func (m *Machine) nextStore() (kv.Store, string, error) {
 	}
 	name := fmt.Sprintf("kv-%d", n+1)
 	if err := m.cfg.FS.RemoveAll(m.path(name)); err != nil {
-		return nil, "", fmt.Errorf("remove a state that was cut off: %w", err)
+		return nil, "", fmt.Errorf("remove an incomplete state: %w", err)
 	}
 	db, err := m.openStore(name)
 	return db, name, err
@@ -59,7 +59,7 @@ func (m *Machine) swap(db kv.Store, name string, pos *storepb.LogPosition) error
 	if name != "" {
 		if err := m.disk().WriteFile(m.path(currentFile), []byte(name), 0o600); err != nil {
 			// Nobody knows which one the file names now.
-			err = errors.Join(fmt.Errorf("let a restored state take over: %w", err), db.Close())
+			err = errors.Join(fmt.Errorf("activate the restored state: %w", err), db.Close())
 			if m.cfg.OnFatal != nil {
 				m.cfg.OnFatal(err)
 			}
@@ -79,7 +79,7 @@ func (m *Machine) swap(db kv.Store, name string, pos *storepb.LogPosition) error
 		old.dropped = func() error { return m.cfg.FS.RemoveAll(m.path(old.name)) }
 	}
 	if err := old.release(); err != nil {
-		m.cfg.Logger.Warn("drop the state that was replaced", "pkg", "state", "err", err) // the next start does it
+		m.cfg.Logger.Warn("failed to delete the previous state after installing a snapshot", "pkg", "state", "err", err) // the next start does it
 	}
 	m.announce(Applied{Index: pos.Index, Restored: true})
 	return nil
@@ -127,7 +127,7 @@ func eachPair(r io.Reader, f func(k, v []byte) error) (*storepb.LogPosition, err
 		return nil, err
 	}
 	if string(magic) != checkpointMagic {
-		return nil, errors.New("this is no checkpoint that this program knows")
+		return nil, errors.New("not a snapshot in a format that this version supports")
 	}
 	k, v, err := p.pair()
 	if err != nil {
@@ -135,7 +135,7 @@ func eachPair(r io.Reader, f func(k, v []byte) error) (*storepb.LogPosition, err
 	}
 	pos := &storepb.LogPosition{}
 	if string(k) != string(keyPosition) {
-		return nil, errors.New("a checkpoint without a position")
+		return nil, errors.New("the snapshot has no log position")
 	}
 	if err := proto.Unmarshal(v, pos); err != nil {
 		return nil, fmt.Errorf("decode the position: %w", err)
@@ -151,7 +151,7 @@ func eachPair(r io.Reader, f func(k, v []byte) error) (*storepb.LogPosition, err
 			return pos, p.checkDigest()
 		}
 		if !isReplicated(k) || bytes.Compare(k, last) <= 0 {
-			return nil, fmt.Errorf("%.100q is no key of a checkpoint, or not in its place", k)
+			return nil, fmt.Errorf("the snapshot key %.100q is invalid or out of order", k)
 		}
 	}
 }
@@ -218,7 +218,7 @@ func (p *pairReader) checkDigest() error {
 		return errors.New("the digest does not match")
 	}
 	if _, err := p.in.ReadByte(); !errors.Is(err, io.EOF) {
-		return fmt.Errorf("something comes behind the digest (%v)", err)
+		return fmt.Errorf("unexpected data after the digest (%v)", err)
 	}
 	return nil
 }

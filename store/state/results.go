@@ -70,7 +70,7 @@ func refuse(err error, format string, args ...any) *storepb.Result {
 // CodeError is the error of package store that a result's code stands for, nil for success.
 func CodeError(code uint32) error {
 	if int(code) >= len(codes) {
-		return fmt.Errorf("result code %d: %w", code, store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "result code %d", code)
 	}
 	return codes[code]
 }
@@ -83,5 +83,5 @@ func ResultError(r *storepb.Result) error {
 	if r.Detail == "" { // kept from an earlier time
 		return fmt.Errorf("the command was refused: %w", CodeError(r.Code))
 	}
-	return fmt.Errorf("%s: %w", r.Detail, CodeError(r.Code))
+	return store.Errorf(CodeError(r.Code), "%s", r.Detail)
 }

@@ -93,7 +93,7 @@ func (b *batch) guardsRights() (bool, error) {
 
 func (b *batch) setRights(op *storepb.SetRights) (*storepb.Result, error) {
 	if op.Mode > RightsRemove || op.Rights&^uint32(store.AllRights) != 0 {
-		return refuse(store.ErrInvalid, "there is no way %d to set the rights %b", op.Mode, op.Rights), nil
+		return refuse(store.ErrInvalid, "invalid operation %d or rights %b", op.Mode, op.Rights), nil
 	}
 	if mb, err := b.mailbox(op.Account, op.Mailbox); err != nil || mb == nil {
 		return refuse(store.ErrNotFound, "there is no such mailbox"), err
@@ -121,7 +121,7 @@ func (b *batch) setRights(op *storepb.SetRights) (*storepb.Result, error) {
 	case kind == "":
 		return refuse(store.ErrNotFound, "there is no account and no group %q", op.Who), nil
 	case owner.Address == op.Who:
-		return refuse(store.ErrInvalid, "%s has all rights, for the mailbox is its own", op.Who), nil
+		return refuse(store.ErrInvalid, "%s owns the mailbox and always has all rights", op.Who), nil
 	case r.Granted|r.Denied == 0 && !found:
 		return &storepb.Result{}, nil
 	case !found:

@@ -19,7 +19,7 @@ const (
 
 // routeOnce takes from a routing those whom another name of the message has reached.
 func (q *queueChange) routeOnce(m *storepb.QueueMessage, e *storepb.QueueEntry, op *storepb.QueueRoute) error {
-	if q.b.cmd.Version < 6 || m.QueueId == "" {
+	if q.b.cmd.Version < store.FormatFiltering || m.QueueId == "" {
 		return nil
 	}
 	reached, err := q.dropReached(m, op)

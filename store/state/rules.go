@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -21,7 +22,7 @@ func (b *batch) putRule(op *storepb.PutRule) (*storepb.Result, error) {
 	r := op.GetRule()
 	if r.GetId() == "" || !validText(r.Id, 64) || len(r.Pattern) > maxTextBytes || len(r.Header) > maxTextBytes || len(r.Action)+len(r.Field)+len(r.Direction) > 100 ||
 		!validText(r.Reply, maxTextBytes) || !validText(r.Note, maxTextBytes) || !validText(op.Who, maxTextBytes) {
-		return refuse(store.ErrInvalid, "no proper rule"), nil
+		return refuse(store.ErrInvalid, "invalid rule"), nil
 	}
 	if res, err := b.room1(key(tabRule, r.Id), tabRule, maxRules, op.Create); res != nil || err != nil {
 		return res, err
@@ -41,14 +42,14 @@ func (b *batch) room1(k []byte, table byte, limit int, create bool) (*storepb.Re
 		return nil, err
 	}
 	if found && create {
-		return refuse(store.ErrExists, "it exists already"), nil
+		return refuse(store.ErrExists, "%s", i18n.Stored("state.rule-exists", "a rule or route of that name already exists")), nil
 	}
 	if found {
 		return nil, nil
 	}
 	keys, err := keysOf(b, key(table), after(key(table)), limit)
 	if err == nil && len(keys) >= limit {
-		return refuse(store.ErrTooLarge, "there are %d already", limit), nil
+		return refuse(store.ErrTooLarge, "the limit of %d rules or routes is reached", limit), nil
 	}
 	return nil, err
 }
@@ -59,10 +60,10 @@ func (b *batch) removeRule(op *storepb.RemoveRule) (*storepb.Result, error) {
 
 func (b *batch) removeKept(k []byte, who, what string) (*storepb.Result, error) {
 	if found, err := has(b, k); err != nil || !found {
-		return refuse(store.ErrNotFound, "there is no such thing"), err
+		return refuse(store.ErrNotFound, "%s", i18n.Stored("state.no-rule", "there is no such rule or route")), err
 	}
 	if !validText(who, maxTextBytes) {
-		return refuse(store.ErrInvalid, "no proper name of who did it"), nil
+		return refuse(store.ErrInvalid, "invalid administrator name"), nil
 	}
 	b.applied.Rules = true
 	if err := b.audit(who, what); err != nil {
@@ -75,7 +76,7 @@ func (b *batch) putRoute(op *storepb.PutRoute) (*storepb.Result, error) {
 	r := op.GetRoute()
 	if r.GetDomain() == "" || !validText(r.Domain, maxDomainBytes) || !validText(r.Hosts, maxTextBytes) || len(r.Kind)+len(r.Tls) > 100 || !validText(r.Username, maxTextBytes) ||
 		len(r.Password) > maxTextBytes || !validText(r.Text, maxTextBytes) || !validText(op.Who, maxTextBytes) {
-		return refuse(store.ErrInvalid, "no proper route"), nil
+		return refuse(store.ErrInvalid, "invalid route"), nil
 	}
 	if res, err := b.room1(key(tabRoute, r.Domain), tabRoute, maxRoutes, false); res != nil || err != nil {
 		return res, err
@@ -111,7 +112,7 @@ func (b *batch) audit(who, text string) error {
 // auditPlace is where the next event stands: at its command's place in the log, but behind all that are there. The log of a cluster that was made from a
 // backup begins anew.
 func (b *batch) auditPlace() (place uint64, err error) {
-	if b.cmd.Version < 4 {
+	if b.cmd.Version < store.FormatQueueSharing {
 		return b.pos.Index, nil
 	}
 	it, err := b.Iter(key(tabAudit), after(key(tabAudit)))

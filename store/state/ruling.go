@@ -47,7 +47,7 @@ func rulingKind(r *storepb.Ruling) store.RulingKind { return store.RulingKind(r.
 
 // holds tells whether a ruling, or the lack of one, can be gone by.
 func (q *queueChange) holds(account uint64, r *storepb.Ruling) (bool, error) {
-	if q.b.cmd.Version < 7 || rulingKind(r) == store.RulingExempt {
+	if q.b.cmd.Version < store.FormatSieve || rulingKind(r) == store.RulingExempt {
 		return true, nil
 	}
 	if revision, err := rulesRevision(q.b, account); err != nil || revision != r.GetRevision() || rulingKind(r) == store.RulingLater {
@@ -140,7 +140,7 @@ func (q *queueChange) entryFor(t *storepb.Target) (*storepb.QueueEntry, error) {
 
 // routeToRules makes entries of the queue "local" of those targets of a routing that have rules.
 func (q *queueChange) routeToRules(op *storepb.QueueRoute) error {
-	if q.b.cmd.Version < 7 {
+	if q.b.cmd.Version < store.FormatSieve {
 		return nil
 	}
 	var direct []*storepb.Target

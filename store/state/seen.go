@@ -366,7 +366,7 @@ func (v *View) Seen(reader, owner store.AccountID, m store.MailboxID) (func(stor
 	err := each(v, key(tabSeen, uint64(reader), uint64(owner), uint64(m)), func(rest, raw []byte) (bool, error) {
 		row := &seenBits{}
 		if len(raw) != len(row) || len(rest) != 4 {
-			return false, fmt.Errorf("what account %d has seen of mailbox %d: %d bytes: %w", reader, m, len(raw), store.ErrInvalid)
+			return false, store.Errorf(store.ErrInvalid, "what account %d has seen of mailbox %d: %d bytes", reader, m, len(raw))
 		}
 		copy(row[:], raw)
 		rows[binary.BigEndian.Uint32(rest)] = row

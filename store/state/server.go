@@ -16,7 +16,7 @@ import (
 func checkServer(s *storepb.Server) *storepb.Result {
 	switch {
 	case !validServerID(s.GetId()) || len(s.DataIncarnation) != incarnationBytes || s.Removed:
-		return refuse(store.ErrInvalid, "a server without a proper id or data incarnation")
+		return refuse(store.ErrInvalid, "invalid server id or data incarnation")
 	case len(s.Name) > maxTextBytes || len(s.Address) > maxTextBytes:
 		return refuse(store.ErrTooLarge, "a server whose name or address is over the limits")
 	}
@@ -36,11 +36,11 @@ func (b *batch) registerServer(s *storepb.Server) (*storepb.Result, error) {
 	}
 	switch {
 	case old.Removed:
-		return refuse(store.ErrConflict, "server %s was removed from the cluster: its node must join anew under a new id", s.Id), nil
+		return refuse(store.ErrConflict, "node %s was removed from the cluster; it must join again under a new id", s.Id), nil
 	case found && !bytes.Equal(old.DataIncarnation, s.DataIncarnation):
-		return refuse(store.ErrConflict, "the data of server %s were replaced: it must join anew under a new id", s.Id), nil
+		return refuse(store.ErrConflict, "the data directory of node %s was replaced; it must join again under a new id", s.Id), nil
 	case found && s.Boot > 0 && s.Boot < old.Boot:
-		return refuse(store.ErrConflict, "server %s was started again since: two processes use copies of one data folder, or this word of an older one came late", s.Id), nil
+		return refuse(store.ErrConflict, "node %s has restarted since: either two processes use copies of one data directory, or this is a late request from the previous process", s.Id), nil
 	}
 	s.Boot = max(s.Boot, old.Boot)
 	return &storepb.Result{}, b.save(key(tabServer, s.Id), s)
@@ -108,7 +108,7 @@ func (b *batch) removeServer(id string) (*storepb.Result, error) {
 	leaving := len(cr.TargetVoters) > 0 && !slices.Contains(cr.TargetVoters, id)
 	for _, s := range b.pos.Servers {
 		if s.Id == id && s.Voter && !leaving {
-			return refuse(store.ErrConflict, "server %s votes: a change of the voters without it must begin first", id), nil
+			return refuse(store.ErrConflict, "node %s is still a voter; remove it from the voters first", id), nil
 		}
 	}
 	if err := b.save(key(tabServer, id), &storepb.Server{Id: id, Removed: true}); err != nil {
@@ -125,7 +125,7 @@ func (b *batch) removeServer(id string) (*storepb.Result, error) {
 // putInvite notes the right of one node to join. Invites that expired are forgotten here.
 func (b *batch) putInvite(op *storepb.PutInvite) (*storepb.Result, error) {
 	if len(op.SecretHash) != secretHashBytes {
-		return refuse(store.ErrInvalid, "an invite without a proper secret"), nil
+		return refuse(store.ErrInvalid, "the join token has an invalid secret"), nil
 	}
 	cr, err := b.cluster()
 	if err != nil {
@@ -151,7 +151,7 @@ func (b *batch) putInvite(op *storepb.PutInvite) (*storepb.Result, error) {
 		}
 	}
 	if live-len(expired) >= maxLiveInvites {
-		return refuse(store.ErrTooLarge, "there are %d invites that have not expired", live-len(expired)), nil
+		return refuse(store.ErrTooLarge, "too many join tokens: %d have not expired yet", live-len(expired)), nil
 	}
 	return &storepb.Result{}, b.save(key(tabInvite, op.SecretHash), &storepb.Invite{SecretHash: op.SecretHash, ExpiresTick: op.ExpiresTick})
 }
@@ -181,14 +181,14 @@ func (v *View) InviteServes(hash [32]byte, server string) (bool, error) {
 // consumeInvite lets one node use an invite; the same node may ask again. It registers nobody but that node.
 func (b *batch) consumeInvite(op *storepb.ConsumeInvite) (*storepb.Result, error) {
 	if len(op.SecretHash) != secretHashBytes || op.Server == "" || op.Server != op.GetRecord().GetId() {
-		return refuse(store.ErrInvalid, "no proper invite"), nil
+		return refuse(store.ErrInvalid, "invalid join token"), nil
 	}
 	i, good, err := inviteServes(b, op.SecretHash, op.Server)
 	if err != nil {
 		return nil, err
 	}
 	if !good {
-		return refuse(store.ErrDenied, "the invite is unknown, used or expired: make a new one"), nil
+		return refuse(store.ErrDenied, "the join token is unknown, used or expired; create a new one with \"quorumail invite\""), nil
 	}
 	if err := b.keepOwnWord(op.Record); err != nil {
 		return nil, err

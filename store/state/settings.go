@@ -133,10 +133,10 @@ func (v *View) Quota(a *storepb.Account) (bytes, messages int64, err error) {
 
 func (b *batch) putSetting(op *storepb.PutSetting) (*storepb.Result, error) {
 	if op.Name == "" || len(op.Name) > maxSettingNameBytes || len(op.Value) > maxSettingBytes {
-		return refuse(store.ErrInvalid, "no proper setting"), nil
+		return refuse(store.ErrInvalid, "invalid setting"), nil
 	}
 	if read := readers[op.Name]; read != nil && !op.Reset_ && read(&limits{}, op.Value) != nil {
-		return refuse(store.ErrInvalid, "%q is no value of %s", op.Value, op.Name), nil
+		return refuse(store.ErrInvalid, "%q is not a valid value for %s", op.Value, op.Name), nil
 	}
 	b.applied.Settings, b.lim = true, nil
 	if op.Reset_ {

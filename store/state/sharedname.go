@@ -18,7 +18,7 @@ func (b *batch) checkShared(a *storepb.Account) (*storepb.Result, error) {
 		return nil, nil
 	}
 	if name, ok := CanonicalName(a.Shared); !ok || name != a.Shared || strings.Contains(name, Separator) || len(name) > maxSharedNameBytes {
-		return refuse(store.ErrInvalid, "%q cannot name shared mailboxes", a.Shared), nil
+		return refuse(store.ErrInvalid, "%q is not a valid name for a shared mailbox", a.Shared), nil
 	}
 	raw, err := b.Get(key(tabSharedName, a.Shared))
 	if errors.Is(err, kv.ErrNotFound) || err == nil && binary.BigEndian.Uint64(raw) == a.Id && a.Id != 0 {

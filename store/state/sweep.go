@@ -18,7 +18,7 @@ func (b *batch) sweep(op *storepb.Sweep) (*storepb.Result, error) {
 		return nil, err
 	}
 	if held(cr) {
-		return refuse(store.ErrConflict, "a backup holds sweeps"), nil
+		return refuse(store.ErrConflict, "a running backup blocks garbage collection"), nil
 	}
 	missing, err := b.missingServers()
 	if err != nil {
@@ -79,7 +79,7 @@ func (b *batch) missingServers() (servers []string, err error) {
 // holdSweeps keeps everything that is there while a backup copies it. A hold that is not renewed ends by itself, in replicated time.
 func (b *batch) holdSweeps(op *storepb.HoldSweeps) (*storepb.Result, error) {
 	if len(op.Id) != incarnationBytes || op.ForMs > maxHoldMs {
-		return refuse(store.ErrInvalid, "no proper hold, or one of over %d ms", maxHoldMs), nil
+		return refuse(store.ErrInvalid, "invalid backup hold, or one longer than %d ms", maxHoldMs), nil
 	}
 	cr, err := b.cluster()
 	if err != nil {
@@ -93,9 +93,9 @@ func (b *batch) holdSweeps(op *storepb.HoldSweeps) (*storepb.Result, error) {
 	})
 	switch {
 	case op.Renew && !known:
-		return refuse(store.ErrNotFound, "the hold has expired: what it kept may be gone"), nil
+		return refuse(store.ErrNotFound, "the backup's hold on deleted mail has expired, so some messages may be gone"), nil
 	case len(cr.Holds) >= maxHolds:
-		return refuse(store.ErrTooLarge, "%d backups hold sweeps already", len(cr.Holds)), nil
+		return refuse(store.ErrTooLarge, "%d backups are already running", len(cr.Holds)), nil
 	}
 	if op.ForMs > 0 {
 		cr.Holds = append(cr.Holds, &storepb.SweepHold{Id: op.Id, UntilTick: cr.TicksMs + op.ForMs})

@@ -133,7 +133,9 @@ func (v *View) NextToThread(keys func(summary []byte) []uint64) (*storepb.Thread
 func lastNumber(k []byte) uint64 { return binary.BigEndian.Uint64(k[len(k)-8:]) }
 
 // Threaded tells whether a cluster keeps journals, and all its mail has threads.
-func Threaded(cr *storepb.ClusterRecord) bool { return cr.Version >= 7 && cr.Threaded >= cr.ToThread }
+func Threaded(cr *storepb.ClusterRecord) bool {
+	return cr.Version >= store.FormatJMAP && cr.Threaded >= cr.ToThread
+}
 
 // Threads are those of some emails, in the same order: 0 for one that does not exist, and for all until the cluster is Threaded. Ascending ids are read fastest.
 func (v *View) Threads(ids []store.EmailID) ([]store.ThreadID, error) {

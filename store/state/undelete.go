@@ -44,7 +44,7 @@ func (b *batch) undeleteMessages(op *storepb.UndeleteMessages) (*storepb.Result,
 func (b *batch) undeleteMailbox(op *storepb.UndeleteMailbox) (*storepb.Result, error) {
 	at, d := key(tabDeletion, op.Account, op.Deletion), &storepb.Deletion{}
 	if found, err := load(b, at, d); err != nil || !found {
-		return refuse(store.ErrNotFound, "the mailbox is kept no longer"), err
+		return refuse(store.ErrNotFound, "the deleted mailbox is no longer retained"), err
 	}
 	id, found, err := mailboxID(b, op.Account, d.Name)
 	if err != nil {

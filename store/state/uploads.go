@@ -22,7 +22,7 @@ const (
 // keepUpload answers with the new email's id.
 func (b *batch) keepUpload(op *storepb.AddMessage) (*storepb.Result, error) {
 	if !validBody(op.Body) || len(op.Body.Inline) > maxInlineBytes || len(op.Targets)+len(op.Queued)+len(op.Ends)+len(op.Memos) > 0 {
-		return refuse(store.ErrInvalid, "an upload without a proper body, or with recipients"), nil
+		return refuse(store.ErrInvalid, "an upload needs a valid body and no recipients"), nil
 	}
 	cr, err := b.cluster()
 	if err != nil {

@@ -9,126 +9,119 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// Versions of the format of commands. 1: accounts, mailboxes and messages. 2: queues, traces, rules and routes, and messages that are
-// remembered for clients which send them again. 3: accounts that may send as others. 4: who did not get
-// a queued message can be sent it again; a node can share its queue; a notice is about entries of several nodes. 5: what IMAP and POP3 clients ask for
-// besides. 6: memos; queue entries that are quarantined or junk; rules with several conditions. 7: what people's own rules and JMAP need.
-// 8: what was deleted is kept for a while; accounts from other systems. 9: storage that the quota does not show is limited; waiting mail and rights
-// are bound to account ids; a hold records who placed it.
-
 // ruleOfSeveral is the field of rules with several conditions (queue/filter.FieldAll). Programs before version 6 leave such rules out: they wait until there are none.
 const ruleOfSeveral = "all"
 
-// Needs is the lowest version of commands that one is part of.
+// Needs returns the lowest command format that can express c. Package store names the formats.
 func Needs(c *storepb.Command) uint32 {
 	if c.Guest != 0 || hasGuardedEntry(c) {
 		return store.FormatGuards
 	}
 	if hasImportedHash(c) {
-		return 8
+		return store.FormatExternalAccounts
 	}
 	switch op := c.Op.(type) {
 	case *storepb.Command_ChangeMessages, *storepb.Command_PutMailbox, *storepb.Command_ThreadEmails:
-		return 7
+		return store.FormatJMAP
 	case *storepb.Command_DeleteMailbox:
 		if op.DeleteMailbox.OnlyEmpty || op.DeleteMailbox.IfUnchanged != nil {
-			return 7
+			return store.FormatJMAP
 		}
 	case *storepb.Command_ChangeMemos:
 		if op.ChangeMemos.Revoke != 0 {
-			return 7
+			return store.FormatJMAP
 		}
-		return 6
+		return store.FormatRecords
 	case *storepb.Command_AddMessage:
 		if ofVersion7(op.AddMessage) {
-			return 7
+			return store.FormatSieve
 		}
 		if ofVersion6(op.AddMessage) {
-			return 6
+			return store.FormatFiltering
 		}
 		if len(op.AddMessage.ImportKey) > 0 || slices.ContainsFunc(op.AddMessage.Targets, func(t *storepb.Target) bool { return t.Reader != 0 }) {
-			return 5
+			return store.FormatIMAPExtensions
 		}
 		if a := op.AddMessage; len(a.Queued) > 0 || a.Envelope != nil || len(a.ResendKey) > 0 || a.Origin != nil || len(a.Ends) > 0 {
-			return 2
+			return store.FormatQueues
 		}
 	case *storepb.Command_SetRights:
 		if op.SetRights.SiteWide || op.SetRights.ByAdmin {
 			return store.FormatGuards
 		}
-		return 5
+		return store.FormatIMAPExtensions
 	case *storepb.Command_SetMetadata:
-		return 5
+		return store.FormatIMAPExtensions
 	case *storepb.Command_StoreFlags:
 		if op.StoreFlags.Reader != 0 {
-			return 5
+			return store.FormatIMAPExtensions
 		}
 	case *storepb.Command_CopyMessages:
 		if op.CopyMessages.DestAccount != 0 || op.CopyMessages.Reader != 0 {
-			return 5
+			return store.FormatIMAPExtensions
 		}
 	case *storepb.Command_AppendMessages:
 		if slices.ContainsFunc(op.AppendMessages.Messages, ofVersion7) {
-			return 7
+			return store.FormatSieve
 		}
 		if slices.ContainsFunc(op.AppendMessages.Messages, ofVersion6) {
-			return 6
+			return store.FormatFiltering
 		}
-		return 5
+		return store.FormatIMAPExtensions
 	case *storepb.Command_QueueHandOver:
 		if len(op.QueueHandOver.Refs) > 0 {
-			return 4
+			return store.FormatQueueSharing
 		}
-		return 2
+		return store.FormatQueues
 	case *storepb.Command_QueuePlace:
 		if op.QueuePlace.Ruling != nil {
-			return 7
+			return store.FormatSieve
 		}
-		return 2
+		return store.FormatQueues
 	case *storepb.Command_QueueRoute:
 		if ruled(op.QueueRoute.Targets, op.QueueRoute.Entries) {
-			return 7
+			return store.FormatSieve
 		}
 		if slices.ContainsFunc(op.QueueRoute.Entries, marked) {
-			return 6
+			return store.FormatFiltering
 		}
-		return 2
+		return store.FormatQueues
 	case *storepb.Command_QueueAdmin:
 		if op.QueueAdmin.ByDomainAdmin {
 			return store.FormatGuards
 		}
-		return 2
+		return store.FormatQueues
 	case *storepb.Command_QueueAttempt, *storepb.Command_QueueOutcomes,
 		*storepb.Command_RemoveRule, *storepb.Command_PutRoute, *storepb.Command_RemoveRoute, *storepb.Command_RemoveSecret:
-		return 2
+		return store.FormatQueues
 	case *storepb.Command_PutRule:
 		if op.PutRule.GetRule().GetField() == ruleOfSeveral {
-			return 6
+			return store.FormatFiltering
 		}
-		return 2
+		return store.FormatQueues
 	case *storepb.Command_UndeleteMessages, *storepb.Command_UndeleteMailbox, *storepb.Command_UndeleteAccount, *storepb.Command_PurgeDeleted:
-		return 8
+		return store.FormatUndelete
 	case *storepb.Command_QueueRecall:
-		return 7
+		return store.FormatJMAP
 	case *storepb.Command_Expunge:
 		if op.Expunge.MaildropLock != 0 {
-			return 5
+			return store.FormatIMAPExtensions
 		}
 	case *storepb.Command_LockMaildrop, *storepb.Command_UnlockMaildrop, *storepb.Command_FurnishAccounts, *storepb.Command_ForgetImports:
-		return 5
+		return store.FormatIMAPExtensions
 	case *storepb.Command_PutAlias:
 		if op.PutAlias.GetAlias().GetSource() != "" {
-			return 8
+			return store.FormatExternalAccounts
 		}
 	case *storepb.Command_PutAccount:
 		if op.PutAccount.GetRename() || op.PutAccount.GetAccount().GetSource() != nil {
-			return 8
+			return store.FormatExternalAccounts
 		}
 		if op.PutAccount.GetAccount().GetShared() != "" {
-			return 5
+			return store.FormatIMAPExtensions
 		}
 		if len(op.PutAccount.GetAccount().GetMaySendAs()) > 0 {
-			return 3
+			return store.FormatSendAs
 		}
 	}
 	return 1

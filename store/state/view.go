@@ -43,7 +43,7 @@ func (m *Machine) StoreMetrics() kv.Metrics {
 func (v *View) Close() {
 	err := v.Snapshot.Close()
 	if err = errors.Join(err, v.of.release()); err != nil {
-		v.m.cfg.Logger.Warn("close a view of the state", "pkg", "state", "err", err)
+		v.m.cfg.Logger.Warn("failed to close a read snapshot of the state", "pkg", "state", "err", err)
 	}
 }
 
@@ -248,7 +248,7 @@ func (r *resolver) resolve(address, detail string) error {
 		return nil
 	}
 	if len(r.seen) >= maxRecipients {
-		return fmt.Errorf("an address that leads to more than %d: %w", maxRecipients, store.ErrTooLarge)
+		return fmt.Errorf("the address expands to more than %d recipients: %w", maxRecipients, store.ErrTooLarge)
 	}
 	r.seen[address] = true
 	d, err := r.v.Domain(domainOf(address))
@@ -528,7 +528,7 @@ func (v *View) BodyEmail(id store.BodyID) (store.EmailID, error) {
 	case err != nil:
 		return 0, err
 	case len(raw) != 8:
-		return 0, fmt.Errorf("the email of body %v: %d bytes: %w", id, len(raw), store.ErrInvalid)
+		return 0, store.Errorf(store.ErrInvalid, "the email of body %v: %d bytes", id, len(raw))
 	}
 	return store.EmailID(binary.BigEndian.Uint64(raw)), nil
 }
@@ -562,7 +562,7 @@ func (v *View) EachBodyFrom(from store.BodyID, f func(store.BodyID, store.EmailI
 			return err
 		}
 		if len(it.Value()) != 8 {
-			return fmt.Errorf("the email of body %v: %d bytes: %w", id, len(it.Value()), store.ErrInvalid)
+			return store.Errorf(store.ErrInvalid, "the email of body %v: %d bytes", id, len(it.Value()))
 		}
 		if err := f(id, store.EmailID(binary.BigEndian.Uint64(it.Value()))); err != nil {
 			return err

@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/kv"
@@ -27,12 +28,12 @@ const (
 // Run builds the index of what is there, and keeps it up with what comes, until ctx ends. Damage and failures of the disk are no errors: it begins anew.
 func (x *Index) Run(ctx context.Context) error {
 	wait := time.Duration(0)
-	for pause(ctx, wait) {
+	for task.Sleep(ctx, wait) {
 		wait = x.cfg.Rest
 		select {
 		case err := <-x.damaged:
 			if err := x.beginAnew(err); err != nil {
-				x.cfg.Logger.Warn("begin a new index for searches", "pkg", "textindex", "err", err)
+				x.cfg.Logger.Warn("failed to create a new search index", "pkg", "textindex", "err", err)
 				x.failed(err)
 			}
 			continue
@@ -43,7 +44,7 @@ func (x *Index) Run(ctx context.Context) error {
 		}
 		began := time.Now()
 		if err := x.pass(ctx); err != nil && ctx.Err() == nil {
-			x.cfg.Logger.Warn("index new mail for searches", "pkg", "textindex", "err", err)
+			x.cfg.Logger.Warn("failed to add new mail to the search index", "pkg", "textindex", "err", err)
 		}
 		// On a node of very many mailboxes a look at all of them costs something, too.
 		wait = max(wait, min(20*time.Since(began), longestRest))
@@ -52,20 +53,9 @@ func (x *Index) Run(ctx context.Context) error {
 	return nil
 }
 
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-t.C:
-		return true
-	}
-}
-
 // beginAnew gives up a store that cannot be used.
 func (x *Index) beginAnew(reason error) error {
-	x.cfg.Logger.Warn("the index for searches is built anew", "pkg", "textindex", "err", reason)
+	x.cfg.Logger.Warn("failed to read the search index; rebuilding it", "pkg", "textindex", "err", reason)
 	x.cfg.Metrics.Rebuilds.Inc()
 	x.mu.Lock()
 	old, generation := x.db, x.generation

@@ -65,7 +65,7 @@ type Config struct {
 
 func (c *Config) fill() error {
 	if c.Dir == "" || c.Mail == nil {
-		return fmt.Errorf("textindex: Dir and Mail are required: %w", store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "textindex: Dir and Mail are required")
 	}
 	if c.FS == nil {
 		c.FS = vfs.Default
@@ -118,7 +118,7 @@ func Open(cfg Config) (*Index, error) {
 		return nil, err
 	}
 	if err := x.open(max(last, 1)); err != nil {
-		cfg.Logger.Warn("the index for searches is built anew", "pkg", "textindex", "err", err)
+		cfg.Logger.Warn("failed to read the search index; rebuilding it", "pkg", "textindex", "err", err)
 		return x, x.open(last + 1)
 	}
 	return x, nil
@@ -154,7 +154,7 @@ func (x *Index) folder(generation uint64) string {
 func (x *Index) open(generation uint64) error {
 	db, err := kv.OpenPebble(kv.PebbleConfig{Dir: x.folder(generation), NoLog: true, FS: x.cfg.FS, Cache: x.cfg.Cache, MemTableBytes: 4 << 20, MaxOpenFiles: 64, Logger: x.cfg.Logger, OnFatal: x.failed})
 	if err != nil {
-		return fmt.Errorf("open the index for searches: %w", err)
+		return fmt.Errorf("open the search index: %w", err)
 	}
 	if err := x.checkFormat(db); err != nil {
 		return errors.Join(err, db.Close())
@@ -174,7 +174,7 @@ func (x *Index) checkFormat(db kv.Store) error {
 		return errors.Join(b.Set(keyFormat, want), b.Commit(false), db.Flush())
 	}
 	if err == nil && !bytes.Equal(got, want) {
-		return errors.New("textindex: it is of another format, or of other mail")
+		return errors.New("textindex: the index has another format or belongs to other data")
 	}
 	return err
 }
@@ -188,7 +188,7 @@ func (x *Index) failed(err error) {
 }
 
 // errNone: there is no index now.
-var errNone = fmt.Errorf("no index for searches: %w", store.ErrUnavailable)
+var errNone = store.Errorf(store.ErrUnavailable, "the search index is not open")
 
 // read calls f with the present state. The store stays open meanwhile.
 func (x *Index) read(f func(kv.Reader) error) error {

@@ -13,10 +13,10 @@ type Metrics struct {
 // NewMetrics makes the figures of one index.
 func NewMetrics() *Metrics {
 	return &Metrics{
-		Indexed:  prometheus.NewCounter(prometheus.CounterOpts{Name: "quorumail_search_indexed_total", Help: "Messages that were added to the index for searches."}),
-		Waiting:  prometheus.NewGauge(prometheus.GaugeOpts{Name: "quorumail_search_waiting", Help: "Messages that the index for searches lacks, in mailboxes where that matters."}),
-		Disk:     prometheus.NewGauge(prometheus.GaugeOpts{Name: "quorumail_search_disk_bytes", Help: "What the index for searches takes on the disk."}),
-		Rebuilds: prometheus.NewCounter(prometheus.CounterOpts{Name: "quorumail_search_rebuilds_total", Help: "Times that the index for searches was damaged, and begun anew."}),
+		Indexed:  prometheus.NewCounter(prometheus.CounterOpts{Name: "quorumail_search_indexed_total", Help: "Messages added to the search index."}),
+		Waiting:  prometheus.NewGauge(prometheus.GaugeOpts{Name: "quorumail_search_waiting", Help: "Messages waiting to be added to the search index."}),
+		Disk:     prometheus.NewGauge(prometheus.GaugeOpts{Name: "quorumail_search_disk_bytes", Help: "Disk space used by the search index."}),
+		Rebuilds: prometheus.NewCounter(prometheus.CounterOpts{Name: "quorumail_search_rebuilds_total", Help: "Rebuilds of the search index after damage."}),
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"strconv"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/task"
 )
 
 // pace lets work take a share of one processor: half of what nobody else uses, so that clients do not wait for it.
@@ -36,7 +38,7 @@ func (p *pace) rest(ctx context.Context, worked time.Duration) error {
 	}
 	d := time.Duration(float64(p.worked) * (1/p.now - 1))
 	p.worked = 0
-	pause(ctx, d)
+	task.Sleep(ctx, d)
 	return ctx.Err()
 }
 
