@@ -78,7 +78,7 @@ func (m *Manager) scanForAccounts(v *state.View, now time.Time) {
 	})
 	switch {
 	case err != nil:
-		m.cfg.Logger.Error("look for the mail of accounts that changed", "err", err)
+		m.cfg.Logger.Error("failed to scan the queue for mail of changed accounts", "err", err)
 		s.since = nil
 	case whole:
 		s.since = nil

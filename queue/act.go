@@ -22,7 +22,7 @@ func Act(ctx context.Context, s Proposer, refs []*storepb.QueueRef, action store
 	for part := range slices.Chunk(refs, actAtOnce) {
 		op := &storepb.QueueAdmin{Refs: part, Action: uint32(action), Who: who, Reason: why}
 		if _, err := s.Propose(ctx, func(c *storepb.Command) { c.Op = &storepb.Command_QueueAdmin{QueueAdmin: op} }); err != nil {
-			return fmt.Errorf("change %d queue entries (%s): %w", len(part), why, err)
+			return fmt.Errorf("update %d queue entries (%s): %w", len(part), why, err)
 		}
 	}
 	return nil

@@ -37,7 +37,7 @@ func (m *Manager) newAttempt(answers context.Context, items []*activeEntry) *att
 // entries may be another's since.
 const lastWordTime = 30 * time.Second
 
-var errNotOurs = errors.New("it was held, ended or given to another node meanwhile")
+var errNotOurs = errors.New("the queue entry was held, removed or reassigned to another node during delivery")
 
 // lastWord is Message.LastWord.
 func (a *attempt) lastWord(ctx context.Context, entries []*storepb.QueueEntry) (context.Context, error) {
@@ -70,7 +70,7 @@ func (a *attempt) record(ctx context.Context, entries []*storepb.QueueEntry) err
 		p := idOf(e)
 		switch it := a.entries[p]; {
 		case it == nil:
-			return fmt.Errorf("recipient %d of message %d is not of this attempt", e.Number, e.Message)
+			return fmt.Errorf("recipient %d of message %d is not part of this delivery attempt", e.Number, e.Message)
 		case a.recorded[p] == nil:
 			fresh = append(fresh, it)
 		case !a.m.stillAttempts(it):
@@ -79,7 +79,7 @@ func (a *attempt) record(ctx context.Context, entries []*storepb.QueueEntry) err
 	}
 	begun, err := a.m.beginAttempts(ctx, fresh)
 	if err != nil {
-		return fmt.Errorf("begin an attempt: %w", err)
+		return fmt.Errorf("record the start of a delivery attempt: %w", err)
 	}
 	for _, it := range begun {
 		a.recorded[idOf(it.entry)] = it
@@ -149,7 +149,7 @@ func (a *attempt) results(working, writing context.Context, items []*activeEntry
 	}
 	counted, err := a.m.beginAttempts(writing, early)
 	if err != nil {
-		err = fmt.Errorf("count an attempt: %w", err)
+		err = fmt.Errorf("record a delivery attempt: %w", err)
 	}
 	list = append(list, counted...)
 	for _, it := range list {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -111,8 +112,8 @@ func (m *Manager) writeOutcomes(ctx context.Context, outcomes []*storepb.QueueOu
 		if err == nil || !passing(err) {
 			return codes, err
 		}
-		m.cfg.Logger.Debug("outcomes are not written yet", "count", len(outcomes), "err", err)
-		if !pause(ctx, wait) {
+		m.cfg.Logger.Debug("failed to record delivery results; retrying", "count", len(outcomes), "err", err)
+		if !task.Sleep(ctx, wait) {
 			return nil, err
 		}
 	}
@@ -129,18 +130,7 @@ func (m *Manager) proposeCodes(ctx context.Context, n int, fill func(*storepb.Co
 		return nil, err
 	}
 	if len(res.Codes) != n {
-		return nil, errors.New("queue: an answer for another number of entries")
+		return nil, errors.New("queue: the result count does not match the entry count")
 	}
 	return res.Codes, nil
-}
-
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

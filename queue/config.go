@@ -2,7 +2,6 @@ package queue
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"log/slog"
 	"time"
@@ -164,7 +163,7 @@ type Config struct {
 
 func (c Config) withDefaults() (Config, error) {
 	if c.Self == "" || c.Store == nil || c.Sender == nil || c.Resolver == nil || c.Cluster == nil || c.Notices == nil {
-		return c, fmt.Errorf("queue: a required field is not set: %w", store.ErrInvalid)
+		return c, store.Errorf(store.ErrInvalid, "queue: a required Config field is not set")
 	}
 	if c.Policy == nil {
 		c.Policy = func() Policy { return Policy{} }

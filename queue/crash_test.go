@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster/clustertest"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -157,7 +158,7 @@ func (s *storm) others(ctx context.Context, m *Message, e *storepb.QueueEntry) O
 	if s.calms() && !strings.HasPrefix(e.Address, "gone") {
 		return Outcome{Result: store.AttemptDelivered, Code: 250}
 	}
-	pause(ctx, time.Duration(s.number(8000))*time.Millisecond)
+	task.Sleep(ctx, time.Duration(s.number(8000))*time.Millisecond)
 	switch {
 	case strings.HasPrefix(e.Address, "gone"):
 		return unknownUser(ctx, m, e)
@@ -216,7 +217,7 @@ func (s *storm) interrupted(what string) (n int) {
 	v := s.w.nodes["a"].machine.View()
 	defer v.Close()
 	if err := v.TraceOf(id, func(e *storepb.TraceEvent) bool {
-		if e.Address == address && strings.Contains(e.Text, "how it ended is not known") {
+		if e.Address == address && (strings.Contains(e.Text, "how it ended is not known") || strings.Contains(e.Text, "its result is unknown")) {
 			n++
 		}
 		return true

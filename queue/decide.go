@@ -7,6 +7,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -60,15 +61,15 @@ func decide(p Policy, at moment, from string, e *storepb.QueueEntry, o Outcome) 
 	case store.AttemptDeferred:
 		if e.OverLimit && !o.Untried {
 			return decide(p, at, from, e, Outcome{Result: store.AttemptFailed, Code: 552, Status: "5.2.2", Peer: o.Peer,
-				Reason: "too much mail is already waiting, so this message was tried only once: " + o.answer()})
+				Reason: i18n.Stored("delivery.over-limit", "too much mail is already queued, so delivery was attempted only once: %s", o.answer())})
 		}
 		if o.GiveUpAfter > 0 && at.age(e) >= o.GiveUpAfter {
 			return decide(p, at, from, e, Outcome{Result: store.AttemptFailed, Code: 554, Status: "5" + o.Status[1:], Peer: o.Peer,
-				Reason: fmt.Sprintf("%s, for %s by now", o.Reason, days(at.age(e)))})
+				Reason: i18n.Stored("delivery.grace-expired", "%s (still failing after %s)", o.Reason, days(at.age(e)))})
 		}
 		if p.expired(at.age(e)) {
 			return decide(p, at, from, e, Outcome{Result: store.AttemptFailed, Status: "5.4.7", Peer: o.Peer, // RFC 3463 §3.5: delivery time expired
-				Reason: fmt.Sprintf("given up after %s; the last attempt: %s", days(at.age(e)), o.answer())})
+				Reason: i18n.Stored("delivery.expired", "gave up after %s; last error: %s", days(at.age(e)), o.answer())})
 		}
 		out.DueUnixMs = at.unixMs + p.wait(attempts(e), seedOf(e)).Milliseconds()
 		if p.late(at.age(e)) && !e.Warned && wants(from, e, store.NotifyDelay) {
@@ -113,9 +114,9 @@ func seedOf(e *storepb.QueueEntry) uint64 { return e.Message<<16 ^ uint64(e.Numb
 
 func days(d time.Duration) string {
 	if d >= 48*time.Hour {
-		return fmt.Sprintf("%d days", int(d.Hours()/24))
+		return i18n.Stored("delivery.days", "%d days", int(d.Hours()/24))
 	}
-	return fmt.Sprintf("%d hours", int(d.Hours()))
+	return i18n.Stored("delivery.hours", "%d hours", int(d.Hours()))
 }
 
 // clip makes of what others say a text that a command can carry: valid UTF-8 on one line, bounded, with no character cut in two. An outcome that

@@ -8,6 +8,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -31,7 +32,7 @@ func (end *jobResult) note(outs []Outcome) {
 	for _, o := range outs {
 		end.reached = end.reached || o.Reached
 		if o.HostDown {
-			end.unreachable = cmp.Or(o.Reason, "it cannot be reached")
+			end.unreachable = cmp.Or(o.Reason, i18n.Stored("delivery.unreachable", "the destination is unreachable"))
 		}
 	}
 	if end.reached {
@@ -51,10 +52,10 @@ func (m *Manager) send(ctx context.Context, items []*activeEntry, way *hostProbe
 		}
 		err = fmt.Errorf("%d outcomes for %d recipients", len(outs), len(entries))
 	}
-	m.cfg.Logger.Error("send", "err", err)
+	m.cfg.Logger.Error("failed to start a delivery attempt", "err", err)
 	all := make([]Outcome, len(entries))
 	for i := range all {
-		all[i] = Outcome{Result: store.AttemptDeferred, Code: 451, Status: "4.3.0", Reason: "local trouble: " + err.Error()}
+		all[i] = Outcome{Result: store.AttemptDeferred, Code: 451, Status: "4.3.0", Reason: i18n.Stored("delivery.local-error", "local error: %s", err.Error())}
 	}
 	return all
 }
@@ -93,7 +94,7 @@ func (m *Manager) freeOrphans(writing context.Context) {
 	list, err := v.Attempting(m.cfg.Self, m.cfg.Jobs*perJob+maxRefs)
 	v.Close()
 	if err != nil {
-		m.cfg.Logger.Error("look for attempts that were interrupted", "err", err)
+		m.cfg.Logger.Error("failed to scan the queue for interrupted deliveries", "err", err)
 		return
 	}
 	var outcomes []*storepb.QueueOutcome
@@ -102,10 +103,10 @@ func (m *Manager) freeOrphans(writing context.Context) {
 			continue
 		}
 		outcomes = append(outcomes, &storepb.QueueOutcome{Ref: refOf(e), Result: uint32(store.AttemptDeferred), Code: 451, Status: "4.3.0",
-			Reason: "the attempt was interrupted; how it ended is not known", DueUnixMs: m.cfg.Now().UnixMilli()})
+			Reason: i18n.Stored("delivery.interrupted", "the delivery attempt was interrupted; its result is unknown"), DueUnixMs: m.cfg.Now().UnixMilli()})
 	}
 	if len(outcomes) > 0 {
-		m.cfg.Logger.Info("attempts were interrupted and are made again", "count", len(outcomes))
+		m.cfg.Logger.Info("retrying interrupted deliveries", "count", len(outcomes))
 		m.startJob(func() jobResult {
 			_ = m.recordOutcomes(writing, outcomes) // if not, they are found again
 			return jobResult{}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/quorumail/quorumail/queue/dsn"
 	"github.com/quorumail/quorumail/store"
-	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -52,7 +51,7 @@ func (m *Manager) gather(msg *Message, k news, now time.Time) (gathered, error) 
 		return gathered{}, err
 	}
 	var g gathered
-	all := cr.Version >= state.JointNotices                   // who others own is told of, too
+	all := cr.Version >= store.FormatQueueSharing             // who others own is told of, too
 	first, next := int64(math.MaxInt64), int64(math.MaxInt64) // when there was news, and when there will be more
 	err = v.QueueEntries(msg.Id, 0, func(e *storepb.QueueEntry) bool {
 		switch {

@@ -275,7 +275,7 @@ func TestMembersOfAGroupAreToldOfAsTheGroup(t *testing.T) {
 		w.accept(mail{id: "q1", from: "an@here.test", queued: append(queued, &storepb.QueueEntry{Queue: uint32(store.QueueRemote), Address: "z@far.test"})})
 		w.pass(time.Minute)
 		box := w.inbox(an)
-		if len(box) != 1 || strings.Count(box[0], "rfc822; team@here.test") != 1 || strings.Count(box[0], "passes its mail on") != 1 || strings.Contains(box[0], "x@far") {
+		if len(box) != 1 || strings.Count(box[0], "rfc822; team@here.test") != 1 || strings.Count(box[0], "forwards its mail") != 1 || strings.Contains(box[0], "x@far") {
 			t.Errorf("the sender has %q", box)
 		}
 	})

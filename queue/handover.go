@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -39,18 +40,17 @@ func lasted(since, now time.Time, d time.Duration) bool {
 	return !since.IsZero() && now.Sub(since) >= d
 }
 
-// handOvers gives the entries of servers that do not work to those that do, as long as this node leads.
+// handOvers reassigns the entries of unavailable nodes while this node is the leader.
 func (m *Manager) handOvers(ctx context.Context) {
 	away := map[store.ServerID]*absence{}
-	for pause(ctx, m.cfg.TakeOver/3) {
+	round := func(ctx context.Context) error { return m.handOverOnce(ctx, away) }
+	task.Every(ctx, m.cfg.TakeOver/3, func(ctx context.Context) {
 		if !m.cfg.Cluster.IsLeader() {
-			clear(away)
-			continue
+			clear(away) // the nodes may work again before this one is the leader again
+		} else if err := task.WhileLeader(ctx, m.cfg.Cluster.IsLeader, round); err != nil {
+			m.cfg.Logger.Warn("failed to reassign the queue of an unavailable node", "err", err)
 		}
-		if err := m.handOverOnce(ctx, away); err != nil && ctx.Err() == nil {
-			m.cfg.Logger.Warn("hand over the entries of a node that does not work", "err", err)
-		}
-	}
+	})
 }
 
 // standingsTime bounds the questions to the members.
@@ -81,26 +81,24 @@ func (m *Manager) handOverOnce(ctx context.Context, away map[store.ServerID]*abs
 	}
 	standings := m.standings(ctx)
 	now := time.Now()
-	for _, owner := range owners {
+	return task.ForEach(ctx, owners, func(owner store.ServerID) error {
 		standing, member := standings[owner]
 		if !member {
-			standing = Gone // it was removed, and what it says is refused
+			standing = Gone // the node was removed, and its commands are refused
 		}
 		if standing == Working {
 			delete(away, owner)
-			continue
+			return nil
 		}
 		if away[owner] == nil {
 			away[owner] = &absence{}
 		}
 		away[owner].update(standing, now)
 		if to := workers(standings, owner); len(to) > 0 {
-			if err := m.takeOver(ctx, owner, to, away[owner], now); err != nil {
-				return err
-			}
+			return m.takeOver(ctx, owner, to, away[owner], now)
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // takeOver gives away what an owner does not work on. What it sent to its end is left to it as long as it may hear the answer.
@@ -114,7 +112,7 @@ func (m *Manager) takeOver(ctx context.Context, owner store.ServerID, to []strin
 	}
 	n, err := m.handOver(ctx, owner, to, idle)
 	if n > 0 {
-		m.cfg.Logger.Warn("gave the queue of a node that does not work to others", "node", owner, "entries", n, "interrupted", !idle)
+		m.cfg.Logger.Warn("node is unavailable; reassigned its queue to other nodes", "node", owner, "entries", n, "interrupted", !idle)
 		m.cfg.Metrics.HandOvers.Add(float64(n))
 	}
 	return err
@@ -139,7 +137,7 @@ func (m *Manager) handOver(ctx context.Context, from store.ServerID, to []string
 			c.Op = &storepb.Command_QueueHandOver{QueueHandOver: &storepb.QueueHandOver{From: string(from), To: to, Limit: maxRefs, Idle: idle}}
 		})
 		if err != nil {
-			return n, fmt.Errorf("hand over the entries of %s: %w", from, err)
+			return n, fmt.Errorf("reassign the queue entries of %s: %w", from, err)
 		}
 		n += res.Count
 		if res.Count < maxRefs {

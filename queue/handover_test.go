@@ -31,6 +31,27 @@ func TestEntriesOfALostNodeGoToTheOthersInSeconds(t *testing.T) {
 	}, "a", "b", "c")
 }
 
+func TestFailedHandOverDoesNotHoldUpOtherNodes(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		w.start("a", func(c *Config) {
+			c.Store.(*process).fault = func(c *storepb.Command) fault {
+				if c.GetQueueHandOver().GetFrom() == "b" {
+					return refused
+				}
+				return none
+			}
+		})
+		for _, id := range []string{"b", "c"} {
+			w.set(func() { w.nodes[id].away = true })
+			w.accept(mail{node: id, id: "q" + id, from: "an@here.test", queued: elsewhere("x@far.test")})
+		}
+		elapse(15 * time.Second)
+		if left := w.entries(); len(left) != 1 || left[0].Owner != "b" {
+			t.Errorf("queued: %v, want only the entry of b", left)
+		}
+	}, "a", "b", "c")
+}
+
 func TestBrieflyAbsentNodeKeepsItsEntries(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.start("a", nil)

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/remote"
 	"github.com/quorumail/quorumail/queue/route"
 	"github.com/quorumail/quorumail/store"
@@ -64,7 +65,7 @@ func (x *mailHost) backOffAt(addr netip.AddrPort, now time.Time) *backOff {
 	case now.Before(x.retryAt):
 		return &backOff{x.retryAt, x.reason}
 	case x.fullyProbed() && now.Sub(x.probingSince) >= probePatience:
-		return &backOff{now.Add(max(minBackOff, now.Sub(x.probingSince))), fmt.Sprintf("%s does not answer", addr.Addr())}
+		return &backOff{now.Add(max(minBackOff, now.Sub(x.probingSince))), i18n.Stored("delivery.not-responding", "%s is not responding", addr.Addr())}
 	}
 	return nil
 }
@@ -257,7 +258,7 @@ func (m *Message) probeHosts(p route.Plan) (Outcome, bool) {
 	if m.probe == nil || len(addrs) == 0 || m.probe.choose(p.Key, addrs) {
 		return Outcome{}, true
 	}
-	return Outcome{Result: store.AttemptDeferred, Code: 451, Status: "4.4.1", Reason: "others wait for an answer of its servers", Untried: true}, false
+	return Outcome{Result: store.AttemptDeferred, Code: 451, Status: "4.4.1", Reason: i18n.Stored("delivery.waiting-for-server", "earlier deliveries are still waiting for the destination's servers to respond"), Untried: true}, false
 }
 
 // hostWatch is who is asked about the servers of a route; nil: nobody.

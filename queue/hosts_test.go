@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster/clustertest"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/queue/route"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -51,7 +52,7 @@ func (s *exchangers) Send(ctx context.Context, m *Message, entries []*storepb.Qu
 			continue
 		}
 		if a == dead && !s.note(1) {
-			pause(ctx, 5*time.Minute)
+			task.Sleep(ctx, 5*time.Minute)
 			s.note(-1)
 			m.hostWatch().Heard(a, errors.New("no answer in time"))
 			continue
@@ -83,7 +84,7 @@ func TestDeadServerOfManyDomainsHoldsUpNoOtherMail(t *testing.T) {
 		elapse(30 * time.Second)
 		told := 0
 		for _, e := range w.entries() {
-			if strings.Contains(e.Reason, "192.0.2.1 does not answer") && e.Attempts == 0 {
+			if strings.Contains(e.Reason, "192.0.2.1 is not responding") && e.Attempts == 0 {
 				told++
 			}
 		}

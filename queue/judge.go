@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/addressee"
 	"github.com/quorumail/quorumail/store"
@@ -46,8 +47,8 @@ func (m *Manager) check(ctx, writing context.Context, msg *Message, items []*act
 	}
 	v, err := m.cfg.Judge.Judge(ctx, m.asItCame(msg), entriesOf(items))
 	if err != nil {
-		m.cfg.Logger.Warn("a message cannot be checked yet", "msg", msg.QueueId, "err", err)
-		v = Verdict{Tempfail: true, Stranger: v.Stranger, Reason: "the checks could not be made: " + err.Error()}
+		m.cfg.Logger.Warn("failed to filter a queued message; deferring it", "msg", msg.QueueId, "err", err)
+		v = Verdict{Tempfail: true, Stranger: v.Stranger, Reason: i18n.Stored("delivery.filtering-failed", "filtering failed: %s", err.Error())}
 	}
 	if v.Hold && items[0].entry.Judged { // its release overrules the hold, but not a checker that puts it off
 		v.Hold, v.Tempfail = false, v.Unchecked
@@ -85,7 +86,7 @@ func (m *Manager) asItCame(msg *Message) *Message {
 	v := m.cfg.Store.View()
 	defer v.Close()
 	if err := v.TraceOf(msg.QueueId, func(e *storepb.TraceEvent) bool { came.Origin = e.Origin; return e.Origin == nil }); err != nil {
-		m.cfg.Logger.Warn("read how a message came", "msg", msg.QueueId, "err", err)
+		m.cfg.Logger.Warn("failed to read the origin of a queued message", "msg", msg.QueueId, "err", err)
 	}
 	return &came
 }
@@ -124,8 +125,8 @@ func (m *Manager) RetryChecks(ctx context.Context) {
 	v.Close()
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	if err := errors.Join(err, Act(ctx, m.cfg.Store, refs, store.ActionRetry, "checks", "a checker is back")); err != nil {
-		m.cfg.Logger.Warn("hurry what waits for its checks", "err", err)
+	if err := errors.Join(err, Act(ctx, m.cfg.Store, refs, store.ActionRetry, "checks", i18n.Stored("delivery.scanner-back", "a scanner is available again"))); err != nil {
+		m.cfg.Logger.Warn("failed to retry messages that are waiting for a scanner", "err", err)
 	}
 }
 
@@ -155,7 +156,7 @@ func (m *Manager) route(ctx, writing context.Context, msg *Message, it *activeEn
 		case errors.Is(err, store.ErrNotFound) || errors.Is(err, store.ErrInvalid):
 			return m.failUnknown(writing, it)
 		case err != nil:
-			return m.deferAll(writing, []*activeEntry{it}, "the address cannot be looked up: "+err.Error())
+			return m.deferAll(writing, []*activeEntry{it}, i18n.Stored("delivery.lookup-failed", "recipient lookup failed: %s", err.Error()))
 		}
 		for _, t := range targets {
 			t.EnforceQuota = true // what has no room waits in the queue "local"
@@ -176,7 +177,7 @@ func (m *Manager) route(ctx, writing context.Context, msg *Message, it *activeEn
 
 func (m *Manager) failUnknown(writing context.Context, it *activeEntry) error {
 	return m.recordOutcomes(writing, m.decideAll([]*activeEntry{it}, func(*activeEntry) Outcome {
-		return Outcome{Result: store.AttemptFailed, Code: 550, Status: "5.1.1", Reason: "there is no such address here"}
+		return Outcome{Result: store.AttemptFailed, Code: 550, Status: "5.1.1", Reason: i18n.Stored("delivery.unknown-recipient", "the recipient address does not exist")}
 	}))
 }
 
@@ -188,7 +189,7 @@ func (m *Manager) resolveEntry(ctx context.Context, e *storepb.QueueEntry) ([]*s
 	}
 	targets, entries, err := m.resolveAddress(ctx, address, e.Junk)
 	if again, failed := m.addresseeOf(e); failed != nil || again != address {
-		return nil, nil, errors.New("its account is being renamed")
+		return nil, nil, errors.New("the recipient's account is being renamed")
 	}
 	return targets, entries, err
 }
@@ -203,7 +204,7 @@ func (m *Manager) addresseeOf(e *storepb.QueueEntry) (string, error) {
 func (m *Manager) resolveAddress(ctx context.Context, address string, junk bool) ([]*storepb.Target, []*storepb.QueueEntry, error) {
 	a, err := smtp.ParseAddress(address)
 	if err != nil {
-		return nil, nil, fmt.Errorf("read the address: %w: %w", store.ErrInvalid, err)
+		return nil, nil, store.Errorf(store.ErrInvalid, "parse the address: %w", err)
 	}
 	boxes, local, err := m.cfg.Resolver.Resolve(ctx, a)
 	if err != nil {
@@ -213,7 +214,7 @@ func (m *Manager) resolveAddress(ctx context.Context, address string, junk bool)
 		return nil, []*storepb.QueueEntry{{Queue: uint32(store.QueueRemote), Address: address}}, nil
 	}
 	if len(boxes) == 0 {
-		return nil, nil, fmt.Errorf("the address leads to nobody: %w", store.ErrNotFound)
+		return nil, nil, store.Errorf(store.ErrNotFound, "the address has no recipients")
 	}
 	if junk && m.cfg.Junk != nil {
 		boxes = slices.Clone(boxes)

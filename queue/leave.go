@@ -3,6 +3,8 @@ package queue
 import (
 	"context"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/task"
 )
 
 // Leave ends this node's work on queues, but for what waits for an answer. It begins nothing new and gives what is under way half of the time that ctx has;
@@ -15,7 +17,7 @@ func (m *Manager) Leave(ctx context.Context) error {
 		patience = time.Until(until) / 2
 	}
 	began := time.Now()
-	for m.running.Load() > m.awaited.Load() && time.Since(began) < patience && pause(ctx, 20*time.Millisecond) {
+	for m.running.Load() > m.awaited.Load() && time.Since(began) < patience && task.Sleep(ctx, 20*time.Millisecond) {
 	}
 	signal(m.cancelUnsent)
 	return m.giveAway(ctx, true)
@@ -25,13 +27,13 @@ func (m *Manager) Leave(ctx context.Context) error {
 // nobody else can hear that. Then what came of it is written, within Config.Finish, and what is left goes to the others. It returns how many
 // transactions stayed without an answer. Leave must have been called.
 func (m *Manager) AwaitAnswers(ctx context.Context) (unanswered int, err error) {
-	for m.awaited.Load() > 0 && pause(ctx, 20*time.Millisecond) {
+	for m.awaited.Load() > 0 && task.Sleep(ctx, 20*time.Millisecond) {
 	}
 	unanswered = int(m.awaited.Load())
 	signal(m.cancelAnswers)
 	writing, cancel := context.WithTimeout(context.WithoutCancel(ctx), m.cfg.Finish)
 	defer cancel()
-	for m.running.Load() > 0 && pause(writing, 20*time.Millisecond) {
+	for m.running.Load() > 0 && task.Sleep(writing, 20*time.Millisecond) {
 	}
 	return unanswered, m.giveAway(writing, false)
 }
@@ -50,7 +52,7 @@ func (m *Manager) giveAway(ctx context.Context, idle bool) error {
 	}
 	n, err := m.handOver(ctx, m.cfg.Self, to, idle)
 	if n > 0 {
-		m.cfg.Logger.Info("handed this node's queue to the others", "entries", n)
+		m.cfg.Logger.Info("reassigned this node's queue to other nodes", "entries", n)
 	}
 	return err
 }

@@ -116,7 +116,7 @@ func TestJudgedMessage(t *testing.T) {
 		"taken":      {Verdict{}, nil, 1, 0, ""},
 		"rejected":   {Verdict{Reject: true, Reason: "a bad word"}, nil, 0, 1, ""},
 		"held":       {Verdict{Hold: true, Reason: "look at it"}, nil, 0, 0, "look at it"},
-		"not judged": {Verdict{}, errors.New("out of order"), 0, 0, "the checks could not be made: out of order"},
+		"not judged": {Verdict{}, errors.New("out of order"), 0, 0, "filtering failed: out of order"},
 		"put off":    {Verdict{Tempfail: true, Reason: "later"}, nil, 0, 0, "later"},
 		"tagged":     {Verdict{Headers: []string{"X-Tag: yes\r\n"}, Reason: "tagged"}, nil, 1, 0, ""},
 	} {

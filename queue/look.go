@@ -173,7 +173,7 @@ func (m *Manager) scanDue(v *state.View, now time.Time) {
 	})
 	switch {
 	case err != nil:
-		m.cfg.Logger.Error("look for due entries", "err", err)
+		m.cfg.Logger.Error("failed to scan the queue for due entries", "err", err)
 		s.nextDue = now.Add(time.Second)
 	case whole:
 		s.scannedTo = state.DueEntry{DueUnixMs: now.UnixMilli()} // what became due in this millisecond may come yet
@@ -213,7 +213,7 @@ func (m *Manager) scanFarFuture(v *state.View, now time.Time) {
 		return n < scanBudget
 	})
 	if err != nil {
-		m.cfg.Logger.Error("look for entries of a wrong clock", "err", err)
+		m.cfg.Logger.Error("failed to scan the queue for entries with a due time far in the future", "err", err)
 	}
 }
 
@@ -225,7 +225,7 @@ func (m *Manager) findNextDue(v *state.View, now time.Time) {
 		return false
 	})
 	if err != nil {
-		m.cfg.Logger.Error("look for the next due entry", "err", err)
+		m.cfg.Logger.Error("failed to find the next due queue entry", "err", err)
 	}
 }
 
@@ -263,7 +263,7 @@ func (m *Manager) readOverflowOf(v *state.View, sender uint64, now time.Time, bu
 		return true
 	})
 	if err != nil {
-		m.cfg.Logger.Error("look for due entries of a sender", "err", err)
+		m.cfg.Logger.Error("failed to scan the queue for a sender's due entries", "err", err)
 		m.scan.overflow[sender] = position
 	}
 }

@@ -13,11 +13,11 @@ type Metrics struct {
 // NewMetrics makes them.
 func NewMetrics() *Metrics {
 	return &Metrics{
-		Attempts: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "quorumail_queue_attempts_total", Help: "Attempts at recipients that waited, by how they ended."}, []string{"result"}),
-		Notices:  prometheus.NewCounterVec(prometheus.CounterOpts{Name: "quorumail_queue_notices_total", Help: "Notices to senders, by what they tell."}, []string{"kind"}),
+		Attempts: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "quorumail_queue_attempts_total", Help: "Delivery attempts for queued recipients, by result."}, []string{"result"}),
+		Notices:  prometheus.NewCounterVec(prometheus.CounterOpts{Name: "quorumail_queue_notices_total", Help: "Delivery status notifications (DSNs) sent, by kind."}, []string{"kind"}),
 		HandOvers: prometheus.NewCounter(prometheus.CounterOpts{Name: "quorumail_queue_handed_over_total",
-			Help: "Entries that this node, while it led, took from nodes that could not work."}),
-		AttemptSeconds: prometheus.NewHistogram(prometheus.HistogramOpts{Name: "quorumail_queue_attempt_seconds", Help: "How long attempts at other systems take.",
+			Help: "Queue entries that this node, as leader, reassigned from unavailable nodes."}),
+		AttemptSeconds: prometheus.NewHistogram(prometheus.HistogramOpts{Name: "quorumail_queue_attempt_seconds", Help: "Duration of delivery attempts to remote servers, in seconds.",
 			Buckets: prometheus.ExponentialBuckets(0.005, 3, 12)}),
 	}
 }

@@ -32,7 +32,7 @@ var noticeKinds = map[store.Notice]dsn.Kind{store.NoticeFailed: dsn.Failed, stor
 func (s Notices) Write(ctx context.Context, w io.Writer, n Notice) error {
 	to, err := smtp.ParseAddress(n.To)
 	if err != nil {
-		return fmt.Errorf("read the address of who is told: %w", err)
+		return fmt.Errorf("parse the DSN recipient: %w", err)
 	}
 	e := n.Message.GetEnvelope()
 	r := dsn.Report{Kind: noticeKinds[n.Kind], ReportingMTA: s.Hostname, From: s.from(n), To: to, Languages: s.languages(n), EnvID: e.GetEnvid(), Ret: retOf(e),
@@ -91,7 +91,7 @@ func told(e *storepb.QueueEntry, n Notice) (dsn.Recipient, error) {
 	}
 	final, err := smtp.ParseAddress(address)
 	if err != nil {
-		return dsn.Recipient{}, fmt.Errorf("read a recipient: %w", err)
+		return dsn.Recipient{}, fmt.Errorf("parse a recipient address: %w", err)
 	}
 	r := dsn.Recipient{Final: final, Behind: passesOn(e), Original: e.Orcpt, Status: e.Status, RemoteMTA: host(e.Peer), Diagnostic: diagnostic(e), LastAttempt: time.UnixMilli(e.LastUnixMs)}
 	if n.Kind == store.NoticeDelayed {

@@ -72,7 +72,7 @@ func noticeAgain(waited time.Duration) time.Duration {
 }
 
 // errNobody: there is no postmaster who could be told what a sender cannot.
-var errNobody = fmt.Errorf("find a postmaster: there is none: %w", store.ErrNotFound)
+var errNobody = store.Errorf(store.ErrNotFound, "there is no postmaster account or alias")
 
 // Untold says whether there was something in the last hours that nobody could be told of.
 func (m *Manager) Untold() bool {
@@ -87,7 +87,7 @@ func (m *Manager) tellLater(writing context.Context, entries []*storepb.QueueEnt
 	now := m.cfg.Now()
 	if errors.Is(why, errNobody) {
 		m.untold.Store(now.UnixMilli())
-		m.cfg.Logger.Warn("nobody can be told that mail was not delivered", "count", len(entries), "err", why)
+		m.cfg.Logger.Warn("failed to send a bounce: neither the sender nor a postmaster can receive it", "count", len(entries), "err", why)
 	}
 	return m.tellAt(writing, entries, func(e *storepb.QueueEntry) time.Time {
 		return now.Add(noticeAgain(now.Sub(time.UnixMilli(decidedAt(e)))))
@@ -105,7 +105,7 @@ func (m *Manager) tellAt(writing context.Context, entries []*storepb.QueueEntry,
 	for len(out) > 0 {
 		n := min(len(out), maxRefs/2)
 		if _, err := m.outcomes.write(writing, out[:n]); err != nil {
-			return fmt.Errorf("put off a notice: %w", err)
+			return fmt.Errorf("defer a DSN: %w", err)
 		}
 		out = out[n:]
 	}
@@ -135,10 +135,10 @@ func (m *Manager) tell(ctx context.Context, n Notice) error {
 		return m.cfg.Notices.Write(ctx, w, n)
 	})
 	if err != nil {
-		return fmt.Errorf("tell the sender of %s: %w", n.Message.QueueId, err)
+		return fmt.Errorf("send a DSN for %s: %w", n.Message.QueueId, err)
 	}
 	m.cfg.Metrics.Notices.WithLabelValues(noticeName(n.Kind)).Inc()
-	m.cfg.Logger.Info("a sender is told", "msg", n.Message.QueueId, "kind", noticeName(n.Kind), "notice", op.QueueId, "recipients", len(n.Recipients))
+	m.cfg.Logger.Info("sent a delivery status notification", "msg", n.Message.QueueId, "kind", noticeName(n.Kind), "notice", op.QueueId, "recipients", len(n.Recipients))
 	return nil
 }
 

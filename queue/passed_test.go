@@ -52,7 +52,7 @@ func TestOurOwnWordsHaveNoCode(t *testing.T) {
 	}
 	late := moment{tickMs: uint64(Policy{}.filled().MaxAge.Milliseconds())}
 	out := decide(Policy{}.filled(), late, "an@here.test", &storepb.QueueEntry{}, Outcome{Result: store.AttemptDeferred, Code: 451, Status: "4.7.1", Reason: "later", Peer: "mx.far.test"})
-	if out.Code != 0 || out.Status != "5.4.7" || !strings.HasSuffix(out.Reason, "the last attempt: 451 4.7.1 later") {
+	if out.Code != 0 || out.Status != "5.4.7" || !strings.HasSuffix(out.Reason, "last error: 451 4.7.1 later") {
 		t.Errorf("given up: %v", out)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -24,7 +25,7 @@ func (m *Manager) place(ctx, writing context.Context, items []*activeEntry, ruli
 		c.Op = &storepb.Command_QueuePlace{QueuePlace: &storepb.QueuePlace{Refs: refs, EnforceQuota: true, Ruling: ruling}}
 	})
 	if err != nil {
-		return fmt.Errorf("place %d messages: %w", len(refs), err)
+		return fmt.Errorf("deliver %d messages to mailboxes: %w", len(refs), err)
 	}
 	var waiting []*activeEntry
 	var outs []Outcome
@@ -46,11 +47,11 @@ func placeOutcome(err error, grace time.Duration) (out Outcome, done bool) {
 	case err == nil, errors.Is(err, store.ErrConflict):
 		return Outcome{}, true
 	case errors.Is(err, store.ErrOverQuota):
-		return Outcome{Result: store.AttemptDeferred, Code: 452, Status: "4.2.2", Reason: "the mailbox is full", GiveUpAfter: grace}, false
+		return Outcome{Result: store.AttemptDeferred, Code: 452, Status: "4.2.2", Reason: i18n.Stored("delivery.mailbox-full", "the mailbox is full"), GiveUpAfter: grace}, false
 	case errors.Is(err, store.ErrUnavailable):
-		return Outcome{Result: store.AttemptDeferred, Code: 450, Status: "4.2.1", Reason: "the account is suspended"}, false
+		return Outcome{Result: store.AttemptDeferred, Code: 450, Status: "4.2.1", Reason: i18n.Stored("directory.suspended", "the account is suspended")}, false
 	case errors.Is(err, store.ErrNotFound):
-		return Outcome{Result: store.AttemptFailed, Code: 550, Status: "5.1.1", Reason: "there is no such mailbox any more"}, false
+		return Outcome{Result: store.AttemptFailed, Code: 550, Status: "5.1.1", Reason: i18n.Stored("delivery.mailbox-gone", "the mailbox no longer exists")}, false
 	}
-	return Outcome{Result: store.AttemptFailed, Code: 554, Status: "5.3.0", Reason: "the mailbox cannot take it: " + err.Error()}, false
+	return Outcome{Result: store.AttemptFailed, Code: 554, Status: "5.3.0", Reason: i18n.Stored("delivery.mailbox-error", "delivery to the mailbox failed: %s", err.Error())}, false
 }

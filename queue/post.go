@@ -32,7 +32,7 @@ func (m *Manager) Post(ctx context.Context, to []string, memos []*storepb.MemoCh
 		}
 	}
 	if len(op.Targets)+len(op.Queued) == 0 {
-		return fmt.Errorf("the addresses lead to nobody: %w", store.ErrNotFound)
+		return store.Errorf(store.ErrNotFound, "none of the recipient addresses exists")
 	}
 	_, err := m.cfg.Store.AddMessage(ctx, op, write)
 	return err

@@ -3,10 +3,10 @@ package queue
 import (
 	"context"
 	"crypto/tls"
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/tlsrpt"
 	"github.com/quorumail/quorumail/queue/remote"
 	"github.com/quorumail/quorumail/queue/route"
@@ -55,7 +55,7 @@ func (p *Protection) dane(ctx context.Context, plan route.Plan, r *remote.Route)
 	for i, h := range plan.Hosts {
 		records, err := tlspolicy.TLSARecords(ctx, p.Resolver, h)
 		if err != nil { // RFC 7672 §2.1.2: without an answer the host cannot be used
-			failed = fmt.Errorf("the TLSA records of %s: %w", h.Name, err)
+			failed = i18n.Errorf(nil, "delivery.tlsa-lookup", "TLSA lookup for %s failed: %w", h.Name, err)
 			continue
 		}
 		host := r.Hosts[i]
@@ -92,7 +92,7 @@ func (p *Protection) pin(h *remote.Host, records []dns.TLSA, aliasOf, domain str
 func (p *Protection) sts(ctx context.Context, plan route.Plan, r *remote.Route) error {
 	policy, err := p.Policy(ctx, plan.MXDomain)
 	if err != nil {
-		return fmt.Errorf("the MTA-STS policy of %s: %w", plan.MXDomain, err)
+		return i18n.Errorf(nil, "delivery.sts-lookup", "MTA-STS policy lookup for %s failed: %w", plan.MXDomain, err)
 	}
 	p.observeSTS(plan.MXDomain, policy, r.Hosts)
 	if policy.Mode != tlspolicy.STSEnforce {
@@ -100,7 +100,7 @@ func (p *Protection) sts(ctx context.Context, plan route.Plan, r *remote.Route) 
 	}
 	r.Hosts = slices.DeleteFunc(r.Hosts, func(h remote.Host) bool { return !policy.Match(h.Name) })
 	if len(r.Hosts) == 0 {
-		return fmt.Errorf("no mail server of %s is named by its MTA-STS policy", plan.MXDomain)
+		return i18n.Errorf(nil, "delivery.sts-mismatch", "no MX host of %s matches its MTA-STS policy", plan.MXDomain)
 	}
 	for i := range r.Hosts {
 		if h := &r.Hosts[i]; h.VerifyPeer == nil {

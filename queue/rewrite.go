@@ -8,6 +8,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -56,7 +57,7 @@ func (m *Manager) rewrite(ctx, writing context.Context, msg *Message, items []*a
 		return withHeaders(w, body, v.Headers, v.Changes)
 	})
 	if err != nil {
-		return fmt.Errorf("add what the checks say to %s: %w", msg.QueueId, err)
+		return fmt.Errorf("apply the filtering result to %s: %w", msg.QueueId, err)
 	}
 	return nil
 }
@@ -67,7 +68,7 @@ func (m *Manager) failRemoved(writing context.Context, it *activeEntry, silent b
 		return m.failUnknown(writing, it)
 	}
 	return m.recordOutcomes(writing, []*storepb.QueueOutcome{{Ref: refOf(it.entry), Result: uint32(store.AttemptFailed), Code: 550, Status: "5.1.1",
-		Reason: "the account was removed"}})
+		Reason: i18n.Stored("delivery.account-removed", "the account was removed")}})
 }
 
 // withHeaders copies a message with fields on top, and with changes of those that it came with; Return-Path stays the first.

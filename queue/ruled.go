@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -66,7 +67,7 @@ func (m *Manager) placeRuled(ctx, writing context.Context, it *activeEntry) erro
 	case passing(err) || errors.Is(ctx.Err(), context.Canceled):
 		return err
 	}
-	return m.deferAll(writing, []*activeEntry{it}, "the recipient's rules cannot run: "+err.Error())
+	return m.deferAll(writing, []*activeEntry{it}, i18n.Stored("delivery.filters-failed", "failed to run the recipient's filters: %s", err.Error()))
 }
 
 func (m *Manager) rule(ctx context.Context, e *storepb.QueueEntry) (*storepb.Ruling, error) {
@@ -81,7 +82,7 @@ func (m *Manager) rule(ctx context.Context, e *storepb.QueueEntry) (*storepb.Rul
 	defer body.Close()
 	content, ok := body.(io.ReaderAt)
 	if !ok {
-		return nil, errors.New("the store reads messages only from their start")
+		return nil, errors.New("the message store does not support random access")
 	}
 	return m.cfg.Rules.Rule(ctx, msg.QueueMessage, e, io.NewSectionReader(content, 0, msg.RawBytes))
 }
@@ -121,7 +122,7 @@ func (m *Manager) tellForwarders(ctx context.Context, list []failedForward) {
 	defer cancel()
 	for _, f := range list {
 		if err := m.cfg.Rules.ForwardFailed(ctx, f.message, f.entry, f.reason); err != nil {
-			m.cfg.Logger.Warn("tell of a forward that failed", "msg", f.message.QueueId, "err", err)
+			m.cfg.Logger.Warn("failed to send the notification about a failed forward", "msg", f.message.QueueId, "err", err)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
@@ -31,7 +32,7 @@ func (m *Manager) holdIfRevoked(ctx context.Context, msg *Message, items []*acti
 	if reason == "" || err != nil {
 		return false, err
 	}
-	m.cfg.Logger.Warn("scheduled message held", "msg", msg.QueueId, "sender", msg.EnvelopeFrom, "reason", reason)
+	m.cfg.Logger.Warn("scheduled message was not sent and is held", "msg", msg.QueueId, "sender", msg.EnvelopeFrom, "reason", reason)
 	if m.cfg.Scheduled != nil {
 		if err := m.cfg.Scheduled.AnnounceHold(ctx, msg.QueueMessage); err != nil {
 			m.cfg.Logger.Warn("failed to send the notification about a held scheduled message", "msg", msg.QueueId, "err", err)
@@ -73,7 +74,7 @@ func (m *Manager) whyRevoked(ctx context.Context, msg *Message) (string, error) 
 		if ok, err := m.cfg.Scheduled.MaySendAs(ctx, account, a); err != nil {
 			return "", err
 		} else if !ok {
-			return "the sender's account may no longer send as " + clip(a.Canonical(), 400), nil
+			return i18n.Stored("delivery.sender-not-allowed", "the sender's account may no longer send as %s", clip(a.Canonical(), 400)), nil
 		}
 	}
 	return "", nil
@@ -85,15 +86,15 @@ func (m *Manager) whyInactive(id store.AccountID) (string, error) {
 	account, err := v.Account(id)
 	switch {
 	case errors.Is(err, store.ErrNotFound):
-		return "the sender's account was removed", nil
+		return i18n.Stored("delivery.sender-removed", "the sender's account was removed"), nil
 	case err != nil:
 		return "", err
 	case account.Suspended:
-		return "the sender's account is suspended", nil
+		return i18n.Stored("delivery.sender-suspended", "the sender's account is suspended"), nil
 	}
 	domain, err := v.Domain(domainOf(account.Address))
 	if err == nil && domain.Suspended {
-		return "the sender's domain is suspended", nil
+		return i18n.Stored("delivery.sender-domain-suspended", "the sender's domain is suspended"), nil
 	}
 	return "", err
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/remote"
 	"github.com/quorumail/quorumail/queue/route"
@@ -42,11 +43,11 @@ func (s *Mail) sendOn(ctx context.Context, m *Message, destination string, entri
 	plan, err := s.Router.Hosts(ctx, domainOf(entries[0].Address))
 	switch {
 	case plan.Key != destination: // what is true of this domain now need not be of the others
-		return all(entries, Outcome{Result: store.AttemptDeferred, Code: 451, Status: "4.3.0", Reason: "the route changed during the attempt"})
+		return all(entries, Outcome{Result: store.AttemptDeferred, Code: 451, Status: "4.3.0", Reason: i18n.Stored("delivery.route-changed", "the route changed during the attempt")})
 	case err != nil:
 		return all(entries, routeOutcome(err))
 	case plan.Kind == route.Discard:
-		return all(entries, Outcome{Result: store.AttemptDiscarded, Code: 250, Status: "2.0.0", Reason: "discarded: the route of its domain says so"})
+		return all(entries, Outcome{Result: store.AttemptDiscarded, Code: 250, Status: "2.0.0", Reason: i18n.Stored("delivery.discarded-by-route", "discarded by the route for the recipient's domain")})
 	}
 	if o, worth := m.probeHosts(plan); !worth {
 		return all(entries, o)
@@ -105,7 +106,7 @@ func passedBy(e *storepb.QueueEntry) string {
 func (s *Mail) hand(ctx context.Context, plan route.Plan, m *Message, passed string, entries []*storepb.QueueEntry) []Outcome {
 	msg, err := s.compose(m, passed)
 	if err != nil {
-		return all(entries, Outcome{Result: store.AttemptDeferred, Code: 451, Status: "4.3.0", Reason: "local trouble: " + err.Error()})
+		return all(entries, Outcome{Result: store.AttemptDeferred, Code: 451, Status: "4.3.0", Reason: i18n.Stored("delivery.local-error", "local error: %s", err.Error())})
 	}
 	to, err := s.secured(ctx, plan, m)
 	if err != nil {
@@ -118,7 +119,7 @@ func (s *Mail) hand(ctx context.Context, plan route.Plan, m *Message, passed str
 	for i, e := range entries {
 		a, err := smtp.ParseAddress(e.Address)
 		if err != nil {
-			out[i] = Outcome{Result: store.AttemptFailed, Code: 553, Status: "5.1.3", Reason: "the address cannot be read: " + err.Error()}
+			out[i] = Outcome{Result: store.AttemptFailed, Code: 553, Status: "5.1.3", Reason: i18n.Stored("delivery.invalid-address", "invalid recipient address: %s", err.Error())}
 			continue
 		}
 		rcpts, at = append(rcpts, remote.Recipient{Address: a, ORCPT: orcpt(e), Notify: remote.Notify(e.Notify)}), append(at, i)
@@ -144,13 +145,13 @@ func (s *Mail) compose(m *Message, original string) (remote.Message, error) {
 	if m.EnvelopeFrom != "" {
 		var err error
 		if from, err = smtp.ParseAddress(m.EnvelopeFrom); err != nil {
-			return remote.Message{}, fmt.Errorf("read the sender: %w", err)
+			return remote.Message{}, fmt.Errorf("parse the sender address: %w", err)
 		}
 	}
 	if original != "" && s.Return != nil {
 		var err error
 		if from, err = s.Return(from, original); err != nil {
-			return remote.Message{}, fmt.Errorf("make a return address: %w", err)
+			return remote.Message{}, fmt.Errorf("rewrite the sender address (SRS): %w", err)
 		}
 	}
 	e := m.GetEnvelope()

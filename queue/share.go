@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -26,7 +27,7 @@ func (m *Manager) measureLoad(now time.Time) {
 // findIdleNodes tells the loop of nodes that have nothing to do, while this one has too much.
 func (m *Manager) findIdleNodes(ctx context.Context) {
 	before := false
-	for pause(ctx, shareEvery) {
+	for task.Sleep(ctx, shareEvery) {
 		overloaded := m.overloaded.Load() && !m.leaving.Load()
 		if overloaded && before {
 			m.offerTo(ctx, m.idleNodes(ctx))
@@ -86,8 +87,8 @@ func (m *Manager) giveEntries(writing context.Context, id string, refs []*storep
 		c.Op = &storepb.Command_QueueHandOver{QueueHandOver: &storepb.QueueHandOver{From: string(m.cfg.Self), To: []string{id}, Refs: refs}}
 	})
 	if err != nil {
-		m.cfg.Logger.Info("an idle node was not given work", "node", id, "err", err) // what is still this node's goes back into the active queue
+		m.cfg.Logger.Info("failed to reassign queue entries to an idle node", "node", id, "err", err) // what is still this node's goes back into the active queue
 		return
 	}
-	m.cfg.Logger.Info("gave a part of the queue to an idle node", "node", id, "entries", res.Count)
+	m.cfg.Logger.Info("reassigned queue entries to an idle node", "node", id, "entries", res.Count)
 }

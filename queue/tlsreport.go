@@ -81,7 +81,7 @@ func (p *Protection) observeSTS(domain string, sts tlspolicy.STSPolicy, hosts []
 
 func (p *Protection) testSTS(sts tlspolicy.STSPolicy, host string, chain []*x509.Certificate) error {
 	if !sts.Match(host) || len(chain) == 0 {
-		return errors.New("the policy does not allow the host")
+		return errors.New("the MTA-STS policy does not list the host")
 	}
 	options := x509.VerifyOptions{DNSName: host, Intermediates: x509.NewCertPool(), CurrentTime: p.now()}
 	for _, c := range chain[1:] {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -134,7 +135,7 @@ func (m *Manager) deferForBackOff(writing context.Context, some map[string]bool,
 			}
 		}
 		if m.recordOutcomes(writing, outcomes) != nil {
-			pause(writing, afterTrouble)
+			task.Sleep(writing, afterTrouble)
 		}
 		return jobResult{job: j}
 	})
@@ -156,11 +157,11 @@ func (m *Manager) runJob(ctx contexts, j *job) jobResult {
 	case err == nil:
 		return end
 	case errors.Is(err, store.ErrConflict) || errors.Is(err, store.ErrNotFound) || errors.Is(err, errNotOurs) || passing(err) || ctx.working.Err() != nil:
-		m.cfg.Logger.Info("not done yet", "what", strings.TrimSpace(j.dest), "err", err)
+		m.cfg.Logger.Info("queue job did not finish; it will be retried", "what", strings.TrimSpace(j.dest), "err", err)
 	default:
-		m.cfg.Logger.Error("work on the queue", "what", strings.TrimSpace(j.dest), "err", err)
+		m.cfg.Logger.Error("failed to process queue entries", "what", strings.TrimSpace(j.dest), "err", err)
 	}
-	pause(ctx.run, afterTrouble)
+	task.Sleep(ctx.run, afterTrouble)
 	return end
 }
 
@@ -207,7 +208,7 @@ func (m *Manager) recordOutcomes(ctx context.Context, outcomes []*storepb.QueueO
 	for len(outcomes) > 0 {
 		n := min(len(outcomes), maxRefs/2)
 		if _, err := m.outcomes.write(ctx, outcomes[:n]); err != nil {
-			m.cfg.Logger.Error("outcomes were not written: their attempts will be made again", "count", n, "err", err)
+			m.cfg.Logger.Error("failed to record delivery results; the deliveries will be repeated", "count", n, "err", err)
 			failed = err
 		}
 		outcomes = outcomes[n:]

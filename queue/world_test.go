@@ -16,6 +16,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
@@ -386,7 +387,7 @@ func (p *process) Propose(ctx context.Context, fill func(*storepb.Command)) (*st
 	c := &storepb.Command{}
 	fill(c)
 	w := p.w
-	if !pause(ctx, time.Millisecond) { // as long as a disk takes
+	if !task.Sleep(ctx, time.Millisecond) { // as long as a disk takes
 		return nil, fmt.Errorf("%w: %w", store.ErrUnavailable, ctx.Err())
 	}
 	w.mu.Lock()

@@ -9,15 +9,15 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-const (
-	memoKind = "former-holder"
-	// keep bounds the memos. Only a hold that nobody lifts makes mail wait longer.
-	keep = 2 * 365 * 24 * time.Hour
-)
+// formerHolders expires its records after two years. Only a hold that nobody lifts keeps mail longer.
+var formerHolders = record.Table[uint64]{Kind: "former-holder", TTL: 2 * 365 * 24 * time.Hour,
+	Encode: func(account uint64) ([]byte, error) { return binary.BigEndian.AppendUint64(nil, account), nil },
+	Decode: func(raw []byte) (uint64, error) { return binary.BigEndian.Uint64(raw), nil }}
 
 // Store is this node's copy of the state.
 type Store interface {
@@ -95,31 +95,28 @@ func holder(s Store, address string) (uint64, error) {
 func note(ctx context.Context, s Store, address string, account uint64) error {
 	v := s.View()
 	defer v.Close()
-	record, err := v.Cluster()
-	if err != nil || record.NextQueued == 0 {
+	cluster, err := v.Cluster()
+	if err != nil || cluster.NextQueued == 0 {
 		return err
 	}
-	last := record.NextQueued // the number that was given last
+	last := cluster.NextQueued // the number that was given last
 	if earlier, err := formerHolder(v, address, last); earlier != 0 || err != nil {
 		return err
 	}
-	memo := &storepb.MemoChange{Kind: memoKind, Key: binary.BigEndian.AppendUint64(keyPrefix(address), last),
-		Value: binary.BigEndian.AppendUint64(nil, account), KeepMs: uint64(keep.Milliseconds())}
-	if _, err := s.Propose(ctx, func(c *storepb.Command) {
-		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: []*storepb.MemoChange{memo}}}
-	}); err != nil {
-		return fmt.Errorf("note whose mail waits for %s: %w", address, err)
+	key := binary.BigEndian.AppendUint64([]byte(keyPrefix(address)), last)
+	if _, err := record.Commit(ctx, s, formerHolders.Put(record.Site, string(key), account)); err != nil {
+		return fmt.Errorf("record the owner of queued mail for %s: %w", address, err)
 	}
 	return nil
 }
 
-func keyPrefix(address string) []byte { return []byte(address + "\x00") }
+func keyPrefix(address string) string { return address + "\x00" }
 
 // formerHolder is the first account that lost an address after a message was queued; 0: none did.
 func formerHolder(v *state.View, address string, message uint64) (id store.AccountID, err error) {
-	err = v.EachMemo(0, memoKind, keyPrefix(address), func(key []byte, m *storepb.Memo) bool {
-		if message <= binary.BigEndian.Uint64(key[len(key)-8:]) {
-			id = store.AccountID(binary.BigEndian.Uint64(m.Value))
+	err = formerHolders.Each(v, record.Site, keyPrefix(address), func(row record.Row[uint64]) bool {
+		if message <= binary.BigEndian.Uint64([]byte(row.Key[len(row.Key)-8:])) {
+			id = store.AccountID(row.Value)
 		}
 		return id == 0
 	})

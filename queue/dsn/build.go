@@ -18,11 +18,11 @@ func Build(w io.Writer, r Report) error {
 	n := &notice{w: w, r: &r, boundary: boundary(r.ID, nil)}
 	if r.Original != nil {
 		if err := n.readOriginal(); err != nil {
-			return fmt.Errorf("notice %s: %w", r.ID, err)
+			return fmt.Errorf("build DSN %s: %w", r.ID, err)
 		}
 	}
 	if err := n.write(); err != nil {
-		return fmt.Errorf("notice %s: %w", r.ID, err)
+		return fmt.Errorf("build DSN %s: %w", r.ID, err)
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func (n *notice) header() error {
 	f.add("In-Reply-To", messageID(r.MessageID))
 	f.add("References", messageID(r.MessageID))
 	f.add("Auto-Submitted", "auto-replied") // RFC 3834 §5
-	f.add("Content-Language", join(r.languages(), ", ", func(l *wording) string { return string(l.language) }))
+	f.add("Content-Language", r.join(", ", func(tag string) string { return tag }))
 	f.add("MIME-Version", "1.0")
 	f.add("Content-Type", "multipart/report; report-type=delivery-status;\r\n\tboundary=\""+n.boundary+"\"") // RFC 6522 §3
 	if n.has8bit() {
@@ -90,7 +90,7 @@ func (n *notice) header() error {
 }
 
 func (n *notice) subject() string {
-	s := join(n.r.languages(), " / ", func(l *wording) string { return l.subject[n.r.Kind] })
+	s := n.r.join(" / ", subjects[n.r.Kind].In)
 	if about := clean(n.r.Subject, 200); about != "" {
 		s += ": " + about
 	}
@@ -170,7 +170,7 @@ func (n *notice) returned() error {
 	f := n.form()
 	description := "Undelivered message"
 	if n.back == header {
-		description = "Header of the message"
+		description = "Message headers"
 	}
 	if err := n.part(f.contentType, f.encoding, description); err != nil {
 		return err

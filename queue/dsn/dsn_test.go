@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 )
@@ -120,7 +121,7 @@ func TestNoticeOfAFailure(t *testing.T) {
 	}
 	for _, want := range []string{
 		"Rất tiếc, thư của bạn không gửi được", "Tiêu đề thư: Họp tuần", "Hệ thống tiếp nhận thư lúc: 2026-11-30 13:29:00 +0700", "<nobody@example.org>", "Địa chỉ này không tồn tại", "Vui lòng kiểm tra lại địa chỉ", "Máy chủ mx.example.org trả lời:\r\n        550 5.1.1 no such user",
-		"Your message could not be delivered", "There is no such address", "Check how the address is written", "The server mx.example.org answered:", "Accepted: 2026-11-30 13:29:00 +0700", "Your message is attached.",
+		"Your message could not be delivered", "address does not exist", "Check the spelling of the address", "The server mx.example.org replied:", "Accepted: 2026-11-30 13:29:00 +0700", "Your message is attached.",
 	} {
 		if !strings.Contains(parts[0].text, want) {
 			t.Errorf("the text has no %q:\n%s", want, parts[0].text)
@@ -163,11 +164,11 @@ func TestKindsSayWhatTheyAre(t *testing.T) {
 		vi, en string
 	}{
 		{Failed, "failed", "thư của bạn không gửi được", "could not be delivered"},
-		{Delayed, "delayed", "Bạn không cần làm gì.", "There is nothing for you to do."},
+		{Delayed, "delayed", "Bạn không cần làm gì.", "You do not need to do anything."},
 		{Delivered, "delivered", "Thư đã vào hộp thư.", "in the mailbox."},
-		{Relayed, "relayed", "Máy chủ đó không gửi xác nhận", "sends no confirmations"},
-		{Expanded, "expanded", "thành viên của danh sách", "members of the lists"},
-		{DoubleBounce, "failed", "Kính gửi người quản trị", "To the postmaster"},
+		{Relayed, "relayed", "Máy chủ đó không gửi xác nhận", "does not send delivery receipts"},
+		{Expanded, "expanded", "thành viên của nhóm", "members of the groups"},
+		{DoubleBounce, "failed", "Kính gửi quản trị viên", "To the postmaster"},
 	} {
 		r := failure(t)
 		r.Kind, r.Recipients[0].Status, r.Recipients[0].Diagnostic = tc.kind, "", ""
@@ -199,17 +200,15 @@ func TestAdviceByStatus(t *testing.T) {
 			t.Errorf("%s: %d, expected %d", status, got, want)
 		}
 	}
-	for _, l := range (&Report{}).languages() {
-		for i, a := range l.failed {
-			if a.what == "" || a.todo == "" {
-				t.Errorf("reason %d: %+v", i, a)
+	for _, l := range Languages() {
+		missing := func(m i18n.Message) bool { return m.Text == "" || l != English && m.In(string(l)) == m.Text }
+		for i, a := range failureAdvice {
+			if missing(a.what) || missing(a.todo) {
+				t.Errorf("%s, reason %d: %+v", l, i, a)
 			}
 		}
-		if l.behind == "" || l.below == "" {
-			t.Errorf("%s lacks words", l.language)
-		}
 		for k := Failed; k <= DoubleBounce; k++ {
-			if l.subject[k] == "" || l.intro[k] == "" || k >= Delayed && k <= Expanded && l.plain[k].what == "" {
+			if missing(subjects[k]) || missing(intros[k]) || k >= Delayed && k <= Expanded && missing(progressAdvice[k].what) {
 				t.Errorf("kind %d has no words", k)
 			}
 		}
@@ -224,13 +223,13 @@ func TestWhoseWordsTheyAre(t *testing.T) {
 		fields                           []string
 		not                              string
 	}{
-		{"a reply", "mx.example.org", "5.7.1", "550 5.7.1 spam", []string{"Máy chủ mx.example.org trả lời:\r\n        550 5.7.1 spam", "Bên nhận từ chối thư"}, []string{"The server mx.example.org answered:"},
-			[]string{"Remote-MTA: dns; mx.example.org", "Diagnostic-Code: smtp; 550 5.7.1 spam"}, "quản trị hoặc theo quy định"},
+		{"a reply", "mx.example.org", "5.7.1", "550 5.7.1 spam", []string{"Máy chủ mx.example.org trả lời:\r\n        550 5.7.1 spam", "Bên nhận từ chối thư"}, []string{"The server mx.example.org replied:"},
+			[]string{"Remote-MTA: dns; mx.example.org", "Diagnostic-Code: smtp; 550 5.7.1 spam"}, "Quản trị viên hoặc một quy tắc"},
 		{"no reply", "mx.example.org", "5.4.7", "given up after 5 days; the last attempt: connection refused", []string{"Lý do kỹ thuật, khi liên lạc với máy chủ mx.example.org:", "đã ngừng thử"},
-			[]string{"Technical reason, at the server mx.example.org:"}, []string{"Diagnostic-Code: x-quorumail; given up"}, "trả lời"},
-		{"an administrator", "", "5.7.0", "554 5.7.0 returned by the administrator", []string{"giữ lại ngay tại hệ thống của chúng tôi", "Lý do kỹ thuật:"}, []string{"stopped here, by the administrator"},
+			[]string{"Technical details of the connection to mx.example.org:"}, []string{"Diagnostic-Code: x-quorumail; given up"}, "trả lời"},
+		{"an administrator", "", "5.7.0", "554 5.7.0 returned by the administrator", []string{"quy tắc của hệ thống chúng tôi đã chặn thư", "Lý do kỹ thuật:"}, []string{"a policy of this mail system blocked"},
 			[]string{"Diagnostic-Code: x-quorumail; 554 5.7.0 returned"}, "thư rác"},
-		{"local trouble", "", "5.3.0", "554 5.3.0 no room", []string{"Hệ thống của chúng tôi không giao được"}, []string{"Our own system could not"}, []string{"x-quorumail; 554"}, "bên nhận không nhận"},
+		{"local trouble", "", "5.3.0", "554 5.3.0 no room", []string{"Hệ thống của chúng tôi không giao được"}, []string{"This mail system could not"}, []string{"x-quorumail; 554"}, "bên nhận không nhận"},
 	} {
 		r := failure(t)
 		to := &r.Recipients[0]
@@ -460,7 +459,7 @@ func TestLanguagesStandInTheirOrder(t *testing.T) {
 		if first < 0 || tc.last != "" && last < first || tc.last == "" && strings.Contains(text, "Rất tiếc") {
 			t.Errorf("%s:\n%s", tc.name, text)
 		}
-		if pointer := strings.Contains(text, "xem bên dưới") || strings.Contains(text, "see below"); pointer != (tc.last != "") {
+		if pointer := strings.Contains(text, "xem bên dưới") || strings.Contains(text, "follows below"); pointer != (tc.last != "") {
 			t.Errorf("%s: it points below: %v", tc.name, pointer)
 		}
 	}
@@ -478,7 +477,7 @@ func TestSameReasonIsToldOnce(t *testing.T) {
 	}
 	r.Recipients = append(r.Recipients, Recipient{Final: address(t, "team@example.org"), Behind: true, Status: "5.4.7", Diagnostic: "given up after 5 days"})
 	_, parts := partsOf(t, build(t, r))
-	for part, want := range map[string]int{"given up after 5 days": 4, "the mailbox is full": 4, "<user29@example.org>": 2, "passes its mail on": 1, "chuyển thư tiếp": 1} {
+	for part, want := range map[string]int{"given up after 5 days": 4, "the mailbox is full": 4, "<user29@example.org>": 2, "forwards its mail": 1, "chuyển tiếp thư cho người khác": 1} {
 		if got := strings.Count(parts[0].text, part); got != want {
 			t.Errorf("%q stands there %d times, want %d:\n%s", part, got, want, parts[0].text)
 		}

@@ -1,91 +1,89 @@
 package dsn
 
 import (
-	"fmt"
 	"io"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
-// people writes the text of the first part, in UTF-8 with CRLF, unencoded.
+// people writes the human-readable part in one language, in UTF-8 with CRLF.
 type people struct {
-	w   io.Writer
-	err error
+	strings.Builder
+	language Language
 }
 
-func (p *people) line(format string, args ...any) {
-	if p.err == nil {
-		_, p.err = fmt.Fprintf(p.w, format+"\r\n", args...)
+const indent = "    "
+
+func (p *people) line(text string) { p.WriteString(text + "\r\n") }
+
+// say writes a translated line after a prefix. It skips an empty message.
+func (p *people) say(prefix string, m i18n.Message) {
+	if m.Text != "" {
+		p.line(prefix + m.In(string(p.language)))
 	}
 }
 
 func writePeople(w io.Writer, r *Report, back returned) error {
-	p := &people{w: w}
-	list := r.languages()
-	for i, l := range list {
-		var others []*wording
-		if i == 0 {
-			others = list[1:]
-		} else {
-			p.line("")
-			p.line("------------------------------------------------------------")
-			p.line("")
-		}
-		p.language(r, l, others, back)
+	var texts []string
+	others := r.languages()[1:]
+	for _, l := range r.languages() {
+		p := &people{language: l}
+		p.report(r, others, back)
+		texts, others = append(texts, p.String()), nil
 	}
-	return p.err
+	_, err := io.WriteString(w, strings.Join(texts, "\r\n"+strings.Repeat("-", 60)+"\r\n\r\n"))
+	return err
 }
 
-// language says all in one language; others are those that follow the first one.
-func (p *people) language(r *Report, l *wording, others []*wording, back returned) {
-	p.line(l.greet, r.ReportingMTA)
-	for _, other := range others {
-		p.line("%s", other.below)
+// report writes the whole text. It points to the other languages that follow.
+func (p *people) report(r *Report, others []Language, back returned) {
+	p.say("", i18n.New("dsn.greeting", "This is an automatic notification from the mail server %s.", r.ReportingMTA))
+	for _, l := range others { // each translation names its own language
+		p.line(i18n.New("dsn.see-below", "(An English version follows below.)").In(string(l)))
 	}
-	p.line("")
-	p.line("%s", l.intro[r.Kind])
+	p.say("\r\n", intros[r.Kind])
 	p.line("")
 	if s := clean(r.Subject, 200); s != "" {
-		p.line("    "+l.about, s)
+		p.say(indent, i18n.New("dsn.original-subject", "Original subject: %s", s))
 	}
 	if !r.Arrival.IsZero() {
-		p.line("    "+l.arrived, clock(r.Arrival))
+		p.say(indent, i18n.New("dsn.arrival", "Accepted: %s", clock(r.Arrival)))
 	}
-	for _, g := range alike(r, l, r.Recipients[:min(len(r.Recipients), maxTold)]) {
+	for _, g := range alike(r, p.language, r.Recipients[:min(len(r.Recipients), maxTold)]) {
 		p.line("")
 		for _, a := range g.to {
-			p.line("<%s>", a)
+			p.line("<" + a.String() + ">")
 		}
-		if p.err == nil {
-			_, p.err = io.WriteString(p.w, g.text)
-		}
+		p.WriteString(g.text)
 	}
 	if n := len(r.Recipients) - maxTold; n > 0 {
-		p.line("")
-		p.line(l.more, n)
+		p.say("\r\n", i18n.New("dsn.more-recipients", "… and %d more recipients; the attached delivery report lists them all.", n))
 	}
-	if s := l.back[back]; s != "" {
-		p.line("")
-		p.line("%s", s)
+	switch back {
+	case header:
+		p.say("\r\n", i18n.New("dsn.headers-attached", "The headers of your message are attached."))
+	case whole:
+		p.say("\r\n", i18n.New("dsn.message-attached", "Your message is attached."))
 	}
 }
 
-// told is what is said of one recipient, or once of several of whom there is the same to say.
+// told is the text for one recipient, or for several with the same result.
 type told struct {
 	to   []smtp.Address
 	text string
 }
 
-// alike tells of recipients, in the order of the first of each group. What is said of a person and his mailbox is said of each by himself.
-func alike(r *Report, l *wording, list []Recipient) (groups []*told) {
+// alike groups recipients with the same text, in the order of each group's first recipient. Results
+// that concern one person's mailbox are not grouped.
+func alike(r *Report, l Language, list []Recipient) (groups []*told) {
 	same := map[string]*told{}
 	for _, to := range list {
-		var b strings.Builder
-		why := r.reasonFor(to)
-		(&people{w: &b}).recipient(r, l, to, why) // a Builder takes all
-		text := b.String()
+		p, why := &people{language: l}, r.reasonFor(to)
+		p.recipient(r, to, why)
+		text := p.String()
 		if g := same[text]; g != nil && !why.personal() {
 			g.to = append(g.to, to.Final)
 			continue
@@ -96,50 +94,49 @@ func alike(r *Report, l *wording, list []Recipient) (groups []*told) {
 	return groups
 }
 
-func (p *people) recipient(r *Report, l *wording, to Recipient, why reason) {
+func (p *people) recipient(r *Report, to Recipient, why reason) {
 	action := r.actionOf(to)
-	a := l.adviceFor(action, why)
+	a := adviceFor(action, why)
 	if to.Behind {
-		p.line("    %s", l.behind)
+		p.say(indent, i18n.New("dsn.forwarded", "(This address forwards its mail. The result below is for one of its recipients.)"))
 	}
-	p.line("    %s", a.what)
-	if r.Kind != DoubleBounce && a.todo != "" {
-		p.line("    %s", a.todo)
+	p.say(indent, a.what)
+	if r.Kind != DoubleBounce {
+		p.say(indent, a.todo)
 	}
 	if action == Delayed && !to.WillRetryUntil.IsZero() {
-		p.line("    "+l.until, clock(to.WillRetryUntil))
+		p.say(indent, i18n.New("dsn.retry-until", "If it cannot be delivered by %s, you will be notified.", clock(to.WillRetryUntil)))
 	}
-	p.quote(l, to)
+	p.quote(to)
 }
 
-// adviceFor: a delay asks for nothing to be done, but a full mailbox is worth to be known of.
-func (l *wording) adviceFor(action Kind, why reason) advice {
+// adviceFor explains a result. Of the reasons for a delay, only a full mailbox is worth naming.
+func adviceFor(action Kind, why reason) advice {
 	switch {
 	case action == Failed:
-		return l.failed[why]
+		return failureAdvice[why]
 	case action == Delayed && why == mailboxFull:
-		return advice{l.failed[why].what, l.plain[Delayed].todo}
+		return advice{failureAdvice[why].what, progressAdvice[Delayed].todo}
 	}
-	return l.plain[action]
+	return progressAdvice[action]
 }
 
-// quote says in whose words the reason is: another server's, or ours.
-func (p *people) quote(l *wording, to Recipient) {
+// quote writes the diagnostic, and says whether it is a remote server's reply or a local error.
+func (p *people) quote(to Recipient) {
 	text := cut(to.Diagnostic, maxDiagnostic)
-	if clean(text, maxDiagnostic) == "" {
-		return
-	}
 	switch {
+	case clean(text, maxDiagnostic) == "":
+		return
 	case to.answered():
-		p.line("    "+l.answer, to.RemoteMTA)
+		p.say(indent, i18n.New("dsn.remote-reply", "The server %s replied:", to.RemoteMTA))
 	case isHostText(to.RemoteMTA):
-		p.line("    "+l.tried, to.RemoteMTA)
+		p.say(indent, i18n.New("dsn.remote-details", "Technical details of the connection to %s:", to.RemoteMTA))
 	default:
-		p.line("    %s", l.own)
+		p.say(indent, i18n.New("dsn.details", "Technical details:"))
 	}
 	for line := range strings.Lines(text) {
 		if line = clean(line, maxDiagnostic); line != "" {
-			p.line("        %s", line)
+			p.line(indent + indent + line)
 		}
 	}
 }

@@ -160,7 +160,7 @@ func copyWhole(w io.Writer, open func() (io.ReadCloser, error), size int64) erro
 	case err != nil:
 		return fmt.Errorf("copy the message: %w", err)
 	case n != size:
-		return fmt.Errorf("copy the message: it has %d bytes now, and had %d", n, size)
+		return fmt.Errorf("copy the message: read %d bytes, expected %d", n, size)
 	}
 	return nil
 }

@@ -94,7 +94,7 @@ const (
 )
 
 // ErrReport is wrapped by errors about a Report that says too little or what cannot be.
-var ErrReport = errors.New("bad report")
+var ErrReport = errors.New("invalid report")
 
 // Report is what a notice tells.
 type Report struct {
@@ -178,16 +178,16 @@ func (r *Report) check() error {
 	case r.Kind < Failed || r.Kind > DoubleBounce:
 		return fmt.Errorf("%w: kind %d", ErrReport, r.Kind)
 	case r.To.IsNull():
-		return fmt.Errorf("%w: addressed to nobody", ErrReport)
+		return fmt.Errorf("%w: To is empty", ErrReport)
 	case r.From.IsNull() || r.ReportingMTA == "" || !isHostText(r.ReportingMTA):
-		return fmt.Errorf("%w: no name for this site: From %q, ReportingMTA %q", ErrReport, r.From, r.ReportingMTA)
+		return fmt.Errorf("%w: missing or invalid sender: From %q, ReportingMTA %q", ErrReport, r.From, r.ReportingMTA)
 	case r.Now.IsZero() || r.ID == "" || strings.Trim(r.ID, idText) != "":
 		return fmt.Errorf("%w: time %v, id %q", ErrReport, r.Now, r.ID)
 	case len(r.Recipients) == 0 || len(r.Recipients) > MaxRecipients:
 		return fmt.Errorf("%w: %d recipients, expected 1 to %d", ErrReport, len(r.Recipients), MaxRecipients)
 	}
 	for i, l := range r.Languages {
-		if in(l) == nil || slices.Contains(r.Languages[:i], l) {
+		if !slices.Contains(Languages(), l) || slices.Contains(r.Languages[:i], l) {
 			return fmt.Errorf("%w: languages %q", ErrReport, r.Languages)
 		}
 	}

@@ -1,12 +1,11 @@
 package dsn
 
-import "strings"
+import (
+	"slices"
+	"strings"
 
-// advice is what is said of one reason.
-type advice struct {
-	what string // what happened
-	todo string // what the reader can do
-}
+	"github.com/quorumail/quorumail/internal/i18n"
+)
 
 // Language is the tag of one in which notices are written.
 type Language string
@@ -17,164 +16,103 @@ const (
 	English    Language = "en"
 )
 
-// Languages are all of them, in the order in which a notice has them if nobody says another.
-func Languages() []Language { return []Language{Vietnamese, English} }
-
-// in is what there is to say in a language; nil for one that is not known.
-func in(l Language) *wording {
-	switch l {
-	case Vietnamese:
-		return vietnamese()
-	case English:
-		return english()
+// Languages returns all supported languages: the default ones first, in their default order.
+func Languages() []Language {
+	all := defaultLanguages()
+	for _, tag := range i18n.Languages() {
+		if !slices.Contains(all, Language(tag)) {
+			all = append(all, Language(tag))
+		}
 	}
-	return nil
+	return all
 }
 
-// languages are the words of the notice, in the order in which they stand there.
-func (r *Report) languages() (list []*wording) {
-	order := r.Languages
-	if len(order) == 0 {
-		order = Languages()
+func defaultLanguages() []Language { return []Language{Vietnamese, English} }
+
+// languages returns the languages of the report, in their order.
+func (r *Report) languages() []Language {
+	if len(r.Languages) == 0 {
+		return defaultLanguages()
 	}
-	for _, l := range order {
-		list = append(list, in(l))
-	}
-	return list
+	return r.Languages
 }
 
-// join puts together what is said in each language.
-func join(list []*wording, between string, of func(*wording) string) string {
+// join concatenates a text in each of the report's languages.
+func (r *Report) join(sep string, text func(language string) string) string {
 	var parts []string
-	for _, l := range list {
-		parts = append(parts, of(l))
+	for _, l := range r.languages() {
+		parts = append(parts, text(string(l)))
 	}
-	return strings.Join(parts, between)
+	return strings.Join(parts, sep)
 }
 
-// wording is all that the text for people says, in one language.
-type wording struct {
-	language Language
-	subject  [DoubleBounce + 1]string // of the notice, before the subject of the message
-	greet    string                   // who writes; %s is the host
-	below    string                   // that the same follows in this language; said above the first one
-	intro    [DoubleBounce + 1]string // what happened to the message as a whole
-	about    string                   // %s is the subject of the message
-	arrived  string                   // %s is when it was accepted
-	behind   string                   // of a Recipient.Behind
-	failed   [reasons]advice
-	plain    [Expanded + 1]advice // of actions that are no failures
-	until    string               // %s is when attempts end
-	answer   string               // before a quotation; %s is the host
-	tried    string               // before our own words about a host that was tried; %s is the host
-	own      string               // before our own words
-	more     string               // %d is how many recipients are not listed
-	back     [3]string            // what comes back: nothing, the header, all
+// The texts below are for readers who know nothing about mail servers, so they avoid status codes
+// and protocol names.
+
+// subjects precede the subject of the original message.
+var subjects = [...]i18n.Message{
+	Failed:       i18n.New("dsn.subject-failed", "Undelivered mail"),
+	Delayed:      i18n.New("dsn.subject-delayed", "Delayed mail"),
+	Delivered:    i18n.New("dsn.subject-delivered", "Delivered mail"),
+	Relayed:      i18n.New("dsn.subject-relayed", "Relayed mail"),
+	Expanded:     i18n.New("dsn.subject-expanded", "Mail forwarded to a group"),
+	DoubleBounce: i18n.New("dsn.subject-double-bounce", "Undeliverable bounce"),
 }
 
-// Written for people who know nothing of mail servers: no codes, no protocol names where they can be avoided.
-func vietnamese() *wording {
-	const admin = "Nếu cần giúp đỡ, vui lòng chuyển tiếp thông báo này cho người quản trị hệ thống thư của bạn."
-	return &wording{
-		language: Vietnamese,
-		subject: [...]string{
-			Failed: "Không gửi được thư", Delayed: "Thư bị gửi chậm", Delivered: "Thư đã đến nơi", Relayed: "Thư đã được chuyển đi", Expanded: "Thư đã được chuyển đến danh sách",
-			DoubleBounce: "Không gửi được thông báo",
-		},
-		greet: "Đây là thông báo tự động của máy chủ thư %s.",
-		below: "(Nội dung này bằng tiếng Việt: xem bên dưới.)",
-		intro: [...]string{
-			Failed:       "Rất tiếc, thư của bạn không gửi được đến người nhận dưới đây.",
-			Delayed:      "Thư của bạn chưa gửi được đến người nhận dưới đây. Đây chỉ là thông báo về việc chậm trễ: bạn không cần gửi lại thư.",
-			Delivered:    "Theo yêu cầu của bạn, chúng tôi xác nhận thư đã đến hộp thư của người nhận dưới đây.",
-			Relayed:      "Theo yêu cầu của bạn, chúng tôi xin báo rằng thư đã được giao cho máy chủ của người nhận dưới đây.",
-			Expanded:     "Theo yêu cầu của bạn, chúng tôi xin báo rằng thư đã được chuyển đến các thành viên của danh sách dưới đây.",
-			DoubleBounce: "Kính gửi người quản trị: một thông báo lỗi không gửi được đến người dưới đây, nên người đó chưa biết thư của mình không đến nơi.",
-		},
-		about:   "Tiêu đề thư: %s",
-		arrived: "Hệ thống tiếp nhận thư lúc: %s",
-		behind:  "(Địa chỉ này chuyển thư tiếp cho người khác; thông báo này chỉ nói về một trong những người đó.)",
-		failed: [...]advice{
-			other:       {"Máy chủ bên nhận không nhận thư này.", "Vui lòng đọc lý do bên dưới. " + admin},
-			noUser:      {"Địa chỉ này không tồn tại ở bên nhận.", "Vui lòng kiểm tra lại địa chỉ, nhất là phần trước dấu @, rồi gửi lại thư."},
-			noDomain:    {"Phần sau dấu @ của địa chỉ không tồn tại hoặc không nhận thư.", "Vui lòng kiểm tra lại phần sau dấu @ của địa chỉ, rồi gửi lại thư."},
-			mailboxFull: {"Hộp thư của người nhận đã đầy.", "Vui lòng báo cho người nhận bằng cách khác, ví dụ gọi điện, rồi gửi lại thư sau."},
-			suspended:   {"Hộp thư của người nhận đang bị khóa hoặc không còn được dùng.", "Vui lòng liên hệ với người nhận bằng cách khác."},
-			tooLarge:    {"Thư lớn hơn mức bên nhận cho phép.", "Vui lòng gửi thư nhỏ hơn: bỏ bớt tệp đính kèm, chia thành nhiều thư, hoặc gửi đường dẫn để tải về."},
-			refused:     {"Bên nhận từ chối thư theo quy định của họ; có thể họ cho rằng đây là thư rác.", "Vui lòng liên hệ với người nhận bằng cách khác và nhờ họ cho phép thư của bạn. " + admin},
-			badSender:   {"Bên nhận không chấp nhận địa chỉ người gửi.", "Vui lòng kiểm tra lại địa chỉ người gửi trong phần mềm thư của bạn. " + admin},
-			unreachable: {"Chúng tôi đã thử nhiều lần nhưng không giao được thư cho máy chủ bên nhận, và đã ngừng thử.", "Vui lòng gửi lại thư sau. Nếu vẫn không được, hãy liên hệ với người nhận bằng cách khác."},
-			needsTLS:    {"Thư này phải được gửi qua đường truyền mã hóa, nhưng máy chủ bên nhận không đáp ứng được.", "Thư chưa hề được gửi đi khi không mã hóa. " + admin},
-			needsUTF8:   {"Địa chỉ hoặc phần đầu thư có chữ có dấu mà máy chủ bên nhận không hỗ trợ.", "Vui lòng dùng địa chỉ chỉ gồm chữ cái không dấu, cho cả người gửi và người nhận."},
-			conversion:  {"Nội dung thư ở dạng mà máy chủ bên nhận không nhận được.", "Vui lòng gửi lại nội dung ở dạng khác, ví dụ trong một tệp đính kèm."},
-			loop:        {"Thư bị chuyển vòng quanh giữa các máy chủ nên đã bị chặn lại.", "Nguyên nhân là việc chuyển tiếp thư được đặt sai ở đâu đó. " + admin},
-			stopped:     {"Thư đã bị giữ lại ngay tại hệ thống của chúng tôi, do người quản trị hoặc theo quy định ở đây; thư chưa được gửi đến bên nhận.", "Vui lòng đọc lý do bên dưới. " + admin},
-			local:       {"Hệ thống của chúng tôi không giao được thư này.", "Vui lòng đọc lý do bên dưới. " + admin},
-		},
-		plain: [...]advice{
-			Delayed:   {"Máy chủ bên nhận tạm thời chưa nhận thư.", "Bạn không cần làm gì. Chúng tôi vẫn tiếp tục thử."},
-			Delivered: {"Thư đã vào hộp thư.", ""},
-			Relayed:   {"Thư đã được giao cho máy chủ tiếp theo. Máy chủ đó không gửi xác nhận, nên có thể bạn sẽ không nhận được thông báo nào nữa.", ""},
-			Expanded:  {"Thư đã được chuyển đến các thành viên. Sẽ không có xác nhận riêng cho từng người.", ""},
-		},
-		until:  "Nếu đến %s thư vẫn chưa gửi được, bạn sẽ nhận được thông báo khác.",
-		answer: "Máy chủ %s trả lời:",
-		tried:  "Lý do kỹ thuật, khi liên lạc với máy chủ %s:",
-		own:    "Lý do kỹ thuật:",
-		more:   "… và %d người nhận khác; danh sách đầy đủ nằm ở phần thứ hai của thông báo này.",
-		back:   [...]string{"", "Phần đầu của thư được gửi kèm thông báo này.", "Thư của bạn được gửi kèm thông báo này."},
-	}
+// intros say what happened to the message as a whole.
+var intros = [...]i18n.Message{
+	Failed:       i18n.New("dsn.intro-failed", "Your message could not be delivered to the recipients below."),
+	Delayed:      i18n.New("dsn.intro-delayed", "Your message has not yet been delivered to the recipients below. This is only a warning: you do not need to send it again."),
+	Delivered:    i18n.New("dsn.intro-delivered", "You requested a delivery receipt. Your message was delivered to the recipients below."),
+	Relayed:      i18n.New("dsn.intro-relayed", "You requested a delivery receipt. Your message was relayed to the servers of the recipients below."),
+	Expanded:     i18n.New("dsn.intro-expanded", "You requested a delivery receipt. Your message was forwarded to the members of the groups below."),
+	DoubleBounce: i18n.New("dsn.intro-double-bounce", "To the postmaster: a bounce could not be delivered to the addresses below, so these senders do not know that their mail did not arrive."),
 }
 
-func english() *wording {
-	const admin = "If you need help, forward this notice to whoever looks after your mail."
-	return &wording{
-		language: English,
-		subject: [...]string{
-			Failed: "Undelivered mail", Delayed: "Delayed mail", Delivered: "Delivered mail", Relayed: "Relayed mail", Expanded: "Mail sent on to a list",
-			DoubleBounce: "Undeliverable notice",
-		},
-		greet: "This is an automatic notice of the mail server %s.",
-		below: "(The same in English: see below.)",
-		intro: [...]string{
-			Failed:       "Your message could not be delivered to the recipients below.",
-			Delayed:      "Your message could not be delivered to the recipients below so far. This is only a warning: there is no need to send it again.",
-			Delivered:    "As you asked, we confirm that your message is in the mailboxes of the recipients below.",
-			Relayed:      "As you asked, we tell you that your message was handed to the servers of the recipients below.",
-			Expanded:     "As you asked, we tell you that your message was sent on to the members of the lists below.",
-			DoubleBounce: "To the postmaster: a notice could not be delivered to those below, who therefore do not know that their own message did not arrive.",
-		},
-		about:   "Subject of the message: %s",
-		arrived: "Accepted: %s",
-		behind:  "(This address passes its mail on; what is said here is of one of those who get it.)",
-		failed: [...]advice{
-			other:       {"The receiving server did not take the message.", "See the reason below. " + admin},
-			noUser:      {"There is no such address at the receiving side.", "Check how the address is written, above all the part before the @, and send again."},
-			noDomain:    {"The part of the address after the @ does not exist, or takes no mail.", "Check how the part after the @ is written, and send again."},
-			mailboxFull: {"The recipient's mailbox is full.", "Tell the recipient in another way, by telephone for instance, and send again later."},
-			suspended:   {"The recipient's mailbox is locked, or no longer in use.", "Reach the recipient in another way."},
-			tooLarge:    {"The message is larger than the receiving side allows.", "Send a smaller one: with fewer attachments, as several messages, or with a link for downloading."},
-			refused:     {"The receiving side refused the message by its own rules; it may take it for spam.", "Reach the recipient in another way and ask to be let through. " + admin},
-			badSender:   {"The receiving side does not accept the sender's address.", "Check the sender's address in your mail program. " + admin},
-			unreachable: {"We tried many times, but could not hand the message to the receiving server, and have given up.", "Send it again later. If that does not help, reach the recipient in another way."},
-			needsTLS:    {"This message must travel encrypted, and the receiving server could not do that.", "The message has not left us in clear. " + admin},
-			needsUTF8:   {"An address or the head of the message has letters that the receiving server does not support.", "Use addresses of plain letters without marks, for the sender and for the recipient."},
-			conversion:  {"The message has a form that the receiving server does not take.", "Send its content in another form, as an attachment for instance."},
-			loop:        {"The message went round and round between servers and was stopped.", "Somewhere mail is forwarded in a circle. " + admin},
-			stopped:     {"The message was stopped here, by the administrator or by the rules of this site; it was not sent on.", "See the reason below. " + admin},
-			local:       {"Our own system could not deliver the message.", "See the reason below. " + admin},
-		},
-		plain: [...]advice{
-			Delayed:   {"The receiving server does not take the message for the time being.", "There is nothing for you to do. We keep trying."},
-			Delivered: {"The message is in the mailbox.", ""},
-			Relayed:   {"The message was handed to the next server. That server sends no confirmations, so you may hear nothing more.", ""},
-			Expanded:  {"The message was sent on to the members. There will be no confirmations for each of them.", ""},
-		},
-		until:  "If it cannot be delivered by %s, you will be told.",
-		answer: "The server %s answered:",
-		tried:  "Technical reason, at the server %s:",
-		own:    "Technical reason:",
-		more:   "… and %d more recipients; all of them are listed in the second part of this notice.",
-		back:   [...]string{"", "The head of the message is attached.", "Your message is attached."},
-	}
+// advice explains one result: what happened, and what the reader can do.
+type advice struct{ what, todo i18n.Message }
+
+func withHelp(todo i18n.Message) i18n.Message {
+	return i18n.Join(" ", todo, i18n.New("dsn.help", "If you need help, forward this notification to your mail administrator."))
+}
+
+var seeReason = withHelp(i18n.New("dsn.see-reason", "See the reason below."))
+
+var failureAdvice = [reasons]advice{
+	other: {i18n.New("dsn.other", "The receiving server did not accept the message."), seeReason},
+	noUser: {i18n.New("dsn.no-user", "The recipient's address does not exist."),
+		i18n.New("dsn.no-user-advice", "Check the spelling of the address, especially the part before the @, and send the message again.")},
+	noDomain: {i18n.New("dsn.no-domain", "The domain (the part of the address after the @) does not exist or does not accept mail."),
+		i18n.New("dsn.no-domain-advice", "Check the spelling of the part after the @, and send the message again.")},
+	mailboxFull: {i18n.New("dsn.mailbox-full", "The recipient's mailbox is full."),
+		i18n.New("dsn.mailbox-full-advice", "Let the recipient know in another way, such as by phone, and send the message again later.")},
+	suspended: {i18n.New("dsn.suspended", "The recipient's mailbox is suspended or no longer in use."),
+		i18n.New("dsn.suspended-advice", "Contact the recipient in another way.")},
+	tooLarge: {i18n.New("dsn.too-large", "The message is larger than the receiving server allows."),
+		i18n.New("dsn.too-large-advice", "Remove some attachments, split the message into several, or send a download link instead.")},
+	refused: {i18n.New("dsn.rejected", "The receiving server rejected the message because of its policy, possibly as spam."),
+		withHelp(i18n.New("dsn.rejected-advice", "Contact the recipient in another way and ask them to allow your mail."))},
+	badSender: {i18n.New("dsn.bad-sender", "The receiving server does not accept the sender's address."),
+		withHelp(i18n.New("dsn.bad-sender-advice", "Check the sender's address in your mail client."))},
+	unreachable: {i18n.New("dsn.unreachable", "The message could not be delivered to the receiving server after many attempts, and we have given up."),
+		i18n.New("dsn.unreachable-advice", "Send it again later. If that fails too, contact the recipient in another way.")},
+	needsTLS: {i18n.New("dsn.needs-tls", "This message requires an encrypted connection, which the receiving server could not provide."),
+		withHelp(i18n.New("dsn.needs-tls-advice", "The message was not sent unencrypted."))},
+	needsUTF8: {i18n.New("dsn.needs-utf8", "An address or a header of the message contains characters that the receiving server does not support."),
+		i18n.New("dsn.needs-utf8-advice", "Use sender and recipient addresses without accents or other special characters.")},
+	conversion: {i18n.New("dsn.conversion", "The receiving server does not accept the format of the message."),
+		i18n.New("dsn.conversion-advice", "Send the content in another format, for example as an attachment.")},
+	loop: {i18n.New("dsn.loop", "The message was caught in a mail loop between servers and was stopped."),
+		withHelp(i18n.New("dsn.loop-advice", "Forwarding is probably misconfigured."))},
+	stopped: {i18n.New("dsn.stopped", "An administrator or a policy of this mail system blocked the message, so it was not sent."), seeReason},
+	local:   {i18n.New("dsn.local", "This mail system could not deliver the message."), seeReason},
+}
+
+// progressAdvice is for the actions that are not failures.
+var progressAdvice = [Expanded + 1]advice{
+	Delayed: {i18n.New("dsn.delayed", "The receiving server is temporarily not accepting the message."),
+		i18n.New("dsn.delayed-advice", "You do not need to do anything. We will keep trying.")},
+	Delivered: {what: i18n.New("dsn.delivered", "The message is in the mailbox.")},
+	Relayed:   {what: i18n.New("dsn.relayed", "The message was relayed to a server that does not send delivery receipts, so you may get no further notification.")},
+	Expanded:  {what: i18n.New("dsn.expanded", "The message was forwarded to the members. You will not get a receipt for each member.")},
 }

@@ -1,13 +1,12 @@
 package filter
 
 import (
-	"errors"
-	"fmt"
 	"net/netip"
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
@@ -59,11 +58,11 @@ func parsePrefix(s string) (netip.Prefix, error) {
 	p, err := netip.ParsePrefix(s)
 	switch {
 	case err != nil:
-		return netip.Prefix{}, fmt.Errorf("client %q, expected an address such as 192.0.2.1 or a network such as 2001:db8::/32", s)
+		return netip.Prefix{}, i18n.Errorf(nil, "policyrule.client", "invalid client %q: use an IP address such as 192.0.2.1 or a network such as 2001:db8::/32", s)
 	case p.Addr().Is4In6():
-		return netip.Prefix{}, fmt.Errorf("client %q: write IPv4 networks as IPv4", s)
+		return netip.Prefix{}, i18n.Errorf(nil, "policyrule.client-mapped", "invalid client %q: write an IPv4 network in IPv4 notation", s)
 	case p != p.Masked():
-		return netip.Prefix{}, fmt.Errorf("client %q has bits beyond its length: did you mean %s?", s, p.Masked())
+		return netip.Prefix{}, i18n.Errorf(nil, "policyrule.client-host-bits", "client %q has host bits set: did you mean %s?", s, p.Masked())
 	}
 	return p, nil
 }
@@ -129,7 +128,7 @@ func parseAddressPattern(s string) (addressPattern, error) {
 	}
 	domain, err := parseDomainPattern(s[at+1:])
 	if err != nil {
-		return p, fmt.Errorf("address pattern %q: %w", s, err)
+		return p, i18n.Errorf(nil, "policyrule.address-pattern", "invalid address pattern %q: %w", s, err)
 	}
 	p.domain = domain
 	return p, nil
@@ -151,7 +150,7 @@ func parseDomainPattern(s string) (glob, error) {
 	for i, label := range labels {
 		switch {
 		case label == "":
-			return nil, errors.New("an empty label")
+			return nil, i18n.Errorf(nil, "policyrule.empty-label", "the domain has an empty label")
 		case hasWildcard(label):
 			labels[i] = canonicalLocal(label)
 		default:

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/queue/filter/archive"
 )
@@ -42,11 +43,16 @@ func (a *Attachments) Check(ctx context.Context, m *Message) (Verdict, error) {
 	case err != nil:
 		return Verdict{}, err
 	case s.found != "":
-		return Verdict{Action: a.Found(), Reply: "Not taken here for its attachment: " + s.found, Notes: []string{"attachment: " + s.found}}, nil
+		return Verdict{Action: a.Found(), Reply: "Rejected because of an attachment: " + s.found, Notes: []string{attachmentNote(s.found)}}, nil
 	case s.cut || s.archives.Cut: // or five archives around a program would bring it in
-		return Verdict{Action: Quarantine, Notes: []string{"attachment: too many, too large or too deeply packed to look at them all"}}, nil
+		return Verdict{Action: Quarantine, Notes: []string{attachmentNote(i18n.Stored("scan.attachment-limits", "too many, too large or too deeply nested to scan"))}}, nil
 	}
 	return Verdict{}, nil
+}
+
+// attachmentNote is the note for a finding. The webmail recognises it by its first word.
+func attachmentNote(found string) string {
+	return i18n.Stored("scan.attachment", "attachment: %s", found)
 }
 
 // attachmentScan is the look at one message.
@@ -129,7 +135,7 @@ func (s *attachmentScan) look(ctx context.Context, name string, r io.Reader) err
 		return fmt.Errorf("read an attachment: %w", err)
 	}
 	if kind := program(head); kind != "" && slices.Contains(s.endings, "exe") {
-		return s.find(cmp.Or(name, "one without a name") + " is " + kind)
+		return s.find(describeProgram(cmp.Or(name, i18n.Stored("scan.unnamed", "an unnamed file")), kind))
 	}
 	s.archives.Found = func(inside string) error {
 		if hasEnding(inside, s.endings) || s.macros && hasEnding(inside, macroEndings) {
@@ -139,7 +145,7 @@ func (s *attachmentScan) look(ctx context.Context, name string, r io.Reader) err
 	}
 	s.archives.Head = func(inside string, head []byte) error {
 		if kind := program(head); kind != "" && slices.Contains(s.endings, "exe") {
-			return s.find(inside + " in " + name + " is " + kind)
+			return s.find(describeProgram(inside+" in "+name, kind))
 		}
 		return s.archives.Found(inside) // gzip need not know the name, and that in a header of zip need not be the directory's
 	}
@@ -153,7 +159,7 @@ func (s *attachmentScan) look(ctx context.Context, name string, r io.Reader) err
 	if _, err := io.Copy(macros, start); err != nil || !macros.found {
 		return err
 	}
-	return s.find(name + " has macros")
+	return s.find(i18n.Stored("scan.macros", "%s has macros", name))
 }
 
 // headBytes is how much of a file tells what it is.
@@ -169,20 +175,30 @@ func hasEnding(name string, endings []string) bool {
 	return i >= 0 && slices.Contains(endings, name[i+1:])
 }
 
-// program says what kind of program begins so; "": none.
+const shortcut = "shortcut"
+
+// describeProgram says what a file is. kind comes from program.
+func describeProgram(name, kind string) string {
+	if kind == shortcut {
+		return i18n.Stored("scan.shortcut", "%s is a Windows shortcut", name)
+	}
+	return i18n.Stored("scan.executable", "%s is a %s executable", name, kind)
+}
+
+// program returns the operating system of the executable that begins with head, shortcut, or "".
 func program(head []byte) string {
 	switch {
 	case bytes.HasPrefix(head, []byte("\x7fELF")):
-		return "a program for Linux"
+		return "Linux"
 	case bytes.HasPrefix(head, []byte("\xcf\xfa\xed\xfe")):
-		return "a program for macOS"
+		return "macOS"
 	case bytes.HasPrefix(head, []byte("L\x00\x00\x00\x01\x14\x02\x00")):
-		return "a shortcut of Windows"
+		return shortcut
 	case bytes.HasPrefix(head, []byte("MZ")) && len(head) > 0x40:
 		at := int64(binary.LittleEndian.Uint32(head[0x3c:]))
 		far := len(head) == headBytes && at+4 > headBytes && at < 1<<24 // no text has a NUL there
 		if far || at+4 <= int64(len(head)) && string(head[at:at+4]) == "PE\x00\x00" {
-			return "a program for Windows"
+			return "Windows"
 		}
 	}
 	return ""

@@ -19,7 +19,7 @@ func (c Chain) Check(ctx context.Context, m *Message) (Verdict, error) {
 	var failed []error
 	for i, checker := range c {
 		if err := ctx.Err(); err != nil {
-			failed = append(failed, fmt.Errorf("%d of %d checks asked: %w", i, len(c), err))
+			failed = append(failed, fmt.Errorf("stopped after %d of %d checks: %w", i, len(c), err))
 			break
 		}
 		v, err := ask(ctx, checker, m)
@@ -35,7 +35,7 @@ func (c Chain) Check(ctx context.Context, m *Message) (Verdict, error) {
 		}
 	}
 	if len(failed) > 0 {
-		return all, fmt.Errorf("check message %s: %w: %w", m.QueueID, ErrUndecided, errors.Join(failed...))
+		return all, fmt.Errorf("filter message %s: %w: %w", m.QueueID, ErrUndecided, errors.Join(failed...))
 	}
 	return all, nil
 }
@@ -60,8 +60,8 @@ func ask(ctx context.Context, c Checker, m *Message) (v Verdict, err error) {
 // survive, deferred, makes an error of a panic.
 func survive(queueID string, err *error) {
 	if p := recover(); p != nil {
-		slog.Error("a check panicked", "pkg", "filter", "msg", queueID, "err", p, "stack", string(debug.Stack()))
-		*err = fmt.Errorf("a check panicked: %v", p)
+		slog.Error("failed to filter a message: panic", "pkg", "filter", "msg", queueID, "err", p, "stack", string(debug.Stack()))
+		*err = fmt.Errorf("panic during filtering: %v", p)
 	}
 }
 

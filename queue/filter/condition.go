@@ -1,10 +1,10 @@
 package filter
 
 import (
-	"errors"
-	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // Condition is one thing that a rule looks at. The package comment has the patterns.
@@ -75,11 +75,11 @@ func setConditions(c *compiled) error {
 	switch {
 	case c.Field != FieldAll:
 	case c.Header != "":
-		return fmt.Errorf("the header %q is named beside conditions that name their own", c.Header)
+		return i18n.Errorf(nil, "policyrule.header-with-conditions", "the header %q must be given in a condition, because the rule has several conditions", c.Header)
 	case len(c.Pattern) > MaxAllBytes:
-		return fmt.Errorf("conditions of %d bytes together, the most is %d", len(c.Pattern), MaxAllBytes)
+		return i18n.Errorf(nil, "policyrule.conditions-length", "the conditions have %d bytes in total, the limit is %d", len(c.Pattern), MaxAllBytes)
 	case len(list) > MaxConditions:
-		return fmt.Errorf("%d conditions, the most is %d", len(list), MaxConditions)
+		return i18n.Errorf(nil, "policyrule.conditions", "the rule has %d conditions, the limit is %d", len(list), MaxConditions)
 	}
 	for _, one := range list {
 		n := &condition{Condition: one}
@@ -97,11 +97,11 @@ func setConditions(c *compiled) error {
 func checkPattern(pattern string) error {
 	switch {
 	case strings.TrimSpace(pattern) == "":
-		return errors.New("a pattern is needed")
+		return i18n.Errorf(nil, "policyrule.no-pattern", "a pattern is required")
 	case len(pattern) > MaxPatternBytes:
-		return fmt.Errorf("a pattern of %d bytes, the most is %d", len(pattern), MaxPatternBytes)
+		return i18n.Errorf(nil, "policyrule.pattern-length", "the pattern has %d bytes, the limit is %d", len(pattern), MaxPatternBytes)
 	case !utf8.ValidString(pattern):
-		return errors.New("the pattern is not UTF-8")
+		return i18n.Errorf(nil, "policyrule.pattern-encoding", "the pattern is not UTF-8")
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func checkPattern(pattern string) error {
 // setField prepares what does not look at keywords; those are compiled together, see newDictionary.
 func (c *condition) setField() (err error) {
 	if c.Header != "" && c.Field != FieldHeader {
-		return fmt.Errorf("the header %q is named, but the rule looks at %q", c.Header, c.Field)
+		return i18n.Errorf(nil, "policyrule.header-unused", "the header %q is given, but the rule matches on %q", c.Header, c.Field)
 	}
 	switch c.Field {
 	case FieldClient:
@@ -124,7 +124,7 @@ func (c *condition) setField() (err error) {
 		err = c.setHeader()
 	case FieldBody, FieldAttachment:
 	default:
-		err = fmt.Errorf("field %q, expected client, sender, recipient, from, subject, header, body or attachment", c.Field)
+		err = i18n.Errorf(nil, "policyrule.field", "unknown field %q: use client, sender, recipient, from, subject, header, body or attachment", c.Field)
 	}
 	return err
 }
@@ -132,11 +132,11 @@ func (c *condition) setField() (err error) {
 // setHeader: RFC 5322 §2.2, a field's name is printable ASCII without a colon.
 func (c *condition) setHeader() error {
 	if c.Header == "" {
-		return errors.New("a rule about a header names it, or says * for any")
+		return i18n.Errorf(nil, "policyrule.no-header", "a header rule needs a header name, or * for any header")
 	}
 	for i := range len(c.Header) {
 		if c.Header[i] <= ' ' || c.Header[i] > '~' || c.Header[i] == ':' {
-			return fmt.Errorf("%q is no name of a header field", c.Header)
+			return i18n.Errorf(nil, "policyrule.header-name", "%q is not a valid header name", c.Header)
 		}
 	}
 	c.header, c.exists = strings.ToLower(c.Header), strings.TrimSpace(c.Pattern) == "*"

@@ -76,13 +76,13 @@ func TestConditionsThatAreRefused(t *testing.T) {
 	}
 	long := strings.Repeat("x", MaxPatternBytes)
 	for want, r := range map[string]Rule{
-		"9 conditions, the most is 8":             ruleOf(Block, many...),
-		"bytes together, the most is 1000":        ruleOf(Block, "body "+long, "body "+long, "body "+long, "body "+long),
-		"a pattern is needed":                     ruleOf(Block, "sender example.org", "subject"),
-		`field "all", expected client`:            ruleOf(Block, "sender example.org", "all body x"),
-		"beside conditions that name their own":   {ID: "r", Action: Block, Field: FieldAll, Header: "Subject", Pattern: "body x"},
-		`client "example.org", expected an addre`: ruleOf(Block, "body x", "client example.org"),
-		"nothing to look for":                     ruleOf(Block, "body x", "subject *"),
+		"9 conditions, the limit is 8":          ruleOf(Block, many...),
+		"bytes in total, the limit is 1000":     ruleOf(Block, "body "+long, "body "+long, "body "+long, "body "+long),
+		"a pattern is required":                 ruleOf(Block, "sender example.org", "subject"),
+		`field "all": use client`:               ruleOf(Block, "sender example.org", "all body x"),
+		"must be given in a condition":          {ID: "r", Action: Block, Field: FieldAll, Header: "Subject", Pattern: "body x"},
+		`client "example.org": use an IP addre`: ruleOf(Block, "body x", "client example.org"),
+		"only wildcards":                        ruleOf(Block, "body x", "subject *"),
 	} {
 		_, err := Compile([]Rule{r})
 		if alone := r.Check(); !errors.Is(err, ErrRule) || !strings.Contains(err.Error(), want) || !errors.Is(alone, ErrRule) {

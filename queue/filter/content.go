@@ -101,7 +101,7 @@ func (c *content) bodies(ctx context.Context, parts []*mime.Part, look func(p *m
 	at := int64(0)
 	for _, p := range parts {
 		if _, err := io.CopyN(io.Discard, r, p.BodyStart-at); err != nil {
-			return fmt.Errorf("read to a part: %w", err)
+			return fmt.Errorf("seek to a MIME part: %w", err)
 		}
 		body := &io.LimitedReader{R: r, N: p.Size()}
 		if err := look(p, body); errors.Is(err, errEnough) {
@@ -173,7 +173,7 @@ func (m *Message) OpenPart(p *mime.Part) (io.ReadCloser, error) {
 	}
 	if _, err := io.CopyN(io.Discard, r, p.BodyStart); err != nil {
 		_ = r.Close() // the first error says more
-		return nil, fmt.Errorf("read to a part: %w", err)
+		return nil, fmt.Errorf("seek to a MIME part: %w", err)
 	}
 	return struct {
 		io.Reader

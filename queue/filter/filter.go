@@ -159,10 +159,10 @@ func (v *Verdict) merge(next Verdict) {
 
 // ErrUndecided is wrapped by errors of Check when the message could not be judged: time ran out or a check failed. The message must neither
 // be delivered nor refused for good on that account.
-var ErrUndecided = errors.New("not decided")
+var ErrUndecided = errors.New("filtering did not finish")
 
 // ErrNoContent is wrapped by errors of Check when a check needs the content and Message.Open is nil.
-var ErrNoContent = errors.New("the message has no content to look at")
+var ErrNoContent = errors.New("the message content is not available")
 
 // Checker is one check.
 type Checker interface {

@@ -1,9 +1,9 @@
 package filter
 
 import (
-	"errors"
-	"fmt"
 	"unicode/utf8"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // globRune is one element of a glob: a character, or a wildcard.
@@ -42,10 +42,10 @@ func parseGlob(s string) (glob, error) {
 		}
 	}
 	if escaped {
-		return nil, errors.New("a backslash at the end escapes nothing")
+		return nil, i18n.Errorf(nil, "policyrule.trailing-backslash", "the pattern ends with an unescaped backslash")
 	}
 	if stars > MaxWildcards {
-		return nil, fmt.Errorf("%d stars, the most is %d", stars, MaxWildcards)
+		return nil, i18n.Errorf(nil, "policyrule.wildcards", "the pattern has %d wildcards (*), the limit is %d", stars, MaxWildcards)
 	}
 	return g, nil
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // Absence is what becomes of a message when a check cannot judge it, because its checker is away.
@@ -124,21 +126,21 @@ func Probe(ctx context.Context, p Program) (err error) {
 }
 
 func silentFor(limit time.Duration) error {
-	return fmt.Errorf("no answer within %v: %w", limit, os.ErrDeadlineExceeded)
+	return i18n.Errorf(nil, "scan.timeout", "no response within %v: %w", limit, os.ErrDeadlineExceeded)
 }
 
 // without is the answer when the checker is away.
 func (g *Guard) without(m *Message, err error) (Verdict, error) {
-	v := Verdict{Headers: []string{UncheckedField + ": " + g.Name + "\r\n"}, Notes: []string{g.Name + " did not answer"}}
+	v := Verdict{Headers: []string{UncheckedField + ": " + g.Name + "\r\n"}, Notes: []string{i18n.Stored("scan.no-response", "%s did not respond", g.Name)}}
 	switch {
 	case g.Absence == LetThrough || g.Absence == Keep && m.Released:
 		v.Action = Tag
 	case g.Absence == Keep:
 		v.Action, v.Unchecked = Hold, true
 	case m.Late || m.Direction == Out: // a user's program would show an error for what only takes a while
-		return Verdict{}, fmt.Errorf("%s does not answer: %w", g.Name, err)
+		return Verdict{}, i18n.Errorf(nil, "scan.unavailable", "%s is unavailable: %w", g.Name, err)
 	default:
-		v.Action, v.Unchecked, v.Reply = Tempfail, true, "Mail cannot be checked just now, please try again later"
+		v.Action, v.Unchecked, v.Reply = Tempfail, true, "Mail filtering is temporarily unavailable, please try again later"
 	}
 	return v, nil
 }

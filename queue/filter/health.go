@@ -32,7 +32,7 @@ const (
 )
 
 // ErrResting is the error for a checker that did not answer lately.
-var ErrResting = errors.New("it did not answer lately")
+var ErrResting = errors.New("skipped after repeated timeouts")
 
 // NewHealth begins with a checker that is well. metrics may be nil.
 func NewHealth(name string, metrics *Metrics) *Health {
@@ -101,11 +101,11 @@ type Metrics struct {
 // NewMetrics makes them.
 func NewMetrics() *Metrics {
 	return &Metrics{
-		Up:      prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "quorumail_check_up", Help: "Whether a checker answered its last probe."}, []string{"check", "address"}),
-		Answers: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "quorumail_check_answers_total", Help: "Messages by what each check said of them."}, []string{"check", "verdict"}),
-		Seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "quorumail_check_seconds", Help: "How long checks take.",
+		Up:      prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "quorumail_check_up", Help: "Whether the scanner responded to its last health check (1) or not (0)."}, []string{"check", "address"}),
+		Answers: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "quorumail_check_answers_total", Help: "Scanned messages, by scanner and verdict."}, []string{"check", "verdict"}),
+		Seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "quorumail_check_seconds", Help: "Time that a scanner takes for one message, in seconds.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 4, 8)}, []string{"check"}),
-		Scores: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "quorumail_spam_score", Help: "Messages by the built-in spam score.",
+		Scores: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "quorumail_spam_score", Help: "Distribution of the built-in spam score, by direction.",
 			Buckets: []float64{-0.1, 0.9, 1.9, 2.9, 3.9, 4.9, 5.9, 7.9, 9.9, 14.9}}, []string{"direction"}), // scores have one decimal: 4.9 is "below 5"
 	}
 }

@@ -1,10 +1,9 @@
 package filter
 
 import (
-	"errors"
-	"fmt"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -54,7 +53,7 @@ func cutQuotes(s string) (inner string, quoted bool, err error) {
 	inner, ok := strings.CutSuffix(s[1:], `"`)
 	escapes := len(inner) - len(strings.TrimRight(inner, `\`))
 	if !ok || escapes%2 == 1 {
-		return "", false, errors.New(`a quote without its end; write \" for a quote to be looked for`)
+		return "", false, i18n.Errorf(nil, "policyrule.open-quote", "missing closing quote; write \\\" to match a literal quote")
 	}
 	return inner, true, nil
 }
@@ -66,7 +65,7 @@ func splitStars(s string) ([]string, error) {
 		last := len(pieces) - 1
 		switch {
 		case escaped && r != '*' && r != '"' && r != '\\':
-			return nil, fmt.Errorf(`\%c: a backslash stands before a star, a quote or another backslash only`, r)
+			return nil, i18n.Errorf(nil, "policyrule.escape", "invalid escape \\%c: a backslash can only escape *, a quote or a backslash", r)
 		case !escaped && r == '\\':
 			escaped = true
 			continue
@@ -78,7 +77,7 @@ func splitStars(s string) ([]string, error) {
 		escaped = false
 	}
 	if escaped {
-		return nil, errors.New("a backslash at the end escapes nothing")
+		return nil, i18n.Errorf(nil, "policyrule.trailing-backslash", "the pattern ends with an unescaped backslash")
 	}
 	return pieces, nil
 }
@@ -86,13 +85,13 @@ func splitStars(s string) ([]string, error) {
 func (k keyword) check() error {
 	switch {
 	case len(k.segments) == 0:
-		return errors.New("the keyword has nothing to look for but wildcards, blanks or marks")
+		return i18n.Errorf(nil, "policyrule.empty-keyword", "the keyword contains only wildcards, spaces or diacritics")
 	case len(k.segments) > MaxWildcards+1:
-		return fmt.Errorf("%d stars within a keyword, the most is %d", len(k.segments)-1, MaxWildcards)
+		return i18n.Errorf(nil, "policyrule.keyword-wildcards", "the keyword has %d wildcards (*), the limit is %d", len(k.segments)-1, MaxWildcards)
 	}
 	for _, s := range k.segments {
 		if n := len(string(s.plain)); n > MaxPatternBytes {
-			return fmt.Errorf("a keyword of %d bytes when folded, the most is %d", n, MaxPatternBytes)
+			return i18n.Errorf(nil, "policyrule.keyword-length", "the normalized keyword has %d bytes, the limit is %d", n, MaxPatternBytes)
 		}
 	}
 	return nil

@@ -147,7 +147,7 @@ func (l *look) asks(about func(*condition) bool) bool {
 func (l *look) header(ctx context.Context, h mime.Header) error {
 	for _, f := range h {
 		if err := ctx.Err(); err != nil {
-			return fmt.Errorf("look at the header: %w", err)
+			return fmt.Errorf("scan the header: %w", err)
 		}
 		if f.Name == "" {
 			continue

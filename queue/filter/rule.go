@@ -2,11 +2,12 @@ package filter
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // Limits on rules.
@@ -26,7 +27,7 @@ const (
 )
 
 // ErrRule is wrapped by every error about a rule.
-var ErrRule = errors.New("bad rule")
+var ErrRule = errors.New("invalid rule")
 
 // What a rule does with a message that it matches.
 const (
@@ -91,12 +92,12 @@ func compile(r Rule) (*compiled, error) {
 
 func checkID(c *compiled) error {
 	if c.ID == "" || len(c.ID) > MaxIDBytes {
-		return fmt.Errorf("an id of 1 to %d characters is needed", MaxIDBytes)
+		return i18n.Errorf(nil, "policyrule.id-length", "the rule ID must have 1 to %d characters", MaxIDBytes)
 	}
 	for i := range len(c.ID) {
 		alnum := c.ID[i] >= '0' && c.ID[i] <= '9' || c.ID[i]|0x20 >= 'a' && c.ID[i]|0x20 <= 'z'
 		if !alnum && (i == 0 || !strings.ContainsRune("._-", rune(c.ID[i]))) {
-			return errors.New("an id has letters, digits, and dots, hyphens, underscores behind the first")
+			return i18n.Errorf(nil, "policyrule.id-characters", "the rule ID must start with a letter or digit and contain only letters, digits, dots, hyphens and underscores")
 		}
 	}
 	return nil
@@ -115,7 +116,7 @@ func setAction(c *compiled) error {
 	case Defer:
 		c.action = Tempfail
 	default:
-		return fmt.Errorf("action %q, expected allow, block, hold, tag or defer", c.Action)
+		return i18n.Errorf(nil, "policyrule.action", "unknown action %q: use allow, block, hold, tag or defer", c.Action)
 	}
 	return nil
 }
@@ -129,7 +130,7 @@ func setDirection(c *compiled) error {
 	case "", "both":
 		c.in, c.out = true, true
 	default:
-		return fmt.Errorf("direction %q, expected in, out or both", c.Direction)
+		return i18n.Errorf(nil, "policyrule.direction", "unknown direction %q: use in, out or both", c.Direction)
 	}
 	return nil
 }
@@ -137,15 +138,15 @@ func setDirection(c *compiled) error {
 // setReply: RFC 5321 §4.2 textstring, without tabs.
 func setReply(c *compiled) error {
 	if len(c.Reply) > MaxReplyBytes {
-		return fmt.Errorf("a reply of %d bytes, the most is %d", len(c.Reply), MaxReplyBytes)
+		return i18n.Errorf(nil, "policyrule.reply-length", "the reply has %d bytes, the limit is %d", len(c.Reply), MaxReplyBytes)
 	}
 	for i := range len(c.Reply) {
 		if c.Reply[i] < ' ' || c.Reply[i] > '~' {
-			return fmt.Errorf("%q in the reply: not every sender can read more than ASCII (RFC 5321 §4.2)", c.Reply[i:i+1])
+			return i18n.Errorf(nil, "policyrule.reply-ascii", "the reply contains %q, but SMTP replies must be printable ASCII (RFC 5321 §4.2)", c.Reply[i:i+1])
 		}
 	}
 	if c.Reply == "" {
-		c.Reply = "message refused by the policy of this site, rule " + c.ID
+		c.Reply = "message rejected by local policy, rule " + c.ID
 	}
 	return nil
 }
@@ -154,9 +155,9 @@ func setReply(c *compiled) error {
 func checkNote(c *compiled) error {
 	switch {
 	case len(c.Note) > MaxNoteBytes:
-		return fmt.Errorf("a note of %d bytes, the most is %d", len(c.Note), MaxNoteBytes)
+		return i18n.Errorf(nil, "policyrule.note-length", "the note has %d bytes, the limit is %d", len(c.Note), MaxNoteBytes)
 	case !utf8.ValidString(c.Note) || strings.ContainsFunc(c.Note, unicode.IsControl):
-		return errors.New("a note is one line of UTF-8")
+		return i18n.Errorf(nil, "policyrule.note-format", "the note must be one line of UTF-8 text")
 	}
 	return nil
 }

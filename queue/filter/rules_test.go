@@ -200,35 +200,35 @@ func TestCompileRefuses(t *testing.T) {
 		change func(*Rule)
 		want   string
 	}{
-		"no id":               {func(r *Rule) { r.ID = "" }, "an id of 1 to"},
-		"an id with a line":   {func(r *Rule) { r.ID = "a\r\nb" }, "an id has letters"},
-		"an id with a hyphen": {func(r *Rule) { r.ID = "-a" }, "an id has letters"},
-		"a long id":           {func(r *Rule) { r.ID = strings.Repeat("a", MaxIDBytes+1) }, "an id of 1 to"},
-		"action":              {func(r *Rule) { r.Action = "reject" }, `action "reject", expected allow`},
-		"field":               {func(r *Rule) { r.Field = "bodies" }, `field "bodies", expected client`},
+		"no id":               {func(r *Rule) { r.ID = "" }, "ID must have 1 to"},
+		"an id with a line":   {func(r *Rule) { r.ID = "a\r\nb" }, "must start with a letter or digit"},
+		"an id with a hyphen": {func(r *Rule) { r.ID = "-a" }, "must start with a letter or digit"},
+		"a long id":           {func(r *Rule) { r.ID = strings.Repeat("a", MaxIDBytes+1) }, "ID must have 1 to"},
+		"action":              {func(r *Rule) { r.Action = "reject" }, `action "reject": use allow`},
+		"field":               {func(r *Rule) { r.Field = "bodies" }, `field "bodies": use client`},
 		"direction":           {func(r *Rule) { r.Direction = "up" }, `direction "up"`},
-		"no pattern":          {func(r *Rule) { r.Pattern = " " }, "a pattern is needed"},
+		"no pattern":          {func(r *Rule) { r.Pattern = " " }, "a pattern is required"},
 		"a long pattern":      {func(r *Rule) { r.Pattern = strings.Repeat("a", MaxPatternBytes+1) }, "257 bytes"},
 		"a pattern of bytes":  {func(r *Rule) { r.Pattern = "\xff" }, "not UTF-8"},
-		"nothing to find":     {func(r *Rule) { r.Pattern = "* \u0301*" }, "nothing to look for"},
-		"everything":          {func(r *Rule) { r.Pattern = "*" }, "nothing to look for"},
-		"open quote":          {func(r *Rule) { r.Pattern = `"abc` }, "a quote without its end"},
-		"escaped end":         {func(r *Rule) { r.Pattern = `"abc\"` }, "a quote without its end"},
+		"nothing to find":     {func(r *Rule) { r.Pattern = "* \u0301*" }, "only wildcards"},
+		"everything":          {func(r *Rule) { r.Pattern = "*" }, "only wildcards"},
+		"open quote":          {func(r *Rule) { r.Pattern = `"abc` }, "missing closing quote"},
+		"escaped end":         {func(r *Rule) { r.Pattern = `"abc\"` }, "missing closing quote"},
 		"escape":              {func(r *Rule) { r.Pattern = `a\n` }, `\n: a backslash`},
-		"escape at the end":   {func(r *Rule) { r.Pattern = `a\` }, "escapes nothing"},
-		"many stars":          {func(r *Rule) { r.Pattern = "a" + strings.Repeat("*a", MaxWildcards+1) }, "9 stars"},
-		"grows when folded":   {func(r *Rule) { r.Pattern = strings.Repeat("\ufdfa", 80) }, "when folded"},
-		"reply":               {func(r *Rule) { r.Reply = "không" }, "in the reply"},
-		"reply of lines":      {func(r *Rule) { r.Reply = "a\r\n250 ok" }, "in the reply"},
-		"header elsewhere":    {func(r *Rule) { r.Header = "Subject" }, "the rule looks at"},
-		"header unnamed":      {func(r *Rule) { r.Field = FieldHeader }, "names it"},
-		"header's name":       {func(r *Rule) { r.Field, r.Header = FieldHeader, "a:b" }, "no name of a header field"},
-		"client":              {func(r *Rule) { r.Field, r.Pattern = FieldClient, "example.org" }, "expected an address such as"},
+		"escape at the end":   {func(r *Rule) { r.Pattern = `a\` }, "ends with an unescaped backslash"},
+		"many stars":          {func(r *Rule) { r.Pattern = "a" + strings.Repeat("*a", MaxWildcards+1) }, "9 wildcards"},
+		"grows when folded":   {func(r *Rule) { r.Pattern = strings.Repeat("\ufdfa", 80) }, "normalized keyword"},
+		"reply":               {func(r *Rule) { r.Reply = "không" }, "the reply contains"},
+		"reply of lines":      {func(r *Rule) { r.Reply = "a\r\n250 ok" }, "the reply contains"},
+		"header elsewhere":    {func(r *Rule) { r.Header = "Subject" }, "the rule matches on"},
+		"header unnamed":      {func(r *Rule) { r.Field = FieldHeader }, "needs a header name"},
+		"header's name":       {func(r *Rule) { r.Field, r.Header = FieldHeader, "a:b" }, "not a valid header name"},
+		"client":              {func(r *Rule) { r.Field, r.Pattern = FieldClient, "example.org" }, "use an IP address such as"},
 		"client bits":         {func(r *Rule) { r.Field, r.Pattern = FieldClient, "192.0.2.1/24" }, "did you mean 192.0.2.0/24"},
-		"client mapped":       {func(r *Rule) { r.Field, r.Pattern = FieldClient, "::ffff:192.0.2.0/120" }, "as IPv4"},
+		"client mapped":       {func(r *Rule) { r.Field, r.Pattern = FieldClient, "::ffff:192.0.2.0/120" }, "IPv4 notation"},
 		"sender":              {func(r *Rule) { r.Field, r.Pattern = FieldSender, "an@exa mple" }, "bad address"},
 		"sender labels":       {func(r *Rule) { r.Field, r.Pattern = FieldSender, "*..org" }, "an empty label"},
-		"sender stars":        {func(r *Rule) { r.Field, r.Pattern = FieldSender, "*a*a*a*a*a*a*a*a*a*@example.org" }, "10 stars"},
+		"sender stars":        {func(r *Rule) { r.Field, r.Pattern = FieldSender, "*a*a*a*a*a*a*a*a*a*@example.org" }, "10 wildcards"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := good
@@ -264,9 +264,9 @@ func TestVerdictTakesTheStrongestUpToTheFirstAllow(t *testing.T) {
 		"tag":              {[]Rule{tag}, Verdict{Action: Tag, Headers: []string{field}, Rules: []string{"tag"}}},
 		"tag and defer":    {[]Rule{tag, put}, Verdict{Action: Tempfail, Headers: []string{field}, Reply: "come back later", Rules: []string{"tag", "defer"}}},
 		"defer and hold":   {[]Rule{put, hold}, Verdict{Action: Hold, Rules: []string{"defer", "hold"}}},
-		"hold, then block": {[]Rule{block, hold}, Verdict{Action: Reject, Reply: "message refused by the policy of this site, rule block", Rules: []string{"block"}}},
+		"hold, then block": {[]Rule{block, hold}, Verdict{Action: Reject, Reply: "message rejected by local policy, rule block", Rules: []string{"block"}}},
 		"allowed":          {[]Rule{tag, allow, block, hold}, Verdict{Action: Tag, Final: true, Headers: []string{field}, Rules: []string{"tag", "allow"}}},
-		"allowed too late": {[]Rule{block, allow}, Verdict{Action: Reject, Reply: "message refused by the policy of this site, rule block", Rules: []string{"block"}}},
+		"allowed too late": {[]Rule{block, allow}, Verdict{Action: Reject, Reply: "message rejected by local policy, rule block", Rules: []string{"block"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := check(t, rules(t, tc.rules...), message(t, mixed))
@@ -517,10 +517,10 @@ func (c closer) Close() error {
 
 func TestRuleCheckNamesTheMistakeAlone(t *testing.T) {
 	for want, r := range map[string]Rule{
-		`bad rule: client "x", expected`: {ID: "a", Action: Block, Field: FieldClient, Pattern: "x"},
-		"bad rule: a note is one line":   {ID: "a", Action: Block, Field: FieldBody, Pattern: "x", Note: "a\nb"},
-		"bad rule: a note of 1001":       {ID: "a", Action: Block, Field: FieldBody, Pattern: "x", Note: strings.Repeat("x", 1001)},
-		"bad rule: the keyword has":      {ID: "a", Action: Block, Field: FieldBody, Pattern: "*\u2060"},
+		`invalid rule: invalid client "x": use`:   {ID: "a", Action: Block, Field: FieldClient, Pattern: "x"},
+		"invalid rule: the note must be one line": {ID: "a", Action: Block, Field: FieldBody, Pattern: "x", Note: "a\nb"},
+		"invalid rule: the note has 1001":         {ID: "a", Action: Block, Field: FieldBody, Pattern: "x", Note: strings.Repeat("x", 1001)},
+		"invalid rule: the keyword contains":      {ID: "a", Action: Block, Field: FieldBody, Pattern: "*\u2060"},
 	} {
 		if err := r.Check(); !errors.Is(err, ErrRule) || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)

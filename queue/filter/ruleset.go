@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // RuleSet is the operator's rules, compiled. It is a Checker, and safe for concurrent use.
@@ -24,22 +26,26 @@ type placed struct {
 // Compile checks rules and makes a RuleSet of them; their order counts for rules that allow. Errors wrap [ErrRule] and name the rule.
 func Compile(rules []Rule) (*RuleSet, error) {
 	if len(rules) > MaxRules {
-		return nil, fmt.Errorf("%w: %d rules, the most is %d", ErrRule, len(rules), MaxRules)
+		return nil, i18n.Errorf(ErrRule, "policyrule.too-many", "too many rules: %d, the limit is %d", len(rules), MaxRules)
 	}
 	compiledRules := make([]*compiled, 0, len(rules))
 	seen := map[string]bool{}
 	for i, r := range rules {
 		c, err := compile(r)
 		if err == nil && seen[r.ID] {
-			err = fmt.Errorf("the id is taken by an earlier rule")
+			err = i18n.Errorf(nil, "policyrule.duplicate-id", "an earlier rule has the same ID")
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%w: number %d, id %q: %w", ErrRule, i+1, r.ID, err)
+			return nil, ruleError(i, r.ID, err)
 		}
 		seen[r.ID] = true
 		compiledRules = append(compiledRules, c)
 	}
 	return build(compiledRules)
+}
+
+func ruleError(index int, id string, err error) error {
+	return i18n.Errorf(ErrRule, "policyrule.invalid-in-set", "invalid rule number %d, ID %q: %w", index+1, id, err)
 }
 
 // Check tells what is wrong with one rule by itself. Errors wrap [ErrRule].
@@ -49,7 +55,7 @@ func (r Rule) Check() error {
 		_, err = c.keywords()
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrRule, err)
+		return i18n.Errorf(ErrRule, "policyrule.invalid", "invalid rule: %w", err)
 	}
 	return nil
 }
@@ -74,7 +80,7 @@ func build(rules []*compiled) (*RuleSet, error) {
 	for i, c := range rules {
 		list, err := c.keywords()
 		if err != nil {
-			return nil, fmt.Errorf("%w: number %d, id %q: %w", ErrRule, i+1, c.ID, err)
+			return nil, ruleError(i, c.ID, err)
 		}
 		keywords = append(keywords, list...)
 	}
@@ -122,7 +128,7 @@ func (s *RuleSet) Check(ctx context.Context, m *Message) (Verdict, error) {
 	l.envelope()
 	if !l.decided() {
 		if err := l.content(ctx); err != nil {
-			return Verdict{}, fmt.Errorf("check message %s by the rules: %w: %w", m.QueueID, ErrUndecided, err)
+			return Verdict{}, fmt.Errorf("apply policy rules to message %s: %w: %w", m.QueueID, ErrUndecided, err)
 		}
 	}
 	return l.verdict(), nil

@@ -3,6 +3,7 @@ package letter
 import (
 	"fmt"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/dsn"
 )
 
@@ -15,18 +16,11 @@ func Forwarding(addresses []string) func(dsn.Language) (subject, body string) {
 	for len(addresses) > 0 && len(list) < maxListBytes {
 		list, addresses = fmt.Appendf(list, "    %.320q\n", addresses[0]), addresses[1:]
 	}
-	listed := func(more string) string {
-		if len(addresses) == 0 {
-			return string(list)
-		}
-		return string(list) + fmt.Sprintf(more, len(addresses))
+	var more i18n.Message
+	if len(addresses) > 0 {
+		more = i18n.New("letter.forwarding-more", "    and %d more: check all of your filters.\n", len(addresses))
 	}
-	return func(l dsn.Language) (string, string) {
-		if l == dsn.Vietnamese {
-			return "Thư của bạn có thể được chuyển tiếp", "Cài đặt chuyển tiếp hoặc một bộ lọc của bạn vừa được thay đổi. Từ nay thư có thể được gửi đến:\n\n" +
-				listed("    và %d địa chỉ khác: hãy kiểm tra tất cả bộ lọc của bạn.\n") + "\nNếu bạn không yêu cầu việc này, hãy đổi mật khẩu, xóa địa chỉ đó khỏi phần chuyển tiếp và bộ lọc, rồi báo cho quản trị viên.\n"
-		}
-		return "Your mail may be forwarded", "Your forwarding or one of your filters was just changed. From now on, mail may be sent on to:\n\n" +
-			listed("    and %d more: check all of your filters.\n") + "\nIf you did not ask for this, change your password, remove the address from your forwarding and filters, and tell your administrator.\n"
-	}
+	return Localized(i18n.New("letter.forwarding-subject", "Your mail may be forwarded"),
+		i18n.New("letter.forwarding-body", "Your forwarding settings or one of your filters just changed. From now on, mail may be forwarded to:\n\n%s%s\n"+
+			"If you did not make this change, change your password, remove the address from your forwarding and filters, and contact your administrator.\n", list, more))
 }

@@ -17,9 +17,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/dsn"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -51,6 +53,19 @@ type Letter struct {
 	Memo *storepb.MemoChange
 	// MoreMemos are changed with it in the same way.
 	MoreMemos []*storepb.MemoChange
+}
+
+// Localized returns a Letter.Text that translates subject and body from the catalogue.
+func Localized(subject, body i18n.Message) func(dsn.Language) (subject, body string) {
+	return func(l dsn.Language) (string, string) { return subject.In(string(l)), body.In(string(l)) }
+}
+
+// SendWith is Send with change as the letter's Memo.
+func (s *Sender) SendWith(ctx context.Context, l Letter, change record.Change) (err error) {
+	if l.Memo, err = change.Memo(); err != nil {
+		return err
+	}
+	return s.Send(ctx, l)
 }
 
 // Send delivers a letter.

@@ -3,23 +3,20 @@ package letter
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/dsn"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-const (
-	// maxPerDay bounds the notifications of one kind about one account.
-	maxPerDay = 20
-	// sinceVersion is the command format that can deliver a notification past the recipient's rules.
-	sinceVersion = 7
-)
+// maxPerDay bounds the notifications of one kind about one account.
+const maxPerDay = 20
 
 // topic says what a notification is about.
 type topic struct {
@@ -31,7 +28,7 @@ type topic struct {
 // sendLimited sends a letter unless one about the same topic, or maxPerDay of its kind about the
 // account, were sent that day. The day begins with the first letter.
 func (s *Sender) sendLimited(ctx context.Context, view func() *state.View, t topic, l Letter) error {
-	for tries := 1; ; tries++ {
+	return record.Retry(ctx, func() error {
 		memo, last, err := t.memo(view)
 		if memo == nil || err != nil {
 			return err
@@ -40,10 +37,8 @@ func (s *Sender) sendLimited(ctx context.Context, view func() *state.View, t top
 		if last {
 			next.Text = lastOfDay(l.Text)
 		}
-		if err := s.Send(ctx, next); !errors.Is(err, store.ErrConflict) || tries > maxPerDay {
-			return err
-		}
-	}
+		return s.Send(ctx, next)
+	})
 }
 
 // memo returns the change that records a letter about the topic, or nil if none is to be sent.
@@ -51,7 +46,7 @@ func (t topic) memo(view func() *state.View) (change *storepb.MemoChange, last b
 	v := view()
 	defer v.Close()
 	cluster, err := v.Cluster()
-	if err != nil || cluster.Version < sinceVersion {
+	if err != nil || cluster.Version < store.FormatSieve {
 		return nil, false, err
 	}
 	// The memo is the site's, because the account may have been removed.
@@ -75,9 +70,7 @@ func (t topic) memo(view func() *state.View) (change *storepb.MemoChange, last b
 func lastOfDay(text func(dsn.Language) (subject, body string)) func(dsn.Language) (subject, body string) {
 	return func(l dsn.Language) (string, string) {
 		subject, body := text(l)
-		if l == dsn.Vietnamese {
-			return subject, body + "\nĐã có quá nhiều thông báo loại này. Trong tối đa 24 giờ tới sẽ không có thêm thông báo nào như vậy.\n"
-		}
-		return subject, body + "\nThere have been many notifications of this kind. No more will be sent for up to 24 hours.\n"
+		last := i18n.New("letter.daily-limit", "There have been many notifications of this kind. No more will be sent for up to 24 hours.")
+		return subject, body + "\n" + last.In(string(l)) + "\n"
 	}
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/dsn"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -71,21 +73,13 @@ func newShare(view func() *state.View, actor store.AccountID, op *storepb.SetRig
 }
 
 func (sh *share) text(l dsn.Language) (subject, body string) {
-	who := fmt.Sprintf("%q", sh.who)
-	if l == dsn.Vietnamese {
-		if sh.who == state.Anyone {
-			who = "mọi người (anyone)"
-		}
-		return "Một thư mục vừa được chia sẻ", fmt.Sprintf("Tài khoản %q vừa chia sẻ thư mục %.200q của %q với:\n\n    %s\n\n"+
-			"Các thư mục khác cũng có thể đã được chia sẻ. Mục Cài đặt > Bảo mật trong webmail liệt kê tất cả các thư mục bạn đang chia sẻ.\n\n"+
-			"Nếu bạn không yêu cầu việc này, hãy ngừng chia sẻ, đổi mật khẩu, xóa các mật khẩu ứng dụng, rồi báo cho quản trị viên. "+
-			"Chỉ đổi mật khẩu thì việc chia sẻ vẫn còn hiệu lực.\n", sh.actor.Address, sh.folder, sh.owner.Address, who)
-	}
+	who := i18n.Literal(strconv.Quote(sh.who))
 	if sh.who == state.Anyone {
-		who = "everybody (anyone)"
+		who = i18n.New("letter.share-anyone", "everybody (anyone)")
 	}
-	return "A folder was shared", fmt.Sprintf("The account %q has just shared the folder %.200q of %q with:\n\n    %s\n\n"+
-		"Other folders may have been shared too. Settings > Security in webmail lists all folders that you share.\n\n"+
-		"If you did not ask for this, stop the sharing, change your password, remove your app passwords, and tell your administrator. "+
-		"A new password alone does not end the sharing.\n", sh.actor.Address, sh.folder, sh.owner.Address, who)
+	return Localized(i18n.New("letter.share-subject", "A folder was shared"),
+		i18n.New("letter.share-body", "The account %q has just shared the folder %.200q of %q with:\n\n    %s\n\n"+
+			"Other folders may have been shared too. Settings > Security in webmail lists all folders that you share.\n\n"+
+			"If you did not ask for this, stop the sharing, change your password, remove your app passwords, and tell your administrator. "+
+			"A new password alone does not end the sharing.\n", sh.actor.Address, sh.folder, sh.owner.Address, who))(l)
 }

@@ -62,7 +62,7 @@ func (l *Limiter) Judge(ctx context.Context, m *filter.Message, v filter.Verdict
 			return v, nil
 		}
 		if err := l.stop(ctx, s); err != nil && v.Action != filter.Reject {
-			return v, fmt.Errorf("stop %s: %w", s.Address, err)
+			return v, fmt.Errorf("block sending for %s: %w", s.Address, err)
 		}
 	}
 	return l.hold(s, m, v), nil
@@ -116,7 +116,7 @@ func spam(v filter.Verdict) bool {
 func (l *Limiter) hold(s Stop, m *filter.Message, v filter.Verdict) filter.Verdict {
 	switch {
 	case v.Action != filter.Reject && !m.Late && !l.Counts.Take(s.counter("held"), 1, maxHeldPerHour):
-		return filter.Verdict{Action: filter.Tempfail, Reply: "Sending is stopped for this account, please ask your administrator", Notes: []string{Reason}}
+		return filter.Verdict{Action: filter.Tempfail, Reply: "Sending is blocked for this account, please contact your administrator", Notes: []string{Reason}}
 	case v.Action >= filter.Hold: // for a reason that the end of the stop must not overrule
 		return v
 	}

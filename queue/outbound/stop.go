@@ -13,12 +13,19 @@ import (
 	"github.com/quorumail/quorumail/queue"
 	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// memoKind is that of stops. They are the site's, so that they can be listed, with the account's number as their key: at most one for each account.
-const memoKind = "outbound-stop"
+// stops is keyed by account id and belongs to the site, so that it can be listed. The record of a
+// resumed account is empty.
+var stops = record.Table[Stop]{Kind: "outbound-stop", Decode: func(raw []byte) (s Stop, err error) {
+	if len(raw) > 0 {
+		err = json.Unmarshal(raw, &s)
+	}
+	return s, err
+}}
 
 // Cause is which limit an account exceeded.
 type Cause string
@@ -40,19 +47,19 @@ type Stop struct {
 	revision uint64 // of the memo; 0: there is none
 }
 
-func (s Stop) key() []byte { return strconv.AppendUint(nil, uint64(s.account), 10) }
+func (s Stop) key() string { return strconv.FormatUint(uint64(s.account), 10) }
 
 func (s Stop) counter(what string) string {
 	return fmt.Sprint(uint64(s.account), s.revision, " ", what)
 }
 
 // errNoMemos: the cluster is being upgraded.
-var errNoMemos = errors.New("the cluster knows no memos yet")
+var errNoMemos = errors.New("outbound limits are not available until the cluster upgrade is finished")
 
 func (l *Limiter) read(id store.AccountID) (Stop, error) {
 	v := l.Store.View()
 	defer v.Close()
-	if cr, err := v.Cluster(); err != nil || cr.Version < 6 {
+	if cr, err := v.Cluster(); err != nil || cr.Version < store.FormatRecords {
 		return Stop{}, cmp.Or(err, errNoMemos)
 	}
 	return readStop(v, id)
@@ -64,10 +71,8 @@ func readStop(v *state.View, id store.AccountID) (Stop, error) {
 		return Stop{}, err
 	}
 	s := Stop{account: id, Address: account.Address}
-	memo, err := v.Memo(0, memoKind, s.key())
-	if s.revision = memo.GetRevision(); len(memo.GetValue()) > 0 {
-		err = json.Unmarshal(memo.Value, &s)
-	}
+	row, err := stops.Get(v, record.Site, s.key())
+	s.Cause, s.Limit, s.Since, s.revision = row.Value.Cause, row.Value.Limit, row.Value.Since, row.Revision
 	return s, err
 }
 
@@ -75,7 +80,7 @@ func readStop(v *state.View, id store.AccountID) (Stop, error) {
 func (l *Limiter) Stopped() (list []Stop, failed error) {
 	v := l.Store.View()
 	defer v.Close()
-	err := v.EachMemo(0, memoKind, nil, func(key []byte, _ *storepb.Memo) bool {
+	err := v.EachMemo(record.Site, stops.Kind, nil, func(key []byte, _ *storepb.Memo) bool {
 		id, _ := strconv.ParseUint(string(key), 10, 64) // or no account's
 		if s, err := readStop(v, store.AccountID(id)); s.Cause != "" {
 			list = append(list, s)
@@ -90,16 +95,12 @@ func (l *Limiter) Stopped() (list []Stop, failed error) {
 // stop writes the stop and tells of it, unless another session was first.
 func (l *Limiter) stop(ctx context.Context, s Stop) error {
 	s.Since = l.Letters.Now()
-	value, err := json.Marshal(s)
-	if err != nil {
-		return err
-	}
 	postmaster, err := l.Postmaster(ctx)
 	if err != nil {
-		l.Logger.Warn("find the postmaster", "pkg", "outbound", "err", err) // status tells him, too
+		l.Logger.Warn("failed to look up the postmaster", "pkg", "outbound", "err", err) // status tells him, too
 	}
-	err = l.Letters.Send(ctx, letter.Letter{To: append([]state.Recipient{{Account: s.account, Address: s.Address}}, postmaster...), Text: s.text,
-		Memo: &storepb.MemoChange{Kind: memoKind, Key: s.key(), Value: value, IfRevision: &s.revision}})
+	err = l.Letters.SendWith(ctx, letter.Letter{To: append([]state.Recipient{{Account: s.account, Address: s.Address}}, postmaster...), Text: s.text},
+		stops.Put(record.Site, s.key(), s).IfRevision(s.revision))
 	if errors.Is(err, store.ErrConflict) {
 		if now, _ := l.read(s.account); now.Cause != "" { // else it was resumed since, or that is not known
 			return nil
@@ -108,9 +109,9 @@ func (l *Limiter) stop(ctx context.Context, s Stop) error {
 	if err != nil {
 		return err
 	}
-	l.Logger.Error("an account is stopped", "pkg", "outbound", "account", s.Address, "cause", s.Cause)
+	l.Logger.Error("account exceeded an outbound limit; sending is blocked", "pkg", "outbound", "account", s.Address, "cause", s.Cause)
 	if err := l.holdQueued(ctx, s.account); err != nil {
-		l.Logger.Error("hold the queued mail of a stopped account", "pkg", "outbound", "account", s.Address, "err", err)
+		l.Logger.Error("failed to hold the queued mail of a blocked account", "pkg", "outbound", "account", s.Address, "err", err)
 	}
 	return nil
 }
@@ -169,7 +170,6 @@ func (l *Limiter) Resume(ctx context.Context, address smtp.Address) (stopped boo
 	if err != nil || s.Cause == "" {
 		return false, err
 	}
-	op := &storepb.ChangeMemos{Changes: []*storepb.MemoChange{{Kind: memoKind, Key: s.key(), KeepMs: uint64(forgetAfter.Milliseconds())}}}
-	_, err = l.Store.Propose(ctx, func(c *storepb.Command) { c.Op = &storepb.Command_ChangeMemos{ChangeMemos: op} })
+	_, err = record.Commit(ctx, l.Store, record.Strings(stops.Kind, forgetAfter).Put(record.Site, s.key(), ""))
 	return true, err
 }

@@ -1,60 +1,39 @@
 package outbound
 
 import (
-	"fmt"
-
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/dsn"
+	"github.com/quorumail/quorumail/queue/letter"
 )
 
-// Why is what the account did, in English.
-func (s Stop) Why() string {
+// Message says which limit the account exceeded.
+func (s Stop) Message() i18n.Message {
 	if s.Cause == Spam {
-		return fmt.Sprintf("within an hour it sent more than %d messages that look like spam or have a virus", s.Limit)
+		return i18n.New("outbound.spam-limit", "it sent more than %d messages that look like spam or contain a virus within an hour", s.Limit)
 	}
-	return fmt.Sprintf("within an hour it wrote to more than %d addresses at other sites", s.Limit)
+	return i18n.New("outbound.recipient-limit", "it sent mail to more than %d external addresses within an hour", s.Limit)
 }
 
-// text is the letter to owner and postmaster.
+// Why returns Message in English.
+func (s Stop) Why() string { return s.Message().Text }
+
+// WhyInVietnamese returns Message in Vietnamese.
+func (s Stop) WhyInVietnamese() string { return s.Message().In(string(dsn.Vietnamese)) }
+
+// text is the notification for the account's owner and the postmaster.
 func (s Stop) text(l dsn.Language) (subject, body string) {
-	if l != dsn.Vietnamese {
-		return "Sending is stopped for " + s.Address, fmt.Sprintf(english, s.Address, s.Why())
-	}
-	return "Tạm dừng gửi thư từ " + s.Address, fmt.Sprintf(vietnamese, s.Address, s.WhyInVietnamese())
-}
+	return letter.Localized(i18n.New("outbound.blocked-subject", "Sending is blocked for %s", s.Address),
+		i18n.New("outbound.blocked-body", `Sending is blocked for %[1]s: %[2]s. The account may be compromised.
 
-// WhyInVietnamese says what Why does.
-func (s Stop) WhyInVietnamese() string {
-	why := "trong một giờ tài khoản đã gửi thư đến hơn %d địa chỉ bên ngoài"
-	if s.Cause == Spam {
-		why = "trong một giờ tài khoản đã gửi hơn %d thư có vẻ là thư rác hoặc chứa virus"
-	}
-	return fmt.Sprintf(why, s.Limit)
-}
+Mail that it sends from now on is held in the queue, not lost. It still receives mail.
+If this is your account, please call your administrator: a reply to this message would be held too.
 
-const english = `Sending is stopped for %[1]s: %[2]s. Somebody else may know its password.
-
-What it sends from now on is held, not lost. It still receives mail.
-If this is your account, please call your administrator: an answer to this message would be held, too.
-
-For the administrator, to see what is held:
+For the administrator, to list the held mail:
     quorumail queue list --held --account %[1]s
-If it is the owner's mail:
+If the owner sent it:
     quorumail account resume %[1]s --release
-If it is not, remove the account's app passwords, and then:
+Otherwise, remove the account's app passwords, and then run:
     quorumail account passwd %[1]s
     quorumail account resume %[1]s --delete
-`
-
-const vietnamese = `Tài khoản %[1]s bị tạm dừng gửi thư: %[2]s. Có thể người khác đã biết mật khẩu.
-
-Thư gửi đi từ bây giờ sẽ được giữ lại, không bị mất. Tài khoản vẫn nhận thư bình thường.
-Nếu đây là tài khoản của bạn, hãy gọi cho quản trị viên: thư trả lời cũng sẽ bị giữ lại.
-
-Dành cho quản trị viên, để xem các thư đang bị giữ:
-    quorumail queue list --held --account %[1]s
-Nếu đúng là thư của chủ tài khoản:
-    quorumail account resume %[1]s --release
-Nếu không phải, hãy xóa các mật khẩu ứng dụng của tài khoản, rồi:
-    quorumail account passwd %[1]s
-    quorumail account resume %[1]s --delete
-`
+`, s.Address, s.Message()))(l)
+}

@@ -9,11 +9,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue"
 	"github.com/quorumail/quorumail/queue/addressee"
 	"github.com/quorumail/quorumail/queue/dsn"
 	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -31,8 +33,8 @@ type Kept struct {
 	own  []*storepb.QueueRef // the entries about which the user alone decides
 }
 
-// askedKind is that of the memos that say which messages an account has asked for. They end when the message has.
-const askedKind = "quarantine-asked"
+// requests has an empty record for each message whose release an account has requested.
+var requests = record.Strings("quarantine-asked", 0)
 
 // KeptOf lists the newest messages that were kept from an account, or that it sent, and counts them all.
 func (k *Keeper) KeptOf(v *state.View, id store.AccountID) (list []*Kept, total int, err error) {
@@ -73,9 +75,9 @@ func (k *Keeper) newKept(v *state.View, user *storepb.Account, e *storepb.QueueE
 	if err != nil {
 		return nil, err
 	}
-	asked, err := v.Memo(store.AccountID(user.Id), askedKind, strconv.AppendUint(nil, e.Message, 10))
+	asked, err := requests.Get(v, store.AccountID(user.Id), strconv.FormatUint(e.Message, 10))
 	return &Kept{Message: e.Message, QueueID: it.id, From: shown(it.from), To: shown(it.to), Subject: shown(it.subject), Reason: shown(it.why),
-		Since: keptSince(e), Until: keptSince(e).Add(k.cfg.Keep), Asked: asked != nil, user: user}, err
+		Since: keptSince(e), Until: keptSince(e).Add(k.cfg.Keep), Asked: asked.Exists(), user: user}, err
 }
 
 // grant says what the user may do for one entry's sake. A sender never releases: the check is there for when the account is stolen.
@@ -142,7 +144,7 @@ func (of stakes) entry(e *storepb.QueueEntry) (stake, error) {
 // Release delivers a message to the user, and to nobody else. Without MayRelease the error is store.ErrDenied.
 func (k *Keeper) Release(ctx context.Context, m *Kept) error {
 	if !m.MayRelease {
-		return fmt.Errorf("only an administrator can release this message: %w", store.ErrDenied)
+		return i18n.Errorf(store.ErrDenied, "digest.admin-only", "only an administrator can release this message")
 	}
 	return queue.Act(ctx, k.cfg.Store, m.own, store.ActionRelease, m.user.Address, "")
 }
@@ -150,7 +152,7 @@ func (k *Keeper) Release(ctx context.Context, m *Kept) error {
 // Delete removes the user's copy, or withdraws what the user sent. Without MayDelete the error is store.ErrDenied.
 func (k *Keeper) Delete(ctx context.Context, m *Kept) error {
 	if !m.MayDelete {
-		return fmt.Errorf("this message is for others as well: %w", store.ErrDenied)
+		return i18n.Errorf(store.ErrDenied, "digest.shared", "this message has other recipients, so you cannot delete it")
 	}
 	return queue.Act(ctx, k.cfg.Store, m.own, store.ActionDelete, m.user.Address, "")
 }
@@ -162,12 +164,12 @@ func (k *Keeper) Ask(ctx context.Context, m *Kept) error {
 	}
 	to, err := k.cfg.Postmaster(ctx)
 	if errors.Is(err, store.ErrNotFound) || err == nil && len(to) == 0 {
-		return fmt.Errorf("this site has no postmaster to ask: %w", store.ErrDenied)
+		return i18n.Errorf(store.ErrDenied, "digest.no-postmaster", "there is no postmaster to send the request to")
 	} else if err != nil {
 		return err
 	}
-	err = k.cfg.Letters.Send(ctx, letter.Letter{To: to, Text: m.request, Memo: &storepb.MemoChange{Account: m.user.Id, Kind: askedKind,
-		Key: strconv.AppendUint(nil, m.Message, 10), IfRevision: new(uint64), KeepMs: uint64(k.cfg.Keep.Milliseconds())}})
+	once := requests.Put(store.AccountID(m.user.Id), strconv.FormatUint(m.Message, 10), "").IfRevision(0).ExpireAfter(k.cfg.Keep)
+	err = k.cfg.Letters.SendWith(ctx, letter.Letter{To: to, Text: m.request}, once)
 	if errors.Is(err, store.ErrConflict) {
 		return nil
 	}
@@ -175,10 +177,8 @@ func (k *Keeper) Ask(ctx context.Context, m *Kept) error {
 }
 
 func (m *Kept) request(l dsn.Language) (subject, body string) {
-	subject = m.user.Address + " asks for a message in the quarantine"
-	if l == dsn.Vietnamese {
-		subject = m.user.Address + " đề nghị cho chuyển một thư đang bị giữ lại"
-	}
-	return subject, subject + ".\n" + fmt.Sprintf(wording(l).item, m.QueueID, m.From, m.To, m.Subject, m.Reason) +
-		fmt.Sprintf("\n    quorumail quarantine show %[1]s\n    quorumail quarantine release %[1]s\n", m.QueueID)
+	title := i18n.New("digest.release-request", "%s requests the release of a quarantined message", m.user.Address)
+	details := item{m.QueueID, m.From, m.To, m.Subject, m.Reason}.message()
+	subject, body = letter.Localized(title, details)(l)
+	return subject, fmt.Sprintf("%s.\n\n%s\n    quorumail quarantine show %[3]s\n    quorumail quarantine release %[3]s\n", subject, body, m.QueueID)
 }

@@ -8,5 +8,5 @@
 // A memo of the account, changed by the command that delivers a list, says up to which message it was told: nothing is told twice or left out, whoever led
 // meanwhile.
 //
-// Goroutines: Run, which ends with its context.
+// Goroutines: Run has one for senders and one for digests and expiry; both end with its context.
 package quarantine

@@ -76,11 +76,11 @@ func (k *Keeper) apply(ctx context.Context, list []*Kept, a *jmap.SetArgs, res *
 		return err == nil
 	}
 	for id := range a.Create {
-		jmap.Put(&res.NotCreated, id, jmap.Refuse("forbidden", "only checks put mail into the quarantine"))
+		jmap.Put(&res.NotCreated, id, jmap.Refuse("forbidden", "only filtering can quarantine a message"))
 	}
 	for id, patch := range a.Update {
 		if slices.Contains(a.Destroy, id) {
-			jmap.Put(&res.NotUpdated, id, jmap.Refuse("willDestroy", "the same call destroys it"))
+			jmap.Put(&res.NotUpdated, id, jmap.Refuse("willDestroy", "the same call destroys this message"))
 		} else if done(id, &res.NotUpdated, func(ctx context.Context, m *Kept) error { return k.update(ctx, m, patch) }) {
 			jmap.Put(&res.Updated, id, nil)
 		}
@@ -96,7 +96,7 @@ func (k *Keeper) apply(ctx context.Context, list []*Kept, a *jmap.SetArgs, res *
 func (k *Keeper) update(ctx context.Context, m *Kept, patch jmap.Patch) error {
 	for p, value := range patch {
 		if p != "isReleased" && p != "isRequested" || string(value) != "true" {
-			return jmap.InvalidProperty(p, "only isReleased and isRequested can be set, to true")
+			return jmap.InvalidProperty(p, "only isReleased and isRequested can be set, and only to true")
 		}
 	}
 	switch {

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue"
 	"github.com/quorumail/quorumail/queue/letter"
@@ -73,30 +76,23 @@ const (
 	every = 10 * time.Minute
 )
 
-// Run works until ctx ends.
+// Run notifies senders, sends digests and deletes expired messages while this node is the leader.
+// It returns when ctx ends.
 func (k *Keeper) Run(ctx context.Context) error {
-	senders, whole := time.Tick(sendersEvery), time.Tick(every)
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-senders:
-			k.asLeader(ctx, k.tellSenders)
-		case <-whole:
-			k.asLeader(ctx, k.Look)
-		}
+	run := func(interval time.Duration, job func(context.Context) error) {
+		task.OnLeader(ctx, interval, k.cfg.Leads, func(ctx context.Context) error {
+			ctx, cancel := context.WithTimeout(ctx, every)
+			defer cancel()
+			return job(ctx)
+		}, func(err error) {
+			k.cfg.Logger.Warn("failed to process the quarantine", "pkg", "quarantine", "err", err)
+		})
 	}
-}
-
-func (k *Keeper) asLeader(ctx context.Context, work func(context.Context) error) {
-	if !k.cfg.Leads() {
-		return
-	}
-	limited, cancel := context.WithTimeout(ctx, every)
-	defer cancel()
-	if err := work(limited); err != nil && ctx.Err() == nil {
-		k.cfg.Logger.Warn("look after the quarantine", "pkg", "quarantine", "err", err)
-	}
+	var jobs sync.WaitGroup
+	jobs.Go(func() { run(sendersEvery, k.tellSenders) })
+	run(every, k.Look)
+	jobs.Wait()
+	return nil
 }
 
 // Look sends the day's digests if that was not done, and deletes what is too old.
@@ -114,7 +110,7 @@ func (k *Keeper) Look(ctx context.Context) error {
 			old = append(old, &storepb.QueueRef{Message: e.Message, Number: e.Number})
 		}
 	}
-	return errors.Join(queue.Act(ctx, k.cfg.Store, old, store.ActionDelete, "quarantine", "kept long enough"), k.sendDigests(ctx, v, all))
+	return errors.Join(queue.Act(ctx, k.cfg.Store, old, store.ActionDelete, "quarantine", i18n.Stored("digest.expired", "the quarantine period has expired")), k.sendDigests(ctx, v, all))
 }
 
 // keptSince is when an entry came into the quarantine: it was made then, and has been due ever since.

@@ -8,7 +8,9 @@ import (
 	"mime/quotedprintable"
 	"net/mail"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -79,11 +81,11 @@ func TestEachAccountIsToldOnceADay(t *testing.T) {
 		t.Fatal(err)
 	}
 	subject, err := new(mime.WordDecoder).DecodeHeader(m.Header.Get("Subject"))
-	if err != nil || !strings.HasPrefix(subject, "Thư được giữ lại") || !strings.HasSuffix(subject, "Mail that was kept from your mailbox") {
+	if err != nil || !strings.HasPrefix(subject, "Thư gửi đến bạn đang bị cách ly") || !strings.HasSuffix(subject, "Quarantined messages") {
 		t.Errorf("the subject is %q, %v", subject, err)
 	}
 	body, err := io.ReadAll(quotedprintable.NewReader(m.Body))
-	for _, want := range []string{"Số: q1\r\n", "Number: q1\r\n", "Number: q2\r\n", "Reason: clamd: virus Evil", "Sau 30 ngày", "after 30 days"} {
+	for _, want := range []string{"Mã thư: q1\r\n", "Queue ID: q1\r\n", "Queue ID: q2\r\n", "Reason: clamd: virus Evil", "sau 30 ngày", "after 30 days"} {
 		if err != nil || !strings.Contains(string(body), want) {
 			t.Errorf("%q is not in\n%s", want, body)
 		}
@@ -125,7 +127,7 @@ func TestDaysWithoutALeaderAreMadeUpFor(t *testing.T) {
 	if err := s.keeper().Look(t.Context()); err != nil || len(s.Told) != 2 {
 		t.Fatalf("told %q, %v", s.Told, err)
 	}
-	if !strings.Contains(s.Told[0], "Number: q1") || !strings.Contains(s.Told[1], "To: <postmaster@") || !strings.Contains(s.Told[1], "member@far.test") {
+	if !strings.Contains(s.Told[0], "Queue ID: q1") || !strings.Contains(s.Told[1], "To: <postmaster@") || !strings.Contains(s.Told[1], "member@far.test") {
 		t.Errorf("told %q", s.Told)
 	}
 }
@@ -138,7 +140,7 @@ func TestAUserIsToldOnceThatHisMailWasNotSent(t *testing.T) {
 		s.Send(statetest.Queued{ID: id, From: "an@example.org", Origin: &storepb.Origin{Account: an},
 			To: []*storepb.QueueEntry{{Queue: uint32(store.QueueIn), Address: "x@far.test", Held: true, Quarantined: true}}})
 		err := errors.Join(k.tellSenders(t.Context()), k.tellSenders(t.Context()), s.keeper().tellSenders(t.Context()))
-		if err != nil || len(s.Told) != i+1 || strings.Count(s.Told[i], "Number: ") != 1 || !strings.Contains(s.Told[i], "Number: "+id) {
+		if err != nil || len(s.Told) != i+1 || strings.Count(s.Told[i], "Queue ID: ") != 1 || !strings.Contains(s.Told[i], "Queue ID: "+id) {
 			t.Fatalf("told %q, %v", s.Told, err)
 		}
 	}
@@ -193,4 +195,27 @@ func TestOneAddressDoesNotStopTheDigests(t *testing.T) {
 	if err := k.Look(t.Context()); err != nil || len(s.Told) != 3 {
 		t.Errorf("got %v and %d digests, want the skipped one too", err, len(s.Told))
 	}
+}
+
+func TestRunCancelsItsWorkWhenLeadershipIsLost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &site{Site: lettertest.New(t), t: t}
+		s.Now = time.Date(2026, 12, 20, 15, 0, 0, 0, time.Local)
+		s.keep("q1", "gone@example.org", "forged")
+		s.Now = s.Now.Add(24 * time.Hour)
+		var deposed atomic.Bool
+		ended := make(chan error, 1)
+		k := s.keeper()
+		k.cfg.Leads = func() bool { return !deposed.Load() }
+		k.cfg.Postmaster = func(ctx context.Context) ([]state.Recipient, error) {
+			deposed.Store(true)
+			<-ctx.Done()
+			ended <- ctx.Err()
+			return nil, ctx.Err()
+		}
+		go func() { _ = k.Run(t.Context()) }()
+		if err := <-ended; !errors.Is(err, context.Canceled) {
+			t.Errorf("the digest ended with %v, want it cancelled before its timeout", err)
+		}
+	})
 }

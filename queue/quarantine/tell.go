@@ -9,16 +9,18 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/addressee"
 	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// memoKind is that of the memos that say how far an account was told, one for each role. The value is the number of a queued message.
-const memoKind = "quarantine-told"
+// notified holds, by account and role, the decimal number of the last queued message in a digest.
+var notified = record.Strings("quarantine-told", 0)
 
 // role is what a reader has to do with the messages of a list.
 type role string
@@ -79,7 +81,7 @@ func (k *Keeper) sendDigests(ctx context.Context, v *state.View, all []*storepb.
 		}
 		if _, known := readers[address]; !known {
 			if readers[address], err = k.readers(ctx, v, address); err != nil {
-				failed = fmt.Errorf("find who gets the digest for %s: %w", e.Address, err)
+				failed = fmt.Errorf("find the digest recipients for %s: %w", e.Address, err)
 			}
 		}
 		for _, id := range readers[address] {
@@ -116,22 +118,23 @@ func accountsOf(boxes []state.Recipient) (ids []store.AccountID) {
 	return ids
 }
 
-func (k *Keeper) tellAll(ctx context.Context, v *state.View, as role, of lists) (failed error) {
-	for _, id := range slices.Sorted(maps.Keys(of)) {
-		if err := k.tell(ctx, v, id, as, of[id]); err != nil && !errors.Is(err, store.ErrNotFound) { // the account has gone
-			failed = fmt.Errorf("tell account %d: %w", id, err) // the others need not wait for it
+func (k *Keeper) tellAll(ctx context.Context, v *state.View, as role, of lists) error {
+	return task.ForEach(ctx, slices.Sorted(maps.Keys(of)), func(id store.AccountID) error {
+		if err := k.tell(ctx, v, id, as, of[id]); err != nil && !errors.Is(err, store.ErrNotFound) { // the account was removed
+			account, _ := v.Account(id)
+			return fmt.Errorf("send the digest to %s: %w", account.GetAddress(), err)
 		}
-	}
-	return failed
+		return nil
+	})
 }
 
 // tell sends an account the list of those entries that it does not know of.
 func (k *Keeper) tell(ctx context.Context, v *state.View, id store.AccountID, as role, entries []*storepb.QueueEntry) error {
-	told, err := v.Memo(id, memoKind, []byte(as))
+	told, err := notified.Get(v, id, string(as))
 	if err != nil {
 		return err
 	}
-	last, _ := strconv.ParseUint(string(told.GetValue()), 10, 64) // 0 without a memo
+	last, _ := strconv.ParseUint(told.Value, 10, 64) // 0 without a record
 	if entries = slices.DeleteFunc(entries, func(e *storepb.QueueEntry) bool { return e.Message <= last }); len(entries) == 0 {
 		return nil
 	}
@@ -149,8 +152,6 @@ func (k *Keeper) tell(ctx context.Context, v *state.View, id store.AccountID, as
 		}
 		l.items = append(l.items, one)
 	}
-	revision := told.GetRevision()
-	return k.cfg.Letters.Send(ctx, letter.Letter{To: []state.Recipient{{Account: id, Address: account.Address}}, Text: l.text,
-		Memo: &storepb.MemoChange{Account: uint64(id), Kind: memoKind, Key: []byte(as), IfRevision: &revision,
-			Value: strconv.AppendUint(nil, entries[len(entries)-1].Message, 10)}})
+	told.Value = strconv.FormatUint(entries[len(entries)-1].Message, 10)
+	return k.cfg.Letters.SendWith(ctx, letter.Letter{To: []state.Recipient{{Account: id, Address: account.Address}}, Text: l.text}, notified.Save(told))
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/emersion/go-sasl"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // maxChallenges bounds the rounds of a login.
@@ -26,9 +28,9 @@ func (s *session) login() error {
 	client := mechanism(s.ext.auth, s.to.key.username, s.to.key.password)
 	switch {
 	case len(s.ext.auth) == 0:
-		return deferred(0, "4.7.4", "login: the server offers none here")
+		return deferred(0, "4.7.4", "login: the server does not offer AUTH")
 	case client == nil:
-		return deferred(0, "4.7.4", "login: the server offers none of SCRAM-SHA-256, PLAIN, LOGIN, but "+strings.Join(s.ext.auth, ", "))
+		return deferred(0, "4.7.4", "login: SCRAM-SHA-256, PLAIN or LOGIN is required, but the server offers only "+strings.Join(s.ext.auth, ", "))
 	}
 	r, err := s.authenticate(client)
 	switch {
@@ -36,7 +38,7 @@ func (s *session) login() error {
 		return broken("login", err)
 	case r.code != 235:
 		f := answered("login", r).temporary()
-		f.text = shown("login refused: "+f.text, maxText) // or it would look as if the message were
+		f.text = shown(i18n.Stored("delivery.auth-failed", "authentication failed: %s", f.text), maxText) // or it would look as if the message were
 		return f
 	}
 	return nil
@@ -78,13 +80,13 @@ func (s *session) authenticate(client sasl.Client) (reply, error) {
 		}
 		line = base64.StdEncoding.EncodeToString(answer)
 	}
-	return reply{}, deferred(0, "4.7.0", "login: it does not end")
+	return reply{}, deferred(0, "4.7.0", "login: the server sent too many challenges")
 }
 
 // proven: RFC 5802 §5. Who takes a password for right without having shown that it knows it is not who we wanted to talk to.
 func proven(client sasl.Client, r reply) error {
 	if c, ok := client.(*scramClient); ok && r.code == 235 && !c.proven {
-		return deferred(0, "4.7.0", "login: the server has not shown that it knows the password")
+		return deferred(0, "4.7.0", "login: the server did not complete mutual authentication")
 	}
 	return nil
 }

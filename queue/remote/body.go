@@ -7,7 +7,7 @@ import (
 )
 
 // errBareLine is met by a message that is not what it was when it was looked at first.
-var errBareLine = errors.New("a bare CR or LF in the message")
+var errBareLine = errors.New("the message contains a bare CR or LF")
 
 // dotWriter writes a message as DATA wants it: a dot is put before each line that begins with one (RFC 5321 §4.5.2). It looks once more at
 // line ends: a message with a bare one is never finished.
@@ -75,7 +75,7 @@ func (d *dotWriter) close() error {
 }
 
 // errSize is met by a chunk whose bytes are not as many as were announced.
-var errSize = errors.New("the message has not the size that it had")
+var errSize = errors.New("the message size changed during delivery")
 
 // chunkWriter writes a message as one chunk (RFC 3030 §2) of the size announced.
 type chunkWriter struct {

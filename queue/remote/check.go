@@ -2,9 +2,10 @@ package remote
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"strconv"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // body is the message in the form that suits one server.
@@ -66,9 +67,9 @@ func (t *transaction) checkTLS() error {
 	case !t.d.msg.RequireTLS:
 		return nil
 	case t.s.tls == nil || !t.s.tls.verified:
-		return noRequireTLS("the server's TLS is not verified")
+		return noRequireTLS("the server's certificate is not verified")
 	case !t.s.ext.requireTLS && !t.d.msg.From.IsNull():
-		return noRequireTLS("the server does not offer it")
+		return noRequireTLS("the server does not offer REQUIRETLS")
 	}
 	return nil
 }
@@ -78,7 +79,7 @@ func checkSize(size int64, ext extensions) *failure {
 	if ext.sizeLimit == 0 || size <= ext.sizeLimit {
 		return nil
 	}
-	return refused(552, "5.3.4", fmt.Sprintf("the message has %d bytes, the server takes %d", size, ext.sizeLimit))
+	return refused(552, "5.3.4", i18n.Stored("delivery.too-large", "the message size of %d bytes exceeds the server's limit of %d", size, ext.sizeLimit))
 }
 
 // needsUTF8: RFC 6531 §3.5, non-ASCII addresses not permitted for that sender or recipient.
@@ -103,10 +104,10 @@ func (t *transaction) checkUTF8() {
 	}
 	t.batch = plain
 	if sender {
-		t.d.passOn(needy, refused(550, needsUTF8, "the message needs SMTPUTF8, which the server does not offer"), t.s)
+		t.d.passOn(needy, refused(550, needsUTF8, i18n.Stored("delivery.message-needs-utf8", "the message needs SMTPUTF8, which the server does not offer")), t.s)
 		return
 	}
-	t.d.passOn(needy, refused(553, needsUTF8, "the address needs SMTPUTF8, which the server does not offer"), t.s)
+	t.d.passOn(needy, refused(553, needsUTF8, i18n.Stored("delivery.address-needs-utf8", "the address needs SMTPUTF8, which the server does not offer")), t.s)
 }
 
 // bodyFor gives the message as the server bears it: as it is, or converted.

@@ -124,7 +124,7 @@ func checkLocal(addrs []netip.Addr) error {
 	for _, a := range addrs {
 		switch {
 		case !a.IsValid():
-			return errors.New("source address: not valid")
+			return errors.New("source address: not a valid IP address")
 		case a.Unmap().Is4():
 			four++
 		default:
@@ -132,7 +132,7 @@ func checkLocal(addrs []netip.Addr) error {
 		}
 	}
 	if four > 1 || six > 1 {
-		return errors.New("source address: more than one of a family")
+		return errors.New("source address: give at most one IPv4 and one IPv6 address")
 	}
 	return nil
 }

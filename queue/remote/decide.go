@@ -32,7 +32,7 @@ func (p *plan) decideHeader(s *segment, signed, nested bool) error {
 	without := s.facts
 	without.long, without.eightBit = false, false
 	if !without.fits(p.to) {
-		return fmt.Errorf("%w: a header has bytes that do not suit", errConvert)
+		return fmt.Errorf("%w: a header contains unsupported bytes", errConvert)
 	}
 	s.fold = s.facts.long && !p.to.binary
 	s.words = s.facts.eightBit && (!p.to.eightBit && !p.to.binary || p.to.ascii && !signed && !nested)

@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"net/netip"
 	"slices"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // delivery is one attempt for one message.
@@ -64,7 +66,7 @@ func (d *delivery) run(ctx context.Context) {
 			return
 		}
 		if d.msg.RequireTLS && !host.Authentic { // RFC 8689 §4.2.1: the name, too, must be beyond doubt
-			d.fail(target{host: host}, nil, noRequireTLS("its name is not authenticated"))
+			d.fail(target{host: host}, nil, noRequireTLS("the MX host name is not authenticated by DNSSEC or MTA-STS"))
 			continue
 		}
 		d.reuse(ctx, host)
@@ -189,7 +191,7 @@ func (s *session) settled() bool {
 func (d *delivery) fail(to target, t *tlsState, err error) {
 	f := broken("session", err)
 	d.lost = append(d.lost, hostFailure{*f, to.host, to.addr, t.version()})
-	d.c.cfg.Logger.Info("host failed", "pkg", "remote", "msg", d.msg.ID, "domain", d.route.MXDomain, "host", to.host.Name, "addr", to.addr.String(),
+	d.c.cfg.Logger.Info("delivery to a remote host failed", "pkg", "remote", "msg", d.msg.ID, "domain", d.route.MXDomain, "host", to.host.Name, "addr", to.addr.String(),
 		"tls", t.version(), "err", f.Error())
 }
 
@@ -228,9 +230,9 @@ func (d *delivery) giveUp(ctx context.Context) {
 	if len(rest) == 0 {
 		return
 	}
-	r := Result{Status: Deferred, Local: true, Enhanced: "4.4.4", Text: "no host to try", Unreachable: true} // RFC 3463 §3.5
+	r := Result{Status: Deferred, Local: true, Enhanced: "4.4.4", Text: i18n.Stored("delivery.no-host", "no usable host for the destination"), Unreachable: true} // RFC 3463 §3.5
 	if ctx.Err() != nil {
-		r = Result{Status: Deferred, Local: true, Enhanced: "4.3.2", Text: "the attempt was ended before it was complete"}
+		r = Result{Status: Deferred, Local: true, Enhanced: "4.3.2", Text: i18n.Stored("delivery.cancelled", "the delivery attempt was cancelled")}
 	} else if f, ok := decisive(d.lost); ok {
 		reached := slices.ContainsFunc(d.lost, func(f hostFailure) bool { return f.message })
 		if d.route.Smarthost && !reached {

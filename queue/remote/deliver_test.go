@@ -132,7 +132,7 @@ func TestNoMoreAddressesThanTheLimit(t *testing.T) {
 func TestNoHosts(t *testing.T) {
 	c := newClient(t, Config{Hostname: "client.example"})
 	msg, rcpts := simple(t, "x\r\n")
-	if got := shownResult(c.Deliver(context.Background(), Route{}, msg, rcpts)[0]); got != "deferred 0 4.4.4 local unreachable no host to try" {
+	if got := shownResult(c.Deliver(context.Background(), Route{}, msg, rcpts)[0]); got != "deferred 0 4.4.4 local unreachable no usable host for the destination" {
 		t.Error(got)
 	}
 	if got := c.Deliver(context.Background(), Route{}, msg, nil); len(got) != 0 {
@@ -249,7 +249,7 @@ func TestRefusedInTheMiddle(t *testing.T) {
 // TestEndOfTheContext: before the message was sent nothing has happened; after it the outcome is unknown.
 func TestEndOfTheContext(t *testing.T) {
 	for at, want := range map[string]string{
-		"MAIL": "deferred 0 4.3.2 local the attempt was ended before it was complete",
+		"MAIL": "deferred 0 4.3.2 local the delivery attempt was cancelled",
 		".":    "deferred 0 4.4.2 local unknown *",
 	} {
 		t.Run(at, func(t *testing.T) {

@@ -7,11 +7,12 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
 // errConvert is wrapped by what makes a message impossible to convert.
-var errConvert = errors.New("the server cannot take the message as it is, and it cannot be converted")
+var errConvert = errors.New("the message cannot be converted to a format that the server accepts")
 
 // convert makes a form of the message that a server bears (RFC 6152 §3): bodies are encoded, labels corrected, long header lines folded. The
 // bytes that a reader decodes stay the same, and so does the text of the header. It is signed anew: signatures are about bytes (RFC 6376 §5.3). It tries the conversion once, which
@@ -86,7 +87,7 @@ func inconvertible(f facts, err error) *failure {
 	case !errors.Is(err, errConvert):
 		return deferred(0, "4.3.0", err.Error())
 	case f.bare:
-		return refused(554, "5.6.0", "the message holds a bare CR or LF, which ends a line for some servers and not for others")
+		return refused(554, "5.6.0", i18n.Stored("delivery.bare-newline", "the message contains a bare CR or LF, which is not allowed in SMTP"))
 	case errors.As(err, &utf8): // RFC 6531 §3.5: X.6.7
 		return refused(550, needsUTF8, utf8.Error())
 	}
@@ -124,7 +125,7 @@ func planConversion(ctx context.Context, open func(context.Context) (io.ReadClos
 		return nil, err
 	}
 	if structure.Truncated {
-		return nil, fmt.Errorf("%w: it has too many parts or too long headers", errConvert)
+		return nil, fmt.Errorf("%w: it has too many MIME parts or its headers are too long", errConvert)
 	}
 	p.part(structure.Root, true)
 	p.between(structure.Root.End, structure.Size)
@@ -214,7 +215,7 @@ func (p *plan) look(s *segment, r io.Reader) error {
 	}
 	s.facts = scan.finish()
 	if s.part == nil && !s.facts.fits(p.to) {
-		return fmt.Errorf("%w: what stands between its parts does not suit", errConvert)
+		return fmt.Errorf("%w: the text between its MIME parts contains unsupported bytes", errConvert)
 	}
 	return nil
 }

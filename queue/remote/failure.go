@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net"
 	"os"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // failure is why a host, a transaction or a recipient got no further. As an error it is one of a host: the next may do better.
@@ -34,7 +36,7 @@ func answered(step string, r reply) *failure {
 	case 4:
 		return &failure{status: Deferred, code: r.code, enhanced: r.enhanced, text: r.text}
 	}
-	return deferred(0, "4.5.0", fmt.Sprintf("unexpected answer to %s: %d %s", step, r.code, r.text))
+	return deferred(0, "4.5.0", i18n.Stored("delivery.unexpected-reply", "unexpected reply to %s: %d %s", step, r.code, r.text))
 }
 
 // deferred and refused are our own judgement.
@@ -63,9 +65,9 @@ func broken(step string, err error) *failure {
 	case errors.Is(err, errReply):
 		return deferred(0, "4.5.0", fmt.Sprintf("%s: %v", step, err))
 	case errors.Is(err, os.ErrDeadlineExceeded), errors.As(err, &timeout) && timeout.Timeout():
-		return deferred(0, "4.4.2", step+": no answer in time")
+		return deferred(0, "4.4.2", step+": "+i18n.Stored("delivery.timed-out", "timed out waiting for a reply"))
 	}
-	return deferred(0, "4.4.2", fmt.Sprintf("%s: connection lost: %v", step, err))
+	return deferred(0, "4.4.2", step+": "+i18n.Stored("delivery.connection-lost", "connection lost: %v", err))
 }
 
 // tlsFailure is a failure that a connection in clear would not have.
@@ -80,7 +82,7 @@ func (f *tlsFailure) Unwrap() error { return &f.failure }
 func handshakeFailed(err error) *tlsFailure {
 	var cert *tls.CertificateVerificationError
 	var peer *peerError
-	f := &tlsFailure{failure: *deferred(0, "4.7.5", fmt.Sprintf("TLS handshake: %v", err)), cause: err}
+	f := &tlsFailure{failure: *deferred(0, "4.7.5", i18n.Stored("delivery.tls-handshake", "TLS handshake: %v", err)), cause: err}
 	f.untrusted = errors.As(err, &cert) || errors.As(err, &peer)
 	return f
 }

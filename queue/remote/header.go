@@ -12,7 +12,7 @@ import (
 type utf8Error struct{ field string }
 
 func (e *utf8Error) Error() string {
-	return "the message needs SMTPUTF8, which the server does not offer, for an address in its field " + e.field
+	return "the message needs SMTPUTF8, which the server does not offer, for an address in the header field " + e.field
 }
 
 func (e *utf8Error) Unwrap() error { return errConvert }
@@ -69,7 +69,7 @@ func escaped(raw []byte) []byte {
 func addressesInASCII(f mime.Field) ([]byte, error) {
 	list := mime.ParseAddressList(f.Value())
 	if len(list) >= mime.MaxAddresses {
-		return nil, fmt.Errorf("%w: its field %s has too many addresses", errConvert, f.Name)
+		return nil, fmt.Errorf("%w: the %s header field has too many addresses", errConvert, f.Name)
 	}
 	w := newField(f.Name)
 	first := true // of the list, or of a group
@@ -134,7 +134,7 @@ func (f *fieldWriter) mailbox(a mime.Address) bool {
 // parametersInASCII writes a field with parameters anew (RFC 2045 §5.1, RFC 2183 §2).
 func parametersInASCII(f mime.Field) ([]byte, error) {
 	value, params := mime.ParseValue(f.Value())
-	unreadable := fmt.Errorf("%w: its field %s cannot be read", errConvert, f.Name)
+	unreadable := fmt.Errorf("%w: the %s header field is malformed", errConvert, f.Name)
 	if !printable(value) {
 		return nil, unreadable
 	}

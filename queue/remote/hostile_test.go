@@ -302,7 +302,7 @@ func TestSizeOfAnotherKind(t *testing.T) {
 		"SIZE many":                     "delivered *",
 		"SIZE 999999999999999999999999": "delivered *",
 		"SIZE=5":                        "delivered *",
-		"SIZE 5":                        "failed 552 5.3.4 local the message has 18 bytes, the server takes 5",
+		"SIZE 5":                        "failed 552 5.3.4 local the message size of 18 bytes exceeds the server's limit of 5",
 	} {
 		a := startActor(t, "250-hello\r\n250 "+size, -1, nil)
 		msg, rcpts := simple(t, "Subject: s\r\n\r\nhi\r\n")

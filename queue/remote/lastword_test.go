@@ -84,7 +84,7 @@ func TestMessageIsKeptBackBeforeItsEnd(t *testing.T) {
 					return nil, errors.New("it is another's")
 				}
 				r := c.Deliver(t.Context(), oneHost(addr, next), msg, rcpts)[0]
-				if asked != 1 || !matches("deferred 0 4.3.2 local the message was kept back: it is another's*", shownResult(r)) {
+				if asked != 1 || !matches("deferred 0 4.3.2 local delivery was aborted before the end of DATA: it is another's*", shownResult(r)) {
 					t.Errorf("asked %d times: %s", asked, shownResult(r))
 				}
 				msg.LastWord = func(ctx context.Context, _ []int) (context.Context, error) { return ctx, nil }

@@ -16,11 +16,11 @@ func NewMetrics() *Metrics {
 		return prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: "quorumail", Subsystem: "remote", Name: name, Help: help}, []string{label})
 	}
 	return &Metrics{
-		Connections:  counter("connections_total", "Connections to other servers by how they came about.", "result"),
-		Transactions: counter("transactions_total", "Transactions with other servers by the TLS version they ran under.", "tls"),
-		Recipients:   counter("recipients_total", "Recipients by how an attempt ended.", "result"),
+		Connections:  counter("connections_total", "Outbound SMTP connections, by result.", "result"),
+		Transactions: counter("transactions_total", "Outbound SMTP transactions, by TLS version.", "tls"),
+		Recipients:   counter("recipients_total", "Recipients of outbound delivery attempts, by result.", "result"),
 		Idle: prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "quorumail", Subsystem: "remote", Name: "idle_connections",
-			Help: "Open connections that wait for another message."}),
+			Help: "Idle outbound SMTP connections kept open for reuse."}),
 	}
 }
 

@@ -20,7 +20,7 @@ type reply struct {
 // maxText bounds the text of a reply that is kept, in bytes.
 const maxText = 1000
 
-var errReply = errors.New("not an SMTP reply")
+var errReply = errors.New("invalid SMTP reply")
 
 // replyLine cuts one line of a reply (RFC 5321 §4.2): three digits, a hyphen if more follow, text.
 func replyLine(line string) (code int, more bool, text string, err error) {

@@ -43,7 +43,7 @@ func (c *scramClient) Next(challenge []byte) ([]byte, error) {
 	case 2:
 		return []byte{}, c.checkServer(string(challenge))
 	}
-	return nil, errors.New("scram: a challenge too many")
+	return nil, errors.New("scram: unexpected extra challenge")
 }
 
 // prove answers server-first-message.
@@ -53,7 +53,7 @@ func (c *scramClient) prove(serverFirst string) ([]byte, error) {
 		return nil, err
 	}
 	if !strings.HasPrefix(nonce, c.nonce) || len(nonce) == len(c.nonce) {
-		return nil, errors.New("scram: the server's nonce is not made from ours")
+		return nil, errors.New("scram: the server nonce does not start with the client nonce")
 	}
 	prepared, err := sasl.Prepare(c.password)
 	if err != nil {
@@ -77,14 +77,14 @@ func (c *scramClient) prove(serverFirst string) ([]byte, error) {
 func parseServerFirst(s string) (nonce string, salt []byte, iterations int, err error) {
 	parts := strings.Split(s, ",")
 	if len(parts) < 3 || !strings.HasPrefix(parts[0], "r=") || !strings.HasPrefix(parts[1], "s=") || !strings.HasPrefix(parts[2], "i=") {
-		return "", nil, 0, errors.New("scram: not a first message of a server")
+		return "", nil, 0, errors.New("scram: malformed server-first message")
 	}
 	if salt, err = base64.StdEncoding.DecodeString(parts[1][2:]); err != nil || len(salt) == 0 {
-		return "", nil, 0, errors.New("scram: unreadable salt")
+		return "", nil, 0, errors.New("scram: malformed salt")
 	}
 	iterations, err = strconv.Atoi(parts[2][2:])
 	if err != nil || iterations < sasl.MinSCRAMIterations || iterations > sasl.MaxSCRAMIterations {
-		return "", nil, 0, errors.New("scram: unreadable iterations, or out of range")
+		return "", nil, 0, errors.New("scram: the iteration count is malformed or out of range")
 	}
 	return parts[0][2:], salt, iterations, nil
 }
@@ -94,7 +94,7 @@ func (c *scramClient) checkServer(serverFinal string) error {
 	value, ok := strings.CutPrefix(serverFinal, "v=")
 	got, err := base64.StdEncoding.DecodeString(value)
 	if !ok || err != nil || !hmac.Equal(got, c.serverSignature) {
-		return errors.New("scram: the server does not know the password")
+		return errors.New("scram: invalid server signature")
 	}
 	c.proven = true
 	return nil

@@ -118,13 +118,13 @@ func TestLoginThatFails(t *testing.T) {
 		route Route
 		want  string
 	}{
-		"wrong password, PLAIN":         {s.route("PLAIN", "wrong"), "deferred 535 4.7.8 unreachable login refused: Error: authentication failed:*"},
-		"wrong password, LOGIN":         {s.route("LOGIN", "wrong"), "deferred 535 4.7.8 unreachable login refused: Error: authentication failed:*"},
-		"wrong password, SCRAM-SHA-256": {s.route("SCRAM-SHA-256", "wrong"), "deferred 535 4.7.8 unreachable login refused: Error: authentication failed:*"},
-		"wrong name":                    {anybody, "deferred 535 4.7.8 unreachable login refused: Error: authentication failed:*"},
+		"wrong password, PLAIN":         {s.route("PLAIN", "wrong"), "deferred 535 4.7.8 unreachable authentication failed: Error: authentication failed:*"},
+		"wrong password, LOGIN":         {s.route("LOGIN", "wrong"), "deferred 535 4.7.8 unreachable authentication failed: Error: authentication failed:*"},
+		"wrong password, SCRAM-SHA-256": {s.route("SCRAM-SHA-256", "wrong"), "deferred 535 4.7.8 unreachable authentication failed: Error: authentication failed:*"},
+		"wrong name":                    {anybody, "deferred 535 4.7.8 unreachable authentication failed: Error: authentication failed:*"},
 		"the wrong server":              {otherName, "deferred 0 4.7.5 local unreachable TLS handshake: tls: failed to verify certificate:*"},
-		"no mechanism in common":        {s.route("CRAM-MD5", smarthostPassword), "deferred 0 4.7.4 local unreachable login: the server offers none of SCRAM-SHA-256, PLAIN, LOGIN, but CRAM-MD5"},
-		"no login offered":              {s.route("", smarthostPassword), "deferred 0 4.7.4 local unreachable login: the server offers none here"},
+		"no mechanism in common":        {s.route("CRAM-MD5", smarthostPassword), "deferred 0 4.7.4 local unreachable login: SCRAM-SHA-256, PLAIN or LOGIN is required, but the server offers only CRAM-MD5"},
+		"no login offered":              {s.route("", smarthostPassword), "deferred 0 4.7.4 local unreachable login: the server does not offer AUTH"},
 	} {
 		r := c.Deliver(context.Background(), one.route, msg, rcpts)[0]
 		if got := shownResult(r); !matches(one.want, got) || r.Host != one.route.Hosts[0].Name {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"crypto/tls"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // tlsState is what is known of a connection's TLS.
@@ -46,7 +48,7 @@ func (s *session) startTLS(ctx context.Context) error {
 		if policy == TLSMay {
 			return nil
 		}
-		return &tlsFailure{failure: *deferred(0, "4.7.4", "TLS is required, and the server does not offer it"), untrusted: true}
+		return &tlsFailure{failure: *deferred(0, "4.7.4", i18n.Stored("delivery.tls-required", "TLS is required, but the server does not offer STARTTLS")), untrusted: true}
 	}
 	r, err := s.command(s.c.cfg.Timeouts.Mail, "STARTTLS")
 	switch {
@@ -60,7 +62,7 @@ func (s *session) startTLS(ctx context.Context) error {
 	}
 	if s.br.Buffered() > 0 {
 		// RFC 3207 §6: what comes before the handshake could be anybody's, and would be taken for an answer given under TLS.
-		return &tlsFailure{failure: *deferred(0, "4.7.0", "bytes after the answer to STARTTLS: somebody meddles with the connection")}
+		return &tlsFailure{failure: *deferred(0, "4.7.0", i18n.Stored("delivery.starttls-injection", "unexpected data after the STARTTLS reply; the connection may have been tampered with"))}
 	}
 	if err := s.handshake(ctx); err != nil {
 		return err

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // nobody ends a transaction without recipients. If DATA was sent along and taken all the same, the body is empty (RFC 2920 §3.1).
@@ -180,7 +182,7 @@ func (t *transaction) delivered(accepted []int, r reply) {
 
 // unknown: the message may have been taken. Nobody else may get it now, or it would be there twice; and it cannot be called delivered.
 func (t *transaction) unknown(accepted []int, err error) error {
-	why := broken("the message was sent to its end, and whether it was taken is not known", errors.Join(err, unanswered(t.end)))
+	why := broken(i18n.Stored("delivery.unconfirmed", "the whole message was sent, but the server did not confirm that it accepted it"), errors.Join(err, unanswered(t.end)))
 	t.d.giveVerdict(accepted, why, t.s)
 	for _, i := range accepted {
 		t.d.results[i].Unknown = true
@@ -201,7 +203,7 @@ func (t *transaction) unsent(accepted []int, sending error) error {
 	var withheld withheldError
 	switch {
 	case errors.As(sending, &withheld): // no other host gets it either
-		t.d.giveVerdict(accepted, deferred(0, "4.3.2", "the message was kept back: "+withheld.Error()), t.s)
+		t.d.giveVerdict(accepted, deferred(0, "4.3.2", i18n.Stored("delivery.aborted", "delivery was aborted before the end of DATA: %s", withheld.Error())), t.s)
 		return broken("message", sending)
 	case errors.Is(sending, errBareLine):
 		t.d.giveVerdict(accepted, refused(554, "5.6.0", sending.Error()), t.s)
@@ -215,7 +217,7 @@ func (t *transaction) unsent(accepted []int, sending error) error {
 		if r.code != 421 {
 			t.d.giveVerdict(accepted, answered("the message", r), t.s)
 		}
-		return deferred(0, "4.4.2", "the server ended the message early: "+r.text)
+		return deferred(0, "4.4.2", i18n.Stored("delivery.ended-early", "the server replied before the end of DATA: %s", r.text))
 	}
 	return broken("message", sending)
 }

@@ -87,7 +87,7 @@ func (w *wire) bound(d time.Duration) {
 func (w *wire) queue(line string, utf8 bool) error {
 	for i := range len(line) {
 		if c := line[i]; c < ' ' || c == 0x7f || c >= 0x80 && !utf8 {
-			return fmt.Errorf("byte %#02x in a command", c)
+			return fmt.Errorf("invalid byte %#02x in an SMTP command", c)
 		}
 	}
 	w.bw.WriteString(line) // errors stay with the writer until flush
@@ -112,7 +112,7 @@ func (w *wire) read(d time.Duration) (reply, error) {
 		case err != nil:
 			return reply{}, err
 		case len(lines) > 0 && code != first: // RFC 5321 §4.2.1: the code is the same on each line
-			return reply{}, fmt.Errorf("%w: codes %d and %d in one", errReply, first, code)
+			return reply{}, fmt.Errorf("%w: codes %d and %d in one reply", errReply, first, code)
 		}
 		first, lines = code, append(lines, text)
 		if !more {
@@ -142,7 +142,7 @@ func (w *wire) readLine() (string, error) {
 // on to the one that says whether the message was taken.
 func (w *wire) quiet() error {
 	if w.br.Buffered() > 0 {
-		return fmt.Errorf("%w: one too many", errReply)
+		return fmt.Errorf("%w: unsolicited reply", errReply)
 	}
 	return nil
 }

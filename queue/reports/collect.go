@@ -1,9 +1,7 @@
 package reports
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +13,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/filter/origin"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -51,7 +50,7 @@ func (r *Reporter) Collect(ctx context.Context) error {
 // maxCollectedBytes is how much is unpacked of one mailbox before the rest must wait. A few kilobytes of a stranger's can take a second to read.
 const maxCollectedBytes = maxUnpackedBytes
 
-var errBacklog = errors.New("large reports have come, and the rest is read later")
+var errBacklog = errors.New("the size limit for one run is reached; the remaining reports will be read later")
 
 func (r *Reporter) collectFrom(ctx context.Context, box mailbox) error {
 	for left := maxCollectedBytes; left > 0; {
@@ -115,7 +114,7 @@ func (r *Reporter) recipients(ctx context.Context, v *state.View) (out []state.R
 			continue
 		}
 		if found = slices.DeleteFunc(found, func(to state.Recipient) bool { return to.Remote }); len(found) == 0 && len(named) > 0 {
-			failed = errors.Join(failed, fmt.Errorf("%s leads to no mailbox of this site", address))
+			failed = errors.Join(failed, fmt.Errorf("the report address %s has no local mailbox", address))
 		}
 		out = append(out, found...)
 	}
@@ -123,11 +122,10 @@ func (r *Reporter) recipients(ctx context.Context, v *state.View) (out []state.R
 }
 
 // readOn reads a mailbox up to the next message with reports. The changes keep these and move the cursor; there are none at the mailbox's end.
-func (r *Reporter) readOn(ctx context.Context, box mailbox, u *unpacker) (changes []*storepb.MemoChange, err error) {
+func (r *Reporter) readOn(ctx context.Context, box mailbox, u *unpacker) (changes []record.Change, err error) {
 	v := r.cfg.Store.View()
 	defer v.Close()
-	key := fmt.Appendf(nil, "%d %d", box.id, box.validity)
-	cursor, err := v.Memo(box.account, memoCursor, key)
+	cursor, err := cursors.Get(v, box.account, fmt.Sprintf("%d %d", box.id, box.validity))
 	if err != nil {
 		return nil, err
 	}
@@ -145,13 +143,17 @@ func (r *Reporter) readOn(ctx context.Context, box mailbox, u *unpacker) (change
 	if err = errors.Join(err, unread); err != nil || last == countOf(cursor) {
 		return nil, err
 	}
+	var keys []string
 	for _, report := range found {
-		if changes, err = r.keep(v, changes, report); err != nil {
+		key, ttl, err := r.admit(v, keys, &report)
+		if err != nil {
 			return nil, err
 		}
+		if key != "" {
+			keys, changes = append(keys, key), append(changes, receivedReports.Put(record.Site, key, report).ExpireAfter(ttl))
+		}
 	}
-	return append(changes, &storepb.MemoChange{Account: uint64(box.account), Kind: memoCursor, Key: key, Add: []int64{last - countOf(cursor)},
-		IfRevision: new(cursor.GetRevision()), KeepMs: uint64((KeepDays * day).Milliseconds())}), nil
+	return append(changes, cursors.Save(cursor).Add(last-countOf(cursor))), nil
 }
 
 // readMessage opens a message if it looks like a report. Errors are ours, and may pass: what is wrong with the message is logged.
@@ -176,7 +178,7 @@ func (r *Reporter) readMessage(ctx context.Context, v *state.View, id store.Emai
 		found, err = u.parseMessage(raw, parts)
 	}
 	if err != nil {
-		r.cfg.Logger.Info("a report does not count", "pkg", "reports", "msg", email.QueueId, "err", fmt.Sprintf("%.200s", err))
+		r.cfg.Logger.Info("ignored an invalid DMARC or TLS report", "pkg", "reports", "msg", email.QueueId, "err", fmt.Sprintf("%.200s", err))
 	}
 	for i := range found {
 		found[i].Reporter = reporter
@@ -202,31 +204,31 @@ func reporterOf(h mime.Header) (string, error) {
 		return origin.Says(results, "dmarc=fail") || origin.Says(results, "dmarc=permerror")
 	}
 	if len(from) != 1 || from[0].Host == "" || slices.ContainsFunc(h.Values("Authentication-Results"), forged) {
-		return "", errors.New("its sender is forged or unclear")
+		return "", errors.New("the sender is forged or ambiguous")
 	}
 	return hostText(from[0].Host), nil
 }
 
-// keep adds the change that keeps a report, unless it is not about us, not of these days, known already, or one too many.
-func (r *Reporter) keep(v *state.View, changes []*storepb.MemoChange, report received) ([]*storepb.MemoChange, error) {
+// admit prepares a report for storing beside the pending keys, and returns its key and lifetime. The
+// key is "" if the report is about another domain, out of date, a duplicate or over a limit.
+func (r *Reporter) admit(v *state.View, pending []string, report *received) (key string, ttl time.Duration, err error) {
 	own, age := report.settleDomain(v), r.cfg.Now().Sub(report.Begin)
 	if own == "" || age < -day || age > KeepDays*day-time.Second {
-		return changes, nil
+		return "", 0, nil
 	}
 	ofDay := keyOf(digest(own), dayOf(report.Begin))
-	ofReporter := slices.Concat(ofDay, []byte(digest(report.Reporter)))
-	key := slices.Concat(ofReporter, []byte(digest(string(report.Kind)+" "+report.Domain+" "+report.id)))
-	var keys [][]byte
-	for _, c := range changes {
-		keys = append(keys, c.Key)
-	}
-	err := v.EachMemo(0, memoReceived, ofDay, func(key []byte, _ *storepb.Memo) bool { keys = append(keys, key); return true })
+	ofReporter := ofDay + digest(report.Reporter)
+	key = ofReporter + digest(string(report.Kind)+" "+report.Domain+" "+report.id)
+	keys := slices.Clone(pending)
+	err = record.Strings(receivedReports.Kind, 0).Each(v, record.Site, ofDay, func(row record.Row[string]) bool {
+		keys = append(keys, row.Key)
+		return true
+	})
 	if err != nil || withPrefix(keys, key) > 0 || withPrefix(keys, ofReporter) >= maxPerReporter || withPrefix(keys, ofDay) >= maxReceived {
-		return changes, err
+		return "", 0, err
 	}
 	report.Sources = worst(report.Sources, maxSources)
-	value, err := json.Marshal(report)
-	return append(changes, &storepb.MemoChange{Kind: memoReceived, Key: key, Value: value, KeepMs: uint64((KeepDays*day - age).Milliseconds())}), err
+	return key, KeepDays*day - age, nil
 }
 
 // settleDomain writes a report's domain as the state does, and finds the domain of this site that it is, or is below; "": none.
@@ -240,9 +242,9 @@ func (r *received) settleDomain(v *state.View) string {
 	return ""
 }
 
-func withPrefix(keys [][]byte, prefix []byte) (n int) {
+func withPrefix(keys []string, prefix string) (n int) {
 	for _, key := range keys {
-		if bytes.HasPrefix(key, prefix) {
+		if strings.HasPrefix(key, prefix) {
 			n++
 		}
 	}

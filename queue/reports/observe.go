@@ -14,8 +14,8 @@ import (
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/queue/filter/origin"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // Limits of what is counted. Nodes that flush at the same moment may each go up to them.
@@ -35,10 +35,10 @@ type topic struct {
 	domain string
 }
 
-func (t topic) key() []byte { return keyOf(t.day, string(t.kind), t.domain) }
+func (t topic) key() string { return keyOf(t.day, string(t.kind), t.domain) }
 
-func topicOf(key []byte) topic {
-	day, rest, _ := strings.Cut(string(key), " ")
+func topicOf(key string) topic {
+	day, rest, _ := strings.Cut(key, " ")
 	kind, rest, _ := strings.Cut(rest, " ")
 	domain, _, _ := strings.Cut(rest, " ")
 	return topic{day, Kind(kind), domain}
@@ -155,23 +155,23 @@ func (r *Reporter) flush(ctx context.Context, pending map[row]int64) error {
 }
 
 // additions leaves out the new rows for which there is no room.
-func additions(v *state.View, pending map[row]int64) (changes []*storepb.MemoChange, err error) {
+func additions(v *state.View, pending map[row]int64) (changes []record.Change, err error) {
 	known, rows := map[string]bool{}, map[topic]int{} // a topic without a domain stands for all
 	take := func(t topic) { rows[t]++; rows[topic{day: t.day, kind: t.kind}]++ }
-	err = v.EachMemo(0, memoRow, nil, func(key []byte, _ *storepb.Memo) bool {
-		known[string(key)] = true
-		take(topicOf(key))
+	err = observations.Each(v, record.Site, "", func(stored record.Row[string]) bool {
+		known[stored.Key] = true
+		take(topicOf(stored.Key))
 		return true
 	})
 	for x, n := range pending {
-		key := append(x.key(), digest(x.value)...)
-		if !known[string(key)] {
+		key := x.key() + digest(x.value)
+		if !known[key] {
 			if rows[x.topic] >= maxRowsPerReport || rows[topic{day: x.day, kind: x.kind}] >= maxRowsPerDay {
 				continue
 			}
 			take(x.topic)
 		}
-		changes = append(changes, &storepb.MemoChange{Kind: memoRow, Key: key, Value: []byte(x.value), Add: []int64{n}, KeepMs: uint64(keepRows.Milliseconds())})
+		changes = append(changes, observations.Put(record.Site, key, x.value).Add(n))
 	}
 	return changes, err
 }

@@ -58,7 +58,7 @@ func parseFile(file []byte) ([]received, error) {
 	case count(",") <= 5*maxRecords:
 		return parseTLS(file)
 	}
-	return nil, errors.New("too many elements")
+	return nil, errors.New("the report has too many elements")
 }
 
 func parseDMARC(file []byte) ([]received, error) {
@@ -101,7 +101,7 @@ func parseTLS(file []byte) (all []received, err error) {
 		i := slices.IndexFunc(all, func(r received) bool { return strings.EqualFold(r.Domain, result.Policy.Domain) })
 		if i < 0 {
 			if i = len(all); i == maxDomains {
-				return all, fmt.Errorf("a TLS report about more than %d domains", maxDomains)
+				return all, fmt.Errorf("the TLS report covers more than %d domains", maxDomains)
 			}
 			all = append(all, received{Kind: TLS, Domain: result.Policy.Domain, Begin: report.Range.Start.UTC(), id: report.ID})
 		}

@@ -9,10 +9,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/protocol/dmarc"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -26,12 +28,16 @@ const (
 	TLS   Kind = "tls"
 )
 
-// The kinds of memos, with the parts of their keys.
-const (
-	memoReceived = "report-received" // our domain, day, sender, id, all but the day as digests: what is kept of a report
-	memoCursor   = "report-cursor"   // of an account; mailbox and UIDVALIDITY: counts up to the last UID that was read
-	memoRow      = "report-row"      // day, kind, domain, digest of the value: what was observed, and how often
-	memoSent     = "report-sent"     // day, kind, domain: counts the seconds of the day that were reported
+// The tables, with the parts of their keys.
+var (
+	// Our domain, day, reporter and report id; all but the day as digests.
+	receivedReports = record.Table[received]{Kind: "report-received"}
+	// Mailbox and UIDVALIDITY, per account. The counter is the last UID that was read.
+	cursors = record.Strings("report-cursor", KeepDays*day)
+	// Day, kind, domain and the value's digest. The counter is how often the value was observed.
+	observations = record.Strings("report-row", keepRows)
+	// Day, kind and domain. The counter is the seconds of the day that have been reported.
+	reported = record.Strings("report-sent", 2*keepRows)
 )
 
 const day = 24 * time.Hour
@@ -74,27 +80,19 @@ type Reporter struct {
 // New makes a Reporter.
 func New(c Config) *Reporter { return &Reporter{cfg: c, pending: map[row]int64{}} }
 
-// Run works until ctx ends.
+// Run flushes this node's counts and, on the leader, collects and sends reports until ctx ends.
 func (r *Reporter) Run(ctx context.Context) error {
 	var jobs sync.WaitGroup
-	repeat := func(what string, every time.Duration, due func() bool, job func(context.Context) error) {
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(every):
-			}
-			if !due() {
-				continue
-			}
-			if err := job(ctx); err != nil && ctx.Err() == nil {
-				r.cfg.Logger.Info("work on reports is put off", "pkg", "reports", "work", what, "err", err)
-			}
-		}
+	start := func(what string, interval time.Duration, due func() bool, job func(context.Context) error) {
+		jobs.Go(func() {
+			task.OnLeader(ctx, interval, due, job, func(err error) {
+				r.cfg.Logger.Info("failed to process DMARC or TLS reports; will retry", "pkg", "reports", "work", what, "err", err)
+			})
+		})
 	}
-	jobs.Go(func() { repeat("collect", time.Minute, r.cfg.Leads, r.Collect) })
-	jobs.Go(func() { repeat("flush", 5*time.Minute, func() bool { return true }, r.Flush) })
-	repeat("send", 20*time.Minute, r.cfg.Leads, func(ctx context.Context) error { _, err := r.Send(ctx, false); return err })
+	start("collect", time.Minute, r.cfg.Leads, r.Collect)
+	start("flush", 5*time.Minute, func() bool { return true }, r.Flush) // on every node
+	start("send", 20*time.Minute, r.cfg.Leads, func(ctx context.Context) error { _, err := r.Send(ctx, false); return err })
 	jobs.Wait()
 	return nil
 }
@@ -102,20 +100,15 @@ func (r *Reporter) Run(ctx context.Context) error {
 // stepTime bounds one command, the reading of one message, and the questions for one report.
 const stepTime = 15 * time.Second
 
-func (r *Reporter) change(ctx context.Context, changes []*storepb.MemoChange) error {
-	if len(changes) == 0 {
-		return nil
-	}
+func (r *Reporter) change(ctx context.Context, changes []record.Change) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTime)
 	defer cancel()
-	_, err := r.cfg.Store.Propose(ctx, func(c *storepb.Command) {
-		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: changes}}
-	})
+	_, err := record.Commit(ctx, r.cfg.Store, changes...)
 	return err
 }
 
-// keyOf is a memo's key, or its beginning.
-func keyOf(parts ...string) []byte { return []byte(strings.Join(parts, " ") + " ") }
+// keyOf returns a record's key, or a prefix of it.
+func keyOf(parts ...string) string { return strings.Join(parts, " ") + " " }
 
 func digest(s string) string {
 	sum := sha256.Sum256([]byte(s))
@@ -124,9 +117,9 @@ func digest(s string) string {
 
 func dayOf(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 
-// countOf is 0 for a memo that is not there.
-func countOf(m *storepb.Memo) int64 {
-	if len(m.GetCounts()) == 0 {
+// countOf returns a record's counter, or 0 if the record does not exist.
+func countOf(m record.Row[string]) int64 {
+	if len(m.Counts) == 0 {
 		return 0
 	}
 	return int64(m.Counts[0])

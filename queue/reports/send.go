@@ -13,6 +13,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/dmarc"
 	"github.com/quorumail/quorumail/protocol/tlsrpt"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -32,8 +33,8 @@ func (r *Reporter) Send(ctx context.Context, early bool) (int, error) {
 	var topics []topic
 	open := dayOf(r.cfg.Now().Add(-settle))
 	v := r.cfg.Store.View()
-	err := v.EachMemo(0, memoRow, nil, func(key []byte, _ *storepb.Memo) bool {
-		t := topicOf(key)
+	err := observations.Each(v, record.Site, "", func(row record.Row[string]) bool {
+		t := topicOf(row.Key)
 		due := early || t.day < open
 		if due && r.cfg.Sends(t.kind) {
 			topics = append(topics, t)
@@ -75,9 +76,13 @@ func (r *Reporter) send(ctx context.Context, t topic) (bool, error) {
 	}
 	if len(to) > 0 && d.begin.Before(d.end) { // else the rows came after their day's report
 		d.to = to
+		memos := make([]*storepb.MemoChange, len(changes))
+		for i, c := range changes {
+			memos[i], _ = c.Memo() // strings always encode
+		}
 		posting, cancel := context.WithTimeout(ctx, stepTime)
 		defer cancel()
-		if err := r.cfg.Post(posting, to, changes, d.write); !errors.Is(err, store.ErrNotFound) {
+		if err := r.cfg.Post(posting, to, memos, d.write); !errors.Is(err, store.ErrNotFound) {
 			return err == nil, err
 		}
 	}
@@ -100,25 +105,24 @@ func (r *Reporter) destinations(ctx context.Context, t topic) ([]string, error) 
 }
 
 // draft reads a report's rows. The changes remove them and note how far the day is reported, unless another node has touched either.
-func (r *Reporter) draft(t topic) (*draft, []*storepb.MemoChange, error) {
+func (r *Reporter) draft(t topic) (*draft, []record.Change, error) {
 	midnight, err := time.Parse(time.DateOnly, t.day)
 	if err != nil {
 		return nil, nil, err
 	}
 	v := r.cfg.Store.View()
 	defer v.Close()
-	sent, err := v.Memo(0, memoSent, t.key())
+	sent, err := reported.Get(v, record.Site, t.key())
 	if err != nil {
 		return nil, nil, err
 	}
 	now, before := r.cfg.Now(), time.Duration(countOf(sent))*time.Second
 	until := min(max(now.Sub(midnight).Truncate(time.Second), before+time.Second), day)
 	d := &draft{topic: t, from: r.cfg.From(), now: now, begin: midnight.Add(before), end: midnight.Add(until)}
-	changes := []*storepb.MemoChange{{Kind: memoSent, Key: t.key(), IfRevision: new(sent.GetRevision()), Add: []int64{int64((until - before).Seconds())},
-		KeepMs: uint64(2 * keepRows.Milliseconds())}}
-	err = v.EachMemo(0, memoRow, t.key(), func(key []byte, m *storepb.Memo) bool {
-		d.rows = append(d.rows, m)
-		changes = append(changes, &storepb.MemoChange{Kind: memoRow, Key: key, Remove: true, IfRevision: &m.Revision})
+	changes := []record.Change{reported.Save(sent).Add(int64((until - before).Seconds()))}
+	err = observations.Each(v, record.Site, t.key(), func(row record.Row[string]) bool {
+		d.rows = append(d.rows, row)
+		changes = append(changes, observations.Delete(record.Site, row.Key).IfRevision(row.Revision))
 		return len(changes) < state.MaxMemoChanges
 	})
 	return d, changes, err

@@ -2,14 +2,12 @@ package reports
 
 import (
 	"cmp"
-	"encoding/json"
-	"errors"
 	"slices"
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/dmarc"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // Summary is what the reports of one kind say of one domain.
@@ -46,11 +44,10 @@ const maxListed = 200
 // Sum sums up the reports that begin at since or later, by domain and kind: those about a domain and the names below it, or with "" all.
 func Sum(v *state.View, domain string, since time.Time) ([]Summary, error) {
 	out, places := []Summary{}, map[topic]int{}
-	var unread error
-	err := v.EachMemo(0, memoReceived, nil, func(_ []byte, m *storepb.Memo) bool {
-		var r received
-		if unread = json.Unmarshal(m.Value, &r); unread != nil || r.Begin.Before(since) || domain != "" && !dmarc.Within(r.Domain, domain) {
-			return unread == nil
+	err := receivedReports.Each(v, record.Site, "", func(row record.Row[received]) bool {
+		r := row.Value
+		if r.Begin.Before(since) || domain != "" && !dmarc.Within(r.Domain, domain) {
+			return true
 		}
 		t := topic{kind: r.Kind, domain: r.Domain}
 		if _, known := places[t]; !known {
@@ -67,7 +64,7 @@ func Sum(v *state.View, domain string, since time.Time) ([]Summary, error) {
 		out[i].Reporters, out[i].Sources = worst(s.Reporters, maxListed), worst(s.Sources, maxListed)
 	}
 	slices.SortFunc(out, func(a, b Summary) int { return cmp.Or(cmp.Compare(a.Domain, b.Domain), cmp.Compare(a.Kind, b.Kind)) })
-	return out, errors.Join(err, unread)
+	return out, err
 }
 
 // worst adds up the sources that are the same, and keeps those with most failures.

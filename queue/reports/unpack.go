@@ -21,7 +21,7 @@ const (
 	maxFiles         = 10
 )
 
-var errTooLarge = fmt.Errorf("more than %d files or %d MiB", maxFiles, maxUnpackedBytes>>20)
+var errTooLarge = fmt.Errorf("the report exceeds the limit of %d files or %d MiB", maxFiles, maxUnpackedBytes>>20)
 
 // reportParts are those of a message that may be reports. Both RFCs prescribe the subject and the file's name; senders keep to one of them at least,
 // and give the file any type.

@@ -17,7 +17,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/dmarc"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/protocol/tlsrpt"
-	"github.com/quorumail/quorumail/store/storepb"
+	"github.com/quorumail/quorumail/store/record"
 )
 
 // draft is a report that is about to be sent.
@@ -27,7 +27,7 @@ type draft struct {
 	to         []string
 	now        time.Time
 	begin, end time.Time // end is the first second that it is not about
-	rows       []*storepb.Memo
+	rows       []record.Row[string]
 }
 
 // submitter is our domain, as the DNS writes it.
@@ -55,7 +55,7 @@ func (d *draft) write(w io.Writer) error {
 	fmt.Fprintf(&b, "Return-Path: <>\r\nFrom: <%s>\r\nTo: <%s>\r\nDate: %s\r\n", d.from.Wire(false), strings.Join(d.to, ">,\r\n <"), d.now.Format(time.RFC1123Z))
 	fmt.Fprintf(&b, "Subject: Report Domain: %s\r\n Submitter: %s\r\n Report-ID: <%s>\r\nMessage-ID: <%[3]s>\r\n", d.domain, d.submitter(), d.id())
 	fmt.Fprintf(&b, "%sAuto-Submitted: auto-generated\r\nMIME-Version: 1.0\r\nContent-Type: %s; boundary=report\r\n\r\n", fields, whole)
-	fmt.Fprintf(&b, "--report\r\nContent-Type: text/plain\r\n\r\nThis is a %s report of %s for %s.\r\n", strings.ToUpper(string(d.kind)), d.submitter(), d.domain)
+	fmt.Fprintf(&b, "--report\r\nContent-Type: text/plain\r\n\r\nThis is an aggregate %s report from %s for %s.\r\n", strings.ToUpper(string(d.kind)), d.submitter(), d.domain)
 	fmt.Fprintf(&b, "--report\r\nContent-Type: %s\r\nContent-Transfer-Encoding: base64\r\n", part)
 	fmt.Fprintf(&b, "Content-Disposition: attachment;\r\n filename=\"%s!%s!%d!%d.%s.gz\"\r\n\r\n", d.submitter(), d.domain, d.begin.Unix(), d.end.Unix()-1, ending)
 	for line := range slices.Chunk(packed.Bytes(), 57) {
@@ -73,7 +73,7 @@ func (d *draft) encodeDMARC(w io.Writer) error {
 	var newest uint64
 	for _, m := range d.rows {
 		var e evaluation
-		if err := json.Unmarshal(m.Value, &e); err != nil {
+		if err := json.Unmarshal([]byte(m.Value), &e); err != nil {
 			return err
 		}
 		if m.Revision > newest {
@@ -93,7 +93,7 @@ func (d *draft) encodeTLS(w io.Writer) error {
 	report := tlsrpt.Report{Organisation: d.submitter(), Contact: d.from.Wire(false), ID: d.id(), Range: tlsrpt.DateRange{Start: d.begin, End: d.end.Add(-time.Second)}}
 	for _, m := range d.rows {
 		var s tlsrpt.Session
-		if err := json.Unmarshal(m.Value, &s); err != nil {
+		if err := json.Unmarshal([]byte(m.Value), &s); err != nil {
 			return err
 		}
 		i := slices.IndexFunc(report.Results, func(r tlsrpt.Result) bool { return reflect.DeepEqual(r.Policy, s.Policy) })

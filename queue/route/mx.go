@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/route/dns"
 )
 
@@ -16,7 +17,7 @@ func (r *Router) exchangers(ctx context.Context, p *Plan) error {
 	mx, err := r.cfg.Resolver.LookupMX(ctx, p.Domain)
 	switch {
 	case errors.Is(err, dns.ErrNoDomain):
-		return permanent(550, "5.1.2", "The domain %s does not exist", p.Domain) // RFC 3463 §3.2, X.1.2
+		return permanent(550, "5.1.2", i18n.Stored("routing.no-domain", "The domain %s does not exist", p.Domain)) // RFC 3463 §3.2, X.1.2
 	case errors.Is(err, dns.ErrNoRecords):
 		return r.implicit(ctx, p)
 	case err != nil:
@@ -24,7 +25,7 @@ func (r *Router) exchangers(ctx context.Context, p *Plan) error {
 	}
 	list := r.order(mx.Records)
 	if len(list) == 0 {
-		return permanent(556, "5.1.10", "The domain %s takes no mail", p.Domain) // RFC 7505 §4
+		return permanent(556, "5.1.10", i18n.Stored("routing.null-mx", "The domain %s does not accept mail (null MX)", p.Domain)) // RFC 7505 §4
 	}
 	c := collection{plan: p, self: r.self(p.Domain), secure: mx.Authentic}
 	list = c.cutNamed(list)
@@ -34,7 +35,7 @@ func (r *Router) exchangers(ctx context.Context, p *Plan) error {
 		}
 	}
 	if n := len(list) - r.cfg.MaxHosts; n > 0 {
-		p.note("%d more mail exchangers are not used", n)
+		p.note("%d more MX hosts are ignored", n)
 	}
 	return c.verdict(len(mx.Records))
 }
@@ -47,7 +48,7 @@ func (r *Router) implicit(ctx context.Context, p *Plan) error {
 	case errors.Is(f.err, dns.ErrTemporary):
 		return unanswered(p.Domain, f.err)
 	case len(addrs) == 0:
-		return permanent(550, "5.1.2", "The domain %s has no mail exchanger and no address", p.Domain)
+		return permanent(550, "5.1.2", i18n.Stored("routing.no-mx", "The domain %s has no MX or address record", p.Domain))
 	case self.named(f.answer.Name), slices.ContainsFunc(f.answer.Records, self.has):
 		return loops(p.Domain, true)
 	}
@@ -95,7 +96,7 @@ type collection struct {
 func (c *collection) cutNamed(list []candidate) []candidate {
 	for _, one := range list {
 		if c.self.named(one.name) {
-			c.plan.note("%s is this host: nothing from preference %d on", one.name, one.preference)
+			c.plan.note("%s is this host: MX records with preference %d or higher are ignored", one.name, one.preference)
 			c.looped = true
 			return slices.DeleteFunc(list, func(other candidate) bool { return other.preference >= one.preference })
 		}
@@ -129,7 +130,7 @@ func (c *collection) add(f found, addrs []netip.AddrPort) bool {
 
 // cut is cutNamed for a host that is known by its addresses. Equal ones that came before it go, too.
 func (c *collection) cut(f found) {
-	c.plan.note("%s has an address of this host: nothing from preference %d on", f.name, f.preference)
+	c.plan.note("%s resolves to this host: MX records with preference %d or higher are ignored", f.name, f.preference)
 	c.looped = true
 	if c.pending != nil && c.pending.preference >= f.preference {
 		c.pending = nil
@@ -144,19 +145,19 @@ func (c *collection) verdict(records int) error {
 	case len(c.plan.Hosts) > 0:
 		return nil
 	case c.pending != nil:
-		return unanswered("the mail exchangers of "+domain, c.pending.err)
+		return unanswered(i18n.Stored("routing.mx-hosts-of", "the MX hosts of %s", domain), c.pending.err)
 	case c.looped:
 		return loops(domain, records == 1)
 	}
-	return permanent(550, "5.4.4", "No mail exchanger of %s can be used: %s", domain, c.plan.Notes[0]) // RFC 3463 §3.5, X.4.4
+	return permanent(550, "5.4.4", i18n.Stored("routing.no-usable-mx", "The domain %s has no usable MX host: %s", domain, c.plan.Notes[0])) // RFC 3463 §3.5, X.4.4
 }
 
 // loops: RFC 3463 §3.5, X.4.6. When nobody but this host is named, its operator most likely forgot to say that the domain is local.
 func loops(domain string, alone bool) *Error {
 	if alone {
-		return permanent(550, "5.4.6", "Mail for %s loops back to this host, which does not know the domain as its own", domain)
+		return permanent(550, "5.4.6", i18n.Stored("routing.loop-unknown-domain", "Mail for %s loops back to this host, which is not configured for the domain", domain))
 	}
-	return permanent(550, "5.4.6", "Mail for %s loops back to this host, its best mail exchanger that can be used", domain)
+	return permanent(550, "5.4.6", i18n.Stored("routing.loop-best-mx", "Mail for %s loops back to this host, which is its best usable MX", domain))
 }
 
 // site is [Self], ready to compare.

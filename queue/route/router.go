@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/route/dns"
 )
 
@@ -80,9 +81,9 @@ func (c RouterConfig) validate() error {
 	case c.Resolver == nil:
 		return errors.New("route: no Resolver")
 	case len(c.Families) == 0:
-		return errors.New("route: no family of addresses")
+		return errors.New("route: no address family is enabled")
 	case c.MaxHosts < 2, c.MaxAddrs < 1:
-		return fmt.Errorf("route: MaxHosts %d, MaxAddrs %d: too few", c.MaxHosts, c.MaxAddrs)
+		return fmt.Errorf("route: MaxHosts %d, MaxAddrs %d: the limits are too low", c.MaxHosts, c.MaxAddrs)
 	}
 	return nil
 }
@@ -92,7 +93,7 @@ func (c RouterConfig) validate() error {
 func (r *Router) Hosts(ctx context.Context, destination string) (Plan, error) {
 	domain, err := asciiDomain(destination)
 	if err != nil {
-		return Plan{Key: invalidKey(destination)}, permanent(553, "5.1.3", "%+q is no domain", destination) // RFC 3463 §3.2, X.1.3
+		return Plan{Key: invalidKey(destination)}, permanent(553, "5.1.3", i18n.Stored("routing.invalid-domain", "%+q is not a valid domain", destination)) // RFC 3463 §3.2, X.1.3
 	}
 	rule := r.cfg.Table().Decide(domain)
 	p := Plan{Kind: rule.Kind, Domain: domain, Key: r.key(rule, domain), TLS: rule.TLS, Username: rule.Username, Password: rule.Password}
@@ -146,7 +147,7 @@ func (r *Router) key(rule Rule, domain string) string {
 func rejected(rule Rule) error {
 	reply, err := rule.reply()
 	if err != nil {
-		return permanent(550, "5.7.1", "Mail for this domain is not accepted") // of a Rule that no Table made
+		return permanent(550, "5.7.1", i18n.Stored("routing.rejected", "Mail for this domain is not accepted")) // of a Rule that no Table made
 	}
 	return reply
 }
@@ -158,7 +159,7 @@ func (r *Router) literal(p *Plan) error {
 	addr = addr.Unmap()
 	switch list := r.usable([]netip.Addr{addr}, r.cfg.Port); {
 	case err != nil || len(list) == 0:
-		return permanent(550, "5.1.2", "No mail can be sent to the address %s", p.Domain)
+		return permanent(550, "5.1.2", i18n.Stored("routing.unusable-literal", "No mail can be sent to the address %s", p.Domain))
 	case r.self(p.Domain).has(addr):
 		return loops(p.Domain, true)
 	default:
@@ -171,7 +172,7 @@ func (r *Router) literal(p *Plan) error {
 func (r *Router) smarthosts(ctx context.Context, p *Plan, rule Rule) error {
 	list, err := rule.hosts()
 	if err != nil {
-		return &Error{Code: 451, Enhanced: "4.3.5", Text: "The route for this domain is wrong", cause: err} // RFC 3463 §3.4, X.3.5
+		return &Error{Code: 451, Enhanced: "4.3.5", Text: i18n.Stored("routing.misconfigured", "The route for this domain is misconfigured"), cause: err} // RFC 3463 §3.4, X.3.5
 	}
 	for _, f := range r.lookUp(ctx, list) {
 		addrs := r.usable(f.answer.Records, rule.Port)
@@ -188,10 +189,10 @@ func (r *Router) smarthosts(ctx context.Context, p *Plan, rule Rule) error {
 	case errors.Is(err, dns.ErrTemporary):
 		return unanswered(rule.Host, err)
 	}
-	return &Error{Code: 451, Enhanced: "4.3.5", Text: "No address is known for " + rule.Host, cause: orNoAddress(err)}
+	return &Error{Code: 451, Enhanced: "4.3.5", Text: i18n.Stored("routing.no-address", "No IP address was found for %s", rule.Host), cause: orNoAddress(err)}
 }
 
-var errNoAddress = errors.New("no address that mail can be sent to")
+var errNoAddress = i18n.Errorf(nil, "routing.no-usable-address", "no usable IP address")
 
 func orNoAddress(err error) error {
 	if err == nil {

@@ -111,44 +111,44 @@ func TestHostsOfADomain(t *testing.T) {
 		{"authentic all the way", "signed.test", "10 signed-mx.test 192.0.2.3:25!; 20 " + a},
 		{"authentic but for the MX records", "loose.test", "10 signed-mx.test 192.0.2.3:25"},
 		{"a host that is named again", "twice.test", "10 " + a},
-		{"null MX (RFC 7505)", "null.test", "556 5.1.10 The domain null.test takes no mail"},
+		{"null MX (RFC 7505)", "null.test", "556 5.1.10 The domain null.test does not accept mail (null MX)"},
 		{"null MX beside another", "nullplus.test", "10 " + a},
 		{"no MX (RFC 5321 §5.1)", "implicit.test", "0 implicit.test [2001:db8::4]:25,192.0.2.4:25,192.0.2.5:25!"},
 		{"alias of a domain with MX", "alias.test", "10 " + a + "; 20 b.test 192.0.2.2:25"},
 		{"alias of a domain without MX", "alias2.test", "0 implicit.test [2001:db8::4]:25,192.0.2.4:25,192.0.2.5:25"},
-		{"neither MX nor address", "nothing.test", "550 5.1.2 The domain nothing.test has no mail exchanger and no address"},
+		{"neither MX nor address", "nothing.test", "550 5.1.2 The domain nothing.test has no MX or address record"},
 		{"no domain", "no-such.test", "550 5.1.2 The domain no-such.test does not exist"},
 		{"MX that is an alias", "cname.test", "10 c.test [2001:db8::1]:25,192.0.2.1:25; 20 " + a},
 		{"nothing but an MX that is an alias", "onlycname.test", "10 c.test [2001:db8::1]:25,192.0.2.1:25"},
 		{"MX that does not exist", "gone.test", "30 " + a},
 		{"nothing but an MX that does not exist", "allgone.test",
-			"550 5.4.4 No mail exchanger of allgone.test can be used: no.gone.test: look up A of no.gone.test: no such domain"},
+			"550 5.4.4 The domain allgone.test has no usable MX host: no.gone.test: look up A of no.gone.test: no such domain"},
 		{"addresses of nobody", "bad.test", "30 " + a},
-		{"nothing but an address of nobody", "allbad.test", "550 5.1.2 The domain allbad.test has no mail exchanger and no address"},
+		{"nothing but an address of nobody", "allbad.test", "550 5.1.2 The domain allbad.test has no MX or address record"},
 		{"an address in two forms", "mapped.test", "0 mapped.test 192.0.2.7:25"},
 		{"MX without an answer", "slow.test", "20 " + a},
-		{"nothing but an MX without an answer", "allslow.test", "451 4.4.3 The DNS does not answer for the mail exchangers of allslow.test"},
-		{"no answer", "servfail.test", "451 4.4.3 The DNS does not answer for servfail.test"},
+		{"nothing but an MX without an answer", "allslow.test", "451 4.4.3 DNS lookup failed for the MX hosts of allslow.test"},
+		{"no answer", "servfail.test", "451 4.4.3 DNS lookup failed for servfail.test"},
 		{"U-labels", "bücher.test", "10 " + a},
 		{"this host by name", "me.test", "5 b.test 192.0.2.2:25"},
 		{"this host by address", "me2.test", "5 b.test 192.0.2.2:25"},
 		{"this host by alias", "me3.test", "5 b.test 192.0.2.2:25"},
-		{"this host is best, by name", "best.test", "550 5.4.6 Mail for best.test loops back to this host, its best mail exchanger that can be used"},
-		{"this host is best, by address", "best2.test", "550 5.4.6 Mail for best2.test loops back to this host, its best mail exchanger that can be used"},
-		{"nobody but this host", "onlyme.test", "550 5.4.6 Mail for onlyme.test loops back to this host, which does not know the domain as its own"},
-		{"this host without MX", "iam.test", "550 5.4.6 Mail for iam.test loops back to this host, which does not know the domain as its own"},
-		{"this host's alias without MX", "iam2.test", "550 5.4.6 Mail for iam2.test loops back to this host, which does not know the domain as its own"},
-		{"a better host has no answer", "mebutslow.test", "451 4.4.3 The DNS does not answer for the mail exchangers of mebutslow.test"},
-		{"an equal host has no answer", "meandslow.test", "550 5.4.6 Mail for meandslow.test loops back to this host, its best mail exchanger that can be used"},
-		{"an address as a name", "literally.test", "550 5.4.4 No mail exchanger of literally.test can be used: 192.0.2.1: look up A of 192.0.2.1: no such domain"},
+		{"this host is best, by name", "best.test", "550 5.4.6 Mail for best.test loops back to this host, which is its best usable MX"},
+		{"this host is best, by address", "best2.test", "550 5.4.6 Mail for best2.test loops back to this host, which is its best usable MX"},
+		{"nobody but this host", "onlyme.test", "550 5.4.6 Mail for onlyme.test loops back to this host, which is not configured for the domain"},
+		{"this host without MX", "iam.test", "550 5.4.6 Mail for iam.test loops back to this host, which is not configured for the domain"},
+		{"this host's alias without MX", "iam2.test", "550 5.4.6 Mail for iam2.test loops back to this host, which is not configured for the domain"},
+		{"a better host has no answer", "mebutslow.test", "451 4.4.3 DNS lookup failed for the MX hosts of mebutslow.test"},
+		{"an equal host has no answer", "meandslow.test", "550 5.4.6 Mail for meandslow.test loops back to this host, which is its best usable MX"},
+		{"an address as a name", "literally.test", "550 5.4.4 The domain literally.test has no usable MX host: 192.0.2.1: look up A of 192.0.2.1: no such domain"},
 		{"IPv4 literal", "[192.0.2.1]", "0 192.0.2.1 192.0.2.1:25"},
 		{"IPv6 literal", "[ipv6:2001:DB8::1]", "0 2001:db8::1 [2001:db8::1]:25"},
 		{"literal with an IPv4 address in IPv6", "[IPv6:::ffff:192.0.2.1]", "0 192.0.2.1 192.0.2.1:25"},
 		{"literal of nobody", "[0.0.0.0]", "550 5.1.2 No mail can be sent to the address [0.0.0.0]"},
-		{"literal of this host", "[203.0.113.1]", "550 5.4.6 Mail for [203.0.113.1] loops back to this host, which does not know the domain as its own"},
+		{"literal of this host", "[203.0.113.1]", "550 5.4.6 Mail for [203.0.113.1] loops back to this host, which is not configured for the domain"},
 		{"literal with a rule", "[192.0.2.99]", "550 5.7.1 Mail for this domain is not accepted"},
 		{"a rule", "x.smart.test", "0 a.test [2001:db8::1]:25,192.0.2.1:25"},
-		{"no domain at all", "a..b\r\nü", `553 5.1.3 "a..b\r\n\u00fc" is no domain`},
+		{"no domain at all", "a..b\r\nü", `553 5.1.3 "a..b\r\n\u00fc" is not a valid domain`},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			p, err := r.Hosts(t.Context(), tc.domain)
@@ -224,7 +224,7 @@ func TestPlansSayWhatTheyAre(t *testing.T) {
 			Hosts: []route.Host{{Name: "mx.a.test", Preference: 10, Addrs: ap("192.0.2.1:2525")}}},
 		{Domain: "tls.test", Kind: route.ByMX, Key: "mx:tls.test", MXDomain: "tls.test", TLS: route.TLSVerify, Hosts: []route.Host{{Name: "mx.a.test", Preference: 1, Addrs: ap("192.0.2.1:2525")}}},
 		{Domain: "sub.test", Kind: route.Smarthost, Key: "smart:relay2.test,192.0.2.9,2001:db8::9,relay.test:26/may/", TLS: route.TLSMay,
-			Notes: []string{"2001:db8::9: no address that mail can be sent to"},
+			Notes: []string{"2001:db8::9: no usable IP address"},
 			Hosts: []route.Host{{Name: "relay2.test", Preference: 0, Addrs: ap("192.0.2.3:26")}, {Name: "192.0.2.9", Preference: 1, Addrs: ap("192.0.2.9:26")},
 				{Name: "relay.test", Preference: 3, Addrs: ap("192.0.2.2:26")}}},
 		{Domain: "login.test", Kind: route.Smarthost, Key: r.Destination("login.test"), TLS: route.TLSVerify, Username: "me", Password: "secret",
@@ -285,12 +285,12 @@ func TestTroubleWithASmarthostIsTemporary(t *testing.T) {
 	z := routetest.New("empty.test TXT x")
 	z.Fail("silent.test", routetest.Silence)
 	for host, want := range map[string]string{
-		"gone.test":             "451 4.3.5 No address is known for gone.test",
-		"empty.test":            "451 4.3.5 No address is known for empty.test",
-		"0.0.0.0":               "451 4.3.5 No address is known for 0.0.0.0",
-		"silent.test":           "451 4.4.3 The DNS does not answer for silent.test",
-		"empty.test,gone.test":  "451 4.3.5 No address is known for empty.test,gone.test",
-		"gone.test,silent.test": "451 4.4.3 The DNS does not answer for gone.test,silent.test",
+		"gone.test":             "451 4.3.5 No IP address was found for gone.test",
+		"empty.test":            "451 4.3.5 No IP address was found for empty.test",
+		"0.0.0.0":               "451 4.3.5 No IP address was found for 0.0.0.0",
+		"silent.test":           "451 4.4.3 DNS lookup failed for silent.test",
+		"empty.test,gone.test":  "451 4.3.5 No IP address was found for empty.test,gone.test",
+		"gone.test,silent.test": "451 4.4.3 DNS lookup failed for gone.test,silent.test",
 	} {
 		r := router(t, z, route.RouterConfig{Table: tableOf(t, route.Rule{Domain: "*", Kind: route.Smarthost, Host: host})})
 		_, err := r.Hosts(t.Context(), "example.org")
@@ -334,7 +334,7 @@ func TestPlansAreBounded(t *testing.T) {
 	if err != nil || short(p) != "0 mx0.test 192.0.2.1:25; 1 mx1.test 192.0.2.1:25; 2 mx2.test 192.0.2.1:25" {
 		t.Errorf("%+v, %v", p, err)
 	}
-	if len(p.Notes) != 1 || p.Notes[0] != "97 more mail exchangers are not used" {
+	if len(p.Notes) != 1 || p.Notes[0] != "97 more MX hosts are ignored" {
 		t.Errorf("notes: %q", p.Notes)
 	}
 	if n := z.Asked("A", "mx3.test"); n != 0 {

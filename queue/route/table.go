@@ -1,7 +1,6 @@
 package route
 
 import (
-	"errors"
 	"fmt"
 	"net/netip"
 	"regexp"
@@ -9,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
@@ -74,10 +74,10 @@ func NewTable(rules []Rule) (Table, error) {
 	for _, r := range rules {
 		normal, err := r.normal()
 		if err != nil {
-			return Table{}, fmt.Errorf("route for %q: %w", r.Domain, err)
+			return Table{}, i18n.Errorf(nil, "routing.invalid-route", "route for %q: %w", r.Domain, err)
 		}
 		if _, ok := t.rules[normal.Domain]; ok {
-			return Table{}, fmt.Errorf("route for %q: there are two", r.Domain)
+			return Table{}, i18n.Errorf(nil, "routing.duplicate", "there is more than one route for %q", r.Domain)
 		}
 		t.rules[normal.Domain] = normal
 	}
@@ -120,16 +120,16 @@ func (r Rule) normal() (Rule, error) {
 	case Smarthost:
 		r, err = r.normalSmarthost()
 	default:
-		err = fmt.Errorf("kind %q", string(r.Kind))
+		err = i18n.Errorf(nil, "routing.invalid-kind", "unknown kind of route %q", string(r.Kind))
 	}
 	orElse(&r.TLS, TLSMay)
 	switch {
 	case err != nil:
 		return Rule{}, err
 	case !slices.Contains([]TLS{TLSNone, TLSMay, TLSEncrypt, TLSVerify, TLSImplicit}, r.TLS):
-		return Rule{}, fmt.Errorf("TLS %q", string(r.TLS))
+		return Rule{}, i18n.Errorf(nil, "routing.invalid-tls", "unknown TLS mode %q", string(r.TLS))
 	case r.Kind != Smarthost && (r.Host != "" || r.Port != 0 || r.Username != "" || r.TLS == TLSImplicit):
-		return Rule{}, errors.New("host, port, login and TLS from the first byte are for a smarthost")
+		return Rule{}, i18n.Errorf(nil, "routing.relay-only", "host, port, login and implicit TLS apply only to a relay host (smarthost)")
 	}
 	return r, nil
 }
@@ -155,7 +155,7 @@ func (r Rule) normalSmarthost() (Rule, error) {
 	}
 	orElse(&r.Port, 25)
 	if r.Username != "" && (r.TLS == TLSNone || r.TLS == TLSMay) {
-		return Rule{}, errors.New("a password would travel without TLS") // RFC 4954 §9
+		return Rule{}, i18n.Errorf(nil, "routing.password-needs-tls", "the password could be sent unencrypted: choose a TLS mode that requires encryption") // RFC 4954 §9
 	}
 	return r, nil
 }
@@ -171,11 +171,11 @@ func (r Rule) hosts() ([]candidate, error) {
 		} else if s, err = asciiDomain(s); err == nil && !isLiteral(s) {
 			list = append(list, candidate{name: s, preference: uint16(i)})
 		} else {
-			return nil, fmt.Errorf("host %q of %q", s, r.Host)
+			return nil, i18n.Errorf(nil, "routing.invalid-host", "invalid host %q in %q", s, r.Host)
 		}
 	}
 	if len(list) > maxSmarthosts {
-		return nil, fmt.Errorf("%d hosts, the most is %d", len(list), maxSmarthosts)
+		return nil, i18n.Errorf(nil, "routing.too-many-hosts", "too many hosts: %d, the limit is %d", len(list), maxSmarthosts)
 	}
 	return list, nil
 }
@@ -189,12 +189,12 @@ var replyPattern = regexp.MustCompile(`^(?:([45])([0-9]{2}) ([45])(\.[0-9]{1,3}\
 func (r Rule) reply() (*Error, error) {
 	m := replyPattern.FindStringSubmatch(r.Text)
 	if m == nil || len(r.Text) > 400 || m[1] != m[3] {
-		return nil, fmt.Errorf("text %q, expected a line of ASCII, with codes that agree or none", r.Text)
+		return nil, i18n.Errorf(nil, "routing.invalid-reply", "invalid reply %q: use one line of ASCII text, optionally after matching codes such as 550 5.7.1", r.Text)
 	}
 	text := m[5]
-	orElse(&text, "Mail for this domain is not accepted")
+	orElse(&text, i18n.Stored("routing.rejected", "Mail for this domain is not accepted"))
 	if m[1] == "" {
-		return permanent(550, "5.7.1", "%s", text), nil
+		return permanent(550, "5.7.1", text), nil
 	}
 	code, err := strconv.Atoi(m[1] + m[2])
 	return &Error{Code: code, Enhanced: m[3] + m[4], Text: text, Permanent: m[1] == "5"}, err
@@ -212,7 +212,7 @@ func normalPattern(s string) (string, error) {
 	case !wild:
 		return domain, nil
 	case isLiteral(domain):
-		return "", errors.New("nothing is below an address")
+		return "", i18n.Errorf(nil, "routing.wildcard-literal", "a wildcard cannot be combined with an address literal")
 	}
 	return "*." + domain, nil
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/filter/origin"
 )
 
@@ -13,9 +14,9 @@ import (
 func (r *run) unwanted() withheld {
 	switch {
 	case r.junk:
-		return "it is spam"
+		return withheld(i18n.Stored("userfilter.spam", "the message is spam"))
 	case r.message.EnvelopeFrom == "":
-		return "it has no sender, as bounces and automatic answers have none"
+		return withheld(i18n.Stored("userfilter.null-sender", "the envelope sender is empty, as in bounces and auto-replies"))
 	}
 	return ""
 }
@@ -24,10 +25,10 @@ func (r *run) unwanted() withheld {
 func (r *run) automatic() withheld {
 	switch {
 	case r.senderName() == "mailer-daemon", firstWord(r.header.Get("Content-Type")) == "multipart/report":
-		return "it is a bounce or a report"
+		return withheld(i18n.Stored("userfilter.bounce", "the message is a bounce or a report"))
 	case slices.ContainsFunc(r.header.Values("Auto-Submitted"), func(v string) bool { return firstWord(v) != "no" }),
 		firstWord(r.header.Get("Precedence")) == "auto_reply", r.hasField("X-Autoreply", "X-Autorespond"):
-		return "it is automatic mail"
+		return withheld(i18n.Stored("userfilter.automatic", "the message was generated automatically"))
 	}
 	return ""
 }
@@ -38,7 +39,7 @@ func (r *run) fromList() withheld {
 	if r.hasField("List-Id", "List-Help", "List-Subscribe", "List-Unsubscribe", "List-Post", "List-Owner", "List-Archive", "Mailing-List") ||
 		slices.Contains([]string{"bulk", "list", "junk"}, firstWord(r.header.Get("Precedence"))) || name == "listserv" || name == "majordomo" ||
 		strings.HasPrefix(name, "owner-") || strings.HasSuffix(name, "-request") || strings.HasSuffix(name, "-bounces") {
-		return "it comes from a mailing list"
+		return withheld(i18n.Stored("userfilter.mailing-list", "the message comes from a mailing list"))
 	}
 	return ""
 }
@@ -46,7 +47,7 @@ func (r *run) fromList() withheld {
 // forged is about senders whose own domain disowns the machine that sent the message. Whoever fakes the field only goes without an answer.
 func (r *run) forged() withheld {
 	if origin.Says(r.header.Get("Authentication-Results"), "spf=fail") {
-		return "its sender is forged, by SPF"
+		return withheld(i18n.Stored("userfilter.forged", "the sender failed the SPF check"))
 	}
 	return ""
 }
@@ -56,7 +57,7 @@ func (r *run) wantsNoAnswer() withheld {
 	name := strings.NewReplacer("-", "", "_", "", ".", "").Replace(r.senderName())
 	suppress := strings.ToLower(r.header.Get("X-Auto-Response-Suppress"))
 	if strings.Contains(name, "noreply") || strings.Contains(name, "donotreply") || strings.Contains(suppress, "oof") || strings.Contains(suppress, "all") {
-		return "its sender wants no answer"
+		return withheld(i18n.Stored("userfilter.no-reply", "the sender does not accept auto-replies"))
 	}
 	return ""
 }

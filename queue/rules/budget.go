@@ -3,13 +3,13 @@ package rules
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/sieve"
-	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -24,12 +24,12 @@ const (
 	// account or remote address.
 	maxCopiesPerRecipient = 20
 
-	memoCopies       = "sieve-copies"
 	claimBytes       = 8
 	claimsPerCommand = 1000
-	// maxClaimTries is ample, because each conflict means that another run has used up a copy.
-	maxClaimTries = 5 * maxCopiesPerRecipient
 )
+
+// copyClaims holds the concatenated claims for a queue id and a recipient.
+var copyClaims = record.Strings("sieve-copies", forwardedFor)
 
 // Proposer proposes a command and waits until this node has applied it.
 type Proposer interface {
@@ -81,12 +81,12 @@ func (r *run) withinBudget(ctx context.Context, a sieve.Action, entries []*store
 		}
 		granted = append(granted, more...)
 	}
-	why := fmt.Sprintf("the limit of %d copies of one message per recipient is reached", maxCopiesPerRecipient)
+	why := i18n.Stored("userfilter.copy-limit", "the limit of %d copies of one message per recipient is reached", maxCopiesPerRecipient)
 	if len(granted) == 0 {
 		return nil, withheld(why)
 	}
 	if left := len(entries) - len(granted); left > 0 {
-		r.note(a, "%d of %d recipients are left out: %s", left, len(entries), why)
+		r.note(a, i18n.Stored("userfilter.recipients-skipped", "skipped %d of %d recipients: %s", left, len(entries), why))
 	}
 	return granted, nil
 }
@@ -106,39 +106,33 @@ func (r *run) claimOf(a sieve.Action) string {
 }
 
 func (r *run) claim(ctx context.Context, claim string, entries []*storepb.QueueEntry) (granted []*storepb.QueueEntry, err error) {
-	for range maxClaimTries {
-		var changes []*storepb.MemoChange
-		if granted, changes, err = r.planClaim(claim, entries); err != nil || len(changes) == 0 {
-			return granted, err
+	err = record.Retry(ctx, func() (err error) {
+		var changes []record.Change
+		if granted, changes, err = r.planClaim(claim, entries); err == nil {
+			_, err = record.Commit(ctx, r.Budget, changes...)
 		}
-		_, err = r.Budget.Propose(ctx, func(c *storepb.Command) {
-			c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: changes}}
-		})
-		if !errors.Is(err, store.ErrConflict) {
-			break
-		}
-	}
+		return err
+	})
 	return granted, err
 }
 
 // planClaim reads the current state, since the run's own view lacks the claims of concurrent runs.
-func (r *run) planClaim(claim string, entries []*storepb.QueueEntry) (granted []*storepb.QueueEntry, changes []*storepb.MemoChange, err error) {
+func (r *run) planClaim(claim string, entries []*storepb.QueueEntry) (granted []*storepb.QueueEntry, changes []record.Change, err error) {
 	v := r.Store.View()
 	defer v.Close()
 	for _, e := range entries {
-		key := memoKey(r.message.QueueId, recipientOf(e))
-		m, err := v.Memo(0, memoCopies, key)
+		row, err := copyClaims.Get(v, record.Site, string(memoKey(r.message.QueueId, recipientOf(e))))
 		if err != nil {
 			return nil, nil, err
 		}
-		claims := slices.Collect(slices.Chunk(m.GetValue(), claimBytes))
+		claims := slices.Collect(slices.Chunk([]byte(row.Value), claimBytes))
 		switch {
 		case slices.ContainsFunc(claims, func(c []byte) bool { return string(c) == claim }):
 		case len(claims) >= maxCopiesPerRecipient:
 			continue
 		default:
-			changes = append(changes, &storepb.MemoChange{Kind: memoCopies, Key: key, Value: append(m.GetValue(), claim...),
-				IfRevision: new(m.GetRevision()), KeepMs: uint64(forwardedFor.Milliseconds())})
+			row.Value += claim
+			changes = append(changes, copyClaims.Save(row))
 		}
 		granted = append(granted, e)
 	}

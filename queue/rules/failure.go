@@ -8,9 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/queue/dsn"
+	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -21,7 +23,7 @@ const toldFor = 365 * 24 * time.Hour
 // fail notes a failure, if there is one. The owner hears of the first.
 func (r *run) fail(e *sieve.Error) {
 	if e != nil {
-		r.note(sieve.Action{Script: e.Script, Line: e.Line}, "failed: %s", e.Reason)
+		r.note(sieve.Action{Script: e.Script, Line: e.Line}, i18n.Stored("userfilter.failed", "failed: %s", e.Reason))
 		r.failure = cmp.Or(r.failure, e)
 	}
 }
@@ -52,7 +54,7 @@ func (r *run) addLetter(ctx context.Context, once *storepb.MemoChange, text func
 		}
 		c.Filings, c.Entries, to = nil, entriesOf(boxes), boxes[0].Address
 	}
-	c.Note = oneLine("a letter about the failure to " + to)
+	c.Note = oneLine(i18n.Stored("userfilter.failure-notified", "sent a failure notification to %s", to))
 	r.identify(c)
 	return r.addNotice(ctx, c, func(w io.Writer) error { return r.Letters.Write(w, text, []string{to}, c.QueueId) })
 }
@@ -68,27 +70,14 @@ func (r *run) ownerOf(script string) (store.AccountID, scripts.Index, error) {
 }
 
 func (r *run) failureText(l dsn.Language) (subject, body string) {
-	subject, body = "A mail filter failed", `A filter failed on a message for %s. The message is not lost: it was kept in the inbox (in Junk, if it is spam).
+	return letter.Localized(i18n.New("userfilter.failure-subject", "A mail filter failed"),
+		i18n.New("userfilter.failure-body", `A filter failed on a message for %s. The message is not lost: it was delivered to the Inbox (or to Junk, if it is spam).
 
     Script:   %s
     Line:     %d
     Reason:   %s
-    Queue id: %s
+    Queue ID: %s
 
-Please correct the filter. You will not be told of this line again until the filters are changed.
-`
-	reason := r.failure.Reason.English
-	if l == dsn.Vietnamese {
-		reason = r.failure.Reason.Vietnamese
-		subject, body = "Một bộ lọc thư bị lỗi", `Một bộ lọc bị lỗi khi xử lý thư gửi đến %s. Thư không bị mất: thư được giữ trong hộp thư đến (hoặc trong Thư rác, nếu là thư rác).
-
-    Tập lệnh: %s
-    Dòng:     %d
-    Lý do:    %s
-    Mã thư:   %s
-
-Vui lòng sửa bộ lọc. Bạn sẽ không nhận thêm thông báo về dòng này cho đến khi các bộ lọc được thay đổi.
-`
-	}
-	return subject, fmt.Sprintf(body, r.owner.Address, r.failure.Script, r.failure.Line, reason, r.message.QueueId)
+Please correct the filter. You will not be notified about this line again until the filters change.
+`, r.owner.Address, r.failure.Script, r.failure.Line, reasonIn(r.failure.Reason, l), r.message.QueueId))(l)
 }

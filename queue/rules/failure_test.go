@@ -9,7 +9,7 @@ import (
 
 func TestLetterGivesTheReasonInEachLanguage(t *testing.T) {
 	for script, reasons := range map[string][]string{
-		`fileinto "Gone";`: {`Reason:   there is no folder "Gone"`, `Lý do:    không có thư mục "Gone"`},
+		`fileinto "Gone";`: {`Reason:   the folder "Gone" does not exist`, `Lý do:    không có thư mục "Gone"`},
 		`include "gone";`:  {`Reason:   include: there is no script "gone"`, `Lý do:    include: không có tập lệnh "gone"`},
 	} {
 		r := newRig(t)

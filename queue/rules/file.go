@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/sieve"
@@ -25,31 +26,32 @@ const maxCreated = state.MaxNameDepth
 
 // file does keep and fileinto.
 func (r *run) file(ctx context.Context, a sieve.Action) (err error) {
-	f, did := &storepb.Filing{Mailbox: r.mailbox}, "kept"
+	f, did := &storepb.Filing{Mailbox: r.mailbox}, i18n.Stored("userfilter.kept", "kept")
 	if a.Kind == sieve.FileInto {
 		var mb *storepb.Mailbox
 		if f, mb, err = r.folder(a.Target); err != nil {
 			return err
 		}
-		did, r.junk = fmt.Sprintf("filed into %q", mb.Name), r.junk || mb.SpecialUse == state.JunkUse
+		did, r.junk = i18n.Stored("userfilter.filed", "filed into %q", mb.Name), r.junk || mb.SpecialUse == state.JunkUse
 	}
 	c, err := r.copyWith(ctx, a.Edits)
 	if err != nil {
 		return err
 	}
 	if len(a.Flags) > 0 {
-		did += " with " + strings.Join(a.Flags, " ")
+		did = i18n.Stored("userfilter.flagged", "%s with the flags %s", did, strings.Join(a.Flags, " "))
 	}
 	c.Filings = append(c.Filings, flagged(f, a.Flags))
-	r.note(a, "%s%s", did, editedWords(a.Edits))
+	r.note(a, withEdits(did, a.Edits))
 	return nil
 }
 
-func editedWords(e sieve.HeaderEdits) string {
+// withEdits adds to a trace text that the action edited the header, if it did.
+func withEdits(did string, e sieve.HeaderEdits) string {
 	if e.None() {
-		return ""
+		return did
 	}
-	return ", its header edited"
+	return i18n.Stored("userfilter.edited", "%s, with edited headers", did)
 }
 
 // filed tells whether any copy of the message goes into a mailbox that fits.
@@ -67,13 +69,11 @@ func (r *run) folder(t sieve.Target) (*storepb.Filing, *storepb.Mailbox, error) 
 	case err != nil || mb != nil:
 		return &storepb.Filing{Mailbox: mb.GetId()}, mb, err
 	case top == "Shared" || top == "Other Users": // as IMAP shows them
-		return nil, nil, faultf("%.200q is another account's folder: redirect to its address instead",
-			"%.200q là thư mục của tài khoản khác: hãy dùng redirect đến địa chỉ của tài khoản đó", t.Mailbox)
+		return nil, nil, newFault(i18n.New("userfilter.foreign-folder", "%.200q is another account's folder: redirect to its address instead", t.Mailbox))
 	case !t.Create:
-		return nil, nil, faultf("there is no folder %.200q", "không có thư mục %.200q", t.Mailbox)
+		return nil, nil, newFault(i18n.New("userfilter.no-folder", "the folder %.200q does not exist", t.Mailbox))
 	case state.NameFault(t.Mailbox) != "":
-		why := sieve.Reason{English: state.NameFault(t.Mailbox), Vietnamese: `tên quá dài, có quá nhiều cấp, hoặc có dấu "/" đặt sai chỗ`}
-		return nil, nil, faultf("the folder %.200q cannot be made: %s", "không thể tạo thư mục %.200q: %s", t.Mailbox, why)
+		return nil, nil, newFault(i18n.New("userfilter.invalid-folder", "cannot create the folder %.200q: %s", t.Mailbox, state.NameFault(t.Mailbox)))
 	}
 	if err := r.countCreated(t.Mailbox); err != nil {
 		return nil, nil, err
@@ -94,7 +94,7 @@ func (r *run) countCreated(name string) error {
 		}
 	}
 	if len(created) > maxCreated {
-		return faultf("more than %d new folders for one message", "vượt quá %d thư mục mới cho một thư", maxCreated)
+		return newFault(i18n.New("userfilter.too-many-folders", "more than %d new folders for one message", maxCreated))
 	}
 	r.created = created
 	return nil
@@ -189,7 +189,7 @@ func (r *run) copyWith(ctx context.Context, e sieve.HeaderEdits) (*storepb.Ruled
 	c := &storepb.RuledCopy{}
 	if !e.None() {
 		if len(r.copies) >= maxCopies {
-			return nil, faultf("more than %d copies with different headers", "vượt quá %d bản sao có phần đầu thư khác nhau", maxCopies)
+			return nil, newFault(i18n.New("userfilter.too-many-copies", "more than %d copies with different headers", maxCopies))
 		}
 		if err := r.Store.PutBody(ctx, c, func(w io.Writer) error { return r.writeEdited(w, e) }); err != nil {
 			return nil, fmt.Errorf("store an edited copy: %w", err)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/dkim"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/sieve"
@@ -24,9 +25,11 @@ const (
 	// forwardedFor is how long an account does not forward the same message to the same address again. That ends a loop through a site that takes our
 	// fields off, and the flood when many members of a group forward to it.
 	forwardedFor = 12 * time.Hour
-
-	goesRound withheld = "it would go round in a loop"
 )
+
+func goesRound() withheld {
+	return withheld(i18n.Stored("userfilter.loop", "forwarding would create a mail loop"))
+}
 
 // forward does redirect (RFC 5228 §4.2). The entries name the account as who passes the message on: so it leaves with Delivered-To, a return address of
 // ours and a seal, as the mail of an alias does.
@@ -40,9 +43,9 @@ func (r *run) forward(ctx context.Context, a sieve.Action) error {
 	case err != nil:
 		return err
 	case len(r.message.Via) >= maxVia || r.wasDeliveredTo(r.owner.Address) || r.wasDeliveredTo(a.Address):
-		return goesRound
+		return goesRound()
 	case before:
-		return withheld("the same message was forwarded there before")
+		return withheld(i18n.Stored("userfilter.already-forwarded", "the message was already forwarded to this address"))
 	}
 	entries, err := r.entriesFor(ctx, a.Address, false)
 	if err != nil {
@@ -52,10 +55,10 @@ func (r *run) forward(ctx context.Context, a sieve.Action) error {
 		return e.Account == r.owner.Id || slices.Contains(r.message.Via, e.Account)
 	})
 	if len(entries) == 0 {
-		return goesRound
+		return goesRound()
 	}
 	if entries = r.notReached(a, entries); len(entries) == 0 { // for example, a script and the setting name the same address
-		r.note(a, "no second copy for %s: another redirect reaches the same recipient", a.Address)
+		r.note(a, i18n.Stored("userfilter.duplicate-forward", "no second copy for %s: another redirect reaches the same recipient", a.Address))
 		return nil
 	}
 	if entries, err = r.withinBudget(ctx, a, entries); err != nil {
@@ -77,7 +80,7 @@ func (r *run) forward(ctx context.Context, a sieve.Action) error {
 		e.Original, e.Notify, e.SiteCopy = r.owner.Address, uint32(r.notify.WithoutSuccess()), r.isSiteCopy(a)
 	}
 	c.Entries = append(c.Entries, entries...)
-	r.note(a, "forwarded to %s%s", a.Address, editedWords(a.Edits))
+	r.note(a, withEdits(i18n.Stored("userfilter.forwarded", "forwarded to %s", a.Address), a.Edits))
 	return nil
 }
 
@@ -135,15 +138,15 @@ func (r *run) writtenHere() bool {
 func (r *run) entriesFor(ctx context.Context, address string, answer bool) ([]*storepb.QueueEntry, error) {
 	to, err := smtp.ParseAddress(address)
 	if err != nil {
-		return nil, faultf("%.200q is no address", "%.200q không phải là địa chỉ thư", address)
+		return nil, newFault(i18n.New("userfilter.invalid-address", "%.200q is not a valid email address", address))
 	}
 	boxes, local, err := r.Directory.Resolve(ctx, to)
 	switch {
 	case errors.Is(err, store.ErrNotFound), errors.Is(err, store.ErrTooLarge):
-		return nil, faultf("%s leads to nobody here, or to too many", "%s không dẫn đến ai ở đây, hoặc dẫn đến quá nhiều người", to)
+		return nil, newFault(i18n.New("userfilter.unknown-address", "the local address %s does not exist or has too many recipients", to))
 	case err != nil:
 		if d, unknown := r.view.Domain(to.Domain); unknown == nil && d.Suspended {
-			return nil, withheld("its domain is suspended")
+			return nil, withheld(i18n.Stored("userfilter.domain-suspended", "the recipient's domain is suspended"))
 		}
 		return nil, err
 	case !local:
@@ -151,7 +154,7 @@ func (r *run) entriesFor(ctx context.Context, address string, answer bool) ([]*s
 	}
 	if slices.ContainsFunc(boxes, func(b state.Recipient) bool { return b.Remote }) {
 		if ok, err := r.Limiter.Permits(ctx, r.account, to, answer); err != nil || !ok {
-			return nil, cmp.Or[error](err, withheld("the account is stopped, or has written to too many within an hour"))
+			return nil, cmp.Or[error](err, withheld(i18n.Stored("userfilter.rate-limited", "the account is blocked from sending or has reached its hourly recipient limit")))
 		}
 	}
 	entries := entriesOf(boxes)

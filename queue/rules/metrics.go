@@ -15,10 +15,10 @@ type Metrics struct {
 func NewMetrics() *Metrics {
 	return &Metrics{
 		Runs: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "quorumail_sieve_runs_total",
-			Help: "Runs of an account's rules on a message: done, failed, or left for later."}, []string{"result"}),
+			Help: "Runs of an account's Sieve filters on a message, by result (done, failed, or later if deferred)."}, []string{"result"}),
 		Actions: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "quorumail_sieve_actions_total",
-			Help: "Actions that rules asked for: done, or withheld."}, []string{"action", "result"}),
-		Seconds: prometheus.NewHistogram(prometheus.HistogramOpts{Name: "quorumail_sieve_run_seconds", Help: "How long an account's rules take for a message.",
+			Help: "Sieve actions, by action and result (done, or withheld if suppressed)."}, []string{"action", "result"}),
+		Seconds: prometheus.NewHistogram(prometheus.HistogramOpts{Name: "quorumail_sieve_run_seconds", Help: "Time to run an account's Sieve filters on a message, in seconds.",
 			Buckets: prometheus.ExponentialBuckets(0.0001, 4, 9)}),
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -27,7 +28,7 @@ func (r *run) notifyOthers(ctx context.Context, a sieve.Action) (err error) {
 		return why
 	}
 	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Notice.To, a.Notice.Cc))))
-	c := &storepb.RuledCopy{Note: said(a, "a notification to "+strings.Join(all, ", "))}
+	c := &storepb.RuledCopy{Note: said(a, i18n.Stored("userfilter.notified", "sent a notification to %s", strings.Join(all, ", ")))}
 	for _, address := range all {
 		entries, err := r.entriesFor(ctx, address, false)
 		if err != nil {
@@ -36,7 +37,7 @@ func (r *run) notifyOthers(ctx context.Context, a sieve.Action) (err error) {
 		c.Entries = append(c.Entries, entries...)
 	}
 	if c.Entries = r.notReached(a, c.Entries); len(c.Entries) == 0 {
-		return withheld("another notify reaches the same recipients")
+		return withheld(i18n.Stored("userfilter.duplicate-notify", "another notify action reaches the same recipients"))
 	}
 	if c.Entries, err = r.withinBudget(ctx, a, c.Entries); err != nil {
 		return err
@@ -64,7 +65,7 @@ func (r *run) send(ctx context.Context, a sieve.Action, c *storepb.RuledCopy, to
 	if fcc := a.Notice.Fcc; fcc != nil {
 		f, _, err := r.folder(*fcc)
 		if why, ok := err.(fault); ok { // RFC 8580 §3: the copy may go into a mailbox of our choice
-			r.note(a, "the copy of the notice goes into INBOX: %s", why)
+			r.note(a, i18n.Stored("userfilter.fcc-inbox", "filed the copy of the automatic message into INBOX: %s", why))
 			f = &storepb.Filing{}
 		} else if err != nil {
 			return err
@@ -103,7 +104,7 @@ func (r *run) identify(c *storepb.RuledCopy) {
 // addNotice stores the body of a notice that has its ids, and adds the notice to the ruling.
 func (r *run) addNotice(ctx context.Context, c *storepb.RuledCopy, write func(io.Writer) error) error {
 	if err := r.Store.PutBody(ctx, c, write); err != nil {
-		return fmt.Errorf("store a notice: %w", err)
+		return fmt.Errorf("store an automatic message: %w", err)
 	}
 	r.ruling.Copies = append(r.ruling.Copies, c)
 	return nil
@@ -121,7 +122,7 @@ func (r *run) author(ctx context.Context, a sieve.Action, address string) (strin
 			return nameAddress(name, from), err
 		}
 	}
-	r.note(a, "the notice is from %s, who may not send as %s", r.owner.Address, address)
+	r.note(a, i18n.Stored("userfilter.from-replaced", "sent from %s, because the account may not send as %s", r.owner.Address, address))
 	from, err := smtp.ParseAddress(r.owner.Address)
 	return nameAddress(r.owner.DisplayName, from), err
 }

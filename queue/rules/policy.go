@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/filter"
@@ -26,19 +27,19 @@ func (r *run) checkPolicy(ctx context.Context, a sieve.Action, to []string, entr
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err != nil: // it may fail each time, and must not keep the message from its recipient
-		return withheld("it cannot be checked: " + err.Error())
+		return withheld(i18n.Stored("userfilter.unscanned", "the message could not be scanned: %s", err.Error()))
 	case v.Unchecked: // Releasing a held entry would send it unscanned.
-		return withheld("it cannot be checked: " + by)
+		return withheld(i18n.Stored("userfilter.unscanned", "the message could not be scanned: %s", by))
 	case blocks(v):
 		if err := r.tellOfBlock(ctx, a, strings.Join(to, ", "), v); err != nil {
 			return err
 		}
-		return withheld("blocked by " + by)
+		return withheld(i18n.Stored("userfilter.blocked", "blocked by %s", by))
 	case v.Action >= filter.Tempfail:
 		for _, e := range entries {
-			e.Held, e.Reason = true, oneLine("held by "+by)
+			e.Held, e.Reason = true, oneLine(i18n.Stored("userfilter.held", "held by %s", by))
 		}
-		r.note(a, "mail to %s is held by %s", strings.Join(to, ", "), by)
+		r.note(a, i18n.Stored("userfilter.mail-held", "mail to %s is held by %s", strings.Join(to, ", "), by))
 		if a.Kind == sieve.Redirect {
 			r.keepInstead(a)
 		}
@@ -79,7 +80,7 @@ func blocks(v filter.Verdict) bool {
 func decidedBy(v filter.Verdict) string {
 	by := v.Notes
 	if len(v.Rules) > 0 {
-		by = append([]string{"the site's policy, rule " + strings.Join(v.Rules, ", ")}, by...)
+		by = append([]string{i18n.Stored("userfilter.policy-rule", "policy rule %s", strings.Join(v.Rules, ", "))}, by...)
 	}
 	return strings.Join(by, "; ")
 }
@@ -98,9 +99,9 @@ func (r *run) checkedReason(ctx context.Context, a sieve.Action) (string, error)
 	v, err := r.verdict(ctx, a, []string{r.message.EnvelopeFrom}, func() io.Reader { return bytes.NewReader(text.Bytes()) })
 	switch {
 	case err != nil:
-		r.note(a, "the text of the refusal is left out, because it cannot be checked: %v", err)
+		r.note(a, i18n.Stored("userfilter.reject-text-unscanned", "omitted the rejection text, because it could not be scanned: %v", err))
 	case blocks(v) || v.Action >= filter.Tempfail:
-		r.note(a, "the text of the refusal is left out, because of %s", decidedBy(v))
+		r.note(a, i18n.Stored("userfilter.reject-text-blocked", "omitted the rejection text because of %s", decidedBy(v)))
 	default:
 		return reason, nil
 	}

@@ -77,7 +77,7 @@ func TestTrialShowsThePolicyAndOneLetter(t *testing.T) {
 	r.setPolicy(filter.Block, "recipient", "*@far.test")
 	r.put(r.an, "own", `redirect "f@far.test"; redirect "g@far.test";`)
 	lines, _, err := r.sorter.Try(t.Context(), Trial{Account: r.an, From: "x@far.test", Message: []byte("To: an@example.org\r\n\r\n")})
-	if all := strings.Join(lines, "\n"); err != nil || strings.Count(all, "blocked") != 2 || strings.Count(all, "a letter") != 1 {
+	if all := strings.Join(lines, "\n"); err != nil || strings.Count(all, "blocked") != 2 || strings.Count(all, "sent a failure notification") != 1 {
 		t.Errorf("%s, %v", all, err)
 	}
 }

@@ -118,7 +118,7 @@ func TestTrialSaysWhichRuleAndDoesNothing(t *testing.T) {
 	r := newRig(t)
 	r.put(r.an, "own", "\n# rule:[Hóa đơn]\nif true { fileinto \"Sent\"; vacation \"x\"; }")
 	lines, failure, err := r.sorter.Try(t.Context(), Trial{Account: r.an, From: "x@far.test", Message: []byte("To: an@example.org\r\n\r\n")})
-	want := []string{`rule "Hóa đơn" (own, line 3): filed into "Sent"`, `rule "Hóa đơn" (own, line 3): a vacation notice to x@far.test`}
+	want := []string{`rule "Hóa đơn" (own, line 3): filed into "Sent"`, `rule "Hóa đơn" (own, line 3): sent an auto-reply to x@far.test`}
 	if err != nil || failure != nil || !slices.Equal(lines, want) || len(r.texts) > 0 {
 		t.Errorf("%q, %v, %v, %d bodies", lines, failure, err, len(r.texts))
 	}

@@ -3,14 +3,15 @@ package rules
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"unicode"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/sieve"
+	"github.com/quorumail/quorumail/queue/dsn"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -24,8 +25,17 @@ func (w withheld) Error() string { return string(w) }
 // fault is why an action cannot be done until somebody changes its rule.
 type fault struct{ sieve.Reason }
 
-func faultf(english, vietnamese string, args ...any) error {
-	return fault{sieve.NewReason(english, vietnamese, args...)}
+func newFault(why i18n.Message) error { return fault{reasonOf(why)} }
+
+func reasonOf(m i18n.Message) sieve.Reason {
+	return sieve.NewReason("%s", "%s", sieve.Reason{English: m.Text, Vietnamese: m.In(string(dsn.Vietnamese))})
+}
+
+func reasonIn(r sieve.Reason, l dsn.Language) string {
+	if l == dsn.Vietnamese {
+		return r.Vietnamese
+	}
+	return r.English
 }
 
 // decide makes the ruling.
@@ -54,7 +64,7 @@ func (r *run) decide(ctx context.Context) error {
 		r.ruling.Copies, r.ruling.Memos, r.ruling.Notes, r.keep = nil, nil, nil, sieve.Action{Kind: sieve.Keep}
 		clear(r.copies)
 		r.fail(&sieve.Error{Script: actions[0].Script, Line: actions[0].Line,
-			Reason: sieve.NewReason("the rules ask for more than one delivery can do", "các bộ lọc yêu cầu quá nhiều việc cho một lần phát thư")})
+			Reason: reasonOf(i18n.New("userfilter.too-many-actions", "the filters request too many actions for one delivery"))})
 	}
 	return r.finish(ctx)
 }
@@ -90,14 +100,14 @@ func (r *run) do(ctx context.Context, a sieve.Action) (err error) {
 	case sieve.Reject, sieve.Ereject:
 		err = r.refuse(ctx, a)
 	case sieve.Discard:
-		r.note(a, "discarded")
+		r.note(a, i18n.Stored("userfilter.discarded", "discarded"))
 	}
 	result := "withheld"
 	switch why := err.(type) {
 	case nil:
 		result = "done"
 	case withheld:
-		r.note(a, "%s: %s", undone(a), why)
+		r.note(a, undone(a, why))
 	case fault:
 		r.fail(&sieve.Error{Script: a.Script, Line: a.Line, Reason: why.Reason})
 	default:
@@ -112,35 +122,36 @@ func (r *run) keepInstead(a sieve.Action) {
 	r.mustKeep = r.mustKeep || !r.discards || !r.isSiteCopy(a)
 }
 
-func undone(a sieve.Action) string {
+// undone is the trace text for an action that was withheld.
+func undone(a sieve.Action, why withheld) string {
 	switch a.Kind {
 	case sieve.Redirect:
-		return "not forwarded to " + a.Address
+		return i18n.Stored("userfilter.not-forwarded-because", "not forwarded to %s: %s", a.Address, why)
 	case sieve.Vacation:
-		return "no vacation notice"
+		return i18n.Stored("userfilter.no-auto-reply", "no auto-reply: %s", why)
 	}
-	return "no notification"
+	return i18n.Stored("userfilter.no-notification", "no notification: %s", why)
 }
 
 // refuse has the message refused. After its 250 that takes a notice, which is not sent to an address that is likely to be forged (RFC 5429 §2.1).
 func (r *run) refuse(ctx context.Context, a sieve.Action) error {
 	if why := cmp.Or(r.unwanted(), r.forged()); r.taken && why != "" {
-		r.note(a, "discarded, and its sender is not told of the refusal: %s", why)
+		r.note(a, i18n.Stored("userfilter.discarded-silently", "discarded without a bounce: %s", why))
 		return nil
 	}
 	reason, err := r.checkedReason(ctx, a)
 	if err != nil {
 		return err
 	}
-	r.ruling.Kind, r.ruling.Reason = uint32(store.RulingRefused), cmp.Or(reason, "Refused by a rule of the recipient")
-	r.note(a, "refused: %s", r.ruling.Reason)
+	r.ruling.Kind, r.ruling.Reason = uint32(store.RulingRefused), cmp.Or(reason, i18n.Stored("userfilter.default-rejection", "Rejected by the recipient's mail filter"))
+	r.note(a, i18n.Stored("userfilter.rejected", "rejected: %s", r.ruling.Reason))
 	return nil
 }
 
 // note adds a line to the message's trace.
-func (r *run) note(a sieve.Action, format string, args ...any) {
+func (r *run) note(a sieve.Action, text string) {
 	if len(r.ruling.Notes) < state.MaxRulingNotes {
-		r.ruling.Notes = append(r.ruling.Notes, said(a, fmt.Sprintf(format, args...)))
+		r.ruling.Notes = append(r.ruling.Notes, said(a, text))
 	}
 }
 
@@ -148,9 +159,9 @@ func (r *run) note(a sieve.Action, format string, args ...any) {
 func said(a sieve.Action, what string) string {
 	switch {
 	case a.Rule != "":
-		what = fmt.Sprintf("rule %.60q (%s, line %d): %s", a.Rule, a.Script, a.Line, what)
+		what = i18n.Stored("userfilter.named-rule", "rule %.60q (%s, line %d): %s", a.Rule, a.Script, a.Line, what)
 	case a.Script != "":
-		what = fmt.Sprintf("%s, line %d: %s", a.Script, a.Line, what)
+		what = i18n.Stored("userfilter.script-line", "%s, line %d: %s", a.Script, a.Line, what)
 	}
 	return oneLine(what)
 }

@@ -46,7 +46,7 @@ func TestWhatRulesWriteIsScanned(t *testing.T) {
 }
 
 func TestTextOfARefusalIsScanned(t *testing.T) {
-	for text, want := range map[string]string{"EVIL": "Refused by a rule of the recipient", "I have moved": "I have moved"} {
+	for text, want := range map[string]string{"EVIL": "Rejected by the recipient's mail filter", "I have moved": "I have moved"} {
 		r := newRig(t)
 		r.scanFor(filter.Verdict{Action: filter.Reject}, nil)
 		r.put(r.an, "own", `reject "`+text+`";`)

@@ -123,7 +123,7 @@ func (s *Sorter) Sort(ctx context.Context, msg *storepb.AddMessage, content *io.
 			if size := int64(proto.Size(r)); err != nil || size > 0 && room.Add(-size) < 0 {
 				room.Add(size)
 				s.Metrics.Runs.WithLabelValues("later").Inc()
-				s.Logger.Debug("rules run later", "pkg", "rules", "msg", msg.QueueId, "account", t.Account, "err", err)
+				s.Logger.Debug("deferred Sieve filters to the queue", "pkg", "rules", "msg", msg.QueueId, "account", t.Recipient, "err", err)
 				r = &storepb.Ruling{Kind: uint32(store.RulingLater)}
 			}
 			proto.Merge(t.Ruling, r)
@@ -166,7 +166,7 @@ func (s *Sorter) rule(ctx context.Context, barrier func() error, d delivery) (*s
 		return nil, err
 	}
 	if err := r.decide(ctx); err != nil {
-		return nil, fmt.Errorf("run the rules of %s: %w", r.owner.Address, err)
+		return nil, fmt.Errorf("run the filters of %s: %w", r.owner.Address, err)
 	}
 	if r.failure != nil {
 		s.Metrics.Runs.WithLabelValues("failed").Inc()
@@ -176,7 +176,7 @@ func (s *Sorter) rule(ctx context.Context, barrier func() error, d delivery) (*s
 	return r.ruling, nil
 }
 
-var errSlow = errors.New("they were slow the last time")
+var errSlow = errors.New("the account's filters were slow on their last run")
 
 func (s *Sorter) noteTime(account store.AccountID, began time.Time) {
 	took := s.Letters.Now().Sub(began)

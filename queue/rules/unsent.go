@@ -3,10 +3,10 @@ package rules
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/queue/dsn"
 	"github.com/quorumail/quorumail/queue/letter"
@@ -54,25 +54,13 @@ func whoseForward(account store.AccountID, siteCopy bool) store.AccountID {
 }
 
 func unsentText(owner, to, reason, queueID string) func(dsn.Language) (subject, body string) {
-	return func(l dsn.Language) (subject, body string) {
-		subject, body = "A forward or an automatic message was not sent", `A message could not be sent by the forwarding, the vacation notice or a filter of %s.
+	return letter.Localized(i18n.New("userfilter.unsent-subject", "A forward or an automatic message was not sent"),
+		i18n.New("userfilter.unsent-body", `The forwarding, the auto-reply or a filter of %s could not send a message.
 
     To:       %s
     Reason:   %s
-    Queue id: %s
+    Queue ID: %s
 
-Please check these settings, or ask your administrator. You will not be told of this again for %d days.
-`
-		if l == dsn.Vietnamese {
-			subject, body = "Không gửi được thư chuyển tiếp hoặc thư tự động", `Chức năng chuyển tiếp, trả lời tự động hoặc một bộ lọc của %s không gửi được thư.
-
-    Gửi đến: %s
-    Lý do:   %s
-    Mã thư:  %s
-
-Vui lòng kiểm tra các cài đặt này hoặc hỏi quản trị viên. Bạn sẽ không nhận thêm thông báo về việc này trong %d ngày.
-`
-		}
-		return subject, fmt.Sprintf(body, owner, to, oneLine(reason), queueID, int(unsentFor.Hours()/24))
-	}
+Please check these settings, or ask your administrator. You will not be notified about this again for %d days.
+`, owner, to, oneLine(reason), queueID, int(unsentFor.Hours()/24)))
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -21,22 +22,22 @@ func (r *run) answer(ctx context.Context, a sieve.Action) error {
 	}
 	sender, err := smtp.ParseAddress(r.message.EnvelopeFrom)
 	if err != nil {
-		return withheld("its sender's address cannot be read")
+		return withheld(i18n.Stored("userfilter.invalid-sender", "the sender address is invalid"))
 	}
 	named := r.addressesIn("To", "Cc", "Bcc", "Resent-To", "Resent-Cc", "Resent-Bcc")
 	owns := r.ownAddresses(a.Notice.Addresses)
 	i := slices.IndexFunc(named, owns)
 	switch {
 	case owns(sender):
-		return withheld("it is the account's own")
+		return withheld(i18n.Stored("userfilter.own-message", "the account itself sent the message"))
 	case i < 0: // RFC 5230 §4.5
-		return withheld("it does not name the account in To or Cc")
+		return withheld(i18n.Stored("userfilter.not-addressed", "the account is not in To or Cc"))
 	}
-	c := &storepb.RuledCopy{Note: said(a, "a vacation notice to "+sender.String())}
+	c := &storepb.RuledCopy{Note: said(a, i18n.Stored("userfilter.auto-replied", "sent an auto-reply to %s", sender.String()))}
 	if period := a.Notice.Period; period > 0 {
 		var before bool
 		if c.Once, before, err = r.memo(r.account, memoAnswered, period, a.Notice.Handle, strings.ToLower(sender.Canonical())); err != nil || before {
-			return cmp.Or[error](err, withheld("its sender had one lately"))
+			return cmp.Or[error](err, withheld(i18n.Stored("userfilter.replied-recently", "the sender already received one recently")))
 		}
 	}
 	c.Entries, err = r.entriesFor(ctx, sender.String(), true)
@@ -46,7 +47,7 @@ func (r *run) answer(ctx context.Context, a sieve.Action) error {
 		return err
 	}
 	if len(c.Entries) > 1 {
-		return withheld("its sender is a group")
+		return withheld(i18n.Stored("userfilter.group-sender", "the sender is a group"))
 	}
 	fields := "To: <" + sender.Wire(sender.NeedsUTF8()) + ">\r\nAuto-Submitted: auto-replied\r\n" + r.references()
 	return r.send(ctx, a, c, []string{sender.String()}, named[i].String(), fields)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/queue/filter/reach"
 )
@@ -104,13 +105,13 @@ func (s *Scanner) scanBeginning(ctx context.Context, open func() (io.ReadCloser,
 func (s *Scanner) verdict(found string, cut bool) filter.Verdict {
 	switch {
 	case found == "" && cut:
-		return filter.Verdict{Notes: []string{"clamd: scanned in part, for its length"}}
+		return filter.Verdict{Notes: []string{i18n.Stored("scan.partial", "clamd: too large, only partly scanned")}}
 	case found == "":
 		return filter.Verdict{}
 	case !virus(found):
 		return filter.Verdict{Signs: []filter.Sign{{Name: "CLAMD_HEURISTIC", Points: 4}}, Notes: []string{"clamd: " + found}}
 	}
-	return filter.Verdict{Action: s.cfg.Infected, Reply: "The message has a virus: " + found, Notes: []string{"clamd: virus " + found}}
+	return filter.Verdict{Action: s.cfg.Infected, Reply: "Message contains a virus: " + found, Notes: []string{i18n.Stored("scan.virus", "clamd: virus %s", found)}}
 }
 
 // virus tells whether what was found is one, and not only a sign of spam, behind which one may still hide.
@@ -123,7 +124,7 @@ func (s *Scanner) Probe(ctx context.Context) error {
 		return err
 	}
 	if answer != "PONG" {
-		return fmt.Errorf("what answers there is no clamd: it says %q", answer)
+		return i18n.Errorf(nil, "scan.not-clamd", "the service at this address is not clamd: it replied %q", answer)
 	}
 	return nil
 }

@@ -116,7 +116,7 @@ func TestVerdicts(t *testing.T) {
 		"a part that is too long":    {withAttachment(3<<20, "EVIL"), Config{}, filter.Reject, "clamd: virus Test.Evil"},
 		"at the end of a long part":  {"Subject: a\r\n\r\n" + strings.Repeat("hello\r\n", 1<<17) + "EVIL\r\n", Config{}, filter.Reject, "clamd: virus Test.Evil"},
 		"too long, its beginning":    {"Subject: EVIL\r\n\r\n" + strings.Repeat("hello\r\n", 1<<20), Config{Large: Beginning}, filter.Reject, "clamd: virus Test.Evil"},
-		"too long, and nothing":      {withAttachment(3<<20, "good"), Config{}, filter.Accept, "clamd: scanned in part, for its length"},
+		"too long, and nothing":      {withAttachment(3<<20, "good"), Config{}, filter.Accept, "clamd: too large, only partly scanned"},
 		"too long, but whole enough": {withAttachment(90<<10, "good"), Config{}, filter.Accept, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

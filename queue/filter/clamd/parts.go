@@ -25,7 +25,7 @@ func (s *Scanner) scanParts(ctx context.Context, m *filter.Message) (found strin
 	read := &counter{r: r} // one pass, however many parts there are
 	for _, p := range parts {
 		if _, err := io.CopyN(io.Discard, read, p.BodyStart-read.n); err != nil {
-			return "", false, fmt.Errorf("read to a part: %w", err)
+			return "", false, fmt.Errorf("seek to a MIME part: %w", err)
 		}
 		name, err := s.scan(ctx, mime.DecodeTransfer(p.Encoding, io.LimitReader(read, p.Size())))
 		if errors.Is(err, errTooLong) {
@@ -43,7 +43,7 @@ func (s *Scanner) scanParts(ctx context.Context, m *filter.Message) (found strin
 }
 
 // errTooComplex: a message has more parts than can be told apart, which is a way to hide one.
-var errTooComplex = errors.New("too many parts to scan them all")
+var errTooComplex = errors.New("too many MIME parts to scan")
 
 // leaves are the parts that have no parts of their own, those of messages within the message included.
 func leaves(m *filter.Message) (parts []*mime.Part, cut bool, err error) {

@@ -15,7 +15,7 @@ import (
 )
 
 // errTooLong: the stream is longer than clamd's StreamMaxLength.
-var errTooLong = errors.New("clamd takes no stream of this length")
+var errTooLong = errors.New("the message exceeds clamd's StreamMaxLength")
 
 // scan has a stream scanned, and answers with the name of what was found.
 func (s *Scanner) scan(ctx context.Context, r io.Reader) (found string, err error) {
@@ -35,7 +35,7 @@ func (s *Scanner) scan(ctx context.Context, r io.Reader) (found string, err erro
 		s.refused(counted.n)
 		return "", errTooLong
 	}
-	return "", fmt.Errorf("clamd answers %q", answer)
+	return "", fmt.Errorf("unexpected response from clamd: %q", answer)
 }
 
 // refused learns from a stream that was too long. What was sent of it includes what lay in buffers, which clamd did not count.
@@ -79,7 +79,7 @@ func (s *Scanner) ask(ctx context.Context, command string, r io.Reader) (string,
 	}
 	a := <-came
 	if a.text == "" {
-		return "", fmt.Errorf("ask clamd at %s: %w", c.RemoteAddr(), cmp.Or(a.err, sendErr, io.ErrUnexpectedEOF))
+		return "", fmt.Errorf("query clamd at %s: %w", c.RemoteAddr(), cmp.Or(a.err, sendErr, io.ErrUnexpectedEOF))
 	}
 	return a.text, nil
 }

@@ -2,12 +2,12 @@ package dnslist
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/queue/filter/origin"
 	"github.com/quorumail/quorumail/queue/route/dns"
@@ -117,7 +117,7 @@ func (c *Checker) Probe(ctx context.Context) {
 func (c *Checker) Warnings() (out []string) {
 	for _, zone := range c.zones() {
 		if err := c.healthOf(zone).err; err != nil {
-			out = append(out, fmt.Sprintf("the DNS list %s does not work, and mail is scored without it: %v", zone, err))
+			out = append(out, i18n.Stored("dnslist.failing", "the DNS list %s is not working, so mail is scored without it: %v", zone, err))
 		}
 	}
 	return out

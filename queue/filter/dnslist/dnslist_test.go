@@ -55,7 +55,7 @@ func TestListings(t *testing.T) {
 }
 
 func TestListThatBreaksIsLeftOutUntilItWorksAgain(t *testing.T) {
-	for answer, warning := range map[string]string{"127.0.0.2": "every address", "127.255.255.254": "refuses", "192.0.2.1": "which no list does"} {
+	for answer, warning := range map[string]string{"127.0.0.2": "every address", "127.255.255.254": "refused", "192.0.2.1": "not a valid return code"} {
 		synctest.Test(t, func(t *testing.T) {
 			zone := routetest.New("2.0.0.127.bl.example. A 127.0.0.2", "7.2.0.192.bl.example. A 127.0.0.2")
 			c := checkerOf(t, zone, "bl.example")

@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/route/dns"
 )
@@ -38,7 +39,7 @@ const (
 // Parse reads lists that are written ZONE[=ANSWER[-ANSWER]][*POINTS].
 func Parse(texts []string) (lists []List, err error) {
 	if len(texts) > maxLists {
-		return nil, fmt.Errorf("%d lists: choose %d at most", len(texts), maxLists)
+		return nil, i18n.Errorf(nil, "dnslist.too-many", "too many DNS lists: %d, the limit is %d", len(texts), maxLists)
 	}
 	for _, text := range texts {
 		l, err := parseList(text)
@@ -57,12 +58,12 @@ func parseList(text string) (l List, err error) {
 	zone, answers, filtered := strings.Cut(text, "=")
 	zone, err = smtp.ASCIIDomain(strings.TrimSuffix(zone, "."))
 	if err != nil || !strings.Contains(zone, ".") || zone[0] == '[' || strings.Trim(zone, "0123456789.") == "" || len(zone) > maxZoneBytes {
-		return l, errors.New("that is no zone of the DNS: write one such as bl.example.org")
+		return l, i18n.Errorf(nil, "dnslist.invalid-zone", "not a valid DNS zone: use a name such as bl.example.org")
 	}
 	l = List{Zone: strings.ToLower(zone), Points: defaultPoints}
 	if weighted {
 		if l.Points, err = strconv.ParseFloat(points, 64); err != nil || !(l.Points >= 0.1 && l.Points <= 100) {
-			return l, errors.New("behind the * stand its points, from 0.1 to 100")
+			return l, i18n.Errorf(nil, "dnslist.invalid-points", "the score after * must be from 0.1 to 100")
 		}
 	}
 	if filtered {
@@ -79,7 +80,7 @@ func parseAnswers(text string) (first, last netip.Addr, err error) {
 	first, _ = netip.ParseAddr(from) // what is no address is no listing
 	last, _ = netip.ParseAddr(to)
 	if !isListing(first) || !isListing(last) || last.Less(first) {
-		err = errors.New("behind the = stand the answers that count: 127.0.0.2, or 127.0.0.4-127.0.0.7")
+		err = i18n.Errorf(nil, "dnslist.invalid-codes", "the return codes after = must be an address or a range, such as 127.0.0.2 or 127.0.0.4-127.0.0.7")
 	}
 	return first, last, err
 }
@@ -125,9 +126,9 @@ func lookup(ctx context.Context, r dns.Resolver, zone string, a netip.Addr) ([]n
 	for _, code := range answer.Records {
 		switch {
 		case refusals.Contains(code):
-			return nil, fmt.Errorf("it refuses to answer (%s), as lists do that are asked through a public name server or too often", code)
+			return nil, i18n.Errorf(nil, "dnslist.refused", "the list refused the query (%s), probably because it came through a public resolver or exceeded a rate limit", code)
 		case !isListing(code):
-			return nil, fmt.Errorf("it answers %s, which no list does", code)
+			return nil, i18n.Errorf(nil, "dnslist.invalid-answer", "the list returned %s, which is not a valid return code", code)
 		}
 	}
 	return answer.Records, err

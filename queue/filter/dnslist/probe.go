@@ -2,11 +2,10 @@ package dnslist
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"net/netip"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/route/dns"
 )
 
@@ -40,7 +39,7 @@ func (h *health) fail(err error) {
 func (c *Checker) Try(ctx context.Context, lists []List) error {
 	for _, l := range lists {
 		if err := c.renew(ctx, l.Zone); err != nil {
-			return fmt.Errorf("try the list %s: %w", l.Zone, err)
+			return i18n.Errorf(nil, "dnslist.test-failed", "the DNS list %s failed its test: %w", l.Zone, err)
 		}
 	}
 	return nil
@@ -65,7 +64,7 @@ func probe(ctx context.Context, r dns.Resolver, zone string) health {
 	case h.ipv4:
 		h.err = nil // a list of IPv4 may answer anything to names that it does not understand
 	case h.err == nil && !h.ipv6:
-		h.err = errors.New("it does not list the test address 127.0.0.2: it is no list of addresses, or does not serve this node's name server")
+		h.err = i18n.Errorf(nil, "dnslist.no-test-entry", "the test address 127.0.0.2 is not listed: the zone is not an IP address list, or it blocks this node's resolver")
 	}
 	return h
 }
@@ -77,7 +76,7 @@ func hasTestPoints(ctx context.Context, r dns.Resolver, zone string, listed neti
 		return false, err
 	}
 	if len(answers) > 0 {
-		return false, fmt.Errorf("it lists %s, and so probably every address", listed.Prev())
+		return false, i18n.Errorf(nil, "dnslist.lists-everything", "the list contains %s, so it probably matches every address", listed.Prev())
 	}
 	answers, err = lookup(ctx, r, zone, listed)
 	return len(answers) > 0, err

@@ -7,11 +7,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 const (
@@ -24,6 +25,8 @@ const (
 	// maxAsked bounds the recipients of a message, and the members of each, whose correspondents are looked at.
 	maxAsked = 20
 )
+
+var correspondents = record.Strings(correspondentMemo, correspondentKeepMs*time.Millisecond)
 
 type correspondent struct {
 	account store.AccountID
@@ -74,14 +77,14 @@ func (s *Site) Wrote(account uint64, to smtp.Address) {
 }
 
 // forgetCorrespondent is what makes an address unknown to an account, until that writes to it again.
-func (s *Site) forgetCorrespondent(account store.AccountID, a smtp.Address) []*storepb.MemoChange {
+func (s *Site) forgetCorrespondent(account store.AccountID, a smtp.Address) []record.Change {
 	v := s.store.View()
 	defer v.Close()
 	c := newCorrespondent(account, a)
 	if c.knownUntil(v) == 0 { // its place may be another's
 		return nil
 	}
-	return []*storepb.MemoChange{{Account: uint64(account), Kind: correspondentMemo, Key: c.key[:], Remove: true}}
+	return []record.Change{correspondents.Delete(account, string(c.key[:]))}
 }
 
 // SaveCorrespondents has all nodes remember what Wrote was told.
@@ -98,13 +101,13 @@ func (s *Site) SaveCorrespondents(ctx context.Context) error {
 		err = s.change(ctx, changes...)
 	}
 	if err != nil {
-		return fmt.Errorf("remember whom users wrote to: %w", err)
+		return fmt.Errorf("record known correspondents: %w", err)
 	}
 	return nil
 }
 
 // newAmong leaves out what is known, and what would have the whole command refused: a second change of one memo, an account that is gone.
-func (s *Site) newAmong(list []correspondent) (changes []*storepb.MemoChange, err error) {
+func (s *Site) newAmong(list []correspondent) (changes []record.Change, err error) {
 	v := s.store.View()
 	defer v.Close()
 	cluster, err := v.Cluster()
@@ -119,7 +122,7 @@ func (s *Site) newAmong(list []correspondent) (changes []*storepb.MemoChange, er
 		}
 		if _, err := v.Account(c.account); err == nil {
 			taken[slot] = true
-			changes = append(changes, &storepb.MemoChange{Account: uint64(c.account), Kind: correspondentMemo, Key: c.key[:], Value: c.value[:], KeepMs: correspondentKeepMs})
+			changes = append(changes, correspondents.Put(c.account, string(c.key[:]), string(c.value[:])))
 		}
 	}
 	return changes, nil

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/quorumail/quorumail/queue/filter/bayes"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -15,11 +16,15 @@ import (
 const (
 	// MaxExamples bounds the examples of each language and class. All four kinds together fit into one command, which Forget needs.
 	MaxExamples = 900
-	// headMemo is changed with any example, so that one read tells whether there is news.
-	headMemo = "spam-head"
 
 	exampleFormat    = 1
 	exampleHeadBytes = 11
+)
+
+var (
+	storedExamples = record.Strings(state.ExampleMemo, 0)
+	// heads has one empty record that changes with any example, so one read detects a change.
+	heads = record.Strings("spam-head", 0)
 )
 
 // example is a message that was learned.
@@ -81,12 +86,12 @@ func (all examples) displacedBy(next *example) *example {
 }
 
 // unchanged goes with every change of examples: it is refused if they are not these any more.
-func (all examples) unchanged() *storepb.MemoChange {
-	return &storepb.MemoChange{Kind: headMemo, IfRevision: &all.head}
+func (all examples) unchanged() record.Change {
+	return heads.Put(record.Site, "", "").IfRevision(all.head)
 }
 
-func (e *example) removal() *storepb.MemoChange {
-	return &storepb.MemoChange{Kind: state.ExampleMemo, Key: state.ExampleKey(e.email), Remove: true}
+func (e *example) removal() record.Change {
+	return storedExamples.Delete(record.Site, string(state.ExampleKey(e.email)))
 }
 
 func (s *Site) examples() examples {
@@ -102,7 +107,7 @@ func (s *Site) Follow() error {
 	old := s.examples()
 	now, err := s.readExamples(old)
 	if err != nil {
-		return fmt.Errorf("read what the spam filter has learned: %w", err)
+		return fmt.Errorf("read the spam training data: %w", err)
 	}
 	if now.head == old.head {
 		return nil
@@ -127,11 +132,11 @@ func (s *Site) Follow() error {
 func (s *Site) readExamples(old examples) (examples, error) {
 	v := s.store.View()
 	defer v.Close()
-	head, err := v.Memo(0, headMemo, nil)
-	if err != nil || head.GetRevision() == old.head {
+	head, err := heads.Get(v, record.Site, "")
+	if err != nil || head.Revision == old.head {
 		return old, err
 	}
-	now := examples{head.GetRevision(), make(map[uint64]*example, len(old.byEmail))}
+	now := examples{head.Revision, make(map[uint64]*example, len(old.byEmail))}
 	return now, v.EachMemo(0, state.ExampleMemo, nil, func(key []byte, m *storepb.Memo) bool {
 		email := binary.BigEndian.Uint64(key)
 		e := old.byEmail[email]
@@ -164,7 +169,7 @@ func (s *Site) Forget(ctx context.Context, account uint64) (int, error) {
 	if err := s.Follow(); err != nil {
 		return 0, err
 	}
-	changes := []*storepb.MemoChange{{Kind: headMemo}}
+	changes := []record.Change{heads.Put(record.Site, "", "")}
 	for _, e := range s.examples().byEmail {
 		if account == 0 || e.account == account {
 			changes = append(changes, e.removal())

@@ -12,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/queue/filter/bayes"
 	"github.com/quorumail/quorumail/queue/filter/score"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -22,6 +23,8 @@ const (
 	// maxListed bounds the waiting lessons that are looked at.
 	maxListed = 10_000
 )
+
+var storedLessons = record.Strings(state.LessonMemo, 0)
 
 // lesson is an account's word on a message.
 type lesson struct {
@@ -54,11 +57,11 @@ func (s *Site) Learn(ctx context.Context) error {
 	for done := 0; len(list) > 0 && done < perCall && ctx.Err() == nil; list = list[1:] {
 		changes, err := s.changesOf(ctx, list[0])
 		if err != nil { // it waits for its message to be repaired, and holds no other up
-			failed = fmt.Errorf("learn from message %d: %w", list[0].email, err)
+			failed = fmt.Errorf("train on message %d: %w", list[0].email, err)
 			continue
 		}
 		if err := s.change(ctx, changes...); err != nil && !errors.Is(err, store.ErrConflict) {
-			if failed = fmt.Errorf("record what was learned: %w", err); store.IsOutage(err) {
+			if failed = fmt.Errorf("store the spam training data: %w", err); store.IsOutage(err) {
 				break
 			}
 			continue
@@ -69,12 +72,12 @@ func (s *Site) Learn(ctx context.Context) error {
 }
 
 // changesOf end a lesson and put its example in its place.
-func (s *Site) changesOf(ctx context.Context, l lesson) ([]*storepb.MemoChange, error) {
+func (s *Site) changesOf(ctx context.Context, l lesson) ([]record.Change, error) {
 	if err := s.Follow(); err != nil {
 		return nil, err
 	}
 	all := s.examples()
-	changes := []*storepb.MemoChange{all.unchanged(), {Kind: state.LessonMemo, Key: state.Lesson(l.account, l.email, false).Key, Remove: true, IfRevision: &l.revision}}
+	changes := []record.Change{all.unchanged(), storedLessons.Delete(record.Site, string(state.Lesson(l.account, l.email, false).Key)).IfRevision(l.revision)}
 	sample, err := s.sample(ctx, l.email)
 	if err != nil {
 		return nil, err
@@ -89,7 +92,7 @@ func (s *Site) changesOf(ctx context.Context, l lesson) ([]*storepb.MemoChange, 
 	if old := all.displacedBy(e); old != nil {
 		changes = append(changes, old.removal())
 	}
-	return append(changes, &storepb.MemoChange{Kind: state.ExampleMemo, Key: state.ExampleKey(l.email), Value: e.marshal()}), nil
+	return append(changes, storedExamples.Put(record.Site, string(state.ExampleKey(l.email)), string(e.marshal()))), nil
 }
 
 // exampleOf is nil when there is nothing to learn: it is known, or the message is gone.
@@ -107,7 +110,7 @@ func exampleOf(l lesson, before *example, sample *score.Sample) *example {
 func (s *Site) sample(ctx context.Context, email uint64) (sample *score.Sample, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("reading it panicked: %v", p)
+			err = fmt.Errorf("panic while reading the message: %v", p)
 		}
 	}()
 	ctx, cancel := context.WithTimeout(ctx, stepTime)
@@ -136,9 +139,9 @@ func (s *Site) AddLessons(ctx context.Context, account store.AccountID, mailbox 
 		return 0, err
 	}
 	slices.Sort(newest)
-	var changes []*storepb.MemoChange
+	var changes []record.Change
 	for _, email := range slices.Compact(newest) {
-		changes = append(changes, state.Lesson(uint64(account), email, spam))
+		changes = append(changes, record.FromMemo(state.Lesson(uint64(account), email, spam)))
 	}
 	return len(changes), s.change(ctx, changes...)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/quorumail/quorumail/queue/filter/bayes"
 	"github.com/quorumail/quorumail/queue/filter/score"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -48,12 +49,10 @@ func New(s Store) *Site {
 // stepTime bounds one command, and one message's reading or teaching.
 const stepTime = 30 * time.Second
 
-func (s *Site) change(ctx context.Context, changes ...*storepb.MemoChange) error {
+func (s *Site) change(ctx context.Context, changes ...record.Change) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTime)
 	defer cancel()
-	_, err := s.store.Propose(ctx, func(c *storepb.Command) {
-		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: changes}}
-	})
+	_, err := record.Commit(ctx, s.store, changes...)
 	return err
 }
 

@@ -5,9 +5,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"time"
 
 	"github.com/quorumail/quorumail/queue/filter/bayes"
-	"github.com/quorumail/quorumail/store/storepb"
+	"github.com/quorumail/quorumail/store/record"
 )
 
 // Learner is another program that learns from messages. It must know a message that it is shown again, as rspamd and spamd do: after a crash the last
@@ -15,21 +16,28 @@ import (
 type Learner func(ctx context.Context, spam bool, message []byte) error
 
 const (
-	// cursorMemo holds, by a learner's name, the revision of the last example that it was shown.
-	cursorMemo   = "spam-cursor"
-	cursorKeepMs = 400 * dayMs
-	dayMs        = 24 * 3600 * 1000
+	dayMs = 24 * 3600 * 1000
 	// maxTaughtBytes bounds what a learner is shown of a message.
 	maxTaughtBytes = 512 << 10
 )
 
+// cursors holds, by a learner's name, the revision of the last example that it was shown.
+var cursors = record.Table[uint64]{Kind: "spam-cursor", TTL: 400 * 24 * time.Hour,
+	Encode: func(revision uint64) ([]byte, error) { return binary.BigEndian.AppendUint64(nil, revision), nil },
+	Decode: func(raw []byte) (uint64, error) {
+		if len(raw) != 8 {
+			return 0, nil // start again
+		}
+		return binary.BigEndian.Uint64(raw), nil
+	}}
+
 // Teach shows a learner some of the examples that it has not seen. One that was away, or is new, gets all that are still there.
 func (s *Site) Teach(ctx context.Context, name string, learner Learner) error {
-	cursor, err := s.cursor(name)
+	cursor, err := cursors.Local(s.store, record.Site, name)
 	if err != nil {
 		return err
 	}
-	unseen := s.examples().oldestFirst(func(e *example) bool { return e.revision > cursor })
+	unseen := s.examples().oldestFirst(func(e *example) bool { return e.revision > cursor.Value })
 	done := 0
 	for ; done < min(len(unseen), perCall); done++ {
 		if err = s.showFirst(ctx, learner, unseen[done:]); err != nil {
@@ -39,18 +47,7 @@ func (s *Site) Teach(ctx context.Context, name string, learner Learner) error {
 	if done == 0 {
 		return err
 	}
-	value := binary.BigEndian.AppendUint64(nil, unseen[done-1].revision)
-	return errors.Join(err, s.change(ctx, &storepb.MemoChange{Kind: cursorMemo, Key: []byte(name), Value: value, KeepMs: cursorKeepMs}))
-}
-
-func (s *Site) cursor(name string) (uint64, error) {
-	v := s.store.View()
-	defer v.Close()
-	m, err := v.Memo(0, cursorMemo, []byte(name))
-	if len(m.GetValue()) != 8 {
-		return 0, err
-	}
-	return binary.BigEndian.Uint64(m.Value), nil
+	return errors.Join(err, s.change(ctx, cursors.Put(record.Site, name, unseen[done-1].revision)))
 }
 
 // showFirst fails only if the learner does not take the newest example either. Otherwise the fault is that one message's, which must not block the rest.

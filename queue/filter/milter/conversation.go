@@ -11,6 +11,7 @@ import (
 
 	wire "github.com/d--j/go-milter"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/queue/filter"
 )
@@ -166,7 +167,7 @@ func (t *conversation) verdict(a *wire.Action, changes []wire.ModifyAction) (fil
 		v.Action = filter.Quarantine
 	}
 	if len(t.refused) > 0 && v.Action <= filter.Tag { // they have had their 250, and the others must not lose the message
-		v.Action, v.Notes = filter.Quarantine, append(v.Notes, "refused for "+strings.Join(t.refused, ", "))
+		v.Action, v.Notes = filter.Quarantine, append(v.Notes, i18n.Stored("scan.milter-recipients", "rejected for %s", strings.Join(t.refused, ", ")))
 	}
 	if v.Action > filter.Tag {
 		v.Notes = append(v.Notes, strings.TrimSpace(t.name+": "+v.Action.String()+" "+v.Reply))
@@ -198,7 +199,7 @@ func (t *conversation) changed(changes []wire.ModifyAction) (v filter.Verdict, e
 			v.Notes = append(v.Notes, "quarantined: "+harmless(c.Reason))
 		default: // it may have taken a virus out, or a recipient: the message must not pass as if it had
 			if v.Action != filter.Quarantine {
-				v.Action, v.Notes = filter.Quarantine, append(v.Notes, "a milter would change the body or the envelope, which cannot be done")
+				v.Action, v.Notes = filter.Quarantine, append(v.Notes, i18n.Stored("scan.milter-unsupported", "a milter asked for an unsupported change to the body or envelope"))
 			}
 		}
 	}

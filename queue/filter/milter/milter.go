@@ -10,6 +10,7 @@ import (
 
 	wire "github.com/d--j/go-milter"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/queue/filter/reach"
 )
@@ -75,7 +76,7 @@ func (c *Client) Probe(ctx context.Context) error {
 		return op
 	}
 	if err != nil {
-		return fmt.Errorf("what answers there is no milter: %w", err)
+		return i18n.Errorf(nil, "scan.not-milter", "the service at this address is not a milter: %w", err)
 	}
 	end()
 	return nil
@@ -89,13 +90,13 @@ func (c *Client) Check(ctx context.Context, m *filter.Message) (filter.Verdict, 
 	macros := wire.NewMacroBag()
 	talk, end, err := c.begin(ctx, macros)
 	if err != nil {
-		return filter.Verdict{}, fmt.Errorf("speak with the milter %s: %w", c.name, err)
+		return filter.Verdict{}, fmt.Errorf("communicate with milter %s: %w", c.name, err)
 	}
 	defer end()
 	t := &conversation{Client: c, ClientSession: talk, macros: macros, m: m, fields: map[string]int{}}
 	v, err := t.run()
 	if err != nil && !errors.Is(err, filter.ErrField) {
-		err = fmt.Errorf("speak with the milter %s: %w", c.name, err)
+		err = fmt.Errorf("communicate with milter %s: %w", c.name, err)
 	}
 	return v, err
 }

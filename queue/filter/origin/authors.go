@@ -35,14 +35,14 @@ func authorsOf(c *content, notice bool) authors {
 	case c.cut:
 		a.unclear, a.policy = "the header is too long", dmarc.Reject
 	case len(a.domains) > maxAuthors:
-		a.unclear, a.policy = "From names too many domains", dmarc.Reject
+		a.unclear, a.policy = "From has too many domains", dmarc.Reject
 	case !readable:
-		a.unclear, a.policy = "From has an address that cannot be read", dmarc.Quarantine
+		a.unclear, a.policy = "From has a malformed address", dmarc.Quarantine
 	case len(a.domains) > 0:
 	case notice && len(values) == 1 && c.header.Get("Sender") == "" && !strings.Contains(mime.DecodeHeader(values[0]), "@"):
-		a.unclear, a.policy = "From names no domain", dmarc.None // "MAILER-DAEMON", as some servers write it
+		a.unclear, a.policy = "From has no domain", dmarc.None // "MAILER-DAEMON", as some servers write it
 	default:
-		a.unclear, a.policy = "From names no domain", dmarc.Quarantine
+		a.unclear, a.policy = "From has no domain", dmarc.Quarantine
 	}
 	a.domains = a.domains[:min(len(a.domains), maxAuthors)]
 	return a

@@ -94,8 +94,8 @@ func TestThereIsNoWayAroundDMARC(t *testing.T) {
 		"a silent key of the author":    {evil, signedBy("bank.test"), filter.Accept, "dmarc=temperror"},
 		"a domain in the local part":    {`"x@evil.test"@bank.test`, fromBank, filter.Reject, "spf=fail"},
 
-		"a listed forwarder":           {evil, sealed("list.test" + genuine), filter.Accept, "list.test vouches"},
-		"two of them":                  {evil, sealed("list.test"+genuine, "relay.test; dmarc=fail"), filter.Accept, "list.test vouches"},
+		"a listed forwarder":           {evil, sealed("list.test" + genuine), filter.Accept, "trusted forwarder list.test"},
+		"two of them":                  {evil, sealed("list.test"+genuine, "relay.test; dmarc=fail"), filter.Accept, "trusted forwarder list.test"},
 		"one who is not listed":        {evil, sealed("evil.test" + genuine), filter.Reject, "arc=pass"},
 		"he, behind a listed one":      {evil, sealed("list.test"+genuine, "evil.test; arc=pass"), filter.Reject, "arc=pass"},
 		"he, before a listed one":      {evil, sealed("evil.test"+genuine, "list.test; arc=pass"), filter.Reject, "arc=pass"},

@@ -101,7 +101,7 @@ func (c *Checker) Check(ctx context.Context, m *filter.Message) (filter.Verdict,
 	}
 	v := filter.Verdict{Action: c.action(f), Headers: []string{f.field(c.cfg.Hostname, m)}, Notes: []string{f.note()}, Signs: f.Signs()}
 	if v.Action == filter.Reject { // RFC 9989 §7.2 has programs look for the word
-		v.Reply = "Refused by DMARC: " + f.remark()
+		v.Reply = "Rejected by DMARC: " + f.remark()
 	}
 	if c.cfg.Observe != nil {
 		c.cfg.Observe(m, f, v.Action)

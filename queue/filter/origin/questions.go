@@ -28,7 +28,7 @@ func (c *Checker) spf(ctx context.Context, m *filter.Message) (r Result, domain,
 	}
 	defer func() { // nobody else would catch it in this goroutine, and a stranger wrote the records
 		if p := recover(); p != nil {
-			r, because = Result{Value: "permerror", Domain: domain}, fmt.Sprint("the check panicked: ", p)
+			r, because = Result{Value: "permerror", Domain: domain}, fmt.Sprint("panic during the SPF check: ", p)
 		}
 	}()
 	// The library takes what follows the first "@" for the domain, and a quoted local part may have one.

@@ -74,11 +74,11 @@ func (f *Findings) note() string {
 func (f *Findings) remark() string {
 	switch {
 	case f.Forwarder != "":
-		return "the forwarder " + f.Forwarder + " vouches for it"
+		return "sealed by trusted forwarder " + f.Forwarder
 	case f.DMARC.Value == "permerror":
 		return f.Unclear
 	case f.Impostor:
-		return "names a domain of this site without proof"
+		return "unauthenticated use of a local domain"
 	case f.DMARC.Value == "fail":
 		return "the policy of " + f.DMARC.Domain + " is " + string(f.DMARC.Policy)
 	}

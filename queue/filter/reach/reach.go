@@ -7,7 +7,6 @@ package reach
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/netip"
 	"slices"
@@ -16,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
@@ -40,7 +40,7 @@ func parseOne(s string, port int) (string, error) {
 	case "unix", "local":
 		s = rest
 		if !strings.HasPrefix(s, "/") {
-			return "", fmt.Errorf("%q: write the whole path of the socket, from /", s)
+			return "", i18n.Errorf(nil, "scan.relative-socket", "the socket path %q must be absolute", s)
 		}
 	case "inet", "inet6", "tcp":
 		s = rest
@@ -58,12 +58,12 @@ func parseOne(s string, port int) (string, error) {
 		host, number = strings.Trim(s, "[]"), strconv.Itoa(port)
 	}
 	if n, err := strconv.ParseUint(number, 10, 16); err != nil || n == 0 {
-		return "", fmt.Errorf("%q has no port that there is: write an address such as 127.0.0.1:%d, or the path of a socket", s, port)
+		return "", i18n.Errorf(nil, "scan.invalid-port", "%q has an invalid port: use an address such as 127.0.0.1:%d, or a socket path", s, port)
 	}
 	if ip, err := netip.ParseAddr(host); err == nil {
 		host = ip.String()
 	} else if host, err = smtp.ParseDomain(host); err != nil {
-		return "", fmt.Errorf("%q is no address: write one such as 127.0.0.1:%d, or the path of a socket", s, port)
+		return "", i18n.Errorf(nil, "scan.invalid-address", "%q is not a valid address: use an address such as 127.0.0.1:%d, or a socket path", s, port)
 	}
 	return net.JoinHostPort(host, number), nil
 }

@@ -19,10 +19,10 @@ func TestParse(t *testing.T) {
 		"inet6:8891@[::1]":                   "[::1]:8891",
 		"tcp:127.0.0.1:3310 inet:3310":       "127.0.0.1:3310",
 		"unix:/run/a.sock,local:/run/b.sock": "/run/a.sock /run/b.sock",
-		"unix:run/a.sock":                    "!whole path",
-		"127.0.0.1:0":                        "!no port",
-		"127.0.0.1:milter":                   "!no port",
-		"a_b c d!":                           "!no address",
+		"unix:run/a.sock":                    "!must be absolute",
+		"127.0.0.1:0":                        "!invalid port",
+		"127.0.0.1:milter":                   "!invalid port",
+		"a_b c d!":                           "!not a valid address",
 	} {
 		got, err := Parse(in, 3310)
 		if wrong, bad := strings.CutPrefix(want, "!"); bad {

@@ -92,7 +92,7 @@ func (a *added) UnmarshalJSON(raw []byte) error {
 // verdict is what follows from the answer.
 func (a *answer) verdict() (filter.Verdict, error) {
 	if a.Error != "" || a.Action == "" {
-		return filter.Verdict{}, fmt.Errorf("rspamd could not judge the message: %s", cmp.Or(a.Error, "it names no action"))
+		return filter.Verdict{}, fmt.Errorf("rspamd failed to scan the message: %s", cmp.Or(a.Error, "the response has no action"))
 	}
 	v := filter.Verdict{Notes: []string{a.note()}}
 	for _, name := range slices.Sorted(maps.Keys(a.Milter.Remove)) {
@@ -118,7 +118,7 @@ func (a *answer) verdict() (filter.Verdict, error) {
 	case "soft reject":
 		v.Action, v.Reply = filter.Tempfail, cmp.Or(reply, "Try again later")
 	case "reject":
-		v.Action, v.Reply = filter.Reject, cmp.Or(reply, "Refused as spam")
+		v.Action, v.Reply = filter.Reject, cmp.Or(reply, "Message rejected as spam")
 	case "discard", "quarantine":
 		v.Action = filter.Quarantine
 	default: // "add header", "rewrite subject", and actions of the site's own, which stand between accepting and refusing

@@ -3,13 +3,13 @@ package rspamd
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"regexp"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/filter/reach"
 )
 
@@ -22,7 +22,7 @@ type Controller struct {
 }
 
 // ErrPassword says that a controller wants another password.
-var ErrPassword = errors.New("it wants its password, or another one")
+var ErrPassword = i18n.Errorf(nil, "scan.rspamd-password", "the rspamd controller password is missing or wrong")
 
 // nothingToLearn is how a controller declines a message that it knows, is sure of already, or finds too short. Depending on its version the status is
 // 204, 208 or 404, which it also uses for real failures.
@@ -48,7 +48,7 @@ func (c Controller) Probe(ctx context.Context) error {
 	case err != nil:
 		return err
 	case !bytes.Contains(answer, []byte(`"auth"`)):
-		return fmt.Errorf("what answers there is no controller of rspamd: it says %.100q", answer)
+		return i18n.Errorf(nil, "scan.not-rspamd-controller", "the service at this address is not an rspamd controller: it replied %.100q", answer)
 	}
 	return nil
 }
@@ -67,7 +67,7 @@ func (c Controller) call(ctx context.Context, path string, body []byte) ([]byte,
 	}
 	res, err := (&http.Transport{DialContext: dial, DisableKeepAlives: true}).RoundTrip(req)
 	if err != nil {
-		return nil, fmt.Errorf("ask rspamd's controller: %w", err)
+		return nil, fmt.Errorf("query the rspamd controller: %w", err)
 	}
 	defer res.Body.Close()
 	answer, err := io.ReadAll(io.LimitReader(res.Body, 64<<10))
@@ -75,7 +75,7 @@ func (c Controller) call(ctx context.Context, path string, body []byte) ([]byte,
 	case res.StatusCode == http.StatusUnauthorized || res.StatusCode == http.StatusForbidden:
 		return nil, ErrPassword
 	case res.StatusCode >= http.StatusMultipleChoices:
-		return answer, fmt.Errorf("it answers %d %.200q", res.StatusCode, answer)
+		return answer, fmt.Errorf("the rspamd controller returned status %d %.200q", res.StatusCode, answer)
 	}
 	return answer, err
 }

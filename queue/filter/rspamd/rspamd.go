@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/queue/filter/reach"
 )
@@ -55,7 +56,7 @@ func (c *Client) Check(ctx context.Context, m *filter.Message) (filter.Verdict, 
 	}
 	var a answer
 	if err := json.Unmarshal(raw, &a); err != nil {
-		return filter.Verdict{}, fmt.Errorf("read rspamd's answer: %w", err)
+		return filter.Verdict{}, fmt.Errorf("read the response from rspamd: %w", err)
 	}
 	return a.verdict()
 }
@@ -106,15 +107,15 @@ func (c *Client) post(ctx context.Context, what string, h http.Header, body io.R
 	req.Header = h
 	res, err := c.http.Do(req)
 	if err != nil {
-		return nil, fmt.Errorf("ask rspamd: %w", err)
+		return nil, fmt.Errorf("query rspamd: %w", err)
 	}
 	defer res.Body.Close()
 	raw, err := io.ReadAll(io.LimitReader(res.Body, maxAnswer))
 	if err != nil {
-		return nil, fmt.Errorf("read rspamd's answer: %w", err)
+		return nil, fmt.Errorf("read the response from rspamd: %w", err)
 	}
 	if res.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("rspamd answers %s: %.200s", res.Status, raw)
+		return nil, fmt.Errorf("rspamd returned %s: %.200s", res.Status, raw)
 	}
 	return raw, nil
 }
@@ -126,7 +127,7 @@ func (c *Client) Probe(ctx context.Context) error {
 		return err
 	}
 	if answer := strings.TrimSpace(string(raw)); answer != "pong" {
-		return fmt.Errorf("what answers there is no rspamd: it says %.100q", answer)
+		return i18n.Errorf(nil, "scan.not-rspamd", "the service at this address is not rspamd: it replied %.100q", answer)
 	}
 	return nil
 }

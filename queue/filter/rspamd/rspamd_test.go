@@ -56,7 +56,7 @@ func TestVerdicts(t *testing.T) {
 			"rspamd: add header, 7.0 of 15.0 BAYES_SPAM GOOD LOW", "X-More: a\r\nX-More: b\r\nX-Spam: Yes\r\nSubject: a\r\n\r\nhello\r\n"},
 		"another subject": {`{"action":"rewrite subject","subject":"*** SPAM *** a","score":9,"required_score":15}`, filter.Junk, "", "rspamd: rewrite subject, 9.0 of 15.0", "Subject: *** SPAM *** a\r\nX-Old: b\r\n\r\nhello\r\n"},
 		"later":           {`{"action":"soft reject","score":1,"required_score":15,"messages":{"smtp_message":"Greylisted"}}`, filter.Tempfail, "Greylisted", "rspamd: soft reject, 1.0 of 15.0", letter},
-		"never":           {`{"action":"reject","score":20,"required_score":15}`, filter.Reject, "Refused as spam", "rspamd: reject, 20.0 of 15.0", letter},
+		"never":           {`{"action":"reject","score":20,"required_score":15}`, filter.Reject, "Message rejected as spam", "rspamd: reject, 20.0 of 15.0", letter},
 		"dropped":         {`{"action":"discard","score":20,"required_score":15}`, filter.Quarantine, "", "rspamd: discard, 20.0 of 15.0", letter},
 	} {
 		t.Run(name, func(t *testing.T) {

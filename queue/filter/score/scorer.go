@@ -118,7 +118,7 @@ func (s *Scorer) scoreStranger(m *filter.Message, v *filter.Verdict) error {
 	case refused && m.Late: // its client has gone, and its sender may be forged
 		raise(v, filter.Junk, "")
 	case refused:
-		raise(v, filter.Reject, "Refused as spam")
+		raise(v, filter.Reject, "Message rejected as spam")
 	case !m.Late && v.Action < filter.Tempfail && s.isSuspicious(signs) && s.PassesGreylist != nil && !s.PassesGreylist(m.Client, envelopeOf(m)):
 		raise(v, filter.Tempfail, "Greylisted, please try again later")
 		v.Notes = append(v.Notes, "greylisted")

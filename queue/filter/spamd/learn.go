@@ -12,7 +12,7 @@ func (c *Client) Learn(ctx context.Context, spam bool, message []byte) error {
 		class = "spam"
 	}
 	if _, _, err := c.ask(ctx, "TELL", []string{"Message-class: " + class, "Set: local"}, message); err != nil {
-		return fmt.Errorf("teach spamd, which must run with --allow-tell: %w", err)
+		return fmt.Errorf("train spamd (it must run with --allow-tell): %w", err)
 	}
 	return nil
 }

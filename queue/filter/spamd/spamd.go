@@ -18,6 +18,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/queue/filter/reach"
 )
@@ -49,7 +50,7 @@ func (c *Client) Check(ctx context.Context, m *filter.Message) (filter.Verdict, 
 		return filter.Verdict{}, fmt.Errorf("read the message: %w", err)
 	}
 	if len(message) > MaxBytes {
-		return filter.Verdict{Notes: []string{"spamassassin: not asked, for the message's length"}}, nil
+		return filter.Verdict{Notes: []string{i18n.Stored("scan.spamd-skipped", "spamassassin: skipped, message too large")}}, nil
 	}
 	h, rules, err := c.ask(ctx, "SYMBOLS", nil, append([]byte(traceFields(m, time.Now())), message...))
 	if err != nil {
@@ -72,7 +73,7 @@ func read(open func() (io.ReadCloser, error)) ([]byte, error) {
 func verdict(spam, rules string) (filter.Verdict, error) {
 	is, score, ok := strings.Cut(spam, ";")
 	if !ok {
-		return filter.Verdict{}, fmt.Errorf("spamd answers without a score: %q", spam)
+		return filter.Verdict{}, fmt.Errorf("the response from spamd has no score: %q", spam)
 	}
 	score = strings.Join(strings.Fields(score), "")
 	v := filter.Verdict{Action: filter.Tag, Notes: []string{strings.TrimSpace("spamassassin: " + score + " " + clip(rules))}}
@@ -122,26 +123,26 @@ func (c *Client) ask(ctx context.Context, command string, fields []string, messa
 	r := textproto.NewReader(bufio.NewReader(io.LimitReader(conn, maxAnswer)))
 	line, err := r.ReadLine()
 	if err != nil {
-		return nil, "", fmt.Errorf("ask spamd at %s: %w", conn.RemoteAddr(), errors.Join(sendErr, err))
+		return nil, "", fmt.Errorf("query spamd at %s: %w", conn.RemoteAddr(), errors.Join(sendErr, err))
 	}
 	// SPAMD/1.5 0 EX_OK
 	parts := strings.SplitN(line, " ", 3)
 	if len(parts) < 3 || !strings.HasPrefix(parts[0], "SPAMD/") {
-		return nil, "", fmt.Errorf("what answers at %s is no spamd: it says %.100q", conn.RemoteAddr(), line)
+		return nil, "", i18n.Errorf(nil, "scan.not-spamd", "the service at %s is not spamd: it replied %.100q", conn.RemoteAddr(), line)
 	}
 	if parts[1] != "0" {
-		return nil, "", fmt.Errorf("spamd answers %q", line)
+		return nil, "", fmt.Errorf("unexpected response from spamd: %q", line)
 	}
 	if command == "PING" {
 		return nil, "", nil
 	}
 	h, err := r.ReadMIMEHeader()
 	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, "", fmt.Errorf("read spamd's answer: %w", err)
+		return nil, "", fmt.Errorf("read the response from spamd: %w", err)
 	}
 	text, err := io.ReadAll(r.R)
 	if err != nil {
-		return nil, "", fmt.Errorf("read spamd's answer: %w", err)
+		return nil, "", fmt.Errorf("read the response from spamd: %w", err)
 	}
 	return h, string(text), nil
 }

@@ -77,7 +77,7 @@ func TestCheck(t *testing.T) {
 	}{
 		"ham":       {"Subject: a\r\n\r\nhello\r\n", filter.Tag, "spamassassin: -0.1/5.0", "X-Spam-Status: No, score=-0.1 required=5.0\r\n\ttests=\r\n"},
 		"spam":      {"Subject: a\r\n\r\nSPAM\r\n", filter.Junk, "spamassassin: 7.3/5.0 BAYES_99,HTML_MESSAGE", "X-Spam-Flag: YES\r\nX-Spam-Status: Yes, score=7.3 required=5.0\r\n\ttests=BAYES_99,\r\n\tHTML_MESSAGE\r\n"},
-		"very long": {"Subject: a\r\n\r\nSPAM" + strings.Repeat("hello\r\n", MaxBytes/7), filter.Accept, "spamassassin: not asked, for the message's length", ""},
+		"very long": {"Subject: a\r\n\r\nSPAM" + strings.Repeat("hello\r\n", MaxBytes/7), filter.Accept, "spamassassin: skipped, message too large", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v, err := c.Check(t.Context(), message(tt.text))

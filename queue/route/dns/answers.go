@@ -70,10 +70,10 @@ func (r *result) follow(m *miekg.Msg, kind uint16, aliases int, elsewhere func(n
 		}
 		target := canonical(alias[0].(*miekg.CNAME).Target)
 		if target == "" {
-			return aliases, fmt.Errorf("%w: an alias of nothing, %s", ErrTemporary, plain(r.name))
+			return aliases, fmt.Errorf("%w: the CNAME record of %s has no target", ErrTemporary, plain(r.name))
 		}
 		if aliases++; aliases > maxAliases {
-			return aliases, fmt.Errorf("%w: more than %d aliases, up to %s", ErrTemporary, maxAliases, plain(r.name))
+			return aliases, fmt.Errorf("%w: more than %d CNAME records in a chain, ending at %s", ErrTemporary, maxAliases, plain(r.name))
 		}
 		r.name = target
 	}

@@ -1,75 +1,55 @@
 package dns
 
 import (
-	"container/list"
 	"sync"
 	"time"
 
 	miekg "github.com/miekg/dns"
+
+	"github.com/quorumail/quorumail/internal/lru"
 )
 
 // maxCachedBytes bounds one kept answer, as it is on the wire. Larger ones are rare, and are asked for each time.
 const maxCachedBytes = 8 << 10
 
-// cache keeps what servers said for as long as they allow. When it is full, the answer goes that was not asked for longest.
+// cache keeps answers until their TTL expires. When it is full, it evicts the least recently used.
 type cache struct {
 	max      int
-	maxBytes int
+	maxBytes int64
 	now      func() time.Time
 
-	mu sync.Mutex
-	// Guarded by mu. Invariant: both have the same elements, at most max, of sizeBytes <= maxBytes in all.
-	byQuestion map[question]*list.Element
-	recent     *list.List // of *cached, the latest used in front
-	sizeBytes  int
+	mu      sync.Mutex
+	answers *lru.Cache[question, cached]
 }
 
 type cached struct {
-	question question
-	result   result
-	expires  time.Time
+	result
+	expires time.Time
 }
 
 func newCache(entries, bytes int, now func() time.Time) *cache {
-	return &cache{max: entries, maxBytes: bytes, now: now, byQuestion: map[question]*list.Element{}, recent: list.New()}
+	return &cache{max: entries, maxBytes: int64(bytes), now: now, answers: lru.New[question, cached](int64(bytes))}
 }
 
-// get finds an answer that still holds, with the time that it has left. Whoever gets it must not change it.
+// get returns an unexpired answer with its remaining TTL. The caller must not change its records.
 func (c *cache) get(q question) (result, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	e := c.byQuestion[q]
-	if e == nil {
+	found, ok := c.answers.Get(q)
+	if found.ttl = found.expires.Sub(c.now()); !ok || found.ttl <= 0 {
+		c.answers.Remove(q)
 		return result{}, false
 	}
-	kept := e.Value.(*cached)
-	found := kept.result
-	if found.ttl = kept.expires.Sub(c.now()); found.ttl <= 0 {
-		c.drop(e)
-		return result{}, false
-	}
-	c.recent.MoveToFront(e)
-	return found, true
+	return found.result, true
 }
 
 func (c *cache) put(q question, r result, ttl time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if e := c.byQuestion[q]; e != nil {
-		c.drop(e)
+	c.answers.AddSized(q, cached{r, c.now().Add(ttl)}, int64(r.sizeBytes))
+	if c.answers.Trim(c.maxBytes); c.answers.Len() > c.max {
+		c.answers.RemoveOldest()
 	}
-	c.byQuestion[q] = c.recent.PushFront(&cached{question: q, result: r, expires: c.now().Add(ttl)})
-	c.sizeBytes += r.sizeBytes
-	for c.recent.Len() > c.max || c.sizeBytes > c.maxBytes {
-		c.drop(c.recent.Back())
-	}
-}
-
-// drop wants mu.
-func (c *cache) drop(e *list.Element) {
-	gone := c.recent.Remove(e).(*cached)
-	c.sizeBytes -= gone.result.sizeBytes
-	delete(c.byQuestion, gone.question)
 }
 
 // keep puts an answer into the cache for as long as it may stay there, and says how long that is. The site's zones are at hand, and change within seconds.

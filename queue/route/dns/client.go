@@ -56,7 +56,7 @@ func New(cfg Config) (*Client, error) {
 	}
 	for _, v := range validating {
 		if len(servers) > 0 && !slices.Contains(servers, v) {
-			return nil, fmt.Errorf("dns: %v is to validate and is none of the servers", v) // or a slip would switch DANE off unseen
+			return nil, fmt.Errorf("dns: validating resolver %v is not one of the configured servers", v) // or a slip would switch DANE off unseen
 		}
 	}
 	return &Client{

@@ -83,11 +83,11 @@ func orElse[T comparable](value *T, otherwise T) {
 func (c Config) validate() error {
 	switch {
 	case c.Timeout < 0, c.Attempts < 0, c.CacheEntries < 0, c.CacheBytes < 0, c.MinTTL < 0, c.MaxTTL < 0, c.MaxNegativeTTL < 0:
-		return errors.New("dns: a negative limit")
+		return errors.New("dns: limits must not be negative")
 	case c.MinTTL > c.MaxTTL:
 		return fmt.Errorf("dns: MinTTL %v is more than MaxTTL %v", c.MinTTL, c.MaxTTL)
 	case len(c.Servers) == 0 && c.ResolvConf == NoFile:
-		return errors.New("dns: neither Servers nor ResolvConf")
+		return errors.New("dns: Servers or ResolvConf is required")
 	}
 	return nil
 }
@@ -99,7 +99,7 @@ func parseServer(s string) (netip.AddrPort, error) {
 	}
 	server, err := netip.ParseAddrPort(s)
 	if err != nil || server.Port() == 0 {
-		return netip.AddrPort{}, fmt.Errorf("dns: server %q, expected an address with or without a port", s)
+		return netip.AddrPort{}, fmt.Errorf("dns: invalid server %q: use an IP address with an optional port", s)
 	}
 	return server, nil
 }

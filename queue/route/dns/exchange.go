@@ -35,14 +35,14 @@ func (d *Client) exchange(ctx context.Context, q question) (m *miekg.Msg, authen
 				return m, validating && m.AuthenticatedData, nil
 			}
 			d.cfg.Metrics.Queries.WithLabelValues("failed").Inc()
-			d.cfg.Logger.Debug("no answer from a DNS server", "pkg", "dns", "server", server.String(), "question", q.String(), "err", err)
-			err = fmt.Errorf("ask %v: %w", server, err)
+			d.cfg.Logger.Debug("DNS query failed", "pkg", "dns", "server", server.String(), "question", q.String(), "err", err)
+			err = fmt.Errorf("query %v: %w", server, err)
 			if ctx.Err() != nil {
 				return nil, false, fmt.Errorf("%w: %w: %w", ErrTemporary, context.Cause(ctx), err)
 			}
 		}
 	}
-	return nil, false, fmt.Errorf("%w after %d tries: %w", ErrTemporary, attempts*len(servers), err)
+	return nil, false, fmt.Errorf("%w after %d attempts: %w", ErrTemporary, attempts*len(servers), err)
 }
 
 // ways is whom to ask, and how insistently. If some servers validate, the others are not asked: a validating one has no answer when somebody
@@ -112,11 +112,11 @@ func newQuery(q question, validating, edns bool) *miekg.Msg {
 func usable(m *miekg.Msg, name string) error {
 	switch {
 	case m.Rcode != miekg.RcodeSuccess && m.Rcode != miekg.RcodeNameError:
-		return fmt.Errorf("the server says %s", rcode(m.Rcode))
+		return fmt.Errorf("the server returned %s", rcode(m.Rcode))
 	case m.Truncated:
-		return errors.New("truncated, though asked by TCP")
+		return errors.New("truncated response over TCP")
 	case m.Rcode == miekg.RcodeNameError && mute(m), m.Rcode == miekg.RcodeSuccess && len(m.Answer) == 0 && lame(m):
-		return fmt.Errorf("the server does not know about %s", plain(name))
+		return fmt.Errorf("the server is neither recursive nor authoritative for %s", plain(name))
 	}
 	return nil
 }
@@ -176,7 +176,7 @@ func read(conn *miekg.Conn, query *miekg.Msg, tcp bool) (*miekg.Msg, error) {
 			return m, nil
 		}
 		if tcp {
-			return nil, errors.New("an answer that does not fit the question")
+			return nil, errors.New("the response does not match the query")
 		}
 	}
 }

@@ -35,7 +35,7 @@ func (w *watched[T]) get() T {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err := w.refresh(); err != nil && !w.ill {
-		w.log.Warn("a file cannot be read", "pkg", "dns", "file", w.path, "err", err)
+		w.log.Warn("failed to read a resolver configuration file", "pkg", "dns", "file", w.path, "err", err)
 		w.ill = true
 	}
 	return w.value
@@ -53,7 +53,7 @@ func (w *watched[T]) refresh() error {
 		return err
 	}
 	if info.Size() > maxFileBytes {
-		return errors.New("too large")
+		return errors.New("the file is too large")
 	}
 	raw, err := os.ReadFile(w.path)
 	if err != nil {

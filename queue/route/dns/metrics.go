@@ -14,8 +14,8 @@ func NewMetrics() *Metrics {
 		return prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: "quorumail", Subsystem: "dns", Name: name, Help: help}, []string{"result"})
 	}
 	m := &Metrics{
-		Questions: counter("questions_total", "Questions to the resolver, by what came of them."),
-		Queries:   counter("queries_total", "Tries at one DNS server, by what came of them."),
+		Questions: counter("questions_total", "DNS lookups requested from the resolver, by result."),
+		Queries:   counter("queries_total", "Queries sent to upstream DNS servers, by result."),
 	}
 	for _, result := range []string{"cached", "answered", "absent", "failed"} {
 		m.Questions.WithLabelValues(result) // shown from the start, so that a first failure is a change

@@ -14,7 +14,7 @@ import (
 func fqdn(name string) (string, error) {
 	name = strings.TrimSuffix(name, ".")
 	if name == "" {
-		return "", errors.New("an empty name")
+		return "", errors.New("the name is empty")
 	}
 	if !isASCII(name) {
 		ascii, err := smtp.ASCIIDomain(name)

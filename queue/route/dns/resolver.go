@@ -68,5 +68,5 @@ var (
 	// ErrNoRecords: the name exists and has no records of the kind asked for (NODATA, RFC 2308 §2.2).
 	ErrNoRecords = errors.New("no such records")
 	// ErrTemporary: no server gave an answer. Later one may.
-	ErrTemporary = errors.New("no answer from the DNS")
+	ErrTemporary = errors.New("temporary DNS failure")
 )

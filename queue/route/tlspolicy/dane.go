@@ -25,9 +25,9 @@ const (
 
 var (
 	// ErrDANEUnusable: there is no record that says something here: see [CanVerifyDANE].
-	ErrDANEUnusable = errors.New("no TLSA record can be used")
+	ErrDANEUnusable = errors.New("no usable TLSA record")
 	// ErrDANEMismatch: this is not the host that the records speak of. No mail may go there.
-	ErrDANEMismatch = errors.New("the certificate is none of those that the TLSA records name")
+	ErrDANEMismatch = errors.New("the certificate does not match any TLSA record")
 )
 
 // TLSARecords finds what the DNS says of the certificate of a host. None means that DANE does not apply: the host's names and addresses are not
@@ -77,7 +77,7 @@ func VerifyDANE(records []dns.TLSA, chain []*x509.Certificate, names []string, n
 	case len(list) == 0:
 		return ErrDANEUnusable
 	case len(chain) == 0:
-		return fmt.Errorf("%w: there is none", ErrDANEMismatch)
+		return fmt.Errorf("%w: the server sent no certificate", ErrDANEMismatch)
 	}
 	err := error(ErrDANEMismatch)
 	for _, r := range list {
@@ -195,7 +195,7 @@ func (r record) anchors(chain []*x509.Certificate) (anchors, others []*x509.Cert
 
 // forOne: RFC 7672 §3.2.2.
 func forOne(cert *x509.Certificate, names []string) error {
-	err := errors.New("no name to look for")
+	err := errors.New("no host name to verify")
 	for _, name := range names {
 		if err = cert.VerifyHostname(name); err == nil {
 			return nil

@@ -79,7 +79,7 @@ func (s *STS) dial(ctx context.Context, network, address string) (net.Conn, erro
 	if err != nil {
 		return nil, err
 	}
-	err = errors.New("no address that can be reached")
+	err = errors.New("the policy host has no usable IP address")
 	for _, a := range addrs.Records {
 		if !route.Reachable(a) {
 			continue
@@ -94,15 +94,15 @@ func (s *STS) dial(ctx context.Context, network, address string) (net.Conn, erro
 
 func body(response *http.Response) ([]byte, error) {
 	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("status %d", response.StatusCode)
+		return nil, fmt.Errorf("HTTP status %d", response.StatusCode)
 	}
 	// RFC 8461 §3.2: the type should be checked, since anybody may have put something else on a web server.
 	if kind, _, err := mime.ParseMediaType(response.Header.Get("Content-Type")); err != nil || kind != "text/plain" {
-		return nil, fmt.Errorf("content type %q", response.Header.Get("Content-Type"))
+		return nil, fmt.Errorf("unexpected content type %q", response.Header.Get("Content-Type"))
 	}
 	raw, err := io.ReadAll(io.LimitReader(response.Body, maxPolicyBytes+1))
 	if err == nil && len(raw) > maxPolicyBytes {
-		err = errors.New("too large")
+		err = errors.New("the policy is too large")
 	}
 	return raw, err
 }

@@ -48,12 +48,12 @@ func (s *STS) save(ctx context.Context, domain string, p Kept, isNew bool) {
 	for _, pattern := range p.Policy.MX {
 		size += len(pattern)
 	}
-	err := errors.New("it is too large")
+	err := errors.New("the policy is too large")
 	if size <= maxKeptBytes {
 		err = s.cfg.Store.Save(ctx, domain, p)
 	}
 	if err != nil {
-		s.cfg.Logger.Warn("an MTA-STS policy cannot be kept", "pkg", "tlspolicy", "domain", domain, "err", err)
+		s.cfg.Logger.Warn("failed to cache an MTA-STS policy", "pkg", "tlspolicy", "domain", domain, "err", err)
 	}
 	s.mu.Lock()
 	delete(s.failed, domain)
@@ -67,7 +67,7 @@ func (s *STS) save(ctx context.Context, domain string, p Kept, isNew bool) {
 	s.mu.Unlock()
 	if count {
 		if _, err := s.forget(ctx); err != nil {
-			s.cfg.Logger.Warn("MTA-STS policies cannot be counted", "pkg", "tlspolicy", "err", err)
+			s.cfg.Logger.Warn("failed to prune the MTA-STS policy cache", "pkg", "tlspolicy", "err", err)
 		}
 	}
 }
@@ -101,7 +101,7 @@ func (s *STS) Tend(ctx context.Context, renew bool) error {
 func (s *STS) again(ctx context.Context, domain string) {
 	kept, err := s.kept(ctx, domain)
 	if err != nil {
-		s.cfg.Logger.Warn("an MTA-STS policy cannot be renewed", "pkg", "tlspolicy", "domain", domain, "err", err)
+		s.cfg.Logger.Warn("failed to refresh an MTA-STS policy", "pkg", "tlspolicy", "domain", domain, "err", err)
 		return
 	}
 	s.renew(ctx, domain, kept, renewAfter(kept.Policy), kept.lastUse())
@@ -123,7 +123,7 @@ func (s *STS) forget(ctx context.Context) (map[string]Kept, error) {
 	var failed error
 	for _, domain := range gone {
 		if err := s.cfg.Store.Remove(ctx, domain); err != nil {
-			if failed = fmt.Errorf("forget the MTA-STS policy of %s: %w", domain, err); store.IsOutage(err) {
+			if failed = fmt.Errorf("remove the cached MTA-STS policy of %s: %w", domain, err); store.IsOutage(err) {
 				return nil, failed
 			}
 		}

@@ -86,7 +86,7 @@ func ParseSTSPolicy(raw []byte) (STSPolicy, error) {
 		return STSPolicy{}, err
 	}
 	if v := first(fields["version"]); v != stsVersion {
-		return STSPolicy{}, fmt.Errorf("version %q", v)
+		return STSPolicy{}, fmt.Errorf("unsupported version %q", v)
 	}
 	p := STSPolicy{Mode: STSMode(first(fields["mode"]))}
 	if p.MX, err = stsPatterns(fields["mx"]); err != nil {
@@ -97,9 +97,9 @@ func ParseSTSPolicy(raw []byte) (STSPolicy, error) {
 	}
 	switch {
 	case !slices.Contains([]STSMode{STSNone, STSTesting, STSEnforce}, p.Mode):
-		return STSPolicy{}, fmt.Errorf("mode %q", string(p.Mode))
+		return STSPolicy{}, fmt.Errorf("unknown mode %q", string(p.Mode))
 	case len(p.MX) == 0 && p.Mode != STSNone:
-		return STSPolicy{}, errors.New("no mail exchangers")
+		return STSPolicy{}, errors.New("the policy has no mx line")
 	}
 	return p, nil
 }
@@ -114,7 +114,7 @@ func stsFields(raw string) (map[string][]string, error) {
 		}
 		name, value, found := strings.Cut(line, ":")
 		if !found || !isSTSName(name) {
-			return nil, fmt.Errorf("line %q", line)
+			return nil, fmt.Errorf("malformed line %q", line)
 		}
 		fields[name] = append(fields[name], strings.TrimLeft(value, " \t"))
 	}
@@ -134,7 +134,7 @@ func stsPatterns(list []string) ([]string, error) {
 		name, wild := strings.CutPrefix(strings.TrimSuffix(s, "."), "*.")
 		name, err := asciiDomain(name)
 		if err != nil || isLiteral(name) {
-			return nil, fmt.Errorf("mx %q", s)
+			return nil, fmt.Errorf("invalid mx %q", s)
 		}
 		if wild {
 			name = "*." + name
@@ -147,7 +147,7 @@ func stsPatterns(list []string) ([]string, error) {
 func stsAge(s string) (time.Duration, error) {
 	seconds, err := strconv.ParseUint(s, 10, 64)
 	if err != nil || len(s) > 10 {
-		return 0, fmt.Errorf("max_age %q", s)
+		return 0, fmt.Errorf("invalid max_age %q", s)
 	}
 	return time.Duration(min(seconds, maxSTSSeconds)) * time.Second, nil
 }

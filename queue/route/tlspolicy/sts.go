@@ -167,7 +167,7 @@ func (s *STS) fetchFailed(ctx context.Context, domain, id string, mode STSMode, 
 	if mode == STSNone {
 		level = slog.LevelInfo
 	}
-	s.cfg.Logger.Log(ctx, level, "an MTA-STS policy cannot be fetched", "pkg", "tlspolicy", "domain", domain, "err", err)
+	s.cfg.Logger.Log(ctx, level, "failed to fetch an MTA-STS policy", "pkg", "tlspolicy", "domain", domain, "err", err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.failed) >= maxFailedFetches {
