@@ -12,15 +12,15 @@ func TestAdminBacksUpAndRestores(t *testing.T) {
 		defer p.cluster.run(p.t, "backup", "target", "none")
 
 		p.press("Back up now", "Sao lưu ngay")
-		p.click("dialog button", p.say("Begin", "Bắt đầu"))
+		p.click("dialog button", p.say("Start", "Bắt đầu"))
 		p.see(".badge", p.say("Verified", "Đã kiểm tra"))
 
-		p.press("Restore an account’s mail", "Khôi phục thư của một tài khoản")
+		p.press("Restore mailbox", "Khôi phục hộp thư")
 		p.fill(p.say("Account", "Tài khoản"), p.address)
 		p.inspect("admin-backups-restore")
 		p.submit()
 		p.see("tr:first-child", p.address) // the jobs of other tests are listed too
-		p.see("tr:first-child", p.say("still in the account: 1", "vẫn còn trong tài khoản: 1"))
+		p.see("tr:first-child", p.say("already in the account: 1", "đã có trong tài khoản: 1"))
 		p.inspect("admin-backups")
 	})
 }

@@ -93,7 +93,7 @@ func (w *watchers) connectWebhook(p *page) {
 	p.press("Set webhook", "Đặt webhook")
 	p.fill("URL", receiver.URL)
 	p.submit()
-	p.press("Send a test", "Gửi thử")
+	p.press("Send test alert", "Gửi cảnh báo thử")
 	w.hears("test alert")
 	p.screenshot("below")
 	p.eval("document.querySelector('.screen h1').scrollIntoView()")
@@ -156,7 +156,7 @@ func (w *watchers) machinesFail() {
 	stop()
 
 	reviveThird := w.kill(third)
-	w.see("no-majority", ".site-verdict", "lost its majority", "mất đa số")
+	w.see("no-majority", ".site-verdict", "lost quorum", "mất quorum")
 	w.advised("quorumail status")
 	w.statusEnds(survivor, 75, "No majority")
 	w.hears(`"raised","code":"cluster.no-majority"`)

@@ -51,7 +51,7 @@ func TestFirstHourOfASite(t *testing.T) {
 		p.gone(".gate", "")
 		p.see(".screen h1", "")
 		p.keys("gd")
-		p.press("Add a domain", "Thêm tên miền")
+		p.press("Add domain", "Thêm tên miền")
 		p.keys(domain + "\r")
 		p.see("h1", domain)
 		p.step("dns", func() { publishRecords(p, domain) })
@@ -95,11 +95,11 @@ func TestRecordsOfOurOwnZoneAreNotOfferedForPasting(t *testing.T) {
 		p.openAdmin("domains/" + domain)
 		p.see(".records .badge.bad", "") // the verdicts move what is below them
 		p.see(".records tr:not(:has(button))", "v=DMARC1")
-		p.see(".records tr", p.say("Answered by our name servers", "Do máy chủ DNS của hệ thống trả lời"))
-		p.see(".records tr", p.say("added by hand takes its place", "bản ghi nhập tay đang thay"))
-		p.see(".records tr:has(button)", p.say("Key of the zone", "Khóa của vùng"))
+		p.see(".records tr", p.say("Published by the built-in name servers", "Do máy chủ DNS tích hợp công bố"))
+		p.see(".records tr", p.say("Overridden by a manually added record", "bản ghi thêm thủ công"))
+		p.see(".records tr:has(button)", p.say("Delegation signer", "Khóa ủy quyền"))
 		p.eval("navigator.clipboard.writeText = async text => { rig.copied = text }")
-		p.press("Copy the others", "Sao chép các bản ghi còn lại")
+		p.press("Copy remaining records", "Sao chép các bản ghi còn lại")
 		p.wait("rig.copied")
 		if copied := p.eval("rig.copied").(string); strings.Contains(copied, domain) {
 			p.t.Errorf("to be pasted: %s", copied)
@@ -109,9 +109,9 @@ func TestRecordsOfOurOwnZoneAreNotOfferedForPasting(t *testing.T) {
 }
 
 func changeKeys(p *page, domain string) {
-	p.press("Make new keys", "Tạo khóa mới")
+	p.press("Generate new keys", "Tạo khóa mới")
 	p.see(".records tr:has(.badge.bad)", "._domainkey."+domain)
-	p.press("Sign with the new keys", "Ký bằng khóa mới")
+	p.press("Activate new keys", "Kích hoạt khóa mới")
 	p.submit()
 	p.see(".badge", p.say("Retired", "Đã ngừng dùng"))
 }
@@ -121,7 +121,7 @@ func addTenAccounts(p *page, domain string) (passwords []string) {
 	p.see("select", domain)
 	p.choose(p.say("Domain", "Tên miền"), domain)
 	for i, name := range strings.Fields("An Bình Châu Đức Giang Hà Khánh Lan Minh Ngọc") {
-		p.press("Add an account", "Thêm tài khoản")
+		p.press("Add account", "Thêm tài khoản")
 		p.see("dialog", "")
 		p.fill(p.say("Full name", "Họ và tên"), "Nguyễn "+name)
 		if i == 1 {
@@ -143,7 +143,7 @@ func addTenAccounts(p *page, domain string) (passwords []string) {
 
 func addAliasAndGroup(p *page, domain string) {
 	p.goTo("aliases")
-	p.press("Add an alias", "Thêm bí danh")
+	p.press("Add alias", "Thêm bí danh")
 	p.fill(p.say("Address", "Địa chỉ"), "info")
 	p.fill(p.say("Delivers to", "Chuyển đến"), "nobody@"+domain)
 	p.refused("neither an account", "Không có tài khoản, bí danh hay nhóm nào là nobody@")
@@ -155,7 +155,7 @@ func addAliasAndGroup(p *page, domain string) {
 	p.gone("td", "info@"+domain)
 
 	p.goTo("groups")
-	p.press("Add a group", "Thêm nhóm")
+	p.press("Add group", "Thêm nhóm")
 	p.fill(p.say("Address", "Địa chỉ"), "ketoan")
 	p.fill(p.say("Members", "Thành viên"), "nv1@"+domain+"; nv2@"+domain)
 	p.submit()
@@ -173,20 +173,20 @@ func lookAfterAccount(p *page, address, first string) {
 	p.see("td a", address)
 	p.keys("j\r") // the search is still there
 	p.see("h1", address)
-	p.press("New password", "Đặt lại mật khẩu")
+	p.press("Reset password", "Đặt lại mật khẩu")
 	p.submit()
 	second := p.secret()
 	if p.getsInByIMAP(address, first) || !p.getsInByIMAP(address, second) {
 		p.t.Error("the password that is shown has not replaced the first")
 	}
 	p.press("Edit", "Sửa")
-	p.fill(p.say("Quota in GB", "Hạn mức (GB)"), p.say("1.5", "1,5 GB"))
+	p.fill(p.say("Quota (GB)", "Hạn mức (GB)"), p.say("1.5", "1,5 GB"))
 	p.submit()
 	p.prints("1610612736", "account", "show", address, "--json")
 	p.see("td", p.say("wrong password", "Sai mật khẩu"))
 	p.inspect("account")
 
-	p.press("Make an app password", "Tạo mật khẩu ứng dụng")
+	p.press("Create app password", "Tạo mật khẩu ứng dụng")
 	p.keys("Outlook\r")
 	if !p.getsInByIMAP(address, p.secret()) {
 		p.t.Error("the app password does not work")
@@ -196,13 +196,13 @@ func lookAfterAccount(p *page, address, first string) {
 	p.fill(p.say("Forward to", "Chuyển tiếp đến"), p.address)
 	p.submit()
 	p.see("dd", p.address)
-	p.press("Vacation notice", "Trả lời tự động")
-	p.press("Answer mail automatically", "Bật trả lời tự động")
+	p.press("Auto-reply", "Trả lời tự động")
+	p.press("Send automatic replies", "Bật trả lời tự động")
 	p.keys("\tTet\tBack soon")
 	p.submit()
 	p.see("dd", "Tet")
 
-	p.press("Suspend", "Tạm khóa")
+	p.press("Suspend", "Tạm ngưng")
 	p.submit()
 	if p.see(".badge.warning", ""); p.getsInByIMAP(address, second) {
 		p.t.Error("a suspended account logs in")
@@ -212,13 +212,13 @@ func lookAfterAccount(p *page, address, first string) {
 	p.refused("To confirm", "Để xác nhận")
 	p.fill(address, address)
 	p.submit()
-	p.see(".notice", p.say("Nothing matches", "Không có kết quả"))
+	p.see(".notice", p.say("No results", "Không có kết quả"))
 }
 
 func setUpPhone(p *page) {
 	p.visit("/#/settings/phone")
-	p.fill(p.say("Name of the device", "Tên thiết bị"), "iPhone")
-	p.press("Show the code", "Hiện mã QR")
+	p.fill(p.say("Device name", "Tên thiết bị"), "iPhone")
+	p.press("Show QR code", "Hiện mã QR")
 	p.see("dialog", "")
 	p.fill(p.say("Password", "Mật khẩu"), p.password)
 	p.keys("\r")
@@ -243,11 +243,11 @@ func TestAdministratorOfADomain(t *testing.T) {
 		if p.phone {
 			p.click("header button", "Menu")
 		}
-		p.see("nav [role=group]", p.say("Audit log", "Nhật ký quản trị"))
+		p.see("nav [role=group]", p.say("Audit log", "Nhật ký kiểm tra"))
 		p.gone("nav a", p.say("Backups", "Sao lưu"))
 		p.inspect("navigation")
 		p.click("nav a", p.say("Accounts", "Tài khoản"))
-		p.press("Add an account", "Thêm tài khoản")
+		p.press("Add account", "Thêm tài khoản")
 		p.fill(p.say("Address", "Địa chỉ"), "thu@example.test")
 		p.refused("not of a domain that you administer", "không thuộc tên miền do bạn quản trị")
 		p.fill(p.say("Address", "Địa chỉ"), "thu")
@@ -266,7 +266,7 @@ func TestAdministratorOfADomain(t *testing.T) {
 		p.goTo("accounts/an@example.test")
 		p.see("main [role=alert]", domain)
 		p.goTo("settings")
-		p.see(".empty", p.say("nothing at this address", "Không tìm thấy trang"))
+		p.see(".empty", p.say("Page not found", "Không tìm thấy trang"))
 	})
 }
 
@@ -287,9 +287,9 @@ func TestAdminChangeIsNeverDoubled(t *testing.T) {
 		}
 	})
 	p.mailbox("inbox") // waits for a leader
-	p.press("Make an app password", "")
+	p.press("Create app password", "")
 	p.keys("Scanner")
-	p.refused("may or may not have been done", "")
+	p.refused("may or may not have been applied", "")
 	if p.see("td", "Scanner"); calls.Load() != 2 {
 		t.Errorf("%d calls, want one that was refused and one that was done", calls.Load())
 	}

@@ -1,7 +1,7 @@
 // Builds src/ into the folder that is named. Run it by "make page".
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -22,9 +22,21 @@ function bundle() {
   }
 }
 
-// The Vietnamese for what nodes say lies in folders, with a file for each topic.
-const catalogue = dir => Object.assign({}, ...readdirSync(dir).sort().map(name => JSON.parse(read(dir, name))));
-const vietnamese = JSON.stringify({ refusals: catalogue('src/admin/kit/refusals'), settings: catalogue('src/admin/settings/vi') });
+const locales = '../../../internal/i18n/locales';
+
+// Returns, as JSON by language, the translations in the given subfolders whose code is wanted.
+function translations(folders, wanted = () => true) {
+  const filesIn = dir => (existsSync(dir) ? readdirSync(dir).filter(name => name.endsWith('.json')).sort().map(name => join(dir, name)) : []);
+  const entries = language => folders.flatMap(folder => filesIn(join(locales, language, folder))).flatMap(file => Object.entries(JSON.parse(read(file))));
+  const catalogue = language => Object.fromEntries(entries(language).filter(([code]) => wanted(code)));
+  return JSON.stringify(Object.fromEntries(readdirSync(locales).sort().map(language => [language, catalogue(language)])));
+}
+
+// Returns the labels of the tables that a script contains. Minified, words('mail', {...}) is x("mail",{...}).
+function labelsOf(script) {
+  const tables = [...script.matchAll(/\("([a-z][\w.]*)",\{/g)].map(([, table]) => `${table}.`);
+  return translations(['webmail', 'adminui'], code => tables.some(table => code.startsWith(table)));
+}
 
 function licenses() {
   const shipped = Object.entries(JSON.parse(read('package-lock.json')).packages).filter(([path, p]) => path && !p.dev);
@@ -32,15 +44,20 @@ function licenses() {
 }
 
 const { page, more, css, admin, adminCSS } = bundle();
-const version = createHash('sha256').update(page + more + css + admin + adminCSS + vietnamese).digest('hex').slice(0, 16);
+const scripts = {
+  page: `globalThis.LABELS=[${labelsOf(page)}];\n${page}`,
+  more: `LABELS.push(${labelsOf(more)});\n${more}`,
+  admin: `const LABELS=[${labelsOf(admin)}],MESSAGES=${translations(['.'])};\n${admin}`,
+};
+const version = createHash('sha256').update(scripts.page + scripts.more + css + scripts.admin + adminCSS).digest('hex').slice(0, 16);
 const notice = '// Built from protocol/web/ui/src. The licences of the libraries are in licenses.txt.\n';
 const files = {
   'index.html': read('src/index.html'),
   // The styles travel in the script, so that they cannot come from a node of another version.
-  'page.js': `${notice}const BUILD=${JSON.stringify({ version, css })};\n${page}`,
-  'more.js': notice + more,
+  'page.js': `${notice}const BUILD=${JSON.stringify({ version, css })};\n${scripts.page}`,
+  'more.js': notice + scripts.more,
   'admin.html': read('src/index.html').replace('/page.js', '/admin.js'),
-  'admin.js': `${notice}const BUILD=${JSON.stringify({ version, css: adminCSS })},VIETNAMESE=${vietnamese};\n${admin}`,
+  'admin.js': `${notice}const BUILD=${JSON.stringify({ version, css: adminCSS })};\n${scripts.admin}`,
   'licenses.txt': licenses(),
   version,
 };

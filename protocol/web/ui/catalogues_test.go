@@ -2,7 +2,6 @@ package ui_test
 
 import (
 	"encoding/json"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -13,97 +12,110 @@ import (
 	"github.com/quorumail/quorumail/ops/config"
 )
 
-// catalogue joins the files of a folder, as build.mjs does.
-func catalogue(t *testing.T, dir string) map[string]string {
-	files, err := os.ReadDir(dir)
-	must(t, err)
-	all := map[string]string{}
-	for _, f := range files {
-		raw, err := os.ReadFile(filepath.Join(dir, f.Name()))
-		must(t, err)
-		must(t, json.Unmarshal(raw, &all))
-	}
-	return all
-}
+const locales = "../../../internal/i18n/locales"
 
-func TestEverySettingIsExplainedInVietnamese(t *testing.T) {
-	const dir, headingsFile = "src/admin/settings/vi", "src/admin/settings/words.ts"
-	explained := catalogue(t, dir)
-	headings, err := os.ReadFile(headingsFile)
-	must(t, err)
-	for _, s := range config.Settings() {
-		if explained[s.Name] == "" {
-			t.Errorf("%s lacks %s: %s", dir, s.Name, s.Doc)
-		}
-		if group, _, _ := strings.Cut(s.Name, "."); !strings.Contains(string(headings), " "+group+": [") {
-			t.Errorf("%s has no heading for %s", headingsFile, s.Name)
-		}
-		delete(explained, s.Name)
-	}
-	for name := range explained {
-		t.Errorf("%s explains %s, which is no setting", dir, name)
-	}
-}
+const literal = `'(?:[^'\\\n]|\\.)*'`
 
-func TestEveryAuditedMethodHasItsWords(t *testing.T) {
-	onlyLong(t)
-	const wordsFile = "src/admin/audit/words.ts"
-	words, err := os.ReadFile(wordsFile)
-	must(t, err)
-	c, err := sharedCluster()
-	must(t, err)
-	var api struct {
-		Paths map[string]struct{ Post object }
-	}
-	must(t, json.Unmarshal(c.run(t, "openapi"), &api))
-	if len(api.Paths) == 0 {
-		t.Fatal("the API describes no method")
-	}
-	for path, item := range api.Paths {
-		method := strings.TrimPrefix(path, "/")
-		if item.Post["x-effect"] != "reads" && !strings.Contains(string(words), "'"+method+"': [") {
-			t.Errorf("%s lacks %s: %s", wordsFile, method, item.Post["summary"])
-		}
-		fields, _ := item.Post["x-audited-fields"].([]any)
-		for _, field := range fields {
-			if !strings.Contains(string(words), fmt.Sprintf(" %s: [", field)) {
-				t.Errorf("%s lacks the field %s of %s", wordsFile, field, method)
-			}
-		}
-	}
-}
+var (
+	// A call of words (src/core/words.ts), and one of its entries.
+	labelTable = regexp.MustCompile(`(?s)\bwords\('([\w.]+)', \{\n(.*?)\n *\}\)`)
+	labelEntry = regexp.MustCompile(`(\w+|` + literal + `):\s+(` + literal + `|\[\s*` + literal + `,\s+` + literal + `,?\s*\]),`)
 
-// A text that is reworded in Go would silently lose its Vietnamese.
-func TestTranslatedTextsAreStillSaid(t *testing.T) {
-	source := nodeSource(t) + "connection refused" // the kernel's words
-	verb := regexp.MustCompile(`%[.\d]*[sqdvwU]`)
-	for format, vietnamese := range catalogue(t, "src/admin/kit/refusals") {
-		for piece := range strings.SplitSeq(verb.ReplaceAllString(format, ": "), ": ") {
-			// Sentences are also put together from a subject, "is" and the rest.
-			if !strings.Contains(source, strings.TrimSpace(strings.TrimPrefix(piece, " is "))) {
-				t.Errorf("no node says %q of %q", piece, format)
-			}
-		}
-		if beyond := fmt.Sprintf("{%d}", len(verb.FindAllString(format, -1))+1); strings.Contains(vietnamese, beyond) {
-			t.Errorf("%q has nothing for %s", format, beyond)
-		}
-	}
-}
+	placeholder  = regexp.MustCompile(`\{\d+\}`)
+	pluralSuffix = regexp.MustCompile(`\.(zero|one|two|few|many)$`)
+)
 
-func nodeSource(t *testing.T) string {
-	var all strings.Builder
-	for _, top := range []string{"cluster", "ops", "protocol", "queue", "store"} {
-		must(t, filepath.WalkDir(filepath.Join("../../..", top), func(path string, _ fs.DirEntry, err error) error {
-			if filepath.Base(path) == "node_modules" {
-				return fs.SkipDir
-			}
-			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
-				return err
-			}
-			raw, err := os.ReadFile(path)
-			all.Write(raw)
+// englishLabels returns the labels in the source by code. A value is the source text of the entry.
+func englishLabels(t *testing.T) map[string]string {
+	labels := map[string]string{}
+	must(t, filepath.WalkDir("src", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
 			return err
-		}))
+		}
+		source, err := os.ReadFile(path)
+		tables := labelTable.FindAllStringSubmatch(string(source), -1)
+		if len(tables) != strings.Count(string(source), " words(") && path != filepath.FromSlash("src/core/words.ts") {
+			t.Errorf("%s has a call of words that this test cannot read", path)
+		}
+		for _, table := range tables {
+			if rest := strings.TrimSpace(labelEntry.ReplaceAllString(table[2], "")); rest != "" {
+				t.Errorf("%s: table %s has an entry that is not a literal: %s", path, table[1], rest)
+			}
+			for _, label := range labelEntry.FindAllStringSubmatch(table[2], -1) {
+				code := table[1] + "." + strings.Trim(label[1], "'")
+				if labels[code] != "" {
+					t.Errorf("%s: the code %s is used twice", path, code)
+				}
+				labels[code] = label[2]
+			}
+		}
+		return err
+	}))
+	return labels
+}
+
+// translatedLabels returns the labels of one language by code.
+func translatedLabels(t *testing.T, language string) map[string]string {
+	labels := map[string]string{}
+	files, err := filepath.Glob(filepath.Join(locales, language, "*", "*.json"))
+	must(t, err)
+	for _, file := range files {
+		raw, err := os.ReadFile(file)
+		must(t, err)
+		must(t, json.Unmarshal(raw, &labels))
 	}
-	return strings.ReplaceAll(all.String(), `\"`, `"`)
+	return labels
+}
+
+func TestLabelsAreTranslated(t *testing.T) {
+	english := englishLabels(t)
+	languages, err := os.ReadDir(locales)
+	must(t, err)
+	for _, language := range languages {
+		translated := translatedLabels(t, language.Name())
+		for code, text := range english {
+			if translated[code] == "" {
+				t.Errorf("%s has no translation of %s: %s", language.Name(), code, text)
+			}
+		}
+		for code, translation := range translated {
+			text, ok := english[code]
+			if !ok {
+				text, ok = english[pluralSuffix.ReplaceAllString(code, "")]
+			}
+			if !ok {
+				t.Errorf("%s translates %s, which is not in the source", language.Name(), code)
+			}
+			for _, arg := range placeholder.FindAllString(translation, -1) {
+				if !strings.Contains(text, arg) {
+					t.Errorf("%s: %s has no argument for %s", language.Name(), code, arg)
+				}
+			}
+		}
+	}
+}
+
+func TestEverySettingHasAHeading(t *testing.T) {
+	labels := englishLabels(t)
+	for _, s := range config.Settings() {
+		if group, _, _ := strings.Cut(s.StandardName, "."); labels["admin.settings.groups."+group] == "" {
+			t.Errorf("src/admin/settings/words.ts has no heading for %s", s.StandardName)
+		}
+	}
+}
+
+func TestEveryAuditedMethodHasLabels(t *testing.T) {
+	const file = "src/admin/audit/words.ts"
+	labels := englishLabels(t)
+	for route, item := range describeAPI(t).Paths {
+		method := strings.TrimPrefix(route, "/")
+		if item.Post.Effect != "reads" && labels["admin.audit.methods."+method] == "" {
+			t.Errorf("%s lacks %s: %s", file, method, item.Post.Summary)
+		}
+		for _, field := range item.Post.AuditedFields {
+			if labels["admin.audit.fields."+field] == "" {
+				t.Errorf("%s lacks the field %s of %s", file, field, method)
+			}
+		}
+	}
 }

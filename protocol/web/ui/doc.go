@@ -1,8 +1,20 @@
-// Package ui holds the mail page and the administrators' pages: their sources in src, and in dist what "make page" builds from them, which is embedded.
+// Package ui serves the webmail and the admin UI. Their sources are in src; dist holds the embedded
+// files that "make page" builds from them.
 //
-// Data flow: a browser gets index.html, which is the same in every version, and page.js, which is all that the first screen needs. page.js then asks
-// for more.js of its own version; a node that has another refuses, so that a page is never made of two (ADR 0108). Nothing is durable here. The
-// guarding header fields are set by package web. /admin/ is a page of its own, whose one script is admin.js (ADR 0113).
+// Data flow: a browser loads index.html, which is the same in every version, and page.js, which
+// contains everything that the first screen needs. page.js then requests more.js of its own
+// version. A node with another version rejects that request, so a page never mixes two versions
+// (ADR 0108). The admin UI at /admin/ is a separate page with one script, admin.js (ADR 0113).
+// Package web sets the security headers. Nothing is stored here.
+//
+// Translations: English labels are in the source, in calls of words (src/core/words.ts). The build
+// copies their translations from internal/i18n/locales/LANGUAGE/{webmail,adminui} into the script
+// that uses them, and adds the translations of server messages to admin.js. Run "make page" after
+// changing a catalogue.
+//
+// API types: src/admin/api.gen.ts is generated from the OpenAPI description of the admin API:
+//
+//	go test ./protocol/web/ui -run TestAPITypesAreCurrent -update
 //
 // Goroutines: none.
 package ui

@@ -72,7 +72,7 @@ func TestUndoSend(t *testing.T) {
 
 		p.inComposer("Minimize", "Thu nhỏ")
 		p.goTo("settings/writing")
-		p.choose(p.say("Time to undo", "Thời gian hoàn tác"), p.say("0", "5"))
+		p.choose(p.say("Undo send", "Thời gian hoàn tác"), p.say("0", "5"))
 		p.inspect("minimized")
 		p.click(".desk-tabs button", "Giá")
 		p.wait("document.activeElement.matches('.editor-text')")
@@ -143,7 +143,7 @@ func TestDraftThatWasSentElsewhereIsNotSentUnasked(t *testing.T) {
 	p.seeDraftSaved()
 	p.put("sent", message)
 	p.inComposer("Send", "")
-	p.see("dialog", "sent already")
+	p.see("dialog", "already been sent")
 	p.click("button", "Send anyway")
 	if got := p.newest("inbox", 1).Is("htmlBody/*/type", `["text/plain"]`); got.Text("messageId/0") == "1@x.test" {
 		t.Error("the second message has the id of the first")

@@ -34,9 +34,9 @@ func (p *page) beginFilter(name, subject string) {
 	p.t.Helper()
 	p.press("New filter", "Tạo bộ lọc")
 	p.fill(p.say("Name", "Tên"), name)
-	p.choose(p.say("Part of the message", "Phần của thư"), "subject")
+	p.choose(p.say("Field", "Trường"), "subject")
 	p.fill(p.say("Value", "Giá trị"), subject)
-	p.fill(p.say("Name of the folder", "Tên thư mục"), name)
+	p.fill(p.say("Folder name", "Tên thư mục"), name)
 }
 
 func (p *page) saveRule() {
@@ -49,7 +49,7 @@ func TestFiltersSortMail(t *testing.T) {
 	eachVariant(t, func(p *page) {
 		p.open("settings/filters")
 		p.beginFilter("Hóa đơn", "hóa đơn")
-		p.press("Add an action", "Thêm hành động")
+		p.press("Add action", "Thêm hành động")
 		p.inspect("form")
 		p.midway()
 		p.saveRule()

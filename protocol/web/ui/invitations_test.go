@@ -65,10 +65,10 @@ func TestInvitations(t *testing.T) {
 		read("Moved")
 		p.see(".invitation", p.say("8 July 2027", "8 tháng 7, 2027"))
 		read("First")
-		p.see(".invitation", p.say("A later message", "thư mới hơn"))
+		p.see(".invitation", p.say("A newer message", "thư mới hơn"))
 		invite(hung, "Off", "CANCEL", "SEQUENCE:1")
 		read("Moved")
-		p.see(".invitation", p.say("cancelled", "đã bị hủy"))
+		p.see(".invitation", p.say("canceled", "đã bị hủy"))
 		p.gone(".invitation button", "")
 	})
 }

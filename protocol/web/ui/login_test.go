@@ -22,7 +22,7 @@ func (p *page) typeLogin(password string) {
 
 func (p *page) givePasswordAgain() {
 	p.t.Helper()
-	p.see("dialog", p.say("Confirm that it is you", "Xác nhận đây là bạn"))
+	p.see("dialog", p.say("Verify your identity", "Xác minh danh tính"))
 	p.fill(p.say("Password", "Mật khẩu"), password)
 	p.keys("\r")
 }
@@ -70,10 +70,10 @@ func TestLoginAndPasskey(t *testing.T) {
 			"hasResidentKey": true, "hasUserVerification": true, "isUserVerified": true}})
 		p.visit("/#/settings/security")
 		p.typeLogin(password + "x")
-		p.see("[role=alert]", p.say("is wrong", "không đúng"))
+		p.see("[role=alert]", p.say("Incorrect", "không đúng"))
 		p.inspect("login")
 		p.keys("\b\r")
-		p.press("Add a passkey", "Thêm khóa truy cập")
+		p.press("Add passkey", "Thêm khóa truy cập")
 		p.givePasswordAgain()
 		p.fill(p.say("Name", "Tên"), "Máy của Mai")
 		p.midway() // between the challenge and its answer
@@ -87,7 +87,7 @@ func TestLoginAndPasskey(t *testing.T) {
 		if long {
 			p.leaveByMenu()
 			p.typeLogin(password)
-			p.see("h1", p.say("Two-step", "hai bước"))
+			p.see("h1", p.say("Two-factor", "hai yếu tố"))
 			p.press("Use a passkey", "Dùng khóa truy cập")
 			p.seeMailPage()
 		}
@@ -98,7 +98,7 @@ func TestAuthenticatorApp(t *testing.T) {
 	onlyLong(t)
 	eachVariant(t, func(p *page) {
 		p.open("settings/security")
-		p.press("Add an authenticator app", "Thêm ứng dụng xác thực")
+		p.press("Add authenticator app", "Thêm ứng dụng xác thực")
 		p.givePasswordAgain()
 		p.wait("document.querySelector('.security-qr').naturalWidth")
 		p.inspect("setup")
@@ -132,7 +132,7 @@ func TestAuthenticatorApp(t *testing.T) {
 		} else {
 			administrator := newPage(p.t, variant{language: p.language})
 			administrator.openAdmin("accounts/" + p.address)
-			administrator.press("Reset the second factor", "Đặt lại xác minh hai bước")
+			administrator.press("Reset 2FA", "Đặt lại xác thực hai yếu tố")
 			administrator.submit()
 		}
 		p.see(".login", "")
@@ -145,7 +145,7 @@ func TestSelfService(t *testing.T) {
 	eachVariant(t, func(p *page) {
 		p.open("") // a session that is left behind
 		p.open("settings/forwarding")
-		p.press("Forward my mail", "Chuyển tiếp thư của tôi")
+		p.press("Enable forwarding", "Bật chuyển tiếp")
 		p.fill(p.say("Forward to", "Chuyển tiếp đến"), "binh@example.test")
 		p.inspect("forwarding")
 		p.keys("\r")
@@ -155,12 +155,12 @@ func TestSelfService(t *testing.T) {
 
 		p.goTo("settings/security")
 		p.loseFirstAnswerTo("AppPassword/add")
-		p.press("New app password", "Tạo mật khẩu ứng dụng")
+		p.press("Create app password", "Tạo mật khẩu ứng dụng")
 		p.fill(p.say("Name", "Tên"), "Điện thoại")
 		p.keys("\r")
 		p.password = p.takeSecret("app-password")[0]
 		p.wait("document.querySelector('main').innerText.match(/Điện thoại/g).length === 1")
-		p.press("Log out everywhere else", "Đăng xuất ở mọi nơi khác")
+		p.press("Log out of all other sessions", "Đăng xuất khỏi mọi phiên khác")
 		// The app password, this session and the forwarding are left.
 		p.wait("document.querySelectorAll('.security-item').length === 3 && document.activeElement.tagName === 'H2'")
 		p.inspect("sessions")
@@ -172,7 +172,7 @@ func TestSelfService(t *testing.T) {
 		p.wait("document.activeElement.name === 'current'")
 		p.inspect("password")
 		p.keys(password + "\tmật khẩu mới tinh\tmật khẩu mới tinh\r")
-		p.see(".login", p.say("Your password is changed", "Đã đổi mật khẩu"))
+		p.see(".login", p.say("Your password has been changed", "Đã đổi mật khẩu"))
 		p.wait("document.activeElement.name === 'password'")
 		p.keys("mật khẩu mới tinh\r")
 		p.gone("dialog:modal", "")

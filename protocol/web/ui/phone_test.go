@@ -33,9 +33,9 @@ func TestSetUpMyPhone(t *testing.T) {
 	onlyLong(t)
 	eachVariant(t, func(p *page) {
 		p.open("settings/phone")
-		p.fill(p.say("Name of the device", "Tên thiết bị"), "iPhone của Mai")
+		p.fill(p.say("Device name", "Tên thiết bị"), "iPhone của Mai")
 		p.inspect("settings")
-		p.press("Show the code", "Hiện mã QR")
+		p.press("Show QR code", "Hiện mã QR")
 		p.givePasswordAgain()
 		p.see(".security-secret", "")
 		link := strings.TrimPrefix(p.scanScreen(), p.cluster.url) + p.say("&lang=en", "&lang=vi")

@@ -14,17 +14,17 @@ func TestQuarantine(t *testing.T) {
 		eventually(p.t, "two messages in the quarantine", func() bool { return len(p.get("QuarantinedEmail", nil)) == 2 })
 		p.open("quarantine")
 		p.see(".quarantined h2", "<b>Trúng thưởng</b>")
-		p.press("Ask the administrator", "Nhờ quản trị viên")
+		p.press("Request release", "Nhờ quản trị viên")
 		p.see(".quarantined .notice", "")
 		p.inspect("list")
 
 		p.cluster.run(p.t, "set", "checks.release", "recipient")
 		p.midway()
-		for _, action := range []string{p.say("Delete", "Xóa"), p.say("Deliver it to me", "Nhận thư này")} {
+		for _, action := range []string{p.say("Delete", "Xóa"), p.say("Release message", "Nhận thư này")} {
 			p.click(".quarantined button", action)
 			p.click("dialog button", action)
 		}
-		p.see(".empty", p.say("No mail", "Không có thư nào"))
+		p.see(".empty", p.say("No messages", "Không có thư nào"))
 		if p.holds("inbox", 1); p.emails("inbox")[0]["subject"] != "Phần mềm kế toán" {
 			p.t.Error("the wrong message was released")
 		}

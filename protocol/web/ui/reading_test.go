@@ -45,9 +45,9 @@ func openFilesAndSource(p *page) {
 	p.click(".message-files a", ".eml")
 	p.wait(`rig.find('dialog iframe').contentDocument.body.innerText.includes('Forty desks')`)
 	p.press("Close", "Đóng")
-	p.press("Options for this message", "Tùy chọn cho thư này")
+	p.press("Message options", "Tùy chọn cho thư này")
 	p.inspect("menu")
-	p.press("Show source", "Xem thư gốc")
+	p.press("Show original", "Xem thư gốc")
 	p.see("pre", "Message-ID: <3@songhong.test>")
 	p.press("Close", "Đóng")
 }
@@ -95,7 +95,7 @@ func searchMail(p *page) {
 	p.see("[role=alert]", "31/2/2026")
 	p.put("trash", officeMail(hung, "Bản cũ", "xoài"))
 	search("xoai")
-	p.press("Search Junk and Trash too", "Tìm cả trong")
+	p.press("Include Junk and Trash", "Tìm cả trong")
 	p.lists("Bản cũ")
 }
 
@@ -138,7 +138,7 @@ func readInTheDark(p *page) {
 	p.eval("history.back()")
 	p.wait(green("table", "backgroundColor") + " < 50 && " + green("h1", "color") + " > 200")
 	p.inspect("dark")
-	p.press("Options for this message", "Tùy chọn cho thư này")
-	p.press("Show in its own colours", "Xem với màu gốc")
+	p.press("Message options", "Tùy chọn cho thư này")
+	p.press("Show original colors", "Xem với màu gốc")
 	p.wait(green("table", "backgroundColor") + " == 255")
 }

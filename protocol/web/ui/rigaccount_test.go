@@ -37,8 +37,15 @@ func newAccount(t *testing.T) *account {
 	c, err := sharedCluster()
 	must(t, err)
 	c.accounts++
-	a := &account{t: t, cluster: c, address: fmt.Sprintf("mai%d@example.test", c.accounts), password: password}
-	c.run(t, "account", "add", a.address, "--name", "Trần Thị Mai", "--quota", "1GiB", "--password-stdin")
+	address := fmt.Sprintf("mai%d@example.test", c.accounts)
+	c.run(t, "account", "add", address, "--name", "Trần Thị Mai", "--quota", "1GiB", "--password-stdin")
+	return c.logIn(t, address)
+}
+
+// logIn opens a JMAP session for an existing account.
+func (c *cluster) logIn(t *testing.T, address string) *account {
+	t.Helper()
+	a := &account{t: t, cluster: c, address: address, password: password}
 	var session struct{ Accounts, Capabilities object }
 	a.request("GET", "/jmap/session", nil, &session)
 	a.id, a.using = slices.Sorted(maps.Keys(session.Accounts))[0], slices.Sorted(maps.Keys(session.Capabilities))

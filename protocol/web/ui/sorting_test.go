@@ -113,7 +113,7 @@ func arrangeFolders(p *page) {
 	p.press("Rename or move", "Đổi tên hoặc di chuyển")
 	p.fill(name, "Sổ sách")
 	if p.phone {
-		p.choose("Inside", p.mailbox("Công việc")["id"].(string))
+		p.choose("Parent folder", p.mailbox("Công việc")["id"].(string))
 	}
 	p.press("Save", "Lưu")
 	p.see("li li .folder", "Sổ sách")

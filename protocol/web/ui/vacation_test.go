@@ -10,7 +10,7 @@ func TestVacationNoticeAnswers(t *testing.T) {
 		colleague := newAccount(p.t)
 		p.cdp("Emulation.setTimezoneOverride", object{"timezoneId": "Asia/Ho_Chi_Minh"})
 		p.open("settings/vacation")
-		p.press("Answer my mail", "Tự động trả lời")
+		p.press("Send automatic replies", "Bật trả lời tự động")
 		p.fill(p.say("Subject", "Tiêu đề"), "Nghỉ Tết")
 		p.fill(p.say("Message", "Nội dung"), "Tôi trở lại mùng 6.")
 		saveUntil := func(day string) {
@@ -21,7 +21,7 @@ func TestVacationNoticeAnswers(t *testing.T) {
 		p.see("[role=alert]", p.say("has passed", "đã qua"))
 		p.midway()
 		saveUntil("2099-02-14")
-		p.see(".notice", p.say("is being answered", "đang được tự động trả lời"))
+		p.see(".notice", p.say("Auto-reply is on", "Trả lời tự động đang bật"))
 		p.inspect("on")
 		if end := p.get("VacationResponse", nil)[0]["toDate"]; end != "2099-02-14T17:00:00Z" {
 			p.t.Errorf("the last day ends at %v", end)

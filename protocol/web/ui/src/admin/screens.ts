@@ -18,10 +18,10 @@ import { undelete } from './undelete/Undelete';
 
 /** The navigation. The first screen that an administrator may see is where they begin. */
 export const sections: { title?: () => string; screens: AdminScreen[] }[] = [
-  { screens: [overview] },
+  { screens: [overview(() => screens)] },
   { title: () => t.people, screens: [accountsScreen, aliasesScreen, groupsScreen, domainsScreen, lists, directories] },
   { title: () => t.mail, screens: [queueScreen, traceScreen, quarantineScreen, policiesScreen, undelete] },
   { title: () => t.site, screens: [nodesScreen, backups, settingsScreen, administratorsScreen, auditScreen] },
 ];
 
-export const screens = sections.flatMap(section => section.screens);
+export const screens: AdminScreen[] = sections.flatMap(section => section.screens);

@@ -5,13 +5,13 @@ import { get, set } from './jmap';
 import type { Mailbox } from './types';
 import { words } from './words';
 
-export const roleNames = words({
-  inbox: ['Inbox', 'Hộp thư đến'],
-  drafts: ['Drafts', 'Thư nháp'],
-  sent: ['Sent', 'Đã gửi'],
-  archive: ['Archive', 'Lưu trữ'],
-  junk: ['Junk', 'Thư rác'],
-  trash: ['Trash', 'Thùng rác'],
+export const roleNames = words('folders.roles', {
+  inbox: 'Inbox',
+  drafts: 'Drafts',
+  sent: 'Sent',
+  archive: 'Archive',
+  junk: 'Junk',
+  trash: 'Trash',
 });
 
 export type Role = keyof typeof roleNames;

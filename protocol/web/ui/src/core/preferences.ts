@@ -1,5 +1,6 @@
 // What the user has chosen in this browser.
 import { computed, effect, signal, type Signal } from '@preact/signals';
+import { languages } from './catalogues';
 
 /** A signal that outlasts the page, where the browser allows it. Never for anything private: it also outlasts logging out. */
 export function remembered<T>(name: string, initial: T): Signal<T> {
@@ -20,10 +21,9 @@ function media(query: string) {
   return matches;
 }
 
-export type Language = 'en' | 'vi';
 export type Theme = 'system' | 'light' | 'dark';
 
-export const language = remembered<Language>('language', navigator.languages.find(l => /^(en|vi)\b/.test(l))?.startsWith('vi') ? 'vi' : 'en');
+export const language = remembered('language', navigator.languages.map(tag => tag.split('-')[0]).find(l => languages.includes(l)) ?? 'en');
 export const theme = remembered<Theme>('theme', 'system');
 export const shortcutsOn = remembered('shortcuts', true);
 

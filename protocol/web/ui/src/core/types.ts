@@ -89,6 +89,8 @@ export interface Problem {
   properties?: string[];
   existingId?: string;
   reasons?: Record<string, string>;
+  /** The line of a Sieve script that has the error. */
+  line?: number;
 }
 
 export interface SetResult<T = { id: string }> {

@@ -1,31 +1,47 @@
-// Words in English and Vietnamese, side by side.
+// Labels. English is in the source; translations are in internal/i18n/locales.
+import { fill, labelCatalogues, lookUp } from './catalogues';
+import { number } from './format';
 import { language } from './preferences';
 
-type Phrase = string | ((...facts: never[]) => string);
-type Widened<P> = P extends string ? string : P extends (...facts: infer F) => string ? (...facts: F) => string : never;
+type Arg = string | number;
+type Args<S> = S extends `${string}{3}${string}` ? [Arg, Arg, Arg] : S extends `${string}{2}${string}` ? [Arg, Arg] : S extends `${string}{1}${string}` ? [Arg] : [];
+type Plural = readonly [one: string, other: string];
+type Label<E> = E extends Plural ? (...args: Args<E[1]>) => string : Args<E> extends [] ? string : (...args: Args<E>) => string;
 
 /**
- * Makes a table of [English, Vietnamese] into an object that answers in the user's language; a component that reads it follows a change of language.
- * A pair that lacks one, or whose two take different facts, does not compile.
+ * Returns an object whose properties are labels in the user's language. A component that reads one
+ * renders again when the language changes.
+ *
+ * The code of a label is "TABLE.KEY". A label with placeholders ({1}, {2}, {3}) becomes a function.
+ * A pair of texts is a singular and a plural, chosen by the first argument. Table names and texts
+ * must be literals in single quotes, because build.mjs and catalogues_test.go search for them.
  */
-export function words<T extends Record<string, readonly [Phrase, Phrase]>>(pairs: T & { [K in keyof T]: readonly [unknown, Widened<T[K][0]>] }) {
-  const table = {};
-  for (const key in pairs) Object.defineProperty(table, key, { enumerable: true, get: () => pairs[key][language.value === 'vi' ? 1 : 0] });
-  return table as { readonly [K in keyof T]: Widened<T[K][0]> };
+export function words<const T extends Record<string, string | Plural>>(table: string, english: T) {
+  const labels = {};
+  for (const [key, entry] of Object.entries(english)) {
+    const [one, other] = typeof entry === 'string' ? [entry, entry] : entry;
+    const format = (...args: Arg[]) => {
+      const count = typeof args[0] === 'number' ? args[0] : undefined;
+      const text = lookUp(labelCatalogues(), language.value, `${table}.${key}`, count) ?? (count === 1 ? one : other);
+      return fill(text, args.map(arg => (typeof arg === 'number' ? number(arg) : arg)));
+    };
+    Object.defineProperty(labels, key, { enumerable: true, get: /\{\d\}/.test(other) ? () => format : format });
+  }
+  return labels as { readonly [K in keyof T]: Label<T[K]> };
 }
 
-export const common = words({
-  add: ['Add', 'Thêm'],
-  back: ['Back', 'Quay lại'],
-  cancel: ['Cancel', 'Hủy'],
-  close: ['Close', 'Đóng'],
-  delete: ['Delete', 'Xóa'],
-  edit: ['Edit', 'Sửa'],
-  loading: ['Loading…', 'Đang tải…'],
-  noSubject: ['(no subject)', '(không có tiêu đề)'],
-  retry: ['Try again', 'Thử lại'],
-  save: ['Save', 'Lưu'],
-  saved: ['Saved', 'Đã lưu'],
-  settings: ['Settings', 'Cài đặt'],
-  undo: ['Undo', 'Hoàn tác'],
+export const common = words('common', {
+  add: 'Add',
+  back: 'Back',
+  cancel: 'Cancel',
+  close: 'Close',
+  delete: 'Delete',
+  edit: 'Edit',
+  loading: 'Loading…',
+  noSubject: '(no subject)',
+  retry: 'Try again',
+  save: 'Save',
+  saved: 'Saved',
+  settings: 'Settings',
+  undo: 'Undo',
 });

@@ -48,10 +48,10 @@ function ScriptForm({ script, onClose }: { script?: Script; onClose: () => void 
       await saveScript(name.trim().normalize(), text, script, () => confirm({ title: name, text: t.replaceText, action: t.replace, danger: true }));
     } catch (error) {
       if (!(error instanceof JmapError)) throw error;
-      const found = error.type === 'invalidSieve' && /^line (\d+): (.*)/.exec(error.message);
-      if (!found) throw error;
-      setMistake(`${t.line} ${found[1]}: ${error.problem.reasons?.[language.value] ?? found[2]}`);
-      return selectLine(box.current!.querySelector('textarea')!, Number(found[1]));
+      const { line, reasons } = error.problem;
+      if (error.type !== 'invalidSieve' || !line) throw error;
+      setMistake(`${t.line} ${line}: ${reasons?.[language.value] ?? reasons?.en}`);
+      return selectLine(box.current!.querySelector('textarea')!, line);
     }
     toast(common.saved);
     onClose();

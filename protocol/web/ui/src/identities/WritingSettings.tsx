@@ -41,7 +41,7 @@ function View() {
       </Section>
       <Section title={t.sending} hint={t.here}>
         <Select name="undo" label={t.undo} value={String(undoSeconds.value)} onValue={chosen => (undoSeconds.value = Number(chosen))}
-          options={[0, 5, 10, 20, 30, 60, 120].map(n => [String(n), t.seconds(n)])} />
+          options={[0, 5, 10, 20, 30, 60, 120].map(n => [String(n), n ? t.seconds(n) : t.noDelay])} />
         <Checkbox name="plain" label={t.plain} value={plainByDefault.value} onValue={on => (plainByDefault.value = on)} />
       </Section>
     </div>

@@ -1,7 +1,7 @@
 // The times of an event in the user's language and zone.
 import { locale } from '../core/format';
 import type { CalendarEvent } from './event';
-import { t, units } from './words';
+import { frequencies, t } from './words';
 
 const isDate = (time: string) => !time.includes('T');
 
@@ -18,9 +18,9 @@ export function period(start: string, end = start): string {
 }
 
 export function repetition({ frequency, interval, weekdays = [], count, until }: NonNullable<CalendarEvent['repeats']>): string {
-  const unit = units[frequency as keyof typeof units];
+  const every = frequencies[frequency as keyof typeof frequencies];
   // 2023 began on a Sunday. A single weekday is that of the start, which is shown as it is here rather than at the organizer's.
   const days = weekdays.length > 1 && weekdays.map(day => new Date(2023, 0, 1 + day).toLocaleDateString(locale.value, { weekday: 'long' })).join(', ');
   const last = until && t.until(toDate(until).toLocaleDateString(locale.value, { dateStyle: 'long' }));
-  return [unit ? t.every(interval, unit) : t.repeats, days, count && t.times(count), last].filter(Boolean).join(' · ');
+  return [every ? every(interval) : t.repeats, days, count && t.times(count), last].filter(Boolean).join(' · ');
 }

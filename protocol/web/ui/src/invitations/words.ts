@@ -1,38 +1,46 @@
 import { words } from '../core/words';
 
-export const t = words({
-  invitation: ['Invitation', 'Lời mời'],
-  updated: ['Updated invitation', 'Lời mời đã cập nhật'],
-  cancelled: ['This event has been cancelled', 'Sự kiện này đã bị hủy'],
-  outdated: ['A later message has changed this invitation', 'Lời mời này đã được thay đổi trong một thư mới hơn'],
-  proposal: ['A change is proposed', 'Đề xuất thay đổi'],
-  event: ['Event', 'Sự kiện'],
-  when: ['When', 'Thời gian'],
-  where: ['Where', 'Địa điểm'],
-  organizer: ['Organizer', 'Người tổ chức'],
-  guests: ['Guests', 'Khách mời'],
-  details: ['Details', 'Chi tiết'],
-  others: [(n: number) => ` and ${n} more`, (n: number) => ` và ${n} người khác`],
-  noZone: ['time zone not known', 'không rõ múi giờ'],
-  repeats: ['Repeats', 'Lặp lại'],
-  occurrence: ['Part of a series', 'Thuộc một chuỗi sự kiện'],
-  every: [(n: number, unit: string) => (n > 1 ? `Every ${n} ${unit}s` : `Every ${unit}`), (n: number, unit: string) => (n > 1 ? `${n} ${unit} một lần` : `Hằng ${unit}`)],
-  times: [(n: number) => `${n} times`, (n: number) => `${n} lần`],
-  until: [(day: string) => `until ${day}`, (day: string) => `đến ${day}`],
-  answer: ['Your answer', 'Trả lời của bạn'],
-  accepted: ['Accept', 'Tham dự'],
-  tentative: ['Maybe', 'Có thể'],
-  declined: ['Decline', 'Từ chối'],
-  answered: [(who: string) => `Your answer has been sent to ${who}.`, (who: string) => `Đã gửi trả lời cho ${who}.`],
+export const t = words('invitations', {
+  invitation: 'Invitation',
+  updated: 'Updated invitation',
+  cancelled: 'This event has been canceled',
+  outdated: 'This invitation is out of date. A newer message has updated it',
+  proposal: 'Change proposed',
+  event: 'Event',
+  when: 'When',
+  where: 'Where',
+  organizer: 'Organizer',
+  guests: 'Guests',
+  details: 'Details',
+  others: ' and {1} more',
+  noZone: 'unknown time zone',
+  repeats: 'Repeats',
+  occurrence: 'Part of a series',
+  times: ['{1} time', '{1} times'],
+  until: 'until {1}',
+  answer: 'Your response',
+  accepted: 'Accept',
+  tentative: 'Maybe',
+  declined: 'Decline',
+  answered: 'Your response was sent to {1}.',
 });
 
-export const units = words({ daily: ['day', 'ngày'], weekly: ['week', 'tuần'], monthly: ['month', 'tháng'], yearly: ['year', 'năm'] });
+export const frequencies = words('invitations.frequencies', {
+  daily: ['Every day', 'Every {1} days'],
+  weekly: ['Every week', 'Every {1} weeks'],
+  monthly: ['Every month', 'Every {1} months'],
+  yearly: ['Every year', 'Every {1} years'],
+});
 
-export const subjects = words({ accepted: ['Accepted', 'Đã nhận lời'], tentative: ['Tentative', 'Có thể tham dự'], declined: ['Declined', 'Đã từ chối'] });
+export const subjects = words('invitations.subjects', {
+  accepted: 'Accepted',
+  tentative: 'Tentative',
+  declined: 'Declined',
+});
 
 /** What follows the name of somebody who has answered. */
-export const says = words({
-  accepted: ['has accepted the invitation', 'đã nhận lời mời'],
-  tentative: ['may attend', 'có thể sẽ tham dự'],
-  declined: ['has declined the invitation', 'đã từ chối lời mời'],
+export const says = words('invitations.replies', {
+  accepted: 'has accepted the invitation',
+  tentative: 'may attend',
+  declined: 'has declined the invitation',
 });

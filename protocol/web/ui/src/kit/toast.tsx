@@ -6,17 +6,14 @@ import { common, words } from '../core/words';
 import { Button, IconButton } from './Button';
 import { modals } from './Dialog';
 
-const causes = words({
-  forbidden: ['This is not allowed.', 'Thao tác này không được phép.'],
-  forwardingLimit: [
-    'You have added forwarding addresses too often today. Try again tomorrow.',
-    'Hôm nay bạn đã thêm địa chỉ chuyển tiếp quá nhiều lần. Hãy thử lại vào ngày mai.',
-  ],
-  notFound: ['This is no longer there.', 'Mục này không còn nữa.'],
-  overQuota: ['There is no room left. Delete what you no longer need.', 'Đã hết dung lượng. Hãy xóa bớt những gì không cần nữa.'],
-  rateLimit: ['Too many at once. Try again later.', 'Bạn thao tác quá nhiều lần. Hãy thử lại sau.'],
-  tooLarge: ['This is too large.', 'Dung lượng vượt quá giới hạn.'],
-  other: ['That did not work.', 'Không thực hiện được.'],
+const causes = words('errors', {
+  forbidden: 'You do not have permission to do this.',
+  forwardingLimit: 'You have reached today’s limit for adding forwarding addresses. Try again tomorrow.',
+  notFound: 'This item no longer exists.',
+  overQuota: 'Your storage is full. Delete items that you no longer need.',
+  rateLimit: 'Too many requests. Try again later.',
+  tooLarge: 'The size limit was exceeded.',
+  other: 'Something went wrong.',
 });
 
 interface Options {

@@ -1,7 +1,6 @@
 // Which conversations of a list are ticked.
 import { signal } from '@preact/signals';
-import type { Listing } from './listing';
-import { chunkSize, fetchRows, type Conversation, type Slice } from './rows';
+import { chunkSize, fetchRows, type Conversation, type Row, type Slice } from './rows';
 import type { View } from './view';
 
 /** What an action is done to: some conversations, or all of a view but those. */
@@ -11,11 +10,19 @@ export interface Target {
   allBut?: boolean;
 }
 
+/** The part of a listing that a selection reads. */
+interface List {
+  readonly view: View;
+  readonly total: number;
+  readonly slice: { readonly value: Slice | undefined };
+  rowAt(index: number): Row | undefined;
+}
+
 export class Selection {
   private readonly state = signal({ allBut: false, named: new Map<string, Conversation>() });
   private anchor = 0;
 
-  constructor(private readonly list: Listing) {}
+  constructor(private readonly list: List) {}
 
   get size(): number {
     const { allBut, named } = this.state.value;

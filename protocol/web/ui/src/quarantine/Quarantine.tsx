@@ -7,32 +7,30 @@ import { common, words } from '../core/words';
 import { Button, confirm, fail, Icon, Pending, toast, useLoad } from '../kit';
 import { useKeptFocus } from '../kit/keptFocus';
 
-const t = words({
-  quarantine: ['Quarantine', 'Thư bị giữ lại'],
-  intro: ['These messages were kept back because they look harmful or deceptive.', 'Những thư này bị giữ lại vì có vẻ nguy hiểm hoặc lừa đảo.'],
-  none: ['No mail is being kept back.', 'Không có thư nào bị giữ lại.'],
-  older: [(n: number) => `Older messages that are not shown: ${n}`, (n: number) => `Còn ${n} thư cũ hơn chưa được hiển thị`],
-  outgoing: ['Not sent', 'Chưa gửi đi'],
-  from: ['From', 'Người gửi'],
-  to: ['To', 'Người nhận'],
-  date: ['Date', 'Ngày'],
-  reason: ['Reason', 'Lý do'],
-  virus: ['It has a virus', 'Thư có virus'],
-  attachment: ['An attachment may be dangerous', 'Tệp đính kèm có thể nguy hiểm'],
-  suspect: ['It did not pass the checks', 'Thư không qua được bước kiểm tra'],
-  number: ['Number', 'Số'],
-  until: ['Kept until', 'Giữ đến'],
-  release: ['Deliver it to me', 'Nhận thư này'],
-  warning: [
-    'The sender may be forged, and its links or files may do harm. Take it only if you expect it.',
-    'Người gửi có thể bị giả mạo, liên kết hoặc tệp trong thư có thể gây hại. Chỉ nhận nếu bạn đang chờ thư này.',
-  ],
-  released: ['The message is on its way to you', 'Thư đang được chuyển vào hộp thư của bạn'],
-  ask: ['Ask the administrator for it', 'Nhờ quản trị viên chuyển thư'],
-  asked: ['The administrator has been asked', 'Đã gửi yêu cầu cho quản trị viên'],
-  forGood: ['The message will be deleted for good.', 'Thư sẽ bị xóa vĩnh viễn.'],
-  deleted: ['Message deleted', 'Đã xóa thư'],
-  gone: ['The message is no longer kept back', 'Thư này không còn bị giữ lại'],
+const t = words('quarantine', {
+  quarantine: 'Quarantine',
+  intro: 'These messages were quarantined because they look harmful or deceptive.',
+  none: 'No messages are in quarantine.',
+  older: 'Older messages not shown: {1}',
+  outgoing: 'Not sent',
+  from: 'From',
+  to: 'To',
+  date: 'Date',
+  reason: 'Reason',
+  virus: 'Virus detected',
+  attachment: 'Potentially dangerous attachment',
+  suspect: 'Flagged by mail filtering',
+  number: 'ID',
+  until: 'Expires',
+  release: 'Release message',
+  warning:
+    'The sender may be forged, and links or attachments may be harmful. Release the message only if you were expecting it.',
+  released: 'Message released for delivery',
+  ask: 'Request release',
+  asked: 'Release request sent to the administrator',
+  forGood: 'The message will be permanently deleted.',
+  deleted: 'Message deleted',
+  gone: 'The message is no longer in quarantine',
 });
 
 export const quarantineScreen: Screen = { id: 'quarantine', icon: 'shield', title: () => t.quarantine, View: Quarantine };

@@ -5,23 +5,23 @@ import { words } from '../core/words';
 import { IconButton } from '../kit/Button';
 import { Menu } from '../kit/Menu';
 
-const t = words({
-  search: ['Search mail', 'Tìm kiếm thư'],
-  submit: ['Search', 'Tìm'],
-  clear: ['End the search', 'Thoát tìm kiếm'],
-  narrow: ['Search by…', 'Tìm theo…'],
+const t = words('search', {
+  search: 'Search mail',
+  submit: 'Search',
+  clear: 'Clear search',
+  narrow: 'Search by…',
 });
 
-const choices = words({
-  'from:': ['Sender', 'Người gửi'],
-  'to:': ['Recipient', 'Người nhận'],
-  'subject:': ['Subject', 'Tiêu đề'],
-  'has:attachment': ['With an attachment', 'Có tệp đính kèm'],
-  'is:unread': ['Unread', 'Chưa đọc'],
-  'newer_than:7d': ['Last 7 days', '7 ngày qua'],
-  'older_than:1y': ['Older than a year', 'Cũ hơn một năm'],
-  'larger:5M': ['Larger than 5 MB', 'Lớn hơn 5 MB'],
-  'in:anywhere': ['Junk and Trash too', 'Cả Thư rác và Thùng rác'],
+const choices = words('search.operators', {
+  'from:': 'From',
+  'to:': 'To',
+  'subject:': 'Subject',
+  'has:attachment': 'Has attachment',
+  'is:unread': 'Unread',
+  'newer_than:7d': 'Last 7 days',
+  'older_than:1y': 'Older than a year',
+  'larger:5M': 'Larger than 5 MB',
+  'in:anywhere': 'Include Junk and Trash',
 });
 
 /** The field is left alone while the user types, as Vietnamese keyboards need it. */

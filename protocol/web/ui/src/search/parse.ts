@@ -5,9 +5,9 @@ import { words } from '../core/words';
 
 export type Filter = Record<string, unknown>;
 
-const t = words({
-  folder: [(name: string) => `There is no folder “${name}”.`, (name: string) => `Không có thư mục “${name}”.`],
-  value: [(text: string, good: string) => `“${text}” is not understood. Try ${good}.`, (text: string, good: string) => `Không hiểu “${text}”. Hãy thử ${good}.`],
+const t = words('search.errors', {
+  folder: 'There is no folder “{1}”.',
+  value: '“{1}” is not valid here. Try {2}.',
 });
 
 const combined = (operator: string, conditions: Filter[]): Filter => (conditions.length > 1 ? { operator, conditions } : (conditions[0] ?? {}));

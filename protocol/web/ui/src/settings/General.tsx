@@ -1,28 +1,29 @@
+import { languageName, languages } from '../core/catalogues';
 import type { Screen } from '../core/parts';
-import { language, theme, type Language, type Theme } from '../core/preferences';
+import { language, theme, type Theme } from '../core/preferences';
 import { words } from '../core/words';
 import { Section, Select } from '../kit';
 import { ShortcutsSwitch } from '../shortcuts/keys';
 
-const t = words({
-  general: ['General', 'Chung'],
-  look: ['Appearance', 'Hiển thị'],
-  here: ['These choices apply to this browser.', 'Các lựa chọn này áp dụng cho trình duyệt đang dùng.'],
-  language: ['Language', 'Ngôn ngữ'],
-  theme: ['Theme', 'Giao diện'],
-  system: ['Same as the device', 'Theo thiết bị'],
-  light: ['Light', 'Sáng'],
-  dark: ['Dark', 'Tối'],
-  keyboard: ['Keyboard', 'Bàn phím'],
-  about: ['About', 'Giới thiệu'],
-  licenses: ['Open source licences', 'Giấy phép mã nguồn mở'],
+const t = words('settings', {
+  general: 'General',
+  look: 'Appearance',
+  here: 'These settings apply only to this browser.',
+  language: 'Language',
+  theme: 'Theme',
+  system: 'System default',
+  light: 'Light',
+  dark: 'Dark',
+  keyboard: 'Keyboard',
+  about: 'About',
+  licenses: 'Open source licenses',
 });
 
 const General = () => (
   <div class="stack general">
     <Section title={t.look} hint={t.here}>
-      <Select<Language> name="language" label={t.language} value={language.value} onValue={chosen => (language.value = chosen)}
-        options={[['en', 'English'], ['vi', 'Tiếng Việt']]} />
+      <Select name="language" label={t.language} value={language.value} onValue={chosen => (language.value = chosen)}
+        options={languages.map(code => [code, languageName(code)])} />
       <Select<Theme> name="theme" label={t.theme} value={theme.value} onValue={chosen => (theme.value = chosen)}
         options={[['system', t.system], ['light', t.light], ['dark', t.dark]]} />
     </Section>

@@ -6,22 +6,22 @@ import type { Screen } from '../core/parts';
 import { common, words } from '../core/words';
 import { Checkbox, Form, Pending, TextArea, TextField, toast, useLoad } from '../kit';
 
-const t = words({
-  vacation: ['Vacation notice', 'Trả lời khi vắng mặt'],
-  enabled: ['Answer my mail automatically', 'Tự động trả lời thư của tôi'],
-  hint: ['Each sender is answered once in 7 days; mailing lists and spam never.', 'Mỗi người gửi được trả lời một lần trong 7 ngày, trừ danh sách thư và thư rác.'],
-  first: ['First day', 'Từ ngày'],
-  firstHint: ['Empty: from now on', 'Để trống: bắt đầu ngay'],
-  last: ['Last day', 'Đến hết ngày'],
-  lastHint: ['Empty: until you turn it off', 'Để trống: đến khi bạn tắt'],
-  subject: ['Subject', 'Tiêu đề'],
-  subjectHint: ['Empty: taken from the message', 'Để trống: lấy theo thư gửi đến'],
-  text: ['Message', 'Nội dung'],
-  formatted: ['Another program has saved a formatted message. What you write here replaces it.', 'Một chương trình khác đã lưu nội dung có định dạng. Nếu bạn sửa ở đây, nội dung đó sẽ bị thay thế.'],
-  backwards: ['The last day is before the first.', 'Ngày kết thúc đang ở trước ngày bắt đầu.'],
-  over: ['The last day has passed, so nobody is answered.', 'Ngày kết thúc đã qua nên sẽ không có thư nào được trả lời.'],
-  answering: ['Your mail is being answered.', 'Thư của bạn đang được tự động trả lời.'],
-  waiting: [(when: string) => `Your mail will be answered from ${when}.`, (when: string) => `Thư của bạn sẽ được tự động trả lời từ ${when}.`],
+const t = words('vacation', {
+  vacation: 'Auto-reply',
+  enabled: 'Send automatic replies (out of office)',
+  hint: 'Each sender gets at most one reply every 7 days. Mailing lists and spam get no reply.',
+  first: 'First day',
+  firstHint: 'Leave empty to start now',
+  last: 'Last day',
+  lastHint: 'Leave empty for no end date',
+  subject: 'Subject',
+  subjectHint: 'Leave empty to use the original subject',
+  text: 'Message',
+  formatted: 'Another mail client saved a formatted reply. Editing the text here replaces it.',
+  backwards: 'The last day is before the first day.',
+  over: 'The last day has passed, so no replies are sent.',
+  answering: 'Auto-reply is on.',
+  waiting: 'Auto-reply starts on {1}.',
 });
 
 export const vacationSettings: Screen = { id: 'vacation', icon: 'sun', title: () => t.vacation, View: Vacation };

@@ -15,7 +15,7 @@ const waitMsPerByte = 0.005;
 
 export class Draft {
   readonly content;
-  readonly files = new Files(this);
+  readonly files: Files = new Files(this);
   /** Whether the server lacks a change. */
   readonly unsaved = signal(false);
   /** What the user has asked for and waits for. Nothing can be changed meanwhile. */

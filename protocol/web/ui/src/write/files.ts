@@ -6,8 +6,7 @@ import type { BodyPart } from '../core/types';
 import { announce, explain, toast } from '../kit';
 import { nameFor } from './begin';
 import { imageTypes } from './clean';
-import { filesInUse, totalSize, type Attachment } from './content';
-import type { Draft } from './draft';
+import { filesInUse, totalSize, type Attachment, type Content } from './content';
 import { t } from './words';
 
 const maxFiles = 200;
@@ -15,6 +14,14 @@ const maxFiles = 200;
 function maxBytes(): number {
   const mail = session.peek()!.accounts[accountId()].accountCapabilities['urn:ietf:params:jmap:mail'];
   return Math.min(limit('maxSizeUpload'), mail.maxSizeAttachmentsPerEmail as number);
+}
+
+/** The part of a draft that its attachments use. */
+interface Owner {
+  readonly content: { peek(): Content };
+  readonly touched: boolean;
+  change(change: Partial<Content>): void;
+  amend(change: Partial<Content>): void;
 }
 
 export class Files {
@@ -26,7 +33,7 @@ export class Files {
   private readonly uploads = new Map<string, AbortController>();
   private readonly urls = new Map<string, Promise<string>>();
 
-  constructor(private readonly draft: Draft) {}
+  constructor(private readonly draft: Owner) {}
 
   private get list() {
     return this.draft.content.peek().files;

@@ -1,21 +1,16 @@
 // Who gets into an account, and who did not.
 import { number } from '../../core/format';
 import { LabelDialog } from '../../security/pieces';
-import { ActionButton, ask, change, confirm, confirmRemoval, Facts, Noted, Section, Show, showOnce, Table, terms, told, useRead, when } from '../kit';
+import type { Account } from '../api.gen';
+import { ActionButton, ask, change, confirm, confirmRemoval, Facts, Noted, Section, Show, showOnce, Table, terms, translate, useRead, when, type Method } from '../kit';
 import { SecureAccount } from './Secure';
-import type { Account } from './state';
 import { t } from './words';
-
-interface Ways {
-  sessions: { id: string; label: string; created: string; last_used?: string; from?: string }[];
-  second_factors: { authenticator_app: boolean; passkeys: string[]; recovery_codes: number };
-}
 
 export const RefusedLogins = ({ account }: { account: Account }) => (
   <Section title={t.refused} hint={account.refused_logins_unknown && `${t.silent} ${account.refused_logins_unknown.join(', ')}`}>
     <Table rows={account.refused_logins ?? []} empty={t.noRefused} columns={[
       [terms.time, r => when(r.last)],
-      [t.reason, r => <Noted note={r.until && `${t.barredUntil} ${when(r.until)}`}>{told(r.reason)}</Noted>],
+      [t.reason, r => <Noted note={r.until && `${t.barredUntil} ${when(r.until)}`}>{translate(r.reason_message, r.reason)}</Noted>],
       [t.from, r => `${r.from} (${r.protocol.toUpperCase()})`],
       [t.times, r => number(r.times)],
     ]} />
@@ -23,20 +18,20 @@ export const RefusedLogins = ({ account }: { account: Account }) => (
 );
 
 export function Access({ address }: { address: string }) {
-  const ifSure = async (action: string, method: string, text?: string) => (await confirm({ title: `${action}?`, text, action, danger: true })) && change(method, { address });
+  const ifSure = async (action: string, method: Method, text?: string) => (await confirm({ title: `${action}?`, text, action, danger: true })) && change(method, { address });
   return (
-    <Show of={useRead<Ways>('account.access', { address })}>{({ sessions, second_factors: factors }) => (
+    <Show of={useRead('account.access', { address })}>{({ sessions, second_factors: factors }) => (
       <>
-        {factors.authenticator_app || factors.passkeys.length ? (
+        {factors.authenticator_app || factors.passkeys?.length ? (
           <Section title={t.factors}>
-            <Facts of={[[t.app, factors.authenticator_app && terms.yes], [t.passkeys, factors.passkeys.join(', ')], [t.codes, factors.recovery_codes]]} />
+            <Facts of={[[t.app, factors.authenticator_app && terms.yes], [t.passkeys, factors.passkeys?.join(', ')], [t.codes, factors.recovery_codes]]} />
             <ActionButton run={() => ifSure(t.reset, 'account.second-factor.reset', t.resetHint)}>{t.reset}</ActionButton>
           </Section>
         ) : <Section title={t.factors} hint={t.noFactor} />}
         <Section title={t.sessions}>
           <Table rows={sessions} empty={terms.none} actions={({ id }) => [{ label: t.end, run: () => change('account.session.end', { address, id }) }]}
             columns={[[t.device, s => s.label], [t.from, s => s.from], [t.lastUsed, s => when(s.last_used ?? s.created)]]} />
-          {sessions.length > 0 && <ActionButton run={() => ifSure(t.endAll, 'account.session.end')}>{t.endAll}</ActionButton>}
+          {!!sessions?.length && <ActionButton run={() => ifSure(t.endAll, 'account.session.end')}>{t.endAll}</ActionButton>}
         </Section>
         <SecureAccount address={address} />
       </>
@@ -45,7 +40,7 @@ export function Access({ address }: { address: string }) {
 }
 
 async function addAppPassword(address: string) {
-  const make = async (label: string) => (await change<{ password: string }>('account.app-password.add', { address, label })).password;
+  const make = async (label: string) => (await change('account.app-password.add', { address, label })).password!;
   const password = await ask<string>(close => <LabelDialog title={t.addAppPassword} make={make} close={close} />);
   if (password) await showOnce(address, t.enterIt, password);
 }

@@ -1,14 +1,15 @@
 import { number } from '../../core/format';
-import { editRole, scopeText, type Role } from '../administrators/Roles';
+import type { Account } from '../api.gen';
+import { editRole, scopeText } from '../administrators/Roles';
 import { ActionButton, Facts, may, read, Show, terms, useFresh, useRead } from '../kit';
 import { Access, AppPasswords, RefusedLogins } from './Access';
 import { Away } from './Away';
 import { accountActions } from './forms';
-import { AccountState, Storage, type Account } from './state';
+import { AccountState, Storage } from './state';
 import { t } from './words';
 
 export const AccountDetail = ({ id }: { id: string }) => (
-  <Show of={useRead<Account>('account.show', { address: id })}>{account => (
+  <Show of={useRead('account.show', { address: id })}>{account => (
     <>
       <Summary account={account} />
       <RefusedLogins account={account} />
@@ -20,7 +21,7 @@ export const AccountDetail = ({ id }: { id: string }) => (
 );
 
 function Summary({ account }: { account: Account }) {
-  const roles = useFresh(async () => (may('role.list') ? read<Role[]>('role.list') : undefined), {}).value;
+  const roles = useFresh(async () => (may('role.list') ? read('role.list') : undefined), {}).value;
   const role = roles?.find(({ address }) => address === account.address);
   return (
     <div class="section stack">

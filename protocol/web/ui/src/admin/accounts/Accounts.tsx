@@ -2,11 +2,10 @@
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { href } from '../../core/router';
-import type { Domain } from '../domains/Domain';
 import { AddButton, Badge, may, Pager, pageSize, SearchField, Select, Show, Table, terms, useRead, useSettled, type AdminScreen } from '../kit';
 import { AccountDetail } from './Account';
 import { accountActions, addAccount } from './forms';
-import { AccountState, Storage, type Account } from './state';
+import { AccountState, Storage } from './state';
 import { t } from './words';
 
 /** It outlasts the screen, so that the way back from an account leads to the same page. */
@@ -15,10 +14,10 @@ const seek = (what: Partial<typeof search.value>) => void (search.value = { ...s
 
 function Accounts() {
   const { text, domain, view, offset } = search.value;
-  const page = useRead<{ accounts: Account[]; total: number }>('account.search', {
+  const page = useRead('account.search', {
     text: useSettled(text), domain, suspended: view === 'suspended', largest: view === 'largest', offset, limit: pageSize,
   });
-  useEffect(() => void (offset && page.value?.accounts.length === 0 && seek({})), [page.value]);
+  useEffect(() => void (offset && page.value && !page.value.accounts?.length && seek({})), [page.value]);
   return (
     <>
       <Tools />
@@ -39,7 +38,7 @@ function Accounts() {
 
 function Tools() {
   const { text, domain, view } = search.value;
-  const domains = useRead<Domain[]>('domain.list').value ?? [];
+  const domains = useRead('domain.list').value ?? [];
   return (
     <div class="row wrap tools">
       <SearchField value={text} onValue={text => seek({ text })} />

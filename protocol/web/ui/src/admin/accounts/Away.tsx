@@ -1,22 +1,7 @@
 // For somebody who is ill or has left, and cannot set these themselves.
+import type { Forwarding, Vacation } from '../api.gen';
 import { ActionButton, askForm, change, Checkbox, Facts, listOf, read, Section, Show, terms, TextArea, TextField, useFresh, verbatim, when } from '../kit';
 import { t } from './words';
-
-interface Forwarding {
-  account: string;
-  addresses?: string[];
-  keep_copy: boolean;
-  scripts?: string[];
-}
-
-interface Vacation {
-  account: string;
-  enabled: boolean;
-  from?: string;
-  until?: string;
-  subject: string;
-  text: string;
-}
 
 const editForwarding = ({ account, addresses, keep_copy }: Forwarding) => askForm({
   title: t.forwarding,
@@ -50,7 +35,7 @@ const editVacation = ({ account, enabled, subject, text, from, until }: Vacation
 });
 
 export function Away({ account }: { account: string }) {
-  const both = useFresh(() => Promise.all([read<Forwarding[]>('forward.list', { account }), read<Vacation[]>('vacation.list', { account })]), { account });
+  const both = useFresh(() => Promise.all([read('forward.list', { account }), read('vacation.list', { account })]), { account });
   return (
     <Section title={t.away}>
       <Show of={both}>{([[forwarding], [vacation]]) => (

@@ -1,14 +1,9 @@
 // Ends every way into a compromised account, and shows what was found.
 import { describeKind, nameOf, recipientsOf } from '../../security/AccessPaths';
 import { t as security } from '../../security/words';
+import type { Secured } from '../api.gen';
 import { ActionButton, ask, changeQuietly, confirm, Dialog, me, refresh, Section, Table, terms } from '../kit';
 import { t } from './words';
-
-interface Secured {
-  ended: { kind: string; name?: string; to?: string[] }[];
-  suspended: boolean;
-  directory?: string;
-}
 
 function kindTitle(kind: string) {
   const logins: Record<string, string> = {
@@ -22,7 +17,7 @@ async function secure(address: string) {
   const text = `${t.secureHint} ${address === me.value?.name ? t.locksYouOut : t.locksOwnerOut}`;
   if (!(await confirm({ title: t.secureIt(address), text, action: t.secure, danger: true }))) return;
   // Refresh last: for the administrator's own account, it replaces the list with the login form.
-  await changeQuietly<Secured>('account.secure', { address }).then(showEnded).finally(refresh);
+  await changeQuietly('account.secure', { address }).then(showEnded).finally(refresh);
 }
 
 const showEnded = ({ ended, suspended, directory }: Secured) => ask(close => (

@@ -2,12 +2,12 @@
 import { number, size } from '../../core/format';
 import { go } from '../../core/router';
 import { common } from '../../core/words';
+import type { Account } from '../api.gen';
 import { AddressFields, chosenAddress, domainChoices } from '../domains/address';
 import {
   askForm, change, changed, changeQuietly, confirm, confirmByName, listOf, may, me, refresh, showOnce, terms, TextArea, TextField, toast, verbatim, type PartBinder, type MenuItem,
 } from '../kit';
-import { showRemovedShares, type Reset } from './removedShares';
-import type { Account } from './state';
+import { showRemovedShares } from './removedShares';
 import { t } from './words';
 
 const gigabyte = 2 ** 30;
@@ -89,7 +89,7 @@ async function newPassword(address: string) {
     initial: { password: '' },
     fields: field => <>{ifOwn(address) && <p class="notice warning">{t.yourself}</p>}<PasswordField field={field} /></>,
     // Not by `change`: after one's own password, reading again would put the login form over the only sight of it.
-    submit: ({ password }) => changeQuietly<Reset>('account.passwd', { address, password: password || made }).then(showRemovedShares).then(() => password),
+    submit: ({ password }) => changeQuietly('account.passwd', { address, password: password || made }).then(showRemovedShares).then(() => password),
   });
   if (typed !== undefined) await handOver(address, typed ? undefined : made);
   refresh();
@@ -101,7 +101,7 @@ async function toggleSuspension({ address, suspended }: Account) {
 }
 
 async function resume(address: string) {
-  toast((await change<{ was_stopped: boolean }>('account.resume', { address })).was_stopped ? t.resumed : t.notStopped);
+  toast((await change('account.resume', { address })).was_stopped ? t.resumed : t.notStopped);
 }
 
 async function remove({ address, messages, used_bytes }: Account) {

@@ -1,22 +1,12 @@
 // Who may administer: people by their roles, programs by tokens.
 import { common } from '../../core/words';
+import type { Token } from '../api.gen';
 import { domainChoices } from '../domains/address';
 import {
-  ActionButton, askForm, Badge, change, Checkbox, confirm, listOf, Noted, ofAll, Section, Show, showOnce, Table, terms, TextField, told, useRead, verbatim, when, type AdminScreen,
+  ActionButton, askForm, Badge, change, Checkbox, confirm, listOf, Noted, ofAll, Section, Show, showOnce, Table, terms, TextField, translate, useRead, verbatim, when, type AdminScreen,
 } from '../kit';
-import { chosenDomains, Roles, ScopeFields, scopeText, type Scope } from './Roles';
+import { chosenDomains, Roles, ScopeFields, scopeText } from './Roles';
 import { t } from './words';
-
-interface Token extends Scope {
-  id: string;
-  name: string;
-  read_only?: boolean;
-  families?: string[];
-  maker: string;
-  created: string;
-  expires?: string;
-  trouble?: string;
-}
 
 const untilRevoked = -1;
 
@@ -35,11 +25,11 @@ async function addToken() {
         <TextField label={t.days} hint={t.daysHint} type="number" min={1} max={3650} {...field('days')} />
       </>
     ),
-    submit: ({ name, read_only, families, days, ...scope }) => change<Token & { secret: string }>('token.add', {
+    submit: ({ name, read_only, families, days, ...scope }) => change('token.add', {
       name: name.trim(), read_only, domains: chosenDomains(scope), families: listOf(families), valid_seconds: Number(days) * 86_400 || untilRevoked,
     }),
   });
-  if (token) await showOnce(token.name, t.bearer, token.secret);
+  if (token) await showOnce(token.name, t.bearer, token.secret!);
 }
 
 // Two makers can give their tokens the same name.
@@ -53,12 +43,12 @@ const labelOf = (token: Token, all: Token[]) => (all.some(k => k !== token && k.
 
 const Tokens = () => (
   <Section title={t.tokens} hint={t.tokensHint}>
-    <Show of={useRead<Token[]>('token.list')}>{tokens => (
+    <Show of={useRead('token.list')}>{tokens => (
       <Table rows={tokens} id={k => labelOf(k, tokens)} empty={terms.none} actions={k => [{ label: t.revoke, danger: true, run: () => revoke(k.name, handleOf(k, tokens)) }]} columns={[
         [terms.name, k => k.name],
         [t.scope, k => <Noted note={k.families?.join(', ')}>{scopeText(k)} {k.read_only && <Badge>{t.readOnly}</Badge>}</Noted>],
         [t.maker, k => <Noted note={when(k.created)}>{k.maker}</Noted>],
-        [t.expires, k => (k.trouble ? <Badge tone="warning">{told(k.trouble)}</Badge> : when(k.expires) || t.lasting)],
+        [t.expires, k => (k.trouble ? <Badge tone="warning">{translate(k.trouble_message, k.trouble)}</Badge> : when(k.expires) || t.lasting)],
       ]} />
     )}</Show>
     <ActionButton run={addToken}>{t.addToken}</ActionButton>

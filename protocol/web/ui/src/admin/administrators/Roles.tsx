@@ -1,17 +1,11 @@
 import { href } from '../../core/router';
 import { common } from '../../core/words';
+import type { Role } from '../api.gen';
 import { domainChoices } from '../domains/address';
 import { AddButton, askForm, change, Checkbox, confirm, me, ofAll, Select, Show, Table, terms, TextField, useRead, verbatim, type PartBinder } from '../kit';
 import { t } from './words';
 
-export interface Scope {
-  site: boolean;
-  domains?: string[];
-}
-
-export interface Role extends Scope {
-  address: string;
-}
+type Scope = Pick<Role, 'site' | 'domains'>;
 
 export const scopeText = ({ site, domains }: Scope) => (site ? t.site : domains?.join(', '));
 
@@ -51,7 +45,7 @@ export async function editRole(role?: Role, address = role?.address ?? '') {
         <ScopeFields field={field} choices={choices} />
       </>
     ),
-    submit: values => change<Role>('role.set', { ...values, domains: chosenDomains(values) }),
+    submit: values => change('role.set', { ...values, domains: chosenDomains(values) }),
   });
   if (saved && isOwn(saved.address)) location.replace(location.pathname);
 }
@@ -64,7 +58,7 @@ async function takeRole({ address }: Role) {
 
 export const Roles = () => (
   <div class="section stack">
-    <Show of={useRead<Role[]>('role.list')}>{roles => (
+    <Show of={useRead('role.list')}>{roles => (
       <Table rows={roles} id={r => r.address} empty={terms.none} search={r => `${r.address} ${scopeText(r)}`}
         columns={[[t.account, r => <a href={href('accounts', r.address)}>{r.address}</a>], [t.scope, scopeText]]}
         actions={r => [{ label: common.edit, run: () => editRole(r) }, { label: t.takeRole, danger: true, run: () => takeRole(r) }]}>

@@ -1,42 +1,35 @@
 // Aliases and groups, which differ only in their words.
 import { number } from '../../core/format';
 import { common, words } from '../../core/words';
+import type { Alias } from '../api.gen';
 import { AddressFields, chosenAddress, domainChoices } from '../domains/address';
 import {
   AddButton, askForm, Badge, change, changed, confirmRemoval, listOf, Noted, Show, Table, terms, TextArea, TextField, useRead, verbatim, type AdminScreen, type PartBinder,
 } from '../kit';
 
-const t = words({
-  description: ['Description', 'Mô tả'],
-  removal: ['Mail to this address will no longer be passed on. No account is removed.', 'Thư gửi đến địa chỉ này sẽ không được chuyển đi nữa. Không tài khoản nào bị xóa.'],
-  outside: ['Leaves the site', 'Có địa chỉ bên ngoài'],
-  more: [(n: string) => `and ${n} more`, (n: string) => `và ${n} địa chỉ khác`],
+const t = words('admin.aliases', {
+  description: 'Description',
+  removal: 'Mail to this address will no longer be delivered to its recipients. No accounts are removed.',
+  outside: 'External recipients',
+  more: 'and {1} more',
 });
 
 const kinds = {
-  alias: words({
-    title: ['Aliases', 'Bí danh'],
-    add: ['Add an alias', 'Thêm bí danh'],
-    targets: ['Delivers to', 'Chuyển đến'],
-    empty: ['No aliases yet. An alias is a further address, such as info@, whose mail goes to an account.', 'Chưa có bí danh nào. Bí danh là địa chỉ phụ, ví dụ info@, để nhận thư về một tài khoản.'],
+  alias: words('admin.aliases.alias', {
+    title: 'Aliases',
+    add: 'Add alias',
+    targets: 'Delivers to',
+    empty: 'No aliases yet. An alias is an additional address, such as info@, that delivers to an account.',
   }),
-  group: words({
-    title: ['Groups', 'Nhóm'],
-    add: ['Add a group', 'Thêm nhóm'],
-    targets: ['Members', 'Thành viên'],
-    empty: ['No groups yet. Mail to a group goes to each of its members.', 'Chưa có nhóm nào. Thư gửi đến nhóm sẽ được chuyển cho từng thành viên.'],
+  group: words('admin.aliases.group', {
+    title: 'Groups',
+    add: 'Add group',
+    targets: 'Members',
+    empty: 'No groups yet. Mail sent to a group is delivered to all its members.',
   }),
 };
 
 type Kind = keyof typeof kinds;
-
-interface Alias {
-  address: string;
-  targets: string[];
-  elsewhere?: string[];
-  description: string;
-  directory?: string;
-}
 
 const Fields = ({ kind, field }: { kind: Kind; field: PartBinder<{ targets: string; description: string }> }) => (
   <>
@@ -58,7 +51,7 @@ async function add(kind: Kind) {
 
 const without = (these: string[], those: string[]) => these.filter(one => !those.some(other => other.toLowerCase() === one.toLowerCase()));
 
-const edit = (kind: Kind, { address, targets, description }: Alias) => askForm({
+const edit = (kind: Kind, { address, description }: Alias, targets: string[]) => askForm({
   title: address,
   initial: { targets: targets.join('\n'), description },
   fields: field => <Fields kind={kind} field={field} />,
@@ -70,7 +63,7 @@ const edit = (kind: Kind, { address, targets, description }: Alias) => askForm({
 
 const shownTargets = 4;
 
-const Targets = ({ alias: { targets, elsewhere } }: { alias: Alias }) => (
+const Targets = ({ targets, elsewhere }: { targets: string[]; elsewhere?: string[] }) => (
   <>
     {targets.slice(0, shownTargets).join(', ')} {elsewhere && <Badge tone="warning">{t.outside}</Badge>}
     {targets.length > shownTargets && <details><summary>{t.more(number(targets.length - shownTargets))}</summary>{targets.slice(shownTargets).join(', ')}</details>}
@@ -78,14 +71,14 @@ const Targets = ({ alias: { targets, elsewhere } }: { alias: Alias }) => (
 );
 
 const List = ({ kind }: { kind: Kind }) => (
-  <Show of={useRead<Alias[]>(`${kind}.list`)}>{aliases => (
+  <Show of={useRead(`${kind}.list`)}>{aliases => (
     <Table rows={aliases} id={a => a.address} search={a => `${a.address} ${a.description} ${a.targets}`} empty={kinds[kind].empty}
       columns={[
         [terms.address, a => <Noted note={a.description}>{a.address} {a.directory && <Badge>LDAP: {a.directory}</Badge>}</Noted>],
-        [kinds[kind].targets, a => <Targets alias={a} />],
+        [kinds[kind].targets, a => <Targets targets={a.targets ?? []} elsewhere={a.elsewhere} />],
       ]}
       actions={a => (a.directory ? [] : [
-        { label: common.edit, run: () => edit(kind, a) },
+        { label: common.edit, run: () => edit(kind, a, a.targets ?? []) },
         { label: terms.remove, danger: true, run: () => confirmRemoval(a.address, t.removal, () => change(`${kind}.remove`, { address: a.address })) },
       ])}>
       <AddButton run={() => add(kind)}>{kinds[kind].add}</AddButton>

@@ -1,25 +1,12 @@
 import { locale } from '../../core/format';
+import type { AuditQueryInput } from '../api.gen';
 import {
-  Badge, Noted, pageSize, read, SearchField, Select, Show, Table, terms, TextField, useCursor, useFields, useFresh, useSettled, verbatim, when, type AdminScreen,
+  Badge, labelFor, Noted, pageSize, read, SearchField, Select, Show, Table, terms, TextField, useCursor, useFields, useFresh, useSettled, verbatim, when, type AdminScreen, type Tone,
 } from '../kit';
 import { describe } from './details';
 import { deeds, outcomes, t, ways } from './words';
 
-interface Entry {
-  id: string;
-  time: string;
-  node: string;
-  who: string;
-  via?: string;
-  from?: string;
-  method: string;
-  subject?: string;
-  details?: object;
-  text?: string;
-  outcome: keyof typeof outcomes;
-}
-
-const tones = { done: 'good', failed: 'warning', denied: 'bad', unknown: 'warning' } as const;
+const tones: Record<string, Tone> = { done: 'good', failed: 'warning', denied: 'bad', unknown: 'warning' };
 
 /** A time of a day in the browser's zone. */
 const moment = (day: string, time: string) => new Date(`${day}T${time}`).toJSON() ?? undefined;
@@ -48,15 +35,15 @@ function Audit() {
 }
 
 /** A node reads only so much of the log for one answer, which may thus be empty although older entries match. */
-async function readPage(filter: object, before?: string) {
+async function readPage(filter: AuditQueryInput, before?: string) {
   for (;;) {
-    const page = await read<{ entries: Entry[]; next?: string }>('audit.list', { ...filter, before, limit: pageSize });
-    if (page.entries.length || !page.next) return page;
+    const page = await read('audit.list', { ...filter, before, limit: pageSize });
+    if (page.entries?.length || !page.next) return page;
     before = page.next;
   }
 }
 
-function Page({ filter }: { filter: object }) {
+function Page({ filter }: { filter: AuditQueryInput }) {
   const [before, pager] = useCursor<string>();
   return (
     <Show of={useFresh(() => readPage(filter, before), { before })}>{({ entries, next }) => (
@@ -65,7 +52,7 @@ function Page({ filter }: { filter: object }) {
           [terms.time, e => <Noted note={e.node}>{when(e.time)}</Noted>],
           [t.who, e => <Noted note={[ways[e.via ?? ''], e.from].filter(Boolean).join(', ')}>{e.who}</Noted>],
           [t.what, e => <Noted note={e.details ? <span title={e.text}>{describe(e.details)}</span> : e.text}>{deeds[e.method] ?? e.method} <b>{e.subject}</b></Noted>],
-          [t.outcome, e => <Badge tone={tones[e.outcome]}>{outcomes[e.outcome]}</Badge>],
+          [t.outcome, e => <Badge tone={tones[e.outcome]}>{labelFor(outcomes, e.outcome)}</Badge>],
         ]} />
         {pager(next)}
       </>

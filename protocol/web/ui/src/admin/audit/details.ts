@@ -1,14 +1,11 @@
 // What was asked for, in the words of the screens where it is done.
 import { locale, size } from '../../core/format';
-import { terms } from '../kit';
+import { labelFor, terms } from '../kit';
 import { actions, directions, encryptions, fields, ways } from '../policies/words';
 import { actionNames } from '../queue/words';
 import { fieldNames, t } from './words';
 
 const secondsOfDay = 86_400;
-
-/** The log has refused requests too, so a key may be anything. */
-const wordFor = (key: string, table: Record<string, string> = {}) => (Object.hasOwn(table, key) ? table[key] : key);
 
 const choicesOf = (field: string) =>
   new Map(Object.entries({ action: { ...actions, ...actionNames }, direction: directions, field: fields, kind: ways, tls: encryptions })).get(field);
@@ -21,8 +18,8 @@ function valueOf(field: string, value: unknown): string {
     if (field === 'quota_bytes') return size(value);
     if (field === 'valid_seconds') return (value / secondsOfDay).toLocaleString(locale.value);
   }
-  return wordFor(String(value ?? ''), choicesOf(field));
+  return labelFor(choicesOf(field) ?? {}, String(value ?? ''));
 }
 
 export const describe = (details: object) =>
-  Object.entries(details).map(([field, value]) => `${wordFor(field, fieldNames)}: ${valueOf(field, value) || t.empty}`).join(' · ');
+  Object.entries(details).map(([field, value]) => `${labelFor(fieldNames, field)}: ${valueOf(field, value) || t.empty}`).join(' · ');

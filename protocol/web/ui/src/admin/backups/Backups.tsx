@@ -1,50 +1,19 @@
 // The cluster's backups, and the jobs on them.
 import { locale, number, size } from '../../core/format';
 import { href } from '../../core/router';
+import type { Backup, BackupJob, Backups } from '../api.gen';
 import {
-  ActionButton, askForm, Badge, change, Checkbox, confirm, Copyable, Facts, Noted, Section, Select, Show, Table, terms, TextField, told, useRead, verbatim, when,
-  type AdminScreen,
+  ActionButton, askForm, Badge, change, Checkbox, confirm, Copyable, Facts, Noted, Section, Select, Show, Table, terms, TextField, translate, useRead, verbatim, when,
+  type AdminScreen, type Method, type RequestOf,
 } from '../kit';
 import { kinds, t } from './words';
-
-interface Backup {
-  taken: string;
-  messages: number;
-  added_bytes: number;
-  verified?: string;
-  damaged?: boolean;
-  expired?: boolean;
-}
-
-interface Job {
-  kind: string;
-  request?: { address?: string; dry_run?: boolean };
-  node?: string;
-  began: string;
-  error?: string;
-  mail?: { present: number; missing: number; restored: number };
-  pruned: number;
-  freed_bytes: number;
-}
-
-/** The answer of "backup.list". */
-interface All {
-  location: string;
-  encrypted: boolean;
-  next?: string;
-  keep: number;
-  failure?: string;
-  backups: Backup[];
-  running?: Job;
-  ended?: Job[];
-}
 
 export const backups: AdminScreen = {
   id: 'backups',
   key: 'b',
   icon: 'archive',
   title: () => t.title,
-  View: () => <Show of={useRead<All>('backup.list', {}, 2)}>{all => (all.location ? <Target {...all} /> : <NoTarget />)}</Show>,
+  View: () => <Show of={useRead('backup.list', {}, 2)}>{all => (all.location ? <Target {...all} /> : <NoTarget />)}</Show>,
 };
 
 const NoTarget = () => (
@@ -56,11 +25,12 @@ const NoTarget = () => (
 );
 
 /** Says what a method will do, and calls it if that is wanted. */
-async function offer(question: Parameters<typeof confirm>[0], method: string, request?: object) {
+async function offer<M extends Method>(question: Parameters<typeof confirm>[0], method: M, request?: RequestOf<M>) {
   if (await confirm(question)) await change(method, request);
 }
 
-function Target({ location, encrypted, next, keep, failure, backups: list, running, ended }: All) {
+function Target({ location, encrypted, next, keep, failure, failure_message, backups, running, ended }: Backups) {
+  const list = backups ?? [];
   const expired = list.filter(b => b.expired).map(b => when(b.taken));
   const backUp = () => offer({ title: t.now, text: t.nowDoes(location), action: t.begin }, 'backup.now');
   const prune = () => offer({ title: t.prune, text: t.pruneDoes(expired.join('; ')), action: terms.remove, danger: true }, 'backup.prune');
@@ -68,8 +38,8 @@ function Target({ location, encrypted, next, keep, failure, backups: list, runni
   const stop = () => offer({ title: t.stop, text: t.stopDoes, action: t.stop, danger: true }, 'backup.cancel');
   return (
     <>
-      {failure && <p class="notice error" role="alert">{t.failed} {told(failure)}</p>}
-      <Facts of={[[t.target, location], [t.encryption, encrypted ? 'age' : t.off], [t.next, when(next) || t.off], [t.keep, number(keep)]]} />
+      {failure && <p class="notice error" role="alert">{t.failed} {translate(failure_message, failure)}</p>}
+      <Facts of={[[t.target, location], [t.encryption, encrypted ? 'age' : t.off], [t.next, when(next) || t.off], [t.keep, number(keep ?? 0)]]} />
       <p><a href={href('settings', 'backup')}>{t.settings}</a></p>
       {running && <p class="notice" role="status">{t.running(kinds[running.kind] ?? running.kind, when(running.began))}</p>}
       <div class="row wrap">
@@ -104,8 +74,8 @@ const State = ({ damaged, verified, expired }: Backup) => (
   </Noted>
 );
 
-function outcome({ error, mail, request, pruned, freed_bytes }: Job) {
-  if (error) return <span class="field-error">{told(error)}</span>;
+function outcome({ error, error_message, mail, request, pruned, freed_bytes }: BackupJob) {
+  if (error) return <span class="field-error">{translate(error_message, error)}</span>;
   if (mail) return request?.dry_run ? t.counted(number(mail.missing), number(mail.present)) : t.restored(number(mail.restored), number(mail.present));
   return <Noted note={pruned > 0 && t.pruned(number(pruned), size(freed_bytes))}>{t.done}</Noted>;
 }

@@ -1,7 +1,9 @@
+import type { Directory, DirectorySetting } from '../api.gen';
 import { askForm, listOf, read, Select, TextArea, TextField, verbatim, type Binder } from '../kit';
-import type { Directory, Setting, Settings } from './api';
 import { previewThen } from './Changes';
 import { labels, t } from './words';
+
+type Settings = Record<string, string>;
 
 export const presets: Settings = { ad: 'Active Directory', samba: 'Samba', openldap: 'OpenLDAP', freeipa: 'FreeIPA', 389: '389 Directory Server' };
 
@@ -9,8 +11,8 @@ const basic = ['preset', 'domain', 'url', 'base-dn', 'bind-dn', 'ca'];
 
 /** Adds a directory, named after its first domain, or changes one. Gives the name. */
 export async function askSettings(old?: Directory) {
-  const all = await read<Setting[]>('directory.settings');
-  const initial: Settings = { ...Object.fromEntries(all.map(s => [s.name, ''])), ...old?.own_settings, preset: old?.settings.preset ?? 'ad', password: '' };
+  const all = await read('directory.settings');
+  const initial: Settings = { ...Object.fromEntries(all.map(s => [s.name, ''])), ...old?.own_settings, preset: old?.settings?.preset ?? 'ad', password: '' };
   return askForm({
     title: old ? t.edit : t.add, action: t.tryIt, wide: true, initial,
     fields: (field, values) => <Fields all={all} field={field} preset={values.preset} isNew={!old} />,
@@ -22,7 +24,7 @@ export async function askSettings(old?: Directory) {
   });
 }
 
-function Fields({ all, field, preset, isNew }: { all: Setting[]; field: Binder<Settings>; preset: string; isNew: boolean }) {
+function Fields({ all, field, preset, isNew }: { all: DirectorySetting[]; field: Binder<Settings>; preset: string; isNew: boolean }) {
   const text = (name: string) => ({ label: labels[name] ?? name, ...verbatim, ...field(name) });
   return (
     <>

@@ -1,19 +1,13 @@
 import { number } from '../../core/format';
 import { go } from '../../core/router';
 import { common } from '../../core/words';
+import type { Domain } from '../api.gen';
 import { addAccount } from '../accounts/forms';
 import { t as accounts } from '../accounts/words';
 import { ActionButton, AddButton, askForm, Badge, change, changed, Checkbox, confirmRemoval, Facts, may, ofAll, Show, terms, TextField, useRead, verbatim } from '../kit';
 import { Keys } from './Keys';
 import { Records } from './Records';
 import { t } from './words';
-
-export interface Domain {
-  name: string;
-  catch_all: string;
-  suspended: boolean;
-  accounts: number;
-}
 
 export const DomainState = ({ domain }: { domain: Domain }) => (domain.suspended ? <Badge tone="warning">{t.suspended}</Badge> : <Badge tone="good">{t.active}</Badge>);
 
@@ -32,7 +26,7 @@ const edit = ({ name, catch_all, suspended }: Domain) => askForm({
 const remove = async (name: string) => (await confirmRemoval(name, t.removal, () => change('domain.remove', { name }))) && go('domains');
 
 export const DomainDetail = ({ id }: { id: string }) => (
-  <Show of={useRead<Domain>('domain.show', { name: id })}>{domain => (
+  <Show of={useRead('domain.show', { name: id })}>{domain => (
     <>
       <div class="section stack">
         <Facts of={[[terms.state, <DomainState domain={domain} />], [t.accounts, number(domain.accounts)], [t.catchAll, domain.catch_all || t.nobody]]} />

@@ -2,7 +2,7 @@ import { number } from '../../core/format';
 import { go, href } from '../../core/router';
 import { common } from '../../core/words';
 import { AddButton, askForm, change, Checkbox, fail, may, Show, Table, terms, TextField, useRead, verbatim, type AdminScreen } from '../kit';
-import { DomainDetail, DomainState, type Domain } from './Domain';
+import { DomainDetail, DomainState } from './Domain';
 import { t } from './words';
 
 async function addDomain() {
@@ -28,7 +28,7 @@ async function addDomain() {
 }
 
 const Domains = () => (
-  <Show of={useRead<Domain[]>('domain.list')}>{domains => (
+  <Show of={useRead('domain.list')}>{domains => (
     <Table rows={domains} id={d => d.name} search={d => d.name} empty={t.domainFirst} columns={[
       [terms.domain, d => <a href={href('domains', d.name)}>{d.name}</a>],
       [t.accounts, d => number(d.accounts)],

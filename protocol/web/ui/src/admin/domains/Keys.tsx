@@ -1,17 +1,10 @@
-import { ActionButton, Badge, change, confirm, confirmRemoval, Noted, orNone, Section, Show, Table, terms, useRead, when } from '../kit';
+import type { DKIMKeys } from '../api.gen';
+import { ActionButton, Badge, change, confirm, confirmRemoval, labelFor, Noted, orNone, Section, Show, Table, terms, translate, useRead, when } from '../kit';
 import { t } from './words';
 
-interface Pair {
-  keys: string;
-  state: 'signs' | 'waits' | 'retired';
-  made: string;
-  until?: string;
-  trouble?: string;
-}
-
-const State = ({ pair }: { pair: Pair }) => (
-  <Noted note={pair.trouble ?? (pair.until && `${t.keepUntil} ${when(pair.until)}`)}>
-    <Badge tone={pair.trouble ? 'bad' : pair.state === 'signs' ? 'good' : undefined}>{t[pair.state]}</Badge>
+const State = ({ pair }: { pair: DKIMKeys }) => (
+  <Noted note={translate(pair.trouble_message, pair.trouble) || (pair.until && `${t.keepUntil} ${when(pair.until)}`)}>
+    <Badge tone={pair.trouble ? 'bad' : pair.state === 'signs' ? 'good' : undefined}>{labelFor(t, pair.state)}</Badge>
   </Noted>
 );
 
@@ -20,7 +13,7 @@ export function Keys({ domain }: { domain: string }) {
   const remove = (keys: string) => confirmRemoval(keys, t.keyRemoval, () => change('dkim.remove', { domain, keys }));
   return (
     <Section title={t.keys} hint={t.keysHint}>
-      <Show of={orNone(useRead<Pair[]>('dkim.show', { domain }))}>{pairs => (
+      <Show of={orNone(useRead('dkim.show', { domain }))}>{pairs => (
         <>
           <Table rows={pairs} id={p => p.keys} empty={t.noKeys} actions={p => [{ label: terms.remove, danger: true, run: () => remove(p.keys) }]}
             columns={[[terms.name, p => p.keys], [terms.state, p => <State pair={p} />], [t.made, p => when(p.made)]]} />

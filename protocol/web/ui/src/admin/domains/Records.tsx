@@ -2,55 +2,32 @@
 import './records.css';
 import { useState } from 'preact/hooks';
 import { href } from '../../core/router';
-import { Badge, Button, copy, Copyable, explain, Noted, ofAll, read, Section, Show, Table, terms, told, useLoad, useRead, type Tone } from '../kit';
+import type { DNSDomain, DNSRecord } from '../api.gen';
+import { Badge, Button, copy, Copyable, explain, labelFor, Noted, ofAll, read, Section, Show, Table, terms, useLoad, useRead, type Tone } from '../kit';
 import { purposes, reasons, summaries, t, verdicts } from './words';
 
-type Verdict = keyof typeof verdicts;
-
-interface DNSRecord {
-  purpose: string;
-  need: string;
-  name: string;
-  type: string;
-  values?: string[];
-  zone: string;
-  served?: boolean;
-  replaced?: boolean;
-  verdict?: Verdict;
-  found?: string[];
-  reason?: string;
-  detail?: string;
-}
-
-interface Plan {
-  domain: string;
-  records: DNSRecord[];
-  parent?: DNSRecord[];
-  notes?: { reason: string; text: string }[];
-  verdict?: Verdict;
-}
-
-const tones: Partial<Record<Verdict, Tone>> = { ok: 'good', partly: 'warning', missing: 'bad', wrong: 'bad' };
-const zoneOf = (plan: Plan) => plan.records.filter(record => !record.served).map(record => record.zone.trimEnd() + '\n').join('');
+const tones: Record<string, Tone> = { ok: 'good', partly: 'warning', missing: 'bad', wrong: 'bad' };
+const zoneOf = (plan: DNSDomain) => (plan.records ?? []).filter(record => !record.served).map(record => record.zone.trimEnd() + '\n').join('');
 const Given = ({ record, text }: { record: DNSRecord; text: string }) => record.served ? <span class="row copyable"><code translate={false}>{text}</code></span> : <Copyable text={text} />;
 
 export const Records = ({ domain }: { domain: string }) => (
   <Section title={t.dns}>
-    <Show of={useRead<Plan[]>('dns.records', { domain })}>{([plan]) => <Checked key={JSON.stringify(plan)} plan={plan} />}</Show>
+    <Show of={useRead('dns.records', { domain })}>{([plan]) => <Checked key={JSON.stringify(plan)} plan={plan} />}</Show>
   </Section>
 );
 
-function Checked({ plan }: { plan: Plan }) {
+function Checked({ plan }: { plan: DNSDomain }) {
   const [checking, setChecking] = useState(true);
-  const check = useLoad(() => read<Plan>('dns.check', { domain: plan.domain }).finally(() => setChecking(false)));
-  const { records, parent, notes, verdict = 'unknown' } = check.value ?? plan;
+  const check = useLoad(() => read('dns.check', { domain: plan.domain }).finally(() => setChecking(false)));
+  const shown = check.value ?? plan;
+  const { parent, notes, verdict = 'unknown' } = shown, records = shown.records ?? [];
   const served = records.some(record => record.served), toPaste = zoneOf(plan);
   return (
     <div class="stack records">
       <p class="muted">{served ? t.servedHint : t.dnsHint}</p>
-      <p class={tones[verdict] === 'bad' ? 'notice error' : 'notice'} role="status">{checking ? t.checking : check.error ? explain(check.error) : summaries[verdict]}</p>
+      <p class={tones[verdict] === 'bad' ? 'notice error' : 'notice'} role="status">{checking ? t.checking : check.error ? explain(check.error) : labelFor(summaries, verdict)}</p>
       {notes?.map(({ reason, text }) => (
-        <p class="notice warning">{reasons[reason] ?? told(text)} {reason === 'no-client-name' && ofAll() && <a href={href('settings', 'clients.hostname')}>{t.toSetting}</a>}</p>
+        <p class="notice warning">{reasons[reason] ?? text} {reason === 'no-client-name' && ofAll() && <a href={href('settings', 'clients.hostname')}>{t.toSetting}</a>}</p>
       ))}
       <div class="row wrap">
         <Button onClick={() => { setChecking(true); check.reload(); }}>{t.check}</Button>
@@ -73,7 +50,7 @@ const RecordTable = ({ records }: { records: DNSRecord[] }) => (
       </Noted>
     )],
     [terms.state, r => r.verdict && (
-      <Noted note={r.reason !== 'absent' && r.reason && (reasons[r.reason] ?? r.detail)}><Badge tone={tones[r.verdict]}>{verdicts[r.verdict]}</Badge></Noted>
+      <Noted note={r.reason !== 'absent' && r.reason && (reasons[r.reason] ?? r.detail)}><Badge tone={tones[r.verdict]}>{labelFor(verdicts, r.verdict)}</Badge></Noted>
     )],
   ]} />
 );

@@ -1,7 +1,6 @@
 // New addresses, which are of one of the administrator's domains.
 import { remembered } from '../../core/preferences';
 import { read, Select, terms, TextField, verbatim, type PartBinder } from '../kit';
-import type { Domain } from './Domain';
 import { t } from './words';
 
 interface NewAddress {
@@ -13,7 +12,7 @@ const lastDomain = remembered('admin-domain', '');
 
 /** The domains to choose from, the preferred or the last chosen first. */
 export async function domainChoices(preferred?: string): Promise<string[]> {
-  const names = (await read<Domain[]>('domain.list')).map(domain => domain.name);
+  const names = (await read('domain.list')).map(domain => domain.name);
   if (!names.length) throw new Error(t.domainFirst);
   const first = preferred || lastDomain.value;
   return names.sort((a, b) => Number(b === first) - Number(a === first));

@@ -18,7 +18,9 @@ interface Rows<T> {
   actions?: (row: T) => (MenuItem | false | undefined)[];
 }
 
-interface Props<T> extends Rows<T> {
+interface Props<T> extends Omit<Rows<T>, 'rows'> {
+  /** Go encodes an empty list as null. */
+  rows: T[] | null;
   /** Stands in the place of no rows. */
   empty: string;
   /** Adds a search box, which looks for each of its words in this text, whatever the case and the marks. */
@@ -29,7 +31,8 @@ interface Props<T> extends Rows<T> {
 
 export const pageSize = 50;
 
-export function Table<T>({ rows, empty, search, children, ...rest }: Props<T>) {
+export function Table<T>({ rows: given, empty, search, children, ...rest }: Props<T>) {
+  const rows = given ?? [];
   const [query, setQuery] = useState('');
   const [wanted, setFirst] = useState(0);
   const texts = useMemo(() => (search && query ? rows.map(row => fold(search(row))) : []), [rows, !query]);

@@ -5,7 +5,12 @@ import { backOff, fetchWhole, login } from '../../core/http';
 import { loadSession } from '../../core/jmap';
 import { useLoad, type Loaded } from '../../kit';
 import { askPassword } from '../../security/withPassword';
+import type { Methods } from '../api.gen';
 import { ApiError } from './errors';
+
+export type Method = keyof Methods;
+export type RequestOf<M extends Method> = Methods[M]['request'];
+export type AnswerOf<M extends Method> = NonNullable<Methods[M]['response']>;
 
 /** Enough to outlast an election: about ten seconds. */
 const attempts = 7;
@@ -13,15 +18,15 @@ const readPatienceMs = 20_000;
 const changePatienceMs = 120_000;
 
 /** Asks once. Without an answer the error's status is 0. */
-export async function callOnce<T>(method: string, request: object = {}, patienceMs = readPatienceMs): Promise<T> {
-  const init = { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(request) };
+export async function callOnce<M extends Method>(method: M, request?: RequestOf<M>, patienceMs = readPatienceMs): Promise<AnswerOf<M>> {
+  const init = { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(request ?? {}) };
   const response = await fetchWhole(`/admin/v1/${method}`, init, patienceMs).catch(() => undefined);
   if (!response) throw new ApiError(0);
-  if (response.ok) return response.json();
+  if (response.ok) return (await response.json()) ?? []; // Go encodes an empty list as null
   if (response.status === 401) return login().then(() => callOnce(method, request, patienceMs));
   if (response.status === 428) return loadSession().then(askPassword).then(() => callOnce(method, request, patienceMs));
   const said = await response.json().catch(() => ({}));
-  throw new ApiError(response.status, said.error ?? said.detail);
+  throw new ApiError(response.status, said.error ?? said.detail, said.message);
 }
 
 async function repeating<T>(statuses: number[], call: () => Promise<T>): Promise<T> {
@@ -36,7 +41,7 @@ async function repeating<T>(statuses: number[], call: () => Promise<T>): Promise
 }
 
 /** Calls a method that changes nothing, again if a node fails. */
-export const read = <T>(method: string, request?: object) => repeating([0, 502, 503, 504], () => callOnce<T>(method, request));
+export const read = <M extends Method>(method: M, request?: RequestOf<M>) => repeating([0, 502, 503, 504], () => callOnce(method, request));
 
 const changes = signal(0);
 
@@ -44,21 +49,20 @@ const changes = signal(0);
 export const refresh = () => void changes.value++;
 
 /** Calls a method that changes something, and then refreshes the screen. */
-export const change = <T>(method: string, request?: object) => changeQuietly<T>(method, request).finally(refresh);
+export const change = <M extends Method>(method: M, request?: RequestOf<M>) => changeQuietly(method, request).finally(refresh);
 
 /** The same without refreshing. It is repeated only where the node says that nothing has happened. */
-export async function changeQuietly<T>(method: string, request?: object): Promise<T> {
+export async function changeQuietly<M extends Method>(method: M, request?: RequestOf<M>): Promise<AnswerOf<M>> {
   try {
-    return await repeating([503], () => callOnce<T>(method, request, changePatienceMs));
+    return await repeating([503], () => callOnce(method, request, changePatienceMs));
   } catch (error) {
     throw [0, 502].includes((error as ApiError).status) ? new ApiError(504) : error;
   }
 }
 
 /** Reads at first, when the request changes, after each `change`, and `everySeconds` after the last answer if that is given. */
-export function useRead<T>(method: string, request: object = {}, everySeconds?: number): Loaded<T> {
-  // Go writes an empty list as null.
-  return useFresh(async () => (await read<T>(method, request)) ?? ([] as T), { method, request }, everySeconds);
+export function useRead<M extends Method>(method: M, request?: RequestOf<M>, everySeconds?: number): Loaded<AnswerOf<M>> {
+  return useFresh(() => read(method, request), { method, request }, everySeconds);
 }
 
 /** `useRead` for what takes several calls. */

@@ -5,6 +5,7 @@ export * from '../../kit';
 export * from './api';
 export * from './errors';
 export * from './forms';
+export * from './messages';
 export * from './pieces';
 export * from './role';
 export * from './Table';

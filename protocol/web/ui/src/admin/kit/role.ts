@@ -2,21 +2,14 @@
 import { signal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import type { Screen } from '../../core/parts';
+import type { Identity, Methods } from '../api.gen';
 
-/** The answer of "whoami". */
-export interface Administrator {
-  name: string;
-  site: boolean;
-  domains?: string[];
-  methods: string[];
-}
-
-export const me = signal<Administrator>();
+export const me = signal<Identity>();
 
 /** Whether the administrator is one of the whole site, not only of some domains. */
 export const ofAll = () => !!me.value?.site;
 
-export const may = (method: string) => !!me.value?.methods.includes(method);
+export const may = (method: keyof Methods) => !!me.value?.methods?.includes(method);
 
 export interface AdminScreen extends Screen {
   /** Administrators of a domain get this screen too. */

@@ -1,29 +1,35 @@
 import { words } from '../../core/words';
 
 /** Words that many screens need. */
-export const terms = words({
-  actions: ['Actions', 'Thao tác'],
-  address: ['Address', 'Địa chỉ'],
-  all: ['All', 'Tất cả'],
-  copied: ['Copied', 'Đã sao chép'],
-  copy: ['Copy', 'Sao chép'],
-  domain: ['Domain', 'Tên miền'],
-  done: ['Done', 'Xong'],
-  name: ['Name', 'Tên'],
-  never: ['Never', 'Chưa bao giờ'],
-  next: ['Next page', 'Trang sau'],
-  no: ['No', 'Không'],
-  none: ['None', 'Không có'],
-  noMatch: ['Nothing matches.', 'Không có kết quả nào.'],
-  onePerLine: ['One on each line.', 'Mỗi dòng một mục.'],
-  previous: ['Previous page', 'Trang trước'],
-  range: [(from: string, to: string, all: string) => `${from}–${to} of ${all}`, (from: string, to: string, all: string) => `${from}–${to} trong số ${all}`],
-  remove: ['Remove', 'Xóa'],
-  removed: ['Removed', 'Đã xóa'],
-  removeIt: [(name: string) => `Remove ${name}?`, (name: string) => `Xóa ${name}?`],
-  search: ['Search', 'Tìm kiếm'],
-  state: ['State', 'Trạng thái'],
-  time: ['Time', 'Thời gian'],
-  typeIt: [(name: string) => `To confirm, type ${name}`, (name: string) => `Để xác nhận, hãy nhập ${name}`],
-  yes: ['Yes', 'Có'],
+export const terms = words('admin.common', {
+  actions: 'Actions',
+  address: 'Address',
+  all: 'All',
+  copied: 'Copied',
+  copy: 'Copy',
+  domain: 'Domain',
+  done: 'Done',
+  name: 'Name',
+  never: 'Never',
+  next: 'Next page',
+  no: 'No',
+  none: 'None',
+  noMatch: 'No results.',
+  onePerLine: 'One per line.',
+  previous: 'Previous page',
+  range: '{1}–{2} of {3}',
+  remove: 'Remove',
+  removed: 'Removed',
+  removeIt: 'Remove {1}?',
+  search: 'Search',
+  state: 'Status',
+  time: 'Time',
+  typeIt: 'To confirm, type {1}',
+  yes: 'Yes',
 });
+
+/** Returns the label for a value that the server sent, or the value itself if the table has none. */
+export function labelFor(table: object, value: string): string {
+  const label: unknown = Object.hasOwn(table, value) && Reflect.get(table, value);
+  return typeof label === 'string' ? label : value;
+}

@@ -1,9 +1,10 @@
 // One file, from its preview to its import.
 import { useState } from 'preact/hooks';
 import { useKeptFocus } from '../../kit/keptFocus';
+import type { ListReport } from '../api.gen';
 import { ActionButton, Button, callOnce, explain, Pending, Section, Select, terms, useLoad } from '../kit';
 import { decoded, download, separator } from './files';
-import { Lines, Summary, type Report } from './Report';
+import { Lines, Summary } from './Report';
 import { t } from './words';
 
 export type Noun = 'account' | 'alias';
@@ -20,15 +21,15 @@ export function Import({ noun, name, file, domains, onClose }: Chosen & { domain
   const [domain, setDomain] = useState('');
   /** The random passwords that were downloaded. They go with each later request, so that their file stays true. */
   const [passwords, setPasswords] = useState<string>();
-  const [result, setResult] = useState<Report>();
+  const [result, setResult] = useState<ListReport>();
   const [busy, setBusy] = useState(false);
-  const ask = (method: string) => callOnce<Report>(`${noun}.${method}`, { name, file, domain, passwords, separator: separator() }, patienceMs);
+  const ask = (method: 'import' | 'import.preview') => callOnce(`${noun}.${method}`, { name, file, domain, passwords, separator: separator() }, patienceMs);
   const preview = useLoad(async () => ({ domain, report: await ask('import.preview') }), [domain]);
   const planned = preview.value?.domain === domain ? preview.value.report : undefined;
   const report = result ?? planned;
   const unsaved = !!planned?.passwords && planned.passwords !== passwords;
   const hasWork = !result && !!(planned?.created || planned?.changed || planned?.strengthening);
-  const asksDomain = !result && !busy && domains.length > 1 && (!!domain || planned?.lines.some(line => line.cause === 'domain'));
+  const asksDomain = !result && !busy && domains.length > 1 && (!!domain || planned?.lines?.some(line => line.cause === 'domain'));
   useKeptFocus();
 
   function savePasswords() {

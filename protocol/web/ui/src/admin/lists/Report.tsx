@@ -1,43 +1,19 @@
 // What an import would do, or did.
 import { useMemo } from 'preact/hooks';
 import { number } from '../../core/format';
-import { ApiError, Badge, Facts, Table, terms, type Tone } from '../kit';
+import type { ListLine, ListReport } from '../api.gen';
+import { ApiError, Badge, Facts, labelFor, Table, terms, type Tone } from '../kit';
 import { actions, columns, passwords, t } from './words';
 
 type Action = keyof typeof actions;
 
-interface Line {
-  line: number;
-  action: Action;
-  address?: string;
-  name?: string;
-  password?: keyof typeof passwords;
-  targets?: string[];
-  changes?: string[];
-  cause?: string;
-  problem?: string;
-}
-
-export interface Report {
-  applied: boolean;
-  columns?: string[];
-  ignored?: string[];
-  created: number;
-  changed: number;
-  unchanged: number;
-  refused: number;
-  lines: Line[];
-  passwords?: string;
-  strengthening?: number;
-}
-
 /** What needs attention comes first. */
 const order: Action[] = ['refuse', 'change', 'create', 'keep'];
-const tones: Partial<Record<Action, Tone>> = { refuse: 'bad', change: 'warning', create: 'good' };
+const tones: Record<string, Tone> = { refuse: 'bad', change: 'warning', create: 'good' };
 
 const named = (list?: string[]) => list?.map(column => columns[column] ?? column).join(', ');
 
-export function Summary({ of, busy }: { of: Report; busy: boolean }) {
+export function Summary({ of, busy }: { of: ListReport; busy: boolean }) {
   const counts = { refuse: of.refused, change: of.changed, create: of.created, keep: of.unchanged };
   return (
     <>
@@ -48,18 +24,18 @@ export function Summary({ of, busy }: { of: Report; busy: boolean }) {
   );
 }
 
-function details({ problem, cause, name, targets, password, changes }: Line): string {
-  if (problem) return new ApiError(cause === 'denied' ? 403 : 422, problem).message;
-  return [name, targets?.join(', '), password && passwords[password], changes && `${t.changes}: ${named(changes)}`].filter(Boolean).join(' · ');
+function details({ problem, problem_message, cause, name, targets, password, changes }: ListLine): string {
+  if (problem) return new ApiError(cause === 'denied' ? 403 : 422, problem, problem_message).message;
+  return [name, targets?.join(', '), password && labelFor(passwords, password), changes && `${t.changes}: ${named(changes)}`].filter(Boolean).join(' · ');
 }
 
-export function Lines({ of }: { of: Report }) {
-  const rows = useMemo(() => order.flatMap(action => of.lines.filter(line => line.action === action)), [of]);
+export function Lines({ of }: { of: ListReport }) {
+  const rows = useMemo(() => order.flatMap(action => of.lines?.filter(line => line.action === action) ?? []), [of]);
   return (
     <Table rows={rows} empty={t.empty} search={line => `${line.address ?? ''} ${line.name ?? ''}`} columns={[
       [terms.address, line => line.address],
       [t.line, line => line.line],
-      [terms.state, line => <Badge tone={tones[line.action]}>{actions[line.action]}</Badge>],
+      [terms.state, line => <Badge tone={tones[line.action]}>{labelFor(actions, line.action)}</Badge>],
       [t.details, details],
     ]} />
   );

@@ -4,8 +4,8 @@ import { t } from './words';
 
 const maxBytes = 16 << 20;
 
-/** Excel expects the list separator of its language. */
-export const separator = () => (language.value === 'vi' ? ';' : ',');
+/** Excel expects a semicolon in languages whose decimal separator is a comma. */
+export const separator = () => ((1.5).toLocaleString(language.value).includes(',') ? ';' : ',');
 
 /** The bytes go as they are: the node finds out their encoding. */
 export const encoded = (file: File) => new Promise<string>((resolve, reject) => {

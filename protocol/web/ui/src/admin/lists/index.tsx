@@ -9,7 +9,7 @@ export const lists: AdminScreen = { id: 'lists', icon: { path: 'M8 20V5M4 9l4-4 
 
 function Lists() {
   const [chosen, setChosen] = useState<Chosen>();
-  const domains = (useRead<{ name: string }[]>('domain.list').value ?? []).map(({ name }): [string, string] => [name, name]);
+  const domains = (useRead('domain.list').value ?? []).map(({ name }): [string, string] => [name, name]);
   if (chosen) return <Import {...chosen} domains={domains} onClose={() => setChosen(undefined)} />;
   return (
     <>
@@ -37,7 +37,7 @@ function Chooser({ noun, label, onChosen }: { noun: Noun; label: string; onChose
 
 function Export({ domains }: { domains: [string, string][] }) {
   const [domain, setDomain] = useState('');
-  const save = async (noun: Noun, name: string) => download(name, (await read<{ csv: string }>(`${noun}.export`, { domain, separator: separator() })).csv);
+  const save = async (noun: Noun, name: string) => download(name, (await read(`${noun}.export`, { domain, separator: separator() })).csv);
   return (
     <Section title={t.export} hint={t.exportHint}>
       {domains.length > 1 && <div class="row"><Select label={terms.domain} value={domain} onValue={setDomain} options={[['', terms.all], ...domains]} /></div>}

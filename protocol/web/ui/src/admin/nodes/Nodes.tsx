@@ -1,18 +1,18 @@
 // The machines of the cluster: drain, replace, add and remove them, and finish an upgrade.
-import { ActionButton, AddButton, Badge, change, Facts, Noted, Section, Show, Table, terms, useRead, type AdminScreen, type Tone } from '../kit';
+import type { Node, Nodes as NodeList, Replacement, Upgrade } from '../api.gen';
+import { ActionButton, AddButton, Badge, change, Facts, labelFor, Noted, Section, Show, Table, terms, translate, useRead, type AdminScreen, type Tone } from '../kit';
 import { said } from '../overview/report';
 import { drain, finishUpgrade, invite, remove, replace } from './actions';
-import type { Node, NodeList, Replacement, Upgrade } from './api';
-import { reason, t } from './words';
+import { t } from './words';
 
 export const nodesScreen: AdminScreen = { id: 'nodes', key: 'n', icon: { path: 'M4 4h16v7H4zm0 9h16v7H4zM8 7.5h1m-1 9h1' }, title: () => t.title, View: Nodes };
 
 function Nodes() {
   return (
-    <Show of={useRead<NodeList>('node.list', {}, 2)}>{list => (
+    <Show of={useRead('node.list', {}, 2)}>{list => (
       <>
         <Members list={list} />
-        {list.replacements.length > 0 && <Replacements all={list.replacements} />}
+        {!!list.replacements?.length && <Replacements all={list.replacements} />}
         <UpgradeCheck {...list.upgrade} />
       </>
     )}</Show>
@@ -21,7 +21,7 @@ function Nodes() {
 
 function Members({ list }: { list: NodeList }) {
   // A node and its replacement may have one name.
-  const label = ({ id, name }: Node) => (list.nodes.filter(node => node.name === name).length > 1 ? `${name} (${id})` : name);
+  const label = ({ id, name }: Node) => ((list.nodes ?? []).filter(node => node.name === name).length > 1 ? `${name} (${id})` : name);
   return (
     <div class="section stack">
       <Table rows={list.nodes} id={label} empty={terms.none} columns={[
@@ -43,7 +43,7 @@ function Members({ list }: { list: NodeList }) {
 }
 
 function State({ alive, voter, serves, drain }: Node) {
-  const shown = (tone: Tone, text: string, note = reason(drain.waiting)) => <Noted note={note}><Badge tone={tone}>{text}</Badge></Noted>;
+  const shown = (tone: Tone, text: string, note = translate(drain.waiting_message, drain.waiting)) => <Noted note={note}><Badge tone={tone}>{text}</Badge></Noted>;
   if (!alive) return shown('bad', t.down, '');
   if (drain.drained && drain.done) return shown('warning', t.drained, t.ended(drain.sessions_ended, drain.cut));
   if (drain.drained) return shown('warning', drain.stands_in ? t.standsIn : t.draining);
@@ -56,7 +56,7 @@ const Replacements = ({ all }: { all: Replacement[] }) => (
     <Table rows={all} id={r => r.old_id} empty={terms.none} columns={[
       [t.old, r => r.old],
       [t.new, r => r.new],
-      [t.state, r => <Noted note={reason(r.waiting)}><Badge tone={r.step === 'done' ? 'good' : 'warning'}>{t[r.step]}</Badge></Noted>],
+      [t.state, r => <Noted note={translate(r.waiting_message, r.waiting)}><Badge tone={r.step === 'done' ? 'good' : 'warning'}>{labelFor(t, r.step)}</Badge></Noted>],
       [t.maintenance, r => ['invited', 'copying'].includes(r.step) && <ActionButton run={() => change('node.replace.cancel', { id: r.old_id })}>{t.keep}</ActionButton>],
     ]} />
   </Section>
@@ -64,12 +64,12 @@ const Replacements = ({ all }: { all: Replacement[] }) => (
 
 const UpgradeCheck = (upgrade: Upgrade) => (
   <Section title={t.upgrade} hint={t.upgradeHint}>
-    <p class={upgrade.state === 'current' ? 'notice' : 'notice warning'} role="status">{t[upgrade.state]}</p>
+    <p class={upgrade.state === 'current' ? 'notice' : 'notice warning'} role="status">{labelFor(t, upgrade.state)}</p>
     <Facts of={[
       [t.format, upgrade.cluster_version],
       [t.takesOver, `${upgrade.oldest_version}–${upgrade.program_version}`],
-      [t.waiting, upgrade.waiting_features.map(said).join(', ')],
-      [t.obstacles, upgrade.obstacles.map(said).join('; ')],
+      [t.waiting, upgrade.waiting_features?.map(said).join(', ')],
+      [t.obstacles, upgrade.obstacles?.map(said).join('; ')],
     ]} />
     {upgrade.state === 'ready_to_finish' && <ActionButton kind="primary" run={finishUpgrade}>{t.finish}</ActionButton>}
   </Section>

@@ -1,31 +1,31 @@
 // What the buttons do, after saying so.
-import { change, confirm, confirmByName, showOnce } from '../kit';
-import type { Node, NodeList, Replacement } from './api';
-import { reason, t } from './words';
+import type { Node, Nodes } from '../api.gen';
+import { change, confirm, confirmByName, showOnce, translate } from '../kit';
+import { t } from './words';
 
 const sentences = (...all: (string | false)[]) => all.filter(Boolean).join(' ');
 const showInvite = (title: string, token: string) => showOnce(title, t.runThere, `quorumail join ${token}`);
 
-export async function drain({ id, name }: Node, { self }: NodeList) {
+export async function drain({ id, name }: Node, { self }: Nodes) {
   if (await confirm({ title: `${t.drain}: ${name}?`, text: sentences(t.drainDoes, id === self && t.losesPage), action: t.drain })) await change('node.drain', { id });
 }
 
-export async function invite({ nodes }: NodeList) {
-  if (!(await confirm({ title: `${t.invite}?`, text: sentences(t.inviteDoes, nodes.some(node => !node.alive) && t.nodeDown), action: t.invite }))) return;
-  await showInvite(t.invite, (await change<{ token: string }>('node.invite')).token);
+export async function invite({ nodes }: Nodes) {
+  if (!(await confirm({ title: `${t.invite}?`, text: sentences(t.inviteDoes, !!nodes?.some(node => !node.alive) && t.nodeDown), action: t.invite }))) return;
+  await showInvite(t.invite, (await change('node.invite')).token);
 }
 
-export async function replace({ id, name }: Node, { self }: NodeList) {
+export async function replace({ id, name }: Node, { self }: Nodes) {
   const title = `${t.replace}: ${name}`;
   if (!(await confirm({ title: `${title}?`, text: sentences(t.replaceDoes, id === self && t.losesPage), action: t.replace }))) return;
-  const { token } = await change<Replacement>('node.replace', { id });
+  const { token } = await change('node.replace', { id });
   if (token) await showInvite(title, token);
 }
 
-export async function remove({ id, name }: Node, { self, nodes }: NodeList) {
+export async function remove({ id, name }: Node, { self, nodes }: Nodes) {
   // A removed node does not hear that it is done.
   if (id === self) throw new Error(t.removeElsewhere);
-  const left = nodes.filter(node => node.id !== id && node.voter && node.alive).length;
+  const left = (nodes ?? []).filter(node => node.id !== id && node.voter && node.alive).length;
   await confirmByName(name, sentences(t.removeDoes, left < 3 && t.tooFew), () => removeUntilDone(id));
 }
 
@@ -34,9 +34,9 @@ const removalSeconds = 30;
 /** The cluster forgets a removal that nobody keeps asking for. */
 async function removeUntilDone(id: string) {
   for (let second = 0; ; second++) {
-    const { done, waiting } = await change<{ done: boolean; waiting?: string }>('node.remove', { id });
+    const { done, waiting, waiting_message } = await change('node.remove', { id });
     if (done) return;
-    if (second === removalSeconds) throw new Error(sentences(t.notRemoved, reason(waiting)));
+    if (second === removalSeconds) throw new Error(sentences(t.notRemoved, translate(waiting_message, waiting)));
     await new Promise(resolve => setTimeout(resolve, 1000));
   }
 }

@@ -2,14 +2,14 @@
 import { href } from '../../core/router';
 import { ActionButton, ask, askForm, change, Dialog, Facts, read, Show, terms, TextField, toast, useRead, verbatim } from '../kit';
 import { Card } from './cards';
-import { said, type Text } from './report';
+import { said } from './report';
 import { t } from './words';
 
 export function Alerts() {
-  const ways = useRead<{ mail_to: string[]; webhook: string }>('alert.show');
+  const ways = useRead('alert.show');
   return (
     <Card title={t.alerts} link={href('settings', 'health')}>
-      <Show of={ways}>{({ mail_to, webhook }) => <Facts of={[[t.mailTo, mail_to.join(', ') || terms.none], ['Webhook', webhook || terms.none]]} />}</Show>
+      <Show of={ways}>{({ mail_to, webhook }) => <Facts of={[[t.mailTo, mail_to?.join(', ') || terms.none], ['Webhook', webhook || terms.none]]} />}</Show>
       <div class="spread">
         <ActionButton run={setWebhook}>{t.setWebhook}</ActionButton>
         <ActionButton run={() => change('alert.test').then(() => toast(t.testSent))}>{t.sendTest}</ActionButton>
@@ -27,6 +27,6 @@ const setWebhook = () => askForm({
 });
 
 async function showWeek() {
-  const { text } = await read<{ text: Text }>('alert.weekly');
+  const { text } = await read('alert.weekly');
   await ask(close => <Dialog title={t.weekly} onClose={close}><p class="week">{said(text)}</p></Dialog>);
 }

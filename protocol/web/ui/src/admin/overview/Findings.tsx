@@ -1,8 +1,8 @@
 // What is wrong, and what a new site should do next.
 import { href } from '../../core/router';
-import { Badge, Icon, ofAll } from '../kit';
-import { screens } from '../screens';
-import { said, tones, type Finding, type Report } from './report';
+import type { HealthFinding, HealthReport } from '../api.gen';
+import { Badge, Icon, labelFor, ofAll, type AdminScreen } from '../kit';
+import { said, tones } from './report';
 import { t } from './words';
 
 /** Where a finding is mended, by its code or else its topic. */
@@ -14,7 +14,7 @@ const places: Record<string, (subject: string) => string[]> = {
   'setup.alerts': () => ['settings', 'health'],
   account: address => ['accounts', address],
   backup: () => ['backups'],
-  checker: () => ['settings', 'checks'],
+  checker: () => ['settings', 'filtering'],
   destination: () => ['queue'],
   directory: name => ['directories', name],
   dns: domain => ['domains', domain],
@@ -25,10 +25,11 @@ const places: Record<string, (subject: string) => string[]> = {
 };
 
 /** Problems are all shown. Of advice only the first is, and only when nothing is wrong. */
-export function Findings({ report }: { report: Report }) {
-  const problems = report.findings.filter(finding => finding.severity !== 'advice').length;
-  const [shown, rest] = [report.findings.slice(0, problems || 1), report.findings.slice(problems || 1)];
-  const list = (findings: Finding[]) => <ul>{findings.map(finding => <Item finding={finding} report={report} />)}</ul>;
+export function Findings({ report, screens }: { report: HealthReport; screens: AdminScreen[] }) {
+  const all = report.findings ?? [];
+  const problems = all.filter(finding => finding.severity !== 'advice').length;
+  const [shown, rest] = [all.slice(0, problems || 1), all.slice(problems || 1)];
+  const list = (findings: HealthFinding[]) => <ul>{findings.map(finding => <Item finding={finding} report={report} screens={screens} />)}</ul>;
   if (!shown.length) return null;
   return (
     <section class="findings" aria-label={t.toDo}>
@@ -38,15 +39,15 @@ export function Findings({ report }: { report: Report }) {
   );
 }
 
-function Item({ finding: { code, subject = '', severity, problem, remedy }, report }: { finding: Finding; report: Report }) {
+function Item({ finding: { code, subject = '', severity, problem, remedy }, report, screens }: { finding: HealthFinding; report: HealthReport; screens: AdminScreen[] }) {
   const place = (places[code] ?? places[code.split('.')[0]])?.(subject);
   const screen = screens.find(screen => screen.id === place?.[0] && (screen.forDomains || ofAll()));
   // A name or an address keeps its small first letter.
-  const sentence = (text: string) => text.replace(/^\p{L}+(?= )/u, word => (report.nodes.some(node => node.name === word) ? word : word[0].toUpperCase() + word.slice(1)));
+  const sentence = (text: string) => text.replace(/^\p{L}+(?= )/u, word => (report.nodes?.some(node => node.name === word) ? word : word[0].toUpperCase() + word.slice(1)));
   return (
     <li class={`site-card tone-${tones[severity] ?? 'none'}`} data-code={code}>
       <div>
-        <p><Badge tone={tones[severity]}>{t[severity]}</Badge> <strong>{sentence(said(problem))}</strong></p>
+        <p><Badge tone={tones[severity]}>{labelFor(t, severity)}</Badge> <strong>{sentence(said(problem))}</strong></p>
         <p>{sentence(said(remedy)).split('`').map((part, i) => (i % 2 ? <code translate={false}>{part}</code> : part))}</p>
       </div>
       {screen && <a class="button" href={href(...place)}>{screen.title()}<Icon name="right" /></a>}

@@ -1,17 +1,17 @@
 // A row for each node, and the map of who reaches whom.
 import { number, size } from '../../core/format';
+import type { HealthDisk, HealthNode } from '../api.gen';
 import { Badge, Table, terms, type Tone } from '../kit';
-import type { Node } from './report';
 import { t } from './words';
 
-function stateOf(node: Node): { tone: Tone; text: string } {
+function stateOf(node: HealthNode): { tone: Tone; text: string } {
   if (node.ready) return { tone: 'good', text: t.ready };
   if (!node.reached) return { tone: 'bad', text: t.down };
   if (node.vitals?.drained) return { tone: 'warning', text: t.drained };
   return { tone: 'warning', text: node.vitals?.disk.full ? t.diskFull : t.notReady };
 }
 
-export const Machines = ({ nodes }: { nodes: Node[] }) => (
+export const Machines = ({ nodes }: { nodes: HealthNode[] }) => (
   <section class="site-card machines">
     <div>
       <h2>{t.machines}</h2>
@@ -28,17 +28,17 @@ export const Machines = ({ nodes }: { nodes: Node[] }) => (
   </section>
 );
 
-const Disk = ({ free_bytes, total_bytes, full }: NonNullable<Node['vitals']>['disk']) => (
+const Disk = ({ free_bytes, total_bytes, full }: HealthDisk) => (
   <span class={`disk tone-${full ? 'bad' : 'good'}`}>
     {t.free(size(free_bytes))}
     <span><span style={{ width: `${100 - (100 * free_bytes) / total_bytes}%` }} /></span>
   </span>
 );
 
-const reaches = (from: Node, to: Node) => from.reached && !from.vitals?.unreached?.includes(to.id);
+const reaches = (from: HealthNode, to: HealthNode) => from.reached && !from.vitals?.unreached?.includes(to.id);
 
 /** The nodes stand on a circle. Dots run from the leader to those that follow it. */
-function ClusterMap({ nodes }: { nodes: Node[] }) {
+function ClusterMap({ nodes }: { nodes: HealthNode[] }) {
   const radius = nodes.length > 1 ? 74 : 0;
   const placed = nodes.map((node, i) => {
     const angle = (2 * Math.PI * i) / nodes.length;

@@ -8,14 +8,17 @@ import { Alerts } from './Alerts';
 import { Backups, Certificates, DNS, Queues } from './cards';
 import { Findings } from './Findings';
 import { Machines } from './Machines';
-import { said, tones, useReport, type Severity } from './report';
+import { said, tones, useReport } from './report';
 import { t } from './words';
 
-export const overview: AdminScreen = { id: 'overview', icon: { path: 'M3 12h4l3-7 4 14 3-7h4' }, title: () => t.title, View: Overview, forDomains: true, key: 'o' };
+/** `screens` returns the screens that findings can link to. */
+export const overview = (screens: () => AdminScreen[]): AdminScreen => ({
+  id: 'overview', icon: { path: 'M3 12h4l3-7 4 14 3-7h4' }, title: () => t.title, View: () => <Overview screens={screens()} />, forDomains: true, key: 'o',
+});
 
 const checkPatienceMs = 40_000;
 
-function Overview() {
+function Overview({ screens }: { screens: AdminScreen[] }) {
   const { report, error } = useReport();
   // What was true before the outage is not shown: it would say that all is well.
   if (error) return <Outage error={error} />;
@@ -25,8 +28,8 @@ function Overview() {
       <Verdict severity={report.verdict.severity} sentence={said(report.verdict.sentence)} note={t.asOf(new Date(report.at).toLocaleTimeString(locale.value))}>
         {ofAll() && <ActionButton run={() => callOnce('health', { thorough: true }, checkPatienceMs).then(() => toast(t.checked))}>{t.checkNow}</ActionButton>}
       </Verdict>
-      <Findings report={report} />
-      {ofAll() && <Machines nodes={report.nodes} />}
+      <Findings report={report} screens={screens} />
+      {ofAll() && <Machines nodes={report.nodes ?? []} />}
       {ofAll() && <div class="columns"><Queues report={report} /><Backups report={report} /><Certificates report={report} /></div>}
       <div class="columns"><DNS report={report} />{ofAll() && <Alerts />}</div>
       {ofAll() && <NodeCertificates />}
@@ -34,7 +37,7 @@ function Overview() {
   );
 }
 
-const Verdict = ({ severity, sentence, note, children }: { severity: Severity; sentence: string; note: string; children?: ComponentChildren }) => (
+const Verdict = ({ severity, sentence, note, children }: { severity: string; sentence: string; note: string; children?: ComponentChildren }) => (
   <div class={`site-verdict tone-${tones[severity]}`}>
     <Icon name={severity === 'ok' ? 'check' : 'junk'} />
     <div><strong role={severity === 'critical' ? 'alert' : 'status'}>{sentence}</strong><p>{note}</p></div>

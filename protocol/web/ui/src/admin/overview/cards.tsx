@@ -2,21 +2,21 @@
 import type { ComponentChildren } from 'preact';
 import { locale, number } from '../../core/format';
 import { href } from '../../core/router';
-import { Badge, Facts, terms, when } from '../kit';
-import type { Report } from './report';
+import type { HealthReport } from '../api.gen';
+import { Badge, Facts, labelFor, terms, when, type Tone } from '../kit';
 import { t } from './words';
 
 export const Card = ({ title, link, children }: { title: string; link?: string; children: ComponentChildren }) => (
   <section class="site-card"><h2>{link ? <a href={link}>{title}</a> : title}</h2>{children}</section>
 );
 
-export const Queues = ({ report }: { report: Report }) => (
+export const Queues = ({ report }: { report: HealthReport }) => (
   <Card title={t.queues} link={href('queue')}>
     <Facts of={(['in', 'local', 'remote', 'delayed', 'held'] as const).map(kind => [t[kind], number(report.queue?.[kind] ?? 0)])} />
   </Card>
 );
 
-export function Backups({ report }: { report: Report }) {
+export function Backups({ report }: { report: HealthReport }) {
   const { last, verified } = report.backups ?? {};
   return (
     <Card title={t.backups} link={href('backups')}>
@@ -25,22 +25,22 @@ export function Backups({ report }: { report: Report }) {
   );
 }
 
-export const Certificates = ({ report }: { report: Report }) => (
+export const Certificates = ({ report }: { report: HealthReport }) => (
   <Card title={t.certificates}>
-    <Facts of={report.nodes.map(({ name, vitals }) => [name, vitals?.certificate_until
+    <Facts of={(report.nodes ?? []).map(({ name, vitals }) => [name, vitals?.certificate_until
       ? <>{t.until(new Date(vitals.certificate_until).toLocaleDateString(locale.value, { dateStyle: 'medium' }))} {vitals.own_certificate && <Badge>{t.selfSigned}</Badge>}{vitals.acme_certificate && <Badge>ACME</Badge>}</>
       : t.unknown])} />
   </Card>
 );
 
-const recordTones = { ok: 'good', missing: 'warning', 'no-key': 'warning', wrong: 'bad', unknown: undefined } as const;
+const recordTones: Record<string, Tone> = { ok: 'good', missing: 'warning', 'no-key': 'warning', wrong: 'bad' };
 
-export const DNS = ({ report }: { report: Report }) => (
+export const DNS = ({ report }: { report: HealthReport }) => (
   <Card title="DNS">
     {report.dns?.map(({ domain, records }) => (
       <p key={domain} class="spread">
         <a href={href('domains', domain)}>{domain}</a>
-        {records?.map(({ kind, state }) => <Badge tone={recordTones[state]}>{kind}: {t[state]}</Badge>) ?? t.checking}
+        {records?.map(({ kind, state }) => <Badge tone={recordTones[state]}>{kind}: {labelFor(t, state)}</Badge>) ?? t.checking}
       </p>
     )) ?? terms.none}
   </Card>

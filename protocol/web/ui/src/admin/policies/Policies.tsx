@@ -1,7 +1,8 @@
 import { common } from '../../core/words';
+import type { Rule } from '../api.gen';
 import { AddButton, ask, Badge, Button, change, confirmRemoval, Noted, Section, Show, Table, terms, useRead, type AdminScreen, type Column, type Tone } from '../kit';
 import { Routes } from './Routes';
-import { editRule, type Rule } from './RuleForm';
+import { editRule } from './RuleForm';
 import { Trial } from './Trial';
 import { actions, directions, fields, t } from './words';
 
@@ -9,7 +10,7 @@ const tones: Record<string, Tone> = { block: 'bad', hold: 'warning', defer: 'war
 
 const columns = (): Column<Rule>[] => [
   [t.rule, r => <Noted note={r.note}>{r.id}</Noted>],
-  [t.conditions, r => r.conditions.map(c => <p>{c.header || fields[c.field]}: <b>{c.pattern}</b></p>)],
+  [t.conditions, r => r.conditions?.map(c => <p>{c.header || fields[c.field]}: <b>{c.pattern}</b></p>)],
   [t.action, r => (r.disabled ? <Badge>{actions[r.action]} · {t.off}</Badge> : <Badge tone={tones[r.action]}>{actions[r.action]}</Badge>)],
   [t.direction, r => directions[r.direction || 'both']],
   [t.position, r => r.position],
@@ -23,8 +24,8 @@ const ruleActions = (rule: Rule) => [
 
 const Rules = () => (
   <Section title={t.rules} hint={t.rulesHint}>
-    <Show of={useRead<Rule[]>('policy.list')}>{rules => (
-      <Table rows={rules} id={r => r.id} search={r => [r.id, r.note, r.conditions.map(c => c.pattern)].join(' ')} empty={t.noRules} columns={columns()} actions={ruleActions}>
+    <Show of={useRead('policy.list')}>{rules => (
+      <Table rows={rules} id={r => r.id} search={r => [r.id, r.note, r.conditions?.map(c => c.pattern)].join(' ')} empty={t.noRules} columns={columns()} actions={ruleActions}>
         <Button onClick={() => ask(close => <Trial close={close} />)}>{t.trial}</Button>
         <AddButton run={editRule}>{t.addRule}</AddButton>
       </Table>

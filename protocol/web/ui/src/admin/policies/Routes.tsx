@@ -1,15 +1,7 @@
 import { common } from '../../core/words';
+import type { Route } from '../api.gen';
 import { ActionButton, askForm, change, confirmRemoval, Noted, Section, Select, Show, Table, terms, TextField, useRead, verbatim } from '../kit';
 import { encryptions, t, ways } from './words';
-
-interface Route {
-  domain: string;
-  kind: string;
-  hosts?: string;
-  tls?: string;
-  user?: string;
-  text?: string;
-}
 
 const editRoute = (all: Route[], route?: Route) => askForm({
   title: route?.domain ?? t.addRoute,
@@ -39,7 +31,7 @@ const editRoute = (all: Route[], route?: Route) => askForm({
 
 export const Routes = () => (
   <Section title={t.routes} hint={t.routesHint}>
-    <Show of={useRead<Route[]>('route.list')}>{routes => (
+    <Show of={useRead('route.list')}>{routes => (
       <Table rows={routes} id={r => r.domain} empty={t.noRoutes}
         columns={[[terms.domain, r => r.domain], [t.way, r => <Noted note={r.hosts ?? r.text}>{ways[r.kind]}</Noted>], [t.tls, r => r.tls && encryptions[r.tls]]]}
         actions={r => [

@@ -1,37 +1,21 @@
+import type { Rule, RuleCondition } from '../api.gen';
 import { askForm, Button, change, changed, IconButton, Select, terms, TextField, verbatim } from '../kit';
 import { actions, directions, fields, t } from './words';
 
-interface Condition {
-  field: string;
-  header?: string;
-  pattern: string;
-}
-
-export interface Rule {
-  id: string;
-  position: number;
-  action: string;
-  direction: string;
-  reply?: string;
-  note?: string;
-  disabled?: boolean;
-  conditions: Condition[];
-}
-
 const maxConditions = 8;
-const blank: Condition = { field: 'sender', pattern: '' };
+const blank: RuleCondition = { field: 'sender', pattern: '' };
 const addresses = 'an@example.org · example.org · *.example.org';
 const examples: Record<string, string> = { client: '192.0.2.7 · 192.0.2.0/24', sender: addresses, recipient: addresses, from: addresses };
 
 /** As JoinConditions of queue/filter writes them. */
-function joined(conditions: Condition[]): Condition {
+function joined(conditions: RuleCondition[]): RuleCondition {
   const clean = conditions.map(c => ({ field: c.field, header: c.field === 'header' ? c.header : '', pattern: c.pattern.trim().replace(/\s+/g, ' ') }));
   if (clean.length === 1) return clean[0];
   return { field: 'all', header: '', pattern: clean.map(c => `${c.field}${c.header && `:${c.header}`} ${c.pattern}`).join('  and ') };
 }
 
-function Conditions({ value, onValue }: { value: Condition[]; onValue: (conditions: Condition[]) => void }) {
-  const part = (i: number, name: keyof Condition) => ({ value: value[i][name] ?? '', onValue: (to: string) => onValue(value.with(i, { ...value[i], [name]: to })) });
+function Conditions({ value, onValue }: { value: RuleCondition[]; onValue: (conditions: RuleCondition[]) => void }) {
+  const part = (i: number, name: keyof RuleCondition) => ({ value: value[i][name] ?? '', onValue: (to: string) => onValue(value.with(i, { ...value[i], [name]: to })) });
   return (
     <fieldset class="card stack">
       <legend>{t.conditions}</legend>
@@ -51,8 +35,8 @@ function Conditions({ value, onValue }: { value: Condition[]; onValue: (conditio
 }
 
 export function editRule(rule?: Rule) {
-  const { id = '', action = 'block', direction = 'both', reply = '', note = '', position = '', conditions = [blank] } = rule ?? {};
-  const initial = { id, action, direction: direction || 'both', reply, note, position: String(position), conditions };
+  const { id = '', action = 'block', direction = 'both', reply = '', note = '', position = '' } = rule ?? {};
+  const initial = { id, action, direction: direction || 'both', reply, note, position: String(position), conditions: rule?.conditions ?? [blank] };
   return askForm({
     title: rule ? `${t.rule} ${id}` : t.addRule,
     wide: true,

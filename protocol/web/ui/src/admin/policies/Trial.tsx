@@ -1,13 +1,8 @@
 // Trying a message against the rules.
 import { useState } from 'preact/hooks';
+import type { RuleVerdict } from '../api.gen';
 import { Dialog, Form, listOf, Noted, read, Select, Table, TextArea, TextField, useFields, verbatim } from '../kit';
 import { actions, directions, fields, t, verdicts } from './words';
-
-interface Verdict {
-  verdict: string;
-  matches: { id: string; action: string; excerpt: string; counts: boolean }[];
-  truncated?: boolean;
-}
 
 const maxFileBytes = 10 << 20;
 
@@ -21,12 +16,12 @@ const base64 = (blob: Blob) => new Promise<string>((resolve, reject) => {
 export function Trial({ close }: { close: () => void }) {
   const [{ from, to, client, direction, subject, body }, field] = useFields({ from: '', to: '', client: '', direction: 'in', subject: '', body: '' });
   const [file, setFile] = useState<File>();
-  const [verdict, setVerdict] = useState<Verdict>();
+  const [verdict, setVerdict] = useState<RuleVerdict>();
   async function run() {
     setVerdict(undefined);
     if (file && file.size > maxFileBytes) throw new Error(t.tooLarge);
     const message = await base64(file ?? new Blob([`From: ${from}\nTo: ${to}\nSubject: ${subject}\nContent-Type: text/plain; charset=utf-8\n\n${body}\n`]));
-    setVerdict(await read<Verdict>('policy.try', { message, from, to: listOf(to), client: client.trim(), direction }));
+    setVerdict(await read('policy.try', { message, from, to: listOf(to), client: client.trim(), direction }));
   }
   return (
     <Dialog title={t.trial} wide onClose={close}>
@@ -48,7 +43,7 @@ export function Trial({ close }: { close: () => void }) {
 
 const reveal = (element: HTMLElement | null) => void element?.scrollIntoView({ block: 'nearest' });
 
-const Outcome = ({ verdict, matches, truncated }: Verdict) => (
+const Outcome = ({ verdict, matches, truncated }: RuleVerdict) => (
   <div class="stack" ref={reveal}>
     <p class={verdict === 'accept' ? 'notice' : 'notice warning'}><b>{verdicts[verdict] ?? verdict}</b> {truncated && t.truncated}</p>
     <Table rows={matches} empty={t.noMatch}

@@ -1,7 +1,8 @@
 // Entries that a filter chooses, a page at a time, and actions on all of them.
+import type { QueueFilterInput, QueuePlace } from '../api.gen';
 import { Actions, Checkbox, ofAll, SearchField, Select, Show, terms, TextField, useCursor, useFields, useFresh, useSettled, verbatim, type Binder } from '../kit';
 import { actionsOn } from './actions';
-import { readPage, type Filter, type Place } from './entries';
+import { readPage } from './entries';
 import { EntryTable } from './EntryTable';
 import { states, t } from './words';
 
@@ -39,8 +40,8 @@ const Filters = ({ field, quarantined }: { field: Binder<typeof blank>; quaranti
   </div>
 );
 
-function Page({ filter, empty }: { filter: Filter; empty: string }) {
-  const [from, pager] = useCursor<Place>();
+function Page({ filter, empty }: { filter: QueueFilterInput; empty: string }) {
+  const [from, pager] = useCursor<QueuePlace>();
   return (
     <Show of={useFresh(() => readPage(filter, from), { from }, 5)}>{({ entries, next }) => (
       <>

@@ -1,27 +1,21 @@
 // The queue, and the quarantine, which is a part of it.
 import { number, size } from '../../core/format';
-import { Facts, Section, Show, Table, terms, told, useRead, when, type AdminScreen } from '../kit';
+import { Facts, Section, Show, Table, terms, translate, useRead, when, type AdminScreen } from '../kit';
 import { Story } from '../trace/Story';
-import type { Place, Shown } from './entries';
 import { EntryTable } from './EntryTable';
 import { Listing } from './Listing';
 import { t } from './words';
 
-interface Summary {
-  groups: { domain: string; reason: string; entries: number; oldest: string }[];
-  next?: Place;
-}
-
 const largestGroups = 8;
 
 function Queue() {
-  const summary = useRead<Summary>('queue.summary', {}, 10).value;
+  const summary = useRead('queue.summary', {}, 10).value;
   return (
     <>
-      {!!summary?.groups.length && (
+      {!!summary?.groups?.length && (
         <Section title={t.why} hint={summary.next && t.partial}>
           <Table rows={summary.groups.slice(0, largestGroups)} empty={t.empty}
-            columns={[[terms.domain, g => g.domain], [t.recipients, g => number(g.entries)], [t.reason, g => told(g.reason)], [t.since, g => when(g.oldest)]]} />
+            columns={[[terms.domain, g => g.domain], [t.recipients, g => number(g.entries)], [t.reason, g => translate(g.reason_message, g.reason)], [t.since, g => when(g.oldest)]]} />
         </Section>
       )}
       <Section key="listing" title={t.waiting}><Listing /></Section>
@@ -30,13 +24,13 @@ function Queue() {
 }
 
 const Message = ({ id }: { id: string }) => (
-  <Show of={useRead<Shown>('queue.show', { id }, 5)}>{({ messages, trace }) => (
+  <Show of={useRead('queue.show', { id }, 5)}>{({ messages, trace }) => (
     <>
-      {!messages.length && <p class="notice">{t.left}</p>}
-      {messages.map(m => (
+      {!messages?.length && <p class="notice">{t.left}</p>}
+      {messages?.map(m => (
         <div class="section stack">
           <Facts of={[[t.subject, m.subject], [t.from, m.from], [t.account, m.account], [t.size, size(m.bytes)]]} />
-          <EntryTable entries={m.entries} empty={t.left} />
+          <EntryTable entries={m.entries ?? []} empty={t.left} />
         </div>
       ))}
       {trace && <Section title={t.story}><Story trace={trace} /></Section>}

@@ -1,14 +1,15 @@
 import { number } from '../../core/format';
+import type { QueueEntry, QueueFilterInput } from '../api.gen';
 import { askForm, changeQuietly, refresh, terms, TextField, toast, type MenuItem } from '../kit';
-import { count, pieces, type Entry, type Filter } from './entries';
+import { count, pieces } from './entries';
 import { actionNames, consequences, t } from './words';
 
 type Action = keyof typeof actionNames;
 
-async function act(request: { action: Action; filter: Filter; up_to: number; reason?: string }) {
+async function act(request: { action: Action; filter: QueueFilterInput; up_to: number; reason?: string }) {
   let [done, skipped] = [0, 0];
   try {
-    for await (const piece of pieces<{ done: number; gone?: number; skipped?: number }>('queue.act', request, changeQuietly)) {
+    for await (const piece of pieces('queue.act', request, changeQuietly)) {
       done += piece.done;
       skipped += (piece.gone ?? 0) + (piece.skipped ?? 0);
     }
@@ -19,7 +20,7 @@ async function act(request: { action: Action; filter: Filter; up_to: number; rea
 }
 
 /** Counts, asks and acts. Mail that comes in after the count is left alone. */
-async function offer(action: Action, filter: Filter) {
+async function offer(action: Action, filter: QueueFilterInput) {
   const { entries, messages, last } = await count(filter);
   if (!entries) return toast(terms.noMatch);
   if (action === 'retry') return act({ action, filter, up_to: last });
@@ -37,10 +38,10 @@ async function offer(action: Action, filter: Filter) {
   });
 }
 
-export function actionsOn(filter: Filter, fitting: Action[] = ['retry', 'hold', 'release', 'bounce', 'delete']): MenuItem[] {
+export function actionsOn(filter: QueueFilterInput, fitting: Action[] = ['retry', 'hold', 'release', 'bounce', 'delete']): MenuItem[] {
   const actions: Action[] = filter.quarantined ? ['release', 'delete'] : fitting;
   return actions.map(action => ({ label: actionNames[action], danger: action === 'delete', run: () => offer(action, filter) }));
 }
 
-export const entryActions = (e: Entry) =>
+export const entryActions = (e: QueueEntry) =>
   actionsOn({ ids: [e.queue_id], recipient: e.recipient, quarantined: e.quarantined }, e.held ? ['release', 'bounce', 'delete'] : ['retry', 'hold', 'bounce', 'delete']);

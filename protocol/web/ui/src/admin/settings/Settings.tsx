@@ -1,35 +1,27 @@
-// The cluster's settings. Names, ranges and the English come from the node, the Vietnamese from vi/.
+// The cluster's settings. Their names, ranges and descriptions come from the node.
 import './settings.css';
 import { useEffect, useState } from 'preact/hooks';
 import { fold } from '../../core/format';
-import { language } from '../../core/preferences';
 import { route } from '../../core/router';
 import { common } from '../../core/words';
+import type { Setting } from '../api.gen';
 import {
-  ask, Badge, Button, change, Checkbox, Dialog, Form, SearchField, Section, Select, Show, terms, TextField, toast, useFields, useRead, verbatim, type AdminScreen, type ApiError,
+  ask, Badge, Button, change, Checkbox, Dialog, Form, SearchField, Section, Select, Show, terms, TextField, toast, translate, useFields, useRead, verbatim, type AdminScreen, type ApiError,
 } from '../kit';
-import { catalogues } from '../kit/translate';
 import { groups, t } from './words';
 
-interface Setting {
-  name: string;
-  value: string;
-  default: string;
-  set: boolean;
-  type: string;
-  range: string;
-  doc: string;
-}
+/** A setting in its standard spelling, which older nodes do not send. It can still be found by its stored name. */
+const standard = (s: Setting) => ({
+  ...s, storedName: s.name, name: s.standard_name || s.name, value: s.standard_value || s.value, default: s.standard_default || s.default, range: s.standard_range || s.range,
+});
 
-const explanation = (s: Setting) => (language.value === 'vi' && catalogues.settings[s.name]) || s.doc;
+const explanation = (s: Setting) => translate(s.doc_message, s.doc);
 const groupOf = (s: Setting) => s.name.split('.')[0];
 const shown = (s: Setting, value: string) => (s.type === 'yes or no' ? terms[value as 'yes' | 'no'] : value || t.empty);
 const choices = (s: Setting) => (s.type === 'yes or no' ? ['yes', 'no'] : s.type === 'choice' ? s.range.split(', ') : undefined);
 
-const rangeWords: Record<string, string> = { to: 'đến', or: 'hoặc', each: 'mỗi bước', 'some of': 'chọn trong' };
-
 function hint(s: Setting): string {
-  const range = language.value === 'vi' ? s.range.replace(/\b(to|or|each|some of)\b/g, word => rangeWords[word]) : s.range;
+  const range = translate(s.range_message, s.range);
   return [`${t.byDefault} ${shown(s, s.default)}.`, range && !choices(s) && `${t.range} ${range}.`, /duration|steps/.test(s.type) && t.units].filter(Boolean).join(' ');
 }
 
@@ -40,7 +32,7 @@ function Editor({ setting, close }: { setting: Setting; close: () => void }) {
   const control = { label: t.value, hint: hint(setting), ...field('value') };
   async function save() {
     await change('set', { name: setting.name, ...(values.reset ? { reset: true } : values) }).catch((error: ApiError) => {
-      if (error.said.includes('--force')) setForcible(true);
+      if (error.codes.some(code => code.endsWith('.check_failed'))) setForcible(true);
       throw error;
     });
     close();
@@ -82,12 +74,12 @@ function Settings() {
   const [{ query, onlyChanged }, field] = useFields({ query: linked, onlyChanged: false });
   useEffect(() => field('query').onValue(linked), [linked]);
   const sought = fold(query).split(/\s+/);
-  const matches = (s: Setting) => (s.set || !onlyChanged) && sought.every(word => fold([s.name, groups[groupOf(s)], explanation(s)].join(' ')).includes(word));
+  const matches = (s: ReturnType<typeof standard>) => (s.set || !onlyChanged) && sought.every(word => fold([s.name, s.storedName, groups[groupOf(s)], explanation(s)].join(' ')).includes(word));
   return (
     <>
       <p class="muted">{t.hint}</p>
       <div class="row wrap tools"><SearchField {...field('query')} /><Checkbox label={t.onlyChanged} {...field('onlyChanged')} /></div>
-      <Show of={useRead<Setting[]>('settings')}>{settings => <Groups settings={settings.filter(matches)} />}</Show>
+      <Show of={useRead('settings')}>{settings => <Groups settings={settings.map(standard).filter(matches)} />}</Show>
     </>
   );
 }

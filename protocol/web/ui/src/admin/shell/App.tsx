@@ -6,7 +6,7 @@ import { Banners } from '../../shell/frame';
 import { Gate } from '../../shell/Gate';
 import { ScreenView, useArrival, useTitle } from '../../shell/ScreenView';
 import { t as shell } from '../../shell/words';
-import { Copyable, Dialogs, Icon, me, Pending, read, Toasts, useLoad, type Administrator, type AdminScreen, type ApiError, type Loaded } from '../kit';
+import { Copyable, Dialogs, Icon, me, Pending, read, Toasts, useLoad, type AdminScreen, type ApiError, type Loaded } from '../kit';
 import { Sidebar, TopBar } from './Navigation';
 import { myScreens } from './places';
 import { t } from './words';
@@ -14,7 +14,7 @@ import { t } from './words';
 async function identify() {
   const before = me.peek()?.name;
   try {
-    me.value = await read<Administrator>('whoami');
+    me.value = await read('whoami');
   } catch (error) {
     me.value = undefined;
     throw error;

@@ -1,6 +1,7 @@
-import { language, phone } from '../../core/preferences';
+import { phone } from '../../core/preferences';
 import { logOut } from '../../login/Login';
 import { Brand, Drawer, Place } from '../../shell/frame';
+import { LanguageButtons } from '../../shell/LanguageButtons';
 import { t as shell } from '../../shell/words';
 import { ask, Button, fail, Icon, IconButton, me, Menu } from '../kit';
 import { sections } from '../screens';
@@ -23,13 +24,12 @@ export const Sidebar = () => (
 const openDrawer = () => ask(close => <Drawer label={t.menu} user={me.value?.name} close={() => close()}><Sidebar /></Drawer>);
 
 export function TopBar() {
-  const other = language.value === 'vi' ? 'en' : 'vi';
   return (
     <header class="top-bar row">
       <Button class="skip" onClick={() => document.querySelector('main')!.focus()}>{shell.skip}</Button>
       {phone.value ? <IconButton icon="menu" label={t.menu} onClick={openDrawer} /> : <Brand />}
       <b class="grow">{shell.administration}</b>
-      <Button kind="quiet" lang={other} onClick={() => (language.value = other)}>{other === 'vi' ? 'Tiếng Việt' : 'English'}</Button>
+      <LanguageButtons />
       {!phone.value && <span class="clip muted">{me.value?.name}</span>}
       <Menu icon="person" label={shell.account} items={[
         { icon: 'keyboard', label: shell.shortcuts, run: showShortcuts },

@@ -1,16 +1,17 @@
 import { words } from '../../core/words';
 
-export const t = words({
-  menu: ['Menu', 'Trình đơn'],
-  people: ['People and addresses', 'Người dùng và địa chỉ'],
-  mail: ['Mail', 'Thư'],
-  site: ['Site', 'Hệ thống'],
-  toMail: ['Back to the mail', 'Về hộp thư'],
-  noRole: ['This account is not an administrator.', 'Tài khoản này không phải là quản trị viên.'],
-  firstRole: ['Ask an administrator for the role. The first one is made on a node, with:', 'Hãy nhờ quản trị viên cấp quyền. Quản trị viên đầu tiên được tạo trên máy chủ bằng lệnh:'],
-  noMajority: ['While most nodes are down, nobody can log in. To see what is wrong, run this on any node that is up:',
-    'Khi đa số máy chủ ngừng hoạt động thì không ai đăng nhập được. Để biết sự cố, hãy chạy lệnh sau trên một máy chủ còn hoạt động:'],
-  next: ['Next row', 'Dòng tiếp theo'],
-  previous: ['Previous row', 'Dòng trước'],
-  add: ['Add', 'Thêm mới'],
+export const t = words('admin.shell', {
+  menu: 'Menu',
+  people: 'Users and domains',
+  mail: 'Mail flow',
+  site: 'System',
+  toMail: 'Back to webmail',
+  noRole: 'This account is not an administrator.',
+  firstRole:
+    'Ask an administrator to assign you a role. To create the first administrator, run this command on a node:',
+  noMajority:
+    'Nobody can log in while the cluster has no quorum. To see what is wrong, run this command on any running node:',
+  next: 'Next row',
+  previous: 'Previous row',
+  add: 'Add',
 });

@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { go, href, route } from '../../core/router';
 import { Button, orNone, refresh, SearchField, Show, terms, useRead, type AdminScreen } from '../kit';
 import { t as queue } from '../queue/words';
-import { Story, type Trace } from './Story';
+import { Story } from './Story';
 import { t } from './words';
 
 const maxTraces = 1000;
@@ -30,7 +30,7 @@ function Traces() {
 function Found({ what }: { what: string }) {
   const [limit, setLimit] = useState(20);
   return (
-    <Show of={orNone(useRead<Trace[]>('trace', { what, limit }))}>{traces => (
+    <Show of={orNone(useRead('trace', { what, limit }))}>{traces => (
       <>
         {!traces.length && <p class="notice" role="status">{t.unknown}</p>}
         {traces.toReversed().map(trace => (

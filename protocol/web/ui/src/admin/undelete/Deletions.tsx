@@ -2,12 +2,13 @@ import { useRef } from 'preact/hooks';
 import { number, size } from '../../core/format';
 import { roleNames, type Role } from '../../core/mailboxes';
 import { go } from '../../core/router';
+import type { Deletion, UndeletePlan } from '../api.gen';
 import { ActionButton, Badge, Checkbox, Select, Show, Table, terms, TextField, useFields, useRead, when } from '../kit';
-import { purge, restore, sum, type Choice, type Deletion, type Plan } from './actions';
+import { purge, restore, sum } from './actions';
 import { t } from './words';
 
 /** A place is an address. That of a removed account, whose address may be another's by now, begins with its id and a colon. */
-export function accountAt(place: string): Choice {
+export function accountAt(place: string) {
   const [, id, address] = /^(?:(\d+):)?(.*)/.exec(place)!;
   return { address, id: Number(id ?? 0) };
 }
@@ -20,14 +21,14 @@ const moment = (local: string) => (isNaN(Date.parse(local)) ? undefined : new Da
 const only = (d: Deletion) => ({ folder: d.folder, since: d.first, until: new Date(Date.parse(d.last) + 1).toISOString() });
 
 /** An account that has come back or gone for good may have left this place. */
-const leave = (done?: Plan) => void (done?.account && go('undelete'));
+const leave = (done?: UndeletePlan) => void (done?.account && go('undelete'));
 
 export function Deletions({ id }: { id: string }) {
   const [filter, field] = useFields({ folder: '', since: '', until: '', moved: false });
   const choice = { ...accountAt(id), ...filter, since: moment(filter.since), until: moment(filter.until) };
-  const preview = useRead<Plan>('undelete.restore.preview', choice);
+  const preview = useRead('undelete.restore.preview', choice);
   const folders = useRef(new Set<string>()).current; // all that were seen, so that a filter does not shorten its own list
-  preview.value?.deletions.forEach(d => folders.add(d.folder));
+  preview.value?.deletions?.forEach(d => folders.add(d.folder));
   return (
     <>
       <div class="row wrap tools">

@@ -1,24 +1,16 @@
 import { number, size } from '../../core/format';
 import { href } from '../../core/router';
+import type { KeptAccount } from '../api.gen';
 import { Badge, ofAll, Show, Table, useRead, when, type AdminScreen } from '../kit';
 import { accountAt, Deletions } from './Deletions';
 import { t } from './words';
 
-interface Kept {
-  id: number;
-  address: string;
-  removed: boolean;
-  messages: number;
-  bytes: number;
-  last: string;
-}
-
-const placeOf = (a: Kept) => (a.removed ? `${a.id}:${a.address}` : a.address);
+const placeOf = (a: KeptAccount) => (a.removed ? `${a.id}:${a.address}` : a.address);
 
 const span = (seconds: number) => (seconds % 86400 ? t.hours(seconds / 3600) : t.days(seconds / 86400));
 
 const Accounts = () => (
-  <Show of={useRead<{ window_seconds: number; accounts: Kept[] }>('undelete.list')}>{kept => (
+  <Show of={useRead('undelete.list')}>{kept => (
     <>
       <p class="muted">
         {kept.window_seconds ? t.keptFor(span(kept.window_seconds)) : t.off} {ofAll() && <a href={href('settings', 'mailbox.undelete')}>{t.changeWindow}</a>}

@@ -1,0 +1,1856 @@
+// Code generated from the OpenAPI description by apitypes_test.go. DO NOT EDIT.
+
+export interface Methods {
+  'account.access': { request: AccountRequest; response: Access };
+  'account.add': { request: AccountRequest; response: Empty };
+  'account.app-password.add': { request: AccountRequest; response: AppPassword };
+  'account.app-password.remove': { request: AccountRequest; response: Empty };
+  'account.export': { request: ListExportRequest; response: ListExport };
+  'account.export-hashes': { request: ListExportRequest; response: ListExport };
+  'account.import': { request: ListRequest; response: ListReport };
+  'account.import.preview': { request: ListRequest; response: ListReport };
+  'account.list': { request: EmptyInput; response: Account[] | null };
+  'account.passwd': { request: AccountRequest; response: PasswordChanged };
+  'account.remove': { request: AccountRequest; response: Empty };
+  'account.resume': { request: ResumeRequest; response: Resumed };
+  'account.search': { request: AccountSearchInput; response: AccountPage };
+  'account.second-factor.reset': { request: AccountRequest; response: Access };
+  'account.secure': { request: SecureRequest; response: Secured };
+  'account.session.end': { request: AccountRequest; response: Access };
+  'account.set': { request: AccountRequest; response: Empty };
+  'account.show': { request: AccountRequest; response: Account };
+  'alert.show': { request: EmptyInput; response: Alerts };
+  'alert.test': { request: EmptyInput; response: Alerts };
+  'alert.webhook': { request: WebhookRequest; response: Alerts };
+  'alert.weekly': { request: EmptyInput; response: Week };
+  'alias.add': { request: AliasRequest; response: Alias };
+  'alias.export': { request: ListExportRequest; response: ListExport };
+  'alias.import': { request: ListRequest; response: ListReport };
+  'alias.import.preview': { request: ListRequest; response: ListReport };
+  'alias.list': { request: EmptyInput; response: Alias[] | null };
+  'alias.remove': { request: AliasRequest; response: Empty };
+  'alias.set': { request: AliasRequest; response: Alias };
+  'alias.show': { request: AliasRequest; response: Alias };
+  'audit.list': { request: AuditQueryInput; response: AuditPage };
+  'backup.cancel': { request: EmptyInput; response: Empty };
+  'backup.hold': { request: HoldRequest; response: Empty };
+  'backup.list': { request: EmptyInput; response: Backups };
+  'backup.lost': { request: EmptyInput; response: BodyList };
+  'backup.now': { request: EmptyInput; response: BackupJob };
+  'backup.prune': { request: EmptyInput; response: BackupJob };
+  'backup.record': { request: HealthBackupInput; response: HealthBackups };
+  'backup.restore': { request: RestoreRequest; response: BackupJob };
+  'backup.restore-from': { request: RestoreFromRequest; response: BackupJob };
+  'backup.target': { request: BackupTargetRequest; response: Backups };
+  'backup.verify': { request: BackupChoiceInput; response: BackupJob };
+  'certificate.new-key': { request: ACMEKeyRequest; response: ClientCertificate };
+  'certificate.off': { request: ACMEOffRequest; response: ClientCertificate };
+  'certificate.on': { request: ACMERequest; response: ClientCertificate };
+  'certificate.renew': { request: EmptyInput; response: ClientCertificate };
+  'certificate.retry': { request: EmptyInput; response: ClientCertificate };
+  'certificate.show': { request: EmptyInput; response: ClientCertificate };
+  'certificate.terms': { request: ACMEServerInput; response: ACMETerms };
+  'check': { request: EmptyInput; response: Empty };
+  'cluster.certificates': { request: EmptyInput; response: Certificates };
+  'cluster.rotate-ca': { request: EmptyInput; response: Certificates };
+  'cluster.rotate-keys': { request: EmptyInput; response: Empty };
+  'directory.add': { request: DirectoryRequest; response: SyncReport };
+  'directory.list': { request: EmptyInput; response: Directory[] | null };
+  'directory.remove': { request: DirectoryNameInput; response: Empty };
+  'directory.set': { request: DirectoryRequest; response: SyncReport };
+  'directory.settings': { request: EmptyInput; response: DirectorySetting[] | null };
+  'directory.show': { request: DirectoryNameInput; response: Directory };
+  'directory.sync': { request: SyncRequest; response: SyncReport };
+  'directory.test': { request: DirectoryTestRequest; response: DirectoryTest };
+  'dkim.activate': { request: DKIMRequest; response: DKIMKeys[] | null };
+  'dkim.create': { request: DKIMRequest; response: DKIMKeys[] | null };
+  'dkim.log': { request: AuditRequest; response: AuditEvent[] | null };
+  'dkim.remove': { request: DKIMRequest; response: Empty };
+  'dkim.rotate': { request: DKIMRequest; response: DKIMKeys[] | null };
+  'dkim.show': { request: DKIMRequest; response: DKIMKeys[] | null };
+  'dns.check': { request: DNSRequest; response: DNSDomain };
+  'dns.record.add': { request: ZoneRecordRequest; response: ZoneChange };
+  'dns.record.list': { request: ZoneNameInput; response: ZoneRecord[] | null };
+  'dns.record.remove': { request: ZoneRecordRequest; response: ZoneChange };
+  'dns.records': { request: DNSRequest; response: DNSDomain[] | null };
+  'dns.zone.add': { request: ZoneRequest; response: Zone };
+  'dns.zone.export': { request: ZoneFileRequest; response: ZoneFile };
+  'dns.zone.import': { request: ZoneImportRequest; response: ZoneChange };
+  'dns.zone.list': { request: EmptyInput; response: Zone[] | null };
+  'dns.zone.remove': { request: ZoneNameInput; response: Empty };
+  'dns.zone.roll': { request: ZoneRollRequest; response: Zone };
+  'dns.zone.set': { request: ZoneRequest; response: Zone };
+  'dns.zone.set-transfer-key': { request: TransferKeyRequest; response: TransferKey };
+  'dns.zone.show': { request: ZoneNameInput; response: Zone };
+  'dns.zone.transfer-key': { request: ZoneNameInput; response: TransferKey };
+  'doctor': { request: EmptyInput; response: Diagnosis };
+  'domain.add': { request: DomainRequest; response: Empty };
+  'domain.list': { request: EmptyInput; response: Domain[] | null };
+  'domain.remove': { request: DomainRequest; response: Empty };
+  'domain.set': { request: DomainRequest; response: Empty };
+  'domain.show': { request: DomainRequest; response: Domain };
+  'export.folders': { request: AccountRequest; response: AccountFolders };
+  'forward.list': { request: RulesQueryInput; response: Forwarding[] | null };
+  'forward.set': { request: ForwardRequest; response: Forwarding };
+  'group.add': { request: AliasRequest; response: Alias };
+  'group.list': { request: EmptyInput; response: Alias[] | null };
+  'group.remove': { request: AliasRequest; response: Empty };
+  'group.set': { request: AliasRequest; response: Alias };
+  'group.show': { request: AliasRequest; response: Alias };
+  'health': { request: HealthRequest; response: HealthReport };
+  'import.folders': { request: ImportFoldersRequest; response: AccountFolders };
+  'import.forget': { request: AccountRequest; response: Empty };
+  'import.known': { request: ImportKnownRequest; response: ImportKnown };
+  'invite': { request: InviteRequest; response: InviteResponse };
+  'log-level': { request: LogLevelInput; response: LogLevel };
+  'node.address': { request: AddressRequest; response: NodeAddress };
+  'node.drain': { request: NodeRequest; response: Drain };
+  'node.invite': { request: EmptyInput; response: InviteResponse };
+  'node.list': { request: EmptyInput; response: Nodes };
+  'node.remove': { request: NodeRequest; response: Removal };
+  'node.replace': { request: NodeRequest; response: Replacement };
+  'node.replace.cancel': { request: NodeRequest; response: Replacement };
+  'node.undrain': { request: NodeRequest; response: Drain };
+  'openapi': { request: EmptyInput; response: Record<string, unknown | null> | null };
+  'policy.add': { request: RuleRequest; response: Rule };
+  'policy.list': { request: EmptyInput; response: Rule[] | null };
+  'policy.log': { request: AuditRequest; response: AuditEvent[] | null };
+  'policy.remove': { request: RuleRequest; response: Empty };
+  'policy.set': { request: RuleRequest; response: Rule };
+  'policy.try': { request: RuleTrialInput; response: RuleVerdict };
+  'profile': { request: ProfileRequest; response: Profile };
+  'queue.act': { request: QueueActRequest; response: QueueActed };
+  'queue.count': { request: QueueCountRequest; response: QueueCount };
+  'queue.list': { request: QueueListRequest; response: QueueList };
+  'queue.show': { request: QueueShowRequest; response: QueueShow };
+  'queue.summary': { request: QueueSummaryRequest; response: QueueSummary };
+  'reports': { request: ReportsRequest; response: Reports };
+  'reports.send': { request: EmptyInput; response: ReportsSent };
+  'role.list': { request: EmptyInput; response: Role[] | null };
+  'role.remove': { request: RoleInput; response: Empty };
+  'role.set': { request: RoleInput; response: Role };
+  'route.list': { request: EmptyInput; response: Route[] | null };
+  'route.remove': { request: RouteRequest; response: Empty };
+  'route.set': { request: RouteRequest; response: Empty };
+  'set': { request: SettingRequest; response: Setting };
+  'settings': { request: SettingRequest; response: Setting[] | null };
+  'share.add': { request: ShareRequest; response: Empty };
+  'share.list': { request: ShareRequest; response: Share[] | null };
+  'share.name': { request: ShareRequest; response: Empty };
+  'share.remove': { request: ShareRequest; response: Empty };
+  'sieve.activate': { request: SieveRequest; response: SieveScript };
+  'sieve.get': { request: SieveRequest; response: SieveScript };
+  'sieve.list': { request: SieveRequest; response: SieveScript[] | null };
+  'sieve.put': { request: SieveRequest; response: SieveScript };
+  'sieve.remove': { request: SieveRequest; response: SieveScript };
+  'spam.forget': { request: SpamForgetRequest; response: SpamCount };
+  'spam.learn': { request: SpamLearnRequest; response: SpamCount };
+  'spam.rspamd-password': { request: SpamPasswordRequest; response: Empty };
+  'spam.score': { request: SpamScoreRequest; response: SpamScore };
+  'spam.status': { request: EmptyInput; response: SpamStatus };
+  'spent': { request: EmptyInput; response: BenchSpent };
+  'state-hash': { request: EmptyInput; response: StateHash };
+  'state-hash.all': { request: StateHashesRequest; response: StateHashes };
+  'status': { request: EmptyInput; response: Status };
+  'token.add': { request: TokenRequest; response: Token };
+  'token.list': { request: EmptyInput; response: Token[] | null };
+  'token.revoke': { request: RevokeRequest; response: Token };
+  'trace': { request: TraceRequest; response: Trace[] | null };
+  'undelete.list': { request: EmptyInput; response: KeptAccounts };
+  'undelete.purge': { request: UndeleteRequest; response: UndeletePlan };
+  'undelete.purge.preview': { request: UndeleteRequest; response: UndeletePlan };
+  'undelete.restore': { request: UndeleteRequest; response: UndeletePlan };
+  'undelete.restore.preview': { request: UndeleteRequest; response: UndeletePlan };
+  'upgrade.check': { request: EmptyInput; response: Upgrade };
+  'upgrade.finish': { request: EmptyInput; response: Upgrade };
+  'vacation.list': { request: RulesQueryInput; response: Vacation[] | null };
+  'vacation.set': { request: VacationRequest; response: Vacation };
+  'whoami': { request: EmptyInput; response: Identity };
+}
+
+export type ACMEKeyRequest = {
+  key_type?: string;
+  revoke?: boolean;
+};
+
+export type ACMEOffRequest = {
+  discard?: boolean;
+};
+
+export type ACMERequest = {
+  agree_to_terms?: boolean;
+  binding_id?: string;
+  binding_key?: string;
+  challenges?: string[];
+  contact?: string;
+  directory?: string;
+  key_type?: string;
+  profile?: string;
+  roots?: string;
+};
+
+export type ACMEServer = {
+  challenges?: string[];
+  contact?: string;
+  directory: string;
+  profile?: string;
+  roots?: string;
+};
+
+export type ACMEServerInput = {
+  challenges?: string[];
+  contact?: string;
+  directory?: string;
+  profile?: string;
+  roots?: string;
+};
+
+export type ACMETerms = {
+  needs_binding: boolean;
+  url?: string;
+};
+
+export type Access = {
+  removed_shares?: Share[];
+  second_factors: SecondFactors;
+  sessions: Session[] | null;
+};
+
+export type AccessPath = {
+  account?: string;
+  id?: string;
+  kind: string;
+  name?: string;
+  to?: string[];
+};
+
+export type Account = {
+  address: string;
+  app_passwords?: AppPassword[];
+  directory?: string;
+  directory_state?: string;
+  id: number;
+  limit_bytes: number;
+  limit_messages: number;
+  may_send_as?: string[];
+  messages: number;
+  name: string;
+  quota_bytes: number;
+  quota_messages: number;
+  refused_logins?: RefusedLogin[];
+  refused_logins_unknown?: string[];
+  shared_name?: string;
+  suspended: boolean;
+  used_bytes: number;
+};
+
+export type AccountFolders = {
+  account: number;
+  address: string;
+  folders: MovedFolder[] | null;
+};
+
+export type AccountPage = {
+  accounts: Account[] | null;
+  total: number;
+};
+
+export type AccountRequest = {
+  address?: string;
+  id?: string;
+  label?: string;
+  may_send_as?: string[];
+  name?: string;
+  new_name?: string;
+  password?: string;
+  quota_bytes?: number;
+  quota_messages?: number;
+  suspended?: boolean;
+};
+
+export type AccountSearchInput = {
+  domain?: string;
+  largest?: boolean;
+  limit?: number;
+  offset?: number;
+  suspended?: boolean;
+  text?: string;
+};
+
+export type AddressRequest = {
+  address?: string;
+  id?: string;
+};
+
+export type Alerts = {
+  mail_to: string[] | null;
+  webhook: string;
+};
+
+export type Alias = {
+  address: string;
+  description: string;
+  directory?: string;
+  elsewhere?: string[];
+  group: boolean;
+  targets: string[] | null;
+};
+
+export type AliasRequest = {
+  add?: string[];
+  address?: string;
+  description?: string;
+  remove?: string[];
+  targets?: string[];
+};
+
+export type AppPassword = {
+  created: string;
+  id: string;
+  label: string;
+  password?: string;
+};
+
+export type AuditEntry = {
+  details?: Record<string, unknown | null>;
+  from?: string;
+  id: string;
+  method: string;
+  node: string;
+  outcome: string;
+  subject?: string;
+  text?: string;
+  time: string;
+  via: string;
+  who: string;
+};
+
+export type AuditEvent = {
+  node: string;
+  text: string;
+  time: string;
+  who: string;
+};
+
+export type AuditPage = {
+  entries: AuditEntry[] | null;
+  next?: string;
+};
+
+export type AuditQueryInput = {
+  before?: string;
+  domain?: string;
+  limit?: number;
+  method?: string;
+  outcome?: string;
+  since?: string;
+  text?: string;
+  until?: string;
+  who?: string;
+};
+
+export type AuditRequest = {
+  limit?: number;
+};
+
+export type Backup = {
+  added_bytes: number;
+  damaged?: boolean;
+  expired?: boolean;
+  id: string;
+  lost?: number;
+  messages: number;
+  taken: string;
+  verified?: string;
+};
+
+export type BackupChoiceInput = {
+  as_of?: string;
+};
+
+export type BackupJob = {
+  backup?: Backup;
+  began: string;
+  ended?: string;
+  error?: string;
+  freed_bytes: number;
+  id: string;
+  kind: string;
+  mail?: Restored;
+  node?: string;
+  pruned: number;
+  request?: RestoreRequestOutput;
+};
+
+export type BackupTargetRequest = {
+  access_key?: string;
+  adopt?: boolean;
+  age_key?: string;
+  location?: string;
+  secret_key?: string;
+  unencrypted?: boolean;
+};
+
+export type Backups = {
+  backups: Backup[] | null;
+  encrypted: boolean;
+  ended?: BackupJob[];
+  failure?: string;
+  keep?: number;
+  location: string;
+  next?: string;
+  running?: BackupJob;
+  schedule?: string;
+};
+
+export type BodyList = {
+  ids: string[] | null;
+};
+
+export type BodyListInput = {
+  ids?: string[];
+};
+
+export type Certificates = {
+  fingerprint: string;
+  nodes: NodeCertificate[] | null;
+  rotated?: string;
+  rotations: number;
+  step?: string;
+  until: string;
+};
+
+export type CertifiedName = {
+  certified: boolean;
+  challenge?: string;
+  name: string;
+  needed: boolean;
+  next_try?: string;
+  trouble?: string;
+};
+
+export type ClientCertificate = {
+  account?: string;
+  error?: string;
+  issued?: IssuedCertificate;
+  names?: CertifiedName[];
+  next_try?: string;
+  on: boolean;
+  origin: string;
+  revoking?: Revocation;
+  server?: ACMEServer;
+  tlsa?: string[];
+  until?: string;
+  working: boolean;
+};
+
+export type DKIMKeys = {
+  domain: string;
+  keys: string;
+  made: string;
+  records: DKIMRecord[] | null;
+  state: string;
+  trouble?: string;
+  until?: string;
+};
+
+export type DKIMRecord = {
+  name: string;
+  value: string;
+  zone: string;
+};
+
+export type DKIMRequest = {
+  domain?: string;
+  keys?: string;
+  wait?: boolean;
+  who?: string;
+};
+
+export type DNSDomain = {
+  domain: string;
+  notes: DNSNote[] | null;
+  parent?: DNSRecord[];
+  records: DNSRecord[] | null;
+  verdict?: string;
+};
+
+export type DNSNote = {
+  reason: string;
+  text: string;
+};
+
+export type DNSRecord = {
+  detail?: string;
+  found?: string[];
+  name: string;
+  need: string;
+  purpose: string;
+  reason?: string;
+  replaced?: boolean;
+  served?: boolean;
+  type: string;
+  values: string[] | null;
+  verdict?: string;
+  zone: string;
+};
+
+export type DNSRequest = {
+  domain?: string;
+};
+
+export type Deletion = {
+  bytes: number;
+  first: string;
+  folder: string;
+  last: string;
+  messages: number;
+  whole: boolean;
+};
+
+export type Diagnosis = {
+  advice: Finding[] | null;
+  examined: string[] | null;
+  findings: Finding[] | null;
+  verdict: string;
+};
+
+export type Directory = {
+  accounts: number;
+  cut?: boolean;
+  error?: string;
+  groups: number;
+  held?: string;
+  more_problems?: number;
+  name: string;
+  own_settings: Record<string, string> | null;
+  problems?: DirectoryProblem[];
+  servers?: DirectoryServer[];
+  settings: Record<string, string> | null;
+  since?: string;
+};
+
+export type DirectoryChange = {
+  action: string;
+  address: string;
+  detail?: string;
+};
+
+export type DirectoryNameInput = {
+  name?: string;
+};
+
+export type DirectoryProblem = {
+  address?: string;
+  dn?: string;
+  kind?: string;
+  text: string;
+};
+
+export type DirectoryRequest = {
+  adopt?: string[];
+  dry_run?: boolean;
+  force?: boolean;
+  name?: string;
+  password?: string;
+  settings?: Record<string, string>;
+};
+
+export type DirectoryServer = {
+  error?: string;
+  url: string;
+};
+
+export type DirectorySetting = {
+  default?: string;
+  doc: string;
+  name: string;
+  presets?: Record<string, string>;
+};
+
+export type DirectoryTest = {
+  address?: string;
+  aliases?: string[];
+  directory: string;
+  dn?: string;
+  groups?: string[];
+  name?: string;
+  ok: boolean;
+  outcome: string;
+  problems?: string[];
+  quota_bytes?: number;
+  text: string;
+};
+
+export type DirectoryTestRequest = {
+  name?: string;
+  password?: string;
+  user?: string;
+};
+
+export type Domain = {
+  accounts: number;
+  catch_all: string;
+  name: string;
+  suspended: boolean;
+};
+
+export type DomainRequest = {
+  catch_all?: string;
+  name?: string;
+  suspended?: boolean;
+};
+
+export type Drain = {
+  cut: number;
+  done: boolean;
+  drained: boolean;
+  id: string;
+  leads: boolean;
+  node: string;
+  queue_left: number;
+  sessions_ended: number;
+  stands_in: boolean;
+  waiting?: string;
+};
+
+export type Empty = {
+};
+
+export type EmptyInput = {
+};
+
+export type ExportRequest = {
+  account?: number;
+  from?: number;
+  mailbox?: number;
+};
+
+export type Finding = {
+  code: string;
+  nodes: string[] | null;
+  problem: string;
+  remedy: string;
+  severity: string;
+  subject?: string;
+  topic: string;
+};
+
+export type ForwardRequest = {
+  account?: string;
+  addresses?: string[];
+  keep_copy?: boolean;
+  who?: string;
+};
+
+export type Forwarding = {
+  account: string;
+  addresses: string[] | null;
+  keep_copy: boolean;
+  scripts?: string[];
+};
+
+export type FrontEnd = {
+  addresses?: string[];
+  balanced?: boolean;
+  files?: boolean;
+  hostname: string;
+  id: string;
+  key?: string;
+  loopback?: string;
+  name: string;
+  ports?: Record<string, number>;
+  reached: boolean;
+  ready: boolean;
+  sessions: number;
+  version: string;
+};
+
+export type HealthRequest = {
+  thorough?: boolean;
+};
+
+export type HoldRequest = {
+  id?: string;
+  keep_ms?: number;
+  renew?: boolean;
+};
+
+export type Identity = {
+  domains?: string[];
+  families?: string[];
+  methods: string[] | null;
+  name: string;
+  read_only?: boolean;
+  site: boolean;
+  via: string;
+};
+
+export type ImportFoldersRequest = {
+  address?: string;
+  folders?: MovedFolderInput[];
+};
+
+export type ImportKnown = {
+  known: boolean[] | null;
+};
+
+export type ImportKnownRequest = {
+  account?: number;
+  keys?: (string | null)[];
+};
+
+export type ImportedMessage = {
+  uid: number;
+};
+
+export type InviteRequest = {
+  frontend?: boolean;
+  valid_minutes?: number;
+};
+
+export type InviteResponse = {
+  token: string;
+};
+
+export type IssuedCertificate = {
+  issuer: string;
+  renews?: string;
+  serial: string;
+  until: string;
+};
+
+export type KeptAccount = {
+  address: string;
+  bytes: number;
+  id: number;
+  last: string;
+  messages: number;
+  removed: boolean;
+};
+
+export type KeptAccounts = {
+  accounts: KeptAccount[] | null;
+  window_seconds: number;
+};
+
+export type ListExport = {
+  count: number;
+  csv: string;
+};
+
+export type ListExportRequest = {
+  domain?: string;
+  separator?: string;
+};
+
+export type ListLine = {
+  action: string;
+  address?: string;
+  cause?: string;
+  changes?: string[];
+  line: number;
+  name?: string;
+  password?: string;
+  problem?: string;
+  targets?: string[];
+};
+
+export type ListReport = {
+  applied: boolean;
+  changed: number;
+  columns?: string[];
+  created: number;
+  format: string;
+  ignored?: string[];
+  lines: ListLine[] | null;
+  passwords?: string;
+  refused: number;
+  strengthening?: number;
+  unchanged: number;
+};
+
+export type ListRequest = {
+  domain?: string;
+  encoding?: string;
+  file?: string;
+  name?: string;
+  passwords?: string;
+  separator?: string;
+};
+
+export type LogLevel = {
+  level: string;
+};
+
+export type LogLevelInput = {
+  level?: string;
+};
+
+export type Member = {
+  address: string;
+  alive: boolean;
+  clients: string;
+  id: string;
+  lag: number;
+  load: number;
+  name: string;
+  not_ready?: string;
+  ready: boolean;
+  state: string;
+  unreachable?: string;
+  version: string;
+  voter: boolean;
+  waiting?: string;
+};
+
+export type MovedFolder = {
+  bytes?: number;
+  error?: string;
+  mailbox?: number;
+  messages?: number;
+  name: string;
+  subscribed: boolean;
+  uid_next?: number;
+  uid_validity?: number;
+  use?: string;
+};
+
+export type MovedFolderInput = {
+  bytes?: number;
+  error?: string;
+  mailbox?: number;
+  messages?: number;
+  name?: string;
+  subscribed?: boolean;
+  uid_next?: number;
+  uid_validity?: number;
+  use?: string;
+};
+
+export type MovedMessageInput = {
+  account?: number;
+  bytes?: number;
+  date_unix?: number;
+  flags?: number;
+  key?: string;
+  keywords?: string[];
+  mailbox?: number;
+  over_quota?: boolean;
+  uid?: number;
+  zone_minutes?: number;
+};
+
+export type Node = {
+  address: string;
+  alive: boolean;
+  drain: Drain;
+  id: string;
+  name: string;
+  program: string;
+  serves: boolean;
+  voter: boolean;
+};
+
+export type NodeAddress = {
+  addresses: string[] | null;
+  id: string;
+  name: string;
+  unreachable?: string;
+};
+
+export type NodeCertificate = {
+  current: boolean;
+  id: string;
+  name: string;
+  renews?: string;
+  trouble?: string;
+};
+
+export type NodeHash = {
+  error?: string;
+  hash: string;
+  id: string;
+  index: number;
+  name: string;
+};
+
+export type NodeRequest = {
+  id?: string;
+};
+
+export type Nodes = {
+  nodes: Node[] | null;
+  replacements: Replacement[] | null;
+  self: string;
+  upgrade: Upgrade;
+};
+
+export type PasswordChanged = {
+  removed_shares?: Share[];
+};
+
+export type Profile = {
+  data: string | null;
+};
+
+export type ProfileRequest = {
+  kind?: string;
+  seconds?: number;
+};
+
+export type QueueActRequest = {
+  action?: string;
+  filter?: QueueFilterInput;
+  from?: QueuePlaceInput;
+  reason?: string;
+  up_to?: number;
+  who?: string;
+};
+
+export type QueueActed = {
+  done: number;
+  gone?: number;
+  next?: QueuePlace;
+  skipped?: number;
+};
+
+export type QueueCount = {
+  entries: number;
+  first: number;
+  last: number;
+  messages: number;
+  next?: QueuePlace;
+};
+
+export type QueueCountRequest = {
+  filter?: QueueFilterInput;
+  from?: QueuePlaceInput;
+};
+
+export type QueueCounts = {
+  held: number;
+  in: number;
+  local: number;
+  remote: number;
+};
+
+export type QueueEntry = {
+  account?: string;
+  attempts: number;
+  bytes: number;
+  code?: number;
+  held?: boolean;
+  held_by?: string;
+  held_by_domain_admin?: boolean;
+  last?: string;
+  message: number;
+  next: string;
+  notice?: string;
+  number: number;
+  original?: string;
+  owner: string;
+  owner_id: string;
+  peer?: string;
+  quarantined?: boolean;
+  queue: string;
+  queue_id: string;
+  reason?: string;
+  recipient: string;
+  sender: string;
+  since: string;
+  status?: string;
+  trying?: boolean;
+  warned?: boolean;
+};
+
+export type QueueFilterInput = {
+  account?: string;
+  domain?: string;
+  held?: boolean;
+  ids?: string[];
+  older_than_ms?: number;
+  owner?: string;
+  quarantined?: boolean;
+  queue?: string;
+  reason?: string;
+  recipient?: string;
+  sender?: string;
+};
+
+export type QueueGroup = {
+  domain: string;
+  entries: number;
+  oldest: string;
+  owners: Record<string, number> | null;
+  queue: string;
+  reason: string;
+};
+
+export type QueueList = {
+  entries: QueueEntry[] | null;
+  next?: QueuePlace;
+  queues: QueueCounts;
+};
+
+export type QueueListRequest = {
+  filter?: QueueFilterInput;
+  from?: QueuePlaceInput;
+  limit?: number;
+};
+
+export type QueueMessage = {
+  account?: string;
+  binary?: boolean;
+  bytes: number;
+  client?: string;
+  eight_bit?: boolean;
+  entries: QueueEntry[] | null;
+  envid?: string;
+  from?: string;
+  helo?: string;
+  message_id: string;
+  queue_id: string;
+  received: string;
+  require_tls?: boolean;
+  ret?: string;
+  sender: string;
+  subject?: string;
+  utf8?: boolean;
+};
+
+export type QueuePlace = {
+  message: number;
+  number: number;
+};
+
+export type QueuePlaceInput = {
+  message?: number;
+  number?: number;
+};
+
+export type QueueShow = {
+  messages: QueueMessage[] | null;
+  trace?: Trace;
+};
+
+export type QueueShowRequest = {
+  id?: string;
+};
+
+export type QueueSummary = {
+  groups: QueueGroup[] | null;
+  next?: QueuePlace;
+  queues: QueueCounts;
+};
+
+export type QueueSummaryRequest = {
+  filter?: QueueFilterInput;
+  from?: QueuePlaceInput;
+};
+
+export type RefusedLogin = {
+  first: string;
+  from: string;
+  last: string;
+  node: string;
+  protocol: string;
+  reason: string;
+  times: number;
+  until?: string;
+};
+
+export type Removal = {
+  done: boolean;
+  id: string;
+  waiting?: string;
+};
+
+export type Replacement = {
+  new?: string;
+  new_id?: string;
+  old: string;
+  old_id: string;
+  step: string;
+  token?: string;
+  waiting?: string;
+};
+
+export type Reports = {
+  domains: ReportsSummary[] | null;
+  since: string;
+  warning?: string;
+};
+
+export type ReportsRequest = {
+  days?: number;
+  domain?: string;
+};
+
+export type ReportsSent = {
+  queued: number;
+};
+
+export type RestoreFromRequest = {
+  access_key?: string;
+  address?: string;
+  age_key?: string;
+  as_of?: string;
+  dry_run?: boolean;
+  folder?: string;
+  into?: string;
+  location?: string;
+  secret_key?: string;
+};
+
+export type RestoreRequest = {
+  address?: string;
+  as_of?: string;
+  dry_run?: boolean;
+  folder?: string;
+  into?: string;
+};
+
+export type RestoreRequestOutput = {
+  address?: string;
+  as_of?: string;
+  dry_run?: boolean;
+  folder?: string;
+  into?: string;
+};
+
+export type Restored = {
+  missing: number;
+  present: number;
+  restored: number;
+};
+
+export type ResumeRequest = {
+  address?: string;
+};
+
+export type Resumed = {
+  was_stopped: boolean;
+};
+
+export type Revocation = {
+  error?: string;
+  serial: string;
+  shown: boolean;
+};
+
+export type RevokeRequest = {
+  name?: string;
+};
+
+export type Role = {
+  address: string;
+  domains?: string[];
+  site: boolean;
+};
+
+export type RoleInput = {
+  address?: string;
+  domains?: string[];
+  site?: boolean;
+};
+
+export type Route = {
+  changed: string;
+  domain: string;
+  hosts?: string;
+  kind: string;
+  password?: boolean;
+  text?: string;
+  tls?: string;
+  user?: string;
+};
+
+export type RouteRequest = {
+  domain?: string;
+  hosts?: string;
+  kind?: string;
+  password?: string;
+  text?: string;
+  tls?: string;
+  user?: string;
+  who?: string;
+};
+
+export type Rule = {
+  action: string;
+  changed: string;
+  changed_by: string;
+  conditions: RuleCondition[] | null;
+  direction: string;
+  disabled?: boolean;
+  field: string;
+  header?: string;
+  id: string;
+  note?: string;
+  pattern: string;
+  position: number;
+  reply?: string;
+};
+
+export type RuleCondition = {
+  field: string;
+  header?: string;
+  pattern: string;
+};
+
+export type RuleMatch = {
+  action: string;
+  counts: boolean;
+  excerpt: string;
+  id: string;
+  where: string;
+};
+
+export type RuleRequest = {
+  action?: string;
+  direction?: string;
+  disabled?: boolean;
+  field?: string;
+  header?: string;
+  id?: string;
+  note?: string;
+  pattern?: string;
+  position?: number;
+  reply?: string;
+  who?: string;
+};
+
+export type RuleTrialInput = {
+  client?: string;
+  direction?: string;
+  from?: string;
+  message?: string;
+  to?: string[];
+};
+
+export type RuleVerdict = {
+  headers?: string[];
+  matches: RuleMatch[] | null;
+  reply?: string;
+  rules: string[] | null;
+  truncated?: boolean;
+  verdict: string;
+};
+
+export type RulesQueryInput = {
+  account?: string;
+};
+
+export type SecondFactors = {
+  authenticator_app: boolean;
+  passkeys: string[] | null;
+  recovery_codes: number;
+};
+
+export type SecureRequest = {
+  address?: string;
+};
+
+export type Secured = {
+  address: string;
+  directory?: string;
+  ended: AccessPath[] | null;
+  suspended: boolean;
+};
+
+export type Session = {
+  created: string;
+  from?: string;
+  id: string;
+  kind: string;
+  label: string;
+  last_used?: string;
+};
+
+export type Setting = {
+  default: string;
+  doc: string;
+  name: string;
+  range: string;
+  set: boolean;
+  type: string;
+  value: string;
+};
+
+export type SettingRequest = {
+  force?: boolean;
+  name?: string;
+  reset?: boolean;
+  value?: string;
+};
+
+export type Share = {
+  denied?: string;
+  mailbox: string;
+  rights: string;
+  shared_name?: string;
+  site_wide?: boolean;
+  who: string;
+};
+
+export type ShareRequest = {
+  deny?: boolean;
+  mailbox?: string;
+  name?: string;
+  rights?: string;
+  who?: string;
+};
+
+export type SieveRequest = {
+  account?: string;
+  activate?: boolean;
+  name?: string;
+  text?: string;
+  who?: string;
+};
+
+export type SieveScript = {
+  active: boolean;
+  forwards: boolean;
+  name: string;
+  size_bytes: number;
+  text?: string;
+};
+
+export type SieveTest = {
+  failed: boolean;
+  steps: string[] | null;
+};
+
+export type SieveTestRequest = {
+  account?: string;
+  from?: string;
+  script_bytes?: number;
+  script_name?: string;
+  spam?: boolean;
+  to?: string;
+};
+
+export type SpamCount = {
+  messages: number;
+};
+
+export type SpamExamples = {
+  ham: number;
+  spam: number;
+};
+
+export type SpamForgetRequest = {
+  account?: string;
+  all?: boolean;
+};
+
+export type SpamLearnRequest = {
+  account?: string;
+  mailbox?: string;
+  spam?: boolean;
+};
+
+export type SpamPasswordRequest = {
+  password?: string;
+};
+
+export type SpamScore = {
+  bayes: number;
+  bayes_clues: number;
+  junk: boolean;
+  score: number;
+  signs: SpamSign[] | null;
+};
+
+export type SpamScoreRequest = {
+  message?: string;
+};
+
+export type SpamSign = {
+  name: string;
+  points: number;
+};
+
+export type SpamStatus = {
+  by_account: Record<string, SpamExamples> | null;
+  needed: number;
+  other: SpamExamples;
+  vietnamese: SpamExamples;
+  waiting: number;
+};
+
+export type StateHash = {
+  hash: string;
+  index: number;
+};
+
+export type StateHashes = {
+  index: number;
+  nodes: NodeHash[] | null;
+  verdict: string;
+};
+
+export type StateHashesRequest = {
+  wait_ms?: number;
+};
+
+export type Status = {
+  applied: number;
+  certificate_until?: string;
+  commit: number;
+  drained?: boolean;
+  frontends?: FrontEnd[];
+  has_health?: boolean;
+  id: string;
+  last: number;
+  leader: string;
+  listeners: Record<string, string> | null;
+  members: Member[] | null;
+  missing_bodies: number;
+  name: string;
+  not_ready?: string;
+  queues: QueueCounts;
+  ready: boolean;
+  state: string;
+  stores?: StoreLink[];
+  term: number;
+  version: string;
+  warnings?: string[];
+};
+
+export type StoreLink = {
+  address: string;
+  id: string;
+  not_ready?: string;
+  ready: boolean;
+  round_trip_ms: number;
+  sessions: number;
+};
+
+export type SyncReport = {
+  accounts: number;
+  changes: DirectoryChange[] | null;
+  cut?: boolean;
+  error?: string;
+  groups: number;
+  held?: string;
+  more_problems?: number;
+  problems?: DirectoryProblem[];
+};
+
+export type SyncRequest = {
+  adopt?: string[];
+  dry_run?: boolean;
+  force?: boolean;
+  name?: string;
+  set_aside?: string[];
+};
+
+export type Token = {
+  created: string;
+  domains?: string[];
+  expires?: string;
+  families?: string[];
+  id: string;
+  maker: string;
+  name: string;
+  read_only?: boolean;
+  secret?: string;
+  site: boolean;
+  trouble?: string;
+};
+
+export type TokenRequest = {
+  domains?: string[];
+  families?: string[];
+  name?: string;
+  read_only?: boolean;
+  valid_seconds?: number;
+};
+
+export type Trace = {
+  events: TraceEvent[] | null;
+  omitted?: number;
+  queue_id: string;
+};
+
+export type TraceEvent = {
+  account?: string;
+  address?: string;
+  attempt?: number;
+  bytes?: number;
+  checks?: string;
+  client?: string;
+  code?: number;
+  helo?: string;
+  kind: string;
+  listener?: string;
+  message_id?: string;
+  node: string;
+  peer?: string;
+  placed?: TracePlace[];
+  queued?: string[];
+  recipients?: string[];
+  related?: string;
+  sender?: string;
+  text?: string;
+  time: string;
+  tls?: string;
+};
+
+export type TracePlace = {
+  account: string;
+  error?: string;
+  mailbox: string;
+  uid?: number;
+};
+
+export type TraceRequest = {
+  last?: number;
+  limit?: number;
+  what?: string;
+};
+
+export type TransferKey = {
+  algorithm: string;
+  name: string;
+  secret: string;
+};
+
+export type TransferKeyRequest = {
+  algorithm?: string;
+  name?: string;
+  secret?: string;
+  zone?: string;
+};
+
+export type UndeletePlan = {
+  account: boolean;
+  address: string;
+  bytes: number;
+  deletions: Deletion[] | null;
+  done: boolean;
+  folders: number;
+  id: number;
+  messages: number;
+  namesake?: number;
+  over_quota: boolean;
+  skipped: number;
+  suspended: boolean;
+  taken: boolean;
+  unlisted: number;
+  up_to: number;
+};
+
+export type UndeleteRequest = {
+  address?: string;
+  as?: string;
+  folder?: string;
+  id?: number;
+  message_id?: string;
+  moved?: boolean;
+  since?: string;
+  until?: string;
+  up_to?: number;
+};
+
+export type Upgrade = {
+  can_go_back: boolean;
+  cluster_version: number;
+  nodes: UpgradeNode[] | null;
+  obstacles: HealthText[] | null;
+  oldest_version: number;
+  program_version: number;
+  state: string;
+  waiting_features: HealthText[] | null;
+};
+
+export type UpgradeNode = {
+  alive: boolean;
+  id: string;
+  max_version: number;
+  name: string;
+  program: string;
+  upgraded: boolean;
+};
+
+export type Vacation = {
+  account: string;
+  enabled: boolean;
+  from?: string;
+  html: string;
+  subject: string;
+  text: string;
+  until?: string;
+};
+
+export type VacationRequest = {
+  account?: string;
+  enabled?: boolean;
+  from?: string;
+  html?: string;
+  subject?: string;
+  text?: string;
+  until?: string;
+  who?: string;
+};
+
+export type WebhookRequest = {
+  url?: string;
+};
+
+export type Week = {
+  availability: number;
+  down_seconds: number;
+  from: string;
+  in: number;
+  out: number;
+  refused: number;
+  returned: number;
+  text: HealthText;
+  until: string;
+};
+
+export type Zone = {
+  by_hand: number;
+  client_ttl: number;
+  contact: string;
+  dane: string;
+  dnssec: string;
+  keys: ZoneKey[] | null;
+  name_servers: string[] | null;
+  notes: string[] | null;
+  parent: DNSRecord[] | null;
+  parent_ds?: string;
+  replaced?: ZoneSet[];
+  secondaries: ZoneSecondary[] | null;
+  serial: number;
+  zone: string;
+};
+
+export type ZoneChange = {
+  added: number;
+  notes: string[] | null;
+  removed: number;
+  serial: number;
+  zone: string;
+};
+
+export type ZoneFile = {
+  text: string;
+};
+
+export type ZoneFileRequest = {
+  by_hand?: boolean;
+  signed?: boolean;
+  zone?: string;
+};
+
+export type ZoneImportRequest = {
+  dry_run?: boolean;
+  replace?: boolean;
+  text?: string;
+  zone?: string;
+};
+
+export type ZoneKey = {
+  dnskey: string;
+  role: string;
+  since: string;
+  state: string;
+  tag: number;
+};
+
+export type ZoneNameInput = {
+  zone?: string;
+};
+
+export type ZoneRecord = {
+  absent?: string;
+  by_hand: boolean;
+  name: string;
+  ttl: number;
+  type: string;
+  value: string;
+};
+
+export type ZoneRecordRequest = {
+  name?: string;
+  ttl?: number;
+  type?: string;
+  value?: string;
+};
+
+export type ZoneRequest = {
+  client_ttl?: number;
+  contact?: string;
+  dane?: string;
+  dnssec?: boolean;
+  name_servers?: string[];
+  now?: boolean;
+  secondaries?: string[];
+  serial_above?: number;
+  zone?: string;
+};
+
+export type ZoneRollRequest = {
+  role?: string;
+  zone?: string;
+};
+
+export type ZoneSecondary = {
+  address: string;
+  serial?: number;
+  trouble?: string;
+};
+
+export type ZoneSet = {
+  name: string;
+  type: string;
+};
+
+export type BenchSpent = {
+  cpu_seconds: number;
+  written_bytes: number;
+};
+
+export type HealthBackup = {
+  messages: number;
+  node: string;
+  taken: string;
+  target: string;
+  verified?: string;
+};
+
+export type HealthBackupInput = {
+  messages?: number;
+  node?: string;
+  taken?: string;
+  target?: string;
+  verified?: string;
+};
+
+export type HealthBackups = {
+  last?: HealthBackup;
+  verified?: HealthBackup;
+};
+
+export type HealthDNSRecord = {
+  kind: string;
+  problem?: HealthText;
+  state: string;
+};
+
+export type HealthDestination = {
+  answers: boolean;
+  delayed: number;
+  domain: string;
+  oldest: string;
+  reason: string;
+};
+
+export type HealthDisk = {
+  daily_bytes: number;
+  free_bytes: number;
+  full: boolean;
+  path?: string;
+  reserve_bytes: number;
+  total_bytes: number;
+};
+
+export type HealthDomainDNS = {
+  checked?: string;
+  domain: string;
+  records?: HealthDNSRecord[];
+};
+
+export type HealthFinding = {
+  code: string;
+  domain?: string;
+  nodes?: string[];
+  problem: HealthText;
+  remedy: HealthText;
+  severity: string;
+  subject?: string;
+};
+
+export type HealthNode = {
+  id: string;
+  lag: number;
+  leads: boolean;
+  name: string;
+  not_ready?: string;
+  reached: boolean;
+  ready: boolean;
+  version: string;
+  vitals?: HealthVitals;
+  voter: boolean;
+  waiting?: string;
+};
+
+export type HealthQueue = {
+  delayed: number;
+  delayed_last_hour: number;
+  destinations?: HealthDestination[];
+  held: number;
+  in: number;
+  local: number;
+  remote: number;
+};
+
+export type HealthReport = {
+  at: string;
+  backups?: HealthBackups;
+  dns?: HealthDomainDNS[];
+  findings: HealthFinding[] | null;
+  nodes: HealthNode[] | null;
+  queue?: HealthQueue;
+  seen_by: string;
+  verdict: HealthVerdict;
+};
+
+export type HealthText = {
+  en: string;
+  vi: string;
+};
+
+export type HealthVerdict = {
+  majority: boolean;
+  may_fail: number;
+  removed?: boolean;
+  sentence: HealthText;
+  severity: string;
+};
+
+export type HealthVitals = {
+  acme_certificate?: boolean;
+  certificate_until?: string;
+  disk: HealthDisk;
+  drained: boolean;
+  missing_bodies: number;
+  own_certificate: boolean;
+  quorum: boolean;
+  sessions: number;
+  unreached?: string[];
+};
+
+export type ReportsSource = {
+  failed: number;
+  name: string;
+  passed: number;
+  problem?: string;
+  stopped: number;
+};
+
+export type ReportsSummary = {
+  domain: string;
+  failed: number;
+  kind: string;
+  passed: number;
+  reporters: ReportsSource[] | null;
+  reports: number;
+  sources: ReportsSource[] | null;
+  stopped: number;
+};
