@@ -64,7 +64,7 @@ func exampleOffice(p *page) *account {
 		p.cluster.run(p.t, "account", "add", addressOf(name), "--name", name,
 			"--quota", fmt.Sprint([]int{10, 5, 5}[i%3], "GiB"), "--password-stdin")
 	}
-	p.cluster.run(p.t, "account", "set", addressOf("Tom Becker"), "--suspend")
+	p.cluster.run(p.t, "account", "set", addressOf("Tom Becker"), "--suspended")
 	return p.cluster.logIn(p.t, addressOf(names[0]))
 }
 
