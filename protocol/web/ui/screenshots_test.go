@@ -112,7 +112,7 @@ func fillExampleInbox(a *account) {
 	}
 }
 
-// makeHealthy leaves only example.org, and completes the setup steps that the overview asks for.
+// makeHealthy leaves only example.org, makes a backup, and ignores findings that need a real network.
 func makeHealthy(p *page) {
 	for _, name := range []string{"an", "binh", "mai1", "mai2"} {
 		p.cluster.run(p.t, "account", "remove", name+"@example.test", "--yes")
@@ -120,6 +120,11 @@ func makeHealthy(p *page) {
 	p.cluster.run(p.t, "domain", "remove", "example.test", "--yes")
 	p.cluster.run(p.t, "dkim", "create", "example.org")
 	p.cluster.run(p.t, "set", "health.ignore", "disk.filling, dns, postmaster, setup")
+	dir, err := os.MkdirTemp("", "backup") // shorter than the name of t.TempDir, which would be shown
+	must(p.t, err)
+	p.t.Cleanup(func() { os.RemoveAll(dir) })
+	p.cluster.run(p.t, "backup", dir)
+	p.cluster.run(p.t, "backup", "verify", dir)
 }
 
 // saveImage writes a screenshot for the manual, if -images asks for it.
