@@ -1,4 +1,4 @@
-# What one does with Quorumail's sources. A bare "make" lists it.
+# "make" without a target lists the targets.
 
 FUZZTIME  ?= 5s
 BENCHTIME ?= 1s
@@ -9,10 +9,19 @@ export CGO_ENABLED = 0
 export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS 2>/dev/null)) -trimpath
 VERSION   := $(or $(shell git describe --always --dirty 2>/dev/null),devel)
 
-# Packages that have goroutines; cmd/quorumail is left out, since its tests run whole processes, which the race detector does not see into.
-RACE := $(addsuffix /...,$(addprefix ./,$(wildcard cluster store protocol queue ops jepsen)))
+# The concurrent core, which the race detector always tests in full.
+RACE_CORE := ^(cluster|internal|store/(blob|kv|record|replica)|queue$$|protocol/(connection|membudget|sharedcount)|ops/membership)
+# Beyond the core it runs the quick tests of the packages that differ from RACE_BASE, or of all packages if none differ. cmd/quorumail, the browser tests and
+# jepsen are left out: they test separate processes, which the race detector cannot see into.
+RACE_BASE    ?= $(shell git merge-base HEAD origin/main 2>/dev/null)
+RACE_ALL      = $(shell go list ./... | cut -d/ -f4- | grep -Ev '^(cmd|jepsen|protocol/web/ui)')
+RACE_CHANGED  = $(if $(RACE_BASE),$(patsubst %/,%,$(dir $(shell git diff --name-only $(RACE_BASE) -- '*.go'))))
+RACE          = $(addprefix ./,$(sort $(shell printf '%s\n' $(RACE_ALL) | grep -E '$(RACE_CORE)') $(filter $(or $(RACE_CHANGED),%),$(RACE_ALL))))
 
-.PHONY: help build package package-test run test test-long race fuzz check rfc bench jepsen jepsen-frontend jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page clean
+# With QUORUMAIL_STRICT=1, as in .ci/run, an unexpected skip fails the run.
+RUNTESTS := bin/runtests $(if $(QUORUMAIL_STRICT),-strict)
+
+.PHONY: help build package package-test run runtests test test-long race fuzz check rfc bench jepsen jepsen-frontend jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page screenshots clean
 
 help: ## list these targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 24
@@ -29,31 +38,35 @@ package-test: package ## as root: install, upgrade and remove the package in a f
 	@.ci/tools debian
 	ops/packaging/try bin/quorumail_*.deb
 
-run: build ## run three nodes on this machine, with accounts and mail to try; Ctrl-C stops them, their data stays
+run: build ## run a three-node cluster on this machine, with sample accounts and mail; Ctrl-C stops it and keeps its data
 	@exec ./bin/quorumail dev --nodes 3 --dir .quorumail-dev
 
-# Tests with clusters mostly wait, so more run at once than there are processors. Without tables for debuggers (-w) they are linked sooner. The time is for
-# what hangs: no test is judged by how long it takes. vet is a part of "make check".
-test: ## run the tests, the long ones in a short form or not at all; on Debian, as root, installs what the tests need
-	@.ci/tools go packages
-	go test -p $(PACKAGES) -parallel 4 -vet=off -ldflags=-w -timeout 40m ./...
+runtests:
+	@.ci/tools go
+	@go build -buildvcs=false -o bin/runtests ./internal/cmd/runtests
 
-test-long: ## every test, as .ci/run has them: more crashes, messages and seeds
+# Cluster tests mostly wait, so more packages run at once than there are CPUs. -w links faster. The timeout only catches hangs: no test is judged by its
+# duration. "make check" runs vet.
+test: runtests ## run the quick tests of the whole product; as root on Debian, installs the few clients that they need
+	@.ci/tools $(if $(QUORUMAIL_LONG),packages,clients)
+	@$(RUNTESTS) $(if $(QUORUMAIL_LONG),,-quick) ./... -- -p $(PACKAGES) -parallel 4 -vet=off -ldflags=-w -timeout 40m
+
+test-long: ## run every test, as CI does; as root on Debian, installs the mail, DNS and LDAP servers that they need
 	@QUORUMAIL_LONG=1 $(MAKE) --no-print-directory test PACKAGES=$(CORES)
 
-race: ## run the tests of what has goroutines under the race detector
-	@.ci/tools go cc
-	CGO_ENABLED=1 go test -race -timeout 45m $(RACE)
+race: runtests ## run the race detector on the concurrent core and on the changed packages
+	@.ci/tools cc packages
+	@CGO_ENABLED=1 $(RUNTESTS) -quick -full '$(RACE_CORE)' $(RACE) -- -race -p $(shell expr $(CORES) + 1) -vet=off -ldflags=-w -timeout 30m
 
 fuzz: ## run each fuzz target for FUZZTIME (5s)
 	@.ci/tools go
 	@.ci/fuzz $(FUZZTIME)
 
-check: ## format, vet, staticcheck, known vulnerabilities, conventions, generated code
+check: ## check formatting, linters, types, vulnerabilities, conventions, generated code and released interfaces
 	@.ci/tools go
 	@.ci/check
 
-rfc: ## which sections of which RFCs the code and the tests cite
+rfc: ## list the RFC sections that the code and the tests cite
 	@.ci/rfc
 
 bench: ## run the benchmarks of the packages, each for BENCHTIME (1s); as root also those against Postfix and Dovecot
@@ -61,33 +74,33 @@ bench: ## run the benchmarks of the packages, each for BENCHTIME (1s); as root a
 	@[ "$$(id -u)" != 0 ] || .ci/tools bench || echo "Without them, the benchmarks against them are skipped."
 	QUORUMAIL_SOAK=1 QUORUMAIL_STORED=$${QUORUMAIL_STORED:-100000} go test -timeout 3h -run '^$$' -bench . -benchmem -benchtime $(BENCHTIME) ./...
 
-jepsen: jepsen-build ## break a cluster in every way for 5 minutes, and see whether it keeps its promises
+jepsen: jepsen-build ## inject every kind of fault into a cluster for 5 minutes, and check its guarantees
 	bin/jepsen run --checks --rules --nemesis all --time 5m --processes 3
 
-jepsen-frontend: jepsen-build ## the same with all clients behind a front end, which is broken, too
+jepsen-frontend: jepsen-build ## the same with all clients behind a front end, which also gets faults
 	bin/jepsen run --frontend --checks --rules --nemesis all --time 5m --processes 3
 
 # In an hour the state grows so large that a node says nothing new for minutes while it takes it in.
 jepsen-long: jepsen-build ## the same for an hour, with clients that pause now and then: every fault, then every pair of faults
 	bin/jepsen run --nemesis all --pairs --time 1h --processes 3 --hold 3s --pause 300ms --heal 15m
 
-jepsen-ci: jepsen-build ## kill, partition, power loss, drain, failing name servers and sites for 3 minutes, half of it with a seed that never changes
+jepsen-ci: jepsen-build ## 3 minutes of kills, partitions, power loss, drains, and failing DNS and remote servers; half with a fixed seed
 	bin/jepsen run --nemesis kill,partition,power,drain,dns,sites --time 80s --processes 3 --hold 3s --seed 1
 	bin/jepsen run --checks --rules --nemesis kill,partition,power,drain,dns,sites,scanner --time 80s --processes 3 --hold 3s
 
-jepsen-bites: ## show that builds which lack a safety measure are caught; 5 to 10 minutes
+jepsen-bites: ## show that the fault tests catch builds with a safety measure removed; 5 to 10 minutes
 	@.ci/tools go packages
 	go test -short -tags broken ./cluster/... ./store/...
 	QUORUMAIL_BITES=1 go test -count=1 -timeout 30m -v -run TestBrokenBuildsAreCaught ./jepsen/cmd/jepsen
 
-jepsen-regress: jepsen-build ## runs that once showed a bug
+jepsen-regress: jepsen-build ## repeat the fault runs that once found a bug
 	bin/jepsen regress
 
 jepsen-build: build
 	@.ci/tools go packages
 	go build -o bin/jepsen ./jepsen/cmd/jepsen
 
-soak: ## run the long tests in full, and those that judge how long an answer takes, on a quiet machine; hours
+soak: ## run the long tests at full size, and the latency tests; takes hours and needs an idle machine
 	@.ci/tools go packages
 	QUORUMAIL_LONG=1 QUORUMAIL_SOAK=1 go test -count=1 -timeout 12h -v ./...
 
@@ -95,9 +108,13 @@ proto: ## generate the Go code of store/storepb/store.proto
 	@.ci/tools go
 	@.ci/proto store/storepb
 
-page: ## build the mail page into protocol/web/ui/dist; needs Node.js
+page: ## build the webmail and the admin UI into protocol/web/ui/dist; needs Node.js
 	@.ci/tools go
 	@.ci/page build
 
-clean: ## remove what was built, and the data of "make run"
+screenshots: ## take the screenshots in docs/images with the browser tests
+	@.ci/tools go clients
+	QUORUMAIL_LONG=1 go test -count=1 -vet=off -ldflags=-w ./protocol/web/ui -run '^TestScreenshots$$' -images $(CURDIR)/docs/images
+
+clean: ## remove the binaries and the data of "make run"
 	rm -rf bin .quorumail-dev

@@ -5,6 +5,7 @@ import (
 	"go/ast"
 	"go/types"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -17,11 +18,20 @@ var fsPackages = []string{"os", "syscall", "golang.org/x/sys/unix", "github.com/
 
 var fsNames = []string{"Sync", "SyncData", "SyncTo", "Rename", "Renameat", "Renameat2", "Fsync", "Fdatasync", "SyncFileRange"}
 
-// checkDurable: only store/durable decides when bytes are safe. Names alone would not tell a file from other things that are synced, so this
-// rule needs types, and that everything compiles.
-func checkDurable(t *testing.T, root string) []finding {
+var fsName = regexp.MustCompile(`\b(` + strings.Join(fsNames, "|") + `)\b`)
+
+// checkDurable enforces that only store/durable syncs and renames. Telling a file from other things
+// that have a Sync method needs types. Type checking is slow, so it is limited to the packages that
+// mention one of the names.
+func checkDurable(t *testing.T, root string, files []*goFile) []finding {
 	t.Helper()
-	loaded, err := packages.Load(&packages.Config{Mode: packages.LoadSyntax, Dir: root}, "./...")
+	var suspects []string
+	for _, f := range files {
+		if !f.test && fsName.MatchString(f.text) && !contains(suspects, "./"+f.dir) {
+			suspects = append(suspects, "./"+f.dir)
+		}
+	}
+	loaded, err := packages.Load(&packages.Config{Mode: packages.LoadSyntax, Dir: root}, suspects...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -63,7 +63,7 @@ func TestTidy(t *testing.T) {
 	}
 	found = append(found, checkPackageComments(files)...)
 	found = append(found, checkTree(root(t))...)
-	found = append(found, checkDurable(t, root(t))...)
+	found = append(found, checkDurable(t, root(t), files)...)
 	for _, f := range unexplained(found, t) {
 		t.Errorf("%s:%d: %s (%s)", f.path, f.line, f.text, f.rule)
 	}

@@ -1,0 +1,18 @@
+// Compat compares the working tree with a release, and fails if a released interface was removed
+// or changed incompatibly.
+//
+// Usage, in the root of the repository:
+//
+//	compat COMMIT
+//
+// It extracts the release from the git history and builds both trees. It compares:
+//
+//   - commands and flags: each old name must resolve, with the same type, shorthand and default
+//   - settings and node.toml keys: each must be accepted, with the same type and default
+//   - the OpenAPI description: methods, fields and their types, and no newly required request field
+//   - metric names and labels; every metric must also be in docs/metrics.md
+//   - the exported Go API, with apidiff, except for test support and the entries of exemptions.txt
+//
+// Commands, settings and metrics are only known to the running binary. The files in testdata are
+// therefore compiled into both binaries with "go build -overlay"; neither tree is modified.
+package main
