@@ -1,22 +1,23 @@
 package config
 
 import (
-	"fmt"
 	"strings"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // The settings of backups to the place that "quorumail backup target" names.
 var (
-	BackupSchedule = newSetting("backup.schedule", "schedule", Schedule{text: "02:00", times: []weekTime{{anyDay, 2, 0}}}, "",
-		"When backups are made, in site.time_zone, once `quorumail backup target` has said where: \"02:00\", \"12:30, 22:00\", \"sat 03:00\", \"every 6h\" or \"off\".",
+	BackupSchedule = newSetting("backup.schedule", "schedule", Schedule{text: "02:00", times: []weekTime{{anyDay, 2, 0}}}, noRange,
+		"When to run backups, in site.time_zone: \"02:00\", \"12:30, 22:00\", \"sat 03:00\", \"every 6h\" or \"off\". Set the destination first with \"quorumail backup target\".",
 		ParseSchedule, func(Schedule) error { return nil }, Schedule.String)
-	BackupKeep        = intSetting("backup.keep", 14, 1, 500, "How many of the newest backups are kept.")
-	BackupKeepWeekly  = intSetting("backup.keep_weekly", 0, 0, 200, "For how many weeks the last backup of each is kept as well.")
-	BackupKeepMonthly = intSetting("backup.keep_monthly", 0, 0, 200, "For how many months the last backup of each is kept as well.")
-	BackupRate        = sizeSetting("backup.rate", 16<<20, 0, 8<<30, "How much a node reads in a second for backups, so that clients are not slowed. 0 is no limit.")
+	BackupKeep        = intSetting("backup.keep", 14, 1, 500, "Number of most recent backups to keep.")
+	BackupKeepWeekly  = intSetting("backup.keep_weekly", 0, 0, 200, "Number of weeks for which the last backup of the week is also kept.")
+	BackupKeepMonthly = intSetting("backup.keep_monthly", 0, 0, 200, "Number of months for which the last backup of the month is also kept.")
+	BackupRate        = sizeSetting("backup.rate", 16<<20, 0, 8<<30, "Maximum amount of data per second that a node reads for backups, so that clients are not slowed down. 0 means no limit.")
 	BackupVerifyAll   = durationSetting("backup.verify_all", 7*day, 0, 30*day,
-		"How often a new backup is read back whole. In between, only what it adds is read back. 0 reads all each time.")
+		"How often a new backup is verified in full. In between, only newly added data is verified. 0 verifies every backup in full.")
 )
 
 func backupSettings() []Setting {
@@ -46,14 +47,14 @@ func ParseSchedule(text string) (Schedule, error) {
 	if interval, ok := strings.CutPrefix(s.text, "every "); ok {
 		var err error
 		if s.every, err = ParseDuration(interval); err != nil || s.every < time.Minute {
-			return s, fmt.Errorf("%q is no interval of a minute or more, such as 6h", interval)
+			return s, i18n.Errorf(nil, "config.bad-interval", "%q is not a valid interval: give one minute or more, such as 6h", interval)
 		}
 		return s, nil
 	}
 	for part := range strings.SplitSeq(s.text, ",") {
 		at, ok := parseWeekTime(strings.TrimSpace(part))
 		if !ok {
-			return s, fmt.Errorf("%q is no schedule: write one such as 02:00, sat 03:00, every 6h or off", text)
+			return s, i18n.Errorf(nil, "config.bad-schedule", "%q is not a valid schedule: use a form such as 02:00, sat 03:00, every 6h or off", text)
 		}
 		s.times = append(s.times, at)
 	}

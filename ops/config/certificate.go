@@ -13,7 +13,7 @@ import (
 )
 
 // errBinary is what Windows exports unless it is asked for Base64.
-var errBinary = errors.New(`binary (DER, PFX or P12), and PEM is needed: convert it with "openssl x509 -inform der" or "openssl pkcs12 -nodes"`)
+var errBinary = errors.New(`binary (DER, PFX or P12), but PEM is required: convert it with "openssl x509 -inform der" or "openssl pkcs12 -nodes"`)
 
 // ReadKeyPair reads a certificate, with its chain, and its key from PEM files, whatever editor saved them.
 func ReadKeyPair(cert, key string) (tls.Certificate, error) {
@@ -63,7 +63,7 @@ func ReadCertificates(path string) (string, error) {
 		}
 	}
 	if out == nil {
-		return "", fmt.Errorf("there is no certificate in %s", path)
+		return "", fmt.Errorf("%s contains no certificate", path)
 	}
 	return string(out), nil
 }

@@ -21,7 +21,7 @@ func (d *document) checkTogether(c *Config) {
 		if c.TLS.Cert == "" {
 			have, need = need, have
 		}
-		d.report(have, fmt.Sprintf("needs %s beside it; leave both out for a certificate from the cluster's own CA", need))
+		d.report(have, fmt.Sprintf("needs %s as well; omit both to use a certificate from the cluster CA", need))
 	}
 	d.checkRole(c)
 	d.checkAdvertise(c)
@@ -67,7 +67,7 @@ func (d *document) checkPorts(c *Config) {
 		}
 		for _, other := range used[port] {
 			if overlap(host, other.host) {
-				d.report(f.key, fmt.Sprintf("%q is the port of %s: each listener needs its own", address, other.key))
+				d.report(f.key, fmt.Sprintf("%q conflicts with %s: each listener needs its own port", address, other.key))
 				break
 			}
 		}
@@ -155,7 +155,7 @@ func (d *document) checkCertificate(c *Config) {
 	} else if err != nil {
 		text := strings.TrimPrefix(err.Error(), "tls: ")
 		if strings.Contains(text, "does not match") {
-			text = "the key is not that of the certificate: name the two that were made together"
+			text = "the private key does not match the certificate"
 		} else {
 			text += ": both must be PEM files, the certificate with its chain"
 		}
@@ -168,9 +168,9 @@ func fileTrouble(err error) string {
 	var pe *os.PathError
 	switch {
 	case errors.Is(err, os.ErrNotExist) && errors.As(err, &pe):
-		return fmt.Sprintf("there is no file %s", pe.Path)
+		return fmt.Sprintf("%s does not exist", pe.Path)
 	case errors.Is(err, os.ErrPermission) && errors.As(err, &pe):
-		return fmt.Sprintf("%s may not be read by this user: change its owner or mode", pe.Path)
+		return fmt.Sprintf("%s is not readable by this user: change its owner or mode", pe.Path)
 	}
 	return err.Error()
 }
@@ -181,17 +181,17 @@ func (d *document) checkDataDir(dir string) {
 		info, err := os.Stat(at)
 		switch {
 		case err == nil && !info.IsDir():
-			d.report("data_dir", fmt.Sprintf("%s is not a folder", at))
+			d.report("data_dir", fmt.Sprintf("%s is not a directory", at))
 		case err == nil:
 			if err := unix.Access(at, unix.W_OK|unix.X_OK); err != nil {
-				d.report("data_dir", fmt.Sprintf("this user cannot write in %s (%v): make the folder %s and give it to the user that the node runs as", at, err, dir))
+				d.report("data_dir", fmt.Sprintf("this user cannot write to %s (%v): create the directory %s and make the user that runs the node its owner", at, err, dir))
 			}
 		case errors.Is(err, os.ErrNotExist) && at != filepath.Dir(at):
 			continue
 		case errors.Is(err, syscall.ENOTDIR):
 			continue // a part of the path is a file: found above
 		default:
-			d.report("data_dir", fmt.Sprintf("look at the folder: %v", err))
+			d.report("data_dir", fmt.Sprintf("cannot access the directory: %v", err))
 		}
 		return
 	}
@@ -210,12 +210,12 @@ func (d *document) checkValidity(c *Config, now time.Time) {
 	leaf := pair.Leaf
 	switch {
 	case now.After(leaf.NotAfter):
-		d.report("tls.cert", fmt.Sprintf("the certificate ran out on %s: get a new one", leaf.NotAfter.Format(time.DateOnly)))
+		d.report("tls.cert", fmt.Sprintf("the certificate expired on %s: renew it", leaf.NotAfter.Format(time.DateOnly)))
 	case now.Before(leaf.NotBefore):
-		d.report("tls.cert", fmt.Sprintf("the certificate is good only from %s on: look at the clock of this machine", leaf.NotBefore.Format(time.DateOnly)))
+		d.report("tls.cert", fmt.Sprintf("the certificate is not valid before %s: check the clock of this machine", leaf.NotBefore.Format(time.DateOnly)))
 	}
 	if err := leaf.VerifyHostname(c.Hostname); err != nil {
-		d.report("tls.cert", fmt.Sprintf("the certificate is not for hostname, which is %s; it is for %s", c.Hostname, strings.Join(leaf.DNSNames, ", ")))
+		d.report("tls.cert", fmt.Sprintf("the certificate does not cover the hostname %s; it covers %s", c.Hostname, strings.Join(leaf.DNSNames, ", ")))
 	}
 }
 

@@ -107,18 +107,18 @@ func TestCheckLooksAtTheMachine(t *testing.T) {
 	for _, tc := range []struct{ name, text, want string }{
 		{"nothing wrong", minimal + ports, ""},
 		{"a certificate", tls("good.crt", "good.key"), ""},
-		{"data folder under a file", strings.Replace(minimal, `"data"`, `"file/data"`, 1) + ports, `node.toml:3: data_dir: ` + dir + `/file is not a folder`},
-		{"data folder that is a file", strings.Replace(minimal, `"data"`, `"file"`, 1) + ports, `node.toml:3: data_dir: ` + dir + `/file is not a folder`},
-		{"no certificate", tls("none.crt", "good.key"), `node.toml:5: tls.cert: there is no file ` + dir + `/none.crt`},
-		{"no key", tls("good.crt", "none.key"), `node.toml:6: tls.key: there is no file ` + dir + `/none.key`},
+		{"data folder under a file", strings.Replace(minimal, `"data"`, `"file/data"`, 1) + ports, `node.toml:3: data_dir: ` + dir + `/file is not a directory`},
+		{"data folder that is a file", strings.Replace(minimal, `"data"`, `"file"`, 1) + ports, `node.toml:3: data_dir: ` + dir + `/file is not a directory`},
+		{"no certificate", tls("none.crt", "good.key"), `node.toml:5: tls.cert: ` + dir + `/none.crt does not exist`},
+		{"no key", tls("good.crt", "none.key"), `node.toml:6: tls.key: ` + dir + `/none.key does not exist`},
 		{"no PEM", tls("file", "good.key"), `node.toml:6: tls.key: ` + dir + `/file and ` + dir + `/good.key: failed to find any PEM data in certificate input: both must be PEM files, the certificate with its chain`},
 		{"UTF-16 and a byte-order mark", tls("notepad.crt", "notepad.key"), ""},
-		{"DER", tls("der.crt", "good.key"), `node.toml:5: tls.cert: ` + dir + `/der.crt is binary (DER, PFX or P12), and PEM is needed: convert it with "openssl x509 -inform der" or "openssl pkcs12 -nodes"`},
-		{"another's key", tls("good.crt", "other.key"), `node.toml:6: tls.key: ` + dir + `/good.crt and ` + dir + `/other.key: the key is not that of the certificate: name the two that were made together`},
-		{"out of date", tls("old.crt", "old.key"), `node.toml:5: tls.cert: the certificate ran out on 2026-01-02: get a new one`},
-		{"another name", tls("foreign.crt", "foreign.key"), `node.toml:5: tls.cert: the certificate is not for hostname, which is mail1.example.test; it is for www.example.test`},
-		{"port taken", minimal + ports + fmt.Sprintf("metrics = %q\n", taken.Addr()), fmt.Sprintf("node.toml:18: listeners.metrics: %q is taken by another program: end that, or choose another port", taken.Addr())},
-		{"foreign address", minimal + ports + "metrics = \"192.0.2.77:9100\"\n", `node.toml:18: listeners.metrics: "192.0.2.77:9100" is no address of this machine`},
+		{"DER", tls("der.crt", "good.key"), `node.toml:5: tls.cert: ` + dir + `/der.crt is binary (DER, PFX or P12), but PEM is required: convert it with "openssl x509 -inform der" or "openssl pkcs12 -nodes"`},
+		{"another's key", tls("good.crt", "other.key"), `node.toml:6: tls.key: ` + dir + `/good.crt and ` + dir + `/other.key: the private key does not match the certificate`},
+		{"out of date", tls("old.crt", "old.key"), `node.toml:5: tls.cert: the certificate expired on 2026-01-02: renew it`},
+		{"another name", tls("foreign.crt", "foreign.key"), `node.toml:5: tls.cert: the certificate does not cover the hostname mail1.example.test; it covers www.example.test`},
+		{"port taken", minimal + ports + fmt.Sprintf("metrics = %q\n", taken.Addr()), fmt.Sprintf("node.toml:18: listeners.metrics: %q is in use by another process: stop that process or choose another port", taken.Addr())},
+		{"foreign address", minimal + ports + "metrics = \"192.0.2.77:9100\"\n", `node.toml:18: listeners.metrics: "192.0.2.77:9100" is not an address of this machine`},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			path := filepath.Join(dir, "node.toml")
@@ -143,7 +143,7 @@ func TestDataFolderThatCannotBeWritten(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(dir, "locked"), 0o500); err != nil {
 		t.Fatal(err)
 	}
-	if err := CheckFiles(filepath.Join(dir, "node.toml")); err == nil || !strings.Contains(err.Error(), "node.toml:3: data_dir: this user cannot write in ") {
+	if err := CheckFiles(filepath.Join(dir, "node.toml")); err == nil || !strings.Contains(err.Error(), "node.toml:3: data_dir: this user cannot write to ") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -2,11 +2,11 @@ package config
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/filter/reach"
 )
 
@@ -19,7 +19,7 @@ type Checker struct {
 // checkerSetting is a list of "name=address". unnamed is the name of addresses without one; "": each needs one.
 func checkerSetting(name, unnamed string, port int, doc string) SettingOf[[]Checker] {
 	parse := func(s string) ([]Checker, error) { return parseCheckers(s, unnamed, port) }
-	return newSetting(name, "addresses", nil, "", doc, parse, func([]Checker) error { return nil }, func(list []Checker) string {
+	return newSetting(name, "addresses", nil, noRange, doc, parse, func([]Checker) error { return nil }, func(list []Checker) string {
 		var parts []string
 		for _, c := range list {
 			for _, a := range c.Addresses {
@@ -33,7 +33,7 @@ func checkerSetting(name, unnamed string, port int, doc string) SettingOf[[]Chec
 // addressesSetting is a list of addresses of one program.
 func addressesSetting(name string, port int, doc string) SettingOf[[]string] {
 	parse := func(s string) ([]string, error) { return reach.Parse(s, port) }
-	return newSetting(name, "addresses", nil, "", doc, parse, func([]string) error { return nil }, func(list []string) string { return strings.Join(list, ", ") })
+	return newSetting(name, "addresses", nil, noRange, doc, parse, func([]string) error { return nil }, func(list []string) string { return strings.Join(list, ", ") })
 }
 
 // maxCheckerAddresses bounds those of one setting: a message may have to wait for each.
@@ -41,7 +41,7 @@ const maxCheckerAddresses = 16
 
 func parseCheckers(s, unnamed string, port int) (list []Checker, err error) {
 	if len(List(s)) > maxCheckerAddresses {
-		return nil, fmt.Errorf("%d addresses are too many: the most is %d", len(List(s)), maxCheckerAddresses)
+		return nil, i18n.Errorf(nil, "config.list-too-long", "the list has %d entries: give at most %d", len(List(s)), maxCheckerAddresses)
 	}
 	for _, part := range List(s) {
 		name, address, named := strings.Cut(part, "=")
@@ -49,7 +49,7 @@ func parseCheckers(s, unnamed string, port int) (list []Checker, err error) {
 			name, address = unnamed, part
 		}
 		if !validCheckerName(name) || address == "" {
-			return nil, fmt.Errorf("%q lacks a name of letters and digits, or an address: write it as in scanner=127.0.0.1:%d", part, port)
+			return nil, i18n.Errorf(nil, "config.bad-scanner", "%q needs a name (letters and digits) and an address, as in scanner=127.0.0.1:%d", part, port)
 		}
 		parsed, err := reach.Parse(address, port)
 		if err != nil {
@@ -96,13 +96,13 @@ func perCheckerSetting[T any](one SettingOf[T], own string) SettingOf[PerChecker
 	if err != nil {
 		panic(err) // a default that is none
 	}
-	return newSetting(one.Name, one.Type+" for each checker", value, one.Range, one.Doc, parse, func(PerChecker[T]) error { return nil }, func(p PerChecker[T]) string { return p.text })
+	return newSetting(one.Name, one.Type+" for each checker", value, i18n.Message{Code: one.allowed.Code, Args: one.allowed.Args, Text: one.Range}, one.Doc, parse, func(PerChecker[T]) error { return nil }, func(p PerChecker[T]) string { return p.text })
 }
 
 func parsePerChecker[T any](one SettingOf[T], s, example string) (PerChecker[T], error) {
 	parts := List(strings.ToLower(s))
 	p := PerChecker[T]{own: map[string]T{}, text: strings.Join(parts, ", ")}
-	malformed := fmt.Errorf("%q: begin with what holds for all, and let those with a name follow, each once, as in %q", s, example)
+	malformed := i18n.Errorf(nil, "config.bad-scanner-overrides", "%q is not valid: give the default first, then at most one override per scanner, as in %q", one.StandardValue(s), one.StandardValue(example))
 	if len(parts) == 0 || strings.Contains(parts[0], "=") {
 		return p, malformed
 	}

@@ -1,11 +1,11 @@
 package config
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/queue/filter/clamd"
 	"github.com/quorumail/quorumail/queue/filter/milter"
@@ -13,42 +13,45 @@ import (
 	"github.com/quorumail/quorumail/queue/filter/spamd"
 )
 
-// everyNode is said of each address of a checker.
-const everyNode = " Each node asks it by itself, so 127.0.0.1 is the one beside each node. Further addresses, behind commas, are asked when the first does not answer; " +
-	"one with a name of its own (\"second=ADDRESS\") is asked as well. Empty: nobody is asked."
+// everyNode ends the description of each scanner's address.
+const everyNode = " Each node connects directly, so 127.0.0.1 is the scanner on that node. Further comma-separated addresses are fallbacks. " +
+	"An address with its own name (\"second=ADDRESS\") is an additional scanner. Empty disables the scanner."
 
 // The settings of what checks mail.
 var (
 	ChecksClamd = checkerSetting("checks.clamd", "clamd", clamd.Port,
-		"Where clamd looks for viruses: \"127.0.0.1:3310\" or the path of its socket."+everyNode)
+		"Address of the ClamAV virus scanner (clamd): \"127.0.0.1:3310\" or a socket path."+everyNode)
 	ChecksRspamd = checkerSetting("checks.rspamd", "rspamd", rspamd.WorkerPort,
-		"Where rspamd judges mail: its normal worker, \"127.0.0.1:11333\"."+everyNode)
+		"Address of Rspamd's normal worker: \"127.0.0.1:11333\"."+everyNode)
 	ChecksSpamd = checkerSetting("checks.spamd", "spamd", spamd.Port,
-		"Where SpamAssassin's spamd judges mail: \"127.0.0.1:783\"."+everyNode)
+		"Address of SpamAssassin's spamd: \"127.0.0.1:783\"."+everyNode)
 	ChecksMilters = checkerSetting("checks.milters", "", milter.Port,
-		"Other programs that judge mail as milters: \"opendkim=127.0.0.1:8891, other=/run/other.sock\". Two addresses with the same name are one milter, at the first address that answers.")
+		"Milters, as NAME=ADDRESS: \"opendkim=127.0.0.1:8891, other=/run/other.sock\". Addresses with the same name belong to one milter, and the first that responds is used.")
 	ChecksAbsence = perCheckerSetting(choiceSetting("checks.absence", string(filter.PutOff), []string{string(filter.PutOff), string(filter.LetThrough), string(filter.Keep)},
-		"What becomes of mail when one of these programs does not answer. put-off: other servers are asked to try again, and what was taken already waits. let-through: it is delivered, "+
-			"with a field that names the check that was not made. hold: it waits for you. One checker's own answer stands behind that for all: \"put-off, rspamd=let-through\"."),
+		"What to do with mail when a scanner is unavailable. defer: reply with a temporary error, and keep already accepted mail in the queue. "+
+			"fail-open: deliver it with a header field that names the skipped scanner. hold: hold it for an administrator. "+
+			"Per-scanner overrides follow the default: \"defer, rspamd=fail-open\"."),
 		"rspamd=let-through, spamd=let-through")
 	ChecksTime = perCheckerSetting(durationSetting("checks.time", time.Minute, time.Second, 10*time.Minute,
-		"How long one of these programs may take for a message, at one address, before it counts as away. One checker's own time stands behind that for all. "+
-			"Clients of SMTP wait for 10 seconds; what takes longer is taken, and judged before it is delivered."),
+		"How long a scanner may take per message and address before it counts as unavailable. Per-scanner overrides follow the default. "+
+			"An SMTP client waits at most 10 seconds; after that, the message is accepted and scanned before delivery."),
 		"rspamd=20s, spamd=30s")
 	ChecksClamdLarge = choiceSetting("checks.clamd_large", string(clamd.Parts), []string{string(clamd.Parts), string(clamd.Beginning)},
-		"How a message is scanned that is longer than clamd's StreamMaxLength. parts: each attachment by itself, and in pieces if it is still too long. beginning: only its beginning.")
+		"How to scan a message that exceeds clamd's StreamMaxLength. split: scan each attachment separately, in pieces if necessary. "+
+			"truncate: scan only the beginning of the message.")
 	ChecksVirus = choiceSetting("checks.virus", "reject", []string{"reject", "quarantine"},
-		"What becomes of a message with a virus. quarantine keeps it for 30 days; see \"quorumail quarantine\".")
+		"What to do with a message that contains a virus. Quarantined messages are kept for 30 days; see \"quorumail quarantine\".")
 	ChecksRelease = choiceSetting("checks.release", "administrator", []string{"administrator", "recipient"},
-		"Who releases mail from the quarantine. administrator: users can ask for it on the mail page. recipient: they release their own, unless its reason names a virus.")
-	ChecksAttachments = newSetting("checks.attachments", "endings", nil, "",
-		"Endings of files that nobody here wants from strangers, also within archives: their mail is treated as one with a virus. "+
-			"The word programs stands for those of programs, scripts, installers and disk images. With exe among them, programs are known under other names, too. Empty: all are welcome.",
+		"Who may release quarantined mail. administrator: users can only request a release in webmail. recipient: users can release their own mail, unless it contains a virus.")
+	ChecksAttachments = newSetting("checks.attachments", "endings", nil, noRange,
+		"File extensions to block in mail from external senders, including inside archives. Such mail is treated like a virus. "+
+			"The word \"executables\" stands for programs, scripts, installers and disk images. If exe is listed, renamed executables are detected too. "+
+			"Empty allows all attachments.",
 		parseEndings, func([]string) error { return nil }, func(list []string) string { return strings.Join(list, ", ") })
 	ChecksMacros = boolSetting("checks.macros", false,
-		"Whether documents with macros are unwanted as well.")
+		"Whether to block documents that contain macros, in the same way as filtering.blocked_extensions.")
 	ChecksForged = choiceSetting("checks.forged", "junk", []string{"reject", "junk", "mark", "off"},
-		"What becomes of mail from strangers whose sender's domain says that it is not from there (DMARC), and asks to refuse it. mark only writes into the message what was found; off asks the DNS nothing.")
+		"What to do with external mail that fails DMARC when the sender's domain asks for rejection. mark only records the results in a header field. off skips the DNS lookups.")
 )
 
 // checksSettings are all of them.
@@ -64,7 +67,7 @@ func parseEndings(s string) (list []string, err error) {
 	for _, one := range List(strings.ReplaceAll(strings.ToLower(s), "programs", strings.Join(programEndings, ","))) {
 		one = strings.TrimLeft(one, "*.")
 		if one == "" || strings.ContainsAny(one, "./\\*?") {
-			return nil, fmt.Errorf("%q has something that is no ending of a file's name: write endings such as exe, js", s)
+			return nil, i18n.Errorf(nil, "config.bad-extension", "%q contains an invalid file extension: give extensions such as exe, js", s)
 		}
 		if !slices.Contains(list, one) {
 			list = append(list, one)
@@ -73,13 +76,14 @@ func parseEndings(s string) (list []string, err error) {
 	return list, nil
 }
 
-// choiceSetting is one of some words.
+// choiceSetting is a setting whose value is one of words.
 func choiceSetting(name, value string, words []string, doc string) SettingOf[string] {
+	choices := strings.Join(words, ", ")
 	parse := func(s string) (string, error) {
 		if s = strings.ToLower(s); !slices.Contains(words, s) {
-			return "", fmt.Errorf("%q is none of %s", s, strings.Join(words, ", "))
+			return "", i18n.Errorf(nil, "config.bad-choice", "%q is not one of %s", s, Setting{Name: name}.StandardValue(choices))
 		}
 		return s, nil
 	}
-	return newSetting(name, "choice", value, strings.Join(words, ", "), doc, parse, func(string) error { return nil }, func(s string) string { return s })
+	return newSetting(name, "choice", value, i18n.Literal(choices), doc, parse, func(string) error { return nil }, func(s string) string { return s })
 }

@@ -8,15 +8,19 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // The settings of what mail programs are told.
 var (
-	ClientsHostname = newSetting("clients.hostname", "text", "", "",
-		"The one name that leads to all nodes, such as \"mail.example.org\", which mail programs are told when they set themselves up. Empty: the first name of tls.client_names, or else a node's own hostname.",
+	ClientsHostname = newSetting("clients.hostname", "text", "", noRange,
+		"Host name that resolves to all nodes, such as \"mail.example.org\". Autoconfiguration gives it to mail clients. "+
+			"Empty means the first name in tls.client_names, or else the node's hostname.",
 		parseClientsHostname, func(string) error { return nil }, func(s string) string { return s })
-	ClientsPorts = newSetting("clients.ports", "text", nil, "",
-		"The ports that mail programs are told, where a router or load balancer has others than the listeners: \"imaps=993, https=443, pop3=off\". What is off is not told.",
+	ClientsPorts = newSetting("clients.ports", "text", nil, noRange,
+		"Ports that autoconfiguration gives to mail clients, if a router or load balancer uses different ports than the listeners: \"imaps=993, https=443, pop3=off\". "+
+			"A service that is off is not advertised.",
 		parseClientPorts, func(map[string]uint16) error { return nil }, formatClientPorts)
 )
 
@@ -57,7 +61,7 @@ func parseClientsHostname(s string) (string, error) {
 	}
 	list, err := parseHosts(strings.TrimSuffix(s, "."))
 	if err != nil || len(list) != 1 || net.ParseIP(list[0]) != nil {
-		return "", fmt.Errorf("%q is not one name of a host: write it as in \"mail.example.org\", without a port", s)
+		return "", i18n.Errorf(nil, "config.bad-host-name", "%q is not a valid host name: give one name such as \"mail.example.org\", without a port", s)
 	}
 	return list[0], nil
 }
@@ -71,11 +75,11 @@ func parseClientPorts(s string) (map[string]uint16, error) {
 		name, value, _ := strings.Cut(part, "=")
 		name, value = strings.TrimSpace(name), strings.TrimSpace(value)
 		if !slices.Contains(toldListeners(), name) {
-			return nil, fmt.Errorf("%q is no listener for mail programs: there are %s", name, strings.Join(toldListeners(), ", "))
+			return nil, i18n.Errorf(nil, "config.bad-client-listener", "%q is not a listener for mail clients: choose %s", name, strings.Join(toldListeners(), ", "))
 		}
 		n, err := strconv.ParseUint(value, 10, 16)
 		if err != nil && value != "off" {
-			return nil, fmt.Errorf("%q is no port for %s: write a number up to 65535, or \"off\"", value, name)
+			return nil, i18n.Errorf(nil, "config.bad-port", "%q is not a valid port for %s: give a number up to 65535, or \"off\"", value, name)
 		}
 		ports[name] = uint16(n)
 	}

@@ -61,7 +61,7 @@ func (v Values) Match(path string) (*Config, error) {
 	}
 	for _, f := range fields {
 		if want, ok := typed[f.key]; ok && want != d.inForce(c, f) {
-			d.report(f.key, fmt.Sprintf("is %s there, and %s on the command line: change the file, or leave the flag out", literal(d.inForce(c, f)), literal(want)))
+			d.report(f.key, fmt.Sprintf("is %s in the file but %s on the command line: change the file or omit the flag", literal(d.inForce(c, f)), literal(want)))
 		}
 	}
 	if len(d.errs) > 0 {
@@ -72,22 +72,26 @@ func (v Values) Match(path string) (*Config, error) {
 
 func (v Values) typed() (map[string]any, error) {
 	out := map[string]any{}
-	for _, key := range slices.Sorted(maps.Keys(v)) {
+	for _, given := range slices.Sorted(maps.Keys(v)) {
+		key, value := keyAliases.original(given), v[given]
+		if _, twice := v[key]; twice && key != given {
+			return nil, fmt.Errorf("%s is the older name of %s: give only one of them", key, given)
+		}
 		i := slices.IndexFunc(fields, func(f field) bool { return f.key == key })
 		if i < 0 {
-			return nil, fmt.Errorf("%s: %s", key, unknown(key, v[key]))
+			return nil, fmt.Errorf("%s: %s", key, unknown(key, value))
 		}
 		var err error
 		switch fields[i].value.(type) {
 		case bool:
-			out[key], err = strconv.ParseBool(v[key])
+			out[key], err = strconv.ParseBool(value)
 		case int64:
-			out[key], err = strconv.ParseInt(v[key], 10, 64)
+			out[key], err = strconv.ParseInt(value, 10, 64)
 		default:
-			out[key] = v[key]
+			out[key] = value
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%s: is %q, and must be %s", key, v[key], describe(fields[i].value))
+			return nil, fmt.Errorf("%s: expected %s, found %q", given, describe(fields[i].value), value)
 		}
 	}
 	return out, nil

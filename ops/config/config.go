@@ -157,7 +157,7 @@ func load(path string) (*Config, *document, error) {
 		return nil, nil, fmt.Errorf("read the configuration: %w", err)
 	}
 	if len(raw) > maxFileBytes {
-		return nil, nil, fmt.Errorf("read the configuration: %s has more than %d bytes, which no configuration needs", path, maxFileBytes)
+		return nil, nil, fmt.Errorf("read the configuration: %s is larger than the limit of %d bytes", path, maxFileBytes)
 	}
 	return parse(path, raw)
 }
@@ -186,7 +186,7 @@ func parse(path string, raw []byte) (*Config, *document, error) {
 func (c *Config) makeAbsolute(path string) error {
 	dir, err := filepath.Abs(filepath.Dir(path))
 	if err != nil {
-		return fmt.Errorf("find the folder of %s: %w", path, err)
+		return fmt.Errorf("find the directory of %s: %w", path, err)
 	}
 	for _, p := range []*string{&c.DataDir, &c.TLS.Cert, &c.TLS.Key} {
 		if *p != "" && !filepath.IsAbs(*p) {

@@ -34,14 +34,24 @@ func fileWith(values map[string]any) string {
 	return b.String()
 }
 
+// write writes the key with its description. A key that is set keeps its original spelling, so
+// that an older version can read the file.
 func (f field) write(b *strings.Builder, value any) {
 	b.WriteByte('\n')
-	comment(b, f.doc)
-	mark := "#"
+	comment(b, f.description())
+	key := "#" + lastPart(keyAliases.standard(f.key))
 	if f.required || value != nil {
-		mark = ""
+		key = lastPart(f.key)
 	}
-	fmt.Fprintf(b, "%s%s = %s\n", mark, lastPart(f.key), literal(cmp.Or(value, f.value)))
+	fmt.Fprintf(b, "%s = %s\n", key, literal(cmp.Or(value, f.value)))
+}
+
+// description returns doc, and both names of a key that has two.
+func (f field) description() string {
+	if standard, ok := keyAliases[f.key]; ok {
+		return fmt.Sprintf("%s The older name of %s is %s; use only one.", f.doc, lastPart(standard), lastPart(f.key))
+	}
+	return f.doc
 }
 
 // comment writes text as comment lines, broken at spaces.
@@ -70,7 +80,7 @@ func InForce(path string) (string, error) {
 		}
 		for _, f := range fields {
 			if tableOf(f.key) == t.name {
-				fmt.Fprintf(&b, "%s = %s\n", lastPart(f.key), literal(d.inForce(c, f)))
+				fmt.Fprintf(&b, "%s = %s\n", lastPart(d.spelling(f.key)), literal(d.inForce(c, f)))
 			}
 		}
 	}

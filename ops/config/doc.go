@@ -6,6 +6,9 @@
 // package knows names, types, ranges and defaults, package store/state keeps the values. Files may have been saved by any editor (package textfile), and keys
 // have any letter case.
 //
+// Some names and values have two spellings; aliases.go lists them. The translations of the settings'
+// descriptions are in internal/i18n/locales/*/setting.json.
+//
 // [Check] looks in addition at what the file names on this machine: certificate, data folder, ports. A setting stands in the list only when
 // the program reads it. Those that the replicated state itself reads, such as quotas, are named by package store.
 //

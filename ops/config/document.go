@@ -82,9 +82,9 @@ func (d *document) syntax(err error, text []byte) error {
 	if errors.As(err, &de) {
 		line, _ = de.Position()
 	}
-	what := strings.TrimPrefix(err.Error(), "toml: ") + ` (a line is key = "value", or [table])`
+	what := strings.TrimPrefix(err.Error(), "toml: ") + ` (expected key = "value" or [table])`
 	if lines := bytes.Split(text, []byte("\n")); 0 < line && line <= len(lines) && bytes.ContainsAny(lines[line-1], pasted) {
-		what = "it has curly quotes or a no-break space, as text that was copied from a letter or a web page: type them anew"
+		what = "the line contains curly quotes or a no-break space, probably pasted from a document or web page: retype them"
 	}
 	return Errors{{Path: d.path, Line: line, Text: what}}
 }
@@ -153,7 +153,7 @@ func (d *document) flatten(prefix string, tree map[string]any) {
 			d.report(key, fmt.Sprintf("is a table: write [%s] on a line of its own, and its keys below", key))
 		default:
 			if _, twice := d.values[key]; twice {
-				d.report(key, "stands here twice, in different letter case: keep one")
+				d.report(key, "appears twice with different capitalization: remove one")
 			}
 			d.values[key] = v
 		}
@@ -161,14 +161,38 @@ func (d *document) flatten(prefix string, tree map[string]any) {
 }
 
 func (d *document) report(key, text string) {
+	key = d.spelling(key)
 	d.errs = append(d.errs, Error{Path: d.path, Line: d.lines[key], Key: key, Text: text})
+}
+
+// spelling returns a key as the file spells it, or in its standard spelling if the file lacks it.
+func (d *document) spelling(key string) string {
+	if d.lines[key] != 0 {
+		return key
+	}
+	return keyAliases.standard(key)
+}
+
+// take removes a key in either spelling from d.values and returns its value.
+func (d *document) take(key string) (v any, ok bool) {
+	v, ok = d.values[key]
+	delete(d.values, key)
+	standard := keyAliases.standard(key)
+	other, found := d.values[standard]
+	if !found {
+		return v, ok
+	}
+	if delete(d.values, standard); ok {
+		d.report(key, fmt.Sprintf("is the older name of %s, which is also set: remove one of them", standard))
+		return v, true
+	}
+	return other, true
 }
 
 // fill sets every field of c, from the file or from its default, and reports what cannot be.
 func (d *document) fill(c *Config) {
 	for _, f := range fields {
-		v, ok := d.values[f.key]
-		delete(d.values, f.key)
+		v, ok := d.take(f.key)
 		switch {
 		case !ok && f.required:
 			d.report(f.key, fmt.Sprintf("is missing: add %s = %s%s", lastPart(f.key), literal(f.value), underTable(f.key)))
@@ -176,7 +200,7 @@ func (d *document) fill(c *Config) {
 		case !ok:
 			v = f.value
 		case !sameType(v, f.value):
-			d.report(f.key, fmt.Sprintf("is %s, and must be %s, such as %s", describe(v), describe(f.value), literal(f.example())))
+			d.report(f.key, fmt.Sprintf("expected %s such as %s, found %s", describe(f.value), literal(f.example()), describe(v)))
 			continue
 		}
 		if ok {

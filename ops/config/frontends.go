@@ -11,13 +11,13 @@ const (
 // The settings of front ends.
 var (
 	FrontEndsRefuse = networksSetting("frontends.refuse_networks",
-		"Clients that front ends turn away at once, whatever they come for. Networks and addresses, with commas between them.")
+		"Comma-separated IP addresses and networks whose connections the front ends reject, for every protocol.")
 	FrontEndsPerAddress = intSetting("frontends.max_connections_per_address", 1000, 1, 1_000_000,
-		"Connections at each front end at once from one address (IPv6: one /64), of all protocols together. The limits of each protocol hold besides.")
+		"Maximum number of concurrent connections from one IP address (IPv6: one /64) to each front end, across all protocols. The limits of each protocol also apply.")
 	FrontEndsPerMinute = intSetting("frontends.connections_per_minute", 3000, 0, 1_000_000,
-		"New connections at each front end within a minute from one address (IPv6: one /64). 0 is no limit.")
+		"Rate limit: new connections per minute from one IP address (IPv6: one /64) to each front end. 0 means no limit.")
 	FrontEndsAdmin = boolSetting("frontends.admin_api", false,
-		"Whether the Admin API and the administrators' pages work through front ends. Whoever takes a front end over could then use the logins of administrators that pass through it.")
+		"Whether the admin API and admin UI are available through front ends. If they are, a compromised front end can use the administrator logins that pass through it.")
 )
 
 func frontEndSettings() []Setting {
@@ -34,13 +34,13 @@ func CheckNames(name, hostname string) error { return cmp.Or(nodeName(name), hos
 func (d *document) checkRole(c *Config) {
 	if !c.FrontEnd() {
 		if c.Cluster.Stores != "" {
-			d.report("cluster.stores", `is for front ends: set role = "frontend", or leave it out`)
+			d.report("cluster.stores", `applies only to front ends: set role = "frontend" or remove this key`)
 		}
 		return
 	}
 	for _, key := range []string{"listeners.lmtp", "listeners.ldap", "listeners.ldaps", "listeners.dns", "listeners.dns_tls"} {
 		if c.listener(key) != "" {
-			d.report(key, "a front end does not have this listener: leave it out here, and set it at the store nodes")
+			d.report(key, "is not available on a front end: remove it here and set it on the store nodes")
 		}
 	}
 }

@@ -1,28 +1,29 @@
 package config
 
 import (
-	"fmt"
 	"regexp"
 	"strings"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // The settings of findings, alerts and the weekly report.
 var (
 	HealthAlertAfter = durationSetting("health.alert_after", 2*time.Minute, time.Second, day,
-		"How long a finding must last before it is told by mail and webhook. It is told to be over when it has been gone three times as long.")
+		"How long a problem must last before an alert is sent by mail and webhook. It is reported as resolved after it has been absent for three times as long.")
 	HealthBackupAge = durationSetting("health.backup_age", 2*day, 0, 365*day,
-		"How old the last backup may be without a warning. 0 leaves backups unwatched.")
+		"Warn when the last backup is older than this. 0 disables backup monitoring.")
 	HealthQueueDelayed = intSetting("health.queue_delayed", 50, 1, 10_000,
-		"For how many recipients mail must be delayed for a warning that the queue grows.")
-	HealthIgnore = newSetting("health.ignore", "findings", nil, "",
-		"Findings that are left out unless they are critical, by topic, code, or code and subject: \"setup, dns.ptr, dns.mx:example.org\".",
+		"Warn when mail for at least this many recipients is delayed.")
+	HealthIgnore = newSetting("health.ignore", "findings", nil, noRange,
+		"Findings to suppress, by topic, code, or code and subject: \"setup, dns.ptr, dns.mx:example.org\". Critical findings cannot be suppressed.",
 		func(s string) ([]string, error) { return List(s), nil }, checkFindings, commas)
-	HealthMailTo = newSetting("health.mail_to", "mail addresses", nil, "",
-		"Who gets alerts besides the administrators of the whole site. One address at another site is wise.", parseAccounts, checkReaders, commas)
-	HealthReportTo = newSetting("health.report_to", "mail addresses", nil, "",
-		"Who gets the weekly report besides those who get alerts.", parseAccounts, checkReaders, commas)
-	HealthWeeklyReport = boolSetting("health.weekly_report", true, "Whether a report of the past week is sent on Monday at 07:00 of site.time_zone.")
+	HealthMailTo = newSetting("health.mail_to", "mail addresses", nil, noRange,
+		"Addresses that receive alerts, in addition to the site administrators. Include one external address.", parseAccounts, checkReaders, commas)
+	HealthReportTo = newSetting("health.report_to", "mail addresses", nil, noRange,
+		"Addresses that receive the weekly report, in addition to those that receive alerts.", parseAccounts, checkReaders, commas)
+	HealthWeeklyReport = boolSetting("health.weekly_report", true, "Whether to send the weekly report on Mondays at 07:00 in site.time_zone.")
 )
 
 func healthSettings() []Setting {
@@ -32,20 +33,14 @@ func healthSettings() []Setting {
 
 func commas(list []string) string { return strings.Join(list, ", ") }
 
-func checkReaders(list []string) error {
-	const most = 20
-	if len(list) > most {
-		return fmt.Errorf("%d addresses: choose %d at most, or a group", len(list), most)
-	}
-	return nil
-}
+var checkReaders = atMost[string](20)
 
 var findingName = regexp.MustCompile(`^[a-z-]+(\.[a-z-]+(:.+)?)?$`)
 
 func checkFindings(list []string) error {
 	for _, name := range list {
 		if !findingName.MatchString(name) {
-			return fmt.Errorf("%q names no finding: write a code as \"quorumail doctor\" shows it, such as dns.ptr", name)
+			return i18n.Errorf(nil, "config.bad-finding", "%q is not a finding code: use a code that \"quorumail doctor\" shows, such as dns.ptr", name)
 		}
 	}
 	return nil

@@ -1,10 +1,10 @@
 package config
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/dsn"
 )
 
@@ -22,11 +22,11 @@ func languagesSetting(name, doc string, value ...dsn.Language) SettingOf[[]dsn.L
 		for word := range strings.SplitSeq(strings.ToLower(s), ",") {
 			l := dsn.Language(strings.TrimSpace(word))
 			if !slices.Contains(known, l) || slices.Contains(list, l) {
-				return nil, fmt.Errorf("%q is no order of languages: name one or more of %s, with commas between them", s, format(known))
+				return nil, i18n.Errorf(nil, "config.bad-languages", "%q is not a valid language list: give one or more of %s, each once, separated by commas", s, format(known))
 			}
 			list = append(list, l)
 		}
 		return list, nil
 	}
-	return newSetting(name, "languages", value, "some of "+format(known), doc, parse, func([]dsn.Language) error { return nil }, format)
+	return newSetting(name, "languages", value, i18n.New("config.language-range", "some of %s", format(known)), doc, parse, func([]dsn.Language) error { return nil }, format)
 }

@@ -1,10 +1,11 @@
 package config
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // mailListeners are the listeners that take mail, as [listeners] in the file names them.
@@ -44,10 +45,10 @@ func listenerSetting(name string, value, least, most int, doc string) SettingOf[
 }
 
 // parsePerListener reads a number, and behind it those of listeners that have their own.
-func parsePerListener(s, span string) (PerListener, error) {
+func parsePerListener(s string, span i18n.Message) (PerListener, error) {
 	first, rest, more := strings.Cut(s, ",")
 	if strings.Contains(first, "=") {
-		return PerListener{}, fmt.Errorf("%q says nothing of the other listeners: begin with the number for all, as in %q", s, "25, submission=50")
+		return PerListener{}, i18n.Errorf(nil, "config.no-listener-default", "%q has no default for the other listeners: give the default first, as in %q", s, "25, submission=50")
 	}
 	n, err := parseNumber(first, span)
 	p := sameForAll(n)
@@ -61,11 +62,11 @@ func parsePerListener(s, span string) (PerListener, error) {
 		i := slices.Index(mailListeners, listener)
 		switch {
 		case !ok:
-			return p, fmt.Errorf("%q has no listener: write it as in %q", strings.TrimSpace(part), "25, submission=50")
+			return p, i18n.Errorf(nil, "config.no-listener", "%q has no listener name: use a form such as %q", strings.TrimSpace(part), "25, submission=50")
 		case i < 0:
-			return p, fmt.Errorf("%q is no listener for mail: choose %s", listener, strings.Join(mailListeners, ", "))
+			return p, i18n.Errorf(nil, "config.bad-smtp-listener", "%q is not an SMTP or LMTP listener: choose %s", listener, strings.Join(mailListeners, ", "))
 		case seen[listener]:
-			return p, fmt.Errorf("%s is named twice: once is enough", listener)
+			return p, i18n.Errorf(nil, "config.listener-twice", "%s is listed twice: remove one entry", listener)
 		}
 		seen[listener] = true
 		if p.own[i], err = parseNumber(value, span); err != nil {
@@ -75,11 +76,11 @@ func parsePerListener(s, span string) (PerListener, error) {
 	return p, nil
 }
 
-func parseNumber(s, span string) (int, error) {
+func parseNumber(s string, span i18n.Message) (int, error) {
 	s = strings.TrimSpace(s)
 	n, err := strconv.Atoi(s)
 	if err != nil {
-		return 0, fmt.Errorf("%q is no whole number: choose %s", s, span)
+		return 0, i18n.Errorf(nil, "config.bad-number", "%q is not a whole number: choose %s", s, span)
 	}
 	return n, nil
 }

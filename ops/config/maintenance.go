@@ -5,9 +5,9 @@ import "time"
 // The settings of drains and upgrades.
 var (
 	ClusterDrainNotice = durationSetting("cluster.drain_notice", 6*time.Second, 0, time.Minute,
-		"How long a node that is drained or stopped still takes clients after /readyz has turned, so that a load balancer sees it first. "+
-			"A node whose /readyz nobody watches does not wait, unless the site has a zone of its own in the DNS.")
+		"How long a node that is draining or stopping keeps accepting clients after /readyz starts to fail, so that load balancers can react. "+
+			"There is no delay if nothing polls /readyz and the cluster serves no DNS zone.")
 	ClusterFinishUpgradeAfter = durationSetting("cluster.finish_upgrade_after", 0, 0, 30*day,
-		"How long every node must have had a new program for the upgrade to be finished by itself, after which none can go back. "+
-			"0 leaves it to \"quorumail upgrade finish\".")
+		"Finish a rolling upgrade automatically after every node has run the new version for this long. Rollback is then no longer possible. "+
+			"0 waits for \"quorumail upgrade finish\".")
 )

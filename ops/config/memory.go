@@ -44,7 +44,7 @@ func parseMemory(s string) (m Memory, err error) {
 	if !isShare {
 		m.SizeBytes, err = store.ParseSize(s)
 		if err != nil {
-			return m, fmt.Errorf("%q is neither a share nor a size: write one such as \"20%%\" or \"512MiB\"", s)
+			return m, fmt.Errorf("%q is not a percentage or a size: use a form such as \"20%%\" or \"512MiB\"", s)
 		}
 		if m.SizeBytes < leastMemory || m.SizeBytes > mostNamedBytes {
 			return m, fmt.Errorf("%s is out of range: choose %s to %s", store.FormatSize(m.SizeBytes), store.FormatSize(leastMemory), store.FormatSize(mostNamedBytes))

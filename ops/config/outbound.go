@@ -1,21 +1,21 @@
 package config
 
 import (
-	"fmt"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
 // The settings by which accounts that send spam are stopped.
 var (
 	OutboundSpam = intSetting("outbound.spam_per_hour", 20, 0, 1_000_000,
-		"Messages that checks call spam or a virus which one account may send within an hour, at all nodes together. With one more it is stopped: "+
-			"its mail is held until \"quorumail account resume\". 0 is no limit.")
+		"Maximum number of messages classified as spam or virus that one account may send per hour, across the cluster. "+
+			"Above that, sending is blocked and the account's mail is held until \"quorumail account resume\". 0 means no limit.")
 	OutboundRecipients = intSetting("outbound.recipients_per_hour", 1000, 0, 1_000_000,
-		"Different addresses at other sites that one account may write to within an hour, at all nodes together. With one more it is stopped. 0 is no limit.")
-	OutboundBulkSenders = newSetting("outbound.bulk_senders", "accounts", nil, "",
-		"Accounts that may write to any number of addresses, such as that of a newsletter. Their spam counts as everybody's does.",
+		"Maximum number of distinct external recipients per account and hour, across the cluster. Above that, sending is blocked for the account. 0 means no limit.")
+	OutboundBulkSenders = newSetting("outbound.bulk_senders", "accounts", nil, noRange,
+		"Accounts that are exempt from outbound.recipients_per_hour, such as a newsletter sender. outbound.spam_per_hour still applies to them.",
 		parseAccounts, func([]string) error { return nil }, func(list []string) string { return strings.Join(list, ", ") })
 )
 
@@ -23,7 +23,7 @@ func parseAccounts(s string) (list []string, err error) {
 	for _, one := range List(s) {
 		a, err := smtp.ParseAddress(one)
 		if err != nil {
-			return nil, fmt.Errorf("%q is no account's address: %w", one, err)
+			return nil, i18n.Errorf(nil, "config.bad-address", "%q is not a valid mail address: %w", one, err)
 		}
 		list = append(list, a.Canonical())
 	}

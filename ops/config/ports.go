@@ -57,11 +57,11 @@ func tryPort(address string, alsoUDP bool) error {
 func PortTrouble(address string, err error) string {
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
-		return fmt.Sprintf("%q is taken by another program: end that, or choose another port", address)
+		return fmt.Sprintf("%q is in use by another process: stop that process or choose another port", address)
 	case errors.Is(err, syscall.EACCES) && !strings.HasPrefix(address, "unix:"):
-		return fmt.Sprintf("%q may not be used by this user: ports below 1024 need the capability CAP_NET_BIND_SERVICE, which root and the package's service have", address)
+		return fmt.Sprintf("%q cannot be bound by this user: ports below 1024 require CAP_NET_BIND_SERVICE, which root and the packaged systemd service have", address)
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
-		return fmt.Sprintf("%q is no address of this machine", address)
+		return fmt.Sprintf("%q is not an address of this machine", address)
 	}
 	return fmt.Sprintf("%q cannot be used: %v", address, err)
 }

@@ -3,9 +3,11 @@ package config
 import (
 	flags "flag"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -32,85 +34,97 @@ func TestReferenceIsCurrent(t *testing.T) {
 	}
 }
 
-// referenceHead explains the two places, and how values are written.
+// referenceHead is the introduction of the page. "´" stands for a backquote.
 const referenceHead = `# Settings
 
-There are two places for settings:
+Quorumail is configured in two places:
 
-| Place | For | How to change it |
+| Place | Applies to | How to change it |
 |---|---|---|
-| [Settings of the cluster](#settings-of-the-cluster) | all nodes alike | ` + "`quorumail set NAME VALUE`" + ` at any node; in force at all nodes within a second |
-| [Keys of a node's configuration](#keys-of-a-nodes-configuration) | one node | edit its file, ` + "`/etc/quorumail/node.toml`" + `, check it, and restart the node |
+| [Cluster settings](#cluster-settings) | all nodes | Run ´quorumail set NAME VALUE´ on any node. The change takes effect everywhere within a second. |
+| [Node configuration](#node-configuration) | one node | Edit ´/etc/quorumail/node.toml´, check it, and restart the node. |
 
-Both are listed here in full. This page is generated from the program; ` + "`go test ./ops/config -update`" + ` writes it again.
+This page lists every setting and key. It is generated from the source by ´go test ./ops/config -update´.
 
-## How values are written
+## Value formats
 
 | Type | Examples |
 |---|---|
-| size | ` + "`512KiB`, `50MiB`, `1GiB`" + ` |
-| duration | ` + "`250ms`, `10s`, `5m`, `12h`, `7d`" + ` |
-| steps | ` + "`5m, 30m, 1h`" + `: durations, the last of which is repeated |
-| yes or no | ` + "`yes`, `no`" + ` in the cluster's settings; ` + "`true`, `false`" + ` in a node's configuration |
-| networks | ` + "`192.0.2.0/24, 2001:db8::/32, 192.0.2.1`" + ` |
-| languages | ` + "`vi, en`, `en`" + ` |
-| names | ` + "`mail.example.org, imap.example.org`" + ` |
-| addresses | ` + "`127.0.0.1:3310`, `/run/clamav/clamd.ctl`" + ` |
-| number per listener | ` + "`25`" + ` for all, or ` + "`25, submission=50, lmtp=500`" + `, where the number in front is that of every other listener |
+| size | ´512KiB´, ´50MiB´, ´1GiB´ |
+| duration | ´250ms´, ´10s´, ´5m´, ´12h´, ´7d´ |
+| durations | ´5m, 30m, 1h´ |
+| yes or no | ´yes´ or ´no´ in cluster settings; ´true´ or ´false´ in node.toml |
+| networks | ´192.0.2.0/24, 2001:db8::/32, 192.0.2.1´ |
+| languages | ´vi, en´ or ´en´ |
+| host names | ´mail.example.org, imap.example.org´ |
+| addresses (of a scanner) | ´127.0.0.1:3310´, ´/run/clamav/clamd.ctl´ |
+| number per listener | ´25´ for all listeners, or a default with overrides: ´25, submission=50, lmtp=500´ |
+| choice or duration per scanner | a default with overrides by scanner name or kind: ´1m, rspamd=20s´ |
 
-## Settings of the cluster
+## Older names
 
-    quorumail set                                # all of them, with their values
-    quorumail set smtp.max_message_bytes         # what one means, its value and its range
+Some settings, values and keys have an older name, which the tables mention. Both names work in ´quorumail set´, the admin API and node.toml.
+
+- The cluster stores the older name and value. They also appear in the audit log and in the JSON fields ´name´, ´value´ and ´default´.
+  The fields ´standard_name´, ´standard_value´ and ´standard_default´ have the names on this page.
+- A node.toml that sets a key under both names is rejected.
+- Version 0.2.0 knows only the older keys. Keep them in node.toml for as long as you might roll back.
+
+## Cluster settings
+
+    quorumail set                                # list all settings and their values
+    quorumail set smtp.max_message_bytes         # show one setting, with its description and range
     quorumail set smtp.max_message_bytes 100MiB  # change it
-    quorumail set smtp.max_message_bytes --reset #  the default again
+    quorumail set smtp.max_message_bytes --reset # restore the default
 
 `
 
-const referenceKeys = `## Keys of a node's configuration
+const referenceKeys = `
+## Node configuration
 
-The file is TOML. ` + "`quorumail config show --defaults`" + ` prints one with every key and its explanation, ` + "`quorumail config check FILE`" + ` says what is wrong in yours,
-and ` + "`quorumail config show`" + ` prints every value that is in force.
+The file is in TOML format.
+
+    quorumail config show --defaults  # print a commented file with every key
+    quorumail config check FILE       # check a file for errors
+    quorumail config show             # print the values in effect
 
 `
 
 // reference is the page docs/settings.md.
 func reference() string {
 	var b strings.Builder
-	b.WriteString(referenceHead)
-	family := ""
-	for _, s := range Settings() {
-		if f, _, _ := strings.Cut(s.Name, "."); f != family {
+	b.WriteString(strings.TrimSuffix(strings.ReplaceAll(referenceHead, "´", "`"), "\n"))
+	settings, family := Settings(), ""
+	slices.SortFunc(settings, func(a, b Setting) int { return strings.Compare(a.StandardName, b.StandardName) })
+	for _, s := range settings {
+		if f, _, _ := strings.Cut(s.StandardName, "."); f != family {
 			family = f
-			fmt.Fprintf(&b, "### %s\n\n| Setting | Default | Range | Meaning |\n|---|---|---|---|\n", family)
+			fmt.Fprintf(&b, "\n### %s\n\n| Setting | Default | Type and range | Description |\n|---|---|---|---|\n", family)
 		}
-		span := s.Type
+		span := s.StandardType()
 		if s.Range != "" {
-			span += ", " + s.Range
+			span += ": " + s.RangeMessage().Text
 		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", s.Name, code(s.Default), span, cell(strings.TrimSuffix(s.Doc, perListener)))
-		if next := nextFamily(s.Name); next != family {
-			b.WriteByte('\n')
-		}
+		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", s.StandardName, code(s.StandardValue(s.Default)), span, cell(strings.TrimSuffix(s.Doc, perListener))+olderNames(s))
 	}
 	b.WriteString(referenceKeys)
 	for i, t := range tables {
-		heading := "### Above the first table"
+		heading := "### Top-level keys"
 		if t.name != "" {
 			heading = "### [" + t.name + "]"
 		}
 		about := t.doc
 		if t.name == "" {
-			about = "`name`, `hostname` and `data_dir` are required; every other key of the file may be left out."
+			about = "`name`, `hostname` and `data_dir` are required. All other keys are optional."
 		}
-		fmt.Fprintf(&b, "%s\n\n%s\n\n| Key | Default | Range | Meaning |\n|---|---|---|---|\n", heading, cell(about))
+		fmt.Fprintf(&b, "%s\n\n%s\n\n| Key | Default | Range | Description |\n|---|---|---|---|\n", heading, cell(about))
 		for _, f := range fields {
 			if tableOf(f.key) == t.name {
 				value := code(literal(f.value))
 				if f.required {
 					value = "required, such as " + value
 				}
-				fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", lastPart(f.key), value, rangeOf(f), cell(f.doc))
+				fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", lastPart(keyAliases.standard(f.key)), value, rangeOf(f), cell(f.description()))
 			}
 		}
 		if i < len(tables)-1 {
@@ -138,16 +152,15 @@ func rangeOf(f field) string {
 	return strings.Join(spans, ", or ")
 }
 
-// nextFamily is what the setting behind this one begins with, "" behind the last.
-func nextFamily(name string) string {
-	all := Settings()
-	for i, s := range all[:len(all)-1] {
-		if s.Name == name {
-			family, _, _ := strings.Cut(all[i+1].Name, ".")
-			return family
-		}
+// olderNames mentions the original spellings of a setting and its values.
+func olderNames(s Setting) (text string) {
+	if s.Name != s.StandardName {
+		text = fmt.Sprintf(" Older name: `%s`.", s.Name)
 	}
-	return ""
+	for _, original := range slices.Sorted(maps.Keys(valueAliases[s.Name])) {
+		text += fmt.Sprintf(" `%s` is the older name of `%s`.", original, s.StandardValue(original))
+	}
+	return text
 }
 
 // cell is text as it may stand in a table.

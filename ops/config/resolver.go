@@ -1,19 +1,20 @@
 package config
 
 import (
-	"fmt"
 	"net/netip"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // The settings of the resolver for the office.
 var (
-	ResolverNetworks = newSetting("resolver.networks", "networks", nil, "",
-		"Networks that may look up any name at the nodes, with commas between them. Empty: the resolver is off. It needs listeners.dns.",
+	ResolverNetworks = newSetting("resolver.networks", "networks", nil, noRange,
+		"Comma-separated networks that may use the nodes as a recursive DNS resolver. It requires listeners.dns. Empty disables the resolver.",
 		parseNetworks, checkOfficeNetworks, formatNetworks)
 	ResolverRate = intSetting("resolver.rate", 200, 1, 100_000,
-		"Questions a second that one address may ask each node; ten times as many at once.")
+		"Rate limit: DNS queries per second from one IP address to each node. Bursts may be ten times as large.")
 	ResolverLog = boolSetting("resolver.log", false,
-		"Whether each question goes into the node's log, with who asked. Such a log tells which sites people visit.")
+		"Whether to log every DNS query with the client's address. This log reveals which websites users visit.")
 )
 
 // checkOfficeNetworks keeps the nodes from becoming an open resolver, by which strangers flood others (RFC 5358).
@@ -24,8 +25,8 @@ func checkOfficeNetworks(list []netip.Prefix) error {
 			wide = p.Bits() < 32
 		}
 		if wide && p != netip.MustParsePrefix("fc00::/7") {
-			return fmt.Errorf("%s would open the resolver to strangers, who could flood others by it: name your own networks, such as 192.168.1.0/24", p)
+			return i18n.Errorf(nil, "config.open-resolver", "%s would make the nodes an open resolver, which can be abused for reflection attacks: list only your own networks, such as 192.168.1.0/24", p)
 		}
 	}
-	return countNetworks(list)
+	return atMost[netip.Prefix](maxNetworks)(list)
 }

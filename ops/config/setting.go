@@ -8,21 +8,34 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 )
 
-// Setting describes one setting of the cluster, whatever its type.
+// Setting describes one cluster setting, whatever its type.
 type Setting struct {
-	Name    string
-	Type    string // "size", "number", "number per listener", "duration", "steps", "yes or no", "networks", "languages", "names", "addresses", "milters", "absences", "choice", "endings", "text"
-	Default string // as Normalize writes it
-	Range   string // for people: "64KiB to 1GiB"
-	Doc     string
-	// Normalize checks a value as a person writes it and returns the form in which it is stored and shown. The error says what would be
-	// right.
+	Name         string // as it is stored
+	StandardName string // as it is documented; often the same as Name
+	Type         string // such as "size", "number", "duration", "yes or no", "choice" or "text"
+	Default      string // as Normalize returns it
+	Range        string // for people: "64KiB to 1GiB"
+	Doc          string
+	// Normalize validates a value in either spelling and returns the form in which it is stored.
+	// Its error says what is allowed.
 	Normalize func(value string) (string, error)
+
+	allowed i18n.Message // Range in the standard spelling
 }
+
+// DocMessage returns Doc for translation.
+func (s Setting) DocMessage() i18n.Message { return i18n.ByCode("setting."+s.Name, s.Doc) }
+
+// RangeMessage returns Range in the standard spelling, for translation.
+func (s Setting) RangeMessage() i18n.Message { return s.allowed }
+
+// noRange is the range of a setting whose description says what is allowed.
+var noRange i18n.Message
 
 // Lookup finds the stored value of a setting, and whether there is one.
 type Lookup func(name string) (value string, ok bool)
@@ -45,35 +58,48 @@ func (s SettingOf[T]) From(lookup Lookup) T {
 	return s.value
 }
 
-// newSetting builds the setting; parse is followed by check.
-func newSetting[T any](name, kind string, value T, span, doc string, parse func(string) (T, error), check func(T) error, format func(T) string) SettingOf[T] {
+// newSetting builds a setting. A value must pass parse and then check.
+func newSetting[T any](name, kind string, value T, span i18n.Message, doc string, parse func(string) (T, error), check func(T) error, format func(T) string) SettingOf[T] {
 	s := SettingOf[T]{value: value}
+	s.Setting = Setting{Name: name, StandardName: settingAliases.standard(name), Type: kind, Default: format(value), Range: span.Text, Doc: doc}
+	s.allowed, s.allowed.Text = span, s.StandardValue(span.Text)
 	s.parse = func(text string) (T, error) {
 		v, err := parse(strings.TrimSpace(text))
 		if err == nil {
 			err = check(v)
 		}
 		if err != nil {
-			return v, fmt.Errorf("%s: %w", name, err)
+			return v, fmt.Errorf("%s: %w", s.StandardName, err)
 		}
 		return v, nil
 	}
-	s.Setting = Setting{Name: name, Type: kind, Default: format(value), Range: span, Doc: doc, Normalize: func(text string) (string, error) {
+	s.Normalize = func(text string) (string, error) {
+		_, text = StoredSpelling(name, text)
 		v, err := s.parse(text)
 		if err != nil {
 			return "", err
 		}
 		return format(v), nil
-	}}
+	}
 	return s
 }
 
-// within checks a range, and says it as the setting's format does.
-func within[T int | int64 | time.Duration](least, most T, format func(T) string) (span string, check func(T) error) {
-	span = format(least) + " to " + format(most)
+// within returns the description of a range and the check for it.
+func within[T int | int64 | time.Duration](least, most T, format func(T) string) (span i18n.Message, check func(T) error) {
+	span = i18n.New("config.range", "%s to %s", format(least), format(most))
 	return span, func(v T) error {
 		if v < least || v > most {
-			return fmt.Errorf("%s is out of range: choose %s", format(v), span)
+			return i18n.Errorf(nil, "config.out-of-range", "%s is out of range: choose %s", format(v), span)
+		}
+		return nil
+	}
+}
+
+// atMost checks the length of a list.
+func atMost[T any](most int) func([]T) error {
+	return func(list []T) error {
+		if len(list) > most {
+			return i18n.Errorf(nil, "config.list-too-long", "the list has %d entries: give at most %d", len(list), most)
 		}
 		return nil
 	}
@@ -109,7 +135,7 @@ func boolSetting(name string, value bool, doc string) SettingOf[bool] {
 		case "no", "false", "off":
 			return false, nil
 		}
-		return false, fmt.Errorf("%q is neither yes nor no", s)
+		return false, i18n.Errorf(nil, "config.not-a-boolean", "%q is not valid: use yes or no", s)
 	}
 	format := func(v bool) string {
 		if v {
@@ -117,21 +143,14 @@ func boolSetting(name string, value bool, doc string) SettingOf[bool] {
 		}
 		return "no"
 	}
-	return newSetting(name, "yes or no", value, "", doc, parse, func(bool) error { return nil }, format)
+	return newSetting(name, "yes or no", value, noRange, doc, parse, func(bool) error { return nil }, format)
 }
 
 // maxNetworks bounds a list of networks.
 const maxNetworks = 256
 
 func networksSetting(name, doc string) SettingOf[[]netip.Prefix] {
-	return newSetting(name, "networks", nil, "", doc, parseNetworks, countNetworks, formatNetworks)
-}
-
-func countNetworks(list []netip.Prefix) error {
-	if len(list) > maxNetworks {
-		return fmt.Errorf("%d networks: choose %d at most", len(list), maxNetworks)
-	}
-	return nil
+	return newSetting(name, "networks", nil, noRange, doc, parseNetworks, atMost[netip.Prefix](maxNetworks), formatNetworks)
 }
 
 // parseNetworks reads addresses and networks with commas between them.
@@ -157,10 +176,10 @@ func parseNetwork(s string) (netip.Prefix, error) {
 	}
 	p, err := netip.ParsePrefix(s)
 	if err != nil || p.Addr().Is4In6() {
-		return p, fmt.Errorf("%q is no network: write one such as 192.0.2.0/24, 2001:db8::/32 or 192.0.2.1", s)
+		return p, i18n.Errorf(nil, "config.bad-network", "%q is not a valid network: use a form such as 192.0.2.0/24, 2001:db8::/32 or 192.0.2.1", s)
 	}
 	if p != p.Masked() {
-		return p, fmt.Errorf("%q has bits behind its length: did you mean %s?", s, p.Masked())
+		return p, i18n.Errorf(nil, "config.host-bits", "%q has host bits set: did you mean %s?", s, p.Masked())
 	}
 	return p, nil
 }
@@ -181,13 +200,7 @@ func formatNetworks(list []netip.Prefix) string {
 const maxHosts = 50
 
 func hostsSetting(name, doc string) SettingOf[[]string] {
-	count := func(list []string) error {
-		if len(list) > maxHosts {
-			return fmt.Errorf("%d names: choose %d at most", len(list), maxHosts)
-		}
-		return nil
-	}
-	return newSetting(name, "names", nil, "", doc, parseHosts, count, func(list []string) string { return strings.Join(list, ", ") })
+	return newSetting(name, "names", nil, noRange, doc, parseHosts, atMost[string](maxHosts), commas)
 }
 
 // parseHosts reads host names and IP addresses with commas or spaces between them.
@@ -196,7 +209,7 @@ func parseHosts(s string) (list []string, err error) {
 		if ip, err := netip.ParseAddr(one); err == nil && ip.Zone() == "" {
 			one = ip.Unmap().String()
 		} else if one, err = smtp.ParseDomain(one); err != nil || strings.HasPrefix(one, "[") {
-			return nil, fmt.Errorf("%q has something that is no name of a host: write names such as mail.example.org, with commas between them", s)
+			return nil, i18n.Errorf(nil, "config.bad-host-list", "%q contains an invalid host name: give comma-separated names such as mail.example.org", s)
 		}
 		if !slices.Contains(list, one) {
 			list = append(list, one)
@@ -207,5 +220,5 @@ func parseHosts(s string) (list []string, err error) {
 
 func textSetting(name, value string, check func(string) error, doc string) SettingOf[string] {
 	same := func(s string) string { return s }
-	return newSetting(name, "text", value, "", doc, func(s string) (string, error) { return s, nil }, check, same)
+	return newSetting(name, "text", value, noRange, doc, func(s string) (string, error) { return s, nil }, check, same)
 }

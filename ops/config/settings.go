@@ -1,148 +1,154 @@
 package config
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/imap"
 	"github.com/quorumail/quorumail/queue/dsn"
 	"github.com/quorumail/quorumail/store"
 )
 
-// perListener is said of each setting that has a number for each listener.
-const perListener = " One listener's own number stands behind it: \"1000, submission=500, lmtp=5000\"."
+// perListener ends the description of each setting that has a number per listener.
+const perListener = " Per-listener overrides follow the default: \"1000, submission=500, lmtp=5000\"."
 
 // The settings of the whole cluster. Each is a handle with the setting's type: SMTPMaxRecipients.From(lookup).
 var (
 	SMTPMaxRecipients = listenerSetting("smtp.max_recipients", 1000, 100, 10_000,
-		"Most recipients of one message; the client is told to send the rest in another. RFC 5321 asks for 100 at least."+perListener)
+		"Maximum number of recipients per message. The client is asked to send the rest in another transaction. RFC 5321 requires at least 100."+perListener)
 	SMTPMaxConnections = listenerSetting("smtp.max_connections", 0, 0, 1_000_000,
-		"Connections of a listener at each node at once, if that is less than limits.max_connections in the node's own configuration. 0 leaves it to that."+perListener)
+		"Maximum number of concurrent connections per listener on each node. It can only lower limits.max_connections in node.toml. 0 uses that limit."+perListener)
 	SMTPMaxConnectionsPerAddress = listenerSetting("smtp.max_connections_per_address", 50, 1, 1_000_000,
-		"Connections of a listener at each node at once from one address (IPv6: one /64) that have not logged in; the node itself may open as many as it likes."+perListener)
+		"Maximum number of concurrent unauthenticated connections from one IP address (IPv6: one /64), per listener on each node. Connections from the node itself are exempt."+perListener)
 	SMTPMaxConnectionsPerUser = listenerSetting("smtp.max_connections_per_user", 0, 0, 1_000_000,
-		"Connections of a listener at each node at once of one account from one address, once it has logged in. 0: as many as smtp.max_connections_per_address."+perListener)
+		"Maximum number of concurrent authenticated connections of one account from one IP address, per listener on each node. 0 uses smtp.max_connections_per_address."+perListener)
 	SMTPMaxCommands = listenerSetting("smtp.max_commands", 1000, 20, 1_000_000,
-		"Commands of a connection since its last message, RCPT not counted, before it is closed."+perListener)
+		"Maximum number of commands, other than RCPT, since a connection's last message. The connection is then closed."+perListener)
 	SMTPMaxErrors = listenerSetting("smtp.max_errors", 25, 1, 10_000,
-		"Refusals (4xx and 5xx) of a connection since its last message before it is closed."+perListener)
+		"Maximum number of error replies (4xx and 5xx) since a connection's last message. The connection is then closed."+perListener)
 	SMTPMaxUnrecognised = listenerSetting("smtp.max_unrecognised", 4, 1, 1000,
-		"What is no command of SMTP at all, of a connection, before it is closed: who sends that is no mail program."+perListener)
+		"Maximum number of unknown commands per connection. The connection is then closed."+perListener)
 	SMTPMaxFailedLogins = listenerSetting("smtp.max_failed_logins", 3, 1, 1000,
-		"Failed logins of a connection before it is closed."+perListener)
+		"Maximum number of failed logins per connection. The connection is then closed."+perListener)
 	SMTPMaxMessageBytes = sizeSetting("smtp.max_message_bytes", 50<<20, 64<<10, 512<<20,
-		"Largest message that is taken. RFC 5321 asks for 64 KiB at least.")
+		"Message size limit. RFC 5321 requires at least 64 KiB.")
 	SMTPTrustedNetworks = networksSetting("smtp.trusted_networks",
-		"Clients of port 25 that may send to any domain without a login, and whose line ends are repaired: printers and the like. Networks and addresses, with commas between them.")
+		"Comma-separated IP addresses and networks that may relay to any domain through port 25 without authentication, such as printers. "+
+			"Bare line endings in their messages are repaired.")
 	SMTPVerifyForUsers = boolSetting("smtp.vrfy_for_users", false,
-		"Whether VRFY tells users who logged in if an address is good. Strangers never learn it.")
+		"Whether VRFY tells authenticated users if an address exists. Unauthenticated clients are never told.")
 	SMTPSCRAMPlus = boolSetting("smtp.scram_plus", false,
-		"Whether the login SCRAM-SHA-256-PLUS is offered, which is bound to its TLS connection. Some clients choose it wherever it is offered and cannot do it, such as mutt and neomutt of Debian: they cannot send then.")
+		"Whether SMTP offers SCRAM-SHA-256-PLUS (TLS channel binding). Some mail clients, such as Debian's mutt and neomutt, choose it when offered, fail, and then cannot send.")
 	SMTPGreetDelay = durationSetting("smtp.greet_delay", 0, 0, 30*time.Second,
-		"How long strangers wait for the greeting of port 25; who speaks before it is no mail server and is turned away. 0 switches it off. 3s keeps many senders of spam out.")
+		"How long to delay the greeting on port 25 for untrusted clients. A client that talks before the greeting is rejected (pregreet test). "+
+			"3s stops many spam senders. 0 disables the delay.")
 	SMTPRatePerAccount = intSetting("smtp.rate_per_account", 0, 0, 1_000_000,
-		"Recipients that one account may send messages to within an hour, at all nodes together. 0 is no limit.")
+		"Rate limit: recipients per hour for one account, across the cluster. 0 means no limit.")
 	SMTPRatePerAddress = intSetting("smtp.rate_per_address", 0, 0, 1_000_000,
-		"Messages that a stranger may send from one address (IPv6: one /64) within a minute, at all nodes together. 0 is no limit.")
+		"Rate limit: unauthenticated messages per minute from one IP address (IPv6: one /64), across the cluster. 0 means no limit.")
 
 	IMAPMaxConnectionsPerAddress = intSetting("imap.max_connections_per_address", 100, 1, 1_000_000,
-		"Connections of a listener at each node at once from one address (IPv6: one /64) that have not logged in; the node itself may open as many as it likes.")
+		"Maximum number of concurrent unauthenticated connections from one IP address (IPv6: one /64), per listener on each node. Connections from the node itself are exempt.")
 	IMAPMaxConnectionsPerUser = intSetting("imap.max_connections_per_user", 0, 0, 1_000_000,
-		"Connections of a listener at each node at once of one account from one address, once it has logged in. 0: as many as imap.max_connections_per_address. Programs open up to ten for each device.")
+		"Maximum number of concurrent authenticated connections of one account from one IP address, per listener on each node. "+
+			"Mail clients open up to ten per device. 0 uses imap.max_connections_per_address.")
 	IMAPMaxCommandsBeforeLogin = intSetting("imap.max_commands_before_login", 100, 10, 1_000_000,
-		"Commands that a client may send before it has logged in; then the connection is closed.")
+		"Maximum number of commands before login. The connection is then closed.")
 	IMAPMaxFailedLogins = intSetting("imap.max_failed_logins", 3, 1, 1000,
-		"Failed logins of a connection before it is closed.")
+		"Maximum number of failed logins per connection. The connection is then closed.")
 	IMAPMaxLineBytes = sizeSetting("imap.max_line_bytes", 64<<10, 8<<10, 1<<20,
-		"Longest command without its literals; a longer one ends the connection. Mail programs name many messages in one.")
+		"Maximum length of a command, not counting literals. A longer command closes the connection. Mail clients can list many messages in one command.")
 	IMAPMaxLiteralBytes = sizeSetting("imap.max_literal_bytes", 64<<10, 4<<10, 1<<20,
-		"Most bytes of the literals in one command, such as words that are searched for. Messages that are stored have smtp.max_message_bytes.")
+		"Maximum total size of the literals in one command, such as search terms. Appended messages are limited by smtp.max_message_bytes instead.")
 	IMAPMaxNesting = intSetting("imap.max_nesting", 32, 4, 1000,
-		"Most parentheses in each other in a command.")
+		"Maximum nesting depth of parentheses in a command.")
 	IMAPMaxSearchDepth = intSetting("imap.max_search_depth", 32, 4, 1000,
-		"Most keys of SEARCH in each other.")
+		"Maximum nesting depth of SEARCH keys.")
 	IMAPMaxSetRanges = intSetting("imap.max_set_ranges", imap.MaxRanges, 100, imap.MaxRanges,
-		"Most ranges of messages that one command may name.")
+		"Maximum number of message ranges in one command.")
 	IMAPIdleTime = durationSetting("imap.idle_time", 31*time.Minute, 30*time.Minute, 24*time.Hour,
-		"How long a client that has logged in may be silent, also in IDLE, before its connection is closed. RFC 9051 asks for 30 minutes at least.")
+		"How long an authenticated connection may be inactive, including in IDLE, before it is closed. RFC 9051 requires at least 30 minutes.")
 	IMAPWriteTime = durationSetting("imap.write_time", time.Minute, 5*time.Second, time.Hour,
-		"How long a client may take to read a piece of an answer before its connection is closed.")
+		"How long a client may take to read the next part of a response before the connection is closed.")
 	IMAPSCRAMPlus = boolSetting("imap.scram_plus", false,
-		"Whether the login SCRAM-SHA-256-PLUS is offered, as smtp.scram_plus says of sending: some clients choose it wherever it is offered and cannot do it.")
+		"Whether IMAP offers SCRAM-SHA-256-PLUS (TLS channel binding). Some mail clients choose it when offered and then fail to log in.")
 
 	POP3MaxConnectionsPerAddress = intSetting("pop3.max_connections_per_address", 100, 1, 1_000_000,
-		"Connections of a listener at each node at once from one address (IPv6: one /64) that have not logged in; the node itself may open as many as it likes.")
+		"Maximum number of concurrent unauthenticated connections from one IP address (IPv6: one /64), per listener on each node. Connections from the node itself are exempt.")
 	POP3MaxConnectionsPerUser = intSetting("pop3.max_connections_per_user", 0, 0, 1_000_000,
-		"Connections of a listener at each node at once of one account from one address, once it has logged in. 0: as many as pop3.max_connections_per_address. Only one of them has the mailbox.")
+		"Maximum number of concurrent authenticated connections of one account from one IP address, per listener on each node. "+
+			"Only one of them holds the mailbox lock. 0 uses pop3.max_connections_per_address.")
 
 	TLSClientNames = hostsSetting("tls.client_names",
-		"Names under which mail programs reach the nodes, besides each node's own hostname: \"mail.example.org, imap.example.org\", also IP addresses. The certificates that the cluster's own CA signs are for them, too; those from files have to be made so.")
+		"Host names and IP addresses that mail clients connect to, in addition to each node's hostname: \"mail.example.org, imap.example.org\". "+
+			"Certificates issued by the cluster CA include them automatically. Certificates that you supply must include them too.")
 
 	MailboxUndeleteExtraBytes = sizeSetting(store.SettingUndeleteExtraBytes, store.DefaultUndeleteExtraBytes, 16<<20, 1<<40,
-		"How much more deleted mail is kept for an account than it had in its folders at once. Beyond that, what was deleted first goes early.")
+		"How much deleted mail is retained for an account beyond its peak mailbox size. Above that, the mail that was deleted first is removed early.")
 	MailboxUndeleteWindow = durationSetting(store.SettingUndeleteWindow, store.DefaultUndeleteWindow, 0, 365*day,
-		"How long deleted messages, folders and accounts are kept, so that \"quorumail undelete\" can bring them back. 0 keeps nothing, and lets go of what is kept.")
+		"How long deleted messages, folders and accounts can be restored with \"quorumail undelete\". 0 disables undelete and permanently deletes everything that is retained.")
 	MailboxMaxPerAccount = intSetting(store.SettingMaxMailboxes, store.DefaultMaxMailboxes, 10, 1_000_000,
-		"Most mailboxes that one account may have.")
+		"Maximum number of folders per account.")
 
 	AccountQuotaBytes = sizeSetting(store.SettingQuotaBytes, 0, 0, 1<<50,
-		"Bytes that an account may hold when it has no quota of its own. 0 is no limit.")
+		"Default storage quota, for accounts that have no quota of their own. 0 means no limit.")
 	AccountQuotaMessages = intSetting(store.SettingQuotaMessages, 0, 0, 1_000_000_000,
-		"Messages that an account may hold when it has no quota of its own. 0 is no limit.")
+		"Default limit on the number of messages, for accounts that have no limit of their own. 0 means no limit.")
 
 	AuthArgon2Memory = sizeSetting("auth.argon2_memory", 19<<20, 8<<20, 256<<20,
-		"Memory that one password hash takes, for passwords that are set from now on.")
+		"Argon2 memory cost per password hash. It applies to passwords set from now on.")
 	AuthArgon2Passes = intSetting("auth.argon2_passes", 2, 1, 16,
-		"Passes over that memory, for passwords that are set from now on.")
+		"Argon2 time cost (number of passes). It applies to passwords set from now on.")
 	AuthSCRAMIterations = intSetting("auth.scram_iterations", 100_000, 4096, 1_000_000,
-		"Rounds behind a SCRAM-SHA-256 key, for passwords that are set from now on. The user's own device has to compute them at each login by SCRAM.")
+		"SCRAM-SHA-256 iteration count. It applies to passwords set from now on. The user's device computes the iterations at each SCRAM login.")
 	AuthMinPasswordLength = intSetting("auth.min_password_length", 10, 1, 128,
-		"Fewest characters of a password that an administrator or user may choose.")
+		"Minimum length of a new password, in characters.")
 	AuthRememberLogins = durationSetting("auth.remember_logins", 5*time.Minute, 0, time.Hour,
-		"How long a node remembers that a password was right, so that clients which log in often cost little. 0 switches it off.")
+		"How long a node caches a successful password check, which saves CPU time when clients log in often. 0 disables the cache.")
 	AuthFreeFailures = intSetting("auth.free_failures", 10, 1, 1000,
-		"Failed logins to one account from one address (IPv6: one /64) before further ones are delayed. Ten times as many over all accounts delay those that did not log in from there within a month.")
+		"Brute-force protection: failed logins to one account from one IP address (IPv6: one /64) before further attempts are delayed. "+
+			"After ten times as many across all accounts, the delay applies to every account that has not logged in from that address in the last month.")
 	AuthMaxDelay = durationSetting("auth.max_delay", 15*time.Minute, time.Second, 24*time.Hour,
-		"Longest that such an address has to wait before its next try for that account.")
+		"Maximum delay between login attempts after repeated failures.")
 
 	QueueMaxAge = durationSetting("queue.max_age", 5*day, time.Hour, 30*day,
-		"How long delivery is tried before a message is returned to its sender.")
+		"Maximum queue lifetime: how long delivery is retried before the message bounces.")
 	QueuePerDestination = intSetting("queue.connections_per_destination", 20, 1, 200,
-		"Messages that each node sends to one domain, or through one smarthost, at once. Fewer for a provider that complains.")
+		"Maximum number of concurrent deliveries from each node to one domain or relay host. Lower it if a provider throttles you.")
 	QueueRetrySteps = stepsSetting("queue.retry_steps", []time.Duration{time.Minute, 5 * time.Minute, 15 * time.Minute, 30 * time.Minute, time.Hour}, 10*time.Second, 4*time.Hour,
-		"How long a message waits after each failed attempt for its next one; the last step is that after all further ones. Each wait is a tenth shorter or longer, at random.")
+		"Delays between delivery attempts. The last delay repeats. Each delay varies randomly by up to 10%.")
 	QueueWarnAfter = durationSetting("queue.warn_after", 4*time.Hour, 0, 30*day,
-		"How long a message waits before its sender is told that it is delayed. 0 switches it off.")
+		"How long a message is queued before its sender gets a delay warning. 0 disables the warning.")
 	QueueAnswerWait = durationSetting("queue.answer_wait", 10*time.Minute, 0, 10*time.Minute,
-		"How long a node that stops still waits for other systems that have a whole message and did not say yet whether they take it. Who has not "+
-			"answered then may get it twice. The node asks systemd for that time; let another service manager wait for a minute more before it kills the node.")
+		"How long a node that is stopping waits for remote servers to reply to the end of DATA. "+
+			"A server that has not replied by then may receive the message twice. The node asks systemd for this time. "+
+			"With another service manager, set the stop timeout one minute longer.")
 
 	DeliveryQuotaGrace = durationSetting("delivery.quota_grace", 0, 0, 30*day,
-		"How long mail for a full mailbox waits for room before it goes back to its sender. 0: it is refused at once, and the sending server keeps it; "+
-			"the copy of one of several recipients, such as a member of a group, waits as long as other mail does (queue.max_age).")
+		"How long mail for an account that is over quota stays queued before it bounces. With 0, it is refused during SMTP and the sending server keeps it. "+
+			"A copy for one of several recipients, such as a group member, is then queued for queue.max_age.")
 	DeliverySRS = boolSetting("delivery.srs", true,
-		"Whether mail that aliases, groups and people's rules pass on to other systems leaves with a return address of ours, from which bounces find back to its sender. "+
-			"Without it many systems refuse such mail, for their check of the sender (SPF) fails.")
+		"Whether to rewrite the envelope sender (SRS) when aliases, groups or user filters forward mail to external addresses. "+
+			"Bounces still reach the original sender. Without SRS, forwarded mail fails SPF and is often rejected.")
 	DeliveryARC = boolSetting("delivery.arc", true,
-		"Whether mail from outside that is passed on to other systems gets an ARC seal (RFC 8617), which tells them what our checks of its sender found. "+
-			"It takes an RSA key for DKIM of the domain that passes it on.")
+		"Whether to add an ARC seal (RFC 8617) with our authentication results when external mail is forwarded to an external address. The forwarding domain needs an RSA DKIM key.")
 	DeliveryMTASTS = boolSetting("delivery.mta_sts", true,
-		"Whether mail goes only to servers that the domain's own policy names, and only with their certificates, where there is one (RFC 8461).")
+		"Whether to honor the MTA-STS policies (RFC 8461) of recipient domains: deliver only to the listed MX hosts, and only if their certificates are valid.")
 	DeliveryDANE = boolSetting("delivery.dane", true,
-		"Whether servers must show what the DNS says of their certificates (RFC 7672). It needs dns.validating in the nodes' configuration.")
+		"Whether to verify the certificates of remote servers with DANE (RFC 7672). It requires dns.dnssec_servers in node.toml.")
 
 	NoticeLanguages = languagesSetting("notice.languages",
-		"Languages of the notices about mail that was not delivered, in their order, for readers at this site. Each notice has all of them.", dsn.Vietnamese, dsn.English)
+		"Languages of bounces (DSNs) and other notifications for local recipients. Each notification contains all of them, in this order.", dsn.Vietnamese, dsn.English)
 	NoticeLanguagesElsewhere = languagesSetting("notice.languages_elsewhere",
-		"The same for readers at other systems.", dsn.English, dsn.Vietnamese)
+		"Languages of bounces (DSNs) for external recipients. Each bounce contains all of them, in this order.", dsn.English, dsn.Vietnamese)
 
 	TraceKeepDays = intSetting(store.SettingTraceDays, store.DefaultTraceDays, 1, 3650,
-		"Days for which it can be asked what became of a message (\"quorumail trace\").")
+		"Number of days for which message traces (\"quorumail trace\") are kept.")
 
 	DeliveryPlusSeparator = textSetting(store.SettingPlusSeparator, "+", plusSeparator,
-		"What splits user+detail@domain. \"\" switches it off.")
+		"Separator for plus addressing (subaddresses), as in user+detail@domain. Empty disables it.")
 )
 
 // Settings lists all settings, sorted by name.
@@ -177,16 +183,19 @@ func Settings() []Setting {
 	return all
 }
 
-// FindSetting finds a setting by its name. The error proposes the one that may have been meant.
+// FindSetting finds a setting by either of its names. The error suggests a similar name.
 func FindSetting(name string) (Setting, error) {
 	var names []string
 	for _, s := range Settings() {
-		if s.Name == name {
+		if s.Name == name || s.StandardName == name {
 			return s, nil
 		}
-		names = append(names, s.Name)
+		names = append(names, s.StandardName, s.Name)
 	}
-	return Setting{}, fmt.Errorf("there is no setting %q%s", name, didYouMean(name, names))
+	if similar := nearest(name, names); similar != "" {
+		return Setting{}, i18n.Errorf(nil, "config.misspelt-setting", "unknown setting %q; did you mean %q?", name, settingAliases.standard(similar))
+	}
+	return Setting{}, i18n.Errorf(nil, "config.unknown-setting", "unknown setting %q; \"quorumail set\" lists all settings", name)
 }
 
 // plusSeparator: RFC 5233 leaves the separator open. Letters and digits would cut real names, @ and dots addresses.
@@ -194,5 +203,5 @@ func plusSeparator(s string) error {
 	if s == "" || s == "+" || s == "-" || s == "=" || s == "--" {
 		return nil
 	}
-	return fmt.Errorf("%q cannot separate: choose +, -, =, -- or nothing", s)
+	return i18n.Errorf(nil, "config.bad-delimiter", "%q is not a valid delimiter: choose +, -, =, -- or an empty value", s)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/queue/filter/dnslist"
 	"github.com/quorumail/quorumail/queue/filter/rspamd"
 	"github.com/quorumail/quorumail/queue/filter/score"
@@ -14,23 +15,24 @@ import (
 // The settings of the built-in spam filter.
 var (
 	SpamFilter = boolSetting("spam.filter", true,
-		"Whether the built-in filter gives mail a spam score. Without it no DNS list is asked and nobody is greylisted.")
+		"Whether the built-in spam filter scores mail. Turning it off also disables DNS block lists and greylisting.")
 	SpamJunkScore = thresholdSetting("spam.junk_score", score.DefaultJunk,
-		"From which score mail is marked as spam and filed in Junk.")
+		"Score at which mail is marked as spam and delivered to Junk.")
 	SpamPutOffScore = thresholdSetting("spam.put_off_score", 0,
-		"From which score a stranger is greylisted, as those on a block list are: asked to try again later, if his network is new here. 3 is a good choice.")
+		"Score at which an external sender from a previously unseen network is greylisted (deferred), as senders on a block list are. 3 is a good choice.")
 	SpamRefuseScore = thresholdSetting("spam.refuse_score", 0,
-		"From which score a stranger's mail is refused. Look at the scores in Junk before you choose less than 12.")
+		"Score at which mail from an external sender is rejected. Check the scores of the mail in Junk before choosing less than 12.")
 	SpamGreylistDelay = durationSetting("spam.greylist_delay", 4*time.Minute, 0, time.Hour,
-		"How long after its first try a greylisted client is let in. 0: nobody is greylisted.")
+		"How long after its first attempt a greylisted client is accepted. 0 disables greylisting.")
 	SpamBlockLists = dnsListsSetting("spam.block_lists",
-		"DNS lists of addresses that send spam, with commas between them. A listing adds 3 points; with \"bl.example.org=127.0.0.2-127.0.0.9*5\" only those answers count, and add 5.")
+		"Comma-separated DNS block lists (DNSBL, RBL). A listing adds 3 points. With \"bl.example.org=127.0.0.2-127.0.0.9*5\", only those return codes count, and they add 5 points.")
 	SpamAllowLists = dnsListsSetting("spam.allow_lists",
-		"DNS lists of addresses that send wanted mail, written as spam.block_lists. A listing takes its points away, and spares the client greylisting.")
+		"DNS allow lists (DNSWL), in the format of spam.block_lists. A listing subtracts its points and exempts the client from greylisting.")
 	SpamRspamdController = addressesSetting("spam.rspamd_controller", rspamd.ControllerPort,
-		"Where rspamd is taught what users move into and out of Junk: its controller, \"127.0.0.1:11334\". Each of several addresses is taught. See \"quorumail spam rspamd-password\".")
+		"Address of the Rspamd controller to train when users move mail into or out of Junk: \"127.0.0.1:11334\". Every listed address is trained. "+
+			"See \"quorumail spam rspamd-password\".")
 	SpamTeachSpamd = boolSetting("spam.teach_spamd", true,
-		"Whether checks.spamd is taught what users move into and out of Junk. It must run with --allow-tell.")
+		"Whether to train the spamd in filtering.spamd when users move mail into or out of Junk. spamd must run with --allow-tell.")
 )
 
 func spamSettings() []Setting {
@@ -39,14 +41,14 @@ func spamSettings() []Setting {
 }
 
 func thresholdSetting(name string, value score.Threshold, doc string) SettingOf[score.Threshold] {
-	const span = "0.5 to 1000, or off"
+	span := i18n.New("config.score-range", "0.5 to 1000, or off")
 	parse := func(s string) (score.Threshold, error) {
 		if strings.EqualFold(s, "off") {
 			return 0, nil
 		}
 		points, err := strconv.ParseFloat(s, 64)
 		if err != nil || !(points >= 0.5 && points <= 1000) {
-			return 0, fmt.Errorf("%q is no score: choose %s", s, span)
+			return 0, i18n.Errorf(nil, "config.bad-score", "%q is not a valid score: choose %s", s, span)
 		}
 		return score.Threshold(points), nil
 	}
@@ -68,5 +70,5 @@ func dnsListsSetting(name, doc string) SettingOf[[]dnslist.List] {
 		}
 		return strings.Join(texts, ", ")
 	}
-	return newSetting(name, "DNS lists", nil, "", doc, parse, func([]dnslist.List) error { return nil }, format)
+	return newSetting(name, "DNS lists", nil, noRange, doc, parse, func([]dnslist.List) error { return nil }, format)
 }

@@ -1,9 +1,10 @@
 package config
 
 import (
-	"fmt"
 	"strings"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // maxSteps bounds a list of steps: who wants more means a longer last one.
@@ -13,8 +14,8 @@ const maxSteps = 20
 func stepsSetting(name string, value []time.Duration, least, most time.Duration, doc string) SettingOf[[]time.Duration] {
 	span, within := within(least, most, formatDuration)
 	check := func(steps []time.Duration) error {
-		if len(steps) > maxSteps {
-			return fmt.Errorf("%d steps: choose %d at most; the last one is repeated", len(steps), maxSteps)
+		if err := atMost[time.Duration](maxSteps)(steps); err != nil {
+			return err
 		}
 		for _, d := range steps {
 			if err := within(d); err != nil {
@@ -23,12 +24,12 @@ func stepsSetting(name string, value []time.Duration, least, most time.Duration,
 		}
 		return nil
 	}
-	return newSetting(name, "steps", value, "each "+span, doc, parseSteps, check, formatSteps)
+	return newSetting(name, "steps", value, i18n.New("config.each-range", "each %s", span), doc, parseSteps, check, formatSteps)
 }
 
 func parseSteps(s string) ([]time.Duration, error) {
 	if s == "" {
-		return nil, fmt.Errorf("there is no step: write one at least, such as %q", "5m, 30m, 1h")
+		return nil, i18n.Errorf(nil, "config.no-intervals", "give at least one interval, such as %q", "5m, 30m, 1h")
 	}
 	var steps []time.Duration
 	for part := range strings.SplitSeq(s, ",") {

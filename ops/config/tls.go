@@ -1,25 +1,26 @@
 package config
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
 // The settings of the certificate by ACME, and of the site's own MTA-STS policy.
 var (
 	TLSACMESkip = hostsSetting("tls.acme_skip",
-		"Names that the certificate by ACME shall not have, with commas between them: inner ones, or those that lead elsewhere.")
+		"Comma-separated names to omit from the ACME certificate, such as internal names or names that point to other servers.")
 	MTASTSMode = choiceSetting("mta_sts.mode", "testing", []string{"off", "none", "testing", "enforce"},
-		"What the site's own MTA-STS policy (RFC 8461) asks of senders when TLS to a node fails. testing: deliver and report. enforce: do not deliver. none: forget the policy. off: no policy is served.")
+		"Mode of your own MTA-STS policy (RFC 8461), which tells senders what to do when TLS to a node fails. testing: deliver and report. "+
+			"enforce: do not deliver. none: withdraw the policy. off: serve no policy.")
 	MTASTSMaxAge = durationSetting("mta_sts.max_age", 7*day, time.Hour, 365*day,
-		"For how long senders may keep the policy in the mode enforce. In other modes it is a day at most.")
-	MTASTSMoreMX = newSetting("mta_sts.more_mx", "names", nil, "",
-		"Mail servers that the policy allows besides the nodes, with commas between them: a gateway, a node to come, or a pattern such as \"*.mx.example.org\".",
-		parseMXPatterns, func([]string) error { return nil }, func(list []string) string { return strings.Join(list, ", ") })
+		"How long senders may cache the policy in enforce mode. In other modes, the maximum is one day.")
+	MTASTSMoreMX = newSetting("mta_sts.more_mx", "names", nil, noRange,
+		"Comma-separated MX hosts that the policy allows in addition to the nodes: a gateway, a future node, or a pattern such as \"*.mx.example.org\".",
+		parseMXPatterns, atMost[string](100), commas)
 )
 
 func tlsSettings() []Setting {
@@ -35,7 +36,7 @@ func parseMXPatterns(s string) (list []string, err error) {
 			name, err = smtp.ASCIIDomain(name)
 		}
 		if err != nil || strings.HasPrefix(name, "[") || !strings.Contains(name, ".") {
-			return nil, fmt.Errorf("%q is no name of a mail server: write it as in \"mx.example.org\" or \"*.mx.example.org\"", one)
+			return nil, i18n.Errorf(nil, "config.bad-mx", "%q is not a valid MX host: use a form such as \"mx.example.org\" or \"*.mx.example.org\"", one)
 		}
 		if wild {
 			name = "*." + name
@@ -43,9 +44,6 @@ func parseMXPatterns(s string) (list []string, err error) {
 		if !slices.Contains(list, name) {
 			list = append(list, name)
 		}
-	}
-	if len(list) > 100 {
-		return nil, fmt.Errorf("these are %d names, and a policy takes at most 100 more", len(list))
 	}
 	return list, nil
 }

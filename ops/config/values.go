@@ -96,7 +96,7 @@ func word(at func(*Config) *string, words ...string) setter {
 		s := v.(string)
 		i := slices.IndexFunc(words, func(w string) bool { return strings.EqualFold(w, s) })
 		if i < 0 {
-			return fmt.Errorf("%q is none of %s%s", s, strings.Join(words, ", "), didYouMean(s, words))
+			return fmt.Errorf("%q is not one of %s%s", s, strings.Join(words, ", "), didYouMean(s, words))
 		}
 		*at(c) = words[i]
 		return nil
@@ -105,7 +105,7 @@ func word(at func(*Config) *string, words ...string) setter {
 
 func nodeName(s string) error {
 	if s == "" || len(s) > 63 || s[0] == '-' || s[len(s)-1] == '-' || strings.Trim(strings.ToLower(s), "abcdefghijklmnopqrstuvwxyz0123456789-") != "" {
-		return fmt.Errorf("%q is no name of a node: use letters, digits and hyphens, at most 63, such as \"node1\"", s)
+		return fmt.Errorf("%q is not a valid node name: use up to 63 letters, digits and hyphens, such as \"node1\"", s)
 	}
 	return nil
 }
@@ -113,7 +113,7 @@ func nodeName(s string) error {
 func hostName(s string) error {
 	d, err := smtp.ParseDomain(s)
 	if err != nil || strings.HasPrefix(d, "[") {
-		return fmt.Errorf("%q is no host name: use one such as \"mail1.example.org\"", s)
+		return fmt.Errorf("%q is not a valid host name: use a form such as \"mail1.example.org\"", s)
 	}
 	return nil
 }
@@ -124,7 +124,7 @@ func nameServers(s string) error {
 			continue
 		}
 		if _, err := netip.ParseAddr(strings.Trim(one, "[]")); err != nil {
-			return fmt.Errorf("%q is no address of a name server: use one such as \"192.0.2.1\" or \"[2001:db8::1]:5353\"", one)
+			return fmt.Errorf("%q is not a valid DNS server address: use a form such as \"192.0.2.1\" or \"[2001:db8::1]:5353\"", one)
 		}
 	}
 	return nil
@@ -136,7 +136,7 @@ func sourceAddresses(s string) error {
 		a, err := netip.ParseAddr(one)
 		switch {
 		case err != nil || a.IsUnspecified():
-			return fmt.Errorf("%q is no address of this machine: use one such as \"192.0.2.1\" or \"2001:db8::1\"", one)
+			return fmt.Errorf("%q is not a valid IP address: use a form such as \"192.0.2.1\" or \"2001:db8::1\"", one)
 		case a.Unmap().Is4():
 			four++
 		default:
@@ -144,14 +144,14 @@ func sourceAddresses(s string) error {
 		}
 	}
 	if four > 1 || six > 1 {
-		return errors.New("at most one IPv4 and one IPv6 address can be given")
+		return errors.New("give at most one IPv4 and one IPv6 address")
 	}
 	return nil
 }
 
 func filePath(s string) error {
 	if s == "" || strings.ContainsRune(s, 0) {
-		return errors.New("a path is needed here")
+		return errors.New("a path is required")
 	}
 	return nil
 }
@@ -164,16 +164,16 @@ func splitAddress(s string) (host string, port int, err error) {
 			return "", 0, fmt.Errorf("%q has no host part: write \":%s\" for all addresses of this machine", s, s)
 		}
 		if _, perr := netip.ParseAddr(s); perr == nil && strings.Contains(s, ":") {
-			return "", 0, fmt.Errorf("%q has no port: write \"[%s]:25\", say", s, s)
+			return "", 0, fmt.Errorf("%q has no port: use a form such as \"[%s]:25\"", s, s)
 		}
 		return "", 0, fmt.Errorf("%q is not of the form \"host:port\", such as \"192.0.2.1:25\" or \":25\"", s)
 	}
 	n, err := strconv.ParseUint(p, 10, 16)
 	if err != nil || n == 0 {
-		return "", 0, fmt.Errorf("%q has the port %q: choose a number from 1 to 65535", s, p)
+		return "", 0, fmt.Errorf("%q has the invalid port %q: choose a number from 1 to 65535", s, p)
 	}
 	if _, err := netip.ParseAddr(host); host != "" && err != nil && hostName(host) != nil {
-		return "", 0, fmt.Errorf("%q has the host %q: use an IP address or a host name, or leave it empty for all addresses", s, host)
+		return "", 0, fmt.Errorf("%q has the invalid host %q: use an IP address or a host name, or leave it empty for all addresses", s, host)
 	}
 	return host, int(n), nil
 }
@@ -192,7 +192,7 @@ func reachableAddress(s string) error {
 		return err
 	}
 	if ip, perr := netip.ParseAddr(host); host == "" || perr == nil && ip.IsUnspecified() {
-		return fmt.Errorf("%q is no address that others can reach: name this node's own, such as \"192.0.2.1:7400\"", s)
+		return fmt.Errorf("%q cannot be reached by other nodes: give this node's own address, such as \"192.0.2.1:7400\"", s)
 	}
 	return nil
 }
@@ -203,7 +203,7 @@ func loopbackAddress(s string) error {
 		return err
 	}
 	if !isLoopback(host) {
-		return fmt.Errorf("%q is open to others, and this listener asks for no login: use a loopback address, such as \"127.0.0.1:24\"", s)
+		return fmt.Errorf("%q is reachable from other machines, but this listener has no authentication: use a loopback address, such as \"127.0.0.1:24\"", s)
 	}
 	return nil
 }
@@ -215,7 +215,7 @@ func isLoopback(host string) bool {
 
 func socketAddress(s string) error {
 	if !strings.HasPrefix(s, "unix:") {
-		return fmt.Errorf("%q is no socket: write \"unix:/run/quorumail/admin.sock\", say", s)
+		return fmt.Errorf("%q is not a Unix socket: use a form such as \"unix:/run/quorumail/admin.sock\"", s)
 	}
 	return adminAddress(s)
 }
@@ -223,11 +223,11 @@ func socketAddress(s string) error {
 func adminAddress(s string) error {
 	if path, ok := strings.CutPrefix(s, "unix:"); ok {
 		if !strings.HasPrefix(path, "/") {
-			return fmt.Errorf("%q has no absolute path: write \"unix:/run/quorumail/admin.sock\", say", s)
+			return fmt.Errorf("%q is not an absolute path: use a form such as \"unix:/run/quorumail/admin.sock\"", s)
 		}
 		// 108 bytes with the ending zero is what the kernel takes, unix(7).
 		if len(path) > 107 {
-			return fmt.Errorf("%q is longer than the 107 bytes that a socket's path may have", s)
+			return fmt.Errorf("%q is too long: a socket path may have at most 107 bytes", s)
 		}
 		return nil
 	}
@@ -236,7 +236,7 @@ func adminAddress(s string) error {
 		return err
 	}
 	if !isLoopback(host) {
-		return fmt.Errorf("%q is open to others: use a loopback address, such as \"127.0.0.1:7402\", or \"unix:/path\"", s)
+		return fmt.Errorf("%q is reachable from other machines: use a loopback address, such as \"127.0.0.1:7402\", or \"unix:/path\"", s)
 	}
 	return nil
 }

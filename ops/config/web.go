@@ -1,25 +1,26 @@
 package config
 
 import (
-	"fmt"
 	"net/netip"
 	"strings"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // The settings of the listener https.
 var (
 	WebMaxConnectionsPerAddress = intSetting("web.max_connections_per_address", 200, 1, 1_000_000,
-		"HTTPS connections at each node at once from one address (IPv6: one /64) that have not logged in, and as many again for each account.")
+		"Maximum number of concurrent unauthenticated HTTPS connections from one IP address (IPv6: one /64) to each node. Each account may have the same number in addition.")
 	WebSessionIdle = durationSetting("web.session_idle", 12*time.Hour, 30*time.Minute, 365*day,
-		"How long a login at the mail page lasts without being used.")
+		"Idle timeout of a webmail session.")
 	WebRememberedSessionIdle = durationSetting("web.remembered_session_idle", 30*day, 30*time.Minute, 365*day,
-		"The same for people who chose to stay logged in.")
-	WebImageServers = newSetting("web.image_servers", "addresses with ports", nil, "",
-		"Servers of your own network from which the mail page may show images, such as \"10.0.0.5:443\", with commas between them. Any message can name any URL there.",
+		"Idle timeout of a webmail session when the user chose to stay logged in.")
+	WebImageServers = newSetting("web.image_servers", "addresses with ports", nil, noRange,
+		"Comma-separated servers on your private network from which webmail may load images, such as \"10.0.0.5:443\". Any message can then refer to any URL on these servers.",
 		parseServers, func([]netip.AddrPort) error { return nil }, formatServers)
-	WebPushServers = newSetting("web.push_servers", "addresses with ports", nil, "",
-		"Push services of your own network to which JMAP clients may have news sent, such as \"10.0.0.6:443\", with commas between them.",
+	WebPushServers = newSetting("web.push_servers", "addresses with ports", nil, noRange,
+		"Comma-separated push services on your private network that JMAP clients may use for push notifications, such as \"10.0.0.6:443\".",
 		parseServers, func([]netip.AddrPort) error { return nil }, formatServers)
 )
 
@@ -31,7 +32,7 @@ func parseServers(s string) (list []netip.AddrPort, err error) {
 	for _, part := range strings.Fields(strings.ReplaceAll(s, ",", " ")) {
 		server, err := netip.ParseAddrPort(part)
 		if err != nil {
-			return nil, fmt.Errorf("%q is no IP address with a port: write it as in \"10.0.0.5:443\"", part)
+			return nil, i18n.Errorf(nil, "config.bad-server", "%q is not an IP address with a port: use a form such as \"10.0.0.5:443\"", part)
 		}
 		list = append(list, server)
 	}

@@ -26,13 +26,13 @@ func sameType(got, want any) bool {
 func describe(v any) string {
 	switch v := v.(type) {
 	case string:
-		return "a text in quotes"
+		return "a quoted string"
 	case bool:
 		return "true or false"
 	case int64:
 		return "a whole number"
 	case float64:
-		return "a number with a fraction"
+		return "a decimal number"
 	case []any:
 		return "a list"
 	case map[string]any:
@@ -95,36 +95,40 @@ func unknown(key string, v any) string {
 	}
 	var near []string
 	for _, f := range fields {
-		switch {
-		case lastPart(f.key) == lastPart(key):
+		switch standard := lastPart(keyAliases.standard(f.key)); {
+		case lastPart(f.key) == lastPart(key) || standard == lastPart(key):
 			return fmt.Sprintf("%s; %q belongs%s", what, lastPart(key), underTable(f.key))
 		case tableOf(f.key) == tableOf(key):
-			near = append(near, lastPart(f.key))
+			near = append(near, standard)
 		}
 	}
 	if s := didYouMean(lastPart(key), near); s != "" {
 		return what + s
 	}
 	for _, s := range Settings() {
-		if s.Name == key || strings.HasSuffix(s.Name, "."+lastPart(key)) {
-			return fmt.Sprintf("%s; it is the same for the whole cluster: quorumail set %s VALUE", what, s.Name)
+		if lastPart(s.Name) == lastPart(key) || lastPart(s.StandardName) == lastPart(key) {
+			return fmt.Sprintf("%s; this is a cluster setting: run quorumail set %s VALUE", what, s.StandardName)
 		}
 	}
-	return fmt.Sprintf("%s; known here are %s", what, strings.Join(near, ", "))
+	return fmt.Sprintf("%s; valid keys here are %s", what, strings.Join(near, ", "))
 }
 
-// didYouMean proposes the word nearest to s, or nothing if none is near.
+// didYouMean suggests the word nearest to s, or returns "" if none is near.
 func didYouMean(s string, words []string) string {
+	if best := nearest(s, words); best != "" {
+		return fmt.Sprintf("; did you mean %q?", best)
+	}
+	return ""
+}
+
+func nearest(s string, words []string) string {
 	best, at := "", 1+max(2, len(s)/3)
 	for _, w := range words {
 		if n := distance(strings.ToLower(s), w); n < at {
 			best, at = w, n
 		}
 	}
-	if best == "" {
-		return ""
-	}
-	return fmt.Sprintf("; did you mean %q?", best)
+	return best
 }
 
 // distance counts the letters to insert, remove or replace between a and b (Levenshtein).

@@ -1,15 +1,16 @@
 package config
 
 import (
-	"fmt"
 	"regexp"
 	"time"
 	_ "time/tzdata" // A machine need not have the zones.
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // SiteTimeZone is where the site's people live, which need not be where its nodes stand.
-var SiteTimeZone = newSetting("site.time_zone", "time zone", time.UTC, "",
-	"The zone of Sieve's date tests that name none, and of the days of `quorumail vacation`: a name such as \"Asia/Ho_Chi_Minh\", or an offset such as \"+07:00\".",
+var SiteTimeZone = newSetting("site.time_zone", "time zone", time.UTC, noRange,
+	"Time zone for schedules, for Sieve date tests that specify none, and for the dates of \"quorumail vacation\": a name such as \"Asia/Ho_Chi_Minh\" or an offset such as \"+07:00\".",
 	parseZone, func(*time.Location) error { return nil }, (*time.Location).String)
 
 // zoneName leaves out names that mean something else on each machine, such as "Local" and "localtime", and those like "EST" that know no summer time.
@@ -27,5 +28,5 @@ func parseZone(s string) (*time.Location, error) {
 			return zone, nil
 		}
 	}
-	return nil, fmt.Errorf("%q is no time zone: write one such as Asia/Ho_Chi_Minh, Europe/Berlin, UTC or +07:00", s)
+	return nil, i18n.Errorf(nil, "config.bad-time-zone", "%q is not a valid time zone: use a form such as Asia/Ho_Chi_Minh, Europe/Berlin, UTC or +07:00", s)
 }
