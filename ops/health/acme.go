@@ -1,37 +1,42 @@
 package health
 
-import "strings"
+import (
+	"strings"
 
-// OrderFails tells that the ACME server gives no certificate at all.
+	"github.com/quorumail/quorumail/internal/i18n"
+)
+
+// OrderFails reports that the ACME server issues no certificate.
 func OrderFails(cause string) Finding {
-	return Finding{Code: "certificate.order", Severity: Warning,
-		Problem: Textf("the ACME server gives no new certificate: %s", "máy chủ ACME không cấp chứng chỉ mới: %s", cause),
-		Remedy:  Text{"mend the cause, then: `quorumail certificate retry`", "hãy khắc phục nguyên nhân, rồi: `quorumail certificate retry`"}}
+	return NewFinding(Warning, "certificate.order", "",
+		i18n.New("health.acme-order", "the ACME server did not issue a new certificate: %s", i18n.Recognize(cause)),
+		i18n.New("health.acme-order-remedy", "fix the cause, then run `quorumail certificate retry`"))
 }
 
-// NotRevoked tells of a certificate that an administrator wants revoked. Without a cause it waits for the one that replaces it.
+// NotRevoked reports a pending revocation. Without a cause, it is waiting for the new certificate.
 func NotRevoked(serial, cause string) Finding {
-	why := Text{cause, cause}
+	why := i18n.Recognize(cause)
 	if cause == "" {
-		why = Text{"it is shown until there is a new one", "chứng chỉ này vẫn được dùng cho đến khi có chứng chỉ mới"}
+		why = i18n.New("health.acme-still-in-use", "it stays in use until a new certificate is issued")
 	}
-	return Finding{Code: "certificate.revoke", Severity: Warning,
-		Problem: Textf("the certificate %s, whose key others may have, is not revoked yet: %s", "chứng chỉ %s có thể đã lộ khóa nhưng chưa được thu hồi: %s", serial, why),
-		Remedy:  Text{"see `quorumail certificate`, mend the cause, then: `quorumail certificate retry`", "xem `quorumail certificate`, khắc phục nguyên nhân, rồi: `quorumail certificate retry`"}}
+	return NewFinding(Warning, "certificate.revoke", "",
+		i18n.New("health.acme-not-revoked", "the certificate %s, whose key may be compromised, is not revoked yet: %s", serial, why),
+		i18n.New("health.acme-not-revoked-remedy", "check `quorumail certificate`, fix the cause, then run `quorumail certificate retry`"))
 }
 
-// NameNotValidated tells of a name that mail or clients depend on. Certified: the certificate of now still has it.
+// NameNotValidated reports a required name that the ACME server cannot validate. certified says
+// whether the current certificate covers the name.
 func NameNotValidated(name, cause string, certified bool) Finding {
-	state := Text{"the certificate lacks it", "chứng chỉ đang thiếu tên này"}
+	state := i18n.New("health.acme-name-missing", "the certificate does not cover it")
 	if certified {
-		state = Text{"the renewal waits for it, but not to the end", "việc gia hạn đang chờ tên này, nhưng sẽ không chờ mãi"}
+		state = i18n.New("health.acme-name-delays", "renewal is delayed and will eventually omit this name")
 	}
-	return Finding{Code: "certificate.name", Subject: name, Severity: Warning,
-		Problem: Textf("the ACME server cannot validate %s, and %s: %s", "máy chủ ACME không xác minh được %s, %s: %s", name, state, cause),
-		Remedy:  validationRemedy()}
+	return NewFinding(Warning, "certificate.name", name,
+		i18n.New("health.acme-name", "the ACME server cannot validate %s, so %s: %s", name, state, i18n.Recognize(cause)), validationRemedy())
 }
 
-// NamesLeftOut tells of names that are only a convenience, with the cause for the first; nothing without any.
+// NamesLeftOut reports optional names that the certificate lacks, with the cause for the first.
+// It returns nothing if there are no names.
 func NamesLeftOut(names []string, cause string) []Finding {
 	if len(names) == 0 {
 		return nil
@@ -40,25 +45,24 @@ func NamesLeftOut(names []string, cause string) []Finding {
 	if len(names) > 3 {
 		list += ", …"
 	}
-	return []Finding{{Code: "certificate.names", Severity: Advice, Remedy: validationRemedy(),
-		Problem: Textf("the certificate goes without %s that mail does not depend on (%s); the first: %s", "chứng chỉ không có %s mà thư không cần đến (%s); tên đầu tiên: %s",
-			count(len(names), "name", "tên"), list, cause)}}
+	return []Finding{NewFinding(Advice, "certificate.names", "",
+		i18n.New("health.acme-names-omitted", "the certificate omits %s (%s); first error: %s",
+			i18n.Plural("health.optional-names", len(names), "%d optional name", "%d optional names"), list, i18n.Recognize(cause)),
+		validationRemedy())}
 }
 
-func validationRemedy() Text {
-	return Text{"a name must lead to the nodes (`quorumail dns check DOMAIN`), at port 443 or 80; then: `quorumail certificate retry`; or do without it: `quorumail set tls.acme_skip NAMES`",
-		"tên phải trỏ đến các máy (`quorumail dns check DOMAIN`), ở cổng 443 hoặc 80; sau đó: `quorumail certificate retry`; hoặc bỏ tên đó: `quorumail set tls.acme_skip NAMES`"}
+func validationRemedy() i18n.Message {
+	return i18n.New("health.acme-name-remedy", "point the name at the nodes (`quorumail dns check DOMAIN`), open port 443 or 80, and run `quorumail certificate retry`; or omit the name with `quorumail set tls.acme_skip NAMES`")
 }
 
-// RenewedByACME is the remedy for a certificate by ACME that runs out.
+// RenewedByACME returns the remedy for an ACME certificate that is about to expire.
 func RenewedByACME() Text {
-	return Text{"this shows why it was not renewed: `quorumail certificate`", "lệnh này cho biết vì sao chưa gia hạn được: `quorumail certificate`"}
+	return NewText(i18n.New("health.acme-expires-remedy", "`quorumail certificate` shows why it was not renewed"))
 }
 
-// PolicyUnmet tells of a node that the site's own MTA-STS policy has senders avoid.
+// PolicyUnmet reports a node that fails the cluster's own MTA-STS policy.
 func PolicyUnmet(node, hostname string) Finding {
-	return Finding{Code: "certificate.mta-sts", Subject: node, Severity: Warning,
-		Problem: Textf("mta_sts.mode is enforce, and %s has no certificate of a public authority for %s: senders that keep to the policy deliver nothing there",
-			"mta_sts.mode đang là enforce nhưng %s không có chứng chỉ công cộng cho %s: các bên gửi tuân theo chính sách sẽ không gửi thư đến máy này", node, hostname),
-		Remedy: Text{"get one (`quorumail certificate`), or: `quorumail set mta_sts.mode testing`", "hãy xin chứng chỉ (`quorumail certificate`), hoặc: `quorumail set mta_sts.mode testing`"}}
+	return NewFinding(Warning, "certificate.mta-sts", node,
+		i18n.New("health.mta-sts-unmet", "mta_sts.mode is enforce, but %s has no publicly trusted certificate for %s, so senders that honor the policy cannot deliver to it", node, hostname),
+		i18n.New("health.mta-sts-unmet-remedy", "obtain a certificate (`quorumail certificate`), or run `quorumail set mta_sts.mode testing`"))
 }

@@ -2,6 +2,8 @@ package health
 
 import (
 	"slices"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // ForDomains is the report for an administrator of some domains: nothing of the machines, the queue or other domains.
@@ -16,9 +18,9 @@ func (r Report) ForDomains(own func(domain string) bool) Report {
 	out.DNS = slices.DeleteFunc(slices.Clone(r.DNS), func(d DomainDNS) bool { return !own(d.Domain) })
 	severity, state := summary(out.Findings)
 	if voters, _, ready := r.votes(); !r.Verdict.Majority || 2*ready <= voters {
-		severity, state = Critical, Text{"Mail is held up; tell the administrator of the site", "Thư đang bị gián đoạn; hãy báo cho quản trị viên hệ thống"}
+		severity, state = Critical, i18n.New("health.status-interrupted", "Mail service is interrupted. Contact a site administrator.")
 	}
-	out.Verdict = Verdict{Severity: severity, Sentence: Textf("%s.", "%s.", state), Majority: r.Verdict.Majority}
+	out.Verdict = Verdict{Severity: severity, Sentence: NewText(state), Majority: r.Verdict.Majority}
 	return out
 }
 

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // clockSlack is how far apart clocks may be without a warning. Clocks that a time service sets differ by far less, and so does the error of measuring them
@@ -35,30 +37,28 @@ func WrongClocks(ahead map[string]time.Duration) (out []Finding) {
 		if off.Abs() <= clockSlack {
 			continue
 		}
-		problem := Textf("the clock of %s is %s those of the others: set it, best by a time service. Until then its mail has wrong dates, and what waits is tried at wrong times",
-			"đồng hồ của %s %s so với các máy khác, nên thư bị ghi sai giờ và được gửi lại không đúng lúc", name, apart(off))
+		problem := i18n.New("health.clock-skew", "the clock of %s is %s the other nodes, so its mail gets wrong dates and is retried at wrong times", name, apart(off))
 		if 2*most <= len(ahead) {
-			problem = Textf("the clock of %s is %s that of other nodes, and no majority shows which is right: set them all, best by a time service",
-				"đồng hồ của %s %s so với máy khác, và không rõ đồng hồ nào đúng", name, apart(off))
+			problem = i18n.New("health.clock-skew-undecided", "the clock of %s is %s another node, and it is unclear which clock is right", name, apart(off))
 		}
-		out = append(out, Finding{Code: "clock.skew", Subject: name, Severity: Warning, Problem: problem, Remedy: clockRemedy()})
+		out = append(out, NewFinding(Warning, "clock.skew", name, problem, clockRemedy()))
 	}
 	return out
 }
 
-func clockRemedy() Text {
-	return Text{"at each node: `timedatectl set-ntp true`", "tại mỗi máy: `timedatectl set-ntp true`"}
+func clockRemedy() i18n.Message {
+	return i18n.New("health.clock-remedy", "enable NTP on every node: `timedatectl set-ntp true`")
 }
 
-func apart(off time.Duration) Text {
+func apart(off time.Duration) i18n.Message {
 	size := off.Abs().Round(time.Second)
 	if size >= time.Hour {
 		size = size.Round(time.Minute)
 	}
 	if off < 0 {
-		return Textf("%s behind", "chậm %s", size)
+		return i18n.New("health.clock-behind", "%s behind", size)
 	}
-	return Textf("%s ahead of", "nhanh %s", size)
+	return i18n.New("health.clock-ahead", "%s ahead of", size)
 }
 
 // TimeOfMost corrects the time of a clock that the others are so far ahead of. Where no majority shows which clock is right, it stays.

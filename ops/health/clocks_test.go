@@ -13,20 +13,20 @@ func TestWrongClocksAreTold(t *testing.T) {
 	}{
 		"alone":              {map[string]time.Duration{"n1": 0}, nil},
 		"a little apart":     {map[string]time.Duration{"n1": 0, "n2": 20 * time.Second, "n3": -5 * time.Second}, nil},
-		"one an hour ahead":  {map[string]time.Duration{"n1": 0, "n2": time.Hour + time.Second, "n3": time.Second}, []string{"the clock of n2 is 1h0m0s ahead of those"}},
-		"this one is behind": {map[string]time.Duration{"n1": 0, "n2": time.Minute, "n3": time.Minute}, []string{"the clock of n1 is 1m0s behind those"}},
-		"one of two":         {map[string]time.Duration{"n1": 0, "n2": time.Hour}, []string{"the clock of n2 is 1h0m0s ahead of that of other nodes, and no majority"}},
+		"one an hour ahead":  {map[string]time.Duration{"n1": 0, "n2": time.Hour + time.Second, "n3": time.Second}, []string{"the clock of n2 is 1h0m0s ahead of the other nodes"}},
+		"this one is behind": {map[string]time.Duration{"n1": 0, "n2": time.Minute, "n3": time.Minute}, []string{"the clock of n1 is 1m0s behind the other nodes"}},
+		"one of two":         {map[string]time.Duration{"n1": 0, "n2": time.Hour}, []string{"the clock of n2 is 1h0m0s ahead of another node, and it is unclear"}},
 		"all three": {map[string]time.Duration{"n1": 0, "n2": time.Hour, "n3": 2 * time.Hour},
-			[]string{"the clock of n2 is 1h0m0s ahead of that", "the clock of n3 is 2h0m0s ahead of that"}},
+			[]string{"the clock of n2 is 1h0m0s ahead of another", "the clock of n3 is 2h0m0s ahead of another"}},
 	} {
 		got := WrongClocks(c.ahead)
 		if len(got) != len(c.want) {
-			t.Errorf("%s: %q", name, got)
+			t.Errorf("%s: %v", name, got)
 			continue
 		}
 		for i := range got {
 			if !strings.HasPrefix(got[i].Problem.EN, c.want[i]) {
-				t.Errorf("%s: %q, want %q", name, got[i], c.want[i])
+				t.Errorf("%s: %q, want %q", name, got[i].Problem.EN, c.want[i])
 			}
 		}
 	}

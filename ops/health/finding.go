@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // Finding is something that somebody should act on. Code and Subject identify it for as long as it lasts; its texts may change meanwhile.
@@ -39,13 +41,19 @@ func (f Finding) Topic() string {
 	return topic
 }
 
-// Text is the same thing said in each language.
+// Text is a message together with its translations. Compare texts by EN: == compares the pointer.
 type Text struct {
 	EN string `json:"en"`
 	VI string `json:"vi"`
+	// Message is nil in stored texts and in those from older nodes.
+	Message *i18n.Message `json:"message,omitempty"`
 }
 
-// Textf formats both languages with the same arguments; one that is a Text gives each its own.
+// NewText returns the Text of a message.
+func NewText(m i18n.Message) Text { return Text{EN: m.Text, VI: m.In("vi"), Message: &m} }
+
+// Textf formats both languages with the same arguments. An argument that is a Text is given to each
+// format in its language. The result has no Message, so new code should use NewText.
 func Textf(en, vi string, args ...any) Text {
 	format := func(language, pattern string) string {
 		own := slices.Clone(args)
@@ -56,23 +64,28 @@ func Textf(en, vi string, args ...any) Text {
 		}
 		return fmt.Sprintf(pattern, own...)
 	}
-	return Text{format("en", en), format("vi", vi)}
+	return Text{EN: format("en", en), VI: format("vi", vi)}
 }
 
-// In is the text in "vi", or else in English.
+// In returns the text in a language such as "vi", or in English if there is no translation.
 func (t Text) In(language string) string {
 	if language == "vi" {
 		return t.VI
 	}
-	return t.EN
+	return t.AsMessage().In(language)
 }
 
-// count is a number with its noun, whose English plural ends in s.
-func count(n int, en, vi string) Text {
-	if n != 1 {
-		en += "s"
+// AsMessage returns the text as an argument for another message. Without a Message it is English.
+func (t Text) AsMessage() i18n.Message {
+	if t.Message == nil {
+		return i18n.Literal(t.EN)
 	}
-	return Textf("%d "+en, "%d "+vi, n)
+	return *t.Message
+}
+
+// NewFinding returns a finding with the texts of two messages.
+func NewFinding(severity Severity, code, subject string, problem, remedy i18n.Message) Finding {
+	return Finding{Code: code, Subject: subject, Severity: severity, Problem: NewText(problem), Remedy: NewText(remedy)}
 }
 
 // Size is a number of bytes, rounded for people.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // Report is how the site is (method "health").
@@ -79,11 +81,14 @@ func (f Facts) majority() bool {
 
 func (f Facts) verdict(found []Finding) Verdict {
 	if !f.majority() {
-		return Verdict{Severity: Critical, Sentence: Textf("No majority: mail stands still at %s until more machines are back.",
-			"Mất đa số: thư tạm ngừng tại %s cho đến khi có thêm máy hoạt động lại.", f.SeenBy)}
+		return Verdict{Severity: Critical, Sentence: NewText(
+			i18n.New("health.status-no-quorum", "No quorum: %s cannot accept or deliver mail until more nodes are back.", f.SeenBy))}
 	}
 	voters, _, ready := f.votes()
-	v := Verdict{Majority: true, MayFail: max(ready-(voters/2+1), 0)}
+	if 2*ready <= voters {
+		return Verdict{Severity: Critical, Majority: true, Sentence: NewText(f.notAccepting())}
+	}
+	v := Verdict{Majority: true, MayFail: ready - (voters/2 + 1)}
 	if len(f.brokenLinks()) > 0 {
 		v.MayFail = max(v.MayFail-1, 0) // the one that fails may be the only one that both ends reach
 	}
@@ -92,53 +97,64 @@ func (f Facts) verdict(found []Finding) Verdict {
 			v.MayFail = max(v.MayFail-1, 0)
 		}
 	}
-	var state Text
+	var state i18n.Message
 	v.Severity, state = summary(found)
-	if 2*ready <= voters {
-		v.Severity, state = Critical, Text{"Too few machines take new mail", "Có quá ít máy nhận được thư mới"}
-	} else if v.Severity == Critical {
-		state = cmp.Or(f.outOfService(), state)
+	switch out := slices.DeleteFunc(slices.Clone(f.Nodes), func(n Node) bool { return n.Ready }); {
+	case v.Severity == Critical && len(out) == 1:
+		state = out[0].outOfService()
+	case v.Severity == OK && v.MayFail == 0:
+		state = i18n.Message{} // a cluster without redundancy is not called healthy
 	}
-	v.Sentence = Textf("%s; %s.", "%s; %s.", state, tolerance(v.MayFail, voters, ready))
+	v.Sentence = NewText(i18n.Join(" ", state, tolerance(v.MayFail, voters, ready)))
 	return v
 }
 
-// summary is the first half of the sentence, for findings in their order.
-func summary(found []Finding) (Severity, Text) {
-	switch n := len(Problems(found)); n {
-	case 0:
-		return OK, Text{"All is well", "Mọi thứ đều ổn"}
-	case 1:
-		return found[0].Severity, Text{"One thing needs attention", "Có một việc cần xử lý"}
-	default:
-		return found[0].Severity, Textf("%d things need attention", "Có %d việc cần xử lý", n)
+// summary returns the severity and first sentence of a verdict. found is sorted by severity.
+func summary(found []Finding) (Severity, i18n.Message) {
+	n := len(Problems(found))
+	if n == 0 {
+		return OK, i18n.New("health.status-healthy", "Healthy.")
 	}
+	return found[0].Severity, i18n.Plural("health.status-problems", n, "%d problem needs attention.", "%d problems need attention.")
 }
 
-// outOfService names the node that does not serve, if there is just one.
-func (f Facts) outOfService() Text {
-	out := slices.DeleteFunc(slices.Clone(f.Nodes), func(n Node) bool { return n.Ready })
-	switch {
-	case len(out) != 1:
-		return Text{}
-	case !out[0].Reached:
-		return Textf("Mail flows, but %s is down", "Thư vẫn chạy, nhưng %s đã ngừng hoạt động", out[0].Name)
-	case out[0].diskFull():
-		return Textf("Mail flows, but the disk of %s is full", "Thư vẫn chạy, nhưng ổ đĩa của %s đã đầy", out[0].Name)
+// notAccepting explains why too few voters are ready to accept mail.
+func (f Facts) notAccepting() i18n.Message {
+	var full []string
+	for _, n := range f.Nodes {
+		if n.Voter && n.diskFull() {
+			full = append(full, n.Name)
+		}
 	}
-	return Textf("Mail flows, but not through %s", "Thư vẫn chạy, nhưng không qua %s", out[0].Name)
+	switch voters, _, _ := f.votes(); {
+	case 2*len(full) < voters: // full disks alone do not explain it
+		return i18n.New("health.status-too-few-ready", "Not accepting mail: too few nodes are ready.")
+	case len(full) == 1:
+		return i18n.New("health.status-disk-low", "Not accepting mail: %s is low on disk space.", full[0])
+	}
+	return i18n.New("health.status-disks-low", "Not accepting mail: %s and %s are low on disk space.",
+		strings.Join(full[:len(full)-1], ", "), full[len(full)-1])
 }
 
-func tolerance(mayFail, voters, ready int) Text {
+// outOfService describes the only node that is not ready.
+func (n Node) outOfService() i18n.Message {
 	switch {
-	case mayFail > 1:
-		return Textf("%d machines may fail", "hỏng %d máy vẫn không sao", mayFail)
-	case mayFail == 1:
-		return Text{"one machine may fail", "hỏng một máy vẫn không sao"}
+	case !n.Reached:
+		return i18n.New("health.status-node-down", "Mail is flowing, but %s is down.", n.Name)
+	case n.diskFull():
+		return i18n.New("health.status-node-full", "Mail is flowing, but the disk of %s is full.", n.Name)
+	}
+	return i18n.New("health.status-node-not-ready", "Mail is flowing, but %s is not ready.", n.Name)
+}
+
+func tolerance(mayFail, voters, ready int) i18n.Message {
+	switch {
+	case mayFail > 0:
+		return i18n.Plural("health.status-tolerance", mayFail, "The cluster can tolerate %d node failure.", "The cluster can tolerate %d node failures.")
 	case ready < voters:
-		return Text{"no other machine may fail", "không được hỏng thêm máy nào"}
+		return i18n.New("health.status-redundancy-lost", "Another node failure would stop the service.")
 	}
-	return Text{"no machine may fail", "không được hỏng máy nào"}
+	return i18n.New("health.status-no-redundancy", "Running without redundancy: a node failure would stop the service.")
 }
 
 // Problems are the findings that are more than advice.

@@ -45,8 +45,8 @@ func keys(r Report) string {
 }
 
 func TestRules(t *testing.T) {
-	const well, one = "All is well; one machine may fail.", "One thing needs attention; one machine may fail."
-	manual, err := os.ReadFile("../../docs/watching.md")
+	const well, one = "Healthy. The cluster can tolerate 1 node failure.", "1 problem needs attention. The cluster can tolerate 1 node failure."
+	manual, err := os.ReadFile("../../docs/troubleshooting.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,43 +59,44 @@ func TestRules(t *testing.T) {
 		change         func(*Facts)
 		sentence, keys string
 	}{
-		"three":             {func(*Facts) {}, well, ""},
-		"four":              {func(f *Facts) { f.grow(4) }, well, ""},
-		"five":              {func(f *Facts) { f.grow(5) }, "All is well; 2 machines may fail.", ""},
-		"two":               {func(f *Facts) { f.Nodes = f.Nodes[:2] }, "All is well; no machine may fail.", "setup.machines"},
-		"one dead":          {func(f *Facts) { f.Nodes[2].kill() }, "Mail flows, but n3 is down; no other machine may fail.", "member.unreachable:n3"},
-		"one of four dead":  {func(f *Facts) { f.grow(4); f.Nodes[2].kill() }, "no other machine may fail", "member.unreachable:n3"},
-		"two dead":          {func(f *Facts) { f.Nodes[1].kill(); f.Nodes[2].kill() }, "No majority", "cluster.no-majority member.unreachable:n2 member.unreachable:n3"},
-		"a stuck third":     {func(f *Facts) { f.Nodes[2].Voter, f.Nodes[2].Waiting = false, "bodies" }, "no machine may fail", "member.waiting:n3"},
-		"not ready":         {func(f *Facts) { f.Nodes[1].Ready = false }, "not through n2; no other", "ready.no:n2"},
-		"a broken link":     {func(f *Facts) { f.Nodes[1].Vitals.Unreached = []string{"n3"} }, "no machine may fail", "member.link:n2/n3"},
-		"a full disk":       {func(f *Facts) { f.Nodes[1].fill() }, "the disk of n2 is full; no other", "disk.full:n2"},
-		"two full disks":    {func(f *Facts) { f.Nodes[0].fill(); f.Nodes[1].fill() }, "Too few machines", "disk.full:n1 disk.full:n2"},
-		"little room":       {func(f *Facts) { f.Nodes[0].Vitals.Disk.FreeBytes = 9 << 30 }, one, "disk.filling:n1"},
-		"a huge disk":       {func(f *Facts) { f.Nodes[0].Vitals.Disk.TotalBytes = 4 << 40 }, well, ""},
-		"filling fast":      {func(f *Facts) { f.Nodes[0].Vitals.Disk.DailyBytes = 5 << 30 }, one, "disk.filling:n1"},
-		"hearsay":           {func(f *Facts) { f.Nodes[1].Slow = true }, "no machine may fail", "member.slow:n2"},
-		"backups not read":  {func(f *Facts) { f.Partial, f.Backups = true, Backups{} }, well, ""},
-		"lag":               {func(f *Facts) { f.Nodes[1].Lag = 5000 }, one, "member.lag:n2"},
-		"bodies":            {func(f *Facts) { f.Nodes[1].Vitals.MissingBodies = 3 }, one, "bodies.missing:n2"},
-		"versions":          {func(f *Facts) { f.Nodes[1].Version = "2" }, one, "version.skew"},
-		"a busy queue":      {func(f *Facts) { f.Queue.Remote = 5000 }, well, ""},
-		"a growing queue":   {func(f *Facts) { f.Queue.Delayed = 50 }, one, "queue.growing"},
-		"greylisting":       {waits(3, 10*time.Minute, true), well, ""},
-		"a mistyped domain": {waits(1, day, false), well, ""},
-		"put off for long":  {waits(1, 2*time.Hour, true), one, "destination.delays:far.test"},
-		"much for one":      {waits(20, 0, false), one, "destination.delays:far.test"},
-		"an old backup":     {func(f *Facts) { f.At = f.At.Add(3 * day) }, one, "backup.old"},
-		"no backup":         {func(f *Facts) { f.Backups = Backups{} }, one, "backup.none"},
-		"none yet":          {func(f *Facts) { f.Backups, f.Site.Age = Backups{}, day }, well, "backup.none"},
-		"none wanted":       {func(f *Facts) { f.Backups, f.Limits.BackupAge = Backups{}, 0 }, well, ""},
-		"not verified":      {func(f *Facts) { f.Backups.Verified = Backup{} }, well, "backup.unverified"},
-		"no SPF":            {func(f *Facts) { f.record("a.test", "SPF", DNSMissing) }, one, "dns.spf:a.test"},
-		"no name server":    {func(f *Facts) { f.record("a.test", "MX", DNSUnknown) }, well, ""},
-		"a new site":        {func(f *Facts) { f.Site = Site{} }, well, "setup.domain setup.alerts"},
-		"ignored":           {func(f *Facts) { f.record("a.test", "PTR", DNSWrong); f.Limits.Ignore = []string{"dns.ptr"} }, well, ""},
-		"not to be ignored": {func(f *Facts) { f.Nodes[1].fill(); f.Limits.Ignore = []string{"disk"} }, "is full", "disk.full:n2"},
-		"a certificate":     {func(f *Facts) { f.Nodes[0].Findings = []Finding{CertificateEnds("n1", "soon", f.At.Add(day), f.At)} }, one, "certificate.ending:n1"},
+		"three":              {func(*Facts) {}, well, ""},
+		"four":               {func(f *Facts) { f.grow(4) }, well, ""},
+		"five":               {func(f *Facts) { f.grow(5) }, "Healthy. The cluster can tolerate 2 node failures.", ""},
+		"two":                {func(f *Facts) { f.Nodes = f.Nodes[:2] }, "Running without redundancy: a node failure would stop the service.", "setup.machines"},
+		"one dead":           {func(f *Facts) { f.Nodes[2].kill() }, "Mail is flowing, but n3 is down. Another node failure would stop the service.", "member.unreachable:n3"},
+		"one of four dead":   {func(f *Facts) { f.grow(4); f.Nodes[2].kill() }, "Another node failure would stop", "member.unreachable:n3"},
+		"two dead":           {func(f *Facts) { f.Nodes[1].kill(); f.Nodes[2].kill() }, "No quorum", "cluster.no-majority member.unreachable:n2 member.unreachable:n3"},
+		"a stuck third":      {func(f *Facts) { f.Nodes[2].Voter, f.Nodes[2].Waiting = false, "bodies" }, "Running without redundancy", "member.waiting:n3"},
+		"not ready":          {func(f *Facts) { f.Nodes[1].Ready = false }, "n2 is not ready. Another node", "ready.no:n2"},
+		"a broken link":      {func(f *Facts) { f.Nodes[1].Vitals.Unreached = []string{"n3"} }, "Running without redundancy", "member.link:n2/n3"},
+		"a full disk":        {func(f *Facts) { f.Nodes[1].fill() }, "the disk of n2 is full. Another node", "disk.full:n2"},
+		"two full disks":     {func(f *Facts) { f.Nodes[0].fill(); f.Nodes[1].fill() }, "Not accepting mail: n1 and n2 are low on disk space.", "disk.full:n1 disk.full:n2"},
+		"full and not ready": {func(f *Facts) { f.Nodes[0].fill(); f.Nodes[1].Ready = false }, "Not accepting mail: too few nodes are ready.", "disk.full:n1 ready.no:n2"},
+		"little room":        {func(f *Facts) { f.Nodes[0].Vitals.Disk.FreeBytes = 9 << 30 }, one, "disk.filling:n1"},
+		"a huge disk":        {func(f *Facts) { f.Nodes[0].Vitals.Disk.TotalBytes = 4 << 40 }, well, ""},
+		"filling fast":       {func(f *Facts) { f.Nodes[0].Vitals.Disk.DailyBytes = 5 << 30 }, one, "disk.filling:n1"},
+		"hearsay":            {func(f *Facts) { f.Nodes[1].Slow = true }, "Running without redundancy", "member.slow:n2"},
+		"backups not read":   {func(f *Facts) { f.Partial, f.Backups = true, Backups{} }, well, ""},
+		"lag":                {func(f *Facts) { f.Nodes[1].Lag = 5000 }, one, "member.lag:n2"},
+		"bodies":             {func(f *Facts) { f.Nodes[1].Vitals.MissingBodies = 3 }, one, "bodies.missing:n2"},
+		"versions":           {func(f *Facts) { f.Nodes[1].Version = "2" }, one, "version.skew"},
+		"a busy queue":       {func(f *Facts) { f.Queue.Remote = 5000 }, well, ""},
+		"a growing queue":    {func(f *Facts) { f.Queue.Delayed = 50 }, one, "queue.growing"},
+		"greylisting":        {waits(3, 10*time.Minute, true), well, ""},
+		"a mistyped domain":  {waits(1, day, false), well, ""},
+		"put off for long":   {waits(1, 2*time.Hour, true), one, "destination.delays:far.test"},
+		"much for one":       {waits(20, 0, false), one, "destination.delays:far.test"},
+		"an old backup":      {func(f *Facts) { f.At = f.At.Add(3 * day) }, one, "backup.old"},
+		"no backup":          {func(f *Facts) { f.Backups = Backups{} }, one, "backup.none"},
+		"none yet":           {func(f *Facts) { f.Backups, f.Site.Age = Backups{}, day }, well, "backup.none"},
+		"none wanted":        {func(f *Facts) { f.Backups, f.Limits.BackupAge = Backups{}, 0 }, well, ""},
+		"not verified":       {func(f *Facts) { f.Backups.Verified = Backup{} }, well, "backup.unverified"},
+		"no SPF":             {func(f *Facts) { f.record("a.test", "SPF", DNSMissing) }, one, "dns.spf:a.test"},
+		"no name server":     {func(f *Facts) { f.record("a.test", "MX", DNSUnknown) }, well, ""},
+		"a new site":         {func(f *Facts) { f.Site = Site{} }, well, "setup.domain setup.alerts"},
+		"ignored":            {func(f *Facts) { f.record("a.test", "PTR", DNSWrong); f.Limits.Ignore = []string{"dns.ptr"} }, well, ""},
+		"not to be ignored":  {func(f *Facts) { f.Nodes[1].fill(); f.Limits.Ignore = []string{"disk"} }, "is full", "disk.full:n2"},
+		"a certificate":      {func(f *Facts) { f.Nodes[0].Findings = []Finding{CertificateEnds("n1", "soon", f.At.Add(day), f.At)} }, one, "certificate.ending:n1"},
 		"seen by two": {func(f *Facts) {
 			wrong := WrongClocks(map[string]time.Duration{"n1": 0, "n2": 0, "n3": time.Hour})
 			f.Nodes[0].Findings, f.Nodes[1].Findings = wrong, wrong
@@ -115,6 +116,17 @@ func TestRules(t *testing.T) {
 				t.Errorf("%s is not in the manual", found.Code)
 			}
 		}
+	}
+}
+
+func TestTextOfAMessage(t *testing.T) {
+	text := Age(3 * day)
+	raw, err := json.Marshal(text)
+	if want := `{"en":"3 days","vi":"3 ngày","message":{"code":"health.days","args":[{"text":"3"}],"text":"3 days"}}`; string(raw) != want || err != nil {
+		t.Errorf("got %s, %v", raw, err)
+	}
+	if older := (Text{EN: "en", VI: "vi"}); older.In("vi") != "vi" || older.In("en") != "en" || older.In("fr") != "en" {
+		t.Error("a text without a message loses a language")
 	}
 }
 

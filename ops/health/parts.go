@@ -3,20 +3,28 @@ package health
 import (
 	"strings"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
-// Trouble is a kind of finding that a part of a node describes in English, often with the words of another program or of the system.
+// Trouble is a kind of finding that a component describes in English, often in the words of another
+// program. Translations put a summary in front of that description.
 type Trouble struct {
-	code   string
-	gist   string // in Vietnamese, before that description
-	remedy Text
+	code            string
+	problem, remedy *i18n.Message // pointers keep Trouble comparable
 }
 
-// Of makes a finding of each description that is not empty.
+// trouble returns a Trouble. Of replaces the only argument of problem with the description.
+func trouble(code string, problem, remedy i18n.Message) Trouble {
+	return Trouble{code, &problem, &remedy}
+}
+
+// Of returns a finding for each description that is not empty.
 func (t Trouble) Of(subject string, descriptions ...string) (out []Finding) {
 	for _, d := range descriptions {
 		if d != "" {
-			out = append(out, Finding{Code: t.code, Subject: subject, Severity: Warning, Problem: Text{d, t.gist + " (" + d + ")"}, Remedy: t.remedy})
+			problem := i18n.Message{Code: t.problem.Code, Args: []i18n.Message{i18n.Recognize(d)}, Text: d}
+			out = append(out, NewFinding(Warning, t.code, subject, problem, *t.remedy))
 		}
 	}
 	return out
@@ -24,67 +32,72 @@ func (t Trouble) Of(subject string, descriptions ...string) (out []Finding) {
 
 // The troubles.
 var (
-	ClocksDisagree = Trouble{"clock.disagree", "đồng hồ của các máy không khớp nhau", clockRemedy()}
-	SecretsSealed  = Trouble{"secrets.unopened", "có khóa hoặc mật khẩu không mở được", Text{
-		"`quorumail dkim rotate DOMAIN`, or `quorumail route set DOMAIN`", "`quorumail dkim rotate DOMAIN` hoặc `quorumail route set DOMAIN`"}}
-	GossipAddress = Trouble{"gossip.address", "địa chỉ gossip của máy không dùng được", Text{
-		"correct cluster.gossip_advertise in the node's configuration, then: `quorumail config check`", "hãy sửa cluster.gossip_advertise trong cấu hình của máy, rồi: `quorumail config check`"}}
-	GossipShut = Trouble{"gossip.shut", "cổng gossip giữa hai máy bị chặn", Text{
-		"open that port at both nodes, for instance: `ufw allow from NODE to any port PORT`", "hãy mở cổng đó ở cả hai máy, ví dụ: `ufw allow from NODE to any port PORT`"}}
-	LeftBehind = Trouble{"member.left-behind", "các máy khác đã lập cụm mới mà không có máy này", Text{
-		"at the other cluster: `quorumail invite`", "tại cụm mới: `quorumail invite`"}}
-	NobodyTold = Trouble{"postmaster.missing", "có thư không gửi được mà không báo được cho người gửi hay postmaster", Text{
-		"`quorumail account add postmaster@DOMAIN`", "`quorumail account add postmaster@DOMAIN`"}}
-	ListFails = Trouble{"dns-list.fails", "một danh sách chặn thư rác không hoạt động", Text{
-		"ask it through a name server of your own (dns.servers), or leave it out: `quorumail set spam.block_lists LISTS`",
-		"hãy tra qua máy chủ DNS của riêng bạn (dns.servers), hoặc bỏ danh sách đó: `quorumail set spam.block_lists LISTS`"}}
-	LearningFails = Trouble{"learning.fails", "bộ lọc thư rác không học được từ người dùng", Text{
-		"run spamd with --allow-tell; for rspamd: `quorumail spam rspamd-password`", "hãy chạy spamd với --allow-tell; với rspamd: `quorumail spam rspamd-password`"}}
-	ResolverLoop = Trouble{"resolver.loop", "một máy chủ DNS gửi ngược câu hỏi về cho máy này", Text{
-		"name servers that do not ask the nodes, such as your provider's, in dns.servers of the node's configuration, and restart it",
-		"hãy khai báo các máy chủ DNS không hỏi lại các máy trong cụm (ví dụ của nhà mạng) trong dns.servers ở tệp cấu hình của máy, rồi khởi động lại"}}
-	Unreadable   = Trouble{"state.unreadable", "máy không đọc được dữ liệu của mình", Text{"`quorumail check`", "`quorumail check`"}}
-	OlderProgram = Trouble{"upgrade.older", "máy này chạy phiên bản cũ", upgradeRemedy()}
-	WebhookFails = Trouble{"webhook.fails", "không gửi được cảnh báo đến webhook", Text{
-		"mend the receiver or name another (`quorumail alert webhook`), then: `quorumail alert test`", "hãy sửa nơi nhận hoặc đổi nơi khác (`quorumail alert webhook`), rồi: `quorumail alert test`"}}
+	ClocksDisagree = trouble("clock.disagree", i18n.New("health.clocks-disagree", "%s", ""), clockRemedy())
+	SecretsSealed  = trouble("secrets.unopened", i18n.New("health.secrets-unopened", "%s", ""),
+		i18n.New("health.secrets-unopened-remedy", "replace the secret with `quorumail dkim rotate DOMAIN` or `quorumail route set DOMAIN`"))
+	GossipAddress = trouble("gossip.address", i18n.New("health.gossip-address", "%s", ""),
+		i18n.New("health.gossip-address-remedy", "correct cluster.gossip_advertise in node.toml, then run `quorumail config check`"))
+	GossipShut = trouble("gossip.shut", i18n.New("health.gossip-blocked", "%s", ""),
+		i18n.New("health.gossip-blocked-remedy", "open that port on both nodes, for example with `ufw allow from NODE to any port PORT`"))
+	LeftBehind = trouble("member.left-behind", i18n.New("health.left-behind", "%s", ""),
+		i18n.New("health.left-behind-remedy", "to join the new cluster, run `quorumail invite` on one of its nodes"))
+	NobodyTold = trouble("postmaster.missing", i18n.New("health.no-postmaster", "%s", ""),
+		i18n.New("health.no-postmaster-remedy", "create a postmaster: `quorumail account add postmaster@DOMAIN`"))
+	ListFails = trouble("dns-list.fails", i18n.New("health.dns-list-fails", "%s", ""),
+		i18n.New("health.dns-list-fails-remedy", "query the list through your own resolver (dns.servers), or remove it: `quorumail set spam.block_lists LISTS`"))
+	LearningFails = trouble("learning.fails", i18n.New("health.training-fails", "%s", ""),
+		i18n.New("health.training-fails-remedy", "run spamd with --allow-tell; for Rspamd, run `quorumail spam rspamd-password`"))
+	ResolverLoop = trouble("resolver.loop", i18n.New("health.resolver-loop", "%s", ""),
+		i18n.New("health.resolver-loop-remedy", "set dns.servers in node.toml to resolvers that do not forward to the nodes, such as your provider's, and restart the node"))
+	Unreadable = trouble("state.unreadable", i18n.New("health.unreadable", "%s", ""),
+		i18n.New("health.unreadable-remedy", "check the node's data with `quorumail check`"))
+	OlderProgram = trouble("upgrade.older", i18n.New("health.older-version", "%s", ""), upgradeRemedy())
+	WebhookFails = trouble("webhook.fails", i18n.New("health.webhook-fails", "%s", ""),
+		i18n.New("health.webhook-fails-remedy", "fix the receiver or set another URL (`quorumail alert webhook`), then run `quorumail alert test`"))
 )
 
-// SecretsKey is the trouble of a node that lacks the cluster's key, which belongs into that file.
+// SecretsKey returns the trouble of a node that lacks the cluster's encryption key at path.
 func SecretsKey(path string) Trouble {
-	return Trouble{"secrets.key", "máy không có khóa bí mật của cụm",
-		Textf("copy the key from a node that has it: `scp NODE:%[1]s %[1]s`", "hãy chép khóa từ một máy đang có: `scp NODE:%[1]s %[1]s`", path)}
+	return trouble("secrets.key", i18n.New("health.no-secrets-key", "%s", ""),
+		i18n.New("health.no-secrets-key-remedy", "copy the key from a node that has it: `scp NODE:%[1]s %[1]s`", path))
 }
 
-// CertificateEnds tells of the certificate that mail clients see; its keeper describes it in English.
+// CertificateEnds reports that the certificate for clients expires. description is the English text.
 func CertificateEnds(node, description string, until, now time.Time) Finding {
-	f := Finding{Code: "certificate.ending", Subject: node, Severity: Warning,
-		Remedy: Text{"renew it; this shows which files are read: `quorumail config show`", "hãy gia hạn; lệnh này cho biết tệp nào đang được dùng: `quorumail config show`"}}
-	state := " sẽ hết hạn ngày "
+	severity, problem := Warning, i18n.New("health.certificate-expires", "the TLS certificate of %s expires on %s", node, Date(until))
 	if !until.After(now) {
-		f.Severity, state = Critical, " đã hết hạn ngày "
+		severity, problem = Critical, i18n.New("health.certificate-expired", "the TLS certificate of %s expired on %s", node, Date(until))
 	}
-	f.Problem = Text{description, "chứng chỉ mà các ứng dụng thư thấy tại " + node + state + until.Format("02/01/2006")}
+	problem.Text = description
+	return NewFinding(severity, "certificate.ending", node, problem,
+		i18n.New("health.certificate-expires-remedy", "renew the certificate; `quorumail config show` shows which files are used"))
+}
+
+// Date returns the day of t as a message.
+func Date(t time.Time) i18n.Message {
+	return i18n.New("health.date", "%d-%02d-%02d", t.Year(), int(t.Month()), t.Day())
+}
+
+// CheckerSilent reports a scanner that does not respond to a node at one address. meanwhile is a
+// clause that says what happens to mail in the meantime.
+func CheckerSilent(node, checker, address, setting string, since time.Time, meanwhile Text, err error) Finding {
+	return NewFinding(Warning, "checker.silent", node+"/"+address,
+		i18n.New("health.scanner-down", "%s has not responded since %s (%s connects to %s); meanwhile %s: %v",
+			checker, since.Format(time.DateTime), node, address, meanwhile.AsMessage(), err),
+		i18n.New("health.scanner-down-remedy", "restart %[1]s, or correct its address: `quorumail set %[2]s %[1]s=ADDRESS`", checker, setting))
+}
+
+// AccountStopped reports an account that is blocked from sending.
+func AccountStopped(address string, since time.Time, why Text) Finding {
+	f := NewFinding(Warning, "account.stopped", address,
+		i18n.New("health.account-blocked", "sending has been blocked for %s since %s, and its outgoing mail is held: %s", address, since.Format(time.DateTime), why.AsMessage()),
+		i18n.New("health.account-blocked-remedy", "run `quorumail account resume %[1]s --release`; if the account is compromised, run `quorumail account passwd %[1]s` and resume it with --delete instead", shellWord(address)))
+	f.Domain = address[strings.LastIndexByte(address, '@')+1:]
 	return f
 }
 
-// CheckerSilent tells of a checker of mail that does not answer a node at one address.
-func CheckerSilent(node, checker, address, setting string, since time.Time, meanwhile Text, err error) Finding {
-	return Finding{Code: "checker.silent", Subject: node + "/" + address, Severity: Warning,
-		Problem: Textf("%s has not answered since %s (%s asks it at %s), and %s meanwhile: %v", "%s không trả lời từ %s (%s hỏi tại %s), trong lúc đó %s: %v",
-			checker, since.Format(time.DateTime), node, address, meanwhile, err),
-		Remedy: Textf("restart %[1]s, or say where it is: `quorumail set %[2]s %[1]s=ADDRESS`", "hãy khởi động lại %[1]s, hoặc khai báo địa chỉ của nó: `quorumail set %[2]s %[1]s=ADDRESS`", checker, setting)}
-}
-
-// AccountStopped tells of an account that may not send.
-func AccountStopped(address string, since time.Time, why Text) Finding {
-	return Finding{Code: "account.stopped", Subject: address, Severity: Warning, Domain: address[strings.LastIndexByte(address, '@')+1:],
-		Problem: Textf("sending is stopped for %s since %s, and its mail is held: %s", "%s bị ngừng gửi thư từ %s và thư đang bị giữ lại: %s", address, since.Format(time.DateTime), why),
-		Remedy: Textf("`quorumail account resume %[1]s --release`; if it was stolen: `quorumail account passwd %[1]s`, and resume it with --delete",
-			"`quorumail account resume %[1]s --release`; nếu tài khoản bị đánh cắp: `quorumail account passwd %[1]s`, rồi mở lại với --delete", shellWord(address))}
-}
-
-// DestinationRefuses tells of a domain that sends mail back because of who sends it.
+// DestinationRefuses reports a domain that rejects our mail because of who sends it.
 func DestinationRefuses(domain, reply string) Finding {
-	return Finding{Code: "destination.refuses", Subject: domain, Severity: Warning, Remedy: reputationRemedy(),
-		Problem: Textf("%s refuses our mail, which goes back to its senders: %s", "%s từ chối thư của chúng ta, thư bị trả lại người gửi: %s", domain, reply)}
+	return NewFinding(Warning, "destination.refuses", domain,
+		i18n.New("health.destination-rejects", "%s is rejecting our mail, which bounces to its senders: %s", domain, reply), reputationRemedy())
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 const (
@@ -17,15 +19,13 @@ const (
 
 func (f Facts) queueFindings() (out []Finding) {
 	if q := f.Queue; q.Delayed > 0 && q.Delayed >= f.Limits.Delayed {
-		state := Text{"the queue is growing", "hàng đợi đang dài ra"}
+		state := i18n.New("health.queue-growing", "the queue is growing")
 		if q.DelayedNew == 0 {
-			state = Text{"the queue is long", "hàng đợi còn dài"}
+			state = i18n.New("health.queue-backlog", "the queue has a backlog")
 		}
-		out = append(out, Finding{Code: "queue.growing", Severity: Warning,
-			Problem: Textf("%s: mail for %s is delayed, %d of them new in the last hour", "%s: thư cho %s đang bị chậm, trong đó %d mới thêm trong một giờ qua",
-				state, count(q.Delayed, "recipient", "người nhận"), q.DelayedNew),
-			Remedy: Text{"see what waits and why: `quorumail queue summary`; once the cause is gone: `quorumail queue flush`",
-				"xem thư nào đang chờ và vì sao: `quorumail queue summary`; khi đã khắc phục: `quorumail queue flush`"}})
+		out = append(out, NewFinding(Warning, "queue.growing", "",
+			i18n.New("health.queue-delayed", "%s: mail for %s is delayed (%d new in the last hour)", state, recipients(q.Delayed), q.DelayedNew),
+			i18n.New("health.queue-remedy", "find the cause with `quorumail queue summary`; after fixing it, run `quorumail queue flush`")))
 	}
 	for _, d := range f.Queue.Destinations {
 		// One message for a domain that does not answer is a mistyped address, of which its sender hears.
@@ -36,53 +36,57 @@ func (f Facts) queueFindings() (out []Finding) {
 	return out
 }
 
-func (d Destination) finding() Finding {
-	state, remedy := Text{"refuses our mail for now", "đang tạm từ chối thư của chúng ta"}, reputationRemedy()
-	if !d.Answers {
-		state, remedy = Text{"cannot be reached", "không kết nối được"},
-			Text{"check that the nodes may connect to port 25, and the routes (`quorumail route list`)", "hãy kiểm tra các máy có được kết nối ra cổng 25 không, và các tuyến gửi (`quorumail route list`)"}
-	}
-	return Finding{Code: "destination.delays", Subject: d.Domain, Severity: Warning,
-		Problem: Textf("%s %s, with %s waiting: %s", "%s %s, %s đang chờ: %s", d.Domain, state, count(d.Delayed, "recipient", "người nhận"), d.Reason),
-		Remedy:  Textf("%s; then: `quorumail queue flush --domain %s`", "%s; sau đó: `quorumail queue flush --domain %s`", remedy, d.Domain)}
+func recipients(n int) i18n.Message {
+	return i18n.Plural("health.recipients", n, "%d recipient", "%d recipients")
 }
 
-func reputationRemedy() Text {
-	return Text{"do what its answer asks, and check our records (`quorumail dns check DOMAIN`)", "hãy làm theo câu trả lời của họ và kiểm tra các bản ghi của ta (`quorumail dns check DOMAIN`)"}
+func days(n int) i18n.Message { return i18n.Plural("health.days", n, "%d day", "%d days") }
+
+func (d Destination) finding() Finding {
+	state, remedy := i18n.New("health.destination-defers", "%s is deferring our mail", d.Domain), reputationRemedy()
+	if !d.Answers {
+		state = i18n.New("health.destination-unreachable", "%s cannot be reached", d.Domain)
+		remedy = i18n.New("health.destination-unreachable-remedy", "check that outbound port 25 is open on the nodes, and check the routes (`quorumail route list`)")
+	}
+	return NewFinding(Warning, "destination.delays", d.Domain,
+		i18n.New("health.destination-delays", "%s, with %s queued: %s", state, recipients(d.Delayed), i18n.Recognize(d.Reason)),
+		i18n.New("health.destination-delays-remedy", "%s; then run `quorumail queue flush --domain %s`", remedy, d.Domain))
+}
+
+func reputationRemedy() i18n.Message {
+	return i18n.New("health.reputation-remedy", "follow the instructions in the remote server's reply, and check your DNS records (`quorumail dns check DOMAIN`)")
 }
 
 func (f Facts) backupFindings() []Finding {
 	last, limit := f.Backups.Last, f.Limits.BackupAge
-	found := Finding{Severity: Warning, Remedy: Text{"say once where nightly backups go, `quorumail backup target DIR`, and make one: `quorumail backup now`",
-		"hãy chọn nơi sao lưu hằng đêm, `quorumail backup target DIR`, rồi sao lưu ngay: `quorumail backup now`"}}
+	remedy := i18n.New("health.backup-remedy", "set a destination for nightly backups with `quorumail backup target DIR`, then run `quorumail backup now`")
 	switch {
 	case limit == 0 || f.Partial || !f.Site.HasAccounts:
-		return nil
 	case last.Taken.IsZero():
-		found.Code, found.Problem = "backup.none", Text{"no backup is on record", "chưa ghi nhận bản sao lưu nào"}
+		found := NewFinding(Warning, "backup.none", "", i18n.New("health.backup-none", "no backup has been recorded"), remedy)
 		if f.Site.Age < limit {
 			found.Severity = Advice
 		}
+		return []Finding{found}
 	case f.At.Sub(last.Taken) > limit:
-		found.Code = "backup.old"
-		found.Problem = Textf("the last backup is %s old (%s at %s)", "bản sao lưu gần nhất đã cách đây %s (%s tại %s)", Age(f.At.Sub(last.Taken)), last.Target, last.Node)
+		return []Finding{NewFinding(Warning, "backup.old", "",
+			i18n.New("health.backup-old", "the last backup is %s old (%s on %s)", Age(f.At.Sub(last.Taken)).AsMessage(), last.Target, last.Node), remedy)}
 	case f.At.Sub(f.Backups.Verified.Taken) > verifyEvery:
-		found.Code, found.Severity = "backup.unverified", Advice
-		found.Problem = Text{"no backup of the last 30 days was verified", "chưa có bản sao lưu nào trong 30 ngày qua được kiểm tra"}
-		found.Remedy = Textf("at %s: `quorumail backup verify %s`", "tại %s: `quorumail backup verify %s`", last.Node, shellWord(last.Target))
-	default:
-		return nil
+		return []Finding{NewFinding(Advice, "backup.unverified", "",
+			i18n.New("health.backup-unverified", "no backup from the last 30 days has been verified"),
+			i18n.New("health.backup-unverified-remedy", "on %s, run `quorumail backup verify %s`", last.Node, shellWord(last.Target)))}
 	}
-	return []Finding{found}
+	return nil
 }
 
-// BackupFailed is the finding of a backup that was not made or is damaged; none without a cause.
+// BackupFailed reports a backup that failed or is damaged. It returns nothing if cause is empty.
 func BackupFailed(cause string) []Finding {
 	if cause == "" {
 		return nil
 	}
-	return []Finding{{Code: "backup.failed", Severity: Warning, Problem: Textf("a backup has failed: %s", "sao lưu không thành công: %s", cause),
-		Remedy: Text{"mend the cause, then make a new one: `quorumail backup now`", "hãy khắc phục nguyên nhân rồi sao lưu lại: `quorumail backup now`"}}}
+	return []Finding{NewFinding(Warning, "backup.failed", "",
+		i18n.New("health.backup-failed", "a backup failed: %s", i18n.Recognize(cause)),
+		i18n.New("health.backup-failed-remedy", "fix the cause, then run `quorumail backup now`"))}
 }
 
 // shellWord quotes what would not be one word of a command that somebody pastes.
@@ -97,11 +101,11 @@ func shellWord(s string) string {
 func Age(d time.Duration) Text {
 	switch {
 	case d >= 2*day:
-		return count(int(d/day), "day", "ngày")
+		return NewText(days(int(d / day)))
 	case d >= 2*time.Hour:
-		return count(int(d/time.Hour), "hour", "giờ")
+		return NewText(i18n.Plural("health.hours", int(d/time.Hour), "%d hour", "%d hours"))
 	}
-	return count(int(max(d, 0)/time.Minute), "minute", "phút")
+	return NewText(i18n.Plural("health.minutes", int(max(d, 0)/time.Minute), "%d minute", "%d minutes"))
 }
 
 func (r DNSRecord) code() string { return "dns." + strings.ToLower(r.Kind) }
@@ -109,51 +113,56 @@ func (r DNSRecord) code() string { return "dns." + strings.ToLower(r.Kind) }
 func (f Facts) dnsFindings() (out []Finding) {
 	for _, d := range f.DNS {
 		for _, r := range d.Records {
-			if r.State == DNSNoKey {
-				out = append(out, Finding{Code: "setup.dkim", Subject: d.Domain, Domain: d.Domain, Severity: Advice,
-					Problem: Textf("mail from %s is not signed, and may be taken for spam", "thư từ %s chưa được ký nên có thể bị coi là thư rác", d.Domain),
-					Remedy:  Textf("make keys and publish them: `quorumail dkim create %s`", "hãy tạo khóa rồi công bố: `quorumail dkim create %s`", d.Domain)})
-			}
-			if r.State != DNSMissing && r.State != DNSWrong {
+			var found Finding
+			switch r.State {
+			case DNSNoKey:
+				found = NewFinding(Advice, "setup.dkim", d.Domain,
+					i18n.New("health.no-dkim", "mail from %s is not DKIM-signed and may be treated as spam", d.Domain),
+					i18n.New("health.no-dkim-remedy", "generate keys with `quorumail dkim create %s` and publish their DNS records", d.Domain))
+			case DNSMissing, DNSWrong:
+				found = NewFinding(Warning, r.code(), d.Domain,
+					i18n.New("health.dns-record", "%s for %s: %s", r.Kind, d.Domain, r.Problem.AsMessage()),
+					i18n.New("health.dns-record-remedy", "publish the records that `quorumail dns check %s` shows", d.Domain))
+			default:
 				continue
 			}
-			found := Finding{Code: r.code(), Subject: d.Domain, Domain: d.Domain, Severity: Warning,
-				Problem: Textf("%s of %s: %s", "%s của %s: %s", r.Kind, d.Domain, r.Problem),
-				Remedy:  Textf("publish the records that this shows: `quorumail dns check %s`", "hãy công bố các bản ghi mà lệnh này in ra: `quorumail dns check %s`", d.Domain)}
 			if r.State == DNSMissing && f.Site.Age < day {
 				found.Severity = Advice // a step still to take
 			}
+			found.Domain = d.Domain
 			out = append(out, found)
 		}
 	}
 	return out
 }
 
-// firstSteps are those without which a new site has no mail.
+// firstSteps reports the setup steps without which a new cluster has no mail.
 func (f Facts) firstSteps() []Finding {
 	switch {
 	case f.Partial:
 	case !f.Site.HasDomains:
-		return []Finding{{Code: "setup.domain", Severity: Advice, Problem: Text{"the site has no domain yet", "hệ thống chưa có tên miền nào"},
-			Remedy: Text{"add yours: `quorumail domain add DOMAIN`", "hãy thêm tên miền của bạn: `quorumail domain add DOMAIN`"}}}
+		return []Finding{NewFinding(Advice, "setup.domain", "",
+			i18n.New("health.no-domain", "no domain has been added yet"),
+			i18n.New("health.no-domain-remedy", "add your domain: `quorumail domain add DOMAIN`"))}
 	case !f.Site.HasAccounts:
-		return []Finding{{Code: "setup.accounts", Severity: Advice, Problem: Text{"nobody has an account yet", "chưa ai có tài khoản"},
-			Remedy: Text{"add one for each person: `quorumail account add ADDRESS`", "hãy tạo cho mỗi người một tài khoản: `quorumail account add ADDRESS`"}}}
+		return []Finding{NewFinding(Advice, "setup.accounts", "",
+			i18n.New("health.no-accounts", "there are no accounts yet"),
+			i18n.New("health.no-accounts-remedy", "create an account for each user: `quorumail account add ADDRESS`"))}
 	}
 	return nil
 }
 
-// lastSteps are those that are easily forgotten once mail flows.
+// lastSteps reports the setup steps that are easily forgotten once mail flows.
 func (f Facts) lastSteps() (out []Finding) {
 	if slices.ContainsFunc(f.Nodes, func(n Node) bool { return n.Vitals != nil && n.Vitals.OwnCertificate }) {
-		out = append(out, Finding{Code: "setup.certificate", Severity: Advice,
-			Problem: Text{"browsers and phones warn of the certificate, which the cluster signed itself", "trình duyệt và điện thoại sẽ cảnh báo vì chứng chỉ do cụm tự ký"},
-			Remedy: Text{"get one that renews itself: `quorumail certificate on`; or name your own as tls.cert and tls.key in each node's configuration",
-				"hãy xin chứng chỉ tự gia hạn: `quorumail certificate on`; hoặc khai báo chứng chỉ của bạn ở tls.cert và tls.key trong cấu hình mỗi máy"}})
+		out = append(out, NewFinding(Advice, "setup.certificate", "",
+			i18n.New("health.self-signed", "the TLS certificate is signed by the cluster's own CA, so browsers and mail clients show a warning"),
+			i18n.New("health.self-signed-remedy", "enable automatic certificates (ACME) with `quorumail certificate on`, or set tls.cert and tls.key in each node.toml")))
 	}
 	if !f.Site.Alerts {
-		out = append(out, Finding{Code: "setup.alerts", Severity: Advice, Problem: Text{"nobody is told when something goes wrong", "chưa ai được báo khi có sự cố"},
-			Remedy: Text{"name somebody: `quorumail set health.mail_to ADDRESS`", "hãy chỉ định người nhận: `quorumail set health.mail_to ADDRESS`"}})
+		out = append(out, NewFinding(Advice, "setup.alerts", "",
+			i18n.New("health.no-alerts", "alerts have no recipient"),
+			i18n.New("health.no-alerts-remedy", "add a recipient: `quorumail set health.mail_to ADDRESS`")))
 	}
 	return out
 }

@@ -1,5 +1,10 @@
 package health
 
+import (
+	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/store"
+)
+
 // Versions are those of the commands in the log. The zero value is that of a cluster with nothing to upgrade.
 type Versions struct {
 	Cluster uint32 // in force
@@ -7,27 +12,24 @@ type Versions struct {
 	Some    uint32 // the newest that any can
 }
 
-// outboundVersion brought the queues.
-const outboundVersion = 2
-
-// WaitingFeatures is what this program can do, but not in a cluster of that version; nothing for 0, which stands for one that is not known.
+// WaitingFeatures lists the features of this binary that a cluster with this format cannot use yet.
+// It lists none for 0, which means that the format is unknown.
 func WaitingFeatures(version uint32) []Text {
 	out := []Text{}
 	for _, f := range []struct {
 		since uint32
-		what  Text
+		what  i18n.Message
 	}{
-		{outboundVersion, Text{"mail to other sites", "gửi thư ra ngoài"}},
-		{3, Text{"sending in another's name", "gửi thư thay người khác"}},
-		{5, Text{"POP3, shared mailboxes, importing mail", "POP3, hộp thư dùng chung, nhập thư"}},
-		{6, Text{"quarantine, teaching the spam filter", "cách ly thư, dạy bộ lọc thư rác"}},
-		{7, Text{"the web pages, JMAP, people's own rules", "các trang web, JMAP, quy tắc riêng của người dùng"}},
-		{8, Text{"undelete, accounts from LDAP, imported password hashes, rotating the CA", "khôi phục thư đã xóa, tài khoản từ LDAP, nhập mã băm mật khẩu, đổi khóa CA"}},
-		{9, Text{"limits on storage outside the quota, stricter rules for shares, holds and removed accounts",
-			"giới hạn dung lượng ngoài hạn mức, quy tắc chặt hơn về chia sẻ, thư bị giữ và tài khoản đã xóa"}},
+		{store.FormatQueues, i18n.New("health.features-queues", "outbound mail")},
+		{store.FormatSendAs, i18n.New("health.features-send-as", "sending as another address")},
+		{store.FormatIMAPExtensions, i18n.New("health.features-imap", "POP3, shared mailboxes, mail import")},
+		{store.FormatFiltering, i18n.New("health.features-filtering", "quarantine, spam filter training")},
+		{store.FormatJMAP, i18n.New("health.features-web", "webmail, admin UI, JMAP, Sieve filters")},
+		{store.FormatUndelete, i18n.New("health.features-undelete", "undelete, accounts from LDAP, imported password hashes, CA rotation")},
+		{store.FormatGuards, i18n.New("health.features-guards", "limits on storage outside the quota, stricter rules for shares, holds and removed accounts")},
 	} {
 		if version != 0 && version < f.since {
-			out = append(out, f.what)
+			out = append(out, NewText(f.what))
 		}
 	}
 	return out
@@ -38,18 +40,20 @@ func (f Facts) unfinishedUpgrade() []Finding {
 	if v.Cluster >= v.Some {
 		return nil
 	}
-	found := Finding{Code: "upgrade.unfinished", Severity: Warning,
-		Problem: Text{"the upgrade is not finished, so each node can still go back", "việc nâng cấp chưa hoàn tất nên từng máy vẫn có thể quay về bản cũ"},
-		Remedy:  Text{"every node has the new program; if it is to stay: `quorumail upgrade finish`", "mọi máy đã có chương trình mới; nếu muốn giữ bản này: `quorumail upgrade finish`"}}
-	joint := Text{"; until then these do not work: ", "; trong lúc đó chưa dùng được: "}
+	problem := i18n.New("health.upgrade-unfinished", "the upgrade is not finished, so nodes can still be rolled back")
+	var features []i18n.Message
 	for _, feature := range WaitingFeatures(v.Cluster) {
-		found.Problem, joint = Textf("%s%s%s", "%s%s%s", found.Problem, joint, feature), Text{", ", ", "}
+		features = append(features, feature.AsMessage())
 	}
+	if len(features) > 0 {
+		problem = i18n.New("health.upgrade-features", "%s; these features are disabled until it is finished: %s", problem, i18n.Join(", ", features...))
+	}
+	remedy := i18n.New("health.upgrade-finish-remedy", "every node runs the new version; to keep it, run `quorumail upgrade finish`")
 	if v.All < v.Some {
-		found.Remedy = Text{"give the new program to the nodes that `quorumail upgrade check` names, then: `quorumail upgrade finish`",
-			"hãy cài chương trình mới cho các máy mà `quorumail upgrade check` nêu tên, rồi chạy: `quorumail upgrade finish`"}
+		remedy = i18n.New("health.upgrade-install-remedy", "upgrade the nodes that `quorumail upgrade check` lists, then run `quorumail upgrade finish`")
 	}
-	if v.Cluster < outboundVersion {
+	found := NewFinding(Warning, "upgrade.unfinished", "", problem, remedy)
+	if v.Cluster < store.FormatQueues {
 		found.Severity = Critical
 	}
 	return []Finding{found}

@@ -138,8 +138,8 @@ func TestFailingWebhookHoldsUpNoLetter(t *testing.T) {
 	s.answer(http.StatusBadGateway)
 	s.pass(3, "disk.full")
 	s.want(1)
-	memo, _ := s.nodes[0].readMemo(webhookURL)
-	if found := fmt.Sprint(s.nodes[0].Findings()); !strings.Contains(found, "502") || strings.Contains(found+string(memo.Value), "s3cret") {
+	memo, _ := s.nodes[0].encryptedWebhook()
+	if found := fmt.Sprint(s.nodes[0].Findings()); !strings.Contains(found, "502") || strings.Contains(found+memo.Value, "s3cret") || !memo.Exists() {
 		t.Errorf("the failure is not told, or the URL is: %s", found)
 	}
 	s.answer(http.StatusOK)

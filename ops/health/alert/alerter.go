@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/health"
@@ -18,6 +20,7 @@ import (
 	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -63,14 +66,7 @@ func New(cfg Config) *Alerter { return &Alerter{cfg: cfg, own: readOwnLedger(cfg
 
 // Run watches until ctx ends.
 func (a *Alerter) Run(ctx context.Context) error {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for last, failed := time.Now(), false; ; {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		}
+	for last, failed := time.Now(), false; task.Sleep(ctx, time.Second); {
 		elapsed := time.Since(last)
 		if elapsed < min(a.after()/6, 10*time.Second) {
 			continue
@@ -78,10 +74,11 @@ func (a *Alerter) Run(ctx context.Context) error {
 		last = time.Now()
 		err := a.look(ctx, min(elapsed, a.after()/2)) // two looks are not enough, however far apart
 		if err != nil && !failed && ctx.Err() == nil {
-			a.cfg.Logger.Warn("an alert waits", "pkg", "alert", "err", err)
+			a.cfg.Logger.Warn("failed to send an alert; will retry", "pkg", "alert", "err", err)
 		}
 		failed = err != nil
 	}
+	return nil
 }
 
 func (a *Alerter) after() time.Duration { return config.HealthAlertAfter.From(a.cfg.Lookup) }
@@ -100,8 +97,8 @@ func (a *Alerter) Heard() bool {
 		return last.heard
 	}
 	to, _ := a.cfg.Readers() // or nobody
-	hook, _ := a.readMemo(webhookURL)
-	heard, keep := len(to) > 0 || hook != nil, time.Minute
+	hook, _ := a.encryptedWebhook()
+	heard, keep := len(to) > 0 || hook.Exists(), time.Minute
 	if !heard {
 		keep = min(keep, 100*time.Since(began))
 	}
@@ -173,7 +170,16 @@ func (a *Alerter) mailFindings(ctx context.Context, r health.Report, elapsed tim
 	if err != nil || len(to) == 0 {
 		return err
 	}
-	return a.cfg.Letters.Send(ctx, letter.Letter{To: to, Text: c.text(r.Verdict), Memo: told.after(c).memo(mailLedger)})
+	return a.mailWith(ctx, to, c.text(r.Verdict), told.after(c).save(mailLedger))
+}
+
+// mailWith delivers a notification and commits a change in the same command.
+func (a *Alerter) mailWith(ctx context.Context, to []state.Recipient, text wording, change record.Change) error {
+	memo, err := change.Memo()
+	if err != nil {
+		return err
+	}
+	return a.cfg.Letters.Send(ctx, letter.Letter{To: to, Text: text, Memo: memo})
 }
 
 func (a *Alerter) postFindings(ctx context.Context, r health.Report, elapsed time.Duration) error {
@@ -196,7 +202,8 @@ func (a *Alerter) postFindings(ctx context.Context, r health.Report, elapsed tim
 	if a.unsaved == nil {
 		return nil
 	}
-	return a.changeMemos(ctx, a.unsaved.memo(webhookLedger))
+	_, err = record.Commit(ctx, a.cfg.Store, a.unsaved.save(webhookLedger))
+	return err
 }
 
 func (a *Alerter) postMajority(ctx context.Context, r health.Report, elapsed time.Duration) error {
@@ -224,12 +231,12 @@ func (a *Alerter) Test(ctx context.Context, _ admin.Empty) (admin.Alerts, error)
 		return ways, err
 	}
 	if len(ways.MailTo) == 0 && ways.Webhook == "" {
-		return ways, fmt.Errorf("nobody is told (quorumail set health.mail_to ADDRESS, or quorumail alert webhook): %w", store.ErrNotFound)
+		return ways, i18n.Errorf(store.ErrNotFound, "alert.no-recipient", "alerts have no recipient: run \"quorumail set health.mail_to ADDRESS\" or \"quorumail alert webhook\"")
 	}
 	r := a.cfg.Report(ctx)
 	to, err := a.cfg.Readers()
 	if len(to) > 0 {
-		err = a.cfg.Letters.Send(ctx, letter.Letter{To: to, Text: trial(r.Verdict), Memo: &storepb.MemoChange{Kind: memoKind, Key: []byte("trial"), Remove: true}})
+		err = a.mailWith(ctx, to, trial(r.Verdict), ledgers.Delete(record.Site, "trial"))
 	}
 	_, failed := a.post(ctx, r, []event{}, trial(r.Verdict))
 	return ways, errors.Join(err, failed)

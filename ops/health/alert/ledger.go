@@ -1,34 +1,38 @@
 package alert
 
 import (
-	"context"
 	"encoding/json"
 	"maps"
 	"os"
 	"path/filepath"
 
 	"github.com/quorumail/quorumail/ops/health"
-	"github.com/quorumail/quorumail/store/storepb"
+	"github.com/quorumail/quorumail/store/record"
+)
+
+var (
+	ledgers = record.Table[ledger]{Kind: "alerts"}
+	// webhooks has one record, the encrypted URL. It shares its kind with the ledgers.
+	webhooks = record.Strings(ledgers.Kind, 0)
 )
 
 const (
-	memoKind = "alerts"
-	// The keys of its memos.
+	// The keys of the records.
 	mailLedger    = "mail"
 	webhookLedger = "webhook"
 	webhookURL    = "webhook-url"
 
 	ledgerFile = "alerts.json"
-	// maxOpen keeps a ledger within a memo; further findings are told as others end.
+	// maxOpen keeps a ledger within one record. Further findings are reported as others end.
 	maxOpen = 100
 )
 
-// ledger is what was told and is not over.
+// ledger holds the findings that were reported and are not resolved yet.
 type ledger struct {
 	Open   map[string]health.Finding `json:"open"`
 	Serial uint64                    `json:"serial"` // counts the changes
 
-	revision uint64 // of the memo that it was read from
+	revision uint64 // of the record that it was read from
 }
 
 // after is the ledger once a change is told.
@@ -36,7 +40,7 @@ func (l ledger) after(c change) ledger {
 	next := ledger{Open: map[string]health.Finding{}, Serial: l.Serial + 1, revision: l.revision}
 	maps.Copy(next.Open, l.Open)
 	for _, f := range c.raised {
-		f.Problem, f.Remedy = health.Textf("%.300s", "%.300s", f.Problem), health.Text{} // enough to say what is over
+		f.Problem, f.Remedy = health.Textf("%.300s", "%.300s", f.Problem), health.Text{} // enough to say what is resolved
 		next.Open[f.Key()] = f
 	}
 	for _, f := range c.over {
@@ -50,30 +54,19 @@ func (l ledger) encode() []byte {
 	return raw
 }
 
-func (l ledger) memo(key string) *storepb.MemoChange {
-	return &storepb.MemoChange{Kind: memoKind, Key: []byte(key), Value: l.encode(), IfRevision: &l.revision}
+// save returns the change that stores the ledger, unless another node has changed it meanwhile.
+func (l ledger) save(key string) record.Change {
+	return ledgers.Put(record.Site, key, l).IfRevision(l.revision)
 }
 
-func (a *Alerter) readMemo(key string) (*storepb.Memo, error) {
-	v := a.cfg.Store.View()
-	defer v.Close()
-	return v.Memo(0, memoKind, []byte(key))
+func (a *Alerter) readLedger(key string) (ledger, error) {
+	row, err := ledgers.Local(a.cfg.Store, record.Site, key)
+	row.Value.revision = row.Revision
+	return row.Value, err
 }
 
-func (a *Alerter) changeMemos(ctx context.Context, changes ...*storepb.MemoChange) error {
-	_, err := a.cfg.Store.Propose(ctx, func(c *storepb.Command) {
-		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: changes}}
-	})
-	return err
-}
-
-func (a *Alerter) readLedger(key string) (l ledger, err error) {
-	m, err := a.readMemo(key)
-	if m != nil {
-		l.revision = m.Revision
-		err = json.Unmarshal(m.Value, &l)
-	}
-	return l, err
+func (a *Alerter) encryptedWebhook() (record.Row[string], error) {
+	return webhooks.Local(a.cfg.Store, record.Site, webhookURL)
 }
 
 // readOwnLedger takes a file that cannot be read for none: at worst the end of an outage is not told.

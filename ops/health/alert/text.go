@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/queue/dsn"
 )
@@ -11,26 +12,30 @@ import (
 // wording is what an alert says in a language.
 type wording = func(dsn.Language) (subject, body string)
 
+// text composes each language separately, because stored findings have no message to nest.
 func (c change) text(v health.Verdict) wording {
-	var heads []health.Text
-	body := v.Sentence
-	for _, f := range c.raised {
-		head := health.Textf("Warning: %s", "Cảnh báo: %s", f.Problem)
-		if f.Severity == health.Critical {
-			head = health.Textf("Urgent: %s", "Khẩn: %s", f.Problem)
+	return func(l dsn.Language) (subject, body string) {
+		language := string(l)
+		var heads []string
+		body = v.Sentence.In(language)
+		add := func(head i18n.Message) {
+			heads, body = append(heads, head.In(language)), body+"\n\n"+head.In(language)
 		}
-		heads, body = append(heads, head), health.Textf("%s\n\n%s\nWhat to do: %s", "%s\n\n%s\nCách xử lý: %s", body, head, f.Remedy)
-	}
-	for _, f := range c.over {
-		head := health.Textf("Resolved: %s", "Đã khắc phục: %s", f.Problem)
-		heads, body = append(heads, head), health.Textf("%s\n\n%s", "%s\n\n%s", body, head)
-	}
-	return func(l dsn.Language) (string, string) {
-		subject := shorten(heads[0].In(string(l)))
-		if len(heads) > 1 {
+		for _, f := range c.raised {
+			if f.Severity == health.Critical {
+				add(i18n.New("alert.critical", "Urgent: %s", f.Problem.In(language)))
+			} else {
+				add(i18n.New("alert.warning", "Warning: %s", f.Problem.In(language)))
+			}
+			body += "\n" + i18n.New("alert.remedy", "What to do: %s", f.Remedy.In(language)).In(language)
+		}
+		for _, f := range c.over {
+			add(i18n.New("alert.resolved", "Resolved: %s", f.Problem.In(language)))
+		}
+		if subject = shorten(heads[0]); len(heads) > 1 {
 			subject += fmt.Sprintf(" (+%d)", len(heads)-1)
 		}
-		return subject, body.In(string(l)) + "\n"
+		return subject, body + "\n"
 	}
 }
 
@@ -46,9 +51,7 @@ func shorten(text string) string {
 
 func trial(v health.Verdict) wording {
 	return func(l dsn.Language) (string, string) {
-		if l == dsn.Vietnamese {
-			return "Cảnh báo thử", "Đây là cảnh báo thử từ hệ thống thư. " + v.Sentence.VI + "\n"
-		}
-		return "A test alert", "This is a test alert from your mail server. " + v.Sentence.EN + "\n"
+		body := i18n.New("alert.test-body", "This is a test alert from your mail server. %s", v.Sentence.In(string(l)))
+		return i18n.New("alert.test-subject", "Test alert").In(string(l)), body.In(string(l)) + "\n"
 	}
 }

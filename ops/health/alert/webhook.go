@@ -14,10 +14,11 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/store"
-	"github.com/quorumail/quorumail/store/storepb"
+	"github.com/quorumail/quorumail/store/record"
 )
 
 const (
@@ -54,14 +55,16 @@ func (c change) events(serial string) (out []event) {
 
 // SetWebhook names the receiver, which then hears of all that is wrong; "" names none. store.ErrInvalid.
 func (a *Alerter) SetWebhook(ctx context.Context, r admin.WebhookRequest) (out admin.Alerts, err error) {
-	hook := &storepb.MemoChange{Kind: memoKind, Key: []byte(webhookURL), Remove: r.URL == ""}
-	if !hook.Remove {
+	hook := webhooks.Delete(record.Site, webhookURL)
+	if r.URL != "" {
 		if _, err := parseURL(r.URL); err != nil {
 			return out, err
 		}
-		if hook.Value, err = a.cfg.Sealer.Seal(sealName, []byte(r.URL)); err != nil {
+		encrypted, err := a.cfg.Sealer.Seal(sealName, []byte(r.URL))
+		if err != nil {
 			return out, err
 		}
+		hook = webhooks.Put(record.Site, webhookURL, string(encrypted))
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookTime)
 	defer cancel()
@@ -73,7 +76,7 @@ func (a *Alerter) SetWebhook(ctx context.Context, r admin.WebhookRequest) (out a
 		return out, err
 	}
 	told.Open = nil
-	if err := a.changeMemos(ctx, hook, told.memo(webhookLedger)); err != nil {
+	if _, err := record.Commit(ctx, a.cfg.Store, hook, told.save(webhookLedger)); err != nil {
 		return out, err
 	}
 	return a.Show(ctx, admin.Empty{})
@@ -83,20 +86,20 @@ func (a *Alerter) SetWebhook(ctx context.Context, r admin.WebhookRequest) (out a
 func parseURL(text string) (*url.URL, error) {
 	u, err := url.Parse(strings.TrimSpace(text))
 	if err != nil || len(text) > maxURLBytes || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" {
-		return nil, fmt.Errorf("a webhook is a URL of at most %d bytes, such as https://chat.example.org/hooks/abc: %w", maxURLBytes, store.ErrInvalid)
+		return nil, i18n.Errorf(store.ErrInvalid, "alert.bad-webhook", "the webhook must be a URL of at most %d bytes, such as https://chat.example.org/hooks/abc", maxURLBytes)
 	}
 	return u, nil
 }
 
 // readWebhook gives nil where there is none.
 func (a *Alerter) readWebhook() (hook *url.URL, revision uint64, err error) {
-	m, err := a.readMemo(webhookURL)
-	if m == nil {
+	m, err := a.encryptedWebhook()
+	if !m.Exists() {
 		return nil, 0, err
 	}
-	text, err := a.cfg.Sealer.Open(sealName, m.Value)
+	text, err := a.cfg.Sealer.Open(sealName, []byte(m.Value))
 	if err != nil {
-		return nil, m.Revision, fmt.Errorf("open the webhook's URL (set it anew: quorumail alert webhook): %w", err)
+		return nil, m.Revision, i18n.Errorf(nil, "alert.webhook-undecryptable", "cannot decrypt the webhook URL (set it again with \"quorumail alert webhook\"): %w", err)
 	}
 	hook, err = parseURL(string(text))
 	return hook, m.Revision, err
@@ -110,7 +113,7 @@ type webhookFailure struct {
 // Findings tell of a webhook that did not take this node's last post.
 func (a *Alerter) Findings() []health.Finding {
 	if f := a.failure.Load(); f != nil {
-		if m, err := a.readMemo(webhookURL); err == nil && m.GetRevision() == f.revision {
+		if m, err := a.encryptedWebhook(); err == nil && m.Revision == f.revision {
 			return health.WebhookFails.Of("", f.err.Error())
 		}
 	}
@@ -127,7 +130,7 @@ func (a *Alerter) post(ctx context.Context, r health.Report, events []event, tex
 			bodies = append(bodies, body)
 		}
 		if err = postJSON(ctx, hook, payload{strings.Join(bodies, "\n"), r.SeenBy, r.At, r.Verdict, events}); err != nil {
-			err = fmt.Errorf("the webhook at %s takes no alerts: %w", hook.Host, err)
+			err = i18n.Errorf(nil, "alert.webhook-failed", "failed to post to the webhook at %s: %w", hook.Host, err)
 		}
 	}
 	if err != nil {
@@ -139,6 +142,11 @@ func (a *Alerter) post(ctx context.Context, r health.Report, events []event, tex
 }
 
 func postJSON(ctx context.Context, to *url.URL, p payload) error {
+	// Messages are left out, because chat services limit the size of a post.
+	p.Verdict.Sentence.Message = nil
+	for i := range p.Events {
+		p.Events[i].Problem.Message, p.Events[i].Remedy.Message = nil, nil
+	}
 	body, err := json.Marshal(p)
 	if err != nil {
 		return err
@@ -156,7 +164,7 @@ func postJSON(ctx context.Context, to *url.URL, p payload) error {
 	}
 	defer res.Body.Close()
 	if res.StatusCode/100 != 2 {
-		return fmt.Errorf("it answers %d %s", res.StatusCode, http.StatusText(res.StatusCode))
+		return fmt.Errorf("HTTP status %d %s", res.StatusCode, http.StatusText(res.StatusCode))
 	}
 	return nil
 }
@@ -165,7 +173,7 @@ func postJSON(ctx context.Context, to *url.URL, p payload) error {
 func refuseLinkLocal(_, address string, _ syscall.RawConn) error {
 	to, err := netip.ParseAddrPort(address)
 	if err == nil && to.Addr().IsLinkLocalUnicast() {
-		return errors.New("a link-local address is no place for a webhook")
+		return errors.New("link-local addresses are not allowed for webhooks")
 	}
 	return err
 }

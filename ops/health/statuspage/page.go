@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/text/language"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/health"
 )
 
@@ -30,8 +31,8 @@ func Handler(report func(context.Context) health.Report) http.Handler {
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
 		h.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'")
 		if !local(r) {
-			http.Error(w, "The status is shown only on the node's own machine, at localhost and without a proxy.\n"+
-				"Chỉ xem được trạng thái trên chính máy chủ, qua localhost và không qua proxy.", http.StatusForbidden)
+			refusal := i18n.New("status-page.local-only", "The status page is only available on the node's own machine, at localhost and without a proxy.")
+			http.Error(w, refusal.In(languageOf(r)), http.StatusForbidden)
 			return
 		}
 		v, status := view{report(r.Context()).WithoutLogin(), languageOf(r)}, http.StatusOK
@@ -75,8 +76,12 @@ func loopback(hostPort string) bool {
 }
 
 func languageOf(r *http.Request) string {
-	_, i := language.MatchStrings(language.NewMatcher([]language.Tag{language.English, language.Vietnamese}), r.URL.Query().Get("lang"), r.Header.Get("Accept-Language"))
-	return []string{"en", "vi"}[i]
+	var tags []language.Tag
+	for _, name := range i18n.Languages() {
+		tags = append(tags, language.Make(name))
+	}
+	_, i := language.MatchStrings(language.NewMatcher(tags), r.URL.Query().Get("lang"), r.Header.Get("Accept-Language"))
+	return i18n.Languages()[i]
 }
 
 // view is what the template sees.
@@ -85,5 +90,37 @@ type view struct {
 	Language string
 }
 
-// Say chooses the reader's language.
-func (v view) Say(en, vi string) string { return health.Text{EN: en, VI: vi}.In(v.Language) }
+// Label returns one of labels in the reader's language.
+func (v view) Label(name string) string { return labels["status-page."+name].In(v.Language) }
+
+// Languages returns the name of each language in that language, by its tag.
+func (view) Languages() map[string]string {
+	names := map[string]string{}
+	for _, tag := range i18n.Languages() {
+		names[tag] = view{Language: tag}.Label("language")
+	}
+	return names
+}
+
+var labels = byCode(
+	i18n.New("status-page.language", "English"),
+	i18n.New("status-page.remedy", "What to do:"),
+	i18n.New("status-page.node", "Node"),
+	i18n.New("status-page.state", "State"),
+	i18n.New("status-page.lag", "Lag"),
+	i18n.New("status-page.version", "Version"),
+	i18n.New("status-page.free-disk", "Free disk space"),
+	i18n.New("status-page.leader", "leader"),
+	i18n.New("status-page.ready", "Ready"),
+	i18n.New("status-page.not-ready", "Not ready"),
+	i18n.New("status-page.unreachable", "Unreachable"),
+	i18n.New("status-page.more", "This page only shows the nodes. To see all findings, run:"),
+)
+
+func byCode(messages ...i18n.Message) map[string]i18n.Message {
+	all := map[string]i18n.Message{}
+	for _, m := range messages {
+		all[m.Code] = m
+	}
+	return all
+}

@@ -2,84 +2,59 @@ package survey
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"strconv"
 	"time"
 
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 const (
-	backupsMemo    = "backups"
-	madeKeep       = 60 * 24 * time.Hour // for so long a memo of its own shows that a backup is of this cluster
 	maxTargetBytes = 4096
-	// recordTime is how long a record waits for the cluster.
+	// recordTime is how long RecordBackup waits for the cluster.
 	recordTime = 10 * time.Second
 )
 
-func readBackups(v *state.View) (b health.Backups, revision uint64, err error) {
-	m, err := v.Memo(0, backupsMemo, nil)
-	if m != nil {
-		err = json.Unmarshal(m.Value, &b)
-	}
-	if err != nil {
-		return b, 0, fmt.Errorf("read the record of backups: %w", err)
-	}
-	return b, m.GetRevision(), nil
-}
+var (
+	// latestBackups has one record, with an empty key.
+	latestBackups = record.Table[health.Backups]{Kind: "backups"}
+	// madeBackups has an empty record for each backup of this cluster, by the time it was taken.
+	madeBackups = record.Strings(latestBackups.Kind, 60*24*time.Hour)
+)
 
 // RecordBackup has the cluster remember a backup that was made or verified, unless it knows of a newer one. store.ErrInvalid. store.ErrNotFound
 // for the verification of one whose making was not recorded: it may be another cluster's.
 func (s *Surveyor) RecordBackup(ctx context.Context, b health.Backup) (health.Backups, error) {
 	switch {
 	case b.Taken.IsZero() || b.Target == "" || len(b.Target) > maxTargetBytes:
-		return health.Backups{}, fmt.Errorf("a backup's record needs the time when it was taken, and a target of at most %d bytes: %w", maxTargetBytes, store.ErrInvalid)
+		return health.Backups{}, store.Errorf(store.ErrInvalid, "a backup record needs the time of the backup and a target of at most %d bytes", maxTargetBytes)
 	case b.Taken.Sub(s.cfg.Now()) > time.Hour: // it would hide all that follow
-		return health.Backups{}, fmt.Errorf("the backup is dated %s, which is in the future: %w", b.Taken.Format(time.RFC3339), store.ErrInvalid)
+		return health.Backups{}, store.Errorf(store.ErrInvalid, "the backup is dated %s, which is in the future", b.Taken.Format(time.RFC3339))
 	}
 	b.Node = s.cfg.Name
 	ctx, cancel := context.WithTimeout(ctx, recordTime)
 	defer cancel()
-	for {
-		if all, err := s.recordOnce(ctx, b); !errors.Is(err, store.ErrConflict) || ctx.Err() != nil {
-			return all, err
+	var latest record.Row[health.Backups]
+	_, err := record.Transact(ctx, s.cfg.Store, func(v *state.View) ([]record.Change, error) {
+		made, err := madeBackups.Get(v, record.Site, strconv.FormatInt(b.Taken.UnixNano(), 10))
+		if err != nil {
+			return nil, err
 		}
-	}
-}
-
-func (s *Surveyor) recordOnce(ctx context.Context, b health.Backup) (health.Backups, error) {
-	if err := s.cfg.Store.ReadBarrier(ctx); err != nil {
-		return health.Backups{}, err
-	}
-	v := s.cfg.Store.View()
-	all, revision, err := readBackups(v)
-	key := strconv.AppendInt(nil, b.Taken.UnixNano(), 10)
-	made, failed := v.Memo(0, backupsMemo, key)
-	v.Close()
-	if err := errors.Join(err, failed); err != nil {
-		return all, err
-	}
-	if made == nil && !b.Verified.IsZero() {
-		return all, fmt.Errorf("this cluster has no record of making that backup: %w", store.ErrNotFound)
-	}
-	if !b.Taken.Before(all.Last.Taken) {
-		all.Last = b
-	}
-	if !b.Verified.IsZero() && !b.Taken.Before(all.Verified.Taken) {
-		all.Verified = b
-	}
-	value, err := json.Marshal(all)
-	if err != nil {
-		return all, err
-	}
-	_, err = s.cfg.Store.Propose(ctx, func(c *storepb.Command) {
-		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: []*storepb.MemoChange{{Kind: backupsMemo, Value: value, IfRevision: &revision},
-			{Kind: backupsMemo, Key: key, KeepMs: uint64(madeKeep.Milliseconds())}}}}
+		if latest, err = latestBackups.Get(v, record.Site, ""); err != nil {
+			return nil, err
+		}
+		if !made.Exists() && !b.Verified.IsZero() {
+			return nil, store.Errorf(store.ErrNotFound, "this cluster has no record of creating that backup")
+		}
+		if !b.Taken.Before(latest.Value.Last.Taken) {
+			latest.Value.Last = b
+		}
+		if !b.Verified.IsZero() && !b.Taken.Before(latest.Value.Verified.Taken) {
+			latest.Value.Verified = b
+		}
+		return []record.Change{latestBackups.Save(latest), madeBackups.Put(record.Site, made.Key, "")}, nil
 	})
-	return all, err
+	return latest.Value, err
 }

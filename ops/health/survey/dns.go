@@ -2,12 +2,12 @@ package survey
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/health"
 )
@@ -106,11 +106,16 @@ func judged(kind string, r admin.DNSRecord) health.DNSRecord {
 	case r.Verdict == admin.DNSUnknown:
 		out.State = health.DNSUnknown
 	case r.Verdict == admin.DNSMissing:
-		out.State, out.Problem = health.DNSMissing, health.Textf("the %s record at %s is missing", "thiếu bản ghi %s tại %s", r.Type, r.Name)
+		out.State = health.DNSMissing
+		out.Problem = health.NewText(i18n.New("health.dns-missing", "the %s record at %s is missing", r.Type, r.Name))
 	case r.Verdict == admin.DNSWrong, r.Reason == "lacks-nodes": // with a node left out, it is not true that any may fail
+		detail := i18n.Recognize(r.Detail)
+		if detail.Code == "" { // translations say what was found instead
+			detail = i18n.New("health.dns-found", "found %.200q", strings.Join(r.Found, ", "))
+			detail.Text = r.Detail
+		}
 		out.State = health.DNSWrong
-		out.Problem = health.Textf("the %s record at %s does not fit (%s)", "bản ghi %s tại %s chưa đúng (%s)", r.Type, r.Name,
-			health.Text{EN: r.Detail, VI: fmt.Sprintf("hiện là %.200q", strings.Join(r.Found, ", "))})
+		out.Problem = health.NewText(i18n.New("health.dns-wrong", "the %s record at %s is incorrect (%s)", r.Type, r.Name, detail))
 	}
 	return out
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/health"
 )
@@ -77,7 +78,7 @@ func (s *Surveyor) node(ctx context.Context, m admin.Member, commit uint64, r ad
 	// An older program, or one that is merely slow this time: gossip speaks for it.
 	n.Reached, n.Ready, n.NotReady, n.Lag = true, m.Ready, m.NotReady, m.Lag
 	if !m.Alive {
-		n.NotReady = "it is starting, or its gossip is not heard"
+		n.NotReady = i18n.Stored("health.no-gossip", "it is starting, or its gossip is not being received")
 	}
 	return n
 }
@@ -116,7 +117,7 @@ func (s *Surveyor) olderFindings(ctx context.Context, n health.Node, thorough bo
 	}
 	var found []admin.Finding
 	if s.ask(ctx, n.ID, MethodFindings, nil, &found) != nil {
-		return health.OlderProgram.Of(n.Name, append(s.Warnings(ctx, n.ID), n.Name+" cannot examine itself: it seems to run an older program, which asks no checkers")...)
+		return health.OlderProgram.Of(n.Name, append(s.Warnings(ctx, n.ID), n.Name+" cannot run health checks: it appears to run an older version, which does not test the scanners")...)
 	}
 	for _, f := range found {
 		if f.Topic != "ready" && !strings.HasSuffix(f.Problem, " cannot be reached") { // the rules find these
@@ -134,7 +135,7 @@ func ForOlderProgram(name string, e health.Examination) []admin.Finding {
 		found[i].Nodes = nil // who asks fills them in
 	}
 	if e.NotReady != "" {
-		found = append(found, admin.Finding{Topic: "ready", Problem: name + " takes no mail: " + e.NotReady, Remedy: "at " + name + ": quorumail status"})
+		found = append(found, admin.Finding{Topic: "ready", Problem: name + " is not accepting mail: " + e.NotReady, Remedy: "on " + name + ", run: quorumail status"})
 	}
 	return found
 }

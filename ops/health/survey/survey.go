@@ -12,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -87,11 +88,11 @@ func (s *Surveyor) readState(f *health.Facts) (domains []string, err error) {
 	f.Site.Alerts = s.cfg.Alerts()
 	v := s.cfg.Store.View()
 	defer v.Close()
-	record, err := v.Cluster()
+	cr, err := v.Cluster()
 	if err != nil {
-		return nil, fmt.Errorf("read the cluster's record: %w", err)
+		return nil, fmt.Errorf("read the cluster record: %w", err)
 	}
-	f.Versions = versions(v, max(record.Version, 1), f.Nodes)
+	f.Versions = versions(v, max(cr.Version, 1), f.Nodes)
 	all, err := v.Domains()
 	if err != nil {
 		return nil, fmt.Errorf("read the domains: %w", err)
@@ -101,14 +102,15 @@ func (s *Surveyor) readState(f *health.Facts) (domains []string, err error) {
 			domains = append(domains, d.Name)
 		}
 	}
-	f.Site.Age, f.Site.HasDomains = time.Duration(record.TicksMs)*time.Millisecond, len(all) > 0
+	f.Site.Age, f.Site.HasDomains = time.Duration(cr.TicksMs)*time.Millisecond, len(all) > 0
 	if err := v.Accounts(0, func(*storepb.Account) bool { f.Site.HasAccounts = true; return false }); err != nil {
 		return domains, fmt.Errorf("read the accounts: %w", err)
 	}
-	if f.Queue, err = readQueue(v, record.GetQueue(), f.At); err != nil {
+	if f.Queue, err = readQueue(v, cr.GetQueue(), f.At); err != nil {
 		return domains, fmt.Errorf("read the queues: %w", err)
 	}
-	f.Backups, _, err = readBackups(v)
+	backups, err := latestBackups.Get(v, record.Site, "")
+	f.Backups = backups.Value
 	return domains, err
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/quorumail/quorumail/queue/dsn"
 	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -57,9 +58,11 @@ const (
 	// maxUnwritten bounds the days that wait for a majority.
 	maxUnwritten = 8
 	// sendAt is when on Monday the report is due.
-	sendAt   = 7 * time.Hour
-	sentKind = "weekly"
+	sendAt = 7 * time.Hour
 )
+
+// sentReports has an empty record for each report that was sent, by the date of its Monday.
+var sentReports = record.Strings("weekly", tallyKeep)
 
 // New makes one.
 func New(cfg Config) *Reporter { return &Reporter{cfg: cfg} }
@@ -78,7 +81,7 @@ func (r *Reporter) Run(ctx context.Context) error {
 		case <-writes.C:
 			limited, cancel := context.WithTimeout(ctx, writeTime)
 			if err := errors.Join(r.Flush(limited), r.sendIfDue(limited)); err != nil {
-				r.cfg.Logger.Info("the weekly report's figures wait", "pkg", "weekly", "err", err)
+				r.cfg.Logger.Info("failed to save weekly statistics or send the weekly report; will retry", "pkg", "weekly", "err", err)
 			}
 			cancel()
 		}
@@ -163,11 +166,8 @@ func (r *Reporter) sum(from, until time.Time) (admin.Week, error) {
 func (r *Reporter) sendIfDue(ctx context.Context) error {
 	day := midnight(r.now().Add(-sendAt))
 	monday := day.AddDate(0, 0, -(int(day.Weekday())+6)%7)
-	key := []byte(monday.Format(time.DateOnly))
-	v := r.cfg.Store.View()
-	sent, err := v.Memo(0, sentKind, key)
-	v.Close()
-	if err != nil || sent != nil || !config.HealthWeeklyReport.From(r.cfg.Lookup) {
+	sent, err := sentReports.Local(r.cfg.Store, record.Site, monday.Format(time.DateOnly))
+	if err != nil || sent.Exists() || !config.HealthWeeklyReport.From(r.cfg.Lookup) {
 		return err
 	}
 	w, err := r.sum(monday.AddDate(0, 0, -7), monday)
@@ -178,9 +178,12 @@ func (r *Reporter) sendIfDue(ctx context.Context) error {
 	if err != nil || len(to) == 0 {
 		return err
 	}
+	memo, err := sentReports.Save(sent).Memo()
+	if err != nil {
+		return err
+	}
 	body := describe(w, r.cfg.Report(ctx))
-	err = r.cfg.Letters.Send(ctx, letter.Letter{To: to, Text: func(l dsn.Language) (string, string) { return title(w).In(string(l)), body.In(string(l)) },
-		Memo: &storepb.MemoChange{Kind: sentKind, Key: key, IfRevision: new(uint64), KeepMs: uint64(tallyKeep.Milliseconds())}})
+	err = r.cfg.Letters.Send(ctx, letter.Letter{To: to, Memo: memo, Text: func(l dsn.Language) (string, string) { return title(w).In(string(l)), body.In(string(l)) }})
 	if errors.Is(err, store.ErrConflict) {
 		return nil
 	}

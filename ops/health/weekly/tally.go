@@ -3,22 +3,21 @@ package weekly
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/quorumail/quorumail/ops/admin"
-	"github.com/quorumail/quorumail/store/storepb"
+	"github.com/quorumail/quorumail/store/record"
 )
 
 const (
-	tallyKind = "tally"
 	tallyKeep = 16 * 24 * time.Hour
 	// maxSpans bounds a tally; a node that comes and goes more often counts as away for the rest of the day.
 	maxSpans = 1000
 )
+
+var tallyTable = record.Table[tally]{Kind: "tally", TTL: tallyKeep}
 
 // tally is what one process saw on one day.
 type tally struct {
@@ -63,25 +62,16 @@ func add(sum *admin.MailCounts, now, before admin.MailCounts) {
 func (r *Reporter) tallies() (all []tally, err error) {
 	v := r.cfg.Store.View()
 	defer v.Close()
-	var broken error
-	err = v.EachMemo(0, tallyKind, nil, func(_ []byte, m *storepb.Memo) bool {
-		all = append(all, tally{})
-		broken = json.Unmarshal(m.Value, &all[len(all)-1])
-		return broken == nil
+	err = tallyTable.Each(v, record.Site, "", func(row record.Row[tally]) bool {
+		all = append(all, row.Value)
+		return true
 	})
-	return all, errors.Join(err, broken)
+	return all, err
 }
 
-// write replaces the tally's memo, so that a write of unknown outcome can be repeated.
+// write overwrites the tally's record, so that a write of unknown outcome can be repeated.
 func (r *Reporter) write(ctx context.Context, t tally) error {
-	value, err := json.Marshal(t)
-	if err != nil {
-		return err
-	}
-	change := &storepb.MemoChange{Kind: tallyKind, Key: fmt.Appendf(nil, "%012d/%s", t.Began, t.Node), Value: value, KeepMs: uint64(tallyKeep.Milliseconds())}
-	_, err = r.cfg.Store.Propose(ctx, func(c *storepb.Command) {
-		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: []*storepb.MemoChange{change}}}
-	})
+	_, err := record.Commit(ctx, r.cfg.Store, tallyTable.Put(record.Site, fmt.Sprintf("%012d/%s", t.Began, t.Node), t))
 	return err
 }
 

@@ -49,7 +49,7 @@ func TestOneReportSumsAllNodes(t *testing.T) {
 	}
 	_, body, _ := strings.Cut(s.Told[0], "\r\n\r\n")
 	text, err := io.ReadAll(quotedprintable.NewReader(strings.NewReader(body)))
-	for _, want := range []string{"2 January 2027 to 3 January 2027", "received: 94\r", "elsewhere: 188\r", "addresses): 282\r", "97.92%", "60 minutes", "Thư đã nhận: 94"} {
+	for _, want := range []string{"2027-01-02 to 2027-01-03", "02/01/2027 đến 03/01/2027", "97,92%", "received: 94\r", "external recipients: 188\r", "addresses): 282\r", "97.92%", "60 minutes", "Thư đã nhận: 94"} {
 		if !bytes.Contains(text, []byte(want)) {
 			t.Errorf("no %q in %s, %v", want, text, err)
 		}
