@@ -51,9 +51,9 @@ type ClientCertificate struct {
 
 	Revoking Revocation `json:"revoking,omitzero"`
 
-	Working bool      `json:"working"`           // an order or a revocation is under way, or about to be
-	Error   string    `json:"error,omitempty"`   // why the last one failed as a whole
-	NextTry time.Time `json:"next_try,omitzero"` // after that
+	Working bool      `json:"working"`                      // an order or a revocation is under way, or about to be
+	Error   string    `json:"error,omitempty" admin:"text"` // why the last one failed as a whole
+	NextTry time.Time `json:"next_try,omitzero"`            // after that
 }
 
 // IssuedCertificate is the newest that an ACME server gave.
@@ -66,9 +66,9 @@ type IssuedCertificate struct {
 
 // Revocation is of a certificate whose key others may have, until the server has revoked it.
 type Revocation struct {
-	Serial string `json:"serial"`          // in hex
-	Shown  bool   `json:"shown"`           // it waits for the certificate that replaces this one
-	Error  string `json:"error,omitempty"` // why the last try failed
+	Serial string `json:"serial"`                       // in hex
+	Shown  bool   `json:"shown"`                        // it waits for the certificate that replaces this one
+	Error  string `json:"error,omitempty" admin:"text"` // why the last try failed
 }
 
 // CertifiedName is a name that the certificate should have.
@@ -76,7 +76,7 @@ type CertifiedName struct {
 	Name      string    `json:"name"`
 	Needed    bool      `json:"needed"` // mail or clients depend on it; the others are a convenience
 	Certified bool      `json:"certified"`
-	Challenge string    `json:"challenge,omitempty"` // by which it was validated last
-	Trouble   string    `json:"trouble,omitempty"`   // why it cannot be validated
+	Challenge string    `json:"challenge,omitempty"`            // by which it was validated last
+	Trouble   string    `json:"trouble,omitempty" admin:"text"` // why it cannot be validated
 	NextTry   time.Time `json:"next_try,omitzero"`
 }

@@ -70,9 +70,10 @@ func TestCallsOverTCPAndSocket(t *testing.T) {
 func TestErrorsKeepTheirMeaning(t *testing.T) {
 	for _, want := range []error{store.ErrNotFound, store.ErrExists, store.ErrConflict, store.ErrInvalid, store.ErrOverQuota, store.ErrTooLarge, store.ErrDenied,
 		store.ErrUnknownOutcome, store.ErrUnavailable} {
-		dir, at := start(t, "127.0.0.1:0", fmt.Errorf("do it: %w", want))
+		sent := fmt.Errorf("do it: %w", want)
+		dir, at := start(t, "127.0.0.1:0", sent)
 		err := client(t, at, dir).Call(t.Context(), "fail", Empty{}, nil)
-		if !errors.Is(err, want) || err.Error() != "do it: "+want.Error() {
+		if !errors.Is(err, want) || err.Error() != store.ErrorText(sent) {
 			t.Errorf("%v arrived as %v", want, err)
 		}
 	}

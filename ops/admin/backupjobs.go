@@ -26,7 +26,7 @@ type Backups struct {
 	Schedule  string      `json:"schedule,omitempty"`
 	Next      time.Time   `json:"next,omitzero"`
 	Keep      int         `json:"keep,omitempty"`
-	Failure   string      `json:"failure,omitempty"`
+	Failure   string      `json:"failure,omitempty" admin:"text"`
 	Backups   []Backup    `json:"backups"` // newest first
 	Running   *BackupJob  `json:"running,omitempty"`
 	Ended     []BackupJob `json:"ended,omitempty"` // newest first
@@ -90,7 +90,7 @@ type BackupJob struct {
 	Node    string         `json:"node,omitempty"`
 	Began   time.Time      `json:"began"`
 	Ended   time.Time      `json:"ended,omitzero"`
-	Error   string         `json:"error,omitempty"`
+	Error   string         `json:"error,omitempty" admin:"text"`
 
 	Backup     Backup    `json:"backup,omitzero"` // that was made or read
 	Mail       *Restored `json:"mail,omitempty"`

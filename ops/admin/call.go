@@ -13,7 +13,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/membudget"
+	"github.com/quorumail/quorumail/store"
 )
 
 // Call is a request as it is judged and audited.
@@ -35,7 +37,7 @@ type route struct {
 func (s *Server) Answer(w http.ResponseWriter, r *http.Request, caller Caller, method string) {
 	rt := s.routes[method]
 	if rt == nil {
-		reply(w, http.StatusNotFound, errorBody{fmt.Sprintf("the node has no method %.100q: %s", method, cmp.Or(s.Lacking, unknownMethodAdvice))})
+		Refuse(w, i18n.Errorf(store.ErrNotFound, "api.unknown-method", "the node has no method %.100q: %s", method, cmp.Or(s.Lacking, unknownMethodAdvice)))
 		return
 	}
 	m := s.method(method)
@@ -51,7 +53,7 @@ func (s *Server) Answer(w http.ResponseWriter, r *http.Request, caller Caller, m
 		Refuse(w, err)
 		return
 	} else if err != nil {
-		reply(w, http.StatusBadRequest, errorBody{"read the request: " + err.Error()})
+		refuse(w, http.StatusBadRequest, i18n.Errorf(nil, "api.bad-request", "invalid request: %w", err))
 		return
 	}
 	caller.Method = method
@@ -67,7 +69,7 @@ func (s *Server) Answer(w http.ResponseWriter, r *http.Request, caller Caller, m
 	}
 	switch {
 	case err != nil && x.begun:
-		s.log.Info("a stream broke off", "pkg", "admin", "method", method, "err", err)
+		s.log.Info("failed to finish streaming a response", "pkg", "admin", "method", method, "err", err)
 		panic(http.ErrAbortHandler) // net/http's way to break off; it recovers this one silently
 	case err != nil:
 		Refuse(w, err)
@@ -91,7 +93,7 @@ func (rt *route) decode(w http.ResponseWriter, r *http.Request, maxBytes int64) 
 	if err := dec.Decode(req); err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
-	return req, nil
+	return inStoredSpelling(req), nil
 }
 
 func (s *Server) perform(ctx context.Context, rt *route, c Call, req any, x *exchange) (res any, err error) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 )
@@ -91,7 +92,7 @@ func (s Scope) Require(subject string) error {
 	if s.Manages(subject) {
 		return nil
 	}
-	return Denied("%.300q is not of a domain that you administer (%s)", subject, strings.Join(s.Domains, ", "))
+	return i18n.Errorf(store.ErrDenied, "api.foreign-domain", "%.300q is not in a domain that you administer (%s)", subject, strings.Join(s.Domains, ", "))
 }
 
 // Covers tells whether s allows all that a role does.
@@ -105,20 +106,20 @@ func (c Caller) May(m Method) error {
 	switch {
 	case c.Via == ViaLocal || m.Who == AnyAdmin:
 	case m.Who == Local:
-		return Denied("%s works only on the node's own machine, for it touches the node's files or secrets", m.Name)
+		return i18n.Errorf(store.ErrDenied, "api.local-only", "%s is only available locally on the node, because it accesses the node's files or secrets", m.Name)
 	case m.Who == SiteAdmins && !c.Site:
-		return Denied("%s is for administrators of all domains", m.Name)
+		return i18n.Errorf(store.ErrDenied, "api.site-only", "%s requires a site administrator", m.Name)
 	case c.ReadOnly && m.Effect != Reads:
-		return Denied("%s is not for a token that is read-only", m.Name)
+		return i18n.Errorf(store.ErrDenied, "api.read-only-token", "%s is not allowed with a read-only token", m.Name)
 	case len(c.Families) > 0 && m.GivesAll:
-		return Denied("%s is not for a token that is limited to some methods, which could gain the others by it", m.Name)
+		return i18n.Errorf(store.ErrDenied, "api.token-escalation", "%s is not allowed with a token that is limited to some methods, because it could grant access to all methods", m.Name)
 	case len(c.Families) > 0 && !slices.ContainsFunc(c.Families, func(f string) bool { return Within(m.Name, f) }):
-		return Denied("%s is not among the methods of this token (%s)", m.Name, strings.Join(c.Families, ", "))
+		return i18n.Errorf(store.ErrDenied, "api.method-not-in-token", "%s is not among the methods of this token (%s)", m.Name, strings.Join(c.Families, ", "))
 	}
 	return nil
 }
 
-// Denied is store.ErrDenied in other words.
+// Denied returns store.ErrDenied with another text. Use i18n.Errorf if the text needs a translation.
 func Denied(format string, args ...any) error {
 	return remoteError{fmt.Sprintf(format, args...), store.ErrDenied}
 }

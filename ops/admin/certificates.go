@@ -26,7 +26,7 @@ const (
 type NodeCertificate struct {
 	ID      string    `json:"id"`
 	Name    string    `json:"name"`
-	Current bool      `json:"current"`           // it has taken the last step
-	Renews  time.Time `json:"renews,omitzero"`   // when it makes its next key and certificate
-	Trouble string    `json:"trouble,omitempty"` // why it does not answer, or cannot take the step
+	Current bool      `json:"current"`                        // it has taken the last step
+	Renews  time.Time `json:"renews,omitzero"`                // when it makes its next key and certificate
+	Trouble string    `json:"trouble,omitempty" admin:"text"` // why it does not answer, or cannot take the step
 }

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -59,7 +60,7 @@ func decodeAnswer(resp *http.Response, res any) error {
 	defer resp.Body.Close()
 	raw, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswerBytes+1))
 	if err != nil || len(raw) > maxAnswerBytes {
-		return fmt.Errorf("read the node's answer, %d bytes so far: %w: %w", len(raw), store.ErrUnknownOutcome, err)
+		return store.Errorf(store.ErrUnknownOutcome, "failed to read the node's response after %d bytes, so the outcome is unknown: %w", len(raw), cmp.Or(err, errors.New("the response is too large")))
 	}
 	if resp.StatusCode != http.StatusOK {
 		return refusal(resp, raw)
@@ -68,7 +69,7 @@ func decodeAnswer(resp *http.Response, res any) error {
 		return nil
 	}
 	if err := json.Unmarshal(raw, res); err != nil {
-		return fmt.Errorf("decode the node's answer: %w", err)
+		return fmt.Errorf("decode the node's response: %w", err)
 	}
 	return nil
 }
@@ -81,9 +82,9 @@ func (c *Client) token() (string, error) {
 	raw, err := os.ReadFile(filepath.Join(c.dataDir, TokenFile))
 	switch {
 	case errors.Is(err, os.ErrNotExist):
-		return "", remoteError{fmt.Sprintf("the node has never run: %s does not exist (start it with: quorumail serve)", filepath.Join(c.dataDir, TokenFile)), store.ErrUnavailable}
+		return "", store.Errorf(store.ErrUnavailable, "the node has never run: %s does not exist (start it with: quorumail serve)", filepath.Join(c.dataDir, TokenFile))
 	case errors.Is(err, os.ErrPermission):
-		return "", fmt.Errorf("read the admin token: %w: whoever may read it administers the node; run this as root or as the user that the node runs as", err)
+		return "", fmt.Errorf("read the admin token: %w; run this command as root or as the user that runs the node", err)
 	case err != nil:
 		return "", fmt.Errorf("read the admin token: %w", err)
 	}
@@ -97,7 +98,7 @@ func (c *Client) broken(err error) error {
 	}
 	var op *net.OpError
 	if errors.As(err, &op) && op.Op == "dial" {
-		return remoteError{fmt.Sprintf("the node does not answer at %s: is it running? (%v)", c.address, op.Err), store.ErrUnavailable}
+		return store.Errorf(store.ErrUnavailable, "cannot connect to the node at %s: is it running? (%v)", c.address, op.Err)
 	}
-	return fmt.Errorf("ask the node at %s: %w: %w", c.address, store.ErrUnknownOutcome, err)
+	return store.Errorf(store.ErrUnknownOutcome, "the request to the node at %s failed, and its outcome is unknown: %w", c.address, err)
 }

@@ -38,7 +38,7 @@ type Directory struct {
 // DirectoryServer is a server as the asked node reaches it now.
 type DirectoryServer struct {
 	URL   string `json:"url"`
-	Error string `json:"error,omitempty"`
+	Error string `json:"error,omitempty" admin:"text"`
 }
 
 // SyncRequest makes the site agree with a directory now.
@@ -54,9 +54,9 @@ type SyncRequest struct {
 type SyncOutcome struct {
 	Accounts     int                `json:"accounts"`
 	Groups       int                `json:"groups"`
-	Error        string             `json:"error,omitempty"` // why the directory could not be read
-	Held         string             `json:"held,omitempty"`  // why nothing was dropped
-	Cut          bool               `json:"cut,omitempty"`   // it is held because the answer was not whole, so it cannot be forced
+	Error        string             `json:"error,omitempty" admin:"text"` // why the directory could not be read
+	Held         string             `json:"held,omitempty" admin:"text"`  // why nothing was dropped
+	Cut          bool               `json:"cut,omitempty"`                // it is held because the answer was not whole, so it cannot be forced
 	Problems     []DirectoryProblem `json:"problems,omitempty"`
 	MoreProblems int                `json:"more_problems,omitempty"` // than are listed
 }
@@ -95,7 +95,7 @@ type DirectoryProblem struct {
 	DN      string `json:"dn,omitempty"`
 	Address string `json:"address,omitempty"`
 	Kind    string `json:"kind,omitempty"` // where an administrator's word settles it
-	Text    string `json:"text"`
+	Text    string `json:"text" admin:"text"`
 }
 
 // Kinds of a DirectoryProblem.
@@ -121,13 +121,13 @@ type DirectoryTestRequest struct {
 type DirectoryTest struct {
 	Directory  string   `json:"directory"`
 	OK         bool     `json:"ok"`
-	Outcome    string   `json:"outcome"` // ok, not-found, several, filtered, no-address, blocked, disabled, suspended, refused
-	Text       string   `json:"text"`    // the outcome as a sentence
+	Outcome    string   `json:"outcome"`           // ok, not-found, several, filtered, no-address, blocked, disabled, suspended, refused
+	Text       string   `json:"text" admin:"text"` // the outcome as a sentence
 	DN         string   `json:"dn,omitempty"`
 	Name       string   `json:"name,omitempty"`
 	Address    string   `json:"address,omitempty"`
 	Aliases    []string `json:"aliases,omitempty"`
 	Groups     []string `json:"groups,omitempty"`
 	QuotaBytes int64    `json:"quota_bytes,omitempty"`
-	Problems   []string `json:"problems,omitempty"`
+	Problems   []string `json:"problems,omitempty" admin:"text"`
 }

@@ -24,8 +24,8 @@ type DKIMKeys struct {
 	Keys    string       `json:"keys"` // the pair's name, with which its selectors begin
 	State   string       `json:"state"`
 	Made    time.Time    `json:"made"`
-	Until   time.Time    `json:"until,omitzero"`    // retired: its records must stay in the DNS so long
-	Trouble string       `json:"trouble,omitempty"` // why it cannot sign
+	Until   time.Time    `json:"until,omitzero"`                 // retired: its records must stay in the DNS so long
+	Trouble string       `json:"trouble,omitempty" admin:"text"` // why it cannot sign
 	Records []DKIMRecord `json:"records"`
 }
 

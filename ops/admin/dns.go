@@ -17,7 +17,7 @@ type DNSDomain struct {
 // DNSNote says what the records alone do not put right.
 type DNSNote struct {
 	Reason string `json:"reason"` // no-dkim, no-client-name, unknown-node, smarthost, certificate, mta-sts
-	Text   string `json:"text"`
+	Text   string `json:"text" admin:"text"`
 }
 
 // DNSRecord is all records of one name and type.
@@ -34,8 +34,8 @@ type DNSRecord struct {
 	// Only from dns.check.
 	Verdict string   `json:"verdict,omitempty"`
 	Found   []string `json:"found,omitempty"`
-	Reason  string   `json:"reason,omitempty"` // absent, no-answer, elsewhere, lacks-nodes, also-elsewhere, several, invalid, other-key, allows-all, no-reports, old-id, lacks-mx
-	Detail  string   `json:"detail,omitempty"` // the reason in English
+	Reason  string   `json:"reason,omitempty"`              // absent, no-answer, elsewhere, lacks-nodes, also-elsewhere, several, invalid, other-key, allows-all, no-reports, old-id, lacks-mx
+	Detail  string   `json:"detail,omitempty" admin:"text"` // the reason in English
 }
 
 // How much a record is needed.

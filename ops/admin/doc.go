@@ -6,5 +6,8 @@
 // against the method's entry in the catalogue, has the call audited, and runs it. A method has two minutes, unless it is registered as long or
 // has a stream. Nothing is durable here; each method's own package says what is when it answers.
 //
+// Translation: an error has its i18n.Message beside its English text (ErrorBody), and so has every
+// field that is Translatable.
+//
 // Goroutines: those of net/http, ended by Serve's context.
 package admin

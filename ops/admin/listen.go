@@ -23,7 +23,7 @@ func Listen(address string) (net.Listener, error) {
 	network, where := networkOf(address)
 	if network == "unix" {
 		if c, err := net.Dial(network, where); err == nil {
-			return nil, errors.Join(fmt.Errorf("listen at %s: another program answers there", where), c.Close())
+			return nil, errors.Join(fmt.Errorf("listen on %s: the socket is in use by another process", where), c.Close())
 		} else if info, _ := os.Lstat(where); errors.Is(err, syscall.ECONNREFUSED) && info != nil && info.Mode().Type() == os.ModeSocket {
 			_ = os.Remove(where) // if it stays, Listen says why
 		}

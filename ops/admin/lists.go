@@ -36,9 +36,9 @@ type ListLine struct {
 	Name     string   `json:"name,omitempty"`
 	Password string   `json:"password,omitempty"` // where a new account's comes from
 	Targets  []string `json:"targets,omitempty"`
-	Changes  []string `json:"changes,omitempty"` // the columns that change
-	Cause    string   `json:"cause,omitempty"`   // of a refusal: "line", "address", "domain", "duplicate", "taken", "password", "hash", "value", "target" or "denied"
-	Problem  string   `json:"problem,omitempty"` // the same in a sentence
+	Changes  []string `json:"changes,omitempty"`              // the columns that change
+	Cause    string   `json:"cause,omitempty"`                // of a refusal: "line", "address", "domain", "duplicate", "taken", "password", "hash", "value", "target" or "denied"
+	Problem  string   `json:"problem,omitempty" admin:"text"` // the same in a sentence
 }
 
 // Values of ListLine.Action.

@@ -32,10 +32,10 @@ type Node struct {
 type Drain struct {
 	Node          string `json:"node"`
 	ID            string `json:"id"`
-	Drained       bool   `json:"drained"`           // what it is to be
-	Done          bool   `json:"done"`              // it is so
-	Waiting       string `json:"waiting,omitempty"` // why not yet
-	StandsIn      bool   `json:"stands_in"`         // drained, it serves because no other node does
+	Drained       bool   `json:"drained"`                        // what it is to be
+	Done          bool   `json:"done"`                           // it is so
+	Waiting       string `json:"waiting,omitempty" admin:"text"` // why not yet
+	StandsIn      bool   `json:"stands_in"`                      // drained, it serves because no other node does
 	SessionsEnded int    `json:"sessions_ended"`
 	Cut           int    `json:"cut"` // operations of clients that were not finished in time
 	QueueLeft     int    `json:"queue_left"`
@@ -79,7 +79,7 @@ type Replacement struct {
 	New     string `json:"new,omitempty"`
 	NewID   string `json:"new_id,omitempty"`
 	Token   string `json:"token,omitempty"` // only in the answer to "node.replace"
-	Waiting string `json:"waiting,omitempty"`
+	Waiting string `json:"waiting,omitempty" admin:"text"`
 }
 
 // The steps of a Replacement.

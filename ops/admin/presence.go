@@ -1,5 +1,10 @@
 package admin
 
+import (
+	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/store"
+)
+
 // Presence is how sure it is that a session is used by its owner, and not by whoever found the browser open.
 type Presence int
 
@@ -11,7 +16,7 @@ const (
 )
 
 // ErrPasswordRequired has the page ask for the password, and repeat the request.
-var ErrPasswordRequired = Denied("this needs your password again")
+var ErrPasswordRequired = i18n.Errorf(store.ErrDenied, "api.password-required", "confirm your password to continue")
 
 // Prove refuses a session whose owner has shown less. Other callers have no password to give.
 func (c Caller) Prove(least Presence) error {

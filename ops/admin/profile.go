@@ -3,7 +3,6 @@ package admin
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"runtime/pprof"
 	"time"
 
@@ -28,16 +27,16 @@ func TakeProfile(ctx context.Context, r ProfileRequest) (Profile, error) {
 	if r.Kind != "cpu" {
 		p := pprof.Lookup(r.Kind)
 		if p == nil {
-			return Profile{}, fmt.Errorf("there is no profile %q: choose cpu, heap, allocs, goroutine, mutex or block: %w", r.Kind, store.ErrInvalid)
+			return Profile{}, store.Errorf(store.ErrInvalid, "unknown profile %q: choose cpu, heap, allocs, goroutine, mutex or block", r.Kind)
 		}
 		err := p.WriteTo(&out, 0)
 		return Profile{out.Bytes()}, err
 	}
 	if r.Seconds < 1 || r.Seconds > 60 {
-		return Profile{}, fmt.Errorf("a profile over %d seconds: choose 1 to 60: %w", r.Seconds, store.ErrInvalid)
+		return Profile{}, store.Errorf(store.ErrInvalid, "cannot profile for %d seconds: choose 1 to 60", r.Seconds)
 	}
 	if err := pprof.StartCPUProfile(&out); err != nil {
-		return Profile{}, fmt.Errorf("take a profile: %w: %w", store.ErrConflict, err)
+		return Profile{}, store.Errorf(store.ErrConflict, "start profiling: %w", err)
 	}
 	t := time.NewTimer(time.Duration(r.Seconds) * time.Second)
 	defer t.Stop()

@@ -61,20 +61,20 @@ type QueueEntry struct {
 	Bytes     int64     `json:"bytes"`
 	Since     time.Time `json:"since"`
 	Attempts  uint32    `json:"attempts"`
-	Trying    bool      `json:"trying,omitempty"`      // another system has the whole message, and did not answer yet
-	Held      bool      `json:"held,omitempty"`        // until somebody releases it
-	Kept      bool      `json:"quarantined,omitempty"` // held by checks, because it harms or deceives
-	Notice    string    `json:"notice,omitempty"`      // it waits for the sender to be told this: failed, delivered, relayed, expanded; delayed goes on besides
-	Warned    bool      `json:"warned,omitempty"`      // the sender was told of the delay
-	Next      time.Time `json:"next"`                  // not before
-	Owner     string    `json:"owner"`                 // name of the node that works on it
-	OwnerID   string    `json:"owner_id"`              //
-	Last      time.Time `json:"last,omitzero"`         // when the last attempt began or ended
-	Code      uint32    `json:"code,omitempty"`        // what it was answered
-	Status    string    `json:"status,omitempty"`      // RFC 3463
-	Reason    string    `json:"reason,omitempty"`      //
-	Peer      string    `json:"peer,omitempty"`        // who said so
-	Account   string    `json:"account,omitempty"`     // whose mailbox it waits for
+	Trying    bool      `json:"trying,omitempty"`              // another system has the whole message, and did not answer yet
+	Held      bool      `json:"held,omitempty"`                // until somebody releases it
+	Kept      bool      `json:"quarantined,omitempty"`         // held by checks, because it harms or deceives
+	Notice    string    `json:"notice,omitempty"`              // it waits for the sender to be told this: failed, delivered, relayed, expanded; delayed goes on besides
+	Warned    bool      `json:"warned,omitempty"`              // the sender was told of the delay
+	Next      time.Time `json:"next"`                          // not before
+	Owner     string    `json:"owner"`                         // name of the node that works on it
+	OwnerID   string    `json:"owner_id"`                      //
+	Last      time.Time `json:"last,omitzero"`                 // when the last attempt began or ended
+	Code      uint32    `json:"code,omitempty"`                // what it was answered
+	Status    string    `json:"status,omitempty"`              // RFC 3463
+	Reason    string    `json:"reason,omitempty" admin:"text"` //
+	Peer      string    `json:"peer,omitempty"`                // who said so
+	Account   string    `json:"account,omitempty"`             // whose mailbox it waits for
 
 	// HeldBy is the administrator who placed the hold, or "checks" for the stop of an account. It is
 	// empty if a filter or a policy rule placed it, which Reason names, and for holds from older versions.

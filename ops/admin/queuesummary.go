@@ -24,7 +24,7 @@ type QueueSummary struct {
 type QueueGroup struct {
 	Queue   string         `json:"queue"`
 	Domain  string         `json:"domain"`
-	Reason  string         `json:"reason"` // of one of them: numbers and names in it may differ
+	Reason  string         `json:"reason" admin:"text"` // of one of them: numbers and names in it may differ
 	Entries int            `json:"entries"`
 	Oldest  time.Time      `json:"oldest"` // when the first of them was accepted
 	Owners  map[string]int `json:"owners"` // the nodes that work on them, by name, with the number of entries

@@ -24,10 +24,10 @@ func NewRemoteClient(address, token string, roots *x509.CertPool) (*Client, erro
 	}
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil || !strings.HasPrefix(RemotePath, u.Path) {
-		return nil, errors.New("the node's address must be like https://mail.example.org: tokens travel only over TLS")
+		return nil, errors.New("the node's address must have the form https://mail.example.org, because tokens are only sent over TLS")
 	}
 	if strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return nil, errors.New("that is no token: a token is one word")
+		return nil, errors.New("invalid token: it contains spaces or non-ASCII characters")
 	}
 	transport := &http.Transport{MaxIdleConnsPerHost: keptConnections, DialContext: (&net.Dialer{Timeout: connectTime}).DialContext,
 		TLSHandshakeTimeout: connectTime, TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}}
@@ -39,10 +39,10 @@ func NewRemoteClient(address, token string, roots *x509.CertPool) (*Client, erro
 func (c *Client) untrusted(err error) error {
 	var bad *tls.CertificateVerificationError
 	if errors.As(err, &bad) {
-		return fmt.Errorf("the certificate of %s is not trusted (name its authority with --admin-ca): %w", c.address, bad.Err)
+		return fmt.Errorf("the certificate of %s is not trusted (give its CA certificate with --admin-ca): %w", c.address, bad.Err)
 	}
 	if errors.Is(err, http.ErrSchemeMismatch) || errors.As(err, new(tls.RecordHeaderError)) {
-		return fmt.Errorf("%s does not speak TLS: name the port of the mail page", c.address)
+		return fmt.Errorf("%s does not use TLS: give the HTTPS port of the node", c.address)
 	}
 	return nil
 }

@@ -31,6 +31,6 @@ type Token struct {
 	Maker   string    `json:"maker"`
 	Created time.Time `json:"created"`
 	Expires time.Time `json:"expires,omitzero"`
-	Trouble string    `json:"trouble,omitempty"` // why it is refused now
-	Secret  string    `json:"secret,omitempty"`  // only in the answer to its making
+	Trouble string    `json:"trouble,omitempty" admin:"text"` // why it is refused now
+	Secret  string    `json:"secret,omitempty"`               // only in the answer to its making
 }

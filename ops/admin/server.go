@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"crypto/subtle"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -17,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
@@ -64,7 +64,7 @@ type Server struct {
 func New(dataDir string, log *slog.Logger) (*Server, error) {
 	raw := make([]byte, 32)
 	if _, err := rand.Read(raw); err != nil {
-		return nil, fmt.Errorf("make the admin token: %w", err)
+		return nil, fmt.Errorf("generate the admin token: %w", err)
 	}
 	s := &Server{routes: map[string]*route{}, described: map[string]Method{}, mux: http.NewServeMux(), token: hex.EncodeToString(raw), log: log, writeTimeout: writeTimeout}
 	if err := durable.WriteFile(filepath.Join(dataDir, TokenFile), []byte(s.token+"\n"), 0o600); err != nil {
@@ -102,7 +102,7 @@ func (s *Server) register(method string, rt *route) {
 func (s *Server) answerLocal(w http.ResponseWriter, r *http.Request) {
 	peer, known := r.Context().Value(peerKey{}).(string)
 	if !known && !s.allowed(r) {
-		reply(w, http.StatusUnauthorized, errorBody{"wrong or missing token: read " + TokenFile + " in the node's data folder"})
+		Refuse(w, store.Errorf(ErrNoLogin, "wrong or missing token: use the one in %s in the node's data directory", TokenFile))
 		return
 	}
 	s.Answer(w, r, Caller{Name: cmp.Or(r.Header.Get(userHeader), peer, ViaLocal), Via: ViaLocal, Scope: Scope{Site: true}}, cmp.Or(r.PathValue("method"), "openapi"))
@@ -133,17 +133,29 @@ func (s *Server) allowed(r *http.Request) bool {
 	return ok && subtle.ConstantTimeCompare([]byte(got), []byte(s.token)) == 1
 }
 
-type errorBody struct {
-	Error string `json:"error"`
+// ErrorBody is the body of every answer whose status is not 200.
+type ErrorBody struct {
+	Error   string        `json:"error"`             // in English
+	Message *i18n.Message `json:"message,omitempty"` // the same, for translation; older nodes send none
 }
 
-// Refuse answers with an error, and the status that stands for it.
-func Refuse(w http.ResponseWriter, err error) { reply(w, statusOf(err), errorBody{err.Error()}) }
+// Refuse answers with an error and the status that stands for it.
+func Refuse(w http.ResponseWriter, err error) { refuse(w, statusOf(err), err) }
+
+func refuse(w http.ResponseWriter, status int, err error) {
+	text := store.ErrorText(err)
+	reply(w, status, ErrorBody{text, new(i18n.FromError(remoteError{text, err}))})
+}
 
 func reply(w http.ResponseWriter, status int, body any) {
+	raw, err := encodeAnswer(body)
+	if err != nil {
+		refuse(w, http.StatusInternalServerError, fmt.Errorf("encode the response: %w", err))
+		return
+	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(body) // the client went away: nobody is left to tell
+	_, _ = w.Write(append(raw, '\n')) // fails only if the client has gone
 }
 
 // statuses maps the errors that callers act on to HTTP's and back.
@@ -173,16 +185,21 @@ func statusOf(err error) int {
 	return http.StatusInternalServerError
 }
 
-func errorOf(status int, text string) error {
+// errorOf is the inverse of Refuse.
+func errorOf(status int, body ErrorBody) error {
+	var cause error
 	for _, s := range statuses {
 		if s.status == status {
-			return remoteError{text, s.err}
+			cause = s.err
 		}
 	}
-	return errors.New(text)
+	if body.Message != nil {
+		cause = body.Message.Err(cause)
+	}
+	return remoteError{body.Error, cause}
 }
 
-// remoteError is a node's refusal: its text, and the error of package store that it stands for.
+// remoteError has its own text, and matches cause in errors.Is.
 type remoteError struct {
 	text  string
 	cause error

@@ -67,7 +67,7 @@ func (c *Client) Stream(ctx context.Context, method string, req any) (io.ReadClo
 	defer resp.Body.Close()
 	raw, err := io.ReadAll(io.LimitReader(resp.Body, maxRequestBytes))
 	if err != nil {
-		return nil, fmt.Errorf("read the node's answer: %w", err)
+		return nil, fmt.Errorf("read the node's response: %w", err)
 	}
 	return nil, refusal(resp, raw)
 }
@@ -78,7 +78,7 @@ func (c *Client) post(ctx context.Context, method string, req any) (*http.Respon
 	if err != nil {
 		return nil, err
 	}
-	body, err := json.Marshal(req)
+	body, err := json.Marshal(inStoredSpelling(req))
 	if err != nil {
 		return nil, fmt.Errorf("encode the request: %w", err)
 	}
@@ -96,7 +96,7 @@ func (c *Client) post(ctx context.Context, method string, req any) (*http.Respon
 func (c *Client) newRequest(ctx context.Context, method, token string, body io.Reader) (*http.Request, error) {
 	hr, err := http.NewRequestWithContext(ctx, http.MethodPost, c.base+method, body)
 	if err != nil {
-		return nil, fmt.Errorf("make the request: %w", err)
+		return nil, fmt.Errorf("create the request: %w", err)
 	}
 	hr.Header.Set("Authorization", "Bearer "+token)
 	hr.Header.Set("Content-Type", "application/json")
@@ -104,15 +104,15 @@ func (c *Client) newRequest(ctx context.Context, method, token string, body io.R
 	return hr, nil
 }
 
-const unknownMethodAdvice = "it does not know this command; if its program was upgraded, restart it"
+const unknownMethodAdvice = "it may be running an older version; if you upgraded the binary, restart the node"
 
 func refusal(resp *http.Response, raw []byte) error {
-	var e errorBody
+	var e ErrorBody
 	if json.Unmarshal(raw, &e) != nil || e.Error == "" {
-		e.Error = fmt.Sprintf("the node answered %s", resp.Status)
+		e.Error = fmt.Sprintf("the node responded with %s", resp.Status)
 		if resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusMethodNotAllowed {
 			e.Error += ": " + unknownMethodAdvice
 		}
 	}
-	return errorOf(resp.StatusCode, e.Error)
+	return errorOf(resp.StatusCode, e)
 }

@@ -28,7 +28,7 @@ type TraceEvent struct {
 	Node       string       `json:"node"`              // name
 	Kind       string       `json:"kind"`              // accepted, delivered, queued, deferred, failed, routed, held, released, retried, bounced, deleted, noticed, handed, resent
 	Address    string       `json:"address,omitempty"` // the recipient that it is about
-	Text       string       `json:"text,omitempty"`
+	Text       string       `json:"text,omitempty" admin:"text"`
 	Peer       string       `json:"peer,omitempty"` // who answered
 	Code       uint32       `json:"code,omitempty"` // what
 	Attempt    uint32       `json:"attempt,omitempty"`
@@ -42,7 +42,7 @@ type TraceEvent struct {
 	Listener   string       `json:"listener,omitempty"`
 	MessageID  string       `json:"message_id,omitempty"`
 	Recipients []string     `json:"recipients,omitempty"`
-	Checks     string       `json:"checks,omitempty"`
+	Checks     string       `json:"checks,omitempty" admin:"text"`
 	Placed     []TracePlace `json:"placed,omitempty"`
 	Queued     []string     `json:"queued,omitempty"` // "remote: somebody@example.org"
 }
@@ -52,5 +52,5 @@ type TracePlace struct {
 	Account string `json:"account"` // address
 	Mailbox string `json:"mailbox"` // name
 	UID     uint32 `json:"uid,omitempty"`
-	Error   string `json:"error,omitempty"` // why not
+	Error   string `json:"error,omitempty" admin:"text"` // why not
 }

@@ -121,7 +121,7 @@ type NodeAddress struct {
 type Removal struct {
 	ID      string `json:"id"`
 	Done    bool   `json:"done"`
-	Waiting string `json:"waiting,omitempty"` // why not
+	Waiting string `json:"waiting,omitempty" admin:"text"` // why not
 }
 
 // DomainRequest names a domain and, for add and set, what it shall be (methods "domain.…").
@@ -202,10 +202,10 @@ type RefusedLogin struct {
 	First    time.Time `json:"first"`
 	Last     time.Time `json:"last"`
 	Times    int       `json:"times"`
-	From     string    `json:"from"`           // the client's address
-	Protocol string    `json:"protocol"`       // imap, pop3, smtp
-	Reason   string    `json:"reason"`         // for people
-	Until    time.Time `json:"until,omitzero"` // when the next try is looked at, where there were too many
+	From     string    `json:"from"`                // the client's address
+	Protocol string    `json:"protocol"`            // imap, pop3, smtp
+	Reason   string    `json:"reason" admin:"text"` // for people
+	Until    time.Time `json:"until,omitzero"`      // when the next try is looked at, where there were too many
 	Node     string    `json:"node"`
 }
 
@@ -235,25 +235,6 @@ type Share struct {
 	Rights     string `json:"rights"`              // letters of RFC 4314
 	Denied     string `json:"denied,omitempty"`    // whatever else gives them
 	SiteWide   bool   `json:"site_wide,omitempty"` // Who is "anyone" in all domains, not only in the owner's
-}
-
-// SettingRequest names a setting of the cluster and, for "set", its new value (methods "set", "settings"; there no name means all).
-type SettingRequest struct {
-	Name  string `json:"name"`
-	Value string `json:"value"`
-	Reset bool   `json:"reset"` // back to the default
-	Force bool   `json:"force"` // also if the programs that the value names do not answer
-}
-
-// Setting is a setting as it is listed.
-type Setting struct {
-	Name    string `json:"name"`
-	Value   string `json:"value"`
-	Default string `json:"default"`
-	Set     bool   `json:"set"`   // somebody chose the value
-	Type    string `json:"type"`  // size, number, duration, text
-	Range   string `json:"range"` // for people, such as "64KiB to 1GiB"; "" when the doc says it
-	Doc     string `json:"doc"`
 }
 
 // LogLevel is how much a node logs (method "log-level"; a request with "" only asks).

@@ -2,6 +2,7 @@ package openapi
 
 import (
 	"context"
+	"reflect"
 	"strings"
 
 	"github.com/quorumail/quorumail/ops/admin"
@@ -11,17 +12,18 @@ type object = map[string]any
 
 // Register has s answer "openapi" with its own description.
 func Register(s *admin.Server, version string) {
-	s.Describe(admin.Method{Name: "openapi", Summary: "Describe this API", Effect: admin.Reads, Who: admin.AnyAdmin})
+	s.Describe(admin.Method{Name: "openapi", Summary: "Get the OpenAPI description of this API", Effect: admin.Reads, Who: admin.AnyAdmin})
 	admin.Handle(s, "openapi", func(context.Context, admin.Empty) (object, error) { return document(s.Catalogue(), version), nil })
 }
 
-const refusals = "400: no proper request. 401: no login. 403: not allowed. 404: not found. 409: exists. 412: conflict. 413: too large. 422: invalid. 428: a session needs its password again. " +
-	"503: nothing happened; try again. 504: it may have happened. 507: over quota."
+const refusals = "400: malformed request. 401: not authenticated. 403: not allowed. 404: not found. 409: already exists. 412: conflict. " +
+	"413: too large. 422: invalid. 428: the session must confirm its password. 503: nothing was changed; try again. " +
+	"504: the outcome is unknown. 507: over quota."
 
 var audiences = map[admin.Audience]string{
-	admin.Local:        "Only on the node's own machine.",
-	admin.SiteAdmins:   "For administrators of all domains.",
-	admin.DomainAdmins: "Also for administrators of some domains, within those.",
+	admin.Local:        "Only available locally on the node.",
+	admin.SiteAdmins:   "For site administrators.",
+	admin.DomainAdmins: "For site administrators, and for domain administrators within their domains.",
 	admin.AnyAdmin:     "For every administrator and token.",
 }
 
@@ -30,7 +32,7 @@ func document(catalogue []admin.Endpoint, version string) object {
 	for _, e := range catalogue {
 		paths["/"+e.Name] = object{"post": operation(e, types)}
 	}
-	refusal := object{"type": "object", "required": []string{"error"}, "properties": object{"error": object{"type": "string"}}}
+	refusal := types.of(reflect.TypeFor[admin.ErrorBody](), inAnswer)
 	return object{
 		"openapi": "3.0.3",
 		"info":    object{"title": "Quorumail Admin API", "version": version},
@@ -43,7 +45,7 @@ func document(catalogue []admin.Endpoint, version string) object {
 		"components": object{
 			"schemas":         types.named,
 			"responses":       object{"Refusal": object{"description": refusals, "content": asJSON(refusal)}},
-			"securitySchemes": object{"token": object{"type": "http", "scheme": "bearer", "description": "Made by: quorumail token add"}},
+			"securitySchemes": object{"token": object{"type": "http", "scheme": "bearer", "description": "Created with: quorumail token add"}},
 		},
 	}
 }
@@ -57,7 +59,7 @@ func operation(e admin.Endpoint, types *schemas) object {
 	family, _, _ := strings.Cut(e.Name, ".")
 	op := object{"operationId": e.Name, "summary": e.Summary, "description": audiences[e.Who], "tags": []string{family},
 		"x-effect": e.Effect.String(), "x-audience": e.Who.String(), "requestBody": object{"content": request},
-		"responses": object{"200": object{"description": "Done.", "content": answer}, "default": object{"$ref": "#/components/responses/Refusal"}}}
+		"responses": object{"200": object{"description": "Success.", "content": answer}, "default": object{"$ref": "#/components/responses/Refusal"}}}
 	if e.Subject != "" {
 		op["x-subject"] = e.Subject
 	}

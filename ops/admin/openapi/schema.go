@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 )
 
@@ -94,6 +95,21 @@ func (u use) name() string {
 	return name
 }
 
+var messageType = reflect.TypeFor[i18n.Message]()
+
+const messageDescription = "A text for translation. text is the English. code is stable and selects a translation, in which {1} stands for " +
+	"the first of args. Without a code, the message is the concatenation of args, or the literal text if there are none. " +
+	"A field NAME_message has the message of the field NAME, and is absent if that field is empty."
+
+// messageOf describes the sibling of a translatable field of type t.
+func (s *schemas) messageOf(t reflect.Type) object {
+	message := s.of(messageType, inAnswer)
+	if t.Kind() == reflect.Slice {
+		return object{"type": "array", "items": message}
+	}
+	return message
+}
+
 // fields leaves an answer open: a later release may add to it.
 func (s *schemas) fields(u use) object {
 	properties := object{}
@@ -103,8 +119,14 @@ func (s *schemas) fields(u use) object {
 		if !strings.Contains(f.Tag.Get("json"), ",omit") {
 			required = append(required, name)
 		}
+		if admin.Translatable(f) && u.d == inAnswer {
+			properties[name+admin.MessageSuffix] = s.messageOf(f.Type)
+		}
 	}
 	schema := object{"type": "object", "properties": properties}
+	if u.t == messageType {
+		schema["description"] = messageDescription
+	}
 	if u.d == inRequest {
 		schema["additionalProperties"] = false
 	} else if len(required) > 0 {
