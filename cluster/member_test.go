@@ -75,7 +75,7 @@ func TestB4CaughtUpMeansForSomeTime(t *testing.T) {
 		t.Error("a member that does not answer counts")
 	}
 	x.Handle("applied", x.handleApplied)
-	if err := lead.CaughtUp(inTime(t), x.id); err == nil || !strings.Contains(err.Error(), "just now") {
+	if err := lead.CaughtUp(inTime(t), x.id); err == nil || !strings.Contains(err.Error(), "only just caught up") {
 		t.Errorf("its time does not begin anew: %v", err)
 	}
 	x.Handle("applied", func(context.Context, ServerID, []byte) ([]byte, error) { return make([]byte, 8), nil })
@@ -84,7 +84,7 @@ func TestB4CaughtUpMeansForSomeTime(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := lead.CaughtUp(inTime(t), x.id); err == nil || !strings.Contains(err.Error(), "applied 0 entries") {
+	if err := lead.CaughtUp(inTime(t), x.id); err == nil || !strings.Contains(err.Error(), "applied 0 of") {
 		t.Errorf("it is behind: %v", err)
 	}
 }
@@ -131,7 +131,7 @@ func TestAddingAMemberTwiceIsNoError(t *testing.T) {
 	if err := lead.AddNonvoter(inTime(t), x.id, x.addr); err != nil || lead.Configuration().Index != index {
 		t.Errorf("the second time: %v, configuration %d after %d", err, lead.Configuration().Index, index)
 	}
-	if err := lead.AddNonvoter(brief(t), "y", x.addr); err == nil || !strings.Contains(err.Error(), "remove that one first") {
+	if err := lead.AddNonvoter(brief(t), "y", x.addr); err == nil || !strings.Contains(err.Error(), "remove that node first") {
 		t.Errorf("another node at a member's address: %v", err)
 	}
 }

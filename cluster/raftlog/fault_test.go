@@ -133,7 +133,7 @@ func TestHungWriteIsFatal(t *testing.T) {
 						t.Errorf("too early: %v", f.all())
 					}
 					time.Sleep(2 * time.Second) // the bubble's clock
-					if got := f.all(); len(got) != 1 || !strings.Contains(got[0].Error(), "hangs") {
+					if got := f.all(); len(got) != 1 || !strings.Contains(got[0].Error(), "did not respond within") {
 						t.Errorf("fatal: %v", got)
 					}
 					close(block)

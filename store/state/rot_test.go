@@ -217,7 +217,7 @@ func TestDamageIsExplained(t *testing.T) {
 		}
 	}
 	_, _, err = readAll(fs, blob.NewMemory())
-	if !kv.IsCorrupt(err) || !strings.Contains(err.Error(), "join anew") {
+	if !kv.IsCorrupt(err) || !strings.Contains(err.Error(), "replace this node") {
 		t.Errorf("got: %v", err)
 	}
 }

@@ -36,9 +36,9 @@ func (b *batch) registerServer(s *storepb.Server) (*storepb.Result, error) {
 	}
 	switch {
 	case old.Removed:
-		return refuse(store.ErrConflict, "node %s was removed from the cluster; it must join again under a new id", s.Id), nil
+		return refuse(store.ErrConflict, "node %s was removed from the cluster; replace this node by joining again with an empty data directory", s.Id), nil
 	case found && !bytes.Equal(old.DataIncarnation, s.DataIncarnation):
-		return refuse(store.ErrConflict, "the data directory of node %s was replaced; it must join again under a new id", s.Id), nil
+		return refuse(store.ErrConflict, "node %s has a different data directory than before; replace this node with \"quorumail node replace\"", s.Id), nil
 	case found && s.Boot > 0 && s.Boot < old.Boot:
 		return refuse(store.ErrConflict, "node %s has restarted since: either two processes use copies of one data directory, or this is a late request from the previous process", s.Id), nil
 	}
