@@ -42,7 +42,7 @@ const messagePace = 32 * MessageCost
 func (a AccountRestore) Run(ctx context.Context) (out admin.Restored, err error) {
 	address, err := smtp.ParseAddress(strings.TrimSpace(a.Address))
 	if err != nil {
-		return out, i18n.Errorf(store.ErrInvalid, "directory.invalid-address", "invalid address %q: %w", a.Address, err)
+		return out, i18n.Errorf(store.ErrInvalid, "directory.invalid-address", "cannot use %q: %w", a.Address, err)
 	}
 	a.Address = address.Canonical()
 	then, now, err := a.read(ctx)

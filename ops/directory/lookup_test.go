@@ -27,3 +27,16 @@ func TestLookupFollowsChanges(t *testing.T) {
 		t.Errorf("%q after it got its default back", got)
 	}
 }
+
+func TestSettingIsStoredUnderItsOriginalName(t *testing.T) {
+	d, _ := testDirectory(t, nil)
+	const standard, stored = "auth.cache_ttl", "auth.remember_logins"
+	must(t, d.SetSetting(t.Context(), standard, "1m"))
+	if _, ok := d.Lookup(stored); !ok {
+		t.Errorf("setting %s did not set %s", standard, stored)
+	}
+	must(t, d.ResetSetting(t.Context(), standard))
+	if _, ok := d.Lookup(stored); ok {
+		t.Errorf("resetting %s did not reset %s", standard, stored)
+	}
+}

@@ -27,7 +27,7 @@ const (
 func canonical(address string) (smtp.Address, error) {
 	a, err := smtp.ParseAddress(strings.TrimSpace(address))
 	if err != nil {
-		return a, i18n.Errorf(store.ErrInvalid, "directory.invalid-address", "invalid address %q: %w", address, err)
+		return a, i18n.Errorf(store.ErrInvalid, "directory.invalid-address", "cannot use %q: %w", address, err)
 	}
 	return a, nil
 }
@@ -48,7 +48,7 @@ func (d *Directory) accountAddress(address string) (smtp.Address, error) {
 func canonicalDomain(name string) (string, error) {
 	canonical, err := smtp.ParseDomain(strings.TrimSpace(name))
 	if err != nil {
-		return "", i18n.Errorf(store.ErrInvalid, "directory.invalid-domain", "invalid domain %q: %w", name, err)
+		return "", i18n.Errorf(store.ErrInvalid, "directory.invalid-domain", "cannot use domain %q: %w", name, err)
 	}
 	return canonical, nil
 }

@@ -141,7 +141,7 @@ func (d *Directory) registerSettings(s *admin.Server) {
 }
 
 func adminSetting(i SettingInfo) admin.Setting {
-	return admin.Setting{Name: i.Name, Value: i.Value, Default: i.Default, Set: i.Set, Type: i.Type, Range: i.Range, Doc: i.Doc}
+	return admin.NewSetting(i.Setting, i.Value, i.Set)
 }
 
 func accountChange(r admin.AccountRequest) AccountChange {

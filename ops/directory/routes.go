@@ -146,7 +146,7 @@ func routeDomain(s string) (string, error) {
 	canonical, err := smtp.ParseDomain(domain)
 	if err != nil {
 		return "", i18n.Errorf(store.ErrInvalid, "directory.route-domain",
-			`invalid domain %q: %w: use example.org, *.example.org or "*"`, s, err)
+			`cannot use domain %q: %w: use example.org, *.example.org or "*"`, s, err)
 	}
 	if wild {
 		canonical = "*." + canonical

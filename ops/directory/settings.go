@@ -78,7 +78,7 @@ func (d *Directory) SetSetting(ctx context.Context, name, value string) error {
 	if value, err = s.Normalize(value); err != nil {
 		return store.Errorf(store.ErrInvalid, "%w", err)
 	}
-	return d.putSetting(ctx, &storepb.PutSetting{Name: name, Value: value})
+	return d.putSetting(ctx, &storepb.PutSetting{Name: s.Name, Value: value})
 }
 
 // trySetting finds out whether the programs that a value names are there, unless that is not wanted.
@@ -91,10 +91,11 @@ func (d *Directory) trySetting(ctx context.Context, r admin.SettingRequest) erro
 
 // ResetSetting gives a setting its default again. store.ErrNotFound.
 func (d *Directory) ResetSetting(ctx context.Context, name string) error {
-	if _, err := findSetting(name); err != nil {
+	s, err := findSetting(name)
+	if err != nil {
 		return err
 	}
-	return d.putSetting(ctx, &storepb.PutSetting{Name: name, Reset_: true})
+	return d.putSetting(ctx, &storepb.PutSetting{Name: s.Name, Reset_: true})
 }
 
 func (d *Directory) putSetting(ctx context.Context, op *storepb.PutSetting) error {

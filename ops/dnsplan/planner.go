@@ -190,7 +190,7 @@ func chosenDomains(v *state.View, name string) ([]*storepb.Domain, error) {
 	}
 	canonical, err := smtp.ParseDomain(name)
 	if err != nil {
-		return nil, i18n.Errorf(store.ErrInvalid, "directory.invalid-domain", "invalid domain %q: %w", name, err)
+		return nil, i18n.Errorf(store.ErrInvalid, "directory.invalid-domain", "cannot use domain %q: %w", name, err)
 	}
 	d, err := v.Domain(canonical)
 	if errors.Is(err, store.ErrNotFound) {

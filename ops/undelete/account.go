@@ -81,7 +81,7 @@ func normalize(r *admin.UndeleteRequest, do action) (err error) {
 func canonical(address string) (string, error) {
 	a, err := smtp.ParseAddress(strings.TrimSpace(address))
 	if err != nil {
-		return "", i18n.Errorf(store.ErrInvalid, "directory.invalid-address", "invalid address %q: %w", address, err)
+		return "", i18n.Errorf(store.ErrInvalid, "directory.invalid-address", "cannot use %q: %w", address, err)
 	}
 	return a.Canonical(), nil
 }

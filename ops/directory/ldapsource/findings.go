@@ -1,6 +1,7 @@
 package ldapsource
 
 import (
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/health"
 )
@@ -12,9 +13,9 @@ func (s *Service) Findings(node string) (out []health.Finding) {
 		out = append(out, syncFindings(d)...)
 		if src, err := s.source(d.Name); err == nil && d.Error == "" {
 			if some, _ := src.client.Failing(); some {
-				out = append(out, health.Finding{Code: "directory.server", Subject: d.Name, Severity: health.Warning,
-					Problem: health.Textf("%s cannot use a server of the directory %s", "%s không dùng được một máy chủ của thư mục %s", node, d.Name),
-					Remedy:  health.Textf("see which and why, at %s: `quorumail directory show %s`", "xem máy chủ nào và vì sao, trên %s: `quorumail directory show %s`", node, d.Name)})
+				out = append(out, health.NewFinding(health.Warning, "directory.server", d.Name,
+					i18n.New("ldap.finding-server", "%s cannot use a server of LDAP directory %s", node, d.Name),
+					i18n.New("ldap.finding-server-remedy", "to see which server fails and why, run on %s: `quorumail directory show %s`", node, d.Name)))
 			}
 		}
 	}
@@ -22,23 +23,27 @@ func (s *Service) Findings(node string) (out []health.Finding) {
 }
 
 func syncFindings(d admin.Directory) []health.Finding {
-	f := health.Finding{Subject: d.Name, Severity: health.Warning,
-		Remedy: health.Textf("see the details: `quorumail directory show %s`", "xem chi tiết: `quorumail directory show %s`", d.Name)}
+	severity, code := health.Warning, ""
+	var problem i18n.Message
+	remedy := i18n.New("ldap.finding-remedy", "see the details: `quorumail directory show %s`", d.Name)
 	switch {
 	case d.Error != "":
-		f.Code, f.Problem = "directory.down", health.Textf("the directory %s cannot be read; mail arrives, and remembered passwords work for up to %s: %s",
-			"không đọc được thư mục %s; thư vẫn được nhận, mật khẩu đã ghi nhớ còn dùng được tối đa %s: %s", d.Name, d.Settings["remember"], d.Error)
+		code, problem = "directory.down", i18n.New("ldap.finding-down",
+			"cannot read LDAP directory %s; mail is still delivered, and cached passwords work for up to %s: %s",
+			d.Name, d.Settings["remember"], i18n.Recognize(d.Error))
 	case d.Held != "":
-		f.Code, f.Problem = "directory.held", health.Textf("the sync of the directory %s is held back, so people who have left keep their accounts: %s",
-			"việc đồng bộ thư mục %s đang bị tạm giữ nên người đã nghỉ vẫn còn tài khoản: %s", d.Name, d.Held)
+		code, problem = "directory.held", i18n.New("ldap.finding-held",
+			"the sync of LDAP directory %s is on hold, so users who have left keep their accounts: %s", d.Name, i18n.Recognize(d.Held))
 		if !d.Cut {
-			f.Remedy = health.Textf("see what would be dropped: `quorumail directory sync %s --force --dry-run`", "xem những gì sẽ bị gỡ: `quorumail directory sync %s --force --dry-run`", d.Name)
+			remedy = i18n.New("ldap.finding-held-remedy",
+				"preview what would be removed: `quorumail directory sync %s --force --dry-run`", d.Name)
 		}
 	case len(d.Problems) > 0:
-		f.Code, f.Severity = "directory.entries", health.Advice
-		f.Problem = health.Textf("not everything in the directory %s could be taken (problems: %d)", "chưa tiếp nhận được hết thư mục %s (%d vấn đề)", d.Name, len(d.Problems)+d.MoreProblems)
+		severity, code = health.Advice, "directory.entries"
+		problem = i18n.New("ldap.finding-entries",
+			"some entries of LDAP directory %s could not be synced (problems: %d)", d.Name, len(d.Problems)+d.MoreProblems)
 	default:
 		return nil
 	}
-	return []health.Finding{f}
+	return []health.Finding{health.NewFinding(severity, code, d.Name, problem, remedy)}
 }

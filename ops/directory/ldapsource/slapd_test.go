@@ -88,12 +88,12 @@ func TestWhyAServerCannotBeUsed(t *testing.T) {
 	s := newSite(t)
 	for words, settings := range map[string][]string{
 		"requires TLS for passwords": {"tls", "none"},
-		"unknown CA":             {"ca", ""},
-		"signed by an unknown":          {"ca", "", "url", server.SecureURL},
-		"handshake failed":              {"url", strings.Replace(server.URL, "ldap:", "ldaps:", 1)},
-		"service account cn=an":         {"bind-dn", slapdtest.DN("an")},
-		"entry does not exist":                 {"base-dn", "ou=nobody," + slapdtest.BaseDN},
-		"add it first":                  {"domain", "other.test"},
+		"unknown CA":                 {"ca", ""},
+		"signed by an unknown":       {"ca", "", "url", server.SecureURL},
+		"handshake failed":           {"url", strings.Replace(server.URL, "ldap:", "ldaps:", 1)},
+		"service account cn=an":      {"bind-dn", slapdtest.DN("an")},
+		"entry does not exist":       {"base-dn", "ou=nobody," + slapdtest.BaseDN},
+		"add it first":               {"domain", "other.test"},
 	} {
 		_, err := s.Add(s.ctx, request(server, settings...))
 		s.refused(err, store.ErrInvalid, words)

@@ -99,7 +99,7 @@ func (src *source) planOptions(r admin.SyncRequest) (o reconcile.Options, err er
 			if a, bad := smtp.ParseAddress(text); bad == nil {
 				text = a.Canonical()
 			} else if text != reconcile.AdoptAll {
-				err = i18n.Errorf(store.ErrInvalid, "directory.invalid-address", "invalid address %q: %w", text, bad)
+				err = i18n.Errorf(store.ErrInvalid, "directory.invalid-address", "cannot use %q: %w", text, bad)
 			}
 			out = append(out, text)
 		}

@@ -146,7 +146,7 @@ func (p *plan) targets(ctx context.Context, written []string) (list []string, er
 		}
 		a, err := smtp.ParseAddress(target)
 		if err != nil {
-			return nil, because("target", i18n.Errorf(nil, "lists.invalid-target", "invalid target %q: %w", target, err))
+			return nil, because("target", i18n.Errorf(nil, "lists.invalid-target", "cannot use target %q: %w", target, err))
 		}
 		if target, err = p.keptForm(ctx, a); err != nil {
 			return nil, err

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -44,9 +45,9 @@ func (l *Lists) Findings() []health.Finding {
 	if addresses == nil || len(*addresses) == 0 {
 		return nil
 	}
-	return []health.Finding{{Code: "import.hashes", Severity: health.Warning,
-		Problem: health.Textf("an import has left passwords without their full hash (accounts: %d, among them %s)",
-			"một lần nhập danh sách còn để lại mật khẩu chưa được băm đầy đủ (%d tài khoản, trong đó có %s)", len(*addresses), (*addresses)[0]),
-		Remedy: health.Textf("have these people log in on the mail page, or import the same list again: `quorumail account import FILE`",
-			"nhờ những người này đăng nhập vào trang thư, hoặc nhập lại đúng danh sách đó: `quorumail account import FILE`")}}
+	return []health.Finding{health.NewFinding(health.Warning, "import.hashes", "",
+		i18n.New("lists.finding-hashes",
+			"an import left passwords with a weaker, temporary hash (accounts: %d, including %s)", len(*addresses), (*addresses)[0]),
+		i18n.New("lists.finding-hashes-remedy",
+			"ask these users to log in to webmail, or import the same file again: `quorumail account import FILE`"))}
 }

@@ -32,13 +32,13 @@ func Envelope(r admin.RuleTrial) (*filter.Message, error) {
 	}
 	if from := strings.Trim(r.From, "<> "); from != "" {
 		if m.From, err = smtp.ParseAddress(from); err != nil {
-			return nil, i18n.Errorf(store.ErrInvalid, "directory.trial-sender", "invalid sender %q: %w", from, err)
+			return nil, i18n.Errorf(store.ErrInvalid, "directory.trial-sender", "cannot use sender %q: %w", from, err)
 		}
 	}
 	for _, s := range r.To {
 		a, err := smtp.ParseAddress(strings.Trim(s, "<> "))
 		if err != nil {
-			return nil, i18n.Errorf(store.ErrInvalid, "directory.trial-recipient", "invalid recipient %q: %w", s, err)
+			return nil, i18n.Errorf(store.ErrInvalid, "directory.trial-recipient", "cannot use recipient %q: %w", s, err)
 		}
 		m.Recipients = append(m.Recipients, a)
 	}

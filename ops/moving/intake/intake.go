@@ -60,7 +60,7 @@ func (i *Intake) view(ctx context.Context) (*state.View, error) {
 func account(v *state.View, address string) (*storepb.Account, error) {
 	a, err := smtp.ParseAddress(strings.TrimSpace(address))
 	if err != nil {
-		return nil, store.Errorf(store.ErrInvalid, "invalid address %q: %w", address, err)
+		return nil, store.Errorf(store.ErrInvalid, "cannot use %q: %w", address, err)
 	}
 	found, err := v.AccountByAddress(a.Canonical())
 	if errors.Is(err, store.ErrNotFound) {
