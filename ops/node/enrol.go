@@ -2,65 +2,48 @@ package node
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"log/slog"
-	"time"
 
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/frontend"
+	"github.com/quorumail/quorumail/ops/membership/join"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/preflight"
 )
 
-// InvitedTo tells where the members are that a token names, and the domain of their hostnames if it says so.
+func (o Options) start(cfg *config.Config, log *slog.Logger) join.Start {
+	return join.Start{Node: cfg, Init: o.Init, Token: o.Join, ConfigFile: o.ConfigFile, Version: o.Version, Logger: log}
+}
+
+// CheckRole returns an error if the configuration, the data directory and the token disagree on
+// whether this node is a store node or a front end.
+func CheckRole(cfg *config.Config, o Options) error { return o.start(cfg, nil).CheckRole() }
+
+// Exists reports whether a data directory contains a node of either role.
+func Exists(dataDir string) bool { return identity.Exists(dataDir) || frontend.Exists(dataDir) }
+
+// InvitesFrontEnd reports whether a join token is for a front end.
+func InvitesFrontEnd(token string) bool {
+	i, _, err := join.ParseToken(token)
+	return err == nil && i.FrontEnd
+}
+
+// InvitedTo returns the member addresses in a join token, and the domain of their hostnames if the
+// token has it.
 func InvitedTo(token string) (addresses []string, domain string, err error) {
-	i, _, err := parseToken(token)
+	i, _, err := join.ParseToken(token)
 	return i.Addresses, i.Domain, err
 }
 
-// LookAtCluster asks whether a token would let this machine in. It changes nothing, here or there.
+// LookAtCluster asks whether a token would admit this machine. It changes nothing on either side.
 func LookAtCluster(ctx context.Context, cfg *config.Config, token string) (preflight.Cluster, error) {
-	if cfg.FrontEnd() {
-		return lookAsFrontEnd(ctx, cfg, token)
-	}
-	j, err := newJoiner(cfg, token)
-	if err != nil {
-		return preflight.Cluster{}, err
-	}
-	j.Request.Look, j.Request.DataIncarnation = true, ""
-	res, err := j.ask(ctx)
-	switch {
-	case errors.Is(err, errFinal) && res.Now.IsZero():
-		return preflight.Cluster{Older: true}, nil
-	case errors.Is(err, errFinal):
-		return preflight.Cluster{Refusal: res.Error}, nil
-	}
-	return preflight.Cluster{Ahead: time.Until(res.Now), Down: res.Down}, err
+	outlook, err := join.Look(ctx, cfg, token)
+	return preflight.Cluster(outlook), err
 }
 
-// Enrol does the part of a first start that needs Options, so that a plain "serve" does the rest. A node that exists stays as it is.
+// Enrol does the part of a first start that needs Options, so that a plain "serve" can do the rest.
+// It does not change an existing node.
 func Enrol(ctx context.Context, cfg *config.Config, o Options) (err error) {
-	h := &host{cfg: cfg, version: o.Version, log: slog.New(slog.DiscardHandler)}
-	if err := CheckRole(cfg, o); err != nil {
-		return err
-	}
-	if o.Init && identity.Joining(cfg.DataDir) {
-		return fmt.Errorf("this machine has begun to join a cluster: go on with \"quorumail join TOKEN\", or empty %s to found a new one", cfg.DataDir)
-	}
-	if identity.Exists(cfg.DataDir) {
-		if h.id, err = identity.Load(cfg.DataDir, o.Version); err != nil {
-			return err
-		}
-		return h.tellUnusedToken(o.Join)
-	}
-	release, err := h.checkStart()
-	if err != nil {
-		return err
-	}
-	defer release()
-	if cfg.FrontEnd() {
-		return h.enrolFrontEnd(ctx, o)
-	}
-	_, _, err = h.identify(ctx, o)
-	return err
+	start := o.start(cfg, slog.New(slog.DiscardHandler))
+	return start.Enrol(ctx, func() (func(), error) { return lockDataDir(cfg.DataDir, start.Logger) })
 }

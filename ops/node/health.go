@@ -2,13 +2,10 @@ package node
 
 import (
 	"context"
-	"net/http"
+	"path/filepath"
 	"slices"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
-	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/authority"
 	"github.com/quorumail/quorumail/ops/config"
@@ -18,74 +15,54 @@ import (
 	"github.com/quorumail/quorumail/ops/health/survey"
 	"github.com/quorumail/quorumail/ops/health/weekly"
 	"github.com/quorumail/quorumail/ops/metrics"
+	"github.com/quorumail/quorumail/ops/node/internal/status"
+	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/store/state"
 )
 
-// watch is what tells how the site is.
-type watch struct {
-	surveyor *survey.Surveyor
-	alerter  *alert.Alerter
-	weekly   *weekly.Reporter
+// openHealth creates the parts that monitor the cluster. It comes after all parts that they read.
+func (n *node) openHealth() {
+	id, lookup := string(n.id.ID), n.directory.Lookup
+	n.surveyor = survey.New(survey.Config{ID: id, Name: n.cfg.Name, Store: n.replica, Lookup: lookup, Members: n.roster.Survey, Call: n.cluster.Call,
+		Examine: n.status.Examine, CheckDNS: n.planner.Check, Alerts: func() bool { return n.alerter.Heard() }, Now: n.roster.Now})
+	n.alerter = alert.New(alert.Config{ID: id, DataDir: n.cfg.DataDir, Store: n.replica, Sealer: &n.keys.Sealer, Lookup: lookup, Report: n.surveyor.Recent,
+		Spare: n.roster.FollowsReadyLeader, Letters: n.mailflow.Letters(), Logger: n.log,
+		Readers: func() ([]state.Recipient, error) { return n.alertRecipients(nil) }})
+	n.weekly = weekly.New(weekly.Config{ID: id, Store: n.replica, Lookup: lookup, Counts: n.meters.MailCounts, FreeBytes: n.freeBytes,
+		Report: n.surveyor.Recent, Letters: n.mailflow.Letters(), Now: n.roster.Now, Logger: n.log,
+		Ready:   func() bool { return n.ready.Check() == nil },
+		Readers: func() ([]state.Recipient, error) { return n.alertRecipients(config.HealthReportTo.From(lookup)) }})
+	n.status.Start(status.Sources{Replica: n.replica, Ready: n.ready, Roster: n.roster, Presence: n.presence, Gateway: n.gateway,
+		Certificate: n.certificate, Mail: n.mailflow, Surveyor: n.surveyor, Weekly: n.weekly, Port: n.port.Load(),
+		Listeners: n.ports.Addresses, Sessions: n.meters.Sessions, Findings: n.findings})
 }
 
-func (n *node) openWatch() {
-	id, lookup, w := string(n.id.ID), n.directory.Lookup, &n.watch
-	w.surveyor = survey.New(survey.Config{ID: id, Name: n.cfg.Name, Store: n.replica, Lookup: lookup, Members: n.member.surveyed, Call: n.member.cluster.Call,
-		Examine: n.examine, CheckDNS: n.dnsPlanner().Check, Alerts: func() bool { return w.alerter.Heard() }, Now: n.member.now})
-	w.alerter = alert.New(alert.Config{ID: id, DataDir: n.cfg.DataDir, Store: n.replica, Sealer: &n.keys.sealer, Lookup: lookup, Report: w.surveyor.Recent,
-		Spare: n.member.followsAbleLeader, Readers: func() ([]state.Recipient, error) { return n.alertReaders(nil) }, Letters: n.mailflow.letters(), Logger: n.log})
-	w.weekly = weekly.New(weekly.Config{ID: id, Store: n.replica, Lookup: lookup, Counts: n.figures.mailCounts, Ready: func() bool { return n.readiness.check() == nil },
-		FreeBytes: n.freeBytes, Report: w.surveyor.Recent, Readers: func() ([]state.Recipient, error) { return n.alertReaders(config.HealthReportTo.From(lookup)) },
-		Letters: n.mailflow.letters(), Now: n.member.now, Logger: n.log})
-}
-
-func (w *watch) start(ctx context.Context, parts *group) {
-	parts.start(ctx, "looks at the DNS", w.surveyor.Run)
-	parts.start(ctx, "alerts", w.alerter.Run)
-	parts.start(ctx, "weekly report", w.weekly.Run)
-}
-
-// flushTally does not hold up the stop for long: only some minutes' counts are at stake.
-func (n *node) flushTally(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 300*time.Millisecond)
-	defer cancel()
-	if err := n.watch.weekly.Flush(ctx); err != nil {
-		n.log.Debug("write the weekly report's figures", "pkg", "node", "err", err)
-	}
-}
-
-func (w *watch) register(s *admin.Server) {
-	admin.Handle(s, "health", w.report)
-	admin.Handle(s, "doctor", func(ctx context.Context, _ admin.Empty) (admin.Diagnosis, error) {
-		return admin.Diagnose(w.surveyor.Survey(ctx, admin.HealthRequest{Thorough: true})), nil
-	})
-	admin.Handle(s, "backup.record", w.surveyor.RecordBackup)
-	admin.Handle(s, "alert.show", w.alerter.Show)
-	admin.Handle(s, "alert.webhook", w.alerter.SetWebhook)
-	admin.Handle(s, "alert.test", w.alerter.Test)
-	admin.Handle(s, "alert.weekly", w.weekly.SoFar)
-	s.Describe(
-		admin.Method{Name: "health", Summary: "Say how the site is, and what to do", Effect: admin.Reads, Who: admin.DomainAdmins},
-		admin.Method{Name: "backup.record", Summary: "Note that a backup was made or verified", Logged: "target taken verified"},
-		admin.Method{Name: "alert.show", Summary: "Show who is told of findings", Effect: admin.Reads, Who: admin.SiteAdmins},
-		admin.Method{Name: "alert.webhook", Summary: "Name the URL to which alerts are posted", Who: admin.SiteAdmins},
-		admin.Method{Name: "alert.test", Summary: "Send a test alert", Who: admin.SiteAdmins},
-		admin.Method{Name: "alert.weekly", Summary: "Report the last seven days", Effect: admin.Reads, Who: admin.SiteAdmins},
+// findings collects the health findings of all parts.
+func (n *node) findings() []health.Finding {
+	name := n.cfg.Name
+	return slices.Concat(
+		n.site.CertificateFindings(),
+		health.SecretsKey(filepath.Join(n.cfg.DataDir, seal.File)).Of(name, n.secretsKey.Warning()),
+		health.GossipAddress.Of(name, n.talker.Trouble()),
+		health.GossipShut.Of("", n.roster.GossipWarnings()...),
+		n.mailflow.FilterFindings(),
+		n.keys.Trust.Findings(name),
+		n.duty.Findings(name),
+		n.presence.Findings(),
+		n.sources.Findings(name),
+		n.lists.Findings(),
+		n.zones.Findings(),
+		n.office.Findings(name),
+		n.status.FrontEndFindings(),
+		n.mailflow.StoppedAccountFindings(),
+		health.BackupFailed(n.backups.Failure()),
+		n.mailflow.RejectionFindings(),
+		n.alerter.Findings(),
 	)
-	s.ShowStatus(w.statusPage())
 }
 
-func (w *watch) report(ctx context.Context, r admin.HealthRequest) (health.Report, error) {
-	if caller := admin.CallerOf(ctx); !caller.Site {
-		return w.surveyor.Recent(ctx).ForDomains(caller.Manages), nil
-	}
-	return w.surveyor.Survey(ctx, r), nil
-}
-
-func (w *watch) statusPage() http.Handler { return statuspage.Handler(w.surveyor.Recent) }
-
-// alertReaders are those who get alerts, and some more.
-func (n *node) alertReaders(more []string) ([]state.Recipient, error) {
+// alertRecipients returns the recipients of alerts, and those in more.
+func (n *node) alertRecipients(more []string) ([]state.Recipient, error) {
 	v := n.replica.View()
 	defer v.Close()
 	roles, err := authority.Roles(v)
@@ -95,33 +72,19 @@ func (n *node) alertReaders(more []string) ([]state.Recipient, error) {
 	return alert.Readers(v, roles, slices.Concat(config.HealthMailTo.From(n.directory.Lookup), more))
 }
 
-func (m *member) surveyed(ctx context.Context) (members []admin.Member, leader string, commit uint64) {
-	members, s := m.memberList(ctx, nil), m.cluster.Status()
-	for i := range members {
-		members[i].Name = m.nameOf(cluster.ServerID(members[i].ID))
+// flushWeekly stores the counts for the weekly report. It waits only briefly, because at most a few
+// minutes of counts are at stake.
+func (n *node) flushWeekly(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 300*time.Millisecond)
+	defer cancel()
+	if err := n.weekly.Flush(ctx); err != nil {
+		n.log.Debug("failed to store the counts for the weekly report", "pkg", "node", "err", err)
 	}
-	return members, string(s.Leader), s.Commit
 }
 
-// followsAbleLeader tells whether another node leads that is ready and runs this program.
-func (m *member) followsAbleLeader() bool {
-	id := m.cluster.Status().Leader
-	leader := m.talker.Member(id)
-	return id != "" && id != m.id.ID && leader.Ready && leader.Version == m.version && m.readiness.servesReaders()
-}
-
-func (f *figures) mailCounts() (c admin.MailCounts) {
-	for _, mode := range []string{"mx", "lmtp"} {
-		c.In += metrics.Sum(f.smtp.Messages, mode, "accepted")
-		c.Refused += metrics.Sum(f.smtp.Messages, mode, "refused") + metrics.Sum(f.smtp.Recipients, mode, "refused")
-	}
-	c.Out, c.Returned = metrics.Sum(f.remote.Recipients, "delivered"), metrics.Sum(f.remote.Recipients, "failed")
-	return c
-}
-
-func (f *figures) sessions() (open int) {
-	for _, c := range []prometheus.Collector{f.smtp.Connections, f.imap.Sessions, f.pop3.Sessions, f.sieve.Sessions, f.https.Connections} {
-		open += int(metrics.Sum(c))
-	}
-	return open
+func (n *node) listenMetrics(ctx context.Context) (func(context.Context) error, error) {
+	collectors := append(n.meters.Collectors(), n.office, n.memory, metrics.Bodies(n.blobs.Stats), metrics.State(n.machine.StoreMetrics),
+		metrics.Log(filepath.Join(n.cfg.DataDir, "raft")), metrics.Disk(n.freeBytes, n.cfg.Limits.MinFreeDiskBytes),
+		metrics.Status(func() (admin.Status, error) { return n.status.Status(ctx, admin.Empty{}) }))
+	return n.serveMetrics(metrics.Config{Ready: n.ready.Probe, Status: statuspage.Handler(n.surveyor.Recent), Logger: n.log, Collectors: collectors})
 }

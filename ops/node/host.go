@@ -2,10 +2,8 @@ package node
 
 import (
 	"errors"
-	"fmt"
 	"log/slog"
 	"math"
-	"net"
 	"os"
 	"sync/atomic"
 	"syscall"
@@ -16,25 +14,31 @@ import (
 	"github.com/quorumail/quorumail/cluster/transport"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/node/identity"
-	"github.com/quorumail/quorumail/ops/node/listen"
+	"github.com/quorumail/quorumail/ops/node/internal/meters"
+	"github.com/quorumail/quorumail/ops/node/internal/serving"
+	"github.com/quorumail/quorumail/ops/node/offline"
+	"github.com/quorumail/quorumail/ops/node/supervisor"
+	"github.com/quorumail/quorumail/store/broken"
 	"github.com/quorumail/quorumail/store/durable"
 )
 
-// host is what all parts of a node share: its configuration, its identity, its log, and the sockets of its process. It is complete before any part starts.
+// host is what store nodes and front ends have in common: the configuration, the log and the
+// sockets of the process.
 type host struct {
-	cfg       *config.Config
-	version   string // of the program
-	log       *slog.Logger
-	level     *slog.LevelVar
-	id        identity.Node
-	figures   figures
-	platform  platform
-	sockets   listen.Sockets                 // of clients
-	addresses addresses                      // where this node listens
-	port      atomic.Pointer[transport.Port] // where the other nodes come in
+	cfg        *config.Config
+	version    string // of the binary
+	log        *slog.Logger
+	level      *slog.LevelVar
+	id         identity.Node // of a store node
+	meters     *meters.Set
+	platform   platform
+	supervisor *supervisor.Notifier
+	ports      *serving.Ports                 // for clients and administrators
+	port       atomic.Pointer[transport.Port] // for other nodes
 }
 
-// platform is the operating system as a node sees it. The zero value is the real one; tests put disks and networks there that they can break.
+// platform is the operating system. The zero value is the real one; tests substitute disks and
+// networks that they can break.
 type platform struct {
 	fs              vfs.FS            // of the log, the state and the bodies
 	logSegmentBytes int               // of the log's files
@@ -43,48 +47,70 @@ type platform struct {
 }
 
 func newHost(cfg *config.Config, version string) *host {
-	h := &host{cfg: cfg, version: version, level: &slog.LevelVar{}, figures: newFigures()}
-	h.log = NewLogger(cfg, h.level)
-	return h
+	level := &slog.LevelVar{}
+	log := NewLogger(cfg, level)
+	return &host{cfg: cfg, version: version, log: log, level: level, meters: meters.New(), ports: &serving.Ports{Node: cfg, Logger: log}}
 }
 
-// fatal ends the process, because a dead replica is safe and a wrong one is not. It closes the sockets first: if the disk hangs, the process may hang while
-// it ends, and clients would wait for it instead of turning to another node.
+// NewLogger returns the node's logger. Its level can be changed while the node runs.
+func NewLogger(cfg *config.Config, level *slog.LevelVar) *slog.Logger {
+	if err := level.UnmarshalText([]byte(cfg.Log.Level)); err != nil {
+		level.Set(slog.LevelInfo) // the configuration was checked
+	}
+	if cfg.Log.Format == "json" {
+		return slog.New(slog.NewJSONHandler(os.Stderr, &slog.HandlerOptions{Level: level}))
+	}
+	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: level}))
+}
+
+// lockDataDir creates the data directory if necessary and locks it. It fails if a restore or a
+// recovery was interrupted. A build with deliberate faults, which tests the tests, logs that.
+func lockDataDir(dir string, log *slog.Logger) (release func(), err error) {
+	notice, err := broken.Notice()
+	if err != nil {
+		return nil, err
+	}
+	if notice != "" {
+		log.Error(notice, "pkg", "node")
+	}
+	if err := durable.MkdirAll(dir, 0o700); err != nil {
+		return nil, err
+	}
+	if err := offline.Unfinished(dir); err != nil {
+		return nil, err
+	}
+	return identity.Lock(dir)
+}
+
+// fatal ends the process, because a dead replica is safe and a wrong one is not. It closes the
+// sockets first: a hung disk can keep the process from exiting, and clients would wait for it
+// instead of turning to another node.
 func (h *host) fatal(err error) {
-	h.sockets.Cut()
+	h.ports.Sockets.Cut()
 	if port := h.port.Load(); port != nil {
 		port.Close()
 	}
-	h.log.Error("this node stops", "pkg", "node", "err", err)
+	h.log.Error("stopping after a fatal error", "pkg", "node", "err", err)
 	if h.platform.exit != nil {
 		h.platform.exit(err)
 	}
 	if errors.Is(err, cluster.ErrStartAgain) {
-		h.startAgain()
+		h.restart()
 	}
 	os.Exit(3)
 }
 
-// startAgain replaces this process by a new one of the same program, with the same arguments. It returns only if it cannot.
-func (h *host) startAgain() {
+// restart replaces this process with a new one with the same arguments. It returns only on failure.
+func (h *host) restart() {
 	bin, err := os.Executable()
 	if err == nil {
 		err = syscall.Exec(bin, os.Args, os.Environ())
 	}
-	h.log.Error("start again", "pkg", "node", "err", err)
+	h.log.Error("failed to restart", "pkg", "node", "err", err)
 }
 
-// freeBytes is the room on the data folder's disk.
+// freeBytes returns the free space on the data directory's disk.
 func (h *host) freeBytes() (int64, error) {
 	free, err := durable.FreeBytes(h.cfg.DataDir)
 	return int64(min(free, math.MaxInt64)), err
-}
-
-func (h *host) listen(name, address string) (net.Listener, error) {
-	l, err := net.Listen("tcp", address)
-	if err != nil {
-		return nil, fmt.Errorf("listen for %s: %s", name, config.PortTrouble(address, err))
-	}
-	h.addresses.add(name, l.Addr().String())
-	return h.sockets.Listener(l), nil
 }

@@ -2,321 +2,261 @@ package node
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
-	"fmt"
 	"log/slog"
-	"net/netip"
-	"path/filepath"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
-	"github.com/quorumail/quorumail/cluster/transport"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/audit"
 	"github.com/quorumail/quorumail/ops/authority"
+	"github.com/quorumail/quorumail/ops/backup/jobs"
 	"github.com/quorumail/quorumail/ops/certificate"
 	"github.com/quorumail/quorumail/ops/certificate/renewal"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/ops/directory/ldapsource"
 	"github.com/quorumail/quorumail/ops/directory/lists"
+	"github.com/quorumail/quorumail/ops/dnsplan"
 	"github.com/quorumail/quorumail/ops/frontend/gateway"
+	"github.com/quorumail/quorumail/ops/health/alert"
+	"github.com/quorumail/quorumail/ops/health/survey"
+	"github.com/quorumail/quorumail/ops/health/weekly"
+	"github.com/quorumail/quorumail/ops/mailflow"
+	"github.com/quorumail/quorumail/ops/membership"
+	"github.com/quorumail/quorumail/ops/membership/join"
+	"github.com/quorumail/quorumail/ops/membership/maintenance"
+	"github.com/quorumail/quorumail/ops/nameserver"
+	"github.com/quorumail/quorumail/ops/nameserver/dnsd"
 	"github.com/quorumail/quorumail/ops/nameserver/office"
-	"github.com/quorumail/quorumail/ops/node/identity"
-	"github.com/quorumail/quorumail/ops/node/machine"
+	"github.com/quorumail/quorumail/ops/node/internal/accesspath"
+	"github.com/quorumail/quorumail/ops/node/internal/clusterkeys"
+	"github.com/quorumail/quorumail/ops/node/internal/process"
+	"github.com/quorumail/quorumail/ops/node/internal/rates"
+	"github.com/quorumail/quorumail/ops/node/internal/ready"
+	"github.com/quorumail/quorumail/ops/node/internal/roster"
+	"github.com/quorumail/quorumail/ops/node/internal/serving"
+	"github.com/quorumail/quorumail/ops/node/internal/site"
+	"github.com/quorumail/quorumail/ops/node/internal/statecheck"
+	"github.com/quorumail/quorumail/ops/node/internal/status"
 	"github.com/quorumail/quorumail/ops/node/supervisor"
+	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/jmap/push"
+	"github.com/quorumail/quorumail/protocol/jmap/submission"
 	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/protocol/web/access"
-	"github.com/quorumail/quorumail/queue/filter"
-	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/queue/route/dns"
+	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/kv"
 	"github.com/quorumail/quorumail/store/replica"
+	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/textindex"
 )
 
-// Options are what the command line says besides the configuration.
+// Options are the command-line options that are not in the configuration.
 type Options struct {
-	Init       bool   // first start: found a new cluster
-	Join       string // first start: join a cluster with this token
-	ConfigFile string // where the configuration is, for hints
-	Version    string // of the program
+	Init       bool   // on the first start, create a new cluster
+	Join       string // on the first start, join a cluster with this token
+	ConfigFile string // the path of the configuration, for hints in error messages
+	Version    string // of the binary
 }
 
-// node is a running node: its parts, in the order of their start. Each owns its fields, and is given the parts that it stands on.
+// node holds the parts of a running store node, in the order in which they are created. A part
+// receives its dependencies as arguments. Where it needs a part that is created later, it receives
+// a closure.
 type node struct {
 	*host
-	*storage
-	memory    *membudget.Budget // for the requests of all protocols
-	replica   *replica.Replica  // this node's copy of the state: reads it, and proposes changes
-	readiness *readiness
-	keys      *clusterKeys
-	rules     *siteRules
-	sources   *ldapsource.Service
-	directory *directory.Directory
-	lists     *lists.Lists
-	access    *access.Keeper
-	scripts   *scripts.Keeper
-	rates     *sendRates
-	admin     administration
-	member    *member
-	mailflow  *mailflow
-	gateway   *gateway.Gateway
-	watch     watch
-	backups   backups
-	names     nameServer
-	jmap      *jmapd.Server
-	office    *office.Resolver
-	pusher    *push.Pusher
-	texts     *textindex.Index // nil: searches read every message
+	memory  *membudget.Budget // for the requests of all protocols
+	blobs   *blob.Disk
+	machine *state.Machine
 
-	certificate *certificate.Keeper // that mail clients see
+	// Created by openReplica.
+	replica     *replica.Replica
+	ready       *ready.State
+	keys        *clusterkeys.Keys
+	roster      *roster.Roster
+	site        *site.Site
+	sources     *ldapsource.Service
+	directory   *directory.Directory
+	lists       *lists.Lists
+	scripts     *scripts.Keeper
+	access      *access.Keeper
+	accessPaths *accesspath.List
 	renewal     *renewal.Service
-	supervisor  *supervisor.Notifier
-	assembled   atomic.Bool // all parts are there; other nodes can call before
+	joinLimiter *join.Limiter
+	gateway     *gateway.Gateway
+	certificate *certificate.Keeper // that mail clients see
+	planner     *dnsplan.Planner
+	rates       *rates.Counters
+	mailflow    *mailflow.Flow
+
+	// Created by attachCluster.
+	cluster     *cluster.Node
+	secretsKey  *seal.Keeper
+	status      *status.Reporter
+	manager     *membership.Manager
+	talker      *membership.Talker
+	presence    *membership.Presence
+	joins       *join.Server
+	maintenance *maintenance.Service
+	duty        *maintenance.Duty
+	stateCheck  *statecheck.Checker
+
+	// Created after the cluster is open.
+	texts        *textindex.Index // nil: searches read every message
+	resolver     *dns.Client
+	office       *office.Resolver
+	zones        *nameserver.Service
+	dnsServer    *dnsd.Server
+	submissions  *submission.Service
+	pusher       *push.Pusher
+	jmap         *jmapd.Server
+	backupSource jobs.NodeSource
+	backups      *jobs.Service
+	surveyor     *survey.Surveyor
+	alerter      *alert.Alerter
+	weekly       *weekly.Reporter
+	admin        *admin.Server
+	authority    *authority.Authority
+	audit        *audit.Log
 }
 
-// Serve starts the parts of a node in their order, runs until ctx ends, and stops them in the reverse order.
+// Serve starts the parts of a node in order, runs until ctx ends, and stops them in reverse order.
 func Serve(ctx context.Context, cfg *config.Config, o Options) (err error) {
-	n := &node{host: newHost(cfg, o.Version)}
-	slog.SetDefault(n.log)
-	if err := CheckRole(cfg, o); err != nil {
+	h := newHost(cfg, o.Version)
+	slog.SetDefault(h.log)
+	start := o.start(cfg, h.log)
+	if err := start.CheckRole(); err != nil {
 		return err
 	}
-	release, err := n.checkStart()
+	release, err := lockDataDir(cfg.DataDir, h.log)
 	if err != nil {
 		return err
 	}
 	defer release()
-	n.supervisor = supervisor.Start(ctx, n.log)
-	defer n.supervisor.Close()
+	h.supervisor = supervisor.Start(ctx, h.log)
+	defer h.supervisor.Close()
 	if cfg.FrontEnd() {
-		return n.serveFrontEnd(ctx, o)
+		return h.serveFrontEnd(ctx, start)
 	}
-	creds, j, err := n.identify(ctx, o)
+	id, err := start.Identify(ctx)
 	if err != nil {
 		return err
 	}
+	h.id = id.Node
+	n := &node{host: h}
 	available := config.AvailableMemory()
 	n.memory = membudget.New(cfg.Limits.RequestBudget(available))
 	cache := kv.NewCache(cfg.Limits.Cache.Of(available))
 	defer cache.Close()
-	paceCollector(cache.Bytes)
-	limitHeap(n.memory.Size(), cache.Bytes)
-	if n.storage, err = openStorage(n.host, cache); err != nil {
+	process.PaceCollector(cache.Bytes)
+	process.LimitHeap(n.memory.Size(), cache.Bytes)
+	if err := n.openStorage(cache); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, n.storage.Close()) }()
-	if err := n.checkRename(); err != nil {
+	defer func() { err = errors.Join(err, n.closeStorage()) }()
+	if err := join.CheckRename(n.machine, n.id.ID, cfg.Name); err != nil {
 		return err
 	}
-	if err := n.openCluster(ctx, creds, j); err != nil {
+	if err := n.openCluster(ctx, id.Credentials, id.Joiner); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, n.member.cluster.Close()) }()
+	defer func() { err = errors.Join(err, n.cluster.Close()) }()
 	n.openTexts(cache)
 	defer func() { err = errors.Join(err, n.closeTexts()) }()
-	n.log.Info("the node takes part", "pkg", "node", "node", cfg.Name, "id", n.id.ID)
-	return n.run(ctx, j)
+	n.log.Info("node started", "pkg", "node", "node", cfg.Name, "id", n.id.ID)
+	return n.run(ctx, id.Joiner)
 }
 
-// openCluster puts the parts that stand on the state together, and begins to take part in the cluster.
-func (n *node) openCluster(ctx context.Context, creds identity.Credentials, j *joiner) (err error) {
-	port, err := transport.Open(transport.Config{Listen: n.cfg.Cluster.Listen, CertPEM: creds.Cert, KeyPEM: creds.Key, CAPEM: creds.CA, Network: n.platform.network, Logger: n.log})
-	if err != nil {
-		return err
-	}
-	n.port.Store(port)
-	defer func() {
-		if err != nil {
-			port.Close()
-		}
-	}()
-	if j != nil && !j.hasState {
-		if err := j.fetchState(ctx, port, n.cfg.DataDir, machine.Of(n.machine), n.platform.fs); err != nil {
-			return fmt.Errorf("fetch the state of the cluster: %w", err)
-		}
-		// From here on this is a node; node.json comes last.
-		if err := errors.Join(creds.Save(n.cfg.DataDir), n.id.Save(n.cfg.DataDir)); err != nil {
-			return err
-		}
-	}
-	log, peers := &replicatedLog{}, newPeers(n.log)
-	if err := n.openReplica(log, peers); err != nil {
-		return err
-	}
-	return n.member.open(ctx, port, func(c *cluster.Node) {
-		log.n = c
-		peers.open(c)
-		n.openTrust(c, creds)
-		n.keys.startKeeper(c, n.rules.follow)
-		n.answerSurveys(c)
-		c.Handle(methodRefused, n.answerRefused)
-		n.member.openMembership(n.rates.hear, n.directory.Lookup)
-		n.member.openMaintenance()
-	})
-}
-
-// openReplica makes the replica and what reads and writes the state by it. Nothing is proposed before the cluster is open.
-func (n *node) openReplica(log replica.Log, peers replica.Peers) (err error) {
-	n.replica, err = replica.New(replica.Config{Self: store.ServerID(n.id.ID), DataIncarnation: n.id.Incarnation(), Boot: n.id.Starts,
-		Name: n.cfg.Name, Address: n.cfg.Cluster.Advertise, Machine: n.machine, Blobs: n.blobs, Log: log, Peers: peers,
-		SpoolDir: filepath.Join(n.cfg.DataDir, "blobs"), FreeBytes: n.freeBytes, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes,
-		Lag: func() uint64 { return n.member.lag() }, Undelete: func() time.Duration { return config.MailboxUndeleteWindow.From(n.directory.Lookup) }, Metrics: n.figures.replica, Logger: n.log})
-	if err != nil {
-		return err
-	}
-	n.readiness = &readiness{replica: n.replica}
-	n.keys = &clusterKeys{host: n.host, replica: n.replica}
-	n.rules = &siteRules{host: n.host, replica: n.replica, keys: n.keys}
-	n.rules.checks.scanners = &scanners{hostname: n.cfg.Hostname, metrics: n.figures.checks}
-	if n.sources, err = n.newSources(); err != nil {
-		return err
-	}
-	n.directory, err = directory.New(directory.Config{Store: n.replica, Administrators: authority.Administrators, EndAccess: n.endAccess, Sources: n.sources, SaltKey: n.keys.saltKey, Elsewhere: n.rules.elsewhere, Seal: n.keys.sealer.Seal, Try: n.rules.checks.try, Metrics: n.figures.directory, Logger: n.log,
-		Node: n.cfg.Name, RefusedElsewhere: func(ctx context.Context, id store.AccountID) ([]admin.RefusedLogin, []string) {
-			return n.member.refusedElsewhere(ctx, id)
-		}})
-	if err != nil {
-		return err
-	}
-	n.lists = lists.New(lists.Config{Store: n.replica, Directory: n.directory, Logger: n.log})
-	n.scripts = n.newScripts()
-	n.access = n.newAccess()
-	n.renewal = n.newRenewal()
-	n.gateway = n.newGateway()
-	n.certificate = n.newCertificate()
-	n.rules.checks.origin = &origins{hostname: n.cfg.Hostname, lookup: n.directory.Lookup, names: n.directory.OwnNames}
-	n.rules.checks.attachments = filter.Attachments{Endings: func() []string { return config.ChecksAttachments.From(n.directory.Lookup) },
-		Macros: func() bool { return config.ChecksMacros.From(n.directory.Lookup) }, Found: func() filter.Action { return infected(n.directory.Lookup) }}
-	n.rules.checks.trusted = func() []netip.Prefix { return config.SMTPTrustedNetworks.From(n.directory.Lookup) }
-	if n.rates, err = newSendRates(n.directory); err != nil {
-		return err
-	}
-	n.member = &member{host: n.host, storage: n.storage, replica: n.replica, keys: n.keys, readiness: n.readiness, clientAddresses: n.clientAddresses, gateway: n.gateway}
-	n.rules.checks.spam = n.newSpamFilter()
-	n.rates.greylist = n.rules.checks.spam.greylist
-	n.mailflow = &mailflow{host: n.host, replica: n.replica, directory: n.directory, keys: n.keys, rules: n.rules, member: n.member}
-	n.rules.checks.outbound = n.newLimiter()
-	n.mailflow.sorter = n.newSorter()
-	return nil
-}
-
-// run serves until ctx ends.
-func (n *node) run(ctx context.Context, j *joiner) (err error) {
+// run starts the background parts and the listeners, and serves until ctx ends.
+func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	background, stop := context.WithCancel(context.WithoutCancel(ctx)) // goes on while sessions end
-	parts := group{fail: fail}
+	background, stop := context.WithCancel(context.WithoutCancel(ctx)) // keeps running while sessions end
+	parts := serving.Group{Fail: fail}
 	defer func() { stop(); parts.Wait(); err = errors.Join(err, n.replica.Close()) }()
-	parts.start(background, "replica", n.replica.Run)
-	parts.start(background, "index for searches", n.runTexts)
-	parts.start(background, "membership", n.member.manager.Run)
-	parts.start(background, "replacements", n.member.maintenance.Run)
-	parts.start(background, "gossip", n.member.talker.Run)
-	parts.start(background, "presence", n.member.presence.Run)
-	parts.start(background, "gossip's ports", n.member.watchGossip)
-	parts.start(background, "counts", func(ctx context.Context) error { return n.rates.share(ctx, n.member) })
+	parts.Start(background, "replica", n.replica.Run)
+	parts.Start(background, "search index", n.runTexts)
+	parts.Start(background, "membership", n.manager.Run)
+	parts.Start(background, "replacements", n.maintenance.Run)
+	parts.Start(background, "gossip", n.talker.Run)
+	parts.Start(background, "presence", n.presence.Run)
+	parts.Start(background, "gossip check", n.roster.WatchGossip)
+	parts.Start(background, "rate limit counters", func(ctx context.Context) error { return n.rates.Share(ctx, n.talker.Tell, n.log) })
 	if err := n.openResolver(); err != nil {
 		return err
 	}
 	n.openNameServer()
-	parts.start(background, "resolver", n.office.Run)
-	parts.start(background, "zones", n.names.zones.Run)
-	if err := n.mailflow.open(); err != nil {
+	parts.Start(background, "resolver", n.office.Run)
+	parts.Start(background, "zones", n.zones.Run)
+	if err := n.mailflow.Open(n.resolver); err != nil {
 		return err
 	}
 	if err := n.openJMAP(); err != nil {
 		return err
 	}
 	n.openBackups()
-	n.openWatch()
-	n.assembled.Store(true)
-	n.watch.start(background, &parts)
-	parts.start(background, "queue", n.mailflow.serve)
-	parts.start(background, "submissions", n.mailflow.submissions.Run)
-	parts.start(background, "spam filter", n.rules.checks.spam.run)
-	parts.start(background, "imported passwords", n.lists.Run)
-	parts.start(background, "directories", n.sources.Run)
-	parts.start(background, "backups", n.backups.jobs.Run)
-	parts.start(background, "reports", n.mailflow.reporter.Run)
-	parts.start(background, "policies", n.mailflow.tendPolicies)
-	parts.start(background, "checkers", func(ctx context.Context) error {
-		return n.rules.checks.scanners.watch(ctx, n.mailflow.queue.RetryChecks)
+	n.openHealth()
+	parts.Start(background, "DNS checks", n.surveyor.Run)
+	parts.Start(background, "alerts", n.alerter.Run)
+	parts.Start(background, "weekly report", n.weekly.Run)
+	parts.Start(background, "queue", func(ctx context.Context) error {
+		n.secretsKey.Await(ctx)
+		return n.mailflow.RunQueue(ctx)
 	})
-	parts.start(background, "quarantine", n.mailflow.quarantine().Run)
-	parts.start(background, "push", func(ctx context.Context) error { return n.pusher.Run(ctx, n.jmap) })
-	parts.start(background, "certificates between nodes", n.keys.trust.Run)
-	parts.start(background, "secrets key", n.keys.keeper.Run)
-	if err := n.makeAdmin(); err != nil {
+	parts.Start(background, "submissions", n.submissions.Run)
+	parts.Start(background, "spam filter", n.mailflow.RunSpamFilter)
+	parts.Start(background, "imported passwords", n.lists.Run)
+	parts.Start(background, "LDAP directories", n.sources.Run)
+	parts.Start(background, "backups", n.backups.Run)
+	parts.Start(background, "reports", n.mailflow.Reporter.Run)
+	parts.Start(background, "MTA-STS policies", n.mailflow.RunPolicyRefresh)
+	parts.Start(background, "scanners", n.mailflow.RunScannerProbes)
+	parts.Start(background, "quarantine", n.mailflow.Quarantine().Run)
+	parts.Start(background, "push", func(ctx context.Context) error { return n.pusher.Run(ctx, n.jmap) })
+	parts.Start(background, "node certificates", n.keys.Trust.Run)
+	parts.Start(background, "secrets key", n.secretsKey.Run)
+	if err := n.openAdmin(); err != nil {
 		return err
 	}
-	parts.start(background, "audit log", n.admin.audit.Run)
+	parts.Start(background, "audit log", n.audit.Run)
 	if err := n.startServices(background, &parts); err != nil {
 		return err
 	}
-	n.supervisor.Ready(n.member.condition)
+	n.supervisor.Ready(n.status.Condition)
 	if err := n.enterCluster(ctx, j); err != nil {
 		return err
 	}
 	if err := n.certificate.Open(ctx); err != nil {
 		return err
 	}
-	parts.start(background, "certificate", n.certificate.Run)
-	parts.start(background, "front ends", func(ctx context.Context) error { return n.gateway.Run(ctx, n.port.Load()) })
-	parts.start(background, "certificate by ACME", n.renewal.Run)
-	parts.start(background, "name for the DNS", n.announceName)
-	if err := n.serveClients(ctx, &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: n.certificate.Get}, fail); err != nil {
+	parts.Start(background, "certificate", n.certificate.Run)
+	parts.Start(background, "front ends", func(ctx context.Context) error { return n.gateway.Run(ctx, n.port.Load()) })
+	parts.Start(background, "ACME", n.renewal.Run)
+	parts.Start(background, "hostname announcement", n.announceName)
+	if err := n.newClients().Serve(ctx, fail); err != nil {
 		return err
 	}
-	n.mailflow.awaitAnswers(ctx, n.supervisor)
-	n.mailflow.flushReports(ctx)
-	n.flushTally(ctx)
+	n.mailflow.AwaitReplies(ctx, func(longest time.Duration) {
+		// The extra minute is for the rest of the stop.
+		n.supervisor.Delay(longest+time.Minute, "waiting for remote servers to confirm the last messages")
+	})
+	n.mailflow.FlushReports(ctx)
+	n.flushWeekly(ctx)
 	return stopped(ctx)
 }
 
-// enterCluster makes this node part of the cluster, at its first start.
-func (n *node) enterCluster(ctx context.Context, j *joiner) error {
+// enterCluster makes this node a member of the cluster on its first start.
+func (n *node) enterCluster(ctx context.Context, j *join.Joiner) error {
 	if j != nil {
-		return j.becomeMember(ctx, n.cfg.DataDir, n.log)
+		return j.BecomeMember(ctx, n.cfg.DataDir, n.log)
 	}
-	return n.member.foundCluster(ctx)
+	return n.joins.Found(ctx, n.id)
 }
 
-// startServices opens the listeners that are no clients' and serves them.
-func (n *node) startServices(ctx context.Context, parts *group) error {
-	for _, s := range n.services() {
-		if n.cfg.Listeners.ByName()[s.name] == "" {
-			continue
-		}
-		serve, err := s.open(ctx)
-		if err != nil {
-			return err
-		}
-		parts.start(ctx, s.name, serve)
-	}
-	return nil
-}
-
-// group is what runs side by side. The first part that fails ends the node.
-type group struct {
-	sync.WaitGroup
-	fail context.CancelCauseFunc
-}
-
-func (g *group) start(ctx context.Context, name string, serve func(context.Context) error) {
-	g.Go(func() {
-		if err := serve(ctx); err != nil {
-			g.fail(fmt.Errorf("%s: %w", name, err)) // changes nothing once the node stops
-		}
-	})
-}
-
-// stopped is why the node stops: nil when it was told to.
+// stopped returns why the node stops, or nil if it was told to.
 func stopped(ctx context.Context) error {
 	if cause := context.Cause(ctx); !errors.Is(cause, context.Canceled) {
 		return cause

@@ -66,7 +66,7 @@ func TestB3StackThatWasAwayTakesACheckpoint(t *testing.T) {
 		s.mustAdd("n2", 160)
 		for _, name := range []string{"n1", "n2"} {
 			s.until("the log of "+name+" no longer reaches back", func() bool {
-				_, err := s.node(name).up().member.cluster.Command(at + 1)
+				_, err := s.node(name).up().cluster.Command(at + 1)
 				return err != nil
 			})
 		}
@@ -124,7 +124,7 @@ func TestB4ReplacedStackVotesWhenItHoldsEveryBody(t *testing.T) {
 		}
 		old.crash(0)
 		s.until("it is removed", func() bool {
-			p, err := s.node("n1").up().member.manager.Remove(t.Context(), old.id.ID)
+			p, err := s.node("n1").up().manager.Remove(t.Context(), old.id.ID)
 			return err == nil && p.Done
 		})
 		s.nodes = slices.DeleteFunc(s.nodes, func(p *stackNode) bool { return p == old })
@@ -138,7 +138,7 @@ func TestB4ReplacedStackVotesWhenItHoldsEveryBody(t *testing.T) {
 		if anew.votes(s.node("n1").up()) {
 			t.Error("a node votes that lacks all bodies")
 		}
-		waits, err := s.node("n1").up().member.manager.Waits(t.Context())
+		waits, err := s.node("n1").up().manager.Waits(t.Context())
 		if err != nil || waits[anew.id.ID] == "" {
 			t.Errorf("nobody says why it does not vote: %v, %v", waits, err)
 		}

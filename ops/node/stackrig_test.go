@@ -24,7 +24,10 @@ import (
 	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/cluster/transport"
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/membership/join"
 	"github.com/quorumail/quorumail/ops/node/identity"
+	"github.com/quorumail/quorumail/ops/node/internal/meters"
+	"github.com/quorumail/quorumail/ops/node/internal/serving"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -127,7 +130,7 @@ func (s *stack) until(what string, good func() bool) {
 		if time.Now().After(deadline) {
 			for _, p := range s.nodes {
 				if u := p.up(); u != nil {
-					s.t.Logf("%s: %+v, ready: %v, members %+v, ended: %v", p.name, u.member.cluster.Status(), u.replica.Ready(), u.member.cluster.Configuration().Servers, u.why())
+					s.t.Logf("%s: %+v, ready: %v, members %+v, ended: %v", p.name, u.cluster.Status(), u.replica.Ready(), u.cluster.Configuration().Servers, u.why())
 				}
 			}
 			s.t.Fatalf("waited too long until %s", what)
@@ -162,7 +165,7 @@ func (p *stackNode) config() *config.Config {
 }
 
 // start starts the node's process; with a joiner, for the first time.
-func (p *stackNode) start(j *joiner) error {
+func (p *stackNode) start(j *join.Joiner) error {
 	p.mu.Lock()
 	fs := p.fs
 	p.mu.Unlock()
@@ -170,7 +173,7 @@ func (p *stackNode) start(j *joiner) error {
 	p.id.Starts++
 	u := &stackNodeUp{}
 	u.ctx, u.cancel = context.WithCancel(p.s.t.Context())
-	u.node = &node{host: &host{cfg: p.config(), log: slog.New(slog.DiscardHandler), figures: newFigures(), id: p.id,
+	u.node = &node{host: &host{cfg: p.config(), log: slog.New(slog.DiscardHandler), meters: meters.New(), id: p.id, ports: &serving.Ports{Node: p.config()},
 		platform: platform{fs: fs, logSegmentBytes: 256 << 10, network: p.s.net.Host(p.name), exit: func(err error) { u.noteExit(err); runtime.Goexit() }}}}
 	// What is fatal ends the process, here the goroutine.
 	done := make(chan error, 1)
@@ -189,16 +192,16 @@ func (p *stackNode) start(j *joiner) error {
 	}
 	p.s.again += len(u.unsure)
 	u.run("replica", u.replica.Run)
-	u.run("membership", u.member.manager.Run)
+	u.run("membership", u.manager.Run)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.now = u
 	return nil
 }
 
-func (u *stackNodeUp) open(j *joiner, creds identity.Credentials) error {
-	var err error
-	if u.storage, err = openStorage(u.host, nil); err != nil {
+func (u *stackNodeUp) open(j *join.Joiner, creds identity.Credentials) error {
+	err := u.openStorage(nil)
+	if err != nil {
 		return err
 	}
 	if err := os.MkdirAll(filepath.Join(u.cfg.DataDir, "blobs"), 0o700); err != nil { // for spools
@@ -208,7 +211,7 @@ func (u *stackNodeUp) open(j *joiner, creds identity.Credentials) error {
 		err = u.openCluster(u.ctx, creds, j)
 	}
 	if err != nil {
-		return errors.Join(err, u.storage.Close())
+		return errors.Join(err, u.closeStorage())
 	}
 	return nil
 }
@@ -220,7 +223,7 @@ func (u *stackNodeUp) inlineIsBack() error {
 		if err != nil {
 			return err
 		}
-		if _, err := u.member.cluster.Command(b.Index); err == nil && !has {
+		if _, err := u.cluster.Command(b.Index); err == nil && !has {
 			return fmt.Errorf("the inline body of entry %d is gone after a crash", b.Index)
 		}
 	}
@@ -260,7 +263,7 @@ func (p *stackNode) crash(keepPercent int) {
 	go func() {
 		defer p.s.ending.Done()
 		u.wg.Wait()
-		_ = errors.Join(u.replica.Close(), u.member.cluster.Close(), u.storage.Close()) // what it says no longer counts
+		_ = errors.Join(u.replica.Close(), u.cluster.Close(), u.closeStorage()) // what it says no longer counts
 	}()
 }
 
@@ -307,7 +310,7 @@ func (s *stack) found() {
 	if err := p.start(nil); err != nil {
 		s.t.Fatal(err)
 	}
-	if err := p.up().member.cluster.Bootstrap(); err != nil {
+	if err := p.up().cluster.Bootstrap(); err != nil {
 		s.t.Fatal(err)
 	}
 	s.awaitVoters(1)
@@ -316,11 +319,12 @@ func (s *stack) found() {
 // join brings in a node under a new id: it fetches the state, and becomes a member that does not vote yet. Between the two comes before.
 func (s *stack) join(name string, before func(*stackNode)) *stackNode {
 	s.t.Helper()
-	j := &joiner{}
+	j := &join.Joiner{}
 	for other := range s.running() {
-		j.invite.Addresses = append(j.invite.Addresses, stackAddress(other))
+		j.Invite.Addresses = append(j.Invite.Addresses, stackAddress(other))
 	}
 	p := s.create(name, false)
+	j.Identity = p.id
 	if err := p.start(j); err != nil {
 		s.t.Fatalf("start %s: %v", name, err)
 	}
@@ -332,7 +336,7 @@ func (s *stack) join(name string, before func(*stackNode)) *stackNode {
 			if other == name {
 				err = errors.New("not by itself")
 			} else {
-				err = u.member.cluster.AddNonvoter(ctx, p.id.ID, stackAddress(name))
+				err = u.cluster.AddNonvoter(ctx, p.id.ID, stackAddress(name))
 			}
 			cancel()
 			if err == nil {
@@ -346,7 +350,7 @@ func (s *stack) join(name string, before func(*stackNode)) *stackNode {
 
 // votes tells whether a node votes, as one that runs sees it.
 func (p *stackNode) votes(as *stackNodeUp) bool {
-	return slices.ContainsFunc(as.member.cluster.Configuration().Servers, func(x cluster.Server) bool { return x.ID == p.id.ID && x.Voter })
+	return slices.ContainsFunc(as.cluster.Configuration().Servers, func(x cluster.Server) bool { return x.ID == p.id.ID && x.Voter })
 }
 
 // awaitVoters waits until all running nodes know that so many vote, and serve.
@@ -355,7 +359,7 @@ func (s *stack) awaitVoters(want int) {
 	s.until(fmt.Sprintf("%d nodes vote and all serve", want), func() bool {
 		for _, u := range s.running() {
 			voters := 0
-			for _, x := range u.member.cluster.Configuration().Servers {
+			for _, x := range u.cluster.Configuration().Servers {
 				if x.Voter {
 					voters++
 				}
@@ -374,7 +378,7 @@ func (s *stack) leader() (name string) {
 	s.until("somebody leads", func() bool {
 		for n, u := range s.running() {
 			ctx, cancel := context.WithTimeout(u.ctx, time.Second)
-			ok := u.member.cluster.IsLeader() && u.member.cluster.ReadBarrier(ctx) == nil && u.member.cluster.IsLeader()
+			ok := u.cluster.IsLeader() && u.cluster.ReadBarrier(ctx) == nil && u.cluster.IsLeader()
 			cancel()
 			if ok {
 				name = n
@@ -393,7 +397,7 @@ func (s *stack) lead(name string) {
 		if now == name {
 			return true
 		}
-		_ = s.node(now).up().member.cluster.TransferLeadership() // to whom it likes; so again
+		_ = s.node(now).up().cluster.TransferLeadership() // to whom it likes; so again
 		return false
 	})
 }

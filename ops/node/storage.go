@@ -1,71 +1,79 @@
 package node
 
 import (
+	"context"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"syscall"
 
-	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/backup"
+	"github.com/quorumail/quorumail/ops/backup/jobs"
+	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/moving/intake"
 	"github.com/quorumail/quorumail/ops/node/identity"
+	"github.com/quorumail/quorumail/ops/node/internal/adapt"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/kv"
 	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/textindex"
 )
 
-// storage is what a node has on its disk: the bodies of messages, and the state, which refers to them.
-type storage struct {
-	blobs   *blob.Disk
-	machine *state.Machine
-}
-
-// openStorage opens both. Without a cache that they share, each has its own.
-func openStorage(h *host, cache *kv.Cache) (s *storage, err error) {
-	s = &storage{}
-	s.blobs, err = blob.Open(blob.Config{Dir: filepath.Join(h.cfg.DataDir, "blobs"), FS: h.platform.fs, Cache: cache, OnFatal: h.fatal, Logger: h.log})
-	if errors.Is(err, syscall.EAGAIN) { // an older program, or a command for stopped nodes: these lock only the stores
-		return nil, identity.InUse(h.cfg.DataDir)
+// openStorage opens the message bodies and then the state, which refers to them. If cache is nil,
+// each has its own.
+func (n *node) openStorage(cache *kv.Cache) (err error) {
+	n.blobs, err = blob.Open(blob.Config{Dir: filepath.Join(n.cfg.DataDir, "blobs"), FS: n.platform.fs, Cache: cache, OnFatal: n.fatal, Logger: n.log})
+	if errors.Is(err, syscall.EAGAIN) { // older versions and offline commands lock only the stores
+		return identity.InUse(n.cfg.DataDir)
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
-	s.machine, err = state.Open(state.Config{Dir: filepath.Join(h.cfg.DataDir, "state"), FS: h.platform.fs, Cache: cache, Blobs: s.blobs, Self: store.ServerID(h.id.ID), Logger: h.log, OnFatal: h.fatal})
+	n.machine, err = state.Open(state.Config{Dir: filepath.Join(n.cfg.DataDir, "state"), FS: n.platform.fs, Cache: cache, Blobs: n.blobs,
+		Self: store.ServerID(n.id.ID), Logger: n.log, OnFatal: n.fatal})
 	if err != nil {
-		return nil, errors.Join(err, s.blobs.Close())
-	}
-	return s, nil
-}
-
-// Close closes the state, and then the bodies.
-func (s *storage) Close() error { return errors.Join(s.machine.Close(), s.blobs.Close()) }
-
-// putInlineAgain restores, from this node's own log, inline bodies that a crash took before they were synced. It comes before anything is
-// applied: what is applied next may note that all before it is durable, and if the process died then, nobody would look again.
-func (m *member) putInlineAgain() error {
-	gone, err := m.storage.machine.UnsureInline()
-	if err != nil {
-		return fmt.Errorf("look for bodies that a crash took: %w", err)
-	}
-	for _, b := range gone {
-		cmd, err := m.cluster.Command(b.Index)
-		if errors.Is(err, cluster.ErrTruncated) {
-			m.replica.Suspect(b.ID) // it was durable once, or the log would reach back: a peer has it
-			continue
-		}
-		if err == nil {
-			err = m.storage.machine.PutInlineAgain(cmd)
-		}
-		if err != nil {
-			return fmt.Errorf("restore the body of entry %d: %w", b.Index, err)
-		}
-	}
-	if len(gone) == 0 {
-		return nil
-	}
-	m.log.Info("restored bodies that a crash took", "pkg", "node", "count", len(gone))
-	if err := m.storage.blobs.Sync(); err != nil {
-		return fmt.Errorf("restore the bodies that a crash took: %w", err)
+		return errors.Join(err, n.blobs.Close())
 	}
 	return nil
+}
+
+func (n *node) closeStorage() error { return errors.Join(n.machine.Close(), n.blobs.Close()) }
+
+// openTexts opens the search index. The node also works without one.
+func (n *node) openTexts(cache *kv.Cache) {
+	incarnation := n.id.Incarnation()
+	mail := adapt.IndexedMail{Replica: n.replica, Machine: n.machine, FreeBytes: n.freeBytes, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes}
+	x, err := textindex.Open(textindex.Config{Dir: filepath.Join(n.cfg.DataDir, "search"), Mark: incarnation[:], Mail: mail, FS: n.platform.fs, Cache: cache,
+		Metrics: n.meters.Search, Logger: n.log})
+	if err != nil {
+		n.log.Warn("failed to open the search index; searches will read every message", "pkg", "node", "err", err)
+		return
+	}
+	n.texts = x
+}
+
+func (n *node) runTexts(ctx context.Context) error {
+	if n.texts == nil {
+		return nil
+	}
+	return n.texts.Run(ctx)
+}
+
+// closeTexts must be called after the last session has ended.
+func (n *node) closeTexts() error {
+	if n.texts == nil {
+		return nil
+	}
+	return n.texts.Close()
+}
+
+func (n *node) openBackups() {
+	pacer := backup.NewPacer(func() int64 { return config.BackupRate.From(n.directory.Lookup) })
+	n.backupSource = jobs.NodeSource{Self: store.ServerID(n.id.ID), Machine: n.machine, Replica: n.replica, Members: n.roster.Servers, Pacer: pacer}
+	n.backups = jobs.New(jobs.Config{ID: string(n.id.ID), Name: n.cfg.Name, DataDir: n.cfg.DataDir, Store: n.replica, Source: n.backupSource,
+		Intake: intake.New(n.replica), Sealer: &n.keys.Sealer, Pacer: pacer, Lookup: n.directory.Lookup, Ready: n.ready.Check, Now: n.roster.Now, Logger: n.log,
+		Verified: func(ctx context.Context, location string, b admin.Backup) error {
+			return n.surveyor.RecordVerifiedBackup(ctx, location, b)
+		}})
 }

@@ -1,0 +1,129 @@
+package jobs
+
+import (
+	"context"
+	"encoding/hex"
+	"io"
+	"time"
+
+	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/backup"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/replica"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// NodeSource is a running node as a repository.Source. All fields are required.
+type NodeSource struct {
+	Self    store.ServerID
+	Machine *state.Machine
+	Replica *replica.Replica
+	Members func() []cluster.Server
+	Pacer   *backup.Pacer // limits the read rate
+}
+
+// Register adds the admin methods through which the command line reads a backup from this node.
+func (s NodeSource) Register(a *admin.Server) {
+	a.Describe(
+		admin.Method{Name: "backup.hold", Summary: "Keep deleted messages on disk during a backup", Effect: admin.Repairs, Who: admin.Local, Bulk: true},
+		admin.Method{Name: "backup.lost", Summary: "List the message bodies that no node holds", Effect: admin.Reads, Who: admin.Local},
+		admin.Method{Name: "backup.checkpoint", Summary: "Read a snapshot of the state for a backup", Effect: admin.Discloses, Who: admin.Local},
+		admin.Method{Name: "backup.bodies", Summary: "Read message bodies for a backup", Effect: admin.Discloses, Who: admin.Local, Bulk: true},
+	)
+	admin.Handle(a, "backup.hold", s.holdSweeps)
+	admin.Handle(a, "backup.lost", s.lostBodies)
+	admin.HandleStream(a, "backup.checkpoint", func(ctx context.Context, _ admin.Empty, w io.Writer) error {
+		r, err := s.Checkpoint(ctx)
+		if err != nil {
+			return err
+		}
+		defer r.Close()
+		_, err = io.Copy(w, r)
+		return err
+	})
+	admin.HandleStream(a, "backup.bodies", func(ctx context.Context, r admin.BodyList, w io.Writer) error {
+		ids, err := r.Parse()
+		if err != nil {
+			return err
+		}
+		return backup.SendBodies(ctx, w, ids, s.OpenBody)
+	})
+}
+
+// Hold implements repository.Source.
+func (s NodeSource) Hold(ctx context.Context, id [16]byte, keep time.Duration, renew bool) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	_, err := s.holdSweeps(ctx, admin.HoldRequest{ID: hex.EncodeToString(id[:]), KeepMs: keep.Milliseconds(), Renew: renew})
+	return err
+}
+
+func (s NodeSource) holdSweeps(ctx context.Context, r admin.HoldRequest) (admin.Empty, error) {
+	id, err := hex.DecodeString(r.ID)
+	if err != nil || r.KeepMs < 0 {
+		return admin.Empty{}, store.Errorf(store.ErrInvalid, "invalid backup hold: ID %q, duration %d ms", r.ID, r.KeepMs)
+	}
+	_, err = s.Replica.Propose(ctx, func(c *storepb.Command) {
+		c.Op = &storepb.Command_HoldSweeps{HoldSweeps: &storepb.HoldSweeps{Id: id, ForMs: uint64(r.KeepMs), Renew: r.Renew}}
+	})
+	return admin.Empty{}, err
+}
+
+// Lost implements repository.Source.
+func (s NodeSource) Lost(ctx context.Context) ([]store.BodyID, error) {
+	list, err := s.lostBodies(ctx, admin.Empty{})
+	if err != nil {
+		return nil, err
+	}
+	return list.Parse()
+}
+
+// maxLost bounds the number of lost message bodies that are reported to a backup.
+const maxLost = 1 << 20
+
+// lostBodies lists the message bodies that the state records as missing on every member.
+func (s NodeSource) lostBodies(context.Context, admin.Empty) (r admin.BodyList, err error) {
+	v := s.Replica.View()
+	defer v.Close()
+	missing, err := v.Missing(s.Self, maxLost)
+	if err != nil {
+		return r, err
+	}
+	for _, id := range missing {
+		everywhere := true
+		for _, m := range s.Members() {
+			at, err := v.IsMissing(store.ServerID(m.ID), id)
+			if err != nil {
+				return r, err
+			}
+			everywhere = everywhere && at
+		}
+		if everywhere {
+			r.Add(id)
+		}
+	}
+	return r, nil
+}
+
+// Checkpoint implements repository.Source.
+func (s NodeSource) Checkpoint(ctx context.Context) (io.ReadCloser, error) {
+	_, _, r, err := s.Machine.Checkpoint()
+	if err != nil {
+		return nil, err
+	}
+	return s.Pacer.Reader(ctx, r), nil
+}
+
+// OpenBody implements repository.Source.
+func (s NodeSource) OpenBody(ctx context.Context, id store.BodyID) (io.ReadCloser, int64, error) {
+	if err := s.Pacer.Wait(ctx, backup.MessageCost); err != nil {
+		return nil, 0, err
+	}
+	r, size, err := s.Replica.OpenEncoded(ctx, id)
+	if err != nil {
+		return nil, 0, err
+	}
+	return s.Pacer.Reader(ctx, r), size, nil
+}

@@ -1,0 +1,86 @@
+package join
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// Register adds the admin method "invite".
+func (s *Server) Register(a *admin.Server) {
+	admin.Handle(a, "invite", s.Invite)
+	a.Describe(admin.Method{Name: "invite", Summary: "Create a join token for a new node", Effect: admin.Repairs, Who: admin.Local, Logged: "valid_minutes frontend"})
+}
+
+// Invite creates a join token that admits one node.
+func (s *Server) Invite(ctx context.Context, r admin.InviteRequest) (admin.InviteResponse, error) {
+	if r.ValidMinutes < 1 || r.ValidMinutes > 7*24*60 {
+		return admin.InviteResponse{}, store.Errorf(store.ErrInvalid, "a join token must be valid for between 1 minute and 7 days")
+	}
+	raw := make([]byte, 24)
+	if _, err := rand.Read(raw); err != nil {
+		return admin.InviteResponse{}, err
+	}
+	secret := base64.RawURLEncoding.EncodeToString(raw)
+	put := s.putInvite
+	if r.FrontEnd {
+		put = s.InviteFrontEnd
+	}
+	if err := put(ctx, sha256.Sum256([]byte(secret)), time.Duration(r.ValidMinutes)*time.Minute); err != nil {
+		return admin.InviteResponse{}, err
+	}
+	// A cluster that was just founded has a leader before it has its CA.
+	soon, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	ca, err := s.WaitAuthority(soon)
+	if err != nil {
+		return admin.InviteResponse{}, store.Errorf(store.ErrUnavailable, "wait for the cluster's CA: %w", err)
+	}
+	pin := ca.Pin()
+	i := Token{Pin: hex.EncodeToString(pin[:]), Secret: secret, FrontEnd: r.FrontEnd}
+	for _, member := range s.Cluster.Configuration().Servers {
+		i.Addresses = append(i.Addresses, member.Address)
+	}
+	for _, member := range s.Cluster.Configuration().Servers { // in case the new node cannot resolve the name
+		if reached := s.Cluster.Addresses(member.ID)[0]; !slices.Contains(i.Addresses, reached) {
+			i.Addresses = append(i.Addresses, reached)
+		}
+	}
+	if _, domain, _ := strings.Cut(s.Node.Hostname, "."); strings.Contains(domain, ".") {
+		i.Domain = domain
+	}
+	token, err := i.encode()
+	return admin.InviteResponse{Token: token}, err
+}
+
+func (s *Server) putInvite(ctx context.Context, hash [32]byte, valid time.Duration) error {
+	v := s.Replica.View()
+	cr, err := v.Cluster()
+	v.Close()
+	if err != nil {
+		return err
+	}
+	_, err = s.Replica.Propose(ctx, func(c *storepb.Command) {
+		c.Op = &storepb.Command_PutInvite{PutInvite: &storepb.PutInvite{SecretHash: hash[:], ExpiresTick: cr.TicksMs + uint64(valid.Milliseconds())}}
+	})
+	return err
+}
+
+// InviteWithHash implements maintenance.Config.Invite.
+func (s *Server) InviteWithHash(ctx context.Context, validMinutes int) (token string, hash [32]byte, err error) {
+	made, err := s.Invite(ctx, admin.InviteRequest{ValidMinutes: validMinutes})
+	if err != nil {
+		return "", hash, err
+	}
+	i, _, err := ParseToken(made.Token)
+	return made.Token, sha256.Sum256([]byte(i.Secret)), err
+}

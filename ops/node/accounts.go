@@ -1,0 +1,60 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"github.com/quorumail/quorumail/ops/authority"
+	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/directory"
+	"github.com/quorumail/quorumail/ops/directory/ldapsource"
+	"github.com/quorumail/quorumail/ops/directory/lists"
+	"github.com/quorumail/quorumail/ops/node/internal/accesspath"
+	"github.com/quorumail/quorumail/protocol/sieve/scripts"
+	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/protocol/web/access"
+	"github.com/quorumail/quorumail/protocol/web/selfservice"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// openDirectory creates the directory and the parts that guard access to its accounts.
+func (n *node) openDirectory() (err error) {
+	n.sources, err = ldapsource.New(ldapsource.Config{Store: n.replica, Sealer: &n.keys.Sealer, Leads: n.roster.IsLeader, Now: time.Now, Logger: n.log,
+		RememberLogins: func() time.Duration { return config.AuthRememberLogins.From(n.directory.Lookup) }})
+	if err != nil {
+		return err
+	}
+	n.accessPaths = &accesspath.List{} // filled in below
+	n.directory, err = directory.New(directory.Config{Node: n.cfg.Name, Store: n.replica, Administrators: authority.Administrators,
+		EndAccess: n.accessPaths.OnAccountChange, Sources: n.sources, SaltKey: n.keys.SaltKey, Seal: n.keys.Sealer.Seal,
+		RefusedElsewhere: n.roster.RefusedLogins, Metrics: n.meters.Directory, Logger: n.log,
+		Elsewhere: func(ctx context.Context, a smtp.Address) error { return n.mailflow.CheckRoute(ctx, a) },
+		Try:       func(ctx context.Context, name, value string) error { return n.mailflow.TrySetting(ctx, name, value) }})
+	if err != nil {
+		return err
+	}
+	n.lists = lists.New(lists.Config{Store: n.replica, Directory: n.directory, Logger: n.log})
+	n.scripts = scripts.New(scripts.Config{Store: n.replica, HasSecondFactor: access.HasSecondFactor,
+		Announce: func(ctx context.Context, owner *storepb.Account, addresses []string, memos []*storepb.MemoChange) error {
+			return n.mailflow.AnnounceForwarding(ctx, owner, addresses, memos)
+		}})
+	// It uses the time of most nodes, because a wrong local clock would reject every one-time code.
+	n.access = access.New(access.Config{Store: n.replica, Directory: n.directory.WebAuth(), Sealer: &n.keys.Sealer, TicketKey: n.keys.TicketKey,
+		IdleTime: n.sessionIdleTime, Now: n.roster.Now,
+		Tell: func(ctx context.Context, l access.Login, e access.Event) { n.mailflow.NotifyAccessChange(ctx, l, e) }})
+	*n.accessPaths = accesspath.List{Store: n.replica, Directory: n.directory, Access: n.access, Scripts: n.scripts, Logger: n.log}
+	return nil
+}
+
+func (n *node) sessionIdleTime(remembered bool) time.Duration {
+	if remembered {
+		return config.WebRememberedSessionIdle.From(n.directory.Lookup)
+	}
+	return config.WebSessionIdle.From(n.directory.Lookup)
+}
+
+func (n *node) selfService() selfservice.Service {
+	return selfservice.Service{Access: n.access, Passwords: n.directory.SelfService(), Scripts: n.scripts, Setup: n.clientSetup(),
+		AccessPaths:       n.accessPaths,
+		MinPasswordLength: func() int { return config.AuthMinPasswordLength.From(n.directory.Lookup) }}
+}

@@ -1,0 +1,68 @@
+package node
+
+import (
+	"path/filepath"
+
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/admin/openapi"
+	"github.com/quorumail/quorumail/ops/adminapi"
+	"github.com/quorumail/quorumail/ops/audit"
+	"github.com/quorumail/quorumail/ops/authority"
+	"github.com/quorumail/quorumail/ops/directory/ruletrial"
+	"github.com/quorumail/quorumail/ops/moving/intake"
+	"github.com/quorumail/quorumail/ops/node/internal/process"
+	"github.com/quorumail/quorumail/ops/node/internal/status"
+	"github.com/quorumail/quorumail/ops/undelete"
+)
+
+// openAdmin creates the admin API, which several listeners share. It comes after all parts that
+// serve its methods, and before the listeners.
+func (n *node) openAdmin() error {
+	s, err := admin.New(n.cfg.DataDir, n.log)
+	if err != nil {
+		return err
+	}
+	s.Memory = n.memory
+	n.registerAdmin(s)
+	n.admin = s
+	n.authority = authority.New(authority.Config{Server: s, Store: n.replica, Now: n.roster.Now, Logger: n.log,
+		Postmaster: n.directory.PostmasterIn, CheckPassword: n.directory.CheckNewPassword})
+	n.audit = audit.New(audit.Config{Store: n.replica, Node: n.cfg.Name, SpoolDir: filepath.Join(n.cfg.DataDir, "audit"), Now: n.roster.Now, Logger: n.log})
+	n.audit.Register(s)
+	openapi.Register(s, n.version)
+	return nil
+}
+
+// registerAdmin lets each part add its admin methods.
+func (n *node) registerAdmin(s *admin.Server) {
+	n.sources.Register(s)
+	n.directory.Register(s)
+	n.lists.Register(s)
+	ruletrial.Register(s, n.directory)
+	n.directory.RegisterAccess(s, n.access)
+	n.accessPaths.Register(s)
+	api := adminapi.New(adminapi.Config{Store: n.replica, Self: string(n.id.ID), Secrets: &n.keys.Sealer, Reporter: n.mailflow.Reporter, Logger: n.log})
+	api.Register(s)
+	api.RegisterSpam(s, n.mailflow.SpamSite, n.directory.Lookup)
+	api.RegisterSieve(s, n.scripts, n.mailflow.Sorter)
+	n.backups.Register(s)
+	n.backupSource.Register(s)
+	intake.New(n.replica).Register(s)
+	undelete.New(n.replica).Register(s)
+	n.planner.Register(s)
+	n.zones.Register(s)
+	status.Register(s, n.status.Status)
+	n.surveyor.Register(s)
+	n.alerter.Register(s)
+	n.weekly.Register(s)
+	n.mailflow.Register(s)
+	n.joins.Register(s)
+	n.stateCheck.Register(s)
+	n.maintenance.Register(s)
+	n.roster.Register(s)
+	n.talker.RegisterAdmin(s)
+	n.keys.Trust.Register(s)
+	n.renewal.Register(s)
+	process.RegisterUsage(s, n.cluster)
+	process.RegisterLogLevel(s, n.level, n.log)
+}

@@ -1,0 +1,137 @@
+package node
+
+import (
+	"context"
+	"net"
+	"path/filepath"
+	"time"
+
+	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/membership"
+	"github.com/quorumail/quorumail/ops/membership/join"
+	"github.com/quorumail/quorumail/ops/membership/maintenance"
+	"github.com/quorumail/quorumail/ops/node/identity"
+	"github.com/quorumail/quorumail/ops/node/internal/adapt"
+	"github.com/quorumail/quorumail/ops/node/internal/clusterkeys"
+	"github.com/quorumail/quorumail/ops/node/internal/process"
+	"github.com/quorumail/quorumail/ops/node/internal/ready"
+	"github.com/quorumail/quorumail/ops/node/internal/roster"
+	"github.com/quorumail/quorumail/ops/node/internal/statecheck"
+	"github.com/quorumail/quorumail/ops/node/internal/status"
+	"github.com/quorumail/quorumail/ops/node/machine"
+	"github.com/quorumail/quorumail/ops/node/trust"
+	"github.com/quorumail/quorumail/ops/seal"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/replica"
+)
+
+// openCluster creates the parts that depend on the state, and starts to take part in the cluster.
+func (n *node) openCluster(ctx context.Context, creds identity.Credentials, j *join.Joiner) (err error) {
+	port, err := transport.Open(transport.Config{Listen: n.cfg.Cluster.Listen, CertPEM: creds.Cert, KeyPEM: creds.Key, CAPEM: creds.CA, Network: n.platform.network, Logger: n.log})
+	if err != nil {
+		return err
+	}
+	n.port.Store(port)
+	defer func() {
+		if err != nil {
+			port.Close()
+		}
+	}()
+	if j != nil {
+		if err := j.FetchState(ctx, port, n.cfg.DataDir, creds, machine.Of(n.machine), n.platform.fs); err != nil {
+			return err
+		}
+	}
+	log, peers := &adapt.Log{}, adapt.NewPeers(n.log)
+	if err := n.openReplica(log, peers); err != nil {
+		return err
+	}
+	entries := uint64(n.cfg.Raft.SnapshotEntries)
+	_, err = cluster.Open(ctx, cluster.Config{ID: n.id.ID, DataDir: n.cfg.DataDir, Advertise: n.cfg.Cluster.Advertise, Start: n.id.Starts,
+		Machine: machine.Of(n.machine), Port: port, LogStore: n.cfg.Raft.LogStore, Heartbeat: n.cfg.Raft.Heartbeat, Logger: n.log, OnFatal: n.fatal,
+		SnapshotEntries: entries, TrailingEntries: 4 * entries, FS: n.platform.fs, SegmentBytes: n.platform.logSegmentBytes, Refuse: n.roster.RejectRemoved,
+		Join: func(ctx context.Context, from net.Addr, req []byte) ([]byte, error) {
+			return n.joins.Admit(ctx, from, req)
+		},
+		Before: func(c *cluster.Node) error {
+			log.Node = c
+			peers.Attach(c)
+			n.attachCluster(c, creds)
+			return statecheck.RestoreInlineBodies(n.machine, n.blobs, n.replica, c, n.log)
+		}})
+	return err
+}
+
+// openReplica creates the replica and the parts that use it. They propose nothing before the
+// cluster is open.
+func (n *node) openReplica(log replica.Log, peers replica.Peers) (err error) {
+	n.replica, err = replica.New(replica.Config{Self: store.ServerID(n.id.ID), DataIncarnation: n.id.Incarnation(), Boot: n.id.Starts,
+		Name: n.cfg.Name, Address: n.cfg.Cluster.Advertise, Machine: n.machine, Blobs: n.blobs, Log: log, Peers: peers,
+		SpoolDir: filepath.Join(n.cfg.DataDir, "blobs"), FreeBytes: n.freeBytes, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes,
+		Lag: func() uint64 { return n.roster.Lag() }, Metrics: n.meters.Replica, Logger: n.log,
+		Undelete: func() time.Duration { return config.MailboxUndeleteWindow.From(n.directory.Lookup) }})
+	if err != nil {
+		return err
+	}
+	n.ready = &ready.State{Replica: n.replica}
+	n.keys = &clusterkeys.Keys{DataDir: n.cfg.DataDir, Replica: n.replica}
+	n.roster = &roster.Roster{Node: n.cfg, ID: n.id.ID, Version: n.version, Replica: n.replica, Ready: n.ready, Logger: n.log,
+		ClientAddresses: n.ports.Configured(n.clientListeners()),
+		RemoveFrontEnd:  func(ctx context.Context, name string) (string, error) { return n.gateway.Remove(ctx, name) }}
+	if err := n.openDirectory(); err != nil {
+		return err
+	}
+	n.openSite()
+	return n.newMailflow()
+}
+
+// attachCluster creates the parts that need the cluster. It runs before the cluster serves other
+// nodes, which would mistake a missing call for an older version.
+func (n *node) attachCluster(c *cluster.Node, creds identity.Credentials) {
+	n.cluster = c
+	n.keys.Trust = trust.New(trust.Config{ID: n.id.ID, DataDir: n.cfg.DataDir, Credentials: creds, Port: n.port.Load(), Store: n.replica,
+		Sealer: &n.keys.Sealer, Call: c.Call, IsLeader: c.IsLeader, OnSigner: n.certificate.FollowSigner, Now: n.roster.Now, Logger: n.log})
+	c.Handle(trust.Method, n.keys.Trust.Answer)
+	n.secretsKey = seal.NewKeeper(seal.Config{DataDir: n.cfg.DataDir, Store: n.replica, Sealer: &n.keys.Sealer, Logger: n.log,
+		OnKey: n.mailflow.Reload, Call: c.Call, Others: n.roster.Others})
+	c.Handle(seal.Method, n.secretsKey.Answer)
+	n.status = &status.Reporter{Node: n.cfg, Version: n.version, Cluster: c}
+	n.status.ServeSurveys()
+	n.openMembership()
+	n.openMaintenance()
+	n.stateCheck = statecheck.New(n.machine, c)
+	process.ServeUsage(c)
+}
+
+func (n *node) openMembership() {
+	c, st := n.cluster, roster.Store{Replica: n.replica}
+	n.manager = membership.New(membership.Config{Self: n.id.ID, Cluster: c, State: st, Bodies: n.replica, Calls: c, Logger: n.log,
+		RaiseAfter: func() time.Duration { return config.ClusterFinishUpgradeAfter.From(n.directory.Lookup) }})
+	n.manager.Register()
+	n.talker = membership.NewTalker(membership.TalkConfig{Self: n.id.ID, Name: n.cfg.Name, Listen: n.cfg.Cluster.GossipListen,
+		Advertise: n.cfg.Cluster.GossipAdvertise, Members: c, Keys: st, Calls: c, Logger: n.log, Health: n.roster.Health,
+		Refuse: func(id string) error { return n.roster.RejectRemoved(cluster.ServerID(id)) },
+		Deliver: func(batch []byte) {
+			if err := n.rates.Receive(batch); err != nil {
+				n.log.Debug("failed to read another node's rate limit counters", "pkg", "node", "err", err)
+			}
+		}})
+	n.talker.Register()
+	n.roster.Attach(c, n.manager, n.talker)
+	n.roster.ServeRefusedLogins(n.directory.RefusedHere)
+	n.site.Cluster, n.site.Talker = c, n.talker
+	n.presence = membership.NewPresence(membership.PresenceConfig{Name: n.cfg.Name, DataDir: n.cfg.DataDir, Contacts: c.Contacts, NameOf: n.roster.Name, Logger: n.log})
+}
+
+func (n *node) openMaintenance() {
+	n.joins = &join.Server{Node: n.cfg, Version: n.version, Replica: n.replica, Cluster: n.cluster, Authority: n.keys.Trust.Authority,
+		WaitAuthority: n.keys.WaitAuthority, SecretsKey: n.keys.Sealer.FileContent, InviteFrontEnd: n.gateway.Invite,
+		VotersDown: n.roster.VotersDown, Limiter: n.joinLimiter, Now: n.roster.Now, Logger: n.log}
+	n.maintenance = maintenance.New(maintenance.Config{Self: string(n.id.ID), Store: n.replica, Cluster: n.cluster, Membership: n.manager,
+		Gossip: n.talker.Member, Invite: n.joins.InviteWithHash, Logger: n.log})
+	n.joins.Maintenance = n.maintenance
+	n.duty = &maintenance.Duty{Service: n.maintenance, Program: n.version, Ready: n.ready.Check, Quorum: n.ready.ServesReaders}
+	n.cluster.Handle(maintenance.MethodReport, n.duty.Answer)
+}
