@@ -2,8 +2,9 @@ package autoconfig
 
 import (
 	"encoding/xml"
-	"errors"
 	"fmt"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // Description is how mail programs reach a site.
@@ -25,7 +26,7 @@ type User struct {
 }
 
 // ErrNotOffered says that no program could work with the site's listeners.
-var ErrNotOffered = errors.New("this site offers no ports for mail programs to read and send mail")
+var ErrNotOffered = i18n.Errorf(nil, "client-setup.no-listeners", "this server offers mail clients no ports for reading and sending mail")
 
 // Describe takes ports by the names of their services; 0 is off. TLS from the start comes before STARTTLS (RFC 8314 §3).
 func Describe(host string, ports map[string]uint16) Description {

@@ -24,9 +24,9 @@ const (
 func (e OutlookError) Error() string {
 	switch e {
 	case OutlookUnknownAddress:
-		return "The address is of no domain of this server."
+		return "This server does not host the domain of that address."
 	case OutlookNoProvider:
-		return "There are no settings of the kind that was asked for."
+		return "The requested type of settings is not available."
 	}
 	return "Invalid Request: POST an Autodiscover request with an EMailAddress."
 }

@@ -37,7 +37,7 @@ const (
 )
 
 // ErrProtocol says that the other side does not speak this protocol.
-var ErrProtocol = errors.New("carry: a frame that makes no sense")
+var ErrProtocol = errors.New("carry: malformed frame")
 
 // Open begins a session.
 type Open struct {

@@ -17,9 +17,9 @@ import (
 
 var (
 	// ErrDraining is the end of a wait for the client because its session has to end.
-	ErrDraining = errors.New("connection: the session has to end")
+	ErrDraining = errors.New("connection: the server is closing the session")
 	// ErrRevoked is the cause with which a session's draining context ends when the credentials of its account changed.
-	ErrRevoked = errors.New("connection: the login is no longer good")
+	ErrRevoked = errors.New("connection: the login was revoked")
 )
 
 // Conn is a client's connection with the deadlines that Limits name. It is an io.ReadWriter of one session.
@@ -252,7 +252,7 @@ func (c *Conn) serve(base, draining, late context.Context) {
 	defer stopLate()
 	if c.tls && c.carried == nil {
 		if err := c.Handshake(ctx); err != nil {
-			c.srv.cfg.Logger.Debug("tls refused", "pkg", c.srv.cfg.Name, "remote", c.remote, "err", err)
+			c.srv.cfg.Logger.Debug("TLS handshake failed", "pkg", c.srv.cfg.Name, "remote", c.remote, "err", err)
 			cancel()
 			<-closed
 			return

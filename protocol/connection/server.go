@@ -3,8 +3,6 @@ package connection
 import (
 	"context"
 	"crypto/tls"
-	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -14,6 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/store"
 )
@@ -81,17 +80,19 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	defer drain()
 	late, expire := context.WithCancel(base)
 	defer expire()
-	stop := context.AfterFunc(ctx, func() { _ = l.Close() })
-	defer stop()
 
 	var sessions sync.WaitGroup
-	err := s.accept(ctx, l, func(c *Conn) {
+	err := ratelimit.Accept(ctx, l, s.cfg.Logger.With("pkg", s.cfg.Name), func(nc net.Conn) {
+		c := newConn(s, nc)
+		if reason := s.admit(c); reason != "" {
+			s.refuse(c, reason)
+			return
+		}
 		sessions.Go(func() {
 			defer s.forget(c)
 			c.serve(base, draining, late)
 		})
 	})
-	_ = l.Close() // a second time where ctx ended
 	drain()
 	done := make(chan struct{})
 	go func() { sessions.Wait(); close(done) }()
@@ -101,7 +102,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 			return err
 		}
 		s.cut.CompareAndSwap(0, int64(s.Open()))
-		s.cfg.Logger.Warn("closing sessions that did not end", "pkg", s.cfg.Name)
+		s.cfg.Logger.Warn("sessions failed to finish before the shutdown timeout, closing them", "pkg", s.cfg.Name)
 		end()
 	}
 	<-done
@@ -128,40 +129,6 @@ func (s *Server) ended(done <-chan struct{}) bool {
 		return true
 	case <-deadline.C:
 		return false
-	}
-}
-
-// accept runs until ctx ends or the listener breaks.
-func (s *Server) accept(ctx context.Context, l net.Listener, start func(*Conn)) error {
-	var pause time.Duration
-	for {
-		nc, err := l.Accept()
-		if ctx.Err() != nil {
-			if err == nil {
-				_ = nc.Close()
-			}
-			return nil
-		}
-		if err != nil {
-			if errors.Is(err, net.ErrClosed) {
-				return fmt.Errorf("accept on %v: %w", l.Addr(), err)
-			}
-			// Out of descriptors or the like: it passes.
-			pause = min(max(2*pause, 5*time.Millisecond), time.Second)
-			s.cfg.Logger.Warn("accept", "pkg", s.cfg.Name, "err", err, "pause", pause)
-			select {
-			case <-time.After(pause):
-			case <-ctx.Done():
-			}
-			continue
-		}
-		pause = 0
-		c := newConn(s, nc)
-		if reason := s.admit(c); reason != "" {
-			s.refuse(c, reason)
-			continue
-		}
-		start(c)
 	}
 }
 

@@ -40,7 +40,7 @@ type arcSet struct {
 // maxSets: RFC 8617 §4.2.1.
 const maxSets = 50
 
-var errSets = errors.New("the sets are not complete and numbered from 1")
+var errSets = errors.New("the ARC sets are incomplete or not numbered from 1")
 
 // parseSets: RFC 8617 §5.2, steps 1 to 3.
 func parseSets(fields map[string][]mime.Field) ([]arcSet, error) {

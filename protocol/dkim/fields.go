@@ -58,7 +58,7 @@ func readHeader(r *bufio.Reader) (mime.Header, error) {
 			break // a message may end with its header
 		}
 		if raw = append(raw, b...); len(raw) > MaxHeaderBytes {
-			return nil, fmt.Errorf("%w: a header of more than %d bytes", ErrUnsignable, MaxHeaderBytes)
+			return nil, fmt.Errorf("%w: the header exceeds %d bytes", ErrUnsignable, MaxHeaderBytes)
 		}
 		if err != nil && err != io.EOF && !errors.Is(err, bufio.ErrBufferFull) {
 			return nil, fmt.Errorf("read header: %w", err)
@@ -71,7 +71,7 @@ func readHeader(r *bufio.Reader) (mime.Header, error) {
 	}
 	for _, f := range h {
 		if f.Name == "" { // verifiers differ in what they take such a line for
-			return nil, fmt.Errorf("%w: a line of its header that is no field", ErrUnsignable)
+			return nil, fmt.Errorf("%w: malformed header line", ErrUnsignable)
 		}
 	}
 	return h, nil
@@ -96,7 +96,7 @@ func choose(h mime.Header) (fields []byte, names []string, err error) {
 			n++
 		}
 		if total += n * (len(name) + 1); total > maxNames {
-			return nil, nil, fmt.Errorf("%w: %d fields of the name %s", ErrUnsignable, counts[strings.ToLower(name)], name)
+			return nil, nil, fmt.Errorf("%w: %d %s header fields", ErrUnsignable, counts[strings.ToLower(name)], name)
 		}
 		for range n {
 			names = append(names, name)

@@ -82,7 +82,7 @@ func asciiDomain(domain string) (string, error) {
 	}
 	ascii, err := smtp.ASCIIDomain(parsed)
 	if err != nil || strings.HasPrefix(ascii, "[") {
-		return "", fmt.Errorf("%w: %q is no domain name", ErrKey, domain)
+		return "", fmt.Errorf("%w: %q is not a valid domain name", ErrKey, domain)
 	}
 	return ascii, nil
 }
@@ -91,10 +91,10 @@ func asciiDomain(domain string) (string, error) {
 func (k Key) checkNames() error {
 	selector, err := asciiDomain(k.Selector)
 	if err != nil || selector != k.Selector {
-		return fmt.Errorf("%w: selector %q: labels of small letters, digits and hyphens are needed", ErrKey, k.Selector)
+		return fmt.Errorf("%w: selector %q: use only lower-case letters, digits, hyphens and dots", ErrKey, k.Selector)
 	}
 	if domain, err := asciiDomain(k.Domain); err != nil || domain != k.Domain {
-		return fmt.Errorf("%w: domain %q: a domain name in small letters with A-labels is needed", ErrKey, k.Domain)
+		return fmt.Errorf("%w: domain %q: use the lower-case ASCII (Punycode) form of the name", ErrKey, k.Domain)
 	}
 	if name := k.name(); len(name) > smtp.MaxDomainBytes {
 		return fmt.Errorf("%w: %q is too long for the DNS", ErrKey, name)
@@ -124,7 +124,7 @@ func (k Key) signer() (crypto.Signer, error) {
 			return p, nil
 		}
 	}
-	return nil, fmt.Errorf("%w: %s: the private key is not for %s of at least %d bits", ErrKey, k.name(), k.Algorithm, minRSABits)
+	return nil, fmt.Errorf("%w: %s: the private key is not an %s key of at least %d bits", ErrKey, k.name(), k.Algorithm, minRSABits)
 }
 
 // String names the key, without its secret.

@@ -19,7 +19,7 @@ type Resolver interface {
 // maxRecordBytes bounds the size of a key, and so what one signature can cost. It has room for 8192 bits; RFC 8301 §3.2 asks for 4096.
 const maxRecordBytes = 1600
 
-var errNoAnswer = errors.New("no answer from the DNS")
+var errNoAnswer = errors.New("DNS lookup failed")
 
 // keyRecord fetches the signer's key (RFC 6376 §6.1.2). Other texts may stand beside it.
 func (s *signature) keyRecord(ctx context.Context, r Resolver) (string, error) {
@@ -28,7 +28,7 @@ func (s *signature) keyRecord(ctx context.Context, r Resolver) (string, error) {
 		return "", errNoAnswer
 	}
 	if len(texts) == 0 {
-		return "", errors.New("there is no key")
+		return "", errors.New("no key is published")
 	}
 	text := texts[max(0, slices.IndexFunc(texts, isKeyRecord))]
 	if len(text) > maxRecordBytes {
@@ -59,7 +59,7 @@ func (s *signature) verifyDigest(ctx context.Context, r Resolver, digest []byte)
 	case record["p"] == "":
 		return errors.New("the key is revoked")
 	case !record.allows("k", string(s.algorithm)), !record.allows("h", "sha256"), !record.allows("s", "email") && !record.allows("s", "*"):
-		return errors.New("the key is not for such signatures")
+		return errors.New("the key does not allow this type of signature")
 	case s.algorithm == Ed25519:
 		return verifyEd25519(record.binary("p"), digest, s.value)
 	}

@@ -21,7 +21,7 @@ import (
 func (s *Signer) Seal(ctx context.Context, m *Message, r Resolver, results string, now time.Time) ([]byte, error) {
 	k := slices.IndexFunc(s.keys, func(k Key) bool { return k.Algorithm == RSA })
 	if k < 0 || len(m.fields["from"]) != 1 {
-		return nil, fmt.Errorf("%w: a seal takes an RSA key and one From field", ErrUnsignable)
+		return nil, fmt.Errorf("%w: an ARC seal requires an RSA key and one From field", ErrUnsignable)
 	}
 	chain, err := m.VerifyChain(ctx, r)
 	if err != nil {
@@ -29,7 +29,7 @@ func (s *Signer) Seal(ctx context.Context, m *Message, r Resolver, results strin
 	}
 	sets, err := parseSets(m.fields)
 	if err != nil || chain.Value == "fail" || len(sets) == maxSets {
-		return nil, fmt.Errorf("%w: its ARC chain: %s", ErrUnsignable, cmp.Or(chain.Reason, "it is full"))
+		return nil, fmt.Errorf("%w: ARC chain: %s", ErrUnsignable, cmp.Or(chain.Reason, "too many sets"))
 	}
 	body, err := m.hashBody(true)
 	if err != nil {

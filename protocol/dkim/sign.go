@@ -130,7 +130,7 @@ func (g *blankGuard) Write(p []byte) (int, error) {
 			continue
 		}
 		if g.n++; g.n > maxBlank {
-			return 0, fmt.Errorf("%w: more than %d blanks in a row", ErrUnsignable, maxBlank)
+			return 0, fmt.Errorf("%w: more than %d consecutive whitespace characters", ErrUnsignable, maxBlank)
 		}
 	}
 	return g.w.Write(p)

@@ -106,7 +106,7 @@ func isSelector(s string) bool {
 // require notes the first tag that is wrong.
 func (s *signature) require(tag string, ok bool) {
 	if !ok && s.err == nil {
-		s.err = fmt.Errorf("tag %s is missing or not acceptable", tag)
+		s.err = fmt.Errorf("tag %s is missing or invalid", tag)
 	}
 }
 

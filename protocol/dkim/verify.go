@@ -34,9 +34,9 @@ type Result struct {
 }
 
 var (
-	errChanged      = errors.New("the message is not the one that was signed")
+	errChanged      = errors.New("the signature does not match the message")
 	errPartlySigned = errors.New("only a part of the message is signed")
-	errTooCostly    = errors.New("too long a header or too many blank lines are signed")
+	errTooCostly    = errors.New("the signed header is too long, or the body has too many blank lines")
 	errUnread       = errors.New("read the body")
 )
 
@@ -126,7 +126,7 @@ func verifyFirst(message io.Reader, record string) (err error) {
 	all, err := dkim.VerifyWithOptions(message, &dkim.VerifyOptions{MaxVerifications: 1, LookupTXT: func(string) ([]string, error) { return []string{record}, nil }})
 	switch {
 	case len(all) == 0:
-		return errors.Join(errors.New("the signature cannot be read"), err)
+		return errors.Join(errors.New("malformed signature"), err)
 	case all[0].Err == nil || dkim.IsPermFail(all[0].Err):
 		return all[0].Err
 	}

@@ -80,7 +80,7 @@ func (p *parser) id() any {
 		p.sp()
 		value, _ := p.nstring()
 		if len(key) > 30 || len(value) > 1024 || len(args.Fields) >= 30 {
-			p.fail("too much in ID")
+			p.fail("ID parameters too long")
 			return
 		}
 		args.Fields[strings.ToLower(key)] = value

@@ -71,7 +71,7 @@ func (p *parser) metadataOptions(args *GetMetadataArgs) {
 			p.sp()
 			depth, known := map[string]int{"0": 0, "1": 1, "INFINITY": -1}[p.keyword()]
 			if !known {
-				p.fail("DEPTH is 0, 1 or infinity")
+				p.fail("DEPTH must be 0, 1 or infinity")
 			}
 			args.Depth = depth
 		default:

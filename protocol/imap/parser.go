@@ -295,7 +295,7 @@ func (p *parser) numSet() NumSet {
 	case err != nil:
 		p.fail("message set expected")
 	case len(set.Ranges) > p.maxRanges:
-		p.fail("message set of too many ranges")
+		p.fail("too many ranges in message set")
 	}
 	return set
 }

@@ -17,7 +17,7 @@ func (p *parser) search() any {
 	}
 	if p.skipWord("CHARSET") {
 		if p.noCharset { // RFC 6855 §3: all strings are UTF-8 by then
-			p.fail("no CHARSET after UTF8=ACCEPT")
+			p.fail("CHARSET is not allowed after UTF8=ACCEPT")
 		}
 		p.sp()
 		args.Charset = strings.ToUpper(p.astring())
@@ -144,7 +144,7 @@ const maxSearchText = 2 << 10
 // overLimit refuses a search that is right, but too much.
 func (p *searchParser) overLimit(text string) {
 	if p.err == nil {
-		p.fail("search over a limit")
+		p.fail("search limit exceeded")
 		p.refusal = &RefusedError{Code: CodeLimit, Text: text}
 	}
 }

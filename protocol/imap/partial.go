@@ -54,6 +54,6 @@ func (p *parser) searchPartial(args *SearchArgs) {
 // checkPartial: RFC 9394 §3.1: "either one PARTIAL, one ALL, or neither PARTIAL nor ALL is allowed".
 func (p *parser) checkPartial(opts []SearchReturn) {
 	if slices.Contains(opts, ReturnPartial) && slices.Contains(opts, ReturnAll) {
-		p.fail("PARTIAL and ALL exclude each other")
+		p.fail("PARTIAL and ALL are mutually exclusive")
 	}
 }

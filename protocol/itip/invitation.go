@@ -78,7 +78,7 @@ func Parse(raw []byte) (*Invitation, error) {
 
 func readCalendar(raw []byte) (*ics.Calendar, error) {
 	if len(raw) > MaxBytes {
-		return nil, fmt.Errorf("the calendar has more than %d bytes", MaxBytes)
+		return nil, fmt.Errorf("the calendar exceeds %d bytes", MaxBytes)
 	}
 	// What does not decode may still be UTF-8 that was folded in the middle of a letter (RFC 5545 §3.1).
 	if text, err := textfile.Decode(raw); err == nil {

@@ -23,13 +23,13 @@ const (
 // Reply is the iCalendar text with which an attendee answers (RFC 5546 §3.2.3). Its moments are in UTC, so it needs no zones.
 func (inv *Invitation) Reply(attendee Person, now time.Time) (string, error) {
 	if inv.Method != "request" || inv.Cancelled || inv.Organizer == nil || inv.UID == "" {
-		return "", errors.New("the event asks for no answer, or lacks an organizer or a UID")
+		return "", errors.New("the event does not request a reply, or has no organizer or UID")
 	}
 	if attendee.Status != Accepted && attendee.Status != Tentative && attendee.Status != Declined {
-		return "", fmt.Errorf("the answer %.40q is none of accepted, tentative and declined", attendee.Status)
+		return "", fmt.Errorf("invalid reply %.40q: use accepted, tentative or declined", attendee.Status)
 	}
 	if parsed, err := mail.ParseAddress(attendee.Email); err != nil || parsed.Address != attendee.Email {
-		return "", fmt.Errorf("%.80q is no address", attendee.Email)
+		return "", fmt.Errorf("%.80q is not a valid address", attendee.Email)
 	}
 	calendar := ics.NewCalendar()
 	calendar.SetProductId("-//Quorumail//Mail page//EN")

@@ -75,7 +75,7 @@ func readTime(calendar *ics.Calendar, p *ics.IANAProperty, addDays int) (Time, e
 	}
 	t, ok := parseTime(p.Value)
 	if !ok {
-		return t, fmt.Errorf("%s %.40q is no date or time", p.IANAToken, p.Value)
+		return t, fmt.Errorf("%s %.40q is not a valid date or time", p.IANAToken, p.Value)
 	}
 	t.At = t.At.AddDate(0, 0, addDays)
 	if t.Kind == Floating {

@@ -21,7 +21,7 @@ func NewProblem(status int, kind, format string, args ...any) *Problem {
 
 // OverLimit says that a request is over a limit that the session announces.
 func OverLimit(status int, limit string, value int64) *Problem {
-	p := NewProblem(status, "limit", "%s is %d", limit, value)
+	p := NewProblem(status, "limit", "request exceeds %s (%d)", limit, value)
 	p.Limit = limit
 	return p
 }
@@ -61,6 +61,7 @@ type SetError struct {
 
 	// Reasons is our own: what is wrong with a script, by language.
 	Reasons map[string]string `json:"reasons,omitempty"`
+	Line    int               `json:"line,omitempty"` // of an error in a Sieve script
 }
 
 // Refuse makes a SetError of a type, such as "overQuota".

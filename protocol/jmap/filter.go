@@ -32,10 +32,10 @@ func ParseFilter(raw json.RawMessage) (*Filter, error) {
 func parseFilter(raw json.RawMessage, room *int) (*Filter, error) {
 	var fields map[string]json.RawMessage
 	if json.Unmarshal(raw, &fields) != nil || fields == nil {
-		return nil, InvalidArguments("a filter is an object")
+		return nil, InvalidArguments("filter must be an object")
 	}
 	if *room -= max(1, len(fields)); *room < 0 || len(raw) > maxFilterBytes {
-		return nil, Fail("unsupportedFilter", "a filter can have %d conditions and %d bytes", maxFilterNodes, maxFilterBytes)
+		return nil, Fail("unsupportedFilter", "a filter can have at most %d conditions and %d bytes", maxFilterNodes, maxFilterBytes)
 	}
 	if fields["operator"] != nil {
 		return parseOperator(raw, room)
@@ -53,7 +53,7 @@ func parseOperator(raw json.RawMessage, room *int) (*Filter, error) {
 		Conditions []json.RawMessage
 	}
 	if Decode(raw, &op) != nil || op.Conditions == nil || !slices.Contains([]string{"AND", "OR", "NOT"}, op.Operator) {
-		return nil, InvalidArguments("an operator is AND, OR or NOT, and has a list of conditions")
+		return nil, InvalidArguments("operator must be AND, OR or NOT, with a list of conditions")
 	}
 	f := &Filter{Operator: op.Operator}
 	for _, condition := range op.Conditions {
@@ -71,7 +71,7 @@ func CompileFilter[T any](f *Filter, leaf func(name string, value json.RawMessag
 	if f.Operator == "" {
 		test, err := leaf(f.Name, f.Value)
 		if test == nil && err == nil {
-			err = Fail("unsupportedFilter", "there is no condition %q", f.Name)
+			err = Fail("unsupportedFilter", "unknown filter condition %q", f.Name)
 		}
 		return test, err
 	}

@@ -10,12 +10,12 @@ func (p Patch) Apply(record Object) error {
 	for path, raw := range p {
 		tokens := splitPointer(path)
 		if len(tokens) > maxPointerDepth || p.hasAbove(path) {
-			return Refuse("invalidPatch", "%q lies too deep, or within something that the same patch replaces", path)
+			return Refuse("invalidPatch", "%q is nested too deeply, or is inside a value that the same patch replaces", path)
 		}
 		parent, last := record, tokens[len(tokens)-1]
 		for _, token := range tokens[:len(tokens)-1] {
 			if parent, _ = parent[token].(Object); parent == nil {
-				return Refuse("invalidPatch", "%q is no object, so there is no %q", token, path)
+				return Refuse("invalidPatch", "%q is not an object, so %q cannot be patched", token, path)
 			}
 		}
 		var value any

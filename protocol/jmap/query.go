@@ -32,11 +32,11 @@ const maxComparators = 16
 // Prepare implements Arguments.
 func (s *Search) Prepare(func(string) string) error {
 	if len(s.Sort) > maxComparators {
-		return Fail("unsupportedSort", "an order can have %d keys", maxComparators)
+		return Fail("unsupportedSort", "sort can have at most %d comparators", maxComparators)
 	}
 	for _, c := range s.Sort {
 		if c.Collation != "" && !slices.Contains(Collations, c.Collation) {
-			return Fail("unsupportedSort", "there is no collation %q", c.Collation)
+			return Fail("unsupportedSort", "unknown collation %q", c.Collation)
 		}
 	}
 	return nil
@@ -126,7 +126,7 @@ type AddedItem struct {
 // Answer makes the answer of what may have left its place, and what has a new one, in ascending order.
 func (a *QueryChangesArgs) Answer(state string, total int, removed []string, added []AddedItem) (*QueryChangesResult, error) {
 	if n := uint(len(removed) + len(added)); a.MaxChanges != nil && n > *a.MaxChanges {
-		return nil, Fail("tooManyChanges", "there are %d changes", n)
+		return nil, Fail("tooManyChanges", "%d changes exceed maxChanges", n)
 	}
 	res := &QueryChangesResult{AccountID: a.AccountID, OldQueryState: a.SinceQueryState, NewQueryState: state, Removed: removed, Added: added}
 	if a.CalculateTotal {

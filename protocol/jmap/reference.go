@@ -35,7 +35,7 @@ func ResolveReferences(args json.RawMessage, earlier []Invocation) (json.RawMess
 		}
 		// An echo of two references to the answer before would double with each call.
 		if size += len(value); size > MaxRequestBytes || references > maxReferences {
-			return nil, Fail("requestTooLarge", "a call can have %d references, which make %d bytes of arguments", maxReferences, MaxRequestBytes)
+			return nil, Fail("requestTooLarge", "a call can have at most %d result references and %d bytes of resolved arguments", maxReferences, MaxRequestBytes)
 		}
 		resolved[name] = value
 	}
@@ -50,18 +50,18 @@ func MayHaveReferences(args json.RawMessage) bool {
 func follow(reference json.RawMessage, earlier []Invocation) (json.RawMessage, error) {
 	var ref struct{ ResultOf, Name, Path string }
 	if Decode(reference, &ref) != nil {
-		return nil, Fail("invalidResultReference", "a reference has resultOf, name and path")
+		return nil, Fail("invalidResultReference", "a result reference requires resultOf, name and path")
 	}
 	i := slices.IndexFunc(earlier, func(answer Invocation) bool { return answer.CallID == ref.ResultOf })
 	if i < 0 || earlier[i].Name != ref.Name {
-		return nil, Fail("invalidResultReference", "the call %q was not answered with %q", ref.ResultOf, ref.Name)
+		return nil, Fail("invalidResultReference", "call %q has no response named %q", ref.ResultOf, ref.Name)
 	}
 	if tokens := splitPointer(ref.Path); tokens[0] == "" && len(tokens) <= maxPointerDepth {
 		if value, ok := evaluate(earlier[i].Args, tokens[1:]); ok {
 			return value, nil
 		}
 	}
-	return nil, Fail("invalidResultReference", "the answer to %q has nothing at %q", ref.ResultOf, ref.Path)
+	return nil, Fail("invalidResultReference", "the response to %q has no value at %q", ref.ResultOf, ref.Path)
 }
 
 const maxPointerDepth = 16

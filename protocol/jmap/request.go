@@ -37,7 +37,7 @@ type Object = map[string]any
 // ParseRequest reads a request. Its error is a *Problem.
 func ParseRequest(raw []byte) (*Request, error) {
 	if !utf8.Valid(raw) || !json.Valid(raw) {
-		return nil, NewProblem(http.StatusBadRequest, "notJSON", "the request is not JSON in UTF-8")
+		return nil, NewProblem(http.StatusBadRequest, "notJSON", "the request is not valid UTF-8 JSON")
 	}
 	r := &Request{}
 	if err := json.Unmarshal(raw, r); err != nil {
@@ -59,7 +59,7 @@ func (i Invocation) MarshalJSON() ([]byte, error) { return Marshal([3]any{i.Name
 func (i *Invocation) UnmarshalJSON(raw []byte) error {
 	var parts [4]json.RawMessage
 	if json.Unmarshal(raw, &parts) != nil || parts[2] == nil || parts[3] != nil || parts[0][0] != '"' || parts[1][0] != '{' || parts[2][0] != '"' {
-		return errors.New("a method call is a list of a name, an object and an id")
+		return errors.New("a method call must be a list of a name, an arguments object and a call id")
 	}
 	i.Args = parts[1]
 	return errors.Join(json.Unmarshal(parts[0], &i.Name), json.Unmarshal(parts[2], &i.CallID))

@@ -34,7 +34,7 @@ type GetResult struct {
 // Prepare implements Arguments.
 func (a *GetArgs) Prepare(resolve func(string) string) error {
 	if len(a.IDs) > MaxGet || len(a.Properties) > MaxGet {
-		return Fail("requestTooLarge", "at most %d records and properties can be asked for at once", MaxGet)
+		return Fail("requestTooLarge", "at most %d records and properties can be requested at once", MaxGet)
 	}
 	for i, id := range a.IDs {
 		a.IDs[i] = resolve(id)
@@ -62,7 +62,7 @@ func once(list []string) []string {
 func (a *GetArgs) Answer(state string, all []Object, known []string) (*GetResult, error) {
 	for _, p := range a.Properties {
 		if known != nil && p != "id" && !slices.Contains(known, p) {
-			return nil, InvalidArguments("there is no property %q", p)
+			return nil, InvalidArguments("unknown property %q", p)
 		}
 	}
 	res, byID, ids := &GetResult{AccountID: a.AccountID, State: state}, map[string]Object{}, a.IDs
@@ -73,7 +73,7 @@ func (a *GetArgs) Answer(state string, all []Object, known []string) (*GetResult
 		}
 	}
 	if len(ids) > MaxGet {
-		return nil, Fail("requestTooLarge", "there are more than %d records: ask by id", MaxGet)
+		return nil, Fail("requestTooLarge", "there are more than %d records: request them by id", MaxGet)
 	}
 	for _, id := range ids {
 		if record := byID[id]; record != nil {
@@ -122,7 +122,7 @@ type ChangesResult struct {
 // Prepare implements Arguments.
 func (a *ChangesArgs) Prepare(func(string) string) error {
 	if a.SinceState == "" || a.Max() <= 0 {
-		return InvalidArguments("sinceState is needed, and maxChanges must be above 0")
+		return InvalidArguments("sinceState is required, and maxChanges must be positive")
 	}
 	return nil
 }
@@ -177,7 +177,7 @@ func (a *SetArgs) Prepare(func(string) string) error {
 // CheckState answers "stateMismatch" if the client expects another state.
 func (a *SetArgs) CheckState(state string) error {
 	if a.IfInState != nil && *a.IfInState != state {
-		return Fail("stateMismatch", "the state is %q", state)
+		return Fail("stateMismatch", "the current state is %q", state)
 	}
 	return nil
 }

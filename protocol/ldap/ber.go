@@ -48,7 +48,7 @@ func readLength(r io.Reader, limit int) (int, error) {
 	if length >= 0x80 {
 		n := int(length - 0x80)
 		if n == 0 || n > len(buf) {
-			return 0, malformed("a length must be definite, and of four bytes at most")
+			return 0, malformed("length must be definite and at most four bytes long")
 		}
 		if _, err := io.ReadFull(r, buf[:n]); err != nil {
 			return 0, err
@@ -59,7 +59,7 @@ func readLength(r io.Reader, limit int) (int, error) {
 		}
 	}
 	if length > int64(limit) {
-		return 0, malformed("%d bytes where at most %d are taken", length, limit)
+		return 0, malformed("%d bytes exceed the limit of %d", length, limit)
 	}
 	return int(length), nil
 }
@@ -71,7 +71,7 @@ func readFrame(r io.Reader, maxBytes int) ([]byte, error) {
 		return nil, err
 	}
 	if frame.Bytes()[0] != tagSequence {
-		return nil, malformed("this port speaks LDAP")
+		return nil, malformed("not an LDAP message")
 	}
 	length, err := readLength(io.TeeReader(r, &frame), maxBytes)
 	if err == nil {
@@ -88,9 +88,9 @@ func checkShape(raw []byte, depth int, elements *int) error {
 		*elements++
 		switch {
 		case err != nil || length > rest.Len():
-			return malformed("an element has no proper length")
+			return malformed("invalid element length")
 		case !usedByLDAP(tag):
-			return malformed("LDAP has no tag %#x", tag)
+			return malformed("unknown tag %#x", tag)
 		case depth > maxDepth:
 			return malformed("nested more than %d deep", maxDepth)
 		case *elements > maxElements:

@@ -82,7 +82,7 @@ func (f *fields) sortKeys() (keys []SortKey) {
 		keys = append(keys, SortKey{attribute, key.flag(contextual | 1)})
 	}
 	if len(keys) == 0 || len(keys) > maxSortKeys {
-		f.fail("sort by 1 to %d attributes", maxSortKeys)
+		f.fail("the sort control needs 1 to %d attributes", maxSortKeys)
 	}
 	return keys
 }

@@ -24,7 +24,7 @@ var (
 // ParseDN reads a name (RFC 4514 §3), with blanks around its separators or without. Parts with several values, and values in BER, are refused: no entry of
 // ours has them. Errors are a *Result.
 func ParseDN(s string) (DN, error) {
-	invalid := Refuse(InvalidDNSyntax, "%.100q is no distinguished name: write it as in dc=example,dc=org", s)
+	invalid := Refuse(InvalidDNSyntax, "%.100q is not a valid DN, such as dc=example,dc=org", s)
 	if len(s) > maxDNBytes || encodedValue.MatchString(s) {
 		return nil, invalid
 	}

@@ -54,7 +54,7 @@ func (f *fields) filter() Filter {
 		out.Rule, out.Attribute = in.optionalText(contextual|1), in.optionalText(contextual|2)
 		out.Value, out.InDN = in.text(contextual|3), in.flag(contextual|4)
 	default:
-		f.fail("no filter has tag %#x", tag)
+		f.fail("unknown filter tag %#x", tag)
 	}
 	return out
 }

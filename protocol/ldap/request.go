@@ -87,7 +87,7 @@ func Read(r io.Reader, maxBytes int) (Message, error) {
 	f := decode(raw)
 	m := Message{ID: f.number(tagInteger), Operation: Operation(f.peek())}
 	if m.ID == 0 {
-		f.fail("message ID 0 is the server's") // RFC 4511 §4.1.1.1
+		f.fail("message ID 0 is reserved for the server") // RFC 4511 §4.1.1.1
 	}
 	m.Request = f.request()
 	if f.peek() == tagControls {
@@ -117,7 +117,7 @@ func (f *fields) request() any {
 	case OpUnbind, OpModify, OpAdd, OpDelete, OpRename:
 		f.take(tag)
 	default:
-		f.fail("no operation has tag %#x", tag)
+		f.fail("unknown operation tag %#x", tag)
 	}
 	return nil
 }
@@ -125,7 +125,7 @@ func (f *fields) request() any {
 func (f *fields) search() Search {
 	s := Search{Base: f.text(tagString), Scope: Scope(f.number(tagEnumerated))}
 	if s.Scope > Subordinates {
-		f.fail("there is no scope %d", s.Scope)
+		f.fail("unknown scope %d", s.Scope)
 	}
 	f.number(tagEnumerated) // derefAliases
 	s.SizeLimit = f.number(tagInteger)

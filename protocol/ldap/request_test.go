@@ -52,18 +52,18 @@ func TestRefusesMalformedMessages(t *testing.T) {
 		deep = element(0xa2, deep)
 	}
 	for cause, raw := range map[string]string{
-		"speaks LDAP":      "GET / HTTP/1.1\r\n",
-		"at most 65536":    "\x30\x84\x7f\xff\xff\xff",
-		"definite":         "\x30\x80\x00\x00",
-		"no proper length": envelope("\x42\x05"),
-		"nested":           envelope(searchFor(deep)),
-		"4096 elements":    envelope(searchFor(element(0xa1, strings.Repeat("\x87\x00", maxElements)))),
-		"no tag 0x9":       envelope("\x09\x00"),
-		"ID 0":             "\x30\x05\x02\x01\x00\x42\x00",
-		"out of range":     "\x30\x05\x02\x01\xff\x42\x00",
-		"no operation":     envelope(element(0x61)),
-		"is missing":       envelope(searchFor(element(0xa2))),
-		"out of order":     envelope(searchFor(element(0xa4, octets("cn"), element(0x30, element(0x82, "a"), element(0x80, "b"))))),
+		"not an LDAP message":    "GET / HTTP/1.1\r\n",
+		"limit of 65536":         "\x30\x84\x7f\xff\xff\xff",
+		"definite":               "\x30\x80\x00\x00",
+		"invalid element length": envelope("\x42\x05"),
+		"nested":                 envelope(searchFor(deep)),
+		"4096 elements":          envelope(searchFor(element(0xa1, strings.Repeat("\x87\x00", maxElements)))),
+		"unknown tag 0x9":        envelope("\x09\x00"),
+		"ID 0":                   "\x30\x05\x02\x01\x00\x42\x00",
+		"out of range":           "\x30\x05\x02\x01\xff\x42\x00",
+		"unknown operation":      envelope(element(0x61)),
+		"is missing":             envelope(searchFor(element(0xa2))),
+		"out of order":           envelope(searchFor(element(0xa4, octets("cn"), element(0x30, element(0x82, "a"), element(0x80, "b"))))),
 	} {
 		if _, err := Read(strings.NewReader(raw), 64<<10); !errors.Is(err, ErrMalformed) || !strings.Contains(err.Error(), cause) {
 			t.Errorf("want %q, got %v", cause, err)

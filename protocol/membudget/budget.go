@@ -28,9 +28,9 @@ type account struct {
 // The errors of a lease that cannot grow. Their texts are fit for clients.
 var (
 	// ErrBusy wraps store.ErrUnavailable: the same request may succeed later.
-	ErrBusy error = &refusal{"the server is short of memory: try again later", store.ErrUnavailable}
+	ErrBusy error = &refusal{"the server is low on memory: try again later", store.ErrUnavailable}
 	// ErrTooLarge wraps store.ErrTooLarge: the request needs more than any request may hold.
-	ErrTooLarge error = &refusal{"the request needs too much memory: ask for less at a time", store.ErrTooLarge}
+	ErrTooLarge error = &refusal{"the request needs too much memory: request less data at a time", store.ErrTooLarge}
 )
 
 type refusal struct {

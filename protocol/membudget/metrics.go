@@ -21,12 +21,12 @@ func (b *Budget) Collect(ch chan<- prometheus.Metric) {
 	}
 	const gauge, counter = prometheus.GaugeValue, prometheus.CounterValue
 	send(gauge, "quorumail_memory_budget_bytes", "Size of the memory budget for requests.", b.sizeBytes)
-	send(gauge, "quorumail_memory_used_bytes", "Memory that requests hold.", used)
-	send(gauge, "quorumail_memory_cached_bytes", "Memory of the budget that cached indexes use.", b.cachedBytes())
-	send(gauge, "quorumail_memory_waiting_requests", "Requests that wait for memory.", int64(waiting))
+	send(gauge, "quorumail_memory_used_bytes", "Memory held by requests.", used)
+	send(gauge, "quorumail_memory_cached_bytes", "Part of the memory budget used by cached indexes.", b.cachedBytes())
+	send(gauge, "quorumail_memory_waiting_requests", "Requests waiting for memory.", int64(waiting))
 	send(counter, "quorumail_memory_waits_total", "Times that a request had to wait for memory.", counts.waited)
 	send(counter, "quorumail_memory_evictions_total", "Slow clients disconnected to free memory.", counts.evicted)
-	refused := prometheus.NewDesc("quorumail_memory_refusals_total", "Requests for memory that were refused.", []string{"reason"}, nil)
+	refused := prometheus.NewDesc("quorumail_memory_refusals_total", "Rejected memory reservations, by reason.", []string{"reason"}, nil)
 	ch <- prometheus.MustNewConstMetric(refused, counter, float64(counts.busy), "busy")
 	ch <- prometheus.MustNewConstMetric(refused, counter, float64(counts.tooLarge), "too_large")
 }

@@ -35,7 +35,7 @@ const (
 
 func (p Argon2) validate() error {
 	if p.Lanes < 1 || p.Lanes > maxLanes || p.Passes < 1 || p.Passes > maxPasses || p.MemoryKiB < 8*uint32(p.Lanes) || p.MemoryKiB > maxMemoryKiB {
-		return fmt.Errorf("argon2id with m=%d, t=%d, p=%d: the most are m=%d, t=%d, p=%d, and m is at least 8 for each p", p.MemoryKiB, p.Passes, p.Lanes,
+		return fmt.Errorf("argon2id with m=%d, t=%d, p=%d: the limits are m=%d, t=%d, p=%d, and m must be at least 8 times p", p.MemoryKiB, p.Passes, p.Lanes,
 			maxMemoryKiB, maxPasses, maxLanes)
 	}
 	return nil
@@ -65,7 +65,7 @@ func parseArgon2(s string) (argon2Hash, error) {
 		return bad("not of the form $argon2id$v=19$m=,t=,p=$salt$hash")
 	}
 	if parts[0] != "v="+strconv.Itoa(argon2.Version) {
-		return bad("a version other than 19")
+		return bad("only version 19 is supported")
 	}
 	var h argon2Hash
 	if !h.parseCosts(parts[1]) {
@@ -76,10 +76,10 @@ func parseArgon2(s string) (argon2Hash, error) {
 	}
 	var err error
 	if h.salt, err = base64.RawStdEncoding.Strict().DecodeString(parts[2]); err != nil || len(h.salt) < 8 {
-		return bad("unreadable or short salt")
+		return bad("salt is malformed or too short")
 	}
 	if h.hash, err = base64.RawStdEncoding.Strict().DecodeString(parts[3]); err != nil || len(h.hash) < 16 || len(h.hash) > maxHashBytes {
-		return bad("unreadable hash, or one of less than 16 or more than 64 bytes")
+		return bad("hash is malformed or not 16 to 64 bytes long")
 	}
 	return h, nil
 }
@@ -135,7 +135,7 @@ func NewHasher(cfg HasherConfig) (*Hasher, error) {
 		cfg.Waiting = 256
 	}
 	if cfg.Concurrent < 0 || cfg.Waiting < 0 {
-		return nil, fmt.Errorf("sasl: a Hasher for %d at once and %d waiting", cfg.Concurrent, cfg.Waiting)
+		return nil, fmt.Errorf("sasl: invalid Hasher limits: %d concurrent, %d waiting", cfg.Concurrent, cfg.Waiting)
 	}
 	if err := cfg.Costs().validate(); err != nil {
 		return nil, fmt.Errorf("sasl: %w", err)

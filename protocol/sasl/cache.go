@@ -1,13 +1,14 @@
 package sasl
 
 import (
-	"container/list"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 	"sync"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/lru"
 )
 
 // CacheConfig says how much a VerifiedCache remembers.
@@ -30,15 +31,13 @@ type VerifiedCache struct {
 	key  []byte
 
 	mu        sync.Mutex
-	entries   map[digest]*list.Element            // of *verified
-	byAccount map[uint64]map[digest]*list.Element // no empty inner maps
-	recent    *list.List                          // most recently used first
+	entries   *lru.Cache[digest, verified]
+	byAccount map[uint64]map[digest]bool // no empty inner maps
 }
 
 type digest [sha256.Size]byte
 
 type verified struct {
-	digest     digest
 	account    uint64
 	credential string
 	at         time.Time // of the verification
@@ -55,8 +54,8 @@ func NewVerifiedCache(cfg CacheConfig) (*VerifiedCache, error) {
 	if cfg.Size <= 0 {
 		cfg.Size = 1 << 16
 	}
-	return &VerifiedCache{ttl: cfg.TTL, size: cfg.Size, now: cfg.Now, key: random(sha256.Size), entries: map[digest]*list.Element{},
-		byAccount: map[uint64]map[digest]*list.Element{}, recent: list.New()}, nil
+	return &VerifiedCache{ttl: cfg.TTL, size: cfg.Size, now: cfg.Now, key: random(sha256.Size),
+		entries: lru.New[digest, verified](int64(cfg.Size)), byAccount: map[uint64]map[digest]bool{}}, nil
 }
 
 // Lookup tells whether this password was verified for this account lately, and which of its credentials it was. The generation is the
@@ -67,16 +66,11 @@ func (c *VerifiedCache) Lookup(account, generation uint64, password string) (cre
 	ttl := c.ttl()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	e := c.entries[d]
-	if e == nil {
+	v, ok := c.entries.Get(d)
+	if !ok || c.now().Sub(v.at) >= ttl {
+		c.remove(d, account)
 		return "", false
 	}
-	v := e.Value.(*verified)
-	if c.now().Sub(v.at) >= ttl {
-		c.remove(e)
-		return "", false
-	}
-	c.recent.MoveToFront(e)
 	return v.credential, true
 }
 
@@ -90,26 +84,24 @@ func (c *VerifiedCache) Remember(account, generation uint64, password, credentia
 	d := c.digest(account, generation, password)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if e := c.entries[d]; e != nil {
-		c.remove(e)
+	c.remove(d, account)
+	if c.entries.Len() >= c.size { // evicted here, so that byAccount follows
+		oldest, v, _ := c.entries.Oldest()
+		c.remove(oldest, v.account)
 	}
-	for len(c.entries) >= c.size {
-		c.remove(c.recent.Back())
-	}
-	e := c.recent.PushFront(&verified{digest: d, account: account, credential: credential, at: c.now()})
-	c.entries[d] = e
+	c.entries.Add(d, verified{account: account, credential: credential, at: c.now()})
 	if c.byAccount[account] == nil {
-		c.byAccount[account] = map[digest]*list.Element{}
+		c.byAccount[account] = map[digest]bool{}
 	}
-	c.byAccount[account][d] = e
+	c.byAccount[account][d] = true
 }
 
 // Drop forgets everything about an account: its credentials changed, or it was suspended or removed.
 func (c *VerifiedCache) Drop(account uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, e := range c.byAccount[account] {
-		c.remove(e)
+	for d := range c.byAccount[account] {
+		c.remove(d, account)
 	}
 }
 
@@ -117,17 +109,14 @@ func (c *VerifiedCache) Drop(account uint64) {
 func (c *VerifiedCache) Len() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return len(c.entries)
+	return c.entries.Len()
 }
 
-// remove needs c.mu.
-func (c *VerifiedCache) remove(e *list.Element) {
-	v := c.recent.Remove(e).(*verified)
-	delete(c.entries, v.digest)
-	of := c.byAccount[v.account]
-	delete(of, v.digest)
-	if len(of) == 0 {
-		delete(c.byAccount, v.account)
+// remove deletes an entry if it exists. The caller holds c.mu.
+func (c *VerifiedCache) remove(d digest, account uint64) {
+	c.entries.Remove(d)
+	if delete(c.byAccount[account], d); len(c.byAccount[account]) == 0 {
+		delete(c.byAccount, account)
 	}
 }
 

@@ -182,8 +182,8 @@ func TestCacheConcurrently(t *testing.T) {
 	for _, of := range cache.byAccount {
 		n += len(of)
 	}
-	if n != len(cache.entries) || n != cache.recent.Len() || n > 50 {
-		t.Errorf("%d by account, %d entries, %d in order", n, len(cache.entries), cache.recent.Len())
+	if n != cache.entries.Len() || int64(n) != cache.entries.Size() || n > 50 {
+		t.Errorf("%d by account, %d entries, %d counted", n, cache.entries.Len(), cache.entries.Size())
 	}
 }
 

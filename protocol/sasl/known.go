@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/protocol/sharedcount"
 )
 
@@ -98,7 +99,7 @@ func (k *knownLogins) evict() {
 
 // LoggedIn notes a login that forgives no failure, because it does not show that the client knows the password which may have been guessed at.
 func (t *Throttle) LoggedIn(remote netip.Addr, account string) {
-	pair := keyOf('p', prefixOf(remote), account)
+	pair := keyOf('p', ratelimit.Network(remote), account)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.known.succeeded(pair, 0, t.now())
@@ -106,7 +107,7 @@ func (t *Throttle) LoggedIn(remote netip.Addr, account string) {
 
 // KnownAndFailing tells whether an account has both logged in and failed to from an address lately.
 func (t *Throttle) KnownAndFailing(remote netip.Addr, account string) bool {
-	pair := keyOf('p', prefixOf(remote), account)
+	pair := keyOf('p', ratelimit.Network(remote), account)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.now()

@@ -3,6 +3,8 @@ package sasl
 import (
 	"net/netip"
 	"sync"
+
+	"github.com/quorumail/quorumail/internal/ratelimit"
 )
 
 // Places counts the open connections of clients: those that did not log in by the address that they come from (IPv6: the /64), the others by account A and
@@ -32,7 +34,7 @@ type Place[A comparable] struct {
 
 // Enter takes a place for a new connection; nil: its address has limit of them without a login.
 func (p *Places[A]) Enter(remote netip.Addr, limit int) *Place[A] {
-	l := &Place[A]{of: p, loopback: remote.Unmap().IsLoopback(), owner: owner[A]{from: prefixOf(remote)}}
+	l := &Place[A]{of: p, loopback: remote.Unmap().IsLoopback(), owner: owner[A]{from: ratelimit.Network(remote)}}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !l.loopback && p.taken[l.owner] >= limit {

@@ -20,14 +20,14 @@ type Plain struct {
 func DecodePlain(response []byte) (Plain, error) {
 	parts := strings.Split(string(response), "\x00")
 	if len(parts) != 3 {
-		return Plain{}, fmt.Errorf("%w: not three parts with a zero byte between", ErrResponse)
+		return Plain{}, fmt.Errorf("%w: expected three parts separated by NUL", ErrResponse)
 	}
 	p := Plain{parts[0], parts[1], parts[2]}
 	switch {
 	case !utf8.Valid(response):
 		return Plain{}, fmt.Errorf("%w: not UTF-8", ErrResponse)
 	case p.User == "" || p.Password == "":
-		return Plain{}, fmt.Errorf("%w: no user or no password", ErrResponse)
+		return Plain{}, fmt.Errorf("%w: missing user name or password", ErrResponse)
 	case len(p.User) > MaxUserBytes || len(p.Identity) > MaxUserBytes || len(p.Password) > MaxPasswordBytes:
 		return Plain{}, fmt.Errorf("%w: too long", ErrResponse)
 	}

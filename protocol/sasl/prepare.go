@@ -1,10 +1,11 @@
 package sasl
 
 import (
-	"fmt"
 	"unicode/utf8"
 
 	"golang.org/x/text/secure/precis"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // MaxPasswordBytes bounds a password, before and after preparation.
@@ -14,15 +15,15 @@ const MaxPasswordBytes = 1024
 // spaces to the ASCII one and composes (NFC), and refuses control characters and the empty string. Errors wrap [ErrPassword].
 func Prepare(password string) (string, error) {
 	if len(password) > MaxPasswordBytes {
-		return "", fmt.Errorf("%w: more than %d bytes", ErrPassword, MaxPasswordBytes)
+		return "", i18n.Errorf(ErrPassword, "sasl.password-too-long", "the password is longer than %d bytes", MaxPasswordBytes)
 	}
 	p, err := precis.OpaqueString.String(password)
 	if err != nil || !utf8.ValidString(password) {
 		// The library's error may quote what it refuses; a password must not get into a log.
-		return "", fmt.Errorf("%w: empty, or with characters that a password cannot have", ErrPassword)
+		return "", i18n.Errorf(ErrPassword, "sasl.password-characters", "the password is empty or contains characters that are not allowed")
 	}
 	if len(p) > MaxPasswordBytes {
-		return "", fmt.Errorf("%w: more than %d bytes", ErrPassword, MaxPasswordBytes)
+		return "", i18n.Errorf(ErrPassword, "sasl.password-too-long", "the password is longer than %d bytes", MaxPasswordBytes)
 	}
 	return p, nil
 }

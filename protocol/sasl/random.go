@@ -83,11 +83,11 @@ func verifyRandom(stored, password string) (bool, error) {
 	salt64, sum64, ok := strings.Cut(strings.TrimPrefix(stored, randomPrefix), "$")
 	salt, err := base64.RawStdEncoding.Strict().DecodeString(salt64)
 	if !ok || err != nil || len(salt) < 8 {
-		return false, fmt.Errorf("%w: sha256: unreadable salt", ErrStored)
+		return false, fmt.Errorf("%w: sha256: malformed salt", ErrStored)
 	}
 	want, err := base64.RawStdEncoding.Strict().DecodeString(sum64)
 	if err != nil || len(want) != sha256.Size {
-		return false, fmt.Errorf("%w: sha256: unreadable hash", ErrStored)
+		return false, fmt.Errorf("%w: sha256: malformed hash", ErrStored)
 	}
 	got := sumRandom(salt, password)
 	return subtle.ConstantTimeCompare(got[:], want) == 1, nil

@@ -85,13 +85,13 @@ func ParseSCRAM(stored string) (SCRAM, error) {
 	var s SCRAM
 	var err error
 	if s.Iterations, err = strconv.Atoi(count); err != nil || s.Iterations < MinSCRAMIterations || s.Iterations > MaxSCRAMIterations {
-		return bad("unreadable iterations, or out of range")
+		return bad("iteration count is malformed or out of range")
 	}
 	if s.Salt, err = base64.StdEncoding.Strict().DecodeString(salt); err != nil || len(s.Salt) < 8 {
-		return bad("unreadable or short salt")
+		return bad("salt is malformed or too short")
 	}
 	if !decodeKey(&s.StoredKey, storedKey) || !decodeKey(&s.ServerKey, serverKey) {
-		return bad("unreadable keys")
+		return bad("malformed keys")
 	}
 	return s, nil
 }

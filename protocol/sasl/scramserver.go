@@ -63,11 +63,11 @@ func (x *SCRAMExchange) Next(response []byte) (challenge []byte, done bool, err 
 		return challenge, false, err
 	case 3:
 		if len(response) != 0 {
-			return nil, false, fmt.Errorf("%w: the exchange is over", ErrResponse)
+			return nil, false, fmt.Errorf("%w: the exchange has already ended", ErrResponse)
 		}
 		return nil, true, nil
 	}
-	return nil, false, fmt.Errorf("%w: the exchange is over", ErrResponse)
+	return nil, false, fmt.Errorf("%w: the exchange has already ended", ErrResponse)
 }
 
 // first reads client-first-message and makes server-first-message (RFC 5802 §7).
@@ -114,14 +114,14 @@ func (x *SCRAMExchange) drawn() string {
 func (x *SCRAMExchange) checkBinding(flag string) error {
 	switch {
 	case x.Plus && flag != "p="+bindingName:
-		return fmt.Errorf("%w: the channel binding here is %s", ErrResponse, bindingName)
+		return fmt.Errorf("%w: only %s channel binding is supported", ErrResponse, bindingName)
 	case x.Plus:
 		return nil
 	case flag == "y" && x.Offered:
 		// The client could have bound the channel and was not offered it: somebody between took the offer away.
-		return fmt.Errorf("%w: channel binding was offered", ErrResponse)
+		return fmt.Errorf("%w: the client ignored the offered channel binding", ErrResponse)
 	case flag != "n" && flag != "y":
-		return fmt.Errorf("%w: channel binding belongs to %s", ErrResponse, MechanismSCRAMPlus)
+		return fmt.Errorf("%w: channel binding requires %s", ErrResponse, MechanismSCRAMPlus)
 	}
 	return nil
 }
@@ -133,10 +133,10 @@ func (x *SCRAMExchange) checkIdentity(given string) error {
 	}
 	name, ok := strings.CutPrefix(given, "a=")
 	if !ok {
-		return fmt.Errorf("%w: unreadable identity", ErrResponse)
+		return fmt.Errorf("%w: malformed authorization identity", ErrResponse)
 	}
 	if name, err := saslName(name); err != nil || !strings.EqualFold(name, x.user) {
-		return fmt.Errorf("%w: an identity other than the user", ErrResponse)
+		return fmt.Errorf("%w: the authorization identity differs from the user name", ErrResponse)
 	}
 	return nil
 }
@@ -145,7 +145,7 @@ func (x *SCRAMExchange) checkIdentity(given string) error {
 func saslName(s string) (string, error) {
 	name := strings.NewReplacer("=2C", ",", "=3D", "=").Replace(s)
 	if s == "" || len(s) > MaxUserBytes || strings.Count(s, "=") != strings.Count(s, "=2C")+strings.Count(s, "=3D") || strings.ContainsRune(s, 0) {
-		return "", fmt.Errorf("%w: unreadable name", ErrResponse)
+		return "", fmt.Errorf("%w: malformed user name", ErrResponse)
 	}
 	return name, nil
 }
@@ -159,7 +159,7 @@ func (x *SCRAMExchange) final(message string) ([]byte, error) {
 	}
 	attributes := strings.Split(before, ",")
 	if len(attributes) < 2 || !x.bound(attributes[0]) || attributes[1] != "r="+x.nonce {
-		return nil, fmt.Errorf("%w: another channel binding or nonce", ErrResponse)
+		return nil, fmt.Errorf("%w: channel binding or nonce does not match", ErrResponse)
 	}
 	x.authMessage += "," + before
 	var used *SCRAM

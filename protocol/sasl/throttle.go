@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/protocol/sharedcount"
 )
 
@@ -107,7 +108,7 @@ type Attempt struct {
 // checked, and the client has to come back after that time at the earliest; there is no attempt then.
 func (t *Throttle) Try(remote netip.Addr, account, password string) (attempt *Attempt, wait time.Duration) {
 	a := &Attempt{t: t, password: t.digest(password)}
-	p := prefixOf(remote)
+	p := ratelimit.Network(remote)
 	a.pair, a.prefix = keyOf('p', p, account), keyOf('a', p, "")
 	free := t.free()
 	t.mu.Lock()
@@ -334,20 +335,6 @@ func (t *Throttle) Len() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return len(t.entries)
-}
-
-// prefixOf is what one subscriber has: an IPv4 address, or an IPv6 /64.
-func prefixOf(a netip.Addr) netip.Prefix {
-	a = a.Unmap().WithZone("")
-	bits := 64
-	if a.Is4() {
-		bits = 32
-	}
-	p, err := a.Prefix(bits)
-	if err != nil {
-		return netip.Prefix{} // no address: what is not from the network shares one counter
-	}
-	return p
 }
 
 // keyOf has a fixed size whatever the client sent, and is the same on every node.

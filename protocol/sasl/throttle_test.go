@@ -7,6 +7,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/ratelimit"
 )
 
 func newThrottle(t *testing.T, c *clock, entries int) *Throttle {
@@ -129,11 +131,11 @@ func TestThrottlePrefixes(t *testing.T) {
 		{"2001:db8::1", "2001:db8:0:1::1", false},
 		{"fe80::1%eth0", "fe80::2%eth1", true},
 	} {
-		if got := prefixOf(netip.MustParseAddr(tc.a)) == prefixOf(netip.MustParseAddr(tc.b)); got != tc.same {
+		if got := ratelimit.Network(netip.MustParseAddr(tc.a)) == ratelimit.Network(netip.MustParseAddr(tc.b)); got != tc.same {
 			t.Errorf("%s and %s: same %v", tc.a, tc.b, got)
 		}
 	}
-	if prefixOf(netip.Addr{}).IsValid() {
+	if ratelimit.Network(netip.Addr{}).IsValid() {
 		t.Error("no address has a prefix")
 	}
 }

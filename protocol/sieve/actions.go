@@ -3,6 +3,8 @@ package sieve
 import (
 	"slices"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 var (
@@ -58,7 +60,7 @@ var redirectCommand = &definition{
 			r.add(Action{Kind: Redirect, Address: address, Edits: r.header.edits()})
 		}
 		if r.count(Redirect) > r.in.MaxRedirects {
-			r.fail("more than %d addresses for one message", max(0, r.in.MaxRedirects))
+			r.fail(i18n.New("sieve.too-many-redirects", "more than %d addresses for one message", max(0, r.in.MaxRedirects)))
 		}
 	},
 }
@@ -82,7 +84,7 @@ func refusal(kind Kind) *definition {
 
 func (r *run) add(a Action) {
 	if r.actions = append(r.actions, r.admit(a)); len(r.actions) > maxActions {
-		r.fail("more than %d actions for one message", maxActions)
+		r.fail(i18n.New("sieve.too-many-actions", "more than %d actions for one message", maxActions))
 	}
 }
 
@@ -91,7 +93,7 @@ func (r *run) admit(a Action) Action {
 	a.Script, a.Line, a.Rule = r.script.name, r.at.line, r.at.rule
 	against := func(other *Action) {
 		if a.Kind.excludes(other.Kind) || other.Kind.excludes(a.Kind) {
-			r.fail("does not go together with %s (%q, line %d)", other.Kind, other.Script, other.Line)
+			r.fail(i18n.New("sieve.incompatible-actions", "cannot be combined with %s (%q, line %d)", other.Kind, other.Script, other.Line))
 		}
 	}
 	for i := range r.actions {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
@@ -30,7 +31,7 @@ var addressTest = &definition{
 // mayHoldAddresses refuses only fields that are known to hold none: programs keep inventing ones that do.
 func mayHoldAddresses(name string) error {
 	if containsFold([]string{"subject", "date", "received", "comments", "keywords", "content-type", "mime-version"}, name) {
-		return reasonf("%s holds no addresses: use the test header", name)
+		return i18n.Errorf(nil, "sieve.not-address-field", "%s does not contain addresses: use the header test", name)
 	}
 	return nil
 }
@@ -97,5 +98,5 @@ func parseAddress(s string) (string, error) {
 			}
 		}
 	}
-	return "", reasonf("%.100q is no mail address", s)
+	return "", i18n.Errorf(nil, "sieve.invalid-address", "%.100q is not a valid email address", s)
 }

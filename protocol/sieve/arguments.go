@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/migadu/go-sieve/parser"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // parameter is something that a command or a test takes (RFC 5228 §2.6).
@@ -70,13 +72,13 @@ func (c *compiler) bind(n *node, args []parser.Arg) error {
 	}
 	if len(args) > 0 {
 		if tag, ok := args[0].(parser.TagArg); ok {
-			return reasonf(":%s must stand before the other arguments", tag.Value)
+			return i18n.Errorf(nil, "sieve.misplaced-tag", ":%s must come before the other arguments", tag.Value)
 		}
-		return reasonf("too many arguments")
+		return i18n.Errorf(nil, "sieve.too-many-arguments", "too many arguments")
 	}
 	for _, a := range n.arguments {
 		if a.with != "" && !n.has(a.with) {
-			return reasonf("%s needs %s", a.name, a.with)
+			return i18n.Errorf(nil, "sieve.tag-needs", "%s needs %s", a.name, a.with)
 		}
 	}
 	return nil
@@ -90,13 +92,13 @@ func (c *compiler) bindTags(n *node, args []parser.Arg) (rest []parser.Arg, err 
 		}
 		i := slices.IndexFunc(n.def.tags, func(p parameter) bool { return strings.EqualFold(p.name[1:], tag.Value) })
 		if i < 0 {
-			return nil, reasonf("unknown tag :%s", tag.Value)
+			return nil, i18n.Errorf(nil, "sieve.unknown-tag", "unknown tag :%s", tag.Value)
 		}
 		switch p := &n.def.tags[i]; {
 		case n.has(p.name):
-			err = reasonf("%s is given twice", p.name)
+			err = i18n.Errorf(nil, "sieve.duplicate-tag", "%s is given twice", p.name)
 		case p.group != "" && n.has(p.group):
-			err = reasonf("%s and %s exclude each other", n.chosen(p.group), p.name)
+			err = i18n.Errorf(nil, "sieve.exclusive-tags", "%s and %s cannot be used together", n.chosen(p.group), p.name)
 		default:
 			args, err = c.bindValue(n, p, args[1:])
 		}
@@ -106,12 +108,12 @@ func (c *compiler) bindTags(n *node, args []parser.Arg) (rest []parser.Arg, err 
 
 func (c *compiler) bindValue(n *node, p *parameter, args []parser.Arg) (rest []parser.Arg, err error) {
 	if err := c.need(p.needs); err != nil {
-		return nil, reasonf("%s %v", term(p.name), err)
+		return nil, i18n.Join(" ", term(p.name), i18n.FromError(err)).Err(nil)
 	}
 	a := argument{parameter: p}
 	if p.takes != "" {
 		if len(args) == 0 {
-			return nil, reasonf("%s is missing for %s", term(p.takes), term(p.name))
+			return nil, i18n.Errorf(nil, "sieve.missing-argument", "%s is missing for %s", term(p.takes), term(p.name))
 		}
 		fits := false
 		switch arg := args[0].(type) {
@@ -123,7 +125,7 @@ func (c *compiler) bindValue(n *node, p *parameter, args []parser.Arg) (rest []p
 			a.texts, fits = arg.Value, p.takes == aList && len(arg.Value) > 0
 		}
 		if !fits {
-			return nil, reasonf("%s must be %s", term(p.name), term(p.takes))
+			return nil, i18n.Errorf(nil, "sieve.wrong-type", "%s must be %s", term(p.name), term(p.takes))
 		}
 		args, err = args[1:], c.readStrings(&a)
 	}
@@ -155,7 +157,7 @@ func (c *compiler) readStrings(a *argument) (err error) {
 func oneOf(words ...string) func(string) error {
 	return func(s string) error {
 		if !slices.Contains(words, strings.ToLower(s)) {
-			return reasonf("%.100q is none of %s", s, strings.Join(words, ", "))
+			return i18n.Errorf(nil, "sieve.not-one-of", "%.100q is not one of %s", s, strings.Join(words, ", "))
 		}
 		return nil
 	}

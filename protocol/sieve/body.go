@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -13,7 +14,7 @@ var sizeTest = &definition{
 	positional: []parameter{{name: "the limit", takes: aNumber}},
 	check: func(_ *compiler, n *node) error {
 		if !n.has("side") {
-			return reasonf("needs :over or :under")
+			return i18n.Errorf(nil, "sieve.missing-size-tag", "needs :over or :under")
 		}
 		return nil
 	},

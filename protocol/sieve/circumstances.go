@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 const (
@@ -41,7 +43,7 @@ func (r *run) duplicate(n *node) bool {
 	case i >= 0:
 		r.tracked[i].For = max(r.tracked[i].For, entry.For)
 	case len(r.tracked) == maxTracked:
-		r.fail("more than %d ids for one message", maxTracked)
+		r.fail(i18n.New("sieve.too-many-ids", "more than %d ids for one message", maxTracked))
 	default:
 		r.tracked = append(r.tracked, entry)
 	}

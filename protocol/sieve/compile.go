@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/migadu/go-sieve/parser"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // Script is a checked script.
@@ -70,7 +72,7 @@ func (c *compiler) block(parsed []parser.Cmd, outermost bool) ([]*node, *Error) 
 	for _, cmd := range parsed {
 		name := strings.ToLower(cmd.Id)
 		if (name == "elsif" || name == "else") && previous != "if" && previous != "elsif" {
-			return nil, errorAt(cmd.Line, "%s must follow if or elsif", name)
+			return nil, errorAt(cmd.Line, i18n.New("sieve.misplaced-else", "%s must follow if or elsif", name))
 		}
 		if outermost && name == "if" {
 			c.rule = ""
@@ -94,13 +96,13 @@ func (c *compiler) block(parsed []parser.Cmd, outermost bool) ([]*node, *Error) 
 func (c *compiler) node(cmd parser.Cmd, kind string, known map[string]*definition) (n *node, fault *Error) {
 	n = &node{name: strings.ToLower(cmd.Id), line: cmd.Line, rule: c.rule}
 	if n.def = known[n.name]; n.def == nil {
-		n.fault = errorAt(n.line, "unknown %s %q", term(kind), cmd.Id)
+		n.fault = errorAt(n.line, i18n.New("sieve.unknown", "unknown %s %q", term(kind), cmd.Id))
 	} else if err := c.check(n, cmd); err != nil {
-		n.fault = errorAt(n.line, "%s: %v", n.name, err)
+		n.fault = n.errorIn(i18n.FromError(err))
 	}
 	switch {
 	case c.script.work > maxWork:
-		return nil, errorAt(n.line, "the regular expressions of the script are too much work")
+		return nil, errorAt(n.line, i18n.New("sieve.regexes-too-complex", "the regular expressions in this script are too complex"))
 	case n.fault != nil && c.tolerant: // RFC 5463 §4: it may be meant for another server
 		return n, nil
 	case n.fault != nil:
@@ -142,17 +144,17 @@ func (c *compiler) check(n *node, cmd parser.Cmd) error {
 func checkShape(def *definition, cmd parser.Cmd) error {
 	switch {
 	case def.tests == 0 && len(cmd.Tests) > 0 && def.do != nil && !def.block:
-		return reasonf(`unexpected %q: a ";" is missing before it, or quotes around it`, cmd.Tests[0].Id)
+		return i18n.Errorf(nil, "sieve.missing-semicolon", `unexpected %q: add a ";" before it, or put it in quotes`, cmd.Tests[0].Id)
 	case def.tests == 0 && len(cmd.Tests) > 0:
-		return reasonf("unexpected %q", cmd.Tests[0].Id)
+		return i18n.Errorf(nil, "sieve.unexpected", "unexpected %q", cmd.Tests[0].Id)
 	case def.tests != 0 && len(cmd.Tests) == 0:
-		return reasonf("a test is missing")
+		return i18n.Errorf(nil, "sieve.missing-test", "a test is missing")
 	case def.tests == 1 && len(cmd.Tests) > 1:
-		return reasonf("takes one test, not %d: join them with allof or anyof", len(cmd.Tests))
+		return i18n.Errorf(nil, "sieve.too-many-tests", "takes one test, not %d: join them with allof or anyof", len(cmd.Tests))
 	case def.block && cmd.Block == nil:
-		return reasonf("a block in { } is missing")
+		return i18n.Errorf(nil, "sieve.missing-block", "a block in { } is missing")
 	case !def.block && cmd.Block != nil:
-		return reasonf("takes no block")
+		return i18n.Errorf(nil, "sieve.unexpected-block", "does not take a block")
 	}
 	return nil
 }
@@ -164,7 +166,7 @@ func (c *compiler) need(extension string) error {
 	case c.asked[extension]:
 		c.at.ifAsked = append(c.at.ifAsked, extension)
 	default:
-		return reasonf("needs require %q at the top of the script", extension)
+		return i18n.Errorf(nil, "sieve.missing-require", "needs require %q at the top of the script", extension)
 	}
 	return nil
 }

@@ -2,6 +2,8 @@ package sieve
 
 import (
 	"slices"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 var extensionList = []parameter{{name: "the extensions", takes: aList, literal: true}}
@@ -11,11 +13,11 @@ var requireCommand = &definition{
 	positional: extensionList,
 	check: func(c *compiler, n *node) error {
 		if c.begun {
-			return reasonf("must stand before all other commands")
+			return i18n.Errorf(nil, "sieve.misplaced-require", "must come before all other commands")
 		}
 		for _, name := range n.list("the extensions") {
 			if !slices.Contains(extensions, name) {
-				return reasonf("unknown extension %q", name)
+				return i18n.Errorf(nil, "sieve.unknown-extension", "unknown extension %q", name)
 			}
 		}
 		enable(c.required, n.list("the extensions"))
@@ -57,7 +59,7 @@ var ihaveTest = &definition{
 	positional: extensionList,
 	check: func(c *compiler, n *node) error {
 		if names := n.list("the extensions"); slices.ContainsFunc(names, c.varies) {
-			return reasonf("takes no variables")
+			return i18n.Errorf(nil, "sieve.no-variables", "does not accept variables")
 		} else if all(names, canHave) {
 			enable(c.asked, names)
 		} else {
@@ -79,7 +81,7 @@ var ihaveTest = &definition{
 func (r *run) checkAsked(n *node) {
 	for _, extension := range n.ifAsked {
 		if r.spend(1, workPerString) && !r.asked[extension] {
-			r.fail("needs require %q at the top of the script", extension)
+			r.fail(i18n.New("sieve.missing-require", "needs require %q at the top of the script", extension))
 		}
 	}
 }
@@ -93,5 +95,5 @@ func canHave(name string) bool {
 var errorCommand = &definition{
 	needs:      "ihave",
 	positional: []parameter{{name: "the message", takes: aString}},
-	do:         func(r *run, n *node) { r.fail("%s", n.text("the message")) },
+	do:         func(r *run, n *node) { r.fail(i18n.Literal(n.text("the message"))) },
 }

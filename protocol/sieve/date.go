@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -71,7 +72,7 @@ func (r *run) matchDate(n *node, t time.Time) bool {
 func parseZone(s string) (*time.Location, error) {
 	t, err := time.Parse("-0700", s)
 	if err != nil {
-		return nil, reasonf(`%.100q is no zone such as "+0700"`, s)
+		return nil, i18n.Errorf(nil, "sieve.invalid-zone", `%.100q is not a time zone offset such as "+0700"`, s)
 	}
 	_, offset := t.Zone()
 	return time.FixedZone("", offset), nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -29,7 +30,7 @@ func (h editedHeader) edits() HeaderEdits {
 
 var fieldName = parameter{name: "the field name", takes: aString, valid: func(name string) error {
 	if name == "" || len(name) > 76 || strings.ContainsFunc(name, func(c rune) bool { return c <= ' ' || c > '~' || c == ':' }) {
-		return reasonf("%.100q is no name for a header field", name)
+		return i18n.Errorf(nil, "sieve.invalid-field", "%.100q is not a valid header field name", name)
 	}
 	return nil
 }}
@@ -44,7 +45,7 @@ var addheaderCommand = &definition{
 		added := field{Field: mime.Field{Name: name, Raw: formatField(name, oneLine(n.text("the value")))}, bottom: n.has(":last")}
 		switch h.addedBytes += len(added.Raw); {
 		case h.addedBytes > maxAddedBytes:
-			r.fail("more than %d KiB of added fields", maxAddedBytes>>10)
+			r.fail(i18n.New("sieve.added-fields-too-large", "more than %d KiB of added fields", maxAddedBytes>>10))
 		case !r.spend(len(h.fields), workPerString):
 		case added.bottom:
 			h.fields = slices.Concat(h.fields, []field{added})
@@ -111,7 +112,7 @@ func (r *run) deleteHeader(n *node) {
 			h.deleted = append(slices.Clip(h.deleted), change)
 		}
 		if len(h.deleted) > maxDeletedFields {
-			r.fail("more than %d deleted fields", maxDeletedFields)
+			r.fail(i18n.New("sieve.too-many-deleted-fields", "more than %d deleted fields", maxDeletedFields))
 		}
 	}
 	h.fields = slices.DeleteFunc(fields, func(f field) bool { return f.Name == "" })

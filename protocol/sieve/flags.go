@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/imap"
 )
 
@@ -68,7 +69,7 @@ func (r *run) flagSet(lists ...string) (flags []string) {
 				flags = append(flags, strings.Clone(string(flag)))
 			}
 			if len(flags) > maxFlags {
-				r.fail("more than %d flags", maxFlags)
+				r.fail(i18n.New("sieve.too-many-flags", "more than %d flags", maxFlags))
 				return nil
 			}
 		}

@@ -1,6 +1,10 @@
 package sieve
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/quorumail/quorumail/internal/i18n"
+)
 
 // globPiece is "*", "?", or what stands between them.
 type globPiece struct {
@@ -32,7 +36,7 @@ func parseGlob(key string) (pieces []globPiece) {
 
 func (r *run) globMatcher(c comparator, key string) func(*value) bool {
 	if len(key) > maxFieldBytes {
-		r.fail("a pattern is longer than %d KiB", maxFieldBytes>>10)
+		r.fail(i18n.New("sieve.pattern-too-long", "a pattern is longer than %d KiB", maxFieldBytes>>10))
 		key = ""
 	}
 	pieces := parseGlob(key)

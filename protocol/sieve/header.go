@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -84,7 +85,7 @@ func (f field) decoded() string { return mime.DecodeHeader(f.Value()) }
 
 func checkIndex(_ *compiler, n *node) error {
 	if n.has(":index") && n.number(":index") == 0 {
-		return reasonf(":index counts from 1")
+		return i18n.Errorf(nil, "sieve.index-zero", ":index must be at least 1")
 	}
 	return nil
 }

@@ -6,6 +6,8 @@ import (
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // Include names a script that another one includes.
@@ -24,7 +26,7 @@ var includeCommand = &definition{
 	positional: []parameter{{name: "the script", takes: aString}},
 	check: func(c *compiler, n *node) error {
 		if name := n.text("the script"); name == "" || strings.ContainsFunc(name, unicode.IsControl) || c.varies(name) {
-			return reasonf("needs the name of a script, without variables")
+			return i18n.Errorf(nil, "sieve.invalid-include", "needs the name of a script, without variables")
 		}
 		c.script.includes = append(c.script.includes, Include{Name: n.text("the script"), Global: n.has(":global")})
 		return nil
@@ -43,13 +45,13 @@ func (r *run) include(n *node) {
 	switch {
 	case script == nil && n.has(":optional"):
 	case script == nil:
-		r.fail("there is no script %q", name)
+		r.fail(i18n.New("sieve.script-not-found", "script %q does not exist", name))
 	case !r.spend(1, int(script.work)): // the Host may have compiled it just now
 	case n.has(":once") && slices.Contains(r.ran, script.id):
 	case slices.Contains(r.running, script.id):
-		r.fail("%q includes itself", name)
+		r.fail(i18n.New("sieve.recursive-include", "%q includes itself", name))
 	case len(r.running) > maxIncludeDepth || len(r.ran) > maxIncludes:
-		r.fail("more than %d scripts, or more than %d within each other", maxIncludes, maxIncludeDepth)
+		r.fail(i18n.New("sieve.too-many-includes", "more than %d included scripts, or includes nested more than %d deep", maxIncludes, maxIncludeDepth))
 	default:
 		r.enter(script)
 	}
@@ -66,7 +68,7 @@ var globalCommand = &definition{
 		for _, name := range n.list("the names") {
 			name = strings.ToLower(name)
 			if _, local := r.variables[name]; local {
-				r.fail("%q is already a variable of this script", name)
+				r.fail(i18n.New("sieve.variable-exists", "%q is already a variable of this script", name))
 			}
 			r.imported[name] = true
 		}
@@ -80,7 +82,7 @@ func (c *compiler) checkNamespace(name string) (string, error) {
 	case !found:
 		return name, nil
 	case !strings.EqualFold(namespace, "global") || validIdentifier(rest) != nil:
-		return "", reasonf("the variable %q is in an unknown namespace", name)
+		return "", i18n.Errorf(nil, "sieve.unknown-namespace", "the variable %q is in an unknown namespace", name)
 	}
 	return rest, c.need("include")
 }

@@ -40,13 +40,13 @@ func TestLimits(t *testing.T) {
 		{"flags", numberedCopies(65, `addflag "f#";`), "", "more than 64 flags"},
 		{"variables", numberedCopies(513, `set "v#" "";`), "", "more than 512 variables"},
 		{"a value", doubling + `set :length "n" "${a}"; fileinto "${n}";`, "", "fileinto 16384"},
-		{"expansion", doubling + `reject "` + strings.Repeat("${a}", 5000) + `";`, "", "more than 512 KiB"},
+		{"expansion", doubling + `reject "` + strings.Repeat("${a}", 5000) + `";`, "", "exceed 512 KiB"},
 		{"added fields", doubling + `addheader "X" "${a}";`, "", "more than 16 KiB"},
 		{"deleted fields", `deleteheader "a" "b";`, strings.Repeat("A: b\r\n", 300), "more than 256 deleted"},
-		{"includes", `include "x";`, "", "within each other"},
-		{"repeats", `if header :regex "a" "(abcdefghijk){1000}" {}`, "", "repeats too much"},
-		{"ranges", `if header :regex "a" "[` + strings.Repeat("B-\U0001E900", 500) + `]" {}`, "", "too much work"},
-		{"questions", strings.Repeat(`if mailboxexists "a" {}`, 2600), "", "too much work"},
+		{"includes", `include "x";`, "", "includes nested more than"},
+		{"repeats", `if header :regex "a" "(abcdefghijk){1000}" {}`, "", "too many repetitions"},
+		{"ranges", `if header :regex "a" "[` + strings.Repeat("B-\U0001E900", 500) + `]" {}`, "", "too complex"},
+		{"questions", strings.Repeat(`if mailboxexists "a" {}`, 2600), "", "exceeds the processing limit"},
 		{"many stars are cheap", doubling + `if not string :matches "${a}" "` + strings.Repeat("*a", 200) + `*b" { discard; }`, "", "discard"},
 		{"an endless header", `if header "a" "b" { discard; }`, "A: b\r\nB: " + strings.Repeat("x", 1<<20), "discard"},
 		{"a long list against many recipients", `if address "to" [` + numberedCopies(2000, `"blocked#@example.com",`) + `"u499@example.com"] { discard; }`,
@@ -60,7 +60,7 @@ func TestLimits(t *testing.T) {
 
 // greedy are scripts that use up all the work that they may, each in another way.
 func greedy() []limitCase {
-	const want = "too much work"
+	const want = "exceeds the processing limit"
 	long := messageA + strings.Repeat("a", 3<<20)
 	accents := "Content-Type: text/html; charset=utf-8\r\n\r\n" + strings.Repeat("e\u0302\u0301", 800_000)
 	nested := numberedCopies(45, "Content-Type: multipart/mixed; boundary=b#x\r\n\r\n--b#x\r\n")

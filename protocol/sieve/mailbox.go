@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/imap"
 )
 
@@ -41,7 +42,7 @@ func (r *run) fcc(n *node) *Target {
 
 func validMailbox(name string) error {
 	if name == "" || len(name) > maxMailboxBytes || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {
-		return reasonf("%.100q is no name for a mailbox", name)
+		return i18n.Errorf(nil, "sieve.invalid-mailbox", "%.100q is not a valid mailbox name", name)
 	}
 	return nil
 }
@@ -55,7 +56,7 @@ func mailboxName(name string) string {
 
 func validUse(use string) error {
 	if word, ok := strings.CutPrefix(use, `\`); !ok || !imap.ValidKeyword(word) || len(use) > maxFlagBytes {
-		return reasonf(`%.100q is no special use such as "\\Junk"`, use)
+		return i18n.Errorf(nil, "sieve.invalid-special-use", `%.100q is not a special-use attribute such as "\\Junk"`, use)
 	}
 	return nil
 }

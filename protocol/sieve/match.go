@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // RFC 5228 §2.7, RFC 5231
@@ -24,7 +26,7 @@ func (c *compiler) checkMatch(n *node) error {
 		return err
 	}
 	if comparatorOf(n) == asciiNumeric && (n.has(":contains") || n.has(":matches") || n.has(":regex")) {
-		return reasonf("%s does not work with %s", n.chosen("match"), asciiNumeric)
+		return i18n.Errorf(nil, "sieve.incompatible-match", "%s does not work with %s", n.chosen("match"), asciiNumeric)
 	}
 	if n.has(":regex") {
 		return c.checkRegexes(n.list("the keys"))

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // RFC 5435 §3. The one method is mailto, which has no options (RFC 5436 §2.5).
@@ -37,7 +39,7 @@ func validURI(uri string) error {
 
 func validOption(option string) error {
 	if !notifyOption.MatchString(option) {
-		return reasonf(`%.100q is not of the form "name=value"`, option)
+		return i18n.Errorf(nil, "sieve.invalid-option", `%.100q is not of the form "name=value"`, option)
 	}
 	return nil
 }
@@ -45,10 +47,10 @@ func validOption(option string) error {
 func (r *run) notify(n *node) {
 	notice, err := parseMailto(n.text("the destination"))
 	if err == nil && len(notice.To)+len(notice.Cc) == 0 {
-		err = reasonf("%.100q has no recipient", n.text("the destination"))
+		err = i18n.Errorf(nil, "sieve.no-recipient", "%.100q has no recipient", n.text("the destination"))
 	}
 	if err != nil {
-		r.fail("%v", err)
+		r.fail(i18n.FromError(err))
 		return
 	}
 	if r.dropNotified(notice); len(notice.To)+len(notice.Cc) == 0 {
@@ -79,7 +81,7 @@ func (r *run) dropNotified(notice *Notice) {
 	}
 	notice.To, notice.Cc = slices.DeleteFunc(notice.To, known), slices.DeleteFunc(notice.Cc, known)
 	if len(notified) > maxNotified {
-		r.fail("more than %d recipients for one message", maxNotified)
+		r.fail(i18n.New("sieve.too-many-recipients", "more than %d recipients for one message", maxNotified))
 	}
 }
 
@@ -87,18 +89,18 @@ func (r *run) dropNotified(notice *Notice) {
 func parseMailto(uri string) (*Notice, error) {
 	scheme, rest, found := strings.Cut(uri, ":")
 	if !found || !strings.EqualFold(scheme, "mailto") {
-		return nil, reasonf(`%.100q does not begin with "mailto:", the only method there is`, uri)
+		return nil, i18n.Errorf(nil, "sieve.unsupported-method", `%.100q does not begin with "mailto:", the only supported method`, uri)
 	}
 	notice := &Notice{}
 	to, query, _ := strings.Cut(rest, "?")
 	for _, pair := range append([]string{"to=" + to}, strings.SplitN(query, "&", 100)...) {
 		if pair != "" && !mailtoField.MatchString(pair) {
-			return nil, reasonf(`%.100q is not of the form "name=value"`, pair)
+			return nil, i18n.Errorf(nil, "sieve.invalid-option", `%.100q is not of the form "name=value"`, pair)
 		}
 		name, escaped, _ := strings.Cut(pair, "=")
 		text, err := url.PathUnescape(escaped)
 		if err != nil {
-			return nil, reasonf("%.100q has a percent sign without two hexadecimal digits", escaped)
+			return nil, i18n.Errorf(nil, "sieve.invalid-escape", "%.100q has a percent sign without two hexadecimal digits", escaped)
 		}
 		switch strings.ToLower(name) {
 		case "to":
@@ -115,7 +117,7 @@ func parseMailto(uri string) (*Notice, error) {
 		}
 	}
 	if len(notice.To)+len(notice.Cc) > maxNotified {
-		return nil, reasonf("more than %d recipients for one message", maxNotified)
+		return nil, i18n.Errorf(nil, "sieve.too-many-recipients", "more than %d recipients for one message", maxNotified)
 	}
 	return notice, nil
 }

@@ -7,18 +7,20 @@ import (
 
 	"github.com/migadu/go-sieve/lexer"
 	"github.com/migadu/go-sieve/parser"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // parse reads the grammar of RFC 5228 §8. ruleNames are the comments "# rule:[name]" by their lines.
 func parse(source string) (commands []parser.Cmd, ruleNames map[int]string, fault *Error) {
 	if len(source) > MaxScriptBytes {
-		return nil, nil, errorAt(1, "the script is larger than %d KiB", MaxScriptBytes>>10)
+		return nil, nil, errorAt(1, i18n.New("sieve.script-too-large", "the script is larger than %d KiB", MaxScriptBytes>>10))
 	}
 	source = lineFeeds.Replace(strings.TrimPrefix(source, "\uFEFF"))
 	line := 0
 	for text := range strings.Lines(source) {
 		if line++; !utf8.ValidString(text) || strings.Contains(text, "\x00") {
-			return nil, nil, errorAt(line, "this is not text in UTF-8")
+			return nil, nil, errorAt(line, i18n.New("sieve.not-utf8", "the script is not valid UTF-8 text"))
 		}
 	}
 	if source, ruleNames, fault = prepare(source + "\n"); fault != nil {
@@ -26,7 +28,7 @@ func parse(source string) (commands []parser.Cmd, ruleNames map[int]string, faul
 	}
 	tokens, err := lexer.Lex(strings.NewReader(source+"    "), nil) // it looks four bytes ahead at a "t"
 	if err != nil {
-		return nil, nil, errorAt(1, "%v", err)
+		return nil, nil, errorAt(1, i18n.Literal(err.Error()))
 	}
 	stream := lexer.NewStream(tokens)
 	commands, err = parser.Parse(stream, &parser.Options{MaxBlockNesting: maxNesting, MaxTestNesting: maxNesting})
@@ -36,25 +38,33 @@ func parse(source string) (commands []parser.Cmd, ruleNames map[int]string, faul
 	}
 	switch {
 	case err != nil:
-		return nil, nil, errorAt(line, "%s", grammarReason(err))
+		return nil, nil, errorAt(line, grammarReason(err))
 	case last != nil: // the parser takes it for the end, and would drop all rules behind it
-		return nil, nil, errorAt(line, `this "}" closes no block`)
+		return nil, nil, errorAt(line, i18n.New("sieve.unmatched-brace", `"}" without a matching "{"`))
 	}
 	return commands, ruleNames, nil
 }
 
-// grammarReason puts an error of the library's parser into plain words.
-func grammarReason(err error) Reason {
+// grammarReason puts an error of the library's parser into plain words. The parser
+// composes its errors from phrases, so these are translated one by one.
+func grammarReason(err error) i18n.Message {
 	text := parserValue.ReplaceAllString(parserPrefix.ReplaceAllString(err.Error(), ""), "$1()")
 	text = plainWords.Replace(text)
-	return Reason{text, grammarInVietnamese.Replace(text)}
+	var parts []i18n.Message
+	end := 0
+	for _, at := range parserPhrase.FindAllStringIndex(text, -1) {
+		parts, end = append(parts, i18n.Literal(text[end:at[0]]), term(text[at[0]:at[1]])), at[1]
+	}
+	return i18n.Join("", append(parts, i18n.Literal(text[end:]))...)
 }
 
 var (
 	parserValue  = regexp.MustCompile(`(?s)(String|Number)\(.*`)
 	lineFeeds    = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 	parserPrefix = regexp.MustCompile(`^(\d+:\d+: )?(reading (command|arguments): )?`)
-	plainWords   = strings.NewReplacer(
+	parserPhrase = regexp.MustCompile(`\b((block )?nesting limit exceeded|in a (test|string) list|unexpected token|the end of the (script|list)|list end|` +
+		`expected|got|or|is out of range|a command|a name|semicolon|comma|block|string|number)\b`)
+	plainWords = strings.NewReplacer(
 		"semicolon or arguments or block.", `";" or "{",`, "semicolon or arguments or block", `";" or "{"`, "an identifier or closing brace", "a command",
 		"a closing brace", `"}"`, "closing brace", "the end of the list", "identifier", "a name", "EOF", "the end of the script", "reading ", "in a ",
 		"BlockStart()", `"{"`, "BlockEnd()", `"}"`, "TestListStart()", `"("`, "TestListEnd()", `")"`, "ListStart()", `"["`, "ListEnd()", `"]"`,
@@ -63,8 +73,11 @@ var (
 	// notable finds strings, comments, and what the lexer would refuse. The first group of each that needs an end is empty if it has none.
 	notable = regexp.MustCompile(`"(?s:[^"\\]|\\.)*("|\z)|/\*(?s:.*?)(\*/|\z)|(?i:\btext:)[ \t]*(?:#.*)?\n(?:.*\n)*?(\.\n|\z)|#.*` +
 		`|(?i:\btext:)|\b\d{19,}|\b_|[^\w \t\n\[\]{}(),:;]`)
-	unclosed = []Reason{term(`this string has no closing quote`), term(`this comment has no closing "*/"`),
-		term(`this text has no line with a single "." at its end`)}
+	unclosed = []i18n.Message{
+		i18n.New("sieve.unclosed-string", "this string has no closing quote"),
+		i18n.New("sieve.unclosed-comment", `this comment has no closing "*/"`),
+		i18n.New("sieve.unclosed-text", `this text block does not end with a line containing only "."`),
+	}
 	ruleComment = regexp.MustCompile(`^#\s*rule:\[(.{1,200})\]`)
 )
 
@@ -82,7 +95,7 @@ func prepare(source string) (prepared string, ruleNames map[int]string, fault *E
 		line += strings.Count(before, "\n")
 		for i, what := range unclosed {
 			if at[2*i+2] == len(source) {
-				return "", nil, errorAt(line, "%s", what)
+				return "", nil, errorAt(line, what)
 			}
 		}
 		switch {
@@ -94,9 +107,9 @@ func prepare(source string) (prepared string, ruleNames map[int]string, fault *E
 				ruleNames[line] = oneLine(name[1])
 			}
 		case strings.EqualFold(found, "text:"):
-			return "", nil, errorAt(line, `a text begins in the line after "text:"`)
+			return "", nil, errorAt(line, i18n.New("sieve.text-start", `the text must begin on the line after "text:"`))
 		case at[2] < 0 && at[4] < 0:
-			return "", nil, errorAt(line, "unexpected %.30q", found)
+			return "", nil, errorAt(line, i18n.New("sieve.unexpected-text", "unexpected %.30q", found))
 		}
 		out.WriteString(before + found)
 		line += strings.Count(found, "\n")

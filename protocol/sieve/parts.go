@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -35,7 +36,7 @@ var breakCommand = &definition{
 	tags:  loopName,
 	check: func(c *compiler, n *node) error {
 		if n.has(":name") && !slices.Contains(c.loops, n.text(":name")) {
-			return reasonf("there is no loop %q around it", n.text(":name"))
+			return i18n.Errorf(nil, "sieve.unknown-loop", "not inside a loop named %q", n.text(":name"))
 		}
 		return c.inLoop()
 	},
@@ -44,7 +45,7 @@ var breakCommand = &definition{
 
 func (c *compiler) inLoop() error {
 	if len(c.loops) == 0 {
-		return reasonf("must stand within foreverypart")
+		return i18n.Errorf(nil, "sieve.outside-loop", "must be inside foreverypart")
 	}
 	return nil
 }

@@ -1,33 +1,28 @@
 package sieve
 
 import (
-	"os"
-	"path/filepath"
-	"regexp"
-	"slices"
-	"strconv"
-	"strings"
+	"regexp/syntax"
 	"testing"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
-func TestEveryReasonHasItsVietnamese(t *testing.T) {
-	said := regexp.MustCompile(`(?:reasonf\(|\.fail\(|term\(|errorAt\([\w.]+, |\{name: )("(?:[^"\\]|\\.)*"|` + "`[^`]*`)")
-	verbs, words := regexp.MustCompile(`%[.\d]*\w`), regexp.MustCompile(`\w\w | \w\w`)
-	files, _ := filepath.Glob("*.go")
-	for _, file := range slices.DeleteFunc(files, func(name string) bool { return strings.HasSuffix(name, "_test.go") }) {
-		source, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, found := range said.FindAllSubmatch(source, -1) {
-			if english, _ := strconv.Unquote(string(found[1])); words.MatchString(english) && inVietnamese[english] == "" {
-				t.Errorf("%s: %q is not in vietnamese.go", file, english)
+// The tests of package i18n check the other messages.
+func TestEveryTermIsTranslated(t *testing.T) {
+	terms := []string{"command", "test", string(aNumber), string(aString), string(aList),
+		string(syntax.ErrMissingBracket), string(syntax.ErrMissingParen), string(syntax.ErrUnexpectedParen), string(syntax.ErrInvalidUTF8)}
+	for _, known := range []map[string]*definition{commands, tests} {
+		for _, def := range known {
+			for _, p := range def.positional {
+				terms = append(terms, p.name)
 			}
 		}
 	}
-	for english, vietnamese := range inVietnamese {
-		if !slices.Equal(verbs.FindAllString(english, -1), verbs.FindAllString(vietnamese, -1)) {
-			t.Errorf("%q takes other arguments than %q", vietnamese, english)
+	for _, language := range i18n.Languages()[1:] {
+		for _, english := range terms {
+			if m := term(english); m.In(language) == english {
+				t.Errorf("locales/%s lacks %s", language, m.Code)
+			}
 		}
 	}
 }

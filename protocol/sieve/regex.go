@@ -6,13 +6,15 @@ import (
 	"regexp/syntax"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // regexMatcher matches as draft-ietf-sieve-regex says. Expressions are compiled for each message: a Script that kept them could hold hundreds of megabytes.
 func (r *run) regexMatcher(c comparator, key string) func(*value) bool {
 	re, weight, err := r.compileRegex(c, key)
 	if err != nil {
-		r.fail("%v", err)
+		r.fail(i18n.FromError(err))
 	}
 	return func(v *value) bool {
 		text := clip(v.text, maxRegexTextBytes)
@@ -75,17 +77,17 @@ func regexParseWork(key string) int {
 // weighRegex checks an expression, and says about how many states it has once its repeats are written out.
 func weighRegex(key string) (int, error) {
 	if len(key) > maxRegexBytes {
-		return 0, reasonf("a regular expression is longer than %d bytes", maxRegexBytes)
+		return 0, i18n.Errorf(nil, "sieve.regex-too-long", "a regular expression is longer than %d bytes", maxRegexBytes)
 	}
 	tree, err := syntax.Parse(key, syntax.Perl)
 	if wrong, ok := errors.AsType[*syntax.Error](err); ok {
-		return 0, reasonf("the regular expression is wrong at %.100q: %s", wrong.Expr, term(wrong.Code))
+		return 0, i18n.Errorf(nil, "sieve.invalid-regex", "invalid regular expression at %.100q: %s", wrong.Expr, term(wrong.Code))
 	} else if err != nil {
 		return 0, err
 	}
 	weight := states(tree)
 	if weight > maxRegexWeight || tree.MaxCap() > maxRegexGroups {
-		return 0, reasonf("the regular expression %.100q repeats too much, or has more than %d groups", key, maxRegexGroups)
+		return 0, i18n.Errorf(nil, "sieve.regex-too-complex", "the regular expression %.100q has too many repetitions, or more than %d groups", key, maxRegexGroups)
 	}
 	return weight, nil
 }

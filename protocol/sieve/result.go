@@ -1,8 +1,9 @@
 package sieve
 
 import (
-	"fmt"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // Result is what the scripts want done.
@@ -92,4 +93,9 @@ type Error struct {
 }
 
 // Error returns the form in which editors look for the line (RFC 5804 §2.6).
-func (e *Error) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Reason) }
+func (e *Error) Error() string { return e.Message().Text }
+
+// Message returns the text of Error for translation.
+func (e *Error) Message() i18n.Message {
+	return i18n.New("sieve.at-line", "line %d: %s", e.Line, e.Reason.Message())
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -96,7 +97,7 @@ type frame struct {
 func (r *run) guarded(script *Script) {
 	defer func() {
 		if p := recover(); p != nil {
-			r.fail("internal error: %v", p)
+			r.fail(i18n.New("sieve.internal-error", "internal error: %v", p))
 		}
 	}()
 	r.enter(script)
@@ -149,7 +150,7 @@ func (r *run) step(n *node) *node {
 // spend counts work before it is done, and tells whether to go on.
 func (r *run) spend(count, workEach int) bool {
 	if r.work += int64(count) * int64(workEach); r.work > maxWork {
-		r.fail("the script is too much work for this message")
+		r.fail(i18n.New("sieve.too-expensive", "the script exceeds the processing limit for this message"))
 	}
 	return r.err == nil
 }
@@ -159,9 +160,9 @@ func (r *run) spendOn(text string) bool {
 }
 
 // fail blames the current command.
-func (r *run) fail(format string, args ...any) {
+func (r *run) fail(m i18n.Message) {
 	if r.err == nil {
-		fault := errorAt(r.at.line, "%s: %s", r.at.name, reasonf(format, args...))
+		fault := r.at.errorIn(m)
 		fault.Script, r.err = r.script.name, fault
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // Quote writes a text as a string of Sieve (RFC 5228 §2.4.2). In a script that requires "variables" or "encoded-character", "${" keeps its meaning.
@@ -33,7 +35,7 @@ func decodeCharacters(s string) (decoded string, err error) {
 			case utf8.ValidRune(rune(n)):
 				out = utf8.AppendRune(out, rune(n))
 			default:
-				err = reasonf("there is no character U+%s", digits)
+				err = i18n.Errorf(nil, "sieve.invalid-character", "invalid Unicode character U+%s", digits)
 			}
 		}
 		return string(out)

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 const (
@@ -32,7 +34,7 @@ var vacationCommand = &definition{
 
 func (r *run) vacation(n *node) {
 	if r.answered { // §4.7
-		r.fail("may be done only once for a message")
+		r.fail(i18n.New("sieve.only-once", "can be used only once per message"))
 	}
 	if r.answered = true; r.count(Vacation) > 0 { // an earlier script answers
 		return

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // RFC 5229 §3
@@ -17,7 +19,7 @@ var (
 
 func validIdentifier(name string) error {
 	if !identifier.MatchString(name) {
-		return reasonf("%.100q is no name for a variable", name)
+		return i18n.Errorf(nil, "sieve.invalid-variable", "%.100q is not a valid variable name", name)
 	}
 	return nil
 }
@@ -55,7 +57,7 @@ func (r *run) expanded(n *node) *node {
 	replace := func(ref string) string {
 		text := r.variable(ref[2 : len(ref)-1])
 		if room -= len(text); room < 0 {
-			r.fail("its variables come to more than %d KiB", maxExpandedBytes>>10)
+			r.fail(i18n.New("sieve.expansion-too-large", "the expanded variables exceed %d KiB", maxExpandedBytes>>10))
 			return ""
 		}
 		return text
@@ -73,7 +75,7 @@ func (r *run) expanded(n *node) *node {
 			}
 			if a.texts[j] = reference.ReplaceAllStringFunc(s, replace); a.valid != nil {
 				if err := a.valid(a.texts[j]); err != nil {
-					r.fail("%v", err)
+					r.fail(i18n.FromError(err))
 				}
 			}
 		}
@@ -102,7 +104,7 @@ func (r *run) assign(name, text string) {
 	scope, name := r.scope(name)
 	if _, known := scope[name]; !known {
 		if r.variableCount++; r.variableCount > maxVariables {
-			r.fail("more than %d variables", maxVariables)
+			r.fail(i18n.New("sieve.too-many-variables", "more than %d variables", maxVariables))
 		}
 	}
 	scope[name] = strings.Clone(clip(text, maxValueBytes)) // RFC 5229 §6: too long a value is no error

@@ -2,13 +2,14 @@ package smtp
 
 import (
 	"errors"
-	"fmt"
 	"net/netip"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // Limits on addresses, in bytes.
@@ -25,7 +26,11 @@ const (
 )
 
 // ErrAddress is wrapped by every error about an address.
-var ErrAddress = errors.New("bad address")
+var ErrAddress = errors.New("invalid address")
+
+func invalidAddress(reason error) error {
+	return i18n.Errorf(ErrAddress, "smtp-address.invalid", "invalid address: %w", reason)
+}
 
 // Address is a mailbox as SMTP names it, in normal form: two Addresses that were parsed from different spellings of the same bytes
 // (quotes, escapes, Unicode composition, A-labels) are equal. Upper and lower case of the local part is kept; see [Address.Canonical].
@@ -42,7 +47,7 @@ type Address struct {
 func ParseAddress(s string) (Address, error) {
 	a, err := parseAddress(s)
 	if err != nil {
-		return Address{}, fmt.Errorf("%w: %w", ErrAddress, err)
+		return Address{}, invalidAddress(err)
 	}
 	return a, nil
 }
@@ -57,12 +62,12 @@ func parseAddress(s string) (Address, error) {
 	}
 	domain, ok := strings.CutPrefix(rest, "@")
 	if !ok || domain == "" {
-		return Address{}, errors.New("no domain after the local part")
+		return Address{}, i18n.Errorf(nil, "smtp-address.no-domain", "missing \"@\" and domain")
 	}
 	a := Address{Local: norm.NFC.String(local)}
 	// Lower case can be longer than upper case, and what is canonical must itself be an address.
 	if n := max(len(a.Local), len(foldLocal(a.Local))); n > MaxLocalBytes {
-		return Address{}, fmt.Errorf("local part of %d bytes, the most is %d", n, MaxLocalBytes)
+		return Address{}, i18n.Errorf(nil, "smtp-address.local-too-long", "the local part has %d bytes, the limit is %d", n, MaxLocalBytes)
 	}
 	if a.Domain, err = parseDomain(domain); err != nil {
 		return Address{}, err
@@ -73,7 +78,7 @@ func parseAddress(s string) (Address, error) {
 	}
 	folded := Address{Local: foldLocal(a.Local), Domain: a.Domain}
 	if n := max(len(a.localText()), len(folded.localText())) + 1 + len(ascii); n > MaxAddressBytes {
-		return Address{}, fmt.Errorf("address of %d bytes, the most is %d", n, MaxAddressBytes)
+		return Address{}, i18n.Errorf(nil, "smtp-address.too-long", "the address has %d bytes, the limit is %d", n, MaxAddressBytes)
 	}
 	return a, nil
 }
@@ -82,21 +87,21 @@ func parseAddress(s string) (Address, error) {
 // split a command or a header field), and characters that make a text display in another order than it is stored.
 func checkText(s string) error {
 	if len(s) > maxInputBytes {
-		return fmt.Errorf("%d bytes, far too long", len(s))
+		return i18n.Errorf(nil, "smtp-address.input-too-long", "too long (%d bytes)", len(s))
 	}
 	if !utf8.ValidString(s) {
-		return errors.New("not valid UTF-8")
+		return i18n.Errorf(nil, "smtp-address.not-utf8", "not valid UTF-8")
 	}
 	for _, r := range s {
 		switch {
 		case unicode.IsControl(r), unicode.In(r, unicode.Zl, unicode.Zp):
-			return fmt.Errorf("control character %U", r)
+			return i18n.Errorf(nil, "smtp-address.control", "contains the control character %U", r)
 		case r != ' ' && unicode.Is(unicode.Zs, r):
-			return fmt.Errorf("space character %U", r)
+			return i18n.Errorf(nil, "smtp-address.space", "contains the space character %U", r)
 		case r >= 0x202a && r <= 0x202e, r >= 0x2066 && r <= 0x2069, r == 0x200e, r == 0x200f:
-			return fmt.Errorf("character %U, which changes the direction of text", r)
+			return i18n.Errorf(nil, "smtp-address.bidi", "contains the character %U, which changes the text direction", r)
 		case r == utf8.RuneError:
-			return errors.New("the replacement character: the address was damaged on its way")
+			return i18n.Errorf(nil, "smtp-address.replacement", "contains the Unicode replacement character, which indicates an encoding error")
 		}
 	}
 	return nil
@@ -115,10 +120,10 @@ func cutLocal(s string) (local, rest string, err error) {
 	local, rest = s[:end], s[end:]
 	switch {
 	case local == "":
-		return "", "", errors.New("no local part")
+		return "", "", i18n.Errorf(nil, "smtp-address.no-local-part", "missing local part before \"@\"")
 	case rest != "" && rest[0] != '@':
 		r, _ := utf8.DecodeRuneInString(rest)
-		return "", "", fmt.Errorf("%q in the local part, which needs quotes", r)
+		return "", "", i18n.Errorf(nil, "smtp-address.needs-quotes", "character %q in the local part requires quotes", r)
 	}
 	return local, rest, nil
 }
@@ -133,14 +138,14 @@ func cutQuoted(s string) (local, rest string, err error) {
 		case '\\':
 			i++
 			if i == len(s) || s[i] >= utf8.RuneSelf {
-				return "", "", errors.New("a backslash before something that it cannot escape")
+				return "", "", i18n.Errorf(nil, "smtp-address.invalid-escape", "invalid backslash escape")
 			}
 			b.WriteByte(s[i])
 		default:
 			b.WriteByte(c)
 		}
 	}
-	return "", "", errors.New("no closing quote")
+	return "", "", i18n.Errorf(nil, "smtp-address.unclosed-quote", "missing closing quote")
 }
 
 // isDotString tells whether a local part needs no quotes: atoms with single dots between them (RFC 5321 §4.1.2).

@@ -1,13 +1,13 @@
 package smtp
 
 import (
-	"errors"
-	"fmt"
 	"net/netip"
 	"strings"
 
 	"golang.org/x/net/idna"
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // profile maps as RFC 5895 and UTS 46 do for look-ups (lower case, width, NFC), and checks labels. It is told to let all of ASCII pass,
@@ -17,11 +17,11 @@ var profile = idna.New(idna.MapForLookup(), idna.Transitional(false), idna.BidiR
 // ParseDomain brings a domain name or an address literal into the form that [Address.Domain] has. Errors wrap [ErrAddress].
 func ParseDomain(s string) (string, error) {
 	if err := checkText(s); err != nil {
-		return "", fmt.Errorf("%w: %w", ErrAddress, err)
+		return "", invalidAddress(err)
 	}
 	d, err := parseDomain(s)
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", ErrAddress, err)
+		return "", invalidAddress(err)
 	}
 	return d, nil
 }
@@ -36,7 +36,7 @@ func parseDomain(s string) (string, error) {
 	}
 	display, err := profile.ToUnicode(ascii)
 	if err != nil {
-		return "", fmt.Errorf("domain %q: %w", s, err)
+		return "", i18n.Errorf(nil, "smtp-address.domain", "domain %q: %w", s, err)
 	}
 	display = norm.NFC.String(display)
 	// The U-form must lead back to the same name, or one domain could have two accounts' tables.
@@ -54,7 +54,7 @@ func ASCIIDomain(domain string) (string, error) {
 	}
 	ascii, err := toASCII(domain)
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", ErrAddress, err)
+		return "", invalidAddress(err)
 	}
 	return ascii, nil
 }
@@ -62,10 +62,10 @@ func ASCIIDomain(domain string) (string, error) {
 func toASCII(s string) (string, error) {
 	ascii, err := profile.ToASCII(s)
 	if err != nil {
-		return "", fmt.Errorf("domain %q: %w", s, err)
+		return "", i18n.Errorf(nil, "smtp-address.domain", "domain %q: %w", s, err)
 	}
 	if err := checkASCIIDomain(ascii); err != nil {
-		return "", fmt.Errorf("domain %q: %w", s, err)
+		return "", i18n.Errorf(nil, "smtp-address.domain", "domain %q: %w", s, err)
 	}
 	return ascii, nil
 }
@@ -73,20 +73,20 @@ func toASCII(s string) (string, error) {
 // checkASCIIDomain: RFC 5321 §4.1.2 Domain, and underscores, which the grammar lacks and the world's host names have.
 func checkASCIIDomain(s string) error {
 	if len(s) > MaxDomainBytes {
-		return fmt.Errorf("%d bytes, the most is %d", len(s), MaxDomainBytes)
+		return i18n.Errorf(nil, "smtp-address.domain-too-long", "the name has %d bytes, the limit is %d", len(s), MaxDomainBytes)
 	}
 	for label := range strings.SplitSeq(s, ".") {
 		switch {
 		case label == "":
-			return errors.New("an empty label")
+			return i18n.Errorf(nil, "smtp-address.empty-label", "empty label (a leading, trailing or double dot)")
 		case len(label) > 63: // RFC 1035 §2.3.4
-			return errors.New("a label of more than 63 bytes")
+			return i18n.Errorf(nil, "smtp-address.label-too-long", "a label is longer than 63 bytes")
 		case label[0] == '-', label[len(label)-1] == '-':
-			return errors.New("a label that starts or ends with a hyphen")
+			return i18n.Errorf(nil, "smtp-address.label-hyphen", "a label starts or ends with a hyphen")
 		}
 		for i := range len(label) {
 			if c := label[i]; (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '-' && c != '_' {
-				return fmt.Errorf("character %q", c)
+				return i18n.Errorf(nil, "smtp-address.domain-character", "invalid character %q", c)
 			}
 		}
 	}
@@ -97,7 +97,7 @@ func checkASCIIDomain(s string) error {
 func parseLiteral(s string) (string, error) {
 	inner, ok := strings.CutSuffix(s[1:], "]")
 	if !ok {
-		return "", errors.New("an address literal without a closing bracket")
+		return "", i18n.Errorf(nil, "smtp-address.unclosed-literal", "address literal without a closing bracket")
 	}
 	const tag = "IPv6:"
 	six := len(inner) > len(tag) && strings.EqualFold(inner[:len(tag)], tag)
@@ -107,7 +107,7 @@ func parseLiteral(s string) (string, error) {
 	ip, err := netip.ParseAddr(inner)
 	switch {
 	case err != nil, ip.Zone() != "", ip.Is4() == six:
-		return "", fmt.Errorf("address literal %q, expected [192.0.2.1] or [IPv6:2001:db8::1]", s)
+		return "", i18n.Errorf(nil, "smtp-address.invalid-literal", "invalid address literal %q, expected [192.0.2.1] or [IPv6:2001:db8::1]", s)
 	case six:
 		return "[" + tag + ip.String() + "]", nil
 	}

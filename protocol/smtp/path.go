@@ -13,7 +13,7 @@ import (
 func ParsePath(s string) (path Address, rest string, err error) {
 	path, rest, err = parsePath(s)
 	if err != nil {
-		return Address{}, "", fmt.Errorf("%w: %w", ErrAddress, err)
+		return Address{}, "", invalidAddress(err)
 	}
 	return path, rest, nil
 }
@@ -24,7 +24,7 @@ func parsePath(s string) (Address, string, error) {
 		return Address{}, "", err
 	}
 	if rest != "" && rest[0] != ' ' {
-		return Address{}, "", errors.New("something other than a space after the closing bracket")
+		return Address{}, "", errors.New("unexpected text after the closing bracket")
 	}
 	if inner == "" {
 		return Address{}, rest, nil
@@ -83,7 +83,7 @@ func cutRoute(s string) (string, error) {
 	for {
 		host, ok := strings.CutPrefix(s, "@")
 		if !ok {
-			return "", errors.New("a source route with a host that does not start with @")
+			return "", errors.New("a host in the source route does not start with @")
 		}
 		end := 0
 		if strings.HasPrefix(host, "[") {
@@ -91,7 +91,7 @@ func cutRoute(s string) (string, error) {
 		}
 		n := strings.IndexAny(host[end:], ",:")
 		if n < 0 {
-			return "", errors.New("a source route without an end")
+			return "", errors.New("unterminated source route")
 		}
 		end += n
 		if _, err := ParseDomain(host[:end]); err != nil {

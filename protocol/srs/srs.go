@@ -15,13 +15,13 @@ import (
 // Errors of Reverse.
 var (
 	// ErrForged: the address was not made with this key, or was changed since.
-	ErrForged = errors.New("a return address that was not made here")
+	ErrForged = errors.New("invalid SRS return address")
 	// ErrExpired: it was, too long ago.
-	ErrExpired = errors.New("a return address that has expired")
+	ErrExpired = errors.New("expired SRS return address")
 )
 
 // ErrLength is Forward's error when there is no such address: mostly it would be longer than addresses may be.
-var ErrLength = errors.New("no return address can be made")
+var ErrLength = errors.New("cannot create an SRS return address")
 
 // Days is for how long an address is good.
 const Days = 21

@@ -8,6 +8,8 @@ import (
 
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // Windows saves as "ANSI" what its language wants: Windows-1252 in western Europe and America, Windows-1258 in Vietnam. They differ in few letters. In Windows-1258
@@ -34,7 +36,7 @@ func decodeCodePage(text []byte) ([]byte, error) {
 		return western, nil
 	}
 	return nil, &Error{lineOf(text, bytes.IndexFunc(text, func(r rune) bool { return r >= utf8.RuneSelf })),
-		"it has letters that are not UTF-8, and nothing tells what they are" + saveAsUTF8}
+		i18n.Stored("textfile.unknown-encoding", "the text is not UTF-8 and its encoding cannot be detected: save the file as UTF-8")}
 }
 
 // hasUTF8 tells whether some letters are UTF-8: then the others are a mistake.

@@ -10,6 +10,8 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // Error says why bytes cannot be read as a text. It quotes nothing of them: they may be a password.
@@ -26,10 +28,7 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("line %d: %s", e.Line, e.Text)
 }
 
-// saveAsUTF8 is what to do about every encoding that is not understood.
-const saveAsUTF8 = ": save the file as UTF-8"
-
-var errNoText = &Error{Text: "this is no text in UTF-8 or UTF-16" + saveAsUTF8}
+var errNoText = &Error{Text: i18n.Stored("textfile.not-text", "the file is not UTF-8 or UTF-16 text: save the file as UTF-8")}
 
 // mark is the byte-order mark, as it stands in UTF-8.
 const mark = "\ufeff"
@@ -120,7 +119,7 @@ func notAllUTF8(text []byte) error {
 		}
 		at += n
 	}
-	return &Error{lineOf(text, at), "it has a letter that is not UTF-8, as other letters of the file are: write the line again, and save the file as UTF-8"}
+	return &Error{lineOf(text, at), i18n.Stored("textfile.mixed-encoding", "a character is not UTF-8, although the rest of the file is: retype the line and save the file as UTF-8")}
 }
 
 func lineOf(text []byte, at int) int { return 1 + bytes.Count(text[:at], []byte("\n")) }
@@ -146,7 +145,7 @@ func Line(in io.ByteReader, limit int) (string, error) {
 		return "", err
 	}
 	if !ok {
-		return "", &Error{Text: "the line is not UTF-8, and nothing tells what its letters are" + saveAsUTF8}
+		return "", &Error{Text: i18n.Stored("textfile.line-encoding", "the line is not UTF-8 and its encoding cannot be detected: save the file as UTF-8")}
 	}
 	line, _, _ := bytes.Cut(text, []byte("\n"))
 	return string(line), nil

@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 
+	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/protocol/carry"
 )
 
@@ -17,7 +18,7 @@ func (s *Server) ServeCarried(ctx context.Context, l net.Listener) error {
 		server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			t := r.Context().Value(carriedKey{}).(*carry.Conn).TLS()
 			if t == nil {
-				http.Error(w, "This needs HTTPS.", http.StatusForbidden)
+				http.Error(w, "HTTPS is required.", http.StatusForbidden)
 				return
 			}
 			secured := *r
@@ -25,8 +26,8 @@ func (s *Server) ServeCarried(ctx context.Context, l net.Listener) error {
 			next.ServeHTTP(w, &secured)
 		})
 		server.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
-			counted := c.(*countedConn)
-			return context.WithValue(context.WithValue(ctx, placeKey{}, counted.place), carriedKey{}, carry.Of(counted.Conn))
+			counted := c.(*ratelimit.Conn)
+			return context.WithValue(context.WithValue(ctx, placeKey{}, counted.Slot), carriedKey{}, carry.Of(counted.Conn))
 		}
 		return server.Serve(l)
 	})

@@ -9,63 +9,30 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/store"
 )
 
-// limitedListener closes the connections that are over a limit, before they cost a handshake.
-type limitedListener struct {
-	net.Listener
-	cfg    *Config
-	places *sasl.Places[store.AccountID]
-	open   atomic.Int64
-}
-
+// limit closes the connections that exceed a limit, before they cost a TLS handshake.
 func (s *Server) limit(l net.Listener) net.Listener {
-	return &limitedListener{Listener: l, cfg: &s.cfg, places: sasl.NewPlaces[store.AccountID]()}
-}
-
-// Accept waits for a connection that there is room for.
-func (l *limitedListener) Accept() (net.Conn, error) {
-	for {
-		c, err := l.Listener.Accept()
-		if err != nil {
-			return nil, err
-		}
-		reason := "connections"
-		if l.open.Load() < int64(l.cfg.MaxConnections) {
-			if place := l.places.Enter(addressOf(c.RemoteAddr().String()), l.cfg.PerAddress()); place != nil {
-				l.count(1)
-				return &countedConn{Conn: c, place: place, leave: sync.OnceFunc(func() { place.Leave(); l.count(-1) })}, nil
+	places := sasl.NewPlaces[store.AccountID]()
+	return &ratelimit.Listener{Listener: l, Max: s.cfg.MaxConnections,
+		Enter: func(client netip.Addr) (ratelimit.Slot, string) {
+			if place := places.Enter(client, s.cfg.PerAddress()); place != nil {
+				return place, ""
 			}
-			reason = "address"
-		}
-		l.cfg.Metrics.Refused.WithLabelValues(reason).Inc()
-		_ = c.Close() // nothing can be said before TLS
+			return nil, "address"
+		},
+		Reject: func(_ net.Conn, reason string) { s.cfg.Metrics.Refused.WithLabelValues(reason).Inc() },
+		Count:  func(delta int) { s.cfg.Metrics.Connections.Add(float64(delta)) },
 	}
-}
-
-func (l *limitedListener) count(n int64) {
-	l.open.Add(n)
-	l.cfg.Metrics.Connections.Add(float64(n))
-}
-
-type countedConn struct {
-	net.Conn
-	place *sasl.Place[store.AccountID]
-	leave func()
-}
-
-// Close gives the connection's place back.
-func (c *countedConn) Close() error {
-	c.leave()
-	return c.Conn.Close()
 }
 
 type placeKey struct{}
 
 func withPlace(ctx context.Context, c net.Conn) context.Context {
-	return context.WithValue(ctx, placeKey{}, c.(*tls.Conn).NetConn().(*countedConn).place)
+	return context.WithValue(ctx, placeKey{}, c.(*tls.Conn).NetConn().(*ratelimit.Conn).Slot)
 }
 
 // claimPlace counts a request's connection as an account's, so that an office behind one router does not use up the places of its address.

@@ -48,7 +48,7 @@ func (s *Server) logPanic(part string) {
 	}
 	if p != http.ErrAbortHandler {
 		s.cfg.Metrics.Panics.Inc()
-		s.cfg.Logger.Error("a request ended in a panic", "part", part, "err", p, "stack", string(debug.Stack()))
+		s.cfg.Logger.Error("request failed with a panic", "part", part, "err", p, "stack", string(debug.Stack()))
 	}
 	panic(http.ErrAbortHandler) // so that half an answer does not pass for a whole one
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"mime"
 	"net/http"
@@ -19,7 +18,7 @@ import (
 const maxJSONBytes = 64 << 10
 
 var (
-	errCrossOrigin = errors.New("pages of other sites may not ask this")
+	errCrossOrigin = errors.New("cross-origin requests are not allowed")
 	errNotJSON     = errors.New("the request must have the Content-Type application/json")
 	errNoLogin     = errors.New("log in first")
 )
@@ -31,7 +30,7 @@ type problem struct {
 	Detail string `json:"detail"`
 }
 
-var tryAgain = problem{http.StatusServiceUnavailable, "unavailable", "this node cannot answer now: try again"}
+var tryAgain = problem{http.StatusServiceUnavailable, "unavailable", "this node is temporarily unavailable: try again"}
 
 // problems is the one table from errors to answers; the first that fits counts. Where it has no detail, the error's own text is fit for clients.
 var problems = []struct {
@@ -46,9 +45,9 @@ var problems = []struct {
 	{imageproxy.ErrNoImage, problem{http.StatusUnprocessableEntity, "noImage", ""}}, // not 502, which says that the node is at fault
 	{access.ErrExpired, problem{http.StatusUnauthorized, "expired", ""}},
 	{access.ErrCodesBarred, problem{http.StatusTooManyRequests, "codesBarred", ""}},
-	{access.ErrUpgrading, problem{http.StatusConflict, "upgrading", "the cluster is being upgraded, until quorumail upgrade finish"}}, // not 503: no other node would do better
-	{store.ErrDenied, problem{http.StatusUnauthorized, "denied", "the login is wrong or has ended"}},
-	{store.ErrTooMany, problem{http.StatusTooManyRequests, "tooMany", "too many failed logins: wait some minutes"}},
+	{access.ErrUpgrading, problem{http.StatusConflict, "upgrading", "the cluster is being upgraded: try again after quorumail upgrade finish"}}, // not 503: no other node would do better
+	{store.ErrDenied, problem{http.StatusUnauthorized, "denied", "wrong credentials, or the session has ended"}},
+	{store.ErrTooMany, problem{http.StatusTooManyRequests, "tooMany", "too many failed logins: try again in a few minutes"}},
 	{store.ErrInvalid, problem{http.StatusBadRequest, "invalid", ""}},
 	{store.ErrUnavailable, tryAgain},
 	{store.ErrUnknownOutcome, tryAgain},
@@ -63,14 +62,14 @@ func problemOf(err error) problem {
 			return problem{p.Status, p.Type, cmp.Or(p.Detail, err.Error())}
 		}
 	}
-	return problem{http.StatusInternalServerError, "serverFail", "something went wrong: the node's log says what"}
+	return problem{http.StatusInternalServerError, "serverFail", "internal server error; see the server log"}
 }
 
 func (s *Server) fail(w http.ResponseWriter, r *http.Request, err error) {
 	p := problemOf(err)
 	switch {
 	case p.Status == http.StatusInternalServerError:
-		s.cfg.Logger.Error("answer a request", "path", r.Pattern, "err", err)
+		s.cfg.Logger.Error("failed to handle request", "path", r.Pattern, "err", err)
 	case errors.Is(err, store.ErrDenied), errors.Is(err, store.ErrTooMany):
 		s.cfg.Logger.Info("login refused", "remote", addressOf(r.RemoteAddr), "err", err)
 	}
@@ -96,7 +95,7 @@ func readJSON(r *http.Request, into any) error {
 		err = json.Unmarshal(raw, into)
 	}
 	if err != nil {
-		return fmt.Errorf("read the request: %w: %w", err, store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "invalid request body: %w", err)
 	}
 	return nil
 }

@@ -16,9 +16,9 @@ func NewMetrics() *Metrics {
 	const prefix = "quorumail_https_"
 	return &Metrics{
 		Connections: prometheus.NewGauge(prometheus.GaugeOpts{Name: prefix + "connections", Help: "Open connections."}),
-		Refused:     prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "refused_total", Help: "Connections, and requests without a login, that were not served."}, []string{"reason"}),
-		Requests:    prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "requests_total", Help: "Answered requests."}, []string{"part", "status"}),
-		Seconds:     prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: prefix + "request_seconds", Help: "How long answers took."}, []string{"part"}),
+		Refused:     prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "refused_total", Help: "Rejected connections and unauthenticated requests, by reason."}, []string{"reason"}),
+		Requests:    prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "requests_total", Help: "Completed requests, by component and HTTP status."}, []string{"part", "status"}),
+		Seconds:     prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: prefix + "request_seconds", Help: "Request duration, by component."}, []string{"part"}),
 		Panics:      prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "panics_total", Help: "Requests that ended in a panic."}),
 	}
 }

@@ -43,7 +43,7 @@ func (s *session) identifierOf(text string) (id identifier, err error) {
 	}
 	a, err := smtp.ParseAddress(text)
 	if err != nil {
-		return id, bad("Identifier expected: the address of an account or a group, or anyone")
+		return id, bad("Identifier must be the address of an account or group, or anyone")
 	}
 	id.who = a.Canonical()
 	return id, nil
@@ -172,9 +172,9 @@ func identifierRefused(id identifier, err error) error {
 		code imap.Code
 		text string
 	}{
-		{store.ErrNotFound, imap.CodeNonExistent, "There is no account and no group %s"},
+		{store.ErrNotFound, imap.CodeNonExistent, "No such account or group: %s"},
 		{store.ErrInvalid, imap.CodeCannot, "The mailbox belongs to %s, who has all rights"},
-		{store.ErrTooLarge, imap.CodeLimit, "Too many rights, %s can have none here"},
+		{store.ErrTooLarge, imap.CodeLimit, "Too many ACL entries, cannot add one for %s"},
 	} {
 		if errors.Is(err, r.is) {
 			return no(r.code, fmt.Sprintf(r.text, id.who))

@@ -61,7 +61,7 @@ func (s *session) receiveAll(to *place, in *arriving, most int) error {
 		case err != nil:
 			return appendFailed(err)
 		case len(in.messages) == most:
-			return no(imap.CodeLimit, fmt.Sprintf("At most %d messages at a time, nothing was done", most))
+			return no(imap.CodeLimit, fmt.Sprintf("At most %d messages can be appended at once, nothing was done", most))
 		}
 		body, add, err := s.receive(to, msg)
 		if err != nil {
@@ -117,7 +117,7 @@ func (s *session) receive(to *place, msg *imap.AppendMessage) (Body, *storepb.Ad
 	}
 	flags, keywords = allowed(to.rights, flags, keywords)
 	if msg.Size == 0 {
-		return nil, nil, no(imap.CodeCannot, "A message without a byte")
+		return nil, nil, no(imap.CodeCannot, "Message is empty")
 	}
 	if err := s.lease.Load().Grow(appendBytes(msg.Size)); err != nil {
 		return nil, nil, err

@@ -54,7 +54,7 @@ func (s *session) noop(ctx context.Context, _ *imap.Command) (answer, error) {
 
 // logout: RFC 9051 §6.1.3.
 func (s *session) logout(_ context.Context, cmd *imap.Command) (answer, error) {
-	s.w.Status("", imap.StatusBYE, "", "Good bye")
+	s.w.Status("", imap.StatusBYE, "", "Goodbye")
 	s.w.Status(cmd.Tag, imap.StatusOK, "", "LOGOUT completed")
 	s.over = true
 	return answer{}, nil

@@ -115,7 +115,7 @@ func (s *session) execute(ctx context.Context, cmd *imap.Command) {
 	case !known:
 		err = bad("Command not supported")
 	case row.in&s.state() == 0:
-		err = bad("Not in this state")
+		err = bad("Command not valid in this state")
 	case row.writes && s.sel.readOnly:
 		err = no(imap.CodeReadOnly, "Mailbox is selected read-only")
 	default:
@@ -201,9 +201,9 @@ func (s *session) conclude(cmd *imap.Command, known bool, ans answer, err error)
 		result = "no"
 		r, expected := refusalOf(err)
 		if !expected {
-			s.log.Error("command failed", "command", name, "account", s.account(), "err", err)
+			s.log.Error("command failed", "command", name, "account", s.address(), "err", err)
 		} else {
-			s.log.Debug("command refused", "command", name, "account", s.account(), "err", err)
+			s.log.Debug("command rejected", "command", name, "account", s.address(), "err", err)
 		}
 		s.w.Status(cmd.Tag, imap.StatusNO, r.code, r.text)
 	}

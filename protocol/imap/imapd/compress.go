@@ -18,11 +18,11 @@ func (s *session) compress(_ context.Context, cmd *imap.Command) (answer, error)
 	case cmd.Args.(*imap.CompressArgs).Mechanism != "DEFLATE":
 		return answer{}, bad("Only DEFLATE is supported")
 	case s.conn.Carried() != nil: // another node could not go on in the middle of the stream
-		return answer{}, bad("COMPRESS is not offered here")
+		return answer{}, bad("COMPRESS is not available")
 	case s.compressed:
-		return answer{}, bad("COMPRESS is active already")
+		return answer{}, bad("COMPRESS is already active")
 	case s.r.Buffered() > 0: // "The client MUST NOT send any further commands until it has seen the result of COMPRESS."
-		return answer{}, bad("Wait for the answer to COMPRESS")
+		return answer{}, bad("Commands cannot be pipelined after COMPRESS")
 	}
 	s.w.Status(cmd.Tag, imap.StatusOK, "", "DEFLATE active")
 	if err := s.w.Flush(); err != nil {

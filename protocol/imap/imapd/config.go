@@ -3,7 +3,6 @@ package imapd
 import (
 	"context"
 	"crypto/tls"
-	"fmt"
 	"io"
 	"log/slog"
 	"net/netip"
@@ -286,9 +285,9 @@ func (c *Config) counts() Counts {
 func (c *Config) validate() error {
 	switch {
 	case c.Hostname == "":
-		return fmt.Errorf("imapd: no host name: %w", store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "imapd: no host name")
 	case c.Store == nil || c.Auth == nil:
-		return fmt.Errorf("imapd: Store and Auth are required: %w", store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "imapd: Store and Auth are required")
 	}
 	return nil
 }

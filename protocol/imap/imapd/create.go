@@ -76,13 +76,13 @@ func (s *session) createOne(ctx context.Context, name, use string) error {
 		return err
 	}
 	if use != "" && p.owner != s.account() { // else a guest could have the owner's programs keep sent mail where he reads it
-		return no(imap.CodeUseAttr, "Only its owner says what a mailbox is for")
+		return no(imap.CodeUseAttr, "Only the owner can set the special use of a mailbox")
 	}
 	_, err = s.propose(ctx, "create mailbox", func(c *storepb.Command) {
 		c.Op = &storepb.Command_CreateMailbox{CreateMailbox: &storepb.CreateMailbox{Account: uint64(p.owner), Name: p.name, SpecialUse: use}}
 	})
 	if errors.Is(err, store.ErrTooLarge) {
-		return no(imap.CodeLimit, "You have as many mailboxes as this server allows")
+		return no(imap.CodeLimit, "Mailbox limit reached")
 	}
 	return err
 }
@@ -129,7 +129,7 @@ func (s *session) rename(ctx context.Context, cmd *imap.Command) (answer, error)
 		return answer{}, err
 	}
 	if strings.HasPrefix(q.name, p.name+string(delimiter)) && p.name != "INBOX" {
-		return answer{}, no(imap.CodeCannot, "A mailbox can not become its own inferior")
+		return answer{}, no(imap.CodeCannot, "A mailbox cannot be moved into itself")
 	}
 	_, err = s.propose(ctx, "rename mailbox", func(c *storepb.Command) {
 		c.Op = &storepb.Command_RenameMailbox{RenameMailbox: &storepb.RenameMailbox{Account: uint64(p.owner), Mailbox: uint64(p.id()), Name: q.name}}
@@ -159,7 +159,7 @@ func (s *session) fillGap(ctx context.Context, name, to string) (*place, error) 
 func mayMoveBelow(v View, account store.AccountID, name, to string) error {
 	below := name + string(delimiter)
 	if to == name || strings.HasPrefix(to, below) {
-		return no(imap.CodeCannot, "A mailbox can not become its own inferior")
+		return no(imap.CodeCannot, "A mailbox cannot be moved into itself")
 	}
 	boxes, err := v.Mailboxes(account)
 	if err != nil {

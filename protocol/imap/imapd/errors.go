@@ -44,23 +44,24 @@ type byeError struct {
 func (b *byeError) Error() string { return b.text }
 
 // storeReplies is the table from the store's errors to answers. The first that fits counts: an error may wrap several.
+// The fault tests (jepsen/client) match on the texts "nothing was done" and "Done for the first".
 var storeReplies = []struct {
 	err   error
 	reply refusal
 }{
 	// Never success, never a permanent failure: it may have happened.
-	{store.ErrUnknownOutcome, refusal{imap.CodeUnavailable, "Outcome unknown: it may have been done, look before trying again"}},
-	{membudget.ErrBusy, refusal{imap.CodeUnavailable, "Server is short of memory, try again later"}},
+	{store.ErrUnknownOutcome, refusal{imap.CodeUnavailable, "Outcome unknown: the command may have succeeded, check before retrying"}},
+	{membudget.ErrBusy, refusal{imap.CodeUnavailable, "Server is low on memory, try again later"}},
 	{membudget.ErrTooLarge, refusal{imap.CodeLimit, "Command needs too much memory"}},
 	{store.ErrOverQuota, refusal{imap.CodeOverQuota, "Quota exceeded"}},
-	{store.ErrNoSpace, refusal{imap.CodeUnavailable, "Server has no room for new mail just now"}},
-	{store.ErrUnavailable, refusal{imap.CodeUnavailable, "Service unavailable just now, nothing was done"}},
-	{store.ErrExists, refusal{imap.CodeAlreadyExists, "Exists already"}},
+	{store.ErrNoSpace, refusal{imap.CodeUnavailable, "Server is low on disk space, try again later"}},
+	{store.ErrUnavailable, refusal{imap.CodeUnavailable, "Service temporarily unavailable, nothing was done"}},
+	{store.ErrExists, refusal{imap.CodeAlreadyExists, "Mailbox already exists"}},
 	{store.ErrNotFound, refusal{imap.CodeNonExistent, "No such mailbox or message"}},
-	{store.ErrTooLarge, refusal{imap.CodeLimit, "Over a limit of this server"}},
-	{store.ErrDenied, refusal{imap.CodeNoPerm, "Not permitted"}},
-	{store.ErrConflict, refusal{imap.CodeInUse, "Changed by another client meanwhile"}},
-	{store.ErrInvalid, refusal{imap.CodeCannot, "That can not be done"}},
+	{store.ErrTooLarge, refusal{imap.CodeLimit, "Server limit exceeded"}},
+	{store.ErrDenied, refusal{imap.CodeNoPerm, "Permission denied"}},
+	{store.ErrConflict, refusal{imap.CodeInUse, "Modified by another client, try again"}},
+	{store.ErrInvalid, refusal{imap.CodeCannot, "Invalid operation"}},
 	{context.Canceled, refusal{imap.CodeUnavailable, "Server is shutting down"}},
 }
 
@@ -73,7 +74,7 @@ func refusalOf(err error) (r *refusal, known bool) {
 	if errors.As(err, &partial) {
 		r, known = refusalOf(partial.Err)
 		// Whatever is said of the rest: it was not all, and it was not nothing.
-		return &refusal{r.code, fmt.Sprintf("Done for the first %d messages only; look before trying again", partial.Done)}, known
+		return &refusal{r.code, fmt.Sprintf("Done for the first %d messages only; check before retrying", partial.Done)}, known
 	}
 	for i := range storeReplies {
 		if errors.Is(err, storeReplies[i].err) {

@@ -40,7 +40,7 @@ func TestLoginThatHasToWait(t *testing.T) {
 	c.expect("* OK ...")
 	for range 5 {
 		c.send("a LOGIN x y")
-		c.expect("a NO [UNAVAILABLE] Too many failed logins from your address, try again in some minutes")
+		c.expect("a NO [UNAVAILABLE] Too many failed logins from your IP address, try again in a few minutes")
 	}
 }
 

@@ -73,7 +73,7 @@ func (s *session) fetch(ctx context.Context, cmd *imap.Command) (answer, error) 
 	var failed error
 	unread := map[uint32]bool{}
 	missing, err := s.showAll(ctx, ranges, plan, nowSeen, func(m *message, err error) { // this message cannot be shown; the others can
-		s.log.Warn("fetch", "account", s.account(), "email", m.id(), "err", err)
+		s.log.Warn("failed to read message for FETCH", "account", s.address(), "email", m.id(), "err", err)
 		failed, unread[m.uid] = errors.Join(failed, fetchFailed(err)), true
 	})
 	if err != nil {
@@ -90,7 +90,7 @@ func (s *session) fetch(ctx context.Context, cmd *imap.Command) (answer, error) 
 	case failed != nil: // only now: a client that was shown some mod-sequences believes that it knows of all changes up to them
 		return answer{}, failed
 	case missing && !cmd.UID:
-		return answer{code: imap.CodeExpungeIssued, text: "Some messages are gone"}, nil
+		return answer{code: imap.CodeExpungeIssued, text: "Some messages no longer exist"}, nil
 	}
 	return answer{}, nil
 }
@@ -148,7 +148,7 @@ func (s *session) markSeen(ctx context.Context, plan *fetchPlan, ranges []seqRan
 	}
 	done, err := s.changeFlags(ctx, unseen, &storepb.StoreFlags{Mode: storeModes[imap.StoreAdd], Flags: uint32(store.FlagSeen)})
 	if err != nil {
-		s.log.Warn("mark as seen", "account", s.account(), "err", err)
+		s.log.Warn("failed to mark messages as seen", "account", s.address(), "err", err)
 		return nil, nil, nil
 	}
 	return unseen, done.mine, nil

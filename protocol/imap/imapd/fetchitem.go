@@ -183,7 +183,7 @@ func (m *message) binary(ctx context.Context, it *imap.FetchItem) (writeItem, er
 		}
 	}
 	if !ok {
-		return nil, no(imap.CodeUnknownCTE, "No such part, or not one part")
+		return nil, no(imap.CodeUnknownCTE, "No such part, or the part is a multipart")
 	}
 	if !knownEncodings[encoding] {
 		return nil, no(imap.CodeUnknownCTE, "Unknown transfer encoding")

@@ -29,7 +29,7 @@ type inflater struct {
 // inflatedAtOnce is how much is decompressed before it is given, about.
 const inflatedAtOnce = 4 << 10
 
-var errDeflate = errors.New("the client's compressed data are damaged")
+var errDeflate = errors.New("corrupt compressed data from client")
 
 func newInflater(from io.ByteReader) *inflater { return &inflater{from: from, next: (*inflater).begin} }
 

@@ -106,7 +106,7 @@ func TestLimitsFollowSettings(t *testing.T) {
 		c.ok(tag + " NOOP")
 	}
 	c.send("d NOOP")
-	c.expect("* BYE Too many commands without a login")
+	c.expect("* BYE Too many commands before login")
 	c.expect("EOF")
 
 	c = ts.login()

@@ -59,9 +59,9 @@ func (s *session) renamed(ctx context.Context, from *place, to string) (*place, 
 	case err != nil:
 		return nil, err
 	case p.owner != from.owner:
-		return nil, no(imap.CodeCannot, "A mailbox can not move to another account, its messages can")
+		return nil, no(imap.CodeCannot, "A mailbox cannot be moved to another account, move its messages instead")
 	case from.name == inbox && from.owner != s.account():
-		return nil, no(imap.CodeCannot, "This mailbox has its name from the account")
+		return nil, no(imap.CodeCannot, "This mailbox is named after its account and cannot be renamed")
 	}
 	return p, nil
 }

@@ -20,16 +20,16 @@ func (s *session) mayLogIn() bool {
 func (s *session) startTLS(ctx context.Context, cmd *imap.Command) (answer, error) {
 	switch {
 	case s.conn.Encrypted():
-		return answer{}, bad("TLS is in use")
+		return answer{}, bad("TLS is already active")
 	case s.cfg.TLS == nil:
 		return answer{}, bad("TLS is not available")
 	}
-	s.w.Status(cmd.Tag, imap.StatusOK, "", "Begin TLS now")
+	s.w.Status(cmd.Tag, imap.StatusOK, "", "Begin TLS negotiation now")
 	if err := s.w.Flush(); err != nil {
 		return answer{}, readFailed(err)
 	}
 	if err := s.conn.Handshake(ctx); err != nil {
-		s.log.Debug("tls refused", "err", err)
+		s.log.Debug("TLS handshake failed", "err", err)
 		s.over = true
 		s.conn.BeforeRead = nil
 		return answer{}, nil
@@ -44,7 +44,7 @@ var errAnswered = errors.New("imapd: answered")
 // login: RFC 9051 §6.2.3.
 func (s *session) login(ctx context.Context, cmd *imap.Command) (answer, error) {
 	if !s.mayLogIn() {
-		return answer{}, no(imap.CodePrivacyRequired, "Begin TLS first")
+		return answer{}, no(imap.CodePrivacyRequired, "TLS is required, use STARTTLS first")
 	}
 	args := cmd.Args.(*imap.LoginArgs)
 	return s.check(ctx, args.Username, args.Password)
@@ -80,7 +80,7 @@ func (s *session) authenticate(ctx context.Context, cmd *imap.Command) (answer, 
 	}
 	switch {
 	case !s.mayLogIn():
-		return answer{}, no(imap.CodePrivacyRequired, "Begin TLS first")
+		return answer{}, no(imap.CodePrivacyRequired, "TLS is required, use STARTTLS first")
 	case args.Mechanism == "PLAIN":
 		return s.plain(ctx, args)
 	}
@@ -98,10 +98,10 @@ func (s *session) plain(ctx context.Context, args *imap.AuthenticateArgs) (answe
 	}
 	plain, err := sasl.DecodePlain(response)
 	if err != nil {
-		return answer{}, bad("Not a PLAIN response")
+		return answer{}, bad("Invalid PLAIN response")
 	}
 	if plain.Identity != "" && !strings.EqualFold(plain.Identity, plain.User) {
-		return answer{}, no(imap.CodeAuthorizationFailed, "Nobody may act for others here")
+		return answer{}, no(imap.CodeAuthorizationFailed, "Logging in as another user is not supported")
 	}
 	return s.check(ctx, plain.User, plain.Password)
 }
@@ -127,8 +127,8 @@ func (s *session) scram(ctx context.Context, auth SCRAMAuth, x *sasl.SCRAMExchan
 		challenge, done, err := x.Next(response)
 		switch {
 		case errors.Is(err, sasl.ErrResponse):
-			s.log.Info("login not understood", "err", err)
-			return answer{}, bad("Not a response of SCRAM-SHA-256")
+			s.log.Info("login failed: malformed SASL response", "err", err)
+			return answer{}, bad("Invalid SCRAM-SHA-256 response")
 		case err != nil || done: // the client has seen that the server knows the password, too
 			return s.conclusion(who, err)
 		}
@@ -154,7 +154,7 @@ func (s *session) challenge(challenge []byte) ([]byte, error) {
 	case cancelled:
 		return nil, bad("Authentication cancelled")
 	case err != nil:
-		return nil, bad("Response is not base64")
+		return nil, bad("Response is not valid base64")
 	}
 	return response, nil
 }
@@ -193,7 +193,7 @@ func (s *session) conclusion(id Identity, err error) (answer, error) {
 		s.user = &id
 		s.conn.MustLogIn(time.Time{})
 		s.r.SetLimits(s.readerLimits())
-		s.log.Info("logged in", "account", s.account())
+		s.log.Info("logged in", "account", s.address())
 		return answer{code: imap.CodeCapability(s.capabilities()), text: "Logged in"}, nil
 	case errors.Is(err, store.ErrDenied):
 		s.cfg.Metrics.Logins.WithLabelValues("denied").Inc()
@@ -204,8 +204,8 @@ func (s *session) conclusion(id Identity, err error) (answer, error) {
 		return answer{}, no(imap.CodeAuthenticationFailed, "Wrong address or password")
 	case errors.Is(err, store.ErrTooMany):
 		s.cfg.Metrics.Logins.WithLabelValues("slowed").Inc()
-		s.log.Info("login has to wait", "err", err)
-		return answer{}, no(imap.CodeUnavailable, "Too many failed logins from your address, try again in some minutes") // RFC 5530 §3: clients keep the password
+		s.log.Info("login rate limited", "err", err)
+		return answer{}, no(imap.CodeUnavailable, "Too many failed logins from your IP address, try again in a few minutes") // RFC 5530 §3: clients keep the password
 	}
 	s.cfg.Metrics.Logins.WithLabelValues("unavailable").Inc()
 	return answer{}, unavailable("log in", err)
@@ -214,9 +214,9 @@ func (s *session) conclusion(id Identity, err error) (answer, error) {
 // crowded refuses a login with the right password: the account has too many sessions from there already.
 func (s *session) crowded(id Identity) error {
 	s.cfg.Metrics.Logins.WithLabelValues("crowded").Inc()
-	s.log.Info("login refused: too many sessions of the account from its address", "account", id.Address, "limit", s.cfg.counts().SessionsPerUser)
+	s.log.Info("login refused: too many sessions for this account from this IP address", "account", id.Address, "limit", s.cfg.counts().SessionsPerUser)
 	if s.cfg.OnCrowded != nil {
 		s.cfg.OnCrowded(id.Account, s.remote)
 	}
-	return no(imap.CodeUnavailable, "Too many connections of this account from your address, try again later") // RFC 5530 §3: clients keep the password
+	return no(imap.CodeUnavailable, "Too many connections for this account from your IP address, try again later") // RFC 5530 §3: clients keep the password
 }

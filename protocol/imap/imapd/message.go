@@ -94,7 +94,7 @@ func (m *message) structure(ctx context.Context) (*mime.Structure, error) {
 		return nil, err
 	}
 	if m.shape = sum.Structure; m.shape == nil {
-		return nil, fmt.Errorf("structure of %s: none was found", m.id())
+		return nil, fmt.Errorf("no MIME structure found for %s", m.id())
 	}
 	return m.shape, nil
 }

@@ -121,7 +121,7 @@ func (s *session) setMetadata(ctx context.Context, cmd *imap.Command) (answer, e
 		}
 		private = private || strings.HasPrefix(name, privateEntries)
 		if args.Mailbox == "" && !strings.HasPrefix(name, privateEntries) {
-			return answer{}, no(imap.CodeNoPerm, "The server's own annotations cannot be changed")
+			return answer{}, no(imap.CodeNoPerm, "Server annotations are read-only")
 		}
 		op.Annotations = append(op.Annotations, &storepb.Annotation{Name: name, Value: []byte(v.Value), Remove: v.Remove})
 	}
@@ -131,7 +131,7 @@ func (s *session) setMetadata(ctx context.Context, cmd *imap.Command) (answer, e
 		return answer{}, err
 	}
 	if private && p.owner != s.account() {
-		return answer{}, no("METADATA NOPRIVATE", "Only its owner has private annotations of a mailbox")
+		return answer{}, no("METADATA NOPRIVATE", "Only the owner of a mailbox can set private annotations")
 	}
 	op.Account, op.Mailbox = uint64(p.owner), uint64(p.id())
 	_, err = s.propose(ctx, "set annotations", func(c *storepb.Command) { c.Op = &storepb.Command_SetMetadata{SetMetadata: op} })
@@ -139,7 +139,7 @@ func (s *session) setMetadata(ctx context.Context, cmd *imap.Command) (answer, e
 		s.notify.knows(p.id(), op.Annotations)
 	}
 	if errors.Is(err, store.ErrTooLarge) {
-		return answer{}, no("METADATA TOOMANY", fmt.Sprintf("At most %d annotations", store.MaxAnnotations))
+		return answer{}, no("METADATA TOOMANY", fmt.Sprintf("At most %d annotations are allowed", store.MaxAnnotations))
 	}
 	return answer{}, err
 }

@@ -21,8 +21,8 @@ func NewMetrics() *Metrics {
 	}
 	return &Metrics{
 		Sessions: prometheus.NewGauge(prometheus.GaugeOpts(opts("sessions", "Open sessions."))),
-		Refused:  counter("refused_total", "Connections that were not served.", "reason"),
-		Logins:   counter("logins_total", "Attempts to log in.", "result"),
+		Refused:  counter("refused_total", "Rejected connections, by reason.", "reason"),
+		Logins:   counter("logins_total", "Login attempts, by result.", "result"),
 		Commands: counter("commands_total", "Commands by outcome.", "command", "result"),
 		Panics:   prometheus.NewCounter(prometheus.CounterOpts(opts("panics_total", "Sessions that ended in a panic."))),
 	}

@@ -78,7 +78,7 @@ func (s *session) tellMeanwhile(ctx context.Context, alive bool) error {
 // stillHere is a sign of life. Cut off from the others this node learns of nothing, and the client would wait for news in vain: it turns to another node.
 func (s *session) stillHere() error {
 	if s.ready() != nil {
-		return &byeError{imap.CodeUnavailable, "Service unavailable just now"}
+		return &byeError{imap.CodeUnavailable, "Service temporarily unavailable"}
 	}
 	s.w.Status("", imap.StatusOK, "", "Still here")
 	return readFailed(s.rest())
@@ -141,8 +141,8 @@ func (s *session) newsFailed(err error) error {
 	if errors.Is(err, store.ErrNotFound) { // the account was removed; that its sessions end is under way
 		return &byeError{text: "Your account was removed"}
 	}
-	s.log.Error("look for changes", "account", s.account(), "err", err)
-	return &byeError{imap.CodeUnavailable, "Service unavailable just now"}
+	s.log.Error("failed to check for mailbox changes", "account", s.address(), "err", err)
+	return &byeError{imap.CodeUnavailable, "Service temporarily unavailable"}
 }
 
 // tellSelected tells the news of the selected mailbox, and shows new messages as the client asked (RFC 5465 §5.2).
@@ -172,7 +172,7 @@ func (s *session) tellSelected(ctx context.Context, expunge bool) error {
 			if errors.As(err, new(*byeError)) {
 				return err
 			}
-			s.log.Warn("show new messages", "account", s.account(), "err", err) // the client can ask for them
+			s.log.Warn("failed to send new messages to a NOTIFY client", "account", s.address(), "err", err) // the client can ask for them
 		}
 	}
 	return nil

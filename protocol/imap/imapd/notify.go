@@ -184,13 +184,13 @@ func (n *notifier) add(g *imap.NotifyGroup) error {
 	selected := strings.HasPrefix(g.Filter, "SELECTED")
 	switch {
 	case wanted&both != 0 && wanted&both != both, wanted&flagChange != 0 && wanted&both == 0: // RFC 5465 §5
-		return bad("MessageNew and MessageExpunge belong together, and to FlagChange")
+		return bad("MessageNew and MessageExpunge require each other, and FlagChange requires both")
 	case selected && wanted&^messageEvents != 0: // RFC 5465 §6.1
-		return bad("Only events of messages can be had of the selected mailbox")
+		return bad("Only message events are valid for the selected mailbox")
 	case !selected && g.Fetch != nil: // RFC 5465 §8
-		return bad("Only of the selected mailbox can messages be shown")
+		return bad("FETCH items are valid only for the selected mailbox")
 	case selected && n.named: // RFC 5465 §6.1
-		return bad("The selected mailbox can be named once")
+		return bad("The selected mailbox can be specified only once")
 	}
 	if selected {
 		n.named, n.selected, n.delayed, n.fetch = true, wanted, g.Filter == "SELECTED-DELAYED", g.Fetch

@@ -5,7 +5,7 @@ import "github.com/quorumail/quorumail/protocol/imap"
 // partialFetch narrows the messages of a UID FETCH by its modifier PARTIAL (RFC 9394 §3.3). CHANGEDSINCE chooses among what is left (§3.4).
 func partialFetch(cmd *imap.Command, ranges []seqRange, part imap.PartialRange) (out []seqRange, err error) {
 	if !cmd.UID {
-		return nil, bad("PARTIAL is for UID FETCH")
+		return nil, bad("PARTIAL requires UID FETCH")
 	}
 	n := 0
 	for _, r := range ranges {

@@ -208,5 +208,5 @@ func (s *session) newPlace(ctx context.Context, name string) (p *place, err erro
 	if err != nil || p.rights.Has(store.RightCreate) && p.owner != 0 {
 		return p, err
 	}
-	return nil, no(imap.CodeNoPerm, "You may not make mailboxes there")
+	return nil, no(imap.CodeNoPerm, "Permission denied: you cannot create mailboxes there")
 }

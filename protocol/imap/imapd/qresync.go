@@ -76,9 +76,9 @@ func eachNumber(set imap.NumSet) func() (uint32, bool) {
 func (s *session) fetchVanished(cmd *imap.Command, args *imap.FetchArgs) error {
 	switch {
 	case !cmd.UID:
-		return bad("VANISHED is for UID FETCH")
+		return bad("VANISHED requires UID FETCH")
 	case !s.enabled.qresync:
-		return bad("ENABLE QRESYNC comes first")
+		return bad("QRESYNC is not enabled")
 	case args.Set.Saved: // RFC 5182 §2.1: what is expunged is not in it any more
 		return nil
 	}

@@ -49,7 +49,7 @@ func (s *session) getQuotaRoot(ctx context.Context, cmd *imap.Command) (answer, 
 
 // setQuota: RFC 9208 §4.1.3. QUOTASET is not offered.
 func (s *session) setQuota(context.Context, *imap.Command) (answer, error) {
-	return answer{}, no(imap.CodeNoPerm, "Only administrators set quotas")
+	return answer{}, no(imap.CodeNoPerm, "Only administrators can set quotas")
 }
 
 func (s *session) writeQuota(v View) error {

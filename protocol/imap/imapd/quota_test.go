@@ -23,7 +23,7 @@ func TestQuota(t *testing.T) {
 		{`§4.1.1: "takes the name of a quota root"`, `GETQUOTA "User quota"`,
 			[]string{`* QUOTA "User quota" (STORAGE 1 10240 MESSAGE 2 100)`, "a OK GETQUOTA completed"}},
 		{`§4.1.1: "NO - getquota error: no such quota root"`, "GETQUOTA x", []string{"a NO [NONEXISTENT] No such quota root"}},
-		{`§4.1.3: "NO - setquota error: can't set that data"`, `SETQUOTA "User quota" (STORAGE 500 MESSAGE 5)`, []string{"a NO [NOPERM] Only administrators set quotas"}},
+		{`§4.1.3: "NO - setquota error: can't set that data"`, `SETQUOTA "User quota" (STORAGE 500 MESSAGE 5)`, []string{"a NO [NOPERM] Only administrators can set quotas"}},
 	} {
 		if got := c.do("a " + tt.command); !slices.Equal(got, tt.want) {
 			t.Errorf("%s\n%s answered %q", tt.says, tt.command, got)

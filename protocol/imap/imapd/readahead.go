@@ -99,7 +99,7 @@ func (g *aheadGroup) read(ctx context.Context, s *session) {
 			defer s.searchers.Release(1)
 			defer func() {
 				if p := recover(); p != nil { // only the message may suffer from it, not the process
-					s.log.Error("panic while a body was read", "err", p, "stack", string(debug.Stack()))
+					s.log.Error("failed to read message body: panic", "err", p, "stack", string(debug.Stack()))
 				}
 			}()
 			g.work(ctx, s.cfg.Store)

@@ -121,7 +121,7 @@ func (s *session) lookUpRights(v View) (err error) {
 // may refuses what the client has no right to in the selected mailbox (RFC 4314 §4).
 func (sel *selected) may(need store.Rights) error {
 	if !sel.rights.Has(store.RightRead | need) {
-		return no(imap.CodeNoPerm, "You have no right to that in this mailbox")
+		return no(imap.CodeNoPerm, "Permission denied for this mailbox")
 	}
 	return nil
 }

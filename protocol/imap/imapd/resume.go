@@ -94,8 +94,8 @@ func (s *session) noteCredentials(account store.AccountID) {
 }
 
 var (
-	errCannotResume    = errors.New("imapd: the session cannot go on at this node")
-	errBookmarkExpired = errors.New("imapd: the front end's bookmark of the session has expired")
+	errCannotResume    = errors.New("imapd: the session cannot be resumed on this node")
+	errBookmarkExpired = errors.New("imapd: the session state saved by the front end has expired")
 )
 
 // expired reports whether a bookmark is older than any live session's can be. Each response renews
@@ -115,9 +115,9 @@ func (s *session) resume(ctx context.Context, state []byte) {
 		err = s.restore(ctx, &b)
 	}
 	if err != nil {
-		s.log.Info("a session does not go on here", "err", err)
+		s.log.Info("failed to resume session", "err", err)
 		if errors.Is(err, store.ErrUnavailable) {
-			s.bye(imap.CodeUnavailable, "Service unavailable just now") // which lets the front end try another node
+			s.bye(imap.CodeUnavailable, "Service temporarily unavailable") // which lets the front end try another node
 		} else {
 			s.bye("", "Connection to the mail store was lost, log in again")
 		}

@@ -33,7 +33,7 @@ func (s *session) search(ctx context.Context, cmd *imap.Command) (answer, error)
 // searchAnswer is the tagged answer of a command that searches; missing: messages were expunged that the client still counts.
 func searchAnswer(cmd *imap.Command, missing bool) answer {
 	if missing && !cmd.UID {
-		return answer{code: imap.CodeExpungeIssued, text: "Some messages are gone"}
+		return answer{code: imap.CodeExpungeIssued, text: "Some messages no longer exist"}
 	}
 	return answer{}
 }

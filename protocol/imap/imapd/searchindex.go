@@ -81,7 +81,7 @@ func (t *textTest) ask(ctx context.Context) {
 		err = membudget.From(ctx).Grow(4 * int64(cap(found.Has)+cap(found.May)))
 	}
 	if err != nil {
-		t.s.log.Debug("a search does without the index", "err", err)
+		t.s.log.Debug("searching without the full-text index", "err", err)
 		return
 	}
 	t.found.Store(&found)

@@ -181,7 +181,7 @@ func (r *searchRun) matches(ctx context.Context, it *item) (bool, error) {
 	defer m.close()
 	ok, err := r.test.holds(ctx, m)
 	if err != nil && ctx.Err() == nil {
-		r.s.log.Warn("search", "account", r.s.account(), "email", m.id(), "err", err)
+		r.s.log.Warn("failed to read message for SEARCH", "account", r.s.address(), "email", m.id(), "err", err)
 		err = fetchFailed(err)
 	}
 	return ok, err

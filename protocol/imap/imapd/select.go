@@ -13,7 +13,7 @@ import (
 func (s *session) selectMailbox(ctx context.Context, cmd *imap.Command) (answer, error) {
 	args := cmd.Args.(*imap.SelectArgs)
 	if args.QResync != nil && !s.enabled.qresync {
-		return answer{}, bad("ENABLE QRESYNC comes first") // RFC 7162 §3.2.5
+		return answer{}, bad("QRESYNC is not enabled") // RFC 7162 §3.2.5
 	}
 	if s.sel != nil {
 		// RFC 9051 §6.3.2: whatever comes of it, the former mailbox is not selected any more.
@@ -102,7 +102,7 @@ func (sel *selected) read(v View) (firstUnseen, lastSeen uint32, err error) {
 // describe writes the untagged answers of SELECT.
 func (s *session) describe(mb *storepb.Mailbox, unseen uint32) {
 	s.w.FlagsLine(s.sel.flags())
-	s.w.Status("", imap.StatusOK, imap.CodePermanentFlags(s.sel.permanentFlags()), "Flags that are kept")
+	s.w.Status("", imap.StatusOK, imap.CodePermanentFlags(s.sel.permanentFlags()), "Permanent flags")
 	s.w.Number(uint32(len(s.sel.uids)), "EXISTS")
 	if !s.enabled.rev2 {
 		s.w.Number(s.sel.recentCount(), "RECENT") // RFC 3501 §6.3.1 requires it

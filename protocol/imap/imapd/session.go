@@ -111,7 +111,7 @@ func (s *session) run(ctx, draining context.Context) {
 	defer func() {
 		if p := recover(); p != nil {
 			s.cfg.Metrics.Panics.Inc()
-			s.log.Error("session ended in a panic", "err", p, "stack", string(debug.Stack()))
+			s.log.Error("session failed with a panic", "err", p, "stack", string(debug.Stack()))
 		}
 	}()
 	if state := s.conn.Carried().State(); state != nil {
@@ -132,7 +132,7 @@ func (s *session) run(ctx, draining context.Context) {
 		}
 		s.conn.Begun()
 		if s.strange++; s.user == nil && s.strange > s.counts.CommandsBeforeLogin {
-			s.bye("", "Too many commands without a login")
+			s.bye("", "Too many commands before login")
 			break
 		}
 		s.execute(ctx, cmd)
@@ -195,7 +195,7 @@ func (s *session) readError(err error) {
 func (s *session) bad(tag string, code imap.Code, text string) {
 	s.w.Status(tag, imap.StatusBAD, code, text)
 	if s.errors++; s.errors >= s.cfg.Limits.Errors {
-		s.bye("", "Too many bad commands")
+		s.bye("", "Too many invalid commands")
 	}
 }
 

@@ -135,9 +135,9 @@ func TestErrorsOfTheStoreBecomeAnswers(t *testing.T) {
 		want string
 	}{
 		{store.ErrUnavailable, "n NO [UNAVAILABLE] ...nothing was done..."},
-		{store.ErrUnknownOutcome, "n NO [UNAVAILABLE] ...may have been done..."},
-		{fmt.Errorf("%w: %w", store.ErrUnknownOutcome, store.ErrUnavailable), "n NO [UNAVAILABLE] ...may have been done..."},
-		{context.DeadlineExceeded, "n NO [UNAVAILABLE] ...may have been done..."},
+		{store.ErrUnknownOutcome, "n NO [UNAVAILABLE] ...may have succeeded..."},
+		{fmt.Errorf("%w: %w", store.ErrUnknownOutcome, store.ErrUnavailable), "n NO [UNAVAILABLE] ...may have succeeded..."},
+		{context.DeadlineExceeded, "n NO [UNAVAILABLE] ...may have succeeded..."},
 		{store.ErrOverQuota, "n NO [OVERQUOTA] ..."},
 		{store.ErrNoSpace, "n NO [UNAVAILABLE] ..."},
 		{store.ErrTooLarge, "n NO [LIMIT] ..."},

@@ -102,7 +102,7 @@ func (s *session) withMessage(it *item, f func(*message) error) error {
 	defer m.close()
 	err := f(m)
 	if err != nil {
-		s.log.Warn("read a message for SORT or THREAD", "account", s.account(), "email", m.id(), "err", err)
+		s.log.Warn("failed to read message for SORT or THREAD", "account", s.address(), "email", m.id(), "err", err)
 		return fetchFailed(err)
 	}
 	return nil

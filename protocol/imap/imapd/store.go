@@ -3,7 +3,6 @@ package imapd
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"golang.org/x/text/unicode/norm"
 
@@ -22,6 +21,14 @@ func (s *session) account() store.AccountID {
 		return 0
 	}
 	return s.user.Account
+}
+
+// address returns the address of the logged-in account for logs, or "" before login.
+func (s *session) address() string {
+	if s.user == nil {
+		return ""
+	}
+	return s.user.Address
 }
 
 // barrier waits until this node has all that was acknowledged anywhere.
@@ -162,7 +169,7 @@ func (s *session) unlessGone(name string, to *place, err error) error {
 	case errors.Is(now, store.ErrNotFound):
 		return errTryCreate
 	case now == nil && p.id() != to.id():
-		return fmt.Errorf("the mailbox was made anew: %w", store.ErrConflict)
+		return store.Errorf(store.ErrConflict, "the mailbox was deleted and recreated")
 	}
 	return err
 }

@@ -201,13 +201,13 @@ func (s *session) storeAnswer(cmd *imap.Command, failed store.UIDSet, missing bo
 	missing = missing && !cmd.UID
 	switch {
 	case len(failed) == 0 && missing:
-		return answer{code: imap.CodeExpungeIssued, text: "Some messages are gone"}, nil
+		return answer{code: imap.CodeExpungeIssued, text: "Some messages no longer exist"}, nil
 	case len(failed) == 0:
 		return answer{}, nil
 	case missing: // as the last example of RFC 7162 §3.1.3 has it
-		return answer{}, no(imap.CodeModified(s.sel.wireSet(failed, cmd.UID)), "Some messages are gone, some were changed meanwhile")
+		return answer{}, no(imap.CodeModified(s.sel.wireSet(failed, cmd.UID)), "Some messages no longer exist, and some were modified by another client")
 	}
-	return answer{code: imap.CodeModified(s.sel.wireSet(failed, cmd.UID)), text: "Some messages were changed meanwhile"}, nil
+	return answer{code: imap.CodeModified(s.sel.wireSet(failed, cmd.UID)), text: "Some messages were modified by another client"}, nil
 }
 
 // wireSet is a set of the store as the client names the messages: by UID or by sequence number.
@@ -251,7 +251,7 @@ func (s *session) changeFlags(ctx context.Context, set store.UIDSet, op *storepb
 		}
 		failed, err := store.UnpackUIDs(res.GetUids())
 		if err != nil {
-			return done, fmt.Errorf("messages that were changed meanwhile: %w", err)
+			return done, fmt.Errorf("find concurrently modified messages: %w", err)
 		}
 		for _, r := range failed {
 			done.failed.AddRange(r.First, r.Last)

@@ -35,7 +35,7 @@ func lookup(ctx context.Context, c *jmapd.Call, args *lookupArgs) (*jmap.GetResu
 	modules, of := c.Modules(), map[string]int{}
 	for _, name := range args.TypeNames {
 		if of[name] = slices.IndexFunc(modules, func(m jmapd.Module) bool { return m.Referrers[name] != nil && c.Uses(m.Capability) }); of[name] < 0 {
-			return nil, jmap.Fail("unknownDataType", `%q refers to no blobs, or its capability is not in "using"`, name)
+			return nil, jmap.Fail("unknownDataType", `type %q cannot reference blobs, or its capability is not in "using"`, name)
 		}
 	}
 	res := &jmap.GetResult{AccountID: args.AccountID}

@@ -64,14 +64,14 @@ func (a *getArgs) wants(properties ...string) bool {
 // get is RFC 9404 §4.2.
 func get(ctx context.Context, c *jmapd.Call, args *getArgs) (*jmap.GetResult, error) {
 	if args.IDs == nil {
-		return nil, jmap.InvalidArguments("blobs are asked for by their ids")
+		return nil, jmap.InvalidArguments("ids is required")
 	}
 	if args.Properties == nil {
 		args.Properties = []string{asEither, "size"}
 	}
 	for _, p := range args.Properties {
 		if digests[p] == nil && !slices.Contains([]string{"id", "size", asEither, asText, asBase64, "isTruncated", "isEncodingProblem"}, p) {
-			return nil, jmap.InvalidArguments("there is no property %q", p)
+			return nil, jmap.InvalidArguments("unknown property %q", p)
 		}
 	}
 	res, data := &jmap.GetResult{AccountID: args.AccountID}, &boundedData{memory: c.Memory().Scratch()}
@@ -100,7 +100,7 @@ const dataFactor = 20
 
 func (d *boundedData) Write(p []byte) (int, error) {
 	if d.all.Len()+len(p) > maxDataBytes {
-		return 0, jmap.Fail("requestTooLarge", "an answer has at most %d bytes of data: ask for a range, or download the blob", maxDataBytes)
+		return 0, jmap.Fail("requestTooLarge", "a response can contain at most %d bytes of data: request a range, or download the blob", maxDataBytes)
 	}
 	if err := d.memory.Need(dataFactor * int64(d.all.Len()+len(p))); err != nil {
 		return 0, err

@@ -40,7 +40,7 @@ type uploader struct {
 
 func upload(ctx context.Context, c *jmapd.Call, args *uploadArgs) (jmap.Object, error) {
 	if len(args.Create) > jmap.MaxSet {
-		return nil, jmap.Fail("requestTooLarge", "at most %d blobs can be made at once", jmap.MaxSet)
+		return nil, jmap.Fail("requestTooLarge", "at most %d blobs can be created at once", jmap.MaxSet)
 	}
 	u := &uploader{call: c, toDo: args.Create}
 	for _, creationID := range slices.Sorted(maps.Keys(args.Create)) {
@@ -67,7 +67,7 @@ func (u *uploader) create(ctx context.Context, creationID string, raw json.RawMe
 		Type *string
 	}
 	if err := jmap.Decode(raw, &blob); err != nil || blob.Data == nil || len(blob.Data) > maxSources {
-		return jmap.InvalidProperty("data", "a blob is a list of up to %d texts, pieces of base64 and ranges of other blobs", maxSources)
+		return jmap.InvalidProperty("data", "data must be a list of at most %d sources (text, base64 or a range of another blob)", maxSources)
 	}
 	for _, s := range blob.Data { // RFC 8620 §5.3: what is referred to comes first
 		if other, ok := strings.CutPrefix(s.BlobID, "#"); ok {
@@ -100,7 +100,7 @@ func (s source) write(ctx context.Context, c *jmapd.Call, w io.Writer) (err erro
 	case blob && !text && !bytes:
 		err = s.writeSpan(ctx, c, w)
 	default:
-		err = jmap.InvalidProperty("data", "each source has one of data:asText, data:asBase64 and blobId")
+		err = jmap.InvalidProperty("data", "each source must have exactly one of data:asText, data:asBase64 and blobId")
 	}
 	return err
 }
@@ -108,7 +108,7 @@ func (s source) write(ctx context.Context, c *jmapd.Call, w io.Writer) (err erro
 func (s source) writeSpan(ctx context.Context, c *jmapd.Call, w io.Writer) error {
 	content, err := c.OpenBlob(ctx, s.BlobID)
 	if errors.Is(err, store.ErrNotFound) {
-		return jmap.InvalidProperty("data", "there is no blob %q", s.BlobID)
+		return jmap.InvalidProperty("data", "blob %q not found", s.BlobID)
 	} else if err != nil {
 		return err
 	}

@@ -50,13 +50,13 @@ func checkBook(_ context.Context, _ *jmapd.Call, _, book jmap.Object) error {
 	order, isNumber := book["sortOrder"].(float64)
 	switch name := text(book["name"]); {
 	case name == "" || len(name) > maxBookNameBytes:
-		return jmap.InvalidProperty("name", "a name has 1 to %d bytes", maxBookNameBytes)
+		return jmap.InvalidProperty("name", "name must be 1 to %d bytes long", maxBookNameBytes)
 	case book["description"] != nil && !is[string](book["description"]):
-		return jmap.InvalidProperty("description", "a description is a string or null")
+		return jmap.InvalidProperty("description", "description must be a string or null")
 	case !isNumber || order < 0 || order > math.MaxInt32 || order != math.Trunc(order):
-		return jmap.InvalidProperty("sortOrder", "sortOrder is a whole number from 0 to %d", math.MaxInt32)
+		return jmap.InvalidProperty("sortOrder", "sortOrder must be an integer from 0 to %d", math.MaxInt32)
 	case !is[bool](book["isSubscribed"]):
-		return jmap.InvalidProperty("isSubscribed", "isSubscribed is true or false")
+		return jmap.InvalidProperty("isSubscribed", "isSubscribed must be true or false")
 	case book["shareWith"] != nil:
 		return jmap.Refuse("forbidden", "address books cannot be shared")
 	}
@@ -120,7 +120,7 @@ func (s *bookSetter) start(ctx context.Context, v *state.View, tx *records.Tx) e
 
 func (s *bookSetter) checkEmpty(_ context.Context, _ *jmapd.Call, book jmap.Object) error {
 	if s.used[text(book["id"])] {
-		return jmap.Refuse("addressBookHasContents", "there are cards in the address book")
+		return jmap.Refuse("addressBookHasContents", "the address book is not empty")
 	}
 	return nil
 }

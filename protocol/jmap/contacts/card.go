@@ -82,12 +82,12 @@ func (s *cardSetter) checkBooks(card jmap.Object) error {
 			return err
 		}
 		if book == nil && id != firstBookID {
-			return jmap.InvalidProperty("addressBookIds", "there is no address book %.80q", id)
+			return jmap.InvalidProperty("addressBookIds", "address book %.80q not found", id)
 		}
 		resolved[id] = true
 	}
 	if card["addressBookIds"] = resolved; len(resolved) == 0 {
-		return jmap.InvalidProperty("addressBookIds", "a card is in at least one address book")
+		return jmap.InvalidProperty("addressBookIds", "a card must be in at least one address book")
 	}
 	return nil
 }
@@ -147,7 +147,7 @@ func emptyBooks(ctx context.Context, c *jmapd.Call, ids []string) error {
 		res, err := setCards(ctx, c, args)
 		c.Memory().Settle(held)
 		if err != nil {
-			return jmap.Fail("serverPartialFail", "the address book may be emptied in part; try again: %v", err)
+			return jmap.Fail("serverPartialFail", "the address book may have been partly emptied; try again: %v", err)
 		}
 		now = res.NewState
 	}

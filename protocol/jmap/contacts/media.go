@@ -28,13 +28,13 @@ func embedMedia(ctx context.Context, c *jmapd.Call, card jmap.Object) error {
 		mediaType, _, _ := strings.Cut(http.DetectContentType(content), ";")
 		switch {
 		case errors.Is(err, store.ErrNotFound):
-			return jmap.InvalidProperty("media", "each entry needs a uri, or the blobId of a blob that exists")
+			return jmap.InvalidProperty("media", "each entry needs a uri or the blobId of an existing blob")
 		case errors.Is(err, store.ErrTooLarge):
-			return jmap.Refuse("tooLarge", "the media of a card can have %d bytes together", maxMediaBytes)
+			return jmap.Refuse("tooLarge", "the media of a card cannot exceed %d bytes in total", maxMediaBytes)
 		case err != nil:
 			return err
 		case media["kind"] == "photo" && !strings.HasPrefix(mediaType, "image/"): // RFC 9610 §3.5
-			return jmap.InvalidProperty("media", "a photo must be an image, and this is %s", mediaType)
+			return jmap.InvalidProperty("media", "a photo must be an image, not %s", mediaType)
 		}
 		room -= int64(len(content))
 		delete(media, "blobId")

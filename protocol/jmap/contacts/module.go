@@ -60,13 +60,13 @@ type copyArgs struct {
 // copyCards is RFC 8620 §5.4, which copies between two accounts. A user has cards in one only, so all that is left is to say which error applies.
 func copyCards(ctx context.Context, c *jmapd.Call, args *copyArgs) (any, error) {
 	if args.FromAccountID == "" || args.FromAccountID == args.AccountID {
-		return nil, jmap.InvalidArguments("fromAccountId must name another account than accountId")
+		return nil, jmap.InvalidArguments("fromAccountId must differ from accountId")
 	}
 	_, err := c.FindAccount(ctx, args.FromAccountID)
 	if _, unknown := errors.AsType[*jmap.MethodError](err); unknown {
-		return nil, jmap.Fail("fromAccountNotFound", "there is no account %q", args.FromAccountID)
+		return nil, jmap.Fail("fromAccountNotFound", "account %q not found", args.FromAccountID)
 	} else if err != nil {
 		return nil, err
 	}
-	return nil, jmap.Fail("fromAccountNotSupportedByMethod", "address books are not shared")
+	return nil, jmap.Fail("fromAccountNotSupportedByMethod", "address books cannot be shared")
 }

@@ -34,7 +34,7 @@ func condition(name string, raw json.RawMessage) (cardTest, error) {
 	notText := json.Unmarshal(raw, &wanted)
 	test, err := conditionOn(name, wanted)
 	if test != nil && notText != nil {
-		return nil, jmap.InvalidArguments("the condition %s takes a string", name)
+		return nil, jmap.InvalidArguments("condition %s must be a string", name)
 	}
 	return test, err
 }
@@ -51,7 +51,7 @@ func conditionOn(name, wanted string) (cardTest, error) {
 		return func(card jmap.Object) bool { return cmp.Or(text(card["kind"]), "individual") == wanted }, nil // RFC 9553 §2.1.4
 	case "createdBefore", "createdAfter", "updatedBefore", "updatedAfter":
 		if !isTime(wanted) {
-			return nil, jmap.InvalidArguments("the condition %s takes a time such as 2027-01-31T08:00:00Z", name)
+			return nil, jmap.InvalidArguments("condition %s must be a time such as 2027-01-31T08:00:00Z", name)
 		}
 		property, before := strings.CutSuffix(strings.TrimSuffix(name, "After"), "Before")
 		return func(card jmap.Object) bool {
@@ -81,7 +81,7 @@ func containing(wanted string, paths []string) (cardTest, error) {
 		terms = append(terms, mime.FoldText(escaped.ReplaceAllString(m[1]+m[2], "$1")+m[3]))
 	}
 	if len(terms) > maxTerms {
-		return nil, jmap.Fail("unsupportedFilter", "a condition can have %d words", maxTerms)
+		return nil, jmap.Fail("unsupportedFilter", "a condition can have at most %d words", maxTerms)
 	}
 	return func(card jmap.Object) bool {
 		var texts []string

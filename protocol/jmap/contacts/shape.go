@@ -32,10 +32,10 @@ func checkShape(card jmap.Object) error {
 		}
 	}
 	if wrong != nil {
-		return &jmap.SetError{Type: "invalidProperties", Properties: wrong, Description: "not as RFC 9553 defines it: " + strings.Join(wrong, ", ")}
+		return &jmap.SetError{Type: "invalidProperties", Properties: wrong, Description: "invalid according to RFC 9553: " + strings.Join(wrong, ", ")}
 	}
 	if card["members"] != nil && card["kind"] != "group" { // RFC 9553 §2.1.6
-		return jmap.InvalidProperty("members", `only a card of the kind "group" has members`)
+		return jmap.InvalidProperty("members", `only a card of kind "group" can have members`)
 	}
 	return nil
 }

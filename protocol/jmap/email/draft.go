@@ -60,7 +60,7 @@ func ParseDraft(properties map[string]json.RawMessage) (*Draft, error) {
 			continue
 		case "bodyValues", "bodyStructure", "textBody", "htmlBody", "attachments":
 		case "id", "blobId", "threadId", "size", "hasAttachment", "preview":
-			p.refuse(name, "the server sets it")
+			p.refuse(name, "this property is set by the server")
 		default:
 			p.field(d.header, name, name, properties[name], emailHeaderProperty)
 		}
@@ -72,7 +72,7 @@ func ParseDraft(properties map[string]json.RawMessage) (*Draft, error) {
 		if strings.HasPrefix(name, "content-") {
 			p.refuse(d.header[name].path, "fields that begin with Content- belong to body parts")
 		} else if other, ok := d.root.header[name]; ok {
-			p.refuse(other.path, "it is the same header field as %s", d.header[name].path)
+			p.refuse(other.path, "sets the same header field as %s", d.header[name].path)
 		}
 	}
 	if p.invalid != nil {
@@ -111,7 +111,7 @@ func (p *draftParser) checkSize(properties object) {
 			continue
 		}
 		if sizeBytes += len(name) + len(properties[name]); sizeBytes > maxJSONBytes {
-			p.refuse(name, "besides bodyValues, an email can have %d bytes of JSON", maxJSONBytes)
+			p.refuse(name, "an email cannot exceed %d bytes of JSON, excluding bodyValues", maxJSONBytes)
 			return
 		}
 	}
@@ -143,11 +143,11 @@ func (p *draftParser) field(h header, path, name string, value json.RawMessage, 
 func (p *draftParser) add(h header, path, field, text string) {
 	key := strings.ToLower(field)
 	if other, ok := h[key]; ok {
-		p.refuse(path, "it is the same header field as %s", other.path)
-		p.refuse(other.path, "it is the same header field as %s", path)
+		p.refuse(path, "sets the same header field as %s", other.path)
+		p.refuse(other.path, "sets the same header field as %s", path)
 	}
 	if p.headerBytes += len(text); p.headerBytes > maxHeaderBytes {
-		p.refuse(path, "the header fields have more than %d bytes", maxHeaderBytes)
+		p.refuse(path, "the header fields exceed %d bytes", maxHeaderBytes)
 	}
 	h[key] = givenField{path, text}
 }
@@ -158,10 +158,10 @@ func (p *draftParser) readValues(value json.RawMessage) {
 	p.ok("bodyValues", err)
 	for _, id := range slices.Sorted(maps.Keys(p.values)) {
 		if p.values[id].IsTruncated {
-			p.refuse("bodyValues/"+id+"/isTruncated", "it must be false")
+			p.refuse("bodyValues/"+id+"/isTruncated", "must be false")
 		}
 		if p.values[id].IsEncodingProblem {
-			p.refuse("bodyValues/"+id+"/isEncodingProblem", "it must be false")
+			p.refuse("bodyValues/"+id+"/isEncodingProblem", "must be false")
 		}
 	}
 }
@@ -177,7 +177,7 @@ func isNull(value json.RawMessage) bool { return len(value) == 0 || string(value
 func decode[T any](value json.RawMessage, want string) (T, error) {
 	var v, zero T
 	if !isNull(value) && json.Unmarshal(value, &v) != nil {
-		return zero, fmt.Errorf("it must be %s", want)
+		return zero, fmt.Errorf("must be %s", want)
 	}
 	return v, nil
 }

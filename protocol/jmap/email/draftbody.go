@@ -15,7 +15,7 @@ func (p *draftParser) body(properties object) *draftPart {
 	if structure := properties["bodyStructure"]; !isNull(structure) {
 		for _, name := range []string{"textBody", "htmlBody", "attachments"} {
 			if !isNull(properties[name]) {
-				p.refuse(name, "it cannot be given together with bodyStructure")
+				p.refuse(name, "cannot be combined with bodyStructure")
 			}
 		}
 		return p.part("bodyStructure", structure, place{})
@@ -52,7 +52,7 @@ func wrap(subtype string, parts []*draftPart) []*draftPart {
 func (p *draftParser) only(path string, value json.RawMessage, mediaType string) []*draftPart {
 	parts := p.list(path, value, place{mediaType: mediaType})
 	if len(parts) > 1 || len(parts) == 1 && parts[0].mediaType != mediaType {
-		p.refuse(path, "it must have exactly one part, of type %s", mediaType)
+		p.refuse(path, "must have exactly one part, of type %s", mediaType)
 	}
 	return parts
 }
@@ -61,7 +61,7 @@ func (p *draftParser) list(path string, value json.RawMessage, at place) []*draf
 	values, err := decode[[]json.RawMessage](value, "a list of body parts")
 	p.ok(path, err)
 	if p.parts += len(values); p.parts > maxParts || at.depth > maxDepth {
-		p.refuse(path, "a message can have %d parts, %d levels deep", maxParts, maxDepth)
+		p.refuse(path, "a message can have at most %d parts, nested at most %d levels deep", maxParts, maxDepth)
 		return nil
 	}
 	parts := make([]*draftPart, len(values))

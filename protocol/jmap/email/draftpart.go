@@ -57,7 +57,7 @@ func (p *draftParser) part(path string, value json.RawMessage, at place) *draftP
 func (p *draftParser) text(path string, o object, name string) string {
 	s, err := decode[string](o[name], "a string")
 	if p.ok(path+"/"+name, err) && len(s) > maxParameterBytes {
-		p.refuse(path+"/"+name, "it is longer than %d bytes", maxParameterBytes)
+		p.refuse(path+"/"+name, "exceeds %d bytes", maxParameterBytes)
 		return ""
 	}
 	return s
@@ -66,7 +66,7 @@ func (p *draftParser) text(path string, o object, name string) string {
 func (p *draftParser) token(path string, o object, name string) string {
 	s := p.text(path, o, name)
 	if s != "" && !isToken(s) {
-		p.refuse(path+"/"+name, "it must be one word of ASCII")
+		p.refuse(path+"/"+name, "must be a single ASCII token")
 	}
 	return s
 }
@@ -76,20 +76,20 @@ func (p *draftParser) contentType(d *draftPart, path string, o object, at place)
 	value, source := p.text(path, o, "type"), path+"/type"
 	if f := d.header["content-type"]; f.text != "" {
 		if value != "" {
-			p.refuse(f.path, "it is the same header field as %s", source)
+			p.refuse(f.path, "sets the same header field as %s", source)
 		}
 		value, source = mime.ParseHeader([]byte(f.text)).Get("content-type"), f.path
 	}
 	delete(d.header, "content-type")
 	mediaType, params := mime.ParseValue(cmp.Or(value, at.mediaType, defaultType(o)))
 	if major, minor, _ := strings.Cut(mediaType, "/"); !isToken(major) || !isToken(minor) {
-		p.refuse(source, "%.80q is no media type such as image/png", value)
+		p.refuse(source, "%.80q is not a valid media type, such as image/png", value)
 	}
 	d.mediaType = mediaType
 	for _, q := range params {
 		switch {
 		case !isToken(q.Name) || len(q.Name) > foldAt/2 || len(q.Value) > maxParameterBytes:
-			p.refuse(source, "its parameter %.80q is malformed or too long", q.Name)
+			p.refuse(source, "parameter %.80q is malformed or too long", q.Name)
 		case q.Name == "charset":
 			d.charset = cmp.Or(d.charset, q.Value)
 		case q.Name == "name":
@@ -116,7 +116,7 @@ func (p *draftParser) multipart(d *draftPart, path string, o object, at place) {
 		p.leaf(d, path, o)
 		return
 	}
-	p.absent(path, o, "a multipart has its content in subParts", "partId", "blobId")
+	p.absent(path, o, "the content of a multipart must be in subParts", "partId", "blobId")
 	if d.children = p.list(path+"/subParts", o["subParts"], place{depth: at.depth + 1}); len(d.children) == 0 {
 		p.refuse(path+"/subParts", "a multipart needs at least one part") // RFC 2046 §5.1.1
 	}
@@ -124,22 +124,22 @@ func (p *draftParser) multipart(d *draftPart, path string, o object, at place) {
 
 func (p *draftParser) leaf(d *draftPart, path string, o object) {
 	if inner, err := decode[[]json.RawMessage](o["subParts"], "a list"); err != nil || len(inner) > 0 {
-		p.refuse(path+"/subParts", "only a multipart has them")
+		p.refuse(path+"/subParts", "only a multipart can have subParts")
 	}
 	if isNull(o["partId"]) {
 		if d.blobID == "" {
-			p.refuse(path, "it needs a partId or a blobId")
+			p.refuse(path, "partId or blobId is required")
 		}
 		p.blobIDs = append(p.blobIDs, d.blobID)
 		return
 	}
-	p.absent(path, o, "it cannot be given together with partId", "blobId", "charset", "size")
+	p.absent(path, o, "cannot be combined with partId", "blobId", "charset", "size")
 	v, ok := p.values[p.text(path, o, "partId")]
 	if !ok {
 		p.refuse(path+"/partId", "bodyValues has no such part")
 	}
 	if p.textBytes += len(v.Value); p.textBytes > maxTextBytes {
-		p.refuse("bodyValues", "the texts have more than %d bytes; upload them as blobs", maxTextBytes)
+		p.refuse("bodyValues", "the body values exceed %d bytes; upload them as blobs", maxTextBytes)
 	}
 	if d.text = v.Value; strings.HasPrefix(d.mediaType, "text/") {
 		d.charset = "utf-8"
@@ -184,7 +184,7 @@ func (p *draftParser) presentation(d *draftPart, path string, o object, at place
 	}
 	tags, err := decode[[]string](o["language"], "a list of language tags")
 	if slices.ContainsFunc(tags, func(tag string) bool { return !isToken(tag) }) {
-		p.refuse(path+"/language", "it must be a list of language tags")
+		p.refuse(path+"/language", "must be a list of language tags")
 	}
 	if p.ok(path+"/language", err) && len(tags) > 0 {
 		add("language", "Content-Language", separated(tags, ",")...)

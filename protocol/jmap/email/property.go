@@ -56,11 +56,11 @@ func emailHeaderProperty(name string) (headerProperty, error) {
 func parseHeaderProperty(name string) (headerProperty, error) {
 	words := strings.SplitN(name, ":", 5)
 	if len(words) < 2 || words[0] != "header" {
-		return headerProperty{}, fmt.Errorf("there is no property %.80q", name)
+		return headerProperty{}, fmt.Errorf("unknown property %.80q", name)
 	}
 	p := headerProperty{field: words[1], form: asRaw}
 	if p.field == "" || len(p.field) > maxFieldNameBytes || !visibleASCII(p.field) {
-		return p, fmt.Errorf("%.80q cannot be the name of a header field", p.field)
+		return p, fmt.Errorf("%.80q is not a valid header field name", p.field)
 	}
 	words = words[2:]
 	if n := len(words); n > 0 && words[n-1] == "all" {
@@ -70,7 +70,7 @@ func parseHeaderProperty(name string) (headerProperty, error) {
 		p.form = form(strings.Join(words, ":"))
 	}
 	if p.form != asRaw && !slices.Contains(parsedForms(p.field), p.form) {
-		return p, fmt.Errorf("the header field %s has no form %.80q", p.field, p.form)
+		return p, fmt.Errorf("header field %s does not support the form %.80q", p.field, p.form)
 	}
 	return p, nil
 }

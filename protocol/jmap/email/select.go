@@ -68,7 +68,7 @@ func Select(properties []string, args Args) (*Selection, error) {
 
 func parseProperties(names, plain []string, parse func(string) (headerProperty, error)) ([]property, error) {
 	if len(names) > maxProperties {
-		return nil, fmt.Errorf("there are %d, and %d is the most", len(names), maxProperties)
+		return nil, fmt.Errorf("%d requested, the limit is %d", len(names), maxProperties)
 	}
 	var list []property
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {

@@ -80,7 +80,7 @@ func (as form) words(value json.RawMessage) ([]string, error) {
 // bracket puts an id or a URL into angle brackets.
 func bracket(s string) (string, error) {
 	if s == "" || strings.ContainsAny(s, "<>") || strings.ContainsFunc(s, unicode.IsSpace) {
-		return "", fmt.Errorf("%.80q is empty, or has blanks or angle brackets", s)
+		return "", fmt.Errorf("%.80q is empty or contains spaces or angle brackets", s)
 	}
 	return "<" + s + ">", nil
 }
@@ -92,7 +92,7 @@ func checkField(field string) error {
 		case strings.ContainsFunc(line, func(r rune) bool { return r != '\t' && unicode.IsControl(r) }):
 			return errors.New("a header field cannot have control characters")
 		case i > 0 && (strings.TrimSpace(line) == "" || line[0] != ' ' && line[0] != '\t'):
-			return errors.New("a line break in a header field must be followed by a blank and more text")
+			return errors.New("a line break in a header field must be followed by whitespace and more text")
 		case len(line) > maxLineBytes:
 			return fmt.Errorf("a line of a header field cannot be longer than %d bytes", maxLineBytes)
 		}

@@ -3,6 +3,7 @@ package filters
 import (
 	"errors"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/sieve"
@@ -15,8 +16,11 @@ var blamed = map[error][]string{scripts.ErrName: {"name"}, scripts.ErrDates: {"t
 // setError is jmapd.AsSetError with the errors of RFC 9661 §2.4.
 func setError(err error) *jmap.SetError {
 	if mistake, ok := errors.AsType[*sieve.Error](err); ok {
-		reasons := map[string]string{"en": mistake.Reason.English, "vi": mistake.Reason.Vietnamese}
-		return &jmap.SetError{Type: "invalidSieve", Description: mistake.Error(), Reasons: reasons}
+		reasons := map[string]string{}
+		for _, language := range i18n.Languages() {
+			reasons[language] = mistake.Reason.In(language)
+		}
+		return &jmap.SetError{Type: "invalidSieve", Description: mistake.Error(), Line: mistake.Line, Reasons: reasons}
 	}
 	if errors.Is(err, scripts.ErrActive) {
 		return jmap.Refuse("sieveIsActive", "%v", err)

@@ -53,7 +53,7 @@ func condition(name string, value json.RawMessage) (func(scripts.Script) bool, e
 func sortScripts(list []scripts.Script, order []jmap.Comparator) error {
 	for _, by := range slices.Backward(order) {
 		if by.Property != "name" && by.Property != "isActive" {
-			return jmap.Fail("unsupportedSort", "scripts are sorted by name or isActive")
+			return jmap.Fail("unsupportedSort", "scripts can be sorted only by name or isActive")
 		}
 		slices.SortStableFunc(list, func(a, b scripts.Script) int {
 			if by.Descending() {

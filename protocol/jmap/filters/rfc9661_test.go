@@ -110,7 +110,7 @@ func TestValidate(t *testing.T) {
 	validate(c.blob("keep;")).Is("error", `null`)
 	validate(c.blob("kep;")).Is("error/reasons/vi", `"không có lệnh \"kep\""`)
 	validate("none").Is("error/type", `"blobNotFound"`)
-	if said := validate(c.blob("keep;\nkep;")).Is("error/type", `"invalidSieve"`).Text("error/description"); !strings.HasPrefix(said, "line 2: ") {
+	if said := validate(c.blob("keep;\nkep;")).Is("error/type", `"invalidSieve"`).Is("error/line", "2").Text("error/description"); !strings.HasPrefix(said, "line 2: ") {
 		t.Errorf("it says %q", said)
 	}
 	c.Fails("invalidArguments", "SieveScript/validate", `{}`)

@@ -97,7 +97,7 @@ type validateArgs struct {
 // RFC 9661 §2.6.
 func validateScript(ctx context.Context, c *jmapd.Call, a *validateArgs) (jmap.Object, error) {
 	if a.BlobID == "" {
-		return nil, jmap.InvalidArguments("blobId is needed")
+		return nil, jmap.InvalidArguments("blobId is required")
 	}
 	text, err := readScript(ctx, c, a.BlobID)
 	if err == nil {

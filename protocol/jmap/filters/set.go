@@ -104,7 +104,7 @@ func (e *edit) script(id string) (scripts.Script, error) {
 func (e *edit) create(ctx context.Context, creationID string, raw json.RawMessage) error {
 	var given jmap.Patch
 	if json.Unmarshal(raw, &given) != nil {
-		return jmap.Refuse("invalidProperties", "a script is an object")
+		return jmap.Refuse("invalidProperties", "a script must be an object")
 	}
 	name, text, err := e.wanted(ctx, jmap.Object{"isActive": false}, given)
 	if err != nil {
@@ -155,7 +155,7 @@ func (e *edit) wanted(ctx context.Context, old jmap.Object, patch jmap.Patch) (n
 		return "", nil, err
 	}
 	if id, _ := record["blobId"].(string); id == "" {
-		err = jmap.InvalidProperty("blobId", "a script needs the id of a blob")
+		err = jmap.InvalidProperty("blobId", "blobId is required")
 	} else if id != old["blobId"] {
 		text, err = readScript(ctx, e.call, id)
 	}
@@ -172,7 +172,7 @@ func (e *edit) freeName(record jmap.Object) (string, error) {
 	}
 	name, _ := record["name"].(string)
 	if other, _ := e.Named(name); other != nil && other.ID != record["id"] {
-		return "", &jmap.SetError{Type: "alreadyExists", Description: "there is a script of that name", ExistingID: other.ID}
+		return "", &jmap.SetError{Type: "alreadyExists", Description: "a script with this name already exists", ExistingID: other.ID}
 	}
 	return scripts.CheckName(name)
 }

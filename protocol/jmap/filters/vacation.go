@@ -93,10 +93,10 @@ func patchVacation(v scripts.Vacation, id string, patch jmap.Patch) (scripts.Vac
 		"subject": taker(&v.Subject), "textBody": taker(&v.Text), "htmlBody": taker(&v.HTML)}
 	for p, raw := range patch {
 		if strings.Contains(p, "/") {
-			return v, jmap.Refuse("invalidPatch", "no property has parts, such as %q", p)
+			return v, jmap.Refuse("invalidPatch", "cannot patch %q: no property has nested values", p)
 		}
 		if takers[p] == nil || !takers[p](raw) || id != singleton {
-			return v, jmap.InvalidProperty(p, "there is no such property, or it cannot have that value")
+			return v, jmap.InvalidProperty(p, "unknown property or invalid value")
 		}
 	}
 	return v, nil

@@ -64,7 +64,7 @@ func reply(ctx context.Context, c *jmapd.Call, args *replyArgs) (jmap.Object, er
 		return nil, err
 	}
 	if parsed.Invitation == nil {
-		return nil, jmap.InvalidArguments("the blob is no invitation: %s", parsed.Problem)
+		return nil, jmap.InvalidArguments("the blob is not a calendar invitation: %s", parsed.Problem)
 	}
 	text, err := parsed.Invitation.Reply(args.Attendee, time.Now())
 	if err != nil {

@@ -52,7 +52,7 @@ func (s *Server) process(ctx context.Context, u User, raw []byte) (*jmap.Respons
 	}
 	for _, capability := range req.Using {
 		if !slices.ContainsFunc(s.modules, func(m Module) bool { return m.Capability == capability }) {
-			return nil, jmap.NewProblem(http.StatusBadRequest, "unknownCapability", "this server does not have %q", capability)
+			return nil, jmap.NewProblem(http.StatusBadRequest, "unknownCapability", "unsupported capability %q", capability)
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
@@ -86,13 +86,13 @@ type exchange struct {
 
 func (x *exchange) call(ctx context.Context, call jmap.Invocation) (json.RawMessage, error) {
 	if revoked := x.server.cfg.Revoked; revoked != nil && len(x.answers) > 0 && revoked(x.User.Account, x.User.Credential) {
-		return nil, jmap.Fail("forbidden", "the login has ended: log in again")
+		return nil, jmap.Fail("forbidden", "the session has ended: log in again")
 	}
 	if m := x.server.methods[call.Name]; m != nil && !x.Uses(m.Capability) {
 		return nil, jmap.Fail("unknownMethod", `%s needs %q in "using"`, call.Name, m.Capability)
 	}
 	if x.answerBytes > maxResponseBytes {
-		return nil, jmap.Fail("requestTooLarge", "the answers before are over %d bytes: ask in a new request", maxResponseBytes)
+		return nil, jmap.Fail("requestTooLarge", "earlier responses exceed %d bytes: send this call in a new request", maxResponseBytes)
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -107,7 +107,7 @@ func (x *exchange) call(ctx context.Context, call jmap.Invocation) (json.RawMess
 func (x *exchange) run(ctx context.Context, name string, args json.RawMessage) (_ json.RawMessage, err error) {
 	m := x.server.methods[name]
 	if m == nil {
-		return nil, jmap.Fail("unknownMethod", "this server has no %q", name)
+		return nil, jmap.Fail("unknownMethod", "unknown method %q", name)
 	}
 	defer func(start time.Time) {
 		if p := recover(); p != nil {
@@ -133,10 +133,10 @@ func (x *exchange) run(ctx context.Context, name string, args json.RawMessage) (
 func (x *exchange) enterAccount(ctx context.Context, m *Module, args json.RawMessage) (err error) {
 	var named struct{ AccountID *string }
 	if json.Unmarshal(args, &named) != nil || named.AccountID == nil {
-		return jmap.InvalidArguments("accountId is needed")
+		return jmap.InvalidArguments("accountId is required")
 	}
 	if x.Account, err = x.FindAccount(ctx, *named.AccountID); err == nil && x.Account != x.User.Account && !m.Shared {
-		return jmap.Fail("accountNotSupportedByMethod", "only mail is shared")
+		return jmap.Fail("accountNotSupportedByMethod", "a shared account supports only mail methods")
 	}
 	return err
 }

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
@@ -116,7 +115,7 @@ func (c *Call) ReadBlob(ctx context.Context, id string, maxBytes int64) ([]byte,
 }
 
 func blobTooLarge(maxBytes int64) error {
-	return fmt.Errorf("a blob of more than %d bytes: %w", maxBytes, store.ErrTooLarge)
+	return store.Errorf(store.ErrTooLarge, "the blob exceeds %d bytes", maxBytes)
 }
 
 // readable is the record of an email that the user has uploaded, or is shown.

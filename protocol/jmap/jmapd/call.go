@@ -110,7 +110,7 @@ func (c *Call) FindAccount(ctx context.Context, id string) (store.AccountID, err
 			return a.ID, nil
 		}
 	}
-	return 0, jmap.Fail("accountNotFound", "there is no account %q", id)
+	return 0, jmap.Fail("accountNotFound", "account %q not found", id)
 }
 
 // accounts are the user's own, and those that are shared with him.

@@ -17,18 +17,18 @@ type reply struct {
 	method, record, text string
 }
 
-const later = "the server cannot do that now: try again"
+const later = "the server is temporarily unavailable: try again"
 
 // replies is the one table from the store's errors. The first row that fits counts.
 var replies = []reply{
 	// RFC 8620 §3.6.2: serverPartialFail is the only error after which something may have changed.
-	{store.ErrUnknownOutcome, http.StatusServiceUnavailable, "serverPartialFail", "", "it is not known whether that was done: look before you try again"},
-	{store.ErrNoSpace, http.StatusServiceUnavailable, "serverUnavailable", "", "the server's disk is full: try later"},
+	{store.ErrUnknownOutcome, http.StatusServiceUnavailable, "serverPartialFail", "", "outcome unknown: the change may have been applied, check before retrying"},
+	{store.ErrNoSpace, http.StatusServiceUnavailable, "serverUnavailable", "", "the server's disk is full: try again later"},
 	{store.ErrUnavailable, http.StatusServiceUnavailable, "serverUnavailable", "", later},
 	{store.ErrConflict, http.StatusServiceUnavailable, "serverUnavailable", "", later},
 	{context.Canceled, http.StatusServiceUnavailable, "serverUnavailable", "", later},
 	{context.DeadlineExceeded, http.StatusServiceUnavailable, "serverUnavailable", "", later},
-	{store.ErrNotFound, http.StatusNotFound, "serverFail", "notFound", "that does not exist"},
+	{store.ErrNotFound, http.StatusNotFound, "serverFail", "notFound", "not found"},
 	{store.ErrExists, http.StatusConflict, "invalidArguments", "invalidProperties", ""},
 	{store.ErrInvalid, http.StatusBadRequest, "invalidArguments", "invalidProperties", ""},
 	{store.ErrDenied, http.StatusForbidden, "forbidden", "forbidden", ""},
@@ -44,13 +44,13 @@ func replyTo(err error) reply {
 			return r
 		}
 	}
-	return reply{nil, http.StatusInternalServerError, "serverFail", "", "the server failed; its log says why"}
+	return reply{nil, http.StatusInternalServerError, "serverFail", "", "internal server error; see the server log"}
 }
 
 func (s *Server) logged(err error) reply {
 	r := replyTo(err)
 	if r.err == nil {
-		s.cfg.Logger.Error("a request failed", "err", err)
+		s.cfg.Logger.Error("JMAP request failed", "err", err)
 	}
 	return r
 }

@@ -31,7 +31,7 @@ func parseEventSource(q url.Values) (e eventSource, err error) {
 	closeAfter := cmp.Or(q.Get("closeafter"), "no")
 	ping, err := strconv.ParseUint(cmp.Or(q.Get("ping"), "0"), 10, 64)
 	if err != nil || closeAfter != "no" && closeAfter != "state" {
-		return e, jmap.NewProblem(http.StatusBadRequest, "", `ping is a number of seconds, and closeafter is "state" or "no"`)
+		return e, jmap.NewProblem(http.StatusBadRequest, "", `ping must be a number of seconds, and closeafter must be "state" or "no"`)
 	}
 	e.once, e.pingSeconds = closeAfter == "state", min(ping, maxPingSeconds)
 	return e, nil
@@ -52,7 +52,7 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, u User) err
 	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // nothing more is to come
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("X-Accel-Buffering", "no")
-	s.cfg.Logger.Debug("a stream of events ended", "account", u.Address, "err", e.stream(r.Context(), pacedWriter{w}, news))
+	s.cfg.Logger.Debug("event stream ended", "account", u.Address, "err", e.stream(r.Context(), pacedWriter{w}, news))
 	return nil
 }
 

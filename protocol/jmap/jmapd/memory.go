@@ -62,7 +62,7 @@ func (x *exchange) arguments(call jmap.Invocation) (json.RawMessage, error) {
 	}
 	size := membudget.MeasureJSON(args)
 	if size.Values > maxCallValues {
-		return nil, jmap.Fail("requestTooLarge", "the arguments of a call can have %d values: make several calls", maxCallValues)
+		return nil, jmap.Fail("requestTooLarge", "the arguments of a call can have at most %d values: split the call", maxCallValues)
 	}
 	// The decoder buffers the text, and each level of json.RawMessage copies it.
 	need := 4*size.Bytes + size.DecodedBytes()

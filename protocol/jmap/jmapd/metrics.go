@@ -15,7 +15,7 @@ type Metrics struct {
 // NewMetrics makes a set of figures, registered nowhere.
 func NewMetrics() *Metrics {
 	return &Metrics{
-		Calls:   prometheus.NewSummaryVec(prometheus.SummaryOpts{Name: "quorumail_jmap_call_seconds", Help: "Calls of methods, and their time."}, []string{"method", "result"}),
+		Calls:   prometheus.NewSummaryVec(prometheus.SummaryOpts{Name: "quorumail_jmap_call_seconds", Help: "Duration of JMAP method calls, by method and result."}, []string{"method", "result"}),
 		Streams: prometheus.NewGauge(prometheus.GaugeOpts{Name: "quorumail_jmap_streams", Help: "Open event sources and WebSockets."}),
 	}
 }

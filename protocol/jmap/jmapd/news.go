@@ -3,7 +3,6 @@ package jmapd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"runtime/debug"
 	"slices"
@@ -41,7 +40,7 @@ type News struct {
 // come at once and have all states. "": from now on. Close must be called.
 func (s *Server) Follow(ctx context.Context, u User, types []string, since string) (*News, error) {
 	if len(strings.Join(types, ",")) > maxTypesBytes {
-		return nil, fmt.Errorf("the names of the types have more than %d bytes: %w", maxTypesBytes, store.ErrInvalid)
+		return nil, store.Errorf(store.ErrInvalid, "the list of types exceeds %d bytes", maxTypesBytes)
 	}
 	n := &News{server: s, user: u, types: types, watch: s.cfg.Store.Watch(u.Account, store.AnyMailbox)}
 	if _, err := n.look(ctx); err != nil {
@@ -101,8 +100,8 @@ func (n *News) wait(ctx context.Context, quiet <-chan time.Time) (woken bool, er
 func (n *News) look(ctx context.Context) (_ *jmap.StateChange, err error) {
 	defer func() { // push runs outside any request, and at one leader after the other
 		if p := recover(); p != nil {
-			err = errors.New("the states of the account cannot be read")
-			n.server.cfg.Logger.Error("a look for news ended in a panic", "account", n.user.Address, "err", p, "stack", string(debug.Stack()))
+			err = errors.New("failed to read the account's state")
+			n.server.cfg.Logger.Error("failed to check for changes: panic", "account", n.user.Address, "err", p, "stack", string(debug.Stack()))
 		}
 	}()
 	c := n.server.newCall(n.user)

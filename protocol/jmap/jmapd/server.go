@@ -41,15 +41,13 @@ type Server struct {
 }
 
 const (
-	// commandVersion is the first with which the store keeps what JMAP needs.
-	commandVersion = 7
 	barrierTimeout = 4 * time.Second
 )
 
 // New makes a server.
 func New(cfg Config) (*Server, error) {
 	if cfg.Store == nil {
-		return nil, fmt.Errorf("jmapd: Store is required: %w", store.ErrInvalid)
+		return nil, store.Errorf(store.ErrInvalid, "jmapd: Store is required")
 	}
 	if cfg.MaxUploadBytes == nil {
 		cfg.MaxUploadBytes = func() int64 { return 50_000_000 }
@@ -63,7 +61,7 @@ func New(cfg Config) (*Server, error) {
 	for i, m := range s.modules {
 		for name := range m.Methods {
 			if s.methods[name] != nil {
-				return nil, fmt.Errorf("jmapd: two modules have %s: %w", name, store.ErrInvalid)
+				return nil, store.Errorf(store.ErrInvalid, "jmapd: two modules define %s", name)
 			}
 			s.methods[name] = &s.modules[i]
 		}
@@ -105,11 +103,11 @@ func (s *Server) endpointOf(path string) (method string, limit *turns, serve end
 func (s *Server) route(w http.ResponseWriter, r *http.Request, u User) error {
 	method, limit, serve := s.endpointOf(r.URL.Path)
 	if serve == nil {
-		return jmap.NewProblem(http.StatusNotFound, "", "there is nothing here: the session at /.well-known/jmap names all addresses")
+		return jmap.NewProblem(http.StatusNotFound, "", "not found: the session resource at /.well-known/jmap lists all URLs")
 	}
 	if r.Method != method {
 		w.Header().Set("Allow", method)
-		return jmap.NewProblem(http.StatusMethodNotAllowed, "", "this address takes %s", method)
+		return jmap.NewProblem(http.StatusMethodNotAllowed, "", "this URL accepts only %s", method)
 	}
 	release, err := limit.take(r.Context(), u.Account)
 	if err != nil {
@@ -132,8 +130,8 @@ func (s *Server) catchUp(ctx context.Context) error {
 	v := s.cfg.Store.View()
 	defer v.Close()
 	cluster, err := v.Cluster()
-	if err == nil && cluster.Version < commandVersion {
-		return jmap.NewProblem(http.StatusServiceUnavailable, "", "the cluster is being upgraded: JMAP begins after quorumail upgrade finish")
+	if err == nil && cluster.Version < store.FormatJMAP {
+		return jmap.NewProblem(http.StatusServiceUnavailable, "", "the cluster is being upgraded: JMAP is available after quorumail upgrade finish")
 	}
 	return err
 }

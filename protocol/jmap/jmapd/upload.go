@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -88,7 +87,7 @@ func (c *Call) roomForUpload(sizeBytes int64) error {
 	if fits, err := v.UploadFits(c.User.Account, sizeBytes); err != nil || fits {
 		return err
 	}
-	return fmt.Errorf("the account has reached its limit of uploads within a day: %w", store.ErrOverQuota)
+	return store.Errorf(store.ErrOverQuota, "the account has reached its daily upload limit")
 }
 
 type copyBlobsArgs struct {

@@ -57,7 +57,7 @@ func (s *Server) serveWebSocket(w http.ResponseWriter, r *http.Request, u User) 
 		err = k.serveNext(r.Context())
 	}
 	k.stopPush()
-	s.cfg.Logger.Debug("a WebSocket ended", "account", u.Address, "err", err)
+	s.cfg.Logger.Debug("WebSocket closed", "account", u.Address, "err", err)
 	return nil
 }
 
@@ -67,7 +67,7 @@ func (k *socket) serveNext(ctx context.Context) error {
 		return err
 	}
 	if kind != websocket.MessageText { // RFC 8887 §4.3.1
-		return k.conn.Close(websocket.StatusUnsupportedData, "JMAP is text")
+		return k.conn.Close(websocket.StatusUnsupportedData, "JMAP requires text frames")
 	}
 	release, err := k.server.requests.take(ctx, k.user.Account)
 	if err != nil {
@@ -132,7 +132,7 @@ func (k *socket) handle(ctx, leased context.Context, m *socketMessage, raw []byt
 		k.stopPush()
 		return nil, nil
 	}
-	return nil, jmap.NewProblem(http.StatusBadRequest, "notRequest", "the message is no Request, WebSocketPushEnable or WebSocketPushDisable")
+	return nil, jmap.NewProblem(http.StatusBadRequest, "notRequest", "the message must be a Request, WebSocketPushEnable or WebSocketPushDisable")
 }
 
 func (k *socket) startPush(ctx context.Context, m *socketMessage) error {
@@ -153,7 +153,7 @@ func (k *socket) startPush(ctx context.Context, m *socketMessage) error {
 			}
 		}
 		if wanted.Err() == nil {
-			_ = k.conn.Close(websocket.StatusTryAgainLater, "this node has no news: connect again")
+			_ = k.conn.Close(websocket.StatusTryAgainLater, "push is unavailable on this node: reconnect")
 		}
 	})
 	return nil

@@ -65,7 +65,7 @@ func (b pacedBody) Read(p []byte) (int, error) {
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return n, b.tooLong
 	}
-	return n, jmap.NewProblem(http.StatusBadRequest, "", "the request was cut off")
+	return n, jmap.NewProblem(http.StatusBadRequest, "", "the request body is incomplete")
 }
 
 func writeJSON(w http.ResponseWriter, r *http.Request, status int, v any) error {

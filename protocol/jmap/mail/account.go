@@ -70,7 +70,7 @@ func (a *account) email(id string) mailindex.Email { return a.Email(store.EmailI
 // need refuses what the user has no right to in a mailbox.
 func (a *account) need(m store.MailboxID, rights store.Rights) error {
 	if lacking := rights &^ a.Rights(m); lacking != 0 {
-		return jmap.Refuse("forbidden", "that takes the rights %q in the mailbox %s", lacking, m)
+		return jmap.Refuse("forbidden", "the rights %q on mailbox %s are required", lacking, m)
 	}
 	return nil
 }
@@ -92,7 +92,7 @@ func (a *account) history(since string) (*mailindex.History, error) {
 }
 
 func unknownState(since string) error {
-	return jmap.Fail("cannotCalculateChanges", "the state %.60q is too old, or none of this account's: read the records anew", since)
+	return jmap.Fail("cannotCalculateChanges", "state %.60q is too old or belongs to another account: fetch the records again", since)
 }
 
 func formatIDs[ID fmt.Stringer](ids []ID) []string {

@@ -56,7 +56,7 @@ func (a *account) copyEmails(ctx context.Context, args *copyArgs) (jmap.Object, 
 
 func (a *account) openOther(ctx context.Context, id string) (*account, error) {
 	if id == a.id() {
-		return nil, jmap.InvalidArguments("within one account an email is copied by adding to its mailboxIds")
+		return nil, jmap.InvalidArguments("to copy an email within an account, add to its mailboxIds")
 	}
 	owner, err := a.call.FindAccount(ctx, id)
 	if e, ok := errors.AsType[*jmap.MethodError](err); ok {

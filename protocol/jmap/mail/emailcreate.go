@@ -23,10 +23,10 @@ type properties map[string]json.RawMessage
 // readProperties refuses all but some; with none named, it takes any.
 func readProperties(raw json.RawMessage, allowed ...string) (p properties, _ error) {
 	if json.Unmarshal(raw, &p) != nil || p == nil {
-		return nil, jmap.Refuse("invalidProperties", "a record is an object")
+		return nil, jmap.Refuse("invalidProperties", "a record must be an object")
 	}
 	if unknown := without(sortedKeys(p), allowed); allowed != nil && len(unknown) > 0 {
-		return nil, jmap.InvalidProperty(unknown[0], "only %s can be given here", strings.Join(allowed, ", "))
+		return nil, jmap.InvalidProperty(unknown[0], "only %s can be set here", strings.Join(allowed, ", "))
 	}
 	return p, nil
 }
@@ -79,7 +79,7 @@ func (s *setter) findBlobs(ctx context.Context, ids []string) error {
 	if missing == nil {
 		return nil
 	}
-	return &jmap.SetError{Type: "blobNotFound", Description: "an upload lasts a day, and a part as long as its email", NotFound: missing}
+	return &jmap.SetError{Type: "blobNotFound", Description: "blob not found: uploads expire after a day, and parts are deleted with their email", NotFound: missing}
 }
 
 // addEmail stores the message that write makes, filed as given says, or else as defaults does.
@@ -106,7 +106,7 @@ func (s *setter) addEmail(ctx context.Context, given properties, defaults jmap.O
 	summary := summarizer.Summary()
 	res, err := s.outcome(s.call.Store.AddMessage(ctx, body, &storepb.AddMessage{Summary: summary.Marshal(), Targets: targets, IfUnchanged: s.condition}))
 	if errors.Is(err, store.ErrOverQuota) {
-		return nil, jmap.Refuse("overQuota", "the account is full")
+		return nil, jmap.Refuse("overQuota", "the account is over quota")
 	} else if err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func (s *setter) targets(given properties, defaults jmap.Object) (targets []*sto
 	date, _ := given.value("receivedAt", defaults["receivedAt"]).(string)
 	received, err := time.Parse(time.RFC3339, date)
 	if year := received.UTC().Year(); err != nil || year < 1 || year > 9999 {
-		return nil, jmap.InvalidProperty("receivedAt", "a date is written as 2026-10-30T06:12:00Z")
+		return nil, jmap.InvalidProperty("receivedAt", "must be a date such as 2026-10-30T06:12:00Z")
 	}
 	flags, others := mailindex.SplitKeywords(f.keywords)
 	for _, m := range f.mailboxes {
@@ -159,7 +159,7 @@ type sizeLimit struct{ written, maxBytes int64 }
 // Write implements io.Writer.
 func (l *sizeLimit) Write(p []byte) (int, error) {
 	if l.written += int64(len(p)); l.written > l.maxBytes {
-		return 0, jmap.Refuse("tooLarge", "a message can have %d bytes", l.maxBytes)
+		return 0, jmap.Refuse("tooLarge", "a message cannot exceed %d bytes", l.maxBytes)
 	}
 	return len(p), nil
 }

@@ -58,7 +58,7 @@ func (a *account) getEmails(ctx context.Context, args *emailGetArgs) (*jmap.GetR
 }
 
 func tooMany(limit int) error {
-	return jmap.Fail("requestTooLarge", "one call takes at most %d emails", limit)
+	return jmap.Fail("requestTooLarge", "at most %d emails are allowed per call", limit)
 }
 
 // answer counts the emails of one answer, all of which are in memory at once.
@@ -79,7 +79,7 @@ func newAnswer(lease *membudget.Lease, copies int64) *answer {
 // what the JSON needs.
 func (a *answer) add(read func() (jmap.Object, error)) (json.RawMessage, error) {
 	if a.sizeBytes > maxAnswerBytes {
-		return nil, jmap.Fail("requestTooLarge", "these emails make more than %d bytes: ask for fewer, or set maxBodyValueBytes", maxAnswerBytes)
+		return nil, jmap.Fail("requestTooLarge", "the response would exceed %d bytes: request fewer emails, or set maxBodyValueBytes", maxAnswerBytes)
 	}
 	before := a.lease.Held()
 	object, err := read()

@@ -28,7 +28,7 @@ func (a *account) importEmails(ctx context.Context, args *importArgs) (jmap.Obje
 // addEach is what Email/import and Email/copy share.
 func (a *account) addEach(ifInState *string, records map[string]json.RawMessage, add func(*setter, string) (jmap.Object, error)) (jmap.Object, error) {
 	if records == nil {
-		return nil, jmap.InvalidArguments("the call names no emails")
+		return nil, jmap.InvalidArguments("emails is required")
 	}
 	if len(records) > jmap.MaxSet {
 		return nil, tooMany(jmap.MaxSet)
@@ -53,7 +53,7 @@ func (s *setter) importEmail(ctx context.Context, raw json.RawMessage) (jmap.Obj
 	id, _ := given.value("blobId", nil).(string)
 	content, err := s.call.OpenBlob(ctx, id)
 	if errors.Is(err, store.ErrNotFound) {
-		return nil, jmap.InvalidProperty("blobId", "there is no blob %.60q", id)
+		return nil, jmap.InvalidProperty("blobId", "blob %.60q not found", id)
 	} else if err != nil {
 		return nil, err
 	}

@@ -34,7 +34,7 @@ var (
 	preamble = regexp.MustCompile(`^\x{FEFF}?(From +[^: ].*\n)?`)
 	// messageStart is a header field. Whatever follows can be read somehow.
 	messageStart = regexp.MustCompile(`^[A-Za-z0-9][!-9;-~]*[ \t]*:`)
-	errNoMessage = jmap.Refuse("invalidEmail", "the blob is no message: it does not begin with a header field")
+	errNoMessage = jmap.Refuse("invalidEmail", "the blob is not a message: it does not begin with a header field")
 )
 
 // parseEmails is RFC 8621 §4.9.

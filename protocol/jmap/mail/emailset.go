@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"math"
 	"slices"
 
@@ -88,7 +87,7 @@ func (s *setter) changeEmails(ctx context.Context, edits []edit) error {
 			if replans++; replans < maxReplans {
 				continue
 			}
-			err = fmt.Errorf("others keep moving the same messages: %w", store.ErrUnavailable)
+			err = store.Errorf(store.ErrUnavailable, "other clients keep moving the same messages")
 		}
 		if jmapd.AsSetError(err) != nil && len(verdicts) > 1 { // a refusal, such as of the quota, must not hit those that it is not about
 			together = len(verdicts) / 2

@@ -30,12 +30,12 @@ func (a *account) readFiling(mailboxIDs, keywords any) (f filing, err error) {
 	case len(ids) == 0:
 		return f, jmap.InvalidProperty("mailboxIds", "an email must be in a mailbox")
 	case len(ids) > maxMailboxesPerEmail:
-		return f, jmap.Refuse("tooManyMailboxes", "an email can be in %d mailboxes", maxMailboxesPerEmail)
+		return f, jmap.Refuse("tooManyMailboxes", "an email can be in at most %d mailboxes", maxMailboxesPerEmail)
 	}
 	for _, id := range ids {
 		m := store.MailboxID(a.number('M', id))
 		if _, err := a.view.Mailbox(a.Owner, m); errors.Is(err, store.ErrNotFound) || !a.Rights(m).Has(store.RightLookup) {
-			return f, jmap.InvalidProperty("mailboxIds", "there is no mailbox %.60q", id)
+			return f, jmap.InvalidProperty("mailboxIds", "mailbox %.60q not found", id)
 		} else if err != nil {
 			return f, err
 		}
@@ -50,14 +50,14 @@ func readKeywords(value any) ([]string, error) {
 	keywords, err := members("keywords", value)
 	for i, k := range keywords {
 		if !mailindex.ValidKeyword(k) {
-			return nil, jmap.InvalidProperty("keywords", `%.120q is no keyword: that has 1 to %d characters of ASCII, without blanks and ( ) { ] %% * " \`, k, store.MaxKeywordBytes)
+			return nil, jmap.InvalidProperty("keywords", `invalid keyword %.120q: use 1 to %d ASCII characters other than space and ( ) { ] %% * " \`, k, store.MaxKeywordBytes)
 		}
 		keywords[i] = strings.ToLower(k)
 	}
 	slices.Sort(keywords)
 	keywords = slices.Compact(keywords)
 	if _, others := mailindex.SplitKeywords(keywords); len(others) > store.MaxKeywords {
-		return nil, jmap.Refuse("tooManyKeywords", "an email can have %d keywords", store.MaxKeywords)
+		return nil, jmap.Refuse("tooManyKeywords", "an email can have at most %d keywords", store.MaxKeywords)
 	}
 	return keywords, err
 }
@@ -69,7 +69,7 @@ func members(property string, value any) ([]string, error) {
 		ok = ok && v == true
 	}
 	if !ok && value != nil {
-		return nil, jmap.InvalidProperty(property, "%s is an object whose values are true", property)
+		return nil, jmap.InvalidProperty(property, "%s must be an object whose values are true", property)
 	}
 	return sortedKeys(set), nil
 }
@@ -84,7 +84,7 @@ func (a *account) patched(ctx context.Context, e mailindex.Email, given jmap.Pat
 		case within && property == "mailboxIds":
 			path = property + "/" + a.call.Resolve(member)
 		case !email.IsProperty(property):
-			return filing{}, jmap.InvalidProperty(property, "an email has no such property")
+			return filing{}, jmap.InvalidProperty(property, "unknown Email property")
 		default:
 			properties = append(properties, property)
 		}

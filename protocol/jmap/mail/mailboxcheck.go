@@ -33,13 +33,13 @@ func (a *account) readMailbox(all mailboxes, old *mailbox, want jmap.Object) (*m
 	case err != nil:
 		return nil, err
 	case m.parent == nil && want["parentId"] != nil:
-		return nil, jmap.InvalidProperty("parentId", "there is no mailbox %.60q", parentID)
+		return nil, jmap.InvalidProperty("parentId", "mailbox %.60q not found", parentID)
 	case m.sortOrder > math.MaxInt32:
-		return nil, jmap.InvalidProperty("sortOrder", "sortOrder is at most %d", math.MaxInt32)
+		return nil, jmap.InvalidProperty("sortOrder", "sortOrder cannot exceed %d", math.MaxInt32)
 	case a.guest() != 0 && (m.role != old.role || m.sortOrder != old.sortOrder || !m.subscribed):
 		return nil, jmap.Refuse("forbidden", "role, order and subscription of a shared mailbox cannot be changed")
 	case old.role == inboxRole && (m.name != old.name || m.parent != nil || m.role != old.role):
-		return nil, jmap.Refuse("forbidden", "the inbox keeps its name, its place and its role")
+		return nil, jmap.Refuse("forbidden", "the name, parent and role of the inbox cannot be changed")
 	}
 	if m.role != old.role && m.role != "" {
 		err = all.checkRole(m.role)
@@ -52,10 +52,10 @@ func (a *account) readMailbox(all mailboxes, old *mailbox, want jmap.Object) (*m
 
 func (all mailboxes) checkRole(role string) error {
 	if other := all.withRole(role); other != 0 {
-		return jmap.InvalidProperty("role", "the mailbox %s has that role", other)
+		return jmap.InvalidProperty("role", "mailbox %s already has this role", other)
 	}
 	if uses[role] == "" {
-		return jmap.InvalidProperty("role", "a role is one of %s", strings.Join(sortedKeys(uses), ", "))
+		return jmap.InvalidProperty("role", "role must be one of %s", strings.Join(sortedKeys(uses), ", "))
 	}
 	return nil
 }
@@ -65,7 +65,7 @@ func (a *account) mayPlace(m *mailbox) (err error) {
 	if m.parent != nil {
 		err = a.need(m.parent.id, store.RightCreate)
 	} else if a.guest() != 0 {
-		err = jmap.Refuse("forbidden", "only its owner puts mailboxes at the top of an account")
+		err = jmap.Refuse("forbidden", "only the account owner can create top-level mailboxes")
 	}
 	if m.id == 0 {
 		return err
@@ -82,16 +82,16 @@ func (all mailboxes) place(m, old *mailbox) error {
 	var ok bool
 	switch m.path, ok = state.CanonicalName(path); {
 	case slices.Contains(above, old):
-		return jmap.InvalidProperty("parentId", "a mailbox cannot be below itself")
+		return jmap.InvalidProperty("parentId", "a mailbox cannot be moved into itself")
 	case len(above) >= state.MaxNameDepth:
-		return jmap.InvalidProperty("parentId", "mailboxes can be %d levels deep", state.MaxNameDepth)
+		return jmap.InvalidProperty("parentId", "mailboxes can be nested at most %d levels deep", state.MaxNameDepth)
 	case m.name == "" || m.name != old.name && (len(m.name) > maxMailboxNameBytes || strings.Contains(m.name, state.Separator)):
-		return jmap.InvalidProperty("name", "a name has 1 to %d bytes, and no %q", maxMailboxNameBytes, state.Separator)
+		return jmap.InvalidProperty("name", "name must be 1 to %d bytes long and cannot contain %q", maxMailboxNameBytes, state.Separator)
 	case !ok:
 		return jmap.InvalidProperty("name", "%s", state.NameFault(path))
 	}
 	if other := all.find(func(other *mailbox) bool { return other.path == m.path && other != old }); other != nil {
-		return &jmap.SetError{Type: "alreadyExists", Description: "there is a mailbox of that name in that place", ExistingID: other.id.String()}
+		return &jmap.SetError{Type: "alreadyExists", Description: "a mailbox with this name and parent already exists", ExistingID: other.id.String()}
 	}
 	return nil
 }

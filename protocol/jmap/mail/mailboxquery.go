@@ -99,7 +99,7 @@ func (a *account) mailboxCondition(name string, raw json.RawMessage) (func(*mail
 func (all mailboxes) sort(by []jmap.Comparator, asTree bool) error {
 	for _, c := range by {
 		if c.Property != "name" && c.Property != "sortOrder" {
-			return jmap.Fail("unsupportedSort", "mailboxes cannot be ordered by %q", c.Property)
+			return jmap.Fail("unsupportedSort", "mailboxes cannot be sorted by %q", c.Property)
 		}
 	}
 	compare := func(a, b *mailbox) int { return compareMailboxes(by, a, b) }

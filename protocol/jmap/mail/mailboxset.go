@@ -173,7 +173,7 @@ func (s *setter) destroyMailbox(ctx context.Context, id string, withEmails bool)
 	case m.role == inboxRole:
 		return jmap.Refuse("forbidden", "the inbox cannot be destroyed")
 	case all.find(func(child *mailbox) bool { return child.parent == m }) != nil:
-		return jmap.Refuse("mailboxHasChild", "there are mailboxes below %s", m.name)
+		return jmap.Refuse("mailboxHasChild", "mailbox %s has child mailboxes", m.name)
 	}
 	if err := s.need(m.id, store.RightDeleteMailbox); err != nil {
 		return err
@@ -183,7 +183,7 @@ func (s *setter) destroyMailbox(ctx context.Context, id string, withEmails bool)
 		c.Op = &storepb.Command_DeleteMailbox{DeleteMailbox: op}
 	}, func(ctx context.Context) error { return s.empty(ctx, m.id, withEmails) })
 	if errors.Is(err, store.ErrExists) {
-		return jmap.Refuse("mailboxHasEmail", "there are emails in %s", m.name)
+		return jmap.Refuse("mailboxHasEmail", "mailbox %s is not empty", m.name)
 	}
 	return err
 }

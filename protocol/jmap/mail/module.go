@@ -65,7 +65,7 @@ func method[A, R any](s *service, f func(*account, context.Context, *A) (R, erro
 	return jmapd.Handle(func(ctx context.Context, c *jmapd.Call, args *A) (none R, _ error) {
 		a, err := s.open(c, c.Account)
 		if errors.Is(err, mailindex.ErrUpgrading) {
-			return none, jmap.Fail("serverUnavailable", "the cluster is being upgraded: older mail is being sorted into conversations")
+			return none, jmap.Fail("serverUnavailable", "the cluster is being upgraded: existing mail is being grouped into threads")
 		} else if err != nil {
 			return none, err
 		}

@@ -30,7 +30,7 @@ type setter struct {
 // begin takes the state of the type, and the condition that it stays so.
 func (a *account) begin(ifInState *string, state string, same *storepb.Unchanged) (*setter, error) {
 	if a.ReadOnly() {
-		return nil, jmap.Fail("accountReadOnly", "this account is shared for reading only")
+		return nil, jmap.Fail("accountReadOnly", "this account is shared read-only")
 	}
 	s := &setter{account: a, result: jmap.SetResult{AccountID: a.id(), OldState: state}}
 	if ifInState != nil {
@@ -51,7 +51,7 @@ func (s *setter) propose(ctx context.Context, fill func(*storepb.Command)) (*sto
 // outcome takes note of what came of a command, and goes on to the moment after it.
 func (s *setter) outcome(res *storepb.Result, err error) (*storepb.Result, error) {
 	if s.condition != nil && errors.Is(err, store.ErrConflict) {
-		return nil, jmap.Fail("stateMismatch", "the account has changed meanwhile")
+		return nil, jmap.Fail("stateMismatch", "the account state has changed")
 	}
 	if err == nil {
 		s.condition, s.changed = nil, true

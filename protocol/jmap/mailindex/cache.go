@@ -1,12 +1,12 @@
 package mailindex
 
 import (
-	"container/list"
 	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
 
+	"github.com/quorumail/quorumail/internal/lru"
 	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -14,13 +14,11 @@ import (
 
 // Cache keeps the indexes that were used last.
 type Cache struct {
-	view     func() *state.View
-	maxBytes int
+	view func() *state.View
 
 	mu        sync.Mutex
-	of        map[[2]store.AccountID]*list.Element // guarded by mu, as all below
-	order     list.List                            // of *slot, the last used first
-	sizeBytes atomic.Int64                         // may be read without mu
+	slots     *lru.Cache[[2]store.AccountID, *slot] // guarded by mu
+	sizeBytes atomic.Int64                          // slots.Size, for reading without mu
 }
 
 // slot is the place of one reader's index of one account.
@@ -34,7 +32,7 @@ type slot struct {
 
 // NewCache makes a cache of so many bytes. The index that was used last stays even if it alone is larger.
 func NewCache(view func() *state.View, maxBytes int) *Cache {
-	return &Cache{view: view, maxBytes: maxBytes, of: map[[2]store.AccountID]*list.Element{}}
+	return &Cache{view: view, slots: lru.New[[2]store.AccountID, *slot](int64(maxBytes))}
 }
 
 // Open returns a view of the state, which the caller closes, and the index of the same moment.
@@ -57,7 +55,7 @@ func (c *Cache) OpenWithin(memory *membudget.Scratch, reader, owner store.Accoun
 			continue
 		}
 		if err != nil {
-			return nil, nil, fmt.Errorf("list the mail: %w", err)
+			return nil, nil, fmt.Errorf("list messages: %w", err)
 		}
 		memory.Keep(int64(x.sizeBytes()))
 		return v, x, nil
@@ -92,37 +90,34 @@ func (c *Cache) Bytes() int64 { return c.sizeBytes.Load() }
 func (c *Cache) Trim(maxBytes int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.trim(maxBytes, 0)
-}
-
-// trim drops the least recently used indexes, but keeps at least keep. It needs c.mu.
-func (c *Cache) trim(maxBytes int64, keep int) {
-	for c.Bytes() > maxBytes && c.order.Len() > keep {
-		old := c.order.Remove(c.order.Back()).(*slot)
-		delete(c.of, old.key)
-		c.sizeBytes.Add(int64(-old.sizeBytes))
-	}
+	c.slots.Trim(maxBytes)
+	c.sizeBytes.Store(c.slots.Size())
 }
 
 // slot also returns the size of the slot's index.
 func (c *Cache) slot(key [2]store.AccountID) (*slot, int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.of[key] == nil {
-		c.of[key] = c.order.PushFront(&slot{key: key})
+	s, ok := c.slots.Get(key)
+	if !ok {
+		s = &slot{key: key}
+		c.add(s)
 	}
-	c.order.MoveToFront(c.of[key])
-	s := c.of[key].Value.(*slot)
 	return s, s.sizeBytes
 }
 
+// resize records the new size of a slot, unless the slot has been evicted.
 func (c *Cache) resize(s *slot, sizeBytes int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if e := c.of[s.key]; e == nil || e.Value != s {
-		return // others displaced it meanwhile
+	if cached, _ := c.slots.Peek(s.key); cached == s && sizeBytes != s.sizeBytes {
+		s.sizeBytes = sizeBytes
+		c.add(s)
 	}
-	c.sizeBytes.Add(int64(sizeBytes - s.sizeBytes))
-	s.sizeBytes = sizeBytes
-	c.trim(int64(c.maxBytes), 1)
+}
+
+// add needs c.mu.
+func (c *Cache) add(s *slot) {
+	c.slots.AddSized(s.key, s, int64(s.sizeBytes))
+	c.sizeBytes.Store(c.slots.Size())
 }

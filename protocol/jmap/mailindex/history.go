@@ -1,7 +1,6 @@
 package mailindex
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
@@ -21,7 +20,7 @@ type History struct {
 func (x *Index) Since(v *state.View, since string) (*History, error) {
 	n, ok := x.Number(since)
 	if !ok {
-		return nil, fmt.Errorf("the state %.40q: %w", since, store.ErrNotFound)
+		return nil, store.Errorf(store.ErrNotFound, "unknown state %.40q", since)
 	}
 	events, err := v.EventsSince(x.Owner, n)
 	if err != nil {

@@ -103,7 +103,7 @@ func (l *loader) readAll() error {
 func (l *loader) fits(bytes int) error {
 	switch keywords := l.x.keywords.sizeBytes; {
 	case keywords > maxKeywordBytes:
-		return fmt.Errorf("the account's messages have too many different combinations of keywords: %w", store.ErrTooLarge)
+		return store.Errorf(store.ErrTooLarge, "the account's messages have too many different combinations of keywords")
 	case bytes+keywords > l.room:
 		return shortage(bytes + 4*keywords) // there may be more of them
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // ErrUpgrading says that journals and threads are not there yet. It is a store.ErrUnavailable.
-var ErrUpgrading = fmt.Errorf("the cluster is being upgraded, until quorumail upgrade finish: %w", store.ErrUnavailable)
+var ErrUpgrading = store.Errorf(store.ErrUnavailable, "the cluster is being upgraded: try again after quorumail upgrade finish")
 
 // Scope is what one reader sees of an account: all of his own, and of another the mailboxes that are shared with him.
 type Scope struct {

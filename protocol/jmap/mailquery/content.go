@@ -26,7 +26,7 @@ func (q *Query) onContent(ctx context.Context, name string, raw json.RawMessage)
 	case "header":
 		words, err := Value[[]string](name, raw)
 		if err != nil || len(words) == 0 || len(words) > 2 || words[0] == "" {
-			return nil, jmap.InvalidArguments(`the condition "header" is a list of a name and, if wanted, a text`)
+			return nil, jmap.InvalidArguments(`condition "header" must be a list of a field name and an optional text`)
 		}
 		return q.inField(ctx, strings.ToLower(words[0]), mime.NewPattern(strings.Join(words[1:], ""))), nil
 	case "text", "body", "from", "to", "cc", "bcc", "subject":
@@ -34,7 +34,7 @@ func (q *Query) onContent(ctx context.Context, name string, raw json.RawMessage)
 		var tests []test
 		for _, p := range terms(text) {
 			if q.terms++; q.terms > maxTerms {
-				return nil, jmap.Fail("unsupportedFilter", "a search can have %d words", maxTerms)
+				return nil, jmap.Fail("unsupportedFilter", "a search can have at most %d words", maxTerms)
 			}
 			tests = append(tests, q.onText(ctx, name, p))
 		}

@@ -88,7 +88,7 @@ func (q *Query) elsewhere(ids []string) test {
 
 func (q *Query) onKeyword(name, keyword string) (test, error) {
 	if !mailindex.ValidKeyword(keyword) {
-		return nil, jmap.InvalidArguments("%s: %.100q is no keyword", name, keyword)
+		return nil, jmap.InvalidArguments("%s: invalid keyword %.100q", name, keyword)
 	}
 	q.OnKeywords = true
 	has := q.account.HasKeyword(keyword)

@@ -73,7 +73,7 @@ func (q *Query) sortValues(ctx context.Context, c jmap.Comparator) (func(mailind
 			return v
 		}, err
 	}
-	return nil, jmap.Fail("unsupportedSort", "emails cannot be ordered by %q", c.Property)
+	return nil, jmap.Fail("unsupportedSort", "emails cannot be sorted by %q", c.Property)
 }
 
 // sortedText is the base subject, or the name of the first address, or else that address.

@@ -21,7 +21,7 @@ func (k *deviceKeys) parse() (public *ecdh.PublicKey, secret []byte, err error) 
 	point, badPoint := base64.RawURLEncoding.DecodeString(strings.TrimRight(k.P256dh, "="))
 	secret, badSecret := base64.RawURLEncoding.DecodeString(strings.TrimRight(k.Auth, "="))
 	if badPoint != nil || badSecret != nil || len(secret) != 16 {
-		return nil, nil, errors.New("the device's keys cannot be read")
+		return nil, nil, errors.New("invalid push encryption keys")
 	}
 	public, err = ecdh.P256().NewPublicKey(point)
 	return public, secret, err

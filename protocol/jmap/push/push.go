@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/jmap/records"
@@ -39,10 +40,11 @@ type Config struct {
 type Pusher struct {
 	cfg           Config
 	subscriptions *records.Type
+	// creations limits the requests to external servers that a user can cause (RFC 8620 §8.6).
+	creations *ratelimit.Limiter[store.AccountID]
 
-	mu        sync.Mutex
-	signer    *signer                           // nil until it is needed; guarded by mu
-	creations map[store.AccountID]*rate.Limiter // guarded by mu
+	mu     sync.Mutex
+	signer *signer // nil until it is needed; guarded by mu
 }
 
 // New makes a Pusher.
@@ -52,7 +54,7 @@ func New(cfg Config) *Pusher {
 	}
 	cfg.Pause = cmp.Or(cfg.Pause, 2*time.Second)
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler)).With("pkg", "push")
-	p := &Pusher{cfg: cfg, creations: map[store.AccountID]*rate.Limiter{}}
+	p := &Pusher{cfg: cfg, creations: ratelimit.New[store.AccountID](ratelimit.Config{Rate: rate.Every(time.Minute), Burst: 30})}
 	p.subscriptions = &records.Type{Table: table(), Check: p.check,
 		Properties: append([]string{"url", "keys"}, shownProperties...), Immutable: []string{"deviceClientId", "url", "keys"},
 		Hides: func(c *jmapd.Call, record jmap.Object) bool { return record["credential"] != c.User.Credential }}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/jmap/jmaptest"
@@ -133,7 +134,7 @@ func TestSubscriptionEnds(t *testing.T) {
 			end(s)
 			s.rig.Deliver(user, "Subject: after the end\r\n\r\n")
 			for len(s.Call("PushSubscription/get", `{}`).At("list").Items()) > 0 {
-				pause(t.Context(), time.Millisecond)
+				task.Sleep(t.Context(), time.Millisecond)
 			}
 			if name != "gone" && len(s.posts) > 0 {
 				t.Error("the device was sent more")

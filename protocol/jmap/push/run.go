@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/store"
@@ -40,7 +41,7 @@ func (p *Pusher) Run(ctx context.Context, server *jmapd.Server) error {
 	s := &senders{Pusher: p, server: server}
 	defer s.wg.Wait()
 	var revision uint64 // of the memos at the last look
-	for look := 0; pause(ctx, p.cfg.Pause); look++ {
+	for look := 0; task.Sleep(ctx, p.cfg.Pause); look++ {
 		if !p.cfg.Leads() {
 			s.serveOnly(ctx, nil)
 			revision = 0
@@ -52,18 +53,10 @@ func (p *Pusher) Run(ctx context.Context, server *jmapd.Server) error {
 			revision, err = cluster.MemoRevision, s.look(ctx, v)
 		}
 		if v.Close(); err != nil && ctx.Err() == nil {
-			p.cfg.Logger.Warn("the subscriptions for push were not brought up to date", "err", err)
+			p.cfg.Logger.Warn("failed to update push subscriptions", "err", err)
 		}
 	}
 	return nil
-}
-
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }
 
 // look removes the subscriptions that have ended, and serves those that are verified.
@@ -121,8 +114,8 @@ func (s *senders) serve(ctx context.Context, d device) {
 		if sent {
 			wait = s.cfg.Pause
 		}
-		s.cfg.Logger.Debug("news were not pushed", "account", d.user.Address, "err", err)
-		pause(ctx, wait)
+		s.cfg.Logger.Debug("failed to send push notification", "account", d.user.Address, "err", err)
+		task.Sleep(ctx, wait)
 	}
 }
 
@@ -146,7 +139,7 @@ func (s *senders) follow(ctx context.Context, d device) (sent bool, err error) {
 			}
 		}
 		sent = true
-		pause(ctx, s.cfg.Pause)
+		task.Sleep(ctx, s.cfg.Pause)
 	}
 }
 

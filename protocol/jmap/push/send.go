@@ -14,7 +14,7 @@ import (
 const sendTimeout = 10 * time.Second
 
 // errGone: the service knows the device no more (RFC 8030 §7.3).
-var errGone = errors.New("the subscription is gone")
+var errGone = errors.New("the subscription no longer exists")
 
 // send posts one message (RFC 8030 §5). No redirect is followed, and no error has the address in it, which is a secret.
 func (p *Pusher) send(ctx context.Context, s subscription, message any) error {
@@ -48,7 +48,7 @@ func (p *Pusher) send(ctx context.Context, s subscription, message any) error {
 	case res.StatusCode == http.StatusNotFound || res.StatusCode == http.StatusGone:
 		return errGone
 	case res.StatusCode/100 != 2:
-		return fmt.Errorf("%s answered %d", req.URL.Host, res.StatusCode)
+		return fmt.Errorf("%s returned HTTP status %d", req.URL.Host, res.StatusCode)
 	}
 	return nil
 }

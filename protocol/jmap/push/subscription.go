@@ -9,8 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/time/rate"
-
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/store"
@@ -42,7 +40,7 @@ func readSubscription(record jmap.Object) (s subscription, err error) {
 // get is RFC 8620 §7.2.1.
 func (p *Pusher) get(ctx context.Context, c *jmapd.Call, args *jmap.GetArgs) (*jmap.GetResult, error) {
 	if slices.Contains(args.Properties, "url") || slices.Contains(args.Properties, "keys") {
-		return nil, jmap.Fail("forbidden", "url and keys are the device's secrets")
+		return nil, jmap.Fail("forbidden", "url and keys cannot be read")
 	}
 	own, err := p.subscriptions.List(ctx, c)
 	if err != nil {
@@ -62,10 +60,10 @@ func (p *Pusher) set(ctx context.Context, c *jmapd.Call, args *jmap.SetArgs) (*j
 		id := created["id"].(string)
 		if err := p.verify(ctx, c, id); err != nil {
 			// It could never be verified. Why is not told: that would show what is behind an address.
-			p.cfg.Logger.Info("a push service took no verification", "account", c.User.Address, "err", errors.Join(err, p.remove(ctx, c.Account, id)))
+			p.cfg.Logger.Info("failed to send push verification", "account", c.User.Address, "err", errors.Join(err, p.remove(ctx, c.Account, id)))
 			delete(res.Created, creationID)
 			c.Created(creationID, "")
-			jmap.Put(&res.NotCreated, creationID, jmap.InvalidProperty("url", "no public push service took the verification at this address"))
+			jmap.Put(&res.NotCreated, creationID, jmap.InvalidProperty("url", "no public push service accepted the verification request at this URL"))
 		}
 	}
 	return res, nil
@@ -91,13 +89,13 @@ func (p *Pusher) check(_ context.Context, c *jmapd.Call, old, record jmap.Object
 	}
 	s, _ := readSubscription(record) // each of its properties could be read
 	if s.VerificationCode != "" && s.VerificationCode != s.Code {
-		return jmap.InvalidProperty("verificationCode", "this is not the code that was sent to the device")
+		return jmap.InvalidProperty("verificationCode", "wrong verification code")
 	}
 	latest := p.cfg.Now().Add(maxLife)
 	if expires, err := time.Parse(time.RFC3339, s.Expires); s.Expires == "" || expires.After(latest) {
 		record["expires"] = jmap.UTCDate(latest)
 	} else if err != nil || expires.Before(p.cfg.Now()) {
-		return jmap.InvalidProperty("expires", "a date to come is wanted, such as %s", jmap.UTCDate(latest))
+		return jmap.InvalidProperty("expires", "must be a future date, such as %s", jmap.UTCDate(latest))
 	}
 	if old != nil {
 		return nil
@@ -114,28 +112,18 @@ func (p *Pusher) check(_ context.Context, c *jmapd.Call, old, record jmap.Object
 
 func (p *Pusher) checkNew(account store.AccountID, s subscription) error {
 	if s.DeviceClientID == "" {
-		return jmap.InvalidProperty("deviceClientId", "it is needed")
+		return jmap.InvalidProperty("deviceClientId", "this property is required")
 	}
 	if u, err := url.Parse(s.URL); err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil {
-		return jmap.InvalidProperty("url", "it begins with https:// and a host")
+		return jmap.InvalidProperty("url", "must be an https:// URL with a host name")
 	}
 	if s.Keys != nil {
 		if _, _, err := s.Keys.parse(); err != nil {
-			return jmap.InvalidProperty("keys", "p256dh is a point of P-256 and auth 16 bytes, in base64url")
+			return jmap.InvalidProperty("keys", "p256dh must be a P-256 point and auth must be 16 bytes, both in base64url")
 		}
 	}
-	if !p.mayCreate(account) {
-		return jmap.Refuse("rateLimit", "too many subscriptions were made lately")
+	if !p.creations.Allow(account, p.cfg.Now()) {
+		return jmap.Refuse("rateLimit", "too many subscriptions were created recently: try again later")
 	}
 	return nil
-}
-
-// mayCreate bounds the requests to strangers that a user can cause (RFC 8620 §8.6).
-func (p *Pusher) mayCreate(account store.AccountID) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.creations[account] == nil {
-		p.creations[account] = rate.NewLimiter(rate.Every(time.Minute), 30)
-	}
-	return p.creations[account].AllowN(p.cfg.Now(), 1)
 }

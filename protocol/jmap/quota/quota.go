@@ -38,7 +38,7 @@ func (f figures) state() string {
 
 func parseState(state string) (f figures, err error) {
 	if _, err := fmt.Sscanf(state, stateFormat, &f[0].used, &f[0].limit, &f[1].used, &f[1].limit); err != nil {
-		return f, jmap.Fail("cannotCalculateChanges", "%q is no state of quotas", state)
+		return f, jmap.Fail("cannotCalculateChanges", "%q is not a Quota state", state)
 	}
 	return f, nil
 }

@@ -73,7 +73,7 @@ func (s *snapshot) origin(state string) (position, error) {
 	since, err := parsePosition(state)
 	const lastID = "~"
 	if err != nil || since.epoch != s.now.epoch || since.revision > s.now.revision || !since.knows(created(forgotten), lastID) {
-		return since, jmap.Fail("cannotCalculateChanges", "the changes since %q are not known", state)
+		return since, jmap.Fail("cannotCalculateChanges", "changes since state %q are not available", state)
 	}
 	return since, nil
 }

@@ -12,27 +12,25 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 )
-
-// maxTries bounds how often a call begins anew because other clients of the account came in between.
-const maxTries = 20
 
 // Set is RFC 8620 §5.3. All that it does is one command.
 func (t *Type) Set(ctx context.Context, c *jmapd.Call, args *jmap.SetArgs) (res *jmap.SetResult, err error) {
 	held := c.Memory().Held()
-	for range maxTries {
+	err = record.Retry(ctx, func() (err error) {
 		c.Memory().Settle(held)
-		if res, err = t.trySet(ctx, c, args); err == nil {
-			return res, nil
+		if res, err = t.trySet(ctx, c, args); err != nil {
+			for creationID := range args.Create {
+				c.Created(creationID, "")
+			}
 		}
-		for creationID := range args.Create {
-			c.Created(creationID, "")
-		}
-		if !errors.Is(err, store.ErrConflict) {
-			break
-		}
+		return err
+	})
+	if err != nil {
+		return nil, err
 	}
-	return nil, err
+	return res, nil
 }
 
 // setter is one try of a /set.
@@ -102,7 +100,7 @@ func (s *setter) create(ctx context.Context, creationID string, raw json.RawMess
 	}
 	var record jmap.Object
 	if json.Unmarshal(raw, &record) != nil || record == nil {
-		return jmap.Refuse("invalidProperties", "a record is an object")
+		return jmap.Refuse("invalidProperties", "a record must be an object")
 	}
 	id := NewID()
 	added, err := s.save(ctx, id, nil, record)
@@ -139,7 +137,7 @@ func (s *setter) destroy(ctx context.Context, id string) error {
 		return err
 	}
 	if find(s.given, id) != nil {
-		return jmap.Refuse("forbidden", "this record comes with the account")
+		return jmap.Refuse("forbidden", "this built-in record cannot be destroyed")
 	}
 	if s.CheckDestroy != nil {
 		if err := s.CheckDestroy(ctx, s.call, record); err != nil {

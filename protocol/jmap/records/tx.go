@@ -87,9 +87,9 @@ func (tx *Tx) Put(id string, record any) error {
 	more := weight(value) - weight(old)
 	switch limit := min(tx.table.MaxBytes, state.MaxMemoBytes-binary.MaxVarintLen64); {
 	case len(raw) > limit:
-		return jmap.Refuse("tooLarge", "such a record can have %d bytes", limit)
+		return jmap.Refuse("tooLarge", "a record of this type cannot exceed %d bytes", limit)
 	case old == nil && tx.Len() >= tx.table.Max, more > 0 && tx.counts[1]+tx.bytes+more > maxTableBytes:
-		return jmap.Refuse("overQuota", "an account can have %d such records, of %d MiB together", tx.table.Max, maxTableBytes>>20)
+		return jmap.Refuse("overQuota", "an account can have at most %d records of this type, and %d MiB in total", tx.table.Max, maxTableBytes>>20)
 	case old == nil:
 		tx.records++
 	}

@@ -175,7 +175,7 @@ func (t *Type) get(ctx context.Context, c *jmapd.Call, args *jmap.GetArgs, item 
 // addTo adds some properties of a record to a result.
 func (t *Type) addTo(res *jmap.GetResult, lease *membudget.Lease, properties []string, record jmap.Object, item listItem) error {
 	if len(res.List) == jmap.MaxGet {
-		return jmap.Fail("requestTooLarge", "there are more than %d records: ask by id", jmap.MaxGet)
+		return jmap.Fail("requestTooLarge", "there are more than %d records: request them by id", jmap.MaxGet)
 	}
 	one, err := (&jmap.GetArgs{Properties: properties}).Answer("", []jmap.Object{record}, t.Properties)
 	if err != nil {

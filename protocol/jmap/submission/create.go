@@ -35,7 +35,7 @@ type sending struct {
 func (s *Service) newSending(c *jmapd.Call, raw json.RawMessage) (*sending, error) {
 	var given map[string]json.RawMessage
 	if json.Unmarshal(raw, &given) != nil {
-		return nil, jmap.Refuse("invalidProperties", "a submission is an object")
+		return nil, jmap.Refuse("invalidProperties", "a submission must be an object")
 	}
 	x := &sending{Service: s, call: c}
 	fields := map[string]any{"identityId": &x.IdentityID, "emailId": &x.EmailID, "envelope": &x.Envelope, "undoStatus": &x.UndoStatus}
@@ -51,7 +51,7 @@ func (s *Service) newSending(c *jmapd.Call, raw json.RawMessage) (*sending, erro
 		}
 	}
 	if x.UndoStatus != "" && x.UndoStatus != pending && x.UndoStatus != final { // some clients say one of these, and the answer corrects it
-		return nil, jmap.InvalidProperty("undoStatus", "the server sets it")
+		return nil, jmap.InvalidProperty("undoStatus", "this property is set by the server")
 	}
 	x.IdentityID, x.EmailID = c.Resolve(x.IdentityID), c.Resolve(x.EmailID)
 	return x, nil
@@ -69,7 +69,7 @@ func (x *sending) sendOnce(ctx context.Context) (*sent, error) {
 		}
 	}
 	if errors.Is(err, store.ErrConflict) {
-		return nil, jmap.Refuse("forbiddenToSend", "another request has just sent this message, and it was canceled or has failed")
+		return nil, jmap.Refuse("forbiddenToSend", "another request has just submitted this message, and that submission was canceled or failed")
 	}
 	return nil, err
 }
@@ -116,7 +116,7 @@ func (x *sending) open(ctx context.Context, scratch *membudget.Scratch) (_ blob.
 		return nil, nil, err
 	}
 	if !ok || x.ThreadID == "" {
-		return nil, nil, jmap.InvalidProperty("emailId", "there is no email %.40q", x.EmailID)
+		return nil, nil, jmap.InvalidProperty("emailId", "email %.40q not found", x.EmailID)
 	}
 	stored, err := x.call.View().Email(store.EmailID(id))
 	if err != nil {
@@ -177,9 +177,9 @@ func (x *sending) envelope(ctx context.Context, header mime.Header) (*envelope, 
 	case err != nil:
 		return nil, err
 	case identity == "":
-		return nil, jmap.InvalidProperty("identityId", "there is no identity %.40q", x.IdentityID)
+		return nil, jmap.InvalidProperty("identityId", "identity %.40q not found", x.IdentityID)
 	case len(email.Addresses(header.Get("from"))) == 0:
-		return nil, invalidEmail("from", "the email says nothing of whom it is from")
+		return nil, invalidEmail("from", "the email has no From address")
 	case x.Envelope == nil:
 		return envelopeOf(header, identity)
 	}
@@ -199,7 +199,7 @@ func (x *sending) checkHeld(moreBytes int64) error {
 		moreBytes += int64(held)
 	}
 	if moreBytes > maxHeldBytes {
-		return jmap.Refuse("overQuota", "an account can have %d MiB of mail that waits to be sent later", maxHeldBytes>>20)
+		return jmap.Refuse("overQuota", "an account can have at most %d MiB of scheduled mail", maxHeldBytes>>20)
 	}
 	return err
 }

@@ -65,9 +65,9 @@ func envelopeOf(h mime.Header, identity string) (*envelope, error) {
 func (e *envelope) request(now time.Time, maxRecipients int) (r *smtpd.Request, err error) {
 	switch {
 	case e.MailFrom == nil:
-		return nil, jmap.InvalidProperty("envelope", "it has no mailFrom")
+		return nil, jmap.InvalidProperty("envelope", "mailFrom is required")
 	case len(e.RcptTo) == 0:
-		return nil, jmap.Refuse("noRecipients", "the message is for nobody")
+		return nil, jmap.Refuse("noRecipients", "the message has no recipients")
 	case len(e.RcptTo) > maxRecipients:
 		return nil, tooManyRecipients(maxRecipients)
 	}
@@ -105,14 +105,14 @@ func (p path) eachParameter(read func(name, value string) error) error {
 		}
 		kind := strings.Replace(name, "HOLDUNTIL", "HOLDFOR", 1) // RFC 4865 §4.1: one or the other
 		if seen[kind] {
-			return jmap.InvalidProperty("envelope", "the parameter %s says again what another says", name)
+			return jmap.InvalidProperty("envelope", "parameter %s duplicates another parameter", name)
 		}
 		seen[kind] = true
 	}
 	return nil
 }
 
-var errNoSuchParameter = errors.New("this server does not know it")
+var errNoSuchParameter = errors.New("not supported")
 
 func mailParameter(r *smtpd.Request, now time.Time, name, value string) error {
 	switch upper := strings.ToUpper(value); name {
@@ -150,19 +150,19 @@ func rcptParameter(o *gosmtp.RcptOptions, name, value string) error {
 			ok = ok && (word == "SUCCESS" || word == "FAILURE" || word == "DELAY")
 			o.Notify = append(o.Notify, gosmtp.DSNNotify(word))
 		}
-		return mustBe(ok || strings.EqualFold(value, "NEVER"), "NEVER, or some of SUCCESS,FAILURE,DELAY")
+		return mustBe(ok || strings.EqualFold(value, "NEVER"), "NEVER, or a list of SUCCESS, FAILURE and DELAY")
 	case "ORCPT":
 		kind, address, _ := strings.Cut(value, ";")
 		o.OriginalRecipientType, o.OriginalRecipient = gosmtp.DSNAddressType(strings.ToUpper(kind)), address
 		return mustBe(strings.EqualFold(kind, "rfc822") && printable(address) || strings.EqualFold(kind, "utf-8") && address != "",
-			"rfc822; or utf-8; and an address")
+			"an address prefixed with rfc822; or utf-8;")
 	}
 	return errNoSuchParameter
 }
 
 func mustBe(ok bool, what string) error {
 	if !ok {
-		return errors.New("it must be " + what)
+		return errors.New("must be " + what)
 	}
 	return nil
 }

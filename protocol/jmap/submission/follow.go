@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/records"
 	"github.com/quorumail/quorumail/store"
@@ -29,18 +30,14 @@ const (
 
 // Run keeps the submissions of the accounts that use this node up to date until ctx ends, so that push tells what becomes of them.
 func (s *Service) Run(ctx context.Context) error {
-	for ticks := time.Tick(minPause); ; {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticks:
-		}
+	task.Every(ctx, minPause, func(ctx context.Context) {
 		for _, account := range s.followed.takeDue(time.Now()) {
 			if ctx.Err() == nil {
 				s.follow(ctx, account)
 			}
 		}
-	}
+	})
+	return nil
 }
 
 // follow settles an account's submissions and plans the next look. If nothing can be written, as on a full disk, they stay readable as they were.
@@ -48,14 +45,14 @@ func (s *Service) follow(ctx context.Context, account store.AccountID) {
 	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 	defer cancel()
 	var pause time.Duration
-	err := s.transact(account, func(v *state.View, tx *records.Tx) (err error) {
+	err := s.transact(ctx, account, func(v *state.View, tx *records.Tx) (err error) {
 		if pause, err = s.settle(v, tx, account); err != nil {
 			return err
 		}
 		return s.commit(ctx, tx)
 	})
 	if err != nil {
-		s.cfg.Logger.Info("submissions not brought up to date", "pkg", "submission", "account", account, "err", err)
+		s.cfg.Logger.Info("failed to update the delivery status of submissions", "pkg", "submission", "account", state.LogAccount(s.cfg.Store.View, account), "err", err)
 		pause = 10 * minPause
 	}
 	if pause > 0 {

@@ -148,7 +148,7 @@ func (t *identities) check(ctx context.Context, c *jmapd.Call, old, identity jma
 		identity[name] = text(identity, name)
 	}
 	if name := text(identity, "name"); len(name) > maxNameBytes || strings.ContainsFunc(name, unicode.IsControl) {
-		return jmap.InvalidProperty("name", "a name is one line of at most %d bytes", maxNameBytes)
+		return jmap.InvalidProperty("name", "name must be a single line of at most %d bytes", maxNameBytes)
 	}
 	for _, name := range []string{"replyTo", "bcc"} {
 		if err := checkAddresses(identity, name); err != nil {

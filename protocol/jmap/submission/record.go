@@ -3,7 +3,6 @@ package submission
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -11,8 +10,8 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/records"
 	"github.com/quorumail/quorumail/store"
+	storerecord "github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // record is an EmailSubmission as it is stored (RFC 8621 §7).
@@ -113,12 +112,9 @@ func (s *Service) read(v *state.View, account store.AccountID, id string) (*reco
 	return convert[*record](stored)
 }
 
-// maxTries bounds how often a change begins anew because another came in between.
-const maxTries = 20
-
-// transact calls f, which ends with a command, until that meets no conflict.
-func (s *Service) transact(account store.AccountID, f func(*state.View, *records.Tx) error) (err error) {
-	try := func() error {
+// transact calls f, which ends by proposing a command, and starts again after a conflict.
+func (s *Service) transact(ctx context.Context, account store.AccountID, f func(*state.View, *records.Tx) error) error {
+	return storerecord.Retry(ctx, func() error {
 		v := s.cfg.Store.View()
 		defer v.Close()
 		tx, err := s.submissions.Begin(v, account)
@@ -126,21 +122,10 @@ func (s *Service) transact(account store.AccountID, f func(*state.View, *records
 			return err
 		}
 		return f(v, tx)
-	}
-	for range maxTries {
-		if err = try(); !errors.Is(err, store.ErrConflict) {
-			break
-		}
-	}
-	return err
+	})
 }
 
 func (s *Service) commit(ctx context.Context, tx *records.Tx) error {
-	memos, err := tx.Memos()
-	if memos != nil {
-		_, err = s.cfg.Store.Propose(ctx, func(c *storepb.Command) {
-			c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: memos}}
-		})
-	}
+	_, err := tx.Commit(ctx, s.cfg.Store)
 	return err
 }

@@ -96,7 +96,7 @@ func (e *envelope) invalidRecipients(reasons map[int]string) error {
 }
 
 func tooManyRecipients(most int) error {
-	return &jmap.SetError{Type: "tooManyRecipients", Description: fmt.Sprintf("this message can have %d recipients", most), MaxRecipients: most}
+	return &jmap.SetError{Type: "tooManyRecipients", Description: fmt.Sprintf("this message can have at most %d recipients", most), MaxRecipients: most}
 }
 
 func invalidEmail(property, format string, args ...any) error {

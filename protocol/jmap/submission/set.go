@@ -109,8 +109,8 @@ func (x *setter) create(ctx context.Context, creationID string, raw json.RawMess
 }
 
 // change calls f with a submission as the queues have left it.
-func (x *setter) change(id string, f func(*records.Tx, *record) error) error {
-	return x.transact(x.call.Account, func(v *state.View, tx *records.Tx) error {
+func (x *setter) change(ctx context.Context, id string, f func(*records.Tx, *record) error) error {
+	return x.transact(ctx, x.call.Account, func(v *state.View, tx *records.Tx) error {
 		r, err := x.read(v, x.call.Account, id)
 		if err != nil {
 			return err
@@ -126,7 +126,7 @@ func (x *setter) change(id string, f func(*records.Tx, *record) error) error {
 }
 
 func (x *setter) update(ctx context.Context, id string, patch jmap.Patch) error {
-	err := x.change(id, func(tx *records.Tx, r *record) error {
+	err := x.change(ctx, id, func(tx *records.Tx, r *record) error {
 		if cancel, err := x.cancels(r, patch); err != nil || !cancel {
 			return err
 		}
@@ -147,7 +147,7 @@ func (x *setter) cancels(r *record, patch jmap.Patch) (bool, error) {
 	}
 	for path := range patch {
 		if name, _, _ := strings.Cut(path, "/"); name != "id" && !slices.Contains(x.submissions.Properties, name) {
-			return false, jmap.InvalidProperty(name, "there is no such property")
+			return false, jmap.InvalidProperty(name, "unknown property")
 		}
 	}
 	if err := patch.Apply(wanted); err != nil {
@@ -162,7 +162,7 @@ func (x *setter) cancels(r *record, patch jmap.Patch) (bool, error) {
 }
 
 func (x *setter) recall(ctx context.Context, tx *records.Tx, r *record) error {
-	tooLate := jmap.Refuse("cannotUnsend", "the message has gone out")
+	tooLate := jmap.Refuse("cannotUnsend", "the message has already been sent")
 	if r.UndoStatus != pending {
 		return tooLate
 	}
@@ -185,9 +185,9 @@ func (x *setter) recall(ctx context.Context, tx *records.Tx, r *record) error {
 
 // destroy leaves the message on its way. RFC 8621 §7.5 lets it refuse, as it does where the record is all that shows and counts mail that is to go out later.
 func (x *setter) destroy(ctx context.Context, id string) error {
-	err := x.change(id, func(tx *records.Tx, r *record) error {
+	err := x.change(ctx, id, func(tx *records.Tx, r *record) error {
 		if r.HeldBytes > 0 {
-			return jmap.Refuse("forbidden", "the message waits to be sent later: cancel it first")
+			return jmap.Refuse("forbidden", "the message is scheduled to be sent: cancel it first")
 		}
 		if err := tx.Delete(id); err != nil {
 			return err

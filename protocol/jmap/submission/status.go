@@ -131,7 +131,7 @@ func (r route) inQueue(entries []*storepb.QueueEntry) (_ deliveryStatus, waits b
 
 // outcome is the status of a recipient for whom the message waits no longer.
 func (r route) outcome(events []*storepb.TraceEvent) deliveryStatus {
-	last := status(unknown, 250, "", "Passed on")
+	last := status(unknown, 250, "", "Relayed")
 	if r.Mailbox != "" && len(events) > 0 { // else the trace has expired
 		last = status(yes, 250, "2.1.5", "Delivered")
 	}
@@ -141,9 +141,9 @@ func (r route) outcome(events []*storepb.TraceEvent) deliveryStatus {
 		case e.Kind == "failed":
 			last = status(no, cmp.Or(e.Code, 554), "", e.Text)
 		case e.Kind == "bounced" || e.Kind == "deleted":
-			last = status(no, 554, "5.7.0", "Taken out of the queue")
+			last = status(no, 554, "5.7.0", "Removed from the queue")
 		case e.Kind == "delivered" && r.Mailbox == "": // RFC 8621 §7: that another server took it does not say that it arrived
-			return status(unknown, cmp.Or(e.Code, 250), "", cmp.Or(e.Text, "Passed on"))
+			return status(unknown, cmp.Or(e.Code, 250), "", cmp.Or(e.Text, "Relayed"))
 		}
 	}
 	return last

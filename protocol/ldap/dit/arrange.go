@@ -18,7 +18,7 @@ func Arrange(found []*Entry, s ldap.Search, c ldap.SearchControls) (_ []*Entry, 
 	if i := slices.IndexFunc(by, func(k ldap.SortKey) bool { return typeOf(k.Attribute) == nil }); i >= 0 {
 		by, done.Controls = nil, []ldap.Control{ldap.SortResponse(ldap.NoSuchAttribute)}
 		if c.SortCritical { // RFC 2891 §2
-			done.Code, done.Text = ldap.UnavailableCriticalExtension, fmt.Sprintf("There is no attribute %.100q to sort by", c.Sort[i].Attribute)
+			done.Code, done.Text = ldap.UnavailableCriticalExtension, fmt.Sprintf("Unknown sort attribute %.100q", c.Sort[i].Attribute)
 			return nil, done, nil
 		}
 	} else if by != nil {
@@ -27,7 +27,7 @@ func Arrange(found []*Entry, s ldap.Search, c ldap.SearchControls) (_ []*Entry, 
 	}
 	if c.View != nil {
 		if by == nil {
-			return nil, done, ldap.Refuse(ldap.SortControlMissing, "A list view needs an attribute to sort by")
+			return nil, done, ldap.Refuse(ldap.SortControlMissing, "A virtual list view requires a sort control")
 		}
 		target := by.target(found, *c.View)
 		done.Controls = append(done.Controls, ldap.ListViewResponse(target+1, len(found)))
@@ -116,7 +116,7 @@ func (o order) page(sorted []*Entry, s ldap.Search, p ldap.Page) (_ []*Entry, ne
 	if p.Cookie != "" {
 		var c cookie
 		if json.Unmarshal([]byte(p.Cookie), &c) != nil || c.Search != search || len(c.Last) != len(o)+1 {
-			return nil, "", ldap.Refuse(ldap.UnwillingToPerform, "The paging cookie is not of this search")
+			return nil, "", ldap.Refuse(ldap.UnwillingToPerform, "The paging cookie belongs to another search")
 		}
 		sorted = sorted[sort.Search(len(sorted), func(i int) bool { return o.compare(o.rank(sorted[i]), c.Last) > 0 }):]
 	}

@@ -34,7 +34,7 @@ func (t *Tree) Search(s ldap.Search) ([]*Entry, error) {
 			found = append(found, e)
 		}
 		if m.work > maxWork {
-			return nil, ldap.Refuse(ldap.AdminLimitExceeded, "This search takes too much work: use a filter with fewer terms")
+			return nil, ldap.Refuse(ldap.AdminLimitExceeded, "Search is too expensive: use a filter with fewer terms")
 		}
 	}
 	return found, nil
@@ -61,13 +61,13 @@ func (t *Tree) Compare(c ldap.Compare) (bool, error) {
 	case err != nil:
 		return false, err
 	case of == nil:
-		return false, ldap.Refuse(ldap.UndefinedAttributeType, "There is no attribute %.100q", c.Attribute)
+		return false, ldap.Refuse(ldap.UndefinedAttributeType, "Unknown attribute %.100q", c.Attribute)
 	case of.name == "userPassword":
 		return false, ldap.Refuse(ldap.UnwillingToPerform, "Passwords cannot be compared: bind as the user")
 	case e.get(of) == nil:
 		return false, ldap.Refuse(ldap.NoSuchAttribute, "The entry has no %s", of.name)
 	case of.normalize(c.Value) == "":
-		return false, ldap.Refuse(ldap.InvalidAttributeSyntax, "That cannot be a value of %s", of.name)
+		return false, ldap.Refuse(ldap.InvalidAttributeSyntax, "Invalid value for %s", of.name)
 	}
 	return slices.Contains(e.get(of).keys, of.normalize(c.Value)), nil
 }
@@ -84,7 +84,7 @@ func (t *Tree) find(name string) (*Entry, error) {
 	for t.at(path) == nil {
 		path = path[:strings.LastIndexByte(path[:len(path)-1], 0)+1]
 	}
-	return nil, &ldap.Result{Code: ldap.NoSuchObject, MatchedDN: t.at(path).DN, Text: "There is no such entry among those that you may see; an empty base searches all of them"}
+	return nil, &ldap.Result{Code: ldap.NoSuchObject, MatchedDN: t.at(path).DN, Text: "No such entry; use an empty base DN to search all entries that you can access"}
 }
 
 // at is nil where no entry has the path.

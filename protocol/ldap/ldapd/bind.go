@@ -14,7 +14,7 @@ import (
 func (s *session) bind(ctx context.Context, b ldap.Bind) error {
 	switch {
 	case b.Version != 3:
-		return ldap.Refuse(ldap.ProtocolError, "Choose LDAP version 3")
+		return ldap.Refuse(ldap.ProtocolError, "Only LDAP version 3 is supported")
 	case !b.Simple:
 		return ldap.Refuse(ldap.AuthMethodNotSupported, "Use a simple bind over TLS, not SASL or NTLM")
 	case b.Name == "" && b.Password == "":
@@ -22,7 +22,7 @@ func (s *session) bind(ctx context.Context, b ldap.Bind) error {
 	case b.Password == "": // RFC 4513 §5.1.2: a service would take success for the user's login.
 		return ldap.Refuse(ldap.UnwillingToPerform, "A bind with a name needs a password")
 	case !s.conn.Encrypted() && !(s.cfg.AllowPlainAuth && s.conn.Remote().IsLoopback()):
-		return ldap.Refuse(ldap.ConfidentialityRequired, "Passwords need TLS: use StartTLS or LDAPS")
+		return ldap.Refuse(ldap.ConfidentialityRequired, "TLS is required for a simple bind: use StartTLS or LDAPS")
 	}
 	return s.logIn(ctx, dit.AddressOf(b.Name), b.Password)
 }
@@ -42,11 +42,11 @@ func (s *session) logIn(ctx context.Context, user, password string) error {
 	}
 	if !s.conn.LogIn(id.Account, s.cfg.PerUser()) {
 		s.cfg.OnCrowded(id.Account, s.conn.Remote())
-		return ldap.Refuse(ldap.Busy, "Too many connections of this account from your address, try again later")
+		return ldap.Refuse(ldap.Busy, "Too many connections for this account from your IP address, try again later")
 	}
 	s.address, s.failedBinds, s.anonymousRequests = id.Address, 0, 0
 	s.conn.MustLogIn(time.Time{})
-	s.log.Info("logged in", "account", id.Account)
+	s.log.Info("logged in", "account", id.Address)
 	return nil
 }
 
@@ -62,7 +62,7 @@ func (s *session) extended(e ldap.Extended) (ldap.Result, error) {
 	switch e.Name {
 	case ldap.OIDStartTLS:
 		if s.conn.Encrypted() {
-			return ldap.Result{}, ldap.Refuse(ldap.OperationsError, "TLS is in use")
+			return ldap.Result{}, ldap.Refuse(ldap.OperationsError, "TLS is already active")
 		}
 		return ldap.Result{Name: ldap.OIDStartTLS}, nil
 	case ldap.OIDWhoAmI: // RFC 4532 §2.2

@@ -18,9 +18,9 @@ func NewMetrics() *Metrics {
 	}
 	return &Metrics{
 		Sessions:   prometheus.NewGauge(prometheus.GaugeOpts(named("sessions", "Open sessions."))),
-		Refused:    prometheus.NewCounterVec(named("refused_total", "Connections that were turned away."), []string{"reason"}),
-		Operations: prometheus.NewCounterVec(named("operations_total", "Operations by LDAP's result code."), []string{"operation", "code"}),
-		Entries:    prometheus.NewCounter(named("entries_total", "Entries that searches sent.")),
+		Refused:    prometheus.NewCounterVec(named("refused_total", "Rejected connections, by reason."), []string{"reason"}),
+		Operations: prometheus.NewCounterVec(named("operations_total", "Operations, by type and LDAP result code."), []string{"operation", "code"}),
+		Entries:    prometheus.NewCounter(named("entries_total", "Entries returned by searches.")),
 		Panics:     prometheus.NewCounter(named("panics_total", "Sessions that ended in a panic.")),
 	}
 }

@@ -57,7 +57,7 @@ func (s *session) compare(ctx context.Context, c ldap.Compare) (ldap.Result, err
 // read runs f on what the session's account may see.
 func (s *session) read(ctx context.Context, f func(*dit.Tree) error) error {
 	if s.address == "" {
-		return ldap.Refuse(ldap.InsufficientAccessRights, "Bind first, with your mail address and password")
+		return ldap.Refuse(ldap.InsufficientAccessRights, "Authentication required: bind with your email address and password")
 	}
 	return s.cfg.Catalog.read(ctx, s.visible, f)
 }

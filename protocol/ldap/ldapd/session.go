@@ -28,7 +28,7 @@ type session struct {
 }
 
 var (
-	errReadOnly = ldap.Refuse(ldap.UnwillingToPerform, "This directory is read-only: accounts and groups are changed by an administrator, passwords on the mail page")
+	errReadOnly = ldap.Refuse(ldap.UnwillingToPerform, "This directory is read-only: ask an administrator to change accounts and groups, and change passwords in webmail")
 	// errNoResponse ends an operation of which the client hears no more.
 	errNoResponse = errors.New("no response")
 )
@@ -43,7 +43,7 @@ func (s *session) run(ctx, draining context.Context) {
 	defer func() {
 		if p := recover(); p != nil {
 			s.cfg.Metrics.Panics.Inc()
-			s.log.Error("session ended in a panic", "err", p, "stack", string(debug.Stack()))
+			s.log.Error("session failed with a panic", "err", p, "stack", string(debug.Stack()))
 		}
 	}()
 	err := s.serve(ctx, draining)
@@ -58,7 +58,7 @@ func (s *session) run(ctx, draining context.Context) {
 	case errors.Is(context.Cause(draining), connection.ErrRevoked):
 		_ = s.out.Disconnect(ldap.StrongerAuthRequired, "Your password or account was changed, log in again")
 	case errors.Is(err, connection.ErrDraining):
-		_ = s.out.Disconnect(ldap.Unavailable, "The server stops, try again")
+		_ = s.out.Disconnect(ldap.Unavailable, "Server is shutting down, try again")
 	}
 }
 
@@ -145,10 +145,10 @@ func (s *session) refusalOf(err error) (r *ldap.Result) {
 	case errors.Is(err, store.ErrDenied):
 		return ldap.Refuse(ldap.InvalidCredentials, "Wrong address or password")
 	case errors.Is(err, store.ErrTooMany):
-		return ldap.Refuse(ldap.Busy, "Too many failed logins from your address, try again in some minutes")
+		return ldap.Refuse(ldap.Busy, "Too many failed logins from your IP address, try again in a few minutes")
 	case errors.Is(err, store.ErrUnavailable), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		return ldap.Refuse(ldap.Unavailable, "The directory is not available just now, try again or at another node")
+		return ldap.Refuse(ldap.Unavailable, "Directory temporarily unavailable, try again or use another node")
 	}
-	s.log.Error("answer a request", "err", err)
+	s.log.Error("failed to handle request", "err", err)
 	return ldap.Refuse(ldap.Other, "Internal error")
 }

@@ -120,7 +120,7 @@ func TestSessionsEndWithANotice(t *testing.T) {
 	}
 	w := r.startWire("")
 	w.send("\x30\x82\x20\x01")
-	w.endsWith("at most 8192")
+	w.endsWith("limit of 8192")
 
 	w = r.startWire("")
 	w.ask(bindRequest(password))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/pop3"
 	"github.com/quorumail/quorumail/protocol/sasl"
 )
@@ -24,14 +25,14 @@ func (s *session) auth(ctx context.Context, cmd pop3.Command) error {
 	case !s.mayLogIn():
 		return errBeginTLS
 	case len(words) == 0:
-		s.ok("These mechanisms:")
+		s.ok(i18n.New("pop3.mechanisms", "Mechanism list follows"))
 		for _, m := range strings.Fields(s.mechanisms()) {
 			s.w.Line(m)
 		}
 		s.w.End()
 		return nil
 	case len(words) > 2:
-		return misuse("AUTH takes a mechanism and a response")
+		return misuse(i18n.New("pop3.auth-syntax", "AUTH takes a mechanism and a response"))
 	}
 	var first []byte // nil: it did not come along
 	if len(words) == 2 {
@@ -46,16 +47,16 @@ func (s *session) auth(ctx context.Context, cmd pop3.Command) error {
 	case sasl.MechanismSCRAM:
 		return s.scram(ctx, first)
 	}
-	return no("", "There is no such mechanism")
+	return no("", i18n.New("pop3.unknown-mechanism", "Unsupported authentication mechanism"))
 }
 
 func decode(line string) ([]byte, error) {
 	response, cancelled, err := pop3.DecodeResponse(line)
 	switch {
 	case cancelled:
-		return nil, no("", "Given up")
+		return nil, no("", i18n.New("pop3.cancelled", "Authentication cancelled"))
 	case err != nil:
-		return nil, misuse("The response is not base64")
+		return nil, misuse(i18n.New("pop3.invalid-base64", "Response is not valid base64"))
 	}
 	return response, nil
 }
@@ -83,9 +84,9 @@ func (s *session) plain(ctx context.Context, response []byte) error {
 	p, err := sasl.DecodePlain(response)
 	switch {
 	case err != nil:
-		return misuse("That is no response of %s", "PLAIN")
+		return misuse(i18n.New("pop3.invalid-response", "Invalid %s response", "PLAIN"))
 	case p.Identity != "" && !strings.EqualFold(p.Identity, p.User):
-		return no(pop3.CodeAuth, "Nobody may act for others here")
+		return no(pop3.CodeAuth, i18n.New("pop3.proxy-login", "Logging in as another user is not supported"))
 	}
 	return s.logIn(ctx, func(ctx context.Context) (Identity, error) {
 		return s.cfg.Auth.Authenticate(ctx, s.remote, p.User, p.Password)
@@ -115,8 +116,8 @@ func (s *session) scram(ctx context.Context, response []byte) error {
 		text, done, err := x.Next(response)
 		switch {
 		case errors.Is(err, sasl.ErrResponse):
-			s.log.Info("login not understood", "err", err)
-			return misuse("That is no response of %s", sasl.MechanismSCRAM)
+			s.log.Info("login failed: malformed SASL response", "err", err)
+			return misuse(i18n.New("pop3.invalid-response", "Invalid %s response", sasl.MechanismSCRAM))
 		case err != nil:
 			return s.denied(err)
 		case done: // the client has seen that the server knows the password, too

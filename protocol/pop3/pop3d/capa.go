@@ -3,15 +3,16 @@ package pop3d
 import (
 	"context"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/pop3"
 )
 
 // capa: RFC 2449 §5. What is offered depends on the state.
 func (s *session) capa(_ context.Context, cmd pop3.Command) error {
 	if cmd.Args != "" {
-		return misuse("CAPA takes no argument")
+		return misuse(i18n.New("pop3.capa-syntax", "CAPA takes no argument"))
 	}
-	s.ok("This is what there is:")
+	s.ok(i18n.New("pop3.capabilities", "Capability list follows"))
 	for _, c := range s.capabilities() {
 		s.w.Line(c)
 	}
@@ -39,8 +40,8 @@ func (s *session) capabilities() []string {
 // utf8: RFC 6856 §2. Messages are sent as they are with or without it, and names and passwords are read as UTF-8.
 func (s *session) utf8(_ context.Context, cmd pop3.Command) error {
 	if cmd.Args != "" {
-		return misuse("UTF8 takes no argument")
+		return misuse(i18n.New("pop3.utf8-syntax", "UTF8 takes no argument"))
 	}
-	s.ok("UTF-8 it is")
+	s.ok(i18n.New("pop3.utf8", "UTF-8 enabled"))
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/pop3"
 )
 
@@ -58,9 +59,9 @@ func (s *session) execute(ctx context.Context, cmd pop3.Command) {
 	switch {
 	case !known:
 		cmd.Name = "unknown"
-		err = misuse("There is no such command")
+		err = misuse(i18n.New("pop3.unknown-command", "Unknown command"))
 	case c.in&s.state() == 0:
-		err = misuse("That command makes no sense now")
+		err = misuse(i18n.New("pop3.wrong-state", "Command not valid in this state"))
 	default:
 		err = c.run(s, ctx, cmd)
 	}
@@ -81,7 +82,7 @@ func (s *session) answerError(name string, err error) {
 	if !caused {
 		s.log.Error("command failed", "command", name, "err", err)
 	}
-	s.refuse(r.code, r.format, r.args...)
+	s.refuse(r.code, r.text)
 	if !r.misuse {
 		s.errors = 0
 		return

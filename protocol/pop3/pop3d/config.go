@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"fmt"
 	"io"
 	"log/slog"
 	"net/netip"
@@ -156,11 +155,11 @@ func (c *Config) counts() Counts {
 func (c *Config) validate() error {
 	switch {
 	case c.Hostname == "":
-		return fmt.Errorf("pop3d: no host name: %w", store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "pop3d: no host name")
 	case c.Store == nil || c.Auth == nil:
-		return fmt.Errorf("pop3d: Store and Auth are required: %w", store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "pop3d: Store and Auth are required")
 	case c.Limits.Deletions > state.MaxMessages:
-		return fmt.Errorf("pop3d: one command deletes no more than %d messages: %w", state.MaxMessages, store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "pop3d: Limits.Deletions cannot exceed %d", state.MaxMessages)
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package pop3d
 import (
 	"context"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/pop3"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -15,11 +16,11 @@ func (s *session) dele(_ context.Context, cmd pop3.Command) error {
 	case err != nil:
 		return err
 	case s.drop.deleted >= s.cfg.Limits.Deletions:
-		return no("", "At most %d messages can be deleted at a time: QUIT, and log in again", s.cfg.Limits.Deletions)
+		return no("", i18n.New("pop3.too-many-deletions", "At most %d messages can be deleted at a time: QUIT, and log in again", s.cfg.Limits.Deletions))
 	}
 	m.deleted = true
 	s.drop.deleted++
-	s.ok("Message %d is marked as deleted", n)
+	s.ok(i18n.New("pop3.marked-deleted", "Message %d is marked as deleted", n))
 	return nil
 }
 
@@ -30,7 +31,7 @@ func (s *session) rset(context.Context, pop3.Command) error {
 	}
 	s.drop.deleted = 0
 	count, octets := s.drop.total()
-	s.ok("%d messages, %d octets", count, octets)
+	s.ok(i18n.New("pop3.summary", "%d messages, %d octets", count, octets))
 	return nil
 }
 
@@ -43,13 +44,13 @@ func (s *session) quit(ctx context.Context, _ pop3.Command) error {
 		if err := s.update(ctx, d); err != nil {
 			return err
 		}
-		s.ok("%d messages deleted", d.deleted)
+		s.ok(i18n.New("pop3.deleted", "%d messages deleted", d.deleted))
 		return nil
 	default:
 		s.srv.locks.giveBack(ctx, d.account, d.lock)
 		d.lock = 0
 	}
-	s.ok("Good bye")
+	s.ok(i18n.New("pop3.goodbye", "Goodbye"))
 	return nil
 }
 
@@ -66,6 +67,6 @@ func (s *session) update(ctx context.Context, d *maildrop) error {
 	s.srv.locks.forget(d.lock)
 	d.lock = 0
 	s.cfg.Metrics.Deleted.Add(float64(d.deleted))
-	s.log.Info("deleted messages", "account", d.account, "messages", d.deleted)
+	s.log.Info("deleted messages", "account", s.srv.locks.address(d.account), "messages", d.deleted)
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/pop3"
 	"github.com/quorumail/quorumail/store"
 )
@@ -12,37 +13,37 @@ import (
 // refusal is a negative reply.
 type refusal struct {
 	code   pop3.Code
-	format string
-	args   []any
+	text   i18n.Message
 	misuse bool // the client should not have asked
 }
 
-func (r *refusal) Error() string { return fmt.Sprintf(r.format, r.args...) }
+func (r *refusal) Error() string { return r.text.Text }
 
-func no(code pop3.Code, format string, args ...any) error {
-	return &refusal{code: code, format: format, args: args}
+func no(code pop3.Code, text i18n.Message) error {
+	return &refusal{code: code, text: text}
 }
 
-func misuse(format string, args ...any) error {
-	return &refusal{format: format, args: args, misuse: true}
+func misuse(text i18n.Message) error {
+	return &refusal{text: text, misuse: true}
 }
 
 // errEnded says that the session ends within a command, and that all is said which can be said.
 var errEnded = errors.New("pop3d: the session has ended")
 
 // storeReplies is the table from the store's errors to replies. The first that fits counts: an error may wrap several.
+// The fault tests (jepsen/client) match on the ending "nothing was done".
 var storeReplies = []struct {
 	err   error
 	reply refusal
 }{
-	{errInUse, refusal{code: pop3.CodeInUse, format: "Another session has the mailbox open, try again when it has ended"}},
+	{errInUse, refusal{code: pop3.CodeInUse, text: i18n.New("pop3.locked", "Mailbox is locked by another session, try again later")}},
 	// Never success, never a permanent failure: it may have happened.
-	{store.ErrUnknownOutcome, refusal{code: pop3.CodeSysTemp, format: "It is not known whether that was done, look before trying again"}},
-	{store.ErrUnavailable, refusal{code: pop3.CodeSysTemp, format: "The service is not available just now, nothing was done"}},
-	{store.ErrConflict, refusal{code: pop3.CodeInUse, format: "Another session has taken the mailbox over, nothing was done"}},
-	{store.ErrNotFound, refusal{code: pop3.CodeSysTemp, format: "That is no longer there"}},
-	{store.ErrTooLarge, refusal{code: pop3.CodeSysPerm, format: "That is more than can be done at once, nothing was done"}},
-	{context.Canceled, refusal{code: pop3.CodeSysTemp, format: "The server stops, nothing was deleted; try again"}},
+	{store.ErrUnknownOutcome, refusal{code: pop3.CodeSysTemp, text: i18n.New("pop3.unknown-outcome", "Outcome unknown: the command may have succeeded, check before retrying")}},
+	{store.ErrUnavailable, refusal{code: pop3.CodeSysTemp, text: i18n.New("pop3.unavailable", "Service temporarily unavailable, nothing was done")}},
+	{store.ErrConflict, refusal{code: pop3.CodeInUse, text: i18n.New("pop3.lock-lost", "Another session has taken the mailbox over, nothing was done")}},
+	{store.ErrNotFound, refusal{code: pop3.CodeSysTemp, text: i18n.New("pop3.not-found", "Message or account no longer exists")}},
+	{store.ErrTooLarge, refusal{code: pop3.CodeSysPerm, text: i18n.New("pop3.too-large", "Request exceeds a server limit, nothing was done")}},
+	{context.Canceled, refusal{code: pop3.CodeSysTemp, text: i18n.New("pop3.shutting-down", "Server is shutting down, nothing was deleted; try again")}},
 }
 
 // refusalOf finds the reply for an error; caused is false for one that neither a client nor a cluster without a quorum can have caused.
@@ -55,7 +56,7 @@ func refusalOf(err error) (r *refusal, caused bool) {
 			return &storeReplies[i].reply, true
 		}
 	}
-	return &refusal{code: pop3.CodeSysPerm, format: "Internal error"}, false
+	return &refusal{code: pop3.CodeSysPerm, text: i18n.New("pop3.internal-error", "Internal error")}, false
 }
 
 // unavailable gives the end of a wait its meaning: nothing happened.

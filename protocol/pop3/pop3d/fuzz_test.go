@@ -89,7 +89,7 @@ func FuzzSession(f *testing.F) {
 			t.Fatalf("%q: %s", in, log.String())
 		}
 		out := said.out.String()
-		if !strings.HasPrefix(out, "+OK x Quorumail POP3 ready\r\n+OK Now the password\r\n+OK 3 messages, 69 octets\r\n") || !strings.HasSuffix(out, "\r\n") {
+		if !strings.HasPrefix(out, "+OK x Quorumail POP3 ready\r\n+OK Send PASS\r\n+OK 3 messages, 69 octets\r\n") || !strings.HasSuffix(out, "\r\n") {
 			t.Fatalf("%q is answered %q", in, out)
 		}
 		if strings.Contains(strings.ReplaceAll(out, "\r\n", ""), "\n") {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strconv"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/pop3"
 )
 
@@ -35,7 +36,7 @@ func (s *session) tellEach(cmd pop3.Command, what func(*message) string) error {
 		return err
 	}
 	count, octets := s.drop.total()
-	s.ok("%d messages, %d octets", count, octets)
+	s.ok(i18n.New("pop3.summary", "%d messages, %d octets", count, octets))
 	for i := range s.drop.messages {
 		if m := &s.drop.messages[i]; !m.deleted {
 			s.w.Line(strconv.Itoa(i+1) + " " + what(m))
@@ -49,7 +50,7 @@ func (s *session) tellEach(cmd pop3.Command, what func(*message) string) error {
 func (s *session) find(cmd pop3.Command) (n int, m *message, err error) {
 	numbers, err := cmd.Numbers(1, 1)
 	if err != nil {
-		return 0, nil, misuse("Which message? By its number")
+		return 0, nil, misuse(i18n.New("pop3.number-expected", "Message number expected"))
 	}
 	m, err = s.message(numbers[0])
 	return numbers[0], m, err
@@ -57,17 +58,17 @@ func (s *session) find(cmd pop3.Command) (n int, m *message, err error) {
 
 func (s *session) message(n int) (*message, error) {
 	if n < 1 || n > len(s.drop.messages) {
-		return nil, no("", "There is no message %d", n)
+		return nil, no("", i18n.New("pop3.no-message", "No such message: %d", n))
 	}
 	m := &s.drop.messages[n-1]
 	if m.deleted {
-		return nil, no("", "Message %d is marked as deleted", n)
+		return nil, no("", i18n.New("pop3.marked-deleted", "Message %d is marked as deleted", n))
 	}
 	return m, nil
 }
 
 // noop: RFC 1939 §5, NOOP.
 func (s *session) noop(context.Context, pop3.Command) error {
-	s.ok("Here I am")
+	s.ok(i18n.New("pop3.noop", "Still here"))
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -26,6 +27,20 @@ type locks struct {
 func newLocks(cfg *Config) *locks {
 	of := uint64(rand.Uint32()) << 32
 	return &locks{cfg: cfg, server: of, last: of, held: map[uint64]struct{}{}}
+}
+
+// address names an account in logs. It falls back to the id if the view cannot read accounts.
+func (l *locks) address(id store.AccountID) any {
+	v := l.cfg.Store.View()
+	defer v.Close()
+	if accounts, ok := v.(interface {
+		Account(store.AccountID) (*storepb.Account, error)
+	}); ok {
+		if a, err := accounts.Account(id); err == nil {
+			return a.Address
+		}
+	}
+	return id
 }
 
 // errInUse says that another session has the maildrop.
@@ -60,7 +75,7 @@ func (l *locks) tryTake(ctx context.Context, account store.AccountID, number uin
 			return errInUse
 		}
 		if holder != nil {
-			l.cfg.Logger.Warn("took over the maildrop of a session at a node that is dead", "pkg", "pop3d", "account", account, "node", holder.Server)
+			l.cfg.Logger.Warn("took over a POP3 maildrop lock from a failed node", "pkg", "pop3d", "account", l.address(account), "node", holder.Server)
 		}
 		if time.Now().After(patience) && holder == nil {
 			return errInUse // others are quicker each time
@@ -117,7 +132,7 @@ func (l *locks) forget(number uint64) {
 func (l *locks) giveBack(ctx context.Context, account store.AccountID, number uint64) {
 	defer l.forget(number)
 	if err := l.unlock(ctx, account, number); err != nil {
-		l.cfg.Logger.Info("a maildrop stays locked for now", "pkg", "pop3d", "account", account, "err", err)
+		l.cfg.Logger.Info("failed to release POP3 maildrop lock, will retry", "pkg", "pop3d", "account", l.address(account), "err", err)
 	}
 }
 
@@ -127,26 +142,19 @@ func (l *locks) unlock(ctx context.Context, account store.AccountID, number uint
 	})
 }
 
-// run gives back, until ctx ends, the locks that no session uses.
+// run releases the locks that no session uses, until ctx ends.
 func (l *locks) run(ctx context.Context) {
-	look := time.NewTicker(l.cfg.Limits.Locks)
-	defer look.Stop()
-	for {
-		select {
-		case <-look.C:
-		case <-ctx.Done():
-			return
-		}
+	task.Every(ctx, l.cfg.Limits.Locks, func(ctx context.Context) {
 		if err := l.cfg.Store.Ready(); err != nil && !errors.Is(err, store.ErrNoSpace) { // a full disk keeps nobody from logging in either
-			continue
+			return
 		}
 		for account, number := range l.leftOver() {
 			if err := l.unlock(ctx, account, number); err != nil {
 				break // the next look finds it again
 			}
-			l.cfg.Logger.Info("gave back a maildrop that no session uses", "pkg", "pop3d", "account", account)
+			l.cfg.Logger.Info("released stale POP3 maildrop lock", "pkg", "pop3d", "account", l.address(account))
 		}
-	}
+	})
 }
 
 // leftOver are this server's locks without a session, by account.
@@ -161,7 +169,7 @@ func (l *locks) leftOver() map[store.AccountID]uint64 {
 		return true
 	})
 	if err != nil {
-		l.cfg.Logger.Error("look for locks of maildrops", "pkg", "pop3d", "err", err)
+		l.cfg.Logger.Error("failed to list POP3 maildrop locks", "pkg", "pop3d", "err", err)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/pop3"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/store"
@@ -16,23 +17,23 @@ func (s *session) mayLogIn() bool {
 	return s.conn.Encrypted() || s.cfg.AllowPlainAuth && s.remote.IsLoopback()
 }
 
-var errBeginTLS = no("", "Begin TLS first (STLS)")
+var errBeginTLS = no("", i18n.New("pop3.tls-required", "TLS is required, use STLS first"))
 
 // stls: RFC 2595 §4. What the client sent before the handshake is thrown away: it must not count as sent under its protection.
 func (s *session) stls(ctx context.Context, _ pop3.Command) error {
 	switch {
 	case s.conn.Encrypted():
-		return misuse("TLS is in use")
+		return misuse(i18n.New("pop3.tls-active", "TLS is already active"))
 	case s.cfg.TLS == nil:
-		return misuse("TLS is not available")
+		return misuse(i18n.New("pop3.tls-unavailable", "TLS is not available"))
 	}
-	s.ok("Begin TLS now")
+	s.ok(i18n.New("pop3.begin-tls", "Begin TLS negotiation now"))
 	if s.w.Flush() != nil {
 		return nil // run sees it, too
 	}
 	s.user = ""
 	if err := s.conn.Handshake(ctx); err != nil {
-		s.log.Debug("tls refused", "err", err)
+		s.log.Debug("TLS handshake failed", "err", err)
 		s.over, s.conn.BeforeRead = true, nil
 		return nil
 	}
@@ -47,10 +48,10 @@ func (s *session) userName(_ context.Context, cmd pop3.Command) error {
 	case !s.mayLogIn():
 		return errBeginTLS
 	case name == "" || len(name) > sasl.MaxUserBytes:
-		return misuse("That is no user name")
+		return misuse(i18n.New("pop3.invalid-user", "Invalid user name"))
 	}
 	s.user = name
-	s.ok("Now the password")
+	s.ok(i18n.New("pop3.send-password", "Send PASS"))
 	return nil
 }
 
@@ -62,7 +63,7 @@ func (s *session) pass(ctx context.Context, cmd pop3.Command) error {
 	case !s.mayLogIn():
 		return errBeginTLS
 	case user == "":
-		return misuse("The user name comes first (USER)")
+		return misuse(i18n.New("pop3.send-user", "Send USER first"))
 	}
 	return s.logIn(ctx, func(ctx context.Context) (Identity, error) {
 		return s.cfg.Auth.Authenticate(ctx, s.remote, user, cmd.Args)
@@ -111,11 +112,11 @@ func (s *session) denied(err error) error {
 		if s.failed++; s.failed >= s.cfg.Limits.FailedLogins {
 			s.over = true
 		}
-		return no(pop3.CodeAuth, "Wrong address or password")
+		return no(pop3.CodeAuth, i18n.New("pop3.wrong-password", "Wrong address or password"))
 	case errors.Is(err, store.ErrTooMany):
 		result.WithLabelValues("slowed").Inc()
-		s.log.Info("login has to wait", "err", err)
-		return no(pop3.CodeSysTemp, "Too many failed logins from your address, try again in some minutes")
+		s.log.Info("login rate limited", "err", err)
+		return no(pop3.CodeSysTemp, i18n.New("pop3.rate-limited", "Too many failed logins from your IP address, try again in a few minutes"))
 	}
 	result.WithLabelValues("unavailable").Inc()
 	return unavailable("log in", err)
@@ -126,17 +127,17 @@ func (s *session) loggedIn(ctx context.Context, id Identity) error {
 	result := s.cfg.Metrics.Logins
 	if !s.conn.LogIn(id.Account, s.cfg.counts().SessionsPerUser) {
 		result.WithLabelValues("crowded").Inc()
-		s.log.Info("login refused: too many sessions of the account from its address", "account", id.Address, "limit", s.cfg.counts().SessionsPerUser)
+		s.log.Info("login refused: too many sessions for this account from this IP address", "account", id.Address, "limit", s.cfg.counts().SessionsPerUser)
 		if s.cfg.OnCrowded != nil {
 			s.cfg.OnCrowded(id.Account, s.remote)
 		}
-		return no(pop3.CodeSysTemp, "Too many connections of this account from your address, try again later")
+		return no(pop3.CodeSysTemp, i18n.New("pop3.too-many-connections", "Too many connections for this account from your IP address, try again later"))
 	}
 	drop, err := s.openMaildrop(ctx, id.Account)
 	switch {
 	case errors.Is(err, errInUse):
 		result.WithLabelValues("in use").Inc()
-		s.log.Info("login refused: another session has the maildrop", "account", id.Account)
+		s.log.Info("login refused: the maildrop is locked by another session", "account", id.Address)
 		return err
 	case err != nil:
 		result.WithLabelValues("unavailable").Inc()
@@ -146,7 +147,7 @@ func (s *session) loggedIn(ctx context.Context, id Identity) error {
 	s.drop = drop
 	s.conn.MustLogIn(time.Time{})
 	count, octets := drop.total()
-	s.log.Info("logged in", "account", id.Account, "messages", count)
-	s.ok("%d messages, %d octets", count, octets)
+	s.log.Info("logged in", "account", id.Address, "messages", count)
+	s.ok(i18n.New("pop3.summary", "%d messages, %d octets", count, octets))
 	return nil
 }

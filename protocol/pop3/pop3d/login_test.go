@@ -21,5 +21,5 @@ func TestWhoHasToWaitIsNotToldOfAWrongPassword(t *testing.T) {
 	n := newTestCluster(t).start("a")
 	c := n.serve(n.account(), func(c *Config) { c.Auth = throttledAuth{} }).dial()
 	c.do("USER "+testUser, "+OK...")
-	c.do("PASS "+testPassword, "-ERR [SYS/TEMP] Too many failed logins from your address, try again in some minutes")
+	c.do("PASS "+testPassword, "-ERR [SYS/TEMP] Too many failed logins from your IP address, try again in a few minutes")
 }

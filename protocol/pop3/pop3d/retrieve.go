@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/pop3"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -16,14 +17,14 @@ func (s *session) retr(ctx context.Context, cmd pop3.Command) error {
 	if err != nil {
 		return err
 	}
-	return s.send(ctx, m, func() { s.ok("%d octets", m.size) }, func(r io.Reader) io.Reader { return r })
+	return s.send(ctx, m, func() { s.ok(i18n.New("pop3.size", "%d octets", m.size)) }, func(r io.Reader) io.Reader { return r })
 }
 
 // top: RFC 1939 §7, TOP.
 func (s *session) top(ctx context.Context, cmd pop3.Command) error {
 	numbers, err := cmd.Numbers(2, 2)
 	if err != nil {
-		return misuse("Which message, and how many lines?")
+		return misuse(i18n.New("pop3.top-syntax", "Message number and line count expected"))
 	}
 	m, err := s.message(numbers[0])
 	if err != nil {
@@ -45,7 +46,7 @@ func (s *session) send(ctx context.Context, m *message, begin func(), part func(
 	if _, err := io.Copy(out, part(io.NewSectionReader(body, 0, body.Size()))); err != nil {
 		s.over = true
 		if s.w.Err() == nil {
-			s.log.Error("a message broke off", "email", m.email, "err", err)
+			s.log.Error("failed to send the complete message", "email", m.email, "err", err)
 		}
 		return errEnded
 	}
@@ -66,7 +67,7 @@ func (s *session) open(ctx context.Context, email store.EmailID) (BodyReader, er
 	case err != nil:
 		return nil, fmt.Errorf("look up %s: %w", email, err)
 	case id == nil:
-		return nil, fmt.Errorf("%s was deleted: %w", email, store.ErrNotFound)
+		return nil, store.Errorf(store.ErrNotFound, "%s was deleted", email)
 	}
 	return openBody(ctx, s.cfg.Store, id)
 }

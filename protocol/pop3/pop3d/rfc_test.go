@@ -46,7 +46,7 @@ func TestCommandsCanBePipelined(t *testing.T) {
 	n.deliver(an, "Subject: x\r\n\r\n", "Q")
 	c := n.serve(an).dial()
 	c.send("USER " + testUser + "\r\nPASS " + testPassword + "\r\nSTAT\r\nRETR 1\r\nDELE 1\r\nQUIT")
-	for _, want := range []string{"+OK Now...", "+OK 1 mess...", "+OK 1 14", "+OK 14 octets", "Subject: x", "", ".", "+OK Message 1...", "+OK 1 messages deleted", "EOF"} {
+	for _, want := range []string{"+OK Send PASS", "+OK 1 mess...", "+OK 1 14", "+OK 14 octets", "Subject: x", "", ".", "+OK Message 1...", "+OK 1 messages deleted", "EOF"} {
 		c.expect(want)
 	}
 }
@@ -58,25 +58,25 @@ func TestPasswordsWaitForTLS(t *testing.T) {
 	s := n.serve(an, func(c *Config) { c.AllowPlainAuth = false })
 	c := s.dial()
 	for _, command := range []string{"USER " + testUser, "PASS x", "AUTH PLAIN AGFuAHg=", "AUTH"} {
-		c.do(command, "-ERR Begin TLS first (STLS)")
+		c.do(command, "-ERR TLS is required, use STLS first")
 	}
 	if capa := strings.Join(c.lines("CAPA"), ","); !strings.Contains(capa, ",STLS") || strings.Contains(capa, ",USER") || strings.Contains(capa, "SASL") {
 		t.Errorf("offered are %s", capa)
 	}
 	c = s.dial()
 	c.send("STLS\r\nUSER " + testUser) // the second one could be anybody's
-	c.expect("+OK Begin TLS now")
+	c.expect("+OK Begin TLS negotiation now")
 	secure := tls.Client(c.conn, &tls.Config{InsecureSkipVerify: true})
 	if err := secure.Handshake(); err != nil {
 		t.Fatal(err)
 	}
 	c.conn = secure
 	c.r.Reset(secure)
-	c.do("PASS "+testPassword, "-ERR The user name comes first (USER)")
+	c.do("PASS "+testPassword, "-ERR Send USER first")
 	if capa := strings.Join(c.lines("CAPA"), ","); strings.Contains(capa, "STLS") || !strings.Contains(capa, ",USER,SASL PLAIN SCRAM-SHA-256") {
 		t.Errorf("offered are %s", capa)
 	}
-	c.do("STLS", "-ERR TLS is in use")
+	c.do("STLS", "-ERR TLS is already active")
 	c.do("USER "+testUser, "+OK...")
 	c.do("PASS "+testPassword, "+OK...")
 }
@@ -202,7 +202,7 @@ func TestLimits(t *testing.T) {
 	if _, err := io.WriteString(long.conn, "USER "+strings.Repeat("x", 20_000)); err != nil {
 		t.Fatal(err)
 	}
-	long.expect("-ERR That line is too long")
+	long.expect("-ERR Line too long")
 	long.expect("EOF")
 }
 

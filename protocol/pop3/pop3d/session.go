@@ -9,6 +9,7 @@ import (
 	"runtime/debug"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/connection"
 	"github.com/quorumail/quorumail/protocol/pop3"
 )
@@ -25,7 +26,7 @@ type session struct {
 	began  time.Time
 
 	draining context.Context // ends when the session has to end
-	language *language       // of what people read
+	language string          // of what people read
 	user     string          // that USER named
 	drop     *maildrop       // nil: AUTHORIZATION state
 	failed   int             // logins
@@ -34,7 +35,7 @@ type session struct {
 }
 
 func newSession(srv *Server, c *connection.Conn) *session {
-	s := &session{srv: srv, cfg: &srv.cfg, conn: c, remote: c.Remote(), began: time.Now(), language: english}
+	s := &session{srv: srv, cfg: &srv.cfg, conn: c, remote: c.Remote(), began: time.Now(), language: i18n.English}
 	s.log = s.cfg.Logger.With("pkg", "pop3d", "remote", s.remote)
 	c.MustLogIn(s.began.Add(s.cfg.Limits.NotAuthenticated))
 	s.attach()
@@ -53,7 +54,7 @@ func (s *session) run(ctx, draining context.Context) {
 	defer func() {
 		if p := recover(); p != nil {
 			s.cfg.Metrics.Panics.Inc()
-			s.log.Error("session ended in a panic", "err", p, "stack", string(debug.Stack()))
+			s.log.Error("session failed with a panic", "err", p, "stack", string(debug.Stack()))
 		}
 		if s.drop != nil && s.drop.lock != 0 {
 			s.srv.locks.giveBack(context.WithoutCancel(ctx), s.drop.account, s.drop.lock)
@@ -95,10 +96,10 @@ func (s *session) commandDeadline() time.Time {
 func (s *session) farewell() {
 	s.over = true
 	if errors.Is(context.Cause(s.draining), connection.ErrRevoked) {
-		s.refuse(pop3.CodeAuth, "Your password or account was changed, log in again")
+		s.refuse(pop3.CodeAuth, i18n.New("pop3.revoked", "Your password or account was changed, log in again"))
 		return
 	}
-	s.refuse(pop3.CodeSysTemp, "The server stops, nothing was deleted; try again")
+	s.refuse(pop3.CodeSysTemp, i18n.New("pop3.shutting-down", "Server is shutting down, nothing was deleted; try again"))
 }
 
 // readFailed ends a session that cannot go on. RFC 1939 §3: who was silent for too long hears nothing.
@@ -106,7 +107,7 @@ func (s *session) readFailed(err error) {
 	s.over = true
 	switch {
 	case errors.Is(err, pop3.ErrLineTooLong):
-		s.refuse("", "That line is too long")
+		s.refuse("", i18n.New("pop3.line-too-long", "Line too long"))
 	case errors.Is(err, connection.ErrDraining):
 		s.farewell()
 	case !errors.Is(err, io.EOF):
@@ -115,9 +116,9 @@ func (s *session) readFailed(err error) {
 }
 
 // ok writes a positive reply in the session's language.
-func (s *session) ok(format string, args ...any) { s.w.OK(s.language.say(format, args...)) }
+func (s *session) ok(m i18n.Message) { s.w.OK(m.In(s.language)) }
 
 // refuse writes a negative reply in the session's language.
-func (s *session) refuse(code pop3.Code, format string, args ...any) {
-	s.w.Refuse(code, s.language.say(format, args...))
+func (s *session) refuse(code pop3.Code, m i18n.Message) {
+	s.w.Refuse(code, m.In(s.language))
 }

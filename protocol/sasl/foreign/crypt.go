@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"crypto/sha512"
-	"errors"
 	"hash"
 	"regexp"
 	"strconv"
@@ -12,6 +11,8 @@ import (
 	"github.com/go-crypt/x/crypt"
 	"github.com/go-crypt/x/yescrypt"
 	"golang.org/x/crypto/bcrypt"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // The notations of crypt(5).
@@ -40,7 +41,7 @@ func parseCrypt(text string) (matcher, error) {
 	if m := yescryptForm.FindStringSubmatch(text); m != nil {
 		return yesCrypt(m[1], text)
 	}
-	return nil, errors.New("it is cut, or none of $1$, $2y$, $5$, $6$ and $y$")
+	return nil, i18n.Errorf(nil, "password-hash.unknown-crypt", "the hash is truncated, or is not of type $1$, $2y$, $5$, $6$ or $y$")
 }
 
 func shaCrypt(newHash func() hash.Hash, rounds, salt, want string) (matcher, error) {

@@ -8,12 +8,12 @@ import (
 	"crypto/subtle"
 	"encoding/base64"
 	"encoding/hex"
-	"errors"
-	"fmt"
 	"hash"
 	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // Hash is a password's hash that can be checked.
@@ -45,7 +45,7 @@ const (
 )
 
 var (
-	errDamaged = errors.New("it is cut or damaged")
+	errDamaged = i18n.Errorf(nil, "password-hash.damaged", "the hash is truncated or malformed")
 
 	schemePrefix = regexp.MustCompile(`^\{([A-Za-z][A-Za-z0-9_.-]{2,23})\}`)
 	barePrefix   = regexp.MustCompile(`^(\$([1-7]|2[abxy]|g?y|apr1|sha1|md5|scrypt|[PH]|argon2(i|d|id)|pbkdf2(-sha\d+)?)|pbkdf2_sha\d+)\$`)
@@ -82,11 +82,11 @@ func split(text string) (scheme, rest string) {
 func Parse(text string) (Hash, error) {
 	scheme, rest := split(text)
 	if len(rest) > maxTextBytes {
-		return Hash{}, fmt.Errorf("the password's hash has more than %d bytes", maxTextBytes)
+		return Hash{}, i18n.Errorf(nil, "password-hash.too-long", "the password hash is longer than %d bytes", maxTextBytes)
 	}
 	matches, err := parse(scheme, rest)
 	if err != nil {
-		return Hash{}, fmt.Errorf("the password's hash {%s}: %w", scheme, err)
+		return Hash{}, i18n.Errorf(nil, "password-hash.invalid", "password hash {%s}: %w", scheme, err)
 	}
 	return Hash{"{" + scheme + "}" + rest, matches}, nil
 }
@@ -118,7 +118,7 @@ func parse(scheme, text string) (matcher, error) {
 		}
 		return parseDigest(md5.New, encoding, text)
 	}
-	return nil, errors.New("this scheme is not supported")
+	return nil, i18n.Errorf(nil, "password-hash.unsupported", "this scheme is not supported")
 }
 
 // parseDigest reads the digest of password and salt, with the salt, if any, behind it.
@@ -146,7 +146,7 @@ func cost(what, digits string, most int) (int, error) {
 		return 0, errDamaged
 	}
 	if n > most {
-		return 0, fmt.Errorf("it costs too much to check: %s %d, at most %d", what, n, most)
+		return 0, i18n.Errorf(nil, "password-hash.too-expensive", "the hash is too expensive to verify: %s %d, the limit is %d", what, n, most)
 	}
 	return n, nil
 }

@@ -41,7 +41,7 @@ func TestCostsAreBounded(t *testing.T) {
 		"{PBKDF2}$1$salt$90000000$" + a(40),
 		"{SCRAM-SHA-256}90000000,salt," + a(44) + "," + a(44),
 	} {
-		if _, err := Parse(text); err == nil || !strings.Contains(err.Error(), "costs too much") {
+		if _, err := Parse(text); err == nil || !strings.Contains(err.Error(), "too expensive to verify") {
 			t.Errorf("%s: %v", text, err)
 		}
 	}

@@ -46,11 +46,11 @@ func (s *session) execute(ctx context.Context, words []word) (r *response) {
 	args, fit := cmd.arguments(words[1:])
 	switch {
 	case !known || words[0].isString:
-		name, r = "unknown", misuse("There is no such command")
+		name, r = "unknown", misuse("Unknown command")
 	case cmd.when == afterLogin && !s.loggedIn():
 		r = misuse("Log in first")
 	case cmd.when == beforeLogin && s.loggedIn():
-		r = misuse("You have logged in already")
+		r = misuse("Already logged in")
 	case !fit:
 		r = misuse(strings.TrimSpace("Usage: " + name + " " + strings.ReplaceAll(cmd.usage, `"`, "'")))
 	case cmd.when == afterLogin: // these wait for the cluster alone, never for the client

@@ -18,12 +18,12 @@ func (s *session) canStartTLS() bool { return s.cfg.TLS != nil && !s.conn.Encryp
 // RFC 5804 §2.2
 func (s *session) startTLS(ctx context.Context, _ []string) *response {
 	if !s.canStartTLS() {
-		return misuse("TLS is in use, or not available")
+		return misuse("TLS is already active or not available")
 	}
-	s.respond(ok("", "Begin TLS now"))
+	s.respond(ok("", "Begin TLS negotiation now"))
 	s.r.Reset(s.conn) // what came before the handshake must not count as sent under its protection
 	if err := s.conn.Handshake(ctx); err != nil {
-		s.log.Debug("tls refused", "err", err)
+		s.log.Debug("TLS handshake failed", "err", err)
 		s.w.Reset(io.Discard)
 		return bye("", "TLS failed")
 	}
@@ -47,9 +47,9 @@ func (s *session) offeredMechanisms() []string {
 func (s *session) authenticate(ctx context.Context, args []string) *response {
 	mechanism := strings.ToUpper(args[0])
 	if offered := s.mechanisms(); offered == nil {
-		return no("ENCRYPT-NEEDED", "Begin TLS first (STARTTLS)")
+		return no("ENCRYPT-NEEDED", "TLS is required, use STARTTLS first")
 	} else if !slices.Contains(offered, mechanism) {
-		return misuse("There is no such mechanism")
+		return misuse("Unsupported authentication mechanism")
 	}
 	x := &exchange{session: s, initial: args[1:]}
 	run := map[string]func(context.Context) error{"PLAIN": x.plain, "LOGIN": x.login, sasl.MechanismSCRAM: x.scram}[mechanism]
@@ -60,7 +60,7 @@ func (s *session) authenticate(ctx context.Context, args []string) *response {
 	result, r := s.admit(x, err)
 	s.cfg.Metrics.Logins.WithLabelValues(result).Inc()
 	if s.loggedIn() {
-		s.log.Info("logged in", "account", s.owner.Account)
+		s.log.Info("logged in", "account", s.owner.Address)
 	} else {
 		s.log.Info("login refused", "reason", result, "err", err)
 	}
@@ -76,14 +76,14 @@ func (s *session) admit(x *exchange, err error) (result string, r *response) {
 		}
 		return "denied", no("", "Wrong address or password")
 	case errors.Is(err, store.ErrTooMany):
-		return "slowed", no(tryLater, "Too many failed logins from your address, try again in some minutes")
+		return "slowed", no(tryLater, "Too many failed logins from your IP address, try again in a few minutes")
 	case err != nil:
 		return "unavailable", s.outcome(store.ErrUnavailable)
 	case !s.conn.LogIn(x.proven.Account, s.cfg.PerUser()):
 		if s.cfg.OnCrowded != nil {
 			s.cfg.OnCrowded(x.proven.Account, s.conn.Remote())
 		}
-		return "crowded", no(tryLater, "Too many connections of this account from your address, try again later")
+		return "crowded", no(tryLater, "Too many connections for this account from your IP address, try again later")
 	}
 	s.owner, r = x.proven, ok("", "Logged in")
 	s.conn.MustLogIn(time.Time{})

@@ -27,12 +27,12 @@ func (x *exchange) ask(challenge string) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		} else if len(words) != 1 {
-			return nil, misuse("A response is one string")
+			return nil, misuse("The response must be a single string")
 		}
 		text = words[0].text
 	}
 	if x.initial = nil; text == "*" {
-		return nil, no("", "Given up")
+		return nil, no("", "Authentication cancelled")
 	}
 	decoded, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
@@ -70,7 +70,7 @@ func (x *exchange) checkPassword(ctx context.Context, message string) error {
 		return err
 	}
 	if p.Identity != "" && !strings.EqualFold(p.Identity, p.User) {
-		return no("", "Nobody may act for others here")
+		return no("", "Logging in as another user is not supported")
 	}
 	return x.verify(ctx, func(ctx context.Context) (Identity, error) {
 		return x.cfg.Auth.Authenticate(ctx, x.conn.Remote(), p.User, p.Password)

@@ -18,8 +18,8 @@ func NewMetrics() *Metrics {
 	}
 	return &Metrics{
 		Sessions: prometheus.NewGauge(prometheus.GaugeOpts(named("sessions", "Open sessions."))),
-		Refused:  prometheus.NewCounterVec(named("refused_total", "Connections that were not served."), []string{"reason"}),
-		Logins:   prometheus.NewCounterVec(named("logins_total", "Attempts to log in."), []string{"result"}),
+		Refused:  prometheus.NewCounterVec(named("refused_total", "Rejected connections, by reason."), []string{"reason"}),
+		Logins:   prometheus.NewCounterVec(named("logins_total", "Login attempts, by result."), []string{"result"}),
 		Commands: prometheus.NewCounterVec(named("commands_total", "Commands by outcome."), []string{"command", "result"}),
 		Panics:   prometheus.NewCounter(named("panics_total", "Sessions that ended in a panic.")),
 	}

@@ -38,7 +38,7 @@ func readRequest(r *bufio.Reader, maxLiteralBytes int, lease *membudget.Lease) (
 	for range maxWords {
 		raw, err := r.ReadSlice('\n')
 		if errors.Is(err, bufio.ErrBufferFull) {
-			return nil, bye("", "That line is too long")
+			return nil, bye("", "Line too long")
 		} else if err != nil {
 			return nil, err
 		}
@@ -56,9 +56,9 @@ func readRequest(r *bufio.Reader, maxLiteralBytes int, lease *membudget.Lease) (
 		size, err := strconv.Atoi(literal[1])
 		switch {
 		case err != nil || size > skipFactor*maxLiteralBytes:
-			return nil, bye(tooLarge, "That is far too large")
+			return nil, bye(tooLarge, "Literal too large")
 		case size > maxLiteralBytes:
-			into, fault = io.Discard, no(tooLarge, "That is larger than "+strconv.Itoa(maxLiteralBytes>>10)+" KiB")
+			into, fault = io.Discard, no(tooLarge, "Literal exceeds "+strconv.Itoa(maxLiteralBytes>>10)+" KiB")
 		case len(words) > 2: // no command takes that many
 			into = io.Discard
 		case lease.Grow(2*int64(size)) != nil: // the builder doubles

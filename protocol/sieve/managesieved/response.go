@@ -54,7 +54,7 @@ func quoted(s string) string {
 
 func literal(s string) string { return fmt.Sprintf("{%d}\r\n%s", len(s), s) }
 
-const notKnown = "It is not known whether that was done, look before trying again"
+const notKnown = "Outcome unknown: the command may have succeeded, check before retrying"
 
 // storeResponses is the table from errors to responses. The first that fits counts: an error may wrap several.
 var storeResponses = []struct {
@@ -63,18 +63,18 @@ var storeResponses = []struct {
 }{
 	{store.ErrUnknownOutcome, tryLater, notKnown},
 	{store.ErrNoSpace, tryLater, "The server's disk is full, nothing was done"},
-	{store.ErrUnavailable, tryLater, "The service is not available just now, nothing was done"},
+	{store.ErrUnavailable, tryLater, "Service temporarily unavailable, nothing was done"},
 	{context.DeadlineExceeded, tryLater, notKnown},
 	{context.Canceled, tryLater, notKnown},
 	{scripts.ErrActive, "ACTIVE", "The active script cannot be deleted"},
 	{scripts.ErrNeedsWebmail, "", "Forwarding can be set up only in webmail"},
 	{scripts.ErrTooManyChanges, "QUOTA", "Forwarding was changed too often today"},
-	{store.ErrConflict, tryLater, "The scripts are being changed from elsewhere, nothing was done"},
-	{store.ErrNotFound, "NONEXISTENT", "There is no such script"},
-	{store.ErrExists, "ALREADYEXISTS", "There is a script of that name"},
+	{store.ErrConflict, tryLater, "Another client is changing the scripts, nothing was done"},
+	{store.ErrNotFound, "NONEXISTENT", "No such script"},
+	{store.ErrExists, "ALREADYEXISTS", "A script with this name already exists"},
 	{store.ErrTooLarge, tooLarge, "The script is too large"},
-	{store.ErrOverQuota, "QUOTA/MAXSCRIPTS", "There are too many scripts"},
-	{store.ErrInvalid, "", "That is not valid"},
+	{store.ErrOverQuota, "QUOTA/MAXSCRIPTS", "Too many scripts"},
+	{store.ErrInvalid, "", "Invalid request"},
 }
 
 // outcome is the response to a command that ended with err, or with nil.
@@ -93,6 +93,6 @@ func (s *session) outcome(err error) *response {
 			return no(known.code, known.text)
 		}
 	}
-	s.log.Error("command failed", "account", s.owner.Account, "err", err)
+	s.log.Error("command failed", "account", s.owner.Address, "err", err)
 	return no(tryLater, "Internal error")
 }

@@ -56,7 +56,7 @@ func TestLogins(t *testing.T) {
 	c := r.greeted()
 	c.do(`AUTHENTICATE "GSSAPI"`, "NO")
 	c.do(`AUTHENTICATE "PLAIN" "!"`, "NO")
-	c.do(`AUTHENTICATE "PLAIN" `+encoded("binh\x00an\x00secret"), `NO "Nobody may act`)
+	c.do(`AUTHENTICATE "PLAIN" `+encoded("binh\x00an\x00secret"), `NO "Logging in as another user`)
 	c.do(plain("slowed", "secret"), "NO (TRYLATER)")
 	c.do(`AUTHENTICATE "plain"`, `""`)
 	c.do(`"*"`, "NO")

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"fmt"
 	"io"
 	"log/slog"
 	"net/netip"
@@ -79,7 +78,7 @@ const answerWithin = 8 * time.Second
 // New checks the configuration and makes a server.
 func New(cfg Config) (*Server, error) {
 	if cfg.Scripts == nil || cfg.Auth == nil {
-		return nil, fmt.Errorf("managesieved: Scripts and Auth are required: %w", store.ErrInvalid)
+		return nil, store.Errorf(store.ErrInvalid, "managesieved: Scripts and Auth are required")
 	}
 	cfg.Logger, cfg.Metrics = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler)), cmp.Or(cfg.Metrics, NewMetrics())
 	for _, limit := range []*func() int{&cfg.PerAddress, &cfg.PerUser} {

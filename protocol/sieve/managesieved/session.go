@@ -35,7 +35,7 @@ func (srv *Server) runSession(ctx, draining context.Context, c *connection.Conn)
 	defer func() {
 		if p := recover(); p != nil {
 			s.cfg.Metrics.Panics.Inc()
-			s.log.Error("session ended in a panic", "err", p, "stack", string(debug.Stack()))
+			s.log.Error("session failed with a panic", "err", p, "stack", string(debug.Stack()))
 		}
 	}()
 	c.MustLogIn(time.Now().Add(loginWithin))
@@ -77,11 +77,11 @@ func (s *session) read(lease *membudget.Lease) ([]word, error) {
 	case errors.Is(context.Cause(s.draining), connection.ErrRevoked):
 		return nil, bye("", "Your password or account was changed, log in again")
 	case s.draining.Err() != nil:
-		return nil, bye(tryLater, "The server stops, try again")
+		return nil, bye(tryLater, "Server is shutting down, try again")
 	case err == nil || refused:
 		return words, err
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return nil, bye("", "Silent for too long")
+		return nil, bye("", "Idle for too long")
 	}
 	s.log.Debug("session ended", "err", err)
 	return nil, bye("", "The connection has ended")
@@ -100,7 +100,7 @@ func (s *session) respond(r *response) {
 	if !r.misuse {
 		s.misuses = 0
 	} else if s.misuses++; s.misuses >= maxMisuses {
-		r = bye("", "Too many commands that make no sense")
+		r = bye("", "Too many invalid commands")
 	}
 	s.over = s.over || r.status == "BYE"
 	s.line(r.wire())

@@ -2,13 +2,13 @@ package scripts
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -95,7 +95,7 @@ func (d *Draft) prepareToCompile(sizeBytes int) error {
 // roomFor gives the name under which a script would be put.
 func (d *Draft) roomFor(name string) (string, error) {
 	if s, _ := d.Named(name); s == nil && len(d.Scripts) >= MaxScripts {
-		return "", refuse(store.ErrOverQuota, "there are %d scripts already, which is the most: remove one first", MaxScripts)
+		return "", &Refusal{i18n.Errorf(store.ErrOverQuota, "sieve-script.too-many", "the limit of %d scripts is reached: remove one first", MaxScripts)}
 	}
 	return CheckName(name)
 }
@@ -121,7 +121,7 @@ func (d *Draft) Rename(name, newName string) error {
 		return err
 	}
 	if other, _ := d.Named(newName); other != nil && other != s {
-		return refuse(store.ErrExists, "there is a script named %q already", newName)
+		return &Refusal{i18n.Errorf(store.ErrExists, "sieve-script.exists", "a script named %q already exists", newName)}
 	}
 	s.Name = newName
 	return nil
@@ -134,7 +134,7 @@ func (d *Draft) Delete(name string) error {
 		return err
 	}
 	if s.Active {
-		return refuse(errors.Join(store.ErrConflict, ErrActive), "the script %q is active: deactivate it first", s.Name)
+		return &Refusal{i18n.Errorf(errors.Join(store.ErrConflict, ErrActive), "sieve-script.active", "the script %q is active: deactivate it first", s.Name)}
 	}
 	id := s.ID
 	d.Scripts = slices.DeleteFunc(d.Scripts, func(s Script) bool { return s.ID == id })
@@ -145,7 +145,7 @@ func (d *Draft) Delete(name string) error {
 // Activate makes a script the one that runs; with an empty name, none runs. The error is store.ErrNotFound.
 func (d *Draft) Activate(name string) error {
 	if d.account == Site {
-		return refuse(store.ErrInvalid, "the site's scripts are not activated: those named %q and %q always run", Before, After)
+		return &Refusal{i18n.Errorf(store.ErrInvalid, "sieve-script.site-activation", "site scripts cannot be activated: those named %q and %q always run", Before, After)}
 	}
 	s, err := d.Named(name)
 	if err != nil && name != "" {
@@ -169,7 +169,7 @@ func (d *Draft) removeText(id string) {
 // generate stores the script that a setting became; an empty one is none.
 func (d *Draft) generate(id, text string) error {
 	if d.account == Site {
-		return refuse(store.ErrInvalid, "%s is a setting of accounts, not of the site", id)
+		return &Refusal{i18n.Errorf(store.ErrInvalid, "sieve-script.account-only", "%s can be set only for an account, not for the site", id)}
 	}
 	if text == "" {
 		delete(d.Generated, id)
@@ -193,7 +193,6 @@ func (d *Draft) memos() ([]*storepb.MemoChange, error) {
 		return nil, nil
 	}
 	slices.SortFunc(d.Scripts, func(a, b Script) int { return strings.Compare(a.Name, b.Name) })
-	index, err := json.Marshal(d.Index)
-	first := &storepb.MemoChange{Account: uint64(d.account), Kind: kindIndex, Value: index, IfRevision: &d.Revision}
+	first, err := indexes.Put(d.account, "", d.Index).IfRevision(d.Revision).Memo()
 	return slices.AppendSeq(append([]*storepb.MemoChange{first}, d.counters...), maps.Values(d.texts)), err
 }

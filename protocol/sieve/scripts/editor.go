@@ -3,6 +3,7 @@ package scripts
 import (
 	"errors"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -58,8 +59,8 @@ func (d *Draft) checkSecondFactor() error {
 	if adds, err := d.addsDestination(); err != nil || !adds {
 		return err
 	}
-	return refuse(errors.Join(store.ErrDenied, ErrNeedsWebmail),
-		"this account uses two-factor authentication, so a mail client cannot add a redirect or notify address: make this change in webmail")
+	return &Refusal{i18n.Errorf(errors.Join(store.ErrDenied, ErrNeedsWebmail),
+		"sieve-script.needs-webmail", "this account uses two-factor authentication, so a mail client cannot add a redirect or notify address: make this change in webmail")}
 }
 
 func (d *Draft) countAnnouncement() error {
@@ -71,8 +72,8 @@ func (d *Draft) countAnnouncement() error {
 		return err
 	}
 	if n >= MaxAnnouncementsPerDay {
-		return refuse(errors.Join(store.ErrOverQuota, ErrTooManyChanges),
-			"forwarding addresses were added %d times today, which is the limit: try again tomorrow", MaxAnnouncementsPerDay)
+		return &Refusal{i18n.Errorf(errors.Join(store.ErrOverQuota, ErrTooManyChanges),
+			"sieve-script.forward-limit", "forwarding addresses were added %d times today, which is the limit: try again tomorrow", MaxAnnouncementsPerDay)}
 	}
 	d.counters = []*storepb.MemoChange{add}
 	return nil

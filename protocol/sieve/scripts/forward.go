@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
@@ -57,15 +58,15 @@ func (d *Draft) checkAddresses(given []string) (out []string, err error) {
 		a, err := smtp.ParseAddress(strings.TrimSpace(s))
 		switch {
 		case err != nil:
-			return nil, refuse(store.ErrInvalid, "mail cannot be forwarded to %q: %v", s, err)
+			return nil, &Refusal{i18n.Errorf(store.ErrInvalid, "sieve-script.forward-invalid", "mail cannot be forwarded to %q: %v", s, err)}
 		case a.Canonical() == d.owner.GetAddress():
-			return nil, refuse(store.ErrInvalid, "%s is the account's own address: keep a copy instead", a)
+			return nil, &Refusal{i18n.Errorf(store.ErrInvalid, "sieve-script.forward-self", "%s is the account's own address: keep a copy instead", a)}
 		case d.leadsNowhere(a):
-			return nil, refuse(store.ErrInvalid, "there is no address %s here", a)
+			return nil, &Refusal{i18n.Errorf(store.ErrInvalid, "sieve-script.forward-unknown", "the local address %s does not exist", a)}
 		case slices.Contains(seen, a.Canonical()):
 			continue
 		case len(out) == MaxForwardAddresses:
-			return nil, refuse(store.ErrInvalid, "mail can be forwarded to at most %d addresses", MaxForwardAddresses)
+			return nil, &Refusal{i18n.Errorf(store.ErrInvalid, "sieve-script.forward-too-many", "mail can be forwarded to at most %d addresses", MaxForwardAddresses)}
 		}
 		seen, out = append(seen, a.Canonical()), append(out, a.String())
 	}

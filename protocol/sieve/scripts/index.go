@@ -3,13 +3,14 @@ package scripts
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"slices"
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 )
 
@@ -49,17 +50,16 @@ const (
 	kindText  = "sieve-text"
 )
 
+var (
+	indexes   = record.Table[Index]{Kind: kindIndex}
+	vacations = record.Table[Vacation]{Kind: kindText} // under keyVacationJSON
+)
+
 // ReadIndex reads an account's index, which is empty if it never had a script.
-func ReadIndex(v *state.View, account store.AccountID) (x Index, err error) {
-	m, err := v.Memo(account, kindIndex, nil)
-	if err != nil || m == nil {
-		return x, err
-	}
-	if err := json.Unmarshal(m.Value, &x); err != nil {
-		return x, fmt.Errorf("read the list of scripts: %w", err)
-	}
-	x.Revision = m.Revision
-	return x, nil
+func ReadIndex(v *state.View, account store.AccountID) (Index, error) {
+	row, err := indexes.Get(v, account, "")
+	row.Value.Revision = row.Revision
+	return row.Value, err
 }
 
 // ReadText reads the text of a script that the index of the same view names.
@@ -77,7 +77,7 @@ func (x *Index) Named(name string) (*Script, error) {
 	if s := x.Find(func(s Script) bool { return s.Name == name }); s != nil {
 		return s, nil
 	}
-	return nil, refuse(store.ErrNotFound, "there is no script named %q", name)
+	return nil, &Refusal{i18n.Errorf(store.ErrNotFound, "sieve-script.not-found", "there is no script named %q", name)}
 }
 
 // Active is the account's active script, or nil.

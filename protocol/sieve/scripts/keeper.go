@@ -1,12 +1,15 @@
 package scripts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
 	"slices"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -36,13 +39,6 @@ type Config struct {
 // New makes a Keeper.
 func New(c Config) *Keeper { return &Keeper{cfg: c} }
 
-const (
-	// sinceVersion is the version of commands from which every node runs scripts.
-	sinceVersion = 7
-	// maxTries bounds how often an edit begins again because another came in between.
-	maxTries = 10
-)
-
 // Edit makes the changes that change makes to a draft, all or none. It calls change again if another edit came in between.
 // Compiling draws on the memory lease of ctx.
 func (k *Keeper) Edit(ctx context.Context, account store.AccountID, change func(*Draft) error) error {
@@ -51,7 +47,8 @@ func (k *Keeper) Edit(ctx context.Context, account store.AccountID, change func(
 
 // EditAs is Edit with the guards that apply to the editor. Their errors are ErrNeedsWebmail and ErrTooManyChanges.
 func (k *Keeper) EditAs(ctx context.Context, editor Editor, account store.AccountID, change func(*Draft) error) error {
-	for range maxTries {
+	var rejected error // from change; even a conflict is final there
+	err := record.Retry(ctx, func() error {
 		d, err := read(ctx, k, func(v *state.View) (*Draft, error) {
 			d, err := k.newDraft(ctx, v, account)
 			if err != nil {
@@ -63,14 +60,15 @@ func (k *Keeper) EditAs(ctx context.Context, editor Editor, account store.Accoun
 			}
 			return d, d.authorize(editor)
 		})
-		if err != nil {
-			return err
+		if rejected = err; err != nil {
+			return nil
 		}
-		if err := k.commit(ctx, d); !errors.Is(err, store.ErrConflict) {
-			return err
-		}
+		return k.commit(ctx, d)
+	})
+	if errors.Is(err, store.ErrConflict) {
+		return &Refusal{i18n.Errorf(store.ErrUnavailable, "sieve-script.busy", "another client is changing these scripts: try again")}
 	}
-	return refuse(store.ErrUnavailable, "somebody else is changing these scripts: try again")
+	return cmp.Or(rejected, err)
 }
 
 func (k *Keeper) commit(ctx context.Context, d *Draft) error {
@@ -78,8 +76,8 @@ func (k *Keeper) commit(ctx context.Context, d *Draft) error {
 	switch {
 	case err != nil || len(memos) == 0:
 		return err
-	case d.clusterVersion < sinceVersion:
-		return refuse(errors.Join(store.ErrUnavailable, ErrUpgrading), "the cluster is being upgraded: rules can be saved after quorumail upgrade finish")
+	case d.clusterVersion < store.FormatSieve:
+		return &Refusal{i18n.Errorf(errors.Join(store.ErrUnavailable, ErrUpgrading), "sieve-script.upgrading", "the cluster is being upgraded: filters can be saved after quorumail upgrade finish")}
 	case len(d.newAddresses) > 0 && d.owner != nil && k.cfg.Announce != nil:
 		return k.cfg.Announce(ctx, d.owner, slices.Sorted(maps.Keys(d.newAddresses)), memos)
 	}
@@ -91,10 +89,10 @@ func (k *Keeper) commit(ctx context.Context, d *Draft) error {
 
 // read looks at the state behind a read barrier.
 func read[T any](ctx context.Context, k *Keeper, look func(*state.View) (T, error)) (none T, err error) {
-	if err := k.cfg.Store.ReadBarrier(ctx); err != nil {
+	v, err := record.Latest(ctx, k.cfg.Store)
+	if err != nil {
 		return none, err
 	}
-	v := k.cfg.Store.View()
 	defer v.Close()
 	return look(v)
 }

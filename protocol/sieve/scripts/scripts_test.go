@@ -113,7 +113,7 @@ func TestAnEditAtAnotherNodeIsNotLost(t *testing.T) {
 func TestNothingIsSavedBeforeEveryNodeWouldObeyIt(t *testing.T) {
 	r := newRig(t)
 	r.want(ErrUpgrading, r.Edit(t.Context(), r.an, func(d *Draft) error {
-		d.clusterVersion = sinceVersion - 1
+		d.clusterVersion = store.FormatSieve - 1
 		return d.Put("a", []byte("keep;"))
 	}))
 	r.lists("")

@@ -13,6 +13,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -36,25 +37,30 @@ const (
 
 // What is wrong with a Vacation. Each comes with store.ErrInvalid.
 var (
-	ErrDates   = errors.New("the vacation must end after it begins, in a year of four digits")
-	ErrSubject = fmt.Errorf("the subject is one line of at most %d bytes", MaxVacationSubjectBytes)
-	ErrBody    = fmt.Errorf("the notice is a text of at most %d KiB, without control characters", MaxVacationBytes>>10)
+	ErrDates   = i18n.Errorf(nil, "sieve-script.invalid-dates", "the auto-reply must end after it begins, and years must have four digits")
+	ErrSubject = i18n.Errorf(nil, "sieve-script.invalid-subject", "the subject must be a single line of at most %d bytes", MaxVacationSubjectBytes)
+	ErrBody    = i18n.Errorf(nil, "sieve-script.invalid-body", "the auto-reply text must be at most %d KiB and contain no control characters", MaxVacationBytes>>10)
 )
 
 const (
 	idVacation      = "vacation"
 	keyVacationJSON = "vacation.json"
-	// defaultNotice is sent where the user wrote none. Nobody knows the reader's language.
-	defaultNotice = "Tôi đang vắng mặt và sẽ đọc thư của bạn khi trở lại.\n\nI am away, and will read your message when I am back.\n"
 )
 
-// ReadVacation reads an account's setting.
-func ReadVacation(v *state.View, account store.AccountID) (out Vacation, err error) {
-	m, err := v.Memo(account, kindText, []byte(keyVacationJSON))
-	if err == nil && m != nil {
-		err = json.Unmarshal(m.Value, &out)
+// defaultReply is sent if the user wrote no text. The reader's language is unknown, so it has every
+// language, with English last.
+func defaultReply() string {
+	var paragraphs []string
+	for _, language := range slices.Backward(i18n.Languages()) {
+		paragraphs = append(paragraphs, i18n.New("sieve-script.default-reply", "I am away, and will read your message when I am back.").In(language))
 	}
-	return out, err
+	return strings.Join(paragraphs, "\n\n") + "\n"
+}
+
+// ReadVacation reads an account's setting.
+func ReadVacation(v *state.View, account store.AccountID) (Vacation, error) {
+	row, err := vacations.Get(v, account, keyVacationJSON)
+	return row.Value, err
 }
 
 // Vacation reads an account's setting behind a read barrier.
@@ -74,7 +80,7 @@ func (d *Draft) Vacation() (Vacation, error) { return ReadVacation(d.view, d.acc
 func (d *Draft) SetVacation(v Vacation) error {
 	v.From, v.Until = v.From.UTC().Truncate(time.Second), v.Until.UTC().Truncate(time.Second)
 	if err := v.check(); err != nil {
-		return refuse(errors.Join(store.ErrInvalid, err), "%v", err)
+		return &Refusal{i18n.FromError(err).Err(errors.Join(store.ErrInvalid, err))}
 	}
 	if old, err := d.Vacation(); err != nil || old == v {
 		return err
@@ -115,7 +121,7 @@ func (v Vacation) script(revision uint64) string {
 	if v.HTML != "" {
 		action += " :mime " + sieve.Quote(v.entity())
 	} else {
-		action += " " + sieve.Quote(withCRLF(cmp.Or(v.Text, defaultNotice)))
+		action += " " + sieve.Quote(withCRLF(cmp.Or(v.Text, defaultReply())))
 	}
 	return fmt.Sprintf("require [\"vacation\", \"date\", \"relational\"];\r\nif allof (%s, %s) {\r\n  %s;\r\n}\r\n", nowIs("ge", v.From), nowIs("lt", v.Until), action)
 }

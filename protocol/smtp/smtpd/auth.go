@@ -50,11 +50,11 @@ func (s *session) mayAuth() bool {
 func (s *session) Auth(mechanism string) (sasl.Server, error) {
 	switch {
 	case s.srv.cfg.Mode.submits() && s.mail != nil:
-		return nil, reply(503, 5, 5, 1, "AUTH is not allowed within a message") // RFC 4954 §3
+		return nil, reply(503, 5, 5, 1, "AUTH is not allowed during a mail transaction") // RFC 4954 §3
 	case !s.srv.cfg.Mode.submits():
 		return nil, gosmtp.ErrAuthUnsupported
 	case !s.mayAuth():
-		return nil, reply(538, 5, 7, 11, "Encryption is required for a login")
+		return nil, reply(538, 5, 7, 11, "Encryption required for authentication")
 	}
 	switch mechanism {
 	case sasl.Plain:
@@ -88,16 +88,16 @@ func (s *session) login(user, password string) error {
 func (s *session) loggedIn(who Identity) error {
 	if !s.w.place.LogIn(who.Account, s.w.counts.ConnectionsPerUser) {
 		s.srv.cfg.Metrics.Logins.WithLabelValues(s.srv.cfg.Mode.String(), "crowded").Inc()
-		s.w.log.Info("login refused: too many connections of the account from its address", "account", who.Address, "remote", s.w.remote, "limit", s.w.counts.ConnectionsPerUser)
+		s.w.log.Info("login refused: too many connections for this account from this IP address", "account", who.Address, "remote", s.w.remote, "limit", s.w.counts.ConnectionsPerUser)
 		if s.srv.cfg.OnCrowded != nil {
 			s.srv.cfg.OnCrowded(who.Account, s.w.remote)
 		}
-		return reply(454, 4, 7, 0, "Too many connections of this account from your address, try again later") // RFC 4954 §6: it says nothing of the password
+		return reply(454, 4, 7, 0, "Too many connections for this account from your IP address, try again later") // RFC 4954 §6: it says nothing of the password
 	}
 	s.who, s.authed = who, true
 	s.w.setAuthed()
 	s.srv.cfg.Metrics.Logins.WithLabelValues(s.srv.cfg.Mode.String(), "accepted").Inc()
-	s.w.log.Info("login", "account", uint64(who.Account), "remote", s.w.remote)
+	s.w.log.Info("logged in", "account", who.Address, "remote", s.w.remote)
 	return nil
 }
 
@@ -119,8 +119,8 @@ func (l *scramServer) Next(response []byte) ([]byte, bool, error) {
 	challenge, done, err := l.exchange.Next(response)
 	switch {
 	case errors.Is(err, own.ErrResponse):
-		l.s.w.log.Info("login not understood", "remote", l.s.w.remote, "err", err)
-		return nil, false, reply(501, 5, 5, 2, "That is no response of SCRAM-SHA-256") // RFC 4954 §4
+		l.s.w.log.Info("login failed: malformed SASL response", "remote", l.s.w.remote, "err", err)
+		return nil, false, reply(501, 5, 5, 2, "Invalid SCRAM-SHA-256 response") // RFC 4954 §4
 	case err != nil:
 		return nil, false, l.s.denied(err)
 	case done:
@@ -151,13 +151,13 @@ func (l *scramServer) finish(user string, proves func(own.SCRAM) bool) (err erro
 func (s *session) denied(err error) error {
 	if errors.Is(err, store.ErrTooMany) {
 		s.srv.cfg.Metrics.Logins.WithLabelValues(s.srv.cfg.Mode.String(), "slowed").Inc()
-		s.w.log.Info("login has to wait", "remote", s.w.remote, "err", err)
-		return reply(454, 4, 7, 0, "Too many failed logins from your address, try again in some minutes") // RFC 4954 §6: it says nothing of the password
+		s.w.log.Info("login rate limited", "remote", s.w.remote, "err", err)
+		return reply(454, 4, 7, 0, "Too many failed logins from your IP address, try again in a few minutes") // RFC 4954 §6: it says nothing of the password
 	}
 	if !errors.Is(err, store.ErrDenied) {
 		s.srv.cfg.Metrics.Logins.WithLabelValues(s.srv.cfg.Mode.String(), "unavailable").Inc()
-		s.w.log.Warn("login not checked", "remote", s.w.remote, "err", err)
-		return reply(454, 4, 7, 0, "Logins cannot be checked just now, try again later") // RFC 4954 §6
+		s.w.log.Warn("failed to verify login", "remote", s.w.remote, "err", err)
+		return reply(454, 4, 7, 0, "Temporary authentication failure, try again later") // RFC 4954 §6
 	}
 	s.srv.cfg.Metrics.Logins.WithLabelValues(s.srv.cfg.Mode.String(), "denied").Inc()
 	s.w.log.Info("login denied", "remote", s.w.remote, "err", err)
@@ -179,8 +179,8 @@ func (l plainServer) Next(response []byte) ([]byte, bool, error) {
 	p, err := own.DecodePlain(response)
 	switch {
 	case err != nil:
-		l.s.w.log.Info("login not understood", "remote", l.s.w.remote, "err", err)
-		return nil, false, reply(501, 5, 5, 2, "That is no response of PLAIN") // RFC 4954 §4
+		l.s.w.log.Info("login failed: malformed SASL response", "remote", l.s.w.remote, "err", err)
+		return nil, false, reply(501, 5, 5, 2, "Invalid PLAIN response") // RFC 4954 §4
 	case p.Identity != "" && !strings.EqualFold(p.Identity, p.User):
 		return nil, true, l.s.denied(store.ErrDenied) // nobody acts for others
 	}
@@ -205,12 +205,12 @@ func (l *loginServer) Next(response []byte) ([]byte, bool, error) {
 	case l.user == nil:
 		user := string(response)
 		if len(user) > own.MaxUserBytes {
-			return nil, false, reply(501, 5, 5, 2, "That is no user name")
+			return nil, false, reply(501, 5, 5, 2, "Invalid user name")
 		}
 		l.user, l.asked = &user, true
 		return []byte("Password:"), false, nil
 	case len(response) > own.MaxPasswordBytes:
-		return nil, false, reply(501, 5, 5, 2, "That is no password")
+		return nil, false, reply(501, 5, 5, 2, "Invalid password")
 	}
 	return nil, true, l.login(*l.user, string(response))
 }

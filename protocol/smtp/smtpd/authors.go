@@ -26,12 +26,12 @@ func (s *intake) checkAuthors(h *head) error {
 		field = "Resent-From" // the first one is the newest
 	}
 	if n := h.count("from"); n != 1 {
-		return reply(550, 5, 6, 0, "Message needs one From field, and has "+fmt.Sprint(n)) // RFC 5322 §3.6
+		return reply(550, 5, 6, 0, "Message must have exactly one From header field, found "+fmt.Sprint(n)) // RFC 5322 §3.6
 	}
 	value := h.values(field)[0]
 	authors, err := readAuthors(value)
 	if err != nil {
-		return reply(550, 5, 6, 0, field+" cannot be read: "+oneLine(err.Error()))
+		return reply(550, 5, 6, 0, field+" is malformed: "+oneLine(err.Error()))
 	}
 	for _, a := range authors {
 		if err := s.owns(a.address, field); err != nil {
@@ -64,7 +64,7 @@ func (s *intake) checkSender(h *head) {
 func readAuthors(value string) ([]author, error) {
 	list := mailmime.ParseAddressList(value)
 	if len(list) >= mailmime.MaxAddresses {
-		return nil, fmt.Errorf("it names %d people or more", mailmime.MaxAddresses)
+		return nil, fmt.Errorf("%d or more addresses", mailmime.MaxAddresses)
 	}
 	var found []author
 	for _, a := range list {
@@ -83,7 +83,7 @@ func readAuthors(value string) ([]author, error) {
 		found = append(found, author{mailmime.DecodeHeader(a.Name), read})
 	}
 	if len(found) == 0 {
-		return nil, errors.New("it names no address")
+		return nil, errors.New("no address")
 	}
 	return found, nil
 }

@@ -45,14 +45,14 @@ func TestFromAsProgramsWriteIt(t *testing.T) {
 // The answer names the field that is meant.
 func TestForeignAuthorsAreRefused(t *testing.T) {
 	for fields, want := range map[string]string{
-		"From: boss@example.test":                                                           "553 5.7.1 From names boss@example.test, and alice@example.test may not send as that",
+		"From: boss@example.test":                                                           "553 5.7.1 From names boss@example.test, and alice@example.test is not allowed to send as that address",
 		"From: alice@example.test, boss@example.test":                                       "553 5.7.1 From names boss@example.test*",
 		"From: boss@example.test\r\nSender: alice@example.test":                             "553 5.7.1 From names boss@example.test*",
 		"From: alice@example.test\r\nResent-From: boss@example.test":                        "553 5.7.1 Resent-From names boss@example.test*",
 		"From: x@far.test\r\nResent-From: x@far.test\r\nResent-From: alice@example.test":    "553 5.7.1 Resent-From names x@far.test*",
-		"From: alice@example.test\r\nFrom: alice@example.test":                              "550 5.6.0 Message needs one From field, and has 2",
-		"From: undisclosed:;":                                                               "550 5.6.0 From cannot be read*",
-		"From: Alice":                                                                       "550 5.6.0 From cannot be read*",
+		"From: alice@example.test\r\nFrom: alice@example.test":                              "550 5.6.0 Message must have exactly one From header field, found 2",
+		"From: undisclosed:;":                                                               "550 5.6.0 From is malformed*",
+		"From: Alice":                                                                       "550 5.6.0 From is malformed*",
 		"From: alice@example.test <alice@example.test> , =?utf-8?q?boss=40example=2Etest?=": "553 5.7.1 From names boss@example.test*",
 	} {
 		t.Run(fields, func(t *testing.T) { submitted(t, fields, want) })

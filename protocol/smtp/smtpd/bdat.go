@@ -126,7 +126,7 @@ func (c *chunks) handleCommand(line []byte) bool {
 	case "BDAT":
 		size, last, err := parseBDAT(arg)
 		if err != nil || size > uint64(w.counts.MessageBytes) {
-			w.say("501 5.5.4 Expected BDAT size [LAST] of no more than a message may have, closing connection")
+			w.say("501 5.5.4 Expected BDAT size [LAST] within the message size limit, closing connection")
 			c.abandon(nil)
 			return true
 		}
@@ -140,7 +140,7 @@ func (c *chunks) handleCommand(line []byte) bool {
 		c.abandon(line)
 		return true
 	default:
-		w.say("503 5.5.1 A message is under way: expected BDAT or RSET")
+		w.say("503 5.5.1 Mail transaction in progress: expected BDAT or RSET")
 	}
 	return false
 }
@@ -148,7 +148,7 @@ func (c *chunks) handleCommand(line []byte) bool {
 // abandon drops the message. The library then gets the command that did it, or, without one, the end of the connection; what it says of the
 // message is not sent.
 func (c *chunks) abandon(command []byte) {
-	c.err = fmt.Errorf("%w: given up between chunks", errBody)
+	c.err = fmt.Errorf("%w: aborted between chunks", errBody)
 	c.w.mute(true)
 	if command == nil {
 		c.w.endAfterReply()

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
@@ -63,7 +64,8 @@ type Verdict struct {
 	Unchecked bool // Hold: a checker was away, so on its release it is judged anew
 }
 
-// word is what became of the message, in metrics and traces.
+// word names the action in metric labels and traces, so it must not change. The traces are
+// translated through stored/verdict.json of package i18n.
 func (a Action) word() string {
 	switch a {
 	case Tag:
@@ -88,13 +90,20 @@ func (v Verdict) said() string {
 	if len(v.Rules) > 0 {
 		by = append([]string{"by rule " + strings.Join(v.Rules, ", ")}, by...)
 	}
+	word := v.Action.word()
+	switch v.Action {
+	case Tempfail:
+		word = "deferred"
+	case Reject:
+		word = "rejected"
+	}
 	switch {
 	case len(by) > 0:
-		return v.Action.word() + " " + strings.Join(strings.FieldsFunc(strings.Join(by, "; "), unicode.IsControl), " ") // notes quote strangers
+		return word + " " + strings.Join(strings.FieldsFunc(strings.Join(by, "; "), unicode.IsControl), " ") // notes quote strangers
 	case v.Action == Accept:
 		return ""
 	}
-	return v.Action.word()
+	return word
 }
 
 // judge asks the checks. Without an answer in time the message is to be judged later, from the queue "in". The end that comes back must be
@@ -125,9 +134,9 @@ func (s *intake) judge(m *incoming) (end func(), err error) {
 		return end, err
 	}
 	if err != nil {
-		s.log.Warn("message not judged, it will be later", "msg", m.t.queueID, "err", err)
+		s.log.Warn("failed to filter message during SMTP, queued it for filtering", "msg", m.t.queueID, "err", err)
 		s.srv.cfg.Metrics.Judged.WithLabelValues(s.srv.cfg.Mode.String(), "late").Inc()
-		m.later, m.checks = true, "not judged in time"
+		m.later, m.checks = true, i18n.Stored("verdict.timeout", "filtering did not finish during SMTP")
 		return end, nil
 	}
 	return end, s.obey(m, v)
@@ -153,13 +162,13 @@ func (s *intake) obey(m *incoming, v Verdict) error {
 	s.srv.cfg.Metrics.Judged.WithLabelValues(s.srv.cfg.Mode.String(), v.Action.word()).Inc()
 	m.checks = v.said()
 	if m.checks != "" {
-		s.log.Info("message judged", "msg", m.t.queueID, "verdict", m.checks)
+		s.log.Info("message filtered", "msg", m.t.queueID, "verdict", m.checks)
 	}
 	switch v.Action {
 	case Reject:
-		return reply(550, 5, 7, 1, oneLine(orText(v.Reply, "Refused by a rule of this site")))
+		return reply(550, 5, 7, 1, oneLine(orText(v.Reply, "Message rejected by policy")))
 	case Tempfail:
-		return reply(451, 4, 7, 1, oneLine(orText(v.Reply, "Not accepted just now by a rule of this site, try again later")))
+		return reply(451, 4, 7, 1, oneLine(orText(v.Reply, "Message deferred by policy, try again later")))
 	case Junk:
 		m.junk = true
 	case Hold:

@@ -68,11 +68,11 @@ func TestVerdictsBecomeTheirReplies(t *testing.T) {
 		"accept":           {judged{}, "250 2.6.0 * delivered", "", ""},
 		"tag":              {judged{verdict: Verdict{Action: Tag, Headers: []string{"X-Tag: a\r\n", "X-More: b\r\n"}, Rules: []string{"r1", "r2"}}}, "250 2.6.0 * delivered", "tagged by rule r1, r2", ""},
 		"reject":           {judged{verdict: Verdict{Action: Reject, Reply: "not\r\nyours", Rules: []string{"r1"}}}, "550 5.7.1 not??yours", "", ""},
-		"reject unsaid":    {judged{verdict: Verdict{Action: Reject}}, "550 5.7.1 Refused*", "", ""},
+		"reject unsaid":    {judged{verdict: Verdict{Action: Reject}}, "550 5.7.1 Message rejected by policy", "", ""},
 		"temporarily":      {judged{verdict: Verdict{Action: Tempfail, Reply: "later"}}, "451 4.7.1 later", "", ""},
 		"hold":             {judged{verdict: Verdict{Action: Hold, Rules: []string{"r3"}}}, "250 2.6.0 * queued", "held by rule r3", "held"},
-		"a fault":          {judged{err: errFake}, "250 2.6.0 * queued", "not judged in time", "in"},
-		"not in good time": {judged{stuck: true}, "250 2.6.0 * queued", "not judged in time", "in"},
+		"a fault":          {judged{err: errFake}, "250 2.6.0 * queued", "filtering did not finish during SMTP", "in"},
+		"not in good time": {judged{stuck: true}, "250 2.6.0 * queued", "filtering did not finish during SMTP", "in"},
 	} {
 		for _, content := range []bool{false, true} {
 			t.Run(name, func(t *testing.T) {

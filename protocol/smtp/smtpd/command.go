@@ -15,7 +15,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
-const sayUnclean = "500 5.5.2 Lines end with CR LF, and hold no control characters"
+const sayUnclean = "500 5.5.2 Lines must end with CR LF and contain no control characters"
 
 // maxHelloBytes bounds the name in EHLO: as much as fits into a line that must be taken (RFC 5321 §4.5.3.1.4).
 const maxHelloBytes = 512
@@ -100,7 +100,7 @@ func (w *wire) command(s *side, line []byte, verb, arg string) error {
 	case "NOOP", "RSET", "QUIT", "AUTH":
 		w.pass(line)
 	case "HELP": // RFC 5321 §4.1.1.8
-		w.say("214 2.0.0 HELO EHLO MAIL RCPT DATA BDAT RSET VRFY NOOP QUIT STARTTLS AUTH HELP; RFC 5321 says more")
+		w.say("214 2.0.0 HELO EHLO MAIL RCPT DATA BDAT RSET VRFY NOOP QUIT STARTTLS AUTH HELP; see RFC 5321")
 	case "EXPN", "SEND", "SOML", "SAML", "TURN", "ETRN": // RFC 5321 §4.2.4, appendix F
 		w.say("502 5.5.1 " + verb + " is not available here")
 	default:
@@ -114,7 +114,7 @@ func (w *wire) command(s *side, line []byte, verb, arg string) error {
 func (w *wire) unrecognised(verb string) error {
 	switch verb {
 	case "GET", "HEAD", "POST", "PUT", "CONNECT", "OPTIONS":
-		w.say("421 4.7.0 This is no web server, closing connection")
+		w.say("421 4.7.0 This is not a web server, closing connection")
 		return io.EOF
 	}
 	w.say("500 5.5.2 Command not recognised")
@@ -128,7 +128,7 @@ func (w *wire) unrecognised(verb string) error {
 // onHello passes EHLO, HELO or LHLO on. The name is said again in replies, traces and logs.
 func (w *wire) onHello(line []byte, verb, arg string) {
 	if len(arg) > maxHelloBytes {
-		w.say("501 5.5.2 That is too long for a host name")
+		w.say("501 5.5.2 Host name too long")
 		return
 	}
 	if arg != "" { // else it changes nothing
@@ -139,7 +139,7 @@ func (w *wire) onHello(line []byte, verb, arg string) {
 
 func (w *wire) onData(line []byte) {
 	if w.binaryMail {
-		w.say("503 5.5.1 A message of BODY=BINARYMIME comes by BDAT") // RFC 3030 §3
+		w.say("503 5.5.1 BODY=BINARYMIME requires BDAT") // RFC 3030 §3
 		return
 	}
 	w.pass(line)
@@ -173,7 +173,7 @@ func (w *wire) over() string {
 	case w.commands > w.counts.Commands:
 		return "421 4.7.0 Too many commands, closing connection"
 	case time.Since(w.since) > w.srv.cfg.Limits.Session:
-		return "421 4.4.2 This connection has lasted long enough, closing it"
+		return "421 4.4.2 Connection time limit exceeded, closing connection"
 	}
 	return ""
 }
@@ -315,20 +315,20 @@ func (w *wire) onStartTLS(s *side, line []byte) error {
 	w.mu.Unlock()
 	switch {
 	case w.tls != nil:
-		w.say("503 5.5.1 TLS is in use already") // RFC 5321 §4.1.4
+		w.say("503 5.5.1 TLS is already active") // RFC 5321 §4.1.4
 		return nil
 	case w.srv.cfg.TLS == nil:
 		w.pass(line) // the library refuses it
 		return nil
 	case authed:
-		w.say("503 5.5.1 STARTTLS comes before AUTH")
+		w.say("503 5.5.1 STARTTLS is not allowed after AUTH")
 		return nil
 	case len(line) != len("STARTTLS\r\n"):
 		w.say("501 5.5.4 STARTTLS takes no parameter") // RFC 3207 §4
 		return nil
 	}
 	if err := w.startTLS(); err != nil {
-		w.log.Info("tls refused", "err", err)
+		w.log.Info("TLS handshake failed", "err", err)
 		return io.EOF
 	}
 	w.binaryMail, w.session = false, nil // RFC 3207 §4.2: nothing said before counts

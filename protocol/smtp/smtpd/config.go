@@ -121,16 +121,16 @@ type Rate interface {
 }
 
 // ErrNotLocal is Resolver's answer for an address whose domain is not of this site.
-var ErrNotLocal = errors.New("not a domain of this site")
+var ErrNotLocal = errors.New("not a local domain")
 
 // ErrNoDomains is ErrNotLocal where there is no domain at all. Such a site is not set up yet, or was founded by mistake in place of another, whose mail
 // has to wait and not to go back.
-var ErrNoDomains = fmt.Errorf("this site has no domains yet: %w", ErrNotLocal)
+var ErrNoDomains = fmt.Errorf("no domains are configured yet: %w", ErrNotLocal)
 
 // Resolver's answers for return addresses, which lead from a bounce to the sender of a message that this site had passed on.
 var (
-	ErrReturnForged  = fmt.Errorf("a return address that this site did not make: %w", store.ErrNotFound)
-	ErrReturnExpired = fmt.Errorf("a return address that has expired: %w", store.ErrNotFound)
+	ErrReturnForged  = store.Errorf(store.ErrNotFound, "invalid SRS return address")
+	ErrReturnExpired = store.Errorf(store.ErrNotFound, "expired SRS return address")
 )
 
 // Counts bound what clients can use of a listener. A zero field takes its default.
@@ -241,15 +241,15 @@ type Summarizer interface {
 func (c *Config) validate() error {
 	switch {
 	case c.Mode < MX || c.Mode > JMAP:
-		return fmt.Errorf("smtpd: mode %d: %w", c.Mode, store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "smtpd: unknown mode %d", c.Mode)
 	case c.Hostname == "":
-		return fmt.Errorf("smtpd: no host name: %w", store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "smtpd: no host name")
 	case c.Store == nil || c.Resolver == nil || c.NewSummarizer == nil:
-		return fmt.Errorf("smtpd: Store, Resolver and NewSummarizer are required: %w", store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "smtpd: Store, Resolver and NewSummarizer are required")
 	case c.Mode.submits() && c.Auth == nil:
-		return fmt.Errorf("smtpd: %v needs Auth: %w", c.Mode, store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "smtpd: %v needs Auth", c.Mode)
 	case c.Mode == Submission && c.TLS == nil && !c.AllowPlainAuth:
-		return fmt.Errorf("smtpd: submission without TLS could take no login: %w", store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "smtpd: submission requires TLS for authentication")
 	}
 	return nil
 }

@@ -52,11 +52,11 @@ func (s *intake) note(t *transaction, p *placement, err error) {
 	switch {
 	case t == nil:
 	case err != nil:
-		s.log.Info("message not taken", "msg", t.queueID, "remote", s.remote, "err", err)
+		s.log.Info("message not accepted", "msg", t.queueID, "remote", s.remote, "err", err)
 	case p.again:
-		s.log.Info("message sent again", "msg", p.queueID, "remote", s.remote, "recipients", len(t.recipients))
+		s.log.Info("duplicate message ignored", "msg", p.queueID, "remote", s.remote, "recipients", len(t.recipients))
 	default:
-		s.log.Info("message taken", "msg", t.queueID, "remote", s.remote, "recipients", len(t.recipients), "queued", len(p.queued))
+		s.log.Info("message accepted", "msg", t.queueID, "remote", s.remote, "recipients", len(t.recipients), "queued", len(p.queued))
 	}
 }
 

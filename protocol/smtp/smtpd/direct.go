@@ -3,13 +3,13 @@ package smtpd
 import (
 	"context"
 	"crypto/tls"
-	"fmt"
 	"io"
 	"net/netip"
 	"time"
 
 	gosmtp "github.com/emersion/go-smtp"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -114,7 +114,7 @@ func (m *incoming) record(msg *storepb.AddMessage) (err error) {
 	}
 	if m.passed {
 		for _, e := range msg.Queued {
-			e.Judged, e.Reason = true, fmt.Sprintf("its sender has it held until %s", m.now.Add(r.Hold).Format(time.RFC3339))
+			e.Judged, e.Reason = true, i18n.Stored("verdict.scheduled", "scheduled by the sender for %s", m.now.Add(r.Hold).Format(time.RFC3339))
 		}
 	}
 	for _, to := range m.t.recipients {

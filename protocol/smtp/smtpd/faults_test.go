@@ -549,7 +549,7 @@ func TestLoginThatHasToWait(t *testing.T) {
 	c.expect("220*")
 	c.say("EHLO c", "250*")
 	for range 5 {
-		c.say("AUTH PLAIN "+b64("\x00slowed@example.test\x00secret"), "454 4.7.0 Too many failed logins from your address, try again in some minutes")
+		c.say("AUTH PLAIN "+b64("\x00slowed@example.test\x00secret"), "454 4.7.0 Too many failed logins from your IP address, try again in a few minutes")
 	}
 }
 

@@ -26,7 +26,7 @@ func TestSpacesBeforeAPath(t *testing.T) {
 	c := r.hello()
 	c.say("MAIL   FROM:<x@remote.example> BODY=BINARYMIME", "250 2.1.0*")
 	c.say("RCPT \t TO: <alice@example.test>", "250 2.1.5*")
-	c.say("DATA", "503 5.5.1 A message of BODY=BINARYMIME*")
+	c.say("DATA", "503 5.5.1 BODY=BINARYMIME requires BDAT")
 	c.bdatOnly("a: b\r\n\r\nx", "250*")
 	if got := r.one().msg.EnvelopeFrom; got != "x@remote.example" {
 		t.Errorf("the sender is %q", got)

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 )
@@ -50,13 +51,13 @@ func (s *intake) ready() error {
 	case errors.Is(err, store.ErrNoSpace):
 		return replyTo(err)
 	}
-	return reply(421, 4, 3, 2, s.srv.cfg.Hostname+" Not accepting mail just now, closing connection")
+	return reply(421, 4, 3, 2, s.srv.cfg.Hostname+" Temporarily not accepting mail, closing connection")
 }
 
 func (s *intake) sender(t *transaction, path smtp.Address) error {
 	switch {
 	case s.mail != nil:
-		return reply(503, 5, 5, 1, "A message is under way already") // RFC 5321 §4.1.1.2
+		return reply(503, 5, 5, 1, "Mail transaction already in progress") // RFC 5321 §4.1.1.2
 	case s.srv.cfg.Mode.submits() && !s.authed:
 		return reply(530, 5, 7, 0, "Authentication required") // RFC 4954 §6
 	}
@@ -79,7 +80,7 @@ func (s *intake) sender(t *transaction, path smtp.Address) error {
 		return err
 	}
 	if path.Domain == "" {
-		return reply(501, 5, 1, 7, "A sender needs a domain")
+		return reply(501, 5, 1, 7, "Sender address must have a domain")
 	}
 	t.from = path
 	if s.authed {
@@ -92,7 +93,7 @@ func (s *intake) sender(t *transaction, path smtp.Address) error {
 func (s *intake) stranger() bool { return s.srv.cfg.Mode == MX && !s.trusted }
 
 // client is what a stranger's messages are counted by.
-func (s *intake) client() string { return prefixOf(s.remote).String() }
+func (s *intake) client() string { return ratelimit.Network(s.remote).String() }
 
 // account is what a user's recipients are counted by.
 func (s *intake) account() string { return strconv.FormatUint(uint64(s.who.Account), 10) }
@@ -112,7 +113,7 @@ func (s *intake) charge(t *transaction) error {
 // plain refuses a path that was written in UTF-8 without SMTPUTF8 (RFC 6531 §3.5).
 func (s *intake) plain(utf8 bool) error {
 	if !utf8 && !s.pathASCII {
-		return reply(553, 5, 6, 7, "An address that is not ASCII needs SMTPUTF8")
+		return reply(553, 5, 6, 7, "Non-ASCII addresses require SMTPUTF8")
 	}
 	return nil
 }
@@ -125,7 +126,7 @@ func (s *intake) owns(a smtp.Address, what string) error {
 	case err != nil:
 		return replyTo(err)
 	case !ok:
-		return reply(553, 5, 7, 1, what+" names "+asciiPath(a.Wire(false))+", and "+asciiPath(s.who.Address)+" may not send as that")
+		return reply(553, 5, 7, 1, what+" names "+asciiPath(a.Wire(false))+", and "+asciiPath(s.who.Address)+" is not allowed to send as that address")
 	}
 	return nil
 }

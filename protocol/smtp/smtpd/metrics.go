@@ -20,11 +20,11 @@ func NewMetrics() *Metrics {
 	return &Metrics{
 		Connections: prometheus.NewGaugeVec(prometheus.GaugeOpts{Namespace: "quorumail", Subsystem: "smtp", Name: "connections",
 			Help: "Open connections."}, []string{"mode"}),
-		Refused:    counter("refused_connections_total", "Connections refused at the greeting.", "mode", "reason"),
-		Messages:   counter("messages_total", "Messages by how they were answered.", "mode", "result"),
-		Judged:     counter("judged_messages_total", "Messages by what the checks said.", "mode", "verdict"),
-		Recipients: counter("recipients_total", "Recipients by how they were answered.", "mode", "result"),
-		Logins:     counter("logins_total", "Logins by how they were answered.", "mode", "result"),
+		Refused:    counter("refused_connections_total", "Connections rejected before the greeting, by reason.", "mode", "reason"),
+		Messages:   counter("messages_total", "Messages, by result.", "mode", "result"),
+		Judged:     counter("judged_messages_total", "Messages, by filtering verdict.", "mode", "verdict"),
+		Recipients: counter("recipients_total", "Recipients, by result.", "mode", "result"),
+		Logins:     counter("logins_total", "Login attempts, by result.", "mode", "result"),
 	}
 }
 

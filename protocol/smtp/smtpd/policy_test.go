@@ -68,7 +68,7 @@ func TestVerifyForUsers(t *testing.T) {
 		}
 		c.say("VRFY Alice@example.test", "250 2.1.5 <Alice@example.test>")
 		c.say("VRFY <team@example.test>", "250 2.1.5 <team@example.test>")
-		c.say("VRFY forward@example.test", "251 2.1.5 Mail is passed on to <f@elsewhere.example>")
+		c.say("VRFY forward@example.test", "251 2.1.5 Will forward to <f@elsewhere.example>")
 		c.say("VRFY nobody@example.test", "550 5.1.1*")
 		c.say("VRFY x@elsewhere.example", "252*")
 		c.say("VRFY alice", "501*")

@@ -28,7 +28,7 @@ func (s *intake) addRecipient(name string, path smtp.Address, opts *gosmtp.RcptO
 	err := s.recipient(name, path, opts)
 	s.srv.cfg.Metrics.Recipients.WithLabelValues(s.srv.cfg.Mode.String(), result(err)).Inc()
 	if err != nil {
-		s.log.Info("recipient refused", "msg", s.queueID(), "recipient", path, "err", err)
+		s.log.Info("recipient rejected", "msg", s.queueID(), "recipient", path, "err", err)
 	}
 	return err
 }
@@ -36,7 +36,7 @@ func (s *intake) addRecipient(name string, path smtp.Address, opts *gosmtp.RcptO
 func (s *intake) recipient(name string, path smtp.Address, opts *gosmtp.RcptOptions) error {
 	t := s.mail
 	if t == nil {
-		return reply(503, 5, 5, 1, "MAIL comes first")
+		return reply(503, 5, 5, 1, "Send MAIL first")
 	}
 	if len(t.recipients) >= s.counts.Recipients {
 		return errNoMore
@@ -61,7 +61,7 @@ func (s *intake) recipient(name string, path smtp.Address, opts *gosmtp.RcptOpti
 	carried := r.carried()
 	switch {
 	case len(r.orcpt) > maxORCPTBytes || !utf8.ValidString(r.orcpt) || strings.ContainsFunc(r.orcpt, unicode.IsControl):
-		return reply(501, 5, 5, 4, "ORCPT is too long, or no readable text") // it goes on, into notices and onto screens
+		return reply(501, 5, 5, 4, "ORCPT is too long or not printable") // it goes on, into notices and onto screens
 	case r.count() > state.MaxTargets || carried > maxCarriedBytes:
 		return errGroupSize
 	case t.boxes+r.count() > state.MaxTargets || t.carried+carried > maxCarriedBytes:
@@ -84,7 +84,7 @@ func (s *intake) resolve(path smtp.Address, utf8 bool) ([]state.Recipient, error
 	defer cancel()
 	switch {
 	case path.IsNull():
-		return nil, reply(501, 5, 1, 3, "A recipient is needed")
+		return nil, reply(501, 5, 1, 3, "Recipient address required")
 	case path.Domain == "":
 		return s.srv.cfg.Resolver.Postmaster(ctx)
 	}
@@ -109,7 +109,7 @@ func (s *intake) mayRelay() bool { return s.authed || s.trusted }
 func (s *intake) elsewhere(ctx context.Context, address string) error {
 	a, err := smtp.ParseAddress(address)
 	if err != nil {
-		return reply(550, 5, 1, 3, "The address that this one leads to cannot be read")
+		return reply(550, 5, 1, 3, "Recipient expands to an invalid address")
 	}
 	err = s.srv.cfg.Resolver.Elsewhere(ctx, a)
 	switch {

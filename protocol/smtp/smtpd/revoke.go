@@ -11,7 +11,7 @@ import (
 // them.
 func (s *Server) EndSessions(account store.AccountID) {
 	s.logins.Revoke(account, func(w *wire) {
-		w.sayGoodbye("421 4.7.0 " + s.cfg.Hostname + " This login is no longer good, closing connection")
+		w.sayGoodbye("421 4.7.0 " + s.cfg.Hostname + " Your password or account was changed, closing connection")
 	})
 }
 

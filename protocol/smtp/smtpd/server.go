@@ -4,16 +4,15 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net"
-	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	gosmtp "github.com/emersion/go-smtp"
 
+	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/store"
 )
@@ -52,7 +51,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	s.mu.Lock()
 	if s.plain != nil {
 		s.mu.Unlock()
-		return fmt.Errorf("smtpd: Serve was called twice: %w", store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "smtpd: Serve was called twice")
 	}
 	s.plain, s.secure = newFeed(l.Addr()), newFeed(l.Addr())
 	s.mu.Unlock()
@@ -60,11 +59,15 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	var libraries, greeters sync.WaitGroup
 	libraries.Go(func() { _ = plain.Serve(s.plain) })   // ends with the feed, which has no other error
 	libraries.Go(func() { _ = secure.Serve(s.secure) }) // likewise
-	stop := context.AfterFunc(ctx, func() { _ = l.Close() })
-	defer stop()
 
-	err := s.accept(ctx, base, l, &greeters)
-	_ = l.Close() // a second time where ctx ended
+	err := ratelimit.Accept(ctx, l, s.cfg.Logger.With("pkg", "smtpd"), func(conn net.Conn) {
+		w := newWire(s, base, conn)
+		if reason := s.admit(w); reason != "" {
+			s.refuse(w, reason)
+			return
+		}
+		greeters.Go(func() { s.greet(w) })
+	})
 	s.drain(&greeters)
 	grace, cancel := context.WithTimeout(base, s.cfg.Limits.Drain)
 	defer cancel()
@@ -86,40 +89,6 @@ func (s *Server) library(offer *tls.Config, auth bool) *gosmtp.Server {
 	srv.AllowInsecureAuth = auth
 	srv.ErrorLog = slog.NewLogLogger(s.cfg.Logger.With("pkg", "smtpd").Handler(), slog.LevelWarn)
 	return srv
-}
-
-// accept runs until ctx ends or the listener breaks.
-func (s *Server) accept(ctx, base context.Context, l net.Listener, greeters *sync.WaitGroup) error {
-	var pause time.Duration
-	for {
-		conn, err := l.Accept()
-		if ctx.Err() != nil {
-			if err == nil {
-				_ = conn.Close()
-			}
-			return nil
-		}
-		if err != nil {
-			if errors.Is(err, net.ErrClosed) {
-				return fmt.Errorf("accept on %v: %w", l.Addr(), err)
-			}
-			// Out of descriptors or the like: it passes.
-			pause = min(max(2*pause, 5*time.Millisecond), time.Second)
-			s.cfg.Logger.Warn("accept", "pkg", "smtpd", "err", err, "pause", pause)
-			select {
-			case <-time.After(pause):
-			case <-ctx.Done():
-			}
-			continue
-		}
-		pause = 0
-		w := newWire(s, base, conn)
-		if reason := s.admit(w); reason != "" {
-			s.refuse(w, reason)
-			continue
-		}
-		greeters.Go(func() { s.greet(w) })
-	}
 }
 
 // admit counts the connection, or says which limit it meets.
@@ -175,7 +144,7 @@ func (s *Server) greet(w *wire) {
 	to := s.plain
 	if s.implicitTLS(w.conn) {
 		if err := w.handshake(); err != nil {
-			w.log.Info("tls refused", "remote", w.remote, "err", err)
+			w.log.Info("TLS handshake failed", "remote", w.remote, "err", err)
 			w.abort()
 			_ = w.close()
 			return
@@ -186,7 +155,7 @@ func (s *Server) greet(w *wire) {
 	if err := s.cfg.Store.Ready(); err != nil && !errors.Is(err, store.ErrNoSpace) {
 		s.cfg.Metrics.Refused.WithLabelValues(s.cfg.Mode.String(), "not ready").Inc()
 		w.log.Info("connection refused", "remote", w.remote, "reason", "not ready", "err", err)
-		w.say("421 4.3.2 " + s.cfg.Hostname + " Not accepting mail just now, try again later")
+		w.say("421 4.3.2 " + s.cfg.Hostname + " Temporarily not accepting mail, try again later")
 		_ = w.close()
 		return
 	}
@@ -229,7 +198,7 @@ func (s *Server) drain(greeters *sync.WaitGroup) {
 			expired++
 			s.cut.CompareAndSwap(0, int64(len(open)))
 			deadline.Reset(s.cfg.Limits.Drain)
-			s.cfg.Logger.Warn("closing connections that did not end", "pkg", "smtpd", "mode", s.cfg.Mode.String(), "connections", len(open), "cut", expired > 1)
+			s.cfg.Logger.Warn("connections failed to finish before the shutdown timeout, closing them", "pkg", "smtpd", "mode", s.cfg.Mode.String(), "connections", len(open), "cut", expired > 1)
 		case <-tick.C:
 		}
 	}
@@ -248,16 +217,6 @@ func (s *Server) open() []*wire {
 		list = append(list, w)
 	}
 	return list
-}
-
-// prefixOf is the client that an address stands for: an IPv6 client has a /64 of its own.
-func prefixOf(a netip.Addr) netip.Prefix {
-	bits := a.BitLen()
-	if a.Is6() {
-		bits = 64
-	}
-	p, _ := a.Prefix(bits) // fails only for the zero address, which then stands for itself
-	return p
 }
 
 // feed is a listener whose connections are put into it.

@@ -15,7 +15,7 @@ const spoolBlockBytes = 32 << 10
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-var errSpoolDamaged = errors.New("the disk gives back other bytes than were written")
+var errSpoolDamaged = errors.New("spool file is corrupt: the data read differs from the data written")
 
 // spoolFile is a file without a name that gives back what was written, or an error. What is read from it gets its digest only afterwards, so a
 // bit that the disk flipped here would be stored on all nodes as if it had been sent.

@@ -9,14 +9,14 @@ import (
 )
 
 // sayUnverified: RFC 5321 §3.5.3: it is neither known to be good nor to be bad.
-const sayUnverified = "252 2.5.0 It is not known whether that address is good; send to it and see"
+const sayUnverified = "252 2.5.0 Cannot verify the address now, but will attempt delivery"
 
 // vrfy is the reply to a user's VRFY (RFC 5321 §3.5.1).
 func (s *session) vrfy(arg string) string {
 	arg = strings.TrimSuffix(strings.TrimSuffix(arg, " SMTPUTF8"), " smtputf8") // RFC 6531 §3.7.4.2
 	path, rest, err := smtp.ParsePath("<" + strings.TrimSuffix(strings.TrimPrefix(arg, "<"), ">") + ">")
 	if err != nil || rest != "" || path.IsNull() {
-		return "501 5.1.3 That is no address"
+		return "501 5.1.3 Invalid address"
 	}
 	if path.Domain == "" {
 		return sayUnverified
@@ -30,7 +30,7 @@ func (s *session) vrfy(arg string) string {
 	case err != nil:
 		return sayUnverified
 	case len(boxes) == 1 && boxes[0].Remote:
-		return "251 2.1.5 Mail is passed on to <" + asciiPath(boxes[0].Address) + ">"
+		return "251 2.1.5 Will forward to <" + asciiPath(boxes[0].Address) + ">"
 	}
 	return "250 2.1.5 <" + asciiPath(path.String()) + ">"
 }

@@ -358,8 +358,8 @@ func (w *wire) abort() {
 func (w *wire) startTLS() error {
 	if w.br.Buffered() > 0 {
 		// RFC 3207 §6: what came in the clear must not count as said under TLS.
-		w.say("503 5.5.1 Nothing may follow STARTTLS before the handshake, closing connection")
-		return errors.New("commands were sent together with STARTTLS")
+		w.say("503 5.5.1 Commands cannot be pipelined after STARTTLS, closing connection")
+		return errors.New("commands were pipelined after STARTTLS")
 	}
 	w.say("220 2.0.0 Ready to start TLS")
 	if err := w.flush(); err != nil {
@@ -405,7 +405,7 @@ func (s *side) Read(b []byte) (n int, err error) {
 	defer func() {
 		// The library guards what it calls for a command, not what reads one.
 		if fault := recover(); fault != nil {
-			s.wire.log.Error("panic", "remote", s.wire.remote, "fault", fault, "stack", string(debug.Stack()))
+			s.wire.log.Error("session failed with a panic", "remote", s.wire.remote, "fault", fault, "stack", string(debug.Stack()))
 			s.wire.say("421 4.3.0 Internal error, closing connection")
 			s.wire.readErr, s.wire.linger = io.EOF, true
 			n, err = 0, io.EOF

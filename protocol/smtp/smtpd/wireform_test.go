@@ -375,7 +375,7 @@ func TestBouncesToReturnAddresses(t *testing.T) {
 	c := r.hello()
 	for i, from := range []string{"<>", "<x@remote.example>"} {
 		c.say("MAIL FROM:"+from, "250*")
-		c.say("RCPT TO:<SRS0=forged=bb=far.test=an@example.test>", "550 5.1.1 *not made here*")
+		c.say("RCPT TO:<SRS0=forged=bb=far.test=an@example.test>", "550 5.1.1 Invalid SRS return address")
 		c.say("RCPT TO:<SRS0=passed=bb=far.test=an@example.test>", "550 5.1.1 *expired*21 days*")
 		c.say("RCPT TO:<SRS0=aaaaaa=bb=far.test=an@example.test>", "250*")
 		c.data(plainMessage, "250 2.6.0 * queued")

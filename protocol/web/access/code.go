@@ -3,7 +3,6 @@ package access
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -11,8 +10,8 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 const recoveryCodes = 10
@@ -20,16 +19,19 @@ const recoveryCodes = 10
 // The throttle counts by address, which does not stop somebody with many addresses from trying a million codes. So tries are counted for the
 // account, too. Only who knows the password can use them up, and a new password, a passkey or a recovery code gets the owner in all the same.
 const (
-	triesKind    = "second-factor-tries"
 	maxCodeTries = 30
 	triesTime    = 24 * time.Hour
 )
 
-// forgivenKind counts, for each UTC day, the wrong codes that the owner's logins have cleared.
-const forgivenKind = "second-factor-forgiven"
+var (
+	// codeTries counts the codes that were tried, by password stamp.
+	codeTries = record.Strings("second-factor-tries", triesTime)
+	// forgivenTries counts the wrong codes that the owner's logins have cleared, by UTC day.
+	forgivenTries = record.Strings("second-factor-forgiven", triesTime)
+)
 
 // ErrCodesBarred means that too many codes were wrong in a row, from whatever addresses.
-var ErrCodesBarred = errors.New("too many wrong codes: use a passkey or a recovery code, or wait for a day")
+var ErrCodesBarred = errors.New("too many wrong codes: use a passkey or a recovery code, or try again in 24 hours")
 
 // LogInByCode ends a login with a code of the authenticator app, or a recovery code. store.ErrDenied, store.ErrTooMany, ErrExpired, ErrCodesBarred.
 func (k *Keeper) LogInByCode(ctx context.Context, c Client, ticketText, code string) (step Step, err error) {
@@ -62,20 +64,18 @@ func (k *Keeper) byTOTP(ctx context.Context, c Client, t ticket, code string) (S
 
 // countTry comes before the look at a code, so that tries at the same moment cannot slip through.
 func (k *Keeper) countTry(ctx context.Context, t ticket) (tries int64, err error) {
-	err = k.change(ctx, func(v *state.View, op *storepb.ChangeMemos) error {
+	err = k.change(ctx, func(v *state.View) ([]record.Change, error) {
 		if _, err := factorsOf(v, t); err != nil {
-			return err
+			return nil, err
 		}
-		m, err := v.Memo(t.Login.Account, triesKind, []byte(t.Login.Stamp))
+		row, err := codeTries.Get(v, t.Login.Account, t.Login.Stamp)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if tries = countOf(m) + 1; tries > maxCodeTries {
-			return ErrCodesBarred
+		if tries = countOf(row) + 1; tries > maxCodeTries {
+			return nil, ErrCodesBarred
 		}
-		op.Changes = append(op.Changes, &storepb.MemoChange{Account: uint64(t.Login.Account), Kind: triesKind, Key: []byte(t.Login.Stamp),
-			Add: []int64{1}, KeepMs: uint64(triesTime.Milliseconds()), IfRevision: new(m.GetRevision())})
-		return nil
+		return []record.Change{codeTries.Save(row).Add(1)}, nil
 	})
 	return tries, err
 }
@@ -84,7 +84,7 @@ func (k *Keeper) byRecoveryCode(ctx context.Context, c Client, t ticket, code st
 	step, err := k.finish(ctx, c, t, func(f *factors) error {
 		i := slices.IndexFunc(f.RecoveryCodes, func(stored string) bool { return sasl.MatchesRandom(stored, strings.TrimSpace(code)) })
 		if i < 0 {
-			return denied("the recovery code is wrong or was used")
+			return denied("the recovery code is wrong or already used")
 		}
 		f.RecoveryCodes = slices.Delete(f.RecoveryCodes, i, i+1)
 		return nil
@@ -97,58 +97,59 @@ func (k *Keeper) byRecoveryCode(ctx context.Context, c Client, t ticket, code st
 
 // finish makes a session, in one command with what spend notes of the factor that was used.
 func (k *Keeper) finish(ctx context.Context, c Client, t ticket, spend func(*factors) error) (step Step, err error) {
-	err = k.change(ctx, func(v *state.View, op *storepb.ChangeMemos) error {
+	err = k.change(ctx, func(v *state.View) ([]record.Change, error) {
 		f, err := factorsOf(v, t)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		lastStep := f.LastStep // changes only when a code of the authenticator app is spent
 		if err := spend(f); err != nil {
-			return err
+			return nil, err
 		}
-		if step, err = k.openSession(v, op, t.Login, c); err != nil {
-			return err
+		var opened []record.Change
+		if step, opened, err = k.openSession(v, t.Login, c); err != nil {
+			return nil, err
 		}
-		if err := k.forgiveTries(v, op, t.Login, f.LastStep != lastStep); err != nil {
-			return err
-		}
-		return f.save(op)
+		forgiven, err := k.forgiveTries(v, t.Login, f.LastStep != lastStep)
+		return append(slices.Concat(opened, forgiven), f.save()), err
 	})
 	return step, err
 }
 
-// forgiveTries adds to a login's command the clearing of wrong codes. It clears at most
+// forgiveTries returns the changes that clear wrong codes at a login. It clears at most
 // maxCodeTries a day, or each login of the owner would give a guesser new tries. counted says that
 // the login itself was counted as a try.
-func (k *Keeper) forgiveTries(v *state.View, op *storepb.ChangeMemos, l Login, counted bool) error {
-	tries, err := v.Memo(l.Account, triesKind, []byte(l.Stamp))
-	if err != nil || tries == nil {
-		return err
+func (k *Keeper) forgiveTries(v *state.View, l Login, counted bool) ([]record.Change, error) {
+	tries, err := codeTries.Get(v, l.Account, l.Stamp)
+	if err != nil || !tries.Exists() {
+		return nil, err
 	}
-	today := []byte(k.cfg.Now().UTC().Format(time.DateOnly))
-	forgiven, err := v.Memo(l.Account, forgivenKind, today)
+	today := k.cfg.Now().UTC().Format(time.DateOnly)
+	forgiven, err := forgivenTries.Get(v, l.Account, today)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	wrong, keepMs := countOf(tries), uint64(triesTime.Milliseconds())
+	wrong := countOf(tries)
 	if counted {
 		wrong--
 	}
 	cleared := min(wrong, maxCodeTries-countOf(forgiven))
-	op.Changes = append(op.Changes, &storepb.MemoChange{Account: uint64(l.Account), Kind: triesKind, Key: []byte(l.Stamp),
-		Remove: cleared == wrong, Add: []int64{wrong - cleared - countOf(tries)}, KeepMs: keepMs})
-	if cleared > 0 {
-		op.Changes = append(op.Changes, &storepb.MemoChange{Account: uint64(l.Account), Kind: forgivenKind, Key: today, Add: []int64{cleared}, KeepMs: keepMs})
+	changes := []record.Change{codeTries.Delete(l.Account, l.Stamp)}
+	if cleared != wrong {
+		changes[0] = codeTries.Put(l.Account, l.Stamp, "").Add(wrong - cleared - countOf(tries))
 	}
-	return nil
+	if cleared > 0 {
+		changes = append(changes, forgivenTries.Put(l.Account, today, "").Add(cleared))
+	}
+	return changes, nil
 }
 
-// countOf returns the first count of a memo, or 0 if there is none.
-func countOf(m *storepb.Memo) int64 {
-	if len(m.GetCounts()) == 0 {
+// countOf returns the first counter of a record, or 0 if there is none.
+func countOf(row record.Row[string]) int64 {
+	if len(row.Counts) == 0 {
 		return 0
 	}
-	return int64(m.Counts[0])
+	return int64(row.Counts[0])
 }
 
 // RenewRecoveryCodes replaces the recovery codes. They cannot be shown again. store.ErrInvalid without a second factor.
@@ -158,16 +159,16 @@ func (k *Keeper) RenewRecoveryCodes(ctx context.Context, account store.AccountID
 		codes[i] = sasl.NewAppPassword()
 		hashes[i] = sasl.HashRandom(codes[i])
 	}
-	return codes, k.change(ctx, func(v *state.View, op *storepb.ChangeMemos) error {
+	return codes, k.change(ctx, func(v *state.View) ([]record.Change, error) {
 		f, err := loadFactors(v, account)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if !f.on() {
-			return fmt.Errorf("recovery codes are for accounts with a second factor: %w", store.ErrInvalid)
+			return nil, store.Errorf(store.ErrInvalid, "recovery codes require two-factor authentication")
 		}
 		f.RecoveryCodes = hashes
-		return f.save(op)
+		return []record.Change{f.save()}, nil
 	})
 }
 

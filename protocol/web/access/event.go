@@ -2,9 +2,9 @@ package access
 
 import (
 	"context"
-	"fmt"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -21,29 +21,22 @@ const (
 	CodesGuessed
 )
 
-var subjects = [...]struct{ en, vi string }{
-	PasswordChanged:  {"Your password was changed", "Mật khẩu của bạn đã được đổi"},
-	ProgramAdded:     {"An app password or a token was made", "Đã tạo một mật khẩu ứng dụng hoặc mã truy cập"},
-	FactorAdded:      {"A second factor was added", "Đã thêm một cách xác minh hai bước"},
-	FactorRemoved:    {"A second factor was removed", "Đã gỡ một cách xác minh hai bước"},
-	RecoveryCodeUsed: {"Somebody logged in with a recovery code", "Có người đã đăng nhập bằng mã khôi phục"},
-	CodesGuessed:     {"Somebody gave your password and many wrong codes", "Có người nhập đúng mật khẩu của bạn nhưng sai mã xác minh nhiều lần"},
+var subjects = [...]i18n.Message{
+	PasswordChanged:  i18n.New("security-event.password-changed", "Your password was changed"),
+	ProgramAdded:     i18n.New("security-event.credential-created", "An app password or API token was created"),
+	FactorAdded:      i18n.New("security-event.factor-added", "A two-factor authentication method was added"),
+	FactorRemoved:    i18n.New("security-event.factor-removed", "A two-factor authentication method was removed"),
+	RecoveryCodeUsed: i18n.New("security-event.recovery-code-used", "A recovery code was used to log in"),
+	CodesGuessed:     i18n.New("security-event.codes-guessed", "Someone entered your password and many wrong verification codes"),
 }
 
-const (
-	bodyEN = "%s.\nAccount: %s\n\nIf you did this or asked for it, all is well. If not, open Settings > Security on the mail page, change your password, " +
-		"remove what you do not know, and tell your administrator.\n"
-	bodyVI = "%s.\nTài khoản: %s\n\nNếu chính bạn đã làm hoặc yêu cầu việc này thì bạn không cần làm gì thêm. Nếu không, hãy mở Cài đặt > Bảo mật trên trang thư, " +
-		"đổi mật khẩu, gỡ những mục bạn không nhận ra và báo cho quản trị viên.\n"
-)
-
-// Letter says it in the language "vi", or else in English.
+// Letter returns the notification in a language such as "vi", or in English if there is no
+// translation.
 func (e Event) Letter(language, address string) (subject, body string) {
-	subject, body = subjects[e].en, bodyEN
-	if language == "vi" {
-		subject, body = subjects[e].vi, bodyVI
-	}
-	return subject, fmt.Sprintf(body, subject, address)
+	text := i18n.New("security-event.body", "%s.\nAccount: %s\n\nIf you did this or asked for it, no action is needed. "+
+		"Otherwise, open Settings > Security in webmail, change your password, remove anything that you do not recognise, "+
+		"and tell your administrator.\n", subjects[e], address)
+	return subjects[e].In(language), text.In(language)
 }
 
 // Memo goes with the letter, and refuses a second one of the kind within a minute: no quota bounds these letters.

@@ -3,13 +3,12 @@ package access
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // factors are the second factors of an account, in one memo.
@@ -25,29 +24,26 @@ type factors struct {
 	revision uint64
 }
 
-const factorsKind = "second-factor"
+var factorTable = record.Table[factors]{Kind: "second-factor"}
 
 // HasSecondFactor tells whether an account's own password is not enough to log in.
 func HasSecondFactor(v *state.View, account store.AccountID) (bool, error) {
-	m, err := v.Memo(account, factorsKind, nil)
+	m, err := v.Memo(account, factorTable.Kind, nil)
 	return m != nil, err
 }
 
 func loadFactors(v *state.View, account store.AccountID) (*factors, error) {
-	m, err := v.Memo(account, factorsKind, nil)
-	f := &factors{account: account, revision: m.GetRevision()}
-	if err != nil || m == nil {
-		return f, err
-	}
-	return f, json.Unmarshal(m.Value, f)
+	row, err := factorTable.Get(v, account, "")
+	row.Value.account, row.Value.revision = account, row.Revision
+	return &row.Value, err
 }
 
-// save makes a command depend on the factors being as they were read.
-func (f *factors) save(op *storepb.ChangeMemos) (err error) {
-	c := &storepb.MemoChange{Account: uint64(f.account), Kind: factorsKind, IfRevision: &f.revision, Remove: !f.on()}
-	c.Value, err = json.Marshal(f)
-	op.Changes = append(op.Changes, c)
-	return err
+// save returns the change that stores the factors, unless they have changed since they were read.
+func (f *factors) save() record.Change {
+	if !f.on() {
+		return factorTable.Delete(f.account, "").IfRevision(f.revision)
+	}
+	return factorTable.Put(f.account, "", *f).IfRevision(f.revision)
 }
 
 func (f *factors) on() bool { return f.TOTP != nil || len(f.Passkeys) > 0 }
@@ -67,31 +63,29 @@ func (f *factors) kinds() (kinds []string) {
 
 // changeFactors saves what edit has changed, and tells the owner. The first factor ends, in the same command, whatever else got in by the password alone.
 func (k *Keeper) changeFactors(ctx context.Context, l Login, e Event, edit func(*factors) (changed bool, err error)) error {
-	plan := func(v *state.View, op *storepb.ChangeMemos) error {
+	apply := func(v *state.View) ([]record.Change, error) {
 		f, err := loadFactors(v, l.Account)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		wasOn := f.on()
 		if changed, err := edit(f); err != nil || !changed {
-			return cmp.Or(err, errUnchanged)
+			return nil, cmp.Or(err, errUnchanged)
 		}
-		if !wasOn {
-			op.Revoke = uint64(l.Account)
-			if err := RemoveSessions(v, op, l.Account, l.Session); err != nil {
-				return err
-			}
+		if wasOn {
+			return []record.Change{f.save()}, nil
 		}
-		return f.save(op)
+		changes, err := otherSessions(v, l.Account, l.Session)
+		return append(changes, f.save().Revoke()), err
 	}
-	err := k.Telling(ctx, l, e, func(ctx context.Context) error { return k.change(ctx, plan) })
+	err := k.Telling(ctx, l, e, func(ctx context.Context) error { return k.change(ctx, apply) })
 	if errors.Is(err, errUnchanged) {
 		return nil
 	}
 	return err
 }
 
-var errUnchanged = errors.New("the factors are so already")
+var errUnchanged = errors.New("two-factor settings are unchanged")
 
 // RemoveFactor removes a passkey by its id, or the authenticator app by "totp". The recovery codes go with the last factor.
 func (k *Keeper) RemoveFactor(ctx context.Context, l Login, id string) error {

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -45,6 +45,8 @@ const (
 	sessions grantKind = "web-session"
 	tokens   grantKind = "web-token"
 )
+
+func (kind grantKind) table() record.Table[grant] { return record.Table[grant]{Kind: string(kind)} }
 
 const (
 	// maxGrants of each kind can an account have.
@@ -86,24 +88,22 @@ func (k *Keeper) bySecret(ctx context.Context, kind grantKind, remote netip.Addr
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
 		// If this fails, the next request tries again. It is no reason to keep somebody from reading.
-		_ = k.changeOnce(ctx, func(_ *state.View, op *storepb.ChangeMemos) error { return k.saveGrant(op, kind, l.Account, g) })
+		_ = k.changeOnce(ctx, func(*state.View) ([]record.Change, error) { return k.saveGrant(kind, l.Account, g), nil })
 	}
 	return l, err
 }
 
 // admit finds a grant that is good now.
 func (k *Keeper) admit(v *state.View, kind grantKind, account store.AccountID, id string) (Login, grant, error) {
-	m, err := v.Memo(account, string(kind), []byte(id))
+	row, err := kind.table().Get(v, account, id)
 	if err != nil {
 		return Login{}, grant{}, err
 	}
-	if m == nil {
-		return Login{}, grant{}, denied("there is no such session or token")
+	if !row.Exists() {
+		return Login{}, grant{}, denied("unknown session or token")
 	}
-	g, err := decodeGrant(m)
-	if err != nil {
-		return Login{}, grant{}, err
-	}
+	g := row.Value
+	g.revision = row.Revision
 	l, err := owner(v, account)
 	switch {
 	case err != nil:
@@ -118,53 +118,43 @@ func (k *Keeper) admit(v *state.View, kind grantKind, account store.AccountID, i
 	return l, g, nil
 }
 
-func decodeGrant(m *storepb.Memo) (grant, error) {
-	g := grant{revision: m.Revision}
-	err := json.Unmarshal(m.Value, &g)
-	return g, err
-}
-
-// saveGrant depends on the grant being as it was read, so that one which was ended meanwhile does not come back.
-func (k *Keeper) saveGrant(op *storepb.ChangeMemos, kind grantKind, account store.AccountID, g grant) (err error) {
-	c := &storepb.MemoChange{Account: uint64(account), Kind: string(kind), Key: []byte(g.ID), IfRevision: &g.revision}
+// saveGrant returns the change that stores a grant. It is conditional, so that a grant that was
+// revoked since it was read does not come back.
+func (k *Keeper) saveGrant(kind grantKind, account store.AccountID, g grant) []record.Change {
+	c := kind.table().Put(account, g.ID, g).IfRevision(g.revision)
 	if kind == sessions {
-		c.KeepMs = uint64(k.cfg.IdleTime(g.Remembered).Milliseconds())
+		c = c.ExpireAfter(k.cfg.IdleTime(g.Remembered))
 	}
-	c.Value, err = json.Marshal(g)
-	op.Changes = append(op.Changes, c)
-	return err
+	return []record.Change{c}
 }
 
-func (kind grantKind) remove(op *storepb.ChangeMemos, account store.AccountID, id string) {
-	op.Changes = append(op.Changes, &storepb.MemoChange{Account: uint64(account), Kind: string(kind), Key: []byte(id), Remove: true})
-}
-
-// list has the last used first.
+// list returns an account's grants for reading, the most recently used first.
 func (kind grantKind) list(v *state.View, account store.AccountID) (list []grant, err error) {
-	var damage error
-	err = v.EachMemo(account, string(kind), nil, func(_ []byte, m *storepb.Memo) bool {
-		var g grant
-		g, damage = decodeGrant(m)
-		list = append(list, g)
-		return damage == nil
+	err = kind.table().Each(v, account, "", func(row record.Row[grant]) bool {
+		list = append(list, row.Value)
+		return true
 	})
 	slices.SortStableFunc(list, func(a, b grant) int { return b.LastUsed.Compare(a.LastUsed) })
-	return list, errors.Join(err, damage)
+	return list, err
 }
 
-// Revoke ends sessions and tokens by their ids. An id that none has is no error.
+// Revoke ends sessions and tokens by their ids. An unknown id is not an error.
 func (k *Keeper) Revoke(ctx context.Context, account store.AccountID, ids ...string) error {
 	named := func(id string) bool { return slices.Contains(ids, id) }
-	return k.change(ctx, func(v *state.View, op *storepb.ChangeMemos) error {
-		return errors.Join(sessions.removeIf(v, op, account, named), tokens.removeIf(v, op, account, named))
+	return k.change(ctx, func(v *state.View) ([]record.Change, error) {
+		ofSessions, err := sessions.deleteIf(v, account, named)
+		ofTokens, errTokens := tokens.deleteIf(v, account, named)
+		return append(ofSessions, ofTokens...), errors.Join(err, errTokens)
 	})
 }
 
-func (kind grantKind) removeIf(v *state.View, op *storepb.ChangeMemos, account store.AccountID, meant func(id string) bool) error {
-	return v.EachMemo(account, string(kind), nil, func(id []byte, _ *storepb.Memo) bool {
-		if meant(string(id)) {
-			kind.remove(op, account, string(id))
+// deleteIf does not decode the grants, so that a damaged one can be revoked too.
+func (kind grantKind) deleteIf(v *state.View, account store.AccountID, match func(id string) bool) (changes []record.Change, err error) {
+	err = v.EachMemo(account, string(kind), nil, func(id []byte, _ *storepb.Memo) bool {
+		if match(string(id)) {
+			changes = append(changes, kind.table().Delete(account, string(id)))
 		}
 		return true
 	})
+	return changes, err
 }

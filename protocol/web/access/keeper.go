@@ -7,7 +7,9 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -53,13 +55,10 @@ type Sealer interface {
 
 var (
 	// ErrExpired is a login that took too long, or whose ticket was used: it has to begin again.
-	ErrExpired = errors.New("this step has expired or was done already: begin again")
+	ErrExpired = errors.New("this step has expired or was already completed: start again")
 	// ErrUpgrading is the answer while some node may run a program that knows nothing of sessions and second factors.
-	ErrUpgrading = fmt.Errorf("the cluster is being upgraded, until quorumail upgrade finish: %w", store.ErrUnavailable)
+	ErrUpgrading = i18n.Errorf(store.ErrUnavailable, "web-access.upgrading", "the cluster is being upgraded: try again after quorumail upgrade finish")
 )
-
-// since is the version of commands from which every node honours second factors.
-const since = 7
 
 // barrierTime is how long a check waits for the cluster.
 const barrierTime = 5 * time.Second
@@ -72,22 +71,24 @@ func (k *Keeper) view(ctx context.Context) (*state.View, error) {
 	ctx, cancel := context.WithTimeout(ctx, barrierTime)
 	defer cancel()
 	if err := k.cfg.Store.ReadBarrier(ctx); err != nil {
-		return nil, fmt.Errorf("read who may log in: %w: %w", store.ErrUnavailable, err)
+		return nil, fmt.Errorf("read login data: %w: %w", store.ErrUnavailable, err)
 	}
 	return k.cfg.Store.View(), nil
 }
 
-// change has plan fill a command from the state as it is now, and does so again if a memo that the command depends on has changed meanwhile.
-func (k *Keeper) change(ctx context.Context, plan func(*state.View, *storepb.ChangeMemos) error) (err error) {
-	for range 10 {
-		if err = k.changeOnce(ctx, plan); !errors.Is(err, store.ErrConflict) {
-			return err
-		}
+// A plan derives the changes of one command from the current state.
+type plan func(*state.View) ([]record.Change, error)
+
+// change commits a plan, and starts again if a record that it depends on has changed.
+func (k *Keeper) change(ctx context.Context, p plan) error {
+	err := record.Retry(ctx, func() error { return k.changeOnce(ctx, p) })
+	if errors.Is(err, store.ErrConflict) {
+		return fmt.Errorf("%w: %w", store.ErrUnavailable, err)
 	}
-	return fmt.Errorf("%w: %w", store.ErrUnavailable, err)
+	return err
 }
 
-func (k *Keeper) changeOnce(ctx context.Context, plan func(*state.View, *storepb.ChangeMemos) error) error {
+func (k *Keeper) changeOnce(ctx context.Context, p plan) error {
 	v, err := k.view(ctx)
 	if err != nil {
 		return err
@@ -97,19 +98,18 @@ func (k *Keeper) changeOnce(ctx context.Context, plan func(*state.View, *storepb
 	if err != nil {
 		return err
 	}
-	if cluster.GetVersion() < since {
+	if cluster.GetVersion() < store.FormatJMAP { // older nodes ignore two-factor authentication
 		return ErrUpgrading
 	}
 	if err := CheckSession(ctx, v); err != nil {
 		return err
 	}
-	op := &storepb.ChangeMemos{}
-	if err := plan(v, op); err != nil || len(op.Changes) == 0 {
-		return err
+	changes, err := p(v)
+	if err == nil {
+		_, err = record.Commit(ctx, k.cfg.Store, changes...)
 	}
-	_, err = k.cfg.Store.Propose(ctx, func(c *storepb.Command) { c.Op = &storepb.Command_ChangeMemos{ChangeMemos: op} })
 	return err
 }
 
 // denied is a refusal with its reason, which is for the log alone.
-func denied(reason string) error { return fmt.Errorf("%s: %w", reason, store.ErrDenied) }
+func denied(reason string) error { return store.Errorf(store.ErrDenied, "%s", reason) }

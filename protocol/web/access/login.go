@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -48,20 +49,19 @@ func (k *Keeper) LogIn(ctx context.Context, c Client, user, password string) (st
 	if err != nil {
 		return Step{}, err
 	}
-	err = k.change(ctx, func(v *state.View, op *storepb.ChangeMemos) error {
+	err = k.change(ctx, func(v *state.View) ([]record.Change, error) {
 		f, err := loadFactors(v, l.Account)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if f.on() {
 			step = Step{Address: l.Address, Factors: f.kinds()}
 			step.Ticket, err = k.issue(v, ticket{For: forSecondFactor, Login: l})
-			return err
+			return nil, err
 		}
-		if step, err = k.openSession(v, op, l, c); err != nil {
-			return err
-		}
-		return f.save(op) // refuses the session if a second factor is turned on in this moment
+		var changes []record.Change
+		step, changes, err = k.openSession(v, l, c)
+		return append(changes, f.save()), err // conflicts if two-factor authentication is being enabled
 	})
 	return step, err
 }
@@ -102,7 +102,7 @@ func checkProgram(v *state.View, l Login) error {
 		if on, err := HasSecondFactor(v, l.Account); err != nil || !on {
 			return err
 		}
-		return denied("the account has a second factor now")
+		return denied("the account now requires two-factor authentication")
 	}
 	credentials, err := v.Credentials(l.Account)
 	if err == nil && !slices.ContainsFunc(credentials, func(c *storepb.Credential) bool { return Stamp(c) == l.Stamp }) {
@@ -115,7 +115,7 @@ func checkProgram(v *state.View, l Login) error {
 func owner(v *state.View, id store.AccountID) (Login, error) {
 	a, err := v.Account(id)
 	if errors.Is(err, store.ErrNotFound) || a.GetSuspended() {
-		return Login{}, denied("the account is suspended or gone")
+		return Login{}, denied("the account is suspended or was removed")
 	}
 	if err != nil {
 		return Login{}, err

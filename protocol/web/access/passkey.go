@@ -45,7 +45,7 @@ func relyingParty(host string) (*webauthn.WebAuthn, error) {
 	origin := url.URL{Scheme: "https", Host: strings.ToLower(host)}
 	party, err := webauthn.New(&webauthn.Config{RPID: origin.Hostname(), RPDisplayName: origin.Hostname(), RPOrigins: []string{origin.String()}})
 	if err != nil || origin.Hostname() == "" {
-		return nil, fmt.Errorf("passkeys need a host name, and %q is none: %w", origin.Hostname(), store.ErrInvalid)
+		return nil, store.Errorf(store.ErrInvalid, "passkeys require a host name, and %q is not one", origin.Hostname())
 	}
 	return party, nil
 }
@@ -99,13 +99,13 @@ func (k *Keeper) BeginNewPasskey(l Login, host string) (Challenge, error) {
 		return Challenge{}, err
 	}
 	if len(f.Passkeys) >= maxPasskeys { // any that is added from now on spends the ticket
-		return Challenge{}, fmt.Errorf("the account has %d passkeys already: %w", maxPasskeys, store.ErrOverQuota)
+		return Challenge{}, store.Errorf(store.ErrOverQuota, "the account already has %d passkeys: remove one first", maxPasskeys)
 	}
 	h := f.holder(l, party)
 	creation, ceremony, err := party.BeginRegistration(h, webauthn.WithResidentKeyRequirement(protocol.ResidentKeyRequirementPreferred),
 		webauthn.WithExclusions(webauthn.Credentials(h.credentials).CredentialDescriptors()))
 	if err != nil {
-		return Challenge{}, fmt.Errorf("ask for a new passkey: %w", err)
+		return Challenge{}, fmt.Errorf("begin passkey registration: %w", err)
 	}
 	t, err := k.issue(v, ticket{For: forNewPasskey, Login: l, Ceremony: ceremony})
 	return Challenge{t, creation.Response}, err
@@ -122,7 +122,7 @@ func (k *Keeper) AddPasskey(ctx context.Context, l Login, host, ticketText, labe
 	}
 	credential, err := verifyNewPasskey(t, host, answer)
 	if err != nil {
-		return fmt.Errorf("the new passkey is not accepted: %w: %w", err, store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "the new passkey was rejected: %w", err)
 	}
 	return k.changeFactors(ctx, l, FactorAdded, func(f *factors) (bool, error) {
 		if f.passkey(credential.ID) != nil {

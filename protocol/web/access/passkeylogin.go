@@ -3,7 +3,6 @@ package access
 import (
 	"context"
 	"encoding/binary"
-	"fmt"
 
 	"github.com/go-webauthn/webauthn/protocol"
 	"github.com/go-webauthn/webauthn/webauthn"
@@ -46,7 +45,7 @@ func beginAfterPassword(v *state.View, party *webauthn.WebAuthn, t ticket) (*pro
 	}
 	h := f.holder(t.Login, party)
 	if len(h.credentials) == 0 {
-		return nil, nil, fmt.Errorf("the account has no passkey for %s: %w", party.Config.RPID, store.ErrInvalid)
+		return nil, nil, store.Errorf(store.ErrInvalid, "the account has no passkey for %s", party.Config.RPID)
 	}
 	return party.BeginLogin(h, webauthn.WithUserVerification(protocol.VerificationDiscouraged))
 }
@@ -67,7 +66,7 @@ func (k *Keeper) LogInByPasskey(ctx context.Context, c Client, ticketText string
 	}
 	parsed, err := protocol.ParseCredentialRequestResponseBytes(answer)
 	if err != nil {
-		return Step{}, fmt.Errorf("read the passkey's answer: %w: %w", err, store.ErrInvalid)
+		return Step{}, store.Errorf(store.ErrInvalid, "invalid passkey response: %w", err)
 	}
 	if t.Login.Account == 0 {
 		t.Ceremony.UserID = parsed.Response.UserHandle
@@ -81,7 +80,7 @@ func (k *Keeper) LogInByPasskey(ctx context.Context, c Client, ticketText string
 			return denied("passkey: " + err.Error())
 		}
 		if used.Authenticator.CloneWarning { // WebAuthn §6.1.1
-			return denied("the passkey's counter has gone back, so there may be a copy of it")
+			return denied("the passkey's signature counter decreased, so it may have been cloned")
 		}
 		p := f.passkey(used.ID)
 		p.Credential, p.LastUsed = *used, k.cfg.Now()
@@ -92,7 +91,7 @@ func (k *Keeper) LogInByPasskey(ctx context.Context, c Client, ticketText string
 // claimedBy is the account that has the passkey which an answer names. Nothing is proven yet.
 func (k *Keeper) claimedBy(ctx context.Context, answer *protocol.ParsedCredentialAssertionData) (Login, error) {
 	if len(answer.Response.UserHandle) != 8 {
-		return Login{}, denied("the passkey names no account")
+		return Login{}, denied("the passkey does not identify an account")
 	}
 	v, err := k.view(ctx)
 	if err != nil {
@@ -104,7 +103,7 @@ func (k *Keeper) claimedBy(ctx context.Context, answer *protocol.ParsedCredentia
 		return Login{}, err
 	}
 	if f.passkey(answer.RawID) == nil {
-		return Login{}, denied("there is no such passkey")
+		return Login{}, denied("unknown passkey")
 	}
 	return owner(v, f.account)
 }

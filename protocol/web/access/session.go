@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -23,18 +24,19 @@ func (k *Keeper) ByCookie(ctx context.Context, remote netip.Addr, cookie string)
 	return k.bySecret(ctx, sessions, remote, cookie)
 }
 
-// openSession adds a session to a command. At the limit, the one that was used longest ago makes room.
-func (k *Keeper) openSession(v *state.View, op *storepb.ChangeMemos, l Login, c Client) (Step, error) {
+// openSession returns the changes that create a session. At the limit, they delete the least
+// recently used one.
+func (k *Keeper) openSession(v *state.View, l Login, c Client) (_ Step, changes []record.Change, err error) {
 	others, err := sessions.list(v, l.Account)
 	if err != nil {
-		return Step{}, err
+		return Step{}, nil, err
 	}
 	for _, g := range others[min(len(others), maxGrants-1):] {
-		sessions.remove(op, l.Account, g.ID)
+		changes = append(changes, sessions.table().Delete(l.Account, g.ID))
 	}
 	cookie, now := newSecret(l.Account), k.cfg.Now()
 	g := grant{Grant: Grant{ID: hash(cookie), Label: browserOf(c.Agent), Created: now, LastUsed: now, From: c.Remote}, Stamp: l.Stamp, Remembered: c.Remember}
-	return Step{Address: l.Address, Cookie: cookie}, k.saveGrant(op, sessions, l.Account, g)
+	return Step{Address: l.Address, Cookie: cookie}, append(changes, k.saveGrant(sessions, l.Account, g)...), nil
 }
 
 // ended goes by the clock although the memo expires by itself: replicated time stands still in a backup.
@@ -50,12 +52,22 @@ func (k *Keeper) LogOut(ctx context.Context, cookie string) error {
 
 // EndSessions ends all sessions of an account but the one with the id except.
 func (k *Keeper) EndSessions(ctx context.Context, account store.AccountID, except string) error {
-	return k.change(ctx, func(v *state.View, op *storepb.ChangeMemos) error { return RemoveSessions(v, op, account, except) })
+	return k.change(ctx, func(v *state.View) ([]record.Change, error) { return otherSessions(v, account, except) })
 }
 
 // RemoveSessions adds to a command what EndSessions does.
 func RemoveSessions(v *state.View, op *storepb.ChangeMemos, account store.AccountID, except string) error {
-	return sessions.removeIf(v, op, account, func(id string) bool { return id != except })
+	changes, err := otherSessions(v, account, except)
+	for _, c := range changes {
+		memo, _ := c.Memo() // a deletion has nothing to encode
+		op.Changes = append(op.Changes, memo)
+	}
+	return err
+}
+
+// otherSessions returns the changes that delete all sessions of an account but one.
+func otherSessions(v *state.View, account store.AccountID, except string) ([]record.Change, error) {
+	return sessions.deleteIf(v, account, func(id string) bool { return id != except })
 }
 
 // Confirm takes the password again in a session, so that a browser that was left open is not enough to take an account over.
@@ -63,13 +75,10 @@ func (k *Keeper) Confirm(ctx context.Context, l Login, remote netip.Addr, passwo
 	if _, err := k.cfg.Directory.OwnPassword(ctx, remote, l.Address, password); err != nil {
 		return err
 	}
-	return k.change(ctx, func(v *state.View, op *storepb.ChangeMemos) error {
+	return k.change(ctx, func(v *state.View) ([]record.Change, error) {
 		_, g, err := k.admit(v, sessions, l.Account, l.Session)
-		if err != nil {
-			return err
-		}
 		g.Confirmed = k.cfg.Now()
-		return k.saveGrant(op, sessions, l.Account, g)
+		return k.saveGrant(sessions, l.Account, g), err
 	})
 }
 

@@ -2,7 +2,6 @@ package access
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 	"strings"
 	"unicode"
@@ -11,8 +10,8 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // maxLabelLetters bounds the names that people give to tokens and passkeys.
@@ -30,22 +29,22 @@ func (k *Keeper) AddToken(ctx context.Context, account store.AccountID, label st
 		return "", "", err
 	}
 	token = newSecret(account)
-	return hash(token), token, k.change(ctx, func(v *state.View, op *storepb.ChangeMemos) error {
+	return hash(token), token, k.change(ctx, func(v *state.View) ([]record.Change, error) {
 		others, err := tokens.list(v, account)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if len(others) >= maxGrants {
-			return fmt.Errorf("the account has %d tokens already: %w", maxGrants, store.ErrOverQuota)
+			return nil, store.Errorf(store.ErrOverQuota, "the account already has %d tokens: revoke one first", maxGrants)
 		}
-		return k.saveGrant(op, tokens, account, grant{Grant: Grant{ID: hash(token), Label: label, Created: k.cfg.Now()}})
+		return k.saveGrant(tokens, account, grant{Grant: Grant{ID: hash(token), Label: label, Created: k.cfg.Now()}}), nil
 	})
 }
 
 func cleanLabel(label string) (string, error) {
 	label = norm.NFC.String(strings.TrimSpace(label))
 	if label == "" || utf8.RuneCountInString(label) > maxLabelLetters || strings.ContainsFunc(label, unicode.IsControl) {
-		return "", fmt.Errorf("a label is one line of 1 to %d characters: %w", maxLabelLetters, store.ErrInvalid)
+		return "", store.Errorf(store.ErrInvalid, "the label must be a single line of 1 to %d characters", maxLabelLetters)
 	}
 	return label, nil
 }

@@ -33,7 +33,7 @@ type TOTPSetup struct {
 func (k *Keeper) BeginTOTP(l Login) (TOTPSetup, error) {
 	key, err := totp.Generate(totp.GenerateOpts{Issuer: l.Address[strings.LastIndexByte(l.Address, '@')+1:], AccountName: l.Address})
 	if err != nil {
-		return TOTPSetup{}, fmt.Errorf("make a secret: %w", err)
+		return TOTPSetup{}, fmt.Errorf("generate TOTP secret: %w", err)
 	}
 	var file bytes.Buffer
 	picture, err := key.Image(400, 400)
@@ -87,7 +87,7 @@ func (k *Keeper) stepOf(secret, code string, after int64) (int64, error) {
 			return step, nil
 		}
 	}
-	return 0, denied("the code is wrong or was used")
+	return 0, denied("the code is wrong or already used")
 }
 
 func (k *Keeper) totpSecret(f *factors) (string, error) {
@@ -96,7 +96,7 @@ func (k *Keeper) totpSecret(f *factors) (string, error) {
 	}
 	secret, err := k.cfg.Sealer.Open(sealName(f.account), f.TOTP)
 	if err != nil {
-		return "", fmt.Errorf("open the secret of an authenticator app: %w", err)
+		return "", fmt.Errorf("decrypt TOTP secret: %w", err)
 	}
 	return string(secret), nil
 }

@@ -23,8 +23,8 @@ type Proxy struct {
 
 // Why there is no image. The texts are for the client.
 var (
-	ErrBusy    = errors.New("too many images in a short time")
-	ErrNoImage = errors.New("the server gave no image of a known type and at most 10 MiB in time")
+	ErrBusy    = errors.New("image rate limit exceeded: try again later")
+	ErrNoImage = errors.New("the remote server timed out, or did not return a supported image of at most 10 MiB")
 )
 
 const (

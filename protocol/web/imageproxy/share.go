@@ -2,12 +2,12 @@ package imageproxy
 
 import (
 	"context"
-	"maps"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/semaphore"
-	"golang.org/x/time/rate"
 
+	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -19,29 +19,31 @@ const (
 	fetchesAtOnce     = 24
 )
 
-// shares says whose turn it is.
+// shares divides the proxy's capacity among accounts.
 type shares struct {
 	places *semaphore.Weighted
+	rate   *ratelimit.Limiter[store.AccountID]
 
 	mu       sync.Mutex
-	accounts map[store.AccountID]*share // guarded by mu
+	accounts map[store.AccountID]*share // those with requests in progress; guarded by mu
 }
 
 type share struct {
-	rate   *rate.Limiter
 	places *semaphore.Weighted
-	users  int // who have a place or wait for one; guarded by shares.mu
+	users  int // requests that hold a place or wait for one; guarded by shares.mu
 }
 
 func newShares() *shares {
-	return &shares{places: semaphore.NewWeighted(fetchesAtOnce), accounts: map[store.AccountID]*share{}}
+	return &shares{places: semaphore.NewWeighted(fetchesAtOnce), accounts: map[store.AccountID]*share{},
+		rate: ratelimit.New[store.AccountID](ratelimit.Config{Rate: fetchesPerSecond, Burst: burst})}
 }
 
-// inTurn waits for a place and runs f in it. ErrBusy over the account's rate, or if ctx ends first.
+// inTurn waits for a place and runs f in it. It returns ErrBusy if the account exceeds its rate
+// limit, or if ctx ends first.
 func (s *shares) inTurn(ctx context.Context, account store.AccountID, f func() error) error {
 	own := s.enter(account)
-	defer s.leave(own)
-	if !own.rate.Allow() || own.places.Acquire(ctx, 1) != nil {
+	defer s.leave(account)
+	if !s.rate.Allow(account, time.Now()) || own.places.Acquire(ctx, 1) != nil {
 		return ErrBusy
 	}
 	defer own.places.Release(1)
@@ -56,15 +58,16 @@ func (s *shares) enter(account store.AccountID) *share {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.accounts[account] == nil {
-		maps.DeleteFunc(s.accounts, func(_ store.AccountID, o *share) bool { return o.users == 0 && o.rate.Tokens() >= burst })
-		s.accounts[account] = &share{rate: rate.NewLimiter(fetchesPerSecond, burst), places: semaphore.NewWeighted(fetchesPerAccount)}
+		s.accounts[account] = &share{places: semaphore.NewWeighted(fetchesPerAccount)}
 	}
 	s.accounts[account].users++
 	return s.accounts[account]
 }
 
-func (s *shares) leave(own *share) {
+func (s *shares) leave(account store.AccountID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	own.users--
+	if s.accounts[account].users--; s.accounts[account].users == 0 {
+		delete(s.accounts, account)
+	}
 }

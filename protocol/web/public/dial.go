@@ -19,7 +19,7 @@ type Dialer struct {
 }
 
 // ErrForbidden means that nothing was dialled.
-var ErrForbidden = errors.New("only http and https to public addresses are allowed, at ports 80 and 443")
+var ErrForbidden = errors.New("only http and https URLs with a public address and port 80 or 443 are allowed")
 
 const (
 	dialTime     = 4 * time.Second // for one address

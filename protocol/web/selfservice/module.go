@@ -73,7 +73,7 @@ func handle[A, R any](allowed func(jmapd.User) error, do func(context.Context, j
 // inSession keeps programs out: a stolen app password must not be able to make more of its kind.
 func inSession(u jmapd.User) error {
 	if u.Session == "" {
-		return jmap.Fail("forbidden", "this can be done only after a login at the mail page")
+		return jmap.Fail("forbidden", "this method requires a webmail session")
 	}
 	return nil
 }
@@ -83,7 +83,7 @@ func (s Service) confirmed(u jmapd.User) error {
 		return err
 	}
 	if !s.Access.Confirmed(u.Account, u.Session) {
-		return jmap.Fail("passwordRequired", "give the password again, by Password/confirm")
+		return jmap.Fail("passwordRequired", "confirm the password with Password/confirm first")
 	}
 	return nil
 }
@@ -92,7 +92,7 @@ func (s Service) confirmed(u jmapd.User) error {
 func methodError(err error) error {
 	switch {
 	case errors.Is(err, store.ErrTooMany):
-		return jmap.Fail("tooMany", "too many failed logins: wait some minutes")
+		return jmap.Fail("tooMany", "too many failed logins: try again in a few minutes")
 	case errors.Is(err, store.ErrDenied):
 		return jmap.Fail("denied", "the password or code is wrong")
 	case errors.Is(err, scripts.ErrTooManyChanges):

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/text/language"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/autoconfig"
 )
 
@@ -24,46 +25,49 @@ var pageTemplate = sync.OnceValue(func() *template.Template { return template.Mu
 
 const pagePolicy = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
-// lang is "en" or "vi".
+// lang is one of i18n.Languages.
 type lang string
 
-// Say chooses.
-func (l lang) Say(english, vietnamese string) string {
-	if l == "vi" {
-		return vietnamese
-	}
-	return english
+func (l lang) say(m i18n.Message) string { return m.In(string(l)) }
+
+// Tag returns the language tag, for page.html.
+func (l lang) Tag() string { return string(l) }
+
+// Say translates a text of page.html.
+func (l lang) Say(name, english string) string {
+	return l.say(i18n.ByCode("setup-page."+name, english))
 }
 
 func languageOf(r *http.Request) lang {
 	wishes := cmp.Or(r.URL.Query().Get("lang"), r.Header.Get("Accept-Language"))
 	tags, _, _ := language.ParseAcceptLanguage(wishes[:min(len(wishes), 200)]) // what cannot be read wishes for nothing
 	for _, tag := range tags {
-		if base, _ := tag.Base(); base.String() == "en" || base.String() == "vi" {
-			return lang(base.String())
+		base, _ := tag.Base()
+		if supported, ok := i18n.Match(base.String()); ok {
+			return lang(supported)
 		}
 	}
-	return "en"
+	return i18n.English
 }
 
 // row is one setting for people to type.
 type row struct{ Name, Value string }
 
 func rows(d autoconfig.Description, u autoconfig.User, l lang) (out []row) {
-	add := func(english, vietnamese, value string) {
+	add := func(name i18n.Message, value string) {
 		if value != "" {
-			out = append(out, row{l.Say(english, vietnamese), value})
+			out = append(out, row{l.say(name), value})
 		}
 	}
-	add("User name", "Tên đăng nhập", cmp.Or(u.Address, l.Say("your whole mail address", "địa chỉ thư đầy đủ của bạn")))
-	add("Password", "Mật khẩu", cmp.Or(u.Password, l.Say("your own, or an app password", "mật khẩu của bạn hoặc mật khẩu ứng dụng")))
-	add("Server", "Máy chủ", d.Host)
-	add("Incoming (IMAP)", "Nhận thư (IMAP)", ports(d.IMAP, l))
-	add("Outgoing (SMTP)", "Gửi thư (SMTP)", ports(d.SMTP, l))
-	add("Authentication", "Cách xác thực", l.Say("normal password, also for sending", "mật khẩu thường, cả khi gửi thư"))
-	add("POP3", "POP3", ports(d.POP3, l))
+	add(i18n.New("client-setup.user-name", "User name"), cmp.Or(u.Address, l.say(i18n.New("client-setup.your-address", "your full email address"))))
+	add(i18n.New("client-setup.password", "Password"), cmp.Or(u.Password, l.say(i18n.New("client-setup.your-password", "your account password or an app password"))))
+	add(i18n.New("client-setup.server", "Server"), d.Host)
+	add(i18n.New("client-setup.incoming-imapparenthesis", "Incoming (IMAP)"), ports(d.IMAP, l))
+	add(i18n.New("client-setup.outgoing-smtpparenthesis", "Outgoing (SMTP)"), ports(d.SMTP, l))
+	add(i18n.New("client-setup.authentication", "Authentication"), l.say(i18n.New("client-setup.normal-password", "normal password, also for outgoing mail")))
+	add(i18n.Literal("POP3"), ports(d.POP3, l))
 	if d.Web != "" {
-		add("JMAP", "JMAP", d.Web+"/.well-known/jmap")
+		add(i18n.Literal("JMAP"), d.Web+"/.well-known/jmap")
 	}
 	return out
 }
@@ -75,9 +79,9 @@ func ports(servers []autoconfig.Server, l lang) string {
 		if s.StartTLS {
 			security = "STARTTLS"
 		}
-		ways = append(ways, fmt.Sprintf("%s %d (%s)", l.Say("port", "cổng"), s.Port, security))
+		ways = append(ways, l.say(i18n.New("client-setup.port", "port %d (%s)", s.Port, security)))
 	}
-	return strings.Join(ways, l.Say(" or ", " hoặc "))
+	return strings.Join(ways, " "+l.say(i18n.New("client-setup.or", "or"))+" ")
 }
 
 func (s *Service) text(w http.ResponseWriter, r *http.Request) error {
@@ -99,13 +103,17 @@ func (s *Service) text(w http.ResponseWriter, r *http.Request) error {
 // view is what page.html shows.
 type view struct {
 	lang
-	User                      autoconfig.User
-	Typed, Trouble            string
-	Rows                      []row
-	Android                   bool // has no use for Apple's profile
-	Profile, Text, Translated string
-	Code                      template.URL // leads to Profile
+	User           autoconfig.User
+	Typed, Trouble string
+	Rows           []row
+	Android        bool // has no use for Apple's profile
+	Profile, Text  string
+	Translations   []translation
+	Code           template.URL // leads to Profile
 }
+
+// translation links to the page in another language.
+type translation struct{ Tag, Name, URL string }
 
 func (s *Service) page(w http.ResponseWriter, r *http.Request) (err error) {
 	v := view{lang: languageOf(r), Typed: parameter(r, "address"), Android: strings.Contains(r.UserAgent(), "Android")}
@@ -122,7 +130,13 @@ func (s *Service) page(w http.ResponseWriter, r *http.Request) (err error) {
 		who.Set("lang", language)
 		return path + "?" + who.Encode()
 	}
-	v.Profile, v.Text, v.Translated = link(profilePath, string(v.lang)), link(textPath, string(v.lang)), link(pagePath, v.Say("vi", "en"))
+	v.Profile, v.Text = link(profilePath, v.Tag()), link(textPath, v.Tag())
+	for _, other := range i18n.Languages() {
+		if other != v.Tag() {
+			name := i18n.New("client-setup.language-name", "English").In(other)
+			v.Translations = append(v.Translations, translation{other, name, link(pagePath, other)})
+		}
+	}
 	v.Rows = rows(s.Describe(), v.User, v.lang)
 	if !who.Has("key") && isHost(r.Host) { // who has a key is at the device already
 		code, err := qrCode("https://" + r.Host + v.Profile)

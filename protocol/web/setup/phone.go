@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net/url"
 	"time"
 
@@ -67,10 +66,10 @@ func (s *Service) AddPhone(account store.AccountID, host string, add func() (id,
 
 func (s *Service) canHandOver(site autoconfig.Description, host string) error {
 	if !isHost(host) {
-		return fmt.Errorf("host must be the name of the mail page, with its port if it has one: %w", store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "host must be the webmail host name, with an optional port")
 	}
 	if _, err := site.Best(); err != nil {
-		return fmt.Errorf("%w: %w", err, store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "%w", err)
 	}
 	_, err := s.key(grant{}) // a node that has just joined cannot seal yet
 	return err

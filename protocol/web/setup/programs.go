@@ -70,7 +70,7 @@ func (s *Service) outlookJSON(w http.ResponseWriter, r *http.Request) error {
 	const protocol = "AutodiscoverV1"
 	status, answer := http.StatusOK, map[string]string{"Protocol": protocol, "Url": cmp.Or(s.Describe().Web, "https://"+r.Host) + outlookPath}
 	if !strings.EqualFold(cmp.Or(parameter(r, "protocol"), protocol), protocol) {
-		status, answer = http.StatusBadRequest, map[string]string{"ErrorCode": "InvalidProtocol", "ErrorMessage": "This server has only the protocol '" + protocol + "'."}
+		status, answer = http.StatusBadRequest, map[string]string{"ErrorCode": "InvalidProtocol", "ErrorMessage": "This server supports only the protocol '" + protocol + "'."}
 	}
 	body, err := json.Marshal(answer)
 	if err != nil {

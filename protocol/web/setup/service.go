@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/autoconfig"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
@@ -48,8 +49,8 @@ const (
 )
 
 var (
-	errNoAddress = errors.New("no mail address")
-	errForeign   = errors.New("no domain of this site")
+	errNoAddress = errors.New("invalid email address")
+	errForeign   = errors.New("not a local domain")
 	errExpired   = errors.New("the link has expired")
 )
 
@@ -109,18 +110,18 @@ func (s *Service) serve(w http.ResponseWriter, r *http.Request, answer endpoint)
 func (s *Service) refusal(err error, l lang) (status int, text string) {
 	switch {
 	case errors.Is(err, errNoAddress):
-		return http.StatusBadRequest, l.Say("Enter your whole mail address, with @.", "Hãy nhập đầy đủ địa chỉ thư, có dấu @.")
+		return http.StatusBadRequest, l.say(i18n.New("client-setup.invalid-address", "Enter your full email address, including the @."))
 	case errors.Is(err, errForeign):
-		return http.StatusNotFound, l.Say("This server has no mail for that domain.", "Máy chủ này không phục vụ tên miền đó.")
+		return http.StatusNotFound, l.say(i18n.New("client-setup.unknown-domain", "This server does not host mail for that domain."))
 	case errors.Is(err, autoconfig.ErrNotOffered):
-		return http.StatusNotFound, l.Say("This server is not open to mail programs.", "Máy chủ này không hỗ trợ ứng dụng thư.")
+		return http.StatusNotFound, l.say(i18n.New("client-setup.not-offered", "This server does not support mail clients."))
 	case errors.Is(err, errExpired):
-		return http.StatusGone, l.Say("This link has expired. Make a new one in the settings of the mail page.", "Liên kết này đã hết hạn. Hãy tạo liên kết mới trong phần cài đặt của trang thư.")
+		return http.StatusGone, l.say(i18n.New("client-setup.link-expired", "This link has expired. Create a new one in the webmail settings."))
 	case errors.Is(err, store.ErrUnavailable):
-		return http.StatusServiceUnavailable, l.Say("The server is busy. Try again in a moment.", "Máy chủ đang bận. Hãy thử lại sau giây lát.")
+		return http.StatusServiceUnavailable, l.say(i18n.New("client-setup.busy", "The server is busy. Try again in a moment."))
 	}
-	s.Logger.Error("tell a mail program its settings", "pkg", "setup", "err", err)
-	return http.StatusInternalServerError, l.Say("Something went wrong. The server's log says what.", "Đã xảy ra lỗi. Nhật ký của máy chủ có ghi chi tiết.")
+	s.Logger.Error("failed to serve mail client settings", "pkg", "setup", "err", err)
+	return http.StatusInternalServerError, l.say(i18n.New("client-setup.internal-error", "An internal error occurred. The server log has details."))
 }
 
 // ownAddress takes every address of our domains, whether somebody has it or not.

@@ -111,7 +111,7 @@ func TestPageSpeaksTheBrowsersLanguage(t *testing.T) {
 		t.Error("the browser's order of languages is ignored")
 	}
 	s.has(s.ask("GET", origin+"/setup?lang=vi&address=%22%3E%3Cb%3E", "", 400), "có dấu @", `value="&#34;&gt;&lt;b&gt;"`, "cổng 993")
-	s.has(s.ask("GET", origin+"/setup?address=an@elsewhere.test", "", 404), "no mail for that domain")
+	s.has(s.ask("GET", origin+"/setup?address=an@elsewhere.test", "", 404), "does not host mail for that domain")
 }
 
 func TestLinkCarriesThePasswordForAWhile(t *testing.T) {
