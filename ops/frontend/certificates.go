@@ -95,7 +95,7 @@ func (c *certificates) shown() []*tls.Certificate {
 func (c *certificates) get(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	list := c.shown()
 	if len(list) == 0 {
-		return nil, errors.New("there is no certificate yet")
+		return nil, errors.New("the front end has no certificate yet")
 	}
 	host := hello.ServerName
 	if host == "" { // who was given an address sends no name (RFC 6066 §3)

@@ -30,18 +30,18 @@ type dialect struct {
 func fixed(n int) func(*gateway.Policy) int { return func(*gateway.Policy) int { return n } }
 
 var smtpDialect = &dialect{
-	greeting: "220 %s ESMTP Service Ready", unavailable: "421 4.3.2 %s Service not available just now, try again",
-	busy: "421 4.7.0 %s Too many connections, try again later", denied: "554 5.7.1 %s Your network may not connect here",
-	rubbish: "421 4.7.0 %s That is no SMTP, or the line is too long, closing connection", unknown: func(string) string { return "500 5.5.2 Command not recognised" },
+	greeting: "220 %s ESMTP Service Ready", unavailable: "421 4.3.2 %s Service temporarily unavailable, try again later",
+	busy: "421 4.7.0 %s Too many connections, try again later", denied: "554 5.7.1 %s Connections from your network are not allowed",
+	rubbish: "421 4.7.0 %s Invalid SMTP command or line too long, closing connection", unknown: func(string) string { return "500 5.5.2 Command not recognised" },
 	first:  []string{"EHLO", "HELO", "MAIL", "RCPT", "DATA", "BDAT", "RSET", "VRFY", "EXPN", "HELP", "NOOP", "QUIT", "STARTTLS", "AUTH"},
 	opaque: []string{"DATA", "BDAT", "STARTTLS"}, firstTime: 5 * time.Minute, // RFC 5321 §4.5.3.2.7
 	lineBytes: fixed(12288), // RFC 4954 §4
 }
 
 var pop3Dialect = &dialect{
-	greeting: "+OK %s Quorumail POP3 ready", unavailable: "-ERR [SYS/TEMP] %s has no mail store just now, connect again",
-	busy: "-ERR [SYS/TEMP] %s has too many connections, try again later", denied: "-ERR [SYS/PERM] Your network may not connect to %s",
-	rubbish: "-ERR That is no POP3, or the line is too long for %s", unknown: func(string) string { return "-ERR Log in first" },
+	greeting: "+OK %s Quorumail POP3 ready", unavailable: "-ERR [SYS/TEMP] %s is temporarily unavailable, try again later",
+	busy: "-ERR [SYS/TEMP] %s has too many connections, try again later", denied: "-ERR [SYS/PERM] Connections from your network to %s are not allowed",
+	rubbish: "-ERR %s: invalid POP3 command or line too long", unknown: func(string) string { return "-ERR Log in first" },
 	first: []string{"CAPA", "STLS", "USER", "PASS", "APOP", "AUTH", "UTF8", "LANG", "NOOP", "QUIT"}, opaque: []string{"STLS"},
 	firstTime: time.Minute, lineBytes: fixed(pop3.MaxLineBytes),
 }
@@ -50,16 +50,16 @@ var pop3Dialect = &dialect{
 var dialects = map[string]*dialect{
 	"smtp": smtpDialect, "submission": smtpDialect, "submissions": smtpDialect,
 	"imap": {
-		greeting: "* OK %s Quorumail IMAP ready", unavailable: "* BYE [UNAVAILABLE] %s has no mail store just now, connect again",
-		busy: "* BYE [UNAVAILABLE] %s has too many connections, try again later", denied: "* BYE Your network may not connect to %s",
-		rubbish: "* BYE That is no IMAP, or the line is too long for %s", unknown: func(tag string) string { return tag + " BAD Log in first" },
+		greeting: "* OK %s Quorumail IMAP ready", unavailable: "* BYE [UNAVAILABLE] %s is temporarily unavailable, try again later",
+		busy: "* BYE [UNAVAILABLE] %s has too many connections, try again later", denied: "* BYE Connections from your network to %s are not allowed",
+		rubbish: "* BYE %s: invalid IMAP command or line too long", unknown: func(tag string) string { return tag + " BAD Log in first" },
 		tagged: true, first: []string{"CAPABILITY", "NOOP", "LOGOUT", "ID", "STARTTLS", "LOGIN", "AUTHENTICATE"}, opaque: []string{"STARTTLS"}, literals: true,
 		firstTime: time.Minute, lineBytes: func(p *gateway.Policy) int { return p.IMAPLineBytes },
 	},
 	"pop3": pop3Dialect,
 	"managesieve": {
-		unavailable: `BYE (TRYLATER) "%s has no mail store just now, connect again"`, busy: `BYE (TRYLATER) "%s has too many connections"`,
-		denied: `BYE "Your network may not connect to %s"`, rubbish: `BYE "That is no ManageSieve, or the line is too long for %s"`,
+		unavailable: `BYE (TRYLATER) "%s is temporarily unavailable, try again later"`, busy: `BYE (TRYLATER) "%s has too many connections"`,
+		denied: `BYE "Connections from your network to %s are not allowed"`, rubbish: `BYE "%s: invalid ManageSieve command or line too long"`,
 		opaque: []string{"STARTTLS"}, literals: true, lineBytes: fixed(8 << 10),
 	},
 }

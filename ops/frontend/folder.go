@@ -48,7 +48,7 @@ func loadCluster(dataDir string) (c gateway.Cluster, err error) {
 		err = json.Unmarshal(raw, &c)
 	}
 	if err != nil {
-		return c, fmt.Errorf("read %s: %w: empty %s, and join with a new invite", clusterFile, err, dataDir)
+		return c, fmt.Errorf("read %s: %w: empty %s and join again with a new token", clusterFile, err, dataDir)
 	}
 	return c, nil
 }
@@ -98,7 +98,7 @@ func (i Invite) Join(ctx context.Context, dataDir string) error {
 		return err
 	}
 	if answer.Refusal != "" {
-		return fmt.Errorf("the cluster refuses: %s", answer.Refusal)
+		return fmt.Errorf("the cluster rejected this front end: %s", answer.Refusal)
 	}
 	return saveCluster(dataDir, answer.News.Cluster)
 }
@@ -112,7 +112,7 @@ func (i Invite) ask(ctx context.Context, key []byte) (answer gateway.JoinAnswer,
 	if err != nil {
 		return answer, err
 	}
-	errs := []error{errors.New("no store node lets this front end in")}
+	errs := []error{errors.New("no store node admitted this front end")}
 	for _, address := range i.Addresses {
 		caller := transport.NewCaller(ctx, func(ctx context.Context) (net.Conn, error) {
 			return guest.Dial(ctx, transport.ProtoFront, address, [][32]byte{i.Pin})

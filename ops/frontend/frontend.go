@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/frontend/gateway"
 	"github.com/quorumail/quorumail/store"
@@ -80,10 +81,8 @@ func (f *FrontEnd) Run(ctx context.Context) error {
 	defer f.linking.Wait()
 	for {
 		f.relink(ctx)
-		select {
-		case <-ctx.Done():
+		if !task.Sleep(ctx, gateway.HelloEvery) {
 			return nil
-		case <-time.After(gateway.HelloEvery):
 		}
 	}
 }
@@ -117,7 +116,7 @@ func (f *FrontEnd) learn(n gateway.News) {
 	f.mu.Lock()
 	f.cluster, f.renamed = n.Cluster, nil
 	if !strings.EqualFold(n.Name, f.cfg.Name) || !strings.EqualFold(n.Hostname, f.cfg.Hostname) {
-		f.renamed = fmt.Errorf("it joined as %s, %s: put these names back into the configuration, or empty %s and join anew", n.Name, n.Hostname, f.cfg.DataDir)
+		f.renamed = fmt.Errorf("this front end joined with the name %s and the hostname %s: restore them in the configuration, or empty %s and join again", n.Name, n.Hostname, f.cfg.DataDir)
 	}
 	f.mu.Unlock()
 	if reflect.DeepEqual(f.saved, n.Cluster) {
@@ -125,7 +124,7 @@ func (f *FrontEnd) learn(n gateway.News) {
 	}
 	f.saved = n.Cluster // also after a failure, which is told once: it matters only at the next start
 	if err := saveCluster(f.cfg.DataDir, n.Cluster); err != nil {
-		f.log.Error("remember the store nodes", "err", err)
+		f.log.Error("failed to save the list of store nodes", "err", err)
 	}
 }
 
@@ -151,15 +150,15 @@ func (f *FrontEnd) able() error {
 	var err error
 	switch {
 	case len(troubles) == len(f.uplinks):
-		err = fmt.Errorf("no store node is ready for it (%s)", strings.Join(troubles, "; "))
+		err = fmt.Errorf("no store node is ready (%s)", strings.Join(troubles, "; "))
 	case f.renamed != nil:
 		err = f.renamed
 	case f.policy.Load() == nil || len(f.certs.shown()) == 0:
-		err = errors.New("it waits for its certificate")
+		err = errors.New("waiting for the TLS certificate")
 	default:
 		return nil
 	}
-	return fmt.Errorf("%w: %w", err, store.ErrUnavailable)
+	return store.Errorf(store.ErrUnavailable, "%w", err)
 }
 
 // Ready is nil if clients should come here, and else says why not.
@@ -167,12 +166,12 @@ func (f *FrontEnd) Ready() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.stopping.Load() {
-		return fmt.Errorf("this front end is stopping: %w", store.ErrUnavailable)
+		return store.Errorf(store.ErrUnavailable, "this front end is stopping")
 	}
 	if err := f.able(); err != nil || f.ports != nil {
 		return err
 	}
-	return fmt.Errorf("this front end does not listen for clients yet: %w", store.ErrUnavailable)
+	return store.Errorf(store.ErrUnavailable, "this front end is not listening for clients yet")
 }
 
 // Listens says that all listeners are open, at these ports.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/frontend/gateway"
 	"github.com/quorumail/quorumail/protocol/carry"
 )
@@ -72,10 +73,8 @@ func retry(ctx context.Context, wait time.Duration, try func() error) error {
 		if err == nil || time.Now().After(until) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !task.Sleep(ctx, askAgain) {
 			return err
-		case <-time.After(askAgain):
 		}
 	}
 }
@@ -102,7 +101,7 @@ func (f *FrontEnd) tryAll(ctx context.Context, open carry.Open) (*line, error) {
 			return newLine(c, shunned, lost, leave), nil
 		}
 		leave()
-		f.log.Debug("a store node took no session", "node", u.address, "err", err)
+		f.log.Debug("failed to open a session on a store node", "node", u.address, "err", err)
 		tried = append(tried, u)
 	}
 	return nil, err
@@ -132,7 +131,7 @@ func (f *FrontEnd) openAt(ctx context.Context, u *uplink, doubted context.Contex
 		return c, nil
 	}
 	_ = c.Close() // nothing of the client's was sent
-	return nil, errors.Join(fmt.Errorf("the session was not taken: %.200s", why), err)
+	return nil, errors.Join(fmt.Errorf("the store node rejected the session: %.200s", why), err)
 }
 
 func newLine(c net.Conn, shunned, lost context.Context, leave func()) *line {

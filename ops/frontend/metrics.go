@@ -12,12 +12,12 @@ type Metrics struct {
 
 func newMetrics(f *FrontEnd) *Metrics {
 	return &Metrics{
-		connections: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "quorumail_frontend_connections", Help: "Open connections of clients."}, []string{"listener"}),
-		refused: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "quorumail_frontend_refused_total", Help: "Connections that the front end itself turned away."},
+		connections: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "quorumail_frontend_connections", Help: "Open client connections."}, []string{"listener"}),
+		refused: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "quorumail_frontend_refused_total", Help: "Connections that the front end rejected."},
 			[]string{"listener", "reason"}),
-		moves: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "quorumail_frontend_failovers_total", Help: "Sessions whose store node went away: resumed or ended."},
+		moves: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "quorumail_frontend_failovers_total", Help: "Sessions that lost their store node, by whether they were resumed or ended."},
 			[]string{"result"}),
-		stores: prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "quorumail_frontend_stores_ready", Help: "Store nodes that take sessions."}, func() float64 {
+		stores: prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "quorumail_frontend_stores_ready", Help: "Store nodes that accept sessions."}, func() float64 {
 			ready := map[string]bool{}
 			for _, s := range f.Stores() {
 				if s.Ready {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"os"
@@ -15,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/ops/frontend/gateway"
 	"github.com/quorumail/quorumail/protocol/carry"
 )
@@ -32,14 +32,15 @@ const (
 // Serve carries the clients of one of gateway.Listeners until ctx ends, and returns when the last has gone. Able must have said yes once.
 func (f *FrontEnd) Serve(ctx context.Context, name string, l net.Listener) error {
 	defer context.AfterFunc(ctx, func() { _ = l.Close() })()
-	gate := &throttled{Listener: l, f: f, name: name}
+	gate := f.limit(name, l)
 	d := dialects[gateway.Listeners[name]]
 	if d == nil {
 		return f.serveWeb(ctx, name, gate)
 	}
 	tlsFirst := slices.Contains([]string{"submissions", "imaps", "pop3s"}, name)
 	if !tlsFirst {
-		gate.refuse = func(c net.Conn, reason string) {
+		gate.Reject = func(c net.Conn, reason string) {
+			f.refused(name, c, reason)
 			if reason == refusedNetwork {
 				f.say(c, d.denied)
 			} else {
@@ -51,25 +52,13 @@ func (f *FrontEnd) Serve(ctx context.Context, name string, l net.Listener) error
 	defer cut()
 	secure := f.tlsConfig()
 	var sessions sync.WaitGroup
-	for {
-		c, err := gate.Accept()
-		if errors.Is(err, net.ErrClosed) {
-			break
-		}
-		if err != nil { // out of descriptors or the like: it passes
-			f.log.Warn("accept", "listener", name, "err", err)
-			time.Sleep(100 * time.Millisecond)
-			continue
-		}
+	err := ratelimit.Accept(ctx, gate, f.log.With("listener", name), func(c net.Conn) {
 		s := &session{f: f, d: d, secure: secure, raw: c, client: c, open: carry.Open{Listener: name, Client: addressOf(c), Greeted: d.greeting != ""}}
 		sessions.Go(func() { s.serve(base, ctx, tlsFirst) })
-	}
+	})
 	defer time.AfterFunc(drainTime, cut).Stop()
 	sessions.Wait()
-	if ctx.Err() == nil {
-		return fmt.Errorf("accept on %v: %w", l.Addr(), net.ErrClosed)
-	}
-	return nil
+	return err
 }
 
 // say writes one of a dialect's texts. It fits any socket buffer.
@@ -115,7 +104,7 @@ func (s *session) handshake(ctx context.Context, early []byte) error {
 	}
 	t := tls.Server(rewound{s.raw, io.MultiReader(bytes.NewReader(early), s.raw)}, s.secure)
 	if err := t.HandshakeContext(ctx); err != nil {
-		s.f.log.Debug("tls refused", "remote", s.open.Client.Addr(), "err", err)
+		s.f.log.Debug("TLS handshake failed", "remote", s.open.Client.Addr(), "err", err)
 		return err
 	}
 	state := t.ConnectionState()

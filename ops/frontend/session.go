@@ -77,7 +77,7 @@ func (s *session) carry(ctx, draining context.Context) {
 	}
 	if !s.lostAt.IsZero() {
 		s.f.Metrics.moves.WithLabelValues("ended").Inc()
-		s.f.log.Info("a session ends with its store node", "listener", s.open.Listener, "remote", s.open.Client.Addr())
+		s.f.log.Info("closing a session that lost its store node", "listener", s.open.Listener, "remote", s.open.Client.Addr())
 	}
 	if s.mayTakeLeave() {
 		s.f.say(s.client, s.d.unavailable)

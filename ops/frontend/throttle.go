@@ -5,9 +5,9 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/ops/frontend/gateway"
 )
 
@@ -16,14 +16,13 @@ const maxCounted = 100_000
 
 // Why a client is turned away, in metrics.
 const (
-	refusedNetwork     = "network"
-	refusedAddress     = "address"
-	refusedRate        = "rate"
-	refusedConnections = "connections"
-	refusedEarly       = "early talker"
-	refusedRubbish     = "rubbish"
-	refusedLongLine    = "long line"
-	refusedNoStore     = "no store node"
+	refusedNetwork  = "network"
+	refusedAddress  = "address"
+	refusedRate     = "rate"
+	refusedEarly    = "early talker"
+	refusedRubbish  = "rubbish"
+	refusedLongLine = "long line"
+	refusedNoStore  = "no store node"
 )
 
 // throttle counts the connections of each address (IPv6: of each /64), at all listeners together.
@@ -42,7 +41,7 @@ func (t *throttle) enter(a netip.Addr, p *gateway.Policy, now time.Time) (leave 
 	if a.IsLoopback() {
 		return func() {}, ""
 	}
-	client := networkOf(a)
+	client := ratelimit.Network(a)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.open == nil {
@@ -68,7 +67,7 @@ func (t *throttle) enter(a netip.Addr, p *gateway.Policy, now time.Time) (leave 
 func (t *throttle) another(a netip.Addr, p *gateway.Policy, now time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return a.IsLoopback() || t.count(networkOf(a), p, now)
+	return a.IsLoopback() || t.count(ratelimit.Network(a), p, now)
 }
 
 // count needs mu.
@@ -85,72 +84,23 @@ func (t *throttle) count(client netip.Prefix, p *gateway.Policy, now time.Time) 
 	return true
 }
 
-func networkOf(a netip.Addr) netip.Prefix {
-	client, _ := a.Prefix(min(a.BitLen(), 64)) // fails only for the zero address, which then stands for itself
-	return client
-}
-
-// throttled is a listener that lets only those in for whom there is room.
-type throttled struct {
-	net.Listener
-	f      *FrontEnd
-	name   string
-	refuse func(c net.Conn, reason string) // may say something short; nil: nothing is said
-	open   atomic.Int64
-}
-
-func (l *throttled) Accept() (net.Conn, error) {
-	for {
-		c, err := l.Listener.Accept()
-		if err != nil {
-			return nil, err
-		}
-		leave, reason := func() {}, refusedConnections
-		if l.open.Load() < int64(l.f.cfg.MaxConnections) {
-			leave, reason = l.f.throttle.enter(addressOf(c).Addr(), l.f.policy.Load(), time.Now())
-		}
-		if reason == "" {
-			l.count(1)
-			return &countedConn{Conn: c, leave: sync.OnceFunc(func() { leave(); l.count(-1) })}, nil
-		}
-		l.f.refused(l.name, c, reason)
-		if l.refuse != nil {
-			l.refuse(c, reason)
-		}
-		_ = c.Close() // it was told what could be told
-	}
-}
-
-func (l *throttled) count(n int64) {
-	l.open.Add(n)
-	l.f.sessions.Add(n)
-	l.f.Metrics.connections.WithLabelValues(l.name).Add(float64(n))
+// limit wraps a listener so that it admits only the clients that are within the limits.
+func (f *FrontEnd) limit(name string, l net.Listener) *ratelimit.Listener {
+	return &ratelimit.Listener{Listener: l, Max: f.cfg.MaxConnections,
+		Enter: func(client netip.Addr) (ratelimit.Slot, string) {
+			leave, reason := f.throttle.enter(client, f.policy.Load(), time.Now())
+			return ratelimit.SlotFunc(leave), reason
+		},
+		Reject: func(c net.Conn, reason string) { f.refused(name, c, reason) },
+		Count: func(delta int) {
+			f.sessions.Add(int64(delta))
+			f.Metrics.connections.WithLabelValues(name).Add(float64(delta))
+		}}
 }
 
 func (f *FrontEnd) refused(listener string, c net.Conn, reason string) {
 	f.Metrics.refused.WithLabelValues(listener, reason).Inc()
-	f.log.Info("connection refused", "listener", listener, "remote", addressOf(c).Addr(), "reason", reason)
+	f.log.Info("rejected a connection", "listener", listener, "remote", addressOf(c).Addr(), "reason", reason)
 }
 
-type countedConn struct {
-	net.Conn
-	leave func()
-}
-
-func (c *countedConn) Close() error {
-	c.leave()
-	return c.Conn.Close()
-}
-
-// CloseWrite ends this side of the connection.
-func (c *countedConn) CloseWrite() error {
-	if half, ok := c.Conn.(interface{ CloseWrite() error }); ok {
-		return half.CloseWrite()
-	}
-	return c.Conn.Close()
-}
-
-func addressOf(c net.Conn) netip.AddrPort {
-	a, _ := netip.ParseAddrPort(c.RemoteAddr().String()) // the zero value for what is no TCP
-	return netip.AddrPortFrom(a.Addr().Unmap().WithZone(""), a.Port())
-}
+func addressOf(c net.Conn) netip.AddrPort { return ratelimit.AddrPort(c.RemoteAddr()) }

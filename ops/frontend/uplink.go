@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/frontend/gateway"
 )
 
@@ -70,16 +71,13 @@ func (s *signal) raise() {
 }
 
 func (f *FrontEnd) startUplink(ctx context.Context, address string) *uplink {
-	u := &uplink{address: address, dials: make(chan struct{}, maxDials), trouble: "not asked yet", doubted: newSignal(ctx), shunned: newSignal(ctx), lost: newSignal(ctx)}
+	u := &uplink{address: address, dials: make(chan struct{}, maxDials), trouble: "not contacted yet", doubted: newSignal(ctx), shunned: newSignal(ctx), lost: newSignal(ctx)}
 	ctx, u.stop = context.WithCancel(ctx)
 	u.caller = transport.NewCaller(ctx, func(ctx context.Context) (net.Conn, error) { return f.dial(ctx, transport.ProtoFront, address) })
 	f.linking.Go(func() {
 		for ctx.Err() == nil {
 			f.greetStore(ctx, u)
-			select {
-			case <-ctx.Done():
-			case <-time.After(f.pause(u)):
-			}
+			task.Sleep(ctx, f.pause(u))
 		}
 		f.callerOf(u).Close()
 	})
@@ -127,7 +125,7 @@ func (f *FrontEnd) callerOf(u *uplink) *transport.Caller {
 	return u.caller
 }
 
-var errUnknown = errors.New("it does not know this front end: if that was removed, empty its data folder and join with a new invite")
+var errUnknown = errors.New("the store node does not know this front end: if the front end was removed, empty its data directory and join again with a new token")
 
 func (f *FrontEnd) greetStore(ctx context.Context, u *uplink) {
 	var news gateway.News
@@ -150,7 +148,7 @@ func (f *FrontEnd) greetStore(ctx context.Context, u *uplink) {
 	if err == nil && news.Standing != gateway.Unfit {
 		f.learn(news)
 		if err := f.certs.follow(ctx, caller, news.Certificates); err != nil {
-			f.log.Warn("get the certificate for clients", "node", u.address, "err", err)
+			f.log.Warn("failed to fetch the TLS certificate from a store node", "node", u.address, "err", err)
 		}
 	}
 	if ctx.Err() == nil {
@@ -175,10 +173,10 @@ func (f *FrontEnd) note(u *uplink, news gateway.News, trip time.Duration, err er
 	if u.fitness != gateway.Unfit {
 		u.unfit, u.fitAt = 0, time.Now()
 	} else if u.unfit++; err == nil {
-		u.trouble = "it is starting, drained or without a majority"
+		u.trouble = "the store node is starting, is drained or has no quorum"
 	}
 	if u.trouble != was {
-		f.log.Info("a store node has changed", "node", u.address, "ready", u.trouble == "", "why", u.trouble)
+		f.log.Info("the readiness of a store node changed", "node", u.address, "ready", u.trouble == "", "why", u.trouble)
 	}
 	switch {
 	case u.failures >= lostAfterFailures && time.Since(u.failing) > lostAfter:

@@ -153,21 +153,21 @@ func (l webLine) Close() error {
 	return nil
 }
 
-var errTooOften = errors.New("the client has made too many connections")
+var errTooOften = errors.New("the client has opened too many connections")
 
 func (f *FrontEnd) webFailed(w http.ResponseWriter, _ *http.Request, err error) {
-	f.log.Debug("a request got no answer", "err", err)
+	f.log.Debug("failed to proxy a request", "err", err)
 	if errors.Is(err, errTooOften) {
 		w.Header().Set("Retry-After", "60")
-		http.Error(w, "Too many connections from your address within a minute. Nothing was done.", http.StatusTooManyRequests)
+		http.Error(w, "Too many connections from your address within a minute. The request was not processed.", http.StatusTooManyRequests)
 		return
 	}
 	w.Header().Set("Retry-After", "1")
 	if errors.Is(err, errNoStore) {
-		http.Error(w, "The mail store cannot be reached just now. Nothing was done.", http.StatusServiceUnavailable)
+		http.Error(w, "The mail server is temporarily unavailable. The request was not processed.", http.StatusServiceUnavailable)
 		return
 	}
-	http.Error(w, "The mail store went away. What was asked for may have been done.", http.StatusBadGateway)
+	http.Error(w, "The connection to the mail server was lost. The request may have been processed.", http.StatusBadGateway)
 }
 
 // timedBody gives up a client that stops in the middle of its request.

@@ -1,7 +1,6 @@
 package mailflow
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -26,11 +25,11 @@ func (f *Flow) undecryptable() (out []string) {
 		out = append(out, err.Error())
 	}
 	if len(domains) > 0 {
-		out = append(out, fmt.Sprintf("the DKIM keys of %s were encrypted with a different %s, so mail from these domains is not signed: create new keys (quorumail dkim rotate DOMAIN), or restore the backup again with --secrets-key FILE",
+		out = append(out, i18n.Stored("mailflow.dkim-undecryptable", "the DKIM keys of %s were encrypted with a different %s, so mail from these domains is not signed: create new keys (quorumail dkim rotate DOMAIN), or restore the backup again with --secrets-key FILE",
 			strings.Join(domains, ", "), seal.File))
 	}
 	if list := f.routes.noPassword.Load(); list != nil && len(*list) > 0 && f.Sealer.HasKey() {
-		out = append(out, fmt.Sprintf("the passwords of the routes for %s were encrypted with a different %s: set them again (quorumail route set DOMAIN), or restore the backup again with --secrets-key FILE",
+		out = append(out, i18n.Stored("mailflow.route-password-undecryptable", "the passwords of the routes for %s were encrypted with a different %s: set them again (quorumail route set DOMAIN), or restore the backup again with --secrets-key FILE",
 			strings.Join(*list, ", "), seal.File))
 	}
 	return out
@@ -44,7 +43,7 @@ func (f *Flow) StoppedAccountFindings() (out []health.Finding) {
 		out = health.Unreadable.Of(f.Node.Name, "list the stopped accounts: "+err.Error())
 	}
 	for _, s := range list {
-		out = append(out, health.AccountStopped(s.Address, s.Since, textOf(s.Message())))
+		out = append(out, health.AccountStopped(s.Address, s.Since, health.NewText(s.Message())))
 	}
 	return out
 }
@@ -57,7 +56,6 @@ func (f *Flow) LostBounceFindings() []health.Finding {
 	if !f.Queue.Untold() {
 		return nil
 	}
-	return health.NobodyTold.Of("", `mail could not be delivered, and neither its sender nor a postmaster can be notified: see "quorumail queue list", and create an account or alias for postmaster`)
+	return health.NobodyTold.Of("", i18n.Stored("mailflow.bounce-lost",
+		`mail could not be delivered, and neither its sender nor a postmaster can be notified: see "quorumail queue list", and create an account or alias for postmaster`))
 }
-
-func textOf(m i18n.Message) health.Text { return health.Text{EN: m.Text, VI: m.In("vi")} }

@@ -3,9 +3,7 @@ package mailflow
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -72,10 +70,10 @@ func (s *scanners) probe(ctx context.Context) map[[2]string]bool {
 func (s *scanners) try(ctx context.Context, name, value string) error {
 	only := func(setting string) (string, bool) { return value, setting == name }
 	kinds := s.kinds(only)
-	var wrong []string
+	var wrong []i18n.Message
 	for _, named := range append(config.ChecksAbsence.From(only).Names(), config.ChecksTime.From(only).Names()...) {
 		if !slices.ContainsFunc(kinds, func(k scannerKind) bool { return k.name == named }) && !slices.ContainsFunc(s.all(), func(g scanner) bool { return g.Name == named }) {
-			wrong = append(wrong, fmt.Sprintf("no scanner is named %q", named))
+			wrong = append(wrong, i18n.New("mailflow.no-such-scanner", "no scanner is named %q", named))
 		}
 	}
 	trial := &scanners{hostname: s.hostname}
@@ -83,11 +81,11 @@ func (s *scanners) try(ctx context.Context, name, value string) error {
 	trial.probe(ctx)
 	for g, e := range trial.endpoints {
 		if _, err := e.Health.Trouble(); err != nil {
-			wrong = append(wrong, e.Address+": "+cmp.Or(wrongKind(ctx, kinds, g.kind, e.Address), err.Error()))
+			wrong = append(wrong, i18n.Recognize(e.Address+": "+cmp.Or(wrongKind(ctx, kinds, g.kind, e.Address), err.Error())))
 		}
 	}
 	if len(wrong) > 0 {
-		return errTestFailed(strings.Join(wrong, "; "))
+		return errTestFailed(i18n.Join("; ", wrong...))
 	}
 	return ctx.Err()
 }
@@ -106,7 +104,7 @@ func wrongKind(ctx context.Context, kinds []scannerKind, wanted scannerKind, add
 	for i, k := range kinds {
 		wg.Go(func() {
 			if k.name != wanted.name && filter.Probe(ctx, k.client(k.name, address)) == nil {
-				found[i] = fmt.Sprintf("the server there is not %s but %s, which belongs in %s", wanted.name, k.name, k.setting.Name)
+				found[i] = i18n.Stored("mailflow.wrong-scanner", "the server there is not %s but %s, which belongs in %s", wanted.name, k.name, k.setting.StandardName)
 				cancel()
 			}
 		})

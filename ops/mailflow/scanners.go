@@ -106,7 +106,7 @@ func (s *scanners) endpoints(yield func(scanner, filter.Endpoint) bool) {
 func (s *scanners) findings(node string) (out []health.Finding) {
 	for g, e := range s.endpoints {
 		if since, err := e.Health.Trouble(); err != nil {
-			out = append(out, health.CheckerSilent(node, g.Name, e.Address, g.kind.setting.Name, since, textOf(g.fallback()), err))
+			out = append(out, health.CheckerSilent(node, g.Name, e.Address, g.kind.setting.StandardName, since, health.NewText(g.fallback()), err))
 		}
 	}
 	return out

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/adminapi"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/queue/filter/learn"
@@ -114,7 +115,7 @@ func (t *trainer) warnings() (out []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for name, f := range t.failures {
-		out = append(out, fmt.Sprintf("failed to train %s with the messages that users moved into or out of Junk; training will be retried: %v", name, f.err))
+		out = append(out, i18n.Stored("mailflow.training-failed", "failed to train %s with the messages that users moved into or out of Junk; training will be retried: %v", name, f.err))
 	}
 	slices.Sort(out)
 	return out

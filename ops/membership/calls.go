@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -98,11 +99,11 @@ func (m *Manager) askLeader(ctx context.Context, method string, req []byte) ([]b
 
 func askLeader(ctx context.Context, calls Calls, leader cluster.ServerID, method string, req []byte) ([]byte, error) {
 	if leader == "" {
-		return nil, fmt.Errorf("no node leads now: %w", store.ErrUnavailable)
+		return nil, i18n.Errorf(store.ErrUnavailable, "node.no-leader", "the cluster has no leader")
 	}
 	raw, err := calls.Call(ctx, leader, method, req)
 	if err != nil {
-		return nil, fmt.Errorf("ask the leader: %w: %w", store.ErrUnavailable, err)
+		return nil, i18n.Errorf(store.ErrUnavailable, "node.leader-unreachable", "cannot reach the leader: %w", err)
 	}
 	return raw, nil
 }

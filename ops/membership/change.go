@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -26,14 +27,14 @@ func (m *Manager) promote(ctx context.Context, s snapshot) (bool, error) {
 			return true, m.beginChange(ctx, append(s.voters(), x.ID))
 		}
 		m.setWait(x.ID, err.Error())
-		waiting = errors.Join(waiting, fmt.Errorf("%s does not vote yet: %w", s.name(x.ID), err))
+		waiting = errors.Join(waiting, fmt.Errorf("%s is not a voter yet: %w", s.name(x.ID), err))
 	}
 	return false, waiting
 }
 
 func (m *Manager) mayVote(ctx context.Context, s snapshot, id cluster.ServerID) error {
 	if s.servers[id] == nil {
-		return errors.New("it has not said who it is")
+		return errors.New(i18n.Stored("node.unregistered", "the node has not registered yet"))
 	}
 	if err := m.cfg.Cluster.CaughtUp(ctx, id); err != nil {
 		return err
@@ -48,7 +49,7 @@ func (m *Manager) beginChange(ctx context.Context, target []cluster.ServerID) er
 		op.TargetVoters = append(op.TargetVoters, string(id))
 	}
 	if err := m.reconfigure(ctx, op); err != nil {
-		return fmt.Errorf("begin to change the voters to %v: %w", target, err)
+		return fmt.Errorf("start changing the voters to %v: %w", target, err)
 	}
 	m.again()
 	return nil
@@ -56,7 +57,7 @@ func (m *Manager) beginChange(ctx context.Context, target []cluster.ServerID) er
 
 func (m *Manager) endChange(ctx context.Context, s snapshot) error {
 	if err := m.reconfigure(ctx, &storepb.Reconfigure{Id: s.record.ReconfigureId, End: true}); err != nil {
-		return fmt.Errorf("end the change of the voters: %w", err)
+		return fmt.Errorf("finish changing the voters: %w", err)
 	}
 	m.mu.Lock()
 	delete(m.began, s.record.ReconfigureId)
@@ -90,7 +91,7 @@ func (m *Manager) finishChange(ctx context.Context, s snapshot) error {
 	}
 	for _, id := range added {
 		if _, member := s.member(id); !member || s.removed(id) {
-			m.cfg.Logger.Info("a change of the voters is given up: a node that was to vote is gone", "pkg", "membership", "node", id)
+			m.cfg.Logger.Info("abandoned a membership change: the new voter is no longer a member", "pkg", "membership", "node", id)
 			return m.endChange(ctx, s)
 		}
 	}
@@ -109,7 +110,7 @@ func (m *Manager) letVote(ctx context.Context, s snapshot, id cluster.ServerID) 
 	if err := m.cfg.Cluster.AddVoter(ctx, id, x.Address, s.config.Index); err != nil {
 		return err
 	}
-	m.cfg.Logger.Info("a member votes now", "pkg", "membership", "node", id, "name", s.servers[id].GetName())
+	m.cfg.Logger.Info("promoted a node to voter", "pkg", "membership", "node", id, "name", s.servers[id].GetName())
 	m.setWait(id, "")
 	m.again()
 	return nil
@@ -133,7 +134,7 @@ func (m *Manager) waitOrGiveUp(ctx context.Context, s snapshot, whom, dropped []
 	if marked || time.Since(began) < m.cfg.GiveUp && !errors.Is(why, errSilent) {
 		return why
 	}
-	m.cfg.Logger.Info("a change of the voters is given up for now", "pkg", "membership", "err", why)
+	m.cfg.Logger.Info("postponed a membership change", "pkg", "membership", "err", why)
 	return m.endChange(ctx, s)
 }
 
@@ -144,9 +145,9 @@ func (m *Manager) waitOrGiveUp(ctx context.Context, s snapshot, whom, dropped []
 // the change marks it.
 func (m *Manager) dropMember(ctx context.Context, s snapshot, id cluster.ServerID) error {
 	if id == m.cfg.Self {
-		m.setWait(id, "it hands over the lead first")
+		m.setWait(id, i18n.Stored("node.transferring-leadership", "the node is transferring leadership first"))
 		if err := m.cfg.Cluster.TransferLeadership(); err != nil {
-			return fmt.Errorf("hand over the lead, to be removed by the next leader: %w", err)
+			return fmt.Errorf("transfer leadership so that the next leader can remove this node: %w", err)
 		}
 		return nil
 	}
@@ -158,7 +159,7 @@ func (m *Manager) dropMember(ctx context.Context, s snapshot, id cluster.ServerI
 	if err := m.cfg.Cluster.RemoveServer(ctx, id, s.config.Index); err != nil {
 		return err
 	}
-	m.cfg.Logger.Info("a member was removed", "pkg", "membership", "node", id, "name", s.servers[id].GetName())
+	m.cfg.Logger.Info("removed a node from the cluster", "pkg", "membership", "node", id, "name", s.servers[id].GetName())
 	m.setWait(id, "")
 	m.again()
 	// For one that did not vote once more: what the state noted of it since the first time, while it was a member still, goes too.
@@ -220,7 +221,7 @@ func (m *Manager) removeVoter(ctx context.Context, s snapshot, id cluster.Server
 	// The look comes before the command, which holds up new bodies as long as the rest is not whole.
 	if err := m.checkBodies(ctx, s, rest, nil); err != nil {
 		m.setWait(id, err.Error())
-		return false, fmt.Errorf("%s is not removed yet: %w", s.name(id), err)
+		return false, fmt.Errorf("%s has not been removed yet: %w", s.name(id), err)
 	}
 	return true, m.beginChange(ctx, rest)
 }
@@ -234,7 +235,7 @@ type Progress struct {
 // removeAsLeader notes, on the leader, that a server shall be removed, and tells how far that is.
 func (m *Manager) removeAsLeader(id cluster.ServerID) (Progress, error) {
 	if !m.cfg.Cluster.IsLeader() {
-		return Progress{}, fmt.Errorf("this node does not lead: %w", store.ErrUnavailable)
+		return Progress{}, store.Errorf(store.ErrUnavailable, "%s", i18n.Stored("node.not-leader", "this node is not the leader"))
 	}
 	s, err := m.takeSnapshot()
 	if err != nil {
@@ -243,14 +244,14 @@ func (m *Manager) removeAsLeader(id cluster.ServerID) (Progress, error) {
 	x, member := s.member(id)
 	if !member {
 		if s.servers[id] == nil {
-			return Progress{}, fmt.Errorf("there is no node with the id %s: %w", id, store.ErrNotFound)
+			return Progress{}, store.Errorf(store.ErrNotFound, "%s", i18n.Stored("node.unknown-id", "no node has the ID %s", id))
 		}
 		if s.removed(id) && len(s.record.TargetVoters) == 0 {
 			return Progress{Done: true}, nil
 		}
 	}
 	if x.Voter && len(s.voters()) == 1 {
-		return Progress{}, fmt.Errorf("%s is the last node that votes: %w", s.name(id), store.ErrConflict)
+		return Progress{}, store.Errorf(store.ErrConflict, "%s", i18n.Stored("node.last-voter", "%s is the last voting node and cannot be removed", s.name(id)))
 	}
 	m.mu.Lock()
 	m.asked[id] = time.Now()
@@ -258,7 +259,7 @@ func (m *Manager) removeAsLeader(id cluster.ServerID) (Progress, error) {
 	m.mu.Unlock()
 	m.again()
 	if why == "" {
-		why = "it is being looked at"
+		why = i18n.Stored("node.removal-pending", "the leader is checking whether the node can be removed")
 	}
 	return Progress{Waiting: why}, nil
 }

@@ -109,7 +109,7 @@ func (m *Manager) Run(ctx context.Context) error {
 			continue
 		}
 		if text := err.Error(); text != last { // the same every half a second
-			m.cfg.Logger.Info("the membership is not as it shall be yet", "pkg", "membership", "err", err)
+			m.cfg.Logger.Info("a membership change is pending", "pkg", "membership", "err", err)
 			last = text
 		}
 	}
@@ -139,7 +139,7 @@ func (m *Manager) readBehindBarrier(ctx context.Context) error {
 		return nil
 	}
 	if err := m.cfg.State.ReadBarrier(ctx); err != nil {
-		return fmt.Errorf("learn what the leader before began: %w", err)
+		return fmt.Errorf("catch up with the previous leader's changes: %w", err)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -276,8 +276,8 @@ func (m *Manager) raiseVersion(ctx context.Context, s snapshot) (bool, error) {
 		return true, nil // it was raised already
 	}
 	if err != nil {
-		return true, fmt.Errorf("raise the version of commands to %d: %w", can, err)
+		return true, fmt.Errorf("raise the cluster's format version to %d: %w", can, err)
 	}
-	m.cfg.Logger.Info("the version of commands is raised: every member can read it, and programs that cannot may not take part any more", "pkg", "membership", "version", can)
+	m.cfg.Logger.Info("raised the cluster's format version: older versions can no longer join the cluster", "pkg", "membership", "version", can)
 	return true, nil
 }

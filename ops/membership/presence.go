@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/health"
 )
 
@@ -44,14 +45,8 @@ func NewPresence(cfg PresenceConfig) *Presence {
 
 // Run watches until ctx ends.
 func (p *Presence) Run(ctx context.Context) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case now := <-time.After(500 * time.Millisecond):
-			p.see(p.cfg.Contacts(), now)
-		}
-	}
+	task.Every(ctx, 500*time.Millisecond, func(context.Context) { p.see(p.cfg.Contacts(), time.Now()) })
+	return nil
 }
 
 // Findings has one if this node was removed.
@@ -90,7 +85,7 @@ func (p *Presence) see(contacts map[cluster.ServerID]cluster.Contact, now time.T
 
 func (p *Presence) answers(id cluster.ServerID, now time.Time) {
 	if a := p.absent[id]; !a.told.IsZero() {
-		p.cfg.Logger.Info("a node answers again", "pkg", "membership", "node", id, "name", p.cfg.NameOf(id), "away", now.Sub(a.since).Round(time.Second))
+		p.cfg.Logger.Info("a node is reachable again", "pkg", "membership", "node", id, "name", p.cfg.NameOf(id), "away", now.Sub(a.since).Round(time.Second))
 	}
 	delete(p.absent, id)
 }
@@ -102,7 +97,7 @@ func (p *Presence) silent(id cluster.ServerID, why string, now time.Time) {
 	}
 	if away := now.Sub(a.since); away >= absencePatience && now.Sub(a.told) >= remindEvery {
 		a.told = now
-		p.cfg.Logger.Warn("a node does not answer", "pkg", "membership", "node", id, "name", p.cfg.NameOf(id), "away", away.Round(time.Second), "err", why)
+		p.cfg.Logger.Warn("a node is unreachable", "pkg", "membership", "node", id, "name", p.cfg.NameOf(id), "away", away.Round(time.Second), "err", why)
 	}
 	p.absent[id] = a
 }

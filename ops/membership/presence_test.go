@@ -22,7 +22,7 @@ func TestPresenceSpeaksOnceAndRemindsSeldom(t *testing.T) {
 		{seconds: 3},
 		{with: down, seconds: 60, lines: 1, says: "does not answer"},
 		{with: down, seconds: 7200, lines: 2, says: "away=2h"},
-		{seconds: 60, lines: 1, says: "answers again"},
+		{seconds: 60, lines: 1, says: "reachable again"},
 		{with: cluster.Contact{Trouble: "removed", ShutOut: true}, seconds: 60, lines: 1, says: "empty /data"},
 		{with: down, seconds: 3600, lines: 1, says: "was removed"},
 	} {

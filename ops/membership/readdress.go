@@ -36,7 +36,7 @@ func (m *Manager) readdress(ctx context.Context, s snapshot) (bool, error) {
 			return m.noteMove(ctx, s, x)
 		}
 		if other := s.config.Servers[holder].ID; !slices.ContainsFunc(moves, func(o move) bool { return o.member.ID == other }) {
-			waiting = errors.Join(waiting, fmt.Errorf("%s is at %s now, which was the address of %s: remove that one if it is gone for good", s.name(x.member.ID), x.to, s.name(other)))
+			waiting = errors.Join(waiting, fmt.Errorf("%s has moved to %s, which was the address of %s: remove that node if it is permanently gone", s.name(x.member.ID), x.to, s.name(other)))
 		}
 	}
 	if len(moves) == 0 || waiting != nil {
@@ -49,9 +49,9 @@ func (m *Manager) readdress(ctx context.Context, s snapshot) (bool, error) {
 
 func (m *Manager) noteMove(ctx context.Context, s snapshot, x move) (bool, error) {
 	if err := m.cfg.Cluster.Readdress(ctx, x.member, x.to, s.config.Index); err != nil {
-		return false, fmt.Errorf("note that %s is at %s: %w", s.name(x.member.ID), x.to, err)
+		return false, fmt.Errorf("record that %s has moved to %s: %w", s.name(x.member.ID), x.to, err)
 	}
-	m.cfg.Logger.Info("a member is reached at another address now", "pkg", "membership", "node", x.member.ID, "address", x.to)
+	m.cfg.Logger.Info("a node's address changed", "pkg", "membership", "node", x.member.ID, "address", x.to)
 	m.again()
 	return true, nil
 }

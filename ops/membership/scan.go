@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -86,7 +87,7 @@ func (m *Manager) scanBodies(ctx context.Context, s snapshot, target, must []clu
 	if len(gone) == 0 {
 		return err
 	}
-	m.cfg.Logger.Warn("bodies are lost: no member holds them; no change of the voters waits for them", "pkg", "membership", "count", len(gone), "first", gone[0].String())
+	m.cfg.Logger.Warn("message bodies are lost: no node holds them, so membership changes do not wait for them", "pkg", "membership", "count", len(gone), "first", gone[0].String())
 	return judgeScans(s, of, target, must, gone)
 }
 
@@ -117,9 +118,9 @@ func judgeScans(s snapshot, of []scanned, target, must []cluster.ServerID, gone 
 			holders++
 			continue
 		case a.err != nil:
-			lacking = append(lacking, fmt.Sprintf("%s does not answer (%v)", s.name(a.id), a.err))
+			lacking = append(lacking, i18n.Stored("node.scan-unreachable", "%s is unreachable (%v)", s.name(a.id), a.err))
 		default:
-			lacking = append(lacking, fmt.Sprintf("%s lacks %d messages", s.name(a.id), missing))
+			lacking = append(lacking, i18n.Stored("node.scan-missing", "%s is missing %d messages", s.name(a.id), missing))
 		}
 		enough = enough && !slices.Contains(must, a.id)
 	}
@@ -128,7 +129,7 @@ func judgeScans(s snapshot, of []scanned, target, must []cluster.ServerID, gone 
 		return nil
 	}
 	slices.Sort(lacking)
-	err := fmt.Errorf("%d of the %d nodes that shall vote hold every message: %s", holders, len(target), strings.Join(lacking, "; "))
+	err := errors.New(i18n.Stored("node.copies-incomplete", "%d of the %d future voters hold every message: %s", holders, len(target), strings.Join(lacking, "; ")))
 	if answered <= len(target)/2 {
 		return silentError{err}
 	}
@@ -136,7 +137,7 @@ func judgeScans(s snapshot, of []scanned, target, must []cluster.ServerID, gone 
 }
 
 // errSilent: so many of those that shall vote do not answer that they could agree on nothing.
-var errSilent = errors.New("most of those that shall vote do not answer")
+var errSilent = errors.New("most of the future voters are unreachable")
 
 type silentError struct{ error }
 

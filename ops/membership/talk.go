@@ -12,6 +12,8 @@ import (
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/cluster/gossip"
+	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -112,9 +114,9 @@ func (t *Talker) Run(ctx context.Context) error {
 	t.mu.Unlock()
 	talking := make(chan error, 1)
 	go func() { talking <- g.Run(ctx) }()
-	for pause(ctx, t.cfg.Every) {
+	for task.Sleep(ctx, t.cfg.Every) {
 		if err := t.takeKeys(g); err != nil {
-			t.cfg.Logger.Warn("take the keys of the gossip from the state", "pkg", "membership", "err", err)
+			t.cfg.Logger.Warn("failed to load the gossip keys", "pkg", "membership", "err", err)
 		}
 	}
 	return <-talking
@@ -131,7 +133,7 @@ func (t *Talker) start(ctx context.Context) (*gossip.Gossip, error) {
 				return g, err
 			}
 		}
-		if !pause(ctx, t.cfg.Every) {
+		if !task.Sleep(ctx, t.cfg.Every) {
 			return nil, nil
 		}
 	}
@@ -144,11 +146,11 @@ func (t *Talker) waitsForName(err error) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if waits && t.unresolved == "" {
-		t.cfg.Logger.Warn("the gossip waits for the name service", "pkg", "membership", "err", err)
+		t.cfg.Logger.Warn("failed to resolve this node's gossip address; retrying", "pkg", "membership", "err", err)
 	}
 	t.unresolved = ""
 	if waits {
-		t.unresolved = fmt.Sprintf("%s does not gossip yet, for its own name has no address (cluster.gossip_advertise): %v", t.cfg.Name, err)
+		t.unresolved = i18n.Stored("node.gossip-unresolved", "%s cannot start gossip because the name in cluster.gossip_advertise does not resolve: %v", t.cfg.Name, err)
 	}
 	return waits
 }
@@ -170,18 +172,6 @@ func (t *Talker) takeKeys(g *gossip.Gossip) error {
 		return err
 	}
 	return g.SetKeys(k)
-}
-
-// pause is false when ctx ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // helloTimeout bounds the question to one member.
@@ -251,12 +241,12 @@ func (t *Talker) RotateKeys(ctx context.Context) error {
 
 func (t *Talker) rotate(ctx context.Context) error {
 	if !t.rotating.TryLock() {
-		return fmt.Errorf("the keys are being rotated already: %w", store.ErrConflict)
+		return store.Errorf(store.ErrConflict, "the gossip keys are already being rotated")
 	}
 	defer t.rotating.Unlock()
 	k, err := t.cfg.Keys.Keys()
 	if err != nil {
-		return fmt.Errorf("read the keys of the gossip: %w", err)
+		return fmt.Errorf("read the gossip keys: %w", err)
 	}
 	if !k.Rotating() {
 		if k, err = t.save(ctx, k.Install()); err != nil {
@@ -280,10 +270,10 @@ func (t *Talker) rotate(ctx context.Context) error {
 
 func (t *Talker) save(ctx context.Context, k gossip.Keys) (gossip.Keys, error) {
 	if !t.cfg.Members.IsLeader() {
-		return k, fmt.Errorf("the lead moved: run it again: %w", store.ErrUnavailable)
+		return k, store.Errorf(store.ErrUnavailable, "the leader changed: run the command again")
 	}
 	if err := t.cfg.Keys.SaveKeys(ctx, k, false); err != nil {
-		return k, fmt.Errorf("save the keys of the gossip: %w", err)
+		return k, fmt.Errorf("save the gossip keys: %w", err)
 	}
 	return k, nil
 }
@@ -297,9 +287,9 @@ func (t *Talker) awaitAll(ctx context.Context, generation uint64) error {
 		if len(behind) == 0 {
 			return nil
 		}
-		if !pause(ctx, t.cfg.Every/2) {
-			return fmt.Errorf("node %s has not taken the keys of generation %d; until all have, old and new keys stay good: run it again when that node is back, or remove the node: %w",
-				behind[0], generation, store.ErrUnavailable)
+		if !task.Sleep(ctx, t.cfg.Every/2) {
+			return store.Errorf(store.ErrUnavailable, "node %s has not received the keys of generation %d. The old and new keys both stay valid until all nodes have them: run the command again when that node is back, or remove the node",
+				behind[0], generation)
 		}
 	}
 }

@@ -230,7 +230,7 @@ func TestTalkerSaysThatItsNameHasNoAddress(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- talker.Run(ctx) }()
-	p.until("it says what it waits for", func() bool { return strings.Contains(talker.Trouble(), "first does not gossip yet") })
+	p.until("it says what it waits for", func() bool { return strings.Contains(talker.Trouble(), "first cannot start gossip") })
 	cancel()
 	if err := <-done; err != nil {
 		t.Error(err)

@@ -4,13 +4,13 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/json"
-	"fmt"
 	"log/slog"
 	"net"
 	"sync"
 	"time"
 
 	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/store"
@@ -67,7 +67,7 @@ type Gateway struct {
 
 // front is a front end as this node knows it. All of it is guarded by Gateway.mu.
 type front struct {
-	record
+	registration
 	revision uint64
 	hello    Hello
 	heard    time.Time             // zero: never
@@ -90,13 +90,11 @@ func (g *Gateway) Run(ctx context.Context, port *transport.Port) error {
 	port.Handle(transport.ProtoCarry, func(c transport.Conn) { g.serveSession(ctx, c) })
 	for {
 		if err := g.load(); err != nil {
-			g.cfg.Logger.Warn("read the front ends", "err", err)
+			g.cfg.Logger.Warn("failed to read the list of front ends", "err", err)
 		}
 		g.refresh(ctx)
-		select {
-		case <-ctx.Done():
+		if !task.Sleep(ctx, lookEvery) {
 			return nil
-		case <-time.After(lookEvery):
 		}
 	}
 }
@@ -168,5 +166,5 @@ func (g *Gateway) answer(ctx context.Context, c transport.Conn, known bool, meth
 		}
 		return pairOf(cert)
 	}
-	return nil, fmt.Errorf("there is no call %.40q for front ends: %w", method, store.ErrInvalid)
+	return nil, store.Errorf(store.ErrInvalid, "unknown front end method %.40q", method)
 }

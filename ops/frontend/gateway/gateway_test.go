@@ -35,9 +35,10 @@ func TestASuccessorKeepsThePlaceInTheDNS(t *testing.T) {
 	if err != nil || len(changes) != 2 {
 		t.Fatal(changes, err)
 	}
-	var r record
-	if err := json.Unmarshal(changes[1].Value, &r); err != nil || !reflect.DeepEqual(r.Face, testFace) {
-		t.Errorf("the successor's record is %s, %v", changes[1].Value, err)
+	var r registration
+	stored, _ := changes[1].Memo()
+	if err := json.Unmarshal(stored.Value, &r); err != nil || !reflect.DeepEqual(r.Face, testFace) {
+		t.Errorf("the successor's record is %s, %v", stored.Value, err)
 	}
 }
 

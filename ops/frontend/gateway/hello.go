@@ -34,7 +34,7 @@ func (g *Gateway) hello(key string, raw []byte) (News, error) {
 	if h.Ready {
 		f.served = f.heard
 	}
-	r := f.record
+	r := f.registration
 	g.mu.Unlock()
 	return g.news(r)
 }
@@ -64,7 +64,7 @@ func (h *Hello) tidy() {
 	}
 }
 
-func (g *Gateway) news(r record) (News, error) {
+func (g *Gateway) news(r registration) (News, error) {
 	signer, roots, err := g.cfg.Authority()
 	if err != nil {
 		return News{}, err
@@ -84,7 +84,7 @@ func (g *Gateway) news(r record) (News, error) {
 }
 
 // tag stands for all that a front end's certificates depend on.
-func (g *Gateway) tag(r record, signer *transport.CA, shared *tls.Certificate) string {
+func (g *Gateway) tag(r registration, signer *transport.CA, shared *tls.Certificate) string {
 	h := sha256.New()
 	fmt.Fprintln(h, signer.Pin(), g.cfg.Names(r.Hostname))
 	if shared != nil {
@@ -100,7 +100,7 @@ const (
 )
 
 // certificates signs for serving clients only, and never a name of a node: so the certificate opens no door between nodes.
-func (g *Gateway) certificates(r record, request []byte) (c Certificates, err error) {
+func (g *Gateway) certificates(r registration, request []byte) (c Certificates, err error) {
 	signer, _, err := g.cfg.Authority()
 	if err != nil {
 		return c, err
@@ -117,7 +117,7 @@ func (g *Gateway) certificates(r record, request []byte) (c Certificates, err er
 
 func pairOf(cert *tls.Certificate) (*KeyPair, error) {
 	if cert == nil {
-		return nil, fmt.Errorf("there is no such certificate: %w", store.ErrNotFound)
+		return nil, store.Errorf(store.ErrNotFound, "the requested certificate does not exist")
 	}
 	key, err := x509.MarshalPKCS8PrivateKey(cert.PrivateKey)
 	if err != nil {

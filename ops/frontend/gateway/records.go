@@ -13,13 +13,12 @@ import (
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/health"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
 const (
-	recordKind = "frontend"
-	inviteKind = "frontend-invite"
-	maxFronts  = 64
+	maxFronts = 64
 
 	// A front end that was thrown away is forgotten by itself.
 	forgetAfter  = 30 * 24 * time.Hour
@@ -34,27 +33,27 @@ const (
 	idLength = 16
 )
 
-// MemoKinds returns the kinds of the memos that admit front ends: their keys and their invites.
-func MemoKinds() []string { return []string{recordKind, inviteKind} }
+var (
+	// registrations are keyed by the fingerprint of the front end's key.
+	registrations = record.Table[registration]{Kind: "frontend", TTL: forgetAfter}
+	// invites are keyed by the hash of the token's secret.
+	invites = record.Table[struct{}]{Kind: "frontend-invite"}
+)
 
-// record is a front end's memo. Its names are those with which it joined: it cannot choose others, for which it would get certificates.
-type record struct {
+// MemoKinds returns the kinds of the memos that admit front ends: their keys and their invites.
+func MemoKinds() []string { return []string{registrations.Kind, invites.Kind} }
+
+// registration is the stored record of a front end. It keeps the names with which it joined, so
+// that it cannot obtain certificates for other names.
+type registration struct {
 	Name     string    `json:"name"`
 	Hostname string    `json:"hostname"`
 	Written  time.Time `json:"written"`
 	admin.Face
 }
 
-func (r record) change(key string, ifRevision uint64) (*storepb.MemoChange, error) {
-	raw, err := json.Marshal(r)
-	return &storepb.MemoChange{Kind: recordKind, Key: []byte(key), Value: raw, KeepMs: uint64(forgetAfter.Milliseconds()), IfRevision: &ifRevision}, err
-}
-
-func (g *Gateway) propose(ctx context.Context, changes ...*storepb.MemoChange) error {
-	_, err := g.cfg.Store.Propose(ctx, func(c *storepb.Command) {
-		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: changes}}
-	})
-	if err != nil {
+func (g *Gateway) propose(ctx context.Context, changes ...record.Change) error {
+	if _, err := record.Commit(ctx, g.cfg.Store, changes...); err != nil {
 		return err
 	}
 	return g.load()
@@ -66,7 +65,7 @@ func (g *Gateway) load() error {
 	defer g.loading.Unlock()
 	memos := map[string]*storepb.Memo{}
 	v := g.cfg.Store.View()
-	err := v.EachMemo(0, recordKind, nil, func(key []byte, m *storepb.Memo) bool { memos[string(key)] = m; return true })
+	err := v.EachMemo(record.Site, registrations.Kind, nil, func(key []byte, m *storepb.Memo) bool { memos[string(key)] = m; return true })
 	if v.Close(); err != nil {
 		return err
 	}
@@ -83,8 +82,8 @@ func (g *Gateway) load() error {
 			g.fronts[key] = &front{conns: map[net.Conn]struct{}{}}
 		}
 		if f := g.fronts[key]; f.revision != m.Revision {
-			f.revision, f.record = m.Revision, record{}
-			err = errors.Join(err, json.Unmarshal(m.Value, &f.record))
+			f.revision, f.registration = m.Revision, registration{}
+			err = errors.Join(err, json.Unmarshal(m.Value, &f.registration))
 		}
 	}
 	return err
@@ -96,13 +95,13 @@ func (f *front) cut() {
 	}
 }
 
-func (g *Gateway) recordOf(key string) (record, bool) {
+func (g *Gateway) recordOf(key string) (registration, bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if f := g.fronts[key]; f != nil {
-		return f.record, true
+		return f.registration, true
 	}
-	return record{}, false
+	return registration{}, false
 }
 
 // refresh writes what ready front ends say of their faces. Several nodes may try it at once, and the first wins.
@@ -113,13 +112,13 @@ func (g *Gateway) refresh(ctx context.Context) {
 	for _, change := range g.dueChanges() {
 		ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 		if err := g.propose(ctx, change); err != nil {
-			g.cfg.Logger.Debug("write the record of a front end", "err", err)
+			g.cfg.Logger.Debug("failed to update the record of a front end", "err", err)
 		}
 		cancel()
 	}
 }
 
-func (g *Gateway) dueChanges() (changes []*storepb.MemoChange) {
+func (g *Gateway) dueChanges() (changes []record.Change) {
 	now := g.cfg.Now()
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -128,9 +127,7 @@ func (g *Gateway) dueChanges() (changes []*storepb.MemoChange) {
 			continue
 		}
 		f.written = time.Now()
-		if change, err := (record{f.Name, f.Hostname, now, f.hello.Face}).change(key, f.revision); err == nil {
-			changes = append(changes, change)
-		}
+		changes = append(changes, registrations.Put(record.Site, key, registration{f.Name, f.Hostname, now, f.hello.Face}).IfRevision(f.revision))
 	}
 	return changes
 }
@@ -175,7 +172,7 @@ func (g *Gateway) Remove(ctx context.Context, which string) (id string, err erro
 	if key == "" {
 		return "", nil
 	}
-	return key[:idLength], g.propose(ctx, &storepb.MemoChange{Kind: recordKind, Key: []byte(key), Remove: true})
+	return key[:idLength], g.propose(ctx, registrations.Delete(record.Site, key))
 }
 
 func (g *Gateway) find(which string) (key string, present bool) {

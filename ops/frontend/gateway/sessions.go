@@ -86,7 +86,7 @@ func (g *Gateway) accept(line transport.Conn, open carry.Open) (*carry.Conn, *fe
 	crowded := f == nil || len(f.conns) > maxConns
 	g.mu.Unlock()
 	if to == nil || crowded || g.cfg.Fitness() == Unfit {
-		return nil, nil, errors.New("this node takes no such session now")
+		return nil, nil, errors.New("this node is not accepting sessions of this kind")
 	}
 	key, err := g.cfg.StateKey()
 	if err != nil {
@@ -103,8 +103,8 @@ func (g *Gateway) accept(line transport.Conn, open carry.Open) (*carry.Conn, *fe
 	if believed.State = nil; len(open.State) > 0 {
 		state := open.State[min(sha256.Size, len(open.State)):]
 		if !hmac.Equal(open.State[:len(open.State)-len(state)], mac(state)) {
-			g.cfg.Logger.Warn("a front end showed the state of a session that no node has signed", "id", line.From[:idLength])
-			return nil, nil, errors.New("the state of the session is not genuine")
+			g.cfg.Logger.Warn("rejected session state from a front end: invalid signature", "id", line.From[:idLength])
+			return nil, nil, errors.New("the session state has an invalid signature")
 		}
 		believed.State = state
 	}
@@ -124,7 +124,7 @@ func (g *Gateway) client(open carry.Open) (netip.AddrPort, error) {
 		a = Nobody
 	}
 	if trusted(a) {
-		return netip.AddrPort{}, fmt.Errorf("smtp.trusted_networks has %s, which stands for strangers", Nobody)
+		return netip.AddrPort{}, fmt.Errorf("smtp.trusted_networks includes %s, which is reserved for untrusted clients of front ends", Nobody)
 	}
 	return netip.AddrPortFrom(a, open.Client.Port()), nil
 }

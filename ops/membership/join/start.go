@@ -119,7 +119,7 @@ func (s Start) tryPorts() error {
 // noNodeError explains what to do about an empty data directory. It offers --init last: a machine
 // that lost its disk must not found a new cluster, which would reject all of the site's addresses.
 func noNodeError(dataDir, configFile string) error {
-	return fmt.Errorf(`%[1]s contains no node. Was this machine part of a cluster?
+	return fmt.Errorf(`%[1]s holds no node. Was this machine part of a cluster?
   Yes: if its disk is not mounted, mount it and start again. If its data is lost and other nodes are running, replace the node:
     on another node:  quorumail node replace NAME
     on this machine:  quorumail serve --join TOKEN --config %[2]s

@@ -3,10 +3,9 @@ package maintenance
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
 )
@@ -50,9 +49,9 @@ func (s *Service) setDrained(ctx context.Context, r admin.NodeRequest, drained b
 // mayDrain counts drained nodes as gone, though they vote: they were drained to be stopped.
 func mayDrain(m member, all members, p *plan) error {
 	if m.older {
-		return fmt.Errorf("%s runs a program that knows no drain; just stop it, and it hands its work over: %w", m.name, store.ErrConflict)
+		return i18n.Errorf(store.ErrConflict, "node.drain-unsupported", "%s runs a version that does not support draining: stop it instead, and it hands over its work", m.name)
 	}
-	voters, left, missing := 0, 0, []string(nil)
+	voters, left, missing := 0, 0, []i18n.Message(nil)
 	for _, other := range all {
 		if !other.voter {
 			continue
@@ -60,11 +59,11 @@ func mayDrain(m member, all members, p *plan) error {
 		switch voters++; {
 		case other.id == m.id:
 		case !other.alive:
-			missing = append(missing, other.name+" cannot be reached")
+			missing = append(missing, i18n.New("node.peer-unreachable", "%s is unreachable", other.name))
 		case p.drained(other.id):
-			missing = append(missing, fmt.Sprintf("%[1]s is drained (quorumail undrain %[1]s)", other.name))
+			missing = append(missing, i18n.New("node.peer-drained", "%[1]s is drained (quorumail undrain %[1]s)", other.name))
 		case !other.serves():
-			missing = append(missing, fmt.Sprintf("%s is not ready (%s)", other.name, other.NotReady))
+			missing = append(missing, i18n.New("node.peer-not-ready", "%s is not ready (%s)", other.name, i18n.Recognize(other.NotReady)))
 		default:
 			left++
 		}
@@ -73,16 +72,17 @@ func mayDrain(m member, all members, p *plan) error {
 	case 2*left > voters:
 		return nil
 	case voters < 3:
-		return fmt.Errorf("without %s the quorum would be lost: it takes three voting nodes to spare one, and the cluster has %d: %w", m.name, voters, store.ErrConflict)
+		return i18n.Errorf(store.ErrConflict, "node.drain-too-few", "without %s the quorum would be lost: draining needs at least 3 voting nodes, and the cluster has %d", m.name, voters)
 	}
-	return fmt.Errorf("without %s the quorum would be lost: %d of %d voting nodes would be left, because %s: %w", m.name, left, voters, strings.Join(missing, " and "), store.ErrConflict)
+	return i18n.Errorf(store.ErrConflict, "node.drain-loses-quorum", "without %s the quorum would be lost: %d of %d voting nodes would be left, because %s",
+		m.name, left, voters, i18n.Join("; ", missing...))
 }
 
 // drainAmong is drain for those who stop the node when it is done: another may have failed since it began.
 func (m member) drainAmong(all members, p *plan) admin.Drain {
 	d := m.drain(p.drained(m.id))
 	if d.Drained && d.Done && mayDrain(m, all, p) != nil {
-		d.Done, d.Waiting = false, "the others need its vote: do not stop it"
+		d.Done, d.Waiting = false, i18n.Stored("node.vote-needed", "the cluster needs this node for its quorum: do not stop it")
 	}
 	return d
 }
@@ -95,19 +95,19 @@ func (m member) drain(drained bool) admin.Drain {
 	}
 	switch {
 	case !m.alive:
-		d.Waiting = "it cannot be reached"
+		d.Waiting = i18n.Stored("node.unreachable", "the node is unreachable")
 	case !drained:
 		d.Waiting = m.NotReady
 	case m.older:
-		d.Waiting = "its program knows no drain"
+		d.Waiting = i18n.Stored("node.version-cannot-drain", "the node's version does not support draining")
 	case m.StandsIn:
-		d.Waiting = "it serves, because no other node does"
+		d.Waiting = i18n.Stored("node.standing-in", "the node is serving clients because no other node is")
 	case !m.Resting:
-		d.Waiting = "its clients are moving to the other nodes"
+		d.Waiting = i18n.Stored("node.clients-moving", "the node's clients are moving to the other nodes")
 	case m.leads:
-		d.Waiting = "it leads until another node has caught up"
+		d.Waiting = i18n.Stored("node.still-leader", "the node stays leader until another node has caught up")
 	case m.QueueLeft > 0:
-		d.Waiting = fmt.Sprintf("deliveries that it has under way: %d", m.QueueLeft)
+		d.Waiting = i18n.Stored("node.deliveries-left", "deliveries in progress: %d", m.QueueLeft)
 	}
 	d.Done = d.Waiting == ""
 	return d

@@ -16,9 +16,9 @@ func TestDrainIsRefusedWithItsReason(t *testing.T) {
 	for refusal, prepare := range map[string]func(*site){
 		"n3 cannot be reached":        func(s *site) { delete(s.reports, n3); s.add(n4, false) },
 		"n3 is not ready (disk full)": func(s *site) { s.reports[n3].NotReady = "disk full" },
-		"takes three voting nodes":    func(s *site) { s.servers[2].Voter = false },
-		"knows no drain":              func(s *site) { s.older = n1 },
-		"no majority":                 func(s *site) { s.state.BarrierError = store.ErrUnavailable },
+		"at least 3 voting nodes":     func(s *site) { s.servers[2].Voter = false },
+		"does not support draining":   func(s *site) { s.older = n1 },
+		"cannot reach a quorum":       func(s *site) { s.state.BarrierError = store.ErrUnavailable },
 		"still catching up":           func(s *site) { s.state.BarrierError = cluster.ErrBehind },
 		"only n2, n3":                 func(s *site) { s.servers = s.servers[1:] },
 	} {

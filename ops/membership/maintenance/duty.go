@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/store/state"
 )
@@ -56,11 +57,11 @@ func (d *Duty) Run(ctx context.Context, w Work) error {
 	if err := d.follow(ctx, w); err != nil {
 		return err
 	}
-	for said := ""; pause(ctx, dutyEvery); {
+	for said := ""; task.Sleep(ctx, dutyEvery); {
 		trouble := ""
 		if err := d.follow(ctx, w); err != nil {
 			if trouble = err.Error(); trouble != said {
-				d.Service.cfg.Logger.Error("serve clients again", "err", err)
+				d.Service.cfg.Logger.Error("failed to resume serving clients", "err", err)
 			}
 		}
 		said = trouble
@@ -88,7 +89,7 @@ func (d *Duty) follow(ctx context.Context, w Work) error {
 	}
 	err = w.Begin(ctx)
 	if d.working = err == nil; d.working && drained {
-		d.Service.cfg.Logger.Warn("this node is drained, but serves as long as no other does")
+		d.Service.cfg.Logger.Warn("no other node is serving clients, so this node serves them although it is drained")
 	}
 	return err
 }
@@ -103,7 +104,7 @@ func (d *Duty) rest(ctx context.Context, w Work) {
 		ended := w.End(ctx)
 		d.working, d.spared = false, time.Now()
 		d.note(func(r *report) { r.Ended, r.StandsIn = ended, false })
-		d.Service.cfg.Logger.Info(`this node is drained: it votes, but serves no clients until "quorumail undrain"`, "sessions", ended.Sessions, "cut", ended.Cut)
+		d.Service.cfg.Logger.Info(`this node is drained: it still votes, but serves no clients until "quorumail undrain"`, "sessions", ended.Sessions, "cut", ended.Cut)
 	}
 	left := w.Shed(ctx)
 	d.note(func(r *report) { r.Resting, r.QueueLeft = true, left })

@@ -14,6 +14,7 @@ import (
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/cluster/gossip"
 	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -87,7 +88,7 @@ func (s *Service) ask(ctx context.Context, m *member) {
 	if errors.As(err, new(transport.RemoteError)) {
 		m.alive, m.older = true, true
 		if heard.State != gossip.Alive || !heard.Ready {
-			m.NotReady = cmp.Or(heard.NotReady, "it has not said how it is")
+			m.NotReady = cmp.Or(heard.NotReady, i18n.Stored("node.no-report", "the node has not reported its status"))
 		}
 	}
 }
@@ -113,9 +114,9 @@ func (all members) find(text string) (member, error) {
 	}
 	switch len(ids) {
 	case 0:
-		return member{}, fmt.Errorf("the cluster has no node %q, only %s: %w", text, strings.Join(names, ", "), store.ErrNotFound)
+		return member{}, i18n.Errorf(store.ErrNotFound, "node.not-found", "the cluster has no node %q; its nodes are %s", text, strings.Join(names, ", "))
 	case 1:
 		return found, nil
 	}
-	return member{}, fmt.Errorf("several nodes are called %s: name one of the ids %s: %w", text, strings.Join(ids, ", "), store.ErrConflict)
+	return member{}, i18n.Errorf(store.ErrConflict, "node.ambiguous-name", "several nodes are named %s: use one of the IDs %s", text, strings.Join(ids, ", "))
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -49,7 +50,7 @@ func (s *Service) readPlan() (p plan, outdated []string, err error) {
 		err = json.Unmarshal(raw, &p)
 	}
 	if err != nil {
-		return p, nil, fmt.Errorf("read the plan of maintenance: %w", err)
+		return p, nil, fmt.Errorf("read the maintenance plan: %w", err)
 	}
 	return p, names[:len(names)-1], nil
 }
@@ -78,10 +79,10 @@ func (s *Service) changePlan(ctx context.Context, change func(*plan) error) erro
 			c.Op = &storepb.Command_PutSecret{PutSecret: &storepb.PutSecret{Name: fmt.Sprintf("%s%020d", planPrefix, p.Generation), Value: p.encode(), Create: true}}
 		})
 		if err != nil && !errors.Is(err, store.ErrExists) {
-			return fmt.Errorf("write the plan of maintenance: %w", err)
+			return fmt.Errorf("write the maintenance plan: %w", err)
 		}
 	}
-	return fmt.Errorf("others keep changing the plan of maintenance: %w", store.ErrUnavailable)
+	return i18n.Errorf(store.ErrUnavailable, "node.plan-contended", "too many concurrent changes to drains and replacements: try again")
 }
 
 func (p *plan) encode() []byte {
@@ -95,7 +96,7 @@ func (s *Service) removePlans(ctx context.Context, names []string) {
 		if _, err := s.cfg.Store.Propose(ctx, func(c *storepb.Command) {
 			c.Op = &storepb.Command_RemoveSecret{RemoveSecret: &storepb.RemoveSecret{Name: name}}
 		}); err != nil {
-			s.cfg.Logger.Debug("remove an outdated plan", "err", err)
+			s.cfg.Logger.Debug("failed to remove an outdated maintenance plan", "err", err)
 			return
 		}
 	}

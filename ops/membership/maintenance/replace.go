@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -71,7 +72,7 @@ func (s *Service) Invite(ctx context.Context, _ admin.Empty) (admin.InviteRespon
 
 func (s *Service) invite(ctx context.Context, minutes int) (token, hash string, err error) {
 	if admin.CallerOf(ctx).Via == admin.ViaToken {
-		return "", "", admin.Denied("a new node gets all mail and keys, so only a person may invite one, not a token")
+		return "", "", i18n.Errorf(store.ErrDenied, "node.invite-needs-person", "an API token cannot create a join token, because a new node receives all mail and keys: log in as an administrator")
 	}
 	token, sum, err := s.cfg.Invite(ctx, minutes)
 	return token, hex.EncodeToString(sum[:]), err
@@ -149,7 +150,7 @@ func (s *Service) revoke(ctx context.Context, invites []string) error {
 		if _, err := s.cfg.Store.Propose(ctx, func(c *storepb.Command) {
 			c.Op = &storepb.Command_PutInvite{PutInvite: &storepb.PutInvite{SecretHash: hash, ExpiresTick: 0}}
 		}); err != nil {
-			return fmt.Errorf("revoke an invite: %w", err)
+			return fmt.Errorf("revoke a join token: %w", err)
 		}
 	}
 	return nil
@@ -167,14 +168,14 @@ func (s *Service) CancelReplacement(ctx context.Context, req admin.NodeRequest) 
 			return err
 		}
 		if out = s.progress(ctx, r, all); out.Step == admin.StepRemoving {
-			return fmt.Errorf("it is too late: %s is being removed: %w", r.Old, store.ErrConflict)
+			return i18n.Errorf(store.ErrConflict, "node.replace-too-late", "it is too late to cancel the replacement: %s is being removed", r.Old)
 		}
 		out.Step, out.Waiting = admin.StepCancelled, ""
 		p.forget(r.OldID)
 		return s.revoke(ctx, r.Invites)
 	})
 	if err == nil && out.Step == "" {
-		err = fmt.Errorf("no node %q is being replaced: %w", req.ID, store.ErrNotFound)
+		err = i18n.Errorf(store.ErrNotFound, "node.not-being-replaced", "no node %q is being replaced", req.ID)
 	}
 	return out, err
 }
@@ -194,7 +195,7 @@ func (s *Service) progress(ctx context.Context, r replacement, all members) admi
 	out.Step, out.New, out.NewID = admin.StepCopying, successor.name, successor.id
 	switch old, _ := all.byID(r.OldID); {
 	case !successor.alive:
-		out.Waiting = fmt.Sprintf("it cannot be reached; if it is lost: quorumail node remove %s", successor.id)
+		out.Waiting = i18n.Stored("node.successor-unreachable", "the new node is unreachable; if it is lost, run: quorumail node remove %s", successor.id)
 	case !successor.voter:
 		out.Waiting = waits[cluster.ServerID(successor.id)]
 	case !successor.serves():

@@ -3,12 +3,12 @@ package maintenance
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/cluster/gossip"
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/membership"
 	"github.com/quorumail/quorumail/store"
@@ -69,13 +69,13 @@ func (s *Service) Register(server *admin.Server) {
 	admin.Handle(server, "upgrade.finish", s.FinishUpgrade)
 	server.Describe([]admin.Method{
 		{Name: "node.list", Summary: "List the nodes, with their drains and replacements", Effect: admin.Reads, Who: admin.SiteAdmins},
-		{Name: "node.drain", Summary: "Begin to move a node's work to the others", Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "id"},
-		{Name: "node.undrain", Summary: "Let a drained node serve again", Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "id"},
-		{Name: "node.invite", Summary: "Invite a new node for an hour; not for tokens", Needs: admin.Confirmed, Effect: admin.Repairs, Who: admin.SiteAdmins},
-		{Name: "node.replace", Summary: "Invite a new node in the place of an old one; not for tokens", Needs: admin.Confirmed, Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "id"},
-		{Name: "node.replace.cancel", Summary: "Keep a node that was to be replaced", Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "id"},
-		{Name: "upgrade.check", Summary: "Say how far an upgrade is", Effect: admin.Reads, Who: admin.SiteAdmins},
-		{Name: "upgrade.finish", Summary: "Finish an upgrade, for good", Effect: admin.Repairs, Who: admin.SiteAdmins},
+		{Name: "node.drain", Summary: "Start draining a node", Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "id"},
+		{Name: "node.undrain", Summary: "Return a drained node to service", Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "id"},
+		{Name: "node.invite", Summary: "Create a join token that is valid for an hour; not allowed with an API token", Needs: admin.Confirmed, Effect: admin.Repairs, Who: admin.SiteAdmins},
+		{Name: "node.replace", Summary: "Create a join token for a node that replaces another; not allowed with an API token", Needs: admin.Confirmed, Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "id"},
+		{Name: "node.replace.cancel", Summary: "Cancel the replacement of a node", Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "id"},
+		{Name: "upgrade.check", Summary: "Show the progress of a rolling upgrade", Effect: admin.Reads, Who: admin.SiteAdmins},
+		{Name: "upgrade.finish", Summary: "Finish a rolling upgrade; this cannot be undone", Effect: admin.Repairs, Who: admin.SiteAdmins},
 	}...)
 }
 
@@ -109,17 +109,9 @@ func (s *Service) catchUp(ctx context.Context) error {
 	defer cancel()
 	switch err := s.cfg.Store.ReadBarrier(ctx); {
 	case errors.Is(err, cluster.ErrBehind):
-		return fmt.Errorf("this node is still catching up with the others, so nothing was changed: %w", store.ErrUnavailable)
+		return i18n.Errorf(store.ErrUnavailable, "node.catching-up", "this node is still catching up with the others, so nothing was changed")
 	case err != nil:
-		return fmt.Errorf("this node reaches no majority, so nothing was changed: %w", store.ErrUnavailable)
+		return i18n.Errorf(store.ErrUnavailable, "node.no-quorum", "this node cannot reach a quorum, so nothing was changed")
 	}
 	return nil
-}
-
-// pause is false when ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	ended, cancel := context.WithTimeout(ctx, d)
-	defer cancel()
-	<-ended.Done()
-	return ctx.Err() == nil
 }

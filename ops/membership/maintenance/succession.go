@@ -4,11 +4,11 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -20,9 +20,9 @@ const (
 
 // Run brings replacements forward until ctx ends. Every node does, for the leader may run a program that knows none.
 func (s *Service) Run(ctx context.Context) error {
-	for pause(ctx, advanceEvery) {
+	for task.Sleep(ctx, advanceEvery) {
 		if err := s.advanceAll(ctx); err != nil {
-			s.cfg.Logger.Debug("a replacement waits", "err", err)
+			s.cfg.Logger.Debug("a node replacement cannot proceed yet", "err", err)
 		}
 	}
 	return nil
@@ -141,7 +141,7 @@ func (s *Service) Replaces(ctx context.Context, invite [32]byte, address string)
 	all, err := s.askMembers(ctx)
 	old, _ := all.byID(p.Replacements[i].OldID)
 	if old.alive && old.address == address {
-		return "", fmt.Errorf("%s still runs at %s: stop it, or give the new node an address of its own: %w", old.name, address, store.ErrConflict)
+		return "", store.Errorf(store.ErrConflict, "%s is still running at %s: stop it, or give the new node a different address", old.name, address)
 	}
 	return cluster.ServerID(old.id), err
 }
@@ -161,8 +161,8 @@ func (s *Service) MakeRoom(ctx context.Context, replaced cluster.ServerID, addre
 		if err != nil || removal.Done {
 			return err
 		}
-		if !pause(ctx, advanceEvery) {
-			return fmt.Errorf("%s had this address, and is being removed first (%s): %w", old.name, removal.Waiting, store.ErrUnavailable)
+		if !task.Sleep(ctx, advanceEvery) {
+			return store.Errorf(store.ErrUnavailable, "%s had this address and must be removed first (%s)", old.name, removal.Waiting)
 		}
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/store"
@@ -15,10 +15,7 @@ import (
 )
 
 // oldestVersion is that of the first release.
-const oldestVersion = 2
-
-// reportsSince is the first version whose programs answer MethodReport.
-const reportsSince = 8
+const oldestVersion = store.FormatQueues
 
 // CheckUpgrade says what FinishUpgrade would do, or why it would refuse.
 func (s *Service) CheckUpgrade(ctx context.Context, _ admin.Empty) (admin.Upgrade, error) {
@@ -49,7 +46,7 @@ func (m member) knows() uint32 {
 	case !m.alive:
 		return m.registered
 	case m.older:
-		return min(m.registered, reportsSince-1)
+		return min(m.registered, store.FormatMaintenance-1)
 	}
 	return min(m.registered, m.MaxVersion)
 }
@@ -66,9 +63,9 @@ func JudgeUpgrade(version uint32, nodes []admin.UpgradeNode) admin.Upgrade {
 		switch u.Nodes[i].Upgraded = n.MaxVersion == u.ProgramVersion; {
 		case !u.CanGoBack:
 		case !n.Alive: // it may have gone back since it was last heard
-			u.Obstacles = append(u.Obstacles, health.Textf("%s cannot be reached: start it, or replace it", "không liên lạc được với %s: hãy khởi động hoặc thay máy đó", n.Name))
+			u.Obstacles = append(u.Obstacles, health.NewText(i18n.New("node.upgrade-unreachable", "%s is unreachable: start it or replace it", n.Name)))
 		case !u.Nodes[i].Upgraded:
-			u.Obstacles = append(u.Obstacles, health.Textf("%s does not run the new program yet", "%s chưa chạy chương trình mới", n.Name))
+			u.Obstacles = append(u.Obstacles, health.NewText(i18n.New("node.upgrade-old-version", "%s is not running the new version yet", n.Name)))
 		}
 	}
 	if len(u.Obstacles) > 0 {
@@ -90,11 +87,11 @@ func (s *Service) FinishUpgrade(ctx context.Context, _ admin.Empty) (admin.Upgra
 		return u, err
 	}
 	if u.State == admin.UpgradeMixed {
-		var reasons []string
+		var reasons []i18n.Message
 		for _, o := range u.Obstacles {
-			reasons = append(reasons, o.EN)
+			reasons = append(reasons, o.AsMessage())
 		}
-		return u, fmt.Errorf("the upgrade cannot be finished: %s: %w", strings.Join(reasons, "; "), store.ErrConflict)
+		return u, i18n.Errorf(store.ErrConflict, "node.upgrade-blocked", "the upgrade cannot be finished: %s", i18n.Join("; ", reasons...))
 	}
 	_, raiseErr := s.cfg.Store.Propose(ctx, func(c *storepb.Command) {
 		c.Op = &storepb.Command_RaiseVersion{RaiseVersion: &storepb.RaiseVersion{Version: u.ProgramVersion}}
@@ -102,7 +99,7 @@ func (s *Service) FinishUpgrade(ctx context.Context, _ admin.Empty) (admin.Upgra
 	if u, err = s.CheckUpgrade(ctx, admin.Empty{}); u.State != admin.UpgradeCurrent { // a refusal means nothing if somebody else came first
 		return u, errors.Join(raiseErr, err)
 	}
-	s.cfg.Logger.Info("the upgrade is finished: older programs may not take part any more", "version", u.ClusterVersion)
+	s.cfg.Logger.Info("finished the upgrade: older versions can no longer join the cluster", "version", u.ClusterVersion)
 	return u, nil
 }
 

@@ -21,11 +21,11 @@ func holds(dataDir, name string) bool {
 }
 
 // ErrInUse says that another process has the data folder.
-var ErrInUse = errors.New("this node is running already")
+var ErrInUse = errors.New("this node is already running")
 
 // InUse is ErrInUse with advice.
 func InUse(dataDir string) error {
-	return fmt.Errorf("%w: another quorumail is using %s. \"quorumail status\" says how it is. A second node on this machine needs a configuration and a data folder of its own", ErrInUse, dataDir)
+	return fmt.Errorf("%w: another quorumail process is using %s. Run \"quorumail status\" to see its status. A second node on this machine needs its own configuration and data directory", ErrInUse, dataDir)
 }
 
 // Lock keeps other processes from a data folder until release is called or this one ends. It waits a moment for one that is just ending.

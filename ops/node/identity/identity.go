@@ -97,11 +97,11 @@ func (id Node) checkFormat(dataDir, program string) error {
 	if id.Format <= Format {
 		return nil
 	}
-	needed := "a newer quorumail"
+	needed := "a newer version of quorumail"
 	if id.Program != "" {
-		needed = fmt.Sprintf("quorumail %s or a newer one", id.Program)
+		needed = fmt.Sprintf("quorumail %s or newer", id.Program)
 	}
-	return fmt.Errorf("%s has format %d, and this program, %s, knows formats up to %d: start %s. Nothing was changed", dataDir, id.Format, program, Format, needed)
+	return fmt.Errorf("%s has format %d, but this version, %s, supports formats up to %d: run %s. Nothing was changed", dataDir, id.Format, program, Format, needed)
 }
 
 func (id Node) write(dataDir string) error {
@@ -143,10 +143,10 @@ func (id Node) checkMarks(dataDir string) error {
 	for _, d := range marked {
 		raw, err := os.ReadFile(filepath.Join(dataDir, d, markFile))
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
-			return fmt.Errorf("read the mark of %s: %w", d, err)
+			return fmt.Errorf("read the incarnation file in %s: %w", d, err)
 		}
 		if string(raw) != id.DataIncarnation {
-			return fmt.Errorf("the folder %s is not the one that node %s had: its data are lost or of another node. At another node, make an invite for its replacement (quorumail node replace %s), empty %s, and join anew with that",
+			return fmt.Errorf("the directory %s does not belong to node %s: its data is lost or comes from another node. To replace this node, run \"quorumail node replace %s\" on a running node, empty %s, and join again with that token",
 				filepath.Join(dataDir, d), id.ID, id.ID, dataDir)
 		}
 	}

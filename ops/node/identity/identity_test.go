@@ -56,7 +56,7 @@ func TestFolderOfANewerProgramIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := Load(dir, "v1.0")
-	if err == nil || !strings.Contains(err.Error(), "start quorumail v9.1 or a newer one") || !strings.Contains(err.Error(), dir) {
+	if err == nil || !strings.Contains(err.Error(), "run quorumail v9.1 or newer") || !strings.Contains(err.Error(), dir) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/health"
@@ -30,7 +31,7 @@ func (in *Installation) Await(ctx context.Context, show func(Progress)) error {
 		var s admin.Status
 		switch err := in.admin.Call(ctx, "status", admin.Empty{}, &s); {
 		case ctx.Err() != nil:
-			return fmt.Errorf("the node is still %s (%s). It goes on by itself: run this again to follow it: %w", p.Step, cmp.Or(p.Detail, "see its log"), store.ErrUnavailable)
+			return store.Errorf(store.ErrUnavailable, "the node is still %s (%s). It continues in the background: run this command again to follow its progress", p.Step, cmp.Or(p.Detail, "see its log"))
 		case err == nil:
 			if err := in.obstacle(ctx, s); err != nil {
 				return err
@@ -54,11 +55,11 @@ func (in *Installation) Await(ctx context.Context, show func(Progress)) error {
 // obstacle is why waiting would not help.
 func (in *Installation) obstacle(ctx context.Context, s admin.Status) error {
 	if s.Drained {
-		return fmt.Errorf("%s is set up, but drained: \"quorumail undrain\" lets it serve", s.Name)
+		return fmt.Errorf("%s is set up, but drained: run \"quorumail undrain\" to return it to service", s.Name)
 	}
 	var r health.Report
 	if in.existed && !s.Ready && in.admin.Call(ctx, "health", admin.HealthRequest{}, &r) == nil && r.Verdict.Removed {
-		return fmt.Errorf("%s was removed from its cluster. To join anew: stop it, empty %s, and use a new invite", s.Name, in.Config.DataDir)
+		return fmt.Errorf("%s was removed from its cluster. To join again, stop it, empty %s, and use a new join token", s.Name, in.Config.DataDir)
 	}
 	return nil
 }
@@ -73,12 +74,7 @@ func (in *Installation) blameDisk(err error) error {
 	return err
 }
 
-func pause(ctx context.Context) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(200 * time.Millisecond):
-	}
-}
+func pause(ctx context.Context) { task.Sleep(ctx, 200*time.Millisecond) }
 
 // gauge turns what a node says into progress.
 type gauge struct{ mostMissing int }
@@ -88,17 +84,17 @@ func (g *gauge) read(s admin.Status, address string) Progress {
 	i := slices.IndexFunc(s.Members, func(m admin.Member) bool { return m.ID == s.ID })
 	switch {
 	case s.State == config.RoleFrontEnd && s.Ready:
-		return Progress{Percent: 100, Step: s.Name + " serves as a front end"}
+		return Progress{Percent: 100, Step: s.Name + " is serving as a front end"}
 	case s.State == config.RoleFrontEnd:
-		return Progress{50, "reaching the store nodes", s.NotReady}
+		return Progress{50, "connecting to the store nodes", s.NotReady}
 	case i < 0:
-		return Progress{20, "becoming a member", "the others must reach it at " + address}
+		return Progress{20, "becoming a member", "the other nodes must be able to reach it at " + address}
 	case !s.Members[i].Voter && s.Missing > 0:
 		return Progress{90 - 60*s.Missing/g.mostMissing, "copying mail", cmp.Or(s.NotReady, fmt.Sprintf("at least %d messages to go", s.Missing))}
 	case !s.Members[i].Voter:
-		return Progress{90, "waiting for its vote", s.Members[i].Waiting}
+		return Progress{90, "waiting to become a voter", s.Members[i].Waiting}
 	case !s.Ready:
 		return Progress{95, "getting ready for clients", s.NotReady}
 	}
-	return Progress{Percent: 100, Step: s.Name + " votes and serves"}
+	return Progress{Percent: 100, Step: s.Name + " is a voter and is serving clients"}
 }

@@ -80,9 +80,9 @@ func withClusterPort(host string, v config.Values) string {
 }
 
 // notAgain goes before the first question of "init": with its only disk a machine loses the configuration, too, and nothing shows what it was.
-const notAgain = `This begins a new, empty site. Was this machine part of a cluster? Then press Ctrl-C, or the site's mail is refused here.
-  If other nodes run: "quorumail node replace NAME" there, and "quorumail join TOKEN" here.
-  If none is left: "quorumail restore BACKUP".
+const notAgain = `This creates a new, empty cluster. Was this machine part of a cluster? If so, press Ctrl-C, or it will reject that cluster's mail.
+  If other nodes are running: run "quorumail node replace NAME" on one of them, and "quorumail join TOKEN" here.
+  If no node is left: run "quorumail restore BACKUP".
 
 `
 
@@ -101,14 +101,14 @@ func (o *Options) complete(v config.Values, peers []string) (err error) {
 			preface = ""
 		}
 	}
-	settle("hostname", "This machine's name in the DNS", ownHostname(o.Domain))
+	settle("hostname", "This machine's hostname (FQDN)", ownHostname(o.Domain))
 	label, _, _ := strings.Cut(v["hostname"], ".")
-	settle("name", "Its short name in the cluster", label)
+	settle("name", "Node name", label)
 	if v["role"] == config.RoleFrontEnd {
-		settle("data_dir", "Folder for its keys", config.DefaultDataDir)
+		settle("data_dir", "Data directory (for keys)", config.DefaultDataDir)
 	} else {
-		settle("data_dir", "Folder for the mail", config.DefaultDataDir)
-		settle("cluster.advertise", "Address at which the other nodes reach it", ownAddress(v["cluster.listen"], peers).String())
+		settle("data_dir", "Data directory (for mail)", config.DefaultDataDir)
+		settle("cluster.advertise", "Address at which other nodes reach this node", ownAddress(v["cluster.listen"], peers).String())
 		v["cluster.advertise"] = withClusterPort(v["cluster.advertise"], v)
 	}
 	if err != nil {
@@ -131,11 +131,11 @@ func (in *Installation) refuseSecondCluster() error {
 	if err != nil || !bytes.Contains(raw, []byte(mark)) {
 		return err
 	}
-	return fmt.Errorf(`this machine was a node, and %s holds none now.
-  If its disk is only not mounted, mount it.
-  If other nodes run: "quorumail node replace %s" there, and "quorumail join TOKEN" here.
-  If none is left: "quorumail restore BACKUP".
-  To begin a new, empty site: remove %s, and run this again`, dir, in.Config.Name, in.o.ConfigFile)
+	return fmt.Errorf(`this machine was a node, but %s contains no node now.
+  If its disk is not mounted, mount it.
+  If other nodes are running: run "quorumail node replace %s" on one of them, and "quorumail join TOKEN" here.
+  If no node is left: run "quorumail restore BACKUP".
+  To create a new, empty cluster: remove %s and run this command again`, dir, in.Config.Name, in.o.ConfigFile)
 }
 
 // prepareFolder makes sure that the configuration can be written, before an invite is used up.
@@ -145,7 +145,7 @@ func (in *Installation) prepareFolder() error {
 	}
 	dir := filepath.Dir(in.o.ConfigFile)
 	if err := cmp.Or(durable.MkdirAll(dir, 0o755), unix.Access(dir, unix.W_OK)); err != nil {
-		return fmt.Errorf("write %s: %w: run this with sudo, or name another file with --config", in.o.ConfigFile, err)
+		return fmt.Errorf("write %s: %w: run this command with sudo, or choose another file with --config", in.o.ConfigFile, err)
 	}
 	return nil
 }

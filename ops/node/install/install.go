@@ -98,7 +98,7 @@ func (in *Installation) Look(ctx context.Context) ([]preflight.Check, error) {
 		checks = append(checks, preflight.Network(ctx, in.Config, in.o.ProbeDomain)...)
 	}
 	if i := slices.IndexFunc(checks, func(c preflight.Check) bool { return c.Verdict == preflight.Failed }); i >= 0 {
-		return checks, fmt.Errorf("nothing was changed: mend what has failed (%s), and run this again", checks[i].Name)
+		return checks, fmt.Errorf("nothing was changed: fix the failed check (%s) and run this command again", checks[i].Name)
 	}
 	return checks, ctx.Err()
 }

@@ -24,7 +24,7 @@ const settleTime = 10 * time.Second
 // Outcome goes by the verdict of "quorumail status", not by counting members.
 func (in *Installation) Outcome(ctx context.Context) (Outcome, error) {
 	if in.Config.FrontEnd() {
-		return Outcome{Sentence: "This front end keeps no mail and has no vote: it can be thrown away at any time."}, nil
+		return Outcome{Sentence: "This front end stores no mail and does not vote, so it can be replaced at any time."}, nil
 	}
 	for begin := time.Now(); ; pause(ctx) {
 		var s admin.Status
@@ -46,18 +46,16 @@ func (in *Installation) Outcome(ctx context.Context) (Outcome, error) {
 func sentence(voters int, down []string, v health.Verdict) string {
 	switch {
 	case v.MayFail == 1:
-		return "You can now lose any ONE machine without losing mail."
-	case v.MayFail == 2:
-		return "You can now lose any TWO machines without losing mail."
-	case v.MayFail > 2:
-		return fmt.Sprintf("You can now lose any %d machines without losing mail.", v.MayFail)
+		return "The cluster can now tolerate 1 node failure without losing mail."
+	case v.MayFail > 1:
+		return fmt.Sprintf("The cluster can now tolerate %d node failures without losing mail.", v.MayFail)
 	case len(down) > 0:
-		return fmt.Sprintf("No machine may stop now: %d of the %d nodes must run, and no answer comes from %s. Start it again or, if it is gone for good: quorumail node remove %s",
+		return fmt.Sprintf("Running without redundancy: %d of the %d nodes must be running. Unreachable: %s. Restart the node or, if it is permanently gone, run: quorumail node remove %s",
 			voters/2+1, voters, strings.Join(down, ", "), down[0])
 	case voters == 1:
-		return "All mail is on this one machine. Two more must join before you can lose one."
+		return "All mail is on this one node. Two more nodes must join before the cluster can tolerate a failure."
 	case voters == 2:
-		return "Two machines hold the mail, and it stands still if either stops. One more must join before you can lose one."
+		return "Two nodes hold the mail, and the service stops if either fails. One more node must join before the cluster can tolerate a failure."
 	}
-	return v.Sentence.EN + " \"quorumail doctor\" says what is missing."
+	return v.Sentence.EN + " Run \"quorumail doctor\" for details."
 }

@@ -18,7 +18,7 @@ type owner struct{ uid, gid int }
 func serviceUser() (*owner, error) {
 	u, err := user.Lookup("quorumail")
 	if err != nil {
-		return nil, fmt.Errorf("find the service's user, whom the package makes: %w", err)
+		return nil, fmt.Errorf("find the service user, which the package creates: %w", err)
 	}
 	uid, uerr := strconv.Atoi(u.Uid)
 	gid, gerr := strconv.Atoi(u.Gid)
@@ -56,7 +56,7 @@ func checkUnshared(dataDir string) error {
 		}
 	}
 	if other != "" {
-		return fmt.Errorf("%s holds other things, such as %s: name a new or an empty folder with --data-dir", dataDir, other)
+		return fmt.Errorf("%s contains other files, such as %s: choose a new or empty directory with --data-dir", dataDir, other)
 	}
 	return nil
 }

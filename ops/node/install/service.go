@@ -49,9 +49,9 @@ func (s runningService) ended(context.Context) error {
 	if locked(s.dataDir) {
 		return nil
 	}
-	return errors.New("the node has stopped: run this again to start it")
+	return errors.New("the node has stopped: run this command again to start it")
 }
 
 func stoppedWith(lastWords []byte) error {
-	return fmt.Errorf("the node has stopped. Its log ends with:\n\n%s\nMend that and run this again: it goes on where it was", lastWords)
+	return fmt.Errorf("the node has stopped. Its log ends with:\n\n%s\nFix the error and run this command again to continue", lastWords)
 }

@@ -42,7 +42,7 @@ func (in *Installation) FoundSite(ctx context.Context, address, password string,
 	if len(accounts) == 0 {
 		err = in.addDomain(ctx)
 	} else if err = in.admin.Call(ctx, "account.show", admin.AccountRequest{Address: address}, nil); errors.Is(err, store.ErrNotFound) {
-		err = fmt.Errorf("this site is set up already, with %s and without %s: go on with \"quorumail account add\" and \"quorumail role set\"", accounts[0].Address, address)
+		err = fmt.Errorf("this cluster is already set up; it has the account %s, but not %s: continue with \"quorumail account add\" and \"quorumail role set\"", accounts[0].Address, address)
 	}
 	if err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func (in *Installation) FoundSite(ctx context.Context, address, password string,
 	}
 	if len(accounts) == 0 {
 		if s.Account, err = in.addAccount(ctx, address, password); err != nil {
-			return nil, fmt.Errorf("the node runs, but has no account yet; run this again: %w", err)
+			return nil, fmt.Errorf("the node is running, but has no account yet; run this command again: %w", err)
 		}
 	}
 	return s, in.appoint(ctx, address)

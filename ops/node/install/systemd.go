@@ -18,7 +18,7 @@ func systemdUsable(ctx context.Context, configFile string) error {
 		return fmt.Errorf("the service reads %s, not %s", config.DefaultPath, configFile)
 	}
 	if _, err := os.Stat("/run/systemd/system"); err != nil { // sd_booted(3)
-		return errors.New("this machine was not started with it")
+		return errors.New("this machine was not booted with systemd")
 	}
 	if state, err := unitProperty(ctx, "LoadState"); err != nil || state != "loaded" {
 		return errors.Join(fmt.Errorf("%s is %s: install the package", unitName, state), err)
@@ -34,11 +34,11 @@ type unit struct {
 
 func newUnit(dataDir string) (service, error) {
 	if os.Geteuid() != 0 {
-		return nil, errors.New("only root may set up the service: run this with sudo")
+		return nil, errors.New("only root can set up the service: run this command with sudo")
 	}
 	for _, hidden := range []string{"/home/", "/root/", "/tmp/", "/var/tmp/", "/etc/", "/usr/"} {
 		if strings.HasPrefix(dataDir+"/", hidden) {
-			return nil, fmt.Errorf("the service may not write in %s: name a data folder elsewhere, such as %s", hidden, config.DefaultDataDir)
+			return nil, fmt.Errorf("the service cannot write to %s: choose a data directory elsewhere, such as %s", hidden, config.DefaultDataDir)
 		}
 	}
 	o, err := serviceUser()

@@ -40,7 +40,7 @@ func NewGated(l net.Listener, serves func() bool, reopen func(address string) (n
 			}
 			pause = gateEvery
 			if err := g.follow(serves(), reopen); err != nil {
-				log.Error("open or close a port as the node's state demands", "pkg", "listen", "err", err)
+				log.Error("failed to open or close a port after the node's readiness changed", "pkg", "listen", "err", err)
 				pause = 5 * time.Second
 			}
 		}

@@ -8,9 +8,6 @@ import (
 	"net/netip"
 	"sync"
 	"time"
-
-	// It is alive: 0.15 and 0.16 are of summer 2026.
-	"github.com/pires/go-proxyproto"
 )
 
 const (
@@ -138,7 +135,7 @@ func (p *Proxied) readHeader(c net.Conn) {
 	delete(p.waiting, c)
 	p.mu.Unlock()
 	if header == nil {
-		p.log.Warn("a proxy did not say who its client is", "pkg", "listen", "proxy", c.RemoteAddr())
+		p.log.Warn("failed to read the PROXY protocol header from a trusted proxy", "pkg", "listen", "proxy", c.RemoteAddr())
 		_ = c.Close() // nothing can be said to a client that is not known
 		return
 	}
@@ -148,7 +145,7 @@ func (p *Proxied) readHeader(c net.Conn) {
 // validHeader: the client speaks TCP, or it is the proxy that looks whether this node lives.
 func validHeader(h *proxyproto.Header) error {
 	if _, ok := h.SourceAddr.(*net.TCPAddr); !ok && !h.Command.IsLocal() {
-		return errors.New("no TCP client")
+		return errors.New("the PROXY header names no TCP client")
 	}
 	return nil
 }

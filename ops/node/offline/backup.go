@@ -30,7 +30,7 @@ func Backup(ctx context.Context, cfg *config.Config, dir, program string, log *s
 		return r, err
 	}
 	if _, err := identity.Load(cfg.DataDir, program); err != nil {
-		return r, fmt.Errorf("find the node of %s: %w", cfg.DataDir, err)
+		return r, fmt.Errorf("find the node in %s: %w", cfg.DataDir, err)
 	}
 	s, err := openStopped(ctx, cfg, log)
 	if err != nil {
@@ -43,7 +43,7 @@ func Backup(ctx context.Context, cfg *config.Config, dir, program string, log *s
 	}
 	defer func() { err = errors.Join(err, drop()) }()
 	if s.logErr != nil {
-		log.Warn("the log is damaged: the backup lacks what the node had not applied yet", "pkg", "offline", "err", s.logErr)
+		log.Warn("the Raft log is damaged: the backup lacks the entries that the node had not applied yet", "pkg", "offline", "err", s.logErr)
 	}
 	return backup.Take(ctx, offlineSource{s, m}, dir, log)
 }

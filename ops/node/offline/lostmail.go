@@ -3,10 +3,9 @@ package offline
 import (
 	"cmp"
 	"fmt"
+	gomime "mime"
 	"strings"
 	"time"
-
-	gomime "mime"
 
 	"google.golang.org/protobuf/proto"
 
@@ -89,7 +88,7 @@ func nameAll(v *state.View, emails map[store.EmailID]bool) (names []string, err 
 		return err == nil
 	}
 	if err := v.Accounts(0, each); err != nil || failed != nil {
-		return nil, fmt.Errorf("look whose messages are missing: %w", cmp.Or(err, failed))
+		return nil, fmt.Errorf("find the owners of the missing messages: %w", cmp.Or(err, failed))
 	}
 	for id := range emails {
 		if !shown[id] {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/machine"
@@ -59,7 +60,7 @@ func BegunRecovery(dataDir string) (*Recovery, error) {
 func unfinishedRecovery(dataDir string) error {
 	r, err := BegunRecovery(dataDir)
 	if err == nil && r != nil {
-		err = fmt.Errorf("a recovery of %s was cut off: run \"quorumail recover\" again, which goes on with it", dataDir)
+		err = fmt.Errorf("a recovery of %s was interrupted: run \"quorumail recover\" again to continue it", dataDir)
 	}
 	return err
 }
@@ -82,7 +83,7 @@ type Prospect struct {
 func PlanRecovery(ctx context.Context, cfg *config.Config, log *slog.Logger, program string) (*Recovery, Prospect, error) {
 	id, err := identity.Load(cfg.DataDir, program)
 	if errors.Is(err, os.ErrNotExist) {
-		return nil, Prospect{}, fmt.Errorf("%s holds no node: to found a cluster from a backup, use \"quorumail restore\"", cfg.DataDir)
+		return nil, Prospect{}, fmt.Errorf("%s holds no node: to create a cluster from a backup, use \"quorumail restore\"", cfg.DataDir)
 	}
 	if err != nil {
 		return nil, Prospect{}, err
@@ -181,7 +182,7 @@ func (s *stoppedNode) others(ctx context.Context, id identity.Node) (out []clust
 		}
 	}
 	if len(out) == 0 && s.logErr == nil {
-		return nil, errors.New("this node is the only one of its cluster: start it, it needs no other")
+		return nil, errors.New("this node is the only node of its cluster and needs no recovery: just start it")
 	}
 	creds, err := identity.LoadCredentials(s.cfg.DataDir)
 	if err != nil {
@@ -210,7 +211,7 @@ func nobodyAnswers(ctx context.Context, port *transport.Port, dataDir string, me
 				}
 				mu.Lock()
 				defer mu.Unlock()
-				err = errors.Join(err, fmt.Errorf("node %s answers at %s. If most nodes are well, start this one, and remove the lost ones with \"quorumail node remove\"; if not, stop that one for good first", m.ID, address), c.Close())
+				err = errors.Join(err, fmt.Errorf("node %s is running at %s. If the cluster still has a quorum, start this node and remove the lost nodes with \"quorumail node remove\". Otherwise stop that node permanently first", m.ID, address), c.Close())
 			})
 		}
 	}
@@ -225,7 +226,7 @@ func (r *Recovery) Run(ctx context.Context, cfg *config.Config, log *slog.Logger
 		return err
 	}
 	if err := cluster.BeginLogAt(ctx, cfg.DataDir, cfg.Raft.LogStore, pos); err != nil {
-		return fmt.Errorf("begin a new log: %w", err)
+		return fmt.Errorf("create a new Raft log: %w", err)
 	}
 	if err := removeIfThere(filepath.Join(cfg.DataDir, identity.JoiningFile)); err != nil {
 		return err
@@ -271,7 +272,7 @@ func (r *Recovery) leaveCluster(cfg *config.Config, s *stoppedNode) error {
 		return err
 	}
 	if s.logErr != nil && !r.LogDamaged {
-		return fmt.Errorf("the log could be read before, and may hold mail that is nowhere else (if it stays so, remove %s, and the command asks whether to go on without): %w",
+		return fmt.Errorf("the Raft log was readable earlier and may hold mail that exists nowhere else (if the error persists, remove %s; the command then asks whether to continue without the log): %w",
 			filepath.Join(cfg.DataDir, recoveryFile), s.logErr)
 	}
 	if err := s.machine.Persist(); err != nil {
@@ -280,7 +281,7 @@ func (r *Recovery) leaveCluster(cfg *config.Config, s *stoppedNode) error {
 	survivor := state.Survivor{ClusterID: r.ClusterID, DropSecrets: clusterSecrets, TimeUnixMs: time.Now().UnixMilli(),
 		Server: &storepb.ConfiguredServer{Id: string(r.Identity.ID), Address: cfg.Cluster.Advertise, Voter: true}}
 	if r.HoldQueue {
-		survivor.HoldRemote = "its cluster was lost: another node may have delivered it"
+		survivor.HoldRemote = i18n.Stored("node.held-after-recovery", "the cluster was recovered: another node may have delivered this message")
 	}
 	return s.machine.GoOnAlone(survivor)
 }

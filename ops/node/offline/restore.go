@@ -57,7 +57,7 @@ func (from Restorer) Reporting(report *RestoredAccess) Restorer {
 // which was not given, would open.
 func Restore(cfg *config.Config, from Restorer, key *seal.Key, log *slog.Logger) (m backup.Manifest, lost []string, err error) {
 	if _, err := os.Stat(filepath.Join(cfg.DataDir, identity.File)); !errors.Is(err, os.ErrNotExist) {
-		return m, nil, fmt.Errorf("%s holds a node already: restore into an empty folder", cfg.DataDir)
+		return m, nil, fmt.Errorf("%s already contains a node: restore into an empty directory", cfg.DataDir)
 	}
 	if err := durable.MkdirAll(cfg.DataDir, 0o700); err != nil {
 		return m, nil, err
@@ -103,7 +103,7 @@ func lostSecrets(v *state.View, key *seal.Key) (lost []string, err error) {
 		}
 	}
 	if sealed, err := v.Secret(adminapi.RspamdSecret); err == nil {
-		secrets = append(secrets, seal.Secret{What: "the password of rspamd's controller", Name: adminapi.RspamdSecret, Sealed: sealed})
+		secrets = append(secrets, seal.Secret{What: "the password of the rspamd controller", Name: adminapi.RspamdSecret, Sealed: sealed})
 	}
 	directories, err := ldapsource.Sealed(v)
 	if err != nil {
@@ -133,7 +133,7 @@ func lostSecrets(v *state.View, key *seal.Key) (lost []string, err error) {
 		if key == nil {
 			lost = append(lost, s.What)
 		} else if _, err := key.Open(s.Name, s.Sealed); err != nil {
-			return nil, fmt.Errorf("%s: %w: name the right file with --secrets-key, or leave it out", s.What, err)
+			return nil, fmt.Errorf("%s: %w: give the correct file with --secrets-key, or omit that option", s.What, err)
 		}
 	}
 	return lost, nil
@@ -147,5 +147,5 @@ func unfinishedRestore(dataDir string) error {
 	if _, err := os.Stat(filepath.Join(dataDir, identity.File)); err == nil {
 		return durable.Remove(filepath.Join(dataDir, restoringFile)) // it was finished but for this
 	}
-	return fmt.Errorf("a restore into %s was cut off: run \"quorumail restore\" again, or empty the folder", dataDir)
+	return fmt.Errorf("a restore into %s was interrupted: run \"quorumail restore\" again, or empty the directory", dataDir)
 }

@@ -53,7 +53,7 @@ func openStopped(ctx context.Context, cfg *config.Config, log *slog.Logger) (s *
 // inUse says what to do when another process has the folder.
 func inUse(dataDir string, err error) error {
 	if errors.Is(err, syscall.EAGAIN) {
-		return fmt.Errorf("the node of %s runs: stop it first: %w", dataDir, err)
+		return fmt.Errorf("the node in %s is running: stop it first: %w", dataDir, err)
 	}
 	return err
 }

@@ -122,7 +122,7 @@ func TestRecoveryDoesNotLoseTheLogOnItsWay(t *testing.T) {
 	if err := os.Rename(end, end+".away"); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.Run(t.Context(), cfg, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "could be read before") {
+	if err := r.Run(t.Context(), cfg, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "was readable earlier") {
 		t.Errorf("without the log: %v", err)
 	}
 	if err := os.Rename(end+".away", end); err != nil {

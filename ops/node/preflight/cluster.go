@@ -24,20 +24,20 @@ func Peers(c Cluster, err error) []Check {
 	switch {
 	case err != nil:
 		return []Check{Failed.of("cluster", "%s", strings.ReplaceAll(err.Error(), "\n", "; ")).
-			mend("Is the token of the cluster that runs there now? Do its nodes run, and does their firewall let this machine in?")}
+			mend("Check that the token is for the cluster at that address, that its nodes are running, and that their firewall allows this machine.")}
 	case c.Refusal != "":
-		return []Check{Failed.of("cluster", "it refuses: %s", c.Refusal).mend("This try used no invite up. Each lets one machine in; \"quorumail invite\" at a member makes another.")}
+		return []Check{Failed.of("cluster", "this node would be rejected: %s", c.Refusal).mend("This attempt did not use up the token. Each join token admits one node; run \"quorumail invite\" on a member to create another.")}
 	case c.Older:
-		return []Check{OK.of("cluster", "it answers"), Skipped.of("clock", "the cluster runs an older program, which does not tell its time")}
+		return []Check{OK.of("cluster", "reachable"), Skipped.of("clock", "the cluster runs an older version, which does not report its time")}
 	}
-	return append([]Check{OK.of("cluster", "it answers, and the invite is good"), judgeClock(c.Ahead)}, VotersDown(c.Down)...)
+	return append([]Check{OK.of("cluster", "reachable, and the join token is valid"), judgeClock(c.Ahead)}, VotersDown(c.Down)...)
 }
 
 // VotersDown warns of taking a further node for the replacement of one that is down.
 func VotersDown(names []string) (checks []Check) {
 	for _, name := range names {
-		checks = append(checks, Warning.of("majority", "%s is down and still counts: a further node does not take its place, and the next stop of a machine may stop all mail", name).
-			mend("Start it again or, if it is gone for good: quorumail node remove %s", name))
+		checks = append(checks, Warning.of("majority", "%s is down but still counts towards the quorum: a new node does not replace it, and one more failure may stop the service", name).
+			mend("Restart it or, if it is permanently gone, run: quorumail node remove %s", name))
 	}
 	return checks
 }
@@ -45,7 +45,7 @@ func VotersDown(names []string) (checks []Check) {
 func judgeClock(clusterAhead time.Duration) Check {
 	off, verdict, way := clusterAhead.Abs().Round(time.Second), Warning, "behind"
 	if off <= clockOff {
-		return OK.of("clock", "it agrees with the cluster's")
+		return OK.of("clock", "in sync with the cluster")
 	}
 	if off > clockWrong {
 		off, verdict = off.Round(time.Minute), Failed
@@ -53,6 +53,6 @@ func judgeClock(clusterAhead time.Duration) Check {
 	if clusterAhead < 0 {
 		way = "ahead of"
 	}
-	return verdict.of("clock", "it is %v %s the cluster's", off, way).
-		mend("Dates, signatures and second factors go by it. On the machine that is wrong: timedatectl set-ntp true, or date --set.")
+	return verdict.of("clock", "%v %s the cluster's clock", off, way).
+		mend("Dates, signatures and two-factor authentication depend on the clock. On the machine with the wrong time, run timedatectl set-ntp true, or date --set.")
 }

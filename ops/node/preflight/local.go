@@ -32,7 +32,7 @@ func Disk(cfg *config.Config) []Check {
 	case durable.IsNoSpace(err):
 		return []Check{judgeSpace(cfg, 0)}
 	case err != nil:
-		return []Check{Failed.of("disk", "nothing can be written in %s: %v", dir, err).mend("Run this with sudo, or name another folder with --data-dir.")}
+		return []Check{Failed.of("disk", "cannot write to %s: %v", dir, err).mend("Run this command with sudo, or choose another directory with --data-dir.")}
 	}
 	return []Check{judgeSync(took), judgeSpace(cfg, free)}
 }
@@ -61,16 +61,16 @@ func syncTime(dir string) (time.Duration, error) {
 }
 
 func judgeSync(took time.Duration) Check {
-	c := OK.of("disk", "a write is safe (fsync) after %.1f ms", took.Seconds()*1000)
+	c := OK.of("disk", "fsync takes %.1f ms", took.Seconds()*1000)
 	if took > slowSync {
 		c.Verdict = Warning
-		return c.mend("Every message waits that long. Put the data folder on a local SSD (--data-dir).")
+		return c.mend("Every message waits that long. Put the data directory on a local SSD (--data-dir).")
 	}
 	return c
 }
 
 func judgeSpace(cfg *config.Config, free uint64) Check {
-	c, least := OK.of("space", "%.1f GiB are free for %s", float64(free)/(1<<30), cfg.DataDir), uint64(cfg.Limits.MinFreeDiskBytes)
+	c, least := OK.of("space", "%.1f GiB free for %s", float64(free)/(1<<30), cfg.DataDir), uint64(cfg.Limits.MinFreeDiskBytes)
 	switch {
 	case free < least:
 		c.Verdict = Failed
@@ -79,18 +79,18 @@ func judgeSpace(cfg *config.Config, free uint64) Check {
 	default:
 		return c
 	}
-	return c.mend("Every node holds all mail, and takes none with less than %d MiB free. Make room, or name a larger disk with --data-dir.", least>>20)
+	return c.mend("Every node stores all mail, and stops accepting mail below %d MiB of free space. Free up space, or choose a larger disk with --data-dir.", least>>20)
 }
 
 // Ports looks whether the node could listen where it should.
 func Ports(cfg *config.Config) (checks []Check) {
 	for _, p := range cfg.TryPorts() {
 		if p.Forbidden && !p.Dispensable { // the other low ports would only repeat it
-			return append(checks, Failed.of("ports", "%s: %s", p.Key, p.Trouble).mend("Run this with sudo, or name higher ports with --set."))
+			return append(checks, Failed.of("ports", "%s: %s", p.Key, p.Trouble).mend("Run this command with sudo, or choose higher ports with --set."))
 		}
-		c := Failed.of("ports", "%s: %s", p.Key, p.Trouble).mend("\"ss -ltnup\" shows who listens; --set %s=HOST:PORT names another address.", p.Key)
+		c := Failed.of("ports", "%s: %s", p.Key, p.Trouble).mend("\"ss -ltnup\" shows which process uses the port; --set %s=HOST:PORT sets another address.", p.Key)
 		if p.Dispensable {
-			c.Verdict, c.Remedy = Warning, "The node will serve without it. "+c.Remedy
+			c.Verdict, c.Remedy = Warning, "The node will run without this listener. "+c.Remedy
 		}
 		checks = append(checks, c)
 	}
@@ -98,7 +98,7 @@ func Ports(cfg *config.Config) (checks []Check) {
 		return []Check{OK.of("ports", "all are free")}
 	}
 	if checks == nil {
-		return []Check{OK.of("ports", "all are free; other nodes will seek this one at %s", cfg.Cluster.Advertise)}
+		return []Check{OK.of("ports", "all are free; other nodes will connect to %s", cfg.Cluster.Advertise)}
 	}
 	return checks
 }
@@ -109,7 +109,7 @@ func Certificate(cfg *config.Config) []Check {
 		return nil
 	}
 	if _, err := config.ReadKeyPair(cfg.TLS.Cert, cfg.TLS.Key); err != nil {
-		return []Check{Failed.of("certificate", "%v", err).mend("Put tls.cert and tls.key right, or leave both out for now.")}
+		return []Check{Failed.of("certificate", "%v", err).mend("Correct tls.cert and tls.key, or omit both for now.")}
 	}
-	return []Check{OK.of("certificate", "%s fits its key", cfg.TLS.Cert)}
+	return []Check{OK.of("certificate", "%s matches its key", cfg.TLS.Cert)}
 }

@@ -25,7 +25,7 @@ const probeTime = 8 * time.Second
 func Network(ctx context.Context, cfg *config.Config, probeDomain string) []Check {
 	host, _ := smtp.ASCIIDomain(cfg.Hostname) // the configuration was checked
 	if cfg.DNS.Servers == "" && dnsplan.Reserved(host) {
-		return NotProbed(host + " is a name for trials")
+		return NotProbed(host + " is a name reserved for testing")
 	}
 	// The world has not this machine's hosts file.
 	resolver, err := dns.New(dns.Config{Servers: config.List(cfg.DNS.Servers), HostsFile: os.DevNull, Logger: slog.New(slog.DiscardHandler)})
@@ -69,16 +69,16 @@ func (p prober) name(ctx context.Context) (Check, []netip.Addr) {
 	a, err := p.resolver.LookupAddrs(ctx, p.host, dns.Any)
 	switch {
 	case absent(err):
-		return Warning.of("name", "%s is not in the DNS", p.host).mend("Other sites cannot send mail here before it is: \"quorumail dns\" prints the records."), public
+		return Warning.of("name", "%s is not in the DNS", p.host).mend("Remote servers cannot deliver mail here until it is: \"quorumail dns\" prints the records."), public
 	case err != nil:
-		return Warning.of("name", "no name server answers for %s", p.host).mend("Mail within the site works without. For the rest, see /etc/resolv.conf, or dns.servers in the configuration."), public
+		return Warning.of("name", "no name server answers for %s", p.host).mend("Local mail works without DNS. For remote mail, check /etc/resolv.conf, or dns.servers in the configuration."), public
 	}
 	for _, own := range public {
 		if !slices.Contains(a.Records, own) {
-			return Warning.of("name", "%s leads to %v, not to %v", p.host, a.Records, own).mend("Put its address record right."), public
+			return Warning.of("name", "%s resolves to %v, not to %v", p.host, a.Records, own).mend("Correct its A or AAAA record."), public
 		}
 	}
-	return OK.of("name", "%s leads to %v", p.host, a.Records), a.Records
+	return OK.of("name", "%s resolves to %v", p.host, a.Records), a.Records
 }
 
 func (p prober) reverse(ctx context.Context, addrs []netip.Addr) Check {
@@ -91,11 +91,11 @@ func (p prober) reverse(ctx context.Context, addrs []netip.Addr) Check {
 			return Skipped.of("reverse DNS", "no name server answers for %v", addr)
 		}
 		if !slices.ContainsFunc(a.Records, func(name string) bool { return strings.EqualFold(strings.TrimSuffix(name, "."), p.host) }) {
-			return Warning.of("reverse DNS", "%v does not lead back to %s", addr, p.host).
-				mend("Many sites refuse mail from such an address. Ask whoever gave you the address for a PTR record.")
+			return Warning.of("reverse DNS", "%v does not resolve back to %s", addr, p.host).
+				mend("Many servers reject mail from such an address. Ask the provider of the address to set a PTR record.")
 		}
 	}
-	return OK.of("reverse DNS", "%v leads back to %s", addrs, p.host)
+	return OK.of("reverse DNS", "%v resolves back to %s", addrs, p.host)
 }
 
 func (p prober) outbound(ctx context.Context, domain string) Check {
@@ -105,7 +105,7 @@ func (p prober) outbound(ctx context.Context, domain string) Check {
 		server, err = p.resolver.LookupAddrs(ctx, mx.Records[0].Host, dns.IPv4)
 	}
 	if err != nil {
-		return Skipped.of("port 25", "the DNS names no mail server of %s to try it with", domain)
+		return Skipped.of("port 25", "%s has no mail server in the DNS to test with", domain)
 	}
 	var d net.Dialer
 	for _, source := range p.cfg.Delivery.SourceAddrs() {
@@ -116,7 +116,7 @@ func (p prober) outbound(ctx context.Context, domain string) Check {
 	c, err := d.DialContext(ctx, "tcp", netip.AddrPortFrom(server.Records[0], uint16(p.cfg.Delivery.Port)).String())
 	if err != nil {
 		return Warning.of("port 25", "a mail server of %s cannot be reached: %v", domain, err).
-			mend("Ask your provider to open port 25 outwards, or send through a smarthost: quorumail route --help")
+			mend("Ask your provider to open outbound port 25, or send through a relay host: quorumail route --help")
 	}
 	_ = c.Close() // nothing was said
 	return OK.of("port 25", "a mail server of %s can be reached", domain)

@@ -68,6 +68,6 @@ func (n *Notifier) run(ctx context.Context) {
 
 func (n *Notifier) send(state string) {
 	if _, err := daemon.SdNotify(false, state); err != nil {
-		n.log.Debug("notify systemd", "pkg", "supervisor", "err", err)
+		n.log.Debug("failed to notify systemd", "pkg", "supervisor", "err", err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/seal"
@@ -87,10 +88,8 @@ func (k *Keeper) Answer(context.Context, cluster.ServerID, []byte) ([]byte, erro
 func (k *Keeper) Run(ctx context.Context) error {
 	for {
 		k.round(ctx)
-		select {
-		case <-ctx.Done():
+		if !task.Sleep(ctx, lookEvery) {
 			return nil
-		case <-time.After(lookEvery):
 		}
 	}
 }
@@ -106,7 +105,7 @@ func (k *Keeper) round(ctx context.Context) {
 	}
 	waiting, err := k.lead(ctx)
 	if err != nil {
-		k.cfg.Logger.Debug("go on with the rotation of the CA", "pkg", "trust", "err", err)
+		k.cfg.Logger.Debug("failed to continue the CA rotation", "pkg", "trust", "err", err)
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -123,7 +122,7 @@ func (k *Keeper) follow(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if s.version >= firstVersion && (k.due(leaf, s.signer) || !bytes.Equal(k.held.CA, s.roots) || identity.Replacing(k.cfg.DataDir)) {
+	if s.version >= store.FormatMaintenance && (k.due(leaf, s.signer) || !bytes.Equal(k.held.CA, s.roots) || identity.Replacing(k.cfg.DataDir)) {
 		// After a crash the state may be older than the files, and a step back could cut this node off.
 		if s, err = k.readLatest(ctx); err != nil {
 			return err
@@ -163,14 +162,14 @@ func (k *Keeper) adopt(s snapshot, leaf *x509.Certificate) (*x509.Certificate, e
 		}
 	}
 	if err := next.Replace(k.cfg.DataDir); err != nil {
-		return nil, fmt.Errorf("keep the node's certificate: %w", err)
+		return nil, fmt.Errorf("save the node's certificate: %w", err)
 	}
 	if err := k.cfg.Port.Use(next.Cert, next.Key, next.CA); err != nil {
 		return nil, err
 	}
 	k.held = next
 	if renew {
-		k.cfg.Logger.Info("this node has a new key and certificate for the other nodes", "pkg", "trust")
+		k.cfg.Logger.Info("replaced this node's key and certificate for cluster connections", "pkg", "trust")
 	}
 	return transport.ParseCertificate(next.Cert)
 }

@@ -4,26 +4,25 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"time"
 
 	"github.com/quorumail/quorumail/cluster/transport"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/node/identity"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
 const (
-	memoKind = "trust"
-	memoKey  = "ca"
-	sealName = "trust/ca.key"
-	// firstVersion of the cluster rules out programs that do not read the record.
-	firstVersion = 8
+	recordKey = "ca"
+	sealName  = "trust/ca.key"
 )
 
-// record is the memo's value. Before the first rotation there is none.
-type record struct {
+var rotations = record.Table[rotation]{Kind: "trust"}
+
+// rotation is the stored state of the CA. It does not exist before the first rotation.
+type rotation struct {
 	// Founding is the hash of the CA with which the cluster began. One that was restored or recovered begins with another, and ignores the record it inherits.
 	Founding  []byte             `json:"founding"`
 	Step      admin.RotationStep `json:"step,omitempty"`
@@ -39,7 +38,7 @@ type sealedCA struct {
 }
 
 // next is the record one step later.
-func (r record) next(now time.Time) record {
+func (r rotation) next(now time.Time) rotation {
 	switch r.Step {
 	case admin.StepTrust:
 		r.Step, r.Signer, r.Other = admin.StepSwitch, *r.Other, &sealedCA{Lineage: r.Signer.Lineage}
@@ -53,7 +52,7 @@ func (r record) next(now time.Time) record {
 
 // snapshot is what one view of the state says.
 type snapshot struct {
-	record
+	rotation
 	revision uint64 // of the memo
 	version  uint32 // of the cluster
 	servers  []*storepb.Server
@@ -79,31 +78,19 @@ func (k *Keeper) read() (s snapshot, err error) {
 	if s.servers, err = v.Servers(); err != nil {
 		return s, err
 	}
-	memo, err := v.Memo(0, memoKind, []byte(memoKey))
+	row, err := rotations.Get(v, record.Site, recordKey)
 	if err != nil {
 		return s, err
 	}
-	s.version, s.revision = cr.Version, memo.GetRevision()
-	if s.record, err = parseRecord(memo, cert); err != nil {
-		return s, err
+	s.version, s.revision, s.rotation = cr.Version, row.Revision, row.Value
+	if founding := sha256.Sum256(cert); !bytes.Equal(s.Founding, founding[:]) {
+		s.rotation = rotation{Founding: founding[:], Signer: sealedCA{Lineage: bytes.Clone(cert)}}
 	}
-	s.signer, s.roots, err = k.open(s.record, key)
+	s.signer, s.roots, err = k.open(s.rotation, key)
 	return s, err
 }
 
-func parseRecord(m *storepb.Memo, foundingCert []byte) (r record, err error) {
-	if m != nil {
-		if err := json.Unmarshal(m.Value, &r); err != nil {
-			return r, fmt.Errorf("read the record of the cluster's CA: %w", err)
-		}
-	}
-	if founding := sha256.Sum256(foundingCert); !bytes.Equal(r.Founding, founding[:]) {
-		r = record{Founding: founding[:], Signer: sealedCA{Lineage: bytes.Clone(foundingCert)}}
-	}
-	return r, nil
-}
-
-func (k *Keeper) open(r record, foundingKey []byte) (signer *transport.CA, roots []byte, err error) {
+func (k *Keeper) open(r rotation, foundingKey []byte) (signer *transport.CA, roots []byte, err error) {
 	key := foundingKey
 	if r.Signer.Key != nil {
 		if key, err = k.cfg.Sealer.Open(sealName, r.Signer.Key); err != nil {
@@ -132,14 +119,7 @@ func (k *Keeper) readLatest(ctx context.Context) (snapshot, error) {
 }
 
 // write replaces the record of a revision; store.ErrConflict if somebody else was first.
-func (k *Keeper) write(ctx context.Context, r record, revision uint64) error {
-	raw, err := json.Marshal(r)
-	if err != nil {
-		return err
-	}
-	_, err = k.cfg.Store.Propose(ctx, func(c *storepb.Command) {
-		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{
-			Changes: []*storepb.MemoChange{{Kind: memoKind, Key: []byte(memoKey), Value: raw, IfRevision: &revision}}}}
-	})
+func (k *Keeper) write(ctx context.Context, r rotation, revision uint64) error {
+	_, err := record.Commit(ctx, k.cfg.Store, rotations.Put(record.Site, recordKey, r).IfRevision(revision))
 	return err
 }

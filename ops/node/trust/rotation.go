@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/store"
@@ -28,8 +29,8 @@ func (k *Keeper) Register(s *admin.Server) {
 	admin.Handle(s, "cluster.certificates", k.certificates)
 	admin.Handle(s, "cluster.rotate-ca", k.rotate)
 	s.Describe(
-		admin.Method{Name: "cluster.certificates", Summary: "Show the cluster's CA and the certificates between nodes", Effect: admin.Reads, Who: admin.SiteAdmins},
-		admin.Method{Name: "cluster.rotate-ca", Summary: "Begin to replace the key of the cluster's CA", Effect: admin.Changes, Who: admin.SiteAdmins},
+		admin.Method{Name: "cluster.certificates", Summary: "Show the cluster's CA and the node certificates", Effect: admin.Reads, Who: admin.SiteAdmins},
+		admin.Method{Name: "cluster.rotate-ca", Summary: "Start rotating the key of the cluster's CA", Effect: admin.Changes, Who: admin.SiteAdmins},
 	)
 }
 
@@ -70,8 +71,8 @@ func (k *Keeper) rotate(ctx context.Context, _ admin.Empty) (admin.Certificates,
 }
 
 func (k *Keeper) begin(ctx context.Context, s snapshot) error {
-	if s.version < firstVersion {
-		return fmt.Errorf("a new CA would cut off nodes with the older program: upgrade all, then run quorumail upgrade finish: %w", store.ErrConflict)
+	if s.version < store.FormatMaintenance {
+		return i18n.Errorf(store.ErrConflict, "node.rotate-ca-needs-upgrade", `a new CA would disconnect nodes that run an older version: upgrade all nodes, then run "quorumail upgrade finish"`)
 	}
 	ca, err := s.signer.Successor(k.cfg.Now())
 	if err != nil {
@@ -86,7 +87,7 @@ func (k *Keeper) begin(ctx context.Context, s snapshot) error {
 		return err
 	}
 	s.Step, s.Other = admin.StepTrust, &sealedCA{Lineage: ca.LineagePEM(), Key: sealed}
-	if err := k.write(ctx, s.record, s.revision); !errors.Is(err, store.ErrConflict) {
+	if err := k.write(ctx, s.rotation, s.revision); !errors.Is(err, store.ErrConflict) {
 		return err
 	}
 	return nil // somebody else has begun one this moment
@@ -120,7 +121,7 @@ func (k *Keeper) lead(ctx context.Context) (waiting []health.Finding, err error)
 	if err := k.write(ctx, s.next(k.cfg.Now()), s.revision); err != nil {
 		return nil, err
 	}
-	k.cfg.Logger.Info("all nodes have taken a step in the rotation of the CA", "pkg", "trust", "step", s.Step)
+	k.cfg.Logger.Info("all nodes completed a step of the CA rotation", "pkg", "trust", "step", s.Step)
 	return nil, nil
 }
 
@@ -137,10 +138,10 @@ func (k *Keeper) askAll(ctx context.Context, s snapshot) []admin.NodeCertificate
 			if err == nil {
 				err = json.Unmarshal(raw, &p)
 			}
-			if s.version < firstVersion && errors.As(err, new(transport.RemoteError)) {
-				p.Trouble = "runs an older program"
+			if s.version < store.FormatMaintenance && errors.As(err, new(transport.RemoteError)) {
+				p.Trouble = i18n.Stored("node.older-version", "runs an older version")
 			} else if err != nil {
-				p.Trouble = "no answer: " + err.Error()
+				p.Trouble = i18n.Stored("node.trust-unreachable", "failed to reach the node: %v", err)
 			}
 			// The end of a rotation asks nothing more of a node.
 			current := err == nil && (s.Step == "" || p.Revision >= s.revision)

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/protocol/web/access"
@@ -73,7 +74,7 @@ func (l *List) endAll(ctx context.Context, account store.AccountID, kinds []kind
 			return ended, err
 		}
 	}
-	return ended, fmt.Errorf("new access keeps being added: suspend the account and try again: %w", store.ErrUnavailable)
+	return ended, i18n.Errorf(store.ErrUnavailable, "node.access-keeps-growing", "new access to the account keeps being added: suspend the account and try again")
 }
 
 // find reads an account and its paths by kind, behind a read barrier.
@@ -81,7 +82,7 @@ func (l *List) find(ctx context.Context, account store.AccountID, kinds []kind) 
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	if err := l.Store.ReadBarrier(ctx); err != nil {
-		return nil, nil, fmt.Errorf("read the account's access paths: %w: %w", store.ErrUnavailable, err)
+		return nil, nil, store.Errorf(store.ErrUnavailable, "read the account's access paths: %w", err)
 	}
 	v := l.Store.View()
 	defer v.Close()
@@ -128,8 +129,8 @@ func (l *List) endPath(ctx context.Context, a *storepb.Account, k kind, p path) 
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	if err := k.end(l, ctx, a, p); err != nil && !errors.Is(err, store.ErrNotFound) {
-		return fmt.Errorf("end the %s %q of %s: %w", k.name, p.Name, a.Address, err)
+		return fmt.Errorf("revoke the %s %q of %s: %w", k.name, p.Name, a.Address, err)
 	}
-	l.Logger.Info("ended an access path", "pkg", "accesspath", "account", a.Address, "kind", k.name, "name", p.Name, "to", p.To)
+	l.Logger.Info("revoked access to an account", "pkg", "accesspath", "account", a.Address, "kind", k.name, "name", p.Name, "to", p.To)
 	return nil
 }

@@ -8,9 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/jmap/push"
 	"github.com/quorumail/quorumail/protocol/jmap/submission"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
+	"github.com/quorumail/quorumail/queue/dsn"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -107,7 +109,8 @@ func (l *List) disableScript(ctx context.Context, a *storepb.Account, p path) er
 
 // commentedOut returns a script of comments only. Lines that would exceed the size limit are lost.
 func commentedOut(script []byte) []byte {
-	out := []byte("# Turned off because it sends mail to other addresses.\r\n# Đã tắt vì tập lệnh này gửi thư đến địa chỉ khác.\r\n")
+	note := i18n.New("node.script-turned-off", "Turned off because it sends mail to other addresses.")
+	out := fmt.Appendf(nil, "# %s\r\n# %s\r\n", note.Text, note.In(string(dsn.Vietnamese)))
 	for line := range strings.FieldsFuncSeq(string(script), func(r rune) bool { return r == '\r' || r == '\n' }) {
 		if line = "# " + line + "\r\n"; len(out)+len(line) <= scripts.MaxScriptBytes {
 			out = append(out, line...)

@@ -2,7 +2,6 @@ package accesspath
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/quorumail/quorumail/protocol/membudget"
@@ -28,7 +27,7 @@ func (l *List) ForOwner(ctx context.Context, account store.AccountID) ([]selfser
 func (l *List) EndForOwner(ctx context.Context, account store.AccountID, kindName, id string) error {
 	kinds := slices.DeleteFunc(kindsEndedBy(ownerRequest), func(k kind) bool { return k.name != kindName })
 	if len(kinds) == 0 {
-		return fmt.Errorf("%.50q is not a kind of access path that can be removed here: %w", kindName, store.ErrInvalid)
+		return store.Errorf(store.ErrInvalid, "%.50q is not a kind of access that can be revoked here", kindName)
 	}
 	a, found, err := l.findForOwner(ctx, account, kinds)
 	if err != nil {

@@ -2,14 +2,14 @@ package accesspath
 
 import (
 	"context"
-	"fmt"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 )
 
 // Register serves the admin method "account.secure".
 func (l *List) Register(s *admin.Server) {
-	s.Describe(admin.Method{Name: "account.secure", Summary: "End every way into a compromised account", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address"})
+	s.Describe(admin.Method{Name: "account.secure", Summary: "Revoke all access to a compromised account", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address"})
 	admin.HandleLong(s, "account.secure", l.secure)
 }
 
@@ -22,7 +22,7 @@ func (l *List) secure(ctx context.Context, r admin.SecureRequest) (admin.Secured
 	}
 	ended, err := l.endAll(context.WithoutCancel(ctx), account.ID, kinds())
 	if err != nil {
-		return admin.Secured{}, fmt.Errorf("%s is only partly secured, so run the command again: %w", account.Address, err)
+		return admin.Secured{}, i18n.Errorf(nil, "node.partly-secured", "%s is only partly secured, so run the command again: %w", account.Address, err)
 	}
 	return admin.Secured{Address: account.Address, Ended: append([]path{}, ended...), Directory: account.Source.GetDirectory(),
 		Suspended: account.Suspended || account.Source != nil}, nil

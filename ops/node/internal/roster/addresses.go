@@ -2,7 +2,6 @@ package roster
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"net/netip"
 	"slices"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/internal/i18n"
 )
 
 // Addresses returns the addresses of all members. A member that moved may be known only by its new
@@ -25,7 +25,7 @@ func (r *Roster) Addresses() (all []string) {
 // argument lists the addresses at which a node of another cluster answered.
 func (r *Roster) LeftBehind(foreign []string) (out []string) {
 	for _, address := range replaced(foreign, r.cluster.Contacts(), r.cluster.Addresses) {
-		out = append(out, fmt.Sprintf("%s was a node of this cluster and now belongs to a different cluster: if that cluster was recovered or restored without this node, stop this node, empty %s, and join again with a new token",
+		out = append(out, i18n.Stored("node.left-behind", "%s was a node of this cluster and now belongs to a different cluster: if that cluster was recovered or restored without this node, stop this node, empty %s, and join again with a new token",
 			address, r.Node.DataDir))
 	}
 	return out

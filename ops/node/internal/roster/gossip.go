@@ -2,13 +2,13 @@ package roster
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/internal/task"
 )
 
@@ -89,6 +89,6 @@ func (r *Roster) gossipWarning(ctx context.Context, id cluster.ServerID, address
 	ends := []struct{ name, address string }{{r.Node.Name, ""}, {r.Name(id), address}}
 	ends[0].address, _ = r.talker.Where(ctx, r.ID) // answered locally
 	slices.SortFunc(ends, func(a, b struct{ name, address string }) int { return strings.Compare(a.name, b.name) })
-	return fmt.Sprintf("gossip between %s and %s is blocked, although the nodes can reach each other: open the cluster.gossip_listen port for TCP and UDP in both directions (%s is %s, %s is %s)",
+	return i18n.Stored("node.gossip-blocked", "gossip between %s and %s is blocked, although the nodes can reach each other: open the cluster.gossip_listen port for TCP and UDP in both directions (%s is %s, %s is %s)",
 		ends[0].name, ends[1].name, ends[0].name, ends[0].address, ends[1].name, ends[1].address)
 }
