@@ -74,7 +74,7 @@ func (i *installs) removeMark() error {
 }
 
 // ErrLostDisk: the log does not reach what this node's state has seen. It acknowledged entries that it no longer has.
-var ErrLostDisk = errors.New("the Raft log ends before the state does, so entries that this node acknowledged are lost; replace this node with \"quorumail node replace\"")
+var ErrLostDisk = errors.New("the Raft log ends before the state does, so entries that this node acknowledged are lost; replace this node (see: quorumail node replace)")
 
 // checkLog refuses a log that forgot what the state knows to be committed, and finishes an installation that the process did not live
 // to finish. The process may have died

@@ -148,7 +148,7 @@ func (m *Machine) openStore(name string) (kv.Store, error) {
 // explain says what to do about files that rotted: what they held is at the other nodes.
 func explain(err error) error {
 	if kv.IsCorrupt(err) {
-		return fmt.Errorf("the files of this node's state are damaged; replace this node with \"quorumail node replace\": %w", err)
+		return fmt.Errorf("the files of this node's state are damaged; replace this node (see: quorumail node replace): %w", err)
 	}
 	return err
 }

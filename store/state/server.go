@@ -38,7 +38,7 @@ func (b *batch) registerServer(s *storepb.Server) (*storepb.Result, error) {
 	case old.Removed:
 		return refuse(store.ErrConflict, "node %s was removed from the cluster; replace this node by joining again with an empty data directory", s.Id), nil
 	case found && !bytes.Equal(old.DataIncarnation, s.DataIncarnation):
-		return refuse(store.ErrConflict, "node %s has a different data directory than before; replace this node with \"quorumail node replace\"", s.Id), nil
+		return refuse(store.ErrConflict, "node %s has a different data directory than before; replace this node (see: quorumail node replace)", s.Id), nil
 	case found && s.Boot > 0 && s.Boot < old.Boot:
 		return refuse(store.ErrConflict, "node %s has restarted since: either two processes use copies of one data directory, or this is a late request from the previous process", s.Id), nil
 	}
