@@ -28,6 +28,8 @@ const (
 	FormatUndelete = 8
 	// FormatExternalAccounts added accounts from LDAP directories and imported password hashes.
 	FormatExternalAccounts = 8
+	// FormatMaintenance added drains, the nodes' maintenance reports and the rotation of the CA.
+	FormatMaintenance = 8
 	// FormatGuards limits the storage outside the visible quota, binds waiting mail and rights to
 	// account ids, and records who placed a hold.
 	FormatGuards = 9
