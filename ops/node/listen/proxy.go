@@ -8,6 +8,9 @@ import (
 	"net/netip"
 	"sync"
 	"time"
+
+	// It is alive: 0.15 and 0.16 are of summer 2026.
+	"github.com/pires/go-proxyproto"
 )
 
 const (
