@@ -123,7 +123,7 @@ func (s *Sorter) Sort(ctx context.Context, msg *storepb.AddMessage, content *io.
 			if size := int64(proto.Size(r)); err != nil || size > 0 && room.Add(-size) < 0 {
 				room.Add(size)
 				s.Metrics.Runs.WithLabelValues("later").Inc()
-				s.Logger.Debug("deferred Sieve filters to the queue", "pkg", "rules", "msg", msg.QueueId, "account", t.Recipient, "err", err)
+				s.Logger.Debug("deferred Sieve filters to the queue", "pkg", "rules", "msg", msg.QueueId, "account", state.LogAccount(s.Store.View, store.AccountID(t.Account)), "err", err)
 				r = &storepb.Ruling{Kind: uint32(store.RulingLater)}
 			}
 			proto.Merge(t.Ruling, r)
