@@ -226,7 +226,7 @@ func TestCompileRefuses(t *testing.T) {
 		"client":              {func(r *Rule) { r.Field, r.Pattern = FieldClient, "example.org" }, "use an IP address such as"},
 		"client bits":         {func(r *Rule) { r.Field, r.Pattern = FieldClient, "192.0.2.1/24" }, "did you mean 192.0.2.0/24"},
 		"client mapped":       {func(r *Rule) { r.Field, r.Pattern = FieldClient, "::ffff:192.0.2.0/120" }, "IPv4 notation"},
-		"sender":              {func(r *Rule) { r.Field, r.Pattern = FieldSender, "an@exa mple" }, "bad address"},
+		"sender":              {func(r *Rule) { r.Field, r.Pattern = FieldSender, "an@exa mple" }, "invalid address"},
 		"sender labels":       {func(r *Rule) { r.Field, r.Pattern = FieldSender, "*..org" }, "an empty label"},
 		"sender stars":        {func(r *Rule) { r.Field, r.Pattern = FieldSender, "*a*a*a*a*a*a*a*a*a*@example.org" }, "10 wildcards"},
 	} {

@@ -79,5 +79,5 @@ func (r *run) failureText(l dsn.Language) (subject, body string) {
     Queue ID: %s
 
 Please correct the filter. You will not be notified about this line again until the filters change.
-`, r.owner.Address, r.failure.Script, r.failure.Line, reasonIn(r.failure.Reason, l), r.message.QueueId))(l)
+`, r.owner.Address, r.failure.Script, r.failure.Line, r.failure.Reason.In(string(l)), r.message.QueueId))(l)
 }

@@ -10,7 +10,7 @@ import (
 func TestLetterGivesTheReasonInEachLanguage(t *testing.T) {
 	for script, reasons := range map[string][]string{
 		`fileinto "Gone";`: {`Reason:   the folder "Gone" does not exist`, `Lý do:    không có thư mục "Gone"`},
-		`include "gone";`:  {`Reason:   include: there is no script "gone"`, `Lý do:    include: không có tập lệnh "gone"`},
+		`include "gone";`:  {`Reason:   include: script "gone" does not exist`, `Lý do:    include: không có tập lệnh "gone"`},
 	} {
 		r := newRig(t)
 		r.put(r.an, "own", script)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/sieve"
-	"github.com/quorumail/quorumail/queue/dsn"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -25,18 +24,7 @@ func (w withheld) Error() string { return string(w) }
 // fault is why an action cannot be done until somebody changes its rule.
 type fault struct{ sieve.Reason }
 
-func newFault(why i18n.Message) error { return fault{reasonOf(why)} }
-
-func reasonOf(m i18n.Message) sieve.Reason {
-	return sieve.NewReason("%s", "%s", sieve.Reason{English: m.Text, Vietnamese: m.In(string(dsn.Vietnamese))})
-}
-
-func reasonIn(r sieve.Reason, l dsn.Language) string {
-	if l == dsn.Vietnamese {
-		return r.Vietnamese
-	}
-	return r.English
-}
+func newFault(why i18n.Message) error { return fault{sieve.ReasonOf(why)} }
 
 // decide makes the ruling.
 func (r *run) decide(ctx context.Context) error {
@@ -64,7 +52,7 @@ func (r *run) decide(ctx context.Context) error {
 		r.ruling.Copies, r.ruling.Memos, r.ruling.Notes, r.keep = nil, nil, nil, sieve.Action{Kind: sieve.Keep}
 		clear(r.copies)
 		r.fail(&sieve.Error{Script: actions[0].Script, Line: actions[0].Line,
-			Reason: reasonOf(i18n.New("userfilter.too-many-actions", "the filters request too many actions for one delivery"))})
+			Reason: sieve.ReasonOf(i18n.New("userfilter.too-many-actions", "the filters request too many actions for one delivery"))})
 	}
 	return r.finish(ctx)
 }

@@ -142,7 +142,7 @@ func (r *run) chain(list ...*scripts.Runnable) (*sieve.Result, error) {
 	var unreadable *sieve.Error
 	for _, s := range slices.DeleteFunc(list, func(s *scripts.Runnable) bool { return s == nil }) {
 		if s.Err != nil {
-			unreadable = &sieve.Error{Script: s.Name, Line: 1, Reason: reasonOf(i18n.New("userfilter.unreadable", "the script cannot be read: %v", s.Err))}
+			unreadable = &sieve.Error{Script: s.Name, Line: 1, Reason: sieve.ReasonOf(i18n.New("userfilter.unreadable", "the script cannot be read: %v", s.Err))}
 			errors.As(s.Err, &unreadable)
 			break
 		}
@@ -174,7 +174,7 @@ func (r *run) execute(list []*sieve.Script) (res *sieve.Result, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			r.Logger.Error("failed to run a Sieve script: panic", "pkg", "rules", "msg", r.message.QueueId, "err", p, "stack", string(debug.Stack()))
-			res.Failure = &sieve.Error{Script: list[0].Name(), Line: 1, Reason: reasonOf(i18n.New("userfilter.internal-error", "internal server error"))}
+			res.Failure = &sieve.Error{Script: list[0].Name(), Line: 1, Reason: sieve.ReasonOf(i18n.New("userfilter.internal-error", "internal server error"))}
 		}
 	}()
 	return sieve.Run(r.input(), list...)
