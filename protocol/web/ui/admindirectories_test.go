@@ -34,7 +34,7 @@ func TestAdminAddsTestsAndSyncsADirectory(t *testing.T) {
 		p.press("Look up", "Tra cứu")
 		p.see("dd", "Lê Văn An")
 		p.inspect("directory")
-		p.rowAction("1", "Link address to this entry", "Liên kết địa chỉ với mục này")
+		p.rowAction("1", "Adopt address for this entry", "Giao địa chỉ cho mục LDAP này")
 		p.submit()
 		p.see(".badge", p.say("In sync", "Đã đồng bộ"))
 		server.Replace("an", "mailLocalAddress", "sales@"+domain)

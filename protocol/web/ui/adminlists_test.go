@@ -20,12 +20,12 @@ func TestAdminImportsAndExportsLists(t *testing.T) {
 		p.eval(`!!(URL.createObjectURL = blob => (blob.text().then(text => rig.saved = text), '#'), HTMLAnchorElement.prototype.click = () => {})`)
 		p.inspect("admin-lists")
 		p.chooseList("account", "staff.xlsx", "PK\x03\x04")
-		p.see("[role=alert]", p.say("a workbook", "Tệp này là bảng tính"))
+		p.see("[role=alert]", p.say("a workbook", "tệp này là bảng tính"))
 		p.press("Choose another file", "Chọn tệp khác")
 
 		address := "listed." + p.address
 		p.chooseList("account", "staff.csv", "STT;Họ và tên;Email\n1;Lê Thị Hương;"+address+"\n2;Trần Bình;binh@unknown.test")
-		p.see("td", p.say("add it first", "Hãy thêm tên miền trước"))
+		p.see("td", p.say("add it first", "hãy thêm tên miền trước"))
 		p.wait(`document.querySelector('.screen button:disabled')`)
 		p.inspect("admin-lists-preview")
 		p.press("Download passwords", "Tải mật khẩu xuống")

@@ -15,7 +15,7 @@ func TestAdminDrainsAndReplacesNodes(t *testing.T) {
 		p.press("Drain: "+own, "Bảo trì: "+own)
 		p.see("dialog", p.say("You are connected to this node", "chính nút này"))
 		p.submit()
-		p.see(".toast", p.say("quorum would be lost", "mất đa số"))
+		p.see(".toast", p.say("quorum would be lost", "mất quorum"))
 		p.closeToasts()
 
 		p.rowAction(other, "Replace", "Thay thế")

@@ -47,7 +47,7 @@ func TestFirstScreenSaysWhatIsWrong(t *testing.T) {
 	}
 	w.set("health.alert_after", "1s")
 	w.connectWebhook(desk)
-	w.see("well", ".site-verdict", "All is well; one machine may fail", "Mọi thứ đều ổn")
+	w.see("well", ".site-verdict", "Healthy. The cluster can tolerate 1 node failure", "Hoạt động bình thường. Cụm chịu được 1 nút")
 	w.queueGrows()
 	w.machinesFail()
 
@@ -94,7 +94,7 @@ func (w *watchers) connectWebhook(p *page) {
 	p.fill("URL", receiver.URL)
 	p.submit()
 	p.press("Send test alert", "Gửi cảnh báo thử")
-	w.hears("test alert")
+	w.hears("Test alert")
 	p.screenshot("below")
 	p.eval("document.querySelector('.screen h1').scrollIntoView()")
 }
@@ -132,22 +132,22 @@ func (w *watchers) queueGrows() {
 	must(t, err)
 	fmt.Fprintf(data, "From: %s\r\nSubject: News\r\n\r\nNone.\r\n", p.address)
 	must(t, data.Close())
-	w.see("queue", ".findings", "The queue is growing", "Hàng đợi đang dài ra")
+	w.see("queue", ".findings", "The queue is growing", "Hàng đợi đang tăng")
 	w.advised("quorumail queue summary")
 	w.hears(`"raised","code":"queue.growing"`)
-	eventually(t, "a letter", func() bool { return strings.Contains(fmt.Sprint(p.emails("inbox")), "hàng đợi đang dài ra") })
+	eventually(t, "a letter", func() bool { return strings.Contains(fmt.Sprint(p.emails("inbox")), "hàng đợi đang tăng") })
 	w.run(t, "queue", "delete", "--domain", "busy.test", "--yes")
 }
 
 func (w *watchers) machinesFail() {
 	t, at := w.t, w.serveFromLeader(w.t)
 	leader, survivor, third := &w.Nodes[at], &w.Nodes[(at+1)%3], &w.Nodes[(at+2)%3]
-	w.statusEnds(survivor, 0, "one machine may fail")
+	w.statusEnds(survivor, 0, "can tolerate 1 node failure")
 	revive := w.kill(leader)
-	w.see("dead", ".site-verdict", leader.Name+" is down; no other machine may fail", leader.Name+" đã ngừng hoạt động")
+	w.see("dead", ".site-verdict", leader.Name+" is down. Another node failure would stop the service", leader.Name+" đã ngừng hoạt động")
 	w.advised("systemctl start quorumail")
 	w.pages[0].wait("document.querySelectorAll('.cluster-map .broken').length === 2")
-	w.statusEnds(survivor, 1, "to mend it")
+	w.statusEnds(survivor, 1, "fix: ")
 	w.hears(`"raised","code":"member.unreachable"`)
 
 	stop := w.serveWithFullDisk(leader)
@@ -158,11 +158,11 @@ func (w *watchers) machinesFail() {
 	reviveThird := w.kill(third)
 	w.see("no-majority", ".site-verdict", "lost quorum", "mất quorum")
 	w.advised("quorumail status")
-	w.statusEnds(survivor, 75, "No majority")
+	w.statusEnds(survivor, 75, "No quorum")
 	w.hears(`"raised","code":"cluster.no-majority"`)
 	admin := regexp.MustCompile(`admin = "(.*)"`).FindSubmatch(w.configuration(survivor))
 	phone := w.pages[1]
-	for query, want := range map[string]string{"": "No majority", "?lang=vi": "Mất đa số"} {
+	for query, want := range map[string]string{"": "No quorum", "?lang=vi": "Mất quorum"} {
 		phone.do(chromedp.Navigate(fmt.Sprintf("http://%s/status%s", admin[1], query)))
 		phone.see("h1", want)
 	}
@@ -170,7 +170,7 @@ func (w *watchers) machinesFail() {
 
 	revive()
 	reviveThird()
-	w.pages[0].see(".site-verdict", "Mọi thứ đều ổn")
+	w.pages[0].see(".site-verdict", "Hoạt động bình thường")
 	w.hears(`"resolved","code":"cluster.no-majority"`)
 	w.serveFromLeader(t)
 	phone.visit("/admin/")

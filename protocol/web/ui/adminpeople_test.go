@@ -126,7 +126,7 @@ func addTenAccounts(p *page, domain string) (passwords []string) {
 		p.fill(p.say("Full name", "Họ và tên"), "Nguyễn "+name)
 		if i == 1 {
 			p.fill(p.say("Address", "Địa chỉ"), "nv0")
-			p.refused("already exists", "Tài khoản nv0@"+domain+" đã tồn tại.")
+			p.refused("already exists", "tài khoản nv0@"+domain+" đã tồn tại")
 			p.inspect("add-account")
 		}
 		p.fill(p.say("Address", "Địa chỉ"), fmt.Sprint("nv", i))
@@ -146,7 +146,7 @@ func addAliasAndGroup(p *page, domain string) {
 	p.press("Add alias", "Thêm bí danh")
 	p.fill(p.say("Address", "Địa chỉ"), "info")
 	p.fill(p.say("Delivers to", "Chuyển đến"), "nobody@"+domain)
-	p.refused("neither an account", "Không có tài khoản, bí danh hay nhóm nào là nobody@")
+	p.refused("is not an existing account", "không có tài khoản, bí danh hay nhóm nào là nobody@")
 	p.fill(p.say("Delivers to", "Chuyển đến"), "nv0@"+domain)
 	p.submit()
 	p.prints("nv0@", "alias", "show", "info@"+domain)
@@ -183,7 +183,7 @@ func lookAfterAccount(p *page, address, first string) {
 	p.fill(p.say("Quota (GB)", "Hạn mức (GB)"), p.say("1.5", "1,5 GB"))
 	p.submit()
 	p.prints("1610612736", "account", "show", address, "--json")
-	p.see("td", p.say("wrong password", "Sai mật khẩu"))
+	p.see("td", p.say("wrong password", "sai mật khẩu"))
 	p.inspect("account")
 
 	p.press("Create app password", "Tạo mật khẩu ứng dụng")
@@ -249,7 +249,7 @@ func TestAdministratorOfADomain(t *testing.T) {
 		p.click("nav a", p.say("Accounts", "Tài khoản"))
 		p.press("Add account", "Thêm tài khoản")
 		p.fill(p.say("Address", "Địa chỉ"), "thu@example.test")
-		p.refused("not of a domain that you administer", "không thuộc tên miền do bạn quản trị")
+		p.refused("not in a domain that you administer", "không thuộc tên miền do bạn quản trị")
 		p.fill(p.say("Address", "Địa chỉ"), "thu")
 		p.submit()
 		p.secret()

@@ -19,7 +19,7 @@ func TestAdminUndelete(t *testing.T) {
 		p.inspect("admin-undelete")
 
 		p.click("a", former)
-		p.press("Bring back the account, 6 folders", "Khôi phục tài khoản, 6 thư mục")
+		p.press("Restore the account, 6 folders", "Khôi phục tài khoản, 6 thư mục")
 		p.fill(p.say("Address", "Địa chỉ"), "back."+p.address)
 		p.inspect("admin-undelete-account")
 		p.submit()
@@ -29,13 +29,13 @@ func TestAdminUndelete(t *testing.T) {
 		p.goTo("undelete/" + p.address)
 		p.see("table", p.say("Inbox", "Hộp thư đến"))
 		p.inspect("admin-undelete-deletions")
-		p.press("Bring back 1 message", "Khôi phục 1 thư")
+		p.press("Restore 1 message", "Khôi phục 1 thư")
 		p.submit()
 		p.holds("inbox", 1)
 
 		p.call("Email/set", object{"destroy": []string{id}})
-		p.press("Purge for good…", "Xóa vĩnh viễn…")
+		p.press("Delete permanently…", "Xóa vĩnh viễn…")
 		p.submit()
-		p.see("body", p.say("Purged 1 message", "Đã xóa vĩnh viễn 1 thư"))
+		p.see("body", p.say("Permanently deleted 1 message", "Đã xóa vĩnh viễn 1 thư"))
 	})
 }

@@ -109,8 +109,8 @@ func TestScriptsHaveOnlyTheirOwnTranslations(t *testing.T) {
 func TestEverySettingHasAHeading(t *testing.T) {
 	labels := englishLabels(t)
 	for _, s := range config.Settings() {
-		if group, _, _ := strings.Cut(s.Name, "."); labels["admin.settings.groups."+group] == "" {
-			t.Errorf("src/admin/settings/words.ts has no heading for %s", s.Name)
+		if group, _, _ := strings.Cut(s.StandardName, "."); labels["admin.settings.groups."+group] == "" {
+			t.Errorf("src/admin/settings/words.ts has no heading for %s", s.StandardName)
 		}
 	}
 }

@@ -33,7 +33,7 @@ func TestAddressBook(t *testing.T) {
 		p.fill(p.say("Search contacts", "Tìm trong danh bạ"), "le ha")
 		p.gone(".contact", "Ánh")
 
-		p.press("Write to Lê Hà", "Gửi thư cho Lê Hà")
+		p.press("Send email to Lê Hà", "Gửi thư cho Lê Hà")
 		p.see(".recipient", "ha@moi.test")
 		p.click("[name=to]", "")
 		p.insert("anh do")

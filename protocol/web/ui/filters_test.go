@@ -165,13 +165,13 @@ func TestSavedFiltersStayReadable(t *testing.T) {
 	}
 	for _, c := range []struct{ message, flag, want string }{
 		{message: `Subject: *"\ ĐƠN 1`, want: `filed into "A/B" with \Seen`},
-		{message: `Subject: *"\ ĐƠN 1`, flag: "--spam", want: "kept where"},
-		{message: `Subject: x"\ ĐƠN 1`, want: "kept where"},
+		{message: `Subject: *"\ ĐƠN 1`, flag: "--spam", want: "kept in the default folder"},
+		{message: `Subject: x"\ ĐƠN 1`, want: "kept in the default folder"},
 		{message: "From: Hoa <hoa@SHOP.test>", want: "refused: no"},
 		{message: "Cc: A <a@far.test>", want: "forwarded to b@far.test"},
 		{message: "List-Id: <news.far.test>", flag: "--spam", want: "discarded"},
 		{message: "X-Shop: yes\n\nsmall", want: `kept with \Flagged`},
-		{message: "X-Shop: yes\n\nsecret", want: "kept where"},
+		{message: "X-Shop: yes\n\nsecret", want: "kept in the default folder"},
 		{message: "Subject: x\n\n" + strings.Repeat("long\n", 3000), want: `filed into "Large"`},
 	} {
 		file := t.TempDir() + "/m.eml"

@@ -373,6 +373,7 @@ export type BackupJob = {
   began: string;
   ended?: string;
   error?: string;
+  error_message?: I18nMessage;
   freed_bytes: number;
   id: string;
   kind: string;
@@ -396,6 +397,7 @@ export type Backups = {
   encrypted: boolean;
   ended?: BackupJob[];
   failure?: string;
+  failure_message?: I18nMessage;
   keep?: number;
   location: string;
   next?: string;
@@ -427,11 +429,13 @@ export type CertifiedName = {
   needed: boolean;
   next_try?: string;
   trouble?: string;
+  trouble_message?: I18nMessage;
 };
 
 export type ClientCertificate = {
   account?: string;
   error?: string;
+  error_message?: I18nMessage;
   issued?: IssuedCertificate;
   names?: CertifiedName[];
   next_try?: string;
@@ -451,6 +455,7 @@ export type DKIMKeys = {
   records: DKIMRecord[] | null;
   state: string;
   trouble?: string;
+  trouble_message?: I18nMessage;
   until?: string;
 };
 
@@ -478,10 +483,12 @@ export type DNSDomain = {
 export type DNSNote = {
   reason: string;
   text: string;
+  text_message?: I18nMessage;
 };
 
 export type DNSRecord = {
   detail?: string;
+  detail_message?: I18nMessage;
   found?: string[];
   name: string;
   need: string;
@@ -519,8 +526,10 @@ export type Directory = {
   accounts: number;
   cut?: boolean;
   error?: string;
+  error_message?: I18nMessage;
   groups: number;
   held?: string;
+  held_message?: I18nMessage;
   more_problems?: number;
   name: string;
   own_settings: Record<string, string> | null;
@@ -545,6 +554,7 @@ export type DirectoryProblem = {
   dn?: string;
   kind?: string;
   text: string;
+  text_message?: I18nMessage;
 };
 
 export type DirectoryRequest = {
@@ -558,6 +568,7 @@ export type DirectoryRequest = {
 
 export type DirectoryServer = {
   error?: string;
+  error_message?: I18nMessage;
   url: string;
 };
 
@@ -578,8 +589,10 @@ export type DirectoryTest = {
   ok: boolean;
   outcome: string;
   problems?: string[];
+  problems_message?: I18nMessage[];
   quota_bytes?: number;
   text: string;
+  text_message?: I18nMessage;
 };
 
 export type DirectoryTestRequest = {
@@ -612,12 +625,18 @@ export type Drain = {
   sessions_ended: number;
   stands_in: boolean;
   waiting?: string;
+  waiting_message?: I18nMessage;
 };
 
 export type Empty = {
 };
 
 export type EmptyInput = {
+};
+
+export type ErrorBody = {
+  error: string;
+  message?: I18nMessage;
 };
 
 export type ExportRequest = {
@@ -753,6 +772,7 @@ export type ListLine = {
   name?: string;
   password?: string;
   problem?: string;
+  problem_message?: I18nMessage;
   targets?: string[];
 };
 
@@ -865,6 +885,7 @@ export type NodeCertificate = {
   name: string;
   renews?: string;
   trouble?: string;
+  trouble_message?: I18nMessage;
 };
 
 export type NodeHash = {
@@ -956,6 +977,7 @@ export type QueueEntry = {
   queue: string;
   queue_id: string;
   reason?: string;
+  reason_message?: I18nMessage;
   recipient: string;
   sender: string;
   since: string;
@@ -985,6 +1007,7 @@ export type QueueGroup = {
   owners: Record<string, number> | null;
   queue: string;
   reason: string;
+  reason_message?: I18nMessage;
 };
 
 export type QueueList = {
@@ -1056,6 +1079,7 @@ export type RefusedLogin = {
   node: string;
   protocol: string;
   reason: string;
+  reason_message?: I18nMessage;
   times: number;
   until?: string;
 };
@@ -1064,6 +1088,7 @@ export type Removal = {
   done: boolean;
   id: string;
   waiting?: string;
+  waiting_message?: I18nMessage;
 };
 
 export type Replacement = {
@@ -1074,6 +1099,7 @@ export type Replacement = {
   step: string;
   token?: string;
   waiting?: string;
+  waiting_message?: I18nMessage;
 };
 
 export type Reports = {
@@ -1135,6 +1161,7 @@ export type Resumed = {
 
 export type Revocation = {
   error?: string;
+  error_message?: I18nMessage;
   serial: string;
   shown: boolean;
 };
@@ -1269,11 +1296,19 @@ export type Session = {
 };
 
 export type Setting = {
+  choices?: string[];
   default: string;
   doc: string;
+  doc_message?: I18nMessage;
   name: string;
   range: string;
+  range_message?: I18nMessage;
   set: boolean;
+  standard_default: string;
+  standard_name: string;
+  standard_range: string;
+  standard_type: string;
+  standard_value: string;
   type: string;
   value: string;
 };
@@ -1434,8 +1469,10 @@ export type SyncReport = {
   changes: DirectoryChange[] | null;
   cut?: boolean;
   error?: string;
+  error_message?: I18nMessage;
   groups: number;
   held?: string;
+  held_message?: I18nMessage;
   more_problems?: number;
   problems?: DirectoryProblem[];
 };
@@ -1460,6 +1497,7 @@ export type Token = {
   secret?: string;
   site: boolean;
   trouble?: string;
+  trouble_message?: I18nMessage;
 };
 
 export type TokenRequest = {
@@ -1482,6 +1520,7 @@ export type TraceEvent = {
   attempt?: number;
   bytes?: number;
   checks?: string;
+  checks_message?: I18nMessage;
   client?: string;
   code?: number;
   helo?: string;
@@ -1496,6 +1535,7 @@ export type TraceEvent = {
   related?: string;
   sender?: string;
   text?: string;
+  text_message?: I18nMessage;
   time: string;
   tls?: string;
 };
@@ -1503,6 +1543,7 @@ export type TraceEvent = {
 export type TracePlace = {
   account: string;
   error?: string;
+  error_message?: I18nMessage;
   mailbox: string;
   uid?: number;
 };
@@ -1813,6 +1854,7 @@ export type HealthReport = {
 
 export type HealthText = {
   en: string;
+  message?: I18nMessage;
   vi: string;
 };
 
@@ -1834,6 +1876,12 @@ export type HealthVitals = {
   quorum: boolean;
   sessions: number;
   unreached?: string[];
+};
+
+export type I18nMessage = {
+  args?: I18nMessage[];
+  code?: string;
+  text: string;
 };
 
 export type ReportsSource = {

@@ -22,7 +22,7 @@ export function languageName(language: string): string {
  * plural category ("CODE.one", "CODE.few") takes precedence.
  */
 export function lookUp(catalogues: Catalogues[], language: string, code: string, count?: number): string | undefined {
-  const find = (key: string) => catalogues.map((all) => all[language]?.[key]).find((text) => text !== undefined);
+  const find = (key: string) => catalogues.map(all => all[language]?.[key]).find(text => text !== undefined);
   if (count === undefined) return find(code);
   return find(`${code}.${count === 1 ? 'one' : new Intl.PluralRules(language).select(count)}`) ?? find(code);
 }

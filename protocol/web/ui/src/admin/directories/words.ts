@@ -24,9 +24,9 @@ export const t = words('admin.directories', {
   problems: 'Needs attention',
   problem: 'Problem',
   more: 'And {1} more.',
-  adopt: 'Link address to this entry',
-  adoptAll: 'Link all existing addresses',
-  setAside: 'Rename the old mailbox',
+  adopt: 'Adopt address for this entry',
+  adoptAll: 'Adopt all existing addresses',
+  setAside: 'Release address (rename old mailbox)',
   removal:
     'The directory’s accounts become local accounts and keep their mail. Cached passwords keep working; other users need a password reset.',
 
@@ -81,7 +81,7 @@ export const labels: Record<string, string> = words('admin.directories.labels', 
 
 export const actions: Record<string, string> = words('admin.directories.actions', {
   create: 'New account',
-  adopt: 'Linked to existing account',
+  adopt: 'Existing account adopted',
   update: 'Name or quota changed',
   rename: 'Address changed',
   password: 'Password changed',

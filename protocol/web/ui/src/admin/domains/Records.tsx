@@ -3,7 +3,7 @@ import './records.css';
 import { useState } from 'preact/hooks';
 import { href } from '../../core/router';
 import type { DNSDomain, DNSRecord } from '../api.gen';
-import { Badge, Button, copy, Copyable, explain, labelFor, Noted, ofAll, read, Section, Show, Table, terms, useLoad, useRead, type Tone } from '../kit';
+import { Badge, Button, copy, Copyable, explain, labelFor, Noted, ofAll, read, Section, Show, Table, terms, translate, useLoad, useRead, type Tone } from '../kit';
 import { purposes, reasons, summaries, t, verdicts } from './words';
 
 const tones: Record<string, Tone> = { ok: 'good', partly: 'warning', missing: 'bad', wrong: 'bad' };
@@ -26,8 +26,8 @@ function Checked({ plan }: { plan: DNSDomain }) {
     <div class="stack records">
       <p class="muted">{served ? t.servedHint : t.dnsHint}</p>
       <p class={tones[verdict] === 'bad' ? 'notice error' : 'notice'} role="status">{checking ? t.checking : check.error ? explain(check.error) : labelFor(summaries, verdict)}</p>
-      {notes?.map(({ reason, text }) => (
-        <p class="notice warning">{reasons[reason] ?? text} {reason === 'no-client-name' && ofAll() && <a href={href('settings', 'clients.hostname')}>{t.toSetting}</a>}</p>
+      {notes?.map(({ reason, text, text_message }) => (
+        <p class="notice warning">{reasons[reason] ?? translate(text_message, text)} {reason === 'no-client-name' && ofAll() && <a href={href('settings', 'clients.hostname')}>{t.toSetting}</a>}</p>
       ))}
       <div class="row wrap">
         <Button onClick={() => { setChecking(true); check.reload(); }}>{t.check}</Button>
@@ -50,7 +50,7 @@ const RecordTable = ({ records }: { records: DNSRecord[] }) => (
       </Noted>
     )],
     [terms.state, r => r.verdict && (
-      <Noted note={r.reason !== 'absent' && r.reason && (reasons[r.reason] ?? r.detail)}><Badge tone={tones[r.verdict]}>{labelFor(verdicts, r.verdict)}</Badge></Noted>
+      <Noted note={r.reason !== 'absent' && r.reason && (reasons[r.reason] ?? translate(r.detail_message, r.detail))}><Badge tone={tones[r.verdict]}>{labelFor(verdicts, r.verdict)}</Badge></Noted>
     )],
   ]} />
 );

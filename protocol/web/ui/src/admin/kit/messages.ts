@@ -9,7 +9,7 @@ declare const MESSAGES: Catalogues;
 /** Returns a message in the user's language. Older nodes send no message, only the English text. */
 export function translate(message: I18nMessage | null | undefined, english = ''): string {
   if (!message) return english;
-  const args = message.args?.map((arg) => translate(arg)) ?? [];
+  const args = message.args?.map(arg => translate(arg)) ?? [];
   if (!message.code) return args.length ? args.join('') : message.text;
   const count = args.length === 1 && /^\d+$/.test(args[0]) ? Number(args[0]) : undefined;
   const translation = lookUp([MESSAGES], language.value, message.code, count);

@@ -1,9 +1,11 @@
 // The answer of "health" (ops/health), kept up to date.
 import { useEffect, useState } from 'preact/hooks';
+import { language } from '../../core/preferences';
 import type { HealthReport, HealthText } from '../api.gen';
 import { callOnce, translate, type ApiError, type Tone } from '../kit';
 
-export const said = (text: HealthText) => translate(text.message, text.en);
+/** Findings of older nodes have no message, only a text for each of their languages. */
+export const said = (text: HealthText): string => translate(text.message, Reflect.get(text, language.value) ?? text.en);
 
 export const tones: Record<string, Tone | undefined> = { ok: 'good', advice: undefined, warning: 'warning', critical: 'bad' };
 

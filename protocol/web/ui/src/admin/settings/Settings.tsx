@@ -12,13 +12,13 @@ import { groups, t } from './words';
 
 /** A setting in its standard spelling, which older nodes do not send. It can still be found by its stored name. */
 const standard = (s: Setting) => ({
-  ...s, storedName: s.name, name: s.standard_name || s.name, value: s.standard_value || s.value, default: s.standard_default || s.default, range: s.standard_range || s.range,
+  ...s, storedName: s.name, name: s.standard_name || s.name, value: s.standard_value || s.value, default: s.standard_default || s.default,
 });
 
 const explanation = (s: Setting) => translate(s.doc_message, s.doc);
 const groupOf = (s: Setting) => s.name.split('.')[0];
 const shown = (s: Setting, value: string) => (s.type === 'yes or no' ? terms[value as 'yes' | 'no'] : value || t.empty);
-const choices = (s: Setting) => (s.type === 'yes or no' ? ['yes', 'no'] : s.type === 'choice' ? s.range.split(', ') : undefined);
+const choices = (s: Setting) => (s.type === 'yes or no' ? ['yes', 'no'] : s.choices);
 
 function hint(s: Setting): string {
   const range = translate(s.range_message, s.range);
@@ -32,7 +32,7 @@ function Editor({ setting, close }: { setting: Setting; close: () => void }) {
   const control = { label: t.value, hint: hint(setting), ...field('value') };
   async function save() {
     await change('set', { name: setting.name, ...(values.reset ? { reset: true } : values) }).catch((error: ApiError) => {
-      if (error.codes.some(code => code.endsWith('.check_failed'))) setForcible(true);
+      if (error.codes.some(code => code.endsWith('.check-failed'))) setForcible(true);
       throw error;
     });
     close();
