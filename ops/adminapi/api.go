@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/queue/reports"
@@ -69,10 +70,7 @@ func (a *API) read(ctx context.Context, f func(*state.View) error) error {
 	ctx, cancel := context.WithTimeout(ctx, barrierTimeout)
 	defer cancel()
 	if err := a.cfg.Store.ReadBarrier(ctx); err != nil {
-		if !errors.Is(err, store.ErrUnavailable) {
-			err = fmt.Errorf("%w: %w", store.ErrUnavailable, err)
-		}
-		return fmt.Errorf("ask the cluster for its latest state (has it a majority? see: quorumail status): %w", err)
+		return i18n.Errorf(store.ErrUnavailable, "api.no-quorum", "cannot read the latest state, because the cluster may have no quorum (see: quorumail status): %w", err)
 	}
 	v := a.cfg.Store.View()
 	defer v.Close()
@@ -85,7 +83,7 @@ type names map[string]string
 func serverNames(v *state.View) (names, error) {
 	servers, err := v.EverServers()
 	if err != nil {
-		return nil, fmt.Errorf("read the nodes' names: %w", err)
+		return nil, fmt.Errorf("read the node names: %w", err)
 	}
 	out := names{}
 	for _, s := range servers {

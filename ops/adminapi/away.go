@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/store"
@@ -55,7 +56,7 @@ func shownVacation(address string, v scripts.Vacation) admin.Vacation {
 }
 
 func (a sieveAPI) setVacation(ctx context.Context, r admin.VacationRequest) (out admin.Vacation, err error) {
-	err = a.edit(ctx, r.Account, r.Who, fmt.Sprintf("vacation notice on: %t", r.Enabled), func(d *scripts.Draft) error {
+	err = a.edit(ctx, r.Account, r.Who, fmt.Sprintf("auto-reply enabled: %t", r.Enabled), func(d *scripts.Draft) error {
 		old, err := d.Vacation()
 		if err != nil {
 			return err
@@ -63,7 +64,7 @@ func (a sieveAPI) setVacation(ctx context.Context, r admin.VacationRequest) (out
 		v := scripts.Vacation{Enabled: r.Enabled, From: *cmp.Or(r.From, &old.From), Until: *cmp.Or(r.Until, &old.Until),
 			Subject: *cmp.Or(r.Subject, &old.Subject), Text: *cmp.Or(r.Text, &old.Text), HTML: *cmp.Or(r.HTML, &old.HTML)}
 		if v.Enabled && !v.Until.IsZero() && v.Until.Before(a.cfg.Now()) {
-			return fmt.Errorf("the vacation is over already: name a later end with --until, or none: %w", store.ErrInvalid)
+			return i18n.Errorf(store.ErrInvalid, "api.auto-reply-ended", "the end date of the auto-reply is in the past: give a later date with --until, or none")
 		}
 		out = shownVacation(r.Account, v)
 		return d.SetVacation(v)

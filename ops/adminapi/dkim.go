@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/dkim"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -24,6 +25,9 @@ func (a *API) registerDKIM(s *admin.Server) {
 	admin.Handle(s, "dkim.log", a.logDKIM)
 }
 
+// dkimEventText rewords stored events for display.
+var dkimEventText = map[string]string{"made": "created", "made to wait": "created but not activated"}
+
 // logDKIM lists what administrators did with keys, the newest first.
 func (a *API) logDKIM(ctx context.Context, r admin.AuditRequest) ([]admin.AuditEvent, error) {
 	out := []admin.AuditEvent{}
@@ -35,7 +39,7 @@ func (a *API) logDKIM(ctx context.Context, r admin.AuditRequest) ([]admin.AuditE
 		pairs, err := everDKIM(v, "")
 		for _, p := range pairs {
 			for _, c := range p.Log {
-				out = append(out, admin.AuditEvent{Time: moment(c.UnixMs), Node: servers.of(c.Server), Who: c.Who, Text: "dkim " + p.domain + ": keys " + p.name + " " + c.What})
+				out = append(out, admin.AuditEvent{Time: moment(c.UnixMs), Node: servers.of(c.Server), Who: c.Who, Text: "dkim " + p.domain + ": keys " + p.name + " " + cmp.Or(dkimEventText[c.What], c.What)})
 			}
 		}
 		return err
@@ -46,11 +50,11 @@ func (a *API) logDKIM(ctx context.Context, r admin.AuditRequest) ([]admin.AuditE
 // dkimPairs are a domain's pairs as the cluster has them now, removed ones, too. The domain must be of this site.
 func (a *API) dkimPairs(ctx context.Context, name string) (domain string, pairs []*dkimPair, err error) {
 	if domain, err = smtp.ParseDomain(name); err != nil {
-		return "", nil, fmt.Errorf("domain %q: %w: %w", name, err, store.ErrInvalid)
+		return "", nil, i18n.Errorf(store.ErrInvalid, "api.bad-domain", "%q is not a valid domain: %w", name, err)
 	}
 	err = a.read(ctx, func(v *state.View) error {
 		if _, err := v.Domain(domain); err != nil {
-			return fmt.Errorf("domain %s: add it first (quorumail domain add %s): %w", domain, domain, err)
+			return admin.DomainError(domain, err)
 		}
 		pairs, err = everDKIM(v, domain)
 		return err
@@ -65,7 +69,7 @@ func (a *API) showDKIM(ctx context.Context, r admin.DKIMRequest) ([]admin.DKIMKe
 	var err error
 	if r.Domain != "" {
 		if domain, err = smtp.ParseDomain(r.Domain); err != nil {
-			return nil, fmt.Errorf("domain %q: %w: %w", r.Domain, err, store.ErrInvalid)
+			return nil, i18n.Errorf(store.ErrInvalid, "api.bad-domain", "%q is not a valid domain: %w", r.Domain, err)
 		}
 	}
 	err = a.read(ctx, func(v *state.View) error {
@@ -76,7 +80,7 @@ func (a *API) showDKIM(ctx context.Context, r admin.DKIMRequest) ([]admin.DKIMKe
 		return err
 	})
 	if err == nil && domain != "" && len(out) == 0 {
-		err = fmt.Errorf("%s has no DKIM keys: make them with \"quorumail dkim create %s\": %w", domain, domain, store.ErrNotFound)
+		err = i18n.Errorf(store.ErrNotFound, "dkim-keys.none", "%[1]s has no DKIM keys: create them with \"quorumail dkim create %[1]s\"", domain)
 	}
 	return out, err
 }
@@ -115,7 +119,7 @@ func (a *API) createDKIM(ctx context.Context, r admin.DKIMRequest) ([]admin.DKIM
 	}
 	for _, p := range pairs {
 		if p.State != admin.DKIMRetired {
-			return nil, fmt.Errorf("%s has the DKIM keys %s: show them with \"quorumail dkim show %s\", or replace them with \"quorumail dkim rotate %s\": %w", domain, p.name, domain, domain, store.ErrExists)
+			return nil, i18n.Errorf(store.ErrExists, "dkim-keys.exist", "%[1]s already has the DKIM keys %[2]s: view them with \"quorumail dkim show %[1]s\", or replace them with \"quorumail dkim rotate %[1]s\"", domain, p.name)
 		}
 	}
 	made, err := a.makeDKIM(ctx, domain, pairs, r)
@@ -134,7 +138,7 @@ func (a *API) makeDKIM(ctx context.Context, domain string, pairs []*dkimPair, r 
 		}
 	}
 	if n := len(pairs) - len(removed); n >= maxDKIMPairs {
-		return nil, fmt.Errorf("%s has %d pairs of DKIM keys: remove old ones first (quorumail dkim show %s): %w", domain, n, domain, store.ErrTooLarge)
+		return nil, i18n.Errorf(store.ErrTooLarge, "dkim-keys.too-many", "%[1]s already has %[2]d DKIM key pairs: remove old ones first (quorumail dkim show %[1]s)", domain, n)
 	}
 	p, err := newDKIMPair(a.cfg.Secrets, domain, pairs, a.cfg.Now())
 	if err != nil {
@@ -147,7 +151,7 @@ func (a *API) makeDKIM(ctx context.Context, domain string, pairs []*dkimPair, r 
 	if err := a.putDKIM(ctx, p, what, r.Who); err != nil {
 		return nil, err
 	}
-	a.cfg.Logger.Info("DKIM keys were made", "pkg", "adminapi", "domain", domain, "keys", p.name, "who", r.Who)
+	a.cfg.Logger.Info("created DKIM keys", "pkg", "adminapi", "domain", domain, "keys", p.name, "who", r.Who)
 	return p, a.forgetDKIM(ctx, removed)
 }
 
@@ -159,7 +163,7 @@ func (a *API) forgetDKIM(ctx context.Context, removed []*dkimPair) error {
 			c.Op = &storepb.Command_RemoveSecret{RemoveSecret: &storepb.RemoveSecret{Name: dkimName(p.domain, p.name)}}
 		})
 		if err != nil {
-			return fmt.Errorf("the new keys were made; forget the removed DKIM keys %s of %s: %w", p.name, p.domain, err)
+			return fmt.Errorf("the new keys were created, but deleting the removed DKIM keys %s of %s failed: %w", p.name, p.domain, err)
 		}
 	}
 	return nil
@@ -175,7 +179,7 @@ func (a *API) rotateDKIM(ctx context.Context, r admin.DKIMRequest) ([]admin.DKIM
 		return nil, err
 	}
 	if !slices.ContainsFunc(pairs, func(p *dkimPair) bool { return !p.removed() }) {
-		return nil, fmt.Errorf("%s has no DKIM keys yet: make them with \"quorumail dkim create %s\": %w", domain, domain, store.ErrNotFound)
+		return nil, i18n.Errorf(store.ErrNotFound, "dkim-keys.none", "%[1]s has no DKIM keys: create them with \"quorumail dkim create %[1]s\"", domain)
 	}
 	made, err := a.makeDKIM(ctx, domain, pairs, r)
 	if err != nil {
@@ -207,7 +211,7 @@ func (a *API) retireDKIM(ctx context.Context, pairs []*dkimPair, who string) err
 			p.Keys[i].Sealed = nil
 		}
 		if err := a.putDKIM(ctx, p, "retired", who); err != nil {
-			return fmt.Errorf("the new keys sign, and so do those before them: run \"quorumail dkim activate %s\": %w", p.domain, err)
+			return i18n.Errorf(nil, "dkim-keys.not-retired", "the new keys are active, but the previous keys could not be retired: run \"quorumail dkim activate %s\": %w", p.domain, err)
 		}
 	}
 	return nil
@@ -223,7 +227,7 @@ func (a *API) activateDKIM(ctx context.Context, r admin.DKIMRequest) ([]admin.DK
 	}
 	newest := newestDKIM(pairs)
 	if newest == nil {
-		return nil, fmt.Errorf("%s has no DKIM keys that could sign: make them with \"quorumail dkim create %s\": %w", domain, domain, store.ErrNotFound)
+		return nil, i18n.Errorf(store.ErrNotFound, "dkim-keys.none-usable", "%[1]s has no DKIM keys to activate: create them with \"quorumail dkim create %[1]s\"", domain)
 	}
 	if newest.State == admin.DKIMWaits {
 		newest.State = admin.DKIMSigns
@@ -238,7 +242,7 @@ func (a *API) activateDKIM(ctx context.Context, r admin.DKIMRequest) ([]admin.DK
 		}
 	}
 	err = a.retireDKIM(ctx, others, r.Who)
-	a.cfg.Logger.Info("DKIM keys were activated", "pkg", "adminapi", "domain", domain, "keys", newest.name, "who", r.Who)
+	a.cfg.Logger.Info("activated DKIM keys", "pkg", "adminapi", "domain", domain, "keys", newest.name, "who", r.Who)
 	return a.shownPairs(pairs), err
 }
 
@@ -258,7 +262,7 @@ func (a *API) removeDKIM(ctx context.Context, r admin.DKIMRequest) (admin.Empty,
 	defer a.change.Unlock()
 	domain, err := smtp.ParseDomain(r.Domain)
 	if err != nil {
-		return admin.Empty{}, fmt.Errorf("domain %q: %w: %w", r.Domain, err, store.ErrInvalid)
+		return admin.Empty{}, i18n.Errorf(store.ErrInvalid, "api.bad-domain", "%q is not a valid domain: %w", r.Domain, err)
 	}
 	var pairs []*dkimPair
 	err = a.read(ctx, func(v *state.View) (err error) {
@@ -275,13 +279,13 @@ func (a *API) removeDKIM(ctx context.Context, r admin.DKIMRequest) (admin.Empty,
 		}
 		p.State, p.Keys, p.RemovedUnixMs = admin.DKIMRetired, nil, a.cfg.Now().UnixMilli()
 		if err := a.putDKIM(ctx, p, "removed", r.Who); err != nil {
-			return admin.Empty{}, fmt.Errorf("remove: %w", err)
+			return admin.Empty{}, fmt.Errorf("remove DKIM keys: %w", err)
 		}
 		removed = append(removed, p.name)
 	}
 	if len(removed) == 0 {
-		return admin.Empty{}, fmt.Errorf("%s has no such DKIM keys (see: quorumail dkim show): %w", domain, store.ErrNotFound)
+		return admin.Empty{}, i18n.Errorf(store.ErrNotFound, "dkim-keys.not-found", "%s has no such DKIM keys (see: quorumail dkim show)", domain)
 	}
-	a.cfg.Logger.Info("DKIM keys were removed", "pkg", "adminapi", "domain", domain, "keys", strings.Join(removed, ","), "who", r.Who)
+	a.cfg.Logger.Info("removed DKIM keys", "pkg", "adminapi", "domain", domain, "keys", strings.Join(removed, ","), "who", r.Who)
 	return admin.Empty{}, nil
 }

@@ -81,7 +81,7 @@ func TestPrivateKeysAreSealed(t *testing.T) {
 	if domains, err := UnopenedDKIM(v, sealer); err != nil || fmt.Sprint(domains) != "[example.test]" {
 		t.Errorf("the domains that cannot sign: %v (%v)", domains, err)
 	}
-	if shown, err := a.showDKIM(t.Context(), of); err != nil || !strings.HasPrefix(shown[0].Trouble, "open secret dkim/example.test/") {
+	if shown, err := a.showDKIM(t.Context(), of); err != nil || !strings.HasPrefix(shown[0].Trouble, "decrypt secret dkim/example.test/") {
 		t.Errorf("shown: %+v (%v)", shown, err)
 	}
 	sealer.Use(nil)

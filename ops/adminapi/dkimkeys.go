@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/protocol/dkim"
@@ -117,7 +118,7 @@ func newDKIMPair(k *seal.Sealer, domain string, others []*dkimPair, now time.Tim
 	p := &dkimPair{State: admin.DKIMSigns, MadeUnixMs: now.UnixMilli(), domain: domain}
 	ascii, err := smtp.ASCIIDomain(domain)
 	if err != nil {
-		return nil, fmt.Errorf("domain %s: %w: %w", domain, err, store.ErrInvalid)
+		return nil, i18n.Errorf(store.ErrInvalid, "api.bad-domain", "%q is not a valid domain: %w", domain, err)
 	}
 	p.name = freshPairName(others, now)
 	for _, g := range []struct {
@@ -126,15 +127,15 @@ func newDKIMPair(k *seal.Sealer, domain string, others []*dkimPair, now time.Tim
 	}{{"-rsa", dkim.GenerateRSA}, {"-ed", dkim.GenerateEd25519}} {
 		key, err := g.generate(ascii, p.name+g.suffix)
 		if err != nil {
-			return nil, fmt.Errorf("make a DKIM key: %w", err)
+			return nil, fmt.Errorf("generate a DKIM key: %w", err)
 		}
 		record, err := key.Record()
 		if err != nil {
-			return nil, fmt.Errorf("make the record of a DKIM key: %w", err)
+			return nil, fmt.Errorf("build the DNS record of a DKIM key: %w", err)
 		}
 		sealed, err := k.Seal(p.sealName(key.Selector), key.Private)
 		if err != nil {
-			return nil, fmt.Errorf("seal a DKIM key: %w", err)
+			return nil, fmt.Errorf("encrypt a DKIM key: %w", err)
 		}
 		p.Keys = append(p.Keys, dkimSecret{Selector: key.Selector, Algorithm: key.Algorithm, Record: record.Value, Sealed: sealed})
 	}
@@ -184,7 +185,7 @@ func (a *API) putDKIM(ctx context.Context, p *dkimPair, what, who string) error 
 		c.Op = &storepb.Command_PutSecret{PutSecret: &storepb.PutSecret{Name: dkimName(p.domain, p.name), Value: raw, Create: create}}
 	})
 	if err != nil {
-		return fmt.Errorf("keep the DKIM keys %s of %s: %w", p.name, p.domain, err)
+		return fmt.Errorf("store the DKIM keys %s of %s: %w", p.name, p.domain, err)
 	}
 	return nil
 }

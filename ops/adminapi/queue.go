@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
@@ -65,7 +66,7 @@ func (a *API) listQueue(ctx context.Context, r admin.QueueListRequest) (admin.Qu
 func QueueCounts(v *state.View) (admin.QueueCounts, error) {
 	cr, err := v.Cluster()
 	if err != nil {
-		return admin.QueueCounts{}, fmt.Errorf("read the cluster's record: %w", err)
+		return admin.QueueCounts{}, fmt.Errorf("read the cluster record: %w", err)
 	}
 	q := cr.GetQueue()
 	return admin.QueueCounts{In: q.GetIn(), Local: q.GetLocal(), Remote: q.GetRemote(), Held: q.GetHeld()}, nil
@@ -76,7 +77,7 @@ var noticeNames = map[store.Notice]string{store.NoticeFailed: "failed", store.No
 // reasonOf is why an entry waits. One that is due and was not tried yet has none of its own. Which of the two it waits for only its owner knows.
 func reasonOf(e *storepb.QueueEntry, now time.Time) string {
 	if e.Reason == "" && e.Code == 0 && !e.Held && !e.Attempting && !onlyNotice(e) && e.DueUnixMs <= now.UnixMilli() {
-		return "waits for a free slot, or for an answer"
+		return i18n.Stored("queue-admin.pending", "waiting for a delivery slot or for a reply")
 	}
 	return e.Reason
 }
@@ -129,7 +130,7 @@ func (a *API) showQueue(ctx context.Context, r admin.QueueShowRequest) (out admi
 			out.Trace = &t
 		}
 		if out.Trace == nil && len(out.Messages) == 0 {
-			return fmt.Errorf("nothing is known of the queue id %q; \"quorumail queue list\" shows what waits, and \"quorumail trace\" finds messages by their addresses, too: %w", r.ID, store.ErrNotFound)
+			return i18n.Errorf(store.ErrNotFound, "queue-admin.unknown-id", "unknown queue ID %q: \"quorumail queue list\" shows queued mail, and \"quorumail trace\" can also search by address", r.ID)
 		}
 		return nil
 	})
@@ -223,7 +224,7 @@ func staysQuarantined(e *storepb.QueueEntry, action store.QueueAction, f admin.Q
 func (a *API) actOnQueue(ctx context.Context, r admin.QueueActRequest) (out admin.QueueActed, err error) {
 	act, ok := queueActions[r.Action]
 	if !ok {
-		return out, fmt.Errorf("%q is nothing that can be done with queue entries: %w", r.Action, store.ErrInvalid)
+		return out, store.Errorf(store.ErrInvalid, "unknown queue action %q: choose retry, hold, release, bounce or delete", r.Action)
 	}
 	op := &storepb.QueueAdmin{Action: uint32(act.action), Who: r.Who, Reason: r.Reason}
 	err = a.scanned(ctx, r.Filter, func(s *queueScan, _ names) (err error) {

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -45,7 +46,7 @@ func newQueueScan(v *state.View, f admin.QueueFilter, servers names, now time.Ti
 	s := &queueScan{v: v, now: now, filter: f, reason: mime.FoldText(f.Reason)}
 	var err error
 	if s.queue = queueNames[f.Queue]; f.Queue != "" && s.queue == 0 {
-		return nil, fmt.Errorf("%q is no queue: choose in, local or remote: %w", f.Queue, store.ErrInvalid)
+		return nil, store.Errorf(store.ErrInvalid, "unknown queue %q: choose in, local or remote", f.Queue)
 	}
 	if s.sender, err = newGlob(f.Sender); err != nil {
 		return nil, fmt.Errorf("sender: %w", err)
@@ -55,17 +56,17 @@ func newQueueScan(v *state.View, f admin.QueueFilter, servers names, now time.Ti
 	}
 	if f.Domain != "" {
 		if s.domain, err = smtp.ParseDomain(f.Domain); err != nil {
-			return nil, fmt.Errorf("domain %q: %w: %w", f.Domain, err, store.ErrInvalid)
+			return nil, i18n.Errorf(store.ErrInvalid, "api.bad-domain", "%q is not a valid domain: %w", f.Domain, err)
 		}
 	}
 	if f.Account != "" {
 		if s.submitted, err = submittedBy(v, canonicalText(f.Account)); err != nil {
-			return nil, fmt.Errorf("find the account %q (see: quorumail account list): %w", f.Account, err)
+			return nil, admin.AccountError(f.Account, err)
 		}
 	}
 	if f.Owner != "" { // a node that has not got so far as to have a name is not meant
 		if s.owners = servers.ids(f.Owner); len(s.owners) == 0 {
-			return nil, fmt.Errorf("no node is called %q (see: quorumail status): %w", f.Owner, store.ErrInvalid)
+			return nil, i18n.Errorf(store.ErrInvalid, "queue-admin.unknown-node", "unknown node %q (see: quorumail status)", f.Owner)
 		}
 	}
 	return s, s.findMessages()
@@ -199,7 +200,7 @@ func newGlob(pattern string) (glob, error) {
 	}
 	a, err := smtp.ParseAddress(pattern)
 	if err != nil {
-		return nil, fmt.Errorf("%q: %w: write an address, or a pattern like *@example.org: %w", pattern, err, store.ErrInvalid)
+		return nil, i18n.Errorf(store.ErrInvalid, "queue-admin.bad-pattern", "%q is not an address or a pattern such as *@example.org: %w", pattern, err)
 	}
 	return glob{a.Canonical()}, nil
 }

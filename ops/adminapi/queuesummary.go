@@ -3,6 +3,7 @@ package adminapi
 import (
 	"context"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -31,9 +32,9 @@ func (s *queueScan) whyItWaits(e *storepb.QueueEntry) string {
 	reason := admin.QueueEntry{Held: e.Held, Notice: noticeNames[store.Notice(e.Notice)], Code: e.Code, Status: e.Status, Reason: reasonOf(e, s.now)}.LastReply()
 	switch {
 	case e.Held:
-		return "held: " + reason
+		return i18n.Stored("queue-admin.held", "held: %s", reason)
 	case onlyNotice(e):
-		return "its sender is to be told: " + reason
+		return i18n.Stored("queue-admin.notification-pending", "waiting to notify the sender: %s", reason)
 	}
 	return reason
 }

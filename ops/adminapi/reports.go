@@ -18,7 +18,7 @@ const collectTime = 10 * time.Second
 // sumReports sums up the reports that came, up to this moment.
 func (a *API) sumReports(ctx context.Context, r admin.ReportsRequest) (out admin.Reports, err error) {
 	if r.Days < 1 || r.Days > reports.KeepDays {
-		return out, fmt.Errorf("%d days: choose 1 to %d, for so long reports are kept: %w", r.Days, reports.KeepDays, store.ErrInvalid)
+		return out, store.Errorf(store.ErrInvalid, "cannot summarize %d days: choose 1 to %d, which is how long reports are kept", r.Days, reports.KeepDays)
 	}
 	var domain string
 	err = a.read(ctx, func(v *state.View) (err error) {
@@ -27,7 +27,7 @@ func (a *API) sumReports(ctx context.Context, r admin.ReportsRequest) (out admin
 		}
 		domain, _ = smtp.ParseDomain(r.Domain) // "" is not found
 		if _, err = v.Domain(domain); err != nil {
-			return fmt.Errorf("domain %q (see: quorumail domain list): %w", r.Domain, err)
+			return admin.DomainError(r.Domain, err)
 		}
 		return nil
 	})
@@ -37,7 +37,7 @@ func (a *API) sumReports(ctx context.Context, r admin.ReportsRequest) (out admin
 	collecting, cancel := context.WithTimeout(ctx, collectTime)
 	defer cancel()
 	if err := a.cfg.Reporter.Collect(collecting); err != nil {
-		out.Warning = "not all mail was read for reports: " + err.Error()
+		out.Warning = "some incoming reports could not be processed: " + err.Error()
 	}
 	v := a.cfg.Store.View()
 	defer v.Close()
@@ -49,14 +49,14 @@ func (a *API) sumReports(ctx context.Context, r admin.ReportsRequest) (out admin
 // sendReports sends what was counted so far.
 func (a *API) sendReports(ctx context.Context, _ admin.Empty) (admin.ReportsSent, error) {
 	if !a.cfg.Reporter.Sends() {
-		return admin.ReportsSent{}, fmt.Errorf("reports are switched off (quorumail set reports.send both): %w", store.ErrInvalid)
+		return admin.ReportsSent{}, store.Errorf(store.ErrInvalid, "sending reports is disabled: enable it with \"quorumail set reports.send both\"")
 	}
 	if err := a.cfg.Reporter.Flush(ctx); err != nil {
-		return admin.ReportsSent{}, fmt.Errorf("add this node's counts: %w", err)
+		return admin.ReportsSent{}, fmt.Errorf("save this node's report counters: %w", err)
 	}
 	n, err := a.cfg.Reporter.Send(ctx, true)
 	if err != nil {
-		err = fmt.Errorf("%d reports are queued, and the others wait: %w: %w", n, err, store.ErrUnavailable)
+		err = store.Errorf(store.ErrUnavailable, "queued %d reports, but could not queue the rest yet: %w", n, err)
 	}
 	return admin.ReportsSent{Queued: n}, err
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/queue/rules"
@@ -76,7 +77,7 @@ func (a sieveAPI) get(ctx context.Context, r admin.SieveRequest) (out admin.Siev
 		if r.Name != "" {
 			s, err = x.Named(r.Name)
 		} else if s == nil {
-			err = fmt.Errorf("name a script, for %s has no active one: %w", r.Account, store.ErrNotFound)
+			err = i18n.Errorf(store.ErrNotFound, "api.no-active-script", "%s has no active Sieve script: give a script name", r.Account)
 		}
 		if err != nil {
 			return err
@@ -118,7 +119,7 @@ func (a sieveAPI) edit(ctx context.Context, owner, who, what string, change func
 	defer cancel()
 	err := a.readIndex(ctx, owner, func(_ *state.View, id store.AccountID, _ scripts.Index) error { return a.scripts.Edit(ctx, id, change) })
 	if err == nil {
-		a.cfg.Logger.Info("an administrator changed rules", "pkg", "adminapi", "account", owner, "who", who, "what", what)
+		a.cfg.Logger.Info("an administrator changed an account's filters", "pkg", "adminapi", "account", owner, "who", who, "what", what)
 	}
 	return err
 }

@@ -2,7 +2,6 @@ package adminapi
 
 import (
 	"context"
-	"fmt"
 	"io"
 
 	"github.com/quorumail/quorumail/ops/admin"
@@ -19,12 +18,12 @@ func (a sieveAPI) try(ctx context.Context, r admin.SieveTestRequest, upload io.R
 		return out, err
 	}
 	if len(all) > admin.MaxSieveTestBytes || r.ScriptBytes < 0 || r.ScriptBytes > len(all) {
-		return out, fmt.Errorf("a message of more than %d MiB, or none: %w", admin.MaxSieveTestBytes>>20, store.ErrInvalid)
+		return out, store.Errorf(store.ErrInvalid, "the test message is missing or larger than %d MiB", admin.MaxSieveTestBytes>>20)
 	}
 	t := rules.Trial{From: r.From, To: r.To, Junk: r.Spam, Message: all[r.ScriptBytes:]}
 	if r.ScriptBytes > 0 {
 		if t.Script, err = sieve.Compile(r.ScriptName, string(all[:r.ScriptBytes])); err != nil {
-			return out, fmt.Errorf("%s: %w: %w", r.ScriptName, err, store.ErrInvalid)
+			return out, store.Errorf(store.ErrInvalid, "%s: %w", r.ScriptName, err)
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, editTimeout)

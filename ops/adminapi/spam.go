@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -92,7 +93,7 @@ func (a spamAPI) learn(ctx context.Context, r admin.SpamLearnRequest) (out admin
 		}
 		mailbox, err := v.MailboxByName(account, r.Mailbox)
 		if err != nil {
-			return fmt.Errorf("the folder %q of %s: %w", r.Mailbox, r.Account, err)
+			return fmt.Errorf("open folder %q of %s: %w", r.Mailbox, r.Account, err)
 		}
 		out.Messages, err = a.site.AddLessons(ctx, account, store.MailboxID(mailbox.Id), r.Spam)
 		return err
@@ -117,18 +118,18 @@ func (a spamAPI) forget(ctx context.Context, r admin.SpamForgetRequest) (out adm
 func accountNamed(v *state.View, text string) (store.AccountID, error) {
 	address, err := smtp.ParseAddress(text)
 	if err != nil {
-		return 0, fmt.Errorf("%q is no address: %w", text, store.ErrInvalid)
+		return 0, i18n.Errorf(store.ErrInvalid, "api.not-an-address", "%q is not a valid address", text)
 	}
 	account, err := v.AccountByAddress(address.Canonical())
 	if err != nil {
-		return 0, fmt.Errorf("the account %s: %w", text, err)
+		return 0, admin.AccountError(text, err)
 	}
 	return store.AccountID(account.Id), nil
 }
 
 func (a spamAPI) setPassword(ctx context.Context, r admin.SpamPasswordRequest) (admin.Empty, error) {
 	if len(r.Password) > maxRspamdPasswordBytes || strings.ContainsFunc(r.Password, unicode.IsControl) {
-		return admin.Empty{}, fmt.Errorf("the password has control characters or more than %d bytes: %w", maxRspamdPasswordBytes, store.ErrInvalid)
+		return admin.Empty{}, store.Errorf(store.ErrInvalid, "the password must have at most %d bytes and no control characters", maxRspamdPasswordBytes)
 	}
 	sealed, err := a.cfg.Secrets.Seal(RspamdSecret, []byte(r.Password))
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
@@ -45,7 +46,7 @@ func (a *API) trace(ctx context.Context, r admin.TraceRequest) (out []admin.Trac
 		return err
 	})
 	if err == nil && len(out) == 0 {
-		err = fmt.Errorf("no message is known by the queue id, Message-ID or address %q; traces are kept for the days of the setting trace.keep_days: %w", r.What, store.ErrNotFound)
+		err = i18n.Errorf(store.ErrNotFound, "queue-admin.no-trace", "no message matches the queue ID, Message-ID or address %q; traces are kept for trace.keep_days days", r.What)
 	}
 	out = out[max(0, len(out)-limit):]
 	return out, err
@@ -55,7 +56,7 @@ func (a *API) trace(ctx context.Context, r admin.TraceRequest) (out []admin.Trac
 func traceIDs(v *state.View, what string, limit int) ([]string, error) {
 	ids, err := v.TracesAbout(what, limit)
 	if err != nil {
-		return nil, fmt.Errorf("look for traces: %w", err)
+		return nil, fmt.Errorf("search the traces: %w", err)
 	}
 	a, err := smtp.ParseAddress(strings.Trim(what, "<> "))
 	if err != nil {
@@ -63,7 +64,7 @@ func traceIDs(v *state.View, what string, limit int) ([]string, error) {
 	}
 	more, err := v.TracesAbout(a.Canonical(), limit)
 	if err != nil {
-		return nil, fmt.Errorf("look for traces: %w", err)
+		return nil, fmt.Errorf("search the traces: %w", err)
 	}
 	for _, id := range more {
 		if !slices.Contains(ids, id) {
@@ -158,7 +159,7 @@ func tracePlace(v *state.View, p *storepb.PlacedMessage) (admin.TracePlace, erro
 	mb, err := v.Mailbox(store.AccountID(p.Account), store.MailboxID(p.Mailbox))
 	switch {
 	case errors.Is(err, store.ErrNotFound):
-		out.Mailbox = "a mailbox that is gone"
+		out.Mailbox = "(deleted folder)"
 		if p.Mailbox == 0 {
 			out.Mailbox = "INBOX"
 		}

@@ -6,14 +6,15 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -35,13 +36,13 @@ func newSearch(q admin.AuditQuery, reader admin.Scope) (search, error) {
 	s.Who, s.Text, s.Domain, s.Limit = mime.FoldText(q.Who), mime.FoldText(q.Text), admin.DomainOf(q.Domain), min(cmp.Or(q.Limit, defaultPage), maxPage)
 	switch key, err := hex.DecodeString(q.Before); {
 	case err != nil || len(key) != 0 && len(key) != keyBytes:
-		return s, fmt.Errorf("%.100q is not the id of an entry: %w", q.Before, store.ErrInvalid)
+		return s, store.Errorf(store.ErrInvalid, "%.100q is not a valid audit entry ID", q.Before)
 	case q.Limit < 0:
-		return s, fmt.Errorf("a limit of %d entries: %w", q.Limit, store.ErrInvalid)
+		return s, store.Errorf(store.ErrInvalid, "the limit must not be negative, but is %d", q.Limit)
 	case q.Domain != "" && s.Domain == "":
-		return s, fmt.Errorf("%.300q is no domain: %w", q.Domain, store.ErrInvalid)
+		return s, i18n.Errorf(store.ErrInvalid, "audit.bad-domain", "%.300q is not a valid domain", q.Domain)
 	case !slices.Contains([]string{"", admin.OutcomeDone, admin.OutcomeFailed, admin.OutcomeDenied, admin.OutcomeUnknown}, q.Outcome):
-		return s, fmt.Errorf("%.100q is no outcome: choose done, failed, denied or unknown: %w", q.Outcome, store.ErrInvalid)
+		return s, store.Errorf(store.ErrInvalid, "unknown outcome %.100q: choose done, failed, denied or unknown", q.Outcome)
 	}
 	return s, nil
 }
@@ -54,7 +55,7 @@ func (l *Log) list(ctx context.Context, q admin.AuditQuery) (page admin.AuditPag
 	ctx, cancel := context.WithTimeout(ctx, readWait)
 	defer cancel()
 	if l.cfg.Store.ReadBarrier(ctx) != nil {
-		return page, fmt.Errorf("ask the cluster for its audit log (has it a majority? see: quorumail status): %w", store.ErrUnavailable)
+		return page, i18n.Errorf(store.ErrUnavailable, "audit.unreadable", "cannot read the audit log, because the cluster may have no quorum (see: quorumail status)")
 	}
 	_ = l.flush(ctx) // Run tries again
 	v := l.cfg.Store.View()
@@ -75,7 +76,8 @@ func (l *Log) list(ctx context.Context, q admin.AuditQuery) (page admin.AuditPag
 func (s search) entries(v *state.View) ([]admin.AuditEntry, error) {
 	found := []admin.AuditEntry{}
 	var failed error
-	err := v.EachMemo(0, memoKind, nil, func(key []byte, m *storepb.Memo) bool {
+	// Not entries.Each, which would decode all earlier pages.
+	err := v.EachMemo(record.Site, entries.Kind, nil, func(key []byte, m *storepb.Memo) bool {
 		if hex.EncodeToString(key) <= s.Before {
 			return true
 		}

@@ -2,31 +2,30 @@ package audit
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
 const (
-	memoKind    = "audit"
-	memoVersion = 6 // of commands: the first with memos
-	keepTime    = 400 * 24 * time.Hour
-
 	changeWait = 30 * time.Second // for the cluster to take the entry of a change
 	shortWait  = 2 * time.Second  // where the spool can take it instead
 
 	bulkTime = 10 * time.Minute // for which like calls of a bulk method share an entry
 	maxBulk  = 1000             // such calls that are remembered
 )
+
+// entries is the audit log. Its keys sort the newest entry first.
+var entries = record.Table[entry]{Kind: "audit", TTL: 400 * 24 * time.Hour}
 
 // Config is what a Log needs. All of it is required.
 type Config struct {
@@ -77,9 +76,9 @@ func (l *Log) record(ctx context.Context, c admin.Call, do func() error) error {
 	}
 	err := do()
 	e.Outcome = outcomeOf(err)
-	l.cfg.Logger.Info("an administrator acted", "who", e.Who, "via", e.Via, "method", e.Method, "subject", e.Subject, "outcome", e.Outcome)
+	l.cfg.Logger.Info("administrator action", "who", e.Who, "via", e.Via, "method", e.Method, "subject", e.Subject, "outcome", e.Outcome)
 	if err := l.commitOrSpool(context.WithoutCancel(ctx), e); err != nil {
-		l.cfg.Logger.Warn("record an outcome", "method", e.Method, "err", err)
+		l.cfg.Logger.Warn("failed to record the outcome of an action in the audit log", "method", e.Method, "err", err)
 	}
 	if c.Method.Bulk && err == nil {
 		l.remember(e)
@@ -90,19 +89,18 @@ func (l *Log) record(ctx context.Context, c admin.Call, do func() error) error {
 // begin makes an entry durable before anything is done.
 func (l *Log) begin(ctx context.Context, c admin.Call, e entry) error {
 	if l.fullActors()[actorNumber(c.Caller)] {
-		return fmt.Errorf("the audit log takes no more of your changes, for you have asked for over %d in %d days: wait, or use a node's own machine: %w",
-			maxPerActor, safeDays, store.ErrOverQuota)
+		return i18n.Errorf(store.ErrOverQuota, "audit.actor-limit", "you have reached the audit log limit of %d changes in %d days: wait, or run the command on a node", maxPerActor, safeDays)
 	}
 	var err error
 	if c.Method.Effect == admin.Changes && l.hasMemos() {
 		err = l.commit(ctx, e, changeWait)
 	} else if err = l.commitOrSpool(ctx, e); err != nil && c.Caller.Via == admin.ViaLocal {
 		// A full disk must not keep root from mending or saving a cluster.
-		l.cfg.Logger.Error("neither the cluster nor the disk takes an entry of the audit log", "who", e.Who, "method", e.Method, "err", err)
+		l.cfg.Logger.Error("failed to write an audit log entry to the cluster or to disk", "who", e.Who, "method", e.Method, "err", err)
 		return nil
 	}
 	if err != nil { // not wrapped: whatever became of the entry, the change is known not to have happened
-		return fmt.Errorf("nothing was done, for the cluster cannot record it (has it a majority? see: quorumail status) (%v): %w", err, store.ErrUnavailable)
+		return i18n.Errorf(store.ErrUnavailable, "audit.no-quorum", "nothing was changed, because the audit log cannot be written; the cluster may have no quorum (see: quorumail status): %v", err)
 	}
 	return nil
 }
@@ -111,7 +109,7 @@ func (l *Log) hasMemos() bool {
 	v := l.cfg.Store.View()
 	defer v.Close()
 	cr, err := v.Cluster()
-	return err != nil || cr.GetVersion() >= memoVersion
+	return err != nil || cr.GetVersion() >= store.FormatRecords
 }
 
 func (l *Log) commitOrSpool(ctx context.Context, e entry) error {
@@ -123,13 +121,9 @@ func (l *Log) commitOrSpool(ctx context.Context, e entry) error {
 
 // commit may be repeated, in any order: an entry without an outcome never replaces one.
 func (l *Log) commit(ctx context.Context, e entry, wait time.Duration) error {
-	value, err := json.Marshal(e)
-	if err != nil {
-		return err
-	}
-	change := &storepb.MemoChange{Kind: memoKind, Key: e.key(), Value: value, KeepMs: uint64(keepTime.Milliseconds())}
+	change := entries.Put(record.Site, string(e.key()), e)
 	if e.Outcome == admin.OutcomeUnknown {
-		change.IfRevision = new(uint64)
+		change = change.IfRevision(0)
 	}
 	if err := l.propose(ctx, wait, change); err != nil && !errors.Is(err, store.ErrConflict) {
 		return err
@@ -138,12 +132,10 @@ func (l *Log) commit(ctx context.Context, e entry, wait time.Duration) error {
 	return nil
 }
 
-func (l *Log) propose(ctx context.Context, wait time.Duration, changes ...*storepb.MemoChange) error {
+func (l *Log) propose(ctx context.Context, wait time.Duration, changes ...record.Change) error {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	_, err := l.cfg.Store.Propose(ctx, func(c *storepb.Command) {
-		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: changes}}
-	})
+	_, err := record.Commit(ctx, l.cfg.Store, changes...)
 	return err
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -46,7 +47,7 @@ func (s search) ruleEvents(v *state.View) (found []admin.AuditEntry, err error) 
 func recorded(v *state.View, event admin.AuditEntry) (found bool, err error) {
 	const span = time.Duration(1 << 32) // of the keys that share their first four bytes
 	for _, offset := range []time.Duration{0, -span, span} {
-		err = v.EachMemo(0, memoKind, timeKey(event.Time.Add(offset))[:4], func(_ []byte, m *storepb.Memo) bool {
+		err = v.EachMemo(record.Site, entries.Kind, timeKey(event.Time.Add(offset))[:4], func(_ []byte, m *storepb.Memo) bool {
 			var e entry
 			found = json.Unmarshal(m.Value, &e) == nil && e.Node == event.Node && admin.Within(e.Method, event.Method)
 			return !found

@@ -12,8 +12,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -31,20 +33,16 @@ const (
 
 // Run empties the spool and trims the log until ctx ends.
 func (l *Log) Run(ctx context.Context) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(upkeepEvery):
-		}
+	task.Every(ctx, upkeepEvery, func(ctx context.Context) {
 		err := l.flush(ctx)
 		if l.written.Swap(false) || len(l.fullActors()) > 0 {
 			err = errors.Join(err, l.trim(ctx, maxPerActor))
 		}
 		if err != nil {
-			l.cfg.Logger.Debug("the upkeep of the audit log waits", "err", err)
+			l.cfg.Logger.Debug("failed to flush or trim the audit log; will retry", "err", err)
 		}
-	}
+	})
+	return nil
 }
 
 // spool gives each outcome a file of its own, so that flush never removes what it has not read.
@@ -57,7 +55,7 @@ func (l *Log) spool(e entry) error {
 		return err
 	}
 	if waiting, _ := os.ReadDir(l.cfg.SpoolDir); len(waiting) >= maxSpooled { // if it cannot be read, writing says why
-		return fmt.Errorf("%d entries wait in %s", len(waiting), l.cfg.SpoolDir)
+		return fmt.Errorf("the audit spool is full: %d entries are waiting in %s", len(waiting), l.cfg.SpoolDir)
 	}
 	return durable.WriteFile(filepath.Join(l.cfg.SpoolDir, e.ID+"-"+e.Outcome+spoolEnding), raw, 0o600)
 }
@@ -88,7 +86,7 @@ func (l *Log) flushFile(ctx context.Context, path string) error {
 	}
 	var e entry
 	if json.Unmarshal(raw, &e) != nil || len(e.key()) != keyBytes {
-		l.cfg.Logger.Error("an entry of the audit log is damaged, and put aside", "file", path)
+		l.cfg.Logger.Error("failed to read a spooled audit log entry; renaming the file to .damaged", "file", path)
 		return durable.Rename(path, path+".damaged")
 	}
 	if err := l.commit(ctx, e, changeWait); err != nil {
@@ -106,18 +104,18 @@ func (l *Log) fullActors() map[uint64]bool {
 
 // trim leaves each actor his newest entries, and notes who has more that are too young to go.
 func (l *Log) trim(ctx context.Context, keep int) error {
-	var gone []*storepb.MemoChange
+	var gone []record.Change
 	counts, full := map[uint64]int{}, map[uint64]bool{}
 	firstOld := timeKey(l.cfg.Now().AddDate(0, 0, -safeDays))
 	v := l.cfg.Store.View()
-	err := v.EachMemo(0, memoKind, nil, func(key []byte, _ *storepb.Memo) bool {
+	err := v.EachMemo(record.Site, entries.Kind, nil, func(key []byte, _ *storepb.Memo) bool {
 		actor := actorOf(key)
 		switch counts[actor]++; {
 		case counts[actor] <= keep:
 		case actor != machines && bytes.Compare(key, firstOld) < 0:
 			full[actor] = true
 		default:
-			gone = append(gone, &storepb.MemoChange{Kind: memoKind, Key: key, Remove: true})
+			gone = append(gone, entries.Delete(record.Site, string(key)))
 		}
 		return true
 	})

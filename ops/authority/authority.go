@@ -2,12 +2,13 @@ package authority
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -41,7 +42,7 @@ type Authority struct{ cfg Config }
 // New guards a server whose other methods are registered, and adds its own.
 func New(c Config) *Authority {
 	a := &Authority{c}
-	c.Server.Describe(admin.Method{Name: "whoami", Summary: "Tell who asks, and what they may do", Effect: admin.Reads, Who: admin.AnyAdmin})
+	c.Server.Describe(admin.Method{Name: "whoami", Summary: "Show the caller and the methods that they may use", Effect: admin.Reads, Who: admin.AnyAdmin})
 	admin.Handle(c.Server, "whoami", c.Server.WhoAmI)
 	a.registerRoles(c.Server)
 	a.registerTokens(c.Server)
@@ -62,15 +63,16 @@ func (a *Authority) barrier(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
 	defer cancel()
 	if err := a.cfg.Store.ReadBarrier(ctx); err != nil {
-		return fmt.Errorf("ask the cluster who its administrators are (has it a majority? see, on a node: quorumail status): %w", store.ErrUnavailable)
+		return i18n.Errorf(store.ErrUnavailable, "authority.no-quorum", "cannot verify administrator rights, because the cluster may have no quorum: run \"quorumail status\" on a node")
 	}
 	return nil
 }
 
-func (a *Authority) change(ctx context.Context, changes ...*storepb.MemoChange) error {
-	return a.propose(ctx, func(c *storepb.Command) {
-		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: changes}}
-	})
+func (a *Authority) change(ctx context.Context, changes ...record.Change) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*clusterTimeout)
+	defer cancel()
+	_, err := record.Commit(ctx, a.cfg.Store, changes...)
+	return err
 }
 
 func (a *Authority) propose(ctx context.Context, fill func(*storepb.Command)) error {

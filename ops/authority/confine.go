@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -124,9 +125,9 @@ func (a *Authority) checkSendAs(ctx context.Context, v *state.View, r admin.Acco
 		switch {
 		case slices.Contains(old.GetMaySendAs(), sender):
 		case !managesSender(m.scope, sender):
-			return admin.Denied("only an administrator of all can let an account send as %.300q", sender)
+			return i18n.Errorf(store.ErrDenied, "authority.send-as", "only a site administrator can allow an account to send as %.300q", sender)
 		case slices.ContainsFunc(m.exempt, func(p addressPattern) bool { return p.matches(name) }):
-			return admin.Denied("a policy rule exempts mail from %.300q: only a site administrator can let an account send as it", sender)
+			return i18n.Errorf(store.ErrDenied, "authority.send-as-exempt", "a policy rule exempts mail from %.300q, so only a site administrator can allow an account to send as that address", sender)
 		}
 	}
 	return nil
@@ -151,9 +152,9 @@ func (a *Authority) checkRemoved(ctx context.Context, v *state.View, r admin.Und
 		switch account := former.Account; {
 		case account.Address != canonical(r.Address) || r.ID != 0 && r.ID != account.Id:
 		case sendsAsOthers(m.scope, account):
-			return admin.Denied("%s may send as a domain that you do not administer: ask an administrator of all to bring it back", account.Address)
+			return i18n.Errorf(store.ErrDenied, "authority.restore-send-as", "%s may send as a domain that you do not administer: ask a site administrator to restore the account", account.Address)
 		case slices.ContainsFunc(former.MemberOf, trusted) || len(former.Settings) > 0:
-			return admin.Denied("%s would regain mail or rights from outside your domains: ask a site administrator to restore it", account.Address)
+			return i18n.Errorf(store.ErrDenied, "authority.restore-trusted", "%s would regain mail or rights from outside your domains: ask a site administrator to restore the account", account.Address)
 		}
 	}
 	return err
@@ -164,7 +165,7 @@ func (a *Authority) checkDomain(ctx context.Context, v *state.View, r admin.Doma
 	old, _ := v.Domain(domain)
 	switch {
 	case r.Suspended != nil && *r.Suspended != old.GetSuspended():
-		return admin.Denied("only an administrator of all suspends a domain, or lifts that")
+		return i18n.Errorf(store.ErrDenied, "authority.suspend-domain", "only a site administrator can suspend or reactivate a domain")
 	case r.CatchAll == nil || *r.CatchAll == old.GetCatchAll():
 		return nil
 	case *r.CatchAll == "":
@@ -179,7 +180,7 @@ func (a *Authority) checkDomain(ctx context.Context, v *state.View, r admin.Doma
 // checkSetting lets pass the two that the daily work needs.
 func checkSetting(_ context.Context, _ *state.View, r admin.SettingRequest) error {
 	if r.Name != config.SiteTimeZone.Name && r.Name != config.AuthMinPasswordLength.Name {
-		return admin.Denied("the settings are for administrators of all domains")
+		return i18n.Errorf(store.ErrDenied, "authority.settings", "only site administrators can view the settings")
 	}
 	return nil
 }

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 )
@@ -57,7 +57,7 @@ func (m *trustMap) checkDenials(v *state.View, members []string, denials []share
 			names := append(m.groupsOf(address), address)
 			grants := func(e store.MailboxRights) bool { return e.Granted&denial.Denied != 0 && slices.Contains(names, e.Who) }
 			if !slices.Contains(names, denial.Who) && slices.ContainsFunc(acl, grants) {
-				return admin.Denied("the members of %s are denied access to a mailbox that you may not read, and leaving would lift that: ask a site administrator", denial.Who)
+				return i18n.Errorf(store.ErrDenied, "authority.leave-denial", "the members of %s are denied access to a mailbox that you may not read, and removing a member would lift that denial: ask a site administrator", denial.Who)
 			}
 		}
 	}

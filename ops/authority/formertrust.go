@@ -9,6 +9,7 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -17,16 +18,17 @@ import (
 // by removing it from a group. The account still holds the mail that came earlier, so it must not
 // lose its protection by that.
 
-// formerTrustKind is a memo of the site, keyed by account id, so that it outlasts removal and undelete.
-const formerTrustKind = "former-trust"
+// formerTrust marks accounts that used to receive trusted mail, with the address that it came by.
+// The records belong to the site and are keyed by account id, so they outlast removal and undelete.
+var formerTrust = record.Strings("former-trust", 0)
 
 const memosPerCommand = 100
 
-func formerTrustKey(account uint64) []byte { return strconv.AppendUint(nil, account, 10) }
+func formerTrustKey(account uint64) string { return strconv.FormatUint(account, 10) }
 
 func formerlyTrusted(v *state.View, account uint64) (bool, error) {
-	memo, err := v.Memo(0, formerTrustKind, formerTrustKey(account))
-	return memo != nil, err
+	row, err := formerTrust.Get(v, record.Site, formerTrustKey(account))
+	return row.Exists(), err
 }
 
 // keepProtection comes before a change that stops the mail of source from reaching targets. If source
@@ -40,14 +42,14 @@ func (a *Authority) keepProtection(ctx context.Context, v *state.View, source st
 	if err != nil {
 		return err
 	}
-	var marks []*storepb.MemoChange
+	var marks []record.Change
 	for _, address := range reached {
 		account, err := v.AccountByAddress(address)
 		if err != nil && !errors.Is(err, store.ErrNotFound) {
 			return err
 		}
 		if err == nil && m.scope.Manages(address) && store.AccountID(account.Id) != admin.CallerOf(ctx).Account {
-			marks = append(marks, &storepb.MemoChange{Kind: formerTrustKind, Key: formerTrustKey(account.Id), Value: []byte(source)})
+			marks = append(marks, formerTrust.Put(record.Site, formerTrustKey(account.Id), source))
 		}
 	}
 	for part := range slices.Chunk(marks, memosPerCommand) {

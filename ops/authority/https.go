@@ -2,17 +2,18 @@ package authority
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"mime"
 	"net/http"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/web"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 )
 
 // Serve answers below /admin/v1/ on the HTTPS port.
@@ -22,7 +23,7 @@ func (a *Authority) Serve(w http.ResponseWriter, r *http.Request, visitor web.Vi
 		method = "openapi"
 	} else if r.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
-		http.Error(w, "methods are called by POST", http.StatusMethodNotAllowed)
+		http.Error(w, "API methods must be called with POST", http.StatusMethodNotAllowed)
 		return
 	}
 	identify := a.bySession
@@ -49,19 +50,19 @@ func (a *Authority) Serve(w http.ResponseWriter, r *http.Request, visitor web.Vi
 func (a *Authority) bySession(r *http.Request, visitor web.Visitor) (none admin.Caller, err error) {
 	who, err := visitor.Session()
 	if errors.Is(err, store.ErrDenied) {
-		err = fmt.Errorf("%w: log in on the mail page, or send a token that \"quorumail token add\" has made", admin.ErrNoLogin)
+		err = i18n.Errorf(admin.ErrNoLogin, "authority.not-logged-in", "not logged in: log in to webmail, or send a token from \"quorumail token add\"")
 	}
 	if err != nil {
 		return none, err
 	}
 	// Package web has refused what a browser says to come from another site. One that says nothing still cannot send these from there.
 	if kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); r.Method == http.MethodPost && kind != "application/json" && r.Header.Get(admin.RequestHeader) == "" {
-		return none, admin.Denied("a request with a cookie needs Content-Type: application/json")
+		return none, admin.Denied("a request with a session cookie requires Content-Type: application/json")
 	}
 	role, err := a.roleNow(who)
 	return admin.Caller{Name: who.Address, Via: admin.ViaSession, Scope: role, Account: who.Account, Presence: presence(visitor, who), Recheck: func() error {
 		if now, err := a.roleNow(who); err != nil || !now.Covers(role) {
-			return cmp.Or(err, admin.Denied("your role has changed"))
+			return cmp.Or(err, i18n.Errorf(store.ErrDenied, "authority.role-changed", "your role has changed: reload the page"))
 		}
 		return visitor.Check(who)
 	}}, err
@@ -82,7 +83,7 @@ func (a *Authority) roleNow(who access.Login) (admin.Scope, error) {
 	defer v.Close()
 	role, err := RoleOf(v, who.Account)
 	if err != nil || role == nil {
-		return admin.Scope{}, cmp.Or(err, admin.Denied("%s is no administrator", who.Address))
+		return admin.Scope{}, cmp.Or(err, i18n.Errorf(store.ErrDenied, "authority.not-administrator", "%s is not an administrator", who.Address))
 	}
 	return *role, nil
 }
@@ -90,14 +91,14 @@ func (a *Authority) roleNow(who access.Login) (admin.Scope, error) {
 func (a *Authority) byToken(r *http.Request, visitor web.Visitor) (none admin.Caller, err error) {
 	scheme, secret, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	if secret = strings.TrimSpace(secret); !strings.EqualFold(scheme, "Bearer") || !strings.HasPrefix(secret, tokenPrefix) {
-		return none, fmt.Errorf("%w: passwords and tokens for mail administer nothing; send a token that \"quorumail token add\" has made", admin.ErrNoLogin)
+		return none, store.Errorf(admin.ErrNoLogin, "not logged in: the admin API does not accept mail passwords or mail tokens; send a token from \"quorumail token add\"")
 	}
 	if err := a.barrier(r.Context()); err != nil {
 		return none, err
 	}
 	t, err := a.tokenNow(secret)
 	if err != nil {
-		a.cfg.Logger.Info("a token was refused", "pkg", "authority", "client", visitor.Remote, "err", err)
+		a.cfg.Logger.Info("rejected an admin token", "pkg", "authority", "client", visitor.Remote, "err", err)
 		return none, err
 	}
 	return admin.Caller{Name: fmt.Sprintf("token %s of %s", t.Name, t.Maker), Via: admin.ViaToken, Scope: t.Scope, Account: t.Account,
@@ -107,16 +108,14 @@ func (a *Authority) byToken(r *http.Request, visitor web.Visitor) (none admin.Ca
 func (a *Authority) tokenNow(secret string) (t token, err error) {
 	v := a.cfg.Store.View()
 	defer v.Close()
-	m, err := v.Memo(0, tokenKind, hashOf(secret))
-	if err != nil || m == nil {
-		return t, cmp.Or(err, fmt.Errorf("%w: the token is wrong, or was revoked", admin.ErrNoLogin))
+	row, err := tokenTable.Get(v, record.Site, hashOf(secret))
+	if err != nil || !row.Exists() {
+		return t, cmp.Or(err, store.Errorf(admin.ErrNoLogin, "not logged in: the token is invalid or was revoked"))
 	}
-	if err := json.Unmarshal(m.Value, &t); err != nil {
-		return t, err
-	}
+	t = row.Value
 	trouble, err := t.trouble(v, a.cfg.Now())
 	if err == nil && trouble != "" {
-		err = fmt.Errorf("%w: the token is refused, for %s", admin.ErrNoLogin, trouble)
+		err = store.Errorf(admin.ErrNoLogin, "not logged in: the token is no longer valid: %s", trouble)
 	}
 	return t, err
 }

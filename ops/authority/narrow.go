@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -98,17 +99,17 @@ func (a *Authority) checkRemoval(ctx context.Context, v *state.View, subject str
 		return err
 	}
 	if slices.Contains(m.postmasters, address.Canonical()) {
-		return admin.Denied("%s is the site's postmaster: suspend it, or ask a site administrator", address)
+		return i18n.Errorf(store.ErrDenied, "authority.postmaster", "%s is the site's postmaster: suspend the account instead, or ask a site administrator", address)
 	}
 	// After the removal, mail is resolved as that for the next name in the order of lookups.
 	if base, _, ok := address.SplitDetail(m.separator); ok {
 		if _, err := v.Resolve(base.Canonical()); !errors.Is(err, store.ErrNotFound) {
-			return admin.Denied("%s gets mail from outside your domains, which would go to %s instead: ask a site administrator", address, base)
+			return i18n.Errorf(store.ErrDenied, "authority.mail-would-move", "%s receives mail from outside your domains, which would go to %s instead: ask a site administrator", address, base)
 		}
 	}
 	domain, err := v.Domain(address.Domain)
 	if domain.GetCatchAll() != "" {
-		return admin.Denied("another domain trusts %s, and the catch-all would take its place: suspend it, or ask an administrator of all", address)
+		return i18n.Errorf(store.ErrDenied, "authority.catch-all-would-replace", "another domain trusts %s, and the catch-all would take its place: suspend the account instead, or ask a site administrator", address)
 	}
 	return err
 }

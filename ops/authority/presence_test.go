@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state/statetest"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -13,7 +14,7 @@ func TestBrowserLeftOpenChangesNoAdministrator(t *testing.T) {
 	alone := statetest.New(t)
 	a := &Authority{Config{Store: alone}}
 	alone.AddAccount("an@example.org")
-	if err := a.change(t.Context(), &storepb.MemoChange{Account: alone.AddAccount("boss@example.org"), Kind: roleKind, Value: []byte(`{"site":true}`)}); err != nil {
+	if err := a.change(t.Context(), record.FromMemo(&storepb.MemoChange{Account: alone.AddAccount("boss@example.org"), Kind: "admin-role", Value: []byte(`{"site":true}`)})); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {

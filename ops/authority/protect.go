@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -100,11 +101,11 @@ func (a *Authority) protectReach(ctx context.Context, v *state.View, address str
 	case err != nil:
 		return err
 	case r.trust >= bySite:
-		return admin.Denied("%s is used by the site (a site script, a policy rule, a setting or the postmaster): ask a site administrator", address)
+		return i18n.Errorf(store.ErrDenied, "authority.used-by-site", "%s is used by a global Sieve script, a policy rule or a setting, or is the postmaster: ask a site administrator", address)
 	case r.trust == byDomain || r.sendsAs:
-		return admin.Denied("%s has rights in a domain that you do not administer (a shared mailbox, a group, or sending as it): ask an administrator of all", address)
+		return i18n.Errorf(store.ErrDenied, "authority.foreign-rights", "%s has rights in a domain that you do not administer (a shared mailbox, a group, or send-as): ask a site administrator", address)
 	case r.formerly && g != gainsMail:
-		return admin.Denied("%s still holds mail from outside your domains: ask a site administrator", address)
+		return i18n.Errorf(store.ErrDenied, "authority.foreign-mail", "%s still holds mail from outside your domains: ask a site administrator", address)
 	}
 	var shares []share
 	switch g {
@@ -114,7 +115,7 @@ func (a *Authority) protectReach(ctx context.Context, v *state.View, address str
 		shares = r.groupShares // the other members would lose them too, so the caller must decide
 	}
 	if i := slices.IndexFunc(shares, share.grants); i >= 0 {
-		return admin.Denied("%s has access to a mailbox that you may not read, through a share with %s: remove that share first (quorumail share list), or ask a site administrator",
+		return i18n.Errorf(store.ErrDenied, "authority.foreign-share", "%s has access to a mailbox that you may not read, through a share with %s: remove that share first (quorumail share list), or ask a site administrator",
 			address, shares[i].Who)
 	}
 	return nil
@@ -126,7 +127,7 @@ func protectRole(v *state.View, caller admin.Caller, account *storepb.Account) e
 	case err != nil || role == nil:
 		return err
 	case !caller.Covers(*role):
-		return admin.Denied("%s is an administrator who may do more than you: ask an administrator of all", account.Address)
+		return i18n.Errorf(store.ErrDenied, "authority.higher-administrator", "%s is an administrator with more rights than you: ask a site administrator", account.Address)
 	}
 	return caller.Prove(admin.JustLoggedIn) // or a new password would do in the place of the old one
 }
@@ -138,7 +139,7 @@ func (a *Authority) protectCatchAll(ctx context.Context, v *state.View, domain s
 	}
 	r, err := a.reachOf(ctx, v, domain)
 	if r.trust != untrusted {
-		return admin.Denied("the catch-all of %s would get mail of a domain that you do not administer: ask an administrator of all", domain)
+		return i18n.Errorf(store.ErrDenied, "authority.foreign-catch-all", "the catch-all of %s would receive mail for a domain that you do not administer: ask a site administrator", domain)
 	}
 	return err
 }

@@ -2,29 +2,29 @@ package authority
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-const (
-	roleKind   = "admin-role"
-	maxDomains = 200 // of a role or a token
-)
+const maxDomains = 200 // of a role or a token
+
+// roleTable has one record, with an empty key, for each account that is an administrator.
+var roleTable = record.Table[admin.Scope]{Kind: "admin-role"}
 
 func (a *Authority) registerRoles(s *admin.Server) {
 	s.Describe([]admin.Method{
 		{Name: "role.list", Summary: "List the administrators", Effect: admin.Reads, Who: admin.SiteAdmins},
 		{Name: "role.set", Summary: "Make an account an administrator", Effect: admin.Changes, Who: admin.SiteAdmins, Subject: "address", Logged: "site domains", Needs: admin.JustLoggedIn},
-		{Name: "role.remove", Summary: "Take a role away", Effect: admin.Changes, Who: admin.SiteAdmins, Subject: "address"},
+		{Name: "role.remove", Summary: "Remove an account's administrator role", Effect: admin.Changes, Who: admin.SiteAdmins, Subject: "address"},
 	}...)
 	admin.Handle(s, "role.list", a.listRoles)
 	admin.Handle(s, "role.set", a.setRole)
@@ -33,12 +33,11 @@ func (a *Authority) registerRoles(s *admin.Server) {
 
 // RoleOf is nil for an account that administers nothing.
 func RoleOf(v *state.View, account store.AccountID) (*admin.Scope, error) {
-	m, err := v.Memo(account, roleKind, nil)
-	if err != nil || m == nil {
+	row, err := roleTable.Get(v, account, "")
+	if err != nil || !row.Exists() {
 		return nil, err
 	}
-	role := &admin.Scope{}
-	return role, json.Unmarshal(m.Value, role)
+	return &row.Value, nil
 }
 
 // Roles lists the administrators.
@@ -79,7 +78,7 @@ func (a *Authority) listRoles(ctx context.Context, _ admin.Empty) ([]admin.Role,
 
 func (a *Authority) setRole(ctx context.Context, r admin.Role) (admin.Role, error) {
 	if r.Site == (len(r.Domains) > 0) {
-		return r, fmt.Errorf("a role is either of the whole site or of some domains: %w", store.ErrInvalid)
+		return r, i18n.Errorf(store.ErrInvalid, "authority.role-scope", "a role must cover either the whole site or a list of domains")
 	}
 	v, err := a.latest(ctx)
 	if err != nil {
@@ -95,14 +94,10 @@ func (a *Authority) setRole(ctx context.Context, r admin.Role) (admin.Role, erro
 	}
 	role := admin.Scope{Site: r.Site, Domains: r.Domains}
 	if !admin.CallerOf(ctx).Covers(role) {
-		return r, admin.Denied("that role allows more than you may do")
-	}
-	value, err := json.Marshal(role)
-	if err != nil {
-		return r, err
+		return r, i18n.Errorf(store.ErrDenied, "authority.role-too-high", "you cannot grant a role with more rights than your own")
 	}
 	r.Address = account.Address
-	return r, a.changeRole(ctx, v, role, &storepb.MemoChange{Account: account.Id, Kind: roleKind, Value: value})
+	return r, a.changeRole(ctx, v, store.AccountID(account.Id), &role)
 }
 
 func (a *Authority) removeRole(ctx context.Context, r admin.Role) (none admin.Empty, err error) {
@@ -120,14 +115,18 @@ func (a *Authority) removeRole(ctx context.Context, r admin.Role) (none admin.Em
 		return none, err
 	}
 	if role == nil {
-		return none, fmt.Errorf("%s is no administrator: %w", account.Address, store.ErrNotFound)
+		return none, i18n.Errorf(store.ErrNotFound, "authority.not-administrator", "%s is not an administrator", account.Address)
 	}
-	return none, a.changeRole(ctx, v, admin.Scope{}, &storepb.MemoChange{Account: account.Id, Kind: roleKind, Remove: true})
+	return none, a.changeRole(ctx, v, store.AccountID(account.Id), nil)
 }
 
-// changeRole leaves an account only the tokens that its role covers both before and after, so that one which has lost its rights never gets them back.
-func (a *Authority) changeRole(ctx context.Context, v *state.View, after admin.Scope, change *storepb.MemoChange) error {
-	account := store.AccountID(change.Account)
+// changeRole sets an account's role, or removes it if role is nil. It revokes the tokens that the
+// old and the new role do not both cover, so that a token never regains rights that it has lost.
+func (a *Authority) changeRole(ctx context.Context, v *state.View, account store.AccountID, role *admin.Scope) error {
+	after, change := admin.Scope{}, roleTable.Delete(account, "")
+	if role != nil {
+		after, change = *role, roleTable.Put(account, "", *role)
+	}
 	before, err := RoleOf(v, account)
 	if err != nil {
 		return err
@@ -138,7 +137,7 @@ func (a *Authority) changeRole(ctx context.Context, v *state.View, after admin.S
 	if err != nil {
 		return err
 	}
-	changes := []*storepb.MemoChange{change}
+	changes := []record.Change{change}
 	for _, t := range tokens {
 		changes = append(changes, t.removal())
 	}
@@ -148,11 +147,11 @@ func (a *Authority) changeRole(ctx context.Context, v *state.View, after admin.S
 func accountAt(v *state.View, address string) (*storepb.Account, error) {
 	parsed, err := smtp.ParseAddress(strings.TrimSpace(address))
 	if err != nil {
-		return nil, fmt.Errorf("address %q: %w: %w", address, err, store.ErrInvalid)
+		return nil, i18n.Errorf(store.ErrInvalid, "api.bad-address", "%q is not a valid address: %w", address, err)
 	}
 	account, err := v.AccountByAddress(parsed.Canonical())
 	if err != nil {
-		return nil, fmt.Errorf("account %s: %w", address, err)
+		return nil, admin.AccountError(address, err)
 	}
 	return account, nil
 }
@@ -160,15 +159,15 @@ func accountAt(v *state.View, address string) (*storepb.Account, error) {
 // knownDomains makes names canonical, and refuses one that the site does not have.
 func knownDomains(v *state.View, names []string) (domains []string, err error) {
 	if len(names) > maxDomains {
-		return nil, fmt.Errorf("%d domains, at most %d: %w", len(names), maxDomains, store.ErrInvalid)
+		return nil, i18n.Errorf(store.ErrInvalid, "authority.too-many-domains", "too many domains (%d): the limit is %d", len(names), maxDomains)
 	}
 	for _, name := range names {
 		domain, err := smtp.ParseDomain(strings.TrimSpace(name))
 		if err != nil {
-			return nil, fmt.Errorf("domain %q: %w: %w", name, err, store.ErrInvalid)
+			return nil, i18n.Errorf(store.ErrInvalid, "api.bad-domain", "%q is not a valid domain: %w", name, err)
 		}
 		if _, err := v.Domain(domain); err != nil {
-			return nil, fmt.Errorf("domain %s: %w", name, err)
+			return nil, admin.DomainError(name, err)
 		}
 		domains = append(domains, domain)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -172,7 +173,7 @@ func (a *Authority) confineShareRemoval(ctx context.Context, r admin.ShareReques
 	}
 	removed, err := a.revoke(ctx, shares)
 	if err == nil && len(removed) == 0 {
-		err = fmt.Errorf("a share of %.300q with %.300q: %w", r.Mailbox, r.Who, store.ErrNotFound)
+		err = i18n.Errorf(store.ErrNotFound, "authority.no-share", "%.300q is not shared with %.300q", r.Mailbox, r.Who)
 	}
 	return none, err
 }

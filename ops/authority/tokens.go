@@ -6,9 +6,6 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -16,11 +13,12 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 const (
@@ -41,23 +39,23 @@ type token struct {
 	admin.Token
 	Account store.AccountID `json:"account,omitempty"` // its maker; 0: a node's machine
 	Stamp   string          `json:"stamp,omitempty"`   // of the password that its maker had
-	hash    []byte
+	hash    string
 }
 
-func hashOf(secret string) []byte {
+var tokenTable = record.Table[token]{Kind: tokenKind}
+
+func hashOf(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
-	return sum[:]
+	return string(sum[:])
 }
 
-func (t token) removal() *storepb.MemoChange {
-	return &storepb.MemoChange{Kind: tokenKind, Key: t.hash, Remove: true}
-}
+func (t token) removal() record.Change { return tokenTable.Delete(record.Site, t.hash) }
 
 func (a *Authority) registerTokens(s *admin.Server) {
 	s.Describe([]admin.Method{
-		{Name: "token.list", Summary: "List the tokens", Effect: admin.Reads, Who: admin.DomainAdmins},
-		{Name: "token.add", Summary: "Make a token", Effect: admin.Changes, Who: admin.DomainAdmins, Logged: "name domains read_only families valid_seconds", Needs: admin.JustLoggedIn},
-		{Name: "token.revoke", Summary: "Revoke a token", Effect: admin.Changes, Who: admin.DomainAdmins, Logged: "name"},
+		{Name: "token.list", Summary: "List the API tokens", Effect: admin.Reads, Who: admin.DomainAdmins},
+		{Name: "token.add", Summary: "Create an API token", Effect: admin.Changes, Who: admin.DomainAdmins, Logged: "name domains read_only families valid_seconds", Needs: admin.JustLoggedIn},
+		{Name: "token.revoke", Summary: "Revoke an API token", Effect: admin.Changes, Who: admin.DomainAdmins, Logged: "name"},
 	}...)
 	admin.Handle(s, "token.list", a.listTokens)
 	admin.Handle(s, "token.add", a.addToken)
@@ -66,16 +64,14 @@ func (a *Authority) registerTokens(s *admin.Server) {
 
 // tokensWhere lists the oldest first.
 func tokensWhere(v *state.View, wanted func(token) bool) (tokens []token, err error) {
-	var failed error
-	err = v.EachMemo(0, tokenKind, nil, func(key []byte, m *storepb.Memo) bool {
-		t := token{hash: key}
-		if failed = json.Unmarshal(m.Value, &t); wanted(t) {
-			tokens = append(tokens, t)
+	err = tokenTable.Each(v, record.Site, "", func(row record.Row[token]) bool {
+		if row.Value.hash = row.Key; wanted(row.Value) {
+			tokens = append(tokens, row.Value)
 		}
-		return failed == nil
+		return true
 	})
 	slices.SortFunc(tokens, func(a, b token) int { return a.Created.Compare(b.Created) })
-	return tokens, errors.Join(err, failed)
+	return tokens, err
 }
 
 // belongsTo tells whether somebody may see and revoke the token.
@@ -86,21 +82,21 @@ func (t token) belongsTo(c admin.Caller) bool {
 // trouble says why a token is refused now; "" if it is good.
 func (t token) trouble(v *state.View, now time.Time) (string, error) {
 	if !t.Expires.IsZero() && !now.Before(t.Expires) {
-		return "it has expired", nil
+		return i18n.Stored("authority.token-expired", "it has expired"), nil
 	}
 	if t.Account == 0 {
 		return "", nil
 	}
 	role, err := RoleOf(v, t.Account)
 	if err != nil || role == nil || !role.Covers(t.Scope) {
-		return "its maker no longer has its rights", err
+		return i18n.Stored("authority.token-creator-demoted", "its creator no longer has these rights"), err
 	}
 	maker, err := v.Account(t.Account)
 	if err != nil || maker.Suspended {
-		return "its maker is suspended", err
+		return i18n.Stored("authority.token-creator-suspended", "its creator is suspended"), err
 	}
 	if stamp, err := passwordStamp(v, t.Account); err != nil || stamp != t.Stamp {
-		return "its maker has a new password", err
+		return i18n.Stored("authority.token-creator-password", "its creator's password has changed"), err
 	}
 	return "", nil
 }
@@ -139,11 +135,11 @@ func (a *Authority) listTokens(ctx context.Context, _ admin.Empty) ([]admin.Toke
 func (a *Authority) addToken(ctx context.Context, r admin.TokenRequest) (none admin.Token, err error) {
 	maker := admin.CallerOf(ctx)
 	if maker.Via == admin.ViaToken {
-		return none, admin.Denied("a token makes no tokens, which would outlive it: log in on the mail page, or use a node's own machine")
+		return none, i18n.Errorf(store.ErrDenied, "authority.token-by-token", "a token cannot create other tokens: log in to the admin UI, or run the command on a node")
 	}
 	valid := cmp.Or(r.ValidSeconds, defaultValid)
 	if valid < -1 || valid > maxValid {
-		return none, fmt.Errorf("a token is valid for up to %d days, or until it is revoked: %w", maxValid/day, store.ErrInvalid)
+		return none, i18n.Errorf(store.ErrInvalid, "authority.token-lifetime", "a token can be valid for up to %d days, or until it is revoked", maxValid/day)
 	}
 	v, err := a.latest(ctx)
 	if err != nil {
@@ -156,8 +152,8 @@ func (a *Authority) addToken(ctx context.Context, r admin.TokenRequest) (none ad
 		}
 	}
 	secret := tokenPrefix + rand.Text()
-	change := &storepb.MemoChange{Kind: tokenKind, Key: hashOf(secret)}
-	t := token{Account: maker.Account, Token: admin.Token{ID: hex.EncodeToString(change.Key[:6]), Name: tidyName(r.Name), Maker: maker.Name, Created: a.cfg.Now().UTC()}}
+	hash := hashOf(secret)
+	t := token{Account: maker.Account, Token: admin.Token{ID: hex.EncodeToString([]byte(hash[:6])), Name: tidyName(r.Name), Maker: maker.Name, Created: a.cfg.Now().UTC()}}
 	if t.Scope, err = a.scopeFor(v, maker, r); err != nil {
 		return none, err
 	}
@@ -167,12 +163,11 @@ func (a *Authority) addToken(ctx context.Context, r admin.TokenRequest) (none ad
 	if t.Stamp, err = passwordStamp(v, t.Account); err != nil {
 		return none, err
 	}
+	var keep time.Duration
 	if valid > 0 {
-		t.Expires, change.KeepMs = t.Created.Add(time.Duration(valid)*time.Second), uint64(valid+listedWhenOver)*1000
+		t.Expires, keep = t.Created.Add(time.Duration(valid)*time.Second), time.Duration(valid+listedWhenOver)*time.Second
 	}
-	if change.Value, err = json.Marshal(t); err != nil {
-		return none, err
-	}
+	change := tokenTable.Put(record.Site, hash, t).ExpireAfter(keep) // encoded before t has the secret
 	t.Secret = secret
 	return t.Token, a.change(ctx, change)
 }
@@ -184,11 +179,11 @@ func (t token) fits(v *state.View) error {
 	others, err := tokensWhere(v, func(other token) bool { return other.Account == t.Account })
 	switch {
 	case t.Name == "" || len(t.Name) > maxNameBytes || strings.ContainsFunc(t.Name, unicode.IsControl):
-		return fmt.Errorf("a token needs a name of one line and up to %d bytes: %w", maxNameBytes, store.ErrInvalid)
+		return i18n.Errorf(store.ErrInvalid, "authority.token-name", "a token needs a name of one line and at most %d bytes", maxNameBytes)
 	case slices.ContainsFunc(others, func(other token) bool { return other.Name == t.Name }):
-		return fmt.Errorf("token %q: %w", t.Name, store.ErrExists)
+		return i18n.Errorf(store.ErrExists, "authority.token-exists", "a token named %q already exists", t.Name)
 	case len(others) >= maxTokens:
-		return fmt.Errorf("you have %d tokens: revoke one first: %w", len(others), store.ErrInvalid)
+		return i18n.Errorf(store.ErrInvalid, "authority.too-many-tokens", "you already have %d tokens: revoke one first", len(others))
 	}
 	return err
 }
@@ -210,7 +205,7 @@ func (a *Authority) scopeFor(v *state.View, maker admin.Caller, r admin.TokenReq
 	holder, catalogue := admin.Caller{Via: admin.ViaToken, Scope: s}, a.cfg.Server.Catalogue()
 	for _, family := range s.Families {
 		if !slices.ContainsFunc(catalogue, func(e admin.Endpoint) bool { return admin.Within(e.Name, family) && holder.May(e.Method) == nil }) {
-			return s, fmt.Errorf("%q names no method that this token could use (see: quorumail whoami --json): %w", family, store.ErrInvalid)
+			return s, i18n.Errorf(store.ErrInvalid, "authority.token-method", "%q matches no method that this token could use (see: quorumail whoami --json)", family)
 		}
 	}
 	return s, nil
@@ -232,9 +227,9 @@ func (a *Authority) revokeToken(ctx context.Context, r admin.RevokeRequest) (non
 	case err != nil:
 		return none, err
 	case len(found) == 0:
-		return none, fmt.Errorf("no token has that name or id (see: quorumail token list): %w", store.ErrNotFound)
+		return none, i18n.Errorf(store.ErrNotFound, "authority.no-token", "no token has that name or ID (see: quorumail token list)")
 	case len(found) > 1:
-		return none, fmt.Errorf("%d tokens are called %q: name one by its id: %w", len(found), name, store.ErrInvalid)
+		return none, i18n.Errorf(store.ErrInvalid, "authority.token-ambiguous", "%d tokens are named %q: give the ID instead", len(found), name)
 	}
 	return found[0].Token, a.change(ctx, found[0].removal())
 }

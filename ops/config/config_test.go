@@ -82,7 +82,7 @@ func TestParseExplainsMistakes(t *testing.T) {
 		{"twice in other letter case", minimal + "Name = \"node2\"\n", `node.toml:1: name: appears twice with different capitalization: remove one`},
 		{"curly quotes", minimal + "[log]\nlevel = “info”\n", `node.toml:5: the line contains curly quotes or a no-break space, probably pasted from a document or web page: retype them`},
 		{"no-break space", minimal + "[log]\nlevel\u00a0= \"info\"\n", `node.toml:5: the line contains curly quotes or a no-break space, probably pasted from a document or web page: retype them`},
-		{"a code page that nothing tells", minimal + "# S\xe3o\n", `node.toml:4: it has letters that are not UTF-8, and nothing tells what they are: save the file as UTF-8`},
+		{"a code page that nothing tells", minimal + "# S\xe3o\n", `node.toml:4: the text is not UTF-8 and its encoding cannot be detected: save the file as UTF-8`},
 		{"node name", strings.Replace(minimal, "node1", "node 1", 1), `node.toml:1: name: "node 1" is not a valid node name: use up to 63 letters, digits and hyphens, such as "node1"`},
 		{"host name", strings.Replace(minimal, "mail1.example.test", "mail1..test", 1), `node.toml:2: hostname: "mail1..test" is not a valid host name: use a form such as "mail1.example.org"`},
 		{"empty path", strings.Replace(minimal, `"data"`, `""`, 1), `node.toml:3: data_dir: a path is required`},

@@ -34,7 +34,7 @@ type Server struct {
 // New makes a server; two collectors with a figure of the same name are an error.
 func New(cfg Config) (*Server, error) {
 	if cfg.Ready == nil {
-		return nil, errors.New("metrics: nothing says whether the node is ready")
+		return nil, errors.New("metrics: Config.Ready is required")
 	}
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)

@@ -29,41 +29,41 @@ func Status(get func() (admin.Status, error)) prometheus.Collector {
 		}
 		return 0
 	}
-	return &status{get: get, info: desc("info", "Always 1; says which node and version this is.", "version", "node"), gauges: []statusGauge{
-		{desc("ready", "1 when this node can serve."), func(s admin.Status) float64 { return truth(s.Ready) }},
-		{desc("raft_leader", "1 when this node leads."), func(s admin.Status) float64 { return truth(s.State == "leader") }},
-		{desc("raft_leader_known", "1 when this node knows who leads."), func(s admin.Status) float64 { return truth(s.Leader != "") }},
-		{desc("raft_term", "The term of the replicated log."), func(s admin.Status) float64 { return float64(s.Term) }},
+	return &status{get: get, info: desc("info", "Always 1. The labels give the node name and version.", "version", "node"), gauges: []statusGauge{
+		{desc("ready", "1 if this node is ready to serve clients."), func(s admin.Status) float64 { return truth(s.Ready) }},
+		{desc("raft_leader", "1 if this node is the Raft leader."), func(s admin.Status) float64 { return truth(s.State == "leader") }},
+		{desc("raft_leader_known", "1 if this node knows the current Raft leader."), func(s admin.Status) float64 { return truth(s.Leader != "") }},
+		{desc("raft_term", "Current Raft term."), func(s admin.Status) float64 { return float64(s.Term) }},
 		{desc("raft_last_index", "Index of the last entry in this node's log."), func(s admin.Status) float64 { return float64(s.Last) }},
 		{desc("raft_commit_index", "Index of the last entry that this node knows to be committed."), func(s admin.Status) float64 { return float64(s.Commit) }},
 		{desc("raft_applied_index", "Index of the last entry that this node has applied."), func(s admin.Status) float64 { return float64(s.Applied) }},
-		{desc("raft_lag", "Entries that this node knows to be committed and has not applied."), func(s admin.Status) float64 { return float64(s.Commit - min(s.Commit, s.Applied)) }},
-		{desc("gossip_alive", "Members that seem to be alive, this node included."), func(s admin.Status) float64 {
+		{desc("raft_lag", "Committed log entries that this node has not applied yet."), func(s admin.Status) float64 { return float64(s.Commit - min(s.Commit, s.Applied)) }},
+		{desc("gossip_alive", "Cluster members that gossip reports as alive, including this node."), func(s admin.Status) float64 {
 			n := 0
 			for _, m := range s.Members {
 				n += int(truth(m.Alive))
 			}
 			return float64(n)
 		}},
-		{desc("gossip_members", "Members of the cluster, alive or not, this node included."), func(s admin.Status) float64 { return float64(len(s.Members)) }},
-		{desc("raft_voters", "Nodes that vote."), func(s admin.Status) float64 {
+		{desc("gossip_members", "Cluster members, alive or not, including this node."), func(s admin.Status) float64 { return float64(len(s.Members)) }},
+		{desc("raft_voters", "Voting nodes."), func(s admin.Status) float64 {
 			n := 0
 			for _, m := range s.Members {
 				n += int(truth(m.Voter))
 			}
 			return float64(n)
 		}},
-		{desc("queue_in", "Recipients in the queue in, of the whole cluster: checks or routing are not done."), func(s admin.Status) float64 { return float64(s.Queues.In) }},
-		{desc("queue_local", "Recipients in the queue local, of the whole cluster: a mailbox cannot take the message."), func(s admin.Status) float64 { return float64(s.Queues.Local) }},
-		{desc("queue_remote", "Recipients in the queue remote, of the whole cluster."), func(s admin.Status) float64 { return float64(s.Queues.Remote) }},
-		{desc("queue_held", "Recipients in any queue that are held."), func(s admin.Status) float64 { return float64(s.Queues.Held) }},
-		{desc("client_certificate_expiry_timestamp_seconds", "When the certificate runs out that mail clients see at this node; 0 before there is one."), func(s admin.Status) float64 {
+		{desc("queue_in", "Recipients in the incoming queue, waiting for filtering or routing (cluster-wide)."), func(s admin.Status) float64 { return float64(s.Queues.In) }},
+		{desc("queue_local", "Recipients in the local queue, whose mailbox cannot accept the message yet (cluster-wide)."), func(s admin.Status) float64 { return float64(s.Queues.Local) }},
+		{desc("queue_remote", "Recipients in the remote queue (cluster-wide)."), func(s admin.Status) float64 { return float64(s.Queues.Remote) }},
+		{desc("queue_held", "Held recipients in all queues (cluster-wide)."), func(s admin.Status) float64 { return float64(s.Queues.Held) }},
+		{desc("client_certificate_expiry_timestamp_seconds", "Expiry time of the TLS certificate that this node presents to clients; 0 if there is none yet."), func(s admin.Status) float64 {
 			if s.CertificateUntil.IsZero() {
 				return 0
 			}
 			return float64(s.CertificateUntil.Unix())
 		}},
-		{desc("missing_bodies", "Bodies of messages that this node has to fetch from others; counted up to 10,000."), func(s admin.Status) float64 { return float64(s.Missing) }},
+		{desc("missing_bodies", "Message bodies that this node must fetch from other nodes (capped at 10,000)."), func(s admin.Status) float64 { return float64(s.Missing) }},
 	}}
 }
 

@@ -16,17 +16,17 @@ import (
 func Bodies(get func() blob.Stats) prometheus.Collector {
 	s := &snapshot[blob.Stats]{get: func() (blob.Stats, error) { return get(), nil }}
 	s.add("blob", []figure[blob.Stats]{
-		{"bodies", "Bodies stored here.", prometheus.GaugeValue, func(b blob.Stats) float64 { return float64(b.Bodies) }},
-		{"corrupt_bodies", "Bodies stored here that are known to be corrupt.", prometheus.GaugeValue, func(b blob.Stats) float64 { return float64(b.CorruptKnown) }},
-		{"live_bytes", "Bytes of bodies that are needed.", prometheus.GaugeValue, func(b blob.Stats) float64 { return float64(b.LiveBytes) }},
+		{"bodies", "Message bodies stored on this node.", prometheus.GaugeValue, func(b blob.Stats) float64 { return float64(b.Bodies) }},
+		{"corrupt_bodies", "Message bodies on this node that are known to be corrupt.", prometheus.GaugeValue, func(b blob.Stats) float64 { return float64(b.CorruptKnown) }},
+		{"live_bytes", "Bytes of message bodies that are still referenced.", prometheus.GaugeValue, func(b blob.Stats) float64 { return float64(b.LiveBytes) }},
 		{"disk_bytes", "Bytes of all segment files.", prometheus.GaugeValue, func(b blob.Stats) float64 { return float64(b.TotalBytes) }},
 		{"segments", "Segment files.", prometheus.GaugeValue, func(b blob.Stats) float64 { return float64(b.Segments) }},
-		{"puts_total", "Bodies written.", prometheus.CounterValue, func(b blob.Stats) float64 { return float64(b.Puts) }},
-		{"put_bytes_total", "Bytes of the bodies written.", prometheus.CounterValue, func(b blob.Stats) float64 { return float64(b.PutBytes) }},
-		{"deletes_total", "Bodies deleted.", prometheus.CounterValue, func(b blob.Stats) float64 { return float64(b.Deletes) }},
+		{"puts_total", "Message bodies written.", prometheus.CounterValue, func(b blob.Stats) float64 { return float64(b.Puts) }},
+		{"put_bytes_total", "Bytes of message bodies written.", prometheus.CounterValue, func(b blob.Stats) float64 { return float64(b.PutBytes) }},
+		{"deletes_total", "Message bodies deleted.", prometheus.CounterValue, func(b blob.Stats) float64 { return float64(b.Deletes) }},
 		{"fsyncs_total", "Fsyncs of segment files.", prometheus.CounterValue, func(b blob.Stats) float64 { return float64(b.Fsyncs) }},
-		{"sync_waits_total", "Times that somebody waited for an fsync.", prometheus.CounterValue, func(b blob.Stats) float64 { return float64(b.SyncWaits) }},
-		{"compacted_segments_total", "Segment files rewritten or removed.", prometheus.CounterValue, func(b blob.Stats) float64 { return float64(b.Compacted) }},
+		{"sync_waits_total", "Times that a writer waited for an fsync.", prometheus.CounterValue, func(b blob.Stats) float64 { return float64(b.SyncWaits) }},
+		{"compacted_segments_total", "Segment files rewritten or removed by compaction.", prometheus.CounterValue, func(b blob.Stats) float64 { return float64(b.Compacted) }},
 	})
 	return s
 }
@@ -36,18 +36,18 @@ func Bodies(get func() blob.Stats) prometheus.Collector {
 func State(get func() kv.Metrics) prometheus.Collector {
 	s := &snapshot[kv.Metrics]{get: func() (kv.Metrics, error) { return get(), nil }}
 	s.add("state", []figure[kv.Metrics]{
-		{"disk_bytes", "Bytes on disk.", prometheus.GaugeValue, func(m kv.Metrics) float64 { return float64(m.DiskBytes) }},
-		{"memtable_bytes", "Bytes in memory that are not in tables yet.", prometheus.GaugeValue, func(m kv.Metrics) float64 { return float64(m.MemTableSize) }},
-		{"cache_bytes", "Memory of limits.cache that is in use.", prometheus.GaugeValue, func(m kv.Metrics) float64 { return float64(m.CacheBytes) }},
-		{"cache_hits_total", "Blocks read from the cache.", prometheus.CounterValue, func(m kv.Metrics) float64 { return float64(m.CacheHits) }},
-		{"cache_misses_total", "Blocks that the cache did not have.", prometheus.CounterValue, func(m kv.Metrics) float64 { return float64(m.CacheMisses) }},
-		{"flushes_total", "Memtables written to tables.", prometheus.CounterValue, func(m kv.Metrics) float64 { return float64(m.Flushes) }},
-		{"compactions_total", "Compactions of tables.", prometheus.CounterValue, func(m kv.Metrics) float64 { return float64(m.Compactions) }},
+		{"disk_bytes", "Size of the state database on disk.", prometheus.GaugeValue, func(m kv.Metrics) float64 { return float64(m.DiskBytes) }},
+		{"memtable_bytes", "Size of the memtables, which are not flushed yet.", prometheus.GaugeValue, func(m kv.Metrics) float64 { return float64(m.MemTableSize) }},
+		{"cache_bytes", "Size of the block cache in use (see limits.cache).", prometheus.GaugeValue, func(m kv.Metrics) float64 { return float64(m.CacheBytes) }},
+		{"cache_hits_total", "Block cache hits.", prometheus.CounterValue, func(m kv.Metrics) float64 { return float64(m.CacheHits) }},
+		{"cache_misses_total", "Block cache misses.", prometheus.CounterValue, func(m kv.Metrics) float64 { return float64(m.CacheMisses) }},
+		{"flushes_total", "Memtable flushes.", prometheus.CounterValue, func(m kv.Metrics) float64 { return float64(m.Flushes) }},
+		{"compactions_total", "SSTable compactions.", prometheus.CounterValue, func(m kv.Metrics) float64 { return float64(m.Compactions) }},
 		{"compaction_debt_bytes", "Bytes that compactions still have to rewrite.", prometheus.GaugeValue, func(m kv.Metrics) float64 { return float64(m.CompactionDebt) }},
-		{"written_bytes_total", "Bytes written to tables and their log.", prometheus.CounterValue, func(m kv.Metrics) float64 { return float64(m.BytesWritten) }},
-		{"write_stalls_total", "Times that writing waited for flushes or compactions.", prometheus.CounterValue, func(m kv.Metrics) float64 { return float64(m.WriteStalls) }},
-		{"read_amplification", "Tables that a read may have to look into.", prometheus.GaugeValue, func(m kv.Metrics) float64 { return float64(m.ReadAmp) }},
-		{"open_views", "Views that are open and keep old data on disk.", prometheus.GaugeValue, func(m kv.Metrics) float64 { return float64(m.OpenSnapshots) }},
+		{"written_bytes_total", "Bytes written to SSTables and the write-ahead log.", prometheus.CounterValue, func(m kv.Metrics) float64 { return float64(m.BytesWritten) }},
+		{"write_stalls_total", "Times that writes stalled for a flush or compaction.", prometheus.CounterValue, func(m kv.Metrics) float64 { return float64(m.WriteStalls) }},
+		{"read_amplification", "Read amplification: SSTables that one read may have to search.", prometheus.GaugeValue, func(m kv.Metrics) float64 { return float64(m.ReadAmp) }},
+		{"open_views", "Open database snapshots, which keep old data on disk.", prometheus.GaugeValue, func(m kv.Metrics) float64 { return float64(m.OpenSnapshots) }},
 		{"tombstones", "Deleted keys that still take space.", prometheus.GaugeValue, func(m kv.Metrics) float64 { return float64(m.TombstonesCount) }},
 	})
 	return s
@@ -58,7 +58,7 @@ func State(get func() kv.Metrics) prometheus.Collector {
 func Log(dir string) prometheus.Collector {
 	s := &snapshot[int64]{get: func() (int64, error) { return folderBytes(dir) }}
 	s.add("raftlog", []figure[int64]{
-		{"disk_bytes", "Bytes of the replicated log's files.", prometheus.GaugeValue, func(n int64) float64 { return float64(n) }},
+		{"disk_bytes", "Size of the Raft log on disk.", prometheus.GaugeValue, func(n int64) float64 { return float64(n) }},
 	})
 	return s
 }
@@ -88,8 +88,8 @@ func folderBytes(dir string) (sum int64, err error) {
 func Disk(freeBytes func() (int64, error), minFreeBytes int64) prometheus.Collector {
 	s := &snapshot[int64]{get: freeBytes}
 	s.add("disk", []figure[int64]{
-		{"free_bytes", "Free bytes on the disk of the data folder.", prometheus.GaugeValue, func(free int64) float64 { return float64(free) }},
-		{"min_free_bytes", "Free bytes below which this node takes no new mail.", prometheus.GaugeValue, func(int64) float64 { return float64(minFreeBytes) }},
+		{"free_bytes", "Free bytes on the disk of the data directory.", prometheus.GaugeValue, func(free int64) float64 { return float64(free) }},
+		{"min_free_bytes", "Free space below which this node stops accepting mail (limits.min_free_disk).", prometheus.GaugeValue, func(int64) float64 { return float64(minFreeBytes) }},
 	})
 	return s
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -67,28 +68,21 @@ func (k *Keeper) Run(ctx context.Context) error {
 			return nil
 		}
 		if k.trouble.Swap(&err) == nil {
-			k.cfg.Logger.Info("this node looks for the cluster's key for secrets", "pkg", "seal", "err", err)
+			k.cfg.Logger.Info("waiting for the cluster's encryption key", "pkg", "seal", "err", err)
 		}
 		again := retryEvery
 		if !errors.Is(err, ErrNoKey) { // the cluster begins to work, as after a loss of power
 			again = retrySoon
 		}
-		select {
-		case <-ctx.Done():
+		if !task.Sleep(ctx, again) {
 			return nil
-		case <-time.After(again):
 		}
 	}
 }
 
 // Await returns when it is known whether this node has the key, or ctx ends: before that, mail that is due could not be signed, and would be put off.
 func (k *Keeper) Await(ctx context.Context) {
-	for !k.cfg.Sealer.HasKey() && k.Warning() == "" {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(retrySoon / 4):
-		}
+	for !k.cfg.Sealer.HasKey() && k.Warning() == "" && task.Sleep(ctx, retrySoon/4) {
 	}
 }
 
@@ -116,7 +110,7 @@ func (k *Keeper) clusterID(ctx context.Context) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	if err := k.cfg.Store.ReadBarrier(ctx); err != nil {
-		return nil, fmt.Errorf("ask the cluster which key it has: %w", err)
+		return nil, fmt.Errorf("read the ID of the cluster's encryption key: %w", err)
 	}
 	v := k.cfg.Store.View()
 	defer v.Close()
@@ -145,9 +139,9 @@ func (k *Keeper) propose(ctx context.Context, mine *Key) error {
 		k.cfg.Sealer.Use(mine)
 		return nil
 	case errors.Is(err, store.ErrExists):
-		return fmt.Errorf("another node's key was first: %w", err)
+		return fmt.Errorf("another node registered its key first: %w", err)
 	}
-	return fmt.Errorf("note which key the cluster has: %w", err)
+	return fmt.Errorf("store the ID of the cluster's encryption key: %w", err)
 }
 
 // fetch asks the other nodes for the key with an id.
@@ -161,17 +155,17 @@ func (k *Keeper) fetch(ctx context.Context, id []byte) error {
 		}
 		got, err := ParseKey(raw)
 		if err != nil || !bytes.Equal(got.id[:], id) {
-			errs = append(errs, fmt.Errorf("node %s has another key (%v)", other, err))
+			errs = append(errs, fmt.Errorf("node %s has a different key (%v)", other, err))
 			continue
 		}
 		if err := WriteFile(k.cfg.DataDir, raw); err != nil {
 			return err
 		}
 		k.cfg.Sealer.Use(got)
-		k.cfg.Logger.Info("this node has the cluster's key for secrets, from another one", "pkg", "seal", "node", other)
+		k.cfg.Logger.Info("received the cluster's encryption key from another node", "pkg", "seal", "node", other)
 		return nil
 	}
-	return fmt.Errorf("%w (its id is %x), and no other node gives it: DKIM keys and passwords of smarthosts cannot be used here; put the file into the data folder, from a node that has it or from where it was kept: %w",
+	return fmt.Errorf("%w (key ID %x) and no other node can supply it, so DKIM keys and relay host passwords cannot be used here; copy the file into the data directory from a node that has it or from your backup: %w",
 		ErrNoKey, id, errors.Join(errs...))
 }
 
@@ -187,7 +181,7 @@ func (k *Keeper) Answer(_ context.Context, from cluster.ServerID, _ []byte) ([]b
 	if err != nil {
 		return nil, err
 	}
-	k.cfg.Logger.Info("a node asked for the cluster's key for secrets", "pkg", "seal", "node", from)
+	k.cfg.Logger.Info("sending the cluster's encryption key to another node", "pkg", "seal", "node", from)
 	return key.raw, nil
 }
 

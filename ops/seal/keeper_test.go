@@ -121,7 +121,7 @@ func TestKeyThatNobodyHasIsMissed(t *testing.T) {
 	}
 	a.cfg.Sealer.Use(nil) // it starts again
 	err := a.agree(t.Context())
-	if !errors.Is(err, ErrNoKey) || !strings.Contains(err.Error(), "put the file into the data folder") {
+	if !errors.Is(err, ErrNoKey) || !strings.Contains(err.Error(), "copy the file into the data directory") {
 		t.Errorf("no key anywhere: %v", err)
 	}
 	if _, err := os.Stat(filepath.Join(a.cfg.DataDir, File)); !errors.Is(err, os.ErrNotExist) {

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
 )
@@ -29,8 +30,8 @@ const (
 
 // What is in the way of a secret.
 var (
-	ErrNoKey    = errors.New("this node does not have the cluster's " + File)
-	ErrOtherKey = errors.New("it was sealed under another " + File)
+	ErrNoKey    = i18n.Errorf(nil, "secrets.no-key", "this node does not have the cluster's secrets.key")
+	ErrOtherKey = i18n.Errorf(nil, "secrets.other-key", "it was encrypted with a different secrets.key")
 )
 
 // Key is a key, ready for use.
@@ -43,7 +44,7 @@ type Key struct {
 // ParseKey makes a key of its file's content. store.ErrInvalid.
 func ParseKey(raw []byte) (*Key, error) {
 	if len(raw) != keyBytes {
-		return nil, fmt.Errorf("a %s of %d bytes, want %d: %w", File, len(raw), keyBytes, store.ErrInvalid)
+		return nil, store.Errorf(store.ErrInvalid, "%s has %d bytes, but must have %d", File, len(raw), keyBytes)
 	}
 	block, err := aes.NewCipher(raw)
 	if err != nil {
@@ -83,15 +84,15 @@ func (k *Key) Seal(name string, secret []byte) []byte {
 func (k *Key) Open(name string, sealed []byte) ([]byte, error) {
 	head := 1 + keyIDBytes
 	if len(sealed) < head+k.aead.NonceSize() || sealed[0] != sealedFormat {
-		return nil, fmt.Errorf("open secret %s: it is damaged, or of another program", name)
+		return nil, fmt.Errorf("decrypt secret %s: it is damaged or in an unknown format", name)
 	}
 	if id := [keyIDBytes]byte(sealed[1:head]); id != k.id {
-		return nil, fmt.Errorf("open secret %s: %w (%x; this one is %s)", name, ErrOtherKey, id, k.ID())
+		return nil, i18n.Errorf(nil, "secrets.undecryptable", "decrypt secret %s: %w (key ID %x; this node has %s)", name, ErrOtherKey, id, k.ID())
 	}
 	nonce, text := sealed[head:head+k.aead.NonceSize()], sealed[head+k.aead.NonceSize():]
 	secret, err := k.aead.Open(nil, nonce, text, []byte(name))
 	if err != nil {
-		return nil, fmt.Errorf("open secret %s: %w", name, err)
+		return nil, fmt.Errorf("decrypt secret %s: %w", name, err)
 	}
 	return secret, nil
 }
@@ -119,7 +120,7 @@ func (s *Sealer) loaded() (*Key, error) {
 	if k := s.key.Load(); k != nil {
 		return k, nil
 	}
-	return nil, fmt.Errorf("%w (it asks the other nodes for it; \"quorumail status\" says what is in the way): %w", ErrNoKey, store.ErrUnavailable)
+	return nil, i18n.Errorf(store.ErrUnavailable, "secrets.fetching-key", "%w yet; it is requesting the key from the other nodes (see: quorumail status)", ErrNoKey)
 }
 
 // Seal encrypts a secret for the replicated state. store.ErrUnavailable while this node does not have the key.
@@ -154,7 +155,7 @@ func ReadFile(dataDir string) (*Key, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the cluster's key: %w", err)
+		return nil, fmt.Errorf("read the cluster's encryption key: %w", err)
 	}
 	return ParseKey(raw)
 }
@@ -167,10 +168,10 @@ func WriteFile(dataDir string, raw []byte) error {
 		return nil
 	case err == nil:
 		if err := durable.Rename(path, path+".replaced"); err != nil {
-			return fmt.Errorf("put the former %s aside: %w", File, err)
+			return fmt.Errorf("rename the previous %s: %w", File, err)
 		}
 	case !errors.Is(err, os.ErrNotExist):
-		return fmt.Errorf("read the cluster's key: %w", err)
+		return fmt.Errorf("read the cluster's encryption key: %w", err)
 	}
 	return durable.WriteFile(path, raw, 0o600)
 }

@@ -239,3 +239,12 @@ func TestLinkLocalAddressesAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestLedgerStoresNoMessages(t *testing.T) {
+	raw := ledger{}.after(change{raised: []health.Finding{health.FrontEndSilent("f1")}}).encode()
+	const want = `{"open":{"frontend.silent:f1":{"code":"frontend.silent","subject":"f1","severity":"warning",` +
+		`"problem":{"en":"the front end f1 is not responding","vi":"front end f1 không phản hồi"},"remedy":{"en":"","vi":""}}},"serial":1}`
+	if string(raw) != want {
+		t.Errorf("stored %s", raw)
+	}
+}

@@ -170,16 +170,7 @@ func (a *Alerter) mailFindings(ctx context.Context, r health.Report, elapsed tim
 	if err != nil || len(to) == 0 {
 		return err
 	}
-	return a.mailWith(ctx, to, c.text(r.Verdict), told.after(c).save(mailLedger))
-}
-
-// mailWith delivers a notification and commits a change in the same command.
-func (a *Alerter) mailWith(ctx context.Context, to []state.Recipient, text wording, change record.Change) error {
-	memo, err := change.Memo()
-	if err != nil {
-		return err
-	}
-	return a.cfg.Letters.Send(ctx, letter.Letter{To: to, Text: text, Memo: memo})
+	return a.cfg.Letters.SendWith(ctx, letter.Letter{To: to, Text: c.text(r.Verdict)}, told.after(c).save(mailLedger))
 }
 
 func (a *Alerter) postFindings(ctx context.Context, r health.Report, elapsed time.Duration) error {
@@ -236,7 +227,7 @@ func (a *Alerter) Test(ctx context.Context, _ admin.Empty) (admin.Alerts, error)
 	r := a.cfg.Report(ctx)
 	to, err := a.cfg.Readers()
 	if len(to) > 0 {
-		err = a.mailWith(ctx, to, trial(r.Verdict), ledgers.Delete(record.Site, "trial"))
+		err = a.cfg.Letters.SendWith(ctx, letter.Letter{To: to, Text: trial(r.Verdict)}, ledgers.Delete(record.Site, "trial"))
 	}
 	_, failed := a.post(ctx, r, []event{}, trial(r.Verdict))
 	return ways, errors.Join(err, failed)

@@ -178,12 +178,9 @@ func (r *Reporter) sendIfDue(ctx context.Context) error {
 	if err != nil || len(to) == 0 {
 		return err
 	}
-	memo, err := sentReports.Save(sent).Memo()
-	if err != nil {
-		return err
-	}
 	body := describe(w, r.cfg.Report(ctx))
-	err = r.cfg.Letters.Send(ctx, letter.Letter{To: to, Memo: memo, Text: func(l dsn.Language) (string, string) { return title(w).In(string(l)), body.In(string(l)) }})
+	text := func(l dsn.Language) (string, string) { return title(w).In(string(l)), body.In(string(l)) }
+	err = r.cfg.Letters.SendWith(ctx, letter.Letter{To: to, Text: text}, sentReports.Save(sent))
 	if errors.Is(err, store.ErrConflict) {
 		return nil
 	}
