@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 )
 
@@ -85,6 +86,9 @@ func storyLines(e admin.TraceEvent) []string {
 	add := func(format string, args ...any) {
 		lines = append(lines, strings.TrimSpace(fmt.Sprintf(format, args...)))
 	}
+	if e.Peer == "" || e.Code == 0 { // A remote server's reply is shown verbatim.
+		e.Text = currentWording(e.Text)
+	}
 	switch {
 	case e.Sender != nil:
 		lines = acceptedLines(e)
@@ -99,7 +103,7 @@ func storyLines(e admin.TraceEvent) []string {
 	}
 	for _, p := range e.Placed {
 		if p.Error != "" {
-			add("not stored in %s of %s: %s", p.Mailbox, p.Account, p.Error)
+			add("not stored in %s of %s: %s", p.Mailbox, p.Account, currentWording(p.Error))
 		} else if p.UID != 0 {
 			add("stored in %s of %s, UID %d", p.Mailbox, p.Account, p.UID)
 		} else {
@@ -112,6 +116,11 @@ func storyLines(e admin.TraceEvent) []string {
 	}
 	return lines
 }
+
+// currentWording returns stored text in the current wording. The state machine stores texts that
+// can never change, and traces outlive a release. Queue lists do not use it, because --reason
+// matches the stored text.
+func currentWording(stored string) string { return i18n.Recognize(stored).Text }
 
 func acceptedLines(e admin.TraceEvent) []string {
 	first := fmt.Sprintf("from <%s>, %s", *e.Sender, humanSize(e.Bytes))
