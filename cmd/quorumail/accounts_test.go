@@ -112,7 +112,7 @@ func sharedSettings(t *testing.T, c *devCluster) {
 	}
 	await(t, "node 3 refuses a password of 11 characters", func() bool {
 		_, _, err := c.at(t, 2).run("12345678901\n", "account", "passwd", "binh@example.test")
-		return err != nil && strings.Contains(err.Error(), "fewer than 12 characters")
+		return err != nil && strings.Contains(err.Error(), "at least 12 characters")
 	})
 	c.at(t, 1).good("", "set", "auth.min_password_length", "--reset")
 	c.at(t, 1).good("", "set", "smtp.max_recipients", "100")

@@ -117,7 +117,7 @@ func restoreBackup(t *testing.T, c *devCluster, node commandLine) {
 		return commandLine{t, file}, data
 	}
 	with, data := fresh()
-	with.bad(exitFailed, "name the right file", "", "restore", dir, "--secrets-key", wrong)
+	with.bad(exitFailed, "give the correct file", "", "restore", dir, "--secrets-key", wrong)
 	if _, err := os.Stat(filepath.Join(data, "node.json")); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("there is a node after all (%v)", err)
 	}

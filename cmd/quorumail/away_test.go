@@ -69,7 +69,7 @@ func TestNodeThatWasAwayTakesACheckpoint(t *testing.T) {
 	send(20, 0, 1, 2)
 	leader := c.leader()
 	away, others := (leader+1)%3, []int{leader, (leader + 2) % 3}
-	const taken = "a checkpoint of the leader replaced the state"
+	const taken = "installed a snapshot from the leader"
 	if strings.Contains(c.logOf(away), taken) {
 		t.Fatal("the node took a checkpoint before it was away")
 	}

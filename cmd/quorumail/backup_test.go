@@ -120,13 +120,13 @@ func (s *backedUp) refusals(t *testing.T) {
 		return filepath.Dir(writeConf(t, filepath.Join(t.TempDir(), name), text))
 	}
 	q.ends(1, "backup target", "backup", "now")
-	q.ends(1, "other things", "backup", with("state-taxes.txt", ""))
-	q.ends(1, "other things", "backup", "target", with("taxes.txt", ""))
+	q.ends(1, "is not empty", "backup", with("state-taxes.txt", ""))
+	q.ends(1, "is not empty", "backup", "target", with("taxes.txt", ""))
 	q.ends(1, "another version", "backup", with("manifest.json", `{"format":9}`))
 	q.ends(1, "another version", "backup", "target", with("repository.json", `{"format":9}`))
-	q.ends(1, "refuses the access key", "backup", "target", s.bucket.url, "--access-key", "mistyped")
+	q.ends(1, "rejected the access key", "backup", "target", s.bucket.url, "--access-key", "mistyped")
 	q.ends(1, "no bucket", "backup", "target", strings.Replace(s.bucket.url, "backups", "others", 1), "--access-key", "ours")
-	q.ends(1, "needs --access-key", "backup", "target", s.bucket.url)
+	q.ends(1, "requires --access-key", "backup", "target", s.bucket.url)
 	q.ends(exitUsage, "require --account", "restore", s.dir, "--dry-run")
 	q.ends(exitUsage, "--as-of", "restore", s.dir, "--as-of", "soon")
 }
@@ -168,7 +168,7 @@ func (s *backedUp) account(t *testing.T) {
 		q.ends(code, text, append([]string{"restore", "--account", an.Address}, args...)...)
 	}
 	restore(1, "has no folder", "--folder", "Hợp đồng")
-	restore(1, "no backup is so old", "--as-of", "3d")
+	restore(1, "no backup that old", "--as-of", "3d")
 	restore(0, "would be restored: 3;", "--as-of", before.ID, "--dry-run")
 	restore(0, "restored: 3; already in the account: 0", "--as-of", before.Taken.Format(time.RFC3339Nano), "--folder", "hợp đồng")
 	restore(0, "restored: 0;", "--as-of", before.ID)
@@ -221,7 +221,7 @@ func (s *backedUp) noClusterLeft(t *testing.T) {
 		t.Fatal(err)
 	}
 	q := s.line(t, 0)
-	q.ends(1, "are encrypted: name", "restore", s.bucket.url, "--access-key", "ours")
+	q.ends(1, "are encrypted: give their key", "restore", s.bucket.url, "--access-key", "ours")
 	q.ends(1, "another key", "restore", s.bucket.url, "--access-key", "ours", "--age-key", wrong)
 	for _, from := range [][]string{{s.dir}, {s.bucket.url, "--access-key", "ours", "--age-key", s.key}} {
 		n := &rigNode{rig: &rig{t: t, bin: s.Bin, logStore: "wal"}, name: "r1", ip: loopback(t), dir: t.TempDir()}

@@ -150,7 +150,7 @@ func TestVirusScannerThatDiesHangsAndComesBack(t *testing.T) {
 	if err := set("checks.clamd", clamd.address()); err == nil || !strings.Contains(err.Error(), "refused") {
 		t.Errorf("a scanner that is not there was set: %v", err)
 	}
-	if err := set("checks.clamd", c.Nodes[0].SMTP); err == nil || !strings.Contains(err.Error(), "no clamd") {
+	if err := set("checks.clamd", c.Nodes[0].SMTP); err == nil || !strings.Contains(err.Error(), "is not clamd") {
 		t.Errorf("a mail server was set as a scanner: %v", err)
 	}
 	clamd.start()
@@ -183,7 +183,7 @@ func TestVirusScannerThatDiesHangsAndComesBack(t *testing.T) {
 		if err := c.admin(1, "status", admin.Empty{}, &s); err != nil {
 			t.Fatal(err)
 		}
-		return strings.Contains(strings.Join(s.Warnings, "\n"), "clamd has not answered since")
+		return strings.Contains(strings.Join(s.Warnings, "\n"), "clamd has not responded since")
 	})
 	if n := countOf(inbox(t, c.Nodes[2], an), "Subject: waits"); n != 0 {
 		t.Error("what was not checked was delivered")

@@ -102,7 +102,7 @@ func (c commandLine) accounts(d *devCluster) {
 	c.good("a good password\n", "account", "add", "chi@example.test", "--password-stdin", "--name", "Lê Thị Chi 東京", "--quota", "5GiB")
 	c.bad(exitFailed, "already exists", "a good password\n", "account", "add", "CHI@example.test")
 	c.bad(exitFailed, "add it first", "a good password\n", "account", "add", "chi@elsewhere.test")
-	c.bad(exitFailed, "fewer than 10", "short\n", "account", "add", "dung@example.test")
+	c.bad(exitFailed, "at least 10", "short\n", "account", "add", "dung@example.test")
 	c.bad(exitFailed, "no password on standard input", "", "account", "add", "dung@example.test")
 	c.bad(exitUsage, `"none" or "default"`, "x\n", "account", "add", "dung@example.test", "--quota", "much")
 	c.bad(exitUsage, "nothing to change", "", "account", "set", "chi@example.test")
@@ -185,14 +185,14 @@ func (c commandLine) aliases() {
 	t := c.t
 	c.good("", "alias", "add", "info@example.test", "an@example.test", "--description", "for the web site")
 	c.bad(exitFailed, "already exists", "", "alias", "add", "info@example.test", "binh@example.test")
-	c.bad(exitFailed, "neither an account", "", "alias", "set", "info@example.test", "nobody@example.test")
+	c.bad(exitFailed, "not an existing account", "", "alias", "set", "info@example.test", "nobody@example.test")
 	c.good("", "group", "add", "team@example.test", "an@example.test", "info@example.test")
 	c.good("", "group", "set", "team@example.test", "--add", "binh@example.test", "--remove", "AN@example.test")
 	got := as[admin.Alias](t, c.good("", "group", "show", "team@example.test", "--json"))
 	if !got.Group || strings.Join(got.Targets, " ") != "info@example.test binh@example.test" {
 		t.Errorf("group %+v", got)
 	}
-	c.bad(exitFailed, "is no target", "", "group", "set", "team@example.test", "--remove", "an@example.test")
+	c.bad(exitFailed, "not one of the targets", "", "group", "set", "team@example.test", "--remove", "an@example.test")
 	c.good("", "alias", "set", "info@example.test", "--description", "")
 	if out := c.good("", "alias", "list"); out != "ADDRESS            TARGETS          DESCRIPTION\ninfo@example.test  an@example.test\n" {
 		t.Errorf("list:\n%s", out)
@@ -233,14 +233,19 @@ func (c commandLine) settings() {
 		t.Errorf("show %+v", got)
 	}
 	c.bad(exitFailed, `did you mean "account.quota_bytes"?`, "", "set", "account.quota_byte", "1MiB")
-	c.bad(exitFailed, "is no size: write a whole number with its unit", "", "set", "account.quota_bytes", "much")
+	c.bad(exitFailed, "is not a valid size: use a whole number with its unit", "", "set", "account.quota_bytes", "much")
 	c.bad(exitFailed, "out of range: choose 100 to 10000", "", "set", "smtp.max_recipients", "1")
 	c.bad(exitUsage, "--reset takes a setting name", "", "set", "--reset")
 	c.good("", "set", "account.quota_bytes", "--reset")
-	if out := c.good("", "set", "delivery.plus_separator", ""); out != "delivery.plus_separator = \"\"\n" {
+	if out := c.good("", "set", "delivery.plus_separator", ""); out != "delivery.recipient_delimiter = \"\"\n" {
 		t.Errorf("set to nothing: %q", out)
 	}
+	hasAll(t, c.good("", "set", "delivery.plus_separator"), " delivery.recipient_delimiter\nalias: ", " delivery.plus_separator\n")
+	if got := as[admin.Setting](t, c.good("", "set", "delivery.recipient_delimiter", "--json")); got.Name != "delivery.plus_separator" || !got.Set {
+		t.Errorf("JSON of a setting with an alias: %+v", got)
+	}
 	c.good("", "set", "delivery.plus_separator", "--reset")
+	hasAll(t, c.good("", "set", "checks.absence"), " filtering.on_failure\n", " defer\n")
 	if out := c.good("", "set"); !strings.HasPrefix(out, "NAME ") || !strings.Contains(out, "\naccount.quota_bytes ") {
 		t.Errorf("table:\n%s", out)
 	}
@@ -258,7 +263,7 @@ func (c commandLine) logLevel(d *devCluster) {
 	}
 	c.bad(exitFailed, "choose debug, info, warn or error", "", "admin", "log-level", "loud")
 	c.good("", "admin", "log-level", "info")
-	if raw, err := os.ReadFile(filepath.Join(d.dir, "n1", "log")); err != nil || !bytes.Contains(raw, []byte("the log level was changed")) {
+	if raw, err := os.ReadFile(filepath.Join(d.dir, "n1", "log")); err != nil || !bytes.Contains(raw, []byte("changed the log level")) {
 		t.Errorf("the change is not in the log: %v", err)
 	}
 }

@@ -324,7 +324,7 @@ func TestRottenLogOrStateIsNeverServed(t *testing.T) {
 				h.verify()
 			} else {
 				t.Logf("the node refuses: %s", lastLine(text))
-				if !strings.Contains(text, "damaged") && !strings.Contains(text, "corrupt") && !strings.Contains(text, "lost") && !strings.Contains(text, "replace") && !strings.Contains(text, "anew") {
+				if !strings.Contains(text, "damaged") && !strings.Contains(text, "corrupt") && !strings.Contains(text, "lost") && !strings.Contains(text, "replace") {
 					t.Errorf("the node does not say what is wrong:\n%s", text)
 				}
 				if strings.Contains(text, "panic") || strings.Contains(text, "goroutine ") {
@@ -374,7 +374,7 @@ func TestLostFolderIsRefusedAndTheNodeReplaced(t *testing.T) {
 			}
 		})
 		h.victim.start()
-		if text := h.ended("without " + folder); !strings.Contains(text, "(quorumail node replace ") {
+		if text := h.ended("without " + folder); !strings.Contains(text, "\"quorumail node replace ") {
 			t.Errorf("without %s the node says:\n%s", folder, text)
 		}
 		h.change(func(dir string) {

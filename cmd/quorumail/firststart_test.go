@@ -33,7 +33,7 @@ func TestLostDiskAndTokensThatAreNotUsed(t *testing.T) {
 	other.kill()
 	token := c.command(0, "invite")
 	t.Run("a token of another cluster", func(t *testing.T) {
-		other.ends("is of another cluster", "--join", token)
+		other.ends("is for a different cluster", "--join", token)
 	})
 	if err := os.RemoveAll(other.dir); err != nil {
 		t.Fatal(err)
@@ -45,7 +45,7 @@ func TestLostDiskAndTokensThatAreNotUsed(t *testing.T) {
 	other.start("--join", token) // as its service file says for ever
 	c.until("it is back", func() bool { _, alive, ready, _ := c.member(0, "n2"); return alive && ready })
 	other.kill()
-	if said := other.out.String(); !strings.Contains(said, "the token of --join is not needed") {
+	if said := other.out.String(); !strings.Contains(said, "ignoring the --join token") {
 		t.Errorf("it says nothing of the token:\n%s", said)
 	}
 }

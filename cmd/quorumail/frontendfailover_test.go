@@ -160,7 +160,7 @@ func TestFrontEndFollowsItsCluster(t *testing.T) {
 	c.command(0, "cluster", "rotate-ca")
 	n4 := c.newLone("n4")
 	n4.start("--join", c.command(0, "invite"))
-	c.until("status tells of it", func() bool { return c.warnsOf(0, "nothing is heard of the front end f1") })
+	c.until("status tells of it", func() bool { return c.warnsOf(0, "the front end f1 is not responding") })
 	c.until("status tells that no mail comes in", func() bool { return c.warnsOf(0, "no front end is ready") })
 	f.start()
 	f.reaches(4)
@@ -169,9 +169,9 @@ func TestFrontEndFollowsItsCluster(t *testing.T) {
 	// It is thrown away, and "join" sets up another of its name.
 	f.kill()
 	m := newBareMachine(t, "f1", loopback(t)+":5353")
-	m.says(t, 0, "keeps no mail", "join", "--offline", c.command(0, "invite", "--frontend"))
+	m.says(t, 0, "stores no mail", "join", "--offline", c.command(0, "invite", "--frontend"))
 	m.says(t, 0, "f1 is a front end; ready", "status")
-	m.says(t, 1, "Run this at a store node", "account", "list")
+	m.says(t, 1, "Run this command on a store node", "account", "list")
 	c.until("only the new one is known", func() bool {
 		s, _ := c.statusOf(1)
 		return len(s.FrontEnds) == 1 && s.FrontEnds[0].Ready && s.FrontEnds[0].Hostname == "f1.example.org"

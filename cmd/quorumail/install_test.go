@@ -43,7 +43,7 @@ func (s *installStory) invite(t *testing.T, flags ...string) string {
 
 func (s *installStory) found(t *testing.T) {
 	s.a.cutOff(t, func() bool { return s.a.holds("node.json") }, s.readme["init"]...)
-	s.founded = as[installed](t, s.a.says(t, 0, "Two more must join", append(s.readme["init"], "--json")...))
+	s.founded = as[installed](t, s.a.says(t, 0, "Two more nodes must join", append(s.readme["init"], "--json")...))
 	if f := s.founded; f.Site == nil || len(f.Invites) != 2 || f.PID != s.a.pid() || f.CanLose != 0 {
 		t.Fatalf("%+v", f)
 	}
@@ -53,27 +53,27 @@ func (s *installStory) found(t *testing.T) {
 	}
 	login(t, s.a.ip+":1143", dev.Account{Address: account.Address, Password: account.Password})
 	s.a.says(t, 0, `"site":true`, "role", "list", "--json")
-	s.a.says(t, 1, "set up already", "init", "other@example.net")
-	s.a.says(t, 1, "change the file, or leave the flag out", "init", account.Address, "--name", "z")
-	s.a.says(t, 1, "running already", "serve")
+	s.a.says(t, 1, "already set up", "init", "other@example.net")
+	s.a.says(t, 1, "change the file or omit the flag", "init", account.Address, "--name", "z")
+	s.a.says(t, 1, "already running", "serve")
 }
 
 // refusals use the token with which b joins later.
 func (s *installStory) refusals(t *testing.T) {
 	token := s.founded.Invites[0]
 	foreign := reworked(t, token, func(i *invite) { i.Pin = strings.Repeat("ab", 32) })
-	s.b.says(t, 1, "no invite token", "join", token[:40])
+	s.b.says(t, 1, "not a valid join token", "join", token[:40])
 	s.b.says(t, 1, "unknown, used or expired", "join", reworked(t, token, func(i *invite) { i.Secret = "wrong" }))
-	s.b.says(t, 1, "not the cluster that the invite names", "join", foreign)
+	s.b.says(t, 1, "not the cluster that issued the join token", "join", foreign)
 	s.a.says(t, 1, "of another cluster", "join", foreign)
-	s.b.says(t, 1, "the name A is that of the node at", "join", token, "--name", "A")
-	s.b.says(t, 1, "Make room", "join", token, "--set", "limits.min_free_disk=900000GiB")
+	s.b.says(t, 1, "the name A belongs to the node at", "join", token, "--name", "A")
+	s.b.says(t, 1, "Free up space", "join", token, "--set", "limits.min_free_disk=900000GiB")
 	s.b.says(t, 1, "systemd cannot run the node", "join", token, "--start", "systemd")
 	if host, _ := os.Hostname(); !strings.Contains(host, ".") {
 		s.b.says(t, 1, "this machine, "+strings.ToLower(host)+".", "join", token, "--name", "a", "--hostname", "")
 	}
 	s.b.occupy(t)
-	s.b.says(t, 1, "taken by another program", "join", token)
+	s.b.says(t, 1, "in use by another process", "join", token)
 	if left, _ := os.ReadDir(filepath.Dir(s.b.config)); len(left) > 0 {
 		t.Errorf("refusals have left %v", left)
 	}
@@ -108,7 +108,7 @@ func (s *installStory) expired(t *testing.T) {
 		t.Skip("takes a minute: set QUORUMAIL_SOAK=1")
 	}
 	token := s.invite(t, "--minutes", "1")
-	s.b.says(t, 1, "the name a is", "join", token, "--name", "a") // which keeps it from joining meanwhile
+	s.b.says(t, 1, "the name a belongs to", "join", token, "--name", "a") // which keeps it from joining meanwhile
 	await(t, "the invite's end", func() bool {
 		time.Sleep(5 * time.Second) // between two looks
 		out, _ := s.b.command("join", token, "--name", "a").CombinedOutput()
@@ -147,9 +147,9 @@ func (s *installStory) fullDisk(t *testing.T) {
 	if err := copyFolder(faultfs.Content(back), s.c.data); err != nil {
 		t.Fatal(err)
 	}
-	s.c.says(t, 1, "has begun to join", s.readme["init"]...)
+	s.c.says(t, 1, "has started to join", s.readme["init"]...)
 	s.c.occupy(t)
-	s.c.says(t, 1, "taken by another program", "serve", "--join", s.founded.Invites[1])
+	s.c.says(t, 1, "in use by another process", "serve", "--join", s.founded.Invites[1])
 	if st := as[admin.Status](t, s.a.says(t, 0, "", "status", "--json")); len(st.Members) != 1 {
 		t.Errorf("it became a member: %+v", st.Members)
 	}
@@ -163,7 +163,7 @@ func (s *installStory) twoAtOnce(t *testing.T) {
 		wg.Go(func() { m.says(t, 0, "100%", args...) })
 	}
 	wg.Wait()
-	s.c.says(t, 0, "\nYou can now lose any ONE machine without losing mail.\n", "join", s.founded.Invites[1])
+	s.c.says(t, 0, "\nThe cluster can now tolerate 1 node failure without losing mail.\n", "join", s.founded.Invites[1])
 	s.d.says(t, 1, "unknown, used or expired", "join", s.founded.Invites[1])
 	s.c.says(t, 0, "", "drain")
 	s.c.says(t, 1, "quorumail undrain", "join", s.founded.Invites[1])
@@ -188,7 +188,7 @@ func (s *installStory) fourth(t *testing.T) {
 		t.Errorf("%+v", r.Outcome)
 	}
 	// The next is warned before it joins.
-	newBareMachine(t, "a", routetest.Serve(t, routetest.New())).says(t, 1, "c is down and still counts", "join", s.invite(t), "--name", "e", "--set", "limits.min_free_disk=900000GiB")
+	newBareMachine(t, "a", routetest.Serve(t, routetest.New())).says(t, 1, "c is down but still counts", "join", s.invite(t), "--name", "e", "--set", "limits.min_free_disk=900000GiB")
 	s.a.says(t, 0, "", "node", "remove", "c")
 	s.c.says(t, 1, "was removed", "join", s.invite(t))
 }
@@ -208,7 +208,7 @@ func (s *installStory) watchdog(t *testing.T) {
 	for range 5 {
 		systemd.hear("WATCHDOG=1\nSTATUS=not serving")
 	}
-	s.a.says(t, exitTryAgain, "goes on by itself", append(s.readme["init"], "--wait", "1s")...)
+	s.a.says(t, exitTryAgain, "continues in the background", append(s.readme["init"], "--wait", "1s")...)
 	_ = cmd.Process.Signal(syscall.SIGTERM)
 	systemd.hear("STOPPING=1")
 	s.a.kill(t)
@@ -223,7 +223,7 @@ func (s *installStory) lostDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.b.says(t, 1, "the name a is that of", "serve")
+	s.b.says(t, 1, "the name a belongs to", "serve")
 	if err := os.RemoveAll(s.a.data); err != nil {
 		t.Fatal(err)
 	}
@@ -241,8 +241,8 @@ func TestInstallNamesMistakesInItsFlags(t *testing.T) {
 		"--start=later":           {exitUsage, "use auto"},
 		"--address=mail":          {exitUsage, "an IP address"},
 		"--set=listeners.smpt=":   {exitFailed, "unknown key"},
-		"--set=delivery.port=any": {exitFailed, "must be"},
-		"--name=a b":              {exitFailed, "no name of a node"},
+		"--set=delivery.port=any": {exitFailed, "expected a whole number"},
+		"--name=a b":              {exitFailed, "not a valid node name"},
 	} {
 		c.bad(want.exit, want.text, "", "init", "postmaster@example.org", "--offline", flag)
 	}

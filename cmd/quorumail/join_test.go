@@ -176,13 +176,13 @@ func TestInvites(t *testing.T) {
 	token := c.command(0, "invite")
 	n := c.newLone("n2")
 	t.Run("damaged", func(t *testing.T) {
-		n.refused("rubbish", "no invite token")
-		n.refused(token[:len(token)-7]+"???", "no invite token")
+		n.refused("rubbish", "not a valid join token")
+		n.refused(token[:len(token)-7]+"???", "not a valid join token")
 		n.refused(reworked(t, token, func(i *invite) { i.Pin = i.Pin[2:] }), "damaged")
-		n.refused(reworked(t, token, func(i *invite) { i.Addresses = nil }), "no invite token")
+		n.refused(reworked(t, token, func(i *invite) { i.Addresses = nil }), "not a valid join token")
 	})
 	t.Run("of another cluster", func(t *testing.T) {
-		n.refused(reworked(t, token, func(i *invite) { i.Pin = strings.Repeat("ab", 32) }), "not the cluster that the invite names")
+		n.refused(reworked(t, token, func(i *invite) { i.Pin = strings.Repeat("ab", 32) }), "not the cluster that issued the join token")
 	})
 	t.Run("with a guessed secret", func(t *testing.T) {
 		n.refused(reworked(t, token, func(i *invite) { i.Secret = "guess" }), "unknown, used or expired")
@@ -272,7 +272,7 @@ func TestStrangersWriteNoLog(t *testing.T) {
 		switch res := ask(fmt.Sprint("guess ", k), "127.0.0.1:1"); {
 		case res.Final && strings.Contains(res.Error, "unknown, used or expired"):
 			denied++
-		case !res.Final && strings.HasPrefix(res.Error, "too many nodes tried to join"):
+		case !res.Final && strings.HasPrefix(res.Error, "too many attempts to join"):
 			unheard++
 		default:
 			t.Fatalf("a stranger hears %+v", res)

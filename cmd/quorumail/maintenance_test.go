@@ -57,7 +57,7 @@ func TestDrainedNodeRestsButVotes(t *testing.T) {
 	drain.Wait()
 	mentions(t, c.command(at, "drain", "--json"), `"done":true`, `"queue_left":0`, `"leads":false`)
 	mentions(t, c.fails(third, "drain"), "quorum would be lost", n.Name+" is drained")
-	mentions(t, c.command(third, "status"), "one machine may fail", "quorumail undrain "+n.Name)
+	mentions(t, c.command(third, "status"), "can tolerate 1 node failure", "quorumail undrain "+n.Name)
 	sink.setBusy("elsewhere.test", false)
 	c.command(other, "queue", "flush")
 	c.cameOnce(sink, []string{"waits"})
@@ -117,7 +117,7 @@ func TestUpgradeWaitsToBeFinished(t *testing.T) {
 		return string(out)
 	}
 	await(t, "the node has registered", func() bool { return strings.Contains(run("upgrade", "check", "--json"), admin.UpgradeReady) })
-	mentions(t, run("upgrade", "check"), "has format 2", "JMAP", "can go back")
+	mentions(t, run("upgrade", "check"), "has format 2", "JMAP", "can be downgraded")
 	mentions(t, run("status"), "quorumail upgrade finish")
 	mentions(t, run("share", "add", w.Account.Address+"/INBOX", "anyone", "read"), "quorumail upgrade finish")
 	for range 2 {

@@ -283,12 +283,12 @@ func TestMovingFromAnIMAPServer(t *testing.T) {
 		}
 		out, _, err := at(0).run("", "import", "imap", old.address(oldIMAPS), "--list", list, "--ca", old.ca, "--json")
 		reports := as[[]moving.Report](t, out)
-		if err == nil || len(reports) != 2 || reports[0].Imported != 1 || reports[0].Error != "" || !strings.Contains(reports[1].Error, "does not let an in") {
+		if err == nil || len(reports) != 2 || reports[0].Imported != 1 || reports[0].Error != "" || !strings.Contains(reports[1].Error, "rejected the login of an") {
 			t.Errorf("%v, %+v", err, reports)
 		}
 	})
 	t.Run("refused", func(t *testing.T) {
-		at(0).bad(exitFailed, "name its file with --ca", "x\n", "import", "imap", old.address(oldIMAPS), an.Address, "--password-stdin")
+		at(0).bad(exitFailed, "give its file with --ca", "x\n", "import", "imap", old.address(oldIMAPS), an.Address, "--password-stdin")
 		at(0).bad(exitFailed, "quorumail account add nobody@example.test", oldSecret+"\n", "import", "imap", old.address(oldIMAPS), "nobody@example.test", "--user", "an", "--password-stdin", "--ca", old.ca)
 	})
 	moved := shownMail(t, loginUTF8(t, c.Nodes[0].IMAP, an), sameNames)

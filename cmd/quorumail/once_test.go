@@ -133,7 +133,7 @@ func TestMailGoesOnceWithoutGossip(t *testing.T) {
 	c.until("status says what is shut", func() bool {
 		st, ok := c.statusOf(0)
 		return ok && slices.ContainsFunc(st.Warnings, func(w string) bool {
-			return strings.Contains(w, "gossip between n1 and n2 is shut off") && strings.Contains(w, address) && strings.Contains(w, "TCP and UDP")
+			return strings.Contains(w, "gossip between n1 and n2 is blocked") && strings.Contains(w, address) && strings.Contains(w, "TCP and UDP")
 		})
 	})
 	s.slow(5 * time.Second) // longer than it takes to hold a node for dead

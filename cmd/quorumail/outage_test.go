@@ -51,7 +51,7 @@ func (s *checkedSite) set(name, value string) {
 	s.t.Helper()
 	await(s.t, name+" is not taken", func() bool {
 		_, _, err := s.commandLine.run("", "set", name, value)
-		if err != nil && !strings.Contains(err.Error(), "no answer within") { // programs listen before they are ready
+		if err != nil && !strings.Contains(err.Error(), "no response within") { // programs listen before they are ready
 			s.t.Fatal(err)
 		}
 		return err == nil
@@ -108,7 +108,9 @@ func (s *checkedSite) during(bad string, f func()) {
 	f()
 }
 
-func putOff(err error) bool { return err != nil && strings.Contains(err.Error(), "cannot be checked") }
+func putOff(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "temporarily unavailable")
+}
 
 // outages has a checker, without which nothing may pass, die, hang and come back while mail flows. It returns what INBOX has then.
 func (s *checkedSite) outages(p *checker, bad string) []string {
@@ -168,7 +170,7 @@ func TestOutagesOfClamd(t *testing.T) {
 	p.start()
 	s.set("checks.clamd", p.address())
 	s.bad(exitFailed, "no milter but a clamd, which belongs in checks.clamd", "", "set", "checks.milters", "av="+p.address())
-	s.bad(exitFailed, `no checker is called "clamav"`, "", "set", "checks.absence", "put-off, clamav=hold")
+	s.bad(exitFailed, `no scanner is named "clamav"`, "", "set", "checks.absence", "put-off, clamav=hold")
 	s.good("", "policy", "add", "--action", "allow", "--sender", "x@example.net") // which exempts nobody from this check
 	onlyGood(t, s.outages(p, evil), "")
 
@@ -183,7 +185,7 @@ func TestOutagesOfClamd(t *testing.T) {
 	await(t, "a dead node has a doctor", func() bool { _, _, err := s.at(2).run("", "doctor"); return exitCode(err) == exitTryAgain })
 	out, _, _ := s.commandLine.run("", "doctor", "--json")
 	d := as[admin.Diagnosis](t, out)
-	if len(d.Examined) != 2 || strings.Count(out, "asks it at "+p.address()) != 2 || !strings.Contains(out, "quorumail node address "+s.Nodes[2].Name) {
+	if len(d.Examined) != 2 || strings.Count(out, "connects to "+p.address()) != 2 || !strings.Contains(out, "quorumail node address "+s.Nodes[2].Name) {
 		t.Errorf("a node and a checker are dead, and the doctor says %s", out)
 	}
 }
@@ -194,7 +196,7 @@ func TestMailWhileClamdIsAway(t *testing.T) {
 	s.good("", "set", "checks.clamd", p.address(), "--force")
 	warns := func() bool {
 		time.Sleep(100 * time.Millisecond) // between two looks: a status is not cheap
-		return strings.Contains(s.good("", "status"), "clamd has not answered")
+		return strings.Contains(s.good("", "status"), "clamd has not responded")
 	}
 	await(t, "its death is not noticed without mail", warns)
 	s.set("checks.absence", "let-through")
@@ -209,7 +211,7 @@ func TestMailWhileClamdIsAway(t *testing.T) {
 	if err := submit(s.Nodes[0], binh, []string{s.an.Address}, "From: "+binh.Address+"\nSubject: his\n\n"+evil+"\n"); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "the user's message is not put off", func() bool { return len(s.waiting(admin.QueueFilter{Reason: "could not be made"})) == 1 })
+	await(t, "the user's message is not put off", func() bool { return len(s.waiting(admin.QueueFilter{Reason: "filtering failed"})) == 1 })
 	p.start()
 	await(t, "its return is not noticed without mail", func() bool { return !warns() })
 	s.good("", "queue", "release", "--reason", "did not answer", "--yes")

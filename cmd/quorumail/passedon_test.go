@@ -36,7 +36,7 @@ func TestStrangersMailIsPassedOnAndItsBounceFindsHim(t *testing.T) {
 	if got := from("author@stranger.test", "m2"); got != "" {
 		t.Errorf("the bounce goes on as from %s", got)
 	}
-	if err := deliver(c.Nodes[2].SMTP, "", strings.Replace(back, "Author", "victim", 1), message("m3")); err == nil || !strings.Contains(err.Error(), "was not made here") {
+	if err := deliver(c.Nodes[2].SMTP, "", strings.Replace(back, "Author", "victim", 1), message("m3")); err == nil || !strings.Contains(err.Error(), "Invalid SRS return address") {
 		t.Errorf("a forged one is answered %v", err)
 	}
 	c.at(t, 0).good("", "set", "delivery.srs", "no")

@@ -21,9 +21,9 @@ func TestPolicyRules(t *testing.T) {
 	}
 	c.good("", "policy", "add", "--id", "bonus", "--action", "hold", "--header", "Subject", "--contains", "tiền thưởng", "--direction", "in", "--note", "spam of the week")
 	c.good("", "policy", "add", "--id", "friend", "--action", "allow", "--sender", "*@friend.test", "--position", "1")
-	c.bad(exitFailed, "bad rule: client \"192.0.2.0/99\"", "", "policy", "add", "--action", "block", "--client", "192.0.2.0/99")
-	c.bad(exitFailed, "a note is one line", "", "policy", "add", "--action", "block", "--client", "192.0.2.0/24", "--note", "a\nb")
-	c.bad(exitFailed, "expected allow, block, hold, tag or defer", "", "policy", "add", "--action", "burn", "--sender", "x@y.test")
+	c.bad(exitFailed, "invalid rule: invalid client \"192.0.2.0/99\"", "", "policy", "add", "--action", "block", "--client", "192.0.2.0/99")
+	c.bad(exitFailed, "the note must be one line", "", "policy", "add", "--action", "block", "--client", "192.0.2.0/24", "--note", "a\nb")
+	c.bad(exitFailed, "use allow, block, hold, tag or defer", "", "policy", "add", "--action", "burn", "--sender", "x@y.test")
 	c.bad(exitFailed, "policy set", "", "policy", "add", "--id", "bonus", "--action", "block", "--sender", "x@y.test")
 	c.bad(exitUsage, "needs a matching --contains", "", "policy", "add", "--action", "block", "--header", "Subject")
 	c.bad(exitUsage, "a rule needs --action", "", "policy", "add", "--action", "block")
@@ -121,10 +121,10 @@ func TestPolicyTestSaysWhatWouldHappen(t *testing.T) {
 		t.Errorf("nothing is put on top of what is refused:\n%s", out)
 	}
 	c.bad(exitUsage, "is a directory", "", "policy", "test", t.TempDir())
-	c.bad(exitUsage, "standard input has no message", "", "policy", "test", "-")
-	c.bad(exitUsage, "write 192.0.2.7", bonusMail, "policy", "test", "-", "--client", "192.0.2")
+	c.bad(exitUsage, "standard input is empty", "", "policy", "test", "-")
+	c.bad(exitUsage, "such as 192.0.2.7", bonusMail, "policy", "test", "-", "--client", "192.0.2")
 	c.bad(exitFailed, "no such file", "", "policy", "test", filepath.Join(t.TempDir(), "none.eml"))
-	c.bad(exitUsage, "in or out", bonusMail, "policy", "test", "-", "--direction", "up")
+	c.bad(exitUsage, `"in" or "out"`, bonusMail, "policy", "test", "-", "--direction", "up")
 }
 
 // Messages are saved by all kinds of editors and mail programs.
@@ -163,13 +163,13 @@ func TestPolicyTestReadsSavedMessages(t *testing.T) {
 		}
 	}
 	for _, raw := range []string{"%PDF-1.4\n1 0 obj", "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1" + strings.Repeat("\x00", 100), "Dear all,\n\nhello", "\xff\xfe\x00\x00F\x00\x00\x00r\x00\x00\x00", "\n\x89PNG\r\n\x1a\n\x00\x00\x00\rIHDR"} {
-		c.bad(exitUsage, "standard input is no message: it does not begin with header fields", raw, "policy", "test", "-")
+		c.bad(exitUsage, "standard input is not an email message: it does not begin with header fields", raw, "policy", "test", "-")
 	}
 	empty := filepath.Join(t.TempDir(), "empty.eml")
 	if err := os.WriteFile(empty, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c.bad(exitUsage, "has no message", "", "policy", "test", empty)
+	c.bad(exitUsage, "is empty", "", "policy", "test", empty)
 }
 
 // A pipe with a name, as a shell makes of <(zcat letter.gz), can be read only once.
@@ -224,10 +224,10 @@ func TestRoutes(t *testing.T) {
 	if got, err := c.secrets.Open("route/*", records[0].Password); err != nil || string(got) != "the smarthost's secret" {
 		t.Errorf("opened it is %q (%v)", got, err)
 	}
-	c.bad(exitFailed, "without TLS", "x\n", "route", "set", "b.test", "--smarthost", "mail.isp.test", "--tls", "none", "--user", "site", "--password-stdin")
-	c.bad(exitFailed, "is of this site", "", "route", "set", "example.test", "--discard")
-	c.bad(exitFailed, "no codes", "", "route", "set", "b.test", "--reject", "550 5.7.1 go away")
-	c.bad(exitFailed, "write example.org", "", "route", "set", "b c", "--discard")
+	c.bad(exitFailed, "could be sent unencrypted", "x\n", "route", "set", "b.test", "--smarthost", "mail.isp.test", "--tls", "none", "--user", "site", "--password-stdin")
+	c.bad(exitFailed, "is a local domain", "", "route", "set", "example.test", "--discard")
+	c.bad(exitFailed, "must not begin with a status code", "", "route", "set", "b.test", "--reject", "550 5.7.1 go away")
+	c.bad(exitFailed, "use example.org", "", "route", "set", "b c", "--discard")
 	c.bad(exitFailed, "TLS", "", "route", "set", "b.test", "--mx", "--tls", "maybe")
 	c.bad(exitUsage, "give exactly one of", "", "route", "set", "b.test", "--mx", "--discard")
 	c.bad(exitUsage, "requires --user", "x\n", "route", "set", "b.test", "--mx", "--password-stdin")

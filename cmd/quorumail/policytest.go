@@ -77,7 +77,7 @@ func testMessage(cmd *cobra.Command, file string) (*filter.Message, error) {
 	direction, _ := f.GetString("direction")
 	m, err := ruletrial.Envelope(admin.RuleTrial{Client: client, From: from, To: to, Direction: direction})
 	if err != nil {
-		return nil, usageError{fmt.Errorf("--%w", err)}
+		return nil, usageError{err}
 	}
 	m.Open, err = opener(cmd.InOrStdin(), file)
 	return m, err

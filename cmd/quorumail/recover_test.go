@@ -61,13 +61,13 @@ func (l *lone) recover() {
 		switch {
 		case err == nil && !strings.Contains(string(out), afterRecovery):
 			l.t.Fatalf("recover does not say what is left to do:\n%s", out)
-		case err == nil, strings.Contains(string(out), "the only one of its cluster"): // it was killed when all was done
+		case err == nil, strings.Contains(string(out), "the only node of its cluster"): // it was killed when all was done
 			return
 		case !killed:
 			l.t.Fatalf("recover: %v\n%s", err, out)
 		}
 		if _, err := os.Stat(filepath.Join(l.dir, "recovering.json")); err == nil {
-			l.ends("was cut off")
+			l.ends("was interrupted")
 		}
 	}
 }
@@ -91,7 +91,7 @@ func TestOneNodeOfThreeIsRecovered(t *testing.T) {
 	c := startCluster(t, 3, 0)
 	c.fill(t, 2, 12)
 	want := fetchAll(t, login(t, c.Nodes[2].IMAP, c.Accounts[0]))
-	if said := c.fails(2, "recover", "--yes"); !strings.Contains(said, "runs: stop it first") {
+	if said := c.fails(2, "recover", "--yes"); !strings.Contains(said, "is running: stop it first") {
 		t.Errorf("while the node runs: %s", said)
 	}
 	c.until("the third node has applied everything", func() bool {
@@ -101,7 +101,7 @@ func TestOneNodeOfThreeIsRecovered(t *testing.T) {
 	})
 	c.kill(2)
 	c.until("the killed node is gone", func() bool { return !strings.Contains(c.fails(2, "recover"), "stop it first") })
-	if said := c.fails(2, "recover", "--yes"); !strings.Contains(said, "answers at") {
+	if said := c.fails(2, "recover", "--yes"); !strings.Contains(said, "is running at") {
 		t.Errorf("while the others live: %s", said)
 	}
 	c.kill(0)

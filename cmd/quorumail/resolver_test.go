@@ -50,7 +50,7 @@ func TestNodeResolvesForTheOffice(t *testing.T) {
 	c.command(0, "dns", "record", "add", "out.office.test", "CNAME", "www.world.test.")
 	answers("192.0.2.1", "nas.office.test")
 	answers("status: REFUSED", "www.world.test")
-	if said := c.fails(0, "set", "resolver.networks", "0.0.0.0/0"); !strings.Contains(said, "open the resolver to strangers") {
+	if said := c.fails(0, "set", "resolver.networks", "0.0.0.0/0"); !strings.Contains(said, "an open resolver") {
 		t.Errorf("an open resolver: %s", said)
 	}
 
@@ -68,5 +68,5 @@ func TestNodeResolvesForTheOffice(t *testing.T) {
 
 	forwardsTo.Store(&c.Nodes[0].DNS)
 	c.command(0, "set", "resolver.networks", "127.0.0.0/8")
-	c.until("status names the loop", func() bool { return c.warnsOf(0, router+", which sends the questions back") })
+	c.until("status names the loop", func() bool { return c.warnsOf(0, router+", which sends them back") })
 }

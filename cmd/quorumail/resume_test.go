@@ -25,7 +25,7 @@ func TestAStolenAccountIsStoppedAtAllNodes(t *testing.T) {
 	}
 	stopped := func() bool {
 		s.caughtUp()
-		return strings.Contains(s.at(1).good("", "status"), "sending is stopped for "+s.an.Address)
+		return strings.Contains(s.at(1).good("", "status"), "sending has been blocked for "+s.an.Address)
 	}
 	arrived := func(n int, sent ...error) {
 		t.Helper()
@@ -41,7 +41,7 @@ func TestAStolenAccountIsStoppedAtAllNodes(t *testing.T) {
 	}
 	arrived(0, send(0, "one", "a@far.test"), send(1, "two", "a@far.test"), send(2, "three", "a@far.test"))
 	for _, a := range []dev.Account{s.an, postmaster} {
-		if box := inbox(t, s.Nodes[0], a); countOf(box, "Sending is stopped for") != 1 || countOf(box, "T=C3=A0i kho=E1=BA=A3n") != 1 {
+		if box := inbox(t, s.Nodes[0], a); countOf(box, "Sending is blocked for") != 1 || countOf(box, "T=C3=A0i kho=E1=BA=A3n") != 1 {
 			t.Errorf("%s has %q", a.Address, box)
 		}
 	}

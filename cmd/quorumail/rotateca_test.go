@@ -58,16 +58,16 @@ func (c *devCluster) rotateAcrossAKill() {
 		c.t.Fatalf("it begins with %+v (%v)", certs, err)
 	}
 	c.kill(dead)
-	c.until("status tells of the wait", func() bool { return c.warnsOf(other, "CA waits for "+name) })
+	c.until("status tells of the wait", func() bool { return c.warnsOf(other, "CA rotation is waiting for "+name) })
 	if out := c.fails(other, "cluster", "rotate-ca", "--wait", "1s"); !strings.Contains(out, "waiting for "+name) {
 		c.t.Errorf("rotate-ca says:\n%s", out)
 	}
-	c.until("the log tells of the dead node", func() bool { return strings.Contains(c.logOf(other), "a node does not answer") })
+	c.until("the log tells of the dead node", func() bool { return strings.Contains(c.logOf(other), "a node is unreachable") })
 	if log := c.logOf(c.leader()); strings.Count(log, "failed to heartbeat") > 1 {
 		c.t.Errorf("the leader repeats itself:\n%s", log)
 	}
 	c.restart(dead)
-	c.until("the log tells that it is back", func() bool { return strings.Contains(c.logOf(other), "a node answers again") })
+	c.until("the log tells that it is back", func() bool { return strings.Contains(c.logOf(other), "a node is reachable again") })
 	c.until("the rotation ends", func() bool {
 		return c.admin(other, "cluster.certificates", admin.Empty{}, &certs) == nil && certs.Rotations == 1
 	})

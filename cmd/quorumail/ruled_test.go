@@ -82,7 +82,7 @@ func TestRulesRunOnEveryWayIn(t *testing.T) {
 		t.Errorf("there left:\n%s", strings.Join(left, "\n"))
 	}
 	story := cli.good("", "trace", id)
-	for _, want := range []string{`own, line 2: filed into "Việc"`, "forwarded to ok@elsewhere.test", "a vacation notice to x@example.net, in message"} {
+	for _, want := range []string{`own, line 2: filed into "Việc"`, "forwarded to ok@elsewhere.test", "sent an auto-reply to x@example.net, in message"} {
 		if !strings.Contains(story, want) {
 			t.Errorf("the trace lacks %q:\n%s", want, story)
 		}
@@ -135,5 +135,5 @@ func TestRulesObeyThePolicyAndTellOfRefusals(t *testing.T) {
 	if left := s.all(); len(left) > 0 {
 		t.Fatalf("mail left for %v", left[0].to)
 	}
-	await(t, "a letter about each", func() bool { return c.inFolder(t, 0, 0, "INBOX", "could not be sent") == 2 })
+	await(t, "a letter about each", func() bool { return c.inFolder(t, 0, 0, "INBOX", "could not send a message") == 2 })
 }

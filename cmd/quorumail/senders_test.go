@@ -175,7 +175,7 @@ func TestForgedSendersAreFoundAndReported(t *testing.T) {
 	hasAll(t, string(inbox[0]), "spf=pass", "dkim=pass header.d=bank.test header.s=s1", "dmarc=pass", "iprev=pass")
 	hasAll(t, string(inbox[2]), "X-Spam-Level: gateway")
 	hasAll(t, string(inbox[1]), "arc=pass", "list.test vouches")
-	hasAll(t, c.command(0, "trace", "<4@bank.test>"), "dmarc fail (names a domain of this site without proof)")
+	hasAll(t, c.command(0, "trace", "<4@bank.test>"), "dmarc fail (unauthenticated use of a local domain)")
 
 	c.takeDown(1, syscall.SIGTERM) // it hands over its counts
 	hasAll(t, c.command(0, "reports", "send", "--json"), `"queued":2`)

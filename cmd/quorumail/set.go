@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -20,7 +21,7 @@ Write sizes as 50MiB or 1GiB, and durations as 30s, 5m, 12h or 7d.`,
   quorumail set account.quota_bytes
   quorumail set account.quota_bytes 5GiB
   quorumail set account.quota_bytes --reset
-  quorumail set delivery.plus_separator ""`,
+  quorumail set delivery.recipient_delimiter ""`,
 		RunE: runSet})
 	c.Flags().Bool("reset", false, "reset the setting to its default")
 	c.Flags().Bool("force", false, "change the setting even if a service that it names, such as a virus scanner, is unreachable")
@@ -45,6 +46,7 @@ func runSet(cmd *cobra.Command, args []string) error {
 		if wantsJSON(cmd) {
 			return printJSON(cmd.OutOrStdout(), s)
 		}
+		s = inStandardSpelling(s)
 		say(cmd, "%s = %s", s.Name, shown(s.Value))
 		return nil
 	}
@@ -61,13 +63,28 @@ func runSet(cmd *cobra.Command, args []string) error {
 	}
 	var rows [][]string
 	for _, s := range list {
+		s = inStandardSpelling(s)
 		rows = append(rows, []string{s.Name, shown(s.Value), shown(s.Default), s.Type, s.Doc})
 	}
+	slices.SortFunc(rows, slices.Compare)
 	return show(cmd, list, "NAME VALUE DEFAULT UNIT DESCRIPTION", rows)
 }
 
-func showSetting(cmd *cobra.Command, s admin.Setting) error {
-	return showFields(cmd, s, [][]string{{"name", s.Name}, {"value", shown(s.Value)}, {"default", shown(s.Default)}, {"unit", s.Type}, {"range", s.Range}, {"description", s.Doc}})
+// inStandardSpelling returns a setting as tables show it. JSON output keeps the stored spelling.
+func inStandardSpelling(s admin.Setting) admin.Setting {
+	if s.StandardName != "" { // Older nodes send only the stored spelling.
+		s.Name, s.Value, s.Default = s.StandardName, s.StandardValue, s.StandardDefault
+		s.Type, s.Range = s.StandardType, s.StandardRange
+	}
+	return s
+}
+
+func showSetting(cmd *cobra.Command, stored admin.Setting) error {
+	s, alias := inStandardSpelling(stored), ""
+	if s.Name != stored.Name {
+		alias = stored.Name
+	}
+	return showFields(cmd, stored, [][]string{{"name", s.Name}, {"alias", alias}, {"value", shown(s.Value)}, {"default", shown(s.Default)}, {"unit", s.Type}, {"range", s.Range}, {"description", s.Doc}})
 }
 
 // shown makes an empty value visible.

@@ -60,7 +60,7 @@ func (c commandLine) vacationAndForwarding(d *devCluster) {
 	c.good("", "set", "site.time_zone", "Asia/Ho_Chi_Minh")
 	c.bad(exitUsage, "invalid date", "", "vacation", "set", ruledAccount, "--until", "1/2/2099")
 	c.bad(exitFailed, "over already", "", "vacation", "set", ruledAccount, "--until", "2020-01-02")
-	c.bad(exitFailed, "not of the site", "", "forward", "set", "site", "an@example.test")
+	c.bad(exitFailed, "not for the site", "", "forward", "set", "site", "an@example.test")
 	c.good("", "vacation", "set", ruledAccount, "--text-file", c.fromNotepad("Nghỉ Tết\n"), "--until", "2099-02-28")
 	c.good("", "vacation", "set", ruledAccount, "--subject", "Vắng")
 	if v := as[[1]admin.Vacation](t, c.good("", "vacation", "list", "--json"))[0]; v.Text != "Nghỉ Tết\n" || !v.Until.Equal(time.Date(2099, 2, 28, 17, 0, 0, 0, time.UTC)) {
@@ -68,12 +68,12 @@ func (c commandLine) vacationAndForwarding(d *devCluster) {
 	}
 	for range 2 {
 		c.good("", "forward", "set", ruledAccount, "an@example.test")
-		hasAll(t, c.tryRules(), "filed into", "a vacation notice to hoa@far.test", "forwarded to an@example.test")
+		hasAll(t, c.tryRules(), "filed into", "sent an auto-reply to hoa@far.test", "forwarded to an@example.test")
 	}
 	if got := inbox(t, d.Nodes[0], devAccount(ruledAccount, "a good password")); len(got) != 1 || countOf(got, `"an@example.test"`) != 1 {
 		t.Errorf("the owner was not told once: %v", got)
 	}
-	hasAll(t, c.tryRules("--spam"), "no vacation notice", "not forwarded")
+	hasAll(t, c.tryRules("--spam"), "no auto-reply", "not forwarded")
 	c.good("", "forward", "off", ruledAccount)
 	c.good("", "vacation", "off", ruledAccount)
 	hasAll(t, c.good("", "vacation", "show", ruledAccount), "off", "Vắng", "Nghỉ Tết")

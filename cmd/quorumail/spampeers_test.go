@@ -51,12 +51,12 @@ func othersAreTaught(t *testing.T, c *devCluster, worker, controller string) {
 	c.command(0, "set", "checks.spamd", spamd.address(), "--force")
 	appendSamples(t, c, an, "INBOX", append(spamtest.Messages(t)[50:52], spamtest.Message{Raw: letterTo(an, "short", "ok")})) // rspamd declines the last
 	moveEverything(t, c, an, "INBOX", "Junk")
-	await(t, "a warning that spamd is away", func() bool { return c.warnsOf(0, "spamd at "+spamd.address()+" beside n1 does not learn") })
+	await(t, "a warning that spamd is away", func() bool { return c.warnsOf(0, "failed to train spamd at "+spamd.address()+" beside n1") })
 	spamd.start()
 	learned := func(lessons int) {
 		await(t, fmt.Sprint("lessons in both: ", lessons), func() bool {
 			log, _ := os.ReadFile(spamd.log)
-			return bytes.Count(log, []byte("Tell: Setting local")) == 3*lessons && learnedByRspamd(t, controller) == 2*lessons && !c.warnsOf(0, "does not learn")
+			return bytes.Count(log, []byte("Tell: Setting local")) == 3*lessons && learnedByRspamd(t, controller) == 2*lessons && !c.warnsOf(0, "failed to train")
 		})
 	}
 	learned(1)

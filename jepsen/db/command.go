@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -60,8 +61,11 @@ func (n *Node) Insist(ctx context.Context, result any, args ...string) error {
 	}
 }
 
+// peerAway matches refusals that end when another node is back, in current and older wordings.
+var peerAway = regexp.MustCompile(`is unreachable|cannot be reached|is not ready`)
+
 func transient(err error) bool {
-	return ExitCode(err) == ExitTryAgain || strings.Contains(err.Error(), "cannot be reached") || strings.Contains(err.Error(), "is not ready")
+	return ExitCode(err) == ExitTryAgain || peerAway.MatchString(err.Error())
 }
 
 // ExitCode is what the program ended with, by an error of Run; -1 if it was not the program that failed.

@@ -35,7 +35,7 @@ var replaceMe = regexp.MustCompile(`join anew|anew with an invite|replace this n
 func (n *Node) refused() bool { return replaceMe.Match(n.sinceStart()) }
 
 // reasons are words of a node that ends because its disk is damaged or fails, and says so.
-var reasons = regexp.MustCompile(`damaged|corrupt|checksum|lost|anew|the next start|input/output error|no space left`)
+var reasons = regexp.MustCompile(`damaged|corrupt|checksum|lost|anew|replace this node|the next start|input/output error|no space left`)
 
 // SaysWhy tells whether a node that ended by itself gave a reason that an operator can act on.
 func (n *Node) SaysWhy() bool {

@@ -46,7 +46,7 @@ type life struct {
 }
 
 func (l *life) install(ctx context.Context) {
-	const safe = "You can now lose any ONE machine without losing mail."
+	const safe = "The cluster can now tolerate 1 node failure without losing mail."
 	nodes := l.Nodes()
 	site, err := nodes[0].Install(ctx, "init", "postmaster@"+domain)
 	must(l.t, err)

@@ -32,7 +32,7 @@ func TestUpgradeFromHistory(t *testing.T) {
 	r.step("people begin to work", r.startWork)
 	r.step("one node is new", func(ctx context.Context) {
 		r.roll(ctx, n2, r.Bin(), thisVersion)
-		r.refused(ctx, n2, "n3 does not run the new program", "upgrade", "finish")
+		r.refused(ctx, n2, "n3 is not running the new version", "upgrade", "finish")
 	})
 	r.step("all are new", func(ctx context.Context) {
 		r.roll(ctx, n1, r.Bin(), thisVersion)
@@ -41,7 +41,7 @@ func TestUpgradeFromHistory(t *testing.T) {
 	})
 	r.step("one goes back", func(ctx context.Context) {
 		r.roll(ctx, n2, old, from)
-		r.refused(ctx, n1, "n2 does not run the new program", "upgrade", "finish")
+		r.refused(ctx, n1, "n2 is not running the new version", "upgrade", "finish")
 		r.awaitUnfinished(ctx, n1, "mixed")
 		r.same(n2, r.filled, r.read(ctx, n2, r.resting))
 	})

@@ -79,7 +79,7 @@ func (r *running) noteLate(ctx context.Context) int {
 		if !o.Queued || o.Kind != history.Deliver || o.Outcome != history.OK || asked[o.Value] {
 			continue
 		}
-		if asked[o.Value] = true; r.traceSays(ctx, admin, o.Value, "not judged in time") {
+		if asked[o.Value] = true; r.traceSays(ctx, admin, o.Value, "filtering did not finish during SMTP", "not judged in time") {
 			late = append(late, o.Value)
 		}
 	}
@@ -92,12 +92,14 @@ func (r *running) noteLate(ctx context.Context) int {
 // traceTries is how often a trace is asked for: on a busy machine even a whole cluster may be electing a leader.
 const traceTries = 3
 
-func (r *running) traceSays(ctx context.Context, admin *client.Admin, queueID, text string) bool {
+// traceSays reports whether the trace of a message contains any of the texts. Older releases word
+// some events differently.
+func (r *running) traceSays(ctx context.Context, admin *client.Admin, queueID string, texts ...string) bool {
 	for try := 0; try < traceTries && ctx.Err() == nil; try++ {
 		var traces json.RawMessage
 		err := admin.Call(ctx, "trace", map[string]string{"what": queueID}, &traces)
 		if err == nil {
-			return strings.Contains(string(traces), text)
+			return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(string(traces), text) })
 		}
 		r.log.Warn("a trace cannot be read", "msg", queueID, "err", err)
 	}
