@@ -50,11 +50,11 @@ func TestMemberThatIsWholeGetsItsVote(t *testing.T) {
 		t.Errorf("a member that is behind: %v", err)
 	}
 	w.lagging["b"] = false
-	if err := w.letLeaderWork(); err == nil || !strings.Contains(err.Error(), "name-b (b) lacks 3 messages") {
+	if err := w.letLeaderWork(); err == nil || !strings.Contains(err.Error(), "name-b (b) is missing 3 messages") {
 		t.Errorf("a member that lacks bodies: %v", err)
 	}
 	waits, err := w.manager("a").Waits(context.Background())
-	if err != nil || !strings.Contains(waits["b"], "lacks 3 messages") {
+	if err != nil || !strings.Contains(waits["b"], "is missing 3 messages") {
 		t.Errorf("status would say %v %v", waits, err)
 	}
 	w.want("a")
@@ -73,7 +73,7 @@ func TestB4RemovalWaitsUntilTheRestIsWhole(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	w.missing["b"] = 5
 	p, err := w.remove("b", "c")
-	if err != nil || p.Done || !strings.Contains(p.Waiting, "name-b (b) lacks 5 messages") {
+	if err != nil || p.Done || !strings.Contains(p.Waiting, "name-b (b) is missing 5 messages") {
 		t.Errorf("a removal that would leave bodies on one of two: %+v %v", p, err)
 	}
 	w.want("a", "b", "c")
@@ -81,7 +81,7 @@ func TestB4RemovalWaitsUntilTheRestIsWhole(t *testing.T) {
 		t.Errorf("something was done: %q", w.steps)
 	}
 	w.missing["b"] = -1
-	if p, err = w.remove("b", "c"); err != nil || p.Done || !strings.Contains(p.Waiting, "does not answer") {
+	if p, err = w.remove("b", "c"); err != nil || p.Done || !strings.Contains(p.Waiting, "is unreachable") {
 		t.Errorf("a removal while one of the rest does not answer: %+v %v", p, err)
 	}
 	w.missing["b"] = 0
@@ -100,12 +100,12 @@ func TestBodiesThatAreNowhereDoNotCount(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	x, y := store.BodyID{1}, store.BodyID{2}
 	w.named["a"], w.named["b"], w.named["c"] = []store.BodyID{x}, []store.BodyID{x, y}, []store.BodyID{x}
-	if p, err := w.remove("a", "c"); err != nil || p.Done || !strings.Contains(p.Waiting, "name-b (b) lacks 1 messages") {
+	if p, err := w.remove("a", "c"); err != nil || p.Done || !strings.Contains(p.Waiting, "name-b (b) is missing 1 messages") {
 		t.Errorf("a and c hold y, b does not: %+v %v", p, err)
 	}
 	w.named["b"], w.named["c"] = []store.BodyID{x}, nil
 	w.manager("a").quick()
-	if p, err := w.remove("a", "c"); err != nil || p.Done || !strings.Contains(p.Waiting, "name-a (a) lacks 1 messages") {
+	if p, err := w.remove("a", "c"); err != nil || p.Done || !strings.Contains(p.Waiting, "name-a (a) is missing 1 messages") {
 		t.Errorf("the only holder of x is to go: %+v %v", p, err)
 	}
 	w.missing["c"] = -1
@@ -146,7 +146,7 @@ func TestB4ScanAfterTheCommandDecides(t *testing.T) {
 		t.Fatalf("steps %q", w.steps)
 	}
 	w.missing["b"] = 1 // a body came between the first look and the command
-	if err := m.leaderStep(context.Background()); err == nil || !strings.Contains(err.Error(), "lacks 1 messages") {
+	if err := m.leaderStep(context.Background()); err == nil || !strings.Contains(err.Error(), "is missing 1 messages") {
 		t.Errorf("the change went on: %v", err)
 	}
 	w.mu.Lock()

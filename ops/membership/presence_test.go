@@ -20,7 +20,7 @@ func TestPresenceSpeaksOnceAndRemindsSeldom(t *testing.T) {
 	}{
 		{with: down, seconds: 3},
 		{seconds: 3},
-		{with: down, seconds: 60, lines: 1, says: "does not answer"},
+		{with: down, seconds: 60, lines: 1, says: "is unreachable"},
 		{with: down, seconds: 7200, lines: 2, says: "away=2h"},
 		{seconds: 60, lines: 1, says: "reachable again"},
 		{with: cluster.Contact{Trouble: "removed", ShutOut: true}, seconds: 60, lines: 1, says: "empty /data"},

@@ -217,7 +217,7 @@ func TestTalkerSaysThatItsPortIsTaken(t *testing.T) {
 	p := &party{t: t, leader: "n0", handlers: map[cluster.ServerID]map[string]func(context.Context, cluster.ServerID, []byte) ([]byte, error){"n0": {}}}
 	g := guest{p, "n0"}
 	talker := NewTalker(TalkConfig{Self: "n0", Listen: taken.Addr().String(), Members: g, Keys: g, Calls: g, Logger: slog.New(slog.DiscardHandler)})
-	if err := talker.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "is another program there?") {
+	if err := talker.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "is the port in use?") {
 		t.Errorf("%v", err)
 	}
 }

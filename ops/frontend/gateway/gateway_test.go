@@ -24,7 +24,7 @@ func keyOf(name string) string { return strings.Repeat(name, 32) }
 func gatewayOf(names ...string) *Gateway {
 	g := New(Config{NameFree: func(string) error { return nil }, Now: time.Now, Logger: slog.New(slog.DiscardHandler)})
 	for _, name := range names {
-		g.fronts[keyOf(name)] = &front{record: record{Name: name, Hostname: name + ".example.test", Face: testFace}, conns: map[net.Conn]struct{}{}}
+		g.fronts[keyOf(name)] = &front{registration: registration{Name: name, Hostname: name + ".example.test", Face: testFace}, conns: map[net.Conn]struct{}{}}
 	}
 	return g
 }

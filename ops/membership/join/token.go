@@ -29,7 +29,7 @@ func ParseToken(s string) (i Token, pin [32]byte, err error) {
 	body, ok := strings.CutPrefix(strings.TrimSpace(s), tokenPrefix)
 	raw, derr := base64.RawURLEncoding.DecodeString(body)
 	if !ok || derr != nil || json.Unmarshal(raw, &i) != nil || len(i.Addresses) == 0 {
-		return i, pin, errors.New(`not a valid join token: create one with "quorumail Token" on a node of the cluster`)
+		return i, pin, errors.New(`not a valid join token: create one with "quorumail invite" on a node of the cluster`)
 	}
 	p, err := hex.DecodeString(i.Pin)
 	if err != nil || len(p) != len(pin) {

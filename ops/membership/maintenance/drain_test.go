@@ -20,7 +20,7 @@ func TestDrainIsRefusedWithItsReason(t *testing.T) {
 		"does not support draining":   func(s *site) { s.older = n1 },
 		"cannot reach a quorum":       func(s *site) { s.state.BarrierError = store.ErrUnavailable },
 		"still catching up":           func(s *site) { s.state.BarrierError = cluster.ErrBehind },
-		"only n2, n3":                 func(s *site) { s.servers = s.servers[1:] },
+		"its nodes are n2, n3":        func(s *site) { s.servers = s.servers[1:] },
 	} {
 		s := newSite(t)
 		prepare(s)

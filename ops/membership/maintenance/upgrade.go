@@ -46,7 +46,7 @@ func (m member) knows() uint32 {
 	case !m.alive:
 		return m.registered
 	case m.older:
-		return min(m.registered, store.FormatUndelete-1)
+		return min(m.registered, store.FormatMaintenance-1)
 	}
 	return min(m.registered, m.MaxVersion)
 }

@@ -122,7 +122,7 @@ func (k *Keeper) follow(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if s.version >= store.FormatUndelete && (k.due(leaf, s.signer) || !bytes.Equal(k.held.CA, s.roots) || identity.Replacing(k.cfg.DataDir)) {
+	if s.version >= store.FormatMaintenance && (k.due(leaf, s.signer) || !bytes.Equal(k.held.CA, s.roots) || identity.Replacing(k.cfg.DataDir)) {
 		// After a crash the state may be older than the files, and a step back could cut this node off.
 		if s, err = k.readLatest(ctx); err != nil {
 			return err

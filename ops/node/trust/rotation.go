@@ -71,7 +71,7 @@ func (k *Keeper) rotate(ctx context.Context, _ admin.Empty) (admin.Certificates,
 }
 
 func (k *Keeper) begin(ctx context.Context, s snapshot) error {
-	if s.version < store.FormatUndelete {
+	if s.version < store.FormatMaintenance {
 		return i18n.Errorf(store.ErrConflict, "node.rotate-ca-needs-upgrade", `a new CA would disconnect nodes that run an older version: upgrade all nodes, then run "quorumail upgrade finish"`)
 	}
 	ca, err := s.signer.Successor(k.cfg.Now())
@@ -138,7 +138,7 @@ func (k *Keeper) askAll(ctx context.Context, s snapshot) []admin.NodeCertificate
 			if err == nil {
 				err = json.Unmarshal(raw, &p)
 			}
-			if s.version < store.FormatUndelete && errors.As(err, new(transport.RemoteError)) {
+			if s.version < store.FormatMaintenance && errors.As(err, new(transport.RemoteError)) {
 				p.Trouble = i18n.Stored("node.older-version", "runs an older version")
 			} else if err != nil {
 				p.Trouble = i18n.Stored("node.trust-unreachable", "failed to reach the node: %v", err)

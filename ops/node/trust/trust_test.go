@@ -230,7 +230,7 @@ func TestReplacementThatWasCutOffIsFinished(t *testing.T) {
 func TestNothingChangesOnAStaleStateOrAnOldVersion(t *testing.T) {
 	s := newSite(t)
 	k, stale, old := s.nodes[0], s.state(), s.state()
-	old.version = store.FormatUndelete - 1
+	old.version = store.FormatMaintenance - 1
 	if k.begin(t.Context(), old) == nil {
 		t.Error("a rotation began beside older programs")
 	}
