@@ -14,7 +14,7 @@ import (
 
 func TestDrainIsRefusedWithItsReason(t *testing.T) {
 	for refusal, prepare := range map[string]func(*site){
-		"n3 cannot be reached":        func(s *site) { delete(s.reports, n3); s.add(n4, false) },
+		"n3 is unreachable":           func(s *site) { delete(s.reports, n3); s.add(n4, false) },
 		"n3 is not ready (disk full)": func(s *site) { s.reports[n3].NotReady = "disk full" },
 		"at least 3 voting nodes":     func(s *site) { s.servers[2].Voter = false },
 		"does not support draining":   func(s *site) { s.older = n1 },
