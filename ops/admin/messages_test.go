@@ -44,6 +44,17 @@ func TestErrorOfAnOlderNode(t *testing.T) {
 	}
 }
 
+func TestUnknownMethodIsRecognisedAcrossVersions(t *testing.T) {
+	const released = `the node has no method "drain": it does not know this command; if its program was upgraded, restart it`
+	if err := errorOf(http.StatusNotFound, ErrorBody{Error: released}); !IsUnknownMethod(err) {
+		t.Errorf("from an older node: %v", err)
+	}
+	dir, at := start(t, "127.0.0.1:0", nil)
+	if err := client(t, at, dir).Call(t.Context(), "drain", Empty{}, nil); !IsUnknownMethod(err) || err.Error() != released {
+		t.Errorf("from this version: %v", err)
+	}
+}
+
 func TestTranslatableFieldsGetMessages(t *testing.T) {
 	type Part struct {
 		Why string `json:"why" admin:"text"`

@@ -104,7 +104,8 @@ func (c *Client) newRequest(ctx context.Context, method, token string, body io.R
 	return hr, nil
 }
 
-const unknownMethodAdvice = "it may be running an older version; if you upgraded the binary, restart the node"
+// unknownMethodAdvice must not be reworded: IsUnknownMethod matches it across versions.
+const unknownMethodAdvice = "it does not know this command; if its program was upgraded, restart it"
 
 func refusal(resp *http.Response, raw []byte) error {
 	var e ErrorBody
