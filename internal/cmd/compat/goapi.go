@@ -16,6 +16,9 @@ var exemptions string
 // testSupport matches a change in jepsen or in a package whose name ends in "test".
 var testSupport = regexp.MustCompile(`^(\./|package ` + module + `/)(jepsen/|[\w/]*test[.:])`)
 
+// newestFormat is the one constant whose value is meant to change: it names the newest data format.
+const newestFormat = "./store/state.CommandVersion: value changed"
+
 func compareGoAPI(released, scratch string) ([]string, error) {
 	exported := filepath.Join(scratch, "api")
 	if _, err := output(released, nil, "go", "run", apidiff, "-m", "-w", exported, module); err != nil {
@@ -34,7 +37,7 @@ func unexempted(changes, exemptions string) (problems []string) {
 	}
 	for line := range strings.Lines(changes) {
 		change, ok := strings.CutPrefix(strings.TrimSpace(line), "- ")
-		if ok && !testSupport.MatchString(change) && !addedMethods[change] {
+		if ok && !testSupport.MatchString(change) && !addedMethods[change] && !strings.HasPrefix(change, newestFormat) {
 			problems = append(problems, "Go API "+change)
 		}
 	}
