@@ -1,7 +1,7 @@
 package main
 
 import (
-	_ "embed"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -10,8 +10,7 @@ import (
 // apidiff is not a tool of go.mod, because it would raise the product's version of golang.org/x/exp.
 const apidiff = "golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f"
 
-//go:embed exemptions.txt
-var exemptions string
+const exemptionsFile = "internal/cmd/compat/exemptions.txt"
 
 // testSupport matches a change in jepsen or in a package whose name ends in "test".
 var testSupport = regexp.MustCompile(`^(\./|package ` + module + `/)(jepsen/|[\w/]*test[.:])`)
@@ -20,12 +19,16 @@ var testSupport = regexp.MustCompile(`^(\./|package ` + module + `/)(jepsen/|[\w
 const newestFormat = "./store/state.CommandVersion: value changed"
 
 func compareGoAPI(released, scratch string) ([]string, error) {
+	exemptions, err := os.ReadFile(exemptionsFile)
+	if err != nil {
+		return nil, err
+	}
 	exported := filepath.Join(scratch, "api")
 	if _, err := output(released, nil, "go", "run", apidiff, "-m", "-w", exported, module); err != nil {
 		return nil, err
 	}
 	changes, err := output(".", nil, "go", "run", apidiff, "-m", "-incompatible", exported, module)
-	return unexempted(string(changes), exemptions), err
+	return unexempted(string(changes), string(exemptions)), err
 }
 
 // unexempted filters apidiff's list of incompatible changes.
