@@ -104,7 +104,7 @@ func (f fetcher) restore(mark installMark, r io.Reader) error {
 		return fmt.Errorf("install the snapshot: %w", err)
 	}
 	if got := f.machine.Position(); !mark.is(got) {
-		return fmt.Errorf("the state that was fetched is at entry %d, it was announced for %d", got.Index, mark.Index)
+		return fmt.Errorf("the fetched snapshot is at log index %d, expected %d", got.Index, mark.Index)
 	}
 	return nil
 }

@@ -147,6 +147,6 @@ func (s *segmentList) Close() error { return nil }
 type logWriter struct{ l *slog.Logger }
 
 func (w logWriter) Write(p []byte) (int, error) {
-	w.l.Error("raft-wal", "pkg", "raftlog", "text", strings.TrimSpace(string(p)))
+	w.l.Error("the Raft log library reported an error", "pkg", "raftlog", "text", strings.TrimSpace(string(p)))
 	return len(p), nil
 }

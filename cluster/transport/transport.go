@@ -166,7 +166,7 @@ func (p *Port) accept(raw net.Conn, leave func()) {
 	leave()
 	if err != nil {
 		raw.Close()
-		p.cfg.Logger.Debug("a connection to the port of the cluster came to nothing", "pkg", "transport", "conn", raw.RemoteAddr().String(), "err", err)
+		p.cfg.Logger.Debug("failed to accept a cluster connection", "pkg", "transport", "conn", raw.RemoteAddr().String(), "err", err)
 		return // a stranger, or a peer that went away
 	}
 	proto, from := c.ConnectionState().NegotiatedProtocol, ""

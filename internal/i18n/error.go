@@ -33,9 +33,23 @@ func (e *messageError) Unwrap() []error {
 	return []error{e.err, e.class}
 }
 
-// FromError returns the outermost message that err carries, with the text that other errors have
-// added around it. If err carries none, it returns what Recognize makes of its text.
+// FromError returns the message of err: the outermost one that it carries, or else what Recognize
+// makes of its text. Other errors may have put English context before the message, such as
+// "remove domain example.org: ". Translations leave that out, unless the message is too general
+// to stand alone.
 func FromError(err error) Message {
+	m := withContext(err)
+	if m.Code != "" || len(m.Args) != 2 || m.Args[0].Code != "" {
+		return m
+	}
+	if topic, _, _ := strings.Cut(m.Args[1].Code, "."); topic == "" || topic == "system" || topic == "store" {
+		return m
+	}
+	m.Code = "system.with-context"
+	return m
+}
+
+func withContext(err error) Message {
 	text := err.Error()
 	if e, ok := errors.AsType[*messageError](err); ok {
 		if before, after, found := strings.Cut(text, e.Error()); found {

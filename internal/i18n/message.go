@@ -107,7 +107,7 @@ func build(code, text, format string, args []any) Message {
 		case Message:
 			m.Args[v.arg] = arg
 		case error:
-			m.Args[v.arg] = FromError(arg)
+			m.Args[v.arg] = withContext(arg)
 		default:
 			m.Args[v.arg] = Literal(fmt.Sprintf(v.verb, arg))
 		}

@@ -32,8 +32,14 @@ func TestErrorKeepsItsClassOutOfItsText(t *testing.T) {
 	if !errors.Is(err, class) || !errors.Is(err, cause) || err.Error() != "add: domain connection refused exists" {
 		t.Errorf("got %v", err)
 	}
-	if m := FromError(err); m.Text != err.Error() || m.In("vi") != "add: Tên miền kết nối bị từ chối đã tồn tại" {
+	if m := FromError(err); m.Text != err.Error() || m.In("vi") != "Tên miền kết nối bị từ chối đã tồn tại" {
 		t.Errorf("got %q, %q", m.Text, m.In("vi"))
+	}
+}
+
+func TestGeneralMessageKeepsItsContext(t *testing.T) {
+	if got := FromError(errors.New("open /backup: permission denied")).In("vi"); got != "open /backup: không có quyền truy cập" {
+		t.Errorf("got %q", got)
 	}
 }
 
@@ -44,6 +50,9 @@ func TestRecognize(t *testing.T) {
 		{"its sender took it back", "cancelled by the sender", "Người gửi đã hủy gửi thư"},
 		{"dial tcp 192.0.2.1:25: connection refused", "dial tcp 192.0.2.1:25: connection refused", "dial tcp 192.0.2.1:25: kết nối bị từ chối"},
 		{"550 User unknown", "550 User unknown", "550 User unknown"},
+		{"450 4.7.1 Try later: connection refused", "450 4.7.1 Try later: connection refused", "450 4.7.1 Try later: connection refused"},
+		{"mx: 550 No: its sender took it back", "mx: 550 No: its sender took it back", "mx: 550 No: its sender took it back"},
+		{"held by rule r1", "held by rule r1", "đã giữ lại theo quy tắc r1"},
 		{"", "", ""},
 	} {
 		if m := Recognize(c.stored); m.In(English) != c.english || m.In("vi") != c.vietnamese {
@@ -54,8 +63,8 @@ func TestRecognize(t *testing.T) {
 
 func TestRecognizeBoundsItsWork(t *testing.T) {
 	raw, _ := json.Marshal(Recognize(strings.Repeat("the domain ", 100) + "x" + strings.Repeat(" exists", 100)))
-	if n := strings.Count(string(raw), `"code"`); n != maxRecognizedParts {
-		t.Errorf("%d nested messages, want %d", n, maxRecognizedParts)
+	if n := strings.Count(string(raw), `"code"`); n == 0 || n > maxAttempts {
+		t.Errorf("%d nested messages, want 1 to %d", n, maxAttempts)
 	}
 }
 

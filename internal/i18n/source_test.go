@@ -99,7 +99,7 @@ func literal(e ast.Expr) string {
 func topicOf(code string) string { return strings.Split(code, ".")[0] }
 
 func TestCataloguesMatchTheSource(t *testing.T) {
-	formats := map[string]string{}
+	formats := map[string]string{"system.with-context": "%s%s"} // see FromError
 	for code, listed := range load[[]string]("stored") {
 		formats[code] = listed[0]
 	}

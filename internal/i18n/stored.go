@@ -12,8 +12,11 @@ import (
 // Stored text can quote a remote server, so these bound the work that one text can cause.
 const (
 	maxRecognizedBytes = 2000
-	maxRecognizedParts = 16
+	maxAttempts        = 64 // regular expressions run
 )
+
+// smtpReply finds where a text begins to quote a remote server, whose words are never translated.
+var smtpReply = regexp.MustCompile(`(?:^|: )[245]\d\d[ -]`)
 
 // Stored returns English text that will be stored or sent to other nodes as a plain string, and
 // that Recognize can translate later. The code is only read by this package's tests, which keep
@@ -24,28 +27,32 @@ func Stored(code, format string, args ...any) string { return fmt.Sprintf(format
 // match the whole text, or the part after a ": ". Unknown text becomes a literal. A former
 // wording without arguments is replaced by the current one.
 func Recognize(text string) Message {
-	budget := maxRecognizedParts
+	budget := maxAttempts
 	return recognize(text, &budget)
 }
 
 func recognize(text string, budget *int) Message {
-	if *budget == 0 || len(text) > maxRecognizedBytes {
+	if len(text) > maxRecognizedBytes {
 		return Literal(text)
+	}
+	ownEnd := len(text)
+	if quoted := smtpReply.FindStringIndex(text); quoted != nil {
+		ownEnd = quoted[0]
 	}
 	var best *pattern
 	var at []int
 	for _, p := range patterns() {
-		if !strings.Contains(text, p.longest) {
+		if *budget == 0 || !strings.Contains(text, p.longest) {
 			continue
 		}
-		if found := p.regexp.FindStringSubmatchIndex(text); found != nil && (best == nil || found[2] < at[2]) {
-			best, at = p, found
+		*budget--
+		if found := p.regexp.FindStringSubmatchIndex(text); found != nil && found[2] < ownEnd {
+			best, at, ownEnd = p, found, found[2] // a later pattern must begin earlier
 		}
 	}
 	if best == nil {
 		return Literal(text)
 	}
-	*budget--
 	m := Message{Code: best.code, Text: cmp.Or(best.current, text[at[2]:]), Args: make([]Message, best.args)}
 	for i, v := range best.verbs {
 		m.Args[v.arg] = recognize(text[at[4+2*i]:at[5+2*i]], budget)

@@ -225,9 +225,9 @@ func TestWhoseWordsTheyAre(t *testing.T) {
 	}{
 		{"a reply", "mx.example.org", "5.7.1", "550 5.7.1 spam", []string{"Máy chủ mx.example.org trả lời:\r\n        550 5.7.1 spam", "Bên nhận từ chối thư"}, []string{"The server mx.example.org replied:"},
 			[]string{"Remote-MTA: dns; mx.example.org", "Diagnostic-Code: smtp; 550 5.7.1 spam"}, "Quản trị viên hoặc một quy tắc"},
-		{"no reply", "mx.example.org", "5.4.7", "given up after 5 days; the last attempt: connection refused", []string{"Lý do kỹ thuật, khi liên lạc với máy chủ mx.example.org:", "đã ngừng thử"},
+		{"no reply", "mx.example.org", "5.4.7", "given up after 5 days; the last attempt: connection refused", []string{"Chi tiết kỹ thuật, khi liên lạc với máy chủ mx.example.org:", "đã ngừng thử"},
 			[]string{"Technical details of the connection to mx.example.org:"}, []string{"Diagnostic-Code: x-quorumail; given up"}, "trả lời"},
-		{"an administrator", "", "5.7.0", "554 5.7.0 returned by the administrator", []string{"quy tắc của hệ thống chúng tôi đã chặn thư", "Lý do kỹ thuật:"}, []string{"a policy of this mail system blocked"},
+		{"an administrator", "", "5.7.0", "554 5.7.0 returned by the administrator", []string{"quy tắc của hệ thống chúng tôi đã chặn thư", "Chi tiết kỹ thuật:"}, []string{"a policy of this mail system blocked"},
 			[]string{"Diagnostic-Code: x-quorumail; 554 5.7.0 returned"}, "thư rác"},
 		{"local trouble", "", "5.3.0", "554 5.3.0 no room", []string{"Hệ thống của chúng tôi không giao được"}, []string{"This mail system could not"}, []string{"x-quorumail; 554"}, "bên nhận không nhận"},
 	} {

@@ -249,7 +249,7 @@ func (d *Disk) number() uint64 {
 func (d *Disk) createSegment(number uint64, flags uint32) (*segment, error) {
 	var salt [8]byte
 	if _, err := rand.Read(salt[:]); err != nil {
-		return nil, d.fail(fmt.Errorf("salt for a segment: %w", err))
+		return nil, d.fail(fmt.Errorf("generate the salt for a new segment: %w", err))
 	}
 	s := &segment{segmentID: segmentID{number, binary.LittleEndian.Uint64(salt[:]), flags}, size: recordsBegin, synced: recordsBegin}
 	path := d.segmentPath(number)

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"context"
-	"fmt"
 
 	"google.golang.org/protobuf/proto"
 
@@ -22,7 +21,7 @@ func (r *Replica) AppendMessages(ctx context.Context, ups []*Upload, op *storepb
 		defer up.Abort()
 	}
 	if len(ups) != len(op.Messages) || len(ups) > state.MaxAppended {
-		return nil, fmt.Errorf("%d bodies for %d messages, at most %d: %w", len(ups), len(op.Messages), state.MaxAppended, store.ErrTooLarge)
+		return nil, store.Errorf(store.ErrTooLarge, "cannot append %d bodies for %d messages at once; the limit is %d", len(ups), len(op.Messages), state.MaxAppended)
 	}
 	probe := &storepb.Command{Op: &storepb.Command_AppendMessages{AppendMessages: op}}
 	if needs := state.Needs(probe); needs > r.commandVersion() {
@@ -35,7 +34,7 @@ func (r *Replica) AppendMessages(ctx context.Context, ups []*Upload, op *storepb
 		}
 		room := int64(MaxCommandBytes - proto.Size(probe) - refBytes*(len(ups)+1))
 		if room < 0 {
-			return nil, fmt.Errorf("the headers of these messages are too long for one command: %w", store.ErrTooLarge)
+			return nil, store.Errorf(store.ErrTooLarge, "the headers of these messages are too long for one command")
 		}
 		for i, up := range ups {
 			ref, err := up.finish(ctx, min(room, r.cfg.InlineBytes))

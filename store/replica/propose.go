@@ -228,7 +228,7 @@ func (r *Replica) encode(seq, lowest uint64, fill func(*storepb.Command)) ([]byt
 		return nil, fmt.Errorf("encode the command: %w: %w", store.ErrInvalid, err)
 	}
 	if len(raw) > MaxCommandBytes {
-		return nil, fmt.Errorf("a command of %d bytes, at most %d: %w", len(raw), MaxCommandBytes, store.ErrTooLarge)
+		return nil, store.Errorf(store.ErrTooLarge, "a command of %d bytes, at most %d", len(raw), MaxCommandBytes)
 	}
 	return raw, nil
 }

@@ -99,7 +99,7 @@ func (r *Replica) register(ctx context.Context) error {
 		if !errors.Is(err, store.ErrUnavailable) && !errors.Is(err, store.ErrUnknownOutcome) {
 			return fmt.Errorf("register this node: %w", err)
 		}
-		r.cfg.Logger.Debug("register this node", "err", err)
+		r.cfg.Logger.Debug("failed to register this node; will retry", "err", err)
 		if !task.Sleep(ctx, wait) {
 			return nil
 		}

@@ -44,7 +44,7 @@ func CheckCopy(v MailboxReader, account store.AccountID, mailbox store.MailboxID
 			return err
 		}
 		if sum > state.MaxWrittenBytes {
-			return fmt.Errorf("copies whose keywords take over %d MiB: %w", state.MaxWrittenBytes>>20, store.ErrTooLarge)
+			return store.Errorf(store.ErrTooLarge, "the keywords of the copied messages exceed %d MiB", state.MaxWrittenBytes>>20)
 		}
 	}
 	return nil

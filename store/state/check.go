@@ -81,7 +81,7 @@ func (c *checker) cluster() (err error) {
 		return err
 	}
 	if c.cr.Version == 0 || c.cr.Version > CommandVersion || c.cr.Epoch == 0 || len(c.cr.Holds) > maxHolds {
-		c.broken("the cluster's record makes no sense: %v", c.cr)
+		c.broken("the cluster record is invalid: %v", c.cr)
 	}
 	return nil
 }
@@ -110,7 +110,7 @@ func (c *checker) servers() error {
 	s, i := &storepb.Server{}, &storepb.Invite{}
 	if err := c.walk(tabServer, s, func(rest []byte) error {
 		if s.Id != string(rest) || !s.Removed && checkServer(s) != nil {
-			c.broken("the record of server %q makes no sense: %v", rest, s)
+			c.broken("the record of node %q is invalid: %v", rest, s)
 		}
 		return nil
 	}); err != nil {
@@ -118,7 +118,7 @@ func (c *checker) servers() error {
 	}
 	if err := c.walk(tabInvite, i, func(rest []byte) error {
 		if !bytes.Equal(i.SecretHash, rest) || len(rest) != secretHashBytes {
-			c.broken("an invite stands in the wrong place")
+			c.broken("a join token is stored under the wrong key")
 		}
 		return nil
 	}); err != nil {
@@ -137,7 +137,7 @@ func (c *checker) results() error {
 	inc := &storepb.Incarnation{}
 	if err := c.walk(tabIncarnation, inc, func(rest []byte) error {
 		if len(rest) != incarnationBytes || !inc.Retired && (inc.Lowest == 0 || inc.Lowest > inc.Highest) {
-			c.broken("incarnation %x makes no sense: %v", rest, inc)
+			c.broken("the record of incarnation %x is invalid: %v", rest, inc)
 		}
 		return nil
 	}); err != nil {
@@ -148,7 +148,7 @@ func (c *checker) results() error {
 	res := &storepb.Result{}
 	return c.walk(tabResult, res, func(rest []byte) error {
 		if len(rest) != incarnationBytes+8 {
-			c.broken("a result without a command's id")
+			c.broken("a stored result has no command id")
 			return nil
 		}
 		if id := rest[:incarnationBytes]; !bytes.Equal(id, of) {
@@ -172,10 +172,10 @@ func (c *checker) missing() error {
 	return each(c.v, key(tabMissing), func(rest, _ []byte) (bool, error) {
 		server, body, ok := bytes.Cut(rest, []byte{0})
 		if !ok || len(body) != store.BodyIDBytes || !validServerID(string(server)) {
-			c.broken("a missing body without an id, or without a server: %q", rest)
+			c.broken("a missing-body entry lacks its body id or node: %q", rest)
 			return true, nil
 		}
-		return true, c.exists(key(tabBody, body), "the body %x is missed by %s and not live", body, server)
+		return true, c.exists(key(tabBody, body), "body %x is listed as missing on %s, but nothing refers to it", body, server)
 	})
 }
 
@@ -183,7 +183,7 @@ func (c *checker) missing() error {
 func (c *checker) local() error {
 	return each(c.v, prefixInline, func(rest, _ []byte) (bool, error) {
 		if len(rest) != 8+store.BodyIDBytes || binary.BigEndian.Uint64(rest) > c.pos.Index {
-			c.broken("an inline body of an entry that was not applied: %x", rest)
+			c.broken("an inline body belongs to a log entry that was not applied: %x", rest)
 		}
 		return true, nil
 	})

@@ -73,12 +73,12 @@ func TestCheckFindsEveryKindOfDamage(t *testing.T) {
 	}{
 		"version": {func(p planter) {
 			change(p, key(tabCluster), &storepb.ClusterRecord{}, func(r *storepb.ClusterRecord) { r.Epoch = 0 })
-		}, "cluster's record"},
+		}, "cluster record"},
 		"foreign key":             {func(p planter) { p.set([]byte("Z"), nil) }, "no table"},
 		"unknown table":           {func(p planter) { p.set(key('!'), nil) }, "no table"},
 		"undecodable":             {func(p planter) { p.set(key(tabServer, "a"), []byte{0xff}) }, "does not decode"},
 		"server in another place": {func(p planter) { p.put(key(tabServer, "z"), &storepb.Server{Id: "y"}) }, "server \"z\""},
-		"invite in another place": {func(p planter) { p.put(key(tabInvite, "z"), &storepb.Invite{}) }, "invite"},
+		"invite in another place": {func(p planter) { p.put(key(tabInvite, "z"), &storepb.Invite{}) }, "join token"},
 		"nameless setting":        {func(p planter) { p.set(key(tabSetting), nil) }, "without a name"},
 		"result without process":  {func(p planter) { p.put(key(tabResult, make([]byte, 16), uint64(1)), &storepb.Result{}) }, "result of command 1"},
 		"result given up":         {func(p planter) { p.put(key(tabResult, incarnation, uint64(1)), &storepb.Result{}) }, "result of command 1"},
@@ -86,37 +86,37 @@ func TestCheckFindsEveryKindOfDamage(t *testing.T) {
 		"incarnation": {func(p planter) {
 			p.put(key(tabIncarnation, make([]byte, 16)), &storepb.Incarnation{Lowest: 5, Highest: 1})
 		}, "incarnation"},
-		"missing and not live":    {func(p planter) { p.set(missingKey("a", make([]byte, 40)), nil) }, "not live"},
-		"missing without server":  {func(p planter) { p.set(key(tabMissing, "x"), nil) }, "missing body without"},
+		"missing and not live":    {func(p planter) { p.set(missingKey("a", make([]byte, 40)), nil) }, "nothing refers to it"},
+		"missing without server":  {func(p planter) { p.set(key(tabMissing, "x"), nil) }, "missing-body entry lacks"},
 		"inline from the future":  {func(p planter) { p.set(inlineKey(1e9, make([]byte, 40)), nil) }, "not applied"},
-		"address of nobody":       {func(p planter) { p.set(key(tabAddress, "x@example.test"), append([]byte{'a'}, id(9)...)) }, "leads to no account"},
-		"address of another":      {func(p planter) { p.set(key(tabAddress, "x@example.test"), append([]byte{'a'}, id(account)...)) }, "leads to no account"},
-		"alias of another name":   {func(p planter) { p.set(key(tabAddress, "x@example.test"), []byte{'l'}) }, "is no alias's"},
-		"address of nothing":      {func(p planter) { p.set(key(tabAddress, "x@example.test"), nil) }, "leads to nothing"},
-		"account without address": {func(p planter) { p.remove(key(tabAddress, "an@example.test")) }, "does not lead to account"},
+		"address of nobody":       {func(p planter) { p.set(key(tabAddress, "x@example.test"), append([]byte{'a'}, id(9)...)) }, "points to no account"},
+		"address of another":      {func(p planter) { p.set(key(tabAddress, "x@example.test"), append([]byte{'a'}, id(account)...)) }, "points to no account"},
+		"alias of another name":   {func(p planter) { p.set(key(tabAddress, "x@example.test"), []byte{'l'}) }, "points to no alias"},
+		"address of nothing":      {func(p planter) { p.set(key(tabAddress, "x@example.test"), nil) }, "has no target"},
+		"account without address": {func(p planter) { p.remove(key(tabAddress, "an@example.test")) }, "does not point to account"},
 		"account never given out": {func(p planter) {
 			change(p, key(tabCluster), &storepb.ClusterRecord{}, func(r *storepb.ClusterRecord) { r.NextAccount = 0 })
-		}, "given out up to 0"},
+		}, "highest assigned id is 0"},
 		"no INBOX":                {func(p planter) { p.remove(key(tabName, account, inbox)) }, "no INBOX"},
 		"credential of nobody":    {func(p planter) { p.put(key(tabCredential, uint64(9), "x"), &storepb.Credential{}) }, "does not exist"},
 		"usage of nobody":         {func(p planter) { p.put(key(tabUsage, uint64(9)), &storepb.Usage{}) }, "does not exist"},
 		"subscription of nobody":  {func(p planter) { p.set(key(tabSubscribed, uint64(9), "x"), nil) }, "does not exist"},
-		"subscription of no name": {func(p planter) { p.set(key(tabSubscribed, account, "a//b"), nil) }, "can be no mailbox"},
+		"subscription of no name": {func(p planter) { p.set(key(tabSubscribed, account, "a//b"), nil) }, "invalid mailbox name"},
 		"maildrop of nobody":      {func(p planter) { p.put(key(tabMaildrop, uint64(9)), &storepb.MaildropLock{}) }, "does not exist"},
-		"lock of no process":      {func(p planter) { p.put(key(tabMaildrop, account), &storepb.MaildropLock{Number: 1}) }, "maildrop of account"},
-		"key without account":     {func(p planter) { p.set(key(tabEntry, "x"), nil) }, "of no account"},
-		"usage":                   {func(p planter) { p.put(key(tabUsage, account), &storepb.Usage{Bytes: 1, Messages: 3}) }, "is said to use 1 bytes"},
-		"name of no mailbox":      {func(p planter) { p.set(key(tabName, account, "x"), id(9)) }, "no mailbox of that name"},
-		"mailbox without name":    {func(p planter) { p.remove(key(tabName, account, "Sent")) }, "does not lead to mailbox"},
+		"lock of no process":      {func(p planter) { p.put(key(tabMaildrop, account), &storepb.MaildropLock{Number: 1}) }, "POP3 lock of account"},
+		"key without account":     {func(p planter) { p.set(key(tabEntry, "x"), nil) }, "without an account"},
+		"usage":                   {func(p planter) { p.put(key(tabUsage, account), &storepb.Usage{Bytes: 1, Messages: 3}) }, "is counted as 1 bytes"},
+		"name of no mailbox":      {func(p planter) { p.set(key(tabName, account, "x"), id(9)) }, "no mailbox with that name"},
+		"mailbox without name":    {func(p planter) { p.remove(key(tabName, account, "Sent")) }, "does not point to mailbox"},
 		"mailbox never given out": {func(p planter) {
 			change(p, key(tabCluster), &storepb.ClusterRecord{}, func(r *storepb.ClusterRecord) { r.NextMailbox = 1 })
-		}, "given out up to 1"},
+		}, "highest assigned id is 1"},
 		"UIDVALIDITY given twice": {func(p planter) {
 			change(p, key(tabMailbox, account, uint64(2)), &storepb.Mailbox{}, func(m *storepb.Mailbox) { m.UidValidity++ })
-		}, "there twice"},
+		}, "is duplicated"},
 		"UIDVALIDITY not given": {func(p planter) {
 			change(p, key(tabMailbox, account, uint64(2)), &storepb.Mailbox{}, func(m *storepb.Mailbox) { m.UidValidity = 0 })
-		}, "never given out"},
+		}, "never assigned"},
 		"counters": {func(p planter) {
 			change(p, key(tabMailbox, account, box), &storepb.Mailbox{}, func(m *storepb.Mailbox) { m.Unseen++ })
 		}, "counts 3 messages, 4 unseen"},
@@ -131,26 +131,26 @@ func TestCheckFindsEveryKindOfDamage(t *testing.T) {
 		"entry without change": {func(p planter) { p.remove(changeKey(account, box, 2, 1)) }, "its change says"},
 		"entry lost":           {func(p planter) { p.remove(entryKey(account, box, 1)) }, "says \"n\""},
 		"UID changed twice":    {func(p planter) { p.set(changeKey(account, box, 1, 1), []byte{changeFlags}) }, "twice"},
-		"expunged and there":   {func(p planter) { p.set(changeKey(account, box, 2, 1), []byte{changeExpunged}) }, "which is there: true"},
+		"expunged and there":   {func(p planter) { p.set(changeKey(account, box, 2, 1), []byte{changeExpunged}) }, "exists: true"},
 		"email never given out": {func(p planter) {
 			change(p, key(tabCluster), &storepb.ClusterRecord{}, func(r *storepb.ClusterRecord) { r.NextEmail = 3 })
-		}, "never given out"},
+		}, "never assigned"},
 		"email lost":           {func(p planter) { p.remove(key(tabEmail, uint64(1))) }, "does not exist"},
-		"email and count lost": {func(p planter) { p.remove(key(tabEmail, uint64(1))); p.remove(key(tabRefs, uint64(1))) }, "is shown and does not exist"},
-		"email not counted":    {func(p planter) { p.remove(key(tabRefs, uint64(1))) }, "is not counted"},
-		"wrong count":          {func(p planter) { p.put(key(tabRefs, uint64(1)), &storepb.EmailRefs{Refs: 2}) }, "shown 2 times and is 1"},
-		"deletion lost":        {func(p planter) { p.put(key(tabKept, account), &storepb.Kept{Messages: 1}) }, "the deletions of account 1 are said to be"},
+		"email and count lost": {func(p planter) { p.remove(key(tabEmail, uint64(1))); p.remove(key(tabRefs, uint64(1))) }, "is referenced but does not exist"},
+		"email not counted":    {func(p planter) { p.remove(key(tabRefs, uint64(1))) }, "has no reference count"},
+		"wrong count":          {func(p planter) { p.put(key(tabRefs, uint64(1)), &storepb.EmailRefs{Refs: 2}) }, "count of 2, but 1 references"},
+		"deletion lost":        {func(p planter) { p.put(key(tabKept, account), &storepb.Kept{Messages: 1}) }, "the deletions of account 1 are counted as"},
 		"deletion not counted": {func(p planter) {
 			p.put(key(tabDeletion, id(9), id(1)), &storepb.Deletion{Number: 1, End: &storepb.DeletedMailbox{}})
 		}, "are not counted"},
-		"kept for nobody":         {func(p planter) { p.put(key(tabKept, id(9)), &storepb.Kept{}) }, "neither exists nor can come back"},
+		"kept for nobody":         {func(p planter) { p.put(key(tabKept, id(9)), &storepb.Kept{}) }, "neither exists nor can be restored"},
 		"removed and there":       {func(p planter) { p.put(key(tabRemoved, account), &storepb.RemovedAccount{}) }, "the removed account"},
-		"no tombstone":            {func(p planter) { p.remove(key(tabTombstone, uint64(0), uint64(3))) }, "has a tombstone: false"},
-		"tombstone of the living": {func(p planter) { p.set(key(tabTombstone, uint64(0), uint64(1)), nil) }, "has a tombstone"},
+		"no tombstone":            {func(p planter) { p.remove(key(tabTombstone, uint64(0), uint64(3))) }, "tombstone (present: false"},
+		"tombstone of the living": {func(p planter) { p.set(key(tabTombstone, uint64(0), uint64(1)), nil) }, "tombstone (present: true"},
 		"tombstone of nothing":    {func(p planter) { p.set(key(tabTombstone, uint64(0), uint64(99)), nil) }, "email 99 has a tombstone"},
-		"email without body":      {func(p planter) { p.remove(key(tabBody, body(p, 1))) }, "not listed as its own"},
-		"body of no email":        {func(p planter) { p.set(key(tabBody, make([]byte, 40)), id(99)) }, "whose body it is not"},
-		"body of another email":   {func(p planter) { p.set(key(tabBody, body(p, 1)), id(2)) }, "whose body it is not"},
+		"email without body":      {func(p planter) { p.remove(key(tabBody, body(p, 1))) }, "does not point back to it"},
+		"body of no email":        {func(p planter) { p.set(key(tabBody, make([]byte, 40)), id(99)) }, "which has another body"},
+		"body of another email":   {func(p planter) { p.set(key(tabBody, body(p, 1)), id(2)) }, "which has another body"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m, err := Open(Config{Blobs: blob.NewMemory(), Self: "a"})

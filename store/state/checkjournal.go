@@ -12,7 +12,7 @@ func (c *checker) journals() error {
 			at += uint64(len(events))
 			good := err == nil && len(rest) == 8 && lastNumber(rest) == at
 			if !good {
-				c.broken("the events of account %x up to %x do not follow on those before (%v)", account, rest, err)
+				c.broken("the journal of account %x has a gap before %x (%v)", account, rest, err)
 			}
 			return good, nil
 		})
@@ -35,14 +35,14 @@ func (c *checker) threads() error {
 	}
 	err := c.walk(tabThreadLink, link, func(rest []byte) error {
 		if len(rest) != 8 || link.Emails == 0 {
-			c.broken("the link %x to a thread is no email's", rest)
+			c.broken("the thread link %x belongs to no email", rest)
 		} else {
 			counted += uint64(link.Emails) * lastNumber(rest) * (2*link.Thread + 1)
 		}
 		return nil
 	})
 	if named != counted {
-		c.broken("the links to threads are not those that emails name")
+		c.broken("the thread links do not match the emails")
 	}
 	return err
 }

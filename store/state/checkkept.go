@@ -12,7 +12,7 @@ func (c *checker) deletions() error {
 	d, k := &storepb.Deletion{}, &storepb.Kept{}
 	if err := c.walk(tabDeletion, d, func(rest []byte) error {
 		if len(rest) != 16 || lastNumber(rest) != d.Number || (d.End == nil) == (len(d.Messages) == 0) || len(d.Messages) > maxDeleted || d.Tick > c.cr.TicksMs {
-			c.broken("the deletion %x makes no sense", rest)
+			c.broken("the deletion record %x is invalid", rest)
 			return nil
 		}
 		account := binary.BigEndian.Uint64(rest)
@@ -30,7 +30,7 @@ func (c *checker) deletions() error {
 	}
 	err := c.walk(tabKept, k, func(rest []byte) error {
 		if len(rest) != 8 {
-			c.broken("something is kept for no account")
+			c.broken("deleted mail is retained without an account")
 			return nil
 		}
 		account := lastNumber(rest)
@@ -38,7 +38,7 @@ func (c *checker) deletions() error {
 		delete(sums, account)
 		if k.Messages != sum.GetMessages() || k.Bytes != sum.GetBytes() || k.Weight != sum.GetWeight() ||
 			sum != nil && (k.First > sum.First || k.FirstTick > sum.FirstTick || k.Last < sum.Last) {
-			c.broken("the deletions of account %d are said to be %v and are %v", account, k, sum)
+			c.broken("the deletions of account %d are counted as %v, but amount to %v", account, k, sum)
 		}
 		if err := c.keptShares(account, k); err != nil {
 			return err
@@ -46,7 +46,7 @@ func (c *checker) deletions() error {
 		if removed, err := has(c.v, key(tabRemoved, account)); err != nil || removed {
 			return err
 		}
-		return c.exists(key(tabAccount, account), "something is kept for account %d, which neither exists nor can come back", account)
+		return c.exists(key(tabAccount, account), "deleted mail is retained for account %d, which neither exists nor can be restored", account)
 	})
 	for account := range sums {
 		c.broken("the deletions of account %d are not counted", account)
@@ -64,7 +64,7 @@ func (c *checker) removed() error {
 		}
 		live, err := has(c.v, key(tabAccount, rest))
 		if live || k.Weight == 0 || len(rest) != 8 || lastNumber(rest) != r.Account.GetId() {
-			c.broken("the removed account %x exists, is another, or has no deletions", rest)
+			c.broken("the removed account %x still exists, has the wrong id, or has no deletions", rest)
 		}
 		return err
 	})

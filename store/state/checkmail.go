@@ -24,15 +24,15 @@ func (c *checker) addresses() error {
 				return false, err
 			}
 			if !found || a.Address != address {
-				c.broken("the address %s leads to no account of that address", address)
+				c.broken("the address %s points to no account with that address", address)
 			}
 		case len(raw) > 0 && raw[0] == 'l':
 			a := &storepb.Alias{}
 			if err := proto.Unmarshal(raw[1:], a); err != nil || a.Address != address {
-				c.broken("the address %s is no alias's (%v)", address, err)
+				c.broken("the address %s points to no alias (%v)", address, err)
 			}
 		default:
-			c.broken("the address %s leads to nothing", address)
+			c.broken("the address %s has no target", address)
 		}
 		return true, nil
 	})
@@ -43,12 +43,12 @@ func (c *checker) accounts() error {
 	a := &storepb.Account{}
 	if err := c.walk(tabAccount, a, func(rest []byte) error {
 		if len(rest) != 8 || binary.BigEndian.Uint64(rest) != a.Id || a.Id == 0 || a.Id > c.cr.NextAccount {
-			c.broken("account %d stands at %x, and ids were given out up to %d", a.Id, rest, c.cr.NextAccount)
+			c.broken("account %d is stored under the key %x, and the highest assigned id is %d", a.Id, rest, c.cr.NextAccount)
 			return nil
 		}
 		raw, err := c.v.Get(key(tabAddress, a.Address))
 		if err != nil || len(raw) != 9 || raw[0] != 'a' || binary.BigEndian.Uint64(raw[1:]) != a.Id {
-			c.broken("the address %s does not lead to account %d (%v)", a.Address, a.Id, err)
+			c.broken("the address %s does not point to account %d (%v)", a.Address, a.Id, err)
 		}
 		return c.exists(key(tabName, a.Id, inbox), "account %d has no INBOX", a.Id)
 	}); err != nil {
@@ -72,7 +72,7 @@ func (c *checker) owners(table byte) error {
 		}
 		rest := k[0][len(prefix):]
 		if len(rest) < 8 {
-			c.broken("table %c has an entry of no account", table)
+			c.broken("table %c has an entry without an account", table)
 			from = append(k[0], 0)
 			continue
 		}
@@ -94,7 +94,7 @@ func (c *checker) mailboxes() error {
 			return err
 		}
 		if u.Bytes != used.Bytes || u.Messages != used.Messages {
-			c.broken("account %d is said to use %d bytes in %d messages and uses %d in %d", of, u.Bytes, u.Messages, used.Bytes, used.Messages)
+			c.broken("account %d is counted as %d bytes in %d messages, but has %d in %d", of, u.Bytes, u.Messages, used.Bytes, used.Messages)
 		}
 		if u.OverheadBytes < 0 || u.OverheadBytes > used.OverheadBytes || u.ExcessBytes < 0 {
 			c.broken("account %d has %d bytes of overhead and is charged %v", of, used.OverheadBytes, u)
@@ -106,11 +106,11 @@ func (c *checker) mailboxes() error {
 	mb := &storepb.Mailbox{}
 	if err := c.walk(tabMailbox, mb, func(rest []byte) error {
 		if len(rest) != 16 || binary.BigEndian.Uint64(rest[8:]) != mb.Id || mb.Id == 0 || mb.Id > c.cr.NextMailbox {
-			c.broken("mailbox %d stands at %x, and ids were given out up to %d", mb.Id, rest, c.cr.NextMailbox)
+			c.broken("mailbox %d is stored under the key %x, and the highest assigned id is %d", mb.Id, rest, c.cr.NextMailbox)
 			return nil
 		}
 		if ids.add(mb.Id) > 1 || validities.add(uint64(mb.UidValidity)) > 1 || mb.UidValidity == 0 || mb.UidValidity > c.cr.NextUidValidity {
-			c.broken("mailbox %d or its UIDVALIDITY %d is there twice, or was never given out", mb.Id, mb.UidValidity)
+			c.broken("mailbox %d or its UIDVALIDITY %d is duplicated or was never assigned", mb.Id, mb.UidValidity)
 		}
 		if account := binary.BigEndian.Uint64(rest); account != of {
 			if err := flush(); err != nil {
@@ -133,12 +133,12 @@ func (c *checker) names() error {
 	if err := each(c.v, key(tabName), func(rest, raw []byte) (bool, error) {
 		mb := &storepb.Mailbox{}
 		if len(rest) < 8 || len(raw) != 8 {
-			c.broken("the mailbox name %q leads nowhere", rest)
+			c.broken("the mailbox name %q points to no mailbox", rest)
 			return true, nil
 		}
 		found, err := load(c.v, key(tabMailbox, rest[:8], raw), mb)
 		if err == nil && (!found || mb.Name != string(rest[8:])) {
-			c.broken("the name %q of account %x leads to no mailbox of that name", rest[8:], rest[:8])
+			c.broken("the name %q of account %x points to no mailbox with that name", rest[8:], rest[:8])
 		}
 		return true, err
 	}); err != nil {
@@ -146,7 +146,7 @@ func (c *checker) names() error {
 	}
 	if err := each(c.v, key(tabSubscribed), func(rest, _ []byte) (bool, error) {
 		if name, ok := CanonicalName(string(rest[min(8, len(rest)):])); !ok || name != string(rest[8:]) {
-			c.broken("a subscription of what can be no mailbox: %q", rest)
+			c.broken("a subscription has an invalid mailbox name: %q", rest)
 		}
 		return true, nil
 	}); err != nil {
@@ -163,7 +163,7 @@ func (c *checker) names() error {
 				break
 			}
 			if len(k[0]) < len(prefix)+16 {
-				c.broken("table %c has an entry of no mailbox", table)
+				c.broken("table %c has an entry without a mailbox", table)
 				from = append(k[0], 0)
 				continue
 			}
@@ -179,7 +179,7 @@ func (c *checker) names() error {
 
 func (c *checker) mailbox(account uint64, mb *storepb.Mailbox, used *storepb.Usage) error {
 	if id, found, err := mailboxID(c.v, account, mb.Name); err != nil || !found || id != mb.Id {
-		c.broken("the name %q of account %d does not lead to mailbox %d (%v)", mb.Name, account, mb.Id, err)
+		c.broken("the name %q of account %d does not point to mailbox %d (%v)", mb.Name, account, mb.Id, err)
 	}
 	if err := c.changes(account, mb); err != nil {
 		return err
@@ -192,7 +192,7 @@ func (c *checker) mailbox(account uint64, mb *storepb.Mailbox, used *storepb.Usa
 	read := 0
 	err = eachEntry(c.v, account, mb.Id, everyEntry(0), func(uid store.UID, e *storepb.Entry) bool {
 		if memory != nil && (read >= len(memory.uids) || memory.uids[read] != uint32(uid) || !proto.Equal(memory.at(read), e)) {
-			c.broken("UID %d of mailbox %d is not in memory as it is stored", uid, mb.Id)
+			c.broken("UID %d of mailbox %d differs between the cache and the store", uid, mb.Id)
 		}
 		read++
 		c.refs.add(e.Email)
@@ -224,18 +224,18 @@ func (c *checker) changes(account uint64, mb *storepb.Mailbox) error {
 	prefix := key(tabChange, account, mb.Id)
 	return each(c.v, prefix, func(rest, raw []byte) (bool, error) {
 		if len(rest) != 12 || len(raw) != 1 {
-			c.broken("mailbox %d has a change of no message", mb.Id)
+			c.broken("the change log of mailbox %d has an entry without a message", mb.Id)
 			return true, nil
 		}
 		modseq, uid := binary.BigEndian.Uint64(rest), store.UID(binary.BigEndian.Uint32(rest[8:]))
 		if uids.add(uint64(uid)) > 1 {
-			c.broken("UID %d of mailbox %d stands in the log of changes twice", uid, mb.Id)
+			c.broken("UID %d of mailbox %d is in the change log twice", uid, mb.Id)
 		}
 		if modseq > mb.HighestModseq || uint32(uid) >= mb.UidNext {
 			c.broken("the change %d of UID %d lies beyond mailbox %d's %d and %d", modseq, uid, mb.Id, mb.HighestModseq, mb.UidNext)
 		}
 		if raw[0] == changeExpunged && modseq <= mb.ForgottenModseq {
-			c.broken("mailbox %d has forgotten what was expunged up to %d, and notes UID %d at %d", mb.Id, mb.ForgottenModseq, uid, modseq)
+			c.broken("mailbox %d has pruned its expunges up to modseq %d, but lists UID %d at %d", mb.Id, mb.ForgottenModseq, uid, modseq)
 		}
 		e := &storepb.Entry{}
 		found, err := load(c.v, entryKey(account, mb.Id, uid), e)
@@ -243,7 +243,7 @@ func (c *checker) changes(account uint64, mb *storepb.Mailbox) error {
 			return false, err
 		}
 		if found == (raw[0] == changeExpunged) || found && e.Modseq != modseq {
-			c.broken("the log of changes of mailbox %d says %q at %d of UID %d, which is there: %v, with %d", mb.Id, raw, modseq, uid, found, e.Modseq)
+			c.broken("the change log of mailbox %d has %q at modseq %d for UID %d (exists: %v, modseq: %d)", mb.Id, raw, modseq, uid, found, e.Modseq)
 		}
 		return true, nil
 	})
@@ -254,35 +254,35 @@ func (c *checker) emails() error {
 	e, r := &storepb.Email{}, &storepb.EmailRefs{}
 	if err := c.walk(tabEmail, e, func(rest []byte) error {
 		if len(rest) != 8 {
-			c.broken("an email without an id")
+			c.broken("an email has no id")
 			return nil
 		}
 		id := binary.BigEndian.Uint64(rest)
 		if id == 0 || id > c.cr.NextEmail {
-			c.broken("email %d was never given out: they end at %d", id, c.cr.NextEmail)
+			c.broken("the email id %d was never assigned; the highest is %d", id, c.cr.NextEmail)
 		}
 		c.ofEmails.add(e.BodyId, id)
-		return c.exists(key(tabRefs, id), "email %d is not counted", id)
+		return c.exists(key(tabRefs, id), "email %d has no reference count", id)
 	}); err != nil {
 		return err
 	}
 	if err := c.walk(tabRefs, r, func(rest []byte) error {
 		if len(rest) != 8 {
-			c.broken("a count of no email")
+			c.broken("a reference count belongs to no email")
 			return nil
 		}
 		id := binary.BigEndian.Uint64(rest)
 		if shown := c.refs.remove(id); r.Refs != shown {
-			c.broken("email %d is said to be shown %d times and is %d times", id, r.Refs, shown)
+			c.broken("email %d has a reference count of %d, but %d references", id, r.Refs, shown)
 		}
 		if dead, err := has(c.v, key(tabTombstone, r.TombstoneTick, id)); err != nil || dead != (r.Refs == 0) {
-			c.broken("email %d is shown %d times and has a tombstone: %v (%v)", id, r.Refs, dead, err)
+			c.broken("email %d has %d references, which contradicts its tombstone (present: %v, %v)", id, r.Refs, dead, err)
 		}
-		return c.exists(key(tabEmail, id), "email %d is counted and does not exist", id)
+		return c.exists(key(tabEmail, id), "email %d has a reference count but does not exist", id)
 	}); err != nil {
 		return err
 	}
-	c.refs.each(func(id uint64) { c.broken("email %d is shown and does not exist", id) })
+	c.refs.each(func(id uint64) { c.broken("email %d is referenced but does not exist", id) })
 	return nil
 }
 
@@ -291,7 +291,7 @@ func (c *checker) tombstones() error {
 	return each(c.v, key(tabTombstone), func(rest, _ []byte) (bool, error) {
 		r := &storepb.EmailRefs{}
 		if len(rest) != 16 {
-			c.broken("a tombstone of nothing")
+			c.broken("a tombstone has no email id")
 			return true, nil
 		}
 		tick, id := binary.BigEndian.Uint64(rest), binary.BigEndian.Uint64(rest[8:])
@@ -309,7 +309,7 @@ func (c *checker) bodies() error {
 	var listed pairs
 	if err := each(c.v, key(tabBody), func(rest, raw []byte) (bool, error) {
 		if len(rest) != store.BodyIDBytes || len(raw) != 8 {
-			c.broken("a body that leads to nothing")
+			c.broken("a body entry points to no email")
 			return true, nil
 		}
 		listed.add(rest, binary.BigEndian.Uint64(raw))
@@ -325,7 +325,7 @@ func (c *checker) eachEmailsBody() error {
 	return c.walk(tabEmail, e, func(rest []byte) error {
 		raw, err := c.v.Get(key(tabBody, e.BodyId))
 		if err != nil || !bytes.Equal(raw, rest) || len(e.BodyId) != store.BodyIDBytes {
-			c.broken("the body of email %x is not listed as its own (%v)", rest, err)
+			c.broken("the body of email %x does not point back to it (%v)", rest, err)
 		}
 		return nil
 	})
@@ -336,7 +336,7 @@ func (c *checker) eachBodysEmail() error {
 		e := &storepb.Email{}
 		found, err := load(c.v, key(tabEmail, raw), e)
 		if err == nil && (!found || !bytes.Equal(e.BodyId, rest)) {
-			c.broken("the body %x leads to email %x, whose body it is not", rest, raw)
+			c.broken("body %x points to email %x, which has another body", rest, raw)
 		}
 		return true, err
 	})
@@ -357,7 +357,7 @@ func (c *checker) maildrops() error {
 	l := &storepb.MaildropLock{}
 	return c.walk(tabMaildrop, l, func(rest []byte) error {
 		if len(rest) != 8 || len(l.Incarnation) != incarnationBytes || l.Number == 0 {
-			c.broken("the lock of the maildrop of account %x makes no sense: %v", rest, l)
+			c.broken("the POP3 lock of account %x is invalid: %v", rest, l)
 		}
 		return nil
 	})

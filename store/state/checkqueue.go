@@ -25,7 +25,7 @@ func (c *checker) queues() error {
 		c.broken("%d entries are of the queued message %d, which does not exist", w.n, id)
 	}
 	if q := c.cr.Queue; q.GetIn() != counted.Queue.GetIn() || q.GetLocal() != counted.Queue.GetLocal() || q.GetRemote() != counted.Queue.GetRemote() || q.GetHeld() != counted.Queue.GetHeld() {
-		c.broken("the queues are said to hold %v and hold %v", q, counted.Queue)
+		c.broken("the queues are counted as %v, but hold %v", q, counted.Queue)
 	}
 	if err := c.pools(); err != nil {
 		return err
@@ -86,13 +86,13 @@ func (c *checker) queueEntries(open map[uint64]waiting, counted *storepb.Cluster
 		if !bytes.Equal(key(tabQueueEntry, rest), entryOf(e.Message, e.Number)) || e.Number == 0 || e.Epoch == 0 || !validServerID(e.Owner) ||
 			e.Attempting && (waitsForNotice(e) || queue != store.QueueRemote) || (queue == store.QueueLocal) != (e.Account != 0) ||
 			queue < store.QueueIn || queue > store.QueueRemote || e.Notice > uint32(store.NoticeExpanded) || e.DueUnixMs < 0 {
-			c.broken("the queue entry %x makes no sense: %v", rest, e)
+			c.broken("the queue entry %x is invalid: %v", rest, e)
 			return nil
 		}
 		open[e.Message] = waiting{open[e.Message].n + 1, max(open[e.Message].last, e.Number)}
 		countEntry(counted, e, 1)
 		if k := placeOf(e); k != nil {
-			return c.exists(k, "the queue entry %d of message %d is not where its owner looks for it", e.Number, e.Message)
+			return c.exists(k, "queue entry %d of message %d is missing from its owner's index", e.Number, e.Message)
 		}
 		return nil
 	})
@@ -102,7 +102,7 @@ func (c *checker) queueMessages(open map[uint64]waiting) error {
 	m := &storepb.QueueMessage{}
 	if err := c.walk(tabQueued, m, func(rest []byte) error {
 		if !bytes.Equal(key(tabQueued, rest), key(tabQueued, m.Id)) || m.Id == 0 || m.Id > c.cr.NextQueued || m.Open == 0 || m.Open != open[m.Id].n || m.LastNumber < open[m.Id].last {
-			c.broken("the queued message %x makes no sense, or has other entries than %v: %v", rest, open[m.Id], m)
+			c.broken("the queued message %x is invalid, or its entries differ from %v: %v", rest, open[m.Id], m)
 		}
 		delete(open, m.Id)
 		c.refs.add(m.Email)
@@ -114,12 +114,12 @@ func (c *checker) queueMessages(open map[uint64]waiting) error {
 		id, number, ok := bytes.Cut(rest, []byte{0})
 		m := &storepb.QueueMessage{}
 		if !ok || len(number) != 8 {
-			c.broken("a queue id that leads to nothing: %q", rest)
+			c.broken("the queue id %q points to no message", rest)
 			return true, nil
 		}
 		found, err := load(c.v, key(tabQueued, number), m)
 		if err == nil && (!found || m.QueueId != string(id)) {
-			c.broken("the queue id %q leads to another message, or to none", id)
+			c.broken("the queue id %q points to the wrong message, or to none", id)
 		}
 		return true, err
 	})
@@ -130,21 +130,21 @@ func (c *checker) queuePlaces() error {
 	for _, table := range []byte{tabDue, tabAttempting} {
 		if err := each(c.v, key(table), func(rest, note []byte) (bool, error) {
 			if len(rest) < 13 {
-				c.broken("an owner's work without an entry: %q", rest)
+				c.broken("the queue owner index has an invalid key: %q", rest)
 				return true, nil
 			}
 			e := &storepb.QueueEntry{}
 			at := rest[len(rest)-12:]
 			found, err := load(c.v, entryOf(binary.BigEndian.Uint64(at), binary.BigEndian.Uint32(at[8:])), e)
 			if err == nil && (!found || !bytes.Equal(placeOf(e), key(table, rest))) {
-				c.broken("an owner's work leads to an entry that is not there, or elsewhere: %q", rest)
+				c.broken("the queue owner index points to a missing or different entry: %q", rest)
 			}
 			if err != nil || !found {
 				return true, err
 			}
 			m := &storepb.QueueMessage{}
 			if _, err = load(c.v, key(tabQueued, e.Message), m); err == nil && !bytes.Equal(note, noteOf(m, e)) {
-				c.broken("an owner's work on entry %d of message %d is noted as another's: %x", e.Number, e.Message, note)
+				c.broken("queue entry %d of message %d is indexed under the wrong owner: %x", e.Number, e.Message, note)
 			}
 			return true, err
 		}); err != nil {
@@ -159,7 +159,7 @@ func (c *checker) rules() error {
 	rule, route := &storepb.Rule{}, &storepb.DomainRoute{}
 	if err := c.walk(tabRule, rule, func(rest []byte) error {
 		if rule.Id != string(rest) || rule.Id == "" {
-			c.broken("the rule %q stands in the wrong place", rest)
+			c.broken("the rule %q is stored under the wrong key", rest)
 		}
 		return nil
 	}); err != nil {
@@ -167,7 +167,7 @@ func (c *checker) rules() error {
 	}
 	if err := c.walk(tabRoute, route, func(rest []byte) error {
 		if route.Domain != string(rest) || route.Domain == "" {
-			c.broken("the route of %q stands in the wrong place", rest)
+			c.broken("the route of %q is stored under the wrong key", rest)
 		}
 		return nil
 	}); err != nil {
@@ -189,7 +189,7 @@ func (c *checker) rules() error {
 	}
 	return each(c.v, key(tabTraceTerm), func(rest, _ []byte) (bool, error) {
 		if len(rest) < 4+8 {
-			c.broken("a term that leads to no message: %q", rest)
+			c.broken("a trace search term points to no message: %q", rest)
 		}
 		return true, nil
 	})

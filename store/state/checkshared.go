@@ -24,7 +24,7 @@ func (c *checker) rights() error {
 	r := &storepb.MailboxRights{}
 	return c.walk(tabRights, r, func(rest []byte) error {
 		if len(rest) <= 16 {
-			c.broken("rights of nobody: %q", rest)
+			c.broken("an ACL entry has no grantee: %q", rest)
 			return nil
 		}
 		account, mailbox, who := binary.BigEndian.Uint64(rest), binary.BigEndian.Uint64(rest[8:]), string(rest[16:])
@@ -33,13 +33,13 @@ func (c *checker) rights() error {
 			return err
 		}
 		if to.kind == "" || r.Granted|r.Denied == 0 || (r.Granted|r.Denied)&^uint32(store.AllRights) != 0 || (r.DomainOnly|r.UserGranted)&^r.Granted != 0 {
-			c.broken("mailbox %d has rights %v for %q, who is none that can have any", mailbox, r, who)
+			c.broken("mailbox %d grants the rights %v to the invalid grantee %q", mailbox, r, who)
 			return nil
 		}
-		if err := c.exists(key(tabMailbox, account, mailbox), "mailbox %d has a list of rights and does not exist", mailbox); err != nil {
+		if err := c.exists(key(tabMailbox, account, mailbox), "mailbox %d has an ACL but does not exist", mailbox); err != nil {
 			return err
 		}
-		return c.exists(grantKey(to.kind, to.name, account, mailbox), "%s cannot find its rights in mailbox %d", who, mailbox)
+		return c.exists(grantKey(to.kind, to.name, account, mailbox), "the rights of %s in mailbox %d are missing from the index", who, mailbox)
 	})
 }
 
@@ -74,14 +74,14 @@ func (c *checker) grants() error {
 	return each(c.v, key(tabGrant), func(rest, _ []byte) (bool, error) {
 		who, of, ok := bytes.Cut(rest, []byte{0})
 		if !ok || len(who) < 2 || len(of) != 16 {
-			c.broken("rights of nobody: %q", rest)
+			c.broken("an ACL entry has no grantee: %q", rest)
 			return true, nil
 		}
 		name := string(who[1:])
 		if string(who[:1]) == whoDomain {
 			name = Anyone
 		}
-		return true, c.exists(key(tabRights, of, name), "%s is said to have rights in mailbox %x, and has none", who, of)
+		return true, c.exists(key(tabRights, of, name), "%s is indexed as having rights in mailbox %x, but has none", who, of)
 	})
 }
 
@@ -91,7 +91,7 @@ func (c *checker) sharedNames() error {
 		a := &storepb.Account{}
 		found, err := load(c.v, key(tabAccount, raw), a)
 		if err == nil && (!found || a.Shared != string(rest)) {
-			c.broken("the shared name %q leads to no account of that name", rest)
+			c.broken("the shared name %q points to no account with that name", rest)
 		}
 		names++
 		return true, err
@@ -114,26 +114,26 @@ func (c *checker) sharedNames() error {
 func (c *checker) seen() error {
 	return each(c.v, key(tabSeen), func(rest, raw []byte) (bool, error) {
 		if len(rest) != 28 || len(raw) != len(seenBits{}) {
-			c.broken("what somebody has seen is %d bytes at %x", len(raw), rest)
+			c.broken("a per-user Seen record has an invalid size (%d bytes at %x)", len(raw), rest)
 			return true, nil
 		}
 		if err := c.exists(key(tabAccount, rest[:8]), "account %x has seen messages and does not exist", rest[:8]); err != nil {
 			return false, err
 		}
-		return true, c.exists(key(tabReader, rest[8:24], rest[:8]), "account %x is not known to have seen messages of mailbox %x", rest[:8], rest[8:24])
+		return true, c.exists(key(tabReader, rest[8:24], rest[:8]), "the Seen flags of account %x in mailbox %x are missing from the index", rest[:8], rest[8:24])
 	})
 }
 
 func (c *checker) readers() error {
 	return each(c.v, key(tabReader), func(rest, _ []byte) (bool, error) {
 		if len(rest) != 24 {
-			c.broken("a reader of nothing: %x", rest)
+			c.broken("a per-user Seen index entry is invalid: %x", rest)
 			return true, nil
 		}
 		prefix := key(tabSeen, rest[16:], rest[:16])
 		rows, err := keysOf(c.v, prefix, after(prefix), 1)
 		if err == nil && len(rows) == 0 {
-			c.broken("account %x is said to have seen messages of mailbox %x", rest[16:], rest[:16])
+			c.broken("account %x is indexed as having Seen flags in mailbox %x, but has none", rest[16:], rest[:16])
 		}
 		if err != nil {
 			return false, err
@@ -145,7 +145,7 @@ func (c *checker) readers() error {
 func (c *checker) metadata() error {
 	return each(c.v, key(tabMetadata), func(rest, raw []byte) (bool, error) {
 		if len(rest) <= 16 || !validAnnotation(&storepb.Annotation{Name: string(rest[16:]), Value: raw}) {
-			c.broken("an annotation that is none: %q", rest)
+			c.broken("an annotation is invalid: %q", rest)
 			return true, nil
 		}
 		if binary.BigEndian.Uint64(rest[8:]) == 0 {

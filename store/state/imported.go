@@ -134,17 +134,17 @@ func (c *checker) imports() error {
 	of := uint64(0)
 	return each(c.v, key(tabImported), func(rest, mailbox []byte) (bool, error) {
 		if len(rest) != 16+importKeyBytes || len(mailbox) != 8 {
-			c.broken("a message from another server is remembered as %x: %x", rest, mailbox)
+			c.broken("the import key %x has the invalid value %x", rest, mailbox)
 			return true, nil
 		}
 		if q := binary.BigEndian.Uint64(rest); q > now || q+1 < now {
-			c.broken("a message from another server is remembered since quarter %d, and it is quarter %d", q, now)
+			c.broken("an import key is dated quarter %d, but the current quarter is %d", q, now)
 		}
 		account := binary.BigEndian.Uint64(rest[8:])
 		if account == of {
 			return true, nil
 		}
 		of = account
-		return true, c.exists(key(tabAccount, account), "a message from another server is remembered for account %d, which does not exist", account)
+		return true, c.exists(key(tabAccount, account), "an import key belongs to account %d, which does not exist", account)
 	})
 }

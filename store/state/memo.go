@@ -220,7 +220,7 @@ func (c *checker) memos() error {
 	return c.walk(tabMemo, m, func(rest []byte) error {
 		kind, _, ok := bytes.Cut(rest[min(8, len(rest)):], []byte{0})
 		if !ok || !validMemoKind(string(kind)) || m.Revision == 0 || m.Revision > c.cr.MemoRevision {
-			c.broken("the memo %q of revision %d makes no sense", rest, m.Revision)
+			c.broken("the record %q with revision %d is invalid", rest, m.Revision)
 			return nil
 		}
 		account := binary.BigEndian.Uint64(rest)
@@ -231,6 +231,6 @@ func (c *checker) memos() error {
 			return err
 		}
 		of = account
-		return c.exists(key(tabAccount, account), "there is a memo of account %d, which does not exist", account)
+		return c.exists(key(tabAccount, account), "a record belongs to account %d, which does not exist", account)
 	})
 }

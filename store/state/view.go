@@ -248,7 +248,7 @@ func (r *resolver) resolve(address, detail string) error {
 		return nil
 	}
 	if len(r.seen) >= maxRecipients {
-		return fmt.Errorf("the address expands to more than %d recipients: %w", maxRecipients, store.ErrTooLarge)
+		return store.Errorf(store.ErrTooLarge, "the address expands to more than %d recipients", maxRecipients)
 	}
 	r.seen[address] = true
 	d, err := r.v.Domain(domainOf(address))

@@ -63,7 +63,7 @@ func (x *Index) beginAnew(reason error) error {
 	x.mu.Unlock()
 	if old != nil {
 		if err := old.Close(); err != nil {
-			x.cfg.Logger.Debug("close the damaged index", "pkg", "textindex", "err", err)
+			x.cfg.Logger.Debug("failed to close the damaged search index", "pkg", "textindex", "err", err)
 		}
 		if err := x.cfg.FS.RemoveAll(x.folder(generation)); err != nil { // before the next one needs its room
 			return err
@@ -244,7 +244,7 @@ func (w *worker) add(ctx context.Context, b *block, msg newEntry) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		w.cfg.Logger.Debug("read a message for the index", "pkg", "textindex", "email", msg.email, "err", err)
+		w.cfg.Logger.Debug("failed to read a message for the search index", "pkg", "textindex", "email", msg.email, "err", err)
 		r.open = true
 	}
 	if r.open {

@@ -30,6 +30,12 @@ func init() {
 	found.listCommands(root, root.Name())
 	for _, s := range config.Settings() {
 		found.lookUp(root, "setting "+s.Name)
+		// Words that the range names and the setting accepts are its enumerated values.
+		for _, word := range regexp.MustCompile(`[a-z][a-z-]+`).FindAllString(s.Range, -1) {
+			if _, err := s.Normalize("no-such-value"); err != nil {
+				found.lookUp(root, "value "+s.Name+" "+word)
+			}
+		}
 	}
 	found.listConfig()
 	for key := range released {
@@ -71,6 +77,13 @@ func (f probeFacts) lookUp(root *cobra.Command, key string) {
 	case "setting":
 		if s, err := config.FindSetting(name); err == nil {
 			f[key] = fmt.Sprintf("%s, default %s", s.Type, s.Default)
+		}
+	case "value":
+		name, word, _ := strings.Cut(name, " ")
+		if s, err := config.FindSetting(name); err == nil {
+			if stored, err := s.Normalize(word); err == nil {
+				f[key] = stored
+			}
 		}
 	case "node.toml":
 		if _, err := probeLoad(name); err == nil {
