@@ -84,7 +84,7 @@ func badPage(id uint64, what string) error {
 // take sees to it that no page serves two ends. The first two are the meta pages.
 func (f *boltFile) take(id uint64) error {
 	if id < 2 || id >= f.pages || f.taken[id] {
-		return badPage(id, "is not there, or is used twice")
+		return badPage(id, "is missing or used twice")
 	}
 	f.taken[id] = true
 	return nil
@@ -104,7 +104,7 @@ func (f *boltFile) page(id uint64) ([]byte, error) {
 			return nil, fmt.Errorf("read the log's file: %w", err)
 		}
 		if native.Uint64(raw) != id {
-			return nil, badPage(id, "has the number of another")
+			return nil, badPage(id, "has the wrong page number in its header")
 		}
 		last = id + uint64(native.Uint32(raw[12:]))
 	}
@@ -121,7 +121,7 @@ func (f *boltFile) checkFreeList() error {
 		count, ids = native.Uint64(ids), ids[8:]
 	}
 	if native.Uint16(raw[8:]) != boltFreeList || count > uint64(len(ids)/8) {
-		return badPage(f.freeList, "is no list of free pages")
+		return badPage(f.freeList, "is not a free list")
 	}
 	for i := range count {
 		if err := f.take(native.Uint64(ids[8*i:])); err != nil {
@@ -151,7 +151,7 @@ func (f *boltFile) checkNode(id uint64, raw []byte, isRoot bool) error {
 		at := boltHeaderBytes + i*boltElementBytes
 		e := readBoltElement(raw[at:], kind)
 		if at+e.place != next || next+e.keyBytes+e.valueBytes > uint64(len(raw)) {
-			return badPage(id, "has an element out of its place")
+			return badPage(id, "has an element outside its bounds")
 		}
 		key, value := raw[next:][:e.keyBytes], raw[next+e.keyBytes:][:e.valueBytes]
 		if bytes.Compare(before, key) >= 0 {
@@ -187,5 +187,5 @@ func (f *boltFile) checkBelow(id uint64, kind uint16, e boltElement, value []byt
 	case len(value) >= boltBucketBytes+boltHeaderBytes && native.Uint64(value) == 0:
 		return f.checkNode(id, value[boltBucketBytes:], true)
 	}
-	return badPage(id, "has a bucket that is none")
+	return badPage(id, "has an invalid bucket")
 }

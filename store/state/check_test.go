@@ -77,7 +77,7 @@ func TestCheckFindsEveryKindOfDamage(t *testing.T) {
 		"foreign key":             {func(p planter) { p.set([]byte("Z"), nil) }, "no table"},
 		"unknown table":           {func(p planter) { p.set(key('!'), nil) }, "no table"},
 		"undecodable":             {func(p planter) { p.set(key(tabServer, "a"), []byte{0xff}) }, "does not decode"},
-		"server in another place": {func(p planter) { p.put(key(tabServer, "z"), &storepb.Server{Id: "y"}) }, "server \"z\""},
+		"server in another place": {func(p planter) { p.put(key(tabServer, "z"), &storepb.Server{Id: "y"}) }, "node \"z\""},
 		"invite in another place": {func(p planter) { p.put(key(tabInvite, "z"), &storepb.Invite{}) }, "join token"},
 		"nameless setting":        {func(p planter) { p.set(key(tabSetting), nil) }, "without a name"},
 		"result without process":  {func(p planter) { p.put(key(tabResult, make([]byte, 16), uint64(1)), &storepb.Result{}) }, "result of command 1"},
@@ -129,7 +129,7 @@ func TestCheckFindsEveryKindOfDamage(t *testing.T) {
 		"entry of no mailbox":  {func(p planter) { p.put(entryKey(account, 9, 1), &storepb.Entry{}) }, "table e has entries of mailbox"},
 		"change of no mailbox": {func(p planter) { p.set(changeKey(account, 9, 1, 1), []byte{changeNew}) }, "table q has entries of mailbox"},
 		"entry without change": {func(p planter) { p.remove(changeKey(account, box, 2, 1)) }, "its change says"},
-		"entry lost":           {func(p planter) { p.remove(entryKey(account, box, 1)) }, "says \"n\""},
+		"entry lost":           {func(p planter) { p.remove(entryKey(account, box, 1)) }, "has \"n\""},
 		"UID changed twice":    {func(p planter) { p.set(changeKey(account, box, 1, 1), []byte{changeFlags}) }, "twice"},
 		"expunged and there":   {func(p planter) { p.set(changeKey(account, box, 2, 1), []byte{changeExpunged}) }, "exists: true"},
 		"email never given out": {func(p planter) {
