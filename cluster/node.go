@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -140,30 +141,14 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 }
 
 func setDefaults(cfg *Config) {
-	if cfg.FS == nil {
-		cfg.FS = vfs.Default
-	}
-	if cfg.LogBytes == 0 {
-		cfg.LogBytes = 1 << 30
-	}
-	if cfg.Start == 0 {
-		cfg.Start = 1
-	}
-	if cfg.Heartbeat == 0 {
-		cfg.Heartbeat = 250 * time.Millisecond
-	}
-	if cfg.MaxPending == 0 {
-		cfg.MaxPending = 8192
-	}
-	if cfg.MaxPendingBytes == 0 {
-		cfg.MaxPendingBytes = 64 << 20
-	}
-	if cfg.SnapshotEntries == 0 {
-		cfg.SnapshotEntries = 65536
-	}
-	if cfg.TrailingEntries == 0 {
-		cfg.TrailingEntries = 262144
-	}
+	cfg.FS = cmp.Or(cfg.FS, vfs.Default)
+	cfg.LogBytes = cmp.Or(cfg.LogBytes, 1<<30)
+	cfg.Start = cmp.Or(cfg.Start, 1)
+	cfg.Heartbeat = cmp.Or(cfg.Heartbeat, 250*time.Millisecond)
+	cfg.MaxPending = cmp.Or(cfg.MaxPending, 8192)
+	cfg.MaxPendingBytes = cmp.Or(cfg.MaxPendingBytes, 64<<20)
+	cfg.SnapshotEntries = cmp.Or(cfg.SnapshotEntries, 65536)
+	cfg.TrailingEntries = cmp.Or(cfg.TrailingEntries, 262144)
 	if cfg.Refuse == nil {
 		cfg.Refuse = func(ServerID) error { return nil }
 	}

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"log/slog"
@@ -168,31 +169,20 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Policy == nil {
 		c.Policy = func() Policy { return Policy{} }
 	}
-	or(&c.Jobs, 100)
+	c.Jobs = cmp.Or(c.Jobs, 100)
 	if c.PerDestination == nil {
 		c.PerDestination = func() int { return 20 }
 	}
-	or(&c.InMemory, 10_000)
-	or(&c.Inside, 30*time.Minute)
-	or(&c.Finish, 10*time.Second)
-	or(&c.TakeOver, 3*time.Second)
-	or(&c.Silence, 11*time.Minute)
-	if c.Metrics == nil {
-		c.Metrics = NewMetrics()
-	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
+	c.InMemory = cmp.Or(c.InMemory, 10_000)
+	c.Inside = cmp.Or(c.Inside, 30*time.Minute)
+	c.Finish = cmp.Or(c.Finish, 10*time.Second)
+	c.TakeOver = cmp.Or(c.TakeOver, 3*time.Second)
+	c.Silence = cmp.Or(c.Silence, 11*time.Minute)
+	c.Metrics = cmp.Or(c.Metrics, NewMetrics())
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	c.Logger = c.Logger.With("pkg", "queue")
 	if c.Now == nil {
 		c.Now = time.Now
 	}
 	return c, nil
-}
-
-func or[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
 }

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"time"
 )
@@ -16,12 +17,8 @@ type Policy struct {
 }
 
 func (p Policy) filled() Policy {
-	if p.MaxAge == 0 {
-		p.MaxAge = 5 * 24 * time.Hour
-	}
-	if p.WarnAfter == 0 {
-		p.WarnAfter = 4 * time.Hour
-	}
+	p.MaxAge = cmp.Or(p.MaxAge, 5*24*time.Hour)
+	p.WarnAfter = cmp.Or(p.WarnAfter, 4*time.Hour)
 	if len(p.Steps) == 0 {
 		p.Steps = []time.Duration{time.Minute, 5 * time.Minute, 15 * time.Minute, 30 * time.Minute, time.Hour}
 	}

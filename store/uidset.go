@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
 )
@@ -19,9 +20,7 @@ func (s *UIDSet) Add(uid UID) { s.AddRange(uid, uid) }
 
 // AddRange puts the UIDs from first to last into the set; a range with no UID in it adds nothing.
 func (s *UIDSet) AddRange(first, last UID) {
-	if first == 0 {
-		first = 1
-	}
+	first = cmp.Or(first, 1)
 	if last < first {
 		return
 	}

@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -70,9 +71,7 @@ func New(t testing.TB, rng *rand.Rand, opts Options) *Cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if opts.Version == 0 {
-		opts.Version = 1
-	}
+	opts.Version = cmp.Or(opts.Version, 1)
 	return &Cluster{t: t, rng: rng, ca: ca, net: NewNetwork(rand.New(rand.NewPCG(rng.Uint64(), 1))), opts: opts, acked: map[string]string{}, denied: map[string]string{}, unsure: map[string]string{}}
 }
 

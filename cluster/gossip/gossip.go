@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -70,9 +71,7 @@ type Gossip struct {
 
 // Start listens. Run must be called next; it ends what Start began.
 func Start(ctx context.Context, cfg Config) (*Gossip, error) {
-	if cfg.Probe == 0 {
-		cfg.Probe = 200 * time.Millisecond
-	}
+	cfg.Probe = cmp.Or(cfg.Probe, 200*time.Millisecond)
 	if cfg.Refuse == nil {
 		cfg.Refuse = func(string) error { return nil }
 	}

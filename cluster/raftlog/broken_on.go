@@ -3,6 +3,7 @@
 package raftlog
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"path/filepath"
@@ -21,9 +22,7 @@ func (c *Config) chooseFS() (opened func(), err error) {
 	if !broken.On(broken.FsyncLog) {
 		return func() {}, nil
 	}
-	if c.FS == nil {
-		c.FS = vfs.Default
-	}
+	c.FS = cmp.Or(c.FS, vfs.Default)
 	for _, name := range []string{"stable", "end"} {
 		path := filepath.Join(c.Dir, name)
 		if _, err := c.FS.Stat(path); errors.Is(err, fs.ErrNotExist) {

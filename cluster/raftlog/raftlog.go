@@ -38,24 +38,12 @@ type Config struct {
 }
 
 func (c *Config) setDefaults() {
-	if c.Kind == "" {
-		c.Kind = "wal"
-	}
-	if c.Hang == 0 {
-		c.Hang = 3 * time.Second
-	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
-	if c.SegmentBytes == 0 {
-		c.SegmentBytes = 64 << 20
-	}
-	if c.CacheEntries == 0 {
-		c.CacheEntries = 2048
-	}
-	if c.CacheBytes == 0 {
-		c.CacheBytes = 16 << 20
-	}
+	c.Kind = cmp.Or(c.Kind, "wal")
+	c.Hang = cmp.Or(c.Hang, 3*time.Second)
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
+	c.SegmentBytes = cmp.Or(c.SegmentBytes, 64<<20)
+	c.CacheEntries = cmp.Or(c.CacheEntries, 2048)
+	c.CacheBytes = cmp.Or(c.CacheBytes, 16<<20)
 }
 
 // entryStore is what keeps the entries: raft-wal or raft-boltdb.

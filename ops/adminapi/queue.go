@@ -1,6 +1,7 @@
 package adminapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -95,9 +96,7 @@ func (a *API) countQueue(ctx context.Context, r admin.QueueCountRequest) (out ad
 	err = a.scanned(ctx, r.Filter, func(s *queueScan, _ names) (err error) {
 		out.Next, err = s.each(r.From, maxQueueScan, func(e *storepb.QueueEntry, _ *storepb.QueueMessage) (bool, error) {
 			out.Entries++
-			if out.First == 0 {
-				out.First = e.Message
-			}
+			out.First = cmp.Or(out.First, e.Message)
 			if out.Last != e.Message {
 				out.Last = e.Message
 				out.Messages++

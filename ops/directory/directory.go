@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -83,18 +84,10 @@ func New(cfg Config) (*Directory, error) {
 	if cfg.Store == nil {
 		return nil, store.Errorf(store.ErrInvalid, "directory: Config.Store is required")
 	}
-	if cfg.ConcurrentHashes == 0 {
-		cfg.ConcurrentHashes = 2
-	}
-	if cfg.Barrier == 0 {
-		cfg.Barrier = 5 * time.Second
-	}
-	if cfg.Logger == nil {
-		cfg.Logger = slog.New(slog.DiscardHandler)
-	}
-	if cfg.Metrics == nil {
-		cfg.Metrics = NewMetrics()
-	}
+	cfg.ConcurrentHashes = cmp.Or(cfg.ConcurrentHashes, 2)
+	cfg.Barrier = cmp.Or(cfg.Barrier, 5*time.Second)
+	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
+	cfg.Metrics = cmp.Or(cfg.Metrics, NewMetrics())
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}

@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/quorumail/quorumail/ops/admin"
@@ -46,9 +47,7 @@ func (d *Directory) registerDomains(s *admin.Server) {
 func (d *Directory) registerAccounts(s *admin.Server) {
 	admin.Handle(s, "account.add", func(ctx context.Context, r admin.AccountRequest) (admin.Empty, error) {
 		change := accountChange(r)
-		if change.Name == nil {
-			change.Name = &r.Name
-		}
+		change.Name = cmp.Or(change.Name, &r.Name)
 		_, err := d.CreateAccount(ctx, r.Address, r.Password, change)
 		return done(err)
 	})

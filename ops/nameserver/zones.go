@@ -1,6 +1,7 @@
 package nameserver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,9 +25,7 @@ func (s *Service) addZone(ctx context.Context, r admin.ZoneRequest) (admin.Zone,
 	if err != nil {
 		return admin.Zone{}, invalid(err)
 	}
-	if r.DNSSEC == nil {
-		r.DNSSEC = new(true) // harmless until the parent has a DS record
-	}
+	r.DNSSEC = cmp.Or(r.DNSSEC, new(true)) // harmless until the parent has a DS record
 	_, err = s.change(ctx, func(sh *shelf) (*stored, error) {
 		switch {
 		case sh.Zones[origin] != nil:

@@ -1,6 +1,7 @@
 package dmarc
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -74,9 +75,7 @@ func ParseRecord(text string) (r *Record, ok bool) {
 		r.Policy, r.Subdomains, r.Missing = None, "", ""
 		return r, len(r.Reports) > 0
 	}
-	if r.Policy == "" {
-		r.Policy = None
-	}
+	r.Policy = cmp.Or(r.Policy, None)
 	return r, true
 }
 

@@ -1,6 +1,7 @@
 package imap
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strconv"
@@ -134,12 +135,8 @@ func (r Range) resolve(largest uint32) (Range, bool) {
 	if (r.First == 0 || r.Last == 0) && largest == 0 {
 		return Range{}, false
 	}
-	if r.First == 0 {
-		r.First = largest
-	}
-	if r.Last == 0 {
-		r.Last = largest
-	}
+	r.First = cmp.Or(r.First, largest)
+	r.Last = cmp.Or(r.Last, largest)
 	if r.First > r.Last {
 		r.First, r.Last = r.Last, r.First
 	}

@@ -1,6 +1,7 @@
 package imap
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 )
@@ -19,9 +20,7 @@ const (
 
 // Status writes a status response: tagged, or untagged for the tag "" or "*". Control characters in text become blanks.
 func (w *Writer) Status(tag string, s StatusType, code Code, text string) {
-	if tag == "" {
-		tag = "*"
-	}
+	tag = cmp.Or(tag, "*")
 	w.Atom(tag)
 	w.Atom(string(s))
 	if code != "" {

@@ -1,6 +1,7 @@
 package sasl
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/subtle"
@@ -128,12 +129,8 @@ func NewHasher(cfg HasherConfig) (*Hasher, error) {
 	if cfg.Costs == nil {
 		cfg.Costs = func() Argon2 { return DefaultArgon2 }
 	}
-	if cfg.Concurrent == 0 {
-		cfg.Concurrent = 4
-	}
-	if cfg.Waiting == 0 {
-		cfg.Waiting = 256
-	}
+	cfg.Concurrent = cmp.Or(cfg.Concurrent, 4)
+	cfg.Waiting = cmp.Or(cfg.Waiting, 256)
 	if cfg.Concurrent < 0 || cfg.Waiting < 0 {
 		return nil, fmt.Errorf("sasl: invalid Hasher limits: %d concurrent, %d waiting", cfg.Concurrent, cfg.Waiting)
 	}

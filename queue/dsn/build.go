@@ -1,6 +1,7 @@
 package dsn
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
@@ -67,9 +68,7 @@ func (n *notice) write() error {
 func (n *notice) header() error {
 	r, utf8 := n.r, n.r.NeedsUTF8()
 	name := r.FromName
-	if name == "" {
-		name = "Mail Delivery System"
-	}
+	name = cmp.Or(name, "Mail Delivery System")
 	f := &fields{w: n.w}
 	f.add("From", mailbox(name, r.From, utf8))
 	f.add("To", "<"+r.To.Wire(utf8)+">")

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/quorumail/quorumail/internal/metric"
 )
 
 // Health remembers whether a checker answers at one address, and counts its answers. It may be used by any number of goroutines.
@@ -92,36 +94,23 @@ func (h *Health) Trouble() (since time.Time, err error) {
 
 // Metrics counts what checks answer.
 type Metrics struct {
+	prometheus.Collector
 	Answers *prometheus.CounterVec   // by check and verdict; "away": none came
 	Seconds *prometheus.HistogramVec // by check
 	Up      *prometheus.GaugeVec     // by check and address, as the settings name them
 	Scores  *prometheus.HistogramVec // by direction
 }
 
-// NewMetrics makes them.
+// NewMetrics returns new metrics. The caller registers them.
 func NewMetrics() *Metrics {
+	set := new(metric.Set)
 	return &Metrics{
-		Up:      prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "quorumail_check_up", Help: "Whether the scanner responded to its last health check (1) or not (0)."}, []string{"check", "address"}),
-		Answers: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "quorumail_check_answers_total", Help: "Scanned messages, by scanner and verdict."}, []string{"check", "verdict"}),
-		Seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "quorumail_check_seconds", Help: "Time that a scanner takes for one message, in seconds.",
-			Buckets: prometheus.ExponentialBuckets(0.001, 4, 8)}, []string{"check"}),
-		Scores: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "quorumail_spam_score", Help: "Distribution of the built-in spam score, by direction.",
-			Buckets: []float64{-0.1, 0.9, 1.9, 2.9, 3.9, 4.9, 5.9, 7.9, 9.9, 14.9}}, []string{"direction"}), // scores have one decimal: 4.9 is "below 5"
+		Collector: set,
+		Up:        set.GaugeVec("quorumail_check_up", "Whether the scanner responded to its last health check (1) or not (0).", "check", "address"),
+		Answers:   set.CounterVec("quorumail_check_answers_total", "Scanned messages, by scanner and verdict.", "check", "verdict"),
+		Seconds: set.HistogramVec("quorumail_check_seconds", "Time that a scanner takes for one message, in seconds.",
+			prometheus.ExponentialBuckets(0.001, 4, 8), "check"),
+		Scores: set.HistogramVec("quorumail_spam_score", "Distribution of the built-in spam score, by direction.",
+			[]float64{-0.1, 0.9, 1.9, 2.9, 3.9, 4.9, 5.9, 7.9, 9.9, 14.9}, "direction"), // scores have one decimal: 4.9 is "below 5"
 	}
-}
-
-// Describe implements prometheus.Collector.
-func (m *Metrics) Describe(ch chan<- *prometheus.Desc) {
-	m.Answers.Describe(ch)
-	m.Seconds.Describe(ch)
-	m.Up.Describe(ch)
-	m.Scores.Describe(ch)
-}
-
-// Collect implements prometheus.Collector.
-func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
-	m.Answers.Collect(ch)
-	m.Seconds.Collect(ch)
-	m.Up.Collect(ch)
-	m.Scores.Collect(ch)
 }

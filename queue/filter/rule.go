@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -145,9 +146,7 @@ func setReply(c *compiled) error {
 			return i18n.Errorf(nil, "policyrule.reply-ascii", "the reply contains %q, but SMTP replies must be printable ASCII (RFC 5321 §4.2)", c.Reply[i:i+1])
 		}
 	}
-	if c.Reply == "" {
-		c.Reply = "message rejected by local policy, rule " + c.ID
-	}
+	c.Reply = cmp.Or(c.Reply, "message rejected by local policy, rule "+c.ID)
 	return nil
 }
 

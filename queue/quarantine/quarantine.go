@@ -1,6 +1,7 @@
 package quarantine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -54,18 +55,12 @@ func New(c Config) *Keeper {
 	if c.RecipientsRelease == nil {
 		c.RecipientsRelease = func() bool { return false }
 	}
-	if c.Keep == 0 {
-		c.Keep = 30 * 24 * time.Hour
-	}
-	if c.Hour == 0 {
-		c.Hour = 7
-	}
+	c.Keep = cmp.Or(c.Keep, 30*24*time.Hour)
+	c.Hour = cmp.Or(c.Hour, 7)
 	if c.Now == nil {
 		c.Now = time.Now
 	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	return &Keeper{cfg: c}
 }
 

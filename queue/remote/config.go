@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -58,33 +59,27 @@ type Limits struct {
 	ReplyLineBytes  int           // of one reply line. Default 4096; RFC 5321 §4.5.3.1.5 says 512
 }
 
-func orDefault[T int | time.Duration](v *T, d T) {
-	if *v == 0 {
-		*v = d
-	}
-}
-
 func (t *Timeouts) defaults() {
-	orDefault(&t.Connect, 30*time.Second)
-	orDefault(&t.Handshake, 2*time.Minute)
-	orDefault(&t.Greeting, 5*time.Minute)
-	orDefault(&t.Mail, 5*time.Minute)
-	orDefault(&t.Rcpt, 5*time.Minute)
-	orDefault(&t.DataStart, 2*time.Minute)
-	orDefault(&t.DataBlock, 3*time.Minute)
-	orDefault(&t.Data, time.Hour)
-	orDefault(&t.DataEnd, 10*time.Minute)
-	orDefault(&t.Quit, 2*time.Second)
+	t.Connect = cmp.Or(t.Connect, 30*time.Second)
+	t.Handshake = cmp.Or(t.Handshake, 2*time.Minute)
+	t.Greeting = cmp.Or(t.Greeting, 5*time.Minute)
+	t.Mail = cmp.Or(t.Mail, 5*time.Minute)
+	t.Rcpt = cmp.Or(t.Rcpt, 5*time.Minute)
+	t.DataStart = cmp.Or(t.DataStart, 2*time.Minute)
+	t.DataBlock = cmp.Or(t.DataBlock, 3*time.Minute)
+	t.Data = cmp.Or(t.Data, time.Hour)
+	t.DataEnd = cmp.Or(t.DataEnd, 10*time.Minute)
+	t.Quit = cmp.Or(t.Quit, 2*time.Second)
 }
 
 func (l *Limits) defaults() {
-	orDefault(&l.Recipients, 100)
-	orDefault(&l.Addrs, 10)
-	orDefault(&l.IdleConnections, 50)
-	orDefault(&l.IdleTime, 5*time.Second)
-	orDefault(&l.Transactions, 100)
-	orDefault(&l.ReplyLines, 100)
-	orDefault(&l.ReplyLineBytes, 4096)
+	l.Recipients = cmp.Or(l.Recipients, 100)
+	l.Addrs = cmp.Or(l.Addrs, 10)
+	l.IdleConnections = cmp.Or(l.IdleConnections, 50)
+	l.IdleTime = cmp.Or(l.IdleTime, 5*time.Second)
+	l.Transactions = cmp.Or(l.Transactions, 100)
+	l.ReplyLines = cmp.Or(l.ReplyLines, 100)
+	l.ReplyLineBytes = cmp.Or(l.ReplyLineBytes, 4096)
 }
 
 func (l *Limits) check() error {
@@ -110,12 +105,8 @@ func (c *Config) complete() error {
 	if c.Dial == nil {
 		c.Dial = dial
 	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
-	if c.Metrics == nil {
-		c.Metrics = NewMetrics()
-	}
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
+	c.Metrics = cmp.Or(c.Metrics, NewMetrics())
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package route
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,9 +63,9 @@ func NewRouter(cfg RouterConfig) (*Router, error) {
 	if cfg.Families == nil {
 		cfg.Families = []dns.Family{dns.IPv6, dns.IPv4}
 	}
-	orElse(&cfg.Port, 25)
-	orElse(&cfg.MaxHosts, 16)
-	orElse(&cfg.MaxAddrs, 8)
+	cfg.Port = cmp.Or(cfg.Port, 25)
+	cfg.MaxHosts = cmp.Or(cfg.MaxHosts, 16)
+	cfg.MaxAddrs = cmp.Or(cfg.MaxAddrs, 8)
 	if cfg.Random == nil {
 		cfg.Random = rand.NewPCG(rand.Uint64(), rand.Uint64())
 	}

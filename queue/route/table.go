@@ -1,6 +1,7 @@
 package route
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"regexp"
@@ -112,7 +113,7 @@ func (r Rule) normal() (Rule, error) {
 	if r.Domain, err = normalPattern(r.Domain); err != nil {
 		return Rule{}, err
 	}
-	orElse(&r.Kind, ByMX)
+	r.Kind = cmp.Or(r.Kind, ByMX)
 	switch r.Kind {
 	case ByMX, Discard:
 	case Reject:
@@ -122,7 +123,7 @@ func (r Rule) normal() (Rule, error) {
 	default:
 		err = i18n.Errorf(nil, "routing.invalid-kind", "unknown kind of route %q", string(r.Kind))
 	}
-	orElse(&r.TLS, TLSMay)
+	r.TLS = cmp.Or(r.TLS, TLSMay)
 	switch {
 	case err != nil:
 		return Rule{}, err
@@ -145,15 +146,15 @@ func (r Rule) normalSmarthost() (Rule, error) {
 	}
 	r.Host = strings.Join(names, ",")
 	if r.Username != "" {
-		orElse(&r.TLS, TLSVerify)
+		r.TLS = cmp.Or(r.TLS, TLSVerify)
 	}
 	switch {
 	case r.TLS == TLSImplicit:
-		orElse(&r.Port, 465)
+		r.Port = cmp.Or(r.Port, 465)
 	case r.Username != "":
-		orElse(&r.Port, 587)
+		r.Port = cmp.Or(r.Port, 587)
 	}
-	orElse(&r.Port, 25)
+	r.Port = cmp.Or(r.Port, 25)
 	if r.Username != "" && (r.TLS == TLSNone || r.TLS == TLSMay) {
 		return Rule{}, i18n.Errorf(nil, "routing.password-needs-tls", "the password could be sent unencrypted: choose a TLS mode that requires encryption") // RFC 4954 §9
 	}
@@ -192,7 +193,7 @@ func (r Rule) reply() (*Error, error) {
 		return nil, i18n.Errorf(nil, "routing.invalid-reply", "invalid reply %q: use one line of ASCII text, optionally after matching codes such as 550 5.7.1", r.Text)
 	}
 	text := m[5]
-	orElse(&text, i18n.Stored("routing.rejected", "Mail for this domain is not accepted"))
+	text = cmp.Or(text, i18n.Stored("routing.rejected", "Mail for this domain is not accepted"))
 	if m[1] == "" {
 		return permanent(550, "5.7.1", text), nil
 	}
@@ -227,10 +228,3 @@ func asciiDomain(s string) (string, error) {
 }
 
 func isLiteral(domain string) bool { return strings.HasPrefix(domain, "[") }
-
-func orElse[T comparable](value *T, otherwise T) {
-	var none T
-	if *value == none {
-		*value = otherwise
-	}
-}

@@ -1,6 +1,7 @@
 package blob
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -43,27 +44,15 @@ type Config struct {
 const largeBytes = 4 << 20 // the default of LargeBytes
 
 func (c Config) withDefaults() (Config, error) {
-	if c.FS == nil {
-		c.FS = vfs.Default
-	}
-	if c.SegmentBytes == 0 {
-		c.SegmentBytes = 64 << 20
-	}
-	if c.LargeBytes == 0 {
-		c.LargeBytes = largeBytes
-	}
-	if c.BufferBytes == 0 {
-		c.BufferBytes = max(32<<20, c.LargeBytes)
-	}
-	if c.IndexMemTableBytes == 0 {
-		c.IndexMemTableBytes = 4 << 20
-	}
+	c.FS = cmp.Or(c.FS, vfs.Default)
+	c.SegmentBytes = cmp.Or(c.SegmentBytes, 64<<20)
+	c.LargeBytes = cmp.Or(c.LargeBytes, largeBytes)
+	c.BufferBytes = cmp.Or(c.BufferBytes, max(32<<20, c.LargeBytes))
+	c.IndexMemTableBytes = cmp.Or(c.IndexMemTableBytes, 4<<20)
 	if c.OnFatal == nil {
 		c.OnFatal = func(err error) { panic(err) }
 	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	if c.Dir == "" || c.SegmentBytes < 0 || c.LargeBytes < 0 || c.BufferBytes < c.LargeBytes {
 		return c, fmt.Errorf("body store in %q with segments of %d, large bodies of %d, buffers of %d bytes: %w",
 			c.Dir, c.SegmentBytes, c.LargeBytes, c.BufferBytes, store.ErrInvalid)

@@ -1,6 +1,7 @@
 package durable
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -27,9 +28,7 @@ type FailStop struct {
 // NewFailStop guards the files below root. onFatal is called at most once, from the goroutine that met the error, and should end
 // the process. Files elsewhere, such as a checkpoint that is being written to another folder, only return their errors.
 func NewFailStop(fs vfs.FS, root string, onFatal func(error)) *FailStop {
-	if fs == nil {
-		fs = vfs.Default
-	}
+	fs = cmp.Or(fs, vfs.Default)
 	return &FailStop{FS: fs, root: root, onFatal: onFatal, done: make(chan struct{})}
 }
 

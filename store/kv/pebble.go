@@ -2,6 +2,7 @@ package kv
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -54,18 +55,10 @@ type PebbleConfig struct {
 }
 
 func (c PebbleConfig) withDefaults() PebbleConfig {
-	if c.FS == nil {
-		c.FS = vfs.Default
-	}
-	if c.MemTableBytes == 0 {
-		c.MemTableBytes = defaultMemTableBytes
-	}
-	if c.MaxOpenFiles == 0 {
-		c.MaxOpenFiles = defaultMaxOpenFiles
-	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
+	c.FS = cmp.Or(c.FS, vfs.Default)
+	c.MemTableBytes = cmp.Or(c.MemTableBytes, defaultMemTableBytes)
+	c.MaxOpenFiles = cmp.Or(c.MaxOpenFiles, defaultMaxOpenFiles)
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	if c.formats == nil {
 		c.formats = formats
 	}

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net"
@@ -120,13 +121,6 @@ type Config struct {
 	Logger  *slog.Logger // nil: none
 }
 
-func orDefault[T comparable](v *T, d T) {
-	var zero T
-	if *v == zero {
-		*v = d
-	}
-}
-
 // withDefaults fills in what is not set and refuses what cannot work.
 func (c Config) withDefaults() (Config, error) {
 	if c.Self == "" || c.Machine == nil || c.Blobs == nil || c.Log == nil || c.Peers == nil || c.DataIncarnation == [16]byte{} {
@@ -135,11 +129,11 @@ func (c Config) withDefaults() (Config, error) {
 	if c.InlineBytes < 0 || c.InlineBytes > 64<<10 {
 		return c, store.Errorf(store.ErrInvalid, "replica: inline bodies of %d bytes, must be up to 64 KiB", c.InlineBytes)
 	}
-	orDefault(&c.MaxVersion, state.CommandVersion)
-	orDefault(&c.InlineBytes, 16<<10)
-	orDefault(&c.MinFreeBytes, 256<<20)
-	orDefault(&c.MaxLag, 50_000)
-	orDefault(&c.ScrubBytesPerSecond, 8<<20)
+	c.MaxVersion = cmp.Or(c.MaxVersion, state.CommandVersion)
+	c.InlineBytes = cmp.Or(c.InlineBytes, 16<<10)
+	c.MinFreeBytes = cmp.Or(c.MinFreeBytes, 256<<20)
+	c.MaxLag = cmp.Or(c.MaxLag, 50_000)
+	c.ScrubBytesPerSecond = cmp.Or(c.ScrubBytesPerSecond, 8<<20)
 	if c.Undelete == nil {
 		c.Undelete = func() time.Duration { return 7 * 24 * time.Hour }
 	}
@@ -148,41 +142,37 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Now == nil {
 		c.Now = time.Now
 	}
-	if c.Metrics == nil {
-		c.Metrics = NewMetrics()
-	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
+	c.Metrics = cmp.Or(c.Metrics, NewMetrics())
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	c.Logger = c.Logger.With("pkg", "replica", "node", string(c.Self))
 	return c, nil
 }
 
 func (l *Limits) setDefaults() {
-	orDefault(&l.Proposals, 4096)
-	orDefault(&l.ProposalBytes, 64<<20)
-	orDefault(&l.Uploads, 2048)
-	orDefault(&l.UploadBytes, 128<<20)
-	orDefault(&l.ReceiveBytes, 8<<20)
-	orDefault(&l.StreamsPerPeer, 64)
+	l.Proposals = cmp.Or(l.Proposals, 4096)
+	l.ProposalBytes = cmp.Or(l.ProposalBytes, 64<<20)
+	l.Uploads = cmp.Or(l.Uploads, 2048)
+	l.UploadBytes = cmp.Or(l.UploadBytes, 128<<20)
+	l.ReceiveBytes = cmp.Or(l.ReceiveBytes, 8<<20)
+	l.StreamsPerPeer = cmp.Or(l.StreamsPerPeer, 64)
 }
 
 func (i *Intervals) setDefaults() {
-	orDefault(&i.Propose, 10*time.Second)
-	orDefault(&i.Barrier, 4*time.Second) // a refusal must come within 5 s
-	orDefault(&i.Straggler, 5*time.Millisecond)
-	orDefault(&i.Abandon, time.Second)
-	orDefault(&i.Stream, 10*time.Second)
-	orDefault(&i.StreamIdle, 30*time.Second)
-	orDefault(&i.Ready, time.Second)
-	orDefault(&i.ReadyLimit, 3*time.Second)
-	orDefault(&i.Fetch, time.Second)
-	orDefault(&i.Tick, 10*time.Second)
-	orDefault(&i.Epoch, 10*time.Minute)
-	orDefault(&i.Missing, 10*time.Second)
-	orDefault(&i.Sweep, time.Minute)
-	orDefault(&i.Compact, 10*time.Minute)
-	orDefault(&i.Scrub, 24*time.Hour)
-	orDefault(&i.Reconcile, time.Hour)
-	orDefault(&i.Maintenance, 10*time.Second)
+	i.Propose = cmp.Or(i.Propose, 10*time.Second)
+	i.Barrier = cmp.Or(i.Barrier, 4*time.Second) // a refusal must come within 5 s
+	i.Straggler = cmp.Or(i.Straggler, 5*time.Millisecond)
+	i.Abandon = cmp.Or(i.Abandon, time.Second)
+	i.Stream = cmp.Or(i.Stream, 10*time.Second)
+	i.StreamIdle = cmp.Or(i.StreamIdle, 30*time.Second)
+	i.Ready = cmp.Or(i.Ready, time.Second)
+	i.ReadyLimit = cmp.Or(i.ReadyLimit, 3*time.Second)
+	i.Fetch = cmp.Or(i.Fetch, time.Second)
+	i.Tick = cmp.Or(i.Tick, 10*time.Second)
+	i.Epoch = cmp.Or(i.Epoch, 10*time.Minute)
+	i.Missing = cmp.Or(i.Missing, 10*time.Second)
+	i.Sweep = cmp.Or(i.Sweep, time.Minute)
+	i.Compact = cmp.Or(i.Compact, 10*time.Minute)
+	i.Scrub = cmp.Or(i.Scrub, 24*time.Hour)
+	i.Reconcile = cmp.Or(i.Reconcile, time.Hour)
+	i.Maintenance = cmp.Or(i.Maintenance, 10*time.Second)
 }

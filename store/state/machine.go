@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -95,18 +96,10 @@ type Machine struct {
 
 // Open opens or makes the state.
 func Open(cfg Config) (*Machine, error) {
-	if cfg.Logger == nil {
-		cfg.Logger = slog.New(slog.DiscardHandler)
-	}
-	if cfg.FS == nil {
-		cfg.FS = vfs.Default
-	}
-	if cfg.commitBytes == 0 {
-		cfg.commitBytes = commitBytes
-	}
-	if cfg.keptNotes == 0 {
-		cfg.keptNotes = keptNotes
-	}
+	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
+	cfg.FS = cmp.Or(cfg.FS, vfs.Default)
+	cfg.commitBytes = cmp.Or(cfg.commitBytes, commitBytes)
+	cfg.keptNotes = cmp.Or(cfg.keptNotes, keptNotes)
 	m := &Machine{cfg: cfg, listings: newListings(cfg.Cache)}
 	if err := m.openCurrent(); err != nil {
 		return nil, err

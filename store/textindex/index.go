@@ -2,6 +2,7 @@ package textindex
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -67,24 +68,16 @@ func (c *Config) fill() error {
 	if c.Dir == "" || c.Mail == nil {
 		return store.Errorf(store.ErrInvalid, "textindex: Dir and Mail are required")
 	}
-	if c.FS == nil {
-		c.FS = vfs.Default
-	}
-	if c.Rest == 0 {
-		c.Rest = 15 * time.Second
-	}
+	c.FS = cmp.Or(c.FS, vfs.Default)
+	c.Rest = cmp.Or(c.Rest, 15*time.Second)
 	if c.Share <= 0 || c.Share > 1 {
 		c.Share = 0.25
 	}
 	if c.Now == nil {
 		c.Now = time.Now
 	}
-	if c.Metrics == nil {
-		c.Metrics = NewMetrics()
-	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
+	c.Metrics = cmp.Or(c.Metrics, NewMetrics())
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	return nil
 }
 

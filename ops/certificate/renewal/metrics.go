@@ -1,6 +1,10 @@
 package renewal
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/quorumail/quorumail/internal/metric"
+)
 
 // How an order ends.
 const (
@@ -12,27 +16,17 @@ const (
 
 // Metrics are the figures of a Service.
 type Metrics struct {
+	prometheus.Collector
 	Orders   *prometheus.CounterVec // by result
 	Answered *prometheus.CounterVec // by type of challenge
 }
 
-// NewMetrics makes a set of figures, registered nowhere.
+// NewMetrics returns new metrics. The caller registers them.
 func NewMetrics() *Metrics {
-	const prefix = "quorumail_acme_"
+	set := new(metric.Set)
 	return &Metrics{
-		Orders:   prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "orders_total", Help: "ACME orders finished by this node, by result."}, []string{"result"}),
-		Answered: prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "challenges_total", Help: "ACME http-01 and tls-alpn-01 challenges answered by this node."}, []string{"type"}),
+		Collector: set,
+		Orders:    set.CounterVec("quorumail_acme_orders_total", "ACME orders finished by this node, by result.", "result"),
+		Answered:  set.CounterVec("quorumail_acme_challenges_total", "ACME http-01 and tls-alpn-01 challenges answered by this node.", "type"),
 	}
-}
-
-// Describe implements prometheus.Collector.
-func (m *Metrics) Describe(ch chan<- *prometheus.Desc) {
-	m.Orders.Describe(ch)
-	m.Answered.Describe(ch)
-}
-
-// Collect implements prometheus.Collector.
-func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
-	m.Orders.Collect(ch)
-	m.Answered.Collect(ch)
 }

@@ -1,6 +1,7 @@
 package folders
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -177,9 +178,7 @@ func (w *watched) Read(p []byte) (int, error) {
 }
 
 func (t *Tree) add(b *box) {
-	if b.name == "" {
-		b.name = inbox
-	}
+	b.name = cmp.Or(b.name, inbox)
 	t.boxes = append(t.boxes, b)
 }
 

@@ -5,10 +5,13 @@ import (
 
 	"github.com/miekg/dns"
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/quorumail/quorumail/internal/metric"
 )
 
 // Metrics are what a server counts.
 type Metrics struct {
+	prometheus.Collector
 	answers     *prometheus.CounterVec
 	byCode      map[int]prometheus.Counter // of answers: finding a label would take longer than finding a name
 	limited     prometheus.Counter
@@ -17,18 +20,17 @@ type Metrics struct {
 	refused     *prometheus.CounterVec
 }
 
-// NewMetrics makes them.
+// NewMetrics returns new metrics. The caller registers them.
 func NewMetrics() *Metrics {
-	opts := func(name, help string) prometheus.CounterOpts {
-		return prometheus.CounterOpts{Namespace: "quorumail", Subsystem: "nameserver", Name: name, Help: help}
-	}
+	set := new(metric.Set)
 	m := &Metrics{
-		answers:     prometheus.NewCounterVec(opts("answers_total", "DNS responses sent by the name server, by response code."), []string{"code"}),
+		Collector:   set,
+		answers:     set.CounterVec("quorumail_nameserver_answers_total", "DNS responses sent by the name server, by response code.", "code"),
 		byCode:      map[int]prometheus.Counter{},
-		limited:     prometheus.NewCounter(opts("limited_total", "UDP queries dropped or truncated by response rate limiting.")),
-		transfers:   prometheus.NewCounter(opts("transfers_total", "Zone transfers (AXFR and IXFR) sent to secondaries.")),
-		connections: prometheus.NewGauge(prometheus.GaugeOpts(opts("connections", "Open DNS over TCP and DNS over TLS connections."))),
-		refused:     prometheus.NewCounterVec(opts("refused_connections_total", "Connections rejected by a connection limit, by reason."), []string{"reason"}),
+		limited:     set.Counter("quorumail_nameserver_limited_total", "UDP queries dropped or truncated by response rate limiting."),
+		transfers:   set.Counter("quorumail_nameserver_transfers_total", "Zone transfers (AXFR and IXFR) sent to secondaries."),
+		connections: set.Gauge("quorumail_nameserver_connections", "Open DNS over TCP and DNS over TLS connections."),
+		refused:     set.CounterVec("quorumail_nameserver_refused_connections_total", "Connections rejected by a connection limit, by reason.", "reason"),
 	}
 	for _, code := range []int{dns.RcodeSuccess, dns.RcodeFormatError, dns.RcodeServerFailure, dns.RcodeNameError, dns.RcodeNotImplemented, dns.RcodeRefused, dns.RcodeNotAuth} {
 		m.byCode[code] = m.answers.WithLabelValues(strings.ToLower(dns.RcodeToString[code]))
@@ -42,22 +44,4 @@ func (m *Metrics) count(code int) {
 		c = m.answers.WithLabelValues("other")
 	}
 	c.Inc()
-}
-
-// Describe implements prometheus.Collector.
-func (m *Metrics) Describe(ch chan<- *prometheus.Desc) {
-	for _, c := range m.all() {
-		c.Describe(ch)
-	}
-}
-
-// Collect implements prometheus.Collector.
-func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
-	for _, c := range m.all() {
-		c.Collect(ch)
-	}
-}
-
-func (m *Metrics) all() []prometheus.Collector {
-	return []prometheus.Collector{m.answers, m.limited, m.transfers, m.connections, m.refused}
 }

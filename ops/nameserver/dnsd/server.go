@@ -47,9 +47,7 @@ type Server struct {
 // New makes a server.
 func New(cfg Config) *Server {
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
-	if cfg.Metrics == nil {
-		cfg.Metrics = NewMetrics()
-	}
+	cfg.Metrics = cmp.Or(cfg.Metrics, NewMetrics())
 	s := &Server{cfg: cfg}
 	s.connections = connection.New(connection.Config{Name: "dnsd", Session: s.session, Refuse: func(io.Writer) {},
 		Limits:     connection.Limits{Sessions: cmp.Or(cfg.MaxConnections, 1000), Rest: idleTime, Write: writeTime, Handshake: idleTime, Drain: time.Second},

@@ -1,6 +1,7 @@
 package imapd
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"io"
@@ -194,42 +195,35 @@ type Limits struct {
 }
 
 func (c *Counts) fill() {
-	or(&c.SessionsPerAddress, 100)
-	or(&c.SessionsPerUser, c.SessionsPerAddress)
-	or(&c.CommandsBeforeLogin, 100)
-	or(&c.FailedLogins, 3)
-	or(&c.MessageBytes, 50<<20)
-	or(&c.LineBytes, 64<<10)
-	or(&c.LiteralBytes, 64<<10)
-	or(&c.Depth, 32)
-	or(&c.SearchDepth, 32)
-	or(&c.SetRanges, imap.MaxRanges)
-	or(&c.Idle, 31*time.Minute)
-	or(&c.Write, time.Minute)
+	c.SessionsPerAddress = cmp.Or(c.SessionsPerAddress, 100)
+	c.SessionsPerUser = cmp.Or(c.SessionsPerUser, c.SessionsPerAddress)
+	c.CommandsBeforeLogin = cmp.Or(c.CommandsBeforeLogin, 100)
+	c.FailedLogins = cmp.Or(c.FailedLogins, 3)
+	c.MessageBytes = cmp.Or(c.MessageBytes, 50<<20)
+	c.LineBytes = cmp.Or(c.LineBytes, 64<<10)
+	c.LiteralBytes = cmp.Or(c.LiteralBytes, 64<<10)
+	c.Depth = cmp.Or(c.Depth, 32)
+	c.SearchDepth = cmp.Or(c.SearchDepth, 32)
+	c.SetRanges = cmp.Or(c.SetRanges, imap.MaxRanges)
+	c.Idle = cmp.Or(c.Idle, 31*time.Minute)
+	c.Write = cmp.Or(c.Write, time.Minute)
 }
 
 func (l *Limits) fill() {
 	l.Counts.fill()
-	or(&l.Sessions, 4000)
-	or(&l.AppendMessages, 10)
-	or(&l.Errors, 25)
-	or(&l.KeywordsPerMessage, 64)
-	or(&l.NotAuthenticated, time.Minute)
-	or(&l.IdleNews, 2*time.Minute)
-	or(&l.SearchNews, 10*time.Second)
-	or(&l.Literal, 3*time.Minute)
-	or(&l.Handshake, 30*time.Second)
-	or(&l.Barrier, 4*time.Second)
-	or(&l.Propose, 4*time.Second)
-	or(&l.Accept, 30*time.Second)
-	or(&l.Drain, 10*time.Second)
-}
-
-func or[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
+	l.Sessions = cmp.Or(l.Sessions, 4000)
+	l.AppendMessages = cmp.Or(l.AppendMessages, 10)
+	l.Errors = cmp.Or(l.Errors, 25)
+	l.KeywordsPerMessage = cmp.Or(l.KeywordsPerMessage, 64)
+	l.NotAuthenticated = cmp.Or(l.NotAuthenticated, time.Minute)
+	l.IdleNews = cmp.Or(l.IdleNews, 2*time.Minute)
+	l.SearchNews = cmp.Or(l.SearchNews, 10*time.Second)
+	l.Literal = cmp.Or(l.Literal, 3*time.Minute)
+	l.Handshake = cmp.Or(l.Handshake, 30*time.Second)
+	l.Barrier = cmp.Or(l.Barrier, 4*time.Second)
+	l.Propose = cmp.Or(l.Propose, 4*time.Second)
+	l.Accept = cmp.Or(l.Accept, 30*time.Second)
+	l.Drain = cmp.Or(l.Drain, 10*time.Second)
 }
 
 // Config says how a Server behaves.
@@ -293,14 +287,10 @@ func (c *Config) validate() error {
 }
 
 func (c *Config) fill() {
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	if c.Now == nil {
 		c.Now = time.Now
 	}
-	if c.Metrics == nil {
-		c.Metrics = NewMetrics()
-	}
+	c.Metrics = cmp.Or(c.Metrics, NewMetrics())
 	c.Limits.fill()
 }

@@ -4,19 +4,24 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/quorumail/quorumail/internal/metric"
 )
 
 // Metrics are the figures of a Server.
 type Metrics struct {
+	prometheus.Collector
 	Calls   *prometheus.SummaryVec // by method and result: ok, error
 	Streams prometheus.Gauge       // event sources and WebSockets that are open
 }
 
-// NewMetrics makes a set of figures, registered nowhere.
+// NewMetrics returns new metrics. The caller registers them.
 func NewMetrics() *Metrics {
+	set := new(metric.Set)
 	return &Metrics{
-		Calls:   prometheus.NewSummaryVec(prometheus.SummaryOpts{Name: "quorumail_jmap_call_seconds", Help: "Duration of JMAP method calls, by method and result."}, []string{"method", "result"}),
-		Streams: prometheus.NewGauge(prometheus.GaugeOpts{Name: "quorumail_jmap_streams", Help: "Open event sources and WebSockets."}),
+		Collector: set,
+		Calls:     set.SummaryVec("quorumail_jmap_call_seconds", "Duration of JMAP method calls, by method and result.", "method", "result"),
+		Streams:   set.Gauge("quorumail_jmap_streams", "Open event sources and WebSockets."),
 	}
 }
 
@@ -26,16 +31,4 @@ func (m *Metrics) called(method string, err error, took time.Duration) {
 		result = "error"
 	}
 	m.Calls.WithLabelValues(method, result).Observe(took.Seconds())
-}
-
-// Describe implements prometheus.Collector.
-func (m *Metrics) Describe(ch chan<- *prometheus.Desc) {
-	m.Calls.Describe(ch)
-	m.Streams.Describe(ch)
-}
-
-// Collect implements prometheus.Collector.
-func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
-	m.Calls.Collect(ch)
-	m.Streams.Collect(ch)
 }

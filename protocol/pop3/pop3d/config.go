@@ -165,12 +165,8 @@ func (c *Config) validate() error {
 }
 
 func (c *Config) fill() {
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
-	if c.Metrics == nil {
-		c.Metrics = NewMetrics()
-	}
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
+	c.Metrics = cmp.Or(c.Metrics, NewMetrics())
 	if c.Dead == nil {
 		c.Dead = func(context.Context, store.ServerID) bool { return false }
 	}

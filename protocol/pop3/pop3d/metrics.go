@@ -1,9 +1,14 @@
 package pop3d
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/quorumail/quorumail/internal/metric"
+)
 
 // Metrics are the figures of all Servers that share them.
 type Metrics struct {
+	prometheus.Collector
 	Sessions prometheus.Gauge       // open now
 	Refused  *prometheus.CounterVec // connections not served, by reason: sessions, address
 	Logins   *prometheus.CounterVec // by result: ok, denied, slowed, crowded, in use, unavailable
@@ -12,38 +17,16 @@ type Metrics struct {
 	Panics   prometheus.Counter     // sessions that ended in a panic
 }
 
-// NewMetrics makes a set of figures, registered nowhere.
+// NewMetrics returns new metrics. The caller registers them.
 func NewMetrics() *Metrics {
-	opts := func(name, help string) prometheus.Opts {
-		return prometheus.Opts{Namespace: "quorumail", Subsystem: "pop3", Name: name, Help: help}
-	}
-	counter := func(name, help string, labels ...string) *prometheus.CounterVec {
-		return prometheus.NewCounterVec(prometheus.CounterOpts(opts(name, help)), labels)
-	}
+	set := new(metric.Set)
 	return &Metrics{
-		Sessions: prometheus.NewGauge(prometheus.GaugeOpts(opts("sessions", "Open sessions."))),
-		Refused:  counter("refused_total", "Rejected connections, by reason.", "reason"),
-		Logins:   counter("logins_total", "Login attempts, by result.", "result"),
-		Commands: counter("commands_total", "Commands by outcome.", "command", "result"),
-		Deleted:  prometheus.NewCounter(prometheus.CounterOpts(opts("deleted_total", "Messages deleted by POP3 clients."))),
-		Panics:   prometheus.NewCounter(prometheus.CounterOpts(opts("panics_total", "Sessions that ended in a panic."))),
+		Collector: set,
+		Sessions:  set.Gauge("quorumail_pop3_sessions", "Open sessions."),
+		Refused:   set.CounterVec("quorumail_pop3_refused_total", "Rejected connections, by reason.", "reason"),
+		Logins:    set.CounterVec("quorumail_pop3_logins_total", "Login attempts, by result.", "result"),
+		Commands:  set.CounterVec("quorumail_pop3_commands_total", "Commands by outcome.", "command", "result"),
+		Deleted:   set.Counter("quorumail_pop3_deleted_total", "Messages deleted by POP3 clients."),
+		Panics:    set.Counter("quorumail_pop3_panics_total", "Sessions that ended in a panic."),
 	}
-}
-
-// Describe implements prometheus.Collector.
-func (m *Metrics) Describe(ch chan<- *prometheus.Desc) {
-	for _, c := range m.all() {
-		c.Describe(ch)
-	}
-}
-
-// Collect implements prometheus.Collector.
-func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
-	for _, c := range m.all() {
-		c.Collect(ch)
-	}
-}
-
-func (m *Metrics) all() []prometheus.Collector {
-	return []prometheus.Collector{m.Sessions, m.Refused, m.Logins, m.Commands, m.Deleted, m.Panics}
 }

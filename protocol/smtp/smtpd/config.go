@@ -1,6 +1,7 @@
 package smtpd
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -255,53 +256,42 @@ func (c *Config) validate() error {
 }
 
 func (c *Config) fill() {
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	if c.Now == nil {
 		c.Now = time.Now
 	}
-	if c.Metrics == nil {
-		c.Metrics = NewMetrics()
-	}
+	c.Metrics = cmp.Or(c.Metrics, NewMetrics())
 	c.Limits.fill()
 }
 
 func (l *Limits) fill() {
 	l.Counts.fill(defaultCounts)
-	or(&l.HeaderBytes, 1<<20)
-	or(&l.Hops, 100)
-	or(&l.Command, 5*time.Minute)
-	or(&l.Data, 3*time.Minute)
-	or(&l.Message, time.Hour)
-	or(&l.Write, time.Minute)
-	or(&l.Handshake, 30*time.Second)
-	or(&l.Session, 4*time.Hour)
-	or(&l.Lookup, 4*time.Second)
-	or(&l.Check, 10*time.Second)
-	or(&l.Accept, time.Minute)
-	or(&l.Drain, 10*time.Second)
+	l.HeaderBytes = cmp.Or(l.HeaderBytes, 1<<20)
+	l.Hops = cmp.Or(l.Hops, 100)
+	l.Command = cmp.Or(l.Command, 5*time.Minute)
+	l.Data = cmp.Or(l.Data, 3*time.Minute)
+	l.Message = cmp.Or(l.Message, time.Hour)
+	l.Write = cmp.Or(l.Write, time.Minute)
+	l.Handshake = cmp.Or(l.Handshake, 30*time.Second)
+	l.Session = cmp.Or(l.Session, 4*time.Hour)
+	l.Lookup = cmp.Or(l.Lookup, 4*time.Second)
+	l.Check = cmp.Or(l.Check, 10*time.Second)
+	l.Accept = cmp.Or(l.Accept, time.Minute)
+	l.Drain = cmp.Or(l.Drain, 10*time.Second)
 }
 
 var defaultCounts = Counts{Connections: 1000, ConnectionsPerAddress: 50, MessageBytes: 50 << 20, Recipients: 1000, Commands: 1000, Errors: 25,
 	Unrecognised: 4, FailedLogins: 3}
 
 func (c *Counts) fill(from Counts) {
-	or(&c.Connections, from.Connections)
-	or(&c.ConnectionsPerAddress, from.ConnectionsPerAddress)
-	or(&c.ConnectionsPerUser, c.ConnectionsPerAddress)
-	or(&c.MessageBytes, from.MessageBytes)
-	or(&c.Recipients, from.Recipients)
+	c.Connections = cmp.Or(c.Connections, from.Connections)
+	c.ConnectionsPerAddress = cmp.Or(c.ConnectionsPerAddress, from.ConnectionsPerAddress)
+	c.ConnectionsPerUser = cmp.Or(c.ConnectionsPerUser, c.ConnectionsPerAddress)
+	c.MessageBytes = cmp.Or(c.MessageBytes, from.MessageBytes)
+	c.Recipients = cmp.Or(c.Recipients, from.Recipients)
 	c.Recipients = max(c.Recipients, 100) // RFC 5321 §4.5.3.1.8
-	or(&c.Commands, from.Commands)
-	or(&c.Errors, from.Errors)
-	or(&c.Unrecognised, from.Unrecognised)
-	or(&c.FailedLogins, from.FailedLogins)
-}
-
-func or[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
+	c.Commands = cmp.Or(c.Commands, from.Commands)
+	c.Errors = cmp.Or(c.Errors, from.Errors)
+	c.Unrecognised = cmp.Or(c.Unrecognised, from.Unrecognised)
+	c.FailedLogins = cmp.Or(c.FailedLogins, from.FailedLogins)
 }

@@ -2,6 +2,7 @@ package smtpd
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -282,9 +283,7 @@ func (w *wire) endAfterReply() {
 func (w *wire) sayGoodbye(goodbye string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.goodbye == "" {
-		w.goodbye = goodbye
-	}
+	w.goodbye = cmp.Or(w.goodbye, goodbye)
 	if w.waiting {
 		_ = w.conn.SetReadDeadline(time.Unix(1, 0)) // an error means that it is closed already
 	}

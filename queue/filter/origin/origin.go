@@ -1,6 +1,7 @@
 package origin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,9 +40,7 @@ var _ filter.Checker = (*Checker)(nil)
 
 // New makes a Checker.
 func New(c Config) *Checker {
-	if c.Time == 0 {
-		c.Time = 4 * time.Second
-	}
+	c.Time = cmp.Or(c.Time, 4*time.Second)
 	none := func() []string { return nil }
 	if c.Names == nil {
 		c.Names = none

@@ -1,6 +1,7 @@
 package dns
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,16 +55,14 @@ const (
 )
 
 func (c Config) withDefaults() Config {
-	orElse(&c.ResolvConf, "/etc/resolv.conf")
-	orElse(&c.HostsFile, "/etc/hosts")
-	orElse(&c.CacheEntries, 10_000)
-	orElse(&c.CacheBytes, 8<<20)
-	orElse(&c.MaxTTL, 24*time.Hour)
-	orElse(&c.MaxNegativeTTL, 15*time.Minute)
-	orElse(&c.Logger, slog.New(slog.DiscardHandler))
-	if c.Metrics == nil {
-		c.Metrics = NewMetrics()
-	}
+	c.ResolvConf = cmp.Or(c.ResolvConf, "/etc/resolv.conf")
+	c.HostsFile = cmp.Or(c.HostsFile, "/etc/hosts")
+	c.CacheEntries = cmp.Or(c.CacheEntries, 10_000)
+	c.CacheBytes = cmp.Or(c.CacheBytes, 8<<20)
+	c.MaxTTL = cmp.Or(c.MaxTTL, 24*time.Hour)
+	c.MaxNegativeTTL = cmp.Or(c.MaxNegativeTTL, 15*time.Minute)
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
+	c.Metrics = cmp.Or(c.Metrics, NewMetrics())
 	if c.Now == nil {
 		c.Now = time.Now
 	}
@@ -71,13 +70,6 @@ func (c Config) withDefaults() Config {
 		c.Transport = wire{}
 	}
 	return c
-}
-
-func orElse[T comparable](value *T, otherwise T) {
-	var none T
-	if *value == none {
-		*value = otherwise
-	}
 }
 
 func (c Config) validate() error {

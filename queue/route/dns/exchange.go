@@ -1,6 +1,7 @@
 package dns
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,14 +58,14 @@ func (d *Client) ways() (servers []netip.AddrPort, timeout time.Duration, attemp
 		if len(servers) == 0 {
 			servers = conf.servers
 		}
-		orElse(&timeout, conf.timeout)
-		orElse(&attempts, conf.attempts)
+		timeout = cmp.Or(timeout, conf.timeout)
+		attempts = cmp.Or(attempts, conf.attempts)
 	}
 	if len(servers) == 0 {
 		servers = []netip.AddrPort{netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), 53)} // as resolv.conf(5) says
 	}
-	orElse(&timeout, defaultTimeout)
-	orElse(&attempts, defaultAttempts)
+	timeout = cmp.Or(timeout, defaultTimeout)
+	attempts = cmp.Or(attempts, defaultAttempts)
 	attempts = max(attempts, 2) // one with EDNS, one without
 	return servers, timeout, attempts
 }

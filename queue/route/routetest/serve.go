@@ -1,6 +1,7 @@
 package routetest
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/netip"
@@ -21,9 +22,7 @@ func Resolver(t testing.TB, zone *Zone) *dns.Client {
 // NewResolver is dns.New for tests: with no hosts file unless there is one in cfg.
 func NewResolver(t testing.TB, cfg dns.Config) *dns.Client {
 	t.Helper()
-	if cfg.HostsFile == "" {
-		cfg.HostsFile = dns.NoFile
-	}
+	cfg.HostsFile = cmp.Or(cfg.HostsFile, dns.NoFile)
 	d, err := dns.New(cfg)
 	if err != nil {
 		t.Fatal(err)

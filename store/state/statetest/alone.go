@@ -1,6 +1,7 @@
 package statetest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -71,9 +72,7 @@ func (s *Alone) propose(c *storepb.Command) (*storepb.Result, error) {
 	incarnation := [16]byte([]byte("0123456789abcdef"))
 	seq := s.index + 1
 	c.Version, c.Incarnation, c.Seq, c.Lowest, c.TimeUnixMs = state.CommandVersion, incarnation[:], seq, seq, s.Now.UnixMilli()
-	if c.Server == "" {
-		c.Server = ServerA
-	}
+	c.Server = cmp.Or(c.Server, ServerA)
 	raw, err := proto.Marshal(c)
 	if err != nil {
 		s.test.Fatal(err)
