@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/internal/task"
 )
 
 // Each node meets each other one every two seconds: it tells where it is and what it knows of the others, and hears the same. So a node that
@@ -67,10 +68,7 @@ func (n *Node) Meet(id ServerID) Contact {
 // SetAddress notes where a member can be reached, "" to take that back. It needs no majority: the others hear of it when this node meets them.
 func (n *Node) SetAddress(id ServerID, address string) error {
 	err := n.book.setByAdmin(id, address)
-	select {
-	case n.meetings.now <- struct{}{}:
-	default:
-	}
+	task.Wake(n.meetings.now)
 	return err
 }
 

@@ -5,6 +5,8 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/quorumail/quorumail/internal/task"
 )
 
 // A follower of hashicorp/raft learns that an entry is committed with the leader's next message. While others write, that comes at once; a
@@ -67,10 +69,7 @@ func (d *commitNewsBox) offer(c commitNews) {
 
 // wakeFollower makes followNews look again.
 func (d *commitNewsBox) wakeFollower() {
-	select {
-	case d.wake <- struct{}{}:
-	default: // it will look anyway
-	}
+	task.Wake(d.wake)
 }
 
 func (d *commitNewsBox) latest() commitNews {

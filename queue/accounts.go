@@ -103,7 +103,7 @@ func (m *Manager) admitLocal(v *state.View, d state.DueEntry) bool {
 		}
 	}
 	e, err := v.QueueEntry(d.Message, d.Number)
-	if err != nil || waitsForNotice(e) {
+	if err != nil || state.WaitsForNotice(e) {
 		return true
 	}
 	if since := m.scan.accounts.changedAt(store.AccountID(e.Account)); since == 0 || e.LastUnixMs >= since+slack.Milliseconds() {

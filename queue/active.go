@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -41,19 +42,14 @@ func isRemote(dest string) bool { return !strings.HasPrefix(dest, " ") }
 // destOf is what an entry waits for next. A warning that it is late does not keep it from its next attempt.
 func destOf(e *storepb.QueueEntry, now time.Time, elsewhere func(domain string) string) string {
 	switch {
-	case waitsForNotice(e) || e.Notice != 0 && now.Before(time.UnixMilli(e.DueUnixMs)):
+	case state.WaitsForNotice(e) || e.Notice != 0 && now.Before(time.UnixMilli(e.DueUnixMs)):
 		return destNotice
 	case store.Queue(e.Queue) == store.QueueIn:
 		return destIn
 	case store.Queue(e.Queue) == store.QueueLocal:
 		return destLocal
 	}
-	return elsewhere(domainOf(e.Address))
-}
-
-// waitsForNotice: the recipient is dealt with, and only the sender is to be told.
-func waitsForNotice(e *storepb.QueueEntry) bool {
-	return e.Notice != 0 && store.Notice(e.Notice) != store.NoticeDelayed
+	return elsewhere(smtp.DomainOf(e.Address))
 }
 
 // perJob is how many recipients one transaction has at most (RFC 5321 §4.5.3.1.8: 100 are taken everywhere).

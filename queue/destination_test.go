@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -142,7 +143,7 @@ func TestRouteAwayFromADeadSmarthost(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.sender.route("smart:relay", "a.test", "b.test")
 		w.sender.set(func(ctx context.Context, m *Message, e *storepb.QueueEntry) Outcome {
-			if strings.HasPrefix(w.sender.Destination(domainOf(e.Address)), "smart:") {
+			if strings.HasPrefix(w.sender.Destination(smtp.DomainOf(e.Address)), "smart:") {
 				return down(ctx, m, e)
 			}
 			return Outcome{Result: store.AttemptDelivered}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumail/quorumail/queue/dsn"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -63,7 +64,7 @@ func (m *Manager) gather(msg *Message, k news, now time.Time) (gathered, error) 
 			first = min(first, decidedAt(e))
 		case all && k.notice == store.NoticeDelayed && waitsOn(msg.EnvelopeFrom, e):
 			g.entries = append(g.entries, e)
-		case !waitsForNotice(e):
+		case !state.WaitsForNotice(e):
 			next = min(next, soonest(e))
 		}
 		return len(g.entries) < dsn.MaxRecipients
@@ -82,7 +83,7 @@ func (m *Manager) gather(msg *Message, k news, now time.Time) (gathered, error) 
 
 // waitsOn tells whether the sender of a recipient who was tried in vain would be warned later, too: he is warned of all at once.
 func waitsOn(from string, e *storepb.QueueEntry) bool {
-	return !waitsForNotice(e) && !e.Warned && e.Reason != "" && wants(from, e, store.NotifyDelay)
+	return !state.WaitsForNotice(e) && !e.Warned && e.Reason != "" && wants(from, e, store.NotifyDelay)
 }
 
 // decidedAt is when it was known what there is to tell of an entry.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/internal/task"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/route"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -42,7 +43,7 @@ func (s *exchangers) note(by int) (back bool) {
 }
 
 func (s *exchangers) Send(ctx context.Context, m *Message, entries []*storepb.QueueEntry) []Outcome {
-	domain := domainOf(entries[0].Address)
+	domain := smtp.DomainOf(entries[0].Address)
 	plan := route.Plan{Key: s.Destination(domain), Hosts: []route.Host{{Addrs: s.of(domain)}}}
 	if o, worth := m.probeHosts(plan); !worth {
 		return all(entries, o)

@@ -19,7 +19,7 @@ func (m *Manager) Leave(ctx context.Context) error {
 	began := time.Now()
 	for m.running.Load() > m.awaited.Load() && time.Since(began) < patience && task.Sleep(ctx, 20*time.Millisecond) {
 	}
-	signal(m.cancelUnsent)
+	task.Wake(m.cancelUnsent)
 	return m.giveAway(ctx, true)
 }
 
@@ -30,7 +30,7 @@ func (m *Manager) AwaitAnswers(ctx context.Context) (unanswered int, err error) 
 	for m.awaited.Load() > 0 && task.Sleep(ctx, 20*time.Millisecond) {
 	}
 	unanswered = int(m.awaited.Load())
-	signal(m.cancelAnswers)
+	task.Wake(m.cancelAnswers)
 	writing, cancel := context.WithTimeout(context.WithoutCancel(ctx), m.cfg.Finish)
 	defer cancel()
 	for m.running.Load() > 0 && task.Sleep(writing, 20*time.Millisecond) {

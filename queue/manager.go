@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -86,14 +87,7 @@ func (m *Manager) drainHints() (hints []entryID, accounts map[store.AccountID]bo
 	return hints, accounts, missed
 }
 
-func (m *Manager) wakeLoop() { signal(m.wake) }
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
+func (m *Manager) wakeLoop() { task.Wake(m.wake) }
 
 // Run works until ctx ends, and then for Config.Finish at most until what is under way is written. Call it once.
 func (m *Manager) Run(ctx context.Context) error {

@@ -106,7 +106,7 @@ func told(e *storepb.QueueEntry, n Notice) (dsn.Recipient, error) {
 // passesOn tells whether an address here led to the entry's recipient that is not one of his own with a detail, as an+news@ is.
 func passesOn(e *storepb.QueueEntry) bool {
 	user, domain, _ := strings.Cut(e.Address, "@")
-	return passedBy(e) != "" && !(strings.HasPrefix(e.Original, user) && domainOf(e.Original) == domain)
+	return passedBy(e) != "" && !(strings.HasPrefix(e.Original, user) && smtp.DomainOf(e.Original) == domain)
 }
 
 func diagnostic(e *storepb.QueueEntry) string {

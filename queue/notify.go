@@ -163,11 +163,11 @@ func (m *Manager) domainFor(n Notice) string {
 	defer v.Close()
 	if n.Message.Account != 0 {
 		if a, err := v.Account(store.AccountID(n.Message.Account)); err == nil {
-			return domainOf(a.Address)
+			return smtp.DomainOf(a.Address)
 		}
 	}
 	for _, address := range []string{n.Message.EnvelopeFrom, n.Recipients[0].Original, n.Recipients[0].Address} {
-		if d, err := v.Domain(domainOf(address)); err == nil {
+		if d, err := v.Domain(smtp.DomainOf(address)); err == nil {
 			return d.Name
 		}
 	}

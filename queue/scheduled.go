@@ -92,7 +92,7 @@ func (m *Manager) whyInactive(id store.AccountID) (string, error) {
 	case account.Suspended:
 		return i18n.Stored("delivery.sender-suspended", "the sender's account is suspended"), nil
 	}
-	domain, err := v.Domain(domainOf(account.Address))
+	domain, err := v.Domain(smtp.DomainOf(account.Address))
 	if err == nil && domain.Suspended {
 		return i18n.Stored("delivery.sender-domain-suspended", "the sender's domain is suspended"), nil
 	}

@@ -32,7 +32,7 @@ func (s *Mail) Destination(domain string) string { return s.Router.Destination(d
 
 // Send implements Sender. The recipients are grouped by where the routes lead them now, which may have changed since they were chosen.
 func (s *Mail) Send(ctx context.Context, m *Message, entries []*storepb.QueueEntry) []Outcome {
-	return inGroups(entries, func(e *storepb.QueueEntry) string { return s.Destination(domainOf(e.Address)) },
+	return inGroups(entries, func(e *storepb.QueueEntry) string { return s.Destination(smtp.DomainOf(e.Address)) },
 		func(destination string, group []*storepb.QueueEntry) []Outcome {
 			return s.sendOn(ctx, m, destination, group)
 		})
@@ -40,7 +40,7 @@ func (s *Mail) Send(ctx context.Context, m *Message, entries []*storepb.QueueEnt
 
 // sendOn hands a message on to one destination.
 func (s *Mail) sendOn(ctx context.Context, m *Message, destination string, entries []*storepb.QueueEntry) []Outcome {
-	plan, err := s.Router.Hosts(ctx, domainOf(entries[0].Address))
+	plan, err := s.Router.Hosts(ctx, smtp.DomainOf(entries[0].Address))
 	switch {
 	case plan.Key != destination: // what is true of this domain now need not be of the others
 		return all(entries, Outcome{Result: store.AttemptDeferred, Code: 451, Status: "4.3.0", Reason: i18n.Stored("delivery.route-changed", "the route changed during the attempt")})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/task"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -63,7 +64,7 @@ func (m *Manager) rerouted(j *job) bool {
 	}
 	last := "" // most jobs are for one domain
 	return slices.ContainsFunc(j.entries, func(it *activeEntry) bool {
-		domain := domainOf(it.entry.Address)
+		domain := smtp.DomainOf(it.entry.Address)
 		same := domain == last
 		last = domain
 		return !same && m.cfg.Sender.Destination(domain) != j.dest
@@ -229,8 +230,4 @@ func resultName(r store.AttemptResult) string {
 		return "discarded"
 	}
 	return "failed"
-}
-
-func domainOf(address string) string {
-	return address[strings.LastIndexByte(address, '@')+1:]
 }

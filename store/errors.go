@@ -34,3 +34,11 @@ var (
 	// ErrUnknownOutcome: it may have happened. Never report it as success nor as a permanent failure.
 	ErrUnknownOutcome = errors.New("outcome unknown")
 )
+
+// IgnoreNotFound returns nil if err is ErrNotFound, and otherwise err.
+func IgnoreNotFound(err error) error {
+	if errors.Is(err, ErrNotFound) {
+		return nil
+	}
+	return err
+}

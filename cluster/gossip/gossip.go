@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/quorumail/quorumail/internal/dedup"
 )
 
 // Config says who this node is.
@@ -57,13 +59,13 @@ type Gossip struct {
 	run  uint64
 
 	mu       sync.Mutex
-	seq      uint64             // of the beats; guarded by mu
-	told     uint64             // number of the last news; guarded by mu
-	peers    map[string]*peer   // guarded by mu
-	senders  map[uint64]*window // by run; guarded by mu
-	keys     Keys               // guarded by mu
-	warned   time.Time          // guarded by mu
-	refusals int                // since then; guarded by mu
+	seq      uint64               // of the beats; guarded by mu
+	told     uint64               // number of the last news; guarded by mu
+	peers    map[string]*peer     // guarded by mu
+	senders  dedup.Filter[uint64] // by run; guarded by mu
+	keys     Keys                 // guarded by mu
+	warned   time.Time            // guarded by mu
+	refusals int                  // since then; guarded by mu
 
 	asking sync.RWMutex // held while what Config has is asked
 	ended  bool         // guarded by asking
@@ -78,7 +80,7 @@ func Start(ctx context.Context, cfg Config) (*Gossip, error) {
 	if err := cfg.Keys.check(); err != nil {
 		return nil, err
 	}
-	g := &Gossip{cfg: cfg, run: rand.Uint64() | 1, peers: map[string]*peer{}, senders: map[uint64]*window{}, keys: cfg.Keys}
+	g := &Gossip{cfg: cfg, run: rand.Uint64() | 1, peers: map[string]*peer{}, senders: dedup.Filter[uint64]{}, keys: cfg.Keys}
 	g.out = &memberlist.TransmitLimitedQueue{NumNodes: g.alive, RetransmitMult: 3}
 	mc, err := g.memberlistConfig(ctx)
 	if err != nil {

@@ -18,8 +18,6 @@ const (
 	MaxNewsBytes = 1000
 	// maxQueued bounds what waits to be sent; the oldest goes first.
 	maxQueued = 256
-	// maxSenders bounds the runs whose news are told apart.
-	maxSenders = 256
 )
 
 // ErrTooLarge: the news have more than MaxNewsBytes.
@@ -45,49 +43,13 @@ func (g *Gossip) takeNews(raw []byte) {
 	}
 	run, number := binary.BigEndian.Uint64(raw[1:]), binary.BigEndian.Uint64(raw[9:])
 	g.mu.Lock()
-	first := run != g.run && g.senderOf(run).first(number)
+	first := run != g.run && g.senders.IsNew(run, number)
 	g.mu.Unlock()
 	if !first {
 		return
 	}
 	g.queue(broadcast{raw: raw}) // to those whom the sender did not reach
 	g.deliver(raw[newsHeadBytes:])
-}
-
-// senderOf needs g.mu.
-func (g *Gossip) senderOf(run uint64) *window {
-	w := g.senders[run]
-	if w == nil {
-		if len(g.senders) >= maxSenders {
-			for old := range g.senders { // any: news of it that come twice would be delivered twice, no more
-				delete(g.senders, old)
-				break
-			}
-		}
-		w = &window{}
-		g.senders[run] = w
-	}
-	return w
-}
-
-// window knows which numbers of one sender came: the highest, and the 63 below it.
-type window struct {
-	top  uint64
-	came uint64 // bit i: top-i
-}
-
-// first tells whether number is new, and notes it. What is too old to know counts as known.
-func (w *window) first(number uint64) bool {
-	switch {
-	case number > w.top:
-		w.came = w.came<<min(number-w.top, 64) | 1
-		w.top = number
-		return true
-	case w.top-number >= 64 || w.came&(1<<(w.top-number)) != 0:
-		return false
-	}
-	w.came |= 1 << (w.top - number)
-	return true
 }
 
 // broadcast is a message on its way to all. A beat replaces the one before it.

@@ -25,6 +25,14 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
+// Wake signals the loop that receives from c, unless a signal is pending already. It never blocks.
+func Wake(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
 // Every waits for interval and calls job, again and again until ctx ends. The interval is the
 // pause between two calls, so a slow job never runs back to back.
 func Every(ctx context.Context, interval time.Duration, job func(context.Context)) {

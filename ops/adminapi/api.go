@@ -13,8 +13,8 @@ import (
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/queue/reports"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // API answers administrators about queues, traces and keys for signing, from this node's copy of the state.
@@ -34,11 +34,7 @@ type Config struct {
 }
 
 // Store is the node's copy of the state; *replica.Replica is one.
-type Store interface {
-	Propose(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error)
-	ReadBarrier(ctx context.Context) error
-	View() *state.View
-}
+type Store interface{ record.Store }
 
 // barrierTimeout is how long an administrator's question waits for the cluster.
 const barrierTimeout = 5 * time.Second
@@ -67,9 +63,7 @@ func (a *API) Register(s *admin.Server) {
 
 // read runs f on the state as the cluster has it now.
 func (a *API) read(ctx context.Context, f func(*state.View) error) error {
-	ctx, cancel := context.WithTimeout(ctx, barrierTimeout)
-	defer cancel()
-	if err := a.cfg.Store.ReadBarrier(ctx); err != nil {
+	if err := record.BarrierWithin(ctx, barrierTimeout, a.cfg.Store); err != nil {
 		return i18n.Errorf(store.ErrUnavailable, "api.no-quorum", "cannot read the latest state, because the cluster may have no quorum (see: quorumail status): %w", err)
 	}
 	v := a.cfg.Store.View()

@@ -77,7 +77,7 @@ var noticeNames = map[store.Notice]string{store.NoticeFailed: "failed", store.No
 
 // reasonOf is why an entry waits. One that is due and was not tried yet has none of its own. Which of the two it waits for only its owner knows.
 func reasonOf(e *storepb.QueueEntry, now time.Time) string {
-	if e.Reason == "" && e.Code == 0 && !e.Held && !e.Attempting && !onlyNotice(e) && e.DueUnixMs <= now.UnixMilli() {
+	if e.Reason == "" && e.Code == 0 && !e.Held && !e.Attempting && !state.WaitsForNotice(e) && e.DueUnixMs <= now.UnixMilli() {
 		return i18n.Stored("queue-admin.pending", "waiting for a delivery slot or for a reply")
 	}
 	return e.Reason
@@ -204,14 +204,8 @@ var queueActions = map[string]queueAction{
 	"retry":   {store.ActionRetry, func(e *storepb.QueueEntry) bool { return !e.Held && !e.Attempting }},
 	"hold":    {store.ActionHold, func(e *storepb.QueueEntry) bool { return !e.Held || state.HeldByDomainAdmin(e) }}, // the site takes it over
 	"release": {store.ActionRelease, func(e *storepb.QueueEntry) bool { return e.Held }},
-	"bounce":  {store.ActionBounce, func(e *storepb.QueueEntry) bool { return !onlyNotice(e) }}, // what was delivered must not be reported as failed
+	"bounce":  {store.ActionBounce, func(e *storepb.QueueEntry) bool { return !state.WaitsForNotice(e) }}, // what was delivered must not be reported as failed
 	"delete":  {store.ActionDelete, func(*storepb.QueueEntry) bool { return true }},
-}
-
-// onlyNotice: the recipient is dealt with, and only the sender is to be told.
-func onlyNotice(e *storepb.QueueEntry) bool {
-	n := store.Notice(e.Notice)
-	return n != store.NoticeNone && n != store.NoticeDelayed
 }
 
 // staysQuarantined: who releases or returns all that is held does not mean viruses. They must be chosen as such, or by their ids.

@@ -169,7 +169,7 @@ func (s *queueScan) entryChosen(e *storepb.QueueEntry) bool {
 		s.filter.Quarantined && !(e.Held && e.Quarantined),
 		s.filter.OlderThanMs > 0 && age < time.Duration(s.filter.OlderThanMs)*time.Millisecond, // a clock may be behind the one that it came by
 		len(s.owners) > 0 && !s.owners[e.Owner],
-		s.domain != "" && domainPart(e.Address) != s.domain,
+		s.domain != "" && smtp.DomainOf(e.Address) != s.domain,
 		!s.recipient.matches(e.Address),
 		s.reason != "" && !strings.Contains(mime.FoldText(shownReason(e, s.now)), s.reason):
 		return false
@@ -181,8 +181,6 @@ func (s *queueScan) entryChosen(e *storepb.QueueEntry) bool {
 func shownReason(e *storepb.QueueEntry, now time.Time) string {
 	return admin.QueueEntry{Held: e.Held, Notice: noticeNames[store.Notice(e.Notice)], Peer: e.Peer, Code: e.Code, Status: e.Status, Reason: reasonOf(e, now)}.LastReply()
 }
-
-func domainPart(address string) string { return address[strings.LastIndexByte(address, '@')+1:] }
 
 // glob is a pattern of addresses: the parts between its stars, which stand for any run of characters. nil matches everything.
 type glob []string

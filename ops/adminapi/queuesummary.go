@@ -5,7 +5,9 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -17,7 +19,7 @@ func (a *API) summarizeQueue(ctx context.Context, r admin.QueueSummaryRequest) (
 			return err
 		}
 		out.Next, err = s.each(r.From, maxQueueScan, func(e *storepb.QueueEntry, _ *storepb.QueueMessage) (bool, error) {
-			groups.Add(admin.QueueGroup{Queue: store.Queue(e.Queue).String(), Domain: domainPart(e.Address), Reason: s.whyItWaits(e), Entries: 1,
+			groups.Add(admin.QueueGroup{Queue: store.Queue(e.Queue).String(), Domain: smtp.DomainOf(e.Address), Reason: s.whyItWaits(e), Entries: 1,
 				Oldest: moment(e.SinceUnixMs), Owners: map[string]int{servers.of(e.Owner): 1}})
 			return true, nil
 		})
@@ -33,7 +35,7 @@ func (s *queueScan) whyItWaits(e *storepb.QueueEntry) string {
 	switch {
 	case e.Held:
 		return i18n.Stored("queue-admin.held", "held: %s", reason)
-	case onlyNotice(e):
+	case state.WaitsForNotice(e):
 		return i18n.Stored("queue-admin.notification-pending", "waiting to notify the sender: %s", reason)
 	}
 	return reason

@@ -12,8 +12,6 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
-	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 const (
@@ -37,11 +35,7 @@ type Config struct {
 }
 
 // Store is the node's copy of the state; *replica.Replica is one.
-type Store interface {
-	Propose(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error)
-	ReadBarrier(ctx context.Context) error
-	View() *state.View
-}
+type Store interface{ record.Store }
 
 // Log is one node's way to the audit log.
 type Log struct {
@@ -125,18 +119,11 @@ func (l *Log) commit(ctx context.Context, e entry, wait time.Duration) error {
 	if e.Outcome == admin.OutcomeUnknown {
 		change = change.IfRevision(0)
 	}
-	if err := l.propose(ctx, wait, change); err != nil && !errors.Is(err, store.ErrConflict) {
+	if err := record.CommitWithin(ctx, wait, l.cfg.Store, change); err != nil && !errors.Is(err, store.ErrConflict) {
 		return err
 	}
 	l.written.Store(true)
 	return nil
-}
-
-func (l *Log) propose(ctx context.Context, wait time.Duration, changes ...record.Change) error {
-	ctx, cancel := context.WithTimeout(ctx, wait)
-	defer cancel()
-	_, err := record.Commit(ctx, l.cfg.Store, changes...)
-	return err
 }
 
 func (l *Log) continues(e entry) bool {

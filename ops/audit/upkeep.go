@@ -124,7 +124,7 @@ func (l *Log) trim(ctx context.Context, keep int) error {
 	l.full = full
 	l.mu.Unlock()
 	for some := range slices.Chunk(gone, state.MaxMemoChanges) {
-		if err := l.propose(ctx, changeWait, some...); err != nil {
+		if err := record.CommitWithin(ctx, changeWait, l.cfg.Store, some...); err != nil {
 			return err
 		}
 	}

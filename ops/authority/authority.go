@@ -27,11 +27,7 @@ type Config struct {
 }
 
 // Store is the node's copy of the state; *replica.Replica is one.
-type Store interface {
-	Propose(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error)
-	ReadBarrier(ctx context.Context) error
-	View() *state.View
-}
+type Store interface{ record.Store }
 
 // clusterTimeout is how long a request waits for the cluster.
 const clusterTimeout = 5 * time.Second
@@ -60,19 +56,14 @@ func (a *Authority) latest(ctx context.Context) (*state.View, error) {
 }
 
 func (a *Authority) barrier(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
-	defer cancel()
-	if err := a.cfg.Store.ReadBarrier(ctx); err != nil {
+	if err := record.BarrierWithin(ctx, clusterTimeout, a.cfg.Store); err != nil {
 		return i18n.Errorf(store.ErrUnavailable, "authority.no-quorum", "cannot verify administrator rights, because the cluster may have no quorum: run \"quorumail status\" on a node")
 	}
 	return nil
 }
 
 func (a *Authority) change(ctx context.Context, changes ...record.Change) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*clusterTimeout)
-	defer cancel()
-	_, err := record.Commit(ctx, a.cfg.Store, changes...)
-	return err
+	return record.CommitWithin(ctx, 2*clusterTimeout, a.cfg.Store, changes...)
 }
 
 func (a *Authority) propose(ctx context.Context, fill func(*storepb.Command)) error {

@@ -162,10 +162,7 @@ func (b *trustBuilder) fromPostmaster(find func(*state.View) ([]state.Recipient,
 		b.postmasters = append(b.postmasters, r.Address)
 	}
 	b.add(getsSiteMail, b.postmasters...)
-	if errors.Is(err, store.ErrNotFound) {
-		return nil
-	}
-	return err
+	return store.IgnoreNotFound(err)
 }
 
 // matchPatterns starts from the existing addresses that a pattern matches.

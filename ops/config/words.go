@@ -46,16 +46,13 @@ func describe(v any) string {
 func literal(v any) string {
 	switch v := v.(type) {
 	case string:
-		return quote(v)
+		return strconv.Quote(v)
 	case bool:
 		return strconv.FormatBool(v)
 	default:
 		return fmt.Sprint(v)
 	}
 }
-
-// quote writes a TOML basic string. Values in our table are printable, so that Go's rules and TOML's agree.
-func quote(s string) string { return strconv.Quote(s) }
 
 // example is a value that shows what could stand there.
 func (f field) example() any {

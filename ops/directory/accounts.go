@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/addressee"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
@@ -118,8 +119,8 @@ func (d *Directory) CreateAccount(ctx context.Context, address, password string,
 // free is nil when a canonical address is of a domain of this site and nobody's.
 func (d *Directory) free(ctx context.Context, address string) error {
 	return d.read(ctx, func(v *state.View) error {
-		if _, err := v.Domain(domainOf(address)); err != nil {
-			return ifNotFound(err, i18n.New("directory.add-domain-first", "domain %s does not exist: add it first", domainOf(address)))
+		if _, err := v.Domain(smtp.DomainOf(address)); err != nil {
+			return ifNotFound(err, i18n.New("directory.add-domain-first", "domain %s does not exist: add it first", smtp.DomainOf(address)))
 		}
 		if _, err := v.AccountByAddress(address); !errors.Is(err, store.ErrNotFound) {
 			return cmp.Or(err, i18n.Errorf(store.ErrExists, "directory.account-exists", "account %s already exists", address))
@@ -263,7 +264,7 @@ func accountInfo(v *state.View, a *storepb.Account) (AccountInfo, error) {
 	info := AccountInfo{ID: id, Address: a.GetAddress(), Name: a.GetDisplayName(), QuotaBytes: a.GetQuotaBytes(),
 		QuotaMessages: a.GetQuotaMessages(), Suspended: a.GetSuspended(), MaySendAs: a.GetMaySendAs(), Shared: a.GetShared(), Source: a.GetSource()}
 	used, err := v.Usage(id)
-	if none(err) != nil {
+	if store.IgnoreNotFound(err) != nil {
 		return info, err
 	}
 	info.UsedBytes, info.UsedMessages = used.GetBytes(), used.GetMessages()
@@ -276,5 +277,5 @@ func accountInfo(v *state.View, a *storepb.Account) (AccountInfo, error) {
 			info.AppPasswords = append(info.AppPasswords, AppPassword{ID: c.GetId(), Label: c.GetLabel(), Created: time.UnixMilli(c.GetCreatedUnixMs())})
 		}
 	}
-	return info, none(err)
+	return info, store.IgnoreNotFound(err)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -140,7 +141,7 @@ func (d *Directory) noLoop(ctx context.Context, address string, targets []string
 			}
 			seen[name] = true
 			a, err := v.Alias(name)
-			if none(err) != nil {
+			if store.IgnoreNotFound(err) != nil {
 				return err
 			}
 			todo = append(todo, a.GetTargets()...)
@@ -217,7 +218,7 @@ func (d *Directory) Aliases(ctx context.Context, group bool) ([]AliasInfo, error
 func aliasInfo(v *state.View, a *storepb.Alias) (AliasInfo, error) {
 	info := AliasInfo{Address: a.GetAddress(), Targets: append([]string{}, a.GetTargets()...), Group: a.GetGroup(), Description: a.GetDescription(), Directory: a.GetSource()}
 	for _, t := range a.GetTargets() {
-		switch _, err := v.Domain(domainOf(t)); {
+		switch _, err := v.Domain(smtp.DomainOf(t)); {
 		case errors.Is(err, store.ErrNotFound):
 			info.Elsewhere = append(info.Elsewhere, t)
 		case err != nil:

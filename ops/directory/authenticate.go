@@ -188,25 +188,17 @@ func (d *Directory) lookUp(ctx context.Context, address string) (*login, error) 
 	err := d.read(ctx, func(v *state.View) error {
 		a, err := loginAccount(v, address)
 		if err != nil {
-			return none(err)
+			return store.IgnoreNotFound(err)
 		}
 		creds, err := v.Credentials(store.AccountID(a.GetId()))
 		if err != nil {
-			return none(err)
+			return store.IgnoreNotFound(err)
 		}
 		l = &login{account: a, credentials: creds}
 		l.secondFactor, err = access.HasSecondFactor(v, store.AccountID(a.GetId()))
 		return err
 	})
 	return l, err
-}
-
-// none makes nothing of ErrNotFound.
-func none(err error) error {
-	if errors.Is(err, store.ErrNotFound) {
-		return nil
-	}
-	return err
 }
 
 // unavailable gives an error that none of the store's stands for the meaning that nothing happened.

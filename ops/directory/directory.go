@@ -103,9 +103,7 @@ func New(cfg Config) (*Directory, error) {
 
 // read runs f on the state as the cluster has it now.
 func (d *Directory) read(ctx context.Context, f func(*state.View) error) error {
-	ctx, cancel := context.WithTimeout(ctx, d.cfg.Barrier)
-	defer cancel()
-	if err := d.cfg.Store.ReadBarrier(ctx); err != nil {
+	if err := record.BarrierWithin(ctx, d.cfg.Barrier, d.cfg.Store); err != nil {
 		return fmt.Errorf("read accounts and domains: %w", unavailable(err))
 	}
 	return d.local(f)

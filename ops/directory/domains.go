@@ -144,7 +144,7 @@ func (d *Directory) Domains(ctx context.Context) ([]DomainInfo, error) {
 		}
 		counts := map[string]int{}
 		if err := eachAccount(v, func(a *storepb.Account) error {
-			counts[domainOf(a.GetAddress())]++
+			counts[smtp.DomainOf(a.GetAddress())]++
 			return nil
 		}); err != nil {
 			return err

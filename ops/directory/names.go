@@ -59,9 +59,6 @@ func (d *Directory) base(a smtp.Address) smtp.Address {
 	return b
 }
 
-// domainOf is the domain of a canonical address.
-func domainOf(address string) string { return address[strings.LastIndexByte(address, '@')+1:] }
-
 // text checks a name, label or description.
 func text(what, s string) (string, error) {
 	s = norm.NFC.String(strings.TrimSpace(s))

@@ -103,7 +103,7 @@ func (d *Directory) freshID(account store.AccountID) (string, error) {
 		for _, c := range creds {
 			taken[c.GetId()] = true
 		}
-		return none(err)
+		return store.IgnoreNotFound(err)
 	})
 	if err == nil && len(taken) > MaxAppPasswords {
 		err = i18n.Errorf(store.ErrInvalid, "directory.app-password-limit",
@@ -130,7 +130,7 @@ func (d *Directory) RemoveAppPassword(ctx context.Context, address, id string) e
 				return nil
 			}
 		}
-		if none(err) != nil {
+		if store.IgnoreNotFound(err) != nil {
 			return err
 		}
 		return i18n.Errorf(store.ErrNotFound, "directory.no-app-password", "app password %s of %s does not exist", id, a.GetAddress())

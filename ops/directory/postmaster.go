@@ -64,7 +64,7 @@ type postmasterSearch struct {
 func (s *postmasterSearch) configured() (list []state.Recipient, err error) {
 	value, err := s.v.Setting(config.SitePostmaster.Name)
 	if err != nil {
-		return nil, none(err)
+		return nil, store.IgnoreNotFound(err)
 	}
 	for _, address := range config.List(value) {
 		found, err := s.resolve(address)
@@ -86,7 +86,7 @@ func (s *postmasterSearch) resolve(address string) ([]state.Recipient, error) {
 		return []state.Recipient{{Address: address, Remote: true}}, nil
 	}
 	list, err := s.v.Resolve(address)
-	return list, none(err)
+	return list, store.IgnoreNotFound(err)
 }
 
 func (s *postmasterSearch) ofOnlyDomain() ([]state.Recipient, error) {

@@ -12,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/internal/lru"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 )
@@ -128,7 +129,7 @@ func (d *Directory) named(name string) (id store.AccountID, as string) {
 	if a, err := loginAccount(v, name); err == nil {
 		id = store.AccountID(a.GetId())
 	}
-	if _, err := v.Domain(domainOf(name)); id != 0 || err == nil {
+	if _, err := v.Domain(smtp.DomainOf(name)); id != 0 || err == nil {
 		as = " as " + name
 	}
 	return id, as

@@ -32,7 +32,7 @@ func (d *Directory) ReturnAddress(sender smtp.Address, passedBy string) (smtp.Ad
 			_, err = v.Domain(by.Domain)
 			known = err == nil
 		}
-		return none(err)
+		return store.IgnoreNotFound(err)
 	})
 	if err != nil || !known { // ours, or no domain is to which bounces could come
 		return sender, err

@@ -121,7 +121,7 @@ func (d *Directory) foreign(ctx context.Context, domain string) error {
 			return i18n.Errorf(store.ErrConflict, "directory.route-local-domain",
 				"%s is a local domain and cannot have a route: to route its mail to another server, remove the domain first (quorumail domain remove %s)", domain, domain)
 		}
-		return none(err)
+		return store.IgnoreNotFound(err)
 	})
 }
 

@@ -141,7 +141,7 @@ func (d *Directory) kept(account uint64, id string) ([]*storepb.Credential, erro
 				list = append(list, c)
 			}
 		}
-		return none(err)
+		return store.IgnoreNotFound(err)
 	})
 	return list, err
 }

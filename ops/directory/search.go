@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -53,7 +54,7 @@ func matchingAccounts(v *state.View, r admin.AccountSearch, scope admin.Scope) (
 	words, domain := strings.Fields(mime.FoldText(r.Text)), admin.DomainOf(r.Domain)
 	usedBytes := map[uint64]int64{}
 	err = eachAccount(v, func(a *storepb.Account) error {
-		if r.Domain != "" && domainOf(a.Address) != domain || r.Suspended && !a.Suspended || !hasWords(a, words) || !scope.Manages(a.Address) {
+		if r.Domain != "" && smtp.DomainOf(a.Address) != domain || r.Suspended && !a.Suspended || !hasWords(a, words) || !scope.Manages(a.Address) {
 			return nil
 		}
 		found = append(found, a)
@@ -62,7 +63,7 @@ func matchingAccounts(v *state.View, r admin.AccountSearch, scope admin.Scope) (
 		}
 		used, err := v.Usage(store.AccountID(a.Id))
 		usedBytes[a.Id] = used.GetBytes()
-		return none(err)
+		return store.IgnoreNotFound(err)
 	})
 	slices.SortFunc(found, func(a, b *storepb.Account) int {
 		return cmp.Or(cmp.Compare(usedBytes[b.Id], usedBytes[a.Id]), strings.Compare(a.Address, b.Address))

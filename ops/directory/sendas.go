@@ -52,7 +52,7 @@ func (d *Directory) maySendAs(read func(func(*state.View) error) error, id store
 	err := read(func(v *state.View) error {
 		a, err := v.Account(id)
 		if err != nil {
-			return none(err)
+			return store.IgnoreNotFound(err)
 		}
 		whole, own := address.Canonical(), d.base(address).Canonical()
 		for _, allowed := range append(a.GetMaySendAs(), a.GetAddress()) {
@@ -63,14 +63,14 @@ func (d *Directory) maySendAs(read func(func(*state.View) error) error, id store
 		}
 		if _, err := v.Alias(own); err != nil {
 			if _, err = v.Alias(whole); err != nil {
-				return none(err)
+				return store.IgnoreNotFound(err)
 			}
 		}
 		list, err := v.Resolve(whole)
 		for _, r := range list {
 			ok = ok || !r.Remote && r.Account == id // an address elsewhere to which mail is passed on is nobody's here
 		}
-		return none(err)
+		return store.IgnoreNotFound(err)
 	})
 	return ok, err
 }

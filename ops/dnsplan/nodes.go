@@ -52,10 +52,7 @@ func (p *Planner) announce(ctx context.Context) error {
 	if err != nil || known.Value != string(value) {
 		changes = append(changes, nodeRecords.Put(storerecord.Site, p.Self, string(value)))
 	}
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	_, err = storerecord.Commit(ctx, p.Store, changes...)
-	return err
+	return storerecord.CommitWithin(ctx, time.Minute, p.Store, changes...)
 }
 
 func (p *Planner) self() Node {

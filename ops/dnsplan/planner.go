@@ -17,6 +17,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/route/dns"
 	"github.com/quorumail/quorumail/store"
+	storerecord "github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -147,9 +148,7 @@ func notAsked(d admin.DNSDomain) admin.DNSDomain {
 }
 
 func (p *Planner) sites(ctx context.Context, name string) (sites []Site, err error) {
-	ctx, cancel := context.WithTimeout(ctx, barrierTime)
-	defer cancel()
-	_ = p.Store.ReadBarrier(ctx) // the records are needed without a majority, too
+	_ = storerecord.BarrierWithin(ctx, barrierTime, p.Store) // the records are needed without a majority, too
 	v := p.Store.View()
 	defer v.Close()
 	domains, err := chosenDomains(v, name)

@@ -43,22 +43,14 @@ func loadKey(dataDir, name string) ([]byte, error) {
 }
 
 func loadCluster(dataDir string) (c gateway.Cluster, err error) {
-	raw, err := os.ReadFile(filepath.Join(dataDir, clusterFile))
-	if err == nil {
-		err = json.Unmarshal(raw, &c)
-	}
-	if err != nil {
+	if err := durable.ReadJSON(filepath.Join(dataDir, clusterFile), &c); err != nil {
 		return c, fmt.Errorf("read %s: %w: empty %s and join again with a new token", clusterFile, err, dataDir)
 	}
 	return c, nil
 }
 
 func saveCluster(dataDir string, c gateway.Cluster) error {
-	raw, err := json.Marshal(c)
-	if err != nil {
-		return err
-	}
-	return durable.WriteFile(filepath.Join(dataDir, clusterFile), raw, 0o600)
+	return durable.WriteJSON(filepath.Join(dataDir, clusterFile), c)
 }
 
 func parsePins(texts []string) (pins [][32]byte) {

@@ -59,12 +59,7 @@ func ownMail(m *queue.Message, trusted []netip.Prefix) bool {
 	if err != nil {
 		return false
 	}
-	for _, p := range trusted {
-		if p.Contains(client.Unmap()) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(trusted, func(p netip.Prefix) bool { return p.Contains(client.Unmap()) })
 }
 
 // authorDomain returns the domain of the From field, or "" unless there is exactly one.

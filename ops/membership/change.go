@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -72,10 +73,7 @@ func (m *Manager) reconfigure(ctx context.Context, op *storepb.Reconfigure) erro
 
 // again lets the next step follow at once.
 func (m *Manager) again() {
-	select {
-	case m.wake <- struct{}{}:
-	default:
-	}
+	task.Wake(m.wake)
 }
 
 // finishChange brings a change that was begun, by this or an earlier leader, to its end, or gives it up. Every step can be repeated.

@@ -65,10 +65,7 @@ func (s *Service) Publish(ctx context.Context, name, txt string) error {
 // Withdraw takes back what Publish did. It is no error if that is gone.
 func (s *Service) Withdraw(ctx context.Context, name, txt string) error {
 	_, err := s.changeChallenge(ctx, name, txt, func(*stored, challenge) error { return nil })
-	if errors.Is(err, store.ErrNotFound) {
-		return nil
-	}
-	return err
+	return store.IgnoreNotFound(err)
 }
 
 // changeChallenge removes a challenge from its zone before it calls edit.

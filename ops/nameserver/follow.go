@@ -3,7 +3,6 @@ package nameserver
 import (
 	"context"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -186,24 +185,17 @@ func (s *Service) keep(sh *shelf) {
 		return
 	}
 	s.kept = sh
-	raw, err := json.Marshal(sh)
-	if err == nil {
-		err = durable.WriteFile(filepath.Join(s.cfg.DataDir, keptFile), raw, 0o600)
-	}
-	if err != nil {
+	if err := durable.WriteJSON(filepath.Join(s.cfg.DataDir, keptFile), sh); err != nil {
 		s.cfg.Logger.Warn("failed to save the DNS zones for the next start", "pkg", "nameserver", "err", err)
 	}
 }
 
 // readKept is nil where there is no file that can be used.
 func (s *Service) readKept() *shelf {
-	raw, err := os.ReadFile(filepath.Join(s.cfg.DataDir, keptFile))
+	sh := &shelf{}
+	err := durable.ReadJSON(filepath.Join(s.cfg.DataDir, keptFile), sh)
 	if !s.cfg.Listener || errors.Is(err, os.ErrNotExist) {
 		return nil
-	}
-	sh := &shelf{}
-	if err == nil {
-		err = json.Unmarshal(raw, sh)
 	}
 	for origin, z := range sh.Zones {
 		if z == nil || z.Origin != origin {

@@ -9,15 +9,14 @@ import (
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/nameserver/zone"
+	storerecord "github.com/quorumail/quorumail/store/record"
 )
 
 // barrierTime is that after which this node's copy has to do for who only reads.
 const barrierTime = time.Second
 
 func (s *Service) read(ctx context.Context) (*shelf, error) {
-	ctx, cancel := context.WithTimeout(ctx, barrierTime)
-	defer cancel()
-	_ = s.cfg.Store.ReadBarrier(ctx) // the zones are served without a majority, too
+	_ = storerecord.BarrierWithin(ctx, barrierTime, s.cfg.Store) // the zones are served without a majority, too
 	return s.current()
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
-	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -39,11 +39,7 @@ type Config struct {
 }
 
 // Store is the node's copy of the state; *replica.Replica is one.
-type Store interface {
-	Propose(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error)
-	ReadBarrier(ctx context.Context) error
-	View() *state.View
-}
+type Store interface{ record.Store }
 
 // Keeper brings a node the cluster's key, if the file from its founding or its joining is not there: programs of the time before it
 // made none.
@@ -107,9 +103,7 @@ func (k *Keeper) agree(ctx context.Context) error {
 
 // clusterID is the id of the key that the cluster has agreed on.
 func (k *Keeper) clusterID(ctx context.Context) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	if err := k.cfg.Store.ReadBarrier(ctx); err != nil {
+	if err := record.BarrierWithin(ctx, callTimeout, k.cfg.Store); err != nil {
 		return nil, fmt.Errorf("read the ID of the cluster's encryption key: %w", err)
 	}
 	v := k.cfg.Store.View()

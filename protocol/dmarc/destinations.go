@@ -51,11 +51,11 @@ func Destinations(ctx context.Context, r Resolver, domain string) ([]string, err
 func VerifyDestinations(ctx context.Context, r Resolver, domain string, addresses []string) (out []string, err error) {
 	a := alignment{resolver: r, author: domain}
 	for _, address := range addresses {
-		if a.any(ctx, false, hostOf(address)) {
+		if a.any(ctx, false, smtp.DomainOf(address)) {
 			out = appendDestination(out, address)
 			continue
 		}
-		texts, failed := r.Texts(ctx, domain+"._report._dmarc."+hostOf(address))
+		texts, failed := r.Texts(ctx, domain+"._report._dmarc."+smtp.DomainOf(address))
 		err = errors.Join(err, failed)
 		for _, agreed := range authorized(address, texts) {
 			out = appendDestination(out, agreed)
@@ -71,7 +71,7 @@ func authorized(address string, texts []string) []string {
 		case record == nil:
 		case len(record.Reports) == 0:
 			return []string{address}
-		case slices.ContainsFunc(record.Reports, func(other string) bool { return hostOf(other) != hostOf(address) }):
+		case slices.ContainsFunc(record.Reports, func(other string) bool { return smtp.DomainOf(other) != smtp.DomainOf(address) }):
 			return nil
 		default:
 			return record.Reports
@@ -79,5 +79,3 @@ func authorized(address string, texts []string) []string {
 	}
 	return nil
 }
-
-func hostOf(address string) string { return address[strings.LastIndexByte(address, '@')+1:] }

@@ -1,5 +1,7 @@
 package imap
 
+import "github.com/quorumail/quorumail/internal/plaintext"
+
 // commands has a function for each command that parses what follows its name and returns Args. A command family has a
 // file of its own; an extension adds its lines here.
 var commands = map[string]func(*parser) any{
@@ -107,12 +109,5 @@ func (p *parser) commandError(cmd *Command) error {
 		p.refusal.Tag, p.refusal.Name = cmd.Tag, cmd.Name
 		return p.refusal
 	}
-	return &SyntaxError{Tag: cmd.Tag, Name: cmd.Name, Text: upperFirst(p.err.Error())}
-}
-
-func upperFirst(s string) string {
-	if s != "" && 'a' <= s[0] && s[0] <= 'z' {
-		return string(s[0]-0x20) + s[1:]
-	}
-	return s
+	return &SyntaxError{Tag: cmd.Tag, Name: cmd.Name, Text: plaintext.UpperFirst(p.err.Error())}
 }

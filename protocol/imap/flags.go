@@ -14,15 +14,6 @@ func CanonicalFlag(f Flag) Flag {
 	return f
 }
 
-func isSystemFlag(f Flag) bool {
-	for _, s := range systemFlags {
-		if s == f {
-			return true
-		}
-	}
-	return false
-}
-
 // IsKeyword tells whether the flag is a keyword rather than a system flag.
 func (f Flag) IsKeyword() bool { return !strings.HasPrefix(string(f), `\`) }
 

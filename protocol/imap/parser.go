@@ -3,6 +3,7 @@ package imap
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -311,7 +312,7 @@ func (p *parser) flag() Flag {
 		return Flag(s)
 	}
 	f := CanonicalFlag(Flag(`\` + s))
-	if !isSystemFlag(f) {
+	if !slices.Contains(systemFlags[:], f) {
 		p.fail("unknown system flag")
 	}
 	return f

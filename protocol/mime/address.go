@@ -1,6 +1,9 @@
 package mime
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // token is a lexical element of an address list.
 type token struct {
@@ -242,12 +245,7 @@ func (p *addressParser) addAngle(name, comment string, tokens []token) {
 }
 
 func hasKind(tokens []token, kind byte) bool {
-	for _, t := range tokens {
-		if t.kind == kind {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(tokens, func(t token) bool { return t.kind == kind })
 }
 
 // addrSpec splits local-part "@" domain at the last "@".

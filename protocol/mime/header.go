@@ -2,6 +2,7 @@ package mime
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 )
 
@@ -182,10 +183,5 @@ func appendField(out []byte, f Field) []byte {
 }
 
 func containsName(names []string, name string) bool {
-	for _, n := range names {
-		if name != "" && strings.EqualFold(n, name) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(names, func(n string) bool { return name != "" && strings.EqualFold(n, name) })
 }

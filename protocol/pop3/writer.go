@@ -6,6 +6,8 @@ import (
 	"encoding/base64"
 	"io"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/plaintext"
 )
 
 // Code is a response code, which tells programs why a command was refused (RFC 2449 §8).
@@ -68,17 +70,9 @@ func (w *Writer) status(word string, code Code, text string) {
 	}
 	if text != "" {
 		text = text[:min(len(text), maxReplyTextBytes)]
-		w.raw(" " + strings.Map(printable, text))
+		w.raw(" " + plaintext.ReplaceControls(text, '?'))
 	}
 	w.raw("\r\n")
-}
-
-// printable keeps a line one line.
-func printable(r rune) rune {
-	if r < ' ' || r == 0x7f {
-		return '?'
-	}
-	return r
 }
 
 // Continue writes a challenge of AUTH (RFC 5034 §4).

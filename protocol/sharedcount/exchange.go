@@ -5,13 +5,14 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+
+	"github.com/quorumail/quorumail/internal/dedup"
 )
 
 // A batch: its kind, the sender's random number of this run, the batch's number, and entries of one size.
 const (
-	headBytes  = 1 + 8 + 8
-	maxBytes   = 64 << 10
-	maxOrigins = 256
+	headBytes = 1 + 8 + 8
+	maxBytes  = 64 << 10
 )
 
 // ErrBatch: a batch of another node cannot be read.
@@ -22,13 +23,13 @@ type Exchange struct {
 	kind       byte
 	entryBytes int
 	origin     [8]byte
-	sent       uint64              // number of the last batch
-	seen       map[[8]byte]*window // batches of others
+	sent       uint64                // number of the last batch
+	seen       dedup.Filter[[8]byte] // batches of others
 }
 
 // NewExchange makes one for batches of a kind, whose entries have a size.
 func NewExchange(kind byte, entryBytes int) *Exchange {
-	x := &Exchange{kind: kind, entryBytes: entryBytes, seen: map[[8]byte]*window{}}
+	x := &Exchange{kind: kind, entryBytes: entryBytes, seen: dedup.Filter[[8]byte]{}}
 	_, _ = rand.Read(x.origin[:]) // never fails: it ends the process rather than return an error
 	return x
 }
@@ -62,43 +63,8 @@ func (x *Exchange) Take(batch []byte) ([]byte, error) {
 		return nil, fmt.Errorf("%w: kind %d", ErrBatch, batch[0])
 	}
 	origin := [8]byte(batch[1:9])
-	if origin == x.origin || !x.window(origin).isNew(binary.BigEndian.Uint64(batch[9:17])) {
+	if origin == x.origin || !x.seen.IsNew(origin, binary.BigEndian.Uint64(batch[9:17])) {
 		return nil, nil
 	}
 	return batch[headBytes:], nil
-}
-
-// window knows which batches of one origin were taken: the highest number, and the 63 below it.
-type window struct {
-	top   uint64
-	taken uint64 // bit i: top-i
-}
-
-// isNew tells whether number is new, and notes it. What is too old to know counts as taken.
-func (w *window) isNew(number uint64) bool {
-	switch {
-	case number > w.top:
-		w.taken = w.taken<<min(number-w.top, 64) | 1
-		w.top = number
-		return true
-	case w.top-number >= 64 || w.taken&(1<<(w.top-number)) != 0:
-		return false
-	}
-	w.taken |= 1 << (w.top - number)
-	return true
-}
-
-func (x *Exchange) window(origin [8]byte) *window {
-	w := x.seen[origin]
-	if w == nil {
-		if len(x.seen) >= maxOrigins {
-			for old := range x.seen { // any: a batch of it that comes twice would count twice, no more
-				delete(x.seen, old)
-				break
-			}
-		}
-		w = &window{}
-		x.seen[origin] = w
-	}
-	return w
 }

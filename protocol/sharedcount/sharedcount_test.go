@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/dedup"
 )
 
 // clock is the time of a test.
@@ -127,13 +129,13 @@ func TestExchangeTakesEachBatchOnce(t *testing.T) {
 			t.Errorf("batch %d: %q, %v", n, entries, err)
 		}
 	}
-	for i := range 2 * maxOrigins {
+	for i := range 2 * dedup.MaxSenders {
 		x := NewExchange(1, 1)
 		if entries, err := to.Take(append(x.Begin(1), 'x')); err != nil || string(entries) != "x" {
 			t.Fatalf("origin %d: %q, %v", i, entries, err)
 		}
 	}
-	if len(to.seen) > maxOrigins {
+	if len(to.seen) > dedup.MaxSenders {
 		t.Errorf("%d origins are remembered", len(to.seen))
 	}
 }
@@ -147,16 +149,4 @@ func FuzzImport(f *testing.F) {
 			t.Fatal(err)
 		}
 	})
-}
-
-func TestWindow(t *testing.T) {
-	var w window
-	for _, tc := range []struct {
-		number uint64
-		first  bool
-	}{{1, true}, {1, false}, {3, true}, {2, true}, {2, false}, {3, false}, {66, true}, {3, false}, {4, true}, {2, false}, {500, true}, {66, false}, {499, true}, {500, false}} {
-		if got := w.isNew(tc.number); got != tc.first {
-			t.Errorf("%d: %v", tc.number, got)
-		}
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/plaintext"
 )
 
 // Limits on addresses, in bytes.
@@ -66,7 +67,7 @@ func parseAddress(s string) (Address, error) {
 	}
 	a := Address{Local: norm.NFC.String(local)}
 	// Lower case can be longer than upper case, and what is canonical must itself be an address.
-	if n := max(len(a.Local), len(foldLocal(a.Local))); n > MaxLocalBytes {
+	if n := max(len(a.Local), len(FoldLocal(a.Local))); n > MaxLocalBytes {
 		return Address{}, i18n.Errorf(nil, "smtp-address.local-too-long", "the local part has %d bytes, the limit is %d", n, MaxLocalBytes)
 	}
 	if a.Domain, err = parseDomain(domain); err != nil {
@@ -76,7 +77,7 @@ func parseAddress(s string) (Address, error) {
 	if err != nil {
 		return Address{}, err
 	}
-	folded := Address{Local: foldLocal(a.Local), Domain: a.Domain}
+	folded := Address{Local: FoldLocal(a.Local), Domain: a.Domain}
 	if n := max(len(a.localText()), len(folded.localText())) + 1 + len(ascii); n > MaxAddressBytes {
 		return Address{}, i18n.Errorf(nil, "smtp-address.too-long", "the address has %d bytes, the limit is %d", n, MaxAddressBytes)
 	}
@@ -192,16 +193,7 @@ func (a Address) Wire(utf8 bool) string {
 
 // NeedsUTF8 tells whether the address cannot be carried without SMTPUTF8 (RFC 6531 §3.2): its local part is not ASCII. A domain is never
 // the reason, since it has an ASCII form.
-func (a Address) NeedsUTF8() bool { return !isASCII(a.Local) }
-
-func isASCII(s string) bool {
-	for i := range len(s) {
-		if s[i] >= utf8.RuneSelf {
-			return false
-		}
-	}
-	return true
-}
+func (a Address) NeedsUTF8() bool { return !plaintext.IsASCII(a.Local) }
 
 // localText is the local part with quotes if it needs them.
 func (a Address) localText() string {
@@ -222,12 +214,25 @@ func Quote(local string) string {
 // Canonical is the form under which addresses of our own domains are stored and looked up: String with the local part in lower case and
 // NFC. (RFC 5321 §2.4 leaves it to the receiving host whether case matters; to people it never does.)
 func (a Address) Canonical() string {
-	a.Local = foldLocal(a.Local)
+	a.Local = FoldLocal(a.Local)
 	return a.String()
 }
 
-// foldLocal lowers and composes until nothing changes any more: composing may make an upper case letter, lowering a composable pair.
-func foldLocal(s string) string {
+// DomainOf returns the part of an address after the last "@", or all of it if there is none.
+func DomainOf(address string) string { return address[strings.LastIndexByte(address, '@')+1:] }
+
+// ParseASCIIDomain parses a domain or an address literal and returns it in ASCII.
+func ParseASCIIDomain(s string) (string, error) {
+	domain, err := ParseDomain(s)
+	if err != nil {
+		return "", err
+	}
+	return ASCIIDomain(domain)
+}
+
+// FoldLocal returns an unquoted local part in lower case and NFC. It repeats both until nothing
+// changes, because composing can yield an upper-case letter, and lowering a composable pair.
+func FoldLocal(s string) string {
 	for range 4 {
 		next := norm.NFC.String(strings.ToLower(s))
 		if next == s {

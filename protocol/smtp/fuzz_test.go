@@ -3,6 +3,8 @@ package smtp
 import (
 	"strings"
 	"testing"
+
+	"github.com/quorumail/quorumail/internal/plaintext"
 )
 
 // FuzzParsePath: a path is read in one way only. What ParsePath takes from a command and what a parser would take that looks for the last
@@ -50,7 +52,7 @@ func FuzzParseDomain(f *testing.F) {
 			t.Fatalf("%q is %q, then %q, %v", s, d, again, err)
 		}
 		ascii, err := ASCIIDomain(d)
-		if err != nil || !isASCII(ascii) || len(ascii) > MaxDomainBytes {
+		if err != nil || !plaintext.IsASCII(ascii) || len(ascii) > MaxDomainBytes {
 			t.Fatalf("%q is %q, in ASCII %q, %v", s, d, ascii, err)
 		}
 		if back, err := ParseDomain(ascii); err != nil || back != d {

@@ -8,6 +8,8 @@ import (
 	"io"
 	"mime/quotedprintable"
 	"unicode/utf8"
+
+	"github.com/quorumail/quorumail/internal/plaintext"
 )
 
 // Build writes the notice, a whole message with CRLF line ends, to w. It holds one header of the original in memory, never its body. Its
@@ -52,7 +54,7 @@ func (n *notice) readOriginal() (err error) {
 
 // boundary cannot occur in the message from which the digest was made, nor, with "=_", in what is encoded.
 func boundary(id string, digest []byte) string {
-	return "=_" + cut(id, 20) + "." + hex.EncodeToString(digest[:min(len(digest), 16)])
+	return "=_" + plaintext.Truncate(id, 20) + "." + hex.EncodeToString(digest[:min(len(digest), 16)])
 }
 
 func (n *notice) write() error {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 )
@@ -151,7 +152,7 @@ func checkWire(t testing.TB, notice string) {
 		t.Error("no end")
 	}
 	for line := range strings.SplitSeq(strings.TrimSuffix(notice, "\r\n"), "\r\n") {
-		if len(line) > 998 || strings.ContainsAny(line, "\r\n\x00") || !eight && !isASCII(line) {
+		if len(line) > 998 || strings.ContainsAny(line, "\r\n\x00") || !eight && !plaintext.IsASCII(line) {
 			t.Errorf("line %.200q", line)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
@@ -123,7 +124,7 @@ func adviceFor(action Kind, why reason) advice {
 
 // quote writes the diagnostic, and says whether it is a remote server's reply or a local error.
 func (p *people) quote(to Recipient) {
-	text := cut(to.Diagnostic, maxDiagnostic)
+	text := plaintext.Truncate(to.Diagnostic, maxDiagnostic)
 	switch {
 	case clean(text, maxDiagnostic) == "":
 		return

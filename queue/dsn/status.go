@@ -1,6 +1,10 @@
 package dsn
 
-import "io"
+import (
+	"io"
+
+	"github.com/quorumail/quorumail/internal/plaintext"
+)
 
 // globalStatus tells whether the second part is message/global-delivery-status: it holds UTF-8, and travels with SMTPUTF8 anyhow.
 func (r *Report) globalStatus() bool {
@@ -8,7 +12,7 @@ func (r *Report) globalStatus() bool {
 		return false
 	}
 	for _, to := range r.Recipients {
-		if to.Final.NeedsUTF8() || !isASCII(to.Original) || !isASCII(to.Diagnostic) {
+		if to.Final.NeedsUTF8() || !plaintext.IsASCII(to.Original) || !plaintext.IsASCII(to.Diagnostic) {
 			return true
 		}
 	}

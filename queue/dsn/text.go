@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
@@ -24,19 +25,8 @@ func clean(s string, max int) string {
 			return '?'
 		}
 		return r
-	}, strings.ToValidUTF8(cut(s, 4*max), "?"))
-	return cut(strings.Join(strings.Fields(s), " "), max)
-}
-
-// cut shortens s to at most max bytes, not within a character.
-func cut(s string, max int) string {
-	if len(s) <= max {
-		return s
-	}
-	for max > 0 && !utf8.RuneStart(s[max]) {
-		max--
-	}
-	return s[:max]
+	}, strings.ToValidUTF8(plaintext.Truncate(s, 4*max), "?"))
+	return plaintext.Truncate(strings.Join(strings.Fields(s), " "), max)
 }
 
 // asciiText is clean with a question mark for each character that is not ASCII.
@@ -52,7 +42,7 @@ func asciiText(s string, max int) string {
 // inASCII is a text for a field that has no other characters (RFC 3464 §2.1): letters lose their marks, as Vietnamese is read without them, too, and
 // the text as it was follows in a comment, which may be encoded (§2.1.1). Base64 has none of the characters that mean something in a comment.
 func inASCII(s string) string {
-	if isASCII(s) {
+	if plaintext.IsASCII(s) {
 		return s
 	}
 	bare := strings.Map(func(r rune) rune {
@@ -73,10 +63,6 @@ func inASCII(s string) string {
 		return r
 	}, norm.NFKD.String(s))
 	return bare + " (" + mime.BEncoding.Encode("utf-8", s) + ")"
-}
-
-func isASCII(s string) bool {
-	return strings.IndexFunc(s, func(r rune) bool { return r >= utf8.RuneSelf }) < 0
 }
 
 // fields writes header fields.
@@ -106,7 +92,7 @@ func (f *fields) folded(name, value string) {
 			line = ""
 		}
 		// A word that fills a line by itself is cut: no line may have more than 998 characters (RFC 5322 §2.1.1).
-		line, empty = line+" "+cut(word, 900), false
+		line, empty = line+" "+plaintext.Truncate(word, 900), false
 	}
 	f.raw(line + "\r\n")
 }
@@ -128,7 +114,7 @@ func (f *fields) raw(s string) {
 // mailbox is a name-addr (RFC 5322 §3.4).
 func mailbox(name string, a smtp.Address, utf8 bool) string {
 	name = clean(name, 100)
-	if isASCII(name) {
+	if plaintext.IsASCII(name) {
 		name = `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(name) + `"`
 	} else {
 		name = mime.QEncoding.Encode("utf-8", name)
@@ -183,7 +169,7 @@ func originalRecipient(s string, raw bool) string {
 	if !ok || kind == "" || address == "" || strings.Trim(kind, idText) != "" {
 		return ""
 	}
-	if !isASCII(address) {
+	if !plaintext.IsASCII(address) {
 		kind = "utf-8" // the only type that can have it, whatever the sender called it
 	}
 	if kind == "utf-8" && !raw {

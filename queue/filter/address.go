@@ -4,8 +4,6 @@ import (
 	"net/netip"
 	"strings"
 
-	"golang.org/x/text/unicode/norm"
-
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
@@ -25,7 +23,7 @@ type canonical struct {
 }
 
 func canonicalOf(a smtp.Address) canonical {
-	return canonical{address: a, text: a.Canonical(), local: canonicalLocal(a.Local), domain: a.Domain}
+	return canonical{address: a, text: a.Canonical(), local: smtp.FoldLocal(a.Local), domain: a.Domain}
 }
 
 func envelopeOf(m *Message) *envelope {
@@ -120,7 +118,7 @@ func parseAddressPattern(s string) (addressPattern, error) {
 	at := strings.LastIndexByte(s, '@')
 	p := addressPattern{}
 	if local := s[:max(at, 0)]; local != "" {
-		g, err := parseGlob(canonicalLocal(local))
+		g, err := parseGlob(smtp.FoldLocal(local))
 		if err != nil {
 			return p, err
 		}
@@ -152,7 +150,7 @@ func parseDomainPattern(s string) (glob, error) {
 		case label == "":
 			return nil, i18n.Errorf(nil, "policyrule.empty-label", "the domain has an empty label")
 		case hasWildcard(label):
-			labels[i] = canonicalLocal(label)
+			labels[i] = smtp.FoldLocal(label)
 		default:
 			domain, err := smtp.ParseDomain(label)
 			if err != nil {
@@ -165,15 +163,3 @@ func parseDomainPattern(s string) (glob, error) {
 }
 
 func hasWildcard(s string) bool { return strings.ContainsAny(s, "*?") }
-
-// canonicalLocal is what [smtp.Address.Canonical] does with a local part, without its quotes: lower case and NFC until nothing changes.
-func canonicalLocal(s string) string {
-	for range 4 {
-		next := norm.NFC.String(strings.ToLower(s))
-		if next == s {
-			break
-		}
-		s = next
-	}
-	return s
-}

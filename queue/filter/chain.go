@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime/debug"
+	"slices"
 )
 
 // Chain asks checks one after the other. It is a Checker itself.
@@ -42,12 +43,7 @@ func (c Chain) Check(ctx context.Context, m *Message) (Verdict, error) {
 
 // NeedsContent tells whether one of the checks does.
 func (c Chain) NeedsContent(d Direction) bool {
-	for _, checker := range c {
-		if checker.NeedsContent(d) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c, func(checker Checker) bool { return checker.NeedsContent(d) })
 }
 
 // ask asks one check. Checks parse what strangers send, outside of any session: a panic leaves one message undecided, and must not end the node, and

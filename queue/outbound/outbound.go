@@ -9,19 +9,15 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/sharedcount"
 	"github.com/quorumail/quorumail/protocol/smtp"
-	"github.com/quorumail/quorumail/queue"
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 )
 
 // Store is this node's copy of the state.
-type Store interface {
-	queue.Proposer
-	View() *state.View
-	ReadBarrier(ctx context.Context) error
-}
+type Store interface{ record.Store }
 
 // Limits are what one account may do within an hour; 0: any amount.
 type Limits struct {

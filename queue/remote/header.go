@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
@@ -34,7 +35,7 @@ func headerInASCII(raw []byte) ([]byte, error) {
 }
 
 func fieldInASCII(f mime.Field) ([]byte, error) {
-	if isASCII(f.Raw) {
+	if plaintext.IsASCII(f.Raw) {
 		return f.Raw, nil
 	}
 	switch name := strings.ToLower(f.Name); strings.TrimPrefix(name, "resent-") {
@@ -97,20 +98,11 @@ func addressesInASCII(f mime.Field) ([]byte, error) {
 func (f *fieldWriter) phrase(name string) {
 	switch name = mime.DecodeHeader(name); {
 	case name == "":
-	case printable(name):
-		f.ascii(quoted(name))
+	case plaintext.IsPrintableASCII(name):
+		f.ascii(plaintext.Quote(name))
 	default:
 		f.words(name)
 	}
-}
-
-// printable: what was decoded may hold line ends, and would begin fields of its own.
-func printable(s string) bool {
-	return !strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r > '~' })
-}
-
-func quoted(s string) string {
-	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(s) + `"`
 }
 
 // mailbox writes an address with its name; false: it has no form in ASCII.
@@ -123,7 +115,7 @@ func (f *fieldWriter) mailbox(a mime.Address) bool {
 	if read, err := smtp.ParseAddress(text); err == nil {
 		text = read.Wire(false)
 	}
-	if !printable(text) {
+	if !plaintext.IsPrintableASCII(text) {
 		return false
 	}
 	f.phrase(a.Name)
@@ -135,7 +127,7 @@ func (f *fieldWriter) mailbox(a mime.Address) bool {
 func parametersInASCII(f mime.Field) ([]byte, error) {
 	value, params := mime.ParseValue(f.Value())
 	unreadable := fmt.Errorf("%w: the %s header field is malformed", errConvert, f.Name)
-	if !printable(value) {
+	if !plaintext.IsPrintableASCII(value) {
 		return nil, unreadable
 	}
 	w := newField(f.Name)
@@ -143,9 +135,9 @@ func parametersInASCII(f mime.Field) ([]byte, error) {
 	for _, p := range params {
 		w.add(";")
 		switch {
-		case printable(p.Name + p.Value):
-			w.ascii(p.Name + "=" + quoted(p.Value))
-		case p.Name == "boundary" || !printable(p.Name): // it must be the same where the parts begin
+		case plaintext.IsPrintableASCII(p.Name + p.Value):
+			w.ascii(p.Name + "=" + plaintext.Quote(p.Value))
+		case p.Name == "boundary" || !plaintext.IsPrintableASCII(p.Name): // it must be the same where the parts begin
 			return nil, unreadable
 		default:
 			w.extended(p)
@@ -163,7 +155,7 @@ func (f *fieldWriter) extended(p mime.Param) {
 	}
 	charset := "utf-8''"
 	for i, rest := 0, p.Value; rest != ""; i++ {
-		n := wholeRunes(rest, piece)
+		n := len(plaintext.Truncate(rest, piece))
 		if i > 0 {
 			f.add(";")
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -62,7 +63,7 @@ func FuzzHeaderInASCII(f *testing.F) {
 		}
 		out := string(raw)
 		fields := mime.ParseHeader([]byte(out))
-		if !isASCII([]byte(out)) || len(fields) != 1 || len(fields[0].Raw) != len(out) {
+		if !plaintext.IsASCII([]byte(out)) || len(fields) != 1 || len(fields[0].Raw) != len(out) {
 			t.Fatalf("%q became %q", in, out)
 		}
 		if out == in {

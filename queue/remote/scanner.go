@@ -2,7 +2,8 @@ package remote
 
 import (
 	"bytes"
-	"unicode/utf8"
+
+	"github.com/quorumail/quorumail/internal/plaintext"
 )
 
 // maxLine is the longest line without its end (RFC 5321 §4.5.3.1.6).
@@ -56,14 +57,10 @@ func (s *scanner) text(p []byte) {
 	s.line += len(p)
 	s.facts.long = s.facts.long || s.line > maxLine
 	s.facts.nul = s.facts.nul || bytes.IndexByte(p, 0) >= 0
-	if !isASCII(p) {
+	if !plaintext.IsASCII(p) {
 		s.facts.eightBit = true
 		s.facts.wide = s.facts.wide || !s.below
 	}
-}
-
-func isASCII(p []byte) bool {
-	return !bytes.ContainsFunc(p, func(r rune) bool { return r >= utf8.RuneSelf })
 }
 
 // endLine takes an LF.

@@ -3,7 +3,8 @@ package remote
 import (
 	"encoding/base64"
 	"strings"
-	"unicode/utf8"
+
+	"github.com/quorumail/quorumail/internal/plaintext"
 )
 
 // wordLine is the longest line that may have an encoded word in it (RFC 2047 §2).
@@ -45,7 +46,7 @@ func (f *fieldWriter) ascii(s string) {
 func (f *fieldWriter) words(text string) {
 	const begin, end, few = " =?utf-8?b?", "?=", 12
 	for text != "" {
-		n := wholeRunes(text, (wordLine-f.column-len(begin+end))/4*3)
+		n := len(plaintext.Truncate(text, (wordLine-f.column-len(begin+end))/4*3))
 		if n < min(few, len(text)) && f.column > 0 {
 			f.fold()
 			continue
@@ -53,17 +54,6 @@ func (f *fieldWriter) words(text string) {
 		f.add(begin + base64.StdEncoding.EncodeToString([]byte(text[:n])) + end)
 		text = text[n:]
 	}
-}
-
-// wholeRunes is how many of the first n bytes of a text are whole characters.
-func wholeRunes(s string, n int) int {
-	if len(s) <= n {
-		return len(s)
-	}
-	for n > 0 && !utf8.RuneStart(s[n]) {
-		n--
-	}
-	return max(n, 0)
 }
 
 // finishField ends the field.

@@ -131,7 +131,7 @@ func (r *Reporter) readOn(ctx context.Context, box mailbox, u *unpacker) (change
 	}
 	var found []received
 	var unread error
-	last, left, oldest := countOf(cursor), maxPassedOver, r.cfg.Now().Add(-KeepDays*day).Unix()
+	last, left, oldest := cursor.Count(), maxPassedOver, r.cfg.Now().Add(-KeepDays*day).Unix()
 	err = v.Entries(box.account, box.id, store.UID(last+1), func(uid store.UID, e *storepb.Entry) bool {
 		opened := false
 		if e.InternalDateUnix >= oldest {
@@ -140,7 +140,7 @@ func (r *Reporter) readOn(ctx context.Context, box mailbox, u *unpacker) (change
 		last, left = int64(uid), left-1
 		return !opened && unread == nil && left > 0
 	})
-	if err = errors.Join(err, unread); err != nil || last == countOf(cursor) {
+	if err = errors.Join(err, unread); err != nil || last == cursor.Count() {
 		return nil, err
 	}
 	var keys []string
@@ -153,7 +153,7 @@ func (r *Reporter) readOn(ctx context.Context, box mailbox, u *unpacker) (change
 			keys, changes = append(keys, key), append(changes, receivedReports.Put(record.Site, key, report).ExpireAfter(ttl))
 		}
 	}
-	return append(changes, cursors.Save(cursor).Add(last-countOf(cursor))), nil
+	return append(changes, cursors.Save(cursor).Add(last-cursor.Count())), nil
 }
 
 // readMessage opens a message if it looks like a report. Errors are ours, and may pass: what is wrong with the message is logged.

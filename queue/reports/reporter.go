@@ -101,10 +101,7 @@ func (r *Reporter) Run(ctx context.Context) error {
 const stepTime = 15 * time.Second
 
 func (r *Reporter) change(ctx context.Context, changes []record.Change) error {
-	ctx, cancel := context.WithTimeout(ctx, stepTime)
-	defer cancel()
-	_, err := record.Commit(ctx, r.cfg.Store, changes...)
-	return err
+	return record.CommitWithin(ctx, stepTime, r.cfg.Store, changes...)
 }
 
 // keyOf returns a record's key, or a prefix of it.
@@ -116,11 +113,3 @@ func digest(s string) string {
 }
 
 func dayOf(t time.Time) string { return t.UTC().Format(time.DateOnly) }
-
-// countOf returns a record's counter, or 0 if the record does not exist.
-func countOf(m record.Row[string]) int64 {
-	if len(m.Counts) == 0 {
-		return 0
-	}
-	return int64(m.Counts[0])
-}

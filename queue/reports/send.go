@@ -116,7 +116,7 @@ func (r *Reporter) draft(t topic) (*draft, []record.Change, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	now, before := r.cfg.Now(), time.Duration(countOf(sent))*time.Second
+	now, before := r.cfg.Now(), time.Duration(sent.Count())*time.Second
 	until := min(max(now.Sub(midnight).Truncate(time.Second), before+time.Second), day)
 	d := &draft{topic: t, from: r.cfg.From(), now: now, begin: midnight.Add(before), end: midnight.Add(until)}
 	changes := []record.Change{reported.Save(sent).Add(int64((until - before).Seconds()))}

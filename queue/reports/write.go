@@ -79,7 +79,7 @@ func (d *draft) encodeDMARC(w io.Writer) error {
 		if m.Revision > newest {
 			newest, report.Published = m.Revision, e.Published
 		}
-		e.Row.Count = uint32(countOf(m))
+		e.Row.Count = uint32(m.Count())
 		report.Rows = append(report.Rows, e.Row)
 	}
 	text, err := xml.MarshalIndent(report, "", " ")
@@ -100,7 +100,7 @@ func (d *draft) encodeTLS(w io.Writer) error {
 		if i < 0 {
 			i, report.Results = len(report.Results), append(report.Results, tlsrpt.Result{Policy: s.Policy})
 		}
-		result, n := &report.Results[i], uint32(countOf(m))
+		result, n := &report.Results[i], uint32(m.Count())
 		if s.Failure.Type == "" {
 			result.Summary.Successful += n
 			continue

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/route/dns"
 )
 
@@ -174,7 +175,7 @@ func (r *Router) self(domain string) site {
 	}
 	self := r.cfg.Self()
 	for _, name := range self.Names {
-		if name, err := asciiDomain(strings.TrimSuffix(name, ".")); err == nil {
+		if name, err := smtp.ParseASCIIDomain(strings.TrimSuffix(name, ".")); err == nil {
 			s.names[name] = true
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/route/dns"
 )
 
@@ -92,7 +93,7 @@ func (c RouterConfig) validate() error {
 // Hosts says where the mail for a destination goes: a domain, or an address literal. It has at least one host unless its kind is [Discard].
 // The error is always an [*Error]; the plan has its key even then.
 func (r *Router) Hosts(ctx context.Context, destination string) (Plan, error) {
-	domain, err := asciiDomain(destination)
+	domain, err := smtp.ParseASCIIDomain(destination)
 	if err != nil {
 		return Plan{Key: invalidKey(destination)}, permanent(553, "5.1.3", i18n.Stored("routing.invalid-domain", "%+q is not a valid domain", destination)) // RFC 3463 §3.2, X.1.3
 	}
@@ -119,7 +120,7 @@ func (r *Router) Hosts(ctx context.Context, destination string) (Plan, error) {
 
 // Destination is the key of the plan that Hosts would make now. It asks nobody, so that one can see what goes together before it is anybody's turn.
 func (r *Router) Destination(domain string) string {
-	ascii, err := asciiDomain(domain)
+	ascii, err := smtp.ParseASCIIDomain(domain)
 	if err != nil {
 		return invalidKey(domain)
 	}

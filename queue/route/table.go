@@ -87,7 +87,7 @@ func NewTable(rules []Rule) (Table, error) {
 
 // Decide finds the rule with the longest pattern that fits a domain. A domain that is none gets the rule for all.
 func (t Table) Decide(domain string) Rule {
-	domain, err := asciiDomain(domain)
+	domain, err := smtp.ParseASCIIDomain(domain)
 	if rule, ok := t.rules[domain]; err == nil && ok {
 		return rule
 	}
@@ -169,7 +169,7 @@ func (r Rule) hosts() ([]candidate, error) {
 		addr, err := netip.ParseAddr(strings.TrimSuffix(strings.TrimPrefix(s, "["), "]"))
 		if err == nil {
 			list = append(list, candidate{name: addr.String(), addr: addr.Unmap(), preference: uint16(i)}) // maxSmarthosts is less than 2¹⁶
-		} else if s, err = asciiDomain(s); err == nil && !isLiteral(s) {
+		} else if s, err = smtp.ParseASCIIDomain(s); err == nil && !isLiteral(s) {
 			list = append(list, candidate{name: s, preference: uint16(i)})
 		} else {
 			return nil, i18n.Errorf(nil, "routing.invalid-host", "invalid host %q in %q", s, r.Host)
@@ -206,7 +206,7 @@ func normalPattern(s string) (string, error) {
 		return s, nil
 	}
 	domain, wild := strings.CutPrefix(s, "*.")
-	domain, err := asciiDomain(domain)
+	domain, err := smtp.ParseASCIIDomain(domain)
 	switch {
 	case err != nil:
 		return "", err
@@ -216,15 +216,6 @@ func normalPattern(s string) (string, error) {
 		return "", i18n.Errorf(nil, "routing.wildcard-literal", "a wildcard cannot be combined with an address literal")
 	}
 	return "*." + domain, nil
-}
-
-// asciiDomain brings a domain or an address literal into the one form that we compare and ask for.
-func asciiDomain(s string) (string, error) {
-	domain, err := smtp.ParseDomain(s)
-	if err != nil {
-		return "", err
-	}
-	return smtp.ASCIIDomain(domain)
 }
 
 func isLiteral(domain string) bool { return strings.HasPrefix(domain, "[") }

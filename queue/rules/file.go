@@ -118,7 +118,7 @@ func (r *run) mailboxNamed(name string) (*storepb.Mailbox, error) {
 	}
 	mb, err := r.view.MailboxByName(r.account, name)
 	if err != nil {
-		return nil, unlessMissing(err)
+		return nil, store.IgnoreNotFound(err)
 	}
 	return mb, nil
 }
@@ -136,7 +136,7 @@ func (r *run) mailboxWithUse(use string) (*storepb.Mailbox, error) {
 		mb, err = r.view.Mailbox(r.account, id)
 	}
 	r.uses[use] = mb
-	return mb, unlessMissing(err)
+	return mb, store.IgnoreNotFound(err)
 }
 
 func (r *run) mailboxExists(name string) (bool, error) {
@@ -151,7 +151,7 @@ func (r *run) mailboxWithID(id string) (string, error) {
 	}
 	mb, err := r.view.Mailbox(r.account, store.MailboxID(n))
 	if err != nil {
-		return "", unlessMissing(err)
+		return "", store.IgnoreNotFound(err)
 	}
 	return mb.Name, nil
 }

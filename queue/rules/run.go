@@ -16,6 +16,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -182,7 +183,7 @@ func (r *run) execute(list []*sieve.Script) (res *sieve.Result, err error) {
 
 func (r *run) input() sieve.Input {
 	in := sieve.Input{Message: r.mail, From: r.message.EnvelopeFrom, To: r.to, Now: r.now,
-		Environment: map[string]string{"domain": domainOf(r.owner.Address), "host": r.Letters.Hostname, "version": r.Version},
+		Environment: map[string]string{"domain": smtp.DomainOf(r.owner.Address), "host": r.Letters.Hostname, "version": r.Version},
 		Host:        sieve.Host{MailboxExists: r.mailboxExists, MailboxWithID: r.mailboxWithID, HasSpecialUse: r.hasSpecialUse, Seen: r.seen, Script: r.included}}
 	in.Separators, _ = r.view.Setting(store.SettingPlusSeparator) // else the default
 	if r.message.Client != "" {
@@ -194,8 +195,6 @@ func (r *run) input() sieve.Input {
 	return in
 }
 
-func domainOf(address string) string { return address[strings.LastIndexByte(address, '@')+1:] }
-
 func (r *run) seen(id string) (bool, error) {
 	_, found, err := r.memo(r.account, memoDuplicate, 0, id)
 	return found, err
@@ -204,16 +203,9 @@ func (r *run) seen(id string) (bool, error) {
 func (r *run) included(name string, global bool) (*sieve.Script, error) {
 	s, err := r.Scripts.Included(r.view, r.account, name, global)
 	if err != nil {
-		return nil, unlessMissing(err)
+		return nil, store.IgnoreNotFound(err)
 	}
 	return s.Script, s.Err
-}
-
-func unlessMissing(err error) error {
-	if errors.Is(err, store.ErrNotFound) {
-		return nil
-	}
-	return err
 }
 
 func (r *run) memo(of store.AccountID, kind string, keep time.Duration, about ...string) (*storepb.MemoChange, bool, error) {

@@ -43,7 +43,7 @@ func (s *Sorter) ForwardFailed(ctx context.Context, m *storepb.QueueMessage, e *
 	if errors.Is(err, store.ErrConflict) { // another node has told of it
 		return nil
 	}
-	return unlessMissing(err)
+	return store.IgnoreNotFound(err)
 }
 
 func whoseForward(account store.AccountID, siteCopy bool) store.AccountID {

@@ -1,6 +1,7 @@
 package durable
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -27,6 +28,24 @@ var OS = Disk{}
 // perm applies to the operating system's files only.
 func WriteFile(path string, data []byte, perm os.FileMode) error {
 	return OS.WriteFile(path, data, perm)
+}
+
+// WriteJSON is WriteFile for the JSON encoding of v. Only the owner can read the file.
+func WriteJSON(path string, v any) error {
+	raw, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	return WriteFile(path, raw, 0o600)
+}
+
+// ReadJSON decodes a file that WriteJSON wrote into v.
+func ReadJSON(path string, v any) error {
+	raw, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(raw, v)
 }
 
 // MkdirAll creates a folder with its missing parents and makes all their entries durable.

@@ -104,6 +104,21 @@ func Commit(ctx context.Context, s Proposer, changes ...Change) (revision uint64
 	return res.GetId(), err
 }
 
+// CommitWithin is Commit with a timeout, for callers that do not need the revision.
+func CommitWithin(ctx context.Context, timeout time.Duration, s Proposer, changes ...Change) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	_, err := Commit(ctx, s, changes...)
+	return err
+}
+
+// BarrierWithin waits at most timeout for this node's copy to be up to date.
+func BarrierWithin(ctx context.Context, timeout time.Duration, s Reader) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return s.ReadBarrier(ctx)
+}
+
 // Latest returns a view that shows every write that was acknowledged before the call. The caller
 // closes it.
 func Latest(ctx context.Context, s Reader) (*state.View, error) {

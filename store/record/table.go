@@ -42,6 +42,14 @@ type Row[T any] struct {
 // Exists reports whether the record was found.
 func (r Row[T]) Exists() bool { return r.Revision != 0 }
 
+// Count returns the record's first counter, or 0 if it has none.
+func (r Row[T]) Count() int64 {
+	if len(r.Counts) == 0 {
+		return 0
+	}
+	return int64(r.Counts[0])
+}
+
 // Get reads a record. A missing record is not an error: its row has the zero Value.
 func (t Table[T]) Get(v *state.View, account store.AccountID, key string) (Row[T], error) {
 	m, err := v.Memo(account, t.Kind, []byte(key))

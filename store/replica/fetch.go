@@ -44,7 +44,7 @@ func (r *Replica) Suspect(id store.BodyID) { r.suspect(id) }
 
 func (r *Replica) suspect(id store.BodyID) {
 	r.suspects.add(id)
-	poke(r.fetchNow)
+	task.Wake(r.fetchNow)
 }
 
 // suspectAbsent has bodies looked at that are absent here. After a checkpoint that is no news: all are being fetched, and to look at each once more, when
@@ -481,7 +481,7 @@ func (r *Replica) awaitBodies(ctx context.Context, ids []store.BodyID) ([]store.
 			return left, err
 		}
 		ids = left
-		poke(r.fetchNow)
+		task.Wake(r.fetchNow)
 		select {
 		case <-further:
 		case <-ctx.Done():

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -222,14 +223,14 @@ func TestRepairGoesOnBehindAFailure(t *testing.T) {
 		c.nodes[1].takeAway(t, id)
 	}
 	n.down.Store(false)
-	poke(n.fetchNow) // after so many failures it would look again only in some time
+	task.Wake(n.fetchNow) // after so many failures it would look again only in some time
 	c.wait("those behind", func() bool {
 		return !slices.ContainsFunc(missing[fetchBatch:], func(id store.BodyID) bool { return !n.has(id) }) && c.nodes[0].missing("n3") == fetchBatch
 	})
 	for id, raw := range kept {
 		c.nodes[0].giveBack(t, id, raw)
 	}
-	poke(n.fetchNow)
+	task.Wake(n.fetchNow)
 	c.wait("those that were nowhere", func() bool { return c.nodes[0].missing("n3") == 0 })
 }
 

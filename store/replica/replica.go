@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -153,10 +154,10 @@ func (r *Replica) onApplied(a state.Applied) {
 	}
 	if len(a.Dropped) > 0 {
 		r.deletes.add(a.Dropped)
-		poke(r.deleteNow)
+		task.Wake(r.deleteNow)
 	}
 	if a.Missing {
-		poke(r.fetchNow)
+		task.Wake(r.fetchNow)
 	}
 }
 
@@ -206,14 +207,6 @@ func (r *Replica) tellHooks(a state.Applied) {
 	}
 	if queued != nil && (a.Restored || len(a.Queued) > 0) {
 		queued(a.Queued, a.Restored)
-	}
-}
-
-// poke leaves word that there is something to do.
-func poke(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default: // one is waiting to be received
 	}
 }
 

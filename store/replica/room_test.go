@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -23,7 +24,7 @@ func TestRepairLeavesRoomForTheLog(t *testing.T) {
 		t.Errorf("a reader on a full disk: %v", err)
 	}
 	n.free.Store(1 << 40)
-	poke(n.fetchNow)
+	task.Wake(n.fetchNow)
 	c.wait("the body", func() bool { return n.has(id) && c.nodes[0].missing("n3") == 0 })
 }
 

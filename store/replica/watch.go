@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/broken"
 	"github.com/quorumail/quorumail/store/state"
@@ -84,13 +85,13 @@ func (s *watches) wake(refs []state.MailboxRef) {
 	defer s.mu.Unlock()
 	for _, ref := range refs {
 		for w := range s.of[ref] {
-			poke(w.c) // if it is full, the value that waits covers this change too
+			task.Wake(w.c) // if it is full, the value that waits covers this change too
 		}
 		if ref.Mailbox == store.Annotations || ref.Mailbox == store.Memos {
 			continue
 		}
 		for w := range s.of[state.MailboxRef{Account: ref.Account, Mailbox: store.AnyMailbox}] {
-			poke(w.c)
+			task.Wake(w.c)
 		}
 	}
 }
@@ -101,7 +102,7 @@ func (s *watches) wakeAll() {
 	defer s.mu.Unlock()
 	for _, set := range s.of {
 		for w := range set {
-			poke(w.c)
+			task.Wake(w.c)
 		}
 	}
 }

@@ -69,7 +69,7 @@ func (ad *admission) assignOne(e *storepb.QueueEntry) error {
 		}
 	}
 	switch {
-	case waitsForNotice(e) || e.SiteCopy: // the one ends at once; a user must not be able to block the other
+	case WaitsForNotice(e) || e.SiteCopy: // the one ends at once; a user must not be able to block the other
 	case e.Account != 0:
 		e.Pool = accountPool(poolWaiting, e.Account)
 	case ad.sender != "":
@@ -116,7 +116,7 @@ func (ad *admission) refusal(entries []*storepb.QueueEntry, onlyWaits bool) (*st
 	var full *storepb.QueueEntry
 	for _, e := range entries {
 		if e.Pool == "" {
-			onlyWaits = onlyWaits && waitsForNotice(e)
+			onlyWaits = onlyWaits && WaitsForNotice(e)
 			continue
 		}
 		switch p, err := ad.pool(e.Pool); {
@@ -193,7 +193,7 @@ func inheritedPool(e *storepb.QueueEntry) string {
 
 // anyFailed reports whether admit has failed one of the given entries.
 func anyFailed(given, admitted []*storepb.QueueEntry) bool {
-	return len(admitted) < len(given) || slices.ContainsFunc(admitted, waitsForNotice)
+	return len(admitted) < len(given) || slices.ContainsFunc(admitted, WaitsForNotice)
 }
 
 // arrival is the admission of a message that a command brings.

@@ -84,7 +84,7 @@ func (c *checker) queueEntries(open map[uint64]waiting, counted *storepb.Cluster
 	return c.walk(tabQueueEntry, e, func(rest []byte) error {
 		queue := store.Queue(e.Queue)
 		if !bytes.Equal(key(tabQueueEntry, rest), entryOf(e.Message, e.Number)) || e.Number == 0 || e.Epoch == 0 || !validServerID(e.Owner) ||
-			e.Attempting && (waitsForNotice(e) || queue != store.QueueRemote) || (queue == store.QueueLocal) != (e.Account != 0) ||
+			e.Attempting && (WaitsForNotice(e) || queue != store.QueueRemote) || (queue == store.QueueLocal) != (e.Account != 0) ||
 			queue < store.QueueIn || queue > store.QueueRemote || e.Notice > uint32(store.NoticeExpanded) || e.DueUnixMs < 0 {
 			c.broken("the queue entry %x is invalid: %v", rest, e)
 			return nil

@@ -26,7 +26,7 @@ func (q *queueChange) noteChange(m *storepb.QueueMessage, c *storepb.Resend) err
 // it may lead to others; these stay known by themselves. An attempt that is under way may still serve him, which then nobody hears: losing a message
 // that is sent again would be worse than a second copy.
 func (q *queueChange) noteMissed(e *storepb.QueueEntry) error {
-	if waitsForNotice(e) {
+	if WaitsForNotice(e) {
 		return nil // what became of him was noted before
 	}
 	m, err := q.message(e.Message)

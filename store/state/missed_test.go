@@ -37,7 +37,7 @@ func (b *bench) waits(message uint64) (addresses []string) {
 	v := b.View()
 	defer v.Close()
 	if err := v.QueueEntries(message, 0, func(e *storepb.QueueEntry) bool {
-		if e.Message == message && !waitsForNotice(e) {
+		if e.Message == message && !WaitsForNotice(e) {
 			addresses = append(addresses, e.Address)
 		}
 		return e.Message == message

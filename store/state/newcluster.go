@@ -204,7 +204,7 @@ func (b *batch) mayHaveLeft(e *storepb.QueueEntry) (bool, error) {
 
 // keepBack holds an entry. If it failed, its sender is still to be told why.
 func keepBack(e *storepb.QueueEntry, why string) {
-	if e.Held = true; !waitsForNotice(e) {
+	if e.Held = true; !WaitsForNotice(e) {
 		e.Reason = why
 	}
 }

@@ -57,7 +57,7 @@ type adminAction struct {
 var adminActions = map[store.QueueAction]adminAction{
 	store.ActionRetry: {"retried", func(b *batch, _ *storepb.QueueAdmin, e *storepb.QueueEntry) { e.DueUnixMs = b.cmd.TimeUnixMs }},
 	store.ActionHold: {"held", func(_ *batch, op *storepb.QueueAdmin, e *storepb.QueueEntry) {
-		if e.Held = true; !waitsForNotice(e) { // why it failed is still to be told
+		if e.Held = true; !WaitsForNotice(e) { // why it failed is still to be told
 			e.Reason = op.Reason
 		}
 	}},
@@ -69,7 +69,7 @@ var adminActions = map[store.QueueAction]adminAction{
 		}
 		e.Quarantined = false // no entry has it before version 6
 		// It may have been held for so long that its owner is gone.
-		if e.Held, e.DueUnixMs = false, b.cmd.TimeUnixMs; !waitsForNotice(e) {
+		if e.Held, e.DueUnixMs = false, b.cmd.TimeUnixMs; !WaitsForNotice(e) {
 			e.Reason = ""
 		}
 		if e.Owner != b.cmd.Server && !e.Attempting {

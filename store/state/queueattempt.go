@@ -20,7 +20,7 @@ func (b *batch) queueAttempt(op *storepb.QueueAttempt) (*storepb.Result, error) 
 		if err != nil {
 			return nil, err
 		}
-		if code == 0 && (e.Held || e.Attempting || waitsForNotice(e) || store.Queue(e.Queue) != store.QueueRemote) {
+		if code == 0 && (e.Held || e.Attempting || WaitsForNotice(e) || store.Queue(e.Queue) != store.QueueRemote) {
 			code = codeOf(store.ErrConflict)
 		}
 		if codes[i] = code; code != 0 {
@@ -37,8 +37,8 @@ func (b *batch) queueAttempt(op *storepb.QueueAttempt) (*storepb.Result, error) 
 	return q.answer(codes)
 }
 
-// waitsForNotice: the recipient is dealt with, and only the sender is to be told.
-func waitsForNotice(e *storepb.QueueEntry) bool {
+// WaitsForNotice reports whether delivery has ended, and only the DSN is still to be sent.
+func WaitsForNotice(e *storepb.QueueEntry) bool {
 	n := store.Notice(e.Notice)
 	return n != store.NoticeNone && n != store.NoticeDelayed
 }
@@ -82,9 +82,9 @@ func (q *queueChange) outcome(o *storepb.QueueOutcome, sub int) (uint32, error) 
 		return code, nil
 	}
 	switch result := store.AttemptResult(o.Result); {
-	case waitsForNotice(e) && result == store.AttemptDeferred: // its sender cannot be told now
+	case WaitsForNotice(e) && result == store.AttemptDeferred: // its sender cannot be told now
 		return 0, q.change(e, func(e *storepb.QueueEntry) { e.DueUnixMs = max(o.DueUnixMs, q.b.cmd.TimeUnixMs) })
-	case waitsForNotice(e) && result != store.AttemptDelivered:
+	case WaitsForNotice(e) && result != store.AttemptDelivered:
 		return codeOf(store.ErrConflict), nil
 	case result == store.AttemptDeferred && !e.Attempting && e.Reason == o.Reason && e.LastUnixMs != 0:
 		// It waits on, for the reason that its trace tells already: a destination that rests for days would fill the trace.
@@ -155,7 +155,7 @@ func (q *queueChange) awaits(x *storepb.QueueEnd) (*storepb.QueueEntry, error) {
 		return nil, nil
 	}
 	if err == nil && code == 0 && x.Moved {
-		if store.Queue(e.Queue) != store.QueueIn || waitsForNotice(e) {
+		if store.Queue(e.Queue) != store.QueueIn || WaitsForNotice(e) {
 			e = nil
 		}
 		return e, nil
@@ -170,7 +170,7 @@ func (q *queueChange) awaits(x *storepb.QueueEnd) (*storepb.QueueEntry, error) {
 // also those who are not late by themselves yet.
 func (q *queueChange) untold(x *storepb.QueueEnd) (*storepb.QueueEntry, error) {
 	e, err := q.entry(x.Ref)
-	if err != nil || e == nil || e.Epoch != x.Ref.Epoch || e.Held || waitsForNotice(e) == x.Warned || x.Warned && e.Warned {
+	if err != nil || e == nil || e.Epoch != x.Ref.Epoch || e.Held || WaitsForNotice(e) == x.Warned || x.Warned && e.Warned {
 		return nil, err
 	}
 	return e, nil

@@ -24,7 +24,7 @@ func (b *batch) queueRoute(op *storepb.QueueRoute) (*storepb.Result, error) {
 		return nil, err
 	case code != 0:
 		return &storepb.Result{Code: code}, nil
-	case store.Queue(e.Queue) != store.QueueIn || waitsForNotice(e) || e.Held:
+	case store.Queue(e.Queue) != store.QueueIn || WaitsForNotice(e) || e.Held:
 		return refuse(store.ErrConflict, "the message is routed already, or held"), nil
 	}
 	res := &storepb.Result{}
@@ -142,7 +142,7 @@ func (q *queueChange) placeOne(ref *storepb.QueueRef, op *storepb.QueuePlace, su
 	if err != nil || code != 0 {
 		return code, err
 	}
-	if store.Queue(e.Queue) != store.QueueLocal || e.Held || waitsForNotice(e) {
+	if store.Queue(e.Queue) != store.QueueLocal || e.Held || WaitsForNotice(e) {
 		return codeOf(store.ErrConflict), nil
 	}
 	a := &storepb.Account{}

@@ -40,7 +40,7 @@ func awaitRelease(cr *storepb.ClusterRecord, m *storepb.QueueMessage, e *storepb
 
 // Unrouted tells whether nothing has become of an entry's recipient yet, so that the message can be taken back from him.
 func Unrouted(e *storepb.QueueEntry) bool {
-	return store.Queue(e.Queue) == store.QueueIn && !waitsForNotice(e)
+	return store.Queue(e.Queue) == store.QueueIn && !WaitsForNotice(e)
 }
 
 // queueRecall takes a message back from all of its recipients, or from none: store.ErrNotFound.

@@ -65,7 +65,7 @@ func (q *queueChange) otherNameWaits(queueID string, e *storepb.QueueEntry) (wai
 	err = each(q.b, key(tabQueueID, queueID, []byte{0}), func(message, _ []byte) (bool, error) {
 		err := each(q.b, key(tabQueueEntry, binary.BigEndian.Uint64(message)), func(_, raw []byte) (bool, error) {
 			err := unmarshal(raw, other)
-			waits = store.Queue(other.Queue) == store.QueueIn && !waitsForNotice(other) && (other.Message != e.Message || other.Number != e.Number)
+			waits = store.Queue(other.Queue) == store.QueueIn && !WaitsForNotice(other) && (other.Message != e.Message || other.Number != e.Number)
 			return !waits, err
 		})
 		return !waits, err

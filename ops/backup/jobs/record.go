@@ -174,10 +174,7 @@ func (s *Service) latest(ctx context.Context) (*record, error) {
 
 // save is store.ErrConflict if the memo has changed since r was read.
 func (s *Service) save(ctx context.Context, r *record) error {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	_, err := storerecord.Commit(ctx, s.cfg.Store, r.write())
-	return err
+	return storerecord.CommitWithin(ctx, askTimeout, s.cfg.Store, r.write())
 }
 
 // write returns the change that stores r, unless another node has written it since it was read.

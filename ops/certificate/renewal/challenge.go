@@ -69,9 +69,7 @@ func (s *Service) answer(ctx context.Context, kind, asked string) string {
 	if len(asked) > maxTokenBytes {
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
-	defer cancel()
-	_ = s.cfg.Store.ReadBarrier(ctx) // without a majority, what this node has is the best there is
+	_ = storerecord.BarrierWithin(ctx, catchUpTimeout, s.cfg.Store) // without a majority, what this node has is the best there is
 
 	row, _ := challenges.Local(s.cfg.Store, storerecord.Site, memoKey(kind, asked)) // a state that cannot be read is a finding of its own
 	if row.Exists() {

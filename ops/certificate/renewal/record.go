@@ -114,9 +114,7 @@ func (s *Service) local() (*record, error) {
 }
 
 func (s *Service) latest(ctx context.Context) (*record, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	if err := s.cfg.Store.ReadBarrier(ctx); err != nil {
+	if err := storerecord.BarrierWithin(ctx, askTimeout, s.cfg.Store); err != nil {
 		return nil, err
 	}
 	return s.local()

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/ops/seal"
+	storerecord "github.com/quorumail/quorumail/store/record"
 )
 
 const (
@@ -21,9 +22,7 @@ const (
 
 // Show tells how things are. It works without a majority.
 func (s *Service) Show(ctx context.Context, _ admin.Empty) (admin.ClientCertificate, error) {
-	ctx, cancel := context.WithTimeout(ctx, showTimeout)
-	defer cancel()
-	_ = s.cfg.Store.ReadBarrier(ctx)
+	_ = storerecord.BarrierWithin(ctx, showTimeout, s.cfg.Store)
 	r, err := s.local()
 	if err != nil {
 		return admin.ClientCertificate{}, err

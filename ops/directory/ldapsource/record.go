@@ -73,10 +73,7 @@ func (s *Service) save(ctx context.Context, r record) error {
 }
 
 func (s *Service) commit(ctx context.Context, changes ...storerecord.Change) error {
-	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
-	defer cancel()
-	_, err := storerecord.Commit(ctx, s.cfg.Store, changes...)
-	return err
+	return storerecord.CommitWithin(ctx, clusterTimeout, s.cfg.Store, changes...)
 }
 
 // propose proposes commands one after the other, up to the first that fails.

@@ -130,9 +130,7 @@ func (s *Service) closeAllBut(list []record) {
 }
 
 func (s *Service) barrier(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
-	defer cancel()
-	err := s.cfg.Store.ReadBarrier(ctx)
+	err := storerecord.BarrierWithin(ctx, clusterTimeout, s.cfg.Store)
 	if err != nil && !errors.Is(err, store.ErrUnavailable) {
 		err = fmt.Errorf("%w: %w", store.ErrUnavailable, err)
 	}

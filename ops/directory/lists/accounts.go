@@ -12,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/ops/directory/listfile"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/protocol/sasl/foreign"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -95,7 +96,7 @@ func changeOf(a listfile.Account) directory.AccountChange {
 // permit keeps administrators of some domains from reaching beyond them.
 func (p accountPlan) permit(old, next *storepb.Account) error {
 	for _, sender := range next.GetMaySendAs() {
-		if err := p.caller.Require(domainOf(sender)); err != nil && !slices.Contains(old.GetMaySendAs(), sender) {
+		if err := p.caller.Require(smtp.DomainOf(sender)); err != nil && !slices.Contains(old.GetMaySendAs(), sender) {
 			return err
 		}
 	}

@@ -38,7 +38,7 @@ func (p *plan) aliases(ctx context.Context) error {
 func declaredDomains(list listfile.List[listfile.Alias]) map[string]bool {
 	domains := map[string]bool{}
 	for _, a := range list.Entries {
-		if domain := domainOf(a.Address); list.Format == "virtual" && domain != a.Address && domain != "" {
+		if domain := smtp.DomainOf(a.Address); list.Format == "virtual" && domain != a.Address && domain != "" {
 			domains[strings.ToLower(domain)] = true
 		}
 	}
@@ -115,7 +115,7 @@ func (p *plan) mayChange(noun string, before, targets []string) error {
 }
 
 func (p *plan) decideCatchAll(s *step) error {
-	domain, err := p.view.Domain(domainOf(s.Address))
+	domain, err := p.view.Domain(smtp.DomainOf(s.Address))
 	switch {
 	case err != nil:
 		return err

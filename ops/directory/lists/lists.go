@@ -13,14 +13,12 @@ import (
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/ops/directory/listfile"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 )
 
 // Store is the node's copy of the state.
-type Store interface {
-	ReadBarrier(context.Context) error
-	View() *state.View
-}
+type Store interface{ record.Reader }
 
 // Config has what Lists works with; all is required.
 type Config struct {
@@ -79,9 +77,7 @@ func (l *Lists) Register(s *admin.Server) {
 
 // read runs f on the state as the cluster has it now.
 func (l *Lists) read(ctx context.Context, f func(*state.View) error) error {
-	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
-	defer cancel()
-	if err := l.cfg.Store.ReadBarrier(ctx); err != nil {
+	if err := record.BarrierWithin(ctx, stepTimeout, l.cfg.Store); err != nil {
 		return store.Errorf(store.ErrUnavailable, "read accounts and domains: %w", err)
 	}
 	v := l.cfg.Store.View()

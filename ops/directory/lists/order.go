@@ -69,7 +69,7 @@ func (o ordering) after(targets []string) (round int, err error) {
 
 // visitExisting looks at an address that the list leaves as it is.
 func (o ordering) visitExisting(address string) (int, error) {
-	if _, err := o.view.Domain(domainOf(address)); errors.Is(err, store.ErrNotFound) {
+	if _, err := o.view.Domain(smtp.DomainOf(address)); errors.Is(err, store.ErrNotFound) {
 		return 0, nil // another system's
 	}
 	account, alias, err := o.holder(o.withoutDetail(address))

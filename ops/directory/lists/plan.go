@@ -9,6 +9,7 @@ import (
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/directory/listfile"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -107,7 +108,7 @@ func (p *plan) claim(s *step, written string) error {
 		return because("address", err)
 	}
 	s.Address = address
-	if _, err := knownDomain(p.view, p.caller, domainOf(address)); err != nil {
+	if _, err := knownDomain(p.view, p.caller, smtp.DomainOf(address)); err != nil {
 		return err
 	}
 	if first := p.byAddress[address]; first != nil {
@@ -125,8 +126,6 @@ func (p *plan) qualify(name string) (string, error) {
 	}
 	return name + "@" + p.domain, nil
 }
-
-func domainOf(address string) string { return address[strings.LastIndexByte(address, '@')+1:] }
 
 // holder is the account or the alias that has an address, or neither.
 func (p *plan) holder(address string) (*storepb.Account, *storepb.Alias, error) {

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/directory/listfile"
 )
 
@@ -32,10 +33,7 @@ func (w *weakPasswords) add(steps []*step) {
 			w.byAddress[s.Address] = strings.Clone(s.weak) // or the whole file would stay in memory
 		}
 	}
-	select {
-	case w.added <- struct{}{}:
-	default:
-	}
+	task.Wake(w.added)
 }
 
 // pick returns any of them, so that one which fails does not hold up the others, and how many there are.

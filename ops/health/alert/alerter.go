@@ -22,15 +22,10 @@ import (
 	"github.com/quorumail/quorumail/store/durable"
 	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // Store is this node's copy of the state.
-type Store interface {
-	View() *state.View
-	ReadBarrier(context.Context) error
-	Propose(context.Context, func(*storepb.Command)) (*storepb.Result, error)
-}
+type Store interface{ record.Store }
 
 // Config says whom an Alerter tells of what. All of it is required.
 type Config struct {

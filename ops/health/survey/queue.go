@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/health"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -58,7 +59,7 @@ func (all destinations) add(e *storepb.QueueEntry) {
 	if store.Queue(e.Queue) != store.QueueRemote || !deferred(e) || strings.HasPrefix(e.Status, "4.2.2") { // one full mailbox says nothing of its site
 		return
 	}
-	domain := domainOf(e.Address)
+	domain := smtp.DomainOf(e.Address)
 	d, known := all[domain]
 	if !known {
 		d = health.Destination{Domain: domain, Oldest: time.UnixMilli(e.SinceUnixMs), Answers: e.Code != 0, Reason: reply(e.Code, e.Status, e.Reason)}
@@ -66,8 +67,6 @@ func (all destinations) add(e *storepb.QueueEntry) {
 	d.Delayed++
 	all[domain] = d
 }
-
-func domainOf(address string) string { return address[strings.LastIndexByte(address, '@')+1:] }
 
 // reply is another server's answer, short enough for a sentence.
 func reply(code uint32, status, reason string) string {

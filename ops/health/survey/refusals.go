@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/ops/health"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -45,7 +46,7 @@ func (r *Refusals) Send(ctx context.Context, m *queue.Message, recipients []*sto
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for i, o := range outcomes {
-		switch domain := domainOf(recipients[i].Address); {
+		switch domain := smtp.DomainOf(recipients[i].Address); {
 		case o.Result == store.AttemptDelivered:
 			delete(r.domains, domain)
 		case o.Result == store.AttemptFailed && o.Code != 0 && o.Reached && strings.HasPrefix(o.Status, "5.7."):

@@ -18,11 +18,7 @@ import (
 )
 
 // Store is this node's copy of the state.
-type Store interface {
-	View() *state.View
-	ReadBarrier(context.Context) error
-	Propose(context.Context, func(*storepb.Command)) (*storepb.Result, error)
-}
+type Store interface{ record.Store }
 
 // Config says where the facts are. All of it is required.
 type Config struct {

@@ -79,11 +79,7 @@ func loadJoiner(cfg *config.Config) (*Joiner, error) {
 
 // requestCertificate obtains this node's certificate. It does not create node.json, which is last.
 func (j *Joiner) requestCertificate(ctx context.Context, dataDir string) (identity.Credentials, error) {
-	raw, err := json.Marshal(j)
-	if err == nil {
-		err = durable.WriteFile(filepath.Join(dataDir, identity.JoiningFile), raw, 0o600)
-	}
-	if err != nil {
+	if err := durable.WriteJSON(filepath.Join(dataDir, identity.JoiningFile), j); err != nil {
 		return identity.Credentials{}, err
 	}
 	res, err := j.send(ctx)

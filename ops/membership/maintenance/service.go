@@ -12,16 +12,11 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/membership"
 	"github.com/quorumail/quorumail/store"
-	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
+	"github.com/quorumail/quorumail/store/record"
 )
 
 // Store is this node's copy of the state.
-type Store interface {
-	View() *state.View
-	ReadBarrier(context.Context) error
-	Propose(context.Context, func(*storepb.Command)) (*storepb.Result, error)
-}
+type Store interface{ record.Store }
 
 // Cluster knows the members and reaches them, this node included.
 type Cluster interface {
@@ -105,9 +100,7 @@ func (s *Service) List(ctx context.Context, _ admin.Empty) (admin.Nodes, error) 
 const majorityTime = 10 * time.Second
 
 func (s *Service) catchUp(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, majorityTime)
-	defer cancel()
-	switch err := s.cfg.Store.ReadBarrier(ctx); {
+	switch err := record.BarrierWithin(ctx, majorityTime, s.cfg.Store); {
 	case errors.Is(err, cluster.ErrBehind):
 		return i18n.Errorf(store.ErrUnavailable, "node.catching-up", "this node is still catching up with the others, so nothing was changed")
 	case err != nil:

@@ -12,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -48,9 +49,7 @@ const barrierTimeout = 5 * time.Second
 
 // view is the state as the cluster has it now.
 func (i *Intake) view(ctx context.Context) (*state.View, error) {
-	ctx, cancel := context.WithTimeout(ctx, barrierTimeout)
-	defer cancel()
-	if err := i.replica.ReadBarrier(ctx); err != nil {
+	if err := record.BarrierWithin(ctx, barrierTimeout, i.replica); err != nil {
 		return nil, fmt.Errorf("read the latest cluster state: %w", err)
 	}
 	return i.replica.View(), nil

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/quorumail/quorumail/internal/ratelimit"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/queue/route/dns"
@@ -72,10 +73,7 @@ func (r *Resolver) Follow() {
 	defer r.following.Unlock()
 	now := &settings{networks: config.ResolverNetworks.From(r.cfg.Lookup), rate: config.ResolverRate.From(r.cfg.Lookup), log: config.ResolverLog.From(r.cfg.Lookup)}
 	if before := r.settings.Swap(now); before != nil && !slices.Equal(before.networks, now.networks) {
-		select {
-		case r.changed <- struct{}{}:
-		default:
-		}
+		task.Wake(r.changed)
 	}
 }
 

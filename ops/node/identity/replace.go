@@ -2,7 +2,6 @@ package identity
 
 import (
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -18,11 +17,7 @@ const nextFile = "node.next"
 
 // Replace is Save for a node that exists: after a crash it has the old credentials or the new, never the key of one and the certificate of the other.
 func (c Credentials) Replace(dataDir string) error {
-	raw, err := json.Marshal(c)
-	if err != nil {
-		return err
-	}
-	if err := durable.WriteFile(filepath.Join(dataDir, nextFile), raw, 0o600); err != nil {
+	if err := durable.WriteJSON(filepath.Join(dataDir, nextFile), c); err != nil {
 		return err
 	}
 	return c.Save(dataDir)
@@ -35,11 +30,7 @@ func Replacing(dataDir string) bool {
 }
 
 func loadNext(dataDir string) (c Credentials, err error) {
-	raw, err := os.ReadFile(filepath.Join(dataDir, nextFile))
-	if err == nil {
-		err = json.Unmarshal(raw, &c)
-	}
-	if err != nil {
+	if err := durable.ReadJSON(filepath.Join(dataDir, nextFile), &c); err != nil {
 		return c, fmt.Errorf("read %s: %w", nextFile, err)
 	}
 	return c, nil

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -110,12 +111,7 @@ func (p *Proxied) isProxy(a net.Addr) bool {
 		return false
 	}
 	ip := ap.Addr().Unmap().WithZone("")
-	for _, network := range p.from {
-		if network.Contains(ip) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(p.from, func(network netip.Prefix) bool { return network.Contains(ip) })
 }
 
 // noteWaiting notes that a connection is waited for; false: it is closed instead.

@@ -2,7 +2,6 @@ package offline
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -42,13 +41,10 @@ type Recovery struct {
 
 // BegunRecovery is the one that was cut off in a data folder; nil when none has begun.
 func BegunRecovery(dataDir string) (*Recovery, error) {
-	raw, err := os.ReadFile(filepath.Join(dataDir, recoveryFile))
+	r := &Recovery{}
+	err := durable.ReadJSON(filepath.Join(dataDir, recoveryFile), r)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
-	}
-	r := &Recovery{}
-	if err == nil {
-		err = json.Unmarshal(raw, r)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", recoveryFile, err)
@@ -109,11 +105,7 @@ func PlanRecovery(ctx context.Context, cfg *config.Config, log *slog.Logger, pro
 
 // Begin writes down that the folder is being recovered. From its return on the node leaves its cluster.
 func (r *Recovery) Begin(dataDir string) error {
-	raw, err := json.Marshal(r)
-	if err != nil {
-		return err
-	}
-	return durable.WriteFile(filepath.Join(dataDir, recoveryFile), raw, 0o600)
+	return durable.WriteJSON(filepath.Join(dataDir, recoveryFile), r)
 }
 
 func (s *stoppedNode) prospect(ctx context.Context, id identity.Node) (p Prospect, err error) {

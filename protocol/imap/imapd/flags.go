@@ -1,6 +1,7 @@
 package imapd
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/quorumail/quorumail/protocol/imap"
@@ -76,10 +77,5 @@ func hasFlag(e *storepb.Entry, f imap.Flag) bool {
 	if bit, known := systemFlag(f); known {
 		return store.Flags(e.GetFlags()).Has(bit)
 	}
-	for _, k := range e.GetKeywords() {
-		if strings.EqualFold(k, string(f)) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(e.GetKeywords(), func(k string) bool { return strings.EqualFold(k, string(f)) })
 }

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/connection"
 	"github.com/quorumail/quorumail/protocol/imap"
 	"github.com/quorumail/quorumail/protocol/membudget"
@@ -179,7 +180,7 @@ func (s *session) readError(err error) {
 	case errors.As(err, &refused):
 		s.w.Status(refused.Tag, imap.StatusNO, refused.Code, refused.Text)
 	case errors.As(err, &fatal):
-		s.bye("", upperFirst(fatal.Text))
+		s.bye("", plaintext.UpperFirst(fatal.Text))
 	case errors.As(err, &end): // news could not be told
 		s.bye(end.code, end.text)
 	case errors.Is(err, connection.ErrDraining):
@@ -197,11 +198,4 @@ func (s *session) bad(tag string, code imap.Code, text string) {
 	if s.errors++; s.errors >= s.cfg.Limits.Errors {
 		s.bye("", "Too many invalid commands")
 	}
-}
-
-func upperFirst(s string) string {
-	if s != "" && 'a' <= s[0] && s[0] <= 'z' {
-		return string(s[0]-'a'+'A') + s[1:]
-	}
-	return s
 }

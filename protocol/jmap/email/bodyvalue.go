@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -82,10 +83,7 @@ func encodingProblem(p *mime.Part, source, text []byte) bool {
 
 // truncate cuts a longer text between two characters, and HTML outside of a tag (RFC 8621 §4.2).
 func truncate(text string, n int, html bool) string {
-	for n > 0 && !utf8.RuneStart(text[n]) {
-		n--
-	}
-	text = text[:n]
+	text = plaintext.Truncate(text, n)
 	if open := strings.LastIndexByte(text, '<'); html && open > strings.LastIndexByte(text, '>') {
 		return text[:open]
 	}

@@ -14,6 +14,7 @@ import (
 	"testing/iotest"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -71,7 +72,7 @@ func TestDraftIsReadAsItWasGiven(t *testing.T) {
 func TestAnotherParserReadsVietnameseNames(t *testing.T) {
 	raw := write(t, draftOf(`{"from":[{"name":"Nguye\u0302\u0303n, A\u0301nh","email":"a@bücher.example"}],
 		"bodyStructure":{"blobId":"b","disposition":"attachment","name":"`+longName+`"}}`), itself)
-	if !printableASCII(strings.ReplaceAll(raw, "\r\n", "")) {
+	if !plaintext.IsPrintableASCII(strings.ReplaceAll(raw, "\r\n", "")) {
 		t.Errorf("not ASCII:\n%s", raw)
 	}
 	h := must(mail.ReadMessage(strings.NewReader(raw))).Header

@@ -3,6 +3,7 @@ package email
 import (
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
@@ -47,7 +48,7 @@ func phraseWords(name *string) []string {
 	if text == "" || needsEncoding(text) || len(text) > maxLineBytes/4 {
 		return encodedWords(text)
 	}
-	return []string{quoted(text)}
+	return []string{plaintext.Quote(text)}
 }
 
 // addrSpec writes an address. A draft may have one that is half typed (RFC 8621 §4.6): that is kept in quotes, where it cannot be taken for several.
@@ -58,7 +59,7 @@ func addrSpec(email string) string {
 	case email == "":
 		return ""
 	case err != nil || a.Domain == "":
-		return quoted(email)
+		return plaintext.Quote(email)
 	case a.NeedsUTF8() || strings.EqualFold(a.Wire(false), email):
 		return email
 	}

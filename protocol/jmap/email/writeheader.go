@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"github.com/quorumail/quorumail/internal/plaintext"
 )
 
 // Lengths of lines: at which they are folded (RFC 2047 §2), and the most that is allowed (RFC 5322 §2.1.1).
@@ -123,7 +125,9 @@ func oneLine(text string) string {
 }
 
 // needsEncoding tells whether a text would be read as another if it stood in a header as it is.
-func needsEncoding(text string) bool { return !printableASCII(text) || strings.Contains(text, "=?") }
+func needsEncoding(text string) bool {
+	return !plaintext.IsPrintableASCII(text) || strings.Contains(text, "=?")
+}
 
 func textWords(text string) []string {
 	text = oneLine(text)
@@ -150,15 +154,11 @@ func encodedWords(text string) []string {
 	return words
 }
 
-func quoted(s string) string {
-	return `"` + strings.ReplaceAll(strings.ReplaceAll(s, `\`, `\\`), `"`, `\"`) + `"`
-}
-
 // parameter is the words of a parameter of Content-Type or Content-Disposition, without semicolons. What is not plain is encoded, and cut between
 // characters (RFC 2231 §3, §4).
 func parameter(name, value string) []string {
 	if !needsEncoding(value) && len(value) <= maxLineBytes/4 {
-		return []string{name + "=" + quoted(value)}
+		return []string{name + "=" + plaintext.Quote(value)}
 	}
 	pieces := []string{"UTF-8''"}
 	for _, r := range value {

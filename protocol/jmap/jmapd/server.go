@@ -12,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/replica"
 )
 
@@ -122,9 +123,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request, u User) error {
 
 // catchUp returns when this node shows all that any node has acknowledged.
 func (s *Server) catchUp(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, barrierTimeout)
-	defer cancel()
-	if err := s.cfg.Store.ReadBarrier(ctx); err != nil {
+	if err := record.BarrierWithin(ctx, barrierTimeout, s.cfg.Store); err != nil {
 		return fmt.Errorf("%w: %w", store.ErrUnavailable, err)
 	}
 	v := s.cfg.Store.View()

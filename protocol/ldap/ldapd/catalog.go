@@ -13,14 +13,14 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/ldap/dit"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // Store is the node's copy of the state; *replica.Replica is one.
 type Store interface {
-	ReadBarrier(ctx context.Context) error
-	View() *state.View
+	record.Reader
 	OnDirectory(func())
 }
 

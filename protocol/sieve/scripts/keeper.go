@@ -21,11 +21,7 @@ type Keeper struct {
 }
 
 // Store is this node's copy of the state.
-type Store interface {
-	Propose(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error)
-	ReadBarrier(ctx context.Context) error
-	View() *state.View
-}
+type Store interface{ record.Store }
 
 // Config says how a Keeper works.
 type Config struct {

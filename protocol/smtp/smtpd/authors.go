@@ -8,6 +8,7 @@ import (
 	"net/mail"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/plaintext"
 	mailmime "github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
@@ -123,14 +124,9 @@ func writeAuthors(field string, authors []author) string {
 
 // writeName is a display name in quotes, or encoded where it is not ASCII.
 func writeName(name string) string {
-	name = strings.Map(func(r rune) rune {
-		if r < ' ' || r == 0x7f {
-			return -1
-		}
-		return r
-	}, name)
-	if !ascii(name) {
+	name = plaintext.ReplaceControls(name, -1)
+	if !plaintext.IsASCII(name) {
 		return strings.ReplaceAll(mime.QEncoding.Encode("utf-8", name), "?= =?", "?=\r\n =?")
 	}
-	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(name) + `"`
+	return plaintext.Quote(name)
 }

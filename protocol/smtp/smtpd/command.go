@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
@@ -361,7 +362,7 @@ func (w *wire) onPath(line []byte, arg, prefix string) {
 		w.say("501 " + code + " " + oneLine(err.Error()))
 		return
 	}
-	w.path, w.pathASCII = path, ascii(written[:len(written)-len(rest)])
+	w.path, w.pathASCII = path, plaintext.IsASCII(written[:len(written)-len(rest)])
 	if wrong := badParameters(rest); wrong != "" {
 		w.say("501 5.5.4 " + wrong)
 		return

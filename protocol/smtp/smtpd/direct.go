@@ -65,7 +65,7 @@ func (s *Server) Counts() Counts { return s.cfg.counts() }
 
 // Submit takes a message through the steps of an SMTP submission, for all of its recipients or for none. Nil: it is durable.
 func (s *Server) Submit(ctx context.Context, r *Request) *Refusal {
-	t := newTransaction(newQueueID(s.cfg.Now()), &r.Options)
+	t := newTransaction(smtp.NewQueueID(s.cfg.Now()), &r.Options)
 	t.direct, t.utf8 = r, true // whether it needs SMTPUTF8 is found out from the message
 	log := s.cfg.Logger.With("pkg", "smtpd", "mode", s.cfg.Mode.String())
 	in := &intake{srv: s, peer: &peer{base: ctx, log: log, remote: r.Remote, tls: r.TLS, counts: s.cfg.counts()},

@@ -6,6 +6,7 @@ import (
 
 	gosmtp "github.com/emersion/go-smtp"
 
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/protocol/srs"
 	"github.com/quorumail/quorumail/store/state"
@@ -130,7 +131,7 @@ func (t *transaction) needsUTF8(h *head) bool {
 		return true
 	}
 	for _, r := range t.recipients {
-		if r.address.NeedsUTF8() || !ascii(r.orcpt) {
+		if r.address.NeedsUTF8() || !plaintext.IsASCII(r.orcpt) {
 			return true
 		}
 	}

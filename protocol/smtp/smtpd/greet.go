@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/netip"
 	"os"
+	"slices"
 	"time"
 )
 
@@ -12,12 +13,7 @@ func (s *Server) trusts(remote netip.Addr) bool {
 	if s.cfg.Mode != MX || s.cfg.TrustedNetworks == nil || !remote.IsValid() {
 		return false
 	}
-	for _, p := range s.cfg.TrustedNetworks() {
-		if p.Contains(remote) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.cfg.TrustedNetworks(), func(p netip.Prefix) bool { return p.Contains(remote) })
 }
 
 // early lets a stranger wait for the greeting. One that does not is no mail server (RFC 5321 §4.3.1: the client waits for it), and is turned

@@ -7,6 +7,8 @@ import (
 	"io"
 	"iter"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/plaintext"
 )
 
 // head is a message's header section, as it came. It is kept as one piece of memory: a stranger's header can be a hundred thousand fields of four
@@ -118,7 +120,7 @@ func (h *head) values(name string) []string {
 }
 
 // ascii tells whether the section holds no byte above 127.
-func (h *head) ascii() bool { return ascii(string(h.raw)) }
+func (h *head) ascii() bool { return plaintext.IsASCII(string(h.raw)) }
 
 // replace puts a whole field, or nothing, in the place of each field of a name.
 func (h *head) replace(name, field string) {

@@ -7,8 +7,8 @@ import (
 	"log/slog"
 	"net/netip"
 	"strconv"
-	"strings"
 
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
@@ -138,25 +138,11 @@ func (s *intake) queueID() string {
 	return ""
 }
 
-func ascii(s string) bool {
-	for i := range len(s) {
-		if s[i] >= 0x80 {
-			return false
-		}
-	}
-	return true
-}
-
 // maxReplyText leaves room in a reply of 512 bytes (RFC 5321 §4.5.3.1.5) for what stands around it.
 const maxReplyText = 450
 
 // oneLine makes text fit for a reply.
 func oneLine(s string) string {
-	s = strings.Map(func(r rune) rune {
-		if r < ' ' || r > '~' {
-			return '?'
-		}
-		return r
-	}, s)
+	s = plaintext.ToPrintableASCII(s)
 	return s[:min(len(s), maxReplyText)]
 }

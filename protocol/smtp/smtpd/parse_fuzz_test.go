@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -78,7 +79,7 @@ func FuzzAuthors(f *testing.F) {
 			if a.address.Domain == "" || strings.ContainsAny(a.address.String(), "\r\n\x00") {
 				t.Fatalf("%q leads to %q", from, a.address)
 			}
-			if !ascii(a.address.Local) {
+			if !plaintext.IsASCII(a.address.Local) {
 				return // it stays so, and needs SMTPUTF8
 			}
 		}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	gosmtp "github.com/emersion/go-smtp"
+
+	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
 // session is what a client has said since its greeting. go-smtp calls it from one goroutine at a time.
@@ -34,7 +36,7 @@ func (s *session) Logout() error { s.mail = nil; return nil }
 // Mail implements go-smtp's Session: MAIL. The sender is what the wire read, not what the library made of it.
 func (s *session) Mail(_ string, opts *gosmtp.MailOptions) error {
 	s.counts = s.srv.cfg.counts()
-	t := newTransaction(newQueueID(s.srv.cfg.Now()), opts)
+	t := newTransaction(smtp.NewQueueID(s.srv.cfg.Now()), opts)
 	t.binary = s.w.binary
 	if err := s.sender(t, s.w.path); err != nil {
 		return s.refuse(err)

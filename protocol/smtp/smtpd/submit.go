@@ -3,6 +3,8 @@ package smtpd
 import (
 	"fmt"
 	"strings"
+
+	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
 // submit makes a user's message fit for the world (RFC 6409 §6): its authors must be the user, and Bcc does not leave.
@@ -21,7 +23,7 @@ func (s *intake) submit(m *incoming) error {
 func (s *intake) missing(m *incoming) string {
 	var added strings.Builder
 	if m.head.count("message-id") == 0 {
-		m.messageID = fmt.Sprintf("<%s.%s@%s>", m.t.queueID, newQueueID(m.now), s.srv.cfg.Hostname)
+		m.messageID = fmt.Sprintf("<%s.%s@%s>", m.t.queueID, smtp.NewQueueID(m.now), s.srv.cfg.Hostname)
 		added.WriteString("Message-ID: " + m.messageID + "\r\n")
 	}
 	if m.head.count("date") == 0 {

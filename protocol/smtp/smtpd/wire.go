@@ -88,7 +88,7 @@ type wire struct {
 }
 
 func newWire(srv *Server, base context.Context, conn net.Conn) *wire {
-	w := &wire{peer: peer{base: base, counts: srv.cfg.counts()}, srv: srv, conn: conn, carried: carry.Of(conn), since: time.Now(), id: newQueueID(time.Now())}
+	w := &wire{peer: peer{base: base, counts: srv.cfg.counts()}, srv: srv, conn: conn, carried: carry.Of(conn), since: time.Now(), id: smtp.NewQueueID(time.Now())}
 	w.remote = addrOf(conn.RemoteAddr())
 	w.log = srv.cfg.Logger.With("pkg", "smtpd", "conn", w.id, "mode", srv.cfg.Mode.String())
 	w.bind(conn)

@@ -72,7 +72,7 @@ func (k *Keeper) countTry(ctx context.Context, t ticket) (tries int64, err error
 		if err != nil {
 			return nil, err
 		}
-		if tries = countOf(row) + 1; tries > maxCodeTries {
+		if tries = row.Count() + 1; tries > maxCodeTries {
 			return nil, ErrCodesBarred
 		}
 		return []record.Change{codeTries.Save(row).Add(1)}, nil
@@ -129,27 +129,19 @@ func (k *Keeper) forgiveTries(v *state.View, l Login, counted bool) ([]record.Ch
 	if err != nil {
 		return nil, err
 	}
-	wrong := countOf(tries)
+	wrong := tries.Count()
 	if counted {
 		wrong--
 	}
-	cleared := min(wrong, maxCodeTries-countOf(forgiven))
+	cleared := min(wrong, maxCodeTries-forgiven.Count())
 	changes := []record.Change{codeTries.Delete(l.Account, l.Stamp)}
 	if cleared != wrong {
-		changes[0] = codeTries.Put(l.Account, l.Stamp, "").Add(wrong - cleared - countOf(tries))
+		changes[0] = codeTries.Put(l.Account, l.Stamp, "").Add(wrong - cleared - tries.Count())
 	}
 	if cleared > 0 {
 		changes = append(changes, forgivenTries.Put(l.Account, today, "").Add(cleared))
 	}
 	return changes, nil
-}
-
-// countOf returns the first counter of a record, or 0 if there is none.
-func countOf(row record.Row[string]) int64 {
-	if len(row.Counts) == 0 {
-		return 0
-	}
-	return int64(row.Counts[0])
 }
 
 // RenewRecoveryCodes replaces the recovery codes. They cannot be shown again. store.ErrInvalid without a second factor.

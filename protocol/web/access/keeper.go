@@ -11,7 +11,6 @@ import (
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // Keeper checks logins and keeps what they need. It is safe for concurrent use.
@@ -31,11 +30,7 @@ type Config struct {
 }
 
 // Store is the node's copy of the state; *replica.Replica is one.
-type Store interface {
-	Propose(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error)
-	ReadBarrier(ctx context.Context) error
-	View() *state.View
-}
+type Store interface{ record.Store }
 
 // Directory checks passwords under the throttle that all protocols share. Errors: store.ErrDenied, store.ErrTooMany, store.ErrUnavailable.
 type Directory interface {
@@ -68,9 +63,7 @@ func New(cfg Config) *Keeper { return &Keeper{cfg} }
 
 // view is the state as the cluster has it now. The caller closes it.
 func (k *Keeper) view(ctx context.Context) (*state.View, error) {
-	ctx, cancel := context.WithTimeout(ctx, barrierTime)
-	defer cancel()
-	if err := k.cfg.Store.ReadBarrier(ctx); err != nil {
+	if err := record.BarrierWithin(ctx, barrierTime, k.cfg.Store); err != nil {
 		return nil, fmt.Errorf("read login data: %w: %w", store.ErrUnavailable, err)
 	}
 	return k.cfg.Store.View(), nil

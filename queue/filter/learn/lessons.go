@@ -116,14 +116,7 @@ func (s *Site) sample(ctx context.Context, email uint64) (sample *score.Sample, 
 	ctx, cancel := context.WithTimeout(ctx, stepTime)
 	defer cancel()
 	sample, err = score.Read(func() (io.ReadCloser, error) { return s.open(ctx, email) })
-	return sample, unlessGone(err)
-}
-
-func unlessGone(err error) error {
-	if errors.Is(err, store.ErrNotFound) {
-		return nil
-	}
-	return err
+	return sample, store.IgnoreNotFound(err)
 }
 
 // AddLessons leaves lessons for the newest messages of a mailbox, as if they had been moved, and tells how many.

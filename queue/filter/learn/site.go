@@ -50,10 +50,7 @@ func New(s Store) *Site {
 const stepTime = 30 * time.Second
 
 func (s *Site) change(ctx context.Context, changes ...record.Change) error {
-	ctx, cancel := context.WithTimeout(ctx, stepTime)
-	defer cancel()
-	_, err := record.Commit(ctx, s.store, changes...)
-	return err
+	return record.CommitWithin(ctx, stepTime, s.store, changes...)
 }
 
 // open reads a stored message; store.ErrNotFound when it is gone.

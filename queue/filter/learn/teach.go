@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/queue/filter/bayes"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
 )
 
@@ -52,7 +53,7 @@ func (s *Site) Teach(ctx context.Context, name string, learner Learner) error {
 
 // showFirst fails only if the learner does not take the newest example either. Otherwise the fault is that one message's, which must not block the rest.
 func (s *Site) showFirst(ctx context.Context, learner Learner, unseen []*example) error {
-	err := unlessGone(s.show(ctx, learner, unseen[0]))
+	err := store.IgnoreNotFound(s.show(ctx, learner, unseen[0]))
 	if err == nil || len(unseen) == 1 || s.show(ctx, learner, unseen[len(unseen)-1]) != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	wire "github.com/d--j/go-milter"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/queue/filter"
 )
@@ -69,7 +70,7 @@ func (t *conversation) helo() (*wire.Action, error) {
 		t.macros.Set(wire.MacroTlsVersion, t.m.TLS)
 		t.macros.Set(wire.MacroCipher, t.m.Cipher)
 	}
-	return t.Helo(cmp.Or(harmless(t.m.Helo), "localhost"))
+	return t.Helo(cmp.Or(plaintext.ReplaceControls(t.m.Helo, '?'), "localhost"))
 }
 
 func (t *conversation) mail() (*wire.Action, error) {
@@ -196,7 +197,7 @@ func (t *conversation) changed(changes []wire.ModifyAction) (v filter.Verdict, e
 			v.Changes, v.Action = append(v.Changes, mime.HeaderChange{Name: c.HeaderName, Nth: int(max(1, c.HeaderIndex)), Field: field}), max(v.Action, filter.Tag)
 		case wire.ActionQuarantine:
 			v.Action = filter.Quarantine
-			v.Notes = append(v.Notes, "quarantined: "+harmless(c.Reason))
+			v.Notes = append(v.Notes, "quarantined: "+plaintext.ReplaceControls(c.Reason, '?'))
 		default: // it may have taken a virus out, or a recipient: the message must not pass as if it had
 			if v.Action != filter.Quarantine {
 				v.Action, v.Notes = filter.Quarantine, append(v.Notes, i18n.Stored("scan.milter-unsupported", "a milter asked for an unsupported change to the body or envelope"))
@@ -209,21 +210,11 @@ func (t *conversation) changed(changes []wire.ModifyAction) (v filter.Verdict, e
 // replyText is a reply's first line without its codes, which are given anew.
 func replyText(reply string) string {
 	first, _, _ := strings.Cut(reply, "\r\n")
-	words := strings.Fields(harmless(first))
+	words := strings.Fields(plaintext.ReplaceControls(first, '?'))
 	for range 2 { // "550" or "550-5.7.1", and "5.7.1"
 		if len(words) > 0 && strings.Trim(words[0], "0123456789.-") == "" {
 			words = words[1:]
 		}
 	}
 	return strings.Join(words, " ")
-}
-
-// harmless is a text without control characters, which end strings on the milter's wire.
-func harmless(s string) string {
-	return strings.Map(func(r rune) rune {
-		if r < ' ' || r == 0x7f {
-			return '?'
-		}
-		return r
-	}, s)
 }

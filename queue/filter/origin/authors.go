@@ -72,11 +72,7 @@ func (a *authors) read(value string) bool {
 
 // canonical is a domain as the DNS writes it; "": it is none.
 func canonical(domain string) string {
-	parsed, err := smtp.ParseDomain(strings.TrimRight(domain, "."))
-	if err != nil {
-		return ""
-	}
-	ascii, err := smtp.ASCIIDomain(parsed)
+	ascii, err := smtp.ParseASCIIDomain(strings.TrimRight(domain, "."))
 	if err != nil || strings.HasPrefix(ascii, "[") {
 		return ""
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/queue/filter"
 )
 
@@ -43,16 +44,11 @@ func (f *Findings) field(hostname string, m *filter.Message) string {
 
 // valueText is a value of the field: as it is where that is a token, else quoted. Others chose it.
 func valueText(s string) string {
-	s = strings.Map(func(r rune) rune {
-		if r < ' ' || r > '~' {
-			return '?'
-		}
-		return r
-	}, s[:min(len(s), 255)])
+	s = plaintext.ToPrintableASCII(s[:min(len(s), 255)])
 	if strings.Trim(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._+") == "" {
 		return s
 	}
-	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(s) + `"`
+	return plaintext.Quote(s)
 }
 
 // note is the findings in the message's trace.

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/queue/filter"
 	"github.com/quorumail/quorumail/queue/filter/reach"
 )
@@ -65,7 +66,7 @@ func (c *Client) Check(ctx context.Context, m *filter.Message) (filter.Verdict, 
 func envelope(m *filter.Message) http.Header {
 	h := http.Header{}
 	set := func(name, value string) {
-		if value = printable(value); value != "" {
+		if value = plaintext.ReplaceControls(value, '?'); value != "" {
 			h.Add(name, value)
 		}
 	}
@@ -84,16 +85,6 @@ func envelope(m *filter.Message) http.Header {
 	set("TLS-Version", m.TLS)
 	set("Flags", "milter") // it sends the fields that it would have a milter add
 	return h
-}
-
-// printable is a text that a field of HTTP can have: clients call themselves anything.
-func printable(s string) string {
-	return strings.Map(func(r rune) rune {
-		if r < ' ' || r == 0x7f {
-			return '?'
-		}
-		return r
-	}, s)
 }
 
 // maxAnswer bounds an answer: hundreds of symbols.

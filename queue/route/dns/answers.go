@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -145,12 +146,7 @@ func (r *result) conclude(m *miekg.Msg, moved bool) bool {
 func hasSOA(m *miekg.Msg) bool { return has(m.Ns, miekg.TypeSOA) }
 
 func has(records []miekg.RR, kind uint16) bool {
-	for _, rr := range records {
-		if rr.Header().Rrtype == kind {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(records, func(rr miekg.RR) bool { return rr.Header().Rrtype == kind })
 }
 
 func toMX(rr miekg.RR) (MX, bool) {

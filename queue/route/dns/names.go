@@ -6,6 +6,7 @@ import (
 
 	miekg "github.com/miekg/dns"
 
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
@@ -16,7 +17,7 @@ func fqdn(name string) (string, error) {
 	if name == "" {
 		return "", errors.New("the name is empty")
 	}
-	if !isASCII(name) {
+	if !plaintext.IsASCII(name) {
 		ascii, err := smtp.ASCIIDomain(name)
 		if err != nil {
 			return "", err
@@ -37,15 +38,6 @@ func canonical(name string) string { return strings.ToLower(name) }
 
 // plain is a name as [Answer] has it.
 func plain(full string) string { return strings.TrimSuffix(full, ".") }
-
-func isASCII(s string) bool {
-	for i := range len(s) {
-		if s[i] >= 0x80 {
-			return false
-		}
-	}
-	return true
-}
 
 // unescape undoes what the dns package does to the strings of a TXT record: \DDD and \c.
 func unescape(s string) string {

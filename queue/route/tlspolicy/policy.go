@@ -35,7 +35,7 @@ const (
 
 // Match says whether a host may be a mail exchanger of the domain. RFC 8461 §4.1: a star stands for exactly one label.
 func (p STSPolicy) Match(host string) bool {
-	host, err := asciiDomain(strings.TrimSuffix(host, "."))
+	host, err := smtp.ParseASCIIDomain(strings.TrimSuffix(host, "."))
 	if err != nil || isLiteral(host) {
 		return false
 	}
@@ -132,7 +132,7 @@ func stsPatterns(list []string) ([]string, error) {
 	var patterns []string
 	for _, s := range list {
 		name, wild := strings.CutPrefix(strings.TrimSuffix(s, "."), "*.")
-		name, err := asciiDomain(name)
+		name, err := smtp.ParseASCIIDomain(name)
 		if err != nil || isLiteral(name) {
 			return nil, fmt.Errorf("invalid mx %q", s)
 		}
@@ -150,15 +150,6 @@ func stsAge(s string) (time.Duration, error) {
 		return 0, fmt.Errorf("invalid max_age %q", s)
 	}
 	return time.Duration(min(seconds, maxSTSSeconds)) * time.Second, nil
-}
-
-// asciiDomain brings a domain or an address literal into the one form that we compare and ask for.
-func asciiDomain(s string) (string, error) {
-	domain, err := smtp.ParseDomain(s)
-	if err != nil {
-		return "", err
-	}
-	return smtp.ASCIIDomain(domain)
 }
 
 func isLiteral(domain string) bool { return strings.HasPrefix(domain, "[") }

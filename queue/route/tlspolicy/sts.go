@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/route/dns"
 	"github.com/quorumail/quorumail/queue/route/flight"
 )
@@ -88,7 +89,7 @@ func NewSTS(cfg STSConfig) (*STS, error) {
 // Policy finds the policy that holds for a domain now; its mode is [STSNone] if there is none. It fetches what is new, which may take a
 // minute, and ctx should last longer than that. An error means that this is not known: the store failed, or ctx ended.
 func (s *STS) Policy(ctx context.Context, domain string) (STSPolicy, error) {
-	domain, err := asciiDomain(domain)
+	domain, err := smtp.ParseASCIIDomain(domain)
 	if err != nil || isLiteral(domain) {
 		return STSPolicy{Mode: STSNone}, nil
 	}

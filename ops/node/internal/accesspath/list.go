@@ -15,6 +15,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -79,9 +80,7 @@ func (l *List) endAll(ctx context.Context, account store.AccountID, kinds []kind
 
 // find reads an account and its paths by kind, behind a read barrier.
 func (l *List) find(ctx context.Context, account store.AccountID, kinds []kind) (*storepb.Account, map[string][]path, error) {
-	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
-	defer cancel()
-	if err := l.Store.ReadBarrier(ctx); err != nil {
+	if err := record.BarrierWithin(ctx, stepTimeout, l.Store); err != nil {
 		return nil, nil, store.Errorf(store.ErrUnavailable, "read the account's access paths: %w", err)
 	}
 	v := l.Store.View()

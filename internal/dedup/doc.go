@@ -1,0 +1,3 @@
+// Package dedup detects duplicates among numbered messages from several senders, in bounded
+// memory.
+package dedup
