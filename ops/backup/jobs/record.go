@@ -184,7 +184,7 @@ func (r *record) write() storerecord.Change {
 }
 
 func (s *Service) update(ctx context.Context, change func(*record) error) (r *record, err error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, 2*askTimeout) // for the barrier and the write
 	defer cancel()
 	_, err = storerecord.Transact(ctx, s.cfg.Store, func(v *state.View) (_ []storerecord.Change, err error) {
 		if r, err = readRecord(v); err != nil {

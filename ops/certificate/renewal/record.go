@@ -113,13 +113,6 @@ func (s *Service) local() (*record, error) {
 	return readRecord(v)
 }
 
-func (s *Service) latest(ctx context.Context) (*record, error) {
-	if err := storerecord.BarrierWithin(ctx, askTimeout, s.cfg.Store); err != nil {
-		return nil, err
-	}
-	return s.local()
-}
-
 // errUnsaved marks what the cluster did not take, which is no failure of the ACME server's.
 var errUnsaved = errors.New("save the ACME state")
 
@@ -148,7 +141,7 @@ func (r *record) write() storerecord.Change {
 }
 
 func (s *Service) update(ctx context.Context, change func(*record) error) (r *record, err error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, 2*askTimeout) // for the barrier and the write
 	defer cancel()
 	revision, err := storerecord.Transact(ctx, s.cfg.Store, func(v *state.View) (_ []storerecord.Change, err error) {
 		if r, err = readRecord(v); err != nil {

@@ -1,11 +1,17 @@
 package ldapsource
 
 import (
+	"context"
 	"io"
 	"net"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quorumail/quorumail/ops/directory/reconcile"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 func TestSyncStopsWhenLeadershipIsLost(t *testing.T) {
@@ -34,4 +40,26 @@ func TestSyncStopsWhenLeadershipIsLost(t *testing.T) {
 	if o, err := s.outcome(r.name); err != nil || !deposed.Load() || !o.Since.IsZero() {
 		t.Errorf("connected: %v; a former leader stored the result %+v (%v)", deposed.Load(), o, err)
 	}
+}
+
+// stalledStore never completes a proposal.
+type stalledStore struct{ *site }
+
+func (stalledStore) Propose(ctx context.Context, _ func(*storepb.Command)) (*storepb.Result, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func TestStartedStepOutlivesCancellationBriefly(t *testing.T) {
+	s := newSite(t)
+	s.cfg.Store = stalledStore{s}
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		start := time.Now()
+		step := reconcile.Step{Commands: []*storepb.Command{{Op: &storepb.Command_PutDomain{PutDomain: &storepb.PutDomain{}}}}}
+		if err := s.takeStep(ctx, &source{}, step); err == nil || time.Since(start) != stepGrace {
+			t.Errorf("the step ended after %v with %v, want an error after %v", time.Since(start), err, stepGrace)
+		}
+	})
 }

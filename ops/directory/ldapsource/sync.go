@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/directory/ldapclient"
 	"github.com/quorumail/quorumail/ops/directory/reconcile"
@@ -176,7 +178,20 @@ func (s *Service) takeSteps(ctx context.Context, src *source, steps []reconcile.
 	return refusals, err
 }
 
-func (s *Service) takeStep(ctx context.Context, src *source, step reconcile.Step) error {
+// stepGrace is how long a started step may continue after its sync is cancelled. It outlasts an
+// election, and bounds the delay of a shutdown.
+const stepGrace = 5 * time.Second
+
+// takeStep applies one step. A step can take several commands, and the next sync would not repeat
+// the missing ones, so cancellation takes effect only after stepGrace.
+func (s *Service) takeStep(syncCtx context.Context, src *source, step reconcile.Step) error {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(syncCtx))
+	defer cancel()
+	defer context.AfterFunc(syncCtx, func() {
+		task.Sleep(ctx, stepGrace)
+		cancel()
+	})()
+
 	if err := s.notePasswordChanges(ctx, src, step.Commands); err != nil {
 		return err
 	}
