@@ -176,7 +176,7 @@ func (g *Gossip) sayGoodbye() error {
 	defer g.askNoMore()
 	g.sendBeat(true)
 	if err := g.list.Leave(leaveWait); err != nil {
-		g.cfg.Logger.Debug("leave the gossip", "pkg", "gossip", "err", err)
+		g.cfg.Logger.Debug("failed to leave the gossip pool", "pkg", "gossip", "err", err)
 	}
 	if err := g.list.Shutdown(); err != nil {
 		return fmt.Errorf("stop the gossip: %w", err)
@@ -220,7 +220,7 @@ func (g *Gossip) joinOthers(ctx context.Context) {
 		return
 	}
 	if _, err := g.list.Join(seeds); err != nil {
-		g.cfg.Logger.Debug("greet nodes", "pkg", "gossip", "err", err)
+		g.cfg.Logger.Debug("failed to contact nodes by gossip", "pkg", "gossip", "err", err)
 	}
 }
 

@@ -96,8 +96,7 @@ func (c *Client) broken(err error) error {
 	if err := c.untrusted(err); err != nil {
 		return err
 	}
-	var op *net.OpError
-	if errors.As(err, &op) && op.Op == "dial" {
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
 		return store.Errorf(store.ErrUnavailable, "cannot connect to the node at %s: is it running? (%v)", c.address, op.Err)
 	}
 	return store.Errorf(store.ErrUnknownOutcome, "the request to the node at %s failed, and its outcome is unknown: %w", c.address, err)

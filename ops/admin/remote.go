@@ -37,8 +37,7 @@ func NewRemoteClient(address, token string, roots *x509.CertPool) (*Client, erro
 
 // untrusted explains a handshake that failed for good, before anything was sent; nil for any other error.
 func (c *Client) untrusted(err error) error {
-	var bad *tls.CertificateVerificationError
-	if errors.As(err, &bad) {
+	if bad, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return fmt.Errorf("the certificate of %s is not trusted (give its CA certificate with --admin-ca): %w", c.address, bad.Err)
 	}
 	if errors.Is(err, http.ErrSchemeMismatch) || errors.As(err, new(tls.RecordHeaderError)) {

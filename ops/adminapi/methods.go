@@ -14,16 +14,14 @@ func describeMethods(s *admin.Server) {
 		{Name: "trace", Summary: "Trace a message", Effect: admin.Reads, Who: admin.DomainAdmins},
 		{Name: "reports", Summary: "Summarize received DMARC and TLS reports", Effect: admin.Reads, Who: admin.DomainAdmins},
 		{Name: "reports.send", Summary: "Send pending DMARC and TLS reports now", Effect: admin.Changes, Who: admin.SiteAdmins},
-	}...)
-	s.Describe([]admin.Method{
+
 		{Name: "dkim.show", Summary: "Show DKIM keys and their DNS records", Effect: admin.Reads, Who: admin.DomainAdmins},
 		{Name: "dkim.create", Summary: "Generate a domain's first DKIM keys", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "domain", Logged: "wait"},
 		{Name: "dkim.rotate", Summary: "Rotate a domain's DKIM keys", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "domain", Logged: "wait"},
 		{Name: "dkim.activate", Summary: "Activate pending DKIM keys", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "domain"},
 		{Name: "dkim.remove", Summary: "Remove a domain's DKIM keys", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "domain", Logged: "keys"},
 		{Name: "dkim.log", Summary: "List DKIM key changes", Effect: admin.Reads, Who: admin.SiteAdmins},
-	}...)
-	s.Describe([]admin.Method{
+
 		{Name: "sieve.test", Summary: "Test a message against an account's Sieve filters", Effect: admin.Reads, Who: admin.SiteAdmins, Subject: "account"},
 		{Name: "sieve.list", Summary: "List an account's Sieve scripts", Effect: admin.Reads, Who: admin.DomainAdmins, Subject: "account"},
 		{Name: "sieve.get", Summary: "Read a Sieve script", Effect: admin.Discloses, Who: admin.DomainAdmins, Subject: "account", Logged: "name"},
@@ -35,8 +33,7 @@ func describeMethods(s *admin.Server) {
 		{Name: "forward.list", Summary: "List the accounts that forward mail", Effect: admin.Reads, Who: admin.DomainAdmins},
 		{Name: "forward.set", Summary: "Change where an account's mail is forwarded", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "account",
 			Logged: "addresses keep_copy"},
-	}...)
-	s.Describe([]admin.Method{
+
 		{Name: "spam.status", Summary: "Show the spam filter's training status", Effect: admin.Reads, Who: admin.SiteAdmins},
 		{Name: "spam.score", Summary: "Compute the spam score of a message", Effect: admin.Reads, Who: admin.SiteAdmins},
 		{Name: "spam.learn", Summary: "Train the spam filter on a folder", Effect: admin.Changes, Who: admin.SiteAdmins, Subject: "account", Logged: "mailbox spam"},

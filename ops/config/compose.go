@@ -39,8 +39,7 @@ func (v Values) Compose(path string) (string, *Config, error) {
 	}
 	text := fileWith(typed)
 	c, _, err := parse(path, []byte(text))
-	var wrong Errors
-	if errors.As(err, &wrong) { // without file and line, which nobody has seen
+	if wrong, ok := errors.AsType[Errors](err); ok { // without file and line, which nobody has seen
 		err = nil
 		for _, e := range wrong {
 			err = errors.Join(err, fmt.Errorf("%s: %s", e.Key, e.Text))

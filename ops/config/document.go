@@ -48,8 +48,7 @@ func (e Errors) Error() string {
 
 // notText is an error of package textfile as one of this package.
 func notText(path string, err error) Error {
-	var e *textfile.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*textfile.Error](err); ok {
 		return Error{Path: path, Line: e.Line, Text: e.Text}
 	}
 	return Error{Path: path, Text: err.Error()}
@@ -78,8 +77,7 @@ func read(path string, text []byte) (*document, error) {
 
 func (d *document) syntax(err error, text []byte) error {
 	line := 0
-	var de *toml.DecodeError
-	if errors.As(err, &de) {
+	if de, ok := errors.AsType[*toml.DecodeError](err); ok {
 		line, _ = de.Position()
 	}
 	what := strings.TrimPrefix(err.Error(), "toml: ") + ` (expected key = "value" or [table])`

@@ -25,7 +25,7 @@ var (
 	SMTPMaxConnectionsPerUser = listenerSetting("smtp.max_connections_per_user", 0, 0, 1_000_000,
 		"Maximum number of concurrent authenticated connections of one account from one IP address, per listener on each node. 0 uses smtp.max_connections_per_address."+perListener)
 	SMTPMaxCommands = listenerSetting("smtp.max_commands", 1000, 20, 1_000_000,
-		"Maximum number of commands, other than RCPT, since a connection's last message. The connection is then closed."+perListener)
+		"Maximum number of commands, other than RCPT, that a client may send without delivering a message. The connection is then closed."+perListener)
 	SMTPMaxErrors = listenerSetting("smtp.max_errors", 25, 1, 10_000,
 		"Maximum number of error replies (4xx and 5xx) since a connection's last message. The connection is then closed."+perListener)
 	SMTPMaxUnrecognised = listenerSetting("smtp.max_unrecognised", 4, 1, 1000,

@@ -10,8 +10,7 @@ func describeMethods(s *admin.Server) {
 		{Name: "domain.remove", Summary: "Remove a domain", Effect: admin.Changes, Who: admin.SiteAdmins, Subject: "name"},
 		{Name: "domain.show", Summary: "Show a domain", Effect: admin.Reads, Who: admin.DomainAdmins, Subject: "name"},
 		{Name: "domain.list", Summary: "List the domains", Effect: admin.Reads, Who: admin.DomainAdmins},
-	}...)
-	s.Describe([]admin.Method{
+
 		{Name: "account.add", Summary: "Create an account", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address",
 			Logged: "name new_name quota_bytes quota_messages suspended may_send_as"},
 		{Name: "account.set", Summary: "Change an account", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address",
@@ -25,28 +24,24 @@ func describeMethods(s *admin.Server) {
 		{Name: "account.access", Summary: "Show an account's sessions and two-factor authentication methods", Effect: admin.Reads, Who: admin.DomainAdmins, Subject: "address"},
 		{Name: "account.second-factor.reset", Summary: "Reset an account's two-factor authentication", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address"},
 		{Name: "account.session.end", Summary: "Revoke an account's sessions", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address", Logged: "id"},
-	}...)
-	s.Describe([]admin.Method{
+
 		{Name: "alias.add", Summary: "Create an alias", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address", Logged: "targets add description"},
 		{Name: "alias.set", Summary: "Change an alias", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address", Logged: "targets add remove description"},
 		{Name: "alias.remove", Summary: "Remove an alias", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address"},
 		{Name: "alias.show", Summary: "Show an alias", Effect: admin.Reads, Who: admin.DomainAdmins, Subject: "address"},
 		{Name: "alias.list", Summary: "List the aliases", Effect: admin.Reads, Who: admin.DomainAdmins},
-	}...)
-	s.Describe([]admin.Method{
+
 		{Name: "group.add", Summary: "Create a group", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address", Logged: "targets add description"},
 		{Name: "group.set", Summary: "Change a group", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address", Logged: "targets add remove description"},
 		{Name: "group.remove", Summary: "Remove a group", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address"},
 		{Name: "group.show", Summary: "Show a group", Effect: admin.Reads, Who: admin.DomainAdmins, Subject: "address"},
 		{Name: "group.list", Summary: "List the groups", Effect: admin.Reads, Who: admin.DomainAdmins},
-	}...)
-	s.Describe([]admin.Method{
+
 		{Name: "share.add", Summary: "Grant access to a mailbox", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "mailbox who rights deny"},
 		{Name: "share.remove", Summary: "Revoke access to a mailbox", Effect: admin.Changes, Who: admin.DomainAdmins, Logged: "mailbox who"},
 		{Name: "share.name", Summary: "Turn an account into a shared mailbox", Effect: admin.Changes, Who: admin.SiteAdmins, Subject: "mailbox", Logged: "name"},
 		{Name: "share.list", Summary: "List shared mailboxes and folders", Effect: admin.Reads, Who: admin.DomainAdmins},
-	}...)
-	s.Describe([]admin.Method{
+
 		{Name: "set", Summary: "Change a setting", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "name value reset force"},
 		{Name: "settings", Summary: "List the settings with their descriptions", Effect: admin.Reads, Who: admin.DomainAdmins},
 		{Name: "policy.list", Summary: "List the policy rules", Effect: admin.Reads, Who: admin.SiteAdmins},

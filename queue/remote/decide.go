@@ -83,7 +83,7 @@ func (p *plan) decideBody(part *mime.Part, signed bool) error {
 	}
 	if body.facts.bare && part.Encoding != "binary" {
 		// Only binary data may hold a CR or LF alone (RFC 2045 §2.7 to §2.9). In a text nobody can tell what was meant.
-		return fmt.Errorf("%w: it has a bare CR or LF", errConvert)
+		return fmt.Errorf("%w: the message has a bare CR or LF", errConvert)
 	}
 	declared := strings.ToLower(strings.TrimSpace(mime.ParseHeader(header.raw).Get("Content-Type")))
 	switch part.Encoding {
@@ -92,11 +92,11 @@ func (p *plan) decideBody(part *mime.Part, signed bool) error {
 		return nil
 	case "7bit", "8bit", "binary":
 	default:
-		return fmt.Errorf("%w: it has a part in the encoding %q", errConvert, part.Encoding)
+		return fmt.Errorf("%w: the message has a part in the encoding %q", errConvert, part.Encoding)
 	}
 	// RFC 2045 §6.4, RFC 2046 §5.2: these may not be encoded. A multipart here is one without parts.
 	if strings.HasPrefix(declared, "multipart/") || strings.HasPrefix(declared, "message/") {
-		return fmt.Errorf("%w: it has a part of a type that must not be encoded", errConvert)
+		return fmt.Errorf("%w: the message has a part of a type that must not be encoded", errConvert)
 	}
 	body.encoding = "base64"
 	if part.Type == "text" {

@@ -56,8 +56,7 @@ func (f *failure) ofMessage() *failure {
 
 // broken is what a failed read or write means. RFC 3463 §3.5: X.4.2 is a bad connection.
 func broken(step string, err error) *failure {
-	var f *failure
-	if errors.As(err, &f) {
+	if f, ok := errors.AsType[*failure](err); ok {
 		return f
 	}
 	var timeout net.Error

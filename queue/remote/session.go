@@ -136,8 +136,7 @@ func (s *session) follow(ctx context.Context) {
 
 // part leaves after an error: with QUIT where the server still listens.
 func (s *session) part(err error) {
-	var f *failure
-	if errors.As(err, &f) && !f.local && f.code != 421 {
+	if f, ok := errors.AsType[*failure](err); ok && !f.local && f.code != 421 {
 		s.quit()
 		return
 	}

@@ -74,7 +74,7 @@ func TestBatchWithAConflictWritesNothing(t *testing.T) {
 	if !errors.Is(err, store.ErrConflict) {
 		t.Fatalf("got %v, want a conflict", err)
 	}
-	if row, err := notes.Latest(t.Context(), s, 0, "b"); err != nil || row.Exists() {
+	if row, err := notes.Local(s, 0, "b"); err != nil || row.Exists() {
 		t.Errorf("the other record was written: %+v, %v", row, err)
 	}
 }

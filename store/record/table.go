@@ -66,14 +66,6 @@ func (t Table[T]) Local(s Viewer, account store.AccountID, key string) (Row[T], 
 	return t.Get(v, account, key)
 }
 
-// Latest is Get behind a read barrier: it sees every write that was acknowledged before the call.
-func (t Table[T]) Latest(ctx context.Context, s Reader, account store.AccountID, key string) (Row[T], error) {
-	if err := s.ReadBarrier(ctx); err != nil {
-		return Row[T]{}, err
-	}
-	return t.Local(s, account, key)
-}
-
 // Each calls f in key order for the records whose keys begin with prefix, until f returns false.
 func (t Table[T]) Each(v *state.View, account store.AccountID, prefix string, f func(Row[T]) bool) error {
 	var undecodable error

@@ -42,7 +42,7 @@ func NewMetrics() *Metrics {
 		Fetched:        set.Counter("quorumail_replica_bodies_fetched_total", "Missing message bodies fetched from other nodes."),
 		FetchFailures:  set.Counter("quorumail_replica_body_fetch_failures_total", "Failed attempts to fetch a missing message body."),
 		Lost:           set.CounterVec("quorumail_replica_bodies_lost_total", "Bodies that this node had and found absent or corrupt.", "cause"),
-		Clocks:         set.Gauge("quorumail_replica_clocks_disagree", "1 where this node leads and the clocks of the nodes disagree, so that nothing expires."),
+		Clocks:         set.Gauge("quorumail_replica_clocks_disagree", "1 if this node is the leader and the nodes' clocks disagree, which pauses expiry."),
 	}
 	for _, result := range []string{"applied", "refused", "unavailable", "unknown", "invalid"} {
 		m.Proposals.WithLabelValues(result) // shown from the start, so that a first failure is a change

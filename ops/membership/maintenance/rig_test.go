@@ -34,7 +34,7 @@ type site struct {
 
 func newSite(t *testing.T) *site {
 	s := &site{t: t, state: statetest.New(t), reports: map[string]*report{}}
-	s.state.Do(&storepb.Command{Op: &storepb.Command_RegisterServer{RegisterServer: &storepb.RegisterServer{Server: record(n3, "n3")}}})
+	s.state.Do(&storepb.Command{Op: &storepb.Command_RegisterServer{RegisterServer: &storepb.RegisterServer{Server: serverRecord(n3, "n3")}}})
 	for _, id := range []string{n1, n2, n3} {
 		s.add(id, true)
 	}
@@ -45,7 +45,7 @@ func newSite(t *testing.T) *site {
 	return s
 }
 
-func record(id, name string) *storepb.Server {
+func serverRecord(id, name string) *storepb.Server {
 	return &storepb.Server{Id: id, Name: name, DataIncarnation: []byte(id), MaxVersion: state.CommandVersion}
 }
 
@@ -63,7 +63,7 @@ func (s *site) makeInvite(context.Context, int) (string, [32]byte, error) {
 
 // join lets n4 in by an invite, under the name of n3.
 func (s *site) join(invite int, voter bool) {
-	s.state.Do(&storepb.Command{Op: &storepb.Command_ConsumeInvite{ConsumeInvite: &storepb.ConsumeInvite{SecretHash: s.invites[invite][:], Server: n4, Record: record(n4, "n3")}}})
+	s.state.Do(&storepb.Command{Op: &storepb.Command_ConsumeInvite{ConsumeInvite: &storepb.ConsumeInvite{SecretHash: s.invites[invite][:], Server: n4, Record: serverRecord(n4, "n3")}}})
 	s.add(n4, voter)
 }
 

@@ -124,8 +124,7 @@ func (c Config) login(client *imapclient.Client) error {
 	default:
 		err = client.Login(c.User, c.Password).Wait()
 	}
-	var refused *imap.Error
-	if errors.As(err, &refused) && refused.Code != imap.ResponseCodeUnavailable {
+	if refused, ok := errors.AsType[*imap.Error](err); ok && refused.Code != imap.ResponseCodeUnavailable {
 		return permanent{fmt.Errorf("the server rejected the login of %s: %w", c.who(), err)}
 	}
 	if err == nil && client.Caps().Has(imap.CapIMAP4rev2) { // where a server knows it, the client sends names in UTF-8, which has to be agreed on

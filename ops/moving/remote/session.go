@@ -75,8 +75,7 @@ func (s *session) connect(ctx context.Context) error {
 
 // refusal tells an answer of the server, which will be the same next time, from a broken connection.
 func refusal(err error) error {
-	var no *imap.Error
-	if errors.As(err, &no) && no.Type != imap.StatusResponseTypeBye && no.Code != imap.ResponseCodeUnavailable {
+	if no, ok := errors.AsType[*imap.Error](err); ok && no.Type != imap.StatusResponseTypeBye && no.Code != imap.ResponseCodeUnavailable {
 		return permanent{err}
 	}
 	return err

@@ -253,8 +253,7 @@ func (s *Source) Contents(ctx context.Context, f moving.Folder, items []*moving.
 			ask = left[:1]
 		}
 		got, err := c.fetch(ctx, ask, take)
-		var taken takeError
-		if errors.As(err, &taken) {
+		if taken, ok := errors.AsType[takeError](err); ok {
 			return taken.error
 		}
 		if ctx.Err() != nil {

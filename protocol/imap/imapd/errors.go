@@ -70,8 +70,7 @@ func refusalOf(err error) (r *refusal, known bool) {
 	if errors.As(err, &r) {
 		return r, true
 	}
-	var partial *replica.PartialError
-	if errors.As(err, &partial) {
+	if partial, ok := errors.AsType[*replica.PartialError](err); ok {
 		r, known = refusalOf(partial.Err)
 		// Whatever is said of the rest: it was not all, and it was not nothing.
 		return &refusal{r.code, fmt.Sprintf("Done for the first %d messages only; check before retrying", partial.Done)}, known

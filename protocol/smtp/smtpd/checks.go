@@ -1,6 +1,7 @@
 package smtpd
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"io"
@@ -64,8 +65,7 @@ type Verdict struct {
 	Unchecked bool // Hold: a checker was away, so on its release it is judged anew
 }
 
-// word names the action in metric labels and traces, so it must not change. The traces are
-// translated through stored/verdict.json of package i18n.
+// word names the action in metric labels and in the log, so it must not change.
 func (a Action) word() string {
 	switch a {
 	case Tag:
@@ -84,18 +84,23 @@ func (a Action) word() string {
 	return "accepted"
 }
 
-// said is the verdict in the message's trace.
+// said returns the verdict for the message's trace, which package i18n translates through
+// stored/verdict.json.
 func (v Verdict) said() string {
+	switch v.Action {
+	case Tempfail:
+		return v.withReasons("deferred")
+	case Reject:
+		return v.withReasons("rejected")
+	}
+	return v.withReasons(v.Action.word())
+}
+
+// withReasons appends the rules and notes to word. It returns "" for a plain acceptance.
+func (v Verdict) withReasons(word string) string {
 	by := v.Notes
 	if len(v.Rules) > 0 {
 		by = append([]string{"by rule " + strings.Join(v.Rules, ", ")}, by...)
-	}
-	word := v.Action.word()
-	switch v.Action {
-	case Tempfail:
-		word = "deferred"
-	case Reject:
-		word = "rejected"
 	}
 	switch {
 	case len(by) > 0:
@@ -162,13 +167,13 @@ func (s *intake) obey(m *incoming, v Verdict) error {
 	s.srv.cfg.Metrics.Judged.WithLabelValues(s.srv.cfg.Mode.String(), v.Action.word()).Inc()
 	m.checks = v.said()
 	if m.checks != "" {
-		s.log.Info("message filtered", "msg", m.t.queueID, "verdict", m.checks)
+		s.log.Info("message filtered", "msg", m.t.queueID, "verdict", v.withReasons(v.Action.word()))
 	}
 	switch v.Action {
 	case Reject:
-		return reply(550, 5, 7, 1, oneLine(orText(v.Reply, "Message rejected by policy")))
+		return reply(550, 5, 7, 1, oneLine(cmp.Or(v.Reply, "Message rejected by policy")))
 	case Tempfail:
-		return reply(451, 4, 7, 1, oneLine(orText(v.Reply, "Message deferred by policy, try again later")))
+		return reply(451, 4, 7, 1, oneLine(cmp.Or(v.Reply, "Message deferred by policy, try again later")))
 	case Junk:
 		m.junk = true
 	case Hold:
@@ -190,11 +195,4 @@ func (s *intake) obey(m *incoming, v Verdict) error {
 		m.rest = mime.ChangeHeader(m.rest, v.Changes)
 	}
 	return nil
-}
-
-func orText(s, otherwise string) string {
-	if s == "" {
-		return otherwise
-	}
-	return s
 }

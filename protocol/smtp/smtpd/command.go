@@ -23,7 +23,7 @@ const maxHelloBytes = 512
 
 var (
 	errLongLine   = errors.New("line too long")
-	errHandedOver = errors.New("the connection goes on under TLS")
+	errHandedOver = errors.New("the session continues over TLS")
 )
 
 // read gives the library what it may see: command lines, and the mere end of a body.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	gosmtp "github.com/emersion/go-smtp"
@@ -46,13 +47,22 @@ func (s *session) LMTPData(_ io.Reader, status gosmtp.StatusCollector) error {
 	return nil
 }
 
+// maxLoggedRecipients bounds the addresses in one log line.
+const maxLoggedRecipients = 10
+
 // note logs and counts what became of a message.
 func (s *intake) note(t *transaction, p *placement, err error) {
 	s.srv.cfg.Metrics.Messages.WithLabelValues(s.srv.cfg.Mode.String(), result(err)).Inc()
 	switch {
 	case t == nil:
 	case err != nil:
-		s.log.Info("message not accepted", "msg", t.queueID, "remote", s.remote, "err", err)
+		// A rejected message has no trace, so only this line can be searched for its addresses.
+		var to []string
+		for _, r := range t.recipients[:min(len(t.recipients), maxLoggedRecipients)] {
+			to = append(to, r.address.String())
+		}
+		s.log.Info("message not accepted", "msg", t.queueID, "remote", s.remote, "from", t.from.String(),
+			"to", strings.Join(to, ","), "recipients", len(t.recipients), "err", err)
 	case p.again:
 		s.log.Info("duplicate message ignored", "msg", p.queueID, "remote", s.remote, "recipients", len(t.recipients))
 	default:

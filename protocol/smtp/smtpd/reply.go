@@ -62,8 +62,7 @@ var replies = []struct {
 
 // replyTo finds the answer for an error. An unknown one is temporary: mail is not lost for a fault of ours.
 func replyTo(err error) *gosmtp.SMTPError {
-	var own *gosmtp.SMTPError
-	if errors.As(err, &own) {
+	if own, ok := errors.AsType[*gosmtp.SMTPError](err); ok {
 		return own
 	}
 	for _, r := range replies {
