@@ -70,11 +70,8 @@ func showSecondFactors(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	f, app := a.SecondFactors, "no"
-	if f.App {
-		app = "yes"
-	}
-	return showFields(cmd, f, [][]string{{"authenticator app", app}, {"passkeys", cmp.Or(strings.Join(f.Passkeys, ", "), "none")},
+	f := a.SecondFactors
+	return showFields(cmd, f, [][]string{{"authenticator app", yesOrNo(f.App)}, {"passkeys", cmp.Or(strings.Join(f.Passkeys, ", "), "none")},
 		{"recovery codes", strconv.Itoa(f.RecoveryCodes)}})
 }
 

@@ -36,11 +36,7 @@ standard input. It never takes a password as an argument.`,
 			if r.Password, err = newPassword(cmd); err != nil {
 				return err
 			}
-			if _, err := call[admin.Empty](cmd, "account.add", r); err != nil {
-				return err
-			}
-			say(cmd, "%s: created", args[0])
-			return nil
+			return change(cmd, "account.add", r, "%s: created", args[0])
 		}})
 	accountFlags(c)
 	return c
@@ -66,11 +62,7 @@ suspension is lifted.`,
 			if r == (admin.AccountRequest{Address: args[0]}) {
 				return usageError{fmt.Errorf("nothing to change: give --name, --quota, --quota-messages, --may-send-as or --suspended")}
 			}
-			if _, err := call[admin.Empty](cmd, "account.set", r); err != nil {
-				return err
-			}
-			say(cmd, "%s: updated", args[0])
-			return nil
+			return change(cmd, "account.set", r, "%s: updated", args[0])
 		}}
 	accountFlags(c)
 	return c
@@ -87,20 +79,11 @@ func accountFlags(cmd *cobra.Command) {
 func accountRequest(cmd *cobra.Command, address string) (r admin.AccountRequest, err error) {
 	r.Address = address
 	flags := cmd.Flags()
-	if flags.Changed("name") {
-		name, _ := flags.GetString("name")
-		r.NewName = &name
-	}
-	if flags.Changed("suspended") {
-		b, _ := flags.GetBool("suspended")
-		r.Suspended = &b
-	}
-	if flags.Changed("may-send-as") {
-		list, _ := flags.GetStringSlice("may-send-as")
-		if slices.Equal(list, []string{"none"}) {
-			list = []string{}
-		}
-		r.MaySendAs = &list
+	r.NewName = ifChanged(cmd, "name", flags.GetString)
+	r.Suspended = ifChanged(cmd, "suspended", flags.GetBool)
+	r.MaySendAs = ifChanged(cmd, "may-send-as", flags.GetStringSlice)
+	if r.MaySendAs != nil && slices.Equal(*r.MaySendAs, []string{"none"}) {
+		r.MaySendAs = &[]string{}
 	}
 	if r.QuotaBytes, err = quotaFlag(cmd, "quota", store.ParseSize); err != nil {
 		return r, err
@@ -179,11 +162,7 @@ that time, "quorumail undelete" can restore it or delete it permanently.`,
 			if err := confirm(cmd, fmt.Sprintf("This removes the account %s and its %d messages (%s)", a.Address, a.Messages, humanSize(a.UsedBytes))); err != nil {
 				return err
 			}
-			if _, err := call[admin.Empty](cmd, "account.remove", admin.AccountRequest{Address: args[0]}); err != nil {
-				return err
-			}
-			say(cmd, "%s: removed", a.Address)
-			return nil
+			return change(cmd, "account.remove", admin.AccountRequest{Address: args[0]}, "%s: removed", a.Address)
 		}})
 }
 
@@ -195,7 +174,7 @@ func listAccountsCommand() *cobra.Command {
 		}
 		var rows [][]string
 		for _, a := range list {
-			rows = append(rows, []string{a.Address, accountState(a), strconv.FormatInt(a.Messages, 10), humanSize(a.UsedBytes), limitOf(a.LimitBytes, humanSize), strconv.Itoa(len(a.AppPasswords)), a.Name})
+			rows = append(rows, []string{a.Address, activeOrSuspended(a.Suspended), strconv.FormatInt(a.Messages, 10), humanSize(a.UsedBytes), limitOf(a.LimitBytes, humanSize), strconv.Itoa(len(a.AppPasswords)), a.Name})
 		}
 		return show(cmd, list, "ADDRESS STATE MESSAGES USED QUOTA APP-PASSWORDS "+insertSources(list, rows)+"NAME", rows)
 	}})
@@ -203,28 +182,28 @@ func listAccountsCommand() *cobra.Command {
 
 func showAccountCommand() *cobra.Command {
 	return withJSON(&cobra.Command{Use: "show ADDRESS", Short: "Show an account's details and recent failed logins", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
-		a, err := call[admin.Account](cmd, "account.show", admin.AccountRequest{Address: args[0]})
-		if err != nil {
-			return err
-		}
-		facts := [][]string{{"address", a.Address}, {"name", a.Name}, {"state", accountState(a)}, {"source", accountSource(a)},
-			{"bytes", humanSize(a.UsedBytes) + " of " + limitOf(a.LimitBytes, humanSize) + whose(a.QuotaBytes)},
-			{"messages", strconv.FormatInt(a.Messages, 10) + " of " + limitOf(a.LimitMessages, decimal) + whose(a.QuotaMessages)}}
-		if len(a.MaySendAs) > 0 {
-			facts = append(facts, []string{"may send as", strings.Join(a.MaySendAs, ", ")})
-		}
-		if a.SharedName != "" {
-			facts = append(facts, []string{"shared as", "Shared/" + a.SharedName})
-		}
-		for _, p := range a.AppPasswords {
-			facts = append(facts, []string{"app password", p.ID + "  " + day(p.Created) + "  " + p.Label})
-		}
-		return showFields(cmd, a, append(facts, refusedFacts(a)...))
+		return queryFields(cmd, "account.show", admin.AccountRequest{Address: args[0]}, accountFacts)
 	}})
 }
 
-func accountState(a admin.Account) string {
-	if a.Suspended {
+func accountFacts(a admin.Account) [][]string {
+	facts := [][]string{{"address", a.Address}, {"name", a.Name}, {"state", activeOrSuspended(a.Suspended)}, {"source", accountSource(a)},
+		{"bytes", humanSize(a.UsedBytes) + " of " + limitOf(a.LimitBytes, humanSize) + whose(a.QuotaBytes)},
+		{"messages", strconv.FormatInt(a.Messages, 10) + " of " + limitOf(a.LimitMessages, decimal) + whose(a.QuotaMessages)}}
+	if len(a.MaySendAs) > 0 {
+		facts = append(facts, []string{"may send as", strings.Join(a.MaySendAs, ", ")})
+	}
+	if a.SharedName != "" {
+		facts = append(facts, []string{"shared as", "Shared/" + a.SharedName})
+	}
+	for _, p := range a.AppPasswords {
+		facts = append(facts, []string{"app password", p.ID + "  " + day(p.Created) + "  " + p.Label})
+	}
+	return append(facts, refusedFacts(a)...)
+}
+
+func activeOrSuspended(suspended bool) string {
+	if suspended {
 		return "suspended"
 	}
 	return "active"
@@ -270,11 +249,9 @@ account. It can be revoked without changing the account's password.`}
 		withJSON(&cobra.Command{Use: "add ADDRESS LABEL", Short: "Generate an app password; it is shown only once", Args: cobra.ExactArgs(2),
 			Example: `  quorumail account app-password add an@example.org "phone"`,
 			RunE: func(cmd *cobra.Command, args []string) error {
-				p, err := call[admin.AppPassword](cmd, "account.app-password.add", admin.AccountRequest{Address: args[0], Label: args[1]})
-				if err != nil {
-					return err
-				}
-				return show(cmd, p, "ID PASSWORD LABEL", [][]string{{p.ID, p.Password, p.Label}})
+				return queryRow(cmd, "account.app-password.add", admin.AccountRequest{Address: args[0], Label: args[1]}, "ID PASSWORD LABEL", func(p admin.AppPassword) []string {
+					return []string{p.ID, p.Password, p.Label}
+				})
 			}}),
 		withJSON(&cobra.Command{Use: "list ADDRESS", Short: "List an account's app passwords", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
 			a, err := call[admin.Account](cmd, "account.show", admin.AccountRequest{Address: args[0]})
@@ -292,11 +269,7 @@ account. It can be revoked without changing the account's password.`}
 			if err := confirm(cmd, fmt.Sprintf("The mail client that uses app password %s of %s will no longer be able to log in", args[1], args[0])); err != nil {
 				return err
 			}
-			if _, err := call[admin.Empty](cmd, "account.app-password.remove", admin.AccountRequest{Address: args[0], ID: args[1]}); err != nil {
-				return err
-			}
-			say(cmd, "%s: removed", args[1])
-			return nil
+			return change(cmd, "account.app-password.remove", admin.AccountRequest{Address: args[0], ID: args[1]}, "%s: removed", args[1])
 		}}))
 	return c
 }

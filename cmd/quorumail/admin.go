@@ -31,11 +31,9 @@ and with 75 if a node is unreachable or too far behind to compare.`,
 			if all, _ := cmd.Flags().GetBool("all"); all {
 				return showHashes(cmd, wait)
 			}
-			h, err := call[admin.StateHash](cmd, "state-hash", admin.Empty{})
-			if err != nil {
-				return err
-			}
-			return show(cmd, h, "INDEX HASH", [][]string{{strconv.FormatUint(h.Index, 10), h.Hash}})
+			return queryRow(cmd, "state-hash", admin.Empty{}, "INDEX HASH", func(h admin.StateHash) []string {
+				return []string{strconv.FormatUint(h.Index, 10), h.Hash}
+			})
 		}})
 	c.Flags().Bool("all", false, "query every node and compare the hashes")
 	c.Flags().DurationVar(&wait, "wait", wait, "with --all: how long to wait for all nodes to reach the same index")
@@ -78,21 +76,17 @@ func logLevelCommand() *cobra.Command {
 			if len(args) == 1 {
 				r.Level = args[0]
 			}
-			r, err := call[admin.LogLevel](cmd, "log-level", r)
-			if err != nil {
-				return err
-			}
-			return showFields(cmd, r, [][]string{{"level", r.Level}})
+			return queryFields(cmd, "log-level", r, func(r admin.LogLevel) [][]string {
+				return [][]string{{"level", r.Level}}
+			})
 		}})
 }
 
 func spentCommand() *cobra.Command {
 	return withJSON(&cobra.Command{Use: "resource-usage", Short: "Show the CPU time and disk writes of all nodes since they started", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, err := call[bench.Spent](cmd, "spent", admin.Empty{})
-			if err != nil {
-				return err
-			}
-			return show(cmd, s, "CPU-SECONDS WRITTEN-BYTES", [][]string{{fmt.Sprintf("%.2f", s.CPUSeconds), strconv.FormatInt(s.WrittenBytes, 10)}})
+			return queryRow(cmd, "spent", admin.Empty{}, "CPU-SECONDS WRITTEN-BYTES", func(s bench.Spent) []string {
+				return []string{fmt.Sprintf("%.2f", s.CPUSeconds), strconv.FormatInt(s.WrittenBytes, 10)}
+			})
 		}})
 }

@@ -58,9 +58,7 @@ users of the machine.`,
 }
 
 func showAlerts(cmd *cobra.Command, method string, req any) error {
-	a, err := call[admin.Alerts](cmd, method, req)
-	if err != nil {
-		return err
-	}
-	return showFields(cmd, a, [][]string{{"mail to", cmp.Or(strings.Join(a.MailTo, ", "), "none")}, {"webhook", cmp.Or(a.Webhook, "none")}})
+	return queryFields(cmd, method, req, func(a admin.Alerts) [][]string {
+		return [][]string{{"mail to", cmp.Or(strings.Join(a.MailTo, ", "), "none")}, {"webhook", cmp.Or(a.Webhook, "none")}}
+	})
 }

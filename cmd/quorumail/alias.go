@@ -43,18 +43,10 @@ func aliasCommand(kind string) *cobra.Command {
 	}})
 	c.AddCommand(add, set, remove,
 		withJSON(&cobra.Command{Use: "list", Short: "List " + aliasKinds[kind].plural, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
-			list, err := call[[]admin.Alias](cmd, kind+".list", admin.Empty{})
-			if err != nil {
-				return err
-			}
-			return showAliases(cmd, list, list)
+			return queryList(cmd, kind+".list", admin.Empty{}, aliasHeader, aliasRow)
 		}}),
 		withJSON(&cobra.Command{Use: "show ADDRESS", Short: "Show " + article, Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
-			a, err := call[admin.Alias](cmd, kind+".show", admin.AliasRequest{Address: args[0]})
-			if err != nil {
-				return err
-			}
-			return showAliases(cmd, a, []admin.Alias{a})
+			return queryRow(cmd, kind+".show", admin.AliasRequest{Address: args[0]}, aliasHeader, aliasRow)
 		}}))
 	if kind == "alias" {
 		c.AddCommand(importAliasesCommand(), listExportCommand(kind, "aliases, groups and catch-alls"))
@@ -66,14 +58,9 @@ func changeAlias(method, done string) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		r := admin.AliasRequest{Address: args[0], Targets: args[1:]}
 		f := cmd.Flags()
-		if f.Changed("description") {
-			text, _ := f.GetString("description")
-			r.Description = &text
-		}
-		if f.Lookup("add") != nil {
-			r.Add, _ = f.GetStringSlice("add")
-			r.Remove, _ = f.GetStringSlice("remove")
-		}
+		r.Description = ifChanged(cmd, "description", f.GetString)
+		r.Add, _ = f.GetStringSlice("add") // Only "set" has these two flags.
+		r.Remove, _ = f.GetStringSlice("remove")
 		made, err := call[admin.Alias](cmd, method, r)
 		if err != nil {
 			return err
@@ -86,10 +73,8 @@ func changeAlias(method, done string) func(*cobra.Command, []string) error {
 	}
 }
 
-func showAliases(cmd *cobra.Command, v any, list []admin.Alias) error {
-	var rows [][]string
-	for _, a := range list {
-		rows = append(rows, []string{a.Address, strings.Join(a.Targets, ","), a.Description})
-	}
-	return show(cmd, v, "ADDRESS TARGETS DESCRIPTION", rows)
+const aliasHeader = "ADDRESS TARGETS DESCRIPTION"
+
+func aliasRow(a admin.Alias) []string {
+	return []string{a.Address, strings.Join(a.Targets, ","), a.Description}
 }

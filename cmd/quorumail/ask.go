@@ -80,6 +80,33 @@ func readPassword(cmd *cobra.Command) (string, error) {
 	return line, nil
 }
 
+// readSecret prompts for a secret on a terminal, and otherwise reads it from standard input.
+func readSecret(cmd *cobra.Command, name string) (string, error) {
+	if fd, ok := terminal(cmd); ok {
+		return prompt(cmd, fd, "Enter the "+name+": ")
+	}
+	line, err := readLine(cmd.InOrStdin())
+	if err != nil {
+		return "", fmt.Errorf("read the %s from standard input: %w", name, err)
+	}
+	return line, nil
+}
+
+// readInput reads a file, or standard input for "-". It stops one byte after maxBytes, so that the
+// caller can tell that the input is too large.
+func readInput(cmd *cobra.Command, path string, maxBytes int64) ([]byte, error) {
+	in := cmd.InOrStdin()
+	if path != "-" {
+		f, err := os.Open(path)
+		if err != nil {
+			return nil, err
+		}
+		defer f.Close()
+		in = f
+	}
+	return io.ReadAll(io.LimitReader(in, maxBytes+1))
+}
+
 func readLine(in io.Reader) (string, error) {
 	return textfile.Line(bufio.NewReader(in), maxLineBytes)
 }

@@ -26,11 +26,7 @@ func backupJobCommands() []*cobra.Command {
 			RunE: func(cmd *cobra.Command, _ []string) error { return runBackupJob(cmd, "backup.now", admin.Empty{}) }}),
 		withJSON(&cobra.Command{Use: "cancel", Short: "Cancel the running backup, verification or restore", Args: cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error {
-				_, err := call[admin.Empty](cmd, "backup.cancel", admin.Empty{})
-				if err == nil {
-					say(cmd, "cancelled")
-				}
-				return err
+				return change(cmd, "backup.cancel", admin.Empty{}, "cancelled")
 			}}),
 	}
 }

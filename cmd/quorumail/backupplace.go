@@ -36,11 +36,7 @@ func placeOf(cmd *cobra.Command, location string) (p admin.BackupPlace, err erro
 	if p.AccessKey, _ = cmd.Flags().GetString("access-key"); p.AccessKey == "" {
 		return p, nil
 	}
-	if fd, ok := terminal(cmd); ok {
-		p.SecretKey, err = prompt(cmd, fd, "S3 secret key: ")
-	} else if p.SecretKey, err = readLine(cmd.InOrStdin()); err != nil {
-		err = fmt.Errorf("read the S3 secret key from standard input: %w", err)
-	}
+	p.SecretKey, err = readSecret(cmd, "S3 secret key")
 	p.SecretKey = strings.TrimSpace(p.SecretKey)
 	return p, err
 }

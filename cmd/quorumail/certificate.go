@@ -17,7 +17,7 @@ import (
 func certificateCommand() *cobra.Command {
 	c := withJSON(&cobra.Command{Use: "certificate", Short: "Show the TLS certificate, or manage it with ACME (Let's Encrypt)", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return changeCertificate(cmd, "certificate.show", admin.Empty{})
+			return query(cmd, "certificate.show", admin.Empty{}, showClientCertificate)
 		}})
 	renew := withOrderWait(&cobra.Command{Use: "renew", Short: "Order a new certificate now, even if renewal is not due", Args: cobra.NoArgs,
 		Long: `Order a new certificate now, even if renewal is not due.
@@ -45,7 +45,7 @@ and then revoke it.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			keyType, _ := cmd.Flags().GetString("key-type")
 			if revoke, _ := cmd.Flags().GetBool("revoke"); !revoke {
-				return changeCertificate(cmd, "certificate.new-key", admin.ACMEKeyRequest{KeyType: keyType})
+				return query(cmd, "certificate.new-key", admin.ACMEKeyRequest{KeyType: keyType}, showClientCertificate)
 			}
 			if err := confirm(cmd, "This replaces the certificate now and then revokes it. Every node and front end gets the new key, and you must update any TLSA records that you maintain manually"); err != nil {
 				return err
@@ -66,18 +66,10 @@ func certificateOffCommand() *cobra.Command {
 					return err
 				}
 			}
-			return changeCertificate(cmd, "certificate.off", admin.ACMEOffRequest{Discard: discard})
+			return query(cmd, "certificate.off", admin.ACMEOffRequest{Discard: discard}, showClientCertificate)
 		}}))
 	c.Flags().Bool("discard", false, "also delete the certificate, its key and the ACME account now")
 	return c
-}
-
-func changeCertificate(cmd *cobra.Command, method string, req any) error {
-	c, err := call[admin.ClientCertificate](cmd, method, req)
-	if err != nil {
-		return err
-	}
-	return showClientCertificate(cmd, c)
 }
 
 func withOrderWait(cmd *cobra.Command) *cobra.Command {

@@ -51,12 +51,7 @@ func runCertificateOn(cmd *cobra.Command, _ []string) error {
 		return err
 	}
 	if r.BindingID, _ = cmd.Flags().GetString("eab-id"); r.BindingID != "" {
-		if fd, ok := terminal(cmd); ok {
-			r.BindingKey, err = prompt(cmd, fd, "Key of the external account binding: ")
-		} else if r.BindingKey, err = readLine(cmd.InOrStdin()); err != nil {
-			err = fmt.Errorf("read the key of the external account binding from standard input: %w", err)
-		}
-		if err != nil {
+		if r.BindingKey, err = readSecret(cmd, "key of the external account binding"); err != nil {
 			return err
 		}
 	}

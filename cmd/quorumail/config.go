@@ -34,16 +34,14 @@ The command changes nothing. It exits with status 0 if a node could start.`,
   quorumail config show --defaults > node.toml`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if defaults, _ := cmd.Flags().GetBool("defaults"); defaults {
-				_, err := fmt.Fprint(cmd.OutOrStdout(), config.Defaults())
-				return err
+				return printText(cmd, config.Defaults())
 			}
 			path, _ := cmd.Flags().GetString("config")
 			text, err := config.InForce(path)
 			if err != nil {
 				return explainMissing(path, err)
 			}
-			_, err = fmt.Fprint(cmd.OutOrStdout(), text)
-			return err
+			return printText(cmd, text)
 		}}
 	show.Flags().Bool("defaults", false, "print every key with its default and description")
 	c.AddCommand(check, show)

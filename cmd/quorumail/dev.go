@@ -9,7 +9,6 @@ import (
 
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/dev"
-	"github.com/quorumail/quorumail/protocol/textfile"
 )
 
 func devCommand() *cobra.Command {
@@ -32,14 +31,11 @@ command exits, even if it is killed.`,
 				return err
 			}
 			if also != "" {
-				raw, err := os.ReadFile(also)
-				if err == nil {
-					raw, err = textfile.Decode(raw)
-				}
+				text, err := fileText(also)
 				if err != nil {
 					return fmt.Errorf("read --extra-config: %w", err)
 				}
-				o.Also = "\n" + string(raw)
+				o.Also = "\n" + text
 			}
 			o.Out, o.Err = unescaped(cmd.OutOrStdout()), unescaped(cmd.ErrOrStderr()) // It draws a status line.
 			return dev.Run(cmd.Context(), o)

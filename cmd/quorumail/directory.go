@@ -185,25 +185,15 @@ many entries, and with 75 if the directory cannot be read.`,
 
 func showDirectoryCommand() *cobra.Command {
 	return withJSON(&cobra.Command{Use: "show [NAME]", Short: "Show a directory's servers, last sync and settings", Args: cobra.MaximumNArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
-		d, err := call[admin.Directory](cmd, "directory.show", admin.DirectoryName{Name: strings.Join(args, "")})
-		if err != nil {
-			return err
-		}
-		return showFields(cmd, d, directoryFacts(d))
+		return queryFields(cmd, "directory.show", admin.DirectoryName{Name: strings.Join(args, "")}, directoryFacts)
 	}})
 }
 
 func listDirectoriesCommand() *cobra.Command {
 	return withJSON(&cobra.Command{Use: "list", Short: "List directories", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
-		list, err := call[[]admin.Directory](cmd, "directory.list", admin.Empty{})
-		if err != nil {
-			return err
-		}
-		var rows [][]string
-		for _, d := range list {
-			rows = append(rows, []string{d.Name, d.Settings["preset"], d.Settings["domain"], fmt.Sprint(d.Accounts), fmt.Sprint(d.Groups), syncState(d.SyncOutcome)})
-		}
-		return show(cmd, list, "NAME PRESET DOMAINS ACCOUNTS GROUPS STATE", rows)
+		return queryList(cmd, "directory.list", admin.Empty{}, "NAME PRESET DOMAINS ACCOUNTS GROUPS STATE", func(d admin.Directory) []string {
+			return []string{d.Name, d.Settings["preset"], d.Settings["domain"], fmt.Sprint(d.Accounts), fmt.Sprint(d.Groups), syncState(d.SyncOutcome)}
+		})
 	}})
 }
 
@@ -212,10 +202,8 @@ func removeDirectoryCommand() *cobra.Command {
 		if err := confirm(cmd, "The accounts of "+args[0]+" will become local accounts. Cached passwords remain valid; all other users need a new password"); err != nil {
 			return err
 		}
-		done, err := call[admin.Empty](cmd, "directory.remove", admin.DirectoryName{Name: args[0]})
-		if err != nil {
-			return err
-		}
-		return showFields(cmd, done, [][]string{{"removed", args[0]}})
+		return queryFields(cmd, "directory.remove", admin.DirectoryName{Name: args[0]}, func(done admin.Empty) [][]string {
+			return [][]string{{"removed", args[0]}}
+		})
 	}}))
 }

@@ -1,8 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
-	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -46,14 +47,7 @@ func callDKIM(cmd *cobra.Command, method string, args []string) error {
 		r.Domain = args[0]
 	}
 	r.Wait, _ = cmd.Flags().GetBool("no-activate")
-	list, err := call[[]admin.DKIMKeys](cmd, method, r)
-	if err != nil {
-		return err
-	}
-	if wantsJSON(cmd) {
-		return printJSON(cmd.OutOrStdout(), list)
-	}
-	return printDKIM(cmd.OutOrStdout(), list, time.Now())
+	return query(cmd, method, r, printDKIM)
 }
 
 func dkimRemoveCommand() *cobra.Command {
@@ -69,37 +63,25 @@ func dkimRemoveCommand() *cobra.Command {
 			if err := confirm(cmd, what); err != nil {
 				return err
 			}
-			if _, err := call[admin.Empty](cmd, "dkim.remove", r); err != nil {
-				return err
-			}
 			if r.Keys != "" {
-				say(cmd, "%s, keys %s: removed; if they were in use, keep their DNS records for 7 more days", args[0], r.Keys)
-				return nil
+				return change(cmd, "dkim.remove", r, "%s, keys %s: removed; if they were in use, keep their DNS records for 7 more days", args[0], r.Keys)
 			}
-			say(cmd, "%s: removed; keep its DKIM records in DNS for 7 more days", args[0])
-			return nil
+			return change(cmd, "dkim.remove", r, "%s: removed; keep its DKIM records in DNS for 7 more days", args[0])
 		}})
 	c.Flags().String("keys", "", "delete only the key pair with this name")
 	return c
 }
 
 // printDKIM prints a piece of a zone file, which says in comments what it is.
-func printDKIM(out io.Writer, list []admin.DKIMKeys, now time.Time) error {
+func printDKIM(cmd *cobra.Command, list []admin.DKIMKeys) error {
+	var b strings.Builder
 	for _, k := range list {
-		if _, err := fmt.Fprintf(out, "; %s, keys %s, created %s: %s\n", k.Domain, k.Keys, day(k.Made), dkimState(k, now)); err != nil {
-			return err
-		}
+		fmt.Fprintf(&b, "; %s, keys %s, created %s: %s\n", k.Domain, k.Keys, day(k.Made), dkimState(k, time.Now()))
 		for _, r := range k.Records {
-			if _, err := io.WriteString(out, r.Zone); err != nil {
-				return err
-			}
+			b.WriteString(r.Zone)
 		}
 	}
-	if len(list) == 0 {
-		_, err := fmt.Fprintln(out, "; no domain has DKIM keys; generate them with \"quorumail dkim create DOMAIN\"")
-		return err
-	}
-	return nil
+	return printText(cmd, cmp.Or(b.String(), "; no domain has DKIM keys; generate them with \"quorumail dkim create DOMAIN\"\n"))
 }
 
 func dkimState(k admin.DKIMKeys, now time.Time) string {

@@ -32,20 +32,15 @@ wrong, and with 75 if a DNS query fails.`}))
 }
 
 func runDNS(cmd *cobra.Command, args []string) error {
-	domains, err := call[[]admin.DNSDomain](cmd, "dns.records", admin.DNSRequest{Domain: strings.TrimSuffix(strings.Join(args, ""), ".")})
-	if err != nil {
-		return err
-	}
-	if wantsJSON(cmd) {
-		return printJSON(cmd.OutOrStdout(), domains)
-	}
-	if len(domains) == 0 {
-		say(cmd, "; there are no domains yet; add one with: quorumail domain add DOMAIN")
-	}
-	for _, d := range domains {
-		say(cmd, "; %s\n%s", d.Domain, zoneText(d))
-	}
-	return nil
+	return query(cmd, "dns.records", admin.DNSRequest{Domain: strings.TrimSuffix(strings.Join(args, ""), ".")}, func(cmd *cobra.Command, domains []admin.DNSDomain) error {
+		if len(domains) == 0 {
+			say(cmd, "; there are no domains yet; add one with: quorumail domain add DOMAIN")
+		}
+		for _, d := range domains {
+			say(cmd, "; %s\n%s", d.Domain, zoneText(d))
+		}
+		return nil
+	})
 }
 
 func runDNSCheck(cmd *cobra.Command, args []string) error {

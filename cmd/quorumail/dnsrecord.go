@@ -40,25 +40,15 @@ func recordRequest(args []string) admin.ZoneRecordRequest {
 }
 
 func callZoneChange(cmd *cobra.Command, method string, request any) error {
-	change, err := call[admin.ZoneChange](cmd, method, request)
-	if err != nil {
-		return err
-	}
-	if wantsJSON(cmd) {
-		return printJSON(cmd.OutOrStdout(), change)
-	}
-	say(cmd, "%s: %d added, %d removed; serial %d", change.Zone, change.Added, change.Removed, change.Serial)
-	sayNotes(cmd, change.Notes)
-	return nil
+	return query(cmd, method, request, func(cmd *cobra.Command, change admin.ZoneChange) error {
+		say(cmd, "%s: %d added, %d removed; serial %d", change.Zone, change.Added, change.Removed, change.Serial)
+		sayNotes(cmd, change.Notes)
+		return nil
+	})
 }
 
 func runRecordList(cmd *cobra.Command, args []string) error {
-	records, err := call[[]admin.ZoneRecord](cmd, "dns.record.list", admin.ZoneName{Zone: args[0]})
-	if err != nil {
-		return err
-	}
-	var rows [][]string
-	for _, r := range records {
+	return queryList(cmd, "dns.record.list", admin.ZoneName{Zone: args[0]}, "NAME TTL TYPE SOURCE VALUE", func(r admin.ZoneRecord) []string {
 		from := "generated"
 		if r.ByHand {
 			from = "manual"
@@ -66,7 +56,6 @@ func runRecordList(cmd *cobra.Command, args []string) error {
 		if r.Absent != "" {
 			from += ", " + r.Absent
 		}
-		rows = append(rows, []string{r.Name, fmt.Sprint(r.TTL), r.Type, from, r.Value})
-	}
-	return show(cmd, records, "NAME TTL TYPE SOURCE VALUE", rows)
+		return []string{r.Name, fmt.Sprint(r.TTL), r.Type, from, r.Value}
+	})
 }

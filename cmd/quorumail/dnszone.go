@@ -2,8 +2,6 @@ package main
 
 import (
 	"fmt"
-	"io"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -119,15 +117,9 @@ func sayNotes(cmd *cobra.Command, notes []string) {
 
 func zoneListCommand() *cobra.Command {
 	return withJSON(&cobra.Command{Use: "list", Short: "List hosted zones", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
-		zones, err := call[[]admin.Zone](cmd, "dns.zone.list", admin.Empty{})
-		if err != nil {
-			return err
-		}
-		var rows [][]string
-		for _, z := range zones {
-			rows = append(rows, []string{z.Zone, fmt.Sprint(z.Serial), z.DNSSEC, fmt.Sprint(z.ByHand), fmt.Sprint(len(z.Secondaries)), strings.Join(z.NameServers, ", ")})
-		}
-		return show(cmd, zones, "ZONE SERIAL DNSSEC MANUAL SECONDARIES NAME-SERVERS", rows)
+		return queryList(cmd, "dns.zone.list", admin.Empty{}, "ZONE SERIAL DNSSEC MANUAL SECONDARIES NAME-SERVERS", func(z admin.Zone) []string {
+			return []string{z.Zone, fmt.Sprint(z.Serial), z.DNSSEC, fmt.Sprint(z.ByHand), fmt.Sprint(len(z.Secondaries)), strings.Join(z.NameServers, ", ")}
+		})
 	}})
 }
 
@@ -136,11 +128,7 @@ func zoneRemoveCommand() *cobra.Command {
 		if err := confirm(cmd, fmt.Sprintf("The nodes will stop serving %s, and its manual records and keys will be deleted", args[0])); err != nil {
 			return err
 		}
-		if _, err := call[admin.Empty](cmd, "dns.zone.remove", admin.ZoneName{Zone: args[0]}); err != nil {
-			return err
-		}
-		say(cmd, "%s: removed", args[0])
-		return nil
+		return change(cmd, "dns.zone.remove", admin.ZoneName{Zone: args[0]}, "%s: removed", args[0])
 	}})
 }
 
@@ -165,19 +153,17 @@ func runTransferKey(cmd *cobra.Command, args []string) (err error) {
 			return usageError{fmt.Errorf("no secret on standard input: provide it as one line")}
 		}
 	}
-	var key admin.TransferKey
 	switch {
 	case fresh || r.Secret != "":
-		key, err = call[admin.TransferKey](cmd, "dns.zone.set-transfer-key", r)
+		return queryFields(cmd, "dns.zone.set-transfer-key", r, transferKeyFacts)
 	case r.Name != "" || r.Algorithm != "":
 		return usageError{fmt.Errorf("--name and --algorithm require --new or --secret-stdin")}
-	default:
-		key, err = call[admin.TransferKey](cmd, "dns.zone.transfer-key", admin.ZoneName{Zone: r.Zone})
 	}
-	if err != nil {
-		return err
-	}
-	return showFields(cmd, key, [][]string{{"name", key.Name}, {"algorithm", key.Algorithm}, {"secret", key.Secret}})
+	return queryFields(cmd, "dns.zone.transfer-key", admin.ZoneName{Zone: r.Zone}, transferKeyFacts)
+}
+
+func transferKeyFacts(key admin.TransferKey) [][]string {
+	return [][]string{{"name", key.Name}, {"algorithm", key.Algorithm}, {"secret", key.Secret}}
 }
 
 func zoneExportCommand() *cobra.Command {
@@ -185,15 +171,9 @@ func zoneExportCommand() *cobra.Command {
 		r := admin.ZoneFileRequest{Zone: args[0]}
 		r.Signed, _ = cmd.Flags().GetBool("signed")
 		r.ByHand, _ = cmd.Flags().GetBool("manual")
-		file, err := call[admin.ZoneFile](cmd, "dns.zone.export", r)
-		if err != nil {
-			return err
-		}
-		if wantsJSON(cmd) {
-			return printJSON(cmd.OutOrStdout(), file)
-		}
-		_, err = io.WriteString(cmd.OutOrStdout(), file.Text)
-		return err
+		return query(cmd, "dns.zone.export", r, func(cmd *cobra.Command, file admin.ZoneFile) error {
+			return printText(cmd, file.Text)
+		})
 	}})
 	c.Flags().Bool("signed", false, "include DNSSEC keys and signatures")
 	c.Flags().Bool("manual", false, "export only the manual records")
@@ -211,7 +191,7 @@ cluster generates are skipped. The zone's serial is raised above the file's.`,
 			r := admin.ZoneImportRequest{Zone: args[0]}
 			r.Replace, _ = cmd.Flags().GetBool("replace")
 			r.DryRun, _ = cmd.Flags().GetBool("dry-run")
-			if r.Text, err = readZoneFile(cmd.InOrStdin(), args[1]); err != nil {
+			if r.Text, err = readZoneFile(cmd, args[1]); err != nil {
 				return fmt.Errorf("read the zone file: %w", err)
 			}
 			if r.DryRun {
@@ -227,16 +207,8 @@ cluster generates are skipped. The zone's serial is raised above the file's.`,
 // maxZoneFileBytes leaves room in the request for what JSON makes of quotes and tabs.
 const maxZoneFileBytes = 4 << 20
 
-func readZoneFile(in io.Reader, path string) (string, error) {
-	if path != "-" {
-		f, err := os.Open(path)
-		if err != nil {
-			return "", err
-		}
-		defer f.Close()
-		in = f
-	}
-	raw, err := io.ReadAll(io.LimitReader(in, maxZoneFileBytes+1))
+func readZoneFile(cmd *cobra.Command, path string) (string, error) {
+	raw, err := readInput(cmd, path, maxZoneFileBytes)
 	if err != nil {
 		return "", err
 	}

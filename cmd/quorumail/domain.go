@@ -35,18 +35,10 @@ func domainCommand() *cobra.Command {
 		}})
 	c.AddCommand(add, set, remove,
 		withJSON(&cobra.Command{Use: "list", Short: "List domains", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
-			list, err := call[[]admin.Domain](cmd, "domain.list", admin.Empty{})
-			if err != nil {
-				return err
-			}
-			return showDomains(cmd, list, list)
+			return queryList(cmd, "domain.list", admin.Empty{}, domainHeader, domainRow)
 		}}),
 		withJSON(&cobra.Command{Use: "show DOMAIN", Short: "Show a domain", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
-			d, err := call[admin.Domain](cmd, "domain.show", admin.DomainRequest{Name: args[0]})
-			if err != nil {
-				return err
-			}
-			return showDomains(cmd, d, []admin.Domain{d})
+			return queryRow(cmd, "domain.show", admin.DomainRequest{Name: args[0]}, domainHeader, domainRow)
 		}}))
 	return c
 }
@@ -54,30 +46,14 @@ func domainCommand() *cobra.Command {
 func changeDomain(method, done string) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		r := admin.DomainRequest{Name: args[0]}
-		if cmd.Flags().Changed("catch-all") {
-			s, _ := cmd.Flags().GetString("catch-all")
-			r.CatchAll = &s
-		}
-		if cmd.Flags().Changed("suspended") {
-			b, _ := cmd.Flags().GetBool("suspended")
-			r.Suspended = &b
-		}
-		if _, err := call[admin.Empty](cmd, method, r); err != nil {
-			return err
-		}
-		say(cmd, "%s: %s", args[0], done)
-		return nil
+		r.CatchAll = ifChanged(cmd, "catch-all", cmd.Flags().GetString)
+		r.Suspended = ifChanged(cmd, "suspended", cmd.Flags().GetBool)
+		return change(cmd, method, r, "%s: %s", args[0], done)
 	}
 }
 
-func showDomains(cmd *cobra.Command, v any, list []admin.Domain) error {
-	var rows [][]string
-	for _, d := range list {
-		state := "active"
-		if d.Suspended {
-			state = "suspended"
-		}
-		rows = append(rows, []string{d.Name, strconv.Itoa(d.Accounts), state, d.CatchAll})
-	}
-	return show(cmd, v, "DOMAIN ACCOUNTS STATE CATCH-ALL", rows)
+const domainHeader = "DOMAIN ACCOUNTS STATE CATCH-ALL"
+
+func domainRow(d admin.Domain) []string {
+	return []string{d.Name, strconv.Itoa(d.Accounts), activeOrSuspended(d.Suspended), d.CatchAll}
 }

@@ -49,11 +49,7 @@ func runForwardSet(cmd *cobra.Command, args []string) error {
 	for _, list := range args[1:] {
 		r.Addresses = append(r.Addresses, strings.Split(strings.Trim(list, ", "), ",")...)
 	}
-	f, err := call[admin.Forwarding](cmd, "forward.set", r)
-	if err != nil {
-		return err
-	}
-	return showForwarding(cmd, f)
+	return query(cmd, "forward.set", r, showForwarding)
 }
 
 func showForwarding(cmd *cobra.Command, f admin.Forwarding) error {
@@ -70,13 +66,5 @@ func forwardingRow(f admin.Forwarding) []string {
 }
 
 func runForwardList(cmd *cobra.Command, _ []string) error {
-	list, err := call[[]admin.Forwarding](cmd, "forward.list", admin.RulesQuery{})
-	if err != nil {
-		return err
-	}
-	var rows [][]string
-	for _, f := range list {
-		rows = append(rows, forwardingRow(f))
-	}
-	return show(cmd, list, "ACCOUNT TO COPY SCRIPTS", rows)
+	return queryList(cmd, "forward.list", admin.RulesQuery{}, "ACCOUNT TO COPY SCRIPTS", forwardingRow)
 }

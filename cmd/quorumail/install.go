@@ -71,20 +71,15 @@ func inviteCommand() *cobra.Command {
 	c := withJSON(&cobra.Command{Use: "invite", Short: "Create a join token for one new node", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 		minutes, _ := cmd.Flags().GetInt("minutes")
 		front, _ := cmd.Flags().GetBool("frontend")
-		res, err := call[admin.InviteResponse](cmd, "invite", admin.InviteRequest{ValidMinutes: minutes, FrontEnd: front})
-		if err != nil {
-			return err
-		}
-		if wantsJSON(cmd) {
-			return printJSON(cmd.OutOrStdout(), res)
-		}
-		// Scripts take all that it prints for the token. They are warned by "join".
-		if !front && screenColumns(cmd.ErrOrStderr()) > 0 {
-			s, _ := call[admin.Status](cmd, "status", admin.Empty{}) // the token is good without
-			printChecks(cmd.ErrOrStderr(), preflight.VotersDown(s.VotersDown()))
-		}
-		say(cmd, "%s", res.Token)
-		return nil
+		return query(cmd, "invite", admin.InviteRequest{ValidMinutes: minutes, FrontEnd: front}, func(cmd *cobra.Command, res admin.InviteResponse) error {
+			// Scripts take all that it prints for the token. They are warned by "join".
+			if !front && screenColumns(cmd.ErrOrStderr()) > 0 {
+				s, _ := call[admin.Status](cmd, "status", admin.Empty{}) // the token is good without
+				printChecks(cmd.ErrOrStderr(), preflight.VotersDown(s.VotersDown()))
+			}
+			say(cmd, "%s", res.Token)
+			return nil
+		})
 	}})
 	c.Flags().Int("minutes", 60, "lifetime of the token in minutes")
 	c.Flags().Bool("frontend", false, "create a token that admits only a front end, which stores no mail")

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -52,7 +51,7 @@ func listImportCommand(noun string, c *cobra.Command) *cobra.Command {
 	c.Flags().Bool("dry-run", false, "show what would change without changing anything")
 	c.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		r.Name = filepath.Base(args[0])
-		if r.File, err = readListFile(cmd, args[0]); err != nil {
+		if r.File, err = readInput(cmd, args[0], listfile.MaxBytes); err != nil { // The node rejects a larger file.
 			return err
 		}
 		report, err := importList(cmd, noun, r, passwordsPath(cmd, args[0]))
@@ -104,20 +103,6 @@ func onlyPreview(cmd *cobra.Command, preview listReport) bool {
 	yes, _ := cmd.Flags().GetBool("yes")
 	_, person := terminal(cmd)
 	return dry || !yes && (!person || wantsJSON(cmd) || !preview.hasWork())
-}
-
-// readListFile reads a byte more than a list may have, for the node to refuse.
-func readListFile(cmd *cobra.Command, path string) ([]byte, error) {
-	in := cmd.InOrStdin()
-	if path != "-" {
-		f, err := os.Open(path)
-		if err != nil {
-			return nil, err
-		}
-		defer f.Close()
-		in = f
-	}
-	return io.ReadAll(io.LimitReader(in, listfile.MaxBytes+1))
 }
 
 // passwordsPath is "" for a command without passwords.
@@ -190,8 +175,7 @@ func listExportCommand(noun, what string) *cobra.Command {
 			if wantsJSON(cmd) {
 				return printJSON(cmd.OutOrStdout(), list)
 			}
-			_, err = io.WriteString(cmd.OutOrStdout(), list.CSV)
-			return err
+			return printText(cmd, list.CSV)
 		}}
 	c.Flags().StringVar(&r.Domain, "domain", "", "export only this domain")
 	c.Flags().StringVar(&r.Separator, "separator", ",", "field separator: \",\", \"tab\" or \";\" (which Excel expects in some locales, such as Vietnamese)")

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/store"
 )
@@ -94,30 +92,4 @@ func explainMissing(path string, err error) error {
 		return fmt.Errorf("configuration file %s not found: give its path with --config, or set up a node with \"quorumail init ADDRESS\" or \"quorumail join TOKEN\"; to write one manually, start from: quorumail config show --defaults > node.toml", path)
 	}
 	return err
-}
-
-// client makes a client of the node that --admin-url or --config names.
-func client(cmd *cobra.Command) (*admin.Client, error) {
-	if url := remoteURL(cmd); url != "" {
-		return remoteClient(cmd, url)
-	}
-	c, err := loadConfig(cmd)
-	if err != nil {
-		return nil, err
-	}
-	address := cmp.Or(c.Listeners.Admin, c.Listeners.AdminSocket)
-	if address == "" {
-		return nil, errors.New("the node has no admin listener: set listeners.admin in its configuration")
-	}
-	return admin.NewClient(address, c.DataDir), nil
-}
-
-// call asks the node of --config one thing.
-func call[Res any](cmd *cobra.Command, method string, req any) (Res, error) {
-	var res Res
-	c, err := client(cmd)
-	if err != nil {
-		return res, err
-	}
-	return res, c.Call(cmd.Context(), method, req, &res)
 }

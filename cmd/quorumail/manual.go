@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -19,8 +18,7 @@ func manualCommand() *cobra.Command {
 		manualFlags(&b, root.PersistentFlags())
 		b.WriteString(".SH COMMANDS\n")
 		manualCommands(&b, root)
-		_, err := io.WriteString(cmd.OutOrStdout(), b.String()+manualFoot)
-		return err
+		return printText(cmd, b.String()+manualFoot)
 	}}
 }
 

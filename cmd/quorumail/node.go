@@ -65,11 +65,7 @@ func clusterCommand() *cobra.Command {
 	c := &cobra.Command{Use: "cluster", Short: "Manage the cluster's internal certificates and keys"}
 	c.AddCommand(certificatesCommand(), rotateCACommand())
 	c.AddCommand(&cobra.Command{Use: "rotate-keys", Short: "Rotate the gossip encryption key", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
-		if _, err := call[admin.Empty](cmd, "cluster.rotate-keys", admin.Empty{}); err != nil {
-			return err
-		}
-		fmt.Fprintln(cmd.OutOrStdout(), "all nodes use the new gossip key; the old key was deleted")
-		return nil
+		return change(cmd, "cluster.rotate-keys", admin.Empty{}, "all nodes use the new gossip key; the old key was deleted")
 	}})
 	return c
 }
@@ -106,13 +102,11 @@ func runNodeAddress(cmd *cobra.Command, args []string) error {
 	case len(args) == 2:
 		r.Address = &args[1]
 	}
-	a, err := call[admin.NodeAddress](cmd, "node.address", r)
-	if err != nil {
-		return err
-	}
-	answers := "yes"
-	if a.Unreachable != "" {
-		answers = "no (retrying): " + a.Unreachable
-	}
-	return showFields(cmd, a, [][]string{{"node", a.Name}, {"id", a.ID}, {"addresses", strings.Join(a.Addresses, ", ")}, {"reachable", answers}})
+	return queryFields(cmd, "node.address", r, func(a admin.NodeAddress) [][]string {
+		answers := "yes"
+		if a.Unreachable != "" {
+			answers = "no (retrying): " + a.Unreachable
+		}
+		return [][]string{{"node", a.Name}, {"id", a.ID}, {"addresses", strings.Join(a.Addresses, ", ")}, {"reachable", answers}}
+	})
 }

@@ -113,35 +113,22 @@ conditions: giving any condition replaces all of them.`,
 }
 
 func changeRule(cmd *cobra.Command, method, done string, r admin.RuleRequest) error {
-	rule, err := call[admin.Rule](cmd, method, r)
-	if err != nil {
-		return err
-	}
-	if wantsJSON(cmd) {
-		return printJSON(cmd.OutOrStdout(), rule)
-	}
-	say(cmd, "%s: %s", rule.ID, done)
-	return nil
+	return query(cmd, method, r, func(cmd *cobra.Command, rule admin.Rule) error {
+		say(cmd, "%s: %s", rule.ID, done)
+		return nil
+	})
 }
 
 // ruleRequest is what the flags say.
 func ruleRequest(cmd *cobra.Command) (r admin.RuleRequest, err error) {
 	f := cmd.Flags()
 	r.Who = who()
-	for name, to := range map[string]**string{"action": &r.Action, "direction": &r.Direction, "reply": &r.Reply, "note": &r.Note} {
-		if f.Changed(name) {
-			v, _ := f.GetString(name)
-			*to = &v
-		}
-	}
-	if f.Changed("position") {
-		v, _ := f.GetUint32("position")
-		r.Position = &v
-	}
-	if f.Changed("disabled") {
-		v, _ := f.GetBool("disabled")
-		r.Disabled = &v
-	}
+	r.Action = ifChanged(cmd, "action", f.GetString)
+	r.Direction = ifChanged(cmd, "direction", f.GetString)
+	r.Reply = ifChanged(cmd, "reply", f.GetString)
+	r.Note = ifChanged(cmd, "note", f.GetString)
+	r.Position = ifChanged(cmd, "position", f.GetUint32)
+	r.Disabled = ifChanged(cmd, "disabled", f.GetBool)
 	return r, ruleLook(cmd, &r)
 }
 
@@ -178,25 +165,13 @@ func policyRemoveCommand() *cobra.Command {
 		if err := confirm(cmd, fmt.Sprintf("Mail will no longer be filtered by rule %s", args[0])); err != nil {
 			return err
 		}
-		if _, err := call[admin.Empty](cmd, "policy.remove", admin.RuleRequest{ID: args[0], Who: who()}); err != nil {
-			return err
-		}
-		say(cmd, "%s: removed", args[0])
-		return nil
+		return change(cmd, "policy.remove", admin.RuleRequest{ID: args[0], Who: who()}, "%s: removed", args[0])
 	}})
 }
 
 func policyListCommand() *cobra.Command {
 	return withJSON(&cobra.Command{Use: "list", Short: "List rules in evaluation order", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
-		list, err := call[[]admin.Rule](cmd, "policy.list", admin.Empty{})
-		if err != nil {
-			return err
-		}
-		var rows [][]string
-		for _, r := range list {
-			rows = append(rows, ruleRow(r))
-		}
-		return show(cmd, list, "ID POSITION ACTION DIRECTION FIELD PATTERN CHANGED BY NOTE", rows)
+		return queryList(cmd, "policy.list", admin.Empty{}, "ID POSITION ACTION DIRECTION FIELD PATTERN CHANGED BY NOTE", ruleRow)
 	}})
 }
 

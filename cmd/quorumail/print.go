@@ -30,6 +30,14 @@ func show(cmd *cobra.Command, v any, header string, rows [][]string) error {
 	return printTable(cmd.OutOrStdout(), append([][]string{strings.Fields(header)}, rows...))
 }
 
+// rowsOf returns the table rows for a list.
+func rowsOf[Item any](list []Item, row func(Item) []string) (rows [][]string) {
+	for _, item := range list {
+		rows = append(rows, row(item))
+	}
+	return rows
+}
+
 // showFields is show for one thing: a line for each fact, "" for what need not be said.
 func showFields(cmd *cobra.Command, v any, facts [][]string) error {
 	if wantsJSON(cmd) {
@@ -42,6 +50,12 @@ func showFields(cmd *cobra.Command, v any, facts [][]string) error {
 		}
 	}
 	return printTable(cmd.OutOrStdout(), rows)
+}
+
+// printText writes text to standard output unchanged.
+func printText(cmd *cobra.Command, text string) error {
+	_, err := io.WriteString(cmd.OutOrStdout(), text)
+	return err
 }
 
 func printJSON(out io.Writer, v any) error {

@@ -139,13 +139,6 @@ func listQueue(cmd *cobra.Command, filter admin.QueueFilter, limit int) error {
 func queueShowCommand() *cobra.Command {
 	return withJSON(&cobra.Command{Use: "show QUEUE-ID", Short: "Show a queued message and its delivery history", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			s, err := call[admin.QueueShow](cmd, "queue.show", admin.QueueShowRequest{ID: args[0]})
-			if err != nil {
-				return err
-			}
-			if wantsJSON(cmd) {
-				return printJSON(cmd.OutOrStdout(), s)
-			}
-			return printQueueShow(cmd.OutOrStdout(), s, time.Now())
+			return query(cmd, "queue.show", admin.QueueShowRequest{ID: args[0]}, printQueueShow)
 		}})
 }

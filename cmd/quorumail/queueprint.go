@@ -9,6 +9,8 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/spf13/cobra"
+
 	"github.com/quorumail/quorumail/ops/admin"
 )
 
@@ -141,7 +143,8 @@ func plain(s string) string {
 	}, s)
 }
 
-func printQueueShow(out io.Writer, s admin.QueueShow, now time.Time) error {
+func printQueueShow(cmd *cobra.Command, s admin.QueueShow) error {
+	out, now := cmd.OutOrStdout(), time.Now()
 	for _, m := range s.Messages {
 		if err := printTable(out, messageFacts(m, now)); err != nil {
 			return err
@@ -155,7 +158,7 @@ func printQueueShow(out io.Writer, s admin.QueueShow, now time.Time) error {
 	if s.Trace == nil {
 		return nil
 	}
-	return printTraces(out, []admin.Trace{*s.Trace})
+	return printTraces(cmd, []admin.Trace{*s.Trace})
 }
 
 // messageFacts are the rows that describe a message and each of its entries.

@@ -23,27 +23,20 @@ Reports are read from mail to the addresses in reports.addresses or, by default,
 to each domain's postmaster. Your DNS records must request the reports.`,
 		Example: "  quorumail reports\n  quorumail reports --domain example.org --days 7 --json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			all, err := call[admin.Reports](cmd, "reports", r)
-			if err != nil {
-				return err
-			}
-			if wantsJSON(cmd) {
-				return printJSON(cmd.OutOrStdout(), all)
-			}
-			if all.Warning != "" {
-				fmt.Fprintln(cmd.ErrOrStderr(), "warning:", all.Warning)
-			}
-			return printReports(cmd.OutOrStdout(), all)
+			return query(cmd, "reports", r, func(cmd *cobra.Command, all admin.Reports) error {
+				if all.Warning != "" {
+					fmt.Fprintln(cmd.ErrOrStderr(), "warning:", all.Warning)
+				}
+				return printReports(cmd.OutOrStdout(), all)
+			})
 		}})
 	c.Flags().StringVar(&r.Domain, "domain", "", "only this domain and its subdomains")
 	c.Flags().IntVar(&r.Days, "days", 30, "number of days to include")
 	c.AddCommand(withJSON(&cobra.Command{Use: "send", Short: "Send today's outgoing DMARC and TLS reports now", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			sent, err := call[admin.ReportsSent](cmd, "reports.send", admin.Empty{})
-			if err != nil {
-				return err
-			}
-			return showFields(cmd, sent, [][]string{{"reports queued", fmt.Sprint(sent.Queued)}})
+			return queryFields(cmd, "reports.send", admin.Empty{}, func(sent admin.ReportsSent) [][]string {
+				return [][]string{{"reports queued", fmt.Sprint(sent.Queued)}}
+			})
 		}}))
 	return c
 }

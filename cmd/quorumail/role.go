@@ -18,11 +18,7 @@ and manage the whole site or specific domains.`,
   quorumail role remove binh@example.org`}
 	c.AddCommand(roleSetCommand(),
 		withJSON(&cobra.Command{Use: "list", Short: "List administrators", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
-			roles, err := call[[]admin.Role](cmd, "role.list", admin.Empty{})
-			if err != nil {
-				return err
-			}
-			return showRoles(cmd, roles, roles...)
+			return queryList(cmd, "role.list", admin.Empty{}, roleHeader, roleRow)
 		}}),
 		withJSON(&cobra.Command{Use: "remove ADDRESS", Short: "Remove an account's role and revoke the API tokens that it created", Args: cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
@@ -30,7 +26,7 @@ and manage the whole site or specific domains.`,
 				if _, err := call[admin.Empty](cmd, "role.remove", r); err != nil {
 					return err
 				}
-				return showRoles(cmd, r, r)
+				return show(cmd, r, roleHeader, [][]string{roleRow(r)})
 			}}))
 	return c
 }
@@ -42,33 +38,25 @@ func roleSetCommand() *cobra.Command {
 			if r.Address = args[0]; r.Site == (len(r.Domains) > 0) {
 				return usageError{errors.New("give the scope of the role: either --all or --domain")}
 			}
-			role, err := call[admin.Role](cmd, "role.set", r)
-			if err != nil {
-				return err
-			}
-			return showRoles(cmd, role, role)
+			return queryRow(cmd, "role.set", r, roleHeader, roleRow)
 		}})
 	c.Flags().BoolVar(&r.Site, "all", false, "make the account an administrator of all domains and the cluster")
 	c.Flags().StringSliceVar(&r.Domains, "domain", nil, "make the account an administrator of this domain; can be repeated")
 	return c
 }
 
-func showRoles(cmd *cobra.Command, answer any, roles ...admin.Role) error {
-	var rows [][]string
-	for _, r := range roles {
-		rows = append(rows, []string{r.Address, scopeText(admin.Scope{Site: r.Site, Domains: r.Domains})})
-	}
-	return show(cmd, answer, "ADDRESS SCOPE", rows)
+const roleHeader = "ADDRESS SCOPE"
+
+func roleRow(r admin.Role) []string {
+	return []string{r.Address, scopeText(admin.Scope{Site: r.Site, Domains: r.Domains})}
 }
 
 func whoamiCommand() *cobra.Command {
 	return withJSON(&cobra.Command{Use: "whoami", Short: "Show your identity and permissions", Args: cobra.NoArgs, Example: "  quorumail whoami --json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			id, err := call[admin.Identity](cmd, "whoami", admin.Empty{})
-			if err != nil {
-				return err
-			}
-			return show(cmd, id, "NAME VIA SCOPE", [][]string{{id.Name, id.Via, scopeText(id.Scope)}})
+			return queryRow(cmd, "whoami", admin.Empty{}, "NAME VIA SCOPE", func(id admin.Identity) []string {
+				return []string{id.Name, id.Via, scopeText(id.Scope)}
+			})
 		}})
 }
 

@@ -14,11 +14,7 @@ import (
 func certificatesCommand() *cobra.Command {
 	return withJSON(&cobra.Command{Use: "certificates", Short: "Show the cluster's CA and when each node renews its certificate", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := call[admin.Certificates](cmd, "cluster.certificates", admin.Empty{})
-			if err != nil {
-				return err
-			}
-			return showCertificates(cmd, c)
+			return query(cmd, "cluster.certificates", admin.Empty{}, showCertificates)
 		}})
 }
 

@@ -59,11 +59,7 @@ func runRouteSet(cmd *cobra.Command, args []string) error {
 			return err
 		}
 	}
-	if _, err := call[admin.Empty](cmd, "route.set", r); err != nil {
-		return err
-	}
-	say(cmd, "%s: route saved", args[0])
-	return nil
+	return change(cmd, "route.set", r, "%s: route saved", args[0])
 }
 
 // routeKind is the one of the flags that says where the mail goes.
@@ -89,28 +85,18 @@ func routeRemoveCommand() *cobra.Command {
 		if err := confirm(cmd, fmt.Sprintf("Mail for %s will follow a broader route or its MX records", args[0])); err != nil {
 			return err
 		}
-		if _, err := call[admin.Empty](cmd, "route.remove", admin.RouteRequest{Domain: args[0], Who: who()}); err != nil {
-			return err
-		}
-		say(cmd, "%s: removed", args[0])
-		return nil
+		return change(cmd, "route.remove", admin.RouteRequest{Domain: args[0], Who: who()}, "%s: removed", args[0])
 	}})
 }
 
 func routeListCommand() *cobra.Command {
 	return withJSON(&cobra.Command{Use: "list", Short: "List routes", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
-		list, err := call[[]admin.Route](cmd, "route.list", admin.Empty{})
-		if err != nil {
-			return err
-		}
-		var rows [][]string
-		for _, r := range list {
+		return queryList(cmd, "route.list", admin.Empty{}, "DOMAIN KIND TLS HOSTS LOGIN CHANGED TEXT", func(r admin.Route) []string {
 			login := r.User
 			if r.Password {
 				login += " (with a password)"
 			}
-			rows = append(rows, []string{r.Domain, r.Kind, r.TLS, r.Hosts, login, day(r.Changed), r.Text})
-		}
-		return show(cmd, list, "DOMAIN KIND TLS HOSTS LOGIN CHANGED TEXT", rows)
+			return []string{r.Domain, r.Kind, r.TLS, r.Hosts, login, day(r.Changed), r.Text}
+		})
 	}})
 }

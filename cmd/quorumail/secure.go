@@ -27,13 +27,10 @@ suspension.`,
 }
 
 func secureAccount(cmd *cobra.Command, args []string) error {
-	s, err := call[admin.Secured](cmd, "account.secure", admin.SecureRequest{Address: args[0]})
-	if err != nil {
-		return err
-	}
-	if wantsJSON(cmd) {
-		return printJSON(cmd.OutOrStdout(), s)
-	}
+	return query(cmd, "account.secure", admin.SecureRequest{Address: args[0]}, printSecured)
+}
+
+func printSecured(cmd *cobra.Command, s admin.Secured) error {
 	if len(s.Ended) == 0 {
 		say(cmd, "%s: there was no access to revoke.", s.Address)
 	} else {

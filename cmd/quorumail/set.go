@@ -39,16 +39,11 @@ func runSet(cmd *cobra.Command, args []string) error {
 			r.Value = args[1]
 			r.Force, _ = cmd.Flags().GetBool("force")
 		}
-		s, err := call[admin.Setting](cmd, "set", r)
-		if err != nil {
-			return err
-		}
-		if wantsJSON(cmd) {
-			return printJSON(cmd.OutOrStdout(), s)
-		}
-		s = inStandardSpelling(s)
-		say(cmd, "%s = %s", s.Name, shown(s.Value))
-		return nil
+		return query(cmd, "set", r, func(cmd *cobra.Command, s admin.Setting) error {
+			s = inStandardSpelling(s)
+			say(cmd, "%s = %s", s.Name, shown(s.Value))
+			return nil
+		})
 	}
 	r := admin.SettingRequest{}
 	if len(args) == 1 {

@@ -34,7 +34,7 @@ RIGHTS is a string of RFC 4314 letters, or one of:
 	add := &cobra.Command{Use: "add MAILBOX WHO RIGHTS", Short: "Grant rights on a folder, replacing the grantee's current rights", Args: cobra.ExactArgs(3),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			deny, _ := cmd.Flags().GetBool("deny")
-			return callShare(cmd, "share.add", admin.ShareRequest{Mailbox: args[0], Who: args[1], Rights: args[2], Deny: deny}, "shared with "+args[1])
+			return change(cmd, "share.add", admin.ShareRequest{Mailbox: args[0], Who: args[1], Rights: args[2], Deny: deny}, "%s: shared with %s", args[0], args[1])
 		}}
 	add.Flags().Bool("deny", false, "deny these rights instead, even if a group or \"anyone\" has them")
 	list := withJSON(&cobra.Command{Use: "list [ADDRESS]", Short: "List the shared folders of all accounts, or of one", Args: cobra.MaximumNArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
@@ -42,23 +42,17 @@ RIGHTS is a string of RFC 4314 letters, or one of:
 		if len(args) > 0 {
 			r.Mailbox = args[0]
 		}
-		shares, err := call[[]admin.Share](cmd, "share.list", r)
-		if err != nil {
-			return err
-		}
-		var rows [][]string
-		for _, s := range shares {
+		return queryList(cmd, "share.list", r, "MAILBOX WHO RIGHTS DENIED SHARED-AS", func(s admin.Share) []string {
 			name := ""
 			if s.SharedName != "" {
 				name = "Shared/" + s.SharedName
 			}
-			rows = append(rows, []string{s.Mailbox, s.Who, s.Rights, s.Denied, name})
-		}
-		return show(cmd, shares, "MAILBOX WHO RIGHTS DENIED SHARED-AS", rows)
+			return []string{s.Mailbox, s.Who, s.Rights, s.Denied, name}
+		})
 	}})
 	c.AddCommand(add, list,
 		&cobra.Command{Use: "remove MAILBOX WHO", Short: "Revoke a grantee's rights on a folder", Args: cobra.ExactArgs(2), RunE: func(cmd *cobra.Command, args []string) error {
-			return callShare(cmd, "share.remove", admin.ShareRequest{Mailbox: args[0], Who: args[1]}, "no longer shared with "+args[1])
+			return change(cmd, "share.remove", admin.ShareRequest{Mailbox: args[0], Who: args[1]}, "%s: no longer shared with %s", args[0], args[1])
 		}},
 		&cobra.Command{Use: "name ADDRESS [NAME]", Short: "Turn an account into a shared mailbox, shown as \"Shared/NAME\"", Args: cobra.RangeArgs(1, 2),
 			Long: `Turn an account into a shared mailbox. Users with rights on it see its folders
@@ -71,15 +65,7 @@ the shared mailbox becomes a personal account again.`,
 				if len(args) > 1 {
 					r.Name, done = args[1], fmt.Sprintf("shown as Shared/%s to users with rights on it", args[1])
 				}
-				return callShare(cmd, "share.name", r, done)
+				return change(cmd, "share.name", r, "%s: %s", args[0], done)
 			}})
 	return c
-}
-
-func callShare(cmd *cobra.Command, method string, r admin.ShareRequest, done string) error {
-	if _, err := call[admin.Empty](cmd, method, r); err != nil {
-		return err
-	}
-	say(cmd, "%s: %s", r.Mailbox, done)
-	return nil
 }

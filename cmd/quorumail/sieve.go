@@ -2,8 +2,6 @@ package main
 
 import (
 	"fmt"
-	"io"
-	"os"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -53,15 +51,9 @@ func sieveRequest(args []string) admin.SieveRequest {
 }
 
 func runSieveList(cmd *cobra.Command, args []string) error {
-	list, err := call[[]admin.SieveScript](cmd, "sieve.list", sieveRequest(args))
-	if err != nil {
-		return err
-	}
-	var rows [][]string
-	for _, s := range list {
-		rows = append(rows, []string{s.Name, yesOrNo(s.Active), yesOrNo(s.Forwards), strconv.Itoa(s.SizeBytes)})
-	}
-	return show(cmd, list, "NAME ACTIVE FORWARDS BYTES", rows)
+	return queryList(cmd, "sieve.list", sieveRequest(args), "NAME ACTIVE FORWARDS BYTES", func(s admin.SieveScript) []string {
+		return []string{s.Name, yesOrNo(s.Active), yesOrNo(s.Forwards), strconv.Itoa(s.SizeBytes)}
+	})
 }
 
 func yesOrNo(b bool) string {
@@ -72,15 +64,9 @@ func yesOrNo(b bool) string {
 }
 
 func runSieveGet(cmd *cobra.Command, args []string) error {
-	s, err := call[admin.SieveScript](cmd, "sieve.get", sieveRequest(args))
-	if err != nil {
-		return err
-	}
-	if wantsJSON(cmd) {
-		return printJSON(cmd.OutOrStdout(), s)
-	}
-	_, err = io.WriteString(cmd.OutOrStdout(), s.Text)
-	return err
+	return query(cmd, "sieve.get", sieveRequest(args), func(cmd *cobra.Command, s admin.SieveScript) error {
+		return printText(cmd, s.Text)
+	})
 }
 
 func runSievePut(cmd *cobra.Command, args []string) (err error) {
@@ -151,16 +137,7 @@ const maxSavedTextBytes = 4 * scripts.MaxScriptBytes
 
 // readSavedText reads a file, or standard input for "-", as any editor saved it. An empty one is refused: most likely what was to write it has failed.
 func readSavedText(cmd *cobra.Command, file string) ([]byte, error) {
-	in := cmd.InOrStdin()
-	if file != "-" {
-		f, err := os.Open(file)
-		if err != nil {
-			return nil, err
-		}
-		defer f.Close()
-		in = f
-	}
-	raw, err := io.ReadAll(io.LimitReader(in, maxSavedTextBytes+1))
+	raw, err := readInput(cmd, file, maxSavedTextBytes)
 	if err != nil {
 		return nil, err
 	}

@@ -47,10 +47,10 @@ encrypted and never shown.`,
 }
 
 func runSpamStatus(cmd *cobra.Command, _ []string) error {
-	s, err := call[admin.SpamStatus](cmd, "spam.status", admin.Empty{})
-	if err != nil {
-		return err
-	}
+	return queryFields(cmd, "spam.status", admin.Empty{}, spamStatusFacts)
+}
+
+func spamStatusFacts(s admin.SpamStatus) [][]string {
 	counts := func(n admin.SpamExamples) string { return fmt.Sprintf("%d spam, %d ham", n.Spam, n.Ham) }
 	language := func(n admin.SpamExamples) string {
 		if min(n.Spam, n.Ham) < s.Needed {
@@ -62,7 +62,7 @@ func runSpamStatus(cmd *cobra.Command, _ []string) error {
 	for _, account := range slices.Sorted(maps.Keys(s.ByAccount)) {
 		facts = append(facts, []string{"from " + account, counts(s.ByAccount[account])})
 	}
-	return showFields(cmd, s, facts)
+	return facts
 }
 
 func runSpamScore(cmd *cobra.Command, args []string) error {
@@ -70,10 +70,10 @@ func runSpamScore(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	s, err := call[admin.SpamScore](cmd, "spam.score", admin.SpamScoreRequest{Message: message})
-	if err != nil {
-		return err
-	}
+	return queryFields(cmd, "spam.score", admin.SpamScoreRequest{Message: message}, spamScoreFacts)
+}
+
+func spamScoreFacts(s admin.SpamScore) [][]string {
 	verdict, opinion := "not spam", "no result"
 	if s.Junk {
 		verdict = "spam"
@@ -85,7 +85,7 @@ func runSpamScore(cmd *cobra.Command, args []string) error {
 	for _, sign := range s.Signs {
 		facts = append(facts, []string{sign.Name, fmt.Sprintf("%+.1f", sign.Points)})
 	}
-	return showFields(cmd, s, facts)
+	return facts
 }
 
 // savedBeginning is a saved message, cut off after maxBytes.
@@ -139,8 +139,5 @@ func runRspamdPassword(cmd *cobra.Command, _ []string) (err error) {
 		}
 		done = "set"
 	}
-	if _, err = call[admin.Empty](cmd, "spam.rspamd-password", r); err == nil {
-		say(cmd, "rspamd controller password %s", done)
-	}
-	return err
+	return change(cmd, "spam.rspamd-password", r, "rspamd controller password %s", done)
 }

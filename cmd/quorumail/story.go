@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
@@ -30,14 +29,7 @@ Traces are kept for the number of days set in trace.keep_days.`,
 			if r.Limit < 1 || r.Limit > admin.MaxTraces || r.Last < 0 {
 				return usageError{fmt.Errorf("--limit must be between 1 and %d, and --last must not be negative", admin.MaxTraces)}
 			}
-			list, err := call[[]admin.Trace](cmd, "trace", r)
-			if err != nil {
-				return err
-			}
-			if wantsJSON(cmd) {
-				return printJSON(cmd.OutOrStdout(), list)
-			}
-			return printTraces(cmd.OutOrStdout(), list)
+			return query(cmd, "trace", r, printTraces)
 		}})
 	c.Flags().Int("limit", admin.DefaultTraces, "for an address: number of recent messages to show")
 	c.Flags().Int("last", 0, "number of recent events to show per message; 0 for all")
@@ -48,7 +40,8 @@ Traces are kept for the number of days set in trace.keep_days.`,
 const storyTime = "2006-01-02 15:04:05.000"
 
 // printTraces tells stories to people.
-func printTraces(out io.Writer, list []admin.Trace) error {
+func printTraces(cmd *cobra.Command, list []admin.Trace) error {
+	out := cmd.OutOrStdout()
 	for i, t := range list {
 		gap := ""
 		if i > 0 {

@@ -19,11 +19,9 @@ func tokenCommand() *cobra.Command {
 	c.AddCommand(tokenAddCommand(), withJSON(&cobra.Command{Use: "list", Short: "List API tokens", Args: cobra.NoArgs, RunE: runTokenList}),
 		withJSON(&cobra.Command{Use: "revoke NAME|ID", Short: "Revoke an API token immediately on all nodes", Args: cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
-				t, err := call[admin.Token](cmd, "token.revoke", admin.RevokeRequest{Name: args[0]})
-				if err != nil {
-					return err
-				}
-				return showFields(cmd, t, [][]string{{"revoked", t.Name}})
+				return queryFields(cmd, "token.revoke", admin.RevokeRequest{Name: args[0]}, func(t admin.Token) [][]string {
+					return [][]string{{"revoked", t.Name}}
+				})
 			}}))
 	return c
 }
@@ -41,16 +39,11 @@ func tokenAddCommand() *cobra.Command {
 			if r.ValidSeconds, err = validSeconds(expires); err != nil {
 				return err
 			}
-			t, err := call[admin.Token](cmd, "token.add", r)
-			if err != nil {
+			return query(cmd, "token.add", r, func(cmd *cobra.Command, t admin.Token) error {
+				fmt.Fprintf(cmd.ErrOrStderr(), "Save this token now: it will not be shown again. Scope: %s. Expires: %s.\n", scopeText(t.Scope), tokenExpiry(t))
+				_, err = fmt.Fprintln(cmd.OutOrStdout(), t.Secret)
 				return err
-			}
-			if wantsJSON(cmd) {
-				return printJSON(cmd.OutOrStdout(), t)
-			}
-			fmt.Fprintf(cmd.ErrOrStderr(), "Save this token now: it will not be shown again. Scope: %s. Expires: %s.\n", scopeText(t.Scope), tokenExpiry(t))
-			_, err = fmt.Fprintln(cmd.OutOrStdout(), t.Secret)
-			return err
+			})
 		}})
 	c.Flags().BoolVar(&r.ReadOnly, "read-only", false, "do not allow changes or mail export")
 	c.Flags().StringSliceVar(&r.Domains, "domain", nil, "limit the token to this domain; can be repeated")
@@ -78,15 +71,9 @@ func tokenExpiry(t admin.Token) string {
 }
 
 func runTokenList(cmd *cobra.Command, _ []string) error {
-	tokens, err := call[[]admin.Token](cmd, "token.list", admin.Empty{})
-	if err != nil {
-		return err
-	}
-	var rows [][]string
-	for _, t := range tokens {
-		rows = append(rows, []string{t.ID, t.Name, scopeText(t.Scope), t.Maker, tokenExpiry(t), t.Trouble})
-	}
-	return show(cmd, tokens, "ID NAME SCOPE CREATED-BY EXPIRES PROBLEM", rows)
+	return queryList(cmd, "token.list", admin.Empty{}, "ID NAME SCOPE CREATED-BY EXPIRES PROBLEM", func(t admin.Token) []string {
+		return []string{t.ID, t.Name, scopeText(t.Scope), t.Maker, tokenExpiry(t), t.Trouble}
+	})
 }
 
 func openAPICommand() *cobra.Command {

@@ -33,11 +33,7 @@ The command fails unless every node is reachable and runs the new version. No
 node restarts, and clients are not affected.`,
 		Example: "  quorumail upgrade finish",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			u, err := call[admin.Upgrade](cmd, "upgrade.finish", admin.Empty{})
-			if err != nil {
-				return err
-			}
-			return printUpgrade(cmd, u)
+			return query(cmd, "upgrade.finish", admin.Empty{}, printUpgrade)
 		}}))
 	return c
 }

@@ -128,11 +128,7 @@ func vacationWords(cmd *cobra.Command) (text, html *string, err error) {
 
 func setVacation(cmd *cobra.Command, r admin.VacationRequest) error {
 	r.Who = who()
-	v, err := call[admin.Vacation](cmd, "vacation.set", r)
-	if err != nil {
-		return err
-	}
-	return showVacation(cmd, v)
+	return query(cmd, "vacation.set", r, showVacation)
 }
 
 func showVacation(cmd *cobra.Command, v admin.Vacation) error {
@@ -176,9 +172,6 @@ func runVacationList(cmd *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
-	var rows [][]string
-	for _, v := range list {
-		rows = append(rows, vacationRow(v, time.Now().In(zone)))
-	}
+	rows := rowsOf(list, func(v admin.Vacation) []string { return vacationRow(v, time.Now().In(zone)) })
 	return show(cmd, list, "ACCOUNT AUTO-REPLY BEGINS ENDS SUBJECT", rows)
 }
