@@ -188,8 +188,8 @@ func showAccountCommand() *cobra.Command {
 
 func accountFacts(a admin.Account) [][]string {
 	facts := [][]string{{"address", a.Address}, {"name", a.Name}, {"state", activeOrSuspended(a.Suspended)}, {"source", accountSource(a)},
-		{"bytes", humanSize(a.UsedBytes) + " of " + limitOf(a.LimitBytes, humanSize) + whose(a.QuotaBytes)},
-		{"messages", strconv.FormatInt(a.Messages, 10) + " of " + limitOf(a.LimitMessages, decimal) + whose(a.QuotaMessages)}}
+		{"bytes", usageOf(a.UsedBytes, a.LimitBytes, humanSize) + whose(a.QuotaBytes)},
+		{"messages", usageOf(a.Messages, a.LimitMessages, decimal) + whose(a.QuotaMessages)}}
 	if len(a.MaySendAs) > 0 {
 		facts = append(facts, []string{"may send as", strings.Join(a.MaySendAs, ", ")})
 	}
@@ -216,6 +216,13 @@ func limitOf(n int64, format func(int64) string) string {
 		return "no limit"
 	}
 	return format(n)
+}
+
+func usageOf(used, limit int64, format func(int64) string) string {
+	if limit == 0 {
+		return format(used) + ", no limit"
+	}
+	return format(used) + " of " + format(limit)
 }
 
 // whose says where a limit comes from.

@@ -30,7 +30,7 @@ func TestAdministrationOnRealNodes(t *testing.T) {
 		if err := loginOver("imap", c.Nodes[1], devAccount(an.Address, "wrong")); err == nil {
 			t.Error("a wrong password was taken")
 		}
-		if out := first.good("", "account", "show", an.Address); !strings.Contains(out, " at n2: wrong password\n") {
+		if out := first.good("", "account", "show", an.Address); !strings.Contains(out, " on n2: wrong password\n") {
 			t.Errorf("the first node does not tell what the second one refused:\n%s", out)
 		}
 	})

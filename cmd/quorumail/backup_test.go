@@ -122,8 +122,8 @@ func (s *backedUp) refusals(t *testing.T) {
 	q.ends(1, "backup target", "backup", "now")
 	q.ends(1, "is not empty", "backup", with("state-taxes.txt", ""))
 	q.ends(1, "is not empty", "backup", "target", with("taxes.txt", ""))
-	q.ends(1, "another version", "backup", with("manifest.json", `{"format":9}`))
-	q.ends(1, "another version", "backup", "target", with("repository.json", `{"format":9}`))
+	q.ends(1, "a different version", "backup", with("manifest.json", `{"format":9}`))
+	q.ends(1, "a different version", "backup", "target", with("repository.json", `{"format":9}`))
 	q.ends(1, "rejected the access key", "backup", "target", s.bucket.url, "--access-key", "mistyped")
 	q.ends(1, "no bucket", "backup", "target", strings.Replace(s.bucket.url, "backups", "others", 1), "--access-key", "ours")
 	q.ends(1, "requires --access-key", "backup", "target", s.bucket.url)
@@ -182,7 +182,7 @@ func (s *backedUp) damage(t *testing.T) {
 	q := s.line(t, 2)
 	q.ends(0, "", "set", "backup.keep", "1")
 	q.ends(0, "expired", "backup", "prune", "--dry-run")
-	q.ends(0, "removed: 1,", "backup", "prune")
+	q.ends(0, "Backups removed: 1.", "backup", "prune")
 	writeConf(t, biggest(t, s.dir+"/packs/*"), "rot")
 	q.ends(1, "is damaged", "backup", "verify")
 	q.ends(0, "DAMAGED", "backup", "list")
@@ -192,7 +192,7 @@ func (s *backedUp) damage(t *testing.T) {
 		return strings.Contains(out, "backup.failed")
 	}
 	await(t, "the finding", found)
-	q.ends(0, "removed: 1,", "backup", "now")
+	q.ends(0, "Backups removed: 1.", "backup", "now")
 	await(t, "the finding's end", func() bool { return !found() })
 }
 
@@ -210,7 +210,7 @@ func (s *backedUp) encryptedBucket(t *testing.T) {
 	q.ends(1, "is full", "backup", "now")
 	s.bucket.full.Store(false)
 	q.job("backup", "now")
-	q.ends(0, "removed: 1,", "backup", "now")
+	q.ends(0, "Backups removed: 1.", "backup", "now")
 	s.restart(leader)
 }
 
@@ -222,7 +222,7 @@ func (s *backedUp) noClusterLeft(t *testing.T) {
 	}
 	q := s.line(t, 0)
 	q.ends(1, "are encrypted: give their key", "restore", s.bucket.url, "--access-key", "ours")
-	q.ends(1, "another key", "restore", s.bucket.url, "--access-key", "ours", "--age-key", wrong)
+	q.ends(1, "a different key", "restore", s.bucket.url, "--access-key", "ours", "--age-key", wrong)
 	for _, from := range [][]string{{s.dir}, {s.bucket.url, "--access-key", "ours", "--age-key", s.key}} {
 		n := &rigNode{rig: &rig{t: t, bin: s.Bin, logStore: "wal"}, name: "r1", ip: loopback(t), dir: t.TempDir()}
 		n.writeConfig()

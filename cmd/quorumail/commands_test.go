@@ -92,7 +92,7 @@ func (c commandLine) domains(t *testing.T) {
 	}
 	c.bad(exitUsage, "--yes", "", "domain", "remove", "müller.example")
 	c.good("", "domain", "remove", "müller.example", "--yes")
-	c.bad(exitFailed, "not found", "", "domain", "show", "müller.example")
+	c.bad(exitFailed, "does not exist", "", "domain", "show", "müller.example")
 	c.bad(exitFailed, "remove an@example.test", "", "domain", "remove", "example.test", "-y")
 }
 
@@ -119,7 +119,7 @@ func (c commandLine) accounts(d *devCluster) {
 	if got.Name != "Lê Thị Chi 東京" || got.QuotaBytes != 5<<30 || got.LimitBytes != 5<<30 || got.Suspended {
 		t.Errorf("account %+v", got)
 	}
-	if out := c.good("", "account", "show", "chi@example.test"); !strings.Contains(out, "bytes:     0 B of 5 GiB (set for this account)\n") || !strings.Contains(out, "messages:  0 of no limit (cluster default)\n") {
+	if out := c.good("", "account", "show", "chi@example.test"); !strings.Contains(out, "bytes:     0 B of 5 GiB (set for this account)\n") || !strings.Contains(out, "messages:  0, no limit (cluster default)\n") {
 		t.Errorf("show:\n%s", out)
 	}
 	c.good("", "account", "set", "chi@example.test", "--suspended", "--quota", "none", "--quota-messages", "1000")
@@ -134,7 +134,7 @@ func (c commandLine) accounts(d *devCluster) {
 		t.Error("a suspended account was let in")
 	}
 	for _, reason := range []string{"the account is suspended\n", "wrong password\n"} {
-		if out := c.good("", "account", "show", "chi@example.test"); !strings.Contains(out, " imap from 127.0.0.1 at n1: "+reason) {
+		if out := c.good("", "account", "show", "chi@example.test"); !strings.Contains(out, " imap from 127.0.0.1 on n1: "+reason) {
 			t.Errorf("the reason of a refused login is not told:\n%s", out)
 		}
 	}
@@ -154,8 +154,8 @@ func (c commandLine) accounts(d *devCluster) {
 	}
 	c.bad(exitUsage, "and its 1 messages", "", "account", "remove", "chi@example.test")
 	c.good("", "account", "remove", "chi@example.test", "--yes")
-	c.bad(exitFailed, "not found", "", "account", "show", "chi@example.test")
-	c.bad(exitFailed, "not found", "", "account", "remove", "chi@example.test", "--yes")
+	c.bad(exitFailed, "does not exist", "", "account", "show", "chi@example.test")
+	c.bad(exitFailed, "does not exist", "", "account", "remove", "chi@example.test", "--yes")
 }
 
 func (c commandLine) appPasswords(d *devCluster) {
@@ -174,7 +174,7 @@ func (c commandLine) appPasswords(d *devCluster) {
 	if len(list) != 1 || list[0].ID != p.ID || list[0].Password != "" {
 		t.Errorf("list %+v", list)
 	}
-	c.bad(exitFailed, "not found", "", "account", "app-password", "remove", "an@example.test", "nothing", "--yes")
+	c.bad(exitFailed, "does not exist", "", "account", "app-password", "remove", "an@example.test", "nothing", "--yes")
 	c.good("", "account", "app-password", "remove", "an@example.test", p.ID, "--yes")
 	if err := loginOver("imap", d.Nodes[0], devAccount("an@example.test", p.Password)); err == nil {
 		t.Error("a removed app password was taken")
@@ -200,7 +200,7 @@ func (c commandLine) aliases() {
 	if out := c.good("", "group", "list", "--json"); len(as[[]admin.Alias](t, out)) != 1 {
 		t.Errorf("groups %s", out)
 	}
-	c.bad(exitFailed, "not found", "", "alias", "remove", "team@example.test", "--yes")
+	c.bad(exitFailed, "does not exist", "", "alias", "remove", "team@example.test", "--yes")
 	c.bad(exitUsage, "nothing to change", "", "group", "set", "team@example.test")
 	c.good("", "group", "remove", "team@example.test", "--yes")
 	c.good("", "alias", "remove", "info@example.test", "--yes")
@@ -245,7 +245,7 @@ func (c commandLine) settings() {
 		t.Errorf("JSON of a setting with an alias: %+v", got)
 	}
 	c.good("", "set", "delivery.plus_separator", "--reset")
-	hasAll(t, c.good("", "set", "checks.absence"), " filtering.on_failure\n", " defer\n")
+	hasAll(t, c.good("", "set", "checks.absence"), " filtering.on_failure\n", " defer, rspamd=fail-open")
 	if out := c.good("", "set"); !strings.HasPrefix(out, "NAME ") || !strings.Contains(out, "\naccount.quota_bytes ") {
 		t.Errorf("table:\n%s", out)
 	}

@@ -47,11 +47,11 @@ func TestAccountsFromADirectory(t *testing.T) {
 	line.good("", "set", "auth.remember_logins", "0s")
 	add := []string{"directory", "add", slapdtest.Domain, "--url", server.URL, "--ca", server.CAFile, "--base-dn", slapdtest.BaseDN, "--bind-dn", slapdtest.ServiceDN,
 		"--password-stdin", "--interval", "1s", "--timeout", "30s"}
-	line.bad(1, "without TLS", slapdtest.Password+"\n", append(add, "--tls", "none")...)
+	line.bad(1, "requires TLS", slapdtest.Password+"\n", append(add, "--tls", "none")...)
 	prints("in sync", slapdtest.Password+"\n", add...)
 	prints("the password is right", "u0-secret\n", "directory", "test", "u0", "--password-stdin")
-	prints(server.URL+": answers", "", "directory", "show")
-	prints("the directory office.test", "", "account", "show", officeUser(0).Address)
+	prints(server.URL+": reachable", "", "directory", "show")
+	prints("LDAP directory office.test", "", "account", "show", officeUser(0).Address)
 	offersSCRAM(t, follower, false)
 
 	logsIn(0)

@@ -129,7 +129,7 @@ func TestDKIMChangesAreInTheLog(t *testing.T) {
 		got = append(got, e.Text)
 	}
 	want := []string{"dkim example.test: keys qm202611a removed", "dkim example.test: keys qm202611a retired", "dkim example.test: keys qm202611b activated",
-		"dkim example.test: keys qm202611b made to wait", "rule r1: block sender  x@y.test both", "dkim example.test: keys qm202611a made"}
+		"dkim example.test: keys qm202611b created but not activated", "rule r1: block sender  x@y.test both", "dkim example.test: keys qm202611a created"}
 	slices.Sort(got[1:3]) // in the same moment
 	slices.Sort(want[1:3])
 	if !slices.Equal(got, want) {

@@ -70,7 +70,7 @@ func (s *installStory) refusals(t *testing.T) {
 	s.b.says(t, 1, "Free up space", "join", token, "--set", "limits.min_free_disk=900000GiB")
 	s.b.says(t, 1, "systemd cannot run the node", "join", token, "--start", "systemd")
 	if host, _ := os.Hostname(); !strings.Contains(host, ".") {
-		s.b.says(t, 1, "this machine, "+strings.ToLower(host)+".", "join", token, "--name", "a", "--hostname", "")
+		s.b.says(t, 1, "this machine ("+strings.ToLower(host)+".", "join", token, "--name", "a", "--hostname", "")
 	}
 	s.b.occupy(t)
 	s.b.says(t, 1, "in use by another process", "join", token)

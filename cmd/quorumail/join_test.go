@@ -285,7 +285,7 @@ func TestStrangersWriteNoLog(t *testing.T) {
 	if !ok || after.Last-before.Last > tries/2 { // the cluster's own clock writes some
 		t.Errorf("the log went from entry %d to %d", before.Last, after.Last)
 	}
-	if res := ask(i.Secret, i.Addresses[0]); !res.Final || !strings.Contains(res.Error, "remove it first") {
+	if res := ask(i.Secret, i.Addresses[0]); !res.Final || !strings.Contains(res.Error, "remove that node first") {
 		t.Errorf("at the address of a member: %+v", res)
 	}
 	if res := ask(i.Secret, "127.0.0.1:1"); len(res.Cert) == 0 {
@@ -325,8 +325,8 @@ func TestB5LostDiskIsReplaced(t *testing.T) {
 	token := c.command(alive[1], "invite")
 	n := &lone{t: t, bin: c.Bin, config: c.configOf(lost), dir: data}
 	t.Cleanup(n.kill)
-	n.refused(token, "remove it first") // what is meant for the lost one would come to it
-	if out := c.command(alive[0], "node", "remove", name); !strings.Contains(out, "is removed") {
+	n.refused(token, "remove that node first") // what is meant for the lost one would come to it
+	if out := c.command(alive[0], "node", "remove", name); !strings.Contains(out, " removed") {
 		t.Errorf("node remove says %q", out)
 	}
 	if _, _, _, found := c.member(alive[1], name); found {

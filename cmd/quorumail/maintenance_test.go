@@ -80,7 +80,7 @@ func TestDrainedNodeRestsButVotes(t *testing.T) {
 	}
 	c.command(other, "undrain", n.Name)
 	login(t, n.IMAP, c.Accounts[0])
-	mentions(t, c.fails(at, "drain"), c.Nodes[third].Name+" cannot be reached")
+	mentions(t, c.fails(at, "drain"), c.Nodes[third].Name+" is unreachable")
 }
 
 func TestReplaceAWipedAndARunningNode(t *testing.T) {

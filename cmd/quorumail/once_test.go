@@ -81,7 +81,7 @@ func TestStoppingNodeAsksSystemdForTheTimeThatASiteMayTake(t *testing.T) {
 	if err := node.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	systemd.hear(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d\nSTATUS=stopping: other sites", (11 * time.Minute).Microseconds()))
+	systemd.hear(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d\nSTATUS=stopping: waiting for remote servers", (11 * time.Minute).Microseconds()))
 	if err := node.Wait(); err != nil || s.looks() != 0 {
 		t.Errorf("the node ended with %v, while the site looked at %d messages", err, s.looks())
 	}

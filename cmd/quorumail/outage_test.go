@@ -169,7 +169,7 @@ func TestOutagesOfClamd(t *testing.T) {
 	s, p := newCheckedSite(t, 3, ""), newClamd(t)
 	p.start()
 	s.set("checks.clamd", p.address())
-	s.bad(exitFailed, "no milter but a clamd, which belongs in checks.clamd", "", "set", "checks.milters", "av="+p.address())
+	s.bad(exitFailed, "not milter but clamd, which belongs in filtering.clamd", "", "set", "checks.milters", "av="+p.address())
 	s.bad(exitFailed, `no scanner is named "clamav"`, "", "set", "checks.absence", "put-off, clamav=hold")
 	s.good("", "policy", "add", "--action", "allow", "--sender", "x@example.net") // which exempts nobody from this check
 	onlyGood(t, s.outages(p, evil), "")
@@ -214,7 +214,7 @@ func TestMailWhileClamdIsAway(t *testing.T) {
 	await(t, "the user's message is not put off", func() bool { return len(s.waiting(admin.QueueFilter{Reason: "filtering failed"})) == 1 })
 	p.start()
 	await(t, "its return is not noticed without mail", func() bool { return !warns() })
-	s.good("", "queue", "release", "--reason", "did not answer", "--yes")
+	s.good("", "queue", "release", "--reason", "did not respond", "--yes")
 	await(t, "the viruses are not in quarantine", func() bool { return len(s.waiting(admin.QueueFilter{Quarantined: true})) == 2 })
 	if box := s.accountedFor(); len(box) != 2 || countOf(box, evil) != 0 || countOf(box, "X-Unchecked-By: clamd") != 1 {
 		t.Errorf("INBOX has %q", box)

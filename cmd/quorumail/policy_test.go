@@ -85,7 +85,7 @@ func TestPolicyRuleOfSeveralConditions(t *testing.T) {
 	if len(twice.Conditions) != 2 {
 		t.Errorf("one flag twice: %+v", twice)
 	}
-	c.bad(exitFailed, `client "x", expected`, "", "policy", "add", "--action", "block", "--body", "x", "--client", "x")
+	c.bad(exitFailed, `invalid client "x": use`, "", "policy", "add", "--action", "block", "--body", "x", "--client", "x")
 	c.bad(exitUsage, "needs a matching --contains", "", "policy", "add", "--action", "block", "--header", "a", "--contains", "x", "--contains", "y")
 	if log := c.good("", "policy", "log", "--limit", "100"); !strings.Contains(log, "sender *@there.test  and subject tiền thưởng  and header:X-Mailer bulk") {
 		t.Errorf("the log is\n%s", log)

@@ -120,8 +120,8 @@ func TestQueueTable(t *testing.T) {
 
 QUEUE-ID  QUEUE   SIZE  AGE    TRIES  NEXT  OWNER  SENDER               RECIPIENT    REASON
 q1        remote  18 B  1h00m  1      now   n1     <an@example.test>    a@far.test   mx.far.test: 451 4.7.1 Từ chối tạm thời
-q1        remote  18 B  1h00m  0      now   n1     <an@example.test>    b@far.test   waits for a free slot, or for an answer
-q2        remote  18 B  30m00s  0      now   n2     <>                   a@wide.test  waits for a free slot, or for an answer
+q1        remote  18 B  1h00m  0      now   n1     <an@example.test>    b@far.test   waiting for a delivery slot or for a reply
+q2        remote  18 B  30m00s  0      now   n2     <>                   a@wide.test  waiting for a delivery slot or for a reply
 q3        in      18 B  30m00s  0      held  n1     <bulk@example.test>  c@far.test   a rule
 
 There may be more entries; use --limit 0 to list all.
@@ -340,6 +340,6 @@ func TestQueueCommandsSayWhenThereIsNoMajority(t *testing.T) {
 	c := fourEntries(t)
 	c.BarrierError = store.ErrUnavailable
 	for _, args := range [][]string{{"queue", "list"}, {"queue", "show", "q1"}, {"queue", "retry", "q1"}, {"trace", "q1"}} {
-		c.bad(exitTryAgain, "has it a majority?", "", args...)
+		c.bad(exitTryAgain, "may have no quorum", "", args...)
 	}
 }

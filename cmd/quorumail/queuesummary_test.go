@@ -15,8 +15,8 @@ func TestQueueSummaryCountsByDomainAndReason(t *testing.T) {
 	for _, g := range got.Groups {
 		list = append(list, fmt.Sprintf("%d %s %s %s: %s", g.Entries, g.Queue, g.Domain, ownersOf(g), g.Reason))
 	}
-	want := []string{"1 in far.test n1: held: a rule", "1 remote far.test n1: 451 4.7.1 Từ chối tạm thời", "1 remote far.test n1: waits for a free slot, or for an answer",
-		"1 remote wide.test n2: waits for a free slot, or for an answer"}
+	want := []string{"1 in far.test n1: held: a rule", "1 remote far.test n1: 451 4.7.1 Từ chối tạm thời", "1 remote far.test n1: waiting for a delivery slot or for a reply",
+		"1 remote wide.test n2: waiting for a delivery slot or for a reply"}
 	if strings.Join(list, "\n") != strings.Join(want, "\n") || got.More || got.Queues != (admin.QueueCounts{In: 1, Remote: 3, Held: 1}) {
 		t.Errorf("%+v:\n%s", got.Queues, strings.Join(list, "\n"))
 	}

@@ -156,7 +156,7 @@ func TestOneNodeOfThreeIsRecovered(t *testing.T) {
 	left.start()
 	c.until("the old node says why it is alone", func() bool {
 		st, ok := c.statusOf(0)
-		return ok && !st.Ready && strings.Contains(fmt.Sprint(st.Warnings), "another cluster")
+		return ok && !st.Ready && strings.Contains(fmt.Sprint(st.Warnings), "a different cluster")
 	})
 	if st, _ := c.statusOf(2); len(st.Members) != 2 {
 		t.Errorf("the members are %+v", st.Members)

@@ -21,7 +21,7 @@ func TestTokensAndAuditAcrossNodes(t *testing.T) {
 		return append(args, "--admin-url", d.Nodes[node].HTTPS, "--admin-token-file", file, "--admin-ca", d.CA)
 	}
 	c.good("", at(1, "domain", "add", "new.test")...)
-	c.bad(exitFailed, "own machine", "", at(1, "invite")...)
+	c.bad(exitFailed, "only available locally", "", at(1, "invite")...)
 	c.bad(exitFailed, "not trusted", "", at(1, "whoami")[:5]...)
 	c.bad(exitUsage, "TLS", "", append(at(1, "whoami"), "--admin-url", "http://"+d.Nodes[1].Admin)...)
 	c.good("", "token", "revoke", "hr")

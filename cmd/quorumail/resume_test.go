@@ -52,7 +52,7 @@ func TestAStolenAccountIsStoppedAtAllNodes(t *testing.T) {
 	}
 	s.bad(exitUsage, "--release or --delete", "", "account", "resume", s.an.Address)
 	s.bad(exitFailed, "is not blocked from sending", "", "account", "resume", postmaster.Address, "--release")
-	s.bad(exitFailed, "find the account", "", "account", "resume", "nobody@example.test", "--release")
+	s.bad(exitFailed, "account nobody@example.test does not exist", "", "account", "resume", "nobody@example.test", "--release")
 	s.good("", "account", "resume", s.an.Address, "--release")
 	if arrived(3); stopped() {
 		t.Fatal("it is still stopped")

@@ -135,5 +135,5 @@ func TestRulesObeyThePolicyAndTellOfRefusals(t *testing.T) {
 	if left := s.all(); len(left) > 0 {
 		t.Fatalf("mail left for %v", left[0].to)
 	}
-	await(t, "a letter about each", func() bool { return c.inFolder(t, 0, 0, "INBOX", "could not send a message") == 2 })
+	await(t, "a letter about each", func() bool { return c.inFolder(t, 0, 0, "INBOX", "Please check these settings") == 2 })
 }

@@ -147,7 +147,7 @@ func TestForgedSendersAreFoundAndReported(t *testing.T) {
 	c.trustProxy()
 	c.command(0, "dkim", "create", "example.test")
 	hasAll(t, c.fails(0, "reports", "send"), "reports.send")
-	hasAll(t, c.fails(0, "reports", "--domain", "bank.test"), "domain list")
+	hasAll(t, c.fails(0, "reports", "--domain", "bank.test"), "domain bank.test does not exist")
 	hasAll(t, c.fails(0, "set", "checks.forwarders", "list@example.org"), "ARC-Seal")
 	c.command(0, "set", "reports.send", "dmarc")
 	hasAll(t, c.command(1, "reports"), "No reports") // and this node knows the setting now
@@ -174,7 +174,7 @@ func TestForgedSendersAreFoundAndReported(t *testing.T) {
 	}
 	hasAll(t, string(inbox[0]), "spf=pass", "dkim=pass header.d=bank.test header.s=s1", "dmarc=pass", "iprev=pass")
 	hasAll(t, string(inbox[2]), "X-Spam-Level: gateway")
-	hasAll(t, string(inbox[1]), "arc=pass", "list.test vouches")
+	hasAll(t, string(inbox[1]), "arc=pass", "sealed by trusted forwarder list.test")
 	hasAll(t, c.command(0, "trace", "<4@bank.test>"), "dmarc fail (unauthenticated use of a local domain)")
 
 	c.takeDown(1, syscall.SIGTERM) // it hands over its counts

@@ -36,7 +36,7 @@ func (c commandLine) ownRules(d *devCluster) {
 	c.good("a good password\n", "account", "add", ruledAccount)
 	hasAll(t, c.tryRules("--script", c.fromNotepad(billsScript)), "from <hoa@far.test>", `saved.txt, line 2: filed into "Hóa đơn"`)
 	c.bad(exitFailed, "would fail", ruledMessage, "sieve", "test", ruledAccount, "-", "--script", c.fromNotepad(`require "fileinto"; fileinto "none";`))
-	hasAll(t, c.good("", "sieve", "put", ruledAccount, "main", c.fromNotepad(billsScript)), "not active")
+	hasAll(t, c.good("", "sieve", "put", ruledAccount, "main", c.fromNotepad(billsScript)), "to activate it")
 	hasAll(t, c.tryRules(), "default folder: INBOX")
 	c.good("", "sieve", "activate", ruledAccount, "main")
 	c.bad(exitFailed, "line 2: ", "keep;\nkep;", "sieve", "put", ruledAccount, "main", "-")
@@ -59,7 +59,7 @@ func (c commandLine) vacationAndForwarding(d *devCluster) {
 	t := c.t
 	c.good("", "set", "site.time_zone", "Asia/Ho_Chi_Minh")
 	c.bad(exitUsage, "invalid date", "", "vacation", "set", ruledAccount, "--until", "1/2/2099")
-	c.bad(exitFailed, "over already", "", "vacation", "set", ruledAccount, "--until", "2020-01-02")
+	c.bad(exitFailed, "is in the past", "", "vacation", "set", ruledAccount, "--until", "2020-01-02")
 	c.bad(exitFailed, "not for the site", "", "forward", "set", "site", "an@example.test")
 	c.good("", "vacation", "set", ruledAccount, "--text-file", c.fromNotepad("Nghỉ Tết\n"), "--until", "2099-02-28")
 	c.good("", "vacation", "set", ruledAccount, "--subject", "Vắng")

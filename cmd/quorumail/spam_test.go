@@ -29,7 +29,7 @@ func TestBuiltInSpamFilter(t *testing.T) {
 
 func listedClientWaitsOnce(t *testing.T, c *devCluster, to dev.Account) {
 	hasAll(t, c.fails(0, "set", "spam.block_lists", "typo.test"), "typo.test", "127.0.0.2")
-	hasAll(t, c.fails(0, "set", "spam.junk_score", "5,5"), "no score")
+	hasAll(t, c.fails(0, "set", "spam.junk_score", "5,5"), "not a valid score")
 	c.command(0, "set", "spam.allow_lists", "typo.test", "--force")
 	await(t, "a warning of the list", func() bool { return c.warnsOf(1, "the DNS list typo.test") })
 	c.command(0, "set", "spam.greylist_delay", "2s")

@@ -87,6 +87,8 @@ func storyLines(e admin.TraceEvent) []string {
 		lines = acceptedLines(e)
 	case e.Kind == "resent" && e.Related != "":
 		add("duplicate of message %s, which was accepted earlier; see its trace", e.Related)
+	case e.Kind == "retried" && e.Text != "":
+		add("%s: requested by %s", e.Address, e.Text)
 	case e.Kind == "rule" && e.Related != "":
 		add("%s, in message %s", outcomeLine(e), e.Related)
 	case e.Related != "":

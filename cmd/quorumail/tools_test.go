@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -202,9 +201,9 @@ func readByAll(t *testing.T, c *devCluster, user dev.Account, sent map[string][]
 	for _, n := range c.Nodes[1:] {
 		sameMessages(t, "curl at "+n.Name, byCurl(t, n, user), sent, exact)
 		sameMessages(t, "imaplib at "+n.Name, byImaplib(t, n, user), sent, exact)
-		if _, err := exec.LookPath("mbsync"); err == nil {
+		t.Run("mbsync", func(t *testing.T) { // A missing mbsync skips only this part.
 			sameMessages(t, "mbsync at "+n.Name, byMbsync(t, n, user), sent, exact)
-		}
+		})
 	}
 }
 

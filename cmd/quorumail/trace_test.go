@@ -85,6 +85,7 @@ func TestTraceTellsTheStory(t *testing.T) {
 func TestTraceNamesTheNoticeAndTheAdministrator(t *testing.T) {
 	lines := map[string]admin.TraceEvent{
 		"b@far.test: the sender was notified in message q7":         {Kind: "noticed", Address: "b@far.test", Related: "q7"},
+		"b@far.test: requested by root":                             {Kind: "retried", Address: "b@far.test", Text: "root"},
 		"b@far.test: root: is it spam?":                             {Kind: "held", Address: "b@far.test", Text: "root: is it spam?"},
 		"duplicate of a message that was already accepted; ignored": {Kind: "resent", Text: "sent again, and known: nothing was done"},
 		"b@far.test, attempt 3: at mx.far.test: no greeting":        {Kind: "deferred", Address: "b@far.test", Attempt: 3, Peer: "mx.far.test", Text: "no greeting"},

@@ -89,7 +89,7 @@ func TestUndeleteAcrossNodes(t *testing.T) {
 	}
 
 	run("account remove USER --yes", true, "")
-	run("undelete USER --purge --yes", true, "purged the account")
+	run("undelete USER --purge --yes", true, "permanently deleted the account")
 	run("undelete USER --dry-run", false, "not among the recoverable deleted accounts")
 	c.restart(0)
 	c.check()

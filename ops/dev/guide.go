@@ -65,7 +65,7 @@ func lines(d Description, send, read, leader Node) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "\nRun these commands to send a message on %s and read it on %s", send.Name, read.Name)
 	if len(d.Nodes) > 2 {
-		fmt.Fprintf(&b, " and kill the leader. Then send and read again")
+		fmt.Fprintf(&b, ". Then kill the leader, and send and read again")
 	}
 	fmt.Fprintf(&b, ":\n\n  printf 'From: <%[1]s>\\r\\nTo: <%[3]s>\\r\\nSubject: hello\\r\\n\\r\\nhello at %%s\\r\\n' \"$(date)\" | curl -sS smtp://%[4]s --user '%[1]s:%[2]s' --mail-from %[1]s --mail-rcpt %[3]s -T -\n",
 		an.Address, an.Password, binh.Address, send.Submission)
