@@ -94,7 +94,7 @@ func (w *watchers) connectWebhook(p *page) {
 	p.fill("URL", receiver.URL)
 	p.submit()
 	p.press("Send test alert", "Gửi cảnh báo thử")
-	w.hears("Test alert")
+	w.hears("test alert")
 	p.screenshot("below")
 	p.eval("document.querySelector('.screen h1').scrollIntoView()")
 }

@@ -164,13 +164,13 @@ func TestSavedFiltersStayReadable(t *testing.T) {
 		t.Errorf("saved unchanged, the script is\n%s", p.scriptText("filters"))
 	}
 	for _, c := range []struct{ message, flag, want string }{
-		{message: `Subject: *"\ ĐƠN 1`, want: `filed into "A/B" with \Seen`},
+		{message: `Subject: *"\ ĐƠN 1`, want: `filed into "A/B" with the flags \Seen`},
 		{message: `Subject: *"\ ĐƠN 1`, flag: "--spam", want: "kept in the default folder"},
 		{message: `Subject: x"\ ĐƠN 1`, want: "kept in the default folder"},
-		{message: "From: Hoa <hoa@SHOP.test>", want: "refused: no"},
+		{message: "From: Hoa <hoa@SHOP.test>", want: "rejected: no"},
 		{message: "Cc: A <a@far.test>", want: "forwarded to b@far.test"},
 		{message: "List-Id: <news.far.test>", flag: "--spam", want: "discarded"},
-		{message: "X-Shop: yes\n\nsmall", want: `kept with \Flagged`},
+		{message: "X-Shop: yes\n\nsmall", want: `kept with the flags \Flagged`},
 		{message: "X-Shop: yes\n\nsecret", want: "kept in the default folder"},
 		{message: "Subject: x\n\n" + strings.Repeat("long\n", 3000), want: `filed into "Large"`},
 	} {

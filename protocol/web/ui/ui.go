@@ -55,7 +55,7 @@ func serveFile(mediaType, text string) http.HandlerFunc {
 			h.Set("Cache-Control", "max-age=31536000, immutable")
 		default:
 			h.Set("Cache-Control", "no-store")
-			http.Error(w, "this node has another version of the page: load it again", http.StatusConflict)
+			http.Error(w, "this node runs a different version of the web UI: reload the page", http.StatusConflict)
 			return
 		}
 		h.Set("Content-Type", mediaType+"; charset=utf-8")

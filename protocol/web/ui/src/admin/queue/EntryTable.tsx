@@ -11,6 +11,9 @@ function holder({ held_by: who }: QueueEntry) {
   return who && t.heldBy(who);
 }
 
+/** The reply of a remote server is shown as it was received. */
+const reasonOf = (e: QueueEntry) => (e.peer && e.code && !e.held ? e.reason : translate(e.reason_message, e.reason));
+
 function State({ entry: e }: { entry: QueueEntry }) {
   if (e.held) return e.quarantined ? <Badge tone="bad">{states.quarantined}</Badge> : <Noted note={holder(e)}><Badge tone="warning">{states.held}</Badge></Noted>;
   if (e.trying) return <Badge tone="good">{states.trying}</Badge>;
@@ -28,7 +31,7 @@ export const EntryTable = ({ entries, empty }: { entries: QueueEntry[]; empty: s
     [t.message, e => <Noted note={when(e.since)}><a href={href(route.value[0], e.queue_id)}>{e.quarantined ? <Subject id={e.queue_id} /> : e.queue_id}</a></Noted>],
     [t.sender, e => e.sender || t.noSender],
     [t.recipient, e => e.recipient],
-    [t.reason, e => <Noted note={e.peer}>{!e.held && e.code} {translate(e.reason_message, e.reason)}</Noted>],
+    [t.reason, e => <Noted note={e.peer}>{!e.held && e.code} {reasonOf(e)}</Noted>],
     [terms.state, e => <State entry={e} />],
   ]} />
 );
