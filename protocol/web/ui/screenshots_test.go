@@ -39,6 +39,8 @@ func TestScreenshots(t *testing.T) {
 	desk.gone(".thread.unread", "Office chairs")
 	desk.saveImage("webmail")
 
+	// The overview is cut off above its DNS card, because loopback nodes have no public records.
+	desk.cdp("Emulation.setDeviceMetricsOverride", object{"width": 1360, "height": 740, "deviceScaleFactor": 1, "mobile": false})
 	desk.openAdmin("accounts")
 	desk.see("td", user.address)
 	desk.saveImage("admin-accounts")
