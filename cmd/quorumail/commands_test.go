@@ -104,7 +104,7 @@ func (c commandLine) accounts(d *devCluster) {
 	c.bad(exitFailed, "add it first", "a good password\n", "account", "add", "chi@elsewhere.test")
 	c.bad(exitFailed, "at least 10", "short\n", "account", "add", "dung@example.test")
 	c.bad(exitFailed, "no password on standard input", "", "account", "add", "dung@example.test")
-	c.bad(exitUsage, `"none" or "default"`, "x\n", "account", "add", "dung@example.test", "--quota", "much")
+	c.bad(exitUsage, `"none" and "default" are also accepted`, "x\n", "account", "add", "dung@example.test", "--quota", "much")
 	c.bad(exitUsage, "nothing to change", "", "account", "set", "chi@example.test")
 	if err := loginOver("imap", node, devAccount("chi@example.test", "a good password")); err != nil {
 		t.Errorf("log in: %v", err)

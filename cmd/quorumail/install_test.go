@@ -65,7 +65,7 @@ func (s *installStory) refusals(t *testing.T) {
 	s.b.says(t, 1, "not a valid join token", "join", token[:40])
 	s.b.says(t, 1, "unknown, used or expired", "join", reworked(t, token, func(i *invite) { i.Secret = "wrong" }))
 	s.b.says(t, 1, "not the cluster that issued the join token", "join", foreign)
-	s.a.says(t, 1, "of another cluster", "join", foreign)
+	s.a.says(t, 1, "for a different cluster", "join", foreign)
 	s.b.says(t, 1, "the name A belongs to the node at", "join", token, "--name", "A")
 	s.b.says(t, 1, "Free up space", "join", token, "--set", "limits.min_free_disk=900000GiB")
 	s.b.says(t, 1, "systemd cannot run the node", "join", token, "--start", "systemd")
