@@ -109,7 +109,7 @@ func (c *devCluster) setFoundedSettings(bin string) error {
 
 // portTaken tells whether a cluster did not start because another program has one of its ports.
 func portTaken(err error) bool {
-	return strings.Contains(err.Error(), "another program") || strings.Contains(err.Error(), "address already in use")
+	return strings.Contains(err.Error(), "in use by another") || strings.Contains(err.Error(), "address already in use")
 }
 
 // portsOfACluster is how many ports each founded cluster has for itself.

@@ -39,7 +39,7 @@ type bite struct {
 //	log-dropped             deliver (lost, vanished), imap (uid reused), linearizable, session, hashes
 var bites = []bite{
 	{off: "fsync-log", load: "deliver", fault: "power loss of all", more: []string{"--repeats=2"}, shows: `^recovery: not whole: .*(damaged|data were lost|data is lost)`},
-	{off: "fsync-log,log-dropped", load: "deliver", fault: "power loss of all", more: []string{"--repeats=4", "--heal=20s"}, shows: `^(deliver: lost|session: |linearizable: |hashes: )|^recovery: not whole: .*(no leader|Wrong address or password)`},
+	{off: "fsync-log,log-dropped", load: "deliver", fault: "power loss of all", more: []string{"--repeats=4", "--heal=20s"}, shows: `^(deliver: lost|session: |linearizable: |hashes: )|^recovery: not whole: .*(no (reachable )?leader|Wrong address or password)`},
 	{off: "fsync-body", load: "deliver", fault: "power loss of all", more: []string{"--repeats=3", "--heal=15s"}, shows: `^recovery: not whole: .*Missing:[1-9]`},
 	{off: "dedupe", load: "deliver", fault: "kill leader", more: []string{"--repeats=5", "--quiet=0.5", "--processes=12"}, shows: `^deliver: duplicated`},
 	{off: "barrier-none", load: "session", fault: "none", more: []string{"--time=5s"}, shows: `^session: read your writes`},

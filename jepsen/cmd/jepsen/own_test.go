@@ -42,7 +42,7 @@ func TestExampleOfAClusterIsGood(t *testing.T) {
 		"smtp = / smpt = ":             "smpt",
 		":993/":                        "imaps",
 		`name        = "n2"/name="n1"`: "no other node",
-		`admin_token = "admin.token"/`: "needs a matching --contains",
+		`admin_token = "admin.token"/`: "go together",
 		"jepsen1@example.org/jepsen1":  "must be an address",
 	} {
 		text := strings.Replace(ownExample, "smtp        =", "smtp =", 1)
