@@ -21,7 +21,7 @@ RACE          = $(addprefix ./,$(sort $(shell printf '%s\n' $(RACE_ALL) | grep -
 # With QUORUMAIL_STRICT=1, as in .ci/run, an unexpected skip fails the run.
 RUNTESTS := bin/runtests $(if $(QUORUMAIL_STRICT),-strict)
 
-.PHONY: help build package package-test run runtests test test-long race fuzz check rfc bench jepsen jepsen-frontend jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page screenshots clean
+.PHONY: help build package package-test run runtests test test-long race race-build fuzz check rfc bench jepsen jepsen-frontend jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page screenshots clean
 
 help: ## list these targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 24
@@ -53,6 +53,9 @@ test: runtests ## run the quick tests of the whole product; as root on Debian, i
 
 test-long: ## run every test, as CI does; as root on Debian, installs the mail, DNS and LDAP servers that they need
 	@QUORUMAIL_LONG=1 $(MAKE) --no-print-directory test PACKAGES=$(CORES)
+
+race-build:
+	@CGO_ENABLED=1 go list -race -test -export $(RACE) >/dev/null
 
 race: runtests ## run the race detector on the concurrent core and on the changed packages
 	@.ci/tools cc packages
