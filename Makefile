@@ -11,12 +11,16 @@ VERSION   := $(or $(shell git describe --always --dirty 2>/dev/null),devel)
 
 # The concurrent core, which the race detector always tests in full.
 RACE_CORE := ^(cluster|internal|store/(blob|kv|record|replica)|queue$$|protocol/(connection|membudget|sharedcount)|ops/membership)
-# Beyond the core it runs the quick tests of the packages that differ from RACE_BASE, or of all packages if none differ. cmd/quorumail, the browser tests and
-# jepsen are left out: they test separate processes, which the race detector cannot see into.
+# Beyond the core it runs the quick tests of the packages that differ from RACE_BASE. If none differ, as in a fresh clone, it takes all packages, the most
+# recently changed first, for as long as RACE_BUDGET allows (0: no limit). cmd/quorumail, the browser tests and jepsen are left out: they test separate
+# processes, which the race detector cannot see into.
 RACE_BASE    ?= $(shell git merge-base HEAD origin/main 2>/dev/null)
+RACE_BUDGET  ?= 0
 RACE_ALL      = $(shell go list ./... | cut -d/ -f4- | grep -Ev '^(cmd|jepsen|protocol/web/ui)')
-RACE_CHANGED  = $(if $(RACE_BASE),$(patsubst %/,%,$(dir $(shell git diff --name-only $(RACE_BASE) -- '*.go'))))
-RACE          = $(addprefix ./,$(sort $(shell printf '%s\n' $(RACE_ALL) | grep -E '$(RACE_CORE)') $(filter $(or $(RACE_CHANGED),%),$(RACE_ALL))))
+RACE_CHANGED  = $(if $(RACE_BASE),$(shell git diff --name-only $(RACE_BASE) -- '*.go'))
+RACE_FILES    = $(or $(RACE_CHANGED),$(shell git log --format= --name-only -- '*.go' 2>/dev/null),$(addsuffix /,$(RACE_ALL)))
+RACE          = $(addprefix ./,$(shell printf '%s\n' $(RACE_ALL) | grep -E '$(RACE_CORE)') $(call unique,$(filter $(RACE_ALL),$(patsubst %/,%,$(dir $(RACE_FILES))))))
+unique        = $(if $1,$(firstword $1) $(call unique,$(filter-out $(firstword $1),$1)))
 
 # With QUORUMAIL_STRICT=1, as in .ci/run, an unexpected skip fails the run.
 RUNTESTS := bin/runtests $(if $(QUORUMAIL_STRICT),-strict)
@@ -59,7 +63,7 @@ race-build:
 
 race: runtests ## run the race detector on the concurrent core and on the changed packages
 	@.ci/tools cc packages
-	@CGO_ENABLED=1 $(RUNTESTS) -quick -full '$(RACE_CORE)' $(RACE) -- -race -p $(shell expr $(CORES) + 1) -vet=off -ldflags=-w -timeout 30m
+	@CGO_ENABLED=1 $(RUNTESTS) -quick -full '$(RACE_CORE)' -budget $(RACE_BUDGET) $(RACE) -- -race -p $(shell expr $(CORES) + 1) -vet=off -ldflags=-w -timeout 30m
 
 fuzz: ## run each fuzz target for FUZZTIME (5s)
 	@.ci/tools go

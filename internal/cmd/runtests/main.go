@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 )
 
 const (
@@ -19,17 +20,25 @@ const (
 	expectedFile  = ".ci/expected-skips"
 )
 
+type options struct {
+	quick, strict bool
+	full          string
+	budget        time.Duration
+}
+
 func main() {
-	quick := flag.Bool("quick", false, "leave out the tests in "+longTestsFile)
-	full := flag.String("full", "^$", "with -quick: run all tests of the packages that match this `regexp`")
-	strict := flag.Bool("strict", false, "fail on a skip that "+expectedFile+" does not allow")
+	var o options
+	flag.BoolVar(&o.quick, "quick", false, "leave out the tests in "+longTestsFile)
+	flag.StringVar(&o.full, "full", "^$", "with -quick: run all tests of the packages that match this `regexp`")
+	flag.BoolVar(&o.strict, "strict", false, "fail on a skip that "+expectedFile+" does not allow")
+	flag.DurationVar(&o.budget, "budget", 0, "start no further packages after this time, except those that match -full")
 	wrap := flag.String("wrap", "", "internal: run a test binary with the -test.skip that this JSON gives for its directory")
 	flag.Parse()
 	var err error
 	if *wrap != "" {
 		err = runBinary(*wrap, flag.Args())
 	} else {
-		err = run(*quick, *full, *strict, flag.Args())
+		err = run(o, flag.Args())
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "FAIL:", err)
@@ -37,7 +46,7 @@ func main() {
 	}
 }
 
-func run(quick bool, full string, strict bool, args []string) error {
+func run(o options, args []string) error {
 	patterns, flags := args, []string(nil)
 	if i := slices.Index(args, "--"); i >= 0 {
 		patterns, flags = args[:i], args[i+1:]
@@ -51,21 +60,21 @@ func run(quick bool, full string, strict bool, args []string) error {
 	if err != nil {
 		return err
 	}
-	exempt, err := regexp.Compile(full)
+	exempt, err := regexp.Compile(o.full)
 	if err != nil {
 		return err
 	}
 	r := newReport(os.Stdout)
-	if quick {
+	if o.quick {
 		var skip map[string]string
 		packages, skip = long.apply(packages, exempt, r)
 		if flags, err = withWrapper(flags, skip); err != nil {
 			return err
 		}
 	}
-	testErr := goTest(r, slices.Concat(flags, packages))
+	testErr := withinBudget(r, o.budget, packages, exempt, func(batch []string) error { return goTest(r, slices.Concat(flags, batch)) })
 	r.summarize()
-	if strict {
+	if o.strict {
 		return errors.Join(testErr, r.checkSkips(expectedFile))
 	}
 	return testErr
