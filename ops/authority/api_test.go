@@ -148,7 +148,7 @@ func (s *site) revokingEndsRequests(t *testing.T) {
 }
 
 // methodInCall finds a method's name, or the beginning or the end of one that is put together.
-var methodInCall = regexp.MustCompile(`\b(?:call\w*(?:\[[^(]+\])?\(cmd|(?:Call|Stream|Upload)\([\w.()]+), (\w+ ?\+ ?)?"([a-z.-]+)"( ?\+)?`)
+var methodInCall = regexp.MustCompile(`\b(?:(?:call|query|change)\w*(?:\[[^(]+\])?\(cmd|(?:Call|Stream|Upload)\([\w.()]+), (\w+ ?\+ ?)?"([a-z.-]+)"( ?\+)?`)
 
 func (s *site) commandsAreDescribed(t *testing.T) {
 	methods, found := slices.Collect(maps.Keys(s.described.Paths.Map())), 0
