@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -26,6 +28,8 @@ func (r *run) checkPolicy(ctx context.Context, a sieve.Action, to []string, entr
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
+	case a.Kind == sieve.Redirect && !a.Edits.None() && errors.Is(err, filter.ErrUndecided) && r.mayWaitForScanner():
+		return err // the queue retries the whole delivery, so a short outage loses no forward
 	case err != nil: // it may fail each time, and must not keep the message from its recipient
 		return withheld(i18n.Stored("userfilter.unscanned", "the message could not be scanned: %s", err.Error()))
 	case v.Unchecked: // Releasing a held entry would send it unscanned.
@@ -45,6 +49,13 @@ func (r *run) checkPolicy(ctx context.Context, a sieve.Action, to []string, entr
 		}
 	}
 	return nil
+}
+
+// scannerWait is how long after its arrival a message waits for a scanner that its forward needs.
+const scannerWait = time.Hour
+
+func (r *run) mayWaitForScanner() bool {
+	return !r.taken || r.now.Sub(time.UnixMilli(r.message.ReceivedUnixMs)) < scannerWait
 }
 
 // verdict checks what an action sends. Content that a script wrote or edited is scanned. An

@@ -5,9 +5,12 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
 	"github.com/quorumail/quorumail/queue/filter"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // scanFor answers with v and err for messages that contain "EVIL".
@@ -34,6 +37,9 @@ func TestWhatRulesWriteIsScanned(t *testing.T) {
 		"down":       {err: filter.ErrUndecided, want: "an/INBOX"},
 	} {
 		for _, script := range []string{`vacation "EVIL";`, `notify :message "EVIL" "mailto:n@far.test";`, `addheader "X-A" "EVIL"; redirect "f@far.test";`} {
+			if scanner.err != nil && strings.Contains(script, "redirect") {
+				continue // TestEditedForwardWaitsForTheScanner
+			}
 			t.Run(name+" "+script, func(t *testing.T) {
 				r := newRig(t)
 				r.scanFor(scanner.verdict, scanner.err)
@@ -42,6 +48,32 @@ func TestWhatRulesWriteIsScanned(t *testing.T) {
 				r.want(scanner.want)
 			})
 		}
+	}
+}
+
+func TestEditedForwardWaitsForTheScanner(t *testing.T) {
+	for outage, want := range map[string]string{"short": ">f@far.test", "long": "an/INBOX"} {
+		t.Run(outage, func(t *testing.T) {
+			r := newRig(t)
+			r.scanFor(filter.Verdict{}, filter.ErrUndecided)
+			r.put(r.an, "own", `addheader "X-A" "EVIL"; redirect "f@far.test";`)
+			r.take(r.sort(post{}))
+			waiting := r.waiting(store.QueueLocal, func(m *storepb.QueueMessage, e *storepb.QueueEntry, text string) {
+				if _, err := r.sorter.Rule(t.Context(), m, e, section(text)); err == nil {
+					t.Error("the delivery went ahead without the forward")
+				}
+			})
+			if waiting != 1 {
+				t.Fatalf("%d deliveries wait, want 1", waiting)
+			}
+			if outage == "short" {
+				r.scanFor(filter.Verdict{}, nil)
+			} else {
+				r.Now = r.Now.Add(2 * time.Hour)
+			}
+			r.drain()
+			r.want(want)
+		})
 	}
 }
 
@@ -61,6 +93,8 @@ func TestAScannerOutageLeavesNoGapInTheSitesArchive(t *testing.T) {
 	r.scanFor(filter.Verdict{}, filter.ErrUndecided)
 	r.put(scripts.Site, scripts.Before, `addheader "X-A" "EVIL"; redirect :copy "archive@far.test";`)
 	r.put(r.an, "own", `redirect :copy "f@far.test";`)
-	r.deliver(post{})
+	r.take(r.sort(post{}))
+	r.Now = r.Now.Add(2 * time.Hour) // the user's forward has given up waiting
+	r.drain()
 	r.want(">archive@far.test an/INBOX")
 }
