@@ -2,6 +2,9 @@ module github.com/quorumail/quorumail
 
 go 1.26.8
 
+// Samba generates TLS certificates whose serial number can be negative.
+godebug x509negativeserial=1
+
 require (
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/cockroachdb/pebble/v2 v2.1.7
