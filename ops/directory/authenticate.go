@@ -30,7 +30,7 @@ func (d *Directory) Authenticate(ctx context.Context, from Origin, user, passwor
 type admission func(*login, *storepb.Credential) (Identity, error)
 
 func (d *Directory) authenticate(ctx context.Context, from Origin, user, password string, admit admission) (Identity, error) {
-	name := canonicalUser(user)
+	name := d.loginName(user)
 	find := func(l *login) *storepb.Credential { return d.secrets.appPassword(ctx, l, password) }
 	if id, done, err := d.pastThrottle(ctx, from, name, find, admit); done {
 		return id, err

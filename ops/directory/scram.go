@@ -19,7 +19,7 @@ import (
 // SCRAMParameters are what the keys of an account were made with. For an address that nobody has, or whose account has no keys, they are made up:
 // the same at each time and node. store.ErrUnavailable.
 func (d *Directory) SCRAMParameters(ctx context.Context, user string) (salt []byte, iterations int, err error) {
-	name := canonicalUser(user)
+	name := d.loginName(user)
 	l, err := d.lookUp(ctx, name)
 	if err != nil {
 		return nil, 0, fmt.Errorf("look up SCRAM keys: %w", unavailable(err))
@@ -82,7 +82,7 @@ func (l *login) keys() []scramKeys {
 // FinishSCRAM ends a login: proves tells whether the client showed that it knows the password of these keys. Errors are those of Authenticate;
 // failures count as those of a password do.
 func (d *Directory) FinishSCRAM(ctx context.Context, from Origin, user string, proves func(sasl.SCRAM) bool) (Identity, error) {
-	name := canonicalUser(user)
+	name := d.loginName(user)
 	find := func(l *login) *storepb.Credential { return l.provenAppPassword(proves) }
 	if id, done, err := d.pastThrottle(ctx, from, name, find, (*login).admitProgram); done {
 		return id, err

@@ -112,16 +112,16 @@ type HasherConfig struct {
 	Costs func() Argon2
 	// Concurrent hashes at once; 0: 4. The memory in use is at most this times the costs' memory.
 	Concurrent int
-	// Waiting callers beyond those; 0: 256. Over it: ErrBusy at once.
+	// Waiting is the number of callers that may wait for a turn; 0: 256. Beyond it, the newest call
+	// of the client with the most waiting calls fails with ErrBusy (see WithClient).
 	Waiting int
 }
 
 // Hasher makes and verifies slow hashes, a bounded number at once.
 type Hasher struct {
-	costs   func() Argon2
-	running chan struct{} // holds one for each hash that is being computed
-	inside  chan struct{} // holds one for each caller, computing or waiting
-	count   func()        // tests count hashes here
+	costs func() Argon2
+	queue *hashQueue
+	count func() // tests count hashes here
 }
 
 // NewHasher makes a Hasher.
@@ -137,7 +137,7 @@ func NewHasher(cfg HasherConfig) (*Hasher, error) {
 	if err := cfg.Costs().validate(); err != nil {
 		return nil, fmt.Errorf("sasl: %w", err)
 	}
-	return &Hasher{costs: cfg.Costs, running: make(chan struct{}, cfg.Concurrent), inside: make(chan struct{}, cfg.Concurrent+cfg.Waiting), count: func() {}}, nil
+	return &Hasher{costs: cfg.Costs, queue: &hashQueue{maxRunning: cfg.Concurrent, maxWaiting: cfg.Waiting}, count: func() {}}, nil
 }
 
 // Hash makes the stored form of a password. It waits for its turn until ctx ends. Errors wrap ErrPassword, ErrBusy, or what ended ctx.
@@ -218,18 +218,17 @@ func (h *Hasher) compute(ctx context.Context, p argon2Hash, prepared string, siz
 
 // enter waits for a turn.
 func (h *Hasher) enter(ctx context.Context) (leave func(), err error) {
-	select {
-	case h.inside <- struct{}{}:
-	default:
-		return nil, ErrBusy
+	if err := h.queue.enter(ctx); err != nil {
+		return nil, err
 	}
-	select {
-	case h.running <- struct{}{}:
-		return func() { <-h.running; <-h.inside }, nil
-	case <-ctx.Done():
-		<-h.inside
-		return nil, fmt.Errorf("wait to check a password: %w", context.Cause(ctx))
-	}
+	return h.queue.leave, nil
+}
+
+// Waiting returns the number of callers that are waiting for a turn.
+func (h *Hasher) Waiting() int {
+	h.queue.mu.Lock()
+	defer h.queue.mu.Unlock()
+	return h.queue.waiting.size
 }
 
 // random never fails: crypto/rand ends the program rather than return an error.

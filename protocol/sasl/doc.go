@@ -8,6 +8,9 @@
 // small batches ([Throttle.Export], [Throttle.Import]) and are never written; so does who logged in from where ([Throttle.ExportKnown]), for whom the failures of
 // others behind the same address do not count.
 //
+// The Hasher computes a bounded number of hashes at a time. Other callers wait in a bounded queue that
+// serves client networks, and user names within a network, in turn ([WithClient]).
+//
 // [SCRAMExchange] is the server's side of SCRAM-SHA-256 and -PLUS. It knows neither users nor sessions: the caller says what a user's keys were made
 // with, and decides with them in hand.
 //

@@ -209,8 +209,8 @@ func TestHasherIsBounded(t *testing.T) {
 		if most.Load() != 2 {
 			t.Errorf("%d at once", most.Load())
 		}
-		if len(h.running) != 0 || len(h.inside) != 0 {
-			t.Errorf("%d running, %d inside at the end", len(h.running), len(h.inside))
+		if h.queue.running != 0 || h.Waiting() != 0 {
+			t.Errorf("%d running, %d waiting at the end", h.queue.running, h.Waiting())
 		}
 	})
 }

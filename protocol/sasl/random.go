@@ -5,6 +5,7 @@ import (
 	"crypto/subtle"
 	"encoding/base64"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -56,6 +57,15 @@ func normalizeApp(s string) string {
 		}
 		return r
 	}, strings.ToLower(s))
+}
+
+// CanonicalAppPassword returns an app password as [NewAppPassword] wrote it, however it was typed.
+func CanonicalAppPassword(typed string) string {
+	var groups []string
+	for group := range slices.Chunk([]byte(normalizeApp(typed)), appGroupLetters) {
+		groups = append(groups, string(group))
+	}
+	return strings.Join(groups, "-")
 }
 
 const randomPrefix = "$sha256$"

@@ -16,9 +16,13 @@ import (
 // user's device for each login.
 const (
 	MinSCRAMIterations     = 4096
-	DefaultSCRAMIterations = 100_000
+	DefaultSCRAMIterations = 100_000 // too many for some clients: see CompatibleSCRAMIterations
 	MaxSCRAMIterations     = 1_000_000
 )
+
+// CompatibleSCRAMIterations is the highest iteration count that Cyrus SASL accepts as a client.
+// mbsync, Postfix and other programs that use it fail above this count, and try no other mechanism.
+const CompatibleSCRAMIterations = 65_536
 
 // SCRAM is what a server keeps to let a user log in by SCRAM-SHA-256 (RFC 5802 §3, RFC 7677). It does not let whoever steals it log in, but
 // lets them guess.
@@ -120,6 +124,29 @@ func (h *Hasher) DeriveSCRAM(ctx context.Context, password string, salt []byte, 
 	defer leave()
 	return DeriveSCRAM(password, salt, iterations)
 }
+
+// SCRAMVerifiers derives the verifiers of a password for one salt and iteration count. The first is
+// that of the prepared password. If preparation changes the password, a second one is for the
+// password as typed, because Cyrus SASL does not normalize it. Errors are those of DeriveSCRAM.
+func (h *Hasher) SCRAMVerifiers(ctx context.Context, password string, salt []byte, iterations int) ([]SCRAM, error) {
+	leave, err := h.enter(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
+	first, err := DeriveSCRAM(password, salt, iterations)
+	if err != nil {
+		return nil, err
+	}
+	if prepared, _ := Prepare(password); prepared == password {
+		return []SCRAM{first}, nil
+	}
+	typed, err := deriveSCRAM(password, salt, iterations)
+	return []SCRAM{first, typed}, err
+}
+
+// NewSalt returns a random salt for SCRAM verifiers.
+func NewSalt() []byte { return random(saltBytes) }
 
 // FakeSalt is the salt of a user that there is not: always the same, as that of one that there is (RFC 5802 §9). The key is the site's secret.
 func FakeSalt(key []byte, user string) []byte { return mac(key, "scram salt "+user)[:saltBytes] }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"math"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -68,6 +69,7 @@ type counter struct {
 	at       time.Time // when the fading counts were last updated
 	last     time.Time // the last failure
 	inFlight int
+	trying   uint64             // digest of the password of the latest attempt
 	wrong    [remembered]uint64 // digests of passwords that failed, newest first
 	refused  float64            // other passwords that came while the pair had to wait, as of at
 	unsent   uint16             // tenths of failures here that the other nodes do not know; resetMark for a success
@@ -129,11 +131,23 @@ func (t *Throttle) Try(remote netip.Addr, account, password string) (attempt *At
 	if wait > 0 {
 		return nil, wait
 	}
-	if pair != nil && (pair.inFlight >= maxInFlight || pair.inFlight >= fewInFlight && pair.failedLately(now)) {
+	if pair != nil && pair.inFlight >= pair.concurrentLimit(a.password, now) {
 		return nil, firstDelay
 	}
-	t.entry(a.pair, now).inFlight++
+	pair = t.entry(a.pair, now)
+	pair.inFlight++
+	pair.trying = a.password
 	return a, 0
+}
+
+// concurrentLimit returns how many attempts may be in progress when another one begins. The limit is
+// low after a failure, except for the password that is being checked already: the connections that
+// a mail client opens together are one guess.
+func (c *counter) concurrentLimit(password uint64, now time.Time) int {
+	if c.failedLately(now) && (password == 0 || password != c.trying || slices.Contains(c.wrong[:], password)) {
+		return fewInFlight
+	}
+	return maxInFlight
 }
 
 // isOwner tells whether the password is the one that was right here last. Its owner does not wait because of a device that goes on with an old one, or
