@@ -23,7 +23,10 @@ the password of the destination account is not needed.
 You can interrupt an import and run it again. Messages that were already
 imported are skipped, even if the user has since moved or deleted them. To
 migrate, run the import once in advance, and again after new mail has started to
-arrive here.`}
+arrive here.
+
+Everything that is skipped or doubtful is listed at the end, and the command
+then exits with status 1. --dry-run shows the same report in advance.`}
 	c.AddCommand(importIMAPCommand(),
 		importFilesCommand("maildir", "Import Maildirs from Dovecot, Courier or Thunderbird", `  quorumail import maildir /srv/vmail/an an@example.org
   quorumail import maildir --list accounts.csv   # columns: address, path`),
@@ -43,7 +46,8 @@ func withImportFlags(c *cobra.Command) *cobra.Command {
 	f.Bool("seen", false, "mark all messages as read")
 	f.Bool("ignore-quota", false, "import even if the account goes over its quota")
 	f.Bool("reimport", false, "ignore earlier imports and import everything again; this can create duplicates")
-	f.Bool("dry-run", false, "only list the folders and their destinations")
+	f.StringArray("exclude", nil, "leave out this folder and its subfolders; * matches any text (can be repeated)")
+	f.Bool("dry-run", false, "show the folders, counts and problems of the import without storing anything")
 	f.Int("parallel", 4, "number of folders to read concurrently")
 	return withJSON(c)
 }
@@ -110,10 +114,11 @@ func runImports(cmd *cobra.Command, all []mover) error {
 		return err
 	}
 	defer running.Close()
+	done := "imported"
 	if dry, _ := cmd.Flags().GetBool("dry-run"); dry {
-		return planImports(cmd, all)
+		done = "would be imported"
 	}
-	return moveAll(cmd, len(all), "imported", func(i int, p *moving.Progress) (moving.Report, error) {
+	return moveAll(cmd, len(all), done, func(i int, p *moving.Progress) (moving.Report, error) {
 		return importOne(cmd, running, all[i], p)
 	})
 }
@@ -125,6 +130,9 @@ func importOptions(cmd *cobra.Command, p *moving.Progress) (o moving.Options) {
 	o.OverQuota, _ = f.GetBool("ignore-quota")
 	o.Again, _ = f.GetBool("reimport")
 	o.Parallel, _ = f.GetInt("parallel")
+	o.DryRun, _ = f.GetBool("dry-run")
+	patterns, _ := f.GetStringArray("exclude")
+	o.Exclude = moving.NewExclusions(patterns)
 	o.Progress = p
 	return o
 }
@@ -136,36 +144,4 @@ func importOne(cmd *cobra.Command, running *admin.Client, m mover, p *moving.Pro
 	}
 	r, err := moving.Import(cmd.Context(), src, running, m.Address, importOptions(cmd, p))
 	return r, errors.Join(err, src.Close())
-}
-
-func planImports(cmd *cobra.Command, all []mover) error {
-	type plan struct {
-		Address string           `json:"address"`
-		Folders []moving.Planned `json:"folders"`
-		Left    []moving.Problem `json:"problems"`
-	}
-	var plans []plan
-	var rows [][]string
-	for _, m := range all {
-		src, err := m.open(cmd.Context())
-		if err != nil {
-			return fmt.Errorf("%s: %w", m.Address, err)
-		}
-		folders, problems, err := moving.Plan(cmd.Context(), src, importOptions(cmd, nil))
-		if err = errors.Join(err, src.Close()); err != nil {
-			return fmt.Errorf("%s: %w", m.Address, err)
-		}
-		for _, f := range folders {
-			size := decimal(f.Work) + " messages"
-			if src.Unit() == moving.Bytes {
-				size = humanSize(f.Work)
-			}
-			rows = append(rows, []string{m.Address, f.Into, size, f.Folder})
-		}
-		for _, p := range problems {
-			rows = append(rows, []string{m.Address, "(skipped)", "", p.Where + ": " + p.Reason})
-		}
-		plans = append(plans, plan{m.Address, folders, problems})
-	}
-	return show(cmd, plans, "ADDRESS DESTINATION SIZE SOURCE", rows)
 }

@@ -20,7 +20,7 @@ import (
 func moveAll(cmd *cobra.Command, accounts int, done string, move func(i int, p *moving.Progress) (moving.Report, error)) error {
 	reports := []moving.Report{}
 	var first error
-	failed, refused := 0, int64(0)
+	failed, refused, doubtful := 0, int64(0), int64(0)
 	for i := range accounts {
 		p := &moving.Progress{}
 		stop := showProgress(cmd.ErrOrStderr(), p)
@@ -35,10 +35,12 @@ func moveAll(cmd *cobra.Command, accounts int, done string, move func(i int, p *
 				first = fmt.Errorf("%s: %w", r.Address, err)
 			}
 		}
-		refused += r.Refused
+		refused, doubtful = refused+r.Refused, doubtful+r.Doubtful
 		reports = append(reports, r)
-		if accounts > 1 || err == nil || r.Imported+r.Known+r.Refused > 0 { // else the error says all
-			sayReport(cmd, r, done)
+		if accounts > 1 || err == nil || r.Imported+r.Known+r.Refused+r.Doubtful > 0 { // else the error says all
+			if err := sayReport(cmd, r, done); err != nil {
+				return err
+			}
 		}
 		if accounts > 1 && r.Error != "" {
 			say(cmd, "  not finished: %s", r.Error)
@@ -57,27 +59,64 @@ func moveAll(cmd *cobra.Command, accounts int, done string, move func(i int, p *
 		return fmt.Errorf("%d of %d accounts did not finish; first error: %w", failed, accounts, first)
 	case first != nil:
 		return first
-	case refused > 0:
-		return fmt.Errorf("%d failed; see the details above", refused)
+	case refused+doubtful > 0:
+		return fmt.Errorf("%s; see the details above", problemCounts(refused, doubtful))
 	}
 	return nil
 }
 
-func sayReport(cmd *cobra.Command, r moving.Report, done string) {
-	text := fmt.Sprintf("%s: %d messages %s (%s)", r.Address, r.Imported, done, humanSize(r.Bytes))
+// problemCounts returns a text such as "2 failed, 1 doubtful".
+func problemCounts(refused, doubtful int64) string {
+	var parts []string
+	if refused > 0 {
+		parts = append(parts, fmt.Sprintf("%d failed", refused))
+	}
+	if doubtful > 0 {
+		parts = append(parts, fmt.Sprintf("%d doubtful", doubtful))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// sayReport prints the result for one account. A dry run also lists the folders.
+func sayReport(cmd *cobra.Command, r moving.Report, done string) error {
+	if dry, _ := cmd.Flags().GetBool("dry-run"); dry && !wantsJSON(cmd) && len(r.Folders) > 0 {
+		var rows [][]string
+		for _, f := range r.Folders {
+			rows = append(rows, []string{r.Address, f.Into, decimal(f.Messages), decimal(f.Known), f.Folder})
+		}
+		if err := show(cmd, r.Folders, "ADDRESS DESTINATION MESSAGES KNOWN SOURCE", rows); err != nil {
+			return err
+		}
+	}
+	text := fmt.Sprintf("%s: %d messages %s", r.Address, r.Imported, done)
+	if r.Bytes > 0 || r.Imported == 0 { // a dry run may not know the sizes
+		text += " (" + humanSize(r.Bytes) + ")"
+	}
 	if r.Known > 0 {
 		text += fmt.Sprintf(", %d already imported", r.Known)
 	}
-	if r.Refused > 0 {
-		text += fmt.Sprintf(", %d failed", r.Refused)
+	unlisted := r.Refused + r.Doubtful
+	if unlisted > 0 {
+		text += ", " + problemCounts(r.Refused, r.Doubtful)
 	}
 	say(cmd, "%s", text)
 	for _, p := range r.Problems {
-		say(cmd, "  %s: %s", p.Where, p.Reason)
+		kind := ""
+		switch {
+		case p.Note:
+			kind = "note: "
+		case p.Doubtful:
+			kind = "doubtful: "
+		}
+		if !p.Note {
+			unlisted--
+		}
+		say(cmd, "  %s%s: %s", kind, p.Where, p.Reason)
 	}
-	if over := r.Refused - int64(len(r.Problems)); over > 0 {
-		say(cmd, "  and %d more", over)
+	if unlisted > 0 {
+		say(cmd, "  and %d more", unlisted)
 	}
+	return nil
 }
 
 const (

@@ -1,6 +1,7 @@
 package moving
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,110 +16,140 @@ import (
 	"github.com/quorumail/quorumail/store"
 )
 
-// Options say how mail comes in.
+// Options control an import.
 type Options struct {
-	Into      string // a folder under which everything is put; "": where it was
+	Into      string // a folder below which everything is put; "" keeps the source's layout
 	Seen      bool   // mark everything as read
-	OverQuota bool   // take what the account's quota has no room for
-	Again     bool   // forget what came before: what is still here comes a second time
-	Parallel  int    // folders at the same time; default 4
+	OverQuota bool   // import even if the account exceeds its quota
+	Again     bool   // forget earlier imports, which duplicates messages that still exist
+	Parallel  int    // number of folders that are read concurrently; default 1
 	Progress  *Progress
+	Exclude   *Exclusions // folders to leave out; nil for none
+	DryRun    bool        // produce the report, but change nothing and do not call Source.Contents
 }
 
 // maxFolderBatch bounds the folders of one request.
 const maxFolderBatch = 200
 
-// Import brings all mail of a source into an account. What it cannot take stands in the report, and does not end it; an error does, and the same import can
-// be run again. store.ErrOverQuota; store.ErrUnavailable when the node did not come back for a while.
+// Import copies all mail of a source into an account. Whatever is skipped or doubtful is listed in
+// the report and does not end the import. An error ends it, and the same import can be run again.
+// The error wraps store.ErrOverQuota, or store.ErrUnavailable if the node stayed down.
 func Import(ctx context.Context, src Source, c Caller, address string, o Options) (Report, error) {
-	im := &importing{src: src, node: &node{c: c, waiting: o.Progress.wait}, o: o, boxes: map[string]admin.MovedFolder{}, report: Report{Address: address}}
-	err := im.run(ctx, address)
-	return im.report, err
+	n := &node{c: c, waiting: o.Progress.wait}
+	if o.DryRun {
+		return newImporting(src, newPreview(n), o).run(ctx, address)
+	}
+	return newImporting(src, n, o).run(ctx, address)
 }
 
-// Planned is a folder of a source, and where its messages would go.
-type Planned struct {
-	Folder string `json:"folder"`
-	Into   string `json:"into"`
-	Work   int64  `json:"size"` // in the source's Unit
-}
-
-// Plan tells what Import would do with the folders of a source.
+// Plan returns what Import would do with a source if the account were empty.
 func Plan(ctx context.Context, src Source, o Options) ([]Planned, []Problem, error) {
-	folders, problems, err := src.Folders(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	out := []Planned{}
-	for i, f := range (&importing{o: o}).place(folders) {
-		out = append(out, Planned{folders[i].Name, f.Name, f.Work})
-	}
-	return out, problems, nil
+	o.DryRun = true
+	r, err := newImporting(src, newPreview(nil), o).run(ctx, "")
+	return r.Folders, r.Problems, err
 }
 
+// destination receives an import. It is a node, or the preview of a dry run.
+type destination interface {
+	folders(ctx context.Context, address string, folders []admin.MovedFolder) (admin.AccountFolders, error)
+	forget(ctx context.Context, address string) error
+	known(ctx context.Context, account uint64, items []*Item) ([]bool, error)
+	add(ctx context.Context, m admin.MovedMessage, s *spool) error
+}
+
+// importing is one run of an import.
 type importing struct {
 	src     Source
-	node    *node
+	to      destination
 	o       Options
 	account uint64
 
-	mu     sync.Mutex
-	boxes  map[string]admin.MovedFolder // by use and name; guarded by mu
-	report Report                       // guarded by mu
+	mu       sync.Mutex
+	boxes    map[string]admin.MovedFolder // by use and name; guarded by mu
+	report   Report                       // guarded by mu
+	reported map[Problem]bool             // the problems passed to reportOnce; guarded by mu
+	matched  map[string]bool              // the exclusion patterns that matched; guarded by mu
 }
 
-func (im *importing) run(ctx context.Context, address string) error {
-	first, err := im.node.folders(ctx, address, nil) // before the source is asked for anything: is there such an account?
+func newImporting(src Source, to destination, o Options) *importing {
+	return &importing{src: src, to: to, o: o, boxes: map[string]admin.MovedFolder{},
+		reported: map[Problem]bool{}, matched: map[string]bool{}}
+}
+
+// job is the import of one source folder. Only the goroutine that reads the folder uses it.
+type job struct {
+	Folder // with the name and use of the destination
+	source string
+	counts map[string]*Planned // by destination
+}
+
+func (im *importing) run(ctx context.Context, address string) (Report, error) {
+	im.report.Address = address
+	if err := im.findAccount(ctx); err != nil {
+		return im.report, err
+	}
+	jobs, err := im.plan(ctx)
+	if err != nil {
+		return im.report, err
+	}
+	err = im.copyFolders(ctx, jobs)
+	im.summarize(jobs, err == nil)
+	return im.report, err
+}
+
+// findAccount runs before the source is read, so that a wrong address fails at once.
+func (im *importing) findAccount(ctx context.Context) error {
+	found, err := im.to.folders(ctx, im.report.Address, nil)
+	if im.o.DryRun && errors.Is(err, store.ErrNotFound) { // a preview is useful before the account exists
+		im.report.add(Problem{Where: im.report.Address, Reason: err.Error(), Note: true})
+		return im.to.forget(ctx, im.report.Address)
+	}
 	if err != nil {
 		return err
 	}
-	im.account, im.report.Address = first.Account, first.Address
+	im.account, im.report.Address = found.Account, found.Address
 	if im.o.Again {
-		if err := im.node.forget(ctx, address); err != nil {
-			return err
-		}
+		return im.to.forget(ctx, found.Address)
+	}
+	return nil
+}
+
+// plan lists the source's folders and decides the destination of each.
+func (im *importing) plan(ctx context.Context) ([]*job, error) {
+	if w, ok := im.src.(Waiter); ok {
+		w.OnWait(im.o.Progress.wait)
 	}
 	folders, problems, err := im.src.Folders(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, p := range problems {
-		im.report.add(p)
-	}
-	folders = im.place(folders)
-	for _, f := range folders {
-		im.o.Progress.expect(f.Work)
-	}
-	for part := range slices.Chunk(folders, maxFolderBatch) { // also the empty ones, in the order of the source
-		if err := im.prepare(ctx, part); err != nil {
-			return err
+		if !im.excludes(p.Where, p.Folder) {
+			im.report.add(p)
 		}
 	}
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(max(1, im.o.Parallel))
-	for _, f := range folders {
-		g.Go(func() error {
-			if err := im.folder(ctx, f); err != nil {
-				return fmt.Errorf("folder %s: %w", f.Name, err)
-			}
-			return nil
-		})
+	var jobs []*job
+	for i, f := range assignUses(folders) {
+		source := cmp.Or(f.SourceName, folders[i].Name)
+		if !f.Labelled && im.excludes(source, folders[i].Name, f.Name) {
+			continue
+		}
+		if im.o.Into != "" {
+			f.Name, f.Use = im.into(folders[i].Name), ""
+		}
+		j := &job{Folder: f, source: source, counts: map[string]*Planned{}}
+		if !f.Labelled {
+			j.count(f.Name).Work = f.Work
+		}
+		im.o.Progress.expect(f.Work)
+		jobs = append(jobs, j)
 	}
-	return g.Wait()
+	return jobs, nil
 }
 
-// place says into which folder here each one goes.
-func (im *importing) place(folders []Folder) []Folder {
-	if im.o.Into == "" {
-		return assignUses(folders)
-	}
-	out := slices.Clone(folders)
-	for i, f := range out {
-		out[i].Name, out[i].Use = im.into(f.Name), ""
-	}
-	return out
-}
+const inbox = "INBOX"
 
+// into returns the name of a folder below Options.Into.
 func (im *importing) into(name string) string {
 	top, below, _ := strings.Cut(name, "/")
 	if !strings.EqualFold(top, inbox) {
@@ -127,37 +158,68 @@ func (im *importing) into(name string) string {
 	return strings.Trim(im.o.Into, "/") + strings.TrimSuffix("/"+below, "/")
 }
 
-const inbox = "INBOX"
+func (im *importing) copyFolders(ctx context.Context, jobs []*job) error {
+	var folders []Folder
+	for _, j := range jobs {
+		if !j.Labelled {
+			folders = append(folders, j.Folder)
+		}
+	}
+	for part := range slices.Chunk(folders, maxFolderBatch) { // also the empty ones, in source order
+		if err := im.prepare(ctx, part); err != nil {
+			return err
+		}
+	}
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(max(1, im.o.Parallel))
+	for _, j := range jobs {
+		g.Go(func() error {
+			err := im.folder(ctx, j)
+			if _, ok := errors.AsType[*FolderError](err); ok && ctx.Err() == nil {
+				im.problem(Problem{Where: j.source, Reason: "cannot read the folder: " + err.Error()})
+			} else if err != nil {
+				return fmt.Errorf("folder %s: %w", j.Name, err)
+			}
+			return nil
+		})
+	}
+	return g.Wait()
+}
 
-// prepare finds or makes the mailboxes of folders.
+// prepare finds or creates the mailboxes for folders.
 func (im *importing) prepare(ctx context.Context, folders []Folder) error {
 	var ask []admin.MovedFolder
 	for _, f := range folders {
 		ask = append(ask, admin.MovedFolder{Name: f.Name, Use: f.Use, Subscribed: f.Subscribed})
 	}
-	got, err := im.node.folders(ctx, im.report.Address, ask)
+	got, err := im.to.folders(ctx, im.report.Address, ask)
 	if err != nil {
 		return err
 	}
-	im.mu.Lock()
-	defer im.mu.Unlock()
 	for i, f := range got.Folders {
 		if f.Error != "" {
-			im.report.add(Problem{Where: folders[i].Name, Reason: "cannot create the folder: " + f.Error})
+			im.reportOnce(Problem{Where: folders[i].Name, Reason: "cannot create the folder: " + f.Error})
 		}
+		im.mu.Lock()
 		im.boxes[f.Use+" "+f.Name] = f
+		im.mu.Unlock()
 	}
 	return nil
 }
 
-// mailbox is where a message goes; 0: its folder cannot be made.
-func (im *importing) mailbox(ctx context.Context, f Folder, it *Item) (uint64, error) {
-	if it.Folder != "" {
-		f = Folder{Name: it.Folder, Use: it.Use, Subscribed: true}
-		if im.o.Into != "" {
-			f.Name, f.Use = im.into(f.Name), ""
-		}
+// target returns the destination folder of a message.
+func (im *importing) target(j *job, it *Item) Folder {
+	switch {
+	case it.Folder == "":
+		return j.Folder
+	case im.o.Into != "":
+		return Folder{Name: im.into(it.Folder), Subscribed: true}
 	}
+	return Folder{Name: it.Folder, Use: it.Use, Subscribed: true}
+}
+
+// mailbox returns the ID of a destination folder, or 0 if the folder cannot be created.
+func (im *importing) mailbox(ctx context.Context, f Folder) (uint64, error) {
 	find := func() (admin.MovedFolder, bool) {
 		im.mu.Lock()
 		defer im.mu.Unlock()
@@ -174,112 +236,100 @@ func (im *importing) mailbox(ctx context.Context, f Folder, it *Item) (uint64, e
 	return box.Mailbox, nil
 }
 
-// folder brings in the messages of one folder, in their order.
-func (im *importing) folder(ctx context.Context, f Folder) error {
-	im.o.Progress.begin(f.Name)
-	return im.src.Items(ctx, f, func(items []*Item) error {
+// folder imports the messages of one folder in their order.
+func (im *importing) folder(ctx context.Context, j *job) error {
+	im.o.Progress.begin(j.Name)
+	return im.src.Items(ctx, j.Folder, func(items []*Item) error {
 		good := make([]*Item, 0, len(items))
 		for _, it := range items {
-			if it.Problem != "" {
-				im.refused(it)
-				continue
+			switch {
+			case it.Folder != "" && im.excludes(it.Folder):
+				im.o.Progress.done(it.Work, 0)
+			case it.Problem != "":
+				im.skipped(it)
+			default:
+				good = append(good, it)
 			}
-			good = append(good, it)
 		}
-		return im.batch(ctx, f, good)
+		return im.batch(ctx, j, good)
 	})
 }
 
-func (im *importing) refused(it *Item) {
-	im.o.Progress.done(it.Work, 0)
-	im.mu.Lock()
-	defer im.mu.Unlock()
-	im.report.add(Problem{Where: it.Where, Reason: it.Problem})
-}
-
-// batch brings in those of some messages that did not come before.
-func (im *importing) batch(ctx context.Context, f Folder, items []*Item) error {
+// batch imports the items that were not imported before.
+func (im *importing) batch(ctx context.Context, j *job, items []*Item) error {
 	if len(items) == 0 {
 		return nil
 	}
-	known, err := im.node.known(ctx, im.account, items)
+	known, err := im.to.known(ctx, im.account, items)
 	if err != nil {
 		return err
 	}
 	var missing []*Item
 	for i, it := range items {
-		if !known[i] {
+		if known[i] {
+			im.countKnown(j, it)
+		} else {
 			missing = append(missing, it)
-			continue
 		}
-		im.count(it, &im.report.Known, 0)
+	}
+	if im.o.DryRun {
+		for _, it := range missing {
+			if err := im.message(ctx, j, it, &spool{size: it.Size}); err != nil {
+				return err
+			}
+		}
+		return nil
 	}
 	if len(missing) == 0 {
 		return nil
 	}
 	s := &spool{}
 	defer s.close()
-	return im.src.Contents(ctx, f, missing, func(it *Item, r io.Reader) error {
+	return im.src.Contents(ctx, j.Folder, missing, func(it *Item, r io.Reader) error {
 		if it.Problem != "" {
-			im.refused(it)
+			im.skipped(it)
 			return nil
 		}
 		if err := s.fill(r); err != nil {
 			return err
 		}
-		return im.message(ctx, f, it, s)
+		return im.message(ctx, j, it, s)
 	})
 }
 
-func (im *importing) count(it *Item, n *int64, bytes int64) {
-	im.o.Progress.done(it.Work, 1)
-	im.mu.Lock()
-	defer im.mu.Unlock()
-	*n++
-	im.report.Bytes += bytes
-}
-
-// message hands one message to the node.
-func (im *importing) message(ctx context.Context, f Folder, it *Item, s *spool) error {
-	box, err := im.mailbox(ctx, f, it)
+// message stores one message.
+func (im *importing) message(ctx context.Context, j *job, it *Item, s *spool) error {
+	box, err := im.mailbox(ctx, im.target(j, it))
 	if err != nil {
 		return err
 	}
 	if box == 0 {
 		it.Problem = "the message's folder could not be created"
-		im.refused(it)
+		im.skipped(it)
 		return nil
 	}
 	if im.o.Seen {
 		it.Flags |= store.FlagSeen
 	}
 	_, zone := it.Date.Zone()
-	err = im.node.add(ctx, admin.MovedMessage{Account: im.account, Mailbox: box, Key: it.Key[:], Flags: uint32(it.Flags & store.AllFlags), Keywords: keywords(it.Keywords),
-		DateUnix: it.Date.Unix(), ZoneMinutes: int32(zone / 60), OverQuota: im.o.OverQuota}, s)
+	err = im.to.add(ctx, admin.MovedMessage{
+		Account: im.account, Mailbox: box, Key: it.Key[:],
+		Flags: uint32(it.Flags & store.AllFlags), Keywords: im.storedKeywords(it),
+		DateUnix: it.Date.Unix(), ZoneMinutes: int32(zone / 60), OverQuota: im.o.OverQuota,
+	}, s)
 	switch {
 	case err == nil:
-		im.count(it, &im.report.Imported, s.size)
+		im.countImported(j, it, s.size)
 	case errors.Is(err, store.ErrExists):
-		im.count(it, &im.report.Known, 0)
+		im.countKnown(j, it)
 	case errors.Is(err, store.ErrOverQuota):
 		return store.Errorf(err, "%s is over quota; raise the quota (quorumail account set %s --quota ...) or add --ignore-quota, then run the same command again",
 			im.report.Address, im.report.Address)
 	case errors.Is(err, store.ErrTooLarge), errors.Is(err, store.ErrInvalid), errors.Is(err, store.ErrNotFound):
 		it.Problem = err.Error()
-		im.refused(it)
+		im.skipped(it)
 	default:
 		return err
 	}
 	return nil
-}
-
-// keywords leaves out what no message here can have (RFC 9051 §9, flag-keyword).
-func keywords(in []string) (out []string) {
-	for _, k := range in {
-		ok := k != "" && len(k) <= store.MaxKeywordBytes && !strings.ContainsFunc(k, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`(){%*"\]`, r) })
-		if ok && len(out) < store.MaxKeywords && !slices.ContainsFunc(out, func(have string) bool { return strings.EqualFold(have, k) }) {
-			out = append(out, k)
-		}
-	}
-	return out
 }

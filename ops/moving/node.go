@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/quorumail/quorumail/internal/task"
@@ -67,19 +68,31 @@ func (n *node) forget(ctx context.Context, address string) error {
 	return n.patiently(ctx, func() error { return n.c.Call(ctx, "import.forget", admin.AccountRequest{Address: address}, nil) })
 }
 
+// known reports for each item whether the account has imported it under any of its keys.
 func (n *node) known(ctx context.Context, account uint64, items []*Item) ([]bool, error) {
-	r := admin.ImportKnownRequest{Account: account}
-	for _, it := range items {
-		r.Keys = append(r.Keys, it.Key[:])
+	var keys [][]byte
+	var owners []int // for each key, the index of its item
+	for i, it := range items {
+		for _, k := range append([]Key{it.Key}, it.FormerKeys...) {
+			keys, owners = append(keys, k[:]), append(owners, i)
+		}
 	}
-	var out admin.ImportKnown
-	if err := n.patiently(ctx, func() error { return n.c.Call(ctx, "import.known", r, &out) }); err != nil {
-		return nil, err
+	known := make([]bool, len(items))
+	for part := range slices.Chunk(keys, admin.MaxKnownKeys) {
+		var out admin.ImportKnown
+		r := admin.ImportKnownRequest{Account: account, Keys: part}
+		if err := n.patiently(ctx, func() error { return n.c.Call(ctx, "import.known", r, &out) }); err != nil {
+			return nil, err
+		}
+		if len(out.Known) != len(part) {
+			return nil, fmt.Errorf("the node returned results for %d of %d messages", len(out.Known), len(part))
+		}
+		for i, is := range out.Known {
+			known[owners[i]] = known[owners[i]] || is
+		}
+		owners = owners[len(part):]
 	}
-	if len(out.Known) != len(items) {
-		return nil, fmt.Errorf("the node returned results for %d of %d messages", len(out.Known), len(items))
-	}
-	return out.Known, nil
+	return known, nil
 }
 
 // add hands over a message. After an attempt whose outcome is not known the answer may be store.ErrExists: then it was that one.

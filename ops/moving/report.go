@@ -17,10 +17,27 @@ type Report struct {
 	Refused  int64     `json:"refused"`         // what could not be moved: messages, files or folders
 	Problems []Problem `json:"problems"`        // why not; at most 10,000
 	Error    string    `json:"error,omitempty"` // why it ended early
+
+	Doubtful int64     `json:"doubtful"`          // problems with mail that was imported nevertheless
+	Folders  []Planned `json:"folders,omitempty"` // of an import: where the messages went
+}
+
+// Planned is a folder of a source and the destination of its messages. A source folder whose
+// messages have labels appears once for each destination.
+type Planned struct {
+	Folder   string `json:"folder"`
+	Into     string `json:"into"`
+	Work     int64  `json:"size"`     // in the source's Unit
+	Messages int64  `json:"messages"` // imported by this run
+	Known    int64  `json:"known"`    // imported earlier
 }
 
 func (r *Report) add(p Problem) {
-	if !p.Note {
+	switch {
+	case p.Note:
+	case p.Doubtful:
+		r.Doubtful++
+	default:
 		r.Refused++
 	}
 	if len(r.Problems) < maxProblems {

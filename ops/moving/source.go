@@ -44,6 +44,12 @@ type Folder struct {
 	Exact      bool  // Name and Use are those that it had here: nothing is to be guessed from the name
 	Work       int64 // how much is in it, in the source's Unit
 	At         any   // where it is; the source's own
+
+	// SourceName is the source's own spelling of the name, such as "INBOX.Spam", if it differs
+	// from Name. Reports show it, and exclusion patterns match it too.
+	SourceName string
+	// Labelled means that every item names its own folder, so no mailbox is created for Name.
+	Labelled bool
 }
 
 // Item is a message at the source.
@@ -58,6 +64,18 @@ type Item struct {
 	Work     int64     // in the source's Unit
 	Problem  string    // why it cannot be taken; "": it can
 	At       any       // where it is; the source's own
+
+	// Note means that Problem describes something that is known not to be mail. The item is
+	// named in the report, but the import still succeeds.
+	Note bool
+	// Doubt says why the imported message may be incomplete or wrong. It may be set in Items or
+	// in Contents.
+	Doubt string
+	// Size is the size of the message in bytes, or 0 if unknown. A dry run reports it.
+	Size int64
+	// FormerKeys are the keys under which earlier versions imported this message. If the cluster
+	// knows one of them, the message is not imported again.
+	FormerKeys []Key
 }
 
 // Key is what the cluster knows a message of another server by. It must be the same each time, and no other message's.
@@ -73,9 +91,38 @@ func NewKey(parts ...any) Key {
 	return sha256.Sum256([]byte(b.String()))
 }
 
-// Problem is something that could not be taken.
+// Problem is a message, file or folder that was skipped or is doubtful. Unless it is a Note, it
+// makes the import exit with a failure status.
 type Problem struct {
-	Where  string `json:"where"` // folder, file or message
-	Reason string `json:"reason"`
-	Note   bool   `json:"note,omitempty"` // it holds no mail: nothing is missing
+	Where    string `json:"where"` // folder, file or message
+	Reason   string `json:"reason"`
+	Note     bool   `json:"note,omitempty"`     // for information only: no mail is missing
+	Doubtful bool   `json:"doubtful,omitempty"` // imported, but possibly incomplete or wrong
+
+	// Folder is the Name of the folder that the problem belongs to, if any. The problems of an
+	// excluded folder are not reported.
+	Folder string `json:"-"`
+}
+
+// FolderError is returned by a Source's Items or Contents when the rest of one folder cannot be
+// read. The import reports the folder and continues with the others. Any other error ends it.
+type FolderError struct{ Err error }
+
+// Error implements error.
+func (e *FolderError) Error() string { return e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e *FolderError) Unwrap() error { return e.Err }
+
+// Waiter is a Source that sometimes has to wait, for example while its server throttles it.
+type Waiter interface {
+	// OnWait is called before Folders. The source calls report with the reason when it starts to
+	// wait, and with nil when it continues.
+	OnWait(report func(reason error))
+}
+
+// Reviewer is a Source that has findings about the import as a whole.
+type Reviewer interface {
+	// Review is called after all folders were read.
+	Review() []Problem
 }
