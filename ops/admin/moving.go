@@ -57,6 +57,7 @@ type MovedMessage struct {
 	DateUnix    int64    `json:"date_unix"`
 	ZoneMinutes int32    `json:"zone_minutes"` // east of UTC
 	OverQuota   bool     `json:"over_quota,omitempty"`
+	UIDL        string   `json:"uidl,omitempty"` // the POP3 unique-id on the server that the message was imported from
 
 	// In the answer of "export.messages" alone.
 
@@ -67,6 +68,9 @@ type MovedMessage struct {
 // ImportedMessage is where a message lies now (the answer of "import.message"). store.ErrExists: it came before.
 type ImportedMessage struct {
 	UID uint32 `json:"uid"`
+	// UIDLDropped is set if the message was stored without its UIDL, because the UIDL is invalid or
+	// a rolling upgrade is not finished.
+	UIDLDropped bool `json:"uidl_dropped,omitempty"`
 }
 
 // ExportRequest asks for the messages of a mailbox (method "export.messages"). The answer is a stream: for each message a line of JSON, a

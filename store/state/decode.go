@@ -126,6 +126,8 @@ func readEmail(raw []byte, e *storepb.Email) bool {
 				e.QueueId = string(b)
 			case 8:
 				e.EnvelopeFrom = string(b)
+			case 10:
+				e.Pop3Uidl = string(b)
 			default:
 				return false
 			}

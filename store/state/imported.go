@@ -2,6 +2,7 @@ package state
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/kv"
@@ -16,10 +17,23 @@ import (
 const (
 	quarterMs      = 91 * 24 * hourMs
 	importKeyBytes = 32
+	maxUIDLBytes   = 255
 )
 
 func validImport(op *storepb.AddMessage) bool {
 	return len(op.ImportKey) == importKeyBytes && len(op.Targets) == 1 && len(op.Queued)+len(op.Ends)+len(op.ResendKey) == 0
+}
+
+// hasImportedUIDL reports whether a command carries a POP3 unique-id, a field of format 9.
+func hasImportedUIDL(c *storepb.Command) bool {
+	has := func(op *storepb.AddMessage) bool { return op.GetPop3Uidl() != "" }
+	return has(c.GetAddMessage()) || slices.ContainsFunc(c.GetAppendMessages().GetMessages(), has)
+}
+
+// validUIDL reports whether a message has no POP3 unique-id, or is imported and has a valid one.
+// The id is stored in the Email record, like the summary, and is deleted with it.
+func validUIDL(op *storepb.AddMessage) bool {
+	return op.Pop3Uidl == "" || len(op.ImportKey) > 0 && validText(op.Pop3Uidl, maxUIDLBytes)
 }
 
 // quarters are those under which something may be remembered.

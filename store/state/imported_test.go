@@ -141,3 +141,23 @@ func TestImportIsForOneMailbox(t *testing.T) {
 		t.Error("an import is written in an old format")
 	}
 }
+
+func TestImportedUIDLIsStoredWithTheEmail(t *testing.T) {
+	b := newBench(t, "")
+	c := add(b.body("imported"), b.account("an@example.test"))
+	c.GetAddMessage().Pop3Uidl = "UID7-1600"
+	if _, err := b.try(c); !errors.Is(err, store.ErrInvalid) {
+		t.Errorf("a UIDL without an import key: %v", err)
+	}
+	c = add(b.body("imported"), c.GetAddMessage().Targets[0].Account)
+	c.GetAddMessage().Pop3Uidl, c.GetAddMessage().ImportKey = "UID7-1600", make([]byte, importKeyBytes)
+	res, err := b.try(c)
+	if err != nil || Needs(c) != store.FormatGuards {
+		t.Fatalf("error %v, format %d", err, Needs(c))
+	}
+	v := b.View()
+	defer v.Close()
+	if e, err := v.Email(store.EmailID(res.Placed[0].Email)); e.GetPop3Uidl() != "UID7-1600" {
+		t.Errorf("stored %v, %v", e, err)
+	}
+}

@@ -76,6 +76,8 @@ func checkMessage(op *storepb.AddMessage) *storepb.Result {
 		return refuse(store.ErrInvalid, "the message is scheduled too far ahead, or not for all of its recipients")
 	case len(op.ImportKey) > 0 && !validImport(op):
 		return refuse(store.ErrInvalid, "an imported message must be for exactly one mailbox")
+	case !validUIDL(op):
+		return refuse(store.ErrInvalid, "the message has an invalid POP3 unique-id")
 	}
 	for _, t := range op.Targets {
 		if !validText(t.Recipient, maxAddressBytes) {
@@ -209,7 +211,7 @@ func (q *queueChange) deliver(op *storepb.AddMessage, t *storepb.Target, m *stor
 func (b *batch) newEmail(email uint64, refs uint32, op *storepb.AddMessage, good map[string]bool) error {
 	ref := op.Body
 	e := &storepb.Email{BodyId: ref.Id, RawBytes: ref.RawBytes, EncodedBytes: ref.EncodedBytes, Inline: len(ref.Inline) > 0, Summary: op.Summary,
-		QueueId: op.QueueId, ReceivedUnixMs: b.cmd.TimeUnixMs, EnvelopeFrom: op.EnvelopeFrom}
+		QueueId: op.QueueId, ReceivedUnixMs: b.cmd.TimeUnixMs, EnvelopeFrom: op.EnvelopeFrom, Pop3Uidl: op.Pop3Uidl}
 	if err := b.save(key(tabEmail, email), e); err != nil {
 		return err
 	}

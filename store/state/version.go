@@ -14,7 +14,7 @@ const ruleOfSeveral = "all"
 
 // Needs returns the lowest command format that can express c. Package store names the formats.
 func Needs(c *storepb.Command) uint32 {
-	if c.Guest != 0 || hasGuardedEntry(c) {
+	if c.Guest != 0 || hasGuardedEntry(c) || hasImportedUIDL(c) {
 		return store.FormatGuards
 	}
 	if hasImportedHash(c) {

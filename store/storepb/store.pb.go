@@ -1851,10 +1851,12 @@ type AddMessage struct {
 	// version 6
 	Memos []*MemoChange `protobuf:"bytes,12,rep,name=memos,proto3" json:"memos,omitempty"` // made if the message is taken and was not before; it is refused if one of them is
 	// version 7
-	ThreadKeys    []uint64   `protobuf:"fixed64,40,rep,packed,name=thread_keys,json=threadKeys,proto3" json:"thread_keys,omitempty"` // as in ThreadKeys
-	IfUnchanged   *Unchanged `protobuf:"bytes,41,opt,name=if_unchanged,json=ifUnchanged,proto3" json:"if_unchanged,omitempty"`
-	UploadedBy    uint64     `protobuf:"varint,13,opt,name=uploaded_by,json=uploadedBy,proto3" json:"uploaded_by,omitempty"` // the body is a file that this account may use for a day; there is nothing but the body then
-	HoldMs        uint64     `protobuf:"varint,50,opt,name=hold_ms,json=holdMs,proto3" json:"hold_ms,omitempty"`             // RFC 4865: its queue entries are due this much later
+	ThreadKeys  []uint64   `protobuf:"fixed64,40,rep,packed,name=thread_keys,json=threadKeys,proto3" json:"thread_keys,omitempty"` // as in ThreadKeys
+	IfUnchanged *Unchanged `protobuf:"bytes,41,opt,name=if_unchanged,json=ifUnchanged,proto3" json:"if_unchanged,omitempty"`
+	UploadedBy  uint64     `protobuf:"varint,13,opt,name=uploaded_by,json=uploadedBy,proto3" json:"uploaded_by,omitempty"` // the body is a file that this account may use for a day; there is nothing but the body then
+	HoldMs      uint64     `protobuf:"varint,50,opt,name=hold_ms,json=holdMs,proto3" json:"hold_ms,omitempty"`             // RFC 4865: its queue entries are due this much later
+	// version 9
+	Pop3Uidl      string `protobuf:"bytes,14,opt,name=pop3_uidl,json=pop3Uidl,proto3" json:"pop3_uidl,omitempty"` // only with import_key: the message's POP3 unique-id on the server it is imported from
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1999,6 +2001,13 @@ func (x *AddMessage) GetHoldMs() uint64 {
 		return x.HoldMs
 	}
 	return 0
+}
+
+func (x *AddMessage) GetPop3Uidl() string {
+	if x != nil {
+		return x.Pop3Uidl
+	}
+	return ""
 }
 
 // ChangeMemos makes all of its changes or none. No two are of the same memo.
@@ -8444,6 +8453,7 @@ type Email struct {
 	QueueId        string                 `protobuf:"bytes,6,opt,name=queue_id,json=queueId,proto3" json:"queue_id,omitempty"`
 	ReceivedUnixMs int64                  `protobuf:"varint,7,opt,name=received_unix_ms,json=receivedUnixMs,proto3" json:"received_unix_ms,omitempty"`
 	EnvelopeFrom   string                 `protobuf:"bytes,8,opt,name=envelope_from,json=envelopeFrom,proto3" json:"envelope_from,omitempty"`
+	Pop3Uidl       string                 `protobuf:"bytes,10,opt,name=pop3_uidl,json=pop3Uidl,proto3" json:"pop3_uidl,omitempty"` // version 9: as in AddMessage
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -8530,6 +8540,13 @@ func (x *Email) GetReceivedUnixMs() int64 {
 func (x *Email) GetEnvelopeFrom() string {
 	if x != nil {
 		return x.EnvelopeFrom
+	}
+	return ""
+}
+
+func (x *Email) GetPop3Uidl() string {
+	if x != nil {
+		return x.Pop3Uidl
 	}
 	return ""
 }
@@ -10083,7 +10100,7 @@ const file_store_proto_rawDesc = "" +
 	"\vspecial_use\x18\x03 \x01(\tR\n" +
 	"specialUse\x12\x14\n" +
 	"\x05flags\x18\x04 \x01(\rR\x05flags\x12\x1a\n" +
-	"\bkeywords\x18\x05 \x03(\tR\bkeywords\"\x9e\x05\n" +
+	"\bkeywords\x18\x05 \x03(\tR\bkeywords\"\xbb\x05\n" +
 	"\n" +
 	"AddMessage\x12,\n" +
 	"\x04body\x18\x01 \x01(\v2\x18.quorumail.store.BodyRefR\x04body\x12\x18\n" +
@@ -10106,7 +10123,8 @@ const file_store_proto_rawDesc = "" +
 	"\fif_unchanged\x18) \x01(\v2\x1a.quorumail.store.UnchangedR\vifUnchanged\x12\x1f\n" +
 	"\vuploaded_by\x18\r \x01(\x04R\n" +
 	"uploadedBy\x12\x17\n" +
-	"\ahold_ms\x182 \x01(\x04R\x06holdMs\"\\\n" +
+	"\ahold_ms\x182 \x01(\x04R\x06holdMs\x12\x1b\n" +
+	"\tpop3_uidl\x18\x0e \x01(\tR\bpop3Uidl\"\\\n" +
 	"\vChangeMemos\x125\n" +
 	"\achanges\x18\x01 \x03(\v2\x1b.quorumail.store.MemoChangeR\achanges\x12\x16\n" +
 	"\x06revoke\x18< \x01(\x04R\x06revoke\"\xdb\x01\n" +
@@ -10666,7 +10684,7 @@ const file_store_proto_rawDesc = "" +
 	"\x12internal_date_unix\x18\x05 \x01(\x03R\x10internalDateUnix\x12,\n" +
 	"\x12internal_date_zone\x18\x06 \x01(\x05R\x10internalDateZone\x12\x1b\n" +
 	"\traw_bytes\x18\a \x01(\x03R\brawBytes\x12)\n" +
-	"\x11save_date_unix_ms\x18\b \x01(\x03R\x0esaveDateUnixMs\"\x8b\x02\n" +
+	"\x11save_date_unix_ms\x18\b \x01(\x03R\x0esaveDateUnixMs\"\xa8\x02\n" +
 	"\x05Email\x12\x17\n" +
 	"\abody_id\x18\x01 \x01(\fR\x06bodyId\x12\x1b\n" +
 	"\traw_bytes\x18\x02 \x01(\x03R\brawBytes\x12#\n" +
@@ -10675,7 +10693,9 @@ const file_store_proto_rawDesc = "" +
 	"\asummary\x18\x05 \x01(\fR\asummary\x12\x19\n" +
 	"\bqueue_id\x18\x06 \x01(\tR\aqueueId\x12(\n" +
 	"\x10received_unix_ms\x18\a \x01(\x03R\x0ereceivedUnixMs\x12#\n" +
-	"\renvelope_from\x18\b \x01(\tR\fenvelopeFromJ\x04\b\t\x10\n" +
+	"\renvelope_from\x18\b \x01(\tR\fenvelopeFrom\x12\x1b\n" +
+	"\tpop3_uidl\x18\n" +
+	" \x01(\tR\bpop3UidlJ\x04\b\t\x10\n" +
 	"R\x05index\"r\n" +
 	"\tEmailRefs\x12\x12\n" +
 	"\x04refs\x18\x01 \x01(\rR\x04refs\x12%\n" +

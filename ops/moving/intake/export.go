@@ -84,6 +84,7 @@ func (i *Intake) exportPart(a store.AccountID, m store.MailboxID, from store.UID
 		if err != nil {
 			return nil, err
 		}
+		part[n].head.UIDL = e.Pop3Uidl
 		if part[n].body, err = store.BodyIDFromBytes(e.BodyId); err != nil {
 			return nil, err
 		}

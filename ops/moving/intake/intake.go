@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/pop3"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
@@ -176,8 +177,12 @@ func (i *Intake) Message(ctx context.Context, r admin.MovedMessage, in io.Reader
 	}
 	ctx, cancel := context.WithTimeout(ctx, addTimeout+time.Duration(body.Size()/addPace)*time.Second)
 	defer cancel()
+	uidl, err := i.storableUIDL(r.UIDL)
+	if err != nil {
+		return out, err
+	}
 	res, err := i.replica.AddMessage(ctx, body, &storepb.AddMessage{
-		Summary: summarizer.Summary().Marshal(), ImportKey: r.Key,
+		Summary: summarizer.Summary().Marshal(), ImportKey: r.Key, Pop3Uidl: uidl,
 		Targets: []*storepb.Target{{Account: r.Account, Mailbox: r.Mailbox, Flags: r.Flags, Keywords: r.Keywords,
 			InternalDateUnix: r.DateUnix, InternalDateZone: r.ZoneMinutes, EnforceQuota: !r.OverQuota}},
 	})
@@ -187,7 +192,21 @@ func (i *Intake) Message(ctx context.Context, r admin.MovedMessage, in io.Reader
 	if len(res.GetPlaced()) != 1 {
 		return out, errors.New("import: the result has no message")
 	}
-	return admin.ImportedMessage{UID: res.Placed[0].Uid}, nil
+	return admin.ImportedMessage{UID: res.Placed[0].Uid, UIDLDropped: uidl != r.UIDL}, nil
+}
+
+// storableUIDL returns uidl, or "" if it is invalid or the cluster's data format cannot hold it yet.
+func (i *Intake) storableUIDL(uidl string) (string, error) {
+	if !pop3.ValidUIDL(uidl) {
+		return "", nil
+	}
+	v := i.replica.View()
+	defer v.Close()
+	cluster, err := v.Cluster()
+	if err != nil || cluster.Version < store.FormatGuards {
+		return "", err
+	}
+	return uidl, nil
 }
 
 // laterIfFull: a node whose disk is full may have room again, or another one has.

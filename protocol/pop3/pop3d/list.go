@@ -20,10 +20,9 @@ func (s *session) list(_ context.Context, cmd pop3.Command) error {
 	return s.tellEach(cmd, func(m *message) string { return strconv.FormatInt(m.size, 10) })
 }
 
-// uidl: RFC 1939 §7, UIDL. The id is that of the message's content (RFC 8474, EMAILID): it stays when the message is moved away and back, and copies of
-// one message in a maildrop share it, as that section allows.
+// uidl: RFC 1939 §7, UIDL.
 func (s *session) uidl(_ context.Context, cmd pop3.Command) error {
-	return s.tellEach(cmd, func(m *message) string { return m.email.String() })
+	return s.tellEach(cmd, (*message).uniqueID)
 }
 
 // tellEach says something of one message, or of all that are not marked as deleted.

@@ -20,7 +20,8 @@ type maildrop struct {
 // message is one of them.
 type message struct {
 	email   store.EmailID
-	size    int64 // octets that RETR sends, without what it adds to lines that begin with a dot
+	size    int64  // octets that RETR sends, without what it adds to lines that begin with a dot
+	uidl    string // replaces the email's id in replies to UIDL; usually empty
 	uid     store.UID
 	deleted bool
 }

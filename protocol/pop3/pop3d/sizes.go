@@ -14,21 +14,26 @@ import (
 
 // sizes knows by how many bytes messages are longer when POP3 sends them than as they are stored. Nearly all are not: SMTP brings them with complete line
 // ends, and summaries say so of others. The rest, which came by IMAP to an older program, or without an end of the last line, are read, once in a process.
+// The same pass over the Email records collects the unique-ids of imported messages.
 type sizes struct {
-	mu sync.Mutex
-	of map[store.MailboxID]*measured // guarded by mu
+	mu    sync.Mutex
+	of    map[store.MailboxID]*measured // guarded by mu
+	uidls int                           // the number of unique-ids in of; guarded by mu
 }
 
 // measured is what is known of a mailbox. It is not changed once it is in sizes.
 type measured struct {
-	upTo    store.UID               // of all messages up to it
-	longer  map[store.EmailID]int64 // those that are
-	unknown map[store.EmailID]bool  // those whose text could not be had
+	upTo    store.UID                // of all messages up to it
+	longer  map[store.EmailID]int64  // those that are
+	unknown map[store.EmailID]bool   // those whose text could not be had
+	uidls   map[store.EmailID]string // the unique-ids of imported messages
 }
 
 const (
 	// maxMeasured is how many mailboxes are remembered; when there are more it begins anew.
 	maxMeasured = 10_000
+	// maxCachedUIDLs is the same limit for the unique-ids of all mailboxes together.
+	maxCachedUIDLs = 500_000
 	// measureStep is how many messages are looked up at a time.
 	measureStep = 1000
 )
@@ -45,23 +50,33 @@ func (s *sizes) known(mailbox store.MailboxID) *measured {
 func (s *sizes) note(mailbox store.MailboxID, m *measured) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.of) >= maxMeasured {
-		clear(s.of)
+	if old := s.of[mailbox]; old != nil {
+		s.uidls -= len(old.uidls)
 	}
+	if len(s.of) >= maxMeasured || s.uidls+len(m.uidls) > maxCachedUIDLs {
+		clear(s.of)
+		s.uidls = 0
+	}
+	s.uidls += len(m.uidls)
 	s.of[mailbox] = m
 }
 
 // complete makes the sizes of a maildrop's messages, which are those of what is stored, those of what RETR sends. The messages are in the order of UIDs.
 func (s *sizes) complete(ctx context.Context, st Store, mailbox store.MailboxID, list []message) error {
 	old := s.known(mailbox)
-	now := &measured{upTo: old.upTo, longer: map[store.EmailID]int64{}, unknown: map[store.EmailID]bool{}}
+	now := &measured{upTo: old.upTo, longer: map[store.EmailID]int64{}, unknown: map[store.EmailID]bool{}, uidls: map[store.EmailID]string{}}
 	var fresh []*message
 	for i := range list {
 		m := &list[i]
 		if m.uid > old.upTo || old.unknown[m.email] {
 			fresh = append(fresh, m)
-		} else if by := old.longer[m.email]; by > 0 {
+			continue
+		}
+		if by := old.longer[m.email]; by > 0 {
 			now.longer[m.email] = by
+		}
+		if uidl := old.uidls[m.email]; uidl != "" {
+			now.uidls[m.email] = uidl
 		}
 	}
 	for len(fresh) > 0 {
@@ -74,6 +89,7 @@ func (s *sizes) complete(ctx context.Context, st Store, mailbox store.MailboxID,
 	for i := range list {
 		list[i].size += now.longer[list[i].email]
 	}
+	assignUIDLs(list, now.uidls)
 	if now.upTo > old.upTo || len(old.unknown) > 0 {
 		s.note(mailbox, now)
 	}
@@ -89,6 +105,9 @@ func (d *measured) measure(ctx context.Context, st Store, list []*message) error
 	unsure := map[store.EmailID][]byte{} // their bodies
 	v := st.View()
 	err := v.Emails(ids, func(i int, e *storepb.Email) bool {
+		if uidl := e.GetPop3Uidl(); uidl != "" {
+			d.uidls[ids[i]] = uidl
+		}
 		if e.GetQueueId() == "" && !mime.LineEndsComplete(e.GetSummary()) {
 			unsure[ids[i]] = append([]byte(nil), e.GetBodyId()...)
 		}
