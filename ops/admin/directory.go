@@ -41,6 +41,32 @@ type DirectoryServer struct {
 	Error string `json:"error,omitempty" admin:"text"`
 }
 
+// DirectoryCertificatesRequest names a directory, which need not exist yet, and changes to its settings.
+type DirectoryCertificatesRequest struct {
+	Name     string            `json:"name"`
+	New      bool              `json:"new,omitempty"`      // the settings are meant for "directory.add"
+	Settings map[string]string `json:"settings,omitempty"` // as in DirectoryRequest
+}
+
+// DirectoryCertificates lists the TLS certificates that a directory's servers present.
+type DirectoryCertificates struct {
+	Certificates []DirectoryCertificate `json:"certificates"`
+	// Keep has the fingerprints that must be pinned together with any rejected certificate: those
+	// of the accepted certificates and, if a server did not answer, those that are pinned now.
+	Keep   []string `json:"keep,omitempty"`
+	BindDN string   `json:"bind_dn,omitempty"` // the service account, whose password a new pin requires
+}
+
+// DirectoryCertificate is the certificate of one server.
+type DirectoryCertificate struct {
+	URL         string    `json:"url"`
+	Subject     string    `json:"subject"`
+	Issuer      string    `json:"issuer"`
+	Expires     time.Time `json:"expires"`
+	Fingerprint string    `json:"fingerprint"`        // SHA-256
+	Rejected    string    `json:"rejected,omitempty"` // why it is not trusted; "" if it is
+}
+
 // SyncRequest makes the site agree with a directory now.
 type SyncRequest struct {
 	Name     string   `json:"name"`
@@ -83,6 +109,7 @@ const (
 	SyncPassword    = "password"
 	SyncDisable     = "disable"
 	SyncEnable      = "enable"
+	SyncShared      = "shared"
 	SyncGone        = "gone"
 	SyncAlias       = "alias"
 	SyncGroup       = "group"
@@ -110,6 +137,13 @@ const (
 	DirectoryGone     = "gone"
 )
 
+// DirectoryShared is the state of a shared, room or equipment mailbox whose user is disabled in the
+// directory. The account receives mail, but nobody can log in to it.
+const DirectoryShared = "shared"
+
+// DirectorySuspends reports whether a directory keeps an account in this state suspended.
+func DirectorySuspends(state string) bool { return state != "" && state != DirectoryShared }
+
 // DirectoryTestRequest asks a directory about one user.
 type DirectoryTestRequest struct {
 	Name     string  `json:"name,omitempty"` // may be left out where the user's domain or the only directory tells it
@@ -121,7 +155,7 @@ type DirectoryTestRequest struct {
 type DirectoryTest struct {
 	Directory  string   `json:"directory"`
 	OK         bool     `json:"ok"`
-	Outcome    string   `json:"outcome"`           // ok, not-found, several, filtered, no-address, blocked, disabled, suspended, refused
+	Outcome    string   `json:"outcome"`           // ok, not-found, several, filtered, no-address, blocked, disabled, suspended, refused, shared, forwarded, system
 	Text       string   `json:"text" admin:"text"` // the outcome as a sentence
 	DN         string   `json:"dn,omitempty"`
 	Name       string   `json:"name,omitempty"`

@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/directory/internal/loginname"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -30,6 +32,9 @@ func Denial(reason string) error { return denied(reason) }
 var noSCRAMForSourced = denied(i18n.Stored("directory.no-scram-for-ldap",
 	"LDAP passwords work only with PLAIN and LOGIN; SCRAM requires an app password"))
 
+var isSharedMailbox = denied(i18n.Stored("directory.shared-mailbox",
+	"the account is a shared mailbox whose user is disabled in the LDAP directory"))
+
 // checkSourced tries app passwords first: the directory would count each as a wrong password, and lock the user out of everything.
 func (d *Directory) checkSourced(ctx context.Context, l *login, password string, admit admission) (Identity, error) {
 	if used := d.secrets.appPassword(ctx, l, password); used != nil {
@@ -50,16 +55,28 @@ func (d *Directory) checkSourced(ctx context.Context, l *login, password string,
 	return Identity{}, fmt.Errorf("log in as %s: %w", l.account.GetAddress(), unavailable(err))
 }
 
-// loginAccount finds the account that a client names. People from a directory may name any address that is theirs alone, so that their devices keep
-// working when they are renamed.
-func loginAccount(v *state.View, address string) (*storepb.Account, error) {
-	a, err := v.AccountByAddress(address)
-	if errors.Is(err, store.ErrNotFound) {
-		if alias, err := v.Alias(address); err == nil && alias.Source != "" && !alias.Group && len(alias.Targets) == 1 {
-			return v.AccountByAddress(alias.Targets[0])
+// loginAccount finds the account that a client names. Users from a directory may also give any
+// address that is theirs alone, so that their devices keep working after a rename, or one of their
+// login names. An address takes precedence over another user's login name.
+func loginAccount(v *state.View, name string) (*storepb.Account, error) {
+	a, err := v.AccountByAddress(name)
+	if !errors.Is(err, store.ErrNotFound) {
+		return a, err
+	}
+	if alias, err := v.Alias(name); err == nil && alias.Source != "" && !alias.Group && len(alias.Targets) == 1 {
+		if a, err := v.AccountByAddress(alias.Targets[0]); !errors.Is(err, store.ErrNotFound) {
+			return a, err
 		}
 	}
-	return a, err
+	return loginname.Account(v, name)
+}
+
+// refusedByDirectory returns why an account's directory allows no login to it, or nil.
+func refusedByDirectory(a *storepb.Account) error {
+	if a.GetSource().GetState() == admin.DirectoryShared {
+		return isSharedMailbox
+	}
+	return nil
 }
 
 // keptElsewhere refuses a change to what comes from a directory: the next sync would undo it.
@@ -80,11 +97,11 @@ func (c *AccountChange) respectSource(a *storepb.Account) error {
 	case source.HasQuota && c.QuotaBytes != nil && *c.QuotaBytes != a.QuotaBytes:
 		return keptElsewhere(i18n.New("directory.quota-of", "the quota of %s", a.Address), source.Directory)
 	case c.Suspended == nil:
-	case !*c.Suspended && !source.SuspendedHere && source.State != "":
+	case !*c.Suspended && !source.SuspendedHere && admin.DirectorySuspends(source.State):
 		return keptElsewhere(i18n.New("directory.suspension-of", "the suspension of %s", a.Address), source.Directory)
 	default:
 		source.SuspendedHere = *c.Suspended
-		c.Suspended = new(source.SuspendedHere || source.State != "")
+		c.Suspended = new(source.SuspendedHere || admin.DirectorySuspends(source.State))
 	}
 	return nil
 }
