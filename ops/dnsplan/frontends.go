@@ -73,26 +73,33 @@ func (s *Site) putBehind(fronts []admin.FrontEnd) {
 	}
 }
 
-// sending are the nodes from which mail leaves.
+// sending returns the nodes that send mail, each with its source addresses as Addrs.
 func (s Site) sending() []Node {
+	nodes := slices.Clone(s.Nodes)
 	if s.Senders != nil {
-		return s.Senders
+		nodes = slices.Clone(s.Senders)
 	}
-	return s.Nodes
+	for i, n := range nodes {
+		nodes[i].Addrs = n.sourcesOrAddrs()
+	}
+	return nodes
 }
 
 // senderMechanisms name them in SPF. Front ends are left out: they send nothing, and one that was taken over must not pass for the domain.
 func (s Site) senderMechanisms() string {
-	if s.Senders == nil {
-		return "mx"
-	}
 	var terms []string
+	addrs := s.otherSources()
+	if s.Senders == nil {
+		terms = []string{"mx"}
+	} else {
+		addrs = unique(slices.Concat(addrsOf(s.Senders), addrs))
+	}
 	for _, n := range s.Senders {
 		if len(ofType("A", n.Addrs)) == 0 {
 			terms = append(terms, "a:"+n.Hostname)
 		}
 	}
-	for _, a := range addrsOf(s.Senders) {
+	for _, a := range addrs {
 		if a.Is4() {
 			terms = append(terms, "ip4:"+a.String())
 		} else {

@@ -106,7 +106,7 @@ func (c *checker) addresses(ctx context.Context, r *admin.DNSRecord) judgement {
 			return right()
 		}
 	}
-	return c.coverage(r.Values, r.Found, without(r.Found, r.Values))
+	return c.coverage(r.Values, r.Found, without(r.Found, slices.Concat(r.Values, texts(c.otherSources()))))
 }
 
 // alias takes addresses for as good as a CNAME.
@@ -173,7 +173,8 @@ func (c *checker) pointer(ctx context.Context, r *admin.DNSRecord) judgement {
 		return failed(err)
 	}
 	r.Found = answer.Records
-	if slices.ContainsFunc(c.sending(), func(n Node) bool { return slices.Contains(n.Addrs, addr) && slices.Contains(r.Found, n.Hostname) }) {
+	named := slices.ContainsFunc(c.sending(), func(n Node) bool { return slices.Contains(n.Addrs, addr) && slices.Contains(r.Found, n.Hostname) })
+	if named && !slices.Contains(c.otherSources(), addr) { // the node's address record is checked by itself
 		return right()
 	}
 	switch name, err := origin.ReverseName(ctx, c.resolver, addr); {
@@ -181,6 +182,8 @@ func (c *checker) pointer(ctx context.Context, r *admin.DNSRecord) judgement {
 		return failed(err)
 	case name == "":
 		return wrong("elsewhere", "the name does not resolve back to "+addr.String())
+	case named:
+		return right()
 	}
 	return partly("elsewhere", "the name differs from the node's EHLO hostname")
 }

@@ -57,16 +57,15 @@ func (p *Planner) announce(ctx context.Context) error {
 
 func (p *Planner) self() Node {
 	links, _ := net.InterfaceAddrs() // without them the address is not known, which the plan says
-	return Node{Hostname: ascii(p.Node.Hostname), Addrs: publicAddrs(p.Node, links), Loopback: loopback(p.Node), NameServer: p.Node.Listeners.DNS != "",
+	addrs := publicAddrs(p.Node, links)
+	return Node{Hostname: ascii(p.Node.Hostname), Addrs: addrs, Sources: SourceAddrs(p.Node, IPVersions(p.Node, p.Lookup), addrs),
+		Loopback: loopback(p.Node), NameServer: p.Node.Listeners.DNS != "",
 		Ports: p.Node.Listeners.ClientPorts(func(string) (string, bool) { return "", false })}
 }
 
 // publicAddrs guesses only where there is no choice: a wrong guess would call right records wrong.
 func publicAddrs(cfg *config.Config, links []net.Addr) (out []netip.Addr) {
-	for _, a := range cfg.DNS.PublicAddrs() {
-		out = append(out, a.Unmap().WithZone(""))
-	}
-	if len(out) > 0 {
+	if out = unmapped(cfg.DNS.PublicAddrs()); len(out) > 0 {
 		return out
 	}
 	var own []netip.Addr
@@ -78,8 +77,7 @@ func publicAddrs(cfg *config.Config, links []net.Addr) (out []netip.Addr) {
 	if at, err := netip.ParseAddrPort(cfg.Listeners.SMTP); err == nil && !at.Addr().IsUnspecified() {
 		own = []netip.Addr{at.Addr().Unmap()}
 	}
-	shared := netip.MustParsePrefix("100.64.0.0/10") // RFC 6598
-	own = slices.DeleteFunc(own, func(a netip.Addr) bool { return !a.IsGlobalUnicast() || a.IsPrivate() || shared.Contains(a) })
+	own = slices.DeleteFunc(own, func(a netip.Addr) bool { return !isPublic(a) })
 	for _, kind := range []string{"A", "AAAA"} {
 		if family := ofType(kind, own); len(family) == 1 {
 			out = append(out, family...)
@@ -115,6 +113,9 @@ func (p *Planner) nodes(v *state.View) (nodes []Node, unknown []string, err erro
 
 func withNode(nodes []Node, n Node) []Node {
 	if i := slices.IndexFunc(nodes, func(o Node) bool { return o.Hostname == n.Hostname }); i >= 0 {
+		if nodes[i].Sources != nil || n.Sources != nil {
+			nodes[i].Sources = append([]netip.Addr{}, unique(slices.Concat(nodes[i].sourcesOrAddrs(), n.sourcesOrAddrs()))...)
+		}
 		nodes[i].Addrs = unique(slices.Concat(nodes[i].Addrs, n.Addrs))
 		return nodes
 	}

@@ -39,6 +39,8 @@ type Site struct {
 type Node struct {
 	Hostname string       `json:"hostname"`
 	Addrs    []netip.Addr `json:"addresses"` // none: it is behind a router and was not told
+	// Sources are the addresses that its mail comes from; nil: it has not announced them.
+	Sources []netip.Addr `json:"sources,omitzero"`
 
 	Ports      map[string]uint16 `json:"ports,omitempty"`       // of its listeners for mail programs
 	NameServer bool              `json:"name_server,omitempty"` // it answers the DNS
@@ -165,6 +167,8 @@ func (s Site) notes() []admin.DNSNote {
 	add(s.ClientName == "" && len(s.Nodes) > 1, "no-client-name", "mail clients are directed to a single node; for failover, run: quorumail set clients.hostname mail."+s.Domain)
 	add(len(s.Unknown) > 0, "unknown-node", "these nodes are omitted until they have run this version: "+strings.Join(s.Unknown, ", "))
 	add(s.Smarthost, "smarthost", `outgoing mail uses a relay host: add the provider's "include:" to the SPF record, then end the record with "-all"`)
+	add(!s.Smarthost && len(s.otherSources()) > 0, "source-address", "mail is sent from "+strings.Join(texts(s.otherSources()), ", ")+
+		", which is not the address of a node's hostname: the name in its PTR record must resolve to it, or change delivery.source")
 	lacking := s.uncertified()
 	add(len(lacking) > 0, "certificate", i18n.Stored("certificate.uncovered-names",
 		"the certificate does not cover names that mail clients try (see quorumail certificate, tls.client_names and listeners.http): %s", strings.Join(lacking, ", ")))

@@ -13,6 +13,7 @@ import (
 	"github.com/quorumail/quorumail/ops/adminapi"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/directory"
+	"github.com/quorumail/quorumail/ops/dnsplan"
 	"github.com/quorumail/quorumail/ops/health/survey"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/protocol/sharedcount"
@@ -97,7 +98,8 @@ func (f *Flow) Open(resolver *dns.Client) error {
 	if err := f.filters.spam.open(resolver); err != nil {
 		return err
 	}
-	router, err := route.NewRouter(route.RouterConfig{Resolver: resolver, Table: f.routes.table, Self: f.self, Local: f.local, Port: uint16(f.Node.Delivery.Port)})
+	router, err := route.NewRouter(route.RouterConfig{Resolver: resolver, Table: f.routes.table, Self: f.self, Local: f.local, Port: uint16(f.Node.Delivery.Port),
+		IPVersions: func() route.IPVersions { return dnsplan.IPVersions(f.Node, f.Directory.Lookup) }})
 	if err != nil {
 		return err
 	}

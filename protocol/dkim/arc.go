@@ -58,7 +58,7 @@ func parseSets(fields map[string][]mime.Field) ([]arcSet, error) {
 	for i := range sets {
 		instance, _, _ := strings.Cut(results[i].Value(), ";")
 		t, _ := parseTags(instance) // what cannot be read has no number
-		signature, seal := parseMessageSignature(signatures[i]), parseSignature(seals[i])
+		signature, seal := parseARCSignature(signatures[i]), parseSignature(seals[i])
 		setOf(t).results, setOf(signature.tags).signature, setOf(seal.tags).seal = &results[i], signature, seal
 	}
 	status := "none"
@@ -169,3 +169,6 @@ func sealDigest(sets []arcSet) []byte {
 	digest := sha256.Sum256(signed[:len(signed)-len(lineEnd)])
 	return digest[:]
 }
+
+// parseARCSignature reads an ARC-Message-Signature.
+func parseARCSignature(f mime.Field) *signature { return parseMessageSignature(f, "relaxed/relaxed") }

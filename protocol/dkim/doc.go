@@ -24,13 +24,13 @@
 //
 // # The library
 //
-// For DKIM, canonical forms, hashes and signatures are those of github.com/emersion/go-msgauth. It is small, complete for what is used here, and quiet: a
+// DKIM signatures are made by github.com/emersion/go-msgauth. It is small, complete for what is used here, and quiet: a
 // few changes in a year, the last release, v0.7.0, in April 2025. It has three properties that this package stands in front of. It holds
 // the whole header, and all blank lines that follow each other, in memory: both are bounded here. It does not fold h=: its length is
 // bounded here. It takes the time of the signature (t=) from the clock itself.
 //
-// To verify, it gets one signature at a time, with only the fields that this covers, a key of bounded size, and a body that ends in EOF. It does not
-// know ARC, and does not export the steps that ARC shares with DKIM: canonical.go and verifyDigest are there for ARC alone.
+// Verification is our own and is shared with ARC, which the library does not know. The library also
+// compares the domains of d= and i= case-sensitively.
 //
 // # Goroutines
 //

@@ -38,11 +38,11 @@ func (s *signature) keyRecord(ctx context.Context, r Resolver) (string, error) {
 }
 
 func isKeyRecord(text string) bool {
-	record, err := parseTags(text)
-	return err == nil && record.has("p") && record.allows("v", "dkim1")
+	record := parseKeyTags(text)
+	return record.has("p") && record.allows("v", "dkim1")
 }
 
-// verifyDigest checks a signature of ARC with its signer's key (RFC 6376 §3.6.1).
+// verifyDigest checks a signature with its signer's key (RFC 6376 §3.6.1).
 func (s *signature) verifyDigest(ctx context.Context, r Resolver, digest []byte) error {
 	text, err := s.keyRecord(ctx, r)
 	if err != nil {
@@ -51,7 +51,7 @@ func (s *signature) verifyDigest(ctx context.Context, r Resolver, digest []byte)
 	if !isKeyRecord(text) {
 		return errBadKey
 	}
-	record, _ := parseTags(text) // it has just been read
+	record := parseKeyTags(text)
 	if !record.has("k") {
 		record["k"] = string(RSA)
 	}

@@ -38,7 +38,7 @@ func (s *Signer) Seal(ctx context.Context, m *Message, r Resolver, results strin
 	common := fmt.Sprintf("i=%d; a=rsa-sha256; d=%s; s=%s; t=%d;\r\n\t", len(sets)+1, s.keys[k].Domain, s.keys[k].Selector, now.Unix())
 	found := newField("ARC-Authentication-Results", fmt.Sprintf("i=%d; %s", len(sets)+1, strings.ReplaceAll(results, ";\t", ";\r\n\t")))
 	set := arcSet{results: &found, seal: parseSignature(newField("ARC-Seal", common+"cv="+chain.Value+"; b=")),
-		signature: parseMessageSignature(newField("ARC-Message-Signature", fmt.Sprintf("%sc=relaxed/relaxed; bh=%s;\r\n\th=%s;\r\n\tb=",
+		signature: parseARCSignature(newField("ARC-Message-Signature", fmt.Sprintf("%sc=relaxed/relaxed; bh=%s;\r\n\th=%s;\r\n\tb=",
 			common, base64.StdEncoding.EncodeToString(body.sum), strings.Join(m.namesToSeal(), ":"))))}
 	if err := set.signature.complete(s.private[k], m.headerDigest(set.signature)); err != nil {
 		return nil, err

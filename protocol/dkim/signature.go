@@ -28,6 +28,18 @@ func parseTags(list string) (tags, error) {
 	return t, nil
 }
 
+// parseKeyTags reads a key record. DNS editors leave empty and repeated tags in them, which other
+// verifiers accept.
+func parseKeyTags(record string) tags {
+	t := tags{}
+	for part := range strings.SplitSeq(record, ";") {
+		if name, value, found := strings.Cut(part, "="); found {
+			t[trim(name)] = trim(value)
+		}
+	}
+	return t
+}
+
 func trim(s string) string { return strings.TrimFunc(s, isSpace) }
 
 func (t tags) has(name string) bool {
@@ -110,9 +122,10 @@ func (s *signature) require(tag string, ok bool) {
 	}
 }
 
-// parseMessageSignature reads an ARC-Message-Signature.
-func parseMessageSignature(f mime.Field) *signature {
-	s, canonical := parseSignature(f), "relaxed/relaxed"
+// parseMessageSignature reads a DKIM-Signature or an ARC-Message-Signature. canonical is the default
+// of c=.
+func parseMessageSignature(f mime.Field, canonical string) *signature {
+	s := parseSignature(f)
 	if s.tags.has("c") {
 		canonical = strings.ToLower(s.tags["c"])
 	}

@@ -5,24 +5,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
-	"github.com/emersion/go-msgauth/dkim"
+	"github.com/quorumail/quorumail/protocol/mime"
 )
 
 // MaxSignatures is how many DKIM signatures of a message are verified, from the top: each costs a question, and a pass over the body.
 const MaxSignatures = 8
 
-// Limits of what one signature covers. The library's time grows with the square of a field's lines, with the names in h= times the fields, and with
-// the square of the blank lines in a row.
+// Limits of what one signature covers, which bound the work for a message with MaxSignatures.
 const (
 	maxCoveredNames = 200
 	maxCoveredLines = 1000
 	maxCoveredBytes = 64 << 10
-	maxBlankLines   = 10_000
 )
 
 // Result is what became of one signature.
@@ -36,7 +34,7 @@ type Result struct {
 var (
 	errChanged      = errors.New("the signature does not match the message")
 	errPartlySigned = errors.New("only a part of the message is signed")
-	errTooCostly    = errors.New("the signed header is too long, or the body has too many blank lines")
+	errTooCostly    = errors.New("the signed header is too long")
 	errUnread       = errors.New("read the body")
 )
 
@@ -48,7 +46,7 @@ func (m *Message) Verify(ctx context.Context, r Resolver) ([]Result, error) {
 	results, unread := make([]Result, n), make([]error, n)
 	var others sync.WaitGroup
 	for i := range n {
-		s := parseSignature(fields[i])
+		s := parseDKIMSignature(fields[i])
 		one := func() { results[i], unread[i] = s.result(m.verify(ctx, r, s)) }
 		if i < n-1 {
 			others.Go(one)
@@ -75,85 +73,64 @@ func (s *signature) result(err error) (Result, error) {
 	case errors.Is(err, errChanged):
 		r.Value = "fail"
 	}
-	r.Reason = strings.TrimPrefix(err.Error(), "dkim: ")
+	r.Reason = err.Error()
 	return r, nil
 }
 
-func (m *Message) verify(ctx context.Context, r Resolver, s *signature) error {
-	if s.err != nil {
-		return s.err
-	}
-	if s.tags.has("l") || !m.signsAuthor(s) { // RFC 6376 §8.2: anybody may have written the rest
-		return errPartlySigned
-	}
-	header := m.coveredHeader(s)
-	if len(s.names) > maxCoveredNames || len(header) > maxCoveredBytes || bytes.Count(header, []byte{'\n'}) > maxCoveredLines {
-		return errTooCostly
-	}
-	record, err := s.keyRecord(ctx, r)
-	if err != nil {
-		return err
-	}
-	body, err := m.openBody()
-	if err != nil {
-		return fmt.Errorf("%w: %w", errUnread, err)
-	}
-	defer body.Close()
-	guarded := &guardedBody{r: body}
-	message := struct{ io.Reader }{io.MultiReader(bytes.NewReader(header), guarded)} // hides WriteTo, which allocates 32 KiB
-	if err := verifyFirst(message, record); guarded.err == nil {
-		return err
-	}
-	return guarded.err
-}
-
-// coveredHeader has a signature on top, and below it only the fields that it covers.
-func (m *Message) coveredHeader(s *signature) []byte {
-	header := append(make([]byte, 0, 2048), s.field.Raw...)
-	for _, f := range slices.Backward(m.signedFields(s)) {
-		header = append(header, f.Raw...)
-	}
-	return append(header, lineEnd...)
-}
-
-// verifyFirst has the library verify the topmost signature. For several it would start goroutines, in which a panic ends the process.
-func verifyFirst(message io.Reader, record string) (err error) {
-	defer func() {
+// verify follows RFC 6376 §6.1.
+func (m *Message) verify(ctx context.Context, r Resolver, s *signature) (err error) {
+	defer func() { // in a goroutine of Verify, a panic would end the process
 		if p := recover(); p != nil {
 			err = fmt.Errorf("the verifier panicked: %v", p)
 		}
 	}()
-	all, err := dkim.VerifyWithOptions(message, &dkim.VerifyOptions{MaxVerifications: 1, LookupTXT: func(string) ([]string, error) { return []string{record}, nil }})
 	switch {
-	case len(all) == 0:
-		return errors.Join(errors.New("malformed signature"), err)
-	case all[0].Err == nil || dkim.IsPermFail(all[0].Err):
-		return all[0].Err
+	case s.err != nil:
+		return s.err
+	case s.tags.has("l") || !m.signsAuthor(s): // §8.2: anybody may have written the rest
+		return errPartlySigned
+	case m.tooCostly(s):
+		return errTooCostly
+	case !slices.Contains(s.names, "from"):
+		return errors.New("the From field is not signed")
+	case s.tags.has("x") && s.tags.number("x") < time.Now().Unix():
+		return errors.New("the signature has expired")
 	}
-	return errChanged
+	// The header comes first, so that only the owner of a key can make us read the body.
+	if err := s.verifyDigest(ctx, r, m.headerDigest(s)); err != nil {
+		return err
+	}
+	body, err := m.hashBody(s.relaxedBody)
+	if err != nil {
+		return fmt.Errorf("%w: %w", errUnread, err)
+	}
+	if !bytes.Equal(body.sum, s.tags.binary("bh")) {
+		return errChanged
+	}
+	return nil
 }
 
-// guardedBody always ends in io.EOF, and keeps why it ended early.
-type guardedBody struct {
-	r          io.Reader
-	blankLines int // at the end of what was read
-	err        error
+func (m *Message) tooCostly(s *signature) bool {
+	size, lines := 0, 0
+	for _, f := range append(m.signedFields(s), s.field) {
+		size, lines = size+len(f.Raw), lines+bytes.Count(f.Raw, []byte{'\n'})
+	}
+	return len(s.names) > maxCoveredNames || size > maxCoveredBytes || lines > maxCoveredLines
 }
 
-// Read implements io.Reader.
-func (g *guardedBody) Read(p []byte) (int, error) {
-	n, err := g.r.Read(p)
-	text := len(bytes.TrimRight(p[:n], " \t\r\n"))
-	if text > 0 {
-		g.blankLines = 0
-	}
-	switch g.blankLines += bytes.Count(p[text:n], []byte{'\n'}); {
-	case err != nil && !errors.Is(err, io.EOF):
-		g.err = fmt.Errorf("%w: %w", errUnread, err)
-	case g.blankLines > maxBlankLines:
-		g.err = errTooCostly
-	default:
-		return n, err
-	}
-	return 0, io.EOF
+// parseDKIMSignature reads a DKIM-Signature field (RFC 6376 §3.5).
+func parseDKIMSignature(f mime.Field) *signature {
+	s := parseMessageSignature(f, "simple/simple")
+	s.require("v", s.tags["v"] == "1")
+	s.require("q", s.tags.allows("q", "dns/txt"))
+	s.require("i", !s.tags.has("i") || identityWithin(s.tags["i"], s.domain))
+	return s
+}
+
+// identityWithin reports whether the domain of i= is domain or one of its subdomains. Domain names
+// are compared without regard to case, and as A-labels (RFC 8616 §5).
+func identityWithin(identity, domain string) bool {
+	at := strings.LastIndexByte(identity, '@')
+	name, err := asciiDomain(strings.Join(strings.Fields(identity[at+1:]), ""))
+	return at >= 0 && err == nil && (name == domain || strings.HasSuffix(name, "."+domain))
 }

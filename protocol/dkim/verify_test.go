@@ -103,7 +103,7 @@ func TestVerifyRefuses(t *testing.T) {
 		"many lines of a field":       {"folded", strings.Repeat("\r\n x", maxCoveredLines), record, "policy"},
 		"a long field":                {"folded", strings.Repeat("x", maxCoveredBytes), record, "policy"},
 		"many names":                  {":From", ":From" + strings.Repeat(":x", maxCoveredNames), record, "policy"},
-		"many blank lines":            {"the end", "the end" + strings.Repeat("\r\n", 2*maxBlankLines), record, "policy"},
+		"many blank lines":            {"the end", "the end" + strings.Repeat("\r\n", 20_000), record, "pass"},
 		"a key for another service":   {"", "", record + "; s=chat", "permerror"},
 	} {
 		if got := resultsOf(t, strings.Replace(message, tt.old, tt.new, 1), tt.record); got[0].Value != tt.want {
@@ -113,6 +113,27 @@ func TestVerifyRefuses(t *testing.T) {
 	many := strings.Repeat(strings.TrimSuffix(message, untidy), 100) + untidy
 	if got := resultsOf(t, many, record); len(got) != MaxSignatures {
 		t.Errorf("%d of 100 signatures were verified", len(got))
+	}
+}
+
+func TestIdentityIsComparedAsADomainName(t *testing.T) {
+	for _, tt := range []struct{ domain, identity, want string }{
+		{"bank.test", "An@Bank.Test", "pass"},
+		{"BANK.test", "@branch.bank.TEST", "pass"},
+		{"xn--mller-kva.test", "@Müller.test", "pass"},
+		{"bank.test", "bank.test", "permerror"},
+		{"bank.test", "@Bank.test.evil.test", "permerror"},
+		{"bank.test", "an.bank.test@evil.test", "permerror"},
+	} {
+		key, err := GenerateEd25519(tt.domain, "s1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		key.Domain = tt.domain
+		message, record := signedByOthers(t, key, msgauth.SignOptions{Identifier: tt.identity})
+		if got := resultsOf(t, message, record); got[0].Value != tt.want {
+			t.Errorf("%+v: %v", tt, got)
+		}
 	}
 }
 

@@ -42,6 +42,7 @@ func (c *Client) Deliver(ctx context.Context, route Route, msg Message, rcpts []
 	}
 	d.run(ctx)
 	d.giveUp(ctx)
+	d.retryOtherFamily(ctx)
 	c.cfg.Metrics.count(d.results)
 	return d.results
 }

@@ -23,6 +23,8 @@ type delivery struct {
 	unfit   map[int]*unfit // recipients whom a host could not serve
 	tried   int            // addresses
 	lost    []hostFailure  // why hosts were of no use
+
+	retrying bool // over the other IP version
 }
 
 // unfit is why a host cannot serve a recipient whom the next one may (RFC 6531 §3.2).

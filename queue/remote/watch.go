@@ -33,7 +33,8 @@ func (d *delivery) heard(ctx context.Context, addr netip.AddrPort, err error) {
 		return
 	}
 	if err != nil {
-		if f := broken("session", err); !f.local || !strings.HasPrefix(f.enhanced, "4.4.") {
+		// A retry must see for itself that its IP version has no route, or a refusal would be deferred.
+		if f := broken("session", err); !f.local || !strings.HasPrefix(f.enhanced, "4.4.") || f.noWay && d.retrying {
 			err = nil
 		}
 	}

@@ -34,6 +34,8 @@ type RouterConfig struct {
 	// Local says whether this site takes the mail of a domain (A-labels) by now. Mail that waited since before goes here like anybody's, and
 	// is no loop. Default: none.
 	Local func(domain string) bool
+	// IPVersions is asked for each plan, and narrows and reorders what Families allows. Default: Families alone decides.
+	IPVersions func() IPVersions
 
 	Families []dns.Family // which addresses are used, in this order; default IPv6, IPv4
 	Port     uint16       // of mail exchangers; default 25
@@ -111,6 +113,9 @@ func (r *Router) Hosts(ctx context.Context, destination string) (Plan, error) {
 	default:
 		p.MXDomain = domain
 		err = r.exchangers(ctx, &p)
+	}
+	if err == nil && r.cfg.IPVersions != nil {
+		err = r.cfg.IPVersions().apply(&p)
 	}
 	if err != nil {
 		return Plan{Key: p.Key}, err

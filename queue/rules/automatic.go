@@ -10,27 +10,41 @@ import (
 
 // Each of these says why a message must not cause further mail; "": no reason of its kind.
 
-// unwanted is about spam and bounces.
-func (r *run) unwanted() withheld {
-	switch {
-	case r.junk:
+func (r *run) spam() withheld {
+	if r.junk {
 		return withheld(i18n.Stored("userfilter.spam", "the message is spam"))
-	case r.message.EnvelopeFrom == "":
-		return withheld(i18n.Stored("userfilter.null-sender", "the envelope sender is empty, as in bounces and auto-replies"))
 	}
 	return ""
+}
+
+// unwanted is about spam and bounces.
+func (r *run) unwanted() withheld {
+	if !r.junk && r.message.EnvelopeFrom == "" {
+		return withheld(i18n.Stored("userfilter.null-sender", "the envelope sender is empty, as in bounces and auto-replies"))
+	}
+	return r.spam()
 }
 
 // automatic is about what a program wrote (RFC 3834 §2, RFC 5436 §2.7).
 func (r *run) automatic() withheld {
 	switch {
-	case r.senderName() == "mailer-daemon", firstWord(r.header.Get("Content-Type")) == "multipart/report":
+	case r.isReport():
 		return withheld(i18n.Stored("userfilter.bounce", "the message is a bounce or a report"))
-	case slices.ContainsFunc(r.header.Values("Auto-Submitted"), func(v string) bool { return firstWord(v) != "no" }),
-		firstWord(r.header.Get("Precedence")) == "auto_reply", r.hasField("X-Autoreply", "X-Autorespond"):
+	case r.isAutomaticReply(), slices.ContainsFunc(r.header.Values("Auto-Submitted"), func(v string) bool { return firstWord(v) != "no" }):
 		return withheld(i18n.Stored("userfilter.automatic", "the message was generated automatically"))
 	}
 	return ""
+}
+
+func (r *run) isReport() bool {
+	return r.senderName() == "mailer-daemon" || firstWord(r.header.Get("Content-Type")) == "multipart/report"
+}
+
+// isAutomaticReply reports whether a program wrote the message in response to another one, as
+// opposed to an invoice or an alert.
+func (r *run) isAutomaticReply() bool {
+	return r.message.EnvelopeFrom == "" || r.isReport() || firstWord(r.header.Get("Auto-Submitted")) == "auto-replied" ||
+		firstWord(r.header.Get("Precedence")) == "auto_reply" || r.hasField("X-Autoreply", "X-Autorespond")
 }
 
 // fromList is about mailing lists (RFC 5230 §4.6).

@@ -7,7 +7,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/dkim"
@@ -19,33 +18,15 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-const (
-	// maxVia bounds the accounts here that forward a message one after the other.
-	maxVia = 10
-	// forwardedFor is how long an account does not forward the same message to the same address again. That ends a loop through a site that takes our
-	// fields off, and the flood when many members of a group forward to it.
-	forwardedFor = 12 * time.Hour
-)
-
-func goesRound() withheld {
-	return withheld(i18n.Stored("userfilter.loop", "forwarding would create a mail loop"))
-}
-
 // forward does redirect (RFC 5228 §4.2). The entries name the account as who passes the message on: so it leaves with Delivered-To, a return address of
 // ours and a seal, as the mail of an alias does.
 func (r *run) forward(ctx context.Context, a sieve.Action) error {
-	if why := cmp.Or(r.unwanted(), r.automatic(), r.fromList()); why != "" {
+	if why := r.spam(); why != "" {
 		return why
 	}
-	id := cmp.Or(r.header.Get("Message-ID"), r.message.QueueId)
-	memo, before, err := r.memo(r.account, memoForwarded, forwardedFor, id, r.header.Get("Date"), r.header.Get("Subject"), strings.ToLower(a.Address))
-	switch {
-	case err != nil:
+	memos, err := r.checkLoop(a)
+	if err != nil {
 		return err
-	case len(r.message.Via) >= maxVia || r.wasDeliveredTo(r.owner.Address) || r.wasDeliveredTo(a.Address):
-		return goesRound()
-	case before:
-		return withheld(i18n.Stored("userfilter.already-forwarded", "the message was already forwarded to this address"))
 	}
 	entries, err := r.entriesFor(ctx, a.Address, false)
 	if err != nil {
@@ -74,7 +55,12 @@ func (r *run) forward(ctx context.Context, a sieve.Action) error {
 	if err != nil {
 		return err
 	}
-	r.remember(memo)
+	for _, memo := range memos {
+		r.remember(memo)
+	}
+	if r.message.EnvelopeFrom == "" { // if the forward fails, there is no sender to return it to
+		r.keepInstead(a)
+	}
 	r.markReached(a, entries)
 	for _, e := range entries {
 		e.Original, e.Notify, e.SiteCopy = r.owner.Address, uint32(r.notify.WithoutSuccess()), r.isSiteCopy(a)
@@ -82,10 +68,6 @@ func (r *run) forward(ctx context.Context, a sieve.Action) error {
 	c.Entries = append(c.Entries, entries...)
 	r.note(a, withEdits(i18n.Stored("userfilter.forwarded", "forwarded to %s", a.Address), a.Edits))
 	return nil
-}
-
-func (r *run) wasDeliveredTo(address string) bool {
-	return slices.ContainsFunc(r.header.Values("Delivered-To"), func(v string) bool { return strings.EqualFold(mime.DecodeHeader(strings.Trim(v, "<> \t")), address) })
 }
 
 // silenceForwards keeps the sender from hearing that a message did not arrive of which its recipient has a copy, or that he did not send. Nor does

@@ -53,6 +53,8 @@ const (
 	memoFailure     = "sieve-failure"
 	memoUnsent      = "sieve-unsent"
 	memoUnsentCount = "sieve-unsent-count"
+
+	memoRepliesForwarded = "sieve-replies-forwarded"
 )
 
 func (s *Sorter) newRun(ctx context.Context, v *state.View, d delivery) (r *run, err error) {

@@ -15,6 +15,7 @@ import (
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/dnsplan"
 	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/queue/route"
 	"github.com/quorumail/quorumail/queue/route/dns"
 )
 
@@ -43,7 +44,7 @@ func Network(ctx context.Context, cfg *config.Config, probeDomain string) []Chec
 	var wg sync.WaitGroup
 	wg.Go(func() { outbound = p.outbound(ctx, probeDomain) })
 	name, addrs := p.name(ctx)
-	reverse := p.reverse(ctx, addrs)
+	reverse := p.reverse(ctx, dnsplan.SourceAddrs(cfg, route.IPVersions{Sources: cfg.Delivery.SourceAddrs()}, addrs))
 	wg.Wait()
 	return []Check{name, reverse, outbound}
 }
@@ -92,7 +93,7 @@ func (p prober) reverse(ctx context.Context, addrs []netip.Addr) Check {
 		}
 		if !slices.ContainsFunc(a.Records, func(name string) bool { return strings.EqualFold(strings.TrimSuffix(name, "."), p.host) }) {
 			return Warning.of("reverse DNS", "%v does not resolve back to %s", addr, p.host).
-				mend("Many servers reject mail from such an address. Ask the provider of the address to set a PTR record.")
+				mend("Many servers reject mail from such an address. Ask the provider of the address to set a PTR record, or send from another address (delivery.source).")
 		}
 	}
 	return OK.of("reverse DNS", "%v resolves back to %s", addrs, p.host)
