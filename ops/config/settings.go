@@ -101,8 +101,12 @@ var (
 		"Argon2 memory cost per password hash. It applies to passwords set from now on.")
 	AuthArgon2Passes = intSetting("auth.argon2_passes", 2, 1, 16,
 		"Argon2 time cost (number of passes). It applies to passwords set from now on.")
-	AuthSCRAMIterations = intSetting("auth.scram_iterations", 100_000, 4096, 1_000_000,
-		"SCRAM-SHA-256 iteration count. It applies to passwords set from now on. The user's device computes the iterations at each SCRAM login.")
+	AuthSCRAMIterations = intSetting("auth.scram_iterations", 65_536, 4096, 1_000_000,
+		"SCRAM-SHA-256 iteration count. It applies to passwords set from now on. The user's device computes the iterations at each SCRAM login. "+
+			"Clients that use Cyrus SASL, such as mbsync and Postfix, accept at most 65536.")
+	AuthOfferSCRAM = choiceSetting("auth.offer_scram", "auto", []string{"auto", "always", "never"},
+		"Whether SCRAM-SHA-256 is advertised to mail clients. With auto, it is advertised only while every password works with it, "+
+			"because some clients choose it and then try nothing else. A client that requests SCRAM can always use it.")
 	AuthMinPasswordLength = intSetting("auth.min_password_length", 10, 1, 128,
 		"Minimum length of a new password, in characters.")
 	AuthRememberLogins = durationSetting("auth.remember_logins", 5*time.Minute, 0, time.Hour,
@@ -162,7 +166,7 @@ func Settings() []Setting {
 		SMTPMaxCommands.Setting, SMTPMaxErrors.Setting, SMTPMaxUnrecognised.Setting, SMTPMaxFailedLogins.Setting,
 		MailboxUndeleteWindow.Setting, MailboxUndeleteExtraBytes.Setting, MailboxMaxPerAccount.Setting,
 		AccountQuotaBytes.Setting, AccountQuotaMessages.Setting, AccountMinAllowanceBytes.Setting, AccountMaxAllowanceBytes.Setting,
-		AuthArgon2Memory.Setting, AuthArgon2Passes.Setting, AuthSCRAMIterations.Setting, AuthMinPasswordLength.Setting,
+		AuthArgon2Memory.Setting, AuthArgon2Passes.Setting, AuthSCRAMIterations.Setting, AuthOfferSCRAM.Setting, AuthMinPasswordLength.Setting,
 		AuthRememberLogins.Setting, AuthFreeFailures.Setting, AuthMaxDelay.Setting,
 		DeliveryQuotaGrace.Setting, DeliverySRS.Setting, DeliveryARC.Setting, DeliveryMTASTS.Setting, DeliveryDANE.Setting, QueueMaxAge.Setting, QueuePerDestination.Setting, QueueRetrySteps.Setting, QueueWarnAfter.Setting, QueueAnswerWait.Setting, NoticeLanguages.Setting, NoticeLanguagesElsewhere.Setting, TraceKeepDays.Setting, DeliveryPlusSeparator.Setting,
 	}

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/ops/directory/internal/loginname"
+	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -30,7 +33,9 @@ func (d *Directory) Authenticate(ctx context.Context, from Origin, user, passwor
 type admission func(*login, *storepb.Credential) (Identity, error)
 
 func (d *Directory) authenticate(ctx context.Context, from Origin, user, password string, admit admission) (Identity, error) {
-	name := d.loginName(user)
+	name := loginname.Canonical(user)
+	ctx, cancel := context.WithTimeout(sasl.WithClient(ctx, from.Remote, name), sasl.LoginTimeout)
+	defer cancel()
 	find := func(l *login) *storepb.Credential { return d.secrets.appPassword(ctx, l, password) }
 	if id, done, err := d.pastThrottle(ctx, from, name, find, admit); done {
 		return id, err
@@ -115,6 +120,9 @@ func (d *Directory) attemptAs(counted string, from Origin, name, password string
 	default:
 		attempt.Cancelled()
 		d.cfg.Metrics.Logins.WithLabelValues("unavailable").Inc()
+		if _, as := d.named(name); as != "" && !strings.Contains(err.Error(), as) {
+			err = fmt.Errorf("log in%s: %w", as, err)
+		}
 	}
 	return id, err
 }
@@ -141,8 +149,12 @@ func (d *Directory) check(ctx context.Context, address, password string, admit a
 	if err != nil {
 		return Identity{}, err
 	}
+	rehashAndAdmit := func(l *login, used *storepb.Credential) (Identity, error) {
+		d.rehash(ctx, l, used, password)
+		return admit(l, used)
+	}
 	if l != nil && l.account.Source != nil {
-		return d.checkSourced(ctx, l, password, admit)
+		return d.checkSourced(ctx, l, password, rehashAndAdmit)
 	}
 	var used *storepb.Credential
 	if l != nil {
@@ -152,14 +164,13 @@ func (d *Directory) check(ctx context.Context, address, password string, admit a
 	}
 	switch {
 	case err != nil:
-		return Identity{}, fmt.Errorf("log in: %w", unavailable(err))
+		return Identity{}, fmt.Errorf("verify the password: %w", unavailable(err))
 	case l == nil:
 		return Identity{}, d.notAnAccount(address)
 	case used == nil:
 		return Identity{}, wrongPassword
 	}
-	d.rehash(ctx, l.account, used, password)
-	return admit(l, used)
+	return rehashAndAdmit(l, used)
 }
 
 // admitProgram is the admission of protocols that cannot ask for a second factor.
@@ -175,6 +186,9 @@ func (l *login) identity(used *storepb.Credential) (Identity, error) {
 	if l.account.GetSuspended() {
 		return Identity{}, isSuspended
 	}
+	if err := refusedByDirectory(l.account); err != nil {
+		return Identity{}, err
+	}
 	id := Identity{Account: store.AccountID(l.account.GetId()), Address: l.account.GetAddress()}
 	if used.GetKind() == kindApp {
 		id.AppPassword = used.GetId()
@@ -182,8 +196,14 @@ func (l *login) identity(used *storepb.Credential) (Identity, error) {
 	return id, nil
 }
 
+// loginBarrier bounds a login's wait for the read barrier, so that a client soon tries another node.
+// The wait for a password hash is bounded only by sasl.LoginTimeout.
+const loginBarrier = 4 * time.Second
+
 // lookUp reads the account behind a canonical address; nil: there is none.
 func (d *Directory) lookUp(ctx context.Context, address string) (*login, error) {
+	ctx, cancel := context.WithTimeout(ctx, loginBarrier)
+	defer cancel()
 	var l *login
 	err := d.read(ctx, func(v *state.View) error {
 		a, err := loginAccount(v, address)

@@ -72,6 +72,7 @@ type Directory struct {
 	ownSaltKey []byte // where there is no Config.SaltKey
 	settings   readSettings
 	refused    refusedLogins
+	survey     scramSurvey
 
 	// change orders read-then-write changes of this node. Two administrators at two nodes who change the same domain in the same moment
 	// can still overwrite each other's fields: the last one counts. An account's record knows its generation, so that it cannot happen
@@ -98,6 +99,8 @@ func New(cfg Config) (*Directory, error) {
 	d := &Directory{cfg: cfg, secrets: sec, ownSaltKey: newSaltKey()}
 	cfg.Store.OnCredentials(sec.forget)
 	cfg.Store.OnSettings(func() { d.settings.changes.Add(1) })
+	cfg.Store.OnCredentials(d.survey.accountChanged)
+	cfg.Store.OnSettings(d.survey.invalidate) // also called after a snapshot, which does not name removed accounts
 	return d, nil
 }
 

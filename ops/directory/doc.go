@@ -10,6 +10,8 @@
 // a barrier only before it refuses.
 //
 // A login by SCRAM takes two reads behind a barrier, one for the salt and one for the keys, and no Argon2 (scram.go).
+// A login that shows the password adds the SCRAM verifiers that its credential lacks (verifiers.go,
+// rehash.go). SCRAM is advertised only while every password works with it (scramoffer.go).
 //
 // A hash that came with a list is replaced by ours at the first login that shows the password. That ends no session (imported.go).
 //

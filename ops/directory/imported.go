@@ -3,13 +3,11 @@ package directory
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/quorumail/quorumail/protocol/sasl"
-	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -69,18 +67,6 @@ func (d *Directory) Strengthen(ctx context.Context, address, password string) er
 	return d.replaceHash(ctx, l.account, l.credential(passwordID), password)
 }
 
-// rehash is called with a password that was right. The login does not depend on it: what fails here is tried again at the next one.
-func (d *Directory) rehash(ctx context.Context, a *storepb.Account, used *storepb.Credential, password string) {
-	if !sasl.IsImported(used.GetArgon2()) {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, d.cfg.Barrier)
-	defer cancel()
-	if err := d.replaceHash(ctx, a, used, password); err != nil {
-		d.secrets.log.Warn("failed to upgrade an imported password hash; will retry at the next login", "account", a.GetAddress(), "err", err)
-	}
-}
-
 // replaceHash ends no session, and gives way to a password that was set in the meantime.
 func (d *Directory) replaceHash(ctx context.Context, a *storepb.Account, old *storepb.Credential, password string) error {
 	kept, err := d.kept(a.GetId(), passwordID)
@@ -92,11 +78,5 @@ func (d *Directory) replaceHash(ctx context.Context, a *storepb.Account, old *st
 		return err
 	}
 	cred.Stamp, cred.CreatedUnixMs = old.GetStamp(), old.GetCreatedUnixMs()
-	_, err = d.propose(ctx, "replace the hash of "+a.GetAddress(), func(cmd *storepb.Command) {
-		cmd.Op = &storepb.Command_PutCredential{PutCredential: &storepb.PutCredential{Account: a.GetId(), Credential: cred, Rehash: true}}
-	})
-	if errors.Is(err, store.ErrConflict) {
-		return nil
-	}
-	return err
+	return d.putRehashed(ctx, a, cred)
 }

@@ -91,7 +91,7 @@ func (d *Directory) AddAppPassword(ctx context.Context, address, label string) (
 	if err != nil {
 		return AppPassword{}, fmt.Errorf("derive SCRAM keys: %w", unavailable(err))
 	}
-	return p, d.putCredential(ctx, a, &storepb.Credential{Id: id, Kind: kindApp, Argon2: sasl.HashRandom(p.Password), Scram: keys.String(), Label: label,
+	return p, d.putCredential(ctx, a, &storepb.Credential{Id: id, Kind: kindApp, Argon2: sasl.HashRandom(p.Password), Scram: keys, Label: label,
 		CreatedUnixMs: p.Created.UnixMilli()})
 }
 

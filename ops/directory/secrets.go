@@ -21,6 +21,10 @@ const (
 	passwordID   = "password"
 )
 
+// maxWaitingHashes is about as many logins as a node can verify within sasl.LoginTimeout. A waiting
+// login holds no Argon2 memory.
+const maxWaitingHashes = 2048
+
 // secrets is everything about passwords: hashing, what was right lately, and who guessed too often.
 type secrets struct {
 	hasher   *sasl.Hasher
@@ -41,6 +45,8 @@ type tuning struct {
 	freeFailures  int
 	longestDelay  time.Duration
 	plusSeparator string
+
+	severalVerifiers bool // the cluster's format allows more than one SCRAM verifier per credential
 }
 
 // tuningAge is how long settings are used before they are read again: with the time that a change takes to get here, under a second.
@@ -72,7 +78,8 @@ func newSecrets(cfg Config) (*secrets, error) {
 	s := &secrets{metrics: cfg.Metrics, log: cfg.Logger.With("pkg", "directory")}
 	s.tuning.Store(readTuning(func(string) (string, bool) { return "", false }, time.Time{}))
 	var err error
-	if s.hasher, err = sasl.NewHasher(sasl.HasherConfig{Concurrent: cfg.ConcurrentHashes, Costs: func() sasl.Argon2 { return s.tuning.Load().argon2 }}); err != nil {
+	if s.hasher, err = sasl.NewHasher(sasl.HasherConfig{Concurrent: cfg.ConcurrentHashes, Waiting: maxWaitingHashes,
+		Costs: func() sasl.Argon2 { return s.tuning.Load().argon2 }}); err != nil {
 		return nil, fmt.Errorf("directory: %w", err)
 	}
 	s.verified, err = sasl.NewVerifiedCache(sasl.CacheConfig{Now: cfg.Now, TTL: func() time.Duration { return s.tuning.Load().remember }})
@@ -94,6 +101,8 @@ func (s *secrets) tune(v *state.View) *tuning {
 		return t
 	}
 	t := readTuning(lookup(v), now)
+	cluster, err := v.Cluster()
+	t.severalVerifiers = err == nil && cluster.GetVersion() >= store.FormatGuards
 	s.tuning.Store(t)
 	return t
 }
@@ -108,7 +117,7 @@ func (s *secrets) credential(ctx context.Context, password string, now time.Time
 	if err != nil {
 		return nil, fmt.Errorf("derive SCRAM keys: %w", unavailable(err))
 	}
-	return &storepb.Credential{Id: passwordID, Kind: kindPassword, Argon2: hash, Scram: keys.String(), CreatedUnixMs: now.UnixMilli()}, nil
+	return &storepb.Credential{Id: passwordID, Kind: kindPassword, Argon2: hash, Scram: keys, CreatedUnixMs: now.UnixMilli()}, nil
 }
 
 // nobody takes as long as a wrong password.

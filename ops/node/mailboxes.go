@@ -19,11 +19,13 @@ import (
 )
 
 func (n *node) imapServer(tc *tls.Config) (serving.Server, error) {
-	return imapd.New(imapd.Config{Hostname: n.cfg.Hostname, TLS: tc, AllowPlainAuth: n.cfg.InsecureLoopbackAuth, WithholdSCRAM: n.sources.WithholdSCRAM,
+	return imapd.New(imapd.Config{Hostname: n.cfg.Hostname, TLS: tc, AllowPlainAuth: n.cfg.InsecureLoopbackAuth, WithholdSCRAM: n.withholdSCRAM,
 		Limits: imapd.Limits{Sessions: n.cfg.Limits.MaxConnections}, Counts: n.imapCounts, OfferChannelBinding: func() bool { return config.IMAPSCRAMPlus.From(n.directory.Lookup) },
 		Store: adapt.IMAP(n.replica), Texts: adapt.IMAPIndex(n.texts), Credentials: n.accessPaths.CredentialState, RequireDatedBookmarks: n.hasFormatGuards, AnnounceShare: n.mailflow.AnnounceShare, Memory: n.memory,
 		Auth: n.directory.IMAPAuth(), OnCrowded: n.directory.Crowded("imap"), Metrics: n.meters.IMAP, Logger: n.log})
 }
+
+func (n *node) withholdSCRAM() bool { return n.directory.WithholdSCRAM(n.sources.WithholdSCRAM) }
 
 // imapCounts returns the IMAP limits from the settings.
 func (n *node) imapCounts() imapd.Counts {
@@ -44,7 +46,7 @@ func (n *node) hasFormatGuards() bool {
 }
 
 func (n *node) pop3Server(tc *tls.Config) (serving.Server, error) {
-	return pop3d.New(pop3d.Config{Hostname: n.cfg.Hostname, TLS: tc, AllowPlainAuth: n.cfg.InsecureLoopbackAuth, WithholdSCRAM: n.sources.WithholdSCRAM,
+	return pop3d.New(pop3d.Config{Hostname: n.cfg.Hostname, TLS: tc, AllowPlainAuth: n.cfg.InsecureLoopbackAuth, WithholdSCRAM: n.withholdSCRAM,
 		Limits: pop3d.Limits{Sessions: n.cfg.Limits.MaxConnections}, Counts: n.pop3Counts, Store: adapt.POP3(n.replica),
 		Auth: n.directory.POP3Auth(), Dead: n.roster.Dead, OnCrowded: n.directory.Crowded("pop3"), Metrics: n.meters.POP3, Logger: n.log})
 }
@@ -64,7 +66,7 @@ func (n *node) imapPerUser() int {
 }
 
 func (n *node) manageSieveServer(tc *tls.Config) (serving.Server, error) {
-	return managesieved.New(managesieved.Config{Scripts: n.scripts, Auth: n.directory.ManageSieveAuth(), TLS: tc, AllowPlainAuth: n.cfg.InsecureLoopbackAuth, WithholdSCRAM: n.sources.WithholdSCRAM,
+	return managesieved.New(managesieved.Config{Scripts: n.scripts, Auth: n.directory.ManageSieveAuth(), TLS: tc, AllowPlainAuth: n.cfg.InsecureLoopbackAuth, WithholdSCRAM: n.withholdSCRAM,
 		MaxSessions: n.cfg.Limits.MaxConnections, PerAddress: n.imapPerAddress, PerUser: n.imapPerUser, OnCrowded: n.directory.Crowded("managesieve"),
 		Memory: n.memory, Metrics: n.meters.Sieve, Logger: n.log})
 }

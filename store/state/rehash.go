@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -14,9 +15,12 @@ func (b *batch) rehash(account uint64, c *storepb.Credential) (*storepb.Result, 
 	if _, err := load(b, key(tabCredential, account, c.Id), old); err != nil {
 		return nil, err
 	}
-	if old.Stamp == "" || old.Stamp != c.Stamp {
+	// A credential without a stamp is identified by its salted hash, so only its verifiers can change.
+	sameHash := b.hasGuards() && old.Argon2 != "" && old.Argon2 == c.Argon2
+	if old.Stamp != c.Stamp || old.Stamp == "" && !sameHash {
 		return refuse(store.ErrConflict, "the password changed in the meantime"), nil
 	}
+	b.applied.Credentials = append(b.applied.Credentials, store.AccountID(account))
 	return &storepb.Result{}, b.save(key(tabCredential, account, c.Id), c)
 }
 
@@ -25,4 +29,13 @@ func hasImportedHash(c *storepb.Command) bool {
 	stamped := func(c *storepb.Credential) bool { return c.GetStamp() != "" }
 	put := c.GetPutCredential()
 	return put.GetRehash() || stamped(put.GetCredential()) || slices.ContainsFunc(c.GetPutAccount().GetCredentials(), stamped)
+}
+
+// hasAddedVerifiers reports whether a command stores several SCRAM verifiers in one credential, or
+// rehashes a credential without a stamp. Both need store.FormatGuards.
+func hasAddedVerifiers(c *storepb.Command) bool {
+	several := func(c *storepb.Credential) bool { return strings.Contains(c.GetScram(), " ") }
+	put := c.GetPutCredential()
+	return put.GetRehash() && put.GetCredential().GetStamp() == "" || several(put.GetCredential()) ||
+		slices.ContainsFunc(c.GetPutAccount().GetCredentials(), several)
 }

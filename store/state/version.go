@@ -17,6 +17,9 @@ func Needs(c *storepb.Command) uint32 {
 	if c.Guest != 0 || hasGuardedEntry(c) || hasImportedUIDL(c) {
 		return store.FormatGuards
 	}
+	if hasAddedVerifiers(c) {
+		return store.FormatGuards
+	}
 	if hasImportedHash(c) {
 		return store.FormatExternalAccounts
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/connection"
 	"github.com/quorumail/quorumail/protocol/ldap"
+	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -104,11 +105,13 @@ func (s *session) answer(ctx context.Context, m ldap.Message) error {
 }
 
 func (s *session) execute(ctx context.Context, m ldap.Message) (ldap.Result, error) {
-	ctx, cancel := context.WithTimeout(ctx, waitTime)
-	defer cancel()
+	timeout := waitTime
 	if m.Operation == ldap.OpBind {
+		timeout = sasl.LoginTimeout
 		s.logOut() // RFC 4513 §4: also if the bind fails, for whatever reason.
 	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
 	for _, c := range m.Controls {
 		if c.Critical && !supports(m.Operation, c.OID) { // RFC 4511 §4.1.11
 			return ldap.Result{}, ldap.Refuse(ldap.UnavailableCriticalExtension, "The control %.100q is not supported for this operation", c.OID)

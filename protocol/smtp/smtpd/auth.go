@@ -1,6 +1,7 @@
 package smtpd
 
 import (
+	"context"
 	"errors"
 	"strings"
 
@@ -75,7 +76,7 @@ func (s *session) login(user, password string) error {
 	if err := s.srv.cfg.Store.Ready(); err != nil && !errors.Is(err, store.ErrNoSpace) {
 		return s.denied(err) // spares the client the wait for a barrier that cannot come
 	}
-	ctx, cancel := s.lookup()
+	ctx, cancel := context.WithTimeout(s.base, own.LoginTimeout)
 	defer cancel()
 	who, err := s.verify(ctx, user, password)
 	if err != nil {
