@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // Filter is a tree of conditions (RFC 8620 §5.5). A FilterCondition with several properties is an AND of one leaf for each.
@@ -12,6 +13,8 @@ type Filter struct {
 	Conditions []*Filter
 	Name       string
 	Value      json.RawMessage
+
+	optional bool // the leaf is ignored if the type has no such condition
 }
 
 // Every node is tried on every record.
@@ -37,14 +40,33 @@ func parseFilter(raw json.RawMessage, room *int) (*Filter, error) {
 	if *room -= max(1, len(fields)); *room < 0 || len(raw) > maxFilterBytes {
 		return nil, Fail("unsupportedFilter", "a filter can have at most %d conditions and %d bytes", maxFilterNodes, maxFilterBytes)
 	}
-	if fields["operator"] != nil {
-		return parseOperator(raw, room)
-	}
-	f := &Filter{Operator: "AND"}
+	f, isOperator := &Filter{Operator: "AND"}, !IsNull(fields["operator"])
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		f.Conditions = append(f.Conditions, &Filter{Name: name, Value: fields[name]})
+		if value := fields[name]; !isUnset(name, value) && (!isOperator || name != "operator" && name != "conditions") {
+			// Ignoring an unknown condition that has a value would select too many records, which
+			// the client might then delete. The extra fields of an operator are not conditions.
+			f.Conditions = append(f.Conditions, &Filter{Name: name, Value: value, optional: isOperator || isEmpty(value) || name == "@type"})
+		}
 	}
+	if !isOperator {
+		return f, nil
+	}
+	operator, err := parseOperator(raw, room)
+	if err != nil || f.Conditions == nil {
+		return operator, err
+	}
+	f.Conditions = append(f.Conditions, operator)
 	return f, nil
+}
+
+// isUnset reports whether a condition is null, which is how client libraries write a field that is
+// not set. Null is a value to match only for two conditions of Mailbox (RFC 8621 §2.3).
+func isUnset(name string, value json.RawMessage) bool {
+	return IsNull(value) && name != "parentId" && name != "role"
+}
+
+func isEmpty(value json.RawMessage) bool {
+	return slices.Contains([]string{"null", `""`, "[]", "{}"}, string(value))
 }
 
 func parseOperator(raw json.RawMessage, room *int) (*Filter, error) {
@@ -52,10 +74,11 @@ func parseOperator(raw json.RawMessage, room *int) (*Filter, error) {
 		Operator   string
 		Conditions []json.RawMessage
 	}
-	if Decode(raw, &op) != nil || op.Conditions == nil || !slices.Contains([]string{"AND", "OR", "NOT"}, op.Operator) {
+	err := json.Unmarshal(raw, &op)
+	f := &Filter{Operator: strings.ToUpper(op.Operator)}
+	if err != nil || op.Conditions == nil || !slices.Contains([]string{"AND", "OR", "NOT"}, f.Operator) {
 		return nil, InvalidArguments("operator must be AND, OR or NOT, with a list of conditions")
 	}
-	f := &Filter{Operator: op.Operator}
 	for _, condition := range op.Conditions {
 		child, err := parseFilter(condition, room)
 		if err != nil {
@@ -70,7 +93,9 @@ func parseOperator(raw json.RawMessage, room *int) (*Filter, error) {
 func CompileFilter[T any](f *Filter, leaf func(name string, value json.RawMessage) (func(T) bool, error)) (func(T) bool, error) {
 	if f.Operator == "" {
 		test, err := leaf(f.Name, f.Value)
-		if test == nil && err == nil {
+		if test == nil && err == nil && f.optional {
+			test = func(T) bool { return true }
+		} else if test == nil && err == nil {
 			err = Fail("unsupportedFilter", "unknown filter condition %q", f.Name)
 		}
 		return test, err

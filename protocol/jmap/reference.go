@@ -49,7 +49,7 @@ func MayHaveReferences(args json.RawMessage) bool {
 
 func follow(reference json.RawMessage, earlier []Invocation) (json.RawMessage, error) {
 	var ref struct{ ResultOf, Name, Path string }
-	if Decode(reference, &ref) != nil {
+	if DecodeLenient(reference, &ref) != nil {
 		return nil, Fail("invalidResultReference", "a result reference requires resultOf, name and path")
 	}
 	i := slices.IndexFunc(earlier, func(answer Invocation) bool { return answer.CallID == ref.ResultOf })

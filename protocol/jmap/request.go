@@ -84,6 +84,15 @@ func Decode(raw []byte, v any) error {
 	return nil
 }
 
+// DecodeLenient is like Decode, but ignores unknown fields. RFC 8620 §3.9 requires rejecting unknown
+// arguments, but widely used servers ignore them, and clients depend on that.
+func DecodeLenient(raw []byte, v any) error {
+	if err := json.Unmarshal(raw, v); err != nil {
+		return InvalidArguments("%s", explain(err))
+	}
+	return nil
+}
+
 // IsNull tells whether a value was left out or is null.
 func IsNull(raw json.RawMessage) bool { return len(raw) == 0 || string(raw) == "null" }
 

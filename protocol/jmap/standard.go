@@ -58,13 +58,10 @@ func once(list []string) []string {
 	})
 }
 
-// Answer chooses what was asked for among all records of a type, each of which has an "id". known are the type's properties; nil: it can have any.
+// Answer selects the requested records among all records of a type, each of which has an "id".
+// known are the type's properties; nil: it can have any. Unknown properties are left out, although
+// RFC 8620 §5.1 requires an error: clients ask every server for the extensions of their own.
 func (a *GetArgs) Answer(state string, all []Object, known []string) (*GetResult, error) {
-	for _, p := range a.Properties {
-		if known != nil && p != "id" && !slices.Contains(known, p) {
-			return nil, InvalidArguments("unknown property %q", p)
-		}
-	}
 	res, byID, ids := &GetResult{AccountID: a.AccountID, State: state}, map[string]Object{}, a.IDs
 	for _, record := range all {
 		id, _ := record["id"].(string)
@@ -94,7 +91,7 @@ func (a *GetArgs) pick(record Object, known []string) Object {
 	}
 	out := Object{"id": record["id"]}
 	for _, p := range wanted {
-		if value, ok := record[p]; ok || known != nil {
+		if value, ok := record[p]; ok && known == nil || slices.Contains(known, p) {
 			out[p] = value
 		}
 	}

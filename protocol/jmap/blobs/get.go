@@ -12,6 +12,7 @@ import (
 	"io"
 	"math"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
@@ -70,8 +71,8 @@ func get(ctx context.Context, c *jmapd.Call, args *getArgs) (*jmap.GetResult, er
 		args.Properties = []string{asEither, "size"}
 	}
 	for _, p := range args.Properties {
-		if digests[p] == nil && !slices.Contains([]string{"id", "size", asEither, asText, asBase64, "isTruncated", "isEncodingProblem"}, p) {
-			return nil, jmap.InvalidArguments("unknown property %q", p)
+		if strings.HasPrefix(p, "digest:") && digests[p] == nil {
+			return nil, jmap.InvalidArguments("unsupported digest algorithm in %.80q", p)
 		}
 	}
 	res, data := &jmap.GetResult{AccountID: args.AccountID}, &boundedData{memory: c.Memory().Scratch()}

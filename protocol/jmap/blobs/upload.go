@@ -61,13 +61,30 @@ func (u *uploader) settle(ctx context.Context, creationID string) error {
 	return jmapd.Refused(&u.notCreated, creationID, u.create(ctx, creationID, raw))
 }
 
-func (u *uploader) create(ctx context.Context, creationID string, raw json.RawMessage) error {
-	var blob struct {
-		Data []source
-		Type *string
+// newBlob is an UploadObject.
+type newBlob struct {
+	Data []source
+	Type *string
+}
+
+func readNewBlob(raw json.RawMessage) (blob newBlob, _ error) {
+	var given map[string]json.RawMessage
+	var errs []error
+	if json.Unmarshal(raw, &given) != nil || jmap.Decode(given["data"], &blob.Data) != nil || blob.Data == nil || len(blob.Data) > maxSources {
+		errs = append(errs, jmap.InvalidProperty("data", "data must be a list of at most %d sources (text, base64 or a range of another blob)", maxSources))
 	}
-	if err := jmap.Decode(raw, &blob); err != nil || blob.Data == nil || len(blob.Data) > maxSources {
-		return jmap.InvalidProperty("data", "data must be a list of at most %d sources (text, base64 or a range of another blob)", maxSources)
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		if name != "data" && !jmap.IsNull(given[name]) && (name != "type" || json.Unmarshal(given[name], &blob.Type) != nil) {
+			errs = append(errs, jmap.InvalidProperty(name, "only data and type can be set, and type must be a string"))
+		}
+	}
+	return blob, jmap.JoinInvalid(errs...)
+}
+
+func (u *uploader) create(ctx context.Context, creationID string, raw json.RawMessage) error {
+	blob, err := readNewBlob(raw)
+	if err != nil {
+		return err
 	}
 	for _, s := range blob.Data { // RFC 8620 §5.3: what is referred to comes first
 		if other, ok := strings.CutPrefix(s.BlobID, "#"); ok {

@@ -47,20 +47,23 @@ func setDefaults(record, defaults jmap.Object) {
 
 func checkBook(_ context.Context, _ *jmapd.Call, _, book jmap.Object) error {
 	completeBook(book)
-	order, isNumber := book["sortOrder"].(float64)
-	switch name := text(book["name"]); {
-	case name == "" || len(name) > maxBookNameBytes:
-		return jmap.InvalidProperty("name", "name must be 1 to %d bytes long", maxBookNameBytes)
-	case book["description"] != nil && !is[string](book["description"]):
-		return jmap.InvalidProperty("description", "description must be a string or null")
-	case !isNumber || order < 0 || order > math.MaxInt32 || order != math.Trunc(order):
-		return jmap.InvalidProperty("sortOrder", "sortOrder must be an integer from 0 to %d", math.MaxInt32)
-	case !is[bool](book["isSubscribed"]):
-		return jmap.InvalidProperty("isSubscribed", "isSubscribed must be true or false")
-	case book["shareWith"] != nil:
-		return jmap.Refuse("forbidden", "address books cannot be shared")
+	var errs []error
+	if name := text(book["name"]); name == "" || len(name) > maxBookNameBytes {
+		errs = append(errs, jmap.InvalidProperty("name", "name must be 1 to %d bytes long", maxBookNameBytes))
 	}
-	return nil
+	if book["description"] != nil && !is[string](book["description"]) {
+		errs = append(errs, jmap.InvalidProperty("description", "description must be a string or null"))
+	}
+	if order, isNumber := book["sortOrder"].(float64); !isNumber || order < 0 || order > math.MaxInt32 || order != math.Trunc(order) {
+		errs = append(errs, jmap.InvalidProperty("sortOrder", "sortOrder must be an integer from 0 to %d", math.MaxInt32))
+	}
+	if !is[bool](book["isSubscribed"]) {
+		errs = append(errs, jmap.InvalidProperty("isSubscribed", "isSubscribed must be true or false"))
+	}
+	if book["shareWith"] != nil {
+		errs = append(errs, jmap.Refuse("forbidden", "address books cannot be shared"))
+	}
+	return jmap.JoinInvalid(errs...)
 }
 
 type bookSetArgs struct {

@@ -47,13 +47,7 @@ func (s *cardSetter) check(ctx context.Context, c *jmapd.Call, old, card jmap.Ob
 	if old == nil {
 		setDefaults(card, jmap.Object{"@type": "Card", "version": "1.0", "uid": newUID(), "created": now, "updated": now})
 	}
-	if err := checkShape(card); err != nil {
-		return err
-	}
-	if err := s.checkBooks(card); err != nil {
-		return err
-	}
-	if err := embedMedia(ctx, c, card); err != nil {
+	if err := jmap.JoinInvalid(checkShape(card), s.checkBooks(card), embedMedia(ctx, c, card)); err != nil {
 		return err
 	}
 	if card["updated"] == old["updated"] && !reflect.DeepEqual(old, card) {

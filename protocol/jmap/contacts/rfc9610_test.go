@@ -40,7 +40,7 @@ func TestBooksGetAndChanges(t *testing.T) {
 	c.Call("AddressBook/changes", `{"sinceState":$1}`, before).Is("created", `[$1]`, id).Is("updated", `["Rpersonal"]`)
 	c.Call("AddressBook/get", `{"ids":[$1,"x"]}`, id).Is("list/*/isDefault", `[false]`).Is("notFound", `["x"]`)
 	c.Fails("cannotCalculateChanges", "AddressBook/changes", `{"sinceState":"x"}`)
-	c.Fails("invalidArguments", "AddressBook/get", `{"properties":["colour"]}`)
+	c.Call("AddressBook/get", `{"ids":[$1],"properties":["colour"]}`, id).Is("list", `[{"id":$1}]`, id)
 }
 
 // §2, §2.3
@@ -191,4 +191,12 @@ func TestCardsOfOthersAreOutOfReach(t *testing.T) {
 	for from, kind := range map[string]string{c.AccountID: "invalidArguments", "Affff": "fromAccountNotFound", other: "fromAccountNotSupportedByMethod"} {
 		c.Fails(kind, "ContactCard/copy", `{"fromAccountId":$1,"create":{"k":{"id":"x"}}}`, from)
 	}
+}
+
+func TestErrorsListAllInvalidProperties(t *testing.T) {
+	c := client(t)
+	c.Call("AddressBook/set", `{"create":{"k":{"isDefault":true,"description":1,"sortOrder":-1,"isSubscribed":"no"}}}`).
+		Is("notCreated/k/properties", `["isDefault","name","description","sortOrder","isSubscribed"]`)
+	create(c, `"id":"x","emails":1,"members":{"a":true},"addressBookIds":{"none":true},"media":{"m":{"kind":"photo"}}`).
+		Is("notCreated/k/properties", `["id","emails","members","addressBookIds","media"]`)
 }

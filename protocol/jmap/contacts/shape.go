@@ -31,13 +31,11 @@ func checkShape(card jmap.Object) error {
 			wrong = append(wrong, name)
 		}
 	}
-	if wrong != nil {
-		return &jmap.SetError{Type: "invalidProperties", Properties: wrong, Description: "invalid according to RFC 9553: " + strings.Join(wrong, ", ")}
-	}
+	err := jmap.InvalidProperties(wrong, "invalid according to RFC 9553: "+strings.Join(wrong, ", "))
 	if card["members"] != nil && card["kind"] != "group" { // RFC 9553 §2.1.6
-		return jmap.InvalidProperty("members", `only a card of kind "group" can have members`)
+		return jmap.JoinInvalid(err, jmap.InvalidProperty("members", `only a card of kind "group" can have members`))
 	}
-	return nil
+	return err
 }
 
 func is[T any](value any) bool {

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/quorumail/quorumail/protocol/jmap"
 )
 
 // Draft is an Email to be created, checked against the constraints of RFC 8621 §4.6.
@@ -43,7 +45,6 @@ const (
 	maxDepth       = 20
 	maxHeaderBytes = 512 << 10 // of all headers together
 	maxJSONBytes   = 1 << 20   // of all but bodyValues: each level of parts holds a copy of those below it
-	maxComplaints  = 20
 )
 
 // ParseDraft reads the properties of an Email to be created, and passes over mailboxIds, keywords and receivedAt. Its error is an *InvalidError.
@@ -99,7 +100,7 @@ func (p *draftParser) refuse(path, format string, args ...any) {
 	if p.invalid == nil {
 		p.invalid = &InvalidError{Reason: fmt.Sprintf("%.200s: ", path) + fmt.Sprintf(format, args...)}
 	}
-	if list := p.invalid.Properties; len(list) < maxComplaints && !slices.Contains(list, path) {
+	if list := p.invalid.Properties; len(list) < jmap.MaxInvalidProperties && !slices.Contains(list, path) {
 		p.invalid.Properties = append(list, path)
 	}
 }

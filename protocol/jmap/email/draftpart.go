@@ -34,6 +34,7 @@ const maxParameterBytes = 800
 func (p *draftParser) part(path string, value json.RawMessage, at place) *draftPart {
 	o, err := decode[object](value, "a body part")
 	p.ok(path, err)
+	p.dropCopiedPartID(o, at)
 	d := &draftPart{header: header{}}
 	for _, name := range given(o) {
 		if name == "headers" || !slices.Contains(partProperties, name) {
@@ -52,6 +53,16 @@ func (p *draftParser) part(path string, value json.RawMessage, at place) *draftP
 	}
 	p.presentation(d, path, o, at)
 	return d
+}
+
+// dropCopiedPartID lets the blobId win in a part that also has a partId. RFC 8621 §4.6 forbids such
+// a part, but clients copy the parts of an existing email when they forward it. The old partId of
+// an attachment may even be that of the new text.
+func (p *draftParser) dropCopiedPartID(o object, at place) {
+	id, err := decode[string](o["partId"], "a string")
+	if _, hasValue := p.values[id]; err == nil && !isNull(o["blobId"]) && (at.attached || !hasValue) {
+		delete(o, "partId")
+	}
 }
 
 func (p *draftParser) text(path string, o object, name string) string {
@@ -133,7 +144,9 @@ func (p *draftParser) leaf(d *draftPart, path string, o object) {
 		p.blobIDs = append(p.blobIDs, d.blobID)
 		return
 	}
-	p.absent(path, o, "cannot be combined with partId", "blobId", "charset", "size")
+	if d.blobID != "" { // without a blob, charset and size are harmless and ignored
+		p.absent(path, o, "cannot be combined with partId", "blobId", "charset", "size")
+	}
 	v, ok := p.values[p.text(path, o, "partId")]
 	if !ok {
 		p.refuse(path+"/partId", "bodyValues has no such part")
@@ -142,7 +155,7 @@ func (p *draftParser) leaf(d *draftPart, path string, o object) {
 		p.refuse("bodyValues", "the body values exceed %d bytes; upload them as blobs", maxTextBytes)
 	}
 	if d.text = v.Value; strings.HasPrefix(d.mediaType, "text/") {
-		d.charset = "utf-8"
+		d.charset = "utf-8" // whatever charset the client gave
 	}
 }
 

@@ -26,6 +26,8 @@ const (
 	asURLs       form = "asURLs"
 )
 
+var forms = []form{asRaw, asText, asAddresses, asGroups, asMessageIDs, asDate, asURLs}
+
 // shorthands are the convenience properties of an Email (RFC 8621 §4.1.3).
 var shorthands = map[string]headerProperty{
 	"messageId":  {field: "Message-ID", form: asMessageIDs},
@@ -66,16 +68,20 @@ func parseHeaderProperty(name string) (headerProperty, error) {
 	if n := len(words); n > 0 && words[n-1] == "all" {
 		p.all, words = true, words[:n-1]
 	}
-	if len(words) > 0 {
-		p.form = form(strings.Join(words, ":"))
+	if len(words) == 0 {
+		return p, nil
 	}
-	if p.form != asRaw && !slices.Contains(parsedForms(p.field), p.form) {
-		return p, fmt.Errorf("header field %s does not support the form %.80q", p.field, p.form)
+	asked := strings.Join(words, ":")
+	i := slices.IndexFunc(forms, func(f form) bool { return strings.EqualFold(string(f), asked) })
+	if i < 0 {
+		return p, fmt.Errorf("%.80q is not a header form", asked)
 	}
+	p.form = forms[i]
 	return p, nil
 }
 
-// parsedForms are the forms that a field has besides the raw one. A field that neither RFC 5322 nor RFC 2369 defines has all (RFC 8621 §4.1.2).
+// parsedForms returns the forms that RFC 8621 §4.1.2 allows for a field, besides the raw one. They
+// restrict only writing: any field can be read in any form, because Twake Mail reads all as text.
 func parsedForms(field string) []form {
 	switch strings.ToLower(field) {
 	case "subject", "comments", "keywords":
@@ -91,7 +97,7 @@ func parsedForms(field string) []form {
 	case "received", "return-path":
 		return nil
 	}
-	return []form{asText, asAddresses, asGroups, asMessageIDs, asDate, asURLs}
+	return forms
 }
 
 func visibleASCII(s string) bool {

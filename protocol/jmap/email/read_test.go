@@ -72,7 +72,7 @@ func TestHeaderForms(t *testing.T) {
 	} {
 		sameJSON(t, property, get(t, m, Args{}, property)[property], want)
 	}
-	for _, name := range []string{"Subject", "header:", "header:a b", "header:From:asDate", "header:Received:asText", "header:x:all:asText", "header:x:", "partId"} {
+	for _, name := range []string{"Subject", "header:", "header:a b", "header:From:asColour", "header:x:all:asText", "header:x:", "partId"} {
 		if IsProperty(name) {
 			t.Errorf("%q counts as a property", name)
 		}

@@ -45,11 +45,12 @@ const maxProperties = 100
 
 // IsProperty tells whether an Email has a property of this name.
 func IsProperty(name string) bool {
-	_, err := Select([]string{name}, Args{})
-	return err == nil
+	_, err := emailHeaderProperty(name)
+	return err == nil || slices.Contains(storeProperties, name) || slices.Contains(messageProperties, name)
 }
 
-// Select checks the properties and passes over those that the store knows. Its error describes an invalidArguments.
+// Select parses the requested properties. It skips unknown ones, and those that the store knows.
+// Its error describes an invalidArguments.
 func Select(properties []string, args Args) (*Selection, error) {
 	if args.BodyProperties == nil {
 		args.BodyProperties = defaultPartProperties
@@ -76,7 +77,7 @@ func parseProperties(names, plain []string, parse func(string) (headerProperty, 
 		if !slices.Contains(plain, name) {
 			header, err := parse(name)
 			if err != nil {
-				return nil, err
+				continue
 			}
 			p.header = &header
 		}

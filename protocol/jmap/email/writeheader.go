@@ -47,6 +47,15 @@ func (p headerProperty) writeOne(value json.RawMessage) (string, error) {
 		text, err := decode[string](value, "a string")
 		return p.field + ":" + text + "\r\n", err
 	}
+	if allowed := parsedForms(p.field); !slices.Contains(allowed, p.form) {
+		// Twake Mail sets Return-Path as text. That works for any structured field but a date, unless
+		// encoding the text would hide its structure.
+		text, err := decode[string](value, "a string")
+		if p.form != asText || err != nil || needsEncoding(text) || slices.Contains(allowed, asDate) {
+			return "", fmt.Errorf("header field %s cannot be set to this value in the form %s", p.field, p.form)
+		}
+		return fold(p.field, strings.Fields(text)), nil
+	}
 	words, err := p.form.words(value)
 	if len(words) == 0 {
 		return "", err // RFC 5322 has no empty lists
@@ -79,8 +88,11 @@ func (as form) words(value json.RawMessage) ([]string, error) {
 	return list, err
 }
 
-// bracket puts an id or a URL into angle brackets.
+// bracket puts an id or a URL into angle brackets, unless the client has done so.
 func bracket(s string) (string, error) {
+	if strings.HasPrefix(s, "<") && strings.HasSuffix(s, ">") {
+		s = s[1 : len(s)-1]
+	}
 	if s == "" || strings.ContainsAny(s, "<>") || strings.ContainsFunc(s, unicode.IsSpace) {
 		return "", fmt.Errorf("%.80q is empty or contains spaces or angle brackets", s)
 	}

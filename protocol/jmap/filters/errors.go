@@ -33,6 +33,14 @@ func setError(err error) *jmap.SetError {
 	return jmapd.AsSetError(err)
 }
 
+// asSetError converts an error that is about one record, and returns any other unchanged.
+func asSetError(err error) error {
+	if e := setError(err); e != nil {
+		return e
+	}
+	return err
+}
+
 // noteRefusal enters an error that is about one record, and returns any other.
 func noteRefusal(refused *map[string]*jmap.SetError, id string, err error) error {
 	if e := setError(err); e != nil {

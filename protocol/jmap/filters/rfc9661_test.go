@@ -131,3 +131,8 @@ func TestScriptsThatForwardPassTheGuard(t *testing.T) {
 	}
 	c.get().Is("list", `$1`, before.At("list"))
 }
+
+func TestScriptErrorListsAllInvalidProperties(t *testing.T) {
+	serve(jmaptest.New(t)).set(`{"create": {"k": {"isActive": true, "colour": "red", "note": null, "name": "a\u0000b"}}}`).
+		Is("notCreated/k/properties", `["colour", "isActive", "name", "blobId"]`)
+}

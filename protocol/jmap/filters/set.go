@@ -146,20 +146,17 @@ func (e *edit) wanted(ctx context.Context, old jmap.Object, patch jmap.Patch) (n
 	if err := patch.Apply(record); err != nil {
 		return "", nil, err
 	}
-	for p := range patch {
-		if p != "name" && p != "blobId" && (old[p] == nil || record[p] != old[p]) {
-			return "", nil, jmap.InvalidProperty(p, "only name and blobId can be set")
-		}
-	}
-	if name, err = e.freeName(record); err != nil {
-		return "", nil, err
-	}
+	denied := slices.DeleteFunc(slices.Sorted(maps.Keys(patch)), func(p string) bool {
+		return p == "name" || p == "blobId" || record[p] == nil && old[p] == nil || old[p] != nil && record[p] == old[p]
+	})
+	record["id"] = old["id"]
+	name, nameErr := e.freeName(record)
 	if id, _ := record["blobId"].(string); id == "" {
 		err = jmap.InvalidProperty("blobId", "blobId is required")
 	} else if id != old["blobId"] {
 		text, err = readScript(ctx, e.call, id)
 	}
-	return name, text, err
+	return name, text, jmap.JoinInvalid(jmap.InvalidProperties(denied, "only name and blobId can be set"), asSetError(nameErr), err)
 }
 
 // freeName is the record's name if no other has it, and for null one of our choice (RFC 9661 §2.1).

@@ -3,6 +3,8 @@ package filters
 import (
 	"context"
 	"encoding/json"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -91,15 +93,19 @@ func patchVacation(v scripts.Vacation, id string, patch jmap.Patch) (scripts.Vac
 	}
 	takers := map[string]func(json.RawMessage) bool{"id": taker(&id), "isEnabled": taker(&v.Enabled), "fromDate": taker(&v.From), "toDate": taker(&v.Until),
 		"subject": taker(&v.Subject), "textBody": taker(&v.Text), "htmlBody": taker(&v.HTML)}
-	for p, raw := range patch {
+	var errs []error
+	for _, p := range slices.Sorted(maps.Keys(patch)) {
 		if strings.Contains(p, "/") {
 			return v, jmap.Refuse("invalidPatch", "cannot patch %q: no property has nested values", p)
 		}
-		if takers[p] == nil || !takers[p](raw) || id != singleton {
-			return v, jmap.InvalidProperty(p, "unknown property or invalid value")
+		if takers[p] == nil || !takers[p](patch[p]) || p == "id" && id != singleton {
+			errs = append(errs, jmap.InvalidProperty(p, "unknown property or invalid value"))
 		}
 	}
-	return v, nil
+	for _, fault := range v.Faults() {
+		errs = append(errs, asSetError(fault))
+	}
+	return v, jmap.JoinInvalid(errs...)
 }
 
 // taker reads a value into a field, and null as the zero value.

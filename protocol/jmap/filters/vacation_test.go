@@ -21,6 +21,8 @@ func TestVacationResponse(t *testing.T) {
 		{"textBody", `"\u0000"`}, {"isEnabled", `1`}, {"id", `"x"`}, {"days", `1`}} {
 		update(`{"`+bad[0]+`": `+bad[1]+`}`).Is("notUpdated/singleton/type", `"invalidProperties"`).Is("notUpdated/singleton/properties/0", `$1`, bad[0])
 	}
+	update(`{"days": 1, "isEnabled": "yes", "toDate": "2001-01-01T00:00:00Z", "subject": "a\nb", "textBody": "\u0001"}`).
+		Is("notUpdated/singleton/properties", `["days", "isEnabled", "toDate", "subject", "textBody", "htmlBody"]`)
 	update(`{"subject/x": 1}`).Is("notUpdated/singleton/type", `"invalidPatch"`)
 	c.Call("VacationResponse/set", `{"create": {"k": {}}, "update": {"x": {}}, "destroy": ["singleton"]}`).
 		Is("notCreated/k/type", `"singleton"`).Is("notUpdated/x/type", `"notFound"`).Is("notDestroyed/singleton/type", `"singleton"`)

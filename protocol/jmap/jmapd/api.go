@@ -88,7 +88,7 @@ func (x *exchange) call(ctx context.Context, call jmap.Invocation) (json.RawMess
 	if revoked := x.server.cfg.Revoked; revoked != nil && len(x.answers) > 0 && revoked(x.User.Account, x.User.Credential) {
 		return nil, jmap.Fail("forbidden", "the session has ended: log in again")
 	}
-	if m := x.server.methods[call.Name]; m != nil && !x.Uses(m.Capability) {
+	if m := x.server.methods[call.Name]; m != nil && !x.mayCall(m.Capability) {
 		return nil, jmap.Fail("unknownMethod", `%s needs %q in "using"`, call.Name, m.Capability)
 	}
 	if x.answerBytes > maxResponseBytes {
@@ -117,7 +117,7 @@ func (x *exchange) run(ctx context.Context, name string, args json.RawMessage) (
 		x.server.cfg.Metrics.called(name, err, time.Since(start))
 	}(time.Now())
 	method := m.Methods[name]
-	x.parsing = x.memory.Scratch()
+	x.parsing, x.strict = x.memory.Scratch(), m.Capability == jmap.Own
 	if x.Account = x.User.Account; !method.noAccount {
 		if err := x.enterAccount(ctx, m, args); err != nil {
 			return nil, err

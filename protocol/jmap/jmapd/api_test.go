@@ -64,7 +64,7 @@ func post(t *testing.T, c *jmaptest.Client, contentType, body string) jmaptest.V
 // RFC 8620 §2, §3.4.
 func TestSessionNamesAccountsAndLimits(t *testing.T) {
 	rig, c := serve(t)
-	c.Session.Is("username", "$1", user).Is("primaryAccounts/"+jmap.Mail, "$1", c.AccountID).Is("primaryAccounts/"+jmap.Core, "null").
+	c.Session.Is("username", "$1", user).Is("primaryAccounts/"+jmap.Mail, "$1", c.AccountID).Is("primaryAccounts/"+jmap.Core, "$1", c.AccountID).
 		Is("capabilities/"+jmap.Core+"/maxCallsInRequest", "64").Is("accounts/A99/isPersonal", "false").
 		Is("accounts/"+c.AccountID+"/accountCapabilities/"+jmap.Quota, "{}").Is("accounts/A99/accountCapabilities/"+jmap.Quota, "null")
 	post(t, c, "application/json; charset=utf-8", `{"using": [], "methodCalls": [], "later": 1}`).
@@ -106,7 +106,7 @@ func TestMethodsFailEachByItself(t *testing.T) {
 	rig, c := serve(t)
 	others := string(jmaptest.JSON(`{"accountId": $1}`, rig.Client("binh@example.test").AccountID))
 	for args, kind := range map[string]string{others: "accountNotFound", `{"accountId": "A99"}`: "accountNotSupportedByMethod", `{"accountId": null}`: "invalidArguments",
-		`{"colour": 1}`: "invalidArguments", `{"fail": 1}`: "invalidArguments", `{"fail": "unknown"}`: "serverPartialFail", `{"fail": "panic"}`: "serverFail",
+		`{"fail": 1}`: "invalidArguments", `{"fail": "unknown"}`: "serverPartialFail", `{"fail": "panic"}`: "serverFail",
 		`{"fail": "unavailable", "create": "x"}`: "serverUnavailable", `{"fail": "other"}`: "serverFail", `{"#fail": {}}`: "invalidResultReference"} {
 		res := c.Calls(`[["Probe/do", `+args+`, "1"], ["Core/echo", {"a": "<b>"}, "2"]]`).Is("0/0", `"error"`).Is("0/1/type", "$1", kind)
 		if res.Is("1", `["Core/echo", {"a": "<b>"}, "2"]`); strings.Contains(res.String(), "secret") {

@@ -37,6 +37,7 @@ type Call struct {
 	memory  *membudget.Lease
 	parsing membudget.Scratch // of the current method, for what ReadBlob returns
 	using   []string
+	strict  bool              // the current method rejects unknown arguments
 	created map[string]string // ids by creation id, of the whole request
 	views   []*state.View
 	then    []implicit
@@ -74,6 +75,18 @@ func (c *Call) closeViews() {
 
 // Uses tells whether the request names a capability.
 func (c *Call) Uses(capability string) bool { return slices.Contains(c.using, capability) }
+
+// mayCall reports whether the request may call the methods of a capability. Some clients name only
+// mail for all of RFC 8621, or leave out core.
+func (c *Call) mayCall(capability string) bool {
+	switch capability {
+	case jmap.Core:
+		return len(c.using) > 0
+	case jmap.Submission, jmap.Vacation:
+		return c.Uses(capability) || c.Uses(jmap.Mail)
+	}
+	return c.Uses(capability)
+}
 
 // Resolve is the id of the record that "#creationId" stands for (RFC 8620 §5.3). Any other text stays as it is.
 func (c *Call) Resolve(id string) string {

@@ -25,6 +25,11 @@ type eventSource struct {
 }
 
 func parseEventSource(q url.Values) (e eventSource, err error) {
+	for name := range q {
+		if q.Get(name) == "{"+name+"}" { // the client has not filled in this variable of the URL template
+			q.Del(name)
+		}
+	}
 	if types := q.Get("types"); types != "" && types != "*" {
 		e.types = strings.Split(types, ",")
 	}
@@ -58,7 +63,8 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, u User) err
 
 func (e eventSource) stream(ctx context.Context, w io.Writer, news *News) error {
 	// An id without data is no event, but a client that loses this node before the first one can tell the next what it knows.
-	_, err := fmt.Fprintf(w, "retry: 1000\nid: %s\n\n", news.PushState())
+	// Stalwart's client library would parse the missing data as a StateChange, unless the type is ping.
+	_, err := fmt.Fprintf(w, "retry: 1000\nevent: ping\nid: %s\n\n", news.PushState())
 	for err == nil {
 		var change *jmap.StateChange
 		switch change, err = news.Next(ctx, time.Duration(cmp.Or(e.pingSeconds, maxPingSeconds))*time.Second); {

@@ -44,12 +44,16 @@ type Method struct {
 	noAccount bool
 }
 
-// Handle makes a method of a function. Its arguments are read strictly, so A needs a field for accountId; jmap.Arguments are prepared. Its error is a
-// *jmap.MethodError or one of package store.
+// Handle makes a method of a function. Unknown arguments are ignored, except in the capability
+// jmap.Own, where A needs a field for accountId. jmap.Arguments are prepared. The function's error
+// is a *jmap.MethodError or an error of package store.
 func Handle[A, R any](f func(context.Context, *Call, *A) (R, error)) Method {
 	return Method{do: func(ctx context.Context, c *Call, raw json.RawMessage) (any, error) {
-		args := new(A)
-		if err := jmap.Decode(raw, args); err != nil {
+		args, decode := new(A), jmap.DecodeLenient
+		if c.strict {
+			decode = jmap.Decode
+		}
+		if err := decode(raw, args); err != nil {
 			return nil, err
 		}
 		if standard, ok := any(args).(jmap.Arguments); ok {

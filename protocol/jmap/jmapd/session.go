@@ -63,7 +63,9 @@ func (s *Server) describe(ctx context.Context, u User) (*session, error) {
 	return d, nil
 }
 
-func (m *Module) ofAccounts() bool { return len(m.Methods) > 0 && m.Capability != jmap.Core }
+// ofAccounts reports whether accounts list the module's capability. RFC 8620 §2 advises against
+// listing core in primaryAccounts, but mujmap requires it.
+func (m *Module) ofAccounts() bool { return len(m.Methods) > 0 }
 
 func (c *Call) describeAccount(ctx context.Context, a Account) (jmap.Object, error) {
 	c.Account = a.ID
@@ -93,11 +95,12 @@ func (c *Call) announce(ctx context.Context, all map[string]jmap.Object, capabil
 
 func (s *Server) coreModule() Module {
 	echo := func(_ context.Context, _ *Call, args *json.RawMessage) (*json.RawMessage, error) { return args, nil }
-	return Module{Capability: jmap.Core, Shared: true,
-		Methods: map[string]Method{"Core/echo": Handle(echo).WithoutAccount(), "Blob/copy": Handle(copyBlobs)},
-		ForServer: func(context.Context, *Call) (jmap.Object, error) {
-			return jmap.Object{"maxSizeUpload": s.cfg.MaxUploadBytes(), "maxConcurrentUpload": maxUploads, "maxSizeRequest": jmap.MaxRequestBytes,
-				"maxConcurrentRequests": maxRequests, "maxCallsInRequest": jmap.MaxCalls, "maxObjectsInGet": jmap.MaxGet, "maxObjectsInSet": jmap.MaxSet,
-				"collationAlgorithms": jmap.Collations}, nil
-		}}
+	limits := func(context.Context, *Call) (jmap.Object, error) {
+		return jmap.Object{"maxSizeUpload": s.cfg.MaxUploadBytes(), "maxConcurrentUpload": maxUploads, "maxSizeRequest": jmap.MaxRequestBytes,
+			"maxConcurrentRequests": maxRequests, "maxCallsInRequest": jmap.MaxCalls, "maxObjectsInGet": jmap.MaxGet, "maxObjectsInSet": jmap.MaxSet,
+			"collationAlgorithms": jmap.Collations}, nil
+	}
+	// Accounts repeat the limits, because Twake Mail reads them there if an account lists core.
+	return Module{Capability: jmap.Core, Shared: true, ForServer: limits, ForAccount: limits,
+		Methods: map[string]Method{"Core/echo": Handle(echo).WithoutAccount(), "Blob/copy": Handle(copyBlobs)}}
 }

@@ -34,7 +34,8 @@ func (s *Server) serveUpload(w http.ResponseWriter, r *http.Request, u User) err
 	if err != nil {
 		return err
 	}
-	return writeJSON(w, r, http.StatusCreated, jmap.Object{"accountId": AccountID(account), "blobId": id, "size": size,
+	// RFC 8620 names no status. Some clients, such as aerc, accept only 200.
+	return writeJSON(w, r, http.StatusOK, jmap.Object{"accountId": AccountID(account), "blobId": id, "size": size,
 		"type": cmp.Or(r.Header.Get("Content-Type"), anyType)})
 }
 

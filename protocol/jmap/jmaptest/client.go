@@ -133,7 +133,7 @@ func (c *Client) URL(template string, pairs ...string) string {
 // Upload makes a blob, and returns its id.
 func (c *Client) Upload(contentType, content string) string {
 	c.t.Helper()
-	return c.expect(http.StatusCreated, http.MethodPost, c.URL("uploadUrl"), contentType, []byte(content)).Text("blobId")
+	return c.expect(http.StatusOK, http.MethodPost, c.URL("uploadUrl"), contentType, []byte(content)).Text("blobId")
 }
 
 // Download fetches a blob, if the server gives it.

@@ -30,9 +30,12 @@ func (a *account) copyEmails(ctx context.Context, args *copyArgs) (jmap.Object, 
 	}
 	var copied []string
 	res, err := a.addEach(args.IfInState, args.Create, func(s *setter, creationID string) (jmap.Object, error) {
-		given, err := readProperties(args.Create[creationID], "id", "mailboxIds", "keywords", "receivedAt")
+		given, err := readProperties(args.Create[creationID])
 		if err != nil {
 			return nil, err
+		}
+		if err := given.only("id", "mailboxIds", "keywords", "receivedAt"); err != nil {
+			return nil, s.withFilingErrors(given, err)
 		}
 		id, _ := given.value("id", nil).(string)
 		e := from.email(id)

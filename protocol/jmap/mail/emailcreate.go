@@ -20,15 +20,17 @@ import (
 // properties are those of a record that is to be made.
 type properties map[string]json.RawMessage
 
-// readProperties refuses all but some; with none named, it takes any.
-func readProperties(raw json.RawMessage, allowed ...string) (p properties, _ error) {
+func readProperties(raw json.RawMessage) (p properties, _ error) {
 	if json.Unmarshal(raw, &p) != nil || p == nil {
 		return nil, jmap.Refuse("invalidProperties", "a record must be an object")
 	}
-	if unknown := without(sortedKeys(p), allowed); allowed != nil && len(unknown) > 0 {
-		return nil, jmap.InvalidProperty(unknown[0], "only %s can be set here", strings.Join(allowed, ", "))
-	}
 	return p, nil
+}
+
+// only rejects all properties but the allowed ones. A property that is null counts as omitted.
+func (p properties) only(allowed ...string) error {
+	others := slices.DeleteFunc(without(sortedKeys(p), allowed), func(name string) bool { return jmap.IsNull(p[name]) })
+	return jmap.InvalidProperties(others, "these properties do not exist, or cannot be set")
 }
 
 // value is a property as encoding/json reads it, or another value where it is null or left out.
@@ -51,7 +53,7 @@ func (s *setter) createEmail(ctx context.Context, raw json.RawMessage) (jmap.Obj
 	}
 	draft, err := email.ParseDraft(given)
 	if invalid, ok := errors.AsType[*email.InvalidError](err); ok {
-		return nil, &jmap.SetError{Type: "invalidProperties", Description: invalid.Reason, Properties: invalid.Properties}
+		return nil, s.withFilingErrors(given, jmap.InvalidProperties(invalid.Properties, invalid.Reason))
 	} else if err != nil {
 		return nil, err
 	}
@@ -113,15 +115,22 @@ func (s *setter) addEmail(ctx context.Context, given properties, defaults jmap.O
 	return s.added(res.Placed, summary.RawBytes)
 }
 
+// withFilingErrors adds mailboxIds, keywords and receivedAt to the invalid properties of a new
+// email, if they are invalid too.
+func (s *setter) withFilingErrors(given properties, invalid error) error {
+	_, err := s.targets(given, jmap.Object{"receivedAt": jmap.UTCDate(time.Now())})
+	return jmap.JoinInvalid(invalid, err)
+}
+
 func (s *setter) targets(given properties, defaults jmap.Object) (targets []*storepb.Target, _ error) {
 	f, err := s.readFiling(given.value("mailboxIds", nil), given.value("keywords", defaults["keywords"]))
+	date, _ := given.value("receivedAt", defaults["receivedAt"]).(string)
+	received, dateErr := time.Parse(time.RFC3339, date)
+	if year := received.UTC().Year(); dateErr != nil || year < 1 || year > 9999 {
+		err = jmap.JoinInvalid(err, jmap.InvalidProperty("receivedAt", "receivedAt must be a date such as 2026-10-30T06:12:00Z"))
+	}
 	if err != nil {
 		return nil, err
-	}
-	date, _ := given.value("receivedAt", defaults["receivedAt"]).(string)
-	received, err := time.Parse(time.RFC3339, date)
-	if year := received.UTC().Year(); err != nil || year < 1 || year > 9999 {
-		return nil, jmap.InvalidProperty("receivedAt", "must be a date such as 2026-10-30T06:12:00Z")
 	}
 	flags, others := mailindex.SplitKeywords(f.keywords)
 	for _, m := range f.mailboxes {

@@ -46,18 +46,22 @@ func (a *account) addEach(ifInState *string, records map[string]json.RawMessage,
 }
 
 func (s *setter) importEmail(ctx context.Context, raw json.RawMessage) (jmap.Object, error) {
-	given, err := readProperties(raw, "blobId", "mailboxIds", "keywords", "receivedAt")
+	given, err := readProperties(raw)
 	if err != nil {
 		return nil, err
 	}
+	invalid := given.only("blobId", "mailboxIds", "keywords", "receivedAt")
 	id, _ := given.value("blobId", nil).(string)
 	content, err := s.call.OpenBlob(ctx, id)
 	if errors.Is(err, store.ErrNotFound) {
-		return nil, jmap.InvalidProperty("blobId", "blob %.60q not found", id)
+		return nil, s.withFilingErrors(given, jmap.JoinInvalid(invalid, jmap.InvalidProperty("blobId", "blob %.60q not found", id)))
 	} else if err != nil {
 		return nil, err
 	}
 	defer content.Close()
+	if invalid != nil {
+		return nil, s.withFilingErrors(given, invalid)
+	}
 	head, err := io.ReadAll(io.LimitReader(content, mime.MaxHeaderBytes))
 	if err != nil {
 		return nil, err

@@ -19,31 +19,34 @@ type filing struct {
 }
 
 // readFiling checks mailboxIds and keywords as encoding/json has read them.
-func (a *account) readFiling(mailboxIDs, keywords any) (f filing, err error) {
-	if f.keywords, err = readKeywords(keywords); err != nil {
-		return f, err
-	}
-	ids, err := members("mailboxIds", mailboxIDs)
+func (a *account) readFiling(mailboxIDs, keywords any) (f filing, _ error) {
+	var keywordsErr, mailboxesErr error
+	f.keywords, keywordsErr = readKeywords(keywords)
+	f.mailboxes, mailboxesErr = a.readMailboxIDs(mailboxIDs)
+	return f, jmap.JoinInvalid(keywordsErr, mailboxesErr)
+}
+
+func (a *account) readMailboxIDs(value any) (list []store.MailboxID, _ error) {
+	ids, err := members("mailboxIds", value)
 	switch {
 	case err != nil:
-		return f, err
+		return nil, err
 	case len(ids) == 0:
-		return f, jmap.InvalidProperty("mailboxIds", "an email must be in a mailbox")
+		return nil, jmap.InvalidProperty("mailboxIds", "an email must be in a mailbox")
 	case len(ids) > maxMailboxesPerEmail:
-		return f, jmap.Refuse("tooManyMailboxes", "an email can be in at most %d mailboxes", maxMailboxesPerEmail)
+		return nil, jmap.Refuse("tooManyMailboxes", "an email can be in at most %d mailboxes", maxMailboxesPerEmail)
 	}
 	for _, id := range ids {
 		m := store.MailboxID(a.number('M', id))
 		if _, err := a.view.Mailbox(a.Owner, m); errors.Is(err, store.ErrNotFound) || !a.Rights(m).Has(store.RightLookup) {
-			return f, jmap.InvalidProperty("mailboxIds", "mailbox %.60q not found", id)
+			return nil, jmap.InvalidProperty("mailboxIds", "mailbox %.60q not found", id)
 		} else if err != nil {
-			return f, err
+			return nil, err
 		}
-		f.mailboxes = append(f.mailboxes, m)
+		list = append(list, m)
 	}
-	slices.Sort(f.mailboxes)
-	f.mailboxes = slices.Compact(f.mailboxes)
-	return f, nil
+	slices.Sort(list)
+	return slices.Compact(list), nil
 }
 
 func readKeywords(value any) ([]string, error) {
@@ -62,29 +65,33 @@ func readKeywords(value any) ([]string, error) {
 	return keywords, err
 }
 
-// members reads a set; null is an empty one.
+// members reads a set; null is an empty one. RFC 8621 §4.1.1 allows only true as a value, but
+// several clients remove a member by setting it to false.
 func members(property string, value any) ([]string, error) {
 	set, ok := value.(jmap.Object)
 	for _, v := range set {
-		ok = ok && v == true
+		ok = ok && (v == true || v == false)
 	}
 	if !ok && value != nil {
 		return nil, jmap.InvalidProperty(property, "%s must be an object whose values are true", property)
 	}
-	return sortedKeys(set), nil
+	return slices.DeleteFunc(sortedKeys(set), func(name string) bool { return set[name] == false }), nil
 }
 
 // patched is how an email is to be filed after a patch.
 func (a *account) patched(ctx context.Context, e mailindex.Email, given jmap.Patch) (filing, error) {
 	patch, properties := jmap.Patch{}, []string{"mailboxIds", "keywords"}
-	for path, value := range given {
+	var unknown []string
+	for _, path := range sortedKeys(given) {
+		value := given[path]
 		switch property, member, within := strings.Cut(path, "/"); {
 		case within && property == "keywords":
 			path = strings.ToLower(path)
 		case within && property == "mailboxIds":
 			path = property + "/" + a.call.Resolve(member)
 		case !email.IsProperty(property):
-			return filing{}, jmap.InvalidProperty(property, "unknown Email property")
+			unknown = append(unknown, property)
+			continue
 		default:
 			properties = append(properties, property)
 		}
@@ -103,8 +110,6 @@ func (a *account) patched(ctx context.Context, e mailindex.Email, given jmap.Pat
 	if err := patch.Apply(after); err != nil {
 		return filing{}, err
 	}
-	if err := onlyChanged(before, after, "mailboxIds", "keywords"); err != nil {
-		return filing{}, err
-	}
-	return a.readFiling(after["mailboxIds"], after["keywords"])
+	f, err := a.readFiling(after["mailboxIds"], after["keywords"])
+	return f, jmap.JoinInvalid(jmap.InvalidProperties(unknown, "unknown Email property"), onlyChanged(before, after, "mailboxIds", "keywords"), err)
 }

@@ -25,7 +25,7 @@ func TestMailboxCounts(t *testing.T) {
 	first := u.Call("Mailbox/changes", `{"sinceState": $1, "maxChanges": 2}`, before).Is("updated", `["M1", "M2"]`).Is("hasMoreChanges", `true`).
 		Is("updatedProperties", `["totalEmails", "unreadEmails", "totalThreads", "unreadThreads"]`)
 	u.Call("Mailbox/changes", `{"sinceState": $1}`, first.At("newState")).Is("updated", `["M6"]`).Is("newState", `$1`, u.state("Mailbox"))
-	u.Fails("invalidArguments", "Mailbox/get", `{"properties": ["colour"]}`)
+	u.Call("Mailbox/get", `{"ids": ["M1"], "properties": ["colour"]}`).Is("list", `[{"id": "M1"}]`)
 }
 
 // RFC 8621 §2.5.

@@ -28,26 +28,31 @@ func (a *account) readMailbox(all mailboxes, old *mailbox, want jmap.Object) (*m
 		}
 		return nil
 	}
-	err := cmp.Or(read("name", &m.name), read("parentId", &parentID), read("role", &m.role), read("sortOrder", &m.sortOrder), read("isSubscribed", &m.subscribed))
-	switch m.parent = all.byID(a.number('M', parentID)); {
-	case err != nil:
-		return nil, err
-	case m.parent == nil && want["parentId"] != nil:
-		return nil, jmap.InvalidProperty("parentId", "mailbox %.60q not found", parentID)
-	case m.sortOrder > math.MaxInt32:
-		return nil, jmap.InvalidProperty("sortOrder", "sortOrder cannot exceed %d", math.MaxInt32)
-	case a.guest() != 0 && (m.role != old.role || m.sortOrder != old.sortOrder || !m.subscribed):
-		return nil, jmap.Refuse("forbidden", "role, order and subscription of a shared mailbox cannot be changed")
-	case old.role == inboxRole && (m.name != old.name || m.parent != nil || m.role != old.role):
-		return nil, jmap.Refuse("forbidden", "the name, parent and role of the inbox cannot be changed")
+	errs := []error{read("name", &m.name), read("parentId", &parentID), read("role", &m.role), read("sortOrder", &m.sortOrder), read("isSubscribed", &m.subscribed)}
+	if m.parent = all.byID(a.number('M', parentID)); m.parent == nil && want["parentId"] != nil {
+		errs = append(errs, jmap.InvalidProperty("parentId", "mailbox %.60q not found", parentID))
 	}
+	if m.sortOrder > math.MaxInt32 {
+		errs = append(errs, jmap.InvalidProperty("sortOrder", "sortOrder cannot exceed %d", math.MaxInt32))
+	}
+	errs = append(errs, a.mayChange(m, old))
 	if m.role != old.role && m.role != "" {
-		err = all.checkRole(m.role)
+		errs = append(errs, all.checkRole(m.role))
 	}
-	if err == nil && (old.id == 0 || m.name != old.name || m.parent != old.parent) {
-		err = cmp.Or(a.mayPlace(m), all.place(m, old))
+	if old.id == 0 || m.name != old.name || m.parent != old.parent {
+		errs = append(errs, a.mayPlace(m), all.place(m, old))
 	}
-	return m, err
+	return m, jmap.JoinInvalid(errs...)
+}
+
+func (a *account) mayChange(m, old *mailbox) error {
+	switch {
+	case a.guest() != 0 && (m.role != old.role || m.sortOrder != old.sortOrder || !m.subscribed):
+		return jmap.Refuse("forbidden", "role, order and subscription of a shared mailbox cannot be changed")
+	case old.role == inboxRole && (m.name != old.name || m.parent != nil || m.role != old.role):
+		return jmap.Refuse("forbidden", "the name, parent and role of the inbox cannot be changed")
+	}
+	return nil
 }
 
 func (all mailboxes) checkRole(role string) error {
@@ -79,16 +84,22 @@ func (all mailboxes) place(m, old *mailbox) error {
 	if m.parent != nil {
 		path = m.parent.path + state.Separator + m.name
 	}
+	var parentErr, nameErr error
+	switch {
+	case slices.Contains(above, old):
+		parentErr = jmap.InvalidProperty("parentId", "a mailbox cannot be moved into itself")
+	case len(above) >= state.MaxNameDepth:
+		parentErr = jmap.InvalidProperty("parentId", "mailboxes can be nested at most %d levels deep", state.MaxNameDepth)
+	}
 	var ok bool
 	switch m.path, ok = state.CanonicalName(path); {
-	case slices.Contains(above, old):
-		return jmap.InvalidProperty("parentId", "a mailbox cannot be moved into itself")
-	case len(above) >= state.MaxNameDepth:
-		return jmap.InvalidProperty("parentId", "mailboxes can be nested at most %d levels deep", state.MaxNameDepth)
 	case m.name == "" || m.name != old.name && (len(m.name) > maxMailboxNameBytes || strings.Contains(m.name, state.Separator)):
-		return jmap.InvalidProperty("name", "name must be 1 to %d bytes long and cannot contain %q", maxMailboxNameBytes, state.Separator)
-	case !ok:
-		return jmap.InvalidProperty("name", "%s", state.NameFault(path))
+		nameErr = jmap.InvalidProperty("name", "name must be 1 to %d bytes long and cannot contain %q", maxMailboxNameBytes, state.Separator)
+	case !ok && parentErr == nil:
+		nameErr = jmap.InvalidProperty("name", "%s", state.NameFault(path))
+	}
+	if err := jmap.JoinInvalid(parentErr, nameErr); err != nil {
+		return err
 	}
 	if other := all.find(func(other *mailbox) bool { return other.path == m.path && other != old }); other != nil {
 		return &jmap.SetError{Type: "alreadyExists", Description: "a mailbox with this name and parent already exists", ExistingID: other.id.String()}

@@ -95,7 +95,7 @@ func (a *account) mailbox(id string) (*mailbox, mailboxes, error) {
 }
 
 func (s *setter) createMailbox(ctx context.Context, raw json.RawMessage) (jmap.Object, error) {
-	given, err := readProperties(raw, mutableMailboxProperties...)
+	given, err := readProperties(raw)
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +107,18 @@ func (s *setter) createMailbox(ctx context.Context, raw json.RawMessage) (jmap.O
 	for p := range given {
 		want[p] = given.value(p, nil)
 	}
-	object, err := s.putMailbox(ctx, all, &mailbox{}, want)
+	old := &mailbox{}
+	allowed := slices.Clone(mutableMailboxProperties)
+	for p, value := range s.mailboxObject(old, 0) { // a server-set property may be given with its initial value
+		if !slices.Contains(allowed, p) && p != "id" && sameJSON(value, want[p]) {
+			allowed = append(allowed, p)
+		}
+	}
+	m, err := s.readMailbox(all, old, want)
+	if err := jmap.JoinInvalid(given.only(allowed...), err); err != nil {
+		return nil, err
+	}
+	object, err := s.putMailbox(ctx, old, m)
 	maps.DeleteFunc(object, func(p string, v any) bool { return given[p] != nil && sameJSON(v, want[p]) })
 	if errors.Is(err, store.ErrTooLarge) {
 		err = jmap.Refuse("overQuota", "%v", err)
@@ -117,31 +128,32 @@ func (s *setter) createMailbox(ctx context.Context, raw json.RawMessage) (jmap.O
 
 // updateMailbox returns what came out otherwise than asked for; nil for nothing.
 func (s *setter) updateMailbox(ctx context.Context, id string, patch jmap.Patch) (jmap.Object, error) {
-	m, all, err := s.mailbox(id)
+	old, all, err := s.mailbox(id)
 	if err != nil {
 		return nil, err
 	}
-	before := s.mailboxObject(m, all.withRole("trash"))
+	before := s.mailboxObject(old, all.withRole("trash"))
 	want := asDecoded(before)
 	if err := patch.Apply(want); err != nil {
 		return nil, err
 	}
-	if err := onlyChanged(before, want, mutableMailboxProperties...); err != nil || sameJSON(before, want) {
+	immutable := onlyChanged(before, want, mutableMailboxProperties...)
+	if immutable == nil && sameJSON(before, want) {
+		return nil, nil
+	}
+	m, err := s.readMailbox(all, old, want)
+	if err := jmap.JoinInvalid(immutable, err); err != nil {
 		return nil, err
 	}
-	object, err := s.putMailbox(ctx, all, m, want)
+	object, err := s.putMailbox(ctx, old, m)
 	if maps.DeleteFunc(object, func(p string, v any) bool { return sameJSON(v, want[p]) }); len(object) == 0 {
 		return nil, err
 	}
 	return object, err
 }
 
-// putMailbox gives a mailbox the wanted properties, and returns all that it has then. old is empty for a new one.
-func (s *setter) putMailbox(ctx context.Context, all mailboxes, old *mailbox, want jmap.Object) (jmap.Object, error) {
-	m, err := s.readMailbox(all, old, want)
-	if err != nil {
-		return nil, err
-	}
+// putMailbox replaces old with m, and returns the resulting properties. old is empty for a new mailbox.
+func (s *setter) putMailbox(ctx context.Context, old, m *mailbox) (jmap.Object, error) {
 	op := &storepb.PutMailbox{Account: uint64(s.Owner), Mailbox: uint64(old.id), IfUnchanged: s.condition}
 	if m.path != old.path {
 		op.Name = &m.path
@@ -159,7 +171,8 @@ func (s *setter) putMailbox(ctx context.Context, all mailboxes, old *mailbox, wa
 	if err != nil {
 		return nil, err
 	}
-	if m, all, err = s.mailbox(store.MailboxID(res.Id).String()); err != nil {
+	m, all, err := s.mailbox(store.MailboxID(res.Id).String())
+	if err != nil {
 		return nil, err
 	}
 	return s.mailboxObject(m, all.withRole("trash")), nil

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
@@ -97,12 +98,9 @@ func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys
 
 // onlyChanged refuses a record in which other properties than some are not as before. A client may send back what it cannot change (RFC 8620 §5.3).
 func onlyChanged(before, after jmap.Object, mutable ...string) error {
-	for _, p := range slices.Concat(sortedKeys(after), sortedKeys(before)) {
-		if !slices.Contains(mutable, p) && !sameJSON(before[p], after[p]) {
-			return jmap.InvalidProperty(p, "%s cannot be set", p)
-		}
-	}
-	return nil
+	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(sortedKeys(after), sortedKeys(before)))))
+	changed := slices.DeleteFunc(all, func(p string) bool { return slices.Contains(mutable, p) || sameJSON(before[p], after[p]) })
+	return jmap.InvalidProperties(changed, "only "+strings.Join(mutable, ", ")+" can be changed")
 }
 
 func sameJSON(a, b any) bool { return reflect.DeepEqual(asDecoded(a), asDecoded(b)) }

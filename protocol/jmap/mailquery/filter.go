@@ -35,9 +35,6 @@ func Value[T any](name string, raw json.RawMessage) (value T, err error) {
 
 // condition makes the test for one of RFC 8621 §4.4.1; nil for another name.
 func (q *Query) condition(ctx context.Context, name string, raw json.RawMessage) (test, error) {
-	if jmap.IsNull(raw) { // client libraries write what is not set so
-		return all(), nil
-	}
 	switch name {
 	case "inMailbox":
 		id, err := Value[string](name, raw)

@@ -151,7 +151,7 @@ func TestSubscriptionIsItsLoginsAlone(t *testing.T) {
 	s.Call("PushSubscription/get", `{}`).Is("", `{"list": [{"id": $1, "deviceClientId": "phone", "verificationCode": null, "expires": $2, "types": ["Email"]}],
 		"notFound": []}`, id, created.Text("expires"))
 	s.Fails("forbidden", "PushSubscription/get", `{"properties": ["url"]}`)
-	s.Fails("invalidArguments", "PushSubscription/get", `{"properties": ["code"]}`)
+	s.Call("PushSubscription/get", `{"properties": ["code", "credential"]}`).Is("list", `[{"id": $1}]`, id)
 	(&http.Request{Header: s.Header}).SetBasicAuth(user, "another password")
 	s.Call("PushSubscription/get", `{}`).Is("list", `[]`)
 	s.Call("PushSubscription/set", `{"destroy": [$1]}`, id).Is("notDestroyed/"+id+"/type", `"notFound"`)
@@ -163,6 +163,8 @@ func TestBadSubscriptionsAreRefused(t *testing.T) {
 		"expires": `"2001-01-01T00:00:00Z"`, "verificationCode": `"x"`, "deviceClientId": "null", "code": `"mine"`} {
 		s.create(fmt.Sprintf(", %q: %s", name, value)).Is("notCreated/s/properties", "[$1]", name)
 	}
+	s.create(`, "code": "mine", "types": 1, "expires": "never", "url": "ftp://x", "deviceClientId": ""`).
+		Is("notCreated/s/properties", `["code", "types", "expires", "deviceClientId", "url"]`)
 	s.status.Store(http.StatusFound)
 	s.create("").Is("notCreated/s/properties", `["url"]`)
 	for s.create("").Text("notCreated/s/type") != "rateLimit" {

@@ -5,13 +5,13 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
+	"maps"
 	"net/url"
 	"slices"
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
-	"github.com/quorumail/quorumail/store"
 )
 
 // maxLife is how far ahead a subscription can expire. RFC 8620 §7.2: a week at least.
@@ -82,26 +82,30 @@ func (p *Pusher) verify(ctx context.Context, c *jmapd.Call, id string) error {
 }
 
 func (p *Pusher) check(_ context.Context, c *jmapd.Call, old, record jmap.Object) error {
-	for name, value := range record {
-		if _, err := readSubscription(jmap.Object{name: value}); err != nil {
-			return jmap.InvalidProperty(name, "the value has the wrong type")
+	var errs []error
+	for _, name := range slices.Sorted(maps.Keys(record)) {
+		if _, err := readSubscription(jmap.Object{name: record[name]}); err != nil {
+			errs = append(errs, jmap.InvalidProperty(name, "%s has the wrong type", name))
 		}
 	}
-	s, _ := readSubscription(record) // each of its properties could be read
+	s, _ := readSubscription(record) // it skips the properties of a wrong type
 	if s.VerificationCode != "" && s.VerificationCode != s.Code {
-		return jmap.InvalidProperty("verificationCode", "wrong verification code")
+		errs = append(errs, jmap.InvalidProperty("verificationCode", "wrong verification code"))
 	}
 	latest := p.cfg.Now().Add(maxLife)
 	if expires, err := time.Parse(time.RFC3339, s.Expires); s.Expires == "" || expires.After(latest) {
 		record["expires"] = jmap.UTCDate(latest)
 	} else if err != nil || expires.Before(p.cfg.Now()) {
-		return jmap.InvalidProperty("expires", "must be a future date, such as %s", jmap.UTCDate(latest))
+		errs = append(errs, jmap.InvalidProperty("expires", "expires must be a future date, such as %s", jmap.UTCDate(latest)))
 	}
-	if old != nil {
-		return nil
+	if old == nil {
+		errs = append(errs, s.checkNew()...)
 	}
-	if err := p.checkNew(c.Account, s); err != nil {
+	if err := jmap.JoinInvalid(errs...); err != nil || old != nil {
 		return err
+	}
+	if !p.creations.Allow(c.Account, p.cfg.Now()) {
+		return jmap.Refuse("rateLimit", "too many subscriptions were created recently: try again later")
 	}
 	key, err := p.vapid()
 	if err == nil {
@@ -110,20 +114,18 @@ func (p *Pusher) check(_ context.Context, c *jmapd.Call, old, record jmap.Object
 	return err
 }
 
-func (p *Pusher) checkNew(account store.AccountID, s subscription) error {
+// checkNew checks the properties that can be set only on creation.
+func (s subscription) checkNew() (errs []error) {
 	if s.DeviceClientID == "" {
-		return jmap.InvalidProperty("deviceClientId", "this property is required")
+		errs = append(errs, jmap.InvalidProperty("deviceClientId", "deviceClientId is required"))
 	}
 	if u, err := url.Parse(s.URL); err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil {
-		return jmap.InvalidProperty("url", "must be an https:// URL with a host name")
+		errs = append(errs, jmap.InvalidProperty("url", "url must be an https:// URL with a host name"))
 	}
 	if s.Keys != nil {
 		if _, _, err := s.Keys.parse(); err != nil {
-			return jmap.InvalidProperty("keys", "p256dh must be a P-256 point and auth must be 16 bytes, both in base64url")
+			errs = append(errs, jmap.InvalidProperty("keys", "p256dh must be a P-256 point and auth must be 16 bytes, both in base64url"))
 		}
 	}
-	if !p.creations.Allow(account, p.cfg.Now()) {
-		return jmap.Refuse("rateLimit", "too many subscriptions were created recently: try again later")
-	}
-	return nil
+	return errs
 }

@@ -67,7 +67,7 @@ func TestGetShowsWhatWasAskedFor(t *testing.T) {
 		Is("list", `[{"id": $1, "title": "Tết", "length": 5, "tags": null, "author": null}]`, id)
 	c.Call("Note/get", `{"properties": ["title"]}`).Is("list", `[{"id": "first", "title": "First"}, {"id": $1, "title": "Tết"}]`, id)
 	c.Call("Note/get", `{"ids": []}`).Is("list", `[]`).Is("notFound", `[]`)
-	c.Fails("invalidArguments", "Note/get", `{"properties": ["hidden"]}`)
+	c.Call("Note/get", `{"properties": ["hidden"]}`).Is("list/*/hidden", `[null, null]`)
 	c.Fails("requestTooLarge", "Note/get", `{"ids": $1}`, make([]string, jmap.MaxGet+1))
 	rig.Client("binh@example.test").Call("Note/get", `{"ids": [$1]}`, id).Is("list", `[]`)
 }

@@ -171,14 +171,18 @@ func (s *setter) existing(id string, moreBytes int64) (jmap.Object, error) {
 
 // save checks and stores what a client wants a record to be. It answers with the properties that are otherwise.
 func (s *setter) save(ctx context.Context, id string, old, wanted jmap.Object) (added jmap.Object, err error) {
-	if names := slices.DeleteFunc(differing(old, wanted), func(name string) bool { return s.maySet(name, old == nil) }); len(names) > 0 {
-		return nil, &jmap.SetError{Type: "invalidProperties", Description: "these properties do not exist, or cannot be set", Properties: names}
-	}
 	record := clone(wanted)
-	if record["id"] = id; s.Check != nil {
-		if err := s.Check(ctx, s.call, old, record); err != nil {
-			return nil, err
+	denied := slices.DeleteFunc(differing(old, wanted), func(name string) bool { return s.maySet(name, old == nil) })
+	for _, name := range denied { // Check sees only changes that a client may make
+		if record[name] = old[name]; old[name] == nil {
+			delete(record, name)
 		}
+	}
+	if record["id"] = id; s.Check != nil {
+		err = s.Check(ctx, s.call, old, record)
+	}
+	if err := jmap.JoinInvalid(jmap.InvalidProperties(denied, "these properties do not exist, or cannot be set"), err); err != nil {
+		return nil, err
 	}
 	record = clone(record)
 	for _, name := range differing(wanted, record) {

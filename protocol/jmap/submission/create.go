@@ -32,29 +32,40 @@ type sending struct {
 	marks []*storepb.MemoChange // each on the condition that it is as it was read
 }
 
-func (s *Service) newSending(c *jmapd.Call, raw json.RawMessage) (*sending, error) {
-	var given map[string]json.RawMessage
-	if json.Unmarshal(raw, &given) != nil {
-		return nil, jmap.Refuse("invalidProperties", "a submission must be an object")
-	}
-	x := &sending{Service: s, call: c}
+// setProperties takes the properties that the client gave.
+func (x *sending) setProperties(given map[string]json.RawMessage) error {
+	var errs []error
 	fields := map[string]any{"identityId": &x.IdentityID, "emailId": &x.EmailID, "envelope": &x.Envelope, "undoStatus": &x.UndoStatus}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if jmap.IsNull(given[name]) {
 			continue
 		}
 		if fields[name] == nil {
-			return nil, jmap.InvalidProperty(name, "this property does not exist, or cannot be set")
-		}
-		if err := jmap.Decode(given[name], fields[name]); err != nil {
-			return nil, jmap.InvalidProperty(name, "%v", err)
+			errs = append(errs, jmap.InvalidProperty(name, "this property does not exist, or cannot be set"))
+		} else if err := jmap.DecodeLenient(given[name], fields[name]); err != nil {
+			errs = append(errs, jmap.InvalidProperty(name, "%v", err))
 		}
 	}
 	if x.UndoStatus != "" && x.UndoStatus != pending && x.UndoStatus != final { // some clients say one of these, and the answer corrects it
-		return nil, jmap.InvalidProperty("undoStatus", "this property is set by the server")
+		errs = append(errs, jmap.InvalidProperty("undoStatus", "undoStatus is set by the server"))
 	}
-	x.IdentityID, x.EmailID = c.Resolve(x.IdentityID), c.Resolve(x.EmailID)
-	return x, nil
+	x.IdentityID, x.EmailID = x.call.Resolve(x.IdentityID), x.call.Resolve(x.EmailID)
+	return jmap.JoinInvalid(errs...)
+}
+
+// withAllInvalid completes an invalidProperties error, because sending stops at the first invalid
+// property. It returns other errors unchanged.
+func (x *sending) withAllInvalid(ctx context.Context, err error) error {
+	if !jmap.IsInvalidProperties(err) {
+		return err
+	}
+	_, emailErr := x.findEmail(ctx)
+	_, identityErr := x.identityAddress(ctx)
+	var envelopeErr error
+	if x.Envelope != nil {
+		_, envelopeErr = x.Envelope.request(x.cfg.Now(), x.cfg.SMTP.Counts().Recipients)
+	}
+	return jmap.JoinInvalid(err, emailErr, identityErr, envelopeErr)
 }
 
 // sendOnce sends the email, unless that was done before, or at another node meanwhile.
@@ -109,16 +120,30 @@ func (x *sending) thread(ctx context.Context, emailID uint64) (string, error) {
 	return "", nil
 }
 
-// open finds the email and its thread, and reads its header. The caller closes the body.
-func (x *sending) open(ctx context.Context, scratch *membudget.Scratch) (_ blob.Reader, _ mime.Header, err error) {
+// findEmail returns the ID of the email to send, and sets x.ThreadID.
+func (x *sending) findEmail(ctx context.Context) (_ store.EmailID, err error) {
 	id, ok := jmap.ParseID('E', x.EmailID)
-	if x.ThreadID, err = x.thread(ctx, id); err != nil {
+	if x.ThreadID, err = x.thread(ctx, id); err == nil && (!ok || x.ThreadID == "") {
+		err = jmap.InvalidProperty("emailId", "email %.40q not found", x.EmailID)
+	}
+	return store.EmailID(id), err
+}
+
+func (x *sending) identityAddress(ctx context.Context) (string, error) {
+	address, err := x.identities.address(ctx, x.call, x.IdentityID)
+	if err == nil && address == "" {
+		err = jmap.InvalidProperty("identityId", "identity %.40q not found", x.IdentityID)
+	}
+	return address, err
+}
+
+// open finds the email and its thread, and reads its header. The caller closes the body.
+func (x *sending) open(ctx context.Context, scratch *membudget.Scratch) (blob.Reader, mime.Header, error) {
+	id, err := x.findEmail(ctx)
+	if err != nil {
 		return nil, nil, err
 	}
-	if !ok || x.ThreadID == "" {
-		return nil, nil, jmap.InvalidProperty("emailId", "email %.40q not found", x.EmailID)
-	}
-	stored, err := x.call.View().Email(store.EmailID(id))
+	stored, err := x.call.View().Email(id)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -173,11 +198,9 @@ func (x *sending) send(ctx context.Context, header mime.Header, content *io.Sect
 func (r *record) sent() *sent { return &sent{r.ID, r.ThreadID, r.SendAt, r.UndoStatus} }
 
 func (x *sending) envelope(ctx context.Context, header mime.Header) (*envelope, error) {
-	switch identity, err := x.identities.address(ctx, x.call, x.IdentityID); {
+	switch identity, err := x.identityAddress(ctx); {
 	case err != nil:
 		return nil, err
-	case identity == "":
-		return nil, jmap.InvalidProperty("identityId", "identity %.40q not found", x.IdentityID)
 	case len(email.Addresses(header.Get("from"))) == 0:
 		return nil, invalidEmail("from", "the email has no From address")
 	case x.Envelope == nil:

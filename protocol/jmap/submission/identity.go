@@ -42,7 +42,8 @@ func newIdentities(cfg Config) *identities {
 	t := &identities{cfg: cfg}
 	t.Type = records.Type{Table: records.Table{Kind: "jmap-identity", Max: maxIdentities, MaxBytes: state.MaxMemoBytes},
 		Properties: []string{"name", "email", "replyTo", "bcc", "textSignature", "htmlSignature", "mayDelete"},
-		ServerSet:  []string{"mayDelete"}, Immutable: []string{"email"}, Given: t.given, Check: t.check}
+		// mayDelete is set by the server, but jmapc and JMAP-JS send it on creation. check overrides it.
+		Immutable: []string{"email", "mayDelete"}, Given: t.given, Check: t.check}
 	return t
 }
 
@@ -141,25 +142,22 @@ func appendNew(list, more []string) []string {
 }
 
 func (t *identities) check(ctx context.Context, c *jmapd.Call, old, identity jmap.Object) error {
+	var errs []error
 	for _, name := range []string{"name", "email", "textSignature", "htmlSignature"} {
 		if _, ok := identity[name].(string); !ok && identity[name] != nil {
-			return jmap.InvalidProperty(name, "%s must be a string", name)
+			errs = append(errs, jmap.InvalidProperty(name, "%s must be a string", name))
 		}
 		identity[name] = text(identity, name)
 	}
 	if name := text(identity, "name"); len(name) > maxNameBytes || strings.ContainsFunc(name, unicode.IsControl) {
-		return jmap.InvalidProperty("name", "name must be a single line of at most %d bytes", maxNameBytes)
+		errs = append(errs, jmap.InvalidProperty("name", "name must be a single line of at most %d bytes", maxNameBytes))
 	}
-	for _, name := range []string{"replyTo", "bcc"} {
-		if err := checkAddresses(identity, name); err != nil {
-			return err
-		}
+	errs = append(errs, checkAddresses(identity, "replyTo"), checkAddresses(identity, "bcc"))
+	if old == nil {
+		identity["mayDelete"] = true
+		errs = append(errs, t.checkRight(ctx, c.Account, text(identity, "email")))
 	}
-	if old != nil {
-		return nil
-	}
-	identity["mayDelete"] = true
-	return t.checkRight(ctx, c.Account, text(identity, "email"))
+	return jmap.JoinInvalid(errs...)
 }
 
 func checkAddresses(identity jmap.Object, name string) error {

@@ -62,7 +62,7 @@ func newSubmissions() *records.Type {
 // condition: RFC 8621 §7.3.
 func condition(name string, value json.RawMessage) (func(jmap.Object) bool, error) {
 	read := func(into any, want string) error {
-		if jmap.IsNull(value) || json.Unmarshal(value, into) != nil {
+		if json.Unmarshal(value, into) != nil {
 			return jmap.InvalidArguments("%s must be %s", name, want)
 		}
 		return nil

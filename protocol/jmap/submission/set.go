@@ -94,13 +94,17 @@ func (x *setter) changeEmails(args *setArgs) {
 }
 
 func (x *setter) create(ctx context.Context, creationID string, raw json.RawMessage) error {
-	sending, err := x.newSending(x.call, raw)
-	if err != nil {
-		return err
+	var given map[string]json.RawMessage
+	if json.Unmarshal(raw, &given) != nil {
+		return jmap.Refuse("invalidProperties", "a submission must be an object")
+	}
+	sending := &sending{Service: x.Service, call: x.call}
+	if err := sending.setProperties(given); err != nil {
+		return sending.withAllInvalid(ctx, err)
 	}
 	done, err := sending.sendOnce(ctx)
 	if err != nil {
-		return err
+		return sending.withAllInvalid(ctx, err)
 	}
 	x.emails[done.ID], x.emails["#"+creationID] = sending.EmailID, sending.EmailID
 	x.call.Created(creationID, done.ID)
@@ -145,20 +149,24 @@ func (x *setter) cancels(r *record, patch jmap.Patch) (bool, error) {
 	if err := cmp.Or(oldErr, err); err != nil {
 		return false, err
 	}
-	for path := range patch {
-		if name, _, _ := strings.Cut(path, "/"); name != "id" && !slices.Contains(x.submissions.Properties, name) {
-			return false, jmap.InvalidProperty(name, "unknown property")
+	var invalid []string
+	known := jmap.Patch{}
+	for _, path := range slices.Sorted(maps.Keys(patch)) {
+		if name, _, _ := strings.Cut(path, "/"); name == "id" || slices.Contains(x.submissions.Properties, name) {
+			known[path] = patch[path]
+		} else {
+			invalid = append(invalid, name)
 		}
 	}
-	if err := patch.Apply(wanted); err != nil {
+	if err := known.Apply(wanted); err != nil {
 		return false, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(old)) {
 		if !reflect.DeepEqual(old[name], wanted[name]) && (name != "undoStatus" || wanted[name] != canceled) {
-			return false, jmap.InvalidProperty(name, `only undoStatus can be changed, to "canceled"`)
+			invalid = append(invalid, name)
 		}
 	}
-	return wanted["undoStatus"] != r.UndoStatus, nil
+	return wanted["undoStatus"] != r.UndoStatus, jmap.InvalidProperties(slices.Compact(invalid), `only undoStatus can be changed, to "canceled"`)
 }
 
 func (x *setter) recall(ctx context.Context, tx *records.Tx, r *record) error {
