@@ -20,6 +20,9 @@ func (s *Server) serveJMAP(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (s *Server) handToJMAP(w http.ResponseWriter, r *http.Request, who access.Login) {
+	if fromAllowedOrigin(r) {
+		r.Header.Del("Origin") // the WebSocket handshake would reject it
+	}
 	limitBody(w, r, turnTime)
 	limitAnswer(w, time.Time{})
 	s.cfg.JMAP(w, r, who, addressOf(r.RemoteAddr))
@@ -29,6 +32,7 @@ func (s *Server) handToJMAP(w http.ResponseWriter, r *http.Request, who access.L
 func (s *Server) authenticate(r *http.Request) (who access.Login, err error) {
 	if user, password, ok := r.BasicAuth(); ok {
 		who, err = s.cfg.Access.ByPassword(r.Context(), addressOf(r.RemoteAddr), user, password)
+		s.logUnavailable(r, err)
 	} else if scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Bearer") {
 		who, err = s.cfg.Access.ByToken(r.Context(), addressOf(r.RemoteAddr), strings.TrimSpace(token))
 	} else {
@@ -39,6 +43,13 @@ func (s *Server) authenticate(r *http.Request) (who access.Login, err error) {
 		leaveStrangers(r)
 	}
 	return who, err
+}
+
+// logUnavailable logs a login that failed for a temporary reason. fail logs the other refusals.
+func (s *Server) logUnavailable(r *http.Request, err error) {
+	if errors.Is(err, store.ErrUnavailable) && !errors.Is(err, store.ErrTooMany) {
+		s.cfg.Logger.Warn("login temporarily unavailable", "remote", addressOf(r.RemoteAddr), "err", err)
+	}
 }
 
 // session is authenticate for browsers alone.

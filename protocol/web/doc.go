@@ -7,6 +7,8 @@
 //	                                                                            ├─ /proxy/image  ─► cookie ─► package imageproxy
 //	                                                                            └─ anything else ─► Config.Page
 //
+// Cross-origin requests are rejected, except for JMAP from Config.AllowedOrigins. Those lose their cookies.
+//
 // The server keeps nothing, so any node can answer the next request. A 503 closes its connection, which lets the client try another address (ADR 0107).
 //
 // # Goroutines

@@ -56,12 +56,10 @@ func (s *Server) logPanic(part string) {
 // endpoint returns an error only if it has not begun to answer.
 type endpoint func(http.ResponseWriter, *http.Request) error
 
-// api guards what no other site may have a browser ask for. That holds for GET too, by which WebSockets are opened.
+// api rejects cross-origin requests, except JMAP requests from an allowed origin.
 func (s *Server) api(part string, next endpoint) http.HandlerFunc {
 	return s.guard(part, func(w http.ResponseWriter, r *http.Request) {
-		asPost := *r
-		asPost.Method = http.MethodPost
-		if s.origins.Check(&asPost) != nil {
+		if s.isCrossOrigin(r) && (!fromAllowedOrigin(r) || part != "jmap" && part != "stream") {
 			s.fail(w, r, errCrossOrigin)
 		} else if err := next(w, r); err != nil {
 			s.fail(w, r, err)

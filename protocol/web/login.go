@@ -39,6 +39,7 @@ func (s *Server) loginStep(take func(context.Context, loginRequest) (access.Step
 		}
 		step, err := take(r.Context(), req)
 		if err != nil {
+			s.logUnavailable(r, err)
 			return err
 		}
 		if step.Cookie != "" {

@@ -32,6 +32,10 @@ type Config struct {
 	Images      *imageproxy.Proxy
 	Memory      *membudget.Budget // that fetched images draw on; nil: no bound
 
+	// AllowedOrigins returns the origins, as browsers write them, whose pages may use JMAP with
+	// Basic or Bearer authentication. Nil: none.
+	AllowedOrigins func() []string
+
 	// Serves tells whether the node can answer for the cluster now.
 	Serves func() bool
 	// WatchMemos signals each change to the memos of an account, among them its sessions, until stop is called.
@@ -79,7 +83,7 @@ func (s *Server) routes() http.Handler {
 	mux.Handle("/jmap/", s.api("jmap", s.serveJMAP))
 	mux.Handle("/jmap/events", s.api("stream", s.serveStream))
 	mux.Handle("/jmap/ws", s.api("stream", s.serveStream))
-	return s.limitStrangers(withDeadlines(mux))
+	return s.limitStrangers(withDeadlines(s.withCORS(mux)))
 }
 
 // Serve speaks TLS on the connections of l until ctx ends. Then streams end at once, and other requests get a few seconds.

@@ -120,6 +120,9 @@ func owner(v *state.View, id store.AccountID) (Login, error) {
 	if err != nil {
 		return Login{}, err
 	}
+	if a.GetSource().GetState() != "" { // such as a shared mailbox, which is not suspended
+		return Login{}, denied("the account's LDAP directory allows no login")
+	}
 	credentials, err := v.Credentials(id)
 	if err != nil {
 		return Login{}, err
