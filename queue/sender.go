@@ -52,6 +52,9 @@ func (s *Mail) sendOn(ctx context.Context, m *Message, destination string, entri
 	if o, worth := m.probeHosts(plan); !worth {
 		return all(entries, o)
 	}
+	if plan.Split {
+		return s.handToOldServer(ctx, plan, m, entries)
+	}
 	// To whom a message came by the same address of this site gets its name on top, so that a loop is seen.
 	return inGroups(entries, passedBy, func(passed string, group []*storepb.QueueEntry) []Outcome { return s.hand(ctx, plan, m, passed, group) })
 }
@@ -106,7 +109,10 @@ func passedBy(e *storepb.QueueEntry) string {
 func (s *Mail) hand(ctx context.Context, plan route.Plan, m *Message, passed string, entries []*storepb.QueueEntry) []Outcome {
 	msg, err := s.compose(m, passed)
 	if err != nil {
-		return all(entries, Outcome{Result: store.AttemptDeferred, Code: 451, Status: "4.3.0", Reason: i18n.Stored("delivery.local-error", "local error: %s", err.Error())})
+		return all(entries, localError(err))
+	}
+	if plan.Split {
+		msg.Prefix = fmt.Appendf(msg.Prefix, "%s: %s\r\n", relayedField, entries[0].Address)
 	}
 	to, err := s.secured(ctx, plan, m)
 	if err != nil {
@@ -137,6 +143,10 @@ func (s *Mail) hand(ctx context.Context, plan route.Plan, m *Message, passed str
 		out[at[k]] = outcomeOf(r)
 	}
 	return out
+}
+
+func localError(err error) Outcome {
+	return Outcome{Result: store.AttemptDeferred, Code: 451, Status: "4.3.0", Reason: i18n.Stored("delivery.local-error", "local error: %s", err.Error())}
 }
 
 // compose is the message as it leaves.

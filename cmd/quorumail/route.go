@@ -10,8 +10,8 @@ import (
 )
 
 func routeCommand() *cobra.Command {
-	c := &cobra.Command{Use: "route", Short: "Manage outbound routes and relay hosts (smarthosts)"}
-	c.AddCommand(routeListCommand(), routeSetCommand(), routeRemoveCommand())
+	c := &cobra.Command{Use: "route", Short: "Manage outbound routes, relay hosts (smarthosts) and split delivery"}
+	c.AddCommand(routeListCommand(), routeSetCommand(), routeRemoveCommand(), routePendingCommand(), routeMovedCommand())
 	return c
 }
 
@@ -22,6 +22,10 @@ func routeSetCommand() *cobra.Command {
 DOMAIN is a name such as example.org, *.example.org for all of its subdomains,
 or "*" for the default route. The most specific route applies.
 
+During a migration, --split-delivery gives a local domain a route to the old
+server. It takes the mail for addresses that do not exist here, and for the
+accounts named with "quorumail route pending".
+
 The relay host's password is prompted for, or read from the first line of
 standard input. It is stored encrypted and never shown.
 
@@ -30,6 +34,7 @@ Queued mail uses the new route at its next attempt. To retry it now, run
 		Example: `  quorumail route set '*' --smarthost mail.isp.test:587 --tls verify --user example --password-stdin < password-file
   quorumail route set partner.example --mx --tls verify
   quorumail route set '*.invalid' --reject "There is no such domain"
+  quorumail route set example.org --smarthost old.example.org --split-delivery
   quorumail route set test.example --discard`,
 		RunE: runRouteSet})
 	f := c.Flags()
@@ -38,6 +43,7 @@ Queued mail uses the new route at its next attempt. To retry it now, run
 	f.Bool("discard", false, "accept the mail and discard it")
 	f.String("reject", "", "reject the mail with this text")
 	f.String("tls", "", "TLS policy: none, may (opportunistic), encrypt, verify (also check the certificate) or implicit (as on port 465)")
+	f.Bool("split-delivery", false, "for a local domain: relay only the mail for addresses that have not moved here yet")
 	f.String("user", "", "user name for authenticating to the relay host")
 	return c
 }
@@ -49,6 +55,7 @@ func runRouteSet(cmd *cobra.Command, args []string) error {
 	}
 	f := cmd.Flags()
 	r.TLS, _ = f.GetString("tls")
+	r.SplitDelivery, _ = f.GetBool("split-delivery")
 	r.User, _ = f.GetString("user")
 	if stdin, _ := f.GetBool("password-stdin"); stdin && r.User == "" {
 		return usageError{fmt.Errorf("--password-stdin requires --user")}
@@ -82,7 +89,7 @@ func routeKind(cmd *cobra.Command, r *admin.RouteRequest) error {
 
 func routeRemoveCommand() *cobra.Command {
 	return withYes(&cobra.Command{Use: "remove DOMAIN", Short: "Remove a route; mail then follows a broader route or the MX records", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
-		if err := confirm(cmd, fmt.Sprintf("Mail for %s will follow a broader route or its MX records", args[0])); err != nil {
+		if err := confirm(cmd, fmt.Sprintf("Mail for %s will no longer use this route", args[0])); err != nil {
 			return err
 		}
 		return change(cmd, "route.remove", admin.RouteRequest{Domain: args[0], Who: who()}, "%s: removed", args[0])
@@ -95,6 +102,9 @@ func routeListCommand() *cobra.Command {
 			login := r.User
 			if r.Password {
 				login += " (with a password)"
+			}
+			if r.SplitDelivery {
+				r.Kind = "split-delivery"
 			}
 			return []string{r.Domain, r.Kind, r.TLS, r.Hosts, login, day(r.Changed), r.Text}
 		})

@@ -75,6 +75,8 @@ type Route struct {
 	Password bool      `json:"password,omitempty"`
 	Text     string    `json:"text,omitempty"`
 	Changed  time.Time `json:"changed"`
+
+	SplitDelivery bool `json:"split_delivery,omitempty"` // see RouteRequest
 }
 
 // RouteRequest makes a route, in place of one that the domain has, or removes it (methods "route.set", "route.remove").
@@ -87,4 +89,7 @@ type RouteRequest struct {
 	Password string `json:"password,omitempty"`
 	Text     string `json:"text,omitempty"`
 	Who      string `json:"who" admin:"actor"`
+
+	// SplitDelivery is for a local domain: the route takes the addresses that have not moved here yet.
+	SplitDelivery bool `json:"split_delivery,omitempty"`
 }

@@ -105,6 +105,9 @@ func (d *Directory) delivers(ctx context.Context, a smtp.Address) (string, error
 			_, err = v.Alias(a.Canonical())
 		}
 		if errors.Is(err, store.ErrNotFound) {
+			if split, err := v.HasSplitDelivery(a.Domain); err != nil || split {
+				return err // it is on the old server
+			}
 			return i18n.Errorf(store.ErrInvalid, "directory.unknown-target", "%s is not an existing account, alias or group", a)
 		}
 		return err

@@ -46,11 +46,13 @@ func (d *Directory) registerRoutes(s *admin.Server) {
 		return each(list, adminRoute), err
 	})
 	admin.Handle(s, "route.set", func(ctx context.Context, r admin.RouteRequest) (admin.Empty, error) {
-		return done(d.SetRoute(ctx, RouteSpec{Domain: r.Domain, Kind: r.Kind, Hosts: r.Hosts, TLS: r.TLS, User: r.User, Password: r.Password, Text: r.Text}, r.Who))
+		return done(d.SetRoute(ctx, RouteSpec{Domain: r.Domain, Kind: r.Kind, Hosts: r.Hosts, TLS: r.TLS, User: r.User, Password: r.Password, Text: r.Text,
+			SplitDelivery: r.SplitDelivery}, r.Who))
 	})
 	admin.Handle(s, "route.remove", func(ctx context.Context, r admin.RouteRequest) (admin.Empty, error) {
 		return done(d.RemoveRoute(ctx, r.Domain, r.Who))
 	})
+	d.registerSplitDelivery(s)
 }
 
 func adminRule(r *storepb.Rule) admin.Rule {
@@ -64,5 +66,6 @@ func adminRule(r *storepb.Rule) admin.Rule {
 
 func adminRoute(r *storepb.DomainRoute) admin.Route {
 	return admin.Route{Domain: r.GetDomain(), Kind: r.GetKind(), Hosts: r.GetHosts(), TLS: r.GetTls(), User: r.GetUsername(), Password: len(r.GetPassword()) > 0, Text: r.GetText(),
-		Changed: time.UnixMilli(r.GetChangedUnixMs()).UTC()}
+		SplitDelivery: r.GetSplitDelivery(),
+		Changed:       time.UnixMilli(r.GetChangedUnixMs()).UTC()}
 }

@@ -73,6 +73,10 @@ func (d *Directory) resolve(read func(func(*state.View) error) error, address sm
 		}
 		if srs.Is(address) && !exactly(v, address) { // before a catch-all takes it
 			list, err = d.returned(v, address)
+			// The old server of a split domain has return addresses of its own.
+			if split, _ := v.HasSplitDelivery(address.Domain); split && errors.Is(err, smtpd.ErrReturnForged) {
+				list, err = v.Resolve(address.Canonical())
+			}
 			return err
 		}
 		list, err = v.Resolve(address.Canonical())

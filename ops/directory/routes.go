@@ -24,6 +24,8 @@ type RouteSpec struct {
 	User     string // of a smarthost that wants a login
 	Password string // its password
 	Text     string // of reject: what senders read, one line of ASCII
+	// SplitDelivery makes the route of a local domain: it takes the mail for addresses that have not moved here yet.
+	SplitDelivery bool
 }
 
 // SealName is the name under which the password of a domain's route is sealed (Config.Seal).
@@ -35,7 +37,7 @@ func SealName(domain string) string { return "route/" + domain }
 func RouteTable(records []*storepb.DomainRoute, open func(name string, sealed []byte) ([]byte, error)) (t route.Table, unopened []string, err error) {
 	var rules []route.Rule
 	for _, r := range records {
-		rule, err := routeRule(r.Domain, r.Kind, r.Hosts, r.Tls, r.Username, r.Text)
+		rule, err := routeRule(r)
 		if err != nil {
 			return t, nil, fmt.Errorf("route for %s: %w", r.Domain, err)
 		}
@@ -53,9 +55,9 @@ func RouteTable(records []*storepb.DomainRoute, open func(name string, sealed []
 }
 
 // routeRule is a route as queue/route reads it. A port stands behind the last host and holds for all.
-func routeRule(domain, kind, hosts, tls, user, text string) (route.Rule, error) {
-	rule := route.Rule{Domain: domain, Kind: route.Kind(kind), TLS: route.TLS(tls), Host: hosts, Username: user, Text: text}
-	if m := portBehind.FindStringSubmatch(hosts); m != nil {
+func routeRule(r *storepb.DomainRoute) (route.Rule, error) {
+	rule := route.Rule{Domain: r.Domain, Kind: route.Kind(r.Kind), TLS: route.TLS(r.Tls), Host: r.Hosts, Username: r.Username, Text: r.Text, Split: r.SplitDelivery}
+	if m := portBehind.FindStringSubmatch(r.Hosts); m != nil {
 		port, err := strconv.ParseUint(m[2], 10, 16)
 		if err != nil || port == 0 {
 			return rule, i18n.Errorf(nil, "directory.route-port", "invalid port %q: use a number from 1 to 65535", m[2])
@@ -73,7 +75,8 @@ var replyCodes = regexp.MustCompile(`^[245][0-9]{2}[ -]|^[245]\.[0-9]`)
 
 // SetRoute makes a domain's route, in place of one that it has. store.ErrInvalid with queue/route's reason.
 func (d *Directory) SetRoute(ctx context.Context, spec RouteSpec, who string) error {
-	record := &storepb.DomainRoute{Domain: spec.Domain, Kind: spec.Kind, Hosts: strings.TrimSpace(spec.Hosts), Tls: spec.TLS, Username: spec.User, Text: spec.Text}
+	record := &storepb.DomainRoute{Domain: spec.Domain, Kind: spec.Kind, Hosts: strings.TrimSpace(spec.Hosts), Tls: spec.TLS, Username: spec.User, Text: spec.Text,
+		SplitDelivery: spec.SplitDelivery}
 	var err error
 	if record.Domain, err = routeDomain(spec.Domain); err != nil {
 		return err
@@ -81,7 +84,11 @@ func (d *Directory) SetRoute(ctx context.Context, spec RouteSpec, who string) er
 	if err := checkRoute(record, spec.Password); err != nil {
 		return store.Errorf(store.ErrInvalid, "%w", err)
 	}
-	if err := d.foreign(ctx, record.Domain); err != nil {
+	check := d.foreign
+	if spec.SplitDelivery {
+		check = d.prepareSplit
+	}
+	if err := check(ctx, record.Domain); err != nil {
 		return err
 	}
 	if spec.Password != "" {
@@ -97,7 +104,7 @@ func (d *Directory) SetRoute(ctx context.Context, spec RouteSpec, who string) er
 
 // checkRoute asks queue/route whether it can read the route.
 func checkRoute(r *storepb.DomainRoute, password string) error {
-	rule, err := routeRule(r.Domain, r.Kind, r.Hosts, r.Tls, r.Username, r.Text)
+	rule, err := routeRule(r)
 	switch {
 	case err != nil:
 		return err
@@ -119,7 +126,7 @@ func (d *Directory) foreign(ctx context.Context, domain string) error {
 		_, err := v.Domain(domain)
 		if err == nil {
 			return i18n.Errorf(store.ErrConflict, "directory.route-local-domain",
-				"%s is a local domain and cannot have a route: to route its mail to another server, remove the domain first (quorumail domain remove %s)", domain, domain)
+				"%s is a local domain: use split delivery (--split-delivery) for its addresses that are still on another server, or remove the domain first (quorumail domain remove %s)", domain, domain)
 		}
 		return store.IgnoreNotFound(err)
 	})

@@ -68,12 +68,7 @@ func publicAddrs(cfg *config.Config, links []net.Addr) (out []netip.Addr) {
 	if out = unmapped(cfg.DNS.PublicAddrs()); len(out) > 0 {
 		return out
 	}
-	var own []netip.Addr
-	for _, link := range links {
-		if p, err := netip.ParsePrefix(link.String()); err == nil {
-			own = append(own, p.Addr().Unmap())
-		}
-	}
+	own := linkAddrs(links)
 	if at, err := netip.ParseAddrPort(cfg.Listeners.SMTP); err == nil && !at.Addr().IsUnspecified() {
 		own = []netip.Addr{at.Addr().Unmap()}
 	}

@@ -167,8 +167,9 @@ func (s Site) notes() []admin.DNSNote {
 	add(s.ClientName == "" && len(s.Nodes) > 1, "no-client-name", "mail clients are directed to a single node; for failover, run: quorumail set clients.hostname mail."+s.Domain)
 	add(len(s.Unknown) > 0, "unknown-node", "these nodes are omitted until they have run this version: "+strings.Join(s.Unknown, ", "))
 	add(s.Smarthost, "smarthost", `outgoing mail uses a relay host: add the provider's "include:" to the SPF record, then end the record with "-all"`)
-	add(!s.Smarthost && len(s.otherSources()) > 0, "source-address", "mail is sent from "+strings.Join(texts(s.otherSources()), ", ")+
-		", which is not the address of a node's hostname: the name in its PTR record must resolve to it, or change delivery.source")
+	add(!s.Smarthost && len(s.otherSources()) > 0, "source-address", i18n.Stored("routing.other-source",
+		"mail is sent from %s, but no node's hostname resolves to it: add an address record for the name in its PTR record, or set delivery.source or delivery.ip_version",
+		strings.Join(texts(s.otherSources()), ", ")))
 	lacking := s.uncertified()
 	add(len(lacking) > 0, "certificate", i18n.Stored("certificate.uncovered-names",
 		"the certificate does not cover names that mail clients try (see quorumail certificate, tls.client_names and listeners.http): %s", strings.Join(lacking, ", ")))

@@ -23,21 +23,25 @@ func IPVersions(cfg *config.Config, lookup config.Lookup) route.IPVersions {
 // the addresses by which the node is known; they stand in for a source behind NAT.
 func SourceAddrs(cfg *config.Config, versions route.IPVersions, public []netip.Addr) []netip.Addr {
 	if loopback(cfg).IsValid() { // a local test cluster does not depend on the machine's network
-		return sourceAddrs(versions, nil, public)
+		return sourceAddrs(versions, nil, nil, public)
 	}
-	return sourceAddrs(versions, defaultSources(), public)
+	links, _ := net.InterfaceAddrs() // without them the public addresses are trusted
+	return sourceAddrs(versions, defaultSources(), linkAddrs(links), public)
 }
 
 // sourceAddrs never returns nil, which in a Node means "not announced".
-func sourceAddrs(versions route.IPVersions, defaults, public []netip.Addr) []netip.Addr {
+func sourceAddrs(versions route.IPVersions, defaults, own, public []netip.Addr) []netip.Addr {
 	out := []netip.Addr{}
 	for _, kind := range []string{"A", "AAAA"} {
-		local := ofType(kind, slices.Concat(unmapped(versions.Sources), defaults))
-		if len(local) > 0 && isPublic(local[0]) {
-			out = append(out, local[0])
-		} else {
-			out = append(out, ofType(kind, public)...)
+		local, known := ofType(kind, unmapped(versions.Sources)), ofType(kind, public)
+		translated := slices.ContainsFunc(known, func(a netip.Addr) bool { return !slices.Contains(own, a) })
+		if len(local) == 0 && !translated {
+			local = ofType(kind, defaults)
 		}
+		if len(local) > 0 && isPublic(local[0]) {
+			known = local[:1]
+		}
+		out = append(out, known...)
 	}
 	return slices.DeleteFunc(out, func(a netip.Addr) bool { return !versions.Uses(a) })
 }
@@ -59,6 +63,15 @@ func unmapped(addrs []netip.Addr) (out []netip.Addr) {
 		out = append(out, a.Unmap().WithZone(""))
 	}
 	return out
+}
+
+func linkAddrs(links []net.Addr) (own []netip.Addr) {
+	for _, link := range links {
+		if p, err := netip.ParsePrefix(link.String()); err == nil {
+			own = append(own, p.Addr().Unmap())
+		}
+	}
+	return own
 }
 
 func isPublic(a netip.Addr) bool {

@@ -2,6 +2,7 @@ package dkim
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -48,7 +49,7 @@ func signedByOthers(t *testing.T, key Key, o msgauth.SignOptions) (message, reco
 	if err != nil {
 		t.Fatal(err)
 	}
-	o.Domain, o.Selector = key.Domain, key.Selector
+	o.Domain, o.Selector = cmp.Or(o.Domain, key.Domain), key.Selector
 	o.Signer, _ = key.signer() // Record has read it
 	var b strings.Builder
 	if err := msgauth.Sign(&b, strings.NewReader(untidy), &o); err != nil {
@@ -125,12 +126,11 @@ func TestIdentityIsComparedAsADomainName(t *testing.T) {
 		{"bank.test", "@Bank.test.evil.test", "permerror"},
 		{"bank.test", "an.bank.test@evil.test", "permerror"},
 	} {
-		key, err := GenerateEd25519(tt.domain, "s1")
+		key, err := GenerateEd25519("bank.test", "s1")
 		if err != nil {
 			t.Fatal(err)
 		}
-		key.Domain = tt.domain
-		message, record := signedByOthers(t, key, msgauth.SignOptions{Identifier: tt.identity})
+		message, record := signedByOthers(t, key, msgauth.SignOptions{Domain: tt.domain, Identifier: tt.identity})
 		if got := resultsOf(t, message, record); got[0].Value != tt.want {
 			t.Errorf("%+v: %v", tt, got)
 		}

@@ -2,6 +2,7 @@ package quarantine
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
@@ -94,10 +95,11 @@ func (k *Keeper) apply(ctx context.Context, list []*Kept, a *jmap.SetArgs, res *
 }
 
 func (k *Keeper) update(ctx context.Context, m *Kept, patch jmap.Patch) error {
-	for p, value := range patch {
-		if p != "isReleased" && p != "isRequested" || string(value) != "true" {
-			return jmap.InvalidProperty(p, "only isReleased and isRequested can be set, and only to true")
-		}
+	invalid := slices.DeleteFunc(slices.Sorted(maps.Keys(patch)), func(p string) bool {
+		return (p == "isReleased" || p == "isRequested") && string(patch[p]) == "true"
+	})
+	if len(invalid) > 0 {
+		return &jmap.SetError{Type: "invalidProperties", Description: "only isReleased and isRequested can be set, and only to true", Properties: invalid}
 	}
 	switch {
 	case patch["isReleased"] != nil:

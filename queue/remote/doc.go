@@ -10,7 +10,7 @@
 // the server takes at once, and DATA, or BDAT for what is binary. Each reply is noted, and the notes are judged when the envelope is through: 5xx is final for
 // whom it concerns, 4xx defers, and what concerns the server as a whole (no connection, 421, a refused greeting or MAIL, TLS that the
 // policy demands and the server has not) sends those without a verdict on to the next address and the next host; so does an address that needs SMTPUTF8,
-// which a server lacks. Recipients who are refused because of our IP address are then offered over the other IP version (family.go).
+// which a server lacks. Recipients who are refused because of our IP address are then offered over the other IP version (otherfamily.go).
 //
 // Nothing is durable here. Who calls has written down that the attempt begins, and writes down the results.
 //

@@ -3,58 +3,80 @@ package remote
 import (
 	"bufio"
 	"context"
-	"fmt"
 	"net"
 	"net/netip"
-	"sync/atomic"
 	"syscall"
 	"testing"
 )
 
-// Each family is a server on loopback, which Dial chooses, so the test needs no IPv6.
-func TestRefusalOfOurAddressIsRetriedOverTheOtherFamily(t *testing.T) {
-	const ptr = "550 5.7.25 The IP address sending this message does not have a PTR record"
-	six, four := netip.MustParseAddrPort("[2001:db8::25]:25"), netip.MustParseAddrPort("192.0.2.25:25")
-	type answers = map[string]string
-	for name, tt := range map[string]struct {
-		first, second answers
-		dialError     error
-		want          Status
-		code, dials   int
+// serve6 is serve at [::1].
+func serve6(t *testing.T, f func(conn net.Conn, br *bufio.Reader)) netip.AddrPort {
+	t.Helper()
+	l, err := net.Listen("tcp", "[::1]:0")
+	if err != nil {
+		t.Skipf("this machine has no IPv6: %v", err)
+	}
+	return serveAt(t, l, f)
+}
+
+// closedAt is an address of a family where nobody listens.
+func closedAt(t *testing.T, ip string) netip.AddrPort {
+	t.Helper()
+	l, err := net.Listen("tcp", net.JoinHostPort(ip, "0"))
+	if err != nil {
+		t.Skipf("no port at %s: %v", ip, err)
+	}
+	defer l.Close()
+	return l.Addr().(*net.TCPAddr).AddrPort()
+}
+
+// TestHostsOfBothFamilies: each is spoken to from the source address of its family, and where the first refuses the other takes the mail.
+func TestHostsOfBothFamilies(t *testing.T) {
+	from := make(chan string, 1)
+	note := func(conn net.Conn, br *bufio.Reader) {
+		from <- conn.RemoteAddr().(*net.TCPAddr).IP.String()
+		talk(conn, br, nil)
+	}
+	four, six := serve(t, note), serve6(t, note)
+	no4, no6 := closedAt(t, "127.0.0.1"), closedAt(t, "::1")
+	c := newClient(t, Config{Hostname: "client.example", Limits: Limits{Addrs: 2, IdleConnections: -1}, LocalAddrs: []netip.Addr{netip.MustParseAddr("::1"), netip.MustParseAddr("127.0.0.9")}})
+	msg, rcpts := simple(t, "x\r\n")
+	for name, one := range map[string]struct {
+		addrs []netip.AddrPort
+		want  netip.AddrPort
+		from  string
 	}{
-		"after the message":       {first: answers{".": ptr}, want: Delivered, code: 250, dials: 1},
-		"at RCPT, by its text":    {first: answers{"RCPT": "554 5.7.1 Client host [2001:db8::1] blocked using zen.example"}, want: Delivered, code: 250, dials: 1},
-		"at MAIL, without a code": {first: answers{"MAIL": "550 No reverse DNS"}, want: Delivered, code: 250, dials: 1},
-		"temporary":               {first: answers{"RCPT": "450 4.7.25 Service unavailable"}, want: Delivered, code: 250, dials: 1},
-		"an unknown user":         {first: answers{"RCPT": "550 5.1.1 No such user at this IP"}, want: Failed, code: 550},
-		"the content":             {first: answers{".": "552 5.7.0 The zip file is blocked"}, want: Failed, code: 552},
-		"both are refused":        {first: answers{".": ptr}, second: answers{".": "554 5.7.606 Access denied, banned"}, want: Failed, code: 550, dials: 1},
-		"the second may recover":  {first: answers{".": ptr}, second: answers{"RCPT": "451 4.7.1 Greylisted"}, want: Deferred, code: 451, dials: 1},
-		"the first may recover":   {first: answers{".": "451 4.7.28 Unusual rate"}, second: answers{".": ptr}, want: Deferred, code: 451, dials: 1},
-		"the second knows more":   {first: answers{"RCPT": "450 4.7.25 No PTR"}, second: answers{"RCPT": "550 5.1.1 No such user"}, want: Failed, code: 550, dials: 1},
-		"no route":                {first: answers{".": ptr}, dialError: syscall.ENETUNREACH, want: Failed, code: 550, dials: 1},
-		"the second is down":      {first: answers{".": ptr}, dialError: syscall.ECONNREFUSED, want: Deferred, dials: 1},
+		"IPv6":         {[]netip.AddrPort{six, four}, six, "::1"},
+		"IPv4":         {[]netip.AddrPort{four, six}, four, "127.0.0.9"},
+		"IPv6 refuses": {[]netip.AddrPort{no6, four}, four, "127.0.0.9"},
+		"IPv4 refuses": {[]netip.AddrPort{no4, six}, six, "::1"},
 	} {
-		for _, order := range [][]netip.AddrPort{{six, four}, {four, six}} {
-			t.Run(fmt.Sprint(name, " ", order[0]), func(t *testing.T) {
-				first := serve(t, func(conn net.Conn, br *bufio.Reader) { talk(conn, br, tt.first) })
-				second := serve(t, func(conn net.Conn, br *bufio.Reader) { talk(conn, br, tt.second) })
-				var dials atomic.Int32
-				c := newClient(t, Config{Hostname: "client.example", Dial: func(ctx context.Context, _ netip.Addr, to netip.AddrPort) (net.Conn, error) {
-					if to == order[0] {
-						return dial(ctx, netip.Addr{}, first)
-					}
-					if dials.Add(1); tt.dialError != nil {
-						return nil, tt.dialError
-					}
-					return dial(ctx, netip.Addr{}, second)
-				}})
-				msg, rcpts := simple(t, "x\r\n")
-				r := c.Deliver(t.Context(), oneHost(order...), msg, rcpts)[0]
-				if r.Status != tt.want || r.Code != tt.code || r.Unreachable || int(dials.Load()) != tt.dials {
-					t.Errorf("%s after %d connections over the other family", shownResult(r), dials.Load())
-				}
-			})
+		t.Run(name, func(t *testing.T) {
+			r := c.Deliver(context.Background(), oneHost(one.addrs...), msg, rcpts)[0]
+			if r.Status != Delivered || r.Addr != one.want {
+				t.Fatalf("%s by %s, want %s", shownResult(r), r.Addr, one.want)
+			}
+			if got := <-from; got != one.from {
+				t.Errorf("from %s, want %s", got, one.from)
+			}
+		})
+	}
+}
+
+// TestFamilyThatThisMachineDoesNotSpeak: its addresses cost no time, and are not counted among those that a delivery tries.
+func TestFamilyThatThisMachineDoesNotSpeak(t *testing.T) {
+	four := serve(t, func(conn net.Conn, br *bufio.Reader) { talk(conn, br, nil) })
+	for _, why := range []error{syscall.ENETUNREACH, syscall.EAFNOSUPPORT, syscall.EADDRNOTAVAIL} {
+		c := newClient(t, Config{Hostname: "client.example", Limits: Limits{Addrs: 1}, Dial: func(ctx context.Context, local netip.Addr, to netip.AddrPort) (net.Conn, error) {
+			if to.Addr().Is6() {
+				return nil, &net.OpError{Op: "dial", Net: "tcp", Err: why}
+			}
+			return dial(ctx, local, to)
+		}})
+		six := []netip.AddrPort{netip.MustParseAddrPort("[2001:db8::1]:25"), netip.MustParseAddrPort("[2001:db8::2]:25")}
+		msg, rcpts := simple(t, "x\r\n")
+		if r := c.Deliver(context.Background(), oneHost(append(six, four)...), msg, rcpts)[0]; r.Status != Delivered {
+			t.Errorf("%v: %s", why, shownResult(r))
 		}
 	}
 }

@@ -22,6 +22,7 @@ type Plan struct {
 	TLS      TLS
 	Username string // for AUTH; "": none
 	Password Secret
+	Split    bool // see Rule.Split
 
 	Notes []string // what was left out, and why, for who asks how mail is routed
 }

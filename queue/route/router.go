@@ -100,7 +100,7 @@ func (r *Router) Hosts(ctx context.Context, destination string) (Plan, error) {
 		return Plan{Key: invalidKey(destination)}, permanent(553, "5.1.3", i18n.Stored("routing.invalid-domain", "%+q is not a valid domain", destination)) // RFC 3463 §3.2, X.1.3
 	}
 	rule := r.cfg.Table().Decide(domain)
-	p := Plan{Kind: rule.Kind, Domain: domain, Key: r.key(rule, domain), TLS: rule.TLS, Username: rule.Username, Password: rule.Password}
+	p := Plan{Kind: rule.Kind, Domain: domain, Key: r.key(rule, domain), TLS: rule.TLS, Username: rule.Username, Password: rule.Password, Split: rule.Split}
 	switch {
 	case rule.Kind == Discard:
 		return p, nil
@@ -145,6 +145,9 @@ func (r *Router) key(rule Rule, domain string) string {
 		key := fmt.Sprintf("smart:%s:%d/%s/%s", rule.Host, rule.Port, rule.TLS, rule.Username)
 		if rule.Password != "" { // a wrong one must not count for the right one; keys come into logs, so it is told by a hash that says nothing elsewhere
 			key += fmt.Sprintf("/%x", maphash.String(r.seed, string(rule.Password)))
+		}
+		if rule.Split {
+			key += "/split"
 		}
 		return key
 	}

@@ -50,6 +50,8 @@ type Rule struct {
 	Port     uint16 // default 25; 587 with a Username; 465 with TLSImplicit
 	Username string // "": no authentication
 	Password Secret
+	// Split means that the domain is local, and the host is the old server that still has some of its mailboxes.
+	Split bool
 
 	Text string // for Reject: the reply, "550 5.7.1 Not here" or without the codes
 }
@@ -129,6 +131,8 @@ func (r Rule) normal() (Rule, error) {
 		return Rule{}, err
 	case !slices.Contains([]TLS{TLSNone, TLSMay, TLSEncrypt, TLSVerify, TLSImplicit}, r.TLS):
 		return Rule{}, i18n.Errorf(nil, "routing.invalid-tls", "unknown TLS mode %q", string(r.TLS))
+	case r.Split && (r.Kind != Smarthost || strings.HasPrefix(r.Domain, "*")):
+		return Rule{}, i18n.Errorf(nil, "routing.split-needs-relay", "split delivery requires a single domain, and the old server as its relay host (smarthost)")
 	case r.Kind != Smarthost && (r.Host != "" || r.Port != 0 || r.Username != "" || r.TLS == TLSImplicit):
 		return Rule{}, i18n.Errorf(nil, "routing.relay-only", "host, port, login and implicit TLS apply only to a relay host (smarthost)")
 	}

@@ -16,7 +16,7 @@ func TestIncludedScriptsActForWhoIncludesThem(t *testing.T) {
 		want string
 	}{
 		"what is not forwarded is kept": {part: `redirect "f@far.test";`, own: `include :global "part"; discard;`,
-			post: post{fields: "Precedence: bulk\r\n"}, want: "an/INBOX"},
+			post: post{fields: "Delivered-To: an@example.org\r\n"}, want: "an/INBOX"},
 		"the site takes it":       {part: `fileinto "Trash";`, before: `include :global "part";`, want: "an/Trash"},
 		"the account discards it": {part: `redirect :copy "archive@far.test";`, before: `include :global "part";`, own: `discard;`, want: ">archive@far.test"},
 	} {

@@ -57,7 +57,8 @@ func TestFailedForwardIsToldOnce(t *testing.T) {
 	for _, test := range []struct{ before, own, want string }{
 		{"", `redirect "f@far.test"; fileinto "Sent";`, "an/Sent an/Sent an/INBOX"},
 		{archive, `discard;`, "postmaster/INBOX"},
-		{archive, `redirect "archive@far.test"; notify "mailto:binh@example.org";`, "an/INBOX an/INBOX an/INBOX binh/INBOX binh/INBOX"},
+		// The archive also gets a copy of each notification, and the postmaster hears that it failed.
+		{archive, `redirect "archive@far.test"; notify "mailto:binh@example.org";`, "an/INBOX an/INBOX an/INBOX binh/INBOX binh/INBOX postmaster/INBOX"},
 	} {
 		r := newRig(t)
 		r.put(scripts.Site, scripts.Before, test.before)

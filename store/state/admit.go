@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -76,8 +77,8 @@ func (ad *admission) assignOne(e *storepb.QueueEntry) error {
 		e.Pool, e.OverLimit = ad.sender, ad.senderOver
 	case unrouted:
 		e.Pool = h.pool(poolHeld)
-	case e.Original != "":
-		h, err = holderOf(ad.q.b, e.Original)
+	default: // without Original, only an address under split delivery has a holder
+		h, err = holderOf(ad.q.b, cmp.Or(e.Original, e.Address))
 		e.Pool = h.pool(poolForwarded)
 	}
 	return err

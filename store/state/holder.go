@@ -42,10 +42,14 @@ func holderOf(r kv.Reader, address string) (h holder, err error) {
 			return h, err
 		}
 		account, alias, err := exactOrBase(r, lower15(address))
-		switch {
-		case err != nil || account != 0:
+		if err != nil || account != 0 {
 			return holder{account: account, byAlias: h.byAlias}, err
-		case alias == nil && d.CatchAll == "":
+		}
+		old, err := unknownGoesToOldServer(r, lower15(address))
+		switch {
+		case err != nil:
+			return h, err
+		case alias == nil && (d.CatchAll == "" || old):
 			return holder{name: "@" + d.Name}, nil
 		case alias == nil:
 			h, address = holder{name: "@" + d.Name, byAlias: true}, d.CatchAll

@@ -95,7 +95,12 @@ func Needs(c *storepb.Command) uint32 {
 		}
 		return store.FormatQueues
 	case *storepb.Command_QueueAttempt, *storepb.Command_QueueOutcomes,
-		*storepb.Command_RemoveRule, *storepb.Command_PutRoute, *storepb.Command_RemoveRoute, *storepb.Command_RemoveSecret:
+		*storepb.Command_RemoveRule, *storepb.Command_RemoveRoute, *storepb.Command_RemoveSecret:
+		return store.FormatQueues
+	case *storepb.Command_PutRoute:
+		if op.PutRoute.GetRoute().GetSplitDelivery() {
+			return store.FormatGuards
+		}
 		return store.FormatQueues
 	case *storepb.Command_PutRule:
 		if op.PutRule.GetRule().GetField() == ruleOfSeveral {

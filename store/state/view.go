@@ -217,7 +217,7 @@ const maxRecipients = 1000
 
 // Resolve lists who gets the mail of a canonical address: its account, its alias's or group's targets, the same without the detail
 // that a separator (the setting delivery.plus_separator) sets off, or the domain's catch-all. Each account stands there once; loops
-// are cut.
+// are cut. With split delivery, an address that has not moved here yet is a remote recipient.
 func (v *View) Resolve(address string) ([]Recipient, error) {
 	separator, err := v.Setting(store.SettingPlusSeparator)
 	if errors.Is(err, store.ErrNotFound) {
@@ -272,20 +272,37 @@ func (r *resolver) resolve(address, detail string) error {
 			}
 		}
 	}
+	if old, err := unknownGoesToOldServer(r.v, address); err != nil || old {
+		r.out = append(r.out, Recipient{Address: address, Remote: true})
+		return err
+	}
 	if d.CatchAll != "" {
 		return r.resolve(d.CatchAll, "")
 	}
 	return nil
 }
 
+func (r *resolver) addAccount(a *storepb.Account, detail string) error {
+	if r.have[store.AccountID(a.Id)] {
+		return nil
+	}
+	r.have[store.AccountID(a.Id)] = true
+	to := Recipient{Account: store.AccountID(a.Id), Address: a.Address, Detail: detail, Suspended: a.Suspended}
+	old, err := r.v.isOnOldServer(a)
+	if old {
+		to = Recipient{Address: a.Address, Detail: detail, Remote: true}
+		if at := strings.LastIndexByte(a.Address, '@'); detail != "" && !namesRoute(detail) {
+			to.Address = a.Address[:at] + r.separator + detail + a.Address[at:]
+		}
+	}
+	r.out = append(r.out, to)
+	return err
+}
+
 func (r *resolver) exact(address, detail string) (bool, error) {
 	a, err := r.v.AccountByAddress(address)
 	if err == nil {
-		if !r.have[store.AccountID(a.Id)] {
-			r.have[store.AccountID(a.Id)] = true
-			r.out = append(r.out, Recipient{Account: store.AccountID(a.Id), Address: a.Address, Detail: detail, Suspended: a.Suspended})
-		}
-		return true, nil
+		return true, r.addAccount(a, detail)
 	}
 	if !errors.Is(err, store.ErrNotFound) {
 		return false, err

@@ -9428,6 +9428,7 @@ type DomainRoute struct {
 	Password      []byte                 `protobuf:"bytes,6,opt,name=password,proto3" json:"password,omitempty"`
 	Text          string                 `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"`
 	ChangedUnixMs int64                  `protobuf:"varint,8,opt,name=changed_unix_ms,json=changedUnixMs,proto3" json:"changed_unix_ms,omitempty"`
+	SplitDelivery bool                   `protobuf:"varint,9,opt,name=split_delivery,json=splitDelivery,proto3" json:"split_delivery,omitempty"` // version 9: the domain is local; the route takes its addresses that have not moved here
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9516,6 +9517,13 @@ func (x *DomainRoute) GetChangedUnixMs() int64 {
 		return x.ChangedUnixMs
 	}
 	return 0
+}
+
+func (x *DomainRoute) GetSplitDelivery() bool {
+	if x != nil {
+		return x.SplitDelivery
+	}
+	return false
 }
 
 // Resend remembers what was taken, for a client that did not hear so.
@@ -10781,7 +10789,7 @@ const file_store_proto_rawDesc = "" +
 	" \x01(\x03R\rchangedUnixMs\x12\x1d\n" +
 	"\n" +
 	"changed_by\x18\v \x01(\tR\tchangedBy\x12\x1a\n" +
-	"\bdisabled\x18\f \x01(\bR\bdisabled\"\xd5\x01\n" +
+	"\bdisabled\x18\f \x01(\bR\bdisabled\"\xfc\x01\n" +
 	"\vDomainRoute\x12\x16\n" +
 	"\x06domain\x18\x01 \x01(\tR\x06domain\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x14\n" +
@@ -10790,7 +10798,8 @@ const file_store_proto_rawDesc = "" +
 	"\busername\x18\x05 \x01(\tR\busername\x12\x1a\n" +
 	"\bpassword\x18\x06 \x01(\fR\bpassword\x12\x12\n" +
 	"\x04text\x18\a \x01(\tR\x04text\x12&\n" +
-	"\x0fchanged_unix_ms\x18\b \x01(\x03R\rchangedUnixMs\"\x8b\x01\n" +
+	"\x0fchanged_unix_ms\x18\b \x01(\x03R\rchangedUnixMs\x12%\n" +
+	"\x0esplit_delivery\x18\t \x01(\bR\rsplitDelivery\"\x8b\x01\n" +
 	"\x06Resend\x12\x19\n" +
 	"\bqueue_id\x18\x01 \x01(\tR\aqueueId\x12\x12\n" +
 	"\x04tick\x18\x02 \x01(\x04R\x04tick\x12\x1a\n" +

@@ -44,7 +44,10 @@ func Network(ctx context.Context, cfg *config.Config, probeDomain string) []Chec
 	var wg sync.WaitGroup
 	wg.Go(func() { outbound = p.outbound(ctx, probeDomain) })
 	name, addrs := p.name(ctx)
-	reverse := p.reverse(ctx, dnsplan.SourceAddrs(cfg, route.IPVersions{Sources: cfg.Delivery.SourceAddrs()}, addrs))
+	if len(addrs) > 0 { // otherwise the missing name is the first thing to fix
+		addrs = dnsplan.SourceAddrs(cfg, route.IPVersions{Sources: cfg.Delivery.SourceAddrs()}, addrs)
+	}
+	reverse := p.reverse(ctx, addrs)
 	wg.Wait()
 	return []Check{name, reverse, outbound}
 }

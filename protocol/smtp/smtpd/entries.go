@@ -41,6 +41,8 @@ func (s *intake) sort(m *incoming) *sorter {
 		e.Junk = m.junk && e.Account != 0 // rules must know
 		if m.junk && !s.authed && store.Queue(e.Queue) == store.QueueRemote && e.Original != "" {
 			e.Held, e.Quarantined, e.Reason = true, true, store.ReasonJunkForward
+		} else if m.junk && !s.mayRelay() && store.Queue(e.Queue) == store.QueueRemote && e.Notice == 0 {
+			e.Notify = notifyNever // by split delivery: a bounce for spam would go to a forged sender
 		}
 	}
 	return o

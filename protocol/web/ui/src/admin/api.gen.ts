@@ -130,6 +130,8 @@ export interface Methods {
   'role.remove': { request: RoleInput; response: Empty };
   'role.set': { request: RoleInput; response: Role };
   'route.list': { request: EmptyInput; response: Route[] | null };
+  'route.moved': { request: MovedRequest; response: MovedResult };
+  'route.pending': { request: EmptyInput; response: string[] | null };
   'route.remove': { request: RouteRequest; response: Empty };
   'route.set': { request: RouteRequest; response: Empty };
   'set': { request: SettingRequest; response: Setting };
@@ -721,6 +723,7 @@ export type ImportKnownRequest = {
 
 export type ImportedMessage = {
   uid: number;
+  uidl_dropped?: boolean;
 };
 
 export type InviteRequest = {
@@ -858,7 +861,17 @@ export type MovedMessageInput = {
   mailbox?: number;
   over_quota?: boolean;
   uid?: number;
+  uidl?: string;
   zone_minutes?: number;
+};
+
+export type MovedRequest = {
+  names?: string[];
+  pending?: boolean;
+};
+
+export type MovedResult = {
+  accounts: number;
 };
 
 export type Node = {
@@ -1188,6 +1201,7 @@ export type Route = {
   hosts?: string;
   kind: string;
   password?: boolean;
+  split_delivery?: boolean;
   text?: string;
   tls?: string;
   user?: string;
@@ -1198,6 +1212,7 @@ export type RouteRequest = {
   hosts?: string;
   kind?: string;
   password?: string;
+  split_delivery?: boolean;
   text?: string;
   tls?: string;
   user?: string;

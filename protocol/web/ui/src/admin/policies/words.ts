@@ -50,6 +50,8 @@ export const t = words('admin.policies', {
   user: 'Username',
   password: 'Password',
   passwordHint: 'The saved password is not shown. Enter it again whenever you edit the route.',
+  splitDelivery: 'Split delivery',
+  splitDeliveryHint: 'While you migrate one of your domains: relay only the mail for addresses that are still on the old server.',
   routeRemoval: 'Mail for this domain will use a less specific route, or be delivered directly.',
 });
 
