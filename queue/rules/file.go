@@ -63,7 +63,7 @@ func (r *run) stored() bool { return r.filed(func(*storepb.Filing) bool { return
 
 // folder finds the mailbox that a target names, or says how it is to be made.
 func (r *run) folder(t sieve.Target) (*storepb.Filing, *storepb.Mailbox, error) {
-	mb, err := r.mailboxOf(t)
+	mb, err := r.mailboxOf(&t)
 	top, _, _ := strings.Cut(t.Mailbox, state.Separator)
 	switch {
 	case err != nil || mb != nil:
@@ -87,9 +87,9 @@ func (r *run) countCreated(name string) error {
 	created, levels := maps.Clone(r.created), strings.Split(name, state.Separator)
 	for i := range levels {
 		path := strings.Join(levels[:i+1], state.Separator)
-		if exists, err := r.mailboxExists(path); err != nil {
+		if mb, err := r.mailboxNamed(path); err != nil {
 			return err
-		} else if !exists {
+		} else if mb == nil {
 			created[path] = true
 		}
 	}
@@ -101,8 +101,13 @@ func (r *run) countCreated(name string) error {
 }
 
 // mailboxOf goes by the special use first. Of several mailboxes that have it, the one that is named is taken (RFC 8579 §4).
-func (r *run) mailboxOf(t sieve.Target) (*storepb.Mailbox, error) {
-	named, err := r.mailboxNamed(t.Mailbox)
+// With :create, it sets t.Mailbox to the name that a new folder gets.
+func (r *run) mailboxOf(t *sieve.Target) (named *storepb.Mailbox, err error) {
+	if t.Create {
+		named, t.Mailbox, err = r.mailboxToCreate(t.Mailbox)
+	} else {
+		named, err = r.findMailbox(t.Mailbox)
+	}
 	if err != nil || named.GetSpecialUse() == state.SpecialUse(t.SpecialUse) {
 		return named, err
 	}
@@ -140,7 +145,7 @@ func (r *run) mailboxWithUse(use string) (*storepb.Mailbox, error) {
 }
 
 func (r *run) mailboxExists(name string) (bool, error) {
-	mb, err := r.mailboxNamed(name)
+	mb, err := r.findMailbox(name)
 	return mb != nil, err
 }
 
@@ -161,7 +166,7 @@ func (r *run) hasSpecialUse(name, use string) (bool, error) {
 		mb, err := r.mailboxWithUse(use)
 		return mb != nil, err
 	}
-	mb, err := r.mailboxNamed(name)
+	mb, err := r.findMailbox(name)
 	return mb != nil && strings.EqualFold(mb.SpecialUse, use), err
 }
 
