@@ -90,7 +90,7 @@ type Limits struct {
 	Line             time.Duration // between bytes of a command that the client has begun; 1 min. Over it the same.
 	Write            time.Duration // for a piece of a reply to leave; 1 min. Over it the same.
 	Handshake        time.Duration // for TLS; 30 s. Over it the same.
-	Barrier          time.Duration // for Auth; 4 s. Over it the login is refused.
+	Barrier          time.Duration // for Auth.SCRAMParameters; 4 s. Over it the login is refused.
 	Propose          time.Duration // for a change; 4 s. Over it: -ERR [SYS/TEMP], and it may have happened.
 	Busy             time.Duration // that a login waits for a session that is about to end; 1 s. Over it: -ERR [IN-USE].
 	Locks            time.Duration // between two looks for locks of sessions that have ended; 5 s

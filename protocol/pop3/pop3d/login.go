@@ -84,7 +84,7 @@ func (s *session) verify(ctx context.Context, check func(context.Context) (Ident
 	if err := s.ready(); err != nil { // spares the client the wait for a barrier that cannot come
 		return id, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.Limits.Barrier)
+	ctx, cancel := context.WithTimeout(ctx, sasl.LoginTimeout)
 	defer cancel()
 	err = s.conn.CheckLogin(func() (store.AccountID, error) {
 		var err error
@@ -118,6 +118,7 @@ func (s *session) denied(err error) error {
 		s.log.Info("login rate limited", "err", err)
 		return no(pop3.CodeSysTemp, i18n.New("pop3.rate-limited", "Too many failed logins from your IP address, try again in a few minutes"))
 	}
+	s.log.Warn("login temporarily unavailable", "err", err)
 	result.WithLabelValues("unavailable").Inc()
 	return unavailable("log in", err)
 }
@@ -140,6 +141,7 @@ func (s *session) loggedIn(ctx context.Context, id Identity) error {
 		s.log.Info("login refused: the maildrop is locked by another session", "account", id.Address)
 		return err
 	case err != nil:
+		s.log.Warn("login temporarily unavailable", "account", id.Address, "err", err)
 		result.WithLabelValues("unavailable").Inc()
 		return unavailable("open the maildrop", err)
 	}

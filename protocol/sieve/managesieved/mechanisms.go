@@ -105,7 +105,7 @@ func (x *exchange) scram(ctx context.Context) error {
 
 // verify checks who the client is, so that the session does not outlive the password.
 func (x *exchange) verify(ctx context.Context, check func(context.Context) (Identity, error)) error {
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, sasl.LoginTimeout)
 	defer cancel()
 	return x.conn.CheckLogin(func() (_ store.AccountID, err error) {
 		x.proven, err = check(ctx)
