@@ -2,12 +2,9 @@ package uidl
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 
@@ -17,9 +14,6 @@ import (
 
 // Warning describes what happens to messages that are imported without their unique-ids.
 const Warning = `POP3 UIDLs were not kept, so POP3 clients that are set to "leave on server" will download these messages again`
-
-// maxIndexBytes bounds an index file, which has about 80 bytes for each message.
-const maxIndexBytes = 256 << 20
 
 // FromHeader returns the id in the X-UIDL field, or "" if there is no valid one.
 func FromHeader(h mime.Header) string {
@@ -35,15 +29,16 @@ type Maildir struct {
 	assumed bool              // some ids were computed with Dovecot's default format
 }
 
-// ReadMaildir reads Courier's and Dovecot's index files in dir. Missing files are no error.
-func ReadMaildir(dir string) (*Maildir, error) {
+// ParseMaildir reads the contents of the files courierpop3dsizelist and dovecot-uidlist. Either may
+// be empty.
+func ParseMaildir(courierSizeList, dovecotUIDList []byte) (*Maildir, error) {
 	m := &Maildir{ids: map[string]string{}}
 	// Courier's ids come first: a site that converted to Dovecot has kept them.
-	if err := readFile(filepath.Join(dir, "courierpop3dsizelist"), m.readCourier); err != nil {
-		return nil, err
+	if err := scan(courierSizeList, m.readCourier); err != nil {
+		return nil, fmt.Errorf("read courierpop3dsizelist: %w", err)
 	}
-	if err := readFile(filepath.Join(dir, "dovecot-uidlist"), m.readDovecot); err != nil {
-		return nil, err
+	if err := scan(dovecotUIDList, m.readDovecot); err != nil {
+		return nil, fmt.Errorf("read dovecot-uidlist: %w", err)
 	}
 	return m, nil
 }
@@ -79,28 +74,9 @@ func withoutFlags(name string) string {
 	return name
 }
 
-func readFile(path string, read func(*bufio.Scanner) error) error {
-	// Opening a FIFO would block.
-	info, err := os.Stat(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	if !info.Mode().IsRegular() || info.Size() > maxIndexBytes {
-		return fmt.Errorf("%s is not a regular file of at most %d MiB", path, maxIndexBytes>>20)
-	}
-	f, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	lines := bufio.NewScanner(io.LimitReader(f, maxIndexBytes))
-	if err := errors.Join(read(lines), lines.Err()); err != nil {
-		return fmt.Errorf("read %s: %w", path, err)
-	}
-	return nil
+func scan(data []byte, read func(*bufio.Scanner) error) error {
+	lines := bufio.NewScanner(bytes.NewReader(data))
+	return errors.Join(read(lines), lines.Err())
 }
 
 // firstLine returns the fields of the first line.

@@ -2,8 +2,6 @@ package uidl
 
 import (
 	"bufio"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -11,7 +9,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/pop3"
 )
 
-func TestReadMaildir(t *testing.T) {
+func TestParseMaildir(t *testing.T) {
 	for name, tc := range map[string]struct {
 		dovecot, courier string
 		want             map[string]string
@@ -27,16 +25,8 @@ func TestReadMaildir(t *testing.T) {
 		"garbage":   {dovecot: "hello world\n", fails: true},
 	} {
 		for _, lineEnd := range []string{"\n", "\r\n"} {
-			dir := t.TempDir()
-			for file, text := range map[string]string{"dovecot-uidlist": tc.dovecot, "courierpop3dsizelist": tc.courier} {
-				if text == "" {
-					continue
-				}
-				if err := os.WriteFile(filepath.Join(dir, file), []byte(strings.ReplaceAll(text, "\n", lineEnd)), 0o600); err != nil {
-					t.Fatal(err)
-				}
-			}
-			m, err := ReadMaildir(dir)
+			file := func(text string) []byte { return []byte(strings.ReplaceAll(text, "\n", lineEnd)) }
+			m, err := ParseMaildir(file(tc.courier), file(tc.dovecot))
 			if (err != nil) != tc.fails || (m.Note() != "") != tc.note {
 				t.Errorf("%s: error %v, note %q", name, err, m.Note())
 			}
