@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/moving/internal/uidl"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -54,7 +55,7 @@ type destination interface {
 	folders(ctx context.Context, address string, folders []admin.MovedFolder) (admin.AccountFolders, error)
 	forget(ctx context.Context, address string) error
 	known(ctx context.Context, account uint64, items []*Item) ([]bool, error)
-	add(ctx context.Context, m admin.MovedMessage, s *spool) error
+	add(ctx context.Context, m admin.MovedMessage, s *spool) (admin.ImportedMessage, error)
 }
 
 // importing is one run of an import.
@@ -118,6 +119,9 @@ func (im *importing) findAccount(ctx context.Context) error {
 func (im *importing) plan(ctx context.Context) ([]*job, error) {
 	if w, ok := im.src.(Waiter); ok {
 		w.OnWait(im.o.Progress.wait)
+	}
+	if e, ok := im.src.(Excluder); ok {
+		e.SetExcluded(func(f Folder) bool { return im.excludes(cmp.Or(f.SourceName, f.Name), f.Name, NameOf(f.Use)) })
 	}
 	folders, problems, err := im.src.Folders(ctx)
 	if err != nil {
@@ -312,11 +316,14 @@ func (im *importing) message(ctx context.Context, j *job, it *Item, s *spool) er
 		it.Flags |= store.FlagSeen
 	}
 	_, zone := it.Date.Zone()
-	err = im.to.add(ctx, admin.MovedMessage{
-		Account: im.account, Mailbox: box, Key: it.Key[:],
+	stored, err := im.to.add(ctx, admin.MovedMessage{
+		Account: im.account, Mailbox: box, Key: it.Key[:], UIDL: it.UIDL,
 		Flags: uint32(it.Flags & store.AllFlags), Keywords: im.storedKeywords(it),
 		DateUnix: it.Date.Unix(), ZoneMinutes: int32(zone / 60), OverQuota: im.o.OverQuota,
 	}, s)
+	if stored.UIDLDropped {
+		im.reportOnce(Problem{Where: "POP3", Reason: uidl.Warning + " (is a rolling upgrade unfinished?)", Note: true})
+	}
 	switch {
 	case err == nil:
 		im.countImported(j, it, s.size)

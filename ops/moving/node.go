@@ -96,15 +96,15 @@ func (n *node) known(ctx context.Context, account uint64, items []*Item) ([]bool
 }
 
 // add hands over a message. After an attempt whose outcome is not known the answer may be store.ErrExists: then it was that one.
-func (n *node) add(ctx context.Context, m admin.MovedMessage, s *spool) error {
+func (n *node) add(ctx context.Context, m admin.MovedMessage, s *spool) (out admin.ImportedMessage, err error) {
 	asked := false
-	err := n.patiently(ctx, func() error {
-		err := n.c.Upload(ctx, "import.message", m, s.reader(), s.size, nil)
+	err = n.patiently(ctx, func() error {
+		err := n.c.Upload(ctx, "import.message", m, s.reader(), s.size, &out)
 		if asked && errors.Is(err, store.ErrExists) {
 			return nil
 		}
 		asked = asked || errors.Is(err, store.ErrUnknownOutcome)
 		return err
 	})
-	return err
+	return out, err
 }

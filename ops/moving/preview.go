@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/state"
 )
 
@@ -49,12 +50,15 @@ func (p *preview) known(ctx context.Context, account uint64, items []*Item) ([]b
 	return p.node.known(ctx, account, items)
 }
 
-func (p *preview) add(_ context.Context, m admin.MovedMessage, _ *spool) error {
+func (p *preview) add(_ context.Context, m admin.MovedMessage, s *spool) (none admin.ImportedMessage, err error) {
+	if s.size > blob.MaxRawBytes {
+		return none, store.Errorf(store.ErrTooLarge, "the message is larger than %d MiB", blob.MaxRawBytes>>20)
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.added[Key(m.Key)] {
-		return store.ErrExists
+		return none, store.ErrExists
 	}
 	p.added[Key(m.Key)] = true
-	return nil
+	return none, nil
 }

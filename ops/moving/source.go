@@ -76,6 +76,8 @@ type Item struct {
 	// FormerKeys are the keys under which earlier versions imported this message. If the cluster
 	// knows one of them, the message is not imported again.
 	FormerKeys []Key
+	// UIDL is the message's POP3 unique-id at the source, or "". It may be set in Contents.
+	UIDL string
 }
 
 // Key is what the cluster knows a message of another server by. It must be the same each time, and no other message's.
@@ -119,6 +121,13 @@ type Waiter interface {
 	// OnWait is called before Folders. The source calls report with the reason when it starts to
 	// wait, and with nil when it continues.
 	OnWait(report func(reason error))
+}
+
+// Excluder is a Source that can save work by not looking into excluded folders.
+type Excluder interface {
+	// SetExcluded is called before Folders. A folder for which excluded returns true is named in
+	// the report, whether or not Folders returns it.
+	SetExcluded(excluded func(Folder) bool)
 }
 
 // Reviewer is a Source that has findings about the import as a whole.
