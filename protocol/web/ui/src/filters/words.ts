@@ -36,7 +36,7 @@ export const t = words('filters', {
   reason: 'Reason',
   stop: 'Stop processing more filters',
   spam: 'Also apply to spam',
-  forwardHint: 'Spam, automated messages and mailing list messages are not forwarded.',
+  forwardHint: 'Spam is not forwarded.',
   alone: 'A filter that rejects or discards a message cannot have other actions.',
   noAddress: '“{1}” is not a single valid email address.',
 

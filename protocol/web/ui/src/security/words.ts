@@ -83,7 +83,7 @@ export const t = words('security', {
   forwarding: 'Forwarding',
   forwardTitle: 'Automatic forwarding',
   forwardHint:
-    'Spam, mailing list messages and automated messages are not forwarded. You are notified whenever a forwarding address is added.',
+    'Spam is not forwarded. You are notified whenever a forwarding address is added.',
   forwardOn: 'Enable forwarding',
   forwardTo: 'Forward to',
   forwardToHint: 'Separate multiple addresses with commas.',
