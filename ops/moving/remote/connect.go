@@ -5,14 +5,14 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
-	"os"
-	"strings"
 	"time"
 
-	"github.com/emersion/go-imap/v2"
-	"github.com/emersion/go-imap/v2/imapclient"
 	"github.com/emersion/go-sasl"
+
+	"github.com/quorumail/quorumail/internal/tlspin"
+	"github.com/quorumail/quorumail/ops/moving/internal/imapclient"
 )
 
 // Security is how a connection is protected.
@@ -25,128 +25,223 @@ const (
 	None     Security = "none"     // not at all: the password can be read on the way
 )
 
-// Config says whose mail is read, and where.
+// DefaultMaxWait outlasts Gmail's daily download limit.
+const DefaultMaxWait = 25 * time.Hour
+
+// Config describes the source account.
 type Config struct {
 	Address   string // host:port
 	Security  Security
 	TLS       *tls.Config // ServerName is set here
 	User      string
-	Master    string // who logs in for User; "": User does
+	Master    string // the master user who logs in for User, or ""
 	Password  string
-	TokenFile string // of an access token for OAuth 2.0, read at each login: it is renewed while mail comes in; "": the password counts
+	TokenFile string // holds an OAuth 2.0 access token, and is read at each login; replaces Password
+
+	// Application provides access tokens, and replaces Password.
+	Application *Application
+	// POP3 is where the unique-ids of INBOX are read. If it is nil, the report has a warning.
+	POP3 *POP3
+	// MaxWait is how long one request may be throttled. The default is DefaultMaxWait.
+	MaxWait time.Duration
+	// DryRun makes Items report sizes and the problems that Contents would find.
+	DryRun bool
+	// Log receives a line whenever the import has to wait. It may be nil.
+	Log io.Writer
+
+	firstPause time.Duration // between attempts; default 1 s
 }
 
-// readTimeout is how long a server may be silent.
-const readTimeout = 10 * time.Minute
+const (
+	dialTimeout = 30 * time.Second
+	// idleTimeout is how long a server may be silent during a command.
+	idleTimeout = 10 * time.Minute
+)
 
-// patientConn has a deadline also where the client sets none.
-type patientConn struct{ net.Conn }
-
-// SetReadDeadline implements net.Conn.
-func (c patientConn) SetReadDeadline(t time.Time) error {
-	if t.IsZero() {
-		t = time.Now().Add(readTimeout)
-	}
-	return c.Conn.SetReadDeadline(t)
+// idleConn renews its deadline for each read and write, so a large message may take any time.
+type idleConn struct {
+	net.Conn
+	timeout time.Duration
 }
 
-// connect makes a connection that is logged in.
-func (c Config) connect(ctx context.Context) (*imapclient.Client, error) {
-	host, _, err := net.SplitHostPort(c.Address)
+// Read implements net.Conn.
+func (c *idleConn) Read(p []byte) (int, error) {
+	_ = c.SetReadDeadline(time.Now().Add(c.timeout)) // Read reports a closed connection
+	return c.Conn.Read(p)
+}
+
+// Write implements net.Conn.
+func (c *idleConn) Write(p []byte) (int, error) {
+	_ = c.SetWriteDeadline(time.Now().Add(c.timeout)) // Write reports a closed connection
+	return c.Conn.Write(p)
+}
+
+// endpoint is an IMAP or POP3 port.
+type endpoint struct {
+	address  string
+	security Security
+	tls      *tls.Config
+	timeout  time.Duration // for the TCP handshake
+}
+
+func (c Config) endpoint() endpoint { return endpoint{c.Address, c.Security, c.TLS, dialTimeout} }
+
+// tlsStarter is an IMAP or POP3 client.
+type tlsStarter interface {
+	StartTLS(handshake func(net.Conn) (net.Conn, error)) error
+}
+
+// unreachableError is a failure to connect, as opposed to a failure of a session.
+type unreachableError struct{ error }
+
+func (e unreachableError) Unwrap() error { return e.error }
+
+// dial connects, reads the greeting with newClient, and sets up TLS. The caller closes conn.
+func dial[C tlsStarter](ctx context.Context, e endpoint, newClient func(net.Conn) (C, error)) (client C, conn net.Conn, err error) {
+	host, _, err := net.SplitHostPort(e.address)
 	if err != nil {
-		return nil, err
+		return client, nil, fatalError{err}
 	}
-	dialer := &net.Dialer{Timeout: 30 * time.Second}
-	plain, err := dialer.DialContext(ctx, "tcp", c.Address)
+	tcp, err := (&net.Dialer{Timeout: e.timeout}).DialContext(ctx, "tcp", e.address)
 	if err != nil {
-		return nil, err
+		return client, nil, unreachableError{err}
 	}
-	tc := &tls.Config{}
-	if c.TLS != nil {
-		tc = c.TLS.Clone()
+	defer interruptOn(ctx, tcp)()
+	config := &tls.Config{}
+	if e.tls != nil {
+		config = e.tls.Clone()
 	}
-	tc.ServerName = host
-	options := &imapclient.Options{TLSConfig: tc}
-	var client *imapclient.Client
-	switch c.Security {
-	case STARTTLS:
-		client, err = imapclient.NewStartTLS(patientConn{plain}, options)
-	case None:
-		client = imapclient.New(patientConn{plain}, options)
-	default:
-		conn := tls.Client(plain, tc)
-		if err = conn.HandshakeContext(ctx); err == nil {
-			client = imapclient.New(patientConn{conn}, options)
+	config.ServerName = host
+	handshake := func(plain net.Conn) (net.Conn, error) {
+		secure := tls.Client(plain, config)
+		return secure, explainTLS(secure.HandshakeContext(ctx))
+	}
+	idle := &idleConn{tcp, 2 * dialTimeout}
+	if conn = idle; e.security != STARTTLS && e.security != None {
+		conn, err = handshake(conn)
+	}
+	if err == nil {
+		client, err = newClient(conn)
+	}
+	if err == nil && e.security == STARTTLS {
+		if err = client.StartTLS(handshake); err != nil {
+			err = fmt.Errorf("STARTTLS: %w", err)
 		}
 	}
 	if err != nil {
-		return nil, errors.Join(explainTLS(err), plain.Close())
+		_ = tcp.Close() // err says more
+		return client, nil, unreachableError{err}
 	}
-	if err := c.login(client); err != nil {
-		return nil, errors.Join(err, client.Close())
-	}
-	return client, nil
+	idle.timeout = idleTimeout
+	return client, tcp, nil
 }
 
-// explainTLS says what to do about a certificate that is not known here.
+// interruptOn closes conn if ctx ends before stop is called.
+func interruptOn(ctx context.Context, conn io.Closer) (stop func() bool) {
+	return context.AfterFunc(ctx, func() { _ = conn.Close() })
+}
+
+// explainTLS adds advice to the error for an untrusted certificate.
 func explainTLS(err error) error {
-	var unknown *tls.CertificateVerificationError
-	if errors.As(err, &unknown) {
-		return permanent{fmt.Errorf("%w; to trust a self-signed certificate or a private CA, give its file with --ca", err)}
+	_, unknown := errors.AsType[*tls.CertificateVerificationError](err)
+	if _, rejected := errors.AsType[*tlspin.RejectedError](err); unknown || rejected {
+		return fatalError{fmt.Errorf("%w; to trust the certificate, pin it with --fingerprint or give its file with --ca", err)}
 	}
 	return err
 }
 
-// permanent is an error that another try would meet again.
-type permanent struct{ error }
-
-func (p permanent) Unwrap() error { return p.error }
-
-func (c Config) login(client *imapclient.Client) error {
-	if err := client.WaitGreeting(); err != nil {
+// CheckConnection connects to the IMAP server and sets up TLS, but does not log in.
+func CheckConnection(ctx context.Context, cfg Config) error {
+	_, conn, err := dial(ctx, cfg.endpoint(), imapclient.New)
+	if err != nil {
 		return err
 	}
-	if client.State() == imap.ConnStateAuthenticated {
-		return nil // PREAUTH
+	return conn.Close()
+}
+
+// connection is an IMAP connection that is logged in.
+type connection struct {
+	*imapclient.Client
+	socket   net.Conn
+	token    string // that was used to log in, or ""
+	selected string // the name of the open folder, or ""
+}
+
+// close does not wait for the server, which may be stuck.
+func (c *connection) close() { _ = c.socket.Close() }
+
+// connect opens a connection and logs in.
+func (c Config) connect(ctx context.Context) (*connection, error) {
+	token, err := c.token(ctx)
+	if err != nil {
+		return nil, err
+	}
+	client, socket, err := dial(ctx, c.endpoint(), imapclient.New)
+	if err != nil {
+		return nil, err
+	}
+	conn := &connection{Client: client, socket: socket, token: token}
+	defer interruptOn(ctx, socket)()
+	if err := c.login(conn); err != nil {
+		conn.close()
+		return nil, err
+	}
+	return conn, nil
+}
+
+func (c Config) login(conn *connection) error {
+	if err := conn.LoadCapabilities(); err != nil {
+		return err
 	}
 	var err error
-	switch {
-	case c.TokenFile != "":
-		token, readErr := os.ReadFile(c.TokenFile)
-		if readErr != nil {
-			return permanent{fmt.Errorf("read the token: %w", readErr)}
-		}
-		err = client.Authenticate(&bearer{user: c.User, token: strings.TrimSpace(string(token))})
-	case c.Master != "":
-		err = client.Authenticate(sasl.NewPlainClient(c.User, c.Master, c.Password))
-	case client.Caps().Has(imap.CapLoginDisabled):
-		err = client.Authenticate(sasl.NewPlainClient("", c.User, c.Password))
+	switch mechanism := c.mechanism(conn.token); {
+	case conn.PreAuth:
+	case mechanism != nil:
+		err = conn.Authenticate(mechanism)
+	case conn.Has("LOGINDISABLED"):
+		err = conn.Authenticate(sasl.NewPlainClient("", c.User, c.Password))
 	default:
-		err = client.Login(c.User, c.Password).Wait()
+		err = conn.Login(c.User, c.Password)
 	}
-	if refused, ok := errors.AsType[*imap.Error](err); ok && refused.Code != imap.ResponseCodeUnavailable {
-		return permanent{fmt.Errorf("the server rejected the login of %s: %w", c.who(), err)}
+	if err != nil {
+		return c.loginError(err, conn.token)
 	}
-	if err == nil && client.Caps().Has(imap.CapIMAP4rev2) { // where a server knows it, the client sends names in UTF-8, which has to be agreed on
-		_, err = client.Enable(imap.CapIMAP4rev2).Wait()
+	if err := conn.LoadCapabilities(); err != nil {
+		return c.loginError(err, conn.token)
+	}
+	if conn.Has("IMAP4REV2") && !conn.Has("IMAP4REV1") {
+		return conn.Enable("IMAP4rev2")
+	}
+	return nil
+}
+
+// mechanism returns the SASL mechanism that the login requires, or nil if a password is enough.
+func (c Config) mechanism(token string) sasl.Client {
+	switch {
+	case token != "":
+		return &xoauth2{user: c.User, token: token}
+	case c.Master != "":
+		return sasl.NewPlainClient(c.User, c.Master, c.Password)
+	}
+	return nil
+}
+
+// loginError explains a failed login. It discards a token that the server did not accept.
+func (c Config) loginError(err error, token string) error {
+	switch classify(err, "") {
+	case expired:
+		c.Application.discard(token)
+		return err
+	case refused:
+		who := c.User
+		if c.Master != "" {
+			who = c.Master + " (for " + c.User + ")"
+		}
+		if c.Application != nil {
+			c.Application.discard(token)
+			err = fmt.Errorf("%w; %s", err, applicationAdvice)
+		}
+		return fmt.Errorf("the server rejected the login of %s: %w", who, err)
 	}
 	return err
 }
-
-func (c Config) who() string {
-	if c.Master != "" {
-		return c.Master + " (for " + c.User + ")"
-	}
-	return c.User
-}
-
-// bearer is XOAUTH2, which Gmail and Microsoft's servers have.
-type bearer struct{ user, token string }
-
-// Start implements sasl.Client.
-func (b *bearer) Start() (mechanism string, first []byte, err error) {
-	return "XOAUTH2", []byte("user=" + b.user + "\x01auth=Bearer " + b.token + "\x01\x01"), nil
-}
-
-// Next implements sasl.Client: a server that refuses says why, and waits for an empty answer.
-func (b *bearer) Next([]byte) ([]byte, error) { return []byte{}, nil }

@@ -1,13 +1,15 @@
-// Package remote reads the mail of an account at another IMAP server.
+// Package remote reads the mail of an account on another IMAP server.
 //
-// Data flow: [Open] logs in, as the account, as a master user for it, or with a token. Folders are listed without what belongs to others, and without views of
-// messages that lie elsewhere, such as Gmail's "Starred"; of "All Mail" only what no other folder has is taken. A message is known by server, user, folder,
-// UIDVALIDITY and UID, so that nothing need be read again to know that it came before.
+// Data flow: [Open] logs in as the account, as a master user, or with an OAuth 2.0 token.
+// [Source.Folders] lists the account's own mail folders and names everything that it leaves out.
+// A message is identified by server, user, folder, UIDVALIDITY and UID, so a later run does not
+// download it again. Folders are opened with EXAMINE and messages are read with BODY.PEEK, so
+// nothing changes on the server. The server's POP3 port provides the unique-ids of INBOX.
 //
-// Folders are opened with EXAMINE, and messages read with BODY.PEEK: nothing changes there.
+// Failures: retry.go classifies every error. Throttling pauses all connections of the account for
+// as long as the server asks. Other failures are retried a few times, with one message at a time.
+// Then that message or folder is reported, and the import continues. It ends only if the server is
+// unreachable, rejects the login, or throttles for longer than [Config.MaxWait].
 //
-// When the server breaks off, the connection is made again, a bounded number of times for the same messages; one that it never gives out is named as a
-// problem, and the others go on.
-//
-// Goroutines: those of the IMAP client, one for each connection, ended by Close at the latest.
+// Goroutines: none of its own. The goroutines that read folders share a pool of connections.
 package remote

@@ -9,30 +9,43 @@ import (
 	"slices"
 	"strings"
 	"sync"
-
-	"github.com/emersion/go-imap/v2"
-	"github.com/emersion/go-imap/v2/imapclient"
+	"time"
 
 	"github.com/quorumail/quorumail/ops/moving"
+	"github.com/quorumail/quorumail/ops/moving/internal/imapclient"
+	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/textfile"
 	"github.com/quorumail/quorumail/store"
 )
 
-// Source is an account at another IMAP server. It is a moving.Source.
+// Source is an account on another IMAP server. It is a moving.Source.
 type Source struct {
-	cfg   Config
-	first *session // that looked at the folders
+	cfg             Config
+	pool            *pool
+	exchange, gmail bool
+	excluded        func(moving.Folder) bool
+	pop3            uidlMatcher // used only by the goroutine that reads INBOX
 
-	mu    sync.Mutex
-	open  map[string]*session // by the server's name of the folder; guarded by mu
-	lists []string            // folders of messages, but for views of all
+	// Folders sets these fields.
+	wireNames      map[string]string // the server's spelling of each folder
+	lists          []string          // the folders that are imported, except views
+	views          []string          // the views that are imported
+	excludedLabels []string          // the excluded folders, as X-GM-LABELS names them
+
+	mu      sync.Mutex
+	readers map[string]*reader // of the folders that Items is listing; guarded by mu
 }
 
-// Open logs in, so that what is wrong shows at once.
+// Open logs in, so that a wrong address or password shows at once. It waits out throttling.
 func Open(ctx context.Context, cfg Config) (*Source, error) {
-	s := &Source{cfg: cfg, open: map[string]*session{}}
-	s.first = &session{cfg: cfg}
-	if err := s.first.connect(ctx); err != nil {
-		return nil, fmt.Errorf("log in to %s: %w", cfg.Address, err)
+	s := &Source{cfg: cfg, pool: newPool(cfg), readers: map[string]*reader{}, excluded: func(moving.Folder) bool { return false }}
+	err := s.pool.do(ctx, "", func(conn *connection) error {
+		s.exchange, s.gmail = isExchange(conn, cfg.Address), conn.Has("X-GM-EXT-1")
+		return nil
+	})
+	if err != nil {
+		s.pool.closeIdle()
+		return nil, err
 	}
 	return s, nil
 }
@@ -40,248 +53,215 @@ func Open(ctx context.Context, cfg Config) (*Source, error) {
 // Unit implements moving.Source.
 func (s *Source) Unit() moving.Unit { return moving.Messages }
 
+// OnWait implements moving.Waiter.
+func (s *Source) OnWait(report func(reason error)) { s.pool.pacer.onWait = report }
+
+// SetExcluded tells the source which folders it must never open. It is called before Folders.
+func (s *Source) SetExcluded(excluded func(moving.Folder) bool) { s.excluded = excluded }
+
 // Close implements moving.Source.
 func (s *Source) Close() error {
-	s.first.close()
+	s.pool.closeIdle()
 	return nil
 }
 
-// mailbox is a folder as the server knows it.
-type mailbox struct {
-	name string
-	all  bool // a view of all messages: what other folders have is left out
-}
-
-// Folders implements moving.Source.
-func (s *Source) Folders(ctx context.Context) (out []moving.Folder, problems []moving.Problem, err error) {
-	err = s.first.do(ctx, func(c *imapclient.Client) error {
-		out, problems, s.lists = nil, nil, nil
-		var options *imap.ListOptions
-		if c.Caps().Has(imap.CapListExtended) {
-			options = &imap.ListOptions{ReturnSubscribed: true, ReturnSpecialUse: c.Caps().Has(imap.CapSpecialUse)}
-		}
-		list, err := c.List("", "*", options).Collect()
-		if err != nil {
-			return err
-		}
-		spaces := &imap.NamespaceData{}
-		if c.Caps().Has(imap.CapNamespace) {
-			if spaces, err = c.Namespace().Wait(); err != nil {
-				return err
-			}
-		}
-		for _, x := range list {
-			f, ok := folderOf(x, spaces, options != nil)
-			if !ok {
-				continue
-			}
-			status, err := c.Status(x.Mailbox, &imap.StatusOptions{NumMessages: true}).Wait()
-			var refused *imap.Error
-			if errors.As(err, &refused) {
-				problems = append(problems, moving.Problem{Where: x.Mailbox, Reason: err.Error()})
-				continue
-			}
-			if err != nil {
-				return err
-			}
-			if status.NumMessages != nil {
-				f.Work = int64(*status.NumMessages)
-			}
-			if !f.At.(mailbox).all {
-				s.lists = append(s.lists, x.Mailbox)
-			}
-			out = append(out, f)
-		}
-		return nil
-	})
-	return out, problems, err
-}
-
-// folderOf makes a folder of one line of LIST. False: it is none of this account's, or has no messages of its own.
-func folderOf(x *imap.ListData, spaces *imap.NamespaceData, extended bool) (f moving.Folder, ok bool) {
-	for _, attr := range []imap.MailboxAttr{imap.MailboxAttrNoSelect, imap.MailboxAttrNonExistent, imap.MailboxAttrFlagged, imap.MailboxAttrImportant} {
-		if hasAttr(x.Attrs, attr) {
-			return f, false
-		}
+// folderError limits an error to its folder, unless it is fatal.
+func folderError(err error) error {
+	if err == nil || isFatal(err) {
+		return err
 	}
-	for _, other := range append(slices.Clone(spaces.Other), spaces.Shared...) {
-		if other.Prefix != "" && strings.HasPrefix(x.Mailbox+string(x.Delim), other.Prefix) {
-			return f, false
-		}
-	}
-	name := x.Mailbox
-	for _, own := range spaces.Personal { // such as "INBOX."
-		if rest, ok := strings.CutPrefix(name, own.Prefix); ok && rest != "" {
-			name = rest
-			break
-		}
-	}
-	f = moving.Folder{Name: levels(name, x.Delim), Subscribed: !extended || hasAttr(x.Attrs, imap.MailboxAttrSubscribed) || strings.EqualFold(name, "INBOX")}
-	for _, use := range []string{moving.UseArchive, moving.UseDrafts, moving.UseJunk, moving.UseSent, moving.UseTrash} {
-		if hasAttr(x.Attrs, imap.MailboxAttr(use)) {
-			f.Use = use
-		}
-	}
-	at := mailbox{name: x.Mailbox, all: hasAttr(x.Attrs, imap.MailboxAttrAll)}
-	if at.all {
-		f.Use = moving.UseArchive
-	}
-	f.At = at
-	return f, f.Name != ""
-}
-
-func hasAttr(attrs []imap.MailboxAttr, want imap.MailboxAttr) bool {
-	return slices.ContainsFunc(attrs, func(a imap.MailboxAttr) bool { return strings.EqualFold(string(a), string(want)) })
-}
-
-// levels writes a name with "/" between its levels. Gmail puts its own folders below one that says nothing.
-func levels(name string, delim rune) string {
-	parts := []string{name}
-	if delim != 0 {
-		parts = strings.Split(name, string(delim))
-	}
-	var out []string
-	for i, p := range parts {
-		if p = moving.CleanLevel(p); p != "" && (i > 0 || p != "[Gmail]" && p != "[Google Mail]") {
-			out = append(out, p)
-		}
-	}
-	return strings.Join(out, "/")
+	return &moving.FolderError{Err: err}
 }
 
 // Items implements moving.Source.
 func (s *Source) Items(ctx context.Context, f moving.Folder, take func([]*moving.Item) error) error {
 	at := f.At.(mailbox)
-	c := &session{cfg: s.cfg, folder: at.name}
-	s.use(at.name, c)
-	defer func() { s.use(at.name, nil); c.close() }()
-	var elsewhere map[moving.Key]bool
-	if at.all {
-		var err error
-		if elsewhere, err = s.elsewhere(ctx); err != nil {
-			return err
-		}
+	r := s.reader(at.name)
+	s.setReader(at.name, r)
+	defer s.setReader(at.name, nil)
+	uids, unlisted, err := r.uids(ctx)
+	if err == nil && at.all {
+		uids, err = s.onlyInView(ctx, at.name, r, uids)
 	}
-	uids, err := c.uids(ctx)
 	if err != nil {
-		return err
+		return folderError(err)
 	}
 	for page := range slices.Chunk(uids, moving.BatchItems) {
-		list, err := c.page(ctx, page, at.all)
-		if err != nil {
-			return err
+		items, err := s.items(ctx, at, r, page)
+		if err == nil && s.cfg.DryRun {
+			err = s.preview(ctx, at, r, items)
 		}
-		var items []*moving.Item
-		for _, m := range list {
-			if !elsewhere[identity(m)] {
-				items = append(items, s.item(at, c.validity, m))
-			}
+		if err != nil {
+			return folderError(err)
 		}
 		if err := take(items); err != nil {
 			return err
 		}
 	}
+	if unlisted > 0 {
+		return folderError(fmt.Errorf("the server announces %d more messages than it lists", unlisted))
+	}
 	return nil
 }
 
-func (s *Source) use(folder string, c *session) {
+func (s *Source) setReader(folder string, r *reader) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.open[folder] = c
+	s.readers[folder] = r
 }
 
-func (s *Source) item(at mailbox, validity uint32, m *imapclient.FetchMessageBuffer) *moving.Item {
+// items reads the flags and dates of messages.
+func (s *Source) items(ctx context.Context, at mailbox, r *reader, uids []uint32) ([]*moving.Item, error) {
 	host, _, _ := net.SplitHostPort(s.cfg.Address) // it was used to connect
-	it := &moving.Item{Where: fmt.Sprintf("%s, UID %d", at.name, m.UID), Key: moving.NewKey("imap", strings.ToLower(host), s.cfg.User, at.name, validity, m.UID),
-		Date: m.InternalDate, Work: 1, At: m.UID}
-	for _, f := range m.Flags {
-		flag, system := systemFlags[strings.ToLower(string(f))]
-		it.Flags |= flag
-		if !system && !strings.HasPrefix(string(f), `\`) {
-			it.Keywords = append(it.Keywords, string(f))
-		}
+	var items []*moving.Item
+	byUID, answered := map[uint32]*moving.Item{}, map[uint32]imapclient.Message{}
+	for _, uid := range uids {
+		byUID[uid] = &moving.Item{Where: fmt.Sprintf("%s, UID %d", at.name, uid), Work: 1, At: uid,
+			Key: moving.NewKey("imap", strings.ToLower(host), s.cfg.User, at.name, r.validity, uid)}
+		items = append(items, byUID[uid])
 	}
-	return it
+	f := fetch{items: "FLAGS INTERNALDATE"}
+	if s.cfg.DryRun { // Exchange converts each message to find its size, so ask only if necessary
+		f.items += " RFC822.SIZE"
+	}
+	f.take = func(m imapclient.Message) (bool, error) {
+		answered[m.UID] = m
+		describe(byUID[m.UID], m)
+		return m.HasFlags && !m.Date.IsZero(), nil
+	}
+	f.fail = func(uid uint32, cause error) error {
+		switch m, ok := answered[uid]; {
+		case !ok || classify(cause, r.name) != refused:
+			markUnreadable(ctx, r, byUID[uid], cause)
+		case !m.HasFlags:
+			byUID[uid].Doubt = "the server did not return the message's flags"
+		default:
+			byUID[uid].Doubt = "the server has no valid arrival date for the message, so its Date header or the current time is used"
+		}
+		return nil
+	}
+	return items, r.each(ctx, uids, f)
 }
 
-var systemFlags = map[string]store.Flags{`\seen`: store.FlagSeen, `\answered`: store.FlagAnswered, `\flagged`: store.FlagFlagged, `\deleted`: store.FlagDeleted, `\draft`: store.FlagDraft}
+var systemFlags = map[string]store.Flags{`\seen`: store.FlagSeen, `\answered`: store.FlagAnswered, `\flagged`: store.FlagFlagged,
+	`\deleted`: store.FlagDeleted, `\draft`: store.FlagDraft}
 
-// elsewhere knows the messages of all folders but a view of all.
-func (s *Source) elsewhere(ctx context.Context) (map[moving.Key]bool, error) {
-	out := map[moving.Key]bool{}
-	for _, name := range s.lists {
-		c := &session{cfg: s.cfg, folder: name}
-		uids, err := c.uids(ctx)
-		for page := range slices.Chunk(uids, moving.BatchItems) {
-			var list []*imapclient.FetchMessageBuffer
-			if list, err = c.page(ctx, page, true); err != nil {
-				break
-			}
-			for _, m := range list {
-				out[identity(m)] = true
-			}
-		}
-		c.close()
-		if err != nil {
-			return nil, fmt.Errorf("check %s for duplicates: %w", name, err)
+func describe(it *moving.Item, m imapclient.Message) {
+	it.Date, it.Size, it.Flags, it.Keywords = m.Date, m.Size, 0, nil
+	for _, name := range m.Flags {
+		lower := strings.ToLower(name)
+		flag, system := systemFlags[lower]
+		switch keyword, backslash := strings.CutPrefix(name, `\`); {
+		case system:
+			it.Flags |= flag
+		case lower == `\recent` || lower == `\unseen` || lower == `\*` || keyword == "":
+		case backslash: // a server's own flag, such as \Forwarded
+			it.Keywords = append(it.Keywords, "$"+keyword)
+		default:
+			it.Keywords = append(it.Keywords, name)
 		}
 	}
-	return out, nil
 }
 
-// identity is what a message has in each folder of such a server: its size, its date and its Message-ID.
-func identity(m *imapclient.FetchMessageBuffer) moving.Key {
-	var id []byte
-	for _, part := range m.BodySection {
-		id = part.Bytes
+func markUnreadable(ctx context.Context, r *reader, it *moving.Item, cause error) {
+	if classify(cause, r.name) == refused && r.deleted(ctx, it.At.(uint32)) {
+		it.Problem, it.Note = "the message was deleted on the server during the import", true
+		return
 	}
-	return moving.NewKey(m.RFC822Size, m.InternalDate.Unix(), strings.TrimSpace(string(id)))
+	it.Problem = "the server did not return the message"
+	if answer, ok := errors.AsType[*imapclient.Error](cause); !ok || answer.Status != "OK" {
+		it.Problem += ": " + cause.Error()
+	}
 }
 
-// tries is how often the same messages are asked for without getting any; the last ones ask for the first of them alone.
-const tries = 6
+// readable returns the UIDs of the items that have no problem.
+func readable(items []*moving.Item) (uids []uint32, byUID map[uint32]*moving.Item) {
+	byUID = map[uint32]*moving.Item{}
+	for _, it := range items {
+		if uid := it.At.(uint32); it.Problem == "" {
+			uids, byUID[uid] = append(uids, uid), it
+		}
+	}
+	return uids, byUID
+}
+
+// preview finds the problems that only Contents would find, because a dry run does not call it.
+func (s *Source) preview(ctx context.Context, at mailbox, r *reader, items []*moving.Item) error {
+	uids, byUID := readable(items)
+	if at.name == inboxName {
+		if err := s.loadUIDLs(ctx, r); err != nil {
+			return err
+		}
+	}
+	if !s.exchange {
+		return nil
+	}
+	return r.headers(ctx, uids, func(uid uint32, h mime.Header) {
+		if isStub(h) {
+			byUID[uid].Problem = stubProblem
+		}
+	})
+}
 
 // Contents implements moving.Source.
 func (s *Source) Contents(ctx context.Context, f moving.Folder, items []*moving.Item, take func(*moving.Item, io.Reader) error) error {
+	name := f.At.(mailbox).name
 	s.mu.Lock()
-	c := s.open[f.At.(mailbox).name]
+	r := s.readers[name]
 	s.mu.Unlock()
-	left := slices.Clone(items)
-	for failed := 0; len(left) > 0; {
-		ask := left
-		if failed >= tries/2 {
-			ask = left[:1]
+	if name == inboxName {
+		if err := s.loadUIDLs(ctx, r); err != nil {
+			return folderError(err)
 		}
-		got, err := c.fetch(ctx, ask, take)
-		if taken, ok := errors.AsType[takeError](err); ok {
-			return taken.error
-		}
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if len(got) > 0 {
-			left = slices.DeleteFunc(left, func(it *moving.Item) bool { return got[it] })
-			failed = 0
-			continue
-		}
-		var lasting permanent
-		if errors.As(err, &lasting) {
-			return err
-		}
-		if failed++; failed < tries {
-			continue
-		}
-		if errors.Is(err, errAway) {
-			return err // it is not about this message
-		}
-		left[0].Problem = "the server did not return the message"
-		if err != nil {
-			left[0].Problem += ": " + err.Error()
-		}
-		if err := take(left[0], nil); err != nil {
-			return err
-		}
-		left, failed = left[1:], 0
 	}
-	return nil
+	uids, byUID := readable(items)
+	return folderError(r.each(ctx, uids, fetch{
+		items: "BODY.PEEK[]",
+		take: func(m imapclient.Message) (bool, error) {
+			if m.Body == nil || m.Body.Size() == 0 {
+				return false, nil
+			}
+			it, header := byUID[m.UID], headerOf(m)
+			if isStub(header) {
+				it.Problem = stubProblem + stubDetails(m)
+				return true, take(it, nil)
+			}
+			if it.Date.IsZero() {
+				it.Date = sentDate(header)
+			}
+			if name == inboxName {
+				it.UIDL = s.pop3.match(m.UID, header)
+			}
+			return true, take(it, textfile.WireLines(m.Body))
+		},
+		fail: func(uid uint32, cause error) error {
+			markUnreadable(ctx, r, byUID[uid], cause)
+			return take(byUID[uid], nil)
+		},
+	}))
+}
+
+const maxHeaderBytes = 256 << 10
+
+// headerOf returns the header at the start of m.Body.
+func headerOf(m imapclient.Message) mime.Header {
+	header, _ := mime.ReadHeader(io.NewSectionReader(m.Body, 0, maxHeaderBytes)) // reading the body fails too
+	return header
+}
+
+func sentDate(h mime.Header) time.Time {
+	if date, err := mime.ParseDate(h.Get("Date")); err == nil {
+		return date
+	}
+	return time.Now()
+}
+
+// headers passes the headers of messages to take, and leaves out the unreadable ones.
+func (r *reader) headers(ctx context.Context, uids []uint32, take func(uint32, mime.Header)) error {
+	return r.each(ctx, uids, fetch{items: "BODY.PEEK[HEADER]", take: func(m imapclient.Message) (bool, error) {
+		if m.Body != nil {
+			take(m.UID, headerOf(m))
+		}
+		return m.Body != nil, nil
+	}})
 }
