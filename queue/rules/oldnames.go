@@ -55,7 +55,8 @@ func importedPaths(name string) []string {
 	separator, rest := cutInbox(name)
 	switch separator {
 	case ".":
-		return slices.Compact([]string{dotsToLevels(rest), rest, "INBOX/" + dotsToLevels(rest)})
+		// Without a namespace prefix, "INBOX.Sub" was a subfolder of INBOX, and "Sub" another folder.
+		return slices.Compact([]string{"INBOX/" + dotsToLevels(rest), dotsToLevels(rest), rest})
 	case "/":
 		return []string{name, rest}
 	}

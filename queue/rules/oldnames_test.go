@@ -13,7 +13,7 @@ func TestOldFolderPathsFindImportedFolders(t *testing.T) {
 		{"Sub", `fileinto "inbox/Sub";`, "Sub"},
 		{"Sub INBOX/Sub", `fileinto "INBOX/Sub";`, "INBOX/Sub"},
 		{"Sub INBOX.Sub", `fileinto :create "INBOX.Sub";`, "INBOX.Sub"},
-		{"INBOX/Sub", `fileinto "INBOX.Sub";`, "INBOX/Sub"},
+		{"Sub INBOX/Sub", `fileinto "INBOX.Sub";`, "INBOX/Sub"},
 		{"A/B/C", `fileinto "Inbox.A.B.C";`, "A/B/C"},
 		{"A/B", `fileinto "A.B";`, "A/B"},
 		{"A/B", `fileinto :create "A.B";`, "A/B"},
