@@ -95,6 +95,10 @@ type AppendMessage struct {
 
 	Binary bool // sent as literal8 (RFC 3516 §4.4): it may hold NUL, and line feeds that end no line
 
+	// Catenate says that the message is a list of parts (RFC 4469), which Reader.NextPart returns.
+	// Size is then 0, and reading Body fails.
+	Catenate bool
+
 	// Body streams the message; its first Read sends the continuation when the literal needs one. A body
 	// that is not read to its end is refused: what the client sends of it is drained by the next call of the Reader.
 	Body io.Reader
@@ -107,6 +111,9 @@ type SearchArgs struct {
 	Extended bool           // a RETURN clause was given, even an empty one
 	Partial  PartialRange   // of ReturnPartial
 	Charset  string         // upper case, "" when none was given
+
+	Update      bool        // the client wants to be told when the result changes (RFC 5267 §4.3)
+	UpdateFetch []FetchItem // to be sent for new messages that match (RFC 5465 §7)
 }
 
 // SearchReturn is a RETURN option of SEARCH.

@@ -44,6 +44,9 @@ var commands = map[string]func(*parser) any{
 	"GETQUOTA":     (*parser).quota,         // RFC 9208
 	"GETQUOTAROOT": (*parser).oneMailbox,    // RFC 9208
 	"SETQUOTA":     (*parser).setQuota,      // RFC 9208
+	"GENURLAUTH":   (*parser).genURLAuth,    // RFC 4467
+	"URLFETCH":     (*parser).urlFetch,      // RFC 4467, RFC 5524
+	"RESETKEY":     (*parser).resetKey,      // RFC 4467
 
 	// RFC 9051 §6.4: selected.
 	"CHECK":    noArgs, // RFC 3501 §6.4.1
@@ -58,6 +61,8 @@ var commands = map[string]func(*parser) any{
 	"SORT":     (*parser).sort,   // RFC 5256
 	"THREAD":   (*parser).thread, // RFC 5256
 	"REPLACE":  (*parser).replace,
+
+	"CANCELUPDATE": (*parser).cancelUpdate, // RFC 5267
 }
 
 // uidCommands are the commands that may follow UID (RFC 9051 §6.4.9).

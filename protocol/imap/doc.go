@@ -10,7 +10,9 @@
 // possible (a literal beyond all limits that the client sends without waiting) the Reader fails with
 // FatalError and stays failed.
 //
-// The messages of APPEND are not held in memory: Reader.NextAppend hands each out as an io.Reader.
+// The messages of APPEND are not held in memory: Reader.NextAppend hands each out as an io.Reader, and
+// Reader.NextPart does so for the parts of a catenated message (RFC 4469). ParseURL parses the IMAP
+// URLs that CATENATE and URLAUTH use.
 //
 // Goroutines: none. A Reader and a Writer may be used by two goroutines at the same time, each of them by one.
 package imap

@@ -40,6 +40,11 @@ func transcript(r io.Reader) string {
 					fmt.Fprintf(&out, "end %v\n", err)
 					break
 				}
+				if msg.Catenate {
+					parts, err := readParts(reader)
+					fmt.Fprintf(&out, "parts %q %v\n", parts, err)
+					continue
+				}
 				limit := int64(100)
 				if n%2 == 1 { // every second one is given up half-way
 					limit = msg.Size / 2
@@ -56,6 +61,7 @@ func transcript(r io.Reader) string {
 func FuzzStream(f *testing.F) {
 	for _, s := range []string{
 		"a LOGIN {3}\r\nabc {3+}\r\nd\r\n\r\nb NOOP\r\n", "a APPEND x {5}\r\nhello\r\nb NOOP\r\n", "a APPEND x {5+}\r\nhello {2+}\r\nab\r\nc NOOP\r\n",
+		"a APPEND x CATENATE (URL /a TEXT {2+}\r\nab URL {2}\r\n/b UTF8 (~{1+}\r\nc)) CATENATE (URL \"/c\") {1+}\r\nd\r\nb NOOP\r\n",
 		"a IDLE\r\nDONE\r\nb APPEND {1}\r\nx {4}\r\nabcd\r\nc APPEND x {4+}\r\nab\r\n\r\n", "a AUTHENTICATE PLAIN\r\nAGEAYg==\r\n", "a FROB {9+}\r\nb LOGOUT\r\n\r\n",
 		"a APPEND x {101+}\r\nb NOOP\r\n", "a X {60}\r\nb NOOP\r\n", "a LOGIN \"{3}\r\nb NOOP\r\n", "a NOOP\nb NOOP\n", "a LOGIN \"x\ny\"\r\n", "\r\n\r\n",
 		"a SEARCH TEXT ~{2}\r\nxx\r\n", "a APPEND x UTF8 (~{2+}\r\nxx)\r\nb NOOP\r\n",

@@ -19,6 +19,11 @@ var argued = []struct {
 	{"GETMETADATA", []string{`(MAXSIZE 1024 DEPTH infinity) INBOX (/shared/comment "/private/comment")`, `"" /shared/admin`, `INBOX (DEPTH 1) (/a)`}},
 	{"SETMETADATA", []string{`INBOX (/private/comment "x" /shared/comment NIL /shared/b ~{1+}` + "\r\n\x00)", `"" (/private/a {0+}` + "\r\n)"}},
 	{"LIST", []string{`(SUBSCRIBED RECURSIVEMATCH) "a" (% "*") RETURN (CHILDREN STATUS (MESSAGES))`}},
+	{"SEARCH", []string{`RETURN (CONTEXT COUNT UPDATE (UID BODY.PEEK[HEADER.FIELDS (To)])) ALL`}},
+	{"CANCELUPDATE", []string{`"a1" b`}},
+	{"GENURLAUTH", []string{`"imap://a@b/INBOX/;UID=1;URLAUTH=authuser" INTERNAL imap://a%40b@c/x INTERNAL`}},
+	{"URLFETCH", []string{`"imap://a" ("imap://b" BINARY BODYPARTSTRUCTURE) ({1+}` + "\r\nc BODY)"}},
+	{"RESETKEY", []string{`INBOX INTERNAL`, ``}},
 	{"SETACL", []string{`INBOX -anyone +lrs`}},
 }
 

@@ -10,10 +10,23 @@ import (
 func (p *parser) login() any {
 	args := &LoginArgs{}
 	p.sp()
-	args.Username = p.astring()
+	args.Username = p.userName()
 	p.sp()
 	args.Password = p.astring()
 	return args
+}
+
+// userName reads an astring whose unquoted form may contain a backslash: some clients send the
+// Windows form DOMAIN\name without quotes.
+func (p *parser) userName() string {
+	if c := p.peek(); c == '"' || c == '{' {
+		return p.str()
+	}
+	s := p.while(func(c byte) bool { return isAstringChar(c) || c == '\\' })
+	if s == "" {
+		p.fail("string expected")
+	}
+	return s
 }
 
 // authenticate: RFC 9051 §6.2.2, with an initial response.

@@ -22,8 +22,12 @@ type parser struct {
 	searched               int // keys of a search
 	maxKeys                int
 	err                    error
-	refusal                *RefusedError  // set with err when the command is right but cannot be done
-	message                *AppendMessage // the head of APPEND's first message
+	refusal                *RefusedError // set with err when the command is right but cannot be done
+
+	// Of a line of APPEND.
+	items     []appendItem
+	inList    bool // within a CATENATE list
+	atLiteral bool // the literal that ends the line was reached
 }
 
 func (p *parser) fail(text string) {
@@ -96,6 +100,17 @@ func (p *parser) list(item func()) {
 	}
 	p.close()
 }
+
+// oneOrMore reads 1*(SP item) up to the end of the command.
+func (p *parser) oneOrMore(item func()) {
+	for first := true; first || p.more(); first = false {
+		p.sp()
+		item()
+	}
+}
+
+// more reports whether anything but trailing blanks follows.
+func (p *parser) more() bool { return p.err == nil && len(bytes.TrimLeft(p.b[p.i:], " ")) > 0 }
 
 // while reads the longest run of bytes that satisfy ok.
 func (p *parser) while(ok func(byte) bool) string {

@@ -52,6 +52,9 @@ func (p *parser) searchReturn(args *SearchArgs) {
 				seen[opt] = true
 				args.Return = append(args.Return, opt)
 			}
+		case "CONTEXT": // RFC 5267 §4.2: a hint that servers may ignore
+		case "UPDATE":
+			p.searchUpdate(args)
 		default:
 			p.fail("unknown SEARCH return option")
 		}

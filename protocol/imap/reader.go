@@ -179,16 +179,17 @@ func (r *Reader) ReadCommand() (*Command, error) {
 	}
 	p := r.parser()
 	cmd := p.command()
-	if lit != nil {
-		r.append = &appendState{lit: *lit, first: p.message, name: cmd.Name}
-	}
 	if p.err != nil {
+		if lit != nil {
+			r.append = &appendState{lit: lit} // to be drained
+		}
 		return nil, p.commandError(cmd)
 	}
-	if lit != nil {
-		return cmd, r.checkAppendSize(cmd.Tag)
+	if lit == nil && len(p.items) == 0 {
+		return cmd, nil
 	}
-	return cmd, nil
+	r.append = &appendState{tag: cmd.Tag, name: cmd.Name, items: p.items, lit: lit, inList: p.inList}
+	return cmd, r.checkAppendSize()
 }
 
 // parser reads what is in r.buf.

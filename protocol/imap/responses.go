@@ -224,14 +224,7 @@ type ESearchResult struct {
 
 // ESearch writes an ESEARCH response to the command with the given tag (RFC 9051 §7.3.4).
 func (w *Writer) ESearch(tag string, uid bool, res ESearchResult) {
-	w.untagged("ESEARCH")
-	w.Open()
-	w.Atom("TAG")
-	w.String(tag)
-	w.Close()
-	if uid {
-		w.Atom("UID")
-	}
+	w.beginESearch(tag, uid)
 	if res.Min > 0 {
 		w.Atom("MIN")
 		w.Uint(uint64(res.Min))
@@ -264,6 +257,17 @@ func (w *Writer) ESearch(tag string, uid bool, res ESearchResult) {
 		w.Uint(res.ModSeq)
 	}
 	w.CRLF()
+}
+
+func (w *Writer) beginESearch(tag string, uid bool) {
+	w.untagged("ESEARCH")
+	w.Open()
+	w.Atom("TAG")
+	w.String(tag)
+	w.Close()
+	if uid {
+		w.Atom("UID")
+	}
 }
 
 // ThreadWriter writes a THREAD response (RFC 5256 §4): lists of numbers and, behind these, of lists. End must be called.

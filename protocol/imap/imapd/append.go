@@ -24,13 +24,13 @@ func (s *session) append(ctx context.Context, cmd *imap.Command) (answer, error)
 	}
 	var in arriving
 	defer in.abort()
-	if err := s.receiveAll(to, &in, s.cfg.Limits.AppendMessages); err != nil {
+	if err := s.receiveAll(ctx, to, &in, s.cfg.Limits.AppendMessages); err != nil {
 		return answer{}, err
 	}
 	if err := s.stillMay(ctx, to); err != nil {
 		return answer{}, err
 	}
-	res, err := s.handOver(ctx, &in, nil)
+	res, err := s.handOver(ctx, &in)
 	if err != nil {
 		return answer{}, s.unlessGone(args.Mailbox, to, err)
 	}
@@ -41,7 +41,9 @@ func (s *session) append(ctx context.Context, cmd *imap.Command) (answer, error)
 type arriving struct {
 	bodies   []Body
 	messages []*storepb.AddMessage
-	size     int64
+	size     int64             // received so far
+	parts    int               // of catenated messages
+	replaced *storepb.Replaced // by REPLACE; nil: none
 }
 
 // abort drops the bodies. It does nothing to those that were handed over.
@@ -52,7 +54,7 @@ func (in *arriving) abort() {
 }
 
 // receiveAll takes the messages of a command up to its end: it must be complete before anything is done.
-func (s *session) receiveAll(to *place, in *arriving, most int) error {
+func (s *session) receiveAll(ctx context.Context, to *place, in *arriving, most int) error {
 	for {
 		msg, err := s.r.NextAppend()
 		switch {
@@ -63,25 +65,25 @@ func (s *session) receiveAll(to *place, in *arriving, most int) error {
 		case len(in.messages) == most:
 			return no(imap.CodeLimit, fmt.Sprintf("At most %d messages can be appended at once, nothing was done", most))
 		}
-		body, add, err := s.receive(to, msg)
+		body, add, err := s.receive(ctx, to, in, msg)
 		if err != nil {
 			return err
 		}
-		in.bodies, in.messages, in.size = append(in.bodies, body), append(in.messages, add), in.size+msg.Size
+		in.bodies, in.messages = append(in.bodies, body), append(in.messages, add)
 	}
 }
 
 // acceptPace is what the line to another node must carry, in bytes per second: that has to store the messages, too.
 const acceptPace = 100_000
 
-// handOver puts the messages into their mailbox, all or none, and takes out the one that they replace; nil: none.
-func (s *session) handOver(ctx context.Context, in *arriving, replaced *storepb.Replaced) (res *storepb.Result, err error) {
+// handOver puts the messages into their mailbox, all or none, and takes out the one that they replace.
+func (s *session) handOver(ctx context.Context, in *arriving) (res *storepb.Result, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.Limits.Accept+time.Duration(in.size/acceptPace)*time.Second)
 	defer cancel()
-	if len(in.messages) == 1 && replaced == nil {
+	if len(in.messages) == 1 && in.replaced == nil {
 		res, err = s.cfg.Store.AddMessage(ctx, in.bodies[0], in.messages[0])
 	} else {
-		res, err = s.cfg.Store.AppendMessages(ctx, in.bodies, &storepb.AppendMessages{Messages: in.messages, Replaced: replaced})
+		res, err = s.cfg.Store.AppendMessages(ctx, in.bodies, &storepb.AppendMessages{Messages: in.messages, Replaced: in.replaced})
 	}
 	if err != nil {
 		return nil, unknown("append", err)
@@ -110,16 +112,19 @@ func appendFailed(err error) error {
 }
 
 // receive streams a message into a new body and makes the command's message of it.
-func (s *session) receive(to *place, msg *imap.AppendMessage) (Body, *storepb.AddMessage, error) {
+func (s *session) receive(ctx context.Context, to *place, in *arriving, msg *imap.AppendMessage) (Body, *storepb.AddMessage, error) {
 	flags, keywords, err := s.parseFlags(msg.Flags)
 	if err != nil {
 		return nil, nil, err
 	}
 	flags, keywords = allowed(to.rights, flags, keywords)
-	if msg.Size == 0 {
-		return nil, nil, no(imap.CodeCannot, "Message is empty")
+	expectedBytes := msg.Size
+	if msg.Catenate {
+		expectedBytes = s.counts.MessageBytes
+	} else if msg.Size == 0 {
+		return nil, nil, errEmptyMessage
 	}
-	if err := s.lease.Load().Grow(appendBytes(msg.Size)); err != nil {
+	if err := s.lease.Load().Grow(appendBytes(expectedBytes)); err != nil {
 		return nil, nil, err
 	}
 	body, err := s.cfg.Store.NewBody()
@@ -127,16 +132,14 @@ func (s *session) receive(to *place, msg *imap.AppendMessage) (Body, *storepb.Ad
 		return nil, nil, err
 	}
 	summarizer := mime.NewSummarizer()
-	in := &source{r: msg.Body}
-	out := io.MultiWriter(body, summarizer)
-	if !msg.Binary {
-		out = mime.WithCRLF(out)
+	if out := io.MultiWriter(body, summarizer); msg.Catenate {
+		err = s.catenate(ctx, to, in, out)
+	} else {
+		in.size += msg.Size
+		err = copyLiteral(out, msg.Body, msg.Binary)
 	}
-	if _, err := io.Copy(out, in); err != nil {
+	if err != nil {
 		body.Abort()
-		if in.err != nil {
-			return nil, nil, readFailed(in.err)
-		}
 		return nil, nil, err
 	}
 	date := msg.Date
@@ -151,6 +154,21 @@ func (s *session) receive(to *place, msg *imap.AppendMessage) (Body, *storepb.Ad
 			InternalDateUnix: date.Unix(), InternalDateZone: int32(offset / 60), EnforceQuota: true, Reader: s.readerOf(to.owner),
 		}},
 	}, nil
+}
+
+var errEmptyMessage = no(imap.CodeCannot, "Message is empty")
+
+// copyLiteral copies a literal from the client. Bare line feeds become CRLF unless it is binary.
+func copyLiteral(out io.Writer, literal io.Reader, binary bool) error {
+	if !binary {
+		out = mime.WithCRLF(out)
+	}
+	in := &source{r: literal}
+	_, err := io.Copy(out, in)
+	if in.err != nil {
+		return readFailed(in.err)
+	}
+	return err
 }
 
 // source keeps errors of the connection apart from those of the body.

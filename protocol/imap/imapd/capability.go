@@ -17,6 +17,7 @@ var (
 		"ACL", "RIGHTS=kxte", "METADATA",
 		"OBJECTID", "PREVIEW", "SAVEDATE",
 		"QUOTA", "QUOTA=RES-STORAGE", "QUOTA=RES-MESSAGE", "NOTIFY",
+		"CATENATE", "CONTEXT=SEARCH", "CONTEXT=SORT",
 	}
 )
 
@@ -27,7 +28,11 @@ func (s *session) capabilities() []string {
 		if !s.compressed && s.conn.Carried() == nil {
 			caps = append(caps, "COMPRESS=DEFLATE") // RFC 4978 §3
 		}
-		return append(append(caps, capabilitiesAfter...), "APPENDLIMIT="+strconv.FormatInt(s.counts.MessageBytes, 10)) // RFC 7889 §3
+		caps = append(caps, capabilitiesAfter...)
+		if s.urls().Available() {
+			caps = append(caps, "URLAUTH", "URLAUTH=BINARY")
+		}
+		return append(caps, "APPENDLIMIT="+strconv.FormatInt(s.counts.MessageBytes, 10)) // RFC 7889 §3
 	}
 	if s.cfg.TLS != nil && !s.conn.Encrypted() {
 		caps = append(caps, "STARTTLS")

@@ -80,6 +80,12 @@ var commands = map[string]command{
 	"GETMETADATA": {in: afterLogin, run: (*session).getMetadata},
 	"SETMETADATA": {in: afterLogin, run: (*session).setMetadata},
 
+	"GENURLAUTH": {in: afterLogin, run: (*session).genURLAuth},
+	"URLFETCH":   {in: afterLogin, run: (*session).urlFetch},
+	"RESETKEY":   {in: afterLogin, run: (*session).resetKey},
+
+	"CANCELUPDATE": {in: isSelected, run: (*session).cancelUpdate, free: true},
+
 	"CHECK":    {in: isSelected, run: (*session).noop},
 	"CLOSE":    {in: isSelected, run: (*session).close, updates: updatesNone, free: true},
 	"UNSELECT": {in: isSelected, run: (*session).unselect, updates: updatesNone, free: true},
@@ -139,6 +145,7 @@ func (s *session) execute(ctx context.Context, cmd *imap.Command) {
 		} else if errors.As(err, new(*replica.PartialError)) && s.sel != nil {
 			err = errors.Join(err, s.update(min(row.updates, updatesNoExpunge), mayExpunge(cmd))) // what was done
 		}
+		s.updateContexts(ctx)
 	}
 	s.conclude(cmd, known, ans, err)
 }

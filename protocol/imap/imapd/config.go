@@ -188,7 +188,8 @@ type Limits struct {
 	SearchNews         time.Duration // between signs of life while a SEARCH, SORT or THREAD takes long; 10 s
 	Literal            time.Duration // between bytes of a command or message that the client has begun; 3 min. Over it the connection is closed.
 	Handshake          time.Duration // for TLS; 30 s. Over it the connection is closed.
-	Barrier            time.Duration // for ReadBarrier and Auth; 4 s. Over it: NO [UNAVAILABLE].
+	Barrier            time.Duration // for ReadBarrier; 4 s. Over it: NO [UNAVAILABLE].
+	Login              time.Duration // for Auth to check a password; Barrier if that is set, else sasl.LoginTimeout. Over it the same.
 	Propose            time.Duration // for a change; 4 s. Over it: NO [UNAVAILABLE], and it may have happened.
 	Accept             time.Duration // for the end of an APPEND, and a second more for each 100,000 bytes; 30 s. Over it the same.
 	Drain              time.Duration // for commands in progress once Serve is cancelled; 10 s. Over it: BYE, and over it once more the connection is closed.
@@ -220,6 +221,7 @@ func (l *Limits) fill() {
 	l.SearchNews = cmp.Or(l.SearchNews, 10*time.Second)
 	l.Literal = cmp.Or(l.Literal, 3*time.Minute)
 	l.Handshake = cmp.Or(l.Handshake, 30*time.Second)
+	l.Login = cmp.Or(l.Login, l.Barrier, sasl.LoginTimeout)
 	l.Barrier = cmp.Or(l.Barrier, 4*time.Second)
 	l.Propose = cmp.Or(l.Propose, 4*time.Second)
 	l.Accept = cmp.Or(l.Accept, 30*time.Second)
@@ -250,6 +252,8 @@ type Config struct {
 	// AnnounceShare is called before a user changes an ACL, to notify the mailbox's owner. If it fails,
 	// the ACL stays as it is. Nil: nobody is notified.
 	AnnounceShare func(ctx context.Context, actor store.AccountID, op *storepb.SetRights) error
+	// URLKeys keeps the keys of URLAUTH (RFC 4467). Nil: URLAUTH is not offered.
+	URLKeys URLKeys
 	// Memory is the budget that commands draw on; nil: no bound.
 	Memory *membudget.Budget
 	// Texts spares searches the reading of messages; nil: all are read.

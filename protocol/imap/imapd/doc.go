@@ -26,6 +26,12 @@
 // it is told. Changes are found by comparing the mailboxes with how they were told last: hearing.go, annotations.go. Another goroutine reads the next command
 // meanwhile. What a client may see of others' mailboxes is looked at each time: news end with the right to them.
 //
+// A SEARCH or SORT with RETURN (UPDATE) leaves a context in the selected mailbox (RFC 5267). After the client was told of new or changed
+// messages, only those are tested again: context.go, contextupdate.go.
+//
+// CATENATE, URLFETCH and the submission server's BURL read messages by IMAP URL. All three go through URLResolver, which reads this node's
+// state behind a read barrier with the rights of the URL's issuer, and never opens a connection: url.go, urltoken.go.
+//
 // Each command of a client that has logged in has a lease on the node's memory budget: memory.go.
 //
 // Goroutines: one for each connection, started and waited for by Serve; IDLE adds one that waits for the client's line, which ends with

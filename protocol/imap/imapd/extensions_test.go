@@ -203,7 +203,7 @@ func TestCapabilitiesAreCommands(t *testing.T) {
 	ts := startServer(t, nil)
 	c := ts.login()
 	line := c.ok("a CAPABILITY")[0]
-	for _, no := range []string{"QUOTASET", "CONTEXT", "CATENATE", "LITERAL-", "STARTTLS", "AUTH=", "LOGINDISABLED"} {
+	for _, no := range []string{"QUOTASET", "URLAUTH", "LITERAL-", "STARTTLS", "AUTH=", "LOGINDISABLED"} {
 		if strings.Contains(line, no) {
 			t.Errorf("%s offers %s", line, no)
 		}

@@ -167,28 +167,7 @@ func sectionBytes(sec *imap.Section, raw []byte) writeItem {
 // it is sent, so it is decoded twice.
 func (m *message) binary(ctx context.Context, it *imap.FetchItem) (writeItem, error) {
 	sec := it.Section
-	span, ok, err := m.span(ctx, sec)
-	if err != nil {
-		return nil, err
-	}
-	encoding := ""
-	if len(sec.Path) > 0 {
-		st, err := m.structure(ctx)
-		if err != nil {
-			return nil, err
-		}
-		if p := st.Find(sec.Path); p != nil {
-			encoding = p.Encoding
-			ok = ok && !p.IsMultipart()
-		}
-	}
-	if !ok {
-		return nil, no(imap.CodeUnknownCTE, "No such part, or the part is a multipart")
-	}
-	if !knownEncodings[encoding] {
-		return nil, no(imap.CodeUnknownCTE, "Unknown transfer encoding")
-	}
-	r, err := m.open(ctx, span.Start, span.End)
+	r, encoding, err := m.encodedPart(ctx, sec)
 	if err != nil {
 		return nil, err
 	}
@@ -210,6 +189,32 @@ func (m *message) binary(ctx context.Context, it *imap.FetchItem) (writeItem, er
 		}
 		return f.Binary(sec, cut.Len(), decoded)
 	}, nil
+}
+
+// encodedPart opens a section that can be decoded, and returns its transfer encoding.
+func (m *message) encodedPart(ctx context.Context, sec *imap.Section) (r *io.SectionReader, encoding string, err error) {
+	span, ok, err := m.span(ctx, sec)
+	if err != nil {
+		return nil, "", err
+	}
+	if len(sec.Path) > 0 {
+		st, err := m.structure(ctx)
+		if err != nil {
+			return nil, "", err
+		}
+		if p := st.Find(sec.Path); p != nil {
+			encoding = p.Encoding
+			ok = ok && !p.IsMultipart()
+		}
+	}
+	if !ok {
+		return nil, "", no(imap.CodeUnknownCTE, "No such part, or the part is a multipart")
+	}
+	if !knownEncodings[encoding] {
+		return nil, "", no(imap.CodeUnknownCTE, "Unknown transfer encoding")
+	}
+	r, err = m.open(ctx, span.Start, span.End)
+	return r, encoding, err
 }
 
 // knownEncodings are those of RFC 2045 §6.1; "" is the message as a whole.

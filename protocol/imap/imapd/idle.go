@@ -72,7 +72,7 @@ func (s *session) idleUntil(ctx context.Context, w *newsWatch, line <-chan idleL
 		case <-w.pause:
 			w.pause, w.last = nil, time.Now()
 		case <-tick.C:
-			if err := s.stillHere(); err != nil {
+			if err := s.stillHere(ctx); err != nil {
 				return idleLine{}, err
 			}
 			continue
@@ -100,6 +100,7 @@ func (s *session) tellNow(ctx context.Context) error {
 		if err := s.tell(true, nil); err != nil {
 			return s.newsFailed(err)
 		}
+		s.updateContexts(ctx)
 	}
 	return readFailed(s.rest())
 }

@@ -120,6 +120,7 @@ func (s *session) scram(ctx context.Context, auth SCRAMAuth, x *sasl.SCRAMExchan
 	x.Finish = func(user string, proves func(sasl.SCRAM) bool) (err error) {
 		ctx, cancel := context.WithTimeout(ctx, s.cfg.Limits.Barrier)
 		defer cancel()
+		s.loginName = user
 		who, err = s.verify(func() (Identity, error) { return auth.FinishSCRAM(ctx, s.remote, user, proves) })
 		return err
 	}
@@ -174,11 +175,11 @@ func (s *session) verify(f func() (Identity, error)) (id Identity, err error) {
 // check is a login with a password.
 func (s *session) check(ctx context.Context, user, password string) (answer, error) {
 	if err := s.ready(); err != nil { // spares the client the wait for a barrier that cannot come
-		s.cfg.Metrics.Logins.WithLabelValues("unavailable").Inc()
-		return answer{}, err
+		return s.conclusion(Identity{}, err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.Limits.Barrier)
+	ctx, cancel := context.WithTimeout(ctx, s.cfg.Limits.Login) // the directory bounds the read barrier itself
 	defer cancel()
+	s.loginName = user
 	return s.conclusion(s.verify(func() (Identity, error) { return s.cfg.Auth.Authenticate(ctx, s.remote, user, password) }))
 }
 
@@ -208,6 +209,7 @@ func (s *session) conclusion(id Identity, err error) (answer, error) {
 		return answer{}, no(imap.CodeUnavailable, "Too many failed logins from your IP address, try again in a few minutes") // RFC 5530 §3: clients keep the password
 	}
 	s.cfg.Metrics.Logins.WithLabelValues("unavailable").Inc()
+	s.log.Warn("login temporarily unavailable", "err", err)
 	return answer{}, unavailable("log in", err)
 }
 

@@ -57,7 +57,7 @@ func (s *session) stateBytes(known *hearing) int64 {
 	const freeBytes, keywordBytes, mailboxBytes = 512 << 10, 150, 400
 	n := 0
 	if sel := s.sel; sel != nil {
-		n += 4*cap(sel.saved) + keywordBytes*len(sel.spelled)
+		n += 4*cap(sel.saved) + keywordBytes*len(sel.spelled) + sel.contextBytes()
 		if cap(sel.uids) > len(sel.uids) { // a shared list has no room
 			n += 4 * cap(sel.uids)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/quorumail/quorumail/protocol/imap"
@@ -45,20 +46,61 @@ func (s *session) getMetadata(ctx context.Context, cmd *imap.Command) (answer, e
 	args := cmd.Args.(*imap.GetMetadataArgs)
 	for i, name := range args.Entries {
 		var err error
-		if args.Entries[i], err = entryName(name); err != nil {
+		if args.Entries[i], err = queriedEntryName(name); err != nil {
 			return answer{}, err
 		}
 	}
-	p, err := s.annotated(ctx, args.Mailbox, store.RightLookup|store.RightRead)
+	boxes, err := s.queriedMailboxes(ctx, args.Mailbox)
 	if err != nil {
 		return answer{}, err
 	}
-	list, err := s.annotations(p)
-	if err != nil {
-		return answer{}, err
-	}
-	var found [][2]string
 	longest := 0
+	for _, n := range boxes {
+		list, err := s.annotations(s.placeIn(n))
+		if err != nil {
+			return answer{}, err
+		}
+		longest = max(longest, s.writeAnnotations(n.name, list, args))
+	}
+	if longest > 0 { // RFC 5464 §4.2.1
+		return answer{code: imap.Code(fmt.Sprintf("METADATA LONGENTRIES %d", longest))}, nil
+	}
+	return answer{}, nil
+}
+
+// queriedEntryName is entryName for GETMETADATA, which may also name the two roots of the hierarchy.
+func queriedEntryName(name string) (string, error) {
+	if root := strings.ToLower(name); root+"/" == privateEntries || root+"/" == sharedEntries {
+		return root, nil
+	}
+	return entryName(name)
+}
+
+// queriedMailboxes returns the mailbox that GETMETADATA names. If there is none, a name with
+// wildcards is a LIST pattern. RFC 5464 has no patterns, but Dovecot accepts them, and
+// SnappyMail asks for "*".
+func (s *session) queriedMailboxes(ctx context.Context, name string) (boxes []*node, err error) {
+	const need = store.RightLookup | store.RightRead
+	p, err := s.annotated(ctx, name, need)
+	if !errors.Is(err, store.ErrNotFound) || !strings.ContainsAny(name, "*%") {
+		return []*node{{name: name, place: p}}, err
+	}
+	err = s.view(func(v View) error {
+		t, err := s.tree(v)
+		if err == nil {
+			boxes = slices.DeleteFunc(t.nodes, func(n *node) bool {
+				return n.mailbox == nil || !s.placeIn(n).rights.Has(need) || !matchesOne(name, n.name)
+			})
+		}
+		return err
+	})
+	return boxes, err
+}
+
+// writeAnnotations writes the annotations that were asked for, and returns the length of the longest
+// value that MAXSIZE left out.
+func (s *session) writeAnnotations(mailbox string, list []store.Annotation, args *imap.GetMetadataArgs) (longest int) {
+	var found [][2]string
 	for _, a := range list {
 		switch {
 		case !asksEntry(args, a.Name):
@@ -69,12 +111,9 @@ func (s *session) getMetadata(ctx context.Context, cmd *imap.Command) (answer, e
 		}
 	}
 	if len(found) > 0 {
-		s.w.Metadata(args.Mailbox, found)
+		s.w.Metadata(mailbox, found)
 	}
-	if longest > 0 { // RFC 5464 §4.2.1
-		return answer{code: imap.Code(fmt.Sprintf("METADATA LONGENTRIES %d", longest))}, nil
-	}
-	return answer{}, nil
+	return longest
 }
 
 // annotations are those that the client may see.

@@ -70,16 +70,17 @@ func (s *session) tellMeanwhile(ctx context.Context, alive bool) error {
 	s.writing.Lock()
 	defer s.writing.Unlock()
 	if alive {
-		return s.stillHere()
+		return s.stillHere(ctx)
 	}
 	return s.tellNews(ctx, false)
 }
 
 // stillHere is a sign of life. Cut off from the others this node learns of nothing, and the client would wait for news in vain: it turns to another node.
-func (s *session) stillHere() error {
+func (s *session) stillHere(ctx context.Context) error {
 	if s.ready() != nil {
 		return &byeError{imap.CodeUnavailable, "Service temporarily unavailable"}
 	}
+	s.updateContexts(ctx) // some depend on the time
 	s.w.Status("", imap.StatusOK, "", "Still here")
 	return readFailed(s.rest())
 }
@@ -125,6 +126,7 @@ func (s *session) watchNews() *newsWatch {
 func (s *session) tellNews(ctx context.Context, expunge bool) error {
 	err := s.tellSelected(ctx, expunge)
 	if err == nil {
+		s.updateContexts(ctx)
 		err = s.tellOthers()
 	}
 	if err != nil {

@@ -35,6 +35,12 @@ type officeStore struct {
 
 func startOffice(t *testing.T, accounts ...string) *office {
 	t.Helper()
+	return startOfficeWith(t, func(*Config) {}, accounts...)
+}
+
+// startOfficeWith is startOffice with a changed configuration.
+func startOfficeWith(t *testing.T, change func(*Config), accounts ...string) *office {
+	t.Helper()
 	o := &office{state: &officeStore{Alone: statetest.New(t), dir: t.TempDir(), bodies: map[store.BodyID][]byte{}, watches: map[*officeWatch]bool{}}}
 	o.state.OnApplied(o.state.wake)
 	ids := map[string]uint64{}
@@ -49,6 +55,7 @@ func startOffice(t *testing.T, accounts ...string) *office {
 			}
 			return Identity{Account: store.AccountID(ids[user]), Address: user}, nil
 		})
+		change(c)
 	})
 	return o
 }

@@ -47,8 +47,8 @@ func isShared(name string) bool {
 }
 
 // placeOf finds out where a client's name belongs, whether or not there is such a mailbox.
-func (s *session) placeOf(v View, name string) (*place, error) {
-	p := &place{owner: s.account(), name: mailboxName(name), rights: store.AllRights}
+func placeOf(v View, reader store.AccountID, name string) (*place, error) {
+	p := &place{owner: reader, name: mailboxName(name), rights: store.AllRights}
 	mb, err := v.MailboxByName(p.owner, p.name)
 	if err == nil {
 		p.mailbox = mb
@@ -58,15 +58,15 @@ func (s *session) placeOf(v View, name string) (*place, error) {
 		if !isShared(p.name) {
 			return p, nil
 		}
-		return s.placeOfOther(v, p.name)
+		return placeOfOther(v, reader, p.name)
 	}
 	return nil, err
 }
 
 // placeOfOther is placeOf for a name of another account's mailbox. Where there is no such account, nobody may do anything.
-func (s *session) placeOfOther(v View, name string) (*place, error) {
+func placeOfOther(v View, reader store.AccountID, name string) (*place, error) {
 	owner, rest, err := ownerOf(v, name)
-	if errors.Is(err, store.ErrNotFound) || err == nil && store.AccountID(owner.Id) == s.account() {
+	if errors.Is(err, store.ErrNotFound) || err == nil && store.AccountID(owner.Id) == reader {
 		return &place{name: name}, nil
 	}
 	if err != nil {
@@ -81,14 +81,14 @@ func (s *session) placeOfOther(v View, name string) (*place, error) {
 	}
 	mb, err := v.MailboxByName(p.owner, p.name)
 	if errors.Is(err, store.ErrNotFound) {
-		p.rights, err = s.rightsAbove(v, owner, p.name)
+		p.rights, err = rightsAbove(v, reader, owner, p.name)
 		return p, err
 	}
 	if err != nil {
 		return nil, err
 	}
 	p.mailbox = mb
-	p.rights, err = v.Rights(s.account(), p.owner, p.id())
+	p.rights, err = v.Rights(reader, p.owner, p.id())
 	return p, err
 }
 
@@ -125,7 +125,7 @@ func sharedName(owner *storepb.Account, name string) string {
 }
 
 // rightsAbove are the rights with the nearest mailbox above a name: who may create below it is said there (RFC 4314 §4, CREATE).
-func (s *session) rightsAbove(v View, owner *storepb.Account, name string) (store.Rights, error) {
+func rightsAbove(v View, reader store.AccountID, owner *storepb.Account, name string) (store.Rights, error) {
 	for {
 		i := strings.LastIndexByte(name, delimiter)
 		switch {
@@ -143,13 +143,18 @@ func (s *session) rightsAbove(v View, owner *storepb.Account, name string) (stor
 		if err != nil {
 			return 0, err
 		}
-		return v.Rights(s.account(), store.AccountID(owner.Id), store.MailboxID(mb.GetId()))
+		return v.Rights(reader, store.AccountID(owner.Id), store.MailboxID(mb.GetId()))
 	}
 }
 
 // find finds the mailbox of a client's name as far as a view knows it, with which the client must be allowed to do what need says.
 func (s *session) find(v View, name string, need store.Rights) (*place, error) {
-	p, err := s.placeOf(v, name)
+	return findFor(v, s.account(), name, need)
+}
+
+// findFor is find with the names and rights of any account.
+func findFor(v View, reader store.AccountID, name string, need store.Rights) (*place, error) {
+	p, err := placeOf(v, reader, name)
 	if err == nil && p.mailbox == nil {
 		err = store.ErrNotFound
 	}
@@ -202,7 +207,7 @@ func (s *session) newPlace(ctx context.Context, name string) (p *place, err erro
 		return nil, err
 	}
 	err = s.view(func(v View) error {
-		p, err = s.placeOf(v, name)
+		p, err = placeOf(v, s.account(), name)
 		return err
 	})
 	if err != nil || p.rights.Has(store.RightCreate) && p.owner != 0 {

@@ -28,7 +28,7 @@ func (s *session) getQuotaRoot(ctx context.Context, cmd *imap.Command) (answer, 
 		return answer{}, err
 	}
 	return answer{}, s.tellView(func(v View) error {
-		p, err := s.placeOf(v, name)
+		p, err := placeOf(v, s.account(), name)
 		if err != nil {
 			return err
 		}

@@ -26,9 +26,9 @@ func (s *session) replace(ctx context.Context, cmd *imap.Command) (answer, error
 	if err != nil {
 		return answer{}, err
 	}
-	var in arriving
+	in := arriving{replaced: old}
 	defer in.abort()
-	if err := s.receiveAll(to, &in, 1); err != nil {
+	if err := s.receiveAll(ctx, to, &in, 1); err != nil {
 		return answer{}, err
 	}
 	if err := s.stillMay(ctx, to); err != nil {
@@ -40,7 +40,7 @@ func (s *session) replace(ctx context.Context, cmd *imap.Command) (answer, error
 	if err := s.sel.may(store.RightDeleteMessages | store.RightExpunge); err != nil {
 		return answer{}, err
 	}
-	res, err := s.handOver(ctx, &in, old)
+	res, err := s.handOver(ctx, &in)
 	if err != nil {
 		return answer{}, s.unlessGone(args.Mailbox, to, err)
 	}

@@ -17,6 +17,7 @@ type bookmark struct {
 	Format                         int
 	User                           *Identity `json:",omitempty"`
 	Credentials                    string    `json:",omitempty"` // see Config.Credentials
+	LoginName                      string    `json:",omitempty"`
 	UTF8, CondStore, QResync, Rev2 bool      `json:",omitempty"`
 	Plus                           bool      `json:",omitempty"`
 	Commands, Failed               int       `json:",omitempty"` // before the login
@@ -65,8 +66,9 @@ func (s *session) rest() error {
 }
 
 // bookmark is nil for a session that cannot go on elsewhere: what NOTIFY has told of other mailboxes is too much to keep.
+// So are the results of search contexts.
 func (s *session) bookmark() []byte {
-	if s.notify != nil || s.ahead || s.user != nil && s.credentials == "" {
+	if s.notify != nil || s.sel != nil && len(s.sel.contexts) > 0 || s.ahead || s.user != nil && s.credentials == "" {
 		return nil
 	}
 	e := s.enabled
@@ -74,6 +76,8 @@ func (s *session) bookmark() []byte {
 	b.IssuedUnix = s.cfg.Now().Unix()
 	if s.user == nil {
 		b.Plus, b.Commands, b.Failed = s.plus, s.strange, s.failed
+	} else if s.loginName != s.user.Address {
+		b.LoginName = s.loginName
 	}
 	if sel := s.sel; sel != nil {
 		b.Mailbox = &mailboxBookmark{Owner: sel.owner, ID: sel.id, ReadOnly: sel.readOnly, Messages: uint32(len(sel.uids)), Largest: sel.largest(),
@@ -148,7 +152,7 @@ func (s *session) restore(ctx context.Context, b *bookmark) error {
 	if s.credentials != b.Credentials || !s.conn.LogIn(b.User.Account, s.counts.SessionsPerUser) {
 		return errCannotResume
 	}
-	s.user = b.User
+	s.user, s.loginName = b.User, b.LoginName
 	s.conn.MustLogIn(time.Time{})
 	s.attach()
 	if b.Mailbox == nil {

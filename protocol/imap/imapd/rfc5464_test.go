@@ -55,3 +55,27 @@ func TestMetadata(t *testing.T) {
 	b.lacks(`GETMETADATA "" /private/vendor/x`, "* METADATA ...")
 	b.asks("GETMETADATA "+`"Other Users/an@example.test/Sent" /shared/comment`, "NO [NONEXISTENT]")
 }
+
+func TestGetMetadataOfRootsAndPatterns(t *testing.T) {
+	o := startOffice(t, an, binh)
+	a, b := o.as(an), o.as(binh)
+	a.ok("a CREATE Work/Old")
+	a.ok(`a SETMETADATA INBOX (/private/comment "mine" /shared/vendor/x/colour "red")`)
+	a.ok(`a SETMETADATA Work/Old (/shared/comment "old")`)
+	a.ok(`a SETMETADATA Drafts (/shared/comment "hidden")`)
+	both := `* METADATA INBOX (/private/comment "mine" /shared/vendor/x/colour "red")`
+	a.asks(`GETMETADATA (DEPTH infinity) INBOX ("/shared" "/PRIVATE")`, "OK", both)
+	a.asks(`GETMETADATA INBOX (DEPTH 1) (/shared /private)`, "OK", `* METADATA INBOX (/private/comment "mine")`)
+	a.asks(`GETMETADATA (DEPTH 1) "" /shared`, "OK", `* METADATA "" (/shared/admin ...`)
+	a.lacks(`GETMETADATA INBOX /private`, "* METADATA ...")
+	a.asks(`GETMETADATA INBOX /privateer`, "BAD")
+	a.asks(`SETMETADATA INBOX (/private "x")`, "BAD")
+
+	const everything = `GETMETADATA (DEPTH infinity) "*" ("/shared" "/private")` // as SnappyMail sends it
+	a.asks(everything, "OK", both, `* METADATA Work/Old (/shared/comment "old")`)
+	a.lacks(`GETMETADATA "%" /shared/comment`, "* METADATA Work/Old ...")
+	a.ok("a SETACL INBOX binh lr")
+	a.ok("a SETACL Drafts binh l")
+	b.asks(everything, "OK", "* METADATA "+inboxOfAn+` (/shared/vendor/x/colour "red")`)
+	b.lacks(everything, "...hidden...")
+}

@@ -12,9 +12,14 @@ import (
 func (s *session) search(ctx context.Context, cmd *imap.Command) (answer, error) {
 	args := cmd.Args.(*imap.SearchArgs)
 	save := slices.Contains(args.Return, imap.ReturnSave)
+	updates, err := s.newContext(cmd, args, nil)
+	if err != nil {
+		return answer{}, err
+	}
 	var res searchResult
 	missing, err := s.eachMatch(ctx, &args.Key, func(it *item) error {
 		res.add(it)
+		updates.collect(it.uid, nil)
 		return nil
 	})
 	if err != nil {
@@ -27,6 +32,7 @@ func (s *session) search(ctx context.Context, cmd *imap.Command) (answer, error)
 		s.sel.saved = saveable(args, res.uids)
 	}
 	s.found(cmd, args, &res)
+	s.keepContext(updates)
 	return searchAnswer(cmd, missing), nil
 }
 
@@ -141,6 +147,9 @@ func (s *session) found(cmd *imap.Command, args *imap.SearchArgs, found *searchR
 		case opt == imap.ReturnPartial:
 			first, last := args.Partial.Cut(len(nums))
 			res.Partial, res.PartialSet = args.Partial, imap.SetOf(nums[first:last]...)
+			if p := &res.Partial; !p.FromEnd && p.First > p.Last { // as Dovecot echoes it
+				p.First, p.Last = p.Last, p.First
+			}
 		case len(nums) == 0:
 		case opt == imap.ReturnMin:
 			res.Min = nums[0]

@@ -114,6 +114,9 @@ func (s *session) describe(mb *storepb.Mailbox, unseen uint32) {
 	s.w.Status("", imap.StatusOK, imap.CodeUIDNext(mb.GetUidNext()), "Next UID")
 	s.tellHighest(store.ModSeq(mb.GetHighestModseq()))                                 // RFC 7162 §3.1.2.1 wants it once the client has asked; others pass over it
 	s.w.Status("", imap.StatusOK, imap.CodeMailboxID(s.sel.id.String()), "Mailbox id") // RFC 8474 §4.2
+	if s.urls().Available() {
+		s.w.Status("", imap.StatusOK, imap.CodeURLMech, "URL authorization mechanisms") // RFC 4467 §8
+	}
 }
 
 // close: RFC 9051 §6.4.1: expunges without telling, and ends the selection.

@@ -31,6 +31,9 @@ type selected struct {
 	keywords []string        // that FLAGS has listed
 	spelled  map[string]bool // how these are written, in lower case, too
 	saved    []uint32        // UIDs that SEARCH with RETURN (SAVE) found (RFC 9051 §6.4.4.1), ascending; "$"
+
+	contexts []*searchContext // searches whose results the client wants updates of
+	recheck  []uint32         // UIDs that were announced as new or changed since the contexts were updated
 }
 
 // complete is the mod-sequence up to which the client was told of everything: it may go on from there after a break.

@@ -36,11 +36,12 @@ type session struct {
 	lease atomic.Pointer[membudget.Lease] // of the command in progress; nil: none
 	kept  atomic.Pointer[membudget.Lease] // see stateLease
 
-	draining context.Context // ends when the server stops
-	user     *Identity       // nil: not authenticated
-	sel      *selected       // nil: no mailbox is selected
-	flags    []imap.Flag     // room for those of one message
-	enabled  enabled
+	draining  context.Context // ends when the server stops
+	user      *Identity       // nil: not authenticated
+	loginName string          // as the client wrote it in its last login attempt
+	sel       *selected       // nil: no mailbox is selected
+	flags     []imap.Flag     // room for those of one message
+	enabled   enabled
 
 	strange int        // commands so far, which count until the client has logged in
 	notify  *notifier  // nil: NOTIFY was not used

@@ -12,6 +12,10 @@ import (
 // is kept.
 func (s *session) sort(ctx context.Context, cmd *imap.Command) (answer, error) {
 	args := cmd.Args.(*imap.SortArgs)
+	updates, err := s.newContext(cmd, &args.Search, args.Criteria)
+	if err != nil {
+		return answer{}, err
+	}
 	scratch := membudget.From(ctx).Scratch()
 	keys := sortKeys{criteria: args.Criteria}
 	var found searchResult
@@ -25,7 +29,8 @@ func (s *session) sort(ctx context.Context, cmd *imap.Command) (answer, error) {
 		if err := keys.add(ctx, m); err != nil {
 			return err
 		}
-		return needAhead(&scratch, keys.sizeBytes())
+		updates.collect(m.uid, keys.key)
+		return needAhead(&scratch, keys.sizeBytes()+updates.size())
 	})
 	if err != nil {
 		if slices.Contains(args.Search.Return, imap.ReturnSave) {
@@ -39,6 +44,7 @@ func (s *session) sort(ctx context.Context, cmd *imap.Command) (answer, error) {
 		s.sel.saved = saveable(&args.Search, found.uids)
 	}
 	s.found(cmd, &args.Search, &found)
+	s.keepContext(updates)
 	return searchAnswer(cmd, missing), nil
 }
 

@@ -20,7 +20,7 @@ const (
 )
 
 // sortKeys has a string of bytes for each message, made so that the strings sort as the messages do: number after text after number, each of
-// a form whose end is known from its beginning, those of REVERSE turned over, and at last the message's place in the mailbox.
+// a form whose end is known from its beginning, those of REVERSE turned over, and at last the message's UID.
 type sortKeys struct {
 	criteria []imap.SortCriterion
 	blocks   [][]byte
@@ -34,6 +34,14 @@ func (k *sortKeys) needHeader() bool {
 }
 
 func (k *sortKeys) add(ctx context.Context, m *message) error {
+	if err := k.encode(ctx, m); err != nil {
+		return err
+	}
+	return k.keep()
+}
+
+// encode sets k.key to the key of a message.
+func (k *sortKeys) encode(ctx context.Context, m *message) error {
 	var h mime.Header
 	if k.needHeader() {
 		var err error
@@ -51,8 +59,8 @@ func (k *sortKeys) add(ctx context.Context, m *message) error {
 			}
 		}
 	}
-	k.key = binary.BigEndian.AppendUint32(k.key, uint32(len(k.at)))
-	return k.keep()
+	k.key = binary.BigEndian.AppendUint32(k.key, m.uid)
+	return nil
 }
 
 // append adds a message's value for one criterion.

@@ -79,6 +79,9 @@ func (s *session) changeAlone(ctx context.Context, st *stored, ranges []seqRange
 // toldAll is whether the client knows of everything without a look at what happened: nothing else did, and it was shown, or can compute, what became of
 // each message.
 func (s *session) toldAll(st *stored) bool {
+	if len(s.sel.contexts) > 0 { // tell finds the messages that they must test again
+		return false
+	}
 	if !st.alone || st.args.Silent && len(st.told) > 0 || s.sel.toldExpunges != s.sel.told {
 		return false
 	}

@@ -33,6 +33,7 @@ func (s *session) tell(expunge bool, skip func(uint32, *storepb.Entry) bool) err
 			return err
 		}
 		c = found
+		s.sel.markForContexts(c)
 		s.tellNumbers(v, c)
 		return s.readChanged(v, c)
 	})
@@ -116,6 +117,7 @@ func (s *session) missing(v View) (gone []uint32, err error) {
 func (s *session) tellNumbers(v View, c *changes) {
 	sel := s.sel
 	if len(c.gone) > 0 {
+		s.removeFromContexts(c.gone)
 		s.tellGone(c.gone)
 		sel.remove(c.gone)
 	}
