@@ -11,6 +11,7 @@ import (
 	"github.com/quorumail/quorumail/ops/node/internal/adapt"
 	"github.com/quorumail/quorumail/ops/node/internal/rates"
 	"github.com/quorumail/quorumail/ops/node/internal/serving"
+	"github.com/quorumail/quorumail/protocol/imap/imapd"
 	"github.com/quorumail/quorumail/protocol/jmap/submission"
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/queue/filter/greylist"
@@ -53,6 +54,7 @@ func (n *node) smtpConfig(mode smtpd.Mode, tc *tls.Config) smtpd.Config {
 		GreetDelay:      func() time.Duration { return config.SMTPGreetDelay.From(lookup) },
 
 		OfferChannelBinding: func() bool { return config.SMTPSCRAMPlus.From(lookup) }, OnCrowded: n.directory.Crowded("smtp"),
+		URLs:        imapd.URLResolver{Store: adapt.IMAP(n.replica), Keys: n.urlKeys(), Memory: n.memory, Now: time.Now},
 		AccountRate: n.rates.PerAccount(), AddressRate: n.rates.PerAddress(),
 		Metrics: n.meters.SMTP, Logger: n.log}
 }

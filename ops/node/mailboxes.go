@@ -11,6 +11,7 @@ import (
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/ops/node/internal/adapt"
 	"github.com/quorumail/quorumail/ops/node/internal/serving"
+	"github.com/quorumail/quorumail/ops/node/internal/urlkeys"
 	"github.com/quorumail/quorumail/protocol/imap/imapd"
 	"github.com/quorumail/quorumail/protocol/ldap/ldapd"
 	"github.com/quorumail/quorumail/protocol/pop3/pop3d"
@@ -22,10 +23,15 @@ func (n *node) imapServer(tc *tls.Config) (serving.Server, error) {
 	return imapd.New(imapd.Config{Hostname: n.cfg.Hostname, TLS: tc, AllowPlainAuth: n.cfg.InsecureLoopbackAuth, WithholdSCRAM: n.withholdSCRAM,
 		Limits: imapd.Limits{Sessions: n.cfg.Limits.MaxConnections}, Counts: n.imapCounts, OfferChannelBinding: func() bool { return config.IMAPSCRAMPlus.From(n.directory.Lookup) },
 		Store: adapt.IMAP(n.replica), Texts: adapt.IMAPIndex(n.texts), Credentials: n.accessPaths.CredentialState, RequireDatedBookmarks: n.hasFormatGuards, AnnounceShare: n.mailflow.AnnounceShare, Memory: n.memory,
-		Auth: n.directory.IMAPAuth(), OnCrowded: n.directory.Crowded("imap"), Metrics: n.meters.IMAP, Logger: n.log})
+		URLKeys: n.urlKeys(),
+		Auth:    n.directory.IMAPAuth(), OnCrowded: n.directory.Crowded("imap"), Metrics: n.meters.IMAP, Logger: n.log})
 }
 
 func (n *node) withholdSCRAM() bool { return n.directory.WithholdSCRAM(n.sources.WithholdSCRAM) }
+
+func (n *node) urlKeys() urlkeys.Keeper {
+	return urlkeys.Keeper{Store: n.replica, Secret: n.keys.URLAuthKey}
+}
 
 // imapCounts returns the IMAP limits from the settings.
 func (n *node) imapCounts() imapd.Counts {

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// chunks is a message that comes by BDAT (RFC 3030 §2). The library is told DATA, and does not see the chunks: it would run the session
+// chunks is a message that comes by BDAT (RFC 3030 §2), BURL (RFC 4468) or both. The library is told DATA, and does not see the chunks: it would run the session
 // beside the reading of further commands, and can give one message's result to another.
 type chunks struct {
 	w    *wire
@@ -16,6 +16,9 @@ type chunks struct {
 	left uint64 // of it, still to come
 	last bool
 	err  error // sticky
+
+	url       *urlChunk // the chunk under way, if BURL named it
+	readBytes int64     // of all chunks
 }
 
 // parseBDAT reads a BDAT's parameters.
@@ -61,13 +64,23 @@ func (w *wire) skipChunk() error {
 }
 
 // Read implements io.Reader.
-func (c *chunks) Read(b []byte) (int, error) {
-	for c.left == 0 && c.err == nil {
-		c.next()
+func (c *chunks) Read(b []byte) (n int, err error) {
+	for n == 0 && c.err == nil && len(b) > 0 {
+		switch {
+		case c.url != nil:
+			n, c.err = c.readURL(b)
+		case c.left > 0:
+			n = c.readWire(b)
+		default:
+			c.next()
+		}
 	}
-	if c.err != nil {
-		return 0, c.err
-	}
+	c.readBytes += int64(n)
+	return n, err0(c.err, n)
+}
+
+// readWire reads from a BDAT chunk, and leaves an error in c.err.
+func (c *chunks) readWire(b []byte) int {
 	n, err := c.w.br.Read(b[:min(uint64(len(b)), c.left)])
 	c.left -= uint64(n)
 	if err != nil {
@@ -75,7 +88,7 @@ func (c *chunks) Read(b []byte) (int, error) {
 		c.err = fmt.Errorf("%w: %w", errBody, err)
 		c.w.endAfterReply()
 	}
-	return n, err0(c.err, n)
+	return n
 }
 
 // err0 keeps an error for the next call when there are bytes to hand over first.
@@ -113,6 +126,8 @@ func (c *chunks) next() {
 	}
 }
 
+const sayInTransaction = "503 5.5.1 Mail transaction in progress: expected BDAT or RSET"
+
 // handleCommand acts on a command between chunks; false: the next one is wanted.
 func (c *chunks) handleCommand(line []byte) bool {
 	w := c.w
@@ -134,13 +149,19 @@ func (c *chunks) handleCommand(line []byte) bool {
 			w.commands-- // it is not idle talk
 		}
 		return true
+	case "BURL":
+		if w.offersBURL() {
+			c.beginURL(arg)
+			return true
+		}
+		w.say(sayInTransaction)
 	case "NOOP":
 		w.say("250 2.0.0 Ok")
 	case "RSET", "QUIT", "EHLO", "HELO", "LHLO":
 		c.abandon(line)
 		return true
 	default:
-		w.say("503 5.5.1 Mail transaction in progress: expected BDAT or RSET")
+		w.say(sayInTransaction)
 	}
 	return false
 }
@@ -160,6 +181,7 @@ func (c *chunks) abandon(command []byte) {
 // finish implements body: it reads over the rest of the chunk. Further chunks of the message are refused one by one.
 func (c *chunks) finish(int64) {
 	c.w.bdat = nil
+	c.closeURL()
 	if c.left > 0 && c.err == nil {
 		if _, err := io.CopyN(io.Discard, c.w.br, int64(c.left)); err != nil {
 			c.w.endAfterReply()

@@ -94,6 +94,11 @@ func (w *wire) command(s *side, line []byte, verb, arg string) error {
 		w.onPath(line, arg, "TO:")
 	case "BDAT":
 		return w.onBDAT(arg)
+	case "BURL":
+		if !w.offersBURL() {
+			return w.unrecognised(verb)
+		}
+		w.onBURL(arg)
 	case "DATA":
 		w.onData(line)
 	case "VRFY":

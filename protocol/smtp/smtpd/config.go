@@ -184,6 +184,9 @@ type Config struct {
 	// NewSummarizer makes what computes a message's summary from its bytes.
 	NewSummarizer func() Summarizer
 
+	// URLs enables BURL for Submission and Submissions. Nil: it is not offered.
+	URLs URLResolver
+
 	// Checks judge each message; nil: none are made.
 	Checks Checks
 	// Rules are the recipients' own; nil: they run from the queue.

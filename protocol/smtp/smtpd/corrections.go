@@ -45,6 +45,9 @@ func (w *wire) capabilities() []string {
 	if w.tls != nil {
 		list = append(list, "250-REQUIRETLS") // RFC 8689 §2
 	}
+	if w.offersBURL() {
+		list = append(list, "250-BURL imap") // RFC 4468 §3.1
+	}
 	return append(list, "250-LIMITS RCPTMAX="+strconv.Itoa(w.counts.Recipients), // RFC 9422 §3
 		"250 SIZE "+strconv.FormatInt(w.counts.MessageBytes, 10)) // RFC 1870 §4
 }

@@ -36,6 +36,7 @@
 //   - paths: the library drops the quotes of a local part, which makes "x@evil"@b.c ambiguous; the session judges what the client wrote;
 //   - verbs: what is no command is answered here, and so is what depends on the session (VRFY);
 //   - BODY=BINARYMIME: the library sees 8BITMIME; such a message comes by BDAT alone, and its binary parts become base64 (binary.go);
+//   - BURL: a chunk like those of BDAT, whose bytes come from Config.URLs and never from another host (burl.go);
 //   - what EHLO says of sizes, numbers and TLS (corrections.go);
 //   - STARTTLS: bytes that the client sent before the handshake are refused, not carried over (RFC 3207 §6);
 //   - reply codes that are not those of the RFCs are corrected on their way out (corrections.go);

@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/authority"
+	"github.com/quorumail/quorumail/ops/node/internal/urlkeys"
 	"github.com/quorumail/quorumail/protocol/jmap/push"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/store/state"
@@ -58,6 +59,7 @@ func kinds() []kind {
 		{name: "share", find: findShares, end: (*List).endShare, parallel: true, endedBy: ownerRequest},
 		{name: "identity", find: findIdentities, end: (*List).clearIdentity, endedBy: ownerRequest},
 		{name: "push_subscription", find: findPushSubscriptions, end: (*List).unsubscribe, endedBy: Suspension | Removal | ownerRequest, droppedMemos: push.MemoKind},
+		{name: "imap_urls", find: findIMAPURLs, end: (*List).revokeIMAPURLs, endedBy: Suspension | Removal | ownerRequest, droppedMemos: urlkeys.MemoKind},
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/ops/node/internal/urlkeys"
 	"github.com/quorumail/quorumail/protocol/jmap/push"
 	"github.com/quorumail/quorumail/protocol/jmap/submission"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
@@ -146,4 +147,16 @@ func findPushSubscriptions(v *state.View, a *storepb.Account) ([]path, error) {
 
 func (l *List) unsubscribe(ctx context.Context, a *storepb.Account, p path) error {
 	return push.Unsubscribe(ctx, l.Store, idOf(a), p.ID)
+}
+
+// findIMAPURLs returns one path for all URLs that the account has authorized with IMAP URLAUTH.
+func findIMAPURLs(v *state.View, a *storepb.Account) ([]path, error) {
+	if exist, err := urlkeys.Exist(v, idOf(a)); err != nil || !exist {
+		return nil, err
+	}
+	return []path{{}}, nil
+}
+
+func (l *List) revokeIMAPURLs(ctx context.Context, a *storepb.Account, _ path) error {
+	return urlkeys.RemoveAll(ctx, l.Store, idOf(a))
 }

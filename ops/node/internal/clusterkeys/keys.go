@@ -65,13 +65,19 @@ func (k *Keys) derive(purpose string) ([]byte, error) {
 	return hkdf.Key(sha256.New, key, nil, purpose, sha256.Size)
 }
 
-// TicketKey returns the key for login tickets. It is derived from the secrets key, which is in no backup.
-func (k *Keys) TicketKey() ([]byte, error) {
+// TicketKey returns the key for login tickets.
+func (k *Keys) TicketKey() ([]byte, error) { return k.deriveSecret("quorumail login tickets 1") }
+
+// URLAuthKey returns the key from which the keys of IMAP URLAUTH are derived.
+func (k *Keys) URLAuthKey() ([]byte, error) { return k.deriveSecret("quorumail urlauth 1") }
+
+// deriveSecret is like derive, but uses the secrets key, which is in no backup.
+func (k *Keys) deriveSecret(purpose string) ([]byte, error) {
 	secret := k.Sealer.FileContent()
 	if secret == nil {
 		return nil, store.Errorf(store.ErrUnavailable, "%w", seal.ErrNoKey)
 	}
-	return hkdf.Key(sha256.New, secret, nil, "quorumail login tickets 1", sha256.Size)
+	return hkdf.Key(sha256.New, secret, nil, purpose, sha256.Size)
 }
 
 // EarlySealer is a sealer that also decrypts before the cluster has confirmed the secrets key, which
