@@ -35,8 +35,7 @@ func TestRealClients(t *testing.T) {
 	})
 	t.Run("swaks with STARTTLS and a wrong password", func(t *testing.T) {
 		needTool(t, "swaks")
-		args := []string{"--server", c.Nodes[1].Submission, "-tlsc=0", "--tls", "--from", an.Address, "--to", binh.Address, "--auth", "PLAIN", "--auth-user", an.Address}
-		args = append(args[:2], args[3:]...)
+		args := []string{"--server", c.Nodes[1].Submission, "--tls", "--from", an.Address, "--to", binh.Address, "--auth-user", an.Address}
 		runTool(t, nil, "swaks", append(args, "--auth-password", an.Password)...)
 		if out, err := exec.Command("swaks", append(args, "--auth-password", "wrong")...).CombinedOutput(); err == nil {
 			t.Errorf("a wrong password was taken:\n%s", out)
@@ -76,19 +75,7 @@ c.logout()
 func testMbsync(t *testing.T, c *devCluster) {
 	needTool(t, "mbsync")
 	dir := t.TempDir()
-	host, port, _ := strings.Cut(c.Nodes[1].IMAP, ":")
-	rc := fmt.Sprintf(`IMAPAccount q
-Host %s
-Port %s
-User %s
-Pass %s
-SSLType None
-AuthMechs LOGIN
-
-IMAPStore far
-Account q
-
-MaildirStore near
+	rc := mbsyncAccount(c.CA, c.Nodes[1].IMAP, c.Accounts[0]) + fmt.Sprintf(`MaildirStore near
 Path %s/mail/
 Inbox %s/mail/INBOX
 SubFolders Verbatim
@@ -100,7 +87,7 @@ Patterns *
 Create Both
 Expunge Both
 SyncState *
-`, host, port, c.Accounts[0].Address, c.Accounts[0].Password, dir, dir)
+`, dir, dir)
 	path := filepath.Join(dir, "mbsyncrc")
 	if err := os.WriteFile(path, []byte(rc), 0o600); err != nil {
 		t.Fatal(err)

@@ -170,7 +170,7 @@ func TestManyMessagesComeBackAtOtherNodes(t *testing.T) {
 		eachMessage(t, node.IMAP, user, func(_ imap.UID, msg []byte) { got = append(got, msg) })
 		sameGenerated(t, node.Name, got, sent)
 		t.Run("imaplib at "+node.Name, func(t *testing.T) { sameGenerated(t, "imaplib at "+node.Name, byImaplib(t, node, user), sent) })
-		t.Run("mbsync at "+node.Name, func(t *testing.T) { sameGenerated(t, "mbsync at "+node.Name, byMbsync(t, node, user), sent) })
+		t.Run("mbsync at "+node.Name, func(t *testing.T) { sameGenerated(t, "mbsync at "+node.Name, byMbsync(t, c.CA, node, user), sent) })
 	}
 }
 

@@ -48,7 +48,7 @@ c.logout()
 		}
 		leader := c.leader()
 		follower := (leader + 1) % 3
-		connect(follower, "--upload", "--localsieve", file, "--authmech", "LOGIN")
+		connect(follower, "--upload", "--localsieve", file)
 		connect(follower, "--activate")
 		c.kill(follower)
 		if got := connect(leader, "--download", "--localsieve", "-"); !strings.Contains(got, "*đơn*") {

@@ -163,7 +163,7 @@ const untilParentWaits = "while grep -qs '^State:.[RD]' /proc/$PPID/status; do :
 var popTools = []popTool{
 	{"fetchmail", func(t *testing.T, c *devCluster, n dev.Node, a dev.Account, dir string) { // with STLS; its status is 1 when there was no mail
 		_, port, _ := strings.Cut(n.POP3, ":")
-		rc := rcFile(t, fmt.Sprintf("set no syslog\npoll 127.0.0.1 service %s protocol POP3 no dns user %q password %q sslproto \"TLS1.2+\" sslcertck sslcertfile %q sslcommonname %q fetchall no keep no rewrite mda \"cat > %s/new/$$\"\n",
+		rc := rcFile(t, fmt.Sprintf("set no syslog\npoll 127.0.0.1 service %s protocol POP3 no dns user %q password %q sslcertfile %q sslcommonname %q fetchall no keep no rewrite mda \"cat > %s/new/$$\"\n",
 			port, a.Address, a.Password, c.CA, n.Name+".example.test", dir))
 		runTool(t, nil, "sh", "-c", `fetchmail "$@" || [ $? = 1 ]`, "sh", "-f", rc, "-i", rc+".ids", "--pidfile", rc+".pid", "--invisible")
 	}},
@@ -175,7 +175,7 @@ var popTools = []popTool{
 	}},
 	{"mpop", func(t *testing.T, c *devCluster, n dev.Node, a dev.Account, dir string) { // with TLS from the start
 		host, port, _ := strings.Cut(n.POP3S, ":")
-		rc := rcFile(t, fmt.Sprintf("account q\nhost %s\nport %s\ntls on\ntls_starttls off\ntls_trust_file %s\ntls_host_override %s\nauth user\nuser %s\npassword %s\ndelivery maildir %s\nkeep off\nreceived_header off\n",
+		rc := rcFile(t, fmt.Sprintf("account q\nhost %s\nport %s\ntls on\ntls_starttls off\ntls_trust_file %s\ntls_host_override %s\nuser %s\npassword %s\ndelivery maildir %s\nkeep off\nreceived_header off\n",
 			host, port, c.CA, n.Name+".example.test", a.Address, a.Password, dir))
 		runTool(t, nil, "mpop", "-C", rc, "--uidls-file="+rc+".ids", "q")
 	}},

@@ -45,7 +45,7 @@ func TestSharedMailboxAcrossNodes(t *testing.T) {
 	dir := t.TempDir()
 	mirror := func(node int) int {
 		t.Helper()
-		mbsyncShared(t, c.Nodes[node], binh, dir)
+		mbsyncShared(t, c.CA, c.Nodes[node], binh, dir)
 		files, err := filepath.Glob(filepath.Join(dir, "Shared", "Kinh doanh", "*", "*"))
 		if err != nil {
 			t.Fatal(err)
@@ -93,11 +93,10 @@ func atWork(t *testing.T, n dev.Node, user dev.Account, lines string) {
 }
 
 // mbsyncShared brings the mailboxes of the office and a Maildir together.
-func mbsyncShared(t *testing.T, n dev.Node, user dev.Account, dir string) {
+func mbsyncShared(t *testing.T, ca string, n dev.Node, user dev.Account, dir string) {
 	t.Helper()
-	host, port, _ := strings.Cut(n.IMAP, ":")
-	rc := fmt.Sprintf("FSync no\n\nIMAPAccount q\nHost %s\nPort %s\nUser %s\nPass %s\nSSLType None\nAuthMechs LOGIN\n\nIMAPStore far\nAccount q\n\nMaildirStore near\nPath %s/\nInbox %s/INBOX\nSubFolders Verbatim\n\n"+
-		"Channel q\nFar :far:\nNear :near:\nPattern \"Shared/Kinh doanh\"\nCreate Near\nExpunge Both\nSyncState %s/state/\n", host, port, user.Address, user.Password, dir, dir, dir)
+	rc := mbsyncAccount(ca, n.IMAP, user) + fmt.Sprintf("MaildirStore near\nPath %s/\nInbox %s/INBOX\nSubFolders Verbatim\n\n"+
+		"Channel q\nFar :far:\nNear :near:\nPattern \"Shared/Kinh doanh\"\nCreate Near\nExpunge Both\nSyncState %s/state/\n", dir, dir, dir)
 	path := filepath.Join(dir, "mbsyncrc")
 	if err := os.WriteFile(path, []byte(rc), 0o600); err != nil {
 		t.Fatal(err)

@@ -183,9 +183,9 @@ c.logout()
 				t.Fatal(err)
 			}
 		}
-		mbsync(t, c.Nodes[0], user, near)
+		mbsync(t, c.CA, c.Nodes[0], user, near)
 		for _, n := range c.Nodes[1:] {
-			for tool, got := range map[string][][]byte{"curl": byCurl(t, n, user), "imaplib": byImaplib(t, n, user), "mbsync": byMbsync(t, n, user)} {
+			for tool, got := range map[string][][]byte{"curl": byCurl(t, n, user), "imaplib": byImaplib(t, n, user), "mbsync": byMbsync(t, c.CA, n, user)} {
 				for i := range got {
 					got[i] = withoutTUID(got[i])
 				}
@@ -202,7 +202,7 @@ func readByAll(t *testing.T, c *devCluster, user dev.Account, sent map[string][]
 		sameMessages(t, "curl at "+n.Name, byCurl(t, n, user), sent, exact)
 		sameMessages(t, "imaplib at "+n.Name, byImaplib(t, n, user), sent, exact)
 		t.Run("mbsync", func(t *testing.T) { // A missing mbsync skips only this part.
-			sameMessages(t, "mbsync at "+n.Name, byMbsync(t, n, user), sent, exact)
+			sameMessages(t, "mbsync at "+n.Name, byMbsync(t, c.CA, n, user), sent, exact)
 		})
 	}
 }
@@ -257,11 +257,11 @@ func withoutTUID(raw []byte) []byte {
 }
 
 // byMbsync mirrors a mailbox. Its Maildir has bare LF.
-func byMbsync(t *testing.T, n dev.Node, user dev.Account) [][]byte {
+func byMbsync(t *testing.T, ca string, n dev.Node, user dev.Account) [][]byte {
 	t.Helper()
 	needTool(t, "mbsync")
 	dir := t.TempDir()
-	mbsync(t, n, user, dir)
+	mbsync(t, ca, n, user, dir)
 	var out [][]byte
 	for _, raw := range collect(t, filepath.Join(dir, "INBOX", "*", "*")) {
 		if !bytes.Contains(raw, []byte("\n")) || bytes.HasPrefix(raw, []byte("1 ")) {
@@ -272,12 +272,18 @@ func byMbsync(t *testing.T, n dev.Node, user dev.Account) [][]byte {
 	return out
 }
 
+// mbsyncAccount defines the store "far". It leaves STARTTLS and the choice of mechanism to mbsync.
+func mbsyncAccount(ca, address string, user dev.Account) string {
+	_, port, _ := strings.Cut(address, ":")
+	return fmt.Sprintf("FSync no\n\nIMAPAccount q\nHost localhost\nPort %s\nUser %s\nPass \"%s\"\nCertificateFile %s\n\nIMAPStore far\nAccount q\n\n",
+		port, user.Address, user.Password, ca)
+}
+
 // mbsync brings an INBOX and a Maildir together.
-func mbsync(t *testing.T, n dev.Node, user dev.Account, dir string) {
+func mbsync(t *testing.T, ca string, n dev.Node, user dev.Account, dir string) {
 	t.Helper()
-	host, port, _ := strings.Cut(n.IMAP, ":")
-	rc := fmt.Sprintf("FSync no\n\nIMAPAccount q\nHost %s\nPort %s\nUser %s\nPass %s\nSSLType None\nAuthMechs LOGIN\n\nIMAPStore far\nAccount q\n\nMaildirStore near\nPath %s/\nInbox %s/INBOX\nSubFolders Verbatim\n\nChannel q\nFar :far:\nNear :near:\nCreate Both\nExpunge Both\nSyncState %s/state\n",
-		host, port, user.Address, user.Password, dir, dir, dir)
+	rc := mbsyncAccount(ca, n.IMAP, user) + fmt.Sprintf("MaildirStore near\nPath %s/\nInbox %s/INBOX\nSubFolders Verbatim\n\nChannel q\nFar :far:\nNear :near:\nCreate Both\nExpunge Both\nSyncState %s/state\n",
+		dir, dir, dir)
 	path := filepath.Join(dir, "mbsyncrc")
 	if err := os.WriteFile(path, []byte(rc), 0o600); err != nil {
 		t.Fatal(err)

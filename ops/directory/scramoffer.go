@@ -64,6 +64,7 @@ type scramSurvey struct {
 	accounts     map[store.AccountID]scramStatus
 	byIterations map[int]int     // number of accounts
 	incompatible int             // number of accounts
+	example      string          // address of the incompatible account that was read last
 	newest       store.AccountID // the highest id that was read
 }
 
@@ -120,7 +121,8 @@ func (d *Directory) updateSurvey() error {
 	case err != nil:
 		s.invalidate()
 	case before == 0 && s.incompatible > 0:
-		d.secrets.log.Info("some passwords have no SCRAM verifier that all clients accept; see auth.offer_scram", "accounts", s.incompatible)
+		d.secrets.log.Info("some passwords have no SCRAM verifier that all clients accept; see auth.offer_scram",
+			"accounts", s.incompatible, "account", s.example)
 	case before > 0 && s.incompatible == 0:
 		d.secrets.log.Info("all passwords have a SCRAM verifier that all clients accept")
 	}
@@ -154,6 +156,9 @@ func (s *scramSurvey) read(v *state.View, a *storepb.Account) error {
 	unusable := !active.compatible() || withoutVerifier(local, active) > 0
 	s.accounts[id] = scramStatus{iterations: active.iterations, incompatible: unusable && !a.GetSuspended()}
 	s.count(s.accounts[id], 1)
+	if s.accounts[id].incompatible {
+		s.example = a.GetAddress()
+	}
 	return nil
 }
 
