@@ -1,7 +1,11 @@
 package main
 
 import (
+	"crypto/tls"
+	"encoding/base64"
+	"encoding/pem"
 	"fmt"
+	"net/textproto"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -113,7 +117,7 @@ func TestMbsyncLogsInToAnAccountOfFormat8(t *testing.T) {
 	clustertest.OnlyLong(t, "starts a node and runs another program")
 	needTool(t, "mbsync")
 	w, n := startOnRelease(t, releaseOfFormat8)
-	account := strings.Replace(mbsyncAccount(filepath.Join(n.data(), "ca.pem"), n.imap(), w.Account), "localhost", n.ip, 1)
+	account := strings.Replace(mbsyncAccount(serverCertificate(t, n.ip+":8443"), n.imap(), w.Account), "localhost", n.ip, 1)
 	rc := rcFile(t, account+fmt.Sprintf("MaildirStore near\nPath %s/\nInbox %[1]s/INBOX\nSubFolders Verbatim\n\nChannel q\nFar :far:\nNear :near:\nPatterns *\n", t.TempDir()))
 	list := func() {
 		t.Helper()
@@ -122,7 +126,40 @@ func TestMbsyncLogsInToAnAccountOfFormat8(t *testing.T) {
 		}
 	}
 	list()
+	if got := scramIterations(t, n.imap(), w.Account.Address); got != "100000" {
+		t.Errorf("%s iterations before the upgrade is finished", got)
+	}
 	await(t, "the upgrade to finish", func() bool { _, _, err := (commandLine{t, n.config()}).run("", "upgrade", "finish"); return err == nil })
+	await(t, "a login to add a verifier", func() bool { list(); return scramIterations(t, n.imap(), w.Account.Address) == "65536" })
 	list()
-	list()
+}
+
+// scramIterations returns the iteration count that the IMAP server asks of a user.
+func scramIterations(t *testing.T, address, user string) string {
+	t.Helper()
+	c, err := textproto.Dial("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	_, _ = c.ReadLine() // the greeting; a failure shows below
+	_ = c.PrintfLine("a AUTHENTICATE SCRAM-SHA-256 %s", base64.StdEncoding.EncodeToString([]byte("n,,n="+user+",r=nonce")))
+	line, _ := c.ReadLine()
+	challenge, _ := base64.StdEncoding.DecodeString(strings.TrimPrefix(line, "+ "))
+	_, count, found := strings.Cut(string(challenge), ",i=")
+	if !found {
+		t.Fatalf("reply %q", line)
+	}
+	return count
+}
+
+// serverCertificate writes a server's certificate to a file. mbsync then accepts it under any name.
+func serverCertificate(t *testing.T, address string) (path string) {
+	t.Helper()
+	conn, err := tls.Dial("tcp", address, &tls.Config{InsecureSkipVerify: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	return rcFile(t, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: conn.ConnectionState().PeerCertificates[0].Raw})))
 }

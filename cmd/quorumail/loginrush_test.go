@@ -27,7 +27,7 @@ func TestSimultaneousLoginsOnEveryProtocol(t *testing.T) {
 	s.account(user.Address, nil)
 	await(t, "the node to use the new costs", func() bool {
 		s.at(t, 0).good(guardPassword+"\n", "account", "passwd", user.Address)
-		return strings.Contains(s.at(t, 0).good("", "account", "export", "--with-hashes"), "m=24576,t=16")
+		return strings.Contains(s.at(t, 0).good("", "account", "export", "--hashes"), "m=24576,t=16")
 	})
 	plain := base64.StdEncoding.EncodeToString([]byte("\x00" + user.Address + "\x00" + user.Password))
 	logins := map[string]func() error{
