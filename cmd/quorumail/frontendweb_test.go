@@ -11,6 +11,36 @@ import (
 	"github.com/coder/websocket"
 )
 
+// servesAllowedOrigins checks that a client on another origin can use its password, but not the
+// browser's webmail session.
+func (f *front) servesAllowedOrigins() {
+	const origin = "https://app.example.test"
+	ctx, cancel := context.WithDeadline(f.t.Context(), givesUp(f.t))
+	defer cancel()
+	browser, site := f.browser(false)
+	req, _ := http.NewRequestWithContext(ctx, http.MethodGet, site+"/.well-known/jmap", nil)
+	check := func(login string, sessionStatus, socketStatus int) {
+		req.Header.Set("Origin", origin)
+		res, err := browser.Do(req.Clone(ctx))
+		if err != nil {
+			f.t.Fatal(err)
+		}
+		if res.Body.Close(); res.StatusCode != sessionStatus || res.Header.Get("Access-Control-Allow-Origin") != origin {
+			f.t.Errorf("the session with %s: %+v", login, res)
+		}
+		socket, res, err := websocket.Dial(ctx, site+"/jmap/ws", &websocket.DialOptions{HTTPClient: browser, Subprotocols: []string{"jmap"}, HTTPHeader: req.Header})
+		if err == nil {
+			defer socket.CloseNow()
+		}
+		if res == nil || res.StatusCode != socketStatus {
+			f.t.Errorf("a WebSocket with %s: %+v, %v", login, res, err)
+		}
+	}
+	check("a cookie", http.StatusUnauthorized, http.StatusUnauthorized)
+	req.SetBasicAuth(f.c.Accounts[0].Address, f.c.Accounts[0].Password)
+	check("a password", http.StatusOK, http.StatusSwitchingProtocols)
+}
+
 // carriesWebSockets asks, hears of news, and sees the socket end with its login.
 func (f *front) carriesWebSockets() {
 	ctx, cancel := context.WithDeadline(f.t.Context(), givesUp(f.t))

@@ -16,6 +16,9 @@ var (
 		"Idle timeout of a webmail session.")
 	WebRememberedSessionIdle = durationSetting("web.remembered_session_idle", 30*day, 30*time.Minute, 365*day,
 		"Idle timeout of a webmail session when the user chose to stay logged in.")
+	WebAllowedOrigins = newSetting("web.allowed_origins", "origins", nil, noRange,
+		"Comma-separated origins of browser-based JMAP clients that may connect (CORS), such as \"https://app.example.org\". They log in with a password or token, and cannot use webmail sessions.",
+		parseOrigins, atMost[string](100), func(list []string) string { return strings.Join(list, ", ") })
 	WebImageServers = newSetting("web.image_servers", "addresses with ports", nil, noRange,
 		"Comma-separated servers on your private network from which webmail may load images, such as \"10.0.0.5:443\". Any message can then refer to any URL on these servers.",
 		parseServers, func([]netip.AddrPort) error { return nil }, formatServers)
@@ -25,7 +28,8 @@ var (
 )
 
 func webSettings() []Setting {
-	return []Setting{WebMaxConnectionsPerAddress.Setting, WebSessionIdle.Setting, WebRememberedSessionIdle.Setting, WebImageServers.Setting, WebPushServers.Setting}
+	return []Setting{WebMaxConnectionsPerAddress.Setting, WebSessionIdle.Setting, WebRememberedSessionIdle.Setting,
+		WebAllowedOrigins.Setting, WebImageServers.Setting, WebPushServers.Setting}
 }
 
 func parseServers(s string) (list []netip.AddrPort, err error) {

@@ -9,6 +9,8 @@ import (
 	"net"
 	"net/http"
 	"net/http/httputil"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -155,8 +157,9 @@ func (l webLine) Close() error {
 
 var errTooOften = errors.New("the client has opened too many connections")
 
-func (f *FrontEnd) webFailed(w http.ResponseWriter, _ *http.Request, err error) {
+func (f *FrontEnd) webFailed(w http.ResponseWriter, r *http.Request, err error) {
 	f.log.Debug("failed to proxy a request", "err", err)
+	f.allowOrigin(w.Header(), r)
 	if errors.Is(err, errTooOften) {
 		w.Header().Set("Retry-After", "60")
 		http.Error(w, "Too many connections from your address within a minute. The request was not processed.", http.StatusTooManyRequests)
@@ -168,6 +171,18 @@ func (f *FrontEnd) webFailed(w http.ResponseWriter, _ *http.Request, err error) 
 		return
 	}
 	http.Error(w, "The connection to the mail server was lost. The request may have been processed.", http.StatusBadGateway)
+}
+
+// allowOrigin adds the CORS headers that a store node would send. Without them, a JMAP client in a
+// browser cannot tell whether its request may have been processed.
+func (f *FrontEnd) allowOrigin(h http.Header, r *http.Request) {
+	policy, origin := f.policy.Load(), r.Header.Get("Origin")
+	isJMAP := r.URL.Path == "/.well-known/jmap" || strings.HasPrefix(r.URL.Path, "/jmap/")
+	if isJMAP && policy != nil && slices.Contains(policy.AllowedOrigins, origin) {
+		h.Set("Access-Control-Allow-Origin", origin)
+		h.Set("Access-Control-Expose-Headers", "Retry-After")
+		h.Add("Vary", "Origin")
+	}
 }
 
 // timedBody gives up a client that stops in the middle of its request.

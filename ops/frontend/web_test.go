@@ -1,10 +1,13 @@
 package frontend
 
 import (
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"testing"
 	"time"
+
+	"github.com/quorumail/quorumail/ops/frontend/gateway"
 )
 
 // deadlineRecorder notes what is done without a deadline.
@@ -26,5 +29,21 @@ func TestAnEventStreamMayBeSilentForAnyTime(t *testing.T) {
 	_ = http.NewResponseController(w).Flush()
 	if r.unbounded || !r.deadline.IsZero() {
 		t.Errorf("it wrote without a deadline: %v; the stream is reset at %v", r.unbounded, r.deadline)
+	}
+}
+
+func TestAllowedOriginsCanReadTheFrontEndsOwnErrors(t *testing.T) {
+	f := &FrontEnd{log: slog.New(slog.DiscardHandler)}
+	f.policy.Store(&gateway.Policy{AllowedOrigins: []string{"https://app.test"}})
+	for _, tt := range []struct{ path, origin, want string }{
+		{"/jmap/api", "https://app.test", "https://app.test"},
+		{"/jmap/api", "https://other.test", ""},
+		{"/auth/login", "https://app.test", ""},
+	} {
+		w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, tt.path, nil)
+		r.Header.Set("Origin", tt.origin)
+		if f.webFailed(w, r, errNoStore); w.Header().Get("Access-Control-Allow-Origin") != tt.want {
+			t.Errorf("%s from %s: %v", tt.path, tt.origin, w.Header())
+		}
 	}
 }

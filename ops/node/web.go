@@ -42,7 +42,8 @@ func (n *node) webConfig(tc *tls.Config) web.Config {
 	return web.Config{TLS: tc, StrictTransport: n.site.StrictTransport, Page: page, PageVersion: ui.Version(),
 		JMAP: n.serveJMAP, Admin: n.authority.Serve, Access: n.access, Images: images, Serves: n.ready.ServesReaders, WatchMemos: n.watchMemos,
 		MaxConnections: n.cfg.Limits.MaxConnections, PerAddress: func() int { return config.WebMaxConnectionsPerAddress.From(lookup) },
-		Memory: n.memory, Metrics: n.meters.HTTPS, Logger: n.log}
+		AllowedOrigins: func() []string { return config.WebAllowedOrigins.From(lookup) },
+		Memory:         n.memory, Metrics: n.meters.HTTPS, Logger: n.log}
 }
 
 func (n *node) serveJMAP(w http.ResponseWriter, r *http.Request, who access.Login, remote netip.Addr) {

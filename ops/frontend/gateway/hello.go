@@ -76,7 +76,8 @@ func (g *Gateway) news(r registration) (News, error) {
 	lookup := g.cfg.Lookup
 	n := News{ID: g.cfg.ID, Standing: g.cfg.Fitness(), Cluster: Cluster{Stores: g.cfg.Stores()}, Name: r.Name, Hostname: r.Hostname, Certificates: g.tag(r, signer, g.cfg.Shared()),
 		Policy: Policy{Refuse: config.FrontEndsRefuse.From(lookup), PerAddress: config.FrontEndsPerAddress.From(lookup), PerMinute: config.FrontEndsPerMinute.From(lookup),
-			GreetDelay: config.SMTPGreetDelay.From(lookup), IMAPLineBytes: int(config.IMAPMaxLineBytes.From(lookup))}}
+			GreetDelay: config.SMTPGreetDelay.From(lookup), IMAPLineBytes: int(config.IMAPMaxLineBytes.From(lookup)),
+			AllowedOrigins: config.WebAllowedOrigins.From(lookup)}}
 	for _, root := range trusted {
 		n.Pins = append(n.Pins, fmt.Sprintf("%x", sha256.Sum256(root.Raw)))
 	}

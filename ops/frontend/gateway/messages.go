@@ -85,6 +85,8 @@ type Policy struct {
 	PerMinute     int            `json:"per_minute"`
 	GreetDelay    time.Duration  `json:"greet_delay"`
 	IMAPLineBytes int            `json:"imap_line_bytes"`
+	// AllowedOrigins may read the errors that the front end itself returns for JMAP requests.
+	AllowedOrigins []string `json:"allowed_origins,omitempty"`
 }
 
 // Certificates are for a front end's clients.
