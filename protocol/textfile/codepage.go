@@ -19,8 +19,14 @@ const (
 	vowels = "aăâeêioôơuưy"
 )
 
-// decodeCodePage decodes a text that is no UTF-8, if it is plainly one of the two.
+// decodeCodePage decodes a text that is not UTF-8, if it is plainly in one of these two code pages
+// or in a legacy Vietnamese character set.
 func decodeCodePage(text []byte) ([]byte, error) {
+	if legacy, err := DetectLegacy(text); err != nil {
+		return nil, err
+	} else if legacy != "" {
+		return []byte(legacy.Decode(text)), nil
+	}
 	if hasUTF8(text) {
 		return nil, notAllUTF8(text)
 	}

@@ -5,5 +5,8 @@
 // [Decode] is for whole files, [Line] for the first line of a stream that may stay open, [Marked] and [Message] for messages, which say in themselves
 // what their characters are. [WireLines] and [DiskLines] change a message's line ends.
 //
+// The legacy Vietnamese character sets (TCVN3, VISCII, VNI) are detected by which of them turns the
+// words into Vietnamese syllables. [Repair] converts such text after it was saved as Unicode.
+//
 // What cannot be told for sure is refused rather than guessed. There are no goroutines and nothing is written.
 package textfile
