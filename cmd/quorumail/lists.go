@@ -17,18 +17,20 @@ import (
 
 const listImportHelp = `
 The command shows the planned changes and applies them when you confirm or give
---yes. It never removes anything and is safe to run again. Invalid lines are
-reported and skipped, and the command then exits with status 1. Use - as FILE to
-read standard input.`
+--yes. It never removes anything and is safe to run again. Whatever is rejected,
+skipped or in doubt is reported, and the command then exits with status 1. Use -
+as FILE to read standard input.`
 
 func importAccountsCommand() *cobra.Command {
-	c := listImportCommand("account", &cobra.Command{Short: "Create and update accounts from a CSV file or a Dovecot passwd-file",
-		Long: `Create and update accounts from a Dovecot passwd-file, or from a CSV file with
-columns such as email, name, password and quota.
+	c := listImportCommand("account", &cobra.Command{Short: "Create and update accounts from CSV, Excel or another server's export",
+		Long: `Create and update accounts from a CSV file or an Excel workbook (.xlsx) with
+columns such as email, name, password and quota. The command also reads the user
+exports of Google Workspace, Microsoft 365, Exchange, Kerio Connect, Zimbra and
+cPanel, and Dovecot's passwd-file.
 
-A password may be a hash from another server. New accounts without a password
-get a random one, which is written to a file first. The password of an existing
-account is never changed.
+A password may be a hash from another server. New accounts without a password,
+or with a placeholder such as ****, get a random one, which is written to a file
+first. The password of an existing account is never changed.
 ` + listImportHelp,
 		Example: "  quorumail account import staff.csv\n  quorumail account import /etc/dovecot/users --domain example.org --yes"})
 	c.Flags().String("passwords", "", "file to which generated passwords are added (default: staff-passwords.csv next to staff.csv)")
@@ -38,7 +40,8 @@ account is never changed.
 func importAliasesCommand() *cobra.Command {
 	return listImportCommand("alias", &cobra.Command{Short: "Import aliases and groups from CSV, /etc/aliases or a Postfix virtual map",
 		Long: `Create and update aliases and groups from /etc/aliases, a Postfix virtual map,
-or a CSV file with the columns address and targets. Import the accounts first.
+or a CSV file or Excel workbook (.xlsx) with the columns address and targets.
+Import the accounts first.
 ` + listImportHelp,
 		Example: "  quorumail alias import /etc/aliases --domain example.org\n  quorumail alias import /etc/postfix/virtual --yes"})
 }
@@ -47,7 +50,8 @@ func listImportCommand(noun string, c *cobra.Command) *cobra.Command {
 	var r admin.ListRequest
 	c.Use, c.Args = "import FILE", cobra.ExactArgs(1)
 	c.Flags().StringVar(&r.Domain, "domain", "", "domain for names that have none (default: the only configured domain)")
-	c.Flags().StringVar(&r.Encoding, "encoding", "", "character encoding of the file, such as windows-1258 (default: detected)")
+	c.Flags().StringVar(&r.Encoding, "encoding", "", "character encoding of the file, such as windows-1258, tcvn3, vni or viscii (default: detected)")
+	c.Flags().StringVar(&r.Sheet, "sheet", "", "name of the sheet to read from a workbook (default: the first one that holds a list)")
 	c.Flags().Bool("dry-run", false, "show what would change without changing anything")
 	c.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		r.Name = filepath.Base(args[0])

@@ -5,6 +5,7 @@ type ListRequest struct {
 	File     []byte `json:"file"`               // as it was saved
 	Name     string `json:"name,omitempty"`     // of the file, for the audit log
 	Encoding string `json:"encoding,omitempty"` // "": it is found out
+	Sheet    string `json:"sheet,omitempty"`    // of a workbook; "": the first one that holds a list
 	Domain   string `json:"domain,omitempty"`   // of names without one; "": the only one that there is
 	// Passwords is the file of random passwords that a preview has given. An import makes none itself, so that none is lost with its answer.
 	Passwords []byte `json:"passwords,omitempty"`
@@ -13,7 +14,7 @@ type ListRequest struct {
 
 // ListReport says what an import would do, or did.
 type ListReport struct {
-	Format    string     `json:"format"`            // "csv", "passwd", "aliases" or "virtual"
+	Format    string     `json:"format"`            // "csv", "xlsx", "json", "zmprov", "passwd", "aliases" or "virtual"
 	Columns   []string   `json:"columns,omitempty"` // of CSV: those that count
 	Ignored   []string   `json:"ignored,omitempty"` // of CSV: the headings of the others
 	Applied   bool       `json:"applied"`           // false: a preview
@@ -26,6 +27,15 @@ type ListReport struct {
 	Passwords []byte `json:"passwords,omitempty"`
 	// Strengthening is how many given passwords have a quick hash, which the node replaces in the background after the import.
 	Strengthening int `json:"strengthening,omitempty"`
+
+	Sheet  string   `json:"sheet,omitempty"`  // of a workbook: the sheet that was read
+	Sheets []string `json:"sheets,omitempty"` // of a workbook: all sheets
+	// Notes say how the file was understood. Warnings say what was left out of it or is in doubt.
+	Notes    []string `json:"notes,omitempty" admin:"text"`
+	Warnings []string `json:"warnings,omitempty" admin:"text"`
+	// Doubtful counts the lines with warnings. An import is complete if there are no refused lines,
+	// no doubtful lines and no warnings.
+	Doubtful int `json:"doubtful,omitempty"`
 }
 
 // ListLine is what becomes of one entry of a list.
@@ -37,8 +47,13 @@ type ListLine struct {
 	Password string   `json:"password,omitempty"` // where a new account's comes from
 	Targets  []string `json:"targets,omitempty"`
 	Changes  []string `json:"changes,omitempty"`              // the columns that change
-	Cause    string   `json:"cause,omitempty"`                // of a refusal: "line", "address", "domain", "duplicate", "taken", "password", "hash", "value", "target" or "denied"
+	Cause    string   `json:"cause,omitempty"`                // of a refusal: "line", "address", "domain", "duplicate", "taken", "password", "hash", "value", "target", "denied" or "skipped"
 	Problem  string   `json:"problem,omitempty" admin:"text"` // the same in a sentence
+
+	Suspended bool `json:"suspended,omitempty"` // a new account is created suspended
+	// Notes say how the entry was understood. Warnings say what was left out of it or is in doubt.
+	Notes    []string `json:"notes,omitempty" admin:"text"`
+	Warnings []string `json:"warnings,omitempty" admin:"text"`
 }
 
 // Values of ListLine.Action.

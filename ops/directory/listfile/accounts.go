@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
-	"github.com/quorumail/quorumail/protocol/sasl/foreign"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -21,86 +20,103 @@ type Account struct {
 	QuotaMessages *int64
 	Suspended     *bool
 	MaySendAs     []string
-	Shared        string // its name below "Shared/"
+	Shared        string   // its name below "Shared/"
+	SharedMailbox bool     // it was a shared, room or equipment mailbox
+	Aliases       []string // its other addresses; one without a domain is in the account's domain
+	Remarks
 }
 
-const emailHeadings = "email mail emailaddress mailaddress primaryemail primarysmtpaddress diachiemail diachimail diachithu thudientu diachithudientu"
-
-var accountHeadings = headings{
-	colEmail:         emailHeadings,
-	colAddress:       "address diachi",
-	colUser:          "user username login account mailbox userprincipalname taikhoan tentaikhoan tendangnhap nguoidung hopthu",
-	colDomain:        "domain tenmien",
-	colName:          "name fullname displayname realname hoten hovaten tenhienthi tendaydu tennhanvien",
-	colFirstName:     "firstname givenname",
-	colLastName:      "lastname surname familyname",
-	colFamilyName:    "ho hodem holot hovatendem hovatenlot",
-	colMiddleName:    "tendem tenlot",
-	colGivenName:     "ten",
-	colPassword:      "password passwd pass pwd userpassword initialpassword newpassword matkhau matkhaubandau matkhaumoi matma",
-	colHash:          "passwordhash hash hashedpassword crypt mabam",
-	colQuota:         "quota quotabytes quotamb quotagb dungluong dungluongmb dungluonggb hanmuc hanngach",
-	colQuotaMessages: "quotamessages sothutoida",
-	colSuspended:     "suspended disabled locked khoa bikhoa tamkhoa tamngung",
-	colActive:        "active enabled status state hoatdong kichhoat trangthai",
-	colMaySendAs:     "maysendas",
-	colShared:        "shared",
-}
-
-// ReadAccounts reads CSV or a passwd-file. The encoding may be "".
+// ReadAccounts is ReadAccountsWith for an encoding, which may be "".
 func ReadAccounts(raw []byte, encoding string) (List[Account], error) {
-	text, err := decode(raw, encoding)
+	return ReadAccountsWith(raw, Options{Encoding: encoding})
+}
+
+// ReadAccountsWith reads CSV, a workbook, JSON, the output of zmprov or a passwd-file.
+func ReadAccountsWith(raw []byte, o Options) (List[Account], error) {
+	read := func(t *table) (List[Account], error) { return readAccountTable(t, o) }
+	if isZIP(raw) {
+		return readWorkbook(raw, o, accountHeadings, read)
+	}
+	text, err := decode(raw, o)
 	switch {
 	case err != nil:
 		return List[Account]{}, err
+	case jsonStart.MatchString(text):
+		t, err := readJSON(text)
+		if err != nil {
+			return List[Account]{}, err
+		}
+		return read(t)
+	case isZmprov(text):
+		return read(readZmprov(text, zmprovAccountAttributes, accountHeadings))
+	case ldifEntry.MatchString(text):
+		return List[Account]{}, i18n.Errorf(store.ErrInvalid, "lists.file-ldif",
+			"the file is LDIF: export the users as CSV, or synchronize them with quorumail directory")
 	case mostly(text, passwdForm):
-		return readPasswd(text), nil
+		return readPasswd(text, isUTF8(o.Encoding)), nil
 	case mostly(text, aliasesForm):
 		return List[Account]{}, errAliases
 	}
-	t, err := readTable(text, accountHeadings)
-	if err == nil && t.headings == nil {
-		err = t.guessColumns()
+	return read(newTable("csv", readCSV(text, accountHeadings), accountHeadings))
+}
+
+var (
+	ldifEntry  = regexp.MustCompile(`(?im)^dn::? *(\w+=.*,\w+=|[\w+/]{20})`)
+	errAliases = i18n.Errorf(store.ErrInvalid, "lists.aliases-not-accounts", "the file contains aliases, not accounts")
+)
+
+// accountTable is a table of accounts, with what was learned from its columns as a whole.
+type accountTable struct {
+	*table
+	isLocal func(address string) bool // as in Options
+	// addressIsLogin says that colAddress holds logins, so that a primary address in colAliases
+	// counts before it.
+	addressIsLogin bool
+	quotaUnit      string // of a bare number in colQuota; "": there is none
+	scheme         string // of the hashes, if the heading of their column names it
+	desCrypt       bool   // colPassword holds hashes of the traditional crypt(3)
+	trustsNames    bool   // the encoding was given as UTF-8, so odd characters in names are meant
+}
+
+func readAccountTable(base *table, o Options) (List[Account], error) {
+	t := &accountTable{table: base, isLocal: o.IsLocal, trustsNames: isUTF8(o.Encoding)}
+	if t.headings == nil && t.isZimbraDownload() {
+		t.setHeadings(zimbraDownloadHeadings, accountHeadings)
 	}
+	var err error
 	switch {
-	case err != nil:
-		return List[Account]{}, err
-	case !t.has(colPassword) && slices.ContainsFunc(t.headings, func(h string) bool { return oneOf(key(h), "targets target goto destination") }):
-		return List[Account]{}, errAliases
-	case !t.choose(colAddress, colEmail, colAddress, colUser):
-		return List[Account]{}, i18n.Errorf(store.ErrInvalid, "lists.no-address-column",
-			`no address column found: name one column "email", and separate the columns with commas, semicolons or tabs`)
+	case t.headings == nil:
+		err = t.guessColumns()
+	case !t.has(colPassword) && t.hasKey("targets target goto destination"):
+		err = errAliases
+	default:
+		err = t.chooseColumns()
 	}
-	l := listOf(t, t.account)
+	if err != nil {
+		return List[Account]{}, err
+	}
+	t.findQuotaUnit()
+	t.findScheme()
+	l := listOf(t.table, t.account)
 	refuseStrayWords(l.Entries)
 	return l, nil
 }
 
-var errAliases = i18n.Errorf(store.ErrInvalid, "lists.aliases-not-accounts", "the file contains aliases, not accounts")
-
-func (t *table) account(r row) Account {
-	a := Account{Entry: t.entry(r), Name: oneLine(t.name(r)), Hash: t.cell(r, colHash), Shared: t.cell(r, colShared),
-		MaySendAs: splitAddresses(t.cell(r, colMaySendAs))}
-	a.setPassword(t.raw(r, colPassword))
-	if lostLetter.MatchString(a.Name) && t.raw(r, colQuotaMessages) == "" { // what we have exported has that cell, and has lost nothing
-		a.fail(i18n.Errorf(nil, "lists.lost-letters",
-			"characters in the name were lost because the file was saved in the wrong encoding: save the original as CSV UTF-8"))
+func (t *accountTable) account(r row) Account {
+	a := Account{Name: oneLine(t.name(r)), Shared: t.cell(r, colShared), MaySendAs: splitAddresses(t.cell(r, colMaySendAs))}
+	a.Entry = t.entry(r, t.readAddresses(&a, r))
+	t.readKind(&a, r)
+	t.readPassword(&a, r)
+	if t.key(colQuotaMessages) != "quotamessages" || t.raw(r, colQuotaMessages) == "" { // our own export has that cell, and has lost nothing
+		a.fail(checkName(a.Name, t.trustsNames))
 	}
-	var err error
-	a.QuotaBytes, err = parseLimit(t.cell(r, colQuota), sizeIn(unitOf(t.heading(colQuota))))
-	a.fail(err)
-	a.QuotaMessages, err = parseLimit(t.cell(r, colQuotaMessages), parseCount)
-	a.fail(err)
-	for _, column := range []string{colSuspended, colActive} {
-		suspended, err := parseSuspended(column, t.cell(r, column))
-		a.Suspended = cmp.Or(a.Suspended, suspended)
-		a.fail(err)
-	}
+	t.readQuotas(&a, r)
+	t.readStatus(&a, r)
 	return a
 }
 
-// name is the whole name, or its parts put together.
-func (t *table) name(r row) string {
+// name returns the whole name, or its parts put together.
+func (t *accountTable) name(r row) string {
 	var parts []string
 	for _, column := range []string{colFirstName, colLastName, colFamilyName, colMiddleName, colGivenName} {
 		parts = append(parts, strings.Fields(t.cell(r, column))...)
@@ -108,20 +124,24 @@ func (t *table) name(r row) string {
 	return cmp.Or(t.cell(r, colName), strings.Join(parts, " "))
 }
 
-var computed = regexp.MustCompile(`^(\d[.,]\d+E\+\d+|#(NAME\?|VALUE!|REF!|N/A|#+))$`)
+var (
+	lostLetter = regexp.MustCompile(`\?\pL|\pL\?|\x{FFFD}|á[º»]|Ã[\x{A1}-\x{BF}]`)
+	// legacyLetter matches what TCVN3 and VISCII look like in a western code page: a symbol, or a
+	// capital with a diacritic, inside a word.
+	legacyLetter = regexp.MustCompile(`\pL[¡-¬®¯µ¶¸¹»-¾×÷]\pL|\pL[¶¸¹»-¾µ]( |$)|[a-z][Ç-Þ][a-z]{0,2}( |$)`)
+)
 
-func (a *Account) setPassword(cell string) {
-	switch plain, ok := foreign.Plain(cell); {
-	case ok:
-		a.Password = plain
-	case foreign.LooksHashed(cell):
-		a.Hash = cmp.Or(a.Hash, cell)
-	case computed.MatchString(cell):
-		a.fail(i18n.Errorf(nil, "lists.password-converted",
-			"the spreadsheet converted the password to a number or formula: format the column as text and enter it again"))
-	default:
-		a.Password = cell
+// checkName refuses a name that an encoding has damaged.
+func checkName(name string, trusted bool) error {
+	switch {
+	case lostLetter.MatchString(name):
+		return i18n.Errorf(nil, "lists.lost-letters",
+			"characters in the name were lost because the file was saved in the wrong encoding: save the original as CSV UTF-8")
+	case !trusted && legacyLetter.MatchString(name):
+		return i18n.Errorf(nil, "lists.legacy-letters",
+			"the name seems to be in an old Vietnamese encoding: specify the encoding (--encoding tcvn3, vni or viscii, or utf-8 if the name is correct)")
 	}
+	return nil
 }
 
 // refuseStrayWords keeps a "Total" below a list of whole addresses from becoming an account.

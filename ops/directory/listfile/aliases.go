@@ -2,6 +2,7 @@ package listfile
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
@@ -16,37 +17,37 @@ type Alias struct {
 	Description string
 }
 
-var aliasHeadings = headings{
-	colAlias:       "alias aliasaddress source from bidanh diachiphu",
-	colGroup:       "group groupemail nhom",
-	colAddress:     "address diachi",
-	colEmail:       emailHeadings,
-	colDomain:      "domain tenmien",
-	colTargets:     "targets target goto to destination destinations recipient recipients member members memberemail forwardto account dich diachidich nguoinhan chuyenden chuyentoi thanhvien taikhoan",
-	colKind:        "kind type loai",
-	colDescription: "description comment note notes mota ghichu",
-	colActive:      "active enabled hoatdong",
-}
-
 var (
 	aliasesForm = regexp.MustCompile(`^("[^"]+"|[^\s:,;"]+)\s*:\s*(.*)$`)
 	virtualForm = regexp.MustCompile(`^([^\s,;"|]+)(?:[\s\pZ]+([^\s,;|].*))?$`)
 	endComment  = regexp.MustCompile(`\s#(\s.*|[^@]*)$`)
 )
 
-// ReadAliases reads CSV, aliases(5) or virtual(5). The encoding may be "".
+// ReadAliases is ReadAliasesWith for an encoding, which may be "".
 func ReadAliases(raw []byte, encoding string) (List[Alias], error) {
-	text, err := decode(raw, encoding)
+	return ReadAliasesWith(raw, Options{Encoding: encoding})
+}
+
+// ReadAliasesWith reads CSV, a workbook, the output of "zmprov gdl", aliases(5) or virtual(5).
+func ReadAliasesWith(raw []byte, o Options) (List[Alias], error) {
+	if isZIP(raw) {
+		return readWorkbook(raw, o, aliasHeadings, (*table).aliases)
+	}
+	text, err := decode(raw, o)
 	if err != nil {
 		return List[Alias]{}, err
+	}
+	if isZmprov(text) {
+		t := readZmprov(text, zmprovListAttributes, aliasHeadings)
+		if t.some(1, func(kind string) bool { return kind != "group" }) {
+			return List[Alias]{}, i18n.Errorf(store.ErrInvalid, "lists.accounts-not-aliases", "the file contains accounts: import it as accounts, which also creates their aliases")
+		}
+		return t.aliases()
 	}
 	if mostly(text, aliasesForm) {
 		return readMap(text, "aliases", aliasesForm), nil
 	}
-	t, err := readTable(text, aliasHeadings)
-	if err != nil {
-		return List[Alias]{}, err
-	}
+	t := newTable("csv", readCSV(text, aliasHeadings), aliasHeadings)
 	if len(t.headings) < 2 && mostly(text, virtualForm) && !strings.HasPrefix(text, "sep=") {
 		l := readMap(text, "virtual", virtualForm)
 		if !strings.ContainsAny(text, " ,") { // with tabs alone it may as well be a spreadsheet's
@@ -58,6 +59,11 @@ func ReadAliases(raw []byte, encoding string) (List[Alias], error) {
 }
 
 func (t *table) aliases() (List[Alias], error) {
+	for i, column := range t.columns {
+		if first := slices.Index(t.columns, column); column != "" && column != colTargets && first < i {
+			return List[Alias]{}, t.errDuplicate(first, i)
+		}
+	}
 	if t.headings == nil {
 		t.columns = []string{colAddress, colTargets}
 	}
@@ -74,7 +80,7 @@ func (t *table) aliases() (List[Alias], error) {
 }
 
 func (t *table) alias(r row) Alias {
-	a := Alias{Entry: t.entry(r), Description: oneLine(t.cell(r, colDescription))}
+	a := Alias{Entry: t.entry(r, bareAddress(t.cell(r, colAddress))), Description: oneLine(t.cell(r, colDescription))}
 	var targets []string
 	for i, cell := range r.cells {
 		if t.columns[min(i, len(t.columns)-1)] == colTargets {
@@ -90,8 +96,10 @@ func (t *table) alias(r row) Alias {
 	case kind != "":
 		a.fail(i18n.Errorf(nil, "lists.invalid-kind", `the kind must be "alias" or "group"`))
 	}
-	off, err := parseSuspended(colActive, t.cell(r, colActive))
-	if a.fail(err); off != nil && *off {
+	switch statusOf(colActive, t.cell(r, colActive)) {
+	case statusUnknown:
+		a.fail(errYesOrNo(t.heading(colActive)))
+	case statusSuspended, statusDeleted:
 		a.fail(i18n.Errorf(nil, "lists.inactive-alias", "the alias is inactive, and inactive aliases are not supported"))
 	}
 	return a
@@ -121,6 +129,8 @@ func readMap(text, format string, form *regexp.Regexp) List[Alias] {
 		switch m := form.FindStringSubmatch(strings.Join(r.cells, " ")); {
 		case m == nil:
 			a.fail(i18n.Errorf(nil, "lists.alias-syntax", "expected an address followed by its targets"))
+		case m[1] == "*": // in cPanel's /etc/valiases
+			a.fail(i18n.Errorf(nil, "lists.star-alias", `write a catch-all as "@" and its domain instead of "*"`))
 		case strings.HasPrefix(m[1], "/"):
 			a.fail(i18n.Errorf(nil, "lists.pattern", "patterns are not supported: list each address"))
 		default:

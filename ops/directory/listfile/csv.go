@@ -15,6 +15,9 @@ type row struct {
 	line  int
 	cells []string
 	err   error
+	// converted has the positions of the cells of a workbook that Excel turned into a date or another
+	// formatted number, so that what was typed is lost.
+	converted []int
 }
 
 const (
@@ -24,9 +27,10 @@ const (
 )
 
 var (
-	separatorLine = regexp.MustCompile(`(?i)^"?sep=([\t;,|:])"?[\t;, ]*$`)
-	loneAddress   = regexp.MustCompile(`^[^\s@,;|"]*@[^\s@,;|"]+\.[^\s@,;|"\d][^\s@,;|"]+$`)
-	errQuote      = i18n.Errorf(nil, "lists.quote", "a quotation mark is not closed, or is not at the end of its cell")
+	separatorLine   = regexp.MustCompile(`(?i)^"?sep=([\t;,|:])"?[\t;, ]*$`)
+	loneAddress     = regexp.MustCompile(`^[^\s@,;|"]*@[^\s@,;|"]+\.[^\s@,;|"\d][^\s@,;|"]+$`)
+	errQuote        = i18n.Errorf(nil, "lists.quote", "a quotation mark is not closed, or is not at the end of its cell")
+	errTooManyCells = i18n.Errorf(nil, "lists.too-many-cells", "the row has more than %d cells", maxColumns)
 )
 
 // readCSV finds the separator, and reads all rows with it.
@@ -73,18 +77,22 @@ func readRows(lines []string, separator rune, limit int) (rows []row) {
 		for i := range cells {
 			cells[i] = trim(cells[i])
 		}
-		for len(cells) > 0 && cells[len(cells)-1] == "" {
-			cells = cells[:len(cells)-1]
-		}
-		if len(cells) > maxColumns {
-			cells, err = nil, i18n.Errorf(nil, "lists.too-many-cells", "the row has more than %d cells", maxColumns)
+		if cells = withoutEmptyEnd(cells); len(cells) > maxColumns {
+			cells, err = nil, errTooManyCells
 		}
 		if len(cells) > 0 || err != nil {
-			rows = append(rows, row{at + 1, slices.Clone(cells), err})
+			rows = append(rows, row{line: at + 1, cells: slices.Clone(cells), err: err})
 		}
 		at += used
 	}
 	return rows
+}
+
+func withoutEmptyEnd(cells []string) []string {
+	for len(cells) > 0 && cells[len(cells)-1] == "" {
+		cells = cells[:len(cells)-1]
+	}
+	return cells
 }
 
 // readRecord reads the record with which lines begin. One that is broken uses up a single line, so that it swallows no other.

@@ -11,6 +11,7 @@ import (
 
 var (
 	nameForm   = regexp.MustCompile(`^\p{Lu}[\pL\pM'’-]*([,.]?\pZ+[\pL\pM'’."()-]+)+$|^\p{Lu}\p{Ll}{1,8}$`)
+	domainForm = regexp.MustCompile(`(?i)^([a-z0-9-]+\.)+[a-z]{2,}$`)
 	serialForm = regexp.MustCompile(`^\d{1,5}$`)
 	numberForm = regexp.MustCompile(`^[\d +./:-]+$`) // of a telephone, or a date
 )
@@ -23,7 +24,7 @@ const (
 
 // guessColumns tells the columns of accounts by what most of their cells look like. A password that became a name would be shown to everybody, so
 // doubt is an error.
-func (t *table) guessColumns() error {
+func (t *accountTable) guessColumns() error {
 	var votes []map[string]int
 	for _, r := range t.rows[:min(len(t.rows), 10*sampleRows)] {
 		for i, cell := range r.cells {
@@ -38,15 +39,33 @@ func (t *table) guessColumns() error {
 	for i, v := range votes {
 		column := majority(v)
 		switch {
+		case i == 0 && t.beginsWithLogin(votes):
+			column = colAddress
+		case column == looksSerial && i == len(votes)-1 && t.has(colPassword) && !t.has(colName) && !t.has(colQuota):
+			column = colQuota // as in cPanel's files; findQuotaUnit decides whether the numbers make sense
+		case i == 2 && t.beginsWithLogin(votes):
+			column = colDomain
 		case len(v) == 0 || column == looksSerial && i == 0:
 			column = ""
 		case column == looksSerial || column == looksUnclear || t.has(column):
-			return i18n.Errorf(store.ErrInvalid, "lists.unknown-column",
-				`cannot determine what column %d contains: add a header row, such as "email,name,password,quota"`, i+1)
+			return errUnknownColumn(i)
 		}
 		t.columns = append(t.columns, column)
 	}
+	if !t.has(colAddress) {
+		return errNoAddressColumn
+	}
 	return nil
+}
+
+func errUnknownColumn(i int) error {
+	return i18n.Errorf(store.ErrInvalid, "lists.unknown-column",
+		`cannot determine what column %d contains: add a header row, such as "email,name,password,quota"`, i+1)
+}
+
+// beginsWithLogin reports whether the rows are in cPanel's order: login, password, domain, quota.
+func (t *accountTable) beginsWithLogin(votes []map[string]int) bool {
+	return len(votes) > 2 && t.most(0, loginForm.MatchString) && majority(votes[1]) == colPassword && t.most(2, domainForm.MatchString)
 }
 
 func looksLike(cell string) string {
@@ -59,6 +78,8 @@ func looksLike(cell string) string {
 		return looksUnclear
 	case sizeForm.MatchString(word(cell)) || oneOf(word(cell), "none default unlimited"):
 		return colQuota
+	case foreign.LooksOpaque(cell) || isPlaceholder(cell) && !nameForm.MatchString(cell):
+		return colPassword
 	case nameForm.MatchString(cell):
 		return colName
 	case foreign.LooksHashed(cell) || !strings.Contains(cell, " ") && strings.ContainsAny(cell, "0123456789!#$%&*+-=?@_"):

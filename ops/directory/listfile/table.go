@@ -1,119 +1,68 @@
 package listfile
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
-	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 )
 
-// Columns, by the headings that we write.
-const (
-	colAddress       = "address"
-	colEmail         = "email" // counts before colAddress, which beside it is a street
-	colUser          = "user"  // counts where there is neither
-	colDomain        = "domain"
-	colName          = "name"
-	colFirstName     = "first_name"
-	colLastName      = "last_name"
-	colFamilyName    = "họ" // the parts of a Vietnamese name stand in this order
-	colMiddleName    = "tên đệm"
-	colGivenName     = "tên"
-	colPassword      = "password"
-	colHash          = "password_hash"
-	colQuota         = "quota"
-	colQuotaMessages = "quota_messages"
-	colSuspended     = "suspended"
-	colActive        = "active"
-	colMaySendAs     = "may_send_as"
-	colShared        = "shared"
-	colAlias         = "alias"
-	colGroup         = "group"
-	colTargets       = "targets"
-	colKind          = "kind"
-	colDescription   = "description"
-)
-
-// headings has for each column the ways in which people head it, as key makes them, between spaces.
-type headings map[string]string
-
-var (
-	remark    = regexp.MustCompile(`[(\[].*[)\]]`)
-	notLetter = regexp.MustCompile(`[^a-z]+`)
-)
-
-// key is a heading's letters without case and accents.
-func key(heading string) string {
-	return notLetter.ReplaceAllString(mime.FoldText(remark.ReplaceAllString(heading, "")), "")
-}
-
-func oneOf(word, words string) bool { return strings.Contains(" "+words+" ", " "+word+" ") }
-
-// column is the one that a cell heads; "": none.
-func (h headings) column(cell string) string {
-	k := key(cell)
-	for column, ways := range h {
-		if oneOf(k, ways) {
-			return column
-		}
-	}
-	return ""
-}
-
-// find is the index of the row of headings, or -1. Titles may stand above it, addresses may not.
-func (h headings) find(rows []row) int {
-	best, most := -1, 0
-	for i, r := range rows[:min(len(rows), sampleRows)] {
-		if slices.ContainsFunc(r.cells, loneAddress.MatchString) {
-			break
-		}
-		n := 0
-		for _, cell := range r.cells {
-			if h.column(cell) != "" && !strings.ContainsAny(remark.ReplaceAllString(cell, ""), separators+"@") {
-				n++
-			}
-		}
-		if n > most {
-			best, most = i, n
-		}
-	}
-	return best
-}
-
 // table is rows whose columns have a meaning.
 type table struct {
-	headings []string // as written; nil: there are none
-	columns  []string // "" for one that is ignored
-	rows     []row
+	format      string   // as in List
+	headingLine int      // 0: the headings are not a line of the file
+	headings    []string // as written; nil: there are none
+	keys        []string // of the headings
+	columns     []string // "" for one that is ignored
+	rows        []row
+	Remarks
 }
 
-// readTable reads CSV. Without headings the columns are left to the caller.
-func readTable(text string, known headings) (*table, error) {
-	rows := readCSV(text, known)
+// newTable finds the headings among rows. Without headings the columns are left to the caller.
+func newTable(format string, rows []row, known headings) *table {
 	at := known.find(rows)
-	t := &table{rows: rows[at+1:]}
-	if at < 0 {
-		return t, nil
+	t := &table{format: format, rows: rows[at+1:]}
+	if at >= 0 {
+		t.headingLine = rows[at].line
+		t.setHeadings(rows[at].cells, known)
+		t.rows = slices.DeleteFunc(t.rows, func(r row) bool { return slices.Equal(r.cells, t.headings) }) // of files that were put together
 	}
-	t.headings = rows[at].cells
-	for _, heading := range t.headings {
-		column := known.column(heading)
-		if column != "" && column != colTargets && t.has(column) {
-			return nil, i18n.Errorf(store.ErrInvalid, "lists.duplicate-column",
-				"line %d: columns %q and %q have the same meaning: remove or rename one", rows[at].line, t.heading(column), heading)
-		}
-		t.columns = append(t.columns, column)
+	return t
+}
+
+func (t *table) setHeadings(cells []string, known headings) {
+	t.headings = cells
+	for _, heading := range cells {
+		t.keys, t.columns = append(t.keys, key(heading)), append(t.columns, known.column(heading))
 	}
-	t.rows = slices.DeleteFunc(t.rows, func(r row) bool { return slices.Equal(r.cells, t.headings) }) // of files that were put together
-	return t, nil
+}
+
+func (t *table) errDuplicate(i, j int) error {
+	return i18n.Errorf(store.ErrInvalid, "lists.duplicate-column",
+		"line %d: columns %q and %q have the same meaning: remove or rename one", max(t.headingLine, 1), t.headings[min(i, j)], t.headings[max(i, j)])
 }
 
 func (t *table) has(column string) bool { return slices.Contains(t.columns, column) }
 
+// hasKey reports whether any heading has one of the keys.
+func (t *table) hasKey(keys string) bool {
+	return slices.ContainsFunc(t.keys, func(k string) bool { return oneOf(k, keys) })
+}
+
+// indexes returns the positions of all columns with a meaning.
+func (t *table) indexes(column string) (all []int) {
+	for i, c := range t.columns {
+		if c == column {
+			all = append(all, i)
+		}
+	}
+	return all
+}
+
 func (t *table) heading(column string) string { return t.raw(row{cells: t.headings}, column) }
+
+func (t *table) key(column string) string { return t.raw(row{cells: t.keys}, column) }
 
 // choose makes the first of some columns that the table has the one for a purpose, and ignores the others.
 func (t *table) choose(purpose string, columns ...string) bool {
@@ -131,19 +80,47 @@ func (t *table) choose(purpose string, columns ...string) bool {
 	return chosen >= 0
 }
 
-// raw is a cell as it is written; "": there is none.
-func (t *table) raw(r row, column string) string {
-	if i := slices.Index(t.columns, column); i >= 0 && i < len(r.cells) {
-		return r.cells[i]
+// at returns a cell by its position, or "" if the row has none there.
+func (r row) at(i int) string {
+	if i < 0 || i >= len(r.cells) {
+		return ""
 	}
-	return ""
+	return r.cells[i]
 }
+
+// raw returns a cell as it is written, or "" if there is none.
+func (t *table) raw(r row, column string) string { return r.at(slices.Index(t.columns, column)) }
 
 func (t *table) cell(r row, column string) string { return unescapeFormula(t.raw(r, column)) }
 
-// entry begins the entry of a row.
-func (t *table) entry(r row) Entry {
-	e := Entry{Line: r.line, Address: bareAddress(t.cell(r, colAddress)), Err: r.err}
+// count returns how many cells of column i are not empty, and how many of these match.
+func (t *table) count(i int, match func(cell string) bool) (filled, matching int) {
+	for _, r := range t.rows {
+		if cell := r.at(i); cell != "" {
+			if filled++; match(cell) {
+				matching++
+			}
+		}
+	}
+	return filled, matching
+}
+
+// most reports whether more than half of the cells of column i that are not empty match.
+func (t *table) most(i int, match func(cell string) bool) bool {
+	filled, matching := t.count(i, match)
+	return 2*matching > filled
+}
+
+// some reports whether a cell of column i that is not empty matches.
+func (t *table) some(i int, match func(cell string) bool) bool {
+	return slices.ContainsFunc(t.rows, func(r row) bool { return r.at(i) != "" && match(r.at(i)) })
+}
+
+func (t *table) isEmpty(i int) bool { return !t.some(i, func(string) bool { return true }) }
+
+// entry begins the entry of a row with its address.
+func (t *table) entry(r row, address string) Entry {
+	e := Entry{Line: r.line, Address: address, Err: r.err}
 	if len(r.cells) > len(t.columns) && t.columns[len(t.columns)-1] != colTargets {
 		e.fail(i18n.Errorf(nil, "lists.cell-count",
 			"the row has %d cells for %d columns: put quotation marks around cells that contain the separator", len(r.cells), len(t.columns)))
@@ -158,7 +135,7 @@ func (t *table) entry(r row) Entry {
 
 // listOf reads each row of a table.
 func listOf[T any](t *table, read func(row) T) List[T] {
-	l := List[T]{Format: "csv"}
+	l := List[T]{Format: t.format, Remarks: t.Remarks}
 	for i, column := range t.columns {
 		if column != "" {
 			l.Columns = append(l.Columns, column)

@@ -16,7 +16,6 @@ var (
 	namedAddress = regexp.MustCompile(`(?:"[^"]*"\s*|[^,;<>@\n]*)<([^<>]+)>`)
 	sizeForm     = regexp.MustCompile(`^(\d{1,18})(?:[.,](\d{1,2}))?([kmgt]i?b|[kmgtb])?$`)
 	headingUnit  = regexp.MustCompile(`[ _(\[]([kmgt]i?b|b)(?:ytes?)?[)\]]?$`)
-	lostLetter   = regexp.MustCompile(`\?\pL|\pL\?|\x{FFFD}|á[º»]|Ã[\x{A1}-\x{BF}]`)
 )
 
 // bareAddress takes off what mail programs and spreadsheets put around addresses.
@@ -49,7 +48,7 @@ func parseLimit(cell string, number func(string) (int64, error)) (*int64, error)
 		return nil, nil
 	case oneOf(w, "default macdinh"):
 		return new(int64(0)), nil
-	case oneOf(w, "0 -1 none unlimited nolimit khonggioihan"):
+	case oneOf(w, "0 -1 ∞ none unlimited nolimit khonggioihan"):
 		return new(int64(store.Unlimited)), nil
 	default:
 		n, err := number(w)
@@ -95,21 +94,4 @@ func parseCount(text string) (int64, error) {
 		return 0, i18n.Errorf(nil, "lists.invalid-message-limit", "the message limit must be a whole number, written with digits only")
 	}
 	return int64(n), nil
-}
-
-// parseSuspended reads a cell of colSuspended or colActive; nil: it is empty.
-func parseSuspended(column, cell string) (*bool, error) {
-	switch w := word(cell); {
-	case w == "":
-		return nil, nil
-	case oneOf(w, "yes y true t 1 x co") || strings.EqualFold(cell, "đúng"): // without accents that is also "dừng", stopped
-		return new(column == colSuspended), nil
-	case oneOf(w, "no n false f 0 khong sai"):
-		return new(column != colSuspended), nil
-	case oneOf(w, "active enabled hoatdong danghoatdong"):
-		return new(false), nil
-	case oneOf(w, "suspended disabled inactive locked khoa bikhoa dakhoa tamkhoa tamngung tamdung"):
-		return new(true), nil
-	}
-	return nil, i18n.Errorf(nil, "lists.yes-or-no", "column %q must be yes or no", column)
 }

@@ -22,20 +22,23 @@ const (
 	shortList = 50
 )
 
+var errNoLocalPart = i18n.Errorf(nil, "lists.no-local-part", `the address has nothing before the "@"`)
+
 // accountPlan is a plan for accounts.
 type accountPlan struct {
 	*plan
 	random   *randomPasswords
+	shared   sharedNames
 	upgraded bool // the cluster has store.FormatExternalAccounts
 	long     bool
 }
 
 func (p *plan) accounts(ctx context.Context) error {
-	list, err := listfile.ReadAccounts(p.request.File, p.request.Encoding)
+	list, err := listfile.ReadAccountsWith(p.request.File, p.readOptions())
 	if err != nil {
 		return err
 	}
-	p.report.Format, p.report.Columns, p.report.Ignored = list.Format, list.Columns, list.Ignored
+	describe(&p.report, list)
 	cluster, err := p.view.Cluster()
 	if err != nil {
 		return err
@@ -44,10 +47,16 @@ func (p *plan) accounts(ctx context.Context) error {
 	if ap.random, err = readRandomPasswords(p.request.Passwords); err != nil {
 		return err
 	}
+	if ap.shared, err = p.takenSharedNames(list.Entries); err != nil {
+		return err
+	}
 	for _, a := range list.Entries {
 		if err := p.add(ctx, a.Entry, func(s *step) error { return ap.decide(ctx, s, a) }); err != nil {
 			return err
 		}
+	}
+	if err := ap.addAliases(ctx, list.Entries); err != nil {
+		return err
 	}
 	p.report.Passwords, err = ap.random.file(p.request.Separator)
 	return err
@@ -59,11 +68,15 @@ func (p accountPlan) decide(ctx context.Context, s *step, a listfile.Account) er
 	case err != nil:
 		return err
 	case strings.HasPrefix(s.Address, "@"):
-		return because("address", i18n.Errorf(nil, "lists.no-local-part", `the address has nothing before the "@"`))
+		return because("address", errNoLocalPart)
 	case alias != nil:
 		return because("taken", i18n.Errorf(nil, "lists.taken-by-alias", "the address is already used by an alias or group"))
 	case old == nil:
 		old = &storepb.Account{}
+	}
+	s.Notes, s.Warnings = texts(a.Notes), texts(a.Warnings)
+	if old.GetId() == 0 && a.SharedMailbox && a.Shared == "" {
+		p.nameShared(s, &a)
 	}
 	next, err := changeOf(a).Preview(old)
 	if err != nil {
@@ -73,6 +86,7 @@ func (p accountPlan) decide(ctx context.Context, s *step, a listfile.Account) er
 		return err
 	}
 	if s.Name = next.GetDisplayName(); old.GetId() == 0 {
+		s.Suspended = next.GetSuspended()
 		return p.create(s, a)
 	}
 	return p.update(ctx, s, a, old, next)

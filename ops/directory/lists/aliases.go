@@ -17,11 +17,11 @@ import (
 )
 
 func (p *plan) aliases(ctx context.Context) error {
-	list, err := listfile.ReadAliases(p.request.File, p.request.Encoding)
+	list, err := listfile.ReadAliasesWith(p.request.File, p.readOptions())
 	if err != nil {
 		return err
 	}
-	p.report.Format, p.report.Columns, p.report.Ignored = list.Format, list.Columns, list.Ignored
+	describe(&p.report, list)
 	declared := declaredDomains(list)
 	for _, a := range list.Entries {
 		if declared[strings.ToLower(a.Address)] {

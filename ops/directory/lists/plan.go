@@ -70,6 +70,26 @@ func (p *plan) defaultDomain() (string, error) {
 	return domains[0].GetName(), err
 }
 
+func (p *plan) readOptions() listfile.Options {
+	return listfile.Options{Encoding: p.request.Encoding, Sheet: p.request.Sheet, IsLocal: func(address string) bool {
+		_, err := knownDomain(p.view, p.caller, smtp.DomainOf(address))
+		return err == nil
+	}}
+}
+
+// describe copies into the report what was learned about the file as a whole.
+func describe[T any](r *admin.ListReport, list listfile.List[T]) {
+	r.Format, r.Columns, r.Ignored, r.Sheet, r.Sheets = list.Format, list.Columns, list.Ignored, list.Sheet, list.Sheets
+	r.Notes, r.Warnings = texts(list.Notes), texts(list.Warnings)
+}
+
+func texts(remarks []error) (all []string) {
+	for _, remark := range remarks {
+		all = append(all, remark.Error())
+	}
+	return all
+}
+
 // add appends the step of an entry, which decide fills once its address is known to be good.
 func (p *plan) add(ctx context.Context, e listfile.Entry, decide func(*step) error) error {
 	if err := ctx.Err(); err != nil {
@@ -79,7 +99,11 @@ func (p *plan) add(ctx context.Context, e listfile.Entry, decide func(*step) err
 	p.steps = append(p.steps, s)
 	err := p.claim(s, e.Address)
 	if e.Err != nil {
-		if err = because("line", e.Err); !strings.Contains(e.Address, "@") {
+		cause := "line"
+		if errors.Is(e.Err, listfile.ErrSkipped) {
+			cause = "skipped"
+		}
+		if err = because(cause, e.Err); !strings.Contains(e.Address, "@") {
 			s.Address = "" // that may have been any word
 		}
 	}
@@ -153,6 +177,9 @@ func (p *plan) finish() admin.ListReport {
 	for i, s := range p.steps {
 		r.Lines[i] = s.ListLine
 		counts[s.Action]++
+		if len(s.Warnings) > 0 {
+			r.Doubtful++
+		}
 		if s.weak != "" {
 			r.Strengthening++
 		}

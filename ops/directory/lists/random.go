@@ -24,7 +24,7 @@ func readRandomPasswords(raw []byte) (*randomPasswords, error) {
 	}
 	list, err := listfile.ReadAccounts(raw, "")
 	edited := func(a listfile.Account) bool { return a.Err != nil || !sasl.LooksRandom(a.Password) }
-	if err != nil || len(list.Columns) != 2 || len(list.Ignored) > 0 || slices.ContainsFunc(list.Entries, edited) {
+	if err != nil || list.Format != "csv" || len(list.Columns) != 2 || len(list.Ignored) > 0 || slices.ContainsFunc(list.Entries, edited) {
 		return nil, store.Errorf(store.ErrInvalid, "the file of random passwords was not written by an import, or was edited: choose another file (--passwords)")
 	}
 	r.entries = list.Entries

@@ -84,6 +84,10 @@ func Parse(text string) (Hash, error) {
 	if len(rest) > maxTextBytes {
 		return Hash{}, i18n.Errorf(nil, "password-hash.too-long", "the password hash is longer than %d bytes", maxTextBytes)
 	}
+	if suggested := DigestScheme(text); suggested != "" {
+		return Hash{}, i18n.Errorf(nil, "password-hash.bare-digest",
+			"the password looks like a hash without a scheme: put the scheme before it, probably {%s}, or {PLAIN} if it is the password itself", suggested)
+	}
 	matches, err := parse(scheme, rest)
 	if err != nil {
 		return Hash{}, i18n.Errorf(nil, "password-hash.invalid", "password hash {%s}: %w", scheme, err)

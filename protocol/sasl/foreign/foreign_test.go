@@ -61,3 +61,13 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestBareDigestNeedsItsScheme(t *testing.T) {
+	const digest = "5baa61e4c9b93f3f0682250b6cf8331b7ee68fd8" // SHA-1 of "password"
+	if _, err := Parse(digest); err == nil || !strings.Contains(err.Error(), "{SHA1}") {
+		t.Errorf("without a scheme: %v", err)
+	}
+	if h, err := Parse("{" + DigestScheme(digest) + "}" + digest); err != nil || !h.Matches("password") {
+		t.Errorf("with the suggested scheme: %v", err)
+	}
+}
