@@ -50,7 +50,7 @@ func TestClientsWithDefaultSettings(t *testing.T) {
 		offersSCRAM(t, s.node, false)
 		byMbsync(t, s.CA, s.node, dev.Account{Address: "sync@example.test", Password: "password"})
 		offersSCRAM(t, s.node, false)
-		relayByPostfix(t, s, dev.Account{Address: "relay@example.test", Password: "password"}, s.node.Submission, "smtp_sasl_security_options = noanonymous\n")
+		relayByPostfix(t, s, dev.Account{Address: "relay@example.test", Password: "password"}, s.node.Submission, "smtp_sasl_tls_security_options = noanonymous\n")
 		offersSCRAM(t, s.node, true)
 	})
 }
