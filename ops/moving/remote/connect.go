@@ -116,7 +116,7 @@ func dial[C tlsStarter](ctx context.Context, e endpoint, newClient func(net.Conn
 		secure := tls.Client(plain, config)
 		return secure, explainTLS(secure.HandshakeContext(ctx))
 	}
-	idle := &idleConn{tcp, 2 * dialTimeout}
+	idle := &idleConn{tcp, dialTimeout}
 	if conn = idle; e.security != STARTTLS && e.security != None {
 		conn, err = handshake(conn)
 	}
@@ -152,7 +152,11 @@ func explainTLS(err error) error {
 
 // CheckConnection connects to the IMAP server and sets up TLS, but does not log in.
 func CheckConnection(ctx context.Context, cfg Config) error {
-	_, conn, err := dial(ctx, cfg.endpoint(), imapclient.New)
+	newClient := imapclient.New
+	if cfg.Security != STARTTLS { // the greeting is not needed
+		newClient = func(net.Conn) (*imapclient.Client, error) { return nil, nil }
+	}
+	_, conn, err := dial(ctx, cfg.endpoint(), newClient)
 	if err != nil {
 		return err
 	}

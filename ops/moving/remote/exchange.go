@@ -125,8 +125,10 @@ func (s *Source) nonMailKind(ctx context.Context, r *reader, f moving.Folder, na
 	switch {
 	case kind == "" && (!s.exchange || f.Use != "" || top == "inbox"):
 		return "", nil
-	case byName && !nested && (kind == "calendar" || kind == "contacts"):
-		return kind, nil // accepted invitations look like mail
+	case byName && !nested && (kind == "calendar" || kind == "contacts") && (len(names) > 1 || top == kind):
+		// No sample is taken, because accepted invitations look like mail. One translated name
+		// alone does not prove the mailbox's language.
+		return kind, nil
 	}
 	sample, err := r.sample(ctx, kind != "")
 	if isFatal(err) {

@@ -24,7 +24,7 @@ const allMail = "INBOX:a INBOX:b INBOX:c Old:d Work:e"
 func TestThrottlingIsWaitedOutAtEveryCommand(t *testing.T) {
 	for refusal, times := range map[string]int{
 		"$ BAD Request is throttled. Suggested Backoff Time: 1 milliseconds\r\n":       12,
-		"$ NO Request is throttled. Suggested Backoff Time: 0 milliseconds\r\n":        12,
+		"$ NO Request is throttled. Suggested Backoff Time: 2 milliseconds\r\n":        12,
 		"$ NO [OVERQUOTA] Account exceeded command or bandwidth limits. (Failure)\r\n": 4,
 		"* BYE [OVERQUOTA] Account exceeded command or bandwidth limits.\r\n" + hangUp: 4,
 		"* NO [THROTTLED] slow down\r\n$ NO failed\r\n":                                4,
@@ -71,6 +71,18 @@ func TestThrottlingWithinAFetchHonoursThePause(t *testing.T) {
 			t.Errorf("%d requests, want 2", n)
 		}
 	}
+}
+
+func TestMessagesAreRetriedAfterALongOutage(t *testing.T) {
+	m, left := &mock{folders: map[string][]string{"INBOX": mail("a b c")}}, 2*attempts[busy]+1
+	m.fault = func(_, command, reply string) string {
+		if !strings.Contains(command, "PEEK[]") || left == 0 {
+			return reply
+		}
+		left--
+		return "$ NO [UNAVAILABLE] later\r\n"
+	}
+	readAll(t, m.start(t)).want(t, "INBOX:a INBOX:b INBOX:c")
 }
 
 // cancelling is a log that cancels a context.

@@ -18,7 +18,7 @@ const attrImportedView imap.MailboxAttr = "imported view"
 var xlistAttrs = map[string]imap.MailboxAttr{`\allmail`: imap.MailboxAttrAll, `\starred`: imap.MailboxAttrFlagged, `\spam`: imap.MailboxAttrJunk}
 
 // gmailAttrs recognises Gmail's views on a server that holds a copy of them without attributes.
-var gmailAttrs = map[string]imap.MailboxAttr{"all mail": imap.MailboxAttrAll, "starred": attrImportedView, "important": attrImportedView}
+var gmailAttrs = map[string]imap.MailboxAttr{"all mail": imap.MailboxAttrAll, "starred": imap.MailboxAttrFlagged, "important": imap.MailboxAttrImportant}
 
 func isGmailParent(name string) bool {
 	return strings.EqualFold(name, "[Gmail]") || strings.EqualFold(name, "[Google Mail]")

@@ -130,9 +130,9 @@ const patientMessages = 3
 // each fetches messages until each one is complete or has failed. After a failure it asks for one
 // message at a time, to find the message that is to blame, and then for more and more again.
 func (r *reader) each(ctx context.Context, uids []uint32, f fetch) error {
-	left, window := slices.Clone(uids), len(uids)
+	left, window, postponed := slices.Clone(uids), len(uids), map[uint32]bool{}
 	for tries := (retries{}); len(left) > 0; {
-		ask := left[:min(window, len(left))]
+		ask := slices.Clone(left[:min(window, len(left))])
 		done, err := r.fetchOnce(ctx, ask, f)
 		if len(done) > 0 {
 			left = slices.DeleteFunc(left, func(uid uint32) bool { return done[uid] })
@@ -146,7 +146,7 @@ func (r *reader) each(ctx context.Context, uids []uint32, f fetch) error {
 			window = 1
 		}
 		final := err
-		if class != busy || r.givenUp < patientMessages {
+		if class != busy || r.givenUp < patientMessages && !postponed[ask[0]] {
 			final = r.pool.pacer.retry(ctx, &tries, err, r.name)
 		}
 		if _, closed := errors.AsType[examineError](final); closed || isFatal(final) {
@@ -155,13 +155,16 @@ func (r *reader) each(ctx context.Context, uids []uint32, f fetch) error {
 		if final == nil || len(ask) > 1 || len(done) > 0 {
 			continue
 		}
-		if f.fail != nil {
-			if err := f.fail(left[0], final); err != nil {
+		uid := left[0]
+		left, tries = left[1:], retries{}
+		r.givenUp++
+		if class == busy && !postponed[uid] { // the whole server may have been down
+			left, postponed[uid] = append(left, uid), true
+		} else if f.fail != nil {
+			if err := f.fail(uid, final); err != nil {
 				return fatalError{err}
 			}
 		}
-		left, tries = left[1:], retries{}
-		r.givenUp++
 	}
 	return nil
 }

@@ -22,6 +22,7 @@ func TestExchangeFoldersWithoutMail(t *testing.T) {
 			"Notes": {"Subject: milk\r\n\r\nx\r\n"}, "Agenda": mail("a"), "Work/Calendar": mail("b"), "Contacts/Customers": mail("c")},
 			"Agenda:a Work/Calendar:b Contacts/Customers:c", []string{"Calendar", "Calendar/Birthdays", "Contacts", "Tasks", "Journal", "Notes"}},
 		"Vietnamese":       {exchangeGreeting, map[string][]string{"L&Hss-ch": {stub}, "Ghi ch&APo-": nil}, "", []string{"Lịch", "Ghi chú"}},
+		"a single name":    {exchangeGreeting, map[string][]string{"Agenda": mail("a")}, "Agenda:a", nil},
 		"mail in Tasks":    {exchangeGreeting, map[string][]string{"Calendar": nil, "Tasks": mail("a")}, "Tasks:a", []string{"Calendar"}},
 		"unknown language": {exchangeGreeting, map[string][]string{"Dagatal": {"Content-Class: urn:content-classes:appointment\r\n\r\nx\r\n"}}, "", []string{"Dagatal"}},
 		"behind a proxy":   {"ready", map[string][]string{"Kalender": {stub, stub}}, "", []string{"Kalender"}},
