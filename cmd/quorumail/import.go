@@ -32,9 +32,10 @@ then exits with status 1. --dry-run shows the same report in advance.`}
   quorumail import maildir --list accounts.csv   # columns: address, path`),
 		importFilesCommand("mbox", "Import mbox files, a Thunderbird profile, Google Takeout or Apple Mail exports", `  quorumail import mbox /var/mail/an an@example.org
   quorumail import mbox ~/.thunderbird/x1y2z3.default an@example.org
-  quorumail import mbox "Takeout/Mail/All mail Including Spam and Trash.mbox" an@example.org
+  quorumail import mbox takeout-001.zip an@example.org
   quorumail import mbox old.mbox an@example.org --into "Archive/2019"`),
-		importFilesCommand("eml", "Import .eml or .emlx files, such as Outlook mail converted by readpst", `  readpst -e -o outlook mail.pst && quorumail import eml outlook an@example.org
+		importFilesCommand("eml", "Import message files from readpst (Outlook), Zimbra, MDaemon or Kerio", `  readpst -e -o outlook mail.pst && quorumail import eml outlook an@example.org
+  quorumail import eml zimbra-export.tgz an@example.org
   quorumail import eml contract.eml an@example.org --into Contracts`))
 	return c
 }
@@ -59,14 +60,19 @@ type mover struct {
 }
 
 func importFilesCommand(kind, short, example string) *cobra.Command {
-	return withImportFlags(&cobra.Command{Use: kind + " PATH ADDRESS", Short: short, Example: example, Args: cobra.MaximumNArgs(2),
-		Long: short + ".\n\nThe format is detected from the contents of PATH, so the maildir, mbox and eml\ncommands are interchangeable.",
+	c := withImportFlags(&cobra.Command{Use: kind + " PATH ADDRESS", Short: short, Example: example, Args: cobra.MaximumNArgs(2),
+		Long: short + ".\n\nThe format is detected from the contents of PATH, so the maildir, mbox and eml\ncommands are interchangeable. PATH may be a file, a directory, or a tar or zip\narchive.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			list, err := movers(cmd, args, "PATH ADDRESS", 0)
 			if err != nil {
 				return err
 			}
 			file, _ := cmd.Flags().GetString("list")
+			rules, _ := cmd.Flags().GetStringArray("gmail-label")
+			labels, err := folders.ParseGmailLabels(rules)
+			if err != nil {
+				return usageError{fmt.Errorf("--gmail-label %w", err)}
+			}
 			var all []mover
 			for _, m := range list {
 				if file == "" {
@@ -76,12 +82,14 @@ func importFilesCommand(kind, short, example string) *cobra.Command {
 				} else if !filepath.IsAbs(m.Path) {
 					m.Path = filepath.Join(filepath.Dir(file), m.Path)
 				}
-				all = append(all, mover{m, func(context.Context) (moving.Source, error) {
-					return folders.Open(m.Path, folders.Options{Account: m.Address})
+				all = append(all, mover{m, func(ctx context.Context) (moving.Source, error) {
+					return folders.OpenContext(ctx, m.Path, folders.Options{Account: m.Address, GmailLabels: labels})
 				}})
 			}
 			return runImports(cmd, all)
 		}})
+	c.Flags().StringArray("gmail-label", nil, "the meaning of a Google Takeout label that is not recognized, such as Kikasha=Inbox (can be repeated)")
+	return c
 }
 
 // movers are the accounts of --list, beside which the command line has so many words, or the one of the command line.

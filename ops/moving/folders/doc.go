@@ -1,14 +1,18 @@
-// Package folders reads mail out of files as programs and people leave them, and writes the two formats that others read: Maildir and mbox.
+// Package folders reads mail from files, and writes Maildir and mbox for other programs.
 //
-// Data flow: [Open] walks a folder once, and tells by what lies there what each thing is: Maildirs of Dovecot, Courier and Thunderbird; mbox files, alone, in
-// Thunderbird's profile and from Google Takeout; folders of .eml files; Apple Mail's. The messages of a folder are then listed with flags and date, each by
-// reading it once, and read again when they are wanted. Lines end in CRLF, as in all mail that travels; what programs write into messages to keep their flags
-// there is taken out.
+// Data flow: [Open] walks a directory or an archive once and recognizes each file by its contents:
+// Maildirs, mbox and MMDF files, single messages, and the stores of Thunderbird, Apple Mail,
+// readpst, Zimbra, MDaemon and Kerio. Every file becomes mail, is named as a problem, or is a known
+// index or setting. The messages of a folder are then read once to list them with flags and dates,
+// and again when they are imported. Lines end in CRLF, and the status fields that programs write
+// into mbox files are removed.
 //
-// A message is known by its folder and the digest of its content, and by how many like it stand before it in the folder: files may be renamed, copied and read
-// from another place, and flags may change.
+// A message's import key is made of its folder's path, the digest of its content, and the number of
+// identical messages before it. Files may therefore be renamed or copied, and flags may change.
+// released.go reproduces the keys of the first release where they differ.
 //
-// [Maildir] and [Mbox] write an account's mail so that other programs read it, and that Open gives the same again.
+// [Maildir] and [Mbox] write an account's mail so that other programs can read it, and Open returns
+// the same mail.
 //
-// Files that are read are never changed. Nothing runs in the background.
+// Source files are never changed. There are no goroutines.
 package folders

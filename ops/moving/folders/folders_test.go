@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -51,6 +52,7 @@ type taken struct {
 	items    map[string]*moving.Item // by subject
 	content  map[string]string       // by subject
 	problems []string
+	notes    []string
 	keys     map[moving.Key]string
 }
 
@@ -66,13 +68,13 @@ func read(t *testing.T, path string, o Options) taken {
 
 func readSource(t *testing.T, src moving.Source) taken {
 	t.Helper()
-	out := taken{map[string][]string{}, map[string]*moving.Item{}, map[string]string{}, nil, map[moving.Key]string{}}
+	out := taken{map[string][]string{}, map[string]*moving.Item{}, map[string]string{}, nil, nil, map[moving.Key]string{}}
 	folders, problems, err := src.Folders(context.Background())
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, p := range problems {
-		out.problems = append(out.problems, p.Where+": "+p.Reason)
+		out.problem(p)
 	}
 	for _, f := range folders {
 		name := f.Name
@@ -84,13 +86,15 @@ func readSource(t *testing.T, src moving.Source) taken {
 		if err := src.Items(context.Background(), f, func(part []*moving.Item) error { items = append(items, part...); return nil }); err != nil {
 			t.Fatal(err)
 		}
-		if out.folders[name] == nil {
+		if out.folders[name] == nil && !f.Labelled {
 			out.folders[name] = []string{}
 		}
 		good := slices.DeleteFunc(slices.Clone(items), func(it *moving.Item) bool { return it.Problem != "" })
 		for _, it := range items {
 			if it.Problem != "" {
-				out.problems = append(out.problems, it.Where+": "+it.Problem)
+				out.problem(moving.Problem{Where: it.Where, Reason: it.Problem, Note: it.Note})
+			} else if it.Doubt != "" {
+				out.problem(moving.Problem{Where: it.Where, Reason: it.Doubt, Doubtful: true})
 			}
 		}
 		if err := src.Contents(context.Background(), f, good, func(it *moving.Item, r io.Reader) error {
@@ -115,7 +119,36 @@ func readSource(t *testing.T, src moving.Source) taken {
 			t.Fatal(err)
 		}
 	}
+	for _, p := range src.(moving.Reviewer).Review() {
+		out.problem(p)
+	}
 	return out
+}
+
+func (got *taken) problem(p moving.Problem) {
+	switch text := p.Where + ": " + p.Reason; {
+	case p.Note:
+		got.notes = append(got.notes, text)
+	case p.Doubtful:
+		got.problems = append(got.problems, text+" (doubtful)")
+	default:
+		got.problems = append(got.problems, text)
+	}
+}
+
+// wantProblems checks that the problems match regular expressions, in order.
+func (got taken) wantProblems(t *testing.T, want ...string) {
+	t.Helper()
+	if !slices.EqualFunc(got.problems, want, func(p, w string) bool { return regexp.MustCompile(w).MatchString(p) }) {
+		t.Errorf("problems are %q, want %q", got.problems, want)
+	}
+}
+
+func (got taken) wantNote(t *testing.T, want string) {
+	t.Helper()
+	if !slices.ContainsFunc(got.notes, regexp.MustCompile(want).MatchString) {
+		t.Errorf("notes are %q, want %q", got.notes, want)
+	}
 }
 
 func flagLetters(f store.Flags) (s string) {
@@ -209,9 +242,8 @@ func TestLinksAndPipesInAMaildir(t *testing.T) {
 	}
 	got := read(t, dir, Options{})
 	got.want(t, map[string][]string{"INBOX": {"own S"}, "Work": {}})
-	if len(got.problems) != 2 {
-		t.Errorf("problems %q", got.problems)
-	}
+	got.wantProblems(t, ".Sent: not a regular", "Letters: not a regular", "Work/cur: not a regular", "2.a:2,S: not a regular", "3.a:2,S: not a regular",
+		"dovecot-uidlist: .*doubtful", "dovecot-keywords: .*doubtful")
 }
 
 func TestCourierMaildir(t *testing.T) {

@@ -5,10 +5,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"io"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -16,98 +13,39 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/ops/moving"
+	"github.com/quorumail/quorumail/ops/moving/internal/uidl"
+	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/textfile"
 	"github.com/quorumail/quorumail/store"
 )
 
-// isMaildir tells it by the folders that every Maildir has. Programs that pack leave out empty ones.
-func isMaildir(entries []os.DirEntry) bool {
-	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.IsDir() && (e.Name() == "cur" || e.Name() == "new") })
-}
+// isMaildir requires only one of "cur" and "new", because archivers may omit empty directories.
+func isMaildir(files listing) bool { return slices.ContainsFunc(files, holdsMaildirFiles) }
 
-// maildir looks at a Maildir, and at what is below it: ".Sent.2020" in Maildir++, "Sent/2020" in other layouts, "Sent.sbd" in Thunderbird's.
-func (t *Tree) maildir(dir, name string, entries []os.DirEntry) error {
-	if name == "" {
-		t.control = dir
-	}
-	b := &box{name: name, subscribed: true, path: dir, list: listMaildir}
-	for _, sub := range []string{"cur", "new"} {
-		files, err := readMailDir(filepath.Join(dir, sub))
-		if err != nil && !errors.Is(err, os.ErrNotExist) {
-			t.problems = append(t.problems, moving.Problem{Where: t.relative(filepath.Join(dir, sub)), Reason: err.Error()})
-		}
-		for _, f := range files {
-			if f.Type().IsRegular() {
-				b.bytes += sizeOf(f)
-			}
-		}
-	}
-	t.add(b)
-	for _, e := range entries {
-		path := filepath.Join(dir, e.Name())
-		nested, plus := strings.CutPrefix(e.Name(), ".")
+func holdsMaildirFiles(e *entry) bool { return e.dir && (e.name == "cur" || e.name == "new") }
+
+// maildir adds a Maildir, and returns the files that remain to be walked. Subfolders are
+// ".Sent.2020" in Maildir++, "Sent/2020" in other layouts, and "Sent.sbd" in Thunderbird's.
+func (w *walker) maildir(dir *entry, files listing, in folder) (rest listing) {
+	b := w.add(&box{folder: in, source: dir, list: w.listMaildir, top: strings.EqualFold(strings.TrimPrefix(dir.name, "."), "Maildir")})
+	for _, e := range files {
 		switch {
-		case !e.IsDir() || slices.Contains([]string{"cur", "new", "tmp"}, e.Name()):
-		case plus:
-			inner, err := os.ReadDir(path)
-			if err != nil || !isMaildir(inner) {
-				continue
+		case holdsMaildirFiles(e):
+			messages, _ := e.list() // listMaildir reports an error
+			for _, m := range messages {
+				b.bytes += m.size
 			}
-			if err := t.maildir(path, below(name, plusName(nested)), inner); err != nil {
-				return err
-			}
-		case !ignoredFolder(e.Name()):
-			if err := t.folder(path, below(name, folderName(e.Name()))); err != nil {
-				return err
-			}
+		case e.special && strings.HasPrefix(e.name, ".") && !strings.HasPrefix(e.name, ".dovecot"):
+			w.refuse(e, errNotRegular.Error()) // it stands in for a folder
+		case !e.dir || e.name != "tmp":
+			b.top = b.top || e.dir && strings.HasPrefix(e.name, ".") && !isProgramDirectory(e.name)
+			rest = append(rest, e)
 		}
 	}
-	return nil
-}
-
-// plusName is the name of a folder of Maildir++: ".Archive.2020" is Archive/2020, and what lies below INBOX has its name in front with Courier.
-func plusName(name string) string {
-	var levels []string
-	for _, l := range strings.Split(name, ".") {
-		if l = moving.CleanLevel(decodeName(l)); l != "" {
-			levels = append(levels, l)
-		}
+	if in.name == "" {
+		w.subscribed = readSubscriptions(files)
 	}
-	return strings.Join(levels, "/")
-}
-
-// subscribe reads which folders clients show, where a server kept a list.
-func (t *Tree) subscribe() {
-	if t.control == "" {
-		return
-	}
-	names := map[string]bool{}
-	for _, file := range []string{"subscriptions", "courierimapsubscribed"} {
-		raw, err := readBeside(filepath.Join(t.control, file))
-		if err != nil {
-			continue // most have none
-		}
-		for line := range strings.Lines(string(raw)) {
-			line = strings.TrimRight(line, "\r\n")
-			if line == "" || strings.HasPrefix(line, "V\t") {
-				continue
-			}
-			line = strings.ReplaceAll(line, "\t", "/")                                // version 2 of Dovecot's
-			for _, name := range []string{line, strings.ReplaceAll(line, ".", "/")} { // the second is Maildir++'s
-				levels := strings.Split(name, "/")
-				for i, l := range levels {
-					levels[i] = moving.CleanLevel(decodeName(l))
-				}
-				names[strings.TrimPrefix(strings.Join(levels, "/"), inbox+"/")] = true
-			}
-		}
-	}
-	if len(names) == 0 {
-		return
-	}
-	for _, b := range t.boxes {
-		b.subscribed = b.name == inbox || names[strings.TrimPrefix(b.name, inbox+"/")]
-	}
+	return rest
 }
 
 // infoPart is the end of a file's name that holds the flags. Systems that allow no ":" there have another character.
@@ -122,62 +60,152 @@ func baseOf(name string) string {
 	return base
 }
 
-// listMaildir finds the messages of a Maildir, in the order of their UIDs where a server wrote them down, else by their names, which begin with a time.
-func listMaildir(ctx context.Context, b *box) ([]*found, error) {
-	uids, letters, courier := readUIDs(b.path), readLetters(b.path), readCourierKeywords(b.path)
-	type file struct {
-		sub, name, base, info string
-		marked                bool // flags are in the message: Thunderbird's
-	}
-	var files []file
-	for _, sub := range []string{"cur", "new"} {
-		entries, err := readMailDir(filepath.Join(b.path, sub))
-		if err != nil && !errors.Is(err, os.ErrNotExist) {
+// maildirFile is a message in a Maildir.
+type maildirFile struct {
+	*entry
+	base, info string
+	marked     bool // the flags may be in the header, as in Thunderbird's Maildirs
+}
+
+func maildirFiles(dir listing) (files []maildirFile, err error) {
+	for _, sub := range dir {
+		if !holdsMaildirFiles(sub) {
+			continue
+		}
+		entries, err := sub.list()
+		if err != nil {
 			return nil, err
 		}
 		for _, e := range entries {
-			if e.IsDir() || strings.HasPrefix(e.Name(), ".") {
+			if strings.HasPrefix(e.name, ".") || strings.EqualFold(e.name, "Thumbs.db") || strings.EqualFold(e.name, "desktop.ini") {
 				continue
 			}
-			f := file{sub: sub, name: e.Name(), base: baseOf(e.Name())}
-			if info := infoPart.FindStringSubmatch(e.Name()); info != nil {
-				f.info = info[1]
-			} else {
-				f.marked = sub == "cur"
+			f := maildirFile{entry: e, base: baseOf(e.name), marked: sub.name == "cur"}
+			if info := infoPart.FindStringSubmatch(e.name); info != nil {
+				f.info, f.marked = info[1], false
 			}
 			files = append(files, f)
 		}
 	}
-	slices.SortStableFunc(files, func(x, y file) int {
-		return cmp.Or(cmp.Compare(rank(uids[x.base]), rank(uids[y.base])), cmp.Compare(timeIn(x.base), timeIn(y.base)), cmp.Compare(x.base, y.base))
+	return files, nil
+}
+
+// listMaildir lists the messages in the order of their UIDs, or else of the times in their names.
+// It reads the directories again, because a running server renames files.
+func (t *Tree) listMaildir(ctx context.Context, b *box) ([]*found, error) {
+	dir, err := b.source.list()
+	if err != nil {
+		return nil, err
+	}
+	files, err := maildirFiles(dir)
+	if err != nil {
+		return nil, err
+	}
+	index := t.readMaildirIndex(b, dir)
+	slices.SortStableFunc(files, func(x, y maildirFile) int {
+		return cmp.Or(cmp.Compare(rank(index.uids[x.base]), rank(index.uids[y.base])),
+			cmp.Compare(timeIn(x.base), timeIn(y.base)), cmp.Compare(x.base, y.base))
 	})
-	keys := newKeeper(b.name)
+	keys, former := keyMaker{}, keyMaker{}
 	var out []*found
 	for _, f := range files {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		m := messageFile(filepath.Join(b.path, f.sub, f.name), f.marked)
-		for _, c := range f.info {
-			m.Flags |= maildirFlags[c]
-			keyword := ""
-			switch {
-			case c == 'P':
-				keyword = forwarded
-			case c >= 'a' && c <= 'z':
-				keyword = letters[c-'a']
-			}
-			if keyword != "" && !slices.Contains(m.Keywords, keyword) {
-				m.Keywords = append(m.Keywords, keyword)
-			}
+		m, formerDigest := f.read(b.exact)
+		if m == nil {
+			continue
 		}
-		m.Keywords = append(m.Keywords, courier[f.base]...)
-		if m.scan(keys); !m.gone {
-			m.Date = maildirDate(m.Date, m.changed, timeIn(f.base))
-			out = append(out, &m.found)
+		if out = append(out, m); m.Problem != "" {
+			continue
 		}
+		if m.Key = keys.next(b.key, m.digest); formerDigest != m.digest {
+			m.FormerKeys = []moving.Key{former.next(b.key, formerDigest)}
+		}
+		index.apply(f, m)
+	}
+	t.keepUIDLs(b, out, !b.exact && index.uids != nil)
+	if note := index.pop3.Note(); note != "" && len(out) > 0 {
+		t.report(moving.Problem{Where: inbox, Reason: note, Note: true})
 	}
 	return out, nil
+}
+
+// read returns nil for a deleted message. formerDigest is that of the file without repairs, which
+// is what the first release imported.
+func (f maildirFile) read(exact bool) (m *found, formerDigest digest) {
+	m = &found{Item: moving.Item{Where: f.path, Work: f.size}}
+	m.open = decoded(f.entry, func(r *bufio.Reader) (io.Reader, error) {
+		_, content, err := f.content(r)
+		return content, err
+	})
+	start, err := m.scan()
+	formerDigest = m.digest
+	if err == nil && !exact && (!looksLikeMail(start, 1) || needsRepair(start)) {
+		utf16 := isUTF16(start)
+		m.open = decoded(f.entry, asSavedByEditor)
+		if start, err = m.scan(); err == nil && !looksLikeMail(start, 1) {
+			m.Problem = whyNotMail(f.entry)
+		}
+		if utf16 { // the first release stored something that was not the message
+			formerDigest = m.digest
+		}
+	}
+	if err != nil {
+		m.Problem = err.Error()
+	}
+	if m.Problem != "" {
+		return m, formerDigest
+	}
+	if f.marked && f.readMarks(m) {
+		return nil, formerDigest
+	}
+	if size := sizeInName.FindStringSubmatch(f.name); size != nil {
+		if recorded, _ := strconv.ParseInt(size[1], 10, 64); max(m.Size, f.size) < recorded {
+			m.Doubt = "the file is shorter than its name says, so the message may be truncated"
+		}
+	}
+	m.Date, m.UIDL = maildirDate(arrival(start), f.modified, timeIn(f.base)), uidl.FromHeader(mime.ParseHeader(headerOf(start)))
+	return m, formerDigest
+}
+
+var sizeInName = regexp.MustCompile(`,S=(\d+)`)
+
+// needsRepair reports whether a message has a byte-order mark, or lines that all end in CR or in
+// CR CR LF.
+func needsRepair(start []byte) bool {
+	return bytes.HasPrefix(start, []byte(mark)) ||
+		bytes.Contains(start, []byte("\r")) && bytes.Count(start, []byte("\n")) == bytes.Count(start, []byte("\r\r\n"))
+}
+
+// content returns Thunderbird's status fields, if the file has them, and the message without them.
+func (f maildirFile) content(r *bufio.Reader) (marks, io.Reader, error) {
+	if first, _ := r.Peek(len(fromLine)); f.marked && bytes.Equal(first, fromLine) {
+		_, _ = r.ReadSlice('\n') // an mbox separator; an error is returned by the next read
+	}
+	if start, _ := r.Peek(100); !f.marked || !bytes.Contains(start, []byte("X-Mozilla-Status:")) {
+		return marks{}, textfile.WireLines(r), nil
+	}
+	found, header, err := takeMarks(r)
+	return found, textfile.WireLines(io.MultiReader(bytes.NewReader(header), r)), err
+}
+
+// readMarks applies Thunderbird's status fields to m, and reports whether the message is deleted.
+func (f maildirFile) readMarks(m *found) (deleted bool) {
+	var found marks
+	r, err := decoded(f.entry, func(r *bufio.Reader) (content io.Reader, err error) {
+		found, content, err = f.content(r)
+		return content, err
+	})()
+	if err != nil {
+		m.Problem = err.Error()
+		return false
+	}
+	defer r.Close()
+	if m.Flags, m.Keywords = found.flags(); found.partial {
+		m.Doubt = partialDownload
+	}
+	return found.deleted
 }
 
 var maildirFlags = map[rune]store.Flags{'S': store.FlagSeen, 'R': store.FlagAnswered, 'F': store.FlagFlagged, 'D': store.FlagDraft, 'T': store.FlagDeleted}
@@ -213,134 +241,4 @@ func maildirDate(header, changed time.Time, named int64) time.Time {
 		return name
 	}
 	return changed
-}
-
-// readUIDs reads the order in which clients knew the messages: Dovecot's file, or Courier's.
-func readUIDs(dir string) map[string]uint32 {
-	out := map[string]uint32{}
-	for _, name := range []string{"dovecot-uidlist", "courierimapuiddb"} {
-		raw, err := readBeside(filepath.Join(dir, name))
-		if err != nil {
-			continue // most have none
-		}
-		first := true
-		for line := range strings.Lines(string(raw)) {
-			if first {
-				first = false
-				continue
-			}
-			uid, file, _ := strings.Cut(strings.TrimRight(line, "\r\n"), " ")
-			if _, behind, ok := strings.Cut(" "+file, " :"); ok {
-				file = behind
-			}
-			if n, err := strconv.ParseUint(uid, 10, 32); err == nil {
-				out[baseOf(file)] = uint32(n)
-			}
-		}
-		return out
-	}
-	return out
-}
-
-// readLetters reads what Dovecot's letters for keywords stand for: lines of a number and a keyword.
-func readLetters(dir string) (letters [26]string) {
-	raw, err := readBeside(filepath.Join(dir, "dovecot-keywords"))
-	if err != nil {
-		return letters // most have none
-	}
-	text, err := textfile.Decode(raw)
-	if err != nil {
-		return letters
-	}
-	for line := range strings.Lines(string(text)) {
-		number, keyword, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if n, err := strconv.Atoi(number); err == nil && n >= 0 && n < len(letters) {
-			letters[n] = keyword
-		}
-	}
-	return letters
-}
-
-// readCourierKeywords reads Courier's list: keywords, an empty line, and for each file the numbers of its keywords.
-func readCourierKeywords(dir string) map[string][]string {
-	raw, err := readBeside(filepath.Join(dir, "courierimapkeywords", ":list"))
-	if err != nil {
-		return nil // most have none
-	}
-	names, files, _ := strings.Cut(string(raw), "\n\n")
-	keywords := strings.Split(strings.TrimRight(names, "\n"), "\n")
-	out := map[string][]string{}
-	for line := range strings.Lines(files) {
-		file, numbers, _ := lastCut(strings.TrimRight(line, "\n"), ":")
-		for _, n := range strings.Fields(numbers) {
-			if i, err := strconv.Atoi(n); err == nil && i >= 0 && i < len(keywords) {
-				out[baseOf(file)] = append(out[baseOf(file)], keywords[i])
-			}
-		}
-	}
-	return out
-}
-
-// fileMessage is a file that is one message.
-type fileMessage struct {
-	found
-	path    string
-	marked  bool      // flags may be in its header
-	changed time.Time // the file
-	gone    bool      // it was deleted, and is not removed yet
-}
-
-func messageFile(path string, marked bool) *fileMessage {
-	m := &fileMessage{path: path, marked: marked}
-	m.Where = path
-	m.open = func() (io.ReadCloser, error) { _, r, err := m.content(); return r, err }
-	return m
-}
-
-// content opens the message as it is handed on.
-func (m *fileMessage) content() (marks, io.ReadCloser, error) {
-	r, closeFile, err := openFile(m.path)
-	if err != nil {
-		return marks{}, nil, err
-	}
-	if first, _ := r.Peek(len(fromLine)); m.marked && bytes.Equal(first, fromLine) {
-		_, _ = r.ReadSlice('\n') // a single message of an mbox
-	}
-	if start, _ := r.Peek(100); !m.marked || !bytes.Contains(start, []byte("X-Mozilla-Status:")) {
-		return marks{}, contentOf{textfile.WireLines(r), closeFile}, nil
-	}
-	found, header, err := takeMarks(r)
-	if err != nil {
-		return found, nil, errors.Join(err, closeFile())
-	}
-	return found, contentOf{textfile.WireLines(bufio.NewReader(io.MultiReader(bytes.NewReader(header), r))), closeFile}, nil
-}
-
-// scan reads the message once, for its key, its date and its flags.
-func (m *fileMessage) scan(keys *keeper) {
-	if err := m.look(keys); err != nil {
-		m.Problem = err.Error()
-	}
-}
-
-func (m *fileMessage) look(keys *keeper) error {
-	info, err := os.Stat(m.path)
-	if err != nil {
-		return err
-	}
-	m.changed, m.Work = info.ModTime(), info.Size()
-	if m.marked {
-		found, r, err := m.content()
-		if err != nil {
-			return err
-		}
-		flags, keywords := found.flags()
-		m.Flags, m.Keywords, m.gone = m.Flags|flags, append(m.Keywords, keywords...), found.deleted
-		if err := r.Close(); err != nil || m.gone {
-			return err
-		}
-	}
-	header, err := keys.scan(&m.found)
-	m.Date = arrival(header)
-	return err
 }

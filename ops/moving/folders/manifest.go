@@ -2,7 +2,6 @@ package folders
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -29,25 +28,48 @@ type manifestFolder struct {
 	Subscribed bool   `json:"subscribed"`
 }
 
-// readManifest finds what an export says of its folders, by their paths. nil: it is none.
-func readManifest(dir string) (map[string]manifestFolder, error) {
-	path := filepath.Join(dir, manifestFile)
-	raw, err := readBeside(path)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, nil
+// exportedAs is a folder of an export.
+type exportedAs struct {
+	manifestFolder
+	under folder // the folder that the export's directory stands for
+}
+
+// readManifest remembers the folders of an export, if a directory is one.
+func (w *walker) readManifest(dir *entry, files listing, in folder) error {
+	e := files.find(manifestFile)
+	if e == nil {
+		return nil
+	}
+	raw, err := readIndex(e)
+	var m manifest
+	if err == nil {
+		err = json.Unmarshal(raw, &m)
 	}
 	if err != nil {
-		return nil, err
+		return fmt.Errorf("read %s (remove the file to use the directory names as folder names): %w", e.path, err)
 	}
-	var m manifest
-	if err := json.Unmarshal(raw, &m); err != nil {
-		return nil, fmt.Errorf("read %s (remove the file to use the directory names as folder names): %w", path, err)
-	}
-	out := map[string]manifestFolder{}
 	for _, f := range m.Folders {
-		out[filepath.Clean(filepath.Join(dir, filepath.FromSlash(f.Path)))] = f
+		w.exported[filepath.Join(dir.path, filepath.FromSlash(f.Path))] = exportedAs{f, in}
 	}
-	return out, nil
+	return nil
+}
+
+// nameExported gives the folders of an export the names that they had. An export among other mail
+// stays below the name of its directory.
+func (w *walker) nameExported() {
+	roots := map[string]bool{}
+	for _, b := range w.boxes {
+		f, ok := w.exported[b.source.path]
+		roots[f.under.name], b.exact = true, ok
+	}
+	for _, b := range w.boxes {
+		if f := w.exported[b.source.path]; b.exact && (f.under.name == "" || len(roots) == 1) {
+			b.name, b.original, b.use, b.subscribed, b.labelled = f.Name, "", f.Use, f.Subscribed, false
+			if filepath.Join(w.root, filepath.FromSlash(f.Path)) == b.source.path || b.source.unpacked && f.under.name == "" {
+				b.key = f.Name
+			}
+		}
+	}
 }
 
 // export is what both formats share.

@@ -28,6 +28,15 @@ type marks struct {
 	values  map[string]string // by lower-case name
 	moved   string
 	deleted bool // it is gone, and its place was not cleared yet
+	partial bool // Thunderbird downloaded only the beginning
+	read    bool // a further Status field says so
+}
+
+const partialDownload = "Thunderbird downloaded only a part of this message; import it from the server if it is still there"
+
+// hasStatus reports whether there is a Status field as mail clients write it.
+func (m *marks) hasStatus() bool {
+	return m.has("status") && strings.Trim(m.values["status"], "ROUN") == "" || m.read
 }
 
 func (m *marks) has(name string) bool { _, ok := m.values[name]; return ok }
@@ -62,6 +71,7 @@ func takeMarks(r *bufio.Reader) (m marks, header []byte, err error) {
 			m.values[name] = f.Value()
 			continue
 		}
+		m.read = m.read || name == "status" && f.Value() == "RO" // readpst adds it to the original fields
 		header = append(header, f.Raw...)
 	}
 	return m, append(header, rest...), nil
@@ -69,6 +79,9 @@ func takeMarks(r *bufio.Reader) (m marks, header []byte, err error) {
 
 // flags are what the marks say.
 func (m *marks) flags() (flags store.Flags, keywords []string) {
+	if m.read {
+		flags = store.FlagSeen
+	}
 	for _, c := range m.values["status"] + m.values["x-status"] {
 		flags |= map[rune]store.Flags{'R': store.FlagSeen, 'A': store.FlagAnswered, 'F': store.FlagFlagged, 'T': store.FlagDraft, 'D': store.FlagDeleted}[c]
 	}
@@ -82,6 +95,7 @@ const (
 	mozillaReplied   = 0x0002
 	mozillaMarked    = 0x0004
 	mozillaExpunged  = 0x0008
+	mozillaPartial   = 0x0400
 	mozillaForwarded = 0x1000
 )
 
@@ -98,7 +112,7 @@ func (m *marks) mozilla(keywords *[]string) (flags store.Flags) {
 	if bits&mozillaForwarded != 0 {
 		*keywords = append(*keywords, forwarded)
 	}
-	m.deleted = bits&mozillaExpunged != 0
+	m.deleted, m.partial = bits&mozillaExpunged != 0, bits&mozillaPartial != 0
 	return flags
 }
 

@@ -1,7 +1,10 @@
 package folders
 
 import (
+	"cmp"
+	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -11,31 +14,30 @@ import (
 	"github.com/quorumail/quorumail/protocol/textfile"
 )
 
-// wrappers are folders in which programs put all others: they are no mail folders.
-var wrappers = []string{"outlook data file", "outlook-datendatei", "personal folders", "persönliche ordner", "top of outlook data file", "top of personal folders", "local folders",
-	"lokale ordner", "thư mục cục bộ", "takeout", "mail", "imapmail", "maildir", "profiles"}
-
-// isAccount tells whether a folder of the disk is that of an account in Thunderbird, which stands above its mail folders and is none.
-func isAccount(dir string) bool {
-	if strings.HasSuffix(dir, ".sbd") {
-		return false
-	}
-	for _, pattern := range []string{"*.msf", "popstate.dat", "msgFilterRules.dat"} {
-		if found, err := filepath.Glob(filepath.Join(escapeGlob.Replace(dir), pattern)); err == nil && len(found) > 0 {
-			return true
-		}
-	}
-	return false
+// folder is the mail folder that a file or directory stands for. The zero value is the top.
+type folder struct {
+	name string
+	// key is the name in the messages' import keys. It depends only on the path, and must not
+	// change between versions: a repeated import would duplicate the messages.
+	key      string
+	former   string // the key name of earlier versions, if it differs
+	original string // the name before Tree.arrange changed it
+	imap     bool   // the folder is a copy of one on an IMAP server
 }
 
-var escapeGlob = strings.NewReplacer("*", `\*`, "?", `\?`, "[", `\[`, `\`, `\\`)
+// wrappers are the directories in which programs put all mail folders.
+var wrappers = []string{
+	"outlook data file", "outlook-datendatei", "personal folders", "persönliche ordner", "top of outlook data file",
+	"top of personal folders", "local folders", "lokale ordner", "thư mục cục bộ", "takeout", "mail", "imapmail",
+	"maildir", "profiles",
+}
 
-// below puts a name under that of its parent.
-func below(parent, name string) string {
+// below joins a name to that of its parent.
+func below(parent, name string, isInbox func(string) bool) string {
 	switch {
 	case parent == "" && slices.Contains(wrappers, strings.ToLower(name)):
 		return ""
-	case parent == "" && moving.IsInbox(name):
+	case parent == "" && isInbox(name):
 		return inbox
 	case parent == "" || name == "":
 		return parent + name
@@ -43,7 +45,63 @@ func below(parent, name string) string {
 	return parent + "/" + name
 }
 
-// folderName is the name of a mail folder that a file or a folder of the disk stands for: without what programs add, and in UTF-8.
+func (f folder) join(name, key string) folder {
+	return folder{name: below(f.name, name, moving.IsInbox), key: below(f.key, key, isKeyInbox), imap: f.imap}
+}
+
+// child returns the folder for a subdirectory. MDaemon appends ".IMAP" and Eudora ".fol".
+func (f folder) child(dir string) folder {
+	return f.join(folderName(trimExtension(dir, ".imap .fol")), folderName(dir))
+}
+
+// plus returns the folder for a Maildir++ directory: ".Archive.2020" is Archive/2020.
+func (f folder) plus(dir string) folder {
+	var levels []string
+	for level := range strings.SplitSeq(dir, ".") {
+		if level = moving.CleanLevel(decodeName(level)); level != "" {
+			levels = append(levels, level)
+		}
+	}
+	f.imap = true
+	return f.join(strings.Join(levels, "/"), strings.Join(levels, "/"))
+}
+
+// readpstDuplicate matches the name that readpst gives the second folder with the same name.
+var readpstDuplicate = regexp.MustCompile(`^(.+)\.mbox0*([1-9][0-9]*)$`)
+
+var eudoraNames = map[string]string{"in.mbx": inbox, "out.mbx": "Sent"}
+
+// mbox returns the folder for an mbox file in the directory that f stands for.
+func (f folder) mbox(e *entry, account string) folder {
+	file := trimExtension(e.name, ".gz .bz2 .xz .zst .lz4")
+	base := trimExtension(trimExtension(trimExtension(file, ".mbox"), ".mbx"), ".mbs")
+	dir := filepath.Dir(e.path)
+	local, _, _ := strings.Cut(account, "@")
+	name := folderName(base)
+	if strings.EqualFold(base, "mbox") || strings.EqualFold(base, local) || strings.EqualFold(base, account) ||
+		filepath.Base(dir) == "mail" && filepath.Dir(dir) == "/var" {
+		name = inbox
+	}
+	out := f.join(cmp.Or(eudoraNames[strings.ToLower(file)], name), name)
+	if m := readpstDuplicate.FindStringSubmatch(file); m != nil {
+		out.name = f.join(fmt.Sprintf("%s (%s)", folderName(m[1]), m[2]), "").name
+	}
+	// readpst -r and -k put a folder's messages into the folder's own directory.
+	if strings.EqualFold(file, "mbox") || file != base && filepath.Base(dir) == "."+base+".directory" {
+		out.name = f.name
+	}
+	return out
+}
+
+// trimExtension removes one of the extensions in list, unless nothing would remain.
+func trimExtension(name, list string) string {
+	if ext := filepath.Ext(name); ext != name && hasExtension(name, list) {
+		return strings.TrimSuffix(name, ext)
+	}
+	return name
+}
+
+// folderName converts the name of a file or directory to one level of a folder name.
 func folderName(name string) string {
 	for _, ext := range []string{".sbd", ".mbox"} {
 		name = strings.TrimSuffix(name, ext)
@@ -51,9 +109,9 @@ func folderName(name string) string {
 	return moving.CleanLevel(decodeName(name))
 }
 
-// decodeName reads a name of the disk: modified UTF-7 as IMAP servers write it, UTF-8, or what an old machine left.
+// decodeName decodes a file name in modified UTF-7, in UTF-8 or in a Windows code page.
 func decodeName(name string) string {
-	if decoded, ok := decodeUTF7(name); ok {
+	if decoded, err := imap.DecodeMailbox(strings.ReplaceAll(name, escapedDot, ".")); err == nil {
 		return decoded
 	}
 	if utf8.ValidString(name) {
@@ -65,46 +123,16 @@ func decodeName(name string) string {
 	return strings.ToValidUTF8(name, "_")
 }
 
-// decodeUTF7 also takes printable letters in shifted form, as escaped writes them.
-func decodeUTF7(name string) (string, bool) {
-	name = strings.ReplaceAll(name, escapedDot, ".")
-	decoded, err := imap.DecodeMailbox(name)
-	return decoded, err == nil
-}
-
-// escapedDot is a dot in a name of Maildir++, where a dot separates levels.
+// escapedDot is a dot in a Maildir++ name, where a plain dot separates levels.
 const escapedDot = "&AC4-"
 
-// ignoredFolder: what programs keep beside mail.
-func ignoredFolder(name string) bool {
-	return strings.HasPrefix(name, ".") || slices.Contains([]string{"__MACOSX", "courierimapkeywords", "courierimaphieracl"}, name)
+// isThunderbirdAccount reports whether a directory holds the top-level folders of an account.
+func isThunderbirdAccount(dir *entry, files listing) bool {
+	return !strings.HasSuffix(dir.name, ".sbd") && slices.ContainsFunc(files, func(e *entry) bool {
+		return strings.HasSuffix(e.name, ".msf") || e.name == "popstate.dat" || e.name == "msgFilterRules.dat"
+	})
 }
 
-// ignoredFile: the same, as files.
-func ignoredFile(name string) bool {
-	lower := strings.ToLower(name)
-	for _, ext := range []string{".msf", ".dat", ".idx", ".lock", ".log", ".html", ".json", ".js", ".sqlite", ".ini", ".db", ".plist", ".mab", ".txt", ".css", ".xpi", ".mozlz4", ".wdseml"} {
-		if strings.HasSuffix(lower, ext) {
-			return true
-		}
-	}
-	return strings.HasPrefix(lower, ".") || strings.HasPrefix(lower, "dovecot") || strings.HasPrefix(lower, "courierimap") || lower == "subscriptions" || lower == "maildirfolder" ||
-		lower == "maildirsize" || lower == "table_of_contents"
-}
-
-// adviceFor says of a file that holds mail in a form that is not read here what to do with it; "" for others.
-func adviceFor(path string) string {
-	switch strings.ToLower(filepath.Ext(path)) {
-	case ".pst", ".ost":
-		return "this is an Outlook data file. Extract it into an empty directory with readpst (Debian package pst-utils): readpst -e -o FOLDER FILE.pst; then run: quorumail import eml FOLDER ADDRESS"
-	case ".msg":
-		return "this is an Outlook .msg file. Convert it to .eml with msgconvert (Debian package libemail-outlook-message-perl), or export the whole mailbox from Outlook as .pst"
-	case ".olm":
-		return "this is an Outlook for Mac archive, which only Outlook can read. Migrate the mail over IMAP instead: quorumail import imap --help"
-	case ".dbx":
-		return "this is an Outlook Express folder. Extract it with undbx (Debian package undbx), then run: quorumail import eml FOLDER ADDRESS"
-	case ".zip", ".tgz", ".gz", ".7z", ".rar", ".xz", ".bz2", ".zst", ".tar":
-		return "this is a compressed archive: extract it first, then import the extracted files"
-	}
-	return ""
+func isThunderbirdProfile(files listing) bool {
+	return files.find("prefs.js") != nil && (files.find("Mail") != nil || files.find("ImapMail") != nil)
 }

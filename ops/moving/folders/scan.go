@@ -2,102 +2,104 @@ package folders
 
 import (
 	"bufio"
-	"bytes"
-	"compress/bzip2"
-	"compress/gzip"
 	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io"
 
-	"github.com/klauspost/compress/zstd"
-
 	"github.com/quorumail/quorumail/ops/moving"
+	"github.com/quorumail/quorumail/ops/moving/internal/unpack"
+	"github.com/quorumail/quorumail/store/blob"
 )
 
-// keeper gives the messages of one folder their keys: the same content for the second time is another message.
-type keeper struct {
+// maxMessageBytes is the largest message that a node stores. It also bounds decompression.
+const maxMessageBytes = blob.MaxRawBytes
+
+type digest = [sha256.Size]byte
+
+// opener opens the content of a message.
+type opener func() (io.ReadCloser, error)
+
+// keyMaker creates the import keys for one box. The same content for the second time in a folder
+// is another message.
+type keyMaker map[contentInFolder]int
+
+type contentInFolder struct {
 	folder string
-	seen   map[[sha256.Size]byte]int
+	digest digest
 }
 
-func newKeeper(folder string) *keeper { return &keeper{folder, map[[sha256.Size]byte]int{}} }
+func (k keyMaker) next(folder string, d digest) moving.Key {
+	c := contentInFolder{folder, d}
+	k[c]++
+	return moving.NewKey("file", folder, string(d[:]), k[c]-1)
+}
 
-// scan reads a message once: it fills in the key, and returns the header.
-func (k *keeper) scan(m *found) (header []byte, err error) {
+// scan reads the message once. It sets the digest and the size, and returns the first bytes.
+func (m *found) scan() (start []byte, err error) {
 	r, err := m.open()
 	if err != nil {
 		return nil, err
 	}
 	defer r.Close()
-	digest, head := sha256.New(), &headKeeper{}
-	n, err := io.Copy(io.MultiWriter(digest, head), r)
-	if err != nil {
+	hash, first := sha256.New(), &startKeeper{}
+	m.Size, err = io.Copy(io.MultiWriter(hash, first), io.LimitReader(r, maxMessageBytes+1))
+	switch {
+	case err != nil:
 		return nil, err
-	}
-	if n == 0 {
+	case m.Size == 0:
 		return nil, errors.New("the message is empty")
+	case m.Size > maxMessageBytes:
+		return nil, fmt.Errorf("the message is larger than %d MiB", maxMessageBytes>>20)
 	}
-	sum := [sha256.Size]byte(digest.Sum(nil))
-	m.Key = moving.NewKey("file", k.folder, string(sum[:]), k.seen[sum])
-	k.seen[sum]++
-	return head.header(), nil
+	m.digest = digest(hash.Sum(nil))
+	return first.b, nil
 }
 
-// headKeeper keeps the beginning of a message.
-type headKeeper struct{ b []byte }
+// startKeeper keeps the first startBytes that are written to it.
+type startKeeper struct{ b []byte }
 
 // Write implements io.Writer.
-func (h *headKeeper) Write(p []byte) (int, error) {
-	h.b = append(h.b, p[:min(len(p), 64<<10-min(len(h.b), 64<<10))]...)
+func (s *startKeeper) Write(p []byte) (int, error) {
+	s.b = append(s.b, p[:min(len(p), startBytes-len(s.b))]...)
 	return len(p), nil
 }
 
-func (h *headKeeper) header() []byte {
-	if i := bytes.Index(h.b, []byte("\r\n\r\n")); i >= 0 {
-		return h.b[:i+2]
-	}
-	return h.b
-}
-
-// contentOf is a reader with what has to be closed behind it.
-type contentOf struct {
+// readCloser is a reader on top of a file.
+type readCloser struct {
 	io.Reader
 	close func() error
 }
 
 // Close implements io.Closer.
-func (c contentOf) Close() error { return c.close() }
+func (c readCloser) Close() error { return c.close() }
 
-// openFile opens a file with a message, packed or not: Dovecot and archives pack single ones.
-func openFile(path string) (*bufio.Reader, func() error, error) {
-	f, err := openMail(path)
-	if err != nil {
-		return nil, nil, err
-	}
-	r := bufio.NewReaderSize(f, 64<<10)
-	unpacked, err := unpack(r)
-	if err != nil {
-		return nil, nil, errors.Join(err, f.Close())
-	}
-	if unpacked != io.Reader(r) {
-		r = bufio.NewReaderSize(unpacked, 64<<10)
-	}
-	return r, f.Close, nil
-}
-
-func unpack(r *bufio.Reader) (io.Reader, error) {
-	magic, _ := r.Peek(4)
-	switch {
-	case bytes.HasPrefix(magic, []byte{0x1f, 0x8b}):
-		return gzip.NewReader(r)
-	case bytes.HasPrefix(magic, []byte("BZh")):
-		return bzip2.NewReader(r), nil
-	case bytes.Equal(magic, []byte{0x28, 0xb5, 0x2f, 0xfd}):
-		z, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(256<<20))
+// decoded returns an opener that decompresses a file, if necessary, and passes it through decode.
+func decoded(e *entry, decode func(*bufio.Reader) (io.Reader, error)) opener {
+	return func() (io.ReadCloser, error) {
+		f, err := e.open()
 		if err != nil {
 			return nil, err
 		}
-		return z.IOReadCloser(), nil
+		r, _, err := unpack.Reader(bufio.NewReaderSize(f, 64<<10))
+		if err == nil {
+			r, err = decode(bufio.NewReaderSize(r, 64<<10))
+		}
+		if err != nil {
+			return nil, errors.Join(err, f.close())
+		}
+		return readCloser{r, f.close}, nil
 	}
-	return r, nil
+}
+
+// skipBlankLines skips the blank lines above a header. They would turn the header into body text.
+func skipBlankLines(in io.Reader) io.Reader {
+	r := bufio.NewReader(in)
+	for range startBytes {
+		if next, _ := r.Peek(1); len(next) == 0 || !isBlank(next) {
+			break
+		}
+		_, _ = r.Discard(1) // it was just peeked
+	}
+	return r
 }

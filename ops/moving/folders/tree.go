@@ -1,7 +1,6 @@
 package folders
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,108 +8,129 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
+	"sync"
 
 	"github.com/quorumail/quorumail/ops/moving"
+	"github.com/quorumail/quorumail/ops/moving/internal/unpack"
 )
 
-// Options say how files are read.
+// Options control how files are read.
 type Options struct {
-	Account string // whose mail it is: an mbox file that is named like the account is its INBOX
+	Account     string       // the owner's address; an mbox file with the owner's name is the INBOX
+	GmailLabels *GmailLabels // nil: only the built-in names of Gmail's system labels
 }
 
 // Tree is the mail below a path. It is a moving.Source.
 type Tree struct {
 	o        Options
-	root     string
-	control  string // where a server kept its list of subscriptions; "" for nowhere
 	boxes    []*box
 	problems []moving.Problem
-	strange  []string // files without mail, the first of them
-	others   int      // how many there are
+	scratch  unpack.Scratch
+
+	// readpstWritesStatus reports whether any numbered message file has a Status field.
+	readpstWritesStatus func() bool
+
+	mu       sync.Mutex
+	findings []moving.Problem // made while listing messages; guarded by mu
 }
 
-// box is what holds the messages of one folder.
+// box holds the messages of one folder.
 type box struct {
-	name       string
+	folder
+	source     *entry
+	list       func(ctx context.Context, b *box) ([]*found, error)
+	bytes      int64
 	use        string
 	subscribed bool
-	exact      bool // an export of ours says so
-	bytes      int64
-	list       func(ctx context.Context, b *box) ([]*found, error)
-	path       string
-	files      []string // of a folder of files
+	exact      bool // the box is part of a Quorumail export, so nothing is guessed or repaired
+	labelled   bool // each message names its own folders
+	top        bool // the inbox of a store that has its other folders below it
+
+	files []messageFile // of a directory of message files
 }
 
 // found is a message in a box.
 type found struct {
 	moving.Item
-	open func() (io.ReadCloser, error) // its content, as it is handed on
+	digest digest
+	open   opener // returns the content as it is imported
 }
 
-// Open finds out what lies at a path. Nothing of it is read but names, sizes and first lines.
-func Open(path string, o Options) (*Tree, error) {
+// Open finds the mail at a path. See OpenContext.
+func Open(path string, o Options) (*Tree, error) { return OpenContext(context.Background(), path, o) }
+
+// OpenContext finds the mail at a path, which is a file, an archive or a directory. It unpacks
+// archives into temporary storage, which Close frees. Of other files it reads only the beginning.
+func OpenContext(ctx context.Context, path string, o Options) (*Tree, error) {
+	root, err := rootEntry(path)
+	if err != nil {
+		return nil, err
+	}
+	t := &Tree{o: o}
+	t.readpstWritesStatus = sync.OnceValue(t.findReadpstStatus)
+	w := newWalker(t, root)
+	err = w.run(ctx, root)
+	if err == nil && len(t.boxes) == 0 && w.refused == 0 {
+		err = fmt.Errorf(`no mail found in %s: expected a Maildir (a directory with "cur" and "new"), `+
+			`mbox files, .eml files, or a tar or zip archive of these`, path)
+	}
+	if err != nil {
+		return nil, errors.Join(err, t.Close())
+	}
+	t.arrange()
+	return t, nil
+}
+
+// rootEntry follows links in the path that the administrator typed.
+func rootEntry(path string) (*entry, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, err
 	}
-	root, err := filepath.Abs(followed(path))
-	if err != nil {
+	if real, err := filepath.EvalSymlinks(path); err == nil {
+		path = real
+	}
+	if path, err = filepath.Abs(path); err != nil {
 		return nil, err
 	}
-	t := &Tree{o: o, root: root}
-	if info.IsDir() {
-		err = t.folder(root, "")
-	} else {
-		err = t.single(root)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if len(t.boxes) == 0 && len(t.problems) == 0 {
-		return nil, fmt.Errorf(`no mail found in %s: expected a Maildir (a directory with "cur" and "new"), mbox files or .eml files`, path)
-	}
-	t.subscribe()
-	if !info.IsDir() {
-		return t, nil
-	}
-	return t, t.useManifest(root)
-}
-
-// useManifest gives the folders of an export the names that they had.
-func (t *Tree) useManifest(root string) error {
-	said, err := readManifest(root)
-	if err != nil {
-		return err
-	}
-	for _, b := range t.boxes {
-		if f, ok := said[b.path]; ok {
-			b.name, b.use, b.subscribed, b.exact = f.Name, f.Use, f.Subscribed, true
-		}
-	}
-	return nil
+	return diskEntry(path, info), nil
 }
 
 // Unit implements moving.Source.
 func (t *Tree) Unit() moving.Unit { return moving.Bytes }
 
 // Close implements moving.Source.
-func (t *Tree) Close() error { return nil }
+func (t *Tree) Close() error { return t.scratch.Close() }
 
 // Folders implements moving.Source.
 func (t *Tree) Folders(context.Context) (out []moving.Folder, problems []moving.Problem, err error) {
 	for _, b := range t.boxes {
-		out = append(out, moving.Folder{Name: b.name, Use: b.use, Subscribed: b.subscribed, Exact: b.exact, Work: b.bytes, At: b})
+		out = append(out, moving.Folder{Name: b.name, SourceName: b.original, Use: b.use, Subscribed: b.subscribed,
+			Exact: b.exact, Labelled: b.labelled, Work: b.bytes, At: b})
 	}
-	problems = slices.Clone(t.problems)
-	if t.others > 0 {
-		reason := "skipped: not a mail file"
-		if t.others > 1 {
-			reason = fmt.Sprintf("skipped %d files that are not mail files", t.others)
-		}
-		problems = append(problems, moving.Problem{Where: strings.Join(t.strange, ", "), Reason: reason, Note: true})
+	return out, slices.Clone(t.problems), nil
+}
+
+// Review implements moving.Reviewer.
+func (t *Tree) Review() []moving.Problem {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.Clone(t.findings)
+}
+
+// report records a finding once. A box may be listed more than once.
+func (t *Tree) report(p moving.Problem) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !slices.Contains(t.findings, p) {
+		t.findings = append(t.findings, p)
 	}
-	return out, problems, nil
+}
+
+// flagsLost reports an index file that cannot be read.
+func (t *Tree) flagsLost(index *entry, err error) {
+	t.report(moving.Problem{Where: index.path, Doubtful: true,
+		Reason: "cannot read this index, so the folder's flags may be wrong: " + err.Error()})
 }
 
 // Items implements moving.Source.
@@ -118,7 +138,7 @@ func (t *Tree) Items(ctx context.Context, f moving.Folder, take func([]*moving.I
 	b := f.At.(*box)
 	list, err := b.list(ctx, b)
 	if err != nil {
-		return err
+		return &moving.FolderError{Err: err}
 	}
 	for part := range slices.Chunk(list, moving.BatchItems) {
 		items := make([]*moving.Item, len(part))
@@ -145,7 +165,7 @@ func (t *Tree) Contents(ctx context.Context, _ moving.Folder, items []*moving.It
 	return nil
 }
 
-// content reads one message. An error of the file is the message's problem.
+// content reads one message. An error from the file becomes the message's problem.
 func content(it *moving.Item, take func(*moving.Item, io.Reader) error) error {
 	r, err := it.At.(*found).open()
 	if err != nil {
@@ -153,7 +173,7 @@ func content(it *moving.Item, take func(*moving.Item, io.Reader) error) error {
 		return take(it, nil)
 	}
 	defer r.Close()
-	in := &watched{r: r}
+	in := &watched{r: io.LimitReader(r, maxMessageBytes+1)} // the file may have changed since the scan
 	err = take(it, in)
 	if in.err != nil {
 		it.Problem = in.err.Error()
@@ -162,7 +182,7 @@ func content(it *moving.Item, take func(*moving.Item, io.Reader) error) error {
 	return err
 }
 
-// watched keeps an error of what is read apart from those of whoever reads.
+// watched remembers a read error, to tell it from an error of the consumer.
 type watched struct {
 	r   io.Reader
 	err error
@@ -175,132 +195,4 @@ func (w *watched) Read(p []byte) (int, error) {
 		w.err = err
 	}
 	return n, err
-}
-
-func (t *Tree) add(b *box) {
-	b.name = cmp.Or(b.name, inbox)
-	t.boxes = append(t.boxes, b)
-}
-
-const inbox = "INBOX"
-
-// relative is a path as people find it again.
-func (t *Tree) relative(path string) string {
-	if rel, err := filepath.Rel(t.root, path); err == nil && rel != "." {
-		return rel
-	}
-	return path
-}
-
-// folder looks at a folder of the disk. name is the mail folder that it stands for, "" for the top.
-func (t *Tree) folder(dir, name string) error {
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		t.problems = append(t.problems, moving.Problem{Where: t.relative(dir), Reason: err.Error()})
-		return nil
-	}
-	if isMaildir(entries) {
-		return t.maildir(dir, name, entries)
-	}
-	if strings.EqualFold(filepath.Ext(dir), ".mbox") {
-		return t.appleFolder(dir, name, entries)
-	}
-	return t.plain(dir, name, entries)
-}
-
-// plain looks at a folder that is no format's own: mbox files and folders in it are mail folders, .eml files are messages of this one.
-func (t *Tree) plain(dir, name string, entries []os.DirEntry) error {
-	messages := &box{name: name, subscribed: true, path: dir, list: listFiles}
-	for _, e := range entries {
-		path := filepath.Join(dir, e.Name())
-		if e.IsDir() {
-			if ignoredFolder(e.Name()) {
-				continue
-			}
-			inner := below(name, folderName(e.Name()))
-			if isAccount(path) {
-				inner = name
-			}
-			if err := t.folder(path, inner); err != nil {
-				return err
-			}
-			continue
-		}
-		if isMessageFile(path) {
-			messages.files = append(messages.files, e.Name())
-			messages.bytes += sizeOf(e)
-			continue
-		}
-		t.file(path, name)
-	}
-	if len(messages.files) > 0 {
-		t.add(messages)
-	}
-	return nil
-}
-
-// file looks at a file that is no message: an mbox, something that has to be unpacked, or no mail.
-func (t *Tree) file(path, name string) {
-	base := filepath.Base(path)
-	if advice := adviceFor(path); advice != "" {
-		t.problems = append(t.problems, moving.Problem{Where: t.relative(path), Reason: advice})
-		return
-	}
-	info, err := os.Stat(path)
-	if err != nil || !info.Mode().IsRegular() {
-		return // a socket, or a link that leads nowhere
-	}
-	switch is, labelled, err := isMbox(path); {
-	case err != nil:
-		t.problems = append(t.problems, moving.Problem{Where: t.relative(path), Reason: err.Error()})
-	case labelled: // each message says where it belongs
-		t.add(&box{name: moving.NameOf(moving.UseArchive), subscribed: true, path: path, bytes: info.Size(), list: listMbox})
-	case is:
-		t.add(&box{name: below(name, t.mboxName(path)), subscribed: true, path: path, bytes: info.Size(), list: listMbox})
-	case info.Size() == 0 || ignoredFile(base):
-	default:
-		if t.others++; len(t.strange) < 3 {
-			t.strange = append(t.strange, t.relative(path))
-		}
-	}
-}
-
-// single is for a path that is one file.
-func (t *Tree) single(path string) error {
-	if isMessageFile(path) {
-		info, err := os.Stat(path)
-		if err != nil {
-			return err
-		}
-		t.add(&box{subscribed: true, path: filepath.Dir(path), files: []string{filepath.Base(path)}, bytes: info.Size(), list: listFiles})
-		return nil
-	}
-	t.root = filepath.Dir(path)
-	t.file(path, "")
-	t.others, t.strange = 0, nil // Open says that there is no mail
-	return nil
-}
-
-// mboxName is the mail folder for which an mbox file stands.
-func (t *Tree) mboxName(path string) string {
-	base := filepath.Base(path)
-	for _, ext := range []string{".mbox", ".mbx", ".mbs"} {
-		if cut := len(base) - len(ext); cut > 0 && strings.EqualFold(base[cut:], ext) {
-			base = base[:cut]
-		}
-	}
-	local, _, _ := strings.Cut(t.o.Account, "@")
-	spool := filepath.Base(filepath.Dir(path))
-	if strings.EqualFold(base, "mbox") || strings.EqualFold(base, local) || strings.EqualFold(base, t.o.Account) || spool == "mail" && filepath.Dir(filepath.Dir(path)) == "/var" {
-		return inbox
-	}
-	return folderName(base)
-}
-
-func sizeOf(e os.DirEntry) int64 {
-	info, err := e.Info()
-	if err != nil {
-		return 0
-	}
-	return info.Size()
 }
