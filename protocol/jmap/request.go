@@ -43,6 +43,9 @@ func ParseRequest(raw []byte) (*Request, error) {
 	if err := json.Unmarshal(raw, r); err != nil {
 		return nil, NewProblem(http.StatusBadRequest, "notRequest", "%s", explain(err))
 	}
+	if r.MethodCalls == nil && hasNullCalls(raw) {
+		return &Request{Using: []string{}, MethodCalls: []Invocation{}, CreatedIDs: r.CreatedIDs}, nil
+	}
 	if r.Using == nil || r.MethodCalls == nil {
 		return nil, NewProblem(http.StatusBadRequest, "notRequest", `a request needs "using" and "methodCalls"`)
 	}
@@ -50,6 +53,13 @@ func ParseRequest(raw []byte) (*Request, error) {
 		return nil, OverLimit(http.StatusBadRequest, "maxCallsInRequest", MaxCalls)
 	}
 	return r, nil
+}
+
+// hasNullCalls reports whether methodCalls is present and null. aerc sends such a request when a
+// push notification leaves it nothing to fetch.
+func hasNullCalls(raw []byte) bool {
+	var r struct{ MethodCalls json.RawMessage }
+	return json.Unmarshal(raw, &r) == nil && string(r.MethodCalls) == "null"
 }
 
 // MarshalJSON implements json.Marshaler.

@@ -17,6 +17,11 @@ func TestEveryAccountListsCoreWithItsLimits(t *testing.T) {
 	}
 }
 
+func TestRequestWithNullCallsIsEmpty(t *testing.T) {
+	_, c := serve(t)
+	post(t, c, "application/json", `{"using": null, "methodCalls": null}`).Is("methodResponses", "[]")
+}
+
 func TestOnlyVendorMethodsRejectUnknownArguments(t *testing.T) {
 	type args struct{ AccountID string }
 	method := jmapd.Handle(func(_ context.Context, _ *jmapd.Call, a *args) (*args, error) { return a, nil })

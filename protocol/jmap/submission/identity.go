@@ -2,6 +2,7 @@ package submission
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"strings"
 	"sync"
@@ -67,6 +68,24 @@ func (t *identities) get(ctx context.Context, c *jmapd.Call, args *jmap.GetArgs)
 		slices.SortStableFunc(res.List, func(a, b any) int { return rank[a.(jmap.Object)["id"]] - rank[b.(jmap.Object)["id"]] })
 	}
 	return res, err
+}
+
+// set returns new identities with all their properties, because jmapc cannot parse a partial one.
+func (t *identities) set(ctx context.Context, c *jmapd.Call, args *jmap.SetArgs) (*jmap.SetResult, error) {
+	res, err := t.Set(ctx, c, args)
+	if err != nil {
+		return nil, err
+	}
+	for creationID, created := range res.Created {
+		var given jmap.Object
+		_ = json.Unmarshal(args.Create[creationID], &given) // Set has decoded it before
+		for _, name := range t.Properties {
+			if _, ok := created[name]; !ok {
+				created[name] = given[name]
+			}
+		}
+	}
+	return res, nil
 }
 
 // address is the email of an identity; "" if there is none of that id.

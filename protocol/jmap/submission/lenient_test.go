@@ -9,7 +9,8 @@ import (
 func TestClientThatNamesOnlyMailCanSend(t *testing.T) {
 	s := newSite(t)
 	s.an.Using = []string{jmap.Mail}
-	s.an.Call("Identity/set", `{"create":{"k":{"email":"an@x.vn","mayDelete":false}}}`).Is("created/k/mayDelete", "true")
+	s.an.Call("Identity/set", `{"create":{"k":{"email":"an@x.vn","mayDelete":false}}}`).
+		Is("created/k/mayDelete", "true").Is("created/k/email", `"an@x.vn"`).Is("created/k/name", `""`)
 	s.submit(s.draft(letter), `{"mailFrom":{"email":"an@x.vn","name":"An"},"rcptTo":[{"email":"binh@x.vn","name":null}]}`).Is("notCreated", "null")
 	s.has(1, 0)
 	s.an.Using = []string{jmap.Core}

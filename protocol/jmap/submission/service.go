@@ -44,7 +44,7 @@ func (s *Service) Module() jmapd.Module {
 	return jmapd.Module{Capability: jmap.Submission, ForAccount: s.capability, States: s.states, Methods: map[string]jmapd.Method{
 		"Identity/get":                 jmapd.Handle(s.identities.get),
 		"Identity/changes":             jmapd.Handle(s.identities.Changes),
-		"Identity/set":                 jmapd.Handle(s.identities.Set),
+		"Identity/set":                 jmapd.Handle(s.identities.set),
 		"EmailSubmission/get":          settled(s, s.submissions.Get),
 		"EmailSubmission/changes":      settled(s, s.submissions.Changes),
 		"EmailSubmission/query":        settled(s, s.submissions.Query),
