@@ -13,6 +13,7 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/moving"
 	"github.com/quorumail/quorumail/ops/moving/folders"
+	"github.com/quorumail/quorumail/store"
 )
 
 func importCommand() *cobra.Command {
@@ -150,6 +151,26 @@ func importOne(cmd *cobra.Command, running *admin.Client, m mover, p *moving.Pro
 	if err != nil {
 		return moving.Report{Address: m.Address}, err
 	}
-	r, err := moving.Import(cmd.Context(), src, running, m.Address, importOptions(cmd, p))
+	o := importOptions(cmd, p)
+	r, err := moving.Import(cmd.Context(), src, running, m.Address, o)
+	if err == nil && o.DryRun && !o.OverQuota && r.Imported > 0 {
+		err = checkImportFits(cmd.Context(), running, r)
+	}
 	return r, errors.Join(err, src.Close())
+}
+
+// checkImportFits fails a dry run if the real import would stop at the account's quota.
+func checkImportFits(ctx context.Context, running *admin.Client, r moving.Report) error {
+	var a admin.Account
+	err := running.Call(ctx, "account.show", admin.AccountRequest{Address: r.Address}, &a)
+	if errors.Is(err, store.ErrNotFound) {
+		return nil // the report says so
+	}
+	if err != nil {
+		return fmt.Errorf("check the quota: %w", err)
+	}
+	if a.LimitBytes > 0 && a.UsedBytes+r.Bytes > a.LimitBytes || a.LimitMessages > 0 && a.Messages+r.Imported > a.LimitMessages {
+		return fmt.Errorf("the import would exceed the quota; raise it (quorumail account set %s --quota ...) or add --ignore-quota", r.Address)
+	}
+	return nil
 }

@@ -82,9 +82,9 @@ func sayReport(cmd *cobra.Command, r moving.Report, done string) error {
 	if dry, _ := cmd.Flags().GetBool("dry-run"); dry && !wantsJSON(cmd) && len(r.Folders) > 0 {
 		var rows [][]string
 		for _, f := range r.Folders {
-			rows = append(rows, []string{r.Address, f.Into, decimal(f.Messages), decimal(f.Known), f.Folder})
+			rows = append(rows, []string{r.Address, f.Into, decimal(f.Messages), humanSize(f.Bytes), decimal(f.Known), f.Source})
 		}
-		if err := show(cmd, r.Folders, "ADDRESS DESTINATION MESSAGES KNOWN SOURCE", rows); err != nil {
+		if err := show(cmd, r.Folders, "ADDRESS DESTINATION MESSAGES SIZE KNOWN SOURCE", rows); err != nil {
 			return err
 		}
 	}

@@ -79,9 +79,10 @@ func newImporting(src Source, to destination, o Options) *importing {
 
 // job is the import of one source folder. Only the goroutine that reads the folder uses it.
 type job struct {
-	Folder // with the name and use of the destination
-	source string
-	counts map[string]*Planned // by destination
+	Folder                           // with the name and use of the destination
+	sourceFolder string              // the Name at the source
+	source       string              // how reports name the folder
+	counts       map[string]*Planned // by destination
 }
 
 func (im *importing) run(ctx context.Context, address string) (Report, error) {
@@ -141,7 +142,7 @@ func (im *importing) plan(ctx context.Context) ([]*job, error) {
 		if im.o.Into != "" {
 			f.Name, f.Use = im.into(folders[i].Name), ""
 		}
-		j := &job{Folder: f, source: source, counts: map[string]*Planned{}}
+		j := &job{Folder: f, sourceFolder: folders[i].Name, source: source, counts: map[string]*Planned{}}
 		if !f.Labelled {
 			j.count(f.Name).Work = f.Work
 		}

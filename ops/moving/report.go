@@ -18,8 +18,8 @@ type Report struct {
 	Problems []Problem `json:"problems"`        // why not; at most 10,000
 	Error    string    `json:"error,omitempty"` // why it ended early
 
-	Doubtful int64     `json:"doubtful"`          // problems with mail that was imported nevertheless
-	Folders  []Planned `json:"folders,omitempty"` // of an import: where the messages went
+	Doubtful int64     `json:"doubtful"`         // problems with mail that was imported nevertheless
+	Folders  []Planned `json:"folders,omitzero"` // of an import: where the messages went
 }
 
 // Planned is a folder of a source and the destination of its messages. A source folder whose
@@ -29,7 +29,9 @@ type Planned struct {
 	Into     string `json:"into"`
 	Work     int64  `json:"size"`     // in the source's Unit
 	Messages int64  `json:"messages"` // imported by this run
+	Bytes    int64  `json:"bytes"`    // of these
 	Known    int64  `json:"known"`    // imported earlier
+	Source   string `json:"source"`   // the source's own spelling of Folder, or the file with the labels
 }
 
 func (r *Report) add(p Problem) {

@@ -18,6 +18,7 @@ func (s scriptedSource) Items(ctx context.Context, f Folder, take func([]*Item) 
 	}
 	return s.fakeSource.Items(ctx, f, func(items []*Item) error {
 		for _, it := range items {
+			it.Size = int64(len(it.Where))
 			switch kind, value, _ := strings.Cut(it.Where, ":"); kind {
 			case "doubt":
 				it.Doubt = value
@@ -57,11 +58,14 @@ func TestDryRunMatchesTheImport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dry.Bytes = got.Bytes // this source does not list sizes
 	if diff := cmp.Diff(got, dry); diff != "" {
 		t.Errorf("(-import +dry run):\n%s", diff)
 	}
-	want := []Planned{{Folder: "INBOX", Into: "INBOX", Messages: 5, Known: 2}, {Folder: "Unreadable", Into: "Unreadable"}, {Folder: "All.mbox", Into: "Work", Work: 2, Messages: 2}}
+	want := []Planned{
+		{Folder: "INBOX", Source: "INBOX", Into: "INBOX", Messages: 5, Bytes: 236, Known: 2},
+		{Folder: "Unreadable", Source: "Unreadable", Into: "Unreadable"},
+		{Folder: "Archive", Source: "All.mbox", Into: "Work", Work: 20, Messages: 2, Bytes: 20},
+	}
 	if diff := cmp.Diff(want, got.Folders); diff != "" {
 		t.Errorf("folders (-want +got):\n%s", diff)
 	}

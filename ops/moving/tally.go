@@ -30,7 +30,9 @@ func (im *importing) skipped(it *Item) {
 }
 
 func (im *importing) countImported(j *job, it *Item, bytes int64) {
-	im.finished(j, it).Messages++
+	counts := im.finished(j, it)
+	counts.Messages++
+	counts.Bytes += bytes
 	im.mu.Lock()
 	defer im.mu.Unlock()
 	im.report.Imported++
@@ -59,13 +61,14 @@ func (im *importing) finished(j *job, it *Item) *Planned {
 
 func (j *job) count(into string) *Planned {
 	if j.counts[into] == nil {
-		j.counts[into] = &Planned{Folder: j.source, Into: into}
+		j.counts[into] = &Planned{Folder: j.sourceFolder, Source: j.source, Into: into}
 	}
 	return j.counts[into]
 }
 
 // summarize completes the report after the goroutines of all jobs have ended.
 func (im *importing) summarize(jobs []*job, complete bool) {
+	im.report.Folders = []Planned{}
 	for _, j := range jobs {
 		for _, into := range slices.Sorted(maps.Keys(j.counts)) {
 			im.report.Folders = append(im.report.Folders, *j.counts[into])

@@ -78,10 +78,16 @@ func accountRoot(boxes []*box) string {
 }
 
 // removeInboxPrefix handles servers such as Courier, which keep all folders below INBOX. If some
-// folders are not below INBOX, the others are real subfolders and only the special ones move.
+// folders are not below INBOX, the others are real subfolders and only the special ones move,
+// unless the top level has a folder with that use and with mail.
 func removeInboxPrefix(boxes []*box) {
 	below, special := map[*box]string{}, map[*box]bool{}
-	others := false
+	others, inUse := false, map[string]bool{}
+	for _, b := range boxes {
+		if use := moving.UseOf(b.name); use != "" && b.bytes > 0 {
+			inUse[use] = true
+		}
+	}
 	for _, b := range boxes {
 		rest, ok := strings.CutPrefix(b.name, inbox+"/")
 		if dotted, isDotted := strings.CutPrefix(b.name, inbox+"."); isDotted {
@@ -92,7 +98,7 @@ func removeInboxPrefix(boxes []*box) {
 			continue
 		}
 		top, _, _ := strings.Cut(rest, "/")
-		if below[b] = rest; moving.UseOf(top) != "" {
+		if below[b] = rest; moving.UseOf(top) != "" && !inUse[moving.UseOf(top)] {
 			special[b] = true
 		}
 	}

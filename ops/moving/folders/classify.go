@@ -188,7 +188,7 @@ func hasArchiveName(name string) bool {
 
 // isDocument reports whether a file is a user's file in a format that holds no mail.
 func isDocument(name string, start []byte) bool {
-	if hasExtension(name, ".txt .md .rtf .doc .docx .xls .xlsx .ppt .pptx .odt .ods .odp .csv .ics .vcf .ldif .mab .sieve .siv .mrk") {
+	if strings.EqualFold(name, "README") || hasExtension(name, ".txt .md .html .htm .rtf .doc .docx .xls .xlsx .ppt .pptx .odt .ods .odp .csv .ics .vcf .ldif .mab .sieve .siv .mrk") {
 		return true
 	}
 	kind := http.DetectContentType(start)
@@ -198,14 +198,16 @@ func isDocument(name string, start []byte) bool {
 // isProgramFile reports whether a name is that of an index or a setting, which holds no mail.
 func isProgramFile(name string) bool {
 	lower := strings.ToLower(name)
-	for _, prefix := range []string{".", "dovecot", "courier", "maildir", "cyrus.", "bincimap-"} {
+	for _, prefix := range []string{".", "dovecot.", "dovecot-", "courierimap", "courierpop3", "cyrus.", "bincimap-"} {
 		if strings.HasPrefix(lower, prefix) && !hasArchiveName(name) {
 			return true
 		}
 	}
-	return slices.Contains([]string{"subscriptions", "table_of_contents", "lock", "imap.mrk", "message.mrk", "hiwater.mrk", "folder.map"}, lower) ||
-		hasExtension(name, ".msf .dat .idx .index .ids .toc .cmeta .ev-summary .lock .lck .log .html .xml .json .js .sqlite .sqlite-wal "+
-			".sqlite-shm .ini .db .plist .css .xpi .mozlz4 .jsonlz4 .wdseml .mozeml .svbin .fld .usr .rc")
+	names := "subscriptions maildirfolder maildirsize table_of_contents lock imap.mrk message.mrk hiwater.mrk folder.map " +
+		"archive_browser.html filterlog.html junklog.html"
+	return slices.Contains(strings.Fields(names), lower) ||
+		hasExtension(name, ".msf .dat .idx .index .ids .toc .cmeta .ev-summary .lock .lck .log .xml .json .js .sqlite .sqlite-wal "+
+			".sqlite-shm .ini .db .plist .css .xpi .mozlz4 .jsonlz4 .wdseml .mozeml .svbin .fld .usr .rc .cpanel")
 }
 
 // isProgramDirectory reports whether a directory holds only indexes, or copies made for searching.

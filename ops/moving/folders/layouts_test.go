@@ -87,6 +87,8 @@ func TestLayouts(t *testing.T) {
 			map[string][]string{"INBOX": {"a"}, "Sent": {"b"}, "Work/2024": {"c"}}},
 		"INBOX prefix on some folders": {map[string]string{"new/1": message("a"), ".Sent/new/1": message("b"), ".INBOX.spam/new/1": message("c"), ".INBOX.Work/new/1": message("d")},
 			map[string][]string{"INBOX": {"a"}, "Sent": {"b"}, "spam": {"c"}, "INBOX/Work": {"d"}}},
+		"subfolders of INBOX": {map[string]string{"new/": "", ".Sent/new/1": message("a"), ".INBOX.Sent/new/1": message("b"), ".Mail/new/1": message("c")},
+			map[string][]string{"INBOX": {}, "Sent": {"a"}, "INBOX/Sent": {"b"}, "Mail": {"c"}}},
 		"Gmail in Thunderbird": {map[string]string{
 			"prefs.js": "x", "cache2/entries/0A": "\x00", "SiteSecurityServiceState.bin": "\x00", "ImapMail/g/INBOX.msf": "x", "ImapMail/g/INBOX": box(message("in")),
 			"ImapMail/g/[Gmail].sbd/Thư đã gửi": box(message("out")), "ImapMail/g/[Gmail].sbd/Quan trọng": box(message("old")),

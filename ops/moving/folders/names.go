@@ -49,6 +49,13 @@ func (f folder) join(name, key string) folder {
 	return folder{name: below(f.name, name, moving.IsInbox), key: below(f.key, key, isKeyInbox), imap: f.imap}
 }
 
+// own is join for a name that a user chose, which may be that of a wrapper.
+func (f folder) own(name, key string) folder {
+	out := f.join(name, key)
+	out.name = cmp.Or(out.name, name)
+	return out
+}
+
 // child returns the folder for a subdirectory. MDaemon appends ".IMAP" and Eudora ".fol".
 func (f folder) child(dir string) folder {
 	return f.join(folderName(trimExtension(dir, ".imap .fol")), folderName(dir))
@@ -63,7 +70,7 @@ func (f folder) plus(dir string) folder {
 		}
 	}
 	f.imap = true
-	return f.join(strings.Join(levels, "/"), strings.Join(levels, "/"))
+	return f.own(strings.Join(levels, "/"), strings.Join(levels, "/"))
 }
 
 // readpstDuplicate matches the name that readpst gives the second folder with the same name.
@@ -82,7 +89,7 @@ func (f folder) mbox(e *entry, account string) folder {
 		filepath.Base(dir) == "mail" && filepath.Dir(dir) == "/var" {
 		name = inbox
 	}
-	out := f.join(cmp.Or(eudoraNames[strings.ToLower(file)], name), name)
+	out := f.own(cmp.Or(eudoraNames[strings.ToLower(file)], name), name)
 	if m := readpstDuplicate.FindStringSubmatch(file); m != nil {
 		out.name = f.join(fmt.Sprintf("%s (%s)", folderName(m[1]), m[2]), "").name
 	}
@@ -125,14 +132,3 @@ func decodeName(name string) string {
 
 // escapedDot is a dot in a Maildir++ name, where a plain dot separates levels.
 const escapedDot = "&AC4-"
-
-// isThunderbirdAccount reports whether a directory holds the top-level folders of an account.
-func isThunderbirdAccount(dir *entry, files listing) bool {
-	return !strings.HasSuffix(dir.name, ".sbd") && slices.ContainsFunc(files, func(e *entry) bool {
-		return strings.HasSuffix(e.name, ".msf") || e.name == "popstate.dat" || e.name == "msgFilterRules.dat"
-	})
-}
-
-func isThunderbirdProfile(files listing) bool {
-	return files.find("prefs.js") != nil && (files.find("Mail") != nil || files.find("ImapMail") != nil)
-}

@@ -71,8 +71,11 @@ func (c candidate) dated() bool { return datedSeparator.MatchString(c.line) }
 
 // transported reports whether the header has fields that nobody types into a message body.
 func (c candidate) transported() bool {
+	if !headerLine.Match(c.rest) {
+		return false
+	}
 	fields := mailFieldsIn(c.rest)
-	return headerLine.Match(c.rest) && len(fields) >= 2 && slices.ContainsFunc(fields, func(name string) bool {
+	return len(fields) >= 2 && slices.ContainsFunc(fields, func(name string) bool {
 		return slices.Contains([]string{"message-id", "received", "return-path", "mime-version", "status"}, name) || strings.HasPrefix(name, "x-")
 	})
 }

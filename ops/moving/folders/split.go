@@ -230,6 +230,10 @@ func (s *splitter) separates(at int64, between bool) bool {
 	if between {
 		return true
 	}
+	// Most sentences can be ruled out without reading a whole header.
+	if c := candidateIn(s.bytesAt(at, 2*maxLineStart)); !headerLine.Match(bytes.TrimLeft(c.rest, "\r\n")) && !c.dated() {
+		return false
+	}
 	verdict := candidateIn(s.bytesAt(at, startBytes)).verdict(s.style, s.blank > 0)
 	if verdict == isText || s.insidePart(at) {
 		return false
@@ -241,8 +245,7 @@ func (s *splitter) separates(at int64, between bool) bool {
 }
 
 func (s *splitter) separatesMidLine(at int64) bool {
-	c := candidateIn(s.bytesAt(at, startBytes))
-	return c.dated() && c.transported() && !s.insidePart(at)
+	return candidateIn(s.bytesAt(at, maxLineStart)).dated() && candidateIn(s.bytesAt(at, startBytes)).transported() && !s.insidePart(at)
 }
 
 // maxLookahead bounds one search for a MIME delimiter.

@@ -70,7 +70,7 @@ func (w *walker) top(ctx context.Context, dir *entry) error {
 
 // single handles a file that is imported on its own.
 func (w *walker) single(ctx context.Context, e *entry) error {
-	if start, _, err := readStart(e); err != nil || !unpack.IsArchive(start) {
+	if start, _, err := readStart(e); err != nil || !unpack.IsArchive(start) || extension(e.name) == ".olm" {
 		return w.files(ctx, e, listing{e}, folder{})
 	}
 	f, err := e.open()
@@ -95,6 +95,7 @@ func (w *walker) directory(ctx context.Context, dir *entry, in folder) error {
 	if err := w.readManifest(dir, files, in); err != nil {
 		return err
 	}
+	all := files
 	switch {
 	case isMaildir(files):
 		files = w.maildir(dir, files, in)
@@ -112,7 +113,7 @@ func (w *walker) directory(ctx context.Context, dir *entry, in folder) error {
 	}
 	for _, e := range files {
 		if e.dir {
-			if err := w.subdirectory(ctx, e, files, in); err != nil {
+			if err := w.subdirectory(ctx, e, all, in); err != nil {
 				return err
 			}
 		}
@@ -131,6 +132,8 @@ func (w *walker) subdirectory(ctx context.Context, dir *entry, siblings listing,
 	switch {
 	case isProgramDirectory(dir.name), isWorldClient(dir, inner, siblings):
 		return nil
+	case strings.EqualFold(dir.name, ".maildir") && siblings.find("cur") == nil:
+		in = in.child(hidden)
 	case isHidden && isMaildir(inner):
 		in = in.plus(hidden)
 	case isHidden && isKMail:
@@ -142,7 +145,7 @@ func (w *walker) subdirectory(ctx context.Context, dir *entry, siblings listing,
 		return nil
 	case isThunderbirdAccount(dir, inner):
 		in.imap = in.imap || filepath.Base(filepath.Dir(dir.path)) == "ImapMail"
-	case isZimbraDirectory(inner):
+	case isZimbraDirectory(inner), zimbraChunk.MatchString(dir.name) && isZimbraDirectory(siblings.subdir(zimbraChunk.ReplaceAllString(dir.name, ""))):
 		in = in.zimbraChild(dir.name)
 	default:
 		in = in.child(dir.name)
@@ -173,6 +176,9 @@ func (w *walker) files(ctx context.Context, dir *entry, files listing, in folder
 		i, hasMessage := numbered[number]
 		switch {
 		case e.dir || w.zimbraFile(e, files) || isReadpstExtra(e, files):
+		case in.imap && isIndexWithoutMail(e, files):
+			w.problems = append(w.problems, moving.Problem{Where: w.relative(e.path), Note: true,
+				Reason: "Thunderbird has no local copy of this IMAP folder; if it has mail, import it from the server"})
 		case isAttachment && hasMessage:
 			messages[i].attachments = append(messages[i].attachments, e)
 		case w.file(ctx, e, in):

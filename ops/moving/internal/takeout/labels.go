@@ -213,6 +213,10 @@ func (l *Labels) Of(labels []string) Message {
 			m.add(FolderName(label), "", label)
 		}
 	}
+	// A deleted message keeps its other labels, but Gmail shows it only in Trash. The same goes for spam.
+	if i := slices.IndexFunc(m.Folders, func(f Folder) bool { return f.Use == moving.UseTrash || f.Use == moving.UseJunk }); i >= 0 {
+		m.Folders = m.Folders[i : i+1]
+	}
 	if len(m.Folders) == 0 {
 		m.Folders = []Folder{{moving.NameOf(moving.UseArchive), moving.UseArchive, labels}}
 	}

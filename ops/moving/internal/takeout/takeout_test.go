@@ -60,7 +60,7 @@ func TestLabels(t *testing.T) {
 			{"Archived,Opened,IMAP_$Forwarded", "Archive|$Forwarded"},
 			{"Opened,IMAP_ migration,[Imap]/Sent,Sent", "IMAP_ migration|Sent"},
 		},
-		"German":      {{`Posteingang,Ungelesen,"Kategorie ""Werbung"""`, "INBOX|unread"}, {"Geöffnet,Kategorien,Papierkorb", "Kategorien|Trash"}},
+		"German":      {{`Posteingang,Ungelesen,"Kategorie ""Werbung"""`, "INBOX|unread"}, {"Geöffnet,Kategorien", "Kategorien"}, {"Gesendet,Papierkorb,Arbeit", "Trash"}},
 		"French":      {{"Messages archivés,Ouvert,Catégorie\u00a0: E-mails personnels", "Archive"}, {"Envoyé", "Sent"}},
 		"Vietnamese":  {{"Hộp thư đến,Chưa đọc,Danh mục Cập nhật", "INBOX|unread"}, {"Đã mở,Danh mục vật tư", "Danh mục vật tư"}},
 		"Japanese":    {{"受信トレイ,未読,スター付き", "INBOX|unread|flagged"}, {"迷惑メール", "Junk"}},
