@@ -22,6 +22,7 @@ type takeover struct {
 	victim, app, guest        dev.Account
 	cookie, token, adminToken http.Header
 	browser                   *jmaptest.Client
+	url                       string // authorized with IMAP URLAUTH
 }
 
 func bearer(secret string) http.Header { return http.Header{"Authorization": {"Bearer " + secret}} }
@@ -64,6 +65,7 @@ func (s *guardSite) takeOver(name string) *takeover {
 	}
 	c.Call("Totp/add", `{"ticket": $1, "code": $2}`, setup.Text("ticket"), code)
 	c.Call("RecoveryCodes/renew", `{}`)
+	x.url = s.authorizeURL(x.app, "Drafts", "authuser")
 	return x
 }
 
@@ -81,6 +83,9 @@ func (x *takeover) loginsThatWork() (names []string) {
 	}
 	if res, _ := x.post("/auth/login", nil, fields{"address": x.victim.Address, "password": guardPassword}); res.StatusCode != http.StatusUnauthorized {
 		names = append(names, "password")
+	}
+	if x.urlWorks() {
+		names = append(names, "imap_urls")
 	}
 	slices.Sort(names)
 	return names
@@ -131,15 +136,16 @@ func TestAccessEndsWithTheEventThatShouldEndIt(t *testing.T) {
 			t.Errorf("the removed account's admin token is still stored: %s", list)
 		}
 	})
+	run("burl", burlSendsUntilRevoked)
 	run("restore", restoreEndsSessionsAndAdminTokens)
 }
 
 func securingEndsEverything(t *testing.T, x *takeover) {
-	x.expectLogins("admin_token app_password password session token")
+	x.expectLogins("admin_token app_password imap_urls password session token")
 	open, cli := x.imapSession(x.app), x.at(t, 0)
 	answer := jmaptest.Parse(t, []byte(cli.good("", "account", "secure", x.victim.Address, "--json")))
 	answer.Is("suspended", "false").Is("ended/*/kind", `["password", "app_password", "session", "token", "admin_token", "authenticator_app",
-		"recovery_codes", "forwarding", "forwarding", "script", "scheduled_mail", "share", "identity"]`)
+		"recovery_codes", "forwarding", "forwarding", "script", "scheduled_mail", "share", "identity", "imap_urls"]`)
 	x.expectLogins("")
 	await(t, "the end of the IMAP connection", func() bool { _, err := open.do("NOOP"); return err != nil })
 	if out := cli.good("", "account", "secure", x.victim.Address); !strings.Contains(out, "no access to revoke") || !strings.Contains(out, "account passwd") {
@@ -157,7 +163,7 @@ func securingEndsEverything(t *testing.T, x *takeover) {
 
 func ownerEndsAccessOnTheSecurityPage(_ *testing.T, x *takeover) {
 	page := x.browser.Call("Security/get", `{}`).Is("accessPaths/*/kind",
-		`["admin_token", "forwarding", "forwarding", "script", "scheduled_mail", "share", "identity"]`)
+		`["admin_token", "forwarding", "forwarding", "script", "scheduled_mail", "share", "identity", "imap_urls"]`)
 	page.Is("accessPaths/5/name", `"INBOX"`).Is("accessPaths/5/to", `[$1]`, x.guest.Address)
 	x.jmap(x.app).Fails("forbidden", "AccessPath/remove", `{"kind": "share", "id": $1}`, page.Text("accessPaths/5/id"))
 	x.browser.Fails("invalidArguments", "AccessPath/remove", `{"kind": "authenticator_app", "id": ""}`)
