@@ -32,9 +32,13 @@ accounts.
 --url and --base-dn are required, and so is --domain unless NAME is the domain.
 --preset supplies the default filters and attributes.
 
+If a server's certificate is not trusted, the command shows it and offers to pin
+it. Without a terminal, give the certificate's fingerprint with --fingerprint.
+
 The service account's password is prompted for, or read from the first line of
 standard input. It is stored encrypted and never shown.`,
 		Example: `  quorumail directory add example.org --preset ad --url ldaps://dc1.example.org,ldaps://dc2.example.org --ca ca.cer --base-dn dc=example,dc=org --bind-dn mail@example.org
+  quorumail directory add example.org --preset samba --url ldaps://dc1.example.org --base-dn dc=example,dc=org --bind-dn mail@example.org
   quorumail directory add office --domain example.org --url ldap://ldap.example.org --base-dn dc=example,dc=org --dry-run`})
 }
 
@@ -43,7 +47,8 @@ func setDirectoryCommand() *cobra.Command {
 		Long: `Test and save new settings for a directory. Only the options that you give are
 changed. An empty value restores the preset's default.
 
-If you add a server, you must give the service account's password again.`,
+If you add a server or pin a new certificate, you must give the service
+account's password again.`,
 		Example: `  quorumail directory set office --password-cache-ttl 3d
   quorumail directory set office --password-stdin < password-file`})
 }
@@ -56,7 +61,7 @@ func withDirectorySettings(method string, c *cobra.Command) *cobra.Command {
 	f.SortFlags = false
 	for _, s := range ldapsource.Settings() {
 		switch {
-		case s.Name == "url" || s.Name == "domain":
+		case s.Name == "url" || s.Name == "domain" || s.Name == "fingerprint":
 			f.StringSlice(s.Name, nil, s.Doc)
 		case s.Name == "ca":
 			f.String(s.Name, "", "a `FILE` with "+s.Doc)
@@ -74,7 +79,11 @@ func withDirectorySettings(method string, c *cobra.Command) *cobra.Command {
 		if r.Settings, err = directorySettings(cmd); err != nil {
 			return err
 		}
-		if stdin, _ := f.GetBool("password-stdin"); stdin || r.Settings["bind-dn"] != "" {
+		repinned, err := pinDirectory(cmd, r, method == "directory.add")
+		if err != nil {
+			return err
+		}
+		if stdin, _ := f.GetBool("password-stdin"); stdin || r.Settings["bind-dn"] != "" || repinned {
 			if r.Password, err = knownPassword(cmd); err != nil {
 				return err
 			}
@@ -177,7 +186,7 @@ many entries, and with 75 if the directory cannot be read.`,
 			return errors.New("the sync is blocked and nothing was dropped; review the changes with --force --dry-run")
 		}})
 	c.Flags().StringSliceVar(&r.Adopt, "adopt", nil, adoptHelp)
-	c.Flags().StringSliceVar(&r.SetAside, "release-address", nil, "rename these accounts of former users so that their addresses can be reused")
+	c.Flags().StringSliceVar(&r.SetAside, "release-address", nil, "rename these accounts of former or forwarded users so that their addresses can be reused")
 	c.Flags().BoolVar(&r.DryRun, "dry-run", false, "show what would change without changing anything")
 	c.Flags().BoolVar(&r.Force, "force", false, "drop entries that the directory no longer lists, even beyond the max-drop limit")
 	return c

@@ -98,7 +98,8 @@ func accountSource(a admin.Account) string {
 	if a.Directory == "" {
 		return ""
 	}
-	return "LDAP directory " + a.Directory + map[string]string{admin.DirectoryDisabled: " (disabled there)", admin.DirectoryGone: " (no longer listed there)"}[a.DirectoryState]
+	return "LDAP directory " + a.Directory + map[string]string{admin.DirectoryDisabled: " (disabled there)",
+		admin.DirectoryShared: " (shared mailbox: receives mail, no logins)", admin.DirectoryGone: " (no longer listed there)"}[a.DirectoryState]
 }
 
 // insertSources puts a column before the rows' last one, if any account comes from a directory, and gives its heading.

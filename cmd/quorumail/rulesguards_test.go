@@ -151,13 +151,12 @@ func scriptCannotControlTerminal(s *guardSite) {
 	}
 }
 
-// outputOnTerminal runs a command whose standard output is a new pseudo-terminal.
-func outputOnTerminal(t *testing.T, cmd *exec.Cmd) string {
+// openTerminal returns both ends of a new pseudo-terminal.
+func openTerminal(t *testing.T) (master, tty *os.File) {
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
 	if err != nil {
 		t.Skip("no pseudo-terminals: ", err)
 	}
-	defer master.Close()
 	number, err := unix.IoctlGetInt(int(master.Fd()), unix.TIOCGPTN)
 	if err == nil {
 		err = unix.IoctlSetPointerInt(int(master.Fd()), unix.TIOCSPTLCK, 0)
@@ -165,12 +164,19 @@ func outputOnTerminal(t *testing.T, cmd *exec.Cmd) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tty, err := os.OpenFile(fmt.Sprint("/dev/pts/", number), os.O_RDWR|unix.O_NOCTTY, 0)
+	tty, err = os.OpenFile(fmt.Sprint("/dev/pts/", number), os.O_RDWR|unix.O_NOCTTY, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
+	return master, tty
+}
+
+// outputOnTerminal runs a command whose standard output is a new pseudo-terminal.
+func outputOnTerminal(t *testing.T, cmd *exec.Cmd) string {
+	master, tty := openTerminal(t)
+	defer master.Close()
 	cmd.Stdout = tty
-	err = cmd.Run()
+	err := cmd.Run()
 	if _ = tty.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/tlspin"
 )
 
 const (
@@ -21,10 +23,11 @@ const (
 
 // Config says how a directory is reached.
 type Config struct {
-	URLs     []*url.URL     // as ParseURL gives them, in the order of preference
-	Plain    bool           // no StartTLS for ldap://
-	Roots    *x509.CertPool // nil: the system's
-	BindDN   string         // "": searches are anonymous
+	URLs     []*url.URL           // as ParseURL gives them, in the order of preference
+	Plain    bool                 // no StartTLS for ldap://
+	Roots    *x509.CertPool       // nil: the system's
+	Pins     []tlspin.Fingerprint // if any, the only certificates that are accepted
+	BindDN   string               // "": searches are anonymous
 	Password string
 	Timeout  time.Duration // for one server to connect, and to answer a login
 	Schema   Schema

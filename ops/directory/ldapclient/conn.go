@@ -52,17 +52,20 @@ func (l *conn) within(ctx context.Context, f func() error) error {
 
 // dial connects and begins TLS.
 func (c *Client) dial(ctx context.Context, u *url.URL) (*conn, error) {
+	return c.dialWith(ctx, u, c.newHandshake(u))
+}
+
+func (c *Client) dialWith(ctx context.Context, u *url.URL, h *handshake) (*conn, error) {
 	socket, err := new(net.Dialer).DialContext(ctx, "tcp", u.Host)
 	if err != nil {
 		return nil, explainDial(err)
 	}
-	tc := &tls.Config{ServerName: u.Hostname(), RootCAs: c.cfg.Roots, MinVersion: tls.VersionTLS12}
 	wire, implicit := socket, u.Scheme == "ldaps"
 	if implicit {
-		secure := tls.Client(socket, tc)
+		secure := tls.Client(socket, h.config)
 		if err := secure.HandshakeContext(ctx); err != nil {
 			socket.Close()
-			return nil, explainTLS(err)
+			return nil, h.explain(err)
 		}
 		wire = secure
 	}
@@ -71,7 +74,7 @@ func (c *Client) dial(ctx context.Context, u *url.URL) (*conn, error) {
 	if implicit || c.cfg.Plain {
 		return l, nil
 	}
-	if err := l.within(ctx, func() error { return explainTLS(l.ldap.StartTLS(tc)) }); err != nil {
+	if err := l.within(ctx, func() error { return h.explain(l.ldap.StartTLS(h.config)) }); err != nil {
 		l.close()
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package ldapclient
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -11,6 +12,7 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/tlspin"
 )
 
 // The texts here stay the same while the trouble does: they name no local port and no time. A sync stores its outcome whenever that changes.
@@ -62,8 +64,8 @@ func explainDial(err error) error {
 	return errSlow
 }
 
-// explainTLS has to read the text, which is all that the library keeps of a failed handshake.
-func explainTLS(err error) error {
+// explain says why a handshake failed and, for a rejected certificate, how to trust it.
+func (h *handshake) explain(err error) error {
 	switch {
 	case err == nil:
 		return nil
@@ -72,16 +74,27 @@ func explainTLS(err error) error {
 	case result(err) != nil:
 		return i18n.Errorf(nil, "ldap.no-starttls",
 			"the server does not offer StartTLS: use ldaps://, or set tls to none: %w", explain(err))
-	}
-	_, why, ofCertificate := strings.Cut(err.Error(), "x509: ")
-	if !ofCertificate {
+	case h.presented == nil || h.presented.Rejected == nil:
 		return i18n.Errorf(nil, "ldap.handshake",
 			"the TLS handshake failed: check that the port matches ldap:// or ldaps://, and that the server has a certificate and supports TLS 1.2")
+	case errors.Is(h.presented.Rejected, tlspin.ErrNotPinned):
+		return i18n.Errorf(nil, "ldap.certificate-changed",
+			"the server's certificate does not match the pinned fingerprint: if it was replaced, verify the new one and pin it with \"quorumail directory set --fingerprint %s\"",
+			h.presented.Fingerprint.String())
 	}
-	if strings.Contains(why, "unknown authority") {
+	return i18n.Errorf(nil, "ldap.pin-instead", "%w (to trust this certificate itself, verify it and use --fingerprint %s)",
+		h.presented.Rejected, h.presented.Fingerprint.String())
+}
+
+// stableReason words the reason for rejecting a certificate without the current time.
+func stableReason(err error) error {
+	if errors.Is(err, tlspin.ErrNotPinned) {
+		return err
+	}
+	if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown {
 		return i18n.Errorf(nil, "ldap.unknown-ca", "the server's certificate is signed by an unknown CA: set ca to that CA's certificate")
 	}
-	why, _, _ = strings.Cut(strings.TrimSuffix(why, ")"), ": current time")
+	why, _, _ := strings.Cut(strings.TrimPrefix(err.Error(), "x509: "), ": current time")
 	return i18n.Errorf(nil, "ldap.bad-certificate", "the LDAP server's certificate was rejected: %s", why)
 }
 

@@ -16,6 +16,10 @@ type Schema struct {
 	PageSize                 uint32
 
 	ID, Login, Mail, Aliases, Name, Quota, Disabled, PasswordChanged, Members []string
+
+	ActiveDirectory       bool   // the server has Windows domain names and primary groups
+	ContactFilter         string // no filter: no contacts
+	RecipientType, Target []string
 }
 
 // Entry is what people and groups have in common. Addresses are as the directory has them, unchecked.
@@ -38,12 +42,21 @@ type Person struct {
 	PasswordChanged string // when, in the directory's own notation; "": it does not tell
 	Revision        string // changes whenever the entry does
 	FirstPassword   bool   // it is certain that the password was never changed under the server's policy
+
+	Kind            Kind
+	Target          string   // the address to which the directory sends this person's mail, unchecked
+	QualifiedLogins []string // DOMAIN\name and the implicit UPN; only Read sets them
+
+	accountName  string // sAMAccountName, if it is a login attribute
+	primaryGroup string // a SID
 }
 
 // Group is a group, with an address or without.
 type Group struct {
 	Entry
 	Members []string // DNs, or login names
+
+	sid string
 }
 
 func revisionAttributes() []string { return []string{"entryCSN", "modifyTimestamp"} }
@@ -62,9 +75,9 @@ func (s Schema) person(e *ldap.Entry, now time.Time) Person {
 	if attribute, id := first(e, s.ID); id != "" {
 		p.ID = attribute + "=" + ldap.EscapeFilter(id)
 	}
-	var attribute string
-	if attribute, p.Quota = first(e, s.Quota); strings.HasPrefix(attribute, "mdb") {
-		p.Quota += "KiB" // the unit of Exchange's limits
+	p.Quota, p.Target, p.primaryGroup = s.quota(e), s.target(e), primaryGroup(e)
+	if s.ActiveDirectory {
+		_, p.accountName = first(e, []string{accountName})
 	}
 	_, p.PasswordChanged = first(e, s.PasswordChanged)
 	_, p.Revision = first(e, revisionAttributes())
@@ -82,6 +95,7 @@ func (s Schema) person(e *ldap.Entry, now time.Time) Person {
 			p.Disabled = ""
 		}
 	}
+	p.Kind = s.kind(e, p)
 	return p
 }
 
@@ -92,7 +106,8 @@ func failedAt(e *ldap.Entry, when string) bool {
 }
 
 func (s Schema) group(e *ldap.Entry) Group {
-	return Group{Entry: s.entry(e), Members: values(e, s.Members...)}
+	_, sid := first(e, []string{objectSID})
+	return Group{Entry: s.entry(e), Members: values(e, s.Members...), sid: sid}
 }
 
 // entry reads addresses in both notations: plain, and with a type as in proxyAddresses, where "SMTP:" in capitals marks the main one.

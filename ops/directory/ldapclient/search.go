@@ -22,18 +22,16 @@ const (
 
 // Listing is what a directory holds, as one server told it.
 type Listing struct {
-	People []Person
-	Groups []Group
-	Cut    error // why it is not all; nil: it is
+	People   []Person
+	Groups   []Group
+	Contacts []Person
+	Cut      error // why it is not all; nil: it is
 }
 
-// Read lists all people and groups. With an error come the people that it got before.
+// Read lists all people, groups and contacts. With an error come the people that it got before.
 func (c *Client) Read(ctx context.Context) (all Listing, err error) {
 	err = c.askAny(ctx, readTimeout, func(ctx context.Context, l *conn) (err error) {
-		all = Listing{}
-		if all.People, err = c.people(ctx, l, c.cfg.Schema.UserFilter); err == nil && c.cfg.Schema.GroupFilter != "" {
-			all.Groups, err = c.groups(ctx, l)
-		}
+		all, err = c.list(ctx, l)
 		if errors.Is(err, errCut) {
 			all.Cut, err = err, nil
 		}
@@ -42,11 +40,58 @@ func (c *Client) Read(ctx context.Context) (all Listing, err error) {
 	return all, err
 }
 
+func (c *Client) list(ctx context.Context, l *conn) (all Listing, _ error) {
+	netBIOS, err := c.netBIOSNames(ctx, l)
+	if err != nil {
+		return all, err
+	}
+	all.People, err = c.people(ctx, l, c.cfg.Schema.UserFilter)
+	for i, p := range all.People {
+		all.People[i].QualifiedLogins = p.qualifiedLogins(netBIOS)
+	}
+	if err == nil && c.cfg.Schema.GroupFilter != "" {
+		all.Groups, err = c.groups(ctx, l)
+	}
+	if err == nil && c.cfg.Schema.ContactFilter != "" {
+		all.Contacts, err = c.contacts(ctx, l, all.People)
+	}
+	return all, err
+}
+
+// contacts searches the bases of both users and groups. It leaves out entries that the user filter
+// has selected.
+func (c *Client) contacts(ctx context.Context, l *conn, people []Person) (list []Person, _ error) {
+	s, seen := c.cfg.Schema, map[string]bool{}
+	for _, p := range people {
+		seen[p.DN] = true
+	}
+	bases := []string{s.BaseDN}
+	if s.GroupFilter != "" && s.GroupBaseDN != s.BaseDN {
+		bases = append(bases, s.GroupBaseDN)
+	}
+	for _, base := range bases {
+		entries, err := c.search(ctx, l, base, s.ContactFilter, slices.Concat(s.Mail, s.Aliases, s.Name, s.Target))
+		if err != nil {
+			return nil, err
+		}
+		for _, e := range entries {
+			if !seen[e.DN] {
+				seen[e.DN], list = true, append(list, s.contact(e))
+			}
+		}
+	}
+	return list, nil
+}
+
 // people returns what it got even with an error.
 func (c *Client) people(ctx context.Context, l *conn, filter string) (list []Person, err error) {
 	s, now := c.cfg.Schema, time.Now()
-	entries, err := c.search(ctx, l, s.BaseDN, filter, slices.Concat(s.ID, s.Mail, s.Aliases, s.Login, s.Name, s.Quota, s.Disabled, s.PasswordChanged, revisionAttributes(),
-		[]string{policyFailures, policyChanged}))
+	attributes := slices.Concat(s.ID, s.Mail, s.Aliases, s.Login, s.Name, s.Quota, s.Disabled, s.PasswordChanged, s.RecipientType, s.Target,
+		revisionAttributes(), []string{policyFailures, policyChanged, useDefaults})
+	if s.ActiveDirectory {
+		attributes = append(attributes, objectSID, primaryGroupID)
+	}
+	entries, err := c.search(ctx, l, s.BaseDN, filter, attributes)
 	for _, e := range entries {
 		list = append(list, s.person(e, now))
 	}
@@ -55,7 +100,11 @@ func (c *Client) people(ctx context.Context, l *conn, filter string) (list []Per
 
 func (c *Client) groups(ctx context.Context, l *conn) ([]Group, error) {
 	s := c.cfg.Schema
-	entries, err := c.search(ctx, l, s.GroupBaseDN, s.GroupFilter, slices.Concat(s.Mail, s.Aliases, s.Name, s.Members))
+	attributes := slices.Concat(s.Mail, s.Aliases, s.Name, s.Members)
+	if s.ActiveDirectory {
+		attributes = append(attributes, objectSID)
+	}
+	entries, err := c.search(ctx, l, s.GroupBaseDN, s.GroupFilter, attributes)
 	if err != nil {
 		return nil, err
 	}

@@ -25,14 +25,20 @@ var directoryName = regexp.MustCompile(`^[\pL\pN][\pL\pN\pM._-]*$`)
 
 // Add tries a new directory, keeps it, and syncs it.
 func (s *Service) Add(ctx context.Context, r admin.DirectoryRequest) (admin.SyncReport, error) {
-	rec := record{name: strings.ToLower(r.Name), Settings: map[string]string{}}
+	rec := newRecord(r.Name)
 	if err := s.checkNew(ctx, rec.name); err != nil {
 		return admin.SyncReport{}, err
 	}
+	return s.configure(ctx, rec, r)
+}
+
+// newRecord returns a directory whose only setting is the domain that its name implies.
+func newRecord(name string) record {
+	rec := record{name: strings.ToLower(name), Settings: map[string]string{}}
 	if _, err := smtp.ParseDomain(rec.name); err == nil && strings.Contains(rec.name, ".") {
 		rec.Settings["domain"] = rec.name
 	}
-	return s.configure(ctx, rec, r)
+	return rec
 }
 
 func (s *Service) checkNew(ctx context.Context, name string) error {
@@ -75,6 +81,9 @@ func (s *Service) configure(ctx context.Context, rec record, r admin.DirectoryRe
 	if err := s.change(&rec, r); err != nil {
 		return admin.SyncReport{}, err
 	}
+	if err := s.checkPinsAllowed(rec); err != nil {
+		return admin.SyncReport{}, err
+	}
 	report, err := s.try(ctx, rec, r)
 	if err != nil || r.DryRun {
 		return report, err
@@ -92,13 +101,8 @@ func (s *Service) configure(ctx context.Context, rec record, r admin.DirectoryRe
 // change puts a request's settings and password into a record.
 func (s *Service) change(rec *record, r admin.DirectoryRequest) (err error) {
 	before := effective(rec.Settings)
-	for name, value := range r.Settings {
-		if _, known := before[name]; !known || len(value) > maxSettingBytes {
-			return store.Errorf(store.ErrInvalid, "%.100q is not a directory setting, or its value exceeds %d bytes", name, maxSettingBytes)
-		}
-		if rec.Settings[name] = strings.TrimSpace(value); rec.Settings[name] == "" {
-			delete(rec.Settings, name)
-		}
+	if err := rec.set(r.Settings); err != nil {
+		return err
 	}
 	after := effective(rec.Settings)
 	newServer := slices.ContainsFunc(splitList(after["url"]), func(u string) bool { return !slices.Contains(splitList(before["url"]), u) })
@@ -117,8 +121,28 @@ func (s *Service) change(rec *record, r admin.DirectoryRequest) (err error) {
 	case lessProtected(before, after):
 		return i18n.Errorf(store.ErrInvalid, "ldap.password-less-protected",
 			"enter the service account's password again: the stored password is not sent after TLS is disabled or the CA changes")
+	case trustsMore(before["fingerprint"], after["fingerprint"]):
+		return i18n.Errorf(store.ErrInvalid, "ldap.password-new-pin",
+			"enter the service account's password again (--password-stdin): the stored password is not sent after the pinned certificates change")
 	}
 	return err
+}
+
+// set changes a record's own settings. An empty value restores the preset's.
+func (r *record) set(settings map[string]string) error {
+	all := effective(r.Settings)
+	for name, value := range settings {
+		if _, known := all[name]; !known || len(value) > maxSettingBytes {
+			return store.Errorf(store.ErrInvalid, "%.100q is not a directory setting, or its value exceeds %d bytes", name, maxSettingBytes)
+		}
+		if name == "fingerprint" {
+			value = canonicalPins(value)
+		}
+		if r.Settings[name] = strings.TrimSpace(value); r.Settings[name] == "" {
+			delete(r.Settings, name)
+		}
+	}
+	return nil
 }
 
 // lessProtected tells whether new settings could let somebody on the way to the same servers read passwords.

@@ -3,6 +3,7 @@ package ldapsource
 import (
 	"cmp"
 	"crypto/x509"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/tlspin"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/directory/ldapclient"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -47,10 +49,14 @@ func parse(own map[string]string) (options, error) {
 			URLs:    parseList(p, "url", 1, maxServers, ldapclient.ParseURL),
 			Plain:   p.oneOf("tls", "starttls", none) == none,
 			Roots:   p.roots("ca"),
+			Pins:    p.pins("fingerprint"),
 			BindDN:  p.values["bind-dn"], // Active Directory takes user@domain, too
 			Timeout: p.duration("timeout", 100*time.Millisecond, time.Minute),
 			Schema:  p.schema(),
 		},
+	}
+	if len(o.ldap.Pins) > 0 && o.ldap.Plain && !slices.ContainsFunc(o.ldap.URLs, func(u *url.URL) bool { return u.Scheme == "ldaps" }) {
+		p.fail("fingerprint", i18n.Errorf(nil, "ldap.pin-without-tls", "a fingerprint has no effect without TLS: use ldaps://, or set tls to starttls"))
 	}
 	return o, p.err
 }
@@ -76,6 +82,11 @@ func (p *parser) schema() ldapclient.Schema {
 	if p.values["group-filter"] != none {
 		s.GroupFilter = p.filter("group-filter")
 	}
+	if p.values["contact-filter"] != none {
+		s.ContactFilter = p.filter("contact-filter")
+	}
+	s.RecipientType, s.Target = attributes("recipient-type", 0), attributes("target", 0)
+	s.ActiveDirectory = p.values["preset"] == activeDirectory || p.values["preset"] == samba
 	return s
 }
 
@@ -156,6 +167,17 @@ func (p *parser) filter(name string) string {
 			"the filter selects all entries at once and cannot contain a placeholder such as %%s or %%u"))
 	}
 	return filter
+}
+
+func (p *parser) pins(name string) []tlspin.Fingerprint {
+	pins, err := tlspin.ParseList(p.values[name])
+	if err == nil && len(pins) == 0 && p.values[name] != "" {
+		_, err = tlspin.Parse(p.values[name])
+	}
+	if err != nil {
+		p.fail(name, err)
+	}
+	return pins
 }
 
 func (p *parser) roots(name string) *x509.CertPool {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"time"
 
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/directory/internal/loginname"
 	"github.com/quorumail/quorumail/ops/directory/reconcile"
 	"github.com/quorumail/quorumail/store"
 	storerecord "github.com/quorumail/quorumail/store/record"
@@ -36,6 +38,9 @@ func (s *Service) Remove(ctx context.Context, name string) error {
 		if more, err = s.release(ctx, rec); err != nil && !isRace(err) {
 			return err
 		}
+	}
+	if err := s.replaceLoginNames(ctx, rec.name, nil, func(loginname.Owner) bool { return false }); err != nil {
+		return err
 	}
 	return s.commit(ctx, directories.Delete(storerecord.Site, rec.name), outcomes.Delete(storerecord.Site, rec.name))
 }
@@ -82,11 +87,29 @@ func (s *Service) releaseAccount(ctx context.Context, a *storepb.Account, keep t
 		return err
 	}
 	var commands []*storepb.Command
-	if last := s.recall(a.Id, own, keep); last.Hash != "" && own != nil {
+	if a.Source.State == admin.DirectoryShared {
+		if commands, err = s.removeCredentials(a.Id); err != nil {
+			return err
+		}
+		a.CredentialGeneration += uint64(len(commands))
+	} else if last := s.recall(a.Id, own, keep); last.Hash != "" && own != nil {
 		own.Argon2, own.Label = last.Hash, ""
 		commands = append(commands, reconcile.PutCredential(a.Id, own))
 		a.CredentialGeneration++
 	}
 	a.Source = nil
 	return s.propose(ctx, append(commands, &storepb.Command{Op: &storepb.Command_PutAccount{PutAccount: &storepb.PutAccount{Account: a}}})...)
+}
+
+// removeCredentials returns the commands that leave a shared mailbox without any password. The app
+// passwords of its former user would otherwise work again once no directory refuses them.
+func (s *Service) removeCredentials(account uint64) (commands []*storepb.Command, _ error) {
+	v := s.cfg.Store.View()
+	defer v.Close()
+	list, err := v.Credentials(store.AccountID(account))
+	for _, c := range list {
+		op := &storepb.RemoveCredential{Account: account, Id: c.Id}
+		commands = append(commands, &storepb.Command{Op: &storepb.Command_RemoveCredential{RemoveCredential: op}})
+	}
+	return commands, err
 }

@@ -103,6 +103,9 @@ func (s *Service) test(ctx context.Context, src *source, r admin.DirectoryTestRe
 		return t, err
 	}
 	found, err := src.client.Find(ctx, r.User)
+	if len(found) == 0 {
+		found = byLoginName(listing, r.User)
+	}
 	switch found = preferUsers(found, listing); {
 	case err != nil:
 		return t, unreadable{err}

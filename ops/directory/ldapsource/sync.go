@@ -90,7 +90,9 @@ func (s *Service) sync(ctx context.Context, src *source, r admin.SyncRequest) (a
 			}
 			break
 		}
-		raced, err = s.apply(ctx, src, plan, &report)
+		if raced, err = s.apply(ctx, src, plan, &report); err == nil {
+			err = s.saveLoginNames(ctx, src.name, plan, listing)
+		}
 	}
 	return report, err
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/directory/ldapclient"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -50,6 +51,9 @@ func (p *planner) updateAccounts() {
 		case owners[a.Id] != nil:
 			p.update(owners[a.Id])
 		case a.Source.GetDirectory() == p.Directory && a.Source.State != admin.DirectoryGone && !p.cautious():
+			if p.noMailbox[a.Source.Entry] {
+				p.retired++
+			}
 			a = proto.CloneOf(a)
 			a.Suspended, a.Source.State = true, admin.DirectoryGone
 			p.step(admin.SyncGone, address, "", p.put(&storepb.PutAccount{Account: a}))
@@ -62,7 +66,8 @@ func (p *planner) update(one *person) {
 	adopted := old.Source.GetEntry() != one.ID
 	var commands []*storepb.Command
 	// A new placeholder ends the sessions of the former password, and keeps those that a suspension has ended from coming back.
-	if adopted || old.Suspended && !a.Suspended || one.PasswordChangedSince(p.passwordChanged[a.Id]) {
+	wasShared, isShared := old.Source.GetState() == admin.DirectoryShared, a.Source.State == admin.DirectoryShared
+	if adopted || old.Suspended && !a.Suspended || wasShared != isShared || one.PasswordChangedSince(p.passwordChanged[a.Id]) {
 		commands = append(commands, PutCredential(a.Id, Placeholder(one.PasswordChanged)))
 	}
 	changed := !proto.Equal(a, old)
@@ -71,10 +76,16 @@ func (p *planner) update(one *person) {
 	if changed {
 		commands = append(commands, p.put(&storepb.PutAccount{Account: a}))
 	}
+	if isShared && !wasShared && !old.Suspended { // ends the sessions that began between the two commands
+		commands = append(commands, PutCredential(a.Id, Placeholder(one.PasswordChanged)))
+		p.accounts[a.Address].CredentialGeneration++
+	}
 	one.account = p.accounts[a.Address]
 	switch {
 	case adopted:
 		p.step(admin.SyncAdopt, a.Address, one.DN, commands...)
+	case isShared && !wasShared:
+		p.step(admin.SyncShared, a.Address, "", commands...)
 	case a.Source.State != old.Source.State && one.Disabled != "":
 		p.step(admin.SyncDisable, a.Address, one.Disabled, commands...)
 	case a.Source.State != old.Source.State:
@@ -91,11 +102,8 @@ func (p *planner) described(one *person, old *storepb.Account) *storepb.Account 
 	a := proto.CloneOf(old)
 	a.Source = cmp.Or(a.Source, &storepb.AccountSource{SuspendedHere: a.Suspended})
 	source := a.Source
-	source.Directory, source.Entry, source.State = p.Directory, one.ID, ""
-	if one.Disabled != "" {
-		source.State = admin.DirectoryDisabled
-	}
-	a.Suspended = source.SuspendedHere || source.State != ""
+	source.Directory, source.Entry, source.State = p.Directory, one.ID, p.stateOf(one)
+	a.Suspended = source.SuspendedHere || admin.DirectorySuspends(source.State)
 	if name := displayName(one.Name); name != "" || source.HasName {
 		a.DisplayName, source.HasName = name, name != ""
 	}
@@ -108,6 +116,21 @@ func (p *planner) described(one *person, old *storepb.Account) *storepb.Account 
 		a.QuotaBytes, source.HasQuota = 0, false
 	}
 	return a
+}
+
+// stateOf returns the state that the directory gives a user's account.
+func (p *planner) stateOf(one *person) string {
+	switch {
+	case one.Disabled == "":
+		return ""
+	case one.Kind != ldapclient.SharedMailbox:
+	case p.sharedAllowed:
+		return admin.DirectoryShared
+	default:
+		p.problem(one.DN, i18n.Stored("ldap.shared-needs-upgrade",
+			"the shared mailbox %s stays suspended until the upgrade is finished: run quorumail upgrade finish", one.address))
+	}
+	return admin.DirectoryDisabled
 }
 
 // put notes an account as it will be. The command names the generation before it, and so is refused if anybody else has changed the account meanwhile.

@@ -28,6 +28,7 @@ func (p *planner) wantedAliases(listing ldapclient.Listing) map[string]*storepb.
 			p.wantAliases(wanted, one.DN, one.account.Address, slices.DeleteFunc(one.addresses, func(a string) bool { return a == one.address && !renameWaits }))
 		}
 	}
+	p.wantForwards(wanted)
 	for _, a := range wanted {
 		slices.Sort(a.Targets)
 		a.Targets = slices.Compact(a.Targets)
@@ -51,6 +52,11 @@ func (p *planner) wantGroups(wanted map[string]*storepb.Alias, listing ldapclien
 	membership, accounts := listing.Membership(), map[string]string{}
 	for _, one := range p.people {
 		accounts[one.DN] = one.account.GetAddress()
+	}
+	for _, f := range p.forwards {
+		if p.accounts[f.target].GetSource().GetState() != admin.DirectoryGone {
+			accounts[f.dn] = f.target
+		}
 	}
 	for _, g := range slices.SortedFunc(slices.Values(listing.Groups), func(a, b ldapclient.Group) int { return cmp.Compare(a.DN, b.DN) }) {
 		address, all := p.addressesOf(g.Entry, func(address string) bool { return p.aliases[address].GetGroup() })
@@ -79,12 +85,13 @@ func (p *planner) recipients(members []*ldapclient.Person, accounts map[string]s
 	var active, disabled []string
 	for _, m := range members {
 		address := accounts[m.DN]
-		if address == "" && len(m.Main) > 0 {
+		forwarded := m.Target != "" && p.noMailbox[m.ID]
+		if address == "" && len(m.Main) > 0 && !forwarded {
 			address = p.unmanaged(m.Main[0])
 		}
 		switch {
-		case address == "":
-		case m.Disabled != "" && !m.LockedOut:
+		case address == "" || m.Kind == ldapclient.SystemMailbox:
+		case m.Disabled != "" && !m.LockedOut && m.Kind != ldapclient.SharedMailbox && !forwarded:
 			disabled = append(disabled, address)
 		default:
 			active = append(active, address)

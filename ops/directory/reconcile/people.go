@@ -36,8 +36,12 @@ func (p *planner) readPeople(list []ldapclient.Person) {
 	seen := map[string]string{}
 	for _, entry := range slices.SortedFunc(slices.Values(list), func(a, b ldapclient.Person) int { return cmp.Compare(a.DN, b.DN) }) {
 		one := &person{Person: entry, account: byEntry[entry.ID]}
-		one.address, one.addresses = p.addressesOf(entry.Entry, func(address string) bool { return address == one.account.GetAddress() })
+		if entry.Kind != ldapclient.SystemMailbox { // whose addresses are often invalid
+			one.address, one.addresses = p.addressesOf(entry.Entry, func(address string) bool { return address == one.account.GetAddress() })
+		}
 		switch {
+		case entry.Kind == ldapclient.SystemMailbox || p.readForward(one):
+			p.noMailbox[entry.ID] = true
 		case one.address == "":
 		case entry.ID == "":
 			p.problem(entry.DN, i18n.Stored("ldap.no-id", "the entry has none of the attributes listed in id-attribute"))

@@ -30,6 +30,10 @@ type Plan struct {
 	Groups   int
 	Held     string                   // why the plan is cautious; "": it is not
 	Problems []admin.DirectoryProblem // what cannot be taken
+
+	// LoginNames maps the login names that are not addresses to the IDs of their entries, or to ""
+	// if several users have the name.
+	LoginNames map[string]string
 }
 
 // Step is one change, made by commands in their order. Of each command only Op is set.
@@ -56,18 +60,22 @@ type planner struct {
 	Plan
 	Site
 	Options
-	people []*person
+	people    []*person
+	forwards  []forward
+	noMailbox map[string]bool // the IDs of entries that are listed, but are not meant to have a mailbox
+	retired   int             // the accounts of such entries that this plan suspends
 }
 
 func plan(site Site, listing ldapclient.Listing, o Options, held string) *planner {
 	site.accounts, site.aliases = maps.Clone(site.accounts), maps.Clone(site.aliases)
-	p := &planner{Plan: Plan{Held: held}, Site: site, Options: o}
-	p.readPeople(listing.People)
+	p := &planner{Plan: Plan{Held: held}, Site: site, Options: o, noMailbox: map[string]bool{}}
+	p.readPeople(slices.Concat(listing.People, listing.Contacts))
 	p.matchAccounts()
 	p.updateAccounts() // first, for it keeps out who is disabled
 	p.renameAccounts()
 	p.createAccounts()
 	p.putAliases(p.wantedAliases(listing))
+	p.assignLoginNames(listing.People)
 	counts := p.count(o.Directory)
 	p.Accounts, p.Groups = counts["accounts"], counts["groups"]
 	return p
@@ -100,6 +108,7 @@ func (p *planner) suspicious(before Site) string {
 	for _, s := range slices.Concat(p.Phases...) {
 		steps[s.Action]++
 	}
+	steps[admin.SyncGone] -= p.retired // these entries are not missing
 	for _, k := range []struct {
 		kind, action string
 		freeOfAll    int

@@ -16,6 +16,7 @@ type Site struct {
 	aliases         map[string]*storepb.Alias   // by address
 	passwordChanged map[uint64]string           // by account, as its placeholder says
 	separator       string                      // of plus-addressing
+	sharedAllowed   bool                        // every node refuses logins to an account in the state admin.DirectoryShared
 }
 
 // ReadSite copies it from a view.
@@ -25,7 +26,9 @@ func ReadSite(v *state.View) (Site, error) {
 		value, err := v.Setting(name)
 		return value, err == nil
 	})
-	err := errors.Join(
+	cluster, err := v.Cluster()
+	s.sharedAllowed = cluster.GetVersion() >= store.FormatGuards
+	err = errors.Join(err,
 		v.Accounts(0, func(a *storepb.Account) bool { s.accounts[a.Address] = a; return true }),
 		v.Aliases("", func(a *storepb.Alias) bool { s.aliases[a.Address] = a; return true }))
 	for _, a := range s.accounts {

@@ -55,6 +55,7 @@ export interface Methods {
   'cluster.rotate-ca': { request: EmptyInput; response: Certificates };
   'cluster.rotate-keys': { request: EmptyInput; response: Empty };
   'directory.add': { request: DirectoryRequest; response: SyncReport };
+  'directory.certificates': { request: DirectoryCertificatesRequest; response: DirectoryCertificates };
   'directory.list': { request: EmptyInput; response: Directory[] | null };
   'directory.remove': { request: DirectoryNameInput; response: Empty };
   'directory.set': { request: DirectoryRequest; response: SyncReport };
@@ -539,6 +540,27 @@ export type Directory = {
   servers?: DirectoryServer[];
   settings: Record<string, string> | null;
   since?: string;
+};
+
+export type DirectoryCertificate = {
+  expires: string;
+  fingerprint: string;
+  issuer: string;
+  rejected?: string;
+  subject: string;
+  url: string;
+};
+
+export type DirectoryCertificates = {
+  bind_dn?: string;
+  certificates: DirectoryCertificate[] | null;
+  keep?: string[];
+};
+
+export type DirectoryCertificatesRequest = {
+  name?: string;
+  new?: boolean;
+  settings?: Record<string, string>;
 };
 
 export type DirectoryChange = {

@@ -4,8 +4,9 @@ import { Badge, labelFor } from '../kit';
 import { t } from './words';
 
 export function AccountState({ account }: { account: Account }) {
-  const state = account.directory_state ?? (account.suspended ? 'suspended' : 'active');
-  return <Badge tone={state === 'active' ? 'good' : 'warning'}>{labelFor(t, state)}</Badge>;
+  const fromDirectory = account.directory_state === 'shared' && account.suspended ? undefined : account.directory_state;
+  const state = fromDirectory ?? (account.suspended ? 'suspended' : 'active');
+  return <Badge tone={state === 'active' || state === 'shared' ? 'good' : 'warning'}>{labelFor(t, state)}</Badge>;
 }
 
 export function Storage({ account: { used_bytes: used, limit_bytes: limit } }: { account: Account }) {

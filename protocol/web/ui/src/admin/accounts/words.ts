@@ -19,6 +19,7 @@ export const t = words('admin.accounts', {
   active: 'Active',
   suspended: 'Suspended',
   disabled: 'Disabled in LDAP',
+  shared: 'Shared mailbox (LDAP)',
   gone: 'Deleted from LDAP',
   suspend: 'Suspend',
   unsuspend: 'Reactivate',

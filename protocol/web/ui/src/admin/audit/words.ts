@@ -49,6 +49,7 @@ export const deeds: Record<string, string> = words('admin.audit.methods', {
   'group.remove': 'Remove group',
   'directory.add': 'Add LDAP directory',
   'directory.set': 'Edit LDAP directory',
+  'directory.certificates': 'Fetch LDAP server certificates',
   'directory.sync': 'Sync LDAP directory',
   'directory.test': 'Test LDAP user',
   'directory.remove': 'Remove LDAP directory',

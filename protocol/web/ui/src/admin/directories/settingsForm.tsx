@@ -1,5 +1,6 @@
 import type { Directory, DirectorySetting } from '../api.gen';
 import { askForm, listOf, read, Select, TextArea, TextField, verbatim, type Binder } from '../kit';
+import { withPins } from './Certificates';
 import { previewThen } from './Changes';
 import { labels, t } from './words';
 
@@ -18,7 +19,8 @@ export async function askSettings(old?: Directory) {
     fields: (field, values) => <Fields all={all} field={field} preset={values.preset} isNew={!old} />,
     async submit({ password, ...settings }) {
       const name = old?.name ?? (listOf(settings.domain)[0] ?? '').toLowerCase();
-      if (!(await previewThen(old ? 'set' : 'add', { name, settings, password }))) throw new Error(t.notApplied);
+      const pinned = await withPins(name, !old, settings);
+      if (!pinned || !(await previewThen(old ? 'set' : 'add', { name, settings: pinned, password }))) throw new Error(t.notApplied);
       return name;
     },
   });
