@@ -21,6 +21,10 @@ A rule matches a message if all of its conditions match. Rules are evaluated in
 order, up to the first matching allow rule. Among the rules that matched before
 that, the strongest action applies: block, then hold, defer and tag.
 
+allow-attachments is an allow rule that also skips attachment blocking. It needs
+--from or --sender, and matches only if SPF or DKIM proves the sender's domain.
+Virus scanning still applies.
+
 Changes take effect on all nodes within a second and appear in "policy log".
 
 ` + keywordHelp}
@@ -52,7 +56,7 @@ var ruleFields = []struct{ flag, field, help string }{
 // ruleFlags are those that say what a rule shall be.
 func ruleFlags(c *cobra.Command) {
 	f := c.Flags()
-	f.String("action", "", "block, hold, tag, defer (reject temporarily) or allow")
+	f.String("action", "", "block, hold, tag, defer (reject temporarily), allow or allow-attachments")
 	for _, r := range ruleFields {
 		f.StringArray(r.flag, nil, "match "+r.help)
 	}
@@ -75,7 +79,8 @@ func policyAddCommand() *cobra.Command {
   quorumail policy add --action hold --sender '*@spam.test' --note "until they answer"
   quorumail policy add --action block --header Subject --contains 'tiền thưởng' --direction in
   quorumail policy add --action hold --sender '*@gmail.com' --attachment .exe
-  quorumail policy add --action allow --sender friend@example.org --position 1`,
+  quorumail policy add --action allow --sender friend@example.org --position 1
+  quorumail policy add --action allow-attachments --from gdt.gov.vn --position 1`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r, err := ruleRequest(cmd)
 			if err != nil {

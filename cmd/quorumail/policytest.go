@@ -171,6 +171,9 @@ func showExplanation(cmd *cobra.Command, e filter.Explanation) error {
 		return err
 	}
 	say(cmd, "verdict: %s", verdictText(out))
+	if out.SkipsAttachmentCheck {
+		say(cmd, "attachment blocking is skipped, but not virus scanning; this test assumes that SPF or DKIM proves the sender, otherwise the rule does not match")
+	}
 	if out.Truncated {
 		say(cmd, "the message exceeds the scan limit for text or attachments; the rest was not checked")
 	}

@@ -17,6 +17,10 @@ type RuleVerdict struct {
 	Rules     []string    `json:"rules"`             // that counted
 	Matches   []RuleMatch `json:"matches"`
 	Truncated bool        `json:"truncated,omitempty"` // the message has more than is looked at
+
+	// SkipsAttachmentCheck reports that an allow-attachments rule counted. The test assumes that the
+	// sender is authenticated.
+	SkipsAttachmentCheck bool `json:"skips_attachment_check,omitempty"`
 }
 
 // RuleMatch is a rule that matched.

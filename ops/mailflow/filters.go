@@ -93,9 +93,12 @@ func (c *filters) chain() filter.Chain {
 	return append(chain, c.spam.around(others))
 }
 
-// mandatory returns the filters from which no rule exempts a message.
-func (c *filters) mandatory() filter.Beside {
-	list := filter.Beside{&c.attachments}
+// mandatory returns the filters that still apply to a message that a rule allowed.
+func (c *filters) mandatory(allowed filter.Verdict) filter.Beside {
+	var list filter.Beside
+	if !allowed.SkipAttachments {
+		list = append(list, &c.attachments)
+	}
 	for _, g := range c.scanners.all() {
 		if g.kind.mandatory {
 			list = append(list, g)
@@ -109,9 +112,10 @@ func (c *filters) scan(ctx context.Context, m *filter.Message) (filter.Verdict, 
 	if len(c.scanners.all()) > 0 {
 		m.ReverseName = c.auth.clientName(ctx, m) // only external scanners need it
 	}
+	m.Authenticate = func(ctx context.Context) (filter.Authentication, error) { return c.auth.authenticate(ctx, m) }
 	v, err := c.chain().Check(ctx, m)
 	if err == nil && v.Final {
-		return filter.Allowed(ctx, m, v, c.mandatory(), c.auth.checker())
+		return filter.Allowed(ctx, m, v, c.mandatory(v), c.auth.checker())
 	}
 	return v, err
 }

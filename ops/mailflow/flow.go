@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/adminapi"
 	"github.com/quorumail/quorumail/ops/config"
@@ -82,7 +83,8 @@ func New(cfg Config) *Flow {
 	c.scanners = &scanners{hostname: cfg.Node.Hostname, metrics: cfg.FilterMetrics}
 	c.auth = &senderAuth{hostname: cfg.Node.Hostname, lookup: lookup, names: cfg.Directory.OwnNames}
 	c.attachments = filter.Attachments{Endings: func() []string { return config.ChecksAttachments.From(lookup) },
-		Macros: func() bool { return config.ChecksMacros.From(lookup) }, Found: func() filter.Action { return virusAction(lookup) }}
+		Macros: func() bool { return config.ChecksMacros.From(lookup) }, Found: func() filter.Action { return virusAction(lookup) },
+		Hint: i18n.Stored("scan.exemption-hint", "to exempt an authenticated sender, run: quorumail policy add --action allow-attachments --from DOMAIN")}
 	c.spam = newSpamFilter(&f.Config, f.SpamSite)
 	c.outbound = f.newLimiter()
 	f.Sorter = &rules.Sorter{Store: queueStore{cfg.Replica}, Scripts: cfg.Scripts, Directory: queueResolver{cfg.Directory}, Limiter: c.outbound,

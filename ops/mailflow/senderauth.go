@@ -2,6 +2,7 @@ package mailflow
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
@@ -51,6 +52,15 @@ func (o *senderAuth) checker() filter.Checker {
 		return nil
 	}
 	return c
+}
+
+// authenticate proves a sender for a policy rule. It works even if sender authentication is off.
+func (o *senderAuth) authenticate(ctx context.Context, m *filter.Message) (filter.Authentication, error) {
+	c := o.made.Load()
+	if c == nil {
+		return filter.Authentication{}, errors.New("the DNS resolver is not ready")
+	}
+	return c.Authenticate(ctx, m)
 }
 
 // reverseNameTimeout bounds the lookup of a client's name, which scanners can do without.

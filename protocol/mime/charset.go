@@ -5,37 +5,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/htmlindex"
-	"golang.org/x/text/encoding/ianaindex"
 	"golang.org/x/text/transform"
 )
-
-// charsetOf returns the encoding with the given name, nil for UTF-8 and US-ASCII; ok is false for an unknown name.
-func charsetOf(name string) (enc encoding.Encoding, ok bool) {
-	name, _, _ = strings.Cut(strings.ToLower(strings.Trim(strings.TrimSpace(name), `"'`)), "*") // RFC 2231 §5: charset*language
-	switch name {
-	case "", "utf-8", "utf8", "us-ascii", "ascii", "ansi_x3.4-1968":
-		return nil, true
-	case "viscii", "csviscii", "viscii1.1-1":
-		return viscii(), true
-	case "tcvn", "tcvn5712-1", "tcvn-5712", "tcvn5712-1:1993", "x-viet-tcvn", "x-viet-tcvn5712":
-		return tcvn(), true
-	}
-	if e, err := htmlindex.Get(name); err == nil {
-		return e, e != encoding.Replacement
-	}
-	for _, alias := range []string{name, strings.Replace(name, "cp", "windows-", 1), strings.Replace(name, "iso", "iso-", 1)} {
-		if e, err := ianaindex.MIME.Encoding(alias); err == nil && e != nil {
-			return e, true
-		}
-		if e, err := htmlindex.Get(alias); err == nil && e != encoding.Replacement {
-			return e, true
-		}
-	}
-	return nil, false
-}
 
 // KnownCharset tells whether text in the named charset can be decoded.
 func KnownCharset(name string) bool {

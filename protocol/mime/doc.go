@@ -9,5 +9,8 @@
 // No message is refused: broken ones are read as their sender may have meant them, and in the worst case as text/plain or
 // application/octet-stream. Memory is bounded whatever the message holds: see the Max constants.
 //
+// Unwrap gives a second view of a message, in which winmail.dat and opaque-signed S/MIME are open.
+// Display, search and filters use it. It is computed on demand and is never stored.
+//
 // Wire form of a Summary: see (*Summary).Marshal. Goroutines: none.
 package mime

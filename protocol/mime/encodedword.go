@@ -86,7 +86,8 @@ func (d *wordDecoder) word(w string) bool {
 		raw = decodeQ(parts[2])
 	}
 	charset := strings.ToLower(parts[0])
-	if d.inWord && charset != d.charset {
+	// A word in UTF-7 may end inside base64, which the next word does not continue.
+	if d.inWord && (charset != d.charset || strings.HasSuffix(charset, "utf-7")) {
 		d.blank = ""
 		d.flush()
 	}

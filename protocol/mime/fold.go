@@ -39,6 +39,7 @@ func fold(s string, a accents) string {
 func foldAny(s string, a accents) string {
 	s = cases.Fold().String(strings.ToValidUTF8(s, "\uFFFD"))
 	s = strings.Map(foldSpace, norm.NFKD.String(s))
+	s = lookalikes.Replace(s)
 	if a == withoutAccents {
 		s = strings.Map(dropAccent, s)
 	}

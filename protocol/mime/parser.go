@@ -31,6 +31,7 @@ type parser struct {
 	root       *Part
 	onRoot     func(header []byte, cut bool) // called when the message header is complete
 	onLeaf     func(*Part) *capture          // called when a leaf's header is complete, not for nested messages' leaves
+	onAnyLeaf  func(*Part) *capture          // replaces onLeaf, and is called for those too
 	boundaries int                           // frames with an open boundary
 }
 
@@ -291,6 +292,8 @@ func (p *parser) endHeader(bodyStart, bodyLines int64) {
 		p.openMultipart(f)
 	case f.part.isMessage():
 		p.openMessage(f)
+	case p.onAnyLeaf != nil:
+		f.capture = p.onAnyLeaf(f.part)
 	case p.onLeaf != nil && !p.nested():
 		f.capture = p.onLeaf(f.part)
 	}

@@ -17,7 +17,7 @@ func TestPattern(t *testing.T) {
 		{"nguyen", "Nguyễn|NGUYÊN|nguyen|ＮＧＵＹỄＮ", "nguy"},
 		{"bán", "Bán nhà|cần BÁN gấp", "bạn|bàn|ban|bản|b an"},
 		{"hoa don", "Hóa đơn|hoá đơn tháng 3|HOA DON", "hoa hồng"},
-		{"đ", "Đ|đi", "d|D|ð"},
+		{"đ", "Đ|đi|ð|Ð", "d|D"},
 		{"d", "đ|Đi|d", "t"},
 		{"đen", "màu đen", "đến|den|đèn"}, // the word was typed with an accent, so all of its letters count
 		{"Nguyễn van", "Nguyễn Văn An|nguyễn van|NGUYỄN VÂN", "Nguyên Văn|nguyen van"},

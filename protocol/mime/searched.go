@@ -21,6 +21,10 @@ func (s *Structure) SearchedHeaders() []SearchedHeader {
 		if p.BodyStart > p.HeaderStart {
 			out = append(out, SearchedHeader{Span{p.HeaderStart, min(p.BodyStart, p.HeaderStart+MaxSearchedHeaderBytes)}, nested[p]})
 		}
+		// The header that a bounce returns is also a text part, but there its words stay encoded.
+		if (p.Subtype == "rfc822-headers" || p.Subtype == "global-headers") && p.identity() {
+			out = append(out, SearchedHeader{Span{p.BodyStart, min(p.End, p.BodyStart+MaxHeaderBytes)}, true})
+		}
 	})
 	return out
 }

@@ -24,13 +24,18 @@ func NewSearcher(p *Pattern, headers bool) *Searcher {
 // wholePart is how large a text is that is looked through at once.
 const wholePart = 64 << 10
 
-// Find tells whether a message has the pattern in it, given its structure and its raw bytes. Its errors are those of body.
+// Find tells whether a message has the pattern in it, given its structure and its raw bytes. It looks
+// inside wrappers too (see Unwrap). Its errors are those of body.
 func (s *Searcher) Find(st *Structure, body io.ReaderAt) (bool, error) {
 	defer func() {
 		if cap(s.buf) > wholePart { // a search can have many Searchers, and a header a mebibyte
 			s.buf = nil
 		}
 	}()
+	st, body, err := Unwrap(st, body, UnwrapOptions{})
+	if err != nil {
+		return false, err
+	}
 	for _, h := range st.SearchedHeaders() {
 		if !h.InBody && !s.headers {
 			continue
@@ -99,7 +104,7 @@ func (s *Searcher) part(p *Part, body io.ReaderAt) (bool, error) {
 
 // isAsItStands tells whether DecodePart would change nothing in a part that is valid UTF-8.
 func isAsItStands(p *Part) bool {
-	if p.Subtype == "html" || p.Encoding == "base64" || p.Encoding == "quoted-printable" {
+	if isMarkup(p) || p.Encoding == "base64" || p.Encoding == "quoted-printable" {
 		return false
 	}
 	enc, ok := charsetOf(p.Param("charset"))

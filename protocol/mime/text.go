@@ -9,22 +9,26 @@ import (
 // converted, HTML reduced to its text. For parts that are no text only the transfer encoding is undone.
 func DecodePart(p *Part, r io.Reader) io.Reader {
 	r = DecodeTransfer(p.Encoding, r)
-	if p.Type != "text" {
+	if !p.hasText() {
 		return r
 	}
-	r = charsetReader(p.Param("charset"), r)
+	r, _ = DecodeText(p, r)
 	if p.Subtype == "html" {
 		r = newHTMLText(r)
 	}
 	return r
 }
 
+// hasText reports whether a part is text, or a report such as message/delivery-status. A search
+// may skip only other types (RFC 3501 §6.4.4).
+func (p *Part) hasText() bool { return p.Type == "text" || p.Type == "message" && p.Message == nil }
+
 // TextParts returns the leaves whose text a search in the body looks at, in order, those of nested messages
 // included.
 func (s *Structure) TextParts() []*Part {
 	var out []*Part
 	s.Walk(func(p *Part) {
-		if p.Type == "text" {
+		if p.hasText() {
 			out = append(out, p)
 		}
 	})

@@ -71,6 +71,23 @@ var (
 	toneSecond = strings.Fields("oà oá oả oã oạ oè oé oẻ oẽ oẹ uỳ uý uỷ uỹ uỵ")
 )
 
+// lookalikes replaces what Vietnamese keyboards and converters produce in place of the proper
+// letters, in text that is case-folded and decomposed. Normalization has already replaced the
+// deprecated tone marks U+0340 and U+0341.
+var lookalikes = func() *strings.Replacer {
+	pairs := []string{
+		"ð", "đ", "ɖ", "đ", // Ð (eth) and Ɖ (African D) look like Đ
+		"d\u0335", "đ", "d\u0336", "đ", // d with a stroke as a separate mark
+	}
+	// A tone that is typed before the circumflex or breve does not compose with the letter.
+	for _, tone := range []string{"\u0300", "\u0301", "\u0303", "\u0309"} {
+		for _, mark := range []string{"\u0302", "\u0306"} {
+			pairs = append(pairs, tone+mark, mark+tone)
+		}
+	}
+	return strings.NewReplacer(append(pairs, "a\u030c", "a\u0306")...) // ǎ (caron) looks like ă
+}()
+
 // toneForms are the ways to write a word.
 func toneForms(word string) []string {
 	for i, first := range toneFirst {

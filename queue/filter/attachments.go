@@ -26,6 +26,8 @@ type Attachments struct {
 	Macros func() bool
 	// Found is what becomes of such a message.
 	Found func() Action
+	// Hint, unless empty, tells administrators in the trace of a rejection how to allow such mail.
+	Hint string
 }
 
 // NeedsContent implements Checker.
@@ -43,7 +45,11 @@ func (a *Attachments) Check(ctx context.Context, m *Message) (Verdict, error) {
 	case err != nil:
 		return Verdict{}, err
 	case s.found != "":
-		return Verdict{Action: a.Found(), Reply: "Rejected because of an attachment: " + s.found, Notes: []string{attachmentNote(s.found)}}, nil
+		v := Verdict{Action: a.Found(), Reply: "Rejected because of an attachment: " + s.found, Notes: []string{attachmentNote(s.found)}}
+		if a.Hint != "" && v.Action == Reject && !m.Late { // recipients read the notes of a quarantined message
+			v.Notes = append(v.Notes, a.Hint)
+		}
+		return v, nil
 	case s.cut || s.archives.Cut: // or five archives around a program would bring it in
 		return Verdict{Action: Quarantine, Notes: []string{attachmentNote(i18n.Stored("scan.attachment-limits", "too many, too large or too deeply nested to scan"))}}, nil
 	}
@@ -67,13 +73,14 @@ type attachmentScan struct {
 
 // message looks at the files of a message, which is encoded within depth others.
 func (s *attachmentScan) message(ctx context.Context, c *content, depth int) error {
+	defer c.close()
 	st, err := c.structure(ctx)
 	if err != nil {
 		return err
 	}
 	s.cut = s.cut || c.cut
 	if parts := files(st); len(parts) > 0 {
-		err = c.bodies(ctx, parts, func(p *mime.Part, body io.Reader) error {
+		err = c.bodies(parts, func(p *mime.Part, body io.Reader) error {
 			return s.look(ctx, p.FileName(), mime.DecodeTransfer(p.Encoding, body))
 		})
 	}
@@ -106,7 +113,8 @@ func (s *attachmentScan) container(ctx context.Context, c *content, p *mime.Part
 		s.cut = true
 		return nil
 	}
-	return s.message(ctx, &content{m: &Message{Open: func() (io.ReadCloser, error) { return c.m.OpenPart(p) }}}, depth+1)
+	open := func() (io.ReadCloser, error) { return io.NopCloser(mime.DecodeTransfer(p.Encoding, c.body(p))), nil }
+	return s.message(ctx, &content{m: &Message{Open: open}}, depth+1)
 }
 
 func (s *attachmentScan) find(what string) error {

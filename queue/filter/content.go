@@ -26,6 +26,9 @@ type content struct {
 	m *Message
 	// cut tells that there was more than is looked at.
 	cut bool
+
+	raw       *randomAccess
+	unwrapped io.ReaderAt
 }
 
 // open starts at the first byte of the message. Reads fail when ctx ends.
@@ -73,55 +76,63 @@ func (c *content) header(ctx context.Context) (mime.Header, error) {
 	return h, nil
 }
 
-// structure finds the parts of the message.
+// structure finds the parts of the message, including those inside winmail.dat and opaque-signed
+// S/MIME. They can be read until close is called.
 func (c *content) structure(ctx context.Context) (*mime.Structure, error) {
 	r, err := c.open(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer r.Close()
-	s, err := mime.Summarize(r)
+	st, wrapped, err := mime.ScanStructure(r)
 	if err != nil {
 		return nil, err
 	}
-	c.cut = c.cut || s.Structure.Truncated
-	return s.Structure, nil
+	c.raw = newRandomAccess(ctx, c.m)
+	var unwrapped io.ReaderAt = c.raw
+	if wrapped {
+		if st, unwrapped, err = mime.Unwrap(st, c.raw, mime.UnwrapOptions{Everything: true}); err != nil {
+			return nil, err
+		}
+	}
+	c.unwrapped, c.cut = unwrapped, c.cut || st.Truncated
+	return st, nil
+}
+
+func (c *content) close() {
+	if c.raw != nil {
+		c.raw.close()
+	}
+}
+
+// body reads the raw body of one of the parts that structure found.
+func (c *content) body(p *mime.Part) io.Reader {
+	return io.NewSectionReader(c.unwrapped, p.BodyStart, p.Size())
 }
 
 // errEnough ends a walk through parts.
 var errEnough = errors.New("enough")
 
-// bodies calls look for each of the parts, which are leaves in the order of their bytes, with its raw body, until it returns errEnough.
-func (c *content) bodies(ctx context.Context, parts []*mime.Part, look func(p *mime.Part, body io.Reader) error) error {
-	r, err := c.open(ctx)
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	at := int64(0)
+// bodies calls look with the raw body of each of the parts, until it returns errEnough.
+func (c *content) bodies(parts []*mime.Part, look func(p *mime.Part, body io.Reader) error) error {
 	for _, p := range parts {
-		if _, err := io.CopyN(io.Discard, r, p.BodyStart-at); err != nil {
-			return fmt.Errorf("seek to a MIME part: %w", err)
-		}
-		body := &io.LimitedReader{R: r, N: p.Size()}
-		if err := look(p, body); errors.Is(err, errEnough) {
+		if err := look(p, c.body(p)); errors.Is(err, errEnough) {
 			return nil
 		} else if err != nil {
 			return err
 		}
-		at = p.End - body.N
 	}
 	return nil
 }
 
-// texts calls look for each text part, in the order of their bytes, with its decoded text.
-func (c *content) texts(ctx context.Context, st *mime.Structure, look func(p *mime.Part, text io.Reader) error) error {
+// texts calls look for each text part with its decoded text.
+func (c *content) texts(st *mime.Structure, look func(p *mime.Part, text io.Reader) error) error {
 	parts := st.TextParts()
 	if len(parts) > MaxTextParts {
 		parts, c.cut = parts[:MaxTextParts], true
 	}
 	budget, seen := &io.LimitedReader{N: MaxTextBytes}, 0
-	return c.bodies(ctx, parts, func(p *mime.Part, body io.Reader) error {
+	return c.bodies(parts, func(p *mime.Part, body io.Reader) error {
 		seen++
 		budget.R = mime.DecodePart(p, body)
 		if err := look(p, budget); err != nil {
@@ -151,7 +162,7 @@ func (c *content) archived(ctx context.Context, st *mime.Structure, look func(p 
 		}
 		return nil
 	}}
-	err := c.bodies(ctx, files, func(p *mime.Part, body io.Reader) error {
+	err := c.bodies(files, func(p *mime.Part, body io.Reader) error {
 		part = p
 		return names.List(p.FileName(), mime.DecodeTransfer(p.Encoding, body))
 	})

@@ -26,6 +26,9 @@
 // anywhere in the message. The first rule of the list that allows the message ends the look: rules behind it
 // do not count. Of those that matched before it the strongest action wins. The order otherwise changes nothing.
 //
+// An AllowAttachments rule also exempts the message from Attachments. It matches only if
+// Message.Authenticate proves the sender, and otherwise leaves a note.
+//
 // Patterns of addresses (sender, recipient, from) are compared as smtp.Address compares: case, composition and A-labels do not matter.
 //
 //	an@example.org     that address
@@ -52,7 +55,8 @@
 // "màu đen" does match "mau den", for there the text has no diacritics at all. Quotes around words without diacritics change nothing.
 //
 // The texts are: each field of the message's own header (header, subject), each text part (body), each suggested file name and each name of a file in
-// an attached archive (attachment; see package archive). What is looked at is bounded: see the Max constants. What is beyond them is not looked at, which
+// an attached archive (attachment; see package archive), also inside winmail.dat and opaque-signed S/MIME (mime.Unwrap).
+// What is looked at is bounded: see the Max constants. What is beyond them is not looked at, which
 // an Explanation tells.
 //
 // # Matching

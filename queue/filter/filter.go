@@ -61,6 +61,9 @@ type Message struct {
 	// Open reads the content from its start, as it will be delivered. It may be called several times, also at once. It may be nil only for checks
 	// that need no content.
 	Open func() (io.ReadCloser, error)
+	// Authenticate is called if an AllowAttachments rule matches. If it is nil, RuleSet.Check takes
+	// the sender for unproven, and RuleSet.Explain for proven.
+	Authenticate func(context.Context) (Authentication, error)
 }
 
 // Action is what becomes of a message. Actions are ordered by weight: of several the strongest wins.
@@ -109,6 +112,8 @@ type Verdict struct {
 	Action Action
 	// Final tells that a rule allowed the message explicitly: later checks are not asked.
 	Final bool
+	// SkipAttachments reports that the rule was an AllowAttachments rule.
+	SkipAttachments bool
 	// Junk tells that a check would have filed it in Junk where a stronger action won: if it is held, it goes there on its release.
 	Junk bool
 	// Unchecked tells that a checker was away without which the message is not to pass: if it is held, it is checked on its release.
@@ -146,6 +151,7 @@ func (v *Verdict) merge(next Verdict) {
 		v.Action, v.Reply = next.Action, next.Reply
 	}
 	v.Final = next.Final
+	v.SkipAttachments = v.SkipAttachments || next.SkipAttachments
 	v.Headers = append(v.Headers, next.Headers...)
 	v.Rules = append(v.Rules, next.Rules...)
 	v.Notes = append(v.Notes, next.Notes...)

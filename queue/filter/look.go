@@ -20,6 +20,7 @@ type look struct {
 	left    []int      // by rule: conditions that were not found so far
 	failed  []bool     // by rule: one of them is not there
 	cut     bool
+	notes   []string // about AllowAttachments rules
 	scanner *scanner // made when it is needed
 }
 
@@ -77,7 +78,7 @@ func (l *look) decided() bool {
 	for i, c := range l.set.rules {
 		switch {
 		case !c.applies(l.m.Direction) || l.failed[i]:
-		case c.needsContent() && c.Action == Allow:
+		case c.needsContent() && c.allows():
 			return false
 		case c.needsContent():
 			pending = true
@@ -95,6 +96,7 @@ func (l *look) wantsContent() bool { return l.set.NeedsContent(l.m.Direction) }
 // content looks at what rules ask for: the header, then the file names and texts of the parts.
 func (l *look) content(ctx context.Context) error {
 	c := &content{m: l.m}
+	defer c.close()
 	if l.asks(aboutHeader) {
 		h, err := c.header(ctx)
 		if err != nil {
@@ -111,7 +113,7 @@ func (l *look) content(ctx context.Context) error {
 		}
 	}
 	l.cut = c.cut
-	return nil
+	return l.authenticate(ctx)
 }
 
 func (l *look) parts(ctx context.Context, c *content) error {
@@ -123,7 +125,7 @@ func (l *look) parts(ctx context.Context, c *content) error {
 	if err := l.attachments(ctx, c, st, numbers); err != nil || !l.asks(aboutBody) {
 		return err
 	}
-	return c.texts(ctx, st, func(p *mime.Part, text io.Reader) error {
+	return c.texts(st, func(p *mime.Part, text io.Reader) error {
 		return l.scan(fmt.Sprintf("body, part %s (%s/%s)", numbers[p], p.Type, p.Subtype), text, aboutBody)
 	})
 }
@@ -247,7 +249,7 @@ func partNumbers(st *mime.Structure) map[*mime.Part]string {
 
 // verdict is what the rules that match, up to the first one that allows, make together.
 func (l *look) verdict() Verdict {
-	var v Verdict
+	v := Verdict{Notes: l.notes}
 	for i, c := range l.set.rules {
 		if l.left[i] > 0 {
 			continue
@@ -262,7 +264,7 @@ func (l *look) verdict() Verdict {
 
 // add applies a rule that matched.
 func (v *Verdict) add(c *compiled) {
-	next := Verdict{Action: c.action, Final: c.Action == Allow, Rules: []string{c.ID}}
+	next := Verdict{Action: c.action, Final: c.allows(), SkipAttachments: c.Action == AllowAttachments, Rules: []string{c.ID}}
 	switch c.action {
 	case Tag:
 		// The id is of letters, digits and a few marks: nothing of it can end the field.
@@ -285,7 +287,7 @@ func (l *look) explanation() Explanation {
 	for i, c := range l.set.rules {
 		if l.left[i] == 0 {
 			e.Matches = append(e.Matches, Match{Rule: c.Rule, Where: strings.Join(wheres[i], " and "), Excerpt: strings.Join(excerpts[i], " and "), Counts: !allowed})
-			allowed = allowed || c.Action == Allow
+			allowed = allowed || c.allows()
 		}
 	}
 	return e

@@ -37,6 +37,10 @@ const (
 	Park  = "hold"  // Hold
 	Mark  = "tag"   // Tag
 	Defer = "defer" // Tempfail
+
+	// AllowAttachments is Allow that also skips the Attachments check. It matches only incoming mail
+	// whose sender is authenticated (Message.Authenticate).
+	AllowAttachments = "allow-attachments"
 )
 
 // What a rule looks at.
@@ -83,7 +87,7 @@ type compiled struct {
 
 func compile(r Rule) (*compiled, error) {
 	c := &compiled{Rule: r}
-	for _, check := range []func(*compiled) error{checkID, setAction, setDirection, setReply, checkNote, setConditions} {
+	for _, check := range []func(*compiled) error{checkID, setAction, setDirection, setReply, checkNote, setConditions, checkExemption} {
 		if err := check(c); err != nil {
 			return nil, err
 		}
@@ -106,7 +110,7 @@ func checkID(c *compiled) error {
 
 func setAction(c *compiled) error {
 	switch c.Action {
-	case Allow:
+	case Allow, AllowAttachments:
 		c.action = Accept
 	case Block:
 		c.action = Reject
@@ -117,7 +121,7 @@ func setAction(c *compiled) error {
 	case Defer:
 		c.action = Tempfail
 	default:
-		return i18n.Errorf(nil, "policyrule.action", "unknown action %q: use allow, block, hold, tag or defer", c.Action)
+		return i18n.Errorf(nil, "policyrule.action", "unknown action %q: use allow, allow-attachments, block, hold, tag or defer", c.Action)
 	}
 	return nil
 }
@@ -166,5 +170,5 @@ func (c *compiled) applies(d Direction) bool { return d == In && c.in || d == Ou
 
 // needsContent tells whether the rule looks inside the message.
 func (c *compiled) needsContent() bool {
-	return slices.ContainsFunc(c.conditions, (*condition).needsContent)
+	return c.Action == AllowAttachments || slices.ContainsFunc(c.conditions, (*condition).needsContent)
 }

@@ -110,7 +110,7 @@ func (s *RuleSet) NeedsContent(d Direction) bool {
 func (s *RuleSet) Envelope() *RuleSet {
 	var about []*compiled
 	for _, c := range s.rules {
-		if c.needsContent() && c.Action == Allow {
+		if c.needsContent() && c.allows() {
 			break
 		}
 		if !c.needsContent() {

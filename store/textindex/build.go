@@ -295,10 +295,14 @@ func (r *reading) texts(ctx context.Context, sum *mime.Summary, body Body) error
 			r.fields[i] = fieldValues(name, values)
 		}
 	}
+	st, content, err := mime.Unwrap(sum.Structure, body, mime.UnwrapOptions{})
+	if err != nil {
+		return err
+	}
 	header, text := r.splitter(&r.header), r.splitter(&r.block.body)
-	for _, h := range sum.Structure.SearchedHeaders() {
+	for _, h := range st.SearchedHeaders() {
 		raw := make([]byte, h.Len())
-		if _, err := body.ReadAt(raw, h.Start); err != nil && !errors.Is(err, io.EOF) {
+		if _, err := content.ReadAt(raw, h.Start); err != nil && !errors.Is(err, io.EOF) {
 			return err
 		}
 		to := header
@@ -311,8 +315,8 @@ func (r *reading) texts(ctx context.Context, sum *mime.Summary, body Body) error
 			return !r.open
 		})
 	}
-	for _, p := range sum.Structure.TextParts() {
-		if err := r.part(ctx, text, mime.DecodePart(p, io.NewSectionReader(body, p.BodyStart, p.End-p.BodyStart))); err != nil {
+	for _, p := range st.TextParts() {
+		if err := r.part(ctx, text, mime.DecodePart(p, io.NewSectionReader(content, p.BodyStart, p.End-p.BodyStart))); err != nil {
 			return err
 		}
 	}

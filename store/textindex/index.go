@@ -93,8 +93,9 @@ type Index struct {
 	damaged chan error // why db can no longer be used
 }
 
-// format is that of the keys and values. An index of another format is built anew.
-const format = 1
+// format is that of the keys and values, and of the text that package mime extracts and folds. An
+// index of another format is rebuilt, and searches read the messages until it has caught up.
+const format = 2
 
 // Open opens the index in a folder, or begins one there. Run fills it.
 func Open(cfg Config) (*Index, error) {

@@ -56,7 +56,8 @@ func try(ctx context.Context, rules []filter.Rule, r admin.RuleTrial) (none admi
 
 // Verdict is an explanation as administrators get it.
 func Verdict(e filter.Explanation) admin.RuleVerdict {
-	out := admin.RuleVerdict{Verdict: e.Verdict.Action.String(), Reply: e.Verdict.Reply, Headers: []string{}, Rules: append([]string{}, e.Verdict.Rules...), Matches: []admin.RuleMatch{}, Truncated: e.Truncated}
+	out := admin.RuleVerdict{Verdict: e.Verdict.Action.String(), Reply: e.Verdict.Reply, Headers: []string{}, Rules: append([]string{}, e.Verdict.Rules...), Matches: []admin.RuleMatch{}, Truncated: e.Truncated,
+		SkipsAttachmentCheck: e.Verdict.SkipAttachments}
 	if e.Verdict.Action != filter.Reject && e.Verdict.Action != filter.Tempfail { // what is refused is not changed
 		for _, h := range e.Verdict.Headers {
 			out.Headers = append(out.Headers, strings.TrimRight(h, "\r\n"))

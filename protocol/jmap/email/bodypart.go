@@ -96,14 +96,14 @@ func (r *reader) decodedSize(p *mime.Part) int64 {
 	return n
 }
 
-// sampleBytes is how much is read at each end of a large part to find its size.
+// sampleBytes is how much is read at most at each end of a large part to find its size.
 const sampleBytes = 1024
 
 // regularBase64Size spares who opens a message the decoding of all its attachments. Encoders make all lines but the last equally long; the
 // part's numbers of bytes and lines show whether this one did.
 func (r *reader) regularBase64Size(p *mime.Part) (int64, bool) {
 	decoded := func(b []byte) int64 { return int64(len(r.readAll(mime.DecodeTransfer("base64", bytes.NewReader(b))))) }
-	head := r.readAll(r.section(p.BodyStart, p.BodyStart+sampleBytes))
+	head := r.readAll(r.section(p.BodyStart, p.BodyStart+sampleBytes/2))
 	line := head[:bytes.IndexByte(head, '\n')+1]
 	_, tail, cut := bytes.Cut(r.readAll(r.section(p.End-sampleBytes, p.End)), []byte("\n"))
 	before := p.Lines

@@ -56,11 +56,11 @@ func (r *reader) bodyValue(p *mime.Part, limitBytes int) bodyValue {
 	if r.fail(scratch.Need(6 * min(p.Size(), 2*int64(limitBytes)))); r.err != nil {
 		return bodyValue{}
 	}
-	// As text/plain, so that HTML keeps its tags. Line ends shrink to a half, and one character more shows that the text goes on.
+	// Line ends shrink to a half, and one character more shows that the text goes on.
 	var source bytes.Buffer
-	decoder := mime.DecodePart(&mime.Part{Type: "text", Subtype: "plain", Params: p.Params}, io.TeeReader(r.content(p), &source))
+	decoder, charset := mime.DecodeText(p, io.TeeReader(r.content(p), &source))
 	text := r.readAll(io.LimitReader(decoder, 2*int64(limitBytes+utf8.UTFMax)))
-	v := bodyValue{Value: strings.ReplaceAll(string(text), "\r\n", "\n"), IsEncodingProblem: encodingProblem(p, source.Bytes(), text)}
+	v := bodyValue{Value: strings.ReplaceAll(string(text), "\r\n", "\n"), IsEncodingProblem: encodingProblem(p, charset, source.Bytes(), text)}
 	if len(v.Value) > limitBytes {
 		// A copy, so that the rest of the text can be freed.
 		v.Value, v.IsTruncated = strings.Clone(truncate(v.Value, limitBytes, p.Subtype == "html")), true
@@ -69,16 +69,14 @@ func (r *reader) bodyValue(p *mime.Part, limitBytes int) bodyValue {
 }
 
 // encodingProblem tells whether text, which was decoded from the beginning of source, is a guess.
-func encodingProblem(p *mime.Part, source, text []byte) bool {
+func encodingProblem(p *mime.Part, charset string, source, text []byte) bool {
 	if !slices.Contains([]string{"7bit", "8bit", "binary", "base64", "quoted-printable"}, p.Encoding) {
 		return true
 	}
-	switch charset := strings.ToLower(p.Param("charset")); charset {
-	case "", "utf-8", "utf8", "us-ascii":
+	if charset == "utf-8" {
 		return !bytes.HasPrefix(source, text)
-	default:
-		return !mime.KnownCharset(charset) || bytes.Contains(text, []byte("\uFFFD"))
 	}
+	return !mime.KnownCharset(charset) || bytes.Contains(text, []byte("\uFFFD"))
 }
 
 // truncate cuts a longer text between two characters, and HTML outside of a tag (RFC 8621 §4.2).

@@ -6,6 +6,7 @@
 //	properties of Email/set ─► ParseDraft ─► Draft.Write ◄─ blobs
 //
 // Reading refuses no message. What a list of messages shows (addresses, subject, dates, ids, preview, hasAttachment) comes from the summary alone.
+// The exception is a message with winmail.dat or opaque-signed S/MIME, whose parts are those of mime.Unwrap.
 //
 // ParseDraft makes every check, so Write fails only when a blob or the writer does. Blobs are streamed. What is written is ASCII, unless an
 // address, a raw header field or an attached message is not.

@@ -1,6 +1,7 @@
 package email
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -25,7 +26,8 @@ type Message struct {
 // Read puts the selected properties of a message into an object. Its errors are those of opening and reading the message,
 // and those of Message.Memory.
 func (s *Selection) Read(m Message, into map[string]any) error {
-	r := &reader{Selection: s, Message: m, headers: m.Memory.Scratch()}
+	r := &reader{Selection: s, Message: m, headers: m.Memory.Scratch(), wrappers: m.Memory.Scratch()}
+	defer r.wrappers.Release()
 	defer r.headers.Release()
 	for _, p := range s.properties {
 		value := r.property(p)
@@ -45,9 +47,12 @@ type reader struct {
 	err          error // the first one; after it the message reads as empty
 	raw          io.ReaderAt
 	cached, full mime.Header
+	parsed       *mime.Structure
+	unwrapped    io.ReaderAt // raw, and what is inside its wrappers; set with laidOut
 	laidOut      *layout
 
-	headers membudget.Scratch // for parsing one header at a time
+	headers  membudget.Scratch // for parsing one header at a time
+	wrappers membudget.Scratch
 
 	ownFields, partFields allowance // apart, so that no part can hide who wrote the message
 }
@@ -57,9 +62,9 @@ func (r *reader) property(p property) any {
 	case "headers":
 		return r.charged(rawFields(r.header(), &r.ownFields))
 	case "preview":
-		return cleanText(r.Summary.Preview)
+		return cleanText(r.preview())
 	case "hasAttachment":
-		return r.layout().hasAttachment()
+		return r.hasAttachment()
 	case "bodyStructure":
 		return r.bodyPart(r.layout().root)
 	case "textBody":
@@ -99,33 +104,23 @@ func (r *reader) headerAt(start, end int64) mime.Header {
 
 func (r *reader) layout() *layout {
 	if r.laidOut == nil {
-		r.laidOut = layOut(r.root())
+		r.laidOut = layOut(r.unwrap())
 	}
 	return r.laidOut
 }
 
-// root parses the message where the summary had no room for its structure.
-func (r *reader) root() *mime.Part {
-	if r.Summary.Structure != nil {
-		return r.Summary.Structure.Root
+// structure is that of the stored bytes. It parses the message if the summary had no room for it.
+func (r *reader) structure() *mime.Structure {
+	if r.parsed = cmp.Or(r.parsed, r.Summary.Structure); r.parsed != nil {
+		return r.parsed
 	}
+	r.parsed = &mime.Structure{Root: &mime.Part{}}
 	r.fail(r.Memory.Grow(mime.SummarizeMemory(r.Summary.RawBytes)))
 	whole, err := mime.Summarize(r.section(0, r.Summary.RawBytes))
-	if err != nil {
-		r.fail(err)
-		return &mime.Part{}
+	if r.fail(err); err == nil {
+		r.parsed = whole.Structure
 	}
-	return whole.Structure.Root
-}
-
-func (r *reader) section(start, end int64) io.Reader {
-	if r.raw == nil && r.err == nil {
-		r.raw, r.err = r.Open()
-	}
-	if r.err != nil {
-		return strings.NewReader("")
-	}
-	return io.NewSectionReader(r.raw, start, end-start)
+	return r.parsed
 }
 
 // content is a part's body with its transfer encoding undone.

@@ -3,6 +3,8 @@ package email
 import (
 	"fmt"
 	"slices"
+
+	"github.com/quorumail/quorumail/protocol/mime"
 )
 
 // Selection is what one call of Email/get or Email/parse wants of each message. It may be used by several goroutines.
@@ -84,6 +86,13 @@ func parseProperties(names, plain []string, parse func(string) (headerProperty, 
 		list = append(list, p)
 	}
 	return list, nil
+}
+
+// NeedsStructureOf is NeedsStructure for a message whose summary has been read without its
+// structure. A message without a stored preview may have one inside a wrapper.
+func (s *Selection) NeedsStructureOf(head *mime.Summary) bool {
+	wantsPreview := slices.ContainsFunc(s.properties, func(p property) bool { return p.name == "preview" })
+	return s.NeedsStructure() || wantsPreview && head.Preview == "" && !head.StructureOmitted
 }
 
 // Empty tells whether nothing of the message itself is wanted.

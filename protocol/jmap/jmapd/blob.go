@@ -32,22 +32,26 @@ func (c *Call) OpenBlob(ctx context.Context, id string) (io.ReadCloser, error) {
 	if err != nil || len(blobID.Part) == 0 {
 		return body, err
 	}
-	part := &partBlob{Closer: body}
-	part.source, err = findPart(c.memory, storedSource(io.NewSectionReader(body, 0, body.Size())), email.Summary, blobID.Part)
-	if err == nil {
-		part.Reader, err = part.source.openAll()
-	}
+	part := &partBlob{body: body, memory: c.memory.Scratch()}
+	part.source, err = findPart(c.memory, &part.memory, io.NewSectionReader(body, 0, body.Size()), email.Summary, blobID.Part)
 	if err != nil {
-		return nil, errors.Join(err, body.Close())
+		return nil, errors.Join(err, part.Close())
 	}
+	part.Reader = part.source.open()
 	return part, nil
 }
 
 // partBlob is an open blob that is a part of a message.
 type partBlob struct {
 	io.Reader
-	io.Closer
+	body   io.Closer
 	source source
+	memory membudget.Scratch
+}
+
+func (b *partBlob) Close() error {
+	b.memory.Release()
+	return b.body.Close()
 }
 
 // WithBlob calls f with random access to a blob. Only a part with a transfer encoding is read into
@@ -79,10 +83,10 @@ func randomAccess(scratch *membudget.Scratch, blob io.Reader, maxBytes int64) (*
 		})
 		return io.NewSectionReader(whole, 0, whole.Size()), nil
 	}
-	if part.source.stored != nil {
-		return part.source.stored, nil
+	if !part.source.encoded() {
+		return part.source.raw(), nil
 	}
-	room := min(part.source.maxBytes, maxBytes) + bytes.MinRead // so that the buffer never grows
+	room := min(part.source.part.Size(), maxBytes) + bytes.MinRead // so that the buffer never grows
 	if err := scratch.Need(room); err != nil {
 		return nil, err
 	}

@@ -12,85 +12,79 @@ import (
 // maxNesting is how many attached messages deep a blob id may lead.
 const maxNesting = 5
 
-// source is a message or a decoded part that can be read again and again. Nothing of it is kept in
-// memory: to reach a part of an encoded message, the message is decoded up to that part.
+// source is a part of a message. Nothing of it is kept in memory.
 type source struct {
-	stored   *io.SectionReader // the bytes as they are stored; nil if they have to be decoded
-	decode   func() (io.Reader, error)
-	maxBytes int64 // decoding makes nothing longer
+	message io.ReaderAt
+	part    mime.Part // without its children, which would keep the whole structure alive
 }
 
-func storedSource(r *io.SectionReader) source { return source{stored: r, maxBytes: r.Size()} }
-
-// open reads size bytes from an offset on.
-func (s source) open(offset, size int64) (io.Reader, error) {
-	if s.stored != nil {
-		return io.NewSectionReader(s.stored, offset, size), nil
-	}
-	r, err := s.decode()
-	if err == nil {
-		_, err = io.CopyN(io.Discard, r, offset)
-	}
-	return io.LimitReader(r, size), err
+func (s source) encoded() bool {
+	return s.part.Encoding == "base64" || s.part.Encoding == "quoted-printable"
 }
 
-func (s source) openAll() (io.Reader, error) {
-	if s.stored != nil {
-		return s.open(0, s.maxBytes)
-	}
-	return s.decode()
+func (s source) raw() *io.SectionReader {
+	return io.NewSectionReader(s.message, s.part.BodyStart, s.part.Size())
 }
 
-// body returns the decoded body of one of the message's parts.
-func (s source) body(p *mime.Part) source {
-	encoding, start, size := p.Encoding, p.BodyStart, p.Size() // p would keep the whole structure alive
-	if s.stored != nil && encoding != "base64" && encoding != "quoted-printable" {
-		return storedSource(io.NewSectionReader(s.stored, start, size))
-	}
-	return source{maxBytes: size, decode: func() (io.Reader, error) {
-		r, err := s.open(start, size)
-		return mime.DecodeTransfer(encoding, r), err
-	}}
-}
+// open reads the part's decoded body.
+func (s source) open() io.Reader { return mime.DecodeTransfer(s.part.Encoding, s.raw()) }
 
 // findPart follows the path of a blob id, in which a 0 enters an attached message. The stored
-// summary spares parsing the outermost message.
-func findPart(lease *membudget.Lease, message source, summary []byte, path []int) (source, error) {
+// summary spares parsing the outermost message. kept gets the memory that the result holds.
+func findPart(lease *membudget.Lease, kept *membudget.Scratch, message *io.SectionReader, summary []byte, path []int) (source, error) {
 	scratch := lease.Scratch()
 	defer scratch.Release()
+	keptBytes := int64(0)
+	reserve := func() error {
+		keptBytes += mime.UnwrapMemory(message.Size())
+		return kept.Need(keptBytes)
+	}
 	for range maxNesting {
-		structure, err := message.structure(&scratch, summary)
-		if err != nil {
-			return source{}, err
-		}
 		end := slices.Index(path, 0)
 		if end < 0 {
 			end = len(path)
 		}
-		part := structure.Find(path[:end])
-		if part == nil || end == 0 {
+		if end == 0 {
 			break
 		}
-		if message = message.body(part); end == len(path) {
-			return message, nil
+		structure, err := structureOf(&scratch, message, summary)
+		if err != nil {
+			return source{}, err
+		}
+		s, err := locate(structure, message, path[:end], reserve)
+		if err != nil || end == len(path) {
+			return s, err
+		}
+		if message, err = mime.OpenBody(&s.part, s.message); err != nil {
+			return source{}, err
 		}
 		summary, path = nil, path[end+1:]
 	}
 	return source{}, store.ErrNotFound
 }
 
-func (s source) structure(scratch *membudget.Scratch, stored []byte) (*mime.Structure, error) {
+// locate finds a part of the stored bytes, or else one inside a wrapper such as winmail.dat.
+func locate(structure *mime.Structure, message io.ReaderAt, path []int, reserve func() error) (_ source, err error) {
+	p := structure.Find(path)
+	if p == nil {
+		if structure, message, err = mime.Unwrap(structure, message, mime.UnwrapOptions{Reserve: reserve}); err != nil {
+			return source{}, err
+		}
+		if p = structure.Find(path); p == nil {
+			return source{}, store.ErrNotFound
+		}
+	}
+	return source{message, mime.Part{Encoding: p.Encoding, BodyStart: p.BodyStart, End: p.End}}, nil
+}
+
+func structureOf(scratch *membudget.Scratch, message *io.SectionReader, stored []byte) (*mime.Structure, error) {
 	if summary, err := mime.UnmarshalSummary(stored); err == nil && summary.Structure != nil {
 		return summary.Structure, nil
 	}
-	if err := scratch.Need(mime.SummarizeMemory(s.maxBytes)); err != nil {
+	if err := scratch.Need(mime.SummarizeMemory(message.Size())); err != nil {
 		return nil, err
 	}
-	r, err := s.openAll()
-	if err != nil {
-		return nil, err
-	}
-	summary, err := mime.Summarize(r)
+	summary, err := mime.Summarize(io.NewSectionReader(message, 0, message.Size()))
 	if err != nil {
 		return nil, err
 	}

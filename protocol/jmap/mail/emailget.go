@@ -108,6 +108,9 @@ func (a *account) emailObject(ctx context.Context, e mailindex.Email, properties
 	m := mailquery.Message{Store: a.call.Store, Record: record}
 	defer m.Close()
 	summary, err := m.Summary(ctx, selection.NeedsStructure())
+	if err == nil && selection.NeedsStructureOf(summary) {
+		summary, err = m.Summary(ctx, true)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
-	"github.com/quorumail/quorumail/protocol/jmap/email"
 	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
@@ -22,7 +21,10 @@ func (q *Query) onContent(ctx context.Context, name string, raw json.RawMessage)
 	switch name {
 	case "hasAttachment":
 		want, err := Value[bool](name, raw)
-		return q.onStructure(ctx, func(s *mime.Structure) bool { return email.HasAttachment(s) == want }), err
+		return q.onMessage(ctx, func(ctx context.Context, m *Message) (bool, error) {
+			has, err := m.hasAttachment(ctx)
+			return has == want, err
+		}), err
 	case "header":
 		words, err := Value[[]string](name, raw)
 		if err != nil || len(words) == 0 || len(words) > 2 || words[0] == "" {
@@ -60,9 +62,12 @@ func (q *Query) anywhere(ctx context.Context, p *mime.Pattern) test {
 	for _, field := range []string{"subject", "from", "to", "cc", "bcc"} {
 		places = append(places, q.inField(ctx, field, p))
 	}
-	inFileName := q.onStructure(ctx, func(s *mime.Structure) (found bool) {
-		s.Walk(func(part *mime.Part) { found = found || p.In(part.FileName()) })
-		return found
+	inFileName := q.onMessage(ctx, func(ctx context.Context, m *Message) (found bool, err error) {
+		s, _, err := m.unwrapped(ctx)
+		if err == nil {
+			s.Walk(func(part *mime.Part) { found = found || p.In(part.FileName()) })
+		}
+		return found, err
 	})
 	return all(q.indexed(ctx, textindex.Query{Pattern: p, Headers: true}, all()), some(append(places, q.inBody(ctx, p), inFileName)...))
 }
@@ -84,13 +89,6 @@ func (q *Query) inBody(ctx context.Context, p *mime.Pattern) test {
 		}
 		return searcher.Find(structure, raw)
 	}))
-}
-
-func (q *Query) onStructure(ctx context.Context, f func(*mime.Structure) bool) test {
-	return q.onMessage(ctx, func(ctx context.Context, m *Message) (bool, error) {
-		s, err := m.Summary(ctx, true)
-		return err == nil && f(s.Structure), err
-	})
 }
 
 func (q *Query) onMessage(ctx context.Context, f func(context.Context, *Message) (bool, error)) test {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/quorumail/quorumail/protocol/jmap/email"
 	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
@@ -21,7 +22,7 @@ type Message struct {
 	summary *mime.Summary
 	body    textindex.Body
 	// Memory for parsing the message and its header, from the lease of the first context that needs it.
-	structure, header *membudget.Scratch
+	structure, header, wrappers *membudget.Scratch
 }
 
 // reserve makes one of the message's scratch spaces hold n bytes until Close.
@@ -34,7 +35,7 @@ func reserve(ctx context.Context, s **membudget.Scratch, n int64) error {
 
 // Close gives the body back.
 func (m *Message) Close() {
-	for _, s := range []*membudget.Scratch{m.structure, m.header} {
+	for _, s := range []*membudget.Scratch{m.structure, m.header, m.wrappers} {
 		if s != nil {
 			s.Release()
 		}
@@ -119,4 +120,25 @@ func (m *Message) parts(ctx context.Context) (*mime.Structure, *io.SectionReader
 	}
 	raw, err := m.Open(ctx)
 	return s.Structure, raw, err
+}
+
+// unwrapped is parts with winmail.dat and opaque-signed S/MIME opened.
+func (m *Message) unwrapped(ctx context.Context) (*mime.Structure, io.ReaderAt, error) {
+	s, raw, err := m.parts(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	return mime.Unwrap(s, raw, mime.UnwrapOptions{Reserve: func() error { return reserve(ctx, &m.wrappers, mime.UnwrapMemory(s.Size)) }})
+}
+
+func (m *Message) hasAttachment(ctx context.Context) (bool, error) {
+	summary, err := m.Summary(ctx, true)
+	if err != nil {
+		return false, err
+	}
+	s := summary.Structure
+	if email.HidesAttachments(s) {
+		s, _, err = m.unwrapped(ctx)
+	}
+	return email.HasAttachment(s), err
 }

@@ -49,7 +49,7 @@ func sought(f *jmap.Filter, where string, wanted bool) (patterns []*mime.Pattern
 }
 
 func bodyText(ctx context.Context, m *Message) (string, error) {
-	structure, raw, err := m.parts(ctx)
+	structure, raw, err := m.unwrapped(ctx)
 	if err != nil {
 		return "", err
 	}

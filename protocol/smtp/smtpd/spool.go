@@ -68,10 +68,19 @@ func noSpace(err error) error {
 // open reads from the start.
 func (s *spool) open() (io.ReadCloser, error) {
 	if s.file == nil {
-		return io.NopCloser(bytes.NewReader(s.mem.Bytes())), nil // which is copied without a buffer
+		return openMemory{bytes.NewReader(s.mem.Bytes())}, nil // which is copied without a buffer
 	}
-	return io.NopCloser(s.section()), nil
+	return openFile{s.section()}, nil
 }
+
+// Unlike io.NopCloser, these keep ReadAt, which filters use to look into attachments.
+type (
+	openMemory struct{ *bytes.Reader }
+	openFile   struct{ *io.SectionReader }
+)
+
+func (openMemory) Close() error { return nil }
+func (openFile) Close() error   { return nil }
 
 // section reads anywhere.
 func (s *spool) section() *io.SectionReader {

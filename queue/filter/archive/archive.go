@@ -30,12 +30,13 @@ type Lister struct {
 	// Cut tells that the limits left something out.
 	Cut bool
 
-	err      error // of Found
-	told     int
-	heads    int
-	inflater io.Reader // of heads
-	unpacked int64
-	ends     [MaxDepth]tail // of the archives that are open, one in another
+	err       error // of Found
+	told      int
+	heads     int
+	dataFiles int       // unpacked only to see whether they are TNEF
+	inflater  io.Reader // of heads
+	unpacked  int64
+	ends      [MaxDepth]tail // of the archives that are open, one in another
 }
 
 // List looks at a file of the given name; one that is no archive has no names. Its errors are those of Found and of r.
@@ -97,6 +98,11 @@ const tarStartAt = 257
 
 // look finds out by its first bytes what a file is. That of a zip archive may stand behind others, which its readers pass over: there the name counts.
 func (l *Lister) look(name string, r io.Reader, depth int) {
+	l.lookInside(name, r, depth, depth > 0)
+}
+
+// lookInside is look. withTNEF is false where mime.Unwrap has opened winmail.dat already.
+func (l *Lister) lookInside(name string, r io.Reader, depth int, withTNEF bool) {
 	if isDocument(name) {
 		return
 	}
@@ -107,6 +113,8 @@ func (l *Lister) look(name string, r io.Reader, depth int) {
 	switch {
 	case bytes.HasPrefix(start, gzipStart):
 		list = func(r io.Reader, depth int) { l.gzip(name, r, depth) }
+	case withTNEF && bytes.HasPrefix(start, tnefStart):
+		list = l.tnef
 	case bytes.HasPrefix(start, rar4Start):
 		list = l.rar4
 	case bytes.HasPrefix(start, rar5Start):
@@ -151,11 +159,14 @@ func extension(name string) string { return path.Ext(strings.ToLower(strings.Tri
 // isArchive tells whether a file within an archive is worth to be unpacked.
 func isArchive(name string) bool {
 	switch extension(name) {
-	case ".zip", ".rar", ".tar", ".tgz", ".gz":
+	case ".zip", ".rar", ".tar", ".tgz", ".gz", ".tnef", ".tnf":
 		return true
 	}
 	return false
 }
+
+// mayBeTNEF reports whether a file has the extension of winmail.dat, which many other files share.
+func mayBeTNEF(name string) bool { return extension(name) == ".dat" }
 
 // isDocument: zip archives that are opened as something else.
 func isDocument(name string) bool {

@@ -1,4 +1,5 @@
-// Package archive tells the names of the files in archives, as they come by mail: zip, rar, tar, and gzip, one within another.
+// Package archive tells the names of the files in archives, as they come by mail: zip, rar, tar, and gzip, one within another, and
+// winmail.dat (TNEF) within those.
 //
 // Data flow: the bytes of a file come in, once and in their order; names go out by [Lister.Found]. Nothing is kept, and nothing is unpacked but archives
 // within archives and, for [Lister.Head], the beginnings of files.
@@ -6,7 +7,7 @@
 // the recipient may do so too.
 //
 // The files are strangers' and may be made to wear their reader out. So there are limits on how many names are told, how much is unpacked, and how deep
-// archives nest; see the constants. Memory is bounded by maxDirectoryBytes for each archive that is open.
+// archives nest; see the constants. Memory is bounded by maxDirectoryBytes, or maxTNEFBytes, for each archive that is open.
 //
 // Documents of office programs are archives, too, and no reader takes them for such: their parts are not told.
 //

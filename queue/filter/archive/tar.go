@@ -16,7 +16,7 @@ func (l *Lister) tar(r io.Reader, depth int) {
 		if err != nil || !l.tell(spellings([]byte(h.Name))...) {
 			return
 		}
-		if file := l.showHead(h.Name, t); isArchive(h.Name) {
+		if file := l.showHead(h.Name, t); isArchive(h.Name) || mayBeTNEF(h.Name) {
 			l.look(h.Name, l.unpack(file), depth) // a file with holes may be far longer than the archive
 		}
 	}

@@ -89,10 +89,25 @@ func (l *Lister) nested(br *bufio.Reader, depth int) {
 		if _, err := io.CopyN(io.Discard, br, int64(used)); err != nil {
 			return
 		}
-		met++
-		l.unzip(f, br, depth)
+		if isArchive(f.name) || l.startsTNEF(f, br) {
+			met++
+			l.unzip(f, br, depth)
+		}
 	}
 	l.Cut = true
+}
+
+// startsTNEF reports whether the file that begins here is TNEF. It consumes nothing.
+func (l *Lister) startsTNEF(f *nestedFile, br *bufio.Reader) bool {
+	if l.dataFiles++; l.dataFiles > MaxHeads {
+		l.Cut = true
+		return false
+	}
+	head, _ := br.Peek(zipBuffer) // an error comes again
+	if f.method == methodDeflated && f.flags&flagEncrypted == 0 {
+		head = l.inflateHead(head)
+	}
+	return bytes.HasPrefix(head, tnefStart)
 }
 
 // findNested finds the next archive in what is buffered; used is how far it has looked, or where the archive's bytes begin.
@@ -116,7 +131,7 @@ func findNested(b []byte) (f *nestedFile, used int) {
 		}
 		// There may be millions of headers: of a long name only the end is looked at.
 		ending := h[localHeaderBytes+max(0, name-maxEndingBytes) : localHeaderBytes+name]
-		if !isArchive(string(ending)) {
+		if !isArchive(string(ending)) && !mayBeTNEF(string(ending)) {
 			continue
 		}
 		f := &nestedFile{string(ending), binary.LittleEndian.Uint16(h[6:]), binary.LittleEndian.Uint16(h[8:]), int64(binary.LittleEndian.Uint32(h[18:]))}

@@ -30,7 +30,7 @@ func (c *Checker) evaluate(ctx context.Context, f *Findings, a authors) {
 		}
 		f.Impostor = f.Impostor || c.isImpostor(a.domains[i], r, v)
 	}
-	f.Unclear = a.unclear
+	f.Unclear, f.authors = a.unclear, len(a.domains)
 	if unclear := (dmarc.Result{Value: "permerror", Policy: a.policy}); a.unclear != "" && severity(unclear) > severity(f.DMARC) {
 		f.DMARC = unclear
 	}

@@ -70,6 +70,8 @@ type Findings struct {
 	Impostor bool
 	// Unclear is why the header does not tell for certain who the author is; "": it does.
 	Unclear string
+
+	authors int // domains in From
 }
 
 // Result is one method's, in the words of RFC 8601.

@@ -106,8 +106,8 @@ func shownAlternative(p *mime.Part) *mime.Part {
 
 // decoded is a text part in UTF-8, with its tags if it has any.
 func decoded(raw []byte, p mime.Part) io.Reader {
-	p.Subtype = "plain"
-	return mime.DecodePart(&p, bytes.NewReader(raw[p.BodyStart:p.End]))
+	text, _ := mime.DecodeText(&p, mime.DecodeTransfer(p.Encoding, bytes.NewReader(raw[p.BodyStart:p.End])))
+	return text
 }
 
 // onlyAddress is the address in a field, zero unless there is exactly one, and the first display name.

@@ -33,4 +33,4 @@ export const nameOf = (address?: Address) => address?.name?.trim() || address?.e
 export const fullAddress = (address: Address) => (address.name ? `${address.name} <${address.email}>` : address.email);
 
 /** Lower case without marks, so that "dang" finds "Đặng". */
-export const fold = (text: string) => text.toLowerCase().normalize('NFD').replace(/\p{M}/gu, '').replaceAll('đ', 'd');
+export const fold = (text: string) => text.toLowerCase().normalize('NFD').replace(/\p{M}/gu, '').replace(/[đðɖ]/g, 'd');

@@ -6,7 +6,7 @@ import { editRule } from './RuleForm';
 import { Trial } from './Trial';
 import { actions, directions, fields, t } from './words';
 
-const tones: Record<string, Tone> = { block: 'bad', hold: 'warning', defer: 'warning', allow: 'good' };
+const tones: Record<string, Tone> = { block: 'bad', hold: 'warning', defer: 'warning', allow: 'good', 'allow-attachments': 'good' };
 
 const columns = (): Column<Rule>[] => [
   [t.rule, r => <Noted note={r.note}>{r.id}</Noted>],

@@ -45,7 +45,7 @@ export function editRule(rule?: Rule) {
       <>
         <Conditions {...field('conditions')} />
         <div class="columns">
-          <Select label={t.action} options={Object.entries(actions)} {...field('action')} />
+          <Select label={t.action} hint={values.action === 'allow-attachments' ? t.exemptionHint : undefined} options={Object.entries(actions)} {...field('action')} />
           <Select label={t.direction} options={Object.entries(directions)} {...field('direction')} />
           {['block', 'defer'].includes(values.action) && <TextField label={t.reply} hint={t.replyHint} {...field('reply')} />}
           {!rule && <TextField label={terms.name} hint={t.idHint} {...verbatim} {...field('id')} />}

@@ -43,9 +43,9 @@ export function Trial({ close }: { close: () => void }) {
 
 const reveal = (element: HTMLElement | null) => void element?.scrollIntoView({ block: 'nearest' });
 
-const Outcome = ({ verdict, matches, truncated }: RuleVerdict) => (
+const Outcome = ({ verdict, matches, truncated, skips_attachment_check }: RuleVerdict) => (
   <div class="stack" ref={reveal}>
-    <p class={verdict === 'accept' ? 'notice' : 'notice warning'}><b>{verdicts[verdict] ?? verdict}</b> {truncated && t.truncated}</p>
+    <p class={verdict === 'accept' ? 'notice' : 'notice warning'}><b>{verdicts[verdict] ?? verdict}</b> {skips_attachment_check && t.exempt} {truncated && t.truncated}</p>
     <Table rows={matches} empty={t.noMatch}
       columns={[[t.rule, m => m.id], [t.action, m => <Noted note={!m.counts && t.overruled}>{actions[m.action]}</Noted>], [t.found, m => m.excerpt]]} />
   </div>

@@ -16,6 +16,8 @@ export const t = words('admin.policies', {
   addCondition: 'Add condition',
   removeCondition: 'Remove condition',
   wordsHint: 'Matches whole words. A pattern without diacritics also matches words with them. * is a wildcard.',
+  exemptionHint: 'Needs a From header or Envelope sender condition, and matches only if SPF or DKIM proves that sender. Virus scanning still applies.',
+  exempt: 'Attachment blocking would be skipped, provided that SPF or DKIM proves the sender.',
   direction: 'Applies to',
   reply: 'SMTP reply text',
   replyHint: 'One line, without diacritics.',
@@ -63,6 +65,7 @@ export const actions: Names = words('admin.policies.actions', {
   defer: 'Defer',
   tag: 'Tag',
   allow: 'Allow',
+  'allow-attachments': 'Allow, including blocked attachments',
 });
 
 export const fields: Names = words('admin.policies.fields', {

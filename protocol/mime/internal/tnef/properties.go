@@ -1,0 +1,129 @@
+package tnef
+
+// MAPI property IDs (MS-OXPROPS).
+const (
+	pidMessageClass       = 0x001a
+	pidSubject            = 0x0037
+	pidClientSubmitTime   = 0x0039
+	pidSenderName         = 0x0c1a
+	pidSenderAddress      = 0x0c1f
+	pidBody               = 0x1000
+	pidRTFCompressed      = 0x1009
+	pidHTML               = 0x1013
+	pidDisplayName        = 0x3001
+	pidAttachData         = 0x3701
+	pidAttachFilename     = 0x3704
+	pidAttachLongFilename = 0x3707
+	pidAttachMIMETag      = 0x370e
+	pidAttachContentID    = 0x3712
+	pidInternetCodepage   = 0x3fde
+	pidMessageCodepage    = 0x3ffd
+	pidSenderSMTPAddress  = 0x5d01
+
+	firstNamedProperty = 0x8000
+)
+
+func wanted(id uint16) bool {
+	switch id {
+	case pidMessageClass, pidSubject, pidClientSubmitTime, pidSenderName, pidSenderAddress, pidBody,
+		pidRTFCompressed, pidHTML, pidDisplayName, pidAttachData, pidAttachFilename,
+		pidAttachLongFilename, pidAttachMIMETag, pidAttachContentID, pidInternetCodepage,
+		pidMessageCodepage, pidSenderSMTPAddress:
+		return true
+	}
+	return false
+}
+
+// Property types of variable length.
+const (
+	typeObject  = 0x000d
+	typeString8 = 0x001e
+	typeUnicode = 0x001f
+	typeBinary  = 0x0102
+
+	multiValued = 0x1000
+)
+
+// fixedSizes has the padded sizes of the other types.
+var fixedSizes = map[uint16]int{
+	0x0001: 4, 0x0002: 4, 0x0003: 4, 0x0004: 4, 0x000a: 4, 0x000b: 4, // null, integers, float, error, boolean
+	0x0005: 8, 0x0006: 8, 0x0007: 8, 0x0014: 8, 0x0040: 8, // double, currency, integer, times
+	0x0048: guidBytes,
+}
+
+const guidBytes = 16
+
+// value is a number, or a range of the stream.
+type value struct {
+	kind     uint16
+	number   uint64
+	at, size int64
+}
+
+// properties are the values of a message or attachment, by property ID.
+type properties map[uint32]value
+
+func (p properties) has(key uint32) bool {
+	_, ok := p[key]
+	return ok
+}
+
+// get returns a property, or else the equivalent attribute.
+func (p properties) get(id uint32) value {
+	if v := p[id]; v.size > 0 {
+		return v
+	}
+	return p[id|fromAttribute]
+}
+
+// read adds a property list.
+func (p properties) read(c *cursor) {
+	for n := c.uint32(); n > 0 && !c.failed; n-- {
+		tag := c.uint32()
+		kind, id := uint16(tag), uint16(tag>>16)
+		if id >= firstNamedProperty {
+			skipName(c)
+		}
+		_, fixed := fixedSizes[kind]
+		count := uint32(1)
+		if !fixed {
+			count = c.uint32()
+		}
+		for ; count > 0 && !c.failed; count-- {
+			if v := readValue(c, kind&^multiValued); wanted(id) {
+				p[uint32(id)] = v
+			}
+		}
+	}
+}
+
+// skipName skips the GUID of a named property, and its number or string.
+func skipName(c *cursor) {
+	c.skip(guidBytes)
+	isString := c.uint32() != 0
+	if n := c.uint32(); isString {
+		c.skip(padded(int64(n)))
+	}
+}
+
+func readValue(c *cursor, kind uint16) value {
+	v := value{kind: kind}
+	switch size := fixedSizes[kind]; {
+	case size == guidBytes:
+		c.skip(guidBytes)
+	case size == 8:
+		v.number = uint64(c.uint32()) | uint64(c.uint32())<<32
+	case size == 4:
+		v.number = uint64(c.uint32())
+	case kind == typeObject || kind == typeString8 || kind == typeUnicode || kind == typeBinary:
+		n := int64(c.uint32())
+		v.at, v.size = c.at, min(n, c.left())
+		c.skip(n)
+		c.skip(min(padded(n)-n, c.left())) // the last value may lack its padding
+	default:
+		c.failed = true // its size is unknown, so the rest of the list cannot be found
+	}
+	return v
+}
+
+func padded(n int64) int64 { return (n + 3) &^ 3 }
