@@ -12,6 +12,9 @@ import (
 // ruleOfSeveral is the field of rules with several conditions (queue/filter.FieldAll). Programs before version 6 leave such rules out: they wait until there are none.
 const ruleOfSeveral = "all"
 
+// allowAttachments is queue/filter.AllowAttachments, which versions before format 9 do not know.
+const allowAttachments = "allow-attachments"
+
 // Needs returns the lowest command format that can express c. Package store names the formats.
 func Needs(c *storepb.Command) uint32 {
 	if c.Guest != 0 || hasGuardedEntry(c) || hasImportedUIDL(c) {
@@ -103,6 +106,9 @@ func Needs(c *storepb.Command) uint32 {
 		}
 		return store.FormatQueues
 	case *storepb.Command_PutRule:
+		if op.PutRule.GetRule().GetAction() == allowAttachments {
+			return store.FormatGuards
+		}
 		if op.PutRule.GetRule().GetField() == ruleOfSeveral {
 			return store.FormatFiltering
 		}

@@ -1298,6 +1298,7 @@ export type RuleVerdict = {
   matches: RuleMatch[] | null;
   reply?: string;
   rules: string[] | null;
+  skips_attachment_check?: boolean;
   truncated?: boolean;
   verdict: string;
 };

@@ -16,6 +16,7 @@ export function describeKind(kind: string): [title: string, effect: string] {
     identity: [t.identityCopies, t.identityCopiesEnd],
     scheduled_mail: [t.scheduledMail, t.scheduledMailEnds],
     push_subscription: [t.pushSubscription, t.stopsWorking],
+    imap_urls: [t.imapLinks, t.stopsWorking],
     admin_token: [t.adminToken, t.stopsWorking],
   };
   return known[kind] ?? [kind, t.stopsWorking];

@@ -53,6 +53,7 @@ export const t = words('security', {
   remove: 'Remove',
   removed: 'Removed',
   removeIt: 'Remove “{1}”?',
+  imapLinks: 'Links to messages, created by a mail client',
   stopsWorking: 'It will stop working immediately.',
   made: 'Created {1}',
   used: 'Last used {1}',
