@@ -144,14 +144,18 @@ func checkName(name string, trusted bool) error {
 	return nil
 }
 
-// refuseStrayWords keeps a "Total" below a list of whole addresses from becoming an account.
+// notALogin matches the label of a row of totals, and a line of punctuation.
+var notALogin = regexp.MustCompile(`(?i)^((grand |sub)?totals?:?|tổng( cộng| số)?:?|cộng:?|[^\pL\d]+)$`)
+
+// refuseStrayWords keeps a "Total" below a list from becoming an account.
 func refuseStrayWords(accounts []Account) {
-	if !slices.ContainsFunc(accounts, func(a Account) bool { return hasAt(a.Address) }) {
-		return
-	}
+	wholeAddresses := slices.ContainsFunc(accounts, func(a Account) bool { return hasAt(a.Address) })
 	for i := range accounts {
-		if a := &accounts[i]; !hasAt(a.Address) {
+		switch a := &accounts[i]; {
+		case wholeAddresses && !hasAt(a.Address):
 			a.fail(i18n.Errorf(nil, "lists.no-at-sign", `the address has no "@", unlike those on other lines`))
+		case notALogin.MatchString(a.Address):
+			a.fail(errNoAddress)
 		}
 	}
 }

@@ -17,7 +17,7 @@ var (
 	// routingAddress matches the addresses that only exist inside Microsoft 365 and Google Workspace.
 	routingAddress = regexp.MustCompile(`(?i)\.(onmicrosoft\.com|test-google-a\.com)$`)
 	// dotNetType matches what PowerShell's Export-Csv writes for a value that is not a string.
-	dotNetType = regexp.MustCompile("(?i)^(System|Microsoft)(\\.[a-z]\\w+)+(`\\d.*|\\[\\])$|^(?i:System|Microsoft)(\\.[a-z]\\w+){2,}$")
+	dotNetType = regexp.MustCompile(`(?i)^(System|Microsoft)((\.[a-z]\w+)+(\x60\d.*|\[\])|(\.[a-z]\w+){2,}|\.Object|\.String)$`)
 )
 
 // readAddresses returns the address of a row's account, and sets the account's aliases.

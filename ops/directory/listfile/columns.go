@@ -146,7 +146,8 @@ func (t *accountTable) keepOneEmail() error {
 	t.dropUnless(colEmail, func(i int) bool { return t.most(i, hasAt) })
 	found := t.dropUnless(colEmail, func(i int) bool { return !t.isExternal(i) })
 	for _, i := range found[min(1, len(found)):] {
-		if slices.ContainsFunc(t.rows, func(r row) bool { return r.at(i) != "" && !strings.EqualFold(r.at(i), r.at(found[0])) }) {
+		differs := func(r row) bool { return r.at(i) != "" && !strings.EqualFold(r.at(i), r.at(found[0])) }
+		if oneOf(t.keys[i], emailHeadings) && slices.ContainsFunc(t.rows, differs) {
 			return t.errDuplicate(found[0], i)
 		}
 	}

@@ -68,7 +68,7 @@ Thu¦Vũ¦thu@x.vn¦****¦¦¦Active¦thu@gmail.test¦1 Lê Lợi¦boss@x.vn¦0.
 Nam¦Hồ¦nam@x.vn¦` + md5Hex + `¦MD5¦¦Archived
 Ly¦Tạ¦ly@x.vn¦$6$salt$hash¦crypt¦¦Active¦¦¦¦¦Suspended
 Vy¦Tô¦vy@x.vn¦abcdefgh12345678¦Tiger¦¦Suspended (by admin)`,
-		"thu@x.vn Thu Vũ note:placeholder | nam@x.vn Nam Hồ hash={MD5}" + md5Hex + " suspended | ly@x.vn Ly Tạ hash=$6$salt$hash suspended | " +
+		"thu@x.vn Thu Vũ note:placeholder | nam@x.vn Nam Hồ hash={PLAIN-MD5}" + md5Hex + " suspended | ly@x.vn Ly Tạ hash=$6$salt$hash suspended | " +
 			"vy@x.vn Vy Tô suspended warn:opaque-password"},
 	{"Microsoft 365 admin center", `Block credential¦Display name¦First name¦Last name¦Password never expires¦Proxy addresses¦Soft deletion time stamp¦State¦User principal name
 False¦Vũ Thu¦Thu¦Vũ¦False¦smtp:t+news@x.vn+SMTP:thu.vu@x.vn+smtp:thu@x.onmicrosoft.com¦¦CO¦thu@x.vn
@@ -140,6 +140,9 @@ zimbraIsSystemResource: TRUE`, "thu@x.vn Vũ Thu 1GiB [a@x.vn b@x.vn] note:place
 	{"unknown status", "Email¦Status\nthu@x.vn¦On leave\nnam@x.vn¦Deleted", "refuse:yes-or-no | skip:deleted"},
 	{"unknown status column", "Email¦Access\nthu@x.vn¦Blocked", "thu@x.vn | warn:ignored-status"},
 	{"scheme in the heading", "Email¦Password (SHA-1)\nthu@x.vn¦" + sha1Hex, "thu@x.vn hash={SHA1}" + sha1Hex},
+	{"hash of another function", "Email¦Password¦Hash function\nthu@x.vn¦" + sha1Hex + "¦MD5", "thu@x.vn warn:opaque-password"},
+	{"row of totals", "Username¦Item limit\ntong¦5000.0\nTổng cộng¦5000", "tong | refuse:no-address"},
+	{"shared mailbox in Active Directory", "mail¦Enabled¦msExchRecipientTypeDetails\ninfo@x.vn¦False¦4", "info@x.vn shared"},
 	{"DES among hashes", "Email¦Password\nthu@x.vn¦abJnggxhB/yWI\nnam@x.vn¦$1$salt$hash", "thu@x.vn warn:opaque-password | nam@x.vn hash=$1$salt$hash"},
 }
 

@@ -35,6 +35,7 @@ const (
 	colAccountControl = "account_control"
 	colDeleted        = "deleted"
 	colSystem         = "system"
+	colIsShared       = "is_shared"
 	colUserType       = "user_type"
 	colMaySendAs      = "may_send_as"
 	colShared         = "shared"
@@ -87,7 +88,8 @@ var accountHeadings = headings{
 	colDeleted: "deleted isdeleted softdeletiontimestamp deleteddatetime deletiontimestamp deletiontime whensoftdeleted " +
 		"issoftdeletedbyremove issoftdeletedbydisable isinactivemailbox daxoa dauthoigianxoamem dauthoigianxoatamthoi",
 	colSystem:    "zimbraissystemresource zimbraissystemaccount zimbraisexternalvirtualaccount",
-	colKind:      "recipienttypedetails mailboxtype loaihopthu recipienttype loainguoinhan",
+	colKind:      "recipienttypedetails msexchrecipienttypedetails mailboxtype loaihopthu recipienttype loainguoinhan",
+	colIsShared:  "isshared isresource",
 	colUserType:  "usertype loainguoidung",
 	colMaySendAs: "maysendas",
 	colShared:    "shared",
@@ -106,7 +108,7 @@ var aliasHeadings = headings{
 }
 
 var (
-	remark    = regexp.MustCompile(`[(\[].*[)\]]`)
+	remark    = regexp.MustCompile(`[(\[（［].*[)\]）］]`)
 	notLetter = regexp.MustCompile(`[^a-z]+`)
 	// otherAddress matches the remark in a heading such as "Email (recovery)".
 	otherAddress = regexp.MustCompile(`\b(recovery|personal|private|home|secondary|alternat\w+|backup|manager|supervisor|contact|other|` +

@@ -39,7 +39,7 @@ func isPlaceholder(cell string) bool {
 
 // hashFunctions maps the names of hash functions, without punctuation, to the schemes of package foreign.
 var hashFunctions = map[string]string{
-	"md5": "MD5", "plainmd5": "MD5", "smd5": "SMD5", "sha": "SHA1", "sha1": "SHA1", "ssha": "SSHA", "sha256": "SHA256", "ssha256": "SSHA256",
+	"md5": "PLAIN-MD5", "plainmd5": "PLAIN-MD5", "smd5": "SMD5", "sha": "SHA1", "sha1": "SHA1", "ssha": "SSHA", "sha256": "SHA256", "ssha256": "SSHA256",
 	"sha512": "SHA512", "ssha512": "SSHA512", "crypt": "CRYPT", "bcrypt": "CRYPT", "md5crypt": "CRYPT", "sha256crypt": "CRYPT",
 	"sha512crypt": "CRYPT", "plain": plainScheme, "plaintext": plainScheme, "clear": plainScheme, "cleartext": plainScheme,
 }
@@ -142,7 +142,8 @@ func (a *Account) setHash(cell, scheme string) {
 	}
 	switch {
 	case foreign.LooksHashed(hash):
-	case scheme == unknownScheme && foreign.DigestScheme(hash) == "", scheme == "CRYPT" && desForm.MatchString(hash):
+	case scheme == unknownScheme && foreign.DigestScheme(hash) == "", scheme == "CRYPT" && desForm.MatchString(hash),
+		oneOf(scheme, "PLAIN-MD5 SHA1 SHA256 SHA512") && foreign.DigestScheme(hash) != scheme: // no password would match it
 		a.warn(errOpaquePassword)
 		return
 	case scheme != "" && scheme != unknownScheme:

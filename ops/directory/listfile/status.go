@@ -105,13 +105,15 @@ const microsoftLoginHeadings = "accountdisabled accountenabled enabled blockcred
 	"signinstatus useraccountcontrol exchangeuseraccountcontrol"
 
 // Kinds of recipients, as Exchange's RecipientTypeDetails, its admin center and Zimbra name them.
+// The numbers are values of msExchRecipientTypeDetails in Active Directory.
 const (
-	userKinds   = "user usermailbox linked linkedmailbox legacy legacymailbox remoteusermailbox office365 account nguoidung hopthunguoidung"
-	sharedKinds = "shared sharedmailbox room roommailbox linkedroommailbox equipment equipmentmailbox remotesharedmailbox remoteroommailbox " +
+	userKinds   = "1 2 8 2147483648 user usermailbox linked linkedmailbox legacy legacymailbox remoteusermailbox office365 account nguoidung hopthunguoidung"
+	sharedKinds = "4 16 32 8589934592 17179869184 34359738368 " +
+		"shared sharedmailbox room roommailbox linkedroommailbox equipment equipmentmailbox remotesharedmailbox remoteroommailbox " +
 		"remoteequipmentmailbox resource calresource dungchung hopthudungchung phong thietbi"
 	systemKinds = "discovery discoverymailbox arbitrationmailbox auditlogmailbox auxauditlogmailbox monitoringmailbox systemmailbox " +
 		"systemattendantmailbox publicfoldermailbox schedulingmailbox supervisoryreviewpolicymailbox"
-	otherKinds = "mailuser mailcontact contact mailforestcontact publicfolder teammailbox alias dl domain cos roomlist groupmailbox"
+	otherKinds = "64 128 mailuser mailcontact contact mailforestcontact publicfolder teammailbox alias dl domain cos roomlist groupmailbox"
 )
 
 // systemAddress matches Exchange's own mailboxes in an export that has no column of kinds.
@@ -133,7 +135,7 @@ func (t *accountTable) readKind(a *Account, r row) {
 		a.fail(i18n.Errorf(ErrSkipped, "lists.system-mailbox", "skipped: this is a system mailbox of the old server"))
 	case oneOf(kind, otherKinds), strings.HasSuffix(kind, "group"):
 		a.fail(i18n.Errorf(ErrSkipped, "lists.not-a-mailbox", "skipped: this is a group, alias or contact, not a mailbox"))
-	case oneOf(kind, sharedKinds):
+	case oneOf(kind, sharedKinds), says(colIsShared, isYes):
 		a.SharedMailbox = true
 	case kind != "" && !oneOf(kind, userKinds):
 		a.warn(i18n.Errorf(nil, "lists.unknown-kind", "the value in column %q is not known, so the entry is treated as a user", t.heading(colKind)))

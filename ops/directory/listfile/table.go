@@ -118,6 +118,8 @@ func (t *table) some(i int, match func(cell string) bool) bool {
 
 func (t *table) isEmpty(i int) bool { return !t.some(i, func(string) bool { return true }) }
 
+var errNoAddress = i18n.Errorf(nil, "lists.no-address", "the address is missing")
+
 // entry begins the entry of a row with its address.
 func (t *table) entry(r row, address string) Entry {
 	e := Entry{Line: r.line, Address: address, Err: r.err}
@@ -126,7 +128,7 @@ func (t *table) entry(r row, address string) Entry {
 			"the row has %d cells for %d columns: put quotation marks around cells that contain the separator", len(r.cells), len(t.columns)))
 	}
 	if e.Address == "" {
-		e.fail(i18n.Errorf(nil, "lists.no-address", "the address is missing"))
+		e.fail(errNoAddress)
 	} else if domain := t.cell(r, colDomain); domain != "" && !hasAt(e.Address) {
 		e.Address += "@" + strings.TrimPrefix(domain, "@")
 	}

@@ -82,14 +82,14 @@ func sizeIn(unit string) func(string) (int64, error) {
 
 // unitOf is the unit in a heading such as "Quota (MB)".
 func unitOf(heading string) string {
-	if m := headingUnit.FindStringSubmatch(strings.ToLower(heading)); m != nil {
+	if m := headingUnit.FindStringSubmatch(mime.FoldText(heading)); m != nil {
 		return m[1]
 	}
 	return ""
 }
 
 func parseCount(text string) (int64, error) {
-	n, err := strconv.ParseUint(text, 10, 63)
+	n, err := strconv.ParseUint(strings.TrimSuffix(text, ".0"), 10, 63)
 	if err != nil {
 		return 0, i18n.Errorf(nil, "lists.invalid-message-limit", "the message limit must be a whole number, written with digits only")
 	}

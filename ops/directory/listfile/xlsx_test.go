@@ -80,6 +80,7 @@ func TestWorkbooks(t *testing.T) {
 		{"a missing sheet", workbook("", former), "S2", "error:no-sheet"},
 		{"a formula without a result", workbook("", former+sheetRow("<c><f>A1</f><v/></c>")), "", "old@x.vn | warn:uncalculated"},
 		{"malformed XML", workbook("", former+"<row><c>"), "", "error:workbook-damaged"},
+		{"a missing shared string", workbook("", former+sheetRow(`<c t="s"><v>0</v></c>`)), "", "error:workbook-damaged"},
 		{"truncated", workbook("", former)[:300], "", "error:workbook-damaged"},
 		{"a cell far to the right", workbook("", former+`<row><c r="XFD3"><v>1</v></c></row>`), "", "error:workbook-too-large"},
 		{"a huge string", workbook("<si><t>"+strings.Repeat("a", maxStringBytes+1)+"</t></si>", former), "", "error:workbook-too-large"},

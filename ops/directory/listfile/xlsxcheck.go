@@ -8,6 +8,7 @@ import (
 	"io"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"golang.org/x/net/html/charset"
@@ -36,7 +37,8 @@ var (
 func isZIP(raw []byte) bool { return bytes.HasPrefix(raw, []byte("PK\x03\x04")) }
 
 // checkWorkbook refuses other ZIP archives, and the workbooks that excelize must not be given: it
-// bounds only the unzipped size, and takes malformed XML for the end of a sheet.
+// bounds only the unzipped size, and takes malformed XML for the end of a sheet and a missing
+// shared string for an empty cell.
 func checkWorkbook(raw []byte) (Remarks, error) {
 	if len(raw) > MaxBytes {
 		return Remarks{}, errTooLarge
@@ -57,6 +59,9 @@ func checkWorkbook(raw []byte) (Remarks, error) {
 		if err := c.part(f); err != nil {
 			return Remarks{}, err
 		}
+	}
+	if c.stringsUsed > c.strings {
+		return Remarks{}, errWorkbookDamaged
 	}
 	var remarks Remarks
 	if c.uncalculated {
@@ -85,10 +90,11 @@ func checkKind(archive *zip.Reader) error {
 // workbookCheck counts what the XML parts of a workbook hold.
 type workbookCheck struct {
 	sheetElements, otherElements int
-	rowValues                    int  // in the current row
-	stringBytes                  int  // in the current shared string
-	awaitsResult                 bool // the current cell has a formula, and no value so far
-	textResult                   bool // the current cell's formula gives text, which may be empty
+	rowValues                    int    // in the current row
+	stringBytes                  int    // in the current shared string
+	awaitsResult                 bool   // the current cell has a formula, and no value so far
+	cellType                     string // of the current cell: "s" is a shared string, and "str" the text of a formula
+	strings, stringsUsed         int    // the number of shared strings, and one more than the highest index in a cell
 	uncalculated                 bool
 }
 
@@ -99,15 +105,16 @@ func (c *workbookCheck) part(f *zip.File) error {
 		return errWorkbookDamaged
 	}
 	defer r.Close()
-	// Other parts, such as images, are scanned too, because a relationship can name any file as a sheet.
-	isXML := path.Ext(name) == ".xml" || path.Ext(name) == ".rels"
+	// Every part is counted, because a relationship can name any file as a sheet. Only the parts with
+	// cells must be well-formed: others may be images, or XML in UTF-16.
+	hasCells := path.Ext(name) == ".xml" && (strings.HasPrefix(name, "xl/worksheets/") || name == "xl/sharedstrings.xml")
 	decoder := xml.NewDecoder(r)
 	decoder.CharsetReader = charset.NewReaderLabel
 	var open []string
 	for {
 		token, err := decoder.Token()
 		if err != nil {
-			if isXML && !errors.Is(err, io.EOF) {
+			if hasCells && !errors.Is(err, io.EOF) {
 				return errWorkbookDamaged
 			}
 			return nil
@@ -120,14 +127,25 @@ func (c *workbookCheck) part(f *zip.File) error {
 			open = open[:len(open)-1]
 			c.uncalculated = c.uncalculated || token.Name.Local == "c" && c.awaitsResult
 		case xml.CharData:
-			if len(open) > 1 && open[1] == "si" {
-				c.stringBytes += len(token)
-			}
-			c.awaitsResult = c.awaitsResult && (len(open) == 0 || open[len(open)-1] != "v")
+			c.text(token, open)
 		}
 		if len(open) > maxXMLDepth || c.sheetElements > maxSheetElements || c.otherElements > maxOtherElements ||
 			c.rowValues > maxColumns || c.stringBytes > maxStringBytes {
 			return errWorkbookTooLarge
+		}
+	}
+}
+
+// text counts character data inside the open elements.
+func (c *workbookCheck) text(data xml.CharData, open []string) {
+	switch {
+	case len(open) < 2:
+	case open[1] == "si":
+		c.stringBytes += len(data)
+	case open[1] == "sheetData" && open[len(open)-1] == "v":
+		c.awaitsResult = false
+		if index, err := strconv.Atoi(string(data)); err == nil && c.cellType == "s" {
+			c.stringsUsed = max(c.stringsUsed, index+1)
 		}
 	}
 }
@@ -140,16 +158,21 @@ func (c *workbookCheck) start(e xml.StartElement, inSheet bool) {
 	}
 	switch e.Name.Local {
 	case "si":
-		c.stringBytes = 0
+		c.strings, c.stringBytes = c.strings+1, 0
 	case "row":
 		c.rowValues = 0
 	case "c":
 		c.awaitsResult = false
-		c.textResult = slices.ContainsFunc(e.Attr, func(a xml.Attr) bool { return a.Name.Local == "t" && a.Value == "str" })
+		c.cellType = ""
+		for _, a := range e.Attr {
+			if a.Name.Local == "t" {
+				c.cellType = a.Value
+			}
+		}
 	case "f":
 		c.awaitsResult = inSheet
 	case "v":
-		if c.awaitsResult = c.awaitsResult && !c.textResult; inSheet {
+		if c.awaitsResult = c.awaitsResult && c.cellType != "str"; inSheet { // text may be empty
 			c.rowValues++
 		}
 	}

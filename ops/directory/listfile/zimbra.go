@@ -41,7 +41,7 @@ var (
 func isZmprov(text string) bool {
 	begun := false
 	for line := range strings.Lines(text) {
-		if line = trim(line); begun && line != "" {
+		if line = trim(line); begun && !isNote(line) {
 			return zmprovValue.MatchString(line)
 		}
 		begun = begun || zmprovStart.MatchString(line)

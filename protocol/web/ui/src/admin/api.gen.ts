@@ -795,10 +795,15 @@ export type ListLine = {
   changes?: string[];
   line: number;
   name?: string;
+  notes?: string[];
+  notes_message?: I18nMessage[];
   password?: string;
   problem?: string;
   problem_message?: I18nMessage;
+  suspended?: boolean;
   targets?: string[];
+  warnings?: string[];
+  warnings_message?: I18nMessage[];
 };
 
 export type ListReport = {
@@ -806,13 +811,20 @@ export type ListReport = {
   changed: number;
   columns?: string[];
   created: number;
+  doubtful?: number;
   format: string;
   ignored?: string[];
   lines: ListLine[] | null;
+  notes?: string[];
+  notes_message?: I18nMessage[];
   passwords?: string;
   refused: number;
+  sheet?: string;
+  sheets?: string[];
   strengthening?: number;
   unchanged: number;
+  warnings?: string[];
+  warnings_message?: I18nMessage[];
 };
 
 export type ListRequest = {
@@ -822,6 +834,7 @@ export type ListRequest = {
   name?: string;
   passwords?: string;
   separator?: string;
+  sheet?: string;
 };
 
 export type LogLevel = {

@@ -63,6 +63,7 @@ export const columns: Record<string, string> = words('admin.lists.columns', {
   domain: 'domain',
   first_name: 'first name',
   forwarding: 'forwarding',
+  is_shared: 'shared mailbox',
   kind: 'type',
   last_name: 'last name',
   may_send_as: 'send-as addresses',
