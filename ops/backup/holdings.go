@@ -54,7 +54,8 @@ func (h *holdings) add(v *state.View, folder string, uid store.UID, e *storepb.E
 	}
 	body, err := store.BodyIDFromBytes(email.BodyId)
 	h.messages = append(h.messages, held{folder: folder, body: body, MovedMessage: admin.MovedMessage{
-		UID: uint32(uid), Flags: e.Flags, Keywords: slices.Clone(e.Keywords), DateUnix: e.InternalDateUnix, ZoneMinutes: e.InternalDateZone}})
+		UID: uint32(uid), Flags: e.Flags, Keywords: slices.Clone(e.Keywords), DateUnix: e.InternalDateUnix, ZoneMinutes: e.InternalDateZone,
+		UIDL: email.Pop3Uidl}})
 	return err
 }
 

@@ -30,12 +30,6 @@ func hasImportedUIDL(c *storepb.Command) bool {
 	return has(c.GetAddMessage()) || slices.ContainsFunc(c.GetAppendMessages().GetMessages(), has)
 }
 
-// validUIDL reports whether a message has no POP3 unique-id, or is imported and has a valid one.
-// The id is stored in the Email record, like the summary, and is deleted with it.
-func validUIDL(op *storepb.AddMessage) bool {
-	return op.Pop3Uidl == "" || len(op.ImportKey) > 0 && validText(op.Pop3Uidl, maxUIDLBytes)
-}
-
 // quarters are those under which something may be remembered.
 func quarters(cr *storepb.ClusterRecord) []uint64 {
 	now := cr.TicksMs / quarterMs

@@ -145,12 +145,12 @@ func TestImportIsForOneMailbox(t *testing.T) {
 func TestImportedUIDLIsStoredWithTheEmail(t *testing.T) {
 	b := newBench(t, "")
 	c := add(b.body("imported"), b.account("an@example.test"))
-	c.GetAddMessage().Pop3Uidl = "UID7-1600"
+	c.GetAddMessage().Pop3Uidl = "two\r\nlines"
 	if _, err := b.try(c); !errors.Is(err, store.ErrInvalid) {
-		t.Errorf("a UIDL without an import key: %v", err)
+		t.Errorf("an invalid UIDL: %v", err)
 	}
 	c = add(b.body("imported"), c.GetAddMessage().Targets[0].Account)
-	c.GetAddMessage().Pop3Uidl, c.GetAddMessage().ImportKey = "UID7-1600", make([]byte, importKeyBytes)
+	c.GetAddMessage().Pop3Uidl = "UID7-1600"
 	res, err := b.try(c)
 	if err != nil || Needs(c) != store.FormatGuards {
 		t.Fatalf("error %v, format %d", err, Needs(c))

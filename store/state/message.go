@@ -76,7 +76,7 @@ func checkMessage(op *storepb.AddMessage) *storepb.Result {
 		return refuse(store.ErrInvalid, "the message is scheduled too far ahead, or not for all of its recipients")
 	case len(op.ImportKey) > 0 && !validImport(op):
 		return refuse(store.ErrInvalid, "an imported message must be for exactly one mailbox")
-	case !validUIDL(op):
+	case !validText(op.Pop3Uidl, maxUIDLBytes):
 		return refuse(store.ErrInvalid, "the message has an invalid POP3 unique-id")
 	}
 	for _, t := range op.Targets {

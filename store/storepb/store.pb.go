@@ -1856,7 +1856,7 @@ type AddMessage struct {
 	UploadedBy  uint64     `protobuf:"varint,13,opt,name=uploaded_by,json=uploadedBy,proto3" json:"uploaded_by,omitempty"` // the body is a file that this account may use for a day; there is nothing but the body then
 	HoldMs      uint64     `protobuf:"varint,50,opt,name=hold_ms,json=holdMs,proto3" json:"hold_ms,omitempty"`             // RFC 4865: its queue entries are due this much later
 	// version 9
-	Pop3Uidl      string `protobuf:"bytes,14,opt,name=pop3_uidl,json=pop3Uidl,proto3" json:"pop3_uidl,omitempty"` // only with import_key: the message's POP3 unique-id on the server it is imported from
+	Pop3Uidl      string `protobuf:"bytes,14,opt,name=pop3_uidl,json=pop3Uidl,proto3" json:"pop3_uidl,omitempty"` // the message's POP3 unique-id on the server it was imported from
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumail/quorumail/ops/moving"
 	"github.com/quorumail/quorumail/ops/moving/internal/imapclient"
+	"github.com/quorumail/quorumail/ops/moving/internal/takeout"
 )
 
 // attrImportedView replaces the attribute of a partial view that has to be imported.
@@ -16,9 +17,6 @@ const attrImportedView imap.MailboxAttr = "imported view"
 
 // xlistAttrs maps the attributes of Gmail's older XLIST, which other servers have copied.
 var xlistAttrs = map[string]imap.MailboxAttr{`\allmail`: imap.MailboxAttrAll, `\starred`: imap.MailboxAttrFlagged, `\spam`: imap.MailboxAttrJunk}
-
-// gmailAttrs recognises Gmail's views on a server that holds a copy of them without attributes.
-var gmailAttrs = map[string]imap.MailboxAttr{"all mail": imap.MailboxAttrAll, "starred": imap.MailboxAttrFlagged, "important": imap.MailboxAttrImportant}
 
 func isGmailParent(name string) bool {
 	return strings.EqualFold(name, "[Gmail]") || strings.EqualFold(name, "[Google Mail]")
@@ -40,8 +38,12 @@ func (s *Source) resolveViews(l *listing) (notes []moving.Problem) {
 			}
 		}
 		parent, child, _ := strings.Cut(x.Mailbox, string(x.Delim))
-		if attr, ok := gmailAttrs[strings.ToLower(child)]; ok && isGmailParent(parent) {
-			x.Attrs = append(x.Attrs, attr)
+		switch { // another server may hold a copy of Gmail's views, without their attributes
+		case !isGmailParent(parent):
+		case strings.EqualFold(child, "All Mail"):
+			x.Attrs = append(x.Attrs, imap.MailboxAttrAll)
+		case takeout.IsView(child):
+			x.Attrs = append(x.Attrs, imap.MailboxAttrFlagged)
 		}
 		hasAll = hasAll || selectable(x) && hasAttr(x.Attrs, imap.MailboxAttrAll)
 	}
