@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/go-ldap/ldap/v3"
 
@@ -22,12 +23,11 @@ func TestSimultaneousLoginsOnEveryProtocol(t *testing.T) {
 	s := newGuardSite(t)
 	s.set("auth.remember_logins", "0s")
 	s.set("auth.argon2_passes", "16")
-	s.set("auth.argon2_memory", "24MiB")
 	user := dev.Account{Address: "slow@example.test", Password: guardPassword}
 	s.account(user.Address, nil)
 	await(t, "the node to use the new costs", func() bool {
 		s.at(t, 0).good(guardPassword+"\n", "account", "passwd", user.Address)
-		return strings.Contains(s.at(t, 0).good("", "account", "export", "--hashes"), "m=24576,t=16")
+		return strings.Contains(s.at(t, 0).good("", "account", "export", "--hashes"), ",t=16,")
 	})
 	plain := base64.StdEncoding.EncodeToString([]byte("\x00" + user.Address + "\x00" + user.Password))
 	logins := map[string]func() error{
@@ -51,8 +51,14 @@ func TestSimultaneousLoginsOnEveryProtocol(t *testing.T) {
 			return httpOK(s.web.Post("https://"+s.node.HTTPS+"/auth/login", "application/json", strings.NewReader(body)))
 		},
 	}
+	// Two hashes run at a time, so the rush takes about six seconds on a machine of any speed.
+	began := time.Now()
+	if err := logins["IMAP"](); err != nil {
+		t.Fatal(err)
+	}
+	rounds := min(int(12*time.Second/time.Since(began))/len(logins)+1, 12)
 	var all sync.WaitGroup
-	for range 5 {
+	for range rounds {
 		for protocol, login := range logins {
 			all.Go(func() {
 				if err := login(); err != nil {

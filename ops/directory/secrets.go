@@ -123,7 +123,8 @@ func (s *secrets) credential(ctx context.Context, password string, now time.Time
 // nobody takes as long as a wrong password.
 func (s *secrets) nobody(ctx context.Context, password string) error {
 	s.metrics.Hashes.Inc()
-	return s.hasher.VerifyNobody(ctx, password)
+	// It waits as verify does, even for a password that is too malformed to be hashed.
+	return s.hasher.InTurn(ctx, func(ctx context.Context) error { return s.hasher.VerifyNobody(ctx, password) })
 }
 
 // verify finds the credential that the password is of; nil: none. The app passwords come first: trying them costs nearly nothing.
@@ -147,13 +148,23 @@ func (s *secrets) verify(ctx context.Context, l *login, password string) (*store
 	if own == nil {
 		return nil, s.nobody(ctx, password)
 	}
-	s.metrics.Hashes.Inc()
-	ok, err := s.hasher.Verify(ctx, own.GetArgon2(), password)
-	if err != nil || !ok {
-		return nil, err
-	}
-	s.verified.Remember(account, generation, password, own.GetId())
-	return own, nil
+	var used *storepb.Credential
+	err := s.hasher.InTurn(ctx, func(ctx context.Context) error {
+		// Another connection of the same client may have verified the password during the wait.
+		if id, ok := s.verified.Lookup(account, generation, password); ok {
+			s.metrics.Remembered.Inc()
+			used = l.credential(id)
+			return nil
+		}
+		s.metrics.Hashes.Inc()
+		ok, err := s.hasher.Verify(ctx, own.GetArgon2(), password)
+		if err == nil && ok {
+			s.verified.Remember(account, generation, password, own.GetId())
+			used = own
+		}
+		return err
+	})
+	return used, err
 }
 
 // appPassword is verify for app passwords alone.

@@ -207,7 +207,6 @@ func TestSCRAMAcceptsAPasswordThatTheClientDoesNotNormalize(t *testing.T) {
 // All logins come from one address, where a user has just mistyped their password.
 func TestOfficeLogsInAtOnce(t *testing.T) {
 	d, _ := testDirectory(t, func(c *Config) { c.ConcurrentHashes = 1 })
-	set(t, d, config.AuthRememberLogins.Name, "0s")
 	if _, err := d.Authenticate(t.Context(), phone, "alice@example.test", "a typing error"); !errors.Is(err, store.ErrDenied) {
 		t.Fatal(err)
 	}
@@ -221,4 +220,7 @@ func TestOfficeLogsInAtOnce(t *testing.T) {
 		})
 	}
 	logins.Wait()
+	if hashes := count(t, d.cfg.Metrics.Hashes); hashes != 3 {
+		t.Errorf("%v hashes, want one for each different password", hashes)
+	}
 }

@@ -218,10 +218,27 @@ func (h *Hasher) compute(ctx context.Context, p argon2Hash, prepared string, siz
 
 // enter waits for a turn.
 func (h *Hasher) enter(ctx context.Context) (leave func(), err error) {
+	if ctx.Value(turnKey{}) == h {
+		return func() {}, nil
+	}
 	if err := h.queue.enter(ctx); err != nil {
 		return nil, err
 	}
 	return h.queue.leave, nil
+}
+
+type turnKey struct{}
+
+// InTurn waits for a turn and calls f, which can then decide whether it still needs a hash. Calls
+// that f makes one after another with the given context do not wait again. Errors are those of f,
+// or wrap ErrBusy or what ended ctx.
+func (h *Hasher) InTurn(ctx context.Context, f func(context.Context) error) error {
+	leave, err := h.enter(ctx)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	return f(context.WithValue(ctx, turnKey{}, h))
 }
 
 // Waiting returns the number of callers that are waiting for a turn.
