@@ -51,6 +51,9 @@ func ReadMovers(raw []byte) ([]Mover, error) {
 	var out []Mover
 	lines := map[string]int{}
 	for _, r := range rows[start+1:] {
+		if err := r.check(len(rows[start].cells)); err != nil {
+			return nil, err
+		}
 		cell := func(name string) string {
 			if i, ok := columns[name]; ok && i < len(r.cells) {
 				return r.cells[i]
@@ -82,6 +85,19 @@ func ReadMovers(raw []byte) ([]Mover, error) {
 type row struct {
 	line  int
 	cells []string
+}
+
+// check refuses a row that a missing quotation mark has joined to the next ones, or has split.
+func (r row) check(columns int) error {
+	for i, cell := range r.cells {
+		if _, later, _ := strings.Cut(cell, "\n"); strings.Contains(later, "@") {
+			return fmt.Errorf("line %d: a quotation mark is not closed, so the next lines became part of a cell", r.line)
+		}
+		if i >= columns && cell != "" {
+			return fmt.Errorf("line %d: the row has more cells than the header; put quotation marks around cells that contain the separator", r.line)
+		}
+	}
+	return nil
 }
 
 // readRows divides a text into cells, by what its lines are divided by.

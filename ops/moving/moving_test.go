@@ -247,6 +247,8 @@ func TestReadMovers(t *testing.T) {
 		"address,path\nan,x\n":  "line 2",
 		"Accounts\n\nsep\naddress,path\na@b,x\nA@b,x\n": "line 6: A@b is already listed on line 5",
 		"address\n": "no accounts",
+		"address,path,note\na@b,x,\"5 inch\nc@d,y,z\n": "line 2: a quotation mark is not closed",
+		"address,password\na@b,one,two\n":              "line 2: the row has more cells",
 	} {
 		if _, err := ReadMovers([]byte(raw)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", raw, err)

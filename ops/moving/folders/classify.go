@@ -165,6 +165,8 @@ func whyNotMail(e *entry) string {
 	return cmp.Or(adviceFor("", start), errNotMessage.Error())
 }
 
+const calendarLeftOut = "left out a calendar entry or contact"
+
 var calendarOrContact = regexp.MustCompile(`(?i)^BEGIN:V(CARD|CALENDAR|JOURNAL|EVENT|TODO|NOTE)\b`)
 
 func isCalendarOrContact(text []byte) bool { return calendarOrContact.Match(text) }

@@ -107,7 +107,7 @@ func readMessageFile(file messageFile) (*found, statusSource) {
 	case err != nil:
 		m.Problem = err.Error()
 	case isCalendarOrContact(start):
-		m.Problem, m.Note = "left out a calendar entry or contact", true
+		m.Problem, m.Note = calendarLeftOut, true
 	case !looksLikeMail(start, 1):
 		m.Problem = whyNotMail(file.entry)
 	case len(file.attachments) > 0:

@@ -129,6 +129,8 @@ func readMboxMessage(e *entry, f io.ReaderAt, n int, s span) *mboxMessage {
 	case marks.moved != "": // an export may hold anything that an account can
 	case isFolderInternalData(marks, header, n):
 		return nil
+	case isCalendarOrContact(start):
+		m.Problem, m.Note = calendarLeftOut, true
 	case !looksLikeMail(start, 1) && (s.head == "" || !headerLine.Match(start)):
 		m.Problem = errNotMessage.Error()
 	case marks.partial:

@@ -127,7 +127,7 @@ func (c candidate) verdict(style fileStyle, afterBlank bool) verdict {
 		empty := len(rest) == 0 || bytes.HasPrefix(rest, fromLine) && candidateIn(rest[:min(len(rest), maxLineStart)]).dated()
 		own := bytes.Contains(headerOf(c.rest), []byte(movedField))
 		separates = afterBlank && (fields > 0 || empty || own) || fields > 1 || fields > 0 && strings.HasPrefix(c.line, "From - ")
-		if !separates && afterBlank && (headerLine.Match(c.rest) || !isProse(c.rest)) {
+		if !separates && afterBlank { // a quoted example, or a message that has lost its header
 			return isUnclear
 		}
 	case bareSeparator.MatchString(c.line):
@@ -144,12 +144,6 @@ func (c candidate) verdict(style fileStyle, afterBlank bool) verdict {
 		return isUnclear
 	}
 	return isText
-}
-
-// isProse reports whether the paragraph at the start of text has no trace of a damaged header.
-func isProse(text []byte) bool {
-	paragraph := headerOf(text)
-	return len(mailFieldsIn(paragraph)) == 0 && bytes.IndexByte(paragraph, 0) < 0
 }
 
 // gluedSeparator returns where a separator may begin in the middle of a line, or -1. That happens

@@ -84,7 +84,7 @@ func TestUnquotedFromLinesStayInTheBody(t *testing.T) {
 		"sentence, a date": "\nHello\n\nFrom Mon, 3 March at 10:00 until June 2025\nLocation: Hanoi\n",
 		"itinerary":        "\nHello\n\nFrom Hanoi\nTo: Hue\nDate: tomorrow\n",
 		"bare":             "\nHello\n\nFrom \nthe top\n",
-		"example":          "\nHello\n\n" + separator + "is how the line looks.\n",
+		"example":          "\nHello\n" + separator + "is how the line looks.\n",
 		"patch":            "\nHello\n\nFrom " + strings.Repeat("ab", 20) + " Mon Sep 17 00:00:00 2001\nFrom: an@example.org\nDate: today\nSubject: fix\n\ndiff\n",
 		"attached mbox":    part,
 	} {
@@ -130,6 +130,7 @@ func TestDamagedMboxIsReported(t *testing.T) {
 		strings.TrimSuffix(message("b"), "\n")+separator+message("c")+"\nFrom the old archive:\n"+message("unclear"))
 	got.want(t, map[string][]string{"box": {"a", "b", "c"}})
 	got.wantProblems(t, "message 1: not an email", "message 3: the message is empty", "message 5: .*may begin another.*doubtful")
+	readMbox(t, separator+message("a")+"\n"+separator+"Text without a header.\n").wantProblems(t, "message 1: .*may begin another.*doubtful")
 }
 
 func TestFolderInternalData(t *testing.T) {
