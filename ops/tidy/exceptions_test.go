@@ -8,4 +8,5 @@ var exceptions = []struct{ rule, path, text, reason string }{
 	{"imports", "store/state/", "store/durable", "a restored checkpoint is put in place by a CURRENT file, which must be durable"},
 	{"durable", "jepsen/", "", "a file system renames when it is told to, and the tool keeps nothing that must outlast a loss of power"},
 	{"context", "store/state/", "", "Apply cannot be cancelled: half a batch is no state"},
+	{"context", "ops/moving/folders/tree.go", "", "Open is an exported function without a context; OpenContext takes one"},
 }

@@ -167,7 +167,7 @@ func whyNotMail(e *entry) string {
 
 const calendarLeftOut = "left out a calendar entry or contact"
 
-var calendarOrContact = regexp.MustCompile(`(?i)^BEGIN:V(CARD|CALENDAR|JOURNAL|EVENT|TODO|NOTE)\b`)
+var calendarOrContact = regexp.MustCompile(`(?i)^BEGIN:(VCARD|VCALENDAR|VJOURNAL|VEVENT|VTODO|VNOTE)\b`)
 
 func isCalendarOrContact(text []byte) bool { return calendarOrContact.Match(text) }
 

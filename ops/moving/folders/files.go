@@ -37,7 +37,7 @@ func (w *walker) addMessages(dir *entry, siblings listing, messages []messageFil
 	w.readMDaemonIndex(siblings, messages)
 	w.readMHSequences(siblings, messages)
 	if index := siblings.find("cyrus.index"); index != nil {
-		w.flagsLost(index, errors.New("Cyrus's format is not supported; to keep the flags, use quorumail import imap"))
+		w.flagsLost(index, errors.New("the format of Cyrus is not supported; to keep the flags, use quorumail import imap"))
 	}
 	b := w.zimbra[in.key]
 	if b == nil {
