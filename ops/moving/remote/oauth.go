@@ -36,8 +36,8 @@ const applicationAdvice = "check that the application has the permission IMAP.Ac
 // renewBefore is how long before its expiry a token is no longer used for new logins.
 const renewBefore = 5 * time.Minute
 
-// Application obtains and renews access tokens with the OAuth 2.0 client credentials grant
-// (RFC 6749 §4.4). All accounts of an import share one Application.
+// Application obtains and renews access tokens with the OAuth 2.0 client credentials grant.
+// All accounts of an import share one Application.
 type Application struct {
 	TokenURL string
 	ClientID string
