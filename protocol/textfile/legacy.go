@@ -214,6 +214,19 @@ func (r Repair) Apply(text string) string {
 	})
 }
 
+// LooksLegacy reports whether a name of several words is not Vietnamese as it stands, but would be in
+// a legacy character set. One such name is too little for [DetectRepair], but enough for doubt.
+func LooksLegacy(name string) bool {
+	isVietnamese := func(text string) bool {
+		return !slices.ContainsFunc(strings.Fields(text), func(word string) bool { return grade(word) == notSyllable })
+	}
+	raw, ok := westernBytes(name)
+	if !ok || len(raw) == len(name) || !strings.Contains(name, " ") || isVietnamese(name) {
+		return false
+	}
+	return slices.ContainsFunc([]Legacy{TCVN3, VISCII, VNI, Windows1258}, func(l Legacy) bool { return isVietnamese(l.Decode(raw)) })
+}
+
 // westernBytes encodes text in Windows-1252, and reports whether that is possible.
 func westernBytes(text string) ([]byte, bool) {
 	raw := make([]byte, 0, len(text))

@@ -38,7 +38,7 @@ var commonSyllables = strings.Fields(`
 	trường tú tuấn tuệ tùng tuyên tuyến tuyền tuyết tường uyên vân việt viết vĩnh vượng xuân yến
 	họ và tên mật khẩu địa chỉ khoản lượng phòng kế toán trạng`)
 
-// grade rates a decoded word that has at least one letter outside ASCII.
+// grade rates a decoded word.
 func grade(word string) int {
 	if !hasRegularCase(word) {
 		return notSyllable

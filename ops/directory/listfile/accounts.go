@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/protocol/textfile"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -53,7 +54,7 @@ func ReadAccountsWith(raw []byte, o Options) (List[Account], error) {
 		return List[Account]{}, i18n.Errorf(store.ErrInvalid, "lists.file-ldif",
 			"the file is LDIF: export the users as CSV, or synchronize them with quorumail directory")
 	case mostly(text, passwdForm):
-		return readPasswd(text, isUTF8(o.Encoding)), nil
+		return readPasswd(text, o.trustsNames()), nil
 	case mostly(text, aliasesForm):
 		return List[Account]{}, errAliases
 	}
@@ -75,11 +76,11 @@ type accountTable struct {
 	quotaUnit      string // of a bare number in colQuota; "": there is none
 	scheme         string // of the hashes, if the heading of their column names it
 	desCrypt       bool   // colPassword holds hashes of the traditional crypt(3)
-	trustsNames    bool   // the encoding was given as UTF-8, so odd characters in names are meant
+	trustsNames    bool   // as in Options
 }
 
 func readAccountTable(base *table, o Options) (List[Account], error) {
-	t := &accountTable{table: base, isLocal: o.IsLocal, trustsNames: isUTF8(o.Encoding)}
+	t := &accountTable{table: base, isLocal: o.IsLocal, trustsNames: o.trustsNames()}
 	if t.headings == nil && t.isZimbraDownload() {
 		t.setHeadings(zimbraDownloadHeadings, accountHeadings)
 	}
@@ -137,9 +138,9 @@ func checkName(name string, trusted bool) error {
 	case lostLetter.MatchString(name):
 		return i18n.Errorf(nil, "lists.lost-letters",
 			"characters in the name were lost because the file was saved in the wrong encoding: save the original as CSV UTF-8")
-	case !trusted && legacyLetter.MatchString(name):
+	case !trusted && (legacyLetter.MatchString(name) || textfile.LooksLegacy(name)):
 		return i18n.Errorf(nil, "lists.legacy-letters",
-			"the name seems to be in an old Vietnamese encoding: specify the encoding (--encoding tcvn3, vni or viscii, or utf-8 if the name is correct)")
+			"the name seems to be in an old Vietnamese encoding: specify the encoding (--encoding tcvn3, vni, viscii or windows-1258, or utf-8 if the name is correct)")
 	}
 	return nil
 }

@@ -139,7 +139,11 @@ func repairOf(text, encoding string) (textfile.Repair, error) {
 	return repair, nil
 }
 
-func isUTF8(encoding string) bool { return oneOf(strings.ToLower(encoding), "utf-8 utf8") }
+// trustsNames reports whether the encoding was named and is not a legacy Vietnamese one, so that odd
+// characters in names are meant.
+func (o Options) trustsNames() bool {
+	return o.Encoding != "" && textfile.LegacyNamed(o.Encoding) == ""
+}
 
 var syllable = regexp.MustCompile(`^(ngh?|[cgknpt]h|tr|gi|[bcdghklmnpqrstvx])?[ou]?([iy][ae]|[aeiouy])[iouy]?(ch|ng|nh|[cmnpt])?$`)
 

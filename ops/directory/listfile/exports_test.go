@@ -186,6 +186,9 @@ func TestLegacyVietnamese(t *testing.T) {
 		{"email,name\na@x.vn,Kh\xb6m", "TCVN3", "a@x.vn Khảm"},
 		{"email,name\na@x.vn,Kh¶m", "abc", "a@x.vn Khảm"},
 		{"email,name\na@x.vn,Kh¶m", "utf-8", "a@x.vn Kh¶m"},
+		{"email,name\na@x.vn,Phan N\xeb", "", "refuse:legacy-letters"},
+		{"email,name\na@x.vn,Hà Minh Luòa", "", "refuse:legacy-letters"},
+		{"email,name\na@x.vn,Hà Minh Luòa", "windows-1258", "a@x.vn Hà Minh Lụa"},
 		{"email,name\na@x.vn,Loïc Müller", "", "a@x.vn Loïc Müller"},
 	} {
 		if got := summary([]byte(c.file), Options{Encoding: c.encoding}); got != c.want {
