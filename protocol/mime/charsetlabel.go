@@ -77,12 +77,7 @@ var (
 // prefix "x-", or "3D" from a quoted-printable equals sign.
 func repairLabel(label string) string {
 	label = strings.TrimPrefix(strings.TrimLeft(strings.TrimPrefix(label, "3d"), `"'`), "x-")
-	key := strings.Map(func(r rune) rune {
-		if r < 0x80 && isAlnum(byte(r)) {
-			return r
-		}
-		return -1
-	}, label)
+	key := onlyAlnum(label)
 	if standard, ok := charsetAliases[key]; ok {
 		return standard
 	}
@@ -94,6 +89,16 @@ func repairLabel(label string) string {
 		return codePageCharset(n)
 	}
 	return key
+}
+
+// onlyAlnum returns the ASCII letters and digits of s.
+func onlyAlnum(s string) string {
+	return strings.Map(func(r rune) rune {
+		if r < 0x80 && isAlnum(byte(r)) {
+			return r
+		}
+		return -1
+	}, s)
 }
 
 // codePageCharset returns the label of a Windows code page.

@@ -35,7 +35,7 @@ func WrappedPreview(st *Structure, raw io.ReaderAt) (string, error) {
 
 // previewOf returns the preview of the first text in p that has one, outside attached messages.
 func previewOf(p *Part, raw io.ReaderAt) string {
-	for _, child := range p.Parts[:min(len(p.Parts), maxPreviewParts)] {
+	for _, child := range p.Parts {
 		if preview := previewOf(child, raw); preview != "" {
 			return preview
 		}
@@ -47,9 +47,6 @@ func previewOf(p *Part, raw io.ReaderAt) string {
 	n, _ := raw.ReadAt(source, p.BodyStart)                    // what could be read is used
 	return makePreview(p, source[:n])
 }
-
-// maxPreviewParts is how many children of a multipart are tried for a preview.
-const maxPreviewParts = 3
 
 // makePreview returns the first PreviewRunes characters of the text that begins with raw, blanks and line ends made one.
 func makePreview(p *Part, raw []byte) string {

@@ -62,22 +62,25 @@ func Unwrap(st *Structure, raw io.ReaderAt, opts UnwrapOptions) (*Structure, io.
 // ScanStructure returns the structure that Summarize would, for a caller that reads the message as
 // a stream. If wrapped is false, the message has no wrappers, and Unwrap need not read it again.
 func ScanStructure(r io.Reader) (st *Structure, wrapped bool, err error) {
-	var heads []*capture
+	heads := map[*Part]*capture{}
 	s := &Summarizer{p: newParser(asked)}
 	s.p.onAnyLeaf = func(p *Part) *capture {
-		heads = append(heads, &capture{part: p, max: sniffBytes})
-		return heads[len(heads)-1]
+		heads[p] = &capture{part: p, max: sniffBytes}
+		return heads[p]
 	}
 	if _, err := io.Copy(s, r); err != nil {
 		return nil, false, fmt.Errorf("read message: %w", err)
 	}
 	st = s.Summary().Structure
-	return st, slices.ContainsFunc(heads, func(c *capture) bool {
-		if !mayBeWrapper(c.part) {
+	return st, st.Root.contains(func(p *Part) bool {
+		if !mayBeWrapper(p) {
 			return false
 		}
-		is, sure := startsTNEF(c.part, bytes.NewReader(c.data))
-		return is || !sure && c.part.Size() > sniffBytes || isSMIME(c.part)
+		if heads[p] == nil || isSMIME(p) { // a multipart without parts turns into a leaf only at its end
+			return true
+		}
+		is, sure := startsTNEF(p, bytes.NewReader(heads[p].data))
+		return is || !sure && p.Size() > sniffBytes
 	}), nil
 }
 
@@ -101,8 +104,9 @@ func mayBeWrapper(p *Part) bool {
 
 type unwrapper struct {
 	UnwrapOptions
-	raw     io.ReaderAt
-	content concatenation // the message, followed by what was unwrapped
+	raw      io.ReaderAt
+	content  concatenation    // the message, followed by what was unwrapped
+	previews map[*Part]string // of messages, by their roots
 
 	wrappers    int
 	left        limits // of parts and metadata
@@ -118,8 +122,8 @@ type unwrapper struct {
 
 func newUnwrapper(st *Structure, raw io.ReaderAt, opts UnwrapOptions) *unwrapper {
 	u := &unwrapper{UnwrapOptions: opts, raw: raw, textBytes: maxUnwrappedText, chunks: maxSignedChunks,
-		attachments: maxUnwrappedParts,
-		left:        limits{parts: maxUnwrappedParts, header: MaxHeaderBytes, metadata: maxUnwrappedNames}}
+		attachments: maxUnwrappedParts, previews: map[*Part]string{},
+		left: limits{parts: maxUnwrappedParts, header: MaxHeaderBytes, metadata: maxUnwrappedNames}}
 	u.content.add(u, 0, st.Size)
 	return u
 }

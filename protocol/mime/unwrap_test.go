@@ -54,6 +54,7 @@ func TestUnwrap(t *testing.T) {
 		{"file", mt.Winmail("hi", mt.TNEF(pdf)), "plain hi|pdf A.PDF %PDF"},
 		{"another label", mt.Part("image/png; name=ATT0001.png", mt.TNEF(pdf)), "pdf A.PDF %PDF"},
 		{"labelled as text", mt.Part("text/plain; name=win.dat", mt.TNEF(pdf)), "pdf A.PDF %PDF"},
+		{"labelled as a multipart", "Content-Type: multipart/mixed\r\nContent-Disposition: inline; filename=a\r\n\r\n" + mt.TNEF(pdf), "pdf A.PDF %PDF"},
 		{"long name", mt.Winmail("", mt.TNEF(mt.File("BAOGIA~1.PDF", "x", mt.Unicode(0x3707, `Báo giá "số 1".pdf`)))),
 			`plain|pdf Báo giá "số 1".pdf x`},
 		{"code page", mt.Winmail("", mt.TNEF(mt.CodePage(1258), mt.File("\xf0i\xea\xf2n.bin", "x"))), "plain|octet-stream điện.bin x"},

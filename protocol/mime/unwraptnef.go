@@ -86,16 +86,14 @@ func (u *unwrapper) tnefBodies(m *tnef.Message) (bodies []file, readable bool) {
 func (u *unwrapper) repeatsText(body, root *Part) bool {
 	const comparedBytes = 24 // later on, the two differ in how they show links and attachments
 	start := func(text string) string {
-		letters := strings.Map(func(r rune) rune {
-			if r < 0x80 && isAlnum(byte(r)) {
-				return r
-			}
-			return -1
-		}, text)
+		letters := onlyAlnum(text)
 		return cmp.Or(letters[:min(len(letters), comparedBytes)], text)
 	}
+	if _, known := u.previews[root]; !known {
+		u.previews[root] = previewOf(root, &u.content)
+	}
 	own := previewOf(body, &u.content)
-	return own == "" && body.Subtype != "html" || start(own) == start(previewOf(root, &u.content))
+	return own == "" && body.Subtype != "html" || start(own) == start(u.previews[root])
 }
 
 func (u *unwrapper) tnefAttachments(m *tnef.Message, depth int) (files []file) {
