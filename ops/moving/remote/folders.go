@@ -37,16 +37,12 @@ func (s *Source) Folders(ctx context.Context) (folders []moving.Folder, problems
 	problems = append(problems, s.resolveViews(l)...)
 	names := exchangeNamesIn(l.folders)
 	s.lists, s.views, s.excludedLabels = nil, nil, nil
-	for _, x := range l.folders {
-		f, ok := folderOf(x, l.spaces, l.extended)
-		if !ok {
-			if reason := whyLeftOut(x, l.spaces); reason != "" {
-				problems = append(problems, moving.Problem{Where: x.Mailbox, Reason: reason, Note: true})
-			}
-			continue
-		}
-		if s.excluded(f) { // the import reports it
-			folders, s.excludedLabels = append(folders, f), append(s.excludedLabels, gmailLabel(x.Mailbox, f.Use))
+	own, notes := l.ownFolders()
+	problems = append(problems, notes...)
+	for i, destination := range moving.Destinations(own) {
+		f := own[i]
+		if s.excluded(f) || s.excluded(destination) { // the import reports it
+			folders, s.excludedLabels = append(folders, f), append(s.excludedLabels, gmailLabel(f.SourceName, f.Use))
 			continue
 		}
 		kind, err := s.inspect(ctx, &f, names)
@@ -54,15 +50,27 @@ func (s *Source) Folders(ctx context.Context) (folders []moving.Folder, problems
 		case err != nil:
 			return nil, nil, err
 		case kind != "":
-			problems = append(problems, moving.Problem{Where: x.Mailbox, Folder: f.Name, Note: true,
-				Reason: fmt.Sprintf("left out: an Exchange %s folder with %d items, which are not mail", kind, f.Work)})
+			problems = append(problems, moving.Problem{Where: f.SourceName, Folder: f.Name, Note: true,
+				Reason: fmt.Sprintf("left out: an Exchange %s folder, not mail (items: %d)", kind, f.Work)})
 		case f.At.(mailbox).all:
-			folders, s.views = append(folders, f), append(s.views, x.Mailbox)
+			folders, s.views = append(folders, f), append(s.views, f.SourceName)
 		default:
-			folders, s.lists = append(folders, f), append(s.lists, x.Mailbox)
+			folders, s.lists = append(folders, f), append(s.lists, f.SourceName)
 		}
 	}
 	return folders, problems, nil
+}
+
+// ownFolders returns the account's own folders, and a note for each folder that is left out.
+func (l *listing) ownFolders() (folders []moving.Folder, notes []moving.Problem) {
+	for _, x := range l.folders {
+		if f, ok := folderOf(x, l.spaces, l.extended); ok {
+			folders = append(folders, f)
+		} else if reason := whyLeftOut(x, l.spaces); reason != "" {
+			notes = append(notes, moving.Problem{Where: x.Mailbox, Reason: reason, Note: true})
+		}
+	}
+	return folders, notes
 }
 
 // inspect counts the messages of a folder. It returns the folder's kind if it does not hold mail.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/quorumail/quorumail/ops/moving"
 )
 
 const (
@@ -72,6 +74,19 @@ func TestGmailViews(t *testing.T) {
 	o = readAll(t, cfg)
 	if o.want(t, "INBOX:a Private:p Markiert:b"); !o.noted("All Mail", "Show in IMAP") {
 		t.Errorf("problems %+v", o.problems)
+	}
+}
+
+func TestFolderExcludedByItsDestinationIsNotOpened(t *testing.T) {
+	m := &mock{greeting: exchangeGreeting, folders: map[string][]string{"Junk Email": mail("a")}}
+	s, err := Open(t.Context(), m.start(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	s.SetExcluded(func(f moving.Folder) bool { return f.Name == "Junk" })
+	if _, _, err := s.Folders(t.Context()); err != nil || m.count("Junk") > 0 {
+		t.Errorf("%v, %d commands for the excluded folder", err, m.count("Junk"))
 	}
 }
 
