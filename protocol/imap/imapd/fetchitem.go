@@ -69,8 +69,8 @@ func (s *session) prepareItem(ctx context.Context, m *message, it *imap.FetchIte
 		id, err := m.threadID()
 		return simply(func(f *imap.FetchWriter) { f.ThreadID(id) }), err
 	case imap.FetchPreview:
-		sum, err := m.stored(ctx)
-		return simply(func(f *imap.FetchWriter) { f.Preview(sum.Preview, true) }), err
+		preview, err := m.preview(ctx)
+		return simply(func(f *imap.FetchWriter) { f.Preview(preview, true) }), err
 	case imap.FetchBody, imap.FetchBodyStructure:
 		st, err := m.structure(ctx)
 		return simply(func(f *imap.FetchWriter) {

@@ -29,7 +29,7 @@ type message struct {
 	headAt     mime.Span
 	parsedHead mime.Header // the message's own; nil until a field is asked for
 
-	parsedMemory, headMemory membudget.Scratch
+	parsedMemory, headMemory, unwrapMemory membudget.Scratch
 }
 
 func newMessage(st Store, it *item) *message { return &message{item: it, store: st} }
@@ -37,6 +37,7 @@ func newMessage(st Store, it *item) *message { return &message{item: it, store: 
 func (m *message) close() {
 	m.parsedMemory.Release()
 	m.headMemory.Release()
+	m.unwrapMemory.Release()
 	if m.body != nil {
 		_ = m.body.Close() // it was only read
 	}
@@ -166,6 +167,29 @@ func (m *message) envelope(ctx context.Context) (*mime.Envelope, error) {
 	}
 	m.env = env
 	return env, nil
+}
+
+// preview returns the stored preview, or one of the text inside winmail.dat or opaque-signed S/MIME.
+func (m *message) preview(ctx context.Context) (string, error) {
+	sum, err := m.stored(ctx)
+	if err != nil {
+		return "", err
+	}
+	if sum.Preview != "" {
+		return sum.Preview, nil
+	}
+	st, err := m.structure(ctx)
+	if err != nil || !st.DeclaresWrapper() {
+		return "", err
+	}
+	if err := m.reserve(ctx, &m.unwrapMemory, mime.UnwrapMemory(m.size())); err != nil {
+		return "", err
+	}
+	raw, err := m.open(ctx, 0, m.size())
+	if err != nil {
+		return "", err
+	}
+	return mime.WrappedPreview(st, raw)
 }
 
 // fieldValues are the unfolded values of a header field.

@@ -22,6 +22,11 @@ func (t *textReader) holds(ctx context.Context, m *message) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+	if st.DeclaresWrapper() {
+		if err := m.reserve(ctx, &m.unwrapMemory, mime.UnwrapMemory(m.size())); err != nil {
+			return false, err
+		}
+	}
 	body, err := m.open(ctx, 0, m.size())
 	if err != nil {
 		return false, err
