@@ -57,7 +57,7 @@ func fillSambaDomain(dc *sambatest.Server) {
 	dc.AddUser("svc")
 	dc.AddUser("nvan", "mail", "an@office.test", "userPrincipalName", "nguyen.an@login.test", "mDBUseDefaults", "TRUE", "mDBOverHardQuotaLimit", "1")
 	dc.AddUser("binh", "mail", "binh@office.test", "mDBUseDefaults", "FALSE", "mDBOverHardQuotaLimit", "2048")
-	dc.Add("user", "info", "mail", "info@office.test", recipientType, "4")
+	dc.Add("user", "info", "sAMAccountName", "info", "mail", "info@office.test", recipientType, "4")
 	dc.Add("user", "left", "mail", "left@office.test", recipientType, "1")
 	dc.Add("user", "moved", "mail", "moved@office.test", recipientType, "128", "targetAddress", "SMTP:moved@far.test")
 	dc.Add("user", "audit", "mail", "audit@office.test", recipientType, "4398046511104")
