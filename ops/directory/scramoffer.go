@@ -111,6 +111,10 @@ func (d *Directory) updateSurvey() error {
 		if err != nil {
 			return err
 		}
+		if all { // ids cannot be counted up from 0, because each restore from a backup skips a million
+			s.newest = store.AccountID(cluster.GetNextAccount())
+			return eachAccount(v, func(a *storepb.Account) error { return s.read(v, a) })
+		}
 		for s.newest < store.AccountID(cluster.GetNextAccount()) { // new accounts are not reported as changed
 			s.newest++
 			changed = append(changed, s.newest)
