@@ -9,6 +9,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // sendAsList reads what an account may send as, as an administrator writes it: addresses, and "@domain" for all of a domain.
@@ -68,9 +69,19 @@ func (d *Directory) maySendAs(read func(func(*state.View) error) error, id store
 		}
 		list, err := v.Resolve(whole)
 		for _, r := range list {
-			ok = ok || !r.Remote && r.Account == id // an address elsewhere to which mail is passed on is nobody's here
+			ok = ok || d.isAccount(r, a)
 		}
 		return store.IgnoreNotFound(err)
 	})
 	return ok, err
+}
+
+// isAccount reports whether a recipient stands for an account. A remote one does only if split
+// delivery still relays that account's mail to the old server.
+func (d *Directory) isAccount(r state.Recipient, a *storepb.Account) bool {
+	if !r.Remote {
+		return r.Account == store.AccountID(a.GetId())
+	}
+	to, err := smtp.ParseAddress(r.Address)
+	return err == nil && (r.Address == a.GetAddress() || r.Detail != "" && d.base(to).Canonical() == a.GetAddress())
 }

@@ -82,6 +82,9 @@ func (o ordering) visitExisting(address string) (int, error) {
 		return 0, because("target", i18n.Errorf(nil, "lists.target-rejected",
 			"the target %s was rejected on line %d", address, o.byAddress[address].Line))
 	}
+	if split, err := o.view.HasSplitDelivery(smtp.DomainOf(address)); err != nil || split {
+		return 0, err // it is on the old server
+	}
 	return 0, because("target", i18n.Errorf(nil, "directory.unknown-target", "%s is not an existing account, alias or group", address))
 }
 
