@@ -104,8 +104,8 @@ func (s *Server) connect() (err error) {
 	return err
 }
 
-// extendSchema adds Exchange's attributes, with their syntaxes, under the enterprise number for
-// documentation (RFC 5612).
+// extendSchema adds Exchange's attributes, with their syntaxes, under the enterprise number that
+// is reserved for documentation.
 func (s *Server) extendSchema() {
 	const schema = ",CN=Schema,CN=Configuration," + BaseDN
 	var names []string
