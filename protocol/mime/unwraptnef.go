@@ -108,6 +108,10 @@ func (u *unwrapper) tnefAttachments(m *tnef.Message, depth int) (files []file) {
 			f = u.embeddedMessage(a.Data, f.name, depth+1)
 		}
 		files = append(files, f)
+		// Outlook opens a file by its name, even if its type claims that it is a message.
+		if u.Everything && !a.Embedded && f.name != "" && f.isEntity() && mediaTypeOf("", f.name) != f.mediaType {
+			files = append(files, file{name: f.name, mediaType: octetStream, data: a.Data})
+		}
 		if u.Everything && !a.Embedded && len(a.Names) > 1 {
 			for _, name := range a.Names[1:] {
 				if !shortensExtension(name, f.name) {
@@ -180,9 +184,14 @@ type file struct {
 
 const octetStream = "application/octet-stream"
 
+// isEntity reports whether the file's type says that it has a MIME header and parts of its own.
+func (f file) isEntity() bool {
+	return f.mediaType == "message/rfc822" || f.mediaType == "multipart/signed"
+}
+
 // opaque returns the file with a type that may be encoded in base64 (RFC 2045 §6.4).
 func (f file) opaque() file {
-	if f.mediaType == "message/rfc822" || f.mediaType == "multipart/signed" {
+	if f.isEntity() {
 		f.mediaType, f.name = octetStream, strings.TrimSuffix(cmp.Or(f.name, "message"), ".eml")+".eml"
 	}
 	return f

@@ -113,7 +113,11 @@ func (s *attachmentScan) container(ctx context.Context, c *content, p *mime.Part
 		s.cut = true
 		return nil
 	}
-	open := func() (io.ReadCloser, error) { return io.NopCloser(mime.DecodeTransfer(p.Encoding, c.body(p))), nil }
+	body, err := mime.OpenBody(p, c.unwrapped)
+	if err != nil {
+		return err
+	}
+	open := func() (io.ReadCloser, error) { return openSection{io.NewSectionReader(body, 0, body.Size())}, nil }
 	return s.message(ctx, &content{m: &Message{Open: open}}, depth+1)
 }
 

@@ -51,3 +51,8 @@ func (a *randomAccess) close() {
 	}
 	a.r, a.at = nil, 0
 }
+
+// openSection is io.NopCloser that keeps ReadAt.
+type openSection struct{ *io.SectionReader }
+
+func (openSection) Close() error { return nil }

@@ -9,6 +9,7 @@ import (
 
 func TestWrappedProgramsAreFound(t *testing.T) {
 	zip := func(name, data string) string { return string(zipped(t, name, []byte(data))) }
+	labelled := func(mediaType, name, data string) string { return mt.File(name, data, mt.Unicode(0x370e, mediaType)) }
 	script := mt.TNEF(mt.File("run.js", "x"))
 	a := &Attachments{Endings: func() []string { return []string{"js", "exe", "bat"} }, Macros: func() bool { return false },
 		Found: func() Action { return Reject }}
@@ -20,6 +21,9 @@ func TestWrappedProgramsAreFound(t *testing.T) {
 		"long name":        mt.Winmail("", mt.TNEF(mt.File("A.TXT", "x", mt.Unicode(0x3707, "run.js")))),
 		"short name":       mt.Winmail("", mt.TNEF(mt.File("run.js", "x", mt.Unicode(0x3707, "a.txt")))),
 		"embedded message": mt.Winmail("", mt.TNEF(mt.Embedded("Fwd", script))),
+		"signed label":     mt.Winmail("", mt.TNEF(labelled("multipart/signed", "run.js", "x"))),
+		"zip as a message": mt.Winmail("", mt.TNEF(labelled("message/rfc822", "a.zip", zip("run.js", "x")))),
+		"embedded label":   mt.Winmail("", mt.TNEF(mt.Embedded("Fwd", mt.TNEF(labelled("message/rfc822", "run.js", "x"))))),
 		"cut off":          mt.Winmail("", script[:len(script)-17]),
 		"zip in TNEF":      mt.Winmail("", mt.TNEF(mt.File("a.zip", zip("run.js", "x")))),
 		"TNEF in zip":      mt.Part("application/zip; name=a.zip", zip("mail/ATT1.DAT", script)),
@@ -42,6 +46,7 @@ func TestWrappedProgramsAreFound(t *testing.T) {
 		want   Action
 	}{
 		"renamed program":     {mt.TNEF(mt.File("a.pdf", "\x7fELF")), Reject},
+		"in a saved message":  {mt.TNEF(mt.Embedded("", mt.TNEF(mt.File("a.eml", mt.Winmail("", script))))), Reject},
 		"too deep":            {deep, Quarantine},
 		"document":            {mt.TNEF(mt.File("a.pdf", "%PDF")), Accept},
 		"shortened extension": {mt.TNEF(mt.File("NOTES~1.BAT", "x", mt.Unicode(0x3707, "notes.batch"))), Accept},
