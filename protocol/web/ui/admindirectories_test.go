@@ -20,12 +20,19 @@ func TestAdminAddsTestsAndSyncsADirectory(t *testing.T) {
 		p.fill(p.say("Base DN", "Base DN"), slapdtest.BaseDN)
 		p.fill(p.say("Bind DN (service account)", "Bind DN (tài khoản dịch vụ)"), slapdtest.ServiceDN)
 		p.fill(p.say("Bind password", "Mật khẩu bind"), slapdtest.Password)
-		p.fill(p.say("CA certificate (PEM)", "Chứng chỉ CA (PEM)"), server.CA)
+		pins := p.say("en", "vi") == "vi" // one variant pins the certificate, the other gives the CA
+		if !pins {
+			p.fill("CA certificate (PEM)", server.CA)
+		}
 		p.inspect("directory-form")
 		p.click("summary", "")
 		p.fill(p.say("Server timeout", "Thời gian chờ máy chủ"), "1m")
 		p.fill(p.say("Sync interval", "Chu kỳ đồng bộ"), "1h")
 		p.press("Test connection", "Thử kết nối")
+		if pins {
+			p.see("dialog dd", server.URL)
+			p.press("Trust and pin", "Tin cậy và ghim")
+		}
 		p.see("dialog td", "an@"+domain)
 		p.submit()
 		defer p.cluster.run(p.t, "directory", "remove", domain, "--yes")
