@@ -89,23 +89,25 @@ func decodeUTF7(name string) string {
 // the name of the new one.
 func (r *run) mailboxToCreate(name string) (*storepb.Mailbox, string, error) {
 	separator, rest := cutInbox(decodeUTF7(name))
-	if separator == "" {
-		// Nothing shows that the script is old, so "Spam" is not taken for the junk folder.
-		mb, err := r.firstNamed(append([]string{name}, importedPaths(name)...))
+	if separator != "." {
+		// Nothing shows that the script is old, so "Spam" is not taken for the junk folder, and a
+		// path with our own separator means exactly that path.
+		names := []string{name, decodeUTF7(name)}
+		if !strings.Contains(name, state.Separator) {
+			names = append(names, importedPaths(name)...)
+		}
+		mb, err := r.firstNamed(names)
 		return mb, name, err
 	}
 	if mb, err := r.findMailbox(name); mb != nil || err != nil {
 		return mb, name, err
 	}
 	// A new subfolder goes below its imported parent.
-	if i := strings.LastIndex(rest, separator); i > 0 {
-		parent, err := r.findMailbox("INBOX" + separator + rest[:i])
+	if i := strings.LastIndex(rest, "."); i > 0 {
+		parent, err := r.findMailbox("INBOX." + rest[:i])
 		if parent != nil || err != nil {
-			return nil, parent.GetName() + state.Separator + strings.ReplaceAll(rest[i+1:], "/", "-"), err
+			return nil, parent.GetName() + state.Separator + dotsToLevels(rest[i+1:]), err
 		}
 	}
-	if separator == "." {
-		return nil, dotsToLevels(rest), nil
-	}
-	return nil, name, nil
+	return nil, dotsToLevels(rest), nil
 }
