@@ -31,7 +31,7 @@ var exchangeKinds = [...]string{"calendar", "contacts", "tasks", "notes", "journ
 // language. IMAP has no attribute for them. Alternatives are separated by "|".
 var exchangeFolders = [][len(exchangeKinds)]string{
 	{"calendar", "contacts|suggested contacts", "tasks", "notes", "journal"},
-	{"lịch", "liên hệ|danh bạ|liên lạc", "nhiệm vụ|tác vụ|công việc", "ghi chú", "nhật ký|nhật kí"},
+	{"lịch", "liên hệ|danh bạ|liên lạc", "nhiệm vụ|tác vụ", "ghi chú", "nhật ký|nhật kí"},
 	{"kalender", "kontakte|vorgeschlagene kontakte", "aufgaben", "notizen", "journal"},
 	{"calendrier", "contacts|contacts suggérés", "tâches", "notes", "journal"},
 	{"calendario", "contactos|contactos sugeridos", "tareas", "notas", "diario"},
@@ -67,6 +67,13 @@ var exchangeFolders = [][len(exchangeKinds)]string{
 	{"行事曆", "連絡人", "工作", "記事", "日誌"},
 	{"予定表", "連絡先", "タスク|仕事", "メモ", "ジャーナル|履歴"},
 	{"일정", "연락처", "작업", "메모", "업무 일지|저널"},
+}
+
+// certainNames are the calendar and contact folders whose names exchangelib also lists. Any other
+// name in exchangeFolders could be a user's mail folder, so its messages are sampled first.
+var certainNames = []string{
+	"calendar", "kalender", "calendario", "calendrier", "agenda", "календарь", "日历",
+	"contacts", "kontaktpersoner", "kontakte", "contactos", "contactpersonen", "контакты", "kontakter", "联系人",
 }
 
 func foldName(name string) string { return strings.ToLower(norm.NFC.String(name)) }
@@ -125,7 +132,7 @@ func (s *Source) nonMailKind(ctx context.Context, r *reader, f moving.Folder, na
 	switch {
 	case kind == "" && (!s.exchange || f.Use != "" || top == "inbox"):
 		return "", nil
-	case byName && !nested && (kind == "calendar" || kind == "contacts") && (len(names) > 1 || top == kind):
+	case byName && !nested && slices.Contains(certainNames, top) && (len(names) > 1 || top == kind):
 		// No sample is taken, because accepted invitations look like mail. One translated name
 		// alone does not prove the mailbox's language.
 		return kind, nil

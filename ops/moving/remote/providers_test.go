@@ -23,12 +23,13 @@ func TestExchangeFoldersWithoutMail(t *testing.T) {
 		"English": {exchangeGreeting, map[string][]string{"Calendar": mail("x"), "Calendar/Birthdays": {stub}, "Contacts": nil, "Tasks": {stub}, "Journal": nil,
 			"Notes": {"Subject: milk\r\n\r\nx\r\n"}, "Agenda": mail("a"), "Work/Calendar": mail("b"), "Contacts/Customers": mail("c")},
 			"Agenda:a Work/Calendar:b Contacts/Customers:c", []string{"Calendar", "Calendar/Birthdays", "Contacts", "Tasks", "Journal", "Notes"}},
-		"Vietnamese":       {exchangeGreeting, map[string][]string{"L&Hss-ch": {stub}, "Ghi ch&APo-": nil}, "", []string{"Lịch", "Ghi chú"}},
-		"a single name":    {exchangeGreeting, map[string][]string{"Agenda": mail("a")}, "Agenda:a", nil},
-		"mail in Tasks":    {exchangeGreeting, map[string][]string{"Calendar": nil, "Tasks": mail("a")}, "Tasks:a", []string{"Calendar"}},
-		"unknown language": {exchangeGreeting, map[string][]string{"Dagatal": {"Content-Class: urn:content-classes:appointment\r\n\r\nx\r\n"}}, "", []string{"Dagatal"}},
-		"behind a proxy":   {"ready", map[string][]string{"Kalender": {stub, stub}}, "", []string{"Kalender"}},
-		"another server":   {"Dovecot ready.", map[string][]string{"Calendar": mail("a"), "Contacts": mail("b"), "Notes": {"Subject: x\r\n\r\nc\r\n"}}, "Calendar:a Contacts:b Notes:c", nil},
+		"Vietnamese":        {exchangeGreeting, map[string][]string{"L&Hss-ch": {stub}, "Ghi ch&APo-": nil}, "", []string{"Lịch", "Ghi chú"}},
+		"mail in Partnerek": {exchangeGreeting, map[string][]string{"Napt&AOE-r": {stub}, "Partnerek": mail("a")}, "Partnerek:a", []string{"Naptár"}},
+		"a single name":     {exchangeGreeting, map[string][]string{"Agenda": mail("a")}, "Agenda:a", nil},
+		"mail in Tasks":     {exchangeGreeting, map[string][]string{"Calendar": nil, "Tasks": mail("a")}, "Tasks:a", []string{"Calendar"}},
+		"unknown language":  {exchangeGreeting, map[string][]string{"Dagatal": {"Content-Class: urn:content-classes:appointment\r\n\r\nx\r\n"}}, "", []string{"Dagatal"}},
+		"behind a proxy":    {"ready", map[string][]string{"Kalender": {stub, stub}}, "", []string{"Kalender"}},
+		"another server":    {"Dovecot ready.", map[string][]string{"Calendar": mail("a"), "Contacts": mail("b"), "Notes": {"Subject: x\r\n\r\nc\r\n"}}, "Calendar:a Contacts:b Notes:c", nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := readAll(t, (&mock{greeting: tc.greeting, folders: tc.folders}).start(t))
