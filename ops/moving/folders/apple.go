@@ -36,7 +36,7 @@ func (w *walker) appleFolder(ctx context.Context, dir *entry, files listing, in 
 				collect(inner, false)
 			case top && e.name == "mbox" && e.size > 0:
 				w.addMbox(ctx, e, class{}, in)
-			case extension(e.name) != ".emlxpart" && w.file(ctx, e, in):
+			case extension(e.name) != ".emlxpart" && w.file(ctx, e, nil, in):
 				messages = append(messages, messageFile{entry: e})
 			}
 		}

@@ -30,10 +30,11 @@ const (
 
 // class is what a file contains.
 type class struct {
-	kind     fileKind
-	reason   string // of kindRefused
-	encoded  bool   // compressed, or in UTF-16
-	labelled bool   // an mbox whose first message has Gmail's labels
+	kind      fileKind
+	reason    string // of kindRefused
+	encoded   bool   // compressed, or in UTF-16
+	separated bool   // it begins with an mbox separator
+	labelled  bool   // an mbox whose first message has Gmail's labels
 }
 
 func (c class) isMail() bool { return c.kind == kindMessage || c.kind == kindMbox }
@@ -79,10 +80,11 @@ func classify(e *entry) class {
 	// MH, readpst and MDaemon never put several messages into one file.
 	single := isNumber(strings.TrimSuffix(e.name, ".")) && !isYear(e.name) || extension(e.name) == ".msg"
 	separators := countSeparators(text)
+	c.separated = startsAsMbox(text)
 	switch {
 	case isCalendarOrContact(text):
 		c.kind = kindNotMail
-	case startsAsMbox(text) && (!single || separators > 1):
+	case c.separated && (!single || separators > 1):
 		c.kind = kindMbox
 	case isProgramFile(e.name) && !looksLikeMail(text, 3):
 		c.kind = kindIgnored

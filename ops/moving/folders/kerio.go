@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"errors"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/quorumail/quorumail/ops/moving"
+	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -44,7 +46,7 @@ func (w *walker) kerioFolder(files listing, in folder) listing {
 	otherFlags := 0
 	for _, e := range items {
 		r, listed := records[strings.ToLower(trimExtension(e.name, ".eml"))]
-		if r.notMail || organizer && !r.mail {
+		if r.notMail || !r.mail && isOrganizerItem(e, organizer) {
 			w.notMail(e)
 			continue
 		}
@@ -67,6 +69,29 @@ func (w *walker) kerioFolder(files listing, in folder) listing {
 	}
 	return rest
 }
+
+// isOrganizerItem recognizes a contact, appointment, task or note whose class the index does not
+// give. The folder's name alone is not enough, because a user may file mail under "Notes".
+func isOrganizerItem(e *entry, inOrganizerFolder bool) bool {
+	start, _, err := readStart(e)
+	if err != nil { // reported when the folder is listed
+		return false
+	}
+	text := asText(start)
+	header := mime.ParseHeader(headerOf(text))
+	contentType, addressed := strings.ToLower(header.Get("Content-Type")), header.Get("To") != ""
+	switch {
+	case inOrganizerFolder && calendarOrContactInside.Match(text):
+		return true
+	case header.Get("Received") != "":
+		return false
+	case strings.HasPrefix(contentType, "text/vcard"), strings.HasPrefix(contentType, "text/x-vcard"):
+		return true
+	}
+	return !addressed && (inOrganizerFolder || strings.HasPrefix(contentType, "text/calendar"))
+}
+
+var calendarOrContactInside = regexp.MustCompile(`(?im)^BEGIN:(VCARD|VCALENDAR)$`)
 
 type kerioRecord struct {
 	record

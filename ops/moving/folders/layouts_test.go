@@ -177,7 +177,7 @@ func TestKerio(t *testing.T) {
 	got := read(t, write(t, map[string]string{
 		"INBOX/#msgs/0000000a.eml": message("a"), "INBOX/#msgs/0000000b.eml": message("b"), "INBOX/#assoc/00000001.eml": message("settings"), "INBOX/status.fld": "T0\n",
 		"INBOX/index.fld":               "U0000000a F80000001 S10 D5f5e1000 CIPM.Note\r\nU0000000b F80000000 S10 D5f5e1001\r\n",
-		"INBOX/Work/#msgs/00000001.eml": message("c"), "Contacts/#msgs/00000001.eml": message("contact"), "settings.usr": "x",
+		"INBOX/Work/#msgs/00000001.eml": message("c"), "Contacts/#msgs/00000001.eml": "Subject: An\n\nBEGIN:VCARD\n", "settings.usr": "x",
 		"Lịch/#msgs/00000001.eml": message("meeting"), "Lịch/index.fld": "U00000001 F80000001 CIPM.Appointment\n",
 	}), Options{})
 	got.want(t, map[string][]string{"INBOX": {"a S", "b"}, "INBOX/Work": {"c S"}})

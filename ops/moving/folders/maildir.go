@@ -20,7 +20,15 @@ import (
 )
 
 // isMaildir requires only one of "cur" and "new", because archivers may omit empty directories.
-func isMaildir(files listing) bool { return slices.ContainsFunc(files, holdsMaildirFiles) }
+// Without "cur", "new" may also be a user's folder, and its contents decide.
+func isMaildir(files listing) bool {
+	if cur := files.find("cur"); cur != nil && cur.dir {
+		return true
+	}
+	return slices.ContainsFunc(files, holdsMaildirFiles) && !slices.ContainsFunc(files.subdir("new"), func(e *entry) bool {
+		return e.dir || e.name == "mbox" || hasExtension(e.name, ".eml .mbox")
+	})
+}
 
 func holdsMaildirFiles(e *entry) bool { return e.dir && (e.name == "cur" || e.name == "new") }
 

@@ -54,6 +54,7 @@ type mboxMessage struct {
 	found
 	labels       []string
 	labelled     bool
+	deleted      bool
 	formerDigest digest // what the first release imported in its place; usually the same
 }
 
@@ -73,12 +74,17 @@ func (t *Tree) listMbox(ctx context.Context, b *box) ([]*found, error) {
 		return nil, fmt.Errorf("read %s: %w", b.source.path, err)
 	}
 	var messages []*mboxMessage
+	deleted := 0
 	for n, s := range spans {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
 		m := readMboxMessage(b.source, f, n, s)
 		if m == nil {
+			continue
+		}
+		if m.deleted {
+			deleted++
 			continue
 		}
 		m.formerDigest = m.digest
@@ -89,6 +95,10 @@ func (t *Tree) listMbox(ctx context.Context, b *box) ([]*found, error) {
 			}
 		}
 		messages = append(messages, m)
+	}
+	if deleted > 0 {
+		t.report(moving.Problem{Where: b.source.path, Note: true,
+			Reason: fmt.Sprintf("left out deleted messages that the mail program had not yet removed from the file: %d", deleted)})
 	}
 	out := t.placeMessages(b, messages)
 	t.keepUIDLs(b, out, strings.HasPrefix(b.source.path, "/var/"))
@@ -109,7 +119,7 @@ func spanOpener(e *entry, s span) opener {
 	}
 }
 
-// readMboxMessage returns nil for a deleted message and for a server's own record.
+// readMboxMessage returns nil for a server's own record.
 func readMboxMessage(e *entry, f io.ReaderAt, n int, s span) *mboxMessage {
 	m := &mboxMessage{found: found{open: spanOpener(e, s)}}
 	m.Where, m.Work, m.Doubt = fmt.Sprintf("%s, message %d", e.path, n+1), s.to-s.from+int64(len(s.head)), s.doubt
@@ -119,7 +129,8 @@ func readMboxMessage(e *entry, f io.ReaderAt, n int, s span) *mboxMessage {
 		return m
 	}
 	if m.Flags, m.Keywords = marks.flags(); marks.deleted {
-		return nil
+		m.deleted = true
+		return m
 	}
 	start, err := m.scan()
 	header := mime.ParseHeader(headerOf(start))

@@ -110,6 +110,10 @@ const (
 // looseDate matches a separator whose sender or date has an unknown form, but also some sentences.
 var looseDate = regexp.MustCompile(`\d:\d\d.*\b(19|20)\d\d\b|\b(19|20)\d\d\b.*\d:\d\d`)
 
+// oddSeparator matches a line that does not read like a sentence: a login alone, or a sender and
+// then something that ends in a number.
+var oddSeparator = regexp.MustCompile(`^From\s+([a-z0-9][\w-]*|\S+@\S+\s.*\d|\S+\s+(Mon|Tue|Wed|Thu|Fri|Sat|Sun)\b.*\d)\s*$`)
+
 // verdict decides whether the candidate is a separator. The less the line looks like one, the more
 // the following lines must look like a header.
 func (c candidate) verdict(style fileStyle, afterBlank bool) verdict {
@@ -140,7 +144,7 @@ func (c candidate) verdict(style fileStyle, afterBlank bool) verdict {
 	if separates {
 		return isSeparator
 	}
-	if c.transported() {
+	if c.transported() || afterBlank && fields > 1 && oddSeparator.MatchString(c.line) {
 		return isUnclear
 	}
 	return isText

@@ -224,7 +224,7 @@ func (s *splitter) endsAt(at int64) bool {
 // separates reports whether the line at a position begins a message. If that cannot be decided, it
 // marks the current message as doubtful.
 func (s *splitter) separates(at int64, between bool) bool {
-	if !bytes.HasPrefix(s.bytesAt(at, len(fromLine)), fromLine) && (s.own || !isBlank(s.bytesAt(at+4, 1))) {
+	if !bytes.HasPrefix(s.bytesAt(at, len(fromLine)), fromLine) && (s.own || len(bytes.Trim(s.bytesAt(at+4, 1), "\t\r\n")) > 0) {
 		return false
 	}
 	if between {

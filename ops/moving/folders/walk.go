@@ -147,6 +147,10 @@ func (w *walker) subdirectory(ctx context.Context, dir *entry, siblings listing,
 		in.imap = in.imap || filepath.Base(filepath.Dir(dir.path)) == "ImapMail"
 	case isZimbraDirectory(inner), zimbraChunk.MatchString(dir.name) && isZimbraDirectory(siblings.subdir(zimbraChunk.ReplaceAllString(dir.name, ""))):
 		in = in.zimbraChild(dir.name)
+	case dir.name == "new": // the first release took its parent for a Maildir
+		former := cmp.Or(in.key, inbox)
+		in = in.child(dir.name)
+		in.former = former
 	default:
 		in = in.child(dir.name)
 	}
@@ -181,7 +185,7 @@ func (w *walker) files(ctx context.Context, dir *entry, files listing, in folder
 				Reason: "Thunderbird has no local copy of this IMAP folder; if it has mail, import it from the server"})
 		case isAttachment && hasMessage:
 			messages[i].attachments = append(messages[i].attachments, e)
-		case w.file(ctx, e, in):
+		case w.file(ctx, e, files, in):
 			if isNumber(e.name) {
 				numbered[e.name] = len(messages)
 			}
@@ -195,8 +199,12 @@ func (w *walker) files(ctx context.Context, dir *entry, files listing, in folder
 }
 
 // file handles a file that is not a single message. It reports whether the file is one.
-func (w *walker) file(ctx context.Context, e *entry, in folder) (isMessage bool) {
-	switch c := classify(e); c.kind {
+func (w *walker) file(ctx context.Context, e *entry, siblings listing, in folder) (isMessage bool) {
+	c := classify(e)
+	if c.separated && isNumberedFolder(e, siblings) {
+		c.kind = kindMbox
+	}
+	switch c.kind {
 	case kindMessage:
 		return true
 	case kindMbox:
@@ -211,6 +219,13 @@ func (w *walker) file(ctx context.Context, e *entry, in folder) (isMessage bool)
 			Reason: "skipped: not a mail file in any known format; if it holds no mail, leave it out with --exclude"})
 	}
 	return false
+}
+
+// isNumberedFolder tells a folder such as "12" from the twelfth message of an MH folder: it has
+// Thunderbird's index, or is one of the months "01" to "12".
+func isNumberedFolder(e *entry, siblings listing) bool {
+	return isNumber(e.name) && siblings.find(e.name+".msf") != nil ||
+		isNumber(e.name) && len(e.name) == 2 && slices.ContainsFunc(siblings, func(s *entry) bool { return len(s.name) == 2 && s.name[0] == '0' })
 }
 
 func (w *walker) add(b *box) *box {

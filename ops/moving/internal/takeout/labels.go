@@ -73,6 +73,7 @@ func New(messages [][]string, given map[string]Kind) *Labels {
 	}
 	l.detectLanguage(counts)
 	l.review(counts, len(messages), several)
+	l.reviewUnread(messages)
 	return l
 }
 
@@ -131,6 +132,41 @@ func (l *Labels) review(counts map[string]int, messages int, several bool) {
 		l.problems = append(l.problems, moving.Problem{Doubtful: true, Reason: fmt.Sprintf(
 			"some of Gmail's system labels were not recognized, so labels such as %q become folders; "+
 				"give their English names with --gmail-label, as in --gmail-label NAME=Inbox", own[:min(len(own), 5)])})
+	}
+}
+
+// reviewUnread names the labels that may be an unknown translation of Unread: no message has a
+// known one, and they never occur together with Opened.
+func (l *Labels) reviewUnread(messages [][]string) {
+	if l.language == &languages[english] {
+		return
+	}
+	withOpened, anyOpened := map[string]bool{}, false // has all of the user's labels
+	for _, labels := range messages {
+		var own []string
+		opened := false
+		for _, label := range labels {
+			switch l.kind(label, l.language) {
+			case Unread:
+				return
+			case Opened:
+				opened, anyOpened = true, true
+			case User:
+				own = append(own, label)
+			}
+		}
+		for _, label := range own {
+			withOpened[label] = withOpened[label] || opened
+		}
+	}
+	suspects := slices.DeleteFunc(slices.Sorted(maps.Keys(withOpened)), func(label string) bool {
+		_, decided := l.given[fold(label)]
+		return withOpened[label] || decided || keyword(label) != ""
+	})
+	if anyOpened && len(suspects) > 0 {
+		l.problems = append(l.problems, moving.Problem{Note: true, Reason: fmt.Sprintf(
+			"no label was recognized as Unread, so all messages are marked as read; if one of %q means Unread, add --gmail-label NAME=Unread",
+			suspects[:min(len(suspects), 5)])})
 	}
 }
 

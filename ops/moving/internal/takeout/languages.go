@@ -77,7 +77,7 @@ var languages = []language{
 	newLanguage("posteingang;gesendet;entwürfe|entwurf;spam;papierkorb;archiviert;geöffnet;ungelesen;markiert;wichtig;chat;kategorie",
 		"persönlich|privat|allgemein|soziale netzwerke|sozial|werbung|benachrichtigungen|neuigkeiten|updates|foren|käufe|einkäufe|reisen|rechnungen|finanzen"),
 	// French
-	newLanguage("boîte de réception;envoyé|envoyés|messages envoyés;brouillons|brouillon;spam|pourriel;corbeille;archivés|archivé|messages archivés;ouvert|ouverts;non lus|non lu;suivis|suivi|messages suivis|favoris;important|importants;chat|tchat|clavardage;catégorie",
+	newLanguage("boîte de réception;envoyé|envoyés|messages envoyés|mails envoyés;brouillons|brouillon;spam|pourriel;corbeille;archivés|archivé|messages archivés;ouvert|ouverts;non lus|non lu;suivis|suivi|messages suivis|favoris;important|importants;chat|tchat|clavardage;catégorie",
 		"e-mails personnels|personnel|personnels|réseaux sociaux|promotions|notifications|mises à jour|forums|achats|voyages|voyage|factures"),
 	// Spanish
 	newLanguage("recibidos|bandeja de entrada;enviados|enviado;borradores|borrador;spam;papelera;archivados|archivado;abierto|abiertos;no leídos|no leído|sin leer;destacados|destacado;importante|importantes;chat;categoría",

@@ -90,6 +90,13 @@ func TestUnknownLanguageIsDoubtful(t *testing.T) {
 	}
 }
 
+func TestUnknownWordForUnreadIsNoted(t *testing.T) {
+	l, _ := interpret(nil, "Recibidos,Abierto,Clientes", "Recibidos,Sin abrir,Clientes")
+	if p := l.Problems(); len(p) != 1 || !strings.Contains(p[0].Reason, `["Sin abrir"]`) {
+		t.Errorf("problems are %v", p)
+	}
+}
+
 func FuzzLabels(f *testing.F) {
 	f.Add(`Inbox,"a,""b""",=?UTF-8?Q?c,d?=`)
 	f.Fuzz(func(t *testing.T, value string) {
