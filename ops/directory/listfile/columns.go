@@ -186,6 +186,13 @@ func (t *accountTable) isKerio(email int) bool {
 	return t.hasKey("datasource publishingal") || t.some(email, isList) || t.hasKey("fullname") && !t.most(email, hasAt)
 }
 
+// blockedHeading matches the key of a heading that speaks of blocking, in the major languages.
+var blockedHeading = regexp.MustCompile(`block|blok|bloqu|blocc|suspend|sospes|gesperrt|deaktiv|desactiv|deactiv|^disabled|(user|login|account)(is)?(disabled|locked)`)
+
+func isForeignYes(cell string) bool {
+	return isYes(cell) || oneOf(word(cell), "ja oui si sim tak wahr vrai verdadero vero")
+}
+
 // warnOfLostColumns names the columns that matter, but from which nothing can be learned.
 func (t *accountTable) warnOfLostColumns() {
 	hasStatus := t.has(colSuspended) || t.has(colActive) || t.has(colAccountControl)
@@ -201,7 +208,7 @@ func (t *accountTable) warnOfLostColumns() {
 		case t.keys[i] == "accountenabled" && len(t.rows) > 0 && t.isEmpty(i):
 			t.warn(i18n.Errorf(nil, "lists.empty-status",
 				"column %q is empty, so blocked users cannot be told from the others: export it again with that property selected", t.headings[i]))
-		case column == "" && !hasStatus && t.some(i, isBlocked):
+		case column == "" && !hasStatus && (t.some(i, isBlocked) || blockedHeading.MatchString(t.keys[i]) && t.some(i, isForeignYes)):
 			t.warn(i18n.Errorf(nil, "lists.ignored-status",
 				`column %q seems to mark blocked users, but is ignored: rename it to "status", or remove it`, t.headings[i]))
 		}

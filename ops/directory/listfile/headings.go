@@ -82,7 +82,8 @@ var accountHeadings = headings{
 		"accountsuspended accountlocked accountblocked blockcredential blockcredentials blocksignin signinblocked loginblocked " +
 		"logindisabled suspendedlogin khoa bikhoa dakhoa tamkhoa tamngung bichan vohieuhoa chandangnhap chanthongtinxacthuc " +
 		"chanthongtindangnhap chanchungdanh",
-	colActive: "active enabled enable isactive isenabled accountenabled signinallowed status accountstatus userstatus signinstatus " +
+	colActive: "active enabled enable isactive isenabled accountenabled signinallowed loginallowed loginenabled " +
+		"allowlogin canlogin cansignin status accountstatus userstatus signinstatus " +
 		"newstatus zimbraaccountstatus state hoatdong kichhoat trangthai trangthaimoi trangthaitaikhoan trangthaidangnhap",
 	colAccountControl: "useraccountcontrol exchangeuseraccountcontrol",
 	colDeleted: "deleted isdeleted softdeletiontimestamp deleteddatetime deletiontimestamp deletiontime whensoftdeleted " +

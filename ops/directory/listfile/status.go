@@ -24,9 +24,10 @@ const (
 	yesWords = "yes y true $true t 1 x on co"
 	noWords  = "no n false $false f 0 off khong sai"
 
-	activeWords = "active enabled allowed normal hoatdong danghoatdong dakichhoat duocphep chophep binhthuong dangsudung danglamviec"
+	activeWords = "active enabled allowed sign-inallowed signinallowed normal hoatdong danghoatdong dakichhoat duocphep chophep binhthuong dangsudung danglamviec"
 	// Google has "archived". Zimbra has "locked", "lockout", "closed", "maintenance" and "pending".
 	suspendedWords = "suspended disabled inactive locked blocked archived lockout lockedout closed maintenance pending deactivated " +
+		"sign-inblocked signinblocked suspendedbyadmin " +
 		"khoa bikhoa dakhoa tamkhoa tamngung bitamngung datamngung tamdung bichan dachan luutru daluutru vohieuhoa bivohieuhoa " +
 		"davohieuhoa ngunghoatdong khonghoatdong dadong baotri nghiviec danghiviec"
 	deletedWords = "deleted softdeleted daxoa bixoa"

@@ -31,6 +31,8 @@ var opaqueForm = regexp.MustCompile(`^(?:` + strings.Join([]string{
 	`(?i:md5|sha|pbkdf|b?s?crypt|argon)[\w-]*[$:]\S{20,}`, // Django, Werkzeug
 	`(?:\*|0[xX]|md5)?[[:xdigit:]]{32,}(?:[:$]\S+)?`,      // MySQL, SQL Server, PostgreSQL, hash:salt
 	`\S{1,32}[:$][[:xdigit:]]{32,}`,                       // salt:hash
+	`SCRAM-SHA-\d+\$\d+:\S{20,}`,                          // PostgreSQL, RFC 5803
+	`_[./A-Za-z0-9]{2}\.\.[./A-Za-z0-9]{15}`,              // BSDi's extended crypt(3)
 	`AQAAAA[\w+/]{40,}=*`,                                 // ASP.NET Identity
 	`[A-Za-z0-9+/]{38,}={1,2}`,                            // a salted digest in Base64
 }, "|") + `)$`)
