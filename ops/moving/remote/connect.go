@@ -174,8 +174,9 @@ type connection struct {
 // close does not wait for the server, which may be stuck.
 func (c *connection) close() { _ = c.socket.Close() }
 
-// connect opens a connection and logs in.
-func (c Config) connect(ctx context.Context) (*connection, error) {
+// connect opens a connection and logs in. If a command fails and again returns true, the command is
+// repeated on the same connection.
+func (c Config) connect(ctx context.Context, again func(error) bool) (*connection, error) {
 	token, err := c.token(ctx)
 	if err != nil {
 		return nil, err
@@ -186,37 +187,47 @@ func (c Config) connect(ctx context.Context) (*connection, error) {
 	}
 	conn := &connection{Client: client, socket: socket, token: token}
 	defer interruptOn(ctx, socket)()
-	if err := c.login(conn); err != nil {
+	if err := c.login(conn, again); err != nil {
 		conn.close()
 		return nil, err
 	}
 	return conn, nil
 }
 
-func (c Config) login(conn *connection) error {
-	if err := conn.LoadCapabilities(); err != nil {
+func (c Config) login(conn *connection, again func(error) bool) error {
+	send := func(command func() error) error {
+		for {
+			if err := command(); err == nil || !conn.Usable() || !again(err) {
+				return err
+			}
+		}
+	}
+	if err := send(conn.LoadCapabilities); err != nil {
 		return err
 	}
-	var err error
-	switch mechanism := c.mechanism(conn.token); {
-	case conn.PreAuth:
-	case mechanism != nil:
-		err = conn.Authenticate(mechanism)
-	case conn.Has("LOGINDISABLED"):
-		err = conn.Authenticate(sasl.NewPlainClient("", c.User, c.Password))
-	default:
-		err = conn.Login(c.User, c.Password)
-	}
-	if err != nil {
+	disabled := conn.Has("LOGINDISABLED") // an attempt clears the capabilities
+	if err := send(func() error { return c.authenticate(conn, disabled) }); err != nil {
 		return c.loginError(err, conn.token)
 	}
-	if err := conn.LoadCapabilities(); err != nil {
+	if err := send(conn.LoadCapabilities); err != nil {
 		return c.loginError(err, conn.token)
 	}
 	if conn.Has("IMAP4REV2") && !conn.Has("IMAP4REV1") {
-		return conn.Enable("IMAP4rev2")
+		return send(func() error { return conn.Enable("IMAP4rev2") })
 	}
 	return nil
+}
+
+func (c Config) authenticate(conn *connection, loginDisabled bool) error {
+	switch mechanism := c.mechanism(conn.token); {
+	case conn.PreAuth:
+		return nil
+	case mechanism != nil:
+		return conn.Authenticate(mechanism)
+	case loginDisabled:
+		return conn.Authenticate(sasl.NewPlainClient("", c.User, c.Password))
+	}
+	return conn.Login(c.User, c.Password)
 }
 
 // mechanism returns the SASL mechanism that the login requires, or nil if a password is enough.

@@ -51,6 +51,21 @@ func TestThrottlingIsWaitedOutAtEveryCommand(t *testing.T) {
 	}
 }
 
+func TestEveryOtherCommandIsThrottled(t *testing.T) {
+	for _, period := range []int{2, 3} {
+		m, commands := threeFolders(), 0
+		m.fault = func(_, _, reply string) string {
+			if commands++; commands%period == 0 {
+				return "$ BAD Request is throttled. Suggested Backoff Time: 1 milliseconds\r\n"
+			}
+			return reply
+		}
+		cfg := m.start(t)
+		cfg.MaxWait = 100 * time.Millisecond // of suggested pauses, not of real time
+		readAll(t, cfg).want(t, allMail)
+	}
+}
+
 func TestThrottlingWithinAFetchHonoursThePause(t *testing.T) {
 	for _, end := range []string{"$ NO Request is throttled. Suggested Backoff Time: 80 milliseconds\r\n", "$ OK Success [THROTTLED]\r\n"} {
 		m := &mock{folders: map[string][]string{"INBOX": mail("a b c")}}

@@ -17,6 +17,8 @@ const (
 	loginAttempts = 8
 	// limitLasts is how long no further connection is tried after the server refused one.
 	limitLasts = 10 * time.Minute
+	// maxLoginPause is well below the time after which servers close a connection without a login.
+	maxLoginPause = 20 * time.Second
 )
 
 // pool shares an account's connections between the goroutines that read its folders. If the server
@@ -57,7 +59,7 @@ func (p *pool) get(ctx context.Context, folder string) (*connection, error) {
 			}
 			continue
 		}
-		conn, err := p.cfg.connect(ctx)
+		conn, err := p.cfg.connect(ctx, func(err error) bool { return p.waitInLogin(ctx, &r, err) })
 		if err != nil {
 			err = p.retryLogin(ctx, &r, err)
 		}
@@ -68,6 +70,13 @@ func (p *pool) get(ctx context.Context, folder string) (*connection, error) {
 			return nil, fatalError{fmt.Errorf("log in to %s: %w", p.cfg.Address, err)}
 		}
 	}
+}
+
+// waitInLogin waits out a short pause that the server asks for during a login, and reports whether
+// it did. Starting again would cost more commands, and might be throttled at the same step forever.
+func (p *pool) waitInLogin(ctx context.Context, r *retries, err error) bool {
+	pause := suggestedPause(err)
+	return 0 < pause && pause <= maxLoginPause && p.pacer.throttle(r, err) == nil && p.pacer.wait(ctx) == nil
 }
 
 // reserve returns an idle connection, or a channel to wait on. If both are nil, the caller may log
