@@ -187,7 +187,7 @@ func (t *accountTable) isKerio(email int) bool {
 }
 
 // blockedHeading matches the key of a heading that speaks of blocking, in the major languages.
-var blockedHeading = regexp.MustCompile(`block|blok|bloqu|blocc|suspend|sospes|gesperrt|deaktiv|desactiv|deactiv|^disabled|(user|login|account)(is)?(disabled|locked)`)
+var blockedHeading = regexp.MustCompile(`blocked|blockiert|blokow|bloqu|blocc|suspend|sospes|gesperrt|deaktiv|desactiv|deactiv|^disabled|(user|login|account)(is)?(disabled|locked)`)
 
 func isForeignYes(cell string) bool {
 	return isYes(cell) || oneOf(word(cell), "ja oui si sim tak wahr vrai verdadero vero")

@@ -28,6 +28,7 @@ func TestBlockedUserIsSuspendedOrReported(t *testing.T) {
 	}{
 		{"Login allowed", "No", true, false}, {"Status", "Sign-in blocked", true, false},
 		{"Bloqué", "Oui", false, true}, {"Blocked by admin", "TRUE", false, true}, {"Blocked by admin", "FALSE", false, false},
+		{"Block", "1", false, false},
 	} {
 		l, err := ReadAccounts([]byte("email,"+tc.heading+"\nan@example.org,"+tc.cell+"\n"), "")
 		if err != nil {

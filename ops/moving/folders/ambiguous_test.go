@@ -36,9 +36,10 @@ func TestUserFoldersNamedLikeThoseOfAMaildir(t *testing.T) {
 func TestNumberedMboxWithOneMessage(t *testing.T) {
 	got := read(t, write(t, map[string]string{
 		"2019/09": separator + message("a"), "2019/10": separator + message("b"),
-		"404": separator + message("c"), "404.msf": "index", "MH/12": separator + message("d"),
+		"404": separator + message("c"), "404.msf": "index", "500": separator + message("e"), "500.msf": "index",
+		"MH/12": separator + message("d"), "MH/13": separator + message("f"), "Rooms/7": separator + message("g"),
 	}), Options{})
-	got.want(t, map[string][]string{"2019/09": {"a"}, "2019/10": {"b"}, "404": {"c"}, "MH": {"d S"}})
+	got.want(t, map[string][]string{"2019/09": {"a"}, "2019/10": {"b"}, "404": {"c"}, "500": {"e"}, "MH": {"d S", "f S"}, "Rooms/7": {"g"}})
 }
 
 func TestNoMessageVanishesBehindAnOddSeparator(t *testing.T) {

@@ -221,11 +221,16 @@ func (w *walker) file(ctx context.Context, e *entry, siblings listing, in folder
 	return false
 }
 
-// isNumberedFolder tells a folder such as "12" from the twelfth message of an MH folder: it has
-// Thunderbird's index, or is one of the months "01" to "12".
+// isNumberedFolder tells a folder such as "12" from the twelfth message of an MH folder. It has
+// Thunderbird's index, is one of the months "01" to "12", or is the only file with a number.
 func isNumberedFolder(e *entry, siblings listing) bool {
-	return isNumber(e.name) && siblings.find(e.name+".msf") != nil ||
-		isNumber(e.name) && len(e.name) == 2 && slices.ContainsFunc(siblings, func(s *entry) bool { return len(s.name) == 2 && s.name[0] == '0' })
+	if !isNumber(e.name) || siblings.find(".mh_sequences") != nil {
+		return false
+	}
+	isMonth := len(e.name) == 2 && slices.ContainsFunc([]string{"01", "02", "03", "04", "05", "06", "07", "08", "09"},
+		func(name string) bool { return siblings.find(name) != nil })
+	return isMonth || siblings.find(e.name+".msf") != nil ||
+		!slices.ContainsFunc(siblings, func(s *entry) bool { return s != e && isNumber(s.name) && !isYear(s.name) })
 }
 
 func (w *walker) add(b *box) *box {
