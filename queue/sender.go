@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -107,12 +108,16 @@ func passedBy(e *storepb.QueueEntry) string {
 
 // hand sends a message to recipients to whom the same address of this site passes it on.
 func (s *Mail) hand(ctx context.Context, plan route.Plan, m *Message, passed string, entries []*storepb.QueueEntry) []Outcome {
-	msg, err := s.compose(m, passed)
+	sealedBy := passed
+	if plan.Split { // the seal keeps our verdict on the sender for mail that the old server passes back
+		sealedBy = cmp.Or(passed, entries[0].Address)
+	}
+	msg, err := s.compose(m, passed, sealedBy)
 	if err != nil {
 		return all(entries, localError(err))
 	}
 	if plan.Split {
-		msg.Prefix = fmt.Appendf(msg.Prefix, "%s: %s\r\n", relayedField, entries[0].Address)
+		msg.Prefix = fmt.Appendf(msg.Prefix, "%s: %s\r\n", smtp.RelayedField, entries[0].Address)
 	}
 	to, err := s.secured(ctx, plan, m)
 	if err != nil {
@@ -150,7 +155,7 @@ func localError(err error) Outcome {
 }
 
 // compose is the message as it leaves.
-func (s *Mail) compose(m *Message, original string) (remote.Message, error) {
+func (s *Mail) compose(m *Message, original, sealedBy string) (remote.Message, error) {
 	var from smtp.Address
 	if m.EnvelopeFrom != "" {
 		var err error
@@ -169,7 +174,7 @@ func (s *Mail) compose(m *Message, original string) (remote.Message, error) {
 	if s.Sign != nil {
 		msg.Sign = func(ctx context.Context, open func() (io.ReadCloser, error)) ([]byte, error) {
 			passed := *m
-			passed.PassedBy = original
+			passed.PassedBy = sealedBy
 			return s.Sign(ctx, &passed, open)
 		}
 	}

@@ -8,16 +8,13 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/route"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// relayedField names the recipient for whom split delivery passed a message to the old server.
-// Delivered-To cannot be used: Postfix would take the message for a loop and bounce it.
-const relayedField = "X-Quorumail-Relayed-To"
-
-// relayedFieldWindow is how much of a message is searched for relayedField. The old server adds only
+// relayedFieldWindow is how much of a message is searched for smtp.RelayedField. The old server adds only
 // a few fields above it. Beyond that, the limit on Received fields ends a loop.
 const relayedFieldWindow = 256 << 10
 
@@ -34,7 +31,7 @@ func (s *Mail) handToOldServer(ctx context.Context, plan route.Plan, m *Message,
 	for i, e := range entries {
 		switch {
 		case slices.ContainsFunc(relayed, func(to string) bool { return strings.EqualFold(to, e.Address) }):
-			out[i] = Outcome{Result: store.AttemptFailed, Code: 554, Status: "5.4.6", // RFC 3463 §3.5: routing loop
+			out[i] = Outcome{Result: store.AttemptFailed, Code: 550, Status: "5.1.1",
 				Reason: i18n.Stored("delivery.split-loop", "neither the old nor the new mail server of the domain has a mailbox for %s", e.Address)}
 		case i > 0 && out[i-1].HostDown:
 			out[i] = out[i-1]
@@ -52,7 +49,7 @@ func relayedTo(ctx context.Context, m *Message) (addresses []string, err error) 
 	}
 	defer body.Close()
 	top, err := io.ReadAll(io.LimitReader(body, relayedFieldWindow))
-	for _, value := range mime.ParseHeader(top).Values(relayedField) {
+	for _, value := range mime.ParseHeader(top).Values(smtp.RelayedField) {
 		addresses = append(addresses, mime.DecodeHeader(strings.TrimSpace(value)))
 	}
 	return addresses, err

@@ -174,7 +174,7 @@ func listAccountsCommand() *cobra.Command {
 		}
 		var rows [][]string
 		for _, a := range list {
-			rows = append(rows, []string{a.Address, activeOrSuspended(a.Suspended), strconv.FormatInt(a.Messages, 10), humanSize(a.UsedBytes), limitOf(a.LimitBytes, humanSize), strconv.Itoa(len(a.AppPasswords)), a.Name})
+			rows = append(rows, []string{a.Address, accountState(a), strconv.FormatInt(a.Messages, 10), humanSize(a.UsedBytes), limitOf(a.LimitBytes, humanSize), strconv.Itoa(len(a.AppPasswords)), a.Name})
 		}
 		return show(cmd, list, "ADDRESS STATE MESSAGES USED QUOTA APP-PASSWORDS "+insertSources(list, rows)+"NAME", rows)
 	}})
@@ -187,11 +187,14 @@ func showAccountCommand() *cobra.Command {
 }
 
 func accountFacts(a admin.Account) [][]string {
-	facts := [][]string{{"address", a.Address}, {"name", a.Name}, {"state", activeOrSuspended(a.Suspended)}, {"source", accountSource(a)},
+	facts := [][]string{{"address", a.Address}, {"name", a.Name}, {"state", accountState(a)}, {"source", accountSource(a)},
 		{"bytes", usageOf(a.UsedBytes, a.LimitBytes, humanSize) + whose(a.QuotaBytes)},
 		{"messages", usageOf(a.Messages, a.LimitMessages, decimal) + whose(a.QuotaMessages)}}
 	if len(a.MaySendAs) > 0 {
 		facts = append(facts, []string{"may send as", strings.Join(a.MaySendAs, ", ")})
+	}
+	if a.OnOldServer {
+		facts = append(facts, []string{"split delivery", "its mail goes to the old server until \"quorumail route moved\""})
 	}
 	if a.SharedName != "" {
 		facts = append(facts, []string{"shared as", "Shared/" + a.SharedName})
@@ -200,6 +203,13 @@ func accountFacts(a admin.Account) [][]string {
 		facts = append(facts, []string{"app password", p.ID + "  " + day(p.Created) + "  " + p.Label})
 	}
 	return append(facts, refusedFacts(a)...)
+}
+
+func accountState(a admin.Account) string {
+	if a.OnOldServer && !a.Suspended {
+		return "pending"
+	}
+	return activeOrSuspended(a.Suspended)
 }
 
 func activeOrSuspended(suspended bool) string {

@@ -89,6 +89,7 @@ func routeKind(cmd *cobra.Command, r *admin.RouteRequest) error {
 
 func routeRemoveCommand() *cobra.Command {
 	return withYes(&cobra.Command{Use: "remove DOMAIN", Short: "Remove a route; mail then follows a broader route or the MX records", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
+		warnOfPending(cmd, args[0])
 		if err := confirm(cmd, fmt.Sprintf("Mail for %s will no longer use this route", args[0])); err != nil {
 			return err
 		}

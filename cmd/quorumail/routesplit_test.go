@@ -11,6 +11,7 @@ func TestSplitDeliveryPassesOnMailThatHasNotMoved(t *testing.T) {
 	s := newGuardSite(t)
 	old := newSink(t)
 	s.must("domain.add", fields{"name": "moving.test"})
+	s.must("dkim.create", fields{"domain": "moving.test"})
 	moved, pending := s.account("moved@moving.test", nil), s.account("pending@moving.test", nil)
 	s.must("domain.set", fields{"name": "moving.test", "catch_all": moved.Address})
 	s.must("route.set", fields{"domain": "moving.test", "kind": "smarthost", "hosts": old.l.Addr().String(), "split_delivery": true})
@@ -45,7 +46,7 @@ func TestSplitDeliveryPassesOnMailThatHasNotMoved(t *testing.T) {
 	send("all@moving.test", "group")
 	send("victim%far.test@moving.test", "a source route is left to the catch-all")
 	first := arrival(old, "unknown@moving.test")
-	if first.from != "sender@far.test" || first.header.Get("Delivered-To") != "" {
+	if first.from != "sender@far.test" || !strings.Contains(first.header.Get("ARC-Seal"), "d=moving.test") || first.header.Get("Delivered-To") != "" {
 		t.Errorf("the old server got the sender %q and the header %v", first.from, first.header)
 	}
 	arrival(old, "pending+x@moving.test")
@@ -58,10 +59,12 @@ func TestSplitDeliveryPassesOnMailThatHasNotMoved(t *testing.T) {
 	if err := deliver(s.node.SMTP, first.from, "Unknown@moving.test", []byte("Received: by old.moving.test\r\n"+first.raw)); err != nil {
 		t.Fatal(err)
 	}
-	if bounce := arrival(s.far, "sender@far.test"); !strings.Contains(bounce.raw, "5.4.6") || len(old.all()) != 3 {
+	if bounce := arrival(s.far, "sender@far.test"); !strings.Contains(bounce.raw, "5.1.1") || len(old.all()) != 3 {
 		t.Errorf("the old server has %d messages, and the sender got:\n%s", len(old.all()), bounce.raw)
 	}
 
+	s.must("route.pending", fields{}).Is("", `["member@moving.test", "pending@moving.test"]`)
+	s.must("account.show", fields{"address": pending.Address}).Is("on_old_server", "true")
 	s.must("route.remove", fields{"domain": "moving.test"})
 	send("unknown@moving.test", "for the catch-all")
 	s.must("route.set", fields{"domain": "moving.test", "kind": "smarthost", "hosts": old.l.Addr().String(), "split_delivery": true})

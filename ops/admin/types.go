@@ -191,6 +191,8 @@ type Account struct {
 	Directory      string `json:"directory,omitempty"`       // that it comes from; "": it is local
 	DirectoryState string `json:"directory_state,omitempty"` // DirectoryDisabled or DirectoryGone
 
+	OnOldServer bool `json:"on_old_server,omitempty"` // pending: split delivery relays its mail
+
 	// In the answer of "account.show" alone.
 
 	RefusedLogins  []RefusedLogin `json:"refused_logins,omitempty"`         // the last ones at all nodes since they were started, the newest first

@@ -196,6 +196,9 @@ func FindSetting(name string) (Setting, error) {
 		}
 		names = append(names, s.StandardName, s.Name)
 	}
+	if slices.ContainsFunc(fields, func(f field) bool { return f.key == keyAliases.original(name) }) {
+		return Setting{}, i18n.Errorf(nil, "config.node-key", "%q is not a cluster setting: set it in each node's node.toml", name)
+	}
 	if similar := nearest(name, names); similar != "" {
 		return Setting{}, i18n.Errorf(nil, "config.misspelt-setting", "unknown setting %q; did you mean %q?", name, settingAliases.standard(similar))
 	}

@@ -46,6 +46,8 @@ type AccountInfo struct {
 	Shared        string   // its name below "Shared/", where it is nobody's
 
 	Source *storepb.AccountSource // nil: it is local
+
+	OnOldServer bool // split delivery relays its mail
 }
 
 // AppPassword is a password for one program.
@@ -269,6 +271,9 @@ func accountInfo(v *state.View, a *storepb.Account) (AccountInfo, error) {
 	}
 	info.UsedBytes, info.UsedMessages = used.GetBytes(), used.GetMessages()
 	if info.LimitBytes, info.LimitMessages, err = v.Quota(a); err != nil {
+		return info, err
+	}
+	if info.OnOldServer, err = v.IsOnOldServer(a); err != nil {
 		return info, err
 	}
 	creds, err := v.Credentials(id)

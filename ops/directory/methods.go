@@ -52,7 +52,7 @@ func describeMethods(s *admin.Server) {
 		{Name: "policy.log", Summary: "List the change history of policy rules and routes", Effect: admin.Reads, Who: admin.SiteAdmins},
 		{Name: "route.list", Summary: "List the routes", Effect: admin.Reads, Who: admin.SiteAdmins},
 		{Name: "route.set", Summary: "Set the route for a domain", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "domain kind hosts tls user split_delivery"},
-		{Name: "route.pending", Summary: "List the accounts whose mail split delivery sends to the old server", Effect: admin.Reads, Who: admin.SiteAdmins},
+		{Name: "route.pending", Summary: "List the accounts and group members whose mail split delivery sends to the old server", Effect: admin.Reads, Who: admin.SiteAdmins},
 		{Name: "route.moved", Summary: "Set whether split delivery sends the mail of accounts to the old server", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "names pending"},
 		{Name: "route.remove", Summary: "Remove a route", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "domain"},
 	}...)

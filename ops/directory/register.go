@@ -148,7 +148,7 @@ func accountChange(r admin.AccountRequest) AccountChange {
 }
 
 func adminAccount(i AccountInfo) admin.Account {
-	return admin.Account{ID: uint64(i.ID), Address: i.Address, Name: i.Name, QuotaBytes: i.QuotaBytes, QuotaMessages: i.QuotaMessages,
+	return admin.Account{ID: uint64(i.ID), Address: i.Address, Name: i.Name, OnOldServer: i.OnOldServer, QuotaBytes: i.QuotaBytes, QuotaMessages: i.QuotaMessages,
 		LimitBytes: i.LimitBytes, LimitMessages: i.LimitMessages, UsedBytes: i.UsedBytes, Messages: i.UsedMessages, Suspended: i.Suspended,
 		Directory: i.Source.GetDirectory(), DirectoryState: i.Source.GetState(),
 		MaySendAs: i.MaySendAs, SharedName: i.Shared, AppPasswords: each(i.AppPasswords, func(p AppPassword) admin.AppPassword { return admin.AppPassword(p) })}

@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -136,20 +137,33 @@ func eachNotMoved(v *state.View, f func(*storepb.Account) error) error {
 	})
 }
 
-// NotMoved lists the addresses of the accounts whose mail goes to the old server.
+// NotMoved lists the known addresses whose mail goes to the old server: pending accounts, and targets
+// of aliases and groups that do not exist here.
 func (d *Directory) NotMoved(ctx context.Context) ([]string, error) {
 	list := []string{}
 	err := d.read(ctx, func(v *state.View) error {
-		return eachNotMoved(v, func(a *storepb.Account) error {
-			split, err := v.HasSplitDelivery(smtp.DomainOf(a.Address))
-			if split {
-				list = append(list, a.Address)
+		note := func(address string) error {
+			if split, err := v.HasSplitDelivery(smtp.DomainOf(address)); err != nil || !split {
+				return err
+			}
+			boxes, err := v.Resolve(address)
+			if len(boxes) == 1 && boxes[0].Remote && boxes[0].Address == address {
+				list = append(list, address)
+			}
+			return store.IgnoreNotFound(err)
+		}
+		if err := eachNotMoved(v, func(a *storepb.Account) error { return note(a.Address) }); err != nil {
+			return err
+		}
+		return eachAlias(v, func(a *storepb.Alias) (err error) {
+			for _, target := range a.Targets {
+				err = cmp.Or(err, note(target))
 			}
 			return err
 		})
 	})
 	slices.Sort(list)
-	return list, err
+	return slices.Compact(list), err
 }
 
 func (d *Directory) registerSplitDelivery(s *admin.Server) {

@@ -10,9 +10,10 @@ import (
 	"github.com/quorumail/quorumail/ops/seal"
 )
 
-// FilterFindings returns the problems with signing keys, routes, scanners and the spam filter.
+// FilterFindings returns the problems with signing keys, routes, source addresses, scanners and the spam filter.
 func (f *Flow) FilterFindings() []health.Finding {
-	return slices.Concat(health.SecretsSealed.Of("", f.undecryptable()...), f.filters.scanners.findings(f.Node.Name), f.filters.spam.findings())
+	return slices.Concat(health.SecretsSealed.Of("", f.undecryptable()...), f.filters.scanners.findings(f.Node.Name), f.filters.spam.findings(),
+		f.sourceFindings())
 }
 
 // undecryptable reports the secrets that were encrypted with another secrets key, which happens when

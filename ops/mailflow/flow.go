@@ -81,7 +81,8 @@ func New(cfg Config) *Flow {
 	lookup, c := cfg.Directory.Lookup, &f.filters
 	c.trusted = func() []netip.Prefix { return config.SMTPTrustedNetworks.From(lookup) }
 	c.scanners = &scanners{hostname: cfg.Node.Hostname, metrics: cfg.FilterMetrics}
-	c.auth = &senderAuth{hostname: cfg.Node.Hostname, lookup: lookup, names: cfg.Directory.OwnNames}
+	c.auth = &senderAuth{hostname: cfg.Node.Hostname, lookup: lookup, names: cfg.Directory.OwnNames,
+		split: func() []string { return f.routes.table().SplitDomains() }}
 	c.attachments = filter.Attachments{Endings: func() []string { return config.ChecksAttachments.From(lookup) },
 		Macros: func() bool { return config.ChecksMacros.From(lookup) }, Found: func() filter.Action { return virusAction(lookup) },
 		Hint: i18n.Stored("scan.exemption-hint", "to exempt an authenticated sender, run: quorumail policy add --action allow-attachments --from DOMAIN")}

@@ -3,6 +3,7 @@ package mailflow
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -18,6 +19,7 @@ type senderAuth struct {
 	hostname string
 	names    func() []string // of this site
 	lookup   config.Lookup
+	split    func() []string // the domains with split delivery, as A-labels
 	resolver atomic.Pointer[dns.Client]
 	made     atomic.Pointer[origin.Checker]
 }
@@ -25,7 +27,13 @@ type senderAuth struct {
 func (o *senderAuth) open(r *dns.Client, reporter *reports.Reporter) {
 	o.resolver.Store(r)
 	o.made.Store(origin.New(origin.Config{Resolver: r, Hostname: o.hostname, Names: o.names, Forged: o.forged, Observe: reporter.ObserveMessage,
-		Forwarders: func() []string { return config.ChecksForwarders.From(o.lookup) }}))
+		Forwarders: o.forwarders}))
+}
+
+// forwarders returns the domains whose ARC seals are trusted. A domain with split delivery trusts its
+// own: mail that the old server passes back comes from an address that SPF does not cover.
+func (o *senderAuth) forwarders() []string {
+	return slices.Concat(config.ChecksForwarders.From(o.lookup), o.split())
 }
 
 // scrubber removes the header fields that only this site may write. It runs before the policy rules,

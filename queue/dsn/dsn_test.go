@@ -194,7 +194,7 @@ func TestKindsSayWhatTheyAre(t *testing.T) {
 func TestAdviceByStatus(t *testing.T) {
 	for status, want := range map[string]reason{
 		"5.1.1": noUser, "5.1.2": noDomain, "5.1.10": noDomain, "5.4.4": noDomain, "5.1.8": badSender, "5.2.2": mailboxFull, "4.2.2": mailboxFull, "5.2.1": suspended, "5.2.3": tooLarge,
-		"5.3.4": tooLarge, "5.4.6": loop, "4.4.7": unreachable, "5.4.1": unreachable, "5.6.7": needsUTF8, "5.6.3": conversion, "5.7.1": refused, "5.7.26": refused, "5.7.10": needsTLS,
+		"5.3.4": tooLarge, "5.4.6": loop, "4.4.7": unreachable, "5.4.1": unreachable, "5.6.7": needsUTF8, "5.6.3": conversion, "5.7.1": refused, "5.7.25": badServer, "5.7.26": refused, "5.7.10": needsTLS,
 		"5.7.30": needsTLS, "5.0.0": other, "5.5.2": other, "": other, "x": other,
 	} {
 		if got := reasonOf(status); got != want {

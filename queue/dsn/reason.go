@@ -17,6 +17,7 @@ const (
 	tooLarge
 	refused
 	badSender
+	badServer // our own IP address or DNS records
 	unreachable
 	needsTLS
 	needsUTF8
@@ -37,6 +38,8 @@ func reasonOf(status string) reason {
 		return noDomain
 	case "1.7", "1.8", "1.9":
 		return badSender
+	case "7.23", "7.25": // RFC 7372: SPF and reverse DNS
+		return badServer
 	case "2.2":
 		return mailboxFull
 	case "2.1":
@@ -72,7 +75,7 @@ func (r *Report) reasonFor(to Recipient) reason {
 	switch {
 	case to.RemoteMTA != "":
 		return why
-	case why == refused:
+	case why == refused, why == badServer:
 		return stopped
 	case why == other:
 		return local

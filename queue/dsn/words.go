@@ -94,6 +94,8 @@ var failureAdvice = [reasons]advice{
 		withHelp(i18n.New("dsn.rejected-advice", "Contact the recipient in another way and ask them to allow your mail."))},
 	badSender: {i18n.New("dsn.bad-sender", "The receiving server does not accept the sender's address."),
 		withHelp(i18n.New("dsn.bad-sender-advice", "Check the sender's address in your mail client."))},
+	badServer: {i18n.New("dsn.bad-server", "The receiving server could not verify the sending mail server by its DNS records."),
+		i18n.New("dsn.bad-server-advice", "Forward this notification to your mail administrator, who can correct the records.")},
 	unreachable: {i18n.New("dsn.unreachable", "The message could not be delivered to the receiving server after many attempts, and we have given up."),
 		i18n.New("dsn.unreachable-advice", "Send it again later. If that fails too, contact the recipient in another way.")},
 	needsTLS: {i18n.New("dsn.needs-tls", "This message requires an encrypted connection, which the receiving server could not provide."),

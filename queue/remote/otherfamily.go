@@ -2,6 +2,7 @@ package remote
 
 import (
 	"context"
+	"fmt"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -59,7 +60,10 @@ func (d *delivery) retryAt(ctx context.Context, hosts []Host, batch []int) {
 // other version at all.
 func combine(first, second Result, unroutable bool) Result {
 	switch {
-	case second.Status == Delivered, second.Unknown:
+	case second.Status == Delivered: // the trace should show that one address is refused
+		second.Text = shown(fmt.Sprintf("%s (%s had replied: %d %s %s)", second.Text, first.Addr.Addr(), first.Code, first.Enhanced, first.Text), maxText)
+		return second
+	case second.Unknown:
 		return second
 	case second.Unreachable && unroutable:
 		return first

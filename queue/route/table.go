@@ -109,6 +109,16 @@ func (t Table) Decide(domain string) Rule {
 	return Rule{Domain: "*", Kind: ByMX, TLS: TLSMay}
 }
 
+// SplitDomains lists the domains that have a rule with Split, as A-labels.
+func (t Table) SplitDomains() (domains []string) {
+	for domain, rule := range t.rules {
+		if rule.Split {
+			domains = append(domains, domain)
+		}
+	}
+	return domains
+}
+
 // normal checks a rule and fills in what it leaves to the defaults.
 func (r Rule) normal() (Rule, error) {
 	var err error

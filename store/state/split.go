@@ -36,8 +36,8 @@ func unknownGoesToOldServer(r kv.Reader, address string) (bool, error) {
 // server that trusts us would relay such mail for anybody.
 func namesRoute(local string) bool { return strings.ContainsAny(local, "%!@") }
 
-// isOnOldServer reports whether an account's mail is passed on instead of delivered.
-func (v *View) isOnOldServer(a *storepb.Account) (bool, error) {
+// IsOnOldServer reports whether an account's mail is passed on instead of delivered.
+func (v *View) IsOnOldServer(a *storepb.Account) (bool, error) {
 	if split, err := v.HasSplitDelivery(domainOf(a.Address)); err != nil || !split {
 		return false, err
 	}

@@ -288,7 +288,7 @@ func (r *resolver) addAccount(a *storepb.Account, detail string) error {
 	}
 	r.have[store.AccountID(a.Id)] = true
 	to := Recipient{Account: store.AccountID(a.Id), Address: a.Address, Detail: detail, Suspended: a.Suspended}
-	old, err := r.v.isOnOldServer(a)
+	old, err := r.v.IsOnOldServer(a)
 	if old {
 		to = Recipient{Address: a.Address, Detail: detail, Remote: true}
 		if at := strings.LastIndexByte(a.Address, '@'); detail != "" && !namesRoute(detail) {

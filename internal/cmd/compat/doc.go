@@ -8,7 +8,8 @@
 // It extracts the release from the git history and builds both trees. It compares:
 //
 //   - commands and flags: each old name must resolve, with the same type, shorthand and default
-//   - settings and node.toml keys: each must be accepted, with the same type and default
+//   - settings and node.toml keys: each must be accepted, with the same type and default, unless the
+//     default is listed as a correction
 //   - the OpenAPI description: methods, fields and their types, and no newly required request field
 //   - metric names and labels; every metric must also be in docs/metrics.md
 //   - the exported Go API, with apidiff, except for test support and the entries of exemptions.txt

@@ -69,12 +69,18 @@ func extract(commit, dir string) error {
 	return err
 }
 
+// corrections are the facts whose released value was a fault, with the one value that replaces it.
+// Each must be among the changelog's incompatible changes.
+var corrections = map[string]string{
+	"setting auth.scram_iterations": "number, default 65536", // Cyrus SASL refuses more
+}
+
 // compare lists the facts of the release that no longer hold.
 func compare(before, after facts) (problems []string) {
 	for _, key := range slices.Sorted(maps.Keys(before)) {
 		if now, ok := after[key]; !ok {
 			problems = append(problems, key+": removed")
-		} else if now != before[key] {
+		} else if corrected, listed := corrections[key]; now != before[key] && (!listed || now != corrected) {
 			problems = append(problems, fmt.Sprintf("%s: changed from %q to %q", key, before[key], now))
 		}
 	}

@@ -2,6 +2,8 @@ package survey
 
 import (
 	"context"
+	"encoding/hex"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -102,6 +104,9 @@ func byKind(d admin.DNSDomain) (out []health.DNSRecord) {
 
 func judged(kind string, r admin.DNSRecord) health.DNSRecord {
 	out := health.DNSRecord{Kind: kind, State: health.DNSFits}
+	if address := addressOf(r.Name); address.IsValid() {
+		r.Name += " (" + address.String() + ")"
+	}
 	switch {
 	case r.Verdict == admin.DNSUnknown:
 		out.State = health.DNSUnknown
@@ -118,4 +123,19 @@ func judged(kind string, r admin.DNSRecord) health.DNSRecord {
 		out.Problem = health.NewText(i18n.New("health.dns-wrong", "the %s record at %s is incorrect (%s)", r.Type, r.Name, detail))
 	}
 	return out
+}
+
+// addressOf returns the IP address of a name in a reverse zone, or the zero address.
+func addressOf(name string) netip.Addr {
+	labels := strings.Split(name, ".")
+	slices.Reverse(labels)
+	var a netip.Addr
+	switch {
+	case strings.HasSuffix(name, ".in-addr.arpa"):
+		a, _ = netip.ParseAddr(strings.Join(labels[2:], "."))
+	case strings.HasSuffix(name, ".ip6.arpa"):
+		raw, _ := hex.DecodeString(strings.Join(labels[2:], ""))
+		a, _ = netip.AddrFromSlice(raw)
+	}
+	return a
 }

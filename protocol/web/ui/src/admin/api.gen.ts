@@ -238,6 +238,7 @@ export type Account = {
   may_send_as?: string[];
   messages: number;
   name: string;
+  on_old_server?: boolean;
   quota_bytes: number;
   quota_messages: number;
   refused_logins?: RefusedLogin[];
