@@ -186,8 +186,10 @@ func (s *intake) obey(m *incoming, v Verdict) error {
 		m.later, m.held, m.quarantined = true, true, true
 	}
 	if m.junk && !s.authed { // The sender of spam is usually forged, so it gets no DSN of any kind.
-		for i := range m.t.recipients {
-			m.t.recipients[i].notify = notifyNever
+		for i, r := range m.t.recipients {
+			if !r.returned { // on its way back from the old server, genuine mail can look forged too
+				m.t.recipients[i].notify = notifyNever
+			}
 		}
 	}
 	m.verdict = strings.Join(v.Headers, "")

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorumail/quorumail/protocol/mime"
-	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -43,17 +41,9 @@ func (s *intake) sort(m *incoming) *sorter {
 		e.Junk = m.junk && e.Account != 0 // rules must know
 		if m.junk && !s.authed && store.Queue(e.Queue) == store.QueueRemote && e.Original != "" {
 			e.Held, e.Quarantined, e.Reason = true, true, store.ReasonJunkForward
-		} else if m.junk && !s.mayRelay() && store.Queue(e.Queue) == store.QueueRemote && e.Notice == 0 && !m.wasRelayedTo(e.Address) {
-			e.Notify = notifyNever // by split delivery: a bounce for spam would go to a forged sender
 		}
 	}
 	return o
-}
-
-// wasRelayedTo reports whether a message has come back from the old server of a split domain. From
-// there a genuine message can look forged, and its sender must still get the bounce.
-func (m *incoming) wasRelayedTo(address string) bool {
-	return slices.ContainsFunc(m.head.values(smtp.RelayedField), func(to string) bool { return strings.EqualFold(mime.DecodeHeader(to), address) })
 }
 
 // junkOf leads the mailboxes behind a recipient to their accounts' folders for unwanted mail.

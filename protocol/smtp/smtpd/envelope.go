@@ -54,6 +54,8 @@ type recipient struct {
 	boxes   []state.Recipient // who gets its mail
 	notify  uint32            // bits of storepb.QueueEntry.Notify
 	orcpt   string            // "rfc822;..." or "utf-8;...", decoded
+
+	returned bool // see noteReturned
 }
 
 // returns tells whether it is a return address of ours, of mail that was passed on: it leads elsewhere, to the sender.

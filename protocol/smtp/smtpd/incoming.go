@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -107,6 +108,7 @@ func (s *intake) loops(m *incoming, long bool) error {
 	if long {
 		m.rest = newLongHead(m.head, m.rest, hops)
 	}
+	m.noteReturned()
 	been := map[string]bool{}
 	for _, value := range m.head.values("delivered-to") {
 		// An address beyond ASCII leaves for servers without SMTPUTF8 as an encoded word.
@@ -123,6 +125,18 @@ func (s *intake) loops(m *incoming, long bool) error {
 		}
 	}
 	return nil
+}
+
+// noteReturned marks the recipients for whom the old server of a split domain has sent the message
+// back. The queue bounces it for them.
+func (m *incoming) noteReturned() {
+	relayed := map[string]bool{}
+	for _, value := range m.head.values(smtp.RelayedField) {
+		relayed[strings.ToLower(mime.DecodeHeader(value))] = true
+	}
+	for i, r := range m.t.recipients {
+		m.t.recipients[i].returned = len(r.boxes) == 1 && r.boxes[0].Remote && relayed[strings.ToLower(r.boxes[0].Address)]
+	}
 }
 
 // writeTo writes the message as it is stored.

@@ -71,3 +71,13 @@ func TestHeldMailKeepsItsVerdictOrIsLeftAsItCame(t *testing.T) {
 		}
 	}
 }
+
+func TestJunkThatTheOldServerReturnedMayBounce(t *testing.T) {
+	r := start(t, MX, func(c *Config) { c.Checks = &fakeChecks{content: true, verdict: Verdict{Action: Junk}} })
+	c := r.dial()
+	c.startData("forward@example.test")
+	c.data("X-Quorumail-Relayed-To: F@elsewhere.example\r\n"+plainMessage, "250 2.6.0 * queued")
+	if queued := r.one().msg.Queued; len(queued) != 1 || queued[0].Notify != 0 {
+		t.Errorf("queued: %v", queued)
+	}
+}
