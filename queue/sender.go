@@ -108,15 +108,13 @@ func passedBy(e *storepb.QueueEntry) string {
 
 // hand sends a message to recipients to whom the same address of this site passes it on.
 func (s *Mail) hand(ctx context.Context, plan route.Plan, m *Message, passed string, entries []*storepb.QueueEntry) []Outcome {
-	sealedBy := passed
-	if plan.Split { // the seal keeps our verdict on the sender for mail that the old server passes back
-		sealedBy = cmp.Or(passed, entries[0].Address)
-	}
-	msg, err := s.compose(m, passed, sealedBy)
+	msg, err := s.compose(m, passed)
 	if err != nil {
 		return all(entries, localError(err))
 	}
 	if plan.Split {
+		// The ARC seal keeps our verdict on the sender for mail that the old server passes back.
+		msg.Sign = s.signer(m, cmp.Or(passed, entries[0].Address))
 		msg.Prefix = fmt.Appendf(msg.Prefix, "%s: %s\r\n", smtp.RelayedField, entries[0].Address)
 	}
 	to, err := s.secured(ctx, plan, m)
@@ -155,7 +153,7 @@ func localError(err error) Outcome {
 }
 
 // compose is the message as it leaves.
-func (s *Mail) compose(m *Message, original, sealedBy string) (remote.Message, error) {
+func (s *Mail) compose(m *Message, original string) (remote.Message, error) {
 	var from smtp.Address
 	if m.EnvelopeFrom != "" {
 		var err error
@@ -171,17 +169,23 @@ func (s *Mail) compose(m *Message, original, sealedBy string) (remote.Message, e
 	}
 	e := m.GetEnvelope()
 	msg := remote.Message{ID: m.QueueId, From: from, UTF8: e.GetUtf8(), RequireTLS: e.GetRequireTls(), Ret: e.GetRet(), EnvID: xtext(e.GetEnvid()), Open: m.Open}
-	if s.Sign != nil {
-		msg.Sign = func(ctx context.Context, open func() (io.ReadCloser, error)) ([]byte, error) {
-			passed := *m
-			passed.PassedBy = sealedBy
-			return s.Sign(ctx, &passed, open)
-		}
-	}
+	msg.Sign = s.signer(m, original)
 	if original != "" {
 		msg.Prefix = []byte("Delivered-To: " + original + "\r\n")
 	}
 	return msg, nil
+}
+
+// signer returns remote.Message.Sign for a message that passedBy forwards; "" means that nobody does.
+func (s *Mail) signer(m *Message, passedBy string) func(context.Context, func() (io.ReadCloser, error)) ([]byte, error) {
+	if s.Sign == nil {
+		return nil
+	}
+	return func(ctx context.Context, open func() (io.ReadCloser, error)) ([]byte, error) {
+		passed := *m
+		passed.PassedBy = passedBy
+		return s.Sign(ctx, &passed, open)
+	}
 }
 
 func routeOf(p route.Plan) remote.Route {

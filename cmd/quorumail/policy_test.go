@@ -23,7 +23,7 @@ func TestPolicyRules(t *testing.T) {
 	c.good("", "policy", "add", "--id", "friend", "--action", "allow", "--sender", "*@friend.test", "--position", "1")
 	c.bad(exitFailed, "invalid rule: invalid client \"192.0.2.0/99\"", "", "policy", "add", "--action", "block", "--client", "192.0.2.0/99")
 	c.bad(exitFailed, "the note must be one line", "", "policy", "add", "--action", "block", "--client", "192.0.2.0/24", "--note", "a\nb")
-	c.bad(exitFailed, "use allow, block, hold, tag or defer", "", "policy", "add", "--action", "burn", "--sender", "x@y.test")
+	c.bad(exitFailed, "use allow, allow-attachments, block, hold, tag or defer", "", "policy", "add", "--action", "burn", "--sender", "x@y.test")
 	c.bad(exitFailed, "policy set", "", "policy", "add", "--id", "bonus", "--action", "block", "--sender", "x@y.test")
 	c.bad(exitUsage, "needs a matching --contains", "", "policy", "add", "--action", "block", "--header", "Subject")
 	c.bad(exitUsage, "a rule needs --action", "", "policy", "add", "--action", "block")

@@ -77,7 +77,8 @@ func TestRulesRunOnEveryWayIn(t *testing.T) {
 		left = append(left, fmt.Sprintf("<%.4s> to %s, sealed %t, signed %t, refusal %t", a.from, a.to[0], a.header.Get("Arc-Seal") != "",
 			a.header.Get("Dkim-Signature") != "", strings.Contains(a.raw, "Status: 5.7.1")))
 	}
-	if len(left) != 5 || countOf(left, "<SRS0> to ok@elsewhere.test, sealed true, signed false") != 2 ||
+	if len(left) != 6 || countOf(left, "<> to ok@elsewhere.test") != 1 || // the bounce is forwarded too
+		countOf(left, "<SRS0> to ok@elsewhere.test, sealed true, signed false") != 2 ||
 		countOf(left, "<> to x@example.net, sealed false, signed true") != 2 || countOf(left, "refusal true") != 1 {
 		t.Errorf("there left:\n%s", strings.Join(left, "\n"))
 	}
