@@ -35,7 +35,10 @@ func (a *randomAccess) ReadAt(p []byte, off int64) (n int, err error) {
 	if direct, ok := a.r.(io.ReaderAt); ok {
 		return direct.ReadAt(p, off)
 	}
-	skipped, err := io.CopyN(io.Discard, &cancellable{a.r, a.stopped}, off-a.at)
+	var skipped int64
+	if off > a.at { // even an empty copy takes a buffer
+		skipped, err = io.CopyN(io.Discard, &cancellable{a.r, a.stopped}, off-a.at)
+	}
 	for n < len(p) && err == nil {
 		var got int
 		got, err = a.r.Read(p[n:])
