@@ -113,8 +113,7 @@ func (r *record) idle() error {
 
 func (r *record) begin(kind string, request admin.RestoreRequest, at place, now time.Time) error {
 	if at.Location == "" {
-		return i18n.Errorf(store.ErrNotFound, "backup.no-target",
-			"no backup target is configured; set one with: quorumail backup target LOCATION")
+		return errNoTarget
 	}
 	if err := r.idle(); err != nil {
 		return err

@@ -16,6 +16,7 @@ import (
 	"github.com/quorumail/quorumail/ops/backup/repository"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/seal"
+	"github.com/quorumail/quorumail/store"
 	storerecord "github.com/quorumail/quorumail/store/record"
 )
 
@@ -68,6 +69,8 @@ const (
 var (
 	errCancelled = i18n.Errorf(nil, "backup.cancelled", "the job was cancelled")
 	errNotOurs   = errors.New("the job was cancelled or taken over by another node")
+	errNoTarget  = i18n.Errorf(store.ErrNotFound, "backup.no-target",
+		"no backup target is configured; set one with: quorumail backup target LOCATION")
 )
 
 // Failure says why the last backup failed, or what damage was found since; "" if all is well.
