@@ -16,7 +16,8 @@ import (
 func doctorCommand() *cobra.Command {
 	return withJSON(&cobra.Command{Use: "doctor", Short: "Diagnose problems on all nodes and suggest fixes", Args: cobra.NoArgs,
 		Long: `Run diagnostics on every node, test each scanner, and check the queues, backups
-and DNS records. The command changes nothing.
+and DNS records. It also says whether each data directory is on an encrypted
+device. The command changes nothing.
 
 It exits with status 0 if there are no problems (advice does not count), 1 if it
 finds a problem, and 75 if this node is unreachable.`,
@@ -32,7 +33,7 @@ finds a problem, and 75 if this node is unreachable.`,
 			if len(d.Findings) > 0 {
 				return errors.Join(err, fmt.Errorf("%s found", plural(len(d.Findings), "problem", "problems")))
 			}
-			say(cmd, "no problems found on %s", strings.Join(d.Examined, ", "))
+			say(cmd, "no problems found on %s%s", strings.Join(d.Examined, ", "), setupCaveats[d.Setup])
 			return err
 		}})
 }
@@ -45,4 +46,24 @@ func printDiagnosis(cmd *cobra.Command, d admin.Diagnosis) {
 	for _, f := range slices.Concat(d.Findings, d.Advice) {
 		say(cmd, "%s: %s [%s, reported by %s]\n  fix: %s\n", cmp.Or(f.Severity, health.Warning), f.Problem, cmp.Or(f.Code, f.Topic), strings.Join(f.Nodes, ", "), f.Remedy)
 	}
+	for _, dir := range d.DataDirectories {
+		say(cmd, "%s: the data directory %s %s", dir.Node, dir.Path, encryptionText(dir.Encryption))
+	}
+}
+
+var setupCaveats = map[health.Setup]string{
+	health.SetupIncomplete: ", but the set-up is incomplete: follow the advice above",
+	health.SetupUnverified: ", but the DNS records could not be checked",
+}
+
+func encryptionText(encryption string) string {
+	switch encryption {
+	case "dm-crypt":
+		return "is on an encrypted device (dm-crypt)"
+	case "fscrypt":
+		return "is encrypted by the file system (fscrypt)"
+	case "none":
+		return "is not on an encrypted device; to set up LUKS, see encryption.md in the manual"
+	}
+	return "is on storage whose encryption cannot be determined"
 }

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"net/http"
 	"strings"
 	"time"
@@ -30,12 +31,26 @@ type Diagnosis struct {
 	Examined []string  `json:"examined"` // the names of the nodes that answered
 	Findings []Finding `json:"findings"`
 	Advice   []Finding `json:"advice"` // nothing is broken, but it is worth doing
+
+	Setup           health.Setup    `json:"setup,omitempty"`
+	DataDirectories []DataDirectory `json:"data_directories,omitempty"`
+}
+
+// DataDirectory says whether a node's data is encrypted at rest.
+type DataDirectory struct {
+	Node       string `json:"node"`
+	Path       string `json:"path"`
+	Encryption string `json:"encryption"` // "dm-crypt", "fscrypt", "none" or "unknown"
 }
 
 // Diagnose words a report for the command line.
 func Diagnose(r health.Report) Diagnosis {
 	d := Diagnosis{Verdict: r.Verdict.Sentence.EN, Examined: []string{r.SeenBy}, Findings: []Finding{}, Advice: []Finding{}}
+	d.Setup = r.Verdict.Setup
 	for _, n := range r.Nodes {
+		if v := n.Vitals; v != nil {
+			d.DataDirectories = append(d.DataDirectories, DataDirectory{n.Name, v.Disk.Path, cmp.Or(v.Disk.Encryption, "unknown")})
+		}
 		if n.Reached && n.Name != r.SeenBy {
 			d.Examined = append(d.Examined, n.Name)
 		}

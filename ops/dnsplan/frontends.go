@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"net"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -24,7 +25,10 @@ func (p *Planner) Fronts() (fronts []admin.FrontEnd) {
 		return nil
 	}
 	for _, f := range p.FrontEnds() {
-		if f.Ports["smtp"] != 0 {
+		if f.Ports["smtp"] != 0 && !p.Unpublished(f) {
+			if p.Node != nil && !loopback(p.Node).IsValid() {
+				f.Loopback = netip.Addr{} // only a trial on one machine publishes such an address
+			}
 			f.Ports = maps.Clone(f.Ports)
 			for listener, port := range config.ClientsPorts.From(p.Lookup) {
 				if f.Ports[listener] != 0 {
@@ -40,6 +44,24 @@ func (p *Planner) Fronts() (fronts []admin.FrontEnd) {
 	return fronts
 }
 
+// Unpublished reports whether a front end's name would not resolve, because it is in one of the
+// site's zones and its public address is unknown. Nobody is directed to such a front end.
+func (p *Planner) Unpublished(f admin.FrontEnd) bool {
+	if len(f.Addresses) > 0 || p.LacksAddress == nil || f.Loopback.IsValid() && loopback(p.Node).IsValid() {
+		return false
+	}
+	return p.LacksAddress(f.Hostname)
+}
+
+// ClientFront returns the front end whose name and ports mail clients are given. There is none
+// while all front ends only accept mail from other servers.
+func (p *Planner) ClientFront() (f admin.FrontEnd, ok bool) {
+	if fronts := p.Fronts(); len(fronts) > 0 && len(clientPorts(fronts[0].Ports)) > 0 {
+		return fronts[0], true
+	}
+	return f, false
+}
+
 // clientPorts are those that are on, and are not for other servers.
 func clientPorts(ports map[string]uint16) map[string]uint16 {
 	ports = maps.Clone(ports)
@@ -47,13 +69,19 @@ func clientPorts(ports map[string]uint16) map[string]uint16 {
 	return ports
 }
 
-// servingClients leaves out the front ends that only take mail, unless there are no others.
+// servingClients returns the front ends that serve mail clients or, if there are none, the store nodes.
 func (s Site) servingClients() []Node {
-	nodes := slices.DeleteFunc(slices.Clone(s.Nodes), func(n Node) bool { return len(clientPorts(n.Ports)) == 0 })
-	if s.Senders == nil || len(nodes) == 0 {
+	if s.Senders == nil {
 		return s.Nodes
 	}
-	return nodes
+	if nodes := slices.DeleteFunc(slices.Clone(s.Nodes), func(n Node) bool { return len(clientPorts(n.Ports)) == 0 }); len(nodes) > 0 {
+		return nodes
+	}
+	return s.Senders
+}
+
+func (s Site) servesClients(host string) bool {
+	return slices.ContainsFunc(s.servingClients(), func(n Node) bool { return n.Hostname == host })
 }
 
 // NodeOf is a front end as a Node.
@@ -67,7 +95,9 @@ func (s *Site) putBehind(fronts []admin.FrontEnd) {
 		return
 	}
 	s.Senders, s.Nodes = s.Nodes, nil
-	s.Ports, s.Balanced, s.HTTP = fronts[0].Ports, fronts[0].Balanced, fronts[0].Ports["http"] != 0
+	if first := fronts[0]; len(clientPorts(first.Ports)) > 0 {
+		s.Ports, s.Balanced, s.HTTP = first.Ports, first.Balanced, first.Ports["http"] != 0
+	}
 	for _, f := range fronts {
 		s.Nodes = withNode(s.Nodes, NodeOf(f))
 	}

@@ -122,7 +122,7 @@ func (c *checker) alias(ctx context.Context, r *admin.DNSRecord) judgement {
 }
 
 func (c *checker) leadsHere(ctx context.Context, host string) judgement {
-	if host == c.target() {
+	if host == c.target() || c.servesClients(host) {
 		return right()
 	}
 	nodes, err := c.reached(ctx, host)
@@ -159,7 +159,7 @@ func (c *checker) served(name string) bool {
 
 // listens tells whether a node has a port of its own, which the site's zones name.
 func (c *checker) listens(host string, port uint16) bool {
-	return c.served(ascii(c.Domain)) && slices.ContainsFunc(c.Nodes, func(n Node) bool {
+	return c.served(ascii(c.Domain)) && slices.ContainsFunc(c.servingClients(), func(n Node) bool {
 		return n.Hostname == host && slices.Contains(slices.Collect(maps.Values(n.Ports)), port)
 	})
 }

@@ -104,7 +104,7 @@ func (s Site) reportAddress() (local, domain string) {
 }
 
 // target is the name that mail programs are sent to.
-func (s Site) target() string { return cmp.Or(s.ClientName, s.Nodes[0].Hostname) }
+func (s Site) target() string { return cmp.Or(s.ClientName, s.servingClients()[0].Hostname) }
 
 func (s Site) isNode(host string) bool {
 	return slices.ContainsFunc(s.Nodes, func(n Node) bool { return n.Hostname == host })
@@ -120,7 +120,7 @@ func addrsOf(nodes []Node) (all []netip.Addr) {
 func (s Site) forClients() (out []admin.DNSRecord) {
 	domain, target := ascii(s.Domain), s.target()
 	switch {
-	case s.isNode(target):
+	case s.isNode(target) || s.servesClients(target):
 	case s.Balanced:
 		out = addressRecords("clients", target, nil)
 	default:

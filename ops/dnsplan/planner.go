@@ -28,7 +28,7 @@ const (
 	barrierTime = time.Second     // after which this node's copy has to do
 )
 
-// Planner answers for a running node. All fields but Zones and FrontEnds are required.
+// Planner answers for a running node. All fields but Zones, FrontEnds and LacksAddress are required.
 type Planner struct {
 	Store     *replica.Replica
 	Self      string // this node's id
@@ -40,6 +40,9 @@ type Planner struct {
 	Zones     func(context.Context) ([]admin.Zone, error)                  // of the site's own name server; may be nil
 	FrontEnds func() []admin.FrontEnd
 	Logger    *slog.Logger
+
+	// LacksAddress reports whether a host name is in one of the site's zones and has no address there.
+	LacksAddress func(host string) bool
 }
 
 // Register makes the planner answer its methods.

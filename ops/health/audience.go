@@ -17,10 +17,12 @@ func (r Report) ForDomains(own func(domain string) bool) Report {
 	}
 	out.DNS = slices.DeleteFunc(slices.Clone(r.DNS), func(d DomainDNS) bool { return !own(d.Domain) })
 	severity, state := summary(out.Findings)
+	out.Verdict = Verdict{Severity: severity, Majority: r.Verdict.Majority}
+	state = out.Verdict.addSetup(state, Facts{DNS: out.DNS, Limits: r.Limits}.setupGaps(out.Findings))
 	if voters, _, ready := r.votes(); !r.Verdict.Majority || 2*ready <= voters {
 		severity, state = Critical, i18n.New("health.status-interrupted", "Mail service is interrupted. Contact a site administrator.")
 	}
-	out.Verdict = Verdict{Severity: severity, Sentence: NewText(state), Majority: r.Verdict.Majority}
+	out.Verdict.Severity, out.Verdict.Sentence = severity, NewText(state)
 	return out
 }
 

@@ -66,6 +66,7 @@ type Disk struct {
 	ReserveBytes int64  `json:"reserve_bytes"` // with less free, the node takes no mail
 	DailyBytes   int64  `json:"daily_bytes"`   // by how much it has filled a day lately; 0: not known, or it has not
 	Full         bool   `json:"full"`
+	Encryption   string `json:"encryption,omitempty"` // "dm-crypt", "fscrypt", "none" or "unknown"; measured only by a thorough check
 }
 
 // DaysLeft is how long the disk lasts if it goes on filling as it has.

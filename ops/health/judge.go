@@ -22,6 +22,8 @@ type Verdict struct {
 	Majority bool     `json:"majority"`
 	MayFail  int      `json:"may_fail"`          // how many machines, whichever they are
 	Removed  bool     `json:"removed,omitempty"` // the node that was asked is no member any more
+	// Setup is independent of Severity: a new cluster can be redundant and still receive no mail.
+	Setup Setup `json:"setup,omitempty"` // "": not assessed
 }
 
 // maxFindings bounds a report; the least urgent are left out.
@@ -105,6 +107,7 @@ func (f Facts) verdict(found []Finding) Verdict {
 	case v.Severity == OK && v.MayFail == 0:
 		state = i18n.Message{} // a cluster without redundancy is not called healthy
 	}
+	state = v.addSetup(state, f.setupGaps(found))
 	v.Sentence = NewText(i18n.Join(" ", state, tolerance(v.MayFail, voters, ready)))
 	return v
 }

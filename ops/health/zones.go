@@ -16,6 +16,37 @@ func ZoneLacksAddress(zone, host string) Finding {
 		i18n.New("health.zone-no-address-remedy", "set dns.public_addresses in that node's node.toml, run `quorumail config check`, and restart the node"))
 }
 
+// ZoneWithoutExchanger reports a domain whose MX records all lead to names without an address.
+func ZoneWithoutExchanger(domain string) Finding {
+	return NewFinding(Critical, "zone.no-mx", domain,
+		i18n.New("health.zone-no-mx", "%s cannot receive mail: none of its MX hosts has an address record", domain), publicAddressRemedy())
+}
+
+// ZoneWithoutClientName reports that clients.hostname is in one of the site's zones and has no address.
+func ZoneWithoutClientName(name string) Finding {
+	return NewFinding(Critical, "zone.no-client-name", name,
+		i18n.New("health.zone-no-client-name", "mail clients cannot connect: %s has no address record", name), publicAddressRemedy())
+}
+
+// ZoneBypassesFrontEnds reports a zone that lists the store nodes as backup MX hosts.
+func ZoneBypassesFrontEnds(zone string) Finding {
+	return NewFinding(Warning, "zone.backup-mx", zone,
+		i18n.New("health.zone-backup-mx", "the zone %s still points to the store nodes, because no front end has a known public IPv4 address", zone),
+		publicAddressRemedy())
+}
+
+func publicAddressRemedy() i18n.Message {
+	return i18n.New("health.zone-public-address-remedy",
+		"set dns.public_addresses in node.toml on each machine that is behind NAT, run `quorumail config check`, and restart it")
+}
+
+// ZoneLacksBalancer reports a client name that waits for the address of the load balancer.
+func ZoneLacksBalancer(name string) Finding {
+	return NewFinding(Warning, "zone.no-balancer", name,
+		i18n.New("health.zone-no-balancer", "%s does not point to the load balancer", name),
+		i18n.New("health.zone-no-balancer-remedy", "add its address: `quorumail dns record add %s A ADDRESS`", name))
+}
+
 // ZoneBroken reports a zone that a node cannot sign, serve or write.
 func ZoneBroken(zone, node, why string) Finding {
 	return NewFinding(Warning, "zone.broken", zone+"/"+node,

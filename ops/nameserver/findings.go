@@ -52,19 +52,46 @@ func (s *Service) Findings() (out []health.Finding) {
 	if sh == nil || len(sh.Zones) == 0 {
 		return out
 	}
-	hosts := s.hosts()
+	site := s.site()
+	out = append(out, s.unreachableNames(sh, site)...)
 	for _, origin := range sh.origins() {
-		out = append(out, s.findingsOf(sh.Zones[origin], hosts)...)
+		out = append(out, s.findingsOf(sh.Zones[origin], site.Hosts)...)
 	}
 	return out
 }
 
-// hosts are none where the state cannot be read, which others tell.
-func (s *Service) hosts() []Host {
+// site is empty if the state cannot be read, which is another part's finding.
+func (s *Service) site() Site {
 	v := s.cfg.Store.View()
 	defer v.Close()
 	site, _ := s.cfg.Site(v, func(string) bool { return false })
-	return site.Hosts
+	return site
+}
+
+// unreachableNames reports where the answers of this node lead senders or clients nowhere.
+func (s *Service) unreachableNames(sh *shelf, site Site) (out []health.Finding) {
+	f := &facts{Site: site}
+	for _, plan := range site.Plans {
+		z := sh.holder(absolute(plan.Domain))
+		if z == nil {
+			continue
+		}
+		if f.Hosts = withLastAddresses(site.Hosts, z); s.lacksExchanger(plan.Domain) {
+			out = append(out, health.ZoneWithoutExchanger(plan.Domain))
+		} else if len(f.backupExchangers(sh)) > 0 {
+			out = append(out, health.ZoneBypassesFrontEnds(plain(z.Origin)))
+		}
+	}
+	name := absolute(site.ClientName)
+	switch z := sh.holder(name); {
+	case z == nil || f.isHost(name) && s.resolves(name):
+	case site.Balanced && !z.hasManualAddress(name):
+		out = append(out, health.ZoneLacksBalancer(site.ClientName))
+	// If an address is known, the name is new and about to be published.
+	case !s.resolves(name) && !slices.ContainsFunc(site.Hosts, func(h Host) bool { return h.Public && len(h.Addrs) > 0 }):
+		out = append(out, health.ZoneWithoutClientName(site.ClientName))
+	}
+	return out
 }
 
 func (s *Service) findingsOf(z *stored, hosts []Host) (out []health.Finding) {
@@ -73,7 +100,7 @@ func (s *Service) findingsOf(z *stored, hosts []Host) (out []health.Finding) {
 		out = append(out, health.ZoneWithoutServer(name))
 	}
 	for _, h := range hosts {
-		if len(h.Addrs) == 0 && h.Public && !zone.IsReverse(z.Origin) {
+		if len(h.Addrs) == 0 && (h.Public || h.FrontEnd) && !zone.IsReverse(z.Origin) {
 			out = append(out, health.ZoneLacksAddress(name, h.Hostname))
 		}
 	}

@@ -28,19 +28,22 @@ const formerLasts = 3 * zone.DefaultTTL * time.Second
 // generator collects the records that follow for one zone from what the cluster knows.
 type generator struct {
 	*facts
-	shelf *shelf
-	zone  *stored
-	out   []generated
-	at    map[string]int // in out, by line
+	announced []Host // Hosts, without the addresses that they no longer announce
+	shelf     *shelf
+	zone      *stored
+	out       []generated
+	at        map[string]int // in out, by line
 }
 
 // generate also returns the names of the hosts that lie in the zone. The same facts give the same lists.
 func generate(sh *shelf, f *facts, z *stored) (records []generated, exchangers []string) {
-	g := &generator{facts: f, shelf: sh, zone: z, at: map[string]int{}}
+	known := *f
+	known.Hosts = withLastAddresses(f.Hosts, z)
+	g := &generator{facts: &known, announced: f.Hosts, shelf: sh.with(z), zone: z, at: map[string]int{}}
 	for _, server := range f.nameServers(z) {
 		g.add(&dns.NS{Hdr: zone.Header(z.Origin, dns.TypeNS, serverTTL), Ns: server})
 	}
-	for _, h := range f.Hosts {
+	for _, h := range g.Hosts {
 		g.host(h)
 		if name := absolute(h.Hostname); g.has(name) {
 			exchangers = append(exchangers, name)
@@ -133,10 +136,7 @@ func (g *generator) formerHosts() {
 	present := g.out
 	for _, old := range g.zone.Generated {
 		name, _, _ := strings.Cut(old.Line, "\t")
-		leads := func(r generated) bool {
-			fields := strings.SplitN(r.Line, "\t", 5)
-			return fields[0] == name && slices.Contains([]string{"A", "AAAA", "CNAME"}, fields[3])
-		}
+		leads := func(r generated) bool { return leadsFrom(r.Line, name) }
 		if old.Until.IsZero() && slices.Contains(g.zone.Exchangers, name) {
 			old.Until = g.now.Add(formerLasts)
 		}
@@ -179,7 +179,12 @@ func (g *generator) forClients(name string) {
 				g.add(zone.Address(name, a, g.zone.ClientTTL), h.ID)
 			}
 		}
-	} else if target := absolute(g.ClientName); g.ClientName != "" && name != target && name != g.zone.Origin {
+		return
+	}
+	if g.awaitsBalancer() && g.keepAddresses(name) {
+		return
+	}
+	if target := absolute(g.ClientName); g.ClientName != "" && name != target && name != g.zone.Origin {
 		g.add(&dns.CNAME{Hdr: zone.Header(name, dns.TypeCNAME, zone.DefaultTTL), Target: target})
 	}
 }
@@ -189,9 +194,10 @@ func (g *generator) listening(name string) (hosts []Host) {
 	label, _, _ := strings.Cut(name, ".")
 	imap, pop3, submission, web := []string{"imap", "imaps"}, []string{"pop3", "pop3s"}, []string{"submission", "submissions"}, []string{"https"}
 	promised := map[string][]string{"imap": imap, "pop3": pop3, "smtp": submission, "webmail": web, "autoconfig": web, "autodiscover": web, "mta-sts": web}[label]
+	candidates := g.clientHosts()
 	for _, listeners := range [][]string{promised, slices.Concat(imap, pop3, submission, web)} {
-		for _, h := range g.Hosts {
-			if h.Public && slices.ContainsFunc(listeners, func(l string) bool { return h.Ports[l] != 0 }) {
+		for _, h := range candidates {
+			if len(h.Addrs) > 0 && slices.ContainsFunc(listeners, func(l string) bool { return h.Ports[l] != 0 }) {
 				hosts = append(hosts, h)
 			}
 		}
@@ -199,7 +205,7 @@ func (g *generator) listening(name string) (hosts []Host) {
 			return hosts
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(g.Hosts), func(h Host) bool { return !h.Public })
+	return candidates
 }
 
 // withSenders names the nodes in an SPF record that counts on the MX records to do so, where those are by hand.
@@ -209,7 +215,7 @@ func (g *generator) withSenders(name, text string) string {
 		return text
 	}
 	var terms []string
-	for _, h := range g.Hosts {
+	for _, h := range g.announced {
 		if !slices.ContainsFunc(h.Addrs, netip.Addr.Is4) {
 			terms = append(terms, "a:"+h.Hostname)
 		}
@@ -226,6 +232,9 @@ func (g *generator) planned(r admin.DNSRecord) {
 	name, kind := absolute(r.Name), dns.StringToType[r.Type]
 	if !g.has(name) || kind == dns.TypeA || kind == dns.TypeAAAA || kind == dns.TypePTR {
 		return // the hosts have made theirs
+	}
+	if kind == dns.TypeMX {
+		g.addBackupExchangers(name)
 	}
 	for _, value := range r.Values {
 		rr, err := zone.ParseRecord(name, kind, g.withSenders(name, value), zone.DefaultTTL)
@@ -249,8 +258,8 @@ func (g *generator) service(rr dns.SRV) {
 	label, _, _ := strings.Cut(rr.Hdr.Name, ".")
 	listener := cmp.Or(map[string]string{"_sieve": "managesieve", "_jmap": "https", "_autodiscover": "https"}[label], strings.TrimPrefix(label, "_"))
 	rr.Hdr.Ttl = g.zone.ClientTTL
-	for _, h := range g.Hosts {
-		if rr.Port, rr.Target = h.Ports[listener], absolute(h.Hostname); h.Public && rr.Port != 0 {
+	for _, h := range g.clientHosts() {
+		if rr.Port, rr.Target = h.Ports[listener], absolute(h.Hostname); rr.Port != 0 {
 			g.add(&rr, h.ID)
 		}
 	}

@@ -37,7 +37,7 @@ func (s *Service) List(ctx context.Context, _ admin.Empty) ([]admin.Zone, error)
 	if len(sh.Zones) == 0 {
 		return []admin.Zone{}, nil
 	}
-	out, hosts := []admin.Zone{}, s.hosts()
+	out, hosts := []admin.Zone{}, s.site().Hosts
 	for _, origin := range sh.origins() {
 		z, err := s.describe(sh.Zones[origin], hosts)
 		if err != nil {
@@ -56,7 +56,7 @@ func (s *Service) described(z *stored, err error) (admin.Zone, error) {
 	if err != nil {
 		return admin.Zone{}, err
 	}
-	return s.describe(z, s.hosts())
+	return s.describe(z, s.site().Hosts)
 }
 
 func (s *Service) describe(z *stored, hosts []Host) (admin.Zone, error) {

@@ -111,6 +111,14 @@ type shelf struct {
 
 func (sh *shelf) origins() []string { return slices.Sorted(maps.Keys(sh.Zones)) }
 
+// with returns a copy of the shelf that holds a new or edited zone.
+func (sh *shelf) with(z *stored) *shelf {
+	zones := map[string]*stored{}
+	maps.Copy(zones, sh.Zones)
+	zones[z.Origin] = z
+	return &shelf{Revision: sh.Revision, Zones: zones}
+}
+
 // holder is the zone that a name lies in; nil: none.
 func (sh *shelf) holder(name string) *stored {
 	for ; name != "."; name = zone.Parent(name) {

@@ -34,7 +34,7 @@ func (n *node) openHealth() {
 		Readers: func() ([]state.Recipient, error) { return n.alertRecipients(config.HealthReportTo.From(lookup)) }})
 	n.status.Start(status.Sources{Replica: n.replica, Ready: n.ready, Roster: n.roster, Presence: n.presence, Gateway: n.gateway,
 		Certificate: n.certificate, Mail: n.mailflow, Surveyor: n.surveyor, Weekly: n.weekly, Port: n.port.Load(),
-		Listeners: n.ports.Addresses, Sessions: n.meters.Sessions, Findings: n.findings})
+		Listeners: n.ports.Addresses, Sessions: n.meters.Sessions, Fronts: n.planner.Fronts, Findings: n.findings})
 }
 
 // findings collects the health findings of all parts.

@@ -47,7 +47,7 @@ func TestFirstScreenSaysWhatIsWrong(t *testing.T) {
 	}
 	w.set("health.alert_after", "1s")
 	w.connectWebhook(desk)
-	w.see("well", ".site-verdict", "Healthy. The cluster can tolerate 1 node failure", "Hoạt động bình thường. Cụm chịu được 1 nút")
+	w.see("well", ".site-verdict", "Redundant, but set-up incomplete (missing: MX", "Đã có dự phòng, nhưng thiết lập chưa hoàn tất (còn thiếu: MX")
 	w.queueGrows()
 	w.machinesFail()
 

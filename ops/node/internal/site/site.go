@@ -42,8 +42,8 @@ type Site struct {
 // Describe returns the host name and ports that mail clients should use.
 func (s *Site) Describe() autoconfig.Description {
 	host, ports := s.Node.Hostname, s.Node.Listeners.ClientPorts(s.Lookup)
-	if fronts := s.Planner.Fronts(); len(fronts) > 0 {
-		host, ports = fronts[0].Hostname, fronts[0].Ports
+	if f, ok := s.Planner.ClientFront(); ok {
+		host, ports = f.Hostname, f.Ports
 	}
 	host = cmp.Or(config.ClientName(s.Lookup), host)
 	if ascii, err := smtp.ASCIIDomain(host); err == nil {

@@ -62,8 +62,8 @@ func (s *Site) Content(v *state.View, holds func(string) bool) (site nameserver.
 		return site, err
 	}
 	site.ClientName, site.Balanced = config.ClientName(s.Lookup), len(s.Node.Listeners.ProxyFrom) > 0
-	if fronts := planner.Fronts(); len(fronts) > 0 {
-		site.Balanced = fronts[0].Balanced
+	if f, ok := planner.ClientFront(); ok {
+		site.Balanced = f.Balanced
 	}
 	site.ClientNames = slices.DeleteFunc(config.ClientNames(s.Lookup), func(name string) bool { return net.ParseIP(name) != nil })
 	site.Hosts, err = s.hosts(v)
@@ -76,6 +76,11 @@ func (s *Site) hosts(v *state.View) (hosts []nameserver.Host, err error) {
 	fronts := s.frontEndHosts()
 	for _, m := range members {
 		hosts = append(hosts, nameserver.Host{ID: m.ID, Hostname: m.Hostname, Addrs: m.Reachable(), Ports: m.Ports, Public: len(fronts) == 0, NameServer: m.NameServer})
+	}
+	for _, f := range s.Gateway.List() {
+		if f.Ports["smtp"] != 0 && s.Planner.Unpublished(f) { // listed only for its finding
+			hosts = append(hosts, nameserver.Host{ID: f.ID, Hostname: f.Hostname, FrontEnd: true})
+		}
 	}
 	return append(hosts, fronts...), err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/ops/certificate"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/ops/health/survey"
+	"github.com/quorumail/quorumail/ops/node/internal/diskcrypt"
 	"github.com/quorumail/quorumail/ops/node/internal/ready"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
@@ -27,6 +28,9 @@ func (r *Reporter) Examine(ctx context.Context, req admin.HealthRequest) health.
 		r.Mail.ProbeScanners(ctx)
 	}
 	vitals, err := r.vitals()
+	if req.Thorough {
+		vitals.Disk.Encryption = string(diskcrypt.Of(r.Node.DataDir))
+	}
 	e := health.Examination{Version: r.Version, Applied: r.Cluster.Status().Applied, Vitals: vitals, Findings: append(r.sharedFindings(), r.localFindings()...)}
 	if err != nil {
 		e.Findings = append(e.Findings, health.Unreadable.Of(r.Node.Name, err.Error())...)
@@ -77,7 +81,7 @@ func (r *Reporter) FrontEndFindings() []health.Finding {
 		return ""
 	})
 	// Only the leader decides, so that one node that is cut off from the front ends raises no alert.
-	if r.Cluster.IsLeader() && r.Gateway.Deserted() {
+	if r.Cluster.IsLeader() && r.Gateway.Deserted() && len(r.Fronts()) > 0 {
 		found = append(found, health.NoFrontEnd())
 	}
 	return found

@@ -49,6 +49,7 @@ type Sources struct {
 	Port        *transport.Port
 	Listeners   func() map[string]string // addresses by name
 	Sessions    func() int
+	Fronts      func() []admin.FrontEnd // the front ends that DNS points to
 	Findings    func() []health.Finding // of all other components
 }
 

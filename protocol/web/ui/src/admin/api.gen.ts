@@ -510,6 +510,12 @@ export type DNSRequest = {
   domain?: string;
 };
 
+export type DataDirectory = {
+  encryption: string;
+  node: string;
+  path: string;
+};
+
 export type Deletion = {
   bytes: number;
   first: string;
@@ -521,8 +527,10 @@ export type Deletion = {
 
 export type Diagnosis = {
   advice: Finding[] | null;
+  data_directories?: DataDirectory[];
   examined: string[] | null;
   findings: Finding[] | null;
+  setup?: string;
   verdict: string;
 };
 
@@ -1846,6 +1854,7 @@ export type HealthDestination = {
 
 export type HealthDisk = {
   daily_bytes: number;
+  encryption?: string;
   free_bytes: number;
   full: boolean;
   path?: string;
@@ -1915,6 +1924,7 @@ export type HealthVerdict = {
   may_fail: number;
   removed?: boolean;
   sentence: HealthText;
+  setup?: string;
   severity: string;
 };
 

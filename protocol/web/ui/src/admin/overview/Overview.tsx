@@ -8,7 +8,7 @@ import { Alerts } from './Alerts';
 import { Backups, Certificates, DNS, Queues } from './cards';
 import { Findings } from './Findings';
 import { Machines } from './Machines';
-import { said, tones, useReport } from './report';
+import { said, shownSeverity, tones, useReport } from './report';
 import { t } from './words';
 
 /** `screens` returns the screens that findings can link to. */
@@ -25,7 +25,7 @@ function Overview({ screens }: { screens: AdminScreen[] }) {
   if (!report) return <Pending />;
   return (
     <>
-      <Verdict severity={report.verdict.severity} sentence={said(report.verdict.sentence)} note={t.asOf(new Date(report.at).toLocaleTimeString(locale.value))}>
+      <Verdict severity={shownSeverity(report.verdict)} sentence={said(report.verdict.sentence)} note={t.asOf(new Date(report.at).toLocaleTimeString(locale.value))}>
         {ofAll() && <ActionButton run={() => callOnce('health', { thorough: true }, checkPatienceMs).then(() => toast(t.checked))}>{t.checkNow}</ActionButton>}
       </Verdict>
       <Findings report={report} screens={screens} />

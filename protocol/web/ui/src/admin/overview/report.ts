@@ -9,6 +9,9 @@ export const said = (text: HealthText): string => translate(text.message, Reflec
 
 export const tones: Record<string, Tone | undefined> = { ok: 'good', advice: undefined, warning: 'warning', critical: 'bad' };
 
+/** The headline is green only if the set-up is known to be complete. */
+export const shownSeverity = ({ severity, setup }: HealthReport['verdict']): string => (severity === 'ok' && setup && setup !== 'complete' ? 'warning' : severity);
+
 const everyMs = 2000;
 const patienceMs = 8000;
 
