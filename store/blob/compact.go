@@ -18,10 +18,8 @@ const smallSegments = 4
 func (d *Disk) Compact(ctx context.Context) error {
 	d.compact.Lock()
 	defer d.compact.Unlock()
-	for _, number := range d.candidates(true) {
-		if err := d.removeSegment(number); err != nil {
-			return err
-		}
+	if err := d.removeEmptySegments(); err != nil {
+		return err
 	}
 	for _, number := range d.candidates(false) {
 		if err := d.rewrite(ctx, number); err != nil {
@@ -37,10 +35,7 @@ func (d *Disk) candidates(empty bool) []uint64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var list, small []uint64
-	newest := uint64(0)
-	for number := range d.segments {
-		newest = max(newest, number)
-	}
+	newest := d.newestSegment()
 	for number, s := range d.segments {
 		switch {
 		case !s.sealed || number == newest:
@@ -60,6 +55,14 @@ func (d *Disk) candidates(empty bool) []uint64 {
 	}
 	slices.Sort(list)
 	return list
+}
+
+// newestSegment returns the highest number of a segment. d.mu is held.
+func (d *Disk) newestSegment() (newest uint64) {
+	for number := range d.segments {
+		newest = max(newest, number)
+	}
+	return newest
 }
 
 // placed is a live record of a segment.

@@ -73,7 +73,9 @@ type Disk struct {
 	fatalOnce sync.Once
 	fatal     atomic.Pointer[error]
 	corrupt   atomic.Int64 // bodies known to be corrupt
-	compact   sync.Mutex   // one Compact at a time
+	compact   sync.Mutex   // one Compact or Reclaim at a time
+	finding   sync.RWMutex // held for reading between the lookup of a body and the opening of its segment
+	noHoles   atomic.Bool  // the file system cannot punch holes
 
 	// mu guards what follows, and orders appends and changes of the index.
 	mu       sync.Mutex

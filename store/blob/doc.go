@@ -33,6 +33,6 @@
 //
 // # Goroutines
 //
-// None of its own (the index has some, ended by Close). Compact and Scrub run in the caller's goroutine. Of the callers
+// None of its own (the index has some, ended by Close). Compact, Reclaim and Scrub run in the caller's goroutine. Of the callers
 // that wait for an fsync, one does it for all.
 package blob

@@ -84,6 +84,14 @@ func (h *handles) release(x *handle) error {
 	return x.file.Close()
 }
 
+// inUse reports whether a segment has a reader.
+func (h *handles) inUse(number uint64) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	x := h.open[number]
+	return x != nil && x.users > 0
+}
+
 // forget lets go of a removed segment, once its readers are through.
 func (h *handles) forget(number uint64) {
 	h.mu.Lock()

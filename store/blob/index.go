@@ -56,6 +56,8 @@ type segment struct {
 	bodies int64    // number of live bodies
 	sealed bool     // nothing is appended any more
 	file   vfs.File // open for writing, or nil
+
+	punched int64 // deadBytes when holes were last punched; not stored
 }
 
 func (s *segment) encode() []byte {

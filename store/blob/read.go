@@ -90,6 +90,8 @@ func (d *Disk) find(id store.BodyID) (*stored, error) {
 	if err := d.failed(); err != nil {
 		return nil, err
 	}
+	d.finding.RLock()
+	defer d.finding.RUnlock()
 	for attempt := 1; ; attempt++ {
 		e, err := lookup(d.index, id)
 		if err != nil {

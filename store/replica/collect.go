@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"sync"
 	"time"
 
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -22,6 +24,8 @@ const (
 type sweptBodies struct {
 	mu  sync.Mutex
 	ids []store.BodyID // guarded by mu
+
+	deleting sync.Mutex // held by deleteSwept
 }
 
 func (d *sweptBodies) add(ids []store.BodyID) {
@@ -48,12 +52,25 @@ func (r *Replica) deleteLoop(ctx context.Context) error {
 			return nil
 		case <-r.deleteNow:
 		}
-		for _, id := range r.deletes.takeAll() {
-			if err := r.cfg.Blobs.Delete(id); err != nil {
-				return fmt.Errorf("delete body %v: %w", id, err)
-			}
+		// A full disk is no reason to stop: reclaimLoop makes room and tries again.
+		if err := r.deleteSwept(); err != nil && !errors.Is(err, blob.ErrNoSpace) {
+			return err
 		}
 	}
+}
+
+// deleteSwept returns nil when all bodies that were swept before the call are deleted here.
+func (r *Replica) deleteSwept() error {
+	r.deletes.deleting.Lock()
+	defer r.deletes.deleting.Unlock()
+	ids := r.deletes.takeAll()
+	for i, id := range ids {
+		if err := r.cfg.Blobs.Delete(id); err != nil {
+			r.deletes.add(ids[i:])
+			return fmt.Errorf("delete body %v: %w", id, err)
+		}
+	}
+	return nil
 }
 
 // sweepGrace takes the place of the undelete window from version 8 on, where the state itself refers to what can be brought back. It lets readers finish.
@@ -61,12 +78,17 @@ const sweepGrace = 10 * time.Minute
 
 // sweep is the leader's: it proposes to drop what nothing has referred to for the undelete window. The state checks again.
 func (r *Replica) sweep(ctx context.Context) error {
+	return r.sweepBefore(ctx, math.MaxUint64, sweepGrace)
+}
+
+// sweepBefore sweeps the tombstones before a tick that are older than a grace period.
+func (r *Replica) sweepBefore(ctx context.Context, before uint64, grace time.Duration) error {
 	window := uint64(max(0, r.cfg.Undelete()).Milliseconds())
 	if r.commandVersion() >= store.FormatUndelete {
-		window = min(window, uint64(sweepGrace.Milliseconds()))
+		window = min(window, uint64(grace.Milliseconds()))
 	}
 	for {
-		emails, err := r.expired(window)
+		emails, err := r.expired(before, window)
 		if err != nil || len(emails) == 0 {
 			return err
 		}
@@ -88,7 +110,7 @@ func (r *Replica) sweep(ctx context.Context) error {
 }
 
 // expired lists emails whose undelete window has passed, by the replicated clock.
-func (r *Replica) expired(window uint64) ([]store.EmailID, error) {
+func (r *Replica) expired(before, window uint64) ([]store.EmailID, error) {
 	v := r.View()
 	defer v.Close()
 	c, err := v.Cluster()
@@ -98,7 +120,7 @@ func (r *Replica) expired(window uint64) ([]store.EmailID, error) {
 	if c.TicksMs < window {
 		return nil, nil
 	}
-	emails, err := v.Tombstones(c.TicksMs-window+1, sweepBatch)
+	emails, err := v.Tombstones(min(before, c.TicksMs-window+1), sweepBatch)
 	if err != nil {
 		return nil, fmt.Errorf("list what can be swept: %w", err)
 	}
@@ -168,7 +190,9 @@ func (r *Replica) dropUnreferenced(page []stored) error {
 			return err
 		}
 		r.cfg.Logger.Info("deleting an unreferenced message body", "body", o.id.String(), "epoch", o.epoch)
-		if err := r.cfg.Blobs.Delete(o.id); err != nil {
+		if err := r.cfg.Blobs.Delete(o.id); errors.Is(err, blob.ErrNoSpace) {
+			r.deletes.add([]store.BodyID{o.id}) // until there is room for its tombstone
+		} else if err != nil {
 			return err
 		}
 	}
@@ -185,6 +209,14 @@ func (r *Replica) scrub(ctx context.Context) error {
 		return fmt.Errorf("scrub: %w", err)
 	}
 	return nil
+}
+
+// compactIfRoom leaves a low disk to reclaimLoop, which copies only what fits.
+func (r *Replica) compactIfRoom(ctx context.Context) error {
+	if _, low := r.DiskThreshold(); low {
+		return nil
+	}
+	return r.compact(ctx)
 }
 
 func (r *Replica) compact(ctx context.Context) error {

@@ -74,6 +74,7 @@ type Intervals struct {
 	Missing     time.Duration // longest wait for the repair of bodies that a count of what this node lacks found; default 10 s
 	Sweep       time.Duration // the leader: between two looks for expired tombstones; default 1 min
 	Compact     time.Duration // between two compactions; default 10 min
+	Reclaim     time.Duration // between two rounds of garbage collection after a purge or while the disk is low; default 2 s
 	Scrub       time.Duration // between two scrubs; the first is after a tenth of it; default 24 h
 	Reconcile   time.Duration // between two comparisons of the bodies with the state; the first is after a sixtieth of it; default 1 h
 	Maintenance time.Duration // deadline of one background proposal; default 10 s
@@ -102,7 +103,7 @@ type Config struct {
 	InlineBytes int64
 	// FreeBytes tells the free space of the node's disk. Nil: not watched.
 	FreeBytes func() (int64, error)
-	// MinFreeBytes is the free space below which new mail is refused; it is taken again above 110 % of it. Default 256 MiB.
+	// MinFreeBytes is the free space below which new mail is refused; see DiskThreshold. Default 256 MiB.
 	MinFreeBytes int64
 	// Lag tells how many committed entries this node has not applied. Nil: only the read barrier's duration tells.
 	Lag func() uint64
@@ -172,6 +173,7 @@ func (i *Intervals) setDefaults() {
 	i.Missing = cmp.Or(i.Missing, 10*time.Second)
 	i.Sweep = cmp.Or(i.Sweep, time.Minute)
 	i.Compact = cmp.Or(i.Compact, 10*time.Minute)
+	i.Reclaim = cmp.Or(i.Reclaim, 2*time.Second)
 	i.Scrub = cmp.Or(i.Scrub, 24*time.Hour)
 	i.Reconcile = cmp.Or(i.Reconcile, time.Hour)
 	i.Maintenance = cmp.Or(i.Maintenance, 10*time.Second)

@@ -14,6 +14,7 @@
 //	repair    missing or lost bodies ─► when the log is applied: fetched from a holder, no faster than its clients bear ─► fsync ─► a `have` command: durable before the cluster counts on it
 //	reconcile this node's bodies against the state, side by side: what is absent is declared lost and fetched, what is unknown and old deleted
 //	collect   `sweep` applied ─► local copies deleted; uploads that no command ever named are deleted two upload epochs later (B7)
+//	reclaim   after a purge, on a low disk, or by FreeSpace: `sweep` with a short grace period ─► local copies deleted ─► compacted at once
 //
 // A command has an id, (incarnation, sequence), and carries the lowest sequence of its incarnation that is still outstanding. The state
 // executes an id once, whatever stands in the log, and none below the lowest. So after an unknown outcome the same bytes are proposed
@@ -26,7 +27,7 @@
 //
 // # Goroutines
 //
-// Run starts and awaits the background loops: readiness, registration, repair, the leader's clock, collection, scrub, compaction. Propose
+// Run starts and awaits the background loops: readiness, registration, repair, the leader's clock, collection, scrub, compaction, reclaim. Propose
 // has one goroutine while a command is under way, which ends soon after the call; Finish one for each member, which end at its failure or
 // at most Intervals.Abandon after its success. Handlers of streams run in the goroutines of Peers. Close awaits those of Propose and
 // Finish.

@@ -83,24 +83,3 @@ func (r *Replica) checkHealth(ctx context.Context) *healthReport {
 	}
 	return &healthReport{err: space}
 }
-
-// checkDisk compares the free space with the threshold: it must rise 10 % above it to count as enough again.
-func (r *Replica) checkDisk() error {
-	if r.cfg.FreeBytes == nil {
-		return nil
-	}
-	free, err := r.cfg.FreeBytes()
-	if err != nil {
-		r.cfg.Logger.Error("failed to determine the free disk space", "err", err)
-		return nil // not a reason to refuse mail
-	}
-	limit := r.cfg.MinFreeBytes
-	if r.diskLow {
-		limit += limit / 10
-	}
-	r.diskLow = free < limit
-	if !r.diskLow {
-		return nil
-	}
-	return fmt.Errorf("%d MiB free, limit %d MiB: %w", free>>20, r.cfg.MinFreeBytes>>20, store.ErrNoSpace)
-}

@@ -28,7 +28,8 @@ type Replica struct {
 	receiving *receiving
 	pools     pools
 	health    atomic.Pointer[healthReport]
-	diskLow   bool // as the readiness loop found it last, which alone uses it: the answer must not flap at the threshold
+	disk      diskGate
+	hurry     hurry
 	clock     clock
 	doubted   clockRound            // in which this node's clock seemed to be ahead; of the loop that ticks
 	clocks    atomic.Pointer[error] // that the nodes' clocks disagree, as the leader last found; nil: they do not, as far as this node knows
@@ -70,6 +71,7 @@ func New(cfg Config) (*Replica, error) {
 	r.receiving = newReceiving(cfg.Limits.ReceiveBytes)
 	r.pools = pools{r: r, of: map[poolKey]*pool{}}
 	r.clock.now = cfg.Now
+	r.disk.minFree = cfg.MinFreeBytes
 	r.pace = newPacer(func(ctx context.Context) error { return r.barrier(ctx, cfg.Intervals.Barrier) }, cfg.Intervals.Stream/5)
 	r.suspects.ids = map[store.BodyID]struct{}{}
 	r.health.Store(&healthReport{lost: make(chan struct{}), err: store.Errorf(store.ErrUnavailable, "waiting for quorum")})
@@ -155,6 +157,9 @@ func (r *Replica) onApplied(a state.Applied) {
 	if len(a.Dropped) > 0 {
 		r.deletes.add(a.Dropped)
 		task.Wake(r.deleteNow)
+	}
+	if a.Purged {
+		r.purged()
 	}
 	if a.Missing {
 		task.Wake(r.fetchNow)

@@ -98,7 +98,7 @@ func (r *Replica) freeSpace() (int64, error) {
 		return math.MaxInt64, nil // the readiness loop logs it; not a reason to refuse mail
 	}
 	if free < r.cfg.MinFreeBytes {
-		return 0, fmt.Errorf("%d MiB free, limit %d MiB: %w", free>>20, r.cfg.MinFreeBytes>>20, store.ErrNoSpace)
+		return 0, r.disk.refusal(free)
 	}
 	return free, nil
 }

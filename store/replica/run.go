@@ -25,6 +25,7 @@ func (r *Replica) Run(ctx context.Context) error {
 	loop(r.register)
 	loop(r.repairLoop)
 	loop(r.deleteLoop)
+	loop(r.reclaimLoop)
 	loop(func(ctx context.Context) error {
 		return r.every(ctx, i.StreamIdle, i.StreamIdle, "failed to close idle streams", func(context.Context) error { r.pools.reap(i.StreamIdle); return nil })
 	})
@@ -45,7 +46,7 @@ func (r *Replica) Run(ctx context.Context) error {
 		return r.every(ctx, i.Reconcile/60, i.Reconcile, "failed to compare the stored message bodies with the state", r.reconcile)
 	})
 	loop(func(ctx context.Context) error {
-		return r.every(ctx, i.Compact, i.Compact, "failed to compact the message store", r.compact)
+		return r.every(ctx, i.Compact, i.Compact, "failed to compact the message store", r.compactIfRoom)
 	})
 	loop(func(ctx context.Context) error {
 		return r.every(ctx, i.Scrub/10, i.Scrub, "failed to scrub the message store", r.scrub)

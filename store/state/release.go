@@ -126,6 +126,7 @@ func (b *batch) purgeDeleted(op *storepb.PurgeDeleted) (*storepb.Result, error) 
 	if err := k.release(appendEmails(nil, list)); err != nil {
 		return nil, err
 	}
+	b.applied.Purged = b.applied.Purged || len(list) > 0
 	return &storepb.Result{Count: uint64(len(list))}, k.finish()
 }
 
