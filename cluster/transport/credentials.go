@@ -57,6 +57,18 @@ func (c *credentials) verifyDialed(cs tls.ConnectionState) error {
 	return err
 }
 
+// verifyNode is verifyDialed that also requires the peer to be the node id, unless id is empty.
+func (c *credentials) verifyNode(cs tls.ConnectionState, id string) error {
+	if err := c.verifyDialed(cs); err != nil {
+		return err
+	}
+	got, err := peerID(cs)
+	if err == nil && id != "" && got != id {
+		err = OtherNodeError{Got: got, Meant: id}
+	}
+	return err
+}
+
 // Use replaces the port's certificate and the authorities that it trusts. Connections go on, except those whose peer showed a certificate that counts no more.
 func (p *Port) Use(certPEM, keyPEM, caPEM []byte) error {
 	c, err := parseCredentials(certPEM, keyPEM, caPEM)

@@ -11,6 +11,8 @@
 //
 // Guests, which are front ends, show a key that no CA has certified, and can speak only protocols of their own (guest.go).
 //
+// A recovered node also answers under its former identity, but only for ProtoSuccession (succession.go).
+//
 // Who dials names the node that it means, and compares the certificate; the node that is dialed refuses what is meant for another one, and
 // for Raft also what names nobody.
 //

@@ -88,6 +88,7 @@ type Port struct {
 	foreign  foreign
 
 	credentials atomic.Pointer[credentials]
+	former      sync.Map // a formerIdentity by server name
 	refusals    sync.Map // a *rate.Sometimes for each node that was refused; only nodes with a certificate come that far
 }
 
@@ -122,6 +123,7 @@ func (p *Port) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	if len(hello.SupportedProtos) == 1 && forGuests(hello.SupportedProtos[0]) {
 		c.NextProtos, c.VerifyConnection, c.SessionTicketsDisabled = hello.SupportedProtos, nil, true
 	}
+	p.configureSuccession(c, hello)
 	return c, nil
 }
 
@@ -168,6 +170,9 @@ func (p *Port) accept(raw net.Conn, leave func()) {
 		raw.Close()
 		p.cfg.Logger.Debug("failed to accept a cluster connection", "pkg", "transport", "conn", raw.RemoteAddr().String(), "err", err)
 		return // a stranger, or a peer that went away
+	}
+	if p.serveFormer(c) {
+		return
 	}
 	proto, from := c.ConnectionState().NegotiatedProtocol, ""
 	if proto == ProtoCarry {
@@ -356,16 +361,7 @@ func (p *Port) Dial(ctx context.Context, proto, id, address string) (net.Conn, e
 	c, err := dial(ctx, p.cfg.Network, proto, address, &tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{creds.cert}, NextProtos: []string{proto}, ServerName: meant,
 		InsecureSkipVerify: true, // the name is checked below, for an address says nothing about who listens there
-		VerifyConnection: func(cs tls.ConnectionState) error {
-			if err := p.credentials.Load().verifyDialed(cs); err != nil {
-				return err
-			}
-			got, err := peerID(cs)
-			if err == nil && id != "" && got != id {
-				err = OtherNodeError{Got: got, Meant: id}
-			}
-			return err
-		}})
+		VerifyConnection:   func(cs tls.ConnectionState) error { return p.credentials.Load().verifyNode(cs, id) }})
 	if err = p.foreign.note(address, err); err != nil {
 		return nil, fmt.Errorf("connect to the node at %s: %w", address, err)
 	}

@@ -62,8 +62,8 @@ func removeUntilDone(cmd *cobra.Command, id string) error {
 }
 
 func clusterCommand() *cobra.Command {
-	c := &cobra.Command{Use: "cluster", Short: "Manage the cluster's internal certificates and keys"}
-	c.AddCommand(certificatesCommand(), rotateCACommand())
+	c := &cobra.Command{Use: "cluster", Short: "Manage the cluster's identity, certificates and keys"}
+	c.AddCommand(certificatesCommand(), rotateCACommand(), supersedeCommand())
 	c.AddCommand(&cobra.Command{Use: "rotate-keys", Short: "Rotate the gossip encryption key", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 		return change(cmd, "cluster.rotate-keys", admin.Empty{}, "all nodes use the new gossip key; the old key was deleted")
 	}})

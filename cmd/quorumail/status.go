@@ -108,6 +108,8 @@ func (s statusScreen) outcome() error {
 	switch {
 	case s.State == config.RoleFrontEnd && !s.Ready:
 		return store.Errorf(store.ErrUnavailable, "%s is not serving clients", s.Name)
+	case s.State == admin.StateSuperseded:
+		return fmt.Errorf("%s belongs to a cluster that was replaced", s.Name)
 	case s.Health != nil && s.Health.Verdict.Removed:
 		return fmt.Errorf("%s was removed from the cluster", s.Name)
 	case s.Health == nil && s.Leader == "" && !s.Ready, s.Health != nil && !s.Health.Verdict.Majority:

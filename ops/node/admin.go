@@ -60,6 +60,7 @@ func (n *node) registerAdmin(s *admin.Server) {
 	n.stateCheck.Register(s)
 	n.maintenance.Register(s)
 	n.roster.Register(s)
+	n.successor.Register(s)
 	n.talker.RegisterAdmin(s)
 	n.keys.Trust.Register(s)
 	n.renewal.Register(s)

@@ -21,6 +21,8 @@
 //	                  last when a node is created: without it there is no node yet
 //	joining.json      while the node joins: its token, key and request, to continue after a crash
 //	restoring         while a backup is being restored: until it is removed, there is no node
+//	former.json       after a recovery: the node's former identity (package succession)
+//	superseded.json   another member was recovered, so this node serves no mail (succession.go)
 //	node.crt node.key ca.pem
 //	                  the certificate for connections to other nodes, its key, and the cluster's CA
 //	node.next         while those three are being replaced: all the new ones

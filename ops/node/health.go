@@ -49,6 +49,7 @@ func (n *node) findings() []health.Finding {
 		n.keys.Trust.Findings(name),
 		n.duty.Findings(name),
 		n.presence.Findings(),
+		n.successor.Findings(),
 		n.sources.Findings(name),
 		n.lists.Findings(),
 		n.zones.Findings(),

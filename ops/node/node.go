@@ -26,6 +26,7 @@ import (
 	"github.com/quorumail/quorumail/ops/membership"
 	"github.com/quorumail/quorumail/ops/membership/join"
 	"github.com/quorumail/quorumail/ops/membership/maintenance"
+	"github.com/quorumail/quorumail/ops/membership/succession"
 	"github.com/quorumail/quorumail/ops/nameserver"
 	"github.com/quorumail/quorumail/ops/nameserver/dnsd"
 	"github.com/quorumail/quorumail/ops/nameserver/office"
@@ -71,6 +72,7 @@ type node struct {
 	memory  *membudget.Budget // for the requests of all protocols
 	blobs   *blob.Disk
 	machine *state.Machine
+	member  *succession.Member
 
 	// Created by openReplica.
 	replica     *replica.Replica
@@ -105,6 +107,7 @@ type node struct {
 	stateCheck  *statecheck.Checker
 
 	// Created after the cluster is open.
+	successor    *succession.Successor
 	texts        *textindex.Index // nil: searches read every message
 	resolver     *dns.Client
 	office       *office.Resolver
@@ -160,6 +163,12 @@ func Serve(ctx context.Context, cfg *config.Config, o Options) (err error) {
 	if err := join.CheckRename(n.machine, n.id.ID, cfg.Name); err != nil {
 		return err
 	}
+	if err := n.checkSuccession(ctx); err != nil {
+		return err
+	}
+	if n.member.Notice() != nil {
+		return n.serveSuperseded(ctx, id.Credentials)
+	}
 	if err := n.openCluster(ctx, id.Credentials, id.Joiner); err != nil {
 		return err
 	}
@@ -177,6 +186,7 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	background, stop := context.WithCancel(context.WithoutCancel(ctx)) // keeps running while sessions end
 	parts := serving.Group{Fail: fail}
 	defer func() { stop(); parts.Wait(); err = errors.Join(err, n.replica.Close()) }()
+	n.startSuccession(background, &parts)
 	parts.Start(background, "replica", n.replica.Run)
 	parts.Start(background, "search index", n.runTexts)
 	parts.Start(background, "membership", n.manager.Run)

@@ -67,6 +67,7 @@ export const deeds: Record<string, string> = words('admin.audit.methods', {
   'dns.record.remove': 'Remove DNS record',
   'dkim.create': 'Generate DKIM keys',
   'cluster.rotate-ca': 'Rotate CA key',
+  'cluster.supersede': 'Stop the former cluster',
   'dkim.rotate': 'Rotate DKIM keys',
   'dkim.activate': 'Activate DKIM keys',
   'alert.test': 'Send test alert',

@@ -1,0 +1,112 @@
+package succession
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/cluster/transport"
+)
+
+const (
+	// exchangeTimeout is also the longest that an unreachable member delays the start of a node.
+	exchangeTimeout = 1500 * time.Millisecond
+	maxMessageBytes = 4 << 10
+)
+
+// Peer is another member of a cluster.
+type Peer struct {
+	ID        cluster.ServerID `json:"id"`
+	Name      string           `json:"name,omitempty"`
+	Addresses []string         `json:"addresses"` // the likeliest first
+}
+
+// The roles in which a node speaks.
+const (
+	roleMember     = "member"     // an ordinary member
+	roleSuccessor  = "successor"  // the sender was recovered into a new cluster
+	roleSuperseded = "superseded" // the sender has stopped because another node was recovered
+)
+
+// message is what each side of a connection sends, once.
+type message struct {
+	Role string `json:"role"`
+	Name string `json:"name,omitempty"` // of the sender
+	// Notice describes the recovery. It is set unless the role is roleMember.
+	Notice Notice `json:"notice,omitzero"`
+	// Confirmed means that an administrator has declared the successor to be no rehearsal.
+	Confirmed bool `json:"confirmed,omitempty"`
+	// OriginalAlive means that the sender reaches the node that the successor claims to replace.
+	OriginalAlive bool `json:"original_alive,omitempty"`
+
+	older bool // the node is running, but does not support this protocol
+}
+
+func readMessage(r io.Reader) (m message, err error) {
+	if err := json.NewDecoder(io.LimitReader(r, maxMessageBytes)).Decode(&m); err != nil {
+		return message{}, fmt.Errorf("read a succession message: %w", err)
+	}
+	return m, nil
+}
+
+// answer is the message of a peer, and the address at which it answered.
+type answer struct {
+	message
+	from    Peer
+	address string
+}
+
+// askAll sends m to all addresses of the peers, and returns the answers.
+func askAll(ctx context.Context, self *transport.Identity, peers []Peer, m message) (answers []answer) {
+	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
+	defer cancel()
+	var wg sync.WaitGroup
+	var mu sync.Mutex
+	for _, p := range peers {
+		for _, address := range p.Addresses {
+			wg.Go(func() {
+				reply, err := ask(ctx, self, p.ID, address, m)
+				if err != nil {
+					return // unreachable members are reported elsewhere
+				}
+				mu.Lock()
+				defer mu.Unlock()
+				answers = append(answers, answer{reply, p, address})
+			})
+		}
+	}
+	wg.Wait()
+	return answers
+}
+
+func ask(ctx context.Context, self *transport.Identity, id cluster.ServerID, address string, m message) (message, error) {
+	c, err := self.DialSuccession(ctx, string(id), address)
+	if errors.Is(err, transport.ErrOlderPeer) {
+		return message{Role: roleMember, older: true}, nil
+	} else if err != nil {
+		return message{}, err
+	}
+	defer c.Close()
+	defer context.AfterFunc(ctx, func() { _ = c.Close() })()
+	if err := json.NewEncoder(c).Encode(m); err != nil {
+		return message{}, err
+	}
+	return readMessage(c)
+}
+
+// respond reads the message of a node that has connected, and sends the result of reply.
+func respond(c net.Conn, reply func(message) message) {
+	defer c.Close()
+	if c.SetDeadline(time.Now().Add(exchangeTimeout)) != nil {
+		return
+	}
+	if m, err := readMessage(c); err == nil {
+		_ = json.NewEncoder(c).Encode(reply(m)) // the peer asks again
+	}
+}

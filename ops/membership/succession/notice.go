@@ -1,0 +1,54 @@
+package succession
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/store/durable"
+)
+
+const noticeFile = "superseded.json"
+
+// Notice says that a member was recovered into a new cluster.
+type Notice struct {
+	Original  cluster.ServerID `json:"original"` // the member's ID in the former cluster
+	Name      string           `json:"name"`     // of the recovered node
+	Address   string           `json:"address"`  // of the recovered node
+	Recovered time.Time        `json:"recovered"`
+}
+
+// storedNotice names its node, so that the file has no effect after that node is recovered itself.
+type storedNotice struct {
+	Node cluster.ServerID `json:"node"`
+	Notice
+}
+
+// loadNotice returns nil if the node has not been superseded.
+func loadNotice(dataDir string, node cluster.ServerID) (*Notice, error) {
+	var n storedNotice
+	path := filepath.Join(dataDir, noticeFile)
+	switch err := durable.ReadJSON(path, &n); {
+	case errors.Is(err, os.ErrNotExist):
+		return nil, nil
+	case err != nil:
+		return nil, fmt.Errorf("read %s, which records that a recovered cluster has replaced this one: %w", path, err)
+	case n.Node != node:
+		return nil, nil
+	}
+	return &n.Notice, nil
+}
+
+func saveNotice(dataDir string, node cluster.ServerID, n Notice) error {
+	return durable.WriteJSON(filepath.Join(dataDir, noticeFile), storedNotice{node, n})
+}
+
+func removeNotice(dataDir string) error {
+	if err := durable.Remove(filepath.Join(dataDir, noticeFile)); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	return nil
+}
