@@ -60,15 +60,18 @@ func (l Limits) unverified(d DomainDNS) bool {
 // addSetup sets v.Setup and returns the first sentences of the headline. Gaps replace "Healthy",
 // follow a count of warnings, and do not distract from a critical problem.
 func (v *Verdict) addSetup(state i18n.Message, gaps setupGaps) i18n.Message {
-	var plain, redundant i18n.Message
+	var plain, redundant, unverified i18n.Message
+	if gaps.unverified {
+		unverified = i18n.New("health.setup-unverified", "The DNS records are not verified.")
+	}
 	switch list := i18n.Join(", ", gaps.missing...); {
 	case len(gaps.missing) > 0:
 		v.Setup = SetupIncomplete
-		plain = i18n.New("health.setup-incomplete", "Set-up incomplete (missing: %s).", list)
-		redundant = i18n.New("health.setup-incomplete-redundant", "Redundant, but set-up incomplete (missing: %s).", list)
+		plain = i18n.Join(" ", i18n.New("health.setup-incomplete", "Set-up incomplete (missing: %s).", list), unverified)
+		redundant = i18n.Join(" ", i18n.New("health.setup-incomplete-redundant", "Redundant, but set-up incomplete (missing: %s).", list), unverified)
 	case gaps.unverified:
 		v.Setup = SetupUnverified
-		plain = i18n.New("health.setup-unverified", "The DNS records are not verified.")
+		plain = unverified
 		redundant = i18n.New("health.setup-unverified-redundant", "Redundant, but the DNS records are not verified.")
 	default:
 		v.Setup = SetupComplete

@@ -17,11 +17,13 @@ func TestHeadlineSeparatesRedundancyFromSetup(t *testing.T) {
 		setup  Setup
 		begins string
 	}{
-		"complete":    {func(f *Facts) { f.record("a.test", "MX", DNSFits) }, SetupComplete, "Healthy. "},
-		"first day":   {firstDay, SetupIncomplete, "Redundant, but set-up incomplete (missing: MX, SPF, DKIM, backup). The cluster can tolerate 1"},
-		"one node":    {func(f *Facts) { firstDay(f); f.Nodes = f.Nodes[:1] }, SetupIncomplete, "Set-up incomplete (missing: MX, SPF, DKIM, backup). Running without"},
-		"node down":   {func(f *Facts) { firstDay(f); f.Nodes[2].kill() }, SetupIncomplete, "Mail is flowing, but n3 is down. Another"},
-		"waived":      {func(f *Facts) { firstDay(f); f.Limits.Ignore = []string{"dns", "setup", "backup"} }, SetupComplete, "Healthy. "},
+		"complete":  {func(f *Facts) { f.record("a.test", "MX", DNSFits) }, SetupComplete, "Healthy. "},
+		"first day": {firstDay, SetupIncomplete, "Redundant, but set-up incomplete (missing: MX, SPF, DKIM, backup). The cluster can tolerate 1"},
+		"one node":  {func(f *Facts) { firstDay(f); f.Nodes = f.Nodes[:1] }, SetupIncomplete, "Set-up incomplete (missing: MX, SPF, DKIM, backup). Running without"},
+		"node down": {func(f *Facts) { firstDay(f); f.Nodes[2].kill() }, SetupIncomplete, "Mail is flowing, but n3 is down. Another"},
+		"waived":    {func(f *Facts) { firstDay(f); f.Limits.Ignore = []string{"dns", "setup", "backup"} }, SetupComplete, "Healthy. "},
+		"both": {func(f *Facts) { f.Site.Age, f.Backups, f.DNS = 0, Backups{}, []DomainDNS{{Domain: "a.test"}} }, SetupIncomplete,
+			"Redundant, but set-up incomplete (missing: backup). The DNS records are not verified. The cluster"},
 		"not checked": {func(f *Facts) { f.DNS = []DomainDNS{{Domain: "a.test"}} }, SetupUnverified, "Redundant, but the DNS records are not verified."},
 	} {
 		f := wellSite()
