@@ -129,7 +129,7 @@ func (b *batch) putAccount(op *storepb.PutAccount) (*storepb.Result, error) {
 		}
 		return &storepb.Result{Id: a.Id}, b.save(key(tabAccount, a.Id), a)
 	}
-	if res, err := b.checkFree(a.Address); res != nil || err != nil {
+	if res, err := b.checkNewAccount(a); res != nil || err != nil {
 		return res, err
 	}
 	if err := b.clearAddress(a.Address); err != nil {
@@ -193,6 +193,9 @@ func (b *batch) removeAccount(op *storepb.RemoveAccount) (*storepb.Result, error
 		}
 	}
 	delete(b.events, a.Id)
+	if err := b.purgeProbes(a); err != nil {
+		return nil, err
+	}
 	if err := b.keepAccount(a); err != nil {
 		return nil, err
 	}

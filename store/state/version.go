@@ -20,7 +20,7 @@ func Needs(c *storepb.Command) uint32 {
 	if c.Guest != 0 || hasGuardedEntry(c) || hasImportedUIDL(c) {
 		return store.FormatGuards
 	}
-	if hasAddedVerifiers(c) {
+	if hasAddedVerifiers(c) || c.GetPutAccount().GetAccount().GetAddress() == DrillAddress {
 		return store.FormatGuards
 	}
 	if hasImportedHash(c) {

@@ -157,14 +157,14 @@ func (v *View) AccountByAddress(address string) (*storepb.Account, error) {
 	return v.Account(store.AccountID(binary.BigEndian.Uint64(raw[1:])))
 }
 
-// Accounts walks the accounts from an id on, until f says no.
+// Accounts walks the accounts from an id on, until f says no. It omits that of DrillAddress.
 func (v *View) Accounts(from store.AccountID, f func(*storepb.Account) bool) error {
 	return each(v, key(tabAccount), func(_, raw []byte) (bool, error) {
 		a := &storepb.Account{}
 		if err := proto.Unmarshal(raw, a); err != nil {
 			return false, fmt.Errorf("decode an account: %w", err)
 		}
-		return store.AccountID(a.Id) < from || f(a), nil
+		return store.AccountID(a.Id) < from || a.Address == DrillAddress || f(a), nil
 	})
 }
 

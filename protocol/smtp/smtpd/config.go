@@ -187,6 +187,9 @@ type Config struct {
 	// URLs enables BURL for Submission and Submissions. Nil: it is not offered.
 	URLs URLResolver
 
+	// Probes enables the probes of failover drills on MX; nil: they are ordinary mail.
+	Probes Probes
+
 	// Checks judge each message; nil: none are made.
 	Checks Checks
 	// Rules are the recipients' own; nil: they run from the queue.

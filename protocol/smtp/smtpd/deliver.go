@@ -52,6 +52,9 @@ const maxLoggedRecipients = 10
 
 // note logs and counts what became of a message.
 func (s *intake) note(t *transaction, p *placement, err error) {
+	if t.isProbe() {
+		return
+	}
 	s.srv.cfg.Metrics.Messages.WithLabelValues(s.srv.cfg.Mode.String(), result(err)).Inc()
 	switch {
 	case t == nil:
@@ -103,10 +106,12 @@ func (s *intake) accept(t *transaction, body io.Reader) (*placement, error) {
 	if err != nil {
 		return nil, err
 	}
-	end, err := s.judge(m)
-	defer end()
-	if err != nil {
-		return nil, err
+	if !t.isProbe() {
+		end, err := s.judge(m)
+		defer end()
+		if err != nil {
+			return nil, err
+		}
 	}
 	m.hold()
 	// RFC 5321 §4.4: Return-Path is the first line.
@@ -156,6 +161,9 @@ func (s *intake) place(m *incoming, up Body, summary []byte) (*placement, error)
 	}
 	if err := m.record(msg); err != nil {
 		return nil, err
+	}
+	if m.t.isProbe() {
+		hideProbe(msg)
 	}
 	ctx, cancel := context.WithTimeout(s.base, s.srv.cfg.Limits.Accept+time.Duration(m.size/acceptPace)*time.Second)
 	defer cancel()

@@ -9,6 +9,7 @@ import (
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/protocol/srs"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -27,7 +28,8 @@ type transaction struct {
 	carried    int // bytes that they add to the message's command. Invariant: at most maxCarriedBytes.
 	boxes      int // behind all recipients together. Invariant: at most state.MaxTargets.
 
-	direct *Request // what came without SMTP; else nil
+	direct *Request        // what came without SMTP; else nil
+	probe  store.AccountID // that receives it, if it is a drill's probe; else 0
 }
 
 func newTransaction(queueID string, opts *gosmtp.MailOptions) *transaction {

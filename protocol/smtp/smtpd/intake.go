@@ -70,6 +70,9 @@ func (s *intake) sender(t *transaction, path smtp.Address) error {
 	if err := s.ready(); err != nil {
 		return err
 	}
+	if s.isProbe(path) {
+		return s.probeSender(t, path)
+	}
 	if rate := s.srv.cfg.AddressRate; rate != nil && s.stranger() && !rate.Room(s.client(), 1) {
 		return errRate
 	}
@@ -102,6 +105,7 @@ func (s *intake) account() string { return strconv.FormatUint(uint64(s.who.Accou
 func (s *intake) charge(t *transaction) error {
 	cfg := &s.srv.cfg
 	switch {
+	case t.isProbe():
 	case s.authed && cfg.AccountRate != nil && !cfg.AccountRate.Take(s.account(), len(t.recipients)):
 		return errRate
 	case s.stranger() && cfg.AddressRate != nil && !cfg.AddressRate.Take(s.client(), 1):

@@ -25,6 +25,9 @@ func (s *session) Rcpt(name string, opts *gosmtp.RcptOptions) error {
 
 // addRecipient is recipient, counted and logged.
 func (s *intake) addRecipient(name string, path smtp.Address, opts *gosmtp.RcptOptions) error {
+	if s.mail.isProbe() {
+		return s.mail.probeRecipient(name, path)
+	}
 	err := s.recipient(name, path, opts)
 	s.srv.cfg.Metrics.Recipients.WithLabelValues(s.srv.cfg.Mode.String(), result(err)).Inc()
 	if err != nil {
@@ -151,7 +154,7 @@ func (s *intake) roomOf(account store.AccountID, size int64) error {
 // findFull finds the accounts that have no room for the message, now that its size is known: SIZE need not be said, and need not be true.
 func (s *intake) findFull(m *incoming) map[store.AccountID]bool {
 	t := m.t
-	if t.alone() && !s.grace() && t.recipients[0].notify&notifySuccess == 0 {
+	if t.isProbe() || t.alone() && !s.grace() && t.recipients[0].notify&notifySuccess == 0 {
 		return nil // it is refused when the message is placed: most messages are spared the question
 	}
 	full, seen := map[store.AccountID]bool{}, map[store.AccountID]bool{}
