@@ -40,6 +40,16 @@ func (s *Server) Found(ctx context.Context, id identity.Node) error {
 			return fmt.Errorf("store the cluster's CA: %w", err)
 		}
 	}
+	v := s.Replica.View()
+	record, err := v.Cluster()
+	v.Close()
+	if err != nil {
+		return err
+	}
+	// Only a restored or recovered cluster has an ID. It keeps its format until "upgrade finish".
+	if record.ClusterId != "" {
+		return os.Remove(path)
+	}
 	// No member of a new cluster runs an older version, so the newest format can be used at once.
 	_, err = s.Replica.Propose(ctx, func(c *storepb.Command) {
 		c.Op = &storepb.Command_RaiseVersion{RaiseVersion: &storepb.RaiseVersion{Version: state.CommandVersion}}
