@@ -63,7 +63,7 @@ type Disk struct {
 	Path         string `json:"path,omitempty"`
 	TotalBytes   int64  `json:"total_bytes"` // 0: not known
 	FreeBytes    int64  `json:"free_bytes"`
-	ReserveBytes int64  `json:"reserve_bytes"` // with less free, the node takes no mail
+	ReserveBytes int64  `json:"reserve_bytes"` // the free space that the node needs now to accept mail
 	DailyBytes   int64  `json:"daily_bytes"`   // by how much it has filled a day lately; 0: not known, or it has not
 	Full         bool   `json:"full"`
 	Encryption   string `json:"encryption,omitempty"` // "dm-crypt", "fscrypt", "none" or "unknown"; measured only by a thorough check

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -75,8 +76,9 @@ func (n Node) service(majority bool) []Finding {
 	switch {
 	case n.diskFull():
 		code, severity, remedy = "disk.full", Critical, n.makeRoom()
-		problem = i18n.New("health.disk-full", "%s is not accepting mail: its disk is full (%s free, minimum %s)",
-			n.Name, Size(n.Vitals.Disk.FreeBytes), Size(n.Vitals.Disk.ReserveBytes))
+		// Whole MiB, rounded away from each other: "1.0 GiB" would stand for both.
+		problem = i18n.New("health.disk-full", "%s is not accepting mail: its disk is full (%s free, %s needed to accept mail again)",
+			n.Name, wholeMiB(n.Vitals.Disk.FreeBytes), wholeMiB(n.Vitals.Disk.ReserveBytes+1<<20-1))
 	case !majority: // which explains all the rest
 		return nil
 	case n.Waiting != "":
@@ -98,8 +100,10 @@ func (n Node) service(majority bool) []Finding {
 }
 
 func (n Node) makeRoom() i18n.Message {
-	return i18n.New("health.disk-remedy", "free up space or enlarge the disk (`df -h %s`); `quorumail account list` shows the usage of each account", n.Vitals.Disk.Path)
+	return i18n.New("health.disk-remedy", "run `quorumail space` to see what uses the space, and `quorumail space --free` to free it; deleted mail takes space until you run `quorumail undelete ADDRESS --purge`; or enlarge the disk (`df -h %s`)", n.Vitals.Disk.Path)
 }
+
+func wholeMiB(bytes int64) string { return fmt.Sprintf("%d MiB", bytes>>20) }
 
 func (n Node) diskFilling() []Finding {
 	if n.Vitals == nil || n.Vitals.Disk.TotalBytes == 0 {

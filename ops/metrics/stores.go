@@ -86,10 +86,19 @@ func folderBytes(dir string) (sum int64, err error) {
 
 // Disk makes figures of the room on the data folder's disk: how much is free, and how much must be free for this node to take new mail.
 func Disk(freeBytes func() (int64, error), minFreeBytes int64) prometheus.Collector {
+	return DiskWithThreshold(freeBytes, func() (int64, bool) { return minFreeBytes, false })
+}
+
+// DiskWithThreshold is Disk for a threshold that is higher while the disk is low.
+func DiskWithThreshold(freeBytes func() (int64, error), threshold func() (bytes int64, low bool)) prometheus.Collector {
+	minFreeBytes := func(int64) float64 {
+		bytes, _ := threshold()
+		return float64(bytes)
+	}
 	s := &snapshot[int64]{get: freeBytes}
 	s.add("disk", []figure[int64]{
 		{"free_bytes", "Free bytes on the disk of the data directory.", prometheus.GaugeValue, func(free int64) float64 { return float64(free) }},
-		{"min_free_bytes", "Free space below which this node stops accepting mail (limits.min_free_disk).", prometheus.GaugeValue, func(int64) float64 { return float64(minFreeBytes) }},
+		{"min_free_bytes", "Free space that this node needs now to accept mail: limits.min_free_disk, plus a margin while it is refusing mail.", prometheus.GaugeValue, minFreeBytes},
 	})
 	return s
 }

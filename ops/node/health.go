@@ -85,7 +85,7 @@ func (n *node) flushWeekly(ctx context.Context) {
 
 func (n *node) listenMetrics(ctx context.Context) (func(context.Context) error, error) {
 	collectors := append(n.meters.Collectors(), n.office, n.memory, metrics.Bodies(n.blobs.Stats), metrics.State(n.machine.StoreMetrics),
-		metrics.Log(filepath.Join(n.cfg.DataDir, "raft")), metrics.Disk(n.freeBytes, n.cfg.Limits.MinFreeDiskBytes),
+		metrics.Log(filepath.Join(n.cfg.DataDir, "raft")), metrics.DiskWithThreshold(n.freeBytes, n.replica.DiskThreshold),
 		metrics.Status(func() (admin.Status, error) { return n.status.Status(ctx, admin.Empty{}) }))
 	return n.serveMetrics(metrics.Config{Ready: n.ready.Probe, Status: statuspage.Handler(n.surveyor.Recent), Logger: n.log, Collectors: collectors})
 }

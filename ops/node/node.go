@@ -38,6 +38,7 @@ import (
 	"github.com/quorumail/quorumail/ops/node/internal/roster"
 	"github.com/quorumail/quorumail/ops/node/internal/serving"
 	"github.com/quorumail/quorumail/ops/node/internal/site"
+	"github.com/quorumail/quorumail/ops/node/internal/space"
 	"github.com/quorumail/quorumail/ops/node/internal/statecheck"
 	"github.com/quorumail/quorumail/ops/node/internal/status"
 	"github.com/quorumail/quorumail/ops/node/supervisor"
@@ -108,6 +109,7 @@ type node struct {
 
 	// Created after the cluster is open.
 	successor    *succession.Successor
+	space        *space.Service
 	texts        *textindex.Index // nil: searches read every message
 	resolver     *dns.Client
 	office       *office.Resolver
@@ -173,6 +175,7 @@ func Serve(ctx context.Context, cfg *config.Config, o Options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, n.cluster.Close()) }()
+	n.openSpace()
 	n.openTexts(cache)
 	defer func() { err = errors.Join(err, n.closeTexts()) }()
 	n.log.Info("node started", "pkg", "node", "node", cfg.Name, "id", n.id.ID)
@@ -188,6 +191,7 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	defer func() { stop(); parts.Wait(); err = errors.Join(err, n.replica.Close()) }()
 	n.startSuccession(background, &parts)
 	parts.Start(background, "replica", n.replica.Run)
+	parts.Start(background, "disk space", n.space.Run)
 	parts.Start(background, "search index", n.runTexts)
 	parts.Start(background, "membership", n.manager.Run)
 	parts.Start(background, "replacements", n.maintenance.Run)

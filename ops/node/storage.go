@@ -13,8 +13,10 @@ import (
 	"github.com/quorumail/quorumail/ops/moving/intake"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/internal/adapt"
+	"github.com/quorumail/quorumail/ops/node/internal/space"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
+	"github.com/quorumail/quorumail/store/durable"
 	"github.com/quorumail/quorumail/store/kv"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/textindex"
@@ -23,6 +25,9 @@ import (
 // openStorage opens the message bodies and then the state, which refers to them. If cache is nil,
 // each has its own.
 func (n *node) openStorage(cache *kv.Cache) (err error) {
+	if err := space.MakeRoomToStart(n.cfg.DataDir); err != nil {
+		return err
+	}
 	n.blobs, err = blob.Open(blob.Config{Dir: filepath.Join(n.cfg.DataDir, "blobs"), FS: n.platform.fs, Cache: cache, OnFatal: n.fatal, Logger: n.log})
 	if errors.Is(err, syscall.EAGAIN) { // older versions and offline commands lock only the stores
 		return identity.InUse(n.cfg.DataDir)
@@ -39,6 +44,11 @@ func (n *node) openStorage(cache *kv.Cache) (err error) {
 }
 
 func (n *node) closeStorage() error { return errors.Join(n.machine.Close(), n.blobs.Close()) }
+
+func (n *node) openSpace() {
+	n.space = space.New(space.Config{DataDir: n.cfg.DataDir, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes, DiskSpace: durable.OS.Space,
+		Cluster: n.cluster, Replica: n.replica, Bodies: n.blobs.Usage, CompactState: n.machine.Compact, NameOf: n.roster.Name, Logger: n.log})
+}
 
 // openTexts opens the search index. The node also works without one.
 func (n *node) openTexts(cache *kv.Cache) {

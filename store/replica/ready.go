@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -38,6 +39,8 @@ func (r *Replica) watchHealth(ctx context.Context) error {
 		if (old.err == nil) != (h.err == nil) {
 			if h.err == nil {
 				r.cfg.Logger.Info("node is ready")
+			} else if errors.Is(h.err, store.ErrNoSpace) {
+				r.cfg.Logger.Warn("node is not ready", "err", h.err, "advice", "run quorumail space; deleted mail takes space until quorumail undelete ADDRESS --purge")
 			} else {
 				r.cfg.Logger.Warn("node is not ready", "err", h.err)
 			}

@@ -14,7 +14,6 @@ import (
 	"github.com/quorumail/quorumail/ops/health/survey"
 	"github.com/quorumail/quorumail/ops/node/internal/diskcrypt"
 	"github.com/quorumail/quorumail/ops/node/internal/ready"
-	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
 )
 
@@ -44,11 +43,12 @@ func (r *Reporter) Examine(ctx context.Context, req admin.HealthRequest) health.
 func (r *Reporter) vitals() (*health.Vitals, error) {
 	free, total, diskErr := durable.OS.Space(r.Node.DataDir)
 	missing, err := r.Replica.ToFetch(10000)
+	threshold, low := r.Replica.DiskThreshold()
 	origin := r.Certificate.Origin()
 	v := &health.Vitals{Quorum: r.Ready.ServesReaders(), Sessions: r.Sessions(), MissingBodies: missing,
 		CertificateUntil: r.Certificate.Until(), OwnCertificate: origin == certificate.FromCluster, ACMECertificate: origin == certificate.FromACME,
-		Disk: health.Disk{Path: r.Node.DataDir, TotalBytes: int64(total), FreeBytes: int64(free), ReserveBytes: r.Node.Limits.MinFreeDiskBytes,
-			DailyBytes: r.Weekly.DailyBytes(r.Roster.Now(), int64(free)), Full: errors.Is(r.Replica.Ready(), store.ErrNoSpace)}}
+		Disk: health.Disk{Path: r.Node.DataDir, TotalBytes: int64(total), FreeBytes: int64(free), ReserveBytes: threshold,
+			DailyBytes: r.Weekly.DailyBytes(r.Roster.Now(), int64(free)), Full: low}}
 	v.Drained = errors.Is(r.Ready.Check(), ready.ErrDrained)
 	for id, with := range r.Cluster.Contacts() {
 		if with.Trouble != "" {

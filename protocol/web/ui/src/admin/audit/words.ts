@@ -105,6 +105,7 @@ export const deeds: Record<string, string> = words('admin.audit.methods', {
   'backup.bodies': 'Read messages for backup',
   'undelete.restore': 'Restore deleted items',
   'undelete.purge': 'Permanently delete items',
+  'space.free': 'Free disk space',
   'spam.learn': 'Train spam filter',
   'spam.forget': 'Reset spam filter training',
   'spam.rspamd-password': 'Set Rspamd password',
