@@ -10,6 +10,7 @@ import (
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // Log is the replicated log, as far as this package needs it.
@@ -113,6 +114,9 @@ type Config struct {
 	Undelete func() time.Duration
 	// ScrubBytesPerSecond bounds the scrub. Default 8 MiB/s.
 	ScrubBytesPerSecond int64
+	// OnAccepted is called for each message that the cluster has accepted through this node, before
+	// the client is answered, once the cluster has store.FormatGuards. It must be fast. Nil: none.
+	OnAccepted func(*storepb.AddMessage, *storepb.Result)
 
 	Limits    Limits
 	Intervals Intervals

@@ -225,7 +225,7 @@ func (r *Replica) proposeAnew(ctx context.Context, prepare func(context.Context)
 		if err != nil {
 			return nil, err
 		}
-		res, err := r.propose(ctx, fill)
+		res, err := r.proposeMessages(ctx, fill)
 		if err != nil {
 			return nil, fmt.Errorf("add a message: %w", err)
 		}
@@ -234,4 +234,20 @@ func (r *Replica) proposeAnew(ctx context.Context, prepare func(context.Context)
 		}
 		r.cfg.Logger.Info("retrying a message that the cluster could not apply", "attempt", attempt, "detail", res.Detail)
 	}
+}
+
+// proposeMessages is propose for AddMessage and AppendMessages. It reports them to Config.OnAccepted.
+func (r *Replica) proposeMessages(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error) {
+	var cmd *storepb.Command
+	res, err := r.propose(ctx, func(c *storepb.Command) { fill(c); cmd = c })
+	if err != nil || res.Code != 0 || r.cfg.OnAccepted == nil || cmd.Version < store.FormatGuards {
+		return res, err
+	}
+	if msg := cmd.GetAddMessage(); msg != nil {
+		r.cfg.OnAccepted(msg, res)
+	}
+	for _, msg := range cmd.GetAppendMessages().GetMessages() {
+		r.cfg.OnAccepted(msg, res)
+	}
+	return res, nil
 }
