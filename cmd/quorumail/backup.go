@@ -61,7 +61,7 @@ func verifyBackup(cmd *cobra.Command, args []string) error {
 	default:
 		err = verifyBackupFolder(cmd, args[0], asOf)
 	}
-	if err != nil {
+	if reportVerification(cmd, args[0], asOf, err); err != nil {
 		return fmt.Errorf("verify the backup: %w", err)
 	}
 	return nil

@@ -34,7 +34,7 @@ func backupJobCommands() []*cobra.Command {
 func listBackups(cmd *cobra.Command, args []string) (err error) {
 	var all admin.Backups
 	if len(args) == 0 {
-		all, err = call[admin.Backups](cmd, "backup.list", admin.Empty{})
+		all, err = checkedBackups(cmd)
 	} else {
 		all.Location = args[0]
 		all.Encrypted = cmd.Flag("age-key").Changed && repository.IsAt(args[0])
@@ -85,12 +85,19 @@ func showBackups(cmd *cobra.Command, all admin.Backups) error {
 	if j := all.Running; j != nil {
 		running = fmt.Sprintf("%s, since %s, on %s", j.Kind, backupTime(j.Began), cmp.Or(j.Node, "no node yet"))
 	}
-	err := showFields(cmd, all, [][]string{{"target", target}, {"schedule", all.Schedule}, {"next", backupTime(all.Next)}, {"running", running}, {"failed", all.Failure}})
+	next := backupTime(all.Next)
+	if all.Paused {
+		next = "none; scheduled backups are paused"
+	}
+	err := showFields(cmd, all, [][]string{{"target", target}, {"schedule", all.Schedule}, {"next", next}, {"running", running}, {"failed", all.Failure}})
 	if err != nil || wantsJSON(cmd) || all.Location == "" {
 		return err
 	}
-	if say(cmd, ""); len(all.Backups) == 0 {
-		say(cmd, "There are no backups yet. To create one, run: quorumail backup now")
+	say(cmd, "")
+	if sayBackupFindings(cmd, all.Findings); len(all.Backups) == 0 {
+		if !all.Paused {
+			say(cmd, "There are no backups yet. To create one, run: quorumail backup now")
+		}
 		return nil
 	}
 	return showBackupTable(cmd, all, all.Backups...)
@@ -100,9 +107,14 @@ func showBackupTable(cmd *cobra.Command, asJSON any, list ...admin.Backup) error
 	var rows [][]string
 	for _, b := range list {
 		verdict := "-"
-		if b.Damaged {
+		switch {
+		case b.Missing:
+			verdict = "MISSING"
+		case b.Damaged:
 			verdict = "DAMAGED"
-		} else if b.Good() {
+		case b.Unreadable:
+			verdict = "UNREADABLE"
+		case b.Good():
 			verdict = "verified"
 		}
 		if b.Lost > 0 {
@@ -135,6 +147,12 @@ func runBackupJob(cmd *cobra.Command, method string, request any) error {
 		err = printJSON(cmd.OutOrStdout(), j)
 	}
 	sayOutcome(cmd, j)
+	if j.Kind == admin.JobPrune && (j.Versioned || j.NotPruned != "") && !wantsJSON(cmd) {
+		var all admin.Backups
+		if c.Call(cmd.Context(), "backup.list", admin.Empty{}, &all) == nil { // the findings only add advice
+			sayBackupFindings(cmd, all.Findings)
+		}
+	}
 	if j.Error != "" {
 		return fmt.Errorf("%s failed on %s: %s", j.Kind, cmp.Or(j.Node, "no node"), j.Error)
 	}
@@ -173,7 +191,15 @@ func sayOutcome(cmd *cobra.Command, j admin.BackupJob) {
 	case j.Kind != admin.JobPrune:
 		say(cmd, "The backup of %s is verified. Messages: %d.", taken, j.Backup.Messages)
 	}
-	if j.Kind == admin.JobPrune || j.Pruned > 0 {
+	switch {
+	case j.Kind != admin.JobPrune && j.Pruned == 0:
+	case j.Versioned:
+		say(cmd, "Backups removed: %d. This frees no space yet: the bucket has versioning enabled, and keeps %s as noncurrent versions until a lifecycle rule expires them.",
+			j.Pruned, humanSize(j.NoncurrentBytes))
+	default:
 		say(cmd, "Backups removed: %d. Space freed: %s.", j.Pruned, humanSize(j.FreedBytes))
+	}
+	if j.NotPruned != "" {
+		say(cmd, "Some expired data could not be deleted and still uses space: %s", j.NotPruned)
 	}
 }

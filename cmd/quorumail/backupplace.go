@@ -130,5 +130,6 @@ func setBackupTarget(cmd *cobra.Command, args []string) (err error) {
 	if all.Location != "" {
 		say(cmd, "Keep a copy of %s from the data directory elsewhere: backups do not include it.\n", seal.File)
 	}
+	warnIfHidden(cmd, all.Location)
 	return showBackups(cmd, all)
 }

@@ -172,7 +172,11 @@ func backupAge(b health.Backup, now time.Time) string {
 	if b.Taken.IsZero() {
 		return "none"
 	}
-	return health.Age(now.Sub(b.Taken)).EN + " old"
+	age := health.Age(now.Sub(b.Taken)).EN + " old"
+	if b.Missing || b.Failure != "" {
+		return age + ", but missing or damaged"
+	}
+	return age
 }
 
 // nodeOf is what a member has just said of itself, or else what gossip says.

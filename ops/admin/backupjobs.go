@@ -2,6 +2,8 @@ package admin
 
 import (
 	"time"
+
+	"github.com/quorumail/quorumail/ops/health"
 )
 
 // BackupPlace is where backups are, with what opens them.
@@ -30,6 +32,9 @@ type Backups struct {
 	Backups   []Backup    `json:"backups"` // newest first
 	Running   *BackupJob  `json:"running,omitempty"`
 	Ended     []BackupJob `json:"ended,omitempty"` // newest first
+
+	Paused   bool             `json:"paused,omitempty"` // no backup is scheduled until the target is adopted or changed
+	Findings []health.Finding `json:"findings,omitempty"`
 }
 
 // Backup is the whole site at one moment.
@@ -41,7 +46,9 @@ type Backup struct {
 	AddedBytes int64     `json:"added_bytes"`    // beyond what it shares with earlier ones
 	Verified   time.Time `json:"verified,omitzero"`
 	Damaged    bool      `json:"damaged,omitempty"`
-	Expired    bool      `json:"expired,omitempty"` // pruning would remove it
+	Expired    bool      `json:"expired,omitempty"`    // pruning would remove it
+	Missing    bool      `json:"missing,omitempty"`    // it is no longer at the target
+	Unreadable bool      `json:"unreadable,omitempty"` // the last attempt to read it failed
 }
 
 // Good tells whether it was verified and no damage is known.
@@ -96,4 +103,8 @@ type BackupJob struct {
 	Mail       *Restored `json:"mail,omitempty"`
 	Pruned     int       `json:"pruned"`
 	FreedBytes int64     `json:"freed_bytes"`
+
+	Versioned       bool   `json:"versioned,omitempty"`               // the bucket keeps what was deleted
+	NoncurrentBytes int64  `json:"noncurrent_bytes,omitempty"`        // deleted, but kept by a versioned bucket
+	NotPruned       string `json:"not_pruned,omitempty" admin:"text"` // why expired backups could not be deleted
 }

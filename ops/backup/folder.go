@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorumail/quorumail/ops/admin"
@@ -83,6 +84,28 @@ func OpenFolder(dir string, asOf time.Time) (Folder, error) {
 		err = NoneSoOld(m.Taken)
 	}
 	return Folder{m, dir}, err
+}
+
+// Present returns an error unless dir has the files of a backup taken at that time or later. It reads
+// only the manifest, and takes no lock.
+func Present(dir string, taken time.Time) error {
+	m, err := ReadManifest(dir)
+	if err != nil {
+		return err
+	}
+	state, err := os.Stat(filepath.Join(dir, m.State))
+	if err != nil {
+		return err
+	}
+	files, err := os.ReadDir(filepath.Join(dir, bodiesDir))
+	if err != nil {
+		return err
+	}
+	hasBodies := slices.ContainsFunc(files, func(e os.DirEntry) bool { return strings.HasPrefix(e.Name(), "seg-") })
+	if m.Taken.Before(taken) || state.Size() != m.StateBytes || m.Bodies > m.Lost && !hasBodies {
+		return ErrDamaged
+	}
+	return nil
 }
 
 // Summary is the backup as lists show it.

@@ -110,6 +110,10 @@ type Backup struct {
 	Target   string    `json:"target"` // where it is, without secrets
 	Node     string    `json:"node"`   // that recorded it
 	Messages int64     `json:"messages"`
+
+	Failure   string `json:"failure,omitempty"`   // why its last verification failed
+	Missing   bool   `json:"missing,omitempty"`   // it was not there, or not complete, at the last check
+	Unwatched bool   `json:"unwatched,omitempty"` // Node never saw the directory, so it cannot check it
 }
 
 // DomainDNS is how the DNS fits a domain of the site.

@@ -24,7 +24,9 @@ import (
 func (n *node) openHealth() {
 	id, lookup := string(n.id.ID), n.directory.Lookup
 	n.surveyor = survey.New(survey.Config{ID: id, Name: n.cfg.Name, Store: n.replica, Lookup: lookup, Members: n.roster.Survey, Call: n.cluster.Call,
-		Examine: n.status.Examine, CheckDNS: n.planner.Check, Alerts: func() bool { return n.alerter.Heard() }, Now: n.roster.Now})
+		Examine: n.status.Examine, CheckDNS: n.planner.Check,
+		CheckBackups: n.backups.Refresh, Alerts: func() bool { return n.alerter.Heard() }, Now: n.roster.Now})
+	n.backups.ReportTo(n.surveyor)
 	n.alerter = alert.New(alert.Config{ID: id, DataDir: n.cfg.DataDir, Store: n.replica, Sealer: &n.keys.Sealer, Lookup: lookup, Report: n.surveyor.Recent,
 		Spare: n.roster.FollowsReadyLeader, Letters: n.mailflow.Letters(), Logger: n.log,
 		Readers: func() ([]state.Recipient, error) { return n.alertRecipients(nil) }})
@@ -56,7 +58,7 @@ func (n *node) findings() []health.Finding {
 		n.office.Findings(name),
 		n.status.FrontEndFindings(),
 		n.mailflow.StoppedAccountFindings(),
-		health.BackupFailed(n.backups.Failure()),
+		n.backups.Findings(),
 		n.mailflow.RejectionFindings(),
 		n.alerter.Findings(),
 	)
@@ -84,7 +86,7 @@ func (n *node) flushWeekly(ctx context.Context) {
 }
 
 func (n *node) listenMetrics(ctx context.Context) (func(context.Context) error, error) {
-	collectors := append(n.meters.Collectors(), n.office, n.memory, metrics.Bodies(n.blobs.Stats), metrics.State(n.machine.StoreMetrics),
+	collectors := append(n.meters.Collectors(), n.office, n.memory, n.backups.Collector(), metrics.Bodies(n.blobs.Stats), metrics.State(n.machine.StoreMetrics),
 		metrics.Log(filepath.Join(n.cfg.DataDir, "raft")), metrics.DiskWithThreshold(n.freeBytes, n.replica.DiskThreshold),
 		metrics.Status(func() (admin.Status, error) { return n.status.Status(ctx, admin.Empty{}) }))
 	return n.serveMetrics(metrics.Config{Ready: n.ready.Probe, Status: statuspage.Handler(n.surveyor.Recent), Logger: n.log, Collectors: collectors})

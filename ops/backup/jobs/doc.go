@@ -4,5 +4,9 @@
 // revision. Any node enters a job; one that sees the target claims it and renews the claim; another takes over when the claim has stood still for
 // a minute of its own clock. Every job can be begun again. The outcome and the list of backups go into the memo, so that every node can tell them.
 //
-// Goroutines: Run does the jobs, with one more that renews the claim meanwhile.
+// Between jobs, each node lists the target and compares it with the memo. It writes the memo only if there is news. The list of backups, the
+// findings, the metrics and the cluster's status all come from that last observation.
+//
+// Goroutines: Run does the jobs, with one more that renews the claim meanwhile, and one that checks the backups. A check reads in a goroutine
+// of its own, which is abandoned if the file system hangs.
 package jobs

@@ -12,6 +12,7 @@ import (
 // Register says which methods there are. Only a node's own machine may name a place: a backup holds the keys by which nodes trust each other.
 func (s *Service) Register(server *admin.Server) {
 	admin.Handle(server, "backup.list", s.List)
+	admin.Handle(server, "backup.check", s.Check)
 	admin.Handle(server, "backup.target", s.SetTarget)
 	admin.Handle(server, "backup.cancel", s.Cancel)
 	admin.Handle(server, "backup.restore-from", s.restoreFrom)
@@ -30,6 +31,7 @@ func (s *Service) Register(server *admin.Server) {
 	const restoreFields, limit = "folder into as_of dry_run", 4 << 10
 	server.Describe([]admin.Method{
 		{Name: "backup.list", Summary: "List backups and backup jobs", Effect: admin.Reads, Who: admin.SiteAdmins},
+		{Name: "backup.check", Summary: "Check that the backups are still at the target, and list them", Effect: admin.Reads, Who: admin.SiteAdmins},
 		{Name: "backup.target", Summary: "Set the backup target", Who: admin.Local, Logged: "adopt unencrypted", MaxRequestBytes: limit},
 		{Name: "backup.cancel", Summary: "Cancel the running backup job", Who: admin.SiteAdmins},
 		{Name: "backup.now", Summary: "Start a backup", Who: admin.SiteAdmins},
@@ -40,16 +42,16 @@ func (s *Service) Register(server *admin.Server) {
 	}...)
 }
 
-// List tells of the backups as the last job found them.
+// List returns the backups as they were last observed.
 func (s *Service) List(ctx context.Context, _ admin.Empty) (admin.Backups, error) {
 	r, err := s.latest(ctx)
 	if err != nil {
 		return admin.Backups{}, err
 	}
 	keep := s.retention()
-	keep.Mark(r.Backups)
 	out := admin.Backups{Location: r.Target.Location, Encrypted: r.Target.Encrypted, Schedule: config.BackupSchedule.From(s.cfg.Lookup).String(),
-		Next: r.next(s.cfg.Lookup), Keep: keep.Last, Failure: r.Failure.Error, Backups: append([]admin.Backup{}, r.Backups...), Ended: r.Ended}
+		Next: r.next(s.cfg.Lookup), Keep: keep.Last, Failure: r.failure(), Backups: r.observed(keep), Ended: r.Ended,
+		Paused: r.paused(), Findings: s.findings(r, r.allRisks()...)}
 	if r.Job != nil {
 		out.Running = &r.Job.BackupJob
 	}

@@ -10,6 +10,8 @@ import (
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/backup"
+	"github.com/quorumail/quorumail/ops/backup/internal/placement"
+	"github.com/quorumail/quorumail/ops/backup/objects"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/store"
@@ -46,6 +48,14 @@ type record struct {
 	Job      *job              `json:"job,omitempty"`
 	Ended    []admin.BackupJob `json:"ended,omitempty"`
 
+	// Older versions drop the following fields when they write the record. The next check restores them.
+
+	Paused       bool                      `json:"paused,omitempty"` // since a restore or a recovery
+	Check        observation               `json:"check,omitzero"`
+	SeenBy       map[string]placement.Risk `json:"seen_by,omitempty"` // by node name
+	Policy       objects.Policy            `json:"policy,omitzero"`
+	DeleteDenied bool                      `json:"delete_denied,omitempty"` // at the last pruning
+
 	revision uint64
 }
 
@@ -75,6 +85,7 @@ func readRecord(v *state.View) (*record, error) {
 	r.revision = row.Revision
 	if r.Cluster != cluster.ClusterId { // each backup holds the job that made it, and the failures before
 		r.Cluster, r.Job, r.Failure, r.Failures = cluster.ClusterId, nil, admin.BackupJob{}, 0
+		r.Paused, r.Check, r.SeenBy = r.Target.Location != "", observation{}, nil
 	}
 	return r, err
 }
@@ -92,7 +103,7 @@ func Sealed(v *state.View) ([]seal.Secret, error) {
 func (r *record) next(lookup config.Lookup) time.Time {
 	schedule, zone := config.BackupSchedule.From(lookup), config.SiteTimeZone.From(lookup)
 	due := schedule.Next(r.Covered.In(zone))
-	if r.Target.Location == "" || due.IsZero() {
+	if r.Target.Location == "" || r.paused() || due.IsZero() {
 		return time.Time{}
 	}
 	if r.Failures == 0 {
@@ -135,16 +146,43 @@ func (r *record) end(j admin.BackupJob, err error, now time.Time) {
 		r.Covered, r.Failures = now, 0
 	case isBackup && j.Backup.Good(): // only pruning failed, which more backups would not mend
 		r.Covered, r.Failure, r.Failures = now, j, 0
-	case isBackup, j.Kind == admin.JobVerify && errors.Is(err, backup.ErrDamaged):
+	case isBackup:
 		r.Failure = j
 		r.Failures++
+	case j.Kind == admin.JobVerify && r.Failures > 0 && r.Failure.Kind == admin.JobBackup: // only a backup ends that failure
+	case j.Kind == admin.JobVerify:
+		r.endVerification(j, err)
 	}
+}
+
+func (r *record) endVerification(j admin.BackupJob, err error) {
+	switch {
+	case err == nil:
+		if r.Failure.Kind == admin.JobVerify && !j.Backup.Taken.Before(r.Failure.Backup.Taken) {
+			r.Failure, r.Failures = admin.BackupJob{}, 0
+		}
+	case errors.Is(err, backup.ErrDamaged):
+		r.Failure = j
+		r.Failures++ // so that a new backup is taken soon
+	case errors.Is(err, errCancelled):
+	case j.Backup.ID == "": // no backup was chosen; if the target is the reason, Check says so
+	case r.Failures == 0:
+		r.Failure = j
+	}
+}
+
+// failure says why the last backup or verification failed, or what is wrong with the target.
+func (r *record) failure() string {
+	if r.Failure.Error != "" || r.Check.good() || r.Paused {
+		return r.Failure.Error
+	}
+	return r.Check.problem(r).Text
 }
 
 // sentence is an error in one line for people, without the kind that ends it for programs.
 func sentence(err error) string {
 	text := strings.ReplaceAll(err.Error(), "\n", "; ")
-	for _, kind := range []error{store.ErrNotFound, store.ErrInvalid, store.ErrNoSpace} {
+	for _, kind := range []error{store.ErrNotFound, store.ErrInvalid, store.ErrNoSpace, objects.ErrDenied} {
 		text = strings.TrimSuffix(text, ": "+kind.Error())
 	}
 	return strings.ToValidUTF8(text[:min(len(text), maxTextBytes)], "")

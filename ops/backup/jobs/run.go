@@ -1,17 +1,20 @@
 package jobs
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/backup"
+	"github.com/quorumail/quorumail/ops/backup/objects"
 	"github.com/quorumail/quorumail/ops/backup/repository"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/store"
@@ -20,9 +23,11 @@ import (
 // run is a job that this node has claimed.
 type run struct {
 	*Service
-	job   job
-	owner string
-	list  []admin.Backup // as the job left the repository; nil: not known
+	job      job
+	owner    string
+	recorded []admin.Backup // the list when the job began
+	seen     *sighting      // of the repository as the job left it; nil: not known
+	pruned   bool           // pruning ran
 }
 
 // complete does the job and records its end. If the node stops first, the job stays for the next one.
@@ -39,19 +44,46 @@ func (x *run) complete(ctx context.Context) error {
 	}
 	x.cfg.Logger.Info("backup job finished", "pkg", "jobs", "kind", x.job.Kind, "backup", x.job.Backup.ID, "err", failed)
 	for {
-		_, err := x.update(ctx, func(r *record) error {
+		r, err := x.update(ctx, func(r *record) error {
 			if err := x.holds(r); err != nil {
 				return err
 			}
-			if x.list != nil && r.Target.Location == x.job.Place.Location {
-				r.Backups = x.list
-			}
+			x.noteTarget(r, failed)
 			r.end(x.job.BackupJob, failed, x.cfg.Now())
 			return nil
 		})
-		if err == nil || errors.Is(err, errNotOurs) || !task.Sleep(ctx, lookEvery) {
+		if err == nil {
+			if x.atTarget(r) {
+				x.watcher.remember(r.Target.Location, r.Check)
+			}
+			return x.updateStatus(ctx)
+		}
+		if errors.Is(err, errNotOurs) || !task.Sleep(ctx, lookEvery) {
 			return err
 		}
+	}
+}
+
+// atTarget reports whether the job has looked at the cluster's target, with the cluster's own keys.
+func (x *run) atTarget(r *record) bool {
+	return x.seen != nil && r.Target.Location == x.job.Place.Location && bytes.Equal(r.Target.Sealed, x.job.Place.Sealed)
+}
+
+// noteTarget records the state in which the job left the target.
+func (x *run) noteTarget(r *record, failed error) {
+	if !x.atTarget(r) {
+		return
+	}
+	if x.seen.err == nil && x.seen.foreign == nil {
+		r.witness(x.cfg.Name, x.seen.risk)
+		if x.job.Kind == admin.JobBackup && x.job.Backup.Good() {
+			r.Backups = nil // a new backup ends the report of earlier losses
+		} else if errors.Is(failed, backup.ErrDamaged) && x.job.Kind != admin.JobRestore {
+			r.Backups = union(x.seen.list, r.Backups) // the job's failure reports the damage
+		}
+	}
+	if r.note(*x.seen, x.retention()); x.pruned {
+		r.DeleteDenied = x.job.NotPruned != ""
 	}
 }
 
@@ -90,6 +122,7 @@ func (x *run) work(ctx context.Context) error {
 	}
 	at, err := x.unseal(x.job.Place)
 	if err != nil {
+		x.seen = &sighting{err: err}
 		return err
 	}
 	if err := os.MkdirAll(x.scratch(), 0o700); err != nil {
@@ -100,12 +133,12 @@ func (x *run) work(ctx context.Context) error {
 	}
 	repo, err := repository.Open(ctx, repository.Config{BackupPlace: at, Scratch: x.scratch(), Pacer: x.cfg.Pacer, Fence: x.fence})
 	if err != nil {
+		x.seen = &sighting{err: err}
 		return err
 	}
 	err = x.workAt(ctx, repo)
-	if list, err := repo.List(ctx); err == nil { // else the list before stays
-		x.list = list
-	}
+	seen := x.survey(ctx, repo, at.Location, x.owner)
+	x.seen = &seen
 	return err
 }
 
@@ -127,6 +160,9 @@ func (x *run) workAt(ctx context.Context, repo *repository.Repository) error {
 	if err != nil {
 		return err
 	}
+	if err := x.checkChoice(snapshot); err != nil {
+		return err
+	}
 	x.job.Backup = snapshot.Backup
 	switch x.job.Kind {
 	case admin.JobVerify:
@@ -135,6 +171,16 @@ func (x *run) workAt(ctx context.Context, repo *repository.Repository) error {
 		return x.restore(ctx, snapshot)
 	}
 	return fmt.Errorf("the version running on %s does not support backup jobs of kind %q", x.cfg.Name, x.job.Kind)
+}
+
+// checkChoice keeps a verification from passing with an older backup because the chosen one is gone.
+func (x *run) checkChoice(found *repository.Snapshot) error {
+	asOf := x.job.Request.AsOf
+	i := slices.IndexFunc(x.recorded, func(b admin.Backup) bool { return asOf.IsZero() || !b.Taken.After(asOf) })
+	if x.job.Kind == admin.JobVerify && i >= 0 && x.recorded[i].Taken.After(found.Taken) {
+		return store.Errorf(store.ErrNotFound, "backup %s is missing from %s", x.recorded[i].ID, x.job.Place.Location)
+	}
+	return nil
 }
 
 func (x *run) backUp(ctx context.Context, repo *repository.Repository) error {
@@ -160,7 +206,14 @@ func (x *run) verify(ctx context.Context, snapshot *repository.Snapshot, trust t
 }
 
 func (x *run) prune(ctx context.Context, repo *repository.Repository) (err error) {
-	if x.job.Pruned, x.job.FreedBytes, err = repo.Prune(ctx, x.retention()); err != nil {
+	x.job.Pruned, x.job.FreedBytes, err = repo.Prune(ctx, x.retention())
+	if x.job.Versioned = repo.Policy(ctx).Versioned; x.job.Versioned {
+		x.job.FreedBytes, x.job.NoncurrentBytes = 0, x.job.FreedBytes
+	}
+	if errors.Is(err, objects.ErrDenied) { // it is a way to protect backups, not a failure
+		x.job.NotPruned, err = sentence(err), nil
+	}
+	if x.pruned = err == nil; err != nil {
 		return fmt.Errorf("remove old backups: %w", err)
 	}
 	return nil

@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
@@ -46,7 +46,8 @@ type Config struct {
 // Service is one node's part in the jobs.
 type Service struct {
 	cfg     Config
-	failure atomic.Value // a string
+	watcher *watcher
+	status  Status // nil: there is none to keep up to date
 
 	// Of Run: the memo's revision, and since when it has been that.
 	seen      uint64
@@ -54,7 +55,9 @@ type Service struct {
 }
 
 // New makes a Service, which does no job before Run.
-func New(c Config) *Service { return &Service{cfg: c} }
+func New(c Config) *Service {
+	return &Service{cfg: c, watcher: &watcher{reading: make(chan struct{}, 1), readingOthers: make(chan struct{}, 1), wake: make(chan struct{}, 1)}}
+}
 
 const (
 	lookEvery  = time.Second
@@ -75,14 +78,20 @@ var (
 
 // Failure says why the last backup failed, or what damage was found since; "" if all is well.
 func (s *Service) Failure() string {
-	text, _ := s.failure.Load().(string)
-	return text
+	r, err := s.local()
+	if err != nil {
+		return err.Error()
+	}
+	return r.failure()
 }
 
 func (s *Service) scratch() string { return filepath.Join(s.cfg.DataDir, "backup-scratch") }
 
-// Run does jobs until ctx ends.
+// Run does jobs and watches the backups until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	watching.Go(func() { s.watch(ctx) })
 	s.dropScratch()
 	task.Every(ctx, lookEvery, func(ctx context.Context) {
 		if err := s.look(ctx); err != nil {
@@ -103,7 +112,6 @@ func (s *Service) look(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.failure.Store(r.Failure.Error)
 	if r.revision != s.seen {
 		s.seen, s.seenSince = r.revision, time.Now()
 	}
@@ -118,7 +126,7 @@ func (s *Service) look(ctx context.Context) error {
 	if err := s.save(ctx, r); err != nil {
 		return err
 	}
-	return (&run{Service: s, job: *r.Job, owner: r.owner()}).complete(ctx)
+	return (&run{Service: s, job: *r.Job, owner: r.owner(), recorded: r.Backups}).complete(ctx)
 }
 
 func (s *Service) beginIfDue(ctx context.Context, r *record) error {

@@ -8,10 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"syscall"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/backup/internal/placement"
 	"github.com/quorumail/quorumail/ops/backup/objects"
 	"github.com/quorumail/quorumail/ops/backup/repository"
 	"github.com/quorumail/quorumail/store"
@@ -20,32 +21,40 @@ import (
 // SetTarget says where backups go, once this node has written there. What is at the former place stays.
 func (s *Service) SetTarget(ctx context.Context, request admin.BackupTargetRequest) (out admin.Backups, err error) {
 	var at place
-	var list []admin.Backup
+	var seen sighting
 	if request.Location != "" {
 		if at, err = s.sealPlace(request.BackupPlace); err != nil {
 			return out, err
 		}
-		if list, err = s.prepare(ctx, request); err != nil {
+		if seen, err = s.prepare(ctx, request); err != nil {
 			return out, err
 		}
 	}
 	_, err = s.update(ctx, func(r *record) error {
-		if r.Target.Location != at.Location {
+		if r.Target.Location != at.Location || r.paused() || r.Check.Absent {
 			r.Covered, r.Failure, r.Failures = s.cfg.Now(), admin.BackupJob{}, 0
 		}
-		r.Target, r.Backups = at, list
+		r.Target, r.Backups, r.Policy = at, seen.list, seen.policy
+		r.Paused, r.Check, r.SeenBy, r.DeleteDenied = false, observation{}, nil, false
+		if at.Location != "" {
+			r.witness(s.cfg.Name, seen.risk)
+		}
 		return r.idle()
 	})
 	if err != nil {
 		return out, err
 	}
+	s.watcher.remember(at.Location, observation{})
+	if err := s.updateStatus(ctx); err != nil {
+		s.cfg.Logger.Debug("failed to update the backup status", "pkg", "jobs", "err", err) // watch repeats it
+	}
 	return s.List(ctx, admin.Empty{})
 }
 
 // prepare makes a place this cluster's repository, and lists it.
-func (s *Service) prepare(ctx context.Context, request admin.BackupTargetRequest) ([]admin.Backup, error) {
-	if within, err := filepath.Rel(s.cfg.DataDir, request.Location); err == nil && filepath.IsLocal(within) {
-		return nil, store.Errorf(store.ErrInvalid, "%s is inside the node's data directory and would be lost with it: choose another location", request.Location)
+func (s *Service) prepare(ctx context.Context, request admin.BackupTargetRequest) (seen sighting, err error) {
+	if risk := s.risk(request.Location); risk == placement.Private || risk == placement.InDataDir {
+		return seen, i18n.Errorf(store.ErrInvalid, "backup.target-refused", "%s: choose a directory on another disk, or S3 storage", riskProblem(risk, request.Location))
 	}
 	r, err := s.update(ctx, func(r *record) error {
 		if r.Target.Encrypted && request.AgeKey == "" && !request.Unencrypted {
@@ -55,16 +64,17 @@ func (s *Service) prepare(ctx context.Context, request admin.BackupTargetRequest
 		return r.idle()
 	})
 	if err != nil {
-		return nil, err
+		return seen, err
 	}
 	repo, err := repository.Init(ctx, repository.Config{BackupPlace: request.BackupPlace, Fence: context.Cause}, r.owner(), request.Adopt)
 	if errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.EROFS) {
-		return nil, fmt.Errorf("%w: the node writes the backups, so create the directory outside /home and make the node's user its owner", err)
+		return seen, fmt.Errorf("%w: the node writes the backups, so create the directory outside /home and make the node's user its owner", err)
 	}
 	if err != nil {
-		return nil, err
+		return seen, err
 	}
-	return repo.List(ctx)
+	seen = s.survey(ctx, repo, request.Location, r.owner())
+	return seen, seen.err
 }
 
 func (s *Service) sealPlace(p admin.BackupPlace) (place, error) {

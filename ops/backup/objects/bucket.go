@@ -29,6 +29,8 @@ const (
 type bucket struct {
 	client       *minio.Client
 	name, prefix string
+	retries      retryPolicy
+	seen         headerObserver
 }
 
 // openBucket uses the given credentials alone: nothing is looked up in the environment or asked of a cloud's metadata service.
@@ -40,11 +42,12 @@ func openBucket(location, accessKey, secretKey string) (Store, error) {
 	if accessKey == "" || secretKey == "" {
 		return nil, store.Errorf(store.ErrInvalid, "an S3 location requires --access-key and its secret key")
 	}
-	b := &bucket{}
+	b := &bucket{retries: defaultRetries}
+	b.seen.next = &http.Transport{Proxy: http.ProxyFromEnvironment, DialContext: dial, IdleConnTimeout: stallTimeout / 4, DisableCompression: true}
 	b.name, b.prefix, _ = strings.Cut(strings.Trim(u.Path, "/")+"/", "/")
 	b.client, err = minio.New(u.Host, &minio.Options{
 		Creds: credentials.NewStaticV4(accessKey, secretKey, ""), Secure: u.Scheme == "https", Region: u.Query().Get("region"), MaxRetries: attempts,
-		Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, DialContext: dial, IdleConnTimeout: stallTimeout / 4, DisableCompression: true},
+		Transport: &b.seen,
 	})
 	if err != nil {
 		return nil, store.Errorf(store.ErrInvalid, "invalid S3 location %s: %w", location, err)
@@ -53,32 +56,45 @@ func openBucket(location, accessKey, secretKey string) (Store, error) {
 }
 
 func (b *bucket) Put(ctx context.Context, name string, content *io.SectionReader) error {
-	// Content-MD5 is the one check of an upload that all makes of store know.
-	_, err := b.client.PutObject(ctx, b.name, b.prefix+name, content, content.Size(),
-		minio.PutObjectOptions{PartSize: partBytes, NumThreads: 1, SendContentMd5: true, DisableContentSha256: true})
-	return b.explain(name, err)
+	return b.explain(name, b.retry(ctx, func() error {
+		// Every S3 service knows Content-MD5, and buckets with object lock require it.
+		_, err := b.client.PutObject(ctx, b.name, b.prefix+name, io.NewSectionReader(content, 0, content.Size()), content.Size(),
+			minio.PutObjectOptions{PartSize: partBytes, NumThreads: 1, SendContentMd5: true, DisableContentSha256: true})
+		return err
+	}))
 }
 
 func (b *bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
-	content, _, _, err := minio.Core{Client: b.client}.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
-	return content, b.explain(name, err)
+	d := &download{bucket: b, name: name, ctx: ctx}
+	if err := b.retry(ctx, d.connect); err != nil {
+		return nil, b.explain(name, err)
+	}
+	return d, nil
 }
 
 func (b *bucket) List(ctx context.Context, dir string) (map[string]int64, error) {
 	sizes := map[string]int64{}
-	for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + dir}) {
-		if o.Err != nil {
-			return nil, b.explain(dir, o.Err)
+	err := b.retry(ctx, func() error {
+		clear(sizes)
+		for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + dir}) {
+			if o.Err != nil {
+				return o.Err
+			}
+			if name := strings.TrimPrefix(o.Key, b.prefix); name != dir { // consoles make an object that stands for the folder
+				sizes[name] = o.Size
+			}
 		}
-		if name := strings.TrimPrefix(o.Key, b.prefix); name != dir { // consoles make an object that stands for the folder
-			sizes[name] = o.Size
-		}
+		return ctx.Err()
+	})
+	if err != nil {
+		return nil, b.explain(dir, err)
 	}
-	return sizes, ctx.Err()
+	return sizes, nil
 }
 
 func (b *bucket) Delete(ctx context.Context, name string) error {
-	if err := b.explain(name, b.client.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{})); !errors.Is(err, store.ErrNotFound) {
+	err := b.retry(ctx, func() error { return b.client.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{}) })
+	if err = b.explain(name, err); !errors.Is(err, store.ErrNotFound) {
 		return err
 	}
 	return nil
@@ -93,12 +109,26 @@ func (b *bucket) explain(name string, err error) error {
 		return store.Errorf(store.ErrNotFound, "backup object %s does not exist", name)
 	case answer.Code == minio.NoSuchBucket:
 		return fmt.Errorf("%s has no bucket %q: create the bucket first", host, b.name)
-	case answer.StatusCode == http.StatusInsufficientStorage || strings.Contains(answer.Code, "QuotaExceeded"):
+	case isFull(answer):
 		return i18n.Errorf(store.ErrNoSpace, "backup.target-full", "the backup target %s is full", host+"/"+b.name)
+	case isLocked(answer):
+		return i18n.Errorf(ErrDenied, "backup.locked", "%s does not allow changing %s: %w", host, name, err)
+	case answer.Code == minio.AccessDenied && b.seen.success.Load():
+		return i18n.Errorf(ErrDenied, "backup.denied", "%s denied access to %s (check the permissions of the access key): %w", host, name, err)
 	case answer.StatusCode == http.StatusForbidden:
 		return i18n.Errorf(nil, "backup.credentials", "%s rejected the access key or secret key: %w", host, err)
 	}
 	return fmt.Errorf("request to %s for %s failed: %w", host, name, err)
+}
+
+func isFull(answer minio.ErrorResponse) bool {
+	return answer.StatusCode == http.StatusInsufficientStorage || strings.Contains(answer.Code, "QuotaExceeded")
+}
+
+// isLocked recognizes the responses, other than AccessDenied, by which services protect an object.
+func isLocked(answer minio.ErrorResponse) bool {
+	return answer.StatusCode == http.StatusMethodNotAllowed || strings.Contains(answer.Code, "ObjectLocked") ||
+		strings.Contains(answer.Code, "Retention") || strings.Contains(answer.Message, "WORM")
 }
 
 func dial(ctx context.Context, network, address string) (net.Conn, error) {

@@ -2,5 +2,7 @@
 //
 // Data flow: an object is there whole and durable when Put returns, or not at all. Names have at most one "/".
 //
+// Requests to a bucket are retried with exponential backoff, and a broken download continues where it stopped.
+//
 // Goroutines: none of its own.
 package objects

@@ -2,12 +2,17 @@ package objects
 
 import (
 	"context"
+	"errors"
 	"io"
 	"path/filepath"
 	"strings"
 
 	"github.com/quorumail/quorumail/store"
 )
+
+// ErrDenied means that a bucket accepts the credentials but forbids the request, because the key
+// lacks a permission or the object is locked.
+var ErrDenied = errors.New("access denied")
 
 // Store is a place for objects.
 type Store interface {

@@ -3,6 +3,7 @@ package repository
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -43,39 +44,53 @@ func firstOf(taken map[int]bool, period, most int) bool {
 	return true
 }
 
-// Prune removes expired backups, and then all that no other needs. It writes nothing, so it works at a full target.
+// Prune removes expired backups, and then all objects that no other backup needs. It writes nothing,
+// so it works at a full target. It stops with objects.ErrDenied at the first object that it may not
+// delete. freedBytes is the size of the deleted objects, which a versioned bucket still keeps.
 func (r *Repository) Prune(ctx context.Context, keep Retention) (pruned int, freedBytes int64, err error) {
 	if err := r.stillOwned(ctx); err != nil {
 		return 0, 0, err
 	}
-	all, err := r.snapshots(ctx)
+	all, err := r.inspected(ctx)
 	if err != nil || len(all) == 0 { // a share that is away for a moment looks empty, and then no pack would seem to be needed
 		return 0, 0, err
 	}
-	list, needed := summaries(all), map[string]bool{}
+	list := summaries(all)
 	keep.Mark(list)
 	for i, s := range all {
-		if list[i].Expired {
-			continue
-		}
-		if s.State == "" {
+		if !list[i].Expired && s.State == "" {
 			return 0, 0, fmt.Errorf("create a new backup before pruning: %w", damage{snapshotsDir + s.ID})
+		}
+	}
+	var denied error
+	needed := map[string]bool{}
+	for i, s := range slices.Backward(all) { // the locks of the oldest objects expire first
+		if list[i].Expired && denied == nil {
+			if denied = s.remove(ctx); denied == nil {
+				pruned++
+				continue
+			}
+			if !errors.Is(denied, objects.ErrDenied) {
+				return pruned, 0, denied
+			}
 		}
 		needed[s.State] = true
 		for _, pack := range s.Packs {
 			needed[pack], needed[indexOf(pack)] = true, true
 		}
 	}
-	for _, b := range list {
-		if b.Expired {
-			if err := r.remove(ctx, snapshotsDir+b.ID); err != nil {
-				return pruned, 0, err
-			}
-			pruned++
+	freedBytes, err = r.sweep(ctx, needed)
+	return pruned, freedBytes, cmp.Or(err, denied)
+}
+
+// remove deletes the snapshot's record. The latest revision goes last, so that it counts until then.
+func (s *Snapshot) remove(ctx context.Context) error {
+	for revision := range s.revision + 1 {
+		if err := s.repo.remove(ctx, revisionName(snapshotsDir+s.ID, revision)); err != nil {
+			return err
 		}
 	}
-	freedBytes, err = r.sweep(ctx, needed)
-	return pruned, freedBytes, err
+	return nil
 }
 
 // stillOwned fails if another cluster has adopted the repository since it was opened, which Fence cannot know.

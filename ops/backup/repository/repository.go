@@ -48,6 +48,8 @@ type Repository struct {
 	objects objects.Store
 	key     *age.X25519Identity
 	label   label
+
+	labelRevision int
 }
 
 type label struct {
@@ -94,7 +96,7 @@ func Init(ctx context.Context, c Config, owner string, adopt bool) (*Repository,
 		return nil, err
 	}
 	if err = r.readLabel(ctx); errors.Is(err, store.ErrNotFound) {
-		err = r.checkEmpty(ctx)
+		err = r.checkUnlabelled(ctx, adopt)
 	} else if err == nil && !adopt {
 		err = r.OwnedBy(owner)
 	}
@@ -102,7 +104,7 @@ func Init(ctx context.Context, c Config, owner string, adopt bool) (*Repository,
 		return nil, err
 	}
 	r.label = label{Format: format, Owner: owner, Key: keyDigest(r.key)}
-	return r, r.putJSON(ctx, labelName, r.label) // also when it is the same, to see that writing works
+	return r, r.revise(ctx, labelName, &r.labelRevision, r.label) // also when it is the same, to see that writing works
 }
 
 // OwnedBy refuses a repository that another cluster writes to.
@@ -115,7 +117,15 @@ func (r *Repository) OwnedBy(owner string) error {
 }
 
 func (r *Repository) readLabel(ctx context.Context) error {
-	err, at := r.getJSON(ctx, labelName, &r.label), r.cfg.Location
+	at := r.cfg.Location
+	if objects.IsURL(at) {
+		there, err := r.objects.List(ctx, "")
+		if err != nil {
+			return err
+		}
+		r.labelRevision = latestRevisions(there)[labelName]
+	}
+	err := r.reread(ctx, func() error { return r.getJSON(ctx, revisionName(labelName, r.labelRevision), &r.label) })
 	switch {
 	case errors.Is(err, store.ErrNotFound):
 		return i18n.Errorf(store.ErrNotFound, "backup.not-found",
@@ -137,7 +147,8 @@ func (r *Repository) readLabel(ctx context.Context) error {
 func (r *Repository) checkEmpty(ctx context.Context) error {
 	there, err := r.objects.List(ctx, "")
 	for _, name := range slices.Sorted(maps.Keys(there)) {
-		if !backup.OfFileSystem(name) && !strings.HasPrefix(name, labelName+objects.Unfinished) {
+		ours := slices.Contains([]string{snapshotsDir, statesDir, packsDir, indexesDir}, strings.TrimSuffix(name, "/")+"/")
+		if !ours && !backup.OfFileSystem(name) && !strings.HasPrefix(name, labelName+objects.Unfinished) {
 			return backup.NotEmpty(r.cfg.Location, name)
 		}
 	}

@@ -35,8 +35,11 @@ type Snapshot struct {
 	Packs      []string  `json:"packs"`
 	ReadWhole  time.Time `json:"read_whole,omitzero"` // each of its packs was read then or later
 	Broken     []string  `json:"broken,omitempty"`    // its objects that are damaged
+	// Sizes are the stored sizes of Packs, followed by that of State. Older versions omit them.
+	Sizes []int64 `json:"sizes,omitempty"`
 
-	repo *Repository
+	repo     *Repository
+	revision int
 }
 
 // envelope sums the bytes, not the fields, so that later programs can add some.
@@ -51,17 +54,24 @@ func (s *Snapshot) save(ctx context.Context) error {
 		return err
 	}
 	sum := sha256.Sum256(raw)
-	return s.repo.putJSON(ctx, snapshotsDir+s.ID, envelope{raw, sum[:]})
+	return s.repo.revise(ctx, snapshotsDir+s.ID, &s.revision, envelope{raw, sum[:]})
 }
 
 func (s *Snapshot) load(ctx context.Context) error {
 	var e envelope
-	if err := s.repo.getJSON(ctx, snapshotsDir+s.ID, &e); err != nil && !errors.Is(err, backup.ErrDamaged) {
+	err := s.repo.reread(ctx, func() error {
+		name := revisionName(snapshotsDir+s.ID, s.revision)
+		err := s.repo.getJSON(ctx, name, &e)
+		if sum := sha256.Sum256(e.Snapshot); err == nil && !bytes.Equal(sum[:], e.SHA256) {
+			return damage{name}
+		}
 		return err
-	}
-	if sum := sha256.Sum256(e.Snapshot); !bytes.Equal(sum[:], e.SHA256) {
-		s.Damaged = true
+	})
+	if s.Damaged = errors.Is(err, backup.ErrDamaged); s.Damaged {
 		return nil
+	}
+	if err != nil {
+		return err
 	}
 	return json.Unmarshal(e.Snapshot, s)
 }
@@ -69,13 +79,14 @@ func (s *Snapshot) load(ctx context.Context) error {
 // snapshots come newest first. One whose record is damaged has no State.
 func (r *Repository) snapshots(ctx context.Context) (all []*Snapshot, err error) {
 	there, err := r.objects.List(ctx, snapshotsDir)
-	for _, name := range slices.Backward(slices.Sorted(maps.Keys(there))) {
+	revisions := latestRevisions(there)
+	for _, name := range slices.Backward(slices.Sorted(maps.Keys(revisions))) {
 		id := strings.TrimPrefix(name, snapshotsDir)
 		taken, err := TimeOf(id)
 		if err != nil {
 			continue
 		}
-		s := &Snapshot{Backup: admin.Backup{ID: id, Taken: taken}, repo: r}
+		s := &Snapshot{Backup: admin.Backup{ID: id, Taken: taken}, repo: r, revision: revisions[name]}
 		if err := s.load(ctx); err != nil {
 			return nil, err
 		}
@@ -84,9 +95,9 @@ func (r *Repository) snapshots(ctx context.Context) (all []*Snapshot, err error)
 	return all, err
 }
 
-// List tells of all backups, newest first.
+// List returns all backups, newest first. A backup that lacks one of its objects is damaged.
 func (r *Repository) List(ctx context.Context) ([]admin.Backup, error) {
-	all, err := r.snapshots(ctx)
+	all, err := r.inspected(ctx)
 	return summaries(all), err
 }
 
@@ -135,31 +146,27 @@ func (r *Repository) FindToRestore(ctx context.Context, asOf time.Time) (*Snapsh
 
 // OpenState implements backup.Reader.
 func (s *Snapshot) OpenState(ctx context.Context) (io.ReadCloser, error) {
-	if s.State == "" {
-		return nil, damage{snapshotsDir + s.ID}
-	}
-	if s.Version > state.CommandVersion {
-		return nil, fmt.Errorf("backup %s requires a newer binary: %w", s.ID, backup.ErrVersion)
-	}
-	if err := backup.NeedRoom(s.repo.cfg.Scratch, 2*s.StateBytes); err != nil {
+	if err := s.checkState(); err != nil {
 		return nil, err
 	}
 	return s.repo.get(ctx, s.State)
 }
 
+// checkState fails if the state cannot be restored by this binary or on this disk.
+func (s *Snapshot) checkState() error {
+	if !objectName.MatchString(s.State) {
+		return damage{snapshotsDir + s.ID}
+	}
+	if s.Version > state.CommandVersion {
+		return fmt.Errorf("backup %s requires a newer binary: %w", s.ID, backup.ErrVersion)
+	}
+	return backup.NeedRoom(s.repo.cfg.Scratch, 2*s.StateBytes)
+}
+
 // EachBody implements backup.Reader. It tells of damaged packs when it has read the others.
 func (s *Snapshot) EachBody(ctx context.Context, ids backup.IDs, put backup.PutBody) error {
 	w := want(ids)
-	return s.eachPack(func(pack string) error {
-		if w.left == 0 {
-			return nil
-		}
-		entries, err := s.repo.readIndex(ctx, pack)
-		if err != nil || entries != nil && !slices.ContainsFunc(entries, w.lacks) {
-			return err
-		}
-		return s.repo.readPack(ctx, pack, w, put)
-	})
+	return s.eachPack(func(pack string) error { return s.repo.readPackIfWanted(ctx, pack, w, put) })
 }
 
 // eachPack goes on after damage, and ends at any other error.
@@ -176,25 +183,4 @@ func (s *Snapshot) eachPack(f func(pack string) error) error {
 		}
 	}
 	return broken.orNil()
-}
-
-// Restore is backup.Restore for a snapshot. With skipDamaged, the bodies of damaged packs are counted as lost and stop nothing.
-func (s *Snapshot) Restore(ctx context.Context, t backup.Target, skipDamaged bool) (backup.Manifest, error) {
-	m := backup.Manifest{Taken: s.Taken, Bodies: s.Messages, Lost: s.Lost}
-	checkpoint, err := s.OpenState(ctx)
-	if err != nil {
-		return m, err
-	}
-	w, err := wantedBy(checkpoint)
-	if err = errors.Join(err, checkpoint.Close()); err != nil {
-		return m, err
-	}
-	err = t.Install(ctx, s, func(put backup.PutBody) (int64, error) {
-		err := s.eachPack(func(pack string) error { return s.repo.readPack(ctx, pack, w, put) })
-		if skipDamaged && errors.Is(err, backup.ErrDamaged) {
-			m.Lost, err = w.left, nil
-		}
-		return m.Lost, err
-	})
-	return m, err
 }

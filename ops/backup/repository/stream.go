@@ -13,11 +13,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"filippo.io/age"
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/backup"
+	"github.com/quorumail/quorumail/ops/backup/objects"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -90,15 +93,42 @@ func (r *Repository) get(ctx context.Context, name string) (io.ReadCloser, error
 	if err != nil {
 		return nil, err
 	}
-	if err := r.fetch(ctx, name, io.NewOffsetWriter(file, 0)); err != nil {
+	return r.getInto(ctx, name, file)
+}
+
+// getInto is get with a file for the download. It takes the file over.
+func (r *Repository) getInto(ctx context.Context, name string, file *os.File) (io.ReadCloser, error) {
+	if err := r.reread(ctx, func() error { return r.fetch(ctx, name, file) }); err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
 	return r.decode(ctx, file)
 }
 
-func (r *Repository) fetch(ctx context.Context, name string, to io.Writer) error {
+const (
+	// bucketReads is how often an object must fail its checksum before it counts as damaged.
+	bucketReads = 4
+	rereadDelay = 100 * time.Millisecond
+)
+
+// reread repeats a read from a bucket that finds damage, because the damage may have happened in transit.
+func (r *Repository) reread(ctx context.Context, read func() error) error {
+	for attempt := 1; ; attempt++ {
+		err := read()
+		if !errors.Is(err, backup.ErrDamaged) || !objects.IsURL(r.cfg.Location) || attempt == bucketReads {
+			return err
+		}
+		if !task.Sleep(ctx, rereadDelay<<(attempt-1)) {
+			return ctx.Err()
+		}
+	}
+}
+
+func (r *Repository) fetch(ctx context.Context, name string, to *os.File) error {
 	if !objectName.MatchString(name) {
 		return damage{name}
+	}
+	if err := to.Truncate(0); err != nil {
+		return err
 	}
 	content, err := r.objects.Get(ctx, name)
 	if errors.Is(err, store.ErrNotFound) {
@@ -108,8 +138,13 @@ func (r *Repository) fetch(ctx context.Context, name string, to io.Writer) error
 		return err
 	}
 	defer content.Close()
+	return copyChecked(io.NewOffsetWriter(to, 0), r.cfg.Pacer.Reader(ctx, content), name)
+}
+
+// copyChecked copies a state or a pack, and compares it with the digest in its name.
+func copyChecked(to io.Writer, content io.Reader, name string) error {
 	digest := sha256.New()
-	if _, err := io.Copy(io.MultiWriter(to, digest), r.cfg.Pacer.Reader(ctx, content)); err != nil {
+	if _, err := io.Copy(io.MultiWriter(to, digest), content); err != nil {
 		return fmt.Errorf("read %s: %w", name, err)
 	}
 	if !strings.Contains(name, hex.EncodeToString(digest.Sum(nil))) {

@@ -38,7 +38,7 @@ func (r *Repository) Take(ctx context.Context, src Source, now time.Time, log *s
 	if len(earlier) > 0 && !now.After(earlier[0].Taken) { // whatever the clocks say, the newest must not be pruned as the oldest
 		now = earlier[0].Taken.Add(time.Millisecond)
 	}
-	t := &taker{src: src, lost: map[store.BodyID]bool{},
+	t := &taker{src: src, lost: map[store.BodyID]bool{}, sizes: map[string]int64{},
 		Snapshot: &Snapshot{Backup: admin.Backup{ID: now.Format(idLayout), Taken: now}, Version: state.CommandVersion, repo: r}}
 	if err := backup.Holding(ctx, src, log, func(ctx context.Context) error { return t.copy(ctx, earlier) }); err != nil {
 		return nil, err
@@ -51,7 +51,8 @@ type taker struct {
 	src    Source
 	wanted *wanted
 	lost   map[store.BodyID]bool
-	next   int // in wanted.ids
+	sizes  map[string]int64 // of the objects that it uses
+	next   int              // in wanted.ids
 }
 
 func (t *taker) copy(ctx context.Context, earlier []*Snapshot) error {
@@ -79,6 +80,9 @@ func (t *taker) copy(ctx context.Context, earlier []*Snapshot) error {
 		}
 	}
 	t.Messages, t.Lost = int64(len(t.wanted.ids)), t.wanted.left
+	for _, name := range append(slices.Clip(t.Packs), t.State) {
+		t.Sizes = append(t.Sizes, t.sizes[name])
+	}
 	return nil
 }
 
@@ -94,6 +98,7 @@ func (t *taker) write(ctx context.Context, name string, fill func(io.Writer) err
 	}
 	name, size, err := t.repo.put(ctx, name, d)
 	t.AddedBytes += size
+	t.sizes[name] = size
 	return name, err
 }
 
@@ -124,7 +129,7 @@ func (t *taker) sharePacks(ctx context.Context, earlier []*Snapshot) error {
 		return err
 	}
 	for _, s := range earlier {
-		for _, name := range s.Broken {
+		for _, name := range slices.Concat(s.Broken, s.incomplete(there, s.Packs)) {
 			delete(there, name)
 		}
 	}
@@ -134,7 +139,7 @@ func (t *taker) sharePacks(ctx context.Context, earlier []*Snapshot) error {
 			return err
 		}
 		if objectName.MatchString(pack) && t.worthSharing(entries) {
-			t.Packs = append(t.Packs, pack)
+			t.Packs, t.sizes[pack] = append(t.Packs, pack), there[pack]
 			t.wanted.tick(entries...)
 		}
 	}

@@ -33,6 +33,8 @@ type Config struct {
 	// Alerts tells whether findings reach somebody.
 	Alerts func() bool
 	Now    func() time.Time
+	// CheckBackups, which is optional, looks at the backups before a thorough survey.
+	CheckBackups func(context.Context)
 }
 
 // Surveyor makes reports.
@@ -52,6 +54,9 @@ func New(cfg Config) *Surveyor {
 
 // Survey finds out how the site is now.
 func (s *Surveyor) Survey(ctx context.Context, r admin.HealthRequest) health.Report {
+	if r.Thorough && s.cfg.CheckBackups != nil {
+		s.cfg.CheckBackups(ctx)
+	}
 	lookup := s.cfg.Lookup
 	f := health.Facts{At: s.cfg.Now(), SeenBy: s.cfg.Name, Nodes: s.nodes(ctx, r),
 		Limits: health.Limits{BackupAge: config.HealthBackupAge.From(lookup), Delayed: config.HealthQueueDelayed.From(lookup), Ignore: config.HealthIgnore.From(lookup)}}
@@ -106,7 +111,7 @@ func (s *Surveyor) readState(f *health.Facts) (domains []string, err error) {
 		return domains, fmt.Errorf("read the queues: %w", err)
 	}
 	backups, err := latestBackups.Get(v, record.Site, "")
-	f.Backups = backups.Value
+	f.Backups = backups.Value.Current()
 	return domains, err
 }
 

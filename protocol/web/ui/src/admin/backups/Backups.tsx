@@ -1,11 +1,12 @@
 // The cluster's backups, and the jobs on them.
 import { locale, number, size } from '../../core/format';
 import { href } from '../../core/router';
-import type { Backup, BackupJob, Backups } from '../api.gen';
+import type { Backup, BackupJob, Backups, HealthFinding } from '../api.gen';
 import {
   ActionButton, askForm, Badge, change, Checkbox, confirm, Copyable, Facts, Noted, Section, Select, Show, Table, terms, TextField, translate, useRead, verbatim, when,
   type AdminScreen, type Method, type RequestOf,
 } from '../kit';
+import { said } from '../overview/report';
 import { kinds, t } from './words';
 
 export const backups: AdminScreen = {
@@ -29,7 +30,7 @@ async function offer<M extends Method>(question: Parameters<typeof confirm>[0], 
   if (await confirm(question)) await change(method, request);
 }
 
-function Target({ location, encrypted, next, keep, failure, failure_message, backups, running, ended }: Backups) {
+function Target({ location, encrypted, next, keep, paused, findings, backups, running, ended }: Backups) {
   const list = backups ?? [];
   const expired = list.filter(b => b.expired).map(b => when(b.taken));
   const backUp = () => offer({ title: t.now, text: t.nowDoes(location), action: t.begin }, 'backup.now');
@@ -38,8 +39,8 @@ function Target({ location, encrypted, next, keep, failure, failure_message, bac
   const stop = () => offer({ title: t.stop, text: t.stopDoes, action: t.stop, danger: true }, 'backup.cancel');
   return (
     <>
-      {failure && <p class="notice error" role="alert">{t.failed} {translate(failure_message, failure)}</p>}
-      <Facts of={[[t.target, location], [t.encryption, encrypted ? 'age' : t.off], [t.next, when(next) || t.off], [t.keep, number(keep ?? 0)]]} />
+      {findings?.map(finding => <Problem {...finding} />)}
+      <Facts of={[[t.target, location], [t.encryption, encrypted ? 'age' : t.off], [t.next, paused ? t.paused : when(next) || t.off], [t.keep, number(keep ?? 0)]]} />
       <p><a href={href('settings', 'backup')}>{t.settings}</a></p>
       {running && <p class="notice" role="status">{t.running(kinds[running.kind] ?? running.kind, when(running.began))}</p>}
       <div class="row wrap">
@@ -65,19 +66,31 @@ function Target({ location, encrypted, next, keep, failure, failure_message, bac
   );
 }
 
+const Problem = ({ code, severity, problem, remedy }: HealthFinding) => (
+  <p class={severity === 'advice' ? 'notice' : 'notice warning'} role="status" data-code={code}>
+    <strong>{capital(said(problem))}.</strong> {capital(said(remedy)).split('`').map((part, i) => (i % 2 ? <code translate={false}>{part}</code> : part))}
+  </p>
+);
+
+const capital = (text: string) => text.replace(/^\p{L}+(?= )/u, word => word[0].toUpperCase() + word.slice(1));
+
 /** Tells apart the backups of one minute. */
 const secondOf = (b: Backup) => new Date(b.taken).toLocaleString(locale.value);
 
-const State = ({ damaged, verified, expired }: Backup) => (
-  <Noted note={expired && t.expired}>
-    {damaged ? <Badge tone="bad">{t.damaged}</Badge> : <Badge tone={verified ? 'good' : 'warning'}>{verified ? t.verified : t.unverified}</Badge>}
-  </Noted>
-);
+function State({ missing, damaged, unreadable, verified, expired }: Backup) {
+  const bad = missing ? t.missing : damaged ? t.damaged : unreadable && t.unreadable;
+  return (
+    <Noted note={expired && t.expired}>
+      {bad ? <Badge tone="bad">{bad}</Badge> : <Badge tone={verified ? 'good' : 'warning'}>{verified ? t.verified : t.unverified}</Badge>}
+    </Noted>
+  );
+}
 
-function outcome({ error, error_message, mail, request, pruned, freed_bytes }: BackupJob) {
+function outcome({ error, error_message, mail, request, pruned, freed_bytes, versioned, not_pruned }: BackupJob) {
   if (error) return <span class="field-error">{translate(error_message, error)}</span>;
   if (mail) return request?.dry_run ? t.counted(number(mail.missing), number(mail.present)) : t.restored(number(mail.restored), number(mail.present));
-  return <Noted note={pruned > 0 && t.pruned(number(pruned), size(freed_bytes))}>{t.done}</Noted>;
+  const deleted = pruned > 0 && (versioned ? t.prunedVersioned(number(pruned)) : t.pruned(number(pruned), size(freed_bytes)));
+  return <Noted note={not_pruned ? t.notPruned : deleted}>{t.done}</Noted>;
 }
 
 const restore = (list: Backup[], from: Backup) => askForm({

@@ -12,7 +12,7 @@ export const t = words('admin.backups', {
   next: 'Next backup',
   keep: 'Backups to keep',
   settings: 'Change schedule and retention',
-  failed: 'Backup failed:',
+  paused: 'Paused',
   begin: 'Start',
   now: 'Back up now',
   nowDoes:
@@ -37,6 +37,8 @@ export const t = words('admin.backups', {
   restored: 'Messages restored: {1}; already in the account: {2}',
   counted: 'Messages that would be restored: {1}; already in the account: {2}',
   pruned: 'Backups deleted: {1} ({2})',
+  prunedVersioned: 'Backups deleted: {1}. The bucket keeps their data as noncurrent versions.',
+  notPruned: 'Some expired data could not be deleted.',
   done: 'Completed',
   jobs: 'Recent jobs',
   job: 'Job',
@@ -49,6 +51,8 @@ export const t = words('admin.backups', {
   verified: 'Verified',
   unverified: 'Not verified',
   damaged: 'Damaged',
+  missing: 'Missing',
+  unreadable: 'Unreadable',
   expired: 'Expired',
 });
 

@@ -1,0 +1,104 @@
+package repository
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"github.com/quorumail/quorumail/ops/backup"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/durable"
+)
+
+// Restore is backup.Restore for a snapshot. With skipDamaged, the bodies of damaged packs are
+// counted as lost and do not stop it.
+//
+// If it is repeated after a failure, it does not download the state or any complete pack again. For
+// that, it keeps the state as Cached does, until it has succeeded.
+func (s *Snapshot) Restore(ctx context.Context, t backup.Target, skipDamaged bool) (backup.Manifest, error) {
+	m := backup.Manifest{Taken: s.Taken, Bodies: s.Messages, Lost: s.Lost}
+	from := s.Cached(t.StateDir)
+	checkpoint, err := from.OpenState(ctx)
+	if err != nil {
+		return m, err
+	}
+	w, err := wantedBy(checkpoint)
+	if err = errors.Join(err, checkpoint.Close()); err != nil {
+		return m, err
+	}
+	if err := t.Resume(ctx, w.ids, func(id store.BodyID) { w.tick(entry{id: id}) }); err != nil {
+		return m, fmt.Errorf("check the messages of an interrupted restore: %w", err)
+	}
+	read := s.repo.readPack
+	if w.left < int64(len(w.ids)) {
+		read = s.repo.readPackIfWanted
+	}
+	err = t.Install(ctx, from, func(put backup.PutBody) (int64, error) {
+		err := s.eachPack(func(pack string) error { return read(ctx, pack, w, put) })
+		if skipDamaged && errors.Is(err, backup.ErrDamaged) {
+			m.Lost, err = w.left, nil
+		}
+		return m.Lost, err
+	})
+	if err != nil && !errors.Is(err, backup.ErrDamaged) && w.left > m.Lost {
+		err = fmt.Errorf("%w; %d of %d messages are restored, and the same command continues from there", err, int64(len(w.ids))-w.left, len(w.ids))
+	}
+	if err != nil {
+		return m, err
+	}
+	return m, os.RemoveAll(cacheDir(t.StateDir))
+}
+
+// readPackIfWanted is readPack, unless the pack's index shows that it has no wanted body.
+func (r *Repository) readPackIfWanted(ctx context.Context, pack string, w *wanted, put backup.PutBody) error {
+	if w.left == 0 {
+		return nil
+	}
+	entries, err := r.readIndex(ctx, pack)
+	if err != nil || entries != nil && !slices.ContainsFunc(entries, w.lacks) {
+		return err
+	}
+	return r.readPack(ctx, pack, w, put)
+}
+
+// Cached returns a Reader that downloads the state only once, also for a later Restore into
+// stateDir. It keeps the download in the directory stateDir + ".download".
+func (s *Snapshot) Cached(stateDir string) backup.Reader { return cachedState{s, cacheDir(stateDir)} }
+
+func cacheDir(stateDir string) string { return filepath.Clean(stateDir) + ".download" }
+
+// cachedState is a snapshot that keeps a local copy of its state object, as stored.
+type cachedState struct {
+	*Snapshot
+	dir string
+}
+
+// OpenState implements backup.Reader.
+func (c cachedState) OpenState(ctx context.Context) (io.ReadCloser, error) {
+	if err := c.checkState(); err != nil {
+		return nil, err
+	}
+	name := filepath.Join(c.dir, path.Base(c.State))
+	if file, err := os.Open(name); err == nil {
+		if copyChecked(io.Discard, io.NewSectionReader(file, 0, 1<<62), c.State) == nil {
+			return c.repo.decode(ctx, file)
+		}
+		file.Close()
+	}
+	if err := os.RemoveAll(c.dir); err != nil { // a partial copy, or the state of another backup
+		return nil, err
+	}
+	if err := durable.MkdirAll(c.dir, 0o700); err != nil {
+		return nil, err
+	}
+	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	return c.repo.getInto(ctx, c.State, file)
+}
