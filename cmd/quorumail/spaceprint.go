@@ -40,9 +40,13 @@ func printSpace(cmd *cobra.Command, s admin.Space) error {
 			sayLow(cmd, n.Name, n.FreeBytes, n.ThresholdBytes)
 		}
 	}
-	say(cmd, "To free up to %s per node without deleting mail, run: quorumail space --free", mebibytes(freeable))
+	if freeable >= 1<<20 {
+		say(cmd, "To free up to %s per node without deleting mail, run: quorumail space --free", mebibytes(freeable))
+	} else {
+		say(cmd, "Less than 1 MiB can be freed without deleting mail.")
+	}
 	if kept := s.Mail.DeletedBytes + s.Mail.RemovedAccountsBytes; kept > 0 {
-		say(cmd, "To free %s more by permanently deleting all deleted mail, run: quorumail space --purge", mebibytes(kept))
+		say(cmd, "To free %s by permanently deleting all deleted mail, run: quorumail space --purge", mebibytes(kept))
 		say(cmd, "To do so for one account, run: quorumail undelete ADDRESS --purge")
 	}
 	for _, note := range s.Notes {
@@ -76,8 +80,8 @@ func spaceRows(mail admin.MailSpace, nodes []admin.NodeSpace) [][]string {
 		row("Quarantine", "see quorumail quarantine", replicated(mail.QuarantineBytes)),
 		row("Uploads", "they expire after a day", replicated(mail.UploadsBytes)),
 		row("Unreferenced, not yet compacted", "quorumail space --free", func(n node) int64 { return mail.UnreferencedBytes + n.UncompactedBytes }),
-		row("State", "quorumail space --free", func(n node) int64 { return n.StateBytes }),
-		row("Raft log", "quorumail space --free", func(n node) int64 { return n.RaftLogBytes }),
+		row("State", "quorumail space --free, if large", func(n node) int64 { return n.StateBytes }),
+		row("Raft log", "quorumail space --free, if large", func(n node) int64 { return n.RaftLogBytes }),
 		row("Search index", "", func(n node) int64 { return n.SearchIndexBytes }),
 		row("Backup scratch files", "removed when the backup ends", func(n node) int64 { return n.BackupScratchBytes }),
 		row("Reserve file", "released when the disk is full", func(n node) int64 { return n.ReserveBytes }),

@@ -39,14 +39,14 @@ func (g *diskGate) observe(free int64, now time.Time) error {
 	if !g.low {
 		return nil
 	}
-	return g.refusal(free)
+	return noSpaceForMail(free, g.resumeBytes())
 }
 
 func (g *diskGate) resumeBytes() int64 { return g.minFree + min(g.minFree/10, maxResumeMargin) }
 
-// refusal rounds the free space down and the threshold up, so that they never look equal.
-func (g *diskGate) refusal(free int64) error {
-	return fmt.Errorf("%d MiB free, %d MiB needed to accept mail again: %w", free>>20, (g.resumeBytes()+1<<20-1)>>20, store.ErrNoSpace)
+// noSpaceForMail rounds the free space down and the threshold up, so that they never look equal.
+func noSpaceForMail(free, threshold int64) error {
+	return fmt.Errorf("%d MiB free, %d MiB needed to accept mail: %w", free>>20, (threshold+1<<20-1)>>20, store.ErrNoSpace)
 }
 
 // DiskThreshold returns the free space that this node needs now to accept mail, and whether it has

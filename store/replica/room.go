@@ -98,7 +98,8 @@ func (r *Replica) freeSpace() (int64, error) {
 		return math.MaxInt64, nil // the readiness loop logs it; not a reason to refuse mail
 	}
 	if free < r.cfg.MinFreeBytes {
-		return 0, r.disk.refusal(free)
+		threshold, _ := r.DiskThreshold()
+		return 0, noSpaceForMail(free, threshold)
 	}
 	return free, nil
 }
