@@ -157,6 +157,7 @@ func (ad *admission) limit(entries []*storepb.QueueEntry) (kept []*storepb.Queue
 			if keep, err := ad.fail(e); err != nil {
 				return nil, err
 			} else if !keep {
+				ad.q.b.ledger.recipient(LedgerNoRoom, recipientOf(e))
 				continue
 			}
 		}

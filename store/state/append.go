@@ -34,6 +34,7 @@ func (b *batch) appendMessages(op *storepb.AppendMessages) (*storepb.Result, err
 	}
 	res = &storepb.Result{}
 	for i, msg := range op.Messages {
+		b.ledger.accept(msg)
 		one, err := b.placeNew(q, msg, nil, msg.Targets, nil, good[i])
 		if err != nil {
 			return nil, err

@@ -100,6 +100,9 @@ func (b *batch) tick(op *storepb.Tick) (*storepb.Result, error) {
 	if err := b.expireDeletions(); err != nil {
 		return nil, err
 	}
+	if err := b.openLedger(); err != nil {
+		return nil, err
+	}
 	return res, b.forgetTraces(before, now)
 }
 
@@ -185,7 +188,7 @@ func (b *batch) raiseVersion(version uint32) (*storepb.Result, error) {
 	if version > CommandVersion {
 		return nil, fmt.Errorf("the cluster is moving to data format %d, but this version supports only %d; upgrade this node", version, CommandVersion)
 	}
-	return b.changeCluster(func(cr *storepb.ClusterRecord) bool {
+	res, err := b.changeCluster(func(cr *storepb.ClusterRecord) bool {
 		ok := version > cr.Version
 		if cr.Version < store.FormatIMAPExtensions && version >= store.FormatIMAPExtensions {
 			cr.ToFurnish = cr.NextAccount
@@ -196,6 +199,10 @@ func (b *batch) raiseVersion(version uint32) (*storepb.Result, error) {
 		cr.Version = version
 		return ok
 	})
+	if err != nil || res.Code != 0 {
+		return res, err
+	}
+	return res, b.openLedger()
 }
 
 func (b *batch) putSecret(op *storepb.PutSecret) (*storepb.Result, error) {

@@ -88,7 +88,11 @@ func (b *batch) copyTo(how copying, src, dst *storepb.Mailbox, uids store.UIDSet
 			return nil, err
 		}
 	}
+	if err := b.recordCopies(how, list); err != nil {
+		return nil, err
+	}
 	if how.move {
+		defer b.ledger.mute()() // a move deletes nothing
 		if err := b.removeEntries(how.from, src, list); err != nil {
 			return nil, err
 		}

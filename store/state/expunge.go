@@ -57,6 +57,9 @@ func (b *batch) takeOut(account uint64, mb *storepb.Mailbox, list []chosen, refs
 	if err != nil {
 		return err
 	}
+	if err := b.recordDeletion(account, list); err != nil {
+		return err
+	}
 	mb.HighestModseq++
 	for _, c := range list {
 		count(mb, c.entry, -1)

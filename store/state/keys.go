@@ -62,6 +62,8 @@ import (
 //	R group 'F' account deleter email    count of the email's kept copies in that share (keptshares.go)
 //	R group 'Q' pool                     bytes of queue entries that are charged to it (pools.go)
 //	R group 'R' message pool             count of the message's entries in that pool
+//	R group 'L' 'h'                      LedgerHead
+//	R group 'L' 'r' day generation index LedgerRecord (ledger.go)
 //	L 'p'                                LogPosition
 //	L 'a'                                (every live body must be fetched)
 //	L 'i' index body                     (an inline body that may not be durable yet)
@@ -118,6 +120,7 @@ const (
 	tabKeptBody    = 'F'
 	tabPool        = 'Q'
 	tabPoolMessage = 'R'
+	tabLedger      = 'L'
 )
 
 // group is the one group that there is.

@@ -182,6 +182,7 @@ type batch struct {
 	lim     *limits                 // nil until they are needed
 	events  map[uint64]*eventWriter // of the command, by account
 	spent   keptWork                // by the command
+	ledger  ledgerWriter            // of the command
 }
 
 // commitBytes is how much a batch collects before it is committed, between two entries. One entry may add MaxWrittenBytes and what belongs to them.
@@ -313,6 +314,9 @@ func (b *batch) once(c *storepb.Command, size int) (*storepb.Result, error) {
 		return nil, err
 	}
 	if err := b.writeJournals(); err != nil {
+		return nil, err
+	}
+	if err := b.writeLedger(res); err != nil {
 		return nil, err
 	}
 	return b.keepResult(c, res)

@@ -28,8 +28,11 @@ func (b *batch) addMessage(op *storepb.AddMessage) (*storepb.Result, error) {
 	if res, err := b.checkUnchanged(op.IfUnchanged); res != nil || err != nil {
 		return res, err
 	}
-	if res, err := b.importedBefore(op); res != nil || err != nil {
-		return res, err
+	b.ledger.accept(op)
+	if res, err := b.importedBefore(op); err != nil {
+		return nil, err
+	} else if res != nil {
+		return res, b.recordDuplicates(op, nil, nil)
 	}
 	good, res, err := b.checkBody(op.Body)
 	if res != nil || err != nil {
@@ -54,6 +57,9 @@ func (b *batch) addMessage(op *storepb.AddMessage) (*storepb.Result, error) {
 		op.QueueId = known.QueueId
 	}
 	targets, queued := fresh(known, op, b.cmd.Version)
+	if err := b.recordDuplicates(op, targets, queued); err != nil {
+		return nil, err
+	}
 	if known != nil && len(targets)+len(queued) == 0 {
 		return b.sentAgain(q, op)
 	}
@@ -113,6 +119,9 @@ func (b *batch) placeNew(q *queueChange, op *storepb.AddMessage, known *storepb.
 	}
 	for _, t := range targets {
 		p, n, err := q.deliver(op, t, m, &arrival.late)
+		if err == nil && p.Code != 0 {
+			err = b.recordSkipped(LedgerRejected, t, p.Code)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -289,6 +298,7 @@ func (b *batch) place(t *storepb.Target, email uint64, rawBytes int64) (*storepb
 		}
 	}
 	b.eventsOf(t.Account).delivered()
+	b.ledger.recipient(LedgerStored, &storepb.LedgerEvent{Account: a.Id, Address: a.Address, Original: t.Recipient, Email: email, Mailbox: mb.Id, Uid: uint32(uid)})
 	p.Uid, p.UidValidity, p.Modseq = uint32(uid), mb.UidValidity, mb.HighestModseq
 	return p, b.saveMailbox(t.Account, mb)
 }

@@ -51,6 +51,8 @@ func (q *queueChange) obey(t *storepb.Target, m *storepb.QueueMessage) (p *store
 	}
 	if refs, err = d.makeCopies(); d.first != nil {
 		p = d.first
+	} else {
+		d.unstored()
 	}
 	return p, refs, err
 }
@@ -116,6 +118,7 @@ func (d *delivery) forwarded() *storepb.QueueMessage {
 
 // sendNotice takes a message that rules wrote, unless its memo says that one like it was sent meanwhile.
 func (d *delivery) sendNotice(c *storepb.RuledCopy) error {
+	defer d.b.ledger.mute()() // its recipients are not those of the accepted message
 	if c.Once != nil {
 		once := []*storepb.MemoChange{c.Once}
 		if res, err := d.b.checkMemos(d.cr, once); res != nil || err != nil {

@@ -66,6 +66,7 @@ func (b *batch) addEntry(cr *storepb.ClusterRecord, m *storepb.QueueMessage, giv
 	e.DueUnixMs = max(e.DueUnixMs, b.cmd.TimeUnixMs)
 	awaitRelease(cr, m, e)
 	e.Attempts, e.Attempting = 0, false
+	b.ledger.queued(m, e)
 	if err := b.chargeEntry(m, e, 1); err != nil {
 		return err
 	}

@@ -105,9 +105,11 @@ func (q *queueChange) admin(e *storepb.QueueEntry, m *storepb.QueueMessage, op *
 	}
 	switch store.QueueAction(op.Action) {
 	case store.ActionDelete:
+		q.b.ledger.end(LedgerDropped, e, op.Who, op.Reason)
 		return q.removeEntry(e)
 	case store.ActionBounce: // RFC 3461 §4.1: who asked for no notice of failures gets none
 		if asked := store.Notify(e.Notify); asked != 0 && asked&store.NotifyFailure == 0 {
+			q.b.ledger.end(LedgerFailed, e, op.Who, op.Reason)
 			return q.removeEntry(e)
 		}
 	}

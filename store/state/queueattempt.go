@@ -96,6 +96,7 @@ func (q *queueChange) outcome(o *storepb.QueueOutcome, sub int) (uint32, error) 
 	if err := q.noteOutcome(e, store.AttemptResult(o.Result)); err != nil {
 		return 0, err
 	}
+	q.b.ledger.attempted(e, o)
 	return 0, q.applyOutcome(e, o)
 }
 
@@ -187,6 +188,7 @@ func (q *queueChange) ends(notice string, ends []*storepb.QueueEnd) error {
 			continue
 		}
 		if x.Moved { // its trace goes on with the message that takes its place
+			q.b.ledger.end(LedgerContinued, e, "", "")
 			if err := q.removeEntry(e); err != nil {
 				return err
 			}
@@ -202,6 +204,7 @@ func (q *queueChange) ends(notice string, ends []*storepb.QueueEnd) error {
 		if x.Warned {
 			err = q.change(e, func(e *storepb.QueueEntry) { e.Warned, e.Notice = true, 0 })
 		} else {
+			q.b.ledger.notified(e, notice)
 			err = q.removeEntry(e)
 		}
 		if err != nil {

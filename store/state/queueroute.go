@@ -56,6 +56,8 @@ func (q *queueChange) route(e *storepb.QueueEntry, op *storepb.QueueRoute, res *
 	if err := q.routeToRules(op); err != nil {
 		return err
 	}
+	q.b.ledger.parent = m.Id
+	q.b.ledger.routed(e, op)
 	inherit := func(next *storepb.QueueEntry) *storepb.QueueEntry {
 		next.Original, next.Orcpt, next.Notify, next.Judged = e.Address, e.Orcpt, e.Notify, true
 		if q.b.cmd.Version >= store.FormatSieve && next.Account != 0 {
@@ -109,6 +111,7 @@ func (q *queueChange) delivered(m *storepb.QueueMessage, e *storepb.QueueEntry) 
 
 // placeQueued puts a queued message into a mailbox.
 func (q *queueChange) placeQueued(m *storepb.QueueMessage, t *storepb.Target) (*storepb.PlacedMessage, error) {
+	q.b.ledger.parent = m.Id
 	p, refs, err := q.obey(t, m)
 	if err != nil || refs == 0 {
 		return p, err
@@ -166,6 +169,7 @@ func (q *queueChange) placeOne(ref *storepb.QueueRef, op *storepb.QueuePlace, su
 	if err := q.trace(m.QueueId, sub, &storepb.TraceEvent{Kind: "delivered", Address: e.Address, Placed: placed}); err != nil {
 		return 0, err
 	}
+	q.b.ledger.end(LedgerContinued, e, "", "")
 	return 0, q.delivered(m, e)
 }
 

@@ -66,6 +66,7 @@ func (b *batch) queueRecall(op *storepb.QueueRecall) (*storepb.Result, error) {
 		if err := q.trace(op.QueueId, i, &storepb.TraceEvent{Kind: "deleted", Address: e.Address, Text: "its sender took it back"}); err != nil {
 			return nil, err
 		}
+		b.ledger.end(LedgerRecalled, e, "", "")
 		if err := q.removeEntry(e); err != nil {
 			return nil, err
 		}

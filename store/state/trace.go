@@ -119,7 +119,7 @@ func (b *batch) forgetTraces(before, now uint64) error {
 			return err
 		}
 	}
-	return nil
+	return b.expireLedger(first, now)
 }
 
 // TraceOf calls f for the events of a message, in order, until f answers false.

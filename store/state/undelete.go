@@ -25,6 +25,7 @@ func (b *batch) undeleteMessages(op *storepb.UndeleteMessages) (*storepb.Result,
 	if err != nil {
 		return nil, err
 	}
+	b.ledger.add(LedgerCopied, &storepb.LedgerEvent{Account: op.Account, Emails: appendEmails(nil, list)})
 	for _, m := range list {
 		m.Entry.Flags &^= uint32(store.FlagDeleted) // or clients would hide it, and the next EXPUNGE take it again
 		if err := b.grow(op.Account, growthOf(m.Entry.RawBytes, m.Entry.Keywords)); err != nil {

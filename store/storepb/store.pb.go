@@ -9949,6 +9949,325 @@ func (x *Incarnation) GetHighest() uint64 {
 	return 0
 }
 
+// ---- the delivery ledger (version 9; store/state/ledger.go) ----
+// LedgerHead says which period the ledger covers.
+type LedgerHead struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	StartedUnixMs   int64                  `protobuf:"varint,1,opt,name=started_unix_ms,json=startedUnixMs,proto3" json:"started_unix_ms,omitempty"`       // mail from before this time is not in the ledger; 0: there was none
+	ExpiredUnixMs   int64                  `protobuf:"varint,2,opt,name=expired_unix_ms,json=expiredUnixMs,proto3" json:"expired_unix_ms,omitempty"`       // records from before this time may have expired; 0: none has
+	ClusterId       string                 `protobuf:"bytes,3,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`                      // as in ClusterRecord; restore and recover change it
+	Generation      uint32                 `protobuf:"varint,4,opt,name=generation,proto3" json:"generation,omitempty"`                                    // counts those changes, because a restored log starts again at index 0
+	RefoundedUnixMs int64                  `protobuf:"varint,5,opt,name=refounded_unix_ms,json=refoundedUnixMs,proto3" json:"refounded_unix_ms,omitempty"` // when the last change was noticed
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *LedgerHead) Reset() {
+	*x = LedgerHead{}
+	mi := &file_store_proto_msgTypes[117]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LedgerHead) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LedgerHead) ProtoMessage() {}
+
+func (x *LedgerHead) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[117]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LedgerHead.ProtoReflect.Descriptor instead.
+func (*LedgerHead) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{117}
+}
+
+func (x *LedgerHead) GetStartedUnixMs() int64 {
+	if x != nil {
+		return x.StartedUnixMs
+	}
+	return 0
+}
+
+func (x *LedgerHead) GetExpiredUnixMs() int64 {
+	if x != nil {
+		return x.ExpiredUnixMs
+	}
+	return 0
+}
+
+func (x *LedgerHead) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
+}
+
+func (x *LedgerHead) GetGeneration() uint32 {
+	if x != nil {
+		return x.Generation
+	}
+	return 0
+}
+
+func (x *LedgerHead) GetRefoundedUnixMs() int64 {
+	if x != nil {
+		return x.RefoundedUnixMs
+	}
+	return 0
+}
+
+// LedgerRecord is what one command did with messages.
+type LedgerRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UnixMs        int64                  `protobuf:"varint,1,opt,name=unix_ms,json=unixMs,proto3" json:"unix_ms,omitempty"`
+	Server        string                 `protobuf:"bytes,2,opt,name=server,proto3" json:"server,omitempty"`
+	Events        []*LedgerEvent         `protobuf:"bytes,3,rep,name=events,proto3" json:"events,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LedgerRecord) Reset() {
+	*x = LedgerRecord{}
+	mi := &file_store_proto_msgTypes[118]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LedgerRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LedgerRecord) ProtoMessage() {}
+
+func (x *LedgerRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[118]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LedgerRecord.ProtoReflect.Descriptor instead.
+func (*LedgerRecord) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{118}
+}
+
+func (x *LedgerRecord) GetUnixMs() int64 {
+	if x != nil {
+		return x.UnixMs
+	}
+	return 0
+}
+
+func (x *LedgerRecord) GetServer() string {
+	if x != nil {
+		return x.Server
+	}
+	return ""
+}
+
+func (x *LedgerRecord) GetEvents() []*LedgerEvent {
+	if x != nil {
+		return x.Events
+	}
+	return nil
+}
+
+type LedgerEvent struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          uint32                 `protobuf:"varint,1,opt,name=kind,proto3" json:"kind,omitempty"`     // see state.LedgerKind, which says which fields are set
+	Parent        uint64                 `protobuf:"varint,2,opt,name=parent,proto3" json:"parent,omitempty"` // the queued message that led to this; 0: the last message that this record accepts
+	Account       uint64                 `protobuf:"varint,3,opt,name=account,proto3" json:"account,omitempty"`
+	Address       string                 `protobuf:"bytes,4,opt,name=address,proto3" json:"address,omitempty"`
+	Original      string                 `protobuf:"bytes,5,opt,name=original,proto3" json:"original,omitempty"` // the recipient that led to address, if that was another
+	Email         uint64                 `protobuf:"varint,6,opt,name=email,proto3" json:"email,omitempty"`
+	Mailbox       uint64                 `protobuf:"varint,7,opt,name=mailbox,proto3" json:"mailbox,omitempty"`
+	Uid           uint32                 `protobuf:"varint,8,opt,name=uid,proto3" json:"uid,omitempty"`
+	Message       uint64                 `protobuf:"varint,9,opt,name=message,proto3" json:"message,omitempty"`
+	Number        uint32                 `protobuf:"varint,10,opt,name=number,proto3" json:"number,omitempty"` // a queue entry
+	By            string                 `protobuf:"bytes,11,opt,name=by,proto3" json:"by,omitempty"`          // who did it
+	Detail        string                 `protobuf:"bytes,12,opt,name=detail,proto3" json:"detail,omitempty"`
+	Id            uint64                 `protobuf:"fixed64,13,opt,name=id,proto3" json:"id,omitempty"`
+	QueueId       string                 `protobuf:"bytes,14,opt,name=queue_id,json=queueId,proto3" json:"queue_id,omitempty"`
+	MessageId     string                 `protobuf:"bytes,15,opt,name=message_id,json=messageId,proto3" json:"message_id,omitempty"`
+	Source        string                 `protobuf:"bytes,16,opt,name=source,proto3" json:"source,omitempty"`
+	Emails        []uint64               `protobuf:"varint,17,rep,packed,name=emails,proto3" json:"emails,omitempty"`
+	ToAccount     uint64                 `protobuf:"varint,18,opt,name=to_account,json=toAccount,proto3" json:"to_account,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LedgerEvent) Reset() {
+	*x = LedgerEvent{}
+	mi := &file_store_proto_msgTypes[119]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LedgerEvent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LedgerEvent) ProtoMessage() {}
+
+func (x *LedgerEvent) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[119]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LedgerEvent.ProtoReflect.Descriptor instead.
+func (*LedgerEvent) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{119}
+}
+
+func (x *LedgerEvent) GetKind() uint32 {
+	if x != nil {
+		return x.Kind
+	}
+	return 0
+}
+
+func (x *LedgerEvent) GetParent() uint64 {
+	if x != nil {
+		return x.Parent
+	}
+	return 0
+}
+
+func (x *LedgerEvent) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
+	}
+	return 0
+}
+
+func (x *LedgerEvent) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *LedgerEvent) GetOriginal() string {
+	if x != nil {
+		return x.Original
+	}
+	return ""
+}
+
+func (x *LedgerEvent) GetEmail() uint64 {
+	if x != nil {
+		return x.Email
+	}
+	return 0
+}
+
+func (x *LedgerEvent) GetMailbox() uint64 {
+	if x != nil {
+		return x.Mailbox
+	}
+	return 0
+}
+
+func (x *LedgerEvent) GetUid() uint32 {
+	if x != nil {
+		return x.Uid
+	}
+	return 0
+}
+
+func (x *LedgerEvent) GetMessage() uint64 {
+	if x != nil {
+		return x.Message
+	}
+	return 0
+}
+
+func (x *LedgerEvent) GetNumber() uint32 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *LedgerEvent) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+func (x *LedgerEvent) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
+func (x *LedgerEvent) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *LedgerEvent) GetQueueId() string {
+	if x != nil {
+		return x.QueueId
+	}
+	return ""
+}
+
+func (x *LedgerEvent) GetMessageId() string {
+	if x != nil {
+		return x.MessageId
+	}
+	return ""
+}
+
+func (x *LedgerEvent) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
+func (x *LedgerEvent) GetEmails() []uint64 {
+	if x != nil {
+		return x.Emails
+	}
+	return nil
+}
+
+func (x *LedgerEvent) GetToAccount() uint64 {
+	if x != nil {
+		return x.ToAccount
+	}
+	return 0
+}
+
 var File_store_proto protoreflect.FileDescriptor
 
 const file_store_proto_rawDesc = "" +
@@ -10841,7 +11160,43 @@ const file_store_proto_rawDesc = "" +
 	"\x06server\x18\x03 \x01(\tR\x06server\x12\x1d\n" +
 	"\n" +
 	"last_index\x18\x04 \x01(\x04R\tlastIndex\x12\x18\n" +
-	"\ahighest\x18\x05 \x01(\x04R\ahighestB.Z,github.com/quorumail/quorumail/store/storepbb\x06proto3"
+	"\ahighest\x18\x05 \x01(\x04R\ahighest\"\xc7\x01\n" +
+	"\n" +
+	"LedgerHead\x12&\n" +
+	"\x0fstarted_unix_ms\x18\x01 \x01(\x03R\rstartedUnixMs\x12&\n" +
+	"\x0fexpired_unix_ms\x18\x02 \x01(\x03R\rexpiredUnixMs\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\x03 \x01(\tR\tclusterId\x12\x1e\n" +
+	"\n" +
+	"generation\x18\x04 \x01(\rR\n" +
+	"generation\x12*\n" +
+	"\x11refounded_unix_ms\x18\x05 \x01(\x03R\x0frefoundedUnixMs\"u\n" +
+	"\fLedgerRecord\x12\x17\n" +
+	"\aunix_ms\x18\x01 \x01(\x03R\x06unixMs\x12\x16\n" +
+	"\x06server\x18\x02 \x01(\tR\x06server\x124\n" +
+	"\x06events\x18\x03 \x03(\v2\x1c.quorumail.store.LedgerEventR\x06events\"\xbe\x03\n" +
+	"\vLedgerEvent\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x16\n" +
+	"\x06parent\x18\x02 \x01(\x04R\x06parent\x12\x18\n" +
+	"\aaccount\x18\x03 \x01(\x04R\aaccount\x12\x18\n" +
+	"\aaddress\x18\x04 \x01(\tR\aaddress\x12\x1a\n" +
+	"\boriginal\x18\x05 \x01(\tR\boriginal\x12\x14\n" +
+	"\x05email\x18\x06 \x01(\x04R\x05email\x12\x18\n" +
+	"\amailbox\x18\a \x01(\x04R\amailbox\x12\x10\n" +
+	"\x03uid\x18\b \x01(\rR\x03uid\x12\x18\n" +
+	"\amessage\x18\t \x01(\x04R\amessage\x12\x16\n" +
+	"\x06number\x18\n" +
+	" \x01(\rR\x06number\x12\x0e\n" +
+	"\x02by\x18\v \x01(\tR\x02by\x12\x16\n" +
+	"\x06detail\x18\f \x01(\tR\x06detail\x12\x0e\n" +
+	"\x02id\x18\r \x01(\x06R\x02id\x12\x19\n" +
+	"\bqueue_id\x18\x0e \x01(\tR\aqueueId\x12\x1d\n" +
+	"\n" +
+	"message_id\x18\x0f \x01(\tR\tmessageId\x12\x16\n" +
+	"\x06source\x18\x10 \x01(\tR\x06source\x12\x16\n" +
+	"\x06emails\x18\x11 \x03(\x04R\x06emails\x12\x1d\n" +
+	"\n" +
+	"to_account\x18\x12 \x01(\x04R\ttoAccountB.Z,github.com/quorumail/quorumail/store/storepbb\x06proto3"
 
 var (
 	file_store_proto_rawDescOnce sync.Once
@@ -10855,7 +11210,7 @@ func file_store_proto_rawDescGZIP() []byte {
 	return file_store_proto_rawDescData
 }
 
-var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 117)
+var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 120)
 var file_store_proto_goTypes = []any{
 	(*Command)(nil),          // 0: quorumail.store.Command
 	(*Result)(nil),           // 1: quorumail.store.Result
@@ -10974,6 +11329,9 @@ var file_store_proto_goTypes = []any{
 	(*AuditEvent)(nil),       // 114: quorumail.store.AuditEvent
 	(*SweepHold)(nil),        // 115: quorumail.store.SweepHold
 	(*Incarnation)(nil),      // 116: quorumail.store.Incarnation
+	(*LedgerHead)(nil),       // 117: quorumail.store.LedgerHead
+	(*LedgerRecord)(nil),     // 118: quorumail.store.LedgerRecord
+	(*LedgerEvent)(nil),      // 119: quorumail.store.LedgerEvent
 }
 var file_store_proto_depIdxs = []int32{
 	9,   // 0: quorumail.store.Command.add_message:type_name -> quorumail.store.AddMessage
@@ -11102,11 +11460,12 @@ var file_store_proto_depIdxs = []int32{
 	11,  // 123: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
 	16,  // 124: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
 	2,   // 125: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
-	126, // [126:126] is the sub-list for method output_type
-	126, // [126:126] is the sub-list for method input_type
-	126, // [126:126] is the sub-list for extension type_name
-	126, // [126:126] is the sub-list for extension extendee
-	0,   // [0:126] is the sub-list for field type_name
+	119, // 126: quorumail.store.LedgerRecord.events:type_name -> quorumail.store.LedgerEvent
+	127, // [127:127] is the sub-list for method output_type
+	127, // [127:127] is the sub-list for method input_type
+	127, // [127:127] is the sub-list for extension type_name
+	127, // [127:127] is the sub-list for extension extendee
+	0,   // [0:127] is the sub-list for field type_name
 }
 
 func init() { file_store_proto_init() }
@@ -11183,7 +11542,7 @@ func file_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_store_proto_rawDesc), len(file_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   117,
+			NumMessages:   120,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
