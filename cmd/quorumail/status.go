@@ -134,6 +134,7 @@ func (s statusScreen) print(cmd *cobra.Command) error {
 		s.Name, s.State, cmp.Or(s.Leader, "none"), s.Term, s.Applied, s.Commit, s.Missing, readyText(s.Ready, s.NotReady), queueSummary(s.Queues))
 	if h := s.Health; h != nil {
 		say(cmd, "last backup: %s; last verified: %s", backupAge(h.Backups.Last, h.At), backupAge(h.Backups.Verified, h.At))
+		printDrillStatus(cmd, h.Drills, h.At)
 	} else {
 		for _, w := range s.Warnings {
 			say(cmd, "warning: %s", w)

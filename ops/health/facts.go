@@ -11,6 +11,7 @@ type Facts struct {
 	Nodes    []Node      `json:"nodes"`
 	Queue    Queue       `json:"queue,omitzero"`
 	Backups  Backups     `json:"backups,omitzero"`
+	Drills   Drills      `json:"drills,omitzero"`
 	DNS      []DomainDNS `json:"dns,omitempty"`
 	Versions Versions    `json:"-"`
 	Site     Site        `json:"-"`

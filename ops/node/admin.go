@@ -46,6 +46,7 @@ func (n *node) registerAdmin(s *admin.Server) {
 	api.RegisterSpam(s, n.mailflow.SpamSite, n.directory.Lookup)
 	api.RegisterSieve(s, n.scripts, n.mailflow.Sorter)
 	n.backups.Register(s)
+	n.drills.Register(s)
 	n.backupSource.Register(s)
 	intake.New(n.replica).Register(s)
 	undelete.New(n.replica).Register(s)

@@ -24,11 +24,12 @@ import (
 func (n *node) openHealth() {
 	id, lookup := string(n.id.ID), n.directory.Lookup
 	n.surveyor = survey.New(survey.Config{ID: id, Name: n.cfg.Name, Store: n.replica, Lookup: lookup, Members: n.roster.Survey, Call: n.cluster.Call,
-		Examine: n.status.Examine, CheckDNS: n.planner.Check,
+		Examine: n.status.Examine, CheckDNS: n.planner.Check, Drills: n.drills.Drills,
 		CheckBackups: n.backups.Refresh, Alerts: func() bool { return n.alerter.Heard() }, Now: n.roster.Now})
 	n.backups.ReportTo(n.surveyor)
-	n.alerter = alert.New(alert.Config{ID: id, DataDir: n.cfg.DataDir, Store: n.replica, Sealer: &n.keys.Sealer, Lookup: lookup, Report: n.surveyor.Recent,
-		Spare: n.roster.FollowsReadyLeader, Letters: n.mailflow.Letters(), Logger: n.log,
+	n.alerter = alert.New(alert.Config{ID: id, DataDir: n.cfg.DataDir, Store: n.replica, Sealer: &n.keys.Sealer, Lookup: lookup,
+		Report: func(ctx context.Context) health.Report { return n.surveyor.Recent(ctx).ForAlerts() },
+		Spare:  n.roster.FollowsReadyLeader, Letters: n.mailflow.Letters(), Logger: n.log,
 		Readers: func() ([]state.Recipient, error) { return n.alertRecipients(nil) }})
 	n.weekly = weekly.New(weekly.Config{ID: id, Store: n.replica, Lookup: lookup, Counts: n.meters.MailCounts, FreeBytes: n.freeBytes,
 		Report: n.surveyor.Recent, Letters: n.mailflow.Letters(), Now: n.roster.Now, Logger: n.log,
@@ -89,5 +90,6 @@ func (n *node) listenMetrics(ctx context.Context) (func(context.Context) error, 
 	collectors := append(n.meters.Collectors(), n.office, n.memory, n.backups.Collector(), metrics.Bodies(n.blobs.Stats), metrics.State(n.machine.StoreMetrics),
 		metrics.Log(filepath.Join(n.cfg.DataDir, "raft")), metrics.DiskWithThreshold(n.freeBytes, n.replica.DiskThreshold),
 		metrics.Status(func() (admin.Status, error) { return n.status.Status(ctx, admin.Empty{}) }))
+	collectors = append(collectors, n.drills.Collectors()...)
 	return n.serveMetrics(metrics.Config{Ready: n.ready.Probe, Status: statuspage.Handler(n.surveyor.Recent), Logger: n.log, Collectors: collectors})
 }

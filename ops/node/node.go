@@ -18,6 +18,7 @@ import (
 	"github.com/quorumail/quorumail/ops/directory/ldapsource"
 	"github.com/quorumail/quorumail/ops/directory/lists"
 	"github.com/quorumail/quorumail/ops/dnsplan"
+	"github.com/quorumail/quorumail/ops/drill"
 	"github.com/quorumail/quorumail/ops/frontend/gateway"
 	"github.com/quorumail/quorumail/ops/health/alert"
 	"github.com/quorumail/quorumail/ops/health/survey"
@@ -32,6 +33,7 @@ import (
 	"github.com/quorumail/quorumail/ops/nameserver/office"
 	"github.com/quorumail/quorumail/ops/node/internal/accesspath"
 	"github.com/quorumail/quorumail/ops/node/internal/clusterkeys"
+	"github.com/quorumail/quorumail/ops/node/internal/crash"
 	"github.com/quorumail/quorumail/ops/node/internal/process"
 	"github.com/quorumail/quorumail/ops/node/internal/rates"
 	"github.com/quorumail/quorumail/ops/node/internal/ready"
@@ -70,10 +72,11 @@ type Options struct {
 // a closure.
 type node struct {
 	*host
-	memory  *membudget.Budget // for the requests of all protocols
-	blobs   *blob.Disk
-	machine *state.Machine
-	member  *succession.Member
+	configFile string
+	memory     *membudget.Budget // for the requests of all protocols
+	blobs      *blob.Disk
+	machine    *state.Machine
+	member     *succession.Member
 
 	// Created by openReplica.
 	replica     *replica.Replica
@@ -120,6 +123,7 @@ type node struct {
 	jmap         *jmapd.Server
 	backupSource jobs.NodeSource
 	backups      *jobs.Service
+	drills       *drill.Service
 	surveyor     *survey.Surveyor
 	alerter      *alert.Alerter
 	weekly       *weekly.Reporter
@@ -143,6 +147,9 @@ func Serve(ctx context.Context, cfg *config.Config, o Options) (err error) {
 	defer release()
 	h.supervisor = supervisor.Start(ctx, h.log)
 	defer h.supervisor.Close()
+	if !crash.Pause(ctx, h.log) {
+		return nil
+	}
 	if cfg.FrontEnd() {
 		return h.serveFrontEnd(ctx, start)
 	}
@@ -151,7 +158,7 @@ func Serve(ctx context.Context, cfg *config.Config, o Options) (err error) {
 		return err
 	}
 	h.id = id.Node
-	n := &node{host: h}
+	n := &node{host: h, configFile: o.ConfigFile}
 	available := config.AvailableMemory()
 	n.memory = membudget.New(cfg.Limits.RequestBudget(available))
 	cache := kv.NewCache(cfg.Limits.Cache.Of(available))
@@ -212,7 +219,9 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 		return err
 	}
 	n.openBackups()
+	n.openDrills()
 	n.openHealth()
+	parts.Start(background, "drills", n.runDrills)
 	parts.Start(background, "DNS checks", n.surveyor.Run)
 	parts.Start(background, "alerts", n.alerter.Run)
 	parts.Start(background, "weekly report", n.weekly.Run)

@@ -32,6 +32,8 @@ type Config struct {
 	CheckDNS func(context.Context, admin.DNSRequest) (admin.DNSDomain, error)
 	// Alerts tells whether findings reach somebody.
 	Alerts func() bool
+	// Drills returns the results of failover drills; nil: there are none.
+	Drills func() (health.Drills, error)
 	Now    func() time.Time
 	// CheckBackups, which is optional, looks at the backups before a thorough survey.
 	CheckBackups func(context.Context)
@@ -87,6 +89,11 @@ func (s *Surveyor) Recent(ctx context.Context) health.Report {
 
 func (s *Surveyor) readState(f *health.Facts) (domains []string, err error) {
 	f.Site.Alerts = s.cfg.Alerts()
+	if s.cfg.Drills != nil {
+		if f.Drills, err = s.cfg.Drills(); err != nil {
+			return nil, fmt.Errorf("read the drills: %w", err)
+		}
+	}
 	v := s.cfg.Store.View()
 	defer v.Close()
 	cr, err := v.Cluster()

@@ -36,8 +36,17 @@ Current status: %s
 		parts = append(parts, i18n.Literal("- "), f.Problem.AsMessage(), i18n.Literal("\n"))
 		vi += "- " + f.Problem.VI + "\n" // a finding from an older node has a translation but no message
 	}
-	all := i18n.Join("", parts...)
-	return health.Text{EN: all.Text, VI: vi, Message: &all}
+	drills := describeDrills(r.Drills, w.Until.Location())
+	all := i18n.Join("", append(parts, drills)...)
+	return health.Text{EN: all.Text, VI: vi + drills.In("vi"), Message: &all}
+}
+
+func describeDrills(drills health.Drills, zone *time.Location) i18n.Message {
+	var lines []i18n.Message
+	for _, d := range drills.Results() {
+		lines = append(lines, i18n.New("weekly.drill", "\nFailover drill of %s: %s\n", health.Date(d.Ended.In(zone)), d.Summary()))
+	}
+	return i18n.Join("", lines...)
 }
 
 func title(w admin.Week) i18n.Message {

@@ -1,7 +1,6 @@
 package smtpd
 
 import (
-	"context"
 	"strings"
 
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -19,7 +18,7 @@ const ProbeDomain = "drill.invalid"
 
 // Probes returns the account that receives the probes with this secret, or 0 if no running drill
 // has that secret.
-type Probes func(ctx context.Context, secret string) store.AccountID
+type Probes func(secret string) store.AccountID
 
 func (s *intake) isProbe(sender smtp.Address) bool {
 	return s.srv.cfg.Mode == MX && s.srv.cfg.Probes != nil && strings.EqualFold(sender.Domain, ProbeDomain)
@@ -28,9 +27,7 @@ func (s *intake) isProbe(sender smtp.Address) bool {
 // probeSender begins the transaction of a probe. A probe that is late must be refused here: as
 // ordinary mail from a trusted network it would be relayed, and then bounce.
 func (s *intake) probeSender(t *transaction, sender smtp.Address) error {
-	ctx, cancel := s.lookup()
-	defer cancel()
-	if t.probe = s.srv.cfg.Probes(ctx, sender.Local); t.probe == 0 {
+	if t.probe = s.srv.cfg.Probes(sender.Local); t.probe == 0 {
 		return reply(550, 5, 1, 8, "Sender domain does not exist")
 	}
 	t.from = sender
