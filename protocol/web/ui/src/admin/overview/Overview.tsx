@@ -6,6 +6,7 @@ import { ActionButton, callOnce, Copyable, explain, Icon, ofAll, Pending, toast,
 import { NodeCertificates } from '../certificates/Certificates';
 import { Alerts } from './Alerts';
 import { Backups, Certificates, DNS, Queues } from './cards';
+import { Drill } from './Drill';
 import { Findings } from './Findings';
 import { Machines } from './Machines';
 import { said, shownSeverity, tones, useReport } from './report';
@@ -31,7 +32,7 @@ function Overview({ screens }: { screens: AdminScreen[] }) {
       <Findings report={report} screens={screens} />
       {ofAll() && <Machines nodes={report.nodes ?? []} />}
       {ofAll() && <div class="columns"><Queues report={report} /><Backups report={report} /><Certificates report={report} /></div>}
-      <div class="columns"><DNS report={report} />{ofAll() && <Alerts />}</div>
+      <div class="columns"><DNS report={report} />{ofAll() && <Alerts />}{ofAll() && <Drill report={report} />}</div>
       {ofAll() && <NodeCertificates />}
     </>
   );

@@ -22,6 +22,7 @@ export const groups: Record<string, string> = words('admin.settings.groups', {
   account: 'Accounts',
   mailbox: 'Mailboxes',
   backup: 'Backups',
+  drill: 'Failover drills',
   clients: 'Mail clients',
   spam: 'Spam filtering',
   filtering: 'Antivirus and content filtering',
