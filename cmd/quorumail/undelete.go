@@ -142,6 +142,9 @@ func runUndelete(cmd *cobra.Command, r admin.UndeleteRequest) error {
 			return err
 		}
 		say(cmd, "%s: %s %s", p.Address, did, undeleteSum(p))
+		if method == "undelete.purge" && p.Messages > 0 {
+			say(cmd, "The nodes free the disk space within a minute, unless a backup is running. To check, run: quorumail space")
+		}
 	}
 	return showFields(cmd, p, nil)
 }

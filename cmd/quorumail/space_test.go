@@ -1,0 +1,77 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/quorumail/quorumail/cluster/clustertest"
+	"github.com/quorumail/quorumail/ops/admin"
+)
+
+// spaceSite has an account and a removed account, with about 1 MiB of mail each.
+type spaceSite struct{ *guardSite }
+
+func newSpaceSite(t *testing.T) spaceSite {
+	s := spaceSite{newGuardSite(t)}
+	for _, address := range []string{"stays@example.test", "gone@example.test"} {
+		s.account(address, nil)
+		var body strings.Builder
+		for range 32 << 10 {
+			fmt.Fprintf(&body, "%x%x%x%x\r\n", rand.Uint64(), rand.Uint64(), rand.Uint64(), rand.Uint64())
+		}
+		if err := s.receive(address, "large", "", body.String()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.must("account.remove", fields{"address": "gone@example.test"})
+	return s
+}
+
+func (s spaceSite) run(line string, status int, want string) []byte {
+	s.t.Helper()
+	cmd := exec.Command(s.Bin, append(strings.Fields(line), "--config", filepath.Join(s.dir, s.node.Name, "node.toml"))...)
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState.ExitCode() != status || !strings.Contains(string(out), want) {
+		s.t.Fatalf("%s: %v, want status %d and %q:\n%s", line, err, status, want, out)
+	}
+	return out
+}
+
+func (s spaceSite) report() (report admin.Space) {
+	s.t.Helper()
+	if err := json.Unmarshal(s.run("space --json", 0, ""), &report); err != nil {
+		s.t.Fatal(err)
+	}
+	return report
+}
+
+func TestSpacePurgesOnlyOnRequest(t *testing.T) {
+	s := newSpaceSite(t)
+	s.run("space", 0, "gone@example.test (removed)")
+	s.run("space --free", 0, "FREED")
+	s.run("space --purge --dry-run", 0, "1 removed account")
+	s.run("space --purge", 2, "add --yes")
+	s.run("space --free --until 1d", 2, "--until needs --purge")
+	s.run("space --purge --until 1d --yes", 0, "no deleted mail to purge")
+	if mail := s.report().Mail; mail.RemovedAccountsBytes < 1e6 || mail.MailboxesBytes < 1e6 {
+		t.Errorf("got %+v", mail)
+	}
+}
+
+func TestSpacePurgeFreesTheDisk(t *testing.T) {
+	clustertest.OnlyLong(t, "waits for the grace period of a sweep")
+	s := newSpaceSite(t)
+	before := s.report().Nodes[0]
+	s.run("space --purge --yes", 0, "Permanently deleted 1 removed account")
+	after := s.report()
+	freed := before.BodiesBytes - after.Nodes[0].BodiesBytes - after.Nodes[0].UncompactedBytes
+	if freed < 1e6 || after.Mail.RemovedAccountsBytes+after.Mail.UnreferencedBytes > 0 || after.Mail.MailboxesBytes < 1e6 {
+		t.Errorf("freed %d bytes: %+v", freed, after)
+	}
+	s.run("audit", 0, "undelete.purge")
+}
