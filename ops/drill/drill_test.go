@@ -32,7 +32,7 @@ func TestDrillMeasuresTheFailover(t *testing.T) {
 		if d.Result != health.DrillPassed || d.Leader != "n1" || d.NewLeader != "n3" || d.Coordinator == "n1" || d.Sent != d.Acknowledged || d.Sent < 12 {
 			t.Errorf("%+v", d)
 		}
-		if pause := time.Duration(d.PauseMs) * time.Millisecond; (pause - electionTime).Abs() > 2*fastInterval || d.ReturnMs < restartTime.Milliseconds() {
+		if pause := time.Duration(d.PauseMs) * time.Millisecond; (pause-electionTime).Abs() > 2*fastInterval || d.ReturnMs < restartTime.Milliseconds() {
 			t.Errorf("pause %v, return after %d ms", pause, d.ReturnMs)
 		}
 	})

@@ -113,7 +113,9 @@ func (r *rig) boot(name string) {
 		Maintenance: func(context.Context, admin.Empty) (admin.Nodes, error) { return r.list, nil },
 		BackupBusy:  func() bool { return r.backingUp },
 		Sample:      func(context.Context, int) (health.DrillSample, error) { return r.sample(name) },
-		Send:        func(ctx context.Context, address string, message []byte) error { return r.receive(ctx, n.Service, address, message) },
+		Send: func(ctx context.Context, address string, message []byte) error {
+			return r.receive(ctx, n.Service, address, message)
+		},
 		OpenBody: func(id store.BodyID) (io.ReadCloser, error) {
 			body, err := r.onRead(name, locked(r, func() []byte { return bytes.Clone(r.bodies[id]) }))
 			return io.NopCloser(bytes.NewReader(body)), err

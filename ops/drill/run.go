@@ -190,11 +190,11 @@ func (r *run) killLeader(ctx context.Context, ss *senders) (k killed, err error)
 	if err := awaitProbes(ctx, ss); err != nil {
 		return k, err
 	}
-	if err := r.awaitClient(ctx); err != nil {
-		return k, err
-	}
 	r.job.ReturnBy = r.service.cfg.Now().Add(r.job.Timeout)
 	if err := r.save(ctx, health.DrillProbing); err != nil { // from here on, alerts expect the failure
+		return k, err
+	}
+	if err := r.awaitClient(ctx); err != nil { // which thus learns how long its node may be away
 		return k, err
 	}
 	if _, err := r.service.preflight(ctx); err != nil {

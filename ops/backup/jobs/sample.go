@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -92,14 +93,26 @@ func (s *Service) openNewestListed(ctx context.Context, scratch string) (*reposi
 	return snapshot, nil
 }
 
+// maxSkipped bounds the memory for the deleted messages that a sample leaves out.
+const maxSkipped = 1 << 20
+
 // chooseSample returns up to n bodies of a backup, each with the same probability, and their records.
 func chooseSample(ctx context.Context, from backup.Reader, scratch string, n int) (ids backup.IDs, emails map[store.BodyID]*storepb.Email, err error) {
 	emails = map[store.BodyID]*storepb.Email{}
 	err = backup.WithState(ctx, from, scratch, func(m *state.Machine) error {
 		v := m.View()
 		defer v.Close()
+		// A backup also holds bodies that were waiting to be swept, such as an earlier drill's probes.
+		deleted, err := v.Tombstones(math.MaxUint64, maxSkipped)
+		if err != nil {
+			return err
+		}
+		slices.Sort(deleted)
 		seen := 0
-		if err := v.EachBody(func(id store.BodyID, _ store.EmailID) error {
+		if err := v.EachBody(func(id store.BodyID, email store.EmailID) error {
+			if _, skip := slices.BinarySearch(deleted, email); skip {
+				return nil
+			}
 			if seen++; len(ids) < n {
 				ids = append(ids, id)
 			} else if i := rand.N(seen); i < n {
