@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"strings"
@@ -19,7 +18,6 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/store"
-	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/state/statetest"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -33,9 +31,8 @@ const (
 // rig is three Services on one real state, with a simulated network, election and clock.
 type rig struct {
 	*statetest.Alone
-	t       *testing.T
-	scratch string
-	wg      sync.WaitGroup
+	t  *testing.T
+	wg sync.WaitGroup
 
 	// Faults, which a test sets before it starts a drill.
 	copies    func(probe) int                                // how often an acknowledged probe is stored
@@ -64,7 +61,7 @@ var nodeNames = []string{"n1", "n2", "n3"}
 
 func withRig(t *testing.T, test func(*testing.T, *rig)) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &rig{Alone: statetest.New(t), t: t, scratch: t.TempDir(), nodes: map[string]*testNode{}, leader: "n1",
+		r := &rig{Alone: statetest.New(t), t: t, nodes: map[string]*testNode{}, leader: "n1",
 			bodies: map[store.BodyID][]byte{}, settings: map[string]string{},
 			copies: func(probe) int { return 1 }, onSurvey: func(*health.Report) {},
 			onRead: func(_ string, body []byte) ([]byte, error) { return body, nil },
@@ -182,17 +179,14 @@ func (r *rig) receive(ctx context.Context, s *Service, address string, message [
 	}
 	stored := append([]byte("Received: by test\r\n"), message...)
 	p, _ := identify(stored, "")
+	var acks []*storepb.Ack
+	for _, server := range []string{statetest.ServerA, statetest.ServerB} {
+		acks = append(acks, &storepb.Ack{Server: server, DataIncarnation: []byte(server)})
+	}
 	for i := range r.copies(p) {
-		// The state keeps a placeholder, and the rig the bytes.
-		enc := blob.NewEncoder(r.scratch)
-		_, _ = fmt.Fprint(enc, "x")
-		done, err := enc.Finish()
-		if err != nil {
-			return err
-		}
 		id := store.NewBodyID(sha256.Sum256(stored), [store.NonceBytes]byte{byte(i)})
 		add := &storepb.AddMessage{Targets: []*storepb.Target{{Account: uint64(account)}},
-			Body: &storepb.BodyRef{Id: id[:], RawBytes: 1, EncodedBytes: done.CompressedBytes, Inline: done.Bytes(), Epoch: 1}}
+			Body: &storepb.BodyRef{Id: id[:], RawBytes: int64(len(stored)), EncodedBytes: int64(len(stored)), Epoch: 1, Quorum: acks}}
 		r.mu.Lock()
 		r.bodies[id] = stored
 		r.mu.Unlock()
@@ -215,7 +209,7 @@ func (r *rig) await(what string, done func() bool) {
 	r.t.Helper()
 	for began := time.Now(); !done(); {
 		if !task.Sleep(r.t.Context(), 200*time.Millisecond) || time.Since(began) > time.Hour {
-			r.t.Fatalf("waited in vain for %s: %+v", what, r.drills())
+			r.t.Fatalf("waited in vain for %s: %+v", what, r.drills().Last)
 		}
 	}
 }
