@@ -16,6 +16,8 @@ import (
 
 const (
 	pollEvery = 100 * time.Millisecond
+	// rereadEvery is the pause before a node that lacks some bodies reads all probes again.
+	rereadEvery = 2 * time.Second
 	// stepTimeout bounds the wait for every node to accept probes, or to have all their bodies.
 	stepTimeout = 30 * time.Second
 	// clientTimeout is how long the client of an attended drill may be silent.
@@ -153,10 +155,10 @@ func (r *run) begin(ctx context.Context) error {
 	return r.service.createAccount(ctx)
 }
 
-// poll calls try until it returns nil or the time is over, and returns its last error.
-func poll(ctx context.Context, timeout time.Duration, try func() error) error {
+// poll calls try, with pauses, until it returns nil or the time is over. It returns the last error.
+func poll(ctx context.Context, pause, timeout time.Duration, try func() error) error {
 	for began := time.Now(); ; {
-		if err := try(); err == nil || time.Since(began) >= timeout || !task.Sleep(ctx, pollEvery) {
+		if err := try(); err == nil || time.Since(began) >= timeout || !task.Sleep(ctx, pause) {
 			return err
 		}
 	}
@@ -165,7 +167,7 @@ func poll(ctx context.Context, timeout time.Duration, try func() error) error {
 // awaitProbes waits until every node has acknowledged new probes of both sizes.
 func awaitProbes(ctx context.Context, ss *senders) error {
 	since := time.Now()
-	return poll(ctx, stepTimeout, func() error {
+	return poll(ctx, pollEvery, stepTimeout, func() error {
 		node, err := ss.missing(since)
 		if node == nil {
 			return nil
@@ -177,7 +179,7 @@ func awaitProbes(ctx context.Context, ss *senders) error {
 // awaitClient waits for a new call from the client of an attended drill.
 func (r *run) awaitClient(ctx context.Context) error {
 	before := r.clientCalls.Load()
-	return poll(ctx, clientTimeout, func() error {
+	return poll(ctx, pollEvery, clientTimeout, func() error {
 		if r.job.Attended && r.clientCalls.Load() == before {
 			return errClientLost
 		}
@@ -212,7 +214,7 @@ func (r *run) killLeader(ctx context.Context, ss *senders) (k killed, err error)
 func (r *run) awaitReturn(ctx context.Context, boot uint64, killedAt time.Time) bool {
 	ctx, cancel := context.WithTimeout(ctx, r.job.Timeout)
 	defer cancel()
-	err := poll(ctx, r.job.Timeout, func() error {
+	err := poll(ctx, pollEvery, r.job.Timeout, func() error {
 		if id := r.service.cfg.Leader(); r.job.NewLeader == "" && id != "" && id != r.job.LeaderID {
 			r.job.NewLeader = r.nameOf(id)
 			r.announce(ctx, health.DrillFailover)
@@ -266,7 +268,7 @@ func (r *run) checkProbes(ctx context.Context, nodes []member, acknowledged []pr
 	var all []inventory
 	for _, n := range nodes {
 		var found inventory
-		err := poll(ctx, stepTimeout, func() (err error) {
+		err := poll(ctx, rereadEvery, stepTimeout, func() (err error) {
 			if found, err = ask[inventory](ctx, r.service, n.ID, methodRead, request{Drill: r.id}); err == nil && found.Unreadable > 0 {
 				err = errFetching
 			}
