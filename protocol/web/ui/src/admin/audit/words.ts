@@ -124,6 +124,7 @@ export const deeds: Record<string, string> = words('admin.audit.methods', {
   'export.messages': 'Export mail',
   'invite': 'Create join token (command line)',
   'node.invite': 'Create join token',
+  'drill.start': 'Start failover drill',
   'node.drain': 'Drain node',
   'node.undrain': 'Return node to service',
   'node.replace': 'Replace node',
