@@ -4,17 +4,20 @@ package main
 
 import (
 	"fmt"
+	"os/exec"
+	"strings"
 	"testing"
 
 	"github.com/emersion/go-imap/v2"
 
 	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/jepsen/disk/faultfs"
+	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store/broken"
 )
 
-// whatStays delivers a few messages to a node, small and large, cuts its power, and counts those that it acknowledged and still shows whole.
-func whatStays(t *testing.T, switched broken.Switch) (small, large int) {
+// afterPowerLoss delivers a few messages to a node, small and large, cuts its power and starts it again.
+func afterPowerLoss(t *testing.T, switched broken.Switch) *rig {
 	t.Helper()
 	t.Setenv("QUORUMAIL_BROKEN", string(switched))
 	r := newRig(t, clustertest.Seed(t), "wal", 1, 1)
@@ -36,6 +39,10 @@ func whatStays(t *testing.T, switched broken.Switch) (small, large int) {
 			t.Fatal(err)
 		}
 	}
+	// This also syncs the receipts, which a node does a moment after each message.
+	if res, exit := verifyAll(t, r.bin, n.config()); exit != 0 || res.Sources["mx"] != brokenMessages {
+		t.Fatalf("before the power loss, exit status %d: %+v", exit, res)
+	}
 	n.kill()
 	if _, err := n.disk.Crash(faultfs.KeepNone); err != nil {
 		t.Fatal(err)
@@ -43,7 +50,13 @@ func whatStays(t *testing.T, switched broken.Switch) (small, large int) {
 	n.mount()
 	n.start()
 	n.ready()
-	c, err := dialIMAP(n.imap(), w.account)
+	return r
+}
+
+// whatStays counts the messages that the node still shows whole.
+func whatStays(t *testing.T, r *rig) (small, large int) {
+	t.Helper()
+	c, err := dialIMAP(r.nodes[0].imap(), r.accounts[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,13 +81,39 @@ func whatStays(t *testing.T, switched broken.Switch) (small, large int) {
 
 const brokenMessages = 6
 
+// expectVerifyFinds checks the report of verify, its exit status and the finding in status.
+func expectVerifyFinds(t *testing.T, r *rig, unaccounted, unreadable bool) {
+	t.Helper()
+	config, loss := r.nodes[0].config(), unaccounted || unreadable
+	res, exit := verifyAll(t, r.bin, config)
+	t.Logf("verify: %+v", res.VerifyReport)
+	if (res.Unaccounted > 0) != unaccounted || (res.Bodies[admin.BodyUnreadable] > 0) != unreadable || (exit == exitFailed) != loss {
+		t.Errorf("exit status %d: %+v", exit, res)
+	}
+	run := func(args ...string) string {
+		out, _ := exec.Command(r.bin, append(args, "--config", config)...).CombinedOutput() // findings change the exit status
+		return string(out)
+	}
+	t.Log(run("verify"))
+	if out := run("status"); strings.Contains(out, "unaccounted for") != loss {
+		t.Errorf("status:\n%s", out)
+	}
+	if out := run("verify", "dismiss", "--yes") + run("status"); strings.Contains(out, "unaccounted for") {
+		t.Errorf("status after dismiss:\n%s", out)
+	}
+}
+
 func TestPowerLossBitesABrokenNode(t *testing.T) {
 	for _, tt := range []struct {
 		off          broken.Switch
 		small, large bool // stay
-	}{{"", true, true}, {broken.FsyncLog, false, false}, {broken.FsyncBody, true, false}} {
+		// What verify must report.
+		unaccounted, unreadable bool
+	}{{"", true, true, false, false}, {broken.FsyncLog, false, false, true, false}, {broken.FsyncBody, true, false, false, true}} {
 		t.Run(string(tt.off), func(t *testing.T) {
-			small, large := whatStays(t, tt.off)
+			r := afterPowerLoss(t, tt.off)
+			expectVerifyFinds(t, r, tt.unaccounted, tt.unreadable)
+			small, large := whatStays(t, r)
 			t.Logf("%d small and %d large messages of %d stay", small, large, brokenMessages)
 			if (small == brokenMessages/2) != tt.small || (large == brokenMessages/2) != tt.large {
 				t.Errorf("want all of them: small %v, large %v", tt.small, tt.large)

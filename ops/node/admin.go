@@ -60,6 +60,7 @@ func (n *node) registerAdmin(s *admin.Server) {
 	n.mailflow.Register(s)
 	n.joins.Register(s)
 	n.stateCheck.Register(s)
+	n.verifier.Register(s)
 	n.maintenance.Register(s)
 	n.roster.Register(s)
 	n.successor.Register(s)

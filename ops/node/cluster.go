@@ -67,10 +67,11 @@ func (n *node) openCluster(ctx context.Context, creds identity.Credentials, j *j
 // openReplica creates the replica and the parts that use it. They propose nothing before the
 // cluster is open.
 func (n *node) openReplica(log replica.Log, peers replica.Peers) (err error) {
+	n.openReceipts()
 	n.replica, err = replica.New(replica.Config{Self: store.ServerID(n.id.ID), DataIncarnation: n.id.Incarnation(), Boot: n.id.Starts,
 		Name: n.cfg.Name, Address: n.cfg.Cluster.Advertise, Machine: n.machine, Blobs: n.blobs, Log: log, Peers: peers,
 		SpoolDir: filepath.Join(n.cfg.DataDir, "blobs"), FreeBytes: n.freeBytes, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes,
-		Lag: func() uint64 { return n.roster.Lag() }, Metrics: n.meters.Replica, Logger: n.log,
+		OnAccepted: n.receipts.Record, Lag: func() uint64 { return n.roster.Lag() }, Metrics: n.meters.Replica, Logger: n.log,
 		Undelete: func() time.Duration { return config.MailboxUndeleteWindow.From(n.directory.Lookup) }})
 	if err != nil {
 		return err
@@ -102,6 +103,7 @@ func (n *node) attachCluster(c *cluster.Node, creds identity.Credentials) {
 	n.openMembership()
 	n.openMaintenance()
 	n.stateCheck = statecheck.New(n.machine, c)
+	n.openVerify(c)
 	process.ServeUsage(c)
 }
 

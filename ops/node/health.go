@@ -62,6 +62,7 @@ func (n *node) findings() []health.Finding {
 		n.backups.Findings(),
 		n.mailflow.RejectionFindings(),
 		n.alerter.Findings(),
+		n.verifier.Findings(),
 	)
 }
 

@@ -45,6 +45,7 @@ import (
 	"github.com/quorumail/quorumail/ops/node/internal/status"
 	"github.com/quorumail/quorumail/ops/node/supervisor"
 	"github.com/quorumail/quorumail/ops/seal"
+	"github.com/quorumail/quorumail/ops/verify"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/jmap/push"
 	"github.com/quorumail/quorumail/protocol/jmap/submission"
@@ -79,6 +80,7 @@ type node struct {
 	member     *succession.Member
 
 	// Created by openReplica.
+	receipts    *verify.Receipts
 	replica     *replica.Replica
 	ready       *ready.State
 	keys        *clusterkeys.Keys
@@ -109,6 +111,7 @@ type node struct {
 	maintenance *maintenance.Service
 	duty        *maintenance.Duty
 	stateCheck  *statecheck.Checker
+	verifier    *verify.Service
 
 	// Created after the cluster is open.
 	successor    *succession.Successor
@@ -199,6 +202,7 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	n.startSuccession(background, &parts)
 	parts.Start(background, "replica", n.replica.Run)
 	parts.Start(background, "disk space", n.space.Run)
+	parts.Start(background, "receipts", n.runReceipts)
 	parts.Start(background, "search index", n.runTexts)
 	parts.Start(background, "membership", n.manager.Run)
 	parts.Start(background, "replacements", n.maintenance.Run)
