@@ -106,6 +106,7 @@ export const deeds: Record<string, string> = words('admin.audit.methods', {
   'undelete.restore': 'Restore deleted items',
   'undelete.purge': 'Permanently delete items',
   'space.free': 'Free disk space',
+  'verify.dismiss': 'Dismiss lost messages',
   'spam.learn': 'Train spam filter',
   'spam.forget': 'Reset spam filter training',
   'spam.rspamd-password': 'Set Rspamd password',
