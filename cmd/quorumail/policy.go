@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -10,6 +11,8 @@ import (
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/queue/filter"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 func policyCommand() *cobra.Command {
@@ -107,6 +110,7 @@ conditions: giving any condition replaces all of them.`,
 			if err != nil {
 				return err
 			}
+			r.WholeWords, _ = cmd.Flags().GetBool("whole-words")
 			if r == (admin.RuleRequest{Who: r.Who}) {
 				return usageError{fmt.Errorf("nothing to change: give at least one option (see %s --help)", cmd.CommandPath())}
 			}
@@ -114,12 +118,16 @@ conditions: giving any condition replaces all of them.`,
 			return changeRule(cmd, "policy.set", "updated", r)
 		}})
 	ruleFlags(c)
+	c.Flags().Bool("whole-words", false, "make a legacy rule match whole words and diacritics, as new rules do")
 	return c
 }
 
 func changeRule(cmd *cobra.Command, method, done string, r admin.RuleRequest) error {
 	return query(cmd, method, r, func(cmd *cobra.Command, rule admin.Rule) error {
 		say(cmd, "%s: %s", rule.ID, done)
+		if rule.Legacy {
+			say(cmd, legacyHelp)
+		}
 		return nil
 	})
 }
@@ -176,8 +184,33 @@ func policyRemoveCommand() *cobra.Command {
 
 func policyListCommand() *cobra.Command {
 	return withJSON(&cobra.Command{Use: "list", Short: "List rules in evaluation order", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
-		return queryList(cmd, "policy.list", admin.Empty{}, "ID POSITION ACTION DIRECTION FIELD PATTERN CHANGED BY NOTE", ruleRow)
+		rules, err := listRules(cmd)
+		if err != nil {
+			return err
+		}
+		if err := show(cmd, rules, "ID POSITION ACTION DIRECTION FIELD PATTERN CHANGED BY NOTE", rowsOf(rules, ruleRow)); err != nil {
+			return err
+		}
+		if slices.ContainsFunc(rules, func(r admin.Rule) bool { return r.Legacy }) {
+			say(cmd, "\n"+legacyHelp)
+		}
+		return nil
 	}})
+}
+
+// legacyHelp explains admin.Rule.Legacy.
+const legacyHelp = `A legacy rule matches text as 0.1.0 did: also inside words, and without regard to diacritics.
+To change that after "quorumail upgrade finish", run: quorumail policy set ID --whole-words`
+
+// listRules returns the rules in evaluation order.
+func listRules(cmd *cobra.Command) ([]admin.Rule, error) {
+	rules, err := call[[]admin.Rule](cmd, "policy.list", admin.Empty{})
+	for i, r := range rules {
+		if len(r.Conditions) == 0 { // the node runs the first release
+			rules[i].Legacy = state.AsLegacy(&storepb.Rule{Field: r.Field, Pattern: r.Pattern}).Legacy
+		}
+	}
+	return rules, err
 }
 
 func ruleRow(r admin.Rule) []string {
@@ -192,6 +225,9 @@ func ruleRow(r admin.Rule) []string {
 	var fields, patterns []string
 	for _, c := range conditions {
 		fields, patterns = append(fields, strings.TrimSpace(c.Field+" "+c.Header)), append(patterns, c.Pattern)
+	}
+	if r.Legacy {
+		fields[0] += " (legacy)"
 	}
 	return []string{r.ID, strconv.Itoa(int(r.Position)), action, r.Direction, plain(strings.Join(fields, " and ")), plain(strings.Join(patterns, " and ")), day(r.Changed), plain(r.ChangedBy), plain(r.Note)}
 }

@@ -42,7 +42,7 @@ func runPolicyTest(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	rules, err := call[[]admin.Rule](cmd, "policy.list", admin.Empty{})
+	rules, err := listRules(cmd)
 	if err != nil {
 		return err
 	}
@@ -62,7 +62,8 @@ func compileShown(rules []admin.Rule) (*filter.RuleSet, error) {
 	var list []filter.Rule
 	for _, r := range rules {
 		if !r.Disabled {
-			list = append(list, filter.Rule{ID: r.ID, Action: r.Action, Field: r.Field, Header: r.Header, Pattern: r.Pattern, Direction: r.Direction, Note: r.Note, Reply: r.Reply})
+			list = append(list, filter.Rule{ID: r.ID, Action: r.Action, Field: r.Field, Header: r.Header, Pattern: r.Pattern, Direction: r.Direction, Note: r.Note, Reply: r.Reply,
+				Legacy: r.Legacy})
 		}
 	}
 	return filter.Compile(list)
@@ -155,12 +156,17 @@ func savedMessage(in io.Reader, name string) (io.Reader, error) {
 func showExplanation(cmd *cobra.Command, e filter.Explanation) error {
 	out := ruletrial.Verdict(e)
 	var rows [][]string
+	legacy := false
 	for _, m := range e.Matches {
 		counts := "yes"
 		if !m.Counts {
 			counts = "no (allowed by an earlier rule)"
 		}
-		rows = append(rows, []string{m.Rule.ID, m.Rule.Action, counts, m.Where, plain(m.Excerpt)})
+		where := m.Where
+		if m.Rule.Legacy {
+			where, legacy = where+" (legacy)", true
+		}
+		rows = append(rows, []string{m.Rule.ID, m.Rule.Action, counts, where, plain(m.Excerpt)})
 	}
 	if wantsJSON(cmd) {
 		return printJSON(cmd.OutOrStdout(), out)
@@ -171,6 +177,9 @@ func showExplanation(cmd *cobra.Command, e filter.Explanation) error {
 		return err
 	}
 	say(cmd, "verdict: %s", verdictText(out))
+	if legacy {
+		say(cmd, legacyHelp)
+	}
 	if out.SkipsAttachmentCheck {
 		say(cmd, "attachment blocking is skipped, but not virus scanning; this test assumes that SPF or DKIM proves the sender, otherwise the rule does not match")
 	}

@@ -12,8 +12,9 @@ import (
 func upgradeCommand() *cobra.Command {
 	c := &cobra.Command{Use: "upgrade", Short: "Check or finish a rolling upgrade"}
 	c.AddCommand(withJSON(&cobra.Command{Use: "check", Short: "Show the progress of a rolling upgrade and the next step", Args: cobra.NoArgs,
-		Long: `Show the progress of a rolling upgrade and the next step. The command changes
-nothing.
+		Long: `Show the progress of a rolling upgrade and the next step. Until the upgrade is
+finished, also list the changes of behaviour that affect this site, with the
+rules, accounts or settings concerned. The command changes nothing.
 
 Run it with the new binary, even before any node is upgraded. That also confirms
 that the new version accepts the configuration.`,
@@ -21,6 +22,9 @@ that the new version accepts the configuration.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			u, err := checkUpgrade(cmd)
 			if err != nil {
+				return err
+			}
+			if u.Changes, err = upgradeChanges(cmd, u.ClusterVersion); err != nil {
 				return err
 			}
 			return printUpgrade(cmd, u)
@@ -77,6 +81,7 @@ func printUpgrade(cmd *cobra.Command, u admin.Upgrade) error {
 		say(cmd, "  %s", f.EN)
 	}
 	say(cmd, "Nodes can be downgraded until the upgrade is finished, but not afterwards.\n")
+	printChanges(cmd, u.Changes)
 	if u.State == admin.UpgradeMixed {
 		say(cmd, "First install the new version and restart the nodes, one at a time, in any order:")
 	}

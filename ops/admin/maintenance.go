@@ -52,6 +52,21 @@ type Upgrade struct {
 	Nodes           []UpgradeNode `json:"nodes"`
 	WaitingFeatures []health.Text `json:"waiting_features"`
 	Obstacles       []health.Text `json:"obstacles"` // to finishing
+
+	// Changes are the changes of behaviour that affect this site. "quorumail upgrade check" adds them,
+	// because only the new binary knows them.
+	Changes []UpgradeChange `json:"changes,omitzero"`
+}
+
+// UpgradeChange is a change of behaviour that affects a site.
+type UpgradeChange struct {
+	Code     string   `json:"code"`    // stable; scripts may rely on it
+	Release  string   `json:"release"` // that introduced it
+	Change   string   `json:"change"`
+	Action   string   `json:"action"`
+	Affected []string `json:"affected"`          // rules, accounts, settings and so on; empty if it is the whole site
+	More     int      `json:"more,omitempty"`    // how many were left out of Affected
+	Unknown  string   `json:"unknown,omitempty"` // why it could not be determined whether the site is affected
 }
 
 // The states of an Upgrade.

@@ -21,6 +21,10 @@ type Rule struct {
 	ChangedBy string    `json:"changed_by"`
 
 	Conditions []RuleCondition `json:"conditions"` // all that the rule looks for
+
+	// Legacy means that the rule matches text as release 0.1.0 did: also inside words, and without
+	// regard to diacritics.
+	Legacy bool `json:"legacy,omitempty"`
 }
 
 // RuleCondition is one thing that a rule looks for. All of them must be there.
@@ -43,6 +47,8 @@ type RuleRequest struct {
 	Note      *string `json:"note,omitempty"`
 	Disabled  *bool   `json:"disabled,omitempty"`
 	Who       string  `json:"who" admin:"actor"`
+
+	WholeWords bool `json:"whole_words,omitempty"` // ends Rule.Legacy, as a change of the conditions does
 }
 
 // AuditRequest asks for changes, the newest first: those of rules and routes (method "policy.log"), or of DKIM keys ("dkim.log").

@@ -29,5 +29,6 @@ type RuleMatch struct {
 	Action  string `json:"action"`
 	Where   string `json:"where"`
 	Excerpt string `json:"excerpt"`
-	Counts  bool   `json:"counts"` // false: a rule before it allowed the message
+	Counts  bool   `json:"counts"`           // false: a rule before it allowed the message
+	Legacy  bool   `json:"legacy,omitempty"` // see Rule.Legacy
 }

@@ -14,7 +14,8 @@ const maxAudit = 10_000
 
 func (d *Directory) registerRules(s *admin.Server) {
 	change := func(r admin.RuleRequest) RuleChange {
-		return RuleChange{Position: r.Position, Action: r.Action, Field: r.Field, Header: r.Header, Pattern: r.Pattern, Direction: r.Direction, Reply: r.Reply, Note: r.Note, Disabled: r.Disabled}
+		return RuleChange{Position: r.Position, Action: r.Action, Field: r.Field, Header: r.Header, Pattern: r.Pattern, Direction: r.Direction, Reply: r.Reply, Note: r.Note, Disabled: r.Disabled,
+			WholeWords: r.WholeWords}
 	}
 	admin.Handle(s, "policy.list", func(ctx context.Context, _ admin.Empty) ([]admin.Rule, error) {
 		list, err := d.Rules(ctx)
@@ -60,7 +61,7 @@ func adminRule(r *storepb.Rule) admin.Rule {
 		return admin.Rule{} // beside an error
 	}
 	return admin.Rule{ID: r.GetId(), Position: r.GetPosition(), Action: r.GetAction(), Field: r.GetField(), Header: r.GetHeader(), Pattern: r.GetPattern(), Direction: r.GetDirection(),
-		Reply: r.GetReply(), Note: r.GetNote(), Disabled: r.GetDisabled(), Changed: time.UnixMilli(r.GetChangedUnixMs()).UTC(), ChangedBy: r.GetChangedBy(),
+		Reply: r.GetReply(), Note: r.GetNote(), Disabled: r.GetDisabled(), Changed: time.UnixMilli(r.GetChangedUnixMs()).UTC(), ChangedBy: r.GetChangedBy(), Legacy: r.GetLegacy(),
 		Conditions: each(FilterRule(r).Conditions(), func(c filter.Condition) admin.RuleCondition { return admin.RuleCondition(c) })}
 }
 

@@ -27,6 +27,9 @@ type RuleChange struct {
 	Reply     *string
 	Note      *string
 	Disabled  *bool // keep it, and do not look at it
+
+	// WholeWords ends the legacy meaning of a rule, as a change of its conditions does.
+	WholeWords bool
 }
 
 // AuditInfo is a change that an administrator made of rules or routes.
@@ -51,7 +54,8 @@ func CompileRules(records []*storepb.Rule) (*filter.RuleSet, error) {
 
 // FilterRule is a record as queue/filter reads it.
 func FilterRule(r *storepb.Rule) filter.Rule {
-	return filter.Rule{ID: r.Id, Action: r.Action, Field: r.Field, Header: r.Header, Pattern: r.Pattern, Direction: r.Direction, Note: r.Note, Reply: r.Reply}
+	return filter.Rule{ID: r.Id, Action: r.Action, Field: r.Field, Header: r.Header, Pattern: r.Pattern, Direction: r.Direction, Note: r.Note, Reply: r.Reply,
+		Legacy: r.Legacy}
 }
 
 // inOrder sorts rules by position, equal ones by id.
@@ -113,7 +117,15 @@ func (d *Directory) SetRule(ctx context.Context, id string, c RuleChange, who st
 
 // putRule checks the rule by itself and among the others, and proposes it.
 func (d *Directory) putRule(ctx context.Context, rules []*storepb.Rule, r *storepb.Rule, c RuleChange, who string, create bool) (*storepb.Rule, error) {
+	format, err := d.format(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if c.WholeWords && state.HasLegacyRules(format) {
+		return nil, i18n.Errorf(store.ErrConflict, "policyrule.legacy-until-finish", `rules match as in 0.1.0 until you run "quorumail upgrade finish"`)
+	}
 	c.apply(r)
+	r.Legacy = r.Legacy && !state.HasLegacyRules(format)        // that format implies it, and cannot store it
 	r.ChangedUnixMs, r.ChangedBy = d.cfg.Now().UnixMilli(), who // as Apply will write it, up to the clock
 	if err := FilterRule(r).Check(); err != nil {               // also of one that is disabled
 		return nil, store.Errorf(store.ErrInvalid, "%w", err)
@@ -124,13 +136,27 @@ func (d *Directory) putRule(ctx context.Context, rules []*storepb.Rule, r *store
 	if _, err := CompileRules(rules); err != nil {
 		return nil, store.Errorf(store.ErrInvalid, "the rule cannot be combined with the existing rules: %w", err)
 	}
-	_, err := d.propose(ctx, "save rule "+r.Id, func(cmd *storepb.Command) {
+	_, err = d.propose(ctx, "save rule "+r.Id, func(cmd *storepb.Command) {
 		cmd.Op = &storepb.Command_PutRule{PutRule: &storepb.PutRule{Rule: r, Create: create, Who: who}}
 	})
-	return r, err
+	if err != nil || !state.HasLegacyRules(format) {
+		return r, err
+	}
+	return state.AsLegacy(r), nil
+}
+
+// format returns the cluster's data format.
+func (d *Directory) format(ctx context.Context) (format uint32, err error) {
+	err = d.read(ctx, func(v *state.View) error {
+		record, err := v.Cluster()
+		format = record.GetVersion()
+		return err
+	})
+	return format, err
 }
 
 func (c RuleChange) apply(r *storepb.Rule) {
+	before := conditionText(r)
 	for _, f := range []struct {
 		from *string
 		to   *string
@@ -145,6 +171,12 @@ func (c RuleChange) apply(r *storepb.Rule) {
 	if c.Disabled != nil {
 		r.Disabled = *c.Disabled
 	}
+	r.Legacy = r.Legacy && !c.WholeWords && conditionText(r) == before
+}
+
+// conditionText ignores white space, which the admin UI normalises whenever it saves a rule.
+func conditionText(r *storepb.Rule) string {
+	return r.Field + ":" + r.Header + ":" + strings.Join(strings.Fields(r.Pattern), " ")
 }
 
 // RemoveRule removes a rule. store.ErrNotFound.

@@ -68,7 +68,8 @@ func (c *filters) loadRules(v *state.View) error {
 }
 
 func filterRule(r *storepb.Rule) filter.Rule {
-	return filter.Rule{ID: r.Id, Action: r.Action, Field: r.Field, Header: r.Header, Pattern: r.Pattern, Direction: r.Direction, Note: r.Note, Reply: r.Reply}
+	return filter.Rule{ID: r.Id, Action: r.Action, Field: r.Field, Header: r.Header, Pattern: r.Pattern, Direction: r.Direction, Note: r.Note, Reply: r.Reply,
+		Legacy: r.Legacy}
 }
 
 // policy returns a chain of the policy rules alone.

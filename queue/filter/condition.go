@@ -67,6 +67,7 @@ type condition struct {
 	from   addressPattern                            // of conditions about FieldFrom
 	header string                                    // of conditions about header fields: the name in lower case, * for any
 	exists bool                                      // the field need only be there
+	legacy bool                                      // see Rule.Legacy
 }
 
 // setConditions prepares what the rule looks at.
@@ -82,7 +83,7 @@ func setConditions(c *compiled) error {
 		return i18n.Errorf(nil, "policyrule.conditions", "the rule has %d conditions, the limit is %d", len(list), MaxConditions)
 	}
 	for _, one := range list {
-		n := &condition{Condition: one}
+		n := &condition{Condition: one, legacy: c.Legacy}
 		if err := checkPattern(one.Pattern); err != nil {
 			return err
 		}

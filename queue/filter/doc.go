@@ -54,6 +54,9 @@
 // bounds. Where Vietnamese put a tone in two ways (hoá, hóa), both are the same. Đ is a letter of its own: "đen" does not match "den", but
 // "màu đen" does match "mau den", for there the text has no diacritics at all. Quotes around words without diacritics change nothing.
 //
+// A Legacy rule keeps the meaning that it had in the first release. Its keywords ignore all diacritics and are also found inside
+// words. Quotes ask for whole words, which are runs of letters and digits together. It does not look at the names in archives.
+//
 // The texts are: each field of the message's own header (header, subject), each text part (body), each suggested file name and each name of a file in
 // an attached archive (attachment; see package archive), also inside winmail.dat and opaque-signed S/MIME (mime.Unwrap).
 // What is looked at is bounded: see the Max constants. What is beyond them is not looked at, which

@@ -115,7 +115,7 @@ func FuzzKeyword(f *testing.F) {
 	f.Fuzz(func(t *testing.T, pattern, text, other string, seed uint64) {
 		var keywords []keyword
 		for _, p := range []string{pattern, other} {
-			if k, err := parseKeyword(p); err == nil && len(p) <= MaxPatternBytes {
+			if k, err := parseKeyword(p, false); err == nil && len(p) <= MaxPatternBytes {
 				keywords = append(keywords, k)
 			}
 		}

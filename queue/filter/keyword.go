@@ -16,10 +16,11 @@ type keyword struct {
 	segments []segment
 	// wordStart and wordEnd: it is found where a word begins, and where one ends. They are not asked for where a star stands at that end.
 	wordStart, wordEnd bool
+	legacy             bool // see asLegacy
 }
 
 // parseKeyword reads the forms that the package comment lists.
-func parseKeyword(pattern string) (keyword, error) {
+func parseKeyword(pattern string, legacy bool) (keyword, error) {
 	s, quoted, err := cutQuotes(strings.TrimSpace(pattern))
 	if err != nil {
 		return keyword{}, err
@@ -38,6 +39,9 @@ func parseKeyword(pattern string) (keyword, error) {
 		k.segments = append(k.segments, g)
 		k.wordStart = k.wordStart || i == 0
 		k.wordEnd = i == len(pieces)-1
+	}
+	if legacy {
+		k = k.asLegacy(quoted)
 	}
 	return k, k.check()
 }

@@ -38,7 +38,7 @@ func TestAccentsInKeywords(t *testing.T) {
 		{"東京", "東京都", "京東"},
 		{"й", "й|и", "ё"},
 	} {
-		k, err := parseKeyword(tt.pattern)
+		k, err := parseKeyword(tt.pattern, false)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -51,7 +51,7 @@ func TestAccentsInKeywords(t *testing.T) {
 				}
 			}
 		}
-		decomposed, err := parseKeyword(norm.NFD.String(tt.pattern))
+		decomposed, err := parseKeyword(norm.NFD.String(tt.pattern), false)
 		if err != nil || !reflect.DeepEqual(decomposed, k) {
 			t.Errorf("%s decomposed is %+v, %v", tt.pattern, decomposed, err)
 		}
@@ -71,7 +71,7 @@ func TestLettersWithoutAccentsAreOne(t *testing.T) {
 }
 
 func TestGapsOfAStar(t *testing.T) {
-	k, err := parseKeyword("đầu*cuối")
+	k, err := parseKeyword("đầu*cuối", false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func TestGapsOfAStar(t *testing.T) {
 
 // Wherever a text is cut into pieces, what stands across the cut is found.
 func TestKeywordsAcrossPieces(t *testing.T) {
-	k, err := parseKeyword(`"tiền thưởng"`)
+	k, err := parseKeyword(`"tiền thưởng"`, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func TestKeywordsAgreeWithANaiveSearch(t *testing.T) {
 			if r.IntN(2) == 0 {
 				p = `"` + p + `"`
 			}
-			if k, err := parseKeyword(p); err == nil {
+			if k, err := parseKeyword(p, false); err == nil {
 				keywords = append(keywords, k)
 			}
 		}

@@ -194,12 +194,12 @@ func (l *look) attachments(ctx context.Context, c *content, st *mime.Structure, 
 			err = l.scan("attachment, part "+numbers[p], strings.NewReader(name), aboutAttachment)
 		}
 	})
-	if err != nil || !l.asks(aboutAttachment) {
+	if err != nil || !l.asks(aboutArchived) {
 		return err
 	}
 	return c.archived(ctx, st, func(p *mime.Part, name string) (more bool, err error) {
-		err = l.scan("attachment, part "+numbers[p]+", in the archive", strings.NewReader(name), aboutAttachment)
-		return l.asks(aboutAttachment), err
+		err = l.scan("attachment, part "+numbers[p]+", in the archive", strings.NewReader(name), aboutArchived)
+		return l.asks(aboutArchived), err
 	})
 }
 

@@ -74,6 +74,8 @@ type Rule struct {
 	Note string
 	// Reply is what a refused sender reads, printable ASCII; "" for a text that names the rule.
 	Reply string
+	// Legacy gives the keywords the meaning of the first release; see the package comment.
+	Legacy bool
 }
 
 // compiled is a rule ready to be matched.

@@ -66,7 +66,7 @@ func (c *compiled) keywords() (list []keyword, err error) {
 		if !x.hasKeyword() {
 			continue
 		}
-		k, err := parseKeyword(x.Pattern)
+		k, err := parseKeyword(x.Pattern, x.legacy)
 		if err != nil {
 			return nil, err
 		}

@@ -92,7 +92,7 @@ func (w *walk) endText() { w.decideWaiting(' ') }
 // decideWaiting decides those that waited for what follows.
 func (w *walk) decideWaiting(next rune) {
 	for _, k := range w.waiting {
-		if !joined(w.text[len(w.text)-1], next) {
+		if !w.dict.keywords[k].joined(w.text[len(w.text)-1], next) {
 			w.complete(k)
 		}
 	}
@@ -109,7 +109,7 @@ func (w *walk) hit(h hit) {
 	switch {
 	case h.segment > 0 && !w.reached(h.slot-1, start):
 		return
-	case h.segment == 0 && k.wordStart && start > 0 && joined(w.text[at-1], w.text[at]):
+	case h.segment == 0 && k.wordStart && start > 0 && k.joined(w.text[at-1], w.text[at]):
 		return
 	case !k.segments[h.segment].isMeantBy(w.text[at:]):
 		return

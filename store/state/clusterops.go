@@ -188,6 +188,9 @@ func (b *batch) raiseVersion(version uint32) (*storepb.Result, error) {
 	if version > CommandVersion {
 		return nil, fmt.Errorf("the cluster is moving to data format %d, but this version supports only %d; upgrade this node", version, CommandVersion)
 	}
+	if err := b.keepRuleMeanings(version); err != nil {
+		return nil, err
+	}
 	res, err := b.changeCluster(func(cr *storepb.ClusterRecord) bool {
 		ok := version > cr.Version
 		if cr.Version < store.FormatIMAPExtensions && version >= store.FormatIMAPExtensions {

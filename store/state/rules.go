@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/kv"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -126,8 +127,22 @@ func (b *batch) auditPlace() (place uint64, err error) {
 }
 
 // Rules lists the site's rules by id.
-func (v *View) Rules() (out []*storepb.Rule, err error) {
-	err = each(v, key(tabRule), func(_, raw []byte) (bool, error) {
+func (v *View) Rules() ([]*storepb.Rule, error) {
+	cr, err := v.Cluster()
+	if err != nil {
+		return nil, err
+	}
+	rules, err := storedRules(v)
+	if HasLegacyRules(cr.Version) {
+		for i, r := range rules {
+			rules[i] = AsLegacy(r)
+		}
+	}
+	return rules, err
+}
+
+func storedRules(from kv.Reader) (out []*storepb.Rule, err error) {
+	err = each(from, key(tabRule), func(_, raw []byte) (bool, error) {
 		r := &storepb.Rule{}
 		out = append(out, r)
 		return true, unmarshal(raw, r)

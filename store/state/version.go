@@ -106,7 +106,7 @@ func Needs(c *storepb.Command) uint32 {
 		}
 		return store.FormatQueues
 	case *storepb.Command_PutRule:
-		if op.PutRule.GetRule().GetAction() == allowAttachments {
+		if op.PutRule.GetRule().GetAction() == allowAttachments || op.PutRule.GetRule().GetLegacy() {
 			return store.FormatGuards
 		}
 		if op.PutRule.GetRule().GetField() == ruleOfSeveral {

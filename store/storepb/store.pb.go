@@ -9299,6 +9299,7 @@ type Rule struct {
 	ChangedUnixMs int64                  `protobuf:"varint,10,opt,name=changed_unix_ms,json=changedUnixMs,proto3" json:"changed_unix_ms,omitempty"`
 	ChangedBy     string                 `protobuf:"bytes,11,opt,name=changed_by,json=changedBy,proto3" json:"changed_by,omitempty"`
 	Disabled      bool                   `protobuf:"varint,12,opt,name=disabled,proto3" json:"disabled,omitempty"`
+	Legacy        bool                   `protobuf:"varint,13,opt,name=legacy,proto3" json:"legacy,omitempty"` // version 9: the keyword has the meaning of the first release
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9413,6 +9414,13 @@ func (x *Rule) GetChangedBy() string {
 func (x *Rule) GetDisabled() bool {
 	if x != nil {
 		return x.Disabled
+	}
+	return false
+}
+
+func (x *Rule) GetLegacy() bool {
+	if x != nil {
+		return x.Legacy
 	}
 	return false
 }
@@ -11093,7 +11101,7 @@ const file_store_proto_rawDesc = "" +
 	"\x02in\x18\x01 \x01(\x04R\x02in\x12\x14\n" +
 	"\x05local\x18\x02 \x01(\x04R\x05local\x12\x16\n" +
 	"\x06remote\x18\x03 \x01(\x04R\x06remote\x12\x12\n" +
-	"\x04held\x18\x04 \x01(\x04R\x04held\"\xbd\x02\n" +
+	"\x04held\x18\x04 \x01(\x04R\x04held\"\xd5\x02\n" +
 	"\x04Rule\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\bposition\x18\x02 \x01(\rR\bposition\x12\x16\n" +
@@ -11108,7 +11116,8 @@ const file_store_proto_rawDesc = "" +
 	" \x01(\x03R\rchangedUnixMs\x12\x1d\n" +
 	"\n" +
 	"changed_by\x18\v \x01(\tR\tchangedBy\x12\x1a\n" +
-	"\bdisabled\x18\f \x01(\bR\bdisabled\"\xfc\x01\n" +
+	"\bdisabled\x18\f \x01(\bR\bdisabled\x12\x16\n" +
+	"\x06legacy\x18\r \x01(\bR\x06legacy\"\xfc\x01\n" +
 	"\vDomainRoute\x12\x16\n" +
 	"\x06domain\x18\x01 \x01(\tR\x06domain\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x14\n" +

@@ -64,7 +64,7 @@ func Verdict(e filter.Explanation) admin.RuleVerdict {
 		}
 	}
 	for _, m := range e.Matches {
-		out.Matches = append(out.Matches, admin.RuleMatch{ID: m.Rule.ID, Action: m.Rule.Action, Where: m.Where, Excerpt: m.Excerpt, Counts: m.Counts})
+		out.Matches = append(out.Matches, admin.RuleMatch{ID: m.Rule.ID, Action: m.Rule.Action, Where: m.Where, Excerpt: m.Excerpt, Counts: m.Counts, Legacy: m.Rule.Legacy})
 	}
 	return out
 }

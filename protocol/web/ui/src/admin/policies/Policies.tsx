@@ -10,7 +10,7 @@ const tones: Record<string, Tone> = { block: 'bad', hold: 'warning', defer: 'war
 
 const columns = (): Column<Rule>[] => [
   [t.rule, r => <Noted note={r.note}>{r.id}</Noted>],
-  [t.conditions, r => r.conditions?.map(c => <p>{c.header || fields[c.field]}: <b>{c.pattern}</b></p>)],
+  [t.conditions, r => r.conditions?.map(c => <p>{c.header || fields[c.field]}: <b>{c.pattern}</b>{r.legacy && <> <Badge>{t.legacy}</Badge></>}</p>)],
   [t.action, r => (r.disabled ? <Badge>{actions[r.action]} · {t.off}</Badge> : <Badge tone={tones[r.action]}>{actions[r.action]}</Badge>)],
   [t.direction, r => directions[r.direction || 'both']],
   [t.position, r => r.position],
@@ -19,6 +19,7 @@ const columns = (): Column<Rule>[] => [
 const ruleActions = (rule: Rule) => [
   { label: common.edit, run: () => editRule(rule) },
   { label: rule.disabled ? t.turnOn : t.turnOff, run: () => change('policy.set', { id: rule.id, disabled: !rule.disabled }) },
+  ...(rule.legacy ? [{ label: t.wholeWords, run: () => change('policy.set', { id: rule.id, whole_words: true }) }] : []),
   { label: terms.remove, danger: true, run: () => confirmRemoval(rule.id, t.ruleRemoval, () => change('policy.remove', { id: rule.id })) },
 ];
 

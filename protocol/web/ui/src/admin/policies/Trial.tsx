@@ -47,6 +47,6 @@ const Outcome = ({ verdict, matches, truncated, skips_attachment_check }: RuleVe
   <div class="stack" ref={reveal}>
     <p class={verdict === 'accept' ? 'notice' : 'notice warning'}><b>{verdicts[verdict] ?? verdict}</b> {skips_attachment_check && t.exempt} {truncated && t.truncated}</p>
     <Table rows={matches} empty={t.noMatch}
-      columns={[[t.rule, m => m.id], [t.action, m => <Noted note={!m.counts && t.overruled}>{actions[m.action]}</Noted>], [t.found, m => m.excerpt]]} />
+      columns={[[t.rule, m => m.id], [t.action, m => <Noted note={!m.counts && t.overruled}>{actions[m.action]}</Noted>], [t.found, m => <Noted note={m.legacy && t.legacy}>{m.excerpt}</Noted>]]} />
   </div>
 );

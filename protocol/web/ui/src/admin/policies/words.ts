@@ -16,6 +16,8 @@ export const t = words('admin.policies', {
   addCondition: 'Add condition',
   removeCondition: 'Remove condition',
   wordsHint: 'Matches whole words. A pattern without diacritics also matches words with them. * is a wildcard.',
+  legacy: 'Legacy: also matches inside words, ignores diacritics',
+  wholeWords: 'Match whole words only',
   exemptionHint: 'Needs a From header or Envelope sender condition, and matches only if SPF or DKIM proves that sender. Virus scanning still applies.',
   exempt: 'Attachment blocking would be skipped, provided that SPF or DKIM proves the sender.',
   direction: 'Applies to',
