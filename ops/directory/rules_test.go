@@ -17,3 +17,21 @@ func TestRulesOfSeveralConditionsWaitForAllNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestLegacyMeaningEndsWithAChangeOfConditions(t *testing.T) {
+	same, other, note := " big  loan", "credit", "checked"
+	for name, tc := range map[string]struct {
+		change RuleChange
+		legacy bool
+	}{
+		"note":         {RuleChange{Note: &note}, true},
+		"same pattern": {RuleChange{Pattern: &same}, true},
+		"new pattern":  {RuleChange{Pattern: &other}, false},
+		"whole words":  {RuleChange{WholeWords: true}, false},
+	} {
+		r := &storepb.Rule{Field: filter.FieldSubject, Pattern: "big loan", Legacy: true}
+		if tc.change.apply(r); FilterRule(r).Legacy != tc.legacy {
+			t.Errorf("%s: legacy is %v", name, r.Legacy)
+		}
+	}
+}
