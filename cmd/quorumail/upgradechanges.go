@@ -54,17 +54,35 @@ func printChanges(cmd *cobra.Command, changes []admin.UpgradeChange) {
 	if len(changes) == 0 {
 		return
 	}
-	say(cmd, "Changes of behaviour that affect this site:")
+	say(cmd, "Changes of behaviour that affect this site. Only upgraded nodes know the new settings.")
 	for _, c := range changes {
-		say(cmd, "\n* %s (%s)\n  %s", c.Code, c.Release, c.Change)
+		say(cmd, "\n* %s (%s)\n%s", c.Code, c.Release, indented(c.Change))
 		if c.Unknown != "" {
-			say(cmd, "  affects: unknown, because the cluster did not answer: %s", plain(c.Unknown))
+			say(cmd, "%s", indented("affects: unknown, because the cluster did not answer: "+plain(c.Unknown)))
 		} else if len(c.Affected) > 0 {
 			say(cmd, "  affects: %s", plain(affectedText(c)))
 		}
-		say(cmd, "  action: %s", c.Action)
+		say(cmd, "%s", indented("action: "+c.Action))
 	}
 	say(cmd, "")
+}
+
+// indented indents text and breaks it between words, but not inside a `command`.
+func indented(text string) string {
+	const width = 90
+	var out strings.Builder
+	out.WriteString(" ")
+	column, inCommand := 1, false
+	for word := range strings.FieldsSeq(text) {
+		if column+len(word) >= width && column > 1 && !inCommand {
+			out.WriteString("\n ")
+			column = 1
+		}
+		out.WriteString(" " + word)
+		column += 1 + len(word)
+		inCommand = inCommand != (strings.Count(word, "`")%2 == 1)
+	}
+	return out.String()
 }
 
 func affectedText(c admin.UpgradeChange) string {
