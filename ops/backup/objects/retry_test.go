@@ -1,0 +1,148 @@
+package objects
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/quorumail/quorumail/store"
+)
+
+func serve(t *testing.T, handler http.HandlerFunc) *bucket {
+	server := httptest.NewServer(handler)
+	t.Cleanup(server.Close)
+	s, err := Open(server.URL+"/backups/mail?region=here", "key", "secret")
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := s.(*bucket)
+	b.retries.firstDelay = time.Millisecond
+	return b
+}
+
+// cutWriter calls end once it has sent left bytes of the body.
+type cutWriter struct {
+	http.ResponseWriter
+	left int
+	end  func()
+}
+
+func (w *cutWriter) Write(p []byte) (int, error) {
+	n, err := w.ResponseWriter.Write(p[:min(len(p), w.left)])
+	if w.left -= n; n < len(p) {
+		w.ResponseWriter.(http.Flusher).Flush()
+		w.end()
+		panic(http.ErrAbortHandler)
+	}
+	return n, err
+}
+
+func TestDownloadSurvives(t *testing.T) {
+	content := bytes.Repeat([]byte("0123456789a"), 3000)
+	for name, fault := range map[string]struct {
+		after, times                 int // bytes, requests
+		stall, noRanges, busy, fails bool
+		changes                      bool
+	}{
+		"every connection breaks":  {after: 1000, times: 1000},
+		"a server without ranges":  {after: 1000, times: 3, noRanges: true},
+		"a stall":                  {after: 1000, times: 1, stall: true},
+		"errors beyond the client": {times: 2, busy: true},
+		"no progress":              {after: 0, times: 1000, fails: true},
+		"a replaced object":        {after: 1000, times: 1, changes: true, fails: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var requests atomic.Int64
+			b := serve(t, func(w http.ResponseWriter, r *http.Request) {
+				n := int(requests.Add(1))
+				w.Header().Set("ETag", fmt.Sprintf(`"%t"`, fault.changes && n > 1))
+				if fault.noRanges {
+					r.Header.Del("Range")
+				}
+				if n <= fault.times && fault.busy {
+					w.WriteHeader(522) // a gateway's timeout, which the S3 client does not retry
+					return
+				}
+				if n <= fault.times {
+					w = &cutWriter{w, fault.after, func() {
+						if fault.stall {
+							<-r.Context().Done()
+						}
+					}}
+				}
+				http.ServeContent(w, r, "", time.Unix(1e9, 0), bytes.NewReader(content))
+			})
+			if fault.stall {
+				b.retries.stall = 500 * time.Millisecond
+			}
+			body, err := b.Get(t.Context(), "packs/a")
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer body.Close()
+			if got, err := io.ReadAll(body); (err != nil) != fault.fails || err == nil && !bytes.Equal(got, content) {
+				t.Errorf("%d of %d bytes after %d requests: %v", len(got), len(content), requests.Load(), err)
+			}
+		})
+	}
+}
+
+func TestPermanentErrorsAreNotRetried(t *testing.T) {
+	for status, want := range map[int]error{http.StatusNotFound: store.ErrNotFound, http.StatusInsufficientStorage: store.ErrNoSpace, http.StatusMethodNotAllowed: ErrDenied} {
+		var requests atomic.Int64
+		b := serve(t, func(w http.ResponseWriter, _ *http.Request) { requests.Add(1); w.WriteHeader(status) })
+		if _, err := b.Get(t.Context(), "packs/a"); !errors.Is(err, want) || requests.Load() != 1 {
+			t.Errorf("status %d: %v after %d requests", status, err, requests.Load())
+		}
+	}
+}
+
+func TestPolicy(t *testing.T) {
+	const noncurrent = "<NoncurrentVersionExpiration><NoncurrentDays>30</NoncurrentDays></NoncurrentVersionExpiration>"
+	const current = "<Expiration><Days>90</Days></Expiration>"
+	rule := func(status, prefix, action string) string {
+		return "<Rule><Status>" + status + "</Status><Filter><Prefix>" + prefix + "</Prefix></Filter>" + action + "</Rule>"
+	}
+	for name, c := range map[string]struct {
+		versioning, rules, header string // "": the key may not read it
+		want                      Policy
+	}{
+		"nothing readable":    {},
+		"a version header":    {header: "X-Amz-Version-Id: 4_z27", want: Policy{Versioned: true}},
+		"the null version":    {header: "X-Amz-Version-Id: null"},
+		"an expiry header":    {header: `X-Amz-Expiration: expiry-date="Fri, 23 Dec 2033 00:00:00 GMT", rule-id="x"`, want: Policy{ExpiresObjects: true}},
+		"the setting decides": {versioning: " ", header: "X-Amz-Version-Id: 1"},
+		"the advised rule": {versioning: "<Status>Enabled</Status>", want: Policy{Versioned: true, LifecycleKnown: true, ExpiresVersions: true},
+			rules: rule("Enabled", "mail/", noncurrent+"<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>")},
+		"rules that do not apply": {rules: rule("Disabled", "", noncurrent+current) + rule("Enabled", "mailbox/", noncurrent+current), want: Policy{LifecycleKnown: true}},
+		"packs expire":            {rules: rule("Enabled", "mail/packs/", current), want: Policy{LifecycleKnown: true, ExpiresObjects: true}},
+	} {
+		b := serve(t, func(w http.ResponseWriter, r *http.Request) {
+			switch q := r.URL.Query(); {
+			case q.Has("versioning") && c.versioning != "":
+				fmt.Fprint(w, "<VersioningConfiguration>", c.versioning, "</VersioningConfiguration>")
+			case q.Has("lifecycle") && c.rules != "":
+				fmt.Fprint(w, "<LifecycleConfiguration>", c.rules, "</LifecycleConfiguration>")
+			case r.Method != http.MethodPut:
+				w.WriteHeader(http.StatusForbidden)
+			case r.Header.Get("Content-MD5") == "": // as with object lock
+				w.WriteHeader(http.StatusBadRequest)
+			case c.header != "":
+				key, value, _ := strings.Cut(c.header, ": ")
+				w.Header().Set(key, value)
+			}
+		})
+		err := b.Put(t.Context(), "label", io.NewSectionReader(strings.NewReader("x"), 0, 1))
+		if got := PolicyOf(t.Context(), b); err != nil || got != c.want {
+			t.Errorf("%s: %+v, %v", name, got, err)
+		}
+	}
+}
