@@ -14,6 +14,12 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
+// undetectable is what follows when receipts of a node are missing.
+const undetectable = "a message that it acknowledged and that left no record cannot be detected"
+
+// receiptDelayMs is more than the time from proposing a message to writing its receipt.
+const receiptDelayMs = 60_000
+
 // checkReceipts finds the messages that a node has acknowledged and the cluster does not know.
 func (r *run) checkReceipts(ctx context.Context) error {
 	for _, node := range r.members {
@@ -26,7 +32,7 @@ func (r *run) checkReceipts(ctx context.Context) error {
 
 func (r *run) checkReceiptsOf(ctx context.Context, node store.ServerID) error {
 	q := receipt.Query{SinceUnixMs: r.report.Since.UnixMilli(), UntilUnixMs: r.report.Until.UnixMilli()}
-	complete, damaged := int64(0), 0
+	complete, first, damaged := int64(0), q.UntilUnixMs, 0
 	for more := true; more; more = q.Segment != 0 {
 		res, err := r.ask(ctx, node, request{Receipts: &q}, receiptsTimeout)
 		if err != nil {
@@ -45,16 +51,31 @@ func (r *run) checkReceiptsOf(ctx context.Context, node store.ServerID) error {
 		if err := r.progress(); err != nil {
 			return err
 		}
+		if len(res.Page.Receipts) > 0 {
+			first = min(first, res.Page.Receipts[0].UnixMs)
+		}
 		complete, damaged, q.Segment = max(complete, res.Page.CompleteUnixMs), damaged+res.Page.Damaged, res.Page.Next
 	}
-	const consequence = "a message that it acknowledged and that left no record cannot be detected"
 	if r.reaches(complete) {
-		r.gap("receipts", false, "The receipts of %s are complete only since %s. Before that, %s.", r.name(node), stamp(complete), consequence)
+		r.gap("receipts", false, "The receipts of %s are complete only since %s. Before that, %s.", r.name(node), stamp(complete), undetectable)
+	} else {
+		r.firstReceipt[node] = first
 	}
 	if damaged > 0 {
-		r.gap("receipts", false, "%d of the receipts of %s are damaged. For those, %s.", damaged, r.name(node), consequence)
+		r.gap("receipts", false, "%d of the receipts of %s are damaged. For those, %s.", damaged, r.name(node), undetectable)
 	}
 	return nil
+}
+
+// noteEvidence counts a message of the ledger if the receipts from its time are gone.
+func (r *run) noteEvidence(m *message) {
+	switch {
+	case len(m.rows) == 0:
+	case !slices.Contains(r.members, m.node):
+		r.fromFormer++
+	case m.unixMs < r.firstReceipt[m.node]-receiptDelayMs:
+		r.unreceipted[m.node]++
+	}
 }
 
 // compareReceipts returns the messages of the receipts that are not in the ledger.

@@ -182,6 +182,9 @@ func (r *run) olderBodies(ctx context.Context, from store.EmailID) (bodies []bod
 	v := r.cfg.Store.View()
 	defer v.Close()
 	err = v.LiveEmails(from, func(id store.EmailID, e *storepb.Email) bool {
+		if id >= r.firstEmail {
+			return false
+		}
 		if at := time.UnixMilli(e.ReceivedUnixMs); !at.Before(r.report.Since) && at.Before(r.ledgerFrom) {
 			bodies = append(bodies, bodyOf(id, e))
 			messages = append(messages, &message{id: state.LedgerID(e.BodyId), unixMs: e.ReceivedUnixMs, queueID: e.QueueId, sender: e.EnvelopeFrom})

@@ -22,11 +22,16 @@ const (
 // losses is what runs have found and nobody has dismissed. A message leaves it only when a later run
 // has checked that very message, so a run over a shorter period clears nothing.
 type losses struct {
-	Open      map[uint64]int64 `json:"open,omitempty"` // acceptance times, by state.LedgerID
-	Unlisted  span             `json:"unlisted,omitzero"`
-	Dismissed []uint64         `json:"dismissed,omitempty"`
+	Open      map[uint64]loss `json:"open,omitempty"` // by state.LedgerID
+	Unlisted  span            `json:"unlisted,omitzero"`
+	Dismissed []uint64        `json:"dismissed,omitempty"`
 	// DismissedSpan stands for the dismissed messages that did not fit into the lists.
 	DismissedSpan span `json:"dismissed_span,omitzero"`
+}
+
+type loss struct {
+	UnixMs      int64 `json:"t"`           // of its acceptance
+	Unaccounted bool  `json:"u,omitempty"` // a readable body does not end it
 }
 
 // span counts messages, with the acceptance times of the first and the last.
@@ -51,8 +56,8 @@ var lossTable = record.Table[losses]{Kind: "verify-losses"}
 
 func (l losses) all() span {
 	s := l.Unlisted
-	for _, at := range l.Open {
-		s.add(at)
+	for _, open := range l.Open {
+		s.add(open.UnixMs)
 	}
 	return s
 }
@@ -65,30 +70,31 @@ func (l losses) isDismissed(id uint64, unixMs int64) bool {
 // lossChanges is what one run adds to the record and takes from it.
 type lossChanges struct {
 	before   losses
-	added    map[uint64]int64
+	added    map[uint64]loss
 	unlisted span
 	cleared  map[uint64]bool
 }
 
 func (c *lossChanges) begin(v *state.View) error {
 	row, err := lossTable.Get(v, record.Site, "")
-	c.before, c.added, c.cleared = row.Value, map[uint64]int64{}, map[uint64]bool{}
+	c.before, c.added, c.cleared = row.Value, map[uint64]loss{}, map[uint64]bool{}
 	return err
 }
 
-func (c *lossChanges) lost(m *message) {
+func (c *lossChanges) lost(m *message, unaccounted bool) {
 	_, known := c.before.Open[m.id]
 	switch {
 	case c.before.isDismissed(m.id, m.unixMs):
 	case known || len(c.added) < maxListed:
-		c.added[m.id] = m.unixMs
+		c.added[m.id] = loss{m.unixMs, unaccounted}
 	default:
 		c.unlisted.add(m.unixMs)
 	}
 }
 
-func (c *lossChanges) found(m *message) {
-	if _, known := c.before.Open[m.id]; known {
+// found notes a message without a problem. With onlyBody, its recipients were not checked.
+func (c *lossChanges) found(m *message, onlyBody bool) {
+	if open, known := c.before.Open[m.id]; known && !(onlyBody && open.Unaccounted) {
 		c.cleared[m.id] = true
 	}
 }
@@ -103,16 +109,16 @@ func (c *lossChanges) save(ctx context.Context, s record.Store) (int, error) {
 	row, err := lossTable.Update(ctx, s, record.Site, "", func(row *record.Row[losses]) error {
 		l, unlisted := &row.Value, c.unlisted
 		if l.Open == nil {
-			l.Open = map[uint64]int64{}
+			l.Open = map[uint64]loss{}
 		}
-		maps.DeleteFunc(l.Open, func(id uint64, _ int64) bool { return c.cleared[id] })
-		for id, at := range c.added {
-			switch _, known := l.Open[id]; {
-			case known || l.isDismissed(id, at):
-			case len(l.Open) < maxListed:
-				l.Open[id] = at
+		maps.DeleteFunc(l.Open, func(id uint64, _ loss) bool { return c.cleared[id] })
+		for id, added := range c.added {
+			switch open, known := l.Open[id]; {
+			case l.isDismissed(id, added.UnixMs):
+			case known || len(l.Open) < maxListed:
+				l.Open[id] = loss{added.UnixMs, added.Unaccounted || open.Unaccounted}
 			default:
-				unlisted.add(at)
+				unlisted.add(added.UnixMs)
 			}
 		}
 		l.Unlisted.cover(unlisted)

@@ -33,7 +33,7 @@ var site = admin.Caller{Scope: admin.Scope{Site: true}}
 
 func newRig(t *testing.T) *rig {
 	r := &rig{Alone: statetest.New(t), t: t, corrupt: map[store.ServerID]bool{}, repairs: make(chan store.BodyID, 100)}
-	r.Now = time.Now().Add(-time.Hour)
+	r.Now = time.Now().Add(-10 * time.Second)
 	service := func(id store.ServerID) *Service {
 		receipts := OpenReceipts(t.TempDir(), slog.New(slog.DiscardHandler))
 		t.Cleanup(func() { _ = receipts.log.Close() })

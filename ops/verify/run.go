@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -35,7 +36,11 @@ type run struct {
 	ledgerFrom time.Time                // the ledger lacks messages from before this time
 	silent     map[store.ServerID]error // nodes that failed to answer
 	fromFormer int                      // messages that were accepted by nodes which are gone
-	changes    lossChanges
+	firstEmail store.EmailID            // the oldest that the ledger has accounted for
+	// firstReceipt is the time of each node's oldest receipt, if the node says that it lacks none.
+	firstReceipt map[store.ServerID]int64
+	unreceipted  map[store.ServerID]int // messages that the node accepted before that
+	changes      lossChanges
 }
 
 func (s *Service) begin(ctx context.Context, req admin.VerifyRequest, caller admin.Caller, emit func(admin.VerifyLine) error) (*run, error) {
@@ -52,6 +57,7 @@ func (s *Service) begin(ctx context.Context, req admin.VerifyRequest, caller adm
 	}
 	defer v.Close()
 	r := &run{Service: s, all: req.All, caller: caller, emit: emit, silent: map[store.ServerID]error{},
+		firstEmail: math.MaxUint64, firstReceipt: map[store.ServerID]int64{}, unreceipted: map[store.ServerID]int{},
 		report: admin.VerifyReport{Since: req.Since.Truncate(time.Millisecond), Until: now, Sources: map[string]int{}, States: map[string]int{},
 			DeletedBy: map[string]int{}, Bodies: map[string]int{}, BadCopies: map[string]int{}, NotCovered: []admin.VerifyGap{}}}
 	if r.start, err = v.LedgerStart(now.Sub(req.Since)); err != nil {
@@ -165,9 +171,9 @@ func (r *run) list(m *message, rows []*row) error {
 	switch {
 	case slices.ContainsFunc(rows, func(x *row) bool { return x.IsLoss() }):
 		r.report.Lost++
-		r.changes.lost(m)
+		r.changes.lost(m, slices.ContainsFunc(rows, func(x *row) bool { return x.State == admin.VerifyUnaccounted }))
 	case r.caller.Site && !slices.ContainsFunc(rows, func(x *row) bool { return x.Body == admin.BodyUnchecked }):
-		r.changes.found(m)
+		r.changes.found(m, rows[0].State == admin.VerifyUnknown)
 	}
 	for _, x := range rows {
 		if !r.all && !x.IsLoss() {
@@ -233,6 +239,9 @@ func (r *run) noteMissingNodes() {
 			text += ": " + store.ErrorText(r.silent[id])
 		}
 		r.gap("node-down", true, "%s.", text)
+	}
+	for _, id := range slices.Sorted(maps.Keys(r.unreceipted)) {
+		r.gap("receipts", false, "%s has no receipts for the first %d of the messages that it accepted. For that time, %s.", r.name(id), r.unreceipted[id], undetectable)
 	}
 	if r.fromFormer > 0 {
 		r.gap("node-removed", false, "Nodes that are no longer members accepted %d of the messages. Their receipts are gone, so a message of theirs that left no record cannot be detected.", r.fromFormer)

@@ -2,12 +2,16 @@ package verify
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/state/statetest"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -174,7 +178,7 @@ func TestBodies(t *testing.T) {
 	check(week, admin.VerifyLoss, admin.BodyUnreadable, true)
 
 	clear(r.corrupt)
-	check(time.Now().Add(-time.Minute), admin.VerifyOK, "", true) // a shorter period clears nothing
+	check(time.Now().Add(-time.Second), admin.VerifyOK, "", true) // a shorter period clears nothing
 	r.peerDown = true
 	check(week, admin.VerifyIncomplete, admin.BodyUnchecked, true)
 	r.peerDown = false
@@ -235,7 +239,7 @@ func TestPeriodBeyondTheEvidenceIsReported(t *testing.T) {
 	r.Now = time.Now().Add(-72 * time.Hour)
 	an := r.AddAccount("an@own.test")
 	r.Do(&storepb.Command{Op: &storepb.Command_AddMessage{AddMessage: r.message("old", &storepb.Target{Account: an})}})
-	gaps(r, time.Time{})
+	gaps(r, time.Time{}, "receipts") // it has none
 	for range 71 {
 		r.Now = r.Now.Add(time.Hour)
 		r.Do(&storepb.Command{Op: &storepb.Command_Tick{Tick: &storepb.Tick{Ms: 3_600_000}}})
@@ -247,8 +251,59 @@ func TestPeriodBeyondTheEvidenceIsReported(t *testing.T) {
 
 	r = newRig(t)
 	r.expunge(r.deliver("before", r.AddAccount("an@own.test")), 0)
-	if err := r.BecomeNewCluster("another"); err != nil {
+	survivor := state.Survivor{ClusterID: "another", Server: &storepb.ConfiguredServer{Id: statetest.ServerB, Voter: true}}
+	if err := errors.Join(r.Persist(), r.GoOnAlone(survivor)); err != nil {
 		t.Fatal(err)
 	}
 	gaps(r, time.Time{}, "restored", "node-removed")
+}
+
+func TestLedgerStartsWhenTheUpgradeIsFinished(t *testing.T) {
+	r := newRig(t)
+	m, err := state.Open(state.Config{Self: statetest.ServerA, Blobs: blob.NewMemory(), OnFatal: func(err error) { t.Error(err) }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer m.Close()
+	r.Machine = m
+	voters := &storepb.LogPosition{ConfigurationIndex: 1, Servers: []*storepb.ConfiguredServer{{Id: statetest.ServerA, Voter: true}}}
+	apply := func(c *storepb.Command) {
+		index := m.Position().Index + 1
+		c.Version, c.Server, c.TimeUnixMs = store.FormatGuards-1, statetest.ServerA, r.Now.UnixMilli()+int64(index)
+		c.Incarnation, c.Seq, c.Lowest = make([]byte, 16), index, index
+		raw, err := proto.Marshal(c)
+		if err = errors.Join(err, m.Apply([]state.Entry{{Index: index, Term: 1, Command: raw, Configuration: voters}})); err != nil {
+			t.Fatal(err)
+		}
+	}
+	raise := func(version uint32) {
+		apply(&storepb.Command{Op: &storepb.Command_RaiseVersion{RaiseVersion: &storepb.RaiseVersion{Version: version}}})
+	}
+	queue := func(name string) {
+		op := r.message(name)
+		op.Queued = statetest.RemoteEntries("x@far.test")
+		apply(&storepb.Command{Op: &storepb.Command_AddMessage{AddMessage: op}})
+	}
+	apply(&storepb.Command{Op: &storepb.Command_RegisterServer{RegisterServer: &storepb.RegisterServer{Server: &storepb.Server{
+		Id: statetest.ServerA, Name: "n1", DataIncarnation: []byte(statetest.ServerA), MaxVersion: store.FormatGuards}}}})
+	raise(store.FormatGuards - 1)
+	queue("old")
+	r.expect(admin.VerifyIncomplete, "old  unknown")
+	v := m.View()
+	defer v.Close()
+	if written, err := v.LedgerSegments(); err != nil || len(written) > 0 {
+		t.Errorf("the previous release cannot read this: %v, %v", written, err)
+	}
+	raise(store.FormatGuards)
+	queue("new")
+	r.expect(admin.VerifyPartial, "old  unknown", "new x@far.test waiting")
+}
+
+func TestReadableBodyDoesNotClearAnUnaccountedRecipient(t *testing.T) {
+	c := lossChanges{before: losses{Open: map[uint64]loss{1: {Unaccounted: true}, 2: {}}}, cleared: map[uint64]bool{}}
+	c.found(&message{id: 1}, true)
+	c.found(&message{id: 2}, true)
+	if c.cleared[1] || !c.cleared[2] {
+		t.Error(c.cleared)
+	}
 }

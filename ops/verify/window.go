@@ -78,11 +78,11 @@ func (r *run) checkLedger(ctx context.Context) error {
 		}
 		for _, m := range w.messages {
 			for _, x := range m.rows {
-				x.setBody(states[x.email])
+				if x.setBody(states[x.email]); x.email != 0 {
+					r.firstEmail = min(r.firstEmail, x.email)
+				}
 			}
-			if len(m.rows) > 0 && !slices.Contains(r.members, m.node) {
-				r.fromFormer++
-			}
+			r.noteEvidence(m)
 			if err := r.account(m, m.rows); err != nil {
 				return err
 			}
