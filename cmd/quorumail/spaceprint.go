@@ -80,7 +80,7 @@ func spaceRows(mail admin.MailSpace, nodes []admin.NodeSpace) [][]string {
 		row("Quarantine", "see quorumail quarantine", replicated(mail.QuarantineBytes)),
 		row("Uploads", "they expire after a day", replicated(mail.UploadsBytes)),
 		row("Unreferenced, not yet compacted", "quorumail space --free", func(n node) int64 { return mail.UnreferencedBytes + n.UncompactedBytes }),
-		row("State", "quorumail space --free, if large", func(n node) int64 { return n.StateBytes }),
+		row("State", "", func(n node) int64 { return n.StateBytes }),
 		row("Raft log", "quorumail space --free, if large", func(n node) int64 { return n.RaftLogBytes }),
 		row("Search index", "", func(n node) int64 { return n.SearchIndexBytes }),
 		row("Backup scratch files", "removed when the backup ends", func(n node) int64 { return n.BackupScratchBytes }),

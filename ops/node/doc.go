@@ -34,6 +34,7 @@
 //	audit/            audit log entries that wait for a quorum
 //	node.pid node.log of a node that "init" or "join" started without systemd
 //	admin.token       anyone who can read it can administer the node
+//	reserve           empty space that is released when the disk is full (package space)
 //	raft/             the Raft log, term and vote (package cluster)
 //	state/            the replicated state (package state)
 //	blobs/            message bodies (package blob), including those being received

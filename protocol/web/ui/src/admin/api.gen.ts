@@ -33,6 +33,7 @@ export interface Methods {
   'alias.show': { request: AliasRequest; response: Alias };
   'audit.list': { request: AuditQueryInput; response: AuditPage };
   'backup.cancel': { request: EmptyInput; response: Empty };
+  'backup.check': { request: EmptyInput; response: Backups };
   'backup.hold': { request: HoldRequest; response: Empty };
   'backup.list': { request: EmptyInput; response: Backups };
   'backup.lost': { request: EmptyInput; response: BodyList };
@@ -54,6 +55,7 @@ export interface Methods {
   'cluster.certificates': { request: EmptyInput; response: Certificates };
   'cluster.rotate-ca': { request: EmptyInput; response: Certificates };
   'cluster.rotate-keys': { request: EmptyInput; response: Empty };
+  'cluster.supersede': { request: EmptyInput; response: Empty };
   'directory.add': { request: DirectoryRequest; response: SyncReport };
   'directory.certificates': { request: DirectoryCertificatesRequest; response: DirectoryCertificates };
   'directory.list': { request: EmptyInput; response: Directory[] | null };
@@ -90,6 +92,9 @@ export interface Methods {
   'domain.remove': { request: DomainRequest; response: Empty };
   'domain.set': { request: DomainRequest; response: Empty };
   'domain.show': { request: DomainRequest; response: Domain };
+  'drill.check': { request: EmptyInput; response: HealthDrill };
+  'drill.show': { request: DrillQueryInput; response: HealthDrills };
+  'drill.start': { request: DrillRequest; response: HealthDrill };
   'export.folders': { request: AccountRequest; response: AccountFolders };
   'forward.list': { request: RulesQueryInput; response: Forwarding[] | null };
   'forward.set': { request: ForwardRequest; response: Forwarding };
@@ -146,6 +151,8 @@ export interface Methods {
   'sieve.list': { request: SieveRequest; response: SieveScript[] | null };
   'sieve.put': { request: SieveRequest; response: SieveScript };
   'sieve.remove': { request: SieveRequest; response: SieveScript };
+  'space': { request: EmptyInput; response: Space };
+  'space.free': { request: EmptyInput; response: FreedSpace };
   'spam.forget': { request: SpamForgetRequest; response: SpamCount };
   'spam.learn': { request: SpamLearnRequest; response: SpamCount };
   'spam.rspamd-password': { request: SpamPasswordRequest; response: Empty };
@@ -281,6 +288,14 @@ export type AccountSearchInput = {
   text?: string;
 };
 
+export type AccountSpace = {
+  address: string;
+  deleted_bytes: number;
+  mailboxes_bytes: number;
+  removed: boolean;
+  trash_and_junk_bytes: number;
+};
+
 export type AddressRequest = {
   address?: string;
   id?: string;
@@ -364,7 +379,9 @@ export type Backup = {
   id: string;
   lost?: number;
   messages: number;
+  missing?: boolean;
   taken: string;
+  unreadable?: boolean;
   verified?: string;
 };
 
@@ -383,8 +400,12 @@ export type BackupJob = {
   kind: string;
   mail?: Restored;
   node?: string;
+  noncurrent_bytes?: number;
+  not_pruned?: string;
+  not_pruned_message?: I18nMessage;
   pruned: number;
   request?: RestoreRequestOutput;
+  versioned?: boolean;
 };
 
 export type BackupTargetRequest = {
@@ -402,9 +423,11 @@ export type Backups = {
   ended?: BackupJob[];
   failure?: string;
   failure_message?: I18nMessage;
+  findings?: HealthFinding[];
   keep?: number;
   location: string;
   next?: string;
+  paused?: boolean;
   running?: BackupJob;
   schedule?: string;
 };
@@ -661,6 +684,16 @@ export type Drain = {
   waiting_message?: I18nMessage;
 };
 
+export type DrillQueryInput = {
+  attending?: string;
+};
+
+export type DrillRequest = {
+  attended?: boolean;
+  restore?: boolean;
+  timeout_seconds?: number;
+};
+
 export type Empty = {
 };
 
@@ -700,6 +733,10 @@ export type Forwarding = {
   addresses: string[] | null;
   keep_copy: boolean;
   scripts?: string[];
+};
+
+export type FreedSpace = {
+  nodes: NodeFreed[] | null;
 };
 
 export type FrontEnd = {
@@ -854,6 +891,17 @@ export type LogLevelInput = {
   level?: string;
 };
 
+export type MailSpace = {
+  deleted_bytes: number;
+  mailboxes_bytes: number;
+  quarantine_bytes: number;
+  queue_bytes: number;
+  removed_accounts_bytes: number;
+  trash_and_junk_bytes: number;
+  unreferenced_bytes: number;
+  uploads_bytes: number;
+};
+
 export type Member = {
   address: string;
   alive: boolean;
@@ -945,6 +993,16 @@ export type NodeCertificate = {
   trouble_message?: I18nMessage;
 };
 
+export type NodeFreed = {
+  error?: string;
+  free_before_bytes: number;
+  free_bytes: number;
+  low: boolean;
+  name: string;
+  obstacles: string[] | null;
+  threshold_bytes: number;
+};
+
 export type NodeHash = {
   error?: string;
   hash: string;
@@ -955,6 +1013,26 @@ export type NodeHash = {
 
 export type NodeRequest = {
   id?: string;
+};
+
+export type NodeSpace = {
+  backup_scratch_bytes: number;
+  bodies_bytes: number;
+  error?: string;
+  free_bytes: number;
+  freeable_bytes: number;
+  low: boolean;
+  name: string;
+  other_files_bytes: number;
+  outside_bytes: number;
+  path: string;
+  raft_log_bytes: number;
+  reserve_bytes: number;
+  search_index_bytes: number;
+  state_bytes: number;
+  threshold_bytes: number;
+  total_bytes: number;
+  uncompacted_bytes: number;
 };
 
 export type Nodes = {
@@ -1427,6 +1505,13 @@ export type SieveTestRequest = {
   to?: string;
 };
 
+export type Space = {
+  accounts: AccountSpace[] | null;
+  mail: MailSpace;
+  nodes: NodeSpace[] | null;
+  notes: string[] | null;
+};
+
 export type SpamCount = {
   messages: number;
 };
@@ -1818,18 +1903,24 @@ export type BenchSpent = {
 };
 
 export type HealthBackup = {
+  failure?: string;
   messages: number;
+  missing?: boolean;
   node: string;
   taken: string;
   target: string;
+  unwatched?: boolean;
   verified?: string;
 };
 
 export type HealthBackupInput = {
+  failure?: string;
   messages?: number;
+  missing?: boolean;
   node?: string;
   taken?: string;
   target?: string;
+  unwatched?: boolean;
   verified?: string;
 };
 
@@ -1866,6 +1957,45 @@ export type HealthDomainDNS = {
   checked?: string;
   domain: string;
   records?: HealthDNSRecord[];
+};
+
+export type HealthDrill = {
+  acknowledged: number;
+  backup?: HealthDrillSample;
+  began?: string;
+  by?: string;
+  coordinator?: string;
+  damaged: number;
+  duplicated: number;
+  ended?: string;
+  id: string;
+  leader?: string;
+  lost: number;
+  method?: string;
+  new_leader?: string;
+  pause_ms: number;
+  phase?: string;
+  reason?: HealthText;
+  result: string;
+  return_by?: string;
+  return_ms: number;
+  scheduled: boolean;
+  sent: number;
+};
+
+export type HealthDrillSample = {
+  compared: number;
+  deleted: number;
+  mismatched: number;
+  name: string;
+  taken: string;
+};
+
+export type HealthDrills = {
+  completed?: HealthDrill;
+  last?: HealthDrill;
+  next?: string;
+  running?: HealthDrill;
 };
 
 export type HealthFinding = {
@@ -1906,6 +2036,7 @@ export type HealthReport = {
   at: string;
   backups?: HealthBackups;
   dns?: HealthDomainDNS[];
+  drills?: HealthDrills;
   findings: HealthFinding[] | null;
   nodes: HealthNode[] | null;
   queue?: HealthQueue;
