@@ -175,6 +175,7 @@ export interface Methods {
   'upgrade.finish': { request: EmptyInput; response: Upgrade };
   'vacation.list': { request: RulesQueryInput; response: Vacation[] | null };
   'vacation.set': { request: VacationRequest; response: Vacation };
+  'verify.dismiss': { request: EmptyInput; response: VerifyDismissed };
   'whoami': { request: EmptyInput; response: Identity };
 }
 
@@ -1781,6 +1782,10 @@ export type VacationRequest = {
   text?: string;
   until?: string;
   who?: string;
+};
+
+export type VerifyDismissed = {
+  messages: number;
 };
 
 export type WebhookRequest = {
