@@ -1,7 +1,7 @@
 // The result of the last failover drill.
 import { locale, number } from '../../core/format';
 import type { HealthDrill, HealthReport } from '../api.gen';
-import { Badge, Copyable, Facts, labelFor, when, type Tone } from '../kit';
+import { Badge, Copyable, Facts, labelFor, type Tone, when } from '../kit';
 import { Card } from './cards';
 import { said } from './report';
 import { t } from './words';
@@ -15,7 +15,12 @@ export function Drill({ report }: { report: HealthReport }) {
       {running && <p role="status">{t.drillRunning(running.leader ?? '')}</p>}
       {last && <Result title={t.lastDrill} drill={last} />}
       {completed && completed.id !== last?.id && <Result title={t.completedDrill} drill={completed} />}
-      {!last && !running && <><p>{t.noDrill}</p><Copyable text="quorumail drill" /></>}
+      {!last && !running && (
+        <>
+          <p>{t.noDrill}</p>
+          <Copyable text="quorumail drill" />
+        </>
+      )}
       {next && <Facts of={[[t.nextDrill, when(next)]]} />}
     </Card>
   );
@@ -32,7 +37,17 @@ function Result({ title, drill }: { title: string; drill: HealthDrill }) {
   if (drill.backup) figures.push([t.drillCompared, number(drill.backup.compared)]);
   return (
     <>
-      <Facts of={[[title, <>{when(drill.ended)} <Badge tone={resultTones[drill.result]}>{labelFor(t, drill.result)}</Badge></>], ...(drill.sent > 0 ? figures : [])]} />
+      <Facts
+        of={[
+          [
+            title,
+            <>
+              {when(drill.ended)} <Badge tone={resultTones[drill.result]}>{labelFor(t, drill.result)}</Badge>
+            </>,
+          ],
+          ...(drill.sent > 0 ? figures : []),
+        ]}
+      />
       {drill.reason && <p>{said(drill.reason)}</p>}
     </>
   );
