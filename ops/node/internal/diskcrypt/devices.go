@@ -1,10 +1,13 @@
 package diskcrypt
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/moby/sys/mountinfo"
 )
 
 // Encryption is how a directory is encrypted.
@@ -21,22 +24,11 @@ const (
 // maxDepth bounds the descent through stacked devices, such as LVM on LUKS on RAID.
 const maxDepth = 16
 
-// mount is a line of /proc/self/mountinfo.
-type mount struct{ device, point, kind, source string }
-
-var unescape = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace
-
 // mountOf returns the mount that holds dir, an absolute path without symbolic links.
-func mountOf(mountinfo, dir string) (found mount) {
-	for line := range strings.Lines(mountinfo) {
-		before, after, _ := strings.Cut(line, " - ")
-		head, tail := strings.Fields(before), strings.Fields(after)
-		if len(head) < 5 || len(tail) < 2 {
-			continue
-		}
-		m := mount{device: head[2], point: unescape(head[4]), kind: tail[0], source: unescape(tail[1])}
-		if len(m.point) >= len(found.point) && strings.HasPrefix(dir+"/", strings.TrimSuffix(m.point, "/")+"/") {
-			found = m
+func mountOf(mounts []*mountinfo.Info, dir string) (found mountinfo.Info) {
+	for _, m := range mounts {
+		if len(m.Mountpoint) >= len(found.Mountpoint) && strings.HasPrefix(dir+"/", strings.TrimSuffix(m.Mountpoint, "/")+"/") {
+			found = *m
 		}
 	}
 	return found
@@ -45,16 +37,16 @@ func mountOf(mountinfo, dir string) (found mount) {
 // sysfs is the directory at which sysfs is mounted.
 type sysfs string
 
-func (s sysfs) ofMount(m mount) Encryption {
-	switch m.kind {
+func (s sysfs) ofMount(m mountinfo.Info) Encryption {
+	switch m.FSType {
 	case "":
 		return Unknown
 	case "tmpfs", "ramfs":
 		return None
 	case "btrfs":
-		return ofAll(s.btrfsDevices(m.source), 0)
+		return ofAll(s.btrfsDevices(m.Source), 0)
 	}
-	return ofDevice(filepath.Join(string(s), "dev/block", m.device), 0)
+	return ofDevice(filepath.Join(string(s), "dev/block", fmt.Sprintf("%d:%d", m.Major, m.Minor)), 0)
 }
 
 // btrfsDevices returns all devices of the file system that source belongs to. Btrfs reports an

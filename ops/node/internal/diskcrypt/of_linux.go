@@ -1,9 +1,9 @@
 package diskcrypt
 
 import (
-	"os"
 	"path/filepath"
 
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 )
 
@@ -20,9 +20,9 @@ func Of(dir string) Encryption {
 	if unix.Statx(unix.AT_FDCWD, dir, 0, 0, &stat) == nil && stat.Attributes&unix.STATX_ATTR_ENCRYPTED != 0 {
 		return FSCrypt
 	}
-	mountinfo, err := os.ReadFile("/proc/self/mountinfo")
+	mounts, err := mountinfo.GetMounts(nil)
 	if err != nil {
 		return Unknown
 	}
-	return sysfs("/sys").ofMount(mountOf(string(mountinfo), dir))
+	return sysfs("/sys").ofMount(mountOf(mounts, dir))
 }

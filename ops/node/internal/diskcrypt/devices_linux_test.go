@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/moby/sys/mountinfo"
 )
 
 // fakeSysfs builds a tree from lines of the forms "path=content" and "path->target".
@@ -38,7 +40,7 @@ func TestEncryptionOfStackedDevices(t *testing.T) {
 		md0/slaves/dm-0->dm-0 md0/md0p1/partition=1 dev/block/259:1->md0/md0p1
 		loop0/loop/backing_file=/image dev/block/7:0->loop0
 		fs/btrfs/a/devices/dm-0->dm-0 fs/btrfs/b/devices/dm-4->dm-4 fs/btrfs/b/devices/sdb->sdb`)
-	const mountinfo = `1 0 8:1 / / rw shared:1 - ext4 /dev/sda1 rw
+	mounts, err := mountinfo.GetMountsFromReader(strings.NewReader(`1 0 8:1 / / rw shared:1 - ext4 /dev/sda1 rw
 2 1 8:1 / /luks rw - ext4 /dev/sda1 rw
 3 2 253:0 / /luks rw - ext4 /dev/mapper/mail rw
 4 1 253:1 / /lvm\040on\040luks rw - xfs /dev/mapper/vg-a rw
@@ -50,12 +52,15 @@ func TestEncryptionOfStackedDevices(t *testing.T) {
 10 1 0:32 / /half rw - btrfs /dev/mapper/half rw
 11 1 0:33 / /zfs rw - zfs tank/mail rw
 12 3 0:34 / /luks/memory rw - tmpfs tmpfs rw
-`
+`), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for dir, want := range map[string]Encryption{
 		"/var/lib/quorumail": None, "/luks": DMCrypt, "/luks/data": DMCrypt, "/luks2": None, "/lvm on luks/data": DMCrypt, "/partly": None, "/integrity": None,
 		"/raid": DMCrypt, "/image": Unknown, "/btrfs/data": DMCrypt, "/half": None, "/zfs": Unknown, "/luks/memory": None,
 	} {
-		if got := sys.ofMount(mountOf(mountinfo, dir)); got != want {
+		if got := sys.ofMount(mountOf(mounts, dir)); got != want {
 			t.Errorf("%s: %s, want %s", dir, got, want)
 		}
 	}
