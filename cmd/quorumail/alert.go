@@ -59,6 +59,23 @@ users of the machine.`,
 
 func showAlerts(cmd *cobra.Command, method string, req any) error {
 	return queryFields(cmd, method, req, func(a admin.Alerts) [][]string {
-		return [][]string{{"mail to", cmp.Or(strings.Join(a.MailTo, ", "), "none")}, {"webhook", cmp.Or(a.Webhook, "none")}}
+		fields := [][]string{{"mail to", cmp.Or(strings.Join(a.MailTo, ", "), "none")}, {"webhook", cmp.Or(a.Webhook, "none")}}
+		if a.MailPath != "" {
+			fields = append(fields, []string{"mail path", describeAlertPath(a)})
+		}
+		if len(a.NotMailed) > 0 {
+			fields = append(fields, []string{"not sent to", strings.Join(a.NotMailed, ", ") + " (local mailboxes)"})
+		}
+		return fields
 	})
+}
+
+func describeAlertPath(a admin.Alerts) string {
+	switch a.MailPath {
+	case admin.AlertPathReserve:
+		return "reserve (the disk is too full for other mail, so the alert was queued from the reserve)"
+	case admin.AlertPathDirect:
+		return "direct (delivered by SMTP without the queue, because it could not be stored: " + a.StoreError + ")"
+	}
+	return a.MailPath
 }

@@ -89,7 +89,19 @@ type WebhookRequest struct {
 type Alerts struct {
 	MailTo  []string `json:"mail_to"`
 	Webhook string   `json:"webhook"` // its host alone; "": there is none
+
+	// Only "alert.test" sets these.
+	MailPath   string   `json:"mail_path,omitempty"`   // "queue", "reserve" or "direct"
+	StoreError string   `json:"store_error,omitempty"` // why the path is "direct"
+	NotMailed  []string `json:"not_mailed,omitempty"`  // local recipients, whom the direct path cannot reach
 }
+
+// The values of Alerts.MailPath.
+const (
+	AlertPathQueue   = "queue"   // stored like other mail
+	AlertPathReserve = "reserve" // stored in the reserve, because the disk is too full for other mail
+	AlertPathDirect  = "direct"  // sent by SMTP from memory
+)
 
 // MailCounts are how much mail came and went.
 type MailCounts struct {

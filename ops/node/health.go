@@ -29,8 +29,9 @@ func (n *node) openHealth() {
 	n.backups.ReportTo(n.surveyor)
 	n.alerter = alert.New(alert.Config{ID: id, DataDir: n.cfg.DataDir, Store: n.replica, Sealer: &n.keys.Sealer, Lookup: lookup,
 		Report: func(ctx context.Context) health.Report { return n.surveyor.Recent(ctx).ForAlerts() },
-		Spare:  n.roster.FollowsReadyLeader, Letters: n.mailflow.Letters(), Logger: n.log,
+		Spare:  n.roster.FollowsReadyLeader, Letters: n.mailflow.Letters(), Reserve: n.mailflow.ReserveLetters(), Direct: n.mailflow.SendDirect, Logger: n.log,
 		Readers: func() ([]state.Recipient, error) { return n.alertRecipients(nil) }})
+	n.lastAlerter.Store(n.alerter)
 	n.weekly = weekly.New(weekly.Config{ID: id, Store: n.replica, Lookup: lookup, Counts: n.meters.MailCounts, FreeBytes: n.freeBytes,
 		Report: n.surveyor.Recent, Letters: n.mailflow.Letters(), Now: n.roster.Now, Logger: n.log,
 		Ready:   func() bool { return n.ready.Check() == nil },

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"math"
 	"os"
+	"sync"
 	"sync/atomic"
 	"syscall"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/cluster/transport"
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/health/alert"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/internal/meters"
 	"github.com/quorumail/quorumail/ops/node/internal/serving"
@@ -35,6 +37,9 @@ type host struct {
 	supervisor *supervisor.Notifier
 	ports      *serving.Ports                 // for clients and administrators
 	port       atomic.Pointer[transport.Port] // for other nodes
+
+	lastAlerter atomic.Pointer[alert.Alerter] // nil on a front end and early in the start
+	lastAlert   sync.Once
 }
 
 // platform is the operating system. The zero value is the real one; tests substitute disks and
@@ -94,6 +99,7 @@ func (h *host) fatal(err error) {
 	if h.platform.exit != nil {
 		h.platform.exit(err)
 	}
+	h.alertBeforeExit(err)
 	if errors.Is(err, cluster.ErrStartAgain) {
 		h.restart()
 	}

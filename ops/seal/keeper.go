@@ -56,6 +56,7 @@ func NewKeeper(c Config) *Keeper { return &Keeper{cfg: c} }
 
 // Run looks for the key until this node has it, or ctx ends.
 func (k *Keeper) Run(ctx context.Context) error {
+	k.useKnownKey()
 	for {
 		err := k.agree(ctx)
 		if err == nil {
@@ -73,6 +74,20 @@ func (k *Keeper) Run(ctx context.Context) error {
 		if !task.Sleep(ctx, again) {
 			return nil
 		}
+	}
+}
+
+// useKnownKey uses the file's key if this node's state already names it. A node that starts without
+// a quorum needs the key to send alerts: for the webhook URL, a relay host's password and DKIM.
+func (k *Keeper) useKnownKey() {
+	mine, _ := ReadFile(k.cfg.DataDir) // agree reports errors
+	v := k.cfg.Store.View()
+	id, err := v.Secret(IDSecret)
+	known := err == nil && mine != nil && bytes.Equal(mine.id[:], id)
+	v.Close()
+	if known {
+		k.cfg.Sealer.Use(mine)
+		k.cfg.OnKey()
 	}
 }
 

@@ -17,6 +17,8 @@ import (
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/ops/seal"
+	"github.com/quorumail/quorumail/queue"
+	"github.com/quorumail/quorumail/queue/dsn"
 	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
@@ -27,7 +29,7 @@ import (
 // Store is this node's copy of the state.
 type Store interface{ record.Store }
 
-// Config says whom an Alerter tells of what. All of it is required.
+// Config says whom an Alerter tells of what. All fields but Reserve and Direct are required.
 type Config struct {
 	ID, DataDir string // of this node
 	Store       Store
@@ -38,29 +40,43 @@ type Config struct {
 	Spare   func() bool
 	Readers func() ([]state.Recipient, error)
 	Letters *letter.Sender
-	Logger  *slog.Logger
+	// Reserve is used when Letters fails with store.ErrNoSpace. Nil: there is no reserve.
+	Reserve *letter.Sender
+	// Direct makes one attempt to deliver mail to external addresses without the store, and returns
+	// an outcome for each. Nil: there is no direct path.
+	Direct func(ctx context.Context, queueID string, text func(dsn.Language) (subject, body string), to []string) ([]queue.Outcome, error)
+	Logger *slog.Logger
 }
 
 // Alerter watches the site.
 type Alerter struct {
-	cfg     Config
-	heard   atomic.Pointer[hearing]
-	failure atomic.Pointer[webhookFailure] // of the last post; nil if it went well
+	cfg            Config
+	started        time.Time
+	heard          atomic.Pointer[hearing]
+	failure        atomic.Pointer[webhookFailure] // of the last post; nil if it went well
+	lastRecipients atomic.Pointer[[]state.Recipient]
 
 	// Only Run's goroutine has these.
-	mail, webhook, majority damper
-	own                     ledger  // of the majority
-	unsaved                 *ledger // of the webhook: posted, and not in the state yet
+	mail, webhook    damper
+	majority, outage damper  // for the loss of the quorum, by webhook and by mail
+	own              ledger  // of the majority
+	unsaved          *ledger // of the webhook: posted, and not in the state yet
+	journal          journal
+	lastMailed       ledger // the mail ledger when it was last read
+	storeFailed      bool   // the last look could not store its mail
 }
 
-// lookTime bounds one look with all that it sends.
+// lookTime bounds each step of a look: the survey, the webhook, and a direct delivery.
 const lookTime = time.Minute
 
 // New makes one.
-func New(cfg Config) *Alerter { return &Alerter{cfg: cfg, own: readOwnLedger(cfg.DataDir)} }
+func New(cfg Config) *Alerter {
+	return &Alerter{cfg: cfg, started: time.Now(), own: readOwnLedger(cfg.DataDir), journal: readJournal(cfg.DataDir)}
+}
 
 // Run watches until ctx ends.
 func (a *Alerter) Run(ctx context.Context) error {
+	a.allocateFiles()
 	for last, failed := time.Now(), false; task.Sleep(ctx, time.Second); {
 		elapsed := time.Since(last)
 		if elapsed < min(a.after()/6, 10*time.Second) {
@@ -78,55 +94,72 @@ func (a *Alerter) Run(ctx context.Context) error {
 
 func (a *Alerter) after() time.Duration { return config.HealthAlertAfter.From(a.cfg.Lookup) }
 
-// hearing is an answer of Heard.
+// hearing is a cached answer to whom alerts reach.
 type hearing struct {
-	heard bool
-	until time.Time
+	heard   bool // there is a recipient or a webhook
+	outside bool // one of them is outside the cluster
+	until   time.Time
 }
 
-// Heard tells whether alerts reach anybody. Finding the administrators reads every account, so a yes counts for a minute. A no, which somebody may be
-// mending, counts just so long that asking takes a hundredth of the time.
-func (a *Alerter) Heard() bool {
+// Heard reports whether alerts reach anybody.
+func (a *Alerter) Heard() bool { return a.audience().heard }
+
+// audience is cached, because finding the administrators reads every account. A good answer is kept
+// for a minute. A bad one, which somebody may be fixing, is kept only for so long that asking takes
+// a hundredth of the time.
+func (a *Alerter) audience() hearing {
 	began := time.Now()
 	if last := a.heard.Load(); last != nil && began.Before(last.until) {
-		return last.heard
+		return *last
 	}
-	to, _ := a.cfg.Readers() // or nobody
+	to, _ := a.recipients() // or nobody
 	hook, _ := a.encryptedWebhook()
-	heard, keep := len(to) > 0 || hook.Exists(), time.Minute
-	if !heard {
+	h, keep := hearing{heard: len(to) > 0 || hook.Exists(), outside: len(external(to)) > 0 || hook.Exists()}, time.Minute
+	if !h.outside {
 		keep = min(keep, 100*time.Since(began))
 	}
-	a.heard.Store(&hearing{heard, began.Add(keep)})
-	return heard
+	h.until = began.Add(keep)
+	a.heard.Store(&h)
+	return h
 }
 
 func (a *Alerter) look(ctx context.Context, elapsed time.Duration) error {
 	if a.cfg.Spare() && !a.watching() || !a.Heard() {
-		a.mail, a.webhook, a.majority = damper{}, damper{}, damper{}
+		a.mail, a.webhook, a.majority, a.outage = damper{}, damper{}, damper{}, damper{}
 		a.failure.Store(nil)
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, lookTime)
+	bounded, cancel := context.WithTimeout(ctx, lookTime)
 	defer cancel()
-	r := a.cfg.Report(ctx)
-	err := a.postMajority(ctx, r, elapsed)
-	if !r.Verdict.Majority {
-		return err
+	r := a.cfg.Report(bounded)
+	err := errors.Join(a.mailOutage(r, elapsed), a.postMajority(bounded, r, elapsed))
+	if r.Verdict.Majority {
+		err = errors.Join(err, a.tellFindings(bounded, r, elapsed))
 	}
+	// The outbox goes before the ledger, because a write to a full disk can end the process.
+	err = errors.Join(err, a.flushOutbox(ctx, r.Verdict.Majority, elapsed))
+	if r.Verdict.Majority {
+		err = errors.Join(err, a.recordMailed(ctx))
+	}
+	return err
+}
+
+// tellFindings reports the findings of a cluster that has a quorum, if it is this node's turn.
+func (a *Alerter) tellFindings(ctx context.Context, r health.Report, elapsed time.Duration) error {
 	if teller(r) != a.cfg.ID {
 		a.failure.Store(nil)
-		return errors.Join(err, a.keepPace(&a.mail, mailLedger, r, elapsed), a.keepPace(&a.webhook, webhookLedger, r, elapsed))
+		a.storeFailed = false
+		return errors.Join(a.keepPace(&a.mail, mailLedger, r, elapsed), a.keepPace(&a.webhook, webhookLedger, r, elapsed))
 	}
-	if err := a.cfg.Store.ReadBarrier(ctx); err != nil { // the ledgers as the last teller left them
-		return err
+	if err := record.BarrierWithin(ctx, storeTime, a.cfg.Store); err != nil { // the ledgers as the last teller left them
+		return errors.Join(err, a.mailFindings(ctx, r, elapsed, err))
 	}
-	return errors.Join(err, a.mailFindings(ctx, r, elapsed), a.postFindings(ctx, r, elapsed))
+	return errors.Join(a.mailFindings(ctx, r, elapsed, nil), a.postFindings(ctx, r, elapsed))
 }
 
 // watching tells whether this node has seen something that is not over yet.
 func (a *Alerter) watching() bool {
-	return len(a.own.Open)+len(a.majority.levels)+len(a.mail.levels)+len(a.webhook.levels) > 0
+	return len(a.own.Open)+len(a.majority.levels)+len(a.mail.levels)+len(a.webhook.levels) > 0 || !a.journal.empty()
 }
 
 // keepPace counts on while it is another node's turn. If each turn began at zero, a cluster that keeps electing would tell nothing.
@@ -150,22 +183,6 @@ func teller(r health.Report) string {
 		}
 	}
 	return ""
-}
-
-func (a *Alerter) mailFindings(ctx context.Context, r health.Report, elapsed time.Duration) error {
-	told, err := a.readLedger(mailLedger)
-	if err != nil {
-		return err
-	}
-	c := a.mail.step(told, health.Problems(r.Findings), r.Unknown, elapsed, a.after())
-	if c.empty() {
-		return nil
-	}
-	to, err := a.cfg.Readers()
-	if err != nil || len(to) == 0 {
-		return err
-	}
-	return a.cfg.Letters.SendWith(ctx, letter.Letter{To: to, Text: c.text(r.Verdict)}, told.after(c).save(mailLedger))
 }
 
 func (a *Alerter) postFindings(ctx context.Context, r health.Report, elapsed time.Duration) error {
@@ -193,11 +210,7 @@ func (a *Alerter) postFindings(ctx context.Context, r health.Report, elapsed tim
 }
 
 func (a *Alerter) postMajority(ctx context.Context, r health.Report, elapsed time.Duration) error {
-	var lost []health.Finding
-	if len(a.own.Open) > 0 || teller(r) == a.cfg.ID {
-		lost = slices.DeleteFunc(slices.Clone(r.Findings), func(f health.Finding) bool { return f.Code != health.CodeNoMajority })
-	}
-	c := a.majority.step(a.own, lost, r.Unknown, elapsed, a.after())
+	c := a.majority.step(a.own, a.lostQuorum(r, a.own), r.Unknown, elapsed, a.after())
 	if c.empty() {
 		return nil
 	}
@@ -208,7 +221,7 @@ func (a *Alerter) postMajority(ctx context.Context, r health.Report, elapsed tim
 	return durable.WriteFile(filepath.Join(a.cfg.DataDir, ledgerFile), a.own.encode(), 0o600)
 }
 
-// Test sends a trial by both ways.
+// Test sends a test alert by mail and to the webhook. It works without a quorum.
 func (a *Alerter) Test(ctx context.Context, _ admin.Empty) (admin.Alerts, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookTime)
 	defer cancel()
@@ -220,24 +233,20 @@ func (a *Alerter) Test(ctx context.Context, _ admin.Empty) (admin.Alerts, error)
 		return ways, i18n.Errorf(store.ErrNotFound, "alert.no-recipient", "alerts have no recipient: run \"quorumail set health.mail_to ADDRESS\" or \"quorumail alert webhook\"")
 	}
 	r := a.cfg.Report(ctx)
-	to, err := a.cfg.Readers()
-	if len(to) > 0 {
-		err = a.cfg.Letters.SendWith(ctx, letter.Letter{To: to, Text: trial(r.Verdict)}, ledgers.Delete(record.Site, "trial"))
-	}
 	_, failed := a.post(ctx, r, []event{}, trial(r.Verdict))
+	to, err := a.recipients()
+	if len(to) > 0 {
+		err = a.mailTest(ctx, to, trial(r.Verdict), &ways)
+	}
 	return ways, errors.Join(err, failed)
 }
 
-// Show says who is told.
+// Show says who receives alerts. Without a quorum it answers from this node's state, which is what
+// this node's alerts use.
 func (a *Alerter) Show(ctx context.Context, _ admin.Empty) (admin.Alerts, error) {
-	out := admin.Alerts{MailTo: []string{}}
-	if err := a.cfg.Store.ReadBarrier(ctx); err != nil {
-		return out, err
-	}
-	to, err := a.cfg.Readers()
-	for _, r := range to {
-		out.MailTo = append(out.MailTo, r.Address)
-	}
+	_ = record.BarrierWithin(ctx, storeTime, a.cfg.Store)
+	to, err := a.recipients()
+	out := admin.Alerts{MailTo: addresses(to)}
 	hook, _, failed := a.readWebhook()
 	if hook != nil {
 		out.Webhook = hook.Host

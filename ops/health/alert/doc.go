@@ -1,12 +1,27 @@
-// Package alert tells people of findings: once when one has lasted, and once when it is over.
+// Package alert reports findings by mail and webhook: once when a finding has lasted, and once when
+// it is resolved.
 //
-// Data flow: a health.Report ─► a damper, which lets pass what has come or gone for long enough ─► the difference from the ledger of what was told ─►
-// a letter, or a POST to the webhook ─► the new ledger. Each way has its own ledger, so one that fails does not hold up the other.
+// Data flow: a health.Report ─► a damper, which passes what has been present or absent for long
+// enough ─► the difference from the ledger of what was reported ─► a mail or a POST ─► the new ledger.
+// Mail and webhook have separate ledgers, so that a failure of one does not delay the other.
 //
-//   - Letters: the ledger is a memo that changes in the command that delivers the letter. Exactly once, whichever node writes.
-//   - Webhook: the memo changes after the receiver's answer. A node that dies in between has the next one post again, under the same ids.
-//   - Loss of the majority: nothing can be replicated, so the first of the nodes that reach each other posts, and keeps its ledger in the file
-//     "alerts.json" of its data folder.
+// Mail takes the first of three paths that works:
+//
+//  1. The store. The ledger changes in the command that delivers the mail, so the mail is sent exactly
+//     once, whichever node sends it.
+//  2. The store's reserve, if the disk is too full for other mail.
+//  3. The outbox, from which the mail is sent by SMTP directly to the external recipients. The ledger
+//     is updated, and the remaining recipients get the mail, as soon as the store works again.
+//
+// The webhook's ledger changes after the receiver has answered. If the node dies in between, the next
+// node posts again under the same ids.
+//
+// Without a quorum, nothing can be replicated. The first of the nodes that reach each other then
+// reports the outage, by the outbox and by webhook.
+//
+// Files in the data directory: "alerts.json" is the webhook's ledger of outages. "alerts-outbox.json"
+// holds the outbox and what it has reported, and "alerts-stopped" the time of the last
+// [Alerter.SendLast]. Those two are overwritten in place, which works on a full disk.
 //
 // Goroutines: the caller's of [Alerter.Run].
 package alert

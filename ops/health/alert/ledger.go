@@ -21,6 +21,7 @@ const (
 	mailLedger    = "mail"
 	webhookLedger = "webhook"
 	webhookURL    = "webhook-url"
+	outboxLedger  = "outbox/" // followed by a node's ID
 
 	ledgerFile = "alerts.json"
 	// maxOpen keeps a ledger within one record. Further findings are reported as others end.

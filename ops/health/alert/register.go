@@ -10,6 +10,6 @@ func (a *Alerter) Register(s *admin.Server) {
 	s.Describe(
 		admin.Method{Name: "alert.show", Summary: "Show where alerts are sent", Effect: admin.Reads, Who: admin.SiteAdmins},
 		admin.Method{Name: "alert.webhook", Summary: "Set the webhook URL for alerts", Who: admin.SiteAdmins},
-		admin.Method{Name: "alert.test", Summary: "Send a test alert", Who: admin.SiteAdmins},
+		admin.Method{Name: "alert.test", Summary: "Send a test alert", Effect: admin.Repairs, Who: admin.SiteAdmins},
 	)
 }

@@ -110,8 +110,12 @@ type webhookFailure struct {
 	err      error
 }
 
-// Findings tell of a webhook that did not take this node's last post.
+// Findings report a webhook that did not accept this node's last post, and a site whose alerts
+// cannot reach anybody during an outage.
 func (a *Alerter) Findings() []health.Finding {
+	if h := a.audience(); h.heard && !h.outside {
+		return []health.Finding{health.AlertsLocalOnly()}
+	}
 	if f := a.failure.Load(); f != nil {
 		if m, err := a.encryptedWebhook(); err == nil && m.Revision == f.revision {
 			return health.WebhookFails.Of("", f.err.Error())
