@@ -22,7 +22,9 @@ func client(cmd *cobra.Command) (*admin.Client, error) {
 	if address == "" {
 		return nil, errors.New("the node has no admin listener: set listeners.admin in its configuration")
 	}
-	return admin.NewClient(address, c.DataDir), nil
+	local := admin.NewClient(address, c.DataDir)
+	local.ConfigFile, _ = cmd.Flags().GetString("config")
+	return local, nil
 }
 
 // call calls one method of the admin API and returns its result.

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/unit"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -24,6 +25,10 @@ const keptConnections = 16
 
 // Client asks one node.
 type Client struct {
+	// ConfigFile is the configuration of a local node, for the advice on how to start it. "" is the
+	// default file.
+	ConfigFile string
+
 	address string
 	base    string // the URL that a method's name is added to
 	dataDir string // where the token is
@@ -82,7 +87,7 @@ func (c *Client) token() (string, error) {
 	raw, err := os.ReadFile(filepath.Join(c.dataDir, TokenFile))
 	switch {
 	case errors.Is(err, os.ErrNotExist):
-		return "", store.Errorf(store.ErrUnavailable, "the node has never run: %s does not exist (start it with: quorumail serve)", filepath.Join(c.dataDir, TokenFile))
+		return "", store.Errorf(store.ErrUnavailable, "the node has never run: %s does not exist (start it with: %s)", filepath.Join(c.dataDir, TokenFile), unit.For(c.ConfigFile).Start)
 	case errors.Is(err, os.ErrPermission):
 		return "", fmt.Errorf("read the admin token: %w; run this command as root or as the user that runs the node", err)
 	case err != nil:
@@ -97,6 +102,10 @@ func (c *Client) broken(err error) error {
 		return err
 	}
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
+		if advice := unit.For(c.ConfigFile); c.dataDir != "" && advice.Managed {
+			return store.Errorf(store.ErrUnavailable, "cannot connect to the node at %s: is it running? (%v)\nStart it with: %s\nRead its log with: %s",
+				c.address, op.Err, advice.Start, advice.Log)
+		}
 		return store.Errorf(store.ErrUnavailable, "cannot connect to the node at %s: is it running? (%v)", c.address, op.Err)
 	}
 	return store.Errorf(store.ErrUnknownOutcome, "the request to the node at %s failed, and its outcome is unknown: %w", c.address, err)
