@@ -19,9 +19,9 @@ func drainCommand() *cobra.Command {
 default is this node.
 
 The node reports not ready on /readyz, closes its client ports, hands leadership
-and its queue entries to the other nodes, and closes sessions between commands.
-It still votes and replicates data. It stays drained, even after a restart,
-until you run "quorumail undrain".
+and its queue entries to the other nodes, lets running commands finish, and
+closes connections as they become idle. It still votes and replicates data. It
+stays drained, even after a restart, until you run "quorumail undrain".
 
 The command fails if the other nodes would have no quorum without this node.`,
 		Example: "  quorumail drain\n  quorumail drain node2 --json",

@@ -31,6 +31,7 @@
 //	                  are replicated. All nodes have the same key, which they receive when they
 //	                  join or from another member. It is in no backup
 //	tls.crt tls.key   the certificate for mail clients, if the configuration names none
+//	alerts*           alerts that could not go through the store (package alert)
 //	audit/            audit log entries that wait for a quorum
 //	node.pid node.log of a node that "init" or "join" started without systemd
 //	admin.token       anyone who can read it can administer the node
@@ -63,8 +64,8 @@
 //
 //  1. The node reports that it is not ready and closes its mail listeners.
 //  2. It transfers leadership. Its sessions continue through the next leader.
-//  3. The sessions end with BYE or 421: at once between commands, otherwise when the command is
-//     done, or after 10 s if the node is waiting for the client.
+//  3. The sessions end with BYE or 421 as they become idle. Running commands and transactions may
+//     finish (package internal/drain).
 //  4. The node waits up to queue.shutdown_timeout for remote servers that have received a whole
 //     message but have not replied. It still votes. A second signal ends the wait.
 //  5. The background jobs end. The replica with its body transfers, the cluster, the state and the

@@ -1,10 +1,8 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
@@ -22,6 +20,8 @@ import (
 	"github.com/quorumail/quorumail/ops/node/internal/process"
 	"github.com/quorumail/quorumail/ops/node/internal/serving"
 	"github.com/quorumail/quorumail/ops/node/internal/status"
+	"github.com/quorumail/quorumail/ops/node/listen"
+	"github.com/quorumail/quorumail/ops/node/supervisor"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
@@ -44,7 +44,7 @@ func (h *host) serveFrontEnd(ctx context.Context, start join.Start) error {
 	if err := h.startFrontEndServices(background, &parts, f); err != nil {
 		return err
 	}
-	h.supervisor.Ready(func() string { return fmt.Sprint(cmp.Or[any](f.Ready(), "ready")) })
+	h.supervisor.Watch(func() string { return frontEndCondition(f) }, func() supervisor.Startup { return frontEndStartup(f) })
 	for f.Able() != nil {
 		if !task.Sleep(ctx, 20*time.Millisecond) {
 			return stopped(ctx)
@@ -76,7 +76,7 @@ func (h *host) serveFrontEndClients(ctx context.Context, fail context.CancelCaus
 	sessions, end := context.WithCancel(context.WithoutCancel(ctx))
 	listeners := serving.Group{Fail: fail}
 	defer func() { end(); listeners.Wait() }()
-	ports := map[string]uint16{}
+	ports, open := map[string]uint16{}, []*listen.Drained(nil)
 	for _, name := range slices.Sorted(maps.Keys(gateway.Listeners)) {
 		address := h.cfg.Listeners.ByName()[name]
 		if address == "" {
@@ -96,6 +96,7 @@ func (h *host) serveFrontEndClients(ctx context.Context, fail context.CancelCaus
 		if at, err := netip.ParseAddrPort(l.Addr().String()); err == nil {
 			ports[name] = at.Port()
 		}
+		open = append(open, l)
 		listeners.Start(sessions, name, func(ctx context.Context) error { return f.Serve(ctx, name, l) })
 	}
 	f.Listens(ports)
@@ -103,6 +104,7 @@ func (h *host) serveFrontEndClients(ctx context.Context, fail context.CancelCaus
 	<-ctx.Done()
 	f.Stop()
 	time.Sleep(gateway.HelloEvery) // lets the name servers learn of the stop before the ports close
+	h.ports.Sockets.RefuseGently(open)
 	return nil
 }
 

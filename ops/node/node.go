@@ -252,7 +252,7 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	if err := n.startServices(background, &parts); err != nil {
 		return err
 	}
-	n.supervisor.Ready(n.status.Condition)
+	n.supervisor.Watch(n.status.Condition, n.startup)
 	if err := n.enterCluster(ctx, j); err != nil {
 		return err
 	}

@@ -5,11 +5,13 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"io"
 	"net"
 	"net/netip"
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/drain"
 	"github.com/quorumail/quorumail/protocol/carry"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/store"
@@ -52,6 +54,8 @@ type Conn struct {
 	stopped  bool
 
 	end context.CancelCauseFunc // ends the session as draining does; set before it runs
+
+	activity *drain.Activity // set before the session runs
 }
 
 func newConn(s *Server, nc net.Conn) *Conn {
@@ -110,6 +114,10 @@ func (c *Conn) Await(until time.Time) {
 	c.waiting, c.until = true, until
 }
 
+// MarkIdle records that every command is answered and that no part of the next one has been read.
+// Server.Drain closes the connection only in this state, which lasts until the client sends data.
+func (c *Conn) MarkIdle() { c.activity.MarkIdle() }
+
 // MustLogIn bounds the time of a client that has not logged in; the zero time lifts the bound.
 func (c *Conn) MustLogIn(until time.Time) {
 	c.mu.Lock()
@@ -129,6 +137,7 @@ func (c *Conn) drain() {
 
 // Begun says that what the client began must now be completed within Limits.Rest.
 func (c *Conn) Begun() {
+	c.activity.MarkRunning()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.waiting = false
@@ -153,8 +162,13 @@ func (c *Conn) Read(p []byte) (int, error) {
 		return 0, err
 	}
 	done := c.wait()
+	c.activity.BeginRead()
 	n, err := c.net.Read(p)
+	c.activity.EndRead()
 	done()
+	if n > 0 && !c.Wrapped {
+		c.activity.MarkRunning()
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if n > 0 && !c.Wrapped {
@@ -246,6 +260,8 @@ func (c *Conn) serve(base, draining, late context.Context) {
 	cut := context.AfterFunc(ctx, func() { _ = c.raw.Close(); close(closed) })
 	draining, c.end = context.WithCancelCause(draining)
 	defer c.end(nil)
+	c.activity = c.srv.activity.Add(func() { c.end(nil) }, func() { c.end(nil); c.Interrupt() })
+	defer c.activity.Remove()
 	stop := context.AfterFunc(draining, c.drain)
 	defer stop()
 	stopLate := context.AfterFunc(late, c.Interrupt)
@@ -259,9 +275,28 @@ func (c *Conn) serve(base, draining, late context.Context) {
 		}
 	}
 	c.srv.cfg.Session(ctx, draining, c)
+	if c.activity.Overdue() {
+		c.linger()
+	}
 	if cut() {
 		_ = c.net.Close() // with TLS's farewell; bounded by its own write deadline
 		return
 	}
 	<-closed
+}
+
+// linger lets the last responses reach a client that is still sending. Closing a socket with unread
+// input resets the connection, and discards what the client has not received yet.
+func (c *Conn) linger() {
+	if t, ok := c.net.(*tls.Conn); ok {
+		_ = t.CloseWrite() // an error means that the client is gone
+	}
+	raw := c.raw
+	if t, ok := raw.(*tls.Conn); ok {
+		raw = t.NetConn()
+	}
+	half, ok := raw.(interface{ CloseWrite() error })
+	if ok && half.CloseWrite() == nil && raw.SetReadDeadline(time.Now().Add(time.Second)) == nil {
+		_, _ = io.CopyN(io.Discard, raw, 1<<20)
+	}
 }

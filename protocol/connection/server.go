@@ -12,6 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/quorumail/quorumail/internal/drain"
 	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/store"
@@ -47,8 +48,9 @@ type Config struct {
 
 // Server accepts clients and ends their sessions. Make it with New.
 type Server struct {
-	cfg Config
-	cut atomic.Int64
+	cfg      Config
+	cut      atomic.Int64
+	activity drain.Group
 
 	mu    sync.Mutex
 	conns map[*Conn]struct{} // guarded by mu
@@ -76,8 +78,8 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	// Sessions outlive ctx while they drain, and learn of its end from draining.
 	base, cut := context.WithCancel(context.WithoutCancel(ctx))
 	defer cut()
-	draining, drain := context.WithCancel(ctx)
-	defer drain()
+	draining, endSessions := context.WithCancel(ctx)
+	defer endSessions()
 	late, expire := context.WithCancel(base)
 	defer expire()
 
@@ -93,7 +95,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 			c.serve(base, draining, late)
 		})
 	})
-	drain()
+	endSessions()
 	done := make(chan struct{})
 	go func() { sessions.Wait(); close(done) }()
 	// First whoever waits for a client in the middle of a command, then whoever waits for the store or cannot write.
@@ -107,6 +109,12 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	}
 	<-done
 	return err
+}
+
+// Drain lets running commands finish and ends sessions as they become idle. Call it after the port
+// is closed, and before the context of Serve ends.
+func (s *Server) Drain(ctx context.Context, l drain.Limits) {
+	s.cut.Add(int64(s.activity.Drain(ctx, l)))
 }
 
 // ServeConn serves one connection that was accepted elsewhere, and returns when its session has ended.

@@ -12,7 +12,8 @@ import (
 // Metrics and Logger.
 func (s *Server) ServePlain(ctx context.Context, l net.Listener) error {
 	requests := &inFlight{next: s.guard("plain", s.cfg.Page.ServeHTTP)}
-	server := &http.Server{Handler: requests, ReadTimeout: headerTime, WriteTimeout: headerTime, MaxHeaderBytes: 32 << 10,
+	server := &http.Server{Handler: s.activity.Handler(requests), ConnState: s.activity.ConnState,
+		ReadTimeout: headerTime, WriteTimeout: headerTime, MaxHeaderBytes: 32 << 10,
 		ErrorLog: slog.NewLogLogger(s.cfg.Logger.Handler(), slog.LevelDebug)}
 	defer requests.wait()
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()

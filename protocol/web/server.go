@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/drain"
 	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/protocol/web/imageproxy"
@@ -57,10 +58,11 @@ const (
 
 // Server serves one listener.
 type Server struct {
-	cfg     Config
-	origins http.CrossOriginProtection
-	streams streams
-	cut     atomic.Int64
+	cfg      Config
+	origins  http.CrossOriginProtection
+	streams  streams
+	cut      atomic.Int64
+	activity drain.Requests
 }
 
 // New makes a Server.
@@ -95,7 +97,8 @@ func (s *Server) serve(ctx context.Context, l net.Listener, run func(*http.Serve
 	base, cut := context.WithCancel(context.WithoutCancel(ctx))
 	defer cut()
 	requests := &inFlight{next: s.routes()}
-	server := &http.Server{Handler: requests, TLSConfig: s.cfg.TLS.Clone(), DisableGeneralOptionsHandler: true,
+	server := &http.Server{Handler: s.activity.Handler(requests, "/jmap/events", "/jmap/ws"), ConnState: s.activity.ConnState,
+		TLSConfig: s.cfg.TLS.Clone(), DisableGeneralOptionsHandler: true,
 		ReadHeaderTimeout: headerTime, IdleTimeout: idleTime, MaxHeaderBytes: 32 << 10,
 		HTTP2:       &http.HTTP2Config{MaxConcurrentStreams: 100, MaxReadFrameSize: 64 << 10, SendPingTimeout: time.Minute, WriteByteTimeout: time.Minute},
 		BaseContext: func(net.Listener) context.Context { return base }, ConnContext: withPlace,
@@ -120,6 +123,10 @@ func (s *Server) serve(ctx context.Context, l net.Listener, run func(*http.Serve
 	<-served
 	return err
 }
+
+// Drain waits for running requests and moves busy clients to another node. Call it after the port is
+// closed, and before the context of Serve ends.
+func (s *Server) Drain(ctx context.Context, l drain.Limits) { s.activity.Drain(ctx, l) }
 
 // EndSessions has the streams of an account check their logins, because one of them may be good no longer; 0 stands for every account.
 func (s *Server) EndSessions(account store.AccountID) { s.streams.doubt(account) }

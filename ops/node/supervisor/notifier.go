@@ -18,14 +18,20 @@ const statusEvery = 2 * time.Second
 // Notifier speaks to systemd.
 type Notifier struct {
 	log   *slog.Logger
-	ready chan func() string
+	watch chan watched
 	stop  context.CancelFunc
 	wg    sync.WaitGroup
 }
 
+// watched is the node as the Notifier sees it.
+type watched struct {
+	condition func() string
+	startup   func() Startup // nil before Watch and after READY=1
+}
+
 // Start feeds the watchdog from now on: after the process has replaced itself, that runs while the node starts. When ctx ends, the node is stopping.
 func Start(ctx context.Context, log *slog.Logger) *Notifier {
-	n := &Notifier{log: log, ready: make(chan func() string, 1)}
+	n := &Notifier{log: log, watch: make(chan watched, 1)}
 	ctx, n.stop = context.WithCancel(ctx)
 	if os.Getenv("NOTIFY_SOCKET") != "" {
 		n.wg.Go(func() { n.run(ctx) })
@@ -33,8 +39,16 @@ func Start(ctx context.Context, log *slog.Logger) *Notifier {
 	return n
 }
 
-// Ready says, once, that the node has started. From now on the watchdog is fed only as long as condition returns, whatever it says.
-func (n *Notifier) Ready(condition func() string) { n.ready <- condition }
+// Watch reports the node as ready when startup allows it. From now on, condition supplies the status
+// line, and the watchdog is fed only as long as both return. Call Watch or Ready once.
+func (n *Notifier) Watch(condition func() string, startup func() Startup) {
+	n.watch <- watched{condition, startup}
+}
+
+// Ready is Watch for a node that has started.
+func (n *Notifier) Ready(condition func() string) {
+	n.Watch(condition, func() Startup { return Started })
+}
 
 // Delay asks that the node, which is stopping, is not killed for so long, whatever its unit says; "systemctl status" shows why.
 func (n *Notifier) Delay(longest time.Duration, why string) {
@@ -52,13 +66,24 @@ func (n *Notifier) run(ctx context.Context) {
 	if limit, _ := daemon.SdWatchdogEnabled(false); limit > 0 {
 		every = min(every, limit/4)
 	}
-	condition := func() string { return "starting" }
-	for {
-		n.send(daemon.SdNotifyWatchdog + "\nSTATUS=" + strings.ReplaceAll(condition(), "\n", " "))
-		select {
-		case condition = <-n.ready:
+	node, clock := watched{condition: func() string { return "starting" }}, startClock{}
+	for due := time.Now(); ; {
+		if node.startup != nil && clock.done(node.startup(), time.Now()) {
 			n.send(daemon.SdNotifyReady)
-		case <-time.After(every):
+			node.startup, due = nil, time.Now()
+		}
+		if !time.Now().Before(due) {
+			n.send(daemon.SdNotifyWatchdog + "\nSTATUS=" + strings.ReplaceAll(node.condition(), "\n", " "))
+			due = time.Now().Add(every)
+		}
+		pause := time.Until(due)
+		if node.startup != nil {
+			pause = min(pause, startupEvery)
+		}
+		select {
+		case node = <-n.watch:
+			due = time.Now()
+		case <-time.After(pause):
 		case <-ctx.Done():
 			n.send(daemon.SdNotifyStopping + "\nSTATUS=stopping")
 			return

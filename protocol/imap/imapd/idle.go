@@ -20,6 +20,7 @@ func (s *session) idle(ctx context.Context, cmd *imap.Command) (answer, error) {
 	defer func() { s.idleTag, s.ahead = "", false }()
 	if s.ahead = !s.r.Between(); !s.ahead {
 		s.conn.Carried().Between()
+		s.conn.MarkIdle()
 	}
 	if err := s.tellNow(ctx); err != nil {
 		return answer{}, err

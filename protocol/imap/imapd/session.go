@@ -122,6 +122,9 @@ func (s *session) run(ctx, draining context.Context) {
 		s.w.Status("", imap.StatusOK, imap.CodeCapability(s.capabilities()), s.cfg.Hostname+" Quorumail IMAP ready")
 	}
 	for !s.over && s.w.Err() == nil && s.between() == nil {
+		if s.r.Buffered() == 0 {
+			s.conn.MarkIdle()
+		}
 		if draining.Err() != nil {
 			s.bye(s.farewell())
 			break

@@ -12,6 +12,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/quorumail/quorumail/internal/drain"
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/membudget"
 )
@@ -66,6 +67,7 @@ func (k *socket) serveNext(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	defer drain.BeginRequest(ctx)()
 	if kind != websocket.MessageText { // RFC 8887 §4.3.1
 		return k.conn.Close(websocket.StatusUnsupportedData, "JMAP requires text frames")
 	}

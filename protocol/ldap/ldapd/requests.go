@@ -25,10 +25,19 @@ type readAhead struct {
 
 func (q *requests) next(maxBytes int) (ldap.Message, error) {
 	a := q.ahead
+	defer q.conn.Begun()
 	if a == nil {
+		if q.r.Buffered() == 0 {
+			q.conn.MarkIdle()
+		}
 		return q.read(maxBytes)
 	}
-	<-a.done
+	select {
+	case <-a.done:
+	default:
+		q.conn.MarkIdle()
+		<-a.done
+	}
 	q.ahead = nil
 	return a.message, a.err
 }

@@ -64,6 +64,9 @@ func (s *session) run(ctx, draining context.Context) {
 		s.w.OK(s.cfg.Hostname + " Quorumail POP3 ready") // without "<…>", which would offer APOP (RFC 1939 §7)
 	}
 	for !s.over && s.w.Err() == nil {
+		if s.r.Buffered() == 0 && (s.drop == nil || s.drop.deleted == 0) { // only QUIT commits deletions
+			s.conn.MarkIdle()
+		}
 		if draining.Err() != nil {
 			s.farewell()
 			break

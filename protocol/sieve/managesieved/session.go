@@ -43,6 +43,7 @@ func (srv *Server) runSession(ctx, draining context.Context, c *connection.Conn)
 	for !s.over {
 		if s.r.Buffered() == 0 {
 			c.Between(s.w.Flush)
+			c.MarkIdle()
 		}
 		s.serveNext(ctx)
 	}

@@ -24,7 +24,7 @@ func (w *wire) handshakeAtFrontEnd() error {
 
 // between tells a front end that the client is answered, and that a command comes next. An error shows at the next read.
 func (w *wire) between() {
-	if w.carried == nil || w.bdat != nil || w.replay != nil || w.br.Buffered() > 0 {
+	if w.carried == nil || w.bdat != nil || w.replay != nil || w.br.Buffered() > 0 || w.awaitsResponse() {
 		return
 	}
 	w.carried.Between()

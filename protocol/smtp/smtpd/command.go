@@ -52,6 +52,9 @@ func (w *wire) read(s *side, b []byte) (int, error) {
 
 // readCommand reads the next line and makes it pending, or answers it. An error ends the connection; io.EOF: all is said.
 func (w *wire) readCommand(s *side) error {
+	if w.idle() {
+		w.activity.MarkIdle()
+	}
 	if goodbye := w.over(); goodbye != "" {
 		w.say(goodbye)
 		return io.EOF
@@ -182,6 +185,13 @@ func (w *wire) over() string {
 		return "421 4.4.2 Connection time limit exceeded, closing connection"
 	}
 	return ""
+}
+
+// idle reports whether the client has nothing under way: no transaction, no AUTH exchange and no
+// pipelined command.
+func (w *wire) idle() bool {
+	inTransaction := w.session != nil && w.session.mail != nil
+	return !inTransaction && !w.awaitsResponse() && w.replay == nil && w.br.Buffered() == 0
 }
 
 func (w *wire) isClosing() bool {

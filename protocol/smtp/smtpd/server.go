@@ -12,6 +12,7 @@ import (
 
 	gosmtp "github.com/emersion/go-smtp"
 
+	"github.com/quorumail/quorumail/internal/drain"
 	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/store"
@@ -19,8 +20,9 @@ import (
 
 // Server answers SMTP clients in one mode. Make it with New.
 type Server struct {
-	cfg Config
-	cut atomic.Int64
+	cfg      Config
+	cut      atomic.Int64
+	activity drain.Group
 
 	mu     sync.Mutex
 	wires  map[*wire]struct{}
@@ -68,7 +70,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 		}
 		greeters.Go(func() { s.greet(w) })
 	})
-	s.drain(&greeters)
+	s.endAll(&greeters)
 	grace, cancel := context.WithTimeout(base, s.cfg.Limits.Drain)
 	defer cancel()
 	err = errors.Join(err, plain.Shutdown(grace), secure.Shutdown(grace))
@@ -102,6 +104,8 @@ func (s *Server) admit(w *wire) string {
 		return "address"
 	}
 	s.wires[w] = struct{}{}
+	end := func() { w.sayGoodbye(s.shuttingDown()) }
+	w.activity = s.activity.Add(end, func() { end(); w.expire() })
 	s.cfg.Metrics.Connections.WithLabelValues(s.cfg.Mode.String()).Inc()
 	return ""
 }
@@ -115,6 +119,7 @@ func (s *Server) forget(w *wire) {
 		return
 	}
 	delete(s.wires, w)
+	w.activity.Remove()
 	w.place.Leave()
 	s.cfg.Metrics.Connections.WithLabelValues(s.cfg.Mode.String()).Dec()
 }
@@ -163,7 +168,7 @@ func (s *Server) greet(w *wire) {
 		return
 	}
 	if !to.put(side) {
-		w.say("421 4.3.2 " + s.cfg.Hostname + " Shutting down, try again")
+		w.say(s.shuttingDown())
 		_ = w.close()
 	}
 }
@@ -171,9 +176,19 @@ func (s *Server) greet(w *wire) {
 // feedSecure hands a connection over after STARTTLS; false: the server ends.
 func (s *Server) feedSecure(c net.Conn) bool { return s.secure.put(c) }
 
-// drain ends every connection: between commands; when the time is over, also one whose client is in the middle of a command or a body, which
+// Drain lets transactions finish and ends connections as they become idle. Call it after the port is
+// closed, and before the context of Serve ends.
+func (s *Server) Drain(ctx context.Context, l drain.Limits) {
+	s.cut.Add(int64(s.activity.Drain(ctx, l)))
+}
+
+func (s *Server) shuttingDown() string {
+	return "421 4.3.2 " + s.cfg.Hostname + " Shutting down, try again"
+}
+
+// endAll ends every connection: between commands; when the time is over, also one whose client is in the middle of a command or a body, which
 // is told 421 (RFC 5321 §3.8). Who waits for the store then, and not for the client, has the same time once more before the connection is cut.
-func (s *Server) drain(greeters *sync.WaitGroup) {
+func (s *Server) endAll(greeters *sync.WaitGroup) {
 	deadline := time.NewTimer(s.cfg.Limits.Drain)
 	defer deadline.Stop()
 	s.plain.stop() // s.secure stays: a connection may be on its way there
@@ -185,7 +200,7 @@ func (s *Server) drain(greeters *sync.WaitGroup) {
 			break
 		}
 		for _, w := range open {
-			w.sayGoodbye("421 4.3.2 " + s.cfg.Hostname + " Shutting down, try again")
+			w.sayGoodbye(s.shuttingDown())
 			switch expired {
 			case 1:
 				w.expire()

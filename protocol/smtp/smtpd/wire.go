@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/drain"
 	"github.com/quorumail/quorumail/protocol/carry"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -60,6 +61,7 @@ type wire struct {
 	linger  bool // this side ends the connection
 
 	place      *sasl.Place[store.AccountID]
+	activity   *drain.Activity
 	session    *session // of the library's server that serves it now
 	commands   int      // but for RCPT, since the last message that was taken
 	unknown    int      // commands that were not recognised
@@ -116,7 +118,12 @@ func (r netReader) Read(b []byte) (int, error) {
 	if err := r.w.armRead(); err != nil {
 		return 0, err
 	}
+	r.w.activity.BeginRead()
 	n, err := r.w.conn.Read(b)
+	r.w.activity.EndRead()
+	if n > 0 {
+		r.w.activity.MarkRunning()
+	}
 	r.w.moved(n)
 	return n, err
 }

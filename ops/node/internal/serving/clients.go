@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/internal/drain"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/membership/maintenance"
 	"github.com/quorumail/quorumail/ops/node/internal/ready"
@@ -52,7 +53,7 @@ func (c *Clients) Serve(ctx context.Context, fail context.CancelCauseFunc) error
 		}
 	}
 	c.Ports.Logger.Info("this node is stopping", "pkg", "node", "leads", c.Cluster.IsLeader())
-	ended := c.withdraw(ready.Stopping, func() { c.leave(ctx) })
+	ended := c.withdraw(ctx, ready.Stopping, func() { c.leave(ctx) })
 	c.Ports.Logger.Info("all client sessions have ended", "pkg", "node", "sessions", ended.Sessions, "cut", ended.Cut)
 	return nil
 }
@@ -85,8 +86,7 @@ func (c *Clients) openTunneled() (open []openListener, err error) {
 		if err != nil {
 			return nil, err
 		}
-		feed := listen.NewDrained(c.Tunnel(l.Name))
-		open = append(open, openListener{name: l.Name + " for front ends", drain: feed, accept: feed, server: server})
+		open = append(open, openListener{name: l.Name + " for front ends", accept: c.Tunnel(l.Name), server: server})
 	}
 	return open, nil
 }
@@ -94,7 +94,7 @@ func (c *Clients) openTunneled() (open []openListener, err error) {
 // End implements maintenance.Work.
 func (c *Clients) End(ctx context.Context) maintenance.Ended {
 	c.handedOver = time.Time{}
-	return c.withdraw(ready.Drained, func() { c.Shed(ctx) })
+	return c.withdraw(ctx, ready.Drained, func() { c.Shed(ctx) })
 }
 
 const (
@@ -141,18 +141,17 @@ func (c *Clients) leave(ctx context.Context) {
 }
 
 // withdraw takes the node out of service for a drain or a stop. First /readyz fails, then the ports
-// close, then other nodes take over, and last the sessions end between commands.
-func (c *Clients) withdraw(stage ready.Stage, handOver func()) (ended maintenance.Ended) {
+// close, then other nodes take over, and last the sessions end as they become idle.
+func (c *Clients) withdraw(ctx context.Context, stage ready.Stage, handOver func()) (ended maintenance.Ended) {
 	awaited := c.Ready.Check() == nil && (c.Ready.Watched() || c.HasZones()) && len(c.Cluster.Configuration().Servers) > 1
 	c.Ready.SetStage(stage)
 	if awaited {
 		time.Sleep(config.ClusterDrainNotice.From(c.Lookup))
 	}
-	for _, l := range c.open {
-		l.drain.Refuse()
-	}
+	c.closePorts()
 	handOver()
 	ended.Sessions = c.Sessions()
+	c.drainSessions(context.WithoutCancel(ctx))
 	c.endSessions()
 	c.sessions.Wait()
 	for _, l := range c.open {
@@ -160,6 +159,26 @@ func (c *Clients) withdraw(stage ready.Stage, handOver func()) (ended maintenanc
 	}
 	c.setOpen(nil)
 	return ended
+}
+
+// closePorts leaves the tunnels open. Their gateway already rejects new sessions, and a session that
+// it accepted a moment ago must still reach its server.
+func (c *Clients) closePorts() {
+	var ports []*listen.Drained
+	for _, l := range c.open {
+		if l.port != nil {
+			ports = append(ports, l.port)
+		}
+	}
+	c.Ports.Sockets.RefuseGently(ports)
+}
+
+func (c *Clients) drainSessions(ctx context.Context) {
+	var servers sync.WaitGroup
+	for _, l := range c.open {
+		servers.Go(func() { l.server.Drain(ctx, drain.DefaultLimits()) })
+	}
+	servers.Wait()
 }
 
 func (c *Clients) setOpen(open []openListener) {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/quorumail/quorumail/internal/drain"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/node/listen"
@@ -42,6 +43,7 @@ type Listener struct {
 // Server serves the clients of one listener.
 type Server interface {
 	Serve(context.Context, net.Listener) error // until the context ends and all sessions are notified
+	Drain(context.Context, drain.Limits)       // before that: until the sessions are idle and have ended
 	EndSessions(store.AccountID)               // after a password change or a suspension
 	Cut() int                                  // operations that Serve did not wait for
 }
@@ -64,7 +66,7 @@ func (p *Ports) note(name, address string) {
 
 // Listen opens a TCP listener.
 func (p *Ports) Listen(name, address string) (net.Listener, error) {
-	l, err := net.Listen("tcp", address)
+	l, err := listen.TCP(address)
 	if err != nil {
 		return nil, fmt.Errorf("listen for %s: %s", name, config.PortTrouble(address, err))
 	}
@@ -118,8 +120,8 @@ func (p *Ports) Configured(listeners []Listener) string {
 // openListener is an open listener and its server.
 type openListener struct {
 	name   string
-	drain  *listen.Drained
-	accept net.Listener // drain, or TLS over it
+	port   *listen.Drained // nil for the sessions of front ends
+	accept net.Listener    // port, or TLS over it
 	server Server
 }
 
@@ -129,7 +131,7 @@ func (p *Ports) openAll(listeners []Listener, tc *tls.Config) (open []openListen
 	defer func() {
 		if err != nil {
 			for _, o := range open {
-				_ = o.drain.Close()
+				_ = o.port.Close()
 			}
 		}
 	}()
@@ -142,7 +144,7 @@ func (p *Ports) openAll(listeners []Listener, tc *tls.Config) (open []openListen
 		if o.server, err = l.Server(tc); err != nil {
 			return open, err
 		}
-		if o.drain, err = p.ListenClients(l.Name, address, l.OpenWhile); err != nil {
+		if o.port, err = p.ListenClients(l.Name, address, l.OpenWhile); err != nil {
 			if address == l.Optional {
 				p.Skip(l.Name, err)
 				err = nil
@@ -150,9 +152,9 @@ func (p *Ports) openAll(listeners []Listener, tc *tls.Config) (open []openListen
 			}
 			return open, err
 		}
-		o.accept = o.drain
+		o.accept = o.port
 		if l.ImplicitTLS {
-			o.accept = tls.NewListener(o.drain, tc)
+			o.accept = tls.NewListener(o.port, tc)
 		}
 		open = append(open, o)
 	}

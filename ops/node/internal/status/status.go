@@ -21,6 +21,7 @@ import (
 	"github.com/quorumail/quorumail/ops/membership"
 	"github.com/quorumail/quorumail/ops/node/internal/ready"
 	"github.com/quorumail/quorumail/ops/node/internal/roster"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
 )
 
@@ -120,7 +121,10 @@ func (r *Reporter) warnings(ctx context.Context, leader cluster.ServerID) []stri
 // if the log does, which the watchdog then notices. It calls no other node.
 func (r *Reporter) Condition() string {
 	role := r.Cluster.Status().State
-	if err := r.Ready.Check(); err != nil {
+	switch err := r.Ready.Check(); {
+	case r.Ready.Stage() == ready.Serving && errors.Is(err, store.ErrNoSpace):
+		return "serving as " + role + ", but not accepting mail: " + err.Error()
+	case err != nil:
 		return "not serving: " + err.Error()
 	}
 	return "serving as " + role

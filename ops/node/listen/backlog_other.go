@@ -1,0 +1,10 @@
+//go:build !linux
+
+package listen
+
+import (
+	"errors"
+	"net"
+)
+
+func dropSYN(*net.TCPListener) error { return errors.ErrUnsupported }
