@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/internal/drain"
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/frontend/gateway"
@@ -35,6 +36,9 @@ type Config struct {
 
 // FrontEnd carries sessions. Make it with New.
 type FrontEnd struct {
+	activity drain.Group    // of the mail sessions
+	requests drain.Requests // of the web
+
 	Metrics *Metrics
 
 	cfg      Config

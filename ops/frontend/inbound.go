@@ -37,9 +37,12 @@ func (s *session) readClient() error {
 		s.held = nil
 	}
 	s.held = slices.Grow(s.held, size)
+	s.activity.BeginRead()
 	n, err := s.client.Read(s.held[len(s.held) : len(s.held)+size])
+	s.activity.EndRead()
 	s.held, s.flooding = s.held[:len(s.held)+n], n >= smallRead
 	if n > 0 {
+		s.activity.MarkRunning()
 		return nil // an error comes again
 	}
 	return err
@@ -100,6 +103,7 @@ func (s *session) release(l *line) ([]byte, error) {
 		if line == nil {
 			break
 		}
+		s.noteCommand(line)
 		n, s.opaque = n+len(line), s.d.endsLines(line)
 	}
 	if s.opaque {

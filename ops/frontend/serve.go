@@ -54,7 +54,7 @@ func (f *FrontEnd) Serve(ctx context.Context, name string, l net.Listener) error
 	var sessions sync.WaitGroup
 	err := ratelimit.Accept(ctx, gate, f.log.With("listener", name), func(c net.Conn) {
 		s := &session{f: f, d: d, secure: secure, raw: c, client: c, open: carry.Open{Listener: name, Client: addressOf(c), Greeted: d.greeting != ""}}
-		sessions.Go(func() { s.serve(base, ctx, tlsFirst) })
+		sessions.Go(func() { s.serveTracked(base, ctx, tlsFirst) })
 	})
 	defer time.AfterFunc(drainTime, cut).Stop()
 	sessions.Wait()
@@ -132,6 +132,7 @@ func (s *session) greet(ctx context.Context) bool {
 		return false
 	}
 	s.f.say(s.client, s.d.greeting)
+	s.activity.MarkIdle()
 	if s.client.SetReadDeadline(time.Now().Add(s.d.firstTime)) != nil {
 		return false
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/drain"
 	"github.com/quorumail/quorumail/protocol/carry"
 )
 
@@ -26,6 +27,8 @@ type session struct {
 	client net.Conn // raw, or TLS over it; changed only while nobody pumps
 	open   carry.Open
 
+	activity *drain.Activity
+
 	// These belong to the pump while it runs.
 	held     []byte // read from the client and not sent yet
 	flooding bool
@@ -40,6 +43,8 @@ type session struct {
 	midway  bool   // the client has been sent something since then
 	state   []byte // from which another node can go on; nil: none can
 	leaving bool   // the front end is giving this node up
+
+	inTransaction bool // see noteCommand
 }
 
 // ending is how a session's time at one node ends.
@@ -199,6 +204,9 @@ func (s *session) rest(payload []byte) (data []byte, err error) {
 	}
 	if s.sent == position {
 		s.kept, s.opaque = nil, false
+		if !s.inTransaction {
+			s.activity.MarkIdle()
+		}
 	}
 	return data, nil
 }
@@ -211,6 +219,7 @@ func (s *session) write(data []byte) error {
 		return err
 	}
 	_, err := s.client.Write(data)
+	s.activity.MarkProgress()
 	return err
 }
 

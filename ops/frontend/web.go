@@ -45,7 +45,8 @@ func (f *FrontEnd) serveWeb(ctx context.Context, name string, l net.Listener) er
 	defer cut()
 	var visitors sync.Map // by their connections
 	debug := slog.NewLogLogger(f.log.Handler(), slog.LevelDebug)
-	server := &http.Server{Handler: f.webHandler(name), DisableGeneralOptionsHandler: true, ReadHeaderTimeout: headerTime, IdleTimeout: idleTime, MaxHeaderBytes: 32 << 10,
+	server := &http.Server{Handler: f.requests.Handler(f.webHandler(name), eventsPath, "/jmap/ws"),
+		DisableGeneralOptionsHandler: true, ReadHeaderTimeout: headerTime, IdleTimeout: idleTime, MaxHeaderBytes: 32 << 10,
 		HTTP2:    &http.HTTP2Config{MaxConcurrentStreams: 100, MaxReadFrameSize: 64 << 10, SendPingTimeout: time.Minute, WriteByteTimeout: time.Minute},
 		ErrorLog: debug, BaseContext: func(net.Listener) context.Context { return base },
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
@@ -54,6 +55,7 @@ func (f *FrontEnd) serveWeb(ctx context.Context, name string, l net.Listener) er
 			return context.WithValue(ctx, visitorKey{}, v)
 		},
 		ConnState: func(c net.Conn, state http.ConnState) {
+			f.requests.ConnState(c, state)
 			if state == http.StateClosed || state == http.StateHijacked {
 				if v, ok := visitors.LoadAndDelete(c); ok {
 					v.(*visitor).leave()

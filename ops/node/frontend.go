@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/drain"
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/certificate"
@@ -105,6 +106,7 @@ func (h *host) serveFrontEndClients(ctx context.Context, fail context.CancelCaus
 	f.Stop()
 	time.Sleep(gateway.HelloEvery) // lets the name servers learn of the stop before the ports close
 	h.ports.Sockets.RefuseGently(open)
+	f.Drain(sessions, drain.DefaultLimits())
 	return nil
 }
 
