@@ -305,6 +305,9 @@ export type AddressRequest = {
 export type Alerts = {
   mail_to: string[] | null;
   webhook: string;
+  mail_path?: string;
+  store_error?: string;
+  not_mailed?: string[];
 };
 
 export type Alias = {
