@@ -30,7 +30,7 @@ is not voting and serving clients before --wait expires.`
 
 func initCommand() *cobra.Command {
 	var r installRun
-	return r.withFlags(withPassword(&cobra.Command{Use: "init ADDRESS", Short: "Set up the first node of a new cluster", Args: cobra.ExactArgs(1),
+	return r.withFlags(withJSON(withPassword(&cobra.Command{Use: "init ADDRESS", Short: "Set up the first node of a new cluster", Args: cobra.ExactArgs(1),
 		Long: `Check this machine, write its configuration and start the first node of a new
 cluster. ADDRESS becomes the first account and the site administrator.
 
@@ -49,12 +49,12 @@ join tokens for the other nodes.` + installHelp,
 				}
 			}
 			return r.run(cmd)
-		}}))
+		}})))
 }
 
 func joinCommand() *cobra.Command {
 	var r installRun
-	return r.withFlags(&cobra.Command{Use: "join TOKEN", Short: "Set up this machine and join an existing cluster", Args: cobra.ExactArgs(1),
+	return r.withFlags(withJSON(&cobra.Command{Use: "join TOKEN", Short: "Set up this machine and join an existing cluster", Args: cobra.ExactArgs(1),
 		Long: `Check this machine and the cluster, write the configuration, start the node, and
 wait until it has copied all mail and become a voter.
 
@@ -64,7 +64,7 @@ admits one node. A token from "quorumail invite --frontend" sets up a front end.
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r.Join = strings.Join(strings.Fields(args[0]), "") // a letter may have wrapped it
 			return r.run(cmd)
-		}})
+		}}))
 }
 
 func inviteCommand() *cobra.Command {
@@ -86,7 +86,7 @@ func inviteCommand() *cobra.Command {
 	return c
 }
 
-// installRun is the command line of "init" or "join".
+// installRun is the command line of "init", "join" or "restore".
 type installRun struct {
 	install.Options
 	account, password string
@@ -108,7 +108,7 @@ func (r *installRun) withFlags(c *cobra.Command) *cobra.Command {
 	f.StringVar(&r.ProbeDomain, "probe-domain", "gmail.com", "test outbound port 25 by connecting to a mail server of this domain")
 	f.DurationVar(&r.wait, "wait", 10*time.Minute, "how long to wait for the node to become ready")
 	f.BoolVarP(&r.yes, "yes", "y", false, "do not prompt; use the defaults")
-	return withJSON(c)
+	return c
 }
 
 func (r *installRun) readFlags(cmd *cobra.Command) error {
@@ -190,12 +190,27 @@ func (r *installRun) run(cmd *cobra.Command) error {
 
 // steps fills res as far as it gets.
 func (r *installRun) steps(cmd *cobra.Command, in *install.Installation, res *installed) (err error) {
-	ctx, out := cmd.Context(), cmd.ErrOrStderr()
-	fmt.Fprintf(out, "Checking this machine (%s):\n", in.Config.Hostname)
-	res.Checks, err = in.Look(ctx)
-	if printChecks(out, res.Checks); err != nil {
+	if err := r.look(cmd, in, res); err != nil {
 		return err
 	}
+	if err := r.start(cmd, in, res); err != nil || !r.Init {
+		return err
+	}
+	res.Site, err = in.FoundSite(cmd.Context(), r.account, r.password, res.Voters)
+	return err
+}
+
+// look runs and prints the preflight checks.
+func (r *installRun) look(cmd *cobra.Command, in *install.Installation, res *installed) (err error) {
+	fmt.Fprintf(cmd.ErrOrStderr(), "Checking this machine (%s):\n", in.Config.Hostname)
+	res.Checks, err = in.Look(cmd.Context())
+	printChecks(cmd.ErrOrStderr(), res.Checks)
+	return err
+}
+
+// start starts the node and waits until it serves clients.
+func (r *installRun) start(cmd *cobra.Command, in *install.Installation, res *installed) (err error) {
+	ctx, out := cmd.Context(), cmd.ErrOrStderr()
 	if res.Process, err = in.Start(ctx); err != nil {
 		return err
 	}
@@ -206,9 +221,6 @@ func (r *installRun) steps(cmd *cobra.Command, in *install.Installation, res *in
 	if bar.end(); err != nil {
 		return err
 	}
-	if res.Outcome, err = in.Outcome(ctx); err != nil || !r.Init {
-		return err
-	}
-	res.Site, err = in.FoundSite(ctx, r.account, r.password, res.Voters)
+	res.Outcome, err = in.Outcome(ctx)
 	return err
 }

@@ -32,18 +32,22 @@ func (r installed) print(cmd *cobra.Command, cfg *config.Config) {
 	if r.Error != "" && r.Site == nil { // a password that was made is shown in any case
 		return
 	}
-	switch r.Service {
-	case install.Systemd:
-		say(cmd, "\nThe node runs as the service quorumail and starts at boot.\n  configuration: %s\n  log:           journalctl -u quorumail", r.Config)
-	case install.Background:
-		say(cmd, "\nThe node runs in the background as process %d and logs to %s.\nIt will NOT start at boot. Configure your init system to run \"quorumail serve --config %s\".", r.PID, r.Log, r.Config)
-	}
+	r.printService(cmd)
 	if r.Site != nil {
 		printNewSite(cmd, r.Site, cfg)
 	} else if r.Service != install.Running {
 		say(cmd, "\nAdd this node to DNS as well: \"quorumail dns\" prints the records.")
 	}
 	say(cmd, "\n%s", r.Sentence)
+}
+
+func (r installed) printService(cmd *cobra.Command) {
+	switch r.Service {
+	case install.Systemd:
+		say(cmd, "\nThe node runs as the service quorumail and starts at boot.\n  configuration: %s\n  log:           journalctl -u quorumail", r.Config)
+	case install.Background:
+		say(cmd, "\nThe node runs in the background as process %d and logs to %s.\nIt will NOT start at boot. Configure your init system to run \"quorumail serve --config %s\".", r.PID, r.Log, r.Config)
+	}
 }
 
 func printNewSite(cmd *cobra.Command, s *install.Site, cfg *config.Config) {

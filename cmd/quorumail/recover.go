@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorumail/quorumail/internal/runas"
+	"github.com/quorumail/quorumail/internal/unit"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/node"
 	"github.com/quorumail/quorumail/ops/node/offline"
@@ -16,7 +18,7 @@ import (
 )
 
 func recoverCommand() *cobra.Command {
-	c := withYes(&cobra.Command{Use: "recover", Short: "Rebuild the cluster from one stopped node after permanent loss of quorum", Args: cobra.NoArgs,
+	c := withJSON(withYes(&cobra.Command{Use: "recover", Short: "Rebuild the cluster from one stopped node after permanent loss of quorum", Args: cobra.NoArgs,
 		Long: `Turn the stopped node named by --config into a new single-node cluster, with all
 the mail, accounts and settings that it has.
 
@@ -32,40 +34,58 @@ twice.
 The new cluster has its own keys, so nodes of the old cluster cannot rejoin by
 accident. To reuse them, empty their data directories and join them with tokens
 from "quorumail invite".`,
-		Example: "  quorumail recover --config /etc/quorumail/node.toml\n  quorumail serve --config /etc/quorumail/node.toml",
-		RunE:    runRecover})
-	c.Flags().Bool("hold-queue", false, "hold queued outbound mail until \"quorumail queue release\"; use this if the node was offline for long, since other nodes may have delivered that mail")
+		Example: "  sudo quorumail recover",
+		RunE:    runRecover}))
+	c.Flags().Bool("hold-queue", false, "hold queued outbound mail until \"quorumail queue release --restored\"; use this if the node was offline for long, since other nodes may have delivered that mail")
 	return c
 }
 
-// afterRecovery is what belonged to the former cluster, and stands still without a word from the administrator.
-const afterRecovery = `If you use front ends, they accept no mail until they rejoin with empty data directories: "quorumail invite --frontend"
-If you use scheduled backups, they are paused until you run: "quorumail backup target LOCATION --adopt"
-`
+// recoveredCluster is what "recover" prints with --json.
+type recoveredCluster struct {
+	Name string `json:"name"`
+	offline.Remains
+	NextSteps []nextStep `json:"next_steps"`
+}
 
 func runRecover(cmd *cobra.Command, _ []string) error {
 	cfg, err := loadConfig(cmd)
 	if err != nil {
 		return err
 	}
+	out := recoveredCluster{Name: cfg.Name}
+	if err := asNodeUser(cfg.DataDir, func() (err error) {
+		out.Remains, err = recoverNode(cmd, cfg)
+		return err
+	}); err != nil {
+		return fmt.Errorf("recover: %w", err)
+	}
+	steps := newNextSteps(cmd)
+	steps.addStart(unit.For(steps.configFile).Start, runas.OwnerOf(cfg.DataDir))
+	steps.add("former-nodes", "Lost nodes that come back stop serving when they find this node at its former cluster address. If that address has changed, run:", steps.command("cluster supersede"))
+	steps.addRemains(out.Remains)
+	if out.NextSteps = steps.list; wantsJSON(cmd) {
+		return printJSON(cmd.OutOrStdout(), out)
+	}
+	say(cmd, "%s is now a single-node cluster, in data format %d.", cfg.Name, out.Format)
+	steps.print(cmd)
+	return nil
+}
+
+func recoverNode(cmd *cobra.Command, cfg *config.Config) (offline.Remains, error) {
 	log := node.NewLogger(cfg, new(slog.LevelVar))
 	r, err := offline.BegunRecovery(cfg.DataDir)
-	if err != nil {
-		return err
-	}
-	if r == nil {
-		if r, err = beginRecovery(cmd, cfg, log); err != nil {
-			return fmt.Errorf("recover: %w", err)
-		}
-	} else {
+	if r != nil {
 		fmt.Fprintln(cmd.ErrOrStderr(), "resuming an interrupted recovery")
+	} else if err == nil {
+		r, err = beginRecovery(cmd, cfg, log)
+	}
+	if err != nil {
+		return offline.Remains{}, err
 	}
 	if err := r.Run(cmd.Context(), cfg, log); err != nil {
-		return fmt.Errorf("recover: %w; run the command again to resume", err)
+		return offline.Remains{}, fmt.Errorf("%w; run the command again to resume", err)
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "%s is now a single-node cluster. Start it with \"quorumail serve\", then add nodes with \"quorumail invite\".\n", cfg.Name)
-	fmt.Fprint(cmd.OutOrStdout(), afterRecovery)
-	return nil
+	return r.Remains(), nil
 }
 
 // beginRecovery says what will be lost, and asks.
@@ -74,7 +94,11 @@ func beginRecovery(cmd *cobra.Command, cfg *config.Config, log *slog.Logger) (*o
 	if err != nil {
 		return nil, err
 	}
-	if _, err := io.WriteString(cmd.OutOrStdout(), prospectText(p, cfg.DataDir)); err != nil {
+	out := cmd.OutOrStdout()
+	if wantsJSON(cmd) {
+		out = cmd.ErrOrStderr()
+	}
+	if _, err := io.WriteString(out, prospectText(p, cfg.DataDir)); err != nil {
 		return nil, err
 	}
 	if err := confirm(cmd, "This node will permanently leave its cluster and start a new one"); err != nil {

@@ -59,7 +59,7 @@ func (l *lone) recover() {
 		killed := ctx.Err() != nil
 		cancel()
 		switch {
-		case err == nil && !strings.Contains(string(out), afterRecovery):
+		case err == nil && !strings.Contains(string(out), "What to do next"):
 			l.t.Fatalf("recover does not say what is left to do:\n%s", out)
 		case err == nil, strings.Contains(string(out), "the only node of its cluster"): // it was killed when all was done
 			return

@@ -28,6 +28,8 @@ type Target struct {
 	Logger *slog.Logger
 	// DropMemos are the kinds of memos that must not pass on to the new cluster. Look still sees them.
 	DropMemos []string
+	// LookAtFormer, if set, sees the state of the backup before it becomes that of a new cluster.
+	LookAtFormer func(*state.View) error
 }
 
 // Restore verifies a backup and makes it the state and the bodies of a node that is to found a new cluster. If it is interrupted it can be
@@ -103,18 +105,17 @@ func (t Target) fill(ctx context.Context, from Reader, bodies AllBodies, to *blo
 	if err := machine.Restore(f); err != nil {
 		return err
 	}
+	if err := lookAt(machine, t.LookAtFormer); err != nil {
+		return err
+	}
 	if err := machine.BecomeNewCluster(t.ClusterID, t.DropSecrets...); err != nil {
 		return err
 	}
 	if err := checkRestored(machine, to, lost); err != nil {
 		return err
 	}
-	if t.Look != nil {
-		v := machine.View()
-		err := t.Look(v)
-		if v.Close(); err != nil {
-			return err
-		}
+	if err := lookAt(machine, t.Look); err != nil {
+		return err
 	}
 	if err := machine.DropMemos(t.DropMemos...); err != nil {
 		return err
@@ -123,6 +124,15 @@ func (t Target) fill(ctx context.Context, from Reader, bodies AllBodies, to *blo
 		return err
 	}
 	return machine.Persist()
+}
+
+func lookAt(machine *state.Machine, look func(*state.View) error) error {
+	if look == nil {
+		return nil
+	}
+	v := machine.View()
+	defer v.Close()
+	return look(v)
 }
 
 // checkRestored checks what was restored before anybody serves it.

@@ -23,7 +23,7 @@ const gap = 1 << 20
 // next leave a gap. It is durable when it returns. Call it after Restore, before anything else.
 func (m *Machine) BecomeNewCluster(clusterID string, dropSecrets ...string) error {
 	err := m.becomeNewCluster(&storepb.LogPosition{}, clusterID, dropSecrets, func(b *batch) error {
-		if err := b.holdRemote("restored from a backup: it may have been delivered since"); err != nil {
+		if err := b.holdRemote(heldAfterRestore); err != nil {
 			return err
 		}
 		return b.Delete(keySynced)
@@ -202,11 +202,13 @@ func (b *batch) mayHaveLeft(e *storepb.QueueEntry) (bool, error) {
 	return m.ReleaseUnixMs != 0, err
 }
 
-// keepBack holds an entry. If it failed, its sender is still to be told why.
+// keepBack holds an entry. A failed entry keeps its reason, which its sender is still to be told. So
+// does an entry that was already held: releasing the restored mail must not release it.
 func keepBack(e *storepb.QueueEntry, why string) {
-	if e.Held = true; !WaitsForNotice(e) {
+	if !e.Held && !WaitsForNotice(e) {
 		e.Reason = why
 	}
+	e.Held = true
 }
 
 func (b *batch) leaveGaps(clusterID string) error {

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/quorumail/quorumail/internal/runas"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/node"
 	"github.com/quorumail/quorumail/ops/node/identity"
@@ -31,6 +32,12 @@ func (in *Installation) configure() (err error) {
 			return err
 		}
 	}
+	return in.compose(peers)
+}
+
+// compose is configure for a machine that should be reachable from peers.
+func (in *Installation) compose(peers []string) (err error) {
+	o := &in.o
 	if o.ConfigFile, err = filepath.Abs(o.ConfigFile); err != nil {
 		return err
 	}
@@ -43,7 +50,7 @@ func (in *Installation) configure() (err error) {
 	} else if !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	if err := o.complete(v, peers); err != nil {
+	if err := o.complete(v, peers, in.defaultDataDir()); err != nil {
 		return err
 	}
 	in.text, in.Config, err = v.Compose(o.ConfigFile)
@@ -87,7 +94,7 @@ const notAgain = `This creates a new, empty cluster. Was this machine part of a 
 `
 
 // complete proposes what the command line left open. Nodes seek each other by address, so that they need no DNS.
-func (o *Options) complete(v config.Values, peers []string) (err error) {
+func (o *Options) complete(v config.Values, peers []string, dataDir string) (err error) {
 	var preface string
 	if o.Init {
 		preface = notAgain
@@ -105,9 +112,9 @@ func (o *Options) complete(v config.Values, peers []string) (err error) {
 	label, _, _ := strings.Cut(v["hostname"], ".")
 	settle("name", "Node name", label)
 	if v["role"] == config.RoleFrontEnd {
-		settle("data_dir", "Data directory (for keys)", config.DefaultDataDir)
+		settle("data_dir", "Data directory (for keys)", dataDir)
 	} else {
-		settle("data_dir", "Data directory (for mail)", config.DefaultDataDir)
+		settle("data_dir", "Data directory (for mail)", dataDir)
 		settle("cluster.advertise", "Address at which other nodes reach this node", ownAddress(v["cluster.listen"], peers).String())
 		v["cluster.advertise"] = withClusterPort(v["cluster.advertise"], v)
 	}
@@ -144,7 +151,7 @@ func (in *Installation) prepareFolder() error {
 		return nil
 	}
 	dir := filepath.Dir(in.o.ConfigFile)
-	if err := cmp.Or(durable.MkdirAll(dir, 0o755), unix.Access(dir, unix.W_OK)); err != nil {
+	if err := cmp.Or(runas.OwnerOf(dir).Do(func() error { return durable.MkdirAll(dir, 0o755) }), unix.Access(dir, unix.W_OK)); err != nil {
 		return fmt.Errorf("write %s: %w: run this command with sudo, or choose another file with --config", in.o.ConfigFile, err)
 	}
 	return nil
@@ -154,5 +161,7 @@ func (in *Installation) writeConfig() error {
 	if in.text == "" {
 		return nil
 	}
-	return durable.WriteFile(in.o.ConfigFile, []byte(mark+"\n\n"+in.text), 0o644) // it holds no secret
+	return runas.OwnerOf(filepath.Dir(in.o.ConfigFile)).Do(func() error {
+		return durable.WriteFile(in.o.ConfigFile, []byte(mark+"\n\n"+in.text), 0o644) // it holds no secret
+	})
 }

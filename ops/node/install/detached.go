@@ -10,20 +10,20 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/internal/runas"
 )
 
 // detached is a node that outlives the command and its terminal.
 type detached struct {
 	configFile, dataDir string
-	owner               *owner        // nil: the user of this process
+	owner               runas.User    // applies only if this process runs as root
 	exited              chan struct{} // closed when it has
 }
 
 // newDetached runs the package's node as the package's user, also without systemd.
 func newDetached(configFile, dataDir string) (service, error) {
 	d := &detached{configFile: configFile, dataDir: dataDir, exited: make(chan struct{})}
-	if o, err := serviceUser(); err == nil && os.Geteuid() == 0 && configFile == config.DefaultPath {
+	if o, ok := packageUser(configFile); ok {
 		d.owner = o
 		return d, checkUnshared(dataDir)
 	}
@@ -40,23 +40,26 @@ func (d *detached) start(context.Context) (Process, error) {
 	if err != nil {
 		return Process{}, err
 	}
+	if err := d.owner.Give(d.dataDir); err != nil {
+		return Process{}, err
+	}
 	folder, err := os.OpenRoot(d.dataDir) // root must not follow a link that the node's user put there
 	if err != nil {
 		return Process{}, err
 	}
 	defer folder.Close()
-	log, err := folder.OpenFile(logFile, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
+	var log *os.File
+	if err := d.owner.Do(func() (err error) {
+		log, err = folder.OpenFile(logFile, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+		return err
+	}); err != nil {
 		return Process{}, err
 	}
 	defer log.Close()
 	cmd := exec.Command(bin, "serve", "--config", d.configFile)
 	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = "/", log, log, &syscall.SysProcAttr{Setsid: true}
-	if d.owner != nil {
-		if err := d.owner.take(d.dataDir); err != nil {
-			return Process{}, err
-		}
-		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: uint32(d.owner.uid), Gid: uint32(d.owner.gid)}
+	if os.Geteuid() == 0 && !d.owner.IsRoot() {
+		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: uint32(d.owner.UID), Gid: uint32(d.owner.GID)}
 		allowLowPorts(cmd.SysProcAttr)
 	}
 	if err := cmd.Start(); err != nil {
@@ -64,7 +67,7 @@ func (d *detached) start(context.Context) (Process, error) {
 	}
 	p := Process{Service: Background, PID: cmd.Process.Pid, Log: filepath.Join(d.dataDir, logFile)}
 	go func() { _ = cmd.Wait(); close(d.exited) }()
-	return p, folder.WriteFile(pidFile, fmt.Appendln(nil, p.PID), 0o644)
+	return p, d.owner.Do(func() error { return folder.WriteFile(pidFile, fmt.Appendln(nil, p.PID), 0o644) })
 }
 
 func (d *detached) ended(context.Context) error {

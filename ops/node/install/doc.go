@@ -1,4 +1,4 @@
-// Package install turns a machine into a running node: what "quorumail init" and "quorumail join" do.
+// Package install turns a machine into a running node: what "quorumail init", "join" and "restore" do.
 //
 // Data flow: Plan reads or composes the configuration, and Look checks the machine; neither leaves anything behind. Start makes the node's identity
 // durable, then the configuration, and has systemd or a detached process run a plain "quorumail serve", which does the rest by itself. Await

@@ -32,6 +32,8 @@ type Options struct {
 type Installation struct {
 	Config *config.Config
 
+	restoring bool // the node comes from a backup
+
 	o       Options
 	text    string // of a configuration that is not written yet
 	existed bool   // the data folder held a node before
@@ -46,20 +48,28 @@ func Plan(ctx context.Context, o Options) (in *Installation, err error) {
 	if err := in.configure(); err != nil {
 		return nil, err
 	}
+	if err := in.planService(ctx); err != nil {
+		return nil, err
+	}
+	return in, nil
+}
+
+func (in *Installation) planService(ctx context.Context) (err error) {
 	if in.Config.Listeners.Admin == "" {
-		return nil, errors.New("the node would have no admin listener: set listeners.admin")
+		return errors.New("the node would have no admin listener: set listeners.admin")
 	}
 	if err := node.CheckRole(in.Config, in.o.Options); err != nil {
-		return nil, err
+		return err
 	}
 	in.existed = node.Exists(in.Config.DataDir)
 	in.admin = admin.NewClient(in.Config.Listeners.Admin, in.Config.DataDir)
-	if in.running = in.runs(ctx); in.running {
+	// A socket needs no token, so before a restore another node could answer there.
+	if in.running = (in.existed || !in.restoring) && in.runs(ctx); in.running {
 		in.service = runningService{in.Config.DataDir}
-		return in, nil
+		return nil
 	}
-	in.service, err = chooseService(ctx, o.Start, in.o.ConfigFile, in.Config.DataDir)
-	return in, err
+	in.service, err = chooseService(ctx, in.o.Start, in.o.ConfigFile, in.Config.DataDir)
+	return err
 }
 
 // runs also knows a node of an older program, which does not lock its folder.
@@ -78,7 +88,11 @@ func locked(dataDir string) bool {
 }
 
 // Close leaves the node running.
-func (in *Installation) Close() { in.admin.Close() }
+func (in *Installation) Close() {
+	if in.admin != nil {
+		in.admin.Close()
+	}
+}
 
 // Look checks the machine. The error says that it must not go on.
 func (in *Installation) Look(ctx context.Context) ([]preflight.Check, error) {
@@ -89,7 +103,7 @@ func (in *Installation) Look(ctx context.Context) ([]preflight.Check, error) {
 	if !in.running {
 		checks = append(checks, preflight.Ports(in.Config)...)
 	}
-	if !in.running && !in.o.Init && !in.existed {
+	if !in.running && !in.o.Init && !in.existed && !in.restoring {
 		checks = append(checks, preflight.Peers(node.LookAtCluster(ctx, in.Config, in.o.Join))...)
 	}
 	if in.o.Offline {

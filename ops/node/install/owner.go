@@ -1,48 +1,34 @@
 package install
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"os/user"
-	"strconv"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/runas"
+	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/node/identity"
+	"github.com/quorumail/quorumail/ops/node/offline"
+	"github.com/quorumail/quorumail/ops/seal"
 )
 
-// owner is the user that the node runs as, where root installs it.
-type owner struct{ uid, gid int }
-
-func serviceUser() (*owner, error) {
-	u, err := user.Lookup("quorumail")
+func serviceUser() (runas.User, error) {
+	u, err := runas.Lookup("quorumail")
 	if err != nil {
-		return nil, fmt.Errorf("find the service user, which the package creates: %w", err)
+		return u, fmt.Errorf("find the service user, which the package creates: %w", err)
 	}
-	uid, uerr := strconv.Atoi(u.Uid)
-	gid, gerr := strconv.Atoi(u.Gid)
-	return &owner{uid, gid}, errors.Join(uerr, gerr)
+	return u, nil
 }
 
-// take gives the folder and all in it to the owner. No link leads it elsewhere.
-func (o *owner) take(dataDir string) error {
-	root, err := os.OpenRoot(dataDir)
-	if err != nil {
-		return err
-	}
-	defer root.Close()
-	return fs.WalkDir(root.FS(), ".", func(path string, _ fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		return root.Lchown(path, o.uid, o.gid)
-	})
+// packageUser returns the service user if root is setting up the package's node.
+func packageUser(configFile string) (u runas.User, ok bool) {
+	u, err := serviceUser()
+	return u, err == nil && os.Geteuid() == 0 && configFile == config.DefaultPath
 }
 
 // checkUnshared refuses a folder such as /srv, whose other content would change its owner.
 func checkUnshared(dataDir string) error {
-	if identity.Exists(dataDir) || identity.Joining(dataDir) {
+	if identity.Exists(dataDir) || identity.Joining(dataDir) || offline.Restoring(dataDir) {
 		return nil
 	}
 	entries, _ := os.ReadDir(dataDir) // the look at the disk tells why it cannot be read
@@ -51,6 +37,7 @@ func checkUnshared(dataDir string) error {
 		switch name := e.Name(); {
 		case strings.Contains(name, identity.CAKeyFile), strings.Contains(name, identity.JoiningFile): // a first start that was cut off
 			return nil
+		case strings.HasPrefix(name, "restoring."), name == seal.File: // before a restore has begun
 		case name != "lost+found" && !strings.HasPrefix(name, ".quorumail"):
 			other = name
 		}

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/runas"
 	"github.com/quorumail/quorumail/ops/config"
 )
 
@@ -26,10 +27,10 @@ func systemdUsable(ctx context.Context, configFile string) error {
 	return nil
 }
 
-// unit is the package's service.
-type unit struct {
+// packagedUnit is the package's service.
+type packagedUnit struct {
 	dataDir string
-	owner   *owner
+	owner   runas.User
 }
 
 func newUnit(dataDir string) (service, error) {
@@ -45,11 +46,11 @@ func newUnit(dataDir string) (service, error) {
 	if err != nil {
 		return nil, err
 	}
-	return unit{dataDir, o}, checkUnshared(dataDir)
+	return packagedUnit{dataDir, o}, checkUnshared(dataDir)
 }
 
-func (u unit) start(ctx context.Context) (Process, error) {
-	if err := u.owner.take(u.dataDir); err != nil {
+func (u packagedUnit) start(ctx context.Context) (Process, error) {
+	if err := u.owner.Give(u.dataDir); err != nil {
 		return Process{}, err
 	}
 	// The stop ends the pause after an earlier failure, which would pass for a new one. The start is not waited for: Await shows how far it is.
@@ -61,7 +62,7 @@ func (u unit) start(ctx context.Context) (Process, error) {
 	return Process{Service: Systemd}, nil
 }
 
-func (unit) ended(ctx context.Context) error {
+func (packagedUnit) ended(ctx context.Context) error {
 	if state, _ := unitProperty(ctx, "SubState"); state != "auto-restart" { // if it cannot be asked now, the next look tells
 		return nil
 	}

@@ -3,7 +3,7 @@
 //
 // Data flow: the folder is opened as a node opens it, so that no node can start meanwhile; what the log holds behind the state counts, too. What takes
 // several steps begins with a file in the folder (restoring, recovering.json) and ends with its removal: Unfinished tells of one that was cut off, and the
-// same command goes on with it.
+// same command goes on with it. A restore also leaves a Receipt until the command has set up the machine. Callers that run as root use package runas.
 //
 // Goroutines: none that outlive a call.
 package offline

@@ -17,6 +17,7 @@ import (
 	"github.com/quorumail/quorumail/cluster/transport"
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/membership/succession"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/machine"
 	"github.com/quorumail/quorumail/ops/seal"
@@ -34,9 +35,17 @@ type Recovery struct {
 	ClusterID string        `json:"cluster_id"`
 	HoldQueue bool          `json:"hold_queue"`
 
+	// FormerNodes are the names of the former cluster's members, including this node.
+	FormerNodes []string `json:"former_nodes,omitempty"`
+
 	// LogDamaged: the log could not be read when the recovery was decided, so the person who decided knows that its newest entries are lost. Without it, a
 	// log that cannot be read later stops the recovery.
 	LogDamaged bool `json:"log_damaged,omitempty"`
+
+	// Former lets the recovered node tell former members that it has succeeded their cluster.
+	Former *succession.Former `json:"former,omitempty"`
+
+	remains Remains // set by Run
 }
 
 // BegunRecovery is the one that was cut off in a data folder; nil when none has begun.
@@ -89,6 +98,10 @@ func PlanRecovery(ctx context.Context, cfg *config.Config, log *slog.Logger, pro
 		return nil, Prospect{}, err
 	}
 	p, err := s.prospect(ctx, id)
+	var former Remains
+	v := s.machine.View()
+	err = errors.Join(err, former.readNodes(v))
+	v.Close()
 	if err = errors.Join(err, s.Close()); err != nil {
 		return nil, p, err
 	}
@@ -96,8 +109,11 @@ func PlanRecovery(ctx context.Context, cfg *config.Config, log *slog.Logger, pro
 	if err != nil {
 		return nil, p, err
 	}
-	r := &Recovery{Identity: identity.New(true), ClusterID: identity.RandomHex(16), LogDamaged: p.LogDamage != nil}
+	r := &Recovery{Identity: identity.New(true), ClusterID: identity.RandomHex(16), LogDamaged: p.LogDamage != nil, FormerNodes: former.Nodes}
 	r.Identity.Format, r.Identity.Program = id.Format, id.Program
+	if r.Former, err = succession.NewFormer(cfg.DataDir, id.ID, p.LeftBehind); err != nil {
+		return nil, p, err
+	}
 	pins, err := creds.Pins()
 	r.Identity.FormerCA = strings.Join(pins, " ")
 	return r, p, err
@@ -223,6 +239,9 @@ func (r *Recovery) Run(ctx context.Context, cfg *config.Config, log *slog.Logger
 	if err := removeIfThere(filepath.Join(cfg.DataDir, identity.JoiningFile)); err != nil {
 		return err
 	}
+	if err := r.Former.Save(cfg.DataDir); err != nil {
+		return err
+	}
 	if _, err := identity.FoundAs(r.Identity, cfg.DataDir, cfg.Name); err != nil {
 		return err
 	}
@@ -254,7 +273,10 @@ func (r *Recovery) takeState(ctx context.Context, cfg *config.Config, log *slog.
 			return pos, err
 		}
 	}
-	return machine.Of(s.machine).Position(), nil
+	v = s.machine.View()
+	defer v.Close()
+	r.remains = Remains{Nodes: append([]string{}, r.FormerNodes...)}
+	return machine.Of(s.machine).Position(), r.remains.read(v)
 }
 
 // leaveCluster applies everything that the log holds, and makes the result the first state of the new cluster. It does not ask whether entries were committed: the

@@ -56,35 +56,68 @@ func (from Restorer) Reporting(report *RestoredAccess) Restorer {
 // node.json comes last: until then there is no node, and the restore can be run again. lost are the secrets that only the former cluster's key,
 // which was not given, would open.
 func Restore(cfg *config.Config, from Restorer, key *seal.Key, log *slog.Logger) (m backup.Manifest, lost []string, err error) {
-	if _, err := os.Stat(filepath.Join(cfg.DataDir, identity.File)); !errors.Is(err, os.ErrNotExist) {
-		return m, nil, fmt.Errorf("%s already contains a node: restore into an empty directory", cfg.DataDir)
-	}
-	if err := durable.MkdirAll(cfg.DataDir, 0o700); err != nil {
-		return m, nil, err
-	}
-	mark := filepath.Join(cfg.DataDir, restoringFile)
-	if err := durable.WriteFile(mark, nil, 0o600); err != nil {
-		return m, nil, err
-	}
-	m, err = from(backup.Target{StateDir: filepath.Join(cfg.DataDir, "state"), BlobDir: filepath.Join(cfg.DataDir, "blobs"),
-		CacheBytes: cfg.Limits.Cache.Of(config.AvailableMemory()), ClusterID: identity.RandomHex(16), DropSecrets: clusterSecrets, Logger: log,
-		DropMemos: append(accesspath.EndedByRestore(), gateway.MemoKinds()...),
-		Look: func(v *state.View) (err error) {
-			lost, err = lostSecrets(v, key)
-			return err
-		}})
+	result, err := RestoreWithReceipt(cfg, func(t backup.Target) (_ backup.Manifest, err error) {
+		m, err = from(t)
+		return m, err
+	}, key, Request{}, log)
 	if err != nil {
 		return m, nil, err
 	}
+	return m, append(lost, result.LostSecrets...), FinishRestore(cfg.DataDir)
+}
+
+// RestoreWithReceipt is Restore for a caller that has more to do afterwards. Until it calls
+// FinishRestore, PendingReceipt returns the result.
+func RestoreWithReceipt(cfg *config.Config, from Restorer, key *seal.Key, request Request, log *slog.Logger) (r Result, err error) {
+	dir := cfg.DataDir
+	if err := durable.MkdirAll(dir, 0o700); err != nil {
+		return r, err
+	}
+	release, err := identity.Lock(dir)
+	if errors.Is(err, identity.ErrInUse) {
+		return r, fmt.Errorf("another restore or a running node is using %s: wait for it to finish, or stop it", dir)
+	}
+	if err != nil {
+		return r, err
+	}
+	defer release()
+	if Occupied(dir) {
+		return r, fmt.Errorf("%s already contains a node: restore into an empty directory", dir)
+	}
+	mark := filepath.Join(dir, restoringFile)
+	if err := durable.WriteFile(mark, nil, 0o600); err != nil {
+		return r, err
+	}
+	if r, err = fill(cfg, from, key, log); err != nil {
+		return r, err
+	}
 	if key != nil {
-		if err := seal.WriteFile(cfg.DataDir, key.Content()); err != nil {
-			return m, nil, err
+		if err := seal.WriteFile(dir, key.Content()); err != nil {
+			return r, err
 		}
 	}
-	if _, err := identity.Found(cfg.DataDir, cfg.Name); err != nil {
-		return m, nil, err
+	if err := durable.WriteJSON(filepath.Join(dir, receiptFile), Receipt{request, r}); err != nil {
+		return r, err
 	}
-	return m, lost, durable.Remove(mark)
+	if _, err := identity.Found(dir, cfg.Name); err != nil {
+		return r, err
+	}
+	return r, removeIfThere(mark) // a node that the unit keeps restarting may have been faster
+}
+
+// fill restores the state and the bodies.
+func fill(cfg *config.Config, from Restorer, key *seal.Key, log *slog.Logger) (r Result, err error) {
+	var access RestoredAccess
+	m, err := from.Reporting(&access)(backup.Target{StateDir: filepath.Join(cfg.DataDir, "state"), BlobDir: filepath.Join(cfg.DataDir, "blobs"),
+		CacheBytes: cfg.Limits.Cache.Of(config.AvailableMemory()), ClusterID: identity.RandomHex(16), DropSecrets: clusterSecrets, Logger: log,
+		DropMemos: append(accesspath.EndedByRestore(), gateway.MemoKinds()...), LookAtFormer: r.readNodes,
+		Look: func(v *state.View) error {
+			lost, err := lostSecrets(v, key)
+			r.LostSecrets = append([]string{}, lost...)
+			return errors.Join(err, r.read(v))
+		}})
+	r.Taken, r.Messages, r.Lost, r.AccessEnded, r.AccessRestored = m.Taken, m.Bodies, m.Lost, access.Ended, access.Restored
+	return r, err
 }
 
 // lostSecrets are the sealed secrets of a restored state, when there is no key. With one, it is an error if it is not theirs.
@@ -145,7 +178,7 @@ func unfinishedRestore(dataDir string) error {
 		return nil
 	}
 	if _, err := os.Stat(filepath.Join(dataDir, identity.File)); err == nil {
-		return durable.Remove(filepath.Join(dataDir, restoringFile)) // it was finished but for this
+		return removeIfThere(filepath.Join(dataDir, restoringFile)) // it was finished but for this
 	}
 	return fmt.Errorf("a restore into %s was interrupted: run \"quorumail restore\" again, or empty the directory", dataDir)
 }

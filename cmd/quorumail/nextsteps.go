@@ -1,0 +1,113 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorumail/quorumail/internal/runas"
+	"github.com/quorumail/quorumail/ops/backup/objects"
+	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/node/offline"
+	"github.com/quorumail/quorumail/store/state"
+)
+
+// nextStep is an item of the list with which "restore" and "recover" end.
+type nextStep struct {
+	Code     string   `json:"code"`
+	Text     string   `json:"text"`
+	Commands []string `json:"commands"`
+}
+
+// nextSteps builds that list.
+type nextSteps struct {
+	list       []nextStep
+	configFile string
+}
+
+func newNextSteps(cmd *cobra.Command) *nextSteps {
+	file, _ := cmd.Flags().GetString("config")
+	return &nextSteps{configFile: file}
+}
+
+func (n *nextSteps) add(code, text string, commands ...string) {
+	n.list = append(n.list, nextStep{code, text, append([]string{}, commands...)})
+}
+
+// command returns a quorumail command line that reaches this node.
+func (n *nextSteps) command(args string) string {
+	if n.configFile != config.DefaultPath {
+		args += " --config " + quoteForShell(n.configFile)
+	}
+	if os.Getenv("SUDO_USER") != "" {
+		return "sudo quorumail " + args
+	}
+	return "quorumail " + args
+}
+
+// addRemains adds the steps that a restore and a recovery have in common.
+func (n *nextSteps) addRemains(r offline.Remains) {
+	if r.HeldMessages > 0 {
+		n.add("held-mail", fmt.Sprintf("Outgoing mail is held: %s for %s. The former cluster may already have delivered it. Inspect it, then release it (or use \"queue delete\"):",
+			plural(r.HeldMessages, "message", "messages"), plural(r.HeldRecipients, "recipient", "recipients")),
+			n.command("queue list --restored"), n.command("queue release --restored"))
+	}
+	if r.BackupTarget == "" {
+		n.add("backups", "No backups are scheduled. Set a target:", n.command("backup target LOCATION"))
+	} else {
+		n.add("backups-paused", "Scheduled backups are paused. If the former cluster is permanently gone, take over its target; otherwise set a new one:", n.command(adoptArgs(r)))
+	}
+	nodes := "This node has no redundancy."
+	if len(r.Nodes) > 1 {
+		nodes += fmt.Sprintf(" The former nodes (%s) cannot rejoin with their old data.", strings.Join(r.Nodes, ", "))
+	}
+	n.add("nodes", nodes+" For each new node, create a join token here, and run \"sudo quorumail join TOKEN\" on that machine:", n.command("invite"))
+	if len(r.FrontEnds) > 0 {
+		n.add("frontends", fmt.Sprintf("The front ends (%s) accept no mail until they join again with empty data directories. Create a join token for each:", strings.Join(r.FrontEnds, ", ")),
+			n.command("invite --frontend"))
+	}
+	n.add("dns", "The MX, address, SPF and PTR records may still name the former nodes. Print the records that the cluster needs now:", n.command("dns"))
+	if r.Format < state.CommandVersion {
+		n.add("format", fmt.Sprintf("The data keeps format %d, so the version that wrote it can still run on it. Newer features stay off until you finish the upgrade, which cannot be undone:", r.Format),
+			n.command("upgrade check"), n.command("upgrade finish"))
+	}
+}
+
+func adoptArgs(r offline.Remains) string {
+	args := "backup target " + quoteForShell(r.BackupTarget) + " --adopt"
+	if objects.IsURL(r.BackupTarget) {
+		args += " --access-key KEY"
+	}
+	if r.BackupEncrypted {
+		args += " --age-key FILE"
+	}
+	return args
+}
+
+// addStart adds the step that starts the node. Root must not run it in another user's directory.
+func (n *nextSteps) addStart(command string, owner runas.User) {
+	if os.Geteuid() == 0 && !owner.IsRoot() && !strings.HasPrefix(command, "sudo ") {
+		command = fmt.Sprintf("sudo -u %s %s", owner, command)
+	}
+	n.add("start", "Start the node. The other steps need it:", command)
+}
+
+func (n *nextSteps) print(cmd *cobra.Command) {
+	say(cmd, "\nWhat to do next:")
+	for i, step := range n.list {
+		say(cmd, "%2d. %s", i+1, step.Text)
+		for _, command := range step.Commands {
+			say(cmd, "      %s", command)
+		}
+	}
+}
+
+// quoteForShell makes s one word for a POSIX shell.
+func quoteForShell(s string) string {
+	if s != "" && !strings.ContainsAny(s, " \t\n'\"`$&|;<>(){}[]*?!#~\\") {
+		return s
+	}
+	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+}

@@ -1,0 +1,104 @@
+package main
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorumail/quorumail/internal/runas"
+	"github.com/quorumail/quorumail/ops/backup"
+	"github.com/quorumail/quorumail/ops/backup/objects"
+	"github.com/quorumail/quorumail/ops/backup/repository"
+	"github.com/quorumail/quorumail/ops/node/identity"
+)
+
+// asNodeUser calls f as the owner of a stopped node's data directory. Under sudo, it first returns
+// the files that root has left there to that user.
+func asNodeUser(dataDir string, f func() error) error {
+	if err := runas.Check(dataDir); err != nil {
+		return err
+	}
+	owner := runas.OwnerOf(dataDir)
+	if identity.Exists(dataDir) {
+		if err := owner.Give(dataDir); err != nil {
+			return err
+		}
+	}
+	return owner.Do(f)
+}
+
+// takeBackupAsOwner is takeBackup as the node's user, who can then update, verify and restore the
+// backup. A backup that root already owns stays root's, unless the stopped node must be opened.
+func takeBackupAsOwner(cmd *cobra.Command, dir string) (r backup.Report, err error) {
+	cfg, err := loadConfig(cmd)
+	if err != nil {
+		return r, err
+	}
+	take := func() (err error) {
+		r, err = takeBackup(cmd, dir)
+		return err
+	}
+	stopped, _ := cmd.Flags().GetBool("offline")
+	_, noBackup := backup.ReadManifest(dir)
+	if stopped || noBackup != nil || !runas.OwnerOf(dir).IsRoot() {
+		err = giveBackupDir(dir, cfg.DataDir, noBackup == nil)
+	}
+	switch owner := runas.OwnerOf(dir); {
+	case !stopped && owner.IsRoot() && (err == nil || errors.Is(err, fs.ErrPermission)): // such as on a FAT disk
+		err = take()
+	case err != nil:
+	case stopped:
+		err = asNodeUser(cfg.DataDir, take)
+	default:
+		err = owner.Do(take)
+	}
+	return r, err
+}
+
+// giveBackupDir makes the node's user the owner of dir, if a backup may be written there.
+func giveBackupDir(dir, dataDir string, holdsBackup bool) error {
+	node := runas.OwnerOf(dataDir)
+	if os.Geteuid() != 0 || node.IsRoot() || !identity.Exists(dataDir) {
+		return runas.Check(dir)
+	}
+	var err error
+	if holdsBackup || repository.IsAt(dir) {
+		if owner := runas.OwnerOf(dir); owner.UID != node.UID || !holdsBackup {
+			err = owner.Do(func() error { return claimFolder(dir, dataDir) })
+		}
+	} else {
+		err = backup.Claim(dir, "") // only checks that the directory holds nothing else
+	}
+	if err != nil {
+		return err
+	}
+	return node.Give(dir)
+}
+
+// verifyAsOwner verifies a manual backup as its owner, because opening it writes to its index.
+func verifyAsOwner(cmd *cobra.Command, dir string) (m backup.Manifest, err error) {
+	owner := runas.OwnerOf(dir)
+	if err := errors.Join(runas.Check(dir), owner.Give(dir)); err != nil {
+		return m, err
+	}
+	err = owner.Do(func() (err error) {
+		m, err = backup.Verify(cmd.Context(), dir)
+		return err
+	})
+	return m, err
+}
+
+// giveAdoptedTarget lets the local node write to the backups that it takes over. On a new machine,
+// the service user often has another ID than the one that wrote them.
+func giveAdoptedTarget(cmd *cobra.Command, location string) error {
+	cfg, err := loadConfig(cmd)
+	if err != nil || objects.IsURL(location) || !repository.IsAt(location) {
+		return nil // the node is remote, or reports the problem itself
+	}
+	if node := runas.OwnerOf(cfg.DataDir); node.UID != runas.OwnerOf(location).UID {
+		return node.Give(location)
+	}
+	return nil
+}

@@ -1,0 +1,62 @@
+package offline
+
+import (
+	"slices"
+
+	"github.com/quorumail/quorumail/ops/backup/jobs"
+	"github.com/quorumail/quorumail/ops/frontend/gateway"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// Remains describes what a restored or recovered cluster has inherited from the former cluster,
+// as far as an administrator must act on it.
+type Remains struct {
+	Format          uint32   `json:"format"`
+	HeldMessages    int      `json:"held_messages"`
+	HeldRecipients  int      `json:"held_recipients"`
+	BackupTarget    string   `json:"paused_backup_target"` // "" if there were no scheduled backups
+	BackupEncrypted bool     `json:"paused_backup_encrypted"`
+	Nodes           []string `json:"former_nodes"`
+	FrontEnds       []string `json:"former_frontends"`
+}
+
+// readNodes needs the state of the former cluster, because the new one has forgotten its members.
+func (r *Remains) readNodes(v *state.View) error {
+	servers, err := v.Servers()
+	r.Nodes = []string{}
+	for _, s := range servers {
+		r.Nodes = append(r.Nodes, s.Name)
+	}
+	slices.Sort(r.Nodes)
+	return err
+}
+
+// read fills in everything except Nodes from the state of the new cluster.
+func (r *Remains) read(v *state.View) error {
+	record, err := v.Cluster()
+	if err != nil {
+		return err
+	}
+	r.Format = record.Version
+	if r.BackupTarget, r.BackupEncrypted, err = jobs.TargetIn(v); err != nil {
+		return err
+	}
+	fronts, err := gateway.RegisteredNames(v)
+	if err != nil {
+		return err
+	}
+	r.FrontEnds = append([]string{}, fronts...)
+	var last uint64
+	return v.QueueEntries(0, 0, func(e *storepb.QueueEntry) bool {
+		if state.HeldByRestore(e) {
+			if r.HeldRecipients++; e.Message != last {
+				r.HeldMessages, last = r.HeldMessages+1, e.Message
+			}
+		}
+		return true
+	})
+}
+
+// Remains describes the new cluster after Run has succeeded.
+func (r *Recovery) Remains() Remains { return r.remains }
