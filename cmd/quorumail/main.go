@@ -89,7 +89,7 @@ func loadConfig(cmd *cobra.Command) (*config.Config, error) {
 // explainMissing says what to do when there is no configuration.
 func explainMissing(path string, err error) error {
 	if errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("configuration file %s not found: give its path with --config, or set up a node with \"quorumail init ADDRESS\" or \"quorumail join TOKEN\"; to write one manually, start from: quorumail config show --defaults > node.toml", path)
+		return fmt.Errorf("configuration file %s not found: give its path with --config, or set up a node with \"quorumail init ADDRESS\" or \"quorumail join TOKEN\", or from a backup with \"quorumail restore LOCATION\"; to write one manually, start from: quorumail config show --defaults > node.toml", path)
 	}
 	return err
 }

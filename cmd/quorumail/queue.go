@@ -39,6 +39,7 @@ func queueFlags(c *cobra.Command) {
 		f.String("reason", "", "only entries whose REASON contains this text, ignoring case and diacritics")
 	}
 	f.Bool("held", false, "only held entries")
+	f.Bool("restored", false, "only entries that a restore or a recovery has held")
 	f.String("owner", "", "only entries owned by this node (name or ID)")
 }
 
@@ -51,6 +52,7 @@ func queueFilter(cmd *cobra.Command, ids []string, reasonFlag string) (admin.Que
 		*to, _ = cmd.Flags().GetString(name)
 	}
 	f.Held, _ = cmd.Flags().GetBool("held")
+	f.Restored, _ = cmd.Flags().GetBool("restored")
 	f.Quarantined = inQuarantine(cmd)
 	age, _ := cmd.Flags().GetString("older-than")
 	if age == "" {

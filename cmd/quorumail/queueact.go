@@ -82,7 +82,7 @@ func actOnQueue(cmd *cobra.Command, action string, ids []string) error {
 }
 
 func emptyFilter(f admin.QueueFilter) bool {
-	return f.Queue == "" && f.Sender == "" && f.Account == "" && f.Recipient == "" && f.Domain == "" && f.OlderThanMs == 0 && f.Reason == "" && !f.Held && f.Owner == ""
+	return f.Queue == "" && f.Sender == "" && f.Account == "" && f.Recipient == "" && f.Domain == "" && f.OlderThanMs == 0 && f.Reason == "" && !f.Held && !f.Restored && f.Owner == ""
 }
 
 func checkQueueID(cmd *cobra.Command, id string) error {

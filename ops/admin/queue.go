@@ -26,6 +26,7 @@ type QueueFilter struct {
 	Reason      string   `json:"reason,omitempty"`        // a part of what the last attempt met, without regard to case and diacritics
 	Held        bool     `json:"held,omitempty"`          // only those that are held
 	Quarantined bool     `json:"quarantined,omitempty"`   // only those that checks keep from their recipients
+	Restored    bool     `json:"restored,omitempty"`      // only those that a restore or a recovery has held
 	Owner       string   `json:"owner,omitempty"`         // name or id of the node that works on them
 }
 

@@ -166,6 +166,7 @@ func (s *queueScan) entryChosen(e *storepb.QueueEntry) bool {
 	switch {
 	case s.queue != 0 && store.Queue(e.Queue) != s.queue,
 		s.filter.Held && !e.Held,
+		s.filter.Restored && !state.HeldByRestore(e),
 		s.filter.Quarantined && !(e.Held && e.Quarantined),
 		s.filter.OlderThanMs > 0 && age < time.Duration(s.filter.OlderThanMs)*time.Millisecond, // a clock may be behind the one that it came by
 		len(s.owners) > 0 && !s.owners[e.Owner],

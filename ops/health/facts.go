@@ -84,6 +84,7 @@ type Queue struct {
 	Local        uint64        `json:"local"`
 	Remote       uint64        `json:"remote"`
 	Held         uint64        `json:"held"`                   // counted in their queue, too
+	Restored     int           `json:"restored,omitempty"`     // held by a restore or a recovery
 	Delayed      int           `json:"delayed"`                // tried in vain, or overdue
 	DelayedNew   int           `json:"delayed_last_hour"`      // those of them that came within the last hour
 	Destinations []Destination `json:"destinations,omitempty"` // the most delayed first

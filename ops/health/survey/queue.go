@@ -28,7 +28,14 @@ const (
 func readQueue(v *state.View, counts *storepb.QueueCounts, now time.Time) (health.Queue, error) {
 	q := health.Queue{In: counts.GetIn(), Local: counts.GetLocal(), Remote: counts.GetRemote(), Held: counts.GetHeld()}
 	to, left := destinations{}, maxEntries
-	err := v.QueueEntries(0, 0, func(e *storepb.QueueEntry) bool {
+	record, err := v.Cluster()
+	if err != nil {
+		return q, err
+	}
+	err = v.QueueEntries(0, 0, func(e *storepb.QueueEntry) bool {
+		if record.ClusterId != "" && state.HeldByRestore(e) { // only a restored or recovered cluster has an ID
+			q.Restored++
+		}
 		if delayed(e, now) {
 			if q.Delayed++; now.Sub(time.UnixMilli(e.SinceUnixMs)) < time.Hour {
 				q.DelayedNew++
