@@ -31,7 +31,7 @@ the command again updates the backup in place.
 The subcommands manage the scheduled backups that the cluster makes itself.
 Start with "quorumail backup target".`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			r, err := takeBackup(cmd, args[0])
+			r, err := takeBackupAsOwner(cmd, args[0])
 			if err != nil {
 				return fmt.Errorf("backup failed: %w", err)
 			}
@@ -82,7 +82,7 @@ func verifyBackupFolder(cmd *cobra.Command, dir string, asOf time.Time) error {
 	if _, err := backup.OpenFolder(dir, asOf); err != nil {
 		return err
 	}
-	m, err := backup.Verify(cmd.Context(), dir)
+	m, err := verifyAsOwner(cmd, dir)
 	if err != nil {
 		return err
 	}

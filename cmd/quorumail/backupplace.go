@@ -118,6 +118,11 @@ func setBackupTarget(cmd *cobra.Command, args []string) (err error) {
 			return err
 		}
 	}
+	if r.Adopt {
+		if err := giveAdoptedTarget(cmd, r.Location); err != nil {
+			return err
+		}
+	}
 	all, err := call[admin.Backups](cmd, "backup.target", r)
 	if err != nil {
 		return err

@@ -4,12 +4,12 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
 	"github.com/quorumail/quorumail/internal/runas"
 	"github.com/quorumail/quorumail/ops/backup"
-	"github.com/quorumail/quorumail/ops/backup/objects"
 	"github.com/quorumail/quorumail/ops/backup/repository"
 	"github.com/quorumail/quorumail/ops/node/identity"
 )
@@ -94,7 +94,7 @@ func verifyAsOwner(cmd *cobra.Command, dir string) (m backup.Manifest, err error
 // the service user often has another ID than the one that wrote them.
 func giveAdoptedTarget(cmd *cobra.Command, location string) error {
 	cfg, err := loadConfig(cmd)
-	if err != nil || objects.IsURL(location) || !repository.IsAt(location) {
+	if err != nil || !filepath.IsAbs(location) || !repository.IsAt(location) {
 		return nil // the node is remote, or reports the problem itself
 	}
 	if node := runas.OwnerOf(cfg.DataDir); node.UID != runas.OwnerOf(location).UID {

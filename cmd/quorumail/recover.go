@@ -44,7 +44,7 @@ from "quorumail invite".`,
 type recoveredCluster struct {
 	Name string `json:"name"`
 	offline.Remains
-	NextSteps []nextStep `json:"next_steps"`
+	NextSteps []followUp `json:"next_steps"`
 }
 
 func runRecover(cmd *cobra.Command, _ []string) error {
@@ -59,7 +59,7 @@ func runRecover(cmd *cobra.Command, _ []string) error {
 	}); err != nil {
 		return fmt.Errorf("recover: %w", err)
 	}
-	steps := newNextSteps(cmd)
+	steps := newFollowUps(cmd)
 	steps.addStart(unit.For(steps.configFile).Start, runas.OwnerOf(cfg.DataDir))
 	steps.add("former-nodes", "Lost nodes that come back stop serving when they find this node at its former cluster address. If that address has changed, run:", steps.command("cluster supersede"))
 	steps.addRemains(out.Remains)

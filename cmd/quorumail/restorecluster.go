@@ -33,7 +33,7 @@ type clusterRestore struct {
 type restoredCluster struct {
 	offline.Result
 	installed
-	NextSteps []nextStep `json:"next_steps"`
+	NextSteps []followUp `json:"next_steps"`
 }
 
 func restoreCluster(cmd *cobra.Command, flags *installRun, location string, asOf time.Time) (err error) {
@@ -84,7 +84,7 @@ func (r *clusterRestore) run() (err error) {
 	} else if out.Result, err = r.fill(); err != nil {
 		return err
 	}
-	steps := newNextSteps(r.cmd)
+	steps := newFollowUps(r.cmd)
 	if !r.request.Start {
 		steps.addStart(r.machine.Enable(ctx), r.machine.Owner)
 	} else if err = r.start(r.cmd, r.machine.Installation, &out.installed); err != nil {
@@ -144,7 +144,7 @@ func (r *clusterRestore) startOver(ctx context.Context, extra ...string) []strin
 	return append(r.machine.SetAside(ctx, quoteForShell), strings.Join(append(again, extra...), " "))
 }
 
-func (r *clusterRestore) addSteps(ctx context.Context, steps *nextSteps, result offline.Result) {
+func (r *clusterRestore) addSteps(ctx context.Context, steps *followUps, result offline.Result) {
 	if len(result.LostSecrets) > 0 {
 		steps.add("secrets", fmt.Sprintf("These secrets were not restored because the former cluster's %s is missing: %s. Recreate them (quorumail dkim rotate, quorumail route set). If you have that file, restore again instead, before new mail arrives:",
 			seal.File, strings.Join(result.LostSecrets, ", ")), r.startOver(ctx, "--secrets-key", "FILE")...)
@@ -156,7 +156,7 @@ func (r *clusterRestore) addSteps(ctx context.Context, steps *nextSteps, result 
 	steps.add("tokens", "All admin tokens, join tokens and browser sessions are revoked. Create new tokens for your scripts:", steps.command("token add NAME"))
 }
 
-func (r *clusterRestore) print(out restoredCluster, steps *nextSteps) error {
+func (r *clusterRestore) print(out restoredCluster, steps *followUps) error {
 	if out.NextSteps = steps.list; wantsJSON(r.cmd) {
 		return printJSON(r.cmd.OutOrStdout(), out)
 	}

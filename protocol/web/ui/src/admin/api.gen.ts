@@ -1136,6 +1136,7 @@ export type QueueFilterInput = {
   queue?: string;
   reason?: string;
   recipient?: string;
+  restored?: boolean;
   sender?: string;
 };
 

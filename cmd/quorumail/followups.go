@@ -14,30 +14,30 @@ import (
 	"github.com/quorumail/quorumail/store/state"
 )
 
-// nextStep is an item of the list with which "restore" and "recover" end.
-type nextStep struct {
+// followUp is an item of the list with which "restore" and "recover" end.
+type followUp struct {
 	Code     string   `json:"code"`
 	Text     string   `json:"text"`
 	Commands []string `json:"commands"`
 }
 
-// nextSteps builds that list.
-type nextSteps struct {
-	list       []nextStep
+// followUps builds that list.
+type followUps struct {
+	list       []followUp
 	configFile string
 }
 
-func newNextSteps(cmd *cobra.Command) *nextSteps {
+func newFollowUps(cmd *cobra.Command) *followUps {
 	file, _ := cmd.Flags().GetString("config")
-	return &nextSteps{configFile: file}
+	return &followUps{configFile: file}
 }
 
-func (n *nextSteps) add(code, text string, commands ...string) {
-	n.list = append(n.list, nextStep{code, text, append([]string{}, commands...)})
+func (n *followUps) add(code, text string, commands ...string) {
+	n.list = append(n.list, followUp{code, text, append([]string{}, commands...)})
 }
 
 // command returns a quorumail command line that reaches this node.
-func (n *nextSteps) command(args string) string {
+func (n *followUps) command(args string) string {
 	if n.configFile != config.DefaultPath {
 		args += " --config " + quoteForShell(n.configFile)
 	}
@@ -48,7 +48,7 @@ func (n *nextSteps) command(args string) string {
 }
 
 // addRemains adds the steps that a restore and a recovery have in common.
-func (n *nextSteps) addRemains(r offline.Remains) {
+func (n *followUps) addRemains(r offline.Remains) {
 	if r.HeldMessages > 0 {
 		n.add("held-mail", fmt.Sprintf("Outgoing mail is held: %s for %s. The former cluster may already have delivered it. Inspect it, then release it (or use \"queue delete\"):",
 			plural(r.HeldMessages, "message", "messages"), plural(r.HeldRecipients, "recipient", "recipients")),
@@ -87,14 +87,14 @@ func adoptArgs(r offline.Remains) string {
 }
 
 // addStart adds the step that starts the node. Root must not run it in another user's directory.
-func (n *nextSteps) addStart(command string, owner runas.User) {
+func (n *followUps) addStart(command string, owner runas.User) {
 	if os.Geteuid() == 0 && !owner.IsRoot() && !strings.HasPrefix(command, "sudo ") {
 		command = fmt.Sprintf("sudo -u %s %s", owner, command)
 	}
 	n.add("start", "Start the node. The other steps need it:", command)
 }
 
-func (n *nextSteps) print(cmd *cobra.Command) {
+func (n *followUps) print(cmd *cobra.Command) {
 	say(cmd, "\nWhat to do next:")
 	for i, step := range n.list {
 		say(cmd, "%2d. %s", i+1, step.Text)
