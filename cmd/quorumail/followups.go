@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumail/quorumail/internal/runas"
-	"github.com/quorumail/quorumail/ops/backup/objects"
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/ops/node/offline"
 	"github.com/quorumail/quorumail/store/state"
 )
@@ -76,14 +76,7 @@ func (n *followUps) addRemains(r offline.Remains) {
 }
 
 func adoptArgs(r offline.Remains) string {
-	args := "backup target " + quoteForShell(r.BackupTarget) + " --adopt"
-	if objects.IsURL(r.BackupTarget) {
-		args += " --access-key KEY"
-	}
-	if r.BackupEncrypted {
-		args += " --age-key FILE"
-	}
-	return args
+	return strings.TrimPrefix(health.BackupTargetCommand(r.BackupTarget, r.BackupEncrypted), "quorumail ") + " --adopt"
 }
 
 // addStart adds the step that starts the node. Root must not run it in another user's directory.

@@ -113,7 +113,7 @@ func (r *Restoration) SetAside(ctx context.Context, quote func(string) string) (
 	}
 	switch pid := backgroundPID(dir); {
 	case pid != 0:
-		commands = []string{fmt.Sprintf("%[1]skill %[2]d && tail --pid=%[2]d -f /dev/null", sudo, pid)}
+		commands = []string{fmt.Sprintf("%skill %d", sudo, pid), fmt.Sprintf("%sflock %s true   # waits until the node has stopped", sudo, quote(dir))}
 	case systemdUsable(ctx, r.o.ConfigFile) == nil:
 		commands = []string{"sudo systemctl stop quorumail"}
 	case locked(dir):
