@@ -26,7 +26,6 @@ func TestProbeSkipsPolicyAndReachesOnlyItsAccount(t *testing.T) {
 	c.say("RCPT TO:<alice@example.test>", "550 *")
 	c.say("RCPT TO:<secret@drill.invalid> NOTIFY=SUCCESS", "250 *")
 	c.say("RCPT TO:<team@example.test>", "550 *")
-	c.say("DATA", "354 *")
 	c.data(plainMessage, "250 *")
 	if m := r.one().msg; len(m.Targets) != 1 || m.Targets[0].Account != 77 || len(m.Queued) > 0 || m.Origin != nil {
 		t.Errorf("stored as %v", m)
