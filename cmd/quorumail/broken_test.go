@@ -81,6 +81,9 @@ func whatStays(t *testing.T, r *rig) (small, large int) {
 
 const brokenMessages = 6
 
+// unsyncedLog needs both switches: without the second, the node notices the damage and does not start.
+const unsyncedLog = broken.FsyncLog + "," + broken.LogDropped
+
 // expectVerifyFinds checks the report of verify, its exit status and the finding in status.
 func expectVerifyFinds(t *testing.T, r *rig, unaccounted, unreadable bool) {
 	t.Helper()
@@ -109,7 +112,7 @@ func TestPowerLossBitesABrokenNode(t *testing.T) {
 		small, large bool // stay
 		// What verify must report.
 		unaccounted, unreadable bool
-	}{{"", true, true, false, false}, {broken.FsyncLog, false, false, true, false}, {broken.FsyncBody, true, false, false, true}} {
+	}{{"", true, true, false, false}, {unsyncedLog, false, false, true, false}, {broken.FsyncBody, true, false, false, true}} {
 		t.Run(string(tt.off), func(t *testing.T) {
 			r := afterPowerLoss(t, tt.off)
 			expectVerifyFinds(t, r, tt.unaccounted, tt.unreadable)

@@ -30,6 +30,7 @@ func verifyAll(t *testing.T, bin, config string) (res verifyResult, exit int) {
 func TestVerifyAccountsForMailAndNamesANodeThatIsDown(t *testing.T) {
 	c := startCluster(t, 3, 1)
 	an := c.Accounts[0]
+	samples, _ := verifyAll(t, c.Bin, c.configOf(0))
 	for _, n := range c.Nodes {
 		if err := deliver(n.SMTP, "sender@example.net", an.Address, []byte("Subject: "+n.Name+"\r\n\r\nx\r\n")); err != nil {
 			t.Fatal(err)
@@ -45,7 +46,7 @@ func TestVerifyAccountsForMailAndNamesANodeThatIsDown(t *testing.T) {
 		t.Fatal(err)
 	}
 	res, exit := verifyAll(t, c.Bin, c.configOf(1))
-	if exit != 0 || res.Result != admin.VerifyOK || res.Sources["mx"] != 3 || res.Sources["append"] != 1 || res.DeletedBy["user"] != 1 ||
+	if exit != 0 || res.Result != admin.VerifyOK || res.Sources["mx"] != samples.Sources["mx"]+3 || res.Sources["append"] != 1 || res.DeletedBy["user"] != 1 ||
 		res.Receipts != res.Messages || res.Bodies[admin.BodyOK] < 3 || len(res.List) != res.Recipients {
 		t.Errorf("exit status %d: %+v", exit, res)
 	}
