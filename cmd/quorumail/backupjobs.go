@@ -147,11 +147,8 @@ func runBackupJob(cmd *cobra.Command, method string, request any) error {
 		err = printJSON(cmd.OutOrStdout(), j)
 	}
 	sayOutcome(cmd, j)
-	if j.Kind == admin.JobPrune && (j.Versioned || j.NotPruned != "") && !wantsJSON(cmd) {
-		var all admin.Backups
-		if c.Call(cmd.Context(), "backup.list", admin.Empty{}, &all) == nil { // the findings only add advice
-			sayBackupFindings(cmd, all.Findings)
-		}
+	if !wantsJSON(cmd) && (j.Error != "" || j.Kind == admin.JobPrune) {
+		sayJobAdvice(cmd, c, j)
 	}
 	if j.Error != "" {
 		return fmt.Errorf("%s failed on %s: %s", j.Kind, cmp.Or(j.Node, "no node"), j.Error)
@@ -193,7 +190,7 @@ func sayOutcome(cmd *cobra.Command, j admin.BackupJob) {
 	}
 	switch {
 	case j.Kind != admin.JobPrune && j.Pruned == 0:
-	case j.Versioned:
+	case j.Versioned && j.NoncurrentBytes > 0:
 		say(cmd, "Backups removed: %d. This frees no space yet: the bucket has versioning enabled, and keeps %s as noncurrent versions until a lifecycle rule expires them.",
 			j.Pruned, humanSize(j.NoncurrentBytes))
 	default:

@@ -114,6 +114,18 @@ func sayBackupFindings(cmd *cobra.Command, found []health.Finding) {
 	}
 }
 
+// sayJobAdvice prints the findings that explain why a job failed, or why pruning freed no space.
+func sayJobAdvice(cmd *cobra.Command, node *admin.Client, j admin.BackupJob) {
+	codes := []string{"backup.versioned", "backup.not-pruned"}
+	if j.Error != "" {
+		codes = []string{"backup.missing", "backup.paused"}
+	}
+	var all admin.Backups
+	if node.Call(cmd.Context(), "backup.list", admin.Empty{}, &all) == nil { // the outcome is complete without the advice
+		sayBackupFindings(cmd, slices.DeleteFunc(all.Findings, func(f health.Finding) bool { return !slices.Contains(codes, f.Code) }))
+	}
+}
+
 // warnIfHidden warns when the node wrote to a directory that this command does not see.
 func warnIfHidden(cmd *cobra.Command, location string) {
 	if location == "" || repository.IsAt(location) {

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/backup/internal/placement"
 	"github.com/quorumail/quorumail/ops/backup/objects"
 )
 
@@ -143,7 +144,8 @@ func (s *Service) checkTarget(ctx context.Context) error {
 
 func (s *Service) report(ctx context.Context, r *record, seen sighting) error {
 	location := r.Target.Location
-	if (seen.err != nil || seen.foreign != nil && r.SeenBy != nil) && !r.shouldSee(s.cfg.Name) {
+	elsewhere := seen.err != nil || seen.foreign != nil && r.SeenBy != nil // the backups may be on another node
+	if elsewhere && !r.shouldSee(s.cfg.Name) && (seen.risk != placement.Private || r.SeenBy != nil) {
 		s.watcher.remember(location, observation{})
 		return nil
 	}

@@ -199,6 +199,18 @@ func TestUnsafeDirectories(t *testing.T) {
 	}
 }
 
+func TestTargetOfAnOlderVersionIsChecked(t *testing.T) {
+	s := newSite(t)
+	s.do(admin.JobBackup)
+	_, err := s.a.update(t.Context(), func(r *record) error { r.SeenBy = nil; return nil })
+	s.ok(err)
+	s.ok(os.RemoveAll(s.dir))
+	s.a = New(s.a.cfg) // a restart
+	if all := s.expect("backup.missing"); len(all.Findings) != 2 {
+		t.Errorf("the location is not flagged: %+v", all.Findings)
+	}
+}
+
 func TestPruningAVersionedBucket(t *testing.T) {
 	s, backend := newSite(t), s3mem.New()
 	s.ok(backend.CreateBucket("backups"))
