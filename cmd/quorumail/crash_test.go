@@ -73,6 +73,10 @@ func TestCrashesLoseAndDoubleNoMail(t *testing.T) {
 		l.verifyMailboxes(t, i)
 	}
 	l.c.check()
+	// Nothing is lost, so verify must not say otherwise after all these crashes.
+	if res, exit := verifyAll(t, l.c.Bin, l.c.configOf(0)); exit != 0 || res.Messages < len(l.all) {
+		t.Errorf("verify exits with status %d: %+v", exit, res.VerifyReport)
+	}
 }
 
 // client sends messages one after the other.
