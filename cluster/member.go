@@ -43,6 +43,10 @@ func (n *Node) Configuration() Configuration {
 	return n.latest()
 }
 
+// LatestServers returns the members according to the log. After a crash, that can be well ahead of
+// Configuration.
+func (n *Node) LatestServers() []Server { return n.latest().Servers }
+
 // latest is Raft's newest configuration, committed or not, which decides who is asked and how many are a majority. Raft does not tell
 // its index.
 func (n *Node) latest() Configuration {

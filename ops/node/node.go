@@ -175,7 +175,7 @@ func Serve(ctx context.Context, cfg *config.Config, o Options) (err error) {
 	if err := join.CheckRename(n.machine, n.id.ID, cfg.Name); err != nil {
 		return err
 	}
-	if err := n.checkSuccession(ctx); err != nil {
+	if err := n.openSuccession(); err != nil {
 		return err
 	}
 	if n.member.Notice() != nil {
@@ -210,6 +210,7 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	parts.Start(background, "presence", n.presence.Run)
 	parts.Start(background, "gossip check", n.roster.WatchGossip)
 	parts.Start(background, "rate limit counters", func(ctx context.Context) error { return n.rates.Share(ctx, n.talker.Tell, n.log) })
+	n.checkSuccession(ctx)
 	if err := n.openResolver(); err != nil {
 		return err
 	}

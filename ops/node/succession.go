@@ -17,38 +17,48 @@ import (
 	"github.com/quorumail/quorumail/ops/node/internal/process"
 	"github.com/quorumail/quorumail/ops/node/internal/serving"
 	"github.com/quorumail/quorumail/ops/node/internal/status"
-	"github.com/quorumail/quorumail/ops/node/machine"
 	"github.com/quorumail/quorumail/store"
 )
 
-// checkSuccession asks the other members whether the cluster has been superseded. It runs before
-// the node opens any port or votes.
-func (n *node) checkSuccession(ctx context.Context) (err error) {
-	n.member, err = succession.NewMember(succession.MemberConfig{ID: n.id.ID, Name: n.cfg.Name, DataDir: n.cfg.DataDir, Peers: n.otherMembers, Logger: n.log})
-	if err == nil {
-		n.member.Check(ctx)
-	}
+// openSuccession reads whether the node was superseded before this start.
+func (n *node) openSuccession() (err error) {
+	n.member, err = succession.NewMember(succession.MemberConfig{ID: n.id.ID, Name: n.cfg.Name, DataDir: n.cfg.DataDir,
+		Peers: n.otherMembers, Removed: n.wasRemoved, Logger: n.log})
 	return err
 }
 
-// otherMembers returns the other members according to this node's state.
+// checkSuccession asks the other members whether the cluster has been superseded. It needs the Raft
+// log, and runs before the node serves clients or DNS, sends mail or takes backups.
+func (n *node) checkSuccession(ctx context.Context) {
+	if n.member.Check(ctx); n.member.Notice() != nil {
+		n.restartSuperseded()
+	}
+}
+
+// restartSuperseded does not return. An orderly stop would go on accepting and delivering mail for
+// minutes.
+func (n *node) restartSuperseded() {
+	n.ports.Sockets.Cut()
+	n.port.Load().Close()
+	n.log.Error("restarting without mail service, because a recovered cluster has replaced this one", "pkg", "node", "successor", n.member.Notice().Name)
+	n.restart()
+	os.Exit(3)
+}
+
 func (n *node) otherMembers() (peers []succession.Peer) {
-	v := n.machine.View()
-	defer v.Close()
-	for _, s := range machine.Of(n.machine).Position().Configuration.Servers {
-		record, _ := v.Server(store.ServerID(s.ID)) // a node that has just joined has none
-		if s.ID == n.id.ID || record.GetRemoved() {
-			continue
+	for _, s := range n.cluster.LatestServers() {
+		if s.ID != n.id.ID && !n.wasRemoved(s.ID) {
+			peers = append(peers, succession.Peer{ID: s.ID, Name: n.roster.Name(s.ID), Addresses: n.cluster.Addresses(s.ID)})
 		}
-		peer := succession.Peer{ID: s.ID, Name: record.GetName()}
-		if n.cluster != nil {
-			peer.Addresses = n.cluster.Addresses(s.ID)
-		} else {
-			peer.Addresses = cluster.StoppedAddresses(n.cfg.DataDir, s)
-		}
-		peers = append(peers, peer)
 	}
 	return peers
+}
+
+func (n *node) wasRemoved(id cluster.ServerID) bool {
+	v := n.machine.View()
+	defer v.Close()
+	record, _ := v.Server(store.ServerID(id)) // a node that has just joined has none
+	return record.GetRemoved()
 }
 
 // startSuccession starts both roles: any node may be a successor, and may be superseded.
@@ -62,12 +72,7 @@ func (n *node) startSuccession(ctx context.Context, parts *serving.Group) {
 			with, tried := n.cluster.Contacts()[id]
 			return tried && with.Trouble == ""
 		}) {
-			// An orderly stop would go on accepting and delivering mail for minutes.
-			n.ports.Sockets.Cut()
-			port.Close()
-			n.log.Error("restarting without mail service, because a recovered cluster has replaced this one", "pkg", "node", "successor", n.member.Notice().Name)
-			n.restart()
-			os.Exit(3)
+			n.restartSuperseded()
 		}
 		return nil
 	})
@@ -100,7 +105,7 @@ func (n *node) serveSuperseded(ctx context.Context, creds identity.Credentials) 
 	if !resume {
 		return errors.Join(err, stopped(ctx))
 	}
-	n.log.Warn("restarting with mail service: the recovered node was a copy, and the original is running", "pkg", "node", "node", notice.Name)
+	n.log.Warn("restarting with mail service: the recovered node does not replace this cluster, because its original is running or was removed", "pkg", "node", "node", notice.Name)
 	n.restart()
 	return errors.New("this node is no longer superseded: start it again")
 }

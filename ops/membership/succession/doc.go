@@ -7,7 +7,7 @@
 //
 // A recovery keeps the node's former certificate and the list of members (Former). The recovered
 // node (Successor) uses that certificate for one purpose: to tell former members over mutual TLS
-// that the node they know was recovered. A Member asks all other members before it starts, and then
+// that the node they know was recovered. A Member asks all other members before it serves, and then
 // those that it cannot reach. When it believes the claim, it stores a Notice and stops serving. It
 // passes the Notice on to the other members.
 //

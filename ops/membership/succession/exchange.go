@@ -38,12 +38,15 @@ const (
 type message struct {
 	Role string `json:"role"`
 	Name string `json:"name,omitempty"` // of the sender
-	// Notice describes the recovery. It is set unless the role is roleMember.
+	// Notice describes the recovery. With roleMember, it is one that the sender is checking.
 	Notice Notice `json:"notice,omitzero"`
 	// Confirmed means that an administrator has declared the successor to be no rehearsal.
 	Confirmed bool `json:"confirmed,omitempty"`
 	// OriginalAlive means that the sender reaches the node that the successor claims to replace.
 	OriginalAlive bool `json:"original_alive,omitempty"`
+	// OriginalRemoved means that the original in the notice that is being answered was removed from
+	// the cluster. A member that was down may not know that.
+	OriginalRemoved bool `json:"original_removed,omitempty"`
 
 	older bool // the node is running, but does not support this protocol
 }

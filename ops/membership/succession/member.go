@@ -19,16 +19,19 @@ const askEvery = time.Second
 type MemberConfig struct {
 	ID            cluster.ServerID
 	Name, DataDir string
-	// Peers returns the other members. It must leave out removed nodes.
-	Peers  func() []Peer
-	Logger *slog.Logger
+	// Peers returns the other members. It must leave out removed nodes. It is not called on a node
+	// that is superseded.
+	Peers func() []Peer
+	// Removed reports whether a node is known to have been removed from the cluster.
+	Removed func(cluster.ServerID) bool
+	Logger  *slog.Logger
 }
 
 // Member finds out whether the cluster of this node has been superseded.
 type Member struct {
 	cfg    MemberConfig
-	notice atomic.Pointer[Notice] // nil unless the node is superseded
-	claims chan Notice            // from nodes that connected; their originals are not checked yet
+	notice atomic.Pointer[storedNotice] // nil unless the node is superseded
+	claims chan Notice                  // from nodes that connected; their originals are not checked yet
 	// disproved is the member that last turned out to be alive although a successor claimed it.
 	disproved atomic.Pointer[cluster.ServerID]
 }
@@ -43,13 +46,25 @@ func NewMember(cfg MemberConfig) (*Member, error) {
 }
 
 // Notice returns nil unless the node is superseded.
-func (m *Member) Notice() *Notice { return m.notice.Load() }
+func (m *Member) Notice() *Notice {
+	if n := m.notice.Load(); n != nil {
+		return &n.Notice
+	}
+	return nil
+}
+
+func (m *Member) peers() []Peer {
+	if n := m.notice.Load(); n != nil {
+		return slices.Clone(n.Peers)
+	}
+	return m.cfg.Peers()
+}
 
 // Check asks all other members once, unless the node is already superseded. Call it before the node
 // serves.
 func (m *Member) Check(ctx context.Context) {
 	if m.Notice() == nil {
-		m.survey(ctx, m.cfg.Peers())
+		m.survey(ctx, m.peers())
 	}
 }
 
@@ -65,17 +80,17 @@ func (m *Member) AwaitNotice(ctx context.Context, reachable func(cluster.ServerI
 		case n := <-m.claims:
 			m.consider(ctx, n)
 		case <-tick.C:
-			m.survey(ctx, slices.DeleteFunc(m.cfg.Peers(), func(p Peer) bool { return reachable(p.ID) }))
+			m.survey(ctx, slices.DeleteFunc(m.peers(), func(p Peer) bool { return reachable(p.ID) }))
 		}
 	}
 	return true
 }
 
 // AwaitOriginal passes the notice on to the other members until ctx ends. If the node that was said
-// to be recovered answers as a member, AwaitOriginal deletes the notice and returns true.
+// to be recovered answers as a member, or turns out to be removed, AwaitOriginal deletes the notice and returns true.
 func (m *Member) AwaitOriginal(ctx context.Context) (bool, error) {
 	n := m.Notice()
-	for !isMember(m.ask(ctx, m.cfg.Peers()), n.Original) {
+	for !disproves(m.ask(ctx, m.peers(), m.message()), n.Original) {
 		if !task.Sleep(ctx, askEvery) {
 			return false, nil
 		}
@@ -90,17 +105,18 @@ func (m *Member) AwaitOriginal(ctx context.Context) (bool, error) {
 // Serve answers a connection of transport.ProtoSuccession.
 func (m *Member) Serve(c transport.Conn) {
 	respond(c, func(got message) message {
+		reply := m.message()
 		from, ok := m.peer(cluster.ServerID(c.From))
 		if !ok {
-			return m.message()
+			return reply
 		}
+		reply.OriginalRemoved = got.Notice.Original != "" && m.cfg.Removed(got.Notice.Original)
 		if n, ok := (answer{message: got, from: from}).claim(); ok {
 			select {
 			case m.claims <- n:
 			default: // the sender repeats it
 			}
 		}
-		reply := m.message()
 		if id := m.disproved.Load(); id != nil && *id == from.ID {
 			reply.OriginalAlive = true
 		}
@@ -116,7 +132,7 @@ func (m *Member) message() message {
 }
 
 func (m *Member) peer(id cluster.ServerID) (Peer, bool) {
-	for _, p := range m.cfg.Peers() {
+	for _, p := range m.peers() {
 		if p.ID == id {
 			return p, true
 		}
@@ -124,7 +140,7 @@ func (m *Member) peer(id cluster.ServerID) (Peer, bool) {
 	return Peer{}, false
 }
 
-func (m *Member) ask(ctx context.Context, peers []Peer) []answer {
+func (m *Member) ask(ctx context.Context, peers []Peer, say message) []answer {
 	if len(peers) == 0 {
 		return nil
 	}
@@ -133,7 +149,7 @@ func (m *Member) ask(ctx context.Context, peers []Peer) []answer {
 		m.cfg.Logger.Debug("failed to load the node's certificate", "err", err)
 		return nil
 	}
-	return askAll(ctx, self, peers, m.message())
+	return askAll(ctx, self, peers, say)
 }
 
 // identity reads the credentials each time, because they are renewed while the node runs.
@@ -146,7 +162,7 @@ func (m *Member) identity() (*transport.Identity, error) {
 }
 
 func (m *Member) survey(ctx context.Context, peers []Peer) {
-	for _, a := range m.ask(ctx, peers) {
+	for _, a := range m.ask(ctx, peers, m.message()) {
 		if n, ok := a.claim(); ok && m.Notice() == nil {
 			m.consider(ctx, n)
 		}
@@ -166,28 +182,33 @@ func (a answer) claim() (Notice, bool) {
 	return n, false
 }
 
-// consider accepts a notice if its original is another member, and that member does not answer.
+// consider accepts a notice if its original is another member, and no member disproves it.
 func (m *Member) consider(ctx context.Context, n Notice) {
 	original, ok := m.peer(n.Original)
 	if !ok {
 		return
 	}
-	if isMember(m.ask(ctx, []Peer{original}), original.ID) {
+	peers := m.peers()
+	if disproves(m.ask(ctx, peers, message{Role: roleMember, Name: m.cfg.Name, Notice: n}), original.ID) {
 		if last := m.disproved.Swap(&original.ID); last == nil || *last != original.ID {
-			m.cfg.Logger.Warn("ignored a recovered copy of a node, because the original is running", "node", original.Name, "copy", n.Address)
+			m.cfg.Logger.Warn("ignored a recovered copy of a node, because the original is running or was removed", "node", original.Name, "copy", n.Address)
 		}
 		return
 	}
 	if ctx.Err() != nil {
 		return // the original had no chance to answer
 	}
-	if err := saveNotice(m.cfg.DataDir, m.cfg.ID, n); err != nil {
+	stored := storedNotice{Node: m.cfg.ID, Peers: peers, Notice: n}
+	if err := saveNotice(m.cfg.DataDir, stored); err != nil {
 		m.cfg.Logger.Error("failed to record that this node is superseded; it will ask the other nodes again at its next start", "err", err)
 	}
-	m.notice.Store(&n)
+	m.notice.Store(&stored)
 }
 
-// isMember reports whether the node id answered as itself, and not as its successor.
-func isMember(answers []answer, id cluster.ServerID) bool {
-	return slices.ContainsFunc(answers, func(a answer) bool { return a.from.ID == id && a.Role != roleSuccessor })
+// disproves reports whether the original answered as itself, and not as its successor, or a member
+// said that it was removed.
+func disproves(answers []answer, original cluster.ServerID) bool {
+	return slices.ContainsFunc(answers, func(a answer) bool {
+		return a.Role != roleSuccessor && (a.from.ID == original || a.OriginalRemoved)
+	})
 }

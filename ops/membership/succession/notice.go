@@ -23,12 +23,13 @@ type Notice struct {
 
 // storedNotice names its node, so that the file has no effect after that node is recovered itself.
 type storedNotice struct {
-	Node cluster.ServerID `json:"node"`
+	Node  cluster.ServerID `json:"node"`
+	Peers []Peer           `json:"peers"` // a superseded node does not open the Raft log, which lists them
 	Notice
 }
 
 // loadNotice returns nil if the node has not been superseded.
-func loadNotice(dataDir string, node cluster.ServerID) (*Notice, error) {
+func loadNotice(dataDir string, node cluster.ServerID) (*storedNotice, error) {
 	var n storedNotice
 	path := filepath.Join(dataDir, noticeFile)
 	switch err := durable.ReadJSON(path, &n); {
@@ -39,11 +40,11 @@ func loadNotice(dataDir string, node cluster.ServerID) (*Notice, error) {
 	case n.Node != node:
 		return nil, nil
 	}
-	return &n.Notice, nil
+	return &n, nil
 }
 
-func saveNotice(dataDir string, node cluster.ServerID, n Notice) error {
-	return durable.WriteJSON(filepath.Join(dataDir, noticeFile), storedNotice{node, n})
+func saveNotice(dataDir string, n storedNotice) error {
+	return durable.WriteJSON(filepath.Join(dataDir, noticeFile), n)
 }
 
 func removeNotice(dataDir string) error {

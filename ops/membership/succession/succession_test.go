@@ -28,6 +28,7 @@ type node struct {
 	dir, address string
 	creds        identity.Credentials
 	port         *transport.Port
+	removed      cluster.ServerID // a node of whose removal it knows
 	*Member
 }
 
@@ -73,7 +74,7 @@ func (s *site) lose(ids ...cluster.ServerID) {
 // start starts a member as a node does: it asks first.
 func (s *site) start(id cluster.ServerID) *node {
 	n := s.nodes[id]
-	n.Member = must(NewMember(MemberConfig{ID: id, Name: string(id), DataDir: n.dir, Logger: quiet, Peers: func() (peers []Peer) {
+	n.Member = must(NewMember(MemberConfig{ID: id, Name: string(id), DataDir: n.dir, Logger: quiet, Removed: func(id cluster.ServerID) bool { return id == n.removed }, Peers: func() (peers []Peer) {
 		for other, o := range s.nodes {
 			if other != id {
 				peers = append(peers, Peer{ID: other, Addresses: []string{o.address}})
@@ -222,6 +223,17 @@ func TestOnlyMembersAreBelieved(t *testing.T) {
 			t.Errorf("b believed %s", id)
 		}
 		n.port.Close()
+	}
+}
+
+func TestRemovedNodeDoesNotStopAMemberThatMissedTheRemoval(t *testing.T) {
+	s := newSite(t)
+	s.lose("a", "b", "c")
+	s.nodes["c"].removed = "a"
+	s.start("c")
+	s.recover("a", s.nodes["a"].dir, s.nodes["a"].address)
+	if s.start("b").Notice() != nil {
+		t.Error("b believed a removed node")
 	}
 }
 

@@ -2,8 +2,11 @@ package impact
 
 import (
 	"net/netip"
+	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
+	"syscall"
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
@@ -138,6 +141,12 @@ func operationChangesIn030() []change {
 		action:  "Review scripts and log alerts that match on text.",
 		affects: always,
 	}, {
+		code: "backup-target",
+		what: "A backup target that is temporary or on the data disk is a warning, so `doctor` exits with status 1. " +
+			"`backup target` rejects a directory that is private to the service.",
+		action:  "Move the backups to another disk or to S3 with `quorumail backup target`.",
+		affects: riskyBackupTarget,
+	}, {
 		code: "import-commands", changelog: []string{"exit with status 1 if anything was skipped", "`import imap` leaves out Exchange's"},
 		what:    "`import` and `account import` exit with status 1 if anything was skipped. `import imap` leaves out Exchange's non-mail folders and also logs in by POP3.",
 		action:  "If a migration is in progress, review its scripts.",
@@ -154,6 +163,24 @@ func sendsOverIPv6(r *reader) []string {
 		return []string{"delivery.source (" + r.Node.Delivery.Source + ")"}
 	}
 	return names(r.Addresses, func(a netip.Addr) string { return when(a.Is6() && a.IsGlobalUnicast() && !a.IsPrivate(), a.String()) })
+}
+
+// riskyBackupTarget names a target directory that is temporary or may be on the data disk.
+func riskyBackupTarget(r *reader) []string {
+	dir := ask[admin.Backups](r, store.FormatRecords, "backup.list", admin.Empty{}).Location
+	if !filepath.IsAbs(dir) {
+		return nil
+	}
+	temporary := slices.ContainsFunc([]string{"/tmp/", "/var/tmp/", "/run/", "/dev/shm/", "/home/"}, func(parent string) bool { return strings.HasPrefix(dir+"/", parent) })
+	if !temporary && r.Node != nil && onDifferentDevices(dir, r.Node.DataDir) {
+		return nil
+	}
+	return []string{dir}
+}
+
+func onDifferentDevices(a, b string) bool {
+	var x, y syscall.Stat_t
+	return syscall.Stat(a, &x) == nil && syscall.Stat(b, &y) == nil && x.Dev != y.Dev
 }
 
 func forwarders(r *reader) []string {
