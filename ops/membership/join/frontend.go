@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/unit"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/frontend"
 	"github.com/quorumail/quorumail/ops/frontend/gateway"
@@ -40,7 +41,7 @@ func (s Start) EnrolFrontEnd(ctx context.Context) error {
 		return nil
 	}
 	if s.Token == "" {
-		return fmt.Errorf(`%s contains no front end yet. Run "quorumail invite --frontend" on a store node, then run here: quorumail serve --join TOKEN --config %s`, s.Node.DataDir, s.ConfigFile)
+		return fmt.Errorf(`%s contains no front end yet. Run "quorumail invite --frontend" on a store node, then run here: %s`, s.Node.DataDir, unit.For(s.ConfigFile).Join)
 	}
 	invite, err := frontEndInvite(s.Node, s.Token)
 	if err = cmp.Or(err, s.tryPorts()); err != nil {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/internal/unit"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/node/identity"
 )
@@ -119,17 +120,18 @@ func (s Start) tryPorts() error {
 // noNodeError explains what to do about an empty data directory. It offers --init last: a machine
 // that lost its disk must not found a new cluster, which would reject all of the site's addresses.
 func noNodeError(dataDir, configFile string) error {
+	advice := unit.For(configFile)
 	return fmt.Errorf(`%[1]s holds no node. Was this machine part of a cluster?
   Yes: if its disk is not mounted, mount it and start again. If its data is lost and other nodes are running, replace the node:
     on another node:  quorumail node replace NAME
-    on this machine:  quorumail serve --join TOKEN --config %[2]s
+    on this machine:  %[3]s
   Yes, and no other node is left: restore a backup:
     on this machine:  quorumail restore BACKUP --config %[2]s
   No, and it should join a cluster:
     on another node:  quorumail invite
-    on this machine:  quorumail serve --join TOKEN --config %[2]s
+    on this machine:  %[3]s
   No, and it is the first node of a new cluster:
-    on this machine:  quorumail serve --init --config %[2]s`, dataDir, configFile)
+    on this machine:  %[4]s`, dataDir, configFile, advice.Join, advice.Init)
 }
 
 // checkUnusedToken handles a join token that was given to an existing node. A token of the same
