@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorumail/quorumail/ops/admin"
 )
 
 // fill stores messages of 100 bytes to 50 KiB that do not compress: in the command, and beside the log.
@@ -156,7 +158,7 @@ func TestOneNodeOfThreeIsRecovered(t *testing.T) {
 	left.start()
 	c.until("the old node says why it is alone", func() bool {
 		st, ok := c.statusOf(0)
-		return ok && !st.Ready && strings.Contains(fmt.Sprint(st.Warnings), "a different cluster")
+		return ok && !st.Ready && st.State == admin.StateSuperseded
 	})
 	if st, _ := c.statusOf(2); len(st.Members) != 2 {
 		t.Errorf("the members are %+v", st.Members)
