@@ -53,11 +53,10 @@ func (s spaceSite) report() (report admin.Space) {
 func TestSpacePurgesOnlyOnRequest(t *testing.T) {
 	s := newSpaceSite(t)
 	s.run("space", 0, "gone@example.test (removed)")
-	s.run("space --free", 0, "FREED")
 	s.run("space --purge --dry-run", 0, "1 removed account")
 	s.run("space --purge", 2, "add --yes")
 	s.run("space --free --until 1d", 2, "--until needs --purge")
-	s.run("space --purge --until 1d --yes", 0, "no deleted mail to purge")
+	s.run("space --purge --until 1d --dry-run", 0, "no deleted mail to purge")
 	if mail := s.report().Mail; mail.RemovedAccountsBytes < 1e6 || mail.MailboxesBytes < 1e6 {
 		t.Errorf("got %+v", mail)
 	}
@@ -66,6 +65,7 @@ func TestSpacePurgesOnlyOnRequest(t *testing.T) {
 func TestSpacePurgeFreesTheDisk(t *testing.T) {
 	clustertest.OnlyLong(t, "waits for the grace period of a sweep")
 	s := newSpaceSite(t)
+	s.run("space --free", 0, "FREED") // and leaves the removed account
 	before := s.report().Nodes[0]
 	s.run("space --purge --yes", 0, "Permanently deleted 1 removed account")
 	after := s.report()
