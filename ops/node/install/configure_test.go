@@ -15,7 +15,7 @@ func TestInitAsksFirstWhetherTheMachineWasANode(t *testing.T) {
 			return proposal, nil
 		}}
 		o.Init = founds
-		if err := o.complete(config.Values{"hostname": "mail1.example.org"}, nil); err != nil || len(asked) != 3 {
+		if err := o.complete(config.Values{"hostname": "mail1.example.org"}, nil, config.DefaultDataDir); err != nil || len(asked) != 3 {
 			t.Fatalf("%q: %v", asked, err)
 		}
 		for i, question := range asked {
