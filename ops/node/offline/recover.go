@@ -184,7 +184,14 @@ func writtenAt(raw []byte) int64 {
 
 // others are the other members. It is an error if one of them answers: two clusters with the same mail would go on side by side.
 func (s *stoppedNode) others(ctx context.Context, id identity.Node) (out []cluster.Server, err error) {
-	for _, m := range machine.Of(s.machine).Position().Configuration.Servers {
+	servers := machine.Of(s.machine).Position().Configuration.Servers
+	_ = s.behind(func(e cluster.Entry) error { // after a crash, the log is ahead of the state
+		if e.Configuration != nil {
+			servers = e.Configuration.Servers
+		}
+		return nil
+	})
+	for _, m := range servers {
 		if m.ID != id.ID {
 			out = append(out, m)
 		}
