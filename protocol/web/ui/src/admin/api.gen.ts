@@ -303,11 +303,11 @@ export type AddressRequest = {
 };
 
 export type Alerts = {
-  mail_to: string[] | null;
-  webhook: string;
   mail_path?: string;
-  store_error?: string;
+  mail_to: string[] | null;
   not_mailed?: string[];
+  store_error?: string;
+  webhook: string;
 };
 
 export type Alias = {
@@ -1356,6 +1356,7 @@ export type Rule = {
   field: string;
   header?: string;
   id: string;
+  legacy?: boolean;
   note?: string;
   pattern: string;
   position: number;
@@ -1373,6 +1374,7 @@ export type RuleMatch = {
   counts: boolean;
   excerpt: string;
   id: string;
+  legacy?: boolean;
   where: string;
 };
 
@@ -1388,6 +1390,7 @@ export type RuleRequest = {
   position?: number;
   reply?: string;
   who?: string;
+  whole_words?: boolean;
 };
 
 export type RuleTrialInput = {
@@ -1749,6 +1752,7 @@ export type UndeleteRequest = {
 
 export type Upgrade = {
   can_go_back: boolean;
+  changes?: UpgradeChange[];
   cluster_version: number;
   nodes: UpgradeNode[] | null;
   obstacles: HealthText[] | null;
@@ -1756,6 +1760,16 @@ export type Upgrade = {
   program_version: number;
   state: string;
   waiting_features: HealthText[] | null;
+};
+
+export type UpgradeChange = {
+  action: string;
+  affected: string[] | null;
+  change: string;
+  code: string;
+  more?: number;
+  release: string;
+  unknown?: string;
 };
 
 export type UpgradeNode = {
@@ -1790,6 +1804,11 @@ export type VacationRequest = {
 
 export type VerifyDismissed = {
   messages: number;
+};
+
+export type VerifyRequest = {
+  all?: boolean;
+  since?: string;
 };
 
 export type WebhookRequest = {
@@ -2039,6 +2058,7 @@ export type HealthQueue = {
   in: number;
   local: number;
   remote: number;
+  restored?: number;
 };
 
 export type HealthReport = {
