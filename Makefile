@@ -38,9 +38,9 @@ package: build ## build the Debian package into bin/
 	@rm -f bin/quorumail_*.deb
 	ops/packaging/build bin/quorumail bin
 
-package-test: package ## as root: install, upgrade and remove the package in a fresh Debian, and check its unit
+package-test: package ## as root: test the package and the manual's recovery recipes on Debian machines with systemd
 	@.ci/tools debian
-	ops/packaging/try bin/quorumail_*.deb
+	ops/packaging/try bin/quorumail_*.deb $(if $(SCENARIO),-test.v -test.run 'TestPackage/$(SCENARIO)')
 
 run: build ## run a three-node cluster on this machine, with sample accounts and mail; Ctrl-C stops it and keeps its data
 	@exec ./bin/quorumail dev --nodes 3 --dir .quorumail-dev
@@ -98,6 +98,7 @@ jepsen-ci: jepsen-build ## 3 minutes of kills, partitions, power loss, drains, a
 jepsen-bites: ## show that the fault tests catch builds with a safety measure removed; 5 to 10 minutes
 	@.ci/tools go packages
 	go test -short -tags broken ./cluster/... ./store/...
+	go test -count=1 -tags broken -run TestPowerLossBitesABrokenNode ./cmd/quorumail
 	QUORUMAIL_BITES=1 go test -count=1 -timeout 30m -v -run TestBrokenBuildsAreCaught ./jepsen/cmd/jepsen
 
 jepsen-regress: jepsen-build ## repeat the fault runs that once found a bug

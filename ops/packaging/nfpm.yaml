@@ -11,9 +11,14 @@ description: |-
   highly available mail server with Raft replication
   Every node serves SMTP, IMAP, POP3, JMAP and webmail. In a cluster of three
   nodes, any one node can fail without losing an acknowledged message.
-depends: [passwd]
+depends:
+  # Without the public CAs, every verified TLS connection fails: MTA-STS, relay hosts, ACME and S3.
+  - ca-certificates
+  # The maintainer scripts run deb-systemd-invoke and useradd.
+  - init-system-helpers
+  - passwd
 # Not recommended, or apt would insist on fetching them where there is no Internet.
-suggests: [ca-certificates, systemd-timesyncd | time-daemon, bash-completion]
+suggests: [systemd-timesyncd | time-daemon, bash-completion]
 contents:
   - {src: root, dst: /, type: tree}
 scripts:
