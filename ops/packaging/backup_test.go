@@ -42,7 +42,7 @@ func testRestoreCluster(t *testing.T, s *site) {
 	m.follow("recovery.md#release-held-mail", "queue release")
 	m.waitFor("the released message", func() error { return remote.received(queued) })
 
-	m.follow("backup.md#restore-the-whole-cluster", "upgrade finish", "backup target")
+	m.follow("backup.md#restore-the-whole-cluster", "backup target")
 	m.run("sudo quorumail backup now && sudo quorumail backup verify")
 	node2 := s.machine("node2", "192.0.2.12")
 	node2.join(m)
@@ -101,7 +101,7 @@ func testBackupCare(t *testing.T, s *site) {
 	m.run("sudo quorumail restore --account " + user + " /backup/mail")
 	m.checkFolder(user, "Projects", project)
 
-	m.follow("backup.md#backup-target", "backup target none")
+	m.run("sudo quorumail backup target none")
 	m.run("sudo quorumail backup verify /backup/nightly") // the backups are kept
 	checkRecovered(m)
 }

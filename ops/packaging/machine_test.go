@@ -69,7 +69,22 @@ func (s *site) newMachine(name, address, image string) *machine {
 // boot starts systemd and waits until it has started all enabled units.
 func (m *machine) boot() {
 	m.t.Helper()
-	m.bootWith("/sbin/init")
+	bootAll(m)
+}
+
+// bootAll boots machines at the same time, so that no node waits in vain for a quorum.
+func bootAll(machines ...*machine) {
+	machines[0].t.Helper()
+	for _, m := range machines {
+		m.bootWith("/sbin/init")
+	}
+	for _, m := range machines {
+		m.awaitBoot()
+	}
+}
+
+func (m *machine) awaitBoot() {
+	m.t.Helper()
 	m.waitFor("systemd to listen", func() error { return m.exists("/run/systemd/private") })
 	if out, err := m.try("sudo systemctl is-system-running --wait"); err != nil {
 		m.t.Fatalf("%s did not boot: %v: %s%s", m.name, err, out, m.run("sudo systemctl --failed --no-pager"))

@@ -1,6 +1,7 @@
 package packaging
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path"
@@ -22,16 +23,18 @@ var (
 	codeSpan = regexp.MustCompile("(\\[?)`([^`]+)`")
 	comment  = regexp.MustCompile(`(^|\s+)# .*`)
 	// program tells a command in running text from a flag, a setting or a file name.
-	program   = regexp.MustCompile(`^(sudo|quorumail|systemctl|journalctl|apt|apt-get|dpkg|rm|mv|cp|scp|chown|chmod|install) `)
+	program = regexp.MustCompile(`^(sudo|quorumail|systemctl|journalctl|apt|apt-get|dpkg|rm|mv|cp|scp|chown|chmod|install) `)
+	// shellLine tells the first line of a block of commands from that of sample output or a file.
+	shellLine = regexp.MustCompile(`^[a-z.#]`)
 	notInLink = regexp.MustCompile(`[^a-z0-9 _-]`)
 )
 
-// parsePage splits a Markdown page into sections. A command is a line of a code block, or a code
-// span that starts with the name of a program. A span without sudo that is the text of a link only
-// refers to another section.
+// parsePage splits a Markdown page into sections. A command is a line of a block of commands, or a
+// code span that starts with the name of a program. A span without sudo that is the text of a link
+// only refers to another section.
 func parsePage(name, text string) []section {
 	sections := []section{{anchor: name}}
-	var paragraph, continued string
+	var paragraph, blockStart, continued string
 	fenced, margin := false, 0 // margin is the indentation of the current list item's text
 	add := func(command string) {
 		last := &sections[len(sections)-1]
@@ -43,7 +46,7 @@ func parsePage(name, text string) []section {
 				add(m[2])
 			}
 		}
-		paragraph = ""
+		paragraph, blockStart = "", ""
 	}
 	for line := range strings.Lines(text) {
 		line = strings.TrimRight(line, " \r\n")
@@ -56,6 +59,9 @@ func parsePage(name, text string) []section {
 			endParagraph()
 			fenced = !fenced
 		case fenced || paragraph == "" && indent >= margin+4:
+			if blockStart = cmp.Or(blockStart, trimmed); !shellLine.MatchString(blockStart) {
+				continue
+			}
 			command := continued + comment.ReplaceAllString(trimmed, "")
 			if start, more := strings.CutSuffix(command, `\`); more {
 				continued = start

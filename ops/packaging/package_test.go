@@ -22,6 +22,7 @@ func TestPackage(t *testing.T) {
 	}{
 		{"Rollback", testRollback},
 		{"DrillAndVerify", testDrillAndVerify},
+		{"FormerMembers", testFormerMembers},
 		{"Maintenance", testMaintenance},
 		{"FullDisk", testFullDisk},
 		{"FrontEnd", testFrontEnd},

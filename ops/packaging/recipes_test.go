@@ -13,7 +13,7 @@ import (
 )
 
 // recipePages are the pages in which every section is a recovery recipe.
-var recipePages = []string{"backup.md", "keys.md", "recovery.md", "undelete.md"}
+var recipePages = []string{"backup.md", "former-members.md", "keys.md", "recovery.md", "undelete.md"}
 
 // recipeHeading matches the sections of other pages that are recovery recipes.
 var recipeHeading = regexp.MustCompile(`[#-](recover|restor|roll-back|rollback|downgrad|replace-a|remove-a-(node|front)|` +
@@ -21,7 +21,7 @@ var recipeHeading = regexp.MustCompile(`[#-](recover|restor|roll-back|rollback|d
 	`prepare$|upgrade-each-node|finish-the-upgrade)`)
 
 // mentions are commands that running text names to say what they do, not as a step.
-var mentions = []string{"quorumail status", "quorumail doctor", "systemctl status quorumail"}
+var mentions = []string{"quorumail status", "quorumail doctor", "quorumail verify", "systemctl status quorumail"}
 
 // TestEveryRecipeIsFollowed fails if a recovery recipe has a command that TestPackage does not run,
 // or if TestPackage names a command that the manual does not print.
@@ -142,6 +142,11 @@ status', not '--force' or ['quorumail recover'](recovery.md).
        third '<#1>'
 
    More text.
+
+Output:
+
+    Messages: 3
+    in a mailbox: 3
 
 | Case | ['sudo fourth'](x.md) |
 

@@ -90,19 +90,9 @@ func testLostQuorum(t *testing.T, s *site) {
 	survivor.run("sudo quorumail backup now && sudo quorumail backup verify /backup/before-recover")
 
 	// Together, the lost nodes have the quorum of the former cluster.
+	bootAll(lost...)
 	for _, m := range lost {
-		m.boot()
-	}
-	for _, m := range lost {
-		m.waitFor("the former node to learn of its successor", func() error {
-			if out, _ := m.try("sudo quorumail status"); !strings.Contains(out, "recovered into a new cluster") {
-				return fmt.Errorf("status: %s", out)
-			}
-			return nil
-		})
-		if m.send(newMessage()) == nil {
-			t.Errorf("%s accepted mail for the former cluster", m.name)
-		}
+		m.awaitSuperseded()
 	}
 	lost[0].rejoin(survivor)
 	checkRecovered(lost[0], survivor, node4)
@@ -114,7 +104,7 @@ func testChangedAddresses(t *testing.T, s *site) {
 	nodes := []*machine{s.machine("node1", "192.0.2.21"), s.machine("node2", "192.0.2.22"), s.machine("node3", "192.0.2.23")}
 	s.setUp(nodes)
 	move := func(m *machine, address string) {
-		m.run(fmt.Sprintf(`sudo sed -i '/^advertise/s/%s/%s/' /etc/quorumail/node.toml`, m.address, address))
+		m.setAdvertisedAddress(address)
 		m.shutDown()
 		m.address = address
 	}
@@ -126,11 +116,67 @@ func testChangedAddresses(t *testing.T, s *site) {
 	for i, m := range nodes {
 		move(m, fmt.Sprintf("192.0.2.%d", 11+i))
 	}
-	for _, m := range nodes {
-		m.boot()
-	}
+	bootAll(nodes...)
 	wantText(t, nodes[0].follow("recovery.md#change-the-ip-addresses-of-nodes", "node address node2"), "192.0.2.22")
 	nodes[0].follow("recovery.md#change-the-ip-addresses-of-nodes", "node address node2 192.0.2.12:7400")
 	nodes[0].run("sudo quorumail node address node3 192.0.2.13:7400") // "the addresses of the others"
 	checkRecovered(nodes[1], nodes[0], nodes[2])
+}
+
+// testFormerMembers recovers a node at a new address, where the lost nodes do not find it. They
+// come back and accept mail, which is rescued. In the end, the recovery is undone.
+func testFormerMembers(t *testing.T, s *site) {
+	nodes := s.cluster(3)
+	former, recovered := nodes[:2], nodes[2]
+	recovered.checkInbox()
+	for _, m := range former {
+		m.shutDown()
+	}
+	recovered.run("sudo systemctl stop quorumail")
+	recovered.setAdvertisedAddress("192.0.2.33")
+	recovered.run("sudo quorumail recover")
+	recovered.shutDown()
+	recovered.address = "192.0.2.33"
+	bootAll(nodes...)
+	stray := former[0].deliver()
+
+	recovered.follow("former-members.md#rehearsals-and-changed-addresses", "cluster supersede")
+	for _, m := range former {
+		m.awaitSuperseded()
+	}
+	former[0].follow("former-members.md#rescue-mail-from-a-former-member", "systemctl disable", "backup --offline")
+	former[0].checkOwnership()
+	recovered.follow("former-members.md#rescue-mail-from-a-former-member", "restore")
+	recovered.checkFolder(user, "Rescued/INBOX", stray)
+
+	for _, m := range nodes {
+		m.follow("former-members.md#return-to-the-former-cluster", "systemctl disable")
+	}
+	for _, m := range former {
+		m.follow("former-members.md#return-to-the-former-cluster", "rm", "systemctl enable")
+	}
+	former[1].checkInbox()
+	s.define("TOKEN", former[0].start("sudo quorumail node replace node3 --no-wait").await(joinToken))
+	recovered.follow("recovery.md#reuse-a-former-node", "systemctl stop", "mv", "join")
+	checkServing(nodes...)
+}
+
+// awaitSuperseded waits until a former member knows of the recovery, and checks that it refuses mail.
+func (m *machine) awaitSuperseded() {
+	m.t.Helper()
+	m.waitFor("the former member to learn of the recovery", func() error {
+		if out, _ := m.try("sudo quorumail status"); !strings.Contains(out, "recovered into a new cluster") {
+			return fmt.Errorf("status: %s", out)
+		}
+		return nil
+	})
+	if m.send(newMessage()) == nil {
+		m.t.Errorf("%s accepted mail for the former cluster", m.name)
+	}
+}
+
+// setAdvertisedAddress edits node.toml for the machine's next address.
+func (m *machine) setAdvertisedAddress(address string) {
+	m.t.Helper()
+	m.run(fmt.Sprintf(`sudo sed -i '/^advertise/s/%s/%s/' /etc/quorumail/node.toml`, m.address, address))
 }

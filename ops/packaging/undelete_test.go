@@ -30,6 +30,8 @@ func testUndelete(t *testing.T, s *site) {
 	m.checkInbox()
 	m.deleteMessage("INBOX", subject)
 	m.follow("undelete.md#delete-permanently-purge", "undelete an@example.org --purge")
+	m.deleteMessage("INBOX", m.deliver())
+	m.follow("undelete.md#delete-permanently-purge", "space --purge")
 	m.try("sudo quorumail undelete " + user) // there is nothing to restore
 	m.checkInbox()
 
@@ -84,6 +86,8 @@ func testFullDisk(t *testing.T, s *site) {
 	wantText(t, out, "can tolerate 1 node failure")
 	checkServing(nodes...)
 
+	t.Log(m.run("sudo quorumail space; sudo du -ak /var/lib/quorumail | awk '$1>500'"))
 	m.follow("quotas.md#see-and-free-disk-space", "space", "space --free", "space --purge --dry-run", "space --purge --until")
+	t.Log(m.run("sudo quorumail space; sudo du -ak /var/lib/quorumail | awk '$1>500'"))
 	checkRecovered(m, nodes[0], nodes[2])
 }
