@@ -25,6 +25,9 @@ const (
 
 	reserveInterval  = 200 * time.Millisecond
 	truncateInterval = 15 * time.Second
+	// truncateRetry is the wait after a truncation, unless the log has begun a new file. Each attempt
+	// writes a snapshot, and frees nothing while the kept entries reach into an old file.
+	truncateRetry = 10 * time.Minute
 )
 
 // Run keeps the reserve, and truncates the Raft log while the disk is low. The replica frees the
@@ -33,8 +36,9 @@ func (s *Service) Run(ctx context.Context) error {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
+		var last truncation
 		for task.Sleep(ctx, truncateInterval) {
-			s.truncateIfLow(ctx)
+			s.truncateIfLow(ctx, &last, time.Now())
 		}
 	}()
 	r := s.reserve()
@@ -45,11 +49,24 @@ func (s *Service) Run(ctx context.Context) error {
 	return nil
 }
 
-func (s *Service) truncateIfLow(ctx context.Context) {
+// truncation describes the last automatic truncation of the Raft log.
+type truncation struct {
+	at        time.Time
+	leftBytes int64 // of old log files
+}
+
+func (s *Service) truncateIfLow(ctx context.Context, last *truncation, now time.Time) {
 	if _, low := s.cfg.Replica.DiskThreshold(); !low {
 		return
 	}
-	if _, err := s.truncateLog(ctx); err != nil && ctx.Err() == nil {
+	if now.Sub(last.at) < truncateRetry && s.oldLogBytes() <= last.leftBytes {
+		return
+	}
+	obstacle, err := s.truncateLog(ctx)
+	if obstacle == "" {
+		*last = truncation{now, s.oldLogBytes()}
+	}
+	if err != nil && ctx.Err() == nil {
 		s.cfg.Logger.Warn("failed to truncate the Raft log on a low disk", "err", err)
 	}
 }

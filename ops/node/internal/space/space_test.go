@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/ops/admin"
@@ -174,3 +175,31 @@ func TestReserveIsReleasedOnlyOnAFullDisk(t *testing.T) {
 		}
 	}
 }
+
+func TestLowDiskDoesNotRepeatAUselessTruncation(t *testing.T) {
+	s := newSite(t)
+	s.cfg.Replica = lowDisk{s}
+	s.write("raft/01.wal", 64) // it holds some of the entries that are kept
+	s.write("raft/02.wal", 64)
+	var last truncation
+	now := time.Now()
+	expect := func(after time.Duration, want int) {
+		t.Helper()
+		now = now.Add(after)
+		if s.truncateIfLow(t.Context(), &last, now); s.truncated != want {
+			t.Errorf("%d truncations, want %d", s.truncated, want)
+		}
+	}
+	s.n2 = errors.New("connection refused")
+	expect(0, 0)
+	s.n2 = nil
+	expect(truncateInterval, 1)
+	expect(truncateInterval, 1)
+	expect(truncateRetry, 2)
+	s.write("raft/03.wal", 64)
+	expect(truncateInterval, 3)
+}
+
+type lowDisk struct{ *site }
+
+func (lowDisk) DiskThreshold() (int64, bool) { return 1 << 30, true }
