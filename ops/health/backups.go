@@ -17,13 +17,20 @@ func (f Facts) backupState() []Finding {
 	case !lost || f.Limits.BackupAge == 0:
 		return f.backupFindings()
 	}
+	if found := lostBackup(last); !f.Limits.ignores(found) {
+		return []Finding{found}
+	}
+	return f.backupFindings()
+}
+
+func lostBackup(last Backup) Finding {
 	remedy := i18n.New("backup.lost-remedy", "take a new backup with `quorumail backup DIR`, or with `quorumail backup now` if a target is set")
 	if last.Missing {
-		return []Finding{NewFinding(Warning, "backup.missing", "",
-			i18n.New("backup.last-missing", "the last backup (%s on %s) is missing or incomplete", last.Target, last.Node), remedy)}
+		return NewFinding(Warning, "backup.missing", "",
+			i18n.New("backup.last-missing", "the last backup (%s on %s) is missing or incomplete", last.Target, last.Node), remedy)
 	}
-	return []Finding{NewFinding(Warning, "backup.failed", "",
-		i18n.New("backup.last-failed", "the last backup (%s on %s) failed verification: %s", last.Target, last.Node, i18n.Recognize(last.Failure)), remedy)}
+	return NewFinding(Warning, "backup.failed", "",
+		i18n.New("backup.last-failed", "the last backup (%s on %s) failed verification: %s", last.Target, last.Node, i18n.Recognize(last.Failure)), remedy)
 }
 
 func (f Facts) nodesReport(codes ...string) bool {

@@ -30,6 +30,10 @@ type setupGaps struct {
 
 // setupGaps takes the findings that health.ignore has left, so a site can waive a step.
 func (f Facts) setupGaps(found []Finding) (gaps setupGaps) {
+	noBackup := []string{"backup.none"}
+	if f.Backups.Last.Taken.IsZero() { // these findings replace backup.none
+		noBackup = append(noBackup, "backup.missing", "backup.paused")
+	}
 	for _, step := range []struct {
 		name  i18n.Message
 		codes []string
@@ -39,7 +43,7 @@ func (f Facts) setupGaps(found []Finding) (gaps setupGaps) {
 		{i18n.Literal("MX"), []string{"dns.mx"}},
 		{i18n.Literal("SPF"), []string{"dns.spf"}},
 		{i18n.Literal("DKIM"), []string{"dns.dkim", "setup.dkim"}},
-		{i18n.New("health.setup-backup", "backup"), []string{"backup.none"}},
+		{i18n.New("health.setup-backup", "backup"), noBackup},
 	} {
 		if slices.ContainsFunc(found, func(f Finding) bool { return slices.Contains(step.codes, f.Code) }) {
 			gaps.missing = append(gaps.missing, step.name)
