@@ -3,6 +3,8 @@ package jobs
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,6 +14,7 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/backup/internal/placement"
 	"github.com/quorumail/quorumail/ops/backup/objects"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 const (
@@ -56,6 +59,14 @@ func (w *watcher) remember(location string, o observation) {
 	w.location, w.own = location, o
 }
 
+// pause returns how long the next check must wait, so that a large target is not read all the time.
+func (w *watcher) pause(location string) time.Duration {
+	if w.last(location).Error != "" { // the time went into waiting
+		return 0
+	}
+	return min(checkPause*time.Duration(w.took.Load()), maxCheckPause)
+}
+
 // watch checks the backups when the node starts, and then periodically.
 func (s *Service) watch(ctx context.Context) {
 	var last, statusDue time.Time
@@ -74,8 +85,8 @@ func (s *Service) watch(ctx context.Context) {
 		if time.Since(last) >= max(pause, s.checkInterval(r, failed)) {
 			err = s.checkTarget(ctx)
 			last, pause, failed = time.Now(), 0, err != nil
-			if !failed && s.watcher.last(r.Target.Location).good() { // otherwise the time went into waiting
-				pause = min(checkPause*time.Duration(s.watcher.took.Load()), maxCheckPause)
+			if !failed {
+				pause = s.watcher.pause(r.Target.Location)
 			}
 		}
 		if time.Now().After(statusDue) {
@@ -144,12 +155,16 @@ func (s *Service) checkTarget(ctx context.Context) error {
 
 func (s *Service) report(ctx context.Context, r *record, seen sighting) error {
 	location := r.Target.Location
+	next := r.clone()
+	if err := s.forgetRemovedNodes(next); err != nil {
+		return err
+	}
+	abandoned := len(r.SeenBy) > 0 && len(next.SeenBy) == 0
 	elsewhere := seen.err != nil || seen.foreign != nil && r.SeenBy != nil // the backups may be on another node
-	if elsewhere && !r.shouldSee(s.cfg.Name) && (seen.risk != placement.Private || r.SeenBy != nil) {
+	if elsewhere && !abandoned && !r.shouldSee(s.cfg.Name) && (seen.risk != placement.Private || r.SeenBy != nil) {
 		s.watcher.remember(location, observation{})
 		return nil
 	}
-	next := r.clone()
 	next.note(seen, s.retention())
 	own := next.Check
 	_, known := r.SeenBy[s.cfg.Name]
@@ -166,6 +181,21 @@ func (s *Service) report(ctx context.Context, r *record, seen sighting) error {
 		s.cfg.Logger.Warn("backups are missing or unreadable", "pkg", "jobs", "err", own.problem(next).Text)
 	}
 	s.watcher.remember(location, own)
+	return nil
+}
+
+// forgetRemovedNodes keeps only members in r.SeenBy. A directory that only a removed node has seen
+// has probably left with it.
+func (s *Service) forgetRemovedNodes(r *record) error {
+	v := s.cfg.Store.View()
+	defer v.Close()
+	members, err := v.Servers()
+	if err != nil || len(members) == 0 { // none has registered yet
+		return err
+	}
+	maps.DeleteFunc(r.SeenBy, func(name string, _ placement.Risk) bool {
+		return !slices.ContainsFunc(members, func(m *storepb.Server) bool { return m.Name == name })
+	})
 	return nil
 }
 

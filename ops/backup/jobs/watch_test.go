@@ -20,6 +20,7 @@ import (
 	"github.com/quorumail/quorumail/ops/backup/repository"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/ops/seal"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 type memoryStatus struct{ health.Backups }
@@ -244,4 +245,46 @@ func TestPruningAVersionedBucket(t *testing.T) {
 		t.Errorf("with it: %+v", j)
 	}
 	s.expect("backup.versioned")
+}
+
+func TestBackupsThatLeaveWithARemovedNodeAreMissing(t *testing.T) {
+	s := newSite(t)
+	propose := func(fill func(*storepb.Command)) {
+		_, err := s.Propose(t.Context(), fill)
+		s.ok(err)
+	}
+	for _, name := range []string{"a", "b"} {
+		id := strings.Repeat(name, 16)
+		op := &storepb.RegisterServer{Server: &storepb.Server{Id: id, Name: name, DataIncarnation: []byte(id)}}
+		propose(func(c *storepb.Command) { c.Op = &storepb.Command_RegisterServer{RegisterServer: op} })
+	}
+	s.do(admin.JobBackup)
+	s.ok(os.RemoveAll(s.dir)) // as b sees it: the directory is on the disk of a
+	if s.b.Refresh(t.Context()); s.b.Failure() != "" {
+		t.Errorf("while a is a member: %s", s.b.Failure())
+	}
+	op := &storepb.RemoveServer{Id: strings.Repeat("a", 16)}
+	propose(func(c *storepb.Command) { c.Op = &storepb.Command_RemoveServer{RemoveServer: op} })
+	all, err := s.b.Check(t.Context(), admin.Empty{})
+	if err != nil || !all.Backups[0].Missing || !all.Backups[0].Verified.IsZero() {
+		t.Errorf("after a was removed: %+v, %v", all, err)
+	}
+}
+
+func TestLargeTargetIsCheckedSeldomAlsoAfterALoss(t *testing.T) {
+	for _, c := range []struct {
+		seen observation
+		want time.Duration
+	}{
+		{observation{}, 5 * time.Minute},
+		{observation{Missing: []string{"x"}}, 5 * time.Minute},
+		{observation{Foreign: true}, 5 * time.Minute},
+		{observation{Error: "timeout"}, 0},
+	} {
+		var w watcher
+		w.took.Store(int64(3 * time.Second))
+		if w.remember("/backup", c.seen); w.pause("/backup") != c.want {
+			t.Errorf("%+v: %v", c.seen, w.pause("/backup"))
+		}
+	}
 }
