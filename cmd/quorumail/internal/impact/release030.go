@@ -2,6 +2,7 @@ package impact
 
 import (
 	"net/netip"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -141,11 +142,16 @@ func operationChangesIn030() []change {
 		action:  "Review scripts and log alerts that match on text.",
 		affects: always,
 	}, {
-		code: "backup-target",
+		code: "backup-target", changelog: []string{"A backup target that is temporary or on the data disk"},
 		what: "A backup target that is temporary or on the data disk is a warning, so `doctor` exits with status 1. " +
 			"`backup target` rejects a directory that is private to the service.",
 		action:  "Move the backups to another disk or to S3 with `quorumail backup target`.",
 		affects: riskyBackupTarget,
+	}, {
+		code: "slower-stop", changelog: []string{"A stop can take up to 90 seconds longer"},
+		what:    "A stop lets the commands of busy clients finish, which can take up to 90 seconds.",
+		action:  "Raise the stop timeout of your service manager or container to 150 seconds.",
+		affects: withoutPackagedUnit,
 	}, {
 		code: "import-commands", changelog: []string{"exit with status 1 if anything was skipped", "`import imap` leaves out Exchange's"},
 		what:    "`import` and `account import` exit with status 1 if anything was skipped. `import imap` leaves out Exchange's non-mail folders and also logs in by POP3.",
@@ -163,6 +169,14 @@ func sendsOverIPv6(r *reader) []string {
 		return []string{"delivery.source (" + r.Node.Delivery.Source + ")"}
 	}
 	return names(r.Addresses, func(a netip.Addr) string { return when(a.Is6() && a.IsGlobalUnicast() && !a.IsPrivate(), a.String()) })
+}
+
+// withoutPackagedUnit names this machine unless it has the package's unit, whose timeout is long enough.
+func withoutPackagedUnit(*reader) []string {
+	if _, err := os.Stat("/usr/lib/systemd/system/quorumail.service"); err == nil {
+		return nil
+	}
+	return []string{"nodes that do not run under the packaged systemd unit"}
 }
 
 // riskyBackupTarget names a target directory that is temporary or may be on the data disk.
