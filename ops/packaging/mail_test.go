@@ -5,6 +5,7 @@ package packaging
 import (
 	"crypto/rand"
 	"crypto/tls"
+	"encoding/base64"
 	"fmt"
 	"net"
 	"slices"
@@ -41,8 +42,9 @@ func (msg message) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "From: %s\r\nTo: %s\r\nSubject: %s\r\nMessage-ID: <%s>\r\nDate: %s\r\n\r\n",
 		msg.from, msg.to, msg.subject, msg.messageID, time.Now().Format(time.RFC1123Z))
-	for b.Len() < msg.bodyBytes {
-		b.WriteString(strings.ToLower(rand.Text()+" "+rand.Text()) + "\r\n")
+	for line := make([]byte, 57); b.Len() < msg.bodyBytes; {
+		rand.Read(line)
+		b.WriteString(base64.StdEncoding.EncodeToString(line) + "\r\n")
 	}
 	return b.String() + lastLine
 }

@@ -40,7 +40,7 @@ type site struct {
 func newSite(t *testing.T) *site {
 	t.Helper()
 	s := &site{t: t, backupDisk: labDir(t), hosts: map[string]string{}}
-	s.placeholders = map[string]string{"INBOX": "INBOX"} // a folder name, not a placeholder
+	s.placeholders = map[string]string{"INBOX": "INBOX", "SIGTERM": "SIGTERM"} // these mean themselves
 	must(t, onOwnThread(func() (err error) {
 		if err = unix.Unshare(unix.CLONE_NEWNET); err == nil {
 			s.router, err = os.Open("/proc/thread-self/ns/net")

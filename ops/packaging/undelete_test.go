@@ -52,18 +52,17 @@ func testUndelete(t *testing.T, s *site) {
 
 // testFullDisk fills the disks of all nodes with deleted mail, and frees the space.
 func testFullDisk(t *testing.T, s *site) {
-	const (
-		minFreeBytes = 1 << 30 // the default of limits.min_free_disk
-		messageBytes = 12 << 20
-	)
+	const minFreeBytes = 1 << 30 // the default of limits.min_free_disk
 	nodes := s.cluster(3)
+	// A node needs 32 MiB above the limit to accept mail again at once, and its state may grow by
+	// another 18 MiB at any time. These messages take over 70 MiB.
 	for range 3 {
 		msg := newMessage()
-		msg.bodyBytes = messageBytes
+		msg.bodyBytes = 32 << 20
 		nodes[0].deleteMessage("INBOX", nodes[0].deliverMessage(msg))
 	}
 	for _, m := range nodes {
-		m.fillDisk(minFreeBytes - messageBytes/2)
+		m.fillDisk(minFreeBytes - 4<<20)
 	}
 	for _, m := range nodes {
 		m.waitFor("the node to find its disk full", func() error {
@@ -86,8 +85,6 @@ func testFullDisk(t *testing.T, s *site) {
 	wantText(t, out, "can tolerate 1 node failure")
 	checkServing(nodes...)
 
-	t.Log(m.run("sudo quorumail space; sudo du -ak /var/lib/quorumail | awk '$1>500'"))
 	m.follow("quotas.md#see-and-free-disk-space", "space", "space --free", "space --purge --dry-run", "space --purge --until")
-	t.Log(m.run("sudo quorumail space; sudo du -ak /var/lib/quorumail | awk '$1>500'"))
 	checkRecovered(m, nodes[0], nodes[2])
 }
