@@ -148,7 +148,7 @@ func operationChangesIn030() []change {
 		action:  "Move the backups to another disk or to S3 with `quorumail backup target`.",
 		affects: riskyBackupTarget,
 	}, {
-		code: "slower-stop", changelog: []string{"A stop can take up to 90 seconds longer"},
+		code: "busy-stop", changelog: []string{"A stop can take up to 90 seconds longer"},
 		what:    "A stop lets the commands of busy clients finish, which can take up to 90 seconds.",
 		action:  "Raise the stop timeout of your service manager or container to 150 seconds.",
 		affects: withoutPackagedUnit,
