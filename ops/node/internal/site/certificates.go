@@ -81,11 +81,10 @@ func (s *Site) unmetMTASTS() (out []health.Finding) {
 // PubliclyTrusted reports whether external clients get a certificate for host that is not from the
 // cluster's own CA.
 func (s *Site) PubliclyTrusted(host string) bool {
-	fronts := s.Planner.Fronts()
-	if len(fronts) == 0 {
+	if _, ok := s.Planner.ClientFront(); !ok { // front ends that only accept mail get no clients
 		return s.Certificate.Trusted(host)
 	}
-	return !slices.ContainsFunc(fronts, func(f admin.FrontEnd) bool { return !s.frontEndTrusted(f, host) })
+	return !slices.ContainsFunc(s.Planner.Fronts(), func(f admin.FrontEnd) bool { return !s.frontEndTrusted(f, host) })
 }
 
 // frontEndTrusted assumes that a front end's certificate files are valid, because it does not
