@@ -37,9 +37,8 @@ func (s *Service) findings(r *record, risks ...placement.Risk) []health.Finding 
 	}
 	if !r.Check.good() {
 		out = append(out, health.NewFinding(health.Warning, "backup.missing", "", r.Check.problem(r), remedy(r.Check)))
-	} else if own := s.watcher.last(r.Target.Location); !own.good() && r.shouldSee(s.cfg.Name) {
-		out = append(out, health.NewFinding(health.Warning, "backup.unreachable", s.cfg.Name,
-			i18n.New("backup.unreachable", "%s cannot use the backup target, although another node can: %s", s.cfg.Name, own.problem(r)),
+	} else if problem, ok := s.ownProblem(r); ok {
+		out = append(out, health.NewFinding(health.Warning, "backup.unreachable", s.cfg.Name, problem,
 			i18n.New("backup.unreachable-remedy", "check the mount or the network connection on %s", s.cfg.Name)))
 	}
 	out = append(out, failureFindings(r.Failure)...)
@@ -47,6 +46,18 @@ func (s *Service) findings(r *record, risks ...placement.Risk) []health.Finding 
 		out = append(out, riskFindings(risk, r.Target.Location)...)
 	}
 	return append(out, policyFindings(r)...)
+}
+
+// ownProblem returns why this node cannot use a target that the record considers good.
+func (s *Service) ownProblem(r *record) (problem i18n.Message, ok bool) {
+	switch own := s.watcher.last(r.Target.Location); {
+	case !r.shouldSee(s.cfg.Name):
+	case !own.good():
+		return i18n.New("backup.unreachable", "%s cannot use the backup target, although another node can: %s", s.cfg.Name, own.problem(r)), true
+	case s.watcher.readerOf(r.Target.Location).hangs():
+		return observation{Error: errNoResponse(r.Target.Location).Error()}.problem(r), true
+	}
+	return problem, false
 }
 
 // allRisks returns the distinct risks that the nodes see in the target.

@@ -42,12 +42,15 @@ func (o observation) same(p observation) bool {
 }
 
 // visit opens the target and lists it. It reads no mail.
-func (s *Service) visit(ctx context.Context, r *record) sighting {
+func (s *Service) visit(ctx context.Context, r *record, reader *targetReader) sighting {
 	at, err := s.unseal(r.Target)
 	if err != nil {
 		return sighting{err: err}
 	}
+	began := time.Now()
+	reader.opening.Store(&began)
 	repo, err := repository.Open(ctx, repository.Config{BackupPlace: at})
+	reader.opening.Store(nil)
 	if err != nil {
 		return sighting{err: err, risk: s.risk(at.Location)}
 	}

@@ -56,7 +56,7 @@ type Service struct {
 
 // New makes a Service, which does no job before Run.
 func New(c Config) *Service {
-	return &Service{cfg: c, watcher: &watcher{reading: make(chan struct{}, 1), readingOthers: make(chan struct{}, 1), wake: make(chan struct{}, 1)}}
+	return &Service{cfg: c, watcher: &watcher{readingOthers: make(chan struct{}, 1), wake: make(chan struct{}, 1)}}
 }
 
 const (

@@ -39,11 +39,13 @@ func (s *Service) updateStatus(ctx context.Context) error {
 	if err != nil || r.Job != nil && r.Job.Claims > 0 { // a job records its backup before it updates the list
 		return err
 	}
-	revised, ok := within(ctx, s.watcher.readingOthers, func(context.Context) health.Backups {
+	inspecting, cancel := context.WithTimeout(ctx, inspectTimeout)
+	defer cancel()
+	revised, ok := within(inspecting, s.watcher.readingOthers, func(context.Context) health.Backups {
 		return health.Backups{Last: s.inspect(r, old.Last), Verified: s.inspect(r, old.Verified)}
 	})
-	if !ok {
-		return ctx.Err()
+	if !ok { // a dead network share must not hold up the news of the target
+		revised = old
 	}
 	if revised = r.revise(revised, r.observed(s.retention()), s.cfg.Name); revised == old {
 		return nil

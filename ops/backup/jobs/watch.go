@@ -30,18 +30,49 @@ const (
 	checkTimeout = 5 * time.Minute
 	// checkWait is how long a command waits for a check.
 	checkWait = 10 * time.Second
+	// hungAfter is how long opening the target may take before the node reports it. Unlike the whole
+	// check, that step takes no longer for a large target.
+	hungAfter = checkWait - time.Second
+	// inspectTimeout is how long the status waits for a look at backups outside the target.
+	inspectTimeout = 2 * time.Second
 )
 
 // watcher is the state of a node's checks.
 type watcher struct {
-	reading       chan struct{} // holds a token while the target is read
-	readingOthers chan struct{} // likewise for manual backups
+	readingOthers chan struct{} // holds a token while manual backups are read
 	wake          chan struct{}
 	took          atomic.Int64 // the duration of the last read
 
 	mu       sync.Mutex
-	location string      // guarded by mu
-	own      observation // what this node last saw at location; guarded by mu
+	location string        // guarded by mu
+	own      observation   // what this node last saw at location; guarded by mu
+	reader   *targetReader // guarded by mu
+}
+
+// targetReader tracks the reads of one location. A read that hangs on a dead network share
+// therefore does not block the checks of the next target.
+type targetReader struct {
+	location string
+	token    chan struct{}             // held during a read
+	opening  atomic.Pointer[time.Time] // since when the repository is being opened, or nil
+}
+
+func (w *watcher) readerOf(location string) *targetReader {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.reader == nil || w.reader.location != location {
+		w.reader = &targetReader{location: location, token: make(chan struct{}, 1)}
+	}
+	return w.reader
+}
+
+func (t *targetReader) hangs() bool {
+	since := t.opening.Load()
+	return since != nil && time.Since(*since) >= hungAfter
+}
+
+func errNoResponse(location string) error {
+	return i18n.Errorf(nil, "backup.no-response", "%s does not respond", location)
 }
 
 func (w *watcher) last(location string) observation {
@@ -140,12 +171,13 @@ func (s *Service) checkTarget(ctx context.Context) error {
 		return errTargetBusy
 	}
 	before, began := *r, time.Now()
-	seen, ok := within(ctx, s.watcher.reading, func(ctx context.Context) sighting { return s.visit(ctx, &before) })
+	reader := s.watcher.readerOf(r.Target.Location)
+	seen, ok := within(ctx, reader.token, func(ctx context.Context) sighting { return s.visit(ctx, &before, reader) })
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	if s.watcher.took.Store(int64(time.Since(began))); !ok {
-		seen.err = i18n.Errorf(nil, "backup.no-response", "%s does not respond", r.Target.Location)
+		seen.err = errNoResponse(r.Target.Location)
 	}
 	if r, err = s.local(); err != nil || r.revision != before.revision {
 		return errors.Join(err, errTargetBusy)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -286,5 +287,39 @@ func TestLargeTargetIsCheckedSeldomAlsoAfterALoss(t *testing.T) {
 		if w.remember("/backup", c.seen); w.pause("/backup") != c.want {
 			t.Errorf("%+v: %v", c.seen, w.pause("/backup"))
 		}
+	}
+}
+
+func TestHungTargetIsReportedAndDoesNotBlockTheNext(t *testing.T) {
+	s, status := newSite(t), &memoryStatus{}
+	s.a.ReportTo(status)
+	s.do(admin.JobBackup)
+	label := filepath.Join(s.dir, "repository.json")
+	s.ok(os.Remove(label))
+	s.ok(syscall.Mkfifo(label, 0o600)) // reading it blocks, as on a dead network share
+	ctx, cancel := context.WithCancel(t.Context())
+	checked := make(chan error)
+	go func() { checked <- s.a.checkTarget(ctx) }()
+	pipe, err := os.OpenFile(label, os.O_WRONLY, 0) // returns when the check has opened it
+	s.ok(err)
+	defer pipe.Close()
+	cancel()
+	<-checked
+	reader := s.a.watcher.readerOf(s.dir)
+	began := reader.opening.Load().Add(-hungAfter)
+	reader.opening.Store(&began)
+	if found := s.a.Findings()[0]; found.Code != "backup.unreachable" || !strings.Contains(found.Problem.EN, "does not respond") {
+		t.Errorf("while the target hangs: %+v", found)
+	}
+
+	next := filepath.Join(t.TempDir(), "next")
+	_, err = s.a.SetTarget(t.Context(), admin.BackupTargetRequest{BackupPlace: admin.BackupPlace{Location: next}})
+	s.ok(err)
+	ctx, cancel = context.WithTimeout(t.Context(), checkWait)
+	defer cancel()
+	s.ok(s.a.checkTarget(ctx))
+	s.a.watcher.readingOthers <- struct{}{} // the look at the former target hangs too
+	if s.do(admin.JobBackup); status.Last.Target != next {
+		t.Errorf("the status does not follow the new target: %+v", status)
 	}
 }
