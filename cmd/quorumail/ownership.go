@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -31,6 +32,7 @@ func asNodeUser(dataDir string, f func() error) error {
 
 // takeBackupAsOwner is takeBackup as the node's user, who can then update, verify and restore the
 // backup. A backup that root already owns stays root's, unless the stopped node must be opened.
+// Where that user cannot own or reach dir, root takes the backup and then repairs the data directory.
 func takeBackupAsOwner(cmd *cobra.Command, dir string) (r backup.Report, err error) {
 	cfg, err := loadConfig(cmd)
 	if err != nil {
@@ -45,16 +47,28 @@ func takeBackupAsOwner(cmd *cobra.Command, dir string) (r backup.Report, err err
 	if stopped || noBackup != nil || !runas.OwnerOf(dir).IsRoot() {
 		err = giveBackupDir(dir, cfg.DataDir, noBackup == nil)
 	}
-	switch owner := runas.OwnerOf(dir); {
-	case !stopped && owner.IsRoot() && (err == nil || errors.Is(err, fs.ErrPermission)): // such as on a FAT disk
-		err = take()
-	case err != nil:
-	case stopped:
+	if err != nil && !ownershipUnsupported(err) {
+		return r, err
+	}
+	node := runas.OwnerOf(cfg.DataDir)
+	asNode := os.Geteuid() != 0 || runas.OwnerOf(dir).UID == node.UID && node.CanRead(dir)
+	switch {
+	case asNode && stopped:
 		err = asNodeUser(cfg.DataDir, take)
+	case asNode:
+		err = node.Do(take)
+	case stopped && identity.Exists(cfg.DataDir):
+		err = errors.Join(take(), node.Give(cfg.DataDir))
 	default:
-		err = owner.Do(take)
+		err = take()
 	}
 	return r, err
+}
+
+// ownershipUnsupported reports whether err is how a FAT disk or a network share refuses root a
+// change of ownership.
+func ownershipUnsupported(err error) bool {
+	return os.Geteuid() == 0 && (errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.EINVAL))
 }
 
 // giveBackupDir makes the node's user the owner of dir, if a backup may be written there.
@@ -80,8 +94,11 @@ func giveBackupDir(dir, dataDir string, holdsBackup bool) error {
 // verifyAsOwner verifies a manual backup as its owner, because opening it writes to its index.
 func verifyAsOwner(cmd *cobra.Command, dir string) (m backup.Manifest, err error) {
 	owner := runas.OwnerOf(dir)
-	if err := errors.Join(runas.Check(dir), owner.Give(dir)); err != nil {
+	if err := errors.Join(runas.Check(dir), owner.Give(dir)); err != nil && !ownershipUnsupported(err) {
 		return m, err
+	}
+	if !owner.CanRead(dir) {
+		return backup.Verify(cmd.Context(), dir)
 	}
 	err = owner.Do(func() (err error) {
 		m, err = backup.Verify(cmd.Context(), dir)
@@ -98,7 +115,9 @@ func giveAdoptedTarget(cmd *cobra.Command, location string) error {
 		return nil // the node is remote, or reports the problem itself
 	}
 	if node := runas.OwnerOf(cfg.DataDir); node.UID != runas.OwnerOf(location).UID {
-		return node.Give(location)
+		if err := node.Give(location); !ownershipUnsupported(err) { // then the node tests its access
+			return err
+		}
 	}
 	return nil
 }

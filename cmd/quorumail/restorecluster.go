@@ -101,7 +101,7 @@ func (r *clusterRestore) run() (err error) {
 func (r *clusterRestore) fill() (result offline.Result, err error) {
 	cfg := r.machine.Config
 	r.cmd.PrintErrf("Restoring the backup of %s into %s\n", r.source.taken.Format(time.RFC3339), cfg.DataDir)
-	err = r.machine.Fill(func() (err error) {
+	err = r.machine.Fill(r.source.place.Location, func() (err error) {
 		result, err = offline.RestoreWithReceipt(cfg, r.source.restorer(r.cmd, cfg.DataDir), r.key, r.request, node.NewLogger(cfg, new(slog.LevelVar)))
 		return err
 	})

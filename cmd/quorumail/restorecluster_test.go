@@ -106,4 +106,25 @@ func TestOfflineCommandsKeepOwnership(t *testing.T) {
 	m.says(t, 0, "", "backup", "--offline", copied)
 	m.says(t, 0, "", "backup", "verify", copied)
 	expectOwner(service.UID, m.data, copied)
+
+	// Root alone can reach this directory if it cannot lend its right to read, as in a container.
+	private := filepath.Join(home, "private")
+	if err := os.Mkdir(private, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	confined := func(args ...string) {
+		t.Helper()
+		c := endWithTests(exec.Command("setpriv", append([]string{"--bounding-set=-dac_read_search"}, m.command(args...).Args...)...))
+		if out, err := c.CombinedOutput(); err != nil {
+			t.Fatalf("%v ended with %v:\n%s", args, err, out)
+		}
+		expectOwner(service.UID, m.data)
+	}
+	hidden := filepath.Join(private, "backup")
+	confined("backup", "--offline", hidden)
+	confined("backup", "verify", hidden)
+	if err := errors.Join(os.RemoveAll(m.data), service.Give(m.data)); err != nil {
+		t.Fatal(err)
+	}
+	confined("restore", hidden)
 }

@@ -93,6 +93,25 @@ func (u User) Do(f func() error) (err error) {
 	return err
 }
 
+// CanRead reports whether Do may open dir and its entries. Root's right to read does not help on a
+// network share, and is missing in most containers. Errors other than a refusal are left to the caller.
+func (u User) CanRead(dir string) bool {
+	return !errors.Is(u.Do(func() error {
+		entries, err := os.ReadDir(dir)
+		for _, e := range entries {
+			if ofFileSystem(e.Name()) || !e.IsDir() && !e.Type().IsRegular() {
+				continue
+			}
+			f, err := os.Open(filepath.Join(dir, e.Name()))
+			if err != nil {
+				return err
+			}
+			_ = f.Close() // it was not written
+		}
+		return err
+	}), fs.ErrPermission)
+}
+
 func (u User) groups() []int {
 	groups := []int{u.GID}
 	if account, err := user.LookupId(strconv.Itoa(u.UID)); err == nil {

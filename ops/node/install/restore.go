@@ -2,6 +2,7 @@ package install
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -73,8 +74,9 @@ func (r *Restoration) PlanStart(ctx context.Context) error {
 	return nil
 }
 
-// Fill calls restore as the owner of the data directory, which it creates if necessary.
-func (r *Restoration) Fill(restore func() error) error {
+// Fill calls restore as the owner of the data directory, which it creates if necessary. If only
+// root can read the backup at source, root restores it and hands the files over afterwards.
+func (r *Restoration) Fill(source string, restore func() error) error {
 	dir := r.Config.DataDir
 	if err := r.prepareFolder(); err != nil {
 		return err
@@ -86,6 +88,9 @@ func (r *Restoration) Fill(restore func() error) error {
 	}
 	if err := r.Owner.Give(dir); err != nil {
 		return err
+	}
+	if !r.Owner.CanRead(source) {
+		return errors.Join(restore(), r.Owner.Give(dir))
 	}
 	return r.Owner.Do(restore)
 }
