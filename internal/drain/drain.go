@@ -91,6 +91,9 @@ type Activity struct {
 	overdue      bool      // Limits.Grace has passed
 	late         int       // operations that have finished since then
 	ended        bool      // end or abort was called
+
+	cancelHandshake context.CancelFunc // nil unless a TLS handshake is running
+	handshakeSince  time.Time
 }
 
 type decision int
@@ -106,6 +109,9 @@ func (a *Activity) decide(l Limits, overdue bool) decision {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.overdue = overdue
+	if a.cancelHandshake != nil && time.Since(a.handshakeSince) >= l.Grace {
+		a.cancelHandshake()
+	}
 	limit, action := l.Idle, endNow
 	if a.running {
 		limit, action = l.Stall, abortNow
@@ -125,6 +131,17 @@ func (a *Activity) update(change func()) {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		change()
+	}
+}
+
+// BeginHandshake returns the context for a TLS handshake, which a drain cancels once the handshake
+// has lasted for Limits.Grace. Otherwise every silent port scan would delay a stop until its timeout.
+func (a *Activity) BeginHandshake(ctx context.Context) (_ context.Context, done func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	a.update(func() { a.cancelHandshake, a.handshakeSince = cancel, time.Now() })
+	return ctx, func() {
+		a.update(func() { a.cancelHandshake = nil })
+		cancel()
 	}
 }
 

@@ -71,6 +71,25 @@ func TestWhenAConnectionIsEnded(t *testing.T) {
 	}
 }
 
+func TestSilentHandshakeIsCancelled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var g Group
+		l, began := DefaultLimits(), time.Now()
+		a := g.Add(func() {}, func() {})
+		go func() {
+			defer a.Remove()
+			ctx, done := a.BeginHandshake(t.Context())
+			defer done()
+			<-ctx.Done()
+		}()
+		task.Sleep(t.Context(), l.Grace/2)
+		aborted := g.Drain(t.Context(), l)
+		if took := time.Since(began).Truncate(time.Second); took != l.Grace || aborted != 0 {
+			t.Errorf("the drain ended after %v with %d aborted", took, aborted)
+		}
+	})
+}
+
 func TestHTTPDrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var q Requests

@@ -99,6 +99,8 @@ func (s *session) hangUp() {
 func (s *session) handshake(ctx context.Context, early []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTime)
 	defer cancel()
+	ctx, done := s.activity.BeginHandshake(ctx)
+	defer done()
 	if err := s.raw.SetDeadline(time.Time{}); err != nil {
 		return err
 	}

@@ -221,6 +221,8 @@ func (c *Conn) armWrite() error {
 func (c *Conn) Handshake(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, c.srv.cfg.Limits.Handshake)
 	defer cancel()
+	ctx, done := c.activity.BeginHandshake(ctx)
+	defer done()
 	if err := c.raw.SetDeadline(time.Time{}); err != nil {
 		return err
 	}

@@ -385,6 +385,8 @@ func (w *wire) handshake() error {
 	}
 	ctx, cancel := context.WithTimeout(w.base, w.srv.cfg.Limits.Handshake)
 	defer cancel()
+	ctx, done := w.activity.BeginHandshake(ctx)
+	defer done()
 	if err := conn.SetDeadline(time.Now().Add(w.srv.cfg.Limits.Handshake)); err != nil {
 		return err
 	}
