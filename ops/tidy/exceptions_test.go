@@ -9,4 +9,6 @@ var exceptions = []struct{ rule, path, text, reason string }{
 	{"durable", "jepsen/", "", "a file system renames when it is told to, and the tool keeps nothing that must outlast a loss of power"},
 	{"context", "store/state/", "", "Apply cannot be cancelled: half a batch is no state"},
 	{"context", "ops/moving/folders/tree.go", "", "Open is an exported function without a context; OpenContext takes one"},
+	{"context", "ops/node/lastalert.go", "", "a fatal error is reported by a callback without a context, and the last alert must outlive the node's"},
+	{"context", "ops/node/listen/backlog.go", "", "it stands in for net.Listen, which takes no context"},
 }
