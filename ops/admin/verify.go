@@ -43,7 +43,7 @@ const (
 	VerifyDeleted     = "deleted"
 	VerifyDuplicate   = "duplicate"
 	VerifyUnaccounted = "unaccounted"
-	VerifyUnknown     = "unknown" // older than the ledger; only the body was checked
+	VerifyUnknown     = "unknown" // the ledger does not cover it
 )
 
 // The states of a body.

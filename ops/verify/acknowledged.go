@@ -96,13 +96,20 @@ func (r *run) compareReceipts(ctx context.Context, node store.ServerID, list []r
 	if err != nil {
 		return nil, err
 	}
+	if err := r.readOverruns(v); err != nil {
+		return nil, err
+	}
 	for _, rec := range list {
 		if rec.UnixMs < head.GetExpiredUnixMs() {
 			continue
 		}
-		known, err := inLedger(v, segments, rec)
+		events, err := inLedger(v, segments, rec)
 		if err != nil {
 			return nil, err
+		}
+		known := len(events) > 0
+		if !known && r.mayBeUnrecorded(rec) || slices.ContainsFunc(events, isProbe) {
+			continue
 		}
 		if r.caller.Site {
 			r.report.Receipts++
@@ -118,9 +125,11 @@ func (r *run) compareReceipts(ctx context.Context, node store.ServerID, list []r
 	return unknown, nil
 }
 
-// inLedger looks a receipt up by its log index. The id must match too, because the index of a lost
-// command is used again.
-func inLedger(v *state.View, segments []state.LedgerPosition, rec receipt.Receipt) (bool, error) {
+func isProbe(e *storepb.LedgerEvent) bool { return e.Account != 0 && e.Address == state.DrillAddress }
+
+// inLedger returns the events of a receipt's command, or nil. It looks them up by the log index. The
+// id must match too, because the index of a lost command is used again.
+func inLedger(v *state.View, segments []state.LedgerPosition, rec receipt.Receipt) ([]*storepb.LedgerEvent, error) {
 	for _, at := range slices.Backward(segments) {
 		if at.Index > rec.Index {
 			continue
@@ -128,15 +137,15 @@ func inLedger(v *state.View, segments []state.LedgerPosition, rec receipt.Receip
 		at.Index = rec.Index
 		found, err := v.LedgerRecord(at)
 		if err != nil {
-			return false, err
+			return nil, err
 		}
 		if slices.ContainsFunc(found.GetEvents(), func(e *storepb.LedgerEvent) bool {
 			return e.Id == rec.ID && state.LedgerKind(e.Kind) == state.LedgerAccepted
 		}) {
-			return true, nil
+			return found.Events, nil
 		}
 	}
-	return false, nil
+	return nil, nil
 }
 
 // forgotten describes a message of which only the receipt is left.

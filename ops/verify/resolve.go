@@ -50,7 +50,10 @@ var outcomes = map[state.LedgerKind]outcome{
 
 // resolve gives each row of a window its state, and returns the bodies that must be readable.
 func (r *run) resolve(ctx context.Context, v *state.View, w *window) (bodies []body, err error) {
-	if err := w.locate(ctx, v); err != nil {
+	if err := r.readOverruns(v); err != nil {
+		return nil, err
+	}
+	if err := w.locate(ctx, v, r.overruns); err != nil {
 		return nil, err
 	}
 	recorded := map[store.EmailID]bool{0: true}
@@ -72,7 +75,7 @@ func (r *run) resolve(ctx context.Context, v *state.View, w *window) (bodies []b
 			}
 		}
 	}
-	return bodies, nil
+	return bodies, r.nameRemovers(v, w.removed)
 }
 
 func (r *run) resolveRow(v *state.View, w *window, x *row) error {
@@ -147,10 +150,15 @@ func (r *run) resolveStored(v *state.View, w *window, x *row) error {
 	switch {
 	case h.folder != "":
 		x.State, x.Detail, x.email = admin.VerifyMailbox, h.folder, store.EmailID(email)
+	case r.overruns[account] && (h.copies > 0 || h.removed.ToAccount != 0):
+		x.State, x.Detail = admin.VerifyUnknown, "it is in no folder, and not all of the account's deletions were recorded"
 	case h.copies > 0 || h.removed.ToAccount != 0:
 		x.State, x.Detail = admin.VerifyUnaccounted, "it was stored, but is in no folder and was not deleted"
 	default:
 		x.setDeleted(h.removed, r.caller)
+		if state.LedgerKind(h.removed.Kind) == state.LedgerAccountRemoved && account == x.start.Account {
+			w.removed = append(w.removed, x)
+		}
 	}
 	if account == x.start.Account {
 		return nil
@@ -181,11 +189,12 @@ func (x *row) setDeleted(e *dated, caller admin.Caller) {
 }
 
 // locate finds the folders that hold the window's emails. Most are still where they were delivered;
-// an account's folders are searched only for those that should exist and are not.
-func (w *window) locate(ctx context.Context, v *state.View) error {
+// an account's folders are searched only for those that should exist and are not. In the accounts of
+// overruns, any email may exist.
+func (w *window) locate(ctx context.Context, v *state.View, overruns map[uint64]bool) error {
 	wanted := map[uint64]int{}
 	for k, h := range w.holdings {
-		if h.copies <= 0 {
+		if h.copies <= 0 && !overruns[k.account] {
 			continue
 		}
 		if err := h.locateDelivered(v); err != nil {
@@ -202,7 +211,7 @@ func (w *window) locate(ctx context.Context, v *state.View) error {
 		}
 		for i := 0; i < len(boxes) && left > 0; i++ {
 			if err := v.ScanEntries(store.AccountID(account), store.MailboxID(boxes[i].Id), func(_ store.UID, e *storepb.Entry) bool {
-				if h := w.holdings[holdingKey{account, e.Email}]; h != nil && h.copies > 0 && h.folder == "" {
+				if h := w.holdings[holdingKey{account, e.Email}]; h != nil && (h.copies > 0 || overruns[account]) && h.folder == "" {
 					h.folder, left = boxes[i].Name, left-1
 				}
 				return left > 0

@@ -40,6 +40,7 @@ type run struct {
 	// firstReceipt is the time of each node's oldest receipt, if the node says that it lacks none.
 	firstReceipt map[store.ServerID]int64
 	unreceipted  map[store.ServerID]int // messages that the node accepted before that
+	overruns     map[uint64]bool        // see state.View.LedgerOverruns
 	changes      lossChanges
 }
 
@@ -56,7 +57,7 @@ func (s *Service) begin(ctx context.Context, req admin.VerifyRequest, caller adm
 		return nil, fmt.Errorf("verify needs a quorum: %w", err)
 	}
 	defer v.Close()
-	r := &run{Service: s, all: req.All, caller: caller, emit: emit, silent: map[store.ServerID]error{},
+	r := &run{Service: s, all: req.All, caller: caller, emit: emit, silent: map[store.ServerID]error{}, overruns: map[uint64]bool{},
 		firstEmail: math.MaxUint64, firstReceipt: map[store.ServerID]int64{}, unreceipted: map[store.ServerID]int{},
 		report: admin.VerifyReport{Since: req.Since.Truncate(time.Millisecond), Until: now, Sources: map[string]int{}, States: map[string]int{},
 			DeletedBy: map[string]int{}, Bodies: map[string]int{}, BadCopies: map[string]int{}, NotCovered: []admin.VerifyGap{}}}
@@ -101,6 +102,7 @@ func (r *run) do(ctx context.Context) (*admin.VerifyReport, error) {
 			break
 		}
 	}
+	err = cmp.Or(err, r.noteOverruns())
 	open, saveErr := r.changes.save(ctx, r.cfg.Store)
 	if err != nil {
 		return nil, errors.Join(err, saveErr)
@@ -173,7 +175,7 @@ func (r *run) list(m *message, rows []*row) error {
 		r.report.Lost++
 		r.changes.lost(m, slices.ContainsFunc(rows, func(x *row) bool { return x.State == admin.VerifyUnaccounted }))
 	case r.caller.Site && !slices.ContainsFunc(rows, func(x *row) bool { return x.Body == admin.BodyUnchecked }):
-		r.changes.found(m, rows[0].State == admin.VerifyUnknown)
+		r.changes.found(m, slices.ContainsFunc(rows, func(x *row) bool { return x.State == admin.VerifyUnknown }))
 	}
 	for _, x := range rows {
 		if !r.all && !x.IsLoss() {

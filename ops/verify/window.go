@@ -58,6 +58,7 @@ type window struct {
 	entries  map[entryKey]*row
 	holdings map[holdingKey]*holding
 	emails   map[uint64]bool       // of the holdings
+	removed  []*row                // whose own account was removed
 	next     *state.LedgerPosition // where the next window starts; nil: this is the last
 }
 

@@ -62,6 +62,7 @@ import (
 //	R group 'F' account deleter email    count of the email's kept copies in that share (keptshares.go)
 //	R group 'Q' pool                     bytes of queue entries that are charged to it (pools.go)
 //	R group 'R' message pool             count of the message's entries in that pool
+//	R group 'L' 'b' day account          bytes of the ledger charged to it (ledgerbudget.go)
 //	R group 'L' 'h'                      LedgerHead
 //	R group 'L' 'r' day generation index LedgerRecord (ledger.go)
 //	L 'p'                                LogPosition

@@ -59,6 +59,9 @@ const (
 	LedgerAccountRemoved LedgerKind = 37
 )
 
+// SourceAppend is the source of a message that a client has stored in a folder.
+const SourceAppend = "append"
+
 // maxLedgerText bounds the free texts of an event.
 const maxLedgerText = 200
 
@@ -80,7 +83,7 @@ func Acceptance(op *storepb.AddMessage) *storepb.LedgerEvent {
 	if op.UploadedBy != 0 || len(op.Ends) > 0 && op.Ends[0].Moved {
 		return nil
 	}
-	source := cmp.Or(op.Origin.GetListener(), "append")
+	source := cmp.Or(op.Origin.GetListener(), SourceAppend)
 	if len(op.ImportKey) > 0 {
 		source = "import"
 	}
@@ -283,7 +286,11 @@ func (b *batch) writeLedger(res *storepb.Result) error {
 	if res.QueueId != "" { // a resent message keeps its first queue id
 		events[0].QueueId = res.QueueId
 	}
-	return b.save(ledgerKey(day(cr), head.Generation, b.pos.Index), &storepb.LedgerRecord{UnixMs: b.cmd.TimeUnixMs, Server: b.cmd.Server, Events: events})
+	record := &storepb.LedgerRecord{UnixMs: b.cmd.TimeUnixMs, Server: b.cmd.Server, Events: events}
+	if ok, err := b.chargeLedger(day(cr), record); err != nil || !ok {
+		return err
+	}
+	return b.save(ledgerKey(day(cr), head.Generation, b.pos.Index), record)
 }
 
 // ledgerHead returns the head. It first starts the ledger, or a new generation, if that is due.
@@ -324,6 +331,9 @@ func (b *batch) expireLedger(first uint32, now uint64) error {
 	// for clocks that differ.
 	head.ExpiredUnixMs = b.cmd.TimeUnixMs - int64(now-uint64(first)*dayMs) + hourMs
 	if err := b.save(keyLedgerHead, head); err != nil {
+		return err
+	}
+	if err := b.DeleteRange(ledgerBudgetKey(), ledgerBudgetKey(first)); err != nil {
 		return err
 	}
 	return b.DeleteRange(ledgerKey(), ledgerKey(first))

@@ -110,10 +110,13 @@ func (v *View) IsLive(id store.EmailID) (bool, error) {
 	return r.Refs > 0, err
 }
 
-// Invariant: every ledger record decodes.
+// Invariant: every ledger record and budget decodes.
 func (c *checker) ledger() error {
 	if err := c.v.Ledger(LedgerPosition{}, func(LedgerPosition, *storepb.LedgerRecord) bool { return true }); err != nil {
 		c.broken("the delivery ledger is unreadable: %v", err)
+	}
+	if _, err := c.v.LedgerOverruns(0); err != nil {
+		c.broken("the delivery ledger's budgets are unreadable: %v", err)
 	}
 	return nil
 }

@@ -1,0 +1,19 @@
+package audit
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store/state"
+)
+
+// maxRemovals bounds the result of AccountRemovals.
+const maxRemovals = 50_000
+
+// AccountRemovals returns the attempts to remove an account since a time that the reader may see,
+// the newest first. Attempts that failed are included, because they may have deleted some mail.
+func AccountRemovals(v *state.View, reader admin.Scope, since time.Time) ([]admin.AuditEntry, error) {
+	found, err := search{admin.AuditQuery{Method: "account.remove", Since: since, Limit: maxRemovals}, reader}.entries(v)
+	return slices.DeleteFunc(found, func(e admin.AuditEntry) bool { return e.Outcome == admin.OutcomeDenied }), err
+}
