@@ -112,7 +112,12 @@ func TestPowerLossBitesABrokenNode(t *testing.T) {
 		small, large bool // stay
 		// What verify must report.
 		unaccounted, unreadable bool
-	}{{"", true, true, false, false}, {unsyncedLog, false, false, true, false}, {broken.FsyncBody, true, false, false, true}} {
+	}{
+		{"", true, true, false, false},
+		{broken.LogDropped, true, true, false, false}, // so the missing fsync causes the loss in the next case
+		{unsyncedLog, false, false, true, false},
+		{broken.FsyncBody, true, false, false, true},
+	} {
 		t.Run(string(tt.off), func(t *testing.T) {
 			r := afterPowerLoss(t, tt.off)
 			expectVerifyFinds(t, r, tt.unaccounted, tt.unreadable)
