@@ -47,6 +47,18 @@ type meetings struct {
 	mu       sync.Mutex
 	contacts map[ServerID]Contact // guarded by mu
 	leader   ServerID             // as the others say; only while Raft tells none; guarded by mu
+	starts   map[ServerID]uint64  // the start count in each member's latest greeting; guarded by mu
+}
+
+// greetedBy begins a round when a member has restarted, so that it is not reported as unreachable until the next one.
+// Other greetings must not begin a round: on links that work in one direction only, the nodes would wake each other without pause.
+func (m *meetings) greetedBy(id ServerID, start uint64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.starts[id] != start {
+		m.starts[id] = start
+		task.Wake(m.now)
+	}
 }
 
 // Contacts are those to the other members, as far as they were tried.
@@ -90,9 +102,11 @@ func (n *Node) greeting() greeting {
 }
 
 func (n *Node) handleMeet(_ context.Context, from ServerID, raw []byte) ([]byte, error) {
-	if _, err := n.hearGreeting(from, raw); err != nil {
+	g, err := n.hearGreeting(from, raw)
+	if err != nil {
 		return nil, err
 	}
+	n.meetings.greetedBy(from, g.Servers[from].Start)
 	return json.Marshal(n.greeting())
 }
 

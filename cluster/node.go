@@ -94,7 +94,7 @@ type Node struct {
 // Open opens the log and starts taking part.
 func Open(ctx context.Context, cfg Config) (*Node, error) {
 	setDefaults(&cfg)
-	n := &Node{cfg: cfg, applied: newWaiter(), admission: newAdmission(), callers: map[ServerID]*transport.Caller{}, leaderChange: make(chan struct{}), news: commitNewsBox{wake: make(chan struct{}, 1)}, meetings: meetings{now: make(chan struct{}, 1)},
+	n := &Node{cfg: cfg, applied: newWaiter(), admission: newAdmission(), callers: map[ServerID]*transport.Caller{}, leaderChange: make(chan struct{}), news: commitNewsBox{wake: make(chan struct{}, 1)}, meetings: meetings{now: make(chan struct{}, 1), starts: map[ServerID]uint64{}},
 		handlers: map[string]func(context.Context, ServerID, []byte) ([]byte, error){}, streams: map[string]func(context.Context, ServerID, net.Conn){}, follows: map[ServerID]followed{}}
 	n.own.max, n.own.maxBytes = cfg.MaxPending, cfg.MaxPendingBytes
 	n.served.max, n.served.maxBytes = cfg.MaxPending, cfg.MaxPendingBytes

@@ -33,3 +33,32 @@ func TestMemberThatComesBackNeedNotWait(t *testing.T) {
 		}
 	})
 }
+
+// Status must not report a broken link to a member that has just come back.
+func TestMemberThatComesBackIsReachableAtOnce(t *testing.T) {
+	Bubble(t, func(t *testing.T) {
+		c := New(t, rand.New(rand.NewPCG(1, 1)), Options{})
+		defer c.Close()
+		for _, do := range []string{"start 3", "lead n1"} {
+			if got := c.Do(do); got != "ok" {
+				t.Fatal(do, got)
+			}
+		}
+		n2, _ := c.running(c.member("n2"))
+		for range 5 {
+			c.Kill("n3")
+			c.net.PowerOn("n3")
+			time.Sleep(7300 * time.Millisecond)
+			if n2.Contacts()["n3"].Trouble == "" {
+				t.Fatal("a stopped member counts as reachable")
+			}
+			if got := c.Do("restart n3"); got != "ok" {
+				t.Fatal(got)
+			}
+			time.Sleep(200 * time.Millisecond)
+			if trouble := n2.Contacts()["n3"].Trouble; trouble != "" {
+				t.Error(trouble)
+			}
+		}
+	})
+}
