@@ -3,9 +3,11 @@ package cluster
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -88,6 +90,13 @@ func (n *Node) answer(ctx context.Context, from ServerID, method string, req []b
 		return nil, fmt.Errorf("unknown RPC method %q", method)
 	}
 	return h(ctx, from, req)
+}
+
+// IsUnknownMethod reports whether a call failed because the other node's version lacks the method.
+func IsUnknownMethod(err error) bool {
+	var remote transport.RemoteError
+	// Errors cross the network as text. The second wording is that of 0.2.0 and earlier.
+	return errors.As(err, &remote) && (strings.HasPrefix(remote.Text, "unknown RPC method") || strings.HasPrefix(remote.Text, "there is no call"))
 }
 
 // Handle registers who answers a call of other nodes.

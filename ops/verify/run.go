@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
@@ -237,8 +238,11 @@ func (r *run) readCoverage(v *state.View) (err error) {
 func (r *run) noteMissingNodes() {
 	for _, id := range slices.Sorted(maps.Keys(r.silent)) {
 		text := fmt.Sprintf("Node %s did not answer, so its receipts and its copies of bodies were not checked", r.name(id))
-		if r.caller.Site {
-			text += ": " + store.ErrorText(r.silent[id])
+		switch err := r.silent[id]; {
+		case cluster.IsUnknownMethod(err):
+			text += ": it runs an older version of Quorumail"
+		case r.caller.Site:
+			text += ": " + store.ErrorText(err)
 		}
 		r.gap("node-down", true, "%s.", text)
 	}

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -129,7 +128,7 @@ func describeFailure(err error) string {
 	switch {
 	case err == nil:
 		return ""
-	case strings.Contains(err.Error(), "unknown RPC method"): // errors of other nodes are only text
+	case cluster.IsUnknownMethod(err):
 		return "the node runs an older version of Quorumail; upgrade it"
 	}
 	return "the node is down or did not respond: " + err.Error()

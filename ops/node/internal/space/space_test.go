@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/cluster/transport"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/replica"
@@ -123,7 +124,7 @@ func TestReportCountsEachBodyOnce(t *testing.T) {
 
 func TestReportMeasuresEachNodeWithoutAQuorum(t *testing.T) {
 	s := newSite(t)
-	s.BarrierError, s.n2 = errors.New("no leader"), errors.New(`unknown RPC method "space/measure"`)
+	s.BarrierError, s.n2 = errors.New("no leader"), transport.RemoteError{Text: `there is no call "space/measure"`}
 	for name, kib := range map[string]int{"blobs/seg-1": 256, "blobs/index/1.sst": 64, "state/kv-1/1.sst": 64, "raft/01.wal": 128, "raft/02.wal": 64,
 		"search/1": 320, "backup-scratch/x/y": 384, "core": 448} {
 		s.write(name, kib)
