@@ -170,7 +170,7 @@ func (w *watchers) machinesFail() {
 
 	revive()
 	reviveThird()
-	w.pages[0].see(".site-verdict", "Hoạt động bình thường")
+	w.pages[0].see(".site-verdict", "Đã có dự phòng, nhưng thiết lập chưa hoàn tất")
 	w.hears(`"resolved","code":"cluster.no-majority"`)
 	w.serveFromLeader(t)
 	phone.visit("/admin/")
