@@ -48,14 +48,14 @@ func TestMemberThatComesBackIsReachableAtOnce(t *testing.T) {
 		for range 5 {
 			c.Kill("n3")
 			c.net.PowerOn("n3")
-			time.Sleep(7300 * time.Millisecond)
+			time.Sleep(7300 * time.Millisecond) // of the bubble's clock; ends between two rounds
 			if n2.Contacts()["n3"].Trouble == "" {
 				t.Fatal("a stopped member counts as reachable")
 			}
 			if got := c.Do("restart n3"); got != "ok" {
 				t.Fatal(got)
 			}
-			time.Sleep(200 * time.Millisecond)
+			time.Sleep(200 * time.Millisecond) // a tenth of the time between two rounds
 			if trouble := n2.Contacts()["n3"].Trouble; trouble != "" {
 				t.Error(trouble)
 			}

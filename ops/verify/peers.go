@@ -73,7 +73,7 @@ func (s *Service) answer(ctx context.Context, req request) (res response, err er
 				return res, err
 			}
 		}
-		readable := s.cfg.ReadBody(id) == nil
+		readable := s.cfg.ReadBody(ctx, id) == nil
 		if res.Readable = append(res.Readable, readable); !readable {
 			s.cfg.Repair(id)
 		}

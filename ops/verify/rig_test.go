@@ -38,7 +38,7 @@ func newRig(t *testing.T) *rig {
 		receipts := OpenReceipts(t.TempDir(), slog.New(slog.DiscardHandler))
 		t.Cleanup(func() { _ = receipts.log.Close() })
 		return New(Config{Self: id, Store: r.Alone, Receipts: receipts, Repair: func(id store.BodyID) { r.repairs <- id },
-			ReadBody: func(store.BodyID) error {
+			ReadBody: func(context.Context, store.BodyID) error {
 				if id == statetest.ServerA && r.onRead != nil {
 					r.onRead()
 					r.onRead = nil

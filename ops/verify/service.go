@@ -19,7 +19,7 @@ type Config struct {
 	Store    record.Store
 	Receipts *Receipts
 	// ReadBody reads a whole body from this node's disk and checks its checksums.
-	ReadBody func(store.BodyID) error
+	ReadBody func(context.Context, store.BodyID) error
 	// Repair has a missing or corrupt body fetched again.
 	Repair func(store.BodyID)
 	// Call calls Method on another node.

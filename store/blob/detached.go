@@ -14,10 +14,10 @@ var errDetached = errors.New("its segment file was deleted or replaced")
 // VerifyFile is Verify that also checks that the body would survive a restart. A segment file that
 // somebody has deleted or replaced stays readable while it is open. VerifyFile copies the bodies of
 // such a segment into a new one. If it cannot copy this body, it marks it as corrupt.
-func (d *Disk) VerifyFile(id store.BodyID) error {
+func (d *Disk) VerifyFile(ctx context.Context, id store.BodyID) error {
 	e, err := lookup(d.index, id)
 	if err == nil && d.isDetached(e.at.segment) {
-		if err := d.rescue(e.at.segment); err != nil {
+		if err := d.rescue(ctx, e.at.segment); err != nil {
 			return fmt.Errorf("verify body %v: %w: %w", id, errDetached, err)
 		}
 		d.markCorrupt(id, e.at, errDetached) // does nothing if the body has moved
@@ -46,7 +46,7 @@ func (d *Disk) isDetached(number uint64) bool {
 
 // rescue stops the writes to a detached segment, and moves its records to the head. A large body is
 // left to the repair from other nodes, because the move would read it into memory.
-func (d *Disk) rescue(number uint64) (err error) {
+func (d *Disk) rescue(ctx context.Context, number uint64) (err error) {
 	d.compact.Lock()
 	defer d.compact.Unlock()
 	d.mu.Lock()
@@ -63,5 +63,5 @@ func (d *Disk) rescue(number uint64) (err error) {
 		return nil
 	}
 	d.log.Warn("a segment file was deleted or replaced; copying the bodies that are still readable", "segment", number)
-	return d.rewrite(context.Background(), number)
+	return d.rewrite(ctx, number)
 }

@@ -14,13 +14,13 @@ func TestVerifyFileRescuesAnOpenSegmentThatWasDeletedOrReplaced(t *testing.T) {
 			first, second, later := makeSample(t, 1, 5000), makeSample(t, 2, 5000), makeSample(t, 3, 5000)
 			must(t, first.put(d, true))
 			must(t, second.put(d, true))
-			must(t, d.VerifyFile(first.id)) // the segment stays open
+			must(t, d.VerifyFile(t.Context(), first.id)) // the segment stays open
 			path := d.segmentPath(d.head.number)
 			must(t, os.Remove(path))
 			if replace {
 				must(t, os.WriteFile(path, nil, 0o600))
 			}
-			must(t, d.VerifyFile(first.id))
+			must(t, d.VerifyFile(t.Context(), first.id))
 			must(t, later.put(d, true))
 			must(t, d.Close())
 
@@ -37,9 +37,9 @@ func TestRepairDoesNotGoIntoADeletedSegment(t *testing.T) {
 	s := makeSample(t, 1, 5000)
 	must(t, s.put(d, true))
 	must(t, os.Remove(d.segmentPath(d.head.number)))
-	if err := d.VerifyFile(s.id); !errors.Is(err, ErrCorrupt) {
+	if err := d.VerifyFile(t.Context(), s.id); !errors.Is(err, ErrCorrupt) {
 		t.Fatalf("got %v", err)
 	}
 	must(t, s.put(d, true))
-	must(t, d.VerifyFile(s.id))
+	must(t, d.VerifyFile(t.Context(), s.id))
 }
