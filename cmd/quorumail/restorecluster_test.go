@@ -69,9 +69,13 @@ func TestOfflineCommandsKeepOwnership(t *testing.T) {
 	old, service := unpackRelease(t, releaseOfFormat8), runas.User{UID: 54321, GID: 54321}
 	m := newBareMachine(t, "a", "")
 	home, source := filepath.Dir(m.data), filepath.Join(old.dir, "backup")
+	// service.Give would switch the user of this whole process, in which other tests run.
+	createData := func() error {
+		return errors.Join(os.MkdirAll(m.data, 0o700), os.Chown(m.data, service.UID, service.GID))
+	}
 	text := fmt.Sprintf("name = \"a\"\nhostname = \"a.example.org\"\ndata_dir = %q\n", m.data)
 	if err := errors.Join(os.Chmod(filepath.Dir(home), 0o755), os.Chmod(home, 0o755), os.Chmod(old.dir, 0o755), os.WriteFile(m.config, []byte(text), 0o644),
-		exec.Command("chmod", "-R", "a+rX", source).Run(), service.Give(m.data)); err != nil {
+		exec.Command("chmod", "-R", "a+rX", source).Run(), createData()); err != nil {
 		t.Fatal(err)
 	}
 	expectOwner := func(uid int, dirs ...string) {
@@ -123,7 +127,7 @@ func TestOfflineCommandsKeepOwnership(t *testing.T) {
 	hidden := filepath.Join(private, "backup")
 	confined("backup", "--offline", hidden)
 	confined("backup", "verify", hidden)
-	if err := errors.Join(os.RemoveAll(m.data), service.Give(m.data)); err != nil {
+	if err := errors.Join(os.RemoveAll(m.data), createData()); err != nil {
 		t.Fatal(err)
 	}
 	confined("restore", hidden)

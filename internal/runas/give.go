@@ -22,7 +22,7 @@ func ofFileSystem(name string) bool {
 
 // Give makes the user the owner of dir and of the files and directories in it, and creates dir if
 // necessary. The caller must know that dir holds nothing else. Give changes nothing to which only
-// a link leads, except for root's own symbolic links in the path of dir.
+// a link leads, except for root's own symbolic links in the path of dir. It may call Do.
 func (u User) Give(dir string) error {
 	if os.Geteuid() != 0 || u.IsRoot() {
 		return nil

@@ -25,6 +25,7 @@ func TestVerifyFileRescuesAnOpenSegmentThatWasDeletedOrReplaced(t *testing.T) {
 			must(t, d.Close())
 
 			d = openDisk(t, c)
+			defer closeDisk(t, d)
 			for _, s := range []sample{first, second, later} {
 				must(t, d.Verify(s.id))
 			}
@@ -34,6 +35,7 @@ func TestVerifyFileRescuesAnOpenSegmentThatWasDeletedOrReplaced(t *testing.T) {
 
 func TestRepairDoesNotGoIntoADeletedSegment(t *testing.T) {
 	d := openDisk(t, Config{Dir: t.TempDir()})
+	defer closeDisk(t, d)
 	s := makeSample(t, 1, 5000)
 	must(t, s.put(d, true))
 	must(t, os.Remove(d.segmentPath(d.head.number)))
