@@ -28,6 +28,15 @@ func TestMailboxCounts(t *testing.T) {
 	u.Call("Mailbox/get", `{"ids": ["M1"], "properties": ["colour"]}`).Is("list", `[{"id": "M1"}]`)
 }
 
+func TestRejectedMailboxLeavesTheCountsAlone(t *testing.T) {
+	u := newUser(t)
+	u.put(1, "Message-ID: <a@x>||")
+	u.put(6, "In-Reply-To: <a@x>||")
+	u.update("E1", `{"keywords/$seen": true}`)
+	u.Call("Mailbox/set", `{"create": {"k": {"name": ""}}}`).Is("notCreated/k/type", `"invalidProperties"`)
+	u.Call("Mailbox/get", `{"ids": ["M1", "M6"]}`).Is("list/*/unreadThreads", `[0, 1]`)
+}
+
 // RFC 8621 §2.5.
 func TestMailboxSet(t *testing.T) {
 	u := newUser(t)

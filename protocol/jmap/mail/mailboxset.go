@@ -109,7 +109,7 @@ func (s *setter) createMailbox(ctx context.Context, raw json.RawMessage) (jmap.O
 	}
 	old := &mailbox{}
 	allowed := slices.Clone(mutableMailboxProperties)
-	for p, value := range s.mailboxObject(old, 0) { // a server-set property may be given with its initial value
+	for p, value := range s.mailboxObject(old, all.withRole("trash")) { // a server-set property may be given with its initial value
 		if !slices.Contains(allowed, p) && p != "id" && sameJSON(value, want[p]) {
 			allowed = append(allowed, p)
 		}

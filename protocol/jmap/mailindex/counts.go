@@ -9,7 +9,7 @@ type Counts struct {
 	last store.ThreadID // that was counted
 }
 
-// Counts are those of a mailbox. trash is the one with that role at the index's moment, 0 for none.
+// Counts are those of a mailbox. trash is the one with that role at the index's moment, 0 for none; the first call's counts are cached.
 func (x *Index) Counts(m, trash store.MailboxID) Counts {
 	x.counted.Do(func() {
 		x.counts = map[store.MailboxID]*Counts{}
