@@ -134,6 +134,7 @@ func (t boundTransport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAd
 // sent, and goes on with the next.
 func (t boundTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest, res *raft.AppendEntriesResponse) error {
 	req.Entries = portion(req.Entries, t.portions.get(id))
+	t.n.announcements.carried(ServerID(id), min(req.LeaderCommitIndex, req.PrevLogEntry+uint64(len(req.Entries))))
 	err := t.NetworkTransport.AppendEntries(id, bindAddress(id, to), req, res)
 	switch heartbeat := req.PrevLogEntry == 0 && len(req.Entries) == 0 && req.LeaderCommitIndex == 0; {
 	case heartbeat && err == nil:

@@ -77,6 +77,8 @@ type Node struct {
 	admission *admission
 	backlog   backlog
 
+	announcements *announcements
+
 	mu       sync.Mutex
 	callers  map[ServerID]*transport.Caller                                                  // guarded by mu
 	handlers map[string]func(ctx context.Context, from ServerID, req []byte) ([]byte, error) // guarded by mu
@@ -96,6 +98,7 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 	setDefaults(&cfg)
 	n := &Node{cfg: cfg, applied: newWaiter(), admission: newAdmission(), callers: map[ServerID]*transport.Caller{}, leaderChange: make(chan struct{}), news: commitNewsBox{wake: make(chan struct{}, 1)}, meetings: meetings{now: make(chan struct{}, 1), starts: map[ServerID]uint64{}},
 		handlers: map[string]func(context.Context, ServerID, []byte) ([]byte, error){}, streams: map[string]func(context.Context, ServerID, net.Conn){}, follows: map[ServerID]followed{}}
+	n.announcements = newAnnouncements()
 	n.own.max, n.own.maxBytes = cfg.MaxPending, cfg.MaxPendingBytes
 	n.served.max, n.served.maxBytes = cfg.MaxPending, cfg.MaxPendingBytes
 	n.ctx, n.cancel = context.WithCancel(context.WithoutCancel(ctx))
@@ -136,6 +139,7 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 	go func() { defer n.wg.Done(); n.boundLog() }()
 	go func() { defer n.wg.Done(); n.keepTogether() }()
 	go func() { defer n.wg.Done(); n.log.Scrub(n.ctx, 24*time.Hour, scrubBytesPerSecond) }()
+	n.wg.Go(n.announceCommits)
 	go cfg.Port.Serve()
 	return n, nil
 }
@@ -162,7 +166,7 @@ func (n *Node) startRaft(dir string) error {
 	rc.LocalID = raft.ServerID(n.cfg.ID)
 	rc.Logger = logger
 	rc.HeartbeatTimeout, rc.ElectionTimeout, rc.LeaderLeaseTimeout = n.cfg.Heartbeat, n.cfg.Heartbeat, n.cfg.Heartbeat
-	rc.CommitTimeout = 10 * time.Millisecond
+	rc.CommitTimeout = commitTimeout
 	rc.BatchApplyCh = true
 	rc.MaxAppendEntries = 256
 	rc.NoSnapshotRestoreOnStart = true

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// A lone client at a follower waits for the network and no longer: not until the leader speaks again by itself, which is after CommitTimeout (10 to
-// 20 ms). The times are the bubble's.
+// A lone client at a follower waits for the network and no longer: not until the leader speaks again by itself, which is after CommitTimeout (50 to
+// 100 ms). The times are the bubble's.
 func TestLoneClientWaitsForTheNetworkOnly(t *testing.T) {
 	Bubble(t, func(t *testing.T) {
 		c := New(t, rand.New(rand.NewPCG(1, 1)), Options{})
@@ -53,6 +53,35 @@ func TestLoneClientWaitsForTheNetworkOnly(t *testing.T) {
 			// first use of a connection makes it, too.
 			if k > 1 && max(proposed, read) > 6*delay {
 				t.Errorf("a proposal at a follower took %v, a read at the other one %v: more than the network makes them take", proposed, read)
+			}
+		}
+		if err := c.Check(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// A follower that neither proposes nor reads, such as one with a client in IMAP IDLE, does not wait for CommitTimeout either.
+func TestSilentFollowerAppliesACommandPromptly(t *testing.T) {
+	Bubble(t, func(t *testing.T) {
+		c := New(t, rand.New(rand.NewPCG(1, 1)), Options{})
+		defer c.Close()
+		for _, do := range []string{"start 3", "lead n1", "slow delay=1ms", "sleep 5s"} {
+			if got := c.Do(do); got != "ok" {
+				t.Fatal(do, got)
+			}
+		}
+		_, leader := c.running(c.member("n1"))
+		_, silent := c.running(c.member("n3"))
+		for k := range 50 {
+			time.Sleep(time.Duration(k) * time.Millisecond) // at any moment between two messages of the leader
+			if _, err := c.Propose([]string{"n1", "n2"}[k%2], fmt.Sprintf("p-%d", k), 1, time.Second); err != nil {
+				t.Fatal(err)
+			}
+			want := leader.Position().Index
+			time.Sleep(20 * time.Millisecond) // of the bubble's time
+			if at := silent.Position().Index; at < want {
+				t.Errorf("command %d: the follower is at entry %d, and the leader at %d", k, at, want)
 			}
 		}
 		if err := c.Check(); err != nil {
