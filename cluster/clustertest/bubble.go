@@ -13,6 +13,10 @@ import (
 // at its end then.
 func Bubble(t *testing.T, f func(t *testing.T)) {
 	t.Helper()
+	if raceDetector {
+		// Go 1.26 runs all timers of a bubble in one race context, and crashes if two threads use it at once.
+		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	}
 	defer func() {
 		r := recover()
 		if r == nil {
