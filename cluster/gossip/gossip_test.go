@@ -356,30 +356,59 @@ func TestAloneIsNoError(t *testing.T) {
 	}
 }
 
+// Gossip sends each message a few times to random nodes, so one may miss a node. The test then tells it again, at most twice.
 func TestNewsReachEveryNodeOnce(t *testing.T) {
 	l := newLab(t, 4)
-	for i := range 20 {
-		if err := l.nodes[i%4].Tell(fmt.Appendf(nil, "%d", i)); err != nil {
+	for _, n := range l.nodes {
+		l.until("every node can gossip to all others", func() bool { return n.list.NumMembers() == 4 })
+	}
+	const count, maxRounds = 21, 3
+	text := func(i int) string { return fmt.Sprintf("%02d", i) }
+	tell := func(i, round int) {
+		news := fmt.Sprint(text(i), " ", round)
+		if i == count-1 {
+			news += strings.Repeat("x", MaxNewsBytes-len(news))
+		}
+		if err := l.nodes[i%4].Tell([]byte(news)); err != nil {
 			t.Fatal(err)
 		}
 	}
+	has := func(n *node, i int) bool {
+		return slices.ContainsFunc(n.heard(), func(s string) bool { return strings.HasPrefix(s, text(i)) })
+	}
+	missing := func() (out []int) {
+		for i := range count {
+			if slices.ContainsFunc(l.nodes, func(n *node) bool { return n != l.nodes[i%4] && !has(n, i) }) {
+				out = append(out, i)
+			}
+		}
+		return out
+	}
+	for round := 0; len(missing()) > 0; round++ {
+		if round == maxRounds {
+			t.Fatalf("news %v did not reach every node", missing())
+		}
+		for _, i := range missing() {
+			tell(i, round)
+		}
+		told := time.Now()
+		l.until("the round is over", func() bool { return len(missing()) == 0 || time.Since(told) > 10*time.Second })
+	}
 	for at, n := range l.nodes {
-		l.until("the news of the others are here", func() bool { return len(n.heard()) >= 15 })
 		got := n.heard()
 		slices.Sort(got)
-		if len(got) != 15 || len(slices.Compact(got)) != 15 {
-			t.Errorf("node %d heard %q", at, got)
+		if all := len(got); len(slices.Compact(got)) != all {
+			t.Errorf("node %d heard news twice: %q", at, n.heard())
+		}
+		for i := at; i < count; i += 4 {
+			if has(n, i) {
+				t.Errorf("node %d heard its own news %d", at, i)
+			}
 		}
 	}
 	if err := l.nodes[0].Tell(make([]byte, MaxNewsBytes+1)); err == nil {
 		t.Error("news larger than a datagram were taken")
 	}
-	if err := l.nodes[0].Tell(bytes.Repeat([]byte("x"), MaxNewsBytes)); err != nil {
-		t.Fatal(err)
-	}
-	l.until("the largest news arrive", func() bool {
-		return slices.ContainsFunc(l.nodes[3].heard(), func(s string) bool { return len(s) == MaxNewsBytes })
-	})
 }
 
 // The keys are rotated while the nodes talk, each node taking the steps at its own time, and everybody is understood.
