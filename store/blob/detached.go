@@ -63,5 +63,5 @@ func (d *Disk) rescue(ctx context.Context, number uint64) (err error) {
 		return nil
 	}
 	d.log.Warn("a segment file was deleted or replaced; copying the bodies that are still readable", "segment", number)
-	return d.rewrite(ctx, number)
+	return d.rewrite(context.WithoutCancel(ctx), number) // what is not copied is lost at the next restart
 }

@@ -1,6 +1,7 @@
 package blob
 
 import (
+	"context"
 	"errors"
 	"os"
 	"testing"
@@ -20,7 +21,9 @@ func TestVerifyFileRescuesAnOpenSegmentThatWasDeletedOrReplaced(t *testing.T) {
 			if replace {
 				must(t, os.WriteFile(path, nil, 0o600))
 			}
-			must(t, d.VerifyFile(t.Context(), first.id))
+			cancelled, cancel := context.WithCancel(t.Context())
+			cancel()
+			must(t, d.VerifyFile(cancelled, first.id))
 			must(t, later.put(d, true))
 			must(t, d.Close())
 
