@@ -73,7 +73,7 @@ var opsLayers = [][]string{
 }
 
 // suites are the packages that tests alone may import besides.
-var suites = []string{"store/kv/kvtest", "store/blob/blobtest", "store/state/statetest", "cluster/clustertest", "store/kv", "store/blob", "store/durable", "store/durable/durabletest", "jepsen/disk/faultfs", "jepsen/clock",
+var suites = []string{"ops/bench", "store/kv/kvtest", "store/blob/blobtest", "store/state/statetest", "cluster/clustertest", "store/kv", "store/blob", "store/durable", "store/durable/durabletest", "jepsen/disk/faultfs", "jepsen/clock",
 	"ops/directory/slapdtest", "queue/route/routetest", "ops/config", "ops/node"}
 
 // topFolders is the whole list.

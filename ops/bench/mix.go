@@ -1,0 +1,204 @@
+package bench
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/binary"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"mime"
+	"mime/quotedprintable"
+	"strings"
+	"time"
+)
+
+// MixDomains is the number of sender domains in the mix.
+const MixDomains = 50
+
+// MixDomain returns the name of sender domain i, for 0 <= i < MixDomains.
+func MixDomain(i int) string { return fmt.Sprintf("company%c%c.test", 'a'+i/26, 'a'+i%26) }
+
+// Mail is a message with its envelope.
+type Mail struct {
+	From, To string
+	Data     []byte // with CRLF line endings, not dot-stuffed
+}
+
+// Mix returns message n of the realistic mix, addressed to the given recipient. The result depends
+// only on the arguments, and all messages are distinct.
+//
+// The median size is about 15 KB and the mean about 150 KB; the largest messages have 9 MB. Sizes
+// are spread evenly over n, so any 1,000 consecutive messages have about this distribution. The
+// text is English or Vietnamese, mostly as multipart/alternative with quoted-printable HTML. Most
+// of the bytes are base64 attachments, and most of those are already compressed.
+func Mix(seed uint64, n int, to string) Mail {
+	c := newComposer(seed, n)
+	size := mixSize(seed, n)
+	c.out.Grow(size + 8<<10)
+	c.writeHeader(to)
+	c.writeBody(size - c.out.Len())
+	return Mail{From: c.from, To: to, Data: c.out.Bytes()}
+}
+
+// mixSizes is the distribution of sizes: the share of messages that are at most so large.
+var mixSizes = []struct{ share, bytes float64 }{
+	{0, 1500}, {0.1, 3200}, {0.25, 6500}, {0.5, 15e3}, {0.7, 40e3}, {0.8, 75e3},
+	{0.9, 230e3}, {0.95, 600e3}, {0.98, 1.6e6}, {0.995, 4e6}, {1, 9e6},
+}
+
+// mixSize takes its quantiles from the golden ratio sequence. With independent random sizes, the
+// few largest messages would make the mean of a short run vary widely.
+func mixSize(seed uint64, n int) int {
+	const golden = 0x9e3779b97f4a7c15
+	start := rand.NewPCG(seed, golden).Uint64()
+	q := float64((start+uint64(n)*golden)>>11) / (1 << 53)
+	i := 1
+	for mixSizes[i].share < q {
+		i++
+	}
+	lo, hi := mixSizes[i-1], mixSizes[i]
+	return int(lo.bytes * math.Pow(hi.bytes/lo.bytes, (q-lo.share)/(hi.share-lo.share)))
+}
+
+// composer writes one message.
+type composer struct {
+	*rand.Rand
+	noise        *rand.ChaCha8
+	out          bytes.Buffer
+	lang         *language
+	domain       string
+	from, author string
+}
+
+func newComposer(seed uint64, n int) *composer {
+	var key [32]byte
+	binary.LittleEndian.PutUint64(key[:], seed)
+	binary.LittleEndian.PutUint64(key[8:], uint64(n))
+	c := &composer{noise: rand.NewChaCha8(key), lang: english}
+	c.Rand = rand.New(c.noise)
+	if c.percent(40) {
+		c.lang = vietnamese
+	}
+	c.domain = MixDomain(c.IntN(MixDomains))
+	person := c.IntN(len(c.lang.people))
+	c.author = c.lang.people[person]
+	c.from = fmt.Sprintf("%s.staff%d@%s", c.lang.tag, person, c.domain)
+	return c
+}
+
+func (c *composer) percent(p int) bool { return c.IntN(100) < p }
+
+func (c *composer) printf(format string, a ...any) { fmt.Fprintf(&c.out, format, a...) }
+
+func (c *composer) randomBytes(n int) []byte {
+	b := make([]byte, max(n, 0))
+	_, _ = c.noise.Read(b) // never fails
+	return b
+}
+
+func (c *composer) messageID() string { return fmt.Sprintf("<%x@%s>", c.randomBytes(16), c.domain) }
+
+// encodeWords returns s as RFC 2047 encoded words, one per line, or unchanged if it is ASCII.
+func encodeWords(s string) string {
+	return strings.ReplaceAll(mime.BEncoding.Encode("UTF-8", s), "?= =?", "?=\r\n =?")
+}
+
+func (c *composer) writeHeader(to string) {
+	sent := time.Date(2026, 11, 2, 8, 0, 0, 0, time.FixedZone("", 7*3600))
+	date := sent.Add(time.Duration(c.IntN(21*24*3600)) * time.Second).Format(time.RFC1123Z)
+	for hop := 1 + c.IntN(3); hop > 0; hop-- {
+		c.printf("Received: from relay%d.%s (relay%[1]d.%[2]s [10.%d.%d.%d])\r\n"+
+			"\t(using TLSv1.3 with cipher TLS_AES_256_GCM_SHA384 (256/256 bits))\r\n"+
+			"\tby relay%d.%[2]s (Postfix) with ESMTPS id %[7]X\r\n\tfor <%s>; %s\r\n",
+			hop, c.domain, c.IntN(256), c.IntN(256), 1+c.IntN(254), hop+1, c.randomBytes(6), to, date)
+	}
+	subject := c.sentence(3 + c.IntN(7))
+	if c.percent(35) {
+		subject = "Re: " + subject
+		first, parent := c.messageID(), c.messageID()
+		c.printf("In-Reply-To: %s\r\nReferences: %s\r\n %[1]s\r\n", parent, first)
+	}
+	c.printf("From: %s <%s>\r\nTo: <%s>\r\n", encodeWords(c.author), c.from, to)
+	if c.percent(25) {
+		c.printf("Cc: %s <team%d@%s>\r\n", encodeWords(c.pick(c.lang.people)), c.IntN(9), c.domain)
+	}
+	c.printf("Subject: %s\r\nDate: %s\r\nMessage-ID: %s\r\n", encodeWords(subject), date, c.messageID())
+	c.printf("Content-Language: %s\r\n", c.lang.tag)
+	if c.percent(40) { // large providers add opaque state of their own
+		state := base64.StdEncoding.EncodeToString(c.randomBytes(162))
+		c.printf("X-Message-State:\r\n %s\r\n %s\r\n %s\r\n", state[:72], state[72:144], state[144:])
+	}
+	c.printf("MIME-Version: 1.0\r\n")
+}
+
+// writeBody writes the content header fields and a body of about size bytes.
+func (c *composer) writeBody(size int) {
+	switch {
+	case size < 2000 || size < 6000 && c.percent(30):
+		c.writeText("plain", c.plainText(c.paragraphs(max(size*10/c.lang.quotedTenths, 100))))
+	case size < 20e3 || size < 120e3 && c.percent(60):
+		c.writeAlternative(size)
+	default:
+		c.writeWithAttachments(size)
+	}
+}
+
+// writeMultipart writes a multipart entity with the parts that the functions write.
+func (c *composer) writeMultipart(subtype string, parts ...func()) {
+	boundary := fmt.Sprintf("----=_Part_%x", c.randomBytes(12))
+	c.printf("Content-Type: multipart/%s;\r\n\tboundary=\"%s\"\r\n", subtype, boundary)
+	for _, write := range parts {
+		c.printf("\r\n--%s\r\n", boundary)
+		write()
+	}
+	c.printf("\r\n--%s--\r\n", boundary)
+}
+
+// writeAlternative writes the same text as plain text and as HTML. The longer a message is, the
+// more of it is markup, as in newsletters.
+func (c *composer) writeAlternative(size int) {
+	textBytes := min(size/4, 1500+size/10) * 10 / c.lang.quotedTenths
+	paragraphs := c.paragraphs(textBytes)
+	end := c.out.Len() + size
+	c.writeMultipart("alternative",
+		func() { c.writeText("plain", c.plainText(paragraphs)) },
+		func() {
+			// Quoted-printable expands markup by about 7%, and the text by what the language needs.
+			left := end - c.out.Len() - 200 - textBytes*(c.lang.quotedTenths-10)/10
+			c.writeText("html", c.html(paragraphs, left*100/107))
+		})
+}
+
+func (c *composer) writeText(subtype, text string) {
+	c.printf("Content-Type: text/%s; charset=UTF-8\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\n", subtype)
+	w := quotedprintable.NewWriter(&c.out)
+	_, _ = w.Write([]byte(text)) // a bytes.Buffer does not fail
+	_ = w.Close()
+}
+
+func (c *composer) writeWithAttachments(size int) {
+	end := c.out.Len() + size
+	parts := []func(){func() { c.writeAlternative(3000 + c.IntN(9000)) }}
+	files := 1
+	for files < 4 && size > files*100e3 && c.percent(35) {
+		files++
+	}
+	for left := files; left > 0; left-- {
+		// A line of base64 takes 78 bytes for 57 bytes of the file.
+		parts = append(parts, func() { c.writeAttachment((end - c.out.Len()) / left * 57 / 78) })
+	}
+	c.writeMultipart("mixed", parts...)
+}
+
+func (c *composer) writeAttachment(size int) {
+	mediaType, extension, data := c.file(size)
+	name := fmt.Sprintf("%s-%d.%s", c.pick(english.common[60:]), c.IntN(10000), extension)
+	c.printf("Content-Type: %s;\r\n\tname=\"%s\"\r\nContent-Disposition: attachment; filename=\"%[2]s\"\r\n"+
+		"Content-Transfer-Encoding: base64\r\n\r\n", mediaType, name)
+	for len(data) > 0 {
+		n := min(57, len(data))
+		c.out.Write(append(base64.StdEncoding.AppendEncode(c.out.AvailableBuffer(), data[:n]), '\r', '\n'))
+		data = data[n:]
+	}
+}
