@@ -16,6 +16,8 @@ import (
 // commands for a while. Two things are bounded: how long a member stays behind, and what the others pay for it.
 //
 //   - Only a member that answers and comes forward is waited for: not one that is dead, hangs, or takes in a checkpoint.
+//   - Only a member that lacks entries committed farBehind ago is waited for. Its speed alone cannot
+//     tell: after an idle period every member has been slow, because it had nothing to apply.
 //   - Clients keep slowedShare of their rate, and more where the member comes close within caughtUpWithin all the same.
 //   - One that does not get closer in a trial even so gets a second one, with leastShare. Who does not then either, behind a very slow line, is given up, and any
 //     after longestWait.
@@ -25,7 +27,8 @@ const (
 	lookAtMembers  = 500 * time.Millisecond
 	slowedShare    = 0.6
 	leastShare     = 0.35
-	slowedLeast    = 10 // entries per second: nobody who sends little is slowed down
+	slowedLeast    = 10  // entries per second: nobody who sends little is slowed down
+	negligibleLoad = 0.1 // of a member's speed
 	caughtUpWithin = 20 * time.Second
 	trial          = 15 * time.Second
 	// speedLooks is how many looks a member's speed is taken from. Its disk may have it stand still for seconds, again and again: over a shorter time it
@@ -38,7 +41,7 @@ const (
 	closeBy   = 500 * time.Millisecond
 	// usualLooks is how many looks without waiting show what is usual. Who has just begun to lead waits for nobody before firstLooks.
 	usualLooks = 20
-	firstLooks = 4
+	firstLooks = int(farBehind / lookAtMembers)
 )
 
 // admission decides how many commands per second the leader lets in.
@@ -46,8 +49,8 @@ type admission struct {
 	limiter *rate.Limiter // what the last look said; infinite nearly always
 
 	mu      sync.Mutex
-	last    time.Time              // guarded by mu, as the following; of the last look, zero for none
-	commit  uint64                 // then
+	lifted  chan struct{}          // closed when the limit ends; nil without a limit; guarded by mu, as the following
+	commits []progress             // the commit index at the last looks, back to farBehind ago
 	usual   float64                // committed entries per second while nobody is waited for
 	looks   int                    // that usual comes from, up to usualLooks
 	members map[ServerID]*follower // that were seen since this node leads
@@ -66,26 +69,65 @@ type follower struct {
 	keptUp  bool          // it was not far behind at the last look
 }
 
-// progress is how far a member was.
+// progress is how far a member, or the commit index, was.
 type progress struct {
 	at      time.Time
 	applied uint64
+}
+
+// rateSince returns the entries per second since an earlier moment, or 0 if no time has passed.
+func (p progress) rateSince(earlier progress) float64 {
+	elapsed := p.at.Sub(earlier.at)
+	if elapsed <= 0 {
+		return 0
+	}
+	return float64(p.applied-min(earlier.applied, p.applied)) / elapsed.Seconds()
 }
 
 func newAdmission() *admission {
 	return &admission{limiter: rate.NewLimiter(rate.Inf, 1), members: map[ServerID]*follower{}}
 }
 
-// awaitTurn waits until a command may be proposed.
-func (a *admission) awaitTurn(ctx context.Context) error { return a.limiter.Wait(ctx) }
+// awaitTurn waits until a command may be proposed: until its turn, or until the limit ends.
+func (a *admission) awaitTurn(ctx context.Context) error {
+	a.mu.Lock()
+	lifted := a.lifted
+	a.mu.Unlock()
+	if lifted == nil {
+		return ctx.Err()
+	}
+	turn := a.limiter.Reserve()
+	t := time.NewTimer(turn.Delay())
+	defer t.Stop()
+	select {
+	case <-t.C:
+	case <-lifted:
+	case <-ctx.Done():
+		turn.Cancel()
+	}
+	return ctx.Err()
+}
+
+// setLimit needs a.mu.
+func (a *admission) setLimit(limit rate.Limit) {
+	a.limiter.SetBurst(max(1, int(min(limit, 1e6)/10)))
+	a.limiter.SetLimit(limit)
+	switch {
+	case limit != rate.Inf && a.lifted == nil:
+		a.lifted = make(chan struct{})
+	case limit == rate.Inf && a.lifted != nil:
+		close(a.lifted)
+		a.lifted = nil
+	}
+}
 
 // letAllIn takes away the limit, and forgets how far the members were.
 func (a *admission) letAllIn() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if !a.last.IsZero() {
-		a.last, a.looks, a.members = time.Time{}, 0, map[ServerID]*follower{}
-		a.limiter.SetLimit(rate.Inf)
+	if len(a.commits) > 0 {
+		a.commits, a.looks, a.members = nil, 0, map[ServerID]*follower{}
+		a.setLimit(rate.Inf)
 	}
 }
 
@@ -93,10 +135,14 @@ func (a *admission) letAllIn() {
 func (a *admission) adjust(now time.Time, commit uint64, applied map[ServerID]uint64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	elapsed := now.Sub(a.last)
-	first := a.last.IsZero()
-	pace := float64(commit-min(a.commit, commit)) / elapsed.Seconds()
-	a.last, a.commit = now, commit
+	current := progress{now, commit}
+	a.commits = append(a.commits[max(len(a.commits)-firstLooks, 0):], current)
+	oldest, previous := a.commits[0], a.commits[max(len(a.commits)-2, 0)]
+	pace := current.rateSince(previous)
+	usual := a.usual
+	if a.lifted == nil {
+		usual = max(usual, pace, current.rateSince(oldest)) // the average is slow to follow a burst
+	}
 	limit := rate.Inf
 	for id, at := range applied {
 		m := a.members[id]
@@ -105,20 +151,22 @@ func (a *admission) adjust(now time.Time, commit uint64, applied map[ServerID]ui
 			a.members[id] = m
 		}
 		m.look(now, at)
-		m.keptUp = m.unapplied(commit) <= max(caughtUpEntries, m.speed*farBehind.Seconds())
-		if a.looks < firstLooks {
+		recent := at >= oldest.applied
+		m.keptUp = recent || m.unapplied(commit) <= max(caughtUpEntries, m.speed*farBehind.Seconds())
+		if a.looks < firstLooks || recent && m.waited == 0 {
 			continue
 		}
-		if m.awaited(now, elapsed, commit, pace) {
-			limit = min(limit, rate.Limit(max(m.share*a.usual, m.bears(commit), slowedLeast)))
+		if m.awaited(now, now.Sub(previous.at), commit, pace) {
+			limit = min(limit, rate.Limit(max(m.share*usual, m.bears(commit), slowedLeast)))
 		}
 	}
-	if limit == rate.Inf && !first {
+	if limit != rate.Inf {
+		a.usual = usual
+	} else if len(a.commits) > 1 {
 		a.looks = min(a.looks+1, usualLooks)
 		a.usual += (pace - a.usual) / float64(a.looks)
 	}
-	a.limiter.SetBurst(max(1, int(min(limit, 1e6)/10)))
-	a.limiter.SetLimit(limit)
+	a.setLimit(limit)
 }
 
 // look notes how far the member is. One that is less far than before began anew.
@@ -130,11 +178,7 @@ func (m *follower) look(now time.Time, applied uint64) {
 		m.looks = m.looks[1:]
 	}
 	m.looks, m.applied = append(m.looks, progress{now, applied}), applied
-	first := m.looks[0]
-	m.speed = 0
-	if elapsed := now.Sub(first.at); elapsed > 0 {
-		m.speed = float64(applied-first.applied) / elapsed.Seconds()
-	}
+	m.speed = progress{now, applied}.rateSince(m.looks[0])
 }
 
 // wasAway tells whether a member that has answered before has been silent for long enough to be behind.
@@ -165,6 +209,8 @@ func (m *follower) awaited(now time.Time, elapsed time.Duration, commit uint64, 
 		return false
 	case m.waited == 0 && pace < m.bears(commit):
 		return false // it comes close in time by itself
+	case m.waited == 0 && pace < m.speed*negligibleLoad:
+		return false // a limit would hardly help it, and the next burst would wait behind that limit
 	case m.waited == 0:
 		m.trial, m.lacked, m.share = trial, lacks, slowedShare
 	}
@@ -204,8 +250,9 @@ func (n *Node) keepTogether() {
 			n.admission.letAllIn()
 			continue
 		}
-		applied := n.askApplied()
-		n.admission.adjust(time.Now(), n.raft.CommitIndex(), applied)
+		// Entries that are committed while a slow member answers must not count against the others.
+		now, commit := time.Now(), n.raft.CommitIndex()
+		n.admission.adjust(now, commit, n.askApplied())
 	}
 }
 

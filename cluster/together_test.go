@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -190,4 +191,77 @@ func TestNobodyIsSlowedDownInVain(t *testing.T) {
 			t.Fatalf("slowed down to %.0f/s after a rest", c.a.limiter.Limit())
 		}
 	}
+}
+
+func newIdleCrowd() *crowd {
+	c := newCrowd(func(committed float64) float64 { return committed })
+	c.full = 0
+	for range 100 {
+		c.step()
+	}
+	return c
+}
+
+// Under load a follower always lacks the commands that are in flight. After an idle period, that is
+// many times what it has applied in the last seconds.
+func TestBurstAfterIdlePeriodIsNotThrottled(t *testing.T) {
+	for _, inFlight := range []float64{64, 256, 1000} {
+		c := newIdleCrowd()
+		for i := range 40 {
+			c.now, c.commit = c.now.Add(lookAtMembers), c.commit+inFlight+20
+			c.a.adjust(c.now, uint64(c.commit), map[ServerID]uint64{"away": uint64(c.commit - inFlight)})
+			if l := c.a.limiter.Limit(); l != rate.Inf {
+				t.Fatalf("%.0f in flight: limited to %.0f/s at look %d of the burst", inFlight, l, i)
+			}
+		}
+	}
+}
+
+func TestClientsKeepTheirShareOfABurstWhileAMemberFallsBehind(t *testing.T) {
+	c := newIdleCrowd()
+	c.full, c.speed = 1000, func(float64) float64 { return 100 }
+	throttled := false
+	for range 20 {
+		got := c.step()
+		if throttled = throttled || got < c.full; got < c.full/2 {
+			t.Fatalf("clients have %.0f/s of %.0f/s left", got, c.full)
+		}
+	}
+	if !throttled {
+		t.Error("the leader never waited for the member")
+	}
+}
+
+func TestMemberThatCatchesUpInAnIdleClusterLeavesRoomForABurst(t *testing.T) {
+	c := newIdleCrowd()
+	c.applied, c.speed = c.applied-200_000, func(float64) float64 { return 2000 }
+	for range 10 {
+		c.step()
+	}
+	c.full = 500
+	for range 10 {
+		if got := c.step(); got < c.full/2 {
+			t.Fatalf("clients have %.0f/s of %.0f/s left", got, c.full)
+		}
+	}
+}
+
+func TestWaitingCommandsProceedWhenTheLimitEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newAdmission()
+		a.setLimit(slowedLeast)
+		admitted := make(chan error, 64)
+		for range cap(admitted) {
+			go func() { admitted <- a.awaitTurn(t.Context()) }()
+		}
+		synctest.Wait()
+		if len(admitted) != 1 {
+			t.Errorf("%d commands passed the limit at once, want 1", len(admitted))
+		}
+		a.adjust(time.Now(), 0, nil)
+		synctest.Wait()
+		if len(admitted) != cap(admitted) {
+			t.Errorf("%d of %d commands proceeded after the limit ended", len(admitted), cap(admitted))
+		}
+	})
 }
