@@ -2,9 +2,16 @@ package main
 
 import (
 	"bytes"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/pem"
 	"fmt"
 	"math/rand/v2"
+	"net"
+	"net/http/httptest"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,8 +23,12 @@ import (
 	"github.com/quorumail/quorumail/ops/bench"
 )
 
-// BenchmarkAgainstDovecot asks a Dovecot and a cluster of three nodes the same of a folder with 30,000 messages of 2 KiB, by turns, and compares the
-// medians. QUORUMAIL_MESSAGES is another number of messages, for a quick trial; a line alone runs with -bench 'AgainstDovecot/^SELECT$'.
+// BenchmarkAgainstDovecot sends the same IMAP commands to Dovecot and to a cluster of three nodes,
+// in turns, and compares the medians. One folder has 30,000 messages of 2 KiB, another has 600
+// messages of about 150 KB with HTML and attachments. QUORUMAIL_MESSAGES scales both.
+//
+// To run some rows only: -bench 'AgainstDovecot/^(SELECT|STORE)'. A folder is filled only if a
+// row needs it.
 func BenchmarkAgainstDovecot(b *testing.B) {
 	f := startFolder(b)
 	var table strings.Builder
@@ -25,6 +36,7 @@ func BenchmarkAgainstDovecot(b *testing.B) {
 		var got *sides[float64] // measured once, however often the benchmark is run to fill its time
 		b.Run(l.name, func(b *testing.B) {
 			if got == nil {
+				f.prepare(b, l.folder)
 				s := f.compare(b, l)
 				got = &s
 				fmt.Fprintf(&table, "| %s | %s | %s | %.2f |\n", l.title(f), shortFigure(s.theirs), shortFigure(s.ours), s.ours/s.theirs)
@@ -49,6 +61,8 @@ func shortFigure(x float64) string {
 type benchFolder struct {
 	messages     int
 	theirs, ours *imapSide
+	cluster      *devCluster
+	filled       map[string]bool // by folder name
 }
 
 // imapSide is a server with the folder.
@@ -56,6 +70,9 @@ type imapSide struct {
 	address string
 	account bench.Account
 	memory  func() (float64, error) // KiB that its processes take
+
+	tlsAddress string
+	restart    func() // stops the server and starts it again
 }
 
 func memoryOf(pids ...int) func() (float64, error) {
@@ -69,43 +86,104 @@ func memoryOf(pids ...int) func() (float64, error) {
 const (
 	folderName   = "Large"
 	appendedName = "Appended"
+	mixedName    = "Mixed" // has attachments
 )
 
 // few is the end of the sets of which only a part is asked: a third of the folder.
 func (f *benchFolder) few() int { return max(1, f.messages/3) }
 
+// mixed is the number of messages in the folder with attachments.
+func (f *benchFolder) mixed() int { return max(10, f.messages/50) }
+
 func startFolder(b *testing.B) *benchFolder {
 	b.Helper()
 	needRival(b)
-	f := &benchFolder{messages: 30_000}
+	f := &benchFolder{messages: 30_000, filled: map[string]bool{}}
 	if n, err := strconv.Atoi(os.Getenv("QUORUMAIL_MESSAGES")); err == nil {
 		f.messages = max(n, 30)
 	}
 	c := startCluster(b, 3, 1)
 	r := startMdbox(b, c.benchAccounts())
-	f.ours = &imapSide{address: c.Nodes[0].IMAP, account: c.benchAccounts()[0], memory: memoryOf(c.pid(0))}
-	f.theirs = &imapSide{address: r.imap(), account: r.accounts[0], memory: memoryOf(r.Roots...)}
+	f.cluster = c
+	f.ours = &imapSide{address: c.Nodes[0].IMAP, tlsAddress: c.Nodes[0].IMAPS, account: c.benchAccounts()[0],
+		memory: func() (float64, error) { return memoryOf(c.pid(0))() }}
+	f.theirs = &imapSide{address: r.imap(), tlsAddress: net.JoinHostPort(r.ip, strconv.Itoa(mdboxIMAPS)), account: r.accounts[0],
+		memory: func() (float64, error) { return memoryOf(r.Roots...)() }}
+	f.ours.restart = func() { c.kill(0); c.restart(0); f.awaitLogin(f.ours) }
+	f.theirs.restart = func() { f.restartDovecot(b, r); f.awaitLogin(f.theirs) }
 	for _, s := range []*imapSide{f.theirs, f.ours} {
-		if err := s.fill(f.messages); err != nil {
-			b.Fatalf("fill the folder at %s: %v", s.address, err)
+		if _, err := s.timed([]string{"CREATE " + folderName, "CREATE " + mixedName}, "CREATE "+appendedName); err != nil {
+			b.Fatalf("create the folders at %s: %v", s.address, err)
 		}
 	}
 	return f
 }
 
-// fill makes the folders and appends the messages, by several clients: their order is of no matter.
-func (s *imapSide) fill(messages int) error {
-	first, err := s.login()
-	if err != nil {
-		return err
+// prepare fills a folder on both sides, unless that was done before.
+func (f *benchFolder) prepare(b *testing.B, folder string) {
+	b.Helper()
+	if f.filled[folder] {
+		return
 	}
-	defer first.Close()
-	for _, name := range []string{folderName, appendedName} {
-		if _, err := first.do("CREATE " + name); err != nil {
-			return err
+	f.filled[folder] = true
+	count, message := f.messages, func(n int) []byte { return folderMessage(n, 2<<10) }
+	if folder == mixedName {
+		count, message = f.mixed(), messageWithAttachment
+	}
+	for _, s := range []*imapSide{f.theirs, f.ours} {
+		if err := s.fill(folder, count, message); err != nil {
+			b.Fatalf("fill the folder %s at %s: %v", folder, s.address, err)
 		}
 	}
-	const clients = 32
+	f.awaitQuiet(b)
+}
+
+// awaitQuiet waits until the nodes have finished indexing, which would slow down both sides. It
+// gives up after 20 seconds.
+func (f *benchFolder) awaitQuiet(b *testing.B) {
+	b.Helper()
+	const interval = 500 * time.Millisecond
+	tick := time.NewTicker(interval)
+	defer tick.Stop()
+	var before bench.Spent
+	for range 40 {
+		now, err := f.cluster.spent(b.Context())
+		if err != nil {
+			b.Fatal(err)
+		}
+		if before.CPUSeconds > 0 && now.CPUSeconds-before.CPUSeconds < interval.Seconds()*0.4 {
+			return
+		}
+		before = now
+		<-tick.C
+	}
+}
+
+// awaitLogin waits until a restarted server accepts logins. It selects no folder.
+func (f *benchFolder) awaitLogin(s *imapSide) {
+	f.cluster.until(s.address+" accepts a login", func() bool {
+		_, err := s.timed(nil, "NOOP")
+		return err == nil
+	})
+}
+
+func (f *benchFolder) restartDovecot(b *testing.B, r *rival) {
+	b.Helper()
+	conf := r.Path("dovecot.conf")
+	if out, err := exec.Command("/usr/sbin/dovecot", "-c", conf, "stop").CombinedOutput(); err != nil {
+		b.Fatalf("stop Dovecot: %v\n%s", err, out)
+	}
+	f.cluster.until("Dovecot has closed its port", func() bool {
+		l, err := net.Listen("tcp", r.imap())
+		return err == nil && l.Close() == nil
+	})
+	r.Run("Dovecot", r.imap(), "/usr/sbin/dovecot", "-F", "-c", conf)
+}
+
+// fill appends messages with several clients, ten in each command (RFC 3502). Their order does not
+// matter. Every tenth message is unseen.
+func (s *imapSide) fill(folder string, messages int, message func(n int) []byte) error {
+	const clients, perCommand = 8, 10
 	var g errgroup.Group
 	for i := range clients {
 		g.Go(func() error {
@@ -114,12 +192,16 @@ func (s *imapSide) fill(messages int) error {
 				return err
 			}
 			defer c.Close()
-			for n := i; n < messages; n += clients {
-				flags := ""
-				if n%10 != 0 {
-					flags = `\Seen`
+			for first := i * perCommand; first < messages; first += clients * perCommand {
+				command := []byte("APPEND " + folder)
+				for n := first; n < min(first+perCommand, messages); n++ {
+					flags, msg := `\Seen`, message(n)
+					if n%10 == 0 {
+						flags = ""
+					}
+					command = fmt.Appendf(command, " (%s) {%d+}\r\n%s", flags, len(msg), msg)
 				}
-				if err := c.appendMessage(folderName, flags, folderMessage(n, 2<<10)); err != nil {
+				if _, err := c.do(string(command)); err != nil {
 					return err
 				}
 			}
@@ -127,6 +209,23 @@ func (s *imapSide) fill(messages int) error {
 		})
 	}
 	return g.Wait()
+}
+
+// messageWithAttachment has a text part, an HTML part and a third part in base64. That is small in
+// most messages, and up to 2 MB in some.
+func messageWithAttachment(n int) []byte {
+	header, text, _ := bytes.Cut(folderMessage(n, 3<<10), []byte("MIME-Version:"))
+	_, text, _ = bytes.Cut(text, []byte("\r\n\r\n"))
+	html := bytes.ReplaceAll(text, []byte("\r\n"), []byte("</td></tr>\r\n<tr><td style=\"font-family: Arial, sans-serif; padding: 4px\">"))
+	b := fmt.Appendf(header, "MIME-Version: 1.0\r\nContent-Type: multipart/mixed; boundary=part\r\n\r\n"+
+		"--part\r\nContent-Type: text/plain\r\n\r\n%s--part\r\nContent-Type: text/html\r\n\r\n%s\r\n"+
+		"--part\r\nContent-Type: image/jpeg; name=picture%d.jpg\r\nContent-Transfer-Encoding: base64\r\n\r\n", text, html, n)
+	attachment := make([]byte, []int{1, 2, 4, 4, 4, 8, 30, 100, 200, 750}[n%10]<<10*(1+n%3)/2)
+	_, _ = rand.NewChaCha8([32]byte{byte(n), byte(n >> 8)}).Read(attachment)
+	for line := range slices.Chunk(attachment, 57) {
+		b = append(base64.StdEncoding.AppendEncode(b, line), "\r\n"...)
+	}
+	return append(b, "--part--\r\n"...)
 }
 
 // folderMessage is like what people get: names, several recipients, a thread, fields of those that carried it.
@@ -168,11 +267,43 @@ var folderWords = strings.Fields(`about agreement answer april attached board bu
 	request review river sample schedule school season service signature spring station summer supply support table ticket time tomorrow travel update village
 	visit voice water weather week window winter world writer year yesterday`)
 
-// startMdbox starts a rival whose Dovecot keeps mail as it does best for large folders.
+const mdboxIMAPS = 1993
+
+// startMdbox starts a rival whose Dovecot uses its best format for large folders, and offers TLS.
 func startMdbox(b *testing.B, accounts []bench.Account) *rival {
 	b.Helper()
-	return startRivalWith(b, accounts, "", "mail_max_userip_connections = 2000\nmail_location = mdbox:%h/mdbox\nservice imap {\n  process_limit = 2000\n  client_limit = 1\n}\nservice imap-login {\n  client_limit = 4000\n}\n")
+	web := httptest.NewTLSServer(nil) // for its certificate
+	web.Close()
+	cert := web.TLS.Certificates[0]
+	key, err := x509.MarshalPKCS8PrivateKey(cert.PrivateKey)
+	if err != nil {
+		b.Fatal(err)
+	}
+	path := filepath.Join(b.TempDir(), "dovecot.pem")
+	both := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Certificate[0]}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)
+	if err := os.WriteFile(path, both, 0o600); err != nil {
+		b.Fatal(err)
+	}
+	return startRivalWith(b, accounts, "", fmt.Sprintf(mdboxSettings, path, mdboxIMAPS))
 }
+
+const mdboxSettings = `
+mail_max_userip_connections = 2000
+mail_location = mdbox:%%h/mdbox
+ssl = yes
+ssl_cert = <%[1]s
+ssl_key = <%[1]s
+service imap {
+  process_limit = 2000
+  client_limit = 1
+}
+service imap-login {
+  client_limit = 4000
+  inet_listener imaps {
+    port = %[2]d
+  }
+}
+`
 
 // compare measures a line by turns and takes the medians.
 func (f *benchFolder) compare(b *testing.B, l folderLine) sides[float64] {

@@ -3,76 +3,157 @@ package main
 import (
 	"fmt"
 	"math/rand/v2"
+	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 )
 
-// folderLine is one line of the comparison with Dovecot.
+// folderLine is one row of the comparison with Dovecot.
 type folderLine struct {
 	name    string // of the benchmark
+	folder  string // that must be filled
 	title   func(*benchFolder) string
 	unit    string // "ms" and "KiB" are better when they are lower, "per-s" when higher
 	rounds  int    // after one to warm up; 0: measured once
 	measure func(f *benchFolder, s *imapSide, round int) (float64, error)
 }
 
+// folderLines are measured in this order. A row that measures a first use stands before all other uses.
 var folderLines = []folderLine{
-	{"SELECT", plainly("SELECT by a new session, ms"), "ms", 9, func(_ *benchFolder, s *imapSide, _ int) (float64, error) {
+	selectRow("SELECTfilled", "First SELECT after the folder was filled", 0, nil),
+	selectRow("SELECT", "SELECT in a new session", 15, nil),
+	selectRow("SELECTagain", "SELECT again in the same session", 15, []string{"SELECT " + folderName}),
+	commandRow("FETCHflags", folderName, "FETCH 1:* (UID FLAGS)", 9),
+	commandRow("FETCHenvelope", folderName, "FETCH 1:%d (UID ENVELOPE)", 7),
+	commandRow("FETCHbody", folderName, "FETCH 1:%d (BODY.PEEK[])", 5),
+	overTLS(commandRow("FETCHbody", folderName, "FETCH 1:%d (BODY.PEEK[])", 5)),
+	oneByOne("FETCHsingle", folderName, "BODY.PEEK[]"),
+	overTLS(oneByOne("FETCHsingle", folderName, "BODY.PEEK[]")),
+	commandRow("MIXEDbody", mixedName, "FETCH 1:* (BODY.PEEK[])", 5),
+	overTLS(commandRow("MIXEDbody", mixedName, "FETCH 1:* (BODY.PEEK[])", 5)),
+	oneByOne("MIXEDsingle", mixedName, "BODY.PEEK[]"),
+	overTLS(oneByOne("MIXEDsingle", mixedName, "BODY.PEEK[]")),
+	commandRow("MIXEDtext", mixedName, "FETCH 1:* (BODY.PEEK[1])", 5),
+	commandRow("MIXEDattachment", mixedName, "FETCH 1:* (BODY.PEEK[3])", 5),
+	commandRow("MIXEDstructure", mixedName, "FETCH 1:* (BODYSTRUCTURE)", 9),
+	commandRow("SEARCHunseen", folderName, "SEARCH UNSEEN", 9),
+	commandRow("SEARCHsubject", folderName, "SEARCH SUBJECT contract", 5),
+	commandRow("SEARCHtext", folderName, "SEARCH TEXT forecast", 3),
+	commandRow("SORTfirst", folderName, "UID SORT (SUBJECT) UTF-8 ALL", 0),
+	commandRow("SORTsubject", folderName, "UID SORT (SUBJECT) UTF-8 ALL", 5),
+	commandRow("SORTfrom", folderName, "UID SORT (FROM) UTF-8 ALL", 3),
+	commandRow("SORTdisplayfrom", folderName, "UID SORT (DISPLAYFROM) UTF-8 ALL", 3),
+	commandRow("SORTdate", folderName, "UID SORT (DATE) UTF-8 ALL", 3),
+	commandRow("SORTarrival", folderName, "UID SORT (ARRIVAL) UTF-8 ALL", 3),
+	commandRow("SORTsize", folderName, "UID SORT (SIZE) UTF-8 ALL", 3),
+	commandRow("SORTtwokeys", folderName, "UID SORT (REVERSE DATE SUBJECT) UTF-8 ALL", 3),
+	commandRow("THREAD", folderName, "UID THREAD REFERENCES UTF-8 ALL", 3),
+	storeRow("STOREmany", '+', `FLAGS.SILENT (\Flagged)`),
+	storeRow("STOREmanyClear", '-', `FLAGS.SILENT (\Flagged)`),
+	storeRow("STOREmanyShown", '+', `FLAGS (\Flagged)`),
+	storeRow("STOREmanyKeyword", '+', `FLAGS.SILENT ($Label1)`),
+	storeRow("STOREmanyKeywordShown", '+', `FLAGS ($Label1)`),
+	storeRow("STOREmanyKeywordClear", '-', `FLAGS.SILENT ($Label1)`),
+	{"STORE1", folderName, plainly("Single STOREs by 1 client, per second"), "per-s", 3, rate(1, storeOne)},
+	{"STOREnothing", folderName, plainly("STOREs that change nothing by 1 client, per second"), "per-s", 3, rate(1, storeNothing)},
+	{"STORE16", folderName, plainly("Single STOREs by 16 clients, per second"), "per-s", 3, rate(16, storeOne)},
+	{"APPEND1", folderName, plainly("APPEND of 20 KiB by 1 client, per second"), "per-s", 3, rate(1, appendOne)},
+	{"APPEND16", folderName, plainly("APPEND of 20 KiB by 16 clients, per second"), "per-s", 3, rate(16, appendOne)},
+	{"idle", folderName, plainly("Memory of an idle session that selected the folder, KiB"), "KiB", 0, idleMemory},
+	{"SELECTrestarted", folderName, plainly("First SELECT after a restart, ms"), "ms", 3, func(_ *benchFolder, s *imapSide, _ int) (float64, error) {
+		s.restart()
 		return s.timed(nil, "SELECT "+folderName)
 	}},
-	{"SELECTagain", plainly("SELECT again by the same, ms"), "ms", 9, func(_ *benchFolder, s *imapSide, _ int) (float64, error) {
-		return s.timed([]string{"SELECT " + folderName}, "SELECT "+folderName)
-	}},
-	asked("FETCHflags", "FETCH 1:* (UID FLAGS)", 9),
-	asked("FETCHenvelope", "FETCH 1:%d (UID ENVELOPE)", 7),
-	asked("FETCHbody", "FETCH 1:%d (BODY.PEEK[])", 5),
-	asked("SEARCHunseen", "SEARCH UNSEEN", 9),
-	asked("SEARCHsubject", "SEARCH SUBJECT contract", 5),
-	asked("SEARCHtext", "SEARCH TEXT forecast", 3),
-	{"STOREmany", func(f *benchFolder) string { return fmt.Sprintf(`STORE 1:%d +FLAGS.SILENT (\Flagged), ms`, f.few()) }, "ms", 5, func(f *benchFolder, s *imapSide, _ int) (float64, error) {
-		return s.timed([]string{"SELECT " + folderName, fmt.Sprintf(`STORE 1:%d -FLAGS.SILENT (\Flagged)`, f.few())}, fmt.Sprintf(`STORE 1:%d +FLAGS.SILENT (\Flagged)`, f.few()))
-	}},
-	{"STORE1", plainly("Single STOREs by 1 client, per second"), "per-s", 3, rate(1, storeOne)},
-	{"STOREnothing", plainly("STOREs that change nothing by 1 client, per second"), "per-s", 3, rate(1, storeNothing)},
-	{"STORE16", plainly("Single STOREs by 16 clients, per second"), "per-s", 3, rate(16, storeOne)},
-	{"APPEND1", plainly("APPEND of 20 KiB by 1 client, per second"), "per-s", 3, rate(1, appendOne)},
-	{"APPEND16", plainly("APPEND of 20 KiB by 16 clients, per second"), "per-s", 3, rate(16, appendOne)},
-	{"idle", plainly("Memory of an idle session that selected the folder, KiB"), "KiB", 0, idleMemory},
 }
 
 func plainly(title string) func(*benchFolder) string {
 	return func(*benchFolder) string { return title }
 }
 
-// asked is a line about the time of one command in the folder. A number in it is the end of the set.
-func asked(name, command string, rounds int) folderLine {
-	text := func(f *benchFolder) string {
-		if name == "FETCHenvelope" || name == "FETCHbody" {
-			return fmt.Sprintf(command, f.few())
-		}
-		return command
-	}
-	return folderLine{name, func(f *benchFolder) string { return text(f) + ", ms" }, "ms", rounds, func(f *benchFolder, s *imapSide, _ int) (float64, error) {
-		return s.timed([]string{"SELECT " + folderName}, text(f))
+func selectRow(name, title string, rounds int, before []string) folderLine {
+	return folderLine{name, folderName, plainly(title + ", ms"), "ms", rounds, func(_ *benchFolder, s *imapSide, _ int) (float64, error) {
+		return s.timed(before, "SELECT "+folderName)
 	}}
 }
 
-// timed is how many milliseconds a command takes in a new session, after others.
-func (s *imapSide) timed(before []string, command string) (float64, error) {
+// commandRow measures one command in a folder. A %d in the command becomes the end of the set.
+func commandRow(name, folder, command string, rounds int) folderLine {
+	text := func(f *benchFolder) string { return strings.ReplaceAll(command, "%d", strconv.Itoa(f.few())) }
+	title := func(f *benchFolder) string {
+		if rounds == 0 {
+			return "First " + text(f) + ", ms"
+		}
+		return text(f) + inFolder(folder) + ", ms"
+	}
+	return folderLine{name, folder, title, "ms", rounds, func(f *benchFolder, s *imapSide, _ int) (float64, error) {
+		return s.timed([]string{"SELECT " + folder}, text(f))
+	}}
+}
+
+func inFolder(folder string) string {
+	if folder == mixedName {
+		return " with attachments"
+	}
+	return ""
+}
+
+// oneByOne measures a client that fetches each message with a command of its own.
+func oneByOne(name, folder, item string) folderLine {
+	title := func(f *benchFolder) string {
+		return fmt.Sprintf("%d times UID FETCH n (%s)%s, ms", f.mixed(), item, inFolder(folder))
+	}
+	return folderLine{name, folder, title, "ms", 5, func(f *benchFolder, s *imapSide, _ int) (float64, error) {
+		commands := make([]string, f.mixed())
+		for i := range commands {
+			commands[i] = fmt.Sprintf("UID FETCH %d (%s)", i+1, item)
+		}
+		return s.timed([]string{"SELECT " + folder}, commands...)
+	}}
+}
+
+// storeRow measures a STORE that changes every message of the set: the opposite STORE comes first.
+func storeRow(name string, sign byte, rest string) folderLine {
+	text := func(f *benchFolder, sign byte) string { return fmt.Sprintf("STORE 1:%d %c%s", f.few(), sign, rest) }
+	opposite := map[byte]byte{'+': '-', '-': '+'}[sign]
+	return folderLine{name, folderName, func(f *benchFolder) string { return text(f, sign) + ", ms" }, "ms", 7, func(f *benchFolder, s *imapSide, _ int) (float64, error) {
+		return s.timed([]string{"SELECT " + folderName, text(f, opposite)}, text(f, sign))
+	}}
+}
+
+// overTLS is a row with TLS. The handshake is not measured.
+func overTLS(l folderLine) folderLine {
+	title, measure := l.title, l.measure
+	l.name += "TLS"
+	l.title = func(f *benchFolder) string { return strings.TrimSuffix(title(f), ", ms") + " over TLS, ms" }
+	l.measure = func(f *benchFolder, s *imapSide, round int) (float64, error) {
+		return measure(f, &imapSide{address: s.tlsAddress, tlsAddress: s.tlsAddress, account: s.account}, round)
+	}
+	return l
+}
+
+// timed returns how many milliseconds some commands take in a new session, after the commands in before.
+func (s *imapSide) timed(before []string, commands ...string) (float64, error) {
 	c, err := s.login()
 	if err != nil {
 		return 0, err
 	}
 	defer c.Close()
-	for _, b := range before {
-		if _, err := c.do(b); err != nil {
-			return 0, err
+	run := func(commands []string) error {
+		for _, command := range commands {
+			if _, err := c.do(command); err != nil {
+				return err
+			}
 		}
+		return nil
+	}
+	if err := run(before); err != nil {
+		return 0, err
 	}
 	begun := time.Now()
-	_, err = c.do(command)
+	err = run(commands)
 	return float64(time.Since(begun)) / float64(time.Millisecond), err
 }
 

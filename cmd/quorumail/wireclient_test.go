@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -26,6 +27,11 @@ func dialWire(address string) (*wireClient, error) {
 	if err != nil {
 		return nil, err
 	}
+	return greeted(nc)
+}
+
+// greeted reads the greeting.
+func greeted(nc net.Conn) (*wireClient, error) {
 	c := &wireClient{Conn: nc, r: bufio.NewReaderSize(nc, 256<<10)}
 	if _, err := c.r.ReadSlice('\n'); err != nil {
 		nc.Close()
@@ -34,9 +40,21 @@ func dialWire(address string) (*wireClient, error) {
 	return c, nil
 }
 
-// login is dialWire with a login.
+// dial connects, with TLS if the address is the one for TLS.
+func (r *imapSide) dial() (*wireClient, error) {
+	if r.address != r.tlsAddress {
+		return dialWire(r.address)
+	}
+	nc, err := tls.Dial("tcp", r.address, &tls.Config{InsecureSkipVerify: true}) // the servers have test certificates
+	if err != nil {
+		return nil, err
+	}
+	return greeted(nc)
+}
+
+// login is dial with a login.
 func (r *imapSide) login() (*wireClient, error) {
-	c, err := dialWire(r.address)
+	c, err := r.dial()
 	if err != nil {
 		return nil, err
 	}
