@@ -80,6 +80,12 @@ func startClusterWith(t testing.TB, nodes, accounts int, also string) *devCluste
 	if err != nil {
 		t.Fatal(err)
 	}
+	return startClusterOf(t, bin, nodes, accounts, also)
+}
+
+// startClusterOf is startClusterWith for the given binary.
+func startClusterOf(t testing.TB, bin string, nodes, accounts int, also string) *devCluster {
+	t.Helper()
 	besideOthers(t)
 	c := &devCluster{t: t, also: also}
 	for {

@@ -24,6 +24,7 @@ import (
 // copy of the folder serves within one. Nodes know each other by their ports, so only one copy runs at a time.
 type founded struct {
 	dir   string
+	bin   string // the binary that created it
 	nodes int
 	ports *os.File // the lock of its ports
 }
@@ -38,7 +39,7 @@ var idle struct {
 func takeFounded(bin string, nodes int) (*founded, error) {
 	idle.Lock()
 	for i, f := range idle.all {
-		if f.nodes == nodes {
+		if f.bin == bin && f.nodes == nodes {
 			idle.all = append(idle.all[:i], idle.all[i+1:]...)
 			idle.Unlock()
 			return f, nil
@@ -74,7 +75,7 @@ func foundCluster(bin string, nodes int) (*founded, error) {
 			if c.stop(); err != nil {
 				return nil, err
 			}
-			return &founded{dir: dir, nodes: nodes, ports: ports}, nil
+			return &founded{dir: dir, bin: bin, nodes: nodes, ports: ports}, nil
 		} else if !portTaken(err) {
 			return nil, err
 		}
