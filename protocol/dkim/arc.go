@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -93,18 +92,6 @@ func (m *Message) VerifyChain(ctx context.Context, r Resolver) (Chain, error) {
 	return m.verifySets(ctx, r, sets, body), nil
 }
 
-func (m *Message) hashBody(relaxed bool) (*bodyHash, error) {
-	body, err := m.openBody()
-	if err != nil {
-		return nil, err
-	}
-	defer body.Close()
-	h := newBodyHash(relaxed)
-	_, err = io.Copy(h, body)
-	h.finish()
-	return h, err
-}
-
 func (m *Message) verifySets(ctx context.Context, r Resolver, sets []arcSet, body *bodyHash) Chain {
 	last := sets[len(sets)-1].signature
 	c := Chain{Value: "pass", SignsAuthor: m.signsAuthor(last)}
@@ -138,7 +125,7 @@ func (m *Message) verifyMessageSignature(ctx context.Context, r Resolver, s *sig
 
 // headerDigest is what an ARC-Message-Signature signs (RFC 6376 §3.7).
 func (m *Message) headerDigest(s *signature) []byte {
-	var signed []byte
+	signed := make([]byte, 0, 1024)
 	for _, f := range m.signedFields(s) {
 		signed = append(appendCanonical(signed, f, s.relaxedHeader), lineEnd...)
 	}

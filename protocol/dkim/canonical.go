@@ -52,36 +52,77 @@ func newBodyHash(relaxed bool) *bodyHash {
 	return &bodyHash{relaxed: relaxed, hash: sha256.New(), buffer: make([]byte, 0, 2048)}
 }
 
-// Write implements io.Writer.
+// Write implements io.Writer. Runs of lines that are canonical already are hashed in place.
 func (b *bodyHash) Write(p []byte) (int, error) {
-	for line := range bytes.Lines(p) {
-		if b.cr && line[0] != '\n' {
-			b.text([]byte{'\r'})
+	tab, pair := -1, -1 // offsets of the next tab and of the next two spaces
+	run := 0            // offset of the canonical lines that are not hashed yet
+	for start, end := 0, 0; start < len(p); start = end {
+		end = len(p)
+		if i := bytes.IndexByte(p[start:], '\n'); i >= 0 {
+			end = start + i + 1
 		}
-		line, ended := bytes.CutSuffix(line, []byte{'\n'})
-		line, b.cr = bytes.CutSuffix(line, []byte{'\r'})
-		if b.relaxed {
-			b.words(line)
-		} else {
-			b.text(line)
+		// The first line may continue one from the previous call.
+		canonical := start > 0 && end-start >= 2 && p[end-2] == '\r' && p[end-1] == '\n'
+		if canonical && b.relaxed {
+			if tab < start {
+				tab = indexFrom(p, start, "\t")
+			}
+			if pair < start {
+				pair = indexFrom(p, start, "  ")
+			}
+			canonical = min(tab, pair) >= end && p[end-3] != ' '
 		}
-		if ended {
-			b.lineEnds, b.blank, b.cr = b.lineEnds+1, false, false
+		if !canonical {
+			b.canonicalLines(p[run:start])
+			b.line(p[start:end])
+			run = end
 		}
 	}
+	b.canonicalLines(p[run:])
 	return len(p), nil
 }
 
-// words takes a piece of a line, with one blank in the place of several.
-func (b *bodyHash) words(p []byte) {
-	// Most lines stay as they are, which these searches find out much faster than the loop.
-	if len(p) == 0 || p[0] != ' ' && p[len(p)-1] != ' ' && bytes.IndexByte(p, '\t') < 0 && (bytes.IndexByte(p, ' ') < 0 || !bytes.Contains(p, []byte("  "))) {
-		b.text(p)
-		return
+// indexFrom returns the offset of the first sep in p at or after start, or len(p).
+func indexFrom(p []byte, start int, sep string) int {
+	if i := bytes.Index(p[start:], []byte(sep)); i >= 0 {
+		return start + i
 	}
+	return len(p)
+}
+
+// canonicalLines takes whole lines that need no change.
+func (b *bodyHash) canonicalLines(p []byte) {
+	ends := 0
+	for ; bytes.HasSuffix(p, []byte(lineEnd)); ends++ {
+		p = p[:len(p)-len(lineEnd)]
+	}
+	b.text(p)
+	b.lineEnds += ends
+}
+
+// line takes a line, or a piece of one.
+func (b *bodyHash) line(p []byte) {
+	if b.cr && p[0] != '\n' {
+		b.text([]byte{'\r'})
+	}
+	p, ended := bytes.CutSuffix(p, []byte{'\n'})
+	p, b.cr = bytes.CutSuffix(p, []byte{'\r'})
+	if b.relaxed {
+		b.words(p)
+	} else {
+		b.text(p)
+	}
+	if ended {
+		b.lineEnds, b.blank, b.cr = b.lineEnds+1, false, false
+	}
+}
+
+// words takes a piece of a line, with one space in the place of each run of spaces and tabs.
+func (b *bodyHash) words(p []byte) {
 	start := 0
 	for i, c := range p {
-		if c == '\t' || c == ' ' {
+		// A single space between two words stays where it is.
+		if c <= ' ' && (c == '\t' || c == ' ' && (i == start || i+1 == len(p) || p[i+1] <= ' ')) {
 			b.text(p[start:i])
 			b.blank, start = true, i+1
 		}
@@ -109,7 +150,11 @@ func (b *bodyHash) add(p []byte) {
 		b.hash.Write(b.buffer)
 		b.buffer = b.buffer[:0]
 	}
-	b.buffer = append(b.buffer, p...)
+	if len(p) > cap(b.buffer) {
+		b.hash.Write(p)
+	} else {
+		b.buffer = append(b.buffer, p...)
+	}
 	b.length += int64(len(p))
 }
 

@@ -22,17 +22,11 @@
 //     added (RFC 6376 §8.15): see overSigned.
 //   - An rsa-2048 and an ed25519 signature side by side: some verifiers know only the first, and pass over the second.
 //
-// # The library
-//
-// DKIM signatures are made by github.com/emersion/go-msgauth. It is small, complete for what is used here, and quiet: a
-// few changes in a year, the last release, v0.7.0, in April 2025. It has three properties that this package stands in front of. It holds
-// the whole header, and all blank lines that follow each other, in memory: both are bounded here. It does not fold h=: its length is
-// bounded here. It takes the time of the signature (t=) from the clock itself.
-//
-// Verification is our own and is shared with ARC, which the library does not know. The library also
-// compares the domains of d= and i= case-sensitively.
+// Signing, verification and ARC share one implementation of the canonical forms. The body is hashed
+// once for each form, however many signatures use it. Tests compare the signatures with those of
+// github.com/emersion/go-msgauth, byte for byte, and verify them with dkimpy.
 //
 // # Goroutines
 //
-// The library starts one for each key and message; all end before Sign returns. Verify starts one for each signature but one, and waits for them.
+// Verify starts one for each signature but one, and waits for them.
 package dkim

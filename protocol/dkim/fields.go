@@ -2,7 +2,6 @@ package dkim
 
 import (
 	"bufio"
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -77,43 +76,27 @@ func readHeader(r *bufio.Reader) (mime.Header, error) {
 	return h, nil
 }
 
-// choose returns the fields that are signed, in their order, with a blank line, and the names for h=.
-func choose(h mime.Header) (fields []byte, names []string, err error) {
-	counts := map[string]int{}
-	for _, f := range h {
-		counts[strings.ToLower(f.Name)]++
-	}
-	if counts["from"] == 0 { // RFC 6376 §5.4: it must be signed
-		return nil, nil, fmt.Errorf("%w: no From field", ErrUnsignable)
-	}
-	if counts["from"] > 1 { // RFC 5322 §3.6: one; which of them a reader sees, and whose domain that is, nobody can say
-		return nil, nil, fmt.Errorf("%w: %d From fields", ErrUnsignable, counts["from"])
+// namesToSign returns the field names for h=.
+func (m *Message) namesToSign() (names []string, err error) {
+	switch n := len(m.fields["from"]); {
+	case n == 0: // RFC 6376 §5.4: it must be signed
+		return nil, fmt.Errorf("%w: no From field", ErrUnsignable)
+	case n > 1: // RFC 5322 §3.6 allows one; nobody can say which of several a reader sees
+		return nil, fmt.Errorf("%w: %d From fields", ErrUnsignable, n)
 	}
 	total := 0
 	for i, name := range NamesToSign() {
-		n := counts[strings.ToLower(name)]
+		present := len(m.fields[strings.ToLower(name)])
+		n := present
 		if i < len(overSigned) {
 			n++
 		}
 		if total += n * (len(name) + 1); total > maxNames {
-			return nil, nil, fmt.Errorf("%w: %d %s header fields", ErrUnsignable, counts[strings.ToLower(name)], name)
+			return nil, fmt.Errorf("%w: %d %s header fields", ErrUnsignable, present, name)
 		}
 		for range n {
 			names = append(names, name)
 		}
 	}
-	return append(pick(h, names), "\r\n"...), names, nil
-}
-
-func pick(h mime.Header, names []string) []byte {
-	var fields []byte
-	for _, f := range h {
-		for _, name := range names {
-			if strings.EqualFold(f.Name, name) {
-				fields = append(append(fields, bytes.TrimRight(f.Raw, "\r\n")...), "\r\n"...)
-				break
-			}
-		}
-	}
-	return fields
+	return names, nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"strings"
+	"sync"
 
 	"github.com/quorumail/quorumail/protocol/mime"
 )
@@ -13,9 +14,18 @@ import (
 type Message struct {
 	fields   map[string][]mime.Field // by name in lower case, from the top
 	openBody func() (io.ReadCloser, error)
+
+	simple, relaxed sharedHash
 }
 
-// NewMessage makes one. openBody is called for each signature, also at once.
+// sharedHash is the hash of the body in one canonical form, which all signatures of that form share.
+type sharedHash struct {
+	mu   sync.Mutex
+	hash *bodyHash // nil until the body has been read without an error
+}
+
+// NewMessage returns a Message. openBody is called once for each body canonicalization that the
+// signatures use, possibly concurrently.
 func NewMessage(h mime.Header, openBody func() (io.ReadCloser, error)) *Message {
 	m := &Message{fields: make(map[string][]mime.Field, len(h)), openBody: openBody}
 	for _, f := range h {
@@ -52,6 +62,31 @@ func split(open func() (io.ReadCloser, error)) (mime.Header, io.ReadCloser, erro
 		io.Reader
 		io.Closer
 	}{r, whole}, nil
+}
+
+// hashBody returns the finished hash of the body. The caller must not change it.
+func (m *Message) hashBody(relaxed bool) (*bodyHash, error) {
+	shared := &m.simple
+	if relaxed {
+		shared = &m.relaxed
+	}
+	shared.mu.Lock()
+	defer shared.mu.Unlock()
+	if shared.hash != nil {
+		return shared.hash, nil
+	}
+	body, err := m.openBody()
+	if err != nil {
+		return nil, err
+	}
+	defer body.Close()
+	h := newBodyHash(relaxed)
+	if _, err := io.Copy(h, body); err != nil {
+		return nil, err
+	}
+	h.finish()
+	shared.hash = h
+	return h, nil
 }
 
 // signedFields are those that a signature covers, in its order. Fields of one name are taken from the bottom (RFC 6376 §5.4.2).

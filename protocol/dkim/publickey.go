@@ -7,7 +7,6 @@ import (
 	"crypto/rsa"
 	"crypto/x509"
 	"errors"
-	"slices"
 )
 
 // Resolver asks the DNS.
@@ -22,36 +21,31 @@ const maxRecordBytes = 1600
 var errNoAnswer = errors.New("DNS lookup failed")
 
 // keyRecord fetches the signer's key (RFC 6376 §6.1.2). Other texts may stand beside it.
-func (s *signature) keyRecord(ctx context.Context, r Resolver) (string, error) {
+func (s *signature) keyRecord(ctx context.Context, r Resolver) (tags, error) {
 	texts, err := r.Texts(ctx, s.selector+"._domainkey."+s.domain)
 	if err != nil {
-		return "", errNoAnswer
+		return nil, errNoAnswer
 	}
 	if len(texts) == 0 {
-		return "", errors.New("no key is published")
+		return nil, errors.New("no key is published")
 	}
-	text := texts[max(0, slices.IndexFunc(texts, isKeyRecord))]
-	if len(text) > maxRecordBytes {
-		return "", errBadKey
+	for _, text := range texts {
+		if record := parseKeyTags(text); record.has("p") && record.allows("v", "dkim1") {
+			if len(text) > maxRecordBytes {
+				break
+			}
+			return record, nil
+		}
 	}
-	return text, nil
-}
-
-func isKeyRecord(text string) bool {
-	record := parseKeyTags(text)
-	return record.has("p") && record.allows("v", "dkim1")
+	return nil, errBadKey
 }
 
 // verifyDigest checks a signature with its signer's key (RFC 6376 §3.6.1).
 func (s *signature) verifyDigest(ctx context.Context, r Resolver, digest []byte) error {
-	text, err := s.keyRecord(ctx, r)
+	record, err := s.keyRecord(ctx, r)
 	if err != nil {
 		return err
 	}
-	if !isKeyRecord(text) {
-		return errBadKey
-	}
-	record := parseKeyTags(text)
 	if !record.has("k") {
 		record["k"] = string(RSA)
 	}

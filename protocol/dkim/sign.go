@@ -2,17 +2,23 @@ package dkim
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"crypto"
-	"errors"
+	"crypto/rand"
+	"encoding/base64"
 	"fmt"
 	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
 
-	"github.com/emersion/go-msgauth/dkim"
+	"github.com/quorumail/quorumail/protocol/mime"
 )
 
-// maxBlank bounds blanks and line ends that follow each other in a body, in bytes. Whether they count depends on what comes behind them, so
-// that they must be remembered; nobody writes so many.
+// maxBlank bounds a run of white space in a body that is signed, in bytes. Some verifiers hold such
+// a run in memory until they see what follows it, and no real message has a longer one.
 const maxBlank = 256 << 10
 
 // Signer signs with the keys of one sender. It may be used by several goroutines.
@@ -59,78 +65,77 @@ func (s *Signer) Sign(ctx context.Context, open func() (io.ReadCloser, error)) (
 	if err != nil {
 		return nil, fmt.Errorf("sign: %w", err)
 	}
-	header, names, err := choose(h)
+	m := NewMessage(h, nil)
+	names, err := m.namesToSign()
 	if err != nil {
 		return nil, fmt.Errorf("sign: %w", err)
 	}
-	return s.sign(header, names, r)
-}
-
-func (s *Signer) sign(header []byte, names []string, body io.Reader) (fields []byte, err error) {
-	signers, err := s.start(names)
-	if err != nil {
-		return nil, err
-	}
-	err = feed(signers, header, body)
-	for _, signer := range signers {
-		// Close also after an error: it ends the goroutine. What was signed then is dropped.
-		err = errors.Join(err, signer.Close())
-	}
-	if err != nil {
+	body := newBodyHash(true)
+	if _, err := r.WriteTo(&blankGuard{w: body}); err != nil {
 		return nil, fmt.Errorf("sign: %w", err)
 	}
-	for _, signer := range signers {
-		fields = append(fields, signer.Signature()...)
+	body.finish()
+	var fields []byte
+	for i, k := range s.keys {
+		field, err := m.sign(k, s.private[i], names, body.sum)
+		if err != nil {
+			return nil, fmt.Errorf("sign with %s: %w", k, err)
+		}
+		fields = append(fields, field...)
 	}
 	return fields, nil
 }
 
-// start makes a signer of the library for each key. Each has a goroutine, which its Close ends.
-func (s *Signer) start(names []string) (signers []*dkim.Signer, err error) {
-	for i, k := range s.keys {
-		signer, err := dkim.NewSigner(&dkim.SignOptions{
-			Domain: k.Domain, Selector: k.Selector, Signer: s.private[i], Hash: crypto.SHA256, HeaderKeys: names,
-			HeaderCanonicalization: dkim.CanonicalizationRelaxed, BodyCanonicalization: dkim.CanonicalizationRelaxed,
-		})
-		if err != nil {
-			for _, started := range signers {
-				err = errors.Join(err, started.Close())
-			}
-			return nil, fmt.Errorf("sign with %s: %w", k, err)
+// foldWidth is the length at which a DKIM-Signature field is folded.
+const foldWidth = 75
+
+// sign returns one DKIM-Signature field (RFC 6376 §3.5, §3.7).
+func (m *Message) sign(k Key, private crypto.Signer, names []string, bodySum []byte) ([]byte, error) {
+	const name = "DKIM-Signature"
+	list := strings.Join(names, ":")
+	field, width := []byte(name+":"), 0
+	for _, tag := range []string{
+		"a=" + string(k.Algorithm) + "-sha256", "bh=" + base64.StdEncoding.EncodeToString(bodySum), "c=relaxed/relaxed",
+		"d=" + k.Domain, "h=" + list, "s=" + k.Selector, "t=" + strconv.FormatInt(time.Now().Unix(), 10), "v=1",
+	} {
+		if width+len(tag)+2 > foldWidth {
+			field, width = append(field, lineEnd...), 0
 		}
-		signers = append(signers, signer)
+		field, width = append(field, " "+tag+";"...), width+len(tag)+2
 	}
-	return signers, nil
+	field = append(field, lineEnd...)
+	digest := m.headerDigest(&signature{
+		field: mime.Field{Name: name, Raw: slices.Concat(field, []byte(" b="))},
+		names: strings.Split(strings.ToLower(list), ":"), relaxedHeader: true,
+	})
+	hash := crypto.SHA256
+	if k.Algorithm == Ed25519 {
+		hash = 0 // RFC 8463 §3: the digest is the message that PureEdDSA signs
+	}
+	value, err := private.Sign(rand.Reader, digest, hash)
+	if err != nil {
+		return nil, err
+	}
+	lines := slices.Collect(slices.Chunk(base64.StdEncoding.AppendEncode([]byte(" b="), value), foldWidth))
+	return slices.Concat(field, bytes.Join(lines, []byte(lineEnd+" ")), []byte(lineEnd)), nil
 }
 
-// feed writes the message to all signers.
-func feed(signers []*dkim.Signer, header []byte, body io.Reader) error {
-	all := make([]io.Writer, len(signers))
-	for i, signer := range signers {
-		all[i] = signer
-	}
-	w := io.MultiWriter(all...)
-	if _, err := w.Write(header); err != nil {
-		return err
-	}
-	_, err := io.Copy(&blankGuard{w: w}, body)
-	return err
-}
-
-// blankGuard refuses bodies with more than maxBlank bytes of blanks in a row.
+// blankGuard refuses bodies with more than maxBlank bytes of white space in a row.
 type blankGuard struct {
 	w io.Writer
-	n int
+	n int // bytes of white space at the end of what was written
 }
 
+// Write implements io.Writer. In a piece of maxBlank bytes, only a run at either end can be too long.
 func (g *blankGuard) Write(p []byte) (int, error) {
-	for _, c := range p {
-		if c != ' ' && c != '\t' && c != '\r' && c != '\n' {
-			g.n = 0
-			continue
-		}
-		if g.n++; g.n > maxBlank {
+	const space = " \t\r\n"
+	for piece := range slices.Chunk(p, maxBlank) {
+		text := bytes.TrimLeft(piece, space)
+		if g.n += len(piece) - len(text); g.n > maxBlank {
 			return 0, fmt.Errorf("%w: more than %d consecutive whitespace characters", ErrUnsignable, maxBlank)
+		}
+		if len(text) > 0 {
+			g.n = len(text) - len(bytes.TrimRight(text, space))
 		}
 	}
 	return g.w.Write(p)

@@ -13,7 +13,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
-// MaxSignatures is how many DKIM signatures of a message are verified, from the top: each costs a question, and a pass over the body.
+// MaxSignatures is how many DKIM signatures of a message are verified, from the top: each costs a DNS query.
 const MaxSignatures = 8
 
 // Limits of what one signature covers, which bound the work for a message with MaxSignatures.

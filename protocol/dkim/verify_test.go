@@ -157,7 +157,8 @@ func TestVerifySurvivesItsReader(t *testing.T) {
 
 // FuzzBodyHash compares with RFC 6376 §3.4.3 and §3.4.4 as they are written, wherever the body is cut into pieces.
 func FuzzBodyHash(f *testing.F) {
-	for _, body := range []string{"", "\r\n", " \r\n\t", "a", "a \r", "a \rb\r\r\n", "a b \t c\n", untidy, strings.Repeat("long line ", 500)} {
+	for _, body := range []string{"", "\r\n", " \r\n\t", "a", "a \r", "a \rb\r\r\n", "a b \t c\n", untidy, strings.Repeat("long line ", 500),
+		"x\r\n a b\r\n\r\nc \r\nd  e\r\nf\r\r\ng\th\r\ni\nj\r\n\r\n \r\n\r\n"} {
 		for _, piece := range []byte{0, 1, 2, 255} {
 			f.Add([]byte(body), piece)
 		}
@@ -194,4 +195,23 @@ func FuzzNothingPassesWithoutAKey(f *testing.F) {
 			t.Error("it passes")
 		}
 	})
+}
+
+func TestSignaturesOfOneCanonicalizationShareOnePassOverTheBody(t *testing.T) {
+	key, err := GenerateEd25519("example.org", "s")
+	if err != nil {
+		t.Fatal(err)
+	}
+	record, _ := key.Record()
+	const header, body = "From: an@example.org\r\n", "Hello\r\n"
+	opened := 0
+	m := NewMessage(mime.ParseHeader([]byte(sign(t, header+"\r\n"+body, key, key, key)+header)), func() (io.ReadCloser, error) {
+		opened++
+		return openText(body)()
+	})
+	results, err := m.Verify(t.Context(), oneRecord(record.Value))
+	failed := slices.ContainsFunc(results, func(r Result) bool { return r.Value != "pass" })
+	if err != nil || len(results) != 3 || failed || opened != 1 {
+		t.Errorf("opened the body %d times: %v, %v", opened, results, err)
+	}
 }
