@@ -31,18 +31,6 @@ type content struct {
 	unwrapped io.ReaderAt
 }
 
-// open starts at the first byte of the message. Reads fail when ctx ends.
-func (c *content) open(ctx context.Context) (io.ReadCloser, error) {
-	if c.m.Open == nil {
-		return nil, ErrNoContent
-	}
-	r, err := c.m.Open()
-	if err != nil {
-		return nil, fmt.Errorf("open content: %w", err)
-	}
-	return &cancellable{ReadCloser: r, stopped: ctx.Err}, nil
-}
-
 // cancellable is a reader that ends with its context.
 type cancellable struct {
 	io.ReadCloser
@@ -56,9 +44,39 @@ func (r *cancellable) Read(p []byte) (int, error) {
 	return r.ReadCloser.Read(p)
 }
 
+// WriteTo implements io.WriterTo, so that a message in memory is not copied.
+func (r *cancellable) WriteTo(w io.Writer) (int64, error) {
+	return io.Copy(cancellableWriter{w, r.stopped}, r.ReadCloser)
+}
+
+type cancellableWriter struct {
+	w       io.Writer
+	stopped func() error
+}
+
+func (w cancellableWriter) Write(p []byte) (int, error) {
+	if err := w.stopped(); err != nil {
+		return 0, err
+	}
+	return w.w.Write(p)
+}
+
+// OpenContext is Open with a reader that fails once ctx has ended. The error is ErrNoContent if
+// Open is nil.
+func (m *Message) OpenContext(ctx context.Context) (io.ReadCloser, error) {
+	if m.Open == nil {
+		return nil, ErrNoContent
+	}
+	r, err := m.Open()
+	if err != nil {
+		return nil, fmt.Errorf("open content: %w", err)
+	}
+	return &cancellable{ReadCloser: r, stopped: ctx.Err}, nil
+}
+
 // header returns the message's own header fields.
 func (c *content) header(ctx context.Context) (mime.Header, error) {
-	r, err := c.open(ctx)
+	r, err := c.m.OpenContext(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +97,7 @@ func (c *content) header(ctx context.Context) (mime.Header, error) {
 // structure finds the parts of the message, including those inside winmail.dat and opaque-signed
 // S/MIME. They can be read until close is called.
 func (c *content) structure(ctx context.Context) (*mime.Structure, error) {
-	r, err := c.open(ctx)
+	r, err := c.m.OpenContext(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -18,7 +18,7 @@ type content struct {
 	header    mime.Header
 	cut       bool // the header goes on behind dkim.MaxHeaderBytes
 	bodyStart int64
-	open      func() (io.ReadCloser, error)
+	message   *filter.Message
 }
 
 var readers = sync.Pool{New: func() any { return bufio.NewReader(nil) }}
@@ -32,7 +32,7 @@ func readContent(m *filter.Message) (*content, error) {
 		return nil, fmt.Errorf("open the message: %w", err)
 	}
 	defer r.Close()
-	c, lines := &content{open: m.Open}, readers.Get().(*bufio.Reader)
+	c, lines := &content{message: m}, readers.Get().(*bufio.Reader)
 	lines.Reset(r)
 	defer func() { lines.Reset(nil); readers.Put(lines) }()
 	if err := c.readHeader(lines); err != nil {
@@ -65,27 +65,13 @@ func (c *content) signed(ctx context.Context) *dkim.Message {
 		return &dkim.Message{}
 	}
 	return dkim.NewMessage(c.header, func() (io.ReadCloser, error) {
-		r, err := c.open()
+		r, err := c.message.OpenContext(ctx)
 		if err != nil {
 			return nil, err
 		}
 		if _, err := io.CopyN(io.Discard, r, c.bodyStart); err != nil {
 			return nil, errors.Join(err, r.Close())
 		}
-		return body{r, ctx.Err}, nil
+		return r, nil
 	})
-}
-
-// body ends with its context.
-type body struct {
-	io.ReadCloser
-	stopped func() error
-}
-
-// Read implements io.Reader.
-func (b body) Read(p []byte) (int, error) {
-	if err := b.stopped(); err != nil {
-		return 0, err
-	}
-	return b.ReadCloser.Read(p)
 }

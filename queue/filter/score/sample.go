@@ -59,11 +59,11 @@ func Read(open func() (io.ReadCloser, error)) (*Sample, error) {
 // Parse is Read for bytes, of which it keeps none.
 func Parse(raw []byte) *Sample {
 	raw = raw[:min(len(raw), MaxBytes)]
-	summary, _ := mime.Summarize(bytes.NewReader(raw)) // only reading can fail
-	s := &Sample{header: mime.ParseHeader(bytes.Clone(raw[:summary.Structure.Root.BodyStart]))}
+	structure, _, _ := mime.ScanStructure(bytes.NewReader(raw)) // only reading can fail
+	s := &Sample{header: mime.ParseHeader(bytes.Clone(raw[:structure.Root.BodyStart]))}
 	s.subject = clip(mime.DecodeHeader(s.header.Get("Subject")), maxLineBytes)
 	s.from, s.fromName = onlyAddress(s.header, "From")
-	s.readPart(raw, summary.Structure.Root)
+	s.readPart(raw, structure.Root)
 	s.words = wordsOf(s.subject + " " + s.text)
 	return s
 }
