@@ -36,84 +36,133 @@ func (b *body) addPlain(text string) {
 }
 
 func (b *body) addHTML(r io.Reader) {
-	h := htmlReader{body: b, tokens: html.NewTokenizer(r)}
-	for len(h.shown) < maxTextBytes && h.next() {
+	h := htmlReader{body: b, shown: make([]byte, 0, maxTextBytes+maxLineBytes)}
+	if rest := h.scan(r); rest != nil {
+		h.tokenize(rest)
 	}
-	h.endLink()
-	b.addPlain(string(h.shown))
+	h.finish()
 }
 
 // htmlReader collects the text and the links of HTML.
 type htmlReader struct {
 	*body
-	tokens    *html.Tokenizer
 	shown     []byte
 	unseen    bool   // the text up to the next tag is not shown
 	target    string // of the open link
 	linkStart int    // in shown
 }
 
-func (h *htmlReader) next() bool {
-	switch kind := h.tokens.Next(); kind {
-	case html.ErrorToken:
-		return false
-	case html.TextToken:
-		if !h.unseen {
-			h.show(h.tokens.Text())
+func (h *htmlReader) full() bool { return len(h.shown) >= maxTextBytes }
+
+func (h *htmlReader) finish() {
+	h.endLink()
+	h.addPlain(string(h.shown))
+}
+
+// tokenize reads any HTML, as browsers do.
+func (h *htmlReader) tokenize(r io.Reader) {
+	for tokens := html.NewTokenizer(r); !h.full(); {
+		switch kind := tokens.Next(); kind {
+		case html.ErrorToken:
+			return
+		case html.TextToken:
+			if !h.unseen {
+				h.show(tokens.Text())
+			}
+		case html.StartTagToken, html.SelfClosingTagToken, html.EndTagToken:
+			name, _ := tokens.TagName()
+			h.tag(name, kind != html.EndTagToken, attribute(tokens, attributeOf(name)))
 		}
-	case html.StartTagToken, html.SelfClosingTagToken, html.EndTagToken:
-		h.tag(kind != html.EndTagToken)
 	}
-	return true
+}
+
+func attribute(tokens *html.Tokenizer, name string) []byte {
+	for {
+		key, value, more := tokens.TagAttr()
+		if string(key) == name {
+			return value
+		}
+		if !more {
+			return nil
+		}
+	}
 }
 
 // show makes one blank of many, or indentation and padding would use up the sample.
 func (h *htmlReader) show(text []byte) {
-	for _, r := range string(text) {
-		if unicode.IsSpace(r) {
+	shown := h.shown
+	for len(text) > 0 {
+		if c := text[0]; c > ' ' && c < utf8.RuneSelf {
+			shown, text = append(shown, c), text[1:]
+			continue
+		}
+		r, size := utf8.DecodeRune(text)
+		if text = text[size:]; unicode.IsSpace(r) {
 			r = ' '
 		}
-		if r != ' ' && !isInvisible(r) || !bytes.HasSuffix(h.shown, []byte(" ")) {
-			h.shown = utf8.AppendRune(h.shown, r)
+		if len(shown) == 0 || shown[len(shown)-1] != ' ' || r != ' ' && !isInvisible(r) {
+			shown = utf8.AppendRune(shown, r)
 		}
 	}
+	h.shown = shown
 }
 
-func (h *htmlReader) tag(opens bool) {
-	name, _ := h.tokens.TagName()
+// attributeOf returns the one attribute of an element that matters here.
+func attributeOf(element []byte) string {
+	switch string(element) {
+	case "a":
+		return "href"
+	case "input":
+		return "type"
+	}
+	return "style"
+}
+
+// tag takes a start or end tag. name is in lower case, and value is that of attributeOf(name).
+func (h *htmlReader) tag(name []byte, opens bool, value []byte) {
 	h.unseen = false
 	switch string(name) {
 	case "a":
 		h.endLink()
-		h.target, h.linkStart = h.attribute("href"), len(h.shown)
+		h.target, h.linkStart = string(value), len(h.shown)
 	case "img":
 		h.hasImage = true
 	case "input":
-		h.asksPassword = h.asksPassword || strings.EqualFold(h.attribute("type"), "password")
+		h.asksPassword = h.asksPassword || bytes.EqualFold(value, []byte("password"))
 	case "style", "script", "title":
 		h.unseen = opens
 	case "p", "div", "br", "td", "th", "li", "h1", "h2", "h3", "h4":
 		h.show([]byte(" "))
 		fallthrough
 	default:
-		h.unseen = strings.Contains(strings.ReplaceAll(h.attribute("style"), " ", ""), "display:none")
+		h.unseen = hides(value)
 	}
 }
 
-func (h *htmlReader) attribute(name string) string {
+// hides reports whether a style attribute has "display:none", with spaces anywhere.
+func hides(style []byte) bool {
+	const hidden = "display:none"
 	for {
-		key, value, more := h.tokens.TagAttr()
-		if string(key) == name {
-			return string(value)
+		at := bytes.IndexByte(style, hidden[0])
+		if at < 0 {
+			return false
 		}
-		if !more {
-			return ""
+		style = style[at+1:]
+		matched := 1
+		for _, c := range style {
+			if c == hidden[matched] {
+				if matched++; matched == len(hidden) {
+					return true
+				}
+			} else if c != ' ' {
+				break
+			}
 		}
 	}
 }
 
 func (h *htmlReader) endLink() {
-	if h.target != "" {
+	if h.target != "" && len(h.links) < maxLinks {
 		h.addLink(h.target, string(h.shown[h.linkStart:]))
 	}
 }
