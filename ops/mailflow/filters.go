@@ -84,7 +84,10 @@ func (c *filters) policy() filter.Chain {
 // most of the others, which run in parallel.
 func (c *filters) chain() filter.Chain {
 	chain := append(filter.Chain{c.auth.scrubber()}, c.policy()...)
-	others := filter.Beside{&c.attachments}
+	var others filter.Beside
+	if c.attachments.NeedsContent(filter.In) { // else it would only cost a goroutine
+		others = append(others, &c.attachments)
+	}
 	if o := c.auth.checker(); o != nil {
 		others = append(others, o)
 	}

@@ -3,6 +3,7 @@ package filter
 import (
 	"context"
 	"errors"
+	"sync"
 )
 
 // Beside asks checks at the same time, and merges what they say in their order. As soon as one rejects the message, the others are let go, unless
@@ -17,24 +18,25 @@ func (b Beside) Check(ctx context.Context, m *Message) (Verdict, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	type said struct {
-		at      int
 		verdict Verdict
 		err     error
 	}
-	answers := make(chan said, len(b))
-	for i, c := range b {
-		go func() {
-			v, err := ask(ctx, c, m)
-			answers <- said{i, v, err}
-		}()
-	}
 	all := make([]said, len(b))
-	for range b { // each is awaited: none may read the message after this
-		a := <-answers
-		if all[a.at] = a; a.verdict.Action == Reject && a.err == nil && !m.Late {
-			cancel()
+	var others sync.WaitGroup
+	for i, c := range b {
+		check := func() {
+			v, err := ask(ctx, c, m)
+			if all[i] = (said{v, err}); v.Action == Reject && err == nil && !m.Late {
+				cancel()
+			}
+		}
+		if i < len(b)-1 {
+			others.Go(check)
+		} else {
+			check()
 		}
 	}
+	others.Wait() // none may read the message after Check has returned
 	var v, putOff Verdict
 	var failed []error
 	for _, a := range all {

@@ -69,5 +69,5 @@
 // structure, once for its texts; and once more for archives, if rules are about attachments and it has some. Memory is bounded by the Max constants of
 // this package and of mime.
 //
-// Goroutines: Beside starts one for each check, and waits for them. Every Checker may be used by any number of them.
+// Goroutines: Beside starts one for each check but the last, and waits for them. Every Checker may be used by any number of them.
 package filter
