@@ -13,17 +13,21 @@ type away struct {
 	done <-chan struct{}
 
 	mu   sync.Mutex
-	back map[raft.ServerID]chan struct{} // closed when the member answers; there is one while somebody waits; guarded by mu
+	back map[raft.ServerID]chan bool // says whether the member answered; there is one while its replication waits; guarded by mu
 }
 
 // longestAway bounds the wait: the member may have been removed, or another node leads.
 const longestAway = 30 * time.Second
 
+// maxResends bounds how often one request is sent again. After a restart of the member, every pooled
+// connection fails once.
+const maxResends = pooledConnections + 1
+
 func (a *away) answers(id raft.ServerID) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if back := a.back[id]; back != nil {
-		close(back)
+		back <- true
 		delete(a.back, id)
 	}
 }
@@ -38,19 +42,34 @@ func (a *away) releaseAll() {
 	}
 }
 
-// awaitAnswer returns when the member answers a heartbeat, or after a while.
-func (a *away) awaitAnswer(id raft.ServerID) {
+// awaitAnswer waits for a while, and reports whether the member has answered a heartbeat.
+func (a *away) awaitAnswer(id raft.ServerID) bool {
 	a.mu.Lock()
 	if a.back[id] == nil {
-		a.back[id] = make(chan struct{})
+		a.back[id] = make(chan bool, 1)
 	}
 	back := a.back[id]
 	a.mu.Unlock()
 	t := time.NewTimer(longestAway)
 	defer t.Stop()
 	select {
-	case <-back:
+	case answered := <-back:
+		return answered
 	case <-t.C:
 	case <-a.done:
+	}
+	return false
+}
+
+// sendEntries sends a request that is no heartbeat. After an error, Raft tries again at once only if
+// the log has grown meanwhile. Otherwise it would wait for commitTimeout, so the request is resent here.
+func (t boundTransport) sendEntries(id raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest, res *raft.AppendEntriesResponse) error {
+	last := t.n.raft.LastIndex()
+	for resends := 0; ; resends++ {
+		err := t.NetworkTransport.AppendEntries(id, bindAddress(id, to), req, res)
+		if err == nil || !t.away.awaitAnswer(id) || resends == maxResends || t.n.raft.LastIndex() != last {
+			return err
+		}
+		*res = raft.AppendEntriesResponse{}
 	}
 }

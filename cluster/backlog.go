@@ -12,7 +12,7 @@ import (
 // backlog lets a follower take in its log however far its Machine is behind. hashicorp/raft reads what the leader says is committed, and hands it to the
 // Machine by a queue of 128 batches of up to 256 entries each. While that is full it does nothing else: it acknowledges no entry and gives no vote, so a
 // cluster that needs this node stands still; and what the queue holds can be more than the memory has. So Raft is told of a lower commit index, which
-// is always allowed, and of the rest with later messages of the leader, of which one comes every few milliseconds.
+// is always allowed, and of the rest with later messages of the leader, which repeats the index until all is applied (announce.go).
 type backlog struct {
 	known atomic.Uint64             // what leaders said is committed
 	heard atomic.Pointer[time.Time] // when a leader last said so

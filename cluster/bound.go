@@ -28,7 +28,7 @@ type boundTransport struct {
 
 func newBoundTransport(c *raft.NetworkTransportConfig, p *portions, n *Node) boundTransport {
 	done := n.ctx.Done()
-	t := boundTransport{raft.NewNetworkTransportWithConfig(c), make(chan raft.RPC), p, &away{done: done, back: map[raft.ServerID]chan struct{}{}}, n}
+	t := boundTransport{raft.NewNetworkTransportWithConfig(c), make(chan raft.RPC), p, &away{done: done, back: map[raft.ServerID]chan bool{}}, n}
 	go t.passRequests(done)
 	return t
 }
@@ -133,16 +133,17 @@ func (t boundTransport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAd
 // AppendEntries sends entries or a heartbeat. Of many entries it sends the first, and req then has no others: Raft looks there for what was
 // sent, and goes on with the next.
 func (t boundTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest, res *raft.AppendEntriesResponse) error {
+	if isHeartbeat(req) {
+		return t.heartbeat(id, to, req, res)
+	}
 	req.Entries = portion(req.Entries, t.portions.get(id))
-	t.n.announcements.carried(ServerID(id), min(req.LeaderCommitIndex, req.PrevLogEntry+uint64(len(req.Entries))))
-	err := t.NetworkTransport.AppendEntries(id, bindAddress(id, to), req, res)
-	switch heartbeat := req.PrevLogEntry == 0 && len(req.Entries) == 0 && req.LeaderCommitIndex == 0; {
-	case heartbeat && err == nil:
-		t.away.answers(id)
-	case !heartbeat && err != nil:
-		t.away.awaitAnswer(id)
-	case !heartbeat && res.Success:
+	t.n.announcements.sending(id)
+	err := t.sendEntries(id, to, req, res)
+	accepted := err == nil && res.Success
+	t.n.announcements.sent(id, to, req, accepted)
+	if accepted {
 		t.n.retention.appended(id, req)
+		t.n.heartbeats.hurry(id)
 	}
 	return err
 }
@@ -162,8 +163,12 @@ func (t boundTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, 
 
 // InstallSnapshot sends the whole state, on a connection of its own.
 func (t boundTransport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, req *raft.InstallSnapshotRequest, res *raft.InstallSnapshotResponse, data io.Reader) error {
+	t.n.announcements.sending(id)
 	err := t.NetworkTransport.InstallSnapshot(id, bulkPrefix+bindAddress(id, to), req, res, data)
-	if err == nil && res.Success {
+	accepted := err == nil && res.Success
+	t.n.announcements.sent(id, to, &raft.AppendEntriesRequest{RPCHeader: req.RPCHeader, Term: req.Term, Leader: req.Leader,
+		PrevLogEntry: req.LastLogIndex, PrevLogTerm: req.LastLogTerm}, accepted)
+	if accepted {
 		t.n.retention.installed(id, req.LastLogIndex)
 	}
 	return err

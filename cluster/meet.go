@@ -130,10 +130,9 @@ func (n *Node) hearGreeting(from ServerID, raw []byte) (g greeting, err error) {
 
 // meetOthers runs until the node is closed.
 func (n *Node) meetOthers() {
-	t := time.NewTicker(meetEvery)
-	defer t.Stop()
 	said := ""
 	for {
+		next := time.After(task.Aligned(meetEvery))
 		n.meetAll()
 		err := n.book.save()
 		if err != nil && err.Error() != said {
@@ -143,7 +142,7 @@ func (n *Node) meetOthers() {
 		select {
 		case <-n.ctx.Done():
 			return
-		case <-t.C:
+		case <-next:
 		case <-n.meetings.now:
 		}
 	}

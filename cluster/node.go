@@ -19,6 +19,7 @@ import (
 
 	"github.com/quorumail/quorumail/cluster/raftlog"
 	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store/durable"
 )
 
@@ -78,6 +79,7 @@ type Node struct {
 	backlog   backlog
 
 	announcements *announcements
+	heartbeats    *heartbeats
 
 	mu       sync.Mutex
 	callers  map[ServerID]*transport.Caller                                                  // guarded by mu
@@ -98,10 +100,10 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 	setDefaults(&cfg)
 	n := &Node{cfg: cfg, applied: newWaiter(), admission: newAdmission(), callers: map[ServerID]*transport.Caller{}, leaderChange: make(chan struct{}), news: commitNewsBox{wake: make(chan struct{}, 1)}, meetings: meetings{now: make(chan struct{}, 1), starts: map[ServerID]uint64{}},
 		handlers: map[string]func(context.Context, ServerID, []byte) ([]byte, error){}, streams: map[string]func(context.Context, ServerID, net.Conn){}, follows: map[ServerID]followed{}}
-	n.announcements = newAnnouncements()
 	n.own.max, n.own.maxBytes = cfg.MaxPending, cfg.MaxPendingBytes
 	n.served.max, n.served.maxBytes = cfg.MaxPending, cfg.MaxPendingBytes
 	n.ctx, n.cancel = context.WithCancel(context.WithoutCancel(ctx))
+	n.announcements, n.heartbeats = newAnnouncements(n.ctx.Done()), newHeartbeats(cfg.Heartbeat)
 	dir := filepath.Join(cfg.DataDir, raftFolder)
 	disk := durable.Disk{FS: cfg.FS}
 	if err := disk.MkdirAll(dir, 0o700); err != nil {
@@ -140,6 +142,8 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 	go func() { defer n.wg.Done(); n.keepTogether() }()
 	go func() { defer n.wg.Done(); n.log.Scrub(n.ctx, 24*time.Hour, scrubBytesPerSecond) }()
 	n.wg.Go(n.announceCommits)
+	n.wg.Go(n.dropRefused)
+	go n.prepareHeartbeats()
 	go cfg.Port.Serve()
 	return n, nil
 }
@@ -158,10 +162,13 @@ func setDefaults(cfg *Config) {
 	}
 }
 
+// pooledConnections is how many unused Raft connections to each member stay open.
+const pooledConnections = 4
+
 func (n *Node) startRaft(dir string) error {
 	logger := hclog.New(&hclog.LoggerOptions{Name: "raft", Level: hclog.Warn, Output: newRaftWarnings(n.cfg.Logger), DisableTime: true})
 	n.layer = newStreamLayer(n)
-	n.trans = newBoundTransport(&raft.NetworkTransportConfig{Stream: n.layer, MaxPool: 4, Timeout: 5 * time.Second, MaxRPCsInFlight: 1, Logger: logger}, n.layer.portions, n)
+	n.trans = newBoundTransport(&raft.NetworkTransportConfig{Stream: n.layer, MaxPool: pooledConnections, Timeout: 5 * time.Second, MaxRPCsInFlight: 1, Logger: logger}, n.layer.portions, n)
 	rc := raft.DefaultConfig()
 	rc.LocalID = raft.ServerID(n.cfg.ID)
 	rc.Logger = logger
@@ -253,7 +260,12 @@ func (n *Node) fatal(err error) {
 	n.cfg.OnFatal(err)
 }
 
-// followLeader wakes whoever waits for a change of leader, and cuts the connections of nodes that were removed.
+// dropRefused closes the connections of removed nodes.
+func (n *Node) dropRefused() {
+	task.Every(n.ctx, 500*time.Millisecond, func(context.Context) { n.cfg.Port.DropRefused() })
+}
+
+// followLeader wakes whoever waits for a change of leader.
 func (n *Node) followLeader() {
 	ch := make(chan raft.Observation, 16)
 	o := raft.NewObserver(ch, false, func(o *raft.Observation) bool {
@@ -265,8 +277,6 @@ func (n *Node) followLeader() {
 	})
 	n.raft.RegisterObserver(o)
 	defer n.raft.DeregisterObserver(o)
-	refused := time.NewTicker(500 * time.Millisecond)
-	defer refused.Stop()
 	for {
 		select {
 		case <-n.ctx.Done():
@@ -276,8 +286,6 @@ func (n *Node) followLeader() {
 			close(n.leaderChange)
 			n.leaderChange = make(chan struct{})
 			n.leaderMu.Unlock()
-		case <-refused.C:
-			n.cfg.Port.DropRefused()
 		}
 	}
 }

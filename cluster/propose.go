@@ -171,9 +171,6 @@ func (n *Node) applyHere(ctx context.Context, cmd []byte) (index uint64, maybe b
 	go func() {
 		f := n.raft.Apply(cmd, enqueueTimeout)
 		err := f.Error()
-		if err == nil {
-			n.announcements.committed(f.Index())
-		}
 		done <- word{f.Index(), err}
 	}()
 	select {

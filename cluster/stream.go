@@ -71,7 +71,6 @@ func (n *Node) serveCalls() {
 	n.Handle("member", n.handleMember)
 	n.Handle("applied", n.handleApplied)
 	n.Handle(methodMeet, n.handleMeet)
-	n.Handle(methodCommitted, n.handleCommitted)
 	n.cfg.Port.Admit(n.admitted)
 	n.cfg.Port.Handle(transport.ProtoRPC, func(c transport.Conn) {
 		n.book.cameFrom(ServerID(c.From), c.RemoteAddr())

@@ -33,10 +33,10 @@ func Wake(c chan<- struct{}) {
 	}
 }
 
-// Every waits for interval and calls job, again and again until ctx ends. The interval is the
-// pause between two calls, so a slow job never runs back to back.
+// Every waits for interval, as Tick does, and calls job, again and again until ctx ends. The
+// interval is the pause between two calls, so calls of a slow job never pile up.
 func Every(ctx context.Context, interval time.Duration, job func(context.Context)) {
-	for Sleep(ctx, interval) {
+	for Tick(ctx, interval) {
 		job(ctx)
 	}
 }
