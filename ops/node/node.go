@@ -51,6 +51,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap/submission"
 	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/sieve/scripts"
+	"github.com/quorumail/quorumail/protocol/sortkey"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/queue/route/dns"
 	"github.com/quorumail/quorumail/store/blob"
@@ -75,6 +76,7 @@ type node struct {
 	*host
 	configFile string
 	memory     *membudget.Budget // for the requests of all protocols
+	sortKeys   *sortkey.Cache    // shared by IMAP and JMAP
 	blobs      *blob.Disk
 	machine    *state.Machine
 	member     *succession.Member
@@ -164,6 +166,7 @@ func Serve(ctx context.Context, cfg *config.Config, o Options) (err error) {
 	n := &node{host: h, configFile: o.ConfigFile}
 	available := config.AvailableMemory()
 	n.memory = membudget.New(cfg.Limits.RequestBudget(available))
+	n.sortKeys = sortkey.New(n.memory)
 	cache := kv.NewCache(cfg.Limits.Cache.Of(available))
 	defer cache.Close()
 	process.PaceCollector(cache.Bytes)

@@ -111,7 +111,7 @@ func (n *node) openJMAP() (err error) {
 		blobs.Module(),
 		contacts.Module(),
 		invitations.Module(),
-		mail.Module(mail.Config{Store: n.replica, Texts: n.texts, Memory: n.memory}),
+		mail.Module(mail.Config{Store: n.replica, Texts: n.texts, Memory: n.memory, SortKeys: n.sortKeys}),
 		n.selfService().Module(),
 		filters.Scripts(n.scripts, n.accessPaths.MayForward),
 		filters.Vacation(n.scripts),

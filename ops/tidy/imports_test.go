@@ -41,6 +41,7 @@ var importTable = []struct {
 	{"protocol", []string{"protocol"}},
 	{"protocol/connection", []string{"=store", "protocol/sasl", "protocol/carry"}},
 	{"protocol/membudget", []string{"=store"}},
+	{"protocol/sortkey", []string{"=store", "protocol/membudget"}},
 	{"protocol/smtp/smtpd", session},
 	{"protocol/sieve/scripts", session},
 	{"protocol/sieve/managesieved", session},

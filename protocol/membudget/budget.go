@@ -9,8 +9,9 @@ import (
 
 // Budget is the memory for all requests of a node.
 type Budget struct {
-	sizeBytes int64
-	cache     atomic.Pointer[Cache]
+	sizeBytes   int64
+	cache       atomic.Pointer[Cache]
+	addedCaches atomic.Pointer[[]Cache] // replaced under mu
 
 	mu        sync.Mutex
 	usedBytes int64                        // guarded by mu, as all below

@@ -17,7 +17,7 @@
 //   - A request that keeps others waiting while it waits for a slow client is disconnected.
 //   - No wait is longer than maxWait.
 //
-// A cache may use whatever the leases leave free, and is trimmed when they need it.
+// Caches may use whatever the leases leave free, and are trimmed when the leases need it.
 //
 // Goroutines: none. Budget and Lease are safe for concurrent use.
 package membudget

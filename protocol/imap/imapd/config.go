@@ -12,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/imap"
 	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/sasl"
+	"github.com/quorumail/quorumail/protocol/sortkey"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -258,6 +259,8 @@ type Config struct {
 	Memory *membudget.Budget
 	// Texts spares searches the reading of messages; nil: all are read.
 	Texts TextIndex
+	// SortKeys caches the keys of SORT; nil: the server has its own cache.
+	SortKeys *sortkey.Cache
 
 	Limits Limits
 	// Counts, when set, is asked with each connection and login in the place of those in Limits.
@@ -296,5 +299,8 @@ func (c *Config) fill() {
 		c.Now = time.Now
 	}
 	c.Metrics = cmp.Or(c.Metrics, NewMetrics())
+	if c.SortKeys == nil {
+		c.SortKeys = sortkey.New(c.Memory)
+	}
 	c.Limits.fill()
 }

@@ -35,7 +35,7 @@ type searchContext struct {
 // contextResult is a message that matches.
 type contextResult struct {
 	uid     uint32
-	sortKey string // see sortKeys; "" in a SEARCH
+	sortKey string // see sortable.key; "" in a SEARCH
 }
 
 func (r contextResult) size() int64 { return resultBytes + int64(len(r.sortKey)) }

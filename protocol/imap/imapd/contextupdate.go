@@ -113,20 +113,24 @@ func (s *session) retest(ctx context.Context, c *searchContext, uids []uint32, s
 	if err := scratch.Need(needBytes); err != nil {
 		return nil, err
 	}
-	keys := sortKeys{criteria: c.criteria}
+	found, err := s.findSortable(ctx, &key, c.criteria)
+	defer found.release()
+	if err != nil {
+		return nil, err
+	}
 	matches := map[uint32]contextResult{}
-	_, err := s.eachFound(ctx, &key, keys.needHeader(), func(m *message) error {
-		if len(c.criteria) > 0 {
-			if err := keys.encode(ctx, m); err != nil {
-				return err
-			}
+	for i, m := range found.messages {
+		if m.gone {
+			continue
 		}
-		r := contextResult{m.uid, string(keys.key)}
+		r := contextResult{m.uid, string(found.key(i))}
 		matches[m.uid] = r
 		needBytes += 3 * r.size()
-		return needAhead(scratch, needBytes)
-	})
-	return matches, err
+		if err := needAhead(scratch, needBytes); err != nil {
+			return nil, err
+		}
+	}
+	return matches, nil
 }
 
 func compareResults(a, b contextResult) int {

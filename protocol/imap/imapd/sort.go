@@ -2,114 +2,159 @@ package imapd
 
 import (
 	"context"
+	"encoding/binary"
 	"slices"
 
 	"github.com/quorumail/quorumail/protocol/imap"
 	"github.com/quorumail/quorumail/protocol/membudget"
+	"github.com/quorumail/quorumail/protocol/sortkey"
+	"github.com/quorumail/quorumail/store"
 )
 
-// sort: RFC 5256 §3, RFC 5957, and the return options of RFC 5267 §3.1. The messages are read once, in the order of the mailbox; of each only a short key
-// is kept.
+// sort implements SORT (RFC 5256 §3, RFC 5957) with the return options of RFC 5267 §3.1.
 func (s *session) sort(ctx context.Context, cmd *imap.Command) (answer, error) {
 	args := cmd.Args.(*imap.SortArgs)
 	updates, err := s.newContext(cmd, &args.Search, args.Criteria)
 	if err != nil {
 		return answer{}, err
 	}
-	scratch := membudget.From(ctx).Scratch()
-	keys := sortKeys{criteria: args.Criteria}
-	var found searchResult
-	var modSeqs []uint64
-	withModSeq := asksModSeq(&args.Search.Key)
-	missing, err := s.eachFound(ctx, &args.Search.Key, keys.needHeader(), func(m *message) error {
-		found.add(m.item)
-		if withModSeq {
-			modSeqs = append(modSeqs, m.entry.GetModseq())
-		}
-		if err := keys.add(ctx, m); err != nil {
-			return err
-		}
-		updates.collect(m.uid, keys.key)
-		return needAhead(&scratch, keys.sizeBytes()+updates.size())
-	})
+	found, err := s.findSortable(ctx, &args.Search.Key, args.Criteria)
+	if err == nil && updates != nil {
+		err = found.collect(ctx, updates)
+	}
 	if err != nil {
+		found.release()
 		if slices.Contains(args.Search.Return, imap.ReturnSave) {
 			s.sel.saved = nil
 		}
 		return answer{}, err
 	}
-	order := keys.order()
-	found.arrange(order, modSeqs)
+	result := found.sorted()
+	found.release() // before the client is written to, which may be slow
 	if slices.Contains(args.Search.Return, imap.ReturnSave) {
-		s.sel.saved = saveable(&args.Search, found.uids)
+		s.sel.saved = saveable(&args.Search, result.uids)
 	}
-	s.found(cmd, &args.Search, &found)
+	s.found(cmd, &args.Search, result)
 	s.keepContext(updates)
-	return searchAnswer(cmd, missing), nil
+	return searchAnswer(cmd, found.missing), nil
 }
 
-// arrange brings the result into another order. modSeqs, where not nil, are the messages' mod-sequences in the old one.
-func (r *searchResult) arrange(order []uint32, modSeqs []uint64) {
-	uids, seqs := make([]uint32, len(order)), make([]uint32, len(order))
-	for i, from := range order {
-		uids[i], seqs[i] = r.uids[from], r.seqs[from]
-	}
-	r.uids, r.seqs = uids, seqs
-	if len(modSeqs) > 0 {
-		r.first, r.last = modSeqs[order[0]], modSeqs[order[len(order)-1]]
-	}
+// sortable is the result of a search with the values by which it is sorted.
+type sortable struct {
+	messages []sortedMessage // by ascending UID
+	criteria []sortCriterion
+	missing  bool // messages were expunged that the client still counts
+
+	memory, keysMemory membudget.Scratch
+	keyBuffer          []byte
 }
 
-// eachFound is eachMatch with the records of the messages, where these are asked for.
-func (s *session) eachFound(ctx context.Context, key *imap.SearchKey, withEmail bool, f func(*message) error) (missing bool, err error) {
-	var some []item
-	gone := false
-	flush := func() error {
-		for rest := some; len(rest) > 0; {
-			n := len(rest)
-			if withEmail && slices.ContainsFunc(rest, func(it item) bool { return it.email == nil }) {
-				err := s.view(func(v View) (err error) {
-					n, err = readEmails(v, rest)
-					return err
-				})
-				if err != nil {
-					return err
-				}
-			}
-			for i := range rest[:n] {
-				if rest[i].entry == nil {
-					gone = true
-					continue
-				}
-				if err := s.withMessage(&rest[i], f); err != nil {
-					return err
-				}
-			}
-			rest = rest[n:]
+// sortedMessage is what SORT needs of a message's entry.
+type sortedMessage struct {
+	seq, uid      uint32
+	modSeq        uint64
+	arrival, size int64
+	gone          bool // it was expunged before its header was read
+}
+
+// sortCriterion has the value of each message for one criterion.
+type sortCriterion struct {
+	imap.SortCriterion
+	sortkey.Keys
+	text bool // the values are ranks of texts
+}
+
+// findSortable searches, and looks up the sort keys of the messages that match. The caller
+// releases the result, also after an error.
+func (s *session) findSortable(ctx context.Context, key *imap.SearchKey, criteria []imap.SortCriterion) (*sortable, error) {
+	lease := membudget.From(ctx)
+	found := &sortable{memory: lease.Scratch(), keysMemory: lease.Scratch()}
+	for _, c := range criteria {
+		// A repeated key decides nothing: it only compares messages for which it is equal.
+		if !slices.ContainsFunc(found.criteria, func(earlier sortCriterion) bool { return earlier.Key == c.Key }) {
+			found.criteria = append(found.criteria, sortCriterion{SortCriterion: c})
 		}
-		clear(some)
-		some = some[:0]
-		return ctx.Err()
 	}
-	missing, err = s.eachMatch(ctx, key, func(it *item) error {
-		if some = append(some, *it); len(some) < chunkMessages {
-			return nil
+	var ids []store.EmailID
+	var err error
+	found.missing, err = s.eachMatch(ctx, key, func(it *item) error {
+		if len(ids) == cap(ids) {
+			// A sortedMessage, an id, a size, a date, and two places in orders.
+			const messageBytes = 72
+			room := max(len(ids)+1, min(8*len(ids)+512, len(s.sel.uids)))
+			if err := found.memory.Need(messageBytes * int64(room)); err != nil {
+				return err
+			}
+			ids, found.messages = slices.Grow(ids, room-len(ids)), slices.Grow(found.messages, room-len(ids))
 		}
-		return flush()
+		ids = append(ids, store.EmailID(it.entry.GetEmail()))
+		found.messages = append(found.messages, sortedMessage{seq: it.seq, uid: it.uid, modSeq: it.entry.GetModseq(),
+			arrival: it.entry.GetInternalDateUnix(), size: it.entry.GetRawBytes()})
+		return nil
 	})
 	if err == nil {
-		err = flush()
+		err = s.lookUpSortKeys(ctx, found, ids)
 	}
-	return missing || gone, err
+	return found, err
 }
 
-func (s *session) withMessage(it *item, f func(*message) error) error {
-	m := newMessage(s.cfg.Store, it)
-	defer m.close()
-	err := f(m)
-	if err != nil {
-		s.log.Warn("failed to read message for SORT or THREAD", "account", s.address(), "email", m.id(), "err", err)
-		return fetchFailed(err)
+func (f *sortable) release() {
+	f.messages, f.criteria = nil, nil
+	f.memory.Release()
+	f.keysMemory.Release()
+}
+
+// sorted returns the messages in order. Equal ones stay in the order of the mailbox.
+func (f *sortable) sorted() *searchResult {
+	order := sortkey.Identity(len(f.messages))
+	for _, c := range slices.Backward(f.criteria) {
+		sortkey.Sort(order, c.Values, c.Reverse)
+	}
+	r := &searchResult{uids: make([]uint32, 0, len(order)), seqs: make([]uint32, 0, len(order))}
+	for _, i := range order {
+		m := &f.messages[i]
+		if m.gone {
+			continue
+		}
+		if len(r.uids) == 0 {
+			r.first = m.modSeq
+		}
+		r.last, r.highest = m.modSeq, max(r.highest, m.modSeq)
+		r.uids, r.seqs = append(r.uids, m.uid), append(r.seqs, m.seq)
+	}
+	return r
+}
+
+// collect adds the messages to a context.
+func (f *sortable) collect(ctx context.Context, c *searchContext) error {
+	scratch := membudget.From(ctx).Scratch()
+	for i, m := range f.messages {
+		if m.gone {
+			continue
+		}
+		c.collect(m.uid, f.key(i))
+		if err := needAhead(&scratch, c.size()); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+// key returns bytes that sort as the ith message does. Unlike ranks, they can be compared with
+// those of a later search, as a context must. They are valid until the next call.
+func (f *sortable) key(i int) []byte {
+	key := f.keyBuffer[:0]
+	for _, c := range f.criteria {
+		start := len(key)
+		if c.text {
+			key = append(append(key, c.Text(c.Values[i])...), 0) // no text contains a zero
+		} else {
+			key = binary.BigEndian.AppendUint64(key, uint64(c.Values[i])^1<<63)
+		}
+		for ; c.Reverse && start < len(key); start++ {
+			key[start] = ^key[start]
+		}
+	}
+	f.keyBuffer = key
+	return key
 }

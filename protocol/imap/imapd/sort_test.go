@@ -2,9 +2,14 @@ package imapd
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorumail/quorumail/protocol/internal/headertest"
+	"github.com/quorumail/quorumail/protocol/mime"
 )
 
 // letters are six messages: by date, subject, sender, size and arrival in different orders.
@@ -115,23 +120,105 @@ func TestSearchNews(t *testing.T) {
 	}
 }
 
-// The memory of a SORT is bounded, and the messages are sorted across its pieces.
-func TestSortKeysInBlocks(t *testing.T) {
-	k := sortKeys{}
-	for i := range 200_000 {
-		k.key = k.key[:0]
-		k.text(fmt.Sprintf("%06d and more", 200_000-i))
-		if err := k.keep(); err != nil {
-			t.Fatal(err)
+// simpleSortKey is the obvious implementation of a sort key, from a message's whole header.
+func simpleSortKey(key string, raw string, arrival time.Time) string {
+	h := mime.ParseHeader([]byte(raw))
+	var text string
+	switch key {
+	case "SIZE":
+		return fmt.Sprintf("%020d", len(raw))
+	case "DATE", "ARRIVAL":
+		if sent, err := mime.ParseDate(h.Get("Date")); err == nil && key == "DATE" {
+			arrival = sent
+		}
+		return fmt.Sprintf("%020d", arrival.Unix()+1<<40)
+	case "SUBJECT":
+		text, _ = mime.BaseSubject(mime.DecodeHeader(h.Get(key)))
+	case "DISPLAYFROM", "DISPLAYTO":
+		text = displayed(firstAddress(h.Get(strings.TrimPrefix(key, "DISPLAY"))))
+	default:
+		text = firstAddress(h.Get(key)).Mailbox
+	}
+	text = mime.CaseMap(text)
+	return strings.ReplaceAll(text[:min(len(text), 256)], "\x00", "\x01")
+}
+
+func TestSortMatchesSimpleSort(t *testing.T) {
+	seed := rand.Uint64()
+	t.Log("seed", seed)
+	r, c := rand.New(rand.NewPCG(seed, 0)), startServer(t, nil).login()
+	names := strings.Fields("ARRIVAL SIZE DATE SUBJECT FROM TO CC DISPLAYFROM DISPLAYTO")
+	type mail struct {
+		uid     int
+		keys    map[string]string
+		flagged bool
+	}
+	var box []mail
+	lastUID := 0
+	add := func(m mail) {
+		lastUID++
+		m.uid = lastUID
+		box = append(box, m)
+	}
+	appendOne := func() {
+		raw, arrival := headertest.Awkward(r)+"\r\n", time.Date(2026, 1, 1, 0, r.IntN(4), 0, 0, time.UTC)
+		c.ok(fmt.Sprintf("a APPEND INBOX \"%s\" {%d+}\r\n%s", arrival.Format("02-Jan-2006 15:04:05 -0700"), len(raw), raw))
+		m := mail{keys: map[string]string{}}
+		for _, name := range names {
+			m.keys[name] = simpleSortKey(name, raw, arrival)
+		}
+		add(m)
+	}
+	for range 80 {
+		appendOne()
+	}
+	c.ok("b SELECT INBOX")
+	for step := range 200 {
+		switch i := r.IntN(len(box)); r.IntN(6) {
+		case 0, 1:
+			appendOne()
+		case 2:
+			c.ok(fmt.Sprintf(`c STORE %d +FLAGS (\Flagged)`, i+1))
+			box[i].flagged = true
+		case 3: // the same email twice, and ids that do not ascend
+			c.ok(fmt.Sprintf("c COPY %d INBOX", i+1))
+			add(box[i])
+		case 4:
+			c.ok(fmt.Sprintf(`c STORE %d +FLAGS (\Deleted)`, i+1))
+			c.ok("c EXPUNGE")
+			box = slices.Delete(box, i, i+1)
+		}
+		criteria, search := make([]string, 1+r.IntN(3)), []string{"ALL", "UNFLAGGED"}[r.IntN(2)]
+		sorted := slices.DeleteFunc(slices.Clone(box), func(m mail) bool { return m.flagged && search != "ALL" })
+		for i := range slices.Backward(criteria) {
+			name, sign := names[r.IntN(len(names))], 1-2*r.IntN(2)
+			criteria[i] = map[int]string{-1: "REVERSE "}[sign] + name
+			slices.SortStableFunc(sorted, func(a, b mail) int { return sign * strings.Compare(a.keys[name], b.keys[name]) })
+		}
+		want := "* SORT"
+		for _, m := range sorted {
+			want += fmt.Sprint(" ", m.uid)
+		}
+		command := fmt.Sprintf("UID SORT (%s) UTF-8 %s", strings.Join(criteria, " "), search)
+		if lines := c.ok("d " + command); !slices.Contains(lines, want) {
+			t.Fatalf("step %d, %s:\ngot  %q\nwant %s", step, command, lines, want)
 		}
 	}
-	order := k.order()
-	if len(k.blocks) < 2 || order[0] != 199_999 || order[199_999] != 0 {
-		t.Errorf("%d blocks, %d first, %d last", len(k.blocks), order[0], order[199_999])
+}
+
+// The keys are read once. An email that vanishes before that is left out.
+func TestSortReadsOnlyNewHeaders(t *testing.T) {
+	ts := startServer(t, nil)
+	c := ts.login()
+	for _, subject := range []string{"c", "a", "d"} {
+		c.appendMessage("INBOX", "Subject: "+subject+"\r\n\r\n")
 	}
-	k.blocks = append(make([][]byte, maxSortBlocks-1), make([]byte, sortBlock))
-	err := k.keep()
-	if r, ok := err.(*refusal); !ok || r.code != "LIMIT" {
-		t.Errorf("beyond the bound: %v", err)
+	c.ok("a SELECT INBOX")
+	c.ok("b SORT (SUBJECT) UTF-8 1:2")
+	ts.store.mu.Lock()
+	clear(ts.store.state.emails)
+	ts.store.mu.Unlock()
+	if lines := c.ok("c SORT (SUBJECT) UTF-8 ALL"); lines[0] != "* SORT 2 1" || !strings.Contains(lines[1], "[EXPUNGEISSUED]") {
+		t.Errorf("%q", lines)
 	}
 }

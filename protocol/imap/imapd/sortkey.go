@@ -1,135 +1,144 @@
 package imapd
 
 import (
-	"bytes"
 	"context"
-	"encoding/binary"
-	"slices"
+	"errors"
+	"strings"
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/imap"
 	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/sortkey"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 const (
 	// sortedBytes is how much of a text counts when messages are sorted. What is the same up to there stands in the order of the mailbox.
 	sortedBytes = 256
-	// sortBlock and maxSortBlocks bound the memory of one SORT, at 256 MiB: that is for some millions of messages. Over it: NO [LIMIT].
-	sortBlock     = 1 << 20
-	maxSortBlocks = 256
+	// maxSortBytes bounds the keys that one SORT reads. That is enough for some millions of
+	// messages. Over it: NO [LIMIT].
+	maxSortBytes = 256 << 20
 )
 
-// sortKeys has a string of bytes for each message, made so that the strings sort as the messages do: number after text after number, each of
-// a form whose end is known from its beginning, those of REVERSE turned over, and at last the message's UID.
-type sortKeys struct {
-	criteria []imap.SortCriterion
-	blocks   [][]byte
-	at       []uint32 // where each message's key begins: the block and the place in it
-	key      []byte   // that is being made
+// sortFields are the sort keys that come from the header.
+var sortFields = map[imap.SortKey]sortkey.Field{
+	imap.SortDate:        {Name: "imap date", Header: "date", Number: dateKey},
+	imap.SortSubject:     {Name: "imap subject", Header: "subject", Text: subjectKey},
+	imap.SortFrom:        {Name: "imap from", Header: "from", Text: mailboxKey},
+	imap.SortTo:          {Name: "imap to", Header: "to", Text: mailboxKey},
+	imap.SortCc:          {Name: "imap cc", Header: "cc", Text: mailboxKey},
+	imap.SortDisplayFrom: {Name: "imap displayfrom", Header: "from", Text: displayKey},
+	imap.SortDisplayTo:   {Name: "imap displayto", Header: "to", Text: displayKey},
 }
 
-// needHeader tells whether the mailbox's entries do not suffice.
-func (k *sortKeys) needHeader() bool {
-	return slices.ContainsFunc(k.criteria, func(c imap.SortCriterion) bool { return c.Key != imap.SortArrival && c.Key != imap.SortSize })
+func dateKey(value string) (int64, bool) {
+	t, err := mime.ParseDate(value)
+	return t.Unix(), err == nil
 }
 
-func (k *sortKeys) add(ctx context.Context, m *message) error {
-	if err := k.encode(ctx, m); err != nil {
-		return err
-	}
-	return k.keep()
+func subjectKey(value string) string {
+	base, _ := mime.BaseSubject(mime.DecodeHeader(value))
+	return textKey(base)
 }
 
-// encode sets k.key to the key of a message.
-func (k *sortKeys) encode(ctx context.Context, m *message) error {
-	var h mime.Header
-	if k.needHeader() {
-		var err error
-		if h, err = m.fields(ctx); err != nil {
-			return err
+func mailboxKey(value string) string { return textKey(firstAddress(value).Mailbox) }
+func displayKey(value string) string { return textKey(displayed(firstAddress(value))) }
+
+// textKey contains no zero, so that sortable.key can end it with one.
+func textKey(s string) string {
+	s = mime.CaseMap(s)
+	return strings.ReplaceAll(s[:min(len(s), sortedBytes)], "\x00", "\x01")
+}
+
+// lookUpSortKeys fills in the values of found.criteria. ids are the emails of found.messages.
+func (s *session) lookUpSortKeys(ctx context.Context, found *sortable, ids []store.EmailID) error {
+	news := s.newSearchNews(nil)
+	request := &sortkey.Request{Scope: sortkey.Scope{Owner: s.sel.owner, Mailbox: s.sel.id}, Total: len(s.sel.uids), IDs: ids,
+		Read: s.readSortHeaders, MaxBytes: maxSortBytes, Progress: func(read, total int) error {
+			news.done, news.all = read+1, total
+			return news.alive()
+		}}
+	for _, c := range found.criteria {
+		if field, ok := sortFields[c.Key]; ok {
+			request.Fields = append(request.Fields, field)
 		}
 	}
-	k.key = k.key[:0]
-	for _, c := range k.criteria {
-		start := len(k.key)
-		k.append(c.Key, m, h)
-		if c.Reverse {
-			for i := start; i < len(k.key); i++ {
-				k.key[i] = ^k.key[i]
+	keys, err := s.cfg.SortKeys.Keys(ctx, &found.keysMemory, request)
+	if errors.Is(err, sortkey.ErrTooLarge) {
+		return no(imap.CodeLimit, "Too many messages to sort at once")
+	} else if err != nil {
+		return err
+	}
+	for n := range found.criteria {
+		c := &found.criteria[n]
+		field, inHeader := sortFields[c.Key]
+		if inHeader {
+			c.Keys, c.text, keys = keys[0], field.Text != nil, keys[1:]
+		} else {
+			c.Values = make([]int64, len(ids))
+		}
+		for i := range found.messages {
+			switch m := &found.messages[i]; {
+			case c.Key == imap.SortSize:
+				c.Values[i] = m.size
+			case c.Key == imap.SortArrival, c.Values[i] == sortkey.NoNumber: // RFC 5256 §2.2
+				c.Values[i] = m.arrival
+			case c.Values[i] == sortkey.Missing:
+				m.gone, found.missing = true, true
 			}
 		}
 	}
-	k.key = binary.BigEndian.AppendUint32(k.key, m.uid)
 	return nil
 }
 
-// append adds a message's value for one criterion.
-func (k *sortKeys) append(what imap.SortKey, m *message, h mime.Header) {
-	switch what {
-	case imap.SortArrival:
-		k.number(m.entry.GetInternalDateUnix())
-	case imap.SortSize:
-		k.number(m.entry.GetRawBytes())
-	case imap.SortDate:
-		k.number(sentDate(m, h).Unix())
-	case imap.SortSubject:
-		base, _ := mime.BaseSubject(mime.DecodeHeader(h.Get("Subject")))
-		k.text(base)
-	case imap.SortFrom:
-		k.text(firstAddress(h, "From").Mailbox)
-	case imap.SortTo:
-		k.text(firstAddress(h, "To").Mailbox)
-	case imap.SortCc:
-		k.text(firstAddress(h, "Cc").Mailbox)
-	case imap.SortDisplayFrom:
-		k.text(displayed(firstAddress(h, "From")))
-	case imap.SortDisplayTo:
-		k.text(displayed(firstAddress(h, "To")))
+// readSortHeaders implements sortkey.Request.Read. Several goroutines call it at once.
+func (s *session) readSortHeaders(ctx context.Context, ids []store.EmailID, visit func(store.EmailID, sortkey.Header) error) error {
+	entries, items := make([]storepb.Entry, len(ids)), make([]item, len(ids))
+	for i, id := range ids {
+		entries[i].Email, items[i].entry = uint64(id), &entries[i]
 	}
-}
-
-func (k *sortKeys) number(n int64) { k.key = binary.BigEndian.AppendUint64(k.key, uint64(n)^1<<63) }
-
-// text ends with a zero, which nothing in it is.
-func (k *sortKeys) text(s string) {
-	s = mime.CaseMap(s)
-	for i := range min(len(s), sortedBytes) {
-		k.key = append(k.key, max(s[i], 1))
+	var current *message
+	header := func(name string) (string, error) { return current.sortedField(ctx, name) }
+	visitMessage := func(m *message) error {
+		current = m
+		return visit(m.id(), header)
 	}
-	k.key = append(k.key, 0)
-}
-
-// keep puts the key that was made behind the others.
-func (k *sortKeys) keep() error {
-	n := len(k.blocks)
-	if n == 0 || len(k.blocks[n-1])+len(k.key) > sortBlock {
-		if n == maxSortBlocks {
-			return no(imap.CodeLimit, "Too many messages to sort at once")
+	for len(items) > 0 {
+		n := 0
+		err := s.view(func(v View) (err error) {
+			n, err = readEmails(v, items)
+			return err
+		})
+		if err != nil {
+			return err
 		}
-		k.blocks = append(k.blocks, nil)
-		n++
+		for i := range items[:n] {
+			if items[i].entry == nil {
+				continue
+			}
+			if err := s.withMessage(&items[i], visitMessage); err != nil {
+				return err
+			}
+		}
+		clear(items[:n])
+		items = items[n:]
 	}
-	k.at = append(k.at, uint32((n-1)*sortBlock+len(k.blocks[n-1])))
-	k.blocks[n-1] = append(k.blocks[n-1], k.key...)
 	return nil
 }
 
-// sizeBytes is the memory of the keys so far, and of putting their messages in order.
-func (k *sortKeys) sizeBytes() int64 {
-	const messageBytes = 32
-	last := len(k.blocks) - 1
-	return int64(last*sortBlock + cap(k.blocks[last]) + messageBytes*len(k.at))
-}
-
-// order is the messages, by the order in which they were added, sorted.
-func (k *sortKeys) order() []uint32 {
-	order := make([]uint32, len(k.at))
-	for i := range order {
-		order[i] = uint32(i)
+// sortedField is fields(ctx).Get(name), but does not parse the other fields if it can avoid it.
+func (m *message) sortedField(ctx context.Context, name string) (string, error) {
+	sum, err := m.stored(ctx)
+	if err != nil {
+		return "", err
 	}
-	from := func(i uint32) []byte { return k.blocks[k.at[i]/sortBlock][k.at[i]%sortBlock:] }
-	slices.SortFunc(order, func(a, b uint32) int { return bytes.Compare(from(a), from(b)) })
-	return order
+	if len(sum.OmittedFields) == 0 {
+		value, _, _ := sum.Field(name)
+		return value, nil
+	}
+	h, err := m.fields(ctx)
+	return h.Get(name), err
 }
 
 // fields are the fields of a message's header that sorting and threading look at.
@@ -156,8 +165,8 @@ func sentDate(m *message, h mime.Header) time.Time {
 	return m.internalDate()
 }
 
-func firstAddress(h mime.Header, name string) mime.Address {
-	if list := mime.ParseAddressList(h.Get(name)); len(list) > 0 {
+func firstAddress(value string) mime.Address {
+	if list := mime.ParseAddressList(value); len(list) > 0 {
 		return list[0]
 	}
 	return mime.Address{}

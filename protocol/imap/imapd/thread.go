@@ -2,6 +2,7 @@ package imapd
 
 import (
 	"context"
+	"slices"
 
 	"github.com/quorumail/quorumail/protocol/imap"
 	"github.com/quorumail/quorumail/protocol/imap/thread"
@@ -16,7 +17,7 @@ var threadAlgorithms = map[string]thread.Algorithm{
 
 // maxThreadBytes bounds the memory of one THREAD as that of a SORT is bounded: it is enough for
 // two million messages.
-const maxThreadBytes = maxSortBlocks * sortBlock
+const maxThreadBytes = maxSortBytes
 
 // thread: RFC 5256 §3.
 func (s *session) thread(ctx context.Context, cmd *imap.Command) (answer, error) {
@@ -27,7 +28,7 @@ func (s *session) thread(ctx context.Context, cmd *imap.Command) (answer, error)
 	}
 	scratch := membudget.From(ctx).Scratch()
 	b := thread.NewBuilder(how)
-	missing, err := s.eachFound(ctx, &args.Search.Key, true, func(m *message) error {
+	missing, err := s.eachFound(ctx, &args.Search.Key, func(m *message) error {
 		if b.SizeBytes() > maxThreadBytes {
 			return no(imap.CodeLimit, "Too many messages to thread at once")
 		}
@@ -59,4 +60,58 @@ func (s *session) thread(ctx context.Context, cmd *imap.Command) (answer, error)
 	b.Build().Walk(out)
 	out.End()
 	return searchAnswer(cmd, missing), nil
+}
+
+// eachFound is eachMatch with the records of the messages.
+func (s *session) eachFound(ctx context.Context, key *imap.SearchKey, f func(*message) error) (missing bool, err error) {
+	var some []item
+	gone := false
+	flush := func() error {
+		for rest := some; len(rest) > 0; {
+			n := len(rest)
+			if slices.ContainsFunc(rest, func(it item) bool { return it.email == nil }) {
+				err := s.view(func(v View) (err error) {
+					n, err = readEmails(v, rest)
+					return err
+				})
+				if err != nil {
+					return err
+				}
+			}
+			for i := range rest[:n] {
+				if rest[i].entry == nil {
+					gone = true
+					continue
+				}
+				if err := s.withMessage(&rest[i], f); err != nil {
+					return err
+				}
+			}
+			rest = rest[n:]
+		}
+		clear(some)
+		some = some[:0]
+		return ctx.Err()
+	}
+	missing, err = s.eachMatch(ctx, key, func(it *item) error {
+		if some = append(some, *it); len(some) < chunkMessages {
+			return nil
+		}
+		return flush()
+	})
+	if err == nil {
+		err = flush()
+	}
+	return missing || gone, err
+}
+
+func (s *session) withMessage(it *item, f func(*message) error) error {
+	m := newMessage(s.cfg.Store, it)
+	defer m.close()
+	err := f(m)
+	if err != nil {
+		s.log.Warn("failed to read message for SORT or THREAD", "account", s.address(), "email", m.id(), "err", err)
+		return fetchFailed(err)
+	}
+	return nil
 }

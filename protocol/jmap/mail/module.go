@@ -10,6 +10,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
 	"github.com/quorumail/quorumail/protocol/jmap/mailquery"
 	"github.com/quorumail/quorumail/protocol/membudget"
+	"github.com/quorumail/quorumail/protocol/sortkey"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/textindex"
@@ -23,6 +24,8 @@ type Config struct {
 	IndexBytes int
 	// Memory is the budget whose free memory the indexes use; nil: only IndexBytes bounds them.
 	Memory *membudget.Budget
+	// SortKeys caches the keys for sorting by header fields; nil: the module has its own cache.
+	SortKeys *sortkey.Cache
 }
 
 // The limits that the session announces (RFC 8621 §1.3.1).
@@ -38,7 +41,10 @@ type service struct {
 
 // Module makes the methods.
 func Module(cfg Config) jmapd.Module {
-	s := &service{indexes: mailindex.NewCache(cfg.Store.View, cmp.Or(cfg.IndexBytes, 64<<20)), searcher: mailquery.Searcher{Texts: cfg.Texts}}
+	if cfg.SortKeys == nil {
+		cfg.SortKeys = sortkey.New(cfg.Memory)
+	}
+	s := &service{indexes: mailindex.NewCache(cfg.Store.View, cmp.Or(cfg.IndexBytes, 64<<20)), searcher: mailquery.Searcher{Texts: cfg.Texts, SortKeys: cfg.SortKeys}}
 	cfg.Memory.SetCache(s.indexes)
 	return jmapd.Module{Capability: jmap.Mail, Shared: true, ForAccount: limits, States: states, Accounts: sharedAccounts, Shows: s.shows, Referrers: s.referrers(),
 		Methods: map[string]jmapd.Method{

@@ -104,6 +104,9 @@ func (x *Index) ByDate(ascending bool) iter.Seq[Email] {
 	}
 }
 
+// NthByDate returns the email at a position of ByDate(true).
+func (x *Index) NthByDate(n int) Email { return x.at(x.byDate[n]) }
+
 // Thread lists the emails of one, the oldest first.
 func (x *Index) Thread(id store.ThreadID) []Email {
 	return x.appendThread(nil, id, sort.Search(len(x.byThread), func(i int) bool { return x.copies[x.byThread[i]].Thread >= id }))

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"slices"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
 	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/sortkey"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
@@ -18,7 +18,8 @@ import (
 
 // Searcher makes queries. The zero value is ready.
 type Searcher struct {
-	Texts *textindex.Index // nil: a search for a text reads every message
+	Texts    *textindex.Index // nil: a search for a text reads every message
+	SortKeys *sortkey.Cache   // nil: sorting by a header field reads every message
 
 	verdicts verdicts
 }
@@ -41,7 +42,8 @@ type Query struct {
 	account  Account
 	filter   *jmap.Filter
 	matches  test
-	order    []sortKey
+	order    []comparator
+	fields   []sortkey.Field // that order needs
 	collapse bool
 	terms    int // of all conditions on texts
 
@@ -75,7 +77,7 @@ func (s *Searcher) Compile(ctx context.Context, a Account, search *jmap.Search, 
 	if err := scratch.Need(int64(q.terms) * mime.SearcherMemory); err != nil {
 		return nil, err
 	}
-	return q, q.compileOrder(ctx, search.Sort)
+	return q, q.compileOrder(search.Sort)
 }
 
 // Run lists the results. It may stop once it has enough of them.
@@ -83,7 +85,7 @@ func (q *Query) Run(ctx context.Context, enough int) ([]store.EmailID, error) {
 	defer q.leaveMessage()
 	candidates, matches := q.account.ByDate(!q.order[0].descending), q.matches
 	if len(q.order) > 1 || !q.order[0].byDate {
-		candidates, matches = slices.Values(q.sorted(membudget.From(ctx))), func(mailindex.Email) bool { return true }
+		candidates, matches = q.sorted(ctx), func(mailindex.Email) bool { return true }
 	}
 	var ids []store.EmailID
 	shown := q.account.NewThreadSet()

@@ -3,14 +3,18 @@ package mailquery
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"iter"
 	"slices"
-	"strings"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/email"
 	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
 	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/sortkey"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // SortOptions are the properties by which emails can be ordered (RFC 8621 §4.4.2).
@@ -19,61 +23,75 @@ var SortOptions = []string{"receivedAt", "size", "from", "to", "subject", "sentA
 // maxSortedBytes is how much of a text decides its place.
 const maxSortedBytes = 200
 
-type sortKey struct {
-	of                 func(mailindex.Email) sortValue
+// comparator is one criterion of an order.
+type comparator struct {
+	// field is the index in Query.fields of the header field that has the value, or -1.
+	field int
+	// of returns the value if there is no field, or if the field has no number.
+	of                 func(mailindex.Email) int64
 	descending, byDate bool
 }
 
-type sortValue struct {
-	number int64
-	text   string
-}
-
 // compileOrder puts the newest first where the client has no wish.
-func (q *Query) compileOrder(ctx context.Context, comparators []jmap.Comparator) error {
+func (q *Query) compileOrder(comparators []jmap.Comparator) error {
 	if len(comparators) == 0 {
 		comparators = []jmap.Comparator{{Property: "receivedAt", IsAscending: new(false)}}
 	}
 	for _, c := range comparators {
-		of, err := q.sortValues(ctx, c)
+		compiled, err := q.compileComparator(c)
 		if err != nil {
 			return err
 		}
-		q.order = append(q.order, sortKey{of, c.Descending(), c.Property == "receivedAt"})
+		q.order = append(q.order, compiled)
 	}
 	return nil
 }
 
-func (q *Query) sortValues(ctx context.Context, c jmap.Comparator) (func(mailindex.Email) sortValue, error) {
-	field := func(e mailindex.Email, name string) string {
-		return read(ctx, q, e.ID(), func(ctx context.Context, m *Message) (string, error) { return m.field(ctx, name) })
-	}
+func (q *Query) compileComparator(c jmap.Comparator) (comparator, error) {
+	compiled := comparator{field: -1, descending: c.Descending()}
 	switch c.Property {
 	case "receivedAt":
-		return func(e mailindex.Email) sortValue { return sortValue{number: e[0].ReceivedUnix} }, nil
+		compiled.of, compiled.byDate = receivedAt, true
 	case "size":
-		return func(e mailindex.Email) sortValue { return sortValue{number: int64(e[0].SizeBytes)} }, nil
-	case "sentAt":
-		return func(e mailindex.Email) sortValue {
-			if sent, err := mime.ParseDate(field(e, "date")); err == nil {
-				return sortValue{number: sent.Unix()}
-			}
-			return sortValue{number: e[0].ReceivedUnix} // as RFC 5256 §2.2 has it
-		}, nil
+		compiled.of = func(e mailindex.Email) int64 { return int64(e[0].SizeBytes) }
+	case "sentAt": // without a date, the time of arrival counts, as in RFC 5256 §2.2
+		compiled.of, compiled.field = receivedAt, q.needField(sortkey.Field{Name: "jmap sentAt", Header: "date", Number: sentAt})
 	case "from", "to", "subject":
-		return func(e mailindex.Email) sortValue {
-			return sortValue{text: Collate(c.Collation, sortedText(c.Property, field(e, c.Property)))}
-		}, nil
+		name := "jmap " + c.Property + " " + cmp.Or(c.Collation, "i;unicode-casemap")
+		compiled.field = q.needField(sortkey.Field{Name: name, Header: c.Property, Text: func(value string) string {
+			return Collate(c.Collation, sortedText(c.Property, value))
+		}})
 	case "hasKeyword", "allInThreadHaveKeyword", "someInThreadHaveKeyword":
 		has, err := q.onKeyword(c.Property, c.Keyword)
-		return func(e mailindex.Email) (v sortValue) {
+		if err != nil {
+			return compiled, err
+		}
+		compiled.of = func(e mailindex.Email) int64 {
 			if has(e) {
-				v.number = 1
+				return 1
 			}
-			return v
-		}, err
+			return 0
+		}
+	default:
+		return compiled, jmap.Fail("unsupportedSort", "emails cannot be sorted by %q", c.Property)
 	}
-	return nil, jmap.Fail("unsupportedSort", "emails cannot be sorted by %q", c.Property)
+	return compiled, nil
+}
+
+// needField returns the index of a field in q.fields, and adds the field if it is new.
+func (q *Query) needField(field sortkey.Field) int {
+	if i := slices.IndexFunc(q.fields, func(f sortkey.Field) bool { return f.Name == field.Name }); i >= 0 {
+		return i
+	}
+	q.fields = append(q.fields, field)
+	return len(q.fields) - 1
+}
+
+func receivedAt(e mailindex.Email) int64 { return e[0].ReceivedUnix }
+
+func sentAt(date string) (int64, bool) {
+	t, err := mime.ParseDate(date)
+	return t.Unix(), err == nil
 }
 
 // sortedText is the base subject, or the name of the first address, or else that address.
@@ -106,42 +124,91 @@ func Collate(collation, text string) string {
 	return string(key)
 }
 
-// sorted lists the emails that match. It sorts by one key after the other, from the last, so that only one key's values are in memory. Emails that are
-// equal stay in the order of their arrival, in the direction of the last key.
-func (q *Query) sorted(lease *membudget.Lease) (emails []mailindex.Email) {
-	for e := range q.account.ByDate(!q.order[len(q.order)-1].descending) {
-		if q.matches(e) {
-			emails = append(emails, e)
+// sorted yields the emails that match, in the query's order. Emails that are equal stay in the
+// order of their arrival, in the direction of the last comparator.
+func (q *Query) sorted(ctx context.Context) iter.Seq[mailindex.Email] {
+	return func(yield func(mailindex.Email) bool) {
+		const emailBytes = 32 // its position, id and value, and two places in orders
+		memory := membudget.From(ctx).Scratch()
+		defer memory.Release()
+		if q.err = cmp.Or(q.err, memory.Need(emailBytes*int64(q.account.Len()))); q.err != nil {
+			return
 		}
-	}
-	const emailBytes, step = 128, 1 << 20 // the four lists; texts are reserved in steps
-	scratch := lease.Scratch()
-	defer scratch.Release()
-	if q.err = cmp.Or(q.err, scratch.Need(emailBytes*int64(len(emails)))); q.err != nil {
-		return nil
-	}
-	values, places := make([]sortValue, len(emails)), make([]int, len(emails))
-	for _, key := range slices.Backward(q.order) {
-		need := emailBytes * int64(len(emails))
-		for i, e := range emails {
-			values[i], places[i] = key.of(e), i
-			need += int64(len(values[i].text))
-			if q.err = cmp.Or(q.err, scratch.Need(need/step*step)); q.err != nil {
-				return nil
+		positions, ids := q.matching(q.order[len(q.order)-1].descending)
+		if q.err != nil {
+			return
+		}
+		var order []uint32
+		order, q.err = q.sort(ctx, positions, ids)
+		for _, i := range order {
+			if !yield(q.account.NthByDate(int(positions[i]))) {
+				return
 			}
 		}
-		slices.SortFunc(places, func(a, b int) int { return cmp.Or(key.compare(values[a], values[b]), a-b) })
-		before := slices.Clone(emails)
-		for i, place := range places {
-			emails[i] = before[place]
-		}
 	}
-	return emails
 }
 
-func (k sortKey) compare(a, b sortValue) int {
-	if k.descending {
-		a, b = b, a
+// matching returns the emails that match, by date: their positions for NthByDate, and their ids.
+func (q *Query) matching(descending bool) (positions []int32, ids []store.EmailID) {
+	total := q.account.Len()
+	positions, ids = make([]int32, 0, total), make([]store.EmailID, 0, total)
+	for n := range total {
+		if descending {
+			n = total - 1 - n
+		}
+		if e := q.account.NthByDate(n); q.matches(e) {
+			positions, ids = append(positions, int32(n)), append(ids, e.ID())
+		}
 	}
-	return cmp.Or(cmp.Compare(a.number, b.number), strings.Compare(a.text, b.text))
+	return positions, ids
+}
+
+// sort returns the indexes of the results of matching, in the query's order.
+func (q *Query) sort(ctx context.Context, positions []int32, ids []store.EmailID) ([]uint32, error) {
+	memory := membudget.From(ctx).Scratch()
+	defer memory.Release()
+	cache := q.searcher.SortKeys
+	if cache == nil {
+		cache = sortkey.New(nil)
+	}
+	keys, err := cache.Keys(ctx, &memory, &sortkey.Request{Scope: sortkey.Scope{Owner: q.account.Owner, Reader: q.account.Reader},
+		Total: q.account.Len(), IDs: ids, Fields: q.fields, Read: q.readHeaders})
+	if err != nil {
+		return nil, err
+	}
+	order, values := sortkey.Identity(len(ids)), make([]int64, len(ids))
+	for k, c := range slices.Backward(q.order) {
+		if c.byDate && k == len(q.order)-1 {
+			continue // they are in this order already
+		}
+		for i, n := range positions {
+			value := int64(sortkey.NoNumber)
+			if c.field >= 0 {
+				value = keys[c.field].Values[i]
+			}
+			switch value {
+			case sortkey.NoNumber:
+				value = c.of(q.account.NthByDate(int(n)))
+			case sortkey.Missing: // the index and the view are of the same moment
+				return nil, fmt.Errorf("read the email %s: %w", ids[i], store.ErrNotFound)
+			}
+			values[i] = value
+		}
+		sortkey.Sort(order, values, c.descending)
+	}
+	return order, nil
+}
+
+// readHeaders implements sortkey.Request.Read.
+func (q *Query) readHeaders(ctx context.Context, ids []store.EmailID, visit func(store.EmailID, sortkey.Header) error) error {
+	var m Message
+	header := func(name string) (string, error) { return m.field(ctx, name) }
+	var failed error
+	err := q.account.View.Emails(ids, func(i int, record *storepb.Email) bool {
+		m = Message{Store: q.account.Store, Record: record}
+		defer m.Close()
+		failed = visit(ids[i], header)
+		return failed == nil
+	})
+	return cmp.Or(failed, err)
 }
