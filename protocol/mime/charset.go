@@ -1,6 +1,7 @@
 package mime
 
 import (
+	"encoding/binary"
 	"io"
 	"strings"
 	"unicode/utf8"
@@ -55,6 +56,10 @@ type lenientUTF8 struct{ transform.NopResetter }
 
 // Transform implements transform.Transformer.
 func (*lenientUTF8) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err error) {
+	if whole := wholeRunes(src[:min(len(src), len(dst))]); utf8.Valid(whole) {
+		nSrc = copy(dst, whole)
+		nDst = nSrc
+	}
 	for nSrc < len(src) {
 		if n := asciiRun(src[nSrc:min(len(src), nSrc+len(dst)-nDst)]); n > 0 {
 			copy(dst[nDst:], src[nSrc:nSrc+n])
@@ -79,12 +84,24 @@ func (*lenientUTF8) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err 
 	return nDst, nSrc, nil
 }
 
-// asciiRun is how many bytes at the beginning are ASCII.
-func asciiRun(b []byte) int {
-	for i, c := range b {
-		if c >= utf8.RuneSelf {
-			return i
+// wholeRunes returns b without its last character if that is not ASCII, because it may be cut off.
+func wholeRunes(b []byte) []byte {
+	for i := len(b) - 1; i >= max(0, len(b)-utf8.UTFMax) && b[i] >= utf8.RuneSelf; i-- {
+		if utf8.RuneStart(b[i]) {
+			return b[:i]
 		}
 	}
-	return len(b)
+	return b
+}
+
+// asciiRun is how many bytes at the beginning are ASCII.
+func asciiRun(b []byte) int {
+	i := 0
+	for i+8 <= len(b) && binary.LittleEndian.Uint64(b[i:])&highBits == 0 {
+		i += 8
+	}
+	for i < len(b) && b[i] < utf8.RuneSelf {
+		i++
+	}
+	return i
 }

@@ -64,18 +64,54 @@ func byteOrderMark(head []byte) string {
 	return ""
 }
 
-var (
-	htmlComment = regexp.MustCompile(`(?s)<!--.*?(-->|$)`)
-	declaration = regexp.MustCompile(`(?i)<(?:meta[\s/][^>]*?\bcharset|\?xml\s[^>]*?\bencoding)\s*=[\s"']*([\w.:-]+)`)
-)
+var declaration = regexp.MustCompile(`(?i)<(?:meta[\s/][^>]*?\bcharset|\?xml\s[^>]*?\bencoding)\s*=[\s"']*([\w.:-]+)`)
+
+// maxDeclarations is how many declarations of a document are tried.
+const maxDeclarations = 8
+
+// declarations returns the labels that the document declares outside comments. The regular
+// expression is slow, so it only sees the tags that may match.
+func declarations(head []byte) (labels []string) {
+	for rest := withoutHTMLComments(head); len(labels) < maxDeclarations; {
+		i := bytes.IndexByte(rest, '<')
+		if i < 0 || len(rest)-i < len("<meta") {
+			break
+		}
+		rest = rest[i:]
+		if name := rest[1:len("<meta")]; !bytes.EqualFold(name, []byte("meta")) && !bytes.EqualFold(name, []byte("?xml")) {
+			rest = rest[1:]
+			continue
+		}
+		var tag []byte
+		tag, rest, _ = bytes.Cut(rest, []byte(">"))
+		for _, m := range declaration.FindAllSubmatch(tag, maxDeclarations-len(labels)) {
+			labels = append(labels, string(m[1]))
+		}
+	}
+	return labels
+}
+
+// withoutHTMLComments returns HTML without its comments. An unclosed comment extends to the end.
+func withoutHTMLComments(doc []byte) []byte {
+	var out []byte
+	for {
+		before, comment, found := bytes.Cut(doc, []byte("<!--"))
+		if !found && out == nil {
+			return doc
+		}
+		if out = append(out, before...); !found {
+			return out
+		}
+		_, doc, _ = bytes.Cut(comment, []byte("-->"))
+	}
+}
 
 // declaredCharset returns the first usable charset in a meta element or an XML declaration, or "".
 func declaredCharset(head []byte) string {
 	if asciiRun(head) < len(head)-3 && validUTF8Prefix(head) {
 		return "" // converted to UTF-8 after it was written, and the declaration was left
 	}
-	for _, m := range declaration.FindAllSubmatch(htmlComment.ReplaceAll(head, nil), 8) {
-		label := string(m[1])
+	for _, label := range declarations(head) {
 		switch enc, known := charsetOf(label); {
 		case !known:
 		case enc == nil || enc == charmap.Windows1252 && asciiRun(head) == len(head):

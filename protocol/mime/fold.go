@@ -1,6 +1,7 @@
 package mime
 
 import (
+	"encoding/binary"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -29,22 +30,27 @@ func fold(s string, a accents) string {
 	if isASCII(s) {
 		return strings.ToLower(s)
 	}
-	if folded, ok := foldLatin(s, a); ok {
-		return folded
-	}
-	return foldAny(s, a)
+	var buf [64]byte // most texts are words or names
+	return string(appendFolded(buf[:0], []byte(s), a))
 }
 
-// foldAny is fold for texts of any script.
+// foldAny defines how texts are folded. It is slow: appendFolded calls it only where it has to.
 func foldAny(s string, a accents) string {
-	s = cases.Fold().String(strings.ToValidUTF8(s, "\uFFFD"))
-	s = strings.Map(foldSpace, norm.NFKD.String(s))
-	s = lookalikes.Replace(s)
+	// Compatibility forms may decompose to capitals; Hangul and kana are joined again.
+	return cases.Fold().String(norm.NFKC.String(simplify(decompose(s), a)))
+}
+
+func decompose(s string) string {
+	return norm.NFKD.String(cases.Fold().String(strings.ToValidUTF8(s, "\uFFFD")))
+}
+
+// simplify replaces or drops characters of a decomposed text.
+func simplify(s string, a accents) string {
+	s = lookalikes.Replace(strings.Map(foldSpace, s))
 	if a == withoutAccents {
 		s = strings.Map(dropAccent, s)
 	}
-	// Compatibility forms may decompose to capitals; Hangul and kana are joined again.
-	return cases.Fold().String(norm.NFKC.String(s))
+	return s
 }
 
 func isASCII(s string) bool {
@@ -96,25 +102,16 @@ func IsDiacritic(r rune) bool {
 // wholeCharacters is how much of b can be folded by itself, because no character is divided from its marks there.
 func wholeCharacters(b []byte) int { return norm.NFKD.LastBoundary(b) }
 
-// appendFolded folds b, which it may change to what folds to the same, and appends the result.
-func appendFolded(to, b []byte, a accents) []byte {
-	if lowerASCII(b) {
-		return append(to, b...)
-	}
-	return append(to, fold(string(b), a)...)
-}
-
 // lowerASCII folds ASCII in place; false, with b as it was, where there is more in it.
 func lowerASCII(b []byte) bool {
-	for _, c := range b {
-		if c >= utf8.RuneSelf {
-			return false
-		}
+	if asciiRun(b) < len(b) {
+		return false
+	}
+	for ; len(b) >= 8; b = b[8:] {
+		binary.LittleEndian.PutUint64(b, lower8(binary.LittleEndian.Uint64(b)))
 	}
 	for i, c := range b {
-		if 'A' <= c && c <= 'Z' {
-			b[i] = c | 0x20
-		}
+		b[i] = byte(lower8(uint64(c)))
 	}
 	return true
 }

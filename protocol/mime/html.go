@@ -2,6 +2,7 @@ package mime
 
 import (
 	"bufio"
+	"bytes"
 	"html"
 	"io"
 	"strings"
@@ -12,6 +13,7 @@ import (
 type htmlText struct {
 	br   *bufio.Reader
 	out  []byte
+	read int    // bytes of out that were handed out
 	skip string // the element whose content is dropped
 	err  error
 }
@@ -20,40 +22,74 @@ func newHTMLText(r io.Reader) io.Reader { return &htmlText{br: bufio.NewReader(r
 
 const (
 	maxTag       = 1024 // bytes kept of a tag; the rest of it is dropped
+	maxTagName   = 32   // bytes kept of its name
 	maxReference = 32   // bytes of a character reference
 )
 
 func (h *htmlText) Read(p []byte) (int, error) {
-	for len(h.out) == 0 {
+	for h.read == len(h.out) {
 		if h.err != nil {
 			return 0, h.err
 		}
 		h.fill()
 	}
-	n := copy(p, h.out)
-	h.out = h.out[n:]
+	n := copy(p, h.out[h.read:])
+	h.read += n
 	return n, nil
+}
+
+// window returns the next bytes of the document without consuming them. It is empty at the end.
+func (h *htmlText) window() []byte {
+	if h.br.Buffered() == 0 {
+		if _, err := h.br.Peek(1); err != nil {
+			h.err = err
+		}
+	}
+	return buffered(h.br)
 }
 
 // fill decodes some more.
 func (h *htmlText) fill() {
-	h.out = h.out[:0]
+	h.out, h.read = h.out[:0], 0
 	for len(h.out) < 512 {
-		c, err := h.br.ReadByte()
-		if err != nil {
-			h.err = err
+		b := h.window()
+		if len(b) == 0 {
 			return
 		}
-		switch {
-		case c == '<':
+		n := h.text(b)
+		if n == len(b) {
+			discard(h.br, n)
+			continue
+		}
+		discard(h.br, n+1)
+		if b[n] == '<' {
 			h.tag()
-		case h.skip != "":
-		case c == '&':
+		} else {
 			h.reference()
-		default:
-			h.out = append(h.out, c)
 		}
 	}
+}
+
+// text takes the bytes of b before the next tag or character reference, and returns their number.
+func (h *htmlText) text(b []byte) int {
+	if b[0] == '<' {
+		return 0
+	}
+	if h.skip != "" {
+		return lenBefore(b, '<')
+	}
+	b = b[:lenBefore(b, '<')]
+	b = b[:lenBefore(b, '&')]
+	h.out = append(h.out, b...)
+	return len(b)
+}
+
+// lenBefore returns the index of c in b, or the length of b.
+func lenBefore(b []byte, c byte) int {
+	if i := bytes.IndexByte(b, c); i >= 0 {
+		return i
+	}
+	return len(b)
 }
 
 // tag reads from "<" to ">". What does not look like a tag is text.
@@ -64,90 +100,126 @@ func (h *htmlText) tag() {
 			return
 		}
 	}
-	if b, _ := h.br.Peek(3); string(b) == "!--" {
+	start, _ := h.br.Peek(3)
+	if string(start) == "!--" {
 		h.comment()
 		return
 	}
-	if b, err := h.br.Peek(1); err != nil || !isTagStart(b[0]) {
+	if len(start) == 0 || !isTagStart(start[0]) {
 		h.out = append(h.out, '<')
 		return
 	}
-	var name strings.Builder
-	quote := byte(0)
-	inName := true
-	for n := 0; ; n++ {
-		c, err := h.br.ReadByte()
-		if err != nil {
-			h.err = err
+	var t tagScanner
+	for b := h.window(); len(b) > 0; b = h.window() {
+		n, done := t.scan(b)
+		discard(h.br, n)
+		if done {
+			h.tagEnd(t.lowerName())
 			return
-		}
-		switch {
-		case c == '>' && (quote == 0 || n > maxTag): // an open quote must not swallow the document
-			h.tagEnd(strings.ToLower(name.String()))
-			return
-		case quote != 0:
-			if c == quote {
-				quote = 0
-			}
-		case c == '"' || c == '\'':
-			quote = c
-			inName = false
-		case c == ' ' || c == '\t' || c == '\r' || c == '\n':
-			inName = false
-		}
-		if inName && n < 32 {
-			name.WriteByte(c)
 		}
 	}
+}
+
+// tagScanner finds the name and the end of a tag that may arrive in pieces.
+type tagScanner struct {
+	name      [maxTagName]byte
+	nameLen   int
+	afterName bool
+	quote     byte // the open quote, or 0
+	seen      int  // bytes of earlier pieces
+}
+
+// scan returns how many bytes of b belong to the tag, and whether the tag ends there.
+func (t *tagScanner) scan(b []byte) (n int, done bool) {
+	i := 0
+	for ; !t.afterName && i < len(b); i++ {
+		c := b[i]
+		if c == '>' || c == '"' || c == '\'' || c == ' ' || c == '\t' || c == '\r' || c == '\n' {
+			t.afterName = true
+			break
+		}
+		if t.nameLen < len(t.name) {
+			t.name[t.nameLen] = c
+			t.nameLen++
+		}
+	}
+	for ; i < len(b); i++ {
+		if t.quote != 0 {
+			end := i + lenBefore(b[i:], t.quote)
+			// An open quote must not swallow the document: after maxTag bytes, any ">" ends the tag.
+			if from := max(i, maxTag+1-t.seen); from < end {
+				if k := bytes.IndexByte(b[from:end], '>'); k >= 0 {
+					return from + k + 1, true
+				}
+			}
+			if i = end; i < len(b) {
+				t.quote = 0
+			}
+		} else if c := b[i]; c == '>' {
+			return i + 1, true
+		} else if c == '"' || c == '\'' {
+			t.quote = c
+		}
+	}
+	t.seen += len(b)
+	return len(b), false
+}
+
+func (t *tagScanner) lowerName() []byte {
+	name := t.name[:t.nameLen]
+	if lowerASCII(name) {
+		return name
+	}
+	return []byte(strings.ToLower(string(name)))
 }
 
 func isTagStart(c byte) bool {
 	return 'a' <= c|0x20 && c|0x20 <= 'z' || c == '/' || c == '!' || c == '?'
 }
 
-// inline elements do not divide words.
-var inlineTags = map[string]bool{
-	"a": true, "abbr": true, "b": true, "big": true, "em": true, "font": true, "i": true, "ins": true, "del": true, "mark": true,
-	"s": true, "small": true, "span": true, "strong": true, "sub": true, "sup": true, "tt": true, "u": true, "wbr": true, "o:p": true,
+// isInlineTag reports whether an element does not divide words.
+func isInlineTag(name string) bool {
+	switch name {
+	case "a", "abbr", "b", "big", "em", "font", "i", "ins", "del", "mark", "s", "small", "span", "strong", "sub", "sup", "tt", "u", "wbr", "o:p":
+		return true
+	}
+	return false
 }
 
-func (h *htmlText) tagEnd(name string) {
-	name = strings.TrimSuffix(name, "/")
-	closing := strings.HasPrefix(name, "/")
-	name = strings.TrimPrefix(name, "/")
+func (h *htmlText) tagEnd(name []byte) {
+	name, closing := bytes.CutPrefix(bytes.TrimSuffix(name, []byte("/")), []byte("/"))
 	if h.skip != "" {
-		if closing && name == h.skip {
+		if closing && string(name) == h.skip {
 			h.skip = ""
 		}
 		return
 	}
-	switch name {
+	switch string(name) {
 	case "script", "style", "title", "template":
 		if !closing {
-			h.skip = name
+			h.skip = string(name)
 		}
 	}
-	if !inlineTags[name] {
+	if !isInlineTag(string(name)) {
 		h.out = append(h.out, ' ')
 	}
 }
 
 func (h *htmlText) comment() {
 	dashes := 0 // those that open it may end it too: "<!-->" is a comment
-	for {
-		c, err := h.br.ReadByte()
-		if err != nil {
-			h.err = err
-			return
+	for b := h.window(); len(b) > 0; b = h.window() {
+		for i, c := range b {
+			switch {
+			case c == '-':
+				dashes++
+			case c == '>' && dashes >= 2:
+				discard(h.br, i+1)
+				return
+			default:
+				dashes = 0
+			}
 		}
-		switch {
-		case c == '>' && dashes >= 2:
-			return
-		case c == '-':
-			dashes++
-		default:
-			dashes = 0
-		}
+		discard(h.br, len(b))
 	}
 }
 
@@ -161,9 +233,15 @@ func (h *htmlText) reference() {
 	if n < len(b) && b[n] == ';' {
 		n++
 	}
-	text := "&" + string(b[:n])
-	_, _ = h.br.Discard(n) // was peeked: cannot fail
-	h.out = append(h.out, strings.ReplaceAll(html.UnescapeString(text), "\u00a0", " ")...)
+	discard(h.br, n)
+	switch string(b[:n]) {
+	case "nbsp;":
+		h.out = append(h.out, ' ')
+	case "amp;", "":
+		h.out = append(h.out, '&')
+	default:
+		h.out = append(h.out, strings.ReplaceAll(html.UnescapeString("&"+string(b[:n])), "\u00a0", " ")...)
+	}
 }
 
 func isAlnum(c byte) bool { return 'a' <= c|0x20 && c|0x20 <= 'z' || '0' <= c && c <= '9' }

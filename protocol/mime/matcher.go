@@ -26,7 +26,7 @@ func (m *Matcher) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// look folds b, which it may change to what folds to the same, and looks at it and what was before.
+// look folds b, and looks at it and what was before.
 func (m *Matcher) look(b []byte) {
 	if m.found {
 		return
@@ -78,7 +78,7 @@ const foldChunk = 8 << 10
 // pending is text that was not folded yet, because the marks of its last character may still come.
 type pending struct{ buf []byte }
 
-// write calls f with pieces of the text, of 8 to 16 KiB, that can be folded by themselves. f may change them.
+// write calls f with pieces of the text, of 8 to 16 KiB, that can be folded by themselves.
 func (c *pending) write(p []byte, f func([]byte)) {
 	for len(p) > 0 {
 		n := min(len(p), 2*foldChunk-len(c.buf))

@@ -154,8 +154,8 @@ func matchPlain(text []byte, plain string) int {
 
 // PlainLetter is FoldText of one character of a text that went through FoldCase; "" for a mark that stands alone, which belongs to the letter before it.
 func PlainLetter(r rune) string {
-	if at := latinIndex(r); at >= 0 {
-		return latinTables[withoutAccents]()[at]
+	if f := foldingOf(r, withoutAccents); f.kind != foldsInContext {
+		return f.text
 	}
 	return FoldText(string(r))
 }

@@ -2,6 +2,7 @@ package mime
 
 import (
 	"bufio"
+	"bytes"
 	"io"
 )
 
@@ -29,6 +30,11 @@ type base64Reader struct {
 func (d *base64Reader) Read(p []byte) (int, error) {
 	n := 0
 	for n < len(p) && d.err == nil {
+		if d.bits == 0 {
+			if n += d.readQuanta(p[n:]); n == len(p) {
+				break
+			}
+		}
 		c, err := d.br.ReadByte()
 		if err != nil {
 			d.err = err
@@ -53,6 +59,37 @@ func (d *base64Reader) Read(p []byte) (int, error) {
 	}
 	return 0, d.err
 }
+
+// readQuanta decodes the complete quanta that are buffered, and skips the line ends between them.
+// It stops at anything else, and returns the number of bytes that it wrote to p.
+func (d *base64Reader) readQuanta(p []byte) int {
+	all := buffered(d.br)
+	src, dst := all, p
+	for len(src) >= 4 && len(dst) >= 3 {
+		v := int32(base64Value[src[0]])<<18 | int32(base64Value[src[1]])<<12 |
+			int32(base64Value[src[2]])<<6 | int32(base64Value[src[3]])
+		if v < 0 {
+			if src[0] != '\r' || src[1] != '\n' {
+				break
+			}
+			src = src[2:]
+			continue
+		}
+		dst[0], dst[1], dst[2] = byte(v>>16), byte(v>>8), byte(v)
+		src, dst = src[4:], dst[3:]
+	}
+	discard(d.br, len(all)-len(src))
+	return len(p) - len(dst)
+}
+
+// buffered returns the bytes that br has buffered. They are valid until br reads again.
+func buffered(br *bufio.Reader) []byte {
+	b, _ := br.Peek(br.Buffered()) // cannot fail
+	return b
+}
+
+// discard skips n bytes that br has buffered.
+func discard(br *bufio.Reader, n int) { _, _ = br.Discard(n) }
 
 var base64Value = func() (t [256]int8) {
 	const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
@@ -81,14 +118,50 @@ func (d *qpReader) Read(p []byte) (int, error) {
 		if d.err != nil {
 			return 0, d.err
 		}
-		d.readLine()
+		if !d.readBufferedLines(len(p)) {
+			d.readLine()
+		}
 	}
 	n := copy(p, d.out)
 	d.out = d.out[n:]
 	return n, nil
 }
 
-// readLine decodes one line: blanks at its end are not of the text, "=" there joins it with the next (RFC 2045 §6.7).
+// readBufferedLines decodes complete lines in the buffer until it has want bytes. It reports
+// whether there was such a line.
+func (d *qpReader) readBufferedLines(want int) bool {
+	src := buffered(d.br)
+	src = src[:min(len(src), maxQPLine)]
+	if room := min(len(src), want+128); cap(d.buf) < room {
+		d.buf = make([]byte, 0, room)
+	}
+	out, used := d.buf[:0], 0
+	for used == 0 || len(out) < want {
+		n := bytes.IndexByte(src[used:], '\n') + 1
+		if n == 0 {
+			break
+		}
+		line, end := trimQPLine(cutLineEnd(src[used : used+n]))
+		out = append(appendQP(out, line), end...)
+		used += n
+	}
+	discard(d.br, used)
+	d.buf, d.out = out, out
+	return used > 0
+}
+
+// trimQPLine removes the blanks at the end of a line, and a soft line break (RFC 2045 §6.7).
+func trimQPLine(line, end []byte) (text, textEnd []byte) {
+	for len(line) > 0 && (line[len(line)-1] == ' ' || line[len(line)-1] == '\t') {
+		line = line[:len(line)-1]
+	}
+	if len(line) > 0 && line[len(line)-1] == '=' {
+		return line[:len(line)-1], nil
+	}
+	return line, end
+}
+
+// readLine decodes one line, or a piece of a long line, and fills the buffer as needed.
 func (d *qpReader) readLine() {
 	d.line = d.line[:0]
 	for len(d.line) < maxQPLine || d.line[len(d.line)-1] == '=' {
@@ -104,12 +177,7 @@ func (d *qpReader) readLine() {
 	}
 	line, end := cutLineEnd(d.line)
 	if len(end) > 0 || d.err != nil {
-		for len(line) > 0 && (line[len(line)-1] == ' ' || line[len(line)-1] == '\t') {
-			line = line[:len(line)-1]
-		}
-		if len(line) > 0 && line[len(line)-1] == '=' {
-			line, end = line[:len(line)-1], nil
-		}
+		line, end = trimQPLine(line, end)
 	} else if k := len(line); k >= 2 && line[k-2] == '=' && k < 2*maxQPLine {
 		// A long line was cut between the two digits of an escape.
 		if c, err := d.br.ReadByte(); err == nil {
@@ -134,19 +202,30 @@ func cutLineEnd(b []byte) (line, end []byte) {
 }
 
 func appendQP(out, line []byte) []byte {
-	for i := 0; i < len(line); i++ {
-		if line[i] == '=' && i+2 < len(line) {
-			hi, lo := hexValue(line[i+1]), hexValue(line[i+2])
-			if hi >= 0 && lo >= 0 {
-				out = append(out, byte(hi<<4|lo))
-				i += 2
-				continue
-			}
+	for {
+		i := bytes.IndexByte(line, '=')
+		if i < 0 {
+			return append(out, line...)
 		}
-		out = append(out, line[i])
+		out, line = append(out, line[:i]...), line[i:]
+		for len(line) > 0 && line[0] == '=' {
+			if len(line) > 2 {
+				if v := int(hexValues[line[1]])<<4 | int(hexValues[line[2]]); v >= 0 {
+					out, line = append(out, byte(v)), line[3:]
+					continue
+				}
+			}
+			out, line = append(out, '='), line[1:]
+		}
 	}
-	return out
 }
+
+var hexValues = func() (t [256]int8) {
+	for c := range t {
+		t[c] = int8(hexValue(byte(c)))
+	}
+	return t
+}()
 
 func hexValue(c byte) int {
 	switch {
