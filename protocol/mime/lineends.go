@@ -1,9 +1,10 @@
 package mime
 
 import (
-	"bytes"
 	"fmt"
 	"io"
+
+	"github.com/quorumail/quorumail/internal/plaintext"
 )
 
 // lineEnds counts what a message lacks to be one whose every line ends in CRLF, as it travels by POP3.
@@ -17,7 +18,7 @@ func (l *lineEnds) write(b []byte) {
 	if len(b) == 0 {
 		return
 	}
-	l.bare += int64(bytes.Count(b, []byte{'\n'}) - bytes.Count(b, []byte("\r\n")))
+	l.bare += int64(plaintext.BareLineFeeds(b))
 	if b[0] == '\n' && l.last == '\r' {
 		l.bare--
 	}

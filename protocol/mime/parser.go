@@ -3,6 +3,8 @@ package mime
 import (
 	"bytes"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/plaintext"
 )
 
 // parser finds the parts of a message in one pass. It keeps one header, one line and the tree, all bounded.
@@ -66,6 +68,9 @@ func (p *parser) write(b []byte) {
 			p.skim(b)
 			return
 		}
+		if !p.inHeader && p.offset == p.lineStart && b[0] != '-' {
+			b = p.skimLines(b)
+		}
 		n := bytes.IndexByte(b, '\n') + 1
 		if n == 0 {
 			p.hold(b)
@@ -82,6 +87,21 @@ func (p *parser) skim(b []byte) {
 	p.offset += int64(len(b))
 	p.lines += int64(bytes.Count(b, []byte{'\n'}))
 	p.last = b[len(b)-1]
+}
+
+// skimLines passes over the lines at the start of b that cannot be delimiters, and returns the rest
+// of b. It leaves the last of these lines, because a delimiter needs to know how that one ends.
+func (p *parser) skimLines(b []byte) []byte {
+	end := plaintext.IndexLineStart(b, '-')
+	if end < 0 {
+		end = bytes.LastIndexByte(b, '\n') + 1
+	}
+	n := bytes.LastIndexByte(b[:max(0, end-1)], '\n') + 1
+	if n > 0 {
+		p.skim(b[:n])
+		p.startLine()
+	}
+	return b[n:]
 }
 
 func (p *parser) captureBytes(b []byte) {

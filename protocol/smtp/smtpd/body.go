@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"github.com/quorumail/quorumail/internal/plaintext"
 )
 
 // dataReader reads a DATA body off the wire: it takes the dots away (RFC 5321 §4.5.2) and ends at CRLF.CRLF, at nothing else. Lone CRs and
@@ -43,6 +45,9 @@ func (r *dataReader) Read(b []byte) (n int, err error) {
 			if r.err != nil {
 				return n, err0(r.err, n)
 			}
+			if r.takeBuffered() {
+				break
+			}
 			if n > 0 && !r.lineThere() {
 				return n, nil
 			}
@@ -53,6 +58,28 @@ func (r *dataReader) Read(b []byte) (n int, err error) {
 		n += c
 	}
 	return n, nil
+}
+
+// takeBuffered takes the bytes that have arrived, up to the next line that begins with a dot, and
+// reports whether there were any. Only such a line needs a closer look.
+func (r *dataReader) takeBuffered() bool {
+	piece, _ := r.w.br.Peek(r.w.br.Buffered()) // cannot fail
+	if len(piece) == 0 || r.newLine && piece[0] == '.' {
+		return false
+	}
+	if dot := plaintext.IndexLineStart(piece, '.'); dot >= 0 {
+		piece = piece[:dot]
+	}
+	_, _ = r.w.br.Discard(len(piece)) // cannot fail, and leaves the bytes in the buffer
+	r.take(piece)
+	return true
+}
+
+// take makes piece the next bytes of the message.
+func (r *dataReader) take(piece []byte) {
+	r.newLine = bytes.HasSuffix(piece, []byte("\r\n")) || r.cr && string(piece) == "\n"
+	r.cr = bytes.HasSuffix(piece, []byte("\r"))
+	r.rest = piece
 }
 
 // lineThere is whether the next line has arrived whole.
@@ -83,9 +110,7 @@ func (r *dataReader) fill() {
 			piece = piece[1:]
 		}
 	}
-	r.newLine = bytes.HasSuffix(piece, []byte("\r\n")) || r.cr && string(piece) == "\n"
-	r.cr = bytes.HasSuffix(piece, []byte("\r"))
-	r.rest = piece
+	r.take(piece)
 }
 
 func (r *dataReader) fail(err error) {

@@ -3,6 +3,8 @@ package smtpd
 import (
 	"bytes"
 	"io"
+
+	"github.com/quorumail/quorumail/internal/plaintext"
 )
 
 // lineEnds judges the bytes of a message (RFC 5321 §2.3.8): a CR without LF, a LF without CR or a NUL is an error, or, where repair is
@@ -10,7 +12,6 @@ import (
 type lineEnds struct {
 	r      io.Reader
 	repair bool
-	buf    []byte // raw input
 	store  []byte // backs out
 	out    []byte // repaired, not yet taken
 	crs    int    // CRs that came last, not yet passed on
@@ -19,27 +20,45 @@ type lineEnds struct {
 }
 
 func newLineEnds(r io.Reader, repair bool) *lineEnds {
-	return &lineEnds{r: r, repair: repair, buf: make([]byte, 16<<10), store: make([]byte, 0, 20<<10)}
+	return &lineEnds{r: r, repair: repair}
 }
 
 // Read implements io.Reader.
 func (l *lineEnds) Read(b []byte) (int, error) {
-	for len(l.out) == 0 {
+	for len(l.out) == 0 && len(b) > 0 {
 		if l.err != nil {
 			return 0, l.err
 		}
-		n, err := l.r.Read(l.buf)
-		l.appendRepaired(l.buf[:n])
+		n, err := l.r.Read(b)
+		clean := l.cleanPrefix(b[:n])
+		if clean > 0 {
+			l.last = b[clean-1]
+		}
+		l.appendRepaired(b[clean:n])
 		if err != nil && l.err == nil {
 			l.err = err
 			if err == io.EOF {
 				l.completeLastLine()
 			}
 		}
+		if clean > 0 {
+			return clean, nil
+		}
 	}
 	n := copy(b, l.out)
 	l.out = l.out[n:]
 	return n, nil
+}
+
+// cleanPrefix returns the length of raw if it needs no repair, without a final CR, whose meaning
+// depends on the next byte. Otherwise it returns 0.
+func (l *lineEnds) cleanPrefix(raw []byte) int {
+	raw = bytes.TrimSuffix(raw, []byte("\r"))
+	if l.crs > 0 || bytes.IndexByte(raw, 0) >= 0 || plaintext.BareLineFeeds(raw) > 0 ||
+		bytes.Count(raw, []byte("\r")) != bytes.Count(raw, []byte("\n")) {
+		return 0
+	}
+	return len(raw)
 }
 
 // appendRepaired judges raw bytes and appends them, repaired, to out.
