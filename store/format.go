@@ -33,4 +33,6 @@ const (
 	// FormatGuards limits the storage outside the visible quota, binds waiting mail and rights to
 	// account ids, and records who placed a hold.
 	FormatGuards = 9
+	// FormatBase64Frames lets message bodies store their base64 attachments decoded.
+	FormatBase64Frames = 9
 )

@@ -8,7 +8,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// Compressors, decompressors and buffers are taken for one frame and given back: their number follows the frames in work at the same
+// Compressors and decompressors are taken for one frame and given back: their number follows the frames in work at the same
 // time, not the open bodies. The garbage collector empties the pools when the node idles.
 var (
 	encoders = sync.Pool{New: func() any {
@@ -29,41 +29,54 @@ var (
 		}
 		return d
 	}}
-	frameBuffers = sync.Pool{New: func() any { b := make([]byte, 0, FrameBytes); return &b }}
 )
 
-// compressFrame appends the stored form of a frame to dst: compressed, or as it is if that is not shorter.
-func compressFrame(dst, raw []byte) ([]byte, frame) {
-	e := encoders.Get().(*zstd.Encoder)
-	start := len(dst)
-	dst = e.EncodeAll(raw, dst)
-	encoders.Put(e)
-	f := frame{}
-	if len(dst)-start >= len(raw) {
-		dst = append(dst[:start], raw...)
-		f.raw = true
+// compressFrame returns the stored form of a frame, in the memory of buffer if it fits. A frame
+// that would not shrink is stored as it is.
+func compressFrame(buffer, raw []byte, decodeBase64 bool) (stored []byte, f frame) {
+	if decodeBase64 {
+		stored, f.base64 = appendBase64Frame(buffer[:0], raw)
 	}
-	f.stored = len(dst) - start
-	f.crc = crc32.Checksum(dst[start:], castagnoli)
-	return dst, f
+	if !f.base64 {
+		stored = appendZstd(buffer[:0], raw)
+	}
+	if len(stored) >= len(raw) {
+		stored, f = raw, frame{raw: true}
+	}
+	f.stored, f.crc = len(stored), crc32.Checksum(stored, castagnoli)
+	return stored, f
+}
+
+func appendZstd(dst, raw []byte) []byte {
+	e := encoders.Get().(*zstd.Encoder)
+	defer encoders.Put(e)
+	return e.EncodeAll(raw, dst)
 }
 
 // expandFrame checks a stored frame and decompresses it into dst, which has room for rawBytes.
-func expandFrame(dst, stored []byte, f frame, rawBytes int) ([]byte, error) {
-	if crc32.Checksum(stored, castagnoli) != f.crc {
+func expandFrame(dst, stored []byte, f frame, rawBytes int) (raw []byte, err error) {
+	switch {
+	case crc32.Checksum(stored, castagnoli) != f.crc:
 		return nil, fmt.Errorf("frame's checksum: %w", ErrCorrupt)
-	}
-	if f.raw {
+	case f.raw:
 		return append(dst[:0], stored...), nil
+	case f.base64:
+		raw = dst[:rawBytes]
+		err = expandBase64Frame(raw, stored)
+	default:
+		raw, err = expandZstd(dst[:0], stored)
 	}
-	d := decoders.Get().(*zstd.Decoder)
-	defer decoders.Put(d)
-	out, err := d.DecodeAll(stored, dst[:0])
 	if err != nil {
 		return nil, fmt.Errorf("decompress frame: %w: %w", err, ErrCorrupt)
 	}
-	if len(out) != rawBytes {
-		return nil, fmt.Errorf("frame of %d raw bytes, want %d: %w", len(out), rawBytes, ErrCorrupt)
+	if len(raw) != rawBytes {
+		return nil, fmt.Errorf("frame of %d raw bytes, want %d: %w", len(raw), rawBytes, ErrCorrupt)
 	}
-	return out, nil
+	return raw, nil
+}
+
+func expandZstd(dst, stored []byte) ([]byte, error) {
+	d := decoders.Get().(*zstd.Decoder)
+	defer decoders.Put(d)
+	return d.DecodeAll(stored, dst)
 }

@@ -19,9 +19,11 @@ const (
 
 	containerMagic   = "QMB1"
 	containerVersion = 1
+	base64Version    = 2 // of a container that has base64 frames
 	fixedHeaderBytes = 4 + 4 + 8 + sha256.Size
 	frameEntryBytes  = 8
-	storedRaw        = 1 << 31 // flag in a frame's stored length
+	storedRaw        = 1 << 31 // flags in a frame's stored length
+	storedBase64     = 1 << 30
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -32,6 +34,7 @@ type frame struct {
 	stored int   // bytes there
 	crc    uint32
 	raw    bool // not compressed
+	base64 bool // see base64.go
 }
 
 // header is the decoded beginning of a container.
@@ -74,6 +77,10 @@ func (h *header) encode() []byte {
 		if f.raw {
 			stored |= storedRaw
 		}
+		if f.base64 {
+			stored |= storedBase64
+			b[len(containerMagic)] = base64Version
+		}
 		b = binary.LittleEndian.AppendUint32(b, stored)
 		b = binary.LittleEndian.AppendUint32(b, f.crc)
 	}
@@ -82,7 +89,7 @@ func (h *header) encode() []byte {
 
 // headerLength tells from the first fixedHeaderBytes how long the header is.
 func headerLength(b []byte) (int, error) {
-	if !bytes.Equal(b[:4], []byte(containerMagic)) || b[4] != containerVersion || b[5]|b[6]|b[7] != 0 {
+	if !bytes.Equal(b[:4], []byte(containerMagic)) || b[4] != containerVersion && b[4] != base64Version || b[5]|b[6]|b[7] != 0 {
 		return 0, fmt.Errorf("container begins with %x: %w", b[:8], ErrCorrupt)
 	}
 	raw := binary.LittleEndian.Uint64(b[8:])
@@ -107,7 +114,11 @@ func decodeHeader(b []byte) (*header, error) {
 	for i := range h.frames {
 		entry := body[fixedHeaderBytes+i*frameEntryBytes:]
 		stored := binary.LittleEndian.Uint32(entry)
-		f := frame{offset: offset, stored: int(stored &^ storedRaw), crc: binary.LittleEndian.Uint32(entry[4:]), raw: stored&storedRaw != 0}
+		f := frame{offset: offset, stored: int(stored &^ (storedRaw | storedBase64)), crc: binary.LittleEndian.Uint32(entry[4:]),
+			raw: stored&storedRaw != 0, base64: stored&storedBase64 != 0}
+		if f.base64 && (f.raw || b[4] != base64Version) {
+			return nil, fmt.Errorf("frame %d has the flags %x: %w", i, stored>>30, ErrCorrupt)
+		}
 		// A frame that compression would not shrink is stored raw, so none is longer than its raw bytes.
 		if raw := h.rawOf(i); f.stored == 0 || f.stored > raw || f.raw && f.stored != raw {
 			return nil, fmt.Errorf("frame %d of %d stored bytes: %w", i, f.stored, ErrCorrupt)

@@ -94,14 +94,9 @@ func (d *Disk) write(ctx context.Context, a *arrival, rec record, encoded io.Rea
 	if large {
 		return d.writeLarge(a, rec, encoded)
 	}
-	buffer := frameBuffers.Get().(*[]byte)
-	defer frameBuffers.Put(buffer)
-	b := (*buffer)[:0]
-	if n := int(total(sizeBytes)); n <= cap(b) {
-		b = b[:n]
-	} else {
-		b = make([]byte, n)
-	}
+	buffer := takeBuffer(int(total(sizeBytes)))
+	defer returnBuffer(buffer)
+	b := (*buffer)[:total(sizeBytes)]
 	payload := b[recordHeaderBytes : len(b)-recordFooterBytes]
 	if _, err := io.ReadFull(encoded, payload); err != nil {
 		return fmt.Errorf("read the given container: %w", unexpected(err))
@@ -308,7 +303,9 @@ func (d *Disk) stream(s *segment, rec record, encoded io.Reader) error {
 	}
 	c := newChecker(rec.id.Digest(), rec.length)
 	source := io.TeeReader(io.LimitReader(encoded, rec.length), c)
-	if _, err := io.CopyBuffer(struct{ io.Writer }{w}, struct{ io.Reader }{source}, make([]byte, copyBytes)); err != nil {
+	buffer := takeBuffer(copyBytes)
+	defer returnBuffer(buffer)
+	if _, err := io.CopyBuffer(struct{ io.Writer }{w}, struct{ io.Reader }{source}, (*buffer)[:copyBytes]); err != nil {
 		return err
 	}
 	if err := c.finish(); err != nil {

@@ -47,9 +47,9 @@ type reader struct {
 
 	mu     sync.Mutex
 	at     int     // the frame in buffer; -1: none
-	buffer *[]byte // from frameBuffers; nil: none yet
+	buffer *[]byte // from takeBuffer; nil: none yet
 	closed bool
-	hashed int // frames that digest has seen, in order
+	hashed int // frames that digest has seen, in order; -1: the digest is not compared
 	digest hash.Hash
 }
 
@@ -58,6 +58,14 @@ func newReader(source io.ReaderAt, h *header) *reader {
 }
 
 func (r *reader) Size() int64 { return r.h.rawBytes }
+
+// SkipDigest makes reads rely on the frames' checksums, as reads from the middle of a body always
+// do. It is for the search index, which reads little of each body and never serves its bytes.
+func (r *reader) SkipDigest() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.hashed = -1
+}
 
 // load returns the raw bytes of a frame, valid until the next load. r.mu is held.
 func (r *reader) load(i int) ([]byte, error) {
@@ -68,7 +76,7 @@ func (r *reader) load(i int) ([]byte, error) {
 		return *r.buffer, nil
 	}
 	if r.buffer == nil {
-		r.buffer = frameBuffers.Get().(*[]byte)
+		r.buffer = takeBuffer(r.h.rawOf(0))
 	}
 	r.at = -1
 	raw, err := r.expand(i)
@@ -87,8 +95,8 @@ func (r *reader) load(i int) ([]byte, error) {
 
 func (r *reader) expand(i int) ([]byte, error) {
 	f := r.h.frames[i]
-	scratch := frameBuffers.Get().(*[]byte)
-	defer frameBuffers.Put(scratch)
+	scratch := takeBuffer(f.stored)
+	defer returnBuffer(scratch)
 	stored := (*scratch)[:f.stored]
 	if err := readFull(r.source, stored, f.offset); err != nil {
 		return nil, fmt.Errorf("frame %d: %w", i, err)
@@ -194,8 +202,7 @@ func (r *reader) Close() error {
 	}
 	r.closed = true
 	if r.buffer != nil {
-		*r.buffer = (*r.buffer)[:0]
-		frameBuffers.Put(r.buffer)
+		returnBuffer(r.buffer)
 		r.buffer = nil
 	}
 	if r.onClose != nil {

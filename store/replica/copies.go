@@ -50,7 +50,7 @@ func (r *Replica) replicate(ctx context.Context, u *Upload, id store.BodyID, ref
 	}
 	memory := ref.EncodedBytes
 	if u.encoded.Bytes() == nil {
-		memory = int64(len(targets)) * streamBuffer // the body is in a file: a few large ones on a slow line must not keep all others out
+		memory = int64(len(targets)) * streamBuffer // the body is in its spool: a few large ones on a slow line must not keep all others out
 	}
 	if err := r.uploads.reserveBytes(memory); err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	spooling "github.com/quorumail/quorumail/internal/spool"
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -18,24 +19,25 @@ type Replica struct {
 	cfg         Config
 	incarnation [16]byte // of this process's proposals
 
-	proposals proposals
-	watches   watches
-	uploads   uploads
-	spooled   spools       // raw bodies that stream in
-	fetched   spools       // bodies of other nodes that are read here
-	arriving  atomic.Int64 // bytes of other nodes' bodies on their way to this disk
-	unfetched atomic.Int64 // bodies of a checkpoint that fetchAll has yet to bring; 0 while it does not run
-	receiving *receiving
-	pools     pools
-	health    atomic.Pointer[healthReport]
-	disk      diskGate
-	hurry     hurry
-	clock     clock
-	doubted   clockRound            // in which this node's clock seemed to be ahead; of the loop that ticks
-	clocks    atomic.Pointer[error] // that the nodes' clocks disagree, as the leader last found; nil: they do not, as far as this node knows
-	suspects  suspects
-	pace      *pacer
-	deletes   sweptBodies
+	proposals   proposals
+	watches     watches
+	uploads     uploads
+	spooled     spools // raw bodies that stream in
+	spoolMemory spooling.Budget
+	fetched     spools       // bodies of other nodes that are read here
+	arriving    atomic.Int64 // bytes of other nodes' bodies on their way to this disk
+	unfetched   atomic.Int64 // bodies of a checkpoint that fetchAll has yet to bring; 0 while it does not run
+	receiving   *receiving
+	pools       pools
+	health      atomic.Pointer[healthReport]
+	disk        diskGate
+	hurry       hurry
+	clock       clock
+	doubted     clockRound            // in which this node's clock seemed to be ahead; of the loop that ticks
+	clocks      atomic.Pointer[error] // that the nodes' clocks disagree, as the leader last found; nil: they do not, as far as this node knows
+	suspects    suspects
+	pace        *pacer
+	deletes     sweptBodies
 
 	registered chan struct{} // closed when the cluster knows of this start
 

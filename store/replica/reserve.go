@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/quorumail/quorumail/store"
-	"github.com/quorumail/quorumail/store/blob"
 )
 
 // reserveFloorBytes is left to the Raft log and the state, without which the node stops.
@@ -23,5 +22,5 @@ func (r *Replica) NewReservedBody() (*Upload, error) {
 	if err := r.uploads.start(); err != nil {
 		return nil, fmt.Errorf("begin a body: %w", err)
 	}
-	return &Upload{r: r, encoder: blob.NewEncoder(r.cfg.SpoolDir), room: Room{r: r}, users: 1}, nil
+	return r.newUpload(), nil
 }

@@ -86,7 +86,13 @@ func (r *Replica) NewBody() (*Upload, error) {
 		r.uploads.finish()
 		return nil, fmt.Errorf("begin a body: %w", err)
 	}
-	return &Upload{r: r, encoder: blob.NewEncoder(r.cfg.SpoolDir), room: Room{r: r}, users: 1}, nil
+	return r.newUpload(), nil
+}
+
+func (r *Replica) newUpload() *Upload {
+	// The format never goes down, so the command that refers to the body has at least this one.
+	c := blob.EncoderConfig{SpoolDir: r.cfg.SpoolDir, Memory: r.SpoolMemory(), DecodeBase64: r.commandVersion() >= store.FormatBase64Frames}
+	return &Upload{r: r, encoder: c.NewEncoder(), room: Room{r: r}, users: 1}
 }
 
 // Write takes raw bytes. Errors: store.ErrTooLarge beyond blob.MaxRawBytes, store.ErrNoSpace for a disk that is too full for new mail,

@@ -121,7 +121,7 @@ func (s *intake) judge(m *incoming) (end func(), err error) {
 	}
 	c := s.checked(m)
 	if checks.NeedsContent(c.Submitted) {
-		content, err := newSpool(s.srv.cfg.SpoolDir, s.spoolRoom(), m.writeTo)
+		content, err := s.srv.cfg.newSpool(m.writeTo)
 		if err != nil {
 			return end, err
 		}
@@ -145,13 +145,6 @@ func (s *intake) judge(m *incoming) (end func(), err error) {
 		return end, nil
 	}
 	return end, s.obey(m, v)
-}
-
-func (s *intake) spoolRoom() SpoolRoom {
-	if s.srv.cfg.SpoolRoom == nil {
-		return unbounded{}
-	}
-	return s.srv.cfg.SpoolRoom()
 }
 
 func (s *intake) checked(m *incoming) *CheckedMessage {

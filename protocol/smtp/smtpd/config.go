@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/spool"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
@@ -200,6 +201,8 @@ type Config struct {
 	SpoolDir string
 	// SpoolRoom is asked for the room that each of them takes there; nil: there is no bound.
 	SpoolRoom func() SpoolRoom
+	// SpoolMemory lets messages of more than 256 KiB stay in memory instead; nil: none do.
+	SpoolMemory *spool.Budget
 
 	Limits Limits
 	// Counts, when set, is asked with each connection, EHLO and MAIL in the place of those in Limits, so that they can follow settings. A zero field

@@ -1,6 +1,7 @@
 package smtpd
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -102,7 +103,9 @@ func (s *intake) accept(t *transaction, body io.Reader) (*placement, error) {
 	if err := s.charge(t); err != nil {
 		return nil, err
 	}
-	m, err := s.open(t, body)
+	r := messageReaders.Get().(*bufio.Reader)
+	defer func() { r.Reset(nil); messageReaders.Put(r) }()
+	m, err := s.open(t, body, r)
 	if err != nil {
 		return nil, err
 	}

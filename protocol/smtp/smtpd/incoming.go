@@ -3,13 +3,14 @@ package smtpd
 import (
 	"bufio"
 	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 	"hash"
 	"io"
 	"strings"
+	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
@@ -24,8 +25,8 @@ type incoming struct {
 	rest io.Reader // what comes below, with its line ends judged
 	top  string    // the fields that are put above the head
 
-	checked *spool // all of it as it came, where the checks read it
-	content *spool // all of it as it is stored, where a recipient has rules
+	checked *spooled // all of it as it came, where the checks read it
+	content *spooled // all of it as it is stored, where a recipient has rules
 
 	raw       hash.Hash // of the client's bytes, before any repair
 	eightBit  eightBit
@@ -47,8 +48,11 @@ type incoming struct {
 // maxForeignHeadBytes is how much is looked at of a header that a user did not submit: it shall not take a stranger's connection over a megabyte.
 const maxForeignHeadBytes = 128 << 10
 
-// open reads the head, and does to it what has to be done.
-func (s *intake) open(t *transaction, body io.Reader) (*incoming, error) {
+// messageReaders holds the buffers through which messages are read.
+var messageReaders = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, 16<<10) }}
+
+// open reads the head, and does to it what has to be done. The message is read through r.
+func (s *intake) open(t *transaction, body io.Reader, r *bufio.Reader) (*incoming, error) {
 	cfg := &s.srv.cfg
 	m := &incoming{t: t, now: cfg.Now(), raw: sha256.New()}
 	sized := &sizeLimit{r: io.TeeReader(body, m.raw), left: s.counts.MessageBytes}
@@ -56,7 +60,7 @@ func (s *intake) open(t *transaction, body io.Reader) (*incoming, error) {
 	if t.binary {
 		source = newTextual(sized)
 	}
-	r := bufio.NewReaderSize(newLineEnds(source, s.repairs(t)), 16<<10)
+	r.Reset(newLineEnds(source, s.repairs(t)))
 	var err error
 	limit := cfg.Limits.HeaderBytes
 	if !cfg.Mode.submits() {
@@ -187,16 +191,10 @@ func (c *byteCount) Write(b []byte) (int, error) {
 // eightBit looks for bytes above 127.
 type eightBit struct{ seen bool }
 
-// Write implements io.Writer. Messages are long, and most have none: eight bytes are looked at at a time.
+// Write implements io.Writer.
 func (e *eightBit) Write(b []byte) (int, error) {
-	n := len(b)
-	for ; !e.seen && len(b) >= 8; b = b[8:] {
-		e.seen = binary.NativeEndian.Uint64(b)&0x8080808080808080 != 0
-	}
-	for _, c := range b {
-		e.seen = e.seen || c >= 0x80
-	}
-	return n, nil
+	e.seen = e.seen || plaintext.HasEightBit(b)
+	return len(b), nil
 }
 
 // sizeLimit ends a body that is too large.

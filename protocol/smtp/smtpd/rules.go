@@ -28,7 +28,7 @@ func (s *intake) writeForRules(m *incoming, w io.Writer) (err error) {
 	if rules == nil || m.later || !slices.ContainsFunc(m.t.recipients, func(r recipient) bool { return rules.Exist(r.boxes) }) {
 		return m.writeTo(w)
 	}
-	m.content, err = newSpool(s.srv.cfg.SpoolDir, s.spoolRoom(), func(kept io.Writer) error { return m.writeTo(io.MultiWriter(w, kept)) })
+	m.content, err = s.srv.cfg.newSpool(func(kept io.Writer) error { return m.writeTo(io.MultiWriter(w, kept)) })
 	return err
 }
 

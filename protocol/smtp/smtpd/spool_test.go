@@ -4,44 +4,16 @@ import (
 	"bytes"
 	"context"
 	"io"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
 
+	"github.com/quorumail/quorumail/internal/spool"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
-
-func TestSpoolFileGivesBackWhatWasWritten(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 1))
-	for _, size := range []int{1, spoolBlockBytes - 1, spoolBlockBytes, 3*spoolBlockBytes + 1} {
-		want := make([]byte, size)
-		_, _ = rand.NewChaCha8([32]byte{}).Read(want)
-		f, err := newSpoolFile(t.TempDir())
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer f.f.Close()
-		for rest := want; len(rest) > 0; {
-			n, err := f.Write(rest[:min(len(rest), r.IntN(2*spoolBlockBytes))])
-			if err != nil {
-				t.Fatal(err)
-			}
-			rest = rest[n:]
-		}
-		reader := &spoolReader{file: f}
-		for range 100 {
-			off, got := r.IntN(size), make([]byte, r.IntN(2*spoolBlockBytes))
-			n, err := reader.ReadAt(got, int64(off))
-			if end := min(size, off+len(got)); !bytes.Equal(got[:n], want[off:end]) || (err == io.EOF) != (n < len(got)) || err != nil && err != io.EOF {
-				t.Fatalf("%d bytes at %d of %d: got %d, %v", len(got), off, size, n, err)
-			}
-		}
-	}
-}
 
 // rot stands in for the checks or for the rules. It damages the spool of the first message, and makes nothing of a read that fails.
 type rot struct {
@@ -127,5 +99,21 @@ func TestDamagedSpoolIsNeverStored(t *testing.T) {
 				t.Error("another message is stored")
 			}
 		})
+	}
+}
+
+func TestSpoolMemoryKeepsLargeMessagesOffTheDisk(t *testing.T) {
+	r := start(t, MX, func(c *Config) {
+		c.Checks, c.SpoolDir, c.SpoolMemory = &fakeChecks{content: true}, "/nonexistent/folder", &spool.Budget{}
+	})
+	c := r.dial()
+	line := strings.Repeat("x y z ", 12) + "\r\n"
+	c.startData("alice@example.test")
+	c.data(plainMessage+strings.Repeat(line, spool.MaxMemoryBytes/len(line)+1), "452 4.3.1*")
+	message := plainMessage + strings.Repeat(line, 30_000)
+	c.mail("alice@example.test")
+	c.data(message, "250*")
+	if !bytes.HasSuffix(r.one().raw, []byte(message)) {
+		t.Error("another message is stored")
 	}
 }
