@@ -21,8 +21,15 @@ import (
 // A refusal is for ever, and what a catch-all takes is gone for its owner, so an address that this node's copy does not know exactly is looked
 // up again behind a read barrier: it may have been made at another node a moment ago.
 func (d *Directory) Resolve(ctx context.Context, address smtp.Address) ([]state.Recipient, error) {
-	list, err := d.resolve(d.local, address)
-	known := err == nil && d.exact(address)
+	known := false
+	list, err := d.resolve(func(f func(*state.View) error) error {
+		return d.local(func(v *state.View) error {
+			err := f(v)
+			known = err == nil && exactly(v, address)
+			return err
+		})
+	}, address)
+	known = known && err == nil
 	if known || err != nil && !errors.Is(err, store.ErrNotFound) && !errors.Is(err, smtpd.ErrNotLocal) {
 		return list, err
 	}
@@ -41,16 +48,7 @@ func notLocal(v *state.View) error {
 	return smtpd.ErrNotLocal
 }
 
-// exact tells whether the address itself is an account's or an alias's in this node's copy.
-func (d *Directory) exact(address smtp.Address) bool {
-	known := false
-	err := d.local(func(v *state.View) error {
-		known = exactly(v, address)
-		return nil
-	})
-	return err == nil && known
-}
-
+// exactly reports whether the address itself is an account's or an alias's.
 func exactly(v *state.View, address smtp.Address) bool {
 	_, err := v.AccountByAddress(address.Canonical())
 	if errors.Is(err, store.ErrNotFound) {

@@ -93,19 +93,17 @@ func newWire(srv *Server, base context.Context, conn net.Conn) *wire {
 	w := &wire{peer: peer{base: base, counts: srv.cfg.counts()}, srv: srv, conn: conn, carried: carry.Of(conn), since: time.Now(), id: smtp.NewQueueID(time.Now())}
 	w.remote = addrOf(conn.RemoteAddr())
 	w.log = srv.cfg.Logger.With("pkg", "smtpd", "conn", w.id, "mode", srv.cfg.Mode.String())
-	w.bind(conn)
+	w.br = bufio.NewReaderSize(netReader{w}, 32<<10)
+	w.bw = bufio.NewWriterSize(netWriter{w}, 4<<10)
 	return w
 }
 
-// bind makes conn the transport.
+// bind makes conn the transport. The buffers stay, so they must be empty: startTLS checks that, and
+// with implicit TLS nothing has been read or written yet.
 func (w *wire) bind(conn net.Conn) {
 	w.mu.Lock()
 	w.conn = conn
 	w.mu.Unlock()
-	w.wmu.Lock()
-	defer w.wmu.Unlock()
-	w.br = bufio.NewReaderSize(netReader{w}, 32<<10)
-	w.bw = bufio.NewWriterSize(netWriter{w}, 4<<10)
 }
 
 // netReader reads the transport with a deadline for each read, and sends what was written first: the client may wait for it.
