@@ -176,7 +176,7 @@ func (m *Manager) idle() time.Duration {
 	case m.scan.more || m.overflowFits():
 		return 0
 	case m.scan.nextDue.IsZero():
-		return longest
+		return task.Aligned(longest)
 	}
-	return min(longest, max(0, m.scan.nextDue.Sub(m.cfg.Now())))
+	return min(task.Aligned(longest), max(0, m.scan.nextDue.Sub(m.cfg.Now())))
 }

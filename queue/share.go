@@ -27,7 +27,7 @@ func (m *Manager) measureLoad(now time.Time) {
 // findIdleNodes tells the loop of nodes that have nothing to do, while this one has too much.
 func (m *Manager) findIdleNodes(ctx context.Context) {
 	before := false
-	for task.Sleep(ctx, shareEvery) {
+	for task.Tick(ctx, shareEvery) {
 		overloaded := m.overloaded.Load() && !m.leaving.Load()
 		if overloaded && before {
 			m.offerTo(ctx, m.idleNodes(ctx))

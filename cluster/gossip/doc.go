@@ -5,7 +5,7 @@
 // that the sender cannot reach. Both may be lost, come late or come twice; the newest beat of a node counts, and news are delivered once.
 // Nothing is durable: a node that starts knows nobody, and asks Config.Seeds whom to greet.
 //
-// Liveness comes from the SWIM protocol (Das, Gupta, Motivala, 2002) by hashicorp/memberlist: each node probes another every 200 ms, and
+// Liveness comes from the SWIM protocol (Das, Gupta, Motivala, 2002) by hashicorp/memberlist: each node probes another every 250 ms, and
 // one that does not answer, nor through third nodes, is suspected, and after a while held for dead unless it objects.
 //
 // Everything is encrypted with keys that the cluster keeps in its replicated state (Keys); what none of them opens is refused.

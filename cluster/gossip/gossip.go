@@ -20,6 +20,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/quorumail/quorumail/internal/dedup"
+	"github.com/quorumail/quorumail/internal/task"
 )
 
 // Config says who this node is.
@@ -38,7 +39,7 @@ type Config struct {
 	Deliver func(news []byte)
 	// Refuse tells why a node may not be heard, such as one that was removed; nil when it may. Default: all may.
 	Refuse func(id string) error
-	// Probe is how often another node is probed. Default 200 ms; the timeout is half of it.
+	// Probe is how often another node is probed. Default 250 ms; the timeout is half of it.
 	Probe time.Duration
 }
 
@@ -73,7 +74,7 @@ type Gossip struct {
 
 // Start listens. Run must be called next; it ends what Start began.
 func Start(ctx context.Context, cfg Config) (*Gossip, error) {
-	cfg.Probe = cmp.Or(cfg.Probe, 200*time.Millisecond)
+	cfg.Probe = cmp.Or(cfg.Probe, task.TickInterval)
 	if cfg.Refuse == nil {
 		cfg.Refuse = func(string) error { return nil }
 	}
@@ -86,6 +87,7 @@ func Start(ctx context.Context, cfg Config) (*Gossip, error) {
 	if err != nil {
 		return nil, err
 	}
+	task.Tick(ctx, task.TickInterval) // memberlist starts its tickers now, so they fire with the other periodic jobs
 	if g.list, err = memberlist.Create(mc); err != nil {
 		return nil, fmt.Errorf("listen for gossip on %s, UDP and TCP (is the port in use?): %w", cfg.Listen, err)
 	}
@@ -109,9 +111,10 @@ func (g *Gossip) memberlistConfig(ctx context.Context) (*memberlist.Config, erro
 	}
 	c.Keyring = g.ring
 	c.ProbeInterval, c.ProbeTimeout, c.SuspicionMult = g.cfg.Probe, g.cfg.Probe/2, 3
-	c.GossipInterval, c.GossipToTheDeadTime = 100*time.Millisecond, 10*time.Second
+	c.GossipInterval, c.GossipToTheDeadTime = g.cfg.Probe, 10*time.Second
 	c.PushPullInterval, c.TCPTimeout = 10*time.Second, 2*time.Second
 	c.DeadNodeReclaimTime = time.Millisecond // a node that is dead may come back at another address at once
+	c.EnableCompression = false              // saves a few bytes of a datagram, and sets up LZW tables for each
 	c.Logger = log.New(logs{g}, "", 0)
 	c.Delegate, c.Events, c.Ping, c.Alive = (*delegate)(g), (*events)(g), (*pings)(g), (*filter)(g)
 	return c, nil
@@ -151,7 +154,7 @@ func (g *Gossip) Run(ctx context.Context) error {
 }
 
 func (g *Gossip) talk(ctx context.Context) {
-	beats, greet := time.NewTicker(beatEvery), time.NewTimer(0)
+	beats, greet := time.NewTimer(task.Aligned(beatEvery)), time.NewTimer(0)
 	defer beats.Stop()
 	defer greet.Stop()
 	greeted := make(chan struct{}, 1)
@@ -160,13 +163,14 @@ func (g *Gossip) talk(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 		case <-beats.C:
+			beats.Reset(task.Aligned(beatEvery))
 			g.sendBeat(false)
 			g.suspectStale()
 		case <-greet.C:
 			greeting.Add(1)
 			go func() { defer greeting.Done(); g.joinOthers(ctx); greeted <- struct{}{} }()
 		case <-greeted:
-			greet.Reset(greetEvery)
+			greet.Reset(task.Aligned(greetEvery))
 		}
 	}
 	greeting.Wait()

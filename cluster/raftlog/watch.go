@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/task"
 )
 
 const (
@@ -21,6 +23,8 @@ const (
 type diskWatch struct {
 	limit time.Duration
 	probe func() // writes something to the disk, and returns when that is done or failed
+
+	began chan struct{} // holds one: a write has begun
 
 	mu      sync.Mutex
 	next    int
@@ -41,7 +45,7 @@ func (u *slowWrite) longerThan(limit time.Duration, tenths int) bool {
 }
 
 func newDiskWatch(limit time.Duration, probe func()) *diskWatch {
-	return &diskWatch{limit: limit, probe: probe, under: map[int]*slowWrite{}}
+	return &diskWatch{limit: limit, probe: probe, began: make(chan struct{}, 1), under: map[int]*slowWrite{}}
 }
 
 // noteWrite says that a write begins; the function that it returns says that it has ended.
@@ -51,6 +55,7 @@ func (w *diskWatch) noteWrite(what string) func() {
 	w.next++
 	id := w.next
 	w.under[id] = &slowWrite{what: what, began: time.Now()}
+	task.Wake(w.began)
 	return func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -61,19 +66,26 @@ func (w *diskWatch) noteWrite(what string) func() {
 // run calls hung for the first write that waits for a disk that hangs, and returns. Probes that are under way then end with the disk's word.
 func (w *diskWatch) run(ctx context.Context, hung func(what string)) {
 	defer w.probes.Wait()
-	t := time.NewTicker(w.limit / looks)
-	defer t.Stop()
-	for {
-		select {
-		case <-ctx.Done():
+	for w.awaitWrite(ctx) && task.Sleep(ctx, w.limit/looks) {
+		if what, ok := w.findHungWrite(); ok {
+			hung(what)
 			return
-		case <-t.C:
-			if what, ok := w.findHungWrite(); ok {
-				hung(what)
-				return
-			}
 		}
 	}
+}
+
+// awaitWrite blocks while there is nothing to watch. It reports false if ctx ends first.
+func (w *diskWatch) awaitWrite(ctx context.Context) bool {
+	w.mu.Lock()
+	idle := len(w.under) == 0 && w.probing == nil
+	w.mu.Unlock()
+	if idle {
+		select {
+		case <-w.began:
+		case <-ctx.Done():
+		}
+	}
+	return ctx.Err() == nil
 }
 
 // findHungWrite finds the write that hangs, and begins a probe when one takes long.

@@ -112,7 +112,7 @@ func (k *Keeper) FollowSigner(ca *transport.CA) {
 
 // Run looks after the certificate until ctx ends, also while no client comes.
 func (k *Keeper) Run(ctx context.Context) error {
-	for told, at := "", (time.Time{}); task.Sleep(ctx, lookEvery); {
+	for told, at := "", (time.Time{}); task.Tick(ctx, lookEvery); {
 		k.local()
 		text, now := k.Warning(), k.cfg.Now()
 		if text != "" && (text != told || now.Sub(at).Abs() >= tellEvery) {

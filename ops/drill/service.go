@@ -91,7 +91,7 @@ func (s *Service) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-s.wake:
-		case <-time.After(lookEvery):
+		case <-time.After(task.Aligned(lookEvery)):
 		}
 		if err := s.look(ctx); err != nil {
 			s.cfg.Logger.Debug("failed to check for a running drill", "err", err)

@@ -40,7 +40,7 @@ func (f *Flow) RunScannerProbes(ctx context.Context) error {
 		if before = up; back {
 			f.Queue.RetryChecks(ctx)
 		}
-		if !task.Sleep(ctx, probeInterval) {
+		if !task.Tick(ctx, probeInterval) {
 			return nil
 		}
 	}

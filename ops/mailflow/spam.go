@@ -90,7 +90,7 @@ func (s *spamFilter) repeat(ctx context.Context, pause time.Duration, job func()
 			logged = time.Now()
 			s.cfg.Logger.Warn("a background job of the spam filter failed", "pkg", "node", "err", err)
 		}
-		if !task.Sleep(ctx, pause) {
+		if !task.Tick(ctx, pause) {
 			return
 		}
 	}

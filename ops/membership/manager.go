@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -93,14 +94,12 @@ const stepTimeout = time.Minute
 
 // Run does the leader's part while this node leads, until ctx ends.
 func (m *Manager) Run(ctx context.Context) error {
-	tick := time.NewTicker(m.cfg.Every)
-	defer tick.Stop()
 	last := ""
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-tick.C:
+		case <-time.After(task.Aligned(m.cfg.Every)):
 		case <-m.wake:
 		}
 		err := m.leaderStep(ctx)

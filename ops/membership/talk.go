@@ -114,7 +114,7 @@ func (t *Talker) Run(ctx context.Context) error {
 	t.mu.Unlock()
 	talking := make(chan error, 1)
 	go func() { talking <- g.Run(ctx) }()
-	for task.Sleep(ctx, t.cfg.Every) {
+	for task.Tick(ctx, t.cfg.Every) {
 		if err := t.takeKeys(g); err != nil {
 			t.cfg.Logger.Warn("failed to load the gossip keys", "pkg", "membership", "err", err)
 		}

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	followEvery = 200 * time.Millisecond
+	followEvery = task.TickInterval
 	listenFirst = 2 * time.Second // four beats of the gossip
 	// buildAgain is the pause after a zone could not be built, as when the key for secrets has not come yet.
 	buildAgain = time.Second

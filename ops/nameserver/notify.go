@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	notifyEvery   = 100 * time.Millisecond
+	notifyEvery   = task.TickInterval
 	notifyTime    = 2 * time.Second
 	longestPause  = 5 * time.Minute
 	notifyAtOnce  = 32

@@ -49,7 +49,7 @@ func (r *Replica) watchHealth(ctx context.Context) error {
 		if h.quorum != nil || h.early {
 			wait = min(wait, 50*time.Millisecond)
 		}
-		task.Sleep(ctx, wait)
+		task.Tick(ctx, wait)
 	}
 	return nil
 }

@@ -100,7 +100,7 @@ func (r *Replica) FreeSpace(ctx context.Context) (Obstacles, error) {
 // reclaimLoop hurries garbage collection when there is a reason.
 func (r *Replica) reclaimLoop(ctx context.Context) error {
 	var job reclaimJob
-	for task.Sleep(ctx, r.cfg.Intervals.Reclaim) {
+	for task.Tick(ctx, r.cfg.Intervals.Reclaim) {
 		if err := job.step(ctx, r); err != nil && ctx.Err() == nil {
 			r.cfg.Logger.Warn("failed to free disk space", "err", err)
 			task.Sleep(ctx, reclaimRetryRounds*r.cfg.Intervals.Reclaim)

@@ -56,7 +56,7 @@ func (r *Replica) Run(ctx context.Context) error {
 
 // every runs a job periodically. A failure is logged with the message what, and the job runs again.
 func (r *Replica) every(ctx context.Context, first, then time.Duration, what string, do func(context.Context) error) error {
-	for wait := first; task.Sleep(ctx, wait); wait = then {
+	for wait := first; task.Tick(ctx, wait); wait = then {
 		err := do(ctx)
 		switch {
 		case err == nil || ctx.Err() != nil:

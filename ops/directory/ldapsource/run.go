@@ -20,7 +20,7 @@ func (s *Service) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	known := map[string]*chores{}
-	for task.Sleep(ctx, time.Second) {
+	for task.Tick(ctx, time.Second) {
 		list, err := s.records()
 		if err != nil {
 			s.log.Error("failed to read the LDAP directory configuration", "err", err)

@@ -93,7 +93,7 @@ func (g *Gateway) Run(ctx context.Context, port *transport.Port) error {
 			g.cfg.Logger.Warn("failed to read the list of front ends", "err", err)
 		}
 		g.refresh(ctx)
-		if !task.Sleep(ctx, lookEvery) {
+		if !task.Tick(ctx, lookEvery) {
 			return nil
 		}
 	}

@@ -77,7 +77,7 @@ func New(cfg Config) *Alerter {
 // Run watches until ctx ends.
 func (a *Alerter) Run(ctx context.Context) error {
 	a.allocateFiles()
-	for last, failed := time.Now(), false; task.Sleep(ctx, time.Second); {
+	for last, failed := time.Now(), false; task.Tick(ctx, time.Second); {
 		elapsed := time.Since(last)
 		if elapsed < min(a.after()/6, 10*time.Second) {
 			continue

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/health"
@@ -69,15 +70,14 @@ func New(cfg Config) *Reporter { return &Reporter{cfg: cfg} }
 
 // Run counts and reports until ctx ends.
 func (r *Reporter) Run(ctx context.Context) error {
-	notes, writes := time.NewTicker(noteEvery), time.NewTicker(writeEvery)
-	defer notes.Stop()
+	writes := time.NewTicker(writeEvery)
 	defer writes.Stop()
 	for {
 		r.note()
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-notes.C:
+		case <-time.After(task.Aligned(noteEvery)):
 		case <-writes.C:
 			limited, cancel := context.WithTimeout(ctx, writeTime)
 			if err := errors.Join(r.Flush(limited), r.sendIfDue(limited)); err != nil {

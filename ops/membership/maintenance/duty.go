@@ -57,7 +57,7 @@ func (d *Duty) Run(ctx context.Context, w Work) error {
 	if err := d.follow(ctx, w); err != nil {
 		return err
 	}
-	for said := ""; task.Sleep(ctx, dutyEvery); {
+	for said := ""; task.Tick(ctx, dutyEvery); {
 		trouble := ""
 		if err := d.follow(ctx, w); err != nil {
 			if trouble = err.Error(); trouble != said {

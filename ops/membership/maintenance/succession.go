@@ -20,7 +20,7 @@ const (
 
 // Run brings replacements forward until ctx ends. Every node does, for the leader may run a program that knows none.
 func (s *Service) Run(ctx context.Context) error {
-	for task.Sleep(ctx, advanceEvery) {
+	for task.Tick(ctx, advanceEvery) {
 		if err := s.advanceAll(ctx); err != nil {
 			s.cfg.Logger.Debug("a node replacement cannot proceed yet", "err", err)
 		}

@@ -71,7 +71,7 @@ func (m *Member) Check(ctx context.Context) {
 // AwaitNotice returns true once the node is superseded, or false when ctx ends. It asks only the
 // members that reachable rejects: successors and superseded nodes take no part in the cluster.
 func (m *Member) AwaitNotice(ctx context.Context, reachable func(cluster.ServerID) bool) bool {
-	tick := time.NewTicker(askEvery)
+	tick := time.NewTimer(task.Aligned(askEvery))
 	defer tick.Stop()
 	for m.Notice() == nil {
 		select {
@@ -80,6 +80,7 @@ func (m *Member) AwaitNotice(ctx context.Context, reachable func(cluster.ServerI
 		case n := <-m.claims:
 			m.consider(ctx, n)
 		case <-tick.C:
+			tick.Reset(task.Aligned(askEvery))
 			m.survey(ctx, slices.DeleteFunc(m.peers(), func(p Peer) bool { return reachable(p.ID) }))
 		}
 	}

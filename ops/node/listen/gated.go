@@ -7,6 +7,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/task"
 )
 
 // gateEvery is how often a Gated looks whether its node serves.
@@ -36,7 +38,7 @@ func NewGated(l net.Listener, serves func() bool, reopen func(address string) (n
 			select {
 			case <-g.ended:
 				return
-			case <-time.After(pause):
+			case <-time.After(task.Aligned(pause)):
 			}
 			pause = gateEvery
 			if err := g.follow(serves(), reopen); err != nil {

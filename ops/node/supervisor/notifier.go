@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
+
+	"github.com/quorumail/quorumail/internal/task"
 )
 
 // statusEvery keeps the status line fresh, however patient the watchdog is.
@@ -74,7 +76,7 @@ func (n *Notifier) run(ctx context.Context) {
 		}
 		if !time.Now().Before(due) {
 			n.send(daemon.SdNotifyWatchdog + "\nSTATUS=" + strings.ReplaceAll(node.condition(), "\n", " "))
-			due = time.Now().Add(every)
+			due = time.Now().Add(task.Aligned(every))
 		}
 		pause := time.Until(due)
 		if node.startup != nil {

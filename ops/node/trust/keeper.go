@@ -88,7 +88,7 @@ func (k *Keeper) Answer(context.Context, cluster.ServerID, []byte) ([]byte, erro
 func (k *Keeper) Run(ctx context.Context) error {
 	for {
 		k.round(ctx)
-		if !task.Sleep(ctx, lookEvery) {
+		if !task.Tick(ctx, lookEvery) {
 			return nil
 		}
 	}

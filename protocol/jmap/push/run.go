@@ -41,7 +41,7 @@ func (p *Pusher) Run(ctx context.Context, server *jmapd.Server) error {
 	s := &senders{Pusher: p, server: server}
 	defer s.wg.Wait()
 	var revision uint64 // of the memos at the last look
-	for look := 0; task.Sleep(ctx, p.cfg.Pause); look++ {
+	for look := 0; task.Tick(ctx, p.cfg.Pause); look++ {
 		if !p.cfg.Leads() {
 			s.serveOnly(ctx, nil)
 			revision = 0

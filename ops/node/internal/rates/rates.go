@@ -86,7 +86,7 @@ func (r *Counters) Share(ctx context.Context, send func([]byte) error, log *slog
 	}
 	exports := []func() []byte{bounded(r.greylist.Export), r.directory.FailedLogins, r.directory.KnownLogins,
 		bounded(r.Outbound.Export), bounded(r.accounts.Export), bounded(r.addresses.Export)}
-	for task.Sleep(ctx, time.Second) {
+	for task.Tick(ctx, time.Second) {
 		for _, export := range exports {
 			for range batchesPerSecond {
 				batch := export()

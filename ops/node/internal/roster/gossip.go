@@ -57,7 +57,7 @@ func (r *Roster) GossipWarnings() []string { return r.gossip.warnings() }
 
 // WatchGossip checks for blocked gossip until ctx ends.
 func (r *Roster) WatchGossip(ctx context.Context) error {
-	for task.Sleep(ctx, gossipCheckInterval) {
+	for task.Tick(ctx, gossipCheckInterval) {
 		r.gossip.see(r.unheard(ctx), time.Now(), func(id cluster.ServerID, address string) string { return r.gossipWarning(ctx, id, address) })
 	}
 	return nil

@@ -23,7 +23,7 @@ const (
 	// releaseBelowBytes is the free space below which the reserve is given up.
 	releaseBelowBytes = 4 << 20
 
-	reserveInterval  = 200 * time.Millisecond
+	reserveInterval  = task.TickInterval
 	truncateInterval = 15 * time.Second
 	// truncateRetry is the wait after a truncation, unless the log has begun a new file. Each attempt
 	// writes a snapshot, and frees nothing while the kept entries reach into an old file.
@@ -37,12 +37,12 @@ func (s *Service) Run(ctx context.Context) error {
 	go func() {
 		defer close(done)
 		var last truncation
-		for task.Sleep(ctx, truncateInterval) {
+		for task.Tick(ctx, truncateInterval) {
 			s.truncateIfLow(ctx, &last, time.Now())
 		}
 	}()
 	r := s.reserve()
-	for task.Sleep(ctx, reserveInterval) {
+	for task.Tick(ctx, reserveInterval) {
 		s.adjust(r)
 	}
 	<-done
