@@ -32,6 +32,7 @@ import (
 	"github.com/quorumail/quorumail/ops/nameserver/dnsd"
 	"github.com/quorumail/quorumail/ops/nameserver/office"
 	"github.com/quorumail/quorumail/ops/node/internal/accesspath"
+	"github.com/quorumail/quorumail/ops/node/internal/adapt"
 	"github.com/quorumail/quorumail/ops/node/internal/clusterkeys"
 	"github.com/quorumail/quorumail/ops/node/internal/crash"
 	"github.com/quorumail/quorumail/ops/node/internal/process"
@@ -114,6 +115,7 @@ type node struct {
 	duty        *maintenance.Duty
 	stateCheck  *statecheck.Checker
 	verifier    *verify.Service
+	mailChanges adapt.MailChanges
 
 	// Created after the cluster is open.
 	successor    *succession.Successor

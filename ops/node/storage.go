@@ -40,6 +40,7 @@ func (n *node) openStorage(cache *kv.Cache) (err error) {
 	if err != nil {
 		return errors.Join(err, n.blobs.Close())
 	}
+	n.machine.OnApplied(n.mailChanges.Applied)
 	return nil
 }
 
@@ -55,12 +56,13 @@ func (n *node) openTexts(cache *kv.Cache) {
 	incarnation := n.id.Incarnation()
 	mail := adapt.IndexedMail{Replica: n.replica, Machine: n.machine, FreeBytes: n.freeBytes, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes}
 	x, err := textindex.Open(textindex.Config{Dir: filepath.Join(n.cfg.DataDir, "search"), Mark: incarnation[:], Mail: mail, FS: n.platform.fs, Cache: cache,
-		Metrics: n.meters.Search, Logger: n.log})
+		Notified: true, Metrics: n.meters.Search, Logger: n.log})
 	if err != nil {
 		n.log.Warn("failed to open the search index; searches will read every message", "pkg", "node", "err", err)
 		return
 	}
 	n.texts = x
+	n.mailChanges.Tell(x)
 }
 
 func (n *node) runTexts(ctx context.Context) error {

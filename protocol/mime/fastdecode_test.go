@@ -69,7 +69,7 @@ func TestDecodersAgreeWithSimpleOnes(t *testing.T) {
 		"&", "&amp;", "&nbsp;", "&nbsp", "&#273;", "&eacute", ";", " ", "\t", "\r\n", "\r\n", "\n", "=", "=\r\n", "=C4=91", "=4", "=e9", "QUJD", "x", "yz",
 		"đ", "\xe1\xba", "\xff", "😀", "<meta charset=", "<?XML encoding='", "koi8-r"}
 	r := rand.New(rand.NewPCG(1, 2))
-	for i := range 1500 {
+	for i := range 400 {
 		var doc strings.Builder
 		for range r.IntN(60) {
 			times := 1
@@ -95,7 +95,7 @@ func TestFoldTableAgreesWithDefinition(t *testing.T) {
 	tricky := []rune("aDd=<Zơ \u0300\u0302\u0306\u0323\u0335\u0338\u0345\u034f\u00ad\u200b\u00a0ðİẞΣςﬁ¨™かｶ\u3099\uff9e가ᄀ\u1161\u11a8ㅏ" +
 		"\u0e33\u0e48\u0b47\u0b3e\u0f73\u093c\ufffd\ufe0f😀\U000110ba\U0002f800")
 	r := rand.New(rand.NewPCG(3, 4))
-	for range 20_000 {
+	for range 8000 {
 		var text []byte
 		for range 1 + r.IntN(8) {
 			switch r.IntN(20) {

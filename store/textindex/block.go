@@ -4,8 +4,6 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"github.com/klauspost/compress/zstd"
-
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 )
@@ -22,6 +20,14 @@ const (
 
 // indexedFields are the header fields in which clients search. Their texts are kept as they are.
 var indexedFields = []string{"subject", "from", "to", "cc", "bcc"}
+
+var allSections = func() []section {
+	all := []section{sectionMessages, sectionHeader, sectionBody}
+	for i := range indexedFields {
+		all = append(all, sectionFields+section(i))
+	}
+	return all
+}()
 
 const (
 	// maxBlockBytes is from where on a block takes no more messages, in memory while it is made.
@@ -46,28 +52,45 @@ func (b *block) full() bool {
 	return len(b.uids) == maxMessages || b.header.bytes+b.body.bytes >= maxBlockBytes
 }
 
-// sections are the block as it is stored.
-func (b *block) sections() map[section][]byte {
-	out := map[section][]byte{sectionMessages: b.messages(), sectionHeader: b.header.encode(), sectionBody: b.body.encode()}
-	for i := range indexedFields {
-		var raw []byte
-		for place := range b.uids {
-			raw = appendValues(raw, b.fields[place*len(indexedFields)+i])
-		}
-		out[sectionFields+section(i)] = raw
-	}
-	return out
+// reset empties the block, and keeps its memory.
+func (b *block) reset() {
+	b.uids, b.bytes, b.open, b.fields = b.uids[:0], b.bytes[:0], places{}, b.fields[:0]
+	b.header.reset()
+	b.body.reset()
 }
 
-func (b *block) messages() []byte {
-	raw := binary.AppendUvarint(nil, uint64(len(b.uids)))
+// addMessage appends a message without words, and returns its place.
+func (b *block) addMessage(uid store.UID, bytes int64) int {
+	b.uids, b.bytes = append(b.uids, uid), append(b.bytes, bytes)
+	b.fields = append(b.fields, make([][]string, len(indexedFields))...)
+	return len(b.uids) - 1
+}
+
+// appendSection appends a section as it is stored, before compression.
+func (b *block) appendSection(raw []byte, sec section) []byte {
+	switch sec {
+	case sectionMessages:
+		return b.appendMessages(raw)
+	case sectionHeader:
+		return b.header.encode(raw, b.open)
+	case sectionBody:
+		return b.body.encode(raw, b.open)
+	}
+	for place := range b.uids {
+		raw = appendValues(raw, b.fields[place*len(indexedFields)+int(sec-sectionFields)])
+	}
+	return raw
+}
+
+func (b *block) appendMessages(raw []byte) []byte {
+	raw = binary.AppendUvarint(raw, uint64(len(b.uids)))
 	before := store.UID(0)
 	for i, uid := range b.uids {
 		raw = binary.AppendUvarint(raw, uint64(uid-before))
 		raw = binary.AppendUvarint(raw, uint64(max(b.bytes[i], 0)))
 		before = uid
 	}
-	return b.open.append(raw)
+	return binary.AppendUvarint(b.open.append(raw), uint64(b.header.bytes+b.body.bytes))
 }
 
 // listed are the messages of a stored block.
@@ -75,6 +98,9 @@ type listed struct {
 	uids  []store.UID
 	bytes []int64
 	open  places
+	// wordBytes was charged for the words. Older versions neither write nor read it; their blocks
+	// count as full.
+	wordBytes int
 }
 
 func readMessages(raw []byte) (l listed, err error) {
@@ -95,7 +121,11 @@ func readMessages(raw []byte) (l listed, err error) {
 		}
 		l.uids, l.bytes, raw = append(l.uids, store.UID(uid)), append(l.bytes, int64(size)), raw[k+m:]
 	}
-	l.open, _, err = cutPlaces(raw)
+	l.open, raw, err = cutPlaces(raw)
+	l.wordBytes = maxBlockBytes
+	if n, k := binary.Uvarint(raw); k > 0 {
+		l.wordBytes = int(min(n, maxBlockBytes))
+	}
 	return l, err
 }
 
@@ -142,21 +172,4 @@ func fieldValues(name string, raw []string) []string {
 		}
 	}
 	return slices.Clip(out)
-}
-
-// codec compresses sections.
-type codec struct {
-	enc *zstd.Encoder
-	dec *zstd.Decoder
-}
-
-// maxSectionBytes bounds a section in memory. Words take less than while they are collected.
-const maxSectionBytes = 64 << 20
-
-func newCodec() (c codec, err error) {
-	if c.enc, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithLowerEncoderMem(true), zstd.WithWindowSize(1<<20)); err != nil {
-		return c, err
-	}
-	c.dec, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.WithDecoderMaxMemory(maxSectionBytes))
-	return c, err
 }

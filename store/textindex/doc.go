@@ -2,8 +2,10 @@
 //
 // # Data flow
 //
-//	Run   mailboxes with enough new mail ─► their messages, 256 at a time, are read and cut into words ─► one block for these, in one batch
-//	      ─► once a day, and when many are gone: the words of what was expunged are taken out, mailboxes that are no more are removed
+//	Changed  an account ─► its mailboxes are compared with the index ─► a job for each that is behind (backlog.go)
+//	Run   jobs that are due (run.go) ─► up to 256 messages are read and cut into words ─► one block, in one batch
+//	      ─► small last blocks of a mailbox are merged into it, without reading their messages again (merge.go)
+//	      ─► once a day, and when many are gone: the words of what was expunged are taken out; deleted mailboxes are removed
 //	Find  a text ─► each block of the mailbox is asked ─► messages that match, and messages that have to be read
 //
 // Nothing here must last: the mail is the truth, each node has an index of its own copy, and one that is missing, damaged, or of another format
@@ -19,13 +21,22 @@
 //
 // # Bounds
 //
-// While a block is made, it takes some 10 MiB of memory; a search holds one block at a time. Building takes a quarter of one processor
-// (Config.Share) and pauses while the node is not ready. A mailbox with fewer than 256 new messages and 4 MiB is left for later: a search reads these.
+// While a block is made, it takes some 10 MiB of memory; a search holds one block at a time. The
+// backlog has one small entry for each mailbox that is behind. Of a part that is not text, only
+// the header and the first bytes are read.
+//
+// # Scheduling
+//
+// With Config.Notified, Run sleeps until the mail changes. It indexes every message, at full speed
+// on an idle node, and yields to a busy one (pace.go). It pauses while the node is not ready.
+//
+// A message is waiting from when it is in a mailbox until the block with it is committed. The
+// metric counts these messages when it is collected, so it is exact whatever Run is doing.
 //
 // # Disk format
 //
 // A folder words-N holds a key-value store; the highest N counts, the others were given up. Keys stand in index.go; sections of a block are compressed by zstd
-// and described in block.go and vocabulary.go.
+// and described in block.go and collect.go.
 //
 // # Goroutines
 //

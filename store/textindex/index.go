@@ -57,8 +57,12 @@ type Config struct {
 	// Cache keeps blocks that were read, for this store and others; nil: one of its own.
 	Cache *kv.Cache
 
-	Rest    time.Duration    // between two looks for new mail; 15 s
-	Share   float64          // of one processor, that building takes where it is not known how busy the machine is; 0.25. 1: it does not rest
+	// Notified says that the caller reports every change of the mail, with Index.Changed and
+	// Index.ChangedAll. Otherwise Run looks at all mailboxes after every Rest.
+	Notified bool
+
+	Rest    time.Duration    // before a retry after a failure, and see Notified; 15 s
+	Share   float64          // of one CPU, that an old backlog gets even on a busy node; 0.25. 1: indexing never yields
 	Now     func() time.Time // nil: time.Now
 	Metrics *Metrics         // nil: none
 	Logger  *slog.Logger     // nil: none
@@ -90,7 +94,11 @@ type Index struct {
 	db         kv.Store // nil: there is none now; guarded by mu
 	generation uint64   // of db's folder; guarded by mu
 
-	damaged chan error // why db can no longer be used
+	damaged chan error    // why db can no longer be used
+	wake    chan struct{} // tells Run of changes
+	changes changes
+	backlog backlog
+	pace    pace // used by Run only
 }
 
 // format is that of the keys and values, and of the text that package mime extracts and folds. An
@@ -102,7 +110,10 @@ func Open(cfg Config) (*Index, error) {
 	if err := cfg.fill(); err != nil {
 		return nil, err
 	}
-	x := &Index{cfg: cfg, damaged: make(chan error, 1)}
+	x := &Index{cfg: cfg, damaged: make(chan error, 1), wake: make(chan struct{}, 1)}
+	x.changes.accounts, x.changes.all = map[store.AccountID]bool{}, true
+	x.backlog.jobs = map[store.AccountID]map[store.MailboxID]*job{}
+	x.pace = pace{share: cfg.Share, lastChange: x.changes.latest, readCPU: readCPUTimes}
 	var err error
 	if x.codec, err = newCodec(); err != nil {
 		return nil, fmt.Errorf("textindex: %w", err)
@@ -113,7 +124,13 @@ func Open(cfg Config) (*Index, error) {
 	}
 	if err := x.open(max(last, 1)); err != nil {
 		cfg.Logger.Warn("failed to read the search index; rebuilding it", "pkg", "textindex", "err", err)
-		return x, x.open(last + 1)
+		if err := x.open(max(last, 1) + 1); err != nil {
+			x.generation = max(last, 1)
+			x.failed(err) // Run tries again, and meanwhile all messages count as waiting
+		}
+	}
+	if cfg.Metrics.index != nil {
+		cfg.Metrics.index.Store(x)
 	}
 	return x, nil
 }
@@ -181,6 +198,12 @@ func (x *Index) failed(err error) {
 	}
 }
 
+// unreadable is failed for an error of reading the store. It returns err.
+func (x *Index) unreadable(err error) error {
+	x.failed(err)
+	return err
+}
+
 // errNone: there is no index now.
 var errNone = store.Errorf(store.ErrUnavailable, "the search index is not open")
 
@@ -197,6 +220,9 @@ func (x *Index) read(f func(kv.Reader) error) error {
 
 // Close ends the index. Run and Find must have returned.
 func (x *Index) Close() error {
+	x.backlog.mu.Lock() // waits for a collection of the metrics
+	defer x.backlog.mu.Unlock()
+	x.backlog.closed = true
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.db == nil {

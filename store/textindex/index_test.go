@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -25,13 +26,17 @@ import (
 
 // fakeMail is the mail of one account, in memory.
 type fakeMail struct {
-	mu       sync.Mutex
-	boxes    map[uint64]*storepb.Mailbox
-	entries  map[uint64]map[store.UID]*storepb.Entry
-	raw      [][]byte // by email, from 1
-	sums     []*mime.Summary
-	unread   error // of OpenBody
-	notReady error
+	mu                       sync.Mutex
+	boxes                    map[uint64]*storepb.Mailbox
+	entries                  map[uint64]map[store.UID]*storepb.Entry
+	raw                      [][]byte // by email, from 1
+	sums                     []*mime.Summary
+	stored                   [][]byte              // the marshalled summaries
+	changed                  func(store.AccountID) // nil: nobody is told
+	onOpen                   func()                // nil: nothing
+	views, opened, readBytes atomic.Int64
+	unread                   error // of OpenBody
+	notReady                 error
 }
 
 const account store.AccountID = 7
@@ -41,6 +46,7 @@ func newFakeMail() *fakeMail {
 }
 
 func (f *fakeMail) add(mailbox uint64, raw []byte) store.UID {
+	defer f.tell()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	mb := f.boxes[mailbox]
@@ -50,6 +56,7 @@ func (f *fakeMail) add(mailbox uint64, raw []byte) store.UID {
 	}
 	sum, _ := mime.Summarize(bytes.NewReader(raw)) // memory can be read
 	f.raw, f.sums = append(f.raw, raw), append(f.sums, sum)
+	f.stored = append(f.stored, sum.Marshal())
 	uid := store.UID(mb.UidNext)
 	f.entries[mailbox][uid] = &storepb.Entry{Email: uint64(len(f.raw)), RawBytes: int64(len(raw))}
 	mb.UidNext++
@@ -60,6 +67,7 @@ func (f *fakeMail) add(mailbox uint64, raw []byte) store.UID {
 }
 
 func (f *fakeMail) expunge(mailbox uint64, uid store.UID) {
+	defer f.tell()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	mb := f.boxes[mailbox]
@@ -69,17 +77,52 @@ func (f *fakeMail) expunge(mailbox uint64, uid store.UID) {
 	mb.HighestModseq++
 }
 
-func (f *fakeMail) View() View { f.mu.Lock(); return fakeView{f} }
-
-func (f *fakeMail) Ready() error { return f.notReady }
-
-func (f *fakeMail) OpenBody(_ context.Context, id store.BodyID) (Body, error) {
+func (f *fakeMail) drop(mailbox uint64) {
+	defer f.tell()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return fakeBody{bytes.NewReader(f.raw[int(id[0])<<16|int(id[1])<<8|int(id[2])])}, f.unread
+	delete(f.boxes, mailbox)
+	delete(f.entries, mailbox)
 }
 
-type fakeBody struct{ *bytes.Reader }
+func (f *fakeMail) tell() {
+	if f.changed != nil {
+		f.changed(account)
+	}
+}
+
+func (f *fakeMail) View() View { f.views.Add(1); f.mu.Lock(); return fakeView{f} }
+
+func (f *fakeMail) Ready() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.notReady
+}
+
+func (f *fakeMail) setReady(err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.notReady = err
+}
+
+func (f *fakeMail) OpenBody(_ context.Context, id store.BodyID) (Body, error) {
+	if f.opened.Add(1); f.onOpen != nil {
+		f.onOpen()
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return fakeBody{bytes.NewReader(f.raw[int(id[0])<<16|int(id[1])<<8|int(id[2])]), &f.readBytes}, f.unread
+}
+
+type fakeBody struct {
+	*bytes.Reader
+	read *atomic.Int64
+}
+
+func (b fakeBody) ReadAt(p []byte, off int64) (int, error) {
+	b.read.Add(int64(len(p)))
+	return b.Reader.ReadAt(p, off)
+}
 
 func (fakeBody) Close() error { return nil }
 
@@ -95,7 +138,10 @@ func (v fakeView) Accounts(from store.AccountID, f func(*storepb.Account) bool) 
 	return nil
 }
 
-func (v fakeView) Mailboxes(store.AccountID) (out []*storepb.Mailbox, err error) {
+func (v fakeView) Mailboxes(a store.AccountID) (out []*storepb.Mailbox, err error) {
+	if a != account {
+		return nil, nil
+	}
 	for _, id := range slices.Sorted(maps.Keys(v.f.boxes)) {
 		mb := v.f.boxes[id]
 		out = append(out, &storepb.Mailbox{Id: mb.Id, UidNext: mb.UidNext, HighestModseq: mb.HighestModseq, Messages: mb.Messages, SizeBytes: mb.SizeBytes})
@@ -104,8 +150,8 @@ func (v fakeView) Mailboxes(store.AccountID) (out []*storepb.Mailbox, err error)
 }
 
 func (v fakeView) Entries(_ store.AccountID, m store.MailboxID, from store.UID, f func(store.UID, *storepb.Entry) bool) error {
-	for _, uid := range slices.Sorted(maps.Keys(v.f.entries[uint64(m)])) {
-		if uid >= from && !f(uid, v.f.entries[uint64(m)][uid]) {
+	for uid := from; uid < store.UID(v.f.boxes[uint64(m)].GetUidNext()); uid++ {
+		if e := v.f.entries[uint64(m)][uid]; e != nil && !f(uid, e) {
 			break
 		}
 	}
@@ -116,7 +162,7 @@ func (v fakeView) Emails(ids []store.EmailID, f func(int, *storepb.Email) bool) 
 	for i, id := range ids {
 		at := int(id) - 1
 		body := store.BodyID{byte(at >> 16), byte(at >> 8), byte(at)}
-		if !f(i, &storepb.Email{BodyId: body[:], RawBytes: int64(len(v.f.raw[at])), Summary: v.f.sums[at].Marshal()}) {
+		if !f(i, &storepb.Email{BodyId: body[:], RawBytes: int64(len(v.f.raw[at])), Summary: v.f.stored[at]}) {
 			break
 		}
 	}
@@ -136,8 +182,10 @@ func opened(t testing.TB, dir string, mail Mail, now func() time.Time) *Index {
 
 func build(t testing.TB, x *Index) {
 	t.Helper()
-	if err := x.pass(t.Context()); err != nil {
-		t.Fatal(err)
+	x.ChangedAll()
+	x.work(t.Context())
+	if len(x.damaged) > 0 {
+		t.Fatal(<-x.damaged)
 	}
 }
 
@@ -305,9 +353,7 @@ func TestExpungedMessagesAreTakenOut(t *testing.T) {
 		}
 	}
 	// A mailbox that is gone leaves nothing.
-	mail.mu.Lock()
-	delete(mail.boxes, 3)
-	mail.mu.Unlock()
+	mail.drop(3)
 	build(t, x)
 	it, err := x.db.Iter([]byte{tableBlock}, nil)
 	if err != nil {
@@ -319,20 +365,46 @@ func TestExpungedMessagesAreTakenOut(t *testing.T) {
 	}
 }
 
-// Few new messages are left to the scan; large ones are not.
-func TestWhatIsLeftToTheScan(t *testing.T) {
+// Of an attachment that is no text, only the header and the first bytes are read.
+func TestAttachmentsAreNotRead(t *testing.T) {
 	mail := newFakeMail()
-	for range fewMessages - 1 {
-		mail.add(1, []byte("Subject: small\r\n\r\nx\r\n"))
-	}
-	for range 5 {
-		mail.add(2, []byte("Subject: large\r\n\r\n"+strings.Repeat(strings.Repeat("words ", 12)+"\r\n", fewBytes/5/70)))
-	}
+	file := "--b\r\nContent-Type: application/pdf; name=a.pdf\r\nContent-Transfer-Encoding: base64\r\n\r\n" + strings.Repeat("QUJDREVG\r\n", 20_000)
+	mail.add(1, []byte("Content-Type: multipart/mixed; boundary=b\r\n\r\n"+file+"--b\r\n\r\ninvoice\r\n"+file+"--b--\r\n"))
 	x := opened(t, t.TempDir(), mail, nil)
 	build(t, x)
-	for mailbox, want := range map[store.MailboxID]store.UID{1: 0, 2: 6} {
-		if found, err := x.Find(t.Context(), account, mailbox, Query{Pattern: mime.NewPattern("x")}); err != nil || found.Below != want {
-			t.Errorf("mailbox %d is known below %d, %v, want %d", mailbox, found.Below, err, want)
+	if n := mail.readBytes.Load(); n > 1000 {
+		t.Errorf("%d bytes were read", n)
+	}
+	if found, err := x.Find(t.Context(), account, 1, Query{Pattern: mime.NewPattern("invoice")}); err != nil || len(found.Has) != 1 {
+		t.Errorf("found %v, %v", found, err)
+	}
+}
+
+// Mail that arrives one message at a time ends up in few blocks, and is read only once.
+func TestSmallBlocksAreMerged(t *testing.T) {
+	mail := newFakeMail()
+	x := opened(t, t.TempDir(), mail, nil)
+	r := rand.New(rand.NewPCG(4, 4))
+	const n = 192 + 64 + 2*8 + 3
+	for range n {
+		mail.add(1, madeUp(r))
+		build(t, x)
+	}
+	var sizes []int
+	err := x.eachSection(x.db, boxKey(account, 1), sectionMessages, func(_ store.UID, raw []byte) error {
+		list, err := readMessages(raw)
+		sizes = append(sizes, len(list.uids))
+		return err
+	})
+	if want := []int{192, 64, 8, 8, 1, 1, 1}; err != nil || !slices.Equal(sizes, want) || mail.opened.Load() != n {
+		t.Errorf("blocks of %v messages after %d reads, %v; want %v after %d", sizes, mail.opened.Load(), err, want, n)
+	}
+	for _, text := range []string{"bán", "ban", "hóa đơn", "x7", "binh7@"} {
+		for _, q := range []Query{{}, {Headers: true}, {Field: "subject"}, {Field: "to"}} {
+			q.Pattern = mime.NewPattern(text)
+			if sure := checkFind(t, x, mail, 1, q, text); sure != n && text != "hóa đơn" {
+				t.Errorf("%q: the index decides about %d of %d messages", text, sure, n)
+			}
 		}
 	}
 }
@@ -346,7 +418,7 @@ func TestUnreadMessagesMayMatch(t *testing.T) {
 		fmt.Fprintf(&random, "%x ", r.Uint64())
 	}
 	big := mail.add(1, []byte("Subject: numbers\r\n\r\n"+random.String()))
-	for range fewMessages {
+	for range maxMessages {
 		mail.add(1, []byte("Subject: small\r\n\r\nx\r\n"))
 	}
 	x := opened(t, t.TempDir(), mail, nil)
@@ -356,11 +428,11 @@ func TestUnreadMessagesMayMatch(t *testing.T) {
 		t.Errorf("with too many words: %v, %v", found, err)
 	}
 	mail.unread = errors.New("the disk is gone")
-	for range 2 * fewMessages {
+	for range 2 * maxMessages {
 		mail.add(2, []byte("\r\n"))
 	}
 	build(t, x)
-	if found, err := x.Find(t.Context(), account, 2, Query{Pattern: mime.NewPattern("absent")}); err != nil || len(found.May) != 2*fewMessages {
+	if found, err := x.Find(t.Context(), account, 2, Query{Pattern: mime.NewPattern("absent")}); err != nil || len(found.May) != 2*maxMessages {
 		t.Errorf("unread: %d messages may match, %v", len(found.May), err)
 	}
 }

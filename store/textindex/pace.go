@@ -1,81 +1,103 @@
 package textindex
 
 import (
-	"bytes"
 	"context"
-	"os"
 	"runtime"
-	"strconv"
 	"time"
 
 	"github.com/quorumail/quorumail/internal/task"
 )
 
-// pace lets work take a share of one processor: half of what nobody else uses, so that clients do not wait for it.
+// pace decides how much of one CPU indexing takes, and pauses it between short slices of work.
+//
+//   - While mail is changing, indexing takes the CPU time that is idle beyond reservedCPUs. If there
+//     is none, it takes minShare, which grows to Config.Share as the backlog gets old.
+//   - While the process is busy with something else, such as searches that lack the index, indexing
+//     takes at least twice Config.Share.
+//   - Otherwise it does not pause.
+//
+// The load of the machine alone would not do: nodes that share it would yield to each other.
 type pace struct {
-	share  float64       // where it is not known how busy the machine is, and never more than twice this; 1: there is no rest
-	worked time.Duration // since the last rest
+	share      float64                 // Config.Share
+	lastChange func() time.Time        // of the mail
+	readCPU    func() (cpuTimes, bool) // false: not known on this system
 
-	looked     time.Time // when the next two were read
-	idle, used uint64    // of all processors, since the machine started
-	now        float64   // the present share
+	behindSince time.Time // of the oldest waiting message
+	resumed     time.Time // the start of the present slice
+
+	// The load is sampled every samplePeriod.
+	sampled time.Time
+	times   cpuTimes
+	worked  time.Duration // since the sample
+	spare   float64       // the share that leaves reservedCPUs idle
+	busy    bool          // the rest of the process used more than busyCPUs
 }
 
 const (
-	// workTogether is for how long there is no rest.
-	workTogether = 5 * time.Millisecond
-	// leastShare is taken also of a machine that is always busy: it needs the index most.
-	leastShare = 0.02
-	lookEvery  = 250 * time.Millisecond
+	// workSlice is about the longest time for which indexing keeps a client waiting for a CPU.
+	workSlice = time.Millisecond
+	// maxPause bounds the pause after a slice that could not be kept short.
+	maxPause = 250 * time.Millisecond
+	// activeTime is how long after a change of the mail more changes are expected.
+	activeTime   = 250 * time.Millisecond
+	samplePeriod = 200 * time.Millisecond
+
+	reservedCPUs = 0.75
+	busyCPUs     = 0.3
+	minShare     = 0.02
+	// starvedAfter is the age of the backlog at which the least share reaches Config.Share.
+	starvedAfter = 5 * time.Minute
 )
 
-func (p *pace) rest(ctx context.Context, worked time.Duration) error {
-	if p.worked += worked; p.worked < workTogether || p.share >= 1 {
+// begin starts a slice after indexing has had nothing to do.
+func (p *pace) begin() { p.resumed = time.Now() }
+
+// step pauses if the slice is used up. It returns the error of ctx.
+func (p *pace) step(ctx context.Context) error {
+	worked := time.Since(p.resumed)
+	if worked < workSlice || p.share >= 1 {
 		return ctx.Err()
 	}
-	if time.Since(p.looked) > lookEvery {
-		p.look()
+	p.worked += worked
+	if share := p.currentShare(); share < 1 {
+		task.Sleep(ctx, min(time.Duration(float64(worked)*(1/share-1)), maxPause))
+	} else {
+		runtime.Gosched()
 	}
-	d := time.Duration(float64(p.worked) * (1/p.now - 1))
-	p.worked = 0
-	task.Sleep(ctx, d)
+	p.resumed = time.Now()
 	return ctx.Err()
 }
 
-// look finds out how busy the machine was since the last look.
-func (p *pace) look() {
-	raw, err := os.ReadFile("/proc/stat")
-	idle, used, ok := processorTimes(raw)
-	first := p.looked.IsZero()
-	p.looked = time.Now()
-	switch all := idle - p.idle + used - p.used; {
-	case err != nil || !ok:
-		p.now = p.share // another system
-	case first || all == 0:
-		p.now = max(p.now, leastShare)
-	default:
-		p.now = min(max(float64(idle-p.idle)/float64(all)*float64(runtime.NumCPU())/2, leastShare), 2*p.share)
+func (p *pace) currentShare() float64 {
+	if time.Since(p.sampled) >= samplePeriod {
+		p.sample()
 	}
-	p.idle, p.used = idle, used
+	switch {
+	case time.Since(p.lastChange()) < activeTime:
+		starved := min(float64(time.Since(p.behindSince))/float64(starvedAfter), 1)
+		return max(p.spare, min(minShare, p.share), starved*starved*p.share)
+	case p.busy:
+		return max(p.spare, 2*p.share)
+	}
+	return 1
 }
 
-// processorTimes reads the first line of /proc/stat: "cpu", and the time that was spent on user, nice, system, idle, iowait and others.
-func processorTimes(raw []byte) (idle, used uint64, ok bool) {
-	line, _, _ := bytes.Cut(raw, []byte{'\n'})
-	fields := bytes.Fields(line)
-	if len(fields) < 6 || string(fields[0]) != "cpu" {
-		return 0, 0, false
+// sample measures the load since the previous sample.
+func (p *pace) sample() {
+	times, known := p.readCPU()
+	before, elapsed, worked := p.times, time.Since(p.sampled), p.worked
+	p.times, p.sampled, p.worked = times, time.Now(), 0
+	switch {
+	case !known:
+		p.spare, p.busy = p.share, false
+	case elapsed > 10*samplePeriod || times.total <= before.total: // says nothing about the present
+		p.spare, p.busy = 0, false
+	default:
+		used := float64(times.process-before.process) / float64(elapsed)
+		idle := float64(times.idle-before.idle) / float64(times.total-before.total) * float64(times.cpus)
+		idle = min(idle, float64(times.limit)-used)
+		// Small corrections, because other nodes on the machine make theirs at the same time.
+		p.spare = min(max(p.spare+(idle-reservedCPUs)/4, 0), 1)
+		p.busy = used-float64(worked)/float64(elapsed) > busyCPUs
 	}
-	for i, f := range fields[1:min(len(fields), 9)] { // the last two are in the first ones already
-		n, err := strconv.ParseUint(string(f), 10, 64)
-		if err != nil {
-			return 0, 0, false
-		}
-		if i == 3 || i == 4 {
-			idle += n
-		} else {
-			used += n
-		}
-	}
-	return idle, used, true
 }

@@ -5,9 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"math/bits"
-	"slices"
-
-	"github.com/quorumail/quorumail/protocol/mime"
 )
 
 // maxMessages is how many messages one block has at most: their places fit a byte.
@@ -16,8 +13,8 @@ const maxMessages = 256
 // places is a set of places in a block.
 type places [maxMessages / 64]uint64
 
-func (p *places) add(i int)      { p[i/64] |= 1 << (i % 64) }
-func (p *places) has(i int) bool { return p[i/64]&(1<<(i%64)) != 0 }
+func (p *places) add(i int)      { p[i>>6] |= 1 << (i & 63) }
+func (p *places) has(i int) bool { return p[i>>6]&(1<<(i&63)) != 0 }
 
 func (p *places) union(q places) {
 	for i := range p {
@@ -38,110 +35,15 @@ func (p *places) len() (n int) {
 	return n
 }
 
-// collected are the words of some messages, while a block is made.
-type collected struct {
-	words map[string]*places
-	bytes int // about what they take
-}
-
-// wordBytes is about what a word costs besides its letters.
-const wordBytes = 96
-
-// add notes that a word stands in the message at a place, and says how much was taken for it.
-func (c *collected) add(word []byte, place int) int {
-	if p := c.words[string(word)]; p != nil {
-		p.add(place)
-		return 0
-	}
-	if c.words == nil {
-		c.words = map[string]*places{}
-	}
-	p := &places{}
-	p.add(place)
-	c.words[string(word)] = p
-	c.bytes += len(word) + wordBytes
-	return len(word) + wordBytes
-}
-
-// encode writes the vocabulary twice: all words without their accents, and those that have some with them.
-func (c *collected) encode() []byte {
-	plain, accented := map[string]*places{}, map[string]*places{}
-	for w, p := range c.words {
-		folded := mime.FoldText(w)
-		if folded != w {
-			accented[w] = p
-		}
-		if folded == "" { // marks without a letter
-			continue
-		}
-		if q := plain[folded]; q != nil {
-			both := *q
-			both.union(*p)
-			plain[folded] = &both
-		} else {
-			plain[folded] = p
-		}
-	}
-	return appendVocabulary(appendVocabulary(nil, plain), accented)
-}
-
-// appendVocabulary writes words with the messages that they stand in:
-//
-//	number of messages
-//	for each: length, and its words that stand in no other
-//	length, and the words that stand in several
-//	for each of these: how many messages, up to maxListed, and their places; or manyPlaces and a bit for each place
-//
-// with lengths and numbers as unsigned varints, and a zero byte before the first word and behind each.
-func appendVocabulary(b []byte, words map[string]*places) []byte {
-	own := make([][]string, maxMessages)
-	var shared []string
-	last := -1
-	for w, p := range words {
-		if p.len() == 1 {
-			i := p.first()
-			own[i] = append(own[i], w)
-			last = max(last, i)
-		} else {
-			shared = append(shared, w)
-		}
-	}
-	b = binary.AppendUvarint(b, uint64(last+1))
-	for _, list := range own[:last+1] {
-		b = appendWords(b, list)
-	}
-	b = appendWords(b, shared)
-	for _, w := range shared {
-		b = words[w].append(b)
-	}
-	return b
-}
-
-// appendWords sorts words, and writes them.
-func appendWords(b []byte, words []string) []byte {
-	if len(words) == 0 {
-		return append(b, 0)
-	}
-	slices.Sort(words)
-	n := 1
-	for _, w := range words {
-		n += len(w) + 1
-	}
-	b = binary.AppendUvarint(b, uint64(n))
-	b = append(b, 0)
-	for _, w := range words {
-		b = append(append(b, w...), 0)
-	}
-	return b
-}
-
-func (p *places) first() int {
+// all yields the places in ascending order.
+func (p *places) all(yield func(int) bool) {
 	for i, w := range p {
-		if w != 0 {
-			return i*64 + bits.TrailingZeros64(w)
+		for ; w != 0; w &= w - 1 {
+			if !yield(i*64 + bits.TrailingZeros64(w)) {
+				return
+			}
 		}
 	}
-	return -1
 }
 
 // maxListed is from where on a bit for each place is shorter; manyPlaces says that these follow.
@@ -153,10 +55,8 @@ const (
 func (p *places) append(b []byte) []byte {
 	if n := p.len(); n <= maxListed {
 		b = append(b, byte(n))
-		for i := range maxMessages {
-			if p.has(i) {
-				b = append(b, byte(i))
-			}
+		for i := range p.all {
+			b = append(b, byte(i))
 		}
 		return b
 	}

@@ -2,7 +2,10 @@ package textindex
 
 import (
 	"bytes"
+	"fmt"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,6 +43,60 @@ func TestWords(t *testing.T) {
 	}
 }
 
+// simpleWords splits folded text one character at a time.
+func simpleWords(text string) (all []string) {
+	s := newSplitter(func(w []byte) { all = append(all, string(w)) }, func() {})
+	for _, r := range mime.FoldCase(text) {
+		if isSeparator(r) {
+			s.endWord()
+		} else {
+			s.long([]byte(string(r)))
+		}
+	}
+	s.endWord()
+	return all
+}
+
+func TestSplitterAgreesWithSimpleOne(t *testing.T) {
+	tokens := []string{"a", "Bc", "ế", "東", ".", " ", ", ", "\r\n", "—", "、", "«", "·", "\u2028", "\u0085", "©", "€", "あ"}
+	rng := rand.New(rand.NewPCG(7, 7))
+	for i := range 200 {
+		var text strings.Builder
+		for size := rng.IntN([]int{200, 200, 200, 20_000}[i%4]); text.Len() < size; {
+			text.WriteString(strings.Repeat(tokens[rng.IntN(len(tokens))], 1+rng.IntN(1+150*(rng.IntN(20)/19))))
+		}
+		got, _ := words(text.String(), 1+rng.IntN(20_000))
+		if want := simpleWords(text.String()); !slices.Equal(got, want) {
+			t.Fatalf("%q: got %q, want %q", text.String(), got, want)
+		}
+	}
+}
+
+// The table agrees with a map while it grows and after it is reused.
+func TestCollectedAgreesWithMap(t *testing.T) {
+	rng := rand.New(rand.NewPCG(6, 6))
+	var c collected
+	for _, n := range []int{20_000, 10, 5000, 0} {
+		c.reset()
+		want := map[string]places{}
+		for range n {
+			// Words of all lengths with a common beginning, and with other bytes behind them.
+			buf := fmt.Appendf(nil, "%.*s%x", rng.IntN(20), "abcdefghijklmnopqrstuvwxyz", rng.IntN(2000))
+			w, place := buf[:len(buf)-rng.IntN(min(2, len(buf)))], rng.IntN(maxMessages)
+			c.add(w, place)
+			in := want[string(w)]
+			in.add(place)
+			want[string(w)] = in
+		}
+		v, _, err := cutVocabulary(c.encode(nil, places{}))
+		got, listed := map[string]places{}, 0
+		v.each(func(w []byte, in places) { got[string(w)] = in; listed++ })
+		if err != nil || listed != len(want) || !maps.Equal(got, want) {
+			t.Fatalf("%d words are listed, %v; want %d with the same messages", listed, err, len(want))
+		}
+	}
+}
+
 // Each text of exactLetters is whole in one piece of a long word.
 func TestPiecesOverlap(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
@@ -74,7 +131,7 @@ func TestVocabulary(t *testing.T) {
 				c.add([]byte(w), i)
 			}
 		}
-		raw := c.encode()
+		raw := c.encode(nil, places{})
 		plain, rest, err := cutVocabulary(raw)
 		if err != nil {
 			t.Fatal(err)
@@ -107,7 +164,7 @@ func FuzzVocabulary(f *testing.F) {
 	for i, w := range []string{"a", "b", "a", "ế"} {
 		c.add([]byte(w), i)
 	}
-	f.Add(c.encode(), "a")
+	f.Add(c.encode(nil, places{}), "a")
 	f.Add([]byte{1, 3, 0, 'a', 0, 0}, "\x00a")
 	f.Fuzz(func(_ *testing.T, raw []byte, text string) {
 		v, rest, err := cutVocabulary(raw)

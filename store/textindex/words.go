@@ -1,6 +1,8 @@
 package textindex
 
 import (
+	"bytes"
+	"math/bits"
 	"unicode/utf8"
 
 	"github.com/quorumail/quorumail/protocol/mime"
@@ -58,46 +60,77 @@ func (s *splitter) End() {
 	s.endWord()
 }
 
+// split takes the next piece of folded text, which it changes.
 func (s *splitter) split(text []byte) {
-	for len(text) > 0 {
-		n, letters := wordLen(text)
-		if len(s.rest) == 0 && n < len(text) && letters <= pieceLetters && n <= maxPieceBytes {
-			if n > 0 {
-				s.word(text[:n])
-			}
-		} else {
-			s.long(text[:n])
-			if n < len(text) {
+	blankSeparators(text)
+	start := -1 // of the present word
+	var inWord uint64
+	if len(s.rest) > 0 {
+		start, inWord = 0, 1
+	}
+	// Finding the ends of words in a bit mask saves a mispredicted branch for each word.
+	for base := 0; base < len(text); base += 64 {
+		mask := wordMask(text[base:])
+		for edges := mask ^ (mask<<1 | inWord); edges != 0; edges &= edges - 1 {
+			switch i := base + bits.TrailingZeros64(edges); {
+			case start < 0:
+				start = i
+			case i == len(text): // the word may go on in the next piece
+			case i-start <= pieceLetters && len(s.rest) == 0:
+				s.word(text[start:i])
+				start = -1
+			default:
+				s.long(text[start:i])
 				s.endWord()
+				start = -1
 			}
 		}
-		if n < len(text) {
-			_, separator := utf8.DecodeRune(text[n:])
-			n += separator
-		}
-		text = text[n:]
+		inWord = mask >> 63
+	}
+	if start >= 0 {
+		s.long(text[start:])
 	}
 }
 
-// wordLen is how many bytes there are before a separator, or before the end, and how many letters.
-func wordLen(text []byte) (n, letters int) {
-	for n < len(text) {
-		if c := text[n]; c < utf8.RuneSelf {
-			if separators[c] {
-				return n, letters
+// blankSeparators overwrites the separators that are not ASCII with blanks.
+func blankSeparators(text []byte) {
+	for _, first := range [...]byte{0xC2, 0xE2, 0xE3} { // their first bytes in UTF-8
+		for rest := text; ; {
+			i := bytes.IndexByte(rest, first)
+			if i < 0 {
+				break
 			}
-			n, letters = n+1, letters+1
-			continue
-		}
-		r, size := utf8.DecodeRune(text[n:])
-		if isSeparator(r) {
-			return n, letters
-		}
-		if n += size; isLetter(r) {
-			letters++
+			r, n := utf8.DecodeRune(rest[i:])
+			if isSeparator(r) {
+				copy(rest[i:i+n], "   ")
+			}
+			rest = rest[i+n:]
 		}
 	}
-	return n, letters
+}
+
+// wordByte is 1 for all bytes but the ASCII separators.
+var wordByte = func() (t [256]uint8) {
+	for c := range t {
+		if c >= utf8.RuneSelf || !separators[c] {
+			t[c] = 1
+		}
+	}
+	return t
+}()
+
+// wordMask has a bit for each of the first 64 bytes of text that belongs to a word.
+func wordMask(text []byte) (mask uint64) {
+	text = text[:min(len(text), 64)]
+	i := 0
+	for ; i+8 <= len(text); i += 8 {
+		b, t := text[i:i+8:i+8], &wordByte
+		mask |= uint64(t[b[0]]|t[b[1]]<<1|t[b[2]]<<2|t[b[3]]<<3|t[b[4]]<<4|t[b[5]]<<5|t[b[6]]<<6|t[b[7]]<<7) << (i & 63)
+	}
+	for ; i < len(text); i++ {
+		mask |= uint64(wordByte[text[i]]) << (i & 63)
+	}
+	return mask
 }
 
 // isLetter tells whether a character is left when accents are dropped.

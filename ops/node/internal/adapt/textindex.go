@@ -2,10 +2,12 @@ package adapt
 
 import (
 	"context"
+	"sync/atomic"
 
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
 	"github.com/quorumail/quorumail/store/textindex"
 )
 
@@ -18,11 +20,37 @@ type IndexedMail struct {
 }
 
 // View implements textindex.Mail.
-func (m IndexedMail) View() textindex.View { return m.Replica.View() }
+func (m IndexedMail) View() textindex.View { return indexedView{m.Replica.View()} }
+
+type indexedView struct{ *state.View }
+
+// Mailboxes implements textindex.View. Like Accounts, it omits the account that gets probe mail.
+func (v indexedView) Mailboxes(id store.AccountID) ([]*storepb.Mailbox, error) {
+	account, err := v.Account(id)
+	if err != nil || account.Address == state.DrillAddress {
+		return nil, err
+	}
+	return v.View.Mailboxes(id)
+}
+
+// Entries implements textindex.View. A walk from the beginning would load the mailbox into the
+// cache, and displace the mailboxes that clients use.
+func (v indexedView) Entries(a store.AccountID, m store.MailboxID, from store.UID, f func(store.UID, *storepb.Entry) bool) error {
+	if from <= 1 {
+		return v.ScanEntries(a, m, f)
+	}
+	return v.View.Entries(a, m, from, f)
+}
 
 // OpenBody implements textindex.Mail.
 func (m IndexedMail) OpenBody(ctx context.Context, id store.BodyID) (textindex.Body, error) {
-	return m.Replica.OpenBody(ctx, id)
+	body, err := m.Replica.OpenBody(ctx, id)
+	// The index reads only some parts of a body, and serves none of its bytes. The checksums of the
+	// frames are still verified.
+	if partial, ok := body.(interface{ SkipDigest() }); ok {
+		partial.SkipDigest()
+	}
+	return body, err
 }
 
 // Ready implements textindex.Mail. Indexing pauses while the disk is nearly full, and while the node
@@ -35,4 +63,31 @@ func (m IndexedMail) Ready() error {
 		return store.Errorf(store.ErrUnavailable, "message bodies are being fetched")
 	}
 	return m.Replica.Ready()
+}
+
+// MailChanges passes changes of the state on to the search index, which is opened later.
+type MailChanges struct {
+	index atomic.Pointer[textindex.Index]
+}
+
+// Tell makes x the index that is told.
+func (c *MailChanges) Tell(x *textindex.Index) {
+	c.index.Store(x)
+	x.ChangedAll()
+}
+
+// Applied is for state.Machine.OnApplied.
+func (c *MailChanges) Applied(a state.Applied) {
+	x := c.index.Load()
+	if x == nil {
+		return
+	}
+	if a.Restored {
+		x.ChangedAll()
+	}
+	for _, ref := range a.Changed {
+		if ref.Account != 0 && ref.Mailbox != store.Annotations && ref.Mailbox != store.Memos {
+			x.Changed(ref.Account)
+		}
+	}
 }
