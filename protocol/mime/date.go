@@ -38,9 +38,12 @@ func parseDateFields(s string, exactDay bool) (time.Time, bool) {
 	var month time.Month
 	var clock []string
 	zone := time.UTC
-	fields := strings.FieldsFunc(s, func(r rune) bool { return r == ' ' || r == ',' || r == '\t' })
+	fields := appendDateFields(make([]string, 0, 8), s)
 	for i, f := range fields {
-		n, err := strconv.Atoi(f)
+		n, err := 0, errDate
+		if last := f[len(f)-1]; '0' <= last && last <= '9' && !strings.Contains(f, ":") { // Atoi allocates its errors
+			n, err = strconv.Atoi(f)
+		}
 		switch {
 		case strings.Contains(f, ":") && clock == nil:
 			clock = strings.Split(f, ":")
@@ -68,6 +71,20 @@ func parseDateFields(s string, exactDay bool) (time.Time, bool) {
 	}
 	t := time.Date(year, month, day, h, m, sec, 0, zone)
 	return t, !exactDay || t.Day() == day
+}
+
+// appendDateFields splits a date at blanks and commas.
+func appendDateFields(fields []string, s string) []string {
+	start := 0
+	for i := range len(s) + 1 {
+		if i == len(s) || s[i] == ' ' || s[i] == ',' || s[i] == '\t' {
+			if i > start {
+				fields = append(fields, s[start:i])
+			}
+			start = i + 1
+		}
+	}
+	return fields
 }
 
 // fullYear: RFC 5322 §4.3.

@@ -74,18 +74,23 @@ func (d *wordDecoder) text(s string) {
 }
 
 func (d *wordDecoder) word(w string) bool {
-	parts := strings.SplitN(w[2:len(w)-2], "?", 3)
+	charset, rest, _ := strings.Cut(w[2:len(w)-2], "?")
+	encoding, text, _ := strings.Cut(rest, "?")
+	var buffer [128]byte // enough for a word of the length that RFC 2047 §2 allows
 	var raw []byte
-	if parts[1] == "b" || parts[1] == "B" {
+	if encoding == "b" || encoding == "B" {
 		var err error
-		text := strings.TrimRight(strings.NewReplacer(" ", "", "\t", "").Replace(parts[2]), "=")
-		if raw, err = base64.RawStdEncoding.DecodeString(text); err != nil {
+		text = strings.TrimRight(strings.ReplaceAll(strings.ReplaceAll(text, " ", ""), "\t", ""), "=")
+		if raw, err = base64.RawStdEncoding.AppendDecode(buffer[:0], []byte(text)); err != nil {
 			return false
 		}
 	} else {
-		raw = decodeQ(parts[2])
+		raw = appendQ(buffer[:0], text)
 	}
-	charset := strings.ToLower(parts[0])
+	if charset == "UTF-8" { // spares ToLower's copy
+		charset = "utf-8"
+	}
+	charset = strings.ToLower(charset)
 	// A word in UTF-7 may end inside base64, which the next word does not continue.
 	if d.inWord && (charset != d.charset || strings.HasSuffix(charset, "utf-7")) {
 		d.blank = ""
@@ -104,9 +109,8 @@ func (d *wordDecoder) flush() {
 	d.pending, d.blank, d.inWord = d.pending[:0], "", false
 }
 
-// decodeQ: RFC 2047 §4.2.
-func decodeQ(s string) []byte {
-	out := make([]byte, 0, len(s))
+// appendQ decodes the Q encoding (RFC 2047 §4.2).
+func appendQ(out []byte, s string) []byte {
 	for i := 0; i < len(s); i++ {
 		switch c := s[i]; c {
 		case '_':

@@ -1,10 +1,13 @@
 package mime
 
-import "strings"
+import (
+	"strings"
+	"unicode"
+)
 
 // BaseSubject returns the base subject of a decoded Subject and whether it was a reply or forward (RFC 5256 §2.1).
 func BaseSubject(subject string) (base string, isReply bool) {
-	s := strings.Join(strings.Fields(subject), " ") // (1)
+	s := singleSpaces(subject) // (1)
 	for {
 		before := s
 		for { // (2): trailing "(fwd)"
@@ -32,6 +35,19 @@ func BaseSubject(subject string) (base string, isReply bool) {
 			return s, isReply
 		}
 	}
+}
+
+// singleSpaces trims a text and replaces each run of white space in it with one space. Most
+// subjects are like that already, and are not copied.
+func singleSpaces(s string) string {
+	afterSpace := true
+	for _, r := range s {
+		if r == ' ' && afterSpace || (r < ' ' || r > '~') && unicode.IsSpace(r) {
+			return strings.Join(strings.Fields(s), " ")
+		}
+		afterSpace = r == ' '
+	}
+	return strings.TrimSuffix(s, " ")
 }
 
 func trimPrefixFold(s, prefix string) (string, bool) {

@@ -131,6 +131,16 @@ func Addresses(value string) []Address {
 	return list
 }
 
+// FirstAddress returns the first of Addresses, without decoding the others.
+func FirstAddress(value string) (first Address, ok bool) {
+	for _, a := range mime.ParseAddressList(value) {
+		if a.Kind == mime.Mailbox {
+			return address(a), true
+		}
+	}
+	return first, false
+}
+
 func address(a mime.Address) Address {
 	if a.Host == "" {
 		return Address{Name: displayName(a.Name), Email: mime.DecodeHeader(a.Mailbox)}

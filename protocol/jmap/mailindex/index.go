@@ -43,6 +43,9 @@ type Email []Copy
 // ID is the email's.
 func (e Email) ID() store.EmailID { return e[0].Email }
 
+// ThreadNumber identifies the email's thread within one Index. It is at most the index's Len.
+func (e Email) ThreadNumber() uint32 { return e[0].threadNumber }
+
 // In tells whether a mailbox has the email.
 func (e Email) In(m store.MailboxID) bool {
 	for i := range e {

@@ -74,12 +74,16 @@ func (q *Query) mailbox(id string) store.MailboxID {
 }
 
 func (q *Query) elsewhere(ids []string) test {
-	named := map[store.MailboxID]bool{}
-	for _, id := range ids {
-		named[q.mailbox(id)] = true
+	named := make([]store.MailboxID, len(ids))
+	for i, id := range ids {
+		named[i] = q.mailbox(id)
 	}
+	slices.Sort(named)
 	return func(e mailindex.Email) bool {
-		return slices.ContainsFunc(e, func(c mailindex.Copy) bool { return !named[c.Mailbox] })
+		return slices.ContainsFunc(e, func(c mailindex.Copy) bool {
+			_, found := slices.BinarySearch(named, c.Mailbox)
+			return !found
+		})
 	}
 }
 

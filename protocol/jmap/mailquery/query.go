@@ -83,17 +83,16 @@ func (s *Searcher) Compile(ctx context.Context, a Account, search *jmap.Search, 
 // Run lists the results. It may stop once it has enough of them.
 func (q *Query) Run(ctx context.Context, enough int) ([]store.EmailID, error) {
 	defer q.leaveMessage()
-	candidates, matches := q.account.ByDate(!q.order[0].descending), q.matches
 	if len(q.order) > 1 || !q.order[0].byDate {
-		candidates, matches = q.sorted(ctx), func(mailindex.Email) bool { return true }
+		return q.runSorted(ctx, enough)
 	}
 	var ids []store.EmailID
 	shown := q.account.NewThreadSet()
-	for e := range candidates {
+	for e := range q.account.ByDate(!q.order[0].descending) {
 		if len(ids) >= enough || q.err != nil {
 			break
 		}
-		if !(q.collapse && shown.Has(e)) && matches(e) {
+		if !(q.collapse && shown.Has(e)) && q.matches(e) {
 			ids = append(ids, e.ID())
 			shown.Add(e)
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"iter"
 	"slices"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
@@ -100,14 +99,11 @@ func sortedText(field, value string) string {
 		base, _ := mime.BaseSubject(mime.DecodeHeader(value))
 		return base
 	}
-	switch list := email.Addresses(value); {
-	case len(list) == 0:
-		return ""
-	case list[0].Name != nil && *list[0].Name != "":
-		return *list[0].Name
-	default:
-		return list[0].Email
+	first, _ := email.FirstAddress(value)
+	if first.Name != nil {
+		return *first.Name
 	}
+	return first.Email
 }
 
 // Collate gives the bytes by which one of jmap.Collations orders a text.
@@ -115,55 +111,72 @@ func Collate(collation, text string) string {
 	if collation == "" || collation == "i;unicode-casemap" {
 		text = mime.CaseMap(text)
 	}
-	key := []byte(text[:min(len(text), maxSortedBytes)])
+	text = text[:min(len(text), maxSortedBytes)]
+	if collation != "i;ascii-casemap" {
+		return text
+	}
+	key := []byte(text)
 	for i, c := range key {
-		if 'a' <= c && c <= 'z' && collation == "i;ascii-casemap" {
+		if 'a' <= c && c <= 'z' {
 			key[i] -= 'a' - 'A'
 		}
 	}
 	return string(key)
 }
 
-// sorted yields the emails that match, in the query's order. Emails that are equal stay in the
-// order of their arrival, in the direction of the last comparator.
-func (q *Query) sorted(ctx context.Context) iter.Seq[mailindex.Email] {
-	return func(yield func(mailindex.Email) bool) {
-		const emailBytes = 32 // its position, id and value, and two places in orders
-		memory := membudget.From(ctx).Scratch()
-		defer memory.Release()
-		if q.err = cmp.Or(q.err, memory.Need(emailBytes*int64(q.account.Len()))); q.err != nil {
-			return
-		}
-		positions, ids := q.matching(q.order[len(q.order)-1].descending)
-		if q.err != nil {
-			return
-		}
-		var order []uint32
-		order, q.err = q.sort(ctx, positions, ids)
-		for _, i := range order {
-			if !yield(q.account.NthByDate(int(positions[i]))) {
-				return
-			}
-		}
-	}
+// candidates are the emails that match, by date. They are in separate small arrays, because
+// visiting the index in sorted order would miss the CPU's cache for each email.
+type candidates struct {
+	positions []int32 // for NthByDate
+	threads   []uint32
+	ids       []store.EmailID
 }
 
-// matching returns the emails that match, by date: their positions for NthByDate, and their ids.
-func (q *Query) matching(descending bool) (positions []int32, ids []store.EmailID) {
+// runSorted is Run for any order. Emails that are equal stay in the order of their arrival, in the
+// direction of the last comparator.
+func (q *Query) runSorted(ctx context.Context, enough int) ([]store.EmailID, error) {
+	const emailBytes = 40 // a candidate, its value, two places in orders, and its id in the result
+	memory := membudget.From(ctx).Scratch()
+	defer memory.Release()
+	if err := memory.Need(emailBytes * int64(q.account.Len())); err != nil {
+		return nil, err
+	}
+	found := q.matching(q.order[len(q.order)-1].descending)
+	if err := cmp.Or(q.err, ctx.Err()); err != nil {
+		return nil, err
+	}
+	order, err := q.sort(ctx, found.positions, found.ids)
+	if err != nil {
+		return nil, err
+	}
+	ids := make([]store.EmailID, 0, max(0, min(enough, len(order))))
+	shown := make([]bool, q.account.Len()+1)
+	for _, i := range order {
+		if len(ids) >= enough {
+			break
+		}
+		if thread := found.threads[i]; !shown[thread] {
+			ids, shown[thread] = append(ids, found.ids[i]), q.collapse
+		}
+	}
+	return ids, nil
+}
+
+func (q *Query) matching(descending bool) candidates {
 	total := q.account.Len()
-	positions, ids = make([]int32, 0, total), make([]store.EmailID, 0, total)
+	c := candidates{make([]int32, 0, total), make([]uint32, 0, total), make([]store.EmailID, 0, total)}
 	for n := range total {
 		if descending {
 			n = total - 1 - n
 		}
 		if e := q.account.NthByDate(n); q.matches(e) {
-			positions, ids = append(positions, int32(n)), append(ids, e.ID())
+			c.positions, c.threads, c.ids = append(c.positions, int32(n)), append(c.threads, e.ThreadNumber()), append(c.ids, e.ID())
 		}
 	}
-	return positions, ids
+	return c
 }
 
-// sort returns the indexes of the results of matching, in the query's order.
+// sort returns the indexes of candidates, in the query's order.
 func (q *Query) sort(ctx context.Context, positions []int32, ids []store.EmailID) ([]uint32, error) {
 	memory := membudget.From(ctx).Scratch()
 	defer memory.Release()

@@ -47,9 +47,14 @@ func (v *verdicts) put(k verdictKey, row verdictRow) {
 // remembered tries each email once for each reader.
 func (q *Query) remembered(condition string, t test) test {
 	sum := sha256.Sum256(fmt.Appendln(nil, q.account.Reader, condition))
+	// The row of the previous email, which is usually that of the next one too.
+	k, row := verdictKey{condition: [16]byte(sum[:])}, verdictRow{}
 	return func(e mailindex.Email) bool {
-		k, bit := verdictKey{[16]byte(sum[:]), e.ID() / 64}, uint64(1)<<(e.ID()%64)
-		row := q.searcher.verdicts.get(k)
+		bit := uint64(1) << (e.ID() % 64)
+		if k.row != e.ID()/64 || row.known&bit == 0 {
+			k.row = e.ID() / 64
+			row = q.searcher.verdicts.get(k)
+		}
 		if row.known&bit == 0 {
 			if row.known |= bit; t(e) {
 				row.met |= bit
