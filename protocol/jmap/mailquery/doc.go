@@ -2,6 +2,7 @@
 //
 // Data flow: a filter and an order are compiled into a Query, for one moment of one account. Each condition is answered by the cheapest source that
 // knows: the account's index in memory, what earlier searches found, the index of texts, the message's summary, its body. Nothing is written.
+// The keys for sorting by header fields come from package sortkey.
 //
-// Goroutines: none. A Searcher may be used by several; a Query and a Message belong to one.
+// Goroutines: only those of sortkey, while keys are read. A Searcher may be used by several; a Query and a Message belong to one.
 package mailquery
