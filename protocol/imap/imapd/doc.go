@@ -26,6 +26,9 @@
 // it is told. Changes are found by comparing the mailboxes with how they were told last: hearing.go, annotations.go. Another goroutine reads the next command
 // meanwhile. What a client may see of others' mailboxes is looked at each time: news end with the right to them.
 //
+// SORT searches by entries and gets the keys of header fields from package sortkey, which reads each
+// header once: sort.go, sortkey.go.
+//
 // A SEARCH or SORT with RETURN (UPDATE) leaves a context in the selected mailbox (RFC 5267). After the client was told of new or changed
 // messages, only those are tested again: context.go, contextupdate.go.
 //
