@@ -1,45 +1,34 @@
 package state
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/kv"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// People mark whole folders as read: one command changes thousands of entries, on every node, while all other commands wait. So entries are not decoded
-// for that, but copied but for two of their numbers; they go around what a batch remembers; and all keys of a kind are written in their order, which
-// is cheap for the store.
+// Marking a folder as read changes thousands of entries in one command, on every node, while all
+// other commands wait. So entries are changed without being decoded. Since format 9 most of them get
+// an override (overrides.go). The others bypass what a batch remembers, and the keys of each kind are
+// written in order, which is cheap for the store.
 
-// storedEntry is an entry as it is stored, and what a change of flags must know of it.
-type storedEntry struct {
-	uid    store.UID
-	apart  bool // entries may lie between it and the one before it in a list
-	flags  uint32
-	modseq uint64
-	raw    []byte // nil for one with keywords: of 20,000 entries these may be 130 MB, so it is read again
-}
-
-// chooseStored is choose for a change of flags.
-func (b *batch) chooseStored(account, mailbox uint64, uids store.UIDSet, keywords []string) ([]storedEntry, *storepb.Result, error) {
+// chooseStored is choose for a change of flags. An entry with many keywords is listed without its
+// bytes and read again later: for 20,000 entries, these could be 130 MB.
+func (b *batch) chooseStored(account uint64, mb *storepb.Mailbox, uids store.UIDSet, keywords []string) ([]storedEntry, *storepb.Result, error) {
 	more := int(keywordWeight(keywords))
-	var list []storedEntry
+	list := make([]storedEntry, 0, min(uids.Len(), uint64(mb.Messages), MaxMessages))
 	var slab []byte // holds the copies of many entries
 	written := 0
-	res, err := b.eachStored(account, mailbox, uids, func(uid store.UID, first bool, raw []byte) error {
+	res, err := b.eachStored(account, mb.Id, uids, func(c storedEntry) error {
+		raw := c.raw
 		written += min(len(raw)+more, max(len(raw), maxEntryBytes))
-		_, modseq, flags, rest, err := splitEntry(raw)
-		if err != nil {
-			return fmt.Errorf("decode entry %d of mailbox %d: %w", uid, mailbox, err)
-		}
-		c := storedEntry{uid: uid, apart: first, flags: flags, modseq: modseq}
-		if len(rest) == 0 || rest[0] != tagKeywords {
+		if c.raw = nil; len(raw) <= maxCopiedEntryBytes {
 			if cap(slab)-len(slab) < len(raw) {
 				slab = make([]byte, 0, max(min(64<<10, 8*cap(slab)), 2*len(raw)))
 			}
@@ -54,6 +43,10 @@ func (b *batch) chooseStored(account, mailbox uint64, uids store.UIDSet, keyword
 	}
 	return list, res, err
 }
+
+// maxCopiedEntryBytes covers seven numbers with their tags and the keywords of an override. So an
+// entry that is read again has no override.
+const maxCopiedEntryBytes = 7*(1+binary.MaxVarintLen64) + maxOverrideKeywordBytes
 
 // The fields of an Entry that come first, as protobuf names them on the wire.
 const (
@@ -94,6 +87,25 @@ func joinEntry(b, email []byte, modseq uint64, flags uint32, rest []byte) []byte
 	return append(b, rest...)
 }
 
+// cutKeywords divides the rest that splitEntry returns into the keywords and the fields after them.
+func cutKeywords(rest []byte) (keywords, tail []byte) {
+	tail = rest
+	for len(tail) > 0 && tail[0] == tagKeywords {
+		_, n := protowire.ConsumeBytes(tail[1:])
+		if n < 0 {
+			break
+		}
+		tail = tail[1+n:]
+	}
+	return rest[:len(rest)-len(tail)], tail
+}
+
+// join appends the entry that results from the override and the parts that splitEntry returned.
+func (o *override) join(b, email, rest []byte) []byte {
+	_, tail := cutKeywords(rest)
+	return append(joinEntry(b, email, o.modseq, o.flags, o.keywords), tail...)
+}
+
 // entryChanges gives entries of a mailbox new flags, in UID order, and notes their change.
 type entryChanges struct {
 	b       *batch
@@ -104,6 +116,9 @@ type entryChanges struct {
 	entries []byte // the beginning of their keys, with room for the rest
 	notes   []byte
 	events  *eventWriter
+
+	overrides   *overrideWriter
+	mayOverride bool
 
 	pending []changedEntry
 	values  []byte     // of pending
@@ -136,7 +151,8 @@ const (
 // changeEntries begins a change of up to n entries.
 func (b *batch) changeEntries(account uint64, mb *storepb.Mailbox, n int) (*entryChanges, error) {
 	w := &entryChanges{b: b, to: b.Batch, mb: mb, account: account, modseq: mb.HighestModseq + 1, entries: key(tabEntry, account, mb.Id), notes: key(tabChange, account, mb.Id)}
-	w.events = b.eventsOf(account)
+	w.events, w.overrides = b.eventsOf(account), b.overrides(account, mb.Id)
+	w.mayOverride = b.cmd.Version >= store.FormatGuards && n >= minOverrideEntries
 	if n < bulkEntries {
 		return w, nil
 	}
@@ -149,69 +165,66 @@ func (b *batch) changeEntries(account uint64, mb *storepb.Mailbox, n int) (*entr
 	return w, nil
 }
 
-// leave says that an entry stays as it is. The next note does not follow on the last one where entries lie between them, or where this entry's note does.
+// leave says that an entry's record and note stay as they are. The next note does not follow on the last one where entries lie between them, or where this entry's note does.
 func (w *entryChanges) leave(c storedEntry) {
-	w.torn = w.torn || c.apart || len(w.old) > 0 && w.old[len(w.old)-1].modseq == c.modseq
+	w.torn = w.torn || c.apart || len(w.old) > 0 && w.old[len(w.old)-1].modseq == c.storedModseq
 }
 
-// setFlags gives an entry without keywords other flags.
-func (w *entryChanges) setFlags(c storedEntry, flags uint32) error {
-	if flags == c.flags {
-		w.leave(c)
-		return nil
-	}
-	email, _, _, rest, err := splitEntry(c.raw)
-	if err != nil {
-		return err
-	}
-	from := len(w.values)
-	w.values = joinEntry(w.values, email, w.modseq, flags, rest)
-	return w.add(c, flags, from)
-}
-
-// setAll gives an entry other flags and keywords, as change says.
-func (w *entryChanges) setAll(c storedEntry, change func(*storepb.Entry) (uint32, []string)) error {
-	raw := c.raw
-	if raw == nil {
-		var err error
-		if raw, err = w.to.Get(entryKey(w.account, w.mb.Id, c.uid)); err != nil {
+// set applies a change to an entry.
+func (w *entryChanges) set(c storedEntry, change *flagChange) (err error) {
+	if c.raw == nil {
+		if c.raw, err = w.to.Get(entryKey(w.account, w.mb.Id, c.uid)); err != nil {
 			return fmt.Errorf("read entry %d of mailbox %d: %w", c.uid, w.mb.Id, err)
 		}
 	}
-	e := &storepb.Entry{}
-	if err := proto.Unmarshal(raw, e); err != nil {
-		return fmt.Errorf("decode entry %d of mailbox %d: %w", c.uid, w.mb.Id, err)
+	email, _, _, rest, err := splitEntry(c.raw)
+	before, _ := cutKeywords(rest)
+	keywords, ok := change.onKeywords(before)
+	if err != nil || !ok {
+		return fmt.Errorf("entry %d of mailbox %d does not decode", c.uid, w.mb.Id)
 	}
-	flags, keywords := change(e)
-	if flags == e.Flags && slices.Equal(keywords, e.Keywords) {
+	now := override{modseq: w.modseq, flags: newSystemFlags(c.flags, change.op), keywords: keywords.encoded}
+	if now.flags == c.flags && bytes.Equal(now.keywords, before) {
 		w.leave(c)
 		return nil
 	}
-	w.more.overhead += keywordWeight(keywords) - keywordWeight(e.Keywords)
-	e.Flags, e.Keywords, e.Modseq = flags, keywords, w.modseq
-	from := len(w.values)
-	var err error
-	if w.values, err = marshal.MarshalAppend(w.values, e); err != nil {
-		return fmt.Errorf("encode entry %d of mailbox %d: %w", c.uid, w.mb.Id, err)
+	w.record(c, email, now.flags, keywords.growthBytes)
+	overridden := false
+	switch {
+	case w.mayOverride && max(len(before), len(now.keywords)) <= maxOverrideKeywordBytes:
+		overridden, err = w.overrides.replace(c.uid, &now)
+	case c.storedModseq != c.modseq:
+		err = w.overrides.remove(c.uid)
 	}
-	return w.add(c, flags, from)
+	if err != nil || overridden {
+		w.leave(c)
+		return err
+	}
+	from := len(w.values)
+	w.values = now.join(w.values, email, rest)
+	return w.rewrite(c, from)
 }
 
-// add takes over an entry whose new value stands in values.
-func (w *entryChanges) add(c storedEntry, flags uint32, from int) error {
+// record enters a change into the mailbox's counts, the account's usage and its journal.
+func (w *entryChanges) record(c storedEntry, email []byte, flags uint32, growthBytes int64) {
 	count(w.mb, &storepb.Entry{Flags: c.flags}, -1)
 	count(w.mb, &storepb.Entry{Flags: flags}, 1)
-	email, _ := protowire.ConsumeVarint(w.values[from+1:]) // behind tagEmail
-	w.events.flags(w.mb.Id, c.uid, email, c.flags, flags)
+	id, _ := protowire.ConsumeVarint(email[min(1, len(email)):]) // behind tagEmail
+	w.events.flags(w.mb.Id, c.uid, id, c.flags, flags)
+	w.more.overhead += growthBytes
+	w.changed++
+}
+
+// rewrite queues an entry whose new value stands at the end of values.
+func (w *entryChanges) rewrite(c storedEntry, from int) error {
 	at := len(w.pending)
 	w.pending = append(w.pending, changedEntry{c.uid, from, len(w.values)})
-	if n := len(w.old); n > 0 && !w.torn && !c.apart && w.old[n-1].modseq == c.modseq {
+	if n := len(w.old); n > 0 && !w.torn && !c.apart && w.old[n-1].modseq == c.storedModseq {
 		w.old[n-1].to++
 	} else {
-		w.old = append(w.old, oldNotes{c.modseq, at, at + 1})
+		w.old = append(w.old, oldNotes{c.storedModseq, at, at + 1})
 	}
 	w.torn = false
-	w.changed++
 	if len(w.values) < pendingBytes {
 		return nil
 	}
@@ -255,6 +268,9 @@ func (w *entryChanges) write() error {
 // finish writes the rest, and the mailbox if it changed.
 func (w *entryChanges) finish() error {
 	if err := w.write(); err != nil || w.changed == 0 {
+		return err
+	}
+	if err := w.overrides.finish(); err != nil {
 		return err
 	}
 	if err := w.b.grow(w.account, w.more); err != nil {

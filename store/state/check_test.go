@@ -74,8 +74,13 @@ func TestCheckFindsEveryKindOfDamage(t *testing.T) {
 		"version": {func(p planter) {
 			change(p, key(tabCluster), &storepb.ClusterRecord{}, func(r *storepb.ClusterRecord) { r.Epoch = 0 })
 		}, "cluster record"},
-		"foreign key":             {func(p planter) { p.set([]byte("Z"), nil) }, "no table"},
-		"unknown table":           {func(p planter) { p.set(key('!'), nil) }, "no table"},
+		"foreign key":   {func(p planter) { p.set([]byte("Z"), nil) }, "no table"},
+		"unknown table": {func(p planter) { p.set(key('!'), nil) }, "no table"},
+		"override without a message": {func(p planter) {
+			var row overrideRow
+			row.put(3, &override{modseq: 1})
+			p.set(overrideRowKey(account, box, 0), row.encode())
+		}, "flag overrides without a message"},
 		"undecodable":             {func(p planter) { p.set(key(tabServer, "a"), []byte{0xff}) }, "does not decode"},
 		"server in another place": {func(p planter) { p.put(key(tabServer, "z"), &storepb.Server{Id: "y"}) }, "node \"z\""},
 		"invite in another place": {func(p planter) { p.put(key(tabInvite, "z"), &storepb.Invite{}) }, "join token"},

@@ -54,7 +54,7 @@ func (c *checker) accounts() error {
 	}); err != nil {
 		return err
 	}
-	for _, table := range []byte{tabCredential, tabUsage, tabMailbox, tabName, tabSubscribed, tabEntry, tabChange, tabMaildrop, tabJournal, tabEvents} {
+	for _, table := range []byte{tabCredential, tabUsage, tabMailbox, tabName, tabSubscribed, tabEntry, tabChange, tabOverride, tabMaildrop, tabJournal, tabEvents} {
 		if err := c.owners(table); err != nil {
 			return err
 		}
@@ -152,7 +152,7 @@ func (c *checker) names() error {
 	}); err != nil {
 		return err
 	}
-	for _, table := range []byte{tabEntry, tabChange} {
+	for _, table := range []byte{tabEntry, tabChange, tabOverride} {
 		prefix := key(table)
 		for from := prefix; from != nil; {
 			k, err := keysOf(c.v, from, after(prefix), 1)
@@ -184,6 +184,9 @@ func (c *checker) mailbox(account uint64, mb *storepb.Mailbox, used *storepb.Usa
 	if err := c.changes(account, mb); err != nil {
 		return err
 	}
+	if err := c.storedEntries(account, mb); err != nil {
+		return err
+	}
 	sum := &storepb.Mailbox{}
 	memory, err := c.v.listing(MailboxRef{store.AccountID(account), store.MailboxID(mb.Id)})
 	if err != nil {
@@ -202,10 +205,6 @@ func (c *checker) mailbox(account uint64, mb *storepb.Mailbox, used *storepb.Usa
 		if uid == 0 || uint32(uid) >= mb.UidNext || e.Modseq > mb.HighestModseq || e.Email > c.cr.NextEmail {
 			c.broken("UID %d with modseq %d lies beyond mailbox %d's %d and %d", uid, e.Modseq, mb.Id, mb.UidNext, mb.HighestModseq)
 		}
-		raw, err := c.v.Get(changeKey(account, mb.Id, e.Modseq, uid))
-		if err != nil || len(raw) != 1 || raw[0] == changeExpunged {
-			c.broken("UID %d of mailbox %d has modseq %d and its change says %q (%v)", uid, mb.Id, e.Modseq, raw, err)
-		}
 		return true
 	})
 	if memory != nil && read != len(memory.uids) {
@@ -214,6 +213,42 @@ func (c *checker) mailbox(account uint64, mb *storepb.Mailbox, used *storepb.Usa
 	if sum.Messages != mb.Messages || sum.Unseen != mb.Unseen || sum.Deleted != mb.Deleted || sum.SizeBytes != mb.SizeBytes {
 		c.broken("mailbox %d counts %d messages, %d unseen, %d deleted, %d bytes and has %d, %d, %d, %d", mb.Id,
 			mb.Messages, mb.Unseen, mb.Deleted, mb.SizeBytes, sum.Messages, sum.Unseen, sum.Deleted, sum.SizeBytes)
+	}
+	return err
+}
+
+// Invariant: each stored entry has its note. Each override belongs to an entry, is newer than that,
+// and is not newer than the mailbox's newest override.
+func (c *checker) storedEntries(account uint64, mb *storepb.Mailbox) error {
+	newest, err := newestOverride(c.v, account, mb.Id)
+	if err != nil {
+		return err
+	}
+	if newest > mb.HighestModseq {
+		c.broken("mailbox %d has flag overrides at modseq %d, beyond its %d", mb.Id, newest, mb.HighestModseq)
+	}
+	unclaimed := 0
+	if err := eachOverride(c.v, account, mb.Id, func(store.UID, *override) { unclaimed++ }); err != nil {
+		return err
+	}
+	err = walkEntries(c.v, account, mb.Id, store.UIDSet{everyEntry(0)}, func(e *rawEntry) (bool, error) {
+		_, modseq, _, _, err := splitEntry(e.raw)
+		if err != nil {
+			return false, err
+		}
+		raw, err := c.v.Get(changeKey(account, mb.Id, modseq, e.uid))
+		if err != nil || len(raw) != 1 || raw[0] == changeExpunged {
+			c.broken("UID %d of mailbox %d has modseq %d and its change says %q (%v)", e.uid, mb.Id, modseq, raw, err)
+		}
+		if o := e.override; o != nil {
+			if unclaimed--; o.modseq <= modseq || o.modseq > newest {
+				c.broken("UID %d of mailbox %d has modseq %d and a flag override at %d; the newest is at %d", e.uid, mb.Id, modseq, o.modseq, newest)
+			}
+		}
+		return true, nil
+	})
+	if err == nil && unclaimed != 0 {
+		c.broken("mailbox %d has %d flag overrides without a message", mb.Id, unclaimed)
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"slices"
 	"unicode/utf8"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -32,10 +33,19 @@ func (s *slab[T]) next() *T {
 }
 
 // entryDecoder decodes entries.
-type entryDecoder struct{ slab slab[storepb.Entry] }
+type entryDecoder struct {
+	slab slab[storepb.Entry]
+	// scratch, if set, receives every entry: for a caller that keeps nothing of it but the keywords.
+	scratch *storepb.Entry
+}
 
 func (d *entryDecoder) decode(raw []byte) (*storepb.Entry, error) {
-	e := d.slab.next()
+	e := d.scratch
+	if e == nil {
+		e = d.slab.next()
+	} else {
+		*e = storepb.Entry{}
+	}
 	if readEntry(raw, e) {
 		return e, nil
 	}
@@ -81,6 +91,25 @@ func readEntry(raw []byte, e *storepb.Entry) bool {
 		raw = raw[1+n:]
 	}
 	return true
+}
+
+// decodeKeywords decodes the keywords of an encoded entry.
+func decodeKeywords(raw []byte) (keywords []string, ok bool) {
+	if len(raw) == 0 {
+		return nil, true
+	}
+	var e storepb.Entry
+	if _, rest := cutKeywords(raw); len(rest) > 0 || !readEntry(raw, &e) {
+		return nil, false
+	}
+	return slices.Clip(e.Keywords), true
+}
+
+func encodeKeywords(keywords []string) (raw []byte) {
+	for _, k := range keywords {
+		raw = protowire.AppendString(append(raw, tagKeywords), k)
+	}
+	return raw
 }
 
 // emailDecoder decodes emails.

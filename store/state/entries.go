@@ -1,14 +1,12 @@
 package state
 
 import (
-	"encoding/binary"
-	"errors"
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/quorumail/quorumail/store"
-	"github.com/quorumail/quorumail/store/kv"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -58,12 +56,19 @@ type chosen struct {
 	keywords bool // it has some
 
 	keywordBytes int64 // their weight
+
+	storedModseq uint64   // as in storedEntry
+	overridden   []string // the keywords, if the entry has an override
 }
+
+func (c chosen) hasOverride() bool { return c.storedModseq != c.entry.Modseq }
 
 // whole is a chosen entry with its keywords. It is the caller's to change.
 func (b *batch) whole(account, mailbox uint64, c chosen) (*storepb.Entry, error) {
-	if !c.keywords {
-		return proto.CloneOf(c.entry), nil
+	if !c.keywords || c.hasOverride() {
+		e := proto.CloneOf(c.entry)
+		e.Keywords = slices.Clone(c.overridden)
+		return e, nil
 	}
 	e := &storepb.Entry{}
 	return e, must(b, entryKey(account, mailbox, c.uid), e)
@@ -73,12 +78,15 @@ func (b *batch) whole(account, mailbox uint64, c chosen) (*storepb.Entry, error)
 // over MaxMessages is refused as a whole.
 func (b *batch) choose(account, mailbox uint64, uids store.UIDSet) ([]chosen, *storepb.Result, error) {
 	var list []chosen
-	res, err := b.eachStored(account, mailbox, uids, func(uid store.UID, _ bool, raw []byte) error {
+	res, err := b.eachStored(account, mailbox, uids, func(stored storedEntry) error {
 		e := &storepb.Entry{}
-		if err := proto.Unmarshal(raw, e); err != nil {
+		if err := proto.Unmarshal(stored.raw, e); err != nil {
 			return fmt.Errorf("decode an entry: %w", err)
 		}
-		c := chosen{uid, e, len(raw), len(e.Keywords) > 0, keywordWeight(e.Keywords)}
+		c := chosen{uid: stored.uid, entry: e, bytes: len(stored.raw), keywords: len(e.Keywords) > 0, keywordBytes: keywordWeight(e.Keywords), storedModseq: stored.storedModseq}
+		if c.hasOverride() {
+			c.overridden = e.Keywords
+		}
 		e.Keywords = nil
 		list = append(list, c)
 		return nil
@@ -86,53 +94,44 @@ func (b *batch) choose(account, mailbox uint64, uids store.UIDSet) ([]chosen, *s
 	return list, res, err
 }
 
-// eachStored calls f for the entries of a mailbox that are in a set, as they are stored, in UID order; first tells that none came before it in the same
-// range of UIDs. It refuses the entry after MaxMessages, and a set of more ranges: to look for each costs something, also where there is none.
-func (b *batch) eachStored(account, mailbox uint64, uids store.UIDSet, f func(uid store.UID, first bool, raw []byte) error) (*storepb.Result, error) {
+// storedEntry is an encoded entry with its override applied.
+type storedEntry struct {
+	uid    store.UID
+	apart  bool // entries may lie between it and the one before it in a list
+	flags  uint32
+	modseq uint64
+	// storedModseq is the mod-sequence in the entry's own record and in the key of its note. It is
+	// lower than modseq if the entry has an override.
+	storedModseq uint64
+	raw          []byte
+}
+
+// eachStored calls f for the entries of a mailbox that are in a set, in UID order. Their bytes are
+// valid until f returns. It refuses the entry after MaxMessages, and a set of more ranges than that:
+// each range costs a seek, even if it is empty.
+func (b *batch) eachStored(account, mailbox uint64, uids store.UIDSet, f func(storedEntry) error) (res *storepb.Result, err error) {
 	if len(uids) > MaxMessages {
 		return refuse(store.ErrTooLarge, "the UID set has %d ranges; the limit is %d", len(uids), MaxMessages), nil
 	}
-	if len(uids) == 0 {
-		return nil, nil
-	}
-	if uid := uids[0].First; len(uids) == 1 && uid == uids[0].Last {
-		// Most commands. An iterator would seek in every level of the store, and make the batch write out all that it combines.
-		raw, err := b.Get(entryKey(account, mailbox, uid))
-		if errors.Is(err, kv.ErrNotFound) {
-			return nil, nil
-		}
-		if err != nil {
-			return nil, fmt.Errorf("read entry %d of mailbox %d: %w", uid, mailbox, err)
-		}
-		return nil, f(uid, true, raw)
-	}
-	prefix := key(tabEntry, account, mailbox)
-	it, err := b.Iter(entryKey(account, mailbox, uids[0].First), after(prefix))
-	if err != nil {
-		return nil, err
-	}
-	defer it.Close()
 	count := 0
-	for _, r := range uids {
-		first := true
-		for ok := it.SeekGE(entryKey(account, mailbox, r.First)); ok; ok = it.Next() {
-			uid := store.UID(binary.BigEndian.Uint32(it.Key()[len(prefix):]))
-			if uid > r.Last {
-				break
-			}
-			if count++; count > MaxMessages {
-				return refuse(store.ErrTooLarge, "one command cannot affect more than %d messages", MaxMessages), nil
-			}
-			if err := f(uid, first, it.Value()); err != nil {
-				return nil, err
-			}
-			first = false
+	var joined []byte
+	err = walkEntries(b, account, mailbox, uids, func(e *rawEntry) (bool, error) {
+		if count++; count > MaxMessages {
+			res = refuse(store.ErrTooLarge, "one command cannot affect more than %d messages", MaxMessages)
+			return false, nil
 		}
-		if err := it.Err(); err != nil {
-			return nil, fmt.Errorf("read the entries of mailbox %d: %w", mailbox, err)
+		email, modseq, flags, rest, err := splitEntry(e.raw)
+		if err != nil {
+			return false, fmt.Errorf("decode entry %d of mailbox %d: %w", e.uid, mailbox, err)
 		}
-	}
-	return nil, nil
+		c := storedEntry{uid: e.uid, apart: e.first, flags: flags, modseq: modseq, storedModseq: modseq, raw: e.raw}
+		if e.override != nil {
+			joined = e.override.join(joined[:0], email, rest)
+			c.flags, c.modseq, c.raw = e.override.flags, e.override.modseq, joined
+		}
+		return true, f(c)
+	})
+	return res, err
 }
 
 // checkWritten refuses a command that would write more than MaxWrittenBytes of entries. A command of an older version was applied by the programs of

@@ -61,9 +61,10 @@ func (b *batch) takeOut(account uint64, mb *storepb.Mailbox, list []chosen, refs
 		return err
 	}
 	mb.HighestModseq++
+	overrides := b.overrides(account, mb.Id)
 	for _, c := range list {
 		count(mb, c.entry, -1)
-		if err := b.removeEntry(account, mb, c); err != nil {
+		if err := b.removeEntry(account, mb, c, overrides); err != nil {
 			return err
 		}
 		r := &storepb.EmailRefs{}
@@ -71,6 +72,9 @@ func (b *batch) takeOut(account uint64, mb *storepb.Mailbox, list []chosen, refs
 			return err
 		}
 		b.eventsOf(account).expunged(mb.Id, c, threadOf(c.entry.Email, r))
+	}
+	if err := overrides.finish(); err != nil {
+		return err
 	}
 	if err := b.grow(account, growthOfAll(list).negated()); err != nil {
 		return err
@@ -82,14 +86,24 @@ func (b *batch) takeOut(account uint64, mb *storepb.Mailbox, list []chosen, refs
 }
 
 // removeEntry replaces an entry by the note that it is gone, under the mailbox's newest mod-sequence.
-func (b *batch) removeEntry(account uint64, mb *storepb.Mailbox, c chosen) error {
+func (b *batch) removeEntry(account uint64, mb *storepb.Mailbox, c chosen, overrides *overrideWriter) error {
 	if err := b.Delete(entryKey(account, mb.Id, c.uid)); err != nil {
 		return err
 	}
-	if err := b.Delete(changeKey(account, mb.Id, c.entry.Modseq, c.uid)); err != nil {
+	if err := b.supersede(c, overrides); err != nil {
 		return err
 	}
 	return b.Set(changeKey(account, mb.Id, mb.HighestModseq, c.uid), []byte{changeExpunged})
+}
+
+// supersede removes the note and the override of an entry that is rewritten or expunged.
+func (b *batch) supersede(c chosen, overrides *overrideWriter) error {
+	if c.hasOverride() {
+		if err := overrides.remove(c.uid); err != nil {
+			return err
+		}
+	}
+	return b.Delete(changeKey(overrides.account, overrides.mailbox, c.storedModseq, c.uid))
 }
 
 // reference counts how many entries show an email. The last one's end begins its tombstone, at the tick

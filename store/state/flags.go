@@ -36,7 +36,7 @@ func (b *batch) storeFlags(op *storepb.StoreFlags, checked bool) (*storepb.Resul
 	if op.Reader != 0 && op.Reader != op.Account {
 		return b.storeFlagsAs(op, mb, uids, keywords)
 	}
-	list, res, err := b.chooseStored(op.Account, mb.Id, uids, keywords)
+	list, res, err := b.chooseStored(op.Account, mb, uids, keywords)
 	if res != nil || err != nil {
 		return res, err
 	}
@@ -44,6 +44,7 @@ func (b *batch) storeFlags(op *storepb.StoreFlags, checked bool) (*storepb.Resul
 	if err != nil {
 		return nil, err
 	}
+	change := &flagChange{op: op, keywords: keywords}
 	var modified store.UIDSet
 	for _, c := range list {
 		if op.HasUnchangedSince && c.modseq > op.UnchangedSince {
@@ -51,13 +52,7 @@ func (b *batch) storeFlags(op *storepb.StoreFlags, checked bool) (*storepb.Resul
 			w.leave(c)
 			continue
 		}
-		if c.raw == nil || len(keywords) > 0 {
-			err = w.setAll(c, func(e *storepb.Entry) (uint32, []string) { return newFlags(e, op, keywords) })
-		} else {
-			flags, _ := newFlags(&storepb.Entry{Flags: c.flags}, op, nil)
-			err = w.setFlags(c, flags)
-		}
-		if err != nil {
+		if err := w.set(c, change); err != nil {
 			return nil, err
 		}
 	}
@@ -71,28 +66,79 @@ func (b *batch) storeFlags(op *storepb.StoreFlags, checked bool) (*storepb.Resul
 	return res, nil
 }
 
-// newFlags are an entry's flags and keywords after a command. Keywords beyond the limit are left out: RFC 9051 §2.3.2 lets a server
-// keep fewer than a client asks for.
+// newFlags returns an entry's flags and keywords after a command.
 func newFlags(e *storepb.Entry, op *storepb.StoreFlags, keywords []string) (uint32, []string) {
+	return newSystemFlags(e.Flags, op), newKeywords(e.Keywords, op, keywords)
+}
+
+func newSystemFlags(before uint32, op *storepb.StoreFlags) uint32 {
 	switch op.Mode {
 	case FlagsAdd:
-		kw := slices.Clone(e.Keywords)
+		return before | op.Flags&uint32(store.AllFlags)
+	case FlagsRemove:
+		return before &^ op.Flags
+	}
+	return op.Flags & uint32(store.AllFlags)
+}
+
+// newKeywords leaves out keywords beyond the limit: RFC 9051 §2.3.2 lets a server keep fewer than
+// a client asks for.
+func newKeywords(before []string, op *storepb.StoreFlags, keywords []string) []string {
+	switch op.Mode {
+	case FlagsAdd:
+		kw := slices.Clone(before)
 		for _, k := range keywords {
 			if len(kw) < store.MaxKeywords && !hasKeyword(kw, k) {
 				kw = append(kw, k)
 			}
 		}
-		return e.Flags | op.Flags&uint32(store.AllFlags), kw
+		return kw
 	case FlagsRemove:
 		var kw []string
-		for _, k := range e.Keywords {
+		for _, k := range before {
 			if !hasKeyword(keywords, k) {
 				kw = append(kw, k)
 			}
 		}
-		return e.Flags &^ op.Flags, kw
+		return kw
 	}
-	return op.Flags & uint32(store.AllFlags), keywords
+	return keywords
+}
+
+// flagChange is a StoreFlags for encoded entries. The messages of a mailbox have few distinct lists
+// of keywords, so it remembers the result for each.
+type flagChange struct {
+	op       *storepb.StoreFlags
+	keywords []string // of op, cleaned
+	results  map[string]keywordChange
+}
+
+// maxKeywordResults bounds flagChange.results.
+const maxKeywordResults = 64
+
+type keywordChange struct {
+	encoded     []byte
+	growthBytes int64
+}
+
+// onKeywords returns what becomes of encoded keywords. ok is false if they do not decode.
+func (c *flagChange) onKeywords(encoded []byte) (result keywordChange, ok bool) {
+	if len(c.keywords) == 0 && c.op.Mode != FlagsReplace {
+		return keywordChange{encoded: encoded}, true
+	}
+	if result, ok = c.results[string(encoded)]; ok {
+		return result, true
+	}
+	before, ok := decodeKeywords(encoded)
+	now := newKeywords(before, c.op, c.keywords)
+	result = keywordChange{encodeKeywords(now), keywordWeight(now) - keywordWeight(before)}
+	if c.results == nil {
+		c.results = map[string]keywordChange{}
+	}
+	if ok && len(c.results) < maxKeywordResults {
+		c.results[string(encoded)] = result
+	}
+	return result, ok
 }
 
 // cleanKeywords drops repeats, told apart without regard to case, and checks the limits.

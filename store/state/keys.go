@@ -26,6 +26,8 @@ import (
 //	R group 'e' account mailbox uid      Entry
 //	R group 'l' account                  MaildropLock
 //	R group 'q' account mailbox modseq uid  kind of change; the newest one of each uid
+//	R group '^' account mailbox          modseq of the newest flag overrides (overrides.go)
+//	R group '^' account mailbox row      flag overrides of 256 UIDs
 //	R group 'E' email                    Email
 //	R group 'r' email                    EmailRefs
 //	R group 't' tick email               (an email without references since that tick)
@@ -86,6 +88,7 @@ const (
 	tabEntry       = 'e'
 	tabMaildrop    = 'l'
 	tabChange      = 'q'
+	tabOverride    = '^'
 	tabEmail       = 'E'
 	tabRefs        = 'r'
 	tabTombstone   = 't'

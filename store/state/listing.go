@@ -26,8 +26,6 @@ const (
 	entryBytes = 56
 	// firstAlone is how many entries a walk decodes one by one before it takes whole blocks: most walks are short.
 	firstAlone = 4
-	// manyChanges is from how many changed messages on a listing is read anew: to look for each costs as much as to go past ten.
-	manyChanges = 512
 )
 
 func (l *listing) at(i int) *storepb.Entry { return l.read(i, &storepb.Entry{}) }
@@ -72,57 +70,61 @@ func sizeOf(e *storepb.Entry) int64 {
 	return n
 }
 
-// with is the listing after some changes; an entry that is nil is of a message that was expunged.
-func (l *listing) with(modseq uint64, changes map[uint32]*storepb.Entry) *listing {
+// listingChange is the new value of an entry; nil: the message was expunged.
+type listingChange struct {
+	uid   uint32
+	entry *storepb.Entry
+}
+
+// with returns the listing after some changes, which are in UID order.
+func (l *listing) with(modseq uint64, changes []listingChange) *listing {
 	next := &listing{of: l.of, modseq: modseq, uids: l.uids, entries: slices.Clone(l.entries), bytes: l.bytes}
-	copied := map[int]bool{}
-	var added []uint32
-	gone := false
-	for uid, e := range changes {
-		i, known := slices.BinarySearch(l.uids, uid)
-		switch {
-		case known && e != nil:
-			b := i / listingBlock
-			if !copied[b] {
-				next.entries[b], copied[b] = next.entries[b].clone(), true
+	var added []listingChange
+	var gone []int // positions in l
+	var scratch storepb.Entry
+	i, copied := -1, -1 // the position of the last change, and the last block that was copied
+	for _, c := range changes {
+		known := i+1 < len(l.uids) && l.uids[i+1] == c.uid // mostly so in a large change
+		if i++; !known {
+			i, known = slices.BinarySearch(l.uids, c.uid)
+		}
+		switch b := i / listingBlock; {
+		case known && c.entry != nil:
+			if b != copied {
+				next.entries[b], copied = next.entries[b].clone(), b
 			}
-			next.bytes += sizeOf(e) - sizeOf(l.at(i))
-			next.entries[b].set(i%listingBlock, e)
+			next.bytes += sizeOf(c.entry) - sizeOf(l.read(i, &scratch))
+			next.entries[b].set(i%listingBlock, c.entry)
 		case known:
-			gone = true
-		case e != nil:
-			added = append(added, uid)
+			gone = append(gone, i)
+		case c.entry != nil:
+			added = append(added, c)
 		}
 	}
-	if gone {
-		next = next.without(changes)
-	} else if n := len(next.entries); n > 0 && len(added) > 0 && !copied[n-1] {
+	if len(gone) > 0 {
+		next = next.without(gone)
+	} else if n := len(next.entries); n > 0 && len(added) > 0 && copied != n-1 {
 		next.entries[n-1] = next.entries[n-1].toExtend()
 	}
 	// New messages have the highest UIDs. The array of UIDs is shared with the listing before, which ends sooner in it; nobody else adds to it.
-	slices.Sort(added)
-	for _, uid := range added {
-		next.add(uid, changes[uid])
+	for _, c := range added {
+		next.add(c.uid, c.entry)
 	}
 	return next
 }
 
-// without is the listing without the messages that were expunged.
-func (l *listing) without(changes map[uint32]*storepb.Entry) *listing {
-	first := len(l.uids)
-	for uid, e := range changes {
-		if i, known := slices.BinarySearch(l.uids, uid); known && e == nil {
-			first = min(first, i)
-		}
-	}
-	same := first / listingBlock // blocks that stay as they are: people mostly delete new mail
+// without returns the listing without the entries at some positions, which are ascending.
+func (l *listing) without(gone []int) *listing {
+	same := gone[0] / listingBlock // blocks that stay as they are: people mostly delete new mail
 	left := &listing{of: l.of, modseq: l.modseq, uids: slices.Clone(l.uids)[:same*listingBlock], entries: slices.Clone(l.entries[:same]), bytes: l.bytes}
 	var scratch storepb.Entry
 	for i := same * listingBlock; i < len(l.uids); i++ {
 		left.bytes -= sizeOf(l.read(i, &scratch))
-		if e, changed := changes[l.uids[i]]; !changed || e != nil {
-			left.add(l.uids[i], &scratch)
+		if len(gone) > 0 && gone[0] == i {
+			gone = gone[1:]
+			continue
 		}
+		left.add(l.uids[i], &scratch)
 	}
 	return left
 }
@@ -166,6 +168,21 @@ func (c *listings) find(ref MailboxRef) *listed {
 	defer c.mu.Unlock()
 	x, _ := c.of.Get(ref)
 	return x
+}
+
+// peek is find that does not count as a use.
+func (c *listings) peek(ref MailboxRef) *listed {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	x, _ := c.of.Peek(ref)
+	return x
+}
+
+// size returns the bytes of all listings.
+func (c *listings) size() int64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.of.Size()
 }
 
 // put keeps a listing that was read as a whole, unless it is too large.
@@ -256,6 +273,12 @@ func (v *View) listing(ref MailboxRef) (*listing, error) {
 	return l, err
 }
 
+func (x *listed) current() *listing {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.now
+}
+
 // upTo brings the listing up to what a view shows of the mailbox. A view that is older than what others have seen since gets nil.
 func (x *listed) upTo(v *View, mb *storepb.Mailbox) (*listing, error) {
 	x.mu.Lock()
@@ -270,7 +293,7 @@ func (x *listed) upTo(v *View, mb *storepb.Mailbox) (*listing, error) {
 	case l.modseq > mb.HighestModseq:
 		return nil, nil
 	}
-	next, err := v.follow(l, x.ref, mb.HighestModseq)
+	next, err := v.follow(l, x.ref, mb)
 	if err != nil {
 		return nil, err
 	}
@@ -283,36 +306,49 @@ func (x *listed) upTo(v *View, mb *storepb.Mailbox) (*listing, error) {
 	return next, nil
 }
 
-// follow is a listing after what changed since.
-func (v *View) follow(l *listing, ref MailboxRef, modseq uint64) (*listing, error) {
-	changes := map[uint32]*storepb.Entry{}
+// follow returns a listing after what changed since; nil if it is too large to be kept.
+func (v *View) follow(l *listing, ref MailboxRef, mb *storepb.Mailbox) (*listing, error) {
+	var uids []store.UID
 	err := v.ChangesSince(ref.Account, ref.Mailbox, store.ModSeq(l.modseq), func(c Change) bool {
-		changes[uint32(c.UID)] = nil
-		return len(changes) < manyChanges
+		uids = append(uids, c.UID)
+		return len(uids) <= MaxMessages
 	})
 	if err != nil {
 		return nil, err
 	}
-	if len(changes) == manyChanges {
-		return v.readListing(ref, modseq)
+	if len(uids) > MaxMessages {
+		return v.readListing(ref, mb)
 	}
-	for uid := range changes {
-		e := &storepb.Entry{}
-		found, err := load(v, entryKey(uint64(ref.Account), uint64(ref.Mailbox), store.UID(uid)), e)
-		if err != nil {
-			return nil, err
-		}
-		if found {
-			changes[uid] = e
-		}
+	slices.Sort(uids)
+	var set store.UIDSet
+	changes := make([]listingChange, len(uids))
+	for i, uid := range uids {
+		set.Add(uid)
+		changes[i].uid = uint32(uid)
 	}
-	return l.with(modseq, changes), nil
+	i, bytes := 0, int64(0)
+	err = eachEntryIn(v, uint64(ref.Account), uint64(ref.Mailbox), set, &entryDecoder{}, func(uid store.UID, e *storepb.Entry) bool {
+		for uids[i] < uid {
+			i++
+		}
+		changes[i].entry = e
+		bytes += sizeOf(e)
+		return bytes <= v.m.listings.most
+	})
+	if err != nil || bytes > v.m.listings.most {
+		return nil, err
+	}
+	return l.with(mb.HighestModseq, changes), nil
 }
 
-// readListing reads a mailbox as a whole; nil when it is too large to be kept.
-func (v *View) readListing(ref MailboxRef, modseq uint64) (*listing, error) {
-	l := &listing{of: v.of, modseq: modseq}
-	err := eachEntry(v, uint64(ref.Account), uint64(ref.Mailbox), everyEntry(1), func(uid store.UID, e *storepb.Entry) bool {
+// readListing reads a mailbox as a whole; nil if it is too large to be kept.
+func (v *View) readListing(ref MailboxRef, mb *storepb.Mailbox) (*listing, error) {
+	if int64(mb.Messages)*entryBytes > v.m.listings.most {
+		return nil, nil
+	}
+	l := &listing{of: v.of, modseq: mb.HighestModseq, uids: make([]uint32, 0, mb.Messages+mb.Messages/8)}
+	d := &entryDecoder{scratch: &storepb.Entry{}}
+	err := eachEntryIn(v, uint64(ref.Account), uint64(ref.Mailbox), store.UIDSet{everyEntry(1)}, d, func(uid store.UID, e *storepb.Entry) bool {
 		l.add(uint32(uid), e)
 		return l.bytes <= v.m.listings.most
 	})
@@ -320,6 +356,23 @@ func (v *View) readListing(ref MailboxRef, modseq uint64) (*listing, error) {
 		return nil, err
 	}
 	return l, nil
+}
+
+// loadListing is listing, but reads a mailbox that is not in memory, and keeps it.
+func (v *View) loadListing(ref MailboxRef) (*listing, error) {
+	l, err := v.listing(ref)
+	if l != nil || err != nil || v.m.listings.peek(ref) != nil { // in the last case the view is older than the cache
+		return l, err
+	}
+	mb, err := v.Mailbox(ref.Account, ref.Mailbox)
+	if err != nil {
+		return nil, err
+	}
+	if l, err = v.readListing(ref, mb); l != nil {
+		v.m.listings.put(ref, l)
+		v.last.Store(&looked{ref, l})
+	}
+	return l, err
 }
 
 func everyEntry(from store.UID) store.UIDRange { return store.UIDRange{First: from, Last: 1<<32 - 1} }

@@ -19,6 +19,9 @@ type entryBlock struct {
 
 	mu      sync.Mutex
 	decoded weak.Pointer[[]storepb.Entry] // of all rows, for the next reader, until the next collection; guarded by mu
+
+	listsOnce sync.Once
+	lists     [][]string // see keywordLists
 }
 
 // entryRow is an entry without its keywords.
@@ -67,6 +70,20 @@ func (b *entryBlock) all() []storepb.Entry {
 	}
 	b.decoded = weak.Make(&entries)
 	return entries
+}
+
+// keywordLists returns the lists of keywords that are not empty, in order, without most repeats.
+func (b *entryBlock) keywordLists() [][]string {
+	const lookBack = 8
+	b.listsOnce.Do(func() {
+		for _, list := range b.keywords {
+			recent := b.lists[max(0, len(b.lists)-lookBack):]
+			if len(list) > 0 && !slices.ContainsFunc(recent, func(other []string) bool { return slices.Equal(other, list) }) {
+				b.lists = append(b.lists, list)
+			}
+		}
+	})
+	return b.lists
 }
 
 // clone is a copy that can be changed.

@@ -46,7 +46,11 @@ func TestListingsStayAsTheyWere(t *testing.T) {
 		}
 		maps.Copy(now, changes)
 		maps.DeleteFunc(now, func(_ uint32, e *storepb.Entry) bool { return e == nil })
-		l = l.with(modseq, changes)
+		var sorted []listingChange
+		for _, uid := range slices.Sorted(maps.Keys(changes)) {
+			sorted = append(sorted, listingChange{uid, changes[uid]})
+		}
+		l = l.with(modseq, sorted)
 		shown[l] = maps.Clone(now)
 		l.walk(1, func(store.UID, *storepb.Entry) bool { return true }) // what it decodes must not reach the next
 	}

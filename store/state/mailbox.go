@@ -284,6 +284,9 @@ func (b *batch) dropMailbox(account uint64, mb *storepb.Mailbox) error {
 	if err := b.DeleteRange(changes, after(changes)); err != nil {
 		return err
 	}
+	if err := b.Delete(overrideHeadKey(account, mb.Id)); err != nil { // the rows went with their entries
+		return err
+	}
 	if err := b.Delete(key(tabName, account, mb.Name)); err != nil {
 		return err
 	}

@@ -2,10 +2,12 @@ package state
 
 import "github.com/quorumail/quorumail/store"
 
-// Outline tells who opens a mailbox what he needs of its entries, without decoding any: the place of the first that its owner has not seen, from 1, and the
-// UID of the last that he has; 0 for none. keywords is called with those of each entry that has some. ok is false where the mailbox is not in memory.
+// Outline returns what SELECT needs of a mailbox: the position, from 1, of the first message that
+// its owner has not seen, and the UID of the last that they have seen; 0 for none. It calls keywords
+// with the entries' lists of keywords, in UID order, and may leave out a list that it has passed
+// before. It loads the mailbox into the cache. ok is false if that is not possible.
 func (v *View) Outline(a store.AccountID, m store.MailboxID, keywords func([]string)) (firstUnseen, lastSeen uint32, ok bool) {
-	l, err := v.listing(MailboxRef{a, m})
+	l, err := v.loadListing(MailboxRef{a, m})
 	if err != nil || l == nil { // whoever needs the mailbox meets the error there
 		return 0, 0, false
 	}
@@ -15,10 +17,8 @@ func (v *View) Outline(a store.AccountID, m store.MailboxID, keywords func([]str
 
 func (l *listing) outline(keywords func([]string)) (firstUnseen, lastSeen uint32) {
 	for _, b := range l.entries {
-		for _, list := range b.keywords {
-			if len(list) > 0 {
-				keywords(list)
-			}
+		for _, list := range b.keywordLists() {
+			keywords(list)
 		}
 	}
 	for i := 0; i < len(l.uids) && firstUnseen == 0; i++ {

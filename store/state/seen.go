@@ -142,7 +142,7 @@ func (b *batch) storeFlagsAs(op *storepb.StoreFlags, mb *storepb.Mailbox, uids s
 		return res, nil
 	}
 	may := flagsOf(store.Rights(op.Rights))
-	seen := b.seen(op.Reader, op.Account, mb.Id)
+	seen, overrides := b.seen(op.Reader, op.Account, mb.Id), b.overrides(op.Account, mb.Id)
 	next, changed := mb.HighestModseq+1, uint64(0)
 	var modified store.UIDSet
 	var more growth
@@ -178,7 +178,7 @@ func (b *batch) storeFlagsAs(op *storepb.StoreFlags, mb *storepb.Mailbox, uids s
 		}
 		e.Flags = was&^uint32(store.FlagSeen) | owners
 		count(mb, e, -1)
-		if err := b.Delete(changeKey(op.Account, mb.Id, e.Modseq, c.uid)); err != nil {
+		if err := b.supersede(c, overrides); err != nil {
 			return nil, err
 		}
 		more.overhead += keywordWeight(kw) - keywordWeight(e.Keywords)
@@ -193,7 +193,7 @@ func (b *batch) storeFlagsAs(op *storepb.StoreFlags, mb *storepb.Mailbox, uids s
 			return nil, err
 		}
 	}
-	if err := errors.Join(seen.finish(), b.grow(op.Account, more)); err != nil {
+	if err := errors.Join(seen.finish(), overrides.finish(), b.grow(op.Account, more)); err != nil {
 		return nil, err
 	}
 	if changed > 0 {

@@ -140,8 +140,8 @@ func (b *batch) keywordGrowth(op *storepb.StoreFlags, uids store.UIDSet, keyword
 		return 0, nil
 	}
 	e := &storepb.Entry{}
-	_, err = b.eachStored(op.Account, op.Mailbox, uids, func(_ store.UID, _ bool, raw []byte) error {
-		if err := proto.Unmarshal(raw, e); err != nil {
+	_, err = b.eachStored(op.Account, op.Mailbox, uids, func(c storedEntry) error {
+		if err := proto.Unmarshal(c.raw, e); err != nil {
 			return err
 		}
 		_, after := newFlags(e, op, keywords)

@@ -2,6 +2,7 @@ package state
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -79,30 +80,6 @@ func eachMailbox(r kv.Reader, account uint64, f func(*storepb.Mailbox) bool) err
 		}
 		return f(mb), nil
 	})
-}
-
-func eachEntry(r kv.Reader, account, mailbox uint64, uids store.UIDRange, f func(store.UID, *storepb.Entry) bool) error {
-	prefix := key(tabEntry, account, mailbox)
-	end := after(prefix)
-	if uids.Last < 1<<32-1 {
-		end = entryKey(account, mailbox, uids.Last+1)
-	}
-	it, err := r.Iter(entryKey(account, mailbox, uids.First), end)
-	if err != nil {
-		return err
-	}
-	defer it.Close()
-	var d entryDecoder
-	for ok := it.First(); ok; ok = it.Next() {
-		e, err := d.decode(it.Value())
-		if err != nil {
-			return fmt.Errorf("decode an entry: %w", err)
-		}
-		if !f(store.UID(binary.BigEndian.Uint32(it.Key()[len(prefix):])), e) {
-			return nil
-		}
-	}
-	return it.Err()
 }
 
 func eachAddress(r kv.Reader, f func(address string, value []byte) bool) error {
@@ -369,8 +346,15 @@ func (v *View) Entry(a store.AccountID, m store.MailboxID, uid store.UID) (*stor
 		}
 		return l.at(i), nil
 	}
-	e := &storepb.Entry{}
-	return e, must(v, entryKey(uint64(a), uint64(m), uid), e)
+	var e *storepb.Entry
+	err = eachEntry(v, uint64(a), uint64(m), store.UIDRange{First: uid, Last: uid}, func(_ store.UID, found *storepb.Entry) bool {
+		e = found
+		return false
+	})
+	if e == nil {
+		return &storepb.Entry{}, cmp.Or(err, store.ErrNotFound)
+	}
+	return e, nil
 }
 
 // Entries walks a mailbox from a UID on, in UID order, until f says no. Entries may be shared with others, and must not be changed.
@@ -413,6 +397,10 @@ type Change struct {
 
 // ChangesSince walks the messages that changed after modseq, in the order of their newest change, until f says no.
 func (v *View) ChangesSince(a store.AccountID, m store.MailboxID, modseq store.ModSeq, f func(Change) bool) error {
+	overridden, hidden, err := overriddenSince(v, uint64(a), uint64(m), uint64(modseq))
+	if err != nil {
+		return err
+	}
 	prefix := key(tabChange, uint64(a), uint64(m))
 	it, err := v.Iter(changeKey(uint64(a), uint64(m), uint64(modseq)+1, 0), after(prefix))
 	if err != nil {
@@ -421,11 +409,28 @@ func (v *View) ChangesSince(a store.AccountID, m store.MailboxID, modseq store.M
 	defer it.Close()
 	for ok := it.First(); ok; ok = it.Next() {
 		k := it.Key()[len(prefix):]
-		if !f(Change{store.UID(binary.BigEndian.Uint32(k[8:])), store.ModSeq(binary.BigEndian.Uint64(k)), ChangeKind(it.Value()[0])}) {
+		note := Change{store.UID(binary.BigEndian.Uint32(k[8:])), store.ModSeq(binary.BigEndian.Uint64(k)), ChangeKind(it.Value()[0])}
+		if hidden.Contains(note.UID) {
+			continue
+		}
+		for ; len(overridden) > 0 && compareChanges(overridden[0], note) < 0; overridden = overridden[1:] {
+			if !f(overridden[0]) {
+				return nil
+			}
+		}
+		if !f(note) {
 			return nil
 		}
 	}
-	return it.Err()
+	if err := it.Err(); err != nil {
+		return err
+	}
+	for _, c := range overridden {
+		if !f(c) {
+			break
+		}
+	}
+	return nil
 }
 
 // Email reads a message's content record.

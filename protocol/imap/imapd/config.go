@@ -51,7 +51,7 @@ type View interface {
 	// SharedUIDs are those of a mailbox's messages, ascending, in an array that others have, too, and nobody changes; nil where the node keeps none.
 	SharedUIDs(account store.AccountID, mailbox store.MailboxID) []uint32
 	// Outline spares SELECT a walk through all entries, if ok: it has the sequence number of the first unseen message and the UID of the last seen one, 0 for
-	// none, and calls keywords for each message that has some.
+	// none, and calls keywords with each distinct list of keywords at least once, in UID order.
 	Outline(account store.AccountID, mailbox store.MailboxID, keywords func([]string)) (firstUnseen, lastSeen uint32, ok bool)
 	// Entry is a message of a mailbox. It is shared with others, and must not be changed.
 	Entry(account store.AccountID, mailbox store.MailboxID, uid store.UID) (*storepb.Entry, error)

@@ -73,12 +73,11 @@ func (s *session) open(v View, name string, readOnly bool) error {
 
 // read takes in the mailbox's messages and keywords. Its results are those of View.Outline.
 func (sel *selected) read(v View) (firstUnseen, lastSeen uint32, err error) {
+	firstUnseen, lastSeen, ok := v.Outline(sel.owner, sel.id, func(keywords []string) { sel.learn(keywords) })
 	sel.uids = v.SharedUIDs(sel.owner, sel.id) // a list of its own would be the most that a session takes
 	alone := sel.uids == nil
-	if !alone {
-		if firstUnseen, lastSeen, ok := v.Outline(sel.owner, sel.id, func(keywords []string) { sel.learn(keywords) }); ok {
-			return firstUnseen, lastSeen, nil
-		}
+	if ok && !alone {
+		return firstUnseen, lastSeen, nil
 	}
 	seq := uint32(0)
 	err = v.Entries(sel.owner, sel.id, 1, func(uid store.UID, e *storepb.Entry) bool {
