@@ -32,8 +32,8 @@ func NewWriter(out io.Writer) *Writer {
 	return w
 }
 
-// writeBuffers are those that no Writer has.
-var writeBuffers = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, 16<<10) }}
+// writeBuffers are those that no Writer has. Their size keeps the system calls of a large FETCH few.
+var writeBuffers = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, 64<<10) }}
 
 func (w *Writer) buffer() *bufio.Writer {
 	if w.bw == nil {

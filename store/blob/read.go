@@ -81,7 +81,8 @@ type stored struct {
 	e      entry
 	rec    record
 	handle *handle
-	prefix []byte // the first bytes of the container
+	prefix []byte  // the first bytes of the container
+	buffer *[]byte // from takeBuffer; holds prefix
 	done   bool
 }
 
@@ -126,8 +127,9 @@ func (d *Disk) moved(id store.BodyID, at location) bool {
 
 // openRecord reads the beginning of a record and checks its header.
 func (d *Disk) openRecord(id store.BodyID, e entry, h *handle) (*stored, error) {
-	b := &stored{d: d, id: id, e: e, handle: h}
-	first := make([]byte, min(total(e.length), recordHeaderBytes+firstReadBytes))
+	size := int(min(total(e.length), firstReadBytes))
+	b := &stored{d: d, id: id, e: e, handle: h, buffer: takeBuffer(size)}
+	first := (*b.buffer)[:size]
 	err := readFull(h, first, e.at.offset)
 	if err == nil {
 		var ok bool
@@ -184,7 +186,8 @@ func (b *stored) Close() error {
 	if b.done {
 		return nil
 	}
-	b.done = true
+	b.done, b.prefix = true, nil
+	returnBuffer(b.buffer)
 	return b.d.handles.release(b.handle)
 }
 
