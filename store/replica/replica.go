@@ -24,6 +24,7 @@ type Replica struct {
 	uploads     uploads
 	spooled     spools // raw bodies that stream in
 	spoolMemory spooling.Budget
+	preloader   *state.Preloader
 	fetched     spools       // bodies of other nodes that are read here
 	arriving    atomic.Int64 // bytes of other nodes' bodies on their way to this disk
 	unfetched   atomic.Int64 // bodies of a checkpoint that fetchAll has yet to bring; 0 while it does not run
@@ -78,6 +79,7 @@ func New(cfg Config) (*Replica, error) {
 	r.suspects.ids = map[store.BodyID]struct{}{}
 	r.health.Store(&healthReport{lost: make(chan struct{}), err: store.Errorf(store.ErrUnavailable, "waiting for quorum")})
 	cfg.Machine.OnApplied(r.onApplied)
+	r.preloader = state.NewPreloader(cfg.Machine)
 	cfg.Peers.HandleStream(methodPut, r.servePut)
 	cfg.Peers.HandleStream(methodGet, r.serveGet)
 	cfg.Peers.Handle(methodClock, r.answerClock)
