@@ -3,7 +3,6 @@ package kv
 import (
 	"bytes"
 	"errors"
-	"fmt"
 )
 
 // What a combined batch remembers is bounded, in keys and in bytes: one that changes a whole mailbox must not be kept twice in memory, and one that
@@ -52,7 +51,7 @@ func (c *combined) Get(key []byte) ([]byte, error) {
 	}
 	p.read = true
 	if !p.present {
-		return nil, fmt.Errorf("get %q: %w", key, ErrNotFound)
+		return nil, ErrNotFound
 	}
 	return bytes.Clone(p.value), nil
 }

@@ -21,6 +21,7 @@
 //
 // To look for a new random key costs a search in each memtable and level, and the places where it could be are cold. Filtered answers that from
 // memory for the tables that it is given. Memory keeps, from one batch to the next, the few records that each of them reads.
+// Cached shares the records of seldom changed tables between snapshots.
 //
 // # Errors
 //

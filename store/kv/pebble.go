@@ -22,6 +22,9 @@ const (
 	bloomBitsPerKey      = 10
 	// mostMemTables is how many memtables there are before changes have to wait for the disk. A user who flags all his mail writes whole ones at once.
 	mostMemTables = 4
+	// walWritebackBytes is how often the kernel is asked to start writing Pebble's log. The commit
+	// that fills a memtable syncs the log, and would otherwise wait for all of it.
+	walWritebackBytes = 1 << 20
 )
 
 // PebbleConfig says where and how a Pebble store lives.
@@ -87,6 +90,7 @@ func IsCorrupt(err error) bool { return pebble.IsCorruptionError(err) }
 func (s *pebbleStore) options(c PebbleConfig) *pebble.Options {
 	o := &pebble.Options{
 		FS: &sealingFS{FS: s.fs, dir: c.Dir, fail: s.fs.Fail}, Cache: c.Cache.blocks, MemTableSize: c.MemTableBytes, MemTableStopWritesThreshold: mostMemTables, MaxOpenFiles: c.MaxOpenFiles, ReadOnly: c.ReadOnly, DisableWAL: c.NoLog,
+		WALBytesPerSync:    walWritebackBytes,
 		FormatMajorVersion: s.formats[0].format,
 		Logger:             pebbleLogger{logger: c.Logger, dir: c.Dir, fail: s.fs.Fail},
 		EventListener: &pebble.EventListener{

@@ -19,6 +19,7 @@ func (b *batch) keepBody(ref *storepb.BodyRef, good map[string]bool) error {
 		if err := b.m.cfg.Blobs.Put(context.TODO(), id, ref.Epoch, bytes.NewReader(ref.Inline), int64(len(ref.Inline)), false); err != nil {
 			return fmt.Errorf("store an inline body: %w", err)
 		}
+		b.m.wroteInline(len(ref.Inline))
 		return b.Set(inlineKey(b.pos.Index, ref.Id), nil)
 	}
 	for _, s := range b.pos.Servers {

@@ -24,7 +24,8 @@ var storeName = regexp.MustCompile(`^kv-[1-9][0-9]{0,17}$`)
 // generation is the store between two restores. It is closed when the machine and all views have let go of it.
 type generation struct {
 	kv.Store
-	memory  kv.Memory // of Apply's batches: the records that each command reads
+	memory  kv.Memory       // of Apply's batches: the records that each command reads
+	skipped skippedCommands // used by Apply only
 	acls    aclCache
 	name    string       // of its folder in Config.Dir; empty: in memory
 	users   atomic.Int64 // the machine is one of them
@@ -35,7 +36,9 @@ func newGeneration(db kv.Store, name string) *generation {
 	// Each message brings a body and a key by which it is known when it comes again, both random and new. The latter go by the hour.
 	// An answer brings a new thread key as well.
 	db = kv.Filtered(db, kv.Table{Prefix: key(tabBody)}, kv.Table{Prefix: key(tabResend), PartBytes: 8}, kv.Table{Prefix: key(tabThreadLink)})
-	g := &generation{Store: db, name: name}
+	// Each recipient of each message is looked up in these tables, which seldom change.
+	db = kv.Cached(db, key(tabDomain), key(tabAddress), key(tabAccount), key(tabSetting), key(tabRoute), key(tabMemo), key(tabServer))
+	g := &generation{Store: db, name: name, skipped: skippedCommands{}}
 	g.users.Store(1)
 	return g
 }

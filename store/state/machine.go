@@ -93,6 +93,7 @@ type Machine struct {
 	noted     uint64               // of synced, what keySynced says; of Apply
 	onApplied []func(Applied)
 	listings  *listings
+	writeback bodyWriteback
 }
 
 // Open opens or makes the state.
@@ -148,6 +149,7 @@ func clusterVersion(r kv.Reader) (uint32, error) {
 func (m *Machine) Close() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.writeback.done.Wait()
 	m.listings.close()
 	return m.db.release()
 }
@@ -196,6 +198,7 @@ func (m *Machine) Apply(entries []Entry) error {
 	for {
 		n, err := m.applyBatch(entries)
 		if err != nil {
+			clear(m.db.skipped) // it has notes from the batch that was dropped
 			return err
 		}
 		if entries = entries[n:]; len(entries) == 0 {
@@ -257,8 +260,8 @@ func (m *Machine) announce(a Applied) {
 
 // applyCommand applies one command once: a repeated id gets the stored result, one below the lowest outstanding is rejected.
 func (b *batch) applyCommand(raw []byte) error {
-	c := &storepb.Command{}
-	if err := proto.Unmarshal(raw, c); err != nil {
+	c, err := decodeCommand(raw)
+	if err != nil {
 		return fmt.Errorf("decode the command: %w", err)
 	}
 	if c.Version == 0 || c.Version > CommandVersion || c.Group != group || c.Op == nil || hasUnknown(c) {
@@ -290,7 +293,8 @@ func (b *batch) once(c *storepb.Command, size int) (*storepb.Result, error) {
 	if inc.Retired || c.Seq < inc.Lowest && !broken.On(broken.Dedupe) {
 		return refuse(store.ErrUnavailable, "the proposing node abandoned this command"), nil
 	}
-	if c.Seq <= inc.Highest && !broken.On(broken.Dedupe) { // above it is new, and need not be looked for
+	first := b.m.db.skipped.note(commandID{[incarnationBytes]byte(c.Incarnation), c.Seq}, inc.Highest)
+	if !first && !broken.On(broken.Dedupe) {
 		old := &storepb.Result{}
 		if found, err := load(b, key(tabResult, c.Incarnation, c.Seq), old); err != nil || found {
 			return old, err
