@@ -229,7 +229,8 @@ func TestTornTailIsCutOff(t *testing.T) {
 	l := open(t, cfg)
 	fill(t, l, 1, 20)
 	// As a crash between the write and its acknowledgement leaves it: raft-wal has the batch, "end" does not know of it.
-	if err := l.store.StoreLogs(sealAll(entries(21, 25))); err != nil {
+	sealed, _ := sealAll(entries(21, 25))
+	if err := l.store.StoreLogs(sealed); err != nil {
 		t.Fatal(err)
 	}
 	if err := l.Close(); err != nil {

@@ -61,21 +61,28 @@ type segmentFile struct {
 	disk  durable.Disk
 	dir   string
 	named atomic.Bool
-	size  int64 // raft-wal has one writer
+
+	// raft-wal has one writer.
+	size    int64
+	average int // bytes of the recent batches
 }
 
 // To sync a file that has grown, the file system must write its new size as well, most of them through their journal. So a small batch that makes the file grow
 // takes zeros along, which the next ones only overwrite. To raft-wal zeros are the segment's end. Large batches would use them up at once.
+// Under load small and large batches alternate, so the recent average decides.
 const (
-	smallBatchBytes = 2 << 10
-	growBytes       = 32 << 10
+	smallBatchBytes = 32 << 10
+	// The file grows by growBatches average batches, and by growBytes at least.
+	growBatches = 16
+	growBytes   = 32 << 10
 )
 
 // WriteAt implements io.WriterAt.
 func (f *segmentFile) WriteAt(p []byte, at int64) (int, error) {
+	f.average += (len(p) - f.average) / 8
 	padded := p
-	if len(p) <= smallBatchBytes && at+int64(len(p)) > f.size {
-		padded = make([]byte, growBytes)
+	if max(len(p), f.average) <= smallBatchBytes && at+int64(len(p)) > f.size {
+		padded = make([]byte, max(growBytes, growBatches*f.average))
 		copy(padded, p)
 	}
 	n, err := f.File.WriteAt(padded, at)

@@ -40,3 +40,32 @@ func TestSegmentsGrowRarelyAndZerosOverwriteNothing(t *testing.T) {
 		t.Errorf("the file has other bytes than were written (%v)", err)
 	}
 }
+
+// A lone client's messages of ordinary size gain from the zeros. Under load they would only double
+// the bytes that are written.
+func TestZerosAreWrittenAheadOfSmallBatchesOnly(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		batches []int
+		padded  bool
+	}{{"lone client", []int{15_000}, true}, {"load", []int{300_000, 15_000}, false}} {
+		w, err := segmentFiles{vfs.NewMem()}.Create("/", "s", 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		f, at, grown := w.(*segmentFile), int64(0), 0
+		for i := range 100 {
+			before := f.size
+			n, err := f.WriteAt(make([]byte, c.batches[i%len(c.batches)]), at)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if at += int64(n); f.size > before {
+				grown++
+			}
+		}
+		if c.padded && grown > 12 || !c.padded && grown != 100 {
+			t.Errorf("%s: the file grew with %d of 100 batches", c.name, grown)
+		}
+	}
+}

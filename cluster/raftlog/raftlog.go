@@ -66,6 +66,8 @@ type Log struct {
 	first  atomic.Uint64 // the oldest entry, 0 for none
 	watch  *diskWatch
 
+	obsolete obsoleteFiles
+
 	mu     sync.Mutex
 	failed error // the first fatal error; guarded by mu
 	closed bool  // guarded by mu
@@ -132,7 +134,7 @@ func (l *Log) openParts(dir string) (err error) {
 		return err
 	}
 	err = l.caught(func() (err error) {
-		l.store, err = openStore(l.cfg, dir, l.end)
+		l.store, err = openStore(l.cfg, dir, l.end, &l.obsolete)
 		return err
 	})
 	if err != nil {
@@ -236,12 +238,19 @@ func (l *Log) DeleteRange(first, last uint64) error {
 				return err
 			}
 		}
-		defer l.gate.enterAlone()()
-		if err := l.caught(func() error { return l.store.DeleteRange(first, last) }); err != nil {
-			return err
-		}
-		return l.findFirst()
+		defer l.obsolete.remove(l.disk, l.cfg.Logger)
+		return l.deleteEntries(first, last)
 	})
+}
+
+// deleteEntries keeps all readers and writers out while it runs.
+func (l *Log) deleteEntries(first, last uint64) error {
+	defer l.gate.enterAlone()()
+	l.obsolete.collect()
+	if err := l.caught(func() error { return l.store.DeleteRange(first, last) }); err != nil {
+		return err
+	}
+	return l.findFirst()
 }
 
 // findFirst notes where the log begins, once it changed.
@@ -278,7 +287,9 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	}
 	err := l.write("write the log", func() error {
 		defer l.gate.enter()()
-		if err := l.caught(func() error { return l.store.StoreLogs(sealAll(entries)) }); err != nil {
+		sealed, release := sealAll(entries)
+		defer release()
+		if err := l.caught(func() error { return l.store.StoreLogs(sealed) }); err != nil {
 			return err
 		}
 		if l.first.Load() == 0 {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"hash/crc32"
 	"math"
+	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
@@ -27,16 +29,34 @@ func sum(e *raft.Log, data []byte) uint32 {
 	return crc32.Update(c, castagnoli, data)
 }
 
-func sealAll(entries []*raft.Log) []*raft.Log {
-	sealed := make([]*raft.Log, len(entries))
-	for i, e := range entries {
-		c := *e
-		c.Data = make([]byte, 0, len(e.Data)+sealBytes)
-		c.Data = append(c.Data, e.Data...)
-		c.Data = binary.BigEndian.AppendUint32(c.Data, sum(e, e.Data))
-		sealed[i] = &c
+// sealBuffers hold the data of sealed entries until the store has copied it.
+var sealBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// maxSealBuffer is the largest buffer that is reused.
+const maxSealBuffer = 4 << 20
+
+// sealAll returns copies of entries with checksums. They are valid until release is called.
+func sealAll(entries []*raft.Log) (sealed []*raft.Log, release func()) {
+	size := 0
+	for _, e := range entries {
+		size += len(e.Data) + sealBytes
 	}
-	return sealed
+	pooled := sealBuffers.Get().(*[]byte)
+	data := slices.Grow((*pooled)[:0], size)
+	sealed = make([]*raft.Log, len(entries))
+	copies := make([]raft.Log, len(entries))
+	for i, e := range entries {
+		start := len(data)
+		data = binary.BigEndian.AppendUint32(append(data, e.Data...), sum(e, e.Data))
+		copies[i], sealed[i] = *e, &copies[i]
+		copies[i].Data = data[start:]
+	}
+	return sealed, func() {
+		if cap(data) <= maxSealBuffer {
+			*pooled = data
+		}
+		sealBuffers.Put(pooled)
+	}
 }
 
 func unseal(index uint64, e *raft.Log) error {

@@ -24,17 +24,17 @@ import (
 	"github.com/quorumail/quorumail/store/durable"
 )
 
-func openStore(cfg Config, dir string, end *endFile) (entryStore, error) {
+func openStore(cfg Config, dir string, end *endFile, obsolete *obsoleteFiles) (entryStore, error) {
 	switch cfg.Kind {
 	case "wal":
-		return openWAL(cfg, dir, end)
+		return openWAL(cfg, dir, end, obsolete)
 	case "bolt":
 		return openBolt(cfg, dir)
 	}
 	return nil, fmt.Errorf("unknown log store %q: use \"wal\" or \"bolt\"", cfg.Kind)
 }
 
-func openWAL(cfg Config, dir string, end *endFile) (entryStore, error) {
+func openWAL(cfg Config, dir string, end *endFile, obsolete *obsoleteFiles) (entryStore, error) {
 	var files types.VFS = walfs.New()
 	if cfg.FS != nil {
 		files = segmentFiles{cfg.FS}
@@ -44,7 +44,7 @@ func openWAL(cfg Config, dir string, end *endFile) (entryStore, error) {
 		return nil, err
 	}
 	logger := hclog.New(&hclog.LoggerOptions{Level: hclog.Error, Output: logWriter{cfg.Logger}, DisableTime: true})
-	w, err := wal.Open(dir, wal.WithLogger(logger), wal.WithMetaStore(meta), wal.WithSegmentFiler(segment.NewFiler(dir, files)), wal.WithSegmentSize(cfg.SegmentBytes))
+	w, err := wal.Open(dir, wal.WithLogger(logger), wal.WithMetaStore(meta), wal.WithSegmentFiler(segment.NewFiler(dir, lateDeletion{files, obsolete})), wal.WithSegmentSize(cfg.SegmentBytes))
 	if err != nil {
 		return nil, openError(err, wal.ErrCorrupt, fs.ErrNotExist, io.EOF, io.ErrUnexpectedEOF)
 	}
