@@ -39,6 +39,10 @@ func (t boundTransport) passRequests(done <-chan struct{}) {
 		select {
 		case rpc := <-t.NetworkTransport.Consumer():
 			if a, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
+				if err := t.n.leaderWrites.await(); err != nil { // of this node's own term as the leader
+					rpc.Respond(nil, err)
+					continue
+				}
 				if t.n.tooFarBehind(a) {
 					go t.hold(rpc, a, done) // for a second at most
 					continue
@@ -125,9 +129,10 @@ func splitBound(to raft.ServerAddress) (id, addr string, err error) {
 	return id, addr, nil
 }
 
-// AppendEntriesPipeline implements raft.Transport, as do the following.
-func (t boundTransport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddress) (raft.AppendPipeline, error) {
-	return t.NetworkTransport.AppendEntriesPipeline(id, bindAddress(id, to))
+// AppendEntriesPipeline implements raft.Transport, as do the following. A pipeline would bypass
+// AppendEntries, which holds acknowledgements back until the leader's own write is durable.
+func (t boundTransport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
+	return nil, raft.ErrPipelineReplicationNotSupported
 }
 
 // AppendEntries sends entries or a heartbeat. Of many entries it sends the first, and req then has no others: Raft looks there for what was
@@ -139,6 +144,9 @@ func (t boundTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, r
 	req.Entries = portion(req.Entries, t.portions.get(id))
 	t.n.announcements.sending(id)
 	err := t.sendEntries(id, to, req, res)
+	if k := len(req.Entries); k > 0 && err == nil && res.Success {
+		err = t.n.leaderWrites.awaitIndex(req.Entries[k-1].Index) // see leaderwrite.go
+	}
 	accepted := err == nil && res.Success
 	t.n.announcements.sent(id, to, req, accepted)
 	if accepted {

@@ -235,8 +235,8 @@ func (s entries) markIfEmptied(first uint64) error {
 // StoreLog writes one entry.
 func (s entries) StoreLog(e *raft.Log) error { return s.StoreLogs([]*raft.Log{e}) }
 
-// StoreLogs writes entries durably.
-func (s entries) StoreLogs(logs []*raft.Log) error {
+// write writes entries durably.
+func (s entries) write(logs []*raft.Log) error {
 	if err := s.Log.StoreLogs(logs); err != nil {
 		return err
 	}

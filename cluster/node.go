@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -78,8 +79,11 @@ type Node struct {
 	admission *admission
 	backlog   backlog
 
-	announcements *announcements
-	heartbeats    *heartbeats
+	announcements  *announcements
+	heartbeats     *heartbeats
+	leaderWrites   leaderWrites
+	forwarded      forwardedCommands
+	snapshotsTaken atomic.Uint64
 
 	mu       sync.Mutex
 	callers  map[ServerID]*transport.Caller                                                  // guarded by mu
@@ -186,6 +190,7 @@ func (n *Node) startRaft(dir string) error {
 	if err != nil {
 		return fmt.Errorf("start Raft: %w", err)
 	}
+	n.leaderWrites.raft.Store(n.raft)
 	return nil
 }
 
@@ -251,6 +256,7 @@ func (n *Node) Close() error {
 	}
 	n.cfg.Port.Wait() // whoever comes in asks the state, which is closed next
 	n.wg.Wait()
+	_ = n.leaderWrites.await() // OnFatal has been told of a failure
 	return errors.Join(err, n.log.Close())
 }
 

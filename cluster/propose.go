@@ -101,7 +101,7 @@ func (n *Node) proposeOnce(ctx context.Context, cmd []byte, changed <-chan struc
 		return false, errNoLeader
 	}
 	if leader == n.cfg.ID {
-		_, maybe, err = n.applyHere(ctx, cmd)
+		_, maybe, err = n.applyHere(ctx, cmd, nil)
 		return maybe, err
 	}
 	ctx, cancel := untilClosed(ctx, changed)
@@ -157,7 +157,8 @@ func readVerdict(res []byte) (maybe bool, err error) {
 }
 
 // applyHere gives cmd to this node's own Raft, and waits for the answer. Without an error, index is the place of the entry in the log.
-func (n *Node) applyHere(ctx context.Context, cmd []byte) (index uint64, maybe bool, err error) {
+// It returns earlier if the index arrives on committed, which may be nil.
+func (n *Node) applyHere(ctx context.Context, cmd []byte, committed <-chan uint64) (index uint64, maybe bool, err error) {
 	if err := n.admission.awaitTurn(ctx); err != nil {
 		return 0, false, err
 	}
@@ -176,6 +177,8 @@ func (n *Node) applyHere(ctx context.Context, cmd []byte) (index uint64, maybe b
 	select {
 	case w := <-done:
 		return w.index, appended(w.err), w.err
+	case index := <-committed:
+		return index, false, nil
 	case <-ctx.Done():
 		return 0, true, ctx.Err()
 	case <-n.ctx.Done():
@@ -205,7 +208,9 @@ func (n *Node) handlePropose(ctx context.Context, _ ServerID, cmd []byte) ([]byt
 	ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
 	defer cancel()
 	// The frame's memory is the command's own: nobody else writes there.
-	index, maybe, err := n.applyHere(ctx, cmd)
+	committed, forget := n.forwarded.watch(cmd)
+	defer forget()
+	index, maybe, err := n.applyHere(ctx, cmd, committed)
 	switch {
 	case err == nil:
 		return append([]byte{verdictCommitted}, n.encodeNews(index, 0)...), nil
@@ -216,3 +221,45 @@ func (n *Node) handlePropose(ctx context.Context, _ ServerID, cmd []byte) ([]byt
 }
 
 func encodeVerdict(v byte, err error) []byte { return append([]byte{v}, err.Error()...) }
+
+// forwardedCommands lets the leader answer a forwarded command when it is committed. Raft answers
+// only after the leader has applied it, and the follower could not start to apply it until then.
+// A command is recognised by its memory, which Raft passes on unchanged and no other command shares.
+type forwardedCommands struct {
+	mu      sync.Mutex
+	waiting map[*byte]chan<- uint64 // guarded by mu
+}
+
+// watch returns a channel that receives the index of cmd when it is committed.
+func (f *forwardedCommands) watch(cmd []byte) (committed <-chan uint64, forget func()) {
+	if len(cmd) == 0 {
+		return nil, func() {}
+	}
+	c := make(chan uint64, 1)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.waiting == nil {
+		f.waiting = map[*byte]chan<- uint64{}
+	}
+	f.waiting[&cmd[0]] = c
+	return c, func() {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		delete(f.waiting, &cmd[0])
+	}
+}
+
+// committed notifies those who watch any of logs.
+func (f *forwardedCommands) committed(logs []*raft.Log) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, l := range logs {
+		if len(l.Data) == 0 {
+			continue
+		}
+		if c, ok := f.waiting[&l.Data[0]]; ok {
+			c <- l.Index
+			delete(f.waiting, &l.Data[0])
+		}
+	}
+}

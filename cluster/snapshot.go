@@ -16,6 +16,7 @@ type fsm struct{ n *Node }
 func (f fsm) Apply(l *raft.Log) any { return f.ApplyBatch([]*raft.Log{l})[0] }
 
 func (f fsm) ApplyBatch(logs []*raft.Log) []any {
+	f.n.forwarded.committed(logs)
 	entries := make([]Entry, len(logs))
 	for i, l := range logs {
 		entries[i] = entryOf(l)
@@ -63,8 +64,12 @@ func (p persist) Persist(sink raft.SnapshotSink) error {
 		_ = sink.Cancel()
 		return fmt.Errorf("make the state durable: %w", err)
 	}
+	p.n.snapshotsTaken.Add(1)
 	return sink.Close()
 }
+
+// SnapshotsTaken returns how many snapshots this node has taken since it started.
+func (n *Node) SnapshotsTaken() uint64 { return n.snapshotsTaken.Load() }
 
 func (p persist) Release() {}
 

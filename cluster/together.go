@@ -9,6 +9,8 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/quorumail/quorumail/internal/task"
 )
 
 // A member that comes back has to apply what it missed besides what comes, on a machine that may have nothing to spare. While clients send as much
@@ -238,22 +240,29 @@ func (m *follower) leave(now time.Time) {
 
 // keepTogether looks after the members while this node leads.
 func (n *Node) keepTogether() {
-	t := time.NewTicker(lookAtMembers)
-	defer t.Stop()
-	for {
-		select {
-		case <-n.ctx.Done():
-			return
-		case <-t.C:
-		}
+	var asked uint64 // the commit index when the members were last asked
+	var applied map[ServerID]uint64
+	for task.Tick(n.ctx, lookAtMembers) {
 		if n.raft.State() != raft.Leader {
 			n.admission.letAllIn()
 			continue
 		}
 		// Entries that are committed while a slow member answers must not count against the others.
 		now, commit := time.Now(), n.raft.CommitIndex()
-		n.admission.adjust(now, commit, n.askApplied())
+		if commit != asked || anyBehind(applied, commit) { // an idle cluster is not asked
+			asked, applied = commit, n.askApplied()
+		}
+		n.admission.adjust(now, commit, applied)
 	}
+}
+
+func anyBehind(applied map[ServerID]uint64, commit uint64) bool {
+	for _, index := range applied {
+		if index+caughtUpEntries <= commit {
+			return true
+		}
+	}
+	return false
 }
 
 // askApplied asks the members how far they are. Who does not answer soon is left out.

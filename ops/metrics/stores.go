@@ -63,6 +63,15 @@ func Log(dir string) prometheus.Collector {
 	return s
 }
 
+// Snapshots reports quorumail_raft_snapshots_total.
+func Snapshots(taken func() uint64) prometheus.Collector {
+	s := &snapshot[uint64]{get: func() (uint64, error) { return taken(), nil }}
+	s.add("raft", []figure[uint64]{
+		{"snapshots_total", "Raft snapshots that this node has taken.", prometheus.CounterValue, func(n uint64) float64 { return float64(n) }},
+	})
+	return s
+}
+
 // folderBytes adds up the files in a folder. Those that go away meanwhile do not count.
 func folderBytes(dir string) (sum int64, err error) {
 	err = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {

@@ -92,6 +92,7 @@ func (n *node) listenMetrics(ctx context.Context) (func(context.Context) error, 
 	collectors := append(n.meters.Collectors(), n.office, n.memory, n.backups.Collector(), metrics.Bodies(n.blobs.Stats), metrics.State(n.machine.StoreMetrics),
 		metrics.Log(filepath.Join(n.cfg.DataDir, "raft")), metrics.DiskWithThreshold(n.freeBytes, n.replica.DiskThreshold),
 		metrics.Status(func() (admin.Status, error) { return n.status.Status(ctx, admin.Empty{}) }))
+	collectors = append(collectors, metrics.Snapshots(n.cluster.SnapshotsTaken))
 	collectors = append(collectors, n.drills.Collectors()...)
 	return n.serveMetrics(metrics.Config{Ready: n.ready.Probe, Status: statuspage.Handler(n.surveyor.Recent), Logger: n.log, Collectors: collectors})
 }
