@@ -17,7 +17,11 @@
 // index, a Pebble store in index/.
 //
 //	container:  "QMB1" version:8 zero:24 rawBytes:64 sha256:256 {stored:32 crc:32}* headerCRC:32 frame*
-//	            one frame per 256 KiB of raw bytes; the top bit of stored says that the frame is not compressed, else it is zstd
+//	            one frame per 256 KiB of raw bytes. Bit 31 of stored says that the frame is not compressed, and bit 30 that it is a
+//	            base64 frame; otherwise it is zstd. The version is 2 if there is a base64 frame (ADR 0129), and otherwise 1.
+//	base64 frame: plain zstd(rest) {offset:32 width:16 lines:16}* count:16
+//	            Each entry describes a run of base64 lines in the frame's raw bytes. If the top bit of lines is set, the run's decoded
+//	            bytes are in plain. rest is the frame without these runs, and with the other runs decoded.
 //	segment:    header header record*
 //	header:     "QMSEG001" number:64 salt:64 flags:32 crc:32          (twice: the salt is needed to read anything)
 //	            001 is the format; later ones keep this header, so that a program that does not know them stops instead of taking

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"errors"
 	"testing"
 	"time"
@@ -31,5 +32,21 @@ func TestQuarantinedMailIsOnlyHeldDuringAnUpgrade(t *testing.T) {
 	op = &storepb.AddMessage{Targets: []*storepb.Target{{Account: 1}}, Memos: []*storepb.MemoChange{{Kind: "told"}}}
 	if _, err := r.encode(1, 1, fill); !errors.Is(err, store.ErrUnavailable) {
 		t.Errorf("a message that must not come without its memo: %v", err)
+	}
+}
+
+// A node that is rolled back to the previous release could not read a version 2 container.
+func TestBase64IsStoredDecodedOnlyAfterTheUpgrade(t *testing.T) {
+	r := &Replica{}
+	for format, want := range map[uint32]byte{store.FormatBase64Frames - 1: 1, store.FormatBase64Frames: 2} {
+		r.version.Store(format)
+		u := r.newUpload()
+		_, err := u.Write(bytes.Repeat([]byte("VGhpcyBsaW5lIGlzIGEgcGFydCBvZiBhbiBhdHRhY2htZW50\r\n"), 100))
+		if err := errors.Join(err, u.finishEncoding()); err != nil {
+			t.Fatal(err)
+		}
+		if got := u.encoded.Bytes()[len("QMB1")]; got != want {
+			t.Errorf("format %d: container version %d, want %d", format, got, want)
+		}
 	}
 }
