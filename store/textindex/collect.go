@@ -25,6 +25,8 @@ type collected struct {
 	// Senders choose the words, so the hash has random keys.
 	seed maphash.Seed
 	keys [2]uint64
+
+	prefetched uint32 // keeps the compiler from removing the loads of prefetch
 }
 
 // word is an entry of collected.
@@ -42,8 +44,9 @@ const (
 	// wordBytes is charged for a word besides its letters. It covers the word's entry, slot and set.
 	wordBytes = 96
 	// indexMask selects the index in a slot. maxBlockBytes keeps the words far below it.
-	indexMask = 1<<22 - 1
-	minSlots  = 1 << 10
+	indexMask     = 1<<22 - 1
+	minSlots      = 1 << 10
+	prefetchSlots = 1 << 17
 )
 
 // reset empties c. It keeps room for as many words as c had.
@@ -67,6 +70,24 @@ func (c *collected) add(text []byte, place int) int {
 	}
 	c.bytes += len(text) + wordBytes
 	return len(text) + wordBytes
+}
+
+// prefetch loads the slots of words into the CPU's cache. In a large table most lookups miss the
+// cache; here the CPU waits for many slots at once.
+func (c *collected) prefetch(words [][]byte) {
+	if len(c.slots) < prefetchSlots {
+		return
+	}
+	var hashes [2 * batchWords]uint32
+	words = words[:min(len(words), len(hashes))]
+	for i, w := range words {
+		_, hashes[i] = c.hash(w)
+	}
+	sum, mask := uint32(0), uint32(len(c.slots)-1)
+	for _, hash := range hashes[:len(words)] {
+		sum += c.slots[hash&mask]
+	}
+	c.prefetched = sum
 }
 
 // addPlain links a new word to its form without accents.

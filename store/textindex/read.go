@@ -31,6 +31,7 @@ const readBytes = 16 << 10
 func newReader(mail Mail, p *pace) *reader {
 	r := &reader{mail: mail, pace: p, buf: make([]byte, readBytes)}
 	r.splitter = newSplitter(r.addWord, func() { r.open = true })
+	r.splitter.upcoming = func(words [][]byte) { r.words.prefetch(words) }
 	return r
 }
 

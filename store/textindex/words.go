@@ -43,9 +43,12 @@ type splitter struct {
 	mime.Folder
 	word    func([]byte) // gets each word, or its pieces; valid until the call returns
 	tooLong func()       // is told of a word that was left out
-	rest    []byte       // the beginning of a word
-	letters int          // of rest
-	dropped bool         // the present word has been given up
+	// upcoming, unless nil, sees several words before word gets them.
+	upcoming func([][]byte)
+	batch    [][]byte
+	rest     []byte // the beginning of a word
+	letters  int    // of rest
+	dropped  bool   // the present word has been given up
 }
 
 func newSplitter(word func([]byte), tooLong func()) *splitter {
@@ -77,19 +80,36 @@ func (s *splitter) split(text []byte) {
 				start = i
 			case i == len(text): // the word may go on in the next piece
 			case i-start <= pieceLetters && len(s.rest) == 0:
-				s.word(text[start:i])
+				s.batch = append(s.batch, text[start:i])
 				start = -1
 			default:
+				s.flush()
 				s.long(text[start:i])
 				s.endWord()
 				start = -1
 			}
 		}
-		inWord = mask >> 63
+		if inWord = mask >> 63; len(s.batch) >= batchWords {
+			s.flush()
+		}
 	}
+	s.flush()
 	if start >= 0 {
 		s.long(text[start:])
 	}
+}
+
+// batchWords is about how many words upcoming sees at once.
+const batchWords = 48
+
+func (s *splitter) flush() {
+	if s.upcoming != nil {
+		s.upcoming(s.batch)
+	}
+	for _, w := range s.batch {
+		s.word(w)
+	}
+	s.batch = s.batch[:0]
 }
 
 // blankSeparators overwrites the separators that are not ASCII with blanks.
