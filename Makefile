@@ -79,7 +79,7 @@ rfc: ## list the RFC sections that the code and the tests cite
 bench: ## run the benchmarks of the packages, each for BENCHTIME (1s); as root also those against Postfix and Dovecot
 	@.ci/tools go
 	@[ "$$(id -u)" != 0 ] || .ci/tools bench || echo "Without them, the benchmarks against them are skipped."
-	QUORUMAIL_SOAK=1 QUORUMAIL_STORED=$${QUORUMAIL_STORED:-100000} go test -timeout 3h -run '^$$' -bench . -benchmem -benchtime $(BENCHTIME) ./...
+	QUORUMAIL_SOAK=1 go test -p 1 -timeout 3h -run '^$$' -bench . -benchmem -benchtime $(BENCHTIME) ./...
 
 jepsen: jepsen-build ## inject every kind of fault into a cluster for 5 minutes, and check its guarantees
 	bin/jepsen run --checks --rules --nemesis all --time 5m --processes 3

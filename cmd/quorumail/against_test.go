@@ -7,7 +7,6 @@ import (
 	"os"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/quorumail/quorumail/ops/bench"
@@ -39,35 +38,47 @@ func inTurn[R any](b *testing.B, rounds int, rate func(R) float64, theirs, ours 
 	return sides[R]{median(all.theirs), median(all.ours)}
 }
 
-// BenchmarkAgainstPostfixAndDovecot sends the same messages by the same clients at Postfix, which delivers into Dovecot's mailboxes, and at a
-// cluster, and counts what its watchers saw by IMAP. Both run all the time, and are measured one after the other. QUORUMAIL_STORED is how many
-// messages of 1 KiB the cluster holds before; Postfix and Dovecot begin empty.
+// BenchmarkAgainstPostfixAndDovecot sends messages of a fixed size from loopback, without TLS, to
+// Postfix with Dovecot, to the last release and to this version. Postfix and Dovecot have no filter
+// and no full-text index here. QUORUMAIL_STORED is the number of messages of 1 KiB that each
+// cluster holds beforehand.
 func BenchmarkAgainstPostfixAndDovecot(b *testing.B) {
-	needRival(b)
-	c := startCluster(b, 3, 16)
-	r := startRival(b, c.benchAccounts(), "")
-	if stored, err := strconv.Atoi(os.Getenv("QUORUMAIL_STORED")); err == nil {
-		c.storeMail(b, stored)
+	for _, row := range fixedSizes {
+		b.Run(row.name(), func(b *testing.B) {
+			contest{title: row.name(), rounds: row.rounds, untilIdle: row.untilIdle, load: row.load}.run(b)
+		})
 	}
-	var table strings.Builder
-	for _, kib := range []int{1, 20, 200} {
-		for _, clients := range []int{1, 16, 64, 256} {
-			rounds := 1
-			if kib == 20 && clients == 64 { // the pair that the goal names
-				rounds = 3
-			}
-			var got *sides[bench.Result] // measured once, however often the benchmark is run to fill its time
-			b.Run(fmt.Sprintf("KiB=%d/clients=%d", kib, clients), func(b *testing.B) {
-				if got == nil {
-					s := compareDelivery(b, r, c, kib, clients, rounds)
-					got = &s
-					table.WriteString(deliveryRow(s))
-				}
-				reportDelivery(b, *got)
-			})
-		}
+}
+
+// fixedSize is a workload in which all messages have the same size.
+type fixedSize struct {
+	kib, clients     int
+	messages, rounds int
+	base64           bool // one attachment instead of text
+	untilIdle        bool // see contest
+}
+
+var fixedSizes = []fixedSize{
+	{kib: 1, clients: 64, messages: 2048, rounds: 1},
+	{kib: 20, clients: 64, messages: 4096, rounds: 2, untilIdle: true},
+	{kib: 20, clients: 1, messages: 400, rounds: 3}, // one round at each node
+	{kib: 200, clients: 16, messages: 640, rounds: 2},
+	{kib: 2048, clients: 4, messages: 100, rounds: 2, base64: true},
+}
+
+func (f fixedSize) name() string { return fmt.Sprintf("KiB=%d/clients=%d", f.kib, f.clients) }
+
+func (f fixedSize) load(accounts []bench.Account, warmUp bool) bench.Options {
+	o := bench.Options{Clients: f.clients, SizeBytes: f.kib << 10, Messages: max(f.clients, numberFromEnv("QUORUMAIL_MESSAGES", f.messages)), Seed: 1}
+	if warmUp {
+		o.Messages, o.Seed = f.clients, 2
 	}
-	printRows("Theirs / ours: Postfix and Dovecot against three nodes", deliveryHead+table.String())
+	if f.base64 {
+		o.Mail = bench.Prepare(o.Messages, func(n int) bench.Mail {
+			return bench.Attachment(o.Seed, n, accounts[n%f.clients].Address, o.SizeBytes)
+		})
+	}
+	return o
 }
 
 func (c *devCluster) benchAccounts() (all []bench.Account) {

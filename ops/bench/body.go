@@ -51,18 +51,24 @@ func writeRandomWord(b *strings.Builder, r *rand.Rand) {
 var words = strings.Fields(`the of and to in that is was for on with as by at from this have not are which their one were there been
 	has more when will would about message meeting report invoice please attached regards tomorrow customer delivery number amount`)
 
-// compressed is the mean size of messages of about sizeBytes, as they are and after zstd at the level that nodes use.
+// compressed returns the mean size of text messages of about sizeBytes, before and after zstd.
 func compressed(r *rand.Rand, sizeBytes int) (raw, packed float64, err error) {
+	return compressedSizes(200, func(n int) []byte { return message(r, "a@example.test", "b@example.test", n, sizeBytes) })
+}
+
+// compressedSizes returns the mean size of so many messages, before and after zstd at its fastest.
+func compressedSizes(count int, message func(n int) []byte) (raw, packed float64, err error) {
 	enc, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
 	if err != nil {
 		return 0, 0, fmt.Errorf("create a zstd encoder: %w", err)
 	}
 	defer enc.Close()
-	const samples = 200
-	for i := range samples {
-		m := message(r, "a@example.test", "b@example.test", i, sizeBytes)
-		raw += float64(len(m)) / samples
-		packed += float64(len(enc.EncodeAll(m, nil))) / samples
+	var buf []byte
+	for n := range count {
+		m := message(n)
+		buf = enc.EncodeAll(m, buf[:0])
+		raw += float64(len(m)) / float64(count)
+		packed += float64(len(buf)) / float64(count)
 	}
 	return raw, packed, nil
 }

@@ -1,12 +1,24 @@
-// Package bench measures a running mail server from outside: it sends messages by SMTP at some nodes, waits until each is visible by
-// IMAP at others, and reports rates, latencies, and what the nodes spent on it. A server of another kind is measured in the same way.
+// Package bench measures a running mail server from outside. It sends messages by SMTP to some
+// nodes, waits until each is visible by IMAP on others, and reports rates, latencies and resource
+// use. It works the same way with other mail servers.
 //
-// Data flow: each client sends one message after the other over one connection; for each account a watcher sits in IDLE at another
-// node and counts, and when all is sent asks for what it has not seen. A message is delivered when its 250 has come and the watcher's
-// mailbox is as large as what was sent. Bodies are seeded, all distinct, and compress like mail does (zstd ratio 1.3–1.6, at every size
-// from 1 KiB on; the result tells ratio and size). RunRemote sends to another site instead, and waits until that has counted all.
+// # Messages
 //
-// What was spent is told by the caller: nodes are asked, of other servers ProcessesSpent reads it in /proc.
+// By default, Run generates seeded, distinct text messages of one size, which zstd compresses 1.3 to
+// 1.6 times. [Mix] generates realistic mail with HTML and attachments, and [Attachment] a single large
+// file. Tests of any package may use these two.
 //
-// Goroutines: one per client and one per account, all ended when Run or RunRemote returns.
+// # Data flow
+//
+// Each client sends one message after the other, over one connection or a new one for each message.
+// For each account, a watcher idles on another node and counts or fetches the new messages. When
+// everything is sent, it polls for the rest. A message is delivered when its 250 has arrived and the
+// watcher's mailbox has grown accordingly. RunRemote sends to a remote server instead, and waits
+// until that server has counted all messages.
+//
+// The caller supplies the resource use: nodes report their own, and ProcessesSpent reads /proc.
+//
+// # Goroutines
+//
+// One per client and one per account. All have ended when Run or RunRemote returns.
 package bench

@@ -9,7 +9,10 @@ import (
 	"math/rand/v2"
 	"mime"
 	"mime/quotedprintable"
+	"net/netip"
+	"runtime"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -19,9 +22,22 @@ const MixDomains = 50
 // MixDomain returns the name of sender domain i, for 0 <= i < MixDomains.
 func MixDomain(i int) string { return fmt.Sprintf("company%c%c.test", 'a'+i/26, 'a'+i%26) }
 
+// Server is a mail server on the Internet.
+type Server struct {
+	Name    string
+	Address netip.Addr
+}
+
+// MixServer returns the server that sends the mail of MixDomain(i). Its address is reserved for
+// documentation (RFC 5737).
+func MixServer(i int) Server {
+	return Server{Name: "out." + MixDomain(i), Address: netip.AddrFrom4([4]byte{203, 0, 113, byte(1 + i)})}
+}
+
 // Mail is a message with its envelope.
 type Mail struct {
 	From, To string
+	Server   Server // that sends it
 	Data     []byte // with CRLF line endings, not dot-stuffed
 }
 
@@ -38,7 +54,33 @@ func Mix(seed uint64, n int, to string) Mail {
 	c.out.Grow(size + 8<<10)
 	c.writeHeader(to)
 	c.writeBody(size - c.out.Len())
-	return Mail{From: c.from, To: to, Data: c.out.Bytes()}
+	return Mail{From: c.from, To: to, Server: c.server, Data: c.out.Bytes()}
+}
+
+// Attachment is like Mix, but every message consists of one incompressible file in base64 and has
+// about sizeBytes.
+func Attachment(seed uint64, n int, to string, sizeBytes int) Mail {
+	c := newComposer(seed, n)
+	c.out.Grow(sizeBytes + 8<<10)
+	c.writeHeader(to)
+	c.writeMultipart("mixed", func() { c.writeFile("image/jpeg", "jpg", c.jpeg(c.fileBytes(sizeBytes))) })
+	return Mail{From: c.from, To: to, Server: c.server, Data: c.out.Bytes()}
+}
+
+// Prepare returns the results of generate for 0 <= n < count. It uses all CPUs.
+func Prepare(count int, generate func(n int) Mail) []Mail {
+	all := make([]Mail, count)
+	workers := runtime.GOMAXPROCS(0)
+	var wg sync.WaitGroup
+	for first := range workers {
+		wg.Go(func() {
+			for n := first; n < count; n += workers {
+				all[n] = generate(n)
+			}
+		})
+	}
+	wg.Wait()
+	return all
 }
 
 // mixSizes is the distribution of sizes: the share of messages that are at most so large.
@@ -68,6 +110,7 @@ type composer struct {
 	out          bytes.Buffer
 	lang         *language
 	domain       string
+	server       Server
 	from, author string
 }
 
@@ -80,7 +123,8 @@ func newComposer(seed uint64, n int) *composer {
 	if c.percent(40) {
 		c.lang = vietnamese
 	}
-	c.domain = MixDomain(c.IntN(MixDomains))
+	sender := c.IntN(MixDomains)
+	c.domain, c.server = MixDomain(sender), MixServer(sender)
 	person := c.IntN(len(c.lang.people))
 	c.author = c.lang.people[person]
 	c.from = fmt.Sprintf("%s.staff%d@%s", c.lang.tag, person, c.domain)
@@ -185,14 +229,16 @@ func (c *composer) writeWithAttachments(size int) {
 		files++
 	}
 	for left := files; left > 0; left-- {
-		// A line of base64 takes 78 bytes for 57 bytes of the file.
-		parts = append(parts, func() { c.writeAttachment((end - c.out.Len()) / left * 57 / 78) })
+		parts = append(parts, func() { c.writeFile(c.file(c.fileBytes(end) / left)) })
 	}
 	c.writeMultipart("mixed", parts...)
 }
 
-func (c *composer) writeAttachment(size int) {
-	mediaType, extension, data := c.file(size)
+// fileBytes returns the size of a file that fills the message up to the offset end. A line of
+// base64 takes 78 bytes for 57 bytes of the file.
+func (c *composer) fileBytes(end int) int { return (end - c.out.Len()) * 57 / 78 }
+
+func (c *composer) writeFile(mediaType, extension string, data []byte) {
 	name := fmt.Sprintf("%s-%d.%s", c.pick(english.common[60:]), c.IntN(10000), extension)
 	c.printf("Content-Type: %s;\r\n\tname=\"%s\"\r\nContent-Disposition: attachment; filename=\"%[2]s\"\r\n"+
 		"Content-Transfer-Encoding: base64\r\n\r\n", mediaType, name)

@@ -91,7 +91,7 @@ type remoteRun struct {
 // connect logs all clients in, one after the other: a server checks only so many passwords at once.
 func (b *remoteRun) connect(ctx context.Context) error {
 	for i := range b.o.Clients {
-		c, err := smtpHello(ctx, b.address(i))
+		c, err := dialer{}.smtp(ctx, b.address(i), Server{})
 		if err != nil {
 			return fmt.Errorf("connect to SMTP at %s: %w", b.address(i), err)
 		}
@@ -124,9 +124,11 @@ func (b *remoteRun) sendAll(ctx context.Context) error {
 }
 
 func (b *remoteRun) client(ctx context.Context, i int) error {
+	var data []byte
 	for seq := i; seq < b.o.Messages && ctx.Err() == nil; seq += b.o.Clients {
 		from, to := b.o.route(i, seq)
-		if err := b.conns[i].deliver(from, to, b.sources[i].next()); err != nil {
+		data = appendData(data[:0], b.sources[i].next())
+		if err := b.conns[i].deliver(from, to, data); err != nil {
 			return fmt.Errorf("queue message %d at %s: %w", seq, b.address(i), err)
 		}
 		b.once.Do(func() { b.first = time.Now() })

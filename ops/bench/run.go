@@ -2,11 +2,13 @@ package bench
 
 import (
 	"context"
-	"fmt"
+	"crypto/tls"
 	"math"
 	"math/rand/v2"
+	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -24,6 +26,23 @@ type Options struct {
 	Seed      uint64    // of the bodies
 	// Spent reads what all nodes together have used so far; nil when that is not known.
 	Spent func(context.Context) (Spent, error)
+
+	// Mail, if set, is sent instead of generated text, and replaces Messages, SizeBytes and Seed.
+	// Each message must be addressed to one of Accounts. The next free client takes the next message.
+	Mail []Mail
+	// Reconnect makes the clients open a connection for each message, as remote servers do. The time
+	// to the 250 then includes connecting.
+	Reconnect bool
+	// TLS, if set, makes all SMTP and IMAP sessions use STARTTLS.
+	TLS *tls.Config
+	// Proxy, if set, is the local address that SMTP clients connect from. They then name Mail.Server
+	// as the client in a PROXY header. It requires Mail and Reconnect.
+	Proxy netip.Addr
+	// Read makes the IMAP clients fetch each new message in full. It counts as visible after that.
+	Read bool
+	// PerSecond, if set, starts messages at this fixed rate. Latencies are then measured from the
+	// scheduled start, so a stall also counts against the messages that had to wait for a client.
+	PerSecond float64
 }
 
 // Spent is what processes have used: seconds of processor time and bytes written to disk.
@@ -44,19 +63,22 @@ type Result struct {
 	AckP99Ms        float64 `json:"ack_p99_ms"`
 	VisibleP50Ms    float64 `json:"visible_p50_ms"` // from the start of sending until visible elsewhere
 	VisibleP99Ms    float64 `json:"visible_p99_ms"`
+	AckMaxMs        float64 `json:"ack_max_ms"`
 	CPUMsPerMessage float64 `json:"cpu_ms_per_message"`
 	WrittenPer      int64   `json:"written_bytes_per_message"`
 }
 
 // Run sends the messages, waits until each is visible, and reports. It fails if one is refused or does not appear.
 func Run(ctx context.Context, o Options) (Result, error) {
-	res := Result{Clients: o.Clients, SizeBytes: o.SizeBytes, Messages: o.Messages}
-	raw, packed, err := compressed(rand.New(rand.NewPCG(o.Seed, 0)), o.SizeBytes)
+	accounts := min(len(o.Accounts), o.Clients)
+	if len(o.Mail) > 0 {
+		o.Messages, accounts = len(o.Mail), len(o.Accounts)
+	}
+	res, err := o.describe()
 	if err != nil {
 		return res, err
 	}
-	res.CompressedBytes, res.Ratio = int(math.Round(packed)), raw/packed
-	b := &run{o: o, accounts: make([]watched, min(len(o.Accounts), o.Clients))}
+	b := &run{o: o, dialer: dialer{tls: o.TLS, proxy: o.Proxy}, accounts: make([]watched, accounts)}
 	var watchers sync.WaitGroup
 	watching, stop := context.WithCancel(ctx)
 	defer func() { stop(); watchers.Wait() }()
@@ -64,7 +86,9 @@ func Run(ctx context.Context, o Options) (Result, error) {
 		return res, err
 	}
 	var before, after Spent
-	b.sources = o.plan().sources()
+	if len(o.Mail) == 0 {
+		b.sources = o.plan().sources()
+	}
 	if o.Spent != nil {
 		if before, err = o.Spent(ctx); err != nil {
 			return res, err
@@ -87,14 +111,31 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	res.CPUMsPerMessage = (after.CPUSeconds - before.CPUSeconds) * 1000 / float64(o.Messages)
 	res.WrittenPer = (after.WrittenBytes - before.WrittenBytes) / int64(o.Messages)
 	ack, visible := b.latencies()
-	res.AckP50Ms, res.AckP99Ms = percentile(ack, 50), percentile(ack, 99)
+	res.AckP50Ms, res.AckP99Ms, res.AckMaxMs = percentile(ack, 50), percentile(ack, 99), percentile(ack, 100)
 	res.VisibleP50Ms, res.VisibleP99Ms = percentile(visible, 50), percentile(visible, 99)
 	return res, nil
 }
 
+// describe returns the part of the result that is known before the run.
+func (o Options) describe() (Result, error) {
+	res := Result{Clients: o.Clients, SizeBytes: o.SizeBytes, Messages: o.Messages}
+	var raw, packed float64
+	var err error
+	if len(o.Mail) == 0 {
+		raw, packed, err = compressed(rand.New(rand.NewPCG(o.Seed, 0)), o.SizeBytes)
+	} else {
+		raw, packed, err = compressedSizes(len(o.Mail), func(n int) []byte { return o.Mail[n].Data })
+		res.SizeBytes = int(math.Round(raw))
+	}
+	res.CompressedBytes, res.Ratio = int(math.Round(packed)), raw/packed
+	return res, err
+}
+
 type run struct {
 	o        Options
-	start    time.Time // of sending
+	dialer   dialer
+	taken    atomic.Int64 // messages of o.Mail that clients have taken
+	start    time.Time    // of sending
 	accounts []watched
 	sources  []*source // of the clients
 	mu       sync.Mutex
@@ -102,47 +143,18 @@ type run struct {
 	failed   error           // of the first watcher that failed; guarded by mu
 }
 
-// watched is one account. All fields but conn are guarded by run.mu.
+// watched is one account.
 type watched struct {
-	conn    *conn       // of its watcher
-	base    int         // messages there before
+	conn *conn // of its watcher
+	base int   // messages there before
+	// wake interrupts the watcher's IDLE. It sends DONE at most once for each IDLE command.
+	wake func() error
+
+	// Guarded by run.mu, as is wake.
+	allSent bool
 	sent    []time.Time // start of sending, in the order of the 250s
 	seen    int         // of them visible
 	visible []time.Duration
-}
-
-func (b *run) sendAll(ctx context.Context) error {
-	errs := make(chan error, b.o.Clients)
-	for i := range b.o.Clients {
-		go func() { errs <- b.client(ctx, i) }()
-	}
-	var first error
-	for range b.o.Clients {
-		if err := <-errs; err != nil && first == nil {
-			first = err
-		}
-	}
-	return first
-}
-
-func (b *run) client(ctx context.Context, i int) error {
-	at := i % len(b.accounts)
-	address := b.o.sendAt(at, i/len(b.accounts))
-	c, err := smtpHello(ctx, address)
-	if err != nil {
-		return fmt.Errorf("connect to SMTP at %s: %w", address, err)
-	}
-	defer c.Close()
-	to := b.o.Accounts[at].Address
-	for seq := i; seq < b.o.Messages && ctx.Err() == nil; seq += b.o.Clients {
-		msg := b.sources[i].next()
-		start := time.Now()
-		if err := c.deliver(to, to, msg); err != nil {
-			return fmt.Errorf("deliver message %d at %s: %w", seq, address, err)
-		}
-		b.acknowledged(at, start)
-	}
-	return ctx.Err()
 }
 
 // plan is what the clients send: each to its account, from the account itself.

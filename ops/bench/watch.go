@@ -11,7 +11,7 @@ import (
 func (b *run) watchAll(ctx context.Context, wg *sync.WaitGroup) error {
 	for i := range b.accounts {
 		address := b.o.IMAP[b.o.watchAt(i)]
-		c, n, err := imapSelect(ctx, address, b.o.Accounts[i])
+		c, n, err := b.dialer.imap(ctx, address, b.o.Accounts[i])
 		if err != nil {
 			return fmt.Errorf("watch %s at %s: %w", b.o.Accounts[i].Address, address, err)
 		}
@@ -35,20 +35,24 @@ func (b *run) fail(err error) {
 	b.failed = err
 }
 
-// watch sits in IDLE until everything is sent, and then asks until everything is there: a server may tell what is new only now and then
-// (Dovecot twice a second), which must not count as time that it took to deliver.
+// watch idles until everything is sent, and then polls until everything is there. A server may
+// delay its notifications (Dovecot by half a second), which must not count as delivery time.
 func (b *run) watch(ctx context.Context, i int) error {
-	c := b.accounts[i].conn
-	note := func(s string) {
-		if n := existsIn(s); n > 0 {
-			b.exists(i, n)
+	w := &watcher{run: b, account: i, conn: b.accounts[i].conn, exists: b.accounts[i].base, fetched: b.accounts[i].base}
+	for more := true; more; {
+		var err error
+		if more, err = w.idle(); err != nil {
+			return err
+		}
+		if err := w.fetchNew(); err != nil {
+			return err
 		}
 	}
-	if err := c.idle(note); err != nil {
-		return err
-	}
 	for b.lacks(i) > 0 {
-		if err := c.command("d", "NOOP", note); err != nil {
+		if err := w.conn.command("d", "NOOP", w.note); err != nil {
+			return err
+		}
+		if err := w.fetchNew(); err != nil {
 			return err
 		}
 		select {
@@ -70,33 +74,104 @@ func (b *run) lacks(i int) int {
 	return len(b.accounts[i].sent) - len(b.accounts[i].visible)
 }
 
-// idle stays in IDLE until DONE is sent or the connection ends.
-func (c *conn) idle(untagged func(string)) error {
-	if err := c.send("c IDLE\r\n"); err != nil {
-		return err
-	}
-	for {
-		if err := c.SetReadDeadline(time.Time{}); err != nil { // a quiet mailbox is no fault; the context closes the connection
-			return err
+// watcher is the IMAP client of one account.
+type watcher struct {
+	run             *run
+	account         int
+	conn            *conn
+	exists, fetched int // message sequence numbers
+}
+
+// note handles an untagged response.
+func (w *watcher) note(s string) {
+	if n := existsIn(s); n > 0 {
+		w.exists = n
+		if !w.run.o.Read {
+			w.run.exists(w.account, n)
 		}
-		s, err := c.r.ReadString('\n')
+	}
+}
+
+func (w *watcher) hasUnread() bool { return w.run.o.Read && w.fetched < w.exists }
+
+func (w *watcher) fetchNew() error {
+	for w.hasUnread() {
+		last, bodies := w.exists, 0
+		err := w.conn.command("f", fmt.Sprintf("FETCH %d:%d (UID FLAGS BODY.PEEK[])", w.fetched+1, last), func(s string) {
+			if w.note(s); literalIn(s) > 0 {
+				bodies++
+			}
+		})
 		if err != nil {
 			return err
 		}
+		if bodies != last-w.fetched {
+			return fmt.Errorf("FETCH returned %d of %d messages", bodies, last-w.fetched)
+		}
+		w.fetched = last
+		w.run.exists(w.account, last)
+	}
+	return nil
+}
+
+// idle stays in IDLE until there is a message to read or everything is sent. It reports whether more
+// messages may be sent.
+func (w *watcher) idle() (more bool, err error) {
+	if err := w.conn.send("c IDLE\r\n"); err != nil {
+		return false, err
+	}
+	done := sync.OnceValue(func() error { return w.conn.send("DONE\r\n") })
+	idling, more := false, true
+	for {
+		// A quiet mailbox is not an error. The context closes the connection.
+		if err := w.conn.SetReadDeadline(time.Time{}); err != nil {
+			return false, err
+		}
+		s, err := w.conn.r.ReadString('\n')
+		if err != nil {
+			return false, err
+		}
 		if rest, ok := strings.CutPrefix(s, "c "); ok {
 			if !strings.HasPrefix(rest, "OK") {
-				return fmt.Errorf("the server answered %q to IDLE", strings.TrimSpace(rest))
+				return false, fmt.Errorf("the server answered %q to IDLE", strings.TrimSpace(rest))
 			}
-			return nil
+			return w.run.setWake(w.account, nil), nil
 		}
-		untagged(s)
+		if strings.HasPrefix(s, "+") {
+			idling, more = true, w.run.setWake(w.account, done)
+		}
+		if w.note(s); idling && (!more || w.hasUnread()) {
+			if err := done(); err != nil {
+				return false, err
+			}
+		}
 	}
+}
+
+// setWake notes how to end a watcher's IDLE. It reports whether more messages may be sent.
+func (b *run) setWake(i int, wake func() error) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.accounts[i].wake = wake
+	return !b.accounts[i].allSent
+}
+
+// endIdle tells a watcher that everything is sent.
+func (b *run) endIdle(i int) error {
+	b.mu.Lock()
+	b.accounts[i].allSent = true
+	wake := b.accounts[i].wake
+	b.mu.Unlock()
+	if wake == nil {
+		return nil
+	}
+	return wake()
 }
 
 // allVisible waits until the watchers have seen everything. It gives up when for long nothing more appears.
 func (b *run) allVisible(ctx context.Context) error {
 	for i := range b.accounts {
-		if err := b.accounts[i].conn.send("DONE\r\n"); err != nil {
+		if err := b.endIdle(i); err != nil {
 			return fmt.Errorf("end IDLE of %s: %w", b.o.Accounts[i].Address, err)
 		}
 	}
