@@ -29,7 +29,7 @@ type Server struct {
 }
 
 // MixServer returns the server that sends the mail of MixDomain(i). Its address is reserved for
-// documentation (RFC 5737).
+// documentation.
 func MixServer(i int) Server {
 	return Server{Name: "out." + MixDomain(i), Address: netip.AddrFrom4([4]byte{203, 0, 113, byte(1 + i)})}
 }
