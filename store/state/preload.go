@@ -66,8 +66,9 @@ func (p *Preloader) noteApplied(a Applied) {
 	}
 }
 
-// Run works until ctx ends, and then returns nil. It sleeps while no mailbox changes.
-func (p *Preloader) Run(ctx context.Context) error {
+// Run works until ctx ends, and then returns nil. It sleeps while no mailbox changes. This package
+// has no clock, so the caller provides sleep, which reports false if ctx ended.
+func (p *Preloader) Run(ctx context.Context, sleep func(context.Context, time.Duration) bool) error {
 	for {
 		if err := p.preloadPending(ctx); err != nil && ctx.Err() == nil {
 			p.m.cfg.Logger.Warn("failed to load a mailbox into the cache", "pkg", "state", "err", err)
@@ -77,10 +78,8 @@ func (p *Preloader) Run(ctx context.Context) error {
 			return nil
 		case <-p.wake:
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep(ctx, preloadDelay) {
 			return nil
-		case <-time.After(preloadDelay):
 		}
 	}
 }

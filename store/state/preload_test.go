@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -26,7 +27,7 @@ func TestPreloaderLoadsLargeMailboxes(t *testing.T) {
 		p := NewPreloader(b.Machine)
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		go p.Run(ctx)
+		go p.Run(ctx, task.Sleep)
 		expect := func(when string, account, mailbox uint64, messages int) {
 			t.Helper()
 			<-time.After(2 * preloadDelay)
