@@ -22,7 +22,8 @@
 // while Raft's configuration has its old address.
 //
 // Goroutines: Raft's own, the port's, one that follows leadership, one that meets the others, one that waits for members that are behind, one
-// that announces commits, one that bounds the log and one that reads it over, and for each peer one that connects and one that reads. Open starts them, Close ends them. A
+// that announces commits, one that prepares heartbeats, one that disconnects removed nodes,
+// one that bounds the log and one that reads it over, and for each peer one that connects and one that reads. Open starts them, Close ends them. A
 // proposal that Raft holds when it is shut down may leave one behind that waits for Raft's word.
 //
 // Disk: <data>/addresses.json is the book of addresses, which may be lost. <data>/raft holds the log, term and vote (see raftlog), a

@@ -120,6 +120,9 @@ func (p *pipe) put(b []byte) (w waiting, err error) {
 	}
 	p.queue = append(p.queue, chunk{p.arrival(len(b)), append([]byte(nil), b...)})
 	p.queued += len(b)
+	if n.onWrite != nil {
+		n.onWrite(link{p.from, p.to, p.proto})
+	}
 	p.signal()
 	return w, nil
 }

@@ -28,6 +28,9 @@ type Network struct {
 
 	busy map[link]time.Time // until when a link carries what was written; proto is ""
 
+	// onWrite, if set, sees each write. It is called under mu.
+	onWrite func(link)
+
 	delay, jitter  time.Duration
 	bytesPerSecond int64 // 0 is unlimited
 	resetPercent   float64

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// A lone client at a follower waits for the network and no longer: not until the leader speaks again by itself, which is after CommitTimeout (50 to
-// 100 ms). The times are the bubble's.
+// A lone client at a follower waits for the network and no longer: not until the leader speaks again by itself, which is after CommitTimeout (1 to
+// 2 s). The times are the bubble's.
 func TestLoneClientWaitsForTheNetworkOnly(t *testing.T) {
 	Bubble(t, func(t *testing.T) {
 		c := New(t, rand.New(rand.NewPCG(1, 1)), Options{})

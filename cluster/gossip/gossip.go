@@ -252,7 +252,7 @@ func (g *Gossip) broadcastBeat(b beat) {
 
 func (g *Gossip) takeBeat(raw []byte) {
 	b, ok := decodeBeat(raw)
-	if !ok || b.ID == g.cfg.ID || g.refuse(b.ID) != nil {
+	if !ok || b.ID == g.cfg.ID || g.knows(b) || g.refuse(b.ID) != nil {
 		return
 	}
 	g.mu.Lock()
@@ -266,6 +266,14 @@ func (g *Gossip) takeBeat(raw []byte) {
 	if b.Bye { // memberlist's own word that the node is gone may have come first
 		g.changeState(b.ID, []State{Dead}, Left)
 	}
+}
+
+// knows reports whether a beat has arrived before. Most have, and Config.Refuse reads the state.
+func (g *Gossip) knows(b beat) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	p := g.peers[b.ID]
+	return p != nil && p.run == b.Run && b.Seq <= p.seq
 }
 
 // maxPeers bounds the nodes that are remembered.

@@ -90,6 +90,9 @@ func (s *pebbleStore) openDB(dir string, o *pebble.Options) (*pebble.DB, error) 
 				done <- outcome{err: fmt.Errorf("panic over its files (%v): %w", r, pebble.ErrCorruption)}
 			}
 		}()
+		// The default scheduler differs only in that it wakes the process every 100 ms, to see whether
+		// the concurrency limit has grown. The limit is constant here.
+		o.Experimental.CompactionScheduler = pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest()
 		db, err := pebble.Open(dir, o)
 		done <- outcome{db, markLostTables(err)}
 	}()
