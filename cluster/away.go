@@ -13,7 +13,13 @@ type away struct {
 	done <-chan struct{}
 
 	mu   sync.Mutex
-	back map[raft.ServerID]chan bool // says whether the member answered; there is one while its replication waits; guarded by mu
+	back map[raft.ServerID]*comeback // there is one while somebody waits; guarded by mu
+}
+
+// comeback is shared by all that wait for a member. The replication of an earlier term may be among them.
+type comeback struct {
+	done     chan struct{}
+	answered bool // set before done is closed
 }
 
 // longestAway bounds the wait: the member may have been removed, or another node leads.
@@ -27,7 +33,8 @@ func (a *away) answers(id raft.ServerID) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if back := a.back[id]; back != nil {
-		back <- true
+		back.answered = true
+		close(back.done)
 		delete(a.back, id)
 	}
 }
@@ -37,7 +44,7 @@ func (a *away) releaseAll() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for id, back := range a.back {
-		close(back)
+		close(back.done)
 		delete(a.back, id)
 	}
 }
@@ -46,15 +53,15 @@ func (a *away) releaseAll() {
 func (a *away) awaitAnswer(id raft.ServerID) bool {
 	a.mu.Lock()
 	if a.back[id] == nil {
-		a.back[id] = make(chan bool, 1)
+		a.back[id] = &comeback{done: make(chan struct{})}
 	}
 	back := a.back[id]
 	a.mu.Unlock()
 	t := time.NewTimer(longestAway)
 	defer t.Stop()
 	select {
-	case answered := <-back:
-		return answered
+	case <-back.done:
+		return back.answered
 	case <-t.C:
 	case <-a.done:
 	}

@@ -28,7 +28,7 @@ type boundTransport struct {
 
 func newBoundTransport(c *raft.NetworkTransportConfig, p *portions, n *Node) boundTransport {
 	done := n.ctx.Done()
-	t := boundTransport{raft.NewNetworkTransportWithConfig(c), make(chan raft.RPC), p, &away{done: done, back: map[raft.ServerID]chan bool{}}, n}
+	t := boundTransport{raft.NewNetworkTransportWithConfig(c), make(chan raft.RPC), p, &away{done: done, back: map[raft.ServerID]*comeback{}}, n}
 	go t.passRequests(done)
 	return t
 }

@@ -3,6 +3,8 @@ package gossip
 import (
 	"encoding/json"
 	"time"
+
+	"github.com/hashicorp/memberlist"
 )
 
 // Health is what a node says of itself.
@@ -72,6 +74,7 @@ type Member struct {
 // peer is what is known of a node. Its fields are guarded by Gossip.mu.
 type peer struct {
 	member  Member
+	node    memberlist.Node // a copy from when it joined; memberlist changes the original under its own lock
 	run     uint64
 	seq     uint64
 	bye     bool

@@ -467,7 +467,13 @@ func (d *delegate) MergeRemoteState(raw []byte, _ bool) {
 // events hears from memberlist who comes and goes. It is called under memberlist's lock.
 type events Gossip
 
-func (e *events) NotifyJoin(n *memberlist.Node) { (*Gossip)(e).changeState(n.Name, nil, Alive) }
+func (e *events) NotifyJoin(n *memberlist.Node) {
+	g := (*Gossip)(e)
+	g.mu.Lock()
+	g.peerOf(n.Name).node = *n
+	g.mu.Unlock()
+	g.changeState(n.Name, nil, Alive)
+}
 
 func (e *events) NotifyLeave(n *memberlist.Node) {
 	g, to := (*Gossip)(e), Dead

@@ -32,8 +32,19 @@ func (g *Gossip) Tell(news []byte) error {
 	g.told++
 	b := binary.BigEndian.AppendUint64([]byte{kindNews}, g.run)
 	b = binary.BigEndian.AppendUint64(b, g.told)
+	var nodes []memberlist.Node
+	for id, p := range g.peers {
+		if id != g.cfg.ID && p.member.State == Alive {
+			nodes = append(nodes, p.node)
+		}
+	}
 	g.mu.Unlock()
-	g.queue(broadcast{raw: append(b, news...)})
+	b = append(b, news...)
+	// The queue sends each node only one datagram per tick, which a burst of news would exceed.
+	for _, node := range nodes {
+		_ = g.list.SendBestEffort(&node, b) // the queue repeats it
+	}
+	g.queue(broadcast{raw: b})
 	return nil
 }
 
