@@ -25,6 +25,7 @@
 // that announces commits, one that prepares heartbeats, one that disconnects removed nodes,
 // one that bounds the log and one that reads it over, and for each peer one that connects and one that reads. Open starts them, Close ends them. A
 // proposal that Raft holds when it is shut down may leave one behind that waits for Raft's word.
+// On the leader, one more writes each batch of entries while the followers write it (leaderwrite.go).
 //
 // Disk: <data>/addresses.json is the book of addresses, which may be lost. <data>/raft holds the log, term and vote (see raftlog), a
 // checkpoint while it arrives from another node (incoming), and install.json while it replaces the state. The Machine keeps its own state,

@@ -23,7 +23,8 @@
 // check*.go verify every invariant.
 //
 // Goroutines: one for each Checkpoint until its stream is closed, and those with which kv.Filtered reads two tables after the start. Apply and Restore are called one at a time;
-// Persist and Views may run meanwhile.
+// Persist and Views may run meanwhile. Apply starts one to sync inline bodies (writeback.go), and
+// Close waits for it.
 //
 // Disk: a key-value store in <dir>/kv-N, where the file <dir>/CURRENT holds that name. Keys are described in keys.go. DESIGN.md has the
 // reasons.
