@@ -38,11 +38,11 @@ func (t boundTransport) passRequests(done <-chan struct{}) {
 	for {
 		select {
 		case rpc := <-t.NetworkTransport.Consumer():
+			if err := t.n.leaderWrites.awaitBefore(rpc); err != nil {
+				rpc.Respond(nil, err)
+				continue
+			}
 			if a, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
-				if err := t.n.leaderWrites.await(); err != nil { // of this node's own term as the leader
-					rpc.Respond(nil, err)
-					continue
-				}
 				if t.n.tooFarBehind(a) {
 					go t.hold(rpc, a, done) // for a second at most
 					continue

@@ -168,7 +168,7 @@ func (n *Node) install(index, term uint64, r io.Reader) error {
 		return fmt.Errorf("reject the snapshot at entry %d: %w", index, errNotNeeded)
 	}
 	pos := n.cfg.Machine.Position()
-	last, err := n.log.LastIndex()
+	last, err := n.logs.LastIndex() // waits for a write from this node's term as the leader
 	if err != nil {
 		return err
 	}

@@ -72,6 +72,15 @@ func (w *leaderWrites) get(index uint64, e *raft.Log) bool {
 // await returns when all entries so far are durable.
 func (w *leaderWrites) await() error { return w.awaitIndex(^uint64(0)) }
 
+// awaitBefore is await if rpc comes from another leader. Votes need not wait.
+func (w *leaderWrites) awaitBefore(rpc raft.RPC) error {
+	switch rpc.Command.(type) {
+	case *raft.AppendEntriesRequest, *raft.InstallSnapshotRequest:
+		return w.await()
+	}
+	return nil
+}
+
 // awaitIndex returns when the entries up to index are durable.
 func (w *leaderWrites) awaitIndex(index uint64) error {
 	c := w.current.Load()
