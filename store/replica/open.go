@@ -78,7 +78,7 @@ var errNowhere = store.Errorf(store.ErrUnavailable, "no other node has it")
 
 // fetch brings a body's container from any peer that has it, and verifies it. Peers that could not be reached lately are asked last. With a
 // pacer it takes its time.
-func (r *Replica) fetch(ctx context.Context, id store.BodyID, pace *pacer) (*spool, error) {
+func (r *Replica) fetch(ctx context.Context, id store.BodyID, pace *pacer) (*fetchedBody, error) {
 	peers := slices.DeleteFunc(slices.Clone(r.cfg.Peers.Servers()), func(p store.ServerID) bool { return p == r.cfg.Self })
 	rand.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
 	slices.SortStableFunc(peers, r.pools.compareReach)
@@ -106,13 +106,13 @@ func (r *Replica) fetch(ctx context.Context, id store.BodyID, pace *pacer) (*spo
 	return nil, fmt.Errorf("fetch body %v: %w: %v", id, cause, errors.Join(failures...))
 }
 
-func (r *Replica) fetchFrom(ctx context.Context, p store.ServerID, id store.BodyID, pace *pacer) (*spool, error) {
+func (r *Replica) fetchFrom(ctx context.Context, p store.ServerID, id store.BodyID, pace *pacer) (*fetchedBody, error) {
 	for {
 		st, err := r.pools.get(ctx, p, methodGet)
 		if err != nil {
 			return nil, err
 		}
-		s := &spool{}
+		s := &fetchedBody{}
 		status, err := st.get(ctx, id, func(size int64) (io.Writer, error) {
 			if pace == nil {
 				return s, s.create(r.cfg.SpoolDir, size, r.spoolFetched)
@@ -145,8 +145,8 @@ func (r *Replica) fetchFrom(ctx context.Context, p store.ServerID, id store.Body
 // spoolMemoryBytes is how long a fetched container may be to stay in memory.
 const spoolMemoryBytes = 1 << 20
 
-// spool holds a fetched container, in memory or in a file without a name.
-type spool struct {
+// fetchedBody holds a fetched container, in memory or in a file without a name.
+type fetchedBody struct {
 	size    int64
 	memory  *bytes.Buffer
 	file    *os.File
@@ -154,7 +154,7 @@ type spool struct {
 }
 
 // create makes room, for which it asks reserve if that is on the disk.
-func (s *spool) create(dir string, size int64, reserve func(int64) (release func(), err error)) error {
+func (s *fetchedBody) create(dir string, size int64, reserve func(int64) (release func(), err error)) error {
 	s.size = size
 	if size <= spoolMemoryBytes {
 		s.memory = bytes.NewBuffer(make([]byte, 0, size))
@@ -175,7 +175,7 @@ func (s *spool) create(dir string, size int64, reserve func(int64) (release func
 }
 
 // Write implements io.Writer.
-func (s *spool) Write(p []byte) (int, error) {
+func (s *fetchedBody) Write(p []byte) (int, error) {
 	if s.memory != nil {
 		return s.memory.Write(p)
 	}
@@ -183,7 +183,7 @@ func (s *spool) Write(p []byte) (int, error) {
 }
 
 // ReadAt implements io.ReaderAt.
-func (s *spool) ReadAt(p []byte, off int64) (int, error) {
+func (s *fetchedBody) ReadAt(p []byte, off int64) (int, error) {
 	if s.memory != nil {
 		return bytes.NewReader(s.memory.Bytes()).ReadAt(p, off)
 	}
@@ -191,10 +191,10 @@ func (s *spool) ReadAt(p []byte, off int64) (int, error) {
 }
 
 // Open reads the container from its beginning.
-func (s *spool) Open() *io.SectionReader { return io.NewSectionReader(s, 0, s.size) }
+func (s *fetchedBody) Open() *io.SectionReader { return io.NewSectionReader(s, 0, s.size) }
 
 // Close implements io.Closer.
-func (s *spool) Close() error {
+func (s *fetchedBody) Close() error {
 	if s.file == nil {
 		return nil
 	}
@@ -206,7 +206,7 @@ func (s *spool) Close() error {
 }
 
 // verify reads everything once, so that not one wrong byte is ever handed out.
-func (s *spool) verify(id store.BodyID) error {
+func (s *fetchedBody) verify(id store.BodyID) error {
 	reader, err := blob.NewReader(s, s.size)
 	if err != nil {
 		return err
@@ -224,7 +224,7 @@ func (s *spool) verify(id store.BodyID) error {
 
 type spooledReader struct {
 	blob.Reader
-	s *spool
+	s *fetchedBody
 }
 
 func (r *spooledReader) Close() error { return errors.Join(r.Reader.Close(), r.s.Close()) }

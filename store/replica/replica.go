@@ -7,7 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	spooling "github.com/quorumail/quorumail/internal/spool"
+	"github.com/quorumail/quorumail/internal/spool"
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -23,7 +23,7 @@ type Replica struct {
 	watches     watches
 	uploads     uploads
 	spooled     spools // raw bodies that stream in
-	spoolMemory spooling.Budget
+	spoolMemory spool.Budget
 	preloader   *state.Preloader
 	fetched     spools       // bodies of other nodes that are read here
 	arriving    atomic.Int64 // bytes of other nodes' bodies on their way to this disk

@@ -5,7 +5,7 @@ import (
 	"math"
 	"sync"
 
-	spooling "github.com/quorumail/quorumail/internal/spool"
+	"github.com/quorumail/quorumail/internal/spool"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
 )
@@ -24,7 +24,7 @@ type spools struct {
 }
 
 // SpoolMemory returns the memory that this node's spools share before they use files.
-func (r *Replica) SpoolMemory() *spooling.Budget { return &r.spoolMemory }
+func (r *Replica) SpoolMemory() *spool.Budget { return &r.spoolMemory }
 
 // reserve takes more room for a body that has mine already. A single one always finds room.
 func (s *spools) reserve(mine, more, limit int64) error {
