@@ -64,6 +64,7 @@ func (a *readAhead) add(ctx context.Context, it *item) error {
 
 // turn begins to read the group that was collected, and shows the one before it.
 func (a *readAhead) turn(ctx context.Context) error {
+	a.last.helpers.Wait() // or the next group would find all helpers taken
 	a.next.read(ctx, a.s)
 	a.next, a.last = a.last, a.next
 	return a.next.show(a.show)
