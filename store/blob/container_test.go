@@ -165,18 +165,6 @@ func TestWrongDigestIsFound(t *testing.T) {
 	}
 }
 
-func TestSkipDigestStillChecksFrames(t *testing.T) {
-	s := encodeSample(t, 1, text(5000))
-	s.encoded[len(s.encoded)-1] ^= 1
-	r, err := NewReader(bytes.NewReader(s.encoded), int64(len(s.encoded)))
-	must(t, err)
-	defer r.Close()
-	r.(*reader).SkipDigest()
-	if _, err := r.ReadAt(make([]byte, 10), 0); !errors.Is(err, ErrCorrupt) {
-		t.Errorf("got %v, want ErrCorrupt", err)
-	}
-}
-
 // noise is an endless body that looks at the heap as it is read.
 type noise struct {
 	left  int

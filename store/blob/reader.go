@@ -49,7 +49,7 @@ type reader struct {
 	at     int     // the frame in buffer; -1: none
 	buffer *[]byte // from takeBuffer; nil: none yet
 	closed bool
-	hashed int // frames that digest has seen, in order; -1: the digest is not compared
+	hashed int // frames that digest has seen, in order
 	digest hash.Hash
 }
 
@@ -58,14 +58,6 @@ func newReader(source io.ReaderAt, h *header) *reader {
 }
 
 func (r *reader) Size() int64 { return r.h.rawBytes }
-
-// SkipDigest makes reads rely on the frames' checksums, as reads from the middle of a body always
-// do. It is for the search index, which reads little of each body and never serves its bytes.
-func (r *reader) SkipDigest() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.hashed = -1
-}
 
 // load returns the raw bytes of a frame, valid until the next load. r.mu is held.
 func (r *reader) load(i int) ([]byte, error) {

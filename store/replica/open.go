@@ -269,13 +269,6 @@ func (b *bodyReader) replace(failed blob.Reader, err error) error {
 	return nil
 }
 
-// SkipDigest is that of the reader of this node's copy. It is for the search index.
-func (b *bodyReader) SkipDigest() {
-	if r, ok := b.current().(interface{ SkipDigest() }); ok {
-		r.SkipDigest()
-	}
-}
-
 // Size implements blob.Reader.
 func (b *bodyReader) Size() int64 { return b.current().Size() }
 

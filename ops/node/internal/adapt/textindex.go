@@ -44,13 +44,7 @@ func (v indexedView) Entries(a store.AccountID, m store.MailboxID, from store.UI
 
 // OpenBody implements textindex.Mail.
 func (m IndexedMail) OpenBody(ctx context.Context, id store.BodyID) (textindex.Body, error) {
-	body, err := m.Replica.OpenBody(ctx, id)
-	// The index reads only some parts of a body, and serves none of its bytes. The checksums of the
-	// frames are still verified.
-	if partial, ok := body.(interface{ SkipDigest() }); ok {
-		partial.SkipDigest()
-	}
-	return body, err
+	return m.Replica.OpenBody(ctx, id)
 }
 
 // Ready implements textindex.Mail. Indexing pauses while the disk is nearly full, and while the node

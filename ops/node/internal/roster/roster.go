@@ -149,14 +149,19 @@ func (r *Roster) FollowsReadyLeader() bool {
 }
 
 // Now returns the time according to most reachable members.
-func (r *Roster) Now() time.Time { return health.TimeOfMost(time.Now(), r.Clocks()) }
+func (r *Roster) Now() time.Time {
+	byID := func(id cluster.ServerID) string { return string(id) } // names would need a read of the state
+	return health.TimeOfMost(time.Now(), r.clocksBy(byID))
+}
 
 // Clocks returns how far the clock of each reachable member is ahead of this node's, by name.
-func (r *Roster) Clocks() map[string]time.Duration {
-	ahead := map[string]time.Duration{r.Name(r.ID): 0}
+func (r *Roster) Clocks() map[string]time.Duration { return r.clocksBy(r.Name) }
+
+func (r *Roster) clocksBy(key func(cluster.ServerID) string) map[string]time.Duration {
+	ahead := map[string]time.Duration{key(r.ID): 0}
 	for id, with := range r.cluster.Contacts() {
 		if with.ClockKnown {
-			ahead[r.Name(id)] = with.Ahead
+			ahead[key(id)] = with.Ahead
 		}
 	}
 	return ahead
