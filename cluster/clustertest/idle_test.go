@@ -8,8 +8,6 @@ import (
 	"github.com/quorumail/quorumail/cluster/transport"
 )
 
-// The sleeps in this file advance the bubble's clock.
-
 func mustDo(t *testing.T, c *Cluster, steps ...string) {
 	t.Helper()
 	for _, do := range steps {
@@ -42,7 +40,7 @@ func TestIdleLeaderSendsHeartbeatsTogetherAndLittleElse(t *testing.T) {
 				longest, last[l.to] = max(longest, time.Since(last[l.to])), time.Now()
 			}
 		})
-		time.Sleep(seconds * time.Second)
+		time.Sleep(seconds * time.Second) // advances the bubble's clock
 		observe(nil)
 		if got := len(wakeUps) / seconds; got < 20 || got > 23 {
 			t.Errorf("the leader sends at %d moments per second, want 20 to 23", got)
@@ -75,11 +73,11 @@ func TestFollowerCatchesUpPromptlyAfterBrokenConnections(t *testing.T) {
 			if _, err := c.Propose("n1", string(rune('a'+k)), 1, time.Second); err != nil {
 				t.Fatal(err)
 			}
-			time.Sleep(3 * time.Millisecond)
+			time.Sleep(3 * time.Millisecond) // advances the bubble's clock
 			if k%2 == 1 {
 				reset() // loses the announcement
 			}
-			time.Sleep(200 * time.Millisecond)
+			time.Sleep(200 * time.Millisecond) // advances the bubble's clock
 			if at, want := silent.Position().Index, leader.Position().Index; at < want {
 				t.Errorf("command %d: the follower is at entry %d, and the leader at %d", k, at, want)
 			}
