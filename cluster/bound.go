@@ -174,7 +174,7 @@ func (t boundTransport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress,
 	t.n.announcements.sending(id)
 	err := t.NetworkTransport.InstallSnapshot(id, bulkPrefix+bindAddress(id, to), req, res, data)
 	accepted := err == nil && res.Success
-	t.n.announcements.sent(id, to, &raft.AppendEntriesRequest{RPCHeader: req.RPCHeader, Term: req.Term, Leader: req.Leader,
+	t.n.announcements.sent(id, to, &raft.AppendEntriesRequest{RPCHeader: req.RPCHeader, Term: req.Term,
 		PrevLogEntry: req.LastLogIndex, PrevLogTerm: req.LastLogTerm}, accepted)
 	if accepted {
 		t.n.retention.installed(id, req.LastLogIndex)
