@@ -29,10 +29,16 @@ func TestLoneClientWaitsForTheNetworkOnly(t *testing.T) {
 				followers = append(followers, name)
 			}
 		}
+		pipes := func() int {
+			c.net.mu.Lock()
+			defer c.net.mu.Unlock()
+			return len(c.net.pipes)
+		}
+		connectedLate := false
 		for k := range 50 {
 			time.Sleep(time.Duration(k) * time.Millisecond) // at any moment between two messages of the leader
 			writer, reader := followers[k%2], followers[(k+1)%2]
-			begin := time.Now()
+			begin, before := time.Now(), pipes()
 			if _, err := c.Propose(writer, fmt.Sprintf("p-%d", k), 1, time.Second); err != nil {
 				t.Fatal(err)
 			}
@@ -52,6 +58,11 @@ func TestLoneClientWaitsForTheNetworkOnly(t *testing.T) {
 			// To the leader, from it to a voter, and both back: four ways, and up to two until an earlier message of the leader was answered. The
 			// first use of a connection makes it, too.
 			if k > 1 && max(proposed, read) > 6*delay {
+				// The first entry that meets both a heartbeat and an announcement needs a third connection.
+				if !connectedLate && pipes() > before {
+					connectedLate = true
+					continue
+				}
 				t.Errorf("a proposal at a follower took %v, a read at the other one %v: more than the network makes them take", proposed, read)
 			}
 		}
