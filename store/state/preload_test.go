@@ -2,6 +2,7 @@ package state
 
 import (
 	"context"
+	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,6 +21,8 @@ func (b *bench) cached(account, mailbox uint64) *listing {
 }
 
 func TestPreloaderLoadsLargeMailboxes(t *testing.T) {
+	// A compressor that is created in the bubble crashes outside it. Two collections empty its pool.
+	t.Cleanup(func() { runtime.GC(); runtime.GC() })
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t, "")
 		an, binh := b.account("an@example.test"), b.account("binh@example.test")
