@@ -7,6 +7,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
+	"syscall"
 	"testing"
 )
 
@@ -72,17 +74,22 @@ func TestProcessesMemoryCountsWhatIsTouched(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("needs Linux")
 	}
+	// The heap that earlier tests left would hide the growth: an allocation can reuse its resident pages, and the runtime can release them meanwhile.
+	debug.FreeOSMemory()
+	const size = 64 << 20
+	taken, err := syscall.Mmap(-1, 0, size, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_ANON|syscall.MAP_PRIVATE)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = syscall.Munmap(taken) }()
 	before, err := ProcessesMemory(os.Getpid())
 	if err != nil {
 		t.Fatal(err)
 	}
-	const size = 64 << 20
-	taken := make([]byte, size)
 	for i := 0; i < size; i += 4096 {
 		taken[i] = 1
 	}
 	after, err := ProcessesMemory(os.Getpid())
-	runtime.KeepAlive(taken)
 	if err != nil || before <= 0 || after-before < size/2 {
 		t.Errorf("%d bytes before and %d after 64 MiB were taken (%v)", before, after, err)
 	}
