@@ -2,6 +2,7 @@ package backup
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -70,7 +71,7 @@ func (n *oneNode) try(c *storepb.Command) (*storepb.Result, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.index++
-	c.Version, c.Incarnation, c.Seq, c.Lowest = 1, bytes.Repeat([]byte{1}, 16), n.index, n.index
+	c.Version, c.Incarnation, c.Seq, c.Lowest = cmp.Or(c.Version, 1), bytes.Repeat([]byte{1}, 16), n.index, n.index
 	raw, err := proto.Marshal(c)
 	if err != nil {
 		return nil, err
@@ -94,7 +95,7 @@ func (n *oneNode) do(c *storepb.Command) *storepb.Result {
 // add delivers a message.
 func (n *oneNode) add(text string) *storepb.PlacedMessage {
 	n.t.Helper()
-	enc := blob.NewEncoder(n.t.TempDir())
+	enc := blob.EncoderConfig{SpoolDir: n.t.TempDir(), DecodeBase64: true}.NewEncoder()
 	if _, err := io.WriteString(enc, text); err != nil {
 		n.t.Fatal(err)
 	}
