@@ -411,6 +411,19 @@ func TestNewsReachEveryNodeOnce(t *testing.T) {
 	}
 }
 
+// The queue only repeats news. It sends one datagram per tick, which a burst would exceed.
+func TestNewsDoesNotWaitForTheQueue(t *testing.T) {
+	l := newLab(t, 2)
+	from, to := l.nodes[0], l.nodes[1]
+	for i := range 20 {
+		if err := from.Tell(fmt.Append(nil, i)); err != nil {
+			t.Fatal(err)
+		}
+		from.out.Reset()
+		l.until("the news arrives", func() bool { return len(to.heard()) > i })
+	}
+}
+
 // The keys are rotated while the nodes talk, each node taking the steps at its own time, and everybody is understood.
 func TestRotationDoesNotSplit(t *testing.T) {
 	l := newLab(t, 3)
