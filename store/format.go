@@ -35,4 +35,6 @@ const (
 	FormatGuards = 9
 	// FormatBase64Frames lets message bodies store their base64 attachments decoded.
 	FormatBase64Frames = 9
+	// FormatRoles added witnesses and off-site replicas.
+	FormatRoles = 9
 )

@@ -19,7 +19,7 @@ import (
 func (m *Manager) promote(ctx context.Context, s snapshot) (bool, error) {
 	var waiting error
 	for _, x := range s.config.Servers {
-		if x.Voter || s.removed(x.ID) {
+		if x.Voter || s.removed(x.ID) || s.role(x.ID) == store.RoleReplica {
 			continue
 		}
 		err := m.mayVote(ctx, s, x.ID)

@@ -227,6 +227,8 @@ func (s snapshot) name(id cluster.ServerID) string {
 
 func (s snapshot) removed(id cluster.ServerID) bool { return s.servers[id].GetRemoved() }
 
+func (s snapshot) role(id cluster.ServerID) store.Role { return store.Role(s.servers[id].GetRole()) }
+
 // markRemoved makes the state disregard a server for ever.
 func (m *Manager) markRemoved(ctx context.Context, id cluster.ServerID) error {
 	err := m.cfg.State.Propose(ctx, func(c *storepb.Command) {

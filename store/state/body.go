@@ -26,6 +26,13 @@ func (b *batch) keepBody(ref *storepb.BodyRef, good map[string]bool) error {
 		if good[s.Id] {
 			continue
 		}
+		role, err := roleOf(b, s.Id)
+		if err != nil {
+			return err
+		}
+		if role != store.RoleStore {
+			continue // a witness or a replica works out for itself which bodies it needs
+		}
 		b.applied.Missing = true
 		if err := b.Set(missingKey(s.Id, ref.Id), nil); err != nil {
 			return err
@@ -126,6 +133,9 @@ func (b *batch) applyLost(op *storepb.Lost) (*storepb.Result, error) {
 	s := &storepb.Server{}
 	if found, err := load(b, key(tabServer, op.Server), s); err != nil || !found || s.Removed {
 		return refuse(store.ErrNotFound, "there is no server %s", op.Server), err
+	}
+	if store.Role(s.Role) != store.RoleStore {
+		return &storepb.Result{}, nil
 	}
 	b.applied.Missing = true
 	for _, body := range op.Bodies {

@@ -28,6 +28,10 @@ func (b *batch) clusterOperation(c *storepb.Command) (*storepb.Result, error) {
 		return b.putInvite(op.PutInvite)
 	case *storepb.Command_ConsumeInvite:
 		return b.consumeInvite(op.ConsumeInvite)
+	case *storepb.Command_SetRole:
+		return b.setRole(op.SetRole)
+	case *storepb.Command_ReportBodies:
+		return b.reportBodies(op.ReportBodies)
 	case *storepb.Command_Have:
 		return b.have(op.Have)
 	case *storepb.Command_Lost:

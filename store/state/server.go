@@ -25,7 +25,8 @@ func checkServer(s *storepb.Server) *storepb.Result {
 
 // registerServer notes who a node is since it started. Its data incarnation never changes under one id, and a removed id never comes
 // back (B5).
-func (b *batch) registerServer(s *storepb.Server) (*storepb.Result, error) {
+// The role applies only to a server that is not known yet.
+func (b *batch) registerServer(s *storepb.Server, role uint32) (*storepb.Result, error) {
 	if res := checkServer(s); res != nil {
 		return res, nil
 	}
@@ -33,6 +34,9 @@ func (b *batch) registerServer(s *storepb.Server) (*storepb.Result, error) {
 	found, err := load(b, key(tabServer, s.Id), old)
 	if err != nil {
 		return nil, err
+	}
+	if !found {
+		old.Role = role
 	}
 	switch {
 	case old.Removed:
@@ -43,12 +47,13 @@ func (b *batch) registerServer(s *storepb.Server) (*storepb.Result, error) {
 		return refuse(store.ErrConflict, "node %s has restarted since: either two processes use copies of one data directory, or this is a late request from the previous process", s.Id), nil
 	}
 	s.Boot = max(s.Boot, old.Boot)
+	s.Role, s.RoleIndex, s.SyncedBelow, s.DiskLow = old.Role, old.RoleIndex, old.SyncedBelow, old.DiskLow
 	return &storepb.Result{}, b.save(key(tabServer, s.Id), s)
 }
 
 // registerStart is the word of a process itself: it also ends what the server's earlier processes may still have under way.
 func (b *batch) registerStart(s *storepb.Server) (*storepb.Result, error) {
-	res, err := b.registerServer(s)
+	res, err := b.registerServer(s, uint32(store.RoleStore))
 	if err != nil || res.Code != 0 {
 		return res, err
 	}
@@ -127,6 +132,9 @@ func (b *batch) putInvite(op *storepb.PutInvite) (*storepb.Result, error) {
 	if len(op.SecretHash) != secretHashBytes {
 		return refuse(store.ErrInvalid, "the join token has an invalid secret"), nil
 	}
+	if store.Role(op.Role) > store.RoleReplica {
+		return refuse(store.ErrInvalid, "the join token has an unknown role %d", op.Role), nil
+	}
 	cr, err := b.cluster()
 	if err != nil {
 		return nil, err
@@ -153,7 +161,7 @@ func (b *batch) putInvite(op *storepb.PutInvite) (*storepb.Result, error) {
 	if live-len(expired) >= maxLiveInvites {
 		return refuse(store.ErrTooLarge, "too many join tokens: %d have not expired yet", live-len(expired)), nil
 	}
-	return &storepb.Result{}, b.save(key(tabInvite, op.SecretHash), &storepb.Invite{SecretHash: op.SecretHash, ExpiresTick: op.ExpiresTick})
+	return &storepb.Result{}, b.save(key(tabInvite, op.SecretHash), &storepb.Invite{SecretHash: op.SecretHash, ExpiresTick: op.ExpiresTick, Role: op.Role})
 }
 
 // inviteServes tells whether a server may use an invite. The one that used it in time may show it again later: it may have crashed before
@@ -193,7 +201,7 @@ func (b *batch) consumeInvite(op *storepb.ConsumeInvite) (*storepb.Result, error
 	if err := b.keepOwnWord(op.Record); err != nil {
 		return nil, err
 	}
-	res, err := b.registerServer(op.Record)
+	res, err := b.registerServer(op.Record, i.Role)
 	if err != nil || res.Code != 0 {
 		return res, err
 	}

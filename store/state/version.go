@@ -23,6 +23,9 @@ func Needs(c *storepb.Command) uint32 {
 	if hasAddedVerifiers(c) || c.GetPutAccount().GetAccount().GetAddress() == DrillAddress {
 		return store.FormatGuards
 	}
+	if usesRoles(c) {
+		return store.FormatRoles
+	}
 	if hasImportedHash(c) {
 		return store.FormatExternalAccounts
 	}

@@ -91,6 +91,8 @@ type Command struct {
 	//	*Command_UndeleteMailbox
 	//	*Command_UndeleteAccount
 	//	*Command_PurgeDeleted
+	//	*Command_SetRole
+	//	*Command_ReportBodies
 	Op            isCommand_Op `protobuf_oneof:"op"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -702,6 +704,24 @@ func (x *Command) GetPurgeDeleted() *PurgeDeleted {
 	return nil
 }
 
+func (x *Command) GetSetRole() *SetRole {
+	if x != nil {
+		if x, ok := x.Op.(*Command_SetRole); ok {
+			return x.SetRole
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetReportBodies() *ReportBodies {
+	if x != nil {
+		if x, ok := x.Op.(*Command_ReportBodies); ok {
+			return x.ReportBodies
+		}
+	}
+	return nil
+}
+
 type isCommand_Op interface {
 	isCommand_Op()
 }
@@ -939,6 +959,15 @@ type Command_PurgeDeleted struct {
 	PurgeDeleted *PurgeDeleted `protobuf:"bytes,115,opt,name=purge_deleted,json=purgeDeleted,proto3,oneof"`
 }
 
+type Command_SetRole struct {
+	// version 9
+	SetRole *SetRole `protobuf:"bytes,120,opt,name=set_role,json=setRole,proto3,oneof"`
+}
+
+type Command_ReportBodies struct {
+	ReportBodies *ReportBodies `protobuf:"bytes,121,opt,name=report_bodies,json=reportBodies,proto3,oneof"`
+}
+
 func (*Command_AddMessage) isCommand_Op() {}
 
 func (*Command_StoreFlags) isCommand_Op() {}
@@ -1052,6 +1081,10 @@ func (*Command_UndeleteMailbox) isCommand_Op() {}
 func (*Command_UndeleteAccount) isCommand_Op() {}
 
 func (*Command_PurgeDeleted) isCommand_Op() {}
+
+func (*Command_SetRole) isCommand_Op() {}
+
+func (*Command_ReportBodies) isCommand_Op() {}
 
 // Result is what Apply answers to the proposer; kept until lowest passes the command.
 type Result struct {
@@ -6151,6 +6184,7 @@ type PutInvite struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	SecretHash    []byte                 `protobuf:"bytes,1,opt,name=secret_hash,json=secretHash,proto3" json:"secret_hash,omitempty"`
 	ExpiresTick   uint64                 `protobuf:"varint,2,opt,name=expires_tick,json=expiresTick,proto3" json:"expires_tick,omitempty"`
+	Role          uint32                 `protobuf:"varint,3,opt,name=role,proto3" json:"role,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6195,6 +6229,13 @@ func (x *PutInvite) GetSecretHash() []byte {
 func (x *PutInvite) GetExpiresTick() uint64 {
 	if x != nil {
 		return x.ExpiresTick
+	}
+	return 0
+}
+
+func (x *PutInvite) GetRole() uint32 {
+	if x != nil {
+		return x.Role
 	}
 	return 0
 }
@@ -6363,6 +6404,120 @@ func (x *Lost) GetBodies() [][]byte {
 	return nil
 }
 
+// SetRole turns a store node into a witness, or the reverse.
+type SetRole struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Server        string                 `protobuf:"bytes,1,opt,name=server,proto3" json:"server,omitempty"`
+	Role          uint32                 `protobuf:"varint,2,opt,name=role,proto3" json:"role,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetRole) Reset() {
+	*x = SetRole{}
+	mi := &file_store_proto_msgTypes[73]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetRole) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetRole) ProtoMessage() {}
+
+func (x *SetRole) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[73]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetRole.ProtoReflect.Descriptor instead.
+func (*SetRole) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{73}
+}
+
+func (x *SetRole) GetServer() string {
+	if x != nil {
+		return x.Server
+	}
+	return ""
+}
+
+func (x *SetRole) GetRole() uint32 {
+	if x != nil {
+		return x.Role
+	}
+	return 0
+}
+
+// ReportBodies sets the proposer's Server.synced_below or Server.disk_low. index is the log index of the state that the report is based on.
+type ReportBodies struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	SyncedBelow   uint64                 `protobuf:"varint,2,opt,name=synced_below,json=syncedBelow,proto3" json:"synced_below,omitempty"`
+	DiskLow       bool                   `protobuf:"varint,3,opt,name=disk_low,json=diskLow,proto3" json:"disk_low,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportBodies) Reset() {
+	*x = ReportBodies{}
+	mi := &file_store_proto_msgTypes[74]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportBodies) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportBodies) ProtoMessage() {}
+
+func (x *ReportBodies) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[74]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportBodies.ProtoReflect.Descriptor instead.
+func (*ReportBodies) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{74}
+}
+
+func (x *ReportBodies) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *ReportBodies) GetSyncedBelow() uint64 {
+	if x != nil {
+		return x.SyncedBelow
+	}
+	return 0
+}
+
+func (x *ReportBodies) GetDiskLow() bool {
+	if x != nil {
+		return x.DiskLow
+	}
+	return false
+}
+
 type Reconfigure struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TargetVoters  []string               `protobuf:"bytes,1,rep,name=target_voters,json=targetVoters,proto3" json:"target_voters,omitempty"`
@@ -6374,7 +6529,7 @@ type Reconfigure struct {
 
 func (x *Reconfigure) Reset() {
 	*x = Reconfigure{}
-	mi := &file_store_proto_msgTypes[73]
+	mi := &file_store_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6386,7 +6541,7 @@ func (x *Reconfigure) String() string {
 func (*Reconfigure) ProtoMessage() {}
 
 func (x *Reconfigure) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[73]
+	mi := &file_store_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6399,7 +6554,7 @@ func (x *Reconfigure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reconfigure.ProtoReflect.Descriptor instead.
 func (*Reconfigure) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{73}
+	return file_store_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Reconfigure) GetTargetVoters() []string {
@@ -6432,7 +6587,7 @@ type AdvanceEpoch struct {
 
 func (x *AdvanceEpoch) Reset() {
 	*x = AdvanceEpoch{}
-	mi := &file_store_proto_msgTypes[74]
+	mi := &file_store_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6444,7 +6599,7 @@ func (x *AdvanceEpoch) String() string {
 func (*AdvanceEpoch) ProtoMessage() {}
 
 func (x *AdvanceEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[74]
+	mi := &file_store_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6457,7 +6612,7 @@ func (x *AdvanceEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceEpoch.ProtoReflect.Descriptor instead.
 func (*AdvanceEpoch) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{74}
+	return file_store_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *AdvanceEpoch) GetFrom() uint64 {
@@ -6477,7 +6632,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_store_proto_msgTypes[75]
+	mi := &file_store_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6489,7 +6644,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[75]
+	mi := &file_store_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6502,7 +6657,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{75}
+	return file_store_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Tick) GetMs() uint64 {
@@ -6529,7 +6684,7 @@ type Sweep struct {
 
 func (x *Sweep) Reset() {
 	*x = Sweep{}
-	mi := &file_store_proto_msgTypes[76]
+	mi := &file_store_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6541,7 +6696,7 @@ func (x *Sweep) String() string {
 func (*Sweep) ProtoMessage() {}
 
 func (x *Sweep) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[76]
+	mi := &file_store_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6554,7 +6709,7 @@ func (x *Sweep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sweep.ProtoReflect.Descriptor instead.
 func (*Sweep) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{76}
+	return file_store_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Sweep) GetEmails() []uint64 {
@@ -6582,7 +6737,7 @@ type HoldSweeps struct {
 
 func (x *HoldSweeps) Reset() {
 	*x = HoldSweeps{}
-	mi := &file_store_proto_msgTypes[77]
+	mi := &file_store_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6594,7 +6749,7 @@ func (x *HoldSweeps) String() string {
 func (*HoldSweeps) ProtoMessage() {}
 
 func (x *HoldSweeps) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[77]
+	mi := &file_store_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6607,7 +6762,7 @@ func (x *HoldSweeps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldSweeps.ProtoReflect.Descriptor instead.
 func (*HoldSweeps) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{77}
+	return file_store_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *HoldSweeps) GetId() []byte {
@@ -6642,7 +6797,7 @@ type PutSecret struct {
 
 func (x *PutSecret) Reset() {
 	*x = PutSecret{}
-	mi := &file_store_proto_msgTypes[78]
+	mi := &file_store_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6654,7 +6809,7 @@ func (x *PutSecret) String() string {
 func (*PutSecret) ProtoMessage() {}
 
 func (x *PutSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[78]
+	mi := &file_store_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6667,7 +6822,7 @@ func (x *PutSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSecret.ProtoReflect.Descriptor instead.
 func (*PutSecret) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{78}
+	return file_store_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *PutSecret) GetName() string {
@@ -6700,7 +6855,7 @@ type RaiseVersion struct {
 
 func (x *RaiseVersion) Reset() {
 	*x = RaiseVersion{}
-	mi := &file_store_proto_msgTypes[79]
+	mi := &file_store_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6712,7 +6867,7 @@ func (x *RaiseVersion) String() string {
 func (*RaiseVersion) ProtoMessage() {}
 
 func (x *RaiseVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[79]
+	mi := &file_store_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6725,7 +6880,7 @@ func (x *RaiseVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseVersion.ProtoReflect.Descriptor instead.
 func (*RaiseVersion) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{79}
+	return file_store_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *RaiseVersion) GetVersion() uint32 {
@@ -6748,7 +6903,7 @@ type Domain struct {
 
 func (x *Domain) Reset() {
 	*x = Domain{}
-	mi := &file_store_proto_msgTypes[80]
+	mi := &file_store_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6760,7 +6915,7 @@ func (x *Domain) String() string {
 func (*Domain) ProtoMessage() {}
 
 func (x *Domain) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[80]
+	mi := &file_store_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6773,7 +6928,7 @@ func (x *Domain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Domain.ProtoReflect.Descriptor instead.
 func (*Domain) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{80}
+	return file_store_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Domain) GetName() string {
@@ -6823,7 +6978,7 @@ type Account struct {
 
 func (x *Account) Reset() {
 	*x = Account{}
-	mi := &file_store_proto_msgTypes[81]
+	mi := &file_store_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6835,7 +6990,7 @@ func (x *Account) String() string {
 func (*Account) ProtoMessage() {}
 
 func (x *Account) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[81]
+	mi := &file_store_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6848,7 +7003,7 @@ func (x *Account) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Account.ProtoReflect.Descriptor instead.
 func (*Account) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{81}
+	return file_store_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Account) GetId() uint64 {
@@ -6942,7 +7097,7 @@ type AccountSource struct {
 
 func (x *AccountSource) Reset() {
 	*x = AccountSource{}
-	mi := &file_store_proto_msgTypes[82]
+	mi := &file_store_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6954,7 +7109,7 @@ func (x *AccountSource) String() string {
 func (*AccountSource) ProtoMessage() {}
 
 func (x *AccountSource) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[82]
+	mi := &file_store_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6967,7 +7122,7 @@ func (x *AccountSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountSource.ProtoReflect.Descriptor instead.
 func (*AccountSource) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{82}
+	return file_store_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *AccountSource) GetDirectory() string {
@@ -7024,7 +7179,7 @@ type MailboxRights struct {
 
 func (x *MailboxRights) Reset() {
 	*x = MailboxRights{}
-	mi := &file_store_proto_msgTypes[83]
+	mi := &file_store_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7036,7 +7191,7 @@ func (x *MailboxRights) String() string {
 func (*MailboxRights) ProtoMessage() {}
 
 func (x *MailboxRights) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[83]
+	mi := &file_store_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7049,7 +7204,7 @@ func (x *MailboxRights) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailboxRights.ProtoReflect.Descriptor instead.
 func (*MailboxRights) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{83}
+	return file_store_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *MailboxRights) GetGranted() uint32 {
@@ -7095,7 +7250,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_store_proto_msgTypes[84]
+	mi := &file_store_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7107,7 +7262,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[84]
+	mi := &file_store_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7120,7 +7275,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{84}
+	return file_store_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Credential) GetId() string {
@@ -7185,7 +7340,7 @@ type Alias struct {
 
 func (x *Alias) Reset() {
 	*x = Alias{}
-	mi := &file_store_proto_msgTypes[85]
+	mi := &file_store_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7197,7 +7352,7 @@ func (x *Alias) String() string {
 func (*Alias) ProtoMessage() {}
 
 func (x *Alias) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[85]
+	mi := &file_store_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7210,7 +7365,7 @@ func (x *Alias) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alias.ProtoReflect.Descriptor instead.
 func (*Alias) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{85}
+	return file_store_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Alias) GetAddress() string {
@@ -7259,7 +7414,7 @@ type MaildropLock struct {
 
 func (x *MaildropLock) Reset() {
 	*x = MaildropLock{}
-	mi := &file_store_proto_msgTypes[86]
+	mi := &file_store_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7271,7 +7426,7 @@ func (x *MaildropLock) String() string {
 func (*MaildropLock) ProtoMessage() {}
 
 func (x *MaildropLock) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[86]
+	mi := &file_store_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7284,7 +7439,7 @@ func (x *MaildropLock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaildropLock.ProtoReflect.Descriptor instead.
 func (*MaildropLock) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{86}
+	return file_store_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *MaildropLock) GetIncarnation() []byte {
@@ -7321,7 +7476,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_store_proto_msgTypes[87]
+	mi := &file_store_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7333,7 +7488,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[87]
+	mi := &file_store_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7346,7 +7501,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{87}
+	return file_store_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Usage) GetBytes() int64 {
@@ -7401,7 +7556,7 @@ type Mailbox struct {
 
 func (x *Mailbox) Reset() {
 	*x = Mailbox{}
-	mi := &file_store_proto_msgTypes[88]
+	mi := &file_store_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7413,7 +7568,7 @@ func (x *Mailbox) String() string {
 func (*Mailbox) ProtoMessage() {}
 
 func (x *Mailbox) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[88]
+	mi := &file_store_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7426,7 +7581,7 @@ func (x *Mailbox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mailbox.ProtoReflect.Descriptor instead.
 func (*Mailbox) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{88}
+	return file_store_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Mailbox) GetId() uint64 {
@@ -7542,7 +7697,7 @@ type Journal struct {
 
 func (x *Journal) Reset() {
 	*x = Journal{}
-	mi := &file_store_proto_msgTypes[89]
+	mi := &file_store_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7554,7 +7709,7 @@ func (x *Journal) String() string {
 func (*Journal) ProtoMessage() {}
 
 func (x *Journal) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[89]
+	mi := &file_store_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7567,7 +7722,7 @@ func (x *Journal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Journal.ProtoReflect.Descriptor instead.
 func (*Journal) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{89}
+	return file_store_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Journal) GetLast() uint64 {
@@ -7632,7 +7787,7 @@ type Deletion struct {
 
 func (x *Deletion) Reset() {
 	*x = Deletion{}
-	mi := &file_store_proto_msgTypes[90]
+	mi := &file_store_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7644,7 +7799,7 @@ func (x *Deletion) String() string {
 func (*Deletion) ProtoMessage() {}
 
 func (x *Deletion) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[90]
+	mi := &file_store_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7657,7 +7812,7 @@ func (x *Deletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deletion.ProtoReflect.Descriptor instead.
 func (*Deletion) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{90}
+	return file_store_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Deletion) GetNumber() uint64 {
@@ -7747,7 +7902,7 @@ type DeletedMessage struct {
 
 func (x *DeletedMessage) Reset() {
 	*x = DeletedMessage{}
-	mi := &file_store_proto_msgTypes[91]
+	mi := &file_store_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7759,7 +7914,7 @@ func (x *DeletedMessage) String() string {
 func (*DeletedMessage) ProtoMessage() {}
 
 func (x *DeletedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[91]
+	mi := &file_store_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7772,7 +7927,7 @@ func (x *DeletedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedMessage.ProtoReflect.Descriptor instead.
 func (*DeletedMessage) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{91}
+	return file_store_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *DeletedMessage) GetUid() uint32 {
@@ -7800,7 +7955,7 @@ type DeletedMailbox struct {
 
 func (x *DeletedMailbox) Reset() {
 	*x = DeletedMailbox{}
-	mi := &file_store_proto_msgTypes[92]
+	mi := &file_store_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7812,7 +7967,7 @@ func (x *DeletedMailbox) String() string {
 func (*DeletedMailbox) ProtoMessage() {}
 
 func (x *DeletedMailbox) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[92]
+	mi := &file_store_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7825,7 +7980,7 @@ func (x *DeletedMailbox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedMailbox.ProtoReflect.Descriptor instead.
 func (*DeletedMailbox) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{92}
+	return file_store_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *DeletedMailbox) GetSubscribed() bool {
@@ -7863,7 +8018,7 @@ type DeletedRights struct {
 
 func (x *DeletedRights) Reset() {
 	*x = DeletedRights{}
-	mi := &file_store_proto_msgTypes[93]
+	mi := &file_store_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7875,7 +8030,7 @@ func (x *DeletedRights) String() string {
 func (*DeletedRights) ProtoMessage() {}
 
 func (x *DeletedRights) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[93]
+	mi := &file_store_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7888,7 +8043,7 @@ func (x *DeletedRights) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedRights.ProtoReflect.Descriptor instead.
 func (*DeletedRights) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{93}
+	return file_store_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *DeletedRights) GetWho() string {
@@ -7955,7 +8110,7 @@ type Kept struct {
 
 func (x *Kept) Reset() {
 	*x = Kept{}
-	mi := &file_store_proto_msgTypes[94]
+	mi := &file_store_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7967,7 +8122,7 @@ func (x *Kept) String() string {
 func (*Kept) ProtoMessage() {}
 
 func (x *Kept) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[94]
+	mi := &file_store_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7980,7 +8135,7 @@ func (x *Kept) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Kept.ProtoReflect.Descriptor instead.
 func (*Kept) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{94}
+	return file_store_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Kept) GetLast() uint64 {
@@ -8079,7 +8234,7 @@ type KeptShare struct {
 
 func (x *KeptShare) Reset() {
 	*x = KeptShare{}
-	mi := &file_store_proto_msgTypes[95]
+	mi := &file_store_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8091,7 +8246,7 @@ func (x *KeptShare) String() string {
 func (*KeptShare) ProtoMessage() {}
 
 func (x *KeptShare) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[95]
+	mi := &file_store_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8104,7 +8259,7 @@ func (x *KeptShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptShare.ProtoReflect.Descriptor instead.
 func (*KeptShare) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{95}
+	return file_store_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *KeptShare) GetBy() uint64 {
@@ -8145,7 +8300,7 @@ type RemovedAccount struct {
 
 func (x *RemovedAccount) Reset() {
 	*x = RemovedAccount{}
-	mi := &file_store_proto_msgTypes[96]
+	mi := &file_store_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8157,7 +8312,7 @@ func (x *RemovedAccount) String() string {
 func (*RemovedAccount) ProtoMessage() {}
 
 func (x *RemovedAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[96]
+	mi := &file_store_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8170,7 +8325,7 @@ func (x *RemovedAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedAccount.ProtoReflect.Descriptor instead.
 func (*RemovedAccount) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{96}
+	return file_store_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *RemovedAccount) GetAccount() *Account {
@@ -8241,7 +8396,7 @@ type RemovedTarget struct {
 
 func (x *RemovedTarget) Reset() {
 	*x = RemovedTarget{}
-	mi := &file_store_proto_msgTypes[97]
+	mi := &file_store_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8253,7 +8408,7 @@ func (x *RemovedTarget) String() string {
 func (*RemovedTarget) ProtoMessage() {}
 
 func (x *RemovedTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[97]
+	mi := &file_store_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8266,7 +8421,7 @@ func (x *RemovedTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedTarget.ProtoReflect.Descriptor instead.
 func (*RemovedTarget) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{97}
+	return file_store_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *RemovedTarget) GetSource() string {
@@ -8301,7 +8456,7 @@ type ThreadLink struct {
 
 func (x *ThreadLink) Reset() {
 	*x = ThreadLink{}
-	mi := &file_store_proto_msgTypes[98]
+	mi := &file_store_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8313,7 +8468,7 @@ func (x *ThreadLink) String() string {
 func (*ThreadLink) ProtoMessage() {}
 
 func (x *ThreadLink) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[98]
+	mi := &file_store_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8326,7 +8481,7 @@ func (x *ThreadLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadLink.ProtoReflect.Descriptor instead.
 func (*ThreadLink) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{98}
+	return file_store_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *ThreadLink) GetThread() uint64 {
@@ -8359,7 +8514,7 @@ type Entry struct {
 
 func (x *Entry) Reset() {
 	*x = Entry{}
-	mi := &file_store_proto_msgTypes[99]
+	mi := &file_store_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8371,7 +8526,7 @@ func (x *Entry) String() string {
 func (*Entry) ProtoMessage() {}
 
 func (x *Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[99]
+	mi := &file_store_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8384,7 +8539,7 @@ func (x *Entry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Entry.ProtoReflect.Descriptor instead.
 func (*Entry) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{99}
+	return file_store_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *Entry) GetEmail() uint64 {
@@ -8460,7 +8615,7 @@ type Email struct {
 
 func (x *Email) Reset() {
 	*x = Email{}
-	mi := &file_store_proto_msgTypes[100]
+	mi := &file_store_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8472,7 +8627,7 @@ func (x *Email) String() string {
 func (*Email) ProtoMessage() {}
 
 func (x *Email) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[100]
+	mi := &file_store_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8485,7 +8640,7 @@ func (x *Email) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Email.ProtoReflect.Descriptor instead.
 func (*Email) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{100}
+	return file_store_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *Email) GetBodyId() []byte {
@@ -8563,7 +8718,7 @@ type EmailRefs struct {
 
 func (x *EmailRefs) Reset() {
 	*x = EmailRefs{}
-	mi := &file_store_proto_msgTypes[101]
+	mi := &file_store_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8575,7 +8730,7 @@ func (x *EmailRefs) String() string {
 func (*EmailRefs) ProtoMessage() {}
 
 func (x *EmailRefs) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[101]
+	mi := &file_store_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8588,7 +8743,7 @@ func (x *EmailRefs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EmailRefs.ProtoReflect.Descriptor instead.
 func (*EmailRefs) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{101}
+	return file_store_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *EmailRefs) GetRefs() uint32 {
@@ -8626,15 +8781,19 @@ type Server struct {
 	Address         string                 `protobuf:"bytes,3,opt,name=address,proto3" json:"address,omitempty"`
 	DataIncarnation []byte                 `protobuf:"bytes,4,opt,name=data_incarnation,json=dataIncarnation,proto3" json:"data_incarnation,omitempty"`
 	MaxVersion      uint32                 `protobuf:"varint,5,opt,name=max_version,json=maxVersion,proto3" json:"max_version,omitempty"`
-	Boot            uint64                 `protobuf:"varint,7,opt,name=boot,proto3" json:"boot,omitempty"`
-	Removed         bool                   `protobuf:"varint,8,opt,name=removed,proto3" json:"removed,omitempty"`
+	Boot            uint64                 `protobuf:"varint,7,opt,name=boot,proto3" json:"boot,omitempty"`                                   // counts the starts of the node; an older one registers no more
+	Removed         bool                   `protobuf:"varint,8,opt,name=removed,proto3" json:"removed,omitempty"`                             // nothing but the id is left, which must not come back
+	Role            uint32                 `protobuf:"varint,9,opt,name=role,proto3" json:"role,omitempty"`                                   // version 9: a store.Role
+	RoleIndex       uint64                 `protobuf:"varint,10,opt,name=role_index,json=roleIndex,proto3" json:"role_index,omitempty"`       // version 9: the log index of the last SetRole; 0 if the role is that of the invite
+	SyncedBelow     uint64                 `protobuf:"varint,11,opt,name=synced_below,json=syncedBelow,proto3" json:"synced_below,omitempty"` // version 9: a store node has fsynced the bodies of all emails below this id, except those noted as missing
+	DiskLow         bool                   `protobuf:"varint,12,opt,name=disk_low,json=diskLow,proto3" json:"disk_low,omitempty"`             // version 9: a witness is low on disk space
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_store_proto_msgTypes[102]
+	mi := &file_store_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8646,7 +8805,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[102]
+	mi := &file_store_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8659,7 +8818,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{102}
+	return file_store_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Server) GetId() string {
@@ -8711,6 +8870,34 @@ func (x *Server) GetRemoved() bool {
 	return false
 }
 
+func (x *Server) GetRole() uint32 {
+	if x != nil {
+		return x.Role
+	}
+	return 0
+}
+
+func (x *Server) GetRoleIndex() uint64 {
+	if x != nil {
+		return x.RoleIndex
+	}
+	return 0
+}
+
+func (x *Server) GetSyncedBelow() uint64 {
+	if x != nil {
+		return x.SyncedBelow
+	}
+	return 0
+}
+
+func (x *Server) GetDiskLow() bool {
+	if x != nil {
+		return x.DiskLow
+	}
+	return false
+}
+
 type ServerList struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Servers       []*Server              `protobuf:"bytes,1,rep,name=servers,proto3" json:"servers,omitempty"`
@@ -8720,7 +8907,7 @@ type ServerList struct {
 
 func (x *ServerList) Reset() {
 	*x = ServerList{}
-	mi := &file_store_proto_msgTypes[103]
+	mi := &file_store_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8732,7 +8919,7 @@ func (x *ServerList) String() string {
 func (*ServerList) ProtoMessage() {}
 
 func (x *ServerList) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[103]
+	mi := &file_store_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8745,7 +8932,7 @@ func (x *ServerList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerList.ProtoReflect.Descriptor instead.
 func (*ServerList) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{103}
+	return file_store_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ServerList) GetServers() []*Server {
@@ -8760,13 +8947,14 @@ type Invite struct {
 	SecretHash    []byte                 `protobuf:"bytes,1,opt,name=secret_hash,json=secretHash,proto3" json:"secret_hash,omitempty"`
 	ExpiresTick   uint64                 `protobuf:"varint,2,opt,name=expires_tick,json=expiresTick,proto3" json:"expires_tick,omitempty"`
 	UsedBy        string                 `protobuf:"bytes,3,opt,name=used_by,json=usedBy,proto3" json:"used_by,omitempty"`
+	Role          uint32                 `protobuf:"varint,4,opt,name=role,proto3" json:"role,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Invite) Reset() {
 	*x = Invite{}
-	mi := &file_store_proto_msgTypes[104]
+	mi := &file_store_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8778,7 +8966,7 @@ func (x *Invite) String() string {
 func (*Invite) ProtoMessage() {}
 
 func (x *Invite) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[104]
+	mi := &file_store_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8791,7 +8979,7 @@ func (x *Invite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invite.ProtoReflect.Descriptor instead.
 func (*Invite) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{104}
+	return file_store_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *Invite) GetSecretHash() []byte {
@@ -8815,6 +9003,13 @@ func (x *Invite) GetUsedBy() string {
 	return ""
 }
 
+func (x *Invite) GetRole() uint32 {
+	if x != nil {
+		return x.Role
+	}
+	return 0
+}
+
 type LogPosition struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	Index              uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
@@ -8827,7 +9022,7 @@ type LogPosition struct {
 
 func (x *LogPosition) Reset() {
 	*x = LogPosition{}
-	mi := &file_store_proto_msgTypes[105]
+	mi := &file_store_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8839,7 +9034,7 @@ func (x *LogPosition) String() string {
 func (*LogPosition) ProtoMessage() {}
 
 func (x *LogPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[105]
+	mi := &file_store_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8852,7 +9047,7 @@ func (x *LogPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPosition.ProtoReflect.Descriptor instead.
 func (*LogPosition) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{105}
+	return file_store_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *LogPosition) GetIndex() uint64 {
@@ -8894,7 +9089,7 @@ type ConfiguredServer struct {
 
 func (x *ConfiguredServer) Reset() {
 	*x = ConfiguredServer{}
-	mi := &file_store_proto_msgTypes[106]
+	mi := &file_store_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8906,7 +9101,7 @@ func (x *ConfiguredServer) String() string {
 func (*ConfiguredServer) ProtoMessage() {}
 
 func (x *ConfiguredServer) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[106]
+	mi := &file_store_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8919,7 +9114,7 @@ func (x *ConfiguredServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfiguredServer.ProtoReflect.Descriptor instead.
 func (*ConfiguredServer) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{106}
+	return file_store_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *ConfiguredServer) GetId() string {
@@ -8962,8 +9157,9 @@ type ClusterRecord struct {
 	ToFurnish       uint64                 `protobuf:"varint,20,opt,name=to_furnish,json=toFurnish,proto3" json:"to_furnish,omitempty"`
 	Furnished       uint64                 `protobuf:"varint,21,opt,name=furnished,proto3" json:"furnished,omitempty"` // version 5: FurnishAccounts looks at accounts up to the one, and has looked at those up to the other
 	MemoRevision    uint64                 `protobuf:"varint,22,opt,name=memo_revision,json=memoRevision,proto3" json:"memo_revision,omitempty"`
-	MemoCursor      []byte                 `protobuf:"bytes,23,opt,name=memo_cursor,json=memoCursor,proto3" json:"memo_cursor,omitempty"`  // version 6: the last revision given out; where the look for expired memos goes on
-	KeptCursor      uint64                 `protobuf:"varint,70,opt,name=kept_cursor,json=keptCursor,proto3" json:"kept_cursor,omitempty"` // version 8: the account at which the look for expired deletions goes on
+	MemoCursor      []byte                 `protobuf:"bytes,23,opt,name=memo_cursor,json=memoCursor,proto3" json:"memo_cursor,omitempty"`        // version 6: the last revision given out; where the look for expired memos goes on
+	SettledBelow    uint64                 `protobuf:"varint,80,opt,name=settled_below,json=settledBelow,proto3" json:"settled_below,omitempty"` // version 9: the witness need not hold the bodies of emails below this id, unless a store node lacks them
+	KeptCursor      uint64                 `protobuf:"varint,70,opt,name=kept_cursor,json=keptCursor,proto3" json:"kept_cursor,omitempty"`       // version 8: the account at which the look for expired deletions goes on
 	ToThread        uint64                 `protobuf:"varint,40,opt,name=to_thread,json=toThread,proto3" json:"to_thread,omitempty"`
 	Threaded        uint64                 `protobuf:"varint,41,opt,name=threaded,proto3" json:"threaded,omitempty"` // version 7: ThreadEmails is for emails up to the one, and was done for those up to the other
 	unknownFields   protoimpl.UnknownFields
@@ -8972,7 +9168,7 @@ type ClusterRecord struct {
 
 func (x *ClusterRecord) Reset() {
 	*x = ClusterRecord{}
-	mi := &file_store_proto_msgTypes[107]
+	mi := &file_store_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8984,7 +9180,7 @@ func (x *ClusterRecord) String() string {
 func (*ClusterRecord) ProtoMessage() {}
 
 func (x *ClusterRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[107]
+	mi := &file_store_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8997,7 +9193,7 @@ func (x *ClusterRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterRecord.ProtoReflect.Descriptor instead.
 func (*ClusterRecord) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{107}
+	return file_store_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ClusterRecord) GetVersion() uint32 {
@@ -9126,6 +9322,13 @@ func (x *ClusterRecord) GetMemoCursor() []byte {
 	return nil
 }
 
+func (x *ClusterRecord) GetSettledBelow() uint64 {
+	if x != nil {
+		return x.SettledBelow
+	}
+	return 0
+}
+
 func (x *ClusterRecord) GetKeptCursor() uint64 {
 	if x != nil {
 		return x.KeptCursor
@@ -9160,7 +9363,7 @@ type QueueRecall struct {
 
 func (x *QueueRecall) Reset() {
 	*x = QueueRecall{}
-	mi := &file_store_proto_msgTypes[108]
+	mi := &file_store_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9172,7 +9375,7 @@ func (x *QueueRecall) String() string {
 func (*QueueRecall) ProtoMessage() {}
 
 func (x *QueueRecall) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[108]
+	mi := &file_store_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9185,7 +9388,7 @@ func (x *QueueRecall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRecall.ProtoReflect.Descriptor instead.
 func (*QueueRecall) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{108}
+	return file_store_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *QueueRecall) GetQueueId() string {
@@ -9228,7 +9431,7 @@ type QueueCounts struct {
 
 func (x *QueueCounts) Reset() {
 	*x = QueueCounts{}
-	mi := &file_store_proto_msgTypes[109]
+	mi := &file_store_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9240,7 +9443,7 @@ func (x *QueueCounts) String() string {
 func (*QueueCounts) ProtoMessage() {}
 
 func (x *QueueCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[109]
+	mi := &file_store_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9253,7 +9456,7 @@ func (x *QueueCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueCounts.ProtoReflect.Descriptor instead.
 func (*QueueCounts) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{109}
+	return file_store_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *QueueCounts) GetIn() uint64 {
@@ -9306,7 +9509,7 @@ type Rule struct {
 
 func (x *Rule) Reset() {
 	*x = Rule{}
-	mi := &file_store_proto_msgTypes[110]
+	mi := &file_store_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9318,7 +9521,7 @@ func (x *Rule) String() string {
 func (*Rule) ProtoMessage() {}
 
 func (x *Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[110]
+	mi := &file_store_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9331,7 +9534,7 @@ func (x *Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rule.ProtoReflect.Descriptor instead.
 func (*Rule) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{110}
+	return file_store_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *Rule) GetId() string {
@@ -9443,7 +9646,7 @@ type DomainRoute struct {
 
 func (x *DomainRoute) Reset() {
 	*x = DomainRoute{}
-	mi := &file_store_proto_msgTypes[111]
+	mi := &file_store_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9455,7 +9658,7 @@ func (x *DomainRoute) String() string {
 func (*DomainRoute) ProtoMessage() {}
 
 func (x *DomainRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[111]
+	mi := &file_store_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9468,7 +9671,7 @@ func (x *DomainRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DomainRoute.ProtoReflect.Descriptor instead.
 func (*DomainRoute) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{111}
+	return file_store_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *DomainRoute) GetDomain() string {
@@ -9548,7 +9751,7 @@ type Resend struct {
 
 func (x *Resend) Reset() {
 	*x = Resend{}
-	mi := &file_store_proto_msgTypes[112]
+	mi := &file_store_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9560,7 +9763,7 @@ func (x *Resend) String() string {
 func (*Resend) ProtoMessage() {}
 
 func (x *Resend) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[112]
+	mi := &file_store_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9573,7 +9776,7 @@ func (x *Resend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resend.ProtoReflect.Descriptor instead.
 func (*Resend) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{112}
+	return file_store_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *Resend) GetQueueId() string {
@@ -9634,7 +9837,7 @@ type TraceEvent struct {
 
 func (x *TraceEvent) Reset() {
 	*x = TraceEvent{}
-	mi := &file_store_proto_msgTypes[113]
+	mi := &file_store_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9646,7 +9849,7 @@ func (x *TraceEvent) String() string {
 func (*TraceEvent) ProtoMessage() {}
 
 func (x *TraceEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[113]
+	mi := &file_store_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9659,7 +9862,7 @@ func (x *TraceEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceEvent.ProtoReflect.Descriptor instead.
 func (*TraceEvent) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{113}
+	return file_store_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *TraceEvent) GetUnixMs() int64 {
@@ -9773,7 +9976,7 @@ type AuditEvent struct {
 
 func (x *AuditEvent) Reset() {
 	*x = AuditEvent{}
-	mi := &file_store_proto_msgTypes[114]
+	mi := &file_store_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9785,7 +9988,7 @@ func (x *AuditEvent) String() string {
 func (*AuditEvent) ProtoMessage() {}
 
 func (x *AuditEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[114]
+	mi := &file_store_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9798,7 +10001,7 @@ func (x *AuditEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEvent.ProtoReflect.Descriptor instead.
 func (*AuditEvent) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{114}
+	return file_store_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *AuditEvent) GetUnixMs() int64 {
@@ -9839,7 +10042,7 @@ type SweepHold struct {
 
 func (x *SweepHold) Reset() {
 	*x = SweepHold{}
-	mi := &file_store_proto_msgTypes[115]
+	mi := &file_store_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9851,7 +10054,7 @@ func (x *SweepHold) String() string {
 func (*SweepHold) ProtoMessage() {}
 
 func (x *SweepHold) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[115]
+	mi := &file_store_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9864,7 +10067,7 @@ func (x *SweepHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SweepHold.ProtoReflect.Descriptor instead.
 func (*SweepHold) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{115}
+	return file_store_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *SweepHold) GetId() []byte {
@@ -9894,7 +10097,7 @@ type Incarnation struct {
 
 func (x *Incarnation) Reset() {
 	*x = Incarnation{}
-	mi := &file_store_proto_msgTypes[116]
+	mi := &file_store_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9906,7 +10109,7 @@ func (x *Incarnation) String() string {
 func (*Incarnation) ProtoMessage() {}
 
 func (x *Incarnation) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[116]
+	mi := &file_store_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9919,7 +10122,7 @@ func (x *Incarnation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Incarnation.ProtoReflect.Descriptor instead.
 func (*Incarnation) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{116}
+	return file_store_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Incarnation) GetLowest() uint64 {
@@ -9972,7 +10175,7 @@ type LedgerHead struct {
 
 func (x *LedgerHead) Reset() {
 	*x = LedgerHead{}
-	mi := &file_store_proto_msgTypes[117]
+	mi := &file_store_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9984,7 +10187,7 @@ func (x *LedgerHead) String() string {
 func (*LedgerHead) ProtoMessage() {}
 
 func (x *LedgerHead) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[117]
+	mi := &file_store_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9997,7 +10200,7 @@ func (x *LedgerHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedgerHead.ProtoReflect.Descriptor instead.
 func (*LedgerHead) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{117}
+	return file_store_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *LedgerHead) GetStartedUnixMs() int64 {
@@ -10047,7 +10250,7 @@ type LedgerRecord struct {
 
 func (x *LedgerRecord) Reset() {
 	*x = LedgerRecord{}
-	mi := &file_store_proto_msgTypes[118]
+	mi := &file_store_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10059,7 +10262,7 @@ func (x *LedgerRecord) String() string {
 func (*LedgerRecord) ProtoMessage() {}
 
 func (x *LedgerRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[118]
+	mi := &file_store_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10072,7 +10275,7 @@ func (x *LedgerRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedgerRecord.ProtoReflect.Descriptor instead.
 func (*LedgerRecord) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{118}
+	return file_store_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *LedgerRecord) GetUnixMs() int64 {
@@ -10122,7 +10325,7 @@ type LedgerEvent struct {
 
 func (x *LedgerEvent) Reset() {
 	*x = LedgerEvent{}
-	mi := &file_store_proto_msgTypes[119]
+	mi := &file_store_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10134,7 +10337,7 @@ func (x *LedgerEvent) String() string {
 func (*LedgerEvent) ProtoMessage() {}
 
 func (x *LedgerEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[119]
+	mi := &file_store_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10147,7 +10350,7 @@ func (x *LedgerEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedgerEvent.ProtoReflect.Descriptor instead.
 func (*LedgerEvent) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{119}
+	return file_store_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *LedgerEvent) GetKind() uint32 {
@@ -10280,7 +10483,7 @@ var File_store_proto protoreflect.FileDescriptor
 
 const file_store_proto_rawDesc = "" +
 	"\n" +
-	"\vstore.proto\x12\x0fquorumail.store\"\xea\x1f\n" +
+	"\vstore.proto\x12\x0fquorumail.store\"\xe7 \n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\rR\x05group\x12 \n" +
@@ -10361,7 +10564,9 @@ const file_store_proto_rawDesc = "" +
 	"\x11undelete_messages\x18p \x01(\v2!.quorumail.store.UndeleteMessagesH\x00R\x10undeleteMessages\x12M\n" +
 	"\x10undelete_mailbox\x18q \x01(\v2 .quorumail.store.UndeleteMailboxH\x00R\x0fundeleteMailbox\x12M\n" +
 	"\x10undelete_account\x18r \x01(\v2 .quorumail.store.UndeleteAccountH\x00R\x0fundeleteAccount\x12D\n" +
-	"\rpurge_deleted\x18s \x01(\v2\x1d.quorumail.store.PurgeDeletedH\x00R\fpurgeDeletedB\x04\n" +
+	"\rpurge_deleted\x18s \x01(\v2\x1d.quorumail.store.PurgeDeletedH\x00R\fpurgeDeleted\x125\n" +
+	"\bset_role\x18x \x01(\v2\x18.quorumail.store.SetRoleH\x00R\asetRole\x12D\n" +
+	"\rreport_bodies\x18y \x01(\v2\x1d.quorumail.store.ReportBodiesH\x00R\freportBodiesB\x04\n" +
 	"\x02opJ\x04\b:\x10;R\x12retire_incarnation\"\xa0\x02\n" +
 	"\x06Result\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x16\n" +
@@ -10817,11 +11022,12 @@ const file_store_proto_rawDesc = "" +
 	"\x0eRegisterServer\x12/\n" +
 	"\x06server\x18\x01 \x01(\v2\x17.quorumail.store.ServerR\x06server\"\x1e\n" +
 	"\fRemoveServer\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"O\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"c\n" +
 	"\tPutInvite\x12\x1f\n" +
 	"\vsecret_hash\x18\x01 \x01(\fR\n" +
 	"secretHash\x12!\n" +
-	"\fexpires_tick\x18\x02 \x01(\x04R\vexpiresTick\"y\n" +
+	"\fexpires_tick\x18\x02 \x01(\x04R\vexpiresTick\x12\x12\n" +
+	"\x04role\x18\x03 \x01(\rR\x04role\"y\n" +
 	"\rConsumeInvite\x12\x1f\n" +
 	"\vsecret_hash\x18\x01 \x01(\fR\n" +
 	"secretHash\x12\x16\n" +
@@ -10832,7 +11038,14 @@ const file_store_proto_rawDesc = "" +
 	"\x06bodies\x18\x02 \x03(\fR\x06bodies\"A\n" +
 	"\x04Lost\x12\x16\n" +
 	"\x06server\x18\x01 \x01(\tR\x06server\x12\x16\n" +
-	"\x06bodies\x18\x02 \x03(\fR\x06bodiesJ\x04\b\x03\x10\x04R\x03all\"T\n" +
+	"\x06bodies\x18\x02 \x03(\fR\x06bodiesJ\x04\b\x03\x10\x04R\x03all\"5\n" +
+	"\aSetRole\x12\x16\n" +
+	"\x06server\x18\x01 \x01(\tR\x06server\x12\x12\n" +
+	"\x04role\x18\x02 \x01(\rR\x04role\"b\n" +
+	"\fReportBodies\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\x12!\n" +
+	"\fsynced_below\x18\x02 \x01(\x04R\vsyncedBelow\x12\x19\n" +
+	"\bdisk_low\x18\x03 \x01(\bR\adiskLow\"T\n" +
 	"\vReconfigure\x12#\n" +
 	"\rtarget_voters\x18\x01 \x03(\tR\ftargetVoters\x12\x10\n" +
 	"\x03end\x18\x02 \x01(\bR\x03end\x12\x0e\n" +
@@ -11036,7 +11249,7 @@ const file_store_proto_rawDesc = "" +
 	"\x04refs\x18\x01 \x01(\rR\x04refs\x12%\n" +
 	"\x0etombstone_tick\x18\x02 \x01(\x04R\rtombstoneTick\x12\x16\n" +
 	"\x06thread\x18\x03 \x01(\x06R\x06thread\x12\x12\n" +
-	"\x04link\x18\x04 \x01(\x06R\x04link\"\xd8\x01\n" +
+	"\x04link\x18\x04 \x01(\x06R\x04link\"\xc9\x02\n" +
 	"\x06Server\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -11045,15 +11258,22 @@ const file_store_proto_rawDesc = "" +
 	"\vmax_version\x18\x05 \x01(\rR\n" +
 	"maxVersion\x12\x12\n" +
 	"\x04boot\x18\a \x01(\x04R\x04boot\x12\x18\n" +
-	"\aremoved\x18\b \x01(\bR\aremovedJ\x04\b\x06\x10\aR\x10client_addresses\"?\n" +
+	"\aremoved\x18\b \x01(\bR\aremoved\x12\x12\n" +
+	"\x04role\x18\t \x01(\rR\x04role\x12\x1d\n" +
+	"\n" +
+	"role_index\x18\n" +
+	" \x01(\x04R\troleIndex\x12!\n" +
+	"\fsynced_below\x18\v \x01(\x04R\vsyncedBelow\x12\x19\n" +
+	"\bdisk_low\x18\f \x01(\bR\adiskLowJ\x04\b\x06\x10\aR\x10client_addresses\"?\n" +
 	"\n" +
 	"ServerList\x121\n" +
-	"\aservers\x18\x01 \x03(\v2\x17.quorumail.store.ServerR\aservers\"e\n" +
+	"\aservers\x18\x01 \x03(\v2\x17.quorumail.store.ServerR\aservers\"y\n" +
 	"\x06Invite\x12\x1f\n" +
 	"\vsecret_hash\x18\x01 \x01(\fR\n" +
 	"secretHash\x12!\n" +
 	"\fexpires_tick\x18\x02 \x01(\x04R\vexpiresTick\x12\x17\n" +
-	"\aused_by\x18\x03 \x01(\tR\x06usedBy\"\xa5\x01\n" +
+	"\aused_by\x18\x03 \x01(\tR\x06usedBy\x12\x12\n" +
+	"\x04role\x18\x04 \x01(\rR\x04role\"\xa5\x01\n" +
 	"\vLogPosition\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12/\n" +
@@ -11062,7 +11282,7 @@ const file_store_proto_rawDesc = "" +
 	"\x10ConfiguredServer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
-	"\x05voter\x18\x03 \x01(\bR\x05voter\"\xd4\x05\n" +
+	"\x05voter\x18\x03 \x01(\bR\x05voter\"\xf9\x05\n" +
 	"\rClusterRecord\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x19\n" +
@@ -11087,7 +11307,8 @@ const file_store_proto_rawDesc = "" +
 	"\tfurnished\x18\x15 \x01(\x04R\tfurnished\x12#\n" +
 	"\rmemo_revision\x18\x16 \x01(\x04R\fmemoRevision\x12\x1f\n" +
 	"\vmemo_cursor\x18\x17 \x01(\fR\n" +
-	"memoCursor\x12\x1f\n" +
+	"memoCursor\x12#\n" +
+	"\rsettled_below\x18P \x01(\x04R\fsettledBelow\x12\x1f\n" +
 	"\vkept_cursor\x18F \x01(\x04R\n" +
 	"keptCursor\x12\x1b\n" +
 	"\tto_thread\x18( \x01(\x04R\btoThread\x12\x1a\n" +
@@ -11219,7 +11440,7 @@ func file_store_proto_rawDescGZIP() []byte {
 	return file_store_proto_rawDescData
 }
 
-var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 120)
+var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 122)
 var file_store_proto_goTypes = []any{
 	(*Command)(nil),          // 0: quorumail.store.Command
 	(*Result)(nil),           // 1: quorumail.store.Result
@@ -11294,53 +11515,55 @@ var file_store_proto_goTypes = []any{
 	(*ConsumeInvite)(nil),    // 70: quorumail.store.ConsumeInvite
 	(*Have)(nil),             // 71: quorumail.store.Have
 	(*Lost)(nil),             // 72: quorumail.store.Lost
-	(*Reconfigure)(nil),      // 73: quorumail.store.Reconfigure
-	(*AdvanceEpoch)(nil),     // 74: quorumail.store.AdvanceEpoch
-	(*Tick)(nil),             // 75: quorumail.store.Tick
-	(*Sweep)(nil),            // 76: quorumail.store.Sweep
-	(*HoldSweeps)(nil),       // 77: quorumail.store.HoldSweeps
-	(*PutSecret)(nil),        // 78: quorumail.store.PutSecret
-	(*RaiseVersion)(nil),     // 79: quorumail.store.RaiseVersion
-	(*Domain)(nil),           // 80: quorumail.store.Domain
-	(*Account)(nil),          // 81: quorumail.store.Account
-	(*AccountSource)(nil),    // 82: quorumail.store.AccountSource
-	(*MailboxRights)(nil),    // 83: quorumail.store.MailboxRights
-	(*Credential)(nil),       // 84: quorumail.store.Credential
-	(*Alias)(nil),            // 85: quorumail.store.Alias
-	(*MaildropLock)(nil),     // 86: quorumail.store.MaildropLock
-	(*Usage)(nil),            // 87: quorumail.store.Usage
-	(*Mailbox)(nil),          // 88: quorumail.store.Mailbox
-	(*Journal)(nil),          // 89: quorumail.store.Journal
-	(*Deletion)(nil),         // 90: quorumail.store.Deletion
-	(*DeletedMessage)(nil),   // 91: quorumail.store.DeletedMessage
-	(*DeletedMailbox)(nil),   // 92: quorumail.store.DeletedMailbox
-	(*DeletedRights)(nil),    // 93: quorumail.store.DeletedRights
-	(*Kept)(nil),             // 94: quorumail.store.Kept
-	(*KeptShare)(nil),        // 95: quorumail.store.KeptShare
-	(*RemovedAccount)(nil),   // 96: quorumail.store.RemovedAccount
-	(*RemovedTarget)(nil),    // 97: quorumail.store.RemovedTarget
-	(*ThreadLink)(nil),       // 98: quorumail.store.ThreadLink
-	(*Entry)(nil),            // 99: quorumail.store.Entry
-	(*Email)(nil),            // 100: quorumail.store.Email
-	(*EmailRefs)(nil),        // 101: quorumail.store.EmailRefs
-	(*Server)(nil),           // 102: quorumail.store.Server
-	(*ServerList)(nil),       // 103: quorumail.store.ServerList
-	(*Invite)(nil),           // 104: quorumail.store.Invite
-	(*LogPosition)(nil),      // 105: quorumail.store.LogPosition
-	(*ConfiguredServer)(nil), // 106: quorumail.store.ConfiguredServer
-	(*ClusterRecord)(nil),    // 107: quorumail.store.ClusterRecord
-	(*QueueRecall)(nil),      // 108: quorumail.store.QueueRecall
-	(*QueueCounts)(nil),      // 109: quorumail.store.QueueCounts
-	(*Rule)(nil),             // 110: quorumail.store.Rule
-	(*DomainRoute)(nil),      // 111: quorumail.store.DomainRoute
-	(*Resend)(nil),           // 112: quorumail.store.Resend
-	(*TraceEvent)(nil),       // 113: quorumail.store.TraceEvent
-	(*AuditEvent)(nil),       // 114: quorumail.store.AuditEvent
-	(*SweepHold)(nil),        // 115: quorumail.store.SweepHold
-	(*Incarnation)(nil),      // 116: quorumail.store.Incarnation
-	(*LedgerHead)(nil),       // 117: quorumail.store.LedgerHead
-	(*LedgerRecord)(nil),     // 118: quorumail.store.LedgerRecord
-	(*LedgerEvent)(nil),      // 119: quorumail.store.LedgerEvent
+	(*SetRole)(nil),          // 73: quorumail.store.SetRole
+	(*ReportBodies)(nil),     // 74: quorumail.store.ReportBodies
+	(*Reconfigure)(nil),      // 75: quorumail.store.Reconfigure
+	(*AdvanceEpoch)(nil),     // 76: quorumail.store.AdvanceEpoch
+	(*Tick)(nil),             // 77: quorumail.store.Tick
+	(*Sweep)(nil),            // 78: quorumail.store.Sweep
+	(*HoldSweeps)(nil),       // 79: quorumail.store.HoldSweeps
+	(*PutSecret)(nil),        // 80: quorumail.store.PutSecret
+	(*RaiseVersion)(nil),     // 81: quorumail.store.RaiseVersion
+	(*Domain)(nil),           // 82: quorumail.store.Domain
+	(*Account)(nil),          // 83: quorumail.store.Account
+	(*AccountSource)(nil),    // 84: quorumail.store.AccountSource
+	(*MailboxRights)(nil),    // 85: quorumail.store.MailboxRights
+	(*Credential)(nil),       // 86: quorumail.store.Credential
+	(*Alias)(nil),            // 87: quorumail.store.Alias
+	(*MaildropLock)(nil),     // 88: quorumail.store.MaildropLock
+	(*Usage)(nil),            // 89: quorumail.store.Usage
+	(*Mailbox)(nil),          // 90: quorumail.store.Mailbox
+	(*Journal)(nil),          // 91: quorumail.store.Journal
+	(*Deletion)(nil),         // 92: quorumail.store.Deletion
+	(*DeletedMessage)(nil),   // 93: quorumail.store.DeletedMessage
+	(*DeletedMailbox)(nil),   // 94: quorumail.store.DeletedMailbox
+	(*DeletedRights)(nil),    // 95: quorumail.store.DeletedRights
+	(*Kept)(nil),             // 96: quorumail.store.Kept
+	(*KeptShare)(nil),        // 97: quorumail.store.KeptShare
+	(*RemovedAccount)(nil),   // 98: quorumail.store.RemovedAccount
+	(*RemovedTarget)(nil),    // 99: quorumail.store.RemovedTarget
+	(*ThreadLink)(nil),       // 100: quorumail.store.ThreadLink
+	(*Entry)(nil),            // 101: quorumail.store.Entry
+	(*Email)(nil),            // 102: quorumail.store.Email
+	(*EmailRefs)(nil),        // 103: quorumail.store.EmailRefs
+	(*Server)(nil),           // 104: quorumail.store.Server
+	(*ServerList)(nil),       // 105: quorumail.store.ServerList
+	(*Invite)(nil),           // 106: quorumail.store.Invite
+	(*LogPosition)(nil),      // 107: quorumail.store.LogPosition
+	(*ConfiguredServer)(nil), // 108: quorumail.store.ConfiguredServer
+	(*ClusterRecord)(nil),    // 109: quorumail.store.ClusterRecord
+	(*QueueRecall)(nil),      // 110: quorumail.store.QueueRecall
+	(*QueueCounts)(nil),      // 111: quorumail.store.QueueCounts
+	(*Rule)(nil),             // 112: quorumail.store.Rule
+	(*DomainRoute)(nil),      // 113: quorumail.store.DomainRoute
+	(*Resend)(nil),           // 114: quorumail.store.Resend
+	(*TraceEvent)(nil),       // 115: quorumail.store.TraceEvent
+	(*AuditEvent)(nil),       // 116: quorumail.store.AuditEvent
+	(*SweepHold)(nil),        // 117: quorumail.store.SweepHold
+	(*Incarnation)(nil),      // 118: quorumail.store.Incarnation
+	(*LedgerHead)(nil),       // 119: quorumail.store.LedgerHead
+	(*LedgerRecord)(nil),     // 120: quorumail.store.LedgerRecord
+	(*LedgerEvent)(nil),      // 121: quorumail.store.LedgerEvent
 }
 var file_store_proto_depIdxs = []int32{
 	9,   // 0: quorumail.store.Command.add_message:type_name -> quorumail.store.AddMessage
@@ -11365,14 +11588,14 @@ var file_store_proto_depIdxs = []int32{
 	70,  // 19: quorumail.store.Command.consume_invite:type_name -> quorumail.store.ConsumeInvite
 	71,  // 20: quorumail.store.Command.have:type_name -> quorumail.store.Have
 	72,  // 21: quorumail.store.Command.lost:type_name -> quorumail.store.Lost
-	73,  // 22: quorumail.store.Command.reconfigure:type_name -> quorumail.store.Reconfigure
-	74,  // 23: quorumail.store.Command.advance_epoch:type_name -> quorumail.store.AdvanceEpoch
-	75,  // 24: quorumail.store.Command.tick:type_name -> quorumail.store.Tick
-	76,  // 25: quorumail.store.Command.sweep:type_name -> quorumail.store.Sweep
-	78,  // 26: quorumail.store.Command.put_secret:type_name -> quorumail.store.PutSecret
-	79,  // 27: quorumail.store.Command.raise_version:type_name -> quorumail.store.RaiseVersion
+	75,  // 22: quorumail.store.Command.reconfigure:type_name -> quorumail.store.Reconfigure
+	76,  // 23: quorumail.store.Command.advance_epoch:type_name -> quorumail.store.AdvanceEpoch
+	77,  // 24: quorumail.store.Command.tick:type_name -> quorumail.store.Tick
+	78,  // 25: quorumail.store.Command.sweep:type_name -> quorumail.store.Sweep
+	80,  // 26: quorumail.store.Command.put_secret:type_name -> quorumail.store.PutSecret
+	81,  // 27: quorumail.store.Command.raise_version:type_name -> quorumail.store.RaiseVersion
 	68,  // 28: quorumail.store.Command.remove_server:type_name -> quorumail.store.RemoveServer
-	77,  // 29: quorumail.store.Command.hold_sweeps:type_name -> quorumail.store.HoldSweeps
+	79,  // 29: quorumail.store.Command.hold_sweeps:type_name -> quorumail.store.HoldSweeps
 	21,  // 30: quorumail.store.Command.queue_attempt:type_name -> quorumail.store.QueueAttempt
 	22,  // 31: quorumail.store.Command.queue_outcomes:type_name -> quorumail.store.QueueOutcomes
 	24,  // 32: quorumail.store.Command.queue_route:type_name -> quorumail.store.QueueRoute
@@ -11395,86 +11618,88 @@ var file_store_proto_depIdxs = []int32{
 	43,  // 49: quorumail.store.Command.change_messages:type_name -> quorumail.store.ChangeMessages
 	45,  // 50: quorumail.store.Command.put_mailbox:type_name -> quorumail.store.PutMailbox
 	46,  // 51: quorumail.store.Command.thread_emails:type_name -> quorumail.store.ThreadEmails
-	108, // 52: quorumail.store.Command.queue_recall:type_name -> quorumail.store.QueueRecall
+	110, // 52: quorumail.store.Command.queue_recall:type_name -> quorumail.store.QueueRecall
 	48,  // 53: quorumail.store.Command.undelete_messages:type_name -> quorumail.store.UndeleteMessages
 	49,  // 54: quorumail.store.Command.undelete_mailbox:type_name -> quorumail.store.UndeleteMailbox
 	50,  // 55: quorumail.store.Command.undelete_account:type_name -> quorumail.store.UndeleteAccount
 	51,  // 56: quorumail.store.Command.purge_deleted:type_name -> quorumail.store.PurgeDeleted
-	2,   // 57: quorumail.store.Result.placed:type_name -> quorumail.store.PlacedMessage
-	4,   // 58: quorumail.store.BodyRef.quorum:type_name -> quorumail.store.Ack
-	6,   // 59: quorumail.store.Target.ruling:type_name -> quorumail.store.Ruling
-	11,  // 60: quorumail.store.Ruling.memos:type_name -> quorumail.store.MemoChange
-	7,   // 61: quorumail.store.Ruling.copies:type_name -> quorumail.store.RuledCopy
-	3,   // 62: quorumail.store.RuledCopy.body:type_name -> quorumail.store.BodyRef
-	8,   // 63: quorumail.store.RuledCopy.filings:type_name -> quorumail.store.Filing
-	17,  // 64: quorumail.store.RuledCopy.entries:type_name -> quorumail.store.QueueEntry
-	11,  // 65: quorumail.store.RuledCopy.once:type_name -> quorumail.store.MemoChange
-	3,   // 66: quorumail.store.AddMessage.body:type_name -> quorumail.store.BodyRef
-	5,   // 67: quorumail.store.AddMessage.targets:type_name -> quorumail.store.Target
-	17,  // 68: quorumail.store.AddMessage.queued:type_name -> quorumail.store.QueueEntry
-	15,  // 69: quorumail.store.AddMessage.envelope:type_name -> quorumail.store.Envelope
-	16,  // 70: quorumail.store.AddMessage.origin:type_name -> quorumail.store.Origin
-	20,  // 71: quorumail.store.AddMessage.ends:type_name -> quorumail.store.QueueEnd
-	11,  // 72: quorumail.store.AddMessage.memos:type_name -> quorumail.store.MemoChange
-	42,  // 73: quorumail.store.AddMessage.if_unchanged:type_name -> quorumail.store.Unchanged
-	11,  // 74: quorumail.store.ChangeMemos.changes:type_name -> quorumail.store.MemoChange
-	9,   // 75: quorumail.store.AppendMessages.messages:type_name -> quorumail.store.AddMessage
-	14,  // 76: quorumail.store.AppendMessages.replaced:type_name -> quorumail.store.Replaced
-	15,  // 77: quorumail.store.QueueMessage.envelope:type_name -> quorumail.store.Envelope
-	19,  // 78: quorumail.store.QueueEnd.ref:type_name -> quorumail.store.QueueRef
-	19,  // 79: quorumail.store.QueueAttempt.refs:type_name -> quorumail.store.QueueRef
-	23,  // 80: quorumail.store.QueueOutcomes.outcomes:type_name -> quorumail.store.QueueOutcome
-	19,  // 81: quorumail.store.QueueOutcome.ref:type_name -> quorumail.store.QueueRef
-	19,  // 82: quorumail.store.QueueRoute.ref:type_name -> quorumail.store.QueueRef
-	5,   // 83: quorumail.store.QueueRoute.targets:type_name -> quorumail.store.Target
-	17,  // 84: quorumail.store.QueueRoute.entries:type_name -> quorumail.store.QueueEntry
-	19,  // 85: quorumail.store.QueuePlace.refs:type_name -> quorumail.store.QueueRef
-	6,   // 86: quorumail.store.QueuePlace.ruling:type_name -> quorumail.store.Ruling
-	19,  // 87: quorumail.store.QueueAdmin.refs:type_name -> quorumail.store.QueueRef
-	19,  // 88: quorumail.store.QueueHandOver.refs:type_name -> quorumail.store.QueueRef
-	110, // 89: quorumail.store.PutRule.rule:type_name -> quorumail.store.Rule
-	111, // 90: quorumail.store.PutRoute.route:type_name -> quorumail.store.DomainRoute
-	42,  // 91: quorumail.store.DeleteMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
-	34,  // 92: quorumail.store.ChangeMessages.flags:type_name -> quorumail.store.StoreFlags
-	36,  // 93: quorumail.store.ChangeMessages.copies:type_name -> quorumail.store.CopyMessages
-	44,  // 94: quorumail.store.ChangeMessages.expunged:type_name -> quorumail.store.Messages
-	44,  // 95: quorumail.store.ChangeMessages.kept:type_name -> quorumail.store.Messages
-	42,  // 96: quorumail.store.ChangeMessages.if_unchanged:type_name -> quorumail.store.Unchanged
-	42,  // 97: quorumail.store.PutMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
-	47,  // 98: quorumail.store.ThreadEmails.emails:type_name -> quorumail.store.ThreadKeys
-	52,  // 99: quorumail.store.UndeleteMessages.parts:type_name -> quorumail.store.DeletionPart
-	52,  // 100: quorumail.store.PurgeDeleted.parts:type_name -> quorumail.store.DeletionPart
-	86,  // 101: quorumail.store.LockMaildrop.dead:type_name -> quorumail.store.MaildropLock
-	57,  // 102: quorumail.store.SetMetadata.annotations:type_name -> quorumail.store.Annotation
-	80,  // 103: quorumail.store.PutDomain.domain:type_name -> quorumail.store.Domain
-	81,  // 104: quorumail.store.PutAccount.account:type_name -> quorumail.store.Account
-	84,  // 105: quorumail.store.PutAccount.credentials:type_name -> quorumail.store.Credential
-	84,  // 106: quorumail.store.PutCredential.credential:type_name -> quorumail.store.Credential
-	85,  // 107: quorumail.store.PutAlias.alias:type_name -> quorumail.store.Alias
-	102, // 108: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
-	102, // 109: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
-	82,  // 110: quorumail.store.Account.source:type_name -> quorumail.store.AccountSource
-	91,  // 111: quorumail.store.Deletion.messages:type_name -> quorumail.store.DeletedMessage
-	92,  // 112: quorumail.store.Deletion.end:type_name -> quorumail.store.DeletedMailbox
-	99,  // 113: quorumail.store.DeletedMessage.entry:type_name -> quorumail.store.Entry
-	93,  // 114: quorumail.store.DeletedMailbox.rights:type_name -> quorumail.store.DeletedRights
-	95,  // 115: quorumail.store.Kept.shares:type_name -> quorumail.store.KeptShare
-	81,  // 116: quorumail.store.RemovedAccount.account:type_name -> quorumail.store.Account
-	84,  // 117: quorumail.store.RemovedAccount.credentials:type_name -> quorumail.store.Credential
-	97,  // 118: quorumail.store.RemovedAccount.member_of:type_name -> quorumail.store.RemovedTarget
-	102, // 119: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
-	106, // 120: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
-	115, // 121: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
-	109, // 122: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
-	11,  // 123: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
-	16,  // 124: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
-	2,   // 125: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
-	119, // 126: quorumail.store.LedgerRecord.events:type_name -> quorumail.store.LedgerEvent
-	127, // [127:127] is the sub-list for method output_type
-	127, // [127:127] is the sub-list for method input_type
-	127, // [127:127] is the sub-list for extension type_name
-	127, // [127:127] is the sub-list for extension extendee
-	0,   // [0:127] is the sub-list for field type_name
+	73,  // 57: quorumail.store.Command.set_role:type_name -> quorumail.store.SetRole
+	74,  // 58: quorumail.store.Command.report_bodies:type_name -> quorumail.store.ReportBodies
+	2,   // 59: quorumail.store.Result.placed:type_name -> quorumail.store.PlacedMessage
+	4,   // 60: quorumail.store.BodyRef.quorum:type_name -> quorumail.store.Ack
+	6,   // 61: quorumail.store.Target.ruling:type_name -> quorumail.store.Ruling
+	11,  // 62: quorumail.store.Ruling.memos:type_name -> quorumail.store.MemoChange
+	7,   // 63: quorumail.store.Ruling.copies:type_name -> quorumail.store.RuledCopy
+	3,   // 64: quorumail.store.RuledCopy.body:type_name -> quorumail.store.BodyRef
+	8,   // 65: quorumail.store.RuledCopy.filings:type_name -> quorumail.store.Filing
+	17,  // 66: quorumail.store.RuledCopy.entries:type_name -> quorumail.store.QueueEntry
+	11,  // 67: quorumail.store.RuledCopy.once:type_name -> quorumail.store.MemoChange
+	3,   // 68: quorumail.store.AddMessage.body:type_name -> quorumail.store.BodyRef
+	5,   // 69: quorumail.store.AddMessage.targets:type_name -> quorumail.store.Target
+	17,  // 70: quorumail.store.AddMessage.queued:type_name -> quorumail.store.QueueEntry
+	15,  // 71: quorumail.store.AddMessage.envelope:type_name -> quorumail.store.Envelope
+	16,  // 72: quorumail.store.AddMessage.origin:type_name -> quorumail.store.Origin
+	20,  // 73: quorumail.store.AddMessage.ends:type_name -> quorumail.store.QueueEnd
+	11,  // 74: quorumail.store.AddMessage.memos:type_name -> quorumail.store.MemoChange
+	42,  // 75: quorumail.store.AddMessage.if_unchanged:type_name -> quorumail.store.Unchanged
+	11,  // 76: quorumail.store.ChangeMemos.changes:type_name -> quorumail.store.MemoChange
+	9,   // 77: quorumail.store.AppendMessages.messages:type_name -> quorumail.store.AddMessage
+	14,  // 78: quorumail.store.AppendMessages.replaced:type_name -> quorumail.store.Replaced
+	15,  // 79: quorumail.store.QueueMessage.envelope:type_name -> quorumail.store.Envelope
+	19,  // 80: quorumail.store.QueueEnd.ref:type_name -> quorumail.store.QueueRef
+	19,  // 81: quorumail.store.QueueAttempt.refs:type_name -> quorumail.store.QueueRef
+	23,  // 82: quorumail.store.QueueOutcomes.outcomes:type_name -> quorumail.store.QueueOutcome
+	19,  // 83: quorumail.store.QueueOutcome.ref:type_name -> quorumail.store.QueueRef
+	19,  // 84: quorumail.store.QueueRoute.ref:type_name -> quorumail.store.QueueRef
+	5,   // 85: quorumail.store.QueueRoute.targets:type_name -> quorumail.store.Target
+	17,  // 86: quorumail.store.QueueRoute.entries:type_name -> quorumail.store.QueueEntry
+	19,  // 87: quorumail.store.QueuePlace.refs:type_name -> quorumail.store.QueueRef
+	6,   // 88: quorumail.store.QueuePlace.ruling:type_name -> quorumail.store.Ruling
+	19,  // 89: quorumail.store.QueueAdmin.refs:type_name -> quorumail.store.QueueRef
+	19,  // 90: quorumail.store.QueueHandOver.refs:type_name -> quorumail.store.QueueRef
+	112, // 91: quorumail.store.PutRule.rule:type_name -> quorumail.store.Rule
+	113, // 92: quorumail.store.PutRoute.route:type_name -> quorumail.store.DomainRoute
+	42,  // 93: quorumail.store.DeleteMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
+	34,  // 94: quorumail.store.ChangeMessages.flags:type_name -> quorumail.store.StoreFlags
+	36,  // 95: quorumail.store.ChangeMessages.copies:type_name -> quorumail.store.CopyMessages
+	44,  // 96: quorumail.store.ChangeMessages.expunged:type_name -> quorumail.store.Messages
+	44,  // 97: quorumail.store.ChangeMessages.kept:type_name -> quorumail.store.Messages
+	42,  // 98: quorumail.store.ChangeMessages.if_unchanged:type_name -> quorumail.store.Unchanged
+	42,  // 99: quorumail.store.PutMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
+	47,  // 100: quorumail.store.ThreadEmails.emails:type_name -> quorumail.store.ThreadKeys
+	52,  // 101: quorumail.store.UndeleteMessages.parts:type_name -> quorumail.store.DeletionPart
+	52,  // 102: quorumail.store.PurgeDeleted.parts:type_name -> quorumail.store.DeletionPart
+	88,  // 103: quorumail.store.LockMaildrop.dead:type_name -> quorumail.store.MaildropLock
+	57,  // 104: quorumail.store.SetMetadata.annotations:type_name -> quorumail.store.Annotation
+	82,  // 105: quorumail.store.PutDomain.domain:type_name -> quorumail.store.Domain
+	83,  // 106: quorumail.store.PutAccount.account:type_name -> quorumail.store.Account
+	86,  // 107: quorumail.store.PutAccount.credentials:type_name -> quorumail.store.Credential
+	86,  // 108: quorumail.store.PutCredential.credential:type_name -> quorumail.store.Credential
+	87,  // 109: quorumail.store.PutAlias.alias:type_name -> quorumail.store.Alias
+	104, // 110: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
+	104, // 111: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
+	84,  // 112: quorumail.store.Account.source:type_name -> quorumail.store.AccountSource
+	93,  // 113: quorumail.store.Deletion.messages:type_name -> quorumail.store.DeletedMessage
+	94,  // 114: quorumail.store.Deletion.end:type_name -> quorumail.store.DeletedMailbox
+	101, // 115: quorumail.store.DeletedMessage.entry:type_name -> quorumail.store.Entry
+	95,  // 116: quorumail.store.DeletedMailbox.rights:type_name -> quorumail.store.DeletedRights
+	97,  // 117: quorumail.store.Kept.shares:type_name -> quorumail.store.KeptShare
+	83,  // 118: quorumail.store.RemovedAccount.account:type_name -> quorumail.store.Account
+	86,  // 119: quorumail.store.RemovedAccount.credentials:type_name -> quorumail.store.Credential
+	99,  // 120: quorumail.store.RemovedAccount.member_of:type_name -> quorumail.store.RemovedTarget
+	104, // 121: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
+	108, // 122: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
+	117, // 123: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
+	111, // 124: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
+	11,  // 125: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
+	16,  // 126: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
+	2,   // 127: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
+	121, // 128: quorumail.store.LedgerRecord.events:type_name -> quorumail.store.LedgerEvent
+	129, // [129:129] is the sub-list for method output_type
+	129, // [129:129] is the sub-list for method input_type
+	129, // [129:129] is the sub-list for extension type_name
+	129, // [129:129] is the sub-list for extension extendee
+	0,   // [0:129] is the sub-list for field type_name
 }
 
 func init() { file_store_proto_init() }
@@ -11540,18 +11765,20 @@ func file_store_proto_init() {
 		(*Command_UndeleteMailbox)(nil),
 		(*Command_UndeleteAccount)(nil),
 		(*Command_PurgeDeleted)(nil),
+		(*Command_SetRole)(nil),
+		(*Command_ReportBodies)(nil),
 	}
 	file_store_proto_msgTypes[11].OneofWrappers = []any{}
 	file_store_proto_msgTypes[42].OneofWrappers = []any{}
 	file_store_proto_msgTypes[45].OneofWrappers = []any{}
-	file_store_proto_msgTypes[75].OneofWrappers = []any{}
+	file_store_proto_msgTypes[77].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_store_proto_rawDesc), len(file_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   120,
+			NumMessages:   122,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
