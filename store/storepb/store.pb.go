@@ -7549,7 +7549,9 @@ type Mailbox struct {
 	ForgottenModseq uint64 `protobuf:"varint,12,opt,name=forgotten_modseq,json=forgottenModseq,proto3" json:"forgotten_modseq,omitempty"` // notes of messages that were expunged up to this mod-sequence are gone: who knows the mailbox as it was before must compare all of it
 	Forgotten       uint32 `protobuf:"varint,13,opt,name=forgotten,proto3" json:"forgotten,omitempty"`                                    // how many such notes
 	// version 7
-	SortOrder     uint32 `protobuf:"varint,40,opt,name=sort_order,json=sortOrder,proto3" json:"sort_order,omitempty"` // RFC 8621 §2
+	SortOrder uint32 `protobuf:"varint,40,opt,name=sort_order,json=sortOrder,proto3" json:"sort_order,omitempty"` // RFC 8621 §2
+	// version 9
+	ResyncModseq  uint64 `protobuf:"varint,14,opt,name=resync_modseq,json=resyncModseq,proto3" json:"resync_modseq,omitempty"` // set by a restore, recovery or promotion: every message counts as changed at this mod-sequence, and every unused UID as expunged
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7678,6 +7680,13 @@ func (x *Mailbox) GetForgotten() uint32 {
 func (x *Mailbox) GetSortOrder() uint32 {
 	if x != nil {
 		return x.SortOrder
+	}
+	return 0
+}
+
+func (x *Mailbox) GetResyncModseq() uint64 {
+	if x != nil {
+		return x.ResyncModseq
 	}
 	return 0
 }
@@ -11125,7 +11134,7 @@ const file_store_proto_rawDesc = "" +
 	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x1a\n" +
 	"\bmessages\x18\x02 \x01(\x03R\bmessages\x12%\n" +
 	"\x0eoverhead_bytes\x18\x03 \x01(\x03R\roverheadBytes\x12!\n" +
-	"\fexcess_bytes\x18\x04 \x01(\x03R\vexcessBytes\"\xb0\x03\n" +
+	"\fexcess_bytes\x18\x04 \x01(\x03R\vexcessBytes\"\xd5\x03\n" +
 	"\aMailbox\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -11144,7 +11153,8 @@ const file_store_proto_rawDesc = "" +
 	"\x10forgotten_modseq\x18\f \x01(\x04R\x0fforgottenModseq\x12\x1c\n" +
 	"\tforgotten\x18\r \x01(\rR\tforgotten\x12\x1d\n" +
 	"\n" +
-	"sort_order\x18( \x01(\rR\tsortOrder\"\xaa\x01\n" +
+	"sort_order\x18( \x01(\rR\tsortOrder\x12#\n" +
+	"\rresync_modseq\x18\x0e \x01(\x04R\fresyncModseq\"\xaa\x01\n" +
 	"\aJournal\x12\x12\n" +
 	"\x04last\x18\x01 \x01(\x04R\x04last\x12\x16\n" +
 	"\x06emails\x18\x02 \x01(\x04R\x06emails\x12\x18\n" +
