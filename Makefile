@@ -81,11 +81,11 @@ bench: ## run the benchmarks of the packages, each for BENCHTIME (1s); as root a
 	@[ "$$(id -u)" != 0 ] || .ci/tools bench || echo "Without them, the benchmarks against them are skipped."
 	QUORUMAIL_SOAK=1 go test -p 1 -timeout 3h -run '^$$' -bench . -benchmem -benchtime $(BENCHTIME) ./...
 
-jepsen: jepsen-build ## inject every kind of fault into a cluster for 5 minutes, and check its guarantees
-	bin/jepsen run --checks --rules --nemesis all --time 5m --processes 3
+jepsen: jepsen-build ## inject the essential faults into a cluster, then random ones, for 5 minutes, and check its guarantees
+	bin/jepsen run --checks --rules --nemesis all --essential-first --time 5m --processes 3
 
 jepsen-frontend: jepsen-build ## the same with all clients behind a front end, which also gets faults
-	bin/jepsen run --frontend --checks --rules --nemesis all --time 5m --processes 3
+	bin/jepsen run --frontend --checks --rules --nemesis all --essential-first --time 5m --processes 3
 
 # In an hour the state grows so large that a node says nothing new for minutes while it takes it in.
 jepsen-long: jepsen-build ## the same for an hour, with clients that pause now and then: every fault, then every pair of faults

@@ -3,6 +3,7 @@ package checker
 import (
 	"regexp"
 	"slices"
+	"time"
 
 	"github.com/quorumail/quorumail/jepsen/history"
 )
@@ -84,11 +85,16 @@ func Bodies(h *history.History) Result {
 }
 
 // Recovery judges Notes of kind "unhealed": after a fault was over the cluster did not become whole by itself, or a node had lost its data
-// although no disk was damaged. Kind of violations: "not whole". A run that was to cause faults, and caused none, makes the verdict Unsure.
+// although no disk was damaged. Kind of violations: "not whole". A run that was to cause faults, and caused none, makes the verdict Unsure,
+// and so does a Note of kind history.Untested. The figure is the longest time from the start of a fault until the cluster had recovered.
 func Recovery(h *history.History) Result {
 	f := &findings{}
 	broken, why := 0, ""
+	var slowest history.Fault
 	for _, fault := range h.Faults {
+		if fault.Healed-fault.Start > slowest.Healed-slowest.Start {
+			slowest = fault
+		}
 		if fault.Error != "" {
 			broken++
 		}
@@ -97,9 +103,16 @@ func Recovery(h *history.History) Result {
 		why = "no fault was caused as planned"
 	}
 	for _, n := range h.Notes {
-		if n.Kind == "unhealed" {
+		switch n.Kind {
+		case "unhealed":
 			f.add("not whole", n.At, "%s", n.Text)
+		case history.Untested:
+			why = n.Text
 		}
 	}
-	return f.result("recovery", len(h.Faults), why, map[string]int{"faults": len(h.Faults), "faults not as planned": broken})
+	r := f.result("recovery", len(h.Faults), why, map[string]int{"faults": len(h.Faults), "faults not as planned": broken})
+	if slowest.Name != "" {
+		r.Figures = map[string]time.Duration{"slowest (" + slowest.Name + ")": slowest.Healed - slowest.Start}
+	}
+	return r
 }

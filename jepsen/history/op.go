@@ -92,7 +92,8 @@ type Fault struct {
 	Name   string        `json:"name"`            // such as "kill leader"
 	Nodes  []string      `json:"nodes,omitempty"` // whom it hit
 	Start  time.Duration `json:"start"`
-	End    time.Duration `json:"end"` // when it was over or healed
+	End    time.Duration `json:"end"`              // when it was over or undone
+	Healed time.Duration `json:"healed,omitempty"` // when the cluster had recovered from it, or the run gave up
 	Detail string        `json:"detail,omitempty"`
 	Ends   bool          `json:"ends,omitempty"`  // the nodes that it hit may end by themselves, until the next fault
 	Error  string        `json:"error,omitempty"` // why it was not caused as planned, or only in part
@@ -115,6 +116,9 @@ const (
 	LoadBegins = "load begins"
 	LoadEnds   = "load ends"
 )
+
+// Untested is the kind of a Note about something that the run was asked to test and did not.
+const Untested = "untested"
 
 // Run says how a history was made.
 type Run struct {

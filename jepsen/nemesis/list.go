@@ -15,6 +15,7 @@ func All() []Fault {
 // sets are names for several faults.
 var sets = map[string][]string{
 	"none":      {},
+	"essential": {"kill leader", "power loss of one", "isolate leader", "power loss of all", "pause leader", "wipe and replace", "disk full on one"},
 	"kill":      {"kill one", "kill leader", "kill two", "kill all", "kill again and again"},
 	"pause":     {"pause one", "pause leader"},
 	"power":     {"power loss of one", "power loss of the leader", "power loss of all", "power loss of a minority behind a partition"},
@@ -36,6 +37,16 @@ var sets = map[string][]string{
 	"upgrade": {"upgrade or downgrade one", "rolling downgrade and upgrade", "rolling upgrade"},
 	"replace": {"wipe and replace", "replace a running node"},
 	"member":  {"wipe and replace", "replace a running node", "join and leave", "kill during join", "disks of a majority lost"},
+}
+
+// Essential returns those of the faults that belong to the group "essential", in the group's order.
+func Essential(faults []Fault) (out []Fault) {
+	for _, name := range sets["essential"] {
+		if i := slices.IndexFunc(faults, func(f Fault) bool { return f.Name == name }); i >= 0 {
+			out = append(out, faults[i])
+		}
+	}
+	return out
 }
 
 // Names lists the faults and the sets of faults.

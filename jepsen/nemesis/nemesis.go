@@ -57,6 +57,10 @@ var ErrNotHere = errors.New("this fault cannot be caused here")
 // ErrLost is that a fault showed that something is lost which had to be kept: healing cannot bring it back.
 var ErrLost = errors.New("data were lost")
 
+// ErrUntested reports that a scenario did not reach the situation that it is meant to test. The run
+// continues, but it cannot pass.
+var ErrUntested = errors.New("the scenario's precondition was not met")
+
 // Schedule says how faults are spread over time.
 type Schedule struct {
 	Hold    time.Duration // a fault lasts between half of this and one and a half
@@ -66,6 +70,7 @@ type Schedule struct {
 	Lead    time.Duration // quiet before the first fault, with which writes in faults are compared; default half of Hold
 	Repeats int           // when > 0: every fault of the list in turn, so many times, one at a time, instead of random ones
 	Pairs   bool          // every fault once alone, then every pair that may come together, in random order, and so on until the time is over
+	First   []Fault       // injected one at a time before all others; the run cannot pass if the time ends before they do
 }
 
 // Run causes faults until ctx ends (or the repeats are done), and heals all of them. The error says what did not heal: the cluster is not
@@ -80,6 +85,15 @@ func Run(ctx context.Context, t *Target, faults []Fault, s Schedule) error {
 	}
 	next := s.order(t.Rand, faults)
 	pause(ctx, cmp.Or(s.Lead, s.Hold/2)) // there must be work for the first fault to harm
+	for i := range s.First {
+		if ctx.Err() != nil {
+			t.untested(fmt.Sprintf("the time was over before %q and %d more essential faults", s.First[i].Name, len(s.First)-i-1))
+			return nil
+		}
+		if err := onePeriod(ctx, t, s.First[i:i+1], s); err != nil {
+			return err
+		}
+	}
 	for period := 0; ctx.Err() == nil && (s.Repeats == 0 || period < s.Repeats*len(faults)); period++ {
 		chosen := next()
 		if err := onePeriod(ctx, t, chosen, s); err != nil {
@@ -87,6 +101,11 @@ func Run(ctx context.Context, t *Target, faults []Fault, s Schedule) error {
 		}
 	}
 	return nil
+}
+
+// untested records that the run did not test something that it was asked to test.
+func (t *Target) untested(text string) {
+	t.History.Note(history.Note{At: t.History.Now(), Kind: history.Untested, Text: text})
 }
 
 // order is what the schedule causes next.
@@ -162,7 +181,9 @@ func onePeriod(ctx context.Context, t *Target, faults []Fault, s Schedule) error
 			fault.Error = err.Error()
 		}
 		running = append(running, fault)
-		if errors.Is(err, ErrLost) || err != nil && f.Planned {
+		if errors.Is(err, ErrUntested) {
+			t.untested(f.Name + ": " + err.Error())
+		} else if errors.Is(err, ErrLost) || err != nil && f.Planned {
 			lost = err
 			break
 		}
@@ -203,7 +224,7 @@ func heal(ctx context.Context, t *Target, undo []func(context.Context) error, ru
 		errs = append(errs, fmt.Errorf("data were lost at %s, whose disks were sound", strings.Join(replaced, ", ")))
 	}
 	for _, f := range running {
-		f.End = end
+		f.End, f.Healed = end, t.History.Now()
 		if len(replaced) > 0 {
 			f.Detail = strings.TrimSpace(f.Detail + " replaced afterwards: " + strings.Join(replaced, ", "))
 		}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/quorumail/quorumail/jepsen/db"
@@ -133,5 +134,40 @@ func TestUpgradesNeedAnOldProgram(t *testing.T) {
 		if _, err := f.Inject(t.Context(), &Target{}); !errors.Is(err, ErrNotHere) {
 			t.Errorf("%s: %v", f.Name, err)
 		}
+	}
+}
+
+// schedule runs stand-ins for all faults on the fake clock, and returns the history.
+func schedule(t *testing.T, limit time.Duration) (got *history.History) {
+	synctest.Test(t, func(t *testing.T) {
+		faults := All()
+		for i := range faults {
+			faults[i].Inject = func(context.Context, *Target) (Done, error) { return Done{}, nil }
+		}
+		h := history.NewRecorder(nil, history.Run{})
+		target := &Target{Cluster: &db.Cluster{}, Rand: rand.New(rand.NewPCG(1, 1)), History: h, Logger: slog.New(slog.DiscardHandler)}
+		ctx, cancel := context.WithTimeout(t.Context(), limit)
+		defer cancel()
+		if err := Run(ctx, target, faults, Schedule{Hold: 5 * time.Second, Most: 2, First: Essential(faults)}); err != nil {
+			t.Fatal(err)
+		}
+		got = h.History()
+	})
+	return got
+}
+
+func TestEssentialFaultsComeFirstAndASeedRepeats(t *testing.T) {
+	h, essential := schedule(t, 5*time.Minute), sets["essential"]
+	if len(h.Faults) <= len(essential) || names(h.Faults[:len(essential)]) != strings.Join(essential, " and ") || len(h.Notes) > 0 {
+		t.Errorf("faults %q, notes %+v", names(h.Faults), h.Notes)
+	}
+	if again := schedule(t, 5*time.Minute); names(again.Faults) != names(h.Faults) {
+		t.Errorf("the same seed gave %q, then %q", names(h.Faults), names(again.Faults))
+	}
+}
+
+func TestRunThatEndsBeforeTheEssentialFaultsSaysSo(t *testing.T) {
+	if h := schedule(t, 10*time.Second); len(h.Notes) != 1 || h.Notes[0].Kind != history.Untested {
+		t.Errorf("notes %+v", h.Notes)
 	}
 }

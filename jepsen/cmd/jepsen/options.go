@@ -37,6 +37,7 @@ type options struct {
 	checks      bool
 	rules       bool
 	pairs       bool
+	essential   bool
 	frontEnd    bool
 	porcupine   time.Duration
 	verbose     bool
@@ -70,6 +71,7 @@ func (o *options) flags(f *pflag.FlagSet) {
 	f.BoolVar(&o.rules, "rules", false, "also deliver to accounts whose Sieve rules file, flag, answer and forward")
 	f.BoolVar(&o.frontEnd, "frontend", false, "all clients go through a front end, which is killed, restarted and thrown away, too")
 	f.BoolVar(&o.pairs, "pairs", false, "cause every chosen fault once alone, then every pair of them that may come together, until the time is over")
+	f.BoolVar(&o.essential, "essential-first", false, "start with those of the chosen faults that are in the group \"essential\", one at a time")
 	f.DurationVar(&o.porcupine, "linearizable-time", time.Minute, "how long the checker of linearizability may think")
 	f.BoolVar(&o.verbose, "verbose", false, "log every fault and every step")
 	f.Var(&o.fill, "fill", "how much mail the cluster holds before the clients start, such as 2GiB")
@@ -173,6 +175,9 @@ func (o *options) args() []string {
 		fmt.Sprintf("--processes=%d", o.processes), fmt.Sprintf("--accounts=%d", o.accounts), "--disk=" + o.disk, "--lab=" + o.lab, "--log-store=" + o.logStore,
 		fmt.Sprintf("--hold=%v", o.hold), fmt.Sprintf("--quiet=%v", o.quiet), fmt.Sprintf("--heal=%v", o.heal), fmt.Sprintf("--most=%d", o.most), fmt.Sprintf("--repeats=%d", o.repeats), fmt.Sprintf("--pairs=%v", o.pairs)}
 	out = append(out, "--fill="+o.fill.String(), fmt.Sprintf("--pause=%v", o.pause), fmt.Sprintf("--lead=%v", o.lead))
+	if o.essential {
+		out = append(out, "--essential-first")
+	}
 	if o.rules {
 		out = append(out, "--rules")
 	}

@@ -255,7 +255,11 @@ func (r *running) drive(ctx context.Context) error {
 	}
 	t := &nemesis.Target{Cluster: r.cluster, Lab: r.lab, Rand: rand.New(rand.NewPCG(r.seed, 1)), History: r.history, Logger: r.log, OldBin: r.oldBin,
 		DNS: r.remote.dns, Sites: r.remote.sites, Scanner: r.remote.scanner}
-	err := nemesis.Run(clients, t, r.faults, nemesis.Schedule{Hold: r.hold, Quiet: r.quiet, Heal: r.heal, Most: r.most, Repeats: r.repeats, Pairs: r.pairs, Lead: r.lead})
+	schedule := nemesis.Schedule{Hold: r.hold, Quiet: r.quiet, Heal: r.heal, Most: r.most, Repeats: r.repeats, Pairs: r.pairs, Lead: r.lead}
+	if r.essential {
+		schedule.First = nemesis.Essential(r.faults)
+	}
+	err := nemesis.Run(clients, t, r.faults, schedule)
 	if r.repeats > 0 || err != nil {
 		stop()
 	}
