@@ -70,6 +70,7 @@ func (n *node) openReplica(log replica.Log, peers replica.Peers) (err error) {
 	n.openReceipts()
 	n.replica, err = replica.New(replica.Config{Self: store.ServerID(n.id.ID), DataIncarnation: n.id.Incarnation(), Boot: n.id.Starts,
 		Name: n.cfg.Name, Address: n.cfg.Cluster.Advertise, Machine: n.machine, Blobs: n.blobs, Log: log, Peers: peers,
+		DataDir: n.cfg.DataDir, FS: n.platform.fs,
 		SpoolDir: filepath.Join(n.cfg.DataDir, "blobs"), FreeBytes: n.freeBytes, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes,
 		OnAccepted: n.receipts.Record, Lag: func() uint64 { return n.roster.Lag() }, Metrics: n.meters.Replica, Logger: n.log,
 		Undelete: func() time.Duration { return config.MailboxUndeleteWindow.From(n.directory.Lookup) }})

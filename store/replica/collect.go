@@ -78,7 +78,7 @@ const sweepGrace = 10 * time.Minute
 
 // sweep is the leader's: it proposes to drop what nothing has referred to for the undelete window. The state checks again.
 func (r *Replica) sweep(ctx context.Context) error {
-	return r.sweepBefore(ctx, math.MaxUint64, sweepGrace)
+	return r.sweepBefore(ctx, math.MaxUint64, sweepGrace+r.sweepDelay())
 }
 
 // sweepBefore sweeps the tombstones before a tick that are older than a grace period.

@@ -7,6 +7,8 @@ import (
 	"net"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/state"
@@ -98,6 +100,10 @@ type Config struct {
 	Log     Log
 	Peers   Peers
 
+	// DataDir keeps the recovery points of off-site replicas. If empty, they do not survive a restart.
+	DataDir string
+	// FS is the file system of DataDir. Default: the operating system's.
+	FS vfs.FS
 	// SpoolDir takes large bodies while they stream in, in files without names. Default: the system's temporary folder.
 	SpoolDir string
 	// InlineBytes is the longest encoded body that travels inside the command. Default 16 KiB, at most 64 KiB.

@@ -39,6 +39,7 @@ type Replica struct {
 	suspects    suspects
 	pace        *pacer
 	deletes     sweptBodies
+	points      recoveryPoints
 
 	registered chan struct{} // closed when the cluster knows of this start
 
@@ -84,6 +85,9 @@ func New(cfg Config) (*Replica, error) {
 	cfg.Peers.HandleStream(methodGet, r.serveGet)
 	cfg.Peers.Handle(methodClock, r.answerClock)
 	cfg.Peers.Handle(methodMissing, r.answerMissing)
+	r.points.load(&r.cfg)
+	cfg.Peers.HandleStream(methodPull, r.servePull)
+	cfg.Peers.Handle(methodRecoveryPoint, r.answerRecoveryPoint)
 	return r, nil
 }
 

@@ -26,6 +26,8 @@ func (r *Replica) Run(ctx context.Context) error {
 	loop(func(ctx context.Context) error { return r.preloader.Run(ctx, task.Sleep) })
 	loop(r.repairLoop)
 	loop(r.deleteLoop)
+	loop(r.follow)
+	loop(r.watchReplicas)
 	loop(r.reclaimLoop)
 	loop(func(ctx context.Context) error {
 		return r.every(ctx, i.StreamIdle, i.StreamIdle, "failed to close idle streams", func(context.Context) error { r.pools.reap(i.StreamIdle); return nil })

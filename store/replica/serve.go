@@ -95,7 +95,7 @@ func (r *Replica) serveGet(ctx context.Context, from store.ServerID, c net.Conn)
 		if err := r.nextRequest(s, id[:]); err != nil {
 			return ended(from, err)
 		}
-		if err := r.giveBody(id, s); err != nil {
+		if err := r.giveBody(id, 0, s); err != nil {
 			return ended(from, err)
 		}
 		if err := s.out.Flush(); err != nil {
@@ -104,9 +104,15 @@ func (r *Replica) serveGet(ctx context.Context, from store.ServerID, c net.Conn)
 	}
 }
 
-// giveBody answers one request. A stored body that turns out to be corrupt on the way is marked as such at its end.
-func (r *Replica) giveBody(id store.BodyID, s *stream) error {
+// giveBody answers one request, from an offset on. A stored body that turns out to be corrupt on the way is marked as such at its end.
+func (r *Replica) giveBody(id store.BodyID, offset uint64, s *stream) error {
 	encoded, size, err := r.cfg.Blobs.OpenEncoded(id)
+	if err == nil {
+		defer encoded.Close()
+		var skipped int64
+		skipped, err = io.CopyN(io.Discard, encoded, int64(min(offset, uint64(size))))
+		size -= skipped
+	}
 	if err != nil {
 		if errors.Is(err, blob.ErrCorrupt) {
 			r.suspect(id)
@@ -114,7 +120,6 @@ func (r *Replica) giveBody(id store.BodyID, s *stream) error {
 		_, err := s.out.Write(append([]byte{statusOf(err)}, make([]byte, 8)...))
 		return err
 	}
-	defer encoded.Close()
 	if _, err := s.out.Write(binary.BigEndian.AppendUint64([]byte{statusOK}, uint64(size))); err != nil {
 		return err
 	}

@@ -151,13 +151,18 @@ func (s *stream) put(ctx context.Context, id store.BodyID, epoch uint64, body *i
 
 // get asks for one body and writes its container into w. What was written counts only if the error is nil; even then it is not verified.
 func (s *stream) get(ctx context.Context, id store.BodyID, begin func(sizeBytes int64) (io.Writer, error)) (status byte, err error) {
+	return s.ask(ctx, id[:], begin)
+}
+
+// ask is get with any request.
+func (s *stream) ask(ctx context.Context, request []byte, begin func(sizeBytes int64) (io.Writer, error)) (status byte, err error) {
 	stop := context.AfterFunc(ctx, func() { s.conn.Close() })
 	defer func() {
 		if !stop() && err == nil {
 			err = ctx.Err()
 		}
 	}()
-	if _, err := s.out.Write(id[:]); err != nil {
+	if _, err := s.out.Write(request); err != nil {
 		return 0, err
 	}
 	if err := s.out.Flush(); err != nil {
