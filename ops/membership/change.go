@@ -251,6 +251,9 @@ func (m *Manager) removeAsLeader(id cluster.ServerID) (Progress, error) {
 	if x.Voter && len(s.voters()) == 1 {
 		return Progress{}, store.Errorf(store.ErrConflict, "%s", i18n.Stored("node.last-voter", "%s is the last voting node and cannot be removed", s.name(id)))
 	}
+	if x.Voter && !slices.ContainsFunc(s.voters(), func(v cluster.ServerID) bool { return v != id && s.role(v) == store.RoleStore }) {
+		return Progress{}, store.Errorf(store.ErrConflict, "%s", i18n.Stored("node.last-store", "%s is the last store node and cannot be removed", s.name(id)))
+	}
 	m.mu.Lock()
 	m.asked[id] = time.Now()
 	why := m.waits[id]

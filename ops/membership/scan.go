@@ -66,7 +66,7 @@ func (m *Manager) scanBodies(ctx context.Context, s snapshot, target, must []clu
 	defer cancel()
 	var others []cluster.ServerID // may hold what the target lacks
 	for _, x := range s.config.Servers {
-		if !slices.Contains(target, x.ID) {
+		if !slices.Contains(target, x.ID) && s.role(x.ID) != store.RoleReplica {
 			others = append(others, x.ID)
 		}
 	}
@@ -107,8 +107,12 @@ func (m *Manager) askForScans(ctx context.Context, servers []cluster.ServerID) <
 // without changes the cluster could never replace a node again.
 func judgeScans(s snapshot, of []scanned, target, must []cluster.ServerID, gone []store.BodyID) error {
 	holders, answered, lacking := 0, 0, []string(nil)
-	enough := true
+	enough, stores, wholeStores := true, 0, 0
 	for _, a := range of {
+		isStore := s.role(a.id) == store.RoleStore
+		if isStore {
+			stores++
+		}
 		if a.err == nil {
 			answered++
 		}
@@ -116,6 +120,9 @@ func judgeScans(s snapshot, of []scanned, target, must []cluster.ServerID, gone 
 		switch {
 		case a.err == nil && missing == 0:
 			holders++
+			if isStore {
+				wholeStores++
+			}
 			continue
 		case a.err != nil:
 			lacking = append(lacking, i18n.Stored("node.scan-unreachable", "%s is unreachable (%v)", s.name(a.id), a.err))
@@ -125,7 +132,8 @@ func judgeScans(s snapshot, of []scanned, target, must []cluster.ServerID, gone 
 		enough = enough && !slices.Contains(must, a.id)
 	}
 	// A whole server holds every live body, so a majority of whole servers has each body on a majority.
-	if enough && holders > len(target)/2 {
+	// A witness is whole without the older bodies, so these need two whole store nodes, if there are two.
+	if enough && holders > len(target)/2 && wholeStores >= min(max(stores, 1), 2) {
 		return nil
 	}
 	slices.Sort(lacking)

@@ -145,6 +145,11 @@ func (r *Replica) advanceEpoch(ctx context.Context) error {
 // notices. And it deletes bodies that nothing refers to and that no command can name any more: Apply rejects an upload epoch older than
 // current-1, so what is of current-2 or older and not referred to in the state never will be (B7).
 func (r *Replica) reconcile(ctx context.Context) error {
+	role := r.Role()
+	if role == store.RoleReplica {
+		return nil
+	}
+	r.upkeep.recheck.Store(true)
 	v := r.View()
 	defer v.Close()
 	c, err := v.Cluster()
@@ -157,7 +162,9 @@ func (r *Replica) reconcile(ctx context.Context) error {
 		return r.dropUnreferenced(page)
 	}
 	err = r.compare(v, func(id store.BodyID) error {
-		r.suspectAbsent(id)
+		if role == store.RoleStore {
+			r.suspectAbsent(id)
+		}
 		return ctx.Err()
 	}, func(b stored) error {
 		if b.epoch+2 > c.Epoch {

@@ -67,6 +67,7 @@ type Intervals struct {
 	Barrier     time.Duration // longest ReadBarrier; default 4 s
 	Straggler   time.Duration // how long Finish waits for more acknowledgements than a majority; default 5 ms
 	Abandon     time.Duration // how long after a majority an unfinished copy may still take; default 1 s
+	SlowCopy    time.Duration // how long a store node may take for a small body before a witness gets it too; default 250 ms
 	Stream      time.Duration // longest time without progress while a body is read from a peer; default 10 s
 	StreamIdle  time.Duration // unused body streams are closed after it; default 30 s
 	Ready       time.Duration // between two looks at the node's readiness; default 1 s
@@ -75,6 +76,7 @@ type Intervals struct {
 	Tick        time.Duration // the leader: between two ticks; default 10 s
 	Epoch       time.Duration // the leader: between two upload epochs; default 10 min
 	Missing     time.Duration // longest wait for the repair of bodies that a count of what this node lacks found; default 10 s
+	Settle      time.Duration // with a witness: between two reports of a store node's durable bodies; default 2 s
 	Sweep       time.Duration // the leader: between two looks for expired tombstones; default 1 min
 	Compact     time.Duration // between two compactions; default 10 min
 	Reclaim     time.Duration // between two rounds of garbage collection after a purge or while the disk is low; default 2 s
@@ -173,6 +175,7 @@ func (i *Intervals) setDefaults() {
 	i.Barrier = cmp.Or(i.Barrier, 4*time.Second) // a refusal must come within 5 s
 	i.Straggler = cmp.Or(i.Straggler, 5*time.Millisecond)
 	i.Abandon = cmp.Or(i.Abandon, time.Second)
+	i.SlowCopy = cmp.Or(i.SlowCopy, 250*time.Millisecond)
 	i.Stream = cmp.Or(i.Stream, 10*time.Second)
 	i.StreamIdle = cmp.Or(i.StreamIdle, 30*time.Second)
 	i.Ready = cmp.Or(i.Ready, time.Second)
@@ -181,6 +184,7 @@ func (i *Intervals) setDefaults() {
 	i.Tick = cmp.Or(i.Tick, 10*time.Second)
 	i.Epoch = cmp.Or(i.Epoch, 10*time.Minute)
 	i.Missing = cmp.Or(i.Missing, 10*time.Second)
+	i.Settle = cmp.Or(i.Settle, 2*time.Second)
 	i.Sweep = cmp.Or(i.Sweep, time.Minute)
 	i.Compact = cmp.Or(i.Compact, 10*time.Minute)
 	i.Reclaim = cmp.Or(i.Reclaim, 2*time.Second)

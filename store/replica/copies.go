@@ -2,7 +2,6 @@ package replica
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -11,8 +10,12 @@ import (
 
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/broken"
+	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
+
+// slowCopyBytesPerSecond is the rate that a copy to a store node is expected to reach.
+const slowCopyBytesPerSecond = 8 << 20
 
 // copyResult is how one server's copy of a body ended.
 type copyResult struct {
@@ -21,70 +24,124 @@ type copyResult struct {
 	err         error
 }
 
-// replicate streams a body to all members, and to this node if it is none, and fills in ref's quorum once a majority of the voters has
-// acknowledged its fsync (B1), and while the voters are being changed, a majority of those that are to vote too (B4). For the others it
-// waits Intervals.Straggler; their copies may go on for Intervals.Abandon. A member that does not vote counts towards no majority, but its
-// acknowledgement spares it a repair: one that always lacked the latest bodies would not become a voter.
+// copyPlan says where a new body goes.
+type copyPlan struct {
+	// sets are the voters and, during a membership change, the target voters. The body needs a
+	// majority of each (B1, B4).
+	sets          [][]store.ServerID
+	configuration uint64
+	// stores get the body at once. One that does not vote counts towards no majority, but its copy
+	// spares it a repair: a node that always lacked the latest bodies would never become a voter.
+	stores []store.ServerID
+	// witnesses get the body only if the store nodes fail or are slow.
+	witnesses []store.ServerID
+}
+
+func (r *Replica) planCopies() (plan copyPlan, err error) {
+	voters, configuration := r.cfg.Peers.Voters()
+	if len(voters) == 0 {
+		return plan, store.Errorf(store.ErrUnavailable, "no voting nodes are known")
+	}
+	if broken.On(broken.QuorumSet) {
+		self := []store.ServerID{r.cfg.Self}
+		return copyPlan{sets: [][]store.ServerID{self}, configuration: configuration, stores: self}, nil
+	}
+	plan = copyPlan{sets: [][]store.ServerID{voters}, configuration: configuration}
+	err = r.withPlacement(func(_ *state.View, p *state.Placement) error {
+		if future := p.TargetVoters(); len(future) > 0 {
+			plan.sets = append(plan.sets, future)
+		}
+		voting := slices.Concat(plan.sets...)
+		all := slices.Concat(voting, r.cfg.Peers.Servers(), []store.ServerID{r.cfg.Self})
+		slices.Sort(all)
+		for _, id := range slices.Compact(all) {
+			if p.Role(id) == store.RoleStore {
+				plan.stores = append(plan.stores, id)
+			} else if slices.Contains(voting, id) {
+				plan.witnesses = append(plan.witnesses, id)
+			}
+		}
+		return nil
+	})
+	return plan, err
+}
+
+// copying is one body on its way to the members.
+type copying struct {
+	r       *Replica
+	plan    copyPlan
+	upload  *Upload
+	id      store.BodyID
+	epoch   uint64
+	timely  time.Duration // a store node that takes longer is slow
+	results chan copyResult
+
+	// The copies outlive the call that began them: one that is nearly done spares the cluster a repair.
+	ctx     context.Context
+	cancel  context.CancelFunc
+	memory  int64
+	running atomic.Int32 // copies, and one for replicate itself
+}
+
+// replicate streams a body to the store nodes, and fills in ref's quorum once a majority of the
+// voters has acknowledged its fsync (B1). It waits Intervals.Straggler for the others, whose copies
+// may go on for Intervals.Abandon.
 func (r *Replica) replicate(ctx context.Context, u *Upload, id store.BodyID, ref *storepb.BodyRef) error {
 	lost, err := r.quorumLost()
 	if err != nil {
 		return err
 	}
-	voters, configuration := r.cfg.Peers.Voters()
-	if len(voters) == 0 {
-		return store.Errorf(store.ErrUnavailable, "no voting nodes are known")
-	}
-	sets := [][]store.ServerID{voters}
-	future, err := r.targetVoters()
+	plan, err := r.planCopies()
 	if err != nil {
 		return err
 	}
-	if len(future) > 0 {
-		sets = append(sets, future)
-	}
-	targets := slices.Concat(voters, future, r.cfg.Peers.Servers(), []store.ServerID{r.cfg.Self})
-	slices.Sort(targets)
-	targets = slices.Compact(targets)
-	if broken.On(broken.QuorumSet) {
-		targets, sets = []store.ServerID{r.cfg.Self}, [][]store.ServerID{{r.cfg.Self}}
-	}
-	memory := ref.EncodedBytes
+	targets := len(plan.stores) + len(plan.witnesses)
+	c := &copying{r: r, plan: plan, upload: u, id: id, epoch: ref.Epoch, results: make(chan copyResult, targets), memory: ref.EncodedBytes,
+		timely: r.cfg.Intervals.SlowCopy + time.Duration(ref.EncodedBytes)*time.Second/slowCopyBytesPerSecond}
 	if u.encoded.Bytes() == nil {
-		memory = int64(len(targets)) * streamBuffer // the body is in its spool: a few large ones on a slow line must not keep all others out
+		c.memory = int64(targets) * streamBuffer // the body is in its spool: a few large ones on a slow line must not keep all others out
 	}
-	if err := r.uploads.reserveBytes(memory); err != nil {
+	if err := r.uploads.reserveBytes(c.memory); err != nil {
 		return err
 	}
 	r.cfg.Metrics.UploadBytes.Add(float64(ref.EncodedBytes))
-	// The copies outlive this call: one that is nearly done spares the cluster a repair.
-	copying, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	results := make(chan copyResult, len(targets))
-	var left atomic.Int32
-	left.Store(int32(len(targets)))
-	for _, to := range targets {
-		u.retain()
-		r.wg.Add(1)
-		go func() {
-			defer r.wg.Done()
-			res := copyResult{server: to}
-			res.incarnation, res.err = r.copyTo(copying, to, id, ref.Epoch, u)
-			u.release()
-			results <- res
-			if left.Add(-1) == 0 {
-				r.uploads.releaseBytes(memory)
-				cancel()
-			}
-		}()
-	}
-	ref.Configuration = configuration
-	acks, err := r.gather(ctx, sets, len(targets), results, lost)
+	c.ctx, c.cancel = context.WithCancel(context.WithoutCancel(ctx))
+	c.running.Store(1)
+	defer c.done()
+	acks, err := c.gather(ctx, lost)
 	if err != nil {
-		cancel()
+		c.cancel()
 		return err
 	}
-	ref.Quorum = acks
-	time.AfterFunc(r.cfg.Intervals.Abandon, cancel)
+	ref.Configuration, ref.Quorum = plan.configuration, acks
+	time.AfterFunc(r.cfg.Intervals.Abandon, c.cancel)
 	return nil
+}
+
+// start begins a copy to each of some servers.
+func (c *copying) start(servers []store.ServerID) {
+	began := time.Now()
+	for _, to := range servers {
+		c.upload.retain()
+		c.running.Add(1)
+		c.r.wg.Go(func() {
+			res := copyResult{server: to}
+			res.incarnation, res.err = c.r.copyTo(c.ctx, to, c.id, c.epoch, c.upload)
+			if res.err == nil && time.Since(began) < c.timely {
+				c.r.slow.Delete(to)
+			}
+			c.upload.release()
+			c.results <- res
+			c.done()
+		})
+	}
+}
+
+func (c *copying) done() {
+	if c.running.Add(-1) == 0 {
+		c.r.uploads.releaseBytes(c.memory)
+		c.cancel()
+	}
 }
 
 // copyTo makes one copy durable on one server and returns its data's mark.
@@ -94,91 +151,6 @@ func (r *Replica) copyTo(ctx context.Context, to store.ServerID, id store.BodyID
 	}
 	err := r.cfg.Blobs.Put(ctx, id, epoch, u.encoded.Open(), u.encoded.CompressedBytes, true)
 	return r.cfg.DataIncarnation, err
-}
-
-// targetVoters are those that are to vote when the change under way has ended; none when there is no change.
-func (r *Replica) targetVoters() (ids []store.ServerID, err error) {
-	v := r.View()
-	defer v.Close()
-	c, err := v.Cluster()
-	if err != nil {
-		return nil, fmt.Errorf("read the cluster's record: %w", err)
-	}
-	for _, id := range c.TargetVoters {
-		ids = append(ids, store.ServerID(id))
-	}
-	return ids, nil
-}
-
-// ackCount counts the acknowledgements of one set of voters.
-type ackCount struct {
-	voters     []store.ServerID
-	have, open int
-}
-
-func (t *ackCount) majority() int { return len(t.voters)/2 + 1 }
-
-func (t *ackCount) note(id store.ServerID, ok bool) {
-	if !slices.Contains(t.voters, id) {
-		return
-	}
-	t.open--
-	if ok {
-		t.have++
-	}
-}
-
-// gather collects acknowledgements until a majority of each set of voters has given one, and a little longer.
-func (r *Replica) gather(ctx context.Context, sets [][]store.ServerID, targets int, results <-chan copyResult, lost <-chan struct{}) ([]*storepb.Ack, error) {
-	var acks []*storepb.Ack
-	var failures []error
-	var counts []*ackCount
-	for _, voters := range sets {
-		counts = append(counts, &ackCount{voters: voters, open: len(voters)})
-	}
-	var straggler <-chan time.Time
-	for answered := 0; answered < targets; {
-		select {
-		case res := <-results:
-			answered++
-			if res.err != nil {
-				failures = append(failures, fmt.Errorf("%s: %w", res.server, res.err))
-			} else {
-				acks = append(acks, &storepb.Ack{Server: string(res.server), DataIncarnation: res.incarnation[:]})
-			}
-			for _, t := range counts {
-				t.note(res.server, res.err == nil)
-			}
-		case <-straggler:
-			return acks, nil
-		case <-lost:
-			return nil, tooFew(counts[0].have, len(sets[0]), append(failures, errors.New("the quorum was lost")))
-		case <-ctx.Done():
-			return nil, tooFew(counts[0].have, len(sets[0]), append(failures, ctx.Err()))
-		}
-		enough := true
-		for _, t := range counts {
-			if t.have+t.open < t.majority() {
-				return nil, tooFew(t.have, len(t.voters), failures)
-			}
-			enough = enough && t.have >= t.majority()
-		}
-		if enough && straggler == nil {
-			t := time.NewTimer(r.cfg.Intervals.Straggler)
-			defer t.Stop()
-			straggler = t.C
-		}
-	}
-	return acks, nil
-}
-
-// tooFew is the error of a body that is not on a majority. Nothing refers to it, so nothing happened.
-func tooFew(have, voters int, failures []error) error {
-	cause := errors.Join(failures...)
-	if errors.Is(cause, store.ErrNoSpace) {
-		return fmt.Errorf("on %d of %d voters: %w: %v", have, voters, store.ErrNoSpace, cause)
-	}
-	return fmt.Errorf("on %d of %d voters: %w: %v", have, voters, store.ErrUnavailable, cause)
 }
 
 // encodedBody is a container that can be read more than once.

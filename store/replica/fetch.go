@@ -50,7 +50,7 @@ func (r *Replica) suspect(id store.BodyID) {
 // suspectAbsent has bodies looked at that are absent here. After a checkpoint that is no news: all are being fetched, and to look at each once more, when
 // they are here, would hold up the repair of others for minutes.
 func (r *Replica) suspectAbsent(ids ...store.BodyID) {
-	if r.cfg.Machine.NeedsAllBodies() {
+	if len(ids) == 0 || r.needsAll() {
 		return
 	}
 	for _, id := range ids {
@@ -125,18 +125,28 @@ func (r *Replica) repairLoop(ctx context.Context) error {
 	}
 }
 
-// repair fetches every body that it can. Where one fails, it goes on with the others, and tries that one again at the next look.
+// repair fetches every body that this node must hold and can get. A body that fails does not stop
+// the others, and is tried again in the next round.
 func (r *Replica) repair(ctx context.Context) error {
 	defer r.suspects.gotFurther()
+	switch r.Role() {
+	case store.RoleWitness:
+		return r.keepWitnessBodies(ctx)
+	case store.RoleReplica:
+		return nil // it pulls bodies in a loop of its own
+	}
 	lost := r.declareLost(ctx)
-	missing := r.fetchMissing(ctx) // before the bodies of a checkpoint, which may take hours
+	missing := r.fetchMissing(ctx) // before the bodies of a snapshot, which may take hours
 	var all error
-	if r.cfg.Machine.NeedsAllBodies() {
+	if r.needsAll() {
 		if all = r.fetchAll(ctx); all != nil {
 			all = fmt.Errorf("fetch the message bodies of a snapshot: %w", all)
 		}
 	}
-	return errors.Join(lost, missing, all)
+	if lost != nil {
+		return errors.Join(lost, missing, all) // a report would cover the bodies that are not declared yet
+	}
+	return errors.Join(missing, all, r.reportSynced(ctx))
 }
 
 // fetchMissing brings what the state notes as missing here.
@@ -337,7 +347,7 @@ func (r *Replica) bringOne(ctx context.Context, id store.BodyID) error {
 // travel in commands. It fails as long as the state does not list this node as a member, and is then repeated: new bodies are sent to members only, and nobody
 // notes that this node lacks them. A body that no node has any more is noted as missing here, and does not stop the others.
 func (r *Replica) fetchAll(ctx context.Context) error {
-	generation := r.cfg.Machine.Generation()
+	generation, roleIndex := r.cfg.Machine.Generation(), r.self().GetRoleIndex()
 	member, err := r.isMember() // before the walk: what comes behind the walk from here on is noted
 	if err != nil {
 		return err
@@ -373,6 +383,7 @@ func (r *Replica) fetchAll(ctx context.Context) error {
 	if err := r.cfg.Blobs.Sync(); err != nil {
 		return err
 	}
+	r.upkeep.rebuilt.Store(roleIndex)
 	return r.cfg.Machine.ClearNeedsAllBodies(generation)
 }
 
@@ -406,10 +417,15 @@ func (r *Replica) noted() (map[store.BodyID]bool, error) {
 // ToFetch counts, up to limit, the bodies that this node knows it has to bring. After a checkpoint, of which nothing is noted one by one,
 // it compares its store with the state; while these are fetched it knows their number without that, and beyond limit, so that people see it fall.
 func (r *Replica) ToFetch(limit int) (int, error) {
+	if r.Role() == store.RoleWitness {
+		absent, _, err := r.absentOnWitness(r.upkeep.checked.Load(), limit)
+		return len(absent), err
+	}
+	all := r.needsAll()
 	v := r.View()
 	defer v.Close()
 	noted, err := v.Missing(r.cfg.Self, limit)
-	if err != nil || !r.cfg.Machine.NeedsAllBodies() {
+	if err != nil || !all {
 		return len(noted), err
 	}
 	if left := r.unfetched.Load(); left > 0 {
@@ -447,6 +463,9 @@ func (r *Replica) answerMissing(ctx context.Context, _ store.ServerID, _ []byte)
 
 // lacking lists the live bodies that are absent here or are noted as missing, and has them repaired.
 func (r *Replica) lacking() ([]store.BodyID, error) {
+	if r.Role() == store.RoleWitness {
+		return r.lackingOnWitness()
+	}
 	v := r.View()
 	defer v.Close()
 	ids, err := r.absent(v, maxMissing)
@@ -492,6 +511,11 @@ func (r *Replica) awaitBodies(ctx context.Context, ids []store.BodyID) ([]store.
 
 // stillLacking returns those of ids that are live and not here. The others are durable when it returns.
 func (r *Replica) stillLacking(ids []store.BodyID) (left []store.BodyID, err error) {
+	if r.Role() == store.RoleWitness {
+		if ids, err = r.stillNeededOnWitness(ids); err != nil {
+			return nil, err
+		}
+	}
 	v := r.View()
 	defer v.Close()
 	for _, id := range ids {

@@ -81,6 +81,7 @@ var errNowhere = store.Errorf(store.ErrUnavailable, "no other node has it")
 func (r *Replica) fetch(ctx context.Context, id store.BodyID, pace *pacer) (*fetchedBody, error) {
 	peers := slices.DeleteFunc(slices.Clone(r.cfg.Peers.Servers()), func(p store.ServerID) bool { return p == r.cfg.Self })
 	rand.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
+	r.sortByRole(peers)
 	slices.SortStableFunc(peers, r.pools.compareReach)
 	var failures []error
 	reached, nowhere := false, true

@@ -40,11 +40,15 @@ type Replica struct {
 	pace        *pacer
 	deletes     sweptBodies
 	points      recoveryPoints
+	slow        sync.Map // the ids of the store nodes whose last copy of a body was slow
+	upkeep      upkeep
 
 	registered chan struct{} // closed when the cluster knows of this start
 
 	epoch   atomic.Uint64 // the upload epoch as applied here; 0: read it
 	version atomic.Uint32 // of commands, as the cluster's record says
+
+	witnessLow atomic.Bool // a witness has reported that it is low on disk space
 
 	fetchNow, deleteNow chan struct{} // capacity 1: something to do
 
@@ -235,4 +239,5 @@ func (r *Replica) clusterChanged() {
 	r.clock.applied(c.TicksMs)
 	r.epoch.Store(c.Epoch)
 	r.version.Store(c.Version)
+	r.noteWitnessDisks(v)
 }

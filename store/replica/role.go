@@ -1,10 +1,13 @@
 package replica
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // Role returns this node's role, as far as it has applied the log.
@@ -19,6 +22,26 @@ func (r *Replica) RoleOf(id store.ServerID) store.Role {
 		r.cfg.Logger.Error("failed to read the role of a node", "server", string(id), "err", err)
 	}
 	return role
+}
+
+// self returns this node's record, or nil if it has none.
+func (r *Replica) self() *storepb.Server {
+	v := r.View()
+	defer v.Close()
+	s, err := v.Server(r.cfg.Self)
+	if err != nil {
+		return nil
+	}
+	return s
+}
+
+// sortByRole puts store nodes first, then witnesses, then replicas, whose link is the slowest.
+func (r *Replica) sortByRole(servers []store.ServerID) {
+	roles := make(map[store.ServerID]store.Role, len(servers))
+	for _, id := range servers {
+		roles[id] = r.RoleOf(id)
+	}
+	slices.SortStableFunc(servers, func(a, b store.ServerID) int { return cmp.Compare(roles[a], roles[b]) })
 }
 
 // withPlacement calls f with the current placement of bodies, and the view that it is based on.

@@ -74,8 +74,10 @@ func (r *Replica) every(ctx context.Context, first, then time.Duration, what str
 
 // leading makes a job run only on the leader. Two nodes that both believe they lead do no harm,
 // because commands are checked when they are applied.
+// A witness leads only until a store node has caught up, and runs no jobs (W3).
 func (r *Replica) leading(do func(context.Context) error) func(context.Context) error {
-	return func(ctx context.Context) error { return task.WhileLeader(ctx, r.cfg.Peers.IsLeader, do) }
+	leads := func() bool { return r.cfg.Peers.IsLeader() && r.Role() == store.RoleStore }
+	return func(ctx context.Context) error { return task.WhileLeader(ctx, leads, do) }
 }
 
 // maintain proposes a background command.

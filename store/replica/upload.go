@@ -170,7 +170,9 @@ func (u *Upload) finish(ctx context.Context, room int64) (*storepb.BodyRef, erro
 		return nil, err
 	}
 	ref := &storepb.BodyRef{Id: id[:], RawBytes: u.encoded.RawBytes, EncodedBytes: u.encoded.CompressedBytes, Epoch: epoch}
-	if b := u.encoded.Bytes(); b != nil && int64(len(b)) <= room {
+	// A witness cannot refuse a body in the log. So while its disk is low, every body travels outside
+	// the log, where a full witness makes the upload fail and does not stop the cluster (W4).
+	if b := u.encoded.Bytes(); b != nil && int64(len(b)) <= room && !u.r.witnessLow.Load() {
 		ref.Inline = b
 		return ref, nil
 	}

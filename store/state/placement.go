@@ -1,6 +1,7 @@
 package state
 
 import (
+	"encoding/binary"
 	"math"
 	"slices"
 
@@ -150,7 +151,7 @@ func (p *Placement) WitnessMayDrop(id store.BodyID, email store.EmailID) (bool, 
 // witness must hold: those that are not settled, and not known to be fsynced on a quorum of store
 // nodes. A settled body that a store node has lost is not among them. The store nodes repair each
 // other, and after a large loss the copies would fill the witness's disk.
-func (p *Placement) EachWitnessBody(witness store.ServerID, from uint64, f func(store.BodyID) error) error {
+func (p *Placement) EachWitnessBody(witness store.ServerID, from uint64, f func(store.BodyID, store.EmailID) error) error {
 	voters := len(p.voters)
 	if !slices.Contains(p.voters, string(witness)) {
 		voters++
@@ -172,13 +173,32 @@ func (p *Placement) EachWitnessBody(witness store.ServerID, from uint64, f func(
 		}
 		lacking, of, err := p.StoresLacking(id)
 		if err == nil && (e.Inline || of-lacking <= voters/2) {
-			err = f(id)
+			err = f(id, store.EmailID(binary.BigEndian.Uint64(it.Key()[len(table):])))
 		}
 		if err != nil {
 			return err
 		}
 	}
 	return it.Err()
+}
+
+// OnNoStoreNode lists up to limit bodies that every voting store node is noted as lacking.
+func (p *Placement) OnNoStoreNode(limit int) (ids []store.BodyID, err error) {
+	if len(p.stores) == 0 {
+		return nil, nil
+	}
+	err = each(p.r, missingKey(p.stores[0], nil), func(rest, _ []byte) (bool, error) {
+		id, err := store.BodyIDFromBytes(rest)
+		if err != nil {
+			return false, err
+		}
+		lacking, of, err := p.StoresLacking(id)
+		if lacking == of {
+			ids = append(ids, id)
+		}
+		return len(ids) < limit, err
+	})
+	return ids, err
 }
 
 // CountEmails counts the emails that are settled and those that are not, each up to limit.
