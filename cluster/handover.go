@@ -14,10 +14,10 @@ import (
 
 // HandOver hands the lead, if this node has it, to a voter that is close, and returns when another node is known to lead. Proposals wait
 // meanwhile, so it first waits until there is such a voter, or until this node has lost the lead. Nothing happens where there is nobody else.
-// It tries until ctx ends. None of but gets it.
+// It tries until ctx ends. None of but gets it, and no witness.
 func (n *Node) HandOver(ctx context.Context, but ...ServerID) error {
 	for n.IsLeader() {
-		others := slices.DeleteFunc(n.otherVoters(), func(s Server) bool { return slices.Contains(but, s.ID) })
+		others := n.successors(but)
 		if len(others) == 0 {
 			return nil
 		}
@@ -47,6 +47,13 @@ func (n *Node) awaitOther(ctx context.Context) error {
 	}
 }
 
+// successors returns the voters to which this node may transfer leadership.
+func (n *Node) successors(but []ServerID) []Server {
+	return slices.DeleteFunc(n.otherVoters(), func(s Server) bool { return n.isWitness(s) || slices.Contains(but, s.ID) })
+}
+
+func (n *Node) isWitness(s Server) bool { return n.cfg.IsWitness(s.ID) }
+
 func (n *Node) otherVoters() (others []Server) {
 	for _, s := range n.latest().Servers {
 		if s.Voter && s.ID != n.cfg.ID {
@@ -58,6 +65,8 @@ func (n *Node) otherVoters() (others []Server) {
 
 // closeWithin bounds the question how far a voter is. One that takes longer to answer would take longer to lead, too.
 const closeWithin = 500 * time.Millisecond
+
+var errNoSuccessor = errors.New("no other node can take over as leader")
 
 // handOverTo hands the lead to the first of others that says that it is close.
 func (n *Node) handOverTo(ctx context.Context, others []Server) error {
@@ -71,7 +80,7 @@ func (n *Node) handOverTo(ctx context.Context, others []Server) error {
 	for _, s := range others {
 		go func() { answers <- answer{s, n.isClose(ctx, s.ID)} }() // ends with ctx
 	}
-	var errs []error
+	errs := []error{errNoSuccessor}
 	for range others {
 		a := <-answers
 		if a.err != nil {

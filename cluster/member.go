@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -57,10 +58,13 @@ func (n *Node) latest() Configuration {
 	return fromRaft(0, f.Configuration())
 }
 
-// TransferLeadership hands the lead to another member, if this node has it.
+// TransferLeadership hands the lead to another member, if this node has it. It never chooses a witness.
 func (n *Node) TransferLeadership() error {
 	if !n.IsLeader() {
 		return nil
+	}
+	if slices.ContainsFunc(n.otherVoters(), n.isWitness) { // Raft would choose by the log alone
+		return n.handOverTo(n.ctx, n.successors(nil))
 	}
 	n.trans.away.releaseAll()
 	return n.raft.LeadershipTransfer().Error()

@@ -39,6 +39,12 @@ type Config struct {
 	// Refuse tells why a node that has a certificate may not take part, such as one that was removed; nil when it may. Default: all may.
 	// Not being a member is no reason: this node may be behind, and must listen to members that it does not know yet.
 	Refuse func(id ServerID) error
+	// IsWitness reports whether a voter is a witness. A witness is never chosen for a leadership
+	// transfer, and if it wins an election it transfers leadership. Default: no voter is.
+	IsWitness func(id ServerID) bool
+	// Resting returns the voters that a witness makes leader only if no other has caught up.
+	// Default: none.
+	Resting func() []ServerID
 	// Join answers a node at the other end of a connection from that address that asks to join; it has shown no certificate. Nil refuses all.
 	Join func(ctx context.Context, from net.Addr, req []byte) ([]byte, error)
 	// Before is called with the node before anything is applied or served; the log can be read. Its error ends Open.
@@ -147,6 +153,7 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 	go func() { defer n.wg.Done(); n.log.Scrub(n.ctx, 24*time.Hour, scrubBytesPerSecond) }()
 	n.wg.Go(n.announceCommits)
 	n.wg.Go(n.dropRefused)
+	n.wg.Go(n.yieldAsWitness)
 	go n.prepareHeartbeats()
 	go cfg.Port.Serve()
 	return n, nil
@@ -161,6 +168,12 @@ func setDefaults(cfg *Config) {
 	cfg.MaxPendingBytes = cmp.Or(cfg.MaxPendingBytes, 64<<20)
 	cfg.SnapshotEntries = cmp.Or(cfg.SnapshotEntries, 65536)
 	cfg.TrailingEntries = cmp.Or(cfg.TrailingEntries, 262144)
+	if cfg.IsWitness == nil {
+		cfg.IsWitness = func(ServerID) bool { return false }
+	}
+	if cfg.Resting == nil {
+		cfg.Resting = func() []ServerID { return nil }
+	}
 	if cfg.Refuse == nil {
 		cfg.Refuse = func(ServerID) error { return nil }
 	}

@@ -22,6 +22,7 @@ delivers a few messages. Later runs reuse that data. The nodes stop when this
 command exits, even if it is killed.`,
 		Example: `  quorumail dev
   quorumail dev --nodes 3 --dir /tmp/try --accounts 8 --json
+  quorumail dev --nodes 2 --witness --replica
   quorumail dev restart n2 --dir /tmp/try`,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if !cmd.Flags().Changed("nodes") {
@@ -40,7 +41,9 @@ command exits, even if it is killed.`,
 			o.Out, o.Err = unescaped(cmd.OutOrStdout()), unescaped(cmd.ErrOrStderr()) // It draws a status line.
 			return dev.Run(cmd.Context(), o)
 		}}
-	c.Flags().IntVar(&o.Nodes, "nodes", dev.DefaultNodes, "number of nodes, 1 to 9; an existing cluster keeps its size")
+	c.Flags().IntVar(&o.Nodes, "nodes", dev.DefaultNodes, "number of store nodes, 1 to 9; an existing cluster keeps its size")
+	c.Flags().BoolVar(&o.Witness, "witness", false, "add a witness; --nodes then defaults to 2")
+	c.Flags().BoolVar(&o.Replica, "replica", false, "add an off-site replica")
 	c.PersistentFlags().StringVar(&o.Dir, "dir", ".quorumail-dev", "directory for the cluster's data, configuration and logs")
 	c.Flags().IntVar(&o.Accounts, "accounts", 0, "number of additional accounts (u000@example.test, ...), which share one password")
 	c.Flags().StringVar(&also, "extra-config", "", "file to append to each node's configuration, for example to set name servers")

@@ -86,7 +86,8 @@ func joinCommand() *cobra.Command {
 wait until it has copied all mail and become a voter.
 
 TOKEN is a join token from "quorumail init" or "quorumail invite". Each token
-admits one node. A token from "quorumail invite --frontend" sets up a front end.` + installHelp,
+admits one node. The token decides whether the machine becomes a store node, a
+witness, an off-site replica or a front end. A replica never becomes a voter.` + installHelp,
 		Example: "  sudo quorumail join TOKEN --hostname mail2.example.org",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r.Join = strings.Join(strings.Fields(args[0]), "") // a letter may have wrapped it
@@ -95,21 +96,40 @@ admits one node. A token from "quorumail invite --frontend" sets up a front end.
 }
 
 func inviteCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "invite", Short: "Create a join token for one new node", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
-		minutes, _ := cmd.Flags().GetInt("minutes")
-		front, _ := cmd.Flags().GetBool("frontend")
-		return query(cmd, "invite", admin.InviteRequest{ValidMinutes: minutes, FrontEnd: front}, func(cmd *cobra.Command, res admin.InviteResponse) error {
-			// Scripts take all that it prints for the token. They are warned by "join".
-			if !front && screenColumns(cmd.ErrOrStderr()) > 0 {
-				s, _ := call[admin.Status](cmd, "status", admin.Empty{}) // the token is good without
-				printChecks(cmd.ErrOrStderr(), preflight.VotersDown(s.VotersDown()))
+	c := withJSON(&cobra.Command{Use: "invite", Short: "Create a join token for one new node", Args: cobra.NoArgs,
+		Long: `Create a join token for one new node. The token decides the node's role:
+
+  store node (default)  stores all mail, serves clients and votes
+  --witness             votes, and holds a message only until the store nodes
+                        have it; a small third machine beside two store nodes
+  --replica             keeps a copy of all mail at another site; does not vote
+  --frontend            stores no mail, and proxies clients to the store nodes
+
+A witness and a replica serve no clients. Like store nodes, they receive the
+accounts, the message metadata and the cluster's keys.`,
+		Example: "  quorumail invite\n  quorumail invite --witness",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			minutes, _ := cmd.Flags().GetInt("minutes")
+			front, _ := cmd.Flags().GetBool("frontend")
+			witness, _ := cmd.Flags().GetBool("witness")
+			replica, _ := cmd.Flags().GetBool("replica")
+			if witness && replica || front && (witness || replica) {
+				return usageError{errors.New("a join token is for one role: give only one of --witness, --replica and --frontend")}
 			}
-			say(cmd, "%s", res.Token)
-			return nil
-		})
-	}})
+			return query(cmd, "invite", admin.InviteRequest{ValidMinutes: minutes, FrontEnd: front, Witness: witness, Replica: replica}, func(cmd *cobra.Command, res admin.InviteResponse) error {
+				// Scripts take all that it prints for the token. They are warned by "join".
+				if !front && screenColumns(cmd.ErrOrStderr()) > 0 {
+					s, _ := call[admin.Status](cmd, "status", admin.Empty{}) // the token is good without
+					printChecks(cmd.ErrOrStderr(), preflight.VotersDown(s.VotersDown()))
+				}
+				say(cmd, "%s", res.Token)
+				return nil
+			})
+		}})
 	c.Flags().Int("minutes", 60, "lifetime of the token in minutes")
 	c.Flags().Bool("frontend", false, "create a token that admits only a front end, which stores no mail")
+	c.Flags().Bool("witness", false, "create a token for a witness, which votes but keeps only recent mail")
+	c.Flags().Bool("replica", false, "create a token for an off-site replica, which keeps all mail but does not vote")
 	return c
 }
 

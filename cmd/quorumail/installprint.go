@@ -14,6 +14,7 @@ import (
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/node/install"
 	"github.com/quorumail/quorumail/ops/node/preflight"
+	"github.com/quorumail/quorumail/store"
 )
 
 // installed is what "init" and "join" print.
@@ -35,10 +36,26 @@ func (r installed) print(cmd *cobra.Command, cfg *config.Config) {
 	r.printService(cmd)
 	if r.Site != nil {
 		printNewSite(cmd, r.Site, cfg)
+	} else if steps := nextSteps(r.Role); steps != "" {
+		say(cmd, "\n%s", steps)
 	} else if r.Service != install.Running {
 		say(cmd, "\nAdd this node to DNS as well: \"quorumail dns\" prints the records.")
 	}
 	say(cmd, "\n%s", r.Sentence)
+}
+
+// nextSteps returns advice for a new witness or replica, and "" for other roles.
+func nextSteps(role string) string {
+	switch role {
+	case store.RoleWitness.String():
+		return `This node is a witness. It serves no clients and needs no DNS records. It holds the cluster's keys, the
+message metadata and recent mail, so protect it like a store node. "quorumail status" shows how long its disk
+would last while a store node is down.`
+	case store.RoleReplica.String():
+		return `This node is an off-site replica. It serves no clients and needs no DNS records. "quorumail status" shows
+how far it is behind. If the main site is lost, run "quorumail promote" on this machine.`
+	}
+	return ""
 }
 
 func (r installed) printService(cmd *cobra.Command) {

@@ -22,6 +22,7 @@ type Node struct {
 	Name    string `json:"name"`
 	Address string `json:"address"`
 	Program string `json:"program"`
+	Role    string `json:"role"` // store, witness or replica
 	Voter   bool   `json:"voter"`
 	Alive   bool   `json:"alive"`
 	Serves  bool   `json:"serves"`

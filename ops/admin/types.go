@@ -58,6 +58,8 @@ type Member struct {
 type InviteRequest struct {
 	ValidMinutes int  `json:"valid_minutes"`
 	FrontEnd     bool `json:"frontend,omitempty"` // the token lets a front end in, and no store node
+	Witness      bool `json:"witness,omitempty"`  // the token admits a witness
+	Replica      bool `json:"replica,omitempty"`  // the token admits an off-site replica
 }
 
 // InviteResponse holds the token, to be handed to the new node once.

@@ -33,7 +33,7 @@ var fields = []field{
 		"mail1.example.org", true, text(func(c *Config) *string { return &c.Hostname }, hostName)},
 	{"data_dir", "Data directory of this node. It must be on a local disk. A relative path is resolved from the directory of this file.",
 		"/var/lib/quorumail", true, text(func(c *Config) *string { return &c.DataDir }, filePath)},
-	{"role", "store: the node stores mail and votes. frontend: the node stores no mail and proxies client sessions to the store nodes. A front end joins with a token from \"quorumail invite --frontend\".",
+	{"role", "store: the node stores mail and votes. frontend: the node stores no mail and proxies client sessions to the store nodes. A front end joins with a token from \"quorumail invite --frontend\". A witness or a replica keeps the value store, because the cluster records those roles.",
 		RoleStore, false, word(func(c *Config) *string { return &c.Role }, RoleStore, RoleFrontEnd)},
 	{"insecure_loopback_auth", "Allow logins without TLS from this machine (127.0.0.1, ::1). For testing.",
 		false, false, flag(func(c *Config) *bool { return &c.InsecureLoopbackAuth })},

@@ -17,7 +17,7 @@ import (
 
 func TestPlanIsKept(t *testing.T) {
 	dir := t.TempDir()
-	l, err := openLayout(dir, 2)
+	l, err := openLayout(dir, shape{stores: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func TestPlanIsKept(t *testing.T) {
 			}
 		}
 	}
-	again, err := openLayout(dir, 0)
+	again, err := openLayout(dir, shape{})
 	if err != nil || !reflect.DeepEqual(again, l) {
 		t.Errorf("read back %+v, %v, want %+v", again, err, l)
 	}
@@ -41,16 +41,16 @@ func TestPlanIsKept(t *testing.T) {
 	if err := l.save(); err != nil {
 		t.Fatal(err)
 	}
-	if again, err = openLayout(dir, 2); err != nil || again.Nodes[0].Ports["metrics"] == 0 || again.Nodes[0].Ports["imap"] != kept {
+	if again, err = openLayout(dir, shape{stores: 2}); err != nil || again.Nodes[0].Ports["metrics"] == 0 || again.Nodes[0].Ports["imap"] != kept {
 		t.Errorf("an older plan: %+v, %v", again, err)
 	}
-	if _, err := openLayout(dir, 3); err == nil || !strings.Contains(err.Error(), "omit --nodes") {
+	if _, err := openLayout(dir, shape{stores: 3}); err == nil || !strings.Contains(err.Error(), "omit --nodes") {
 		t.Errorf("another number of nodes: %v", err)
 	}
 }
 
 func TestWrittenConfigurationIsGood(t *testing.T) {
-	l, err := openLayout(t.TempDir(), 1)
+	l, err := openLayout(t.TempDir(), shape{stores: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,13 +126,13 @@ func TestFollowEndsWithTheLock(t *testing.T) {
 func TestGuideSendsAndReadsWhereTheLeaderIsNot(t *testing.T) {
 	d := Description{Bin: "/bin/quorumail", Config: "/x/n1/node.toml", Accounts: []Account{{"an@example.test", "p1"}, {"binh@example.test", "p2"}, {"u000@example.test", "p3"}}}
 	for _, name := range []string{"n1", "n2", "n3"} {
-		d.Nodes = append(d.Nodes, Node{Name: name, PID: 100 + int(name[1]-'0'), Submission: name + "-submission", IMAP: name + "-imap"})
+		d.Nodes = append(d.Nodes, Node{Name: name, Role: "store", PID: 100 + int(name[1]-'0'), Submission: name + "-submission", IMAP: name + "-imap"})
 	}
 	for i := range d.Nodes {
 		for j := range d.Nodes {
 			d.Nodes[j].Leader = i == j
 		}
-		text, leader := lines(d, d.Nodes[(i+1)%3], d.Nodes[(i+2)%3], d.Nodes[i]), d.Nodes[i].Name
+		text, leader := lines(d, d.Nodes[(i+1, true)%3], d.Nodes[(i+2)%3], d.Nodes[i]), d.Nodes[i].Name
 		all := guide(d, "/x")
 		for _, line := range strings.Split(all, "\n") {
 			if strings.Contains(line, "curl") && strings.Contains(line, leader+"-") {
@@ -144,7 +144,7 @@ func TestGuideSendsAndReadsWhereTheLeaderIsNot(t *testing.T) {
 		}
 	}
 	d.Nodes = d.Nodes[:1]
-	d.Nodes[0] = Node{Name: "n1", SMTP: "a:1", Submission: "a:2", Submissions: "a:3", LMTP: "a:4", IMAP: "a:5", IMAPS: "a:6", Admin: "a:7", Metrics: "a:8"}
+	d.Nodes[0] = Node{Name: "n1", Role: "store", SMTP: "a:1", Submission: "a:2", Submissions: "a:3", LMTP: "a:4", IMAP: "a:5", IMAPS: "a:6", Admin: "a:7", Metrics: "a:8"}
 	for port := 1; port <= 8; port++ {
 		if all, at := guide(d, "/x"), fmt.Sprint("a:", port); !strings.Contains(all, at) {
 			t.Errorf("the listener at %s is not in:\n%s", at, all)

@@ -14,12 +14,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
 )
 
 // Node is one node as scripts see it: addresses are "127.0.0.1:port", "" for what is not there.
 type Node struct {
 	Name        string `json:"name"`
+	Role        string `json:"role"` // store, witness or replica
 	PID         int    `json:"pid"`
 	Leader      bool   `json:"leader"`
 	SMTP        string `json:"smtp"`
@@ -73,6 +75,7 @@ type layout struct {
 // placed is a node's fixed ports.
 type placed struct {
 	Name  string         `json:"name"`
+	Role  store.Role     `json:"role,omitempty"` // with which it joined
 	Ports map[string]int `json:"ports"`
 }
 
@@ -107,12 +110,12 @@ func findPlaced(nodes []placed, name string) (placed, bool) {
 	return placed{}, false
 }
 
-// openLayout reads dev.json in dir, or plans n nodes (0: DefaultNodes) on free ports when there is none. dir is absolute.
-func openLayout(dir string, n int) (*layout, error) {
+// openLayout reads dev.json in dir, or plans a cluster of that shape on free ports when there is none. dir is absolute.
+func openLayout(dir string, s shape) (*layout, error) {
 	l := &layout{dir: dir}
 	raw, err := os.ReadFile(l.path())
 	if errors.Is(err, os.ErrNotExist) {
-		return l, l.plan(n)
+		return l, l.plan(s)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read dev.json: %w", err)
@@ -120,21 +123,19 @@ func openLayout(dir string, n int) (*layout, error) {
 	if err := json.Unmarshal(raw, l); err != nil || len(l.Nodes) == 0 {
 		return nil, fmt.Errorf("%s is corrupt (%v): delete the directory %s to start over", l.path(), err, dir)
 	}
-	if n > 0 && n != len(l.Nodes) {
-		return nil, fmt.Errorf("%s contains a cluster of %d nodes, not %d: omit --nodes, or choose another directory with --dir", dir, len(l.Nodes), n)
+	if err := l.checkShape(s); err != nil {
+		return nil, err
 	}
 	return l, l.givePorts()
 }
 
-func (l *layout) plan(n int) error {
-	if n == 0 {
-		n = DefaultNodes
+func (l *layout) plan(s shape) error {
+	roles, err := s.roles()
+	if err != nil {
+		return err
 	}
-	if n < 1 || n > 9 {
-		return fmt.Errorf("--nodes is %d: choose 1 to 9", n)
-	}
-	for i := range n {
-		p := placed{Name: "n" + strconv.Itoa(i+1), Ports: map[string]int{}}
+	for i, role := range roles {
+		p := placed{Name: "n" + strconv.Itoa(i+1), Role: role, Ports: map[string]int{}}
 		l.Nodes = append(l.Nodes, p)
 		if err := os.MkdirAll(l.nodeDir(p.Name), 0o700); err != nil {
 			return fmt.Errorf("create the directory of node %s: %w", p.Name, err)

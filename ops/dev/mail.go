@@ -89,8 +89,9 @@ func (l *layout) deliverFirstMail(ctx context.Context) error {
 		{an, binh, "Welcome to Quorumail", "Hello Bình,\r\n\r\nThis message was received by one node and can be read on all of them.\r\n\r\nAn"},
 		{an, binh, "Họp nhóm ngày thứ Hai", "Bình ơi,\r\n\r\nmai họp lúc chín giờ nhé.\r\n\r\nAn"},
 	}
+	stores := l.withRole(store.RoleStore)
 	for i, m := range mails {
-		p := l.Nodes[i%len(l.Nodes)]
+		p := stores[i%len(stores)]
 		if err := send(ctx, p.address("smtp"), m.from, m.to, m.subject, m.text); err != nil {
 			return fmt.Errorf("deliver a sample message to node %s: %w", p.Name, err)
 		}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store"
 )
 
 // DefaultNodes is how many nodes a new cluster has.
@@ -20,7 +21,9 @@ const DefaultNodes = 3
 
 // Options say what to run.
 type Options struct {
-	Nodes    int       // 1 to 9; 0 for those that Dir holds, or DefaultNodes
+	Nodes    int       // store nodes, 1 to 9; 0 for those that Dir holds, or DefaultNodes, or 2 beside a witness
+	Witness  bool      // add a witness
+	Replica  bool      // add a replica
 	Dir      string    // where everything lives
 	Accounts int       // further accounts u000@example.test …, with one password
 	Also     string    // further text of each node's configuration
@@ -53,7 +56,7 @@ func Run(ctx context.Context, o Options) error {
 		return err
 	}
 	defer release()
-	l, err := openLayout(dir, o.Nodes)
+	l, err := openLayout(dir, shape{o.Nodes, o.Witness, o.Replica})
 	if err != nil {
 		return err
 	}
@@ -91,7 +94,7 @@ func (l *layout) run(ctx context.Context, o Options) error {
 		return err
 	}
 	var stopPage func()
-	if d.Page, stopPage, err = l.servePage(d.Nodes); err != nil {
+	if d.Page, stopPage, err = l.servePage(storeNodes(d.Nodes)); err != nil {
 		return err
 	}
 	defer stopPage()
@@ -126,15 +129,16 @@ func (l *layout) startAll(ctx context.Context, o Options, started func(*exec.Cmd
 			return err
 		}
 		started(cmd)
-		if !l.Formed {
+		if !l.Formed && n.Role != store.RoleReplica { // the replica is the last
 			// Nodes join one by one, each only when the one before it votes.
 			if err := l.waitFor(ctx, n.Name, "vote", votes(i+1)); err != nil {
 				return err
 			}
 		}
 	}
+	allVote := votes(len(l.Nodes) - len(l.withRole(store.RoleReplica)))
 	for _, n := range l.Nodes {
-		if err := l.waitFor(ctx, n.Name, "serve", func(s admin.Status) bool { return (s.Ready || s.Drained) && votes(len(l.Nodes))(s) }); err != nil {
+		if err := l.waitFor(ctx, n.Name, "serve", func(s admin.Status) bool { return (s.Ready || s.Drained) && allVote(s) }); err != nil {
 			return err
 		}
 	}
@@ -153,8 +157,10 @@ func (l *layout) firstStart(ctx context.Context, i int) ([]string, error) {
 	if i == 0 {
 		return []string{"--init"}, nil
 	}
+	role := l.Nodes[i].Role
+	request := admin.InviteRequest{ValidMinutes: 10, Witness: role == store.RoleWitness, Replica: role == store.RoleReplica}
 	var inv admin.InviteResponse
-	if err := l.client(l.Nodes[0].Name).Call(ctx, "invite", admin.InviteRequest{ValidMinutes: 10}, &inv); err != nil {
+	if err := l.client(l.Nodes[0].Name).Call(ctx, "invite", request, &inv); err != nil {
 		return nil, fmt.Errorf("create a join token for node %s: %w", l.Nodes[i].Name, err)
 	}
 	return []string{"--join", inv.Token}, nil
@@ -175,12 +181,20 @@ func votes(n int) func(admin.Status) bool {
 func (l *layout) describe(ctx context.Context, bin string) (Description, error) {
 	first := l.Nodes[0].Name
 	d := Description{Accounts: l.Accounts, Admin: l.Accounts[0], CA: filepath.Join(l.dataDir(first), "ca.pem"), Bin: bin, Config: l.configPath(first)}
+	var list admin.Nodes
+	if err := l.client(first).Call(ctx, "node.list", admin.Empty{}, &list); err != nil {
+		return d, err
+	}
+	roles := map[string]string{} // they may have changed since the nodes joined
+	for _, n := range list.Nodes {
+		roles[n.Name] = n.Role
+	}
 	for _, n := range l.Nodes {
 		var st admin.Status
 		if err := l.client(n.Name).Call(ctx, "status", admin.Empty{}, &st); err != nil {
 			return d, err
 		}
-		d.Nodes = append(d.Nodes, Node{Name: n.Name, PID: l.pid(n.Name), Leader: st.Leader == n.Name, SMTP: st.Listeners["smtp"], Submission: st.Listeners["submission"],
+		d.Nodes = append(d.Nodes, Node{Name: n.Name, Role: roles[n.Name], PID: l.pid(n.Name), Leader: st.Leader == n.Name, SMTP: st.Listeners["smtp"], Submission: st.Listeners["submission"],
 			Submissions: st.Listeners["submissions"], LMTP: st.Listeners["lmtp"], IMAP: st.Listeners["imap"], IMAPS: st.Listeners["imaps"], POP3: st.Listeners["pop3"],
 			POP3S: st.Listeners["pop3s"], ManageSieve: st.Listeners["managesieve"], LDAP: st.Listeners["ldap"], LDAPS: st.Listeners["ldaps"],
 			HTTPS: st.Listeners["https"], HTTP: st.Listeners["http"], DNS: st.Listeners["dns"], DNSTLS: st.Listeners["dns_tls"],
@@ -198,7 +212,7 @@ func Restart(ctx context.Context, dir, name, bin string, out io.Writer) error {
 	if !locked(dir) {
 		return fmt.Errorf("no cluster is running in %s; start it with: %s dev --dir %s", dir, bin, dir)
 	}
-	l, err := openLayout(dir, 0)
+	l, err := openLayout(dir, shape{})
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"path/filepath"
@@ -51,7 +52,9 @@ func (n *node) openCluster(ctx context.Context, creds identity.Credentials, j *j
 	entries := uint64(n.cfg.Raft.SnapshotEntries)
 	_, err = cluster.Open(ctx, cluster.Config{ID: n.id.ID, DataDir: n.cfg.DataDir, Advertise: n.cfg.Cluster.Advertise, Start: n.id.Starts,
 		Machine: machine.Of(n.machine), Port: port, LogStore: n.cfg.Raft.LogStore, Heartbeat: n.cfg.Raft.Heartbeat, Logger: n.log, OnFatal: n.fatal,
-		SnapshotEntries: entries, TrailingEntries: 4 * entries, FS: n.platform.fs, SegmentBytes: n.platform.logSegmentBytes, Refuse: n.roster.RejectRemoved,
+		SnapshotEntries: entries, TrailingEntries: 4 * entries, FS: n.platform.fs, Refuse: n.roster.RejectRemoved,
+		LogBytes: n.footprint().logBytes, SegmentBytes: cmp.Or(n.platform.logSegmentBytes, n.footprint().logSegmentBytes),
+		IsWitness: n.roster.IsWitness, Resting: func() []cluster.ServerID { return n.maintenance.Drained() },
 		Join: func(ctx context.Context, from net.Addr, req []byte) ([]byte, error) {
 			return n.joins.Admit(ctx, from, req)
 		},
@@ -133,7 +136,7 @@ func (n *node) openMaintenance() {
 		WaitAuthority: n.keys.WaitAuthority, SecretsKey: n.keys.Sealer.FileContent, InviteFrontEnd: n.gateway.Invite,
 		VotersDown: n.roster.VotersDown, Limiter: n.joinLimiter, Now: n.roster.Now, Logger: n.log}
 	n.maintenance = maintenance.New(maintenance.Config{Self: string(n.id.ID), Store: n.replica, Cluster: n.cluster, Membership: n.manager,
-		Gossip: n.talker.Member, Invite: n.joins.InviteWithHash, Logger: n.log})
+		Gossip: n.talker.Member, InviteAs: n.joins.InviteWithHash, Logger: n.log})
 	n.joins.Maintenance = n.maintenance
 	n.duty = &maintenance.Duty{Service: n.maintenance, Program: n.version, Ready: n.ready.Check, Quorum: n.ready.ServesReaders}
 	n.cluster.Handle(maintenance.MethodReport, n.duty.Answer)

@@ -9,6 +9,7 @@ import (
 	"github.com/quorumail/quorumail/ops/membership/join"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/preflight"
+	"github.com/quorumail/quorumail/store"
 )
 
 func (o Options) start(cfg *config.Config, log *slog.Logger) join.Start {
@@ -18,6 +19,10 @@ func (o Options) start(cfg *config.Config, log *slog.Logger) join.Start {
 // CheckRole returns an error if the configuration, the data directory and the token disagree on
 // whether this node is a store node or a front end.
 func CheckRole(cfg *config.Config, o Options) error { return o.start(cfg, nil).CheckRole() }
+
+// RoleOf returns the role of the node in the data directory, or else the role for which the join
+// token was created.
+func RoleOf(cfg *config.Config, o Options) store.Role { return o.start(cfg, nil).Role() }
 
 // Exists reports whether a data directory contains a node of either role.
 func Exists(dataDir string) bool { return identity.Exists(dataDir) || frontend.Exists(dataDir) }

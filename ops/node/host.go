@@ -20,6 +20,7 @@ import (
 	"github.com/quorumail/quorumail/ops/node/internal/serving"
 	"github.com/quorumail/quorumail/ops/node/offline"
 	"github.com/quorumail/quorumail/ops/node/supervisor"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/broken"
 	"github.com/quorumail/quorumail/store/durable"
 )
@@ -31,7 +32,9 @@ type host struct {
 	version    string // of the binary
 	log        *slog.Logger
 	level      *slog.LevelVar
-	id         identity.Node // of a store node
+	id         identity.Node  // of a store node
+	role       store.Role     // in which this process runs
+	configured *config.Config // cfg before it was adapted to the role
 	meters     *meters.Set
 	platform   platform
 	supervisor *supervisor.Notifier

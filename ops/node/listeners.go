@@ -9,6 +9,7 @@ import (
 	"github.com/quorumail/quorumail/ops/metrics"
 	"github.com/quorumail/quorumail/ops/node/internal/serving"
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
+	"github.com/quorumail/quorumail/store"
 )
 
 // clientListeners lists the listeners for clients by their names in the configuration. To add a
@@ -49,6 +50,9 @@ func (n *node) newClients() *serving.Clients {
 	c := &serving.Clients{Ports: n.ports, TLS: &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: n.certificate.Get},
 		Listeners: n.clientListeners(), Tunneled: n.tunneledListeners(), Tunnel: n.gateway.Listen, Ready: n.ready, Cluster: n.cluster,
 		Duty: n.duty, Queue: n.mailflow.Queue, Lookup: n.directory.Lookup, Sessions: n.meters.Sessions, HasZones: n.site.HasZones}
+	if n.role != store.RoleStore {
+		c.Tunneled = nil // the configuration has no listeners of its own either
+	}
 	n.replica.OnRevoked(c.Revoke)
 	return c
 }

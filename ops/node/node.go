@@ -55,6 +55,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/sortkey"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/queue/route/dns"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/kv"
 	"github.com/quorumail/quorumail/store/replica"
@@ -140,6 +141,7 @@ type node struct {
 }
 
 // Serve starts the parts of a node in order, runs until ctx ends, and stops them in reverse order.
+// If the node's role changes, Serve replaces the process with a new one.
 func Serve(ctx context.Context, cfg *config.Config, o Options) (err error) {
 	h := newHost(cfg, o.Version)
 	slog.SetDefault(h.log)
@@ -154,6 +156,7 @@ func Serve(ctx context.Context, cfg *config.Config, o Options) (err error) {
 	defer release()
 	h.supervisor = supervisor.Start(ctx, h.log)
 	defer h.supervisor.Close()
+	defer func() { err = h.restartInNewRole(ctx, err) }()
 	if !crash.Pause(ctx, h.log) {
 		return nil
 	}
@@ -165,14 +168,15 @@ func Serve(ctx context.Context, cfg *config.Config, o Options) (err error) {
 		return err
 	}
 	h.id = id.Node
+	h.assumeRole()
 	n := &node{host: h, configFile: o.ConfigFile}
 	available := config.AvailableMemory()
 	n.memory = membudget.New(cfg.Limits.RequestBudget(available))
 	n.sortKeys = sortkey.New(n.memory)
-	cache := kv.NewCache(cfg.Limits.Cache.Of(available))
+	cache := kv.NewCache(n.cfg.Limits.Cache.Of(available))
 	defer cache.Close()
 	process.PaceCollector(cache.Bytes)
-	process.LimitHeap(n.memory.Size(), cache.Bytes)
+	process.LimitHeap(n.requestHeapBytes(), cache.Bytes)
 	if err := n.openStorage(cache); err != nil {
 		return err
 	}
@@ -193,7 +197,7 @@ func Serve(ctx context.Context, cfg *config.Config, o Options) (err error) {
 	n.openSpace()
 	n.openTexts(cache)
 	defer func() { err = errors.Join(err, n.closeTexts()) }()
-	n.log.Info("node started", "pkg", "node", "node", cfg.Name, "id", n.id.ID)
+	n.log.Info("node started", "pkg", "node", "node", cfg.Name, "id", n.id.ID, "role", n.role.String())
 	return n.run(ctx, id.Joiner)
 }
 
@@ -211,6 +215,7 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	parts.Start(background, "search index", n.runTexts)
 	parts.Start(background, "membership", n.manager.Run)
 	parts.Start(background, "replacements", n.maintenance.Run)
+	parts.Start(background, "role", n.followRole)
 	parts.Start(background, "gossip", n.talker.Run)
 	parts.Start(background, "presence", n.presence.Run)
 	parts.Start(background, "gossip check", n.roster.WatchGossip)
@@ -220,8 +225,6 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 		return err
 	}
 	n.openNameServer()
-	parts.Start(background, "resolver", n.office.Run)
-	parts.Start(background, "zones", n.zones.Run)
 	if err := n.mailflow.Open(n.resolver); err != nil {
 		return err
 	}
@@ -231,24 +234,7 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	n.openBackups()
 	n.openDrills()
 	n.openHealth()
-	parts.Start(background, "drills", n.runDrills)
-	parts.Start(background, "DNS checks", n.surveyor.Run)
-	parts.Start(background, "alerts", n.alerter.Run)
-	parts.Start(background, "weekly report", n.weekly.Run)
-	parts.Start(background, "queue", func(ctx context.Context) error {
-		n.secretsKey.Await(ctx)
-		return n.mailflow.RunQueue(ctx)
-	})
-	parts.Start(background, "submissions", n.submissions.Run)
-	parts.Start(background, "spam filter", n.mailflow.RunSpamFilter)
-	parts.Start(background, "imported passwords", n.lists.Run)
-	parts.Start(background, "LDAP directories", n.sources.Run)
-	parts.Start(background, "backups", n.backups.Run)
-	parts.Start(background, "reports", n.mailflow.Reporter.Run)
-	parts.Start(background, "MTA-STS policies", n.mailflow.RunPolicyRefresh)
-	parts.Start(background, "scanners", n.mailflow.RunScannerProbes)
-	parts.Start(background, "quarantine", n.mailflow.Quarantine().Run)
-	parts.Start(background, "push", func(ctx context.Context) error { return n.pusher.Run(ctx, n.jmap) })
+	n.startJobs(background, &parts)
 	parts.Start(background, "node certificates", n.keys.Trust.Run)
 	parts.Start(background, "secrets key", n.secretsKey.Run)
 	if err := n.openAdmin(); err != nil {
@@ -262,13 +248,12 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	if err := n.enterCluster(ctx, j); err != nil {
 		return err
 	}
-	if err := n.certificate.Open(ctx); err != nil {
-		return err
+	if n.role == store.RoleStore {
+		if err := n.certificate.Open(ctx); err != nil {
+			return err
+		}
+		n.startPublicParts(background, &parts)
 	}
-	parts.Start(background, "certificate", n.certificate.Run)
-	parts.Start(background, "front ends", func(ctx context.Context) error { return n.gateway.Run(ctx, n.port.Load()) })
-	parts.Start(background, "ACME", n.renewal.Run)
-	parts.Start(background, "hostname announcement", n.announceName)
 	if err := n.newClients().Serve(ctx, fail); err != nil {
 		return err
 	}
@@ -279,6 +264,46 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	n.mailflow.FlushReports(ctx)
 	n.flushWeekly(ctx)
 	return stopped(ctx)
+}
+
+// startJobs starts the background jobs of the node's role. While a witness is the leader, no node
+// runs the leader's jobs. That ends as soon as a store node has caught up and could run them.
+func (n *node) startJobs(ctx context.Context, parts *serving.Group) {
+	// Every role sends alerts: if all store nodes fail, no other node is left to report it.
+	parts.Start(ctx, "alerts", n.alerter.Run)
+	if n.role != store.RoleWitness {
+		parts.Start(ctx, "backups", n.backups.Run)
+	}
+	if n.role != store.RoleStore {
+		return
+	}
+	parts.Start(ctx, "resolver", n.office.Run)
+	parts.Start(ctx, "zones", n.zones.Run)
+	parts.Start(ctx, "drills", n.runDrills)
+	parts.Start(ctx, "DNS checks", n.surveyor.Run)
+	parts.Start(ctx, "weekly report", n.weekly.Run)
+	parts.Start(ctx, "queue", func(ctx context.Context) error {
+		n.secretsKey.Await(ctx)
+		return n.mailflow.RunQueue(ctx)
+	})
+	parts.Start(ctx, "submissions", n.submissions.Run)
+	parts.Start(ctx, "spam filter", n.mailflow.RunSpamFilter)
+	parts.Start(ctx, "imported passwords", n.lists.Run)
+	parts.Start(ctx, "LDAP directories", n.sources.Run)
+	parts.Start(ctx, "reports", n.mailflow.Reporter.Run)
+	parts.Start(ctx, "MTA-STS policies", n.mailflow.RunPolicyRefresh)
+	parts.Start(ctx, "scanners", n.mailflow.RunScannerProbes)
+	parts.Start(ctx, "quarantine", n.mailflow.Quarantine().Run)
+	parts.Start(ctx, "push", func(ctx context.Context) error { return n.pusher.Run(ctx, n.jmap) })
+}
+
+// startPublicParts starts the parts that present a store node to clients. They need the
+// certificate.
+func (n *node) startPublicParts(ctx context.Context, parts *serving.Group) {
+	parts.Start(ctx, "certificate", n.certificate.Run)
+	parts.Start(ctx, "front ends", func(ctx context.Context) error { return n.gateway.Run(ctx, n.port.Load()) })
+	parts.Start(ctx, "ACME", n.renewal.Run)
+	parts.Start(ctx, "hostname announcement", n.announceName)
 }
 
 // enterCluster makes this node a member of the cluster on its first start.

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
 	"syscall"
 
@@ -28,7 +29,8 @@ func (n *node) openStorage(cache *kv.Cache) (err error) {
 	if err := space.MakeRoomToStart(n.cfg.DataDir); err != nil {
 		return err
 	}
-	n.blobs, err = blob.Open(blob.Config{Dir: filepath.Join(n.cfg.DataDir, "blobs"), FS: n.platform.fs, Cache: cache, OnFatal: n.fatal, Logger: n.log})
+	n.blobs, err = blob.Open(blob.Config{Dir: filepath.Join(n.cfg.DataDir, "blobs"), FS: n.platform.fs, Cache: cache,
+		SegmentBytes: n.footprint().bodySegmentBytes, OnFatal: n.fatal, Logger: n.log})
 	if errors.Is(err, syscall.EAGAIN) { // older versions and offline commands lock only the stores
 		return identity.InUse(n.cfg.DataDir)
 	}
@@ -51,11 +53,19 @@ func (n *node) openSpace() {
 		Cluster: n.cluster, Replica: n.replica, Bodies: n.blobs.Usage, CompactState: n.machine.Compact, NameOf: n.roster.Name, Logger: n.log})
 }
 
-// openTexts opens the search index. The node also works without one.
+// openTexts opens the search index. The node also works without one. Only a store node has an
+// index, so other roles delete the one that they may have had.
 func (n *node) openTexts(cache *kv.Cache) {
+	dir := filepath.Join(n.cfg.DataDir, "search")
+	if n.role != store.RoleStore {
+		if err := os.RemoveAll(dir); err != nil {
+			n.log.Warn("failed to delete the search index", "pkg", "node", "err", err)
+		}
+		return
+	}
 	incarnation := n.id.Incarnation()
 	mail := adapt.IndexedMail{Replica: n.replica, Machine: n.machine, FreeBytes: n.freeBytes, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes}
-	x, err := textindex.Open(textindex.Config{Dir: filepath.Join(n.cfg.DataDir, "search"), Mark: incarnation[:], Mail: mail, FS: n.platform.fs, Cache: cache,
+	x, err := textindex.Open(textindex.Config{Dir: dir, Mark: incarnation[:], Mail: mail, FS: n.platform.fs, Cache: cache,
 		Notified: true, Metrics: n.meters.Search, Logger: n.log})
 	if err != nil {
 		n.log.Warn("failed to open the search index; searches will read every message", "pkg", "node", "err", err)

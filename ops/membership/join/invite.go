@@ -1,6 +1,7 @@
 package join
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -10,7 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/membership/maintenance"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -18,7 +21,7 @@ import (
 // Register adds the admin method "invite".
 func (s *Server) Register(a *admin.Server) {
 	admin.Handle(a, "invite", s.Invite)
-	a.Describe(admin.Method{Name: "invite", Summary: "Create a join token for a new node", Effect: admin.Repairs, Who: admin.Local, Logged: "valid_minutes frontend"})
+	a.Describe(admin.Method{Name: "invite", Summary: "Create a join token for a new node", Effect: admin.Repairs, Who: admin.Local, Logged: "valid_minutes frontend witness replica"})
 }
 
 // Invite creates a join token that admits one node.
@@ -26,12 +29,18 @@ func (s *Server) Invite(ctx context.Context, r admin.InviteRequest) (admin.Invit
 	if r.ValidMinutes < 1 || r.ValidMinutes > 7*24*60 {
 		return admin.InviteResponse{}, store.Errorf(store.ErrInvalid, "a join token must be valid for between 1 minute and 7 days")
 	}
+	role, err := invitedRole(r)
+	if err != nil {
+		return admin.InviteResponse{}, err
+	}
 	raw := make([]byte, 24)
 	if _, err := rand.Read(raw); err != nil {
 		return admin.InviteResponse{}, err
 	}
 	secret := base64.RawURLEncoding.EncodeToString(raw)
-	put := s.putInvite
+	put := func(ctx context.Context, hash [32]byte, valid time.Duration) error {
+		return s.putInvite(ctx, hash, valid, role)
+	}
 	if r.FrontEnd {
 		put = s.InviteFrontEnd
 	}
@@ -47,10 +56,14 @@ func (s *Server) Invite(ctx context.Context, r admin.InviteRequest) (admin.Invit
 	}
 	pin := ca.Pin()
 	i := Token{Pin: hex.EncodeToString(pin[:]), Secret: secret, FrontEnd: r.FrontEnd}
-	for _, member := range s.Cluster.Configuration().Servers {
+	if role != store.RoleStore {
+		i.Role = role.String()
+	}
+	members := s.contacts(r.FrontEnd)
+	for _, member := range members {
 		i.Addresses = append(i.Addresses, member.Address)
 	}
-	for _, member := range s.Cluster.Configuration().Servers { // in case the new node cannot resolve the name
+	for _, member := range members { // in case the new node cannot resolve the name
 		if reached := s.Cluster.Addresses(member.ID)[0]; !slices.Contains(i.Addresses, reached) {
 			i.Addresses = append(i.Addresses, reached)
 		}
@@ -62,22 +75,47 @@ func (s *Server) Invite(ctx context.Context, r admin.InviteRequest) (admin.Invit
 	return admin.InviteResponse{Token: token}, err
 }
 
-func (s *Server) putInvite(ctx context.Context, hash [32]byte, valid time.Duration) error {
+// invitedRole returns the role of the member that a request invites.
+func invitedRole(r admin.InviteRequest) (store.Role, error) {
+	switch {
+	case r.Witness && r.Replica, r.FrontEnd && (r.Witness || r.Replica):
+		return 0, store.Errorf(store.ErrInvalid, "a join token is for one role: choose only one of witness, replica and frontend")
+	case r.Witness:
+		return store.RoleWitness, nil
+	case r.Replica:
+		return store.RoleReplica, nil
+	}
+	return store.RoleStore, nil
+}
+
+// contacts returns the members that a new node should ask, in order. Store nodes come first, because
+// the others may be behind a slow link. Only store nodes admit front ends.
+func (s *Server) contacts(frontEnd bool) []cluster.Server {
+	role := func(m cluster.Server) store.Role { return s.Replica.RoleOf(store.ServerID(m.ID)) }
+	members := slices.DeleteFunc(slices.Clone(s.Cluster.Configuration().Servers), func(m cluster.Server) bool { return frontEnd && role(m) != store.RoleStore })
+	slices.SortStableFunc(members, func(a, b cluster.Server) int { return cmp.Compare(role(a), role(b)) })
+	return members
+}
+
+func (s *Server) putInvite(ctx context.Context, hash [32]byte, valid time.Duration, role store.Role) error {
 	v := s.Replica.View()
 	cr, err := v.Cluster()
 	v.Close()
 	if err != nil {
 		return err
 	}
+	if role != store.RoleStore && cr.Version < store.FormatRoles {
+		return maintenance.RolesUnsupported(cr.Version)
+	}
 	_, err = s.Replica.Propose(ctx, func(c *storepb.Command) {
-		c.Op = &storepb.Command_PutInvite{PutInvite: &storepb.PutInvite{SecretHash: hash[:], ExpiresTick: cr.TicksMs + uint64(valid.Milliseconds())}}
+		c.Op = &storepb.Command_PutInvite{PutInvite: &storepb.PutInvite{SecretHash: hash[:], ExpiresTick: cr.TicksMs + uint64(valid.Milliseconds()), Role: uint32(role)}}
 	})
 	return err
 }
 
-// InviteWithHash implements maintenance.Config.Invite.
-func (s *Server) InviteWithHash(ctx context.Context, validMinutes int) (token string, hash [32]byte, err error) {
-	made, err := s.Invite(ctx, admin.InviteRequest{ValidMinutes: validMinutes})
+// InviteWithHash implements maintenance.Config.InviteAs.
+func (s *Server) InviteWithHash(ctx context.Context, validMinutes int, role store.Role) (token string, hash [32]byte, err error) {
+	made, err := s.Invite(ctx, admin.InviteRequest{ValidMinutes: validMinutes, Witness: role == store.RoleWitness, Replica: role == store.RoleReplica})
 	if err != nil {
 		return "", hash, err
 	}

@@ -51,6 +51,7 @@ func newJoiner(cfg *config.Config, token string) (*Joiner, error) {
 	if j.Invite, j.pin, err = ParseToken(token); err != nil {
 		return nil, err
 	}
+	j.Identity.Role = j.Invite.Role
 	var csr []byte
 	if j.Key, csr, err = transport.NewKey(); err != nil {
 		return nil, err

@@ -13,6 +13,7 @@ import (
 	"github.com/quorumail/quorumail/internal/unit"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/node/identity"
+	"github.com/quorumail/quorumail/store"
 )
 
 // Start describes how a node was started. It decides whether the node founds a cluster, joins one,
@@ -102,6 +103,18 @@ func (s Start) startJoining(ctx context.Context) (Identity, error) {
 	return Identity{j.Identity, creds, j}, err
 }
 
+// Role returns the role of the node in the data directory, or else that of the node which is about
+// to join. Errors are left to Identify.
+func (s Start) Role() store.Role {
+	if id, err := identity.Load(s.Node.DataDir, s.Version); err == nil {
+		return id.LastRole()
+	}
+	if j, err := newJoiner(s.Node, s.Token); err == nil && j != nil {
+		return j.Identity.LastRole()
+	}
+	return store.RoleStore
+}
+
 // tryPorts runs before a node becomes a member: a voter that cannot start counts against the quorum.
 func (s Start) tryPorts() error {
 	first := !identity.Exists(s.Node.DataDir) && (s.Init || s.Token != "")
@@ -109,7 +122,7 @@ func (s Start) tryPorts() error {
 		return nil
 	}
 	var errs []error
-	for _, p := range s.Node.TryPorts() {
+	for _, p := range s.Node.ForRole(s.Role()).TryPorts() {
 		if !p.Dispensable {
 			errs = append(errs, fmt.Errorf("%s: %s", p.Key, p.Trouble))
 		}

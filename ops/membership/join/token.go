@@ -15,6 +15,7 @@ type Token struct {
 	Secret    string   `json:"s"`
 	Domain    string   `json:"d,omitempty"` // of the inviting node's hostname; a default for the new node
 	FrontEnd  bool     `json:"f,omitempty"` // a hint only: the cluster derives the role from the secret
+	Role      string   `json:"r,omitempty"` // "witness" or "replica"; also a hint only
 }
 
 const tokenPrefix = "qm1-"

@@ -62,7 +62,7 @@ func mayDrain(m member, all members, p *plan) error {
 			missing = append(missing, i18n.New("node.peer-unreachable", "%s is unreachable", other.name))
 		case p.drained(other.id):
 			missing = append(missing, i18n.New("node.peer-drained", "%[1]s is drained (quorumail undrain %[1]s)", other.name))
-		case !other.serves():
+		case !other.ready():
 			missing = append(missing, i18n.New("node.peer-not-ready", "%s is not ready (%s)", other.name, i18n.Recognize(other.NotReady)))
 		default:
 			left++

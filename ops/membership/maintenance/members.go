@@ -38,6 +38,7 @@ type report struct {
 
 type member struct {
 	id, name, address string
+	role              store.Role
 	voter, leads      bool
 	registered        uint32 // the version of commands that the state has it down for
 	alive             bool
@@ -45,7 +46,11 @@ type member struct {
 	report
 }
 
-func (m member) serves() bool { return m.alive && m.NotReady == "" }
+// ready reports whether the member does the work of its role.
+func (m member) ready() bool { return m.alive && m.NotReady == "" }
+
+// serves reports whether the member serves clients.
+func (m member) serves() bool { return m.ready() && m.role == store.RoleStore }
 
 type members []member
 
@@ -71,7 +76,7 @@ func (s *Service) members() (all members, err error) {
 			return nil, fmt.Errorf("read the record of node %s: %w", x.ID, err)
 		}
 		all = append(all, member{id: string(x.ID), name: cmp.Or(known.GetName(), string(x.ID)), address: x.Address, voter: x.Voter,
-			leads: x.ID == s.cfg.Cluster.Leader(), registered: known.GetMaxVersion()})
+			leads: x.ID == s.cfg.Cluster.Leader(), role: store.Role(known.GetRole()), registered: known.GetMaxVersion()})
 	}
 	slices.SortStableFunc(all, func(a, b member) int { return cmp.Compare(a.name, b.name) })
 	return all, nil

@@ -16,14 +16,15 @@ import (
 
 // replacement is the wish that whoever joins by one of some invites takes the place of a member.
 type replacement struct {
-	OldID    string   `json:"old_id"`
-	Old      string   `json:"old"`
-	Invites  []string `json:"invites,omitempty"` // their hashes; a token is stored nowhere, so each run of the command makes another
-	NewID    string   `json:"new_id,omitempty"`
-	New      string   `json:"new,omitempty"`
-	Done     bool     `json:"done,omitempty"`
-	DoneTick uint64   `json:"done_tick,omitempty"`
-	Drains   bool     `json:"drains,omitempty"` // the old node is drained for this, not by an administrator
+	OldID    string     `json:"old_id"`
+	Old      string     `json:"old"`
+	Role     store.Role `json:"role,omitempty"`    // of both nodes
+	Invites  []string   `json:"invites,omitempty"` // their hashes; a token is stored nowhere, so each run of the command makes another
+	NewID    string     `json:"new_id,omitempty"`
+	New      string     `json:"new,omitempty"`
+	Done     bool       `json:"done,omitempty"`
+	DoneTick uint64     `json:"done_tick,omitempty"`
+	Drains   bool       `json:"drains,omitempty"` // the old node is drained for this, not by an administrator
 }
 
 const (
@@ -66,15 +67,15 @@ func (p *plan) named(text string, done bool) (replacement, bool) {
 
 // Invite makes an invite for one more node.
 func (s *Service) Invite(ctx context.Context, _ admin.Empty) (admin.InviteResponse, error) {
-	token, _, err := s.invite(ctx, inviteMinutes)
+	token, _, err := s.invite(ctx, inviteMinutes, store.RoleStore)
 	return admin.InviteResponse{Token: token}, err
 }
 
-func (s *Service) invite(ctx context.Context, minutes int) (token, hash string, err error) {
+func (s *Service) invite(ctx context.Context, minutes int, role store.Role) (token, hash string, err error) {
 	if admin.CallerOf(ctx).Via == admin.ViaToken {
 		return "", "", i18n.Errorf(store.ErrDenied, "node.invite-needs-person", "an API token cannot create a join token, because a new node receives all mail and keys: log in as an administrator")
 	}
-	token, sum, err := s.cfg.Invite(ctx, minutes)
+	token, sum, err := s.cfg.InviteAs(ctx, minutes, role)
 	return token, hex.EncodeToString(sum[:]), err
 }
 
@@ -95,7 +96,7 @@ func (s *Service) Replace(ctx context.Context, req admin.NodeRequest) (admin.Rep
 	if out.Step != admin.StepInvited {
 		return out, nil
 	}
-	token, hash, err := s.invite(ctx, replaceMinutes)
+	token, hash, err := s.invite(ctx, replaceMinutes, r.Role)
 	if err != nil {
 		return out, err
 	}
@@ -114,7 +115,7 @@ func (s *Service) meant(text string, all members) (replacement, error) {
 	if r, ok := p.named(text, true); ok && (err != nil || m.id == r.NewID && m.alive && s.ticksMs()-r.DoneTick < replaceMinutes*60_000) {
 		return r, nil
 	}
-	return replacement{OldID: m.id, Old: m.name}, err
+	return replacement{OldID: m.id, Old: m.name, Role: m.role}, err
 }
 
 // ticksMs is the cluster's replicated time.

@@ -31,7 +31,7 @@ type Membership interface {
 	Waits(context.Context) (map[cluster.ServerID]string, error)
 }
 
-// Config says what a Service works with. All of it is required.
+// Config says what a Service works with. All of it is required, but only one of Invite and InviteAs.
 type Config struct {
 	Self       string // this node's id
 	Store      Store
@@ -40,7 +40,9 @@ type Config struct {
 	Gossip     func(cluster.ServerID) gossip.Member
 	// Invite makes an invite, and tells the hash by which the state knows it.
 	Invite func(ctx context.Context, validMinutes int) (token string, hash [32]byte, err error)
-	Logger *slog.Logger
+	// InviteAs is Invite for any role. Without it, only store nodes can be replaced.
+	InviteAs func(ctx context.Context, validMinutes int, role store.Role) (token string, hash [32]byte, err error)
+	Logger   *slog.Logger
 }
 
 // Service answers administrators, and brings replacements to their end.
@@ -49,6 +51,14 @@ type Service struct{ cfg Config }
 // New makes one.
 func New(cfg Config) *Service {
 	cfg.Logger = cfg.Logger.With("pkg", "maintenance")
+	if cfg.InviteAs == nil {
+		cfg.InviteAs = func(ctx context.Context, validMinutes int, role store.Role) (string, [32]byte, error) {
+			if role != store.RoleStore {
+				return "", [32]byte{}, store.Errorf(store.ErrInvalid, "no join token can be created for a %s", role)
+			}
+			return cfg.Invite(ctx, validMinutes)
+		}
+	}
 	return &Service{cfg}
 }
 
@@ -86,7 +96,7 @@ func (s *Service) List(ctx context.Context, _ admin.Empty) (admin.Nodes, error) 
 	}
 	out := admin.Nodes{Self: s.cfg.Self, Nodes: []admin.Node{}, Replacements: []admin.Replacement{}}
 	for _, m := range all {
-		out.Nodes = append(out.Nodes, admin.Node{ID: m.id, Name: m.name, Address: m.address, Program: m.Program, Voter: m.voter, Alive: m.alive,
+		out.Nodes = append(out.Nodes, admin.Node{ID: m.id, Name: m.name, Address: m.address, Program: m.Program, Role: m.role.String(), Voter: m.voter, Alive: m.alive,
 			Serves: m.serves(), Drain: m.drainAmong(all, &p)})
 	}
 	for _, r := range p.Replacements {

@@ -23,6 +23,8 @@ type Node struct {
 	Founder         bool             `json:"founder"`          // made the cluster; it may have to do so again if it died early
 	Starts          uint64           `json:"starts"`           // counted before the node does anything else (storepb.Server.Boot)
 
+	Role string `json:"role,omitempty"` // see LastRole
+
 	FormerCA string `json:"former_ca,omitempty"` // the Pins of the cluster that this node was recovered from, with spaces between
 
 	// Format is how the data folder is written; without one it is the first. Program is the one that raised it.

@@ -25,7 +25,7 @@ type Progress struct {
 
 // Await returns when the node votes and serves. When ctx ends before, the error is store.ErrUnavailable, and the node goes on.
 func (in *Installation) Await(ctx context.Context, show func(Progress)) error {
-	var g gauge
+	g := gauge{role: in.role}
 	var p Progress
 	for {
 		var s admin.Status
@@ -66,7 +66,7 @@ func (in *Installation) obstacle(ctx context.Context, s admin.Status) error {
 
 // blameDisk names a full disk, on which the node could not even log why it stopped.
 func (in *Installation) blameDisk(err error) error {
-	for _, c := range preflight.Disk(in.Config) {
+	for _, c := range preflight.DiskFor(in.Config, in.role) {
 		if c.Verdict == preflight.Failed {
 			return fmt.Errorf("%w\n%s. %s", err, c.Text, c.Remedy)
 		}
@@ -77,7 +77,10 @@ func (in *Installation) blameDisk(err error) error {
 func pause(ctx context.Context) { task.Sleep(ctx, 200*time.Millisecond) }
 
 // gauge turns what a node says into progress.
-type gauge struct{ mostMissing int }
+type gauge struct {
+	role        store.Role
+	mostMissing int
+}
 
 func (g *gauge) read(s admin.Status, address string) Progress {
 	g.mostMissing = max(g.mostMissing, s.Missing)
@@ -91,8 +94,16 @@ func (g *gauge) read(s admin.Status, address string) Progress {
 		return Progress{20, "becoming a member", "the other nodes must be able to reach it at " + address}
 	case !s.Members[i].Voter && s.Missing > 0:
 		return Progress{90 - 60*s.Missing/g.mostMissing, "copying mail", cmp.Or(s.NotReady, fmt.Sprintf("at least %d messages to go", s.Missing))}
+	case g.role == store.RoleReplica && s.Ready:
+		return Progress{Percent: 100, Step: s.Name + " is following the cluster as a replica"}
+	case g.role == store.RoleReplica:
+		return Progress{90, "catching up", s.NotReady}
 	case !s.Members[i].Voter:
 		return Progress{90, "waiting to become a voter", s.Members[i].Waiting}
+	case g.role == store.RoleWitness && s.Ready:
+		return Progress{Percent: 100, Step: s.Name + " is voting as a witness"}
+	case g.role == store.RoleWitness:
+		return Progress{95, "catching up", s.NotReady}
 	case !s.Ready:
 		return Progress{95, "getting ready for clients", s.NotReady}
 	}

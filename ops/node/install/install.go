@@ -12,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/ops/node"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/preflight"
+	"github.com/quorumail/quorumail/store"
 )
 
 // Options are what the command line says.
@@ -32,6 +33,7 @@ type Options struct {
 type Installation struct {
 	Config *config.Config
 
+	role      store.Role
 	restoring bool // the node comes from a backup
 
 	o       Options
@@ -61,6 +63,7 @@ func (in *Installation) planService(ctx context.Context) (err error) {
 	if err := node.CheckRole(in.Config, in.o.Options); err != nil {
 		return err
 	}
+	in.role = node.RoleOf(in.Config, in.o.Options)
 	in.existed = node.Exists(in.Config.DataDir)
 	in.admin = admin.NewClient(in.Config.Listeners.Admin, in.Config.DataDir)
 	// A socket needs no token, so before a restore another node could answer there.
@@ -98,17 +101,19 @@ func (in *Installation) Close() {
 func (in *Installation) Look(ctx context.Context) ([]preflight.Check, error) {
 	checks := preflight.Certificate(in.Config)
 	if !in.Config.FrontEnd() {
-		checks = append(preflight.Disk(in.Config), checks...)
+		checks = append(preflight.DiskFor(in.Config, in.role), checks...)
 	}
 	if !in.running {
-		checks = append(checks, preflight.Ports(in.Config)...)
+		checks = append(checks, preflight.Ports(in.Config.ForRole(in.role))...)
 	}
 	if !in.running && !in.o.Init && !in.existed && !in.restoring {
 		checks = append(checks, preflight.Peers(node.LookAtCluster(ctx, in.Config, in.o.Join))...)
 	}
-	if in.o.Offline {
+	switch {
+	case in.role != store.RoleStore: // it neither receives nor sends mail
+	case in.o.Offline:
 		checks = append(checks, preflight.NotProbed("--offline")...)
-	} else {
+	default:
 		checks = append(checks, preflight.Network(ctx, in.Config, in.o.ProbeDomain)...)
 	}
 	if i := slices.IndexFunc(checks, func(c preflight.Check) bool { return c.Verdict == preflight.Failed }); i >= 0 {

@@ -3,16 +3,19 @@ package install
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/health"
+	"github.com/quorumail/quorumail/store"
 )
 
 // Outcome is what the cluster can bear with this node in it.
 type Outcome struct {
 	ID       string `json:"id"`
+	Role     string `json:"role,omitempty"` // store, witness or replica
 	Voters   int    `json:"voters"`
 	CanLose  int    `json:"can_lose"` // machines, whichever they are
 	Sentence string `json:"sentence"`
@@ -35,12 +38,27 @@ func (in *Installation) Outcome(ctx context.Context) (Outcome, error) {
 		if err := in.admin.Call(ctx, "health", admin.HealthRequest{}, &r); err != nil {
 			return Outcome{}, err
 		}
+		var list admin.Nodes
+		if err := in.admin.Call(ctx, "node.list", admin.Empty{}, &list); err != nil && !admin.IsUnknownMethod(err) {
+			return Outcome{}, err
+		}
+		joining := slices.ContainsFunc(list.Nodes, func(n admin.Node) bool { return !n.Voter && n.Role != store.RoleReplica.String() })
 		voters, down := s.Voters(), s.VotersDown()
-		settled := voters == len(s.Members) && r.Verdict.MayFail == (voters-1)/2 && len(down) == 0
+		settled := !joining && r.Verdict.MayFail == (voters-1)/2 && len(down) == 0
 		if settled || time.Since(begin) > settleTime {
-			return Outcome{s.ID, voters, r.Verdict.MayFail, sentence(voters, down, r.Verdict)}, nil
+			return Outcome{ID: s.ID, Role: in.role.String(), Voters: voters, CanLose: r.Verdict.MayFail, Sentence: in.sentence(voters, down, r.Verdict)}, nil
 		}
 	}
+}
+
+func (in *Installation) sentence(voters int, down []string, v health.Verdict) string {
+	switch {
+	case in.role == store.RoleReplica:
+		return "The replica has copied all mail. It does not vote, so the cluster never waits for it."
+	case in.role == store.RoleWitness && voters == 2 && len(down) == 0:
+		return "The cluster has one store node and this witness, and the service stops if either fails. A second store node must join before the cluster can tolerate a failure."
+	}
+	return sentence(voters, down, v)
 }
 
 func sentence(voters int, down []string, v health.Verdict) string {

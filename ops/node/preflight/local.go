@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
 )
 
@@ -18,7 +19,14 @@ const (
 )
 
 // Disk looks at the disk on which the data folder is, or will be.
-func Disk(cfg *config.Config) []Check {
+func Disk(cfg *config.Config) []Check { return DiskFor(cfg, store.RoleStore) }
+
+// DiskFor is Disk for a member with the given role.
+func DiskFor(cfg *config.Config, role store.Role) []Check {
+	judgeSpace := judgeSpace
+	if role == store.RoleWitness {
+		cfg, judgeSpace = cfg.ForRole(role), judgeWitnessSpace
+	}
 	dir := cfg.DataDir
 	for _, err := os.Stat(dir); os.IsNotExist(err); _, err = os.Stat(dir) {
 		dir = filepath.Dir(dir)
@@ -80,6 +88,18 @@ func judgeSpace(cfg *config.Config, free uint64) Check {
 		return c
 	}
 	return c.mend("Every node stores all mail, and stops accepting mail below %d MiB of free space. Free up space, or choose a larger disk with --data-dir.", least>>20)
+}
+
+// littleWitnessRoom, above limits.min_free_disk, is filled by a short outage of a store node.
+const littleWitnessRoom = 512 << 20
+
+func judgeWitnessSpace(cfg *config.Config, free uint64) Check {
+	c, least := judgeSpace(cfg, free), uint64(cfg.Limits.MinFreeDiskBytes)
+	if free >= least+littleWitnessRoom {
+		c.Verdict, c.Remedy = OK, ""
+		return c
+	}
+	return c.mend("While a store node is down, the witness stores all new mail, and mail is deferred below %d MiB of free space. Free up space, or choose a larger disk with --data-dir.", least>>20)
 }
 
 // Ports looks whether the node could listen where it should.

@@ -52,6 +52,11 @@ func (r *Roster) Attach(c *cluster.Node, manager *membership.Manager, talker *me
 // IsLeader reports whether this node is the leader.
 func (r *Roster) IsLeader() bool { return r.cluster.IsLeader() }
 
+// IsWitness reports whether a member is a witness.
+func (r *Roster) IsWitness(id cluster.ServerID) bool {
+	return r.Replica.RoleOf(store.ServerID(id)) == store.RoleWitness
+}
+
 // Servers returns the members in the current Raft configuration.
 func (r *Roster) Servers() []cluster.Server { return r.cluster.Configuration().Servers }
 

@@ -21,14 +21,18 @@ import (
 const methodHealth = "node/health"
 
 // Standings implements queue.Cluster. A member that gossip does not report as alive is asked
-// directly, because gossip may be blocked or slow while the node works.
+// directly, because gossip may be blocked or slow while the node works. A witness or a replica runs
+// no queue, so it counts as gone: it gets no entries, and loses any that it has created.
 func (r *Roster) Standings(ctx context.Context) map[store.ServerID]queue.Standing {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	all := map[store.ServerID]queue.Standing{}
 	for _, m := range r.Servers() {
 		wg.Go(func() {
-			standing := r.standing(ctx, m.ID)
+			standing := queue.Gone
+			if r.Replica.RoleOf(store.ServerID(m.ID)) == store.RoleStore {
+				standing = r.standing(ctx, m.ID)
+			}
 			mu.Lock()
 			defer mu.Unlock()
 			all[store.ServerID(m.ID)] = standing

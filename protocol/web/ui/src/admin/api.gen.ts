@@ -804,7 +804,9 @@ export type ImportedMessage = {
 
 export type InviteRequest = {
   frontend?: boolean;
+  replica?: boolean;
   valid_minutes?: number;
+  witness?: boolean;
 };
 
 export type InviteResponse = {
@@ -990,6 +992,7 @@ export type Node = {
   id: string;
   name: string;
   program: string;
+  role: string;
   serves: boolean;
   voter: boolean;
 };
