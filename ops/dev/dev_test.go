@@ -132,7 +132,7 @@ func TestGuideSendsAndReadsWhereTheLeaderIsNot(t *testing.T) {
 		for j := range d.Nodes {
 			d.Nodes[j].Leader = i == j
 		}
-		text, leader := lines(d, d.Nodes[(i+1, true)%3], d.Nodes[(i+2)%3], d.Nodes[i]), d.Nodes[i].Name
+		text, leader := lines(d, d.Nodes[(i+1)%3], d.Nodes[(i+2)%3], d.Nodes[i], true), d.Nodes[i].Name
 		all := guide(d, "/x")
 		for _, line := range strings.Split(all, "\n") {
 			if strings.Contains(line, "curl") && strings.Contains(line, leader+"-") {

@@ -21,7 +21,7 @@ import (
 // Register adds the admin method "invite".
 func (s *Server) Register(a *admin.Server) {
 	admin.Handle(a, "invite", s.Invite)
-	a.Describe(admin.Method{Name: "invite", Summary: "Create a join token for a new node", Effect: admin.Repairs, Who: admin.Local, Logged: "valid_minutes frontend witness replica"})
+	a.Describe(admin.Method{Name: "invite", Summary: "Create a join token for a new node", Effect: admin.Repairs, Who: admin.Local, Logged: "valid_minutes frontend"})
 }
 
 // Invite creates a join token that admits one node.
