@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/store/broken"
 )
 
 // boundTransport sends Raft's messages to a server id, not to whoever answers at its address: hashicorp/raft counts each answer as that of
@@ -50,7 +51,7 @@ func (t boundTransport) passRequests(done <-chan struct{}) {
 				t.n.boundCommit(a)
 				t.skipOverlap(done, a)
 			}
-			if s, ok := rpc.Command.(*raft.InstallSnapshotRequest); ok && t.n.hasCommitted(s.LastLogIndex, s.LastLogTerm) {
+			if s, ok := rpc.Command.(*raft.InstallSnapshotRequest); ok && t.n.hasCommitted(s.LastLogIndex, s.LastLogTerm) && !broken.On(broken.SnapshotUnneeded) {
 				go t.skipCheckpoint(done, rpc, s) // ends with the connection at the latest
 				continue
 			}

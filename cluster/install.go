@@ -168,7 +168,11 @@ func (n *Node) install(index, term uint64, r io.Reader) error {
 		return fmt.Errorf("reject the snapshot at entry %d: %w", index, errNotNeeded)
 	}
 	pos := n.cfg.Machine.Position()
-	last, err := n.logs.LastIndex() // waits for a write from this node's term as the leader
+	logs := n.logs // its LastIndex waits for a write from this node's term as the leader
+	if broken.On(broken.SnapshotOwnWrite) {
+		logs = n.log
+	}
+	last, err := logs.LastIndex()
 	if err != nil {
 		return err
 	}
@@ -223,7 +227,7 @@ func (s entries) DeleteRange(first, last uint64) error {
 func (s entries) markIfEmptied(first uint64) error {
 	begin, err := s.FirstIndex()
 	pos := s.n.cfg.Machine.Position()
-	if err != nil || first != begin || begin != pos.Index+1 {
+	if err != nil || first != begin || begin != pos.Index+1 || broken.On(broken.TruncateFirst) {
 		return err
 	}
 	if err = s.n.installs.markBegun(installMark{Index: pos.Index, Term: pos.Term}); err != nil {

@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/quorumail/quorumail/store/broken"
 )
 
 // hashicorp/raft has the leader sync new entries before it sends them, so a commit takes two fsyncs
@@ -75,8 +77,12 @@ func (w *leaderWrites) await() error { return w.awaitIndex(^uint64(0)) }
 // awaitBefore is await if rpc comes from another leader. Votes need not wait.
 func (w *leaderWrites) awaitBefore(rpc raft.RPC) error {
 	switch rpc.Command.(type) {
-	case *raft.AppendEntriesRequest, *raft.InstallSnapshotRequest:
+	case *raft.AppendEntriesRequest:
 		return w.await()
+	case *raft.InstallSnapshotRequest:
+		if !broken.On(broken.SnapshotOwnWrite) {
+			return w.await()
+		}
 	}
 	return nil
 }

@@ -4,6 +4,8 @@ import (
 	"io"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/quorumail/quorumail/store/broken"
 )
 
 // A log that began with a checkpoint does not hold the checkpoint's last entry. hashicorp/raft knows that entry only while it is the newest: once the
@@ -22,10 +24,13 @@ func (n *Node) logBase() (uint64, error) {
 
 // overlapsState tells whether a request begins before this node's log, so that Raft could not compare it.
 func (n *Node) overlapsState(a *raft.AppendEntriesRequest) (base uint64, overlaps bool) {
-	if a.PrevLogEntry == 0 && len(a.Entries) == 0 {
+	if a.PrevLogEntry == 0 && len(a.Entries) == 0 || broken.On(broken.SnapshotOverlap) {
 		return 0, false
 	}
 	base, err := n.logBase()
+	if broken.On(broken.SnapshotRefill) && a.PrevLogEntry == n.raft.LastIndex() {
+		return base, false
+	}
 	// Raft's last index can be before the base: a snapshot of its own that began before a checkpoint, and ends after it, takes it back.
 	return base, err == nil && base > 0 && (a.PrevLogEntry < base || a.PrevLogEntry == base && base != n.raft.LastIndex())
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/quorumail/quorumail/store/broken"
 )
 
 // retention keeps the entries that follow on a checkpoint, until who was sent it has them. hashicorp/raft truncates by number alone: where a checkpoint
@@ -81,7 +83,7 @@ func (r *retention) removable(last, oldest uint64) uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	keep := func(index uint64) {
-		if index >= oldest {
+		if index >= oldest && !broken.On(broken.SnapshotRetention) {
 			last = min(last, index-1)
 		}
 	}
@@ -102,6 +104,10 @@ func (r *retention) removable(last, oldest uint64) uint64 {
 // begins each time.
 func (n *Node) truncatable(last, end uint64) (uint64, error) {
 	fit := uint64(n.cfg.LogBytes / max(n.log.AverageBytes(), 1))
+	last = n.retention.removable(last, end-min(fit, end-1))
+	if broken.On(broken.TruncatePastState) {
+		return last, nil
+	}
 	// Raft counts its own entries as part of a snapshot. The state's position does not, and the log has to reach back to that.
-	return n.lastForMachine(n.retention.removable(last, end-min(fit, end-1)))
+	return n.lastForMachine(last)
 }

@@ -23,7 +23,19 @@ const (
 	LogDropped   Switch = "log-dropped"   // a log that is damaged or does not fit the state is dropped at the start
 )
 
+// The fixes of past faults in snapshots and log truncation. Each switch brings its fault back.
+const (
+	SnapshotOverlap   Switch = "snapshot-overlap"    // entries that follow a snapshot are refused when the leader repeats them
+	SnapshotUnneeded  Switch = "snapshot-unneeded"   // a snapshot is refused, not acknowledged, if the node has all its entries
+	SnapshotRefill    Switch = "snapshot-refill"     // the log is filled from before the state if two snapshots overlap
+	SnapshotRetention Switch = "snapshot-retention"  // the leader truncates the entries that follow a snapshot in transit
+	SnapshotOwnWrite  Switch = "snapshot-own-write"  // a former leader installs a snapshot while its last log write is running
+	TruncateFirst     Switch = "truncate-first"      // a log whose only entries are being replaced looks lost after a crash
+	TruncatePastState Switch = "truncate-past-state" // the log is truncated beyond the state's position
+)
+
 // All are the names that QUORUMAIL_BROKEN takes.
 func All() []Switch {
-	return []Switch{FsyncLog, FsyncBody, Dedupe, BarrierNone, BarrierAlone, QuorumSet, News, LogDropped}
+	return []Switch{FsyncLog, FsyncBody, Dedupe, BarrierNone, BarrierAlone, QuorumSet, News, LogDropped,
+		SnapshotOverlap, SnapshotUnneeded, SnapshotRefill, SnapshotRetention, SnapshotOwnWrite, TruncateFirst, TruncatePastState}
 }
