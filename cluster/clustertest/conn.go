@@ -35,10 +35,12 @@ type chunk struct {
 	data []byte
 }
 
-func (n *Network) pipe(from, to, proto string) *pipe {
+func (h *Host) pipe(from, to, proto string) *pipe {
+	n := h.net
 	p := &pipe{net: n, from: from, to: to, proto: proto, wake: make(chan struct{})}
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	p.reset = h.off // the process died while it was connecting
 	n.pipes[p] = struct{}{}
 	return p
 }
@@ -51,18 +53,18 @@ func (p *pipe) signal() {
 // arrival is when bytes that are written now arrive: in order, and not faster than the link is, which all connections share.
 func (p *pipe) arrival(size int) time.Time {
 	n := p.net
-	at := time.Now()
-	if n.bytesPerSecond > 0 {
+	at, line := time.Now(), n.between(p.from, p.to)
+	if line.bytesPerSecond > 0 {
 		l := link{from: p.from, to: p.to}
 		free := n.busy[l]
 		if free.Before(at) {
 			free = at
 		}
-		free = free.Add(time.Duration(int64(size) * int64(time.Second) / n.bytesPerSecond))
+		free = free.Add(time.Duration(int64(size) * int64(time.Second) / line.bytesPerSecond))
 		p.waited = max(p.waited, free.Sub(at))
 		n.busy[l], at = free, free
 	}
-	at = at.Add(n.delay)
+	at = at.Add(line.delay)
 	if n.jitter > 0 {
 		at = at.Add(time.Duration(n.rng.Int64N(int64(n.jitter))))
 	}

@@ -34,11 +34,18 @@ type Network struct {
 	delay, jitter  time.Duration
 	bytesPerSecond int64 // 0 is unlimited
 	resetPercent   float64
+	lines          map[string]line // by node
+}
+
+// line is a slow connection between one node and all others.
+type line struct {
+	delay          time.Duration
+	bytesPerSecond int64 // 0 is unlimited
 }
 
 // NewNetwork makes a network without faults.
 func NewNetwork(rng *rand.Rand) *Network {
-	return &Network{rng: rng, listeners: map[string]*listener{}, blocked: map[link]bool{}, changed: make(chan struct{}), pipes: map[*pipe]struct{}{}, down: map[string]bool{}, hosts: map[string]*Host{}, busy: map[link]time.Time{}}
+	return &Network{rng: rng, listeners: map[string]*listener{}, blocked: map[link]bool{}, changed: make(chan struct{}), pipes: map[*pipe]struct{}{}, down: map[string]bool{}, hosts: map[string]*Host{}, busy: map[link]time.Time{}, lines: map[string]line{}}
 }
 
 // Block stops what goes from one node to another; proto "" is everything.
@@ -61,6 +68,25 @@ func (n *Network) Slow(delay, jitter time.Duration, bytesPerSecond int64, resetP
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.delay, n.jitter, n.bytesPerSecond, n.resetPercent = delay, jitter, bytesPerSecond, resetPercent
+}
+
+// SlowNode adds a delay to all links of one node, and limits their bandwidth. Zero values undo that.
+func (n *Network) SlowNode(node string, delay time.Duration, bytesPerSecond int64) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.lines[node] = line{delay, bytesPerSecond}
+}
+
+// between returns the delay and the bandwidth from one node to another. It needs mu.
+func (n *Network) between(from, to string) line {
+	l := line{n.delay, n.bytesPerSecond}
+	for _, end := range []line{n.lines[from], n.lines[to]} {
+		l.delay += end.delay
+		if l.bytesPerSecond == 0 || end.bytesPerSecond > 0 && end.bytesPerSecond < l.bytesPerSecond {
+			l.bytesPerSecond = end.bytesPerSecond
+		}
+	}
+	return l
 }
 
 // named ends the names of nodes that only the name server knows.
@@ -211,7 +237,7 @@ func (h *Host) Dial(ctx context.Context, proto, address string) (net.Conn, error
 	to := host(address)
 	for {
 		n.mu.Lock()
-		l, changed, delay := n.listeners[address], n.changed, 2*n.delay
+		l, changed, delay := n.listeners[address], n.changed, 2*n.between(h.name, to).delay
 		if h.off {
 			n.mu.Unlock()
 			return nil, syscall.ENETDOWN
@@ -239,7 +265,7 @@ func (h *Host) connect(ctx context.Context, l *listener, delay time.Duration, pr
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	there, back := h.net.pipe(h.name, host(address), proto), h.net.pipe(host(address), h.name, proto)
+	there, back := h.pipe(h.name, host(address), proto), h.pipe(host(address), h.name, proto)
 	local := addr(h.name + ":0") // a port of its own, at which nobody listens
 	mine := &conn{in: back, out: there, local: local, remote: addr(address)}
 	select {
