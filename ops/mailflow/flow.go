@@ -3,6 +3,7 @@ package mailflow
 import (
 	"context"
 	"log/slog"
+	"net"
 	"net/netip"
 	"os"
 	"os/signal"
@@ -38,7 +39,7 @@ import (
 	"github.com/quorumail/quorumail/store/state"
 )
 
-// Config lists what a Flow depends on. All fields are required.
+// Config lists what a Flow depends on. All fields except Dial are required.
 type Config struct {
 	Node      *config.Config
 	ID        store.ServerID // of this node
@@ -53,6 +54,8 @@ type Config struct {
 	Greylist  *greylist.List
 	Bulk      *bulk.Detector
 	Outbound  *sharedcount.Counter // counts for the outbound limits across all nodes
+	// Dial connects to remote servers, as in remote.Config.
+	Dial func(ctx context.Context, local netip.Addr, to netip.AddrPort) (net.Conn, error)
 
 	QueueMetrics  *queue.Metrics
 	RemoteMetrics *remote.Metrics
@@ -113,7 +116,7 @@ func (f *Flow) Open(resolver *dns.Client) error {
 	if err != nil {
 		return err
 	}
-	f.client, err = remote.New(remote.Config{Hostname: f.Node.Hostname, LocalAddrs: f.Node.Delivery.SourceAddrs(), Logger: f.Logger, Metrics: f.RemoteMetrics})
+	f.client, err = remote.New(remote.Config{Hostname: f.Node.Hostname, LocalAddrs: f.Node.Delivery.SourceAddrs(), Dial: f.Dial, Logger: f.Logger, Metrics: f.RemoteMetrics})
 	if err != nil {
 		return err
 	}
