@@ -37,7 +37,7 @@
 // Two kinds of streams between nodes, integers big-endian, many bodies one after the other on each:
 //
 //	replica/put:  id[40] epoch:64 length:64 container ─► status:8 dataIncarnation[16]
-//	replica/get:  id[40] ─► status:8 length:64 container trailer:8
+//	replica/get:  id[40] ─► status:8 length:64 container trailer:8 (after a snapshot, requests are pipelined)
 //
 // and the calls replica/clock (ticks:64 ─► known:8 elapsedMs:64) and replica/missing (─► count:64 id[40]*, the first of so many).
 package replica

@@ -332,6 +332,11 @@ func (r *Replica) bringOne(ctx context.Context, id store.BodyID) error {
 		return err
 	}
 	defer s.Close()
+	return r.storeFetched(ctx, id, s)
+}
+
+// storeFetched stores a verified body without syncing it.
+func (r *Replica) storeFetched(ctx context.Context, id store.BodyID, s *fetchedBody) error {
 	epoch, err := r.currentEpoch()
 	if err != nil {
 		return err
@@ -373,6 +378,7 @@ func (r *Replica) fetchAll(ctx context.Context) error {
 			continue
 		}
 		r.cfg.Logger.Info("fetching the message bodies of a snapshot", "count", len(ids), "bytes_per_second", int64(r.pace.limiter.Limit()))
+		r.prefetch(ctx, ids)
 		if err := r.bring(ctx, ids, false); failed.noteBatch(ctx, err) {
 			break
 		}

@@ -79,13 +79,9 @@ var errNowhere = store.Errorf(store.ErrUnavailable, "no other node has it")
 // fetch brings a body's container from any peer that has it, and verifies it. Peers that could not be reached lately are asked last. With a
 // pacer it takes its time.
 func (r *Replica) fetch(ctx context.Context, id store.BodyID, pace *pacer) (*fetchedBody, error) {
-	peers := slices.DeleteFunc(slices.Clone(r.cfg.Peers.Servers()), func(p store.ServerID) bool { return p == r.cfg.Self })
-	rand.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
-	r.sortByRole(peers)
-	slices.SortStableFunc(peers, r.pools.compareReach)
 	var failures []error
 	reached, nowhere := false, true
-	for _, p := range peers {
+	for _, p := range r.fetchOrder() {
 		s, err := r.fetchFrom(ctx, p, id, pace)
 		if err == nil {
 			return s, nil
@@ -105,6 +101,15 @@ func (r *Replica) fetch(ctx context.Context, id store.BodyID, pace *pacer) (*fet
 		cause = errNowhere
 	}
 	return nil, fmt.Errorf("fetch body %v: %w: %v", id, cause, errors.Join(failures...))
+}
+
+// fetchOrder returns the other members in the order in which they are asked for a body.
+func (r *Replica) fetchOrder() []store.ServerID {
+	peers := slices.DeleteFunc(slices.Clone(r.cfg.Peers.Servers()), func(p store.ServerID) bool { return p == r.cfg.Self })
+	rand.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
+	r.sortByRole(peers)
+	slices.SortStableFunc(peers, r.pools.compareReach)
+	return peers
 }
 
 func (r *Replica) fetchFrom(ctx context.Context, p store.ServerID, id store.BodyID, pace *pacer) (*fetchedBody, error) {

@@ -24,6 +24,8 @@ const (
 	// paceBurst is how much comes at once after a rest; a body costs paceBody besides its bytes.
 	paceBurst = 256 << 10
 	paceBody  = 16 << 10
+	// pacePipelinedBody replaces paceBody for a body that shares its round trip with many others.
+	pacePipelinedBody = 4 << 10
 
 	// paceEvery is the time between two looks, and for how long a repair is short: not looked at.
 	paceEvery = time.Second
