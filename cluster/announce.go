@@ -186,7 +186,7 @@ func (n *Node) replicatesTo(id ServerID, term uint64) bool {
 
 // hasApplied reports whether a follower says that it has applied the log up to index.
 func (n *Node) hasApplied(id ServerID, index uint64) bool {
-	ctx, cancel := context.WithTimeout(n.ctx, appliedTimeout)
+	ctx, cancel := context.WithTimeout(n.ctx, n.timeoutFor(id, appliedTimeout))
 	defer cancel()
 	raw, err := n.Call(ctx, id, "applied", nil)
 	if err != nil || len(raw) != 8 {

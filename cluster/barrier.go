@@ -101,7 +101,7 @@ func (n *Node) askBarrier() (uint64, error) {
 	if leader == "" {
 		return 0, errNoLeader
 	}
-	ctx, cancel := context.WithTimeout(n.ctx, barrierTimeout)
+	ctx, cancel := context.WithTimeout(n.ctx, n.timeoutFor(leader, barrierTimeout))
 	defer cancel()
 	ctx, stop := untilClosed(ctx, changed) // the old leader may never answer
 	defer stop()

@@ -142,7 +142,11 @@ func (t boundTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, r
 	if isHeartbeat(req) {
 		return t.heartbeat(id, to, req, res)
 	}
-	req.Entries = portion(req.Entries, t.portions.get(id))
+	if t.n.isOffsite(ServerID(id)) {
+		req.Entries = portion(req.Entries, offsitePortion)
+	} else {
+		req.Entries = portion(req.Entries, t.portions.get(id))
+	}
 	t.n.announcements.sending(id)
 	err := t.sendEntries(id, to, req, res)
 	if k := len(req.Entries); k > 0 && err == nil && res.Success {
@@ -173,7 +177,12 @@ func (t boundTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, 
 // InstallSnapshot sends the whole state, on a connection of its own.
 func (t boundTransport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, req *raft.InstallSnapshotRequest, res *raft.InstallSnapshotResponse, data io.Reader) error {
 	t.n.announcements.sending(id)
-	err := t.NetworkTransport.InstallSnapshot(id, bulkPrefix+bindAddress(id, to), req, res, data)
+	var err error
+	if own, ok := data.(*retained); ok && t.n.cfg.IsOffsite(ServerID(id)) {
+		err = t.awaitPull(id, req, res, own)
+	} else {
+		err = t.NetworkTransport.InstallSnapshot(id, bulkPrefix+bindAddress(id, to), req, res, data)
+	}
 	accepted := err == nil && res.Success
 	t.n.announcements.sent(id, to, &raft.AppendEntriesRequest{RPCHeader: req.RPCHeader, Term: req.Term,
 		PrevLogEntry: req.LastLogIndex, PrevLogTerm: req.LastLogTerm}, accepted)
@@ -204,7 +213,7 @@ func (l *streamLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Co
 	if err != nil {
 		return nil, err
 	}
-	return &line{Conn: c, pause: timeout, queued: func(waited time.Duration) { l.portions.queued(raft.ServerID(id), waited) }}, nil
+	return &line{Conn: c, pause: timeout, least: l.n.timeoutFor(ServerID(id), 0), queued: func(waited time.Duration) { l.portions.queued(raft.ServerID(id), waited) }}, nil
 }
 
 // dialBulk connects for a whole state, which is compressed unless the server hangs up at that offer.

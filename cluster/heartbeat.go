@@ -55,6 +55,13 @@ func (h *heartbeats) answered(id raft.ServerID) {
 	h.due[id] = now.Add(h.tick - now.Sub(now.Truncate(h.tick)))
 }
 
+// postpone holds the next heartbeat to a member that does not stand for election.
+func (h *heartbeats) postpone(id raft.ServerID, d time.Duration) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.due[id] = time.Now().Add(task.Aligned(d))
+}
+
 // hurry ends Raft's own wait if a follower's heartbeat is overdue, as the first of a term is.
 func (h *heartbeats) hurry(id raft.ServerID) {
 	if h.wait(id) < -h.tick {
@@ -72,8 +79,12 @@ func (t boundTransport) heartbeat(id raft.ServerID, to raft.ServerAddress, req *
 		t.n.announcements.failed(id)
 		return err
 	}
-	h.answered(id)
-	task.Wake(h.prepare)
+	if t.n.isOffsite(ServerID(id)) {
+		h.postpone(id, offsiteHeartbeat)
+	} else {
+		h.answered(id)
+		task.Wake(h.prepare)
+	}
 	t.n.announcements.reachable(id)
 	t.away.answers(id)
 	return nil

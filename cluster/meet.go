@@ -27,6 +27,7 @@ type greeting struct {
 	Leader  ServerID                     `json:"leader,omitempty"`
 	Term    uint64                       `json:"term"`
 	Clock   int64                        `json:"clock_ms"` // Unix time
+	Offsite offsiteGreeting              `json:"offsite,omitzero"`
 }
 
 // Contact is how a member was reached over the port of the cluster when it was last tried.
@@ -94,7 +95,8 @@ func (n *Node) NamedAddresses(id ServerID) []string {
 }
 
 func (n *Node) greeting() greeting {
-	g := greeting{Servers: n.book.told(), Leader: n.heardLeader(), Term: n.raft.CurrentTerm(), Clock: time.Now().UnixMilli()}
+	g := greeting{Servers: n.book.told(), Leader: n.heardLeader(), Term: n.raft.CurrentTerm(), Clock: time.Now().UnixMilli(),
+		Offsite: n.offsiteGreeting()}
 	own := g.Servers[n.cfg.ID]
 	own.Said, own.Start = n.cfg.Advertise, n.cfg.Start
 	g.Servers[n.cfg.ID] = own
@@ -114,6 +116,7 @@ func (n *Node) hearGreeting(from ServerID, raw []byte) (g greeting, err error) {
 	if err := json.Unmarshal(raw, &g); err != nil {
 		return g, fmt.Errorf("decode a node's address: %w", err)
 	}
+	n.hearOffsiteGreeting(from, g.Offsite)
 	for id, w := range g.Servers {
 		if id != n.cfg.ID && n.admitted(string(id)) != nil {
 			continue
@@ -157,7 +160,7 @@ type met struct {
 }
 
 func (n *Node) meetAll() {
-	others := slices.DeleteFunc(n.latest().Servers, func(s Server) bool { return s.ID == n.cfg.ID })
+	others := slices.DeleteFunc(n.latest().Servers, func(s Server) bool { return s.ID == n.cfg.ID || n.isOffsite(s.ID) })
 	results := make(chan met, len(others))
 	for _, s := range others {
 		go func() { results <- n.meet(s.ID) }()
@@ -172,6 +175,7 @@ func (n *Node) meetAll() {
 			leader, term = m.leader, m.term
 		}
 	}
+	n.addOffsiteContacts(contacts)
 	if n.heardLeader() != "" {
 		leader = "" // what others say would only be older
 	}
@@ -181,7 +185,7 @@ func (n *Node) meetAll() {
 }
 
 func (n *Node) meet(id ServerID) met {
-	ctx, cancel := context.WithTimeout(n.ctx, meetTimeout)
+	ctx, cancel := context.WithTimeout(n.ctx, n.timeoutFor(id, meetTimeout))
 	defer cancel()
 	m := met{id: id}
 	raw, err := json.Marshal(n.greeting())
@@ -207,7 +211,7 @@ func (n *Node) meet(id ServerID) met {
 		return m
 	}
 	m.leader, m.term = g.Leader, g.Term
-	m.with.ClockKnown = g.Clock != 0
+	m.with.ClockKnown = g.Clock != 0 && !n.crossesSites(id) // the queue of a slow link would look like skew
 	m.with.Ahead = time.UnixMilli(g.Clock).Sub(began.Add(took / 2))
 	return m
 }

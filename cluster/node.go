@@ -63,6 +63,11 @@ type Config struct {
 	FS vfs.FS
 	// SegmentBytes is the size of the log's files. Default 64 MiB.
 	SegmentBytes int
+	// IsOffsite reports whether a member is an off-site replica; see offsite.go. Default: none is.
+	IsOffsite func(id ServerID) bool
+	// OffsiteBandwidth returns how many bytes per second an off-site replica may receive. 0, the
+	// default, is no limit.
+	OffsiteBandwidth func() int64
 }
 
 // Node is this node's part in the cluster.
@@ -84,6 +89,9 @@ type Node struct {
 	news      commitNewsBox
 	admission *admission
 	backlog   backlog
+	offsite   offsite
+	exports   exports
+	pull      snapshotPull
 
 	announcements  *announcements
 	heartbeats     *heartbeats
@@ -110,6 +118,7 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 	setDefaults(&cfg)
 	n := &Node{cfg: cfg, applied: newWaiter(), admission: newAdmission(), callers: map[ServerID]*transport.Caller{}, leaderChange: make(chan struct{}), news: commitNewsBox{wake: make(chan struct{}, 1)}, meetings: meetings{now: make(chan struct{}, 1), starts: map[ServerID]uint64{}},
 		handlers: map[string]func(context.Context, ServerID, []byte) ([]byte, error){}, streams: map[string]func(context.Context, ServerID, net.Conn){}, follows: map[ServerID]followed{}}
+	n.offsite.bandwidth, n.offsite.contacts, n.pull.wake = newBandwidth(), map[ServerID]Contact{}, make(chan struct{}, 1)
 	n.own.max, n.own.maxBytes = cfg.MaxPending, cfg.MaxPendingBytes
 	n.served.max, n.served.maxBytes = cfg.MaxPending, cfg.MaxPendingBytes
 	n.ctx, n.cancel = context.WithCancel(context.WithoutCancel(ctx))
@@ -144,6 +153,7 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n.serveCalls()
+	n.startOffsite()
 	n.wg.Add(6)
 	go func() { defer n.wg.Done(); n.meetOthers() }()
 	go func() { defer n.wg.Done(); n.followNews() }()
@@ -160,6 +170,12 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 }
 
 func setDefaults(cfg *Config) {
+	if cfg.IsOffsite == nil {
+		cfg.IsOffsite = func(ServerID) bool { return false }
+	}
+	if cfg.OffsiteBandwidth == nil {
+		cfg.OffsiteBandwidth = func() int64 { return 0 }
+	}
 	cfg.FS = cmp.Or(cfg.FS, vfs.Default)
 	cfg.LogBytes = cmp.Or(cfg.LogBytes, 1<<30)
 	cfg.Start = cmp.Or(cfg.Start, 1)

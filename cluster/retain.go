@@ -4,6 +4,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -17,6 +18,8 @@ type retention struct {
 	mu      sync.Mutex
 	sending []*retained                  // guarded by mu
 	members map[raft.ServerID]catchingUp // who has installed a checkpoint, and is behind still; guarded by mu
+	offsite map[ServerID]offsiteNeed     // guarded by mu
+	freeing atomic.Int32                 // calls of TruncateLog, which keeps nothing for off-site members
 }
 
 // catchingUp is the newest entry of a member, which Raft reads for its term.
@@ -33,6 +36,7 @@ type retained struct {
 	io.ReadCloser
 	index uint64
 	by    *retention
+	meta  *raft.SnapshotMeta // that Raft was given
 }
 
 // begin keeps the log from index on, for a checkpoint that is about to be taken.
@@ -103,7 +107,12 @@ func (r *retention) removable(last, oldest uint64) uint64 {
 // truncatable is how far the beginning of a log that ends at end may be removed, where Raft asks for last. It may be less: Raft looks where the log
 // begins each time.
 func (n *Node) truncatable(last, end uint64) (uint64, error) {
+	first, err := n.log.FirstIndex()
+	if err != nil {
+		return 0, err
+	}
 	fit := uint64(n.cfg.LogBytes / max(n.log.AverageBytes(), 1))
+	last = n.retention.removableOffsite(last, max(first, end-min(fit, end-1)), end, offsiteTrailing*n.cfg.TrailingEntries)
 	last = n.retention.removable(last, end-min(fit, end-1))
 	if broken.On(broken.TruncatePastState) {
 		return last, nil

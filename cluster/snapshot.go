@@ -127,7 +127,7 @@ func (s *snapshots) openLive() (*raft.SnapshotMeta, io.ReadCloser, error) {
 		return nil, nil, fmt.Errorf("take a snapshot: %w", err)
 	}
 	m := liveMeta(p)
-	m.Size, kept.ReadCloser = size, r
+	m.Size, kept.ReadCloser, kept.meta = size, r, m
 	return m, kept, nil
 }
 

@@ -32,7 +32,7 @@ func newStreamLayer(n *Node) *streamLayer {
 }
 
 func (l *streamLayer) serve(raw transport.Conn) {
-	c, err := asOffered(raw)
+	c, err := asOffered(l.n.throttle(raw, l.n.offsite.bandwidth.awaitLog))
 	if err != nil {
 		raw.Close()
 		return
@@ -141,7 +141,7 @@ func (n *Node) callerOf(to ServerID) (*transport.Caller, error) {
 		return nil, errStopping
 	}
 	c := transport.NewCaller(n.ctx, func(ctx context.Context) (net.Conn, error) {
-		dial, cancel := context.WithTimeout(ctx, 2*time.Second)
+		dial, cancel := context.WithTimeout(ctx, n.timeoutFor(to, 2*time.Second))
 		defer cancel()
 		return n.reach(dial, transport.ProtoRPC, to, n.configuredWays(to)...)
 	})
@@ -155,7 +155,7 @@ func (n *Node) OpenStream(ctx context.Context, to ServerID, method string) (net.
 	if err != nil {
 		return nil, err
 	}
-	return beginStream(c, method)
+	return beginStream(n.throttle(c, n.offsite.bandwidth.awaitStream), method)
 }
 
 func beginStream(c net.Conn, method string) (net.Conn, error) {

@@ -273,7 +273,7 @@ func (n *Node) askApplied() map[ServerID]uint64 {
 	var wg sync.WaitGroup
 	applied := map[ServerID]uint64{}
 	for _, s := range n.latest().Servers {
-		if s.ID == n.cfg.ID {
+		if s.ID == n.cfg.ID || n.isOffsite(s.ID) { // clients never wait for an off-site member
 			continue
 		}
 		wg.Go(func() {

@@ -11,6 +11,8 @@ import (
 // A member that is further behind will need a whole snapshot if this node leads. Only whole files
 // of the log are freed.
 func (n *Node) TruncateLog(keep uint64) error {
+	n.retention.freeing.Add(1)
+	defer n.retention.freeing.Add(-1)
 	rc := n.raft.ReloadableConfig()
 	short := rc
 	short.TrailingLogs = min(keep, rc.TrailingLogs)

@@ -20,7 +20,7 @@ func newRaftWarnings(log *slog.Logger) raftWarnings {
 	w := raftWarnings{log, map[string]*rate.Sometimes{}}
 	for _, words := range []string{"failed to heartbeat to", "failed to appendEntries to", "failed to contact:", "failed to make requestVote RPC",
 		"failed to install snapshot", "failed to send snapshot to", "Election timeout reached", "pre-vote campaign failed", "rejecting pre-vote request",
-		"nothing new to snapshot"} {
+		"nothing new to snapshot", "failed to decode incoming command", "failed to flush response", "failed to get log"} {
 		w.repeated[words] = &rate.Sometimes{Interval: time.Hour}
 	}
 	return w

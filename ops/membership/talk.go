@@ -41,17 +41,19 @@ type TalkConfig struct {
 	Keys              KeyStore
 	Calls             Calls
 	Logger            *slog.Logger
-	Health            func() gossip.Health  // how this node is; must not block
-	Deliver           func(news []byte)     // takes news of others; must not block
-	Refuse            func(id string) error // as gossip.Config has it
-	Every             time.Duration         // how often the keys are looked at; default 500 ms
-	RotateTimeout     time.Duration         // how long a step may wait for all members; default 30 s
+	Health            func() gossip.Health        // how this node is; must not block
+	Deliver           func(news []byte)           // takes news of others; must not block
+	Refuse            func(id string) error       // as gossip.Config has it
+	Every             time.Duration               // how often the keys are looked at; default 500 ms
+	IsOffsite         func(cluster.ServerID) bool // reports whether a member is an off-site replica; default: none is
+	RotateTimeout     time.Duration               // how long a step may wait for all members; default 30 s
 }
 
 // Talker runs the gossip with the keys that the state holds.
 type Talker struct {
 	cfg      TalkConfig
 	rotating sync.Mutex
+	polled   polledMembers
 
 	mu sync.Mutex
 	g  *gossip.Gossip // nil until there are keys; guarded by mu
@@ -74,7 +76,10 @@ func NewTalker(cfg TalkConfig) *Talker {
 	if cfg.RotateTimeout == 0 {
 		cfg.RotateTimeout = 30 * time.Second
 	}
-	return &Talker{cfg: cfg}
+	if cfg.IsOffsite == nil {
+		cfg.IsOffsite = func(cluster.ServerID) bool { return false }
+	}
+	return &Talker{cfg: cfg, polled: polledMembers{of: map[cluster.ServerID]gossip.Member{}}}
 }
 
 // hello is the answer to methodGossip.
@@ -92,6 +97,7 @@ func (t *Talker) Register() {
 		}
 		return json.Marshal(h)
 	})
+	t.cfg.Calls.Handle(methodOffsiteHealth, t.answerOffsiteHealth)
 	t.cfg.Calls.Handle(methodRotate, func(ctx context.Context, _ cluster.ServerID, _ []byte) ([]byte, error) {
 		return resultOf(Progress{}, t.rotate(ctx))
 	})
@@ -105,6 +111,15 @@ func (t *Talker) gossip() *gossip.Gossip {
 
 // Run gossips until ctx ends, as soon as the state holds keys; the leader makes the first ones.
 func (t *Talker) Run(ctx context.Context) error {
+	var polling sync.WaitGroup
+	defer polling.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	polling.Go(func() { t.pollOffsite(ctx) })
+	if t.cfg.IsOffsite(t.cfg.Self) {
+		<-ctx.Done()
+		return nil
+	}
 	g, err := t.start(ctx)
 	if err != nil || g == nil {
 		return err
@@ -180,7 +195,7 @@ const helloTimeout = 2 * time.Second
 // seeds asks members that are not heard where their gossip is.
 func (t *Talker) seeds(ctx context.Context, alive map[string]bool) (out []string) {
 	for _, m := range t.cfg.Members.Configuration().Servers {
-		if alive[string(m.ID)] || m.ID == t.cfg.Self {
+		if alive[string(m.ID)] || m.ID == t.cfg.Self || t.cfg.IsOffsite(m.ID) {
 			continue
 		}
 		if h, err := t.ask(ctx, m.ID); err == nil && h.Address != "" {
@@ -205,12 +220,18 @@ func (t *Talker) ask(ctx context.Context, id cluster.ServerID) (h hello, err err
 
 // Where asks a member over the cluster's port at which address it gossips; "" as long as it does not.
 func (t *Talker) Where(ctx context.Context, id cluster.ServerID) (string, error) {
+	if t.crossesSites(id) {
+		return "", nil
+	}
 	h, err := t.ask(ctx, id)
 	return h.Address, err
 }
 
 // Member is how a node seems to be.
 func (t *Talker) Member(id cluster.ServerID) gossip.Member {
+	if m, found := t.polledMember(id); found {
+		return m
+	}
 	if g := t.gossip(); g != nil {
 		return g.Member(string(id))
 	}
@@ -296,6 +317,9 @@ func (t *Talker) awaitAll(ctx context.Context, generation uint64) error {
 
 func (t *Talker) behind(ctx context.Context, generation uint64) (ids []cluster.ServerID) {
 	for _, m := range t.cfg.Members.Configuration().Servers {
+		if t.cfg.IsOffsite(m.ID) {
+			continue // it does not use the keys
+		}
 		if h, err := t.ask(ctx, m.ID); err != nil || h.Generation < generation {
 			ids = append(ids, m.ID)
 		}

@@ -58,13 +58,24 @@ func (n *node) openCluster(ctx context.Context, creds identity.Credentials, j *j
 		Join: func(ctx context.Context, from net.Addr, req []byte) ([]byte, error) {
 			return n.joins.Admit(ctx, from, req)
 		},
+		IsOffsite: n.isOffsite, OffsiteBandwidth: func() int64 { return config.ReplicaBytesPerSecond(n.directory.Lookup) },
 		Before: func(c *cluster.Node) error {
 			log.Node = c
 			peers.Attach(c)
 			n.attachCluster(c, creds)
-			return statecheck.RestoreInlineBodies(n.machine, n.blobs, n.replica, c, n.log)
+			if err := statecheck.RestoreInlineBodies(n.machine, n.blobs, n.replica, c, n.log); err != nil {
+				return err
+			}
+			if point, err := n.replica.RecoveryPoint(store.ServerID(n.id.ID)); err == nil { // only a replica has one
+				return c.ApplyCommitted(point.Index) // so that a backup has it while the main site is unreachable
+			}
+			return nil
 		}})
 	return err
+}
+
+func (n *node) isOffsite(id cluster.ServerID) bool {
+	return n.replica.RoleOf(store.ServerID(id)) == store.RoleReplica
 }
 
 // openReplica creates the replica and the parts that use it. They propose nothing before the
@@ -118,7 +129,8 @@ func (n *node) openMembership() {
 	n.manager.Register()
 	n.talker = membership.NewTalker(membership.TalkConfig{Self: n.id.ID, Name: n.cfg.Name, Listen: n.cfg.Cluster.GossipListen,
 		Advertise: n.cfg.Cluster.GossipAdvertise, Members: c, Keys: st, Calls: c, Logger: n.log, Health: n.roster.Health,
-		Refuse: func(id string) error { return n.roster.RejectRemoved(cluster.ServerID(id)) },
+		Refuse:    func(id string) error { return n.roster.RejectRemoved(cluster.ServerID(id)) },
+		IsOffsite: n.isOffsite,
 		Deliver: func(batch []byte) {
 			if err := n.rates.Receive(batch); err != nil {
 				n.log.Debug("failed to read another node's rate limit counters", "pkg", "node", "err", err)

@@ -36,7 +36,7 @@ var importTable = []struct {
 	// The only upward import. The released API pins it: textindex.Query holds a mime.Pattern, and
 	// replica.ThreadKeys parses a mime.Summary. protocol/mime itself imports nothing of ours.
 	{"store/textindex", []string{"=store", "=store/storepb", "=store/kv", "=protocol/mime"}},
-	{"store/replica", []string{"=store", "=store/storepb", "store/state", "=store/kv", "=store/blob", "=store/broken", "=protocol/mime"}},
+	{"store/replica", []string{"=store", "=store/storepb", "store/state", "=store/kv", "=store/blob", "=store/broken", "=store/durable", "=protocol/mime"}},
 
 	{"protocol", []string{"protocol"}},
 	{"protocol/connection", []string{"=store", "protocol/sasl", "protocol/carry"}},

@@ -17,6 +17,7 @@ import (
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/node/identity"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
 	"github.com/quorumail/quorumail/store/state"
 )
@@ -128,6 +129,12 @@ func (j *Joiner) send(ctx context.Context) (response, error) {
 func (j *Joiner) FetchState(ctx context.Context, port *transport.Port, dataDir string, creds identity.Credentials, m cluster.Machine, fs vfs.FS) error {
 	if j.hasState {
 		return nil
+	}
+	if j.Identity.LastRole() == store.RoleReplica {
+		if err := cluster.PullCheckpoint(ctx, port, j.Invite.Addresses, dataDir, m, fs, slog.Default()); err != nil {
+			return fmt.Errorf("fetch the state of the cluster: %w", err)
+		}
+		return errors.Join(creds.Save(dataDir), j.Identity.Save(dataDir))
 	}
 	var errs []error
 	for _, a := range j.Invite.Addresses {

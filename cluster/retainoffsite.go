@@ -1,0 +1,59 @@
+package cluster
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// offsiteTrailing is how many times Config.TrailingEntries the log keeps for an off-site member.
+const offsiteTrailing = 4
+
+// offsiteNeed is what an off-site member last said about itself. Every voter keeps its log for that
+// member, because any of them may become the leader.
+type offsiteNeed struct {
+	offsiteGreeting
+	heard time.Time
+}
+
+func (r *retention) offsiteNeeds(id ServerID, g offsiteGreeting) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.offsite == nil {
+		r.offsite = map[ServerID]offsiteNeed{}
+	}
+	r.offsite[id] = offsiteNeed{g, time.Now()}
+}
+
+// keepOnlyFor forgets the off-site members that are not among ids.
+func (r *retention) keepOnlyFor(ids []ServerID) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	maps.DeleteFunc(r.offsite, func(id ServerID, _ offsiteNeed) bool { return !slices.Contains(ids, id) })
+}
+
+// hasReached reports whether an off-site member follows the log at or after index.
+func (r *retention) hasReached(id ServerID, index uint64) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	need := r.offsite[id]
+	return !need.Loading && need.Needs >= index
+}
+
+// removableOffsite lowers last, up to which a log that ends at end is to be truncated, to what no
+// off-site member needs (R2). Entries before oldest are not kept, nor more than trailing entries,
+// except for a member that is loading a snapshot: it would need the next one at once.
+func (r *retention) removableOffsite(last, oldest, end, trailing uint64) uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.freeing.Load() > 0 {
+		return last
+	}
+	for _, need := range r.offsite {
+		loading := need.Loading && time.Since(need.heard) < exportLifetime
+		if need.Needs >= oldest && (loading || need.Needs+trailing >= end) {
+			last = min(last, need.Needs-1)
+		}
+	}
+	return last
+}
