@@ -231,7 +231,9 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	if err := n.openJMAP(); err != nil {
 		return err
 	}
-	n.openBackups()
+	if err := n.openBackups(); err != nil {
+		return err
+	}
 	n.openDrills()
 	n.openHealth()
 	n.startJobs(background, &parts)

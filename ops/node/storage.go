@@ -90,12 +90,20 @@ func (n *node) closeTexts() error {
 	return n.texts.Close()
 }
 
-func (n *node) openBackups() {
+func (n *node) openBackups() (err error) {
+	var jobStore jobs.Store = n.replica
+	offsite := n.role == store.RoleReplica
+	if offsite {
+		if jobStore, err = jobs.OpenLocalStore(n.cfg.DataDir); err != nil {
+			return err
+		}
+	}
 	pacer := backup.NewPacer(func() int64 { return config.BackupRate.From(n.directory.Lookup) })
 	n.backupSource = jobs.NodeSource{Self: store.ServerID(n.id.ID), Machine: n.machine, Replica: n.replica, Members: n.roster.Servers, Pacer: pacer}
-	n.backups = jobs.New(jobs.Config{ID: string(n.id.ID), Name: n.cfg.Name, DataDir: n.cfg.DataDir, Store: n.replica, Source: n.backupSource,
+	n.backups = jobs.New(jobs.Config{ID: string(n.id.ID), Name: n.cfg.Name, DataDir: n.cfg.DataDir, Store: jobStore, Offsite: offsite, Source: n.backupSource,
 		Intake: intake.New(n.replica), Sealer: &n.keys.Sealer, Pacer: pacer, Lookup: n.directory.Lookup, Ready: n.ready.Check, Now: n.roster.Now, Logger: n.log,
 		Verified: func(ctx context.Context, location string, b admin.Backup) error {
 			return n.surveyor.RecordVerifiedBackup(ctx, location, b)
 		}})
+	return nil
 }

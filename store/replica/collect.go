@@ -64,6 +64,10 @@ func (r *Replica) deleteSwept() error {
 	r.deletes.deleting.Lock()
 	defer r.deletes.deleting.Unlock()
 	ids := r.deletes.takeAll()
+	if r.holds.active() { // after takeAll: a backup that begins later does not refer to these
+		r.deletes.add(ids)
+		return nil
+	}
 	for i, id := range ids {
 		if err := r.cfg.Blobs.Delete(id); err != nil {
 			r.deletes.add(ids[i:])
@@ -146,9 +150,6 @@ func (r *Replica) advanceEpoch(ctx context.Context) error {
 // current-1, so what is of current-2 or older and not referred to in the state never will be (B7).
 func (r *Replica) reconcile(ctx context.Context) error {
 	role := r.Role()
-	if role == store.RoleReplica {
-		return nil
-	}
 	r.upkeep.recheck.Store(true)
 	v := r.View()
 	defer v.Close()
@@ -162,7 +163,7 @@ func (r *Replica) reconcile(ctx context.Context) error {
 		return r.dropUnreferenced(page)
 	}
 	err = r.compare(v, func(id store.BodyID) error {
-		if role == store.RoleStore {
+		if role != store.RoleWitness {
 			r.suspectAbsent(id)
 		}
 		return ctx.Err()
@@ -188,6 +189,9 @@ func (r *Replica) reconcile(ctx context.Context) error {
 func (r *Replica) dropUnreferenced(page []stored) error {
 	v := r.View()
 	defer v.Close()
+	if r.holds.active() { // after the view, as in deleteSwept
+		return nil
+	}
 	for _, o := range page {
 		_, err := v.BodyEmail(o.id)
 		if err == nil {

@@ -107,11 +107,7 @@ func (f *follower) run(ctx context.Context) {
 	defer loops.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	i := f.r.cfg.Intervals
 	loops.Go(func() { f.markLoop(ctx) })
-	loops.Go(func() {
-		_ = f.r.every(ctx, i.Reconcile/60, i.Reconcile, "failed to compare the stored message bodies with the state", f.r.reconcile)
-	})
 	for ctx.Err() == nil && f.r.Role() == store.RoleReplica {
 		more, err := f.step(ctx)
 		if ctx.Err() == nil {
@@ -260,8 +256,13 @@ func (r *Replica) unobtainable(v *state.View, w *wantedBody) bool {
 	if _, err := v.BodyEmail(w.id); errors.Is(err, store.ErrNotFound) {
 		return true
 	}
-	return errors.Is(w.err, errNowhere) && !slices.ContainsFunc(r.peersWithRole(store.RoleStore), func(id store.ServerID) bool {
-		missing, err := v.IsMissing(id, w.id)
+	return errors.Is(w.err, errNowhere) && r.lostOnStores(v, w.id)
+}
+
+// lostOnStores reports whether the state notes a body as missing on every store node.
+func (r *Replica) lostOnStores(v *state.View, body store.BodyID) bool {
+	return !slices.ContainsFunc(r.peersWithRole(store.RoleStore), func(id store.ServerID) bool {
+		missing, err := v.IsMissing(id, body)
 		return err != nil || !missing
 	})
 }
@@ -326,6 +327,8 @@ func (f *follower) logOutcome(err error) {
 	case f.failing.IsZero():
 		f.failing, f.warn = time.Now(), &rate.Sometimes{Interval: time.Hour}
 	case time.Since(f.failing) >= quietFailure:
-		f.warn.Do(func() { f.r.cfg.Logger.Warn("failed to copy message bodies from the main site; will retry", "err", err) })
+		f.warn.Do(func() {
+			f.r.cfg.Logger.Warn("failed to copy message bodies from the main site; will retry", "err", err)
+		})
 	}
 }

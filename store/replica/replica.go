@@ -40,6 +40,7 @@ type Replica struct {
 	pace        *pacer
 	deletes     sweptBodies
 	points      recoveryPoints
+	holds       localHolds
 	slow        sync.Map // the ids of the store nodes whose last copy of a body was slow
 	upkeep      upkeep
 

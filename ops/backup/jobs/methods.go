@@ -29,16 +29,20 @@ func (s *Service) Register(server *admin.Server) {
 		return s.Begin(ctx, admin.JobRestore, r)
 	})
 	const restoreFields, limit = "folder into as_of dry_run", 4 << 10
+	jobEffect := admin.Changes
+	if s.cfg.Offsite { // its jobs do not need the main site, so their audit entries must not either
+		jobEffect = admin.Repairs
+	}
 	server.Describe([]admin.Method{
 		{Name: "backup.list", Summary: "List backups and backup jobs", Effect: admin.Reads, Who: admin.SiteAdmins},
 		{Name: "backup.check", Summary: "Check that the backups are still at the target, and list them", Effect: admin.Reads, Who: admin.SiteAdmins},
-		{Name: "backup.target", Summary: "Set the backup target", Who: admin.Local, Logged: "adopt unencrypted", MaxRequestBytes: limit},
-		{Name: "backup.cancel", Summary: "Cancel the running backup job", Who: admin.SiteAdmins},
-		{Name: "backup.now", Summary: "Start a backup", Who: admin.SiteAdmins},
-		{Name: "backup.prune", Summary: "Start pruning expired backups", Who: admin.SiteAdmins},
-		{Name: "backup.verify", Summary: "Start verifying a backup", Who: admin.SiteAdmins, Logged: "as_of"},
-		{Name: "backup.restore", Summary: "Start restoring an account's mail", Who: admin.SiteAdmins, Subject: "address", Logged: restoreFields, MaxRequestBytes: limit},
-		{Name: "backup.restore-from", Summary: "Start restoring an account's mail from another location", Who: admin.Local, Subject: "address", Logged: restoreFields, MaxRequestBytes: limit},
+		{Name: "backup.target", Summary: "Set the backup target", Effect: jobEffect, Who: admin.Local, Logged: "adopt unencrypted", MaxRequestBytes: limit},
+		{Name: "backup.cancel", Summary: "Cancel the running backup job", Effect: jobEffect, Who: admin.SiteAdmins},
+		{Name: "backup.now", Summary: "Start a backup", Effect: jobEffect, Who: admin.SiteAdmins},
+		{Name: "backup.prune", Summary: "Start pruning expired backups", Effect: jobEffect, Who: admin.SiteAdmins},
+		{Name: "backup.verify", Summary: "Start verifying a backup", Effect: jobEffect, Who: admin.SiteAdmins, Logged: "as_of"},
+		{Name: "backup.restore", Summary: "Start restoring an account's mail", Effect: jobEffect, Who: admin.SiteAdmins, Subject: "address", Logged: restoreFields, MaxRequestBytes: limit},
+		{Name: "backup.restore-from", Summary: "Start restoring an account's mail from another location", Effect: jobEffect, Who: admin.Local, Subject: "address", Logged: restoreFields, MaxRequestBytes: limit},
 	}...)
 }
 
@@ -60,6 +64,9 @@ func (s *Service) List(ctx context.Context, _ admin.Empty) (admin.Backups, error
 
 // Begin enters a job at the target. store.ErrConflict while there is another.
 func (s *Service) Begin(ctx context.Context, kind string, request admin.RestoreRequest) (admin.BackupJob, error) {
+	if s.cfg.Offsite && kind == admin.JobRestore {
+		return admin.BackupJob{}, errOffsite
+	}
 	return begun(s.update(ctx, func(r *record) error { return r.begin(kind, request, r.Target, s.cfg.Now()) }))
 }
 
@@ -71,6 +78,9 @@ func begun(r *record, err error) (admin.BackupJob, error) {
 }
 
 func (s *Service) restoreFrom(ctx context.Context, request admin.RestoreFromRequest) (admin.BackupJob, error) {
+	if s.cfg.Offsite {
+		return admin.BackupJob{}, errOffsite
+	}
 	at, err := s.sealPlace(request.BackupPlace)
 	if err != nil {
 		return admin.BackupJob{}, err

@@ -65,6 +65,11 @@ func (s NodeSource) holdSweeps(ctx context.Context, r admin.HoldRequest) (admin.
 	if err != nil || r.KeepMs < 0 {
 		return admin.Empty{}, store.Errorf(store.ErrInvalid, "invalid backup hold: ID %q, duration %d ms", r.ID, r.KeepMs)
 	}
+	if s.Replica.Role() == store.RoleReplica {
+		var key [16]byte
+		copy(key[:], id)
+		return admin.Empty{}, s.Replica.HoldBodies(key, time.Duration(r.KeepMs)*time.Millisecond, r.Renew)
+	}
 	_, err = s.Replica.Propose(ctx, func(c *storepb.Command) {
 		c.Op = &storepb.Command_HoldSweeps{HoldSweeps: &storepb.HoldSweeps{Id: id, ForMs: uint64(r.KeepMs), Renew: r.Renew}}
 	})
@@ -84,7 +89,14 @@ func (s NodeSource) Lost(ctx context.Context) ([]store.BodyID, error) {
 const maxLost = 1 << 20
 
 // lostBodies lists the message bodies that the state records as missing on every member.
-func (s NodeSource) lostBodies(context.Context, admin.Empty) (r admin.BodyList, err error) {
+func (s NodeSource) lostBodies(ctx context.Context, _ admin.Empty) (r admin.BodyList, err error) {
+	if s.Replica.Role() == store.RoleReplica {
+		ids, err := s.Replica.UnavailableBodies(ctx, maxLost)
+		for _, id := range ids {
+			r.Add(id)
+		}
+		return r, err
+	}
 	v := s.Replica.View()
 	defer v.Close()
 	missing, err := v.Missing(s.Self, maxLost)

@@ -199,6 +199,9 @@ func (x *run) verify(ctx context.Context, snapshot *repository.Snapshot, trust t
 		return err
 	}
 	x.job.Backup = snapshot.Backup
+	if x.cfg.Offsite {
+		return nil // updateStatus tells the main site whenever it is reachable
+	}
 	if err := x.cfg.Verified(ctx, x.job.Place.Location, snapshot.Backup); err != nil {
 		x.cfg.Logger.Warn("failed to record a verified backup in the cluster status", "pkg", "jobs", "err", err)
 	}

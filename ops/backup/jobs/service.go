@@ -41,6 +41,9 @@ type Config struct {
 	Verified func(ctx context.Context, location string, b admin.Backup) error
 	Now      func() time.Time
 	Logger   *slog.Logger
+	// Offsite is set on an off-site replica, whose Store is a LocalStore. It has its own target, and
+	// restores no mail. Verified is not called.
+	Offsite bool
 }
 
 // Service is one node's part in the jobs.
@@ -72,6 +75,7 @@ const (
 var (
 	errCancelled = i18n.Errorf(nil, "backup.cancelled", "the job was cancelled")
 	errNotOurs   = errors.New("the job was cancelled or taken over by another node")
+	errOffsite   = i18n.Errorf(store.ErrInvalid, "backup.replica-restore", "a replica cannot restore mail: run this command on a store node")
 	errNoTarget  = i18n.Errorf(store.ErrNotFound, "backup.no-target",
 		"no backup target is configured; set one with: quorumail backup target LOCATION")
 )

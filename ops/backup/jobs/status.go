@@ -47,7 +47,11 @@ func (s *Service) updateStatus(ctx context.Context) error {
 	if !ok { // a dead network share must not hold up the news of the target
 		revised = old
 	}
-	if revised = r.revise(revised, r.observed(s.retention()), s.cfg.Name); revised == old {
+	list := r.observed(s.retention())
+	if s.cfg.Offsite && filepath.IsAbs(r.Target.Location) { // the main site's target may have the same path
+		r.Target.Location = s.cfg.Name + ":" + r.Target.Location
+	}
+	if revised = r.revise(revised, list, s.cfg.Name); revised == old {
 		return nil
 	}
 	return s.status.ReviseBackups(ctx, old, revised)

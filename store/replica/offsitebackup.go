@@ -1,0 +1,83 @@
+package replica
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorumail/quorumail/internal/task"
+	"github.com/quorumail/quorumail/store"
+)
+
+// A backup on an off-site replica must work while the main site is unreachable, so it cannot hold
+// the cluster's sweeps. It holds the deletion of the replica's own bodies instead (B8).
+
+// localHolds are the backups that are reading this node's bodies. They end with the process, and a
+// backup notices that when it renews its hold.
+type localHolds struct {
+	mu    sync.Mutex
+	until map[[16]byte]time.Time // guarded by mu
+}
+
+func (h *localHolds) active() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	maps.DeleteFunc(h.until, func(_ [16]byte, until time.Time) bool { return !time.Now().Before(until) })
+	return len(h.until) > 0
+}
+
+// HoldBodies keeps this off-site replica from deleting bodies for a time. A time of 0 ends the hold.
+// With renew, the error is store.ErrNotFound if the hold has lapsed.
+func (r *Replica) HoldBodies(id [16]byte, keep time.Duration, renew bool) error {
+	if keep > 0 && r.points.get(r.cfg.Self).Time.IsZero() {
+		return store.Errorf(store.ErrUnavailable, "this replica has not finished its first copy; wait until \"quorumail status\" shows its recovery point")
+	}
+	h := &r.holds
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if renew && !time.Now().Before(h.until[id]) {
+		return store.Errorf(store.ErrNotFound, "the backup's hold on deleted mail has expired, so some messages may be gone")
+	}
+	if h.until == nil {
+		h.until = map[[16]byte]time.Time{}
+	}
+	if h.until[id] = time.Now().Add(keep); keep == 0 {
+		task.Wake(r.deleteNow)
+	}
+	return nil
+}
+
+// UnavailableBodies lists up to limit live bodies that this off-site replica neither holds nor can
+// fetch now. While the main site is unreachable, they include those of the last messages after the
+// recovery point.
+func (r *Replica) UnavailableBodies(ctx context.Context, limit int) ([]store.BodyID, error) {
+	v := r.View()
+	absent, err := r.absent(v, limit)
+	v.Close()
+	if err != nil || len(absent) == 0 || !r.reachesMainSite(ctx) {
+		return absent, err
+	}
+	v = r.View()
+	defer v.Close()
+	return slices.DeleteFunc(absent, func(id store.BodyID) bool { return !r.lostOnStores(v, id) }), nil
+}
+
+func (r *Replica) reachesMainSite(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
+	defer cancel()
+	var reached atomic.Bool
+	var calls sync.WaitGroup
+	for _, peer := range r.peersWithRole(store.RoleStore) {
+		calls.Go(func() {
+			if _, err := r.cfg.Peers.Call(ctx, peer, methodRecoveryPoint, []byte(r.cfg.Self)); err == nil {
+				reached.Store(true)
+				cancel()
+			}
+		})
+	}
+	calls.Wait()
+	return reached.Load()
+}
