@@ -81,7 +81,7 @@ func (r *installRun) offerSpamProtection(cmd *cobra.Command, names []string) {
 
 func joinCommand() *cobra.Command {
 	var r installRun
-	return r.withFlags(withJSON(&cobra.Command{Use: "join TOKEN", Short: "Set up this machine and join an existing cluster", Args: cobra.ExactArgs(1),
+	return r.withFlags(withJSON(withSeed(&cobra.Command{Use: "join TOKEN", Short: "Set up this machine and join an existing cluster", Args: cobra.ExactArgs(1),
 		Long: `Check this machine and the cluster, write the configuration, start the node, and
 wait until it has copied all mail and become a voter.
 
@@ -92,7 +92,7 @@ witness, an off-site replica or a front end. A replica never becomes a voter.` +
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r.Join = strings.Join(strings.Fields(args[0]), "") // a letter may have wrapped it
 			return r.run(cmd)
-		}}))
+		}})))
 }
 
 func inviteCommand() *cobra.Command {
@@ -242,6 +242,9 @@ func (r *installRun) run(cmd *cobra.Command) error {
 
 // steps fills res as far as it gets.
 func (r *installRun) steps(cmd *cobra.Command, in *install.Installation, res *installed) (err error) {
+	if err := r.planSeed(cmd, in, res); err != nil {
+		return err
+	}
 	if err := r.look(cmd, in, res); err != nil {
 		return err
 	}

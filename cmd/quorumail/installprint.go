@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"github.com/quorumail/quorumail/ops/backup"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/node/install"
 	"github.com/quorumail/quorumail/ops/node/preflight"
@@ -26,7 +27,8 @@ type installed struct {
 	install.Process
 	install.Outcome
 	*install.Site
-	Error string `json:"error,omitempty"`
+	Seed  *backup.SeedReport `json:"seed,omitempty"`
+	Error string             `json:"error,omitempty"`
 }
 
 func (r installed) print(cmd *cobra.Command, cfg *config.Config) {

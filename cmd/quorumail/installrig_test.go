@@ -22,7 +22,7 @@ type bareMachine struct {
 }
 
 // newBareMachine asks no name server but the test's.
-func newBareMachine(t *testing.T, name, nameServer string) *bareMachine {
+func newBareMachine(t testing.TB, name, nameServer string) *bareMachine {
 	t.Helper()
 	bin, err := binary()
 	if err != nil {
@@ -53,7 +53,7 @@ func (m *bareMachine) command(args ...string) *exec.Cmd {
 }
 
 // says demands an exit code and some words, and returns the standard output.
-func (m *bareMachine) says(t *testing.T, exit int, text string, args ...string) string {
+func (m *bareMachine) says(t testing.TB, exit int, text string, args ...string) string {
 	t.Helper()
 	var out, errs bytes.Buffer
 	cmd := m.command(args...)
@@ -78,7 +78,7 @@ func (m *bareMachine) pid() int {
 	return 0
 }
 
-func (m *bareMachine) kill(t *testing.T) {
+func (m *bareMachine) kill(t testing.TB) {
 	t.Helper()
 	await(t, "the node's end", func() bool {
 		if pid := m.pid(); pid != 0 {

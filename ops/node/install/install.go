@@ -42,6 +42,7 @@ type Installation struct {
 	running bool   // the node ran before
 	service service
 	admin   *admin.Client
+	seed    func() error // see SeedWith
 }
 
 // Plan settles the configuration, and who will run the node.
@@ -129,6 +130,11 @@ func (in *Installation) Start(ctx context.Context) (Process, error) {
 	}
 	if err := node.Enrol(ctx, in.Config, in.o.Options); err != nil && !(in.running && errors.Is(err, identity.ErrInUse)) {
 		return Process{}, err
+	}
+	if in.seed != nil {
+		if err := in.seed(); err != nil {
+			return Process{}, err
+		}
 	}
 	if err := in.writeConfig(); err != nil {
 		return Process{}, err
