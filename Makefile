@@ -25,7 +25,7 @@ unique        = $(if $1,$(firstword $1) $(call unique,$(filter-out $(firstword $
 # With QUORUMAIL_STRICT=1, as in .ci/run, an unexpected skip fails the run.
 RUNTESTS := bin/runtests $(if $(QUORUMAIL_STRICT),-strict)
 
-.PHONY: help build package package-test run runtests test test-long race race-build fuzz check rfc bench jepsen jepsen-frontend jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page screenshots clean
+.PHONY: help build package package-test run runtests test test-long race race-build fuzz check rfc bench sim sim-bites jepsen jepsen-frontend jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page screenshots clean
 
 help: ## list these targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 24
@@ -80,6 +80,20 @@ bench: ## run the benchmarks of the packages, each for BENCHTIME (1s); as root a
 	@.ci/tools go
 	@[ "$$(id -u)" != 0 ] || .ci/tools bench || echo "Without them, the benchmarks against them are skipped."
 	QUORUMAIL_SOAK=1 go test -p 1 -timeout 3h -run '^$$' -bench . -benchmem -benchtime $(BENCHTIME) ./...
+
+# docs/simulator.md explains these variables. With SEEDS and without TIME, all those seeds run.
+SIM_FLAGS = -test.timeout 0 -sim.shapes '$(SHAPES)' -sim.histories bin/sim-histories
+
+sim: ## simulate clusters under faults for TIME (5m), or run SEEDS such as 1-5000; also SHAPES, REPEAT and JOBS
+	@.ci/tools go
+	@go test -c -vet=off -ldflags=-w -o bin/sim ./ops/node
+	@bin/sim -test.run '^TestSimulator$$' $(SIM_FLAGS) -sim.seeds $(or $(SEEDS),random) -sim.time $(or $(TIME),$(if $(SEEDS),0,5m)) \
+		-sim.repeat $(or $(REPEAT),1) -sim.jobs $(or $(JOBS),$(CORES))
+
+sim-bites: ## show that the simulator catches each broken build and each past snapshot and truncation fault, or only BITE
+	@.ci/tools go
+	@go test -c -vet=off -ldflags=-w -tags broken -o bin/sim-broken ./ops/node
+	@bin/sim-broken -test.run '^TestSimulatorCatchesBrokenBuilds$$/$(BITE)' $(SIM_FLAGS) -sim.seeds $(or $(SEEDS),1-2000) -sim.bites -sim.repeat $(or $(REPEAT),5)
 
 jepsen: jepsen-build ## inject the essential faults into a cluster, then random ones, for 5 minutes, and check its guarantees
 	bin/jepsen run --checks --rules --nemesis all --essential-first --time 5m --processes 3

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"net"
 	"path/filepath"
@@ -50,10 +49,10 @@ func (n *node) openCluster(ctx context.Context, creds identity.Credentials, j *j
 		return err
 	}
 	entries := uint64(n.cfg.Raft.SnapshotEntries)
-	_, err = cluster.Open(ctx, cluster.Config{ID: n.id.ID, DataDir: n.cfg.DataDir, Advertise: n.cfg.Cluster.Advertise, Start: n.id.Starts,
+	_, err = cluster.Open(ctx, tuned(n.platform, cluster.Config{ID: n.id.ID, DataDir: n.cfg.DataDir, Advertise: n.cfg.Cluster.Advertise, Start: n.id.Starts,
 		Machine: machine.Of(n.machine), Port: port, LogStore: n.cfg.Raft.LogStore, Heartbeat: n.cfg.Raft.Heartbeat, Logger: n.log, OnFatal: n.fatal,
 		SnapshotEntries: entries, TrailingEntries: 4 * entries, FS: n.platform.fs, Refuse: n.roster.RejectRemoved,
-		LogBytes: n.footprint().logBytes, SegmentBytes: cmp.Or(n.platform.logSegmentBytes, n.footprint().logSegmentBytes),
+		LogBytes: n.footprint().logBytes, SegmentBytes: n.footprint().logSegmentBytes,
 		IsWitness: n.roster.IsWitness, Resting: func() []cluster.ServerID { return n.maintenance.Drained() },
 		Join: func(ctx context.Context, from net.Addr, req []byte) ([]byte, error) {
 			return n.joins.Admit(ctx, from, req)
@@ -70,7 +69,7 @@ func (n *node) openCluster(ctx context.Context, creds identity.Credentials, j *j
 				return c.ApplyCommitted(point.Index) // so that a backup has it while the main site is unreachable
 			}
 			return nil
-		}})
+		}}))
 	return err
 }
 
@@ -82,12 +81,12 @@ func (n *node) isOffsite(id cluster.ServerID) bool {
 // cluster is open.
 func (n *node) openReplica(log replica.Log, peers replica.Peers) (err error) {
 	n.openReceipts()
-	n.replica, err = replica.New(replica.Config{Self: store.ServerID(n.id.ID), DataIncarnation: n.id.Incarnation(), Boot: n.id.Starts,
+	n.replica, err = replica.New(tuned(n.platform, replica.Config{Self: store.ServerID(n.id.ID), DataIncarnation: n.id.Incarnation(), Boot: n.id.Starts,
 		Name: n.cfg.Name, Address: n.cfg.Cluster.Advertise, Machine: n.machine, Blobs: n.blobs, Log: log, Peers: peers,
 		DataDir: n.cfg.DataDir, FS: n.platform.fs,
 		SpoolDir: filepath.Join(n.cfg.DataDir, "blobs"), FreeBytes: n.freeBytes, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes,
 		OnAccepted: n.receipts.Record, Lag: func() uint64 { return n.roster.Lag() }, Metrics: n.meters.Replica, Logger: n.log,
-		Undelete: func() time.Duration { return config.MailboxUndeleteWindow.From(n.directory.Lookup) }})
+		Undelete: func() time.Duration { return config.MailboxUndeleteWindow.From(n.directory.Lookup) }}))
 	if err != nil {
 		return err
 	}

@@ -48,10 +48,18 @@ type host struct {
 // platform is the operating system. The zero value is the real one; tests substitute disks and
 // networks that they can break.
 type platform struct {
-	fs              vfs.FS            // of the log, the state and the bodies
-	logSegmentBytes int               // of the log's files
-	network         transport.Network // between the nodes
-	exit            func(error)       // ends the process
+	fs      vfs.FS            // of the log, the state and the bodies
+	network transport.Network // between the nodes
+	exit    func(error)       // ends the process
+	tune    func(config any)  // changes a part's configuration, given a pointer to it
+}
+
+// tuned returns a part's configuration as the platform wants it. The simulator sets tiny limits.
+func tuned[T any](p platform, config T) T {
+	if p.tune != nil {
+		p.tune(&config)
+	}
+	return config
 }
 
 func newHost(cfg *config.Config, version string) *host {

@@ -23,10 +23,10 @@ func (n *node) newMailflow() (err error) {
 	if n.rates, err = rates.New(n.directory, grey); err != nil {
 		return err
 	}
-	n.mailflow = mailflow.New(mailflow.Config{Node: n.cfg, ID: store.ServerID(n.id.ID), Version: n.version, Replica: n.replica,
+	n.mailflow = mailflow.New(tuned(n.platform, mailflow.Config{Node: n.cfg, ID: store.ServerID(n.id.ID), Version: n.version, Replica: n.replica,
 		Directory: n.directory, Scripts: n.scripts, Sealer: &n.keys.Sealer, Cluster: n.roster, Members: n.roster.Addresses,
 		FrontEnds: n.gateway.List, Greylist: grey, Bulk: n.rates.Bulk, Outbound: n.rates.Outbound, QueueMetrics: n.meters.Queue,
-		RemoteMetrics: n.meters.Remote, RulesMetrics: n.meters.Rules, FilterMetrics: n.meters.Filter, Logger: n.log})
+		RemoteMetrics: n.meters.Remote, RulesMetrics: n.meters.Rules, FilterMetrics: n.meters.Filter, Logger: n.log}))
 	return nil
 }
 

@@ -29,8 +29,8 @@ func (n *node) openStorage(cache *kv.Cache) (err error) {
 	if err := space.MakeRoomToStart(n.cfg.DataDir); err != nil {
 		return err
 	}
-	n.blobs, err = blob.Open(blob.Config{Dir: filepath.Join(n.cfg.DataDir, "blobs"), FS: n.platform.fs, Cache: cache,
-		SegmentBytes: n.footprint().bodySegmentBytes, OnFatal: n.fatal, Logger: n.log})
+	n.blobs, err = blob.Open(tuned(n.platform, blob.Config{Dir: filepath.Join(n.cfg.DataDir, "blobs"), FS: n.platform.fs, Cache: cache,
+		SegmentBytes: n.footprint().bodySegmentBytes, OnFatal: n.fatal, Logger: n.log}))
 	if errors.Is(err, syscall.EAGAIN) { // older versions and offline commands lock only the stores
 		return identity.InUse(n.cfg.DataDir)
 	}
