@@ -25,10 +25,10 @@ unique        = $(if $1,$(firstword $1) $(call unique,$(filter-out $(firstword $
 # With QUORUMAIL_STRICT=1, as in .ci/run, an unexpected skip fails the run.
 RUNTESTS := bin/runtests $(if $(QUORUMAIL_STRICT),-strict)
 
-.PHONY: help build package package-test run runtests test test-long race race-build fuzz check rfc bench sim sim-bites jepsen jepsen-frontend jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page screenshots clean
+.PHONY: help build package package-arm64 package-test run runtests test test-long race race-build fuzz check rfc bench sim sim-bites jepsen jepsen-frontend jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page screenshots clean
 
 help: ## list these targets
-	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 24
+	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 24
 
 build: ## build bin/quorumail, without cgo
 	@.ci/tools go
@@ -37,6 +37,10 @@ build: ## build bin/quorumail, without cgo
 package: build ## build the Debian package into bin/
 	@rm -f bin/quorumail_*.deb
 	ops/packaging/build bin/quorumail bin
+
+package-arm64: build ## build bin/quorumail-arm64 and its Debian package, for example for a witness
+	GOARCH=arm64 go build -ldflags '-X main.version=$(VERSION)' -o bin/quorumail-arm64 ./cmd/quorumail
+	ops/packaging/build bin/quorumail bin bin/quorumail-arm64
 
 package-test: package ## as root: test the package and the manual's recovery recipes on Debian machines with systemd
 	@.ci/tools debian

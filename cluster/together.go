@@ -277,6 +277,9 @@ func (n *Node) askApplied() map[ServerID]uint64 {
 			continue
 		}
 		wg.Go(func() {
+			if n.isWitness(s) {
+				return // it may be far away, and mail must not wait for it while the store nodes are a quorum
+			}
 			raw, err := n.Call(ctx, s.ID, "applied", nil)
 			if err != nil || len(raw) != 8 {
 				return

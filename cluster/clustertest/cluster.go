@@ -27,6 +27,7 @@ type Options struct {
 	TrailingEntries uint64 // how many entries its log keeps
 	Version         int    // of the newest command that it knows; default 1
 	Named           bool   // it tells the others a name, which the network's name server knows
+	Witness         string // the name of the voter that is a witness, if any
 }
 
 // member is a node with its disk, whether it runs or not.
@@ -225,7 +226,8 @@ func (c *Cluster) boot(m *member, fetch bool) error {
 		defer func() { done <- o }()
 		o.node, o.err = cluster.Open(c.t.Context(), cluster.Config{ID: cluster.ServerID(m.name), DataDir: "data", Advertise: m.address(), Start: m.starts, Machine: m.machine,
 			Port: port, Heartbeat: m.opts.Heartbeat, Logger: log, FS: d.FS, SegmentBytes: 64 << 10, SnapshotEntries: m.opts.SnapshotEntries,
-			TrailingEntries: m.opts.TrailingEntries, OnFatal: c.onFatal(m, m.fs)})
+			TrailingEntries: m.opts.TrailingEntries, OnFatal: c.onFatal(m, m.fs),
+			IsWitness: func(id cluster.ServerID) bool { return string(id) == c.opts.Witness }})
 	}()
 	o := <-done
 	if o.err != nil {

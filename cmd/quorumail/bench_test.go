@@ -88,14 +88,17 @@ func (c *devCluster) untilCaughtUp(b *testing.B, i int) {
 	}
 }
 
-func rssMiB(b *testing.B, pid int) float64 {
+func rssMiB(b *testing.B, pid int) float64 { return statusMiB(b, pid, "VmRSS") }
+
+// statusMiB reads a size from /proc/PID/status.
+func statusMiB(b *testing.B, pid int, field string) float64 {
 	b.Helper()
 	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		b.Fatal(err)
 	}
 	for line := range strings.Lines(string(raw)) {
-		if v, ok := strings.CutPrefix(line, "VmRSS:"); ok {
+		if v, ok := strings.CutPrefix(line, field+":"); ok {
 			kib, err := strconv.ParseFloat(strings.Fields(v)[0], 64)
 			if err != nil {
 				b.Fatal(err)
@@ -103,7 +106,7 @@ func rssMiB(b *testing.B, pid int) float64 {
 			return kib / 1024
 		}
 	}
-	b.Fatal("no VmRSS")
+	b.Fatal("no ", field)
 	return 0
 }
 

@@ -65,7 +65,8 @@ type devCluster struct {
 	dir string
 	cmd *exec.Cmd
 
-	also string // further configuration of each node
+	also  string   // further configuration of each node
+	flags []string // further flags of "dev"
 }
 
 func startCluster(t testing.TB, nodes, accounts int) *devCluster {
@@ -110,16 +111,20 @@ func startClusterOf(t testing.TB, bin string, nodes, accounts int, also string) 
 		}
 		t.Log(err) // and another one is founded
 	}
-	t.Cleanup(func() {
-		c.stop()
-		if t.Failed() {
-			for _, n := range c.Nodes {
-				raw, _ := os.ReadFile(filepath.Join(c.dir, n.Name, "log"))
-				t.Logf("the end of the log of %s:\n%s", n.Name, raw[max(0, len(raw)-3000):])
-			}
-		}
-	})
+	t.Cleanup(c.stopAndShowLogs)
 	return c
+}
+
+// stopAndShowLogs shows the logs only if the test has failed.
+func (c *devCluster) stopAndShowLogs() {
+	c.stop()
+	if !c.t.Failed() {
+		return
+	}
+	for _, n := range c.Nodes {
+		raw, _ := os.ReadFile(filepath.Join(c.dir, n.Name, "log"))
+		c.t.Logf("the end of the log of %s:\n%s", n.Name, raw[max(0, len(raw)-3000):])
+	}
 }
 
 // run starts the cluster of c.dir, for the first time or again.
@@ -136,6 +141,7 @@ func (c *devCluster) start(bin string, nodes, accounts int) error {
 		return err
 	}
 	c.cmd = endWithTests(exec.Command(bin, "dev", "--nodes", fmt.Sprint(nodes), "--accounts", fmt.Sprint(accounts), "--dir", c.dir, "--also", also, "--json"))
+	c.cmd.Args = append(c.cmd.Args, c.flags...)
 	var errs bytes.Buffer
 	c.cmd.Stderr = &errs
 	out, err := c.cmd.StdoutPipe()

@@ -49,7 +49,7 @@ func TestDevDescribesItself(t *testing.T) {
 		t.Fatal(err)
 	}
 	sameKeys(t, d, "nodes", "accounts", "admin", "ca", "bin", "config", "page")
-	sameKeys(t, d["nodes"].([]any)[0], "name", "pid", "leader", "smtp", "submission", "submissions", "lmtp", "imap", "imaps", "pop3", "pop3s", "managesieve", "ldap", "ldaps", "https", "http", "dns", "dns_tls", "admin", "admin_socket", "metrics")
+	sameKeys(t, d["nodes"].([]any)[0], "name", "role", "pid", "leader", "smtp", "submission", "submissions", "lmtp", "imap", "imaps", "pop3", "pop3s", "managesieve", "ldap", "ldaps", "https", "http", "dns", "dns_tls", "admin", "admin_socket", "metrics")
 	sameKeys(t, d["accounts"].([]any)[0], "address", "password")
 	if len(c.Accounts) != 4 || c.Accounts[2].Address != "u000@example.test" || c.Accounts[3].Address != "u001@example.test" || c.Accounts[2].Password != c.Accounts[3].Password {
 		t.Errorf("accounts %+v", c.Accounts)

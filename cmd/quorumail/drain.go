@@ -23,7 +23,8 @@ and its queue entries to the other nodes, lets running commands finish, and
 closes connections as they become idle. It still votes and replicates data. It
 stays drained, even after a restart, until you run "quorumail undrain".
 
-The command fails if the other nodes would have no quorum without this node.`,
+The command fails if the other nodes would have no quorum without this node, or if
+no other running store node holds all mail.`,
 		Example: "  quorumail drain\n  quorumail drain node2 --json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			d, err := awaitDrain(cmd, "node.drain", args)
@@ -41,7 +42,9 @@ the next node. NODE is a name or an ID; the default is this node.`,
 		Example: "  quorumail undrain\n  quorumail undrain node2",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			d, err := awaitDrain(cmd, "node.undrain", args)
-			if err == nil {
+			if err == nil && d.Role != "" && d.Role != store.RoleStore.String() {
+				say(cmd, "%s is back in service as a %s.", d.Node, d.Role)
+			} else if err == nil {
 				say(cmd, "%s is serving clients.", d.Node)
 			}
 			return err

@@ -14,7 +14,7 @@ import (
 
 func nodeCommand() *cobra.Command {
 	c := &cobra.Command{Use: "node", Short: "Remove, replace or readdress cluster nodes"}
-	c.AddCommand(&cobra.Command{Use: "remove ID", Short: "Remove a node from the cluster permanently", Args: cobra.ExactArgs(1),
+	remove := &cobra.Command{Use: "remove ID", Short: "Remove a node from the cluster permanently", Args: cobra.ExactArgs(1),
 		Long: `Remove a node from the cluster permanently, for example after its disk has
 failed. Give its ID or its name.
 
@@ -27,16 +27,18 @@ token. It gets a new ID.
 
 If a storage node's keys may be compromised, also run "quorumail cluster
 rotate-ca" and "quorumail cluster rotate-keys".`,
-		RunE: func(cmd *cobra.Command, args []string) error { return removeUntilDone(cmd, args[0]) }})
-	c.AddCommand(nodeAddressCommand(), replaceCommand())
+		RunE: func(cmd *cobra.Command, args []string) error { return removeUntilDone(cmd, args[0]) }}
+	remove.Flags().Bool("force", false, "remove a running store node even if only one store node and a witness remain")
+	c.AddCommand(remove, nodeAddressCommand(), replaceCommand())
 	return c
 }
 
 // removeUntilDone asks again and again: the wish is forgotten when nobody repeats it. A leader that changes meanwhile is asked next.
 func removeUntilDone(cmd *cobra.Command, id string) error {
+	force, _ := cmd.Flags().GetBool("force")
 	said, failures := "", 0
 	for {
-		res, err := call[admin.Removal](cmd, "node.remove", admin.NodeRequest{ID: id})
+		res, err := call[admin.Removal](cmd, "node.remove", admin.RemoveRequest{ID: id, Force: force})
 		switch {
 		case err == nil && res.Done:
 			fmt.Fprintf(cmd.OutOrStdout(), "node %s removed\n", id)

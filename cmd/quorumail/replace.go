@@ -7,13 +7,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store"
 )
 
 func replaceCommand() *cobra.Command {
 	c := withJSON(&cobra.Command{Use: "replace OLD", Short: "Replace a node with a new machine, or with the same machine and an empty disk", Args: cobra.ExactArgs(1),
 		Long: `Replace the node OLD, a name or an ID. The command prints a join token for the
 new machine and waits until that has copied all mail and become a voter. OLD is
-then drained, if it is still running, and removed.
+then drained, if it is still running, and removed. The new node gets the role of
+OLD: store node, witness or replica.
 
 The new node may reuse the name of OLD, and also its address if OLD is down.
 
@@ -65,8 +67,14 @@ func printReplacement(cmd *cobra.Command, r admin.Replacement) error {
 		return printJSON(cmd.OutOrStdout(), r)
 	case r.Token != "":
 		say(cmd, "Within a day, run this on the machine that replaces %s. Its data directory must be empty.\n\n    quorumail join %s\n", r.Old, r.Token)
+	case r.Step == admin.StepCopying && r.Role == store.RoleWitness.String():
+		say(cmd, "%s has joined and is catching up.", r.New)
 	case r.Step == admin.StepCopying:
 		say(cmd, "%s has joined and is copying mail.", r.New)
+	case r.Step == admin.StepRemoving && r.Role == store.RoleWitness.String():
+		say(cmd, "%s is voting as a witness. The old node is being removed.", r.New)
+	case r.Step == admin.StepRemoving && r.Role == store.RoleReplica.String():
+		say(cmd, "%s has copied all mail. The old replica is being removed.", r.New)
 	case r.Step == admin.StepRemoving:
 		say(cmd, "%s has copied all mail and is a voter. The old node is being removed.", r.New)
 	case r.Step == admin.StepDone:

@@ -33,8 +33,9 @@ that the new version accepts the configuration.`,
 		Long: `Finish a rolling upgrade and enable the new version's features. Nodes cannot be
 downgraded afterwards.
 
-The command fails unless every node is reachable and runs the new version. No
-node restarts, and clients are not affected.`,
+The command fails unless every node is reachable and runs the new version. An
+off-site replica may be unreachable once it has run the new version. No node
+restarts, and clients are not affected.`,
 		Example: "  quorumail upgrade finish",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return query(cmd, "upgrade.finish", admin.Empty{}, printUpgrade)

@@ -27,12 +27,15 @@ type Node struct {
 	Alive   bool   `json:"alive"`
 	Serves  bool   `json:"serves"`
 	Drain   Drain  `json:"drain"`
+
+	RoleChange *RoleChange `json:"role_change,omitempty"` // while one is in progress
 }
 
 // Drain is how far a node is with being drained, or with coming back.
 type Drain struct {
 	Node          string `json:"node"`
 	ID            string `json:"id"`
+	Role          string `json:"role,omitempty"`
 	Drained       bool   `json:"drained"`                        // what it is to be
 	Done          bool   `json:"done"`                           // it is so
 	Waiting       string `json:"waiting,omitempty" admin:"text"` // why not yet
@@ -82,6 +85,7 @@ type UpgradeNode struct {
 	ID         string `json:"id"`
 	Name       string `json:"name"`
 	Program    string `json:"program"`
+	Role       string `json:"role,omitempty"`
 	MaxVersion uint32 `json:"max_version"` // 0: not known
 	Upgraded   bool   `json:"upgraded"`
 	Alive      bool   `json:"alive"`
@@ -92,6 +96,7 @@ type Replacement struct {
 	Step    string `json:"step"`
 	Old     string `json:"old"`
 	OldID   string `json:"old_id"`
+	Role    string `json:"role,omitempty"` // of both nodes
 	New     string `json:"new,omitempty"`
 	NewID   string `json:"new_id,omitempty"`
 	Token   string `json:"token,omitempty"` // only in the answer to "node.replace"

@@ -32,3 +32,10 @@ func (c *Config) ForRole(role store.Role) *Config {
 	}
 	return &out
 }
+
+// ClientsOnly returns a configuration with only the listeners that ForRole turns off.
+func (c *Config) ClientsOnly() *Config {
+	out := &Config{Listeners: c.Listeners}
+	out.Listeners.Admin, out.Listeners.AdminSocket, out.Listeners.Metrics = "", "", ""
+	return out
+}

@@ -195,3 +195,32 @@ func TestOnlyARunningNodeCounts(t *testing.T) {
 		t.Error("a process that is gone is taken for a node that runs")
 	}
 }
+
+func TestShapeChoosesTheRoles(t *testing.T) {
+	for _, tc := range []struct {
+		shape shape
+		want  string
+	}{
+		{shape{}, "[store store store]"},
+		{shape{witness: true}, "[store store witness]"},
+		{shape{stores: 1, replica: true}, "[store replica]"},
+		{shape{stores: 2, witness: true, replica: true}, "[store store witness replica]"},
+		{shape{stores: 1, witness: true}, "--witness needs at least 2 store nodes"},
+	} {
+		if roles, err := tc.shape.roles(); !strings.Contains(fmt.Sprint(roles, err), tc.want) {
+			t.Errorf("%+v: %v, %v; want %s", tc.shape, roles, err, tc.want)
+		}
+	}
+}
+
+func TestAnExistingClusterKeepsItsShape(t *testing.T) {
+	dir := t.TempDir()
+	for _, s := range []shape{{witness: true}, {}, {stores: 2, witness: true}} {
+		if l, err := openLayout(dir, s); err != nil || len(l.Nodes) != 3 {
+			t.Fatalf("%+v: %v", s, err)
+		}
+	}
+	if _, err := openLayout(dir, shape{replica: true}); err == nil || !strings.Contains(err.Error(), "omit --replica") {
+		t.Errorf("a replica was added later: %v", err)
+	}
+}

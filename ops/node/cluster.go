@@ -149,6 +149,8 @@ func (n *node) openMaintenance() {
 	n.maintenance = maintenance.New(maintenance.Config{Self: string(n.id.ID), Store: n.replica, Cluster: n.cluster, Membership: n.manager,
 		Gossip: n.talker.Member, InviteAs: n.joins.InviteWithHash, Logger: n.log})
 	n.joins.Maintenance = n.maintenance
-	n.duty = &maintenance.Duty{Service: n.maintenance, Program: n.version, Ready: n.ready.Check, Quorum: n.ready.ServesReaders}
+	n.duty = &maintenance.Duty{Service: n.maintenance, Program: n.version, Ready: n.ready.Check, Quorum: n.ready.ServesReaders,
+		Role: n.role, Copying: n.copyingFirst}
 	n.cluster.Handle(maintenance.MethodReport, n.duty.Answer)
+	n.cluster.Handle(maintenance.MethodFitness, n.answerFitness)
 }

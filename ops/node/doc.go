@@ -8,6 +8,12 @@
 // admin methods in admin.go, and the background jobs in node.go. A node with the role "frontend" has
 // none of these parts and a different data directory: see frontend.go and package frontend.
 //
+// # Roles
+//
+// A witness or a replica creates the same parts as a store node, but has no listeners for clients
+// and starts only some of the jobs (startJobs). If the replicated state gives a node another role,
+// the node stops in order and restarts itself (role.go, ADR 0139).
+//
 // # Data flow
 //
 // Mail clients connect to the protocol servers, whose sessions read store/replica and propose
@@ -17,8 +23,8 @@
 //
 // # The data directory
 //
-//	node.json         the node's ID, the ID of its data and its number of starts. It is written
-//	                  last when a node is created: without it there is no node yet
+//	node.json         the node's ID, the ID of its data, its role and its number of starts. It is
+//	                  written last when a node is created: without it there is no node yet
 //	joining.json      while the node joins: its token, key and request, to continue after a crash
 //	restoring         while a backup is being restored: until it is removed, there is no node
 //	former.json       after a recovery: the node's former identity (package succession)

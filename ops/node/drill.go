@@ -12,7 +12,6 @@ import (
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/ops/admin"
-	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/drill"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/ops/node/internal/crash"
@@ -73,10 +72,7 @@ func (n *node) sendProbe(ctx context.Context, address string, message []byte) er
 
 // prepareCrash refuses if the configuration has been edited since the start and is now invalid.
 func (n *node) prepareCrash(ctx context.Context) (string, func(), error) {
-	if _, err := config.Load(n.configFile); err != nil {
-		return "", nil, err
-	}
-	if err := config.CheckFiles(n.configFile); err != nil {
+	if _, err := n.nextConfig(); err != nil {
 		return "", nil, err
 	}
 	// An election takes a few heartbeat timeouts. With the default, this is the unit's RestartSec.

@@ -32,9 +32,8 @@ type host struct {
 	version    string // of the binary
 	log        *slog.Logger
 	level      *slog.LevelVar
-	id         identity.Node  // of a store node
-	role       store.Role     // in which this process runs
-	configured *config.Config // cfg before it was adapted to the role
+	id         identity.Node // of a store node
+	role       store.Role    // in which this process runs
 	meters     *meters.Set
 	platform   platform
 	supervisor *supervisor.Notifier

@@ -2,11 +2,15 @@ package node
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
 
+	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/internal/task"
+	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/membership/maintenance"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -20,7 +24,7 @@ const roleCheckInterval = 500 * time.Millisecond
 // it cannot be opened before its caches are sized.
 func (h *host) assumeRole() {
 	h.role = h.id.LastRole()
-	h.configured, h.cfg = h.cfg, h.cfg.ForRole(h.role)
+	h.cfg = h.cfg.ForRole(h.role)
 	h.ports.Node = h.cfg
 }
 
@@ -57,11 +61,64 @@ func (h *host) restartInNewRole(ctx context.Context, err error) error {
 	return err
 }
 
+// nextConfig returns the configuration that a restart would read.
+func (n *node) nextConfig() (*config.Config, error) {
+	cfg, err := config.Load(n.configFile)
+	if err != nil {
+		return nil, err
+	}
+	return cfg, config.CheckFiles(n.configFile)
+}
+
+// answerFitness serves maintenance.MethodFitness.
+func (n *node) answerFitness(context.Context, cluster.ServerID, []byte) ([]byte, error) {
+	free, err := n.freeBytes()
+	if err != nil {
+		return nil, err
+	}
+	f := maintenance.Fitness{BodyBytes: n.blobs.Usage().LiveBytes}
+	next, err := n.nextConfig()
+	if err == nil {
+		f.SpareBytes = free - next.Limits.MinFreeDiskBytes
+		err = n.tryClosedPorts(next)
+	}
+	if err != nil {
+		f.Obstacle = err.Error()
+	}
+	return json.Marshal(f)
+}
+
+// tryClosedPorts checks that the listeners which only a store node opens are available.
+func (n *node) tryClosedPorts(next *config.Config) error {
+	if n.role == store.RoleStore {
+		return nil
+	}
+	for _, p := range next.ClientsOnly().TryPorts() {
+		if !p.Dispensable {
+			return fmt.Errorf("%s: %s", p.Key, p.Trouble)
+		}
+	}
+	return nil
+}
+
+// copyingFirst reports whether this node is a replica that has not finished its first copy.
+func (n *node) copyingFirst() bool {
+	if n.role != store.RoleReplica {
+		return false
+	}
+	point, err := n.replica.RecoveryPoint(store.ServerID(n.id.ID))
+	return err != nil || point.Copying
+}
+
 // footprint sizes the files of a node. Zero means the default of the store concerned.
 type footprint struct {
 	logBytes         int64
 	logSegmentBytes  int
 	bodySegmentBytes int64
+	reserveBytes     int64
+
+	// Each of these stores keeps about six write-ahead logs of the size of its memtable.
+	stateMemTableBytes, bodyIndexMemTableBytes uint64
 }
 
 // footprint keeps the fixed disk usage of a witness small. A store node that is further behind
@@ -70,7 +127,8 @@ func (h *host) footprint() footprint {
 	if h.role != store.RoleWitness {
 		return footprint{}
 	}
-	return footprint{logBytes: 32 << 20, logSegmentBytes: 4 << 20, bodySegmentBytes: 8 << 20}
+	return footprint{logBytes: 32 << 20, logSegmentBytes: 4 << 20, bodySegmentBytes: 8 << 20, reserveBytes: 10 << 20,
+		stateMemTableBytes: 4 << 20, bodyIndexMemTableBytes: 1 << 20}
 }
 
 // requestHeapBytes is the part of the heap limit that is set aside for the requests of clients.

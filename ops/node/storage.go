@@ -30,7 +30,7 @@ func (n *node) openStorage(cache *kv.Cache) (err error) {
 		return err
 	}
 	n.blobs, err = blob.Open(tuned(n.platform, blob.Config{Dir: filepath.Join(n.cfg.DataDir, "blobs"), FS: n.platform.fs, Cache: cache,
-		SegmentBytes: n.footprint().bodySegmentBytes, OnFatal: n.fatal, Logger: n.log}))
+		SegmentBytes: n.footprint().bodySegmentBytes, IndexMemTableBytes: n.footprint().bodyIndexMemTableBytes, OnFatal: n.fatal, Logger: n.log}))
 	if errors.Is(err, syscall.EAGAIN) { // older versions and offline commands lock only the stores
 		return identity.InUse(n.cfg.DataDir)
 	}
@@ -38,7 +38,7 @@ func (n *node) openStorage(cache *kv.Cache) (err error) {
 		return err
 	}
 	n.machine, err = state.Open(state.Config{Dir: filepath.Join(n.cfg.DataDir, "state"), FS: n.platform.fs, Cache: cache, Blobs: n.blobs,
-		Self: store.ServerID(n.id.ID), Logger: n.log, OnFatal: n.fatal})
+		MemTableBytes: n.footprint().stateMemTableBytes, Self: store.ServerID(n.id.ID), Logger: n.log, OnFatal: n.fatal})
 	if err != nil {
 		return errors.Join(err, n.blobs.Close())
 	}
@@ -50,7 +50,7 @@ func (n *node) closeStorage() error { return errors.Join(n.machine.Close(), n.bl
 
 func (n *node) openSpace() {
 	n.space = space.New(space.Config{DataDir: n.cfg.DataDir, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes, DiskSpace: durable.OS.Space,
-		Cluster: n.cluster, Replica: n.replica, Bodies: n.blobs.Usage, CompactState: n.machine.Compact, NameOf: n.roster.Name, Logger: n.log})
+		ReserveBytes: n.footprint().reserveBytes, Cluster: n.cluster, Replica: n.replica, Bodies: n.blobs.Usage, CompactState: n.machine.Compact, NameOf: n.roster.Name, Logger: n.log})
 }
 
 // openTexts opens the search index. The node also works without one. Only a store node has an

@@ -159,7 +159,7 @@ func (c *crashBench) open(fs *vfs.MemFS) error {
 		if blobs, err = blob.Open(blob.Config{Dir: "/data/blobs", FS: broken, SegmentBytes: 64 << 10, IndexMemTableBytes: 64 << 10, OnFatal: fatal}); err != nil {
 			return err
 		}
-		if m, err = Open(Config{Dir: "/data/state", FS: broken, Blobs: blobs, Self: "a", OnFatal: fatal, memTableBytes: 32 << 10}); err != nil {
+		if m, err = Open(Config{Dir: "/data/state", FS: broken, Blobs: blobs, Self: "a", OnFatal: fatal, MemTableBytes: 32 << 10}); err != nil {
 			return err
 		}
 		m.OnApplied(func(a Applied) { // as the replica does

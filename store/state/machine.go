@@ -74,10 +74,12 @@ type Config struct {
 	Logger  *slog.Logger // nil: none
 	OnFatal func(error)  // must end the process
 
+	// MemTableBytes is that of kv.PebbleConfig. The write-ahead logs take several times as much disk.
+	MemTableBytes uint64
+
 	// Tests make these small; 0 is the default.
-	memTableBytes uint64 // of the store: so that flushes come on their own
-	commitBytes   int    // so that one Apply takes several batches
-	keptNotes     int64  // so that notes of expunged messages are forgotten
+	commitBytes int   // so that one Apply takes several batches
+	keptNotes   int64 // so that notes of expunged messages are forgotten
 }
 
 // Machine is the replicated state on this node. Apply and Restore are called one at a time; everything else may be called at any time.

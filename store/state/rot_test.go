@@ -23,7 +23,7 @@ func TestFlippedBitsNeverMakeAnotherState(t *testing.T) {
 	r := rand.New(rand.NewPCG(seed, 1))
 	fs := vfs.NewCrashableMem()
 	blobs := blob.NewMemory()
-	config := Config{Dir: "/state", FS: fs, Blobs: blobs, Self: "a", memTableBytes: 64 << 10}
+	config := Config{Dir: "/state", FS: fs, Blobs: blobs, Self: "a", MemTableBytes: 64 << 10}
 	m, err := Open(config)
 	if err != nil {
 		t.Fatal(err)

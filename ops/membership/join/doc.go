@@ -8,6 +8,9 @@
 // package membership promotes it once it holds every message. Both requests can be repeated. The
 // Joiner saves its token and key in joining.json first, so it can continue after a crash.
 //
+// The invite in the replicated state decides whether the new node is a store node, a witness or a
+// replica, which is never promoted. The token repeats the role so that the node can start in it.
+//
 // A front end uses the same token format, but is admitted by package gateway.
 //
 // The requests and responses are a wire format between nodes of different versions.

@@ -39,6 +39,9 @@ func (s *Service) setDrained(ctx context.Context, r admin.NodeRequest, drained b
 			allowed = true
 		}
 		p.Drained = slices.DeleteFunc(p.Drained, func(id string) bool { _, member := all.byID(id); return !member })
+		if !drained {
+			p.endConversion(m.id) // or a later drain would complete it
+		}
 		p.setDrained(m.id, drained)
 		out = m.drainAmong(all, p)
 		return nil
@@ -50,6 +53,9 @@ func (s *Service) setDrained(ctx context.Context, r admin.NodeRequest, drained b
 func mayDrain(m member, all members, p *plan) error {
 	if m.older {
 		return i18n.Errorf(store.ErrConflict, "node.drain-unsupported", "%s runs a version that does not support draining: stop it instead, and it hands over its work", m.name)
+	}
+	if m.role == store.RoleReplica {
+		return nil
 	}
 	voters, left, missing := 0, 0, []i18n.Message(nil)
 	for _, other := range all {
@@ -70,12 +76,23 @@ func mayDrain(m member, all members, p *plan) error {
 	}
 	switch {
 	case 2*left > voters:
-		return nil
+		return checkMailStaysReadable(m, all, p)
 	case voters < 3:
 		return i18n.Errorf(store.ErrConflict, "node.drain-too-few", "without %s the quorum would be lost: draining needs at least 3 voting nodes, and the cluster has %d", m.name, voters)
 	}
 	return i18n.Errorf(store.ErrConflict, "node.drain-loses-quorum", "without %s the quorum would be lost: %d of %d voting nodes would be left, because %s",
 		m.name, left, voters, i18n.Join("; ", missing...))
+}
+
+// checkMailStaysReadable refuses to drain the last store node that can serve all mail. A quorum is
+// not enough, because a witness holds only recent mail.
+func checkMailStaysReadable(m member, all members, p *plan) error {
+	if m.role != store.RoleStore || slices.ContainsFunc(all, func(other member) bool {
+		return other.id != m.id && other.voter && other.serves() && !other.rebuilding && !p.drained(other.id)
+	}) {
+		return nil
+	}
+	return i18n.Errorf(store.ErrConflict, "node.drain-last-copy", "without %s no running store node would hold all mail: wait until another store node has copied it", m.name)
 }
 
 // drainAmong is drain for those who stop the node when it is done: another may have failed since it began.
@@ -89,7 +106,7 @@ func (m member) drainAmong(all members, p *plan) admin.Drain {
 
 // drain is how far the member is with what the plan wants.
 func (m member) drain(drained bool) admin.Drain {
-	d := admin.Drain{Node: m.name, ID: m.id, Drained: drained, Leads: m.leads}
+	d := admin.Drain{Node: m.name, ID: m.id, Role: m.role.String(), Drained: drained, Leads: m.leads}
 	if drained {
 		d.StandsIn, d.SessionsEnded, d.Cut, d.QueueLeft = m.StandsIn, m.Ended.Sessions, m.Ended.Cut, m.QueueLeft
 	}

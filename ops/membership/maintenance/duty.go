@@ -10,6 +10,7 @@ import (
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/health"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 )
 
@@ -36,12 +37,14 @@ const (
 	standInAfter = 3 * time.Second
 )
 
-// Duty has this node serve or rest, as the plan says. All exported fields are required.
+// Duty has this node serve or rest, as the plan says. All exported fields are required, except those that say otherwise.
 type Duty struct {
 	Service *Service
 	Program string       // this program's version
 	Ready   func() error // whether clients should come to this node
 	Quorum  func() bool  // whether it has a majority and is up to date
+	Role    store.Role   // with which this process started; default store
+	Copying func() bool  // whether this node is a replica that has not finished its first copy; optional
 
 	working bool      // Run's own
 	spared  time.Time // when the others last did without this node; Run's own
@@ -76,7 +79,7 @@ func (d *Duty) follow(ctx context.Context, w Work) error {
 		return err
 	}
 	drained := p.drained(d.Service.cfg.Self)
-	if !drained || !d.Quorum() || d.othersServe(ctx, p) || ctx.Err() != nil {
+	if !drained || d.Role != store.RoleStore || !d.Quorum() || d.othersServe(ctx, p) || ctx.Err() != nil {
 		d.spared = time.Now()
 	}
 	if drained && time.Since(d.spared) < standInAfter {
@@ -95,8 +98,8 @@ func (d *Duty) follow(ctx context.Context, w Work) error {
 }
 
 func (d *Duty) othersServe(ctx context.Context, p plan) bool {
-	all, err := d.Service.askMembers(ctx)
-	return err != nil || slices.ContainsFunc(all, func(m member) bool { return m.serves() && !p.drained(m.id) })
+	all, err := d.Service.members()
+	return err != nil || slices.ContainsFunc(d.Service.askEach(ctx, all.without(store.RoleReplica)), func(m member) bool { return m.serves() && !p.drained(m.id) })
 }
 
 func (d *Duty) rest(ctx context.Context, w Work) {
@@ -134,6 +137,7 @@ func (d *Duty) Findings(name string) []health.Finding {
 func (d *Duty) Answer(context.Context, cluster.ServerID, []byte) ([]byte, error) {
 	r := d.report()
 	r.Program, r.MaxVersion, r.Quorum = d.Program, state.CommandVersion, d.Quorum()
+	r.RunsAs, r.Copying = d.Role, d.Copying != nil && d.Copying()
 	if err := d.Ready(); err != nil && r.NotReady == "" {
 		r.NotReady = err.Error()
 	}

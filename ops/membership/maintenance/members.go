@@ -16,6 +16,7 @@ import (
 	"github.com/quorumail/quorumail/cluster/transport"
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
 )
 
 // MethodReport is the call between nodes that Duty.Answer serves.
@@ -26,19 +27,22 @@ const answerTime = 3 * time.Second
 
 // report is what a node says of itself.
 type report struct {
-	Program    string `json:"program"`
-	MaxVersion uint32 `json:"max_version"`
-	NotReady   string `json:"not_ready"` // "": it serves
-	Quorum     bool   `json:"quorum"`
-	Resting    bool   `json:"resting"` // it has no clients, and begins no deliveries
-	StandsIn   bool   `json:"stands_in"`
-	QueueLeft  int    `json:"queue_left"`
-	Ended      Ended  `json:"ended"` // by its last drain
+	Program    string     `json:"program"`
+	MaxVersion uint32     `json:"max_version"`
+	NotReady   string     `json:"not_ready"` // "": it serves
+	Quorum     bool       `json:"quorum"`
+	Resting    bool       `json:"resting"` // it has no clients, and begins no deliveries
+	StandsIn   bool       `json:"stands_in"`
+	QueueLeft  int        `json:"queue_left"`
+	RunsAs     store.Role `json:"runs_as,omitempty"` // the role with which its process started
+	Copying    bool       `json:"copying,omitempty"` // a replica has not finished its first copy
+	Ended      Ended      `json:"ended"`             // by its last drain
 }
 
 type member struct {
 	id, name, address string
 	role              store.Role
+	rebuilding        bool // a former witness that does not hold all mail yet
 	voter, leads      bool
 	registered        uint32 // the version of commands that the state has it down for
 	alive             bool
@@ -52,11 +56,24 @@ func (m member) ready() bool { return m.alive && m.NotReady == "" }
 // serves reports whether the member serves clients.
 func (m member) serves() bool { return m.ready() && m.role == store.RoleStore }
 
+// complete reports whether a member that has joined holds all that its role requires.
+func (m member) complete() bool {
+	if m.role == store.RoleReplica {
+		return m.alive && !m.Copying
+	}
+	return m.voter
+}
+
 type members []member
 
 // askMembers asks each one itself: gossip takes seconds to learn of a death, and a drain in those would cost the majority.
 func (s *Service) askMembers(ctx context.Context) (members, error) {
 	all, err := s.members()
+	return s.askEach(ctx, all), err
+}
+
+// askEach fills in the reports of the given members.
+func (s *Service) askEach(ctx context.Context, all members) members {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
 	var wg sync.WaitGroup
@@ -64,7 +81,7 @@ func (s *Service) askMembers(ctx context.Context) (members, error) {
 		wg.Go(func() { s.ask(ctx, &all[i]) })
 	}
 	wg.Wait()
-	return all, err
+	return all
 }
 
 func (s *Service) members() (all members, err error) {
@@ -76,7 +93,7 @@ func (s *Service) members() (all members, err error) {
 			return nil, fmt.Errorf("read the record of node %s: %w", x.ID, err)
 		}
 		all = append(all, member{id: string(x.ID), name: cmp.Or(known.GetName(), string(x.ID)), address: x.Address, voter: x.Voter,
-			leads: x.ID == s.cfg.Cluster.Leader(), role: store.Role(known.GetRole()), registered: known.GetMaxVersion()})
+			leads: x.ID == s.cfg.Cluster.Leader(), role: store.Role(known.GetRole()), rebuilding: state.Rebuilding(known), registered: known.GetMaxVersion()})
 	}
 	slices.SortStableFunc(all, func(a, b member) int { return cmp.Compare(a.name, b.name) })
 	return all, nil
@@ -96,6 +113,11 @@ func (s *Service) ask(ctx context.Context, m *member) {
 			m.NotReady = cmp.Or(heard.NotReady, i18n.Stored("node.no-report", "the node has not reported its status"))
 		}
 	}
+}
+
+// without returns the members that do not have a role.
+func (all members) without(role store.Role) members {
+	return slices.DeleteFunc(slices.Clone(all), func(m member) bool { return m.role == role })
 }
 
 func (all members) byID(id string) (member, bool) {

@@ -18,6 +18,7 @@ type plan struct {
 	Generation   uint64        `json:"generation"`
 	Drained      []string      `json:"drained,omitempty"` // ids
 	Replacements []replacement `json:"replacements,omitempty"`
+	Conversions  []conversion  `json:"conversions,omitempty"`
 }
 
 // planPrefix and a generation name a plan among the state's secrets. It is no secret, but clusters of every version have that table, and plans

@@ -112,6 +112,9 @@ func (s *Service) meant(text string, all members) (replacement, error) {
 		return r, err
 	}
 	m, err := all.find(text)
+	if p.conversionOf(m.id) != nil {
+		return replacement{}, i18n.Errorf(store.ErrConflict, "node.role-changing", "%[1]s is becoming a witness: wait for that, or cancel it with quorumail undrain %[1]s", m.name)
+	}
 	if r, ok := p.named(text, true); ok && (err != nil || m.id == r.NewID && m.alive && s.ticksMs()-r.DoneTick < replaceMinutes*60_000) {
 		return r, nil
 	}
@@ -182,7 +185,7 @@ func (s *Service) CancelReplacement(ctx context.Context, req admin.NodeRequest) 
 }
 
 func (s *Service) progress(ctx context.Context, r replacement, all members) admin.Replacement {
-	out := admin.Replacement{Step: admin.StepInvited, Old: r.Old, OldID: r.OldID}
+	out := admin.Replacement{Step: admin.StepInvited, Old: r.Old, OldID: r.OldID, Role: r.Role.String()}
 	if r.Done {
 		out.Step, out.New, out.NewID = admin.StepDone, r.New, r.NewID
 		return out
@@ -197,9 +200,11 @@ func (s *Service) progress(ctx context.Context, r replacement, all members) admi
 	switch old, _ := all.byID(r.OldID); {
 	case !successor.alive:
 		out.Waiting = i18n.Stored("node.successor-unreachable", "the new node is unreachable; if it is lost, run: quorumail node remove %s", successor.id)
-	case !successor.voter:
+	case successor.Copying:
+		out.Waiting = i18n.Stored("node.copying-mail", "the node is copying mail from the store nodes")
+	case !successor.complete():
 		out.Waiting = waits[cluster.ServerID(successor.id)]
-	case !successor.serves():
+	case !successor.ready():
 		out.Waiting = successor.NotReady
 	case old.busy():
 		out.Step, out.Waiting = admin.StepRemoving, old.drain(true).Waiting

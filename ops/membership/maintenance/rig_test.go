@@ -14,6 +14,7 @@ import (
 	"github.com/quorumail/quorumail/cluster/transport"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/membership"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/state/statetest"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -28,17 +29,18 @@ type site struct {
 	state   *statetest.Alone
 	servers []cluster.Server
 	reports map[string]*report // none: dead
-	older   string             // runs an old program
+	fitness map[string]Fitness
+	older   string // runs an old program
 	invites [][32]byte
 }
 
 func newSite(t *testing.T) *site {
-	s := &site{t: t, state: statetest.New(t), reports: map[string]*report{}}
+	s := &site{t: t, state: statetest.New(t), reports: map[string]*report{}, fitness: map[string]Fitness{}}
 	s.state.Do(&storepb.Command{Op: &storepb.Command_RegisterServer{RegisterServer: &storepb.RegisterServer{Server: serverRecord(n3, "n3")}}})
 	for _, id := range []string{n1, n2, n3} {
 		s.add(id, true)
 	}
-	s.Service = New(Config{Self: n1, Store: s.state, Cluster: s, Membership: s, Invite: s.makeInvite, Logger: slog.New(slog.DiscardHandler),
+	s.Service = New(Config{Self: n1, Store: s.state, Cluster: s, Membership: s, InviteAs: s.makeInvite, Logger: slog.New(slog.DiscardHandler),
 		Gossip: func(cluster.ServerID) gossip.Member {
 			return gossip.Member{State: gossip.Alive, Health: gossip.Health{Ready: true}}
 		}})
@@ -54,10 +56,10 @@ func (s *site) add(id string, voter bool) {
 	s.reports[id] = &report{MaxVersion: state.CommandVersion, Quorum: true}
 }
 
-func (s *site) makeInvite(context.Context, int) (string, [32]byte, error) {
+func (s *site) makeInvite(_ context.Context, _ int, role store.Role) (string, [32]byte, error) {
 	hash := [32]byte{byte(len(s.invites) + 1)}
 	s.invites = append(s.invites, hash)
-	s.state.Do(&storepb.Command{Op: &storepb.Command_PutInvite{PutInvite: &storepb.PutInvite{SecretHash: hash[:], ExpiresTick: 1000}}})
+	s.state.Do(&storepb.Command{Op: &storepb.Command_PutInvite{PutInvite: &storepb.PutInvite{SecretHash: hash[:], ExpiresTick: 1000, Role: uint32(role)}}})
 	return "token", hash, nil
 }
 
@@ -77,7 +79,10 @@ func (s *site) Configuration() cluster.Configuration {
 }
 func (s *site) Leader() cluster.ServerID { return n2 }
 
-func (s *site) Call(_ context.Context, to cluster.ServerID, _ string, _ []byte) ([]byte, error) {
+func (s *site) Call(_ context.Context, to cluster.ServerID, method string, _ []byte) ([]byte, error) {
+	if method == MethodFitness {
+		return json.Marshal(s.fitness[string(to)])
+	}
 	if string(to) == s.older {
 		return nil, *new(transport.RemoteError)
 	}

@@ -97,7 +97,7 @@ func (s *Service) List(ctx context.Context, _ admin.Empty) (admin.Nodes, error) 
 	out := admin.Nodes{Self: s.cfg.Self, Nodes: []admin.Node{}, Replacements: []admin.Replacement{}}
 	for _, m := range all {
 		out.Nodes = append(out.Nodes, admin.Node{ID: m.id, Name: m.name, Address: m.address, Program: m.Program, Role: m.role.String(), Voter: m.voter, Alive: m.alive,
-			Serves: m.serves(), Drain: m.drainAmong(all, &p)})
+			Serves: m.serves(), Drain: m.drainAmong(all, &p), RoleChange: m.roleChange(all, &p)})
 	}
 	for _, r := range p.Replacements {
 		out.Replacements = append(out.Replacements, s.progress(ctx, r, all))

@@ -18,11 +18,11 @@ const (
 	roomTime     = 20 * time.Second // less than a node that joins waits for its answer
 )
 
-// Run brings replacements forward until ctx ends. Every node does, for the leader may run a program that knows none.
+// Run brings replacements and role changes forward until ctx ends. Every node does, for the leader may run a program that knows none.
 func (s *Service) Run(ctx context.Context) error {
 	for task.Tick(ctx, advanceEvery) {
 		if err := s.advanceAll(ctx); err != nil {
-			s.cfg.Logger.Debug("a node replacement cannot proceed yet", "err", err)
+			s.cfg.Logger.Debug("a node replacement or role change cannot proceed yet", "err", err)
 		}
 	}
 	return nil
@@ -32,6 +32,9 @@ func (s *Service) advanceAll(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, advanceTime)
 	defer cancel()
 	p, _, err := s.readPlan()
+	if p.conversionOf(s.cfg.Self) != nil {
+		err = errors.Join(err, s.becomeWitness(ctx))
+	}
 	for _, r := range p.Replacements {
 		if !r.Done {
 			err = errors.Join(err, s.advance(ctx, r.OldID))
@@ -59,13 +62,13 @@ func (s *Service) advance(ctx context.Context, oldID string) error {
 		if !joined {
 			p.recall(r)
 		}
-		if !successor.voter || p.drained(successor.id) {
+		if !successor.voter && successor.role != store.RoleReplica || p.drained(successor.id) {
 			return nil
 		}
 		if all, err = s.askMembers(ctx); err != nil {
 			return err
 		}
-		if successor, _ = all.byID(successor.id); !successor.serves() {
+		if successor, _ = all.byID(successor.id); !successor.complete() || !successor.ready() {
 			return nil
 		}
 		old, member := all.byID(oldID)

@@ -35,7 +35,7 @@ func (s *Service) upgradeOf(all members) (admin.Upgrade, error) {
 	}
 	var nodes []admin.UpgradeNode
 	for _, m := range all {
-		nodes = append(nodes, admin.UpgradeNode{ID: m.id, Name: m.name, Program: m.Program, MaxVersion: m.knows(), Alive: m.alive})
+		nodes = append(nodes, admin.UpgradeNode{ID: m.id, Name: m.name, Role: m.role.String(), Program: m.Program, MaxVersion: m.knows(), Alive: m.alive})
 	}
 	return JudgeUpgrade(max(record.Version, 1), nodes), nil
 }
@@ -62,6 +62,12 @@ func JudgeUpgrade(version uint32, nodes []admin.UpgradeNode) admin.Upgrade {
 	for i, n := range nodes {
 		switch u.Nodes[i].Upgraded = n.MaxVersion == u.ProgramVersion; {
 		case !u.CanGoBack:
+		case !n.Alive && n.Role == store.RoleReplica.String():
+			// If an upgraded replica has gone back unnoticed, it stops itself and harms nobody.
+			if !u.Nodes[i].Upgraded {
+				u.Obstacles = append(u.Obstacles, health.NewText(i18n.New("node.upgrade-replica-unreachable",
+					"the replica %[1]s is unreachable and has not been upgraded: upgrade it, or remove it with quorumail node remove %[1]s", n.Name)))
+			}
 		case !n.Alive: // it may have gone back since it was last heard
 			u.Obstacles = append(u.Obstacles, health.NewText(i18n.New("node.upgrade-unreachable", "%s is unreachable: start it or replace it", n.Name)))
 		case !u.Nodes[i].Upgraded:

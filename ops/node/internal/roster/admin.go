@@ -18,14 +18,14 @@ func (r *Roster) Register(s *admin.Server) {
 	admin.Handle(s, "node.remove", r.remove)
 	admin.Handle(s, "node.address", r.address)
 	s.Describe(
-		admin.Method{Name: "node.remove", Summary: "Remove a node from the cluster", Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "id", Bulk: true},
+		admin.Method{Name: "node.remove", Summary: "Remove a node from the cluster", Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "id force", Bulk: true},
 		admin.Method{Name: "node.address", Summary: "Show or change the address of a node", Effect: admin.Repairs, Who: admin.Local, Logged: "id address", ReadsWithout: "address"},
 	)
 }
 
 // remove removes a front end at once, or requests the removal of a store node and reports the
 // progress. If both have the name, it means the store node.
-func (r *Roster) remove(ctx context.Context, req admin.NodeRequest) (admin.Removal, error) {
+func (r *Roster) remove(ctx context.Context, req admin.RemoveRequest) (admin.Removal, error) {
 	id, err := r.serverID(req.ID)
 	if err != nil {
 		return admin.Removal{}, err
@@ -37,6 +37,9 @@ func (r *Roster) remove(ctx context.Context, req admin.NodeRequest) (admin.Remov
 	}
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
+	if err := r.checkRemoval(ctx, id, req.Force); err != nil {
+		return admin.Removal{}, err
+	}
 	p, err := r.manager.Remove(ctx, id)
 	return admin.Removal{ID: string(id), Done: p.Done, Waiting: p.Waiting}, err
 }

@@ -1,6 +1,7 @@
 package space
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -80,7 +81,7 @@ type reserve struct {
 }
 
 func (s *Service) reserve() *reserve {
-	r := &reserve{path: filepath.Join(s.cfg.DataDir, reserveFile), bytes: min(s.cfg.MinFreeBytes/2, maxReserveBytes)}
+	r := &reserve{path: filepath.Join(s.cfg.DataDir, reserveFile), bytes: min(s.cfg.MinFreeBytes/2, cmp.Or(s.cfg.ReserveBytes, maxReserveBytes))}
 	info, err := os.Stat(r.path)
 	r.held = err == nil && info.Size() > 0
 	return r

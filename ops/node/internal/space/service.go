@@ -41,10 +41,12 @@ type Replica interface {
 	FreeSpace(context.Context) (replica.Obstacles, error)
 }
 
-// Config has the parts that a Service uses. All fields are required.
+// Config has the parts that a Service uses. All fields without a default are required.
 type Config struct {
 	DataDir      string
 	MinFreeBytes int64
+	// ReserveBytes bounds the reserve file; default 32 MiB. It must cover a flush of the state.
+	ReserveBytes int64
 	// DiskSpace returns the free and the total bytes of the file system that has a path.
 	DiskSpace    func(path string) (free, total uint64, err error)
 	Cluster      Cluster

@@ -113,7 +113,7 @@ export interface Methods {
   'node.drain': { request: NodeRequest; response: Drain };
   'node.invite': { request: EmptyInput; response: InviteResponse };
   'node.list': { request: EmptyInput; response: Nodes };
-  'node.remove': { request: NodeRequest; response: Removal };
+  'node.remove': { request: RemoveRequest; response: Removal };
   'node.replace': { request: NodeRequest; response: Replacement };
   'node.replace.cancel': { request: NodeRequest; response: Replacement };
   'node.undrain': { request: NodeRequest; response: Drain };
@@ -686,6 +686,7 @@ export type Drain = {
   leads: boolean;
   node: string;
   queue_left: number;
+  role?: string;
   sessions_ended: number;
   stands_in: boolean;
   waiting?: string;
@@ -993,6 +994,7 @@ export type Node = {
   name: string;
   program: string;
   role: string;
+  role_change?: RoleChange;
   serves: boolean;
   voter: boolean;
 };
@@ -1247,11 +1249,17 @@ export type Removal = {
   waiting_message?: I18nMessage;
 };
 
+export type RemoveRequest = {
+  force?: boolean;
+  id?: string;
+};
+
 export type Replacement = {
   new?: string;
   new_id?: string;
   old: string;
   old_id: string;
+  role?: string;
   step: string;
   token?: string;
   waiting?: string;
@@ -1330,6 +1338,15 @@ export type Role = {
   address: string;
   domains?: string[];
   site: boolean;
+};
+
+export type RoleChange = {
+  done: boolean;
+  id: string;
+  node: string;
+  role: string;
+  waiting?: string;
+  waiting_message?: I18nMessage;
 };
 
 export type RoleInput = {
@@ -1845,6 +1862,7 @@ export type UpgradeNode = {
   max_version: number;
   name: string;
   program: string;
+  role?: string;
   upgraded: boolean;
 };
 
