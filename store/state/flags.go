@@ -47,7 +47,7 @@ func (b *batch) storeFlags(op *storepb.StoreFlags, checked bool) (*storepb.Resul
 	change := &flagChange{op: op, keywords: keywords}
 	var modified store.UIDSet
 	for _, c := range list {
-		if op.HasUnchangedSince && c.modseq > op.UnchangedSince {
+		if op.HasUnchangedSince && max(c.modseq, mb.ResyncModseq) > op.UnchangedSince {
 			modified.Add(c.uid)
 			w.leave(c)
 			continue

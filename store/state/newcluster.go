@@ -14,10 +14,6 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// gap is what is left free of every number that a restored cluster gives out. The cluster that the backup was taken from went on: it may
-// have given out UIDs and ids after it, which clients remember, and which must not come to mean something else.
-const gap = 1 << 20
-
 // BecomeNewCluster makes a restored state the beginning of another cluster: its members, what they had under way, its invites and the
 // secrets that are named are forgotten, and its log begins at 0. The mail, its UIDs and UIDVALIDITY stay; the numbers that are given out
 // next leave a gap. It is durable when it returns. Call it after Restore, before anything else.
@@ -26,7 +22,7 @@ func (m *Machine) BecomeNewCluster(clusterID string, dropSecrets ...string) erro
 		if err := b.holdRemote(heldAfterRestore); err != nil {
 			return err
 		}
-		return b.Delete(keySynced)
+		return errors.Join(b.leaveGaps(gaps{}), b.Delete(keySynced))
 	})
 	if err != nil {
 		return err
@@ -67,6 +63,7 @@ type Survivor struct {
 	DropSecrets []string                  // names of those that must not pass on
 	HoldRemote  string                    // why mail for other systems is held; empty: it is not
 	TimeUnixMs  int64
+	Promotion   *Promotion // set if the node is an off-site replica
 }
 
 // GoOnAlone makes the state of a node whose cluster is lost the beginning of another one, as BecomeNewCluster does with a restored state. Its log goes on
@@ -80,7 +77,10 @@ func (m *Machine) GoOnAlone(s Survivor) error {
 		if err := b.takeQueues(s.Server.Id, s.HoldRemote); err != nil {
 			return err
 		}
-		return errors.Join(b.noteAbsent(s.Server.Id), b.Delete(keyNeedsAll))
+		if s.Promotion != nil {
+			return errors.Join(b.promote(s.Promotion), b.Delete(keyNeedsAll))
+		}
+		return errors.Join(b.leaveGaps(gaps{}), b.noteAbsent(s.Server.Id), b.Delete(keyNeedsAll))
 	})
 	if err == nil {
 		m.needsAll.Store(false)
@@ -104,7 +104,7 @@ func (m *Machine) becomeNewCluster(pos *storepb.LogPosition, clusterID string, d
 			return err
 		}
 	}
-	if err := b.leaveGaps(clusterID); err != nil {
+	if err := b.leaveCluster(clusterID); err != nil {
 		return fmt.Errorf("make the state another cluster's: %w", err)
 	}
 	if err := more(b); err != nil {
@@ -211,32 +211,16 @@ func keepBack(e *storepb.QueueEntry, why string) {
 	e.Held = true
 }
 
-func (b *batch) leaveGaps(clusterID string) error {
+// leaveCluster gives the cluster's record a new identity, and ends what the former cluster had
+// under way.
+func (b *batch) leaveCluster(clusterID string) error {
 	cr, err := b.cluster()
 	if err != nil {
 		return err
 	}
 	cr.ClusterId, cr.TargetVoters, cr.Leaving, cr.ReconfigureId, cr.Holds = clusterID, nil, nil, 0, nil
 	cr.Epoch++
-	cr.NextAccount, cr.NextMailbox, cr.NextEmail, cr.NextQueued = cr.NextAccount+gap, cr.NextMailbox+gap, cr.NextEmail+gap, cr.NextQueued+gap
-	if cr.NextUidValidity < 1<<31+1<<30 {
-		cr.NextUidValidity += gap
-	}
-	if err := b.saveCluster(cr); err != nil {
-		return err
-	}
-	return each(b.m.db, key(tabMailbox), func(rest, raw []byte) (bool, error) {
-		mb := &storepb.Mailbox{}
-		if err := proto.Unmarshal(raw, mb); err != nil {
-			return false, fmt.Errorf("decode a mailbox: %w", err)
-		}
-		if mb.UidNext < 1<<31 {
-			mb.UidNext += gap
-			mb.Forgotten += gap // UIDs that no message had left no notes
-		}
-		mb.HighestModseq += gap
-		return true, b.save(key(tabMailbox, rest), mb)
-	})
+	return b.saveCluster(cr)
 }
 
 // CheckpointBodies reads a checkpoint and calls f for the id of each body that it refers to, in the order of ids. What f was told counts

@@ -20,6 +20,9 @@ func HeldByRestore(e *storepb.QueueEntry) bool {
 	return e.Held && e.HeldBy == "" && !e.Quarantined && (e.Reason == heldAfterRestore || e.Reason == heldAfterRecovery || WaitsForNotice(e))
 }
 
+// HoldAfterRecovery holds an entry that is about to be added, as a recovery holds outgoing mail.
+func HoldAfterRecovery(e *storepb.QueueEntry) { keepBack(e, heldAfterRecovery) }
+
 // SnapshotSite reads only the beginning of a snapshot, and returns the cluster addresses of its
 // nodes and its first mail domain, if it has one. The snapshot's digest is not checked.
 func SnapshotSite(r io.Reader) (addresses []string, domain string, err error) {

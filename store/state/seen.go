@@ -147,7 +147,7 @@ func (b *batch) storeFlagsAs(op *storepb.StoreFlags, mb *storepb.Mailbox, uids s
 	var modified store.UIDSet
 	var more growth
 	for _, c := range list {
-		if op.HasUnchangedSince && c.entry.Modseq > op.UnchangedSince {
+		if op.HasUnchangedSince && max(c.entry.Modseq, mb.ResyncModseq) > op.UnchangedSince {
 			modified.Add(c.uid)
 			continue
 		}

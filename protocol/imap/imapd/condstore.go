@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/imap"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // asksCondStore tells whether a command shows that its client knows mod-sequences (RFC 7162 §3.1, "CONDSTORE enabling command"). ENABLE and
@@ -52,9 +53,17 @@ func (s *session) tellHighest(n store.ModSeq) {
 	s.w.Status("", imap.StatusOK, imap.CodeHighestModSeq(uint64(n)), "Highest mod-sequence")
 }
 
+// modSeq returns a message's mod-sequence for the client. After a restore or a promotion, clients
+// may have cached flags from the former cluster. Every message therefore counts as changed at that
+// point, although its entry is not rewritten.
+func (sel *selected) modSeq(e *storepb.Entry) uint64 { return max(e.GetModseq(), uint64(sel.resync)) }
+
 // changedSince narrows ranges to the messages whose mod-sequence is above since. The list of changes says which these are without a look
 // at all the others.
 func (s *session) changedSince(ranges []seqRange, since store.ModSeq) ([]seqRange, error) {
+	if since < s.sel.resync {
+		return ranges, nil
+	}
 	var seqs []uint32
 	left := len(s.sel.uids)
 	err := s.view(func(v View) error {

@@ -52,7 +52,7 @@ func (s *session) showEntry(f *imap.FetchWriter, it *item, kind imap.FetchKind) 
 	case imap.FetchRFC822Size:
 		f.RFC822Size(it.entry.GetRawBytes())
 	case imap.FetchModSeq:
-		f.ModSeq(it.entry.GetModseq())
+		f.ModSeq(s.sel.modSeq(it.entry))
 	case imap.FetchEmailID:
 		f.EmailID(store.EmailID(it.entry.GetEmail()).String())
 	case imap.FetchSaveDate:

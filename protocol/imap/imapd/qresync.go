@@ -94,7 +94,7 @@ func (s *session) tellEarlier(set imap.NumSet, since store.ModSeq, known uint32)
 			return err
 		}
 		ranges := above(set.Resolve(mb.GetUidNext()-1), known, mb.GetUidNext())
-		if store.ModSeq(mb.GetForgottenModseq()) > since {
+		if expungesKnownFrom(mb) > since {
 			// RFC 7162 §3.2.6: "MUST behave as if it was requested to report all expunged messages from the provided UID set parameter".
 			gone, err = s.notThere(v, ranges)
 			return err
@@ -106,6 +106,12 @@ func (s *session) tellEarlier(set imap.NumSet, since store.ModSeq, known uint32)
 		s.w.Vanished(true, gone) // outside of the view: the client may be slow
 	}
 	return err
+}
+
+// expungesKnownFrom returns the mod-sequence after which the mailbox's change log has all expunges.
+// An earlier one may come from a former cluster, which gave the client UIDs that do not exist here.
+func expungesKnownFrom(mb *storepb.Mailbox) store.ModSeq {
+	return store.ModSeq(max(mb.GetForgottenModseq(), mb.GetResyncModseq()))
 }
 
 // above keeps of ascending ranges what is above known and below next.

@@ -169,6 +169,11 @@ func (s *session) reselect(v View, b *mailboxBookmark) error {
 	if err != nil {
 		return err
 	}
+	mb, err := v.Mailbox(b.Owner, b.ID)
+	if err != nil {
+		return err
+	}
+	sel.resync = store.ModSeq(mb.GetResyncModseq())
 	if sel.uids, err = b.knownUIDs(v); err != nil {
 		return err
 	}
@@ -188,7 +193,7 @@ func (b *mailboxBookmark) knownUIDs(v View) (uids []uint32, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if store.ModSeq(mb.GetForgottenModseq()) > b.ToldExpunges || store.ModSeq(mb.GetHighestModseq()) < b.Told {
+	if expungesKnownFrom(mb) > b.ToldExpunges || store.ModSeq(mb.GetHighestModseq()) < b.Told {
 		return nil, errCannotResume
 	}
 	if shared := v.SharedUIDs(b.Owner, b.ID); shared != nil {

@@ -18,7 +18,7 @@ func (s *session) search(ctx context.Context, cmd *imap.Command) (answer, error)
 	}
 	var res searchResult
 	missing, err := s.eachMatch(ctx, &args.Key, func(it *item) error {
-		res.add(it)
+		res.add(it, s.sel.modSeq(it.entry))
 		updates.collect(it.uid, nil)
 		return nil
 	})
@@ -50,8 +50,7 @@ type searchResult struct {
 	first, last, highest uint64 // mod-sequences: of the first and the last, and of all the highest
 }
 
-func (r *searchResult) add(it *item) {
-	n := it.entry.GetModseq()
+func (r *searchResult) add(it *item, n uint64) {
 	if len(r.uids) == 0 {
 		r.first = n
 	}

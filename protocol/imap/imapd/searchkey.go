@@ -149,7 +149,7 @@ func (s *session) compileNumber(key *imap.SearchKey) test {
 	case imap.SearchYounger:
 		return onEntry(func(m *message) bool { return ago(m) <= key.Number })
 	case imap.SearchModSeq:
-		return onEntry(func(m *message) bool { return m.entry.GetModseq() >= key.Number })
+		return onEntry(func(m *message) bool { return s.sel.modSeq(m.entry) >= key.Number })
 	case imap.SearchEmailID:
 		return onEntry(func(m *message) bool { return m.id().String() == key.Text })
 	case imap.SearchThreadID:

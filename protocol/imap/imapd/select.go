@@ -58,7 +58,7 @@ func (s *session) open(v View, name string, readOnly bool) error {
 	}
 	mb, v := p.mailbox, s.as(v, p.owner, p.id())
 	readOnly = readOnly || p.rights&(changeable|store.RightInsert|store.RightExpunge) == 0 // RFC 4314 §5.2
-	sel := &selected{owner: p.owner, id: p.id(), rights: p.rights, readOnly: readOnly}
+	sel := &selected{owner: p.owner, id: p.id(), rights: p.rights, readOnly: readOnly, resync: store.ModSeq(mb.GetResyncModseq())}
 	sel.told = store.ModSeq(mb.GetHighestModseq())
 	sel.toldExpunges = sel.told
 	firstUnseen, lastSeen, err := sel.read(v)

@@ -26,6 +26,7 @@ type selected struct {
 	// Invariant: toldExpunges <= told.
 	told, toldExpunges store.ModSeq
 	heldFlags          store.ModSeq // flags that changed since were not told, for NOTIFY left them out; 0: none
+	resync             store.ModSeq // see modSeq
 
 	recent   store.UIDSet    // messages that are \Recent to this session
 	keywords []string        // that FLAGS has listed

@@ -88,7 +88,7 @@ func (s *session) findSortable(ctx context.Context, key *imap.SearchKey, criteri
 			ids, found.messages = slices.Grow(ids, room-len(ids)), slices.Grow(found.messages, room-len(ids))
 		}
 		ids = append(ids, store.EmailID(it.entry.GetEmail()))
-		found.messages = append(found.messages, sortedMessage{seq: it.seq, uid: it.uid, modSeq: it.entry.GetModseq(),
+		found.messages = append(found.messages, sortedMessage{seq: it.seq, uid: it.uid, modSeq: s.sel.modSeq(it.entry),
 			arrival: it.entry.GetInternalDateUnix(), size: it.entry.GetRawBytes()})
 		return nil
 	})

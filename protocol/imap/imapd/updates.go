@@ -207,7 +207,7 @@ func (s *session) tellFlags(seq, uid uint32, e *storepb.Entry) {
 	f := s.w.Fetch(seq)
 	f.UID(uid)
 	if s.enabled.condStore { // RFC 7162 §3.1: in all FETCH responses from then on
-		f.ModSeq(e.GetModseq())
+		f.ModSeq(s.sel.modSeq(e))
 	}
 	f.Flags(s.sel.wireFlags(uid, e))
 	f.End()
@@ -217,7 +217,7 @@ func (s *session) tellFlags(seq, uid uint32, e *storepb.Entry) {
 func (s *session) tellModSeq(seq, uid uint32, e *storepb.Entry) {
 	f := s.w.Fetch(seq)
 	f.UID(uid)
-	f.ModSeq(e.GetModseq())
+	f.ModSeq(s.sel.modSeq(e))
 	f.End()
 }
 
