@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -68,7 +69,9 @@ func (n *followUps) addRemains(r offline.Remains) {
 		n.add("frontends", fmt.Sprintf("The front ends (%s) accept no mail until they join again with empty data directories. Create a join token for each:", strings.Join(r.FrontEnds, ", ")),
 			n.command("invite --frontend"))
 	}
-	n.add("dns", "The MX, address, SPF and PTR records may still name the former nodes. Print the records that the cluster needs now:", n.command("dns"))
+	if !slices.ContainsFunc(n.list, func(step followUp) bool { return step.Code == "dns" }) {
+		n.add("dns", "The MX, address, SPF and PTR records may still name the former nodes. Print the records that the cluster needs now:", n.command("dns"))
+	}
 	if r.Format < state.CommandVersion {
 		n.add("format", fmt.Sprintf("The data keeps format %d, so the version that wrote it can still run on it. Newer features stay off until you finish the upgrade, which cannot be undone:", r.Format),
 			n.command("upgrade check"), n.command("upgrade finish"))

@@ -56,7 +56,7 @@ func rootCommand() *cobra.Command {
 	addGroup(root, "Access control", roleCommand(), tokenCommand(), whoamiCommand(), auditCommand(), openAPICommand())
 	addGroup(root, "Monitoring", statusCommand(), doctorCommand(), drillCommand(), verifyCommand(), spaceCommand(), alertCommand(), checkCommand(), adminCommand(), benchCommand())
 	addGroup(root, "Cluster", setCommand(), nodeCommand(), clusterCommand(), drainCommand(), undrainCommand(), upgradeCommand())
-	addGroup(root, "Backup and recovery", backupCommand(), restoreCommand(), undeleteCommand(), recoverCommand())
+	addGroup(root, "Backup and recovery", backupCommand(), restoreCommand(), undeleteCommand(), recoverCommand(), promoteCommand(), mergeCommand())
 	root.AddCommand(manualCommand())
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", ".FlagUsagesWrapped 100"))
 	addAliases(root)

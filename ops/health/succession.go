@@ -18,7 +18,7 @@ func SupersededReport(node, successor, address string, recovered, now time.Time)
 }
 
 func rescueRemedy(node string) i18n.Message {
-	return i18n.New("succession.superseded-remedy", "%s may hold mail that the new cluster lacks. Stop it, run `quorumail backup --offline DIR` there, and run `quorumail restore DIR --account ADDRESS` on the new cluster for each account. Then empty its data directory and join it again", node)
+	return i18n.New("succession.superseded-remedy", "%s may hold mail that the new cluster lacks. If the new cluster is a promoted replica, run `quorumail merge` on it. Otherwise stop the former node, run `quorumail backup --offline DIR` there, and run `quorumail restore DIR --account ADDRESS` on the new cluster for each account. Then empty the former node's data directory and join it again", node)
 }
 
 // FormerMember is a running node of the cluster that the node Successor was recovered from.

@@ -65,6 +65,7 @@ func (n *node) registerAdmin(s *admin.Server) {
 	n.maintenance.Register(s)
 	n.roster.Register(s)
 	n.successor.Register(s)
+	n.registerPromotion(s)
 	n.talker.RegisterAdmin(s)
 	n.keys.Trust.Register(s)
 	n.renewal.Register(s)

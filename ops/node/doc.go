@@ -28,6 +28,8 @@
 //	joining.json      while the node joins: its token, key and request, to continue after a crash
 //	restoring         while a backup is being restored: until it is removed, there is no node
 //	former.json       after a recovery: the node's former identity (package succession)
+//	recovering.json   while a recovery or a promotion is under way (package offline)
+//	promoted.json     after a promotion: its report
 //	superseded.json   another member was recovered, so this node serves no mail (succession.go)
 //	node.crt node.key ca.pem
 //	                  the certificate for connections to other nodes, its key, and the cluster's CA
@@ -56,7 +58,7 @@
 //
 // The start order is:
 //
-//  1. the data directory and the identity;
+//  1. the data directory, a promotion that has begun (promote.go), and the identity;
 //  2. the message bodies, then the state, which refers to them;
 //  3. the port for other nodes and, when joining, a copy of the state from another node;
 //  4. the replica and the directory;

@@ -44,6 +44,7 @@ import (
 	"github.com/quorumail/quorumail/ops/node/internal/space"
 	"github.com/quorumail/quorumail/ops/node/internal/statecheck"
 	"github.com/quorumail/quorumail/ops/node/internal/status"
+	"github.com/quorumail/quorumail/ops/node/offline"
 	"github.com/quorumail/quorumail/ops/node/supervisor"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/ops/verify"
@@ -162,6 +163,9 @@ func Serve(ctx context.Context, cfg *config.Config, o Options) (err error) {
 	}
 	if cfg.FrontEnd() {
 		return h.serveFrontEnd(ctx, start)
+	}
+	if err := offline.FinishPromotion(ctx, cfg, h.log); err != nil {
+		return err
 	}
 	id, err := start.Identify(ctx)
 	if err != nil {

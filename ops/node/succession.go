@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"time"
 
@@ -12,11 +13,13 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/ops/membership/succession"
+	"github.com/quorumail/quorumail/ops/merge"
 	"github.com/quorumail/quorumail/ops/metrics"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/internal/process"
 	"github.com/quorumail/quorumail/ops/node/internal/serving"
 	"github.com/quorumail/quorumail/ops/node/internal/status"
+	"github.com/quorumail/quorumail/ops/node/offline"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -79,8 +82,8 @@ func (n *node) startSuccession(ctx context.Context, parts *serving.Group) {
 }
 
 // serveSuperseded is the rest of Serve on a superseded node. It opens no port for clients and runs
-// no job. It only reports its status and tells the other former members.
-func (n *node) serveSuperseded(ctx context.Context, creds identity.Credentials) error {
+// no job. It only reports its status, tells the other former members, and hands its mail to a merge.
+func (n *node) serveSuperseded(ctx context.Context, creds identity.Credentials) (err error) {
 	notice := n.member.Notice()
 	report := func() health.Report {
 		return health.SupersededReport(n.cfg.Name, notice.Name, notice.Address, notice.Recovered, time.Now())
@@ -92,10 +95,13 @@ func (n *node) serveSuperseded(ctx context.Context, creds identity.Credentials) 
 	if err != nil {
 		return err
 	}
-	port.Handle(transport.ProtoSuccession, n.member.Serve)
 	ctx, fail := context.WithCancelCause(ctx)
+	mail := offline.NewOldNode(n.cfg, n.id.ID, n.machine, n.blobs, n.log)
+	port.Handle(transport.ProtoSuccession, func(c transport.Conn) {
+		n.member.ServeWithData(c, func(c net.Conn) { merge.ServeSource(ctx, c, mail) })
+	})
 	parts := serving.Group{Fail: fail}
-	defer func() { fail(nil); port.Close(); parts.Wait() }()
+	defer func() { fail(nil); port.Close(); parts.Wait(); err = errors.Join(err, mail.Close()) }()
 	parts.Go(port.Serve)
 	if err := n.startSupersededServices(ctx, &parts, report); err != nil {
 		return err

@@ -42,6 +42,15 @@ func ReadRecoveryPoint(dataDir string) (RecoveryPoint, error) {
 	return saved.known(now)[saved.Self].at(now), err
 }
 
+// ReadBodiesThrough returns the email id up to which the replica in dataDir has stored all bodies.
+func ReadBodiesThrough(dataDir string, self store.ServerID) (store.EmailID, error) {
+	saved, err := readPoints(durable.OS, dataDir)
+	if saved.Self != self {
+		return 0, err
+	}
+	return saved.Through, err
+}
+
 func readPoints(disk durable.Disk, dataDir string) (s savedPoints, err error) {
 	path := filepath.Join(dataDir, pointsFile)
 	raw, err := disk.ReadFile(path, maxPointsFile)

@@ -1,4 +1,5 @@
-// Package succession stops the members of a cluster that "quorumail recover" has replaced.
+// Package succession stops the members of a cluster that "quorumail recover" or "quorumail promote"
+// has replaced.
 //
 // Lost nodes that return can form a quorum among themselves. Mail that they accept would never
 // reach the users, who now use the recovered cluster.
@@ -6,10 +7,11 @@
 // # Data flow
 //
 // A recovery keeps the node's former certificate and the list of members (Former). The recovered
-// node (Successor) uses that certificate for one purpose: to tell former members over mutual TLS
+// node (Successor) uses that certificate only to tell former members over mutual TLS
 // that the node they know was recovered. A Member asks all other members before it serves, and then
 // those that it cannot reach. When it believes the claim, it stores a Notice and stops serving. It
-// passes the Notice on to the other members.
+// passes the Notice on to the other members. The successor, and no other node, may then open a
+// connection on which the member serves its mail (FormerMember.Dial).
 //
 // # Rehearsals
 //

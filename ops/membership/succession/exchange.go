@@ -1,6 +1,7 @@
 package succession
 
 import (
+	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
@@ -17,6 +18,8 @@ import (
 const (
 	// exchangeTimeout is also the longest that an unreachable member delays the start of a node.
 	exchangeTimeout = 1500 * time.Millisecond
+	// answerTimeout replaces it where no start is waiting. It allows for a slow link between two sites.
+	answerTimeout   = 10 * time.Second
 	maxMessageBytes = 4 << 10
 )
 
@@ -47,12 +50,20 @@ type message struct {
 	// OriginalRemoved means that the original in the notice that is being answered was removed from
 	// the cluster. A member that was down may not know that.
 	OriginalRemoved bool `json:"original_removed,omitempty"`
+	// Data asks a superseded node to keep the connection open and serve its mail on it. In the
+	// reply, it means that the node does so.
+	Data bool `json:"data,omitempty"`
 
 	older bool // the node is running, but does not support this protocol
 }
 
+// readMessage reads one line. Nothing follows it until it has been answered.
 func readMessage(r io.Reader) (m message, err error) {
-	if err := json.NewDecoder(io.LimitReader(r, maxMessageBytes)).Decode(&m); err != nil {
+	line, err := bufio.NewReaderSize(r, maxMessageBytes).ReadSlice('\n')
+	if err == nil {
+		err = json.Unmarshal(line, &m)
+	}
+	if err != nil {
 		return message{}, fmt.Errorf("read a succession message: %w", err)
 	}
 	return m, nil
@@ -96,6 +107,10 @@ func ask(ctx context.Context, self *transport.Identity, id cluster.ServerID, add
 		return message{}, err
 	}
 	defer c.Close()
+	return exchange(ctx, c, m)
+}
+
+func exchange(ctx context.Context, c net.Conn, m message) (message, error) {
 	defer context.AfterFunc(ctx, func() { _ = c.Close() })()
 	if err := json.NewEncoder(c).Encode(m); err != nil {
 		return message{}, err
@@ -103,13 +118,19 @@ func ask(ctx context.Context, self *transport.Identity, id cluster.ServerID, add
 	return readMessage(c)
 }
 
-// respond reads the message of a node that has connected, and sends the result of reply.
-func respond(c net.Conn, reply func(message) message) {
-	defer c.Close()
-	if c.SetDeadline(time.Now().Add(exchangeTimeout)) != nil {
-		return
+// respond reads the message of a node that has connected, and sends the result of reply. It returns
+// what it has sent, if anything.
+func respond(c net.Conn, reply func(message) message) message {
+	if c.SetDeadline(time.Now().Add(answerTimeout)) != nil {
+		return message{}
 	}
-	if m, err := readMessage(c); err == nil {
-		_ = json.NewEncoder(c).Encode(reply(m)) // the peer asks again
+	got, err := readMessage(c)
+	if err != nil {
+		return message{}
 	}
+	m := reply(got)
+	if json.NewEncoder(c).Encode(m) != nil {
+		return message{} // the peer asks again
+	}
+	return m
 }

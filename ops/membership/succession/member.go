@@ -3,6 +3,7 @@ package succession
 import (
 	"context"
 	"log/slog"
+	"net"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -104,9 +105,15 @@ func (m *Member) AwaitOriginal(ctx context.Context) (bool, error) {
 }
 
 // Serve answers a connection of transport.ProtoSuccession.
-func (m *Member) Serve(c transport.Conn) {
-	respond(c, func(got message) message {
+func (m *Member) Serve(c transport.Conn) { m.ServeWithData(c, nil) }
+
+// ServeWithData is Serve for a superseded node that can hand over its mail. If the successor asks for
+// that, the connection is passed to data. No other node gets it.
+func (m *Member) ServeWithData(c transport.Conn, data func(net.Conn)) {
+	defer c.Close()
+	sent := respond(c, func(got message) message {
 		reply := m.message()
+		reply.Data = data != nil && got.Data && got.Role == roleSuccessor && reply.Role == roleSuperseded && string(reply.Notice.Original) == c.From
 		from, ok := m.peer(cluster.ServerID(c.From))
 		if !ok {
 			return reply
@@ -123,6 +130,9 @@ func (m *Member) Serve(c transport.Conn) {
 		}
 		return reply
 	})
+	if sent.Data {
+		data(c)
+	}
 }
 
 func (m *Member) message() message {

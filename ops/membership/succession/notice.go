@@ -43,6 +43,15 @@ func loadNotice(dataDir string, node cluster.ServerID) (*storedNotice, error) {
 	return &n, nil
 }
 
+// ReadNotice returns the notice in a data directory, or nil if its node is not superseded.
+func ReadNotice(dataDir string, node cluster.ServerID) (*Notice, error) {
+	n, err := loadNotice(dataDir, node)
+	if n == nil {
+		return nil, err
+	}
+	return &n.Notice, nil
+}
+
 func saveNotice(dataDir string, n storedNotice) error {
 	return durable.WriteJSON(filepath.Join(dataDir, noticeFile), n)
 }

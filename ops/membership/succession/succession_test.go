@@ -4,8 +4,11 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
 	"log/slog"
+	"net"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -252,4 +255,32 @@ func FuzzReadMessage(f *testing.F) {
 			t.Errorf("a speaks for %q", n.Original)
 		}
 	})
+}
+
+func TestR4OnlyTheSuccessorGetsAFormerMembersMail(t *testing.T) {
+	s := newSite(t)
+	s.lose("a", "c")
+	b := s.start("b")
+	b.port.Handle(transport.ProtoSuccession, func(c transport.Conn) {
+		b.ServeWithData(c, func(c net.Conn) { _, _ = io.Copy(c, io.LimitReader(c, 4)) })
+	})
+	dialB := func(from *Successor) (net.Conn, error) {
+		members := from.Members()
+		return members[slices.IndexFunc(members, func(m FormerMember) bool { return m.ID == "b" })].Dial(t.Context())
+	}
+	successor, _ := s.recover("a", s.nodes["a"].dir, s.nodes["a"].address)
+	if _, err := dialB(successor); err == nil || !strings.Contains(err.Error(), "has not stopped serving") {
+		t.Errorf("while b serves: %v", err)
+	}
+	b.Check(t.Context())
+	c := must(dialB(successor))
+	defer c.Close()
+	must(io.WriteString(c, "mail"))
+	if got := must(io.ReadAll(io.LimitReader(c, 4))); string(got) != "mail" {
+		t.Errorf("the connection carried %q", got)
+	}
+	other, _ := s.recover("c", s.nodes["c"].dir, "127.0.0.1:0")
+	if _, err := dialB(other); err == nil {
+		t.Error("a recovered copy of another member gets the mail")
+	}
 }

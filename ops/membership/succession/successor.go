@@ -111,6 +111,7 @@ func (s *Successor) claim(i int) ([]Peer, message) {
 }
 
 func (s *Successor) serve(i int, c transport.Conn) {
+	defer c.Close()
 	members, claim := s.claim(i)
 	respond(c, func(got message) message {
 		// Only a superseded node is noted here. An ordinary member is about to stop.

@@ -1,46 +1,45 @@
 package offline
 
 import (
-	"cmp"
 	"fmt"
-	gomime "mime"
-	"strings"
-	"time"
+	"maps"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/quorumail/quorumail/cluster"
-	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/ops/merge"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// lostMail are the messages whose text a stopped node does not hold, as a person knows them.
+// lostMail are the messages whose bodies a node does not hold.
 type lostMail struct {
-	total int // of all messages
-	names []string
+	total  int             // of the messages that were looked at
+	emails []store.EmailID // those in the state
+	names  []string        // one for each copy in a mailbox, also of those in the log
 }
 
 // lostMail looks at every message of the state, and of the log behind it.
-func (s *stoppedNode) lostMail() (l lostMail, err error) {
+func (s *stoppedNode) lostMail() (lostMail, error) { return s.lostMailAfter(0) }
+
+// lostMailAfter is lostMail for a node that is known to hold the bodies up to an email id.
+func (s *stoppedNode) lostMailAfter(held store.EmailID) (l lostMail, err error) {
 	v := s.machine.View()
 	defer v.Close()
-	gone := map[store.EmailID]bool{}
-	if err := v.EachBody(func(id store.BodyID, email store.EmailID) error {
+	if err := v.EachEmailAfter(held, func(id store.EmailID, e *storepb.Email) error {
 		l.total++
-		has, err := s.blobs.Has(id)
+		has, err := s.blobs.Has(store.BodyID(e.BodyId))
 		if err == nil && !has {
-			gone[email] = true
+			l.emails = append(l.emails, id)
 		}
 		return err
 	}); err != nil {
 		return l, err
 	}
-	if len(gone) > 0 {
-		if l.names, err = nameAll(v, gone); err != nil {
-			return l, err
-		}
+	if l.names, err = nameAll(v, l.emails); err != nil {
+		return l, fmt.Errorf("find the owners of the missing messages: %w", err)
 	}
 	return l, s.behind(func(e cluster.Entry) error {
 		c := &storepb.Command{}
@@ -58,7 +57,7 @@ func (s *stoppedNode) lostMail() (l lostMail, err error) {
 				return err
 			}
 			if !has {
-				l.names = append(l.names, "among the newest: "+describe(add.Summary, add.EnvelopeFrom, c.TimeUnixMs))
+				l.names = append(l.names, "among the newest: "+merge.DescribeMessage(add.Summary, add.EnvelopeFrom, c.TimeUnixMs))
 			}
 		}
 		return nil
@@ -66,31 +65,23 @@ func (s *stoppedNode) lostMail() (l lostMail, err error) {
 }
 
 // nameAll names emails by the mailboxes that show them.
-func nameAll(v *state.View, emails map[store.EmailID]bool) (names []string, err error) {
+func nameAll(v *state.View, emails []store.EmailID) (names []string, err error) {
+	refs, err := v.References(emails)
+	if err != nil {
+		return nil, err
+	}
 	shown := map[store.EmailID]bool{}
-	var failed error
-	each := func(a *storepb.Account) bool {
-		boxes, err := v.Mailboxes(store.AccountID(a.Id))
-		for _, m := range boxes {
-			if err != nil {
-				break
-			}
-			err = v.Entries(store.AccountID(a.Id), store.MailboxID(m.Id), 1, func(uid store.UID, e *storepb.Entry) bool {
-				id := store.EmailID(e.Email)
-				if emails[id] {
-					shown[id] = true
-					names = append(names, fmt.Sprintf("%s, %s, UID %d: %s", a.Address, m.Name, uid, describeEmail(v, id)))
-				}
-				return true
-			})
+	for _, in := range refs.Mailboxes {
+		a, err := v.Account(store.AccountID(in.Account))
+		if err != nil {
+			return nil, err
 		}
-		failed = err
-		return err == nil
+		for _, uid := range slices.Sorted(maps.Keys(in.Emails)) {
+			shown[in.Emails[uid]] = true
+			names = append(names, fmt.Sprintf("%s, %s, UID %d: %s", a.Address, in.Mailbox.Name, uid, describeEmail(v, in.Emails[uid])))
+		}
 	}
-	if err := v.Accounts(0, each); err != nil || failed != nil {
-		return nil, fmt.Errorf("find the owners of the missing messages: %w", cmp.Or(err, failed))
-	}
-	for id := range emails {
+	for _, id := range emails {
 		if !shown[id] {
 			names = append(names, "in no mailbox (deleted, uploaded, or waiting in a queue): "+describeEmail(v, id))
 		}
@@ -103,17 +94,5 @@ func describeEmail(v *state.View, id store.EmailID) string {
 	if err != nil {
 		return err.Error()
 	}
-	return describe(e.Summary, e.EnvelopeFrom, e.ReceivedUnixMs)
-}
-
-// describe is a message's subject, sender and time.
-func describe(summary []byte, from string, unixMs int64) string {
-	subject := ""
-	if s, err := mime.UnmarshalSummary(summary); err == nil {
-		subject, _, _ = s.Field("subject")
-		if text, err := new(gomime.WordDecoder).DecodeHeader(subject); err == nil {
-			subject = text
-		}
-	}
-	return fmt.Sprintf("%.100q from %.100q, %s", strings.TrimSpace(subject), from, time.UnixMilli(unixMs).UTC().Format(time.DateTime))
+	return merge.DescribeMessage(e.Summary, e.EnvelopeFrom, e.ReceivedUnixMs)
 }

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -21,6 +23,7 @@ import (
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/machine"
 	"github.com/quorumail/quorumail/ops/seal"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -45,6 +48,9 @@ type Recovery struct {
 	// Former lets the recovered node tell former members that it has succeeded their cluster.
 	Former *succession.Former `json:"former,omitempty"`
 
+	// Promotion is set if the node is an off-site replica.
+	Promotion *promotion `json:"promotion,omitempty"`
+
 	remains Remains // set by Run
 }
 
@@ -64,10 +70,13 @@ func BegunRecovery(dataDir string) (*Recovery, error) {
 // unfinishedRecovery refuses a data folder in which a recovery was cut off.
 func unfinishedRecovery(dataDir string) error {
 	r, err := BegunRecovery(dataDir)
-	if err == nil && r != nil {
-		err = fmt.Errorf("a recovery of %s was interrupted: run \"quorumail recover\" again to continue it", dataDir)
+	switch {
+	case err != nil || r == nil:
+		return err
+	case r.Promotion != nil:
+		return fmt.Errorf("%w: run \"quorumail promote\" again, or start the node in %s", errPromotionUnfinished, dataDir)
 	}
-	return err
+	return fmt.Errorf("a recovery of %s was interrupted: run \"quorumail recover\" again to continue it", dataDir)
 }
 
 // Prospect is what a recovery of a stopped node keeps and loses.
@@ -93,30 +102,45 @@ func PlanRecovery(ctx context.Context, cfg *config.Config, log *slog.Logger, pro
 	if err != nil {
 		return nil, Prospect{}, err
 	}
+	if id.LastRole() == store.RoleReplica {
+		return nil, Prospect{}, fmt.Errorf("%s is an off-site replica: use \"quorumail promote\" instead", cfg.Name)
+	}
 	s, err := openStopped(ctx, cfg, log)
 	if err != nil {
 		return nil, Prospect{}, err
 	}
+	var r *Recovery
 	p, err := s.prospect(ctx, id)
+	if err == nil {
+		r, err = s.newRecovery(id, p.LeftBehind)
+	}
+	return r, p, errors.Join(err, s.Close())
+}
+
+// newRecovery chooses the new identities of the node id and of its cluster.
+func (s *stoppedNode) newRecovery(id identity.Node, leftBehind []cluster.Server) (*Recovery, error) {
 	var former Remains
 	v := s.machine.View()
-	err = errors.Join(err, former.readNodes(v))
-	v.Close()
-	if err = errors.Join(err, s.Close()); err != nil {
-		return nil, p, err
+	defer v.Close()
+	if err := former.readNodes(v); err != nil {
+		return nil, err
 	}
-	creds, err := identity.LoadCredentials(cfg.DataDir)
+	creds, err := identity.LoadCredentials(s.cfg.DataDir)
 	if err != nil {
-		return nil, p, err
+		return nil, err
 	}
-	r := &Recovery{Identity: identity.New(true), ClusterID: identity.RandomHex(16), LogDamaged: p.LogDamage != nil, FormerNodes: former.Nodes}
+	r := &Recovery{Identity: identity.New(true), ClusterID: identity.RandomHex(16), LogDamaged: s.logErr != nil, FormerNodes: former.Nodes}
 	r.Identity.Format, r.Identity.Program = id.Format, id.Program
-	if r.Former, err = succession.NewFormer(cfg.DataDir, id.ID, p.LeftBehind); err != nil {
-		return nil, p, err
+	if r.Former, err = succession.NewFormer(s.cfg.DataDir, id.ID, leftBehind); err != nil {
+		return nil, err
+	}
+	for i, m := range r.Former.Members {
+		record, _ := v.Server(store.ServerID(m.ID)) // a node that has just joined has none
+		r.Former.Members[i].Name = record.GetName()
 	}
 	pins, err := creds.Pins()
 	r.Identity.FormerCA = strings.Join(pins, " ")
-	return r, p, err
+	return r, err
 }
 
 // Begin writes down that the folder is being recovered. From its return on the node leaves its cluster.
@@ -182,8 +206,8 @@ func writtenAt(raw []byte) int64 {
 	return c.TimeUnixMs
 }
 
-// others are the other members. It is an error if one of them answers: two clusters with the same mail would go on side by side.
-func (s *stoppedNode) others(ctx context.Context, id identity.Node) (out []cluster.Server, err error) {
+// members returns the newest configuration.
+func (s *stoppedNode) members() []cluster.Server {
 	servers := machine.Of(s.machine).Position().Configuration.Servers
 	_ = s.behind(func(e cluster.Entry) error { // after a crash, the log is ahead of the state
 		if e.Configuration != nil {
@@ -191,19 +215,20 @@ func (s *stoppedNode) others(ctx context.Context, id identity.Node) (out []clust
 		}
 		return nil
 	})
-	for _, m := range servers {
-		if m.ID != id.ID {
-			out = append(out, m)
-		}
-	}
+	return slices.Clone(servers)
+}
+
+func (s *stoppedNode) membersExcept(self cluster.ServerID) []cluster.Server {
+	return slices.DeleteFunc(s.members(), func(m cluster.Server) bool { return m.ID == self })
+}
+
+// others are the other members. It is an error if one of them answers: two clusters with the same mail would go on side by side.
+func (s *stoppedNode) others(ctx context.Context, id identity.Node) ([]cluster.Server, error) {
+	out := s.membersExcept(id.ID)
 	if len(out) == 0 && s.logErr == nil {
 		return nil, errors.New("this node is the only node of its cluster and needs no recovery: just start it")
 	}
-	creds, err := identity.LoadCredentials(s.cfg.DataDir)
-	if err != nil {
-		return nil, err
-	}
-	port, err := transport.Open(transport.Config{Listen: "127.0.0.1:0", CertPEM: creds.Cert, KeyPEM: creds.Key, CAPEM: creds.CA, Logger: slog.New(slog.DiscardHandler)})
+	port, err := s.openPort()
 	if err != nil {
 		return nil, err
 	}
@@ -211,10 +236,29 @@ func (s *stoppedNode) others(ctx context.Context, id identity.Node) (out []clust
 	return out, nobodyAnswers(ctx, port, s.cfg.DataDir, out)
 }
 
-// nobodyAnswers seeks members wherever this node ever heard that they are: they may have moved since their addresses were agreed on.
+// openPort opens a port that only dials.
+func (s *stoppedNode) openPort() (*transport.Port, error) {
+	creds, err := identity.LoadCredentials(s.cfg.DataDir)
+	if err != nil {
+		return nil, err
+	}
+	return transport.Open(transport.Config{Listen: "127.0.0.1:0", CertPEM: creds.Cert, KeyPEM: creds.Key, CAPEM: creds.CA, Logger: slog.New(slog.DiscardHandler)})
+}
+
 func nobodyAnswers(ctx context.Context, port *transport.Port, dataDir string, members []cluster.Server) (err error) {
+	running := answering(ctx, port, dataDir, members)
+	for _, id := range slices.Sorted(maps.Keys(running)) {
+		err = errors.Join(err, fmt.Errorf("node %s is running at %s. If the cluster still has a quorum, start this node and remove the lost nodes with \"quorumail node remove\". Otherwise stop that node permanently first", id, running[id]))
+	}
+	return err
+}
+
+// answering returns the addresses of the members that are running. It tries every address that this
+// node has heard of, because members may have moved since the configuration was agreed on.
+func answering(ctx context.Context, port *transport.Port, dataDir string, members []cluster.Server) map[cluster.ServerID]string {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
+	running := map[cluster.ServerID]string{}
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	for _, m := range members {
@@ -224,14 +268,15 @@ func nobodyAnswers(ctx context.Context, port *transport.Port, dataDir string, me
 				if silent != nil {
 					return
 				}
+				_ = c.Close() // nothing was sent
 				mu.Lock()
 				defer mu.Unlock()
-				err = errors.Join(err, fmt.Errorf("node %s is running at %s. If the cluster still has a quorum, start this node and remove the lost nodes with \"quorumail node remove\". Otherwise stop that node permanently first", m.ID, address), c.Close())
+				running[m.ID] = address
 			})
 		}
 	}
 	wg.Wait()
-	return err
+	return running
 }
 
 // Run brings a recovery to its end, from wherever it was cut off. The state is the new cluster's in one durable step; node.json comes last.
@@ -283,7 +328,10 @@ func (r *Recovery) takeState(ctx context.Context, cfg *config.Config, log *slog.
 	v = s.machine.View()
 	defer v.Close()
 	r.remains = Remains{Nodes: append([]string{}, r.FormerNodes...)}
-	return machine.Of(s.machine).Position(), r.remains.read(v)
+	if err = r.remains.read(v); err == nil && r.Promotion != nil {
+		err = r.completeReport(cfg, v)
+	}
+	return machine.Of(s.machine).Position(), err
 }
 
 // leaveCluster applies everything that the log holds, and makes the result the first state of the new cluster. It does not ask whether entries were committed: the
@@ -303,6 +351,12 @@ func (r *Recovery) leaveCluster(cfg *config.Config, s *stoppedNode) error {
 		Server: &storepb.ConfiguredServer{Id: string(r.Identity.ID), Address: cfg.Cluster.Advertise, Voter: true}}
 	if r.HoldQueue {
 		survivor.HoldRemote = i18n.Stored("node.held-after-recovery", "the cluster was recovered: another node may have delivered this message")
+	}
+	if r.Promotion != nil {
+		var err error
+		if survivor.Promotion, err = r.preparePromotion(s); err != nil {
+			return err
+		}
 	}
 	return s.machine.GoOnAlone(survivor)
 }

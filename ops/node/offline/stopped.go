@@ -136,7 +136,12 @@ func (s *stoppedNode) putInlineAgain() error {
 	return s.blobs.Sync()
 }
 
-// Unfinished refuses a data folder in which a restore or a recovery was cut off.
+// Unfinished refuses a data folder in which a restore or a recovery was cut off. It accepts an
+// unfinished promotion, for which the caller must call FinishPromotion.
 func Unfinished(dataDir string) error {
-	return errors.Join(unfinishedRestore(dataDir), unfinishedRecovery(dataDir))
+	recovery := unfinishedRecovery(dataDir)
+	if errors.Is(recovery, errPromotionUnfinished) {
+		recovery = nil
+	}
+	return errors.Join(unfinishedRestore(dataDir), recovery)
 }

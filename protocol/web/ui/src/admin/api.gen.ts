@@ -109,6 +109,7 @@ export interface Methods {
   'import.known': { request: ImportKnownRequest; response: ImportKnown };
   'invite': { request: InviteRequest; response: InviteResponse };
   'log-level': { request: LogLevelInput; response: LogLevel };
+  'merge': { request: MergeRequest; response: MergeReport };
   'node.address': { request: AddressRequest; response: NodeAddress };
   'node.drain': { request: NodeRequest; response: Drain };
   'node.invite': { request: EmptyInput; response: InviteResponse };
@@ -125,6 +126,7 @@ export interface Methods {
   'policy.set': { request: RuleRequest; response: Rule };
   'policy.try': { request: RuleTrialInput; response: RuleVerdict };
   'profile': { request: ProfileRequest; response: Profile };
+  'promote': { request: OfflinePromotionRequest; response: OfflinePromotionReport };
   'queue.act': { request: QueueActRequest; response: QueueActed };
   'queue.count': { request: QueueCountRequest; response: QueueCount };
   'queue.list': { request: QueueListRequest; response: QueueList };
@@ -937,6 +939,34 @@ export type Member = {
   version: string;
   voter: boolean;
   waiting?: string;
+};
+
+export type MergeNode = {
+  index: number;
+  location: string;
+  name: string;
+  problem?: string;
+  read: boolean;
+  term: number;
+};
+
+export type MergeReport = {
+  already_merged: number;
+  complete: boolean;
+  duplicates: number;
+  held_deleted: number;
+  held_released: number;
+  merged: number;
+  newest: string;
+  nodes: MergeNode[] | null;
+  requeued: number;
+  still_held: number;
+  unplaced: UnplacedMessage[] | null;
+  unplaced_count: number;
+};
+
+export type MergeRequest = {
+  directories?: string[];
 };
 
 export type MovedFolder = {
@@ -1834,6 +1864,14 @@ export type UndeleteRequest = {
   up_to?: number;
 };
 
+export type UnplacedMessage = {
+  code: string;
+  folder?: string;
+  message: string;
+  reason: string;
+  recipient: string;
+};
+
 export type Upgrade = {
   can_go_back: boolean;
   changes?: UpgradeChange[];
@@ -2189,6 +2227,39 @@ export type I18nMessage = {
   args?: I18nMessage[];
   code?: string;
   text: string;
+};
+
+export type OfflineOldSiteNode = {
+  address: string;
+  name: string;
+  running: boolean;
+  voter: boolean;
+};
+
+export type OfflinePromotionReport = {
+  dns: DNSDomain[] | null;
+  format: number;
+  former_frontends: string[] | null;
+  former_nodes: string[] | null;
+  held_messages: number;
+  held_recipients: number;
+  log_damage?: string;
+  lost_secrets: string[] | null;
+  missing_count: number;
+  missing_messages: string[] | null;
+  name: string;
+  old_site: OfflineOldSiteNode[] | null;
+  paused_backup_encrypted: boolean;
+  paused_backup_target: string;
+  promoted_at?: string;
+  recovery_point?: string;
+  recovery_point_index: number;
+  stage: string;
+};
+
+export type OfflinePromotionRequest = {
+  confirm?: boolean;
+  force?: boolean;
 };
 
 export type ReportsSource = {

@@ -1,0 +1,86 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store"
+)
+
+func mergeCommand() *cobra.Command {
+	return withJSON(&cobra.Command{Use: "merge [DATA_DIR...]", Short: "Copy the mail that only the old site has, after a promotion", RunE: runMerge,
+		Long: `Copy the messages and the queued mail that the old site has and the promoted
+replica never received. Run this command on the promoted node, while the old
+nodes are running and can be reached. If they cannot, copy their data
+directories to this machine and name the copies.
+
+The command can be interrupted and repeated. It adds no message twice, and does
+not bring back mail that users have deleted here.
+
+It exits with status 1 if it could not place a message, and with 75 if it could
+not read a quorum of the old nodes.`,
+		Example: "  sudo quorumail merge\n  sudo quorumail merge /srv/old/node1 /srv/old/node2"})
+}
+
+func runMerge(cmd *cobra.Command, args []string) error {
+	var request admin.MergeRequest
+	for _, dir := range args {
+		abs, err := filepath.Abs(dir)
+		if err != nil {
+			return err
+		}
+		request.Directories = append(request.Directories, abs)
+	}
+	r, err := call[admin.MergeReport](cmd, "merge", request)
+	if err != nil {
+		return err
+	}
+	if wantsJSON(cmd) {
+		err = printJSON(cmd.OutOrStdout(), r)
+	} else {
+		printMerge(cmd, r)
+	}
+	switch {
+	case err != nil:
+		return err
+	case !r.Complete:
+		return store.Errorf(store.ErrUnavailable, "the merge may be incomplete, because it could not read a quorum of the old site: if more old nodes have survived, start them and run the command again")
+	case r.UnplacedCount > 0:
+		return fmt.Errorf("%s could not be placed: fix the causes and run the command again", plural(r.UnplacedCount, "message", "messages"))
+	}
+	return nil
+}
+
+func printMerge(cmd *cobra.Command, r admin.MergeReport) {
+	say(cmd, "Old site:")
+	for _, n := range r.Nodes {
+		state := "not read"
+		if n.Read {
+			state = fmt.Sprintf("log entry %d of term %d", n.Index, n.Term)
+		}
+		if n.Problem != "" {
+			state += ": " + n.Problem
+		}
+		say(cmd, "  %s (%s): %s", n.Name, n.Location, state)
+	}
+	say(cmd, "Merged %s from the log of %s. Skipped %d merged earlier, and %d that both sites had received.",
+		plural(r.Merged, "message", "messages"), r.Newest, r.AlreadyMerged, r.Duplicates)
+	say(cmd, "Queue: added %s. Of the held recipients, released %d that the old site had not sent, and deleted %d that it had handled.",
+		plural(r.Requeued, "recipient", "recipients"), r.HeldReleased, r.HeldDeleted)
+	if r.StillHeld > 0 {
+		say(cmd, "Still held, because the old site may have sent the mail: %s. See: %s", plural(r.StillHeld, "recipient", "recipients"), newFollowUps(cmd).command("queue list --restored"))
+	}
+	if r.UnplacedCount > 0 {
+		say(cmd, "Not placed:")
+	}
+	for _, u := range r.Unplaced {
+		say(cmd, "  %s, %s: %s: %s", u.Recipient, cmp.Or(u.Folder, "in the queue"), u.Message, u.Reason)
+	}
+	if more := r.UnplacedCount - len(r.Unplaced); more > 0 {
+		say(cmd, "  and %d more", more)
+	}
+}

@@ -1,0 +1,30 @@
+// Package merge copies the mail that only the old site has into a cluster that began as its promoted
+// off-site replica (R4).
+//
+// # Data flow
+//
+// A promotion records what the replica had (Promotion), in the same durable step that creates the new
+// cluster. Later, a merge asks each stopped node of the old site (Source) for its last log entry. The
+// node with the newest log lists the messages and the queue. An older log would bring back mail that
+// was deleted or sent since. Bodies come from whichever node has them.
+//
+// Each message that the replica never had becomes one command per account. That command also writes
+// a record under the message's old body id, and is refused if the record exists. A merge can therefore
+// be interrupted and repeated, and does not bring back a merged message that the user has deleted.
+// The old nodes' data is only read.
+//
+// # Records
+//
+//	promotion         site     id of the replica in the old cluster → Promotion
+//	promotion-body    site     that id, body id → whether the replica had the body, where the email
+//	                           id does not say so
+//	merged            account  old body id: the account has received the message
+//	merged-recipient  site     queue id, address: the recipient has been in this cluster's queue
+//
+// They do not expire. There is one per merged message and account.
+//
+// # Goroutines
+//
+// A merge starts one for each source and a few that copy messages, and waits for them. ServeSource
+// runs in the goroutine of its connection.
+package merge

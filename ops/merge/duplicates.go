@@ -1,0 +1,111 @@
+package merge
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"io"
+	"slices"
+
+	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// Both sites may have accepted the same message: a sender that missed the old site's reply retries
+// at the new one, and a mail client uploads what the server has lost. The two copies differ in their
+// Received fields. They are the same message if their likeness and their text are equal.
+
+type likeness struct {
+	id, subject, sender string
+	textBytes           int64
+}
+
+// likenessOf reports false for a message that has nothing to identify it.
+func likenessOf(e *storepb.Email) (likeness, bool) {
+	s, err := mime.UnmarshalSummary(e.Summary)
+	if err != nil {
+		return likeness{}, false
+	}
+	id, _, _ := s.Field("message-id")
+	subject, _, _ := s.Field("subject")
+	l := likeness{cmp.Or(id, e.QueueId), subject, e.EnvelopeFrom, s.RawBytes - s.HeaderBytes}
+	return l, l.id != ""
+}
+
+// recentMail is what an account has received since the promotion, other than by a merge. It
+// includes deleted messages while they can be undeleted.
+type recentMail map[likeness][]*storepb.Email
+
+func (r recentMail) similarTo(e *storepb.Email) []*storepb.Email {
+	l, _ := likenessOf(e)
+	return r[l]
+}
+
+func (m *merger) readRecentMail(v *state.View, account store.AccountID) (recentMail, error) {
+	ids, err := m.recentEmails(v, account)
+	if err != nil {
+		return nil, err
+	}
+	recent := recentMail{}
+	for _, id := range ids {
+		e, err := v.Email(id)
+		if err != nil {
+			return nil, err
+		}
+		// The old site may have had two equal messages, and a merge keeps both.
+		wasMerged := false
+		err = merged.Each(v, account, string(e.BodyId[:sha256.Size]), func(record.Row[string]) bool { wasMerged = true; return false })
+		if err != nil {
+			return nil, err
+		}
+		if l, ok := likenessOf(e); ok && !wasMerged {
+			recent[l] = append(recent[l], &storepb.Email{BodyId: e.BodyId, Summary: e.Summary})
+		}
+	}
+	return recent, nil
+}
+
+func (m *merger) recentEmails(v *state.View, account store.AccountID) (ids []store.EmailID, err error) {
+	note := func(_ store.UID, e *storepb.Entry) bool {
+		// An older email may have been waiting in the queue.
+		if e.Email > m.promotion.Committed.Email || e.SaveDateUnixMs >= m.promotion.Time.UnixMilli() {
+			ids = append(ids, store.EmailID(e.Email))
+		}
+		return true
+	}
+	mailboxes, err := v.Mailboxes(account)
+	if err != nil {
+		return nil, err
+	}
+	for _, mb := range mailboxes {
+		if err := v.ScanEntries(account, store.MailboxID(mb.Id), note); err != nil {
+			return nil, err
+		}
+	}
+	err = v.Deletions(account, func(d *storepb.Deletion) {
+		for _, deleted := range d.Messages {
+			note(0, deleted.Entry)
+		}
+	})
+	slices.Sort(ids)
+	return slices.Compact(ids), err
+}
+
+// hasText reports whether one of this cluster's emails has the text with that digest. One that
+// cannot be read does not count: a duplicate is better than a loss.
+func (m *merger) hasText(ctx context.Context, emails []*storepb.Email, digest []byte) bool {
+	return slices.ContainsFunc(emails, func(e *storepb.Email) bool {
+		body, err := m.store.OpenBody(ctx, store.BodyID(e.BodyId))
+		if err != nil {
+			return false
+		}
+		defer body.Close()
+		text := newTextHash(e)
+		_, err = io.Copy(text, body)
+		return err == nil && bytes.Equal(text.Sum(nil), digest)
+	})
+}

@@ -1,0 +1,236 @@
+package merge
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/replica"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+const (
+	// copiers is how many messages are copied at once, to hide the round trips between the sites.
+	copiers = 8
+	// addTimeout bounds the replication of one message.
+	addTimeout = 5 * time.Minute
+	// maxUnplaced bounds the messages that a report names.
+	maxUnplaced = 1000
+)
+
+// merger is one run of a merge. The goroutine that reads the list plans each message, and the
+// copiers carry the plans out.
+type merger struct {
+	store     *replica.Replica
+	promotion Promotion
+	sources   []described // newest log first
+
+	account  *accountMerge                    // of the messages that are being listed
+	oldQueue map[string][]*storepb.QueueEntry // by queue id
+
+	mu     sync.Mutex
+	report admin.MergeReport // guarded by mu
+}
+
+func newMerger(s *replica.Replica) *merger {
+	return &merger{store: s, oldQueue: map[string][]*storepb.QueueEntry{}, report: admin.MergeReport{Unplaced: []admin.UnplacedMessage{}}}
+}
+
+// job copies one message. A nil job means that there is nothing to copy.
+type job func(context.Context) error
+
+func (m *merger) run(ctx context.Context) error {
+	jobs, listing := errgroup.WithContext(ctx)
+	jobs.SetLimit(copiers)
+	newest := m.sources[0]
+	listErr := newest.List(listing, store.EmailID(m.promotion.CompleteUpTo), func(it *Item) error {
+		copyMessage, err := m.plan(listing, it)
+		if copyMessage != nil {
+			jobs.Go(func() error { return copyMessage(listing) })
+		}
+		return err
+	})
+	if err := jobs.Wait(); err != nil {
+		return err
+	}
+	if listErr != nil {
+		return fmt.Errorf("list the mail of %s: %w", newest.Name, listErr)
+	}
+	return m.resolveHeld(ctx)
+}
+
+func (m *merger) plan(ctx context.Context, it *Item) (job, error) {
+	for _, r := range it.Recipients {
+		m.oldQueue[it.Queued.QueueId] = append(m.oldQueue[it.Queued.QueueId], r.Entry)
+	}
+	v := m.store.View()
+	defer v.Close()
+	if had, err := m.promotion.had(v, it); err != nil || had {
+		return nil, err
+	}
+	if it.Queued != nil {
+		return m.planQueued(v, it)
+	}
+	return m.planCopies(ctx, v, it)
+}
+
+// count adds to a field of the report.
+func (m *merger) count(field *int, n int) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	*field += n
+}
+
+// unplacedError is why one message cannot be merged. It does not end the merge.
+type unplacedError struct{ code, text string }
+
+func (e unplacedError) Error() string { return e.text }
+
+// settle reports a message as unplaced if err concerns only that message. It returns other errors.
+func (m *merger) settle(it *Item, recipient string, err error) error {
+	why, ok := errors.AsType[unplacedError](err)
+	if !ok {
+		return err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.report.UnplacedCount++; len(m.report.Unplaced) < maxUnplaced {
+		u := admin.UnplacedMessage{Recipient: recipient, Code: why.code, Reason: why.text,
+			Message: DescribeMessage(it.Email.Summary, it.Email.EnvelopeFrom, it.Email.ReceivedUnixMs)}
+		if len(it.Copies) > 0 {
+			u.Folder = it.Copies[0].Mailbox.Name
+		}
+		m.report.Unplaced = append(m.report.Unplaced, u)
+	}
+	return nil
+}
+
+// accountFor returns this cluster's account for one of the old site. An account that both sites
+// know is found by its id, so mail never goes to a later holder of its address. One that was created
+// after the recovery point is found by its address.
+func (m *merger) accountFor(v *state.View, old Account) (*storepb.Account, error) {
+	if old.ID <= m.promotion.Committed.Account {
+		a, err := v.Account(store.AccountID(old.ID))
+		if errors.Is(err, store.ErrNotFound) {
+			return nil, unplacedError{admin.UnplacedAccountRemoved, "the account was removed at this site; to merge its mail, undelete it"}
+		}
+		return a, err
+	}
+	a, err := v.AccountByAddress(old.Address)
+	switch {
+	case errors.Is(err, store.ErrNotFound):
+		return nil, unplacedError{admin.UnplacedNoAccount, "the account exists only at the old site; to merge its mail, create it here"}
+	case err == nil && a.Id <= m.promotion.Committed.Account:
+		return nil, unplacedError{admin.UnplacedNoAccount, "the old site gave the address to a new account, and here it belongs to an older one; to merge its mail, rename that one and create the new account"}
+	}
+	return a, err
+}
+
+// fetched is a message that was read from the old site and verified.
+type fetched struct {
+	upload     *replica.Upload
+	summary    *mime.Summary
+	textDigest []byte // of what follows the header
+}
+
+// fetch reads a body from the first source that has an intact copy. The caller ends the upload.
+func (m *merger) fetch(ctx context.Context, e *storepb.Email) (*fetched, error) {
+	var failures []string
+	for _, s := range m.sources {
+		upload, err := m.store.NewBody()
+		if err != nil {
+			return nil, err
+		}
+		local := &firstError{w: upload}
+		f, err := readBody(ctx, s, e, local)
+		if err == nil {
+			f.upload = upload
+			return f, nil
+		}
+		if upload.Abort(); local.err != nil || ctx.Err() != nil {
+			return nil, err
+		}
+		failures = append(failures, s.Name+": "+store.ErrorText(err))
+	}
+	return nil, unplacedError{admin.UnplacedNoBody, "no old node that was read has its content (" + strings.Join(failures, "; ") + ")"}
+}
+
+func readBody(ctx context.Context, s Source, e *storepb.Email, to io.Writer) (*fetched, error) {
+	id := store.BodyID(e.BodyId)
+	body, err := s.OpenBody(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	defer body.Close()
+	whole, text, summarizer := sha256.New(), newTextHash(e), mime.NewSummarizer()
+	if _, err := io.Copy(io.MultiWriter(to, whole, text, summarizer), body); err != nil {
+		return nil, err
+	}
+	if digest := id.Digest(); !bytes.Equal(whole.Sum(nil), digest[:]) {
+		return nil, errors.New("the copy is corrupt")
+	}
+	return &fetched{summary: summarizer.Summary(), textDigest: text.Sum(nil)}, nil
+}
+
+// firstError tells a failure of this node's disk from a failure of the source.
+type firstError struct {
+	w   io.Writer
+	err error
+}
+
+func (f *firstError) Write(p []byte) (n int, err error) {
+	n, f.err = f.w.Write(p)
+	return n, f.err
+}
+
+// textHash hashes a message without its header.
+type textHash struct {
+	hash.Hash
+	skip int64
+}
+
+func newTextHash(e *storepb.Email) *textHash {
+	h := &textHash{Hash: sha256.New()}
+	if s, err := mime.UnmarshalSummary(e.Summary); err == nil {
+		h.skip = s.HeaderBytes
+	}
+	return h
+}
+
+func (h *textHash) Write(p []byte) (int, error) {
+	skipped := min(h.skip, int64(len(p)))
+	h.skip -= skipped
+	_, err := h.Hash.Write(p[skipped:])
+	return len(p), err
+}
+
+// add proposes a fetched message. It reports false if another merge was faster.
+func (m *merger) add(ctx context.Context, f *fetched, it *Item, op *storepb.AddMessage) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, addTimeout)
+	defer cancel()
+	op.Summary, op.QueueId, op.EnvelopeFrom = f.summary.Marshal(), it.Email.QueueId, it.Email.EnvelopeFrom
+	if it.Queued != nil {
+		op.QueueId, op.EnvelopeFrom = it.Queued.QueueId, it.Queued.EnvelopeFrom
+	}
+	res, err := m.store.AddMessage(ctx, f.upload, op)
+	switch {
+	case errors.Is(err, store.ErrConflict):
+		return false, nil
+	case err != nil && res != nil && !errors.Is(err, store.ErrUnavailable):
+		return false, unplacedError{admin.UnplacedRefused, store.ErrorText(err)}
+	}
+	return err == nil, err
+}

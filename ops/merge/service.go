@@ -1,0 +1,195 @@
+package merge
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/quorumail/quorumail/internal/task"
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
+	"github.com/quorumail/quorumail/store/replica"
+)
+
+// contactTime is how long a merge waits for old nodes that do not answer or have not stopped yet.
+const contactTime = 5 * time.Second
+
+// Node is a node of the old site that a merge tries to read.
+type Node struct {
+	Name  string // until the node has described itself
+	Where string // its address or data directory
+	Source
+	io.Closer
+}
+
+// Config is what a Service needs. All fields are required.
+type Config struct {
+	Store *replica.Replica
+	// OldNodes returns the members of the old site that this node can contact.
+	OldNodes func() []Node
+	// OpenDirectory opens the data directory of a stopped node on this machine.
+	OpenDirectory func(ctx context.Context, dir string) (Node, error)
+	Logger        *slog.Logger
+}
+
+// Service runs merges, one at a time.
+type Service struct {
+	cfg     Config
+	running sync.Mutex
+}
+
+// New returns a Service.
+func New(cfg Config) *Service { return &Service{cfg: cfg} }
+
+// Register adds the admin method "merge".
+func (s *Service) Register(a *admin.Server) {
+	admin.HandleLong(a, "merge", s.Merge)
+	a.Describe(admin.Method{Name: "merge", Summary: "Copy the mail that only the old site has into this promoted cluster", Effect: admin.Changes, Who: admin.Local, Logged: "directories"})
+}
+
+// Merge copies what the old nodes have and this cluster lacks. After an error it can be repeated.
+func (s *Service) Merge(ctx context.Context, r admin.MergeRequest) (admin.MergeReport, error) {
+	if !s.running.TryLock() {
+		return admin.MergeReport{}, store.Errorf(store.ErrConflict, "a merge is already running on this node")
+	}
+	defer s.running.Unlock()
+	known, err := s.promotions(ctx)
+	if err != nil {
+		return admin.MergeReport{}, err
+	}
+	nodes, err := s.open(ctx, r.Directories)
+	defer func() {
+		for _, n := range nodes {
+			if err := n.Close(); err != nil {
+				s.cfg.Logger.Warn("failed to close the data of an old node", "pkg", "merge", "node", n.Where, "err", err)
+			}
+		}
+	}()
+	if err != nil {
+		return admin.MergeReport{}, err
+	}
+	m := newMerger(s.cfg.Store)
+	if err := m.choose(known, describeAll(ctx, nodes)); err != nil {
+		return admin.MergeReport{}, err
+	}
+	if err := m.run(ctx); err != nil {
+		return admin.MergeReport{}, fmt.Errorf("the merge stopped after %d messages; run it again to continue: %w", m.report.Merged, err)
+	}
+	s.cfg.Logger.Info("merged mail from the old site", "pkg", "merge", "messages", m.report.Merged, "unplaced", m.report.UnplacedCount, "complete", m.report.Complete)
+	return m.report, nil
+}
+
+func (s *Service) promotions(ctx context.Context) ([]record.Row[Promotion], error) {
+	v, err := record.Latest(ctx, s.cfg.Store)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	rows, err := promotions.List(v, record.Site, "")
+	if err == nil && len(rows) == 0 {
+		err = store.Errorf(store.ErrConflict, `this cluster has no old site: it was not created by "quorumail promote"`)
+	}
+	return rows, err
+}
+
+// open returns the nodes in the directories, or else the old nodes on the network.
+func (s *Service) open(ctx context.Context, directories []string) (nodes []Node, err error) {
+	for _, dir := range directories {
+		n, err := s.cfg.OpenDirectory(ctx, dir)
+		if err != nil {
+			return nodes, store.Errorf(store.ErrInvalid, "cannot merge from %s: %v", dir, err)
+		}
+		nodes = append(nodes, n)
+	}
+	if len(directories) == 0 {
+		nodes = s.cfg.OldNodes()
+	}
+	if len(nodes) == 0 {
+		return nil, store.Errorf(store.ErrConflict, `this node cannot contact the old site: run the command on the node on which you ran "quorumail promote", or give the old nodes' data directories`)
+	}
+	return nodes, nil
+}
+
+// described is a node with its description, or the reason why it has none.
+type described struct {
+	Node
+	about Description
+	err   error
+}
+
+func describeAll(ctx context.Context, nodes []Node) []described {
+	all := make([]described, len(nodes))
+	giveUp := time.Now().Add(contactTime)
+	var wg sync.WaitGroup
+	for i, n := range nodes {
+		wg.Go(func() {
+			d := described{Node: n}
+			for d.about, d.err = n.Describe(ctx); d.err != nil && time.Now().Before(giveUp) && task.Sleep(ctx, time.Second); {
+				d.about, d.err = n.Describe(ctx)
+			}
+			if d.about.Name != "" {
+				d.Name = d.about.Name
+			}
+			all[i] = d
+		})
+	}
+	wg.Wait()
+	return all
+}
+
+var errOtherCluster = errors.New("it is not a node of the old site, or it stopped before the replica joined")
+
+// choose finds the promotion that the nodes belong to, and orders them by their logs, newest first.
+func (m *merger) choose(known []record.Row[Promotion], nodes []described) error {
+	var failures []string
+	for _, n := range nodes {
+		if n.err == nil && !m.belongs(known, n.about) {
+			n.err = errOtherCluster
+		}
+		status := admin.MergeNode{Name: n.Name, Location: n.Where, Term: n.about.Last.Term, Index: n.about.Last.Index, Read: n.err == nil, Problem: n.about.LogDamage}
+		if n.err != nil {
+			status.Problem = store.ErrorText(n.err)
+			failures = append(failures, fmt.Sprintf("\n  %s (%s): %s", n.Name, n.Where, status.Problem))
+		} else {
+			m.sources = append(m.sources, n)
+		}
+		m.report.Nodes = append(m.report.Nodes, status)
+	}
+	if len(m.sources) == 0 {
+		return store.Errorf(store.ErrUnavailable, "no node of the old site can be read. Start the old nodes, and run the command again:%s", strings.Join(failures, ""))
+	}
+	slices.SortStableFunc(m.sources, func(a, b described) int { return b.about.Last.compare(a.about.Last) })
+	m.report.Newest, m.report.Complete = m.sources[0].Name, hasQuorum(m.sources)
+	return nil
+}
+
+// belongs reports whether a node was in a cluster with the promoted replica. The first such node
+// decides which of several promotions the merge is about.
+func (m *merger) belongs(known []record.Row[Promotion], d Description) bool {
+	for _, row := range known {
+		if p := row.Value; slices.Contains(d.Members, p.Replica) && (m.promotion.Replica == "" || m.promotion.Replica == p.Replica) {
+			m.promotion = p
+			return true
+		}
+	}
+	return false
+}
+
+// hasQuorum reports whether the sources, newest first, include a majority of the voters. The newest
+// log then has every entry that the old site committed, and the old site can commit no more.
+func hasQuorum(sources []described) bool {
+	voters, read := sources[0].about.Voters, 0
+	for _, id := range voters {
+		if slices.ContainsFunc(sources, func(s described) bool { return s.about.ID == id && s.about.LogDamage == "" }) {
+			read++
+		}
+	}
+	return read > len(voters)/2
+}

@@ -1,0 +1,79 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/merge"
+	"github.com/quorumail/quorumail/ops/node/offline"
+)
+
+// replyTime lets the reply to "promote" and its audit entry out before the process restarts.
+const replyTime = 300 * time.Millisecond
+
+// registerPromotion adds the admin methods "promote" and "merge".
+func (n *node) registerPromotion(s *admin.Server) {
+	admin.HandleLong(s, "promote", (&promoter{n: n}).promote)
+	s.Describe(admin.Method{Name: "promote", Summary: "Turn this off-site replica into a single-node cluster, or report what that would lose",
+		Effect: admin.Repairs, Who: admin.Local, Logged: "confirm force", ReadsWithout: "confirm"})
+	merge.New(merge.Config{Store: n.replica, OldNodes: n.oldNodes, OpenDirectory: n.openOldDirectory, Logger: n.log}).Register(s)
+}
+
+// promoter promotes a running replica. It only records the decision. The next start of the process
+// does the work, before it opens the stores.
+type promoter struct {
+	n *node
+
+	mu    sync.Mutex
+	begun *offline.PromotionReport // guarded by mu
+}
+
+func (p *promoter) promote(ctx context.Context, req offline.PromotionRequest) (offline.PromotionReport, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	n := p.n
+	report, err := offline.ReadPromotion(n.cfg.DataDir, n.id.ID)
+	if report = cmp.Or(p.begun, report); report == nil && err == nil {
+		report, err = p.begin(ctx, req)
+	}
+	if err != nil {
+		return offline.PromotionReport{}, err
+	}
+	return report.Abridged(), nil
+}
+
+func (p *promoter) begin(ctx context.Context, req offline.PromotionRequest) (*offline.PromotionReport, error) {
+	n := p.n
+	recovery, report, err := offline.PlanLivePromotion(ctx, n.cfg, n.id, n.machine, n.blobs, req.Force)
+	if err != nil || !req.Confirm {
+		return report, err
+	}
+	if err := recovery.Begin(n.cfg.DataDir); err != nil {
+		return nil, err
+	}
+	report.Stage, p.begun = offline.PromotionBegun, report
+	// An orderly stop could wait for the main site, and a replica has no sessions to end.
+	time.AfterFunc(replyTime, func() {
+		n.log.Warn("restarting to promote this replica", "pkg", "node")
+		n.restart()
+		os.Exit(3)
+	})
+	return report, nil
+}
+
+func (n *node) oldNodes() (nodes []merge.Node) {
+	for _, m := range n.successor.Members() {
+		remote := merge.NewRemote(m.Dial)
+		nodes = append(nodes, merge.Node{Name: cmp.Or(m.Name, string(m.ID)), Where: cmp.Or(m.Addresses...), Source: remote, Closer: remote})
+	}
+	return nodes
+}
+
+func (n *node) openOldDirectory(ctx context.Context, dir string) (merge.Node, error) {
+	old, err := offline.OpenOldNode(ctx, n.cfg, dir, n.version, n.log)
+	return merge.Node{Name: dir, Where: dir, Source: old, Closer: old}, err
+}
