@@ -33,5 +33,5 @@ func frontEndRow(f admin.FrontEnd) []string {
 	if f.Reached {
 		how, sessions = readyText(f.Ready, "run \"quorumail status\" there for details"), strconv.Itoa(f.Sessions)
 	}
-	return []string{f.Name, f.ID, f.Hostname, "false", "frontend", cmp.Or(f.Version, "-"), "-", "-", "-", sessions, how}
+	return []string{f.Name, f.ID, f.Hostname, "false", "frontend", cmp.Or(f.Version, "-"), "-", "-", "-", sessions, "frontend", how}
 }

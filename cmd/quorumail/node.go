@@ -13,7 +13,7 @@ import (
 )
 
 func nodeCommand() *cobra.Command {
-	c := &cobra.Command{Use: "node", Short: "Remove, replace or readdress cluster nodes"}
+	c := &cobra.Command{Use: "node", Short: "List, remove, replace or readdress cluster nodes"}
 	remove := &cobra.Command{Use: "remove ID", Short: "Remove a node from the cluster permanently", Args: cobra.ExactArgs(1),
 		Long: `Remove a node from the cluster permanently, for example after its disk has
 failed. Give its ID or its name.
@@ -29,7 +29,7 @@ If a storage node's keys may be compromised, also run "quorumail cluster
 rotate-ca" and "quorumail cluster rotate-keys".`,
 		RunE: func(cmd *cobra.Command, args []string) error { return removeUntilDone(cmd, args[0]) }}
 	remove.Flags().Bool("force", false, "remove a running store node even if only one store node and a witness remain")
-	c.AddCommand(remove, nodeAddressCommand(), replaceCommand())
+	c.AddCommand(nodeListCommand(), remove, nodeAddressCommand(), replaceCommand())
 	return c
 }
 

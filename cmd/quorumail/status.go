@@ -135,6 +135,7 @@ func (s statusScreen) print(cmd *cobra.Command) error {
 	if h := s.Health; h != nil {
 		say(cmd, "last backup: %s; last verified: %s", backupAge(h.Backups.Last, h.At), backupAge(h.Backups.Verified, h.At))
 		printDrillStatus(cmd, h.Drills, h.At)
+		printRoleStatus(cmd, *h)
 	} else {
 		for _, w := range s.Warnings {
 			say(cmd, "warning: %s", w)
@@ -148,7 +149,7 @@ func (s statusScreen) print(cmd *cobra.Command) error {
 	for _, f := range s.FrontEnds {
 		rows = append(rows, frontEndRow(f))
 	}
-	return show(cmd, s, "NODE ID ADDRESS VOTER STATE VERSION LAG LOAD FREE SESSIONS HEALTH", rows)
+	return show(cmd, s, "NODE ID ADDRESS VOTER STATE VERSION LAG LOAD FREE SESSIONS ROLE HEALTH", rows)
 }
 
 // printAdvice shows the most urgent problems or, without any, the next step.
@@ -208,5 +209,5 @@ func memberRow(m admin.Member, n health.Node) []string {
 	if v := n.Vitals; v != nil {
 		free, sessions = strings.ReplaceAll(health.Size(v.Disk.FreeBytes), " ", ""), strconv.Itoa(v.Sessions)
 	}
-	return []string{m.Name, m.ID, m.Address, strconv.FormatBool(m.Voter), m.State, cmp.Or(n.Version, "-"), lag, strconv.FormatFloat(m.Load, 'f', 2, 64), free, sessions, how}
+	return []string{m.Name, m.ID, m.Address, strconv.FormatBool(m.Voter), m.State, cmp.Or(n.Version, "-"), lag, strconv.FormatFloat(m.Load, 'f', 2, 64), free, sessions, roleText(m.Role), how}
 }

@@ -28,6 +28,10 @@ type Status struct {
 	HasHealth        bool      `json:"has_health,omitempty"`       // the node's program answers the method "health"
 	Drained          bool      `json:"drained,omitempty"`          // it is not ready only because it was told so
 
+	Role string `json:"role,omitempty"` // as in Member; a front end has none
+	// RecoveryPointSeconds is as in Member, if this node is a replica.
+	RecoveryPointSeconds *float64 `json:"recovery_point_seconds,omitempty"`
+
 	FrontEnds []FrontEnd  `json:"frontends,omitempty"`
 	Stores    []StoreLink `json:"stores,omitempty"` // of a front end, whose State is "frontend" and which knows no members
 }
@@ -41,6 +45,11 @@ type Member struct {
 	Waiting string `json:"waiting,omitempty"` // why it does not vote, or is not removed, yet
 	// Unreachable is why the asked node does not reach it over the port of the cluster, with the addresses at which it tried.
 	Unreachable string `json:"unreachable,omitempty"`
+
+	Role string `json:"role"` // store, witness or replica
+	// RecoveryPointSeconds is the age of the newest state that a replica holds with all its message
+	// bodies. It is absent for other roles, and until a replica has its first complete copy.
+	RecoveryPointSeconds *float64 `json:"recovery_point_seconds,omitempty"`
 
 	// What gossip tells of it: that warns, and decides nothing.
 

@@ -1,5 +1,13 @@
 package admin
 
+import (
+	"github.com/quorumail/quorumail/ops/health"
+	"github.com/quorumail/quorumail/store"
+)
+
+// Is reports whether the member has a role.
+func (m Member) Is(role store.Role) bool { return health.Node{Role: m.Role}.Is(role) }
+
 // Voters counts the members that vote.
 func (s Status) Voters() (n int) {
 	for _, m := range s.Members {

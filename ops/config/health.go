@@ -16,6 +16,10 @@ var (
 		"Warn when the last backup is older than this. 0 disables backup monitoring.")
 	HealthQueueDelayed = intSetting("health.queue_delayed", 50, 1, 10_000,
 		"Warn when mail for at least this many recipients is delayed.")
+	HealthRecoveryPoint = durationSetting("health.recovery_point", 5*time.Minute, 0, 30*day,
+		"Warn when the recovery point of an off-site replica is older than this. 0 disables the warning.")
+	HealthWitnessOutage = durationSetting("health.witness_outage", 3*day, 0, 365*day,
+		"Warn when the disk of a witness would last for less than this with one store node down. 0 disables the warning.")
 	HealthIgnore = newSetting("health.ignore", "findings", nil, noRange,
 		"Findings to suppress, by topic, code, or code and subject: \"setup, dns.ptr, dns.mx:example.org\". Critical findings cannot be suppressed.",
 		func(s string) ([]string, error) { return List(s), nil }, checkFindings, commas)
@@ -27,7 +31,8 @@ var (
 )
 
 func healthSettings() []Setting {
-	return []Setting{HealthAlertAfter.Setting, HealthBackupAge.Setting, HealthQueueDelayed.Setting, HealthIgnore.Setting, HealthMailTo.Setting,
+	return []Setting{HealthAlertAfter.Setting, HealthBackupAge.Setting, HealthQueueDelayed.Setting, HealthRecoveryPoint.Setting, HealthWitnessOutage.Setting,
+		HealthIgnore.Setting, HealthMailTo.Setting,
 		HealthReportTo.Setting, HealthWeeklyReport.Setting}
 }
 

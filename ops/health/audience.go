@@ -19,7 +19,7 @@ func (r Report) ForDomains(own func(domain string) bool) Report {
 	severity, state := summary(out.Findings)
 	out.Verdict = Verdict{Severity: severity, Majority: r.Verdict.Majority}
 	state = out.Verdict.addSetup(state, Facts{DNS: out.DNS, Limits: r.Limits}.setupGaps(out.Findings))
-	if voters, _, ready := r.votes(); !r.Verdict.Majority || 2*ready <= voters {
+	if !r.Verdict.Majority || !r.acceptsMail() {
 		severity, state = Critical, i18n.New("health.status-interrupted", "Mail service is interrupted. Contact a site administrator.")
 	}
 	out.Verdict.Severity, out.Verdict.Sentence = severity, NewText(state)
@@ -29,7 +29,7 @@ func (r Report) ForDomains(own func(domain string) bool) Report {
 // WithoutLogin is the report for whoever is at a node's machine: how the nodes are, and nothing of people, domains or mail.
 func (r Report) WithoutLogin() Report {
 	found := slices.DeleteFunc(Problems(r.Findings), func(f Finding) bool {
-		return !slices.Contains([]string{"cluster", "member", "ready", "disk", "clock", "bodies", "version"}, f.Topic())
+		return !slices.Contains([]string{"cluster", "member", "ready", "disk", "clock", "bodies", "version", "witness", "replica"}, f.Topic())
 	})
 	return Report{Verdict: r.Verdict, Findings: found, Facts: Facts{At: r.At, SeenBy: r.SeenBy, Nodes: r.Nodes}}
 }

@@ -121,7 +121,7 @@ func (f Facts) drillFindings() (found []Finding) {
 func (r Report) ForAlerts() Report {
 	d := r.Drills.Running
 	if d == nil || !r.At.Before(d.ReturnBy) ||
-		slices.ContainsFunc(r.Nodes, func(n Node) bool { return !n.Reached && n.Name != d.Leader }) {
+		slices.ContainsFunc(r.MainSite(), func(n Node) bool { return !n.Reached && n.Name != d.Leader }) {
 		return r
 	}
 	r.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool {

@@ -17,6 +17,9 @@ type Facts struct {
 	Site     Site        `json:"-"`
 	Limits   Limits      `json:"-"`
 	Partial  bool        `json:"-"` // the state could not be read to its end
+
+	// SingleCopy counts the messages whose body is on only one node of a cluster with a witness.
+	SingleCopy int `json:"single_copy_messages,omitempty"`
 }
 
 // Node is a member of the cluster.
@@ -32,6 +35,12 @@ type Node struct {
 	Version  string  `json:"version"`
 	Lag      uint64  `json:"lag"`              // committed changes that it has not applied
 	Vitals   *Vitals `json:"vitals,omitempty"` // nil: it did not tell, or its program cannot
+
+	// Role is "store", "witness" or "replica". A witness or a replica serves no clients; it is
+	// Ready if it is up to date and has room on its disk.
+	Role string `json:"role"`
+	// RecoveryPointSeconds is set for a replica that has a complete copy; see RecoveryPoint.
+	RecoveryPointSeconds *float64 `json:"recovery_point_seconds,omitempty"`
 
 	Slow     bool      `json:"-"` // it did not answer in time, and all else is hearsay
 	Findings []Finding `json:"-"` // its own
@@ -57,6 +66,7 @@ type Vitals struct {
 	OwnCertificate   bool      `json:"own_certificate"`            // the cluster signed it, and clients do not trust it by themselves
 	ACMECertificate  bool      `json:"acme_certificate,omitempty"` // an ACME server issued it
 	Unreached        []string  `json:"unreached,omitempty"`        // ids of the members that do not answer it
+	Witness          *Witness  `json:"witness,omitempty"`          // nil for other roles
 }
 
 // Disk is the file system of a node's data folder.
@@ -155,4 +165,7 @@ type Limits struct {
 	BackupAge time.Duration // 0: backups are not watched
 	Delayed   int
 	Ignore    []string // topics, codes and keys; what is critical cannot be ignored
+
+	RecoveryPoint time.Duration // the oldest acceptable recovery point of a replica; 0: any
+	WitnessOutage time.Duration // how long a witness's disk should last with a store node down
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/store"
 )
 
 // Report is how the site is (method "health").
@@ -34,7 +35,7 @@ func Judge(f Facts) Report {
 	if r, removed := f.removedReport(); removed {
 		return r
 	}
-	found := slices.Concat(f.majorityLost(), f.nodeFindings(), f.brokenLinks(), f.unfinishedUpgrade(), f.versionSkew(), f.queueFindings(), f.restoredMail(), f.firstSteps(), f.dnsFindings(),
+	found := slices.Concat(f.majorityLost(), f.nodeFindings(), f.singleCopies(), f.brokenLinks(), f.unfinishedUpgrade(), f.versionSkew(), f.queueFindings(), f.restoredMail(), f.firstSteps(), f.dnsFindings(),
 		f.redundancy(), f.backupState(), f.drillFindings(), f.lastSteps())
 	found = slices.DeleteFunc(merge(found), f.Limits.ignores)
 	slices.SortStableFunc(found, func(a, b Finding) int { return cmp.Compare(a.Severity.rank(), b.Severity.rank()) })
@@ -68,7 +69,7 @@ func (f Facts) votes() (voters, reached, ready int) {
 		if voters++; n.Reached {
 			reached++
 		}
-		if n.Ready || n.Drained() && !n.diskFull() {
+		if n.available() {
 			ready++
 		}
 	}
@@ -83,14 +84,20 @@ func (f Facts) majority() bool {
 
 func (f Facts) verdict(found []Finding) Verdict {
 	if !f.majority() {
+		if self, ok := f.seenByReplica(); ok {
+			return Verdict{Severity: Critical, Sentence: NewText(self.cutOffSentence())}
+		}
 		return Verdict{Severity: Critical, Sentence: NewText(
 			i18n.New("health.status-no-quorum", "No quorum: %s cannot accept or deliver mail until more nodes are back.", f.SeenBy))}
 	}
 	voters, _, ready := f.votes()
-	if 2*ready <= voters {
+	if !f.acceptsMail() {
 		return Verdict{Severity: Critical, Majority: true, Sentence: NewText(f.notAccepting())}
 	}
-	v := Verdict{Majority: true, MayFail: ready - (voters/2 + 1)}
+	v := Verdict{Majority: true, MayFail: min(ready-(voters/2+1), f.availableStores()-1)}
+	if f.SingleCopy > 0 {
+		v.MayFail = 0 // the node that fails may be the one with the only copy
+	}
 	if len(f.brokenLinks()) > 0 {
 		v.MayFail = max(v.MayFail-1, 0) // the one that fails may be the only one that both ends reach
 	}
@@ -101,7 +108,7 @@ func (f Facts) verdict(found []Finding) Verdict {
 	}
 	var state i18n.Message
 	v.Severity, state = summary(found)
-	switch out := slices.DeleteFunc(slices.Clone(f.Nodes), func(n Node) bool { return n.Ready }); {
+	switch out := slices.DeleteFunc(f.MainSite(), func(n Node) bool { return n.Ready }); {
 	case v.Severity == Critical && len(out) == 1:
 		state = out[0].outOfService()
 	case v.Severity == OK && v.MayFail == 0:
@@ -129,7 +136,10 @@ func (f Facts) notAccepting() i18n.Message {
 			full = append(full, n.Name)
 		}
 	}
+	witnesses := slices.DeleteFunc(f.WithRole(store.RoleWitness), func(n Node) bool { return !n.diskFull() })
 	switch voters, _, _ := f.votes(); {
+	case len(full) == 1 && len(witnesses) == 1 && f.storeNodeDown():
+		return i18n.New("health.status-witness-full", "Not accepting mail: a store node is out of service, and the disk of the witness %s is full.", witnesses[0].Name)
 	case 2*len(full) < voters: // full disks alone do not explain it
 		return i18n.New("health.status-too-few-ready", "Not accepting mail: too few nodes are ready.")
 	case len(full) == 1:
@@ -176,7 +186,7 @@ func (r Report) Unknown(f Finding) bool {
 	if f.Code == "member.link" && slices.ContainsFunc(r.Nodes, func(n Node) bool { return !n.Reached && strings.HasSuffix(f.Subject, "/"+n.Name) }) {
 		return true // its far end is down
 	}
-	if f.Code == "disk.filling" && slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.Name == f.Subject && n.diskFull() }) {
+	if (f.Code == "disk.filling" || f.Code == "witness.space") && slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.Name == f.Subject && n.diskFull() }) {
 		return true // hidden by something worse
 	}
 	if f.Topic() == "dns" {

@@ -46,10 +46,6 @@ func keys(r Report) string {
 
 func TestRules(t *testing.T) {
 	const well, one = "Healthy. The cluster can tolerate 1 node failure.", "1 problem needs attention. The cluster can tolerate 1 node failure."
-	manual, err := os.ReadFile("../../docs/troubleshooting.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	waits := func(n int, since time.Duration, answers bool) func(*Facts) {
 		return func(f *Facts) {
 			f.Queue.Destinations = []Destination{{Domain: "far.test", Delayed: n, Oldest: f.At.Add(-since), Answers: answers}}
@@ -107,17 +103,26 @@ func TestRules(t *testing.T) {
 	} {
 		f := wellSite()
 		c.change(&f)
-		r := Judge(f)
-		if !strings.Contains(r.Verdict.Sentence.EN, c.sentence) || keys(r) != c.keys {
-			t.Errorf("%s: %q with %q; want %q with %q", name, r.Verdict.Sentence.EN, keys(r), c.sentence, c.keys)
+		checkReport(t, name, Judge(f), c.sentence, c.keys)
+	}
+}
+
+// checkReport also checks that each finding is translated and is in the manual.
+func checkReport(t *testing.T, name string, r Report, sentence, wantKeys string) {
+	t.Helper()
+	manual, err := os.ReadFile("../../docs/troubleshooting.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(r.Verdict.Sentence.EN, sentence) || keys(r) != wantKeys {
+		t.Errorf("%s: %q with %q; want %q with %q", name, r.Verdict.Sentence.EN, keys(r), sentence, wantKeys)
+	}
+	for _, found := range r.Findings {
+		if strings.Contains(fmt.Sprint(found, r.Verdict), "%!") || found.Problem.VI == found.Problem.EN || commands(found.Remedy.EN) == "" || commands(found.Remedy.EN) != commands(found.Remedy.VI) {
+			t.Errorf("%s: not worded in both languages, with the same commands: %+v", name, found)
 		}
-		for _, found := range r.Findings {
-			if strings.Contains(fmt.Sprint(found, r.Verdict), "%!") || found.Problem.VI == found.Problem.EN || commands(found.Remedy.EN) == "" || commands(found.Remedy.EN) != commands(found.Remedy.VI) {
-				t.Errorf("%s: not worded in both languages, with the same commands: %+v", name, found)
-			}
-			if !bytes.Contains(manual, []byte("`"+found.Code+"`")) {
-				t.Errorf("%s is not in the manual", found.Code)
-			}
+		if !bytes.Contains(manual, []byte("`"+found.Code+"`")) {
+			t.Errorf("%s is not in the manual", found.Code)
 		}
 	}
 }

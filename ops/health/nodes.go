@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/store"
 )
 
 const (
@@ -24,6 +25,9 @@ func (f Facts) majorityLost() []Finding {
 	if f.majority() {
 		return nil
 	}
+	if self, ok := f.seenByReplica(); ok {
+		return []Finding{self.mainSiteLost()}
+	}
 	voters, reached, _ := f.votes()
 	problem := i18n.New("health.no-quorum", "%s can reach %d of %d voting nodes, including itself, but a quorum needs %d; users cannot log in there, and remote servers keep their mail and retry",
 		f.SeenBy, reached, voters, voters/2+1)
@@ -36,11 +40,15 @@ func (f Facts) majorityLost() []Finding {
 
 func (f Facts) nodeFindings() (out []Finding) {
 	for _, n := range f.Nodes {
+		if n.Is(store.RoleReplica) {
+			out = append(out, f.replicaFindings(n)...)
+			continue
+		}
 		if !n.Reached {
 			out = append(out, n.unreachable())
 			continue
 		}
-		for _, found := range slices.Concat(n.service(f.majority()), n.diskFilling(), n.missingBodies(), n.Findings) {
+		for _, found := range slices.Concat(n.service(f.majority()), n.diskFilling(), f.witnessRoom(n), n.missingBodies(), n.Findings) {
 			found.Nodes = []string{n.Name}
 			out = append(out, found)
 		}
@@ -74,6 +82,8 @@ func (n Node) service(majority bool) []Finding {
 	severity, remedy := Warning,
 		i18n.New("health.catch-up-remedy", "wait for the node to catch up (`quorumail status --watch`); if it does not, check its disk, network and log (`journalctl -u quorumail`)")
 	switch {
+	case n.diskFull() && n.Is(store.RoleWitness):
+		return []Finding{n.witnessFull()}
 	case n.diskFull():
 		code, severity, remedy = "disk.full", Critical, n.makeRoom()
 		// Whole MiB, rounded away from each other: "1.0 GiB" would stand for both.
@@ -86,6 +96,9 @@ func (n Node) service(majority bool) []Finding {
 	case n.Drained():
 		code, problem = "member.drained", i18n.New("health.node-drained", "%s is drained: it votes, but serves no clients", n.Name)
 		remedy = i18n.New("health.node-drained-remedy", "after the maintenance, run `quorumail undrain %s`", n.Name)
+	case !n.Ready && n.Is(store.RoleWitness):
+		code, severity = "ready.no", Critical
+		problem = i18n.New("health.witness-not-ready", "the witness %s cannot stand in for a store node: %s", n.Name, i18n.Recognize(n.NotReady))
 	case !n.Ready:
 		code, severity = "ready.no", Critical
 		problem = i18n.New("health.node-not-ready", "%s is not accepting mail: %s", n.Name, i18n.Recognize(n.NotReady))
@@ -131,11 +144,12 @@ func (n Node) missingBodies() []Finding {
 		i18n.New("health.bodies-missing-remedy", "the node fetches missing bodies automatically; keep the other nodes running until it is done (`quorumail status --watch`)"))}
 }
 
-// brokenLinks finds pairs of nodes that this node reaches, but of which one cannot reach the other.
+// brokenLinks finds pairs of nodes that this node reaches, but of which one cannot reach the other. The
+// links of a replica do not affect the quorum, and its recovery point shows whether they work.
 func (f Facts) brokenLinks() (out []Finding) {
 	misses := func(a, b Node) bool { return a.Vitals != nil && slices.Contains(a.Vitals.Unreached, b.ID) }
-	for _, a := range f.Nodes {
-		for _, b := range f.Nodes {
+	for _, a := range f.MainSite() {
+		for _, b := range f.MainSite() {
 			if misses(a, b) && b.Reached {
 				found := NewFinding(Warning, "member.link", a.Name+"/"+b.Name,
 					i18n.New("health.broken-link", "%s cannot reach %s, although both are running", a.Name, b.Name),
@@ -167,13 +181,4 @@ func (f Facts) versionSkew() []Finding {
 
 func upgradeRemedy() i18n.Message {
 	return i18n.New("health.version-skew-remedy", "install the same version on every node, one at a time, and check with `quorumail status`")
-}
-
-func (f Facts) redundancy() []Finding {
-	if len(f.Nodes) >= 3 {
-		return nil
-	}
-	return []Finding{NewFinding(Advice, "setup.machines", "",
-		i18n.Plural("health.too-few-nodes", len(f.Nodes), "the cluster has %d node; high availability requires three", "the cluster has %d nodes; high availability requires three"),
-		i18n.New("health.too-few-nodes-remedy", "add a node: `quorumail invite`"))}
 }

@@ -38,7 +38,7 @@ func (n *node) openSite() {
 func (n *node) newGateway() *gateway.Gateway {
 	return gateway.New(gateway.Config{ID: string(n.id.ID), Store: n.replica, Lookup: n.directory.Lookup, Fitness: n.ready.Fitness, Logger: n.log,
 		Stores: func() (list []gateway.Store) {
-			for _, s := range n.roster.Servers() {
+			for _, s := range n.roster.StoreNodes() {
 				list = append(list, gateway.Store{ID: string(s.ID), Address: s.Address})
 			}
 			return list

@@ -172,10 +172,12 @@ func (a *Alerter) keepPace(d *damper, ledgerKey string, r health.Report, elapsed
 }
 
 // teller is the node whose turn it is: the leader, unless its disk has no room for a letter or its program knows no alerts.
+// A witness or a replica has its turn only if it reaches no store node.
 func teller(r health.Report) string {
 	for _, fit := range []func(health.Node) bool{
-		func(n health.Node) bool { return n.Ready && n.Leads },
-		func(n health.Node) bool { return n.Ready },
+		func(n health.Node) bool { return n.Is(store.RoleStore) && n.Ready && n.Leads },
+		func(n health.Node) bool { return n.Is(store.RoleStore) && n.Ready },
+		func(n health.Node) bool { return n.Is(store.RoleStore) },
 		func(health.Node) bool { return true },
 	} {
 		if i := slices.IndexFunc(r.Nodes, func(n health.Node) bool { return n.Vitals != nil && fit(n) }); i >= 0 {

@@ -1,6 +1,7 @@
 package statuspage
 
 import (
+	"cmp"
 	"context"
 	"embed"
 	"encoding/json"
@@ -93,6 +94,15 @@ type view struct {
 // Label returns one of labels in the reader's language.
 func (v view) Label(name string) string { return labels["status-page."+name].In(v.Language) }
 
+// Role returns a node's role in the reader's language, with the recovery point of a replica.
+func (v view) Role(n health.Node) string {
+	role := labels["status-page.role-"+cmp.Or(n.Role, "store")]
+	if age, ok := n.RecoveryPoint(); ok {
+		role = i18n.New("status-page.recovery-point", "%s (recovery point: %s)", role, health.ShortAge(age))
+	}
+	return role.In(v.Language)
+}
+
 // Languages returns the name of each language in that language, by its tag.
 func (view) Languages() map[string]string {
 	names := map[string]string{}
@@ -106,6 +116,10 @@ var labels = byCode(
 	i18n.New("status-page.language", "English"),
 	i18n.New("status-page.remedy", "What to do:"),
 	i18n.New("status-page.node", "Node"),
+	i18n.New("status-page.role", "Role"),
+	i18n.New("status-page.role-store", "Store node"),
+	i18n.New("status-page.role-witness", "Witness"),
+	i18n.New("status-page.role-replica", "Off-site replica"),
 	i18n.New("status-page.state", "State"),
 	i18n.New("status-page.lag", "Lag"),
 	i18n.New("status-page.version", "Version"),

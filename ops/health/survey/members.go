@@ -15,6 +15,7 @@ import (
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/health"
+	"github.com/quorumail/quorumail/store"
 )
 
 // The calls between nodes.
@@ -31,6 +32,9 @@ const (
 	answerTime   = 2 * time.Second
 	thoroughTime = 15 * time.Second       // a checker that hangs takes 5 s of it
 	absentTime   = 500 * time.Millisecond // for one that did not answer lately
+	// replicaTime keeps a slow link from delaying a report. Gossip and the recovery point speak for
+	// a replica that takes longer.
+	replicaTime = 500 * time.Millisecond
 )
 
 // nodes asks all members at once. This node is among them even before it has joined.
@@ -53,15 +57,10 @@ func (s *Surveyor) nodes(ctx context.Context, r admin.HealthRequest) []health.No
 }
 
 func (s *Surveyor) node(ctx context.Context, m admin.Member, commit uint64, r admin.HealthRequest) health.Node {
-	limit := answerTime
-	if m.Unreachable != "" {
-		limit = absentTime
-	} else if r.Thorough {
-		limit = thoroughTime
-	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := context.WithTimeout(ctx, timeFor(m, r))
 	defer cancel()
-	n := health.Node{ID: m.ID, Name: cmp.Or(m.Name, m.ID), Voter: m.Voter, Waiting: m.Waiting, Version: m.Version}
+	n := health.Node{ID: m.ID, Name: cmp.Or(m.Name, m.ID), Voter: m.Voter, Waiting: m.Waiting, Version: m.Version,
+		Role: cmp.Or(m.Role, store.RoleStore.String()), RecoveryPointSeconds: m.RecoveryPointSeconds}
 	e, err := s.examine(ctx, m.ID, r)
 	switch {
 	case err == nil:
@@ -70,6 +69,8 @@ func (s *Surveyor) node(ctx context.Context, m admin.Member, commit uint64, r ad
 		return n
 	case errors.As(err, new(transport.RemoteError)):
 		n.Findings = s.olderFindings(ctx, n, r.Thorough)
+	case n.Is(store.RoleReplica) && ctx.Err() != nil && m.Unreachable == "":
+		n.Slow = true
 	case ctx.Err() == nil || m.Unreachable != "" || !m.Alive || r.Thorough:
 		return n
 	default:
@@ -81,6 +82,20 @@ func (s *Surveyor) node(ctx context.Context, m admin.Member, commit uint64, r ad
 		n.NotReady = i18n.Stored("health.no-gossip", "it is starting, or its gossip is not being received")
 	}
 	return n
+}
+
+func timeFor(m admin.Member, r admin.HealthRequest) time.Duration {
+	switch {
+	case m.Unreachable != "":
+		return absentTime
+	case m.Is(store.RoleReplica) && r.Thorough:
+		return answerTime
+	case m.Is(store.RoleReplica):
+		return replicaTime
+	case r.Thorough:
+		return thoroughTime
+	}
+	return answerTime
 }
 
 func (s *Surveyor) examine(ctx context.Context, id string, r admin.HealthRequest) (e health.Examination, err error) {

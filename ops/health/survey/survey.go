@@ -63,7 +63,8 @@ func (s *Surveyor) Survey(ctx context.Context, r admin.HealthRequest) health.Rep
 	}
 	lookup := s.cfg.Lookup
 	f := health.Facts{At: s.cfg.Now(), SeenBy: s.cfg.Name, Nodes: s.nodes(ctx, r),
-		Limits: health.Limits{BackupAge: config.HealthBackupAge.From(lookup), Delayed: config.HealthQueueDelayed.From(lookup), Ignore: config.HealthIgnore.From(lookup)}}
+		Limits: health.Limits{BackupAge: config.HealthBackupAge.From(lookup), Delayed: config.HealthQueueDelayed.From(lookup), Ignore: config.HealthIgnore.From(lookup),
+			RecoveryPoint: config.HealthRecoveryPoint.From(lookup), WitnessOutage: config.HealthWitnessOutage.From(lookup)}}
 	domains, err := s.readState(&f)
 	if f.Partial = err != nil; f.Partial {
 		self := &f.Nodes[slices.IndexFunc(f.Nodes, func(n health.Node) bool { return n.ID == s.cfg.ID })]

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/health"
+	"github.com/quorumail/quorumail/store"
 )
 
 // describe writes the report for people who do not run the nodes, so it has no commands.
@@ -30,7 +31,7 @@ Free disk space: %s
 Last verified backup: %s
 
 Current status: %s
-`, title(w), w.In, w.Out, w.Refused, w.Returned, availability(w), room(r.Nodes), verified, r.Verdict.Sentence.AsMessage())
+`, title(w), w.In, w.Out, w.Refused, w.Returned, availability(w), room(r.WithRole(store.RoleStore)), verified, r.Verdict.Sentence.AsMessage())
 	parts, vi := []i18n.Message{report}, report.In("vi")
 	for _, f := range health.Problems(r.Findings) {
 		parts = append(parts, i18n.Literal("- "), f.Problem.AsMessage(), i18n.Literal("\n"))
@@ -62,7 +63,7 @@ func availability(w admin.Week) i18n.Message {
 	return i18n.New("weekly.availability", "%s.%s%% (no node accepted mail for about %s)", whole, fraction, down.AsMessage())
 }
 
-// room describes the fullest disk, since each node holds all mail.
+// room describes the fullest disk, since each store node holds all mail.
 func room(nodes []health.Node) i18n.Message {
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n health.Node) bool { return n.Vitals == nil })
 	if len(nodes) == 0 {

@@ -12,10 +12,10 @@ import (
 	"github.com/quorumail/quorumail/internal/i18n"
 )
 
-// Addresses returns the addresses of all members. A member that moved may be known only by its new
+// Addresses returns the addresses of all store nodes. A member that moved may be known only by its new
 // address.
 func (r *Roster) Addresses() (all []string) {
-	for _, s := range r.Servers() {
+	for _, s := range r.StoreNodes() {
 		all = append(all, r.cluster.NamedAddresses(s.ID)...)
 	}
 	return all

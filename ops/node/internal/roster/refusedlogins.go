@@ -41,6 +41,9 @@ func (r *Roster) RefusedLogins(ctx context.Context, account store.AccountID) (li
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, id := range r.Others() {
+		if r.Role(id) != store.RoleStore { // nobody logs in there
+			continue
+		}
 		wg.Go(func() {
 			var theirs []admin.RefusedLogin
 			raw, err := r.cluster.Call(ctx, id, methodRefused, req)

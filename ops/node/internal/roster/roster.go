@@ -125,7 +125,8 @@ func (r *Roster) List(ctx context.Context, names map[cluster.ServerID]string) (o
 		g := r.talker.Member(peer.ID)
 		out = append(out, admin.Member{ID: string(peer.ID), Name: names[peer.ID], Address: peer.Address, Voter: peer.Voter, Waiting: waits[peer.ID], Unreachable: contacts[peer.ID].Trouble,
 			Alive: g.State == gossip.Alive, State: string(g.State), Version: g.Version, Load: g.Load, Lag: commit - min(commit, g.Applied),
-			Ready: g.Ready && g.State == gossip.Alive, NotReady: g.NotReady, Clients: g.ClientAddresses})
+			Ready: g.Ready && g.State == gossip.Alive, NotReady: g.NotReady, Clients: g.ClientAddresses,
+			Role: r.Role(peer.ID).String()})
 	}
 	return out
 }

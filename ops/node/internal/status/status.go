@@ -89,6 +89,7 @@ func (r *Reporter) Status(ctx context.Context, _ admin.Empty) (admin.Status, err
 	}
 	out := admin.Status{Name: r.Node.Name, ID: string(r.Roster.ID), State: s.State, Leader: names[s.Leader], Term: s.Term, Last: s.Last, Commit: s.Commit, Applied: s.Applied,
 		Missing: missing, Queues: queues, Listeners: r.Listeners(), Version: r.Version, Ready: true, HasHealth: true, CertificateUntil: r.Certificate.Until()}
+	out.Role = r.Replica.Role().String()
 	if err := r.Ready.Check(); err != nil {
 		out.Ready, out.NotReady, out.Drained = false, err.Error(), errors.Is(err, ready.ErrDrained)
 	}

@@ -934,6 +934,8 @@ export type Member = {
   name: string;
   not_ready?: string;
   ready: boolean;
+  recovery_point_seconds?: number;
+  role: string;
   state: string;
   unreachable?: string;
   version: string;
@@ -1715,6 +1717,8 @@ export type Status = {
   not_ready?: string;
   queues: QueueCounts;
   ready: boolean;
+  recovery_point_seconds?: number;
+  role?: string;
   state: string;
   stores?: StoreLink[];
   term: number;
@@ -2167,6 +2171,8 @@ export type HealthNode = {
   not_ready?: string;
   reached: boolean;
   ready: boolean;
+  recovery_point_seconds?: number;
+  role: string;
   version: string;
   vitals?: HealthVitals;
   voter: boolean;
@@ -2193,6 +2199,7 @@ export type HealthReport = {
   nodes: HealthNode[] | null;
   queue?: HealthQueue;
   seen_by: string;
+  single_copy_messages?: number;
   verdict: HealthVerdict;
 };
 
@@ -2221,6 +2228,15 @@ export type HealthVitals = {
   quorum: boolean;
   sessions: number;
   unreached?: string[];
+  witness?: HealthWitness;
+};
+
+export type HealthWitness = {
+  held_bodies: number;
+  held_bytes: number;
+  mail_daily_bytes: number;
+  outage_seconds: number;
+  usable_bytes: number;
 };
 
 export type I18nMessage = {
