@@ -26,7 +26,8 @@ to. Nodes at the same index must have the same hash.
 
 With --all, query every node repeatedly until all of them answer for the same
 index, then compare the hashes. The command exits with status 1 if they differ,
-and with 75 if a node is unreachable or too far behind to compare.`,
+and with 75 if a node is unreachable or too far behind to compare. An off-site
+replica that is unreachable or behind is listed as not compared.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if all, _ := cmd.Flags().GetBool("all"); all {
 				return showHashes(cmd, wait)
@@ -49,8 +50,10 @@ func showHashes(cmd *cobra.Command, wait time.Duration) error {
 		return err
 	}
 	var rows [][]string
+	compared := "all nodes"
 	for _, h := range r.Nodes {
 		if h.Error != "" {
+			compared = "all nodes of the main site"
 			rows = append(rows, []string{h.Name, h.ID, "-", h.Error})
 			continue
 		}
@@ -61,7 +64,7 @@ func showHashes(cmd *cobra.Command, wait time.Duration) error {
 	}
 	switch r.Verdict {
 	case admin.HashesAgree:
-		say(cmd, "\nall nodes have the same state at index %d", r.Index)
+		say(cmd, "\n%s have the same state at index %d", compared, r.Index)
 		return nil
 	case admin.HashesDiffer:
 		return fmt.Errorf("the nodes have different states at index %d: at least one replica is corrupt", r.Index)

@@ -23,11 +23,14 @@ func nodeListCommand() *cobra.Command {
 }
 
 func nodeRow(n admin.Node) []string {
-	state := "running"
-	if !n.Alive {
+	state := "not ready"
+	switch {
+	case !n.Alive:
 		state = "unreachable"
-	} else if n.Drain.Drained {
+	case n.Drain.Drained:
 		state = "drained"
+	case n.Ready || n.Serves: // an older version says only the latter
+		state = "ready"
 	}
 	return []string{n.Name, n.ID, n.Address, roleText(n.Role), strconv.FormatBool(n.Voter), cmp.Or(n.Program, "-"), state}
 }

@@ -26,6 +26,9 @@ Use this only if so many nodes are permanently lost that the rest cannot form a
 quorum. While the cluster has quorum, use "quorumail node remove" instead, which
 loses no data. If you can, first run "quorumail backup --offline" on this node.
 
+A witness cannot be recovered. One store node and the witness need no recovery:
+start both, even if the store node was down for a long time.
+
 Changes that the lost nodes acknowledged but this node never received are lost.
 Everything that this node received is kept, even if it may not have been
 committed. As a result, a message that a client was told to resend may appear
@@ -123,6 +126,13 @@ func prospectText(p offline.Prospect, dataDir string) string {
 	}
 	fmt.Fprintf(&w, "This node's last log entry is entry %d of term %d%s. Anything that the other nodes acknowledged later will be lost. If several nodes survive, recover the one with the highest term and, among those, the highest entry.\n",
 		p.Newest, p.Term, written)
+	if len(p.Witnesses) > 0 {
+		fmt.Fprintf(&w, "If this node was down or slow, the witness (%s) has the mail that arrived meanwhile, and recovery does not copy it. If the witness's data directory survives, start the witness and this node instead: one store node and the witness of a three-node cluster have a quorum, and lose nothing.\n",
+			strings.Join(p.Witnesses, ", "))
+	}
+	if len(p.Replicas) > 0 {
+		fmt.Fprintf(&w, "If this node was down, the off-site replica (%s) may have newer mail; \"quorumail promote\" there shows how new it is before it changes anything.\n", strings.Join(p.Replicas, ", "))
+	}
 	if p.LogDamage != nil {
 		fmt.Fprintf(&w, "Its log is corrupt, so changes acknowledged shortly before that entry may also be lost: %v\n", p.LogDamage)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store"
 )
 
 func spaceCommand() *cobra.Command {
@@ -122,6 +123,9 @@ func freeSpace(cmd *cobra.Command, purged []admin.UndeletePlan) error {
 		err = printFreed(cmd, freed.Nodes)
 	}
 	for _, n := range freed.Nodes {
+		if n.Role == store.RoleReplica.String() && n.Error != "" && n.FreeBeforeBytes == 0 {
+			continue // it did not answer, which must not fail the command for the main site
+		}
 		if err == nil && (n.Error != "" || len(n.Obstacles) > 0) {
 			return errors.New("not all space could be freed yet")
 		}

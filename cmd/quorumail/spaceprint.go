@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store"
 )
 
 // mebibytes has one unit for all sizes, so that columns and thresholds can be compared.
@@ -65,13 +66,29 @@ func spaceRows(mail admin.MailSpace, nodes []admin.NodeSpace) [][]string {
 		}
 		return append(cells, advice)
 	}
-	replicated := func(bytes int64) func(node) int64 { return func(node) int64 { return bytes } }
+	isWitness := func(n node) bool { return n.Role == store.RoleWitness.String() }
+	replicated := func(bytes int64) func(node) int64 {
+		return func(n node) int64 {
+			if isWitness(n) {
+				return 0
+			}
+			return bytes
+		}
+	}
 	header := []string{"USE"}
 	for _, n := range nodes {
 		header = append(header, n.Name)
 	}
-	return [][]string{
-		append(header, "HOW TO FREE IT"),
+	rows := [][]string{append(header, "HOW TO FREE IT")}
+	if slices.ContainsFunc(nodes, isWitness) {
+		rows = append(rows, row("Mail held by the witness", "freed when all store nodes have it", func(n node) int64 {
+			if isWitness(n) {
+				return n.BodiesBytes
+			}
+			return 0
+		}))
+	}
+	return append(rows, [][]string{
 		row("Mailboxes", "delete mail, then purge it", replicated(mail.MailboxesBytes)),
 		row("Trash and Junk", "empty the folders, then purge", replicated(mail.TrashAndJunkBytes)),
 		row("Deleted mail, kept for undelete", "quorumail space --purge", replicated(mail.DeletedBytes)),
@@ -79,7 +96,7 @@ func spaceRows(mail admin.MailSpace, nodes []admin.NodeSpace) [][]string {
 		row("Queue", "see quorumail queue", replicated(mail.QueueBytes)),
 		row("Quarantine", "see quorumail quarantine", replicated(mail.QuarantineBytes)),
 		row("Uploads", "they expire after a day", replicated(mail.UploadsBytes)),
-		row("Unreferenced, not yet compacted", "quorumail space --free", func(n node) int64 { return mail.UnreferencedBytes + n.UncompactedBytes }),
+		row("Unreferenced, not yet compacted", "quorumail space --free", func(n node) int64 { return replicated(mail.UnreferencedBytes)(n) + n.UncompactedBytes }),
 		row("State", "", func(n node) int64 { return n.StateBytes }),
 		row("Raft log", "quorumail space --free, if large", func(n node) int64 { return n.RaftLogBytes }),
 		row("Search index", "", func(n node) int64 { return n.SearchIndexBytes }),
@@ -92,7 +109,7 @@ func spaceRows(mail admin.MailSpace, nodes []admin.NodeSpace) [][]string {
 		row("Free", "", func(n node) int64 { return n.FreeBytes }),
 		row("Needed to accept mail", "", func(n node) int64 { return n.ThresholdBytes }),
 		row("Can be freed now", "", func(n node) int64 { return n.FreeableBytes }),
-	}
+	}...)
 }
 
 func sayLow(cmd *cobra.Command, name string, free, threshold int64) {

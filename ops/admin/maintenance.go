@@ -25,10 +25,16 @@ type Node struct {
 	Role    string `json:"role"` // store, witness or replica
 	Voter   bool   `json:"voter"`
 	Alive   bool   `json:"alive"`
+	Ready   bool   `json:"ready"` // it does the work of its role
 	Serves  bool   `json:"serves"`
 	Drain   Drain  `json:"drain"`
 
 	RoleChange *RoleChange `json:"role_change,omitempty"` // while one is in progress
+}
+
+// NodeInviteRequest asks for a join token (method "node.invite").
+type NodeInviteRequest struct {
+	Role string `json:"role,omitempty"` // store (the default), witness or replica
 }
 
 // Drain is how far a node is with being drained, or with coming back.

@@ -33,6 +33,7 @@ type AccountSpace struct {
 // NodeSpace describes the file system of one node's data directory.
 type NodeSpace struct {
 	Name  string `json:"name"`
+	Role  string `json:"role,omitempty"`  // witness or replica; absent for a store node
 	Error string `json:"error,omitempty"` // why the other fields are empty
 	Path  string `json:"path"`
 
@@ -62,6 +63,7 @@ type FreedSpace struct {
 // NodeFreed is what "space.free" did on one node.
 type NodeFreed struct {
 	Name            string   `json:"name"`
+	Role            string   `json:"role,omitempty"`  // witness or replica; absent for a store node
 	Error           string   `json:"error,omitempty"` // the node did not answer, or failed
 	FreeBeforeBytes int64    `json:"free_before_bytes"`
 	FreeBytes       int64    `json:"free_bytes"`

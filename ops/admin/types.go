@@ -1,6 +1,10 @@
 package admin
 
-import "time"
+import (
+	"time"
+
+	"github.com/quorumail/quorumail/ops/health"
+)
 
 // Empty is a request or an answer without content.
 type Empty struct{}
@@ -30,7 +34,9 @@ type Status struct {
 
 	Role string `json:"role,omitempty"` // as in Member; a front end has none
 	// RecoveryPointSeconds is as in Member, if this node is a replica.
-	RecoveryPointSeconds *float64 `json:"recovery_point_seconds,omitempty"`
+	RecoveryPointSeconds *float64        `json:"recovery_point_seconds,omitempty"`
+	Witness              *health.Witness `json:"witness,omitempty"`              // if this node is a witness
+	SingleCopy           int             `json:"single_copy_messages,omitempty"` // as in health.Facts
 
 	FrontEnds []FrontEnd  `json:"frontends,omitempty"`
 	Stores    []StoreLink `json:"stores,omitempty"` // of a front end, whose State is "frontend" and which knows no members

@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"slices"
+
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/store"
 )
@@ -26,4 +28,9 @@ func (s Status) VotersDown() (names []string) {
 		}
 	}
 	return names
+}
+
+// ReplicasComplete reports whether every off-site replica is known to have a recovery point.
+func (s Status) ReplicasComplete() bool {
+	return !slices.ContainsFunc(s.Members, func(m Member) bool { return m.Is(store.RoleReplica) && m.RecoveryPointSeconds == nil })
 }

@@ -138,7 +138,7 @@ func (l *layout) startAll(ctx context.Context, o Options, started func(*exec.Cmd
 	}
 	allVote := votes(len(l.Nodes) - len(l.withRole(store.RoleReplica)))
 	for _, n := range l.Nodes {
-		if err := l.waitFor(ctx, n.Name, "serve", func(s admin.Status) bool { return (s.Ready || s.Drained) && allVote(s) }); err != nil {
+		if err := l.waitFor(ctx, n.Name, "serve", func(s admin.Status) bool { return (s.Ready || s.Drained) && allVote(s) && s.ReplicasComplete() }); err != nil {
 			return err
 		}
 	}

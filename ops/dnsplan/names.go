@@ -43,7 +43,9 @@ func (p *Planner) ServedNames() (needed, others []string, err error) {
 
 // machines is a Site that has only its nodes and their ports.
 func (p *Planner) machines(v *state.View) (s Site, err error) {
-	s.Ports = p.Node.Listeners.ClientPorts(p.Lookup)
+	if s.Ports, err = p.planPorts(v); err != nil {
+		return s, err
+	}
 	s.Nodes, _, err = p.nodes(v)
 	s.putBehind(p.Fronts())
 	return s, err

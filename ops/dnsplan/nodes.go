@@ -46,6 +46,10 @@ func (p *Planner) announce(ctx context.Context) error {
 		return err
 	}
 	v := p.Store.View()
+	if serves, err := p.isStoreNode(v); err != nil || !serves {
+		v.Close()
+		return err
+	}
 	known, err := nodeRecords.Get(v, storerecord.Site, p.Self)
 	changes := p.keepHostnames(v)
 	v.Close()
@@ -83,11 +87,15 @@ func publicAddrs(cfg *config.Config, links []net.Addr) (out []netip.Addr) {
 
 // nodes are in the order of their hostnames; members that share one are one node.
 func (p *Planner) nodes(v *state.View) (nodes []Node, unknown []string, err error) {
-	servers, err := v.Servers()
+	servers, err := storeNodes(v)
 	if err != nil {
 		return nil, nil, err
 	}
-	nodes = []Node{p.self()}
+	if serves, err := p.isStoreNode(v); err != nil {
+		return nil, nil, err
+	} else if serves {
+		nodes = []Node{p.self()}
+	}
 	for _, server := range servers {
 		if server.Removed || server.Id == p.Self {
 			continue

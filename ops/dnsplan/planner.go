@@ -43,6 +43,10 @@ type Planner struct {
 
 	// LacksAddress reports whether a host name is in one of the site's zones and has no address there.
 	LacksAddress func(host string) bool
+
+	// AskStoreNode, which is optional, lets a witness or a replica get the result of Records, or of
+	// Check, from a store node. If it returns false, this node works the result out itself.
+	AskStoreNode func(ctx context.Context, check bool, req admin.DNSRequest, res any) bool
 }
 
 // Register makes the planner answer its methods.
@@ -55,6 +59,9 @@ func (p *Planner) Register(s *admin.Server) {
 
 // Records is the plan for a domain, or for all. store.ErrNotFound, store.ErrInvalid.
 func (p *Planner) Records(ctx context.Context, r admin.DNSRequest) ([]admin.DNSDomain, error) {
+	if plans := []admin.DNSDomain{}; p.AskStoreNode != nil && p.AskStoreNode(ctx, false, r, &plans) {
+		return plans, nil
+	}
 	sites, err := p.sites(ctx, r.Domain)
 	if err != nil {
 		return nil, err
@@ -83,6 +90,9 @@ func (p *Planner) zones(ctx context.Context) ([]admin.Zone, error) {
 func (p *Planner) Check(ctx context.Context, r admin.DNSRequest) (admin.DNSDomain, error) {
 	if r.Domain == "" {
 		return admin.DNSDomain{}, store.Errorf(store.ErrInvalid, "specify the domain to check")
+	}
+	if checked := (admin.DNSDomain{}); p.AskStoreNode != nil && p.AskStoreNode(ctx, true, r, &checked) {
+		return checked, nil
 	}
 	zones, err := p.zones(ctx)
 	if err != nil {
@@ -158,7 +168,11 @@ func (p *Planner) sites(ctx context.Context, name string) (sites []Site, err err
 	if err != nil {
 		return nil, err
 	}
-	return p.sitesOf(v, domains, p.Node.Listeners.ClientPorts(p.Lookup))
+	ports, err := p.planPorts(v)
+	if err != nil {
+		return nil, err
+	}
+	return p.sitesOf(v, domains, ports)
 }
 
 func (p *Planner) sitesOf(v *state.View, domains []*storepb.Domain, ports map[string]uint16) (sites []Site, err error) {
@@ -171,6 +185,9 @@ func (p *Planner) sitesOf(v *state.View, domains []*storepb.Domain, ports map[st
 		Smarthost: slices.ContainsFunc(routes, func(r *storepb.DomainRoute) bool { return r.Domain == "*" && r.Kind == "smarthost" })}
 	if s.Nodes, s.Unknown, err = p.nodes(v); err != nil {
 		return nil, err
+	}
+	if len(s.Nodes) == 0 { // only on a witness or a replica
+		return nil, store.Errorf(store.ErrUnavailable, "no store node has announced its hostname yet")
 	}
 	s.putBehind(p.Fronts())
 	if s.Policy, err = p.policy(v, s); err != nil {

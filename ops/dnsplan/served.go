@@ -1,7 +1,6 @@
 package dnsplan
 
 import (
-	"cmp"
 	"maps"
 	"net/netip"
 	"slices"
@@ -19,9 +18,9 @@ type Member struct {
 	Node
 }
 
-// Members are those that have said their hostnames, in the order of these. Their ports are those that mail programs are told.
+// Members are the store nodes that have said their hostnames, in the order of these. Their ports are those that mail programs are told.
 func (p *Planner) Members(v *state.View) (members []Member, err error) {
-	servers, err := v.Servers()
+	servers, err := storeNodes(v)
 	if err != nil {
 		return nil, err
 	}
@@ -83,15 +82,9 @@ func (p *Planner) Plans(v *state.View) (plans []admin.DNSDomain, err error) {
 	if err != nil {
 		return nil, err
 	}
-	members, err := p.Members(v)
+	ports, err := p.memberPorts(v)
 	if err != nil {
 		return nil, err
-	}
-	ports := map[string]uint16{}
-	for _, m := range members {
-		for listener, port := range m.Ports {
-			ports[listener] = cmp.Or(ports[listener], port)
-		}
 	}
 	sites, err := p.sitesOf(v, domains, ports)
 	for _, s := range sites {

@@ -1,6 +1,9 @@
 // Package drill tests failover on a live cluster: it sends probe mail through every node, ends the
 // leader's process, waits for its return, and checks every probe on every node.
 //
+// Only store nodes send and check probes. A witness must be healthy, because it votes. An off-site
+// replica plays no part.
+//
 // # Data flow
 //
 // One replicated record holds the running drill and the last results. The node that is asked, or

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/health"
+	"github.com/quorumail/quorumail/store"
 )
 
 const (
@@ -33,7 +34,10 @@ func (s *Service) plan(ctx context.Context) (j job, err error) {
 	if err != nil {
 		return j, err
 	}
-	for _, n := range report.Nodes {
+	for _, n := range report.WithRole(store.RoleWitness) {
+		j.Witnesses = append(j.Witnesses, member{cluster.ServerID(n.ID), n.Name})
+	}
+	for _, n := range report.WithRole(store.RoleStore) {
 		id := cluster.ServerID(n.ID)
 		j.Nodes = append(j.Nodes, member{id, n.Name})
 		switch {
@@ -68,7 +72,7 @@ func (s *Service) preflight(ctx context.Context) (health.Report, error) {
 
 func unhealthy(r health.Report) error {
 	voters := 0
-	for _, n := range r.Nodes {
+	for _, n := range r.MainSite() {
 		if err := notServing(n); err != nil {
 			return err
 		}
@@ -79,6 +83,8 @@ func unhealthy(r health.Report) error {
 		return i18n.Errorf(nil, "drill.not-redundant", "the cluster is not redundant: a drill needs at least %d voting nodes, and it has %d", minVoters, voters)
 	case !slices.ContainsFunc(r.Nodes, func(n health.Node) bool { return n.Leads }):
 		return i18n.Errorf(nil, "drill.no-leader", "the cluster has no leader")
+	case !slices.ContainsFunc(r.WithRole(store.RoleStore), func(n health.Node) bool { return n.Leads }):
+		return i18n.Errorf(nil, "drill.witness-leads", "the witness is the leader until a store node has caught up; try again shortly")
 	case r.Partial || r.Verdict.MayFail < 1:
 		return i18n.Errorf(nil, "drill.unhealthy", "the cluster is not healthy: %s", r.Verdict.Sentence.AsMessage())
 	}
@@ -110,7 +116,7 @@ func errDrained(name string) error {
 }
 
 func behind(r health.Report) error {
-	for _, n := range r.Nodes {
+	for _, n := range r.MainSite() {
 		switch {
 		case n.Vitals == nil || n.Lag > maxLag:
 			return i18n.Errorf(nil, "drill.node-behind", "%s has not caught up with the other nodes", n.Name)
@@ -127,11 +133,12 @@ func (s *Service) otherWork(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, n := range list.Nodes {
+	nodes := slices.DeleteFunc(slices.Clone(list.Nodes), func(n admin.Node) bool { return n.Role == store.RoleReplica.String() })
+	for _, n := range nodes {
 		if n.Drain.Drained {
 			return errDrained(n.Name)
 		}
-		if first := list.Nodes[0]; n.Program != first.Program {
+		if first := nodes[0]; n.Program != first.Program {
 			return i18n.Errorf(nil, "drill.mixed-versions", "the nodes run different versions: %s runs %s, and %s runs %s", first.Name, first.Program, n.Name, n.Program)
 		}
 	}

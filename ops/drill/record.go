@@ -32,7 +32,8 @@ type job struct {
 	Secret        string           `json:"secret"` // the local part of the probes' address
 	CoordinatorID cluster.ServerID `json:"coordinator_id"`
 	LeaderID      cluster.ServerID `json:"leader_id"`
-	Nodes         []member         `json:"nodes"`
+	Nodes         []member         `json:"nodes"` // the store nodes, which send and check probes
+	Witnesses     []member         `json:"witnesses,omitempty"`
 	Restore       bool             `json:"restore"`
 	Attended      bool             `json:"attended"`
 	Timeout       time.Duration    `json:"timeout"`

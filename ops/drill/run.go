@@ -237,8 +237,10 @@ func (r *run) awaitReturn(ctx context.Context, boot uint64, killedAt time.Time) 
 }
 
 func (r *run) nameOf(id cluster.ServerID) string {
-	if i := slices.IndexFunc(r.job.Nodes, func(m member) bool { return m.ID == id }); i >= 0 {
-		return r.job.Nodes[i].Name
+	for _, m := range slices.Concat(r.job.Nodes, r.job.Witnesses) {
+		if m.ID == id {
+			return m.Name
+		}
 	}
 	return string(id)
 }

@@ -90,6 +90,6 @@ func (f Facts) singleCopies() []Finding {
 		return nil
 	}
 	return []Finding{NewFinding(Warning, "bodies.one-copy", "",
-		i18n.Plural("health.one-copy", f.SingleCopy, "old mail has only one copy: %d message is stored on a single node", "old mail has only one copy: %d messages are stored on a single node"),
-		i18n.New("health.one-copy-remedy", "keep the remaining store node running until a second one has copied all mail (`quorumail status --watch`); if none is joining, add one with `quorumail invite`"))}
+		i18n.Plural("health.one-copy", f.SingleCopy, "old mail has only one copy: %d message is on a single running store node", "old mail has only one copy: %d messages are on a single running store node"),
+		i18n.New("health.one-copy-remedy", "keep that node running until the other store node is back, or a new one has copied all mail (`quorumail status --watch`)"))}
 }

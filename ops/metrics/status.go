@@ -16,6 +16,7 @@ type status struct {
 	get    func() (admin.Status, error)
 	info   *prometheus.Desc // quorumail_info{version,node} 1
 	gauges []statusGauge
+	roles  roleMetrics
 }
 
 // Status makes figures of a node's part in the cluster, asked for at each scrape. When get fails, the scrape shows the error in their place.
@@ -29,7 +30,7 @@ func Status(get func() (admin.Status, error)) prometheus.Collector {
 		}
 		return 0
 	}
-	return &status{get: get, info: desc("info", "Always 1. The labels give the node name and version.", "version", "node"), gauges: []statusGauge{
+	return &status{get: get, roles: newRoleMetrics(desc), info: desc("info", "Always 1. The labels give the node name and version.", "version", "node"), gauges: []statusGauge{
 		{desc("ready", "1 if this node is ready to serve clients."), func(s admin.Status) float64 { return truth(s.Ready) }},
 		{desc("raft_leader", "1 if this node is the Raft leader."), func(s admin.Status) float64 { return truth(s.State == "leader") }},
 		{desc("raft_leader_known", "1 if this node knows the current Raft leader."), func(s admin.Status) float64 { return truth(s.Leader != "") }},
@@ -70,6 +71,7 @@ func Status(get func() (admin.Status, error)) prometheus.Collector {
 // Describe implements prometheus.Collector.
 func (s *status) Describe(ch chan<- *prometheus.Desc) {
 	ch <- s.info
+	s.roles.describe(ch)
 	for _, g := range s.gauges {
 		ch <- g.desc
 	}
@@ -83,6 +85,7 @@ func (s *status) Collect(ch chan<- prometheus.Metric) {
 		return
 	}
 	ch <- prometheus.MustNewConstMetric(s.info, prometheus.GaugeValue, 1, st.Version, st.Name)
+	s.roles.collect(ch, st)
 	for _, g := range s.gauges {
 		ch <- prometheus.MustNewConstMetric(g.desc, prometheus.GaugeValue, g.of(st))
 	}

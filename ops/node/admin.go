@@ -69,6 +69,6 @@ func (n *node) registerAdmin(s *admin.Server) {
 	n.talker.RegisterAdmin(s)
 	n.keys.Trust.Register(s)
 	n.renewal.Register(s)
-	process.RegisterUsage(s, n.cluster)
+	process.RegisterUsage(s, n.cluster, n.roster.MainSite)
 	process.RegisterLogLevel(s, n.level, n.log)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/quorumail/quorumail/ops/metrics"
 	"github.com/quorumail/quorumail/ops/node/internal/status"
 	"github.com/quorumail/quorumail/ops/seal"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 )
 
@@ -24,8 +25,9 @@ import (
 func (n *node) openHealth() {
 	id, lookup := string(n.id.ID), n.directory.Lookup
 	n.surveyor = survey.New(survey.Config{ID: id, Name: n.cfg.Name, Store: n.replica, Lookup: lookup, Members: n.roster.Survey, Call: n.cluster.Call,
-		Examine: n.status.Examine, CheckDNS: n.planner.Check, Drills: n.drills.Drills, SpamGap: n.mailflow.SpamSetup.Gap,
+		Examine: n.status.Examine, CheckDNS: n.planner.Check, Drills: n.drills.Drills, SpamGap: n.spamGap(), SingleCopy: n.status.SingleCopy,
 		CheckBackups: n.backups.Refresh, Alerts: func() bool { return n.alerter.Heard() }, Now: n.roster.Now})
+	n.site.ServeDNSPlans()
 	n.backups.ReportTo(n.surveyor)
 	n.alerter = alert.New(alert.Config{ID: id, DataDir: n.cfg.DataDir, Store: n.replica, Sealer: &n.keys.Sealer, Lookup: lookup,
 		Report: func(ctx context.Context) health.Report { return n.surveyor.Recent(ctx).ForAlerts() },
@@ -38,32 +40,46 @@ func (n *node) openHealth() {
 		Readers: func() ([]state.Recipient, error) { return n.alertRecipients(config.HealthReportTo.From(lookup)) }})
 	n.status.Start(status.Sources{Replica: n.replica, Ready: n.ready, Roster: n.roster, Presence: n.presence, Gateway: n.gateway,
 		Certificate: n.certificate, Mail: n.mailflow, Surveyor: n.surveyor, Weekly: n.weekly, Port: n.port.Load(),
-		Listeners: n.ports.Addresses, Sessions: n.meters.Sessions, Fronts: n.planner.Fronts, Findings: n.findings})
+		Listeners: n.ports.Addresses, Sessions: n.meters.Sessions, Bodies: n.blobs.Stats, Fronts: n.planner.Fronts, Findings: n.findings})
 }
 
-// findings collects the health findings of all parts.
+// spamGap returns nil on a node that filters no mail, and so cannot tell whether the scanners respond.
+func (n *node) spamGap() func() health.SpamGap {
+	if n.role != store.RoleStore {
+		return nil
+	}
+	return n.mailflow.SpamSetup.Gap
+}
+
+// findings collects the health findings of all parts that the node's role runs.
 func (n *node) findings() []health.Finding {
 	name := n.cfg.Name
-	return slices.Concat(
-		n.site.CertificateFindings(),
+	found := slices.Concat(
 		health.SecretsKey(filepath.Join(n.cfg.DataDir, seal.File)).Of(name, n.secretsKey.Warning()),
 		health.GossipAddress.Of(name, n.talker.Trouble()),
 		health.GossipShut.Of("", n.roster.GossipWarnings()...),
-		n.mailflow.FilterFindings(),
 		n.keys.Trust.Findings(name),
 		n.duty.Findings(name),
 		n.presence.Findings(),
 		n.successor.Findings(),
+		n.backups.Findings(),
+		n.alerter.Findings(),
+		n.verifier.Findings(),
+	)
+	if n.role != store.RoleStore {
+		return found
+	}
+	return slices.Concat(
+		n.site.CertificateFindings(),
+		found,
+		n.mailflow.FilterFindings(),
 		n.sources.Findings(name),
 		n.lists.Findings(),
 		n.zones.Findings(),
 		n.office.Findings(name),
 		n.status.FrontEndFindings(),
 		n.mailflow.StoppedAccountFindings(),
-		n.backups.Findings(),
 		n.mailflow.RejectionFindings(),
-		n.alerter.Findings(),
-		n.verifier.Findings(),
 	)
 }
 

@@ -277,6 +277,7 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 func (n *node) startJobs(ctx context.Context, parts *serving.Group) {
 	// Every role sends alerts: if all store nodes fail, no other node is left to report it.
 	parts.Start(ctx, "alerts", n.alerter.Run)
+	parts.Start(ctx, "DNS checks", n.surveyor.Run)
 	if n.role != store.RoleWitness {
 		parts.Start(ctx, "backups", n.backups.Run)
 	}
@@ -286,7 +287,6 @@ func (n *node) startJobs(ctx context.Context, parts *serving.Group) {
 	parts.Start(ctx, "resolver", n.office.Run)
 	parts.Start(ctx, "zones", n.zones.Run)
 	parts.Start(ctx, "drills", n.runDrills)
-	parts.Start(ctx, "DNS checks", n.surveyor.Run)
 	parts.Start(ctx, "weekly report", n.weekly.Run)
 	parts.Start(ctx, "queue", func(ctx context.Context) error {
 		n.secretsKey.Await(ctx)

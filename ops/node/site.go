@@ -29,7 +29,7 @@ func (n *node) openSite() {
 	n.certificate = n.newCertificate()
 	dkimKeys := adminapi.New(adminapi.Config{Store: n.replica, Secrets: &n.keys.Sealer, Logger: n.log})
 	n.planner = &dnsplan.Planner{Store: n.replica, Self: string(n.id.ID), Node: n.cfg, Lookup: n.directory.Lookup, DKIM: dkimKeys.PublishedDKIM,
-		Certified: n.certificate.Covers, Trusted: s.PubliclyTrusted, FrontEnds: n.gateway.List, Logger: n.log,
+		Certified: n.certificate.Covers, Trusted: s.PubliclyTrusted, FrontEnds: n.gateway.List, AskStoreNode: s.AskStoreNode, Logger: n.log,
 		LacksAddress: func(host string) bool { return n.zones != nil && n.zones.LacksAddress(host) },
 		Zones:        func(ctx context.Context) ([]admin.Zone, error) { return n.zones.List(ctx, admin.Empty{}) }}
 	s.Renewal, s.Gateway, s.Certificate, s.Planner = n.renewal, n.gateway, n.certificate, n.planner

@@ -49,7 +49,7 @@ func (n *node) openStorage(cache *kv.Cache) (err error) {
 func (n *node) closeStorage() error { return errors.Join(n.machine.Close(), n.blobs.Close()) }
 
 func (n *node) openSpace() {
-	n.space = space.New(space.Config{DataDir: n.cfg.DataDir, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes, DiskSpace: durable.OS.Space,
+	n.space = space.New(space.Config{Self: n.id.ID, DataDir: n.cfg.DataDir, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes, DiskSpace: durable.OS.Space,
 		ReserveBytes: n.footprint().reserveBytes, Cluster: n.cluster, Replica: n.replica, Bodies: n.blobs.Usage, CompactState: n.machine.Compact, NameOf: n.roster.Name, Logger: n.log})
 }
 
@@ -99,7 +99,7 @@ func (n *node) openBackups() (err error) {
 		}
 	}
 	pacer := backup.NewPacer(func() int64 { return config.BackupRate.From(n.directory.Lookup) })
-	n.backupSource = jobs.NodeSource{Self: store.ServerID(n.id.ID), Machine: n.machine, Replica: n.replica, Members: n.roster.Servers, Pacer: pacer}
+	n.backupSource = jobs.NodeSource{Self: store.ServerID(n.id.ID), Machine: n.machine, Replica: n.replica, Members: n.roster.StoreNodes, Pacer: pacer}
 	n.backups = jobs.New(jobs.Config{ID: string(n.id.ID), Name: n.cfg.Name, DataDir: n.cfg.DataDir, Store: jobStore, Offsite: offsite, Source: n.backupSource,
 		Intake: intake.New(n.replica), Sealer: &n.keys.Sealer, Pacer: pacer, Lookup: n.directory.Lookup, Ready: n.ready.Check, Now: n.roster.Now, Logger: n.log,
 		Verified: func(ctx context.Context, location string, b admin.Backup) error {

@@ -71,17 +71,24 @@ func (r *run) checkBatch(ctx context.Context, batch []body, states map[store.Ema
 		return err
 	}
 	defer v.Close()
+	partial, needed, err := requiredCopies(v, voters)
+	if err != nil {
+		return err
+	}
 	for i, b := range batch {
 		var s bodyState
-		good := 0
+		good, silent := 0, 0
 		for j, readable := range answers {
-			if readable != nil && readable[i] {
+			switch {
+			case readable == nil:
+				silent++
+			case readable[i]:
 				good++
-			} else if readable != nil {
+			case !partial[voters[j]]:
 				s.bad = append(s.bad, r.name(voters[j]))
 			}
 		}
-		if len(s.bad) > 0 {
+		if len(s.bad) > 0 || good < needed {
 			if live, err := v.IsLive(b.email); err != nil {
 				return err
 			} else if !live {
@@ -91,21 +98,38 @@ func (r *run) checkBatch(ctx context.Context, batch []body, states map[store.Ema
 		for _, name := range s.bad {
 			r.report.BadCopies[name]++
 		}
-		s.state = judgeBody(good, len(s.bad), len(voters))
+		s.state = judgeBody(good, silent, needed)
 		states[b.email] = s
 		r.report.Bodies[s.state]++
 	}
 	return nil
 }
 
-// judgeBody returns the state of a body. Voters that are neither good nor bad did not answer.
-func judgeBody(good, bad, voters int) string {
-	switch quorum := voters/2 + 1; {
-	case good >= quorum:
+// requiredCopies returns the voters that rightly lack most bodies, and how many copies a body needs.
+// Those voters are the witnesses, also while they become store nodes. Their copies count, but no
+// more copies are needed than the other voters can hold.
+func requiredCopies(v *state.View, voters []store.ServerID) (partial map[store.ServerID]bool, needed int, err error) {
+	p, err := v.Placement()
+	if err != nil {
+		return nil, 0, err
+	}
+	partial = map[store.ServerID]bool{}
+	for _, id := range voters {
+		if p.Role(id) == store.RoleWitness || state.Rebuilding(p.Server(id)) {
+			partial[id] = true
+		}
+	}
+	return partial, max(1, min(len(voters)/2+1, len(voters)-len(partial))), nil
+}
+
+// judgeBody returns the state of a body from its good copies and the voters that did not answer.
+func judgeBody(good, silent, needed int) string {
+	switch {
+	case good >= needed:
 		return admin.BodyOK
-	case voters-bad >= quorum:
+	case good+silent >= needed:
 		return admin.BodyUnchecked
-	case bad == voters:
+	case good+silent == 0:
 		return admin.BodyUnreadable
 	}
 	return admin.BodyBelowQuorum

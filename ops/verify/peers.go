@@ -63,6 +63,12 @@ func (s *Service) answer(ctx context.Context, req request) (res response, err er
 	if err := s.cfg.Store.ReadBarrier(ctx); err != nil {
 		return res, err
 	}
+	v := s.cfg.Store.View()
+	role, err := v.Role(s.cfg.Self)
+	v.Close()
+	if err != nil {
+		return res, err
+	}
 	for _, b := range req.Bodies {
 		id, err := store.BodyIDFromBytes(b.ID)
 		if err != nil {
@@ -74,7 +80,7 @@ func (s *Service) answer(ctx context.Context, req request) (res response, err er
 			}
 		}
 		readable := s.cfg.ReadBody(ctx, id) == nil
-		if res.Readable = append(res.Readable, readable); !readable {
+		if res.Readable = append(res.Readable, readable); !readable && role != store.RoleWitness {
 			s.cfg.Repair(id)
 		}
 	}

@@ -74,12 +74,15 @@ func (r *run) readMembers(v *state.View) error {
 		return err
 	}
 	r.last, r.names = pos.Index, map[store.ServerID]string{}
-	for _, s := range pos.Servers {
-		r.members = append(r.members, store.ServerID(s.Id))
-	}
 	servers, err := v.Servers()
+	replicas := map[string]bool{} // they accept no mail, so they have no receipts
 	for _, s := range servers {
-		r.names[store.ServerID(s.Id)] = s.Name
+		r.names[store.ServerID(s.Id)], replicas[s.Id] = s.Name, store.Role(s.Role) == store.RoleReplica
+	}
+	for _, s := range pos.Servers {
+		if !replicas[s.Id] {
+			r.members = append(r.members, store.ServerID(s.Id))
+		}
 	}
 	return err
 }

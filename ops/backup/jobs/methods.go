@@ -81,6 +81,9 @@ func (s *Service) restoreFrom(ctx context.Context, request admin.RestoreFromRequ
 	if s.cfg.Offsite {
 		return admin.BackupJob{}, errOffsite
 	}
+	if err := s.refuseWitness(); err != nil {
+		return admin.BackupJob{}, err
+	}
 	at, err := s.sealPlace(request.BackupPlace)
 	if err != nil {
 		return admin.BackupJob{}, err

@@ -20,8 +20,8 @@ type NodeSource struct {
 	Self    store.ServerID
 	Machine *state.Machine
 	Replica *replica.Replica
-	Members func() []cluster.Server
-	Pacer   *backup.Pacer // limits the read rate
+	Members func() []cluster.Server // the store nodes; the state notes no missing bodies for other roles
+	Pacer   *backup.Pacer           // limits the read rate
 }
 
 // Register adds the admin methods through which the command line reads a backup from this node.
@@ -88,7 +88,8 @@ func (s NodeSource) Lost(ctx context.Context) ([]store.BodyID, error) {
 // maxLost bounds the number of lost message bodies that are reported to a backup.
 const maxLost = 1 << 20
 
-// lostBodies lists the message bodies that the state records as missing on every member.
+// lostBodies lists the message bodies that the state records as missing on every store node, and
+// that no witness has either.
 func (s NodeSource) lostBodies(ctx context.Context, _ admin.Empty) (r admin.BodyList, err error) {
 	if s.Replica.Role() == store.RoleReplica {
 		ids, err := s.Replica.UnavailableBodies(ctx, maxLost)
@@ -112,7 +113,7 @@ func (s NodeSource) lostBodies(ctx context.Context, _ admin.Empty) (r admin.Body
 			}
 			everywhere = everywhere && at
 		}
-		if everywhere {
+		if everywhere && !s.onWitness(ctx, v, id) {
 			r.Add(id)
 		}
 	}
@@ -121,6 +122,9 @@ func (s NodeSource) lostBodies(ctx context.Context, _ admin.Empty) (r admin.Body
 
 // Checkpoint implements repository.Source.
 func (s NodeSource) Checkpoint(ctx context.Context) (io.ReadCloser, error) {
+	if err := s.refuseWitness(); err != nil {
+		return nil, err
+	}
 	_, _, r, err := s.Machine.Checkpoint()
 	if err != nil {
 		return nil, err

@@ -112,6 +112,9 @@ func (s *Service) dropScratch() {
 }
 
 func (s *Service) look(ctx context.Context) error {
+	if err := s.refuseWitness(); err != nil {
+		return err
+	}
 	r, err := s.local()
 	if err != nil {
 		return err

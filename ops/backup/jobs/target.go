@@ -23,6 +23,9 @@ func (s *Service) SetTarget(ctx context.Context, request admin.BackupTargetReque
 	var at place
 	var seen sighting
 	if request.Location != "" {
+		if err := s.refuseWitness(); err != nil {
+			return out, err
+		}
 		if at, err = s.sealPlace(request.BackupPlace); err != nil {
 			return out, err
 		}

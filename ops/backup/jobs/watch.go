@@ -163,6 +163,9 @@ var errTargetBusy = errors.New("a backup job is running")
 // has changed, and a good one whenever the record differs. So if just one node has lost its mount,
 // the record settles on good, and that node reports the problem itself.
 func (s *Service) checkTarget(ctx context.Context) error {
+	if err := s.refuseWitness(); err != nil {
+		return err
+	}
 	r, err := s.local()
 	if err != nil || r.Target.Location == "" {
 		return err

@@ -39,6 +39,8 @@ type Config struct {
 	CheckBackups func(context.Context)
 	// SpamGap, which is optional, says why the site has no effective spam protection.
 	SpamGap func() health.SpamGap
+	// SingleCopy, which is optional, returns health.Facts.SingleCopy.
+	SingleCopy func([]health.Node) (int, error)
 }
 
 // Surveyor makes reports.
@@ -98,6 +100,11 @@ func (s *Surveyor) readState(f *health.Facts) (domains []string, err error) {
 	if s.cfg.Drills != nil {
 		if f.Drills, err = s.cfg.Drills(); err != nil {
 			return nil, fmt.Errorf("read the drills: %w", err)
+		}
+	}
+	if s.cfg.SingleCopy != nil {
+		if f.SingleCopy, err = s.cfg.SingleCopy(f.Nodes); err != nil {
+			return nil, fmt.Errorf("count the copies of the mail: %w", err)
 		}
 	}
 	v := s.cfg.Store.View()

@@ -1,6 +1,7 @@
 package maintenance
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -65,9 +66,17 @@ func (p *plan) named(text string, done bool) (replacement, bool) {
 	return replacement{}, false
 }
 
-// Invite makes an invite for one more node.
+// Invite makes an invite for one more store node.
 func (s *Service) Invite(ctx context.Context, _ admin.Empty) (admin.InviteResponse, error) {
-	token, _, err := s.invite(ctx, inviteMinutes, store.RoleStore)
+	return s.inviteNode(ctx, admin.NodeInviteRequest{})
+}
+
+func (s *Service) inviteNode(ctx context.Context, req admin.NodeInviteRequest) (admin.InviteResponse, error) {
+	role, err := store.ParseRole(cmp.Or(req.Role, store.RoleStore.String()))
+	if err != nil {
+		return admin.InviteResponse{}, err
+	}
+	token, _, err := s.invite(ctx, inviteMinutes, role)
 	return admin.InviteResponse{Token: token}, err
 }
 

@@ -67,7 +67,7 @@ func (s *Service) Register(server *admin.Server) {
 	admin.Handle(server, "node.list", s.List)
 	admin.Handle(server, "node.drain", s.Drain)
 	admin.Handle(server, "node.undrain", s.Undrain)
-	admin.Handle(server, "node.invite", s.Invite)
+	admin.Handle(server, "node.invite", s.inviteNode)
 	admin.Handle(server, "node.replace", s.Replace)
 	admin.Handle(server, "node.replace.cancel", s.CancelReplacement)
 	admin.Handle(server, "upgrade.check", s.CheckUpgrade)
@@ -76,7 +76,7 @@ func (s *Service) Register(server *admin.Server) {
 		{Name: "node.list", Summary: "List the nodes, with their drains and replacements", Effect: admin.Reads, Who: admin.SiteAdmins},
 		{Name: "node.drain", Summary: "Start draining a node", Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "id"},
 		{Name: "node.undrain", Summary: "Return a drained node to service", Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "id"},
-		{Name: "node.invite", Summary: "Create a join token that is valid for an hour; not allowed with an API token", Needs: admin.Confirmed, Effect: admin.Repairs, Who: admin.SiteAdmins},
+		{Name: "node.invite", Summary: "Create a join token that is valid for an hour; not allowed with an API token", Needs: admin.Confirmed, Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "role"},
 		{Name: "node.replace", Summary: "Create a join token for a node that replaces another; not allowed with an API token", Needs: admin.Confirmed, Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "id"},
 		{Name: "node.replace.cancel", Summary: "Cancel the replacement of a node", Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "id"},
 		{Name: "upgrade.check", Summary: "Show the progress of a rolling upgrade", Effect: admin.Reads, Who: admin.SiteAdmins},
@@ -97,7 +97,7 @@ func (s *Service) List(ctx context.Context, _ admin.Empty) (admin.Nodes, error) 
 	out := admin.Nodes{Self: s.cfg.Self, Nodes: []admin.Node{}, Replacements: []admin.Replacement{}}
 	for _, m := range all {
 		out.Nodes = append(out.Nodes, admin.Node{ID: m.id, Name: m.name, Address: m.address, Program: m.Program, Role: m.role.String(), Voter: m.voter, Alive: m.alive,
-			Serves: m.serves(), Drain: m.drainAmong(all, &p), RoleChange: m.roleChange(all, &p)})
+			Ready: m.ready(), Serves: m.serves(), Drain: m.drainAmong(all, &p), RoleChange: m.roleChange(all, &p)})
 	}
 	for _, r := range p.Replacements {
 		out.Replacements = append(out.Replacements, s.progress(ctx, r, all))

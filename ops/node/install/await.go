@@ -94,7 +94,7 @@ func (g *gauge) read(s admin.Status, address string) Progress {
 		return Progress{20, "becoming a member", "the other nodes must be able to reach it at " + address}
 	case !s.Members[i].Voter && s.Missing > 0:
 		return Progress{90 - 60*s.Missing/g.mostMissing, "copying mail", cmp.Or(s.NotReady, fmt.Sprintf("at least %d messages to go", s.Missing))}
-	case g.role == store.RoleReplica && s.Ready:
+	case g.role == store.RoleReplica && s.Ready && s.RecoveryPointSeconds != nil:
 		return Progress{Percent: 100, Step: s.Name + " is following the cluster as a replica"}
 	case g.role == store.RoleReplica:
 		return Progress{90, "catching up", s.NotReady}

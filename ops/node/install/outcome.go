@@ -73,7 +73,7 @@ func sentence(voters int, down []string, v health.Verdict) string {
 	case voters == 1:
 		return "All mail is on this one node. Two more nodes must join before the cluster can tolerate a failure."
 	case voters == 2:
-		return "Two nodes hold the mail, and the service stops if either fails. One more node must join before the cluster can tolerate a failure."
+		return "Two nodes hold the mail, and the service stops if either fails. One more node must join before the cluster can tolerate a failure. It can be a small witness: quorumail invite --witness"
 	}
 	return v.Sentence.EN + " Run \"quorumail doctor\" for details."
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/ops/backup"
+	"github.com/quorumail/quorumail/ops/backup/jobs"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/machine"
@@ -29,7 +30,8 @@ func Backup(ctx context.Context, cfg *config.Config, dir, program string, log *s
 	if err := unfinishedRecovery(cfg.DataDir); err != nil {
 		return r, err
 	}
-	if _, err := identity.Load(cfg.DataDir, program); err != nil {
+	id, err := identity.Load(cfg.DataDir, program)
+	if err != nil {
 		return r, fmt.Errorf("find the node in %s: %w", cfg.DataDir, err)
 	}
 	s, err := openStopped(ctx, cfg, log)
@@ -37,6 +39,12 @@ func Backup(ctx context.Context, cfg *config.Config, dir, program string, log *s
 		return r, err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
+	v := s.machine.View()
+	err = jobs.RefuseWitness(v, store.ServerID(id.ID))
+	v.Close()
+	if err != nil {
+		return r, err
+	}
 	m, drop, err := s.ahead(dir)
 	if err != nil {
 		return r, fmt.Errorf("bring a copy of the state up to date: %w", err)

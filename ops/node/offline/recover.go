@@ -90,6 +90,9 @@ type Prospect struct {
 	Secrets     []string // that cannot be read, because the node does not have the cluster's key for them
 	Messages    int      // all that the node knows of
 	Lost        []string // those of them whose text only the lost nodes had
+
+	// Witnesses and Replicas are the names of the members in LeftBehind that have these roles.
+	Witnesses, Replicas []string
 }
 
 // PlanRecovery decides what the stopped node of a data folder becomes, and says what that means. It refuses where a cluster is alive. Nothing has
@@ -149,7 +152,16 @@ func (r *Recovery) Begin(dataDir string) error {
 }
 
 func (s *stoppedNode) prospect(ctx context.Context, id identity.Node) (p Prospect, err error) {
+	if err := s.refuseWitness(id.ID); err != nil {
+		return p, err
+	}
 	if p.LeftBehind, err = s.others(ctx, id); err != nil {
+		return p, err
+	}
+	if p.Witnesses, err = s.namesWithRole(p.LeftBehind, store.RoleWitness); err != nil {
+		return p, err
+	}
+	if p.Replicas, err = s.namesWithRole(p.LeftBehind, store.RoleReplica); err != nil {
 		return p, err
 	}
 	lost, err := s.lostMail()
@@ -233,7 +245,7 @@ func (s *stoppedNode) others(ctx context.Context, id identity.Node) ([]cluster.S
 		return nil, err
 	}
 	defer port.Close()
-	return out, nobodyAnswers(ctx, port, s.cfg.DataDir, out)
+	return out, s.nobodyAnswers(ctx, port, out)
 }
 
 // openPort opens a port that only dials.
@@ -245,10 +257,10 @@ func (s *stoppedNode) openPort() (*transport.Port, error) {
 	return transport.Open(transport.Config{Listen: "127.0.0.1:0", CertPEM: creds.Cert, KeyPEM: creds.Key, CAPEM: creds.CA, Logger: slog.New(slog.DiscardHandler)})
 }
 
-func nobodyAnswers(ctx context.Context, port *transport.Port, dataDir string, members []cluster.Server) (err error) {
-	running := answering(ctx, port, dataDir, members)
+func (s *stoppedNode) nobodyAnswers(ctx context.Context, port *transport.Port, members []cluster.Server) (err error) {
+	running := answering(ctx, port, s.cfg.DataDir, members)
 	for _, id := range slices.Sorted(maps.Keys(running)) {
-		err = errors.Join(err, fmt.Errorf("node %s is running at %s. If the cluster still has a quorum, start this node and remove the lost nodes with \"quorumail node remove\". Otherwise stop that node permanently first", id, running[id]))
+		err = errors.Join(err, s.errRunning(id, running[id]))
 	}
 	return err
 }

@@ -28,10 +28,13 @@ func ServeUsage(c *cluster.Node) {
 	})
 }
 
-// RegisterUsage adds the admin methods that profile this process and sum the usage of all nodes.
-func RegisterUsage(s *admin.Server, c *cluster.Node) {
+// RegisterUsage adds the admin methods that profile this process and sum the usage of the
+// members that mainSite returns.
+func RegisterUsage(s *admin.Server, c *cluster.Node, mainSite func() []cluster.Server) {
 	admin.Handle(s, "profile", admin.TakeProfile)
-	admin.Handle(s, "spent", func(ctx context.Context, _ admin.Empty) (bench.Spent, error) { return clusterUsage(ctx, c) })
+	admin.Handle(s, "spent", func(ctx context.Context, _ admin.Empty) (bench.Spent, error) {
+		return clusterUsage(ctx, c, mainSite())
+	})
 	s.Describe(
 		admin.Method{Name: "profile", Summary: "Profile the node's process", Effect: admin.Reads, Who: admin.Local},
 		admin.Method{Name: "spent", Summary: "Show the CPU time and disk writes of all nodes", Effect: admin.Reads, Who: admin.SiteAdmins},
@@ -58,9 +61,9 @@ func ownUsage() (bench.Spent, error) {
 	return s, err
 }
 
-func clusterUsage(ctx context.Context, c *cluster.Node) (bench.Spent, error) {
+func clusterUsage(ctx context.Context, c *cluster.Node, members []cluster.Server) (bench.Spent, error) {
 	var sum bench.Spent
-	for _, peer := range c.Configuration().Servers {
+	for _, peer := range members {
 		raw, err := c.Call(ctx, peer.ID, methodSpent, nil)
 		if err != nil {
 			return sum, fmt.Errorf("ask node %s: %w", peer.ID, err)

@@ -126,7 +126,7 @@ func (r *Roster) List(ctx context.Context, names map[cluster.ServerID]string) (o
 		out = append(out, admin.Member{ID: string(peer.ID), Name: names[peer.ID], Address: peer.Address, Voter: peer.Voter, Waiting: waits[peer.ID], Unreachable: contacts[peer.ID].Trouble,
 			Alive: g.State == gossip.Alive, State: string(g.State), Version: g.Version, Load: g.Load, Lag: commit - min(commit, g.Applied),
 			Ready: g.Ready && g.State == gossip.Alive, NotReady: g.NotReady, Clients: g.ClientAddresses,
-			Role: r.Role(peer.ID).String()})
+			Role: r.Role(peer.ID).String(), RecoveryPointSeconds: r.recoveryPoint(peer.ID)})
 	}
 	return out
 }

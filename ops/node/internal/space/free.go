@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
 )
 
@@ -32,7 +33,7 @@ const (
 func (s *Service) free(ctx context.Context, _ admin.Empty) (out admin.FreedSpace, _ error) {
 	for _, a := range askAll[admin.NodeFreed](ctx, s, methodFree, freeTimeout) {
 		n := a.result
-		n.Name, n.Obstacles = a.name, append([]string{}, n.Obstacles...)
+		n.Name, n.Role, n.Obstacles = a.name, a.specialRole(), append([]string{}, n.Obstacles...)
 		if a.failure != "" {
 			n.Error = a.failure
 		}
@@ -91,7 +92,7 @@ func (s *Service) truncateLog(ctx context.Context) (obstacle string, err error) 
 	}
 	var behind []string
 	for _, a := range askAll[admin.Empty](ctx, s, methodCaughtUp, caughtUpTimeout) {
-		if a.failure != "" {
+		if a.failure != "" && a.role != store.RoleReplica { // the main site never waits for a replica
 			behind = append(behind, a.name)
 		}
 	}

@@ -32,8 +32,8 @@ func (s *Service) report(ctx context.Context, _ admin.Empty) (out admin.Space, e
 	out.Notes = describeObstacles(obstacles)
 	for _, a := range askAll[admin.NodeSpace](ctx, s, methodMeasure, measureTimeout) {
 		n := a.result
-		n.Name, n.Error = a.name, a.failure
-		if n.Error == "" && obstacles == (replica.Obstacles{}) {
+		n.Name, n.Role, n.Error = a.name, a.specialRole(), a.failure
+		if n.Error == "" && a.role != store.RoleWitness && obstacles == (replica.Obstacles{}) {
 			n.FreeableBytes += out.Mail.UnreferencedBytes
 		}
 		out.Nodes = append(out.Nodes, n)

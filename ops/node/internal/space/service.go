@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"log/slog"
 	"slices"
 	"sync"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
@@ -23,7 +25,11 @@ const (
 	methodCaughtUp = "space/caught-up"
 )
 
-const measureTimeout = 15 * time.Second
+const (
+	measureTimeout = 15 * time.Second
+	// replicaGrace is how much longer than the main site an off-site replica may take to answer.
+	replicaGrace = time.Second
+)
 
 // Cluster is this node's part in the cluster.
 type Cluster interface {
@@ -43,6 +49,7 @@ type Replica interface {
 
 // Config has the parts that a Service uses. All fields without a default are required.
 type Config struct {
+	Self         cluster.ServerID
 	DataDir      string
 	MinFreeBytes int64
 	// ReserveBytes bounds the reserve file; default 32 MiB. It must cover a flush of the state.
@@ -99,31 +106,54 @@ func serve[T any](c Cluster, method string, f func(context.Context) (T, error)) 
 // answer is a member's result of a call, or why there is none.
 type answer[T any] struct {
 	name    string
+	role    store.Role
 	result  T
 	failure string
 }
 
-// askAll calls all members at once, and returns their answers in the order of their names.
+// specialRole returns the name of the member's role, or "" for a store node.
+func (a answer[T]) specialRole() string {
+	if a.role == store.RoleStore {
+		return ""
+	}
+	return a.role.String()
+}
+
+// askAll calls all members at once, and returns their answers in the order of their names. It waits
+// only briefly for off-site replicas.
 func askAll[T any](ctx context.Context, s *Service, method string, timeout time.Duration) []answer[T] {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	members := s.cfg.Cluster.Configuration().Servers
 	answers := make([]answer[T], len(members))
-	var calls sync.WaitGroup
+	var mainSite, replicas sync.WaitGroup
 	for i, m := range members {
+		a, calls := &answers[i], &mainSite
+		if a.name, a.role = s.cfg.NameOf(m.ID), s.roleOf(m.ID); a.role == store.RoleReplica && m.ID != s.cfg.Self {
+			calls = &replicas
+		}
 		calls.Go(func() {
-			a := &answers[i]
-			a.name = s.cfg.NameOf(m.ID)
 			raw, err := s.cfg.Cluster.Call(ctx, m.ID, method, nil)
 			if err == nil {
 				err = json.Unmarshal(raw, &a.result)
 			}
-			a.failure = describeFailure(err)
+			if a.failure = describeFailure(err); a.role == store.RoleReplica && errors.Is(err, context.Canceled) {
+				a.failure = "the off-site replica did not respond in time; run the command there"
+			}
 		})
 	}
-	calls.Wait()
+	mainSite.Wait()
+	defer time.AfterFunc(replicaGrace, cancel).Stop()
+	replicas.Wait()
 	slices.SortFunc(answers, func(a, b answer[T]) int { return cmp.Compare(a.name, b.name) })
 	return answers
+}
+
+func (s *Service) roleOf(id cluster.ServerID) store.Role {
+	v := s.cfg.Replica.View()
+	defer v.Close()
+	role, _ := v.Role(store.ServerID(id)) // a member with an unreadable record counts as a store node
+	return role
 }
 
 func describeFailure(err error) string {

@@ -10,7 +10,9 @@ import (
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 const (
@@ -66,17 +68,22 @@ func (c *Checker) stateHashes(ctx context.Context, r admin.StateHashesRequest) (
 	if err != nil {
 		return admin.StateHashes{}, err
 	}
-	names := map[string]string{}
+	records := map[string]*storepb.Server{}
 	for _, s := range st {
-		names[s.Id] = s.Name
+		records[s.Id] = s
 	}
-	var nodes []admin.NodeHash
+	var nodes, replicas []admin.NodeHash
 	for _, peer := range c.cluster.Configuration().Servers {
-		nodes = append(nodes, admin.NodeHash{ID: string(peer.ID), Name: names[string(peer.ID)]})
+		record := records[string(peer.ID)]
+		if n := (admin.NodeHash{ID: string(peer.ID), Name: record.GetName()}); store.Role(record.GetRole()) == store.RoleReplica {
+			replicas = append(replicas, n)
+		} else {
+			nodes = append(nodes, n)
+		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, min(time.Duration(r.WaitMs)*time.Millisecond, time.Hour))
 	defer cancel()
-	return compareHashes(ctx, nodes, func(ctx context.Context, id string) (h admin.StateHash, err error) {
+	return compareSites(ctx, nodes, replicas, func(ctx context.Context, id string) (h admin.StateHash, err error) {
 		raw, err := c.cluster.Call(ctx, cluster.ServerID(id), methodStateHash, nil)
 		if err == nil {
 			err = json.Unmarshal(raw, &h)

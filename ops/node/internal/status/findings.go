@@ -14,6 +14,7 @@ import (
 	"github.com/quorumail/quorumail/ops/health/survey"
 	"github.com/quorumail/quorumail/ops/node/internal/diskcrypt"
 	"github.com/quorumail/quorumail/ops/node/internal/ready"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
 )
 
@@ -23,7 +24,7 @@ func (r *Reporter) Examine(ctx context.Context, req admin.HealthRequest) health.
 	if !r.started.Load() {
 		return health.Examination{Version: r.Version, NotReady: i18n.Stored("node.starting", "this node is starting")}
 	}
-	if req.Thorough {
+	if req.Thorough && r.Replica.Role() == store.RoleStore {
 		r.Mail.ProbeScanners(ctx)
 	}
 	vitals, err := r.vitals()
@@ -40,15 +41,23 @@ func (r *Reporter) Examine(ctx context.Context, req admin.HealthRequest) health.
 	return e
 }
 
-func (r *Reporter) vitals() (*health.Vitals, error) {
-	free, total, diskErr := durable.OS.Space(r.Node.DataDir)
-	missing, err := r.Replica.ToFetch(10000)
+func (r *Reporter) disk() (health.Disk, error) {
+	free, total, err := durable.OS.Space(r.Node.DataDir)
 	threshold, low := r.Replica.DiskThreshold()
-	origin := r.Certificate.Origin()
-	v := &health.Vitals{Quorum: r.Ready.ServesReaders(), Sessions: r.Sessions(), MissingBodies: missing,
-		CertificateUntil: r.Certificate.Until(), OwnCertificate: origin == certificate.FromCluster, ACMECertificate: origin == certificate.FromACME,
-		Disk: health.Disk{Path: r.Node.DataDir, TotalBytes: int64(total), FreeBytes: int64(free), ReserveBytes: threshold,
-			DailyBytes: r.Weekly.DailyBytes(r.Roster.Now(), int64(free)), Full: low}}
+	return health.Disk{Path: r.Node.DataDir, TotalBytes: int64(total), FreeBytes: int64(free), ReserveBytes: threshold, Full: low}, err
+}
+
+func (r *Reporter) vitals() (*health.Vitals, error) {
+	disk, diskErr := r.disk()
+	disk.DailyBytes = r.Weekly.DailyBytes(r.Roster.Now(), disk.FreeBytes)
+	missing, err := r.Replica.ToFetch(maxMissing)
+	v := &health.Vitals{Quorum: r.Ready.ServesReaders(), Sessions: r.Sessions(), MissingBodies: missing, Disk: disk}
+	if origin := r.Certificate.Origin(); r.Replica.Role() == store.RoleStore {
+		v.CertificateUntil, v.OwnCertificate, v.ACMECertificate = r.Certificate.Until(), origin == certificate.FromCluster, origin == certificate.FromACME
+	}
+	if diskErr == nil {
+		v.Witness, diskErr = r.witness(disk)
+	}
 	v.Drained = errors.Is(r.Ready.Check(), ready.ErrDrained)
 	for id, with := range r.Cluster.Contacts() {
 		if with.Trouble != "" {

@@ -22,6 +22,7 @@ import (
 	"github.com/quorumail/quorumail/ops/node/internal/ready"
 	"github.com/quorumail/quorumail/ops/node/internal/roster"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/replica"
 )
 
@@ -34,6 +35,8 @@ type Reporter struct {
 
 	Sources
 	started atomic.Bool // Sources is set
+
+	mailRate, settled costlyCount
 }
 
 // Sources are the components that a Reporter reads. All fields are required.
@@ -50,6 +53,7 @@ type Sources struct {
 	Port        *transport.Port
 	Listeners   func() map[string]string // addresses by name
 	Sessions    func() int
+	Bodies      func() blob.Stats
 	Fronts      func() []admin.FrontEnd // the front ends that DNS points to
 	Findings    func() []health.Finding // of all other components
 }
@@ -83,13 +87,12 @@ func (r *Reporter) Status(ctx context.Context, _ admin.Empty) (admin.Status, err
 	if err != nil {
 		return admin.Status{}, err
 	}
-	missing, err := r.Replica.ToFetch(10000)
+	missing, err := r.Replica.ToFetch(maxMissing)
 	if err != nil {
 		return admin.Status{}, err
 	}
 	out := admin.Status{Name: r.Node.Name, ID: string(r.Roster.ID), State: s.State, Leader: names[s.Leader], Term: s.Term, Last: s.Last, Commit: s.Commit, Applied: s.Applied,
 		Missing: missing, Queues: queues, Listeners: r.Listeners(), Version: r.Version, Ready: true, HasHealth: true, CertificateUntil: r.Certificate.Until()}
-	out.Role = r.Replica.Role().String()
 	if err := r.Ready.Check(); err != nil {
 		out.Ready, out.NotReady, out.Drained = false, err.Error(), errors.Is(err, ready.ErrDrained)
 	}
@@ -99,7 +102,8 @@ func (r *Reporter) Status(ctx context.Context, _ admin.Empty) (admin.Status, err
 	out.Members = r.Roster.List(ctx, names)
 	out.FrontEnds = r.Gateway.List()
 	out.Warnings = r.warnings(ctx, s.Leader)
-	return out, nil
+	err = r.addRoles(&out)
+	return out, err
 }
 
 // warnings returns this node's warnings and the leader's, because only the leader knows of some problems.
@@ -122,6 +126,9 @@ func (r *Reporter) warnings(ctx context.Context, leader cluster.ServerID) []stri
 // if the log does, which the watchdog then notices. It calls no other node.
 func (r *Reporter) Condition() string {
 	role := r.Cluster.Status().State
+	if own := r.Replica.Role(); own != store.RoleStore {
+		role += " (" + own.String() + ")"
+	}
 	switch err := r.Ready.Check(); {
 	case r.Ready.Stage() == ready.Serving && errors.Is(err, store.ErrNoSpace):
 		return "serving as " + role + ", but not accepting mail: " + err.Error()

@@ -112,7 +112,7 @@ export interface Methods {
   'merge': { request: MergeRequest; response: MergeReport };
   'node.address': { request: AddressRequest; response: NodeAddress };
   'node.drain': { request: NodeRequest; response: Drain };
-  'node.invite': { request: EmptyInput; response: InviteResponse };
+  'node.invite': { request: NodeInviteRequest; response: InviteResponse };
   'node.list': { request: EmptyInput; response: Nodes };
   'node.remove': { request: RemoveRequest; response: Removal };
   'node.replace': { request: NodeRequest; response: Replacement };
@@ -1025,6 +1025,7 @@ export type Node = {
   id: string;
   name: string;
   program: string;
+  ready: boolean;
   role: string;
   role_change?: RoleChange;
   serves: boolean;
@@ -1054,6 +1055,7 @@ export type NodeFreed = {
   low: boolean;
   name: string;
   obstacles: string[] | null;
+  role?: string;
   threshold_bytes: number;
 };
 
@@ -1063,6 +1065,10 @@ export type NodeHash = {
   id: string;
   index: number;
   name: string;
+};
+
+export type NodeInviteRequest = {
+  role?: string;
 };
 
 export type NodeRequest = {
@@ -1082,6 +1088,7 @@ export type NodeSpace = {
   path: string;
   raft_log_bytes: number;
   reserve_bytes: number;
+  role?: string;
   search_index_bytes: number;
   state_bytes: number;
   threshold_bytes: number;
@@ -1719,11 +1726,13 @@ export type Status = {
   ready: boolean;
   recovery_point_seconds?: number;
   role?: string;
+  single_copy_messages?: number;
   state: string;
   stores?: StoreLink[];
   term: number;
   version: string;
   warnings?: string[];
+  witness?: HealthWitness;
 };
 
 export type StoreLink = {
