@@ -245,7 +245,10 @@ func (s *stoppedNode) others(ctx context.Context, id identity.Node) ([]cluster.S
 		return nil, err
 	}
 	defer port.Close()
-	return out, s.nobodyAnswers(ctx, port, out)
+	if err := s.noWitnessOrReplicaAnswers(ctx, port, out); err != nil {
+		return nil, err
+	}
+	return out, nobodyAnswers(ctx, port, s.cfg.DataDir, out)
 }
 
 // openPort opens a port that only dials.
@@ -257,10 +260,10 @@ func (s *stoppedNode) openPort() (*transport.Port, error) {
 	return transport.Open(transport.Config{Listen: "127.0.0.1:0", CertPEM: creds.Cert, KeyPEM: creds.Key, CAPEM: creds.CA, Logger: slog.New(slog.DiscardHandler)})
 }
 
-func (s *stoppedNode) nobodyAnswers(ctx context.Context, port *transport.Port, members []cluster.Server) (err error) {
-	running := answering(ctx, port, s.cfg.DataDir, members)
+func nobodyAnswers(ctx context.Context, port *transport.Port, dataDir string, members []cluster.Server) (err error) {
+	running := answering(ctx, port, dataDir, members)
 	for _, id := range slices.Sorted(maps.Keys(running)) {
-		err = errors.Join(err, s.errRunning(id, running[id]))
+		err = errors.Join(err, fmt.Errorf("node %s is running at %s. If the cluster still has a quorum, start this node and remove the lost nodes with \"quorumail node remove\". Otherwise stop that node permanently first", id, running[id]))
 	}
 	return err
 }

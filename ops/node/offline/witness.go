@@ -1,10 +1,13 @@
 package offline
 
 import (
+	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/cluster/transport"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -41,19 +44,26 @@ func (s *stoppedNode) refuseWitness(self cluster.ServerID) error {
 		s.cfg.Name, strings.Join(stores, ", "))
 }
 
-// errRunning says what to do, instead of a recovery, about a member that is running.
-func (s *stoppedNode) errRunning(id cluster.ServerID, address string) error {
+// noWitnessOrReplicaAnswers says what to do, instead of a recovery, if such a member is running.
+// Either may have mail that this node lacks.
+func (s *stoppedNode) noWitnessOrReplicaAnswers(ctx context.Context, port *transport.Port, members []cluster.Server) error {
 	v := s.machine.View()
 	defer v.Close()
-	record, _ := v.Server(store.ServerID(id)) // a node that has just joined has none
-	switch store.Role(record.GetRole()) {
-	case store.RoleWitness:
-		return fmt.Errorf("the witness %s is running at %s. In a cluster of two store nodes and a witness, just start this node: "+
-			"it has a quorum with the witness, and fetches the mail that it missed. Then replace the lost node with \"quorumail node replace\". "+
-			"In a larger cluster that has no quorum, stop the witness permanently first", record.Name, address)
-	case store.RoleReplica:
-		return fmt.Errorf("the off-site replica %s is running at %s, and may have newer mail than this node: \"quorumail status\" there shows its recovery point. "+
+	p, err := v.Placement()
+	if err != nil {
+		return err
+	}
+	members = slices.DeleteFunc(slices.Clone(members), func(m cluster.Server) bool { return p.Role(store.ServerID(m.ID)) == store.RoleStore })
+	var replicaRuns error
+	for id, address := range answering(ctx, port, s.cfg.DataDir, members) {
+		record := p.Server(store.ServerID(id))
+		if store.Role(record.Role) == store.RoleWitness {
+			return fmt.Errorf("the witness %s is running at %s. In a cluster of two store nodes and a witness, just start this node: "+
+				"it has a quorum with the witness, and fetches the mail that it missed. Then replace the lost node with \"quorumail node replace\". "+
+				"In a larger cluster that has no quorum, stop the witness permanently first", record.Name, address)
+		}
+		replicaRuns = fmt.Errorf("the off-site replica %s is running at %s, and may have newer mail than this node: \"quorumail status\" there shows its recovery point. "+
 			"If no quorum can be restored, either run \"quorumail promote\" there, or stop the replica and recover this node", record.Name, address)
 	}
-	return fmt.Errorf("node %s is running at %s. If the cluster still has a quorum, start this node and remove the lost nodes with \"quorumail node remove\". Otherwise stop that node permanently first", id, address)
+	return replicaRuns
 }
