@@ -99,19 +99,26 @@ sim-bites: ## show that the simulator catches each broken build and each past sn
 	@go test -c -vet=off -ldflags=-w -tags broken -o bin/sim-broken ./ops/node
 	@bin/sim-broken -test.run '^TestSimulatorCatchesBrokenBuilds$$/$(BITE)' $(SIM_FLAGS) -sim.seeds $(or $(SEEDS),1-2000) -sim.bites -sim.repeat $(or $(REPEAT),5)
 
-jepsen: jepsen-build ## inject the essential faults into a cluster, then random ones, for 5 minutes, and check its guarantees
-	bin/jepsen run --checks --rules --nemesis all --essential-first --time 5m --processes 3
+# SHAPE chooses the cluster of the next three targets, and TIME how long they inject faults. The
+# clients of a replica's cluster pause, or they would write more than its link carries.
+SHAPE         ?= three
+SHAPE_three    = --nodes 3
+SHAPE_witness  = --nodes 2 --witness
+SHAPE_replica  = --nodes 3 --replica --pause 100ms
+JEPSEN_RUN     = bin/jepsen run $(or $(SHAPE_$(SHAPE)),$(error SHAPE must be three, witness or replica)) --nemesis all --essential-first --processes 3
+
+jepsen: jepsen-build ## inject the essential faults into a cluster, then random ones, for 5 minutes; SHAPE=three, witness or replica
+	$(JEPSEN_RUN) --checks --rules --time $(or $(TIME),5m)
 
 jepsen-frontend: jepsen-build ## the same with all clients behind a front end, which also gets faults
-	bin/jepsen run --frontend --checks --rules --nemesis all --essential-first --time 5m --processes 3
+	$(JEPSEN_RUN) --frontend --checks --rules --time $(or $(TIME),5m)
 
-# In an hour the state grows so large that a node says nothing new for minutes while it takes it in.
-jepsen-long: jepsen-build ## the same for an hour, with clients that pause now and then: every fault, then every pair of faults
-	bin/jepsen run --nemesis all --pairs --time 1h --processes 3 --hold 3s --pause 300ms --heal 15m
+jepsen-long: jepsen-build ## the essential faults, then every fault, then pairs of faults, for TIME (1h), with clients that pause
+	$(JEPSEN_RUN) --pairs --time $(or $(TIME),1h) --hold 3s --pause 300ms
 
-jepsen-ci: jepsen-build ## 3 minutes of kills, partitions, power loss, drains, and failing DNS and remote servers; half with a fixed seed
-	bin/jepsen run --nemesis kill,partition,power,drain,dns,sites --time 80s --processes 3 --hold 3s --seed 1
-	bin/jepsen run --checks --rules --nemesis kill,partition,power,drain,dns,sites,scanner --time 80s --processes 3 --hold 3s
+jepsen-ci: jepsen-build ## 3 minutes of faults: three nodes with a fixed seed, then two nodes, a witness and a replica
+	bin/jepsen run --nemesis kill,partition,power,drain,dns,sites --time 65s --processes 3 --hold 3s --seed 1
+	bin/jepsen run --nodes 2 --witness --replica --checks --rules --nemesis 'kill,partition,power,drain,dns,sites,scanner,replica,witness elected' --time 60s --processes 3 --hold 3s --pause 100ms
 
 jepsen-bites: ## show that the fault tests catch builds with a safety measure removed; 5 to 10 minutes
 	@.ci/tools go packages

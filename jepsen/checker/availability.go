@@ -32,6 +32,7 @@ type Spread struct {
 
 // Availability finds the gap of every fault. The last element is that of the whole run, with an empty name.
 func Availability(h *history.History) []Gap {
+	h = beforeSiteLoss(h)
 	ok, from, to := writes(h)
 	failed := lastFailures(h)
 	gaps := make([]Gap, 0, len(h.Faults)+1)

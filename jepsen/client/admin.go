@@ -146,6 +146,13 @@ type Status struct {
 	Members   []Member          `json:"members"`
 	Listeners map[string]string `json:"listeners"`
 	Version   string            `json:"version"`
+	Witness   *WitnessDisk      `json:"witness"` // nil unless the node is a witness
+}
+
+// WitnessDisk is what a witness says about its disk.
+type WitnessDisk struct {
+	HeldBodies  int   `json:"held_bodies"`
+	UsableBytes int64 `json:"usable_bytes"` // 0 when it refuses new mail
 }
 
 // Member is a node of the cluster as another sees it.
@@ -159,6 +166,9 @@ type Member struct {
 	State   string `json:"state"`
 	Version string `json:"version"`
 	Ready   bool   `json:"ready"`
+
+	Role                 string   `json:"role"`                   // store, witness or replica
+	RecoveryPointSeconds *float64 `json:"recovery_point_seconds"` // of a replica; nil: unknown
 }
 
 // StateHash is the digest of a node's replicated state at an applied index.

@@ -39,6 +39,8 @@ type Config struct {
 	RemotePort      int                                    // with a NameServer, delivery.port; default 25
 	HTTPS           bool                                   // the configuration names the listener https, which earlier versions of the program do not know
 	Install         bool                                   // machines are set up by "init" and "join", which write the configuration: Node.Install takes the place of Setup
+	Witness         bool                                   // one of the lab's nodes is a witness
+	Replica         bool                                   // one of the lab's nodes is an off-site replica, behind a slow and lossy link
 }
 
 func (c Config) withDefaults() Config {
@@ -73,8 +75,12 @@ type Cluster struct {
 // New prepares a cluster of as many nodes as the lab has; Setup starts it.
 func New(cfg Config) (*Cluster, error) {
 	c := &Cluster{cfg: cfg.withDefaults()}
-	for _, name := range cfg.Lab.Names() {
-		n, err := c.newNode(name, cmp.Or(c.cfg.Founder, c.cfg.Bin))
+	roles, err := cfg.initialRoles()
+	if err != nil {
+		return nil, err
+	}
+	for i, name := range cfg.Lab.Names() {
+		n, err := c.newNode(name, cmp.Or(c.cfg.Founder, c.cfg.Bin), roles[i])
 		if err != nil {
 			return nil, errors.Join(err, c.Close())
 		}
@@ -83,7 +89,7 @@ func New(cfg Config) (*Cluster, error) {
 	return c, nil
 }
 
-// Setup founds the cluster and waits until every node votes.
+// Setup founds the cluster and waits until it is whole.
 func (c *Cluster) Setup(ctx context.Context) error {
 	nodes := c.Nodes()
 	if err := nodes[0].start(ctx, "--init"); err != nil {
@@ -110,6 +116,9 @@ func (c *Cluster) join(ctx context.Context, n *Node) error {
 }
 
 func (n *Node) joinBy(ctx context.Context, token string) error {
+	if err := n.c.slowOffSiteLinks(); err != nil { // the node may be new in the lab
+		return err
+	}
 	if n.c.cfg.Install {
 		_, err := n.Install(ctx, "join", token)
 		return err
@@ -120,12 +129,18 @@ func (n *Node) joinBy(ctx context.Context, token string) error {
 	return n.WaitReady(ctx)
 }
 
-// invite asks one node after the other for a token until one gives it.
-func (c *Cluster) invite(ctx context.Context, but *Node) (string, error) {
+// invite asks one node after the other for a token for the newcomer until one gives it.
+func (c *Cluster) invite(ctx context.Context, newcomer *Node) (string, error) {
 	var token string
 	err := c.eventually(ctx, "an invite", func(ctx context.Context, n *Node) error {
-		if n == but {
+		if n == newcomer || n.Role() != Store {
 			return errSelf
+		}
+		if role := newcomer.Role(); role != Store {
+			var invite struct{ Token string }
+			err := n.Run(ctx, &invite, "invite", "--"+string(role))
+			token = invite.Token
+			return err
 		}
 		var err error
 		token, err = n.Admin().Invite(ctx, 10*time.Minute)
@@ -182,10 +197,10 @@ func (c *Cluster) Node(name string) (*Node, error) {
 	return nil, fmt.Errorf("there is no node %s", name)
 }
 
-// Clients says where clients reach the nodes.
+// Clients says where clients reach the store nodes.
 func (c *Cluster) Clients() []client.Node {
 	var out []client.Node
-	for _, n := range c.Nodes() {
+	for _, n := range c.Stores() {
 		if cn := n.Client(); cn.TLS != nil {
 			out = append(out, cn)
 		}
@@ -198,7 +213,7 @@ func (c *Cluster) LogKeeps() uint64 { return uint64(6 * c.cfg.SnapshotEntries) }
 
 // Leader is the node that says it leads, in the highest term of those that do. Nodes that do not answer within a second are not asked again.
 func (c *Cluster) Leader(ctx context.Context) (*Node, error) {
-	nodes := c.Nodes()
+	nodes := c.Voters()
 	terms := make([]uint64, len(nodes))
 	var wg sync.WaitGroup
 	for i, n := range nodes {
@@ -233,19 +248,16 @@ func (c *Cluster) WaitLeader(ctx context.Context) (*Node, error) {
 	}
 }
 
-// WaitWhole waits until every node serves, votes, and lacks no body.
+// WaitWhole waits until every voter is ready and lacks no body, and every replica has caught up.
 func (c *Cluster) WaitWhole(ctx context.Context) error {
-	for _, n := range c.Nodes() {
-		err := n.waitStatus(ctx, "be whole", func(s client.Status) bool {
-			voters := 0
-			for _, m := range s.Members {
-				if m.Voter {
-					voters++
-				}
-			}
-			return s.Ready && s.Missing == 0 && voters == len(c.Nodes()) && len(s.Members) == voters
-		})
+	for _, n := range c.Voters() {
+		err := n.waitStatus(ctx, "be whole", func(s client.Status) bool { return s.Ready && s.Missing == 0 && c.hasMembers(s) })
 		if err != nil {
+			return err
+		}
+	}
+	for _, n := range c.WithRole(Replica) {
+		if err := n.AwaitCaughtUp(ctx); err != nil {
 			return err
 		}
 	}
@@ -266,7 +278,7 @@ func (c *Cluster) Distance(ctx context.Context) (members string, sum uint64) {
 			continue
 		}
 		sum += s.Commit - min(s.Applied, s.Commit) + uint64(s.Missing)
-		if !slices.ContainsFunc(s.Members, func(m client.Member) bool { return m.ID == s.ID && m.Voter }) {
+		if !slices.ContainsFunc(s.Members, func(m client.Member) bool { return m.ID == s.ID && (m.Voter || n.Role() == Replica) }) {
 			sum += far
 		}
 	}
@@ -321,6 +333,9 @@ func awaitServing(ctx context.Context, nodes []*Node) (lost []*Node, err error) 
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	var words []string
+	voters := func(nodes []*Node) int {
+		return len(slices.DeleteFunc(slices.Clone(nodes), func(n *Node) bool { return n.Role() == Replica }))
+	}
 	for i, n := range nodes {
 		wg.Go(func() {
 			if errs[i] = n.revive(waiting); !errors.Is(errs[i], ErrEnded) {
@@ -330,13 +345,13 @@ func awaitServing(ctx context.Context, nodes []*Node) (lost []*Node, err error) 
 			defer mu.Unlock()
 			lost, words = append(lost, n), append(words, errs[i].Error())
 			errs[i] = nil
-			if 2*len(lost) >= len(nodes) {
+			if 2*voters(lost) >= voters(nodes) {
 				cancel() // the others wait for a majority that cannot be
 			}
 		})
 	}
 	wg.Wait()
-	if 2*len(lost) >= len(nodes) && len(nodes) > 0 {
+	if 2*voters(lost) >= voters(nodes) && len(nodes) > 0 {
 		return nil, fmt.Errorf("%d of %d nodes have ended by themselves, and the rest is no majority: %s", len(lost), len(nodes), strings.Join(words, "; "))
 	}
 	return lost, errors.Join(errs...)
@@ -366,7 +381,7 @@ func (c *Cluster) removeID(ctx context.Context, id string, but *Node) error {
 		return nil // it never was a member
 	}
 	return c.eventually(ctx, "the removal of "+id, func(ctx context.Context, n *Node) error {
-		if n == but {
+		if n == but || n.Role() != Store {
 			return errSelf
 		}
 		r, err := n.Admin().RemoveNode(ctx, id)
@@ -408,17 +423,23 @@ func (c *Cluster) enlist(n *Node) {
 }
 
 // Prepare makes a node that is not started: on a place of its own in the lab. Join makes it a member.
-func (c *Cluster) Prepare() (*Node, error) {
+func (c *Cluster) Prepare() (*Node, error) { return c.PrepareAs(Store) }
+
+// PrepareAs is Prepare for a node with the given role.
+func (c *Cluster) PrepareAs(role Role) (*Node, error) {
 	name, err := c.cfg.Lab.Add()
 	if err != nil {
 		return nil, err
 	}
-	return c.newNode(name, c.cfg.Bin)
+	return c.newNode(name, c.cfg.Bin, role)
 }
 
 // Join lets a new node become a member.
-func (c *Cluster) Join(ctx context.Context) (*Node, error) {
-	n, err := c.Prepare()
+func (c *Cluster) Join(ctx context.Context) (*Node, error) { return c.JoinAs(ctx, Store) }
+
+// JoinAs is Join for a node with the given role.
+func (c *Cluster) JoinAs(ctx context.Context, role Role) (*Node, error) {
+	n, err := c.PrepareAs(role)
 	if err != nil {
 		return nil, err
 	}

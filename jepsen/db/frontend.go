@@ -24,7 +24,7 @@ type frontEnd struct {
 
 // AddFrontEnd lets a front end join the cluster, which is whole.
 func (c *Cluster) AddFrontEnd(ctx context.Context) error {
-	n, err := c.newNode(FrontEndName, c.cfg.Bin)
+	n, err := c.newNode(FrontEndName, c.cfg.Bin, Store)
 	if err != nil {
 		return err
 	}
@@ -93,10 +93,10 @@ func (c *Cluster) renewFrontEnd(ctx context.Context) (err error) {
 }
 
 func (c *Cluster) whereabouts() (authority string, stores []string) {
-	for _, n := range c.Nodes() {
+	for _, n := range c.Stores() {
 		stores = append(stores, n.at(PortCluster))
 	}
-	raw, _ := os.ReadFile(filepath.Join(c.Nodes()[0].dataDir(), "ca.pem")) // a cluster that is whole has it
+	raw, _ := os.ReadFile(filepath.Join(c.Stores()[0].dataDir(), "ca.pem")) // a cluster that is whole has it
 	return string(raw), stores
 }
 

@@ -34,6 +34,9 @@ var replaceMe = regexp.MustCompile(`join anew|anew with an invite|replace this n
 // refused tells whether the process that was started last said that it has to be replaced.
 func (n *Node) refused() bool { return replaceMe.Match(n.sinceStart()) }
 
+// Logged reports whether the process that was started last has logged the text.
+func (n *Node) Logged(text string) bool { return bytes.Contains(n.sinceStart(), []byte(text)) }
+
 // reasons are words of a node that ends because its disk is damaged or fails, and says so.
 var reasons = regexp.MustCompile(`damaged|corrupt|checksum|lost|anew|replace this node|the next start|input/output error|no space left`)
 

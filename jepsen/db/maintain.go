@@ -20,7 +20,7 @@ type Drained struct {
 
 // CanDrain tells whether the node's program has that command, and the cluster is large enough to spare a node.
 func (n *Node) CanDrain(ctx context.Context) bool {
-	return len(n.c.Nodes()) >= 3 && hasCommand(ctx, n.Bin(), "drain")
+	return len(n.c.Voters()) >= 3 && hasCommand(ctx, n.Bin(), "drain")
 }
 
 // Drain gives the node's clients and work to the others. That lasts until Undrain, also when it fails.
@@ -81,7 +81,7 @@ func (c *Cluster) UpgradeAll(ctx context.Context) error {
 // FinishUpgrade is for when all nodes run one program. No older one can take part afterwards.
 func (c *Cluster) FinishUpgrade(ctx context.Context) error {
 	var u UpgradeState
-	err := c.Nodes()[0].Insist(ctx, &u, "upgrade", "finish")
+	err := c.Stores()[0].Insist(ctx, &u, "upgrade", "finish")
 	if err == nil && (u.State != "current" || u.CanGoBack || u.ClusterVersion != u.ProgramVersion) {
 		err = fmt.Errorf("the upgrade is finished, and says %+v", u)
 	}
@@ -91,12 +91,12 @@ func (c *Cluster) FinishUpgrade(ctx context.Context) error {
 // CanReplace tells whether every node's program has "node replace", and the cluster is large enough to spare a node.
 func (c *Cluster) CanReplace(ctx context.Context) bool {
 	nodes := c.Nodes()
-	return len(nodes) >= 3 && !slices.ContainsFunc(nodes, func(n *Node) bool { return !hasCommand(ctx, n.Bin(), "node", "replace") })
+	return len(c.Voters()) >= 3 && !slices.ContainsFunc(nodes, func(n *Node) bool { return !hasCommand(ctx, n.Bin(), "node", "replace") })
 }
 
 // ReplaceBy puts a node with an empty disk in the place of old, by "quorumail node replace". The successor is one from Prepare, or old itself after Destroy.
 func (c *Cluster) ReplaceBy(ctx context.Context, old, successor *Node) error {
-	desk := slices.DeleteFunc(c.Nodes(), func(n *Node) bool { return n == old })[0]
+	desk := slices.DeleteFunc(c.Stores(), func(n *Node) bool { return n == old })[0]
 	id := old.ID()
 	c.enlist(successor)
 	var r struct{ Step, Token string }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -44,6 +45,7 @@ type Node struct {
 
 	mu      sync.Mutex
 	bin     string
+	role    Role
 	id      string // in the cluster, as it last said; "" before it was a member
 	process *os.Process
 	exited  chan struct{}
@@ -52,8 +54,8 @@ type Node struct {
 	started int64 // size of the log when the process started
 }
 
-func (c *Cluster) newNode(name, bin string) (*Node, error) {
-	n := &Node{c: c, name: name, dir: filepath.Join(c.cfg.Dir, name), bin: bin}
+func (c *Cluster) newNode(name, bin string, role Role) (*Node, error) {
+	n := &Node{c: c, name: name, dir: filepath.Join(c.cfg.Dir, name), bin: bin, role: role}
 	if err := os.MkdirAll(n.dir, 0o700); err != nil {
 		return nil, fmt.Errorf("make the folder of %s: %w", name, err)
 	}
@@ -401,9 +403,17 @@ func (n *Node) forget() {
 	n.id = ""
 }
 
-// WaitReady waits until the node serves clients. The error is ErrEnded, with the node's last words, when the process ended instead.
+// WaitReady waits until a store node serves clients, a witness takes part, or a replica runs. The error is ErrEnded, with the node's last words, when the process ended instead.
 func (n *Node) WaitReady(ctx context.Context) error {
-	return n.waitStatus(ctx, "serve", func(s client.Status) bool { return s.Ready && s.Listeners["imaps"] != "" && s.Listeners["smtp"] != "" })
+	return n.waitStatus(ctx, "serve", func(s client.Status) bool {
+		switch n.Role() {
+		case Witness:
+			return s.Ready
+		case Replica:
+			return slices.ContainsFunc(s.Members, func(m client.Member) bool { return m.ID == s.ID })
+		}
+		return s.Ready && s.Listeners["imaps"] != "" && s.Listeners["smtp"] != ""
+	})
 }
 
 // revive waits until the node serves, and starts it again when it ends: the error is ErrEnded when it says that it has to be replaced, or

@@ -12,7 +12,7 @@ import (
 // ErrNoCommand is that the program of a node, an earlier version, has no command for what is to be done.
 var ErrNoCommand = errors.New("this program cannot do it")
 
-// LoseMajority loses the disks of all nodes but one for good, makes that one a cluster of its own ("quorumail recover"), and lets the others join it with
+// LoseMajority loses the disks of all nodes but one store node for good, makes that one a cluster of its own ("quorumail recover"), and lets the others join it with
 // empty disks.
 //
 // The order makes what may be lost certain: nothing. At first so many end that no majority is left without the one that stays. When that has caught up, it has
@@ -21,7 +21,7 @@ func (c *Cluster) LoseMajority(ctx context.Context, stays *Node) error {
 	if !hasCommand(ctx, stays.Bin(), "recover") {
 		return fmt.Errorf("%w: recover a node", ErrNoCommand)
 	}
-	others := slices.DeleteFunc(c.Nodes(), func(n *Node) bool { return n == stays })
+	others := slices.DeleteFunc(c.Voters(), func(n *Node) bool { return n == stays })
 	majority := (len(others)+1)/2 + 1
 	first := len(others) + 1 - majority // that may end while the rest goes on
 	for _, n := range others[:first] {
@@ -42,8 +42,10 @@ func (c *Cluster) LoseMajority(ctx context.Context, stays *Node) error {
 		n.Kill()
 	}
 	stays.Kill()
+	// A replica belongs to the old cluster, too. Store nodes join first: a witness needs two of them.
+	others = slices.Concat(slices.DeleteFunc(c.Stores(), func(n *Node) bool { return n == stays }), c.WithRole(Witness, Replica))
 	for _, n := range others {
-		if err := n.wipe(); err != nil {
+		if err := n.Destroy(); err != nil {
 			return err
 		}
 		n.forget()
@@ -65,8 +67,14 @@ func (n *Node) recover(ctx context.Context) error {
 		return err
 	}
 	n.note("was recovered as a cluster of one")
+	return n.startAsFounder(ctx)
+}
+
+// startAsFounder starts a node that is now a new cluster of one, unless it runs already.
+func (n *Node) startAsFounder(ctx context.Context) error {
 	n.forget()
 	n.mu.Lock()
+	n.role = Store
 	n.tls = nil // the new cluster has an authority of its own
 	n.mu.Unlock()
 	if err := n.Start(ctx); err != nil {

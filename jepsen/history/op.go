@@ -36,6 +36,10 @@ const (
 // gets the message forwarded.
 const RulesWorkload = "deliver-rules"
 
+// SiteLossWorkload is the workload that runs, after all others, while the main site is destroyed and
+// the replica is promoted.
+const SiteLossWorkload = "site-loss"
+
 // Undone is the Error of a Deliver or Accept that was acknowledged, and then taken back by its sender. Its Outcome is Fail.
 const Undone = "undone"
 
@@ -119,6 +123,12 @@ const (
 
 // Untested is the kind of a Note about something that the run was asked to test and did not.
 const Untested = "untested"
+
+// Kinds of Notes about the loss of the main site.
+const (
+	SiteDestroyed = "site destroyed" // At is when its last node had ended
+	RecoveryPoint = "recovery point" // At is the time up to which the product says that the replica has all mail
+)
 
 // Run says how a history was made.
 type Run struct {

@@ -144,7 +144,7 @@ func forgetful(ctx context.Context, t *Target) (Done, error) {
 	if err != nil {
 		return Done{}, err
 	}
-	rest := others(t, leader)
+	rest := otherVoters(t, leader)
 	if len(rest) != 2 {
 		return Done{}, fmt.Errorf("%w: it is about three nodes", ErrNotHere)
 	}
@@ -201,7 +201,7 @@ func oneDiskOfAllLost(ctx context.Context, t *Target) (Done, error) {
 			return d, err
 		}
 	}
-	if err := haveAllBodies(ctx, others(t, n)); err != nil {
+	if err := haveAllBodies(ctx, otherVoters(t, n)); err != nil {
 		return d, err
 	}
 	return d, t.Cluster.Replace(ctx, n)

@@ -9,13 +9,14 @@ import (
 // All is every fault that there is.
 func All() []Fault {
 	return slices.Concat(processFaults(), powerFaults(), networkFaults(), diskFaults(), rotFaults(), clockFaults(), resourceFaults(), memberFaults(), addressFaults(), upgradeFaults(), aimedFaults(), nameServerFaults(), siteFaults(),
-		scannerFaults(), maintenanceFaults())
+		scannerFaults(), maintenanceFaults(), witnessFaults(), replicaFaults())
 }
 
 // sets are names for several faults.
 var sets = map[string][]string{
-	"none":      {},
-	"essential": {"kill leader", "power loss of one", "isolate leader", "power loss of all", "pause leader", "wipe and replace", "disk full on one"},
+	"none": {},
+	"essential": {"kill leader", "power loss of one", "isolate leader", "power loss of all", "pause leader", "wipe and replace", "disk full on one",
+		"witness elected", "witness's disk full", "store node down and then the other's disk lost", "replica's link is down"},
 	"kill":      {"kill one", "kill leader", "kill two", "kill all", "kill again and again"},
 	"pause":     {"pause one", "pause leader"},
 	"power":     {"power loss of one", "power loss of the leader", "power loss of all", "power loss of a minority behind a partition"},
@@ -35,6 +36,8 @@ var sets = map[string][]string{
 		"back behind a line of 1 Mbit/s", "flapping links"},
 	"address": {"one node moves to another address", "all nodes move to other addresses"},
 	"upgrade": {"upgrade or downgrade one", "rolling downgrade and upgrade", "rolling upgrade"},
+	"witness": {"store node down and then the other's disk lost", "witness elected", "witness's disk full"},
+	"replica": {"replica's link is down", "replica's link is congested"},
 	"replace": {"wipe and replace", "replace a running node"},
 	"member":  {"wipe and replace", "replace a running node", "join and leave", "kill during join", "disks of a majority lost"},
 }

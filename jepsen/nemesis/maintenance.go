@@ -64,7 +64,7 @@ func replaceRunning(ctx context.Context, t *Target) (Done, error) {
 		return Done{}, errNoMaintenance
 	}
 	old := t.Cluster.Random(t.Rand)
-	n, err := t.Cluster.Prepare()
+	n, err := t.Cluster.PrepareAs(old.Role())
 	if err != nil {
 		return Done{}, err
 	}

@@ -51,7 +51,7 @@ func joinAndLeave(ctx context.Context, t *Target) (Done, error) {
 		return Done{}, errLabFull
 	}
 	old := t.Cluster.Random(t.Rand)
-	n, err := t.Cluster.Join(ctx)
+	n, err := t.Cluster.JoinAs(ctx, old.Role())
 	if n == nil {
 		return Done{}, err
 	}
@@ -85,10 +85,11 @@ func killDuringJoin(ctx context.Context, t *Target) (Done, error) {
 // loseMajority loses all disks but one, whose node becomes a cluster of its own. Nothing that was acknowledged may be gone: see db.LoseMajority.
 func loseMajority(ctx context.Context, t *Target) (Done, error) {
 	nodes := t.Cluster.Nodes()
-	if len(nodes) < 2 {
+	if len(t.Cluster.Voters()) < 2 {
 		return Done{}, fmt.Errorf("%w: there is one node", ErrNotHere)
 	}
-	stays := t.Cluster.Random(t.Rand)
+	stores := t.Cluster.Stores()
+	stays := stores[t.Rand.IntN(len(stores))]
 	err := t.Cluster.LoseMajority(ctx, stays)
 	if errors.Is(err, db.ErrNoCommand) {
 		return Done{}, fmt.Errorf("%w: %w", ErrNotHere, err)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/jepsen/client"
 	"github.com/quorumail/quorumail/jepsen/db"
 	"github.com/quorumail/quorumail/jepsen/history"
 	"github.com/quorumail/quorumail/jepsen/lab"
@@ -29,6 +30,8 @@ type Target struct {
 	DNS     *lab.DNS         // whom the nodes ask; nil: nobody of ours
 	Sites   []*site.Site     // that mail is sent to, if any
 	Scanner *scanner.Scanner // that the nodes ask, if any
+	// Send offers one message to a node and records it. It returns nil if the message was acknowledged.
+	Send func(ctx context.Context, n client.Node, sizeBytes int) error
 }
 
 // Done is a fault that was caused.
@@ -46,8 +49,9 @@ type Fault struct {
 	// Damages says that the fault may cost a node its data: it may refuse to go on, and be replaced afterwards. After any other fault that is
 	// a broken promise.
 	Damages bool
-	Ends    bool // the nodes that it hits may end by themselves, with a reason; one that Damages may, too. After any other fault that is a broken promise
-	Planned bool // it is an administrator's command to a cluster that is whole: if it fails, that is a broken promise
+	Ends    bool    // the nodes that it hits may end by themselves, with a reason; one that Damages may, too. After any other fault that is a broken promise
+	Planned bool    // it is an administrator's command to a cluster that is whole: if it fails, that is a broken promise
+	Needs   db.Role // a role that some member must have; "": none
 	Inject  func(ctx context.Context, t *Target) (Done, error)
 }
 

@@ -73,6 +73,10 @@ func others(t *Target, but *db.Node) []*db.Node {
 	return slices.DeleteFunc(t.Cluster.Nodes(), func(n *db.Node) bool { return n == but })
 }
 
+func otherVoters(t *Target, but *db.Node) []*db.Node {
+	return slices.DeleteFunc(t.Cluster.Voters(), func(n *db.Node) bool { return n == but })
+}
+
 // kill ends nodes by SIGKILL; the general healing starts them again.
 func kill(nodes ...*db.Node) Done {
 	for _, n := range nodes {

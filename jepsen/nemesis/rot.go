@@ -79,7 +79,7 @@ func rotNextLeader(ctx context.Context, t *Target) (Done, error) {
 	if err != nil {
 		return Done{}, err
 	}
-	rest := others(t, leader)
+	rest := otherVoters(t, leader)
 	if len(rest) == 0 {
 		return Done{}, fmt.Errorf("%w: there is one node", ErrNotHere)
 	}

@@ -325,3 +325,18 @@ func until(t *testing.T, what string, ok func() bool) {
 		time.Sleep(time.Millisecond) // the condition is polled
 	}
 }
+
+// The rules of SetBase outlast faults and their healing.
+func TestBaseRulesStay(t *testing.T) {
+	b := newBed(t, 3)
+	b.echo(t, 1, 7000)
+	b.echo(t, 2, 7000)
+	if err := b.SetBase(net.Isolate("b", []string{"a"}, net.Both)); err != nil {
+		t.Fatal(err)
+	}
+	set(t, b, net.Merge(net.Mesh([]string{"a", "b"}, net.Rule{Delay: time.Millisecond}), net.Isolate("c", []string{"a"}, net.Both)))
+	b.Heal()
+	b.connected(t, 0, 2, 7000)
+	_, err := b.dial(0, 1, 7000, silence)
+	silent(t, "the base rule", err)
+}

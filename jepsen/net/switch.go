@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"os"
+	"slices"
 	"sync"
 )
 
@@ -50,6 +51,7 @@ type port struct {
 type path struct {
 	to       *port
 	rules    []*active  // replaced under Switch.mu
+	base     int        // how many of the first rules come from SetBase
 	rng      *rand.Rand // belongs to the reader of the sender
 	counters counters
 }
@@ -135,14 +137,28 @@ func (s *Switch) Apply(p Plan) error { return s.change(p, false) }
 // Replace is Apply, but heals all other links in the same step.
 func (s *Switch) Replace(p Plan) error { return s.change(p, true) }
 
-// Heal removes all rules. Frames that wait for their time still come.
+// Heal removes all rules except those of SetBase. Frames that wait for their time still come.
 func (s *Switch) Heal() {
 	_ = s.change(nil, true) // only a plan with links can be wrong
 }
 
-func (s *Switch) change(p Plan, others bool) error {
+// SetBase gives the plan's links their permanent properties, such as those of a slow line. The rules
+// of Apply and Replace act after them.
+func (s *Switch) SetBase(p Plan) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if err := s.validate(p); err != nil {
+		return err
+	}
+	for link, rules := range p {
+		path := s.path(link)
+		path.rules, path.base = slices.Concat(activate(rules), path.rules[path.base:]), len(rules)
+	}
+	return nil
+}
+
+// validate checks a plan's links and rules. The caller holds mu.
+func (s *Switch) validate(p Plan) error {
 	for link, rules := range p {
 		if s.path(link) == nil {
 			return fmt.Errorf("link %s to %s: there is none", link.From, link.To)
@@ -153,17 +169,27 @@ func (s *Switch) change(p Plan, others bool) error {
 			}
 		}
 	}
+	return nil
+}
+
+func (s *Switch) change(p Plan, others bool) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := s.validate(p); err != nil {
+		return err
+	}
 	if others {
 		for _, from := range s.ports {
 			for _, path := range from.out {
 				if path != nil {
-					path.rules = nil
+					path.rules = path.rules[:path.base]
 				}
 			}
 		}
 	}
 	for link, rules := range p {
-		s.path(link).rules = activate(rules)
+		path := s.path(link)
+		path.rules = slices.Concat(path.rules[:path.base], activate(rules))
 	}
 	return nil
 }

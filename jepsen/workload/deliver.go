@@ -119,6 +119,11 @@ func (s *sender) attempt(ctx context.Context, submit, attempt int, id, from stri
 	if err != nil {
 		return to, err
 	}
+	return s.attemptAt(ctx, n, submit, attempt, id, from, to, msg)
+}
+
+// attemptAt is attempt at the given node.
+func (s *sender) attemptAt(ctx context.Context, n client.Node, submit, attempt int, id, from string, to []Account, msg []byte) (left []Account, err error) {
 	op := s.startOperation(history.Deliver, n.Name)
 	op.ID, op.Attempt = id, attempt
 	errs := make([]error, len(to))

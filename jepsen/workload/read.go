@@ -124,6 +124,9 @@ const finals = -1
 func finalReads(ctx context.Context, env *Env, workload string, boxes []mailboxOf) error {
 	ctx, cancel := context.WithTimeout(ctx, env.finalWait())
 	defer cancel()
+	env.wholeMu.Lock()
+	env.readWhole = append(env.readWhole, boxes...)
+	env.wholeMu.Unlock()
 	nodes := env.Nodes()
 	errs := make([]error, len(nodes))
 	var wg sync.WaitGroup

@@ -26,8 +26,11 @@ lab._domainkey IN TXT "v=DKIM1; k=ed25519; p=%s"
 }
 
 // message makes one to send. The stranger signs his where mail is checked.
-func (s *sender) message(id, from string) []byte {
-	msg := client.Message(id, from, s.size(), s.rng)
+func (s *sender) message(id, from string) []byte { return s.sized(id, from, s.size()) }
+
+// sized is message with a given size.
+func (s *sender) sized(id, from string, sizeBytes int) []byte {
+	msg := client.Message(id, from, sizeBytes, s.rng)
 	if !s.env.Checks || from != stranger {
 		return msg
 	}

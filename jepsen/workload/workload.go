@@ -55,6 +55,8 @@ type Env struct {
 	tagged      string
 	inboxesOnce sync.Once
 	inboxesErr  error // guarded by inboxesOnce
+	wholeMu     sync.Mutex
+	readWhole   []mailboxOf // the mailboxes of all final reads so far; guarded by wholeMu
 }
 
 // All makes one of each workload.

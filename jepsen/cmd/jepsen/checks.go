@@ -31,7 +31,7 @@ func (r *running) openChecks(ctx context.Context) error {
 	r.remote.scanner = scanner.Start(ctx, l)
 	// The time is longer than a node lets a client wait, so that strangers' mail is judged late, too, when the scanner hangs.
 	for _, s := range [][2]string{{"checks.clamd", r.remote.scanner.Address()}, {"checks.time", "12s"}, {"checks.forged", "mark"}, {"spam.junk_score", "off"}} {
-		for _, n := range r.cluster.Nodes() { // so each has it before mail comes
+		for _, n := range r.cluster.Stores() { // so each has it before mail comes
 			if err := n.Admin().Set(ctx, s[0], s[1]); err != nil {
 				return fmt.Errorf("set %s: %w", s[0], err)
 			}
@@ -57,7 +57,7 @@ func (r *running) auditChecks(ctx context.Context) error {
 			unscanned++
 			r.history.Note(history.Note{At: o.Return, Node: o.Node, Kind: "log", Text: "invariant: the scanner never cleared " + o.ID})
 		}
-		if len(seen) <= sampledTraces && r.traceSays(ctx, r.cluster.Nodes()[0].Admin(), o.Value, "spf pass, dkim pass, dmarc pass") {
+		if len(seen) <= sampledTraces && r.traceSays(ctx, r.cluster.Stores()[0].Admin(), o.Value, "spf pass, dkim pass, dmarc pass") {
 			genuine++
 		}
 	}
@@ -74,7 +74,7 @@ func (r *running) auditChecks(ctx context.Context) error {
 // noteLate tells the checkers which messages were judged late, by their traces, and counts them. One without a trace is not excused.
 func (r *running) noteLate(ctx context.Context) int {
 	var late []string
-	admin, asked := r.cluster.Nodes()[0].Admin(), map[string]bool{}
+	admin, asked := r.cluster.Stores()[0].Admin(), map[string]bool{}
 	for _, o := range r.history.History().Ops {
 		if !o.Queued || o.Kind != history.Deliver || o.Outcome != history.OK || asked[o.Value] {
 			continue

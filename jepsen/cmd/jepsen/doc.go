@@ -5,7 +5,8 @@
 // judge the history. For workloads that send mail elsewhere there are a name server and two other sites in the lab, and before the mailboxes are read
 // the queues are emptied. The folder of the run keeps history.jsonl, results.json, report.html and the nodes' logs. With --fill the cluster holds
 // much mail before the clients start. With --cluster they work on a cluster that runs already, and the faults are what its administrator does
-// and types meanwhile. replay repeats a run from its history; report judges a history again.
+// and types meanwhile. With --replica the run ends with the loss of the main site and a promotion (siteloss.go).
+// replay repeats a run from its history; report judges a history again.
 //
 // Goroutines: one per client, one for the nemesis or for what is typed, all ended by the run's context.
 //

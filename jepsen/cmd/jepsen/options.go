@@ -23,6 +23,8 @@ type options struct {
 	seed        uint64
 	time        time.Duration
 	nodes       int
+	witness     bool
+	replica     bool
 	processes   int
 	accounts    int
 	disk        string
@@ -55,7 +57,9 @@ func (o *options) flags(f *pflag.FlagSet) {
 	f.StringVar(&o.faults, "nemesis", "all", "faults or groups of faults, separated by commas; see list")
 	f.Uint64Var(&o.seed, "seed", 0, "repeats what is random; 0: a fresh one, which is printed")
 	f.DurationVar(&o.time, "time", time.Minute, "how long clients and nemesis run")
-	f.IntVar(&o.nodes, "nodes", 3, "nodes, 1 to 5")
+	f.IntVar(&o.nodes, "nodes", 3, "store nodes, 1 to 5")
+	f.BoolVar(&o.witness, "witness", false, "add a witness; use it with --nodes 2")
+	f.BoolVar(&o.replica, "replica", false, "add an off-site replica behind a slow, lossy link; the run ends with the loss of the main site and a promotion")
 	f.IntVar(&o.processes, "processes", 6, "clients of each workload")
 	f.IntVar(&o.accounts, "accounts", 60, "accounts")
 	f.StringVar(&o.disk, "disk", "auto", "disks of the nodes: faultfs, ext4, xfs, plain, or auto: faultfs where FUSE works, else plain")
@@ -85,6 +89,9 @@ func (o *options) parse() ([]workload.Workload, []nemesis.Fault, error) {
 	o.expandMaintenance()
 	faults, err := nemesis.Parse(o.faults)
 	if err != nil {
+		return nil, nil, err
+	}
+	if faults, err = o.fitShape(faults); err != nil {
 		return nil, nil, err
 	}
 	var loads []workload.Workload
@@ -175,6 +182,12 @@ func (o *options) args() []string {
 		fmt.Sprintf("--processes=%d", o.processes), fmt.Sprintf("--accounts=%d", o.accounts), "--disk=" + o.disk, "--lab=" + o.lab, "--log-store=" + o.logStore,
 		fmt.Sprintf("--hold=%v", o.hold), fmt.Sprintf("--quiet=%v", o.quiet), fmt.Sprintf("--heal=%v", o.heal), fmt.Sprintf("--most=%d", o.most), fmt.Sprintf("--repeats=%d", o.repeats), fmt.Sprintf("--pairs=%v", o.pairs)}
 	out = append(out, "--fill="+o.fill.String(), fmt.Sprintf("--pause=%v", o.pause), fmt.Sprintf("--lead=%v", o.lead))
+	if o.witness {
+		out = append(out, "--witness")
+	}
+	if o.replica {
+		out = append(out, "--replica")
+	}
 	if o.essential {
 		out = append(out, "--essential-first")
 	}

@@ -58,6 +58,7 @@ type running struct {
 	cluster *db.Cluster
 	remote  remote
 	env     *workload.Env
+	probe   *workload.Probe
 	print   io.Writer
 }
 
@@ -115,19 +116,19 @@ func (r *running) open(ctx context.Context) (err error) {
 	}
 	r.log = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: level}))
 	sweepFolders(os.TempDir(), r.log)
-	r.history = history.NewRecorder(r.file, history.Run{Seed: r.seed, Workload: loadNames(r.loads), Nemesis: faultNames(r.faults), Nodes: r.nodes, Time: r.time, Args: r.args(), Version: version(ctx, r.bin)})
+	r.history = history.NewRecorder(r.file, history.Run{Seed: r.seed, Workload: loadNames(r.loads), Nemesis: faultNames(r.faults), Nodes: r.members(), Time: r.time, Args: r.args(), Version: version(ctx, r.bin)})
 	places, err := namespaces(r.options.lab)
 	if err != nil {
 		return err
 	}
-	if r.lab, err = lab.New(lab.Config{Nodes: r.nodes, Namespaces: places, Public: r.checks, Seed: r.seed, Logger: r.log}); err != nil {
+	if r.lab, err = lab.New(lab.Config{Nodes: r.members(), Namespaces: places, Public: r.checks, Seed: r.seed, Logger: r.log}); err != nil {
 		return err
 	}
 	if err := r.openRemote(ctx); err != nil {
 		return err
 	}
 	r.cluster, err = db.New(db.Config{Bin: r.bin, Founder: r.oldBin, Dir: r.work, Lab: r.lab, History: r.history, Logger: r.log, Env: r.options.env, LogStore: r.logStore, Volume: r.volume,
-		NameServer: r.remote.nameServer(), RemotePort: sitePort, HTTPS: slices.ContainsFunc(r.loads, speaksJMAP)})
+		NameServer: r.remote.nameServer(), RemotePort: sitePort, HTTPS: slices.ContainsFunc(r.loads, speaksJMAP), Witness: r.witness, Replica: r.replica})
 	if err != nil {
 		return err
 	}
@@ -229,7 +230,7 @@ func (r *running) populate(ctx context.Context) error {
 func (r *running) admin(name string) *client.Admin {
 	n, err := r.cluster.Node(name)
 	if err != nil {
-		nodes := r.cluster.Nodes()
+		nodes := r.cluster.Stores()
 		n = nodes[rand.IntN(len(nodes))] // it left, or is the front end; any other does
 	}
 	return n.Admin()
@@ -253,8 +254,9 @@ func (r *running) drive(ctx context.Context) error {
 			wg.Go(func() { w.Process(clients, r.env, i*r.processes+p) })
 		}
 	}
+	r.probe = workload.NewProbe(r.env)
 	t := &nemesis.Target{Cluster: r.cluster, Lab: r.lab, Rand: rand.New(rand.NewPCG(r.seed, 1)), History: r.history, Logger: r.log, OldBin: r.oldBin,
-		DNS: r.remote.dns, Sites: r.remote.sites, Scanner: r.remote.scanner}
+		DNS: r.remote.dns, Sites: r.remote.sites, Scanner: r.remote.scanner, Send: r.probe.Send}
 	schedule := nemesis.Schedule{Hold: r.hold, Quiet: r.quiet, Heal: r.heal, Most: r.most, Repeats: r.repeats, Pairs: r.pairs, Lead: r.lead}
 	if r.essential {
 		schedule.First = nemesis.Essential(r.faults)
@@ -272,7 +274,10 @@ func (r *running) drive(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return errors.New("interrupted: what was recorded until then is kept, and says nothing about loss")
 	}
-	return r.final(ctx)
+	if err := r.final(ctx); err != nil || !r.replica {
+		return err
+	}
+	return r.loseSite(ctx)
 }
 
 // final reads everything everywhere.
@@ -290,7 +295,7 @@ func (r *running) final(ctx context.Context) error {
 		r.unhealed(err)
 		return fmt.Errorf("the cluster is not whole in the end: %w", err)
 	}
-	if nodes, known := r.cluster.Nodes(), r.cluster.Clients(); len(known) < len(nodes) {
+	if nodes, known := r.cluster.Stores(), r.cluster.Clients(); len(known) < len(nodes) {
 		return fmt.Errorf("only %d of %d nodes can be read: the others' certificates are not known", len(known), len(nodes))
 	}
 	var errs []error
@@ -308,7 +313,11 @@ func (r *running) final(ctx context.Context) error {
 			}
 		}
 	}
-	return errors.Join(append(errs, r.auditChecks(ctx), r.compare(ctx))...)
+	errs = append(errs, r.probe.Final(ctx), r.auditChecks(ctx), r.compare(ctx))
+	for _, violation := range r.cluster.CheckRoles(ctx) {
+		r.unhealed(violation)
+	}
+	return errors.Join(errs...)
 }
 
 // unhealed notes what is not as it should be though all faults were healed.

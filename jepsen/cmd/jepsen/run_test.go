@@ -73,12 +73,12 @@ func TestShortRun(t *testing.T) {
 }
 
 func TestReplayHasTheOptionsOfTheRun(t *testing.T) {
-	o := defaults(t, "--nemesis=kill leader,pause", "--seed=7", "--repeats=3", "--env=A=b c", "--env=D=e", "--quiet=0.5", "--disk=ext4", "--essential-first")
+	o := defaults(t, "--nemesis=kill leader,pause", "--seed=7", "--repeats=3", "--env=A=b c", "--env=D=e", "--quiet=0.5", "--disk=ext4", "--essential-first", "--nodes=2", "--witness", "--replica")
 	got, err := again(o.args(), options{bin: "x", out: "y"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got.bin != "x" || got.out != "y" || !got.essential || strings.Join(got.args(), "|") != strings.Join(o.args(), "|") {
+	if got.bin != "x" || got.out != "y" || !got.essential || got.members() != 4 || strings.Join(got.args(), "|") != strings.Join(o.args(), "|") {
 		t.Errorf("got  %q\nwant %q", got.args(), o.args())
 	}
 	if _, err := again(nil, options{}); err == nil {
@@ -93,6 +93,8 @@ func TestOptionsSayWhatIsWrong(t *testing.T) {
 		"--quiet=1":            "--quiet is 1",
 		"--workload=mail":      `no workload "mail"`,
 		"--nemesis=earthquake": `no fault "earthquake"`,
+		"--witness":            "needs --nodes 2",
+		"--nemesis=witness":    "needs --witness",
 		"--bin=/nowhere":       "",
 	} {
 		o := defaults(t, args)
