@@ -21,6 +21,10 @@
 // and they tell each other what they know, who leads, and what their clocks say. So a node that moved is found, and finds its leader,
 // while Raft's configuration has its old address.
 //
+// Off-site members (Config.IsOffsite) are non-voters behind a slow link. Nobody waits for them, they limit the rate at which they receive,
+// and they pull a snapshot from <data>/exports on a voter into their own <data>/download, which can be resumed (offsite.go, ADR 0140).
+// Three goroutines serve them: one reads who they are, one meets them, and one pulls. Another writes each export.
+//
 // Goroutines: Raft's own, the port's, one that follows leadership, one that meets the others, one that waits for members that are behind, one
 // that announces commits, one that prepares heartbeats, one that disconnects removed nodes,
 // one that bounds the log and one that reads it over, and for each peer one that connects and one that reads. Open starts them, Close ends them. A

@@ -8,6 +8,7 @@
 //	         one read back and compared with its digest ─► the hold never lapsed ─► manifest.json, last ─► what is no longer referred to goes
 //	Verify   manifest ─► the checkpoint's digest ─► every body's digest, and that there is one for each reference
 //	Restore  a verified folder ─► the bodies, then the state, into an empty data folder ─► the state of another cluster with one member to be
+//	Seed     any backup ─► its bodies, each compared with its digest, into the body store of a replica that is joining
 //
 // The source is a running node, or the folder of a stopped one, which has no one to hold sweeps against. Bodies that no node holds any longer are
 // counted in the manifest, and keep nothing else back.

@@ -12,6 +12,7 @@
 //	          others; a mailbox or account of very many is emptied so before it is removed
 //	OpenBody  this node's store ─► or else a holder's, checked by digest before a byte is given out (B3, B9)
 //	repair    missing or lost bodies ─► when the log is applied: fetched from a holder, no faster than its clients bear ─► fsync ─► a `have` command: durable before the cluster counts on it
+//	follow    on an off-site replica: bodies pulled in the order of email ids ─► fsync ─► recovery-points.json ─► polled by the other nodes (R1)
 //	reconcile this node's bodies against the state, side by side: what is absent is declared lost and fetched, what is unknown and old deleted
 //	collect   `sweep` applied ─► local copies deleted; uploads that no command ever named are deleted two upload epochs later (B7)
 //	reclaim   after a purge, on a low disk, or by FreeSpace: `sweep` with a short grace period ─► local copies deleted ─► compacted at once
@@ -34,10 +35,11 @@
 //
 // # Wire
 //
-// Two kinds of streams between nodes, integers big-endian, many bodies one after the other on each:
+// Three kinds of streams between nodes, integers big-endian, many bodies one after the other on each:
 //
 //	replica/put:  id[40] epoch:64 length:64 container ─► status:8 dataIncarnation[16]
 //	replica/get:  id[40] ─► status:8 length:64 container trailer:8 (after a snapshot, requests are pipelined)
+//	replica/pull: id[40] offset:64 ─► as replica/get, from the offset on
 //
-// and the calls replica/clock (ticks:64 ─► known:8 elapsedMs:64) and replica/missing (─► count:64 id[40]*, the first of so many).
+// and the calls replica/recovery-point (server id ─► JSON), replica/clock (ticks:64 ─► known:8 elapsedMs:64) and replica/missing (─► count:64 id[40]*, the first of so many).
 package replica

@@ -7,6 +7,8 @@
 // Between jobs, each node lists the target and compares it with the memo. It writes the memo only if there is news. The list of backups, the
 // findings, the metrics and the cluster's status all come from that last observation.
 //
+// An off-site replica takes no part in this. It keeps a memo of its own in a LocalStore, so that its jobs need no quorum.
+//
 // Goroutines: Run does the jobs, with one more that renews the claim meanwhile, and one that checks the backups. A check reads in a goroutine
 // of its own, which is abandoned if the file system hangs.
 package jobs
