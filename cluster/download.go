@@ -175,6 +175,11 @@ func (d *download) begin(source string, export exportInfo) error {
 
 // receive appends to the file until it is complete or the connection breaks.
 func (d *download) receive(in io.Reader) error {
+	// Raft copies the uncompressed snapshot, and the new state is built beside the old one.
+	need := uint64(d.Export.FileBytes-d.Received+2*d.Export.StateBytes) + exportReserve
+	if free, err := d.disk.FreeBytes(d.dir); err == nil && free < need {
+		return fmt.Errorf("not enough disk space for a snapshot: %d MiB needed, %d MiB free", need>>20, free>>20)
+	}
 	f, err := d.disk.FS.OpenReadWrite(d.filePath(), vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err

@@ -33,6 +33,11 @@ const (
 	exportFolder = "exports"
 	// exportLifetime is how long an export that is not read is kept.
 	exportLifetime = 48 * time.Hour
+	// exportReuse is how long an export is offered again instead of writing a new one. A member that
+	// keeps losing its download must not make this node read its whole state each time.
+	exportReuse = time.Hour
+	// exportPause times the duration of a failed export passes before the next attempt.
+	exportPause = 20
 	// exportReserve is the disk space that must be free in addition to the uncompressed snapshot.
 	exportReserve = 256 << 20
 	// pullRetry is the pause between two requests while a snapshot is needed.
@@ -70,10 +75,10 @@ type exports struct {
 }
 
 type export struct {
-	info    *exportInfo // nil while it is written
-	err     error       // why it could not be written
-	offered bool
-	used    time.Time
+	info  *exportInfo // nil while it is written
+	err   error       // why it could not be written
+	renew time.Time   // from when a request for a new export replaces this one
+	used  time.Time
 }
 
 // awaitPull replaces InstallSnapshot for an off-site member. It returns when the member's state has
@@ -140,8 +145,7 @@ func (n *Node) serveExport(ctx context.Context, from ServerID, c net.Conn) {
 	}
 }
 
-// exportFor returns the export that answers a request. If there is none, it starts to write one. An
-// export that was offered and is not resumed is replaced, because the member may have found it damaged.
+// exportFor returns the export that answers a request. If there is none, it starts to write one.
 func (n *Node) exportFor(id ServerID, req pullRequest) (*exportInfo, error) {
 	if !n.cfg.IsOffsite(id) {
 		return nil, fmt.Errorf("node %s is not known as a replica", id)
@@ -151,12 +155,13 @@ func (n *Node) exportFor(id ServerID, req pullRequest) (*exportInfo, error) {
 	switch e := n.exports.of[id]; {
 	case e == nil:
 	case e.err != nil:
-		delete(n.exports.of, id)
-		return nil, e.err
+		if time.Now().Before(e.renew) {
+			return nil, e.err
+		}
 	case e.info == nil:
 		return nil, nil
-	case e.info.Digest == req.Digest, !e.offered && e.info.Position.Index >= req.MinIndex:
-		e.offered, e.used = true, time.Now()
+	case req.Digest != "" && req.Digest == e.info.Digest, time.Now().Before(e.renew) && e.info.Position.Index >= req.MinIndex:
+		e.used = time.Now()
 		return e.info, nil
 	}
 	if at := n.cfg.Machine.Position().Index; at < req.MinIndex {
@@ -165,13 +170,15 @@ func (n *Node) exportFor(id ServerID, req pullRequest) (*exportInfo, error) {
 	e := &export{}
 	n.exports.of[id] = e
 	n.wg.Go(func() { // not bound to the connection, which may break long before a large state is written
+		began, keep := time.Now(), exportReuse
 		info, err := n.writeExport(id)
 		if err != nil {
+			info, keep = nil, maxPullRetry+exportPause*time.Since(began)+pullRetry
 			err = errors.Join(fmt.Errorf("export a snapshot: %w", err), n.removeExport(id))
 		}
 		n.exports.mu.Lock()
 		defer n.exports.mu.Unlock()
-		e.info, e.err, e.used = info, err, time.Now()
+		e.info, e.err, e.used, e.renew = info, err, time.Now(), time.Now().Add(keep)
 	})
 	return nil, nil
 }
@@ -278,7 +285,7 @@ func (n *Node) loadExports() {
 	names, _ := n.cfg.FS.List(filepath.Join(n.cfg.DataDir, exportFolder)) // usually there is no such directory
 	for _, name := range names {
 		id, _, _ := strings.Cut(name, ".")
-		e := &export{info: &exportInfo{}, offered: true}
+		e := &export{info: &exportInfo{}}
 		if readJSON(durable.Disk{FS: n.cfg.FS}, n.exportPath(ServerID(id))+".json", e.info) == nil {
 			e.used = time.Now()
 		}

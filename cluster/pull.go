@@ -11,6 +11,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -95,22 +96,32 @@ func (n *Node) endPullIfCaughtUp() {
 	}
 }
 
-// pullSnapshot returns when the state has reached the leader's log, by a snapshot or because a new
-// leader has a longer log. Until the installation, the old state and log stay as they are.
+// pullSnapshot returns when it has installed a snapshot, or when a new leader with a longer log sends
+// entries instead. Until the installation, the old state and log stay as they are.
 func (n *Node) pullSnapshot() {
 	d := n.pull.download
-	needed := func() bool { return n.cfg.Machine.Position().Index < n.pull.first.Load() }
+	last := n.raft.LastIndex()
+	needed := func() bool { return n.cfg.Machine.Position().Index < n.pull.first.Load() && n.raft.LastIndex() == last }
 	if !needed() {
 		return
 	}
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, cancel := context.WithCancel(n.ctx)
+	defer cancel()
+	watching.Go(func() {
+		for task.Sleep(ctx, pullRetry) && needed() {
+		}
+		cancel()
+	})
 	n.pull.index.Store(cmp.Or(d.Export.Position.Index, n.pull.first.Load()))
 	n.cfg.Logger.Info("loading a snapshot, because this replica is too far behind to catch up from the log", "pkg", "cluster", "received_bytes", d.Received)
 	for retry := newPullRetry(d, n.cfg.Logger); needed(); {
-		err := d.resume(n.ctx, n.snapshotSources(), n.pull.first.Load())
+		err := d.resume(ctx, n.snapshotSources(), n.pull.first.Load())
 		if err == nil {
 			err = n.installDownload(d)
 		}
-		if err != nil && !retry.wait(n.ctx, err) {
+		if err != nil && !retry.wait(ctx, err) {
 			return
 		}
 	}

@@ -187,6 +187,9 @@ func (r *Replica) reconcile(ctx context.Context) error {
 
 // dropUnreferenced deletes those of a page that a view taken now does not know. It is at least as new as the epoch that made them old.
 func (r *Replica) dropUnreferenced(page []stored) error {
+	if r.mayBeSeeded() { // before the view, which must have caught up
+		return nil
+	}
 	v := r.View()
 	defer v.Close()
 	if r.holds.active() { // after the view, as in deleteSwept

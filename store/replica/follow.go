@@ -259,6 +259,12 @@ func (r *Replica) unobtainable(v *state.View, w *wantedBody) bool {
 	return errors.Is(w.err, errNowhere) && r.lostOnStores(v, w.id)
 }
 
+// mayBeSeeded reports whether this is a replica that has not caught up with the log since it started.
+// It may have been seeded from a backup that is newer than its state.
+func (r *Replica) mayBeSeeded() bool {
+	return r.Role() == store.RoleReplica && r.points.get(r.cfg.Self).Contact.IsZero()
+}
+
 // lostOnStores reports whether the state notes a body as missing on every store node.
 func (r *Replica) lostOnStores(v *state.View, body store.BodyID) bool {
 	return !slices.ContainsFunc(r.peersWithRole(store.RoleStore), func(id store.ServerID) bool {

@@ -286,6 +286,12 @@ func TestB7ReplicaDeletesSweptAndUnreferencedBodies(t *testing.T) {
 		// A seed brings bodies whose sweep the replica never sees, and so does a snapshot.
 		err = errors.Join(c.far.blobs.Put(t.Context(), id, 1, encoded, size, true), c.s1.advanceEpoch(t.Context()), c.s1.advanceEpoch(t.Context()))
 		c.everywhere()
+		c.far.points.update(c.far.id, func(k *knownPoint) { k.Contact = time.Time{} })
+		c.far.noLog.Store(true)
+		err = errors.Join(err, c.far.reconcile(t.Context()))
+		c.far.expectBodies(true, []store.BodyID{id}, "after a start, before the log has caught up")
+		c.far.noLog.Store(false)
+		elapse(time.Second)
 		if err = errors.Join(err, c.far.reconcile(t.Context())); err != nil {
 			t.Fatal(err)
 		}

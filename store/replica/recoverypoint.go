@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -55,10 +56,15 @@ type RecoveryPoint struct {
 // RecoveryPoint returns the recovery point of an off-site replica, which may be this node. It does
 // not use the network. The error is store.ErrNotFound if id is not a replica.
 func (r *Replica) RecoveryPoint(id store.ServerID) (RecoveryPoint, error) {
-	if r.RoleOf(id) != store.RoleReplica {
-		return RecoveryPoint{}, store.Errorf(store.ErrNotFound, "node %s is not a replica", id)
+	point := r.points.get(id).at(r.cfg.Now())
+	v := r.View()
+	defer v.Close()
+	s, err := v.Server(id)
+	// After a power loss, the state may be from before the replica joined until the log is applied again.
+	if store.Role(s.GetRole()) == store.RoleReplica || errors.Is(err, store.ErrNotFound) && !point.Copying {
+		return point, nil
 	}
-	return r.points.get(id).at(r.cfg.Now()), nil
+	return RecoveryPoint{}, cmp.Or(err, store.Errorf(store.ErrNotFound, "node %s is not a replica", id))
 }
 
 // sweepDelay returns how much longer unreferenced bodies are kept, because a replica that has not
