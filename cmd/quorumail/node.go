@@ -29,7 +29,7 @@ If a storage node's keys may be compromised, also run "quorumail cluster
 rotate-ca" and "quorumail cluster rotate-keys".`,
 		RunE: func(cmd *cobra.Command, args []string) error { return removeUntilDone(cmd, args[0]) }}
 	remove.Flags().Bool("force", false, "remove a running store node even if only one store node and a witness remain")
-	c.AddCommand(nodeListCommand(), remove, nodeAddressCommand(), replaceCommand())
+	c.AddCommand(nodeListCommand(), remove, nodeAddressCommand(), replaceCommand(), nodeRoleCommand())
 	return c
 }
 

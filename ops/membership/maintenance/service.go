@@ -70,6 +70,7 @@ func (s *Service) Register(server *admin.Server) {
 	admin.Handle(server, "node.invite", s.inviteNode)
 	admin.Handle(server, "node.replace", s.Replace)
 	admin.Handle(server, "node.replace.cancel", s.CancelReplacement)
+	admin.Handle(server, "node.role", s.ChangeRole)
 	admin.Handle(server, "upgrade.check", s.CheckUpgrade)
 	admin.Handle(server, "upgrade.finish", s.FinishUpgrade)
 	server.Describe([]admin.Method{
@@ -79,6 +80,7 @@ func (s *Service) Register(server *admin.Server) {
 		{Name: "node.invite", Summary: "Create a join token that is valid for an hour; not allowed with an API token", Needs: admin.Confirmed, Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "role"},
 		{Name: "node.replace", Summary: "Create a join token for a node that replaces another; not allowed with an API token", Needs: admin.Confirmed, Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "id"},
 		{Name: "node.replace.cancel", Summary: "Cancel the replacement of a node", Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "id"},
+		{Name: "node.role", Summary: "Turn a witness into a store node, or a store node into a witness", Effect: admin.Repairs, Who: admin.SiteAdmins, Logged: "id role"},
 		{Name: "upgrade.check", Summary: "Show the progress of a rolling upgrade", Effect: admin.Reads, Who: admin.SiteAdmins},
 		{Name: "upgrade.finish", Summary: "Finish a rolling upgrade; this cannot be undone", Effect: admin.Repairs, Who: admin.SiteAdmins},
 	}...)

@@ -117,6 +117,7 @@ export interface Methods {
   'node.remove': { request: RemoveRequest; response: Removal };
   'node.replace': { request: NodeRequest; response: Replacement };
   'node.replace.cancel': { request: NodeRequest; response: Replacement };
+  'node.role': { request: RoleRequest; response: RoleChange };
   'node.undrain': { request: NodeRequest; response: Drain };
   'openapi': { request: EmptyInput; response: Record<string, unknown | null> | null };
   'policy.add': { request: RuleRequest; response: Rule };
@@ -1392,6 +1393,11 @@ export type RoleInput = {
   address?: string;
   domains?: string[];
   site?: boolean;
+};
+
+export type RoleRequest = {
+  id?: string;
+  role?: string;
 };
 
 export type Route = {
