@@ -79,6 +79,9 @@ func checkReplica(cfg *config.Config, id identity.Node, force bool) error {
 
 func (s *stoppedNode) planPromotion(ctx context.Context, id identity.Node, force bool) (*Recovery, *PromotionReport, error) {
 	others := s.membersExcept(id.ID)
+	if len(others) == 0 {
+		return nil, nil, store.Errorf(store.ErrConflict, `%s has not received the cluster's state yet, so it has nothing to promote. Use "quorumail restore" with a backup`, s.cfg.Name)
+	}
 	p := &promotion{Record: merge.Promotion{Replica: store.ServerID(id.ID)}}
 	var err error
 	if p.OldSite, err = s.probeOldSite(ctx, others); err != nil {

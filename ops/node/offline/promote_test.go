@@ -26,7 +26,7 @@ import (
 
 var discard = slog.New(slog.DiscardHandler)
 
-func check(t *testing.T, err error) {
+func check(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
