@@ -149,6 +149,16 @@ func (n *Network) PowerOn(node string) {
 	n.wake()
 }
 
+// Reset resets all connections of a node. What is in transit is lost.
+func (n *Network) Reset(node string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for p := range n.pipes {
+		p.reset = p.reset || p.from == node || p.to == node
+	}
+	n.wake()
+}
+
 func (n *Network) wake() {
 	close(n.changed)
 	n.changed = make(chan struct{})

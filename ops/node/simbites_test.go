@@ -14,6 +14,18 @@ import (
 
 var simBites = flag.Bool("sim.bites", false, "run the seeds with each safety measure switched off")
 
+// rareFaults saves time: for these switches, only the seeds with the given opening run.
+var rareFaults = map[broken.Switch]simOpening{
+	broken.LogDropped:        earlyDamage,
+	broken.SnapshotOverlap:   troubledJoin,
+	broken.SnapshotUnneeded:  lostAck,
+	broken.SnapshotRefill:    twoSnapshots,
+	broken.SnapshotRetention: slowSnapshot,
+	broken.SnapshotOwnWrite:  busyFormerLeader,
+	broken.TruncateFirst:     doomedSnapshot,
+	broken.TruncatePastState: idleElections,
+}
+
 // TestSimulatorCatchesBrokenBuilds switches off each safety measure and each fix of store/broken, and
 // runs seeds until one fails. That seed must pass with nothing switched off.
 func TestSimulatorCatchesBrokenBuilds(t *testing.T) {
@@ -24,9 +36,16 @@ func TestSimulatorCatchesBrokenBuilds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	shapes, err := parseShapes(*simOnly)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, off := range broken.All() {
 		t.Run(string(off), func(t *testing.T) {
 			for seed := first; seed <= last; seed++ {
+				if opening, rare := rareFaults[off]; rare && newSimPlan(seed, shapes).opening.name != opening.name {
+					continue
+				}
 				if history, failed := runChild(t, seed, "QUORUMAIL_BROKEN="+string(off)); failed {
 					reportCatch(t, off, seed, history)
 					return

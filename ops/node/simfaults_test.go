@@ -47,6 +47,7 @@ func simFaults() []simFault {
 func (s *sim) runEpisodes() {
 	stopClients := s.startClients()
 	s.pass(upTo(s.rng, 4*time.Second))
+	s.runOpening()
 	for range s.plan.episodes {
 		for range 1 + s.rng.IntN(3) {
 			pickWeighted(s.rng, s.plan.faults, func(f simFault) int { return f.weight }).inject(s)
@@ -82,10 +83,13 @@ func (s *sim) checkBareQuorum() {
 	if s.degraded {
 		return // the voters may be changing
 	}
-	s.endFaults()
 	voters := s.shuffled(voting(s.members()))
-	quorum := voters[:len(voters)/2+1]
-	s.split("", slices.DeleteFunc(s.members(), func(n *simNode) bool { return slices.Contains(quorum, n) })...)
+	s.checkQuorum(voters[:len(voters)/2+1])
+}
+
+func (s *sim) checkQuorum(quorum []*simNode) {
+	s.endFaults()
+	s.split("", without(s.members(), quorum...)...)
 	for _, n := range quorum {
 		_ = n.start() // start reports a refusal
 	}
@@ -209,9 +213,8 @@ func (s *sim) trapSnapshot() {
 func (s *sim) fallBehind(n *simNode) {
 	pick(s.rng, func() { n.crash(randomCrash(s.rng)) }, func() { s.split("", n) })()
 	s.pass(time.Second + upTo(s.rng, 2*time.Second))
-	others := slices.DeleteFunc(s.targets(), func(o *simNode) bool { return o == n })
 	s.burst(3)
-	s.truncateLogs(others...)
+	s.truncateLogs(without(s.targets(), n)...)
 }
 
 func (s *sim) bringBack(n *simNode) {
@@ -232,22 +235,26 @@ func (s *sim) burst(count int) {
 	s.pass(100 * time.Millisecond)
 }
 
-// truncateLogs does what a node does when its disk is low.
 func (s *sim) truncateLogs(nodes ...*simNode) {
-	s.note(lineFault, "%v truncate their logs", nodes)
 	for _, n := range nodes {
-		s.background.Go(func() {
-			n.do(func(p *simProcess) {
-				done := make(chan struct{})
-				go func() { defer close(done); _ = p.cluster.TruncateLog(1) }() // it fails during a membership change
-				select {
-				case <-done:
-				case <-p.ctx.Done(): // Raft may never answer once it is shut down
-				}
-			})
-		})
+		s.beginTruncation(n)
 	}
 	s.pass(50 * time.Millisecond)
+}
+
+// beginTruncation does what a node does when its disk is low.
+func (s *sim) beginTruncation(n *simNode) {
+	s.note(lineFault, "%s truncates its log", n)
+	s.background.Go(func() {
+		n.do(func(p *simProcess) {
+			done := make(chan struct{})
+			go func() { defer close(done); _ = p.cluster.TruncateLog(1) }() // it fails during a membership change
+			select {
+			case <-done:
+			case <-p.ctx.Done(): // Raft may never answer once it is shut down
+			}
+		})
+	})
 }
 
 // split blocks one protocol, or all for "", between some nodes and the others.
@@ -319,21 +326,21 @@ func (s *sim) freezeLeader() {
 	})
 }
 
-// churnLeadership changes the leader several times, which writes entries that never reach the state.
 func (s *sim) churnLeadership() {
 	for range 1 + s.rng.IntN(6) {
-		if leader := s.leader(); leader != nil {
-			s.note(lineFault, "%s transfers leadership", leader)
-			leader.do(func(p *simProcess) {
-				ctx, cancel := context.WithTimeout(p.ctx, time.Second)
-				defer cancel()
-				_ = p.cluster.HandOver(ctx) // other faults may prevent it
-			})
-		}
+		s.transferLeadership()
 		s.pass(upTo(s.rng, 200*time.Millisecond))
 	}
-	if s.rng.IntN(2) == 0 {
-		s.crashSome(randomCrash(s.rng))
+}
+
+func (s *sim) transferLeadership() {
+	if leader := s.leader(); leader != nil {
+		s.note(lineFault, "%s transfers leadership", leader)
+		leader.do(func(p *simProcess) {
+			ctx, cancel := context.WithTimeout(p.ctx, time.Second)
+			defer cancel()
+			_ = p.cluster.HandOver(ctx) // other faults may prevent it
+		})
 	}
 }
 

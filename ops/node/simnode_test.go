@@ -34,11 +34,13 @@ type simNode struct {
 	creds    identity.Credentials
 	disk     simDisk
 
-	joined    atomic.Bool  // the cluster has added it
-	retired   atomic.Bool  // it is being removed, or has been
-	condemned atomic.Bool  // its disk is lost or its log is damaged, so it may stop itself
-	corrupt   atomic.Bool  // a body on it may be corrupt
-	snapshots atomic.Int64 // that it has installed
+	joined    atomic.Bool // the cluster has added it
+	retired   atomic.Bool // it is being removed, or has been
+	condemned atomic.Bool // its disk is lost or its log is damaged, so it may stop itself
+	corrupt   atomic.Bool // a body on it may be corrupt
+
+	snapshots       atomic.Int64 // that it has installed
+	snapshotsInARow atomic.Int64 // since it last applied an entry
 
 	assigned      atomic.Uint32 // its store.Role, as the operator wants it
 	wasWitness    atomic.Bool
@@ -288,6 +290,12 @@ func (n *simNode) is(condition func(p *simProcess) bool) (holds bool) {
 }
 
 func (n *simNode) running() bool { return n.do(func(*simProcess) {}) }
+
+// status returns the zero value if the node is not running.
+func (n *simNode) status() (status cluster.Status) {
+	n.do(func(p *simProcess) { status = p.cluster.Status() })
+	return status
+}
 
 // voters returns the voters in the newest configuration that the process knows.
 func (p *simProcess) voters() (nodes []*simNode) {

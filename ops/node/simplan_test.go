@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,6 +20,7 @@ type simPlan struct {
 	limits simLimits
 	load   simLoad
 
+	opening  simOpening // may be empty
 	faults   []simFault // the kinds that this run uses
 	episodes int
 
@@ -32,6 +34,10 @@ type simShape struct {
 	name   string
 	weight int
 	roles  []store.Role
+}
+
+func (s simShape) voters() int {
+	return len(slices.DeleteFunc(slices.Clone(s.roles), func(r store.Role) bool { return r == store.RoleReplica }))
 }
 
 func storeNodes(n int) []store.Role { return make([]store.Role, n) }
@@ -87,7 +93,7 @@ func newSimPlan(seed uint64, shapes []simShape) simPlan {
 		delay:   pick(rng, 100*time.Microsecond, time.Millisecond, 10*time.Millisecond),
 		remote:  pick(rng, 0, 25*time.Millisecond, 50*time.Millisecond),
 		logSync: pick(rng, 0, time.Millisecond, 10*time.Millisecond)}
-	p.limits = simLimits{SnapshotEntries: pick[uint64](rng, 2, 8, 16, 32, 4096), TrailingEntries: pick[uint64](rng, 1, 4, 16, 64, 4096),
+	p.limits = simLimits{SnapshotEntries: pick[uint64](rng, 2, 8, 16, 32, 65536), TrailingEntries: pick[uint64](rng, 1, 4, 16, 64, 4096),
 		LogSegmentBytes: pick(rng, 8<<10, 64<<10), BodySegmentBytes: pick[int64](rng, 8<<10, 64<<10), InlineBytes: pick[int64](rng, 1<<10, 2<<10),
 		Collect: pick(rng, 2*time.Second, 5*time.Second)}
 	p.load = simLoad{Clients: 1 + rng.IntN(4), Pause: pick(rng, 500*time.Millisecond, time.Second, 3*time.Second), LargePercent: pick(rng, 0, 30, 70),
@@ -101,6 +107,13 @@ func newSimPlan(seed uint64, shapes []simShape) simPlan {
 			}
 		}
 	}
+	if p.shape.voters() >= 3 && rng.IntN(3) == 0 {
+		p.opening = pick(rng, simOpenings...)
+		p.episodes -= 2
+		if p.opening.longLogs {
+			p.limits.SnapshotEntries, p.limits.TrailingEntries = 65536, 4096
+		}
+	}
 	return p
 }
 
@@ -109,8 +122,8 @@ func (p simPlan) String() string {
 	for _, f := range p.faults {
 		faults = append(faults, f.name)
 	}
-	return fmt.Sprintf("seed %d: shape %s, network delay %v (off site %v), log fsync %v\nlimits: %+v\nload: %+v\nfaults: %s",
-		p.seed, p.shape.name, p.delay, p.remote, p.logSync, p.limits, p.load, strings.Join(faults, ", "))
+	return fmt.Sprintf("seed %d: shape %s, network delay %v (off site %v), log fsync %v\nlimits: %+v\nload: %+v\nopening: %s\nfaults: %s",
+		p.seed, p.shape.name, p.delay, p.remote, p.logSync, p.limits, p.load, p.opening, strings.Join(faults, ", "))
 }
 
 // apply sets the limits in the configuration of a part.

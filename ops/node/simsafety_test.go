@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/state"
@@ -81,6 +82,10 @@ func (p *simProcess) checkApplied(a state.Applied) {
 	}
 	if a.Restored {
 		p.on.snapshots.Add(1)
+		p.on.snapshotsInARow.Add(1)
+		p.checkRestartAfterSnapshot(pos.Index)
+	} else {
+		p.on.snapshotsInARow.Store(0)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -91,6 +96,21 @@ func (p *simProcess) checkApplied(a state.Applied) {
 	if pos.ConfigurationIndex > l.voters {
 		l.voters = pos.ConfigurationIndex
 		p.checkNewVoters(pos)
+	}
+}
+
+// checkRestartAfterSnapshot requires a restart if a snapshot replaces a longer log. Raft would go on
+// claiming entries that the node no longer has (see cluster.ErrStartAgain).
+func (p *simProcess) checkRestartAfterSnapshot(index uint64) {
+	if !p.opened.Load() {
+		return
+	}
+	if last := p.cluster.Status().Last; last >= index {
+		p.s.background.Go(func() {
+			if task.Sleep(p.ctx, time.Second) {
+				p.violation("%s keeps running after a snapshot at entry %d replaced its log, which reached entry %d", p.on, index, last)
+			}
+		})
 	}
 }
 

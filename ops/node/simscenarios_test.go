@@ -18,7 +18,7 @@ import (
 func scenario(t *testing.T, roles []store.Role, f func(s *sim, nodes []*simNode)) {
 	t.Helper()
 	plan := newSimPlan(clustertest.Seed(t), []simShape{{fmt.Sprint(roles), 1, roles}})
-	plan.faults, plan.load.Backups = nil, false
+	plan.opening, plan.faults, plan.load.Backups = simOpening{}, nil, false
 	simulate(t, plan, func(s *sim) {
 		f(s, s.members())
 		s.repair()
@@ -137,9 +137,7 @@ func TestB4ReplacementVotesOnlyWhenItHoldsEveryBody(t *testing.T) {
 		s.operate("remove it", func() { s.remove(old) })
 		s.awaitWhole()
 		s.operate("add a node", func() { s.join(store.RoleStore) })
-		for i := 0; i < 1000 && len(s.nodesWhere((*simNode).running)) < 3; i++ {
-			s.pass(10 * time.Millisecond) // until it has the state, but no bodies yet
-		}
+		s.passUntil(10*time.Second, func() bool { return len(s.nodesWhere((*simNode).running)) == 3 }) // it has the state, but no bodies yet
 		added := s.allNodes()[3]
 		s.split(transport.ProtoBulk, added)
 		s.pass(30 * time.Second) // long enough for any promotion
