@@ -65,8 +65,9 @@ func (c *Cluster) hasMembers(s client.Status) bool {
 }
 
 // CheckRoles verifies, in a healthy cluster without load, that each node does what its role
-// requires and no more. It returns the violations.
-func (c *Cluster) CheckRoles(ctx context.Context) (violations []error) {
+// requires and no more. A witness may still hold up to orphans bodies, which no command refers to.
+// It returns the violations.
+func (c *Cluster) CheckRoles(ctx context.Context, orphans int) (violations []error) {
 	if len(c.Stores()) == len(c.Nodes()) {
 		return nil // the program may be a version without roles
 	}
@@ -76,7 +77,7 @@ func (c *Cluster) CheckRoles(ctx context.Context) (violations []error) {
 			checks = append(checks, n.checkNoClients)
 		}
 		if n.Role() == Witness {
-			checks = append(checks, n.awaitBodiesReleased)
+			checks = append(checks, func(ctx context.Context) error { return n.awaitBodiesReleased(ctx, orphans) })
 		}
 		for _, check := range checks {
 			if err := check(ctx); err != nil {
@@ -119,9 +120,20 @@ func (n *Node) checkNoClients(ctx context.Context) error {
 // releaseWait is how long a witness may keep bodies that both store nodes have.
 const releaseWait = 3 * time.Minute
 
-// awaitBodiesReleased waits until the witness holds no message bodies.
-func (n *Node) awaitBodiesReleased(ctx context.Context) error {
+// awaitBodiesReleased waits until the witness holds no more message bodies than orphans.
+func (n *Node) awaitBodiesReleased(ctx context.Context, orphans int) error {
 	ctx, cancel := context.WithTimeout(ctx, releaseWait)
 	defer cancel()
-	return n.waitStatus(ctx, "release the bodies that the store nodes have", func(s client.Status) bool { return s.Witness != nil && s.Witness.HeldBodies == 0 })
+	held := -1
+	err := n.waitStatus(ctx, "release bodies", func(s client.Status) bool {
+		if s.Witness != nil {
+			held = s.Witness.HeldBodies
+		}
+		return held >= 0 && held <= orphans
+	})
+	text := fmt.Sprintf("the witness holds %d message bodies, and failed uploads explain up to %d", held, orphans)
+	if n.note(text); err != nil {
+		return fmt.Errorf("%s: %w", text, err)
+	}
+	return nil
 }

@@ -44,6 +44,9 @@ func rotOne(ctx context.Context, t *Target, n *db.Node, part disk.Part) (Done, e
 	}
 	verdict, err := afterRot(ctx, t, n)
 	d.Detail += "; " + verdict
+	if part == disk.Bodies && n.Alive() {
+		d.Undo = func(ctx context.Context) error { return t.Cluster.RepairBodies(ctx, n) }
+	}
 	return d, err
 }
 

@@ -314,7 +314,7 @@ func (r *running) final(ctx context.Context) error {
 		}
 	}
 	errs = append(errs, r.probe.Final(ctx), r.auditChecks(ctx), r.compare(ctx))
-	for _, violation := range r.cluster.CheckRoles(ctx) {
+	for _, violation := range r.cluster.CheckRoles(ctx, possibleOrphans(r.history.History())) {
 		r.unhealed(violation)
 	}
 	return errors.Join(errs...)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/quorumail/quorumail/jepsen/db"
+	"github.com/quorumail/quorumail/jepsen/history"
 	"github.com/quorumail/quorumail/jepsen/nemesis"
 )
 
@@ -37,4 +38,22 @@ func (o *options) fitShape(faults []nemesis.Fault) ([]nemesis.Fault, error) {
 		return nil, fmt.Errorf("the fault %q needs --%s", faults[0].Name, faults[0].Needs)
 	}
 	return fitting, nil
+}
+
+// possibleOrphans bounds the bodies that were uploaded for a command that was never applied. Nodes
+// delete these only after 20 to 30 minutes. Each message that was sent and not acknowledged may have
+// left one, and so may the rare upload that a node repeated by itself.
+func possibleOrphans(h *history.History) int {
+	const repeatedOneIn = 100
+	acknowledged, unacknowledged := 0, 0
+	for _, o := range h.Ops {
+		switch {
+		case o.Kind != history.Deliver && o.Kind != history.Accept && o.Kind != history.Append:
+		case o.Outcome == history.OK:
+			acknowledged++
+		case o.Session != 0: // it had a connection
+			unacknowledged++
+		}
+	}
+	return unacknowledged + acknowledged/repeatedOneIn
 }
