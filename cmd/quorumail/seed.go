@@ -51,7 +51,7 @@ func (r *installRun) planSeed(cmd *cobra.Command, in *install.Installation, res 
 		res.Seed = &report
 		fmt.Fprintf(out, "Copied and verified %d messages.\n", report.Messages-report.Skipped)
 		if report.Skipped > 0 {
-			fmt.Fprintf(out, "%d messages are missing or damaged in the backup, and will be fetched from the main site.\n", report.Skipped)
+			fmt.Fprintf(out, "Messages that are missing or damaged in the backup, and will be fetched from the main site: %d.\n", report.Skipped)
 		}
 		return nil
 	})
