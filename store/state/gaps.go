@@ -25,8 +25,8 @@ const (
 	maxAgeUIDs    = 1 << 26
 
 	// Two copies of one cluster may be promoted one after the other, and neither knows what the other
-	// has issued. A promotion therefore also raises the counters to the clock: UIDs to the seconds
-	// since clockStart, and the 64-bit counters to idsPerSecond times that.
+	// has issued. A promotion therefore also raises the counters to the clock: UIDs by one for each
+	// second since clockStart, and the 64-bit counters by idsPerSecond.
 	clockStart   = 1_767_225_600 // 2026-01-01
 	idsPerSecond = 1 << 12
 
@@ -50,7 +50,11 @@ func (g gaps) id(n uint64) uint64 {
 }
 
 func (g gaps) uid(next uint32) uint64 {
-	return max(uint64(next)+uint64(min(max(0, g.ageSeconds)*uidsPerSecond, maxAgeUIDs)), g.clock()) + gap
+	if g.nowUnix == 0 {
+		return uint64(next) + gap
+	}
+	// The clock starts at maxAgeUIDs, or a stale copy could skip further than one promoted after it.
+	return max(uint64(next)+uint64(min(max(0, g.ageSeconds)*uidsPerSecond, maxAgeUIDs)), maxAgeUIDs+g.clock()) + gap
 }
 
 // uidValidity starts from the clock, because the former cluster's values follow the clock too.

@@ -14,6 +14,10 @@ var promotionTime = time.Date(2027, 3, 1, 0, 0, 0, 0, time.UTC)
 
 func newRolesBench(t *testing.T) *bench {
 	b := newBench(t, "")
+	for _, s := range servers {
+		server := &storepb.Server{Id: s.Id, DataIncarnation: disk(s.Id), MaxVersion: store.FormatRoles}
+		b.do(&storepb.Command{Op: &storepb.Command_RegisterServer{RegisterServer: &storepb.RegisterServer{Server: server}}})
+	}
 	b.do(&storepb.Command{Op: &storepb.Command_RaiseVersion{RaiseVersion: &storepb.RaiseVersion{Version: store.FormatRoles}}})
 	return b
 }
