@@ -186,6 +186,17 @@ func (n *Network) Host(name string) *Host {
 	return n.hosts[name]
 }
 
+// Send sends a datagram to a node: it calls arrive after the delay of the link, unless the link is
+// blocked or this process is dead.
+func (h *Host) Send(to, proto string, arrive func()) {
+	n := h.net
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if !h.off && !n.isBlocked(h.name, to, proto) && n.rng.Float64()*100 >= n.resetPercent {
+		time.AfterFunc(n.between(h.name, to).delay, arrive)
+	}
+}
+
 type listener struct {
 	net     *Network
 	address string

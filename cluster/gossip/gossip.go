@@ -41,7 +41,12 @@ type Config struct {
 	Refuse func(id string) error
 	// Probe is how often another node is probed. Default 250 ms; the timeout is half of it.
 	Probe time.Duration
+	// Transport carries the gossip. Default: UDP and TCP at Listen.
+	Transport Transport
 }
+
+// Transport is a network for gossip. The simulator has one in memory.
+type Transport = memberlist.Transport
 
 // How often things happen.
 const (
@@ -109,7 +114,7 @@ func (g *Gossip) memberlistConfig(ctx context.Context) (*memberlist.Config, erro
 	if g.ring, err = memberlist.NewKeyring(g.cfg.Keys.Keys, g.cfg.Keys.Keys[0]); err != nil {
 		return nil, fmt.Errorf("load the gossip keys: %w", err)
 	}
-	c.Keyring = g.ring
+	c.Keyring, c.Transport = g.ring, g.cfg.Transport
 	c.ProbeInterval, c.ProbeTimeout, c.SuspicionMult = g.cfg.Probe, g.cfg.Probe/2, 3
 	c.GossipInterval, c.GossipToTheDeadTime = g.cfg.Probe, 10*time.Second
 	c.PushPullInterval, c.TCPTimeout = 10*time.Second, 2*time.Second

@@ -44,6 +44,7 @@ type TalkConfig struct {
 	Health            func() gossip.Health        // how this node is; must not block
 	Deliver           func(news []byte)           // takes news of others; must not block
 	Refuse            func(id string) error       // as gossip.Config has it
+	Transport         gossip.Transport            // as in gossip.Config
 	Every             time.Duration               // how often the keys are looked at; default 500 ms
 	IsOffsite         func(cluster.ServerID) bool // reports whether a member is an off-site replica; default: none is
 	RotateTimeout     time.Duration               // how long a step may wait for all members; default 30 s
@@ -143,7 +144,7 @@ func (t *Talker) start(ctx context.Context) (*gossip.Gossip, error) {
 		k, err := t.firstKeys(ctx)
 		if err == nil {
 			g, err := gossip.Start(ctx, gossip.Config{ID: string(t.cfg.Self), Name: t.cfg.Name, Listen: t.cfg.Listen, Advertise: t.cfg.Advertise, Keys: k,
-				Logger: t.cfg.Logger, Self: t.cfg.Health, Seeds: t.seeds, Deliver: t.cfg.Deliver, Refuse: t.cfg.Refuse})
+				Logger: t.cfg.Logger, Self: t.cfg.Health, Seeds: t.seeds, Deliver: t.cfg.Deliver, Refuse: t.cfg.Refuse, Transport: t.cfg.Transport})
 			if !t.waitsForName(err) {
 				return g, err
 			}

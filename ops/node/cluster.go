@@ -126,7 +126,7 @@ func (n *node) openMembership() {
 	n.manager = membership.New(membership.Config{Self: n.id.ID, Cluster: c, State: st, Bodies: n.replica, Calls: c, Logger: n.log,
 		RaiseAfter: func() time.Duration { return config.ClusterFinishUpgradeAfter.From(n.directory.Lookup) }})
 	n.manager.Register()
-	n.talker = membership.NewTalker(membership.TalkConfig{Self: n.id.ID, Name: n.cfg.Name, Listen: n.cfg.Cluster.GossipListen,
+	n.talker = membership.NewTalker(tuned(n.platform, membership.TalkConfig{Self: n.id.ID, Name: n.cfg.Name, Listen: n.cfg.Cluster.GossipListen,
 		Advertise: n.cfg.Cluster.GossipAdvertise, Members: c, Keys: st, Calls: c, Logger: n.log, Health: n.roster.Health,
 		Refuse:    func(id string) error { return n.roster.RejectRemoved(cluster.ServerID(id)) },
 		IsOffsite: n.isOffsite,
@@ -134,7 +134,7 @@ func (n *node) openMembership() {
 			if err := n.rates.Receive(batch); err != nil {
 				n.log.Debug("failed to read another node's rate limit counters", "pkg", "node", "err", err)
 			}
-		}})
+		}}))
 	n.talker.Register()
 	n.roster.Attach(c, n.manager, n.talker)
 	n.roster.ServeRefusedLogins(n.directory.RefusedHere)

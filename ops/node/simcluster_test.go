@@ -88,6 +88,7 @@ func (s *sim) close(cancel func()) {
 	for _, n := range s.allNodes() {
 		s.net.PowerOn(n.name) // resets the connections that still wait
 	}
+	time.Sleep(10 * time.Second) // by the fake clock: the last gossip probes time out
 	if s.violated.Load() {
 		s.t.Fail()
 	}

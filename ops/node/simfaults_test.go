@@ -273,7 +273,7 @@ func (s *sim) split(proto string, side ...*simNode) {
 
 func (s *sim) partition() {
 	side := s.someNodes()
-	s.split(pick(s.rng, "", "", "", transport.ProtoBulk, transport.ProtoRaft), side[:(len(side)+1)/2]...)
+	s.split(pick(s.rng, "", "", "", transport.ProtoBulk, transport.ProtoRaft, protoGossip), side[:(len(side)+1)/2]...)
 }
 
 func (s *sim) breakLink() {

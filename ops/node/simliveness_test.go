@@ -80,6 +80,11 @@ func (p *simProcess) whole(since time.Time) error {
 	if voters, want := p.voters(), voting(p.s.members()); len(voters) != len(want) || slices.ContainsFunc(want, func(n *simNode) bool { return !slices.Contains(voters, n) }) {
 		return fmt.Errorf("the voters are %v instead of %v", voters, want)
 	}
+	for _, n := range p.voters() {
+		if p.s.plan.gossip && !p.roster.Alive(n.serverID) {
+			return fmt.Errorf("gossip does not report %s as alive", n)
+		}
+	}
 	if err := p.replica.ReadBarrier(p.ctx); err != nil {
 		return err
 	}

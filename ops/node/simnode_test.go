@@ -16,6 +16,7 @@ import (
 	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/mailflow"
+	"github.com/quorumail/quorumail/ops/membership"
 	"github.com/quorumail/quorumail/ops/membership/join"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/internal/meters"
@@ -29,6 +30,7 @@ import (
 // simNode is a machine with its disk, whether a process runs on it or not.
 type simNode struct {
 	s        *sim
+	number   int
 	name     string
 	serverID cluster.ServerID
 	creds    identity.Credentials
@@ -65,12 +67,14 @@ func (n *simNode) dataDir() string { return filepath.Join(n.s.dir, n.name) }
 // and is then shut down in the background.
 type simProcess struct {
 	*node
-	s      *sim
-	on     *simNode
-	ctx    context.Context
-	cancel context.CancelFunc
-	users  sync.WaitGroup // the goroutines that use the parts
-	opened atomic.Bool
+	s       *sim
+	on      *simNode
+	ctx     context.Context
+	cancel  context.CancelFunc
+	users   sync.WaitGroup // the goroutines that use the parts
+	opened  atomic.Bool
+	network *clustertest.Host
+	gossip  *simGossip
 }
 
 func (p *simProcess) alive() bool { return p.ctx.Err() == nil }
@@ -115,10 +119,10 @@ func (n *simNode) newProcess() (*simProcess, *join.Joiner) {
 	}
 	n.s.net.PowerOn(n.name)
 	n.id.Starts++
-	p := &simProcess{s: n.s, on: n}
+	p := &simProcess{s: n.s, on: n, network: n.s.net.Host(n.name)}
 	p.ctx, p.cancel = context.WithCancel(context.WithoutCancel(n.s.ctx))
 	p.node = &node{host: &host{cfg: n.config(), log: p.newLogger(), meters: meters.New(), id: n.id, ports: &serving.Ports{Node: n.config()},
-		platform: platform{fs: n.disk.volume.Mount(p.beforeWrite), network: n.s.net.Host(n.name), exit: p.exit, tune: p.tune}}}
+		platform: platform{fs: n.disk.volume.Mount(p.beforeWrite), network: p.network, exit: p.exit, tune: p.tune}}}
 	p.assumeRole()
 	p.users.Add(1)
 	n.process = p
@@ -129,12 +133,15 @@ func (p *simProcess) tune(config any) {
 	p.s.plan.limits.apply(config)
 	switch c := config.(type) {
 	case *replica.Config:
-		c.FreeBytes, c.Blobs = p.on.disk.freeBytes, watchedBodies{p.blobs, p}
+		c.FreeBytes, c.Blobs, c.Log = p.on.disk.freeBytes, watchedBodies{p.blobs, p}, watchedLog{c.Log, p}
 		p.on.mu.Lock()
 		defer p.on.mu.Unlock()
 		if p.alive() { // the replica is created after the state has been fetched
 			p.on.joiner = nil
 		}
+	case *membership.TalkConfig:
+		p.gossip = newSimGossip(p)
+		c.Listen, c.Transport = p.on.gossipAddress().String(), p.gossip
 	case *mailflow.Config:
 		c.Dial = p.dialRemote
 	}
@@ -164,6 +171,10 @@ func (p *simProcess) open(j *join.Joiner) error {
 	p.runPart("replica", p.replica.Run)
 	p.runPart("membership", p.manager.Run)
 	p.runPart("replacements", p.maintenance.Run)
+	if p.s.plan.gossip {
+		p.runPart("gossip", p.talker.Run)
+		p.runPart("gossip streams", p.gossip.serve)
+	}
 	p.runRole()
 	return nil
 }
@@ -308,7 +319,7 @@ func (p *simProcess) voters() (nodes []*simNode) {
 }
 
 func newSimNode(s *sim, number int) *simNode {
-	n := &simNode{s: s, name: fmt.Sprintf("n%d", number), serverID: cluster.ServerID(fmt.Sprintf("%016d", number)), id: identity.New(number == 1),
+	n := &simNode{s: s, number: number, name: fmt.Sprintf("n%d", number), serverID: cluster.ServerID(fmt.Sprintf("%016d", number)), id: identity.New(number == 1),
 		rng: s.newRand(uint64(100 + number))}
 	n.id.ID = n.serverID
 	n.disk.volume = clustertest.NewVolume()

@@ -26,6 +26,7 @@ type simPlan struct {
 
 	delay   time.Duration // of the healthy network, one way
 	remote  time.Duration // added for a witness or a replica
+	gossip  bool          // otherwise its port is closed, and the nodes ask each other directly
 	logSync time.Duration // of a healthy disk
 }
 
@@ -114,6 +115,7 @@ func newSimPlan(seed uint64, shapes []simShape) simPlan {
 			p.limits.SnapshotEntries, p.limits.TrailingEntries = 65536, 4096
 		}
 	}
+	p.gossip = rng.IntN(2) == 0
 	return p
 }
 
@@ -122,8 +124,8 @@ func (p simPlan) String() string {
 	for _, f := range p.faults {
 		faults = append(faults, f.name)
 	}
-	return fmt.Sprintf("seed %d: shape %s, network delay %v (off site %v), log fsync %v\nlimits: %+v\nload: %+v\nopening: %s\nfaults: %s",
-		p.seed, p.shape.name, p.delay, p.remote, p.logSync, p.limits, p.load, p.opening, strings.Join(faults, ", "))
+	return fmt.Sprintf("seed %d: shape %s, network delay %v (off site %v), log fsync %v, gossip %v\nlimits: %+v\nload: %+v\nopening: %s\nfaults: %s",
+		p.seed, p.shape.name, p.delay, p.remote, p.logSync, p.gossip, p.limits, p.load, p.opening, strings.Join(faults, ", "))
 }
 
 // apply sets the limits in the configuration of a part.

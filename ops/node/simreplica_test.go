@@ -35,6 +35,7 @@ func withTwoSites(t *testing.T, limits simLimits, f func(s twoSites)) {
 	plan := newSimPlan(clustertest.Seed(t), []simShape{{"3+replica", 1, append(storeNodes(3), store.RoleReplica)}})
 	plan.faults, plan.limits, plan.delay, plan.remote = nil, limits, 100*time.Microsecond, linkDelay
 	plan.limits.LogSegmentBytes, plan.limits.BodySegmentBytes = 256<<10, 1<<20
+	plan.gossip = false // too slow for a simulated day
 	simulate(t, plan, func(s *sim) {
 		nodes := s.members()
 		s.net.SlowNode(nodes[3].name, linkDelay, 10*mbit)

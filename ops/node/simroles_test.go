@@ -8,8 +8,11 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -113,6 +116,24 @@ func (p *simProcess) checkWitnessDrop(m *simMessage) {
 	if copies := durableCopies(others, m.body, false); copies < 2 {
 		p.violation("W1: %s drops the body of %s, which is durable on %d other nodes", p.on, m, copies)
 	}
+}
+
+// watchedLog is a replicated log that checks what a witness proposes.
+type watchedLog struct {
+	replica.Log
+	p *simProcess
+}
+
+func (l watchedLog) Propose(ctx context.Context, raw []byte) error {
+	if c := (&storepb.Command{}); l.p.role == store.RoleWitness && proto.Unmarshal(raw, c) == nil {
+		switch c.Op.(type) {
+		case *storepb.Command_Tick, *storepb.Command_AdvanceEpoch:
+			if l.p.on.role() == store.RoleWitness && l.p.replica.Role() == store.RoleWitness {
+				l.p.violation("W3: the witness %s runs a job of the leader: %v", l.p.on, c)
+			}
+		}
+	}
+	return l.Log.Propose(ctx, raw)
 }
 
 // checkRecoveryPoints asks a node for the recovery point of each replica. The mail from before that

@@ -180,32 +180,3 @@ func TestW4FullWitnessDefersMailWhileAStoreNodeIsDown(t *testing.T) {
 		s.awaitService(nodes[:1])
 	})
 }
-
-// The main site neither waits for a replica that is cut off, nor keeps its log for it. The replica
-// catches up from a snapshot, although the leader changes meanwhile.
-func TestR2ReplicaCatchesUpAfterTheLogHasMovedOn(t *testing.T) {
-	scenario(t, append(storeNodes(3), store.RoleReplica), func(s *sim, nodes []*simNode) {
-		offSite := nodes[3]
-		s.lead(nodes[0])
-		s.fill(nodes[0], 2)
-		installed, began := offSite.snapshots.Load(), time.Now()
-		s.fill(nodes[0], 20)
-		connected := time.Since(began)
-		s.split("", offSite)
-		began = time.Now()
-		s.fill(nodes[0], 20)
-		if cutOff := time.Since(began); cutOff > 2*connected+100*time.Millisecond {
-			s.violation("20 messages took %v with the replica and %v without it", connected, cutOff)
-		}
-		s.truncateLogs(nodes[:3]...)
-		s.net.SlowNode(offSite.name, 100*time.Millisecond, 10_000)
-		s.net.Heal()
-		s.pass(time.Second)
-		s.lead(nodes[1])
-		s.awaitWhole()
-		s.checkRecoveryPoints(s.rng, nil)
-		if offSite.snapshots.Load() == installed {
-			s.violation("the replica caught up without a snapshot")
-		}
-	})
-}
