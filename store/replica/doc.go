@@ -7,12 +7,14 @@
 //	          ─► state.Machine applies it on this node ─► the waiter gets the result, so a session sees its own write (B2)
 //	Upload    raw bytes ─► blob.Encoder (memory, then an unnamed file: nothing durable)
 //	          ─► up to 16 KiB encoded: inline in the command, durable with it
-//	          ─► longer: to the stores of all members at once, each durable when it acknowledges; Finish returns when a majority of the voters has (B1)
+//	          ─► longer: to all store nodes at once, and to a witness if one of them fails or is slow; each copy is durable when it is
+//	          acknowledged; Finish returns when a majority of the voters has acknowledged (B1)
 //	split     STORE, EXPUNGE, MOVE of many messages ─► several commands of at most PartMessages each, since an applied one holds up all
 //	          others; a mailbox or account of very many is emptied so before it is removed
 //	OpenBody  this node's store ─► or else a holder's, checked by digest before a byte is given out (B3, B9)
 //	repair    missing or lost bodies ─► when the log is applied: fetched from a holder, no faster than its clients bear ─► fsync ─► a `have` command: durable before the cluster counts on it
 //	follow    on an off-site replica: bodies pulled in the order of email ids ─► fsync ─► recovery-points.json ─► polled by the other nodes (R1)
+//	settle    with a witness: a store node fsyncs its bodies ─► a `report_bodies` command ─► the witness drops its copies (W1)
 //	reconcile this node's bodies against the state, side by side: what is absent is declared lost and fetched, what is unknown and old deleted
 //	collect   `sweep` applied ─► local copies deleted; uploads that no command ever named are deleted two upload epochs later (B7)
 //	reclaim   after a purge, on a low disk, or by FreeSpace: `sweep` with a short grace period ─► local copies deleted ─► compacted at once

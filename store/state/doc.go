@@ -18,6 +18,7 @@
 // kept.go and removed.go keep what was deleted, undelete.go brings it back, release.go lets go of it;
 // allowance.go has the limits that follow from a quota; usage.go, pools.go (with admit.go, holder.go) and keptshares.go count against them;
 // rights.go changes ACLs, aclview.go (with aclcache.go) evaluates them, aclremoved.go keeps those of removed accounts and mailboxes;
+// role.go changes the nodes' roles, and placement.go says which bodies a witness must hold;
 // references.go follows what names an account by its address;
 // view.go reads; listing.go (with listingblock.go, outline.go) keeps in memory what mailboxes hold that are read often, and decode.go decodes records fast;
 // preload.go loads large mailboxes in advance; overrides.go stores the flags of a large STORE, and entrywalk.go reads entries with them;
