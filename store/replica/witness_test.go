@@ -18,9 +18,12 @@ import (
 const (
 	inlineSize = 1 << 10
 	largeSize  = 100 << 10
-	// aWhile is long enough, on the fake clock, for all background work.
-	aWhile = time.Minute
 )
+
+// letWorkFinish waits for all background work.
+func letWorkFinish() {
+	time.Sleep(time.Minute) // on the fake clock
+}
 
 // witnessCluster is a test cluster whose third node is a witness.
 type witnessCluster struct {
@@ -69,7 +72,7 @@ func withWitness(t *testing.T, test func(*testing.T, *witnessCluster)) {
 		}
 		test(t, c)
 		c.s2.pace.Store(0)
-		time.Sleep(aWhile) // for slow streams to end
+		letWorkFinish() // for slow streams to end
 	})
 }
 
@@ -103,7 +106,7 @@ func (n *testNode) expectBodies(want bool, ids []store.BodyID, when string) {
 func TestW1HealthyWitnessGetsNoLargeBodiesAndDropsSmallOnes(t *testing.T) {
 	withWitness(t, func(t *testing.T, c *witnessCluster) {
 		ids := c.addBoth()
-		time.Sleep(aWhile)
+		letWorkFinish()
 		c.s1.expectBodies(true, ids, "settled")
 		c.s2.expectBodies(true, ids, "settled")
 		c.w.expectBodies(false, ids, "settled")
@@ -120,11 +123,11 @@ func TestW1AnAppliedInlineBodyIsNotDurable(t *testing.T) {
 	withWitness(t, func(t *testing.T, c *witnessCluster) {
 		c.noSync.Store(true)
 		ids := []store.BodyID{c.s1.mustAdd(c.user, message(inlineSize))}
-		time.Sleep(aWhile)
+		letWorkFinish()
 		c.s2.expectBodies(true, ids, "applied")
 		c.w.expectBodies(true, ids, "before the fsync")
 		c.noSync.Store(false)
-		time.Sleep(aWhile)
+		letWorkFinish()
 		c.w.expectBodies(false, ids, "after the fsync")
 	})
 }
@@ -132,17 +135,17 @@ func TestW1AnAppliedInlineBodyIsNotDurable(t *testing.T) {
 func TestW2TheReturningNodeAndTheWitnessHaveEverything(t *testing.T) {
 	withWitness(t, func(t *testing.T, c *witnessCluster) {
 		old := c.addBoth()
-		time.Sleep(aWhile)
+		letWorkFinish()
 		c.s2.setDown(true)
 		recent := c.addBoth()
-		time.Sleep(aWhile)
+		letWorkFinish()
 		c.w.expectBodies(true, recent, "during the outage")
 		c.s1.setDown(true)
 		c.s2.setDown(false)
-		time.Sleep(aWhile)
+		letWorkFinish()
 		c.s2.expectBodies(true, append(old, recent...), "after the return")
 		c.s1.setDown(false)
-		time.Sleep(aWhile)
+		letWorkFinish()
 		c.w.expectBodies(false, recent, "with both store nodes back")
 	})
 }
@@ -151,7 +154,7 @@ func TestW1ASettledBodyStaysWhileAStoreNodeLacksIt(t *testing.T) {
 	withWitness(t, func(t *testing.T, c *witnessCluster) {
 		c.s2.down.Store(true) // it follows the log and reports, but gets no bodies
 		ids := []store.BodyID{c.s1.mustAdd(c.user, message(largeSize))}
-		time.Sleep(aWhile)
+		letWorkFinish()
 		if r, err := c.s1.Redundancy(); err != nil || r.Settled != 1 {
 			t.Fatalf("%+v, %v", r, err)
 		}
@@ -170,9 +173,9 @@ func TestB1AWitnessStandsInForASlowStoreNode(t *testing.T) {
 			}
 		}
 		c.s2.pace.Store(0)
-		time.Sleep(aWhile)
+		letWorkFinish()
 		c.s1.mustAdd(c.user, message(largeSize))
-		time.Sleep(time.Second)
+		time.Sleep(time.Second) // for the store node's copy, which shows that it is fast again
 		if id := c.s1.mustAdd(c.user, message(largeSize)); c.w.has(id) {
 			t.Error("the witness still gets bodies after the store node has recovered")
 		}
@@ -182,7 +185,7 @@ func TestB1AWitnessStandsInForASlowStoreNode(t *testing.T) {
 func TestW4AFullWitnessRefusesMailOnlyWhileAStoreNodeIsDown(t *testing.T) {
 	withWitness(t, func(t *testing.T, c *witnessCluster) {
 		c.w.free.Store(1 << 20)
-		time.Sleep(aWhile)
+		letWorkFinish()
 		c.w.expectBodies(false, c.addBoth(), "full")
 		c.s2.setDown(true)
 		for _, size := range []int{inlineSize, largeSize} {
@@ -191,7 +194,7 @@ func TestW4AFullWitnessRefusesMailOnlyWhileAStoreNodeIsDown(t *testing.T) {
 			}
 		}
 		c.w.free.Store(1 << 40)
-		time.Sleep(aWhile)
+		letWorkFinish()
 		if _, msg, err := c.s1.add(t.Context(), c.user, message(inlineSize)); err != nil || len(msg.Body.Inline) == 0 {
 			t.Errorf("with room again, a small message is not inline: %v", err)
 		}
@@ -201,11 +204,11 @@ func TestW4AFullWitnessRefusesMailOnlyWhileAStoreNodeIsDown(t *testing.T) {
 func TestW5WithOneStoreNodeTheWitnessKeepsNewMail(t *testing.T) {
 	withWitness(t, func(t *testing.T, c *witnessCluster) {
 		c.addBoth()
-		time.Sleep(aWhile)
+		letWorkFinish()
 		c.s2.setDown(true)
 		c.setMembers(c.s1.id, c.w.id)
 		recent := append(c.addBoth(), c.addBoth()...)
-		time.Sleep(aWhile)
+		letWorkFinish()
 		c.w.expectBodies(true, recent, "with one store node")
 		if r, err := c.s1.Redundancy(); err != nil || len(r.FullCopies) != 1 || r.Settled != 2 || r.Unsettled != 4 {
 			t.Errorf("%+v, %v", r, err)
@@ -216,10 +219,10 @@ func TestW5WithOneStoreNodeTheWitnessKeepsNewMail(t *testing.T) {
 func TestB4AndB9AWitnessRepairsOnlyWhatItMustHold(t *testing.T) {
 	withWitness(t, func(t *testing.T, c *witnessCluster) {
 		old := c.addBoth()
-		time.Sleep(aWhile)
+		letWorkFinish()
 		c.s2.setDown(true)
 		recent := c.addBoth()
-		time.Sleep(aWhile)
+		letWorkFinish()
 		for _, id := range recent {
 			if err := c.w.blobs.Delete(id); err != nil {
 				t.Fatal(err)
@@ -230,7 +233,7 @@ func TestB4AndB9AWitnessRepairsOnlyWhatItMustHold(t *testing.T) {
 			t.Errorf("cut off, the witness lacks %d bodies: %v", n, err)
 		}
 		c.w.down.Store(false)
-		time.Sleep(aWhile)
+		letWorkFinish()
 		c.w.expectBodies(true, recent, "repaired")
 		c.w.expectBodies(false, old, "repaired")
 		if n, _, err := c.s1.MissingAt(t.Context(), c.w.id); n != 0 || err != nil {
@@ -243,7 +246,7 @@ func TestAWitnessBecomesAStoreNodeAndTheReverse(t *testing.T) {
 	withWitness(t, func(t *testing.T, c *witnessCluster) {
 		raw := message(largeSize)
 		ids := append(c.addBoth(), c.s1.mustAdd(c.user, raw))
-		time.Sleep(aWhile)
+		letWorkFinish()
 		if err := c.setRole(c.s2, store.RoleWitness); !errors.Is(err, store.ErrConflict) {
 			t.Errorf("a second witness of three nodes: %v", err)
 		}
@@ -251,17 +254,17 @@ func TestAWitnessBecomesAStoreNodeAndTheReverse(t *testing.T) {
 		if err := c.setRole(c.w, store.RoleStore); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(aWhile)
+		letWorkFinish()
 		if err := c.setRole(c.s2, store.RoleWitness); !errors.Is(err, store.ErrConflict) {
 			t.Errorf("a witness while the former one has no mail yet: %v", err)
 		}
 		c.w.down.Store(false)
-		time.Sleep(aWhile)
+		letWorkFinish()
 		c.w.expectBodies(true, ids, "as a store node")
 		if err := c.setRole(c.s2, store.RoleWitness); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(aWhile)
+		letWorkFinish()
 		c.s2.expectBodies(false, ids, "as a witness")
 		if got, err := c.s2.read(ids[2]); err != nil || !bytes.Equal(got, raw) {
 			t.Errorf("read through the witness: %v", err)
