@@ -107,7 +107,7 @@ func (r *Replica) noteClocks(err error) {
 
 // tickWhereLeading ticks where this node leads. Elsewhere it knows nothing of the clocks.
 func (r *Replica) tickWhereLeading(ctx context.Context) error {
-	if !r.cfg.Peers.IsLeader() {
+	if !r.runsLeaderJobs() {
 		r.noteClocks(nil)
 		return nil
 	}

@@ -76,9 +76,10 @@ func (r *Replica) every(ctx context.Context, first, then time.Duration, what str
 // because commands are checked when they are applied.
 // A witness leads only until a store node has caught up, and runs no jobs (W3).
 func (r *Replica) leading(do func(context.Context) error) func(context.Context) error {
-	leads := func() bool { return r.cfg.Peers.IsLeader() && r.Role() == store.RoleStore }
-	return func(ctx context.Context) error { return task.WhileLeader(ctx, leads, do) }
+	return func(ctx context.Context) error { return task.WhileLeader(ctx, r.runsLeaderJobs, do) }
 }
+
+func (r *Replica) runsLeaderJobs() bool { return r.cfg.Peers.IsLeader() && r.Role() == store.RoleStore }
 
 // maintain proposes a background command.
 func (r *Replica) maintain(ctx context.Context, fill func(*storepb.Command)) error {

@@ -271,3 +271,28 @@ func TestAWitnessBecomesAStoreNodeAndTheReverse(t *testing.T) {
 		}
 	})
 }
+
+func TestW3WitnessDoesNotAdvanceTheClock(t *testing.T) {
+	withWitness(t, func(t *testing.T, c *witnessCluster) {
+		ticksUnder := func(leader int) bool {
+			c.mu.Lock()
+			c.leader = leader
+			c.mu.Unlock()
+			before, err := c.s1.replicatedTime()
+			letWorkFinish()
+			tickErr := c.nodes[leader].tickWhereLeading(t.Context())
+			letWorkFinish()
+			after, afterErr := c.s1.replicatedTime()
+			if err := errors.Join(err, tickErr, afterErr); err != nil {
+				t.Fatal(err)
+			}
+			return after > before
+		}
+		if ticksUnder(2) {
+			t.Error("the witness advanced the cluster clock")
+		}
+		if !ticksUnder(0) {
+			t.Error("a store node did not advance the cluster clock")
+		}
+	})
+}
