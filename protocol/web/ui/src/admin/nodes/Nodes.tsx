@@ -3,6 +3,7 @@ import type { Node, Nodes as NodeList, Replacement, Upgrade } from '../api.gen';
 import { ActionButton, AddButton, Badge, change, Facts, labelFor, Noted, Section, Show, Table, terms, translate, useRead, type AdminScreen, type Tone } from '../kit';
 import { said } from '../overview/report';
 import { drain, finishUpgrade, invite, remove, replace } from './actions';
+import { roleName, roles } from './roles';
 import { t } from './words';
 
 export const nodesScreen: AdminScreen = { id: 'nodes', key: 'n', icon: { path: 'M4 4h16v7H4zm0 9h16v7H4zM8 7.5h1m-1 9h1' }, title: () => t.title, View: Nodes };
@@ -30,6 +31,7 @@ function Members({ list }: { list: NodeList }) {
             <strong translate={false}>{label(node)}</strong> {node.drain.leads && <Badge>{t.leads}</Badge>} {node.id === list.self && <Badge>{t.self}</Badge>}
           </Noted>
         )],
+        [roles.role, node => roleName(node.role)],
         [t.state, node => <State {...node} />],
         [t.program, node => node.program],
         [t.maintenance, node => (node.drain.drained
@@ -37,18 +39,20 @@ function Members({ list }: { list: NodeList }) {
           : node.alive && <ActionButton aria-label={`${t.drain}: ${label(node)}`} run={() => drain(node, list)}>{t.drain}</ActionButton>)],
       ]} actions={node => [{ label: t.replace, run: () => replace(node, list) }, { label: t.remove, danger: true, run: () => remove(node, list) }]}>
         <AddButton run={() => invite(list)}>{t.invite}</AddButton>
+        <ActionButton run={() => invite(list, 'witness')}>{t.inviteWitness}</ActionButton>
+        <ActionButton run={() => invite(list, 'replica')}>{t.inviteReplica}</ActionButton>
       </Table>
     </div>
   );
 }
 
-function State({ alive, voter, serves, drain }: Node) {
+function State({ alive, role, voter, ready, serves, drain }: Node) {
   const shown = (tone: Tone, text: string, note = translate(drain.waiting_message, drain.waiting)) => <Noted note={note}><Badge tone={tone}>{text}</Badge></Noted>;
   if (!alive) return shown('bad', t.down, '');
   if (drain.drained && drain.done) return shown('warning', t.drained, t.ended(drain.sessions_ended, drain.cut));
   if (drain.drained) return shown('warning', drain.stands_in ? t.standsIn : t.draining);
-  if (!voter) return shown('warning', t.joining);
-  return serves ? shown('good', t.serves) : shown('warning', t.notReady);
+  if (!voter && role !== 'replica') return shown('warning', t.joining);
+  return ready || serves ? shown('good', t.serves) : shown('warning', t.notReady);
 }
 
 const Replacements = ({ all }: { all: Replacement[] }) => (

@@ -10,9 +10,12 @@ export async function drain({ id, name }: Node, { self }: Nodes) {
   if (await confirm({ title: `${t.drain}: ${name}?`, text: sentences(t.drainDoes, id === self && t.losesPage), action: t.drain })) await change('node.drain', { id });
 }
 
-export async function invite({ nodes }: Nodes) {
-  if (!(await confirm({ title: `${t.invite}?`, text: sentences(t.inviteDoes, !!nodes?.some(node => !node.alive) && t.nodeDown), action: t.invite }))) return;
-  await showInvite(t.invite, (await change('node.invite')).token);
+export async function invite({ nodes }: Nodes, role?: 'witness' | 'replica') {
+  const texts = { store: [t.invite, t.inviteDoes], witness: [t.inviteWitness, t.inviteWitnessDoes], replica: [t.inviteReplica, t.inviteReplicaDoes] };
+  const [title, does] = texts[role ?? 'store'];
+  const voterDown = role !== 'replica' && !!nodes?.some(node => !node.alive && node.role !== 'replica');
+  if (!(await confirm({ title: `${title}?`, text: sentences(does, voterDown && t.nodeDown), action: title }))) return;
+  await showInvite(title, (await change('node.invite', { role })).token);
 }
 
 export async function replace({ id, name }: Node, { self }: Nodes) {
@@ -22,11 +25,11 @@ export async function replace({ id, name }: Node, { self }: Nodes) {
   if (token) await showInvite(title, token);
 }
 
-export async function remove({ id, name }: Node, { self, nodes }: Nodes) {
+export async function remove({ id, name, role }: Node, { self, nodes }: Nodes) {
   // A removed node does not hear that it is done.
   if (id === self) throw new Error(t.removeElsewhere);
   const left = (nodes ?? []).filter(node => node.id !== id && node.voter && node.alive).length;
-  await confirmByName(name, sentences(t.removeDoes, left < 3 && t.tooFew), () => removeUntilDone(id));
+  await confirmByName(name, sentences(t.removeDoes, role !== 'replica' && left < 3 && t.tooFew), () => removeUntilDone(id));
 }
 
 const removalSeconds = 30;

@@ -26,6 +26,12 @@ export const t = words('admin.nodes', {
   invite: 'Add node',
   inviteDoes:
     'Creates a join token for one node, valid for one hour. A node that joins with this token gets a copy of all mail and keys.',
+  inviteWitness: 'Add witness',
+  inviteWitnessDoes:
+    'Creates a join token for a witness, valid for one hour. With a witness, two store nodes can tolerate one failure. It needs only a small machine, but gets the keys, all metadata and recent mail.',
+  inviteReplica: 'Add off-site replica',
+  inviteReplicaDoes:
+    'Creates a join token for an off-site replica, valid for one hour. It gets a copy of all mail and keys. It does not vote or serve clients, and can take over if the main site is lost.',
   nodeDown: 'A node is down. If it is permanently lost, replace it instead: adding a node does not restore redundancy.',
   runThere: 'Run this command on the new server, with an empty data directory.',
 

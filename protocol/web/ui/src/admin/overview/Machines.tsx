@@ -1,7 +1,8 @@
 // A row for each node, and the map of who reaches whom.
 import { number, size } from '../../core/format';
 import type { HealthDisk, HealthNode } from '../api.gen';
-import { Badge, Table, terms, type Tone } from '../kit';
+import { Badge, Noted, Table, terms, type Tone } from '../kit';
+import { duration, roleName, roles, servesClients } from '../nodes/roles';
 import { t } from './words';
 
 function stateOf(node: HealthNode): { tone: Tone; text: string } {
@@ -11,15 +12,25 @@ function stateOf(node: HealthNode): { tone: Tone; text: string } {
   return { tone: 'warning', text: node.vitals?.disk.full ? t.diskFull : t.notReady };
 }
 
+/** The server's estimate of a witness's disk ends at a year. */
+const year = 365 * 86400;
+
+function roleNote({ role, recovery_point_seconds: age, vitals }: HealthNode): string {
+  if (role === 'replica') return age == null ? roles.noRecoveryPoint : roles.recoveryPoint(duration(age));
+  const seconds = vitals?.witness?.outage_seconds;
+  return seconds == null ? '' : roles.lasts(seconds < year ? duration(seconds) : roles.overAYear);
+}
+
 export const Machines = ({ nodes }: { nodes: HealthNode[] }) => (
   <section class="site-card machines">
     <div>
       <h2>{t.machines}</h2>
       <Table rows={nodes} id={node => node.id} empty={terms.none} columns={[
-        [t.machine, node => <><strong translate={false}>{node.name}</strong> {node.leads && <Badge>{t.leads}</Badge>}{!node.voter && <Badge>{t.noVote}</Badge>}</>],
+        [t.machine, node => <><strong translate={false}>{node.name}</strong> {node.leads && <Badge>{t.leads}</Badge>}{!node.voter && node.role !== 'replica' && <Badge>{t.noVote}</Badge>}</>],
+        [roles.role, node => <Noted note={roleNote(node)}>{roleName(node.role)}</Noted>],
         [t.state, node => <Badge tone={stateOf(node).tone}>{stateOf(node).text}</Badge>],
         [t.lag, node => node.reached && number(node.lag)],
-        [t.sessions, node => node.vitals && number(node.vitals.sessions)],
+        [t.sessions, node => node.vitals && servesClients(node) && number(node.vitals.sessions)],
         [t.disk, node => node.vitals && <Disk {...node.vitals.disk} />],
         [t.version, node => node.version],
       ]} />

@@ -4,6 +4,7 @@ import { locale, number } from '../../core/format';
 import { href } from '../../core/router';
 import type { HealthReport } from '../api.gen';
 import { Badge, Facts, labelFor, terms, when, type Tone } from '../kit';
+import { servesClients } from '../nodes/roles';
 import { t } from './words';
 
 export const Card = ({ title, link, children }: { title: string; link?: string; children: ComponentChildren }) => (
@@ -27,7 +28,7 @@ export function Backups({ report }: { report: HealthReport }) {
 
 export const Certificates = ({ report }: { report: HealthReport }) => (
   <Card title={t.certificates}>
-    <Facts of={(report.nodes ?? []).map(({ name, vitals }) => [name, vitals?.certificate_until
+    <Facts of={(report.nodes ?? []).filter(servesClients).map(({ name, vitals }) => [name, vitals?.certificate_until
       ? <>{t.until(new Date(vitals.certificate_until).toLocaleDateString(locale.value, { dateStyle: 'medium' }))} {vitals.own_certificate && <Badge>{t.selfSigned}</Badge>}{vitals.acme_certificate && <Badge>ACME</Badge>}</>
       : t.unknown])} />
   </Card>
