@@ -27,6 +27,7 @@ func WaitingFeatures(version uint32) []Text {
 		{store.FormatJMAP, i18n.New("health.features-web", "webmail, admin UI, JMAP, Sieve filters")},
 		{store.FormatUndelete, i18n.New("health.features-undelete", "undelete, accounts from LDAP, imported password hashes, CA rotation")},
 		{store.FormatGuards, i18n.New("health.features-guards", "limits on storage outside the quota, stricter rules for shares, holds and removed accounts")},
+		{store.FormatRoles, i18n.New("health.features-roles", "witnesses, off-site replicas")},
 	} {
 		if version != 0 && version < f.since {
 			out = append(out, NewText(f.what))

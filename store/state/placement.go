@@ -201,24 +201,30 @@ func (p *Placement) OnNoStoreNode(limit int) (ids []store.BodyID, err error) {
 	return ids, err
 }
 
-// CountEmails counts the emails that are settled and those that are not, each up to limit.
+// CountEmails counts the live emails that are settled and those that are not, each up to limit.
 func (p *Placement) CountEmails(limit int64) (settled, unsettled int64, err error) {
 	border := key(tabRefs, p.record.SettledBelow)
-	if settled, err = countKeysUpTo(p.r, key(tabRefs), border, limit); err != nil {
+	if settled, err = countLive(p.r, key(tabRefs), border, limit); err != nil {
 		return 0, 0, err
 	}
-	unsettled, err = countKeysUpTo(p.r, border, after(key(tabRefs)), limit)
+	unsettled, err = countLive(p.r, border, after(key(tabRefs)), limit)
 	return settled, unsettled, err
 }
 
-func countKeysUpTo(r kv.Reader, from, end []byte, limit int64) (n int64, err error) {
+func countLive(r kv.Reader, from, end []byte, limit int64) (n int64, err error) {
 	it, err := r.Iter(from, end)
 	if err != nil {
 		return 0, err
 	}
 	defer it.Close()
 	for ok := it.First(); ok && n < limit; ok = it.Next() {
-		n++
+		refs := &storepb.EmailRefs{}
+		if err := unmarshal(it.Value(), refs); err != nil {
+			return 0, err
+		}
+		if refs.Refs > 0 {
+			n++
+		}
 	}
 	return n, it.Err()
 }
