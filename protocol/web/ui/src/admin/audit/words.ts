@@ -137,6 +137,9 @@ export const deeds: Record<string, string> = words('admin.audit.methods', {
   'log-level': 'Change log level',
   'cluster.rotate-keys': 'Rotate gossip keys',
   'node.remove': 'Remove node',
+  'node.role': 'Change node role',
+  'promote': 'Promote off-site replica',
+  'merge': 'Merge mail from the old site',
 });
 
 /** The fields of requests that the log keeps. */
@@ -166,6 +169,8 @@ export const fieldNames: Record<string, string> = words('admin.audit.fields', {
   filter: 'Filter',
   folder: 'Folder',
   force: 'Forced',
+  confirm: 'Confirmed',
+  directories: 'Data directories',
   from: 'From',
   frontend: 'Front end',
   header: 'Header',

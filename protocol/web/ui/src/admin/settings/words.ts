@@ -19,6 +19,7 @@ export const groups: Record<string, string> = words('admin.settings.groups', {
   health: 'Alerts and weekly report',
   cluster: 'Maintenance and upgrades',
   frontends: 'Front ends',
+  replica: 'Off-site replicas',
   account: 'Accounts',
   mailbox: 'Mailboxes',
   backup: 'Backups',
