@@ -172,7 +172,7 @@ func (d *delayLine) forward(dst io.WriteCloser, src io.Reader) {
 		defer dst.Close()
 		for p := range packets {
 			time.Sleep(time.Until(p.due)) // this is the delay of the line
-			_, _ = dst.Write(p.data) // the other direction notices a broken connection
+			_, _ = dst.Write(p.data)      // the other direction notices a broken connection
 		}
 	})
 	for buffer := make([]byte, 64<<10); ; {
