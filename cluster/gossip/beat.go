@@ -79,7 +79,12 @@ type peer struct {
 	seq     uint64
 	bye     bool
 	lastRun uint64 // the run before this one: its late beats are told from those of a new start
+	lastSeq uint64 // the newest beat of lastRun
 }
+
+// silentRun is how long a run must be silent before the run that it displaced is heard again. It is
+// less than staleAfter, so the node is not suspected meanwhile.
+const silentRun = 4 * beatEvery
 
 // newer notes a beat, unless it is older than what is known.
 func (p *peer) newer(b beat, now time.Time) bool {
@@ -88,10 +93,11 @@ func (p *peer) newer(b beat, now time.Time) bool {
 		if b.Seq <= p.seq {
 			return false
 		}
-	case b.Run == p.lastRun && p.run != 0:
+	// Runs have no order. A late beat of a dead run can displace the live one, which must then win again.
+	case b.Run == p.lastRun && p.run != 0 && (b.Seq <= p.lastSeq || now.Sub(p.member.Heard) < silentRun):
 		return false
 	default:
-		p.lastRun = p.run
+		p.lastRun, p.lastSeq = p.run, p.seq
 	}
 	p.run, p.seq, p.bye = b.Run, b.Seq, b.Bye
 	p.member.Name, p.member.Health, p.member.Heard = b.Name, b.Health, now
