@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
@@ -105,7 +106,7 @@ func (n *simNode) start() error {
 	if err == nil || !p.alive() {
 		return nil
 	}
-	if p.end(killed, fmt.Sprintf("refuses to start: %v", err)) && joiner == nil && !n.condemned.Load() {
+	if p.end(killed, fmt.Sprintf("refuses to start: %v", err)) && joiner == nil && !n.mayFail(err) {
 		n.s.violation("%s does not start: %v", n, err)
 	}
 	return err
@@ -193,10 +194,17 @@ func (p *simProcess) exit(err error) {
 	case !p.end(killed, fmt.Sprintf("stops itself: %v", err)):
 	case errors.Is(err, cluster.ErrStartAgain):
 		p.on.startAfter(10 * time.Millisecond)
-	case !p.on.condemned.Load() && !p.on.retired.Load():
+	case !p.on.mayFail(err) && !p.on.retired.Load():
 		p.s.violation("%s stopped itself: %v", p.on, err)
 	}
 	runtime.Goexit()
+}
+
+// mayFail reports whether a fault explains why the node stops or does not start. Applying a command
+// cannot wait for space, so an inline body that does not fit stops the node, as any write of the state does.
+func (n *simNode) mayFail(err error) bool {
+	free, _ := n.disk.freeBytes()
+	return n.condemned.Load() || free == 0 && (errors.Is(err, store.ErrNoSpace) || errors.Is(err, syscall.ENOSPC))
 }
 
 // simCrash says how a process ends: killed, or the percentage of unsynced data that survives a
