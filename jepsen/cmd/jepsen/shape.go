@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/quorumail/quorumail/jepsen/db"
 	"github.com/quorumail/quorumail/jepsen/history"
@@ -51,7 +52,7 @@ func possibleOrphans(h *history.History) int {
 		case o.Kind != history.Deliver && o.Kind != history.Accept && o.Kind != history.Append:
 		case o.Outcome == history.OK:
 			acknowledged++
-		case o.Session != 0: // it had a connection
+		case o.Outcome == history.Unknown, o.Kind == history.Append && o.Session != 0, strings.Contains(o.Error, "final dot"):
 			unacknowledged++
 		}
 	}
