@@ -67,7 +67,7 @@ type Intervals struct {
 	Barrier     time.Duration // longest ReadBarrier; default 4 s
 	Straggler   time.Duration // how long Finish waits for more acknowledgements than a majority; default 5 ms
 	Abandon     time.Duration // how long after a majority an unfinished copy may still take; default 1 s
-	SlowCopy    time.Duration // how long a store node may take for a small body before a witness gets it too; default 250 ms
+	SlowCopy    time.Duration // how far a store node may fall behind another with a small body before a witness gets it too; default 250 ms
 	Stream      time.Duration // longest time without progress while a body is read from a peer; default 10 s
 	StreamIdle  time.Duration // unused body streams are closed after it; default 30 s
 	Ready       time.Duration // between two looks at the node's readiness; default 1 s

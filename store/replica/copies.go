@@ -73,8 +73,11 @@ type copying struct {
 	upload  *Upload
 	id      store.BodyID
 	epoch   uint64
-	timely  time.Duration // a store node that takes longer is slow
 	results chan copyResult
+
+	began    time.Time
+	leeway   time.Duration // see slowAfter
+	firstAck atomic.Int64  // nanoseconds after began; 0 until there is one
 
 	// The copies outlive the call that began them: one that is nearly done spares the cluster a repair.
 	ctx     context.Context
@@ -97,7 +100,7 @@ func (r *Replica) replicate(ctx context.Context, u *Upload, id store.BodyID, ref
 	}
 	targets := len(plan.stores) + len(plan.witnesses)
 	c := &copying{r: r, plan: plan, upload: u, id: id, epoch: ref.Epoch, results: make(chan copyResult, targets), memory: ref.EncodedBytes,
-		timely: r.cfg.Intervals.SlowCopy + time.Duration(ref.EncodedBytes)*time.Second/slowCopyBytesPerSecond}
+		began: time.Now(), leeway: r.cfg.Intervals.SlowCopy + time.Duration(ref.EncodedBytes)*time.Second/slowCopyBytesPerSecond}
 	if u.encoded.Bytes() == nil {
 		c.memory = int64(targets) * streamBuffer // the body is in its spool: a few large ones on a slow line must not keep all others out
 	}
@@ -120,21 +123,34 @@ func (r *Replica) replicate(ctx context.Context, u *Upload, id store.BodyID, ref
 
 // start begins a copy to each of some servers.
 func (c *copying) start(servers []store.ServerID) {
-	began := time.Now()
 	for _, to := range servers {
 		c.upload.retain()
 		c.running.Add(1)
 		c.r.wg.Go(func() {
 			res := copyResult{server: to}
 			res.incarnation, res.err = c.r.copyTo(c.ctx, to, c.id, c.epoch, c.upload)
-			if res.err == nil && time.Since(began) < c.timely {
-				c.r.slow.Delete(to)
+			if res.err == nil {
+				c.acknowledged(to)
 			}
 			c.upload.release()
 			c.results <- res
 			c.done()
 		})
 	}
+}
+
+func (c *copying) acknowledged(by store.ServerID) {
+	took := time.Since(c.began)
+	c.firstAck.CompareAndSwap(0, max(int64(took), 1))
+	if took < c.slowAfter() {
+		c.r.slow.Delete(by)
+	}
+}
+
+// slowAfter returns how long a store node may take. It is measured against the fastest one: if all
+// are equally busy, a witness's copy only adds to the load.
+func (c *copying) slowAfter() time.Duration {
+	return 2*time.Duration(c.firstAck.Load()) + c.leeway
 }
 
 func (c *copying) done() {

@@ -69,11 +69,11 @@ func (c *copying) gather(ctx context.Context, lost <-chan struct{}) ([]*storepb.
 	t := &tally{sets: c.plan.sets, open: slices.Clone(c.plan.stores), standby: c.plan.witnesses}
 	c.start(c.plan.stores)
 	var overdue, straggler <-chan time.Time
-	if len(t.standby) > 0 {
-		overdue = time.After(c.timely)
-	}
 	for {
 		c.callWitnessesIfNeeded(t)
+		if overdue == nil && len(t.standby) > 0 && len(t.acks) > 0 {
+			overdue = time.After(time.Until(c.began.Add(c.slowAfter())))
+		}
 		switch {
 		case !t.enough(slices.Concat(t.open, t.standby)...):
 			return nil, t.tooFew(nil)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
 	"runtime"
 	"sync/atomic"
 	"testing"
@@ -30,7 +31,8 @@ type witnessCluster struct {
 	*testCluster
 	s1, s2, w *testNode
 	user      store.AccountID
-	noSync    atomic.Bool // the fsyncs of s2's inline bodies fail
+	noSync    atomic.Bool  // the fsyncs of s2's inline bodies fail
+	putDelay  atomic.Int64 // of large bodies, on every node
 }
 
 type failingSync struct {
@@ -45,6 +47,17 @@ func (s failingSync) Sync() error {
 	return s.Store.Sync()
 }
 
+type slowPut struct {
+	blob.Store
+	delay *atomic.Int64
+}
+
+func (s slowPut) Put(ctx context.Context, id store.BodyID, epoch uint64, encoded io.Reader, size int64, sync bool) error {
+	err := s.Store.Put(ctx, id, epoch, encoded, size, sync)
+	time.Sleep(time.Duration(s.delay.Load())) // the fsync
+	return err
+}
+
 func withWitness(t *testing.T, test func(*testing.T, *witnessCluster)) {
 	// Pooled compressors hold channels, which must not pass into or out of a bubble.
 	emptyPools := func() { runtime.GC(); runtime.GC() }
@@ -55,6 +68,7 @@ func withWitness(t *testing.T, test func(*testing.T, *witnessCluster)) {
 		c.testCluster = newTestCluster(t, func(cfg *Config) {
 			cfg.Now = time.Now
 			cfg.Intervals.Ready, cfg.Intervals.Fetch, cfg.Intervals.Straggler = 500*time.Millisecond, 500*time.Millisecond, 5*time.Millisecond
+			cfg.Blobs = slowPut{cfg.Blobs, &c.putDelay}
 			if cfg.Self == "n2" {
 				cfg.Blobs = failingSync{cfg.Blobs, &c.noSync}
 			}
@@ -178,6 +192,17 @@ func TestB1AWitnessStandsInForASlowStoreNode(t *testing.T) {
 		time.Sleep(time.Second) // for the store node's copy, which shows that it is fast again
 		if id := c.s1.mustAdd(c.user, message(largeSize)); c.w.has(id) {
 			t.Error("the witness still gets bodies after the store node has recovered")
+		}
+	})
+}
+
+func TestEquallyBusyStoreNodesDoNotCallTheWitness(t *testing.T) {
+	withWitness(t, func(t *testing.T, c *witnessCluster) {
+		c.putDelay.Store(int64(time.Second))
+		defer c.putDelay.Store(0)
+		c.s1.mustAdd(c.user, message(largeSize))
+		if n := c.w.puts.Load(); n != 0 {
+			t.Errorf("%d streams were opened to the witness", n)
 		}
 	})
 }
