@@ -88,6 +88,9 @@ func (n *Node) handOverTo(ctx context.Context, others []Server) error {
 			continue
 		}
 		n.trans.away.releaseAll()
+		if n.cfg.IsWitness(n.cfg.ID) {
+			defer n.quiesce()()
+		}
 		return n.raft.LeadershipTransferToServer(raft.ServerID(a.s.ID), raft.ServerAddress(a.s.Address)).Error()
 	}
 	return errors.Join(errs...)

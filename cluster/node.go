@@ -88,6 +88,7 @@ type Node struct {
 	meetings  meetings
 	news      commitNewsBox
 	admission *admission
+	quiet     atomic.Bool // see quiesce
 	backlog   backlog
 	offsite   offsite
 	exports   exports

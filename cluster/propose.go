@@ -162,6 +162,9 @@ func (n *Node) applyHere(ctx context.Context, cmd []byte, committed <-chan uint6
 	if err := n.admission.awaitTurn(ctx); err != nil {
 		return 0, false, err
 	}
+	if n.quiet.Load() {
+		return 0, false, raft.ErrLeadershipTransferInProgress
+	}
 	type word struct {
 		index uint64
 		err   error

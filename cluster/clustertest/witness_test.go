@@ -111,3 +111,33 @@ func TestADistantWitnessDelaysNeitherProposalsNorBarriers(t *testing.T) {
 		c.net.SlowNode("n3", 0, 0)
 	})
 }
+
+func TestW3ADistantWitnessTransfersLeadershipUnderLoad(t *testing.T) {
+	withWitness(t, func(t *testing.T, c *Cluster) {
+		c.net.SlowNode("n3", 80*time.Millisecond, 0)
+		c.Kill("n2")
+		c.mustPropose("n1", "without n2 ", 5)
+		c.Kill("n1")
+		if err := c.Restart("n2"); err != nil {
+			t.Fatal(err)
+		}
+		c.StartLoad(32)
+		if err := c.until("the witness leads", func() bool { return c.leads("n3") }); err != nil {
+			t.Fatal(err)
+		}
+		began := time.Now()
+		if err := c.until("n2 leads", func() bool { return c.leads("n2") }); err != nil {
+			t.Fatal(err)
+		}
+		if took := time.Since(began); took > 3*time.Second {
+			t.Errorf("the witness was the leader for %v", took)
+		}
+		c.net.SlowNode("n3", 0, 0)
+		if _, err := c.StopLoad(); err != nil {
+			t.Error(err)
+		}
+		if err := c.Restart("n1"); err != nil {
+			t.Fatal(err)
+		}
+	})
+}
