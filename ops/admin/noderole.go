@@ -18,6 +18,7 @@ type RoleChange struct {
 // RemoveRequest removes a node (method "node.remove").
 type RemoveRequest struct {
 	ID string `json:"id"` // or the node's name
-	// Force removes a running store node even if only one store node and a witness remain.
+	// Force removes a running store node even if only one store node and a witness remain, and an
+	// unreachable node even if no other store node has some of its messages.
 	Force bool `json:"force,omitempty"`
 }

@@ -52,12 +52,21 @@ func (f Facts) storeNodeDown() bool {
 	return slices.ContainsFunc(f.WithRole(store.RoleStore), func(n Node) bool { return n.Voter && !n.available() })
 }
 
+// singleStoreNode reports whether the witness holds the second copy of all new mail for lack of a
+// second store node.
+func (f Facts) singleStoreNode() bool { return len(f.WithRole(store.RoleStore)) == 1 }
+
 // witnessRoom warns of a witness whose disk would not outlast the repair of a store node.
 func (f Facts) witnessRoom(n Node) []Finding {
 	if n.Vitals == nil || n.Vitals.Witness == nil || n.diskFull() || n.Vitals.Witness.Outage() >= f.Limits.WitnessOutage {
 		return nil
 	}
 	estimate := n.Vitals.Witness.Estimate()
+	if f.singleStoreNode() {
+		return []Finding{NewFinding(Warning, "witness.space", n.Name,
+			i18n.New("health.witness-alone", "with only one store node, the witness %s keeps all new mail, and its disk will last %s; then new mail is deferred", n.Name, estimate),
+			i18n.New("health.witness-alone-remedy", "add a second store node (`quorumail invite`)"))}
+	}
 	if f.storeNodeDown() {
 		return []Finding{NewFinding(Warning, "witness.space", n.Name,
 			i18n.New("health.witness-filling", "a store node is out of service, and the disk of the witness %s will last %s; then new mail is deferred", n.Name, estimate),
@@ -81,7 +90,7 @@ func (n Node) witnessFull() Finding {
 }
 
 func (n Node) relieveWitness() i18n.Message {
-	return i18n.New("health.witness-full-remedy", "the witness frees its space when all store nodes are running and have caught up (`quorumail status --watch`); otherwise enlarge its disk (`df -h %s`)", n.Vitals.Disk.Path)
+	return i18n.New("health.witness-full-remedy", "the witness frees its space when there are at least two store nodes, and all are running and have caught up (`quorumail status --watch`); otherwise enlarge its disk (`df -h %s`)", n.Vitals.Disk.Path)
 }
 
 // singleCopies is the finding of condition W5.

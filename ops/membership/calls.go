@@ -22,6 +22,7 @@ type Calls interface {
 // Methods between nodes.
 const (
 	methodRemove = "membership.remove"
+	methodForce  = "membership.force-removal"
 	methodWaits  = "membership.waits"
 	methodRotate = "membership.rotate-keys"
 	methodGossip = "membership.gossip"
@@ -74,6 +75,10 @@ func (m *Manager) Register() {
 	m.cfg.Calls.Handle(methodRemove, func(_ context.Context, _ cluster.ServerID, req []byte) ([]byte, error) {
 		return resultOf(m.removeAsLeader(cluster.ServerID(req)))
 	})
+	m.cfg.Calls.Handle(methodForce, func(_ context.Context, _ cluster.ServerID, req []byte) ([]byte, error) {
+		m.force(cluster.ServerID(req))
+		return resultOf(m.removeAsLeader(cluster.ServerID(req)))
+	})
 	m.cfg.Calls.Handle(methodWaits, func(context.Context, cluster.ServerID, []byte) ([]byte, error) {
 		return json.Marshal(m.ownWaits())
 	})
@@ -82,7 +87,30 @@ func (m *Manager) Register() {
 // Remove asks the leader to remove a member for ever, and tells how far that is. Ask again until it is done: a wish that nobody repeats
 // for 15 seconds is forgotten. Errors: store.ErrNotFound, store.ErrConflict for the last voter, store.ErrUnavailable.
 func (m *Manager) Remove(ctx context.Context, id cluster.ServerID) (Progress, error) {
-	raw, err := m.askLeader(ctx, methodRemove, []byte(id))
+	return m.askToRemove(ctx, methodRemove, id)
+}
+
+// ForceRemove is Remove, but if the member is unreachable, it gives up the bodies that no other
+// store node has.
+func (m *Manager) ForceRemove(ctx context.Context, id cluster.ServerID) (Progress, error) {
+	return m.askToRemove(ctx, methodForce, id)
+}
+
+func (m *Manager) force(id cluster.ServerID) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.forced[id] = time.Now()
+}
+
+// isForced reports whether an administrator is still asking to remove a member by force.
+func (m *Manager) isForced(id cluster.ServerID) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return time.Since(m.forced[id]) <= askedFor
+}
+
+func (m *Manager) askToRemove(ctx context.Context, method string, id cluster.ServerID) (Progress, error) {
+	raw, err := m.askLeader(ctx, method, []byte(id))
 	if err != nil {
 		return Progress{}, err
 	}

@@ -68,6 +68,7 @@ type Manager struct {
 
 	mu      sync.Mutex
 	asked   map[cluster.ServerID]time.Time // who shall be removed, and when somebody last asked for it; guarded by mu
+	forced  map[cluster.ServerID]time.Time // likewise, for a removal by force; guarded by mu
 	waits   map[cluster.ServerID]string    // why a member does not vote, or is not removed, yet; guarded by mu
 	led     uint64                         // the term in which the state was read behind a barrier; guarded by mu
 	began   map[uint64]time.Time           // when a reconfigure command was first seen here; guarded by mu
@@ -86,7 +87,8 @@ func New(cfg Config) *Manager {
 			*d.v = d.def
 		}
 	}
-	return &Manager{cfg: cfg, wake: make(chan struct{}, 1), asked: map[cluster.ServerID]time.Time{}, waits: map[cluster.ServerID]string{}, began: map[uint64]time.Time{}}
+	return &Manager{cfg: cfg, wake: make(chan struct{}, 1), asked: map[cluster.ServerID]time.Time{}, forced: map[cluster.ServerID]time.Time{},
+		waits: map[cluster.ServerID]string{}, began: map[uint64]time.Time{}}
 }
 
 // stepTimeout bounds one step of the leader: scans read whole indexes.
@@ -151,6 +153,7 @@ func (m *Manager) forgetLeadership() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	clear(m.asked)
+	clear(m.forced)
 	clear(m.waits)
 	clear(m.began)
 	m.led, m.capable, m.scanned = 0, 0, scans{}

@@ -54,3 +54,38 @@ func TestAnUnreachableReplicaDoesNotDelayAMembershipChange(t *testing.T) {
 		t.Errorf("%+v %v", p, err)
 	}
 }
+
+func TestB4AFullWitnessCanBeReplacedWhileAStoreNodeIsDown(t *testing.T) {
+	w := newWorld(t, "a", "b", "w")
+	w.add("x", false)
+	w.setRole("w", store.RoleWitness)
+	w.setRole("x", store.RoleWitness)
+	w.missing["b"] = -1
+	if err := w.letLeaderWork(); err != nil {
+		t.Error(err)
+	}
+	if p, err := w.remove("a", "w"); err != nil || !p.Done {
+		t.Errorf("%+v %v", p, err)
+	}
+	w.want("a", "b", "x")
+}
+
+// The disk of b is lost, and one body is corrupt on a. The witness dropped its copy long ago.
+func TestB4OnlyForceGivesUpABodyThatALostNodeMayHold(t *testing.T) {
+	w := newWorld(t, "a", "b", "w")
+	w.setRole("w", store.RoleWitness)
+	w.named["a"], w.missing["b"] = []store.BodyID{{1}}, -1
+	if p, err := w.remove("a", "b"); err != nil || p.Done || !strings.Contains(p.Waiting, "add --force") {
+		t.Errorf("without force: %+v %v", p, err)
+	}
+	w.missing["b"] = 0
+	w.manager("a").force("b")
+	if p, err := w.remove("a", "b"); err != nil || p.Done {
+		t.Errorf("with force, while the node answers and has the body: %+v %v", p, err)
+	}
+	w.missing["b"] = -1
+	if p, err := w.remove("a", "b"); err != nil || !p.Done {
+		t.Errorf("with force: %+v %v", p, err)
+	}
+	w.want("a", "w")
+}

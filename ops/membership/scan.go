@@ -76,16 +76,24 @@ func (m *Manager) scanBodies(ctx context.Context, s snapshot, target, must []clu
 		of = append(of, <-found)
 	}
 	err := judgeScans(s, of, target, must, nil)
-	if err == nil || len(nowhere(of)) == 0 {
+	// A witness does not name a body that it need not hold, as long as another node may have it.
+	stores := slices.DeleteFunc(slices.Clone(of), func(a scanned) bool { return s.role(a.id) != store.RoleStore })
+	if err == nil || len(nowhere(stores)) == 0 {
 		return err
 	}
-	all := slices.Clone(of)
+	var rest []scanned
 	for range others {
-		all = append(all, <-more)
+		rest = append(rest, <-more)
 	}
-	gone := nowhere(all)
+	gone := nowhere(slices.Concat(of, rest))
 	if len(gone) == 0 {
-		return err
+		var leaving cluster.ServerID
+		if gone, leaving = onlyOnLeaving(s, stores, rest); len(gone) == 0 {
+			return err
+		}
+		if !m.isForced(leaving) {
+			return errors.New(i18n.Stored("node.only-on-leaving", "%d messages are on no reachable store node; if %s is lost permanently, add --force to give them up", len(gone), s.name(leaving)))
+		}
 	}
 	m.cfg.Logger.Warn("message bodies are lost: no node holds them, so membership changes do not wait for them", "pkg", "membership", "count", len(gone), "first", gone[0].String())
 	return judgeScans(s, of, target, must, gone)
@@ -103,24 +111,51 @@ func (m *Manager) askForScans(ctx context.Context, servers []cluster.ServerID) <
 	return answers
 }
 
+// onlyOnLeaving lists the bodies that, of the store nodes, only an unreachable voter that is to
+// leave may hold. stores are the scans of those that stay, and rest those of the other members.
+func onlyOnLeaving(s snapshot, stores, rest []scanned) ([]store.BodyID, cluster.ServerID) {
+	i := slices.IndexFunc(rest, func(a scanned) bool { return a.err != nil && slices.Contains(s.voters(), a.id) })
+	if i < 0 {
+		return nil, ""
+	}
+	return nowhere(slices.Concat(stores, rest[:i], rest[i+1:])), rest[i].id
+}
+
+// wholeStoresNeeded returns how many store nodes of the target must hold every body. A witness is
+// whole without the older bodies, so it cannot be their second copy. A change that drops no store
+// node need not wait for one that is down, or a full witness could not be replaced during an outage.
+func wholeStoresNeeded(s snapshot, of []scanned, target []cluster.ServerID) int {
+	isStore := func(id cluster.ServerID) bool { return s.role(id) == store.RoleStore }
+	dropsStore := slices.ContainsFunc(minus(s.voters(), target), isStore)
+	stores := 0
+	for _, a := range of {
+		if isStore(a.id) && (dropsStore || a.err == nil) {
+			stores++
+		}
+	}
+	return min(max(stores, 1), 2)
+}
+
+// lacksBesides counts the bodies that a server lacks, apart from those that are gone.
+func (a scanned) lacksBesides(gone []store.BodyID) int64 {
+	named := slices.DeleteFunc(slices.Clone(a.ids), func(id store.BodyID) bool { return !slices.Contains(gone, id) })
+	return a.total - int64(len(named))
+}
+
 // judgeScans is whole's answer, given the target's scans. Bodies that are gone everywhere do not count: no change makes it worse for them, and
 // without changes the cluster could never replace a node again.
 func judgeScans(s snapshot, of []scanned, target, must []cluster.ServerID, gone []store.BodyID) error {
 	holders, answered, lacking := 0, 0, []string(nil)
-	enough, stores, wholeStores := true, 0, 0
+	enough, wholeStores := true, 0
 	for _, a := range of {
-		isStore := s.role(a.id) == store.RoleStore
-		if isStore {
-			stores++
-		}
 		if a.err == nil {
 			answered++
 		}
-		missing := a.total - int64(len(gone)) // each of them is among those that it lacks
+		missing := a.lacksBesides(gone)
 		switch {
 		case a.err == nil && missing == 0:
 			holders++
-			if isStore {
+			if s.role(a.id) == store.RoleStore {
 				wholeStores++
 			}
 			continue
@@ -132,8 +167,7 @@ func judgeScans(s snapshot, of []scanned, target, must []cluster.ServerID, gone 
 		enough = enough && !slices.Contains(must, a.id)
 	}
 	// A whole server holds every live body, so a majority of whole servers has each body on a majority.
-	// A witness is whole without the older bodies, so these need two whole store nodes, if there are two.
-	if enough && holders > len(target)/2 && wholeStores >= min(max(stores, 1), 2) {
+	if enough && holders > len(target)/2 && wholeStores >= wholeStoresNeeded(s, of, target) {
 		return nil
 	}
 	slices.Sort(lacking)

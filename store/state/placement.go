@@ -2,7 +2,6 @@ package state
 
 import (
 	"encoding/binary"
-	"math"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -115,11 +114,15 @@ func (p *Placement) Settleable() uint64 {
 	if len(p.stores) == 0 || witnessVotes && len(p.FullCopies()) < 2 {
 		return p.record.SettledBelow
 	}
-	below := uint64(math.MaxUint64)
+	var synced []uint64
 	for _, id := range p.stores {
-		below = min(below, p.servers[id].GetSyncedBelow())
+		synced = append(synced, p.servers[id].GetSyncedBelow())
 	}
-	return max(below, p.record.SettledBelow)
+	slices.Sort(synced)
+	if !witnessVotes {
+		synced = synced[max(len(synced)-2, 0):] // two copies suffice, so that a dead node does not block the join
+	}
+	return max(synced[0], p.record.SettledBelow)
 }
 
 // StoresLacking returns how many of the voting store nodes are noted as lacking a body, and how

@@ -103,6 +103,18 @@ func TestAWitnessIsResponsibleOnlyForMailSinceItVotes(t *testing.T) {
 	}
 }
 
+func TestAWitnessThatJoinsBesideADeadNodeNeedsNoOldMail(t *testing.T) {
+	b := newBench(t, "")
+	b.do(add(b.body("before"), b.account("u@example.test")))
+	b.inviteAs("w", store.RoleWitness)
+	for i, reporter := range []string{"a", "b"} {
+		b.reportAll(reporter)
+		if p := b.placement(); (p.SettledBelow() == p.NextEmail()) != (i == 1) {
+			t.Errorf("after the report of %s, emails below %d of %d are settled", reporter, p.SettledBelow(), p.NextEmail())
+		}
+	}
+}
+
 // A report that was proposed before a store node became a witness must not vouch for the bodies that
 // it has dropped since.
 func TestALateReportDoesNotEndARebuild(t *testing.T) {

@@ -40,7 +40,11 @@ func (r *Roster) remove(ctx context.Context, req admin.RemoveRequest) (admin.Rem
 	if err := r.checkRemoval(ctx, id, req.Force); err != nil {
 		return admin.Removal{}, err
 	}
-	p, err := r.manager.Remove(ctx, id)
+	remove := r.manager.Remove
+	if req.Force {
+		remove = r.manager.ForceRemove
+	}
+	p, err := remove(ctx, id)
 	return admin.Removal{ID: string(id), Done: p.Done, Waiting: p.Waiting}, err
 }
 
