@@ -38,7 +38,8 @@ const (
 	exportReuse = time.Hour
 	// exportPause times the duration of a failed export passes before the next attempt.
 	exportPause = 20
-	// exportReserve is the disk space that must be free in addition to the uncompressed snapshot.
+	// exportReserve is the disk space that must be free in addition to the uncompressed snapshot
+	// and Config.MinFreeBytes.
 	exportReserve = 256 << 20
 	// pullRetry is the pause between two requests while a snapshot is needed.
 	pullRetry = 2 * time.Second
@@ -195,8 +196,9 @@ func (n *Node) writeExport(id ServerID) (*exportInfo, error) {
 	}
 	defer state.Close()
 	defer context.AfterFunc(n.ctx, func() { state.Close() })()
-	if free, err := disk.FreeBytes(filepath.Dir(path)); err == nil && free < uint64(size)+exportReserve {
-		return nil, fmt.Errorf("not enough disk space: %d MiB needed, %d MiB free", (size+exportReserve)>>20, free>>20)
+	need := uint64(size+n.cfg.MinFreeBytes) + exportReserve
+	if free, err := disk.FreeBytes(filepath.Dir(path)); err == nil && free < need {
+		return nil, fmt.Errorf("not enough disk space: %d MiB needed, %d MiB free", need>>20, free>>20)
 	}
 	f, err := n.cfg.FS.Create(path, vfs.WriteCategoryUnspecified)
 	if err != nil {
@@ -293,7 +295,8 @@ func (n *Node) loadExports() {
 	}
 }
 
-// dropStaleExports deletes the exports that were installed, or that nobody will ask for.
+// dropStaleExports deletes the exports that were installed, that nobody will ask for, or that keep
+// this node from accepting mail.
 func (n *Node) dropStaleExports() {
 	n.exports.mu.Lock()
 	defer n.exports.mu.Unlock()
@@ -301,7 +304,7 @@ func (n *Node) dropStaleExports() {
 		if e.info == nil {
 			continue
 		}
-		if time.Since(e.used) < exportLifetime && n.cfg.Refuse(id) == nil && !n.retention.hasReached(id, e.info.Position.Index) {
+		if time.Since(e.used) < exportLifetime && n.cfg.Refuse(id) == nil && !n.retention.hasReached(id, e.info.Position.Index) && !n.belowMinFree() {
 			continue
 		}
 		delete(n.exports.of, id)
@@ -309,6 +312,11 @@ func (n *Node) dropStaleExports() {
 			n.cfg.Logger.Warn("failed to delete an exported snapshot", "pkg", "cluster", "err", err)
 		}
 	}
+}
+
+func (n *Node) belowMinFree() bool {
+	free, err := durable.Disk{FS: n.cfg.FS}.FreeBytes(n.cfg.DataDir)
+	return err == nil && free < uint64(n.cfg.MinFreeBytes)
 }
 
 func writeJSON(disk durable.Disk, path string, v any) error {

@@ -63,6 +63,8 @@ type Config struct {
 	FS vfs.FS
 	// SegmentBytes is the size of the log's files. Default 64 MiB.
 	SegmentBytes int
+	// MinFreeBytes is the free disk space that the snapshots exported for replicas must leave.
+	MinFreeBytes int64
 	// IsOffsite reports whether a member is an off-site replica; see offsite.go. Default: none is.
 	IsOffsite func(id ServerID) bool
 	// OffsiteBandwidth returns how many bytes per second an off-site replica may receive. 0, the

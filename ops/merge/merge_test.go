@@ -220,3 +220,26 @@ func TestR4MergeRefusesOtherClusters(t *testing.T) {
 		t.Errorf("from another cluster: %v", err)
 	}
 }
+
+func (s *site) schedule(subject, address string) {
+	s.add(subject, "text", &storepb.AddMessage{HoldMs: 60_000, Origin: &storepb.Origin{Account: s.account("an")},
+		Queued: []*storepb.QueueEntry{{Queue: uint32(store.QueueIn), Address: address}}})
+}
+
+func TestR4MergeNeitherDropsNorRepeatsScheduledMail(t *testing.T) {
+	old := newOldSite(t)
+	old.schedule("local", "binh@example.test")
+	old.schedule("remote", "y@remote.test")
+	promoted := old.promote()
+	for _, e := range old.queue() {
+		refs := []*storepb.QueueRef{{Message: e.Message, Number: e.Number}}
+		old.do(&storepb.Command{Op: &storepb.Command_QueueAdmin{QueueAdmin: &storepb.QueueAdmin{Refs: refs, Action: uint32(store.ActionDelete), Who: "test"}}})
+	}
+	promoted.merge(old)
+	promoted.wantQueue("local!")
+
+	old.schedule("late", "y@remote.test")
+	_, err := promoted.tryMerge(old) // another node may know that it was sent
+	check(t, err)
+	promoted.wantQueue("local!", "late!")
+}

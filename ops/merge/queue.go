@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -26,7 +27,7 @@ func (m *merger) planQueued(v *state.View, it *Item) (job, error) {
 		} else if known || store.Notice(r.Entry.Notice) == store.NoticeRelayed { // delivered; only a DSN of success is due
 			continue
 		}
-		e, err := m.entryFor(v, r)
+		e, err := m.entryFor(v, it.Queued, r)
 		if err == nil {
 			entries = append(entries, e)
 		} else if err := m.settle(it, r.Entry.Address, err); err != nil {
@@ -75,7 +76,7 @@ func wasQueued(v *state.View, q *storepb.QueueMessage, e *storepb.QueueEntry) (b
 }
 
 // entryFor returns the entry that replaces one of the old site.
-func (m *merger) entryFor(v *state.View, r Recipient) (*storepb.QueueEntry, error) {
+func (m *merger) entryFor(v *state.View, q *storepb.QueueMessage, r Recipient) (*storepb.QueueEntry, error) {
 	e := proto.CloneOf(r.Entry)
 	if e.Account != 0 {
 		a, err := m.accountFor(v, r.Account)
@@ -92,7 +93,9 @@ func (m *merger) entryFor(v *state.View, r Recipient) (*storepb.QueueEntry, erro
 	}
 	e.DueUnixMs = 0
 	// The old site may have delivered it without recording that, or in a log that was not read.
-	if store.Queue(e.Queue) == store.QueueRemote && (e.Attempting || !m.report.Complete) {
+	// In such a log, the sender may also have recalled a scheduled message.
+	scheduled := state.Unrouted(e) && q.ReleaseUnixMs != 0
+	if store.Queue(e.Queue) == store.QueueRemote && e.Attempting || !m.report.Complete && (scheduled || store.Queue(e.Queue) == store.QueueRemote) {
 		state.HoldAfterRecovery(e)
 	}
 	return e, nil
@@ -140,6 +143,11 @@ func (m *merger) resolveHeld(ctx context.Context) error {
 				return err
 			}
 			action := m.actionFor(e, row.Value, m.oldQueue[q.QueueId])
+			// The old site may have filed it here under an email id that the replica had, which the
+			// merge does not copy. Or the sender recalled it, so only an administrator can decide.
+			if action == store.ActionDelete && state.Unrouted(e) && isLocal(v, e.Address) {
+				action = store.ActionHold
+			}
 			refs[action] = append(refs[action], &storepb.QueueRef{Message: e.Message, Number: e.Number})
 		}
 		return nil
@@ -151,6 +159,12 @@ func (m *merger) resolveHeld(ctx context.Context) error {
 	m.report.HeldDeleted, m.report.HeldReleased, m.report.StillHeld = len(refs[store.ActionDelete]), len(refs[store.ActionRelease]), len(refs[store.ActionHold])
 	return errors.Join(m.act(ctx, store.ActionDelete, refs[store.ActionDelete], "the old site has already handled it"),
 		m.act(ctx, store.ActionRelease, refs[store.ActionRelease], "the old site has not sent it"))
+}
+
+// isLocal reports whether an address may be in one of the site's domains.
+func isLocal(v *state.View, address string) bool {
+	_, err := v.Domain(address[strings.LastIndexByte(address, '@')+1:])
+	return !errors.Is(err, store.ErrNotFound)
 }
 
 // actionFor decides about a held entry from the old site's entries for the same message. It returns

@@ -19,12 +19,17 @@ type Promotion struct {
 	// Bodiless are the emails whose bodies never arrived. They are removed from the state. A message
 	// that can never be read would stop POP3 clients and IMAP synchronisers at every attempt.
 	Bodiless []store.EmailID
+	// Earlier maps some of them to an earlier version of the same message, which takes their place.
+	Earlier map[store.EmailID]store.EmailID
 	// Memos are written in the same step.
 	Memos []*storepb.MemoChange
 }
 
 func (b *batch) promote(p *Promotion) error {
-	if err := b.removeEmails(p.Bodiless); err != nil {
+	if err := b.restoreEarlier(p.Earlier); err != nil {
+		return fmt.Errorf("restore the earlier versions of messages that have no body: %w", err)
+	}
+	if err := b.removeEmails(p.Bodiless, p.Earlier); err != nil {
 		return fmt.Errorf("remove the messages that have no body: %w", err)
 	}
 	cr, err := b.cluster()
@@ -39,12 +44,13 @@ func (b *batch) promote(p *Promotion) error {
 
 // removeEmails removes emails with all references to them. The ledger is not told, so that
 // "quorumail verify" reports them as lost.
-func (b *batch) removeEmails(emails []store.EmailID) error {
+func (b *batch) removeEmails(emails []store.EmailID, earlier map[store.EmailID]store.EmailID) error {
 	defer b.ledger.mute()()
 	refs, err := findReferences(b.m.db, emails)
 	if err != nil {
 		return err
 	}
+	refs.Queued = slices.DeleteFunc(refs.Queued, func(m *storepb.QueueMessage) bool { return earlier[store.EmailID(m.Email)] != 0 }) // requeued
 	for _, step := range []func(*References) error{b.removeFromMailboxes, b.removeFromQueue, b.removeFromDeletions} {
 		if err := step(refs); err != nil {
 			return err

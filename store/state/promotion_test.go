@@ -134,3 +134,28 @@ func TestR3MessagesWithoutBodiesAreRemoved(t *testing.T) {
 		return nil
 	})
 }
+
+func TestR1AnEarlierVersionReplacesAMessageWithoutABody(t *testing.T) {
+	b := newRolesBench(t)
+	an, binh := b.account("an@example.test"), b.account("binh@example.test")
+	accepted := store.EmailID(b.do(add(b.body("as accepted"), binh)).Placed[0].Email)
+	filtered := store.EmailID(b.send("q1", remoteTo("a@remote.test", "b@remote.test"), an).Placed[0].Email)
+	err := errors.Join(b.Persist(), b.GoOnAlone(Survivor{ClusterID: "new", Server: &storepb.ConfiguredServer{Id: "z", Voter: true}, TimeUnixMs: promotionTime.UnixMilli(),
+		Promotion: &Promotion{Bodiless: []store.EmailID{filtered}, Earlier: map[store.EmailID]store.EmailID{filtered: accepted}}}), b.Check())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if messages, queue := b.inbox(an).Messages, b.queue(); messages != 1 || queue.Remote != 2 {
+		t.Errorf("%d messages, and the queue has %v", messages, queue)
+	}
+	b.read(func(v *View) error {
+		if _, err := v.Email(filtered); !errors.Is(err, store.ErrNotFound) {
+			t.Errorf("the email without a body: %v", err)
+		}
+		refs, err := v.References([]store.EmailID{accepted})
+		if err == nil && (len(refs.Mailboxes) != 2 || len(refs.Queued) != 1) {
+			t.Errorf("the earlier version is in %d mailboxes and %d queued messages", len(refs.Mailboxes), len(refs.Queued))
+		}
+		return err
+	})
+}

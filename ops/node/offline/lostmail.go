@@ -16,16 +16,17 @@ import (
 
 // lostMail are the messages whose bodies a node does not hold.
 type lostMail struct {
-	total  int             // of the messages that were looked at
-	emails []store.EmailID // those in the state
-	names  []string        // one for each copy in a mailbox, also of those in the log
+	earlier map[store.EmailID]store.EmailID // see earlierVersions; only for a promotion
+	total   int                             // of the messages that were looked at
+	emails  []store.EmailID                 // those in the state
+	names   []string                        // one for each copy in a mailbox, also of those in the log
 }
 
 // lostMail looks at every message of the state, and of the log behind it.
-func (s *stoppedNode) lostMail() (lostMail, error) { return s.lostMailAfter(0) }
+func (s *stoppedNode) lostMail() (lostMail, error) { return s.lostMailAfter(0, false) }
 
 // lostMailAfter is lostMail for a node that is known to hold the bodies up to an email id.
-func (s *stoppedNode) lostMailAfter(held store.EmailID) (l lostMail, err error) {
+func (s *stoppedNode) lostMailAfter(held store.EmailID, promoting bool) (l lostMail, err error) {
 	v := s.machine.View()
 	defer v.Close()
 	if err := v.EachEmailAfter(held, func(id store.EmailID, e *storepb.Email) error {
@@ -38,7 +39,12 @@ func (s *stoppedNode) lostMailAfter(held store.EmailID) (l lostMail, err error) 
 	}); err != nil {
 		return l, err
 	}
-	if l.names, err = nameAll(v, l.emails); err != nil {
+	if promoting {
+		if l.earlier, err = earlierVersions(v, l.emails); err != nil {
+			return l, fmt.Errorf("find earlier versions of the missing messages: %w", err)
+		}
+	}
+	if l.names, err = nameAll(v, withoutEarlier(l.emails, l.earlier)); err != nil {
 		return l, fmt.Errorf("find the owners of the missing messages: %w", err)
 	}
 	return l, s.behind(func(e cluster.Entry) error {

@@ -140,13 +140,13 @@ func runningVoters(nodes []OldSiteNode) (names []string, quorum bool) {
 }
 
 // survey reports what the replica lacks, and returns the emails in its state that have no body.
-func (r *Recovery) survey(s *stoppedNode) (*PromotionReport, []store.EmailID, error) {
+func (r *Recovery) survey(s *stoppedNode) (*PromotionReport, lostMail, error) {
 	// Without a readable file, the recovery point is unknown and every body is looked for.
 	point, _ := replica.ReadRecoveryPoint(s.cfg.DataDir)
 	held, _ := replica.ReadBodiesThrough(s.cfg.DataDir, r.Promotion.Record.Replica)
-	lost, err := s.lostMailAfter(held)
+	lost, err := s.lostMailAfter(held, true)
 	if err != nil {
-		return nil, nil, err
+		return nil, lost, err
 	}
 	report := &PromotionReport{Stage: PromotionPlanned, Name: s.cfg.Name, OldSite: r.Promotion.OldSite, RecoveryPoint: point.Time.UTC(),
 		RecoveryPointIndex: point.Index, MissingCount: len(lost.names), Missing: append([]string{}, lost.names...)}
@@ -155,13 +155,13 @@ func (r *Recovery) survey(s *stoppedNode) (*PromotionReport, []store.EmailID, er
 	}
 	secrets, err := s.lostSecrets()
 	report.LostSecrets = append([]string{}, secrets...)
-	return report, lost.emails, err
+	return report, lost, err
 }
 
 // preparePromotion needs the state with the whole log applied. It saves the report first, because
 // the promotion removes the messages that the report names.
 func (r *Recovery) preparePromotion(s *stoppedNode) (*state.Promotion, error) {
-	report, bodiless, err := r.survey(s)
+	report, lost, err := r.survey(s)
 	if err != nil {
 		return nil, err
 	}
@@ -173,11 +173,18 @@ func (r *Recovery) preparePromotion(s *stoppedNode) (*state.Promotion, error) {
 	}
 	v := s.machine.View()
 	defer v.Close()
-	p := &state.Promotion{Bodiless: bodiless}
+	// The plan may have seen entries that a power loss and a damaged log have taken since.
+	present, err := merge.CommittedIn(v)
+	if err != nil {
+		return nil, err
+	}
+	record.Committed = merge.Committed{Account: min(record.Committed.Account, present.Account),
+		Mailbox: min(record.Committed.Mailbox, present.Mailbox), Email: min(record.Committed.Email, present.Email)}
+	p := &state.Promotion{Bodiless: lost.emails, Earlier: lost.earlier}
 	if !report.RecoveryPoint.IsZero() {
 		p.RecoveryPointUnixMs = report.RecoveryPoint.UnixMilli()
 	}
-	p.Memos, err = record.Records(v, bodiless)
+	p.Memos, err = record.Records(v, withoutEarlier(lost.emails, lost.earlier))
 	return p, err
 }
 
