@@ -32,14 +32,21 @@ func TestRulesForRoles(t *testing.T) {
 		change         func(*Facts)
 		sentence, keys string
 	}{
-		"healthy":              {func(*Facts) {}, well, ""},
-		"witness down":         {func(f *Facts) { f.Nodes[2].kill() }, "n3 is down. Another node failure", "member.unreachable:n3"},
-		"witness not ready":    {func(f *Facts) { f.Nodes[2].Ready = false }, "n3 is not ready. Another node failure", "ready.no:n3"},
-		"witness full":         {func(f *Facts) { f.Nodes[2].fill() }, "the disk of n3 is full. Another node failure", "disk.full:n3"},
-		"full in an outage":    {func(f *Facts) { f.Nodes[1].kill(); f.Nodes[2].fill() }, "Not accepting mail: a store node is out of service, and the disk of the witness n3", "member.unreachable:n2 disk.full:n3"},
-		"witness small":        {busy, one, "witness.space:n3"},
-		"small on day one":     {func(f *Facts) { busy(f); f.Site.Age = time.Hour }, well, "witness.space:n3"},
-		"small in an outage":   {func(f *Facts) { busy(f); f.Nodes[1].kill() }, "n2 is down", "member.unreachable:n2 witness.space:n3"},
+		"healthy":            {func(*Facts) {}, well, ""},
+		"witness down":       {func(f *Facts) { f.Nodes[2].kill() }, "n3 is down. Another node failure", "member.unreachable:n3"},
+		"witness not ready":  {func(f *Facts) { f.Nodes[2].Ready = false }, "n3 is not ready. Another node failure", "ready.no:n3"},
+		"witness full":       {func(f *Facts) { f.Nodes[2].fill() }, "the disk of n3 is full. Another node failure", "disk.full:n3"},
+		"full in an outage":  {func(f *Facts) { f.Nodes[1].kill(); f.Nodes[2].fill() }, "Not accepting mail: a store node is out of service, and the disk of the witness n3", "member.unreachable:n2 disk.full:n3"},
+		"witness small":      {busy, one, "witness.space:n3"},
+		"small on day one":   {func(f *Facts) { busy(f); f.Site.Age = time.Hour }, well, "witness.space:n3"},
+		"small in an outage": {func(f *Facts) { busy(f); f.Nodes[1].kill() }, "n2 is down", "member.unreachable:n2 witness.space:n3"},
+		"small, one store": {func(f *Facts) {
+			busy(f)
+			f.Site.Age = time.Hour
+			f.Nodes[1].Role = "replica"
+			f.Nodes[1].Voter = false
+			f.Nodes[1].RecoveryPointSeconds = new(1.0)
+		}, "Running without redundancy", "witness.space:n3 setup.machines"},
 		"rebuilding":           {func(f *Facts) { f.SingleCopy = 12 }, "Running without redundancy", "bodies.one-copy"},
 		"two and a replica":    {func(f *Facts) { f.Nodes = append(f.Nodes[:2], f.Nodes[3]) }, "Running without redundancy", "setup.machines"},
 		"one store node":       {func(f *Facts) { f.Nodes[1].Role = "witness" }, "Running without redundancy", "setup.machines"},
