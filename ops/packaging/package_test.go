@@ -27,6 +27,7 @@ func TestPackage(t *testing.T) {
 		{"FullDisk", testFullDisk},
 		{"FrontEnd", testFrontEnd},
 		{"LostQuorum", testLostQuorum},
+		{"SiteFailure", testSiteFailure},
 		{"FailedNode", testFailedNode},
 		{"StolenNode", testStolenNode},
 		{"ChangedAddresses", testChangedAddresses},
