@@ -102,7 +102,9 @@ func TestReplicaIsSeededThrottledAndBackedUp(t *testing.T) {
 	}
 
 	s.main.says(t, 0, "", "set", "replica.bandwidth_mbit", "1")
-	s.sendAndCopy(1) // by then the replica knows the limit
+	s.sendAndCopy(1) // by then the replica has applied the setting
+	// It reads the limit periodically, and nothing shows when it has.
+	time.Sleep(4 * time.Second)
 	began := time.Now()
 	if s.sendAndCopy(later); time.Since(began) < 6*time.Second {
 		t.Errorf("%d bytes were copied in %v at 1 Mbit/s", later*linkMessageBytes, time.Since(began))
