@@ -18,7 +18,7 @@ type Member struct {
 	Node
 }
 
-// Members are the store nodes that have said their hostnames, in the order of these. Their ports are those that mail programs are told.
+// Members are the store nodes that have said their hostnames, in the order of these. Their ports are those that mail clients are told.
 func (p *Planner) Members(v *state.View) (members []Member, err error) {
 	servers, err := storeNodes(v)
 	if err != nil {

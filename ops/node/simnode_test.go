@@ -266,7 +266,7 @@ func (p *simProcess) shutDown() {
 	}
 }
 
-// switchOff stops the node for good.
+// switchOff stops the node permanently.
 func (n *simNode) switchOff() {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -171,7 +171,7 @@ func (p *simProcess) checkRecoveryPointKept() {
 }
 
 // relayThroughThird lets mail reach one store node and a third voter only. Then that store node
-// fails, for good or for now, and the other one returns. With a witness as the third voter, the
+// fails, permanently or temporarily, and the other one returns. With a witness as the third voter, the
 // witness has the longest log (W3) and the only copy of the newest mail (W2).
 func (s *sim) relayThroughThird() {
 	servers := s.shuffled(s.servers())
