@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
@@ -25,6 +26,7 @@ func RefuseWitness(v *state.View, self store.ServerID) error {
 			names = append(names, s.Name)
 		}
 	}
+	slices.Sort(names)
 	return i18n.Errorf(store.ErrConflict, "backup.on-witness", "this node is a witness and holds only recent mail: run the command on a store node (%s)", strings.Join(names, ", "))
 }
 

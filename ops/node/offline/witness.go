@@ -11,7 +11,7 @@ import (
 	"github.com/quorumail/quorumail/store"
 )
 
-// namesWithRole returns the names of those members that have a role.
+// namesWithRole returns the sorted names of those members that have a role.
 func (s *stoppedNode) namesWithRole(members []cluster.Server, role store.Role) (names []string, err error) {
 	v := s.machine.View()
 	defer v.Close()
@@ -23,6 +23,7 @@ func (s *stoppedNode) namesWithRole(members []cluster.Server, role store.Role) (
 			}
 		}
 	}
+	slices.Sort(names)
 	return names, err
 }
 
