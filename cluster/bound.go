@@ -178,7 +178,8 @@ func (t boundTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, 
 func (t boundTransport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, req *raft.InstallSnapshotRequest, res *raft.InstallSnapshotResponse, data io.Reader) error {
 	t.n.announcements.sending(id)
 	var err error
-	if own, ok := data.(*retained); ok && t.n.cfg.IsOffsite(ServerID(id)) {
+	own, isOwn := data.(*retained)
+	if isOwn && t.n.cfg.IsOffsite(ServerID(id)) {
 		err = t.awaitPull(id, req, res, own)
 	} else {
 		err = t.NetworkTransport.InstallSnapshot(id, bulkPrefix+bindAddress(id, to), req, res, data)
@@ -188,6 +189,9 @@ func (t boundTransport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress,
 		PrevLogEntry: req.LastLogIndex, PrevLogTerm: req.LastLogTerm}, accepted)
 	if accepted {
 		t.n.retention.installed(id, req.LastLogIndex)
+	}
+	if accepted && isOwn {
+		t.sendFirstEntry(id, to, req, own.meta)
 	}
 	return err
 }

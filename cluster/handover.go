@@ -91,7 +91,12 @@ func (n *Node) handOverTo(ctx context.Context, others []Server) error {
 		if n.cfg.IsWitness(n.cfg.ID) {
 			defer n.quiesce()()
 		}
-		return n.raft.LeadershipTransferToServer(raft.ServerID(a.s.ID), raft.ServerAddress(a.s.Address)).Error()
+		return n.awaitTransfer(n.raft.LeadershipTransferToServer(raft.ServerID(a.s.ID), raft.ServerAddress(a.s.Address)))
 	}
 	return errors.Join(errs...)
+}
+
+// awaitTransfer needs no deadline, because Raft ends a transfer after an election timeout.
+func (n *Node) awaitTransfer(f raft.Future) error {
+	return n.awaitFuture(context.Background(), "transfer leadership", f)
 }

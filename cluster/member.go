@@ -67,7 +67,7 @@ func (n *Node) TransferLeadership() error {
 		return n.handOverTo(n.ctx, n.successors(nil))
 	}
 	n.trans.away.releaseAll()
-	return n.raft.LeadershipTransfer().Error()
+	return n.awaitTransfer(n.raft.LeadershipTransfer())
 }
 
 // memberRequest is the body of the call "member".
@@ -171,13 +171,19 @@ var errNoPrevIndex = errors.New("this node has not applied the latest membership
 
 // change waits for a change of the membership, no longer than ctx: it may still happen afterwards.
 func (n *Node) change(ctx context.Context, f raft.IndexFuture) error {
+	return n.awaitFuture(ctx, "change the membership", f)
+}
+
+// awaitFuture returns when f is resolved, ctx ends or the node is closed. hashicorp/raft never
+// resolves a future that is still in its queue at shutdown.
+func (n *Node) awaitFuture(ctx context.Context, what string, f raft.Future) error {
 	done := make(chan error, 1)
-	go func() { done <- f.Error() }() // ends with Raft's word, as in apply
+	go func() { done <- f.Error() }()
 	select {
 	case err := <-done:
 		return err
 	case <-ctx.Done():
-		return fmt.Errorf("change the membership: %w", ctx.Err())
+		return fmt.Errorf("%s: %w", what, ctx.Err())
 	case <-n.ctx.Done():
 		return errStopping
 	}

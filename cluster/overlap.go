@@ -66,3 +66,24 @@ func (t boundTransport) skipCheckpoint(done <-chan struct{}, rpc raft.RPC, s *ra
 	}
 	rpc.Respond(&raft.InstallSnapshotResponse{RPCHeader: a.RPCHeader, Term: a.Term, Success: a.Success}, res.Error)
 }
+
+// sendFirstEntry sends the entry after a snapshot, if this node's log begins with it. hashicorp/raft
+// could not: it needs the term of the previous entry, and finds that only in the log or in its own
+// newest snapshot, which may end at a later barrier entry. It would send the same snapshot forever.
+func (t boundTransport) sendFirstEntry(id raft.ServerID, to raft.ServerAddress, s *raft.InstallSnapshotRequest, sent *raft.SnapshotMeta) {
+	var e raft.Log
+	if first, err := t.n.log.FirstIndex(); err != nil || first != s.LastLogIndex+1 || t.n.logs.GetLog(first, &e) != nil {
+		return
+	}
+	// A former leader's log may already hold its successor's entries. Terms never fall, so the entry
+	// is this leader's if the term is unchanged after it was read.
+	if t.n.raft.CurrentTerm() != s.Term {
+		return
+	}
+	req := &raft.AppendEntriesRequest{RPCHeader: s.RPCHeader, Term: s.Term, PrevLogEntry: s.LastLogIndex, PrevLogTerm: s.LastLogTerm,
+		Entries: []*raft.Log{&e}, LeaderCommitIndex: s.LastLogIndex}
+	var res raft.AppendEntriesResponse
+	if t.AppendEntries(id, to, req, &res) == nil && res.Success {
+		sent.Index = e.Index // Raft reads the description of the snapshot again, and continues after its index
+	}
+}

@@ -34,3 +34,24 @@ func TestEntriesAreKeptOnlyWhileSomebodyNeedsThem(t *testing.T) {
 		expect("it has fallen silent", 1, 900)
 	})
 }
+
+func TestR2LogIsKeptForAReplicaWithinBounds(t *testing.T) {
+	const last, oldest, end, trailing = 990, 100, 1000, 200
+	for _, c := range []struct {
+		name   string
+		said   offsiteGreeting
+		silent time.Duration
+		want   uint64
+	}{
+		{"a little behind", offsiteGreeting{Needs: 850}, 0, 849},
+		{"too far behind", offsiteGreeting{Needs: 700}, 0, last},
+		{"loading a snapshot", offsiteGreeting{Needs: 700, Loading: true}, 0, 699},
+		{"loading, and the log was truncated before it said so", offsiteGreeting{Needs: 50, Loading: true}, 0, oldest - 1},
+		{"loading, and silent for too long", offsiteGreeting{Needs: 700, Loading: true}, exportLifetime, last},
+	} {
+		r := retention{offsite: map[ServerID]offsiteNeed{"far": {c.said, time.Now().Add(-c.silent)}}}
+		if got := r.removableOffsite(last, oldest, end, trailing); got != c.want {
+			t.Errorf("%s: the log may be truncated up to %d, want %d", c.name, got, c.want)
+		}
+	}
+}

@@ -42,7 +42,9 @@ func (r *retention) hasReached(id ServerID, index uint64) bool {
 
 // removableOffsite lowers last, up to which a log that ends at end is to be truncated, to what no
 // off-site member needs (R2). Entries before oldest are not kept, nor more than trailing entries,
-// except for a member that is loading a snapshot: it would need the next one at once.
+// except for a member that is loading a snapshot: it would need the next one at once. What such a
+// member reports may be truncated already. The rest is kept even so, or on a busy cluster each of its
+// snapshots would be too old when it arrives.
 func (r *retention) removableOffsite(last, oldest, end, trailing uint64) uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -50,8 +52,10 @@ func (r *retention) removableOffsite(last, oldest, end, trailing uint64) uint64 
 		return last
 	}
 	for _, need := range r.offsite {
-		loading := need.Loading && time.Since(need.heard) < exportLifetime
-		if need.Needs >= oldest && (loading || need.Needs+trailing >= end) {
+		switch {
+		case need.Loading && time.Since(need.heard) < exportLifetime:
+			last = min(last, max(need.Needs, oldest)-1)
+		case need.Needs >= oldest && need.Needs+trailing >= end:
 			last = min(last, need.Needs-1)
 		}
 	}
