@@ -103,6 +103,14 @@ func (a *announcements) sent(id raft.ServerID, to raft.ServerAddress, req *raft.
 	})
 }
 
+// acknowledged reports whether a follower has acknowledged the log up to index in term.
+func (a *announcements) acknowledged(id raft.ServerID, term, index uint64) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	f := a.followers[id]
+	return f != nil && f.empty.Term == term && f.empty.PrevLogEntry >= index
+}
+
 // failed notes a broken connection. The follower may have restarted, and lost its commit index.
 func (a *announcements) failed(id raft.ServerID) {
 	a.update(id, func(f *announcee) bool {

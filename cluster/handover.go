@@ -78,7 +78,7 @@ func (n *Node) handOverTo(ctx context.Context, others []Server) error {
 	}
 	answers := make(chan answer, len(others))
 	for _, s := range others {
-		go func() { answers <- answer{s, n.isClose(ctx, s.ID)} }() // ends with ctx
+		go func() { answers <- answer{s, n.canSucceed(ctx, s.ID)} }() // ends with ctx
 	}
 	errs := []error{errNoSuccessor}
 	for range others {
@@ -87,16 +87,58 @@ func (n *Node) handOverTo(ctx context.Context, others []Server) error {
 			errs = append(errs, fmt.Errorf("%s: %w", a.s.ID, a.err))
 			continue
 		}
-		n.trans.away.releaseAll()
-		if n.cfg.IsWitness(n.cfg.ID) {
-			defer n.quiesce()()
-		}
-		return n.awaitTransfer(n.raft.LeadershipTransferToServer(raft.ServerID(a.s.ID), raft.ServerAddress(a.s.Address)))
+		return n.transferTo(a.s)
 	}
 	return errors.Join(errs...)
 }
 
-// awaitTransfer needs no deadline, because Raft ends a transfer after an election timeout.
-func (n *Node) awaitTransfer(f raft.Future) error {
-	return n.awaitFuture(context.Background(), "transfer leadership", f)
+// canSucceed also checks replication, because a node whose disk hangs still answers calls.
+func (n *Node) canSucceed(ctx context.Context, id ServerID) error {
+	commit := n.raft.CommitIndex()
+	if err := n.isClose(ctx, id); err != nil {
+		return err
+	}
+	return n.awaitAcknowledged(ctx, id, func() uint64 { return commit })
+}
+
+const (
+	// quiesceLimit bounds the wait for the entries that are under way before a transfer.
+	quiesceLimit = time.Second
+	// acknowledgedPoll is short because proposals wait meanwhile.
+	acknowledgedPoll = 2 * time.Millisecond
+)
+
+// transferTo refuses proposals, as Raft does during a transfer, and asks Raft only when s has the
+// whole log. hashicorp/raft could send the rest itself, but:
+//   - It allows one election timeout for that, which is too short for a distant witness.
+//   - A transfer that times out leaves a request in a channel with room for one. The next transfer
+//     blocks on that channel, forever if the term ends meanwhile. The node then refuses every
+//     proposal whenever it is the leader.
+func (n *Node) transferTo(s Server) error {
+	if !n.quiet.CompareAndSwap(false, true) {
+		return raft.ErrLeadershipTransferInProgress
+	}
+	defer n.quiet.Store(false)
+	ctx, cancel := context.WithTimeout(n.ctx, quiesceLimit)
+	defer cancel()
+	if err := n.awaitAcknowledged(ctx, s.ID, n.raft.LastIndex); err != nil {
+		return fmt.Errorf("%s: %w", s.ID, err)
+	}
+	n.trans.away.releaseAll()
+	// No deadline is needed: Raft ends a transfer after an election timeout.
+	f := n.raft.LeadershipTransferToServer(raft.ServerID(s.ID), raft.ServerAddress(s.Address))
+	return n.awaitFuture(n.ctx, "transfer leadership", f)
+}
+
+// awaitAcknowledged waits until a follower has acknowledged this leader's log up to index.
+func (n *Node) awaitAcknowledged(ctx context.Context, id ServerID, index func() uint64) error {
+	for !n.announcements.acknowledged(raft.ServerID(id), n.raft.CurrentTerm(), index()) {
+		if !n.IsLeader() {
+			return raft.ErrNotLeader
+		}
+		if !task.Sleep(ctx, acknowledgedPoll) {
+			return fmt.Errorf("the node has not acknowledged log entry %d", index())
+		}
+	}
+	return nil
 }

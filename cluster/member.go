@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -63,11 +62,7 @@ func (n *Node) TransferLeadership() error {
 	if !n.IsLeader() {
 		return nil
 	}
-	if slices.ContainsFunc(n.otherVoters(), n.isWitness) { // Raft would choose by the log alone
-		return n.handOverTo(n.ctx, n.successors(nil))
-	}
-	n.trans.away.releaseAll()
-	return n.awaitTransfer(n.raft.LeadershipTransfer())
+	return n.handOverTo(n.ctx, n.successors(nil))
 }
 
 // memberRequest is the body of the call "member".

@@ -90,7 +90,7 @@ type Node struct {
 	meetings  meetings
 	news      commitNewsBox
 	admission *admission
-	quiet     atomic.Bool // see quiesce
+	quiet     atomic.Bool // see transferTo
 	backlog   backlog
 	offsite   offsite
 	exports   exports

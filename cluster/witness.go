@@ -12,8 +12,6 @@ const (
 	witnessPoll = 100 * time.Millisecond
 	// leaderRolePoll is how often any other leader checks that it has not become a witness.
 	leaderRolePoll = time.Second
-	// quiesceLimit bounds the wait for the entries that are under way before a transfer.
-	quiesceLimit = time.Second
 	// maxTransferPause bounds the pause after failed transfers. Raft refuses proposals during a
 	// transfer, so a witness that retried at once would stop the cluster.
 	maxTransferPause = 10 * time.Second
@@ -58,17 +56,4 @@ func (n *Node) yieldUntilFollower() {
 			return
 		}
 	}
-}
-
-// quiesce refuses proposals, as Raft does during a transfer, and waits until the log is committed.
-// Raft allows a transfer one election timeout, which is too short for a distant witness if it has
-// to send entries first.
-func (n *Node) quiesce() (resume func()) {
-	n.quiet.Store(true)
-	for end := time.Now().Add(quiesceLimit); n.raft.CommitIndex() < n.raft.LastIndex() && time.Now().Before(end); {
-		if !task.Sleep(n.ctx, witnessPoll/10) {
-			break
-		}
-	}
-	return func() { n.quiet.Store(false) }
 }

@@ -437,10 +437,23 @@ func (c *Cluster) Lead(name string) error {
 			return true
 		}
 		if node, _ := c.running(c.member(now)); node != nil {
-			_ = node.TransferLeadership() // to whom it likes; so again
+			_ = c.handOver(node, name) // the loop tries again
 		}
 		return false
 	})
+}
+
+// handOver tries for a second to transfer leadership to one node.
+func (c *Cluster) handOver(leader *cluster.Node, to string) error {
+	var others []cluster.ServerID
+	for _, name := range c.names() {
+		if name != to {
+			others = append(others, cluster.ServerID(name))
+		}
+	}
+	ctx, cancel := context.WithTimeout(c.t.Context(), time.Second)
+	defer cancel()
+	return leader.HandOver(ctx, others...)
 }
 
 // outcome says in a word how a proposal or barrier went.

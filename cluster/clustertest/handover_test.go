@@ -2,12 +2,15 @@ package clustertest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/quorumail/quorumail/cluster/transport"
 )
 
 // A leader that hands over before it ends loses no proposal, and lets nobody wait for an election: not when it hands over, not when it ends.
@@ -78,6 +81,27 @@ func TestHandOverIsShort(t *testing.T) {
 		wg.Wait()
 		if err := c.Check(); err != nil {
 			t.Error(err)
+		}
+	})
+}
+
+// A follower that answers calls but takes no entries must not stop the leader.
+func TestFailedTransfersDoNotStopProposals(t *testing.T) {
+	Bubble(t, func(t *testing.T) {
+		c := New(t, rand.New(rand.NewPCG(1, 1)), Options{})
+		defer c.Close()
+		if err := errors.Join(c.Bootstrap(3), c.Lead("n1")); err != nil {
+			t.Fatal(err)
+		}
+		c.net.Block("n1", "n3", transport.ProtoRaft)
+		leader, _ := c.running(c.member("n1"))
+		for i := range 4 {
+			if _, err := c.Propose("n1", fmt.Sprint("p", i), 1, 100*time.Millisecond); err != nil {
+				t.Fatalf("after %d failed transfers: %v", i, err)
+			}
+			if c.handOver(leader, "n3") == nil {
+				t.Fatal("n3 became the leader without the newest entry")
+			}
 		}
 	})
 }
