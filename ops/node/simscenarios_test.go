@@ -180,3 +180,22 @@ func TestW4FullWitnessDefersMailWhileAStoreNodeIsDown(t *testing.T) {
 		s.awaitService(nodes[:1])
 	})
 }
+
+// Elections without commands leave Raft's snapshot at a barrier entry, and the log truncated right
+// after the state. A follower that has exactly that state must still get the next entry.
+func TestFollowerAtTheLeadersStateGetsTheTruncatedLog(t *testing.T) {
+	scenario(t, storeNodes(3), func(s *sim, nodes []*simNode) {
+		s.lead(nodes[0])
+		s.fill(nodes[0], 2)
+		s.awaitWhole()
+		s.split("", nodes[2])
+		for _, n := range []*simNode{nodes[1], nodes[0], nodes[1], nodes[0]} {
+			s.lead(n)
+			s.must(n.check(func(p *simProcess) error { return p.cluster.ReadBarrier(p.ctx) }))
+		}
+		s.truncateLogs(nodes[:2]...)
+		nodes[1].crash(0)
+		s.net.Heal()
+		s.awaitService(nodes[:1])
+	})
+}
