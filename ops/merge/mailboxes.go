@@ -51,13 +51,13 @@ func (m *merger) planCopies(ctx context.Context, v *state.View, it *Item) (job, 
 			InternalDateUnix: c.Entry.GetInternalDateUnix(), InternalDateZone: c.Entry.GetInternalDateZone()})
 	}
 	similar := m.account.recent.similarTo(it.Email)
-	return func(ctx context.Context) error {
-		return m.settle(it, a.Address, m.addCopies(ctx, it, op, merged.Save(done), similar))
+	return func(ctx context.Context, turn <-chan struct{}) error {
+		return m.settle(it, a.Address, m.addCopies(ctx, turn, it, op, merged.Save(done), similar))
 	}, nil
 }
 
 // addCopies adds a message, unless one of the similar ones turns out to be the same.
-func (m *merger) addCopies(ctx context.Context, it *Item, op *storepb.AddMessage, markDone record.Change, similar []*storepb.Email) error {
+func (m *merger) addCopies(ctx context.Context, turn <-chan struct{}, it *Item, op *storepb.AddMessage, markDone record.Change, similar []*storepb.Email) error {
 	f, err := m.fetch(ctx, it.Email)
 	if err != nil {
 		return err
@@ -74,6 +74,7 @@ func (m *merger) addCopies(ctx context.Context, it *Item, op *storepb.AddMessage
 	if op.Memos, err = asMemos(markDone); err != nil {
 		return err
 	}
+	<-turn
 	added, err := m.add(ctx, f, it, op)
 	if added {
 		m.count(&m.report.Merged, 1)

@@ -54,6 +54,20 @@ func TestR4MergeCopiesWhatOnlyTheOldSiteHas(t *testing.T) {
 	promoted.wantMail("an", "Job:filed", "Job:later")
 }
 
+func TestR4MergeKeepsTheOrderOfArrival(t *testing.T) {
+	old := newOldSite(t)
+	promoted := old.promote()
+	old.add("large", strings.Repeat("long ", 4*chunkBytes), &storepb.AddMessage{Targets: []*storepb.Target{old.target("an", "INBOX")}})
+	small := strings.Split("abcdefghijklmnopqrst", "")
+	old.deliver("an", "INBOX", small...)
+	promoted.merge(old)
+	var got []string
+	promoted.eachMessage("an", func(_ string, _ *storepb.Entry, e *storepb.Email) { got = append(got, subjectOf(e)) })
+	if want := append([]string{"large"}, small...); !slices.Equal(got, want) {
+		t.Errorf("in the order of UIDs: %q, want %q", got, want)
+	}
+}
+
 func TestR4MergeSkipsWhatBothSitesReceived(t *testing.T) {
 	old := newOldSite(t)
 	promoted := old.promote()

@@ -49,17 +49,25 @@ func newMerger(s *replica.Replica) *merger {
 	return &merger{store: s, oldQueue: map[string][]*storepb.QueueEntry{}, report: admin.MergeReport{Unplaced: []admin.UnplacedMessage{}}}
 }
 
-// job copies one message. A nil job means that there is nothing to copy.
-type job func(context.Context) error
+// job copies one message. A nil job means that there is nothing to copy. turn is closed when all
+// earlier jobs have ended: messages are fetched in parallel, but get their UIDs in the old order.
+type job func(ctx context.Context, turn <-chan struct{}) error
 
 func (m *merger) run(ctx context.Context) error {
 	jobs, listing := errgroup.WithContext(ctx)
 	jobs.SetLimit(copiers)
 	newest := m.sources[0]
+	last := make(chan struct{})
+	close(last)
 	listErr := newest.List(listing, store.EmailID(m.promotion.CompleteUpTo), func(it *Item) error {
 		copyMessage, err := m.plan(listing, it)
 		if copyMessage != nil {
-			jobs.Go(func() error { return copyMessage(listing) })
+			turn, done := last, make(chan struct{})
+			last = done
+			jobs.Go(func() error {
+				defer func() { <-turn; close(done) }()
+				return copyMessage(listing, turn)
+			})
 		}
 		return err
 	})

@@ -44,7 +44,7 @@ func (m *merger) planQueued(v *state.View, it *Item) (job, error) {
 			origin.Account, origin.AccountAddress = sender.Id, sender.Address
 		}
 	}
-	return func(ctx context.Context) error {
+	return func(ctx context.Context, _ <-chan struct{}) error {
 		for some := range slices.Chunk(entries, entriesPerCommand) {
 			if err := m.settle(it, some[0].Address, m.enqueue(ctx, it, origin, some)); err != nil {
 				return err
