@@ -48,8 +48,9 @@ func (n *followUps) command(args string) string {
 	return "quorumail " + args
 }
 
-// addRemains adds the steps that a restore and a recovery have in common.
-func (n *followUps) addRemains(r offline.Remains) {
+// addRemains adds the steps that a restore and a recovery have in common. survivor is the
+// former node that has become the new cluster, if there is one.
+func (n *followUps) addRemains(r offline.Remains, survivor string) {
 	if r.HeldMessages > 0 {
 		n.add("held-mail", fmt.Sprintf("Outgoing mail is held: %s for %s. The former cluster may already have delivered it. Inspect it, then release it (or use \"queue delete\"):",
 			plural(r.HeldMessages, "message", "messages"), plural(r.HeldRecipients, "recipient", "recipients")),
@@ -62,7 +63,8 @@ func (n *followUps) addRemains(r offline.Remains) {
 	}
 	nodes := "This node has no redundancy."
 	if len(r.Nodes) > 1 {
-		nodes += fmt.Sprintf(" The former nodes (%s) cannot rejoin with their old data.", strings.Join(r.Nodes, ", "))
+		others := slices.DeleteFunc(slices.Clone(r.Nodes), func(name string) bool { return name == survivor })
+		nodes += fmt.Sprintf(" The former nodes (%s) cannot rejoin with their old data.", strings.Join(others, ", "))
 	}
 	n.add("nodes", nodes+" For each new node, create a join token here, and run \"sudo quorumail join TOKEN\" on that machine:", n.command("invite"))
 	if len(r.FrontEnds) > 0 {

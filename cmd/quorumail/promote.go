@@ -70,6 +70,7 @@ func runPromote(cmd *cobra.Command, _ []string) error {
 	p := &promoteRun{cmd: cmd, cfg: cfg}
 	p.force, _ = cmd.Flags().GetBool("force")
 	p.dryRun, _ = cmd.Flags().GetBool("dry-run")
+	p.force = p.force || p.dryRun // a rehearsal runs beside a healthy main site, and changes nothing
 	out, err := p.promote()
 	if err != nil {
 		return err
@@ -219,6 +220,6 @@ func (p *promoteRun) nextSteps(out promotedCluster) *followUps {
 	}
 	steps.add("dns", "Publish the DNS records above, and delete the MX and address records of the old site. Then check each domain:", steps.command("dns check DOMAIN"))
 	steps.add("merge", "When the old site comes back, its nodes stop serving as soon as they reach this node. Then copy the mail that only they have. This also releases or deletes held outgoing mail:", steps.command("merge"))
-	steps.addRemains(out.Remains)
+	steps.addRemains(out.Remains, out.Name)
 	return steps
 }

@@ -65,7 +65,7 @@ func runRecover(cmd *cobra.Command, _ []string) error {
 	steps := newFollowUps(cmd)
 	steps.addStart(unit.For(steps.configFile).Start, runas.OwnerOf(cfg.DataDir))
 	steps.add("former-nodes", "Lost nodes that come back stop serving when they find this node at its former cluster address. If that address has changed, run:", steps.command("cluster supersede"))
-	steps.addRemains(out.Remains)
+	steps.addRemains(out.Remains, cfg.Name)
 	if out.NextSteps = steps.list; wantsJSON(cmd) {
 		return printJSON(cmd.OutOrStdout(), out)
 	}
@@ -115,7 +115,7 @@ func beginRecovery(cmd *cobra.Command, cfg *config.Config, log *slog.Logger) (*o
 func prospectText(p offline.Prospect, dataDir string) string {
 	var w strings.Builder
 	if len(p.LeftBehind) > 0 {
-		fmt.Fprintln(&w, "These nodes will be excluded. Do not start them again until their data directories are empty:")
+		fmt.Fprintln(&w, "These nodes will be excluded. Leave them stopped until this node is running again:")
 		for _, m := range p.LeftBehind {
 			fmt.Fprintf(&w, "  %s at %s\n", m.ID, m.Address)
 		}

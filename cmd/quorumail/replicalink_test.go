@@ -114,21 +114,24 @@ func TestReplicaIsSeededThrottledAndBackedUp(t *testing.T) {
 	s.replica.kill(t) // the state loses what was not flushed, and no leader tells the commit index
 	s.replica.says(t, exitTryAgain, "", "join", token, "--wait", "1s")
 	await(t, "the replica's start", func() bool { return s.replica.command("backup", "list").Run() == nil })
-	s.backUpReplica(t, seeded+later+2)
+	target := s.backUpReplica(t, seeded+later+2)
+	s.replica.says(t, 0, "backup target "+target+" --adopt", "promote", "--yes")
 }
 
-// backUpReplica takes a manual and a scheduled backup on the replica.
-func (s *twoSites) backUpReplica(t *testing.T, messages int64) {
+// backUpReplica takes a manual and a scheduled backup on the replica, and returns its target.
+func (s *twoSites) backUpReplica(t *testing.T, messages int64) string {
 	manual := filepath.Join(t.TempDir(), "manual")
 	s.replica.says(t, 0, "", "backup", manual)
 	if m, err := backup.Verify(t.Context(), manual); err != nil || m.Bodies < messages || m.Lost > 0 {
 		t.Errorf("the manual backup has %d of %d messages, %d of them lost: %v", m.Bodies, messages, m.Lost, err)
 	}
-	s.replica.says(t, 0, "", "backup", "target", filepath.Join(t.TempDir(), "scheduled"))
+	target := filepath.Join(t.TempDir(), "scheduled")
+	s.replica.says(t, 0, "", "backup", "target", target)
 	s.replica.says(t, 0, "", "backup", "now")
 	s.replica.says(t, 1, "run this command on a store node", "restore", "--account", "an@example.org")
 	list := as[admin.Backups](t, s.replica.says(t, 0, "", "backup", "list", "--json"))
 	if len(list.Backups) != 1 || !list.Backups[0].Good() || list.Backups[0].Messages < messages || list.Backups[0].Lost > 0 || list.Next.IsZero() {
 		t.Errorf("the replica's backups: %+v", list)
 	}
+	return target
 }

@@ -149,7 +149,7 @@ func (r *clusterRestore) addSteps(ctx context.Context, steps *followUps, result 
 		steps.add("secrets", fmt.Sprintf("These secrets were not restored because the former cluster's %s is missing: %s. Recreate them (quorumail dkim rotate, quorumail route set). If you have that file, restore again instead, before new mail arrives:",
 			seal.File, strings.Join(result.LostSecrets, ", ")), r.startOver(ctx, "--secrets-key", "FILE")...)
 	}
-	steps.addRemains(result.Remains)
+	steps.addRemains(result.Remains, "")
 	if r.machine.Config.TLS.Automatic() {
 		steps.add("certificate", "Certificate files are not in the backup. If you used any, set tls.cert and tls.key in "+r.ConfigFile+". Check the certificate that clients see:", steps.command("certificate"))
 	}

@@ -131,7 +131,7 @@ func (s statusScreen) print(cmd *cobra.Command) error {
 		}
 	}
 	say(cmd, "%s is %s; leader: %s; term %d; applied %d of %d committed entries; message bodies to fetch: %d; %s\nqueues: %s",
-		s.Name, s.State, cmp.Or(s.Leader, "none"), s.Term, s.Applied, s.Commit, s.Missing, readyText(s.Ready, s.NotReady), queueSummary(s.Queues))
+		s.Name, s.State, cmp.Or(s.Leader, "none"), s.Term, s.Applied, max(s.Commit, s.Applied), s.Missing, readyText(s.Ready, s.NotReady), queueSummary(s.Queues))
 	if h := s.Health; h != nil {
 		say(cmd, "last backup: %s; last verified: %s", backupAge(h.Backups.Last, h.At), backupAge(h.Backups.Verified, h.At))
 		printDrillStatus(cmd, h.Drills, h.At)

@@ -16,11 +16,15 @@ func roleText(role string) string { return cmp.Or(role, store.RoleStore.String()
 
 // printRoleStatus prints a line for each witness and each replica.
 func printRoleStatus(cmd *cobra.Command, r health.Report) {
+	condition := "with one store node down"
+	if len(r.WithRole(store.RoleStore)) == 1 {
+		condition = "without a second store node"
+	}
 	for _, n := range r.WithRole(store.RoleWitness) {
 		if n.Vitals != nil && n.Vitals.Witness != nil {
 			w := n.Vitals.Witness
-			say(cmd, "witness %s: with one store node down, its disk would last %s; message bodies held: %d (%s)",
-				n.Name, w.Estimate().Text, w.HeldBodies, health.Size(w.HeldBytes))
+			say(cmd, "witness %s: %s, its disk would last %s; message bodies held: %d (%s)",
+				n.Name, condition, w.Estimate().Text, w.HeldBodies, health.Size(w.HeldBytes))
 		}
 	}
 	for _, n := range r.WithRole(store.RoleReplica) {

@@ -45,7 +45,10 @@ func (f Facts) nodeFindings() (out []Finding) {
 			continue
 		}
 		if !n.Reached {
-			out = append(out, n.unreachable())
+			// A replica without a quorum cannot tell a node that is down from a broken link.
+			if _, offsite := f.seenByReplica(); !offsite || f.majority() {
+				out = append(out, n.unreachable())
+			}
 			continue
 		}
 		for _, found := range slices.Concat(n.service(f.majority()), n.diskFilling(), f.witnessRoom(n), n.missingBodies(), n.Findings) {

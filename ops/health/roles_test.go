@@ -60,8 +60,7 @@ func TestRulesForRoles(t *testing.T) {
 			n := &f.Nodes[3]
 			n.Slow, n.Ready, n.Lag, n.Vitals.MissingBodies, n.Vitals.Unreached = true, false, 5000, 9, []string{"n3"}
 		}, well, ""},
-		"main site lost": {siteLost, "lost contact with the main site. Its recovery point is 40 seconds old.",
-			"cluster.no-majority member.unreachable:n1 member.unreachable:n2 member.unreachable:n3"},
+		"main site lost": {siteLost, "lost contact with the main site. Its recovery point is 40 seconds old.", "cluster.no-majority"},
 	} {
 		f := witnessSite()
 		c.change(&f)

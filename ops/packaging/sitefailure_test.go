@@ -9,7 +9,7 @@ func testSiteFailure(t *testing.T, s *site) {
 	old, replica := s.cluster(1)[0], s.machine("node4", "192.0.2.14")
 	s.define("TOKEN", old.begin("site-failure.md#fail-back", "invite --replica").await(joinToken))
 	replica.follow("site-failure.md#fail-back", "join")
-	replica.follow("site-failure.md#prepare", "promote --dry-run --force")
+	replica.follow("site-failure.md#prepare", "promote --dry-run")
 
 	replica.powerOff()
 	old.deliver()

@@ -167,12 +167,12 @@ func (f *follower) step(ctx context.Context) (more bool, err error) {
 	if err := f.commit(); err != nil { // first, because the batch may take long
 		return false, err
 	}
-	f.report(newest)
+	f.reportDamaged()
 	failure := f.fetchBatch(ctx)
 	if err := f.commit(); err != nil {
 		return false, err
 	}
-	f.report(newest)
+	f.reportDamaged()
 	if f.scanned >= newest && len(f.wanted) == 0 && f.r.cfg.Machine.NeedsAllBodies() {
 		return false, f.r.cfg.Machine.ClearNeedsAllBodies(generation)
 	}
@@ -312,17 +312,15 @@ func (f *follower) commit() error {
 	return f.r.points.advance(through, f.marks.takeThrough(through))
 }
 
-// report publishes how much is left to fetch.
-func (f *follower) report(newest store.EmailID) {
+// reportDamaged publishes how many bodies must be fetched a second time.
+func (f *follower) reportDamaged() {
 	damaged := 0
 	for _, w := range f.wanted {
 		if w.damaged {
 			damaged++
 		}
 	}
-	f.r.points.update(f.r.cfg.Self, func(k *knownPoint) {
-		k.Pending, k.Damaged = uint64(max(newest, f.scanned)-f.scanned)+uint64(len(f.wanted)), damaged
-	})
+	f.r.points.update(f.r.cfg.Self, func(k *knownPoint) { k.Damaged = damaged })
 }
 
 // logOutcome logs a lasting failure once an hour. Short ones are normal on an unreliable link.

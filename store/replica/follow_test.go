@@ -144,8 +144,8 @@ func TestR1EntryWithoutItsBodyDoesNotCount(t *testing.T) {
 		c.s1.mustAdd(c.user, message(largeSize))
 		elapse(time.Minute)
 		c.expectAge(time.Minute, "disk full")
-		if p, applied := c.point(c.s1), c.far.machine.Position().Index; p.Index != before || p.Pending != 1 || applied == before {
-			t.Errorf("the replica has applied entry %d and reports %+v, want entry %d and one body pending", applied, p, before)
+		if p, applied := c.point(c.s1), c.far.machine.Position().Index; p.Index != before || applied == before {
+			t.Errorf("the replica has applied entry %d and reports %+v, want entry %d", applied, p, before)
 		}
 		c.far.free.Store(1 << 40)
 		elapse(maxPullWait + 2*time.Second)

@@ -43,8 +43,6 @@ type RecoveryPoint struct {
 	Age time.Duration
 	// Copying reports that the first copy is not known to be complete. The fields above are then zero.
 	Copying bool
-	// Pending is about how many bodies the replica has yet to fetch, as of Contact.
-	Pending uint64
 	// Damaged counts bodies from before Time that the replica's disk has since lost. The recovery
 	// point does not advance until they have been fetched again.
 	Damaged int
@@ -99,7 +97,6 @@ type pointReport struct {
 	Index    uint64        `json:"index"` // 0: there is no recovery point yet
 	Age      time.Duration `json:"age_ns"`
 	Measured bool          `json:"measured"`
-	Pending  uint64        `json:"pending"`
 	Damaged  int           `json:"damaged"`
 }
 
@@ -107,7 +104,7 @@ type pointReport struct {
 func (r *Replica) answerRecoveryPoint(_ context.Context, _ store.ServerID, req []byte) ([]byte, error) {
 	k := r.points.get(store.ServerID(req))
 	p := k.at(r.cfg.Now())
-	return json.Marshal(pointReport{Index: p.Index, Age: p.Age, Measured: k.measured, Pending: p.Pending, Damaged: p.Damaged})
+	return json.Marshal(pointReport{Index: p.Index, Age: p.Age, Measured: k.measured, Damaged: p.Damaged})
 }
 
 // watchReplicas polls each off-site replica until ctx ends.
@@ -182,7 +179,7 @@ func (r *Replica) pollPoint(ctx context.Context, peer, id store.ServerID) error 
 	}
 	r.points.update(id, func(k *knownPoint) {
 		if peer == id {
-			k.Contact, k.Pending, k.Damaged = r.cfg.Now(), report.Pending, report.Damaged
+			k.Contact, k.Damaged = r.cfg.Now(), report.Damaged
 			if report.Index < k.Index { // its disk was rolled back
 				k.Index, k.Time, k.measured = 0, time.Time{}, false
 			}

@@ -110,7 +110,7 @@ func Init(ctx context.Context, c Config, owner string, adopt bool) (*Repository,
 // OwnedBy refuses a repository that another cluster writes to.
 func (r *Repository) OwnedBy(owner string) error {
 	if r.label.Owner != owner {
-		return store.Errorf(store.ErrInvalid, `%s contains the backups of another cluster: choose another location or, if that cluster no longer exists, take them over with "quorumail backup target" and --adopt`,
+		return store.Errorf(store.ErrInvalid, `%s contains the backups of another cluster, or of this cluster's other site: choose another location or, if that cluster no longer exists, take them over with "quorumail backup target" and --adopt`,
 			r.cfg.Location)
 	}
 	return nil

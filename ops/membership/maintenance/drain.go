@@ -119,6 +119,8 @@ func (m member) drain(drained bool) admin.Drain {
 		d.Waiting = i18n.Stored("node.version-cannot-drain", "the node's version does not support draining")
 	case m.StandsIn:
 		d.Waiting = i18n.Stored("node.standing-in", "the node is serving clients because no other node is")
+	case !m.Resting && m.role != store.RoleStore:
+		d.Waiting = i18n.Stored("node.drain-starting", "the node has not confirmed the drain yet")
 	case !m.Resting:
 		d.Waiting = i18n.Stored("node.clients-moving", "the node's clients are moving to the other nodes")
 	case m.leads:

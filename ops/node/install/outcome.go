@@ -71,7 +71,7 @@ func sentence(voters int, down []string, v health.Verdict) string {
 		return fmt.Sprintf("Running without redundancy: %d of the %d nodes must be running. Unreachable: %s. Restart the node or, if it is permanently gone, run: quorumail node remove %s",
 			voters/2+1, voters, strings.Join(down, ", "), down[0])
 	case voters == 1:
-		return "All mail is on this one node. Two more nodes must join before the cluster can tolerate a failure."
+		return "All mail is on this one node. Two more nodes must join before the cluster can tolerate a failure. One of them can be a small witness: quorumail invite --witness"
 	case voters == 2:
 		return "Two nodes hold the mail, and the service stops if either fails. One more node must join before the cluster can tolerate a failure. It can be a small witness: quorumail invite --witness"
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/backup/jobs"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/dnsplan"
 	"github.com/quorumail/quorumail/store/durable"
@@ -100,6 +101,10 @@ func (r *Recovery) completeReport(cfg *config.Config, v *state.View) error {
 		return err
 	}
 	report.Remains = r.remains
+	// The main site's target may be lost with that site. A damaged file must not stop a promotion.
+	if location, encrypted, _ := jobs.LocalTargetIn(cfg.DataDir); location != "" {
+		report.BackupTarget, report.BackupEncrypted = location, encrypted
+	}
 	if report.DNS, err = dnsplan.RecordsAfterPromotion(v, cfg); err != nil {
 		return fmt.Errorf("work out the DNS records: %w", err)
 	}
