@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"io"
+	"iter"
 )
 
 // ServerID names a node. It lives in the node's data folder and dies with it.
@@ -64,4 +65,11 @@ type Machine interface {
 	Checkpoint() (Position, int64, io.ReadCloser, error)
 	// Restore replaces the whole state; when it returns, that is durable.
 	Restore(io.Reader) error
+}
+
+// Salvager is a Machine whose commands carry data that its snapshots lack.
+type Salvager interface {
+	// Salvage precedes Restore, after which the log is discarded. It must make that data durable, for
+	// the applied commands and for the given ones, which were not applied and may not be committed.
+	Salvage(commands iter.Seq2[[]byte, error]) error
 }

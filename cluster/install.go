@@ -176,6 +176,9 @@ func (n *Node) install(index, term uint64, r io.Reader) error {
 	if err != nil {
 		return err
 	}
+	if err := n.salvage(pos.Index+1, min(last, index)); err != nil {
+		return fmt.Errorf("save the data in the log before a snapshot replaces it: %w", err)
+	}
 	if err := n.installs.markBegun(installMark{Index: index, Term: term, LogEmpty: last == 0}); err != nil {
 		return err
 	}
@@ -197,6 +200,23 @@ func (n *Node) install(index, term uint64, r io.Reader) error {
 	}
 	n.applied.set(index)
 	return nil
+}
+
+// salvage hands the Machine the commands from first to last. This node may be part of the quorum
+// that committed them, and the sender of the snapshot need not be.
+func (n *Node) salvage(first, last uint64) error {
+	m, ok := n.cfg.Machine.(Salvager)
+	if !ok || broken.On(broken.SnapshotBodies) {
+		return nil
+	}
+	return m.Salvage(func(yield func([]byte, error) bool) {
+		for index := first; index <= last; index++ {
+			var e raft.Log
+			if err := n.log.GetLog(index, &e); (err != nil || e.Type == raft.LogCommand) && !yield(e.Data, err) {
+				return
+			}
+		}
+	})
 }
 
 // entries is the log as Raft sees it: the first entry after an installed checkpoint ends the installation.

@@ -22,6 +22,7 @@ var rareFaults = map[broken.Switch]simOpening{
 	broken.SnapshotRefill:    twoSnapshots,
 	broken.SnapshotRetention: slowSnapshot,
 	broken.SnapshotOwnWrite:  busyFormerLeader,
+	broken.SnapshotBodies:    unappliedMail,
 	broken.TruncateFirst:     doomedSnapshot,
 	broken.TruncatePastState: idleElections,
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorumail/quorumail/cluster/transport"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -27,9 +28,10 @@ var (
 	troubledJoin     = simOpening{name: "crash during a join", run: (*sim).crashJoiner, longLogs: true}
 	slowSnapshot     = simOpening{name: "snapshot over a slow link", run: (*sim).catchUpSlowly}
 	twoSnapshots     = simOpening{name: "overlapping snapshots", run: (*sim).overlapSnapshots, longLogs: true}
+	unappliedMail    = simOpening{name: "snapshot over unapplied mail", run: (*sim).snapshotOverUnappliedMail}
 	earlyDamage      = simOpening{name: "damaged log", run: func(s *sim, _, _ *simNode) { s.damageLog() }}
 
-	simOpenings = []simOpening{idleElections, doomedSnapshot, busyFormerLeader, lostAck, troubledJoin, slowSnapshot, twoSnapshots, earlyDamage}
+	simOpenings = []simOpening{idleElections, doomedSnapshot, busyFormerLeader, lostAck, troubledJoin, slowSnapshot, twoSnapshots, unappliedMail, earlyDamage}
 )
 
 func (s *sim) runOpening() {
@@ -154,6 +156,29 @@ func (s *sim) loseAcknowledgement(leader, n *simNode) {
 	voters := voting(s.members())
 	spare := s.shuffled(without(slices.Clone(voters), leader, n))
 	s.checkQuorum(append([]*simNode{leader, n}, spare...)[:len(voters)/2+1])
+}
+
+// snapshotOverUnappliedMail leaves a node with a message only in its log. That node gets a snapshot
+// before the nodes that missed the message have fetched its body.
+func (s *sim) snapshotOverUnappliedMail(leader, n *simNode) {
+	s.quiesce()
+	voters := voting(s.members())
+	behind := without(slices.Clone(voters), leader, n)[:(len(voters)-1)/2]
+	for _, b := range behind {
+		b.crash(killed)
+	}
+	s.deliver(leader, s.newMessage(s.rng, smallMessage))
+	s.flood(leader, 2)()
+	n.crash(randomPowerLoss(s.rng))
+	s.truncateLogs(leader)
+	s.split(transport.ProtoBulk, behind...)
+	for _, b := range behind {
+		b.startAfter(0)
+	}
+	s.flood(leader, 5)()
+	s.truncateLogs(without(voters, n)...)
+	n.startAfter(0)
+	s.pass(2 * time.Second)
 }
 
 // crashJoiner crashes a new node at one of its first log writes.

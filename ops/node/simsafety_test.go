@@ -93,9 +93,26 @@ func (p *simProcess) checkApplied(a state.Applied) {
 		p.violation("%s applied entry %d of term %d, but it has been applied with term %d", p.on, pos.Index, pos.Term, term)
 	}
 	l.terms[pos.Index] = pos.Term
+	if a.Restored && p.opened.Load() {
+		p.checkLogIsDispensable()
+	}
 	if pos.ConfigurationIndex > l.voters {
 		l.voters = pos.ConfigurationIndex
 		p.checkNewVoters(pos)
+	}
+}
+
+// checkLogIsDispensable runs when a snapshot is about to replace the log. The log must not hold a
+// copy of a body that the quorum needs. It needs the ledger's mutex.
+func (p *simProcess) checkLogIsDispensable() {
+	others := without(voting(p.s.allNodes()), p.on)
+	for _, m := range p.s.ledger.messages {
+		if !m.wanted() || !m.inline || p.on.holdsDurably(m.body, false) || !p.on.holdsDurably(m.body, true) || p.on.corrupt.Load() {
+			continue
+		}
+		if copies := durableCopies(others, m.body, true); copies < p.copiesNeeded(p.s.votersAt(p.machine.Position())) {
+			p.violation("B3: a snapshot on %s discards a copy of %s, which is durable on only %d other nodes", p.on, m, copies)
+		}
 	}
 }
 
@@ -114,14 +131,18 @@ func (p *simProcess) checkRestartAfterSnapshot(index uint64) {
 	}
 }
 
-// checkNewVoters checks that a new configuration leaves every body on a quorum. It needs the ledger's mutex.
-func (p *simProcess) checkNewVoters(pos *storepb.LogPosition) {
-	var voters []*simNode
+func (s *sim) votersAt(pos *storepb.LogPosition) (voters []*simNode) {
 	for _, x := range pos.Servers {
 		if x.Voter {
-			voters = append(voters, p.s.nodeByID(store.ServerID(x.Id)))
+			voters = append(voters, s.nodeByID(store.ServerID(x.Id)))
 		}
 	}
+	return voters
+}
+
+// checkNewVoters checks that a new configuration leaves every body on a quorum. It needs the ledger's mutex.
+func (p *simProcess) checkNewVoters(pos *storepb.LogPosition) {
+	voters := p.s.votersAt(pos)
 	p.s.note(lineNode, "the voters are %v from entry %d on", voters, pos.ConfigurationIndex)
 	needed := p.copiesNeeded(voters)
 	for _, m := range p.s.ledger.messages {

@@ -30,6 +30,7 @@ const (
 	SnapshotRefill    Switch = "snapshot-refill"     // the log is filled from before the state if two snapshots overlap
 	SnapshotRetention Switch = "snapshot-retention"  // the leader truncates the entries that follow a snapshot in transit
 	SnapshotOwnWrite  Switch = "snapshot-own-write"  // a former leader installs a snapshot while its last log write is running
+	SnapshotBodies    Switch = "snapshot-bodies"     // a snapshot discards the inline bodies that were only in the log
 	TruncateFirst     Switch = "truncate-first"      // a log whose only entries are being replaced looks lost after a crash
 	TruncatePastState Switch = "truncate-past-state" // the log is truncated beyond the state's position
 )
@@ -37,5 +38,5 @@ const (
 // All are the names that QUORUMAIL_BROKEN takes.
 func All() []Switch {
 	return []Switch{FsyncLog, FsyncBody, Dedupe, BarrierNone, BarrierAlone, QuorumSet, News, LogDropped,
-		SnapshotOverlap, SnapshotUnneeded, SnapshotRefill, SnapshotRetention, SnapshotOwnWrite, TruncateFirst, TruncatePastState}
+		SnapshotOverlap, SnapshotUnneeded, SnapshotRefill, SnapshotRetention, SnapshotOwnWrite, SnapshotBodies, TruncateFirst, TruncatePastState}
 }

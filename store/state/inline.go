@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"iter"
 
 	"google.golang.org/protobuf/proto"
 
@@ -142,16 +143,35 @@ func (m *Machine) PutInlineAgain(command []byte) error {
 	if err := proto.Unmarshal(command, c); err != nil {
 		return fmt.Errorf("decode the command: %w", err)
 	}
-	for _, msg := range Messages(c) {
-		ref := msg.GetBody()
-		if len(ref.GetInline()) == 0 {
-			continue
-		}
-		id, err := store.BodyIDFromBytes(ref.Id)
+	return m.putInline(c)
+}
+
+// Salvage stores the inline bodies of commands that will never be applied here, because a snapshot is
+// about to replace them, and syncs all bodies. A snapshot has no bodies, so this node would otherwise
+// drop copies that acknowledgements rest on. A body that the snapshot does not refer to is an orphan (B7).
+func (m *Machine) Salvage(commands iter.Seq2[[]byte, error]) error {
+	for raw, err := range commands {
 		if err != nil {
 			return err
 		}
-		if err := m.cfg.Blobs.Put(context.TODO(), id, ref.Epoch, bytes.NewReader(ref.Inline), int64(len(ref.Inline)), false); err != nil {
+		c, err := decodeCommand(raw)
+		if err != nil {
+			continue // no node has applied it
+		}
+		if err := m.putInline(c); err != nil {
+			return fmt.Errorf("store an inline body: %w", err)
+		}
+	}
+	return m.syncBodies()
+}
+
+func (m *Machine) putInline(c *storepb.Command) error {
+	for _, msg := range Messages(c) {
+		ref := msg.GetBody()
+		if len(ref.GetInline()) == 0 || !validBody(ref) {
+			continue
+		}
+		if err := m.cfg.Blobs.Put(context.TODO(), store.BodyID(ref.Id), ref.Epoch, bytes.NewReader(ref.Inline), int64(len(ref.Inline)), false); err != nil {
 			return err
 		}
 	}

@@ -1,10 +1,15 @@
 package state
 
 import (
+	"errors"
+	"io"
 	"testing"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // On start only the bodies are looked at that came after the last time that bodies were synced.
@@ -43,5 +48,39 @@ func TestUnsureInlineLooksAtTheTailOnly(t *testing.T) {
 	gone, err := m.UnsureInline()
 	if err != nil || len(gone) != 2 || gone[1].ID != store.BodyID(ref.Id) || gone[1].Index != b.index {
 		t.Errorf("%v are gone (%v), want the last two bodies", gone, err)
+	}
+}
+
+func TestSalvageStoresTheBodiesOfUnappliedCommands(t *testing.T) {
+	blobs := blob.NewMemory()
+	m, err := Open(Config{Blobs: blobs, Self: "a"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer m.Close()
+	b := (&bench{Machine: m, t: t}).found()
+	an := b.account("an@example.test")
+	good, invalid := b.body("only in the log"), b.body("with a short ID")
+	invalid.Id = invalid.Id[:3]
+	commands := [][]byte{[]byte("not a command")}
+	for _, ref := range []*storepb.BodyRef{invalid, good} {
+		raw, err := proto.Marshal(add(ref, an))
+		if err != nil {
+			t.Fatal(err)
+		}
+		commands = append(commands, raw)
+	}
+	err = m.Salvage(func(yield func([]byte, error) bool) {
+		for _, c := range commands {
+			if !yield(c, nil) {
+				return
+			}
+		}
+	})
+	if has, _ := blobs.Has(store.BodyID(good.Id)); err != nil || !has {
+		t.Errorf("Salvage: %v; the body is stored: %v", err, has)
+	}
+	if err := m.Salvage(func(yield func([]byte, error) bool) { yield(nil, io.ErrUnexpectedEOF) }); !errors.Is(err, io.ErrUnexpectedEOF) {
+		t.Errorf("Salvage of an unreadable log returned %v", err)
 	}
 }

@@ -12,6 +12,8 @@ import (
 // Machine makes the state a cluster.Machine.
 type Machine struct{ *state.Machine }
 
+var _ cluster.Salvager = Machine{}
+
 // Of makes it of a state.
 func Of(s *state.Machine) Machine { return Machine{s} }
 
