@@ -24,9 +24,10 @@ const (
 	downloadFolder = "download"
 	// downloadSyncBytes is how much of a download a power loss can take.
 	downloadSyncBytes = 4 << 20
-	// sourcePatience is how long a download waits for its source while other nodes answer. After that
-	// it starts again from another node.
-	sourcePatience = 10 * time.Minute
+	// While other nodes answer, a download waits for its source as long as a slow link would need to
+	// repeat it, and at most maxSourceWait. After that it starts again from another node.
+	slowLinkBytesPerSecond = 16 << 10
+	maxSourceWait          = 10 * time.Minute
 )
 
 // errExporting means that the source is still writing the snapshot.
@@ -122,7 +123,8 @@ func (d *download) sourceIsGone(ctx context.Context, sources []string) bool {
 		if d.sourceAway.IsZero() {
 			d.sourceAway = time.Now()
 		}
-		return time.Since(d.sourceAway) >= sourcePatience
+		repeat := time.Duration(1+d.Received/slowLinkBytesPerSecond) * time.Second
+		return time.Since(d.sourceAway) >= min(repeat, maxSourceWait)
 	}
 	d.sourceAway = time.Time{}
 	return false
