@@ -117,8 +117,10 @@ type footprint struct {
 	bodySegmentBytes int64
 	reserveBytes     int64
 
-	// Each of these stores keeps about six write-ahead logs of the size of its memtable.
-	stateMemTableBytes, bodyIndexMemTableBytes uint64
+	// A store keeps about six write-ahead logs of the size of its memtable. The state's memtable must
+	// not be smaller than on a store node, or the witness applies commands more slowly and falls behind.
+	bodyIndexMemTableBytes uint64
+	noSpareStateLogs       bool
 }
 
 // footprint keeps the fixed disk usage of a witness small. A store node that is further behind
@@ -128,7 +130,7 @@ func (h *host) footprint() footprint {
 		return footprint{}
 	}
 	return footprint{logBytes: 32 << 20, logSegmentBytes: 4 << 20, bodySegmentBytes: 8 << 20, reserveBytes: 10 << 20,
-		stateMemTableBytes: 4 << 20, bodyIndexMemTableBytes: 1 << 20}
+		bodyIndexMemTableBytes: 1 << 20, noSpareStateLogs: true}
 }
 
 // requestHeapBytes is the part of the heap limit that is set aside for the requests of clients.

@@ -38,7 +38,7 @@ func (n *node) openStorage(cache *kv.Cache) (err error) {
 		return err
 	}
 	n.machine, err = state.Open(state.Config{Dir: filepath.Join(n.cfg.DataDir, "state"), FS: n.platform.fs, Cache: cache, Blobs: n.blobs,
-		MemTableBytes: n.footprint().stateMemTableBytes, Self: store.ServerID(n.id.ID), Logger: n.log, OnFatal: n.fatal})
+		NoSpareLogs: n.footprint().noSpareStateLogs, Self: store.ServerID(n.id.ID), Logger: n.log, OnFatal: n.fatal})
 	if err != nil {
 		return errors.Join(err, n.blobs.Close())
 	}

@@ -45,6 +45,8 @@ type PebbleConfig struct {
 	// NoLog keeps what is not flushed in memory only: a crash takes it, and Commit must not ask for more. For what can be made anew; such a store survives the
 	// failures of its disk that come with a log.
 	NoLog bool
+	// NoSpareLogs deletes used write-ahead logs. Otherwise five are kept for reuse, each as large as a memtable.
+	NoSpareLogs bool
 	// OnFlushBegin is called before any memtable is flushed. An error stops the store: nothing is flushed. It runs under Pebble's
 	// lock: it must not use this store, and should take milliseconds.
 	OnFlushBegin func() error
@@ -102,6 +104,9 @@ func (s *pebbleStore) options(c PebbleConfig) *pebble.Options {
 			WriteStallBegin: func(pebble.WriteStallBeginInfo) { s.stalls.Add(1) },
 		},
 	}
+	if c.NoSpareLogs {
+		o.Cleaner = noReuseCleaner{}
+	}
 	// One shard of open tables per CPU would divide MaxOpenFiles into uselessly small parts.
 	o.Experimental.FileCacheShards = 2
 	for i := range o.Levels {
@@ -109,6 +114,15 @@ func (s *pebbleStore) options(c PebbleConfig) *pebble.Options {
 	}
 	return o
 }
+
+// noReuseCleaner deletes files. Pebble has no option against reusing logs, but does not reuse them if
+// the cleaner has a marker method of ArchiveCleaner. The nesting lets DeleteCleaner's methods win.
+type noReuseCleaner struct {
+	pebble.DeleteCleaner
+	archiveMarker
+}
+
+type archiveMarker struct{ pebble.ArchiveCleaner }
 
 func (s *pebbleStore) stopped() error { return fmt.Errorf("%w: %w", ErrStopped, s.fs.Err()) }
 

@@ -141,7 +141,8 @@ func (m *Machine) removeOthers(current string) error {
 }
 
 func (m *Machine) openStore(name string) (kv.Store, error) {
-	c := kv.PebbleConfig{Dir: m.path(name), FS: m.cfg.FS, Cache: m.cfg.Cache, MemTableBytes: m.cfg.MemTableBytes, OnFlushBegin: m.syncBodies, Logger: m.cfg.Logger}
+	c := kv.PebbleConfig{Dir: m.path(name), FS: m.cfg.FS, Cache: m.cfg.Cache, MemTableBytes: m.cfg.MemTableBytes, NoSpareLogs: m.cfg.NoSpareLogs,
+		OnFlushBegin: m.syncBodies, Logger: m.cfg.Logger}
 	if m.cfg.OnFatal != nil {
 		c.OnFatal = func(err error) { m.cfg.OnFatal(explain(err)) }
 	}

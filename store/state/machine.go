@@ -74,8 +74,9 @@ type Config struct {
 	Logger  *slog.Logger // nil: none
 	OnFatal func(error)  // must end the process
 
-	// MemTableBytes is that of kv.PebbleConfig. The write-ahead logs take several times as much disk.
+	// MemTableBytes and NoSpareLogs are those of kv.PebbleConfig.
 	MemTableBytes uint64
+	NoSpareLogs   bool
 
 	// Tests make these small; 0 is the default.
 	commitBytes int   // so that one Apply takes several batches
