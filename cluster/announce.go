@@ -111,6 +111,18 @@ func (a *announcements) acknowledged(id raft.ServerID, term, index uint64) bool 
 	return f != nil && f.empty.Term == term && f.empty.PrevLogEntry >= index
 }
 
+// unacknowledged returns how many entries up to index a follower has not acknowledged, or 0 if the
+// end of its log is not known.
+func (a *announcements) unacknowledged(id raft.ServerID, index uint64) uint64 {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	f := a.followers[id]
+	if f == nil || f.empty.Term == 0 {
+		return 0
+	}
+	return index - min(f.empty.PrevLogEntry, index)
+}
+
 // failed notes a broken connection. The follower may have restarted, and lost its commit index.
 func (a *announcements) failed(id raft.ServerID) {
 	a.update(id, func(f *announcee) bool {

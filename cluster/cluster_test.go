@@ -87,6 +87,7 @@ type lab struct {
 	members   []*member
 	heartbeat time.Duration
 	removed   atomic.Value // ServerID of one that is refused
+	witness   atomic.Value // ServerID of the witness
 }
 
 // newSteadyLab is for tests that speak with one leader and not with whoever leads: with its long heartbeat, a machine that is busy with
@@ -189,7 +190,8 @@ func (l *lab) open(m *member) (*Node, error) {
 			}
 			return nil
 		},
-		OnFatal: func(err error) { l.t.Errorf("%s: %v", m.id, err) }})
+		IsWitness: func(id ServerID) bool { return l.witness.Load() == id },
+		OnFatal:   func(err error) { l.t.Errorf("%s: %v", m.id, err) }})
 	if err != nil {
 		port.Close()
 	}

@@ -277,8 +277,9 @@ func (n *Node) askApplied() map[ServerID]uint64 {
 			continue
 		}
 		wg.Go(func() {
-			if n.isWitness(s) {
-				return // it may be far away, and mail must not wait for it while the store nodes are a quorum
+			var underWay uint64
+			if n.isWitness(s) { // it may be far away: mail waits for it to apply entries, but not for its link
+				underWay = n.announcements.unacknowledged(raft.ServerID(s.ID), n.raft.CommitIndex())
 			}
 			raw, err := n.Call(ctx, s.ID, "applied", nil)
 			if err != nil || len(raw) != 8 {
@@ -286,7 +287,7 @@ func (n *Node) askApplied() map[ServerID]uint64 {
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			applied[s.ID] = binary.BigEndian.Uint64(raw)
+			applied[s.ID] = binary.BigEndian.Uint64(raw) + underWay
 		})
 	}
 	wg.Wait()
