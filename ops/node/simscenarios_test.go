@@ -90,11 +90,11 @@ func TestB3ReceiverOfASnapshotFetchesEveryBody(t *testing.T) {
 		s.fill(nodes[0], 10)
 		s.lead(nodes[0])
 		installed := away.snapshots.Load()
-		s.split("", away)
+		away.crash(killed) // in a partition, a request with the first message could wait for the link
 		s.fill(nodes[1], 40)
 		s.truncateLogs(nodes[:2]...)
-		s.net.Heal()
 		s.split(transport.ProtoBulk, away)
+		s.must(away.start())
 		s.await("it knows which bodies of the snapshot it lacks", wholeWithin, func() error {
 			return away.check(func(p *simProcess) error {
 				if n, err := p.replica.ToFetch(1000); err != nil || n < 40 || away.snapshots.Load() == installed {
