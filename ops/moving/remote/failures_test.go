@@ -252,15 +252,20 @@ func TestApplicationRenewsItsToken(t *testing.T) {
 		}
 	}))
 	defer tokens.Close()
-	m, valid := threeFolders(), 2
+	const bye = "* BYE Session invalidated - AccessTokenExpired\r\n" + hangUp
+	m, valid, expired := threeFolders(), 2, false
 	m.fault = func(folder, command, reply string) string {
 		login := base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "user=an\x01auth=Bearer t%d\x01\x01", valid))
 		switch {
 		case strings.HasPrefix(command, "AUTHENTICATE") && command != "AUTHENTICATE XOAUTH2 "+login:
 			return "$ NO AUTHENTICATE failed.\r\n"
+		case strings.HasPrefix(command, "AUTHENTICATE"):
+			expired = false
+		case expired && strings.Contains(command, "PEEK[]"): // on another connection with the old token
+			return bye
 		case valid == 2 && folder == "INBOX" && strings.Contains(command, "PEEK[]"):
-			valid++
-			return reply[:strings.Index(reply, "* 2 FETCH")] + "* BYE Session invalidated - AccessTokenExpired\r\n" + hangUp
+			valid, expired = 3, true
+			return reply[:strings.Index(reply, "* 2 FETCH")] + bye
 		}
 		return reply
 	}
@@ -273,8 +278,11 @@ func TestApplicationRenewsItsToken(t *testing.T) {
 	cfg.Application.renewAt, valid = time.Now().Add(-time.Second), 4
 	refusedBefore := m.count("^AUTHENTICATE")
 	s, err := Open(t.Context(), cfg)
-	if err != nil || m.count("^AUTHENTICATE") != refusedBefore+1 {
-		t.Fatalf("an old token was not renewed before the login: %v", err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if m.count("^AUTHENTICATE") != refusedBefore+1 {
+		t.Error("an old token was not renewed before the login")
 	}
 	_ = s.Close()
 
