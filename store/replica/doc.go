@@ -11,6 +11,7 @@
 //	          acknowledged; Finish returns when a majority of the voters has acknowledged (B1)
 //	split     STORE, EXPUNGE, MOVE of many messages ─► several commands of at most PartMessages each, since an applied one holds up all
 //	          others; a mailbox or account of very many is emptied so before it is removed
+//	bulk      such commands of one account ─► one at a time per node, with a delay while they are slow
 //	OpenBody  this node's store ─► or else a holder's, checked by digest before a byte is given out (B3, B9)
 //	repair    missing or lost bodies ─► when the log is applied: fetched from a holder, no faster than its clients bear ─► fsync ─► a `have` command: durable before the cluster counts on it
 //	follow    on an off-site replica: bodies pulled in the order of email ids ─► fsync ─► recovery-points.json ─► polled by the other nodes (R1)

@@ -157,12 +157,19 @@ func (r *Replica) proposeNow(ctx context.Context, fill func(*storepb.Command)) (
 	if err != nil {
 		return nil, fmt.Errorf("propose: %w", err)
 	}
+	c := &storepb.Command{}
+	fill(c)
+	done, err := r.bulk.admit(ctx, c)
+	if err != nil {
+		return nil, fmt.Errorf("propose: %w", err)
+	}
+	defer done()
 	w, lowest, err := r.proposals.register()
 	if err != nil {
 		return nil, fmt.Errorf("propose: %w", err)
 	}
 	defer r.proposals.stopWaiting(w)
-	raw, err := r.encode(w.seq, lowest, fill)
+	raw, err := r.encode(w.seq, lowest, c)
 	if err == nil {
 		err = r.proposals.reserveBytes(len(raw))
 	}
@@ -196,9 +203,7 @@ func (r *Replica) commandVersion() uint32 { return min(max(r.version.Load(), 1),
 
 // encode completes a command and encodes it. Whatever needs a newer format than all members can read is refused for now, except for messages that can also
 // be written in the old one.
-func (r *Replica) encode(seq, lowest uint64, fill func(*storepb.Command)) ([]byte, error) {
-	c := &storepb.Command{}
-	fill(c)
+func (r *Replica) encode(seq, lowest uint64, c *storepb.Command) ([]byte, error) {
 	if c.Op == nil {
 		return nil, store.Errorf(store.ErrInvalid, "a command without an operation")
 	}

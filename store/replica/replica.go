@@ -20,6 +20,7 @@ type Replica struct {
 	incarnation [16]byte // of this process's proposals
 
 	proposals   proposals
+	bulk        bulkLimiter
 	watches     watches
 	uploads     uploads
 	spooled     spools // raw bodies that stream in

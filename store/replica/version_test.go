@@ -19,7 +19,7 @@ func TestQuarantinedMailIsOnlyHeldDuringAnUpgrade(t *testing.T) {
 	fill := func(c *storepb.Command) { c.Op = &storepb.Command_AddMessage{AddMessage: op} }
 	for _, version := range []uint32{5, 6} {
 		r.version.Store(version)
-		raw, err := r.encode(1, 1, fill)
+		raw, err := r.encode(1, 1, filled(fill))
 		c := &storepb.Command{}
 		if err := errors.Join(err, proto.Unmarshal(raw, c)); err != nil {
 			t.Fatal(err)
@@ -30,7 +30,7 @@ func TestQuarantinedMailIsOnlyHeldDuringAnUpgrade(t *testing.T) {
 	}
 	r.version.Store(5)
 	op = &storepb.AddMessage{Targets: []*storepb.Target{{Account: 1}}, Memos: []*storepb.MemoChange{{Kind: "told"}}}
-	if _, err := r.encode(1, 1, fill); !errors.Is(err, store.ErrUnavailable) {
+	if _, err := r.encode(1, 1, filled(fill)); !errors.Is(err, store.ErrUnavailable) {
 		t.Errorf("a message that must not come without its memo: %v", err)
 	}
 }
@@ -49,4 +49,10 @@ func TestBase64IsStoredDecodedOnlyAfterTheUpgrade(t *testing.T) {
 			t.Errorf("format %d: container version %d, want %d", format, got, want)
 		}
 	}
+}
+
+func filled(fill func(*storepb.Command)) *storepb.Command {
+	c := &storepb.Command{}
+	fill(c)
+	return c
 }
