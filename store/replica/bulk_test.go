@@ -57,7 +57,7 @@ func TestBulkCommandsOfOneAccountAreSpacedOut(t *testing.T) {
 							mu.Lock()
 							starts = append(starts, time.Since(began))
 							mu.Unlock()
-							time.Sleep(c.takes)
+							time.Sleep(c.takes) // the command is applied, on the fake clock
 							done()
 						}
 					})
