@@ -2,7 +2,6 @@ package replica
 
 import (
 	"context"
-	"fmt"
 	"sync"
 	"time"
 
@@ -14,7 +13,8 @@ import (
 // sessions could use all of that time: other clients would wait for seconds, and a node that is
 // behind would never catch up. So each node proposes one bulk command per account at a time. If
 // that command was slow and another is already waiting, the next one is delayed as well. A single
-// session never waits.
+// session never waits. The limit only delays: a command goes ahead once it has waited for half of its
+// time, so that it neither fails in the queue nor reaches the log too late to learn its outcome.
 const (
 	bulkMessages = 64 // a command on fewer messages is not limited
 	// The delay is bulkDelayFactor times what the last command took beyond bulkFast.
@@ -34,18 +34,23 @@ type bulkQueue struct {
 	users int           // the holder of the slot and those that wait; guarded by bulkLimiter.mu
 }
 
-// admit waits until c may be proposed. Without an error, call done when the proposal has ended.
-func (l *bulkLimiter) admit(ctx context.Context, c *storepb.Command) (done func(), err error) {
+// admit waits until c may be proposed or ctx ends. Call done when the proposal has ended.
+func (l *bulkLimiter) admit(ctx context.Context, c *storepb.Command) (done func()) {
 	account, messages := bulkSize(c)
 	if messages < bulkMessages {
-		return func() {}, nil
+		return func() {}
+	}
+	if deadline, ok := ctx.Deadline(); ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
+		defer cancel()
 	}
 	q := l.join(account)
 	select {
 	case q.slot <- struct{}{}:
 	case <-ctx.Done():
 		l.leave(account, q)
-		return nil, fmt.Errorf("other large changes to this account are in progress: %w: %w", store.ErrUnavailable, ctx.Err())
+		return func() {}
 	}
 	began := time.Now()
 	release := func() {
@@ -58,7 +63,7 @@ func (l *bulkLimiter) admit(ctx context.Context, c *storepb.Command) (done func(
 			return
 		}
 		release()
-	}, nil
+	}
 }
 
 func (l *bulkLimiter) join(account uint64) *bulkQueue {

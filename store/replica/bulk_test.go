@@ -2,7 +2,6 @@ package replica
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"testing"
@@ -34,6 +33,7 @@ func TestBulkCommandsOfOneAccountAreSpacedOut(t *testing.T) {
 	}{
 		{"slow commands", [][]*storepb.Command{{large}, {copying}, {expunging}, {mixed}}, 150 * ms, []time.Duration{0, 450 * ms, 900 * ms, 1350 * ms}},
 		{"very slow commands", [][]*storepb.Command{{large}, {large}}, 3000 * ms, []time.Duration{0, 4000 * ms}},
+		{"half of the time is up", [][]*storepb.Command{{large}, {large}, {large}}, 3000 * ms, []time.Duration{0, 4000 * ms, 5000 * ms}},
 		{"fast commands", [][]*storepb.Command{{large}, {large}}, 20 * ms, []time.Duration{0, 20 * ms}},
 		{"one session", [][]*storepb.Command{{large, large}}, 150 * ms, []time.Duration{0, 150 * ms}},
 		{"another account", [][]*storepb.Command{{large}, {flagging(2, 500)}}, 150 * ms, []time.Duration{0, 0}},
@@ -49,11 +49,9 @@ func TestBulkCommandsOfOneAccountAreSpacedOut(t *testing.T) {
 				for _, commands := range c.sessions {
 					wg.Go(func() {
 						for _, command := range commands {
-							done, err := l.admit(t.Context(), command)
-							if err != nil {
-								t.Error(err)
-								return
-							}
+							ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+							done := l.admit(ctx, command)
+							cancel()
 							mu.Lock()
 							starts = append(starts, time.Since(began))
 							mu.Unlock()
@@ -71,22 +69,27 @@ func TestBulkCommandsOfOneAccountAreSpacedOut(t *testing.T) {
 	}
 }
 
-func TestBulkCommandThatTimesOutInTheQueueIsNotProposed(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := &Replica{} // it has no log, so proposing would panic
-		r.health.Store(&healthReport{lost: make(chan struct{})})
-		done, err := r.bulk.admit(t.Context(), flagging(1, 500))
-		if err != nil {
-			t.Fatal(err)
-		}
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-		defer cancel()
-		_, err = r.proposeNow(ctx, func(c *storepb.Command) { c.Op = flagging(1, 500).Op })
-		if !neverAppended(err) || !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("got %v", err)
-		}
-		if done(); len(r.bulk.queues) != 0 {
-			t.Errorf("%d queues are left", len(r.bulk.queues))
-		}
-	})
+func TestBulkCommandIsNotProposedAfterAFailureInTheQueue(t *testing.T) {
+	for name, end := range map[string]func(r *Replica, cancel func()){
+		"the caller gave up":  func(_ *Replica, cancel func()) { cancel() },
+		"the quorum was lost": func(r *Replica, _ func()) { r.health.Store(&healthReport{quorum: store.ErrUnavailable}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := &Replica{} // it has no log, so proposing would panic
+				r.health.Store(&healthReport{lost: make(chan struct{})})
+				done := r.bulk.admit(t.Context(), flagging(1, 500))
+				ctx, cancel := context.WithTimeout(t.Context(), 4*time.Second)
+				defer cancel()
+				time.AfterFunc(time.Second, func() { end(r, cancel) })
+				_, err := r.proposeNow(ctx, func(c *storepb.Command) { c.Op = flagging(1, 500).Op })
+				if !neverAppended(err) {
+					t.Errorf("got %v", err)
+				}
+				if done(); len(r.bulk.queues) != 0 {
+					t.Errorf("%d queues are left", len(r.bulk.queues))
+				}
+			})
+		})
+	}
 }

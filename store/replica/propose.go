@@ -150,6 +150,10 @@ func (r *Replica) propose(ctx context.Context, fill func(*storepb.Command)) (res
 func (r *Replica) proposeNow(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error) {
 	ctx, cancel := r.withDeadline(ctx)
 	defer cancel()
+	c := &storepb.Command{}
+	fill(c)
+	done := r.bulk.admit(ctx, c) // it may wait, so it comes before the checks
+	defer done()
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("propose: %w: %w", store.ErrUnavailable, err)
 	}
@@ -157,13 +161,6 @@ func (r *Replica) proposeNow(ctx context.Context, fill func(*storepb.Command)) (
 	if err != nil {
 		return nil, fmt.Errorf("propose: %w", err)
 	}
-	c := &storepb.Command{}
-	fill(c)
-	done, err := r.bulk.admit(ctx, c)
-	if err != nil {
-		return nil, fmt.Errorf("propose: %w", err)
-	}
-	defer done()
 	w, lowest, err := r.proposals.register()
 	if err != nil {
 		return nil, fmt.Errorf("propose: %w", err)
