@@ -9,7 +9,6 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/verify/internal/receipt"
 	"github.com/quorumail/quorumail/store"
-	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -83,7 +82,7 @@ func (r *run) compareReceipts(ctx context.Context, node store.ServerID, list []r
 	if len(list) == 0 {
 		return nil, nil
 	}
-	v, err := record.Latest(ctx, r.cfg.Store) // it is newer than the receipts
+	v, err := r.latest(ctx) // it is newer than the receipts
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
-	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -66,7 +65,7 @@ func (r *run) checkBatch(ctx context.Context, batch []body, states map[store.Ema
 		return err
 	}
 	answers := r.readOn(ctx, voters, batch)
-	v, err := record.Latest(ctx, r.cfg.Store) // it shows every deletion that a voter has acted on
+	v, err := r.latest(ctx) // it shows every deletion that a voter has acted on
 	if err != nil {
 		return err
 	}

@@ -60,10 +60,10 @@ func (s *Service) answer(ctx context.Context, req request) (res response, err er
 		return res, err
 	}
 	// A small body reaches this disk only when its command is applied.
-	if err := s.cfg.Store.ReadBarrier(ctx); err != nil {
+	v, err := s.latest(ctx)
+	if err != nil {
 		return res, err
 	}
-	v := s.cfg.Store.View()
 	role, err := v.Role(s.cfg.Self)
 	v.Close()
 	if err != nil {

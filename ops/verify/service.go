@@ -33,6 +33,7 @@ type Service struct {
 	// A node runs one verification for site administrators at a time, and one for all others.
 	siteTurn, tenantTurn chan struct{}
 	windowSize           int
+	patience             time.Duration // see barrierPatience
 }
 
 const (
@@ -43,7 +44,7 @@ const (
 
 // New returns a Service.
 func New(cfg Config) *Service {
-	return &Service{cfg: cfg, limiter: rate.NewLimiter(readRate, readRate), windowSize: defaultWindow,
+	return &Service{cfg: cfg, limiter: rate.NewLimiter(readRate, readRate), windowSize: defaultWindow, patience: barrierPatience,
 		siteTurn: make(chan struct{}, 1), tenantTurn: make(chan struct{}, 1)}
 }
 
