@@ -35,6 +35,8 @@ const (
 	FormatGuards = 9
 	// FormatBase64Frames lets message bodies store their base64 attachments decoded.
 	FormatBase64Frames = 9
+	// FormatBackupDeltas lets a backup store only the changes of the state.
+	FormatBackupDeltas = 9
 	// FormatRoles added witnesses and off-site replicas.
 	FormatRoles = 9
 )

@@ -50,24 +50,14 @@ func eachReplicated(r kv.Reader, f func(k, v []byte) error) error {
 }
 
 func writeCheckpoint(out io.Writer, v *View, pos *storepb.LogPosition) error {
-	h := sha256.New()
-	w := bufferedHash{out: out, h: h}
-	w.write([]byte(checkpointMagic))
-	raw, err := marshal.Marshal(pos)
+	w, err := beginStream(out, checkpointMagic, pos)
 	if err != nil {
 		return err
 	}
-	w.pair(keyPosition, raw)
 	if err := eachReplicated(v, func(k, val []byte) error { w.pair(k, val); return w.err }); err != nil {
 		return err
 	}
-	w.write(make([]byte, 8)) // a pair without a key ends the pairs
-	w.flush()
-	if w.err != nil {
-		return w.err
-	}
-	_, err = out.Write(h.Sum(nil))
-	return err
+	return endStream(w)
 }
 
 // bufferedHash writes in large pieces and hashes what it writes.

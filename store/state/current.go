@@ -26,6 +26,7 @@ type generation struct {
 	kv.Store
 	memory  kv.Memory       // of Apply's batches: the records that each command reads
 	skipped skippedCommands // used by Apply only
+	tracker changeTracker   // used by Apply only
 	acls    aclCache
 	name    string       // of its folder in Config.Dir; empty: in memory
 	users   atomic.Int64 // the machine is one of them

@@ -22,6 +22,7 @@
 // references.go follows what names an account by its address;
 // view.go reads; listing.go (with listingblock.go, outline.go) keeps in memory what mailboxes hold that are read often, and decode.go decodes records fast;
 // preload.go loads large mailboxes in advance; overrides.go stores the flags of a large STORE, and entrywalk.go reads entries with them;
+// tracking.go records the keys that Apply changes, changeset.go and delta.go turn them into a backup's delta, and deltamerge.go applies deltas;
 // check*.go verify every invariant.
 //
 // Goroutines: one for each Checkpoint until its stream is closed, and those with which kv.Filtered reads two tables after the start. Apply and Restore are called one at a time;

@@ -69,6 +69,7 @@ import (
 //	R group 'L' 'r' day generation index LedgerRecord (ledger.go)
 //	L 'p'                                LogPosition
 //	L 'a'                                (every live body must be fetched)
+//	L 'c' index                          the keys that the batch up to that entry changed (changerecord.go)
 //	L 'i' index body                     (an inline body that may not be durable yet)
 //	L 's'                                index up to which inline bodies are durable whatever L 'i' says
 const (
@@ -135,6 +136,8 @@ var (
 	keyNeedsAll  = []byte("La")
 	keySynced    = []byte("Ls")
 	prefixInline = []byte("Li")
+
+	prefixChanges = []byte("Lc")
 )
 
 // key builds a replicated key from strings, byte slices and numbers.

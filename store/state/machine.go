@@ -81,6 +81,8 @@ type Config struct {
 	// Tests make these small; 0 is the default.
 	commitBytes int   // so that one Apply takes several batches
 	keptNotes   int64 // so that notes of expunged messages are forgotten
+
+	trackedBytes uint64 // replaces minTrackedBytes
 }
 
 // Machine is the replicated state on this node. Apply and Restore are called one at a time; everything else may be called at any time.
@@ -97,6 +99,7 @@ type Machine struct {
 	onApplied []func(Applied)
 	listings  *listings
 	writeback bodyWriteback
+	tracking  atomic.Pointer[trackingRequest] // nil before the first TrackChanges
 }
 
 // Open opens or makes the state.
@@ -105,6 +108,7 @@ func Open(cfg Config) (*Machine, error) {
 	cfg.FS = cmp.Or(cfg.FS, vfs.Default)
 	cfg.commitBytes = cmp.Or(cfg.commitBytes, commitBytes)
 	cfg.keptNotes = cmp.Or(cfg.keptNotes, keptNotes)
+	cfg.trackedBytes = cmp.Or(cfg.trackedBytes, minTrackedBytes)
 	m := &Machine{cfg: cfg, listings: newListings(cfg.Cache)}
 	if err := m.openCurrent(); err != nil {
 		return nil, err
@@ -188,6 +192,7 @@ type batch struct {
 	events  map[uint64]*eventWriter // of the command, by account
 	spent   keptWork                // by the command
 	ledger  ledgerWriter            // of the command
+	tracked *trackedBatch           // nil unless changes are tracked
 }
 
 // commitBytes is how much a batch collects before it is committed, between two entries. One entry may add MaxWrittenBytes and what belongs to them.
@@ -212,12 +217,17 @@ func (m *Machine) Apply(entries []Entry) error {
 
 // applyBatch applies as many entries as one batch takes, and returns their number.
 func (m *Machine) applyBatch(entries []Entry) (n int, err error) {
-	b := &batch{Batch: m.db.memory.Combine(m.db.NewBatch()), m: m, pos: proto.CloneOf(m.Position()), changed: map[MailboxRef]bool{}}
+	writes, tracked, err := m.newApplyBatch()
+	if err != nil {
+		return 0, fmt.Errorf("prepare change tracking: %w", err)
+	}
+	b := &batch{Batch: m.db.memory.Combine(writes), m: m, pos: proto.CloneOf(m.Position()), changed: map[MailboxRef]bool{}, tracked: tracked}
 	defer b.Close()
 	for n < len(entries) && b.Len() < m.cfg.commitBytes {
 		if err := b.applyEntry(entries[n]); err != nil {
 			return 0, fmt.Errorf("apply entry %d: %w", entries[n].Index, err)
 		}
+		tracked.endEntry(entries[n])
 		n++
 	}
 	if err := b.save(keyPosition, b.pos); err != nil {

@@ -224,6 +224,7 @@ func (b *batch) newEmail(email uint64, refs uint32, op *storepb.AddMessage, good
 	if err := b.save(key(tabEmail, email), e); err != nil {
 		return err
 	}
+	b.tracked.countEmails(1, 0)
 	r := &storepb.EmailRefs{Refs: refs}
 	if err := b.joinThread(r, op.ThreadKeys); err != nil {
 		return err

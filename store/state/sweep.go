@@ -58,6 +58,7 @@ func (b *batch) drop(email uint64, r *storepb.EmailRefs, e *storepb.Email, missi
 			return err
 		}
 	}
+	b.tracked.countEmails(0, 1)
 	return b.leaveThread(r)
 }
 
