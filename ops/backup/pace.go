@@ -19,11 +19,17 @@ const (
 type Pacer struct {
 	limiter        *rate.Limiter
 	bytesPerSecond func() int64
+	adaptive       func(context.Context, int) error
 }
 
 // NewPacer asks for the rate as it goes, so that a change reaches a backup that runs. 0 is no limit.
 func NewPacer(bytesPerSecond func() int64) *Pacer {
-	return &Pacer{rate.NewLimiter(1, burstBytes), bytesPerSecond}
+	return NewAdaptivePacer(bytesPerSecond, func(context.Context, int) error { return nil })
+}
+
+// NewAdaptivePacer is NewPacer, but while the rate is negative, it leaves the waiting for n bytes to adaptive.
+func NewAdaptivePacer(bytesPerSecond func() int64, adaptive func(ctx context.Context, n int) error) *Pacer {
+	return &Pacer{rate.NewLimiter(1, burstBytes), bytesPerSecond, adaptive}
 }
 
 // Wait returns when n more bytes are due.
@@ -32,6 +38,9 @@ func (p *Pacer) Wait(ctx context.Context, n int) error {
 		limit := p.bytesPerSecond()
 		if limit == 0 {
 			break
+		}
+		if limit < 0 {
+			return cmp.Or(p.adaptive(ctx, n), ctx.Err())
 		}
 		p.limiter.SetLimit(rate.Limit(limit))
 		if err := p.limiter.WaitN(ctx, min(n, burstBytes)); err != nil {

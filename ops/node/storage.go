@@ -98,7 +98,7 @@ func (n *node) openBackups() (err error) {
 			return err
 		}
 	}
-	pacer := backup.NewPacer(func() int64 { return config.BackupRate.From(n.directory.Lookup) })
+	pacer := backup.NewAdaptivePacer(func() int64 { return config.BackupRate.From(n.directory.Lookup) }, n.replica.NewPace())
 	n.backupSource = jobs.NodeSource{Self: store.ServerID(n.id.ID), Machine: n.machine, Replica: n.replica, Members: n.roster.StoreNodes, Pacer: pacer}
 	n.backups = jobs.New(jobs.Config{ID: string(n.id.ID), Name: n.cfg.Name, DataDir: n.cfg.DataDir, Store: jobStore, Offsite: offsite, Source: n.backupSource,
 		Intake: intake.New(n.replica), Sealer: &n.keys.Sealer, Pacer: pacer, Lookup: n.directory.Lookup, Ready: n.ready.Check, Now: n.roster.Now, Logger: n.log,

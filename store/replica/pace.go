@@ -43,6 +43,7 @@ const (
 type pacer struct {
 	barrier func(context.Context) error
 	longest time.Duration // of a look, and so of a rest, about: streams that stand still meanwhile must not be given up
+	first   rate.Limit    // the pace at which work begins
 	limiter *rate.Limiter
 
 	mu    sync.Mutex
@@ -56,7 +57,7 @@ type pacer struct {
 }
 
 func newPacer(barrier func(context.Context) error, longestRest time.Duration) *pacer {
-	return &pacer{barrier: barrier, longest: longestRest, limiter: rate.NewLimiter(firstPace, paceBurst)}
+	return &pacer{barrier: barrier, longest: longestRest, first: firstPace, limiter: rate.NewLimiter(firstPace, paceBurst)}
 }
 
 // awaitNextBody returns when one more body may come. It is called while no stream waits for the caller, since it may take as long as some barriers do.
@@ -92,7 +93,7 @@ func (p *pacer) adjust(ctx context.Context) {
 	}
 	defer p.looking.Unlock()
 	if idle {
-		p.limiter.SetLimit(firstPace)
+		p.limiter.SetLimit(p.first)
 		p.looked, p.looks = now, 0
 	}
 	if now.Sub(p.looked) < paceEvery {
