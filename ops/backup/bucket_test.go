@@ -27,12 +27,13 @@ import (
 // bucketSite is a site whose repository is in a bucket with faults.
 type bucketSite struct {
 	*site
-	mu        sync.Mutex
-	written   map[string]bool
-	downloads map[string]int // by object
-	writeOnce bool
-	refuse    string // an object that cannot be read
-	corrupt   bool   // the first download of each object has a wrong byte
+	mu             sync.Mutex
+	written        map[string]bool
+	downloads      map[string]int // by object
+	sent, received int64          // bytes, by the bucket
+	writeOnce      bool
+	refuse         string // an object that cannot be read
+	corrupt        bool   // the first download of each object has a wrong byte
 }
 
 func newBucketSite(t *testing.T) *bucketSite {
@@ -55,6 +56,7 @@ func newBucketSite(t *testing.T) *bucketSite {
 				answer.Body.Bytes()[answer.Body.Len()/2]++
 			}
 		}
+		b.sent, b.received = b.sent+int64(answer.Body.Len()), b.received+max(r.ContentLength, 0)
 		maps.Copy(w.Header(), answer.Header())
 		w.WriteHeader(answer.Code)
 		w.Write(answer.Body.Bytes())

@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -20,3 +21,7 @@ func (n *oneNode) Mail() map[store.UID]string             { return mail(n.t, n.m
 func (n *oneNode) OpenBody(_ context.Context, id store.BodyID) (io.ReadCloser, int64, error) {
 	return n.blobs.OpenEncoded(id)
 }
+
+func (n *oneNode) Machine() *state.Machine               { return n.m }
+func (n *oneNode) Do(c *storepb.Command) *storepb.Result { return n.do(c) }
+func (n *oneNode) SetLost(ids ...store.BodyID)           { n.lost = ids }

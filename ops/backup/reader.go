@@ -13,6 +13,7 @@ import (
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/durable"
+	"github.com/quorumail/quorumail/store/kv"
 	"github.com/quorumail/quorumail/store/state"
 )
 
@@ -104,6 +105,20 @@ func WithBodies(scratch string, use func(*blob.Disk) error) error {
 		return err
 	}
 	return errors.Join(use(bodies), bodies.Close())
+}
+
+// WithKeyStore gives use an empty key-value store within scratch, which is gone when it has returned.
+func WithKeyStore(scratch string, use func(kv.Store) error) error {
+	dir, err := os.MkdirTemp(scratch, "quorumail-keys-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	keys, err := kv.OpenPebble(kv.PebbleConfig{Dir: dir, NoLog: true, OnFatal: func(error) {}}) // later calls return the error
+	if err != nil {
+		return err
+	}
+	return errors.Join(use(keys), keys.Close())
 }
 
 // NoneSoOld refuses a time before the oldest backup.

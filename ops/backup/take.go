@@ -118,7 +118,7 @@ func (t *taker) copy(ctx context.Context) error {
 		t.lost[id] = true
 	}
 	var missing []store.BodyID
-	err = eachBody(t.dir, t.report.Manifest, func(id store.BodyID) error {
+	err = t.eachByArrival(func(_ store.EmailID, id store.BodyID) error {
 		if has, err := t.bodies.Has(id); err != nil || has || t.lost[id] {
 			return err
 		}
@@ -135,6 +135,17 @@ func (t *taker) copy(ctx context.Context) error {
 		return fmt.Errorf("copy message bodies: %w", err)
 	}
 	return t.close()
+}
+
+// eachByArrival walks the checkpoint's bodies in the order in which a node reads them fastest.
+func (t *taker) eachByArrival(f state.EmailFunc) error {
+	file, err := os.Open(filepath.Join(t.dir, t.report.State))
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	_, err = state.CheckpointEmails(file, f)
+	return err
 }
 
 // checkpoint writes the state's stream into a file of its own.

@@ -7,6 +7,8 @@
 // Between jobs, each node lists the target and compares it with the memo. It writes the memo only if there is news. The list of backups, the
 // findings, the metrics and the cluster's status all come from that last observation.
 //
+// While there is a target, each node has its state track changes, back to the newest good backup that the memo names (ADR 0143).
+//
 // An off-site replica takes no part in this. It keeps a memo of its own in a LocalStore, so that its jobs need no quorum.
 //
 // Goroutines: Run does the jobs, with one more that renews the claim meanwhile, and one that checks the backups. A check reads in a goroutine

@@ -15,7 +15,7 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// NodeSource is a running node as a repository.Source. All fields are required.
+// NodeSource is a running node as a repository.TrackingSource. All fields are required.
 type NodeSource struct {
 	Self    store.ServerID
 	Machine *state.Machine

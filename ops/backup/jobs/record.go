@@ -47,6 +47,7 @@ type record struct {
 	Backups  []admin.Backup    `json:"backups,omitempty"`
 	Job      *job              `json:"job,omitempty"`
 	Ended    []admin.BackupJob `json:"ended,omitempty"`
+	Copied   uint64            `json:"copied,omitempty"` // the log index of the newest good backup, if the next can continue it
 
 	// Older versions drop the following fields when they write the record. The next check restores them.
 
@@ -85,7 +86,7 @@ func readRecord(v *state.View) (*record, error) {
 	r.revision = row.Revision
 	if r.Cluster != cluster.ClusterId { // each backup holds the job that made it, and the failures before
 		r.Cluster, r.Job, r.Failure, r.Failures = cluster.ClusterId, nil, admin.BackupJob{}, 0
-		r.Paused, r.Check, r.SeenBy = r.Target.Location != "", observation{}, nil
+		r.Paused, r.Check, r.SeenBy, r.Copied = r.Target.Location != "", observation{}, nil, 0
 	}
 	return r, err
 }

@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,7 @@ type run struct {
 	recorded []admin.Backup // the list when the job began
 	seen     *sighting      // of the repository as the job left it; nil: not known
 	pruned   bool           // pruning ran
+	copied   uint64         // for record.Copied; 0: no news
 }
 
 // complete does the job and records its end. If the node stops first, the job stays for the next one.
@@ -49,6 +51,7 @@ func (x *run) complete(ctx context.Context) error {
 				return err
 			}
 			x.noteTarget(r, failed)
+			r.Copied = cmp.Or(x.copied, r.Copied)
 			r.end(x.job.BackupJob, failed, x.cfg.Now())
 			return nil
 		})
@@ -131,7 +134,8 @@ func (x *run) work(ctx context.Context) error {
 	if x.job.Kind == admin.JobRestore && !repository.IsAt(at.Location) {
 		return x.restoreFromFolder(ctx)
 	}
-	repo, err := repository.Open(ctx, repository.Config{BackupPlace: at, Scratch: x.scratch(), Pacer: x.cfg.Pacer, Fence: x.fence})
+	repo, err := repository.Open(ctx, repository.Config{BackupPlace: at, Scratch: x.scratch(), Pacer: x.cfg.Pacer, Fence: x.fence,
+		CompareEvery: config.BackupVerifyAll.From(x.cfg.Lookup)})
 	if err != nil {
 		x.seen = &sighting{err: err}
 		return err
@@ -191,6 +195,7 @@ func (x *run) backUp(ctx context.Context, repo *repository.Repository) error {
 	if err := x.verify(ctx, snapshot, config.BackupVerifyAll.From(x.cfg.Lookup)); err != nil {
 		return err
 	}
+	x.copied = snapshot.Mark.Index
 	return x.prune(ctx, repo)
 }
 

@@ -25,6 +25,12 @@ type Store interface {
 	storerecord.Store
 }
 
+// changeTracker is a Config.Source that can track the changes of its state. Every node that may take
+// the next backup has to, from the last backup on.
+type changeTracker interface {
+	TrackChanges(on bool, copied uint64)
+}
+
 // Config is what a Service works with. All but Pacer is required.
 type Config struct {
 	ID, Name string // of this node
@@ -112,12 +118,16 @@ func (s *Service) dropScratch() {
 }
 
 func (s *Service) look(ctx context.Context) error {
-	if err := s.refuseWitness(); err != nil {
-		return err
-	}
 	r, err := s.local()
 	if err != nil {
 		return err
+	}
+	refused := s.refuseWitness()
+	if tracker, ok := s.cfg.Source.(changeTracker); ok {
+		tracker.TrackChanges(r.Target.Location != "" && !errors.Is(refused, store.ErrConflict), r.Copied)
+	}
+	if refused != nil {
+		return refused
 	}
 	if r.revision != s.seen {
 		s.seen, s.seenSince = r.revision, time.Now()

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/quorumail/quorumail/ops/backup/objects"
@@ -20,27 +19,35 @@ func (r *Repository) inspected(ctx context.Context) ([]*Snapshot, error) {
 	if err != nil || len(all) == 0 {
 		return nil, err
 	}
-	sizes, err := r.objects.List(ctx, packsDir)
+	sizes, err := r.storedSizes(ctx)
 	if err != nil {
 		return nil, err
 	}
-	states, err := r.objects.List(ctx, statesDir)
-	if err != nil {
-		return nil, err
-	}
-	maps.Copy(sizes, states)
 	for _, s := range all {
-		s.Damaged = s.Damaged || len(s.incomplete(sizes, append(slices.Clip(s.Packs), s.State))) > 0
+		s.Damaged = s.Damaged || len(s.incomplete(sizes, s.objects())) > 0
 	}
 	return all, nil
 }
 
+// storedSizes lists the packs, states and deltas.
+func (r *Repository) storedSizes(ctx context.Context) (map[string]int64, error) {
+	sizes := map[string]int64{}
+	for _, dir := range []string{packsDir, statesDir, deltasDir} {
+		there, err := r.objects.List(ctx, dir)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(sizes, there)
+	}
+	return sizes, nil
+}
+
 // incomplete returns those of names that are not in a listing with the size that s recorded. names
-// is s.Packs, optionally followed by s.State.
+// is s.Packs or s.objects().
 func (s *Snapshot) incomplete(sizes map[string]int64, names []string) (bad []string) {
 	for i, name := range names {
 		size, ok := sizes[name]
-		if !ok || size == 0 || len(s.Sizes) == len(s.Packs)+1 && size != s.Sizes[i] {
+		if !ok || size == 0 || len(s.Sizes) == len(s.Packs)+1+len(s.Deltas) && size != s.Sizes[i] {
 			bad = append(bad, name)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/quorumail/quorumail/ops/backup"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // entry stands before each body of a pack.
@@ -82,32 +83,11 @@ func (r *Repository) readPack(ctx context.Context, pack string, w *wanted, put b
 	})
 }
 
-// wanted are bodies that are ticked off as they are found.
-type wanted struct {
-	ids   backup.IDs
-	found []bool
-	left  int64
-}
-
-func want(ids backup.IDs) *wanted { return &wanted{ids, make([]bool, len(ids)), int64(len(ids))} }
-
-// wantedBy reads a checkpoint to its end.
-func wantedBy(checkpoint io.Reader) (*wanted, error) {
-	var ids backup.IDs
-	_, _, err := state.CheckpointBodies(checkpoint, func(id store.BodyID) error { ids = append(ids, id); return nil })
-	return want(ids), err
-}
-
-func (w *wanted) lacks(e entry) bool {
-	i, ok := w.ids.Find(e.id)
-	return ok && !w.found[i]
-}
-
-func (w *wanted) tick(entries ...entry) {
-	for _, e := range entries {
-		if i, ok := w.ids.Find(e.id); ok && !w.found[i] {
-			w.found[i] = true
-			w.left--
-		}
-	}
+// wantedBy reads a checkpoint to its end, and lists its bodies in order of arrival.
+func (r *Repository) wantedBy(checkpoint io.Reader) (w *wanted, cluster *storepb.ClusterRecord, err error) {
+	w, err = want(r.cfg.Scratch, func(add state.EmailFunc) (err error) {
+		cluster, err = state.CheckpointEmails(checkpoint, add)
+		return err
+	})
+	return w, cluster, err
 }

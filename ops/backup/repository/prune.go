@@ -74,7 +74,9 @@ func (r *Repository) Prune(ctx context.Context, keep Retention) (pruned int, fre
 				return pruned, 0, denied
 			}
 		}
-		needed[s.State] = true
+		for _, name := range s.stateObjects() {
+			needed[name] = true
+		}
 		for _, pack := range s.Packs {
 			needed[pack], needed[indexOf(pack)] = true, true
 		}
@@ -104,7 +106,7 @@ func (r *Repository) stillOwned(ctx context.Context) error {
 
 // sweep takes indexes first: no backup builds on a pack without one, even if this writer stalls and removes the pack much later.
 func (r *Repository) sweep(ctx context.Context, needed map[string]bool) (freedBytes int64, err error) {
-	for _, dir := range []string{indexesDir, packsDir, statesDir, snapshotsDir} {
+	for _, dir := range []string{indexesDir, packsDir, statesDir, deltasDir, snapshotsDir} {
 		there, err := r.objects.List(ctx, dir)
 		if err != nil {
 			return freedBytes, err

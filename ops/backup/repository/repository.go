@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"filippo.io/age"
 
@@ -28,6 +29,7 @@ const (
 	labelName    = "repository.json"
 	snapshotsDir = "snapshots/"
 	statesDir    = "states/"
+	deltasDir    = "deltas/" // older binaries do not know it, so they prune nothing there
 	packsDir     = "packs/"
 	indexesDir   = "indexes/"
 	maxJSONBytes = 64 << 20
@@ -40,6 +42,8 @@ type Config struct {
 	Pacer     *backup.Pacer               // nil: at full speed
 	Fence     func(context.Context) error // fails unless this is still the only writer; nil: nothing is written
 	PackBytes int64                       // at which a pack is ended; default 16 MiB
+	// CompareEvery is how often a backup with a delta is compared with the whole live state. 0: always.
+	CompareEvery time.Duration
 }
 
 // Repository is an open one. It needs no closing.
@@ -147,7 +151,7 @@ func (r *Repository) readLabel(ctx context.Context) error {
 func (r *Repository) checkEmpty(ctx context.Context) error {
 	there, err := r.objects.List(ctx, "")
 	for _, name := range slices.Sorted(maps.Keys(there)) {
-		ours := slices.Contains([]string{snapshotsDir, statesDir, packsDir, indexesDir}, strings.TrimSuffix(name, "/")+"/")
+		ours := slices.Contains([]string{snapshotsDir, statesDir, deltasDir, packsDir, indexesDir}, strings.TrimSuffix(name, "/")+"/")
 		if !ours && !backup.OfFileSystem(name) && !strings.HasPrefix(name, labelName+objects.Unfinished) {
 			return backup.NotEmpty(r.cfg.Location, name)
 		}

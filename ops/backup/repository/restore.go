@@ -20,22 +20,24 @@ import (
 //
 // If it is repeated after a failure, it does not download the state or any complete pack again. For
 // that, it keeps the state as Cached does, until it has succeeded.
-func (s *Snapshot) Restore(ctx context.Context, t backup.Target, skipDamaged bool) (backup.Manifest, error) {
-	m := backup.Manifest{Taken: s.Taken, Bodies: s.Messages, Lost: s.Lost}
+func (s *Snapshot) Restore(ctx context.Context, t backup.Target, skipDamaged bool) (m backup.Manifest, err error) {
+	m = backup.Manifest{Taken: s.Taken, Bodies: s.Messages, Lost: s.Lost}
 	from := s.Cached(t.StateDir)
 	checkpoint, err := from.OpenState(ctx)
 	if err != nil {
 		return m, err
 	}
-	w, err := wantedBy(checkpoint)
-	if err = errors.Join(err, checkpoint.Close()); err != nil {
+	w, _, err := s.repo.wantedBy(checkpoint)
+	if checkpoint.Close(); err != nil { // it was only read
 		return m, err
 	}
-	if err := t.Resume(ctx, w.ids, func(id store.BodyID) { w.tick(entry{id: id}) }); err != nil {
+	defer func() { err = errors.Join(err, w.close()) }()
+	isWanted := func(id store.BodyID) bool { return w.lacks(entry{id: id}) }
+	if err := t.Resume(ctx, isWanted, func(id store.BodyID) { w.tick(entry{id: id}) }); err != nil {
 		return m, fmt.Errorf("check the messages of an interrupted restore: %w", err)
 	}
 	read := s.repo.readPack
-	if w.left < int64(len(w.ids)) {
+	if w.left < w.total {
 		read = s.repo.readPackIfWanted
 	}
 	err = t.Install(ctx, from, func(put backup.PutBody) (int64, error) {
@@ -43,10 +45,10 @@ func (s *Snapshot) Restore(ctx context.Context, t backup.Target, skipDamaged boo
 		if skipDamaged && errors.Is(err, backup.ErrDamaged) {
 			m.Lost, err = w.left, nil
 		}
-		return m.Lost, err
+		return m.Lost, errors.Join(err, w.err)
 	})
 	if err != nil && !errors.Is(err, backup.ErrDamaged) && w.left > m.Lost {
-		err = fmt.Errorf("%w; %d of %d messages are restored, and the same command continues from there", err, int64(len(w.ids))-w.left, len(w.ids))
+		err = fmt.Errorf("%w; %d of %d messages are restored, and the same command continues from there", err, w.total-w.left, w.total)
 	}
 	if err != nil {
 		return m, err
@@ -72,7 +74,7 @@ func (s *Snapshot) Cached(stateDir string) backup.Reader { return cachedState{s,
 
 func cacheDir(stateDir string) string { return filepath.Clean(stateDir) + ".download" }
 
-// cachedState is a snapshot that keeps a local copy of its state object, as stored.
+// cachedState is a snapshot that keeps a local copy of its base and deltas, as stored.
 type cachedState struct {
 	*Snapshot
 	dir string
@@ -83,22 +85,34 @@ func (c cachedState) OpenState(ctx context.Context) (io.ReadCloser, error) {
 	if err := c.checkState(); err != nil {
 		return nil, err
 	}
-	name := filepath.Join(c.dir, path.Base(c.State))
-	if file, err := os.Open(name); err == nil {
-		if copyChecked(io.Discard, io.NewSectionReader(file, 0, 1<<62), c.State) == nil {
-			return c.repo.decode(ctx, file)
-		}
-		file.Close()
-	}
-	if err := os.RemoveAll(c.dir); err != nil { // a partial copy, or the state of another backup
+	if err := c.dropOthers(); err != nil {
 		return nil, err
 	}
+	return c.openChain(ctx, c.open)
+}
+
+// dropOthers deletes what was downloaded for another backup.
+func (c cachedState) dropOthers() error {
 	if err := durable.MkdirAll(c.dir, 0o700); err != nil {
-		return nil, err
+		return err
 	}
-	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	files, err := os.ReadDir(c.dir)
+	for _, f := range files {
+		if !slices.ContainsFunc(c.stateObjects(), func(name string) bool { return path.Base(name) == f.Name() }) {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(c.dir, f.Name())))
+		}
+	}
+	return err
+}
+
+// open downloads an object unless its copy is complete and intact.
+func (c cachedState) open(ctx context.Context, name string) (io.ReadCloser, error) {
+	file, err := os.OpenFile(filepath.Join(c.dir, path.Base(name)), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	return c.repo.getInto(ctx, c.State, file)
+	if copyChecked(io.Discard, io.NewSectionReader(file, 0, 1<<62), name) == nil {
+		return c.repo.decode(ctx, file)
+	}
+	return c.repo.getInto(ctx, name, file)
 }

@@ -2,6 +2,7 @@ package repository
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -29,13 +30,14 @@ func TimeOf(id string) (time.Time, error) { return time.Parse(idLayout, id) }
 // Snapshot is one backup in a repository. It is a backup.Reader.
 type Snapshot struct {
 	admin.Backup
-	Version    uint32    `json:"version"` // of commands, up to which its program knew them
-	State      string    `json:"state"`
-	StateBytes int64     `json:"state_bytes"` // before compression
+	Chain
+	Version    uint32    `json:"version"`     // the data format that a binary must know to restore it
+	State      string    `json:"state"`       // a checkpoint, which is the base of Deltas
+	StateBytes int64     `json:"state_bytes"` // of State and Deltas, before compression
 	Packs      []string  `json:"packs"`
 	ReadWhole  time.Time `json:"read_whole,omitzero"` // each of its packs was read then or later
 	Broken     []string  `json:"broken,omitempty"`    // its objects that are damaged
-	// Sizes are the stored sizes of Packs, followed by that of State. Older versions omit them.
+	// Sizes are the stored sizes of Packs, followed by those of State and Deltas. Older versions omit them.
 	Sizes []int64 `json:"sizes,omitempty"`
 
 	repo     *Repository
@@ -79,7 +81,7 @@ func (s *Snapshot) load(ctx context.Context) error {
 // snapshots come newest first. One whose record is damaged has no State.
 func (r *Repository) snapshots(ctx context.Context) (all []*Snapshot, err error) {
 	there, err := r.objects.List(ctx, snapshotsDir)
-	revisions := latestRevisions(there)
+	revisions, names := latestRevisions(there), map[string]string{}
 	for _, name := range slices.Backward(slices.Sorted(maps.Keys(revisions))) {
 		id := strings.TrimPrefix(name, snapshotsDir)
 		taken, err := TimeOf(id)
@@ -90,9 +92,21 @@ func (r *Repository) snapshots(ctx context.Context) (all []*Snapshot, err error)
 		if err := s.load(ctx); err != nil {
 			return nil, err
 		}
+		share(names, s.Packs)
 		all = append(all, s)
 	}
 	return all, err
+}
+
+// share makes equal names use the same memory. Backups name nearly the same packs, and very many.
+func share(known map[string]string, names []string) {
+	for i, name := range names {
+		if same, ok := known[name]; ok {
+			names[i] = same
+		} else {
+			known[name] = name
+		}
+	}
 }
 
 // List returns all backups, newest first. A backup that lacks one of its objects is damaged.
@@ -149,24 +163,48 @@ func (s *Snapshot) OpenState(ctx context.Context) (io.ReadCloser, error) {
 	if err := s.checkState(); err != nil {
 		return nil, err
 	}
-	return s.repo.get(ctx, s.State)
+	return s.openChain(ctx, s.repo.get)
 }
 
 // checkState fails if the state cannot be restored by this binary or on this disk.
 func (s *Snapshot) checkState() error {
-	if !objectName.MatchString(s.State) {
+	if err := s.checkRecord(); err != nil {
+		return err
+	}
+	return backup.NeedRoom(s.repo.cfg.Scratch, 2*s.StateBytes)
+}
+
+// checkRecord fails if this binary cannot use the backup's record.
+func (s *Snapshot) checkRecord() error {
+	if slices.ContainsFunc(s.stateObjects(), func(name string) bool { return !objectName.MatchString(name) }) {
 		return damage{snapshotsDir + s.ID}
 	}
 	if s.Version > state.CommandVersion {
 		return fmt.Errorf("backup %s requires a newer binary: %w", s.ID, backup.ErrVersion)
 	}
-	return backup.NeedRoom(s.repo.cfg.Scratch, 2*s.StateBytes)
+	// An older binary that notes damage in a record drops the fields that it does not know. Without
+	// its deltas, the base would pass for the state of a later day.
+	if s.Version >= store.FormatBackupDeltas && len(s.Sizes) != len(s.Packs)+1+len(s.Deltas) {
+		return damage{snapshotsDir + s.ID}
+	}
+	return nil
 }
 
 // EachBody implements backup.Reader. It tells of damaged packs when it has read the others.
 func (s *Snapshot) EachBody(ctx context.Context, ids backup.IDs, put backup.PutBody) error {
-	w := want(ids)
-	return s.eachPack(func(pack string) error { return s.repo.readPackIfWanted(ctx, pack, w, put) })
+	w, err := want(s.repo.cfg.Scratch, func(add state.EmailFunc) error {
+		for _, id := range ids {
+			if err := add(0, id); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	err = s.eachPack(func(pack string) error { return s.repo.readPackIfWanted(ctx, pack, w, put) })
+	return cmp.Or(w.close(), err)
 }
 
 // eachPack goes on after damage, and ends at any other error.

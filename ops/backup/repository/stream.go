@@ -85,7 +85,7 @@ func (r *Repository) put(ctx context.Context, name string, d *draft) (whole stri
 	return name, sizeBytes, r.objects.Put(ctx, name, io.NewSectionReader(d.file, 0, sizeBytes))
 }
 
-var objectName = regexp.MustCompile(`^(states|packs|indexes)/[0-9a-f]{64}-[a-z2-7]{8}$`)
+var objectName = regexp.MustCompile(`^(states|deltas|packs|indexes)/[0-9a-f]{64}-[a-z2-7]{8}$`)
 
 // get reads a state or a pack. All of it is fetched first, which tells damage from a broken line, and lets no wrong byte out.
 func (r *Repository) get(ctx context.Context, name string) (io.ReadCloser, error) {

@@ -10,6 +10,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorumail/quorumail/ops/admin"
@@ -38,9 +39,9 @@ func (r *Repository) Take(ctx context.Context, src Source, now time.Time, log *s
 	if len(earlier) > 0 && !now.After(earlier[0].Taken) { // whatever the clocks say, the newest must not be pruned as the oldest
 		now = earlier[0].Taken.Add(time.Millisecond)
 	}
-	t := &taker{src: src, lost: map[store.BodyID]bool{}, sizes: map[string]int64{},
-		Snapshot: &Snapshot{Backup: admin.Backup{ID: now.Format(idLayout), Taken: now}, Version: state.CommandVersion, repo: r}}
-	if err := backup.Holding(ctx, src, log, func(ctx context.Context) error { return t.copy(ctx, earlier) }); err != nil {
+	t := &taker{src: src, earlier: earlier, log: log, lost: map[store.BodyID]bool{}, broken: map[string]bool{},
+		Snapshot: &Snapshot{Backup: admin.Backup{ID: now.Format(idLayout), Taken: now}, repo: r}}
+	if err := backup.Holding(ctx, src, log, t.copy); err != nil {
 		return nil, err
 	}
 	return t.Snapshot, t.save(ctx)
@@ -48,17 +49,56 @@ func (r *Repository) Take(ctx context.Context, src Source, now time.Time, log *s
 
 type taker struct {
 	*Snapshot
-	src    Source
-	wanted *wanted
-	lost   map[store.BodyID]bool
-	sizes  map[string]int64 // of the objects that it uses
-	next   int              // in wanted.ids
+	src     Source
+	log     *slog.Logger
+	earlier []*Snapshot      // newest first
+	stored  map[string]int64 // the sizes of the objects at the target
+	broken  map[string]bool  // objects that are known to be damaged
+	lost    map[store.BodyID]bool
+	wanted  *wanted        // with a delta, only the bodies that the previous backup lacks
+	next    *missingCursor // in wanted
+
+	uncheckedBytes int // of paceSorting
 }
 
-func (t *taker) copy(ctx context.Context, earlier []*Snapshot) error {
-	if err := t.copyState(ctx); err != nil {
+func (t *taker) copy(ctx context.Context) (err error) {
+	if err := t.takeStock(ctx); err != nil {
+		return err
+	}
+	err = t.copyState(ctx)
+	if t.wanted != nil {
+		defer func() { err = errors.Join(err, t.wanted.close()) }()
+	}
+	if err != nil {
 		return fmt.Errorf("copy the state: %w", err)
 	}
+	if err := t.copyBodies(ctx); err != nil {
+		return err
+	}
+	t.noteLost()
+	for _, name := range t.objects() {
+		t.Sizes = append(t.Sizes, t.stored[name])
+	}
+	return nil
+}
+
+// takeStock finds out which objects the target has, and which of them are damaged.
+func (t *taker) takeStock(ctx context.Context) (err error) {
+	if t.stored, err = t.repo.storedSizes(ctx); err != nil {
+		return err
+	}
+	for _, s := range t.earlier {
+		for _, name := range slices.Concat(s.Broken, s.incomplete(t.stored, s.objects())) {
+			t.broken[name] = true
+		}
+	}
+	return nil
+}
+
+func (t *taker) isBroken(name string) bool { return t.broken[name] }
+
+// copyBodies copies in order of arrival, which is how nodes and the object-store tier keep bodies.
+func (t *taker) copyBodies(ctx context.Context) error {
 	lost, err := t.src.Lost(ctx)
 	if err != nil {
 		return err
@@ -66,7 +106,7 @@ func (t *taker) copy(ctx context.Context, earlier []*Snapshot) error {
 	for _, id := range lost {
 		t.lost[id] = true
 	}
-	if err := t.sharePacks(ctx, earlier); err != nil {
+	if err := t.sharePacks(ctx); err != nil {
 		return err
 	}
 	spool, err := backup.Scratch(t.repo.cfg.Scratch)
@@ -74,16 +114,22 @@ func (t *taker) copy(ctx context.Context, earlier []*Snapshot) error {
 		return err
 	}
 	defer spool.Close()
-	for t.more() {
+	for t.next = t.wanted.missing(); t.more(); {
 		if err := t.writePack(ctx, spool); err != nil {
 			return fmt.Errorf("copy the messages: %w", err)
 		}
 	}
-	t.Messages, t.Lost = int64(len(t.wanted.ids)), t.wanted.left
-	for _, name := range append(slices.Clip(t.Packs), t.State) {
-		t.Sizes = append(t.Sizes, t.sizes[name])
-	}
 	return nil
+}
+
+// noteLost records the bodies that the backup lacks, so that the next one tries them again.
+func (t *taker) noteLost() {
+	if t.Lost = t.wanted.left; t.Lost > maxLostEmails {
+		t.Mark = state.Mark{}
+	}
+	for c := t.wanted.missing(); t.Lost > 0 && t.Mark != (state.Mark{}) && c.more(); c.skip() {
+		t.LostEmails = append(t.LostEmails, c.email)
+	}
 }
 
 // write makes an object of what fill writes.
@@ -98,52 +144,40 @@ func (t *taker) write(ctx context.Context, name string, fill func(io.Writer) err
 	}
 	name, size, err := t.repo.put(ctx, name, d)
 	t.AddedBytes += size
-	t.sizes[name] = size
+	t.stored[name] = size
 	return name, err
 }
 
-func (t *taker) copyState(ctx context.Context) (err error) {
-	t.State, err = t.write(ctx, statesDir, func(w io.Writer) error {
-		checkpoint, err := t.src.Checkpoint(ctx)
-		if err != nil {
-			return err
-		}
-		defer checkpoint.Close()
-		t.wanted, err = wantedBy(io.TeeReader(checkpoint, io.MultiWriter(w, (*byteCount)(&t.StateBytes))))
-		return err
-	})
-	return err
-}
-
-type byteCount int64
-
-func (c *byteCount) Write(p []byte) (int, error) {
-	*c += byteCount(len(p))
-	return len(p), nil
-}
-
 // sharePacks takes in the packs that are there and worth it, also those of a backup that was cut off.
-func (t *taker) sharePacks(ctx context.Context, earlier []*Snapshot) error {
-	there, err := t.repo.objects.List(ctx, packsDir)
-	if err != nil {
-		return err
-	}
-	for _, s := range earlier {
-		for _, name := range slices.Concat(s.Broken, s.incomplete(there, s.Packs)) {
-			delete(there, name)
-		}
-	}
-	for _, pack := range slices.Sorted(maps.Keys(there)) {
+func (t *taker) sharePacks(ctx context.Context) error {
+	for _, pack := range t.candidatePacks() {
 		entries, err := t.repo.readIndex(ctx, pack)
 		if err != nil {
 			return err
 		}
-		if objectName.MatchString(pack) && t.worthSharing(entries) {
-			t.Packs, t.sizes[pack] = append(t.Packs, pack), there[pack]
+		if t.worthSharing(entries) {
+			t.Packs = append(t.Packs, pack)
 			t.wanted.tick(entries...)
 		}
 	}
 	return nil
+}
+
+// candidatePacks returns the packs that may have wanted bodies. A backup with a delta keeps the packs
+// of the previous one without reading their indexes, and looks only at those that no backup names.
+func (t *taker) candidatePacks() []string {
+	packs := maps.Clone(t.stored)
+	maps.DeleteFunc(packs, func(name string, _ int64) bool {
+		return !strings.HasPrefix(name, packsDir) || !objectName.MatchString(name) || t.broken[name]
+	})
+	if len(t.Deltas) > 0 {
+		for _, s := range t.earlier {
+			for _, pack := range s.Packs {
+				delete(packs, pack)
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(packs))
 }
 
 // worthSharing is false for a pack that is mostly deleted mail. The rest is copied anew, so that the pack goes with the last backup that names it.
@@ -164,10 +198,11 @@ func (t *taker) worthSharing(entries []entry) bool {
 
 // more moves on to the next body that has to be copied.
 func (t *taker) more() bool {
-	for ; t.next < len(t.wanted.ids); t.next++ {
-		if !t.wanted.found[t.next] && !t.lost[t.wanted.ids[t.next]] {
+	for t.next.more() {
+		if !t.lost[t.next.body] {
 			return true
 		}
+		t.next.skip()
 	}
 	return false
 }
@@ -177,7 +212,7 @@ func (t *taker) writePack(ctx context.Context, spool *os.File) error {
 	pack, err := t.write(ctx, packsDir, func(w io.Writer) error {
 		buffer := make([]byte, 32<<10)
 		for size := int64(0); size < t.repo.cfg.PackBytes && t.more(); {
-			e, err := t.spoolBody(ctx, t.wanted.ids[t.next], spool, buffer)
+			e, err := t.spoolBody(ctx, t.next.body, spool, buffer)
 			if err != nil {
 				return err
 			}

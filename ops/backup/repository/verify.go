@@ -1,9 +1,13 @@
 package repository
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"hash"
 	"io"
 	"slices"
 	"time"
@@ -14,22 +18,21 @@ import (
 	"github.com/quorumail/quorumail/store/state"
 )
 
-// Verify restores the backup into scratch stores and compares every digest. Packs that were read for a good backup within trust are not read again.
-// A writer notes the outcome in the repository, so that no later backup builds on damage. backup.ErrDamaged.
+// Verify restores the backup into scratch stores and compares every digest. Packs that were read
+// for a good backup within trust are not read again. Neither is the state of that backup, if this
+// one only adds a delta to it. A writer notes the outcome in the repository, so that no later backup
+// builds on damage. backup.ErrDamaged.
 func (s *Snapshot) Verify(ctx context.Context, now time.Time, trust time.Duration) error {
 	all, err := s.repo.snapshots(ctx)
 	if err != nil {
 		return err
 	}
-	trusted, since := map[string]bool{}, now
-	if i := slices.IndexFunc(all, (*Snapshot).Good); i >= 0 && now.Sub(all[i].ReadWhole).Abs() < trust {
-		since = all[i].ReadWhole
-		for _, pack := range all[i].Packs {
-			trusted[pack] = true
-		}
+	trusted := &Snapshot{ReadWhole: now}
+	if i := slices.IndexFunc(all, (*Snapshot).Good); i >= 0 && now.Sub(all[i].ReadWhole).Abs() < trust && s.liveDigest() == nil {
+		trusted = all[i]
 	}
 	if err = s.rehearse(ctx, trusted); err == nil {
-		s.Verified, s.ReadWhole, s.Damaged, s.Broken = now.UTC(), since.UTC(), false, nil
+		s.Verified, s.ReadWhole, s.Damaged, s.Broken = now.UTC(), trusted.ReadWhole.UTC(), false, nil
 	}
 	if s.repo.cfg.Fence == nil {
 		return err
@@ -44,22 +47,50 @@ func (s *Snapshot) Verify(ctx context.Context, now time.Time, trust time.Duratio
 	return s.save(ctx)
 }
 
-func (s *Snapshot) rehearse(ctx context.Context, trusted map[string]bool) error {
-	var ids backup.IDs
-	err := backup.WithState(ctx, s, s.repo.cfg.Scratch, func(m *state.Machine) error {
-		if err := m.Check(); err != nil {
-			return fmt.Errorf("check the restored state: %w: %w", err, damage{s.State})
-		}
-		v := m.View()
-		defer v.Close()
-		return v.EachBody(func(id store.BodyID, _ store.EmailID) error { ids = append(ids, id); return nil })
-	})
+// liveDigest returns the digest of the node's checkpoint, if Take has read that for comparison.
+func (s *Snapshot) liveDigest() []byte {
+	if len(s.Deltas) == 0 {
+		return nil
+	}
+	return s.Deltas[len(s.Deltas)-1].SHA256
+}
+
+// suspects returns the objects to blame if the state is intact as stored, but is wrong.
+func (s *Snapshot) suspects() damage {
+	if len(s.Deltas) == 0 {
+		return damage{s.State}
+	}
+	last := len(s.Deltas) - 1
+	unproven, _ := s.sinceComparison(s.Deltas[:last])
+	return append(deltaNames(unproven), s.Deltas[last].Name)
+}
+
+// continues reports whether s is parent with one more delta.
+func (s *Snapshot) continues(parent *Snapshot) bool {
+	names := s.stateObjects()
+	return slices.Equal(names[:len(names)-1], parent.stateObjects())
+}
+
+func (s *Snapshot) rehearse(ctx context.Context, trusted *Snapshot) (err error) {
+	var w *wanted
+	onlyDelta := s.continues(trusted)
+	if onlyDelta {
+		w, err = s.readLastDelta(ctx, trusted)
+	} else {
+		w, err = s.rehearseState(ctx)
+	}
 	if err != nil {
 		return err
 	}
-	w := want(ids)
+	isTrusted := map[string]bool{}
+	for _, pack := range trusted.Packs {
+		isTrusted[pack] = true
+	}
 	err = s.eachPack(func(pack string) error {
-		if trusted[pack] {
+		if isTrusted[pack] && onlyDelta {
+			return nil
+		}
+		if isTrusted[pack] {
 			if entries, err := s.repo.readIndex(ctx, pack); err != nil || entries != nil {
 				w.tick(entries...)
 				return err
@@ -67,10 +98,66 @@ func (s *Snapshot) rehearse(ctx context.Context, trusted map[string]bool) error 
 		}
 		return s.rehearsePack(ctx, pack, w)
 	})
-	if err == nil && (w.left != s.Lost || int64(len(ids)) != s.Messages) {
-		return fmt.Errorf("%d of %d messages are missing from the pack files: %w", w.left, len(ids), damage{s.State})
+	if err := cmp.Or(w.close(), err); err != nil {
+		return err
 	}
-	return err
+	if w.left != s.Lost || !onlyDelta && w.total != s.Messages {
+		return fmt.Errorf("%d of %d messages are missing from the pack files: %w", w.left, w.total, s.suspects())
+	}
+	return nil
+}
+
+// readLastDelta checks the delta that s adds to parent, and lists the bodies that s must add.
+func (s *Snapshot) readLastDelta(ctx context.Context, parent *Snapshot) (*wanted, error) {
+	if err := s.checkRecord(); err != nil {
+		return nil, err
+	}
+	delta, err := s.repo.get(ctx, s.Deltas[len(s.Deltas)-1].Name)
+	if err != nil {
+		return nil, err
+	}
+	defer delta.Close()
+	return parent.wantedAfter(delta)
+}
+
+// rehearseState restores and checks the whole state, and lists its bodies.
+func (s *Snapshot) rehearseState(ctx context.Context) (w *wanted, err error) {
+	from := digestingReader{s, sha256.New()}
+	err = backup.WithState(ctx, from, s.repo.cfg.Scratch, func(m *state.Machine) (err error) {
+		if live := s.liveDigest(); live != nil && !bytes.Equal(live, from.digest.Sum(nil)) {
+			return fmt.Errorf("the restored state differs from the node's state at the time of the backup: %w", s.suspects())
+		}
+		if err := m.Check(); err != nil {
+			return fmt.Errorf("check the restored state: %w: %w", err, s.suspects())
+		}
+		v := m.View()
+		defer v.Close()
+		w, err = want(s.repo.cfg.Scratch, func(add state.EmailFunc) error {
+			return v.EachBody(func(id store.BodyID, email store.EmailID) error { return add(email, id) })
+		})
+		return err
+	})
+	if err != nil && w != nil {
+		return nil, errors.Join(err, w.close())
+	}
+	return w, err
+}
+
+// digestingReader hashes the state of a backup while it is read.
+type digestingReader struct {
+	backup.Reader
+	digest hash.Hash
+}
+
+func (r digestingReader) OpenState(ctx context.Context) (io.ReadCloser, error) {
+	checkpoint, err := r.Reader.OpenState(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return struct {
+		io.Reader
+		io.Closer
+	}{io.TeeReader(checkpoint, r.digest), checkpoint}, nil
 }
 
 // inMemoryBytes is up to where a body's scratch store is in memory. One on the node's disk would make clients' fsyncs wait.
@@ -96,7 +183,7 @@ func (s *Snapshot) rehearsePack(ctx context.Context, pack string, w *wanted) err
 func noteDamage(ctx context.Context, all []*Snapshot, broken damage) error {
 	for _, s := range all {
 		news := slices.DeleteFunc(slices.Clone(broken), func(name string) bool {
-			return slices.Contains(s.Broken, name) || name != s.State && !slices.Contains(s.Packs, name)
+			return slices.Contains(s.Broken, name) || !slices.Contains(s.stateObjects(), name) && !slices.Contains(s.Packs, name)
 		})
 		if len(news) == 0 {
 			continue
