@@ -15,8 +15,15 @@ func TestDrillOnTheLeader(t *testing.T) {
 	cli := c.at(t, leader)
 	cli.good("", "set", "smtp.rate_per_address", "1")
 	cli.good("", "domain", "set", "example.test", "--catch-all", c.Accounts[0].Address)
-	cli.good("", "backup", "target", filepath.Join(t.TempDir(), "backups"))
+	target := filepath.Join(t.TempDir(), "backups")
+	cli.good("", "backup", "target", target)
 	cli.good("", "backup", "now")
+	// The drill is to sample a backup with a delta. A node that began tracking late first writes a base.
+	await(t, "a backup with a delta", func() bool {
+		cli.good("", "backup", "now")
+		deltas, _ := filepath.Glob(filepath.Join(target, "deltas", "*"))
+		return len(deltas) > 0
+	})
 	accounts := cli.good("", "account", "list")
 	cli.bad(exitUsage, "add --yes", "", "drill")
 
