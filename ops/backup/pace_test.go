@@ -14,7 +14,7 @@ func TestPacerKeepsToTheRate(t *testing.T) {
 		for perSecond, want := range map[int64]time.Duration{0: 0, 1 << 20: 4 * time.Second, -1: 2 * time.Second} {
 			began := time.Now()
 			adaptive := func(_ context.Context, n int) error {
-				time.Sleep(time.Duration(n) * time.Second / (2 << 20))
+				time.Sleep(time.Duration(n) * time.Second / (2 << 20)) // in the bubble: 2 MiB/s
 				return nil
 			}
 			r := NewAdaptivePacer(func() int64 { return perSecond }, adaptive).Reader(t.Context(), io.NopCloser(bytes.NewReader(make([]byte, 4<<20))))

@@ -24,7 +24,7 @@ func TestBackgroundWorkYieldsToClients(t *testing.T) {
 				}
 				now := time.Now()
 				l.last.Store(&now)
-				time.Sleep(time.Millisecond)
+				time.Sleep(time.Millisecond) // in the bubble: what the step takes
 				cancel()
 			}
 			return bytes / seconds >> 20
