@@ -86,9 +86,9 @@ bench: ## run the benchmarks of the packages, each for BENCHTIME (1s); as root a
 	QUORUMAIL_SOAK=1 go test -p 1 -timeout 3h -run '^$$' -bench . -benchmem -benchtime $(BENCHTIME) ./...
 
 # docs/simulator.md explains these variables. With SEEDS and without TIME, all those seeds run.
-SIM_FLAGS = -test.timeout 0 -sim.shapes '$(SHAPES)' -sim.histories bin/sim-histories
+SIM_FLAGS = -test.timeout 0 -sim.shapes '$(SHAPES)' -sim.tier=$(if $(TIER),true,false) -sim.histories bin/sim-histories
 
-sim: ## simulate clusters under faults for TIME (5m), or run SEEDS such as 1-5000; also SHAPES, REPEAT and JOBS
+sim: ## simulate clusters under faults for TIME (5m), or run SEEDS such as 1-5000; also SHAPES, TIER, REPEAT and JOBS
 	@.ci/tools go
 	@go test -c -vet=off -ldflags=-w -o bin/sim ./ops/node
 	@bin/sim -test.run '^TestSimulator$$' $(SIM_FLAGS) -sim.seeds $(or $(SEEDS),random) -sim.time $(or $(TIME),$(if $(SEEDS),0,5m)) \

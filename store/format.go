@@ -39,4 +39,6 @@ const (
 	FormatBackupDeltas = 9
 	// FormatRoles added witnesses and off-site replicas.
 	FormatRoles = 9
+	// FormatTier added the object-store tier.
+	FormatTier = 9
 )

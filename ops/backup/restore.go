@@ -111,6 +111,9 @@ func (t Target) fill(ctx context.Context, from Reader, bodies AllBodies, to *blo
 	if err := machine.BecomeNewCluster(t.ClusterID, t.DropSecrets...); err != nil {
 		return err
 	}
+	if err := machine.UntierHeld(); err != nil {
+		return err
+	}
 	if err := checkRestored(machine, to, lost); err != nil {
 		return err
 	}
@@ -142,7 +145,7 @@ func checkRestored(machine *state.Machine, bodies *blob.Disk, lost int64) error 
 	}
 	v := machine.View()
 	defer v.Close()
-	return v.EachBody(func(id store.BodyID, _ store.EmailID) error {
+	return v.EachLocalBody(store.BodyID{}, func(id store.BodyID, _ store.EmailID) error {
 		has, err := bodies.Has(id)
 		if err == nil && !has {
 			lost--

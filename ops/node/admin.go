@@ -51,6 +51,7 @@ func (n *node) registerAdmin(s *admin.Server) {
 	intake.New(n.replica).Register(s)
 	undelete.New(n.replica).Register(s)
 	n.space.Register(s)
+	n.tier.Register(s)
 	n.planner.Register(s)
 	n.zones.Register(s)
 	status.Register(s, n.status.Status)

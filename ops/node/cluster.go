@@ -82,7 +82,7 @@ func (n *node) isOffsite(id cluster.ServerID) bool {
 func (n *node) openReplica(log replica.Log, peers replica.Peers) (err error) {
 	n.openReceipts()
 	n.replica, err = replica.New(tuned(n.platform, replica.Config{Self: store.ServerID(n.id.ID), DataIncarnation: n.id.Incarnation(), Boot: n.id.Starts,
-		Name: n.cfg.Name, Address: n.cfg.Cluster.Advertise, Machine: n.machine, Blobs: n.blobs, Log: log, Peers: peers,
+		Name: n.cfg.Name, Address: n.cfg.Cluster.Advertise, Machine: n.machine, Blobs: n.blobs, Log: log, Peers: peers, Tier: n.tierReader,
 		DataDir: n.cfg.DataDir, FS: n.platform.fs,
 		SpoolDir: filepath.Join(n.cfg.DataDir, "blobs"), FreeBytes: n.freeBytes, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes,
 		OnAccepted: n.receipts.Record, Lag: func() uint64 { return n.roster.Lag() }, Metrics: n.meters.Replica, Logger: n.log,
@@ -118,6 +118,7 @@ func (n *node) attachCluster(c *cluster.Node, creds identity.Credentials) {
 	n.openMaintenance()
 	n.stateCheck = statecheck.New(n.machine, c)
 	n.openVerify(c)
+	n.openTier(c)
 	process.ServeUsage(c)
 }
 

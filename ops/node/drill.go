@@ -26,11 +26,20 @@ func (n *node) openDrills() {
 		Leader: func() cluster.ServerID { return n.cluster.Status().Leader }, Ready: n.ready.Check,
 		Survey:      func(ctx context.Context) health.Report { return n.surveyor.Survey(ctx, admin.HealthRequest{}) },
 		Maintenance: n.maintenance.List, BackupBusy: n.backups.Busy, Sample: n.sampleBackup, Send: n.sendProbe,
-		OpenBody:     func(id store.BodyID) (io.ReadCloser, error) { return n.blobs.Open(id) },
+		OpenBody:     n.openOwnCopy,
 		PrepareCrash: n.prepareCrash, Now: n.roster.Now, Logger: n.log})
 	if err := os.RemoveAll(n.drillScratch()); err != nil { // left by a crash during a drill
 		n.log.Warn("failed to remove the temporary directory of a drill", "pkg", "node", "err", err)
 	}
+}
+
+// openOwnCopy does not ask other nodes, because a drill checks what each node holds.
+func (n *node) openOwnCopy(id store.BodyID) (io.ReadCloser, error) {
+	body, err := n.blobs.Open(id)
+	if err != nil && n.replica.IsTiered(id) { // tier.age is shorter than the drill
+		return n.replica.OpenBody(context.TODO(), id)
+	}
+	return body, err
 }
 
 func (n *node) runDrills(ctx context.Context) error {

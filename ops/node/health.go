@@ -65,6 +65,7 @@ func (n *node) findings() []health.Finding {
 		n.backups.Findings(),
 		n.alerter.Findings(),
 		n.verifier.Findings(),
+		n.tier.Findings(),
 	)
 	if n.role != store.RoleStore {
 		return found
@@ -110,5 +111,6 @@ func (n *node) listenMetrics(ctx context.Context) (func(context.Context) error, 
 		metrics.Status(func() (admin.Status, error) { return n.status.Status(ctx, admin.Empty{}) }))
 	collectors = append(collectors, metrics.Snapshots(n.cluster.SnapshotsTaken))
 	collectors = append(collectors, n.drills.Collectors()...)
+	collectors = append(collectors, n.tier.Collector())
 	return n.serveMetrics(metrics.Config{Ready: n.ready.Probe, Status: statuspage.Handler(n.surveyor.Recent), Logger: n.log, Collectors: collectors})
 }

@@ -47,6 +47,7 @@ import (
 	"github.com/quorumail/quorumail/ops/node/offline"
 	"github.com/quorumail/quorumail/ops/node/supervisor"
 	"github.com/quorumail/quorumail/ops/seal"
+	"github.com/quorumail/quorumail/ops/tier"
 	"github.com/quorumail/quorumail/ops/verify"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/jmap/push"
@@ -82,6 +83,7 @@ type node struct {
 	sortKeys   *sortkey.Cache    // shared by IMAP and JMAP
 	blobs      *blob.Disk
 	machine    *state.Machine
+	tierReader *tier.Reader
 	member     *succession.Member
 
 	// Created by openReplica.
@@ -117,6 +119,7 @@ type node struct {
 	duty        *maintenance.Duty
 	stateCheck  *statecheck.Checker
 	verifier    *verify.Service
+	tier        *tier.Service
 	mailChanges adapt.MailChanges
 
 	// Created after the cluster is open.
@@ -280,6 +283,7 @@ func (n *node) startJobs(ctx context.Context, parts *serving.Group) {
 	parts.Start(ctx, "DNS checks", n.surveyor.Run)
 	if n.role != store.RoleWitness {
 		parts.Start(ctx, "backups", n.backups.Run)
+		parts.Start(ctx, "object store", n.tier.Run)
 	}
 	if n.role != store.RoleStore {
 		return

@@ -32,6 +32,7 @@ var (
 	simRepeat = flag.Int("sim.repeat", 1, "run each seed this often, and report how often it fails")
 	simJobs   = flag.Int("sim.jobs", 1, "how many seeds run at once")
 	simSaveTo = flag.String("sim.histories", "", "keep the full history of each failed run in this directory")
+	simTier   = flag.Bool("sim.tier", false, "use an object store in every seed, instead of in some of them")
 	simChild  = flag.Bool("sim.child", false, "run the first seed in this process and print its history")
 )
 
@@ -47,7 +48,7 @@ func TestSimulator(t *testing.T) {
 		t.Fatal(err)
 	}
 	if *simChild {
-		runSeed(t, newSimPlan(first, shapes))
+		runSeed(t, newSimPlan(first, shapes).mayTier(*simTier))
 		return
 	}
 	var started, failed atomic.Uint64
@@ -163,7 +164,8 @@ func runChild(t *testing.T, seed uint64, env ...string) (history []byte, failed 
 		return []byte(err.Error()), true
 	}
 	defer os.RemoveAll(dir)
-	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestSimulator$", "-test.v", "-sim.child", fmt.Sprint("-sim.seeds=", seed), "-sim.shapes="+*simOnly)
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestSimulator$", "-test.v", "-sim.child", fmt.Sprint("-sim.seeds=", seed), "-sim.shapes="+*simOnly,
+		fmt.Sprint("-sim.tier=", *simTier))
 	// One thread, few garbage collections and a fixed seed for Raft's timeouts make runs more alike.
 	// Post-quantum key exchange would only cost time.
 	cmd.Env = slices.Concat(os.Environ(), env, []string{"TMPDIR=" + dir, "GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=400MiB", "GODEBUG=randautoseed=0,asyncpreemptoff=1,tlsmlkem=0"})
@@ -205,6 +207,9 @@ func repeatCommand(seed uint64) string {
 	command := fmt.Sprintf("make sim SEEDS=%d REPEAT=10", seed)
 	if *simOnly != "" {
 		command += " SHAPES=" + *simOnly
+	}
+	if *simTier {
+		command += " TIER=1"
 	}
 	return command
 }

@@ -41,6 +41,7 @@ type sim struct {
 	dir    string // on the real disk, for spools and backups
 	remote *simRemote
 	ledger *simLedger
+	bucket *simBucket
 
 	ctx        context.Context // ends with the run
 	background sync.WaitGroup
@@ -63,7 +64,7 @@ func simulate(t *testing.T, plan simPlan, f func(s *sim)) {
 	fmt.Fprintln(out, plan)
 	clustertest.Bubble(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		s := &sim{simHistory: &simHistory{began: time.Now(), out: out}, t: t, plan: plan, dir: dir, ctx: ctx, remote: newSimRemote()}
+		s := &sim{simHistory: &simHistory{began: time.Now(), out: out}, t: t, plan: plan, dir: dir, ctx: ctx, remote: newSimRemote(), bucket: newSimBucket()}
 		s.rng, s.net, s.ledger = s.newRand(1), clustertest.NewNetwork(s.newRand(2)), newSimLedger(s.simHistory)
 		defer s.close(cancel)
 		s.healNetwork()
@@ -74,6 +75,7 @@ func simulate(t *testing.T, plan simPlan, f func(s *sim)) {
 			}
 		})
 		s.awaitWhole()
+		s.startTiering()
 		f(s)
 	})
 }

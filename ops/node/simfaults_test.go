@@ -108,6 +108,7 @@ func (s *sim) endFaults() {
 	s.note(lineFault, "the network and the disks work again")
 	s.healNetwork()
 	s.idle.Store(false)
+	s.bucket.heal()
 	for _, n := range s.allNodes() {
 		n.disk.set(func(f *diskFaults) { *f = diskFaults{} })
 	}

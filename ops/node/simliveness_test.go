@@ -101,7 +101,7 @@ func (p *simProcess) whole(since time.Time) error {
 func (p *simProcess) holdsAllBodies() error {
 	v := p.machine.View()
 	defer v.Close()
-	return v.EachBody(func(id store.BodyID, email store.EmailID) error {
+	return v.EachLocalBody(store.BodyID{}, func(id store.BodyID, email store.EmailID) error {
 		has, err := p.blobs.Has(id)
 		if has && p.on.corrupt.Load() {
 			err = p.blobs.Verify(id)
@@ -118,6 +118,7 @@ func (p *simProcess) holdsAllBodies() error {
 func (s *sim) verify() {
 	s.await("the queue is empty", settleWithin, s.onMembers((*simProcess).queueEmpty))
 	s.awaitWhole()
+	s.awaitTierSettled()
 	s.await("all nodes have applied the same entries", serveWithin, s.compareStates)
 	for _, n := range s.members() {
 		s.must(n.check(func(p *simProcess) error { p.checkContents(); return nil }))
@@ -161,6 +162,7 @@ func (s *sim) awaitCollection() {
 	held := false
 	if s.ledger.locked(func() { held = s.ledger.held }); !held {
 		s.await("the garbage is collected", collectWithin, s.onMembers((*simProcess).holdsNoGarbage))
+		s.awaitBucketCollected()
 	}
 }
 
@@ -169,6 +171,9 @@ func (p *simProcess) holdsNoGarbage() error {
 	return p.blobs.Each(func(id store.BodyID, _ uint64, _ int64) (err error) {
 		if !p.isLive(id) {
 			return fmt.Errorf("B7: it stores the unreferenced body %v", id)
+		}
+		if p.tieredBody(id) != nil {
+			return fmt.Errorf("T2: it still stores the tiered body %v", id)
 		}
 		if p.on.role() == store.RoleWitness && len(p.s.servers()) > 1 {
 			return fmt.Errorf("W1: the witness still stores the body %v", id)

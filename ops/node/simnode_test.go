@@ -132,6 +132,7 @@ func (n *simNode) newProcess() (*simProcess, *join.Joiner) {
 
 func (p *simProcess) tune(config any) {
 	p.s.plan.limits.apply(config)
+	p.tuneTier(config)
 	switch c := config.(type) {
 	case *replica.Config:
 		c.FreeBytes, c.Blobs, c.Log = p.on.disk.freeBytes, watchedBodies{p.blobs, p}, watchedLog{c.Log, p}
@@ -176,6 +177,7 @@ func (p *simProcess) open(j *join.Joiner) error {
 		p.runPart("gossip", p.talker.Run)
 		p.runPart("gossip streams", p.gossip.serve)
 	}
+	p.runTier()
 	p.runRole()
 	return nil
 }

@@ -28,6 +28,8 @@ type simPlan struct {
 	remote  time.Duration // added for a witness or a replica
 	gossip  bool          // otherwise its port is closed, and the nodes ask each other directly
 	logSync time.Duration // of a healthy disk
+
+	tierAge time.Duration // after which mail moves to an object store; 0: there is none
 }
 
 // simShape lists the roles of a cluster's nodes. The first node founds the cluster.
@@ -124,8 +126,8 @@ func (p simPlan) String() string {
 	for _, f := range p.faults {
 		faults = append(faults, f.name)
 	}
-	return fmt.Sprintf("seed %d: shape %s, network delay %v (off site %v), log fsync %v, gossip %v\nlimits: %+v\nload: %+v\nopening: %s\nfaults: %s",
-		p.seed, p.shape.name, p.delay, p.remote, p.logSync, p.gossip, p.limits, p.load, p.opening, strings.Join(faults, ", "))
+	return fmt.Sprintf("seed %d: shape %s, network delay %v (off site %v), log fsync %v, gossip %v, tier age %v\nlimits: %+v\nload: %+v\nopening: %s\nfaults: %s",
+		p.seed, p.shape.name, p.delay, p.remote, p.logSync, p.gossip, p.tierAge, p.limits, p.load, p.opening, strings.Join(faults, ", "))
 }
 
 // apply sets the limits in the configuration of a part.

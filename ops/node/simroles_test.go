@@ -133,7 +133,7 @@ func (l watchedLog) Propose(ctx context.Context, raw []byte) error {
 			}
 		}
 	}
-	return l.Log.Propose(ctx, raw)
+	return l.p.proposeWatchingTier(ctx, l.Log, raw)
 }
 
 // checkRecoveryPoints asks a node for the recovery point of each replica. The mail from before that
@@ -155,7 +155,7 @@ func (s *sim) checkRecoveryPoints(rng *rand.Rand, _ *simNode) {
 				if !m.wanted() || m.seenOn == r || m.index > point.Index && !m.ackedTime.Before(point.Time) {
 					continue
 				}
-				if m.seenOn = r; m.index > point.Index || !r.holdsDurably(m.body, false) {
+				if m.seenOn = r; m.index > point.Index || !r.holdsDurably(m.body, false) && !s.bucket.everHeld(m.body) {
 					p.violation("R1: %s reports a recovery point at entry %d, %v ago, but %s does not hold %s of entry %d durably", asked, point.Index, point.Age, r, m, m.index)
 				}
 			}

@@ -35,7 +35,7 @@ func durableCopies(nodes []*simNode, id store.BodyID, inline bool) (copies int) 
 
 // checkAccepted runs at the moment when a client would get its 250.
 func (p *simProcess) checkAccepted(m *simMessage, body *storepb.BodyRef, res *storepb.Result, quorum int) {
-	if copies := durableCopies(voting(p.s.allNodes()), store.BodyID(body.Id), len(body.Inline) > 0); copies < quorum {
+	if copies := durableCopies(voting(p.s.allNodes()), store.BodyID(body.Id), len(body.Inline) > 0); copies < quorum && !p.s.bucket.everHeld(store.BodyID(body.Id)) {
 		p.violation("B1: %s acknowledged %s when it was durable on %d nodes instead of %d", p.on, m, copies, quorum)
 	}
 	v := p.replica.View()
@@ -80,6 +80,7 @@ func (p *simProcess) checkApplied(a state.Applied) {
 	if !p.alive() {
 		return
 	}
+	p.noteTiered(a.Tiered)
 	if a.Restored {
 		p.on.snapshots.Add(1)
 		p.on.snapshotsInARow.Add(1)
@@ -107,7 +108,7 @@ func (p *simProcess) checkApplied(a state.Applied) {
 func (p *simProcess) checkLogIsDispensable() {
 	others := without(voting(p.s.allNodes()), p.on)
 	for _, m := range p.s.ledger.messages {
-		if !m.wanted() || !m.inline || p.on.holdsDurably(m.body, false) || !p.on.holdsDurably(m.body, true) || p.on.corrupt.Load() {
+		if !m.wanted() || !m.inline || p.on.holdsDurably(m.body, false) || !p.on.holdsDurably(m.body, true) || p.on.corrupt.Load() || p.s.bucket.everHeld(m.body) {
 			continue
 		}
 		if copies := durableCopies(others, m.body, true); copies < p.copiesNeeded(p.s.votersAt(p.machine.Position())) {
@@ -146,7 +147,7 @@ func (p *simProcess) checkNewVoters(pos *storepb.LogPosition) {
 	p.s.note(lineNode, "the voters are %v from entry %d on", voters, pos.ConfigurationIndex)
 	needed := p.copiesNeeded(voters)
 	for _, m := range p.s.ledger.messages {
-		if !m.wanted() || m.inline {
+		if !m.wanted() || m.inline || p.tieredBody(m.body) != nil {
 			continue
 		}
 		if copies := durableCopies(voters, m.body, false); copies < needed {
@@ -166,6 +167,8 @@ func (b watchedBodies) Delete(id store.BodyID) error {
 	l.locked(func() {
 		switch m := l.byBody[id]; {
 		case m == nil || !m.wanted():
+		case b.p.tieredBody(id) != nil:
+			b.p.checkTieredDrop(m)
 		case b.p.on.wasWitness.Load():
 			b.p.checkWitnessDrop(m)
 		default:
@@ -176,7 +179,7 @@ func (b watchedBodies) Delete(id store.BodyID) error {
 }
 
 // checkContents compares everything on a whole node with the ledger, once the queue is empty. It
-// reads each body from the node's own store, except on a witness.
+// reads each body from the node's own store, except on a witness or if it is tiered.
 func (p *simProcess) checkContents() {
 	if err := p.machine.Check(); err != nil {
 		p.violation("the state of %s is inconsistent: %v", p.on, err)
@@ -208,7 +211,7 @@ func (p *simProcess) readAccount(a *simAccount) (listing []simEntry, bodies [][]
 	}
 	for _, e := range listing {
 		raw, err := readAll(p.blobs.Open(e.body))
-		if p.on.role() == store.RoleWitness {
+		if p.on.role() == store.RoleWitness || p.tieredBody(e.body) != nil {
 			raw, err = readAll(p.replica.OpenBody(p.ctx, e.body))
 		}
 		if err != nil {

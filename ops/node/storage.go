@@ -43,10 +43,14 @@ func (n *node) openStorage(cache *kv.Cache) (err error) {
 		return errors.Join(err, n.blobs.Close())
 	}
 	n.machine.OnApplied(n.mailChanges.Applied)
+	n.openTierReader()
 	return nil
 }
 
-func (n *node) closeStorage() error { return errors.Join(n.machine.Close(), n.blobs.Close()) }
+func (n *node) closeStorage() error {
+	n.tierReader.Close()
+	return errors.Join(n.machine.Close(), n.blobs.Close())
+}
 
 func (n *node) openSpace() {
 	n.space = space.New(space.Config{Self: n.id.ID, DataDir: n.cfg.DataDir, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes, DiskSpace: durable.OS.Space,

@@ -24,7 +24,7 @@ func (n *node) runReceipts(ctx context.Context) error {
 
 func (n *node) openVerify(c *cluster.Node) {
 	n.verifier = verify.New(verify.Config{Self: store.ServerID(n.id.ID), Store: n.replica, Receipts: n.receipts,
-		ReadBody: n.blobs.VerifyFile, Repair: n.replica.Suspect,
+		ReadBody: n.blobs.VerifyFile, ReadTiered: n.readTiered, Repair: n.replica.Suspect,
 		Call: func(ctx context.Context, to store.ServerID, req []byte) ([]byte, error) {
 			return c.Call(ctx, cluster.ServerID(to), verify.Method, req)
 		}})

@@ -60,6 +60,10 @@ func (r *run) checkBodies(ctx context.Context, list []body) (map[store.EmailID]b
 }
 
 func (r *run) checkBatch(ctx context.Context, batch []body, states map[store.EmailID]bodyState) error {
+	batch, err := r.checkTiered(ctx, batch, states)
+	if err != nil || len(batch) == 0 {
+		return err
+	}
 	voters, err := r.voters()
 	if err != nil {
 		return err
@@ -74,6 +78,7 @@ func (r *run) checkBatch(ctx context.Context, batch []body, states map[store.Ema
 	if err != nil {
 		return err
 	}
+	var tiered []body // since the voters were asked
 	for i, b := range batch {
 		var s bodyState
 		good, silent := 0, 0
@@ -93,6 +98,12 @@ func (r *run) checkBatch(ctx context.Context, batch []body, states map[store.Ema
 			} else if !live {
 				continue
 			}
+			if moved, err := v.IsTiered(store.BodyID(b.ref.ID)); err != nil {
+				return err
+			} else if moved {
+				tiered = append(tiered, b)
+				continue
+			}
 		}
 		for _, name := range s.bad {
 			r.report.BadCopies[name]++
@@ -101,7 +112,7 @@ func (r *run) checkBatch(ctx context.Context, batch []body, states map[store.Ema
 		states[b.email] = s
 		r.report.Bodies[s.state]++
 	}
-	return nil
+	return r.readTiered(ctx, tiered, states)
 }
 
 // requiredCopies returns the voters that rightly lack most bodies, and how many copies a body needs.

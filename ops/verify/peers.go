@@ -74,10 +74,8 @@ func (s *Service) answer(ctx context.Context, req request) (res response, err er
 		if err != nil {
 			return res, err
 		}
-		for left := max(b.Bytes, minReadBytes); left > 0; left -= readRate {
-			if err := s.limiter.WaitN(ctx, int(min(left, readRate))); err != nil {
-				return res, err
-			}
+		if err := s.pace(ctx, b); err != nil {
+			return res, err
 		}
 		readable := s.cfg.ReadBody(ctx, id) == nil
 		if res.Readable = append(res.Readable, readable); !readable && role != store.RoleWitness {
@@ -85,6 +83,16 @@ func (s *Service) answer(ctx context.Context, req request) (res response, err er
 		}
 	}
 	return res, nil
+}
+
+// pace waits until a body may be read.
+func (s *Service) pace(ctx context.Context, b bodyRef) error {
+	for left := max(b.Bytes, minReadBytes); left > 0; left -= readRate {
+		if err := s.limiter.WaitN(ctx, int(min(left, readRate))); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // ask sends a request to a node, which may be this one.

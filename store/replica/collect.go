@@ -196,7 +196,10 @@ func (r *Replica) dropUnreferenced(page []stored) error {
 		return nil
 	}
 	for _, o := range page {
-		_, err := v.BodyEmail(o.id)
+		place, err := v.BodyPlace(o.id)
+		if place.Tiered() {
+			r.tiered.add([]store.BodyID{o.id})
+		}
 		if err == nil {
 			continue
 		}

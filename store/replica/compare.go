@@ -22,7 +22,7 @@ type stored struct {
 }
 
 // compare walks the live bodies of a view and those of this node's store side by side, in the order of their ids: absent is told of each that
-// only the view has, unreferenced of each that only the store has. Nil is not told. An error of either ends the walk and is returned.
+// only the view has, unreferenced of each that only the store has. A tiered body counts as one that the view lacks. Nil is not told. An error of either ends the walk and is returned.
 func (r *Replica) compare(v *state.View, absent func(store.BodyID) error, unreferenced func(stored) error) error {
 	if absent == nil {
 		absent = func(store.BodyID) error { return nil }
@@ -33,7 +33,7 @@ func (r *Replica) compare(v *state.View, absent func(store.BodyID) error, unrefe
 	next, stop := iter.Pull2(r.eachStored())
 	defer stop()
 	b, err, more := next()
-	err2 := v.EachBody(func(id store.BodyID, _ store.EmailID) error {
+	err2 := v.EachLocalBody(store.BodyID{}, func(id store.BodyID, _ store.EmailID) error {
 		for more && err == nil && bytes.Compare(b.id[:], id[:]) < 0 {
 			if err := unreferenced(b); err != nil {
 				return err
@@ -95,7 +95,7 @@ func (r *Replica) absent(v *state.View, limit int) ([]store.BodyID, error) {
 func (r *Replica) absentFrom(from store.BodyID, limit int) (ids []store.BodyID, next store.BodyID, more bool, err error) {
 	v := r.View()
 	defer v.Close()
-	err = v.EachBodyFrom(from, func(id store.BodyID, _ store.EmailID) error {
+	err = v.EachLocalBody(from, func(id store.BodyID, _ store.EmailID) error {
 		if len(ids) == limit {
 			next, more = id, true
 			return errEnough

@@ -101,6 +101,8 @@ type Config struct {
 	Blobs   blob.Store
 	Log     Log
 	Peers   Peers
+	// Tier reads the bodies that are in the object store. If it is nil, they are unavailable.
+	Tier Tier
 
 	// DataDir keeps the recovery points of off-site replicas. If empty, they do not survive a restart.
 	DataDir string

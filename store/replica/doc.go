@@ -13,6 +13,8 @@
 //	          others; a mailbox or account of very many is emptied so before it is removed
 //	bulk      such commands of one account ─► one at a time per node, with a delay while they are slow
 //	OpenBody  this node's store ─► or else a holder's, checked by digest before a byte is given out (B3, B9)
+//	          ─► or, if it is tiered, the object store's, through Config.Tier (T3, T4)
+//	free      `add_pack` applied ─► read barrier ─► the state is synced ─► local copies deleted, unless tiering was switched off (T2)
 //	repair    missing or lost bodies ─► when the log is applied: fetched from a holder, no faster than its clients bear ─► fsync ─► a `have` command: durable before the cluster counts on it
 //	follow    on an off-site replica: bodies pulled in the order of email ids ─► fsync ─► recovery-points.json ─► polled by the other nodes (R1)
 //	settle    with a witness: a store node fsyncs its bodies ─► a `report_bodies` command ─► the witness drops its copies (W1)

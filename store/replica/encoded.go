@@ -21,15 +21,11 @@ func (r *Replica) OpenEncoded(ctx context.Context, id store.BodyID) (io.ReadClos
 	if !errors.Is(err, blob.ErrNotFound) && !errors.Is(err, blob.ErrCorrupt) {
 		return nil, 0, fmt.Errorf("open body: %w", err)
 	}
-	if err := r.known(id); err != nil {
-		return nil, 0, err
-	}
-	r.suspect(id)
-	s, err := r.fetch(ctx, id, nil)
+	c, err := r.fetchToRead(ctx, id)
 	if err != nil {
 		return nil, 0, err
 	}
-	return spooled{s.Open(), s}, s.size, nil
+	return spooled{io.NewSectionReader(c, 0, c.Size()), c}, c.Size(), nil
 }
 
 // suspicious tells when what it reads is corrupt.

@@ -236,9 +236,9 @@ const (
 func (r *Replica) whyLost(id store.BodyID) (string, error) {
 	v := r.View()
 	defer v.Close()
-	if _, err := v.BodyEmail(id); err != nil {
+	if _, err := v.LocalBodyEmail(id); err != nil {
 		if errors.Is(err, store.ErrNotFound) {
-			return "", nil // swept, or never named by a command
+			return "", nil // swept, tiered, or never named by a command
 		}
 		return "", err
 	}
@@ -329,6 +329,9 @@ func (r *Replica) bringOne(ctx context.Context, id store.BodyID) error {
 	}
 	s, err := r.fetch(ctx, id, r.pace)
 	if err != nil {
+		if r.IsTiered(id) {
+			return nil // the other nodes have freed it meanwhile
+		}
 		return err
 	}
 	defer s.Close()
@@ -532,9 +535,9 @@ func (r *Replica) stillLacking(ids []store.BodyID) (left []store.BodyID, err err
 		if has {
 			continue
 		}
-		_, err = v.BodyEmail(id)
+		_, err = v.LocalBodyEmail(id)
 		if errors.Is(err, store.ErrNotFound) {
-			continue // swept meanwhile
+			continue // swept or tiered meanwhile
 		}
 		if err != nil {
 			return nil, fmt.Errorf("look for body %v: %w", id, err)

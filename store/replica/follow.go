@@ -82,12 +82,13 @@ type follower struct {
 	wake  chan struct{}
 	pull  puller
 
-	scanned   store.EmailID // the bodies of all emails up to it are stored or wanted
-	wanted    []*wantedBody // sorted by email id
-	retryAt   time.Time     // of the wanted bodies that failed
-	retryWait time.Duration
-	failing   time.Time // since when; zero while all is well
-	warn      *rate.Sometimes
+	scanned      store.EmailID // the bodies of all emails up to it are stored or wanted
+	wanted       []*wantedBody // sorted by email id
+	reliesOnTier bool          // it passed over a tiered body since the state was last made durable
+	retryAt      time.Time     // of the wanted bodies that failed
+	retryWait    time.Duration
+	failing      time.Time // since when; zero while all is well
+	warn         *rate.Sometimes
 }
 
 // follow runs until ctx ends. It is idle unless this node is an off-site replica.
@@ -189,7 +190,11 @@ func (f *follower) findWanted() (newest store.EmailID, err error) {
 		return 0, fmt.Errorf("read the cluster record: %w", err)
 	}
 	newest = store.EmailID(c.NextEmail)
-	f.dropWanted(func(w *wantedBody) bool { return f.r.unobtainable(v, w) })
+	f.dropWanted(func(w *wantedBody) bool {
+		tiered, _ := v.IsTiered(w.id) // after an error it is still wanted
+		f.reliesOnTier = f.reliesOnTier || tiered
+		return tiered || f.r.unobtainable(v, w)
+	})
 	if err := f.wantSuspects(v); err != nil {
 		return 0, err
 	}
@@ -212,6 +217,12 @@ func (f *follower) scan(v *state.View, newest store.EmailID) error {
 			return err
 		}
 		if !has {
+			if has, err = v.IsTiered(body); err != nil {
+				return err
+			}
+			f.reliesOnTier = f.reliesOnTier || has
+		}
+		if !has {
 			f.wanted = append(f.wanted, &wantedBody{email: id, id: body, sizeBytes: e.EncodedBytes})
 			found, bytes = found+1, bytes+e.EncodedBytes
 		}
@@ -230,7 +241,7 @@ func (f *follower) scan(v *state.View, newest store.EmailID) error {
 // wantSuspects adds the bodies that were stored and are now absent or corrupt (B9).
 func (f *follower) wantSuspects(v *state.View) error {
 	for id := range f.r.suspects.takeAll() {
-		email, err := v.BodyEmail(id)
+		email, err := v.LocalBodyEmail(id)
 		if errors.Is(err, store.ErrNotFound) || err == nil && email > f.scanned {
 			continue
 		}
@@ -308,6 +319,12 @@ func (f *follower) commit() error {
 	}
 	if err := f.r.cfg.Blobs.Sync(); err != nil {
 		return fmt.Errorf("sync fetched bodies: %w", err)
+	}
+	if f.reliesOnTier { // its location stands in for the body, and must be as durable
+		if err := f.r.cfg.Machine.Persist(); err != nil {
+			return err
+		}
+		f.reliesOnTier = false
 	}
 	return f.r.points.advance(through, f.marks.takeThrough(through))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
 )
 
 // A backup on an off-site replica must work while the main site is unreachable, so it cannot hold
@@ -20,13 +21,42 @@ import (
 type localHolds struct {
 	mu    sync.Mutex
 	until map[[16]byte]time.Time // guarded by mu
+	// view is the state at the start of the holds. It locates the tiered bodies that are swept meanwhile.
+	view *state.View // guarded by mu
 }
 
 func (h *localHolds) active() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	maps.DeleteFunc(h.until, func(_ [16]byte, until time.Time) bool { return !time.Now().Before(until) })
+	h.expire()
 	return len(h.until) > 0
+}
+
+// expire forgets the holds that have lapsed. h.mu is held.
+func (h *localHolds) expire() {
+	maps.DeleteFunc(h.until, func(_ [16]byte, until time.Time) bool { return !time.Now().Before(until) })
+	if len(h.until) == 0 && h.view != nil {
+		h.view.Close()
+		h.view = nil
+	}
+}
+
+func (h *localHolds) close() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	clear(h.until)
+	h.expire()
+}
+
+// tieredBody returns where a body was in the object store when the holds began, or nil.
+func (h *localHolds) tieredBody(id store.BodyID) *state.TieredBody {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.view == nil {
+		return nil
+	}
+	body, _ := h.view.TieredBody(id) // the caller reports that the body is gone
+	return body
 }
 
 // HoldBodies keeps this off-site replica from deleting bodies for a time. A time of 0 ends the hold.
@@ -44,7 +74,12 @@ func (r *Replica) HoldBodies(id [16]byte, keep time.Duration, renew bool) error 
 	if h.until == nil {
 		h.until = map[[16]byte]time.Time{}
 	}
+	h.expire()
+	if h.view == nil {
+		h.view = r.View()
+	}
 	if h.until[id] = time.Now().Add(keep); keep == 0 {
+		h.expire()
 		task.Wake(r.deleteNow)
 	}
 	return nil

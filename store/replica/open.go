@@ -20,15 +20,14 @@ import (
 // insteadLimit is for a body whose copy here turned out to be corrupt while somebody read it, whom nothing else frees.
 const insteadLimit = 10 * time.Minute
 
-// OpenBody reads the raw bytes of a body: from this node's store, or through a peer that holds it. A body that turns out to be corrupt
+// OpenBody reads the raw bytes of a body: from this node's store, the object store, or a peer that holds it. A body that turns out to be corrupt
 // here, now or while it is read, is read on through a peer, and repaired (B9). Errors: store.ErrNotFound when no message has such a body,
-// store.ErrUnavailable when no server that can be reached has it now.
+// store.ErrUnavailable when it cannot be read now.
 func (r *Replica) OpenBody(ctx context.Context, id store.BodyID) (blob.Reader, error) {
 	local, err := r.cfg.Blobs.Open(id)
 	if err == nil {
 		detached := context.WithoutCancel(ctx)
 		return &bodyReader{inner: local, instead: func() (blob.Reader, error) {
-			r.suspect(id)
 			ctx, cancel := context.WithTimeout(detached, insteadLimit)
 			defer cancel()
 			return r.openElsewhere(ctx, id)
@@ -37,34 +36,20 @@ func (r *Replica) OpenBody(ctx context.Context, id store.BodyID) (blob.Reader, e
 	if !errors.Is(err, blob.ErrNotFound) && !errors.Is(err, blob.ErrCorrupt) {
 		return nil, fmt.Errorf("open body: %w", err)
 	}
-	if err := r.known(id); err != nil {
-		return nil, err
-	}
-	r.suspect(id)
 	return r.openElsewhere(ctx, id)
-}
-
-// known is store.ErrNotFound for a body that the state has no message for.
-func (r *Replica) known(id store.BodyID) error {
-	v := r.View()
-	defer v.Close()
-	if _, err := v.BodyEmail(id); err != nil {
-		return fmt.Errorf("open body %v: %w", id, err)
-	}
-	return nil
 }
 
 // openElsewhere has no time limit for the whole, like the repair: with one a large body on a slow line could never be read.
 func (r *Replica) openElsewhere(ctx context.Context, id store.BodyID) (blob.Reader, error) {
-	s, err := r.fetch(ctx, id, nil)
+	c, err := r.fetchToRead(ctx, id)
 	if err != nil {
 		return nil, err
 	}
-	reader, err := blob.NewReader(s, s.size)
+	reader, err := blob.NewReader(c, c.Size())
 	if err != nil {
-		return nil, errors.Join(err, s.Close())
+		return nil, errors.Join(err, c.Close())
 	}
-	return &spooledReader{reader, s}, nil
+	return &spooledReader{reader, c}, nil
 }
 
 // errNobody: no peer could be reached at all.
@@ -196,6 +181,9 @@ func (s *fetchedBody) ReadAt(p []byte, off int64) (int, error) {
 	return s.file.ReadAt(p, off)
 }
 
+// Size implements Container.
+func (s *fetchedBody) Size() int64 { return s.size }
+
 // Open reads the container from its beginning.
 func (s *fetchedBody) Open() *io.SectionReader { return io.NewSectionReader(s, 0, s.size) }
 
@@ -230,7 +218,7 @@ func (s *fetchedBody) verify(id store.BodyID) error {
 
 type spooledReader struct {
 	blob.Reader
-	s *fetchedBody
+	s Container
 }
 
 func (r *spooledReader) Close() error { return errors.Join(r.Reader.Close(), r.s.Close()) }

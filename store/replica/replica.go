@@ -40,6 +40,7 @@ type Replica struct {
 	suspects    suspects
 	pace        *pacer
 	deletes     sweptBodies
+	tiered      tieredCopies
 	points      recoveryPoints
 	holds       localHolds
 	slow        sync.Map // the ids of the store nodes whose last copy of a body was slow
@@ -81,6 +82,7 @@ func New(cfg Config) (*Replica, error) {
 	r.receiving = newReceiving(cfg.Limits.ReceiveBytes)
 	r.pools = pools{r: r, of: map[poolKey]*pool{}}
 	r.clock.now = cfg.Now
+	r.tiered.wake = make(chan struct{}, 1)
 	r.disk.minFree = cfg.MinFreeBytes
 	r.pace = newPacer(func(ctx context.Context) error { return r.barrier(ctx, cfg.Intervals.Barrier) }, cfg.Intervals.Stream/5)
 	r.suspects.ids = map[store.BodyID]struct{}{}
@@ -101,6 +103,7 @@ func New(cfg Config) (*Replica, error) {
 // ended.
 func (r *Replica) Close() error {
 	r.pools.close()
+	r.holds.close()
 	r.wg.Wait()
 	return nil
 }
@@ -172,6 +175,7 @@ func (r *Replica) onApplied(a state.Applied) {
 		r.deletes.add(a.Dropped)
 		task.Wake(r.deleteNow)
 	}
+	r.tiered.add(a.Tiered)
 	if a.Purged {
 		r.purged()
 	}

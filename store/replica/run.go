@@ -26,6 +26,7 @@ func (r *Replica) Run(ctx context.Context) error {
 	loop(func(ctx context.Context) error { return r.preloader.Run(ctx, task.Sleep) })
 	loop(r.repairLoop)
 	loop(r.deleteLoop)
+	loop(r.freeTieredLoop)
 	loop(r.follow)
 	loop(r.watchReplicas)
 	loop(r.reclaimLoop)

@@ -178,7 +178,7 @@ func (r *Replica) lackingOnWitness() ([]store.BodyID, error) {
 func (r *Replica) stillNeededOnWitness(ids []store.BodyID) (needed []store.BodyID, err error) {
 	err = r.withPlacement(func(v *state.View, p *state.Placement) error {
 		for _, id := range ids {
-			email, err := v.BodyEmail(id)
+			email, err := v.LocalBodyEmail(id)
 			if errors.Is(err, store.ErrNotFound) {
 				continue
 			}

@@ -22,6 +22,11 @@ func (b *batch) keepBody(ref *storepb.BodyRef, good map[string]bool) error {
 		b.m.wroteInline(len(ref.Inline))
 		return b.Set(inlineKey(b.pos.Index, ref.Id), nil)
 	}
+	return b.noteLacking(ref.Id, good)
+}
+
+// noteLacking notes a body as missing on the store nodes that are not among its holders.
+func (b *batch) noteLacking(body []byte, good map[string]bool) error {
 	for _, s := range b.pos.Servers {
 		if good[s.Id] {
 			continue
@@ -34,7 +39,7 @@ func (b *batch) keepBody(ref *storepb.BodyRef, good map[string]bool) error {
 			continue // a witness or a replica works out for itself which bodies it needs
 		}
 		b.applied.Missing = true
-		if err := b.Set(missingKey(s.Id, ref.Id), nil); err != nil {
+		if err := b.Set(missingKey(s.Id, body), nil); err != nil {
 			return err
 		}
 	}
@@ -61,6 +66,11 @@ func (b *batch) checkBody(ref *storepb.BodyRef) (good map[string]bool, res *stor
 	if len(ref.Inline) > 0 {
 		return nil, nil, nil
 	}
+	return b.checkQuorum(cr, ref)
+}
+
+// checkQuorum rejects a body that too few voters have acknowledged (B1, B4).
+func (b *batch) checkQuorum(cr *storepb.ClusterRecord, ref *storepb.BodyRef) (good map[string]bool, res *storepb.Result, err error) {
 	if good, err = b.goodAcks(ref); err != nil {
 		return nil, nil, err
 	}
@@ -139,12 +149,12 @@ func (b *batch) applyLost(op *storepb.Lost) (*storepb.Result, error) {
 	}
 	b.applied.Missing = true
 	for _, body := range op.Bodies {
-		found, err := has(b, key(tabBody, body))
+		place, found, err := readPlace(b, body)
 		if err != nil {
 			return nil, err
 		}
-		if !found {
-			continue // swept meanwhile
+		if !found || place.Tiered() {
+			continue // swept or tiered meanwhile
 		}
 		if err := b.Set(missingKey(op.Server, body), nil); err != nil {
 			return nil, err

@@ -29,6 +29,7 @@ func (m *Machine) Check() error {
 		{"accounts", c.accounts}, {"mailboxes", c.mailboxes}, {"maildrops", c.maildrops}, {"what is shared", c.shared}, {"imports", c.imports}, {"memos", c.memos}, {"queues", c.queues}, {"rules", c.rules},
 		{"deletions", c.deletions}, {"removed accounts", c.removed}, {"emails", c.emails}, {"tombstones", c.tombstones}, {"bodies", c.bodies},
 		{"journals", c.journals}, {"threads", c.threads}, {"missing bodies", c.missing}, {"local keys", c.local}, {"the ledger", c.ledger},
+		{"the tier", c.tier},
 	} {
 		if err := step.do(); err != nil {
 			return fmt.Errorf("check %s: %w", step.what, err)
@@ -167,7 +168,7 @@ func (c *checker) results() error {
 	})
 }
 
-// Invariant: only live bodies are missed.
+// Invariant: only live bodies that are not tiered are missed.
 func (c *checker) missing() error {
 	return each(c.v, key(tabMissing), func(rest, _ []byte) (bool, error) {
 		server, body, ok := bytes.Cut(rest, []byte{0})
@@ -175,7 +176,13 @@ func (c *checker) missing() error {
 			c.broken("a missing-body entry lacks its body id or node: %q", rest)
 			return true, nil
 		}
-		return true, c.exists(key(tabBody, body), "body %x is listed as missing on %s, but nothing refers to it", body, server)
+		place, found, err := readPlace(c.v, body)
+		if err == nil && !found {
+			c.broken("body %x is listed as missing on %s, but nothing refers to it", body, server)
+		} else if place.Tiered() {
+			c.broken("body %x is listed as missing on %s, but it is tiered", body, server)
+		}
+		return true, err
 	})
 }
 

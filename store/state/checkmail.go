@@ -343,7 +343,7 @@ func (c *checker) tombstones() error {
 func (c *checker) bodies() error {
 	var listed pairs
 	if err := each(c.v, key(tabBody), func(rest, raw []byte) (bool, error) {
-		if len(rest) != store.BodyIDBytes || len(raw) != 8 {
+		if len(rest) != store.BodyIDBytes || len(raw) < 8 {
 			c.broken("a body entry points to no email")
 			return true, nil
 		}
@@ -359,7 +359,7 @@ func (c *checker) eachEmailsBody() error {
 	e := &storepb.Email{}
 	return c.walk(tabEmail, e, func(rest []byte) error {
 		raw, err := c.v.Get(key(tabBody, e.BodyId))
-		if err != nil || !bytes.Equal(raw, rest) || len(e.BodyId) != store.BodyIDBytes {
+		if err != nil || !bytes.HasPrefix(raw, rest) || len(e.BodyId) != store.BodyIDBytes {
 			c.broken("the body of email %x does not point back to it (%v)", rest, err)
 		}
 		return nil
@@ -369,7 +369,7 @@ func (c *checker) eachEmailsBody() error {
 func (c *checker) eachBodysEmail() error {
 	return each(c.v, key(tabBody), func(rest, raw []byte) (bool, error) {
 		e := &storepb.Email{}
-		found, err := load(c.v, key(tabEmail, raw), e)
+		found, err := load(c.v, key(tabEmail, raw[:min(8, len(raw))]), e)
 		if err == nil && (!found || !bytes.Equal(e.BodyId, rest)) {
 			c.broken("body %x points to email %x, which has another body", rest, raw)
 		}

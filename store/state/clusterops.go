@@ -61,7 +61,7 @@ func (b *batch) clusterOperation(c *storepb.Command) (*storepb.Result, error) {
 	case *storepb.Command_RemoveSecret:
 		return b.removeSecret(op.RemoveSecret.Name)
 	}
-	return nil, fmt.Errorf("this version does not support the operation %T; upgrade this node", c.Op)
+	return b.tierOperation(c)
 }
 
 // changeCluster changes the cluster's record, unless change says that the command came too late.

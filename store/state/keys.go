@@ -31,7 +31,7 @@ import (
 //	R group 'E' email                    Email
 //	R group 'r' email                    EmailRefs
 //	R group 't' tick email               (an email without references since that tick)
-//	R group 'b' body                     email
+//	R group 'b' body                     email; for a tiered body also its pack, offset and length (tierview.go)
 //	R group 'x' server 0 body            (the server is not known to hold the body)
 //	R group 'p' incarnation              Incarnation
 //	R group 'o' incarnation seq          Result
@@ -67,6 +67,9 @@ import (
 //	R group 'L' 'b' day account          bytes of the ledger charged to it (ledgerbudget.go)
 //	R group 'L' 'h'                      LedgerHead
 //	R group 'L' 'r' day generation index LedgerRecord (ledger.go)
+//	R group '#' 'h'                      Tier
+//	R group '#' 'm' pack                 PackEmails
+//	R group '#' 'p' pack                 Pack
 //	L 'p'                                LogPosition
 //	L 'a'                                (every live body must be fetched)
 //	L 'c' index                          the keys that the batch up to that entry changed (changerecord.go)
@@ -126,6 +129,7 @@ const (
 	tabPool        = 'Q'
 	tabPoolMessage = 'R'
 	tabLedger      = 'L'
+	tabTier        = '#'
 )
 
 // group is the one group that there is.

@@ -57,6 +57,7 @@ type Applied struct {
 	Directory   bool                  // a domain, an account or an alias may have changed
 	Cluster     bool                  // the replicated time, the upload epoch or another field of the cluster's record changed
 	Dropped     []store.BodyID        // bodies that nothing refers to any longer
+	Tiered      []store.BodyID        // bodies that moved from the nodes to the object store
 	Purged      bool                  // mail that was kept for undelete was deleted permanently
 	Missing     bool                  // some server may lack bodies that it did not lack before
 	Queued      []*storepb.QueueEntry // that this server owns since, or that became due at another time; not to be changed

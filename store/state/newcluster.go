@@ -157,7 +157,10 @@ func (b *batch) takeQueues(server, hold string) error {
 
 // noteAbsent notes each live body that is not in the store here as missing.
 func (b *batch) noteAbsent(server string) error {
-	return each(b.m.db, key(tabBody), func(id, _ []byte) (bool, error) {
+	return each(b.m.db, key(tabBody), func(id, raw []byte) (bool, error) {
+		if place, err := decodePlace(raw); err != nil || place.Tiered() {
+			return err == nil, err
+		}
 		has, err := b.m.cfg.Blobs.Has(store.BodyID(id))
 		if err != nil || has {
 			return err == nil, err

@@ -14,7 +14,7 @@ import (
 // Placement says which members must hold a body. It is a function of the replicated state, and is
 // valid as long as the View that it came from.
 //
-// A store node holds every body. A witness holds a body until it is settled: until every voting
+// A store node holds every body that is not tiered. A witness holds a body until it is settled: until every voting
 // store node has reported that the body is on its disk.
 type Placement struct {
 	r      kv.Reader
@@ -173,6 +173,11 @@ func (p *Placement) EachWitnessBody(witness store.ServerID, from uint64, f func(
 		id, err := store.BodyIDFromBytes(e.BodyId)
 		if err != nil {
 			return err
+		}
+		if place, _, err := readPlace(p.r, id[:]); err != nil {
+			return err
+		} else if place.Tiered() {
+			continue
 		}
 		lacking, of, err := p.StoresLacking(id)
 		if err == nil && (e.Inline || of-lacking <= voters/2) {

@@ -48,6 +48,9 @@ func (b *batch) drop(email uint64, r *storepb.EmailRefs, e *storepb.Email, missi
 	if err != nil {
 		return err
 	}
+	if err := b.dropFromPack(id); err != nil {
+		return err
+	}
 	b.applied.Dropped = append(b.applied.Dropped, id)
 	keys := [][]byte{key(tabRefs, email), key(tabEmail, email), key(tabBody, e.BodyId), key(tabTombstone, r.TombstoneTick, email)}
 	for _, s := range missing {

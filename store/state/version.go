@@ -26,6 +26,9 @@ func Needs(c *storepb.Command) uint32 {
 	if usesRoles(c) {
 		return store.FormatRoles
 	}
+	if usesTier(c) {
+		return store.FormatTier
+	}
 	if hasImportedHash(c) {
 		return store.FormatExternalAccounts
 	}

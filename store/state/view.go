@@ -543,16 +543,8 @@ func (v *View) Secret(name string) ([]byte, error) {
 
 // BodyEmail is the email that a body is of; store.ErrNotFound when nothing refers to the body, or did and is not swept.
 func (v *View) BodyEmail(id store.BodyID) (store.EmailID, error) {
-	raw, err := v.Get(key(tabBody, id[:]))
-	switch {
-	case errors.Is(err, kv.ErrNotFound):
-		return 0, store.ErrNotFound
-	case err != nil:
-		return 0, err
-	case len(raw) != 8:
-		return 0, store.Errorf(store.ErrInvalid, "the email of body %v: %d bytes", id, len(raw))
-	}
-	return store.EmailID(binary.BigEndian.Uint64(raw)), nil
+	place, err := v.BodyPlace(id)
+	return place.Email, err
 }
 
 // Missing lists up to limit bodies that a server is not known to hold.
@@ -572,25 +564,7 @@ func (v *View) EachBody(f func(store.BodyID, store.EmailID) error) error {
 
 // EachBodyFrom is EachBody from an id on, which need not be a live body's.
 func (v *View) EachBodyFrom(from store.BodyID, f func(store.BodyID, store.EmailID) error) error {
-	table := key(tabBody)
-	it, err := v.Iter(key(tabBody, from[:]), after(table))
-	if err != nil {
-		return err
-	}
-	defer it.Close()
-	for ok := it.First(); ok; ok = it.Next() {
-		id, err := store.BodyIDFromBytes(it.Key()[len(table):])
-		if err != nil {
-			return err
-		}
-		if len(it.Value()) != 8 {
-			return store.Errorf(store.ErrInvalid, "the email of body %v: %d bytes", id, len(it.Value()))
-		}
-		if err := f(id, store.EmailID(binary.BigEndian.Uint64(it.Value()))); err != nil {
-			return err
-		}
-	}
-	return it.Err()
+	return v.eachPlace(from, func(id store.BodyID, place BodyPlace) error { return f(id, place.Email) })
 }
 
 // Tombstones lists up to limit emails without references since before the tick.

@@ -93,6 +93,12 @@ type Command struct {
 	//	*Command_PurgeDeleted
 	//	*Command_SetRole
 	//	*Command_ReportBodies
+	//	*Command_SetTier
+	//	*Command_AdvanceTier
+	//	*Command_AddPack
+	//	*Command_MarkPack
+	//	*Command_RecallPack
+	//	*Command_RemovePacks
 	Op            isCommand_Op `protobuf_oneof:"op"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -722,6 +728,60 @@ func (x *Command) GetReportBodies() *ReportBodies {
 	return nil
 }
 
+func (x *Command) GetSetTier() *SetTier {
+	if x != nil {
+		if x, ok := x.Op.(*Command_SetTier); ok {
+			return x.SetTier
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetAdvanceTier() *AdvanceTier {
+	if x != nil {
+		if x, ok := x.Op.(*Command_AdvanceTier); ok {
+			return x.AdvanceTier
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetAddPack() *AddPack {
+	if x != nil {
+		if x, ok := x.Op.(*Command_AddPack); ok {
+			return x.AddPack
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetMarkPack() *MarkPack {
+	if x != nil {
+		if x, ok := x.Op.(*Command_MarkPack); ok {
+			return x.MarkPack
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetRecallPack() *RecallPack {
+	if x != nil {
+		if x, ok := x.Op.(*Command_RecallPack); ok {
+			return x.RecallPack
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetRemovePacks() *RemovePacks {
+	if x != nil {
+		if x, ok := x.Op.(*Command_RemovePacks); ok {
+			return x.RemovePacks
+		}
+	}
+	return nil
+}
+
 type isCommand_Op interface {
 	isCommand_Op()
 }
@@ -968,6 +1028,30 @@ type Command_ReportBodies struct {
 	ReportBodies *ReportBodies `protobuf:"bytes,121,opt,name=report_bodies,json=reportBodies,proto3,oneof"`
 }
 
+type Command_SetTier struct {
+	SetTier *SetTier `protobuf:"bytes,122,opt,name=set_tier,json=setTier,proto3,oneof"`
+}
+
+type Command_AdvanceTier struct {
+	AdvanceTier *AdvanceTier `protobuf:"bytes,123,opt,name=advance_tier,json=advanceTier,proto3,oneof"`
+}
+
+type Command_AddPack struct {
+	AddPack *AddPack `protobuf:"bytes,124,opt,name=add_pack,json=addPack,proto3,oneof"`
+}
+
+type Command_MarkPack struct {
+	MarkPack *MarkPack `protobuf:"bytes,125,opt,name=mark_pack,json=markPack,proto3,oneof"`
+}
+
+type Command_RecallPack struct {
+	RecallPack *RecallPack `protobuf:"bytes,126,opt,name=recall_pack,json=recallPack,proto3,oneof"`
+}
+
+type Command_RemovePacks struct {
+	RemovePacks *RemovePacks `protobuf:"bytes,127,opt,name=remove_packs,json=removePacks,proto3,oneof"`
+}
+
 func (*Command_AddMessage) isCommand_Op() {}
 
 func (*Command_StoreFlags) isCommand_Op() {}
@@ -1085,6 +1169,18 @@ func (*Command_PurgeDeleted) isCommand_Op() {}
 func (*Command_SetRole) isCommand_Op() {}
 
 func (*Command_ReportBodies) isCommand_Op() {}
+
+func (*Command_SetTier) isCommand_Op() {}
+
+func (*Command_AdvanceTier) isCommand_Op() {}
+
+func (*Command_AddPack) isCommand_Op() {}
+
+func (*Command_MarkPack) isCommand_Op() {}
+
+func (*Command_RecallPack) isCommand_Op() {}
+
+func (*Command_RemovePacks) isCommand_Op() {}
 
 // Result is what Apply answers to the proposer; kept until lowest passes the command.
 type Result struct {
@@ -10488,11 +10584,789 @@ func (x *LedgerEvent) GetToAccount() uint64 {
 	return 0
 }
 
+// ---- the object-store tier (version 9; store/state/tier.go) ----
+// TierTarget says where packs are stored, and how they are encrypted.
+type TierTarget struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Location      string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	Credentials   []byte                 `protobuf:"bytes,2,opt,name=credentials,proto3" json:"credentials,omitempty"` // encrypted with the cluster's secrets key
+	Key           []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`                 // from which the keys of the packs are derived
+	Owner         string                 `protobuf:"bytes,4,opt,name=owner,proto3" json:"owner,omitempty"`             // the cluster identity that may write to the bucket
+	Recalling     bool                   `protobuf:"varint,5,opt,name=recalling,proto3" json:"recalling,omitempty"`    // tiering was switched off, and bodies return to the nodes
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TierTarget) Reset() {
+	*x = TierTarget{}
+	mi := &file_store_proto_msgTypes[122]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TierTarget) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TierTarget) ProtoMessage() {}
+
+func (x *TierTarget) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[122]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
+func (*TierTarget) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{122}
+}
+
+func (x *TierTarget) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
+}
+
+func (x *TierTarget) GetCredentials() []byte {
+	if x != nil {
+		return x.Credentials
+	}
+	return nil
+}
+
+func (x *TierTarget) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *TierTarget) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
+func (x *TierTarget) GetRecalling() bool {
+	if x != nil {
+		return x.Recalling
+	}
+	return false
+}
+
+// Tier is the replicated state of the tier.
+type Tier struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Target        *TierTarget            `protobuf:"bytes,1,opt,name=target,proto3" json:"target,omitempty"`                                     // none: there is no tier
+	Generation    uint64                 `protobuf:"varint,2,opt,name=generation,proto3" json:"generation,omitempty"`                            // counts the changes of target; work that began under another one is refused
+	TieredThrough uint64                 `protobuf:"varint,3,opt,name=tiered_through,json=tieredThrough,proto3" json:"tiered_through,omitempty"` // the emails up to this id have been considered for tiering
+	LastPack      uint64                 `protobuf:"varint,4,opt,name=last_pack,json=lastPack,proto3" json:"last_pack,omitempty"`
+	Totals        *TierTotals            `protobuf:"bytes,5,opt,name=totals,proto3" json:"totals,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Tier) Reset() {
+	*x = Tier{}
+	mi := &file_store_proto_msgTypes[123]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Tier) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Tier) ProtoMessage() {}
+
+func (x *Tier) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[123]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Tier.ProtoReflect.Descriptor instead.
+func (*Tier) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{123}
+}
+
+func (x *Tier) GetTarget() *TierTarget {
+	if x != nil {
+		return x.Target
+	}
+	return nil
+}
+
+func (x *Tier) GetGeneration() uint64 {
+	if x != nil {
+		return x.Generation
+	}
+	return 0
+}
+
+func (x *Tier) GetTieredThrough() uint64 {
+	if x != nil {
+		return x.TieredThrough
+	}
+	return 0
+}
+
+func (x *Tier) GetLastPack() uint64 {
+	if x != nil {
+		return x.LastPack
+	}
+	return 0
+}
+
+func (x *Tier) GetTotals() *TierTotals {
+	if x != nil {
+		return x.Totals
+	}
+	return nil
+}
+
+// TierTotals sums up all packs.
+type TierTotals struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Packs         int64                  `protobuf:"varint,1,opt,name=packs,proto3" json:"packs,omitempty"`
+	SizeBytes     int64                  `protobuf:"varint,2,opt,name=size_bytes,json=sizeBytes,proto3" json:"size_bytes,omitempty"`
+	LiveBodies    int64                  `protobuf:"varint,3,opt,name=live_bodies,json=liveBodies,proto3" json:"live_bodies,omitempty"`
+	LiveBytes     int64                  `protobuf:"varint,4,opt,name=live_bytes,json=liveBytes,proto3" json:"live_bytes,omitempty"`
+	DamagedPacks  int64                  `protobuf:"varint,5,opt,name=damaged_packs,json=damagedPacks,proto3" json:"damaged_packs,omitempty"`
+	DamagedBodies int64                  `protobuf:"varint,6,opt,name=damaged_bodies,json=damagedBodies,proto3" json:"damaged_bodies,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TierTotals) Reset() {
+	*x = TierTotals{}
+	mi := &file_store_proto_msgTypes[124]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TierTotals) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TierTotals) ProtoMessage() {}
+
+func (x *TierTotals) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[124]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TierTotals.ProtoReflect.Descriptor instead.
+func (*TierTotals) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{124}
+}
+
+func (x *TierTotals) GetPacks() int64 {
+	if x != nil {
+		return x.Packs
+	}
+	return 0
+}
+
+func (x *TierTotals) GetSizeBytes() int64 {
+	if x != nil {
+		return x.SizeBytes
+	}
+	return 0
+}
+
+func (x *TierTotals) GetLiveBodies() int64 {
+	if x != nil {
+		return x.LiveBodies
+	}
+	return 0
+}
+
+func (x *TierTotals) GetLiveBytes() int64 {
+	if x != nil {
+		return x.LiveBytes
+	}
+	return 0
+}
+
+func (x *TierTotals) GetDamagedPacks() int64 {
+	if x != nil {
+		return x.DamagedPacks
+	}
+	return 0
+}
+
+func (x *TierTotals) GetDamagedBodies() int64 {
+	if x != nil {
+		return x.DamagedBodies
+	}
+	return 0
+}
+
+// Pack describes one immutable object.
+type Pack struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	SizeBytes     int64                  `protobuf:"varint,3,opt,name=size_bytes,json=sizeBytes,proto3" json:"size_bytes,omitempty"`
+	LiveBodies    int64                  `protobuf:"varint,4,opt,name=live_bodies,json=liveBodies,proto3" json:"live_bodies,omitempty"`
+	LiveBytes     int64                  `protobuf:"varint,5,opt,name=live_bytes,json=liveBytes,proto3" json:"live_bytes,omitempty"` // of the bodies that are still located here
+	Damaged       bool                   `protobuf:"varint,6,opt,name=damaged,proto3" json:"damaged,omitempty"`                      // the object is missing, or failed a check
+	Salvaged      bool                   `protobuf:"varint,7,opt,name=salvaged,proto3" json:"salvaged,omitempty"`                    // damaged, and all readable bodies have been moved to other packs
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Pack) Reset() {
+	*x = Pack{}
+	mi := &file_store_proto_msgTypes[125]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Pack) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Pack) ProtoMessage() {}
+
+func (x *Pack) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[125]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Pack.ProtoReflect.Descriptor instead.
+func (*Pack) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{125}
+}
+
+func (x *Pack) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *Pack) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Pack) GetSizeBytes() int64 {
+	if x != nil {
+		return x.SizeBytes
+	}
+	return 0
+}
+
+func (x *Pack) GetLiveBodies() int64 {
+	if x != nil {
+		return x.LiveBodies
+	}
+	return 0
+}
+
+func (x *Pack) GetLiveBytes() int64 {
+	if x != nil {
+		return x.LiveBytes
+	}
+	return 0
+}
+
+func (x *Pack) GetDamaged() bool {
+	if x != nil {
+		return x.Damaged
+	}
+	return false
+}
+
+func (x *Pack) GetSalvaged() bool {
+	if x != nil {
+		return x.Salvaged
+	}
+	return false
+}
+
+// PackEmails lists the emails whose bodies were put into a pack, in the order of their offsets.
+type PackEmails struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Emails        []uint64               `protobuf:"varint,1,rep,packed,name=emails,proto3" json:"emails,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PackEmails) Reset() {
+	*x = PackEmails{}
+	mi := &file_store_proto_msgTypes[126]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PackEmails) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PackEmails) ProtoMessage() {}
+
+func (x *PackEmails) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[126]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PackEmails.ProtoReflect.Descriptor instead.
+func (*PackEmails) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{126}
+}
+
+func (x *PackEmails) GetEmails() []uint64 {
+	if x != nil {
+		return x.Emails
+	}
+	return nil
+}
+
+// SetTier replaces the target, if the generation is still the given one. No target removes the tier.
+type SetTier struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Generation    uint64                 `protobuf:"varint,1,opt,name=generation,proto3" json:"generation,omitempty"`
+	Target        *TierTarget            `protobuf:"bytes,2,opt,name=target,proto3" json:"target,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetTier) Reset() {
+	*x = SetTier{}
+	mi := &file_store_proto_msgTypes[127]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetTier) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetTier) ProtoMessage() {}
+
+func (x *SetTier) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[127]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
+func (*SetTier) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{127}
+}
+
+func (x *SetTier) GetGeneration() uint64 {
+	if x != nil {
+		return x.Generation
+	}
+	return 0
+}
+
+func (x *SetTier) GetTarget() *TierTarget {
+	if x != nil {
+		return x.Target
+	}
+	return nil
+}
+
+type AdvanceTier struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Generation    uint64                 `protobuf:"varint,1,opt,name=generation,proto3" json:"generation,omitempty"`
+	TieredThrough uint64                 `protobuf:"varint,2,opt,name=tiered_through,json=tieredThrough,proto3" json:"tiered_through,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AdvanceTier) Reset() {
+	*x = AdvanceTier{}
+	mi := &file_store_proto_msgTypes[128]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AdvanceTier) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AdvanceTier) ProtoMessage() {}
+
+func (x *AdvanceTier) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[128]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AdvanceTier.ProtoReflect.Descriptor instead.
+func (*AdvanceTier) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{128}
+}
+
+func (x *AdvanceTier) GetGeneration() uint64 {
+	if x != nil {
+		return x.Generation
+	}
+	return 0
+}
+
+func (x *AdvanceTier) GetTieredThrough() uint64 {
+	if x != nil {
+		return x.TieredThrough
+	}
+	return 0
+}
+
+// AddPack records an object that was uploaded and read back. Its bodies follow each other without gaps.
+type AddPack struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Generation    uint64                 `protobuf:"varint,1,opt,name=generation,proto3" json:"generation,omitempty"`
+	Epoch         uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	Bodies        []*PackedBody          `protobuf:"bytes,4,rep,name=bodies,proto3" json:"bodies,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddPack) Reset() {
+	*x = AddPack{}
+	mi := &file_store_proto_msgTypes[129]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddPack) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddPack) ProtoMessage() {}
+
+func (x *AddPack) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[129]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddPack.ProtoReflect.Descriptor instead.
+func (*AddPack) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{129}
+}
+
+func (x *AddPack) GetGeneration() uint64 {
+	if x != nil {
+		return x.Generation
+	}
+	return 0
+}
+
+func (x *AddPack) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *AddPack) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *AddPack) GetBodies() []*PackedBody {
+	if x != nil {
+		return x.Bodies
+	}
+	return nil
+}
+
+type PackedBody struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Length        int64                  `protobuf:"varint,2,opt,name=length,proto3" json:"length,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PackedBody) Reset() {
+	*x = PackedBody{}
+	mi := &file_store_proto_msgTypes[130]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PackedBody) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PackedBody) ProtoMessage() {}
+
+func (x *PackedBody) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[130]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PackedBody.ProtoReflect.Descriptor instead.
+func (*PackedBody) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{130}
+}
+
+func (x *PackedBody) GetId() []byte {
+	if x != nil {
+		return x.Id
+	}
+	return nil
+}
+
+func (x *PackedBody) GetLength() int64 {
+	if x != nil {
+		return x.Length
+	}
+	return 0
+}
+
+type MarkPack struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pack          uint64                 `protobuf:"varint,1,opt,name=pack,proto3" json:"pack,omitempty"`
+	Damaged       bool                   `protobuf:"varint,2,opt,name=damaged,proto3" json:"damaged,omitempty"`
+	Salvaged      bool                   `protobuf:"varint,3,opt,name=salvaged,proto3" json:"salvaged,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MarkPack) Reset() {
+	*x = MarkPack{}
+	mi := &file_store_proto_msgTypes[131]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MarkPack) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MarkPack) ProtoMessage() {}
+
+func (x *MarkPack) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[131]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MarkPack.ProtoReflect.Descriptor instead.
+func (*MarkPack) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{131}
+}
+
+func (x *MarkPack) GetPack() uint64 {
+	if x != nil {
+		return x.Pack
+	}
+	return 0
+}
+
+func (x *MarkPack) GetDamaged() bool {
+	if x != nil {
+		return x.Damaged
+	}
+	return false
+}
+
+func (x *MarkPack) GetSalvaged() bool {
+	if x != nil {
+		return x.Salvaged
+	}
+	return false
+}
+
+// RecallPack makes the bodies of a pack local again. holders have fsynced all of them.
+type RecallPack struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Generation    uint64                 `protobuf:"varint,1,opt,name=generation,proto3" json:"generation,omitempty"`
+	Pack          uint64                 `protobuf:"varint,2,opt,name=pack,proto3" json:"pack,omitempty"`
+	Holders       []*Ack                 `protobuf:"bytes,3,rep,name=holders,proto3" json:"holders,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecallPack) Reset() {
+	*x = RecallPack{}
+	mi := &file_store_proto_msgTypes[132]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecallPack) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecallPack) ProtoMessage() {}
+
+func (x *RecallPack) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[132]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecallPack.ProtoReflect.Descriptor instead.
+func (*RecallPack) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{132}
+}
+
+func (x *RecallPack) GetGeneration() uint64 {
+	if x != nil {
+		return x.Generation
+	}
+	return 0
+}
+
+func (x *RecallPack) GetPack() uint64 {
+	if x != nil {
+		return x.Pack
+	}
+	return 0
+}
+
+func (x *RecallPack) GetHolders() []*Ack {
+	if x != nil {
+		return x.Holders
+	}
+	return nil
+}
+
+// RemovePacks forgets packs without live bodies. Their objects may be deleted afterwards.
+type RemovePacks struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Generation    uint64                 `protobuf:"varint,1,opt,name=generation,proto3" json:"generation,omitempty"`
+	Packs         []uint64               `protobuf:"varint,2,rep,packed,name=packs,proto3" json:"packs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemovePacks) Reset() {
+	*x = RemovePacks{}
+	mi := &file_store_proto_msgTypes[133]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemovePacks) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemovePacks) ProtoMessage() {}
+
+func (x *RemovePacks) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[133]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemovePacks.ProtoReflect.Descriptor instead.
+func (*RemovePacks) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{133}
+}
+
+func (x *RemovePacks) GetGeneration() uint64 {
+	if x != nil {
+		return x.Generation
+	}
+	return 0
+}
+
+func (x *RemovePacks) GetPacks() []uint64 {
+	if x != nil {
+		return x.Packs
+	}
+	return nil
+}
+
 var File_store_proto protoreflect.FileDescriptor
 
 const file_store_proto_rawDesc = "" +
 	"\n" +
-	"\vstore.proto\x12\x0fquorumail.store\"\xe7 \n" +
+	"\vstore.proto\x12\x0fquorumail.store\"\xd5#\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\rR\x05group\x12 \n" +
@@ -10575,7 +11449,14 @@ const file_store_proto_rawDesc = "" +
 	"\x10undelete_account\x18r \x01(\v2 .quorumail.store.UndeleteAccountH\x00R\x0fundeleteAccount\x12D\n" +
 	"\rpurge_deleted\x18s \x01(\v2\x1d.quorumail.store.PurgeDeletedH\x00R\fpurgeDeleted\x125\n" +
 	"\bset_role\x18x \x01(\v2\x18.quorumail.store.SetRoleH\x00R\asetRole\x12D\n" +
-	"\rreport_bodies\x18y \x01(\v2\x1d.quorumail.store.ReportBodiesH\x00R\freportBodiesB\x04\n" +
+	"\rreport_bodies\x18y \x01(\v2\x1d.quorumail.store.ReportBodiesH\x00R\freportBodies\x125\n" +
+	"\bset_tier\x18z \x01(\v2\x18.quorumail.store.SetTierH\x00R\asetTier\x12A\n" +
+	"\fadvance_tier\x18{ \x01(\v2\x1c.quorumail.store.AdvanceTierH\x00R\vadvanceTier\x125\n" +
+	"\badd_pack\x18| \x01(\v2\x18.quorumail.store.AddPackH\x00R\aaddPack\x128\n" +
+	"\tmark_pack\x18} \x01(\v2\x19.quorumail.store.MarkPackH\x00R\bmarkPack\x12>\n" +
+	"\vrecall_pack\x18~ \x01(\v2\x1b.quorumail.store.RecallPackH\x00R\n" +
+	"recallPack\x12A\n" +
+	"\fremove_packs\x18\x7f \x01(\v2\x1c.quorumail.store.RemovePacksH\x00R\vremovePacksB\x04\n" +
 	"\x02opJ\x04\b:\x10;R\x12retire_incarnation\"\xa0\x02\n" +
 	"\x06Result\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x16\n" +
@@ -11436,7 +12317,84 @@ const file_store_proto_rawDesc = "" +
 	"\x06source\x18\x10 \x01(\tR\x06source\x12\x16\n" +
 	"\x06emails\x18\x11 \x03(\x04R\x06emails\x12\x1d\n" +
 	"\n" +
-	"to_account\x18\x12 \x01(\x04R\ttoAccountB.Z,github.com/quorumail/quorumail/store/storepbb\x06proto3"
+	"to_account\x18\x12 \x01(\x04R\ttoAccount\"\x90\x01\n" +
+	"\n" +
+	"TierTarget\x12\x1a\n" +
+	"\blocation\x18\x01 \x01(\tR\blocation\x12 \n" +
+	"\vcredentials\x18\x02 \x01(\fR\vcredentials\x12\x10\n" +
+	"\x03key\x18\x03 \x01(\fR\x03key\x12\x14\n" +
+	"\x05owner\x18\x04 \x01(\tR\x05owner\x12\x1c\n" +
+	"\trecalling\x18\x05 \x01(\bR\trecalling\"\xd4\x01\n" +
+	"\x04Tier\x123\n" +
+	"\x06target\x18\x01 \x01(\v2\x1b.quorumail.store.TierTargetR\x06target\x12\x1e\n" +
+	"\n" +
+	"generation\x18\x02 \x01(\x04R\n" +
+	"generation\x12%\n" +
+	"\x0etiered_through\x18\x03 \x01(\x04R\rtieredThrough\x12\x1b\n" +
+	"\tlast_pack\x18\x04 \x01(\x04R\blastPack\x123\n" +
+	"\x06totals\x18\x05 \x01(\v2\x1b.quorumail.store.TierTotalsR\x06totals\"\xcd\x01\n" +
+	"\n" +
+	"TierTotals\x12\x14\n" +
+	"\x05packs\x18\x01 \x01(\x03R\x05packs\x12\x1d\n" +
+	"\n" +
+	"size_bytes\x18\x02 \x01(\x03R\tsizeBytes\x12\x1f\n" +
+	"\vlive_bodies\x18\x03 \x01(\x03R\n" +
+	"liveBodies\x12\x1d\n" +
+	"\n" +
+	"live_bytes\x18\x04 \x01(\x03R\tliveBytes\x12#\n" +
+	"\rdamaged_packs\x18\x05 \x01(\x03R\fdamagedPacks\x12%\n" +
+	"\x0edamaged_bodies\x18\x06 \x01(\x03R\rdamagedBodies\"\xc7\x01\n" +
+	"\x04Pack\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1d\n" +
+	"\n" +
+	"size_bytes\x18\x03 \x01(\x03R\tsizeBytes\x12\x1f\n" +
+	"\vlive_bodies\x18\x04 \x01(\x03R\n" +
+	"liveBodies\x12\x1d\n" +
+	"\n" +
+	"live_bytes\x18\x05 \x01(\x03R\tliveBytes\x12\x18\n" +
+	"\adamaged\x18\x06 \x01(\bR\adamaged\x12\x1a\n" +
+	"\bsalvaged\x18\a \x01(\bR\bsalvaged\"$\n" +
+	"\n" +
+	"PackEmails\x12\x16\n" +
+	"\x06emails\x18\x01 \x03(\x04R\x06emails\"^\n" +
+	"\aSetTier\x12\x1e\n" +
+	"\n" +
+	"generation\x18\x01 \x01(\x04R\n" +
+	"generation\x123\n" +
+	"\x06target\x18\x02 \x01(\v2\x1b.quorumail.store.TierTargetR\x06target\"T\n" +
+	"\vAdvanceTier\x12\x1e\n" +
+	"\n" +
+	"generation\x18\x01 \x01(\x04R\n" +
+	"generation\x12%\n" +
+	"\x0etiered_through\x18\x02 \x01(\x04R\rtieredThrough\"\x88\x01\n" +
+	"\aAddPack\x12\x1e\n" +
+	"\n" +
+	"generation\x18\x01 \x01(\x04R\n" +
+	"generation\x12\x14\n" +
+	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x123\n" +
+	"\x06bodies\x18\x04 \x03(\v2\x1b.quorumail.store.PackedBodyR\x06bodies\"4\n" +
+	"\n" +
+	"PackedBody\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
+	"\x06length\x18\x02 \x01(\x03R\x06length\"T\n" +
+	"\bMarkPack\x12\x12\n" +
+	"\x04pack\x18\x01 \x01(\x04R\x04pack\x12\x18\n" +
+	"\adamaged\x18\x02 \x01(\bR\adamaged\x12\x1a\n" +
+	"\bsalvaged\x18\x03 \x01(\bR\bsalvaged\"p\n" +
+	"\n" +
+	"RecallPack\x12\x1e\n" +
+	"\n" +
+	"generation\x18\x01 \x01(\x04R\n" +
+	"generation\x12\x12\n" +
+	"\x04pack\x18\x02 \x01(\x04R\x04pack\x12.\n" +
+	"\aholders\x18\x03 \x03(\v2\x14.quorumail.store.AckR\aholders\"C\n" +
+	"\vRemovePacks\x12\x1e\n" +
+	"\n" +
+	"generation\x18\x01 \x01(\x04R\n" +
+	"generation\x12\x14\n" +
+	"\x05packs\x18\x02 \x03(\x04R\x05packsB.Z,github.com/quorumail/quorumail/store/storepbb\x06proto3"
 
 var (
 	file_store_proto_rawDescOnce sync.Once
@@ -11450,7 +12408,7 @@ func file_store_proto_rawDescGZIP() []byte {
 	return file_store_proto_rawDescData
 }
 
-var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 122)
+var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 134)
 var file_store_proto_goTypes = []any{
 	(*Command)(nil),          // 0: quorumail.store.Command
 	(*Result)(nil),           // 1: quorumail.store.Result
@@ -11574,6 +12532,18 @@ var file_store_proto_goTypes = []any{
 	(*LedgerHead)(nil),       // 119: quorumail.store.LedgerHead
 	(*LedgerRecord)(nil),     // 120: quorumail.store.LedgerRecord
 	(*LedgerEvent)(nil),      // 121: quorumail.store.LedgerEvent
+	(*TierTarget)(nil),       // 122: quorumail.store.TierTarget
+	(*Tier)(nil),             // 123: quorumail.store.Tier
+	(*TierTotals)(nil),       // 124: quorumail.store.TierTotals
+	(*Pack)(nil),             // 125: quorumail.store.Pack
+	(*PackEmails)(nil),       // 126: quorumail.store.PackEmails
+	(*SetTier)(nil),          // 127: quorumail.store.SetTier
+	(*AdvanceTier)(nil),      // 128: quorumail.store.AdvanceTier
+	(*AddPack)(nil),          // 129: quorumail.store.AddPack
+	(*PackedBody)(nil),       // 130: quorumail.store.PackedBody
+	(*MarkPack)(nil),         // 131: quorumail.store.MarkPack
+	(*RecallPack)(nil),       // 132: quorumail.store.RecallPack
+	(*RemovePacks)(nil),      // 133: quorumail.store.RemovePacks
 }
 var file_store_proto_depIdxs = []int32{
 	9,   // 0: quorumail.store.Command.add_message:type_name -> quorumail.store.AddMessage
@@ -11635,81 +12605,92 @@ var file_store_proto_depIdxs = []int32{
 	51,  // 56: quorumail.store.Command.purge_deleted:type_name -> quorumail.store.PurgeDeleted
 	73,  // 57: quorumail.store.Command.set_role:type_name -> quorumail.store.SetRole
 	74,  // 58: quorumail.store.Command.report_bodies:type_name -> quorumail.store.ReportBodies
-	2,   // 59: quorumail.store.Result.placed:type_name -> quorumail.store.PlacedMessage
-	4,   // 60: quorumail.store.BodyRef.quorum:type_name -> quorumail.store.Ack
-	6,   // 61: quorumail.store.Target.ruling:type_name -> quorumail.store.Ruling
-	11,  // 62: quorumail.store.Ruling.memos:type_name -> quorumail.store.MemoChange
-	7,   // 63: quorumail.store.Ruling.copies:type_name -> quorumail.store.RuledCopy
-	3,   // 64: quorumail.store.RuledCopy.body:type_name -> quorumail.store.BodyRef
-	8,   // 65: quorumail.store.RuledCopy.filings:type_name -> quorumail.store.Filing
-	17,  // 66: quorumail.store.RuledCopy.entries:type_name -> quorumail.store.QueueEntry
-	11,  // 67: quorumail.store.RuledCopy.once:type_name -> quorumail.store.MemoChange
-	3,   // 68: quorumail.store.AddMessage.body:type_name -> quorumail.store.BodyRef
-	5,   // 69: quorumail.store.AddMessage.targets:type_name -> quorumail.store.Target
-	17,  // 70: quorumail.store.AddMessage.queued:type_name -> quorumail.store.QueueEntry
-	15,  // 71: quorumail.store.AddMessage.envelope:type_name -> quorumail.store.Envelope
-	16,  // 72: quorumail.store.AddMessage.origin:type_name -> quorumail.store.Origin
-	20,  // 73: quorumail.store.AddMessage.ends:type_name -> quorumail.store.QueueEnd
-	11,  // 74: quorumail.store.AddMessage.memos:type_name -> quorumail.store.MemoChange
-	42,  // 75: quorumail.store.AddMessage.if_unchanged:type_name -> quorumail.store.Unchanged
-	11,  // 76: quorumail.store.ChangeMemos.changes:type_name -> quorumail.store.MemoChange
-	9,   // 77: quorumail.store.AppendMessages.messages:type_name -> quorumail.store.AddMessage
-	14,  // 78: quorumail.store.AppendMessages.replaced:type_name -> quorumail.store.Replaced
-	15,  // 79: quorumail.store.QueueMessage.envelope:type_name -> quorumail.store.Envelope
-	19,  // 80: quorumail.store.QueueEnd.ref:type_name -> quorumail.store.QueueRef
-	19,  // 81: quorumail.store.QueueAttempt.refs:type_name -> quorumail.store.QueueRef
-	23,  // 82: quorumail.store.QueueOutcomes.outcomes:type_name -> quorumail.store.QueueOutcome
-	19,  // 83: quorumail.store.QueueOutcome.ref:type_name -> quorumail.store.QueueRef
-	19,  // 84: quorumail.store.QueueRoute.ref:type_name -> quorumail.store.QueueRef
-	5,   // 85: quorumail.store.QueueRoute.targets:type_name -> quorumail.store.Target
-	17,  // 86: quorumail.store.QueueRoute.entries:type_name -> quorumail.store.QueueEntry
-	19,  // 87: quorumail.store.QueuePlace.refs:type_name -> quorumail.store.QueueRef
-	6,   // 88: quorumail.store.QueuePlace.ruling:type_name -> quorumail.store.Ruling
-	19,  // 89: quorumail.store.QueueAdmin.refs:type_name -> quorumail.store.QueueRef
-	19,  // 90: quorumail.store.QueueHandOver.refs:type_name -> quorumail.store.QueueRef
-	112, // 91: quorumail.store.PutRule.rule:type_name -> quorumail.store.Rule
-	113, // 92: quorumail.store.PutRoute.route:type_name -> quorumail.store.DomainRoute
-	42,  // 93: quorumail.store.DeleteMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
-	34,  // 94: quorumail.store.ChangeMessages.flags:type_name -> quorumail.store.StoreFlags
-	36,  // 95: quorumail.store.ChangeMessages.copies:type_name -> quorumail.store.CopyMessages
-	44,  // 96: quorumail.store.ChangeMessages.expunged:type_name -> quorumail.store.Messages
-	44,  // 97: quorumail.store.ChangeMessages.kept:type_name -> quorumail.store.Messages
-	42,  // 98: quorumail.store.ChangeMessages.if_unchanged:type_name -> quorumail.store.Unchanged
-	42,  // 99: quorumail.store.PutMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
-	47,  // 100: quorumail.store.ThreadEmails.emails:type_name -> quorumail.store.ThreadKeys
-	52,  // 101: quorumail.store.UndeleteMessages.parts:type_name -> quorumail.store.DeletionPart
-	52,  // 102: quorumail.store.PurgeDeleted.parts:type_name -> quorumail.store.DeletionPart
-	88,  // 103: quorumail.store.LockMaildrop.dead:type_name -> quorumail.store.MaildropLock
-	57,  // 104: quorumail.store.SetMetadata.annotations:type_name -> quorumail.store.Annotation
-	82,  // 105: quorumail.store.PutDomain.domain:type_name -> quorumail.store.Domain
-	83,  // 106: quorumail.store.PutAccount.account:type_name -> quorumail.store.Account
-	86,  // 107: quorumail.store.PutAccount.credentials:type_name -> quorumail.store.Credential
-	86,  // 108: quorumail.store.PutCredential.credential:type_name -> quorumail.store.Credential
-	87,  // 109: quorumail.store.PutAlias.alias:type_name -> quorumail.store.Alias
-	104, // 110: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
-	104, // 111: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
-	84,  // 112: quorumail.store.Account.source:type_name -> quorumail.store.AccountSource
-	93,  // 113: quorumail.store.Deletion.messages:type_name -> quorumail.store.DeletedMessage
-	94,  // 114: quorumail.store.Deletion.end:type_name -> quorumail.store.DeletedMailbox
-	101, // 115: quorumail.store.DeletedMessage.entry:type_name -> quorumail.store.Entry
-	95,  // 116: quorumail.store.DeletedMailbox.rights:type_name -> quorumail.store.DeletedRights
-	97,  // 117: quorumail.store.Kept.shares:type_name -> quorumail.store.KeptShare
-	83,  // 118: quorumail.store.RemovedAccount.account:type_name -> quorumail.store.Account
-	86,  // 119: quorumail.store.RemovedAccount.credentials:type_name -> quorumail.store.Credential
-	99,  // 120: quorumail.store.RemovedAccount.member_of:type_name -> quorumail.store.RemovedTarget
-	104, // 121: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
-	108, // 122: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
-	117, // 123: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
-	111, // 124: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
-	11,  // 125: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
-	16,  // 126: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
-	2,   // 127: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
-	121, // 128: quorumail.store.LedgerRecord.events:type_name -> quorumail.store.LedgerEvent
-	129, // [129:129] is the sub-list for method output_type
-	129, // [129:129] is the sub-list for method input_type
-	129, // [129:129] is the sub-list for extension type_name
-	129, // [129:129] is the sub-list for extension extendee
-	0,   // [0:129] is the sub-list for field type_name
+	127, // 59: quorumail.store.Command.set_tier:type_name -> quorumail.store.SetTier
+	128, // 60: quorumail.store.Command.advance_tier:type_name -> quorumail.store.AdvanceTier
+	129, // 61: quorumail.store.Command.add_pack:type_name -> quorumail.store.AddPack
+	131, // 62: quorumail.store.Command.mark_pack:type_name -> quorumail.store.MarkPack
+	132, // 63: quorumail.store.Command.recall_pack:type_name -> quorumail.store.RecallPack
+	133, // 64: quorumail.store.Command.remove_packs:type_name -> quorumail.store.RemovePacks
+	2,   // 65: quorumail.store.Result.placed:type_name -> quorumail.store.PlacedMessage
+	4,   // 66: quorumail.store.BodyRef.quorum:type_name -> quorumail.store.Ack
+	6,   // 67: quorumail.store.Target.ruling:type_name -> quorumail.store.Ruling
+	11,  // 68: quorumail.store.Ruling.memos:type_name -> quorumail.store.MemoChange
+	7,   // 69: quorumail.store.Ruling.copies:type_name -> quorumail.store.RuledCopy
+	3,   // 70: quorumail.store.RuledCopy.body:type_name -> quorumail.store.BodyRef
+	8,   // 71: quorumail.store.RuledCopy.filings:type_name -> quorumail.store.Filing
+	17,  // 72: quorumail.store.RuledCopy.entries:type_name -> quorumail.store.QueueEntry
+	11,  // 73: quorumail.store.RuledCopy.once:type_name -> quorumail.store.MemoChange
+	3,   // 74: quorumail.store.AddMessage.body:type_name -> quorumail.store.BodyRef
+	5,   // 75: quorumail.store.AddMessage.targets:type_name -> quorumail.store.Target
+	17,  // 76: quorumail.store.AddMessage.queued:type_name -> quorumail.store.QueueEntry
+	15,  // 77: quorumail.store.AddMessage.envelope:type_name -> quorumail.store.Envelope
+	16,  // 78: quorumail.store.AddMessage.origin:type_name -> quorumail.store.Origin
+	20,  // 79: quorumail.store.AddMessage.ends:type_name -> quorumail.store.QueueEnd
+	11,  // 80: quorumail.store.AddMessage.memos:type_name -> quorumail.store.MemoChange
+	42,  // 81: quorumail.store.AddMessage.if_unchanged:type_name -> quorumail.store.Unchanged
+	11,  // 82: quorumail.store.ChangeMemos.changes:type_name -> quorumail.store.MemoChange
+	9,   // 83: quorumail.store.AppendMessages.messages:type_name -> quorumail.store.AddMessage
+	14,  // 84: quorumail.store.AppendMessages.replaced:type_name -> quorumail.store.Replaced
+	15,  // 85: quorumail.store.QueueMessage.envelope:type_name -> quorumail.store.Envelope
+	19,  // 86: quorumail.store.QueueEnd.ref:type_name -> quorumail.store.QueueRef
+	19,  // 87: quorumail.store.QueueAttempt.refs:type_name -> quorumail.store.QueueRef
+	23,  // 88: quorumail.store.QueueOutcomes.outcomes:type_name -> quorumail.store.QueueOutcome
+	19,  // 89: quorumail.store.QueueOutcome.ref:type_name -> quorumail.store.QueueRef
+	19,  // 90: quorumail.store.QueueRoute.ref:type_name -> quorumail.store.QueueRef
+	5,   // 91: quorumail.store.QueueRoute.targets:type_name -> quorumail.store.Target
+	17,  // 92: quorumail.store.QueueRoute.entries:type_name -> quorumail.store.QueueEntry
+	19,  // 93: quorumail.store.QueuePlace.refs:type_name -> quorumail.store.QueueRef
+	6,   // 94: quorumail.store.QueuePlace.ruling:type_name -> quorumail.store.Ruling
+	19,  // 95: quorumail.store.QueueAdmin.refs:type_name -> quorumail.store.QueueRef
+	19,  // 96: quorumail.store.QueueHandOver.refs:type_name -> quorumail.store.QueueRef
+	112, // 97: quorumail.store.PutRule.rule:type_name -> quorumail.store.Rule
+	113, // 98: quorumail.store.PutRoute.route:type_name -> quorumail.store.DomainRoute
+	42,  // 99: quorumail.store.DeleteMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
+	34,  // 100: quorumail.store.ChangeMessages.flags:type_name -> quorumail.store.StoreFlags
+	36,  // 101: quorumail.store.ChangeMessages.copies:type_name -> quorumail.store.CopyMessages
+	44,  // 102: quorumail.store.ChangeMessages.expunged:type_name -> quorumail.store.Messages
+	44,  // 103: quorumail.store.ChangeMessages.kept:type_name -> quorumail.store.Messages
+	42,  // 104: quorumail.store.ChangeMessages.if_unchanged:type_name -> quorumail.store.Unchanged
+	42,  // 105: quorumail.store.PutMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
+	47,  // 106: quorumail.store.ThreadEmails.emails:type_name -> quorumail.store.ThreadKeys
+	52,  // 107: quorumail.store.UndeleteMessages.parts:type_name -> quorumail.store.DeletionPart
+	52,  // 108: quorumail.store.PurgeDeleted.parts:type_name -> quorumail.store.DeletionPart
+	88,  // 109: quorumail.store.LockMaildrop.dead:type_name -> quorumail.store.MaildropLock
+	57,  // 110: quorumail.store.SetMetadata.annotations:type_name -> quorumail.store.Annotation
+	82,  // 111: quorumail.store.PutDomain.domain:type_name -> quorumail.store.Domain
+	83,  // 112: quorumail.store.PutAccount.account:type_name -> quorumail.store.Account
+	86,  // 113: quorumail.store.PutAccount.credentials:type_name -> quorumail.store.Credential
+	86,  // 114: quorumail.store.PutCredential.credential:type_name -> quorumail.store.Credential
+	87,  // 115: quorumail.store.PutAlias.alias:type_name -> quorumail.store.Alias
+	104, // 116: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
+	104, // 117: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
+	84,  // 118: quorumail.store.Account.source:type_name -> quorumail.store.AccountSource
+	93,  // 119: quorumail.store.Deletion.messages:type_name -> quorumail.store.DeletedMessage
+	94,  // 120: quorumail.store.Deletion.end:type_name -> quorumail.store.DeletedMailbox
+	101, // 121: quorumail.store.DeletedMessage.entry:type_name -> quorumail.store.Entry
+	95,  // 122: quorumail.store.DeletedMailbox.rights:type_name -> quorumail.store.DeletedRights
+	97,  // 123: quorumail.store.Kept.shares:type_name -> quorumail.store.KeptShare
+	83,  // 124: quorumail.store.RemovedAccount.account:type_name -> quorumail.store.Account
+	86,  // 125: quorumail.store.RemovedAccount.credentials:type_name -> quorumail.store.Credential
+	99,  // 126: quorumail.store.RemovedAccount.member_of:type_name -> quorumail.store.RemovedTarget
+	104, // 127: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
+	108, // 128: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
+	117, // 129: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
+	111, // 130: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
+	11,  // 131: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
+	16,  // 132: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
+	2,   // 133: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
+	121, // 134: quorumail.store.LedgerRecord.events:type_name -> quorumail.store.LedgerEvent
+	122, // 135: quorumail.store.Tier.target:type_name -> quorumail.store.TierTarget
+	124, // 136: quorumail.store.Tier.totals:type_name -> quorumail.store.TierTotals
+	122, // 137: quorumail.store.SetTier.target:type_name -> quorumail.store.TierTarget
+	130, // 138: quorumail.store.AddPack.bodies:type_name -> quorumail.store.PackedBody
+	4,   // 139: quorumail.store.RecallPack.holders:type_name -> quorumail.store.Ack
+	140, // [140:140] is the sub-list for method output_type
+	140, // [140:140] is the sub-list for method input_type
+	140, // [140:140] is the sub-list for extension type_name
+	140, // [140:140] is the sub-list for extension extendee
+	0,   // [0:140] is the sub-list for field type_name
 }
 
 func init() { file_store_proto_init() }
@@ -11777,6 +12758,12 @@ func file_store_proto_init() {
 		(*Command_PurgeDeleted)(nil),
 		(*Command_SetRole)(nil),
 		(*Command_ReportBodies)(nil),
+		(*Command_SetTier)(nil),
+		(*Command_AdvanceTier)(nil),
+		(*Command_AddPack)(nil),
+		(*Command_MarkPack)(nil),
+		(*Command_RecallPack)(nil),
+		(*Command_RemovePacks)(nil),
 	}
 	file_store_proto_msgTypes[11].OneofWrappers = []any{}
 	file_store_proto_msgTypes[42].OneofWrappers = []any{}
@@ -11788,7 +12775,7 @@ func file_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_store_proto_rawDesc), len(file_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   122,
+			NumMessages:   134,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -89,8 +89,17 @@ func (s NodeSource) Lost(ctx context.Context) ([]store.BodyID, error) {
 const maxLost = 1 << 20
 
 // lostBodies lists the message bodies that the state records as missing on every store node, and
-// that no witness has either.
+// that no witness has either, and the tiered ones that a repair has failed to read.
 func (s NodeSource) lostBodies(ctx context.Context, _ admin.Empty) (r admin.BodyList, err error) {
+	v := s.Replica.View()
+	defer v.Close()
+	unreadable, err := v.UnreadableTiered(maxLost)
+	if err != nil {
+		return r, err
+	}
+	for _, b := range unreadable {
+		r.Add(b.ID)
+	}
 	if s.Replica.Role() == store.RoleReplica {
 		ids, err := s.Replica.UnavailableBodies(ctx, maxLost)
 		for _, id := range ids {
@@ -98,8 +107,6 @@ func (s NodeSource) lostBodies(ctx context.Context, _ admin.Empty) (r admin.Body
 		}
 		return r, err
 	}
-	v := s.Replica.View()
-	defer v.Close()
 	missing, err := v.Missing(s.Self, maxLost)
 	if err != nil {
 		return r, err

@@ -24,6 +24,8 @@ const (
 	stallTimeout = 2 * time.Minute
 	attempts     = 5
 	partBytes    = 32 << 20
+	// idleConnections spares concurrent readers of tiered mail a TLS handshake for each request.
+	idleConnections = 32
 )
 
 type bucket struct {
@@ -34,7 +36,7 @@ type bucket struct {
 }
 
 // openBucket uses the given credentials alone: nothing is looked up in the environment or asked of a cloud's metadata service.
-func openBucket(location, accessKey, secretKey string) (Store, error) {
+func openBucket(location, accessKey, secretKey string) (Bucket, error) {
 	u, err := url.Parse(location)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil || strings.Trim(u.Path, "/") == "" {
 		return nil, store.Errorf(store.ErrInvalid, "invalid S3 location: use https://HOST/BUCKET/FOLDER, without credentials in the URL")
@@ -43,7 +45,8 @@ func openBucket(location, accessKey, secretKey string) (Store, error) {
 		return nil, store.Errorf(store.ErrInvalid, "an S3 location requires --access-key and its secret key")
 	}
 	b := &bucket{retries: defaultRetries}
-	b.seen.next = &http.Transport{Proxy: http.ProxyFromEnvironment, DialContext: dial, IdleConnTimeout: stallTimeout / 4, DisableCompression: true}
+	b.seen.next = &http.Transport{Proxy: http.ProxyFromEnvironment, DialContext: dial, IdleConnTimeout: stallTimeout / 4, DisableCompression: true,
+		MaxIdleConnsPerHost: idleConnections}
 	b.name, b.prefix, _ = strings.Cut(strings.Trim(u.Path, "/")+"/", "/")
 	b.client, err = minio.New(u.Host, &minio.Options{
 		Creds: credentials.NewStaticV4(accessKey, secretKey, ""), Secure: u.Scheme == "https", Region: u.Query().Get("region"), MaxRetries: attempts,
@@ -65,9 +68,16 @@ func (b *bucket) Put(ctx context.Context, name string, content *io.SectionReader
 }
 
 func (b *bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
-	d := &download{bucket: b, name: name, ctx: ctx}
-	if err := b.retry(ctx, d.connect); err != nil {
-		return nil, b.explain(name, err)
+	return b.open(&download{bucket: b, name: name, ctx: ctx, retries: b.retries, size: -1})
+}
+
+func (b *bucket) GetRange(ctx context.Context, name string, offset, length int64) (io.ReadCloser, error) {
+	return b.open(&download{bucket: b, name: name, ctx: ctx, retries: rangeRetries, ranged: true, offset: offset, size: offset + length})
+}
+
+func (b *bucket) open(d *download) (io.ReadCloser, error) {
+	if err := b.retryWith(d.ctx, d.retries, d.connect); err != nil {
+		return nil, b.explain(d.name, err)
 	}
 	return d, nil
 }
@@ -107,6 +117,8 @@ func (b *bucket) explain(name string, err error) error {
 		return nil
 	case answer.Code == minio.NoSuchKey:
 		return store.Errorf(store.ErrNotFound, "backup object %s does not exist", name)
+	case answer.StatusCode == http.StatusRequestedRangeNotSatisfiable:
+		return store.Errorf(store.ErrNotFound, "object %s is shorter than it should be", name)
 	case answer.Code == minio.NoSuchBucket:
 		return fmt.Errorf("%s has no bucket %q: create the bucket first", host, b.name)
 	case isFull(answer):

@@ -26,6 +26,20 @@ type Store interface {
 	Delete(ctx context.Context, name string) error
 }
 
+// Bucket is a Store on an S3 server.
+type Bucket interface {
+	Store
+	// GetRange reads length bytes of an object, with one request if nothing fails. It gives up much
+	// sooner than Get, because a user may be waiting. An object that is missing, or ends before the
+	// range does, is store.ErrNotFound.
+	GetRange(ctx context.Context, name string, offset, length int64) (io.ReadCloser, error)
+}
+
+// OpenBucket is Open for a URL.
+func OpenBucket(location, accessKey, secretKey string) (Bucket, error) {
+	return openBucket(location, accessKey, secretKey)
+}
+
 // IsURL tells a store's location from a folder's.
 func IsURL(location string) bool { return strings.Contains(location, "://") }
 

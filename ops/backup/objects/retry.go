@@ -25,19 +25,25 @@ type retryPolicy struct {
 
 var defaultRetries = retryPolicy{attempts: 8, firstDelay: 250 * time.Millisecond, stall: 20 * time.Second}
 
+var rangeRetries = retryPolicy{attempts: 2, firstDelay: 100 * time.Millisecond, stall: 7 * time.Second}
+
 var errStalled = errors.New("the download stalled")
 
 // retry calls request until it succeeds, fails permanently, or has used up its attempts.
 func (b *bucket) retry(ctx context.Context, request func() error) error {
+	return b.retryWith(ctx, b.retries, request)
+}
+
+func (b *bucket) retryWith(ctx context.Context, policy retryPolicy, request func() error) error {
 	for attempt := 1; ; attempt++ {
 		err := request()
 		if err == nil || ctx.Err() != nil || !b.temporary(err) {
 			return err
 		}
-		if attempt == b.retries.attempts {
+		if attempt == policy.attempts {
 			return fmt.Errorf("%w (tried %d times)", err, attempt)
 		}
-		delay := b.retries.firstDelay << (attempt - 1)
+		delay := policy.firstDelay << (attempt - 1)
 		if !task.Sleep(ctx, delay/2+rand.N(delay/2)) {
 			return ctx.Err()
 		}
@@ -64,8 +70,10 @@ var errChanged = errors.New("the object changed during the download")
 // download reads an object. After a broken or stalled connection it continues at the same offset,
 // so a large object arrives even if no connection lasts long enough for all of it.
 type download struct {
-	bucket *bucket
-	name   string
+	bucket  *bucket
+	name    string
+	retries retryPolicy
+	ranged  bool // size is the end of a range, and not of the object
 	// ctx is stored because Read cannot take one.
 	ctx context.Context
 
@@ -79,10 +87,12 @@ type download struct {
 func (d *download) connect() error {
 	ctx, cancel := context.WithCancelCause(d.ctx)
 	var options minio.GetObjectOptions
-	if d.offset > 0 {
+	if d.ranged {
+		options.Set("Range", fmt.Sprintf("bytes=%d-%d", d.offset, d.size-1))
+	} else if d.offset > 0 {
 		options.Set("Range", fmt.Sprintf("bytes=%d-", d.offset))
 	}
-	timer := time.AfterFunc(d.bucket.retries.stall, func() { cancel(errStalled) })
+	timer := time.AfterFunc(d.retries.stall, func() { cancel(errStalled) })
 	body, info, header, err := minio.Core{Client: d.bucket.client}.GetObject(ctx, d.bucket.name, d.bucket.prefix+d.name, options)
 	if !timer.Stop() && err != nil {
 		err = errStalled
@@ -93,9 +103,9 @@ func (d *download) connect() error {
 	}
 	d.body, d.cancel = body, cancel
 	switch {
-	case d.offset == 0:
+	case d.offset == 0 && !d.ranged:
 		d.size, d.etag = info.Size, info.ETag
-	case info.ETag != d.etag:
+	case info.ETag != d.etag && !d.ranged: // the reader of a range authenticates its bytes
 		err = errChanged
 	case !strings.HasPrefix(header.Get("Content-Range"), fmt.Sprintf("bytes %d-", d.offset)): // the server ignores ranges
 		_, err = io.CopyN(io.Discard, readerFunc(d.readBody), d.offset)
@@ -112,7 +122,7 @@ func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
 func (d *download) readBody(p []byte) (int, error) {
 	cancel := d.cancel
-	timer := time.AfterFunc(d.bucket.retries.stall, func() { cancel(errStalled) })
+	timer := time.AfterFunc(d.retries.stall, func() { cancel(errStalled) })
 	n, err := d.body.Read(p)
 	if !timer.Stop() && err != nil {
 		err = errStalled
@@ -124,7 +134,10 @@ func (d *download) Read(p []byte) (n int, err error) {
 	if d.offset == d.size {
 		return 0, io.EOF
 	}
-	err = d.bucket.retry(d.ctx, func() (err error) {
+	if d.ranged {
+		p = p[:min(int64(len(p)), d.size-d.offset)]
+	}
+	err = d.bucket.retryWith(d.ctx, d.retries, func() (err error) {
 		if d.body == nil {
 			if err := d.connect(); err != nil {
 				return err

@@ -146,3 +146,40 @@ func TestPolicy(t *testing.T) {
 		}
 	}
 }
+
+func TestGetRange(t *testing.T) {
+	content := bytes.Repeat([]byte("0123456789a"), 3000)
+	for name, c := range map[string]struct {
+		offset, length, requests int64
+		cutAfter                 int
+		noRanges, short          bool
+	}{
+		"from the start":          {offset: 0, length: 10, requests: 1},
+		"to the end":              {offset: 32_000, length: 1000, requests: 1},
+		"broken connections":      {offset: 7, length: 2500, cutAfter: 1000, requests: 3},
+		"a server without ranges": {offset: 7, length: 2500, noRanges: true, requests: 1},
+		"across the end":          {offset: 32_000, length: 1001, short: true, requests: 2},
+		"beyond the end":          {offset: 33_000, length: 1, short: true, requests: 1},
+	} {
+		var requests atomic.Int64
+		b := serve(t, func(w http.ResponseWriter, r *http.Request) {
+			requests.Add(1)
+			if c.noRanges {
+				r.Header.Del("Range")
+			}
+			if c.cutAfter > 0 {
+				w = &cutWriter{w, c.cutAfter, func() {}}
+			}
+			http.ServeContent(w, r, "", time.Unix(1e9, 0), bytes.NewReader(content))
+		})
+		var got []byte
+		body, err := b.GetRange(t.Context(), "packs/a", c.offset, c.length)
+		if err == nil {
+			got, err = io.ReadAll(body)
+			body.Close()
+		}
+		if errors.Is(err, store.ErrNotFound) != c.short || !c.short && !bytes.Equal(got, content[c.offset:c.offset+c.length]) || requests.Load() != c.requests {
+			t.Errorf("%s: %d bytes after %d requests: %v", name, len(got), requests.Load(), err)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"os"
 	"path/filepath"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/machine"
+	"github.com/quorumail/quorumail/ops/tier"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
 	"github.com/quorumail/quorumail/store/state"
@@ -53,7 +55,9 @@ func Backup(ctx context.Context, cfg *config.Config, dir, program string, log *s
 	if s.logErr != nil {
 		log.Warn("the Raft log is damaged: the backup lacks the entries that the node had not applied yet", "pkg", "offline", "err", s.logErr)
 	}
-	return backup.Take(ctx, offlineSource{s, m}, dir, log)
+	tiered := s.openTier()
+	defer tiered.Close()
+	return backup.Take(ctx, offlineSource{s, m, tiered}, dir, log)
 }
 
 // ahead is the state with everything applied that the log holds. If the node had applied all of it, that is its own state, else a copy within dir.
@@ -99,16 +103,24 @@ func (s *stoppedNode) ahead(dir string) (m *state.Machine, drop func() error, er
 // offlineSource makes a stopped node a backup.Source. Nothing is swept there, so Hold has nothing to do.
 type offlineSource struct {
 	*stoppedNode
-	state *state.Machine
+	state  *state.Machine
+	tiered *tier.Reader
 }
 
 func (offlineSource) Hold(context.Context, [16]byte, time.Duration, bool) error { return nil }
 
-// Lost are the bodies that are not here: nobody else can be asked.
+// Lost are the bodies that are neither here nor in the object store: nobody else can be asked.
 func (s offlineSource) Lost(context.Context) (lost []store.BodyID, err error) {
 	v := s.state.View()
 	defer v.Close()
-	err = v.EachBody(func(id store.BodyID, _ store.EmailID) error {
+	unreadable, err := v.UnreadableTiered(math.MaxInt)
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range unreadable {
+		lost = append(lost, b.ID)
+	}
+	err = v.EachLocalBody(store.BodyID{}, func(id store.BodyID, _ store.EmailID) error {
 		has, err := s.blobs.Has(id)
 		if err == nil && !has {
 			lost = append(lost, id)
@@ -126,7 +138,18 @@ func (s offlineSource) Checkpoint(context.Context) (io.ReadCloser, error) {
 func (s offlineSource) Bodies(ctx context.Context, ids []store.BodyID) (io.ReadCloser, error) {
 	r, w := io.Pipe()
 	go func() { // ends when all is read, or r is closed
-		w.CloseWithError(backup.SendBodies(ctx, w, ids, func(_ context.Context, id store.BodyID) (io.ReadCloser, int64, error) { return s.blobs.OpenEncoded(id) }))
+		w.CloseWithError(backup.SendBodies(ctx, w, ids, s.openEncoded))
 	}()
 	return r, nil
+}
+
+func (s offlineSource) openEncoded(ctx context.Context, id store.BodyID) (io.ReadCloser, int64, error) {
+	c, err := openTiered(ctx, s.state, s.tiered, id)
+	if err != nil {
+		return nil, 0, err
+	}
+	if c == nil {
+		return s.blobs.OpenEncoded(id)
+	}
+	return readCloser{io.NewSectionReader(c, 0, c.Size()), c}, c.Size(), nil
 }

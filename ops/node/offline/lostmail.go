@@ -2,8 +2,6 @@ package offline
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -14,7 +12,7 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// lostMail are the messages whose bodies a node does not hold.
+// lostMail are the messages whose bodies are neither on a node nor in the object store.
 type lostMail struct {
 	earlier map[store.EmailID]store.EmailID // see earlierVersions; only for a promotion
 	total   int                             // of the messages that were looked at
@@ -33,6 +31,9 @@ func (s *stoppedNode) lostMailAfter(held store.EmailID, promoting bool) (l lostM
 		l.total++
 		has, err := s.blobs.Has(store.BodyID(e.BodyId))
 		if err == nil && !has {
+			has, err = v.IsTiered(store.BodyID(e.BodyId))
+		}
+		if err == nil && !has {
 			l.emails = append(l.emails, id)
 		}
 		return err
@@ -44,7 +45,7 @@ func (s *stoppedNode) lostMailAfter(held store.EmailID, promoting bool) (l lostM
 			return l, fmt.Errorf("find earlier versions of the missing messages: %w", err)
 		}
 	}
-	if l.names, err = nameAll(v, withoutEarlier(l.emails, l.earlier)); err != nil {
+	if l.names, err = merge.NameEmails(v, withoutEarlier(l.emails, l.earlier)); err != nil {
 		return l, fmt.Errorf("find the owners of the missing messages: %w", err)
 	}
 	return l, s.behind(func(e cluster.Entry) error {
@@ -68,37 +69,4 @@ func (s *stoppedNode) lostMailAfter(held store.EmailID, promoting bool) (l lostM
 		}
 		return nil
 	})
-}
-
-// nameAll names emails by the mailboxes that show them.
-func nameAll(v *state.View, emails []store.EmailID) (names []string, err error) {
-	refs, err := v.References(emails)
-	if err != nil {
-		return nil, err
-	}
-	shown := map[store.EmailID]bool{}
-	for _, in := range refs.Mailboxes {
-		a, err := v.Account(store.AccountID(in.Account))
-		if err != nil {
-			return nil, err
-		}
-		for _, uid := range slices.Sorted(maps.Keys(in.Emails)) {
-			shown[in.Emails[uid]] = true
-			names = append(names, fmt.Sprintf("%s, %s, UID %d: %s", a.Address, in.Mailbox.Name, uid, describeEmail(v, in.Emails[uid])))
-		}
-	}
-	for _, id := range emails {
-		if !shown[id] {
-			names = append(names, "in no mailbox (deleted, uploaded, or waiting in a queue): "+describeEmail(v, id))
-		}
-	}
-	return names, nil
-}
-
-func describeEmail(v *state.View, id store.EmailID) string {
-	e, err := v.Email(id)
-	if err != nil {
-		return err.Error()
-	}
-	return merge.DescribeMessage(e.Summary, e.EnvelopeFrom, e.ReceivedUnixMs)
 }

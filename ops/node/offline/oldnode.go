@@ -156,9 +156,11 @@ func (o *OldNode) List(ctx context.Context, after store.EmailID, f func(*merge.I
 }
 
 // OpenBody implements merge.Source.
-func (o *OldNode) OpenBody(_ context.Context, id store.BodyID) (body io.ReadCloser, err error) {
+func (o *OldNode) OpenBody(ctx context.Context, id store.BodyID) (body io.ReadCloser, err error) {
 	err = o.use(func() (err error) {
-		body, err = o.node.blobs.Open(id)
+		if body, err = o.node.blobs.Open(id); errors.Is(err, blob.ErrNotFound) {
+			body, err = o.node.openTieredBody(ctx, id)
+		}
 		return err
 	})
 	return body, err

@@ -20,6 +20,7 @@ import (
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/internal/accesspath"
 	"github.com/quorumail/quorumail/ops/seal"
+	"github.com/quorumail/quorumail/ops/tier"
 	"github.com/quorumail/quorumail/store/durable"
 	"github.com/quorumail/quorumail/store/state"
 )
@@ -148,6 +149,11 @@ func lostSecrets(v *state.View, key *seal.Key) (lost []string, err error) {
 		return nil, err
 	}
 	secrets = append(secrets, target...)
+	bucket, err := tier.Sealed(v)
+	if err != nil {
+		return nil, err
+	}
+	secrets = append(secrets, bucket...)
 	zones, err := nameserver.Sealed(v)
 	if err != nil {
 		return nil, err

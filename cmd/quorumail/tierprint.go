@@ -1,0 +1,70 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/health"
+)
+
+var tierStates = map[string]string{
+	admin.TierOn:        "on",
+	admin.TierRecalling: "switched off; mail is returning to the nodes",
+	admin.TierReadOnly:  "read-only; the location belongs to a former cluster",
+}
+
+func printTier(cmd *cobra.Command, t admin.Tier) error {
+	if t.State == admin.TierOff {
+		say(cmd, "Tiering is off: all mail is on the nodes' disks. To switch it on, run: quorumail tier set LOCATION")
+		return nil
+	}
+	facts := [][]string{{"tiering", cmp.Or(tierStates[t.State], t.State)}, {"location", t.Location}}
+	if t.State == admin.TierOn {
+		when := "after " + t.Age
+		if t.HighWater < 100 {
+			when += fmt.Sprintf(", or when a disk is over %d%% full", t.HighWater)
+		}
+		facts = append(facts, []string{"mail moves", when})
+	}
+	facts = append(facts, []string{"messages", fmt.Sprintf("%d (%s)", t.Messages, health.Size(t.Bytes))},
+		[]string{"objects", fmt.Sprintf("%d (%s)", t.Objects, health.Size(t.ObjectBytes))})
+	if err := showFields(cmd, t, facts); err != nil {
+		return err
+	}
+	say(cmd, "")
+	if err := show(cmd, t, "NODE DISK OBJECT-STORE", rowsOf(t.Nodes, tierNodeRow)); err != nil {
+		return err
+	}
+	for _, f := range t.Findings {
+		say(cmd, "\nWarning: %s.\n  To fix: %s.", f.Problem.EN, f.Remedy.EN)
+	}
+	return nil
+}
+
+func tierNodeRow(n admin.TierNode) []string {
+	used := "-"
+	if n.TotalBytes > 0 {
+		used = fmt.Sprintf("%d%% of %s", n.UsedBytes*100/n.TotalBytes, health.Size(n.TotalBytes))
+	}
+	return []string{n.Name, used, cmp.Or(n.Error, n.Waiting, "ok")}
+}
+
+func repairTier(cmd *cobra.Command, method string, request any) error {
+	r, err := call[admin.TierRepair](cmd, method, request)
+	if err != nil {
+		return err
+	}
+	facts := [][]string{{"objects read", fmt.Sprint(r.Objects)}, {"messages repaired from the backup", fmt.Sprint(r.Repaired)},
+		{"messages unreadable", fmt.Sprint(r.Unreadable)}}
+	if err := showFields(cmd, r, facts); err != nil || r.Unreadable == 0 {
+		return err
+	}
+	for _, name := range r.Messages {
+		say(cmd, "  %s", name)
+	}
+	return fmt.Errorf("some tiered mail is still unreadable (%s); to use another backup, run: quorumail tier repair --from LOCATION",
+		cmp.Or(r.BackupError, "the backup does not have it"))
+}

@@ -1,0 +1,49 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"io"
+	"path/filepath"
+
+	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/ops/backup"
+	"github.com/quorumail/quorumail/ops/tier"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/durable"
+)
+
+func (n *node) openTierReader() {
+	n.tierReader = tier.NewReader(tuned(n.platform, tier.ReaderConfig{SpoolDir: filepath.Join(n.cfg.DataDir, "blobs"), FreeBytes: n.freeBytes,
+		Unseal: func(name string, sealed []byte) ([]byte, error) { return n.keys.Sealer.Open(name, sealed) }}))
+}
+
+func (n *node) openTier(c *cluster.Node) {
+	n.tier = tier.New(tuned(n.platform, tier.Config{Self: store.ServerID(n.id.ID), Name: n.cfg.Name, Replica: n.replica, Reader: n.tierReader,
+		Sealer: &n.keys.Sealer, Lookup: n.directory.Lookup, IsLeader: c.IsLeader, Disk: n.bodyDiskUse,
+		Scratch: filepath.Join(n.cfg.DataDir, "tier-scratch"), Now: n.roster.Now, Logger: n.log,
+		OpenBackup: func(ctx context.Context, scratch string) (backup.Reader, error) {
+			return n.backups.OpenNewest(ctx, scratch)
+		},
+		Call: func(ctx context.Context, to store.ServerID, req []byte) ([]byte, error) {
+			return c.Call(ctx, cluster.ServerID(to), tier.Method, req)
+		}}))
+	c.Handle(tier.Method, func(ctx context.Context, _ cluster.ServerID, req []byte) ([]byte, error) {
+		return n.tier.Answer(ctx, req)
+	})
+}
+
+func (n *node) bodyDiskUse() (used, total int64, err error) {
+	free, size, err := durable.OS.Space(filepath.Join(n.cfg.DataDir, "blobs"))
+	return int64(size-free) - n.blobs.Usage().ReclaimableBytes, int64(size), err
+}
+
+// readTiered reads a whole body, which compares it with its digest.
+func (n *node) readTiered(ctx context.Context, id store.BodyID) (damaged bool, err error) {
+	body, err := n.replica.OpenBody(ctx, id)
+	if err == nil {
+		_, err = body.WriteTo(io.Discard)
+		err = errors.Join(err, body.Close())
+	}
+	return errors.Is(err, tier.ErrDamaged), err
+}

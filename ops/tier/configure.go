@@ -1,0 +1,244 @@
+package tier
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/backup/objects"
+	"github.com/quorumail/quorumail/ops/health"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+const configureTimeout = time.Minute
+
+// current is the latest state of the tier and of the cluster.
+type current struct {
+	tier    *storepb.Tier
+	cluster *storepb.ClusterRecord
+}
+
+func (s *Service) current(ctx context.Context) (c current, err error) {
+	err = s.withLatest(ctx, func(v *state.View) (err error) {
+		if c.tier, err = v.Tier(); err == nil {
+			c.cluster, err = v.Cluster()
+		}
+		return err
+	})
+	return c, err
+}
+
+func (s *Service) setTarget(ctx context.Context, generation uint64, target *storepb.TierTarget) error {
+	op := &storepb.SetTier{Generation: generation, Target: target}
+	return s.propose(ctx, func(c *storepb.Command) { c.Op = &storepb.Command_SetTier{SetTier: op} })
+}
+
+// Set switches tiering on, or changes the location or the credentials.
+func (s *Service) Set(ctx context.Context, r admin.TierRequest) (admin.Tier, error) {
+	ctx, cancel := context.WithTimeout(ctx, configureTimeout)
+	defer cancel()
+	now, err := s.current(ctx)
+	if err != nil {
+		return admin.Tier{}, err
+	}
+	if now.cluster.Version < store.FormatTier {
+		return admin.Tier{}, i18n.Errorf(store.ErrConflict, "tier.needs-upgrade", "an object store can be used only after the upgrade is finished: run quorumail upgrade finish first")
+	}
+	target, err := s.targetOf(r)
+	if err != nil {
+		return admin.Tier{}, err
+	}
+	target.Key, target.Owner = now.tier.Target.GetKey(), now.tier.Target.GetOwner()
+	// A key and its objects belong together, so a location that starts afresh gets a new key.
+	if now.tier.Totals.LiveBodies == 0 && target.Location != now.tier.Target.GetLocation() {
+		target.Key, target.Owner = make([]byte, state.TierKeyBytes), now.cluster.ClusterId
+		rand.Read(target.Key) // never fails
+	}
+	return s.use(ctx, now, target, r.Adopt)
+}
+
+func (s *Service) targetOf(r admin.TierRequest) (*storepb.TierTarget, error) {
+	location, err := resolveLocation(r)
+	if err != nil {
+		return nil, err
+	}
+	creds := credentials{strings.TrimSpace(r.AccessKey), strings.TrimSpace(r.SecretKey)}
+	if creds.AccessKey == "" || creds.SecretKey == "" {
+		return nil, i18n.Errorf(store.ErrInvalid, "tier.needs-keys", "the object store requires an access key and its secret key")
+	}
+	raw, err := json.Marshal(creds)
+	if err != nil {
+		return nil, err
+	}
+	sealed, err := s.cfg.Sealer.Seal(sealName, raw)
+	return &storepb.TierTarget{Location: location, Credentials: sealed}, err
+}
+
+// Adopt makes this cluster the owner of the configured location.
+func (s *Service) Adopt(ctx context.Context, _ admin.Empty) (admin.Tier, error) {
+	ctx, cancel := context.WithTimeout(ctx, configureTimeout)
+	defer cancel()
+	now, err := s.current(ctx)
+	if err != nil {
+		return admin.Tier{}, err
+	}
+	if now.tier.Target == nil {
+		return admin.Tier{}, errNoTier
+	}
+	return s.use(ctx, now, proto.CloneOf(now.tier.Target), true)
+}
+
+// use tries a target, and records it. The label is written last: if that is lost, the leader labels a
+// new location, and an adoption can be repeated.
+func (s *Service) use(ctx context.Context, now current, target *storepb.TierTarget, adopt bool) (admin.Tier, error) {
+	if adopt {
+		target.Owner = now.cluster.ClusterId
+	}
+	bucket, err := s.cfg.Reader.dial(target)
+	if err != nil {
+		return admin.Tier{}, err
+	}
+	relabel, err := checkLocation(ctx, bucket, target, now.tier.Totals.LiveBodies, adopt)
+	if err == nil && !adopt && now.tier.Totals.LiveBodies > 0 && target.Location != now.tier.Target.Location {
+		err = s.checkCopied(ctx, bucket)
+	}
+	if err == nil && target.Owner == now.cluster.ClusterId {
+		err = tryAccess(ctx, bucket, now.cluster.Epoch)
+	}
+	if err == nil {
+		err = s.setTarget(ctx, now.tier.Generation, target)
+	}
+	if err == nil && relabel && target.Owner == now.cluster.ClusterId {
+		err = writeLabel(ctx, bucket, target)
+	}
+	if err != nil {
+		return admin.Tier{}, err
+	}
+	s.probes.note(nil)
+	return s.Status(ctx, admin.Empty{})
+}
+
+// checkLocation refuses a location that would lose or endanger mail, and reports whether it needs the
+// target's label.
+func checkLocation(ctx context.Context, b objects.Bucket, target *storepb.TierTarget, tiered int64, adopt bool) (relabel bool, err error) {
+	switch err := checkLabel(ctx, b, target); {
+	case errors.Is(err, errNotOwner):
+		return adopt, nil // without adopt, this cluster only reads
+	case !errors.Is(err, errNoLabel):
+		return false, err
+	}
+	if tiered > 0 && !adopt {
+		return false, i18n.Errorf(store.ErrConflict, "tier.mail-elsewhere",
+			"%d messages are in the object store, but this location does not have them: copy all objects there first, or run \"quorumail tier off\" and wait for it to finish. If the objects are lost, add --adopt to repair them from a backup", tiered)
+	}
+	if err := checkUnused(ctx, b, tiered > 0); err != nil {
+		return false, err
+	}
+	if objects.PolicyOf(ctx, b).ExpiresObjects {
+		return false, i18n.Errorf(store.ErrInvalid, "tier.expiring", "a lifecycle rule of the bucket deletes objects at this location, which would destroy mail: remove the rule first")
+	}
+	return true, nil
+}
+
+// checkCopied refuses a new location to which not all packs have been copied.
+func (s *Service) checkCopied(ctx context.Context, b objects.Bucket) error {
+	sizes, err := b.List(ctx, packsDir)
+	if err != nil {
+		return err
+	}
+	lacking, err := s.packs(math.MaxInt, func(p *storepb.Pack) bool { return p.LiveBodies > 0 && !p.Damaged && sizes[p.Name] != p.SizeBytes })
+	if err == nil && len(lacking) > 0 {
+		err = i18n.Errorf(store.ErrConflict, "tier.not-copied", "the new location lacks %d objects, such as %s: copy them there, and repeat the command", len(lacking), lacking[0].Name)
+	}
+	return err
+}
+
+// checkUnused keeps the tier apart from other data. Backups also have a directory packs/.
+func checkUnused(ctx context.Context, b objects.Bucket, mayHavePacks bool) error {
+	top, err := b.List(ctx, "")
+	if err != nil {
+		return err
+	}
+	delete(top, packsDir) // some stores keep an empty directory
+	if mayHavePacks {
+		delete(top, labelName) // it is damaged
+	} else if packs, err := b.List(ctx, packsDir); err != nil {
+		return err
+	} else {
+		maps.Copy(top, packs)
+	}
+	if len(top) > 0 {
+		return i18n.Errorf(store.ErrInvalid, "tier.not-empty", "the location is not empty (it contains %q): choose a new prefix", slices.Min(slices.Collect(maps.Keys(top))))
+	}
+	return nil
+}
+
+// tryAccess finds a missing permission now, and not months later when the first mail is due. Its object
+// is named like a pack, so that it is collected as an orphan after a crash.
+func tryAccess(ctx context.Context, b objects.Bucket, epoch uint64) error {
+	name, content := packName(epoch), []byte(rand.Text())
+	if err := putBytes(ctx, b, name, content); err != nil {
+		return fmt.Errorf("write a test object: %w", err)
+	}
+	var read []byte
+	r, err := b.GetRange(ctx, name, 1, int64(len(content)-2))
+	if err == nil {
+		read, err = io.ReadAll(r)
+		r.Close()
+	}
+	if err == nil && !bytes.Equal(read, content[1:len(content)-1]) {
+		err = ErrDamaged
+	}
+	if err != nil {
+		return fmt.Errorf("read a test object: %v", err)
+	}
+	if err := b.Delete(ctx, name); err != nil {
+		return fmt.Errorf("delete a test object: %w", err)
+	}
+	return nil
+}
+
+// Off switches tiering off, and starts to recall all mail. Called again when no mail is left in the
+// object store, it removes the tier without waiting for the objects to be deleted.
+func (s *Service) Off(ctx context.Context, _ admin.Empty) (admin.Tier, error) {
+	now, err := s.current(ctx)
+	switch target := proto.CloneOf(now.tier.GetTarget()); {
+	case err != nil || target == nil:
+	case !target.Recalling:
+		target.Recalling = true
+		if err = s.checkRoom(ctx, now.tier.Totals.LiveBytes); err == nil {
+			err = s.setTarget(ctx, now.tier.Generation, target)
+		}
+	case now.tier.Totals.LiveBodies == 0:
+		err = s.setTarget(ctx, now.tier.Generation, nil)
+	}
+	if err != nil {
+		return admin.Tier{}, err
+	}
+	return s.Status(ctx, admin.Empty{})
+}
+
+func (s *Service) checkRoom(ctx context.Context, neededBytes int64) error {
+	for _, a := range s.askAll(ctx, request{Op: opReport}, reportTimeout, store.RoleStore, store.RoleReplica) {
+		if free := a.TotalBytes - a.UsedBytes; a.err == nil && free < neededBytes {
+			return i18n.Errorf(store.ErrConflict, "tier.no-room", "the mail in the object store takes %s, but %s has only %s free: enlarge its disk first",
+				health.Size(neededBytes), a.name, health.Size(free))
+		}
+	}
+	return nil
+}

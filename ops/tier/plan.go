@@ -1,0 +1,137 @@
+package tier
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+const (
+	// One round moves at most so much. A larger round groups an account's mail better, but needs more
+	// memory, and frees disk space later.
+	roundBodies = 200_000
+	roundBytes  = 8 << 30
+	// roundEmails bounds the emails that a round looks at, most of which may be tiered already.
+	roundEmails = 2_000_000
+	// maxSlack bounds how long due mail waits for more, so that a pack holds more than a few messages.
+	maxSlack = 24 * time.Hour
+	// minEarlyAge leaves new mail time to be delivered and indexed, even on a full disk.
+	minEarlyAge = time.Minute
+	// maxClockError is how far in the future an arrival may lie before its time is ignored.
+	maxClockError = time.Hour
+)
+
+var errEnough = errors.New("enough")
+
+// policy says which mail is due.
+type policy struct {
+	now time.Time
+	age time.Duration
+	// excessBytes is how far the fullest disk is above the high-water mark.
+	excessBytes int64
+}
+
+// selection is the mail of one round: the local bodies of a range of email ids.
+type selection struct {
+	bodies  map[store.EmailID]store.BodyID
+	through store.EmailID // the end of the range
+	full    bool          // more mail may be due
+}
+
+// selectDue takes emails in the order of their arrival, from the last one that was considered.
+func selectDue(v *state.View, after store.EmailID, p policy) (selection, error) {
+	s := selection{bodies: map[store.EmailID]store.BodyID{}, through: after}
+	var bytes int64
+	var seen int
+	var skewed []store.EmailID
+	take := func(id store.EmailID, e *storepb.Email) error {
+		tiered, err := v.IsTiered(store.BodyID(e.BodyId))
+		if err == nil && !tiered {
+			s.bodies[id], bytes = store.BodyID(e.BodyId), bytes+e.EncodedBytes
+		}
+		return err
+	}
+	err := v.EachEmailAfter(after, func(id store.EmailID, e *storepb.Email) error {
+		age := p.now.Sub(time.UnixMilli(e.ReceivedUnixMs))
+		if age < -maxClockError { // it goes with the next email that is due
+			if len(skewed) < roundBodies {
+				skewed = append(skewed, id)
+			}
+			return nil
+		}
+		if !p.isDue(age, seen == 0, bytes) {
+			return errEnough
+		}
+		for _, earlier := range skewed {
+			e, err := v.Email(earlier)
+			if err == nil {
+				err = take(earlier, e)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		if err := take(id, e); err != nil {
+			return err
+		}
+		s.through, seen, skewed = id, seen+1, nil
+		if s.full = len(s.bodies) >= roundBodies || bytes >= roundBytes || seen >= roundEmails; s.full {
+			return errEnough
+		}
+		return nil
+	})
+	if errors.Is(err, errEnough) {
+		err = nil
+	}
+	return s, err
+}
+
+// isDue decides on an email, after selectedBytes of older ones have been chosen.
+func (p policy) isDue(age time.Duration, first bool, selectedBytes int64) bool {
+	switch {
+	case selectedBytes < p.excessBytes:
+		return age >= min(p.age, minEarlyAge)
+	case first:
+		return age >= p.age+min(p.age/10, maxSlack)
+	}
+	return age >= p.age
+}
+
+// inFolderOrder sorts the selected bodies by account, folder and UID, which is how clients download
+// them. Mail that is in no folder comes last. It empties the selection.
+func (s selection) inFolderOrder(v *state.View) (ordered []store.BodyID, err error) {
+	var accounts []store.AccountID
+	if err := v.Accounts(0, func(a *storepb.Account) bool { accounts = append(accounts, store.AccountID(a.Id)); return true }); err != nil {
+		return nil, err
+	}
+	for _, account := range accounts {
+		mailboxes, err := v.Mailboxes(account)
+		if err != nil {
+			return nil, err
+		}
+		for _, m := range mailboxes {
+			if m.Messages == 0 || len(s.bodies) == 0 {
+				continue
+			}
+			if err := v.ScanEntries(account, store.MailboxID(m.Id), func(_ store.UID, e *storepb.Entry) bool {
+				if id, ok := s.bodies[store.EmailID(e.Email)]; ok {
+					ordered = append(ordered, id)
+					delete(s.bodies, store.EmailID(e.Email))
+				}
+				return true
+			}); err != nil {
+				return nil, err
+			}
+		}
+	}
+	for _, email := range slices.Sorted(maps.Keys(s.bodies)) {
+		ordered = append(ordered, s.bodies[email])
+	}
+	clear(s.bodies)
+	return ordered, nil
+}

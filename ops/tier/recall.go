@@ -1,0 +1,133 @@
+package tier
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+
+	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/ops/tier/pack"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// maxRecalled bounds the packs that one round recalls.
+const maxRecalled = 64
+
+// recall returns packs to the nodes (T6), and removes the tier when none is left.
+func (j *job) recall(ctx context.Context) (more bool, err error) {
+	if j.tier.Totals.Packs == 0 {
+		return false, j.finishRecall(ctx)
+	}
+	packs, err := j.packs(maxRecalled, func(p *storepb.Pack) bool { return p.LiveBodies > 0 && !p.Damaged })
+	more = len(packs) > 0
+	if err == nil && !more && !j.owned { // no repair runs in another cluster's bucket, but the damage may have passed
+		packs, err = j.packs(maxRecalled, func(p *storepb.Pack) bool { return p.LiveBodies > 0 })
+	}
+	for _, p := range packs {
+		if err := j.recallPack(ctx, p); err != nil {
+			return false, err
+		}
+	}
+	return more, err
+}
+
+// recallPack needs the replicas too: their recovery points count a tiered body as held.
+func (j *job) recallPack(ctx context.Context, p *storepb.Pack) error {
+	op := &storepb.RecallPack{Generation: j.tier.Generation, Pack: p.Number}
+	for _, a := range j.askAll(ctx, request{Op: opRecall, Generation: j.tier.Generation, Pack: p.Number}, recallTimeout, store.RoleStore, store.RoleReplica) {
+		if a.err != nil {
+			return i18n.Errorf(nil, "tier.recall-waits", "%s cannot take the mail back from the object store: %s", a.name, a.err.Error())
+		}
+		if a.Damaged {
+			return j.markDamaged(ctx, p, false)
+		}
+		op.Holders = append(op.Holders, &storepb.Ack{Server: string(a.id), DataIncarnation: a.DataIncarnation})
+	}
+	return j.propose(ctx, func(c *storepb.Command) { c.Op = &storepb.Command_RecallPack{RecallPack: op} })
+}
+
+// takeBack stores the live bodies of a pack on this node, durably.
+func (s *Service) takeBack(ctx context.Context, req request) (res response, err error) {
+	j, err := s.begin(ctx)
+	if err != nil {
+		return res, err
+	}
+	if j.tier.Generation != req.Generation || !j.tier.Target.Recalling { // this node might delete the bodies again
+		return res, errors.New("the configuration of the tier has changed meanwhile")
+	}
+	p, bodies, err := j.lackingBodies(req.Pack)
+	if err != nil {
+		return res, err
+	}
+	damaged, err := j.scan(ctx, p, bodies, func(id store.BodyID, container *io.SectionReader) error {
+		return s.cfg.Replica.StoreRecalled(ctx, id, container, container.Size())
+	})
+	if err != nil {
+		return res, err
+	}
+	incarnation, err := s.cfg.Replica.SyncBodies()
+	return response{DataIncarnation: incarnation[:], Damaged: len(damaged) > 0}, err
+}
+
+func (j *job) lackingBodies(number uint64) (p *storepb.Pack, lacking []pack.Body, err error) {
+	v := j.cfg.Replica.View()
+	p, err = v.Pack(number)
+	v.Close()
+	if err != nil {
+		return nil, nil, err
+	}
+	live, err := j.liveBodies(p)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, b := range live {
+		held, err := j.cfg.Replica.Holds(b.ID)
+		if err != nil {
+			return nil, nil, err
+		}
+		if !held {
+			lacking = append(lacking, b)
+		}
+	}
+	return p, lacking, nil
+}
+
+// finishRecall empties the location, and removes the tier from the state.
+func (j *job) finishRecall(ctx context.Context) error {
+	if err := j.mayWrite(ctx); err == nil {
+		if err := j.emptyLocation(ctx); err != nil {
+			return fmt.Errorf("delete the last objects: %w", err)
+		}
+	} else if !errors.Is(err, errNoLabel) && !errors.Is(err, errNotOwner) && !errors.Is(err, errOtherTier) {
+		return err
+	}
+	if err := j.setTarget(ctx, j.tier.Generation, nil); err != nil {
+		return err
+	}
+	j.cfg.Logger.Info("all mail has returned from the object store; tiering is off")
+	return nil
+}
+
+// emptyLocation deletes orphans of any age. If the generation is unchanged after the listing, no listed
+// object can ever be used: tiering is off in this generation, and a later one refuses its uploads.
+func (j *job) emptyLocation(ctx context.Context) error {
+	listed, err := j.listPacks(ctx)
+	if err != nil {
+		return err
+	}
+	if err := j.withLatest(ctx, func(v *state.View) error {
+		t, err := v.Tier()
+		if err == nil && t.Generation != j.tier.Generation {
+			err = waitError{errors.New("the configuration of the tier has changed meanwhile")}
+		}
+		return err
+	}); err != nil {
+		return err
+	}
+	return j.deleteObjects(ctx, append(slices.Sorted(maps.Keys(listed)), labelName))
+}
