@@ -15,8 +15,8 @@ import (
 //
 // An allowed folder includes its subfolders, unless it starts with "=". The entry with the longest
 // matching folder applies, and the packages under one entry may import each other. In addition,
-// every package outside jepsen may import internal, and store/record is allowed wherever
-// store/state is.
+// every package outside jepsen may import internal, store/record is allowed wherever
+// store/state is, and store/bodywait wherever store is.
 var importTable = []struct {
 	folder string
 	may    []string
@@ -29,6 +29,7 @@ var importTable = []struct {
 	{"store/storepb", nil},
 	{"store/durable", nil},
 	{"store/broken", nil},
+	{"store/bodywait", []string{"=store"}},
 	{"store/kv", []string{"=store", "store/durable"}},
 	{"store/blob", []string{"=store", "=store/storepb", "store/durable", "=store/broken"}},
 	{"store/state", []string{"=store", "=store/storepb", "=store/kv", "=store/blob", "=store/broken"}},
@@ -107,6 +108,8 @@ func mayImport(from, to string) bool {
 		return opsLayer(to) <= opsLayer(from)
 	case to == "store/record" && folder != "store/state":
 		to = "store/state"
+	case under(to, "store/bodywait") && folder != "store/bodywait":
+		to = "store"
 	}
 	if under(to, folder) {
 		// Within one entry, but not down into a deeper one that has rules of its own, unless it is named.
