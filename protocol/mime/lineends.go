@@ -52,3 +52,12 @@ func (f writerFunc) Write(b []byte) (int, error) { f(b); return len(b), nil }
 func LineEndsComplete(summary []byte) bool {
 	return len(summary) > 1 && summary[0] == summaryVersion && summary[1]&flagLineEnds != 0
 }
+
+// StoredMissingLineEnds returns the result of MissingLineEnds from a marshalled Summary. known is
+// false if the message has to be read for it.
+func StoredMissingLineEnds(summary []byte) (missing int64, known bool) {
+	if len(summary) > 1 && summary[0] == summaryVersion && summary[1]&flagOnlyLastLineOpen != 0 {
+		return int64(len("\r\n")), true
+	}
+	return 0, LineEndsComplete(summary)
+}

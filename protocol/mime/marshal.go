@@ -15,6 +15,9 @@ const (
 	flagStructureOmitted             // there was one, too large to keep
 	flagTruncated                    // Structure.Truncated
 	flagLineEnds                     // Summary.LineEndsComplete
+	// Older versions ignore flags that they do not know, and fields that they do not ask for.
+	flagOnlyLastLineOpen
+	flagListingFields
 )
 
 // Marshal returns the compact binary form, of at most MaxSummaryBytes. What does not fit is left out and said to
@@ -50,6 +53,12 @@ func (s *Summary) marshal(st *Structure, fields []byte, omitted []string) []byte
 	if s.LineEndsComplete {
 		flags |= flagLineEnds
 	}
+	if s.onlyLastLineOpen {
+		flags |= flagOnlyLastLineOpen
+	}
+	if s.hasListingFields {
+		flags |= flagListingFields
+	}
 	e.b = append(e.b, summaryVersion, flags)
 	e.number(s.RawBytes)
 	e.number(s.HeaderBytes)
@@ -75,7 +84,8 @@ func unmarshalSummary(b []byte, withStructure bool) (*Summary, error) {
 	}
 	flags := b[1]
 	d := &decoder{b: b[2:]}
-	s := &Summary{StructureOmitted: flags&flagStructureOmitted != 0, LineEndsComplete: flags&flagLineEnds != 0}
+	s := &Summary{StructureOmitted: flags&flagStructureOmitted != 0, LineEndsComplete: flags&flagLineEnds != 0,
+		onlyLastLineOpen: flags&flagOnlyLastLineOpen != 0, hasListingFields: flags&flagListingFields != 0}
 	s.RawBytes, s.HeaderBytes, s.Lines = d.number(), d.number(), d.number()
 	s.Preview = d.string()
 	s.OmittedFields = d.strings()

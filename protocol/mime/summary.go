@@ -21,11 +21,15 @@ type Summary struct {
 	RawBytes, HeaderBytes, Lines int64
 	// LineEndsComplete says that every line ends in CRLF, the last one too. Summaries of older programs never say it.
 	LineEndsComplete bool
+	// onlyLastLineOpen says that every line but the last ends in CRLF.
+	onlyLastLineOpen bool
 
 	// Fields holds the raw bytes of the cached header fields (CachedFields), in message order,
 	// each with its line end. Fields that were too large are named in OmittedFields (lower case).
 	Fields        []byte
 	OmittedFields []string
+	// hasListingFields says that Fields also holds all listingFields of the message.
+	hasListingFields bool
 
 	// Preview is the first text of the message: at most PreviewRunes characters of UTF-8 (RFC 8970).
 	Preview string
@@ -37,6 +41,21 @@ var CachedFields = []string{
 	"list-id", "list-post", "x-priority", "priority", "importance", "content-type", "content-transfer-encoding",
 	"mime-version", "user-agent", "x-mailer", "newsgroups",
 }
+
+// listingFields are further fields that mail clients fetch to list a folder. Most messages have
+// none of them, so keeping them costs little. Signatures and authentication results, which Apple
+// Mail fetches, are left out: they would about double the state of a typical message.
+//
+// Stored summaries claim to have exactly these. More names need another flag in marshal.go.
+var listingFields = []string{
+	"content-description", "lines", "x-label", "x-original-to", "list-subscribe", "list-unsubscribe", // mutt, NeoMutt
+	"disposition-notification-to",       // Roundcube
+	"x-k9mail-identity", "chat-version", // K-9 Mail
+	"x-uniform-type-identifier", "x-universally-unique-identifier", // older Apple Mail
+}
+
+// maxListingBytes bounds the listingFields of one summary. If they are larger, it keeps none.
+const maxListingBytes = 1 << 10
 
 // allFields stands in OmittedFields for every name: the header was longer than what is looked at.
 const allFields = "*"
@@ -50,7 +69,7 @@ type Summarizer struct {
 	ends        lineEnds
 	fields      []byte
 	omitted     []string
-	headerCut   bool
+	hasListing  bool
 	plain, html *capture
 	done        *Summary
 }
@@ -86,9 +105,17 @@ func (s *Summarizer) Write(b []byte) (int, error) {
 
 // keepFields copies the cached fields out of the message header.
 func (s *Summarizer) keepFields(header []byte, cut bool) {
-	s.headerCut = cut
-	for _, f := range ParseHeader(header) {
-		if containsName(CachedFields, f.Name) {
+	h := ParseHeader(header)
+	var listingBytes int
+	for _, f := range h {
+		if containsName(listingFields, f.Name) {
+			listingBytes += len(f.Raw)
+		}
+	}
+	// Listing fields must never displace a cached field.
+	s.hasListing = listingBytes == 0 || listingBytes <= maxListingBytes && len(header) < maxKeptFields
+	for _, f := range h {
+		if containsName(CachedFields, f.Name) || listingBytes > 0 && s.hasListing && containsName(listingFields, f.Name) {
 			s.fields = appendField(s.fields, f)
 		}
 	}
@@ -150,7 +177,9 @@ func (s *Summarizer) Summary() *Summary {
 		Lines:            s.p.lines,
 		Fields:           s.fields,
 		LineEndsComplete: s.ends.missing() == 0,
+		onlyLastLineOpen: s.ends.bare == 0 && s.ends.missing() > 0,
 		OmittedFields:    s.omitted,
+		hasListingFields: s.hasListing,
 	}
 	if s.p.limited && s.p.max == arriving {
 		s.done.Structure, s.done.StructureOmitted = nil, true // who asks for it gets it from the body
@@ -165,7 +194,8 @@ func (s *Summarizer) Summary() *Summary {
 
 // omits tells whether nothing can be said of a field from the Summary alone.
 func (s *Summary) omits(name string) bool {
-	if containsName(s.OmittedFields, name) || !containsName(CachedFields, name) {
+	kept := containsName(CachedFields, name) || s.hasListingFields && containsName(listingFields, name)
+	if !kept || containsName(s.OmittedFields, name) {
 		return true
 	}
 	// Of a header that was cut, what was seen is right, but more may follow.

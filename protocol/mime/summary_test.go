@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -39,4 +40,47 @@ func TestCorpusSummaries(t *testing.T) {
 			t.Errorf("line ends make a difference: %d and %d texts, previews %q and %q", a, b, s.Preview, wire.Preview)
 		}
 	})
+}
+
+func TestListingFieldsAreKeptWhileTheyAreSmall(t *testing.T) {
+	names := []string{"Subject", "X-Label", "List-Unsubscribe", "Lines"}
+	for _, c := range []struct {
+		name, fields string
+		known        bool
+	}{
+		{"absent", "", true},
+		{"small", "X-Label: a\r\nList-Unsubscribe: <mailto:a@b.test>\r\nx-label: b\r\n", true},
+		{"large", "X-Label: a\r\nList-Unsubscribe: " + strings.Repeat("x", maxListingBytes) + "\r\n", false},
+	} {
+		header := []byte("Received: by mx\r\n" + c.fields + "Subject: s\r\n\r\n")
+		stored := summarize(header).Marshal()
+		s, err := UnmarshalHead(stored)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, known := s.HeaderFields(names)
+		if known != c.known || known && !bytes.Equal(got, FilterFields(header, names, false)) {
+			t.Errorf("%s: got %q, known %v", c.name, got, known)
+		}
+		if !known && string(s.Fields) != "Subject: s\r\n" {
+			t.Errorf("%s: the summary keeps %q", c.name, s.Fields)
+		}
+		stored[1] &^= flagListingFields // as an older version wrote it
+		if s, err = UnmarshalHead(stored); err != nil {
+			t.Fatal(err)
+		}
+		if _, known := s.HeaderFields(names); known {
+			t.Errorf("%s: an old summary claims to know the listing fields", c.name)
+		}
+	}
+}
+
+func TestStoredMissingLineEnds(t *testing.T) {
+	for raw, wantKnown := range map[string]bool{"": true, "a\r\n": true, "a\r\nb": true, "a\r": true, "a\nb\n": false, "a\nb": false} {
+		want, err := MissingLineEnds(strings.NewReader(raw))
+		got, known := StoredMissingLineEnds(summarize([]byte(raw)).Marshal())
+		if err != nil || known != wantKnown || known && got != want {
+			t.Errorf("%q: got %d, known %v; want %d, known %v (%v)", raw, got, known, want, wantKnown, err)
+		}
+	}
 }

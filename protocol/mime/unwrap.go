@@ -45,7 +45,7 @@ type UnwrapOptions struct {
 //
 // Errors are those of raw and of Reserve.
 func Unwrap(st *Structure, raw io.ReaderAt, opts UnwrapOptions) (*Structure, io.ReaderAt, error) {
-	if st.Root == nil || !st.Root.contains(mayBeWrapper) {
+	if !st.MayHaveWrapper() {
 		return st, raw, nil
 	}
 	u := newUnwrapper(st, raw, opts)
@@ -83,6 +83,9 @@ func ScanStructure(r io.Reader) (st *Structure, wrapped bool, err error) {
 		return is || !sure && p.Size() > sniffBytes
 	}), nil
 }
+
+// MayHaveWrapper reports whether Unwrap has to read the message: any file may be TNEF.
+func (s *Structure) MayHaveWrapper() bool { return s.Root != nil && s.Root.contains(mayBeWrapper) }
 
 // DeclaresWrapper reports whether the type or name of a part says that Unwrap can open it. It does
 // not read the message, so it misses TNEF under another label.

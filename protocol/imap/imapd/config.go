@@ -34,7 +34,8 @@ type Store interface {
 	// AppendMessages is AddMessage for several messages, each with its body, all of them or none, and for a message that takes the place of another.
 	// store.ErrTooLarge: not so many at once.
 	AppendMessages(ctx context.Context, bodies []Body, op *storepb.AppendMessages) (*storepb.Result, error)
-	// OpenBody reads the raw bytes of a body, wherever in the cluster they are.
+	// OpenBody reads the raw bytes of a body, wherever in the cluster they are. If ctx has ended,
+	// it still opens a body that is on this node (package bodywait).
 	OpenBody(ctx context.Context, id store.BodyID) (BodyReader, error)
 	// Watch reports changes of a mailbox; mailbox 0: of the account's list of mailboxes; store.AnyMailbox: of any of both; store.Annotations: of annotations.
 	Watch(account store.AccountID, mailbox store.MailboxID) Watch

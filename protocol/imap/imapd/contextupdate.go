@@ -200,8 +200,8 @@ func (s *session) fetchArrived(ctx context.Context, c *searchContext, uids imap.
 		return err
 	}
 	ranges, _ := s.sel.resolve(uids, true) // a UID set cannot be wrong
-	_, err := s.showAll(ctx, ranges, plan, nil, func(m *message, err error) {
-		s.log.Warn("failed to read message for a search context", "account", s.address(), "email", m.id(), "err", err)
-	})
+	var failed fetchFailures
+	_, err := s.showAll(ctx, ranges, plan, nil, failed.add)
+	failed.log(s, "failed to read messages for a search context")
 	return err
 }

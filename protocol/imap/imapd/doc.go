@@ -26,6 +26,9 @@
 // it is told. Changes are found by comparing the mailboxes with how they were told last: hearing.go, annotations.go. Another goroutine reads the next command
 // meanwhile. What a client may see of others' mailboxes is looked at each time: news end with the right to them.
 //
+// A body may be in an object store. One that is unavailable fails the command with NO [UNAVAILABLE]
+// and is never left out silently: body.go, fetchseen.go.
+//
 // SORT searches by entries and gets the keys of header fields from package sortkey, which reads each
 // header once: sort.go, sortkey.go.
 //

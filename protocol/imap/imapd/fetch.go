@@ -66,59 +66,79 @@ func (s *session) fetch(ctx context.Context, cmd *imap.Command) (answer, error) 
 		return answer{}, err
 	}
 	plan := planFetch(args, cmd.UID, s.enabled.condStore)
-	nowSeen, mine, err := s.markSeen(ctx, plan, ranges)
-	if err != nil {
-		return answer{}, err
-	}
-	var failed error
-	unread := map[uint32]bool{}
-	missing, err := s.showAll(ctx, ranges, plan, nowSeen, func(m *message, err error) { // this message cannot be shown; the others can
-		s.log.Warn("failed to read message for FETCH", "account", s.address(), "email", m.id(), "err", err)
-		failed, unread[m.uid] = errors.Join(failed, fetchFailed(err)), true
-	})
+	marker := s.newSeenMarker(plan)
+	var failed fetchFailures
+	missing, err := s.showAll(ctx, ranges, plan, marker, failed.add)
+	failed.log(s, "failed to read messages for FETCH")
 	if err != nil {
 		return answer{}, err
 	}
 	// The flags that this command set were shown with their messages.
 	known := func(uid uint32, e *storepb.Entry) bool {
-		return nowSeen.Contains(store.UID(uid)) && mine[e.GetModseq()] && !unread[uid]
+		return marker.marked(uid) && marker.modSeqs[e.GetModseq()] && !failed.uids.Contains(store.UID(uid))
 	}
 	if err := s.tellWanted(cmd.UID, known); err != nil {
 		return answer{}, err
 	}
 	switch {
-	case failed != nil: // only now: a client that was shown some mod-sequences believes that it knows of all changes up to them
-		return answer{}, failed
+	case failed.err != nil: // only now: a client that was shown some mod-sequences believes that it knows of all changes up to them
+		return answer{}, failed.err
 	case missing && !cmd.UID:
 		return answer{code: imap.CodeExpungeIssued, text: "Some messages no longer exist"}, nil
 	}
 	return answer{}, nil
 }
 
-// showAll writes the FETCH responses. fail is told of messages that cannot be read.
-func (s *session) showAll(ctx context.Context, ranges []seqRange, plan *fetchPlan, nowSeen store.UIDSet, fail func(*message, error)) (missing bool, err error) {
+// showAll writes the FETCH responses. fail is told of messages that cannot be read; the others are
+// still shown. marker may be nil.
+func (s *session) showAll(ctx context.Context, ranges []seqRange, plan *fetchPlan, marker *seenMarker, fail func(*message, error)) (missing bool, err error) {
 	if !plan.withEmail {
-		return s.each(ranges, false, func(it *item) error { return s.show(it, plan, nil, nowSeen.Contains(store.UID(it.uid))) })
+		return s.each(ranges, false, func(it *item) error { return s.show(it, plan, nil, false) })
 	}
 	var out []writeItem
-	show := func(it *item, body *memoryBody) (err error) {
-		m := newMessage(s.cfg.Store, it)
-		if body != nil {
-			m.body = body
-		}
+	show := func(it *item, body openedBody) (err error) {
+		m := newMessage(s.bodies, it)
+		m.body, m.bodyErr = body.reader, body.err
 		defer m.close()
 		if out, err = s.prepare(ctx, m, plan, out[:0]); err != nil {
 			fail(m, err)
 			return nil
 		}
-		return s.show(it, plan, out, nowSeen.Contains(store.UID(it.uid)))
+		return s.show(it, plan, out, marker.marked(it.uid))
 	}
-	if !plan.wantsBodies() {
-		return s.each(ranges, true, func(it *item) error { return show(it, nil) })
+	if !plan.wantsBodies() && marker == nil {
+		return s.each(ranges, true, func(it *item) error { return show(it, openedBody{}) })
 	}
-	a := &readAhead{s: s, show: show, next: &aheadGroup{}, last: &aheadGroup{}}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	a := &readAhead{s: s, whole: plan.wantsBodies(), marker: marker, show: show, cancel: cancel, next: &aheadGroup{}, last: &aheadGroup{}}
 	missing, err = s.each(ranges, true, func(it *item) error { return a.add(ctx, it) })
 	return missing, a.finish(ctx, err)
+}
+
+// fetchFailures collects the messages that one command could not show. During an outage there may
+// be thousands, so they get one line in the log.
+type fetchFailures struct {
+	uids  store.UIDSet
+	count int
+	email store.EmailID // whose error err is
+	err   error         // of the first message, but a refusal takes precedence
+}
+
+func (f *fetchFailures) add(m *message, err error) {
+	f.uids.Add(store.UID(m.uid))
+	f.count++
+	_, refused := errors.AsType[*refusal](err)
+	_, refusedBefore := errors.AsType[*refusal](f.err)
+	if f.err == nil || refused && !refusedBefore {
+		f.email, f.err = m.id(), fetchFailed(err)
+	}
+}
+
+func (f *fetchFailures) log(s *session, text string) {
+	if f.count > 0 {
+		s.log.Warn(text, "account", s.address(), "count", f.count, "email", f.email, "err", f.err)
+	}
 }
 
 // fetchFailed gives an error of one message its meaning for the client: what cannot be read now may be readable later.
@@ -128,30 +148,6 @@ func fetchFailed(err error) error {
 		return err
 	}
 	return fmt.Errorf("%w: %w", store.ErrUnavailable, err)
-}
-
-// markSeen sets \Seen on the messages that the client is about to read, and says on which. Where that cannot be done now, the client
-// reads all the same: its mail matters more.
-func (s *session) markSeen(ctx context.Context, plan *fetchPlan, ranges []seqRange) (set store.UIDSet, mine map[uint64]bool, err error) {
-	if !plan.seen || s.sel.readOnly || !s.sel.rights.Has(store.RightSeen) {
-		return nil, nil, nil
-	}
-	var unseen store.UIDSet
-	_, err = s.each(ranges, false, func(it *item) error {
-		if !store.Flags(it.entry.GetFlags()).Has(store.FlagSeen) {
-			unseen.Add(store.UID(it.uid))
-		}
-		return nil
-	})
-	if err != nil || len(unseen) == 0 {
-		return nil, nil, err
-	}
-	done, err := s.changeFlags(ctx, unseen, &storepb.StoreFlags{Mode: storeModes[imap.StoreAdd], Flags: uint32(store.FlagSeen)})
-	if err != nil {
-		s.log.Warn("failed to mark messages as seen", "account", s.address(), "err", err)
-		return nil, nil, nil
-	}
-	return unseen, done.mine, nil
 }
 
 // show writes the FETCH response of one message. out has a writer for each item, or nothing where entries suffice for all of them.

@@ -17,12 +17,14 @@ const maxFilterBytes = 1 << 20
 // message opens what a command needs of one message, no sooner than it needs it. Close it.
 type message struct {
 	*item
-	store   Store
-	summary *mime.Summary
-	body    BodyReader
-	parsed  *mime.Summary // of the whole body, where the stored summary does not suffice
-	shape   *mime.Structure
-	env     *mime.Envelope
+	store     Store
+	summary   *mime.Summary
+	body      BodyReader
+	bodyErr   error         // why body could not be opened; a second attempt would take as long
+	localOnly bool          // open fails with bodywait.ErrNotLocal instead of fetching the body
+	parsed    *mime.Summary // of the whole body, where the stored summary does not suffice
+	shape     *mime.Structure
+	env       *mime.Envelope
 
 	// The header that was read last: a command can ask for many pieces of one.
 	head       []byte
@@ -102,14 +104,15 @@ func (m *message) structure(ctx context.Context) (*mime.Structure, error) {
 
 // open reads a range of the body; what lies beyond its end is cut.
 func (m *message) open(ctx context.Context, start, end int64) (*io.SectionReader, error) {
-	if m.body == nil {
-		id, err := store.BodyIDFromBytes(m.email.GetBodyId())
-		if err != nil {
+	if m.body == nil && m.bodyErr == nil {
+		body, err := openBody(ctx, m.store, m.email, m.localOnly)
+		if err != nil && m.localOnly {
 			return nil, err
 		}
-		if m.body, err = m.store.OpenBody(ctx, id); err != nil {
-			return nil, fmt.Errorf("open the body of %s: %w", m.id(), err)
-		}
+		m.body, m.bodyErr = body, err
+	}
+	if m.bodyErr != nil {
+		return nil, fmt.Errorf("open the body of %s: %w", m.id(), m.bodyErr)
 	}
 	end = min(end, m.body.Size())
 	start = min(start, end)

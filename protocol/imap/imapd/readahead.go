@@ -11,30 +11,43 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/imap"
 	"github.com/quorumail/quorumail/protocol/mime"
-	"github.com/quorumail/quorumail/store"
 )
 
 const (
 	// aheadMessages and aheadBytes bound the bodies that are read together. Two such groups are in memory: one is written while the next is read.
 	aheadMessages = 64
 	aheadBytes    = 256 << 10
+	// openAheadBytes bounds a single larger body that is opened, but not read, while the group
+	// before it is written. That hides the round trip to the object store.
+	openAheadBytes = 1 << 20
 	// aheadPiece is how many bodies one goroutine takes at a time.
 	aheadPiece = 4
 )
 
-// readAhead reads the bodies of messages that a FETCH shows before it is their turn, by as many goroutines as the server has to spare; where it has none,
-// each message opens its own. A body that cannot be read is left out: its message tries again when its turn comes, and says what is wrong.
+// readAhead shows the messages of a FETCH in groups. If whole bodies are wanted, it reads those of
+// the next group meanwhile, with as many goroutines as the server has to spare; if there are none,
+// each message opens its own. Each body is opened once, in nearly ascending order, and closed as soon
+// as it is copied: an open body from the object store holds all its bytes.
 type readAhead struct {
-	s    *session
-	show func(*item, *memoryBody) error
-	next *aheadGroup // collects
-	last *aheadGroup // is read, and comes next
+	s      *session
+	whole  bool        // whole bodies are wanted
+	marker *seenMarker // nil: the FETCH does not set \Seen
+	show   func(*item, openedBody) error
+	cancel context.CancelFunc // stops the goroutines
+	next   *aheadGroup        // collects
+	last   *aheadGroup        // is read, and comes next
+}
+
+// openedBody is the result of opening a body. It is zero if there was no attempt.
+type openedBody struct {
+	reader BodyReader
+	err    error
 }
 
 // aheadGroup are messages with their bodies.
 type aheadGroup struct {
 	items   []item
-	bodies  []*memoryBody // nil for one that was not read
+	bodies  []openedBody
 	size    int64
 	room    []byte // for the bodies
 	taken   atomic.Int32
@@ -65,31 +78,44 @@ func (a *readAhead) add(ctx context.Context, it *item) error {
 // turn begins to read the group that was collected, and shows the one before it.
 func (a *readAhead) turn(ctx context.Context) error {
 	a.last.helpers.Wait() // or the next group would find all helpers taken
-	a.next.read(ctx, a.s)
+	a.next.bodies = append(a.next.bodies[:0], make([]openedBody, len(a.next.items))...)
+	if a.whole {
+		a.next.read(ctx, a.s, len(a.last.items) > 0)
+	}
 	a.next, a.last = a.last, a.next
+	if err := a.marker.mark(ctx, a.next); err != nil {
+		return err
+	}
 	return a.next.show(a.show)
 }
 
-// finish shows what is left. After an error, it waits for the goroutines only.
+// finish shows what is left. After an error, it only stops the goroutines and closes the bodies.
 func (a *readAhead) finish(ctx context.Context, err error) error {
 	for range 2 {
 		if err == nil {
 			err = a.turn(ctx)
 		}
 	}
-	a.next.helpers.Wait()
-	a.last.helpers.Wait()
+	a.cancel()
+	for _, g := range []*aheadGroup{a.next, a.last} {
+		g.helpers.Wait()
+		for _, body := range g.bodies {
+			if body.reader != nil {
+				_ = body.reader.Close() // it was not even read
+			}
+		}
+	}
 	return err
 }
 
-// read begins to read the group's bodies, if anybody can.
-func (g *aheadGroup) read(ctx context.Context, s *session) {
-	g.bodies = append(g.bodies[:0], make([]*memoryBody, len(g.items))...)
+// read begins to read the group's bodies, if anybody can. continues says that another group is
+// written meanwhile, so that even a single body is worth a goroutine.
+func (g *aheadGroup) read(ctx context.Context, s *session, continues bool) {
 	g.taken.Store(0)
-	if g.size > aheadBytes || len(g.items) < 2 {
+	if g.size > openAheadBytes || len(g.items) < 2 && !continues {
 		return
 	}
-	if int64(cap(g.room)) < g.size {
+	if g.size <= aheadBytes && int64(cap(g.room)) < g.size {
 		g.room = make([]byte, g.size+g.size/4)
 	}
 	for range (len(g.items) + aheadPiece - 1) / aheadPiece {
@@ -103,7 +129,7 @@ func (g *aheadGroup) read(ctx context.Context, s *session) {
 					s.log.Error("failed to read message body: panic", "err", p, "stack", string(debug.Stack()))
 				}
 			}()
-			g.work(ctx, s.cfg.Store)
+			g.work(ctx, s.bodies)
 		})
 	}
 }
@@ -121,38 +147,34 @@ func (g *aheadGroup) work(ctx context.Context, st Store) {
 			at += g.items[i].email.GetRawBytes()
 		}
 		for i := first; i < min(last, len(g.items)); i++ {
-			size := g.items[i].email.GetRawBytes()
-			g.bodies[i] = readBody(ctx, st, g.items[i].email.GetBodyId(), g.room[at:at+size:at+size])
+			size, body := g.items[i].email.GetRawBytes(), &g.bodies[i]
+			if body.reader, body.err = openBody(ctx, st, g.items[i].email, false); body.err == nil && g.size <= aheadBytes {
+				body.reader = intoMemory(body.reader, g.room[at:at+size:at+size])
+			}
 			at += size
 		}
 	}
 }
 
-// readBody reads a body into memory of its size; nil if that fails.
-func readBody(ctx context.Context, st Store, rawID, b []byte) *memoryBody {
-	id, err := store.BodyIDFromBytes(rawID)
-	if err != nil {
-		return nil
-	}
-	r, err := st.OpenBody(ctx, id)
-	if err != nil {
-		return nil
-	}
-	defer r.Close()
+// intoMemory copies a body into b, which has its size, and closes it. If that fails, it returns the
+// body as it is, and the error comes again when its message is shown.
+func intoMemory(r BodyReader, b []byte) BodyReader {
 	if r.Size() != int64(len(b)) {
-		return nil
+		return r
 	}
 	if n, err := r.ReadAt(b, 0); n < len(b) || err != nil && err != io.EOF {
-		return nil
+		return r
 	}
+	_ = r.Close() // it was only read
 	return &memoryBody{*bytes.NewReader(b), b}
 }
 
-// show waits for the group's bodies and hands over its messages.
-func (g *aheadGroup) show(f func(*item, *memoryBody) error) error {
-	g.helpers.Wait()
+// show hands the group's messages to f, which closes their bodies.
+func (g *aheadGroup) show(f func(*item, openedBody) error) error {
 	for i := range g.items {
-		if err := f(&g.items[i], g.bodies[i]); err != nil {
+		body := g.bodies[i]
+		g.bodies[i] = openedBody{}
+		if err := f(&g.items[i], body); err != nil {
 			return err
 		}
 	}

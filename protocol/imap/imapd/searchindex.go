@@ -2,6 +2,7 @@ package imapd
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -9,6 +10,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/bodywait"
 )
 
 // TextIndex knows for many messages of a mailbox which texts are in them, so that a search need not read these.
@@ -30,7 +32,8 @@ type TextFound struct {
 	May   []store.UID // they have to be read, ascending
 }
 
-// readWithoutIndex is how many messages are read before the index is asked: that takes about as long.
+// readWithoutIndex is how many messages are read before the index is asked: that takes about as
+// long. A body that is not on this node is never fetched before the index was asked.
 const readWithoutIndex = 64
 
 // textTest is a test for a text. What the index knows decides; the other messages are read.
@@ -55,8 +58,24 @@ func (s *session) onText(cost int, q TextQuery, read func(context.Context, *mess
 		if m.email == nil {
 			return false, errUndecided
 		}
-		return read(ctx, m)
+		return t.decide(ctx, m, read)
 	}}
+}
+
+// decide tests a message that the index has not decided so far.
+func (t *textTest) decide(ctx context.Context, m *message, read func(context.Context, *message) (bool, error)) (bool, error) {
+	if t.found.Load() == nil {
+		m.localOnly = true
+		has, err := read(ctx, m)
+		if m.localOnly = false; !errors.Is(err, bodywait.ErrNotLocal) {
+			return has, err
+		}
+		t.once.Do(func() { t.ask(ctx) })
+	}
+	if has, known := t.known(ctx, store.UID(m.uid)); known {
+		return has, nil
+	}
+	return read(ctx, m)
 }
 
 // known is what the index says about a message.

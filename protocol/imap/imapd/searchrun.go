@@ -58,7 +58,7 @@ func (r *searchRun) add(ctx context.Context, it *item) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	r.current = message{item: it, store: r.s.cfg.Store}
+	r.current = message{item: it, store: r.s.bodies}
 	ok, err := r.test.holds(ctx, &r.current)
 	switch {
 	case errors.Is(err, errUndecided):
@@ -177,7 +177,7 @@ func (r *searchRun) matches(ctx context.Context, it *item) (bool, error) {
 	if err := ctx.Err(); err != nil {
 		return false, err
 	}
-	m := newMessage(r.s.cfg.Store, it)
+	m := newMessage(r.s.bodies, it)
 	defer m.close()
 	ok, err := r.test.holds(ctx, m)
 	if err != nil && ctx.Err() == nil {

@@ -33,6 +33,8 @@ type session struct {
 	recents   *recents            // the server's
 	searchers *semaphore.Weighted // the server's
 
+	bodies Store // cfg.Store for reading messages: see boundedWait
+
 	lease atomic.Pointer[membudget.Lease] // of the command in progress; nil: none
 	kept  atomic.Pointer[membudget.Lease] // see stateLease
 
@@ -61,6 +63,7 @@ type session struct {
 func newSession(srv *Server, c *connection.Conn) *session {
 	cfg := &srv.cfg
 	s := &session{cfg: cfg, conn: c, remote: c.Remote(), began: time.Now(), counts: cfg.counts(), recents: &srv.recents, searchers: srv.searchers}
+	s.bodies = &boundedWait{Store: cfg.Store}
 	s.log = cfg.Logger.With("pkg", "imapd", "remote", s.remote)
 	c.WriteWithin, c.OnWait = s.counts.Write, s.awaitClient
 	c.MustLogIn(s.began.Add(cfg.Limits.NotAuthenticated))

@@ -106,7 +106,7 @@ func (s *session) eachFound(ctx context.Context, key *imap.SearchKey, f func(*me
 }
 
 func (s *session) withMessage(it *item, f func(*message) error) error {
-	m := newMessage(s.cfg.Store, it)
+	m := newMessage(s.bodies, it)
 	defer m.close()
 	err := f(m)
 	if err != nil {

@@ -69,5 +69,5 @@ func (s *session) open(ctx context.Context, email store.EmailID) (BodyReader, er
 	case id == nil:
 		return nil, store.Errorf(store.ErrNotFound, "%s was deleted", email)
 	}
-	return openBody(ctx, s.cfg.Store, id)
+	return openBody(ctx, s.cfg.Store, &s.bodyWait, id)
 }

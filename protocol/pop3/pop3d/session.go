@@ -12,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/connection"
 	"github.com/quorumail/quorumail/protocol/pop3"
+	"github.com/quorumail/quorumail/store/bodywait"
 )
 
 // session is one client's dialogue. It belongs to one goroutine.
@@ -32,6 +33,8 @@ type session struct {
 	failed   int             // logins
 	errors   int             // commands in a row that made no sense
 	over     bool
+
+	bodyWait bodywait.Budget // for RETR and TOP
 }
 
 func newSession(srv *Server, c *connection.Conn) *session {

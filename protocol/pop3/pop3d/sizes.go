@@ -9,13 +9,17 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/bodywait"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// sizes knows by how many bytes messages are longer when POP3 sends them than as they are stored. Nearly all are not: SMTP brings them with complete line
-// ends, and summaries say so of others. The rest, which came by IMAP to an older program, or without an end of the last line, are read, once in a process.
+// sizes knows by how many bytes messages are longer when POP3 sends them than as they are stored.
+// Nearly all are not: SMTP completes line ends, and the summary has the answer for most others. The
+// rest, which have bare line feeds or an old summary, are read once in a process.
 // The same pass over the Email records collects the unique-ids of imported messages.
 type sizes struct {
+	wait bodywait.Budget // shared by all logins, which must not take minutes during an outage
+
 	mu    sync.Mutex
 	of    map[store.MailboxID]*measured // guarded by mu
 	uidls int                           // the number of unique-ids in of; guarded by mu
@@ -81,7 +85,7 @@ func (s *sizes) complete(ctx context.Context, st Store, mailbox store.MailboxID,
 	}
 	for len(fresh) > 0 {
 		step := fresh[:min(len(fresh), measureStep)]
-		if err := now.measure(ctx, st, step); err != nil {
+		if err := now.measure(ctx, st, &s.wait, step); err != nil {
 			return err
 		}
 		now.upTo, fresh = max(now.upTo, step[len(step)-1].uid), fresh[len(step):]
@@ -97,7 +101,7 @@ func (s *sizes) complete(ctx context.Context, st Store, mailbox store.MailboxID,
 }
 
 // measure notes which of some messages are longer.
-func (d *measured) measure(ctx context.Context, st Store, list []*message) error {
+func (d *measured) measure(ctx context.Context, st Store, wait *bodywait.Budget, list []*message) error {
 	ids := make([]store.EmailID, len(list))
 	for i, m := range list {
 		ids[i] = m.email
@@ -108,8 +112,12 @@ func (d *measured) measure(ctx context.Context, st Store, list []*message) error
 		if uidl := e.GetPop3Uidl(); uidl != "" {
 			d.uidls[ids[i]] = uidl
 		}
-		if e.GetQueueId() == "" && !mime.LineEndsComplete(e.GetSummary()) {
+		switch by, known := mime.StoredMissingLineEnds(e.GetSummary()); {
+		case e.GetQueueId() != "":
+		case !known:
 			unsure[ids[i]] = append([]byte(nil), e.GetBodyId()...)
+		case by > 0:
+			d.longer[ids[i]] = by
 		}
 		return true
 	})
@@ -117,8 +125,12 @@ func (d *measured) measure(ctx context.Context, st Store, list []*message) error
 	if err != nil {
 		return fmt.Errorf("look up the sizes of messages: %w", err)
 	}
-	for email, body := range unsure {
-		by, err := missingLineEnds(ctx, st, body)
+	for _, email := range ids { // in UID order, which is also their order in the object store
+		body, ok := unsure[email]
+		if !ok {
+			continue
+		}
+		by, err := missingLineEnds(ctx, st, wait, body)
 		if (errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrNotFound)) && ctx.Err() == nil {
 			d.unknown[email] = true // RETR will say that its text cannot be had, or was just deleted; the others can be fetched
 			continue
@@ -133,8 +145,8 @@ func (d *measured) measure(ctx context.Context, st Store, list []*message) error
 	return nil
 }
 
-func missingLineEnds(ctx context.Context, st Store, bodyID []byte) (int64, error) {
-	r, err := openBody(ctx, st, bodyID)
+func missingLineEnds(ctx context.Context, st Store, wait *bodywait.Budget, bodyID []byte) (int64, error) {
+	r, err := openBody(ctx, st, wait, bodyID)
 	if err != nil {
 		return 0, err
 	}
@@ -142,10 +154,10 @@ func missingLineEnds(ctx context.Context, st Store, bodyID []byte) (int64, error
 	return mime.MissingLineEnds(io.NewSectionReader(r, 0, r.Size()))
 }
 
-func openBody(ctx context.Context, st Store, bodyID []byte) (BodyReader, error) {
+func openBody(ctx context.Context, st Store, wait *bodywait.Budget, bodyID []byte) (BodyReader, error) {
 	id, err := store.BodyIDFromBytes(bodyID)
 	if err != nil {
 		return nil, err
 	}
-	return st.OpenBody(ctx, id)
+	return bodywait.Open(ctx, wait, st.OpenBody, id)
 }
