@@ -84,13 +84,15 @@ type job struct {
 	modSeq  uint64
 	unused  int64 // UIDs below uidNext that have no message; grows with every expunge
 
-	waiting int       // messages below uidNext that are not indexed
-	counted bool      // waiting can be carried forward to the next count
-	since   time.Time // no message has been seen waiting for longer
-	cleanAt time.Time // when to take out expunged messages; zero: there are none
-	deleted bool      // the mailbox no longer exists
-	retryAt time.Time // after a failure
-	taken   time.Time // when Run took this copy
+	waiting  int       // messages below uidNext that are not indexed
+	deferred int       // messages in blocks that are not indexed, because their bodies were unavailable
+	revisit  revisit   // of these messages
+	counted  bool      // waiting can be carried forward to the next count
+	since    time.Time // no message has been seen waiting for longer
+	cleanAt  time.Time // when to take out expunged messages; zero: there are none
+	deleted  bool      // the mailbox no longer exists
+	retryAt  time.Time // after a failure
+	taken    time.Time // when Run took this copy
 }
 
 func (j *job) key() []byte { return boxKey(j.account, j.mailbox) }
@@ -174,7 +176,7 @@ func (x *Index) survey(v View, account store.AccountID) error {
 		if err := x.count(v, &j, mb, indexed[id]); err != nil {
 			return err
 		}
-		if j.waiting > 0 || !j.cleanAt.IsZero() {
+		if j.waiting > 0 || j.deferred > 0 || !j.cleanAt.IsZero() {
 			jobs[id] = new(j)
 		}
 		delete(indexed, id)
@@ -213,6 +215,7 @@ func (x *Index) count(v View, j *job, mb *storepb.Mailbox, m meta) error {
 			return err
 		}
 	}
+	j.deferred = m.deferred
 	j.uidNext, j.modSeq, j.unused, j.counted, j.cleanAt = uidNext, mb.HighestModseq, unused, true, time.Time{}
 	// After a crash the index can be ahead of the mail until the log has been replayed. The
 	// messages that are missing then were not expunged.
@@ -223,19 +226,21 @@ func (x *Index) count(v View, j *job, mb *storepb.Mailbox, m meta) error {
 }
 
 // commitBlock commits the batch that adds messages of a job to the index. The metrics see both
-// effects at once: more messages are indexed, and fewer are waiting.
-func (x *Index) commitBlock(j job, batch kv.Batch, added int) error {
+// effects at once: more messages are indexed, and fewer are waiting. Of the added messages, the
+// deferred ones keep waiting.
+func (x *Index) commitBlock(j job, batch kv.Batch, added, deferred int) error {
 	x.backlog.mu.Lock()
 	defer x.backlog.mu.Unlock()
 	if err := batch.Commit(false); err != nil { // what a crash takes is built again
 		return err
 	}
-	x.cfg.Metrics.Indexed.Add(float64(added))
+	x.cfg.Metrics.Indexed.Add(float64(added - deferred))
 	now := x.backlog.jobs[j.account][j.mailbox]
 	if now == nil || now.unused != j.unused { // some of the messages may have been expunged
 		x.recountLocked(j)
 		return nil
 	}
+	now.deferred += deferred
 	if now.waiting -= added; added == j.waiting {
 		now.since = j.taken
 	}

@@ -40,12 +40,13 @@ const (
 
 // block is what the index knows of up to maxMessages successive messages of a mailbox, while it is made.
 type block struct {
-	uids   []store.UID
-	bytes  []int64 // raw, of each message
-	open   places  // the messages that each search must read
-	header collected
-	body   collected
-	fields [][]string // of each message, by indexedFields: its values with a number before them; nil: not known
+	uids     []store.UID
+	bytes    []int64 // raw, of each message
+	open     places  // the messages that each search must read
+	deferred places  // those of them whose bodies were unavailable: see deferred.go
+	header   collected
+	body     collected
+	fields   [][]string // of each message, by indexedFields: its values with a number before them; nil: not known
 }
 
 func (b *block) full() bool {
@@ -55,6 +56,7 @@ func (b *block) full() bool {
 // reset empties the block, and keeps its memory.
 func (b *block) reset() {
 	b.uids, b.bytes, b.open, b.fields = b.uids[:0], b.bytes[:0], places{}, b.fields[:0]
+	b.deferred = places{}
 	b.header.reset()
 	b.body.reset()
 }
@@ -90,7 +92,11 @@ func (b *block) appendMessages(raw []byte) []byte {
 		raw = binary.AppendUvarint(raw, uint64(max(b.bytes[i], 0)))
 		before = uid
 	}
-	return binary.AppendUvarint(b.open.append(raw), uint64(b.header.bytes+b.body.bytes))
+	raw = binary.AppendUvarint(b.open.append(raw), uint64(b.header.bytes+b.body.bytes))
+	if b.deferred != (places{}) {
+		raw = b.deferred.append(raw)
+	}
+	return raw
 }
 
 // listed are the messages of a stored block.
@@ -101,6 +107,9 @@ type listed struct {
 	// wordBytes was charged for the words. Older versions neither write nor read it; their blocks
 	// count as full.
 	wordBytes int
+	// deferred is not written if it is empty. Older versions ignore it, and so leave these messages
+	// to each search for good.
+	deferred places
 }
 
 func readMessages(raw []byte) (l listed, err error) {
@@ -125,6 +134,9 @@ func readMessages(raw []byte) (l listed, err error) {
 	l.wordBytes = maxBlockBytes
 	if n, k := binary.Uvarint(raw); k > 0 {
 		l.wordBytes = int(min(n, maxBlockBytes))
+		if len(raw) > k && err == nil {
+			l.deferred, _, err = cutPlaces(raw[k:])
+		}
 	}
 	return l, err
 }

@@ -44,10 +44,13 @@ func (w *worker) addBlock(ctx context.Context, j job) error {
 	if err != nil {
 		return w.unreadable(err)
 	}
+	deferredBefore := w.block.deferred.len()
 	added, err := w.addMessages(ctx, list)
 	if err != nil {
 		return err
 	}
+	deferred := w.block.deferred.len() - deferredBefore
+	m.deferred += deferred
 	for _, msg := range list[:added] {
 		m.messages++
 		m.bytes += msg.bytes
@@ -61,7 +64,7 @@ func (w *worker) addBlock(ctx context.Context, j job) error {
 	if err := errors.Join(w.replace(batch, box, merged), batch.Set(metaKey(box), m.encode())); err != nil {
 		return err
 	}
-	return w.commitBlock(j, batch, added)
+	return w.commitBlock(j, batch, added, deferred)
 }
 
 // nextEntries lists the messages for one block. It stops at the last one that the job has counted.
@@ -89,7 +92,7 @@ func (w *worker) addMessages(ctx context.Context, list []newEntry) (added int, e
 			return 0, err
 		}
 		for i, msg := range chunk {
-			if err := w.reader.add(ctx, &w.block, msg, emails[i]); err != nil && ctx.Err() == nil {
+			if err := w.reader.add(ctx, &w.block, msg, emails[i]); err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrUnavailable) {
 				w.cfg.Logger.Debug("failed to read a message for the search index", "pkg", "textindex", "email", msg.email, "err", err)
 			}
 			added++

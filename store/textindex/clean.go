@@ -86,6 +86,9 @@ func (c *cleaner) take(list listed) error {
 		if c.live[uid] {
 			left++
 			c.meta.bytes += list.bytes[i]
+			if list.deferred.has(i) {
+				c.meta.deferred++
+			}
 		}
 	}
 	c.meta.messages += left

@@ -8,6 +8,10 @@
 //	      ─► once a day, and when many are gone: the words of what was expunged are taken out; deleted mailboxes are removed
 //	Find  a text ─► each block of the mailbox is asked ─► messages that match, and messages that have to be read
 //
+// A message whose body is unavailable, as in an outage of the object store, is deferred: searches
+// read it, newer mail is indexed as usual, and its block is built again later (deferred.go). After
+// such a failure, only local bodies are read for a minute (outage.go).
+//
 // Nothing here must last: the mail is the truth, each node has an index of its own copy, and one that is missing, damaged, or of another format
 // is built anew from it. A batch that a crash takes is built again. UIDs are never used again, also not after a restore, so what is known of one stays right.
 //
@@ -30,7 +34,7 @@
 // With Config.Notified, Run sleeps until the mail changes. It indexes every message, at full speed
 // on an idle node, and yields to a busy one (pace.go). It pauses while the node is not ready.
 //
-// A message is waiting from when it is in a mailbox until the block with it is committed. The
+// A message is waiting from when it is in a mailbox until a block with its words is committed. The
 // metric counts these messages when it is collected, so it is exact whatever Run is doing.
 //
 // # Disk format

@@ -25,7 +25,8 @@ import (
 // Mail is the node's copy of the mail.
 type Mail interface {
 	View() View
-	// OpenBody reads the raw bytes of a body.
+	// OpenBody reads the raw bytes of a body. store.ErrUnavailable: it may work later. If ctx has
+	// ended, it still opens a body that is on this node (package bodywait).
 	OpenBody(ctx context.Context, id store.BodyID) (Body, error)
 	// Ready is nil, or says why this node has better things to do now.
 	Ready() error
@@ -98,7 +99,8 @@ type Index struct {
 	wake    chan struct{} // tells Run of changes
 	changes changes
 	backlog backlog
-	pace    pace // used by Run only
+	pace    pace   // used by Run only
+	outage  outage // used by Run only
 }
 
 // format is that of the keys and values, and of the text that package mime extracts and folds. An
@@ -111,6 +113,7 @@ func Open(cfg Config) (*Index, error) {
 		return nil, err
 	}
 	x := &Index{cfg: cfg, damaged: make(chan error, 1), wake: make(chan struct{}, 1)}
+	x.outage.mail, x.outage.logger = cfg.Mail, cfg.Logger
 	x.changes.accounts, x.changes.all = map[store.AccountID]bool{}, true
 	x.backlog.jobs = map[store.AccountID]map[store.MailboxID]*job{}
 	x.pace = pace{share: cfg.Share, lastChange: x.changes.latest, readCPU: readCPUTimes}
@@ -264,6 +267,7 @@ type meta struct {
 	bytes    int64     // raw, of these
 	cleaned  uint64    // mod-sequence at which what was expunged was last taken out
 	at       int64     // when that was, in seconds
+	deferred int       // messages in its blocks whose bodies were unavailable
 }
 
 func readMeta(r kv.Reader, box []byte) (m meta, err error) {
@@ -286,12 +290,13 @@ func decodeMeta(raw []byte) (m meta, err error) {
 		}
 		n[i], raw = v, raw[k:]
 	}
-	return meta{below: store.UID(n[0]), messages: int(n[1]), bytes: int64(n[2]), cleaned: n[3], at: int64(n[4])}, nil
+	deferred, _ := binary.Uvarint(raw) // older versions do not write it
+	return meta{below: store.UID(n[0]), messages: int(n[1]), bytes: int64(n[2]), cleaned: n[3], at: int64(n[4]), deferred: int(min(deferred, n[1]))}, nil
 }
 
 func (m meta) encode() []byte {
 	var b []byte
-	for _, n := range [...]uint64{uint64(m.below), uint64(max(m.messages, 0)), uint64(max(m.bytes, 0)), m.cleaned, uint64(max(m.at, 0))} {
+	for _, n := range [...]uint64{uint64(m.below), uint64(max(m.messages, 0)), uint64(max(m.bytes, 0)), m.cleaned, uint64(max(m.at, 0)), uint64(max(m.deferred, 0))} {
 		b = binary.AppendUvarint(b, n)
 	}
 	return b

@@ -37,6 +37,7 @@ type fakeMail struct {
 	views, opened, readBytes atomic.Int64
 	unread                   error // of OpenBody
 	notReady                 error
+	fetch                    func(ctx context.Context, email int) error // nil: all bodies are local
 }
 
 const account store.AccountID = 7
@@ -105,13 +106,19 @@ func (f *fakeMail) setReady(err error) {
 	f.notReady = err
 }
 
-func (f *fakeMail) OpenBody(_ context.Context, id store.BodyID) (Body, error) {
+func (f *fakeMail) OpenBody(ctx context.Context, id store.BodyID) (Body, error) {
+	at := int(id[0])<<16 | int(id[1])<<8 | int(id[2])
+	if f.fetch != nil {
+		if err := f.fetch(ctx, at+1); err != nil {
+			return nil, err
+		}
+	}
 	if f.opened.Add(1); f.onOpen != nil {
 		f.onOpen()
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return fakeBody{bytes.NewReader(f.raw[int(id[0])<<16|int(id[1])<<8|int(id[2])]), &f.readBytes}, f.unread
+	return fakeBody{bytes.NewReader(f.raw[at]), &f.readBytes}, f.unread
 }
 
 type fakeBody struct {

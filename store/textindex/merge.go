@@ -74,6 +74,9 @@ func (w *worker) copyBlock(box []byte, list listed, keep func(store.UID) bool) e
 		if to[i] = b.addMessage(uid, list.bytes[i]); list.open.has(i) {
 			b.open.add(to[i])
 		}
+		if list.deferred.has(i) {
+			b.deferred.add(to[i])
+		}
 	}
 	for sec, words := range map[section]*collected{sectionHeader: &b.header, sectionBody: &b.body} {
 		if err := w.copyWords(blockKey(box, sec, first), words, kept, &to); err != nil {

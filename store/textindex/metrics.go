@@ -70,7 +70,7 @@ func (c *collector) measure(x *Index) (all []prometheus.Metric) {
 func (x *Index) setGauges() {
 	waiting := 0
 	for j := range x.backlog.all {
-		waiting += j.waiting
+		waiting += j.waiting + j.deferred
 	}
 	x.cfg.Metrics.Waiting.Set(float64(waiting))
 	x.mu.RLock()

@@ -8,12 +8,13 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/bodywait"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // reader adds the words of messages to a block, one message at a time.
 type reader struct {
-	mail     Mail
+	openBody bodywait.Opener[Body]
 	pace     *pace
 	splitter *splitter
 	buf      []byte
@@ -28,8 +29,8 @@ type reader struct {
 // readBytes is how much text is read at once.
 const readBytes = 16 << 10
 
-func newReader(mail Mail, p *pace) *reader {
-	r := &reader{mail: mail, pace: p, buf: make([]byte, readBytes)}
+func newReader(openBody bodywait.Opener[Body], p *pace) *reader {
+	r := &reader{openBody: openBody, pace: p, buf: make([]byte, readBytes)}
 	r.splitter = newSplitter(r.addWord, func() { r.open = true })
 	r.splitter.upcoming = func(words [][]byte) { r.words.prefetch(words) }
 	return r
@@ -43,13 +44,17 @@ func (r *reader) addWord(word []byte) {
 }
 
 // add appends a message to a block. email is nil if the message is gone. After an error the
-// message is in the block too, as one that each search has to read.
+// message is in the block too, as one that each search has to read. If the error is
+// temporary, the message is also marked for another attempt.
 func (r *reader) add(ctx context.Context, b *block, msg newEntry, email *storepb.Email) error {
 	r.place, r.words, r.bytes, r.open = b.addMessage(msg.uid, msg.bytes), &b.body, 0, false
 	err := r.read(ctx, b, email)
 	r.splitter.End() // an error may have left text behind
 	if err != nil || r.open {
 		b.open.add(r.place)
+	}
+	if errors.Is(err, store.ErrUnavailable) {
+		b.deferred.add(r.place)
 	}
 	return err
 }
@@ -62,7 +67,7 @@ func (r *reader) read(ctx context.Context, b *block, email *storepb.Email) error
 	if err != nil {
 		return err
 	}
-	body, err := r.mail.OpenBody(ctx, bodyID)
+	body, err := r.openBody(ctx, bodyID)
 	if err != nil {
 		return err
 	}

@@ -74,7 +74,7 @@ func (x *Index) work(ctx context.Context) (next time.Time) {
 			return next
 		}
 		if w.reader == nil {
-			w.reader = newReader(x.cfg.Mail, &x.pace)
+			w.reader = newReader(x.outage.openBody, &x.pace)
 		}
 		// Each mailbox gets one block per round, so that a large mailbox does not hold up the others.
 		x.pace.behindSince = jobs[0].since
@@ -99,6 +99,8 @@ func (w *worker) do(ctx context.Context, j job) error {
 		return w.remove(j)
 	case !j.cleanAt.IsZero() && !j.cleanAt.After(j.taken):
 		return w.clean(ctx, j)
+	case j.waiting == 0 && j.deferred > 0:
+		return w.revisit(ctx, j)
 	}
 	return w.addBlock(ctx, j)
 }
@@ -121,7 +123,7 @@ func (x *Index) dueJobs() (jobs []job, next time.Time) {
 	}
 	now, quietAt := time.Now(), x.changes.latest().Add(quietTime)
 	for j := range x.backlog.all {
-		if at := j.dueAt(now, quietAt); at.After(now) {
+		if at := j.dueAt(now, quietAt, x.outage.until); at.After(now) {
 			next = earliest(next, at)
 			continue
 		}
@@ -135,7 +137,7 @@ func (x *Index) dueJobs() (jobs []job, next time.Time) {
 	return jobs, next
 }
 
-func (j *job) dueAt(now, quietAt time.Time) time.Time {
+func (j *job) dueAt(now, quietAt, outageUntil time.Time) time.Time {
 	switch {
 	case j.retryAt.After(now):
 		return j.retryAt
@@ -143,6 +145,8 @@ func (j *job) dueAt(now, quietAt time.Time) time.Time {
 		return now
 	case j.waiting > 0:
 		return earliest(j.cleanAt, earliest(j.since.Add(maxDelay), quietAt))
+	case j.deferred > 0:
+		return earliest(j.cleanAt, slices.MaxFunc([]time.Time{now, outageUntil, j.revisit.at}, time.Time.Compare))
 	}
 	return j.cleanAt
 }

@@ -89,8 +89,8 @@ func (r *rig) keepChanging(d time.Duration) {
 	}
 }
 
-// scrape returns the metrics, after it has compared the waiting messages with what Find knows.
-func (r *rig) scrape() (waiting, indexed int) {
+// gather returns the metrics.
+func (r *rig) gather() (waiting, indexed int) {
 	r.Helper()
 	synctest.Wait()
 	families, err := r.registry.Gather()
@@ -105,6 +105,13 @@ func (r *rig) scrape() (waiting, indexed int) {
 			indexed = int(f.Metric[0].Counter.GetValue())
 		}
 	}
+	return waiting, indexed
+}
+
+// scrape returns the metrics, after it has compared the waiting messages with what Find knows.
+func (r *rig) scrape() (waiting, indexed int) {
+	r.Helper()
+	waiting, indexed = r.gather()
 	want := 0
 	for mailbox, entries := range r.mail.entries {
 		m, err := readMeta(r.x.db, boxKey(account, store.MailboxID(mailbox)))
