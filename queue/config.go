@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/mime"
@@ -20,6 +21,7 @@ type Store interface {
 	Propose(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error)
 	View() *state.View
 	// OpenBody reads a message's bytes, wherever they are. For Rules the reader must be an io.ReaderAt, too.
+	// If ctx has ended, it still opens a body that is on this node (package bodywait).
 	OpenBody(ctx context.Context, id store.BodyID) (io.ReadCloser, error)
 	// AddMessage takes a message whose bytes write writes; write may fail, and is called once.
 	AddMessage(ctx context.Context, msg *storepb.AddMessage, write func(io.Writer) error) (*storepb.Result, error)
@@ -55,6 +57,9 @@ type Message struct {
 	LastWord func(ctx context.Context, recipients []*storepb.QueueEntry) (answer context.Context, err error)
 	// approach knows what other attempts met at the servers that this one finds; nil: nothing is known.
 	probe *hostProbe
+	// unavailable has the error of the last Open that failed with bodywait.ErrUnavailable. Copies
+	// of the Message share it.
+	unavailable *atomic.Pointer[error]
 }
 
 // Resolver finds who gets the mail of an address.

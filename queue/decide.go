@@ -30,6 +30,9 @@ type Outcome struct {
 	Untried bool
 	// GiveUpAfter is when a deferred recipient is given up, if that is earlier than the policy says; 0: it is not.
 	GiveUpAfter time.Duration
+	// bodyUnavailable comes with a deferred recipient. The fault is this site's, so the entry never
+	// expires of it. There is no warning either, for a DSN quotes the message.
+	bodyUnavailable bool
 }
 
 // answer is what the attempt met, with its codes if it was a reply.
@@ -60,6 +63,10 @@ func decide(p Policy, at moment, from string, e *storepb.QueueEntry, o Outcome) 
 			out.Notice = uint32(store.NoticeRelayed) // RFC 3461 §6.2.7.1: nobody behind us will say more
 		}
 	case store.AttemptDeferred:
+		out.DueUnixMs = at.unixMs + p.wait(attempts(e), seedOf(e)).Milliseconds()
+		if o.bodyUnavailable {
+			break
+		}
 		if e.OverLimit && !o.Untried {
 			return decide(p, at, from, e, Outcome{Result: store.AttemptFailed, Code: 552, Status: "5.2.2", Peer: o.Peer,
 				Reason: i18n.Stored("delivery.over-limit", "too much mail is already queued, so delivery was attempted only once: %s", o.answer())})
@@ -72,7 +79,6 @@ func decide(p Policy, at moment, from string, e *storepb.QueueEntry, o Outcome) 
 			return decide(p, at, from, e, Outcome{Result: store.AttemptFailed, Status: "5.4.7", Peer: o.Peer, // RFC 3463 §3.5: delivery time expired
 				Reason: i18n.Stored("delivery.expired", "gave up after %s; last error: %s", days(at.age(e)), o.answer())})
 		}
-		out.DueUnixMs = at.unixMs + p.wait(attempts(e), seedOf(e)).Milliseconds()
 		if p.late(at.age(e)) && !e.Warned && wants(from, e, store.NotifyDelay) {
 			out.Notice = uint32(store.NoticeDelayed)
 		}

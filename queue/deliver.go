@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
@@ -44,20 +43,21 @@ func (end *jobResult) note(outs []Outcome) {
 func (m *Manager) send(ctx context.Context, items []*activeEntry, way *hostProbe, lastWord func(context.Context, []*storepb.QueueEntry) (context.Context, error)) []Outcome {
 	entries := entriesOf(items)
 	msg, err := m.message(entries[0].Message)
-	if err == nil {
-		msg.LastWord, msg.probe = lastWord, way
-		outs := m.cfg.Sender.Send(ctx, msg, entries)
-		if len(outs) == len(entries) {
-			return outs
-		}
+	if err != nil {
+		m.cfg.Logger.Error("failed to start a delivery attempt", "err", err)
+		return all(entries, localError(err))
+	}
+	msg.LastWord, msg.probe = lastWord, way
+	outs := m.cfg.Sender.Send(ctx, msg, entries)
+	if len(outs) != len(entries) {
 		err = fmt.Errorf("%d outcomes for %d recipients", len(outs), len(entries))
+		m.cfg.Logger.Error("failed to start a delivery attempt", "err", err)
+		outs = all(entries, localError(err))
 	}
-	m.cfg.Logger.Error("failed to start a delivery attempt", "err", err)
-	all := make([]Outcome, len(entries))
-	for i := range all {
-		all[i] = Outcome{Result: store.AttemptDeferred, Code: 451, Status: "4.3.0", Reason: i18n.Stored("delivery.local-error", "local error: %s", err.Error())}
+	for i := range outs {
+		outs[i].bodyUnavailable = msg.bodyError() != nil
 	}
-	return all
+	return outs
 }
 
 // message is a message that waits, with how to read it.
@@ -76,12 +76,9 @@ func (m *Manager) message(id uint64) (*Message, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Message{QueueMessage: msg, Summary: email.Summary, Open: func(ctx context.Context) (io.ReadCloser, error) {
-		// Bytes that another node has are brought here first, which a large message on a slow line between the nodes must have time for.
-		ctx, cancel := context.WithTimeout(ctx, m.cfg.Inside)
-		defer cancel()
-		return m.cfg.Store.OpenBody(ctx, body)
-	}}, nil
+	out := &Message{QueueMessage: msg, Summary: email.Summary}
+	m.attachBody(out, body)
+	return out, nil
 }
 
 // orphansEvery is how often a Manager looks for attempts that nobody makes.

@@ -22,6 +22,10 @@ func (m *Manager) judge(ctx, writing context.Context, items []*activeEntry) erro
 	if err != nil {
 		return err
 	}
+	// The sender check, the filters and the recipients' blocked senders all need the body.
+	if err := msg.checkBody(ctx); err != nil {
+		return m.deferUnavailable(writing, items, err)
+	}
 	if held, err := m.holdIfRevoked(ctx, msg, items); held || err != nil {
 		return err
 	}
@@ -45,6 +49,9 @@ func (m *Manager) check(ctx, writing context.Context, msg *Message, items []*act
 		return nil
 	}
 	v, err := m.cfg.Judge.Judge(ctx, m.asItCame(msg), entriesOf(items))
+	if err := msg.bodyError(); err != nil { // the verdict is not about the whole message
+		return m.deferUnavailable(writing, items, err)
+	}
 	if err != nil {
 		m.cfg.Logger.Warn("failed to filter a queued message; deferring it", "msg", msg.QueueId, "err", err)
 		v = Verdict{Tempfail: true, Stranger: v.Stranger, Reason: i18n.Stored("delivery.filtering-failed", "filtering failed: %s", err.Error())}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/bodywait"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -28,8 +29,9 @@ type Manager struct {
 	running       atomic.Int64  // jobs
 	awaited       atomic.Int64  // jobs that sent a message to its end; most wait for the answer
 	telling       turns
-	overloaded    atomic.Bool  // entries wait for nothing but a free job
-	untold        atomic.Int64 // when a notice for a postmaster found none, Unix milliseconds; 0: the last one found one
+	bodyWait      bodywait.Budget // keeps unavailable bodies from taking up the jobs
+	overloaded    atomic.Bool     // entries wait for nothing but a free job
+	untold        atomic.Int64    // when a notice for a postmaster found none, Unix milliseconds; 0: the last one found one
 
 	mu       sync.Mutex
 	hints    []entryID                // entries that changed; guarded by mu

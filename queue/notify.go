@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/bodywait"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -81,7 +82,7 @@ func (m *Manager) Untold() bool {
 
 // tellLater puts off what cannot be told of recipients who are dealt with.
 func (m *Manager) tellLater(writing context.Context, entries []*storepb.QueueEntry, why error) error {
-	if passing(why) {
+	if passing(why) && !errors.Is(why, bodywait.ErrUnavailable) { // a body may be unavailable for days
 		return nil
 	}
 	now := m.cfg.Now()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/bodywait"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -64,6 +65,8 @@ func (m *Manager) placeRuled(ctx, writing context.Context, it *activeEntry) erro
 	switch {
 	case err == nil:
 		return m.place(ctx, writing, []*activeEntry{it}, ruling)
+	case errors.Is(err, bodywait.ErrUnavailable):
+		return m.deferUnavailable(writing, []*activeEntry{it}, err)
 	case passing(err) || errors.Is(ctx.Err(), context.Canceled):
 		return err
 	}

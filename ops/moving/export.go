@@ -88,7 +88,7 @@ func exportFolder(ctx context.Context, n *node, c Streamer, account uint64, f ad
 			}
 			ask.From = m.UID + 1
 			if m.Bytes < 0 {
-				r.add(Problem{Where: fmt.Sprintf("%s, UID %d", f.Name, m.UID), Reason: "no reachable node has the message body"})
+				r.add(Problem{Where: fmt.Sprintf("%s, UID %d", f.Name, m.UID), Reason: "the message body is unavailable on the nodes and in the object store; export again later"})
 				continue
 			}
 			if err := out.Message(m); err != nil {

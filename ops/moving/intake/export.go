@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/bodywait"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -93,11 +94,11 @@ func (i *Intake) exportPart(a store.AccountID, m store.MailboxID, from store.UID
 }
 
 func (i *Intake) exportMessage(ctx context.Context, m exported, w io.Writer) error {
-	body, err := i.replica.OpenBody(ctx, m.body)
+	body, err := bodywait.Open(ctx, &i.exportWait, i.replica.OpenBody, m.body)
 	switch {
 	case errors.Is(err, store.ErrNotFound): // it was expunged since
 		return nil
-	case errors.Is(err, store.ErrUnavailable):
+	case errors.Is(err, store.ErrUnavailable): // the client names the message, and its export fails
 		m.head.Bytes = -1
 	case err != nil:
 		return err

@@ -13,6 +13,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/pop3"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/bodywait"
 	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
@@ -21,7 +22,8 @@ import (
 
 // Intake takes mail into accounts of this cluster, and hands it out, for administrators.
 type Intake struct {
-	replica *replica.Replica
+	replica    *replica.Replica
+	exportWait bodywait.Budget // shared, because an export makes one call for each folder
 }
 
 // New makes an Intake, whose methods Register makes known.

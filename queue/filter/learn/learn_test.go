@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/filter/bayes"
@@ -143,6 +144,36 @@ func TestOtherProgramsCatchUpAndPassOverWhatTheyCannotTake(t *testing.T) {
 		if len(taught) != want {
 			t.Errorf("%d taught, want %d", len(taught), want)
 		}
+	}
+}
+
+// oneUnavailable cannot read the first body that it is asked for.
+type oneUnavailable struct {
+	*office
+	body store.BodyID
+}
+
+func (o *oneUnavailable) OpenBody(ctx context.Context, id store.BodyID) (io.ReadCloser, error) {
+	if o.body == (store.BodyID{}) || o.body == id {
+		o.body = id
+		return nil, store.ErrUnavailable
+	}
+	return o.office.OpenBody(ctx, id)
+}
+
+func TestLearnerWaitsADayForAnUnavailableExample(t *testing.T) {
+	o := newOffice(t, 3)
+	o.transfer("INBOX", "Junk", true)
+	o.learns(3, 0)
+	o.site.store = &oneUnavailable{office: o}
+	taught := map[string]bool{}
+	learner := func(_ context.Context, _ bool, message []byte) error { taught[string(message)] = true; return nil }
+	if err := o.site.Teach(t.Context(), "a", learner); !errors.Is(err, store.ErrUnavailable) || len(taught) > 0 {
+		t.Errorf("%d taught, %v", len(taught), err)
+	}
+	o.site.waitingSince["a"] = time.Now().Add(-maxBodyWait)
+	if o.must(o.site.Teach(t.Context(), "a", learner)); len(taught) != 2 {
+		t.Errorf("after a day %d were taught, want 2", len(taught))
 	}
 }
 

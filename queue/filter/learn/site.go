@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumail/quorumail/queue/filter/score"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/bodywait"
 	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -22,7 +23,11 @@ type Store interface {
 
 // Site is a score.Site out of the replicated state. It may be used by many at once.
 type Site struct {
-	store Store
+	store    Store
+	bodyWait bodywait.Budget
+
+	teaching     sync.Mutex
+	waitingSince map[string]time.Time // by learner: since when its next example is unavailable; guarded by teaching
 
 	reading sync.Mutex // one readExamples at a time, so that none puts back an older state
 
@@ -46,7 +51,7 @@ var _ score.Site = (*Site)(nil)
 
 // New makes a Site. Its classifier knows nothing before Follow.
 func New(s Store) *Site {
-	return &Site{store: s, people: score.NewPeople(nil, nil), unsaved: map[correspondent]bool{}}
+	return &Site{store: s, people: score.NewPeople(nil, nil), unsaved: map[correspondent]bool{}, waitingSince: map[string]time.Time{}}
 }
 
 // stepTime bounds one command, and one message's reading or teaching.
@@ -64,7 +69,7 @@ func (s *Site) open(ctx context.Context, email uint64) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.store.OpenBody(ctx, store.BodyID(e.BodyId))
+	return bodywait.Open(ctx, &s.bodyWait, s.store.OpenBody, store.BodyID(e.BodyId))
 }
 
 // People implements score.Site. They are read again after a second, and less often where there are thousands.

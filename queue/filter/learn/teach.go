@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorumail/quorumail/queue/filter/bayes"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/bodywait"
 	"github.com/quorumail/quorumail/store/record"
 )
 
@@ -20,6 +21,8 @@ const (
 	dayMs = 24 * 3600 * 1000
 	// maxTaughtBytes bounds what a learner is shown of a message.
 	maxTaughtBytes = 512 << 10
+	// maxBodyWait is how long a learner waits for an unavailable example, which may be lost for good.
+	maxBodyWait = 24 * time.Hour
 )
 
 // cursors holds, by a learner's name, the revision of the last example that it was shown.
@@ -41,7 +44,7 @@ func (s *Site) Teach(ctx context.Context, name string, learner Learner) error {
 	unseen := s.examples().oldestFirst(func(e *example) bool { return e.revision > cursor.Value && e.source.hasMessage() })
 	done := 0
 	for i := range unseen {
-		if err = s.showFirst(ctx, learner, unseen[i:]); err != nil {
+		if err = s.showFirst(ctx, name, learner, unseen[i:]); err != nil {
 			break
 		}
 		// The examples of one command share a revision, so the cursor cannot stop among them.
@@ -58,13 +61,31 @@ func (s *Site) Teach(ctx context.Context, name string, learner Learner) error {
 }
 
 // showFirst fails only if the learner does not take the newest example either. Otherwise the fault is that one message's, which must not block the rest.
-func (s *Site) showFirst(ctx context.Context, learner Learner, unseen []*example) error {
+// An unavailable body is waited for first: the newest example is local, and says nothing about it.
+func (s *Site) showFirst(ctx context.Context, name string, learner Learner, unseen []*example) error {
 	err := store.IgnoreNotFound(s.show(ctx, learner, unseen[0]))
+	if s.waitsForBody(name, err) {
+		return err
+	}
 	if err == nil || len(unseen) == 1 || s.show(ctx, learner, unseen[len(unseen)-1]) != nil {
 		return err
 	}
 	_ = s.show(ctx, learner, unseen[0]) // its last chance: the learner may have come back just now
 	return nil
+}
+
+// waitsForBody reports whether a learner should wait for the example that failed with err.
+func (s *Site) waitsForBody(name string, err error) bool {
+	s.teaching.Lock()
+	defer s.teaching.Unlock()
+	if !errors.Is(err, bodywait.ErrUnavailable) {
+		delete(s.waitingSince, name)
+		return false
+	}
+	if s.waitingSince[name].IsZero() {
+		s.waitingSince[name] = time.Now()
+	}
+	return time.Since(s.waitingSince[name]) < maxBodyWait
 }
 
 func (s *Site) show(ctx context.Context, learner Learner, e *example) error {
