@@ -8,6 +8,7 @@ type Problem struct {
 	Status int    `json:"status"`
 	Detail string `json:"detail"`
 	Limit  string `json:"limit,omitempty"`
+	Cause  string `json:"cause,omitempty"` // see MethodError.Cause
 }
 
 // NewProblem makes one of a kind that JMAP names, such as "notJSON"; "": the status says all.
@@ -33,11 +34,13 @@ func (p *Problem) Error() string { return p.Detail }
 type MethodError struct {
 	Type        string `json:"type"`
 	Description string `json:"description,omitempty"`
+	// Cause is our extension. "bodyUnavailable" says that only the content of a message cannot be read now.
+	Cause string `json:"cause,omitempty"`
 }
 
 // Fail makes a MethodError of a type, such as "stateMismatch".
 func Fail(kind, format string, args ...any) *MethodError {
-	return &MethodError{kind, fmt.Sprintf(format, args...)}
+	return &MethodError{Type: kind, Description: fmt.Sprintf(format, args...)}
 }
 
 // InvalidArguments is the most common MethodError.

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/bodywait"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -28,7 +29,7 @@ func (c *Call) OpenBlob(ctx context.Context, id string) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, err
 	}
-	body, err := c.Store.OpenBody(ctx, store.BodyID(email.BodyId))
+	body, err := bodywait.Open(ctx, nil, c.Store.OpenBody, store.BodyID(email.BodyId))
 	if err != nil || len(blobID.Part) == 0 {
 		return body, err
 	}

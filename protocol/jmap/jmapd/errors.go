@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/bodywait"
 )
 
 // reply is what clients are told of an error: by HTTP, by a method, and of one record. Without a text the error's own is fit for them.
@@ -24,6 +25,7 @@ var replies = []reply{
 	// RFC 8620 §3.6.2: serverPartialFail is the only error after which something may have changed.
 	{store.ErrUnknownOutcome, http.StatusServiceUnavailable, "serverPartialFail", "", "outcome unknown: the change may have been applied, check before retrying"},
 	{store.ErrNoSpace, http.StatusServiceUnavailable, "serverUnavailable", "", "the server's disk is full: try again later"},
+	{bodywait.ErrUnavailable, http.StatusServiceUnavailable, "serverUnavailable", "", "the content of a message is temporarily unavailable: try again later"},
 	{store.ErrUnavailable, http.StatusServiceUnavailable, "serverUnavailable", "", later},
 	{store.ErrConflict, http.StatusServiceUnavailable, "serverUnavailable", "", later},
 	{context.Canceled, http.StatusServiceUnavailable, "serverUnavailable", "", later},
@@ -34,6 +36,14 @@ var replies = []reply{
 	{store.ErrDenied, http.StatusForbidden, "forbidden", "forbidden", ""},
 	{store.ErrOverQuota, http.StatusInsufficientStorage, "forbidden", "overQuota", ""},
 	{store.ErrTooLarge, http.StatusRequestEntityTooLarge, "requestTooLarge", "tooLarge", ""},
+}
+
+// cause lets the webmail tell a message that cannot be read from a server that is worth retrying.
+func (r reply) cause() string {
+	if errors.Is(r.err, bodywait.ErrUnavailable) {
+		return "bodyUnavailable"
+	}
+	return ""
 }
 
 // replyTo has no err where the table does not know it.
@@ -81,7 +91,7 @@ func (s *Server) methodError(err error) *jmap.MethodError {
 		return e
 	}
 	r := s.logged(err)
-	return jmap.Fail(r.method, "%s", r.text)
+	return &jmap.MethodError{Type: r.method, Description: r.text, Cause: r.cause()}
 }
 
 func (s *Server) problem(err error) *jmap.Problem {
@@ -92,7 +102,9 @@ func (s *Server) problem(err error) *jmap.Problem {
 		return jmap.NewProblem(http.StatusNotFound, "", "%s", e.Description)
 	}
 	r := s.logged(err)
-	return jmap.NewProblem(r.status, "", "%s", r.text)
+	p := jmap.NewProblem(r.status, "", "%s", r.text)
+	p.Cause = r.cause()
+	return p
 }
 
 func (s *Server) writeProblem(w http.ResponseWriter, r *http.Request, err error) {

@@ -29,9 +29,10 @@ type Rig struct {
 	// Memory is the budget that Serve gives the server. All of it must be free when the test ends.
 	Memory *membudget.Budget
 
-	t   testing.TB
-	log *alone
-	web *httptest.Server
+	t     testing.TB
+	log   *alone
+	blobs *hidingBlobs
+	web   *httptest.Server
 }
 
 // SessionHeader, in Client.Header, makes the rig take a request for one of the mail page, with that jmapd.User.Session.
@@ -47,8 +48,8 @@ func NewAt(t testing.TB, dir string, version uint32) *Rig {
 	var err error
 	r.Machine, err = state.Open(state.Config{Dir: dir, Self: Self, Blobs: blobs, OnFatal: func(err error) { t.Error(err) }})
 	r.must(err)
-	r.log = &alone{machine: r.Machine}
-	r.Store, err = replica.New(replica.Config{Self: Self, DataIncarnation: [16]byte{1}, Machine: r.Machine, Blobs: blobs, Log: r.log, Peers: r.log, Name: "n1",
+	r.log, r.blobs = &alone{machine: r.Machine}, &hidingBlobs{Store: blobs}
+	r.Store, err = replica.New(replica.Config{Self: Self, DataIncarnation: [16]byte{1}, Machine: r.Machine, Blobs: r.blobs, Log: r.log, Peers: r.log, Name: "n1",
 		FreeBytes: func() (int64, error) { return 1 << 40, nil }, SpoolDir: t.TempDir()})
 	r.must(err)
 	r.must(r.log.apply(state.Entry{Configuration: &storepb.LogPosition{ConfigurationIndex: 1, Servers: []*storepb.ConfiguredServer{{Id: Self, Voter: true}}}}))

@@ -9,6 +9,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/bodywait"
 )
 
 type copyArgs struct {
@@ -75,7 +76,7 @@ func (a *account) writeMessage(ctx context.Context, w io.Writer, e mailindex.Ema
 	if err != nil {
 		return err
 	}
-	body, err := a.call.Store.OpenBody(ctx, store.BodyID(record.BodyId))
+	body, err := bodywait.Open(ctx, nil, a.call.Store.OpenBody, store.BodyID(record.BodyId))
 	if err != nil {
 		return err
 	}

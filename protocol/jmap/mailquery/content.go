@@ -62,14 +62,9 @@ func (q *Query) anywhere(ctx context.Context, p *mime.Pattern) test {
 	for _, field := range []string{"subject", "from", "to", "cc", "bcc"} {
 		places = append(places, q.inField(ctx, field, p))
 	}
-	inFileName := q.onMessage(ctx, func(ctx context.Context, m *Message) (found bool, err error) {
-		s, _, err := m.unwrapped(ctx)
-		if err == nil {
-			s.Walk(func(part *mime.Part) { found = found || p.In(part.FileName()) })
-		}
-		return found, err
-	})
-	return all(q.indexed(ctx, textindex.Query{Pattern: p, Headers: true}, all()), some(append(places, q.inBody(ctx, p), inFileName)...))
+	inFileName := q.onMessage(ctx, func(ctx context.Context, m *Message) (bool, error) { return m.hasFileName(ctx, p) })
+	somewhere := some(append(places, q.inBody(ctx, p), inFileName)...)
+	return q.indexed(ctx, textindex.Query{Pattern: p, Headers: true}, somewhere, somewhere)
 }
 
 func (q *Query) inField(ctx context.Context, name string, p *mime.Pattern) test {
@@ -77,12 +72,12 @@ func (q *Query) inField(ctx context.Context, name string, p *mime.Pattern) test 
 		values, err := m.fieldValues(ctx, name)
 		return slices.ContainsFunc(values, func(v string) bool { return p.Empty() || slices.ContainsFunc(mime.SearchedValues(name, v), p.In) }), err
 	})
-	return q.indexed(ctx, textindex.Query{Pattern: p, Field: name}, t)
+	return q.indexed(ctx, textindex.Query{Pattern: p, Field: name}, all(), t)
 }
 
 func (q *Query) inBody(ctx context.Context, p *mime.Pattern) test {
 	searcher := mime.NewSearcher(p, false)
-	return q.indexed(ctx, textindex.Query{Pattern: p}, q.onMessage(ctx, func(ctx context.Context, m *Message) (bool, error) {
+	return q.indexed(ctx, textindex.Query{Pattern: p}, all(), q.onMessage(ctx, func(ctx context.Context, m *Message) (bool, error) {
 		structure, raw, err := m.parts(ctx)
 		if err != nil {
 			return false, err
@@ -95,15 +90,23 @@ func (q *Query) onMessage(ctx context.Context, f func(context.Context, *Message)
 	return func(e mailindex.Email) bool { return read(ctx, q, e.ID(), f) }
 }
 
-// readWithoutIndex is how many messages are read before the index of texts is asked: that takes about as long.
+// readWithoutIndex is how many messages are read before the index of texts is asked: that takes
+// about as long. A body that is not on this node is never fetched before the index was asked.
 const readWithoutIndex = 64
 
 // indexed lets the index of texts decide where it knows the message, and another test elsewhere.
-func (q *Query) indexed(ctx context.Context, what textindex.Query, otherwise test) test {
+// A message that the index finds must also pass confirm.
+func (q *Query) indexed(ctx context.Context, what textindex.Query, confirm, otherwise test) test {
 	tried, of := 0, map[store.MailboxID]*textindex.Found{}
 	return func(e mailindex.Email) bool {
-		if tried++; tried <= readWithoutIndex || q.searcher.Texts == nil {
+		if q.searcher.Texts == nil {
 			return otherwise(e)
+		}
+		if tried++; tried <= readWithoutIndex {
+			var matches bool
+			if q.withLocalBodies(func() { matches = otherwise(e) }) {
+				return matches
+			}
 		}
 		found, uid := of[e[0].Mailbox], e[0].UID
 		if found == nil {
@@ -117,6 +120,6 @@ func (q *Query) indexed(ctx context.Context, what textindex.Query, otherwise tes
 			return otherwise(e)
 		}
 		_, has := slices.BinarySearch(found.Has, uid)
-		return has
+		return has && confirm(e)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/bodywait"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/storepb"
 	"github.com/quorumail/quorumail/store/textindex"
@@ -19,8 +20,9 @@ type Message struct {
 	Store  *replica.Replica
 	Record *storepb.Email
 
-	summary *mime.Summary
-	body    textindex.Body
+	summary   *mime.Summary
+	body      textindex.Body
+	localOnly bool // Open fails with bodywait.ErrNotLocal instead of fetching the body
 	// Memory for parsing the message and its header, from the lease of the first context that needs it.
 	structure, header, wrappers *membudget.Scratch
 }
@@ -48,13 +50,21 @@ func (m *Message) Close() {
 // Open gives the raw bytes.
 func (m *Message) Open(ctx context.Context) (*io.SectionReader, error) {
 	if m.body == nil {
-		body, err := m.Store.OpenBody(ctx, store.BodyID(m.Record.BodyId))
+		body, err := m.openBody(ctx)
 		if err != nil {
 			return nil, fmt.Errorf("open a message: %w", err)
 		}
 		m.body = body
 	}
 	return io.NewSectionReader(m.body, 0, m.body.Size()), nil
+}
+
+func (m *Message) openBody(ctx context.Context) (textindex.Body, error) {
+	id := store.BodyID(m.Record.BodyId)
+	if m.localOnly {
+		return bodywait.Local(ctx, m.Store.OpenBody, id)
+	}
+	return bodywait.Open(ctx, nil, m.Store.OpenBody, id)
 }
 
 // Summary is the stored one, or one made from the body where that cannot be read or lacks a structure that is needed.
@@ -129,6 +139,27 @@ func (m *Message) unwrapped(ctx context.Context) (*mime.Structure, io.ReaderAt, 
 		return nil, nil, err
 	}
 	return mime.Unwrap(s, raw, mime.UnwrapOptions{Reserve: func() error { return reserve(ctx, &m.wrappers, mime.UnwrapMemory(s.Size)) }})
+}
+
+// hasFileName reports whether the name of a part matches. It reads the body only to look for files
+// inside wrappers.
+func (m *Message) hasFileName(ctx context.Context, p *mime.Pattern) (bool, error) {
+	summary, err := m.Summary(ctx, true)
+	if err != nil {
+		return false, err
+	}
+	s := summary.Structure
+	matches := func() (found bool) {
+		s.Walk(func(part *mime.Part) { found = found || p.In(part.FileName()) })
+		return found
+	}
+	if found := matches(); !s.MayHaveWrapper() || found && !s.DeclaresWrapper() {
+		return found, nil
+	}
+	if s, _, err = m.unwrapped(ctx); err != nil {
+		return false, err
+	}
+	return matches(), nil
 }
 
 func (m *Message) hasAttachment(ctx context.Context) (bool, error) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
@@ -11,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/sortkey"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/bodywait"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/textindex"
@@ -51,6 +53,7 @@ type Query struct {
 	message   Message
 	messageID store.EmailID
 	err       error
+	localOnly bool // see withLocalBodies
 }
 
 // maxFilterMemory is what the largest filter that jmap.ParseFilter accepts takes to parse.
@@ -108,9 +111,23 @@ func read[T any](ctx context.Context, q *Query, id store.EmailID, f func(context
 		q.message.Record, q.err = q.account.View.Email(id)
 	}
 	if q.err == nil {
+		q.message.localOnly = q.localOnly
 		answer, q.err = f(ctx, &q.message)
 	}
 	return answer
+}
+
+// withLocalBodies calls f, in which read fetches no body from elsewhere. It reports whether that
+// was enough; if not, the result of f means nothing.
+func (q *Query) withLocalBodies(f func()) (enough bool) {
+	before, failedBefore := q.localOnly, q.err
+	q.localOnly = true
+	f()
+	if q.localOnly = before; failedBefore == nil && errors.Is(q.err, bodywait.ErrNotLocal) {
+		q.err = nil
+		return false
+	}
+	return true
 }
 
 func (q *Query) leaveMessage() {

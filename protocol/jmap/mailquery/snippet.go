@@ -31,7 +31,12 @@ func (q *Query) Snippet(ctx context.Context, id store.EmailID) (subject, preview
 		subject = mark(oneLine(mime.DecodeHeader(text)), patterns, maxSubjectBytes)
 	}
 	if patterns := sought(q.filter, "body", true); len(patterns) > 0 {
-		preview = mark(fromFirst(oneLine(read(ctx, q, id, bodyText)), patterns), patterns, maxPreviewBytes)
+		// A page of results must not wait for the object store, and RFC 8621 §5 allows for no snippet.
+		var text string
+		if !q.withLocalBodies(func() { text = read(ctx, q, id, bodyText) }) {
+			text = read(ctx, q, id, storedPreview)
+		}
+		preview = mark(fromFirst(oneLine(text), patterns), patterns, maxPreviewBytes)
 	}
 	return subject, preview, q.err
 }
@@ -46,6 +51,14 @@ func sought(f *jmap.Filter, where string, wanted bool) (patterns []*mime.Pattern
 		patterns = append(patterns, sought(c, where, wanted != (f.Operator == "NOT"))...)
 	}
 	return patterns
+}
+
+func storedPreview(ctx context.Context, m *Message) (string, error) {
+	summary, err := m.Summary(ctx, false)
+	if err != nil {
+		return "", err
+	}
+	return summary.Preview, nil
 }
 
 func bodyText(ctx context.Context, m *Message) (string, error) {

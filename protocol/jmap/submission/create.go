@@ -21,6 +21,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
+	"github.com/quorumail/quorumail/store/bodywait"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -155,7 +156,7 @@ func (x *sending) open(ctx context.Context, scratch *membudget.Scratch) (blob.Re
 	if err := scratch.Need(min(buffersBytes, 4*stored.RawBytes) + mime.HeaderMemory(headerBytes)); err != nil {
 		return nil, nil, err
 	}
-	body, err := x.cfg.Store.OpenBody(ctx, store.BodyID(stored.BodyId))
+	body, err := bodywait.Open(ctx, nil, x.cfg.Store.OpenBody, store.BodyID(stored.BodyId))
 	if err != nil {
 		return nil, nil, err
 	}

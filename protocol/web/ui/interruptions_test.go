@@ -42,6 +42,30 @@ func TestActionsOutlastLostAnswersAndLogins(t *testing.T) {
 	p.holds("Ships", 0)
 }
 
+func TestUnavailableBodyLeavesTheRestUsable(t *testing.T) {
+	onlyLong(t)
+	p := newPage(t, variant{language: "vi"})
+	p.fillOffice()
+	var outage atomic.Bool
+	outage.Store(true)
+	p.intercept(func(w http.ResponseWriter, r *http.Request, nodes http.Handler) {
+		body, _ := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		if outage.Load() && (bytes.Contains(body, []byte(`"preview"`)) || bytes.Contains(body, []byte("fetchHTMLBodyValues"))) {
+			io.WriteString(w, `{"methodResponses": [["error", {"type": "serverUnavailable", "cause": "bodyUnavailable"}, "0"]]}`)
+			return
+		}
+		nodes.ServeHTTP(w, r)
+	})
+	p.open("")
+	p.lists("Báo giá", "Lịch nghỉ", "Hóa đơn", "Shipping")
+	p.click(".thread a", "Shipping")
+	p.see(".message [role=alert]", "Tạm thời không đọc được nội dung thư")
+	outage.Store(false)
+	p.click(".message [role=alert] button", "Thử lại")
+	p.see(".message-content", "")
+}
+
 func TestNewVersionIsOffered(t *testing.T) {
 	onlyLong(t)
 	p := newPage(t, variant{language: "en"})

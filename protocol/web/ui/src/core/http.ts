@@ -40,11 +40,17 @@ export async function persist<T>(attempt: (n: number) => Promise<T | undefined>,
   }
 }
 
+/** Whether a download failed because the message is unavailable. That may last for hours, and the server works. */
+export async function lacksBody(response: Response): Promise<boolean> {
+  return response.status === 503 && (await response.clone().json().catch(() => undefined))?.cause === 'bodyUnavailable';
+}
+
 /** Repeats `send` until a node answers. A 401 waits for the user to log in, except under /auth/, where it is the answer. */
 export function answered(path: string, send: (attempt: number) => Promise<Response>, abort?: AbortSignal | null): Promise<Response> {
   return persist(async attempt => {
     for (;;) {
       const response = await send(attempt).catch(() => undefined);
+      if (response && (await lacksBody(response))) return response;
       // 502 and 504 are a balancer's word for a dead node.
       if (!response || [502, 503, 504].includes(response.status)) return undefined;
       if (response.status !== 401 || path.startsWith('/auth/')) return response;

@@ -1,6 +1,6 @@
 // The JMAP client (RFC 8620). Every request may reach the cluster more than once: see http.ts.
 import { signal } from '@preact/signals';
-import { answered, loginNeeded, persist, postJSON, request } from './http';
+import { answered, lacksBody, loginNeeded, persist, postJSON, request } from './http';
 import type { Email, GetResult, Problem, Session, SetResult } from './types';
 
 /** Undefined until the user has logged in for the first time. */
@@ -21,8 +21,9 @@ export class JmapError extends Error {
   }
 }
 
-async function successful(response: Response): Promise<Response> {
+export async function successful(response: Response): Promise<Response> {
   if (response.ok) return response;
+  if (await lacksBody(response)) throw new JmapError({ type: 'bodyUnavailable' });
   const problem = await response.json().catch(() => ({}));
   const tooLarge = response.status === 413 || problem.limit?.startsWith('maxSize');
   throw new JmapError({ type: tooLarge ? 'tooLarge' : (problem.type ?? `HTTP ${response.status}`), description: problem.detail });
@@ -52,6 +53,8 @@ export function batch<T extends unknown[]>(calls: Call[], abort?: AbortSignal): 
     if (response.status === 429) return undefined;
     const answers: [string, Problem, string][] = (await (await successful(response)).json()).methodResponses;
     const problem = answers.find(([name]) => name === 'error')?.[1];
+    // A change keeps being retried: the calls before the failed one may have taken effect.
+    if (problem?.cause === 'bodyUnavailable' && !calls.some(([method]) => method.endsWith('/set'))) throw new JmapError({ type: 'bodyUnavailable' });
     if (problem?.type === 'serverUnavailable' || problem?.type === 'serverPartialFail') return undefined;
     if (problem?.type === 'accountNotFound') await loadSession();
     if (problem) throw new JmapError(problem);

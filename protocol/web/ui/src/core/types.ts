@@ -86,6 +86,8 @@ export interface QueryResult {
 export interface Problem {
   type: string;
   description?: string;
+  /** 'bodyUnavailable': only the content of a message cannot be read now. */
+  cause?: string;
   properties?: string[];
   existingId?: string;
   reasons?: Record<string, string>;

@@ -7,6 +7,7 @@ import { Button, IconButton } from './Button';
 import { modals } from './Dialog';
 
 const causes = words('errors', {
+  bodyUnavailable: 'Message content is temporarily unavailable. Try again later.',
   forbidden: 'You do not have permission to do this.',
   forwardingLimit: 'You have reached today’s limit for adding forwarding addresses. Try again tomorrow.',
   notFound: 'This item no longer exists.',

@@ -1,5 +1,5 @@
 // Asks the server for rows of a list.
-import { batch, call, get, limit, ref, type Call } from '../core/jmap';
+import { batch, call, get, JmapError, limit, ref, type Call } from '../core/jmap';
 import type { EmailSummary, GetResult, QueryResult, Thread } from '../core/types';
 import type { Filter } from '../search/parse';
 import { shownIn, type View } from './view';
@@ -36,25 +36,43 @@ export const summaryProperties = [...memberProperties, 'to', 'subject', 'receive
 
 export const chunkSize = () => Math.min(500, limit('maxObjectsInGet'), limit('maxObjectsInSet'));
 
+/**
+ * The server reads the body for the preview and the attachments of a few kinds of messages, such as
+ * winmail.dat. If a body is unavailable, the list is still shown, without these two properties.
+ */
+async function despiteUnavailableBodies<T>(properties: string[], load: (properties: string[]) => Promise<T>): Promise<T> {
+  try {
+    return await load(properties);
+  } catch (error) {
+    if (!(error instanceof JmapError && error.type === 'bodyUnavailable')) throw error;
+    return load(properties.filter(property => property !== 'preview' && property !== 'hasAttachment'));
+  }
+}
+
 /** Any number of emails, in the order of `ids`, without those that have gone. */
 export async function getEmails<E extends { id: string }>(ids: string[], properties: string[]): Promise<E[]> {
   const found = new Map<string, E>();
   for (let at = 0; at < ids.length; at += chunkSize()) {
-    for (const email of await get<E>('Email', { ids: ids.slice(at, at + chunkSize()), properties })) found.set(email.id, email);
+    const emails = await despiteUnavailableBodies(properties, wanted => get<E>('Email', { ids: ids.slice(at, at + chunkSize()), properties: wanted }));
+    for (const email of emails) found.set(email.id, email);
   }
   return ids.flatMap(id => found.get(id) ?? []);
 }
 
-export async function fetchRows(view: View, position: number, count: number): Promise<Slice> {
+function fetchHits(view: View, position: number, count: number, properties: string[]) {
   const { filter } = view;
   const hitIds = ref(0, 'Email/query', '/ids');
   const calls: Call[] = [
     ['Email/query', { filter, sort: [{ property: 'receivedAt', isAscending: false }], collapseThreads: true, calculateTotal: true, position, limit: count }],
-    ['Email/get', { '#ids': hitIds, properties: summaryProperties }],
+    ['Email/get', { '#ids': hitIds, properties }],
     ['Thread/get', { '#ids': ref(1, 'Email/get', '/list/*/threadId') }],
   ];
   if (view.path[0] === 'search') calls.push(['SearchSnippet/get', { filter, '#emailIds': hitIds }]);
-  const [query, hits, threads, snippets] = await batch<[QueryResult, GetResult<EmailSummary>, GetResult<Thread>, GetResult<Snippet>?]>(calls);
+  return batch<[QueryResult, GetResult<EmailSummary>, GetResult<Thread>, GetResult<Snippet>?]>(calls);
+}
+
+export async function fetchRows(view: View, position: number, count: number): Promise<Slice> {
+  const [query, hits, threads, snippets] = await despiteUnavailableBodies(summaryProperties, properties => fetchHits(view, position, count, properties));
 
   // Not by a reference: long threads have more emails than one call may get.
   const others = await getEmails<Member>(threads.list.flatMap(thread => thread.emailIds).filter(id => !query.ids.includes(id)), memberProperties);

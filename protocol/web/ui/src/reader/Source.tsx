@@ -1,5 +1,5 @@
 // A message as it came.
-import { downloadURL, get, JmapError } from '../core/jmap';
+import { downloadURL, get, JmapError, successful } from '../core/jmap';
 import { request } from '../core/http';
 import type { Email, EmailSummary } from '../core/types';
 import { ask, Dialog, Icon, Pending, useLoad } from '../kit';
@@ -13,7 +13,8 @@ async function loadSource({ id, subject }: EmailSummary) {
   const [email] = await get<Email>('Email', { ids: [id], properties: ['blobId', 'size'] });
   const url = email && downloadURL(email.blobId, `${[...(subject || 'message')].slice(0, 60).join('')}.eml`, 'message/rfc822');
   const response = url && (await request(url, { headers: { Range: `bytes=0-${shownBytes - 1}` } }));
-  if (!response || !response.ok) throw new JmapError({ type: 'notFound' });
+  if (!response || response.status === 404) throw new JmapError({ type: 'notFound' });
+  await successful(response);
   return { url, text: await (await response.blob()).slice(0, shownBytes).text(), truncated: email.size > shownBytes };
 }
 
