@@ -81,6 +81,8 @@ func (s *session) fetch(ctx context.Context, cmd *imap.Command) (answer, error) 
 		return answer{}, err
 	}
 	switch {
+	case errors.Is(failed.err, store.ErrUnavailable) && isMbsyncDownload(cmd):
+		return answer{}, &byeError{imap.CodeUnavailable, "Message temporarily unavailable, try again later"}
 	case failed.err != nil: // only now: a client that was shown some mod-sequences believes that it knows of all changes up to them
 		return answer{}, failed.err
 	case missing && !cmd.UID:

@@ -173,6 +173,16 @@ func TestOutageIsATemporaryFailure(t *testing.T) {
 	})
 }
 
+func TestOnlyMbsyncIsDisconnected(t *testing.T) {
+	withTieredInbox(t, 1, nil, func(c *client, st *tieredStore) {
+		st.remote.Down.Store(true)
+		c.send("7 UID fetch 1 (UID RFC822.SIZE BODY.PEEK[])") // Thunderbird
+		c.expect("7 NO [UNAVAILABLE] ...")
+		c.send("8 UID FETCH 1 (INTERNALDATE BODY.PEEK[])")
+		c.expect("* BYE [UNAVAILABLE] ...")
+	})
+}
+
 func TestMessageThatWasNotSentStaysUnseen(t *testing.T) {
 	for _, item := range []string{"BODY[]", "BODY[1]", "BINARY[1]"} {
 		withTieredInbox(t, 100, nil, func(c *client, st *tieredStore) {
@@ -200,7 +210,7 @@ func TestSessionWaitsForFewTimeouts(t *testing.T) {
 			if said := c.unavailable("FETCH 1:* " + item); len(said) == 0 || !strings.HasPrefix(said[0], "* 301 FETCH") {
 				c.t.Errorf("%s: the new message was not sent: %q", item, said)
 			}
-			for uid := range 20 { // as mbsync does
+			for uid := range 20 { // as offlineimap does
 				c.unavailable(fmt.Sprintf("UID FETCH %d %s", uid+1, item))
 			}
 			if waited := time.Since(began); waited > 2*bodytest.Timeout {
