@@ -36,6 +36,7 @@ is not changed, and running the command again creates no duplicates.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return runRestore(cmd, &setup, args) }}
 	c.Flags().String("secrets-key", "", "the former cluster's secrets.key file")
 	c.Flags().Bool("skip-damaged", false, "restore the cluster even if the content of some messages in a scheduled backup is unreadable")
+	c.Flags().Bool("keep-tiered", false, "leave the mail that was in the object store there, instead of copying it to this disk")
 	c.Flags().String("account", "", "restore this account's mail into the running cluster")
 	c.Flags().String("folder", "", "with --account: only this folder and its subfolders")
 	c.Flags().String("into", "", "with --account: restore below this folder instead of to the original folders")
@@ -49,7 +50,7 @@ func runRestore(cmd *cobra.Command, setup *installRun, args []string) error {
 	switch given := cmd.Flags().Changed; {
 	case err != nil:
 		return err
-	case given("account") && slices.ContainsFunc([]string{"hostname", "name", "data-dir", "advertise", "address", "set", "start"}, given):
+	case given("account") && slices.ContainsFunc([]string{"hostname", "name", "data-dir", "advertise", "address", "set", "start", "keep-tiered"}, given):
 		return usageError{errors.New("--account restores into the running cluster: omit the flags that set up a machine, such as --hostname and --data-dir")}
 	case given("account"):
 		return restoreAccount(cmd, args, asOf)

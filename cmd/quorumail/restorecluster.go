@@ -17,6 +17,7 @@ import (
 	"github.com/quorumail/quorumail/ops/node/install"
 	"github.com/quorumail/quorumail/ops/node/offline"
 	"github.com/quorumail/quorumail/ops/seal"
+	"github.com/quorumail/quorumail/store/blob"
 )
 
 // clusterRestore is one run of "restore" without --account.
@@ -108,6 +109,8 @@ func (r *clusterRestore) fill() (result offline.Result, err error) {
 	switch {
 	case errors.Is(err, backup.ErrDamaged):
 		err = fmt.Errorf("%w; choose an earlier backup with --as-of, or restore what is readable with --skip-damaged", err)
+	case errors.Is(err, blob.ErrNoSpace) && !r.cmd.Flags().Changed("keep-tiered"):
+		err = fmt.Errorf("%w; enlarge the disk or, if the cluster used an object store, empty the data directory and add --keep-tiered", err)
 	case errors.Is(err, context.Canceled):
 		err = errors.New("interrupted: run the command again to continue")
 	}

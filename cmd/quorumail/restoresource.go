@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"os"
 	"path/filepath"
 	"time"
@@ -79,7 +80,14 @@ func (s restoreSource) site(cmd *cobra.Command) (addresses []string, domain stri
 
 // restorer opens the backup again, with the data directory as its scratch space.
 func (s restoreSource) restorer(cmd *cobra.Command, dataDir string) offline.Restorer {
-	ctx := cmd.Context()
+	restore := s.openRestorer(cmd.Context(), dataDir)
+	return func(t backup.Target) (backup.Manifest, error) {
+		t.KeepTiered, _ = cmd.Flags().GetBool("keep-tiered")
+		return restore(t)
+	}
+}
+
+func (s restoreSource) openRestorer(ctx context.Context, dataDir string) offline.Restorer {
 	if !s.scheduled {
 		return offline.FromDirectory(ctx, s.place.Location, dataDir)
 	}

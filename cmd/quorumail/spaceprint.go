@@ -50,6 +50,9 @@ func printSpace(cmd *cobra.Command, s admin.Space) error {
 		say(cmd, "To free %s by permanently deleting all deleted mail, run: quorumail space --purge", mebibytes(kept))
 		say(cmd, "To do so for one account, run: quorumail undelete ADDRESS --purge")
 	}
+	if s.Mail.TieredBytes > 0 {
+		say(cmd, "Another %s of mail is in the object store; see: quorumail tier status", mebibytes(s.Mail.TieredBytes))
+	}
 	for _, note := range s.Notes {
 		say(cmd, "Note: %s.", plain(note))
 	}

@@ -30,6 +30,8 @@ type Target struct {
 	DropMemos []string
 	// LookAtFormer, if set, sees the state of the backup before it becomes that of a new cluster.
 	LookAtFormer func(*state.View) error
+	// KeepTiered leaves the bodies that were in the object store there, instead of copying them.
+	KeepTiered bool
 }
 
 // Restore verifies a backup and makes it the state and the bodies of a node that is to found a new cluster. If it is interrupted it can be
@@ -48,8 +50,24 @@ func Restore(ctx context.Context, dir string, t Target) (m Manifest, err error) 
 		return m, fmt.Errorf("the backup is damaged: %w", err)
 	}
 	return m, t.Install(ctx, Folder{m, dir}, func(put PutBody) (int64, error) {
-		return m.Lost, eachBody(dir, m, func(id store.BodyID) error { return handOver(from, id, put) })
+		return m.Lost, EachPlace(ctx, Folder{m, dir}, func(id store.BodyID, place state.BodyPlace) error {
+			if t.KeepTiered && place.Tiered() {
+				return nil
+			}
+			return handOver(from, id, put)
+		})
 	})
+}
+
+// EachPlace calls f for each body of a backup's state, with the place that it had in the cluster.
+func EachPlace(ctx context.Context, from Reader, f func(store.BodyID, state.BodyPlace) error) error {
+	checkpoint, err := from.OpenState(ctx)
+	if err != nil {
+		return err
+	}
+	defer checkpoint.Close()
+	_, _, err = state.CheckpointPlaces(checkpoint, f)
+	return err
 }
 
 // handOver leaves out a body that is not there: whoever needs it counts.

@@ -229,6 +229,11 @@ func (b *batch) leaveCluster(clusterID string) error {
 // CheckpointBodies reads a checkpoint and calls f for the id of each body that it refers to, in the order of ids. What f was told counts
 // only if no error is returned. It also returns the checkpoint's position and the identity of its cluster.
 func CheckpointBodies(r io.Reader, f func(store.BodyID) error) (pos *storepb.LogPosition, clusterID string, err error) {
+	return CheckpointPlaces(r, func(id store.BodyID, _ BodyPlace) error { return f(id) })
+}
+
+// CheckpointPlaces is CheckpointBodies with the place of each body.
+func CheckpointPlaces(r io.Reader, f func(store.BodyID, BodyPlace) error) (pos *storepb.LogPosition, clusterID string, err error) {
 	bodies, cluster := string(key(tabBody)), string(key(tabCluster))
 	pos, err = eachPair(r, func(k, v []byte) error {
 		switch {
@@ -243,7 +248,11 @@ func CheckpointBodies(r io.Reader, f func(store.BodyID) error) (pos *storepb.Log
 			if err != nil {
 				return err
 			}
-			return f(id)
+			place, err := decodePlace(v)
+			if err != nil {
+				return err
+			}
+			return f(id, place)
 		}
 		return nil
 	})

@@ -12,6 +12,7 @@ import (
 // BodyUsage divides the stored, compressed size of all message bodies by why they are kept. A body
 // counts once, in the first field that applies, so each field is what ending that reason would free.
 type BodyUsage struct {
+	Tiered          int64 // in the object store, for whatever reason it is kept
 	Mailboxes       int64 // in a folder other than Trash and Junk
 	Queue           int64
 	Quarantine      int64
@@ -34,6 +35,7 @@ const (
 	useQuarantine
 	useQueue
 	useMailbox
+	useTiered
 )
 
 // bodyUses holds a bodyUse for each email. Email ids are consecutive, so it takes about one byte for
@@ -61,14 +63,14 @@ func (u bodyUses) of(email uint64) bodyUse {
 // BodyUsage reads the records of all messages, which takes seconds for each million.
 func (v *View) BodyUsage(ctx context.Context) (sum BodyUsage, err error) {
 	uses := bodyUses{}
-	for _, mark := range []func(context.Context, bodyUses) error{v.markAccounts, v.markRemovedAccounts, v.markQueue, v.markUploads} {
+	for _, mark := range []func(context.Context, bodyUses) error{v.markAccounts, v.markRemovedAccounts, v.markQueue, v.markUploads, v.markTiered} {
 		if err := mark(ctx, uses); err != nil {
 			return sum, err
 		}
 	}
 	fields := [...]*int64{useNone: &sum.Unreferenced, useUpload: &sum.Uploads, useRemovedAccount: &sum.RemovedAccounts,
 		useDeleted: &sum.Deleted, useTrashOrJunk: &sum.TrashAndJunk, useQuarantine: &sum.Quarantine, useQueue: &sum.Queue,
-		useMailbox: &sum.Mailboxes}
+		useMailbox: &sum.Mailboxes, useTiered: &sum.Tiered}
 	var decoder emailDecoder
 	err = each(v, key(tabEmail), func(rest, raw []byte) (bool, error) {
 		e, err := decoder.decode(raw)
@@ -79,6 +81,18 @@ func (v *View) BodyUsage(ctx context.Context) (sum BodyUsage, err error) {
 		return true, ctx.Err()
 	})
 	return sum, err
+}
+
+func (v *View) markTiered(ctx context.Context, uses bodyUses) error {
+	if t, err := v.Tier(); err != nil || t.Totals.LiveBodies == 0 {
+		return err
+	}
+	return v.eachPlace(store.BodyID{}, func(_ store.BodyID, place BodyPlace) error {
+		if place.Tiered() {
+			uses.add(uint64(place.Email), useTiered)
+		}
+		return ctx.Err()
+	})
 }
 
 func (v *View) markAccounts(ctx context.Context, uses bodyUses) error {

@@ -13,6 +13,7 @@ import (
 	"github.com/quorumail/quorumail/ops/backup"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
+	"github.com/quorumail/quorumail/store/state"
 )
 
 // Restore is backup.Restore for a snapshot. With skipDamaged, the bodies of damaged packs are
@@ -36,6 +37,11 @@ func (s *Snapshot) Restore(ctx context.Context, t backup.Target, skipDamaged boo
 	if err := t.Resume(ctx, isWanted, func(id store.BodyID) { w.tick(entry{id: id}) }); err != nil {
 		return m, fmt.Errorf("check the messages of an interrupted restore: %w", err)
 	}
+	if t.KeepTiered {
+		if err := w.tickTiered(ctx, from); err != nil {
+			return m, err
+		}
+	}
 	read := s.repo.readPack
 	if w.left < w.total {
 		read = s.repo.readPackIfWanted
@@ -54,6 +60,15 @@ func (s *Snapshot) Restore(ctx context.Context, t backup.Target, skipDamaged boo
 		return m, err
 	}
 	return m, os.RemoveAll(cacheDir(t.StateDir))
+}
+
+func (w *wanted) tickTiered(ctx context.Context, from backup.Reader) error {
+	return backup.EachPlace(ctx, from, func(id store.BodyID, place state.BodyPlace) error {
+		if place.Tiered() {
+			w.tick(entry{id: id})
+		}
+		return w.err
+	})
 }
 
 // readPackIfWanted is readPack, unless the pack's index shows that it has no wanted body.
