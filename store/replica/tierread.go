@@ -52,6 +52,9 @@ func (r *Replica) fetchToRead(ctx context.Context, id store.BodyID) (Container, 
 	if err != nil {
 		return nil, err
 	}
+	if ctx.Err() != nil { // package bodywait asks for local bodies in this way
+		return nil, store.Errorf(store.ErrUnavailable, "body %v is not on this node", id)
+	}
 	c, failure := r.fetchAt(ctx, id, first)
 	if failure == nil || !r.hasTier() || r.ReadBarrier(ctx) != nil {
 		return c, failure
