@@ -47,7 +47,11 @@ func printDiagnosis(cmd *cobra.Command, d admin.Diagnosis) {
 		say(cmd, "%s: %s [%s, reported by %s]\n  fix: %s\n", cmp.Or(f.Severity, health.Warning), f.Problem, cmp.Or(f.Code, f.Topic), strings.Join(f.Nodes, ", "), f.Remedy)
 	}
 	for _, dir := range d.DataDirectories {
-		say(cmd, "%s: the data directory %s %s", dir.Node, dir.Path, encryptionText(dir.Encryption))
+		kind := "data"
+		if dir.Bodies {
+			kind = "body"
+		}
+		say(cmd, "%s: the %s directory %s %s", dir.Node, kind, dir.Path, encryptionText(dir.Encryption))
 	}
 }
 

@@ -148,6 +148,7 @@ func (r *installRun) withFlags(c *cobra.Command) *cobra.Command {
 	f.String("hostname", "", "this machine's DNS name (default: the system host name)")
 	f.String("name", "", "node name in the cluster (default: the first label of the host name)")
 	f.String("data-dir", "", "data directory (default "+config.DefaultDataDir+")")
+	f.String("body-dir", "", "directory for the message bodies, on another disk (default: inside the data directory)")
 	f.StringVar(&r.Advertise, "advertise", "", "address or host name at which other nodes reach this node (default: one of its addresses)")
 	f.StringVar(&r.Address, "address", "", "listen only on this IP address")
 	f.StringArrayVar(&r.set, "set", nil, "set a configuration key, such as listeners.smtp=:2525; can be repeated")
@@ -169,7 +170,7 @@ func (r *installRun) readFlags(cmd *cobra.Command) error {
 		}
 		r.Values[strings.ToLower(strings.TrimSpace(key))] = strings.TrimSpace(value)
 	}
-	for flag, key := range map[string]string{"hostname": "hostname", "name": "name", "data-dir": "data_dir"} {
+	for flag, key := range map[string]string{"hostname": "hostname", "name": "name", "data-dir": "data_dir", "body-dir": "body_dir"} {
 		if value, _ := cmd.Flags().GetString(flag); value != "" {
 			r.Values[key] = value
 		}

@@ -29,7 +29,7 @@ If a storage node's keys may be compromised, also run "quorumail cluster
 rotate-ca" and "quorumail cluster rotate-keys".`,
 		RunE: func(cmd *cobra.Command, args []string) error { return removeUntilDone(cmd, args[0]) }}
 	remove.Flags().Bool("force", false, "remove the node even if that leaves one copy of older mail, or gives up messages that only this unreachable node has")
-	c.AddCommand(nodeListCommand(), remove, nodeAddressCommand(), replaceCommand(), nodeRoleCommand())
+	c.AddCommand(nodeListCommand(), remove, nodeAddressCommand(), replaceCommand(), nodeRoleCommand(), moveBodiesCommand())
 	return c
 }
 

@@ -23,11 +23,19 @@ func asNodeUser(dataDir string, f func() error) error {
 	}
 	owner := runas.OwnerOf(dataDir)
 	if identity.Exists(dataDir) {
-		if err := owner.Give(dataDir); err != nil {
+		if err := giveNode(owner, dataDir); err != nil {
 			return err
 		}
 	}
 	return owner.Do(f)
+}
+
+// giveNode makes owner the owner of a node's files, including bodies outside the data directory.
+func giveNode(owner runas.User, dataDir string) error {
+	if err := owner.Give(dataDir); err != nil || !identity.BodiesLinked(dataDir) || !identity.HasOwnBodies(dataDir) {
+		return err
+	}
+	return owner.Give(identity.Bodies(dataDir)) // by the link, which Give follows only where that is safe
 }
 
 // takeBackupAsOwner is takeBackup as the node's user, who can then update, verify and restore the
@@ -58,7 +66,7 @@ func takeBackupAsOwner(cmd *cobra.Command, dir string) (r backup.Report, err err
 	case asNode:
 		err = node.Do(take)
 	case stopped && identity.Exists(cfg.DataDir):
-		err = errors.Join(take(), node.Give(cfg.DataDir))
+		err = errors.Join(take(), giveNode(node, cfg.DataDir))
 	default:
 		err = take()
 	}

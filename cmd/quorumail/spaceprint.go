@@ -37,6 +37,8 @@ func printSpace(cmd *cobra.Command, s admin.Space) error {
 		freeable = max(freeable, n.FreeableBytes)
 		if n.Error != "" {
 			say(cmd, "%s is not shown: %s", n.Name, plain(n.Error))
+		} else if n.Low && n.BodyDisk != nil && n.BodyDisk.FreeBytes < n.FreeBytes {
+			sayBodyDiskLow(cmd, n.Name, n.BodyDisk.FreeBytes, n.ThresholdBytes)
 		} else if n.Low {
 			sayLow(cmd, n.Name, n.FreeBytes, n.ThresholdBytes)
 		}
@@ -91,7 +93,7 @@ func spaceRows(mail admin.MailSpace, nodes []admin.NodeSpace) [][]string {
 			return 0
 		}))
 	}
-	return append(rows, [][]string{
+	rows = append(rows, [][]string{
 		row("Mailboxes", "delete mail, then purge it", replicated(mail.MailboxesBytes)),
 		row("Trash and Junk", "empty the folders, then purge", replicated(mail.TrashAndJunkBytes)),
 		row("Deleted mail, kept for undelete", "quorumail space --purge", replicated(mail.DeletedBytes)),
@@ -113,6 +115,36 @@ func spaceRows(mail admin.MailSpace, nodes []admin.NodeSpace) [][]string {
 		row("Needed to accept mail", "", func(n node) int64 { return n.ThresholdBytes }),
 		row("Can be freed now", "", func(n node) int64 { return n.FreeableBytes }),
 	}...)
+	return append(rows, bodyDiskRows(nodes)...)
+}
+
+// bodyDiskRows continues the table of spaceRows if some nodes have a disk for their bodies.
+func bodyDiskRows(nodes []admin.NodeSpace) [][]string {
+	if !slices.ContainsFunc(nodes, func(n admin.NodeSpace) bool { return n.BodyDisk != nil }) {
+		return nil
+	}
+	row := func(label, advice string, bytes func(*admin.BodyDiskSpace) int64) []string {
+		cells := []string{label}
+		for _, n := range nodes {
+			cell := "-"
+			if n.BodyDisk != nil {
+				cell = mebibytes(bytes(n.BodyDisk))
+			}
+			cells = append(cells, cell)
+		}
+		return append(cells, advice)
+	}
+	return [][]string{
+		nil,
+		row("Body disk: size", "the mail above is on this disk", func(d *admin.BodyDiskSpace) int64 { return d.TotalBytes }),
+		row("Body disk: index", "", func(d *admin.BodyDiskSpace) int64 { return d.IndexBytes }),
+		row("Body disk: other files", "other programs' files; use du -x", func(d *admin.BodyDiskSpace) int64 { return d.OtherBytes }),
+		row("Body disk: free", "", func(d *admin.BodyDiskSpace) int64 { return d.FreeBytes }),
+	}
+}
+
+func sayBodyDiskLow(cmd *cobra.Command, name string, free, threshold int64) {
+	say(cmd, "%s is not accepting mail: its body disk has %s free, and needs %s to accept mail again.", name, mebibytes(free), mebibytes(threshold))
 }
 
 func sayLow(cmd *cobra.Command, name string, free, threshold int64) {
@@ -147,14 +179,26 @@ func purgeSum(plans []admin.UndeletePlan) string {
 	return plural(removed, "removed account", "removed accounts") + ", " + undeleteSum(sum)
 }
 
-func printFreed(cmd *cobra.Command, nodes []admin.NodeFreed) error {
-	rows := rowsOf(nodes, func(n admin.NodeFreed) []string {
+// freedRows returns a row for each disk.
+func freedRows(nodes []admin.NodeFreed) (rows [][]string) {
+	for _, n := range nodes {
 		if n.ThresholdBytes == 0 { // the node did not answer
-			return []string{n.Name, "-", "-", "-"}
+			rows = append(rows, []string{n.Name, "-", "-", "-"})
+			continue
 		}
-		return []string{n.Name, mebibytes(max(0, n.FreeBytes-n.FreeBeforeBytes)), mebibytes(n.FreeBytes), mebibytes(n.ThresholdBytes)}
-	})
-	if err := show(cmd, nil, "NODE FREED FREE NEEDED", rows); err != nil {
+		add := func(label string, before, after int64) {
+			rows = append(rows, []string{label, mebibytes(max(0, after-before)), mebibytes(after), mebibytes(n.ThresholdBytes)})
+		}
+		add(n.Name, n.FreeBeforeBytes, n.FreeBytes)
+		if d := n.BodyDisk; d != nil {
+			add(n.Name+" (body disk)", d.FreeBeforeBytes, d.FreeBytes)
+		}
+	}
+	return rows
+}
+
+func printFreed(cmd *cobra.Command, nodes []admin.NodeFreed) error {
+	if err := show(cmd, nil, "NODE FREED FREE NEEDED", freedRows(nodes)); err != nil {
 		return err
 	}
 	var obstacles []string
@@ -174,8 +218,9 @@ func printFreed(cmd *cobra.Command, nodes []admin.NodeFreed) error {
 	}
 	low := false
 	for _, n := range nodes {
-		if n.Low {
-			low = true
+		if low = low || n.Low; n.Low && n.BodyDisk != nil && n.BodyDisk.FreeBytes < n.FreeBytes {
+			sayBodyDiskLow(cmd, n.Name, n.BodyDisk.FreeBytes, n.ThresholdBytes)
+		} else if n.Low {
 			sayLow(cmd, n.Name, n.FreeBytes, n.ThresholdBytes)
 		}
 	}

@@ -136,6 +136,7 @@ func (s statusScreen) print(cmd *cobra.Command) error {
 		say(cmd, "last backup: %s; last verified: %s", backupAge(h.Backups.Last, h.At), backupAge(h.Backups.Verified, h.At))
 		printDrillStatus(cmd, h.Drills, h.At)
 		printRoleStatus(cmd, *h)
+		printDiskForecasts(cmd, h.Nodes)
 	} else {
 		for _, w := range s.Warnings {
 			say(cmd, "warning: %s", w)
@@ -207,7 +208,7 @@ func memberRow(m admin.Member, n health.Node) []string {
 		how += "; waiting: " + m.Waiting
 	}
 	if v := n.Vitals; v != nil {
-		free, sessions = strings.ReplaceAll(health.Size(v.Disk.FreeBytes), " ", ""), strconv.Itoa(v.Sessions)
+		free, sessions = strings.ReplaceAll(health.Size(v.FullestDisk().FreeBytes), " ", ""), strconv.Itoa(v.Sessions)
 	}
 	return []string{m.Name, m.ID, m.Address, strconv.FormatBool(m.Voter), m.State, cmp.Or(n.Version, "-"), lag, strconv.FormatFloat(m.Load, 'f', 2, 64), free, sessions, roleText(m.Role), how}
 }

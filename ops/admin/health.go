@@ -40,7 +40,8 @@ type Diagnosis struct {
 type DataDirectory struct {
 	Node       string `json:"node"`
 	Path       string `json:"path"`
-	Encryption string `json:"encryption"` // "dm-crypt", "fscrypt", "none" or "unknown"
+	Encryption string `json:"encryption"`       // "dm-crypt", "fscrypt", "none" or "unknown"
+	Bodies     bool   `json:"bodies,omitempty"` // this is the node's body directory, on a disk of its own
 }
 
 // Diagnose words a report for the command line.
@@ -49,7 +50,9 @@ func Diagnose(r health.Report) Diagnosis {
 	d.Setup = r.Verdict.Setup
 	for _, n := range r.Nodes {
 		if v := n.Vitals; v != nil {
-			d.DataDirectories = append(d.DataDirectories, DataDirectory{n.Name, v.Disk.Path, cmp.Or(v.Disk.Encryption, "unknown")})
+			for i, disk := range v.Disks() {
+				d.DataDirectories = append(d.DataDirectories, DataDirectory{n.Name, disk.Path, cmp.Or(disk.Encryption, "unknown"), i > 0})
+			}
 		}
 		if n.Reached && n.Name != r.SeenBy {
 			d.Examined = append(d.Examined, n.Name)

@@ -54,6 +54,19 @@ type NodeSpace struct {
 	ReserveBytes       int64 `json:"reserve_bytes"`     // released when the disk is completely full
 	OtherFilesBytes    int64 `json:"other_files_bytes"` // in the data directory
 	OutsideBytes       int64 `json:"outside_bytes"`     // outside the data directory, or reserved for root
+
+	// BodyDisk is set if the bodies have a disk of their own. BodiesBytes and UncompactedBytes are then
+	// on that disk, and Low and FreeableBytes cover both disks.
+	BodyDisk *BodyDiskSpace `json:"body_disk,omitempty"`
+}
+
+// BodyDiskSpace describes the file system of one node's body directory.
+type BodyDiskSpace struct {
+	Path       string `json:"path"`
+	TotalBytes int64  `json:"total_bytes"`
+	FreeBytes  int64  `json:"free_bytes"`
+	IndexBytes int64  `json:"index_bytes"` // the index of the bodies, which NodeSpace.StateBytes then leaves out
+	OtherBytes int64  `json:"other_bytes"` // other files, or reserved for root
 }
 
 // FreedSpace answers "space.free".
@@ -71,4 +84,12 @@ type NodeFreed struct {
 	ThresholdBytes  int64    `json:"threshold_bytes"`
 	Low             bool     `json:"low"`
 	Obstacles       []string `json:"obstacles"` // why some space is not free yet
+
+	BodyDisk *BodyDiskFreed `json:"body_disk,omitempty"` // set if the bodies have a disk of their own
+}
+
+// BodyDiskFreed is what "space.free" did on one node's body disk.
+type BodyDiskFreed struct {
+	FreeBeforeBytes int64 `json:"free_before_bytes"`
+	FreeBytes       int64 `json:"free_bytes"`
 }

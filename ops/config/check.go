@@ -113,7 +113,10 @@ func checkFiles(path string) (*Config, *document, error) {
 		return nil, nil, err
 	}
 	d.checkCertificate(c)
-	d.checkDataDir(c.DataDir)
+	d.checkDir("data_dir", c.DataDir)
+	if c.BodyDir != "" {
+		d.checkDir("body_dir", c.BodyDir)
+	}
 	if len(d.errs) > 0 {
 		return nil, nil, d.sorted()
 	}
@@ -175,23 +178,23 @@ func fileTrouble(err error) string {
 	return err.Error()
 }
 
-// checkDataDir looks at the nearest folder above that exists.
-func (d *document) checkDataDir(dir string) {
+// checkDir looks at the nearest folder above that exists.
+func (d *document) checkDir(key, dir string) {
 	for at := dir; ; at = filepath.Dir(at) {
 		info, err := os.Stat(at)
 		switch {
 		case err == nil && !info.IsDir():
-			d.report("data_dir", fmt.Sprintf("%s is not a directory", at))
+			d.report(key, fmt.Sprintf("%s is not a directory", at))
 		case err == nil:
 			if err := unix.Access(at, unix.W_OK|unix.X_OK); err != nil {
-				d.report("data_dir", fmt.Sprintf("this user cannot write to %s (%v): create the directory %s and make the user that runs the node its owner", at, err, dir))
+				d.report(key, fmt.Sprintf("this user cannot write to %s (%v): create the directory %s and make the user that runs the node its owner", at, err, dir))
 			}
 		case errors.Is(err, os.ErrNotExist) && at != filepath.Dir(at):
 			continue
 		case errors.Is(err, syscall.ENOTDIR):
 			continue // a part of the path is a file: found above
 		default:
-			d.report("data_dir", fmt.Sprintf("cannot access the directory: %v", err))
+			d.report(key, fmt.Sprintf("cannot access the directory: %v", err))
 		}
 		return
 	}

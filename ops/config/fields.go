@@ -33,6 +33,8 @@ var fields = []field{
 		"mail1.example.org", true, text(func(c *Config) *string { return &c.Hostname }, hostName)},
 	{"data_dir", "Data directory of this node. It must be on a local disk. A relative path is resolved from the directory of this file.",
 		"/var/lib/quorumail", true, text(func(c *Config) *string { return &c.DataDir }, filePath)},
+	{"body_dir", "Directory for the message bodies, usually on a larger disk than data_dir. Empty means inside data_dir. For an existing node, do not edit this key: run \"quorumail node move-bodies DIR\".",
+		"", false, text(func(c *Config) *string { return &c.BodyDir }, off(filePath))},
 	{"role", "store: the node stores mail and votes. frontend: the node stores no mail and proxies client sessions to the store nodes. A front end joins with a token from \"quorumail invite --frontend\". A witness or a replica keeps the value store, because the cluster records those roles.",
 		RoleStore, false, word(func(c *Config) *string { return &c.Role }, RoleStore, RoleFrontEnd)},
 	{"insecure_loopback_auth", "Allow logins without TLS from this machine (127.0.0.1, ::1). For testing.",
@@ -85,7 +87,7 @@ var fields = []field{
 	{"raft.snapshot_entries", "Number of log entries after which the node takes a snapshot and truncates its log. Four times as many entries are retained for nodes that were offline. Both numbers shrink when entries are large, to keep the log below about 1 GiB.",
 		int64(65_536), false, number(func(c *Config) *int { return &c.Raft.SnapshotEntries }, 16, 16_777_216)},
 
-	{"limits.min_free_disk", "Minimum free space on the disk of data_dir. Below it, the node stops accepting mail but still serves existing mail.",
+	{"limits.min_free_disk", "Minimum free space on the disk of data_dir, and on that of body_dir. Below it, the node stops accepting mail but still serves existing mail.",
 		"1GiB", false, size(func(c *Config) *int64 { return &c.Limits.MinFreeDiskBytes }, 16<<20, 1<<50)},
 	{"limits.max_connections", "Maximum number of concurrent connections per listener on this node. The cluster setting smtp.max_connections can lower it for all nodes.", int64(10_000), false, number(func(c *Config) *int { return &c.Limits.MaxConnections }, 1, 1_000_000)},
 	{"limits.dns_answers", "Response rate limit of the DNS server: UDP responses per second to one network (/24 or /56), except loopback. It prevents reflection attacks. Above the limit, clients are told to use TCP. 0 means no limit.", int64(200), false, number(func(c *Config) *int { return &c.Limits.DNSAnswers }, 0, 1_000_000)},

@@ -60,7 +60,8 @@ type Vitals struct {
 	Quorum           bool      `json:"quorum"` // a majority answers it, and it is up to date
 	Drained          bool      `json:"drained"`
 	Disk             Disk      `json:"disk"`
-	Sessions         int       `json:"sessions"` // connections of clients, by all protocols
+	BodyDisk         *Disk     `json:"body_disk,omitempty"` // nil if the message bodies are on Disk
+	Sessions         int       `json:"sessions"`            // connections of clients, by all protocols
 	MissingBodies    int       `json:"missing_bodies"`
 	CertificateUntil time.Time `json:"certificate_until,omitzero"`
 	OwnCertificate   bool      `json:"own_certificate"`            // the cluster signed it, and clients do not trust it by themselves
@@ -69,7 +70,7 @@ type Vitals struct {
 	Witness          *Witness  `json:"witness,omitempty"`          // nil for other roles
 }
 
-// Disk is the file system of a node's data folder.
+// Disk is the file system of a node's data directory, or of its message bodies.
 type Disk struct {
 	Path         string `json:"path,omitempty"`
 	TotalBytes   int64  `json:"total_bytes"` // 0: not known
@@ -78,6 +79,10 @@ type Disk struct {
 	DailyBytes   int64  `json:"daily_bytes"`   // by how much it has filled a day lately; 0: not known, or it has not
 	Full         bool   `json:"full"`
 	Encryption   string `json:"encryption,omitempty"` // "dm-crypt", "fscrypt", "none" or "unknown"; measured only by a thorough check
+
+	Forecast      string `json:"forecast,omitempty"`        // "growing", "stable", or "unknown" with too little history; absent from 0.2.0
+	DaysUntilFull *int   `json:"days_until_full,omitempty"` // whole days until the node stops accepting mail, if growing
+	HistoryDays   int    `json:"history_days,omitempty"`    // days of observation behind the forecast
 }
 
 // DaysLeft is how long the disk lasts if it goes on filling as it has.

@@ -1,7 +1,6 @@
 package health
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -12,10 +11,6 @@ import (
 const (
 	// maxLag is far more than a node is behind under load.
 	maxLag = 1000
-	// diskDays is the time to buy and fit a disk.
-	diskDays = 14
-	// ampleBytes is enough room however small a share of the disk it is, unless it goes fast.
-	ampleBytes = 20 << 30
 )
 
 // CodeNoMajority is the finding of a node that reaches no majority.
@@ -76,8 +71,6 @@ func StandsIn(node string) Finding {
 		i18n.New("health.stands-in-remedy", "do not stop this node; fix the other nodes, or run `quorumail undrain %s`", node))
 }
 
-func (n Node) diskFull() bool { return n.Vitals != nil && n.Vitals.Disk.Full }
-
 // service reports the main reason why a reachable node is not fully in service.
 func (n Node) service(majority bool) []Finding {
 	var code string
@@ -88,10 +81,11 @@ func (n Node) service(majority bool) []Finding {
 	case n.diskFull() && n.Is(store.RoleWitness):
 		return []Finding{n.witnessFull()}
 	case n.diskFull():
-		code, severity, remedy = "disk.full", Critical, n.makeRoom()
+		d := n.Vitals.FullestDisk()
+		code, severity, remedy = "disk.full", Critical, makeRoom(d)
 		// Whole MiB, rounded away from each other: "1.0 GiB" would stand for both.
 		problem = i18n.New("health.disk-full", "%s is not accepting mail: its disk is full (%s free, %s needed to accept mail again)",
-			n.Name, wholeMiB(n.Vitals.Disk.FreeBytes), wholeMiB(n.Vitals.Disk.ReserveBytes+1<<20-1))
+			n.Name, wholeMiB(d.FreeBytes), wholeMiB(d.ReserveBytes+1<<20-1))
 	case !majority: // which explains all the rest
 		return nil
 	case n.Waiting != "":
@@ -113,29 +107,6 @@ func (n Node) service(majority bool) []Finding {
 		return nil
 	}
 	return []Finding{NewFinding(severity, code, n.Name, problem, remedy)}
-}
-
-func (n Node) makeRoom() i18n.Message {
-	return i18n.New("health.disk-remedy", "run `quorumail space` to see what uses the space, and `quorumail space --free` to free it; deleted mail takes space until you run `quorumail undelete ADDRESS --purge`; or enlarge the disk (`df -h %s`)", n.Vitals.Disk.Path)
-}
-
-func wholeMiB(bytes int64) string { return fmt.Sprintf("%d MiB", bytes>>20) }
-
-func (n Node) diskFilling() []Finding {
-	if n.Vitals == nil || n.Vitals.Disk.TotalBytes == 0 {
-		return nil
-	}
-	d := n.Vitals.Disk
-	problem := i18n.New("health.disk-filling", "the disk of %s is filling up: %s of %s free", n.Name, Size(d.FreeBytes), Size(d.TotalBytes))
-	switch left, known := d.DaysLeft(); {
-	case d.Full:
-		return nil
-	case known && left < diskDays:
-		problem = i18n.New("health.disk-days-left", "%s, enough for less than %s", problem, days(left+1))
-	case d.FreeBytes-d.ReserveBytes >= min(d.TotalBytes/10, ampleBytes):
-		return nil
-	}
-	return []Finding{NewFinding(Warning, "disk.filling", n.Name, problem, n.makeRoom())}
 }
 
 func (n Node) missingBodies() []Finding {

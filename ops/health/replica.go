@@ -37,7 +37,7 @@ func (f Facts) replicaFindings(n Node) []Finding {
 	own := slices.Concat(n.diskFilling(), n.Findings)
 	if n.diskFull() {
 		own = append(own, NewFinding(Warning, "disk.full", n.Name,
-			i18n.New("health.replica-full", "the disk of the off-site replica %s is full", n.Name), n.makeRoom()))
+			i18n.New("health.replica-full", "the disk of the off-site replica %s is full", n.Name), makeRoom(n.Vitals.FullestDisk())))
 	}
 	for _, found := range own {
 		found.Nodes = []string{n.Name}

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -74,7 +75,7 @@ func (f Facts) witnessRoom(n Node) []Finding {
 	}
 	found := NewFinding(Warning, "witness.space", n.Name,
 		i18n.New("health.witness-small", "with one store node down, the disk of the witness %s would last only %s", n.Name, estimate),
-		i18n.New("health.witness-small-remedy", "enlarge the witness's disk (`df -h %s`), or accept a shorter time with `quorumail set health.witness_outage DURATION`", n.Vitals.Disk.Path))
+		i18n.New("health.witness-small-remedy", "enlarge the witness's disk (`df -h %s`), or accept a shorter time with `quorumail set health.witness_outage DURATION`", cmp.Or(n.Vitals.BodyDisk, &n.Vitals.Disk).Path))
 	if f.Site.Age < day {
 		found.Severity = Advice // the mail of the first hours is mostly tests and imports
 	}
@@ -85,12 +86,12 @@ func (f Facts) witnessRoom(n Node) []Finding {
 func (n Node) witnessFull() Finding {
 	return NewFinding(Critical, "disk.full", n.Name,
 		i18n.New("health.witness-full", "the disk of the witness %s is full (%s free, %s needed); while a store node is down, new mail is deferred",
-			n.Name, wholeMiB(n.Vitals.Disk.FreeBytes), wholeMiB(n.Vitals.Disk.ReserveBytes+1<<20-1)),
+			n.Name, wholeMiB(n.Vitals.FullestDisk().FreeBytes), wholeMiB(n.Vitals.FullestDisk().ReserveBytes+1<<20-1)),
 		n.relieveWitness())
 }
 
 func (n Node) relieveWitness() i18n.Message {
-	return i18n.New("health.witness-full-remedy", "the witness frees its space when there are at least two store nodes, and all are running and have caught up (`quorumail status --watch`); otherwise enlarge its disk (`df -h %s`)", n.Vitals.Disk.Path)
+	return i18n.New("health.witness-full-remedy", "the witness frees its space when there are at least two store nodes, and all are running and have caught up (`quorumail status --watch`); otherwise enlarge its disk (`df -h %s`)", n.Vitals.FullestDisk().Path)
 }
 
 // singleCopies is the finding of condition W5.

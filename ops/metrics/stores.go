@@ -106,7 +106,7 @@ func DiskWithThreshold(freeBytes func() (int64, error), threshold func() (bytes 
 	}
 	s := &snapshot[int64]{get: freeBytes}
 	s.add("disk", []figure[int64]{
-		{"free_bytes", "Free bytes on the disk of the data directory.", prometheus.GaugeValue, func(free int64) float64 { return float64(free) }},
+		{"free_bytes", "Free bytes on the disk of the data directory, or on the body disk if that has fewer.", prometheus.GaugeValue, func(free int64) float64 { return float64(free) }},
 		{"min_free_bytes", "Free space that this node needs now to accept mail: limits.min_free_disk, plus a margin while it is refusing mail.", prometheus.GaugeValue, minFreeBytes},
 	})
 	return s

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"net"
-	"path/filepath"
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
@@ -84,7 +83,7 @@ func (n *node) openReplica(log replica.Log, peers replica.Peers) (err error) {
 	n.replica, err = replica.New(tuned(n.platform, replica.Config{Self: store.ServerID(n.id.ID), DataIncarnation: n.id.Incarnation(), Boot: n.id.Starts,
 		Name: n.cfg.Name, Address: n.cfg.Cluster.Advertise, Machine: n.machine, Blobs: n.blobs, Log: log, Peers: peers, Tier: n.tierReader,
 		DataDir: n.cfg.DataDir, FS: n.platform.fs,
-		SpoolDir: filepath.Join(n.cfg.DataDir, "blobs"), FreeBytes: n.freeBytes, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes,
+		SpoolDir: identity.Bodies(n.cfg.DataDir), FreeBytes: n.leastFreeBytes, BodyFreeBytes: n.bodyFreeBytes, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes,
 		OnAccepted: n.receipts.Record, Lag: func() uint64 { return n.roster.Lag() }, Metrics: n.meters.Replica, Logger: n.log,
 		Undelete: func() time.Duration { return config.MailboxUndeleteWindow.From(n.directory.Lookup) }}))
 	if err != nil {

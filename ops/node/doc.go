@@ -46,7 +46,9 @@
 //	reserve           empty space that is released when the disk is full (package space)
 //	raft/             the Raft log, term and vote (package cluster)
 //	state/            the replicated state (package state)
-//	blobs/            message bodies (package blob), including those being received
+//	blobs/            message bodies (package blob), including those being received. With body_dir
+//	                  it is a symbolic link. blobs.new and blobs.old belong to a move (package bodymove)
+//	disk-history.json the growth of the disks, for the forecast (package space)
 //	search/           the search index (package textindex). It may be removed while the node is
 //	                  stopped, and is then rebuilt
 //

@@ -39,7 +39,7 @@ func (n *node) openHealth() {
 		Ready:   func() bool { return n.ready.Check() == nil },
 		Readers: func() ([]state.Recipient, error) { return n.alertRecipients(config.HealthReportTo.From(lookup)) }})
 	n.status.Start(status.Sources{Replica: n.replica, Ready: n.ready, Roster: n.roster, Presence: n.presence, Gateway: n.gateway,
-		Certificate: n.certificate, Mail: n.mailflow, Surveyor: n.surveyor, Weekly: n.weekly, Port: n.port.Load(),
+		Certificate: n.certificate, Mail: n.mailflow, Surveyor: n.surveyor, Disks: n.space.Disks, Port: n.port.Load(),
 		Listeners: n.ports.Addresses, Sessions: n.meters.Sessions, Bodies: n.blobs.Stats, Fronts: n.planner.Fronts, Findings: n.findings})
 }
 
@@ -107,7 +107,7 @@ func (n *node) flushWeekly(ctx context.Context) {
 
 func (n *node) listenMetrics(ctx context.Context) (func(context.Context) error, error) {
 	collectors := append(n.meters.Collectors(), n.office, n.memory, n.backups.Collector(), metrics.Bodies(n.blobs.Stats), metrics.State(n.machine.StoreMetrics),
-		metrics.Log(filepath.Join(n.cfg.DataDir, "raft")), metrics.DiskWithThreshold(n.freeBytes, n.replica.DiskThreshold),
+		metrics.Log(filepath.Join(n.cfg.DataDir, "raft")), metrics.DiskWithThreshold(n.leastFreeBytes, n.replica.DiskThreshold), metrics.Disks(n.space.Disks),
 		metrics.Status(func() (admin.Status, error) { return n.status.Status(ctx, admin.Empty{}) }))
 	collectors = append(collectors, metrics.Snapshots(n.cluster.SnapshotsTaken))
 	collectors = append(collectors, n.drills.Collectors()...)

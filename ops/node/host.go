@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"math"
@@ -34,6 +35,7 @@ type host struct {
 	level      *slog.LevelVar
 	id         identity.Node // of a store node
 	role       store.Role    // in which this process runs
+	bodyDisk   string        // the body directory if it is on a disk of its own, or ""
 	meters     *meters.Set
 	platform   platform
 	supervisor *supervisor.Notifier
@@ -126,7 +128,29 @@ func (h *host) restart() {
 }
 
 // freeBytes returns the free space on the data directory's disk.
-func (h *host) freeBytes() (int64, error) {
-	free, err := durable.FreeBytes(h.cfg.DataDir)
+func (h *host) freeBytes() (int64, error) { return freeBytesAt(h.cfg.DataDir) }
+
+// bodyFreeBytes returns the free space on the disk that holds the message bodies.
+func (h *host) bodyFreeBytes() (int64, error) { return freeBytesAt(cmp.Or(h.bodyDisk, h.cfg.DataDir)) }
+
+// leastFreeBytes returns the free space on the fuller disk.
+func (h *host) leastFreeBytes() (int64, error) {
+	_, free, err := h.fullestDisk()
+	return free, err
+}
+
+// fullestDisk returns the data directory or the body directory, whichever has less free space.
+func (h *host) fullestDisk() (dir string, free int64, err error) {
+	if free, err = h.freeBytes(); err != nil || h.bodyDisk == "" {
+		return h.cfg.DataDir, free, err
+	}
+	if bodies, err := h.bodyFreeBytes(); err != nil || bodies < free {
+		return h.bodyDisk, bodies, err
+	}
+	return h.cfg.DataDir, free, nil
+}
+
+func freeBytesAt(dir string) (int64, error) {
+	free, err := durable.FreeBytes(dir)
 	return int64(min(free, math.MaxInt64)), err
 }

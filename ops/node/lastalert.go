@@ -25,7 +25,8 @@ func (h *host) alertBeforeExit(cause error) {
 		defer cancel()
 		go func() { // not awaited, because it may need a lock that the failed part holds
 			defer cancel()
-			if err := alerter.SendLast(ctx, health.StoppedOnFullDisk(h.cfg.Name, h.cfg.DataDir)); err != nil {
+			dir, _, _ := h.fullestDisk() // a disk that cannot be measured is the likely cause
+			if err := alerter.SendLast(ctx, health.StoppedOnFullDisk(h.cfg.Name, dir)); err != nil {
 				h.log.Error("failed to send an alert before stopping", "pkg", "node", "err", err)
 			}
 		}()

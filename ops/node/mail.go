@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/mailflow"
+	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/internal/adapt"
 	"github.com/quorumail/quorumail/ops/node/internal/rates"
 	"github.com/quorumail/quorumail/ops/node/internal/serving"
@@ -47,7 +48,7 @@ func (n *node) smtpConfig(mode smtpd.Mode, tc *tls.Config) smtpd.Config {
 	return smtpd.Config{Mode: mode, Hostname: n.cfg.Hostname, Node: n.cfg.Name, TLS: tc, AllowPlainAuth: n.cfg.InsecureLoopbackAuth, WithholdSCRAM: n.withholdSCRAM,
 		Counts: func() smtpd.Counts { return smtpCounts(listenerNames[mode], n.cfg.Limits.MaxConnections, lookup) }, Store: adapt.SMTP(n.replica), Resolver: n.directory, Auth: n.directory.SMTPAuth(),
 		SpoolRoom: func() smtpd.SpoolRoom { return n.replica.NewRoom() }, SpoolMemory: n.replica.SpoolMemory(),
-		SpoolDir: filepath.Join(n.cfg.DataDir, "blobs"), NewSummarizer: adapt.NewSummarizer, Checks: n.mailflow.Filters(), Junk: n.directory.Junk, Rules: n.mailflow.Sorter,
+		SpoolDir: identity.Bodies(n.cfg.DataDir), NewSummarizer: adapt.NewSummarizer, Checks: n.mailflow.Filters(), Junk: n.directory.Junk, Rules: n.mailflow.Sorter,
 		TrustedNetworks: func() []netip.Prefix { return config.SMTPTrustedNetworks.From(lookup) },
 		QuotaGrace:      func() time.Duration { return config.DeliveryQuotaGrace.From(lookup) },
 		VerifyForUsers:  func() bool { return config.SMTPVerifyForUsers.From(lookup) },

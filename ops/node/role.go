@@ -72,7 +72,7 @@ func (n *node) nextConfig() (*config.Config, error) {
 
 // answerFitness serves maintenance.MethodFitness.
 func (n *node) answerFitness(context.Context, cluster.ServerID, []byte) ([]byte, error) {
-	free, err := n.freeBytes()
+	free, err := n.bodyFreeBytes()
 	if err != nil {
 		return nil, err
 	}

@@ -29,7 +29,8 @@ func (n *node) openStorage(cache *kv.Cache) (err error) {
 	if err := space.MakeRoomToStart(n.cfg.DataDir); err != nil {
 		return err
 	}
-	n.blobs, err = blob.Open(tuned(n.platform, blob.Config{Dir: filepath.Join(n.cfg.DataDir, "blobs"), FS: n.platform.fs, Cache: cache,
+	n.bodyDisk = identity.BodyDisk(n.cfg.DataDir)
+	n.blobs, err = blob.Open(tuned(n.platform, blob.Config{Dir: identity.Bodies(n.cfg.DataDir), FS: n.platform.fs, Cache: cache,
 		SegmentBytes: n.footprint().bodySegmentBytes, IndexMemTableBytes: n.footprint().bodyIndexMemTableBytes, OnFatal: n.fatal, Logger: n.log}))
 	if errors.Is(err, syscall.EAGAIN) { // older versions and offline commands lock only the stores
 		return identity.InUse(n.cfg.DataDir)
@@ -54,7 +55,16 @@ func (n *node) closeStorage() error {
 
 func (n *node) openSpace() {
 	n.space = space.New(space.Config{Self: n.id.ID, DataDir: n.cfg.DataDir, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes, DiskSpace: durable.OS.Space,
+		BodyDisk: n.bodyDisk, CatchingUp: n.catchingUp,
 		ReserveBytes: n.footprint().reserveBytes, Cluster: n.cluster, Replica: n.replica, Bodies: n.blobs.Usage, CompactState: n.machine.Compact, NameOf: n.roster.Name, Logger: n.log})
+}
+
+// catchingUp reports whether the node is behind the cluster, or is fetching bodies in bulk. A few
+// missing bodies do not count, because they may be lost for good.
+func (n *node) catchingUp() bool {
+	const bulk = 100
+	missing, err := n.replica.ToFetch(bulk)
+	return err != nil || missing >= bulk || !n.ready.ServesReaders()
 }
 
 // openTexts opens the search index. The node also works without one. Only a store node has an
@@ -104,7 +114,7 @@ func (n *node) openBackups() (err error) {
 	}
 	pacer := backup.NewAdaptivePacer(func() int64 { return config.BackupRate.From(n.directory.Lookup) }, n.replica.NewPace())
 	n.backupSource = jobs.NodeSource{Self: store.ServerID(n.id.ID), Machine: n.machine, Replica: n.replica, Members: n.roster.StoreNodes, Pacer: pacer}
-	n.backups = jobs.New(jobs.Config{ID: string(n.id.ID), Name: n.cfg.Name, DataDir: n.cfg.DataDir, Store: jobStore, Offsite: offsite, Source: n.backupSource,
+	n.backups = jobs.New(jobs.Config{ID: string(n.id.ID), Name: n.cfg.Name, DataDir: n.cfg.DataDir, BodyDir: identity.BodyDir(n.cfg.DataDir), Store: jobStore, Offsite: offsite, Source: n.backupSource,
 		Intake: intake.New(n.replica), Sealer: &n.keys.Sealer, Pacer: pacer, Lookup: n.directory.Lookup, Ready: n.ready.Check, Now: n.roster.Now, Logger: n.log,
 		Verified: func(ctx context.Context, location string, b admin.Backup) error {
 			return n.surveyor.RecordVerifiedBackup(ctx, location, b)

@@ -112,8 +112,10 @@ type Config struct {
 	SpoolDir string
 	// InlineBytes is the longest encoded body that travels inside the command. Default 16 KiB, at most 64 KiB.
 	InlineBytes int64
-	// FreeBytes tells the free space of the node's disk. Nil: not watched.
+	// FreeBytes tells the free space of the node's disk, or of the fuller one if it has two. Nil: not watched.
 	FreeBytes func() (int64, error)
+	// BodyFreeBytes tells the free space of the disk that has Blobs and SpoolDir. Default: FreeBytes.
+	BodyFreeBytes func() (int64, error)
 	// MinFreeBytes is the free space below which new mail is refused; see DiskThreshold. Default 256 MiB.
 	MinFreeBytes int64
 	// Lag tells how many committed entries this node has not applied. Nil: only the read barrier's duration tells.

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"math"
 	"sync"
 	"time"
 
@@ -72,4 +73,15 @@ func (r *Replica) checkDisk() error {
 		return nil // not a reason to refuse mail
 	}
 	return r.disk.observe(free, r.cfg.Now())
+}
+
+// bodyFreeBytes measures the disk that takes bodies and spools. A disk that is not watched is unlimited.
+func (r *Replica) bodyFreeBytes() (int64, error) {
+	switch {
+	case r.cfg.BodyFreeBytes != nil:
+		return r.cfg.BodyFreeBytes()
+	case r.cfg.FreeBytes != nil:
+		return r.cfg.FreeBytes()
+	}
+	return math.MaxInt64, nil
 }

@@ -177,10 +177,7 @@ func (r *Replica) reclaimRound(ctx context.Context, before uint64, worthwhile fu
 }
 
 func (r *Replica) roomToCompact() int64 {
-	if r.cfg.FreeBytes == nil {
-		return math.MaxInt64
-	}
-	free, err := r.cfg.FreeBytes()
+	free, err := r.bodyFreeBytes()
 	if err != nil {
 		return 0 // the readiness loop logs it
 	}

@@ -82,14 +82,22 @@ func (m *Room) Release() {
 
 // spoolLimit is how much may come in at once. Its error is that of freeSpace.
 func (r *Replica) spoolLimit() (int64, error) {
-	free, err := r.freeSpace()
-	if err != nil {
+	if _, err := r.freeSpace(); err != nil {
 		return 0, err
 	}
 	if r.cfg.Limits.SpoolBytes > 0 {
 		return r.cfg.Limits.SpoolBytes, nil
 	}
-	return min(free/10, maxSpoolBytes), nil
+	return r.spoolShare(), nil
+}
+
+// spoolShare is the part of the body disk that one kind of spool may take.
+func (r *Replica) spoolShare() int64 {
+	free, err := r.bodyFreeBytes()
+	if err != nil {
+		return maxSpoolBytes // the readiness loop logs it; not a reason to refuse mail
+	}
+	return min(free/10, maxSpoolBytes)
 }
 
 // freeSpace asks for the room on the disk now. The error is store.ErrNoSpace where it is too full for new mail.
@@ -123,10 +131,7 @@ func (r *Replica) admit(size int64) (release func(), err error) {
 // roomFor tells whether the disk bears so many bytes of other nodes' bodies. Half of MinFreeBytes is not for them: without room for its log and its state this
 // node cannot go on.
 func (r *Replica) roomFor(coming int64) error {
-	if r.cfg.FreeBytes == nil {
-		return nil
-	}
-	free, err := r.cfg.FreeBytes()
+	free, err := r.bodyFreeBytes()
 	if err != nil || free-r.cfg.MinFreeBytes/2 >= coming { // the readiness loop logs an error; not a reason to refuse mail
 		return nil
 	}
@@ -139,13 +144,7 @@ func (r *Replica) spoolRepair(size int64) (release func(), err error) { return r
 // spoolFetched finds room for the file of a body that is fetched to be read, as long as somebody reads it. Few readers of large bodies could fill the disk of
 // a node that lacks them.
 func (r *Replica) spoolFetched(size int64) (release func(), err error) {
-	limit := int64(maxSpoolBytes)
-	if r.cfg.FreeBytes != nil {
-		if free, err := r.cfg.FreeBytes(); err == nil {
-			limit = min(limit, free/10)
-		}
-	}
-	if err := r.fetched.reserve(0, size, limit); err != nil {
+	if err := r.fetched.reserve(0, size, r.spoolShare()); err != nil {
 		return nil, err
 	}
 	return func() { r.fetched.release(size) }, nil

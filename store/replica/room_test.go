@@ -50,3 +50,19 @@ func TestReadersLeaveRoomOnTheDisk(t *testing.T) {
 		t.Errorf("when the first is closed: %v", err)
 	}
 }
+
+// With two disks, the fuller one decides about new mail, and the body disk about room for bodies.
+func TestRoomForBodiesIsMeasuredOnTheBodyDisk(t *testing.T) {
+	r := &Replica{cfg: Config{MinFreeBytes: 100 << 20,
+		FreeBytes:     func() (int64, error) { return 1 << 20, nil },
+		BodyFreeBytes: func() (int64, error) { return 10 << 30, nil }}}
+	if _, err := r.spoolLimit(); !errors.Is(err, store.ErrNoSpace) {
+		t.Errorf("new mail with a full data disk: %v", err)
+	}
+	if err := r.roomFor(1 << 30); err != nil || r.spoolShare() != 1<<30 || r.roomToCompact() != 10<<30-reclaimSpareBytes {
+		t.Errorf("room for bodies: %v; for spools: %d; for compaction: %d", err, r.spoolShare(), r.roomToCompact())
+	}
+	if err := r.roomFor(10 << 30); err == nil {
+		t.Error("found room for more than the body disk has")
+	}
+}

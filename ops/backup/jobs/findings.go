@@ -114,10 +114,10 @@ func riskProblem(risk placement.Risk, location string) i18n.Message {
 		return i18n.New("backup.risk-private",
 			"the backup target %s is private to the service (systemd's PrivateTmp, ProtectHome or RuntimeDirectory), so backups there do not survive a restart", location)
 	case placement.InDataDir:
-		return i18n.New("backup.risk-data-directory", "the backup target %s is inside the node's data directory and would be lost with it", location)
+		return i18n.New("backup.risk-data-directory", "the backup target %s is inside the node's data directory or body directory and would be lost with it", location)
 	case placement.DataDisk:
 		return i18n.New("backup.risk-data-disk",
-			"the backup target %s is on the same disk as the data directory, so one disk failure destroys both, and backups use up the space for mail", location)
+			"the backup target %s is on the same disk as the data directory or the body directory, so one disk failure destroys both, and backups use up the space for mail", location)
 	}
 	return i18n.New("backup.risk-temporary", "the backup target %s is temporary storage, which a reboot or the system's cleanup can erase", location)
 }

@@ -69,7 +69,7 @@ func (s *Service) risk(location string) placement.Risk {
 	if objects.IsURL(location) {
 		return placement.None
 	}
-	return placement.Assess(location, s.cfg.DataDir)
+	return placement.Assess(location, s.cfg.DataDir, s.cfg.BodyDir)
 }
 
 // compare returns how a sighting differs from the recorded backups. Expired backups may be gone.

@@ -35,6 +35,7 @@ type changeTracker interface {
 type Config struct {
 	ID, Name string // of this node
 	DataDir  string
+	BodyDir  string // where the message bodies are; default: inside DataDir
 	Store    Store
 	Source   repository.Source // paces itself
 	Intake   backup.Intake

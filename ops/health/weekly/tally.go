@@ -77,6 +77,8 @@ func (r *Reporter) write(ctx context.Context, t tally) error {
 
 // DailyBytes is by how much this node's disk fills in a day; 0 where that is not known. It is the lesser of the rates since yesterday and since last
 // week, so that mail that was moved in on one day is soon forgotten.
+//
+// Deprecated: Use health.Disk.DailyBytes, which each node measures for each of its disks.
 func (r *Reporter) DailyBytes(now time.Time, freeBytes int64) int64 {
 	const day = 24 * 60 * 60
 	all, _ := r.tallies() // or it is not known

@@ -63,16 +63,36 @@ func availability(w admin.Week) i18n.Message {
 	return i18n.New("weekly.availability", "%s.%s%% (no node accepted mail for about %s)", whole, fraction, down.AsMessage())
 }
 
-// room describes the fullest disk, since each store node holds all mail.
+// room describes the disk that will be full first, or else the fullest one, since each store node holds all mail.
 func room(nodes []health.Node) i18n.Message {
-	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n health.Node) bool { return n.Vitals == nil })
-	if len(nodes) == 0 {
+	var disks []health.Disk
+	for _, n := range nodes {
+		if n.Vitals != nil {
+			disks = append(disks, n.Vitals.Disks()...)
+		}
+	}
+	if len(disks) == 0 {
 		return i18n.New("weekly.disk-unknown", "unknown")
 	}
-	d := slices.MinFunc(nodes, func(a, b health.Node) int { return cmp.Compare(a.Vitals.Disk.FreeBytes, b.Vitals.Disk.FreeBytes) }).Vitals.Disk
+	d := slices.MinFunc(disks, func(a, b health.Disk) int {
+		return cmp.Or(cmp.Compare(daysLeft(a), daysLeft(b)), cmp.Compare(a.FreeBytes, b.FreeBytes))
+	})
 	free := i18n.New("weekly.disk-free", "%s of %s", health.Size(d.FreeBytes), health.Size(d.TotalBytes))
-	if days, known := d.DaysLeft(); known && days < 1000 {
+	if days, known := d.DaysLeft(); known && days < forecastDays {
 		return i18n.New("weekly.disk-days", "%s, enough for about %d days at the current rate", free, days)
 	}
 	return free
+}
+
+// forecastDays is the longest forecast that the report mentions.
+const forecastDays = 1000
+
+func daysLeft(d health.Disk) int {
+	if d.Full {
+		return 0
+	}
+	if days, known := d.DaysLeft(); known {
+		return min(days, forecastDays)
+	}
+	return forecastDays
 }

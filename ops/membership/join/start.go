@@ -41,6 +41,11 @@ func (s Start) Identify(ctx context.Context) (id Identity, err error) {
 		return id, err
 	}
 	dir := s.Node.DataDir
+	if s.Init || s.Token != "" || identity.Exists(dir) || identity.Joining(dir) {
+		if err := identity.PlaceBodies(dir, s.Node.BodyDir); err != nil {
+			return id, err
+		}
+	}
 	switch id.Node, err = identity.Load(dir, s.Version); {
 	case err == nil:
 		if err := s.checkUnusedToken(id.Node); err != nil {

@@ -3,4 +3,7 @@
 //
 // Data flow: whoever founds a cluster makes an identity and an authority (Found); whoever joins makes an identity, and gets its certificate from a
 // member. node.json is written last: with it the node exists. Each start is counted there before the node does anything else.
+//
+// The message bodies may be on another disk. "blobs" is then a symbolic link, and the mark behind it
+// shows whether the right disk is mounted (bodies.go).
 package identity

@@ -53,9 +53,10 @@ const (
 )
 
 // marked are the folders that belong together: one that was replaced shows (B5).
-var marked = []string{"raft", "state", "blobs"}
+var marked = []string{"raft", "state", bodiesName}
 
-const markFile = "incarnation"
+// MarkFile holds Node.DataIncarnation in each of those directories.
+const MarkFile = "incarnation"
 
 // RandomHex is a random number of so many bytes, in hex.
 func RandomHex(n int) string {
@@ -134,7 +135,7 @@ func (id Node) Save(dataDir string) error {
 		if err := durable.MkdirAll(dir, 0o700); err != nil {
 			return err
 		}
-		if err := durable.WriteFile(filepath.Join(dir, markFile), []byte(id.DataIncarnation), 0o600); err != nil {
+		if err := durable.WriteFile(filepath.Join(dir, MarkFile), []byte(id.DataIncarnation), 0o600); err != nil {
 			return err
 		}
 	}
@@ -143,11 +144,17 @@ func (id Node) Save(dataDir string) error {
 
 func (id Node) checkMarks(dataDir string) error {
 	for _, d := range marked {
-		raw, err := os.ReadFile(filepath.Join(dataDir, d, markFile))
+		raw, err := os.ReadFile(filepath.Join(dataDir, d, MarkFile))
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
 			return fmt.Errorf("read the incarnation file in %s: %w", d, err)
 		}
-		if string(raw) != id.DataIncarnation {
+		switch {
+		case string(raw) == id.DataIncarnation:
+		case d == bodiesName && BodiesLinked(dataDir):
+			return id.wrongBodies(dataDir, string(raw))
+		case d == bodiesName && switchInterrupted(dataDir):
+			return errors.New(`a move of the message bodies was interrupted: run "quorumail node move-bodies" again, or start the node`)
+		default:
 			return fmt.Errorf("the directory %s does not belong to node %s: its data is lost or comes from another node. To replace this node, run \"quorumail node replace %s\" on a running node, empty %s, and join again with that token",
 				filepath.Join(dataDir, d), id.ID, id.ID, dataDir)
 		}

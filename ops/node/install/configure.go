@@ -70,7 +70,7 @@ func (o *Options) given() (v config.Values, err error) {
 	if host := cmp.Or(o.Advertise, o.Address); host != "" && v["cluster.advertise"] == "" {
 		v["cluster.advertise"] = withClusterPort(host, v)
 	}
-	for _, key := range []string{"data_dir", "tls.cert", "tls.key"} {
+	for _, key := range []string{"data_dir", "body_dir", "tls.cert", "tls.key"} {
 		if v[key] != "" && err == nil {
 			v[key], err = filepath.Abs(v[key])
 		}

@@ -11,21 +11,23 @@ import (
 	"syscall"
 
 	"github.com/quorumail/quorumail/internal/runas"
+	"github.com/quorumail/quorumail/ops/config"
 )
 
 // detached is a node that outlives the command and its terminal.
 type detached struct {
-	configFile, dataDir string
-	owner               runas.User    // applies only if this process runs as root
-	exited              chan struct{} // closed when it has
+	configFile string
+	cfg        *config.Config
+	owner      runas.User    // applies only if this process runs as root
+	exited     chan struct{} // closed when it has
 }
 
 // newDetached runs the package's node as the package's user, also without systemd.
-func newDetached(configFile, dataDir string) (service, error) {
-	d := &detached{configFile: configFile, dataDir: dataDir, exited: make(chan struct{})}
+func newDetached(configFile string, cfg *config.Config) (service, error) {
+	d := &detached{configFile: configFile, cfg: cfg, exited: make(chan struct{})}
 	if o, ok := packageUser(configFile); ok {
 		d.owner = o
-		return d, checkUnshared(dataDir)
+		return d, checkUnshared(cfg.DataDir)
 	}
 	return d, nil
 }
@@ -40,10 +42,10 @@ func (d *detached) start(context.Context) (Process, error) {
 	if err != nil {
 		return Process{}, err
 	}
-	if err := d.owner.Give(d.dataDir); err != nil {
+	if err := giveDirs(d.owner, d.cfg); err != nil {
 		return Process{}, err
 	}
-	folder, err := os.OpenRoot(d.dataDir) // root must not follow a link that the node's user put there
+	folder, err := os.OpenRoot(d.cfg.DataDir) // root must not follow a link that the node's user put there
 	if err != nil {
 		return Process{}, err
 	}
@@ -65,7 +67,7 @@ func (d *detached) start(context.Context) (Process, error) {
 	if err := cmd.Start(); err != nil {
 		return Process{}, fmt.Errorf("start the node: %w", err)
 	}
-	p := Process{Service: Background, PID: cmd.Process.Pid, Log: filepath.Join(d.dataDir, logFile)}
+	p := Process{Service: Background, PID: cmd.Process.Pid, Log: filepath.Join(d.cfg.DataDir, logFile)}
 	go func() { _ = cmd.Wait(); close(d.exited) }()
 	return p, d.owner.Do(func() error { return folder.WriteFile(pidFile, fmt.Appendln(nil, p.PID), 0o644) })
 }
@@ -80,7 +82,7 @@ func (d *detached) ended(context.Context) error {
 }
 
 func (d *detached) lastLines() []byte {
-	f, err := os.OpenInRoot(d.dataDir, logFile)
+	f, err := os.OpenInRoot(d.cfg.DataDir, logFile)
 	if err != nil {
 		return fmt.Appendln(nil, err)
 	}

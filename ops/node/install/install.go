@@ -72,7 +72,7 @@ func (in *Installation) planService(ctx context.Context) (err error) {
 		in.service = runningService{in.Config.DataDir}
 		return nil
 	}
-	in.service, err = chooseService(ctx, in.o.Start, in.o.ConfigFile, in.Config.DataDir)
+	in.service, err = chooseService(ctx, in.o.Start, in.o.ConfigFile, in.Config)
 	return err
 }
 

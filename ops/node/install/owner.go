@@ -3,6 +3,7 @@ package install
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/runas"
@@ -38,6 +39,7 @@ func checkUnshared(dataDir string) error {
 		case strings.Contains(name, identity.CAKeyFile), strings.Contains(name, identity.JoiningFile): // a first start that was cut off
 			return nil
 		case strings.HasPrefix(name, "restoring."), name == seal.File: // before a restore has begun
+		case name == filepath.Base(identity.Bodies(dataDir)) && identity.BodiesLinked(dataDir): // the first thing that a new node gets
 		case name != "lost+found" && !strings.HasPrefix(name, ".quorumail"):
 			other = name
 		}

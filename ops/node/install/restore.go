@@ -16,6 +16,7 @@ import (
 	"github.com/quorumail/quorumail/internal/unit"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/node"
+	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/offline"
 )
 
@@ -86,11 +87,14 @@ func (r *Restoration) Fill(source string, restore func() error) error {
 			return err
 		}
 	}
-	if err := r.Owner.Give(dir); err != nil {
+	if err := identity.CheckNewBodyDir(dir, r.Config.BodyDir); err != nil {
+		return err
+	}
+	if err := giveDirs(r.Owner, r.Config); err != nil {
 		return err
 	}
 	if !r.Owner.CanRead(source) {
-		return errors.Join(restore(), r.Owner.Give(dir))
+		return errors.Join(restore(), giveDirs(r.Owner, r.Config))
 	}
 	return r.Owner.Do(restore)
 }
@@ -124,12 +128,9 @@ func (r *Restoration) SetAside(ctx context.Context, quote func(string) string) (
 	case locked(dir):
 		commands = []string{"# First stop the running \"quorumail serve\" and wait until it has exited."}
 	}
-	suffix := ".before-restore-" + time.Now().Format("20060102-150405")
-	if movable(dir) {
-		return append(commands, fmt.Sprintf("%smv %s %s", sudo, quote(dir), quote(dir+suffix)))
-	}
-	inner := ".quorumail" + suffix // checkUnshared accepts this name, and * does not match it
-	return append(commands, sudo+"sh -c "+quote(fmt.Sprintf("cd %[1]s && mkdir %[2]s && mv -- * %[2]s/", quote(dir), inner)))
+	now := time.Now()
+	command, kept := moveAside(dir, now, sudo, quote)
+	return append(append(commands, command), setBodiesAside(dir, kept, now, sudo, quote)...)
 }
 
 // backgroundPID returns the process that runs the node in the background, or 0.

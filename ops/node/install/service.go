@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"github.com/quorumail/quorumail/ops/config"
 )
 
 // Who runs the node.
@@ -28,17 +30,17 @@ type service interface {
 	ended(context.Context) error
 }
 
-func chooseService(ctx context.Context, how, configFile, dataDir string) (service, error) {
+func chooseService(ctx context.Context, how, configFile string, cfg *config.Config) (service, error) {
 	if how != Background {
 		err := systemdUsable(ctx, configFile)
 		if err == nil {
-			return newUnit(dataDir)
+			return newUnit(cfg)
 		}
 		if how == Systemd {
 			return nil, fmt.Errorf("systemd cannot run the node: %w", err)
 		}
 	}
-	return newDetached(configFile, dataDir)
+	return newDetached(configFile, cfg)
 }
 
 type runningService struct{ dataDir string }

@@ -1,6 +1,7 @@
 package install
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,28 +30,36 @@ func systemdUsable(ctx context.Context, configFile string) error {
 
 // packagedUnit is the package's service.
 type packagedUnit struct {
-	dataDir string
-	owner   runas.User
+	cfg   *config.Config
+	owner runas.User
 }
 
-func newUnit(dataDir string) (service, error) {
+// CheckSandbox returns an error if the packaged unit's sandbox keeps the node from writing to dir.
+func CheckSandbox(dir string) error {
+	for _, hidden := range []string{"/home/", "/root/", "/tmp/", "/var/tmp/", "/etc/", "/usr/", "/boot/", "/efi/", "/dev/", "/run/user/"} {
+		if strings.HasPrefix(dir+"/", hidden) {
+			return fmt.Errorf("the service cannot write to %s: choose a directory elsewhere, such as %s or one below /srv", hidden, config.DefaultDataDir)
+		}
+	}
+	return nil
+}
+
+func newUnit(cfg *config.Config) (service, error) {
 	if os.Geteuid() != 0 {
 		return nil, errors.New("only root can set up the service: run this command with sudo")
 	}
-	for _, hidden := range []string{"/home/", "/root/", "/tmp/", "/var/tmp/", "/etc/", "/usr/"} {
-		if strings.HasPrefix(dataDir+"/", hidden) {
-			return nil, fmt.Errorf("the service cannot write to %s: choose a data directory elsewhere, such as %s", hidden, config.DefaultDataDir)
-		}
+	if err := cmp.Or(CheckSandbox(cfg.DataDir), CheckSandbox(cfg.BodyDir)); err != nil {
+		return nil, err
 	}
 	o, err := serviceUser()
 	if err != nil {
 		return nil, err
 	}
-	return packagedUnit{dataDir, o}, checkUnshared(dataDir)
+	return packagedUnit{cfg, o}, checkUnshared(cfg.DataDir)
 }
 
 func (u packagedUnit) start(ctx context.Context) (Process, error) {
-	if err := u.owner.Give(u.dataDir); err != nil {
+	if err := giveDirs(u.owner, u.cfg); err != nil {
 		return Process{}, err
 	}
 	// The stop ends the pause after an earlier failure, which would pass for a new one. The start is not waited for: Await shows how far it is.

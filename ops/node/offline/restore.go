@@ -85,6 +85,9 @@ func RestoreWithReceipt(cfg *config.Config, from Restorer, key *seal.Key, reques
 	if Occupied(dir) {
 		return r, fmt.Errorf("%s already contains a node: restore into an empty directory", dir)
 	}
+	if err := identity.PlaceBodies(dir, cfg.BodyDir); err != nil {
+		return r, err
+	}
 	mark := filepath.Join(dir, restoringFile)
 	if err := durable.WriteFile(mark, nil, 0o600); err != nil {
 		return r, err
@@ -109,7 +112,7 @@ func RestoreWithReceipt(cfg *config.Config, from Restorer, key *seal.Key, reques
 // fill restores the state and the bodies.
 func fill(cfg *config.Config, from Restorer, key *seal.Key, log *slog.Logger) (r Result, err error) {
 	var access RestoredAccess
-	m, err := from.Reporting(&access)(backup.Target{StateDir: filepath.Join(cfg.DataDir, "state"), BlobDir: filepath.Join(cfg.DataDir, "blobs"),
+	m, err := from.Reporting(&access)(backup.Target{StateDir: filepath.Join(cfg.DataDir, "state"), BlobDir: identity.Bodies(cfg.DataDir),
 		CacheBytes: cfg.Limits.Cache.Of(config.AvailableMemory()), ClusterID: identity.RandomHex(16), DropSecrets: clusterSecrets, Logger: log,
 		DropMemos: append(accesspath.EndedByRestore(), gateway.MemoKinds()...), LookAtFormer: r.readNodes,
 		Look: func(v *state.View) error {

@@ -36,7 +36,7 @@ func Seed(ctx context.Context, dataDir, token string, from backup.Reader, progre
 		return r, err
 	}
 	defer os.RemoveAll(scratch)
-	bodies, err := blob.Open(blob.Config{Dir: filepath.Join(dataDir, "blobs"), OnFatal: func(error) {}}) // later calls return the error
+	bodies, err := blob.Open(blob.Config{Dir: identity.Bodies(dataDir), OnFatal: func(error) {}}) // later calls return the error
 	if err != nil {
 		return r, inUse(dataDir, err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/machine"
 	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/kv"
@@ -32,10 +33,13 @@ func openStopped(ctx context.Context, cfg *config.Config, log *slog.Logger) (s *
 	if _, err := os.Stat(filepath.Join(cfg.DataDir, "state")); errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("%s holds no node", cfg.DataDir)
 	}
+	if err := identity.CheckLinkedBodies(cfg.DataDir); err != nil { // opening would create an empty store
+		return nil, err
+	}
 	s = &stoppedNode{cfg: cfg}
 	cache := kv.NewCache(cfg.Limits.Cache.Of(config.AvailableMemory()))
 	fatal := func(error) {} // what fails afterwards says so
-	if s.blobs, err = blob.Open(blob.Config{Dir: filepath.Join(cfg.DataDir, "blobs"), Cache: cache, OnFatal: fatal, Logger: log}); err != nil {
+	if s.blobs, err = blob.Open(blob.Config{Dir: identity.Bodies(cfg.DataDir), Cache: cache, OnFatal: fatal, Logger: log}); err != nil {
 		return nil, inUse(cfg.DataDir, err)
 	}
 	if s.machine, err = state.Open(state.Config{Dir: filepath.Join(cfg.DataDir, "state"), Cache: cache, Blobs: s.blobs, OnFatal: fatal, Logger: log}); err != nil {

@@ -4,9 +4,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
 )
@@ -27,6 +29,29 @@ func DiskFor(cfg *config.Config, role store.Role) []Check {
 	if role == store.RoleWitness {
 		cfg, judgeSpace = cfg.ForRole(role), judgeWitnessSpace
 	}
+	checks := checkDisk(cfg, judgeSpace)
+	if cfg.BodyDir == "" {
+		return checks
+	}
+	return append(checks, checkBodyDisk(cfg, judgeSpace))
+}
+
+// checkBodyDisk reports whether body_dir can be written and has room. A slow disk is expected there.
+func checkBodyDisk(cfg *config.Config, judgeSpace func(*config.Config, uint64) Check) Check {
+	if !identity.Exists(cfg.DataDir) {
+		if err := identity.CheckNewBodyDir(cfg.DataDir, cfg.BodyDir); err != nil {
+			return Failed.of("bodies", "%v", err).mend("Give a new or empty directory with --body-dir.")
+		}
+	}
+	bodies := *cfg
+	bodies.DataDir = cfg.BodyDir
+	checks := checkDisk(&bodies, judgeSpace)
+	c := checks[len(checks)-1]
+	c.Name, c.Remedy = "bodies", strings.ReplaceAll(c.Remedy, "--data-dir", "--body-dir")
+	return c
+}
+
+func checkDisk(cfg *config.Config, judgeSpace func(*config.Config, uint64) Check) []Check {
 	dir := cfg.DataDir
 	for _, err := os.Stat(dir); os.IsNotExist(err); _, err = os.Stat(dir) {
 		dir = filepath.Dir(dir)

@@ -17,23 +17,35 @@ type Risk string
 const (
 	// Private is a directory that systemd gives to the service alone, and hides or deletes.
 	Private Risk = "private"
-	// InDataDir is the data directory or a directory inside it.
+	// InDataDir is the data directory, the body directory, or a directory inside one of them.
 	InDataDir Risk = "data-directory"
 	// Temporary is in memory, or in a directory that the system cleans.
 	Temporary Risk = "temporary"
-	// DataDisk is on the same disk as the data directory.
+	// DataDisk is on the same disk as the data directory or the body directory.
 	DataDisk Risk = "data-disk"
 	// None means that no risk is known.
 	None Risk = ""
 )
 
 // Assess returns the most serious risk of dir, which need not exist, as this process sees it.
-func Assess(dir, dataDir string) Risk {
+// dataDirs are the directories with the node's data. Empty ones are ignored.
+func Assess(dir string, dataDirs ...string) Risk {
 	mounts, err := mountinfo.GetMounts(nil)
 	if err != nil {
 		mounts = nil // without /proc, only the names can be compared
 	}
-	return system{mounts: mounts, sysfs: "/sys", runtimeDirs: filepath.SplitList(os.Getenv("RUNTIME_DIRECTORY"))}.assess(dir, dataDir)
+	return system{mounts: mounts, sysfs: "/sys", runtimeDirs: filepath.SplitList(os.Getenv("RUNTIME_DIRECTORY"))}.worst(dir, dataDirs)
+}
+
+func (s system) worst(dir string, dataDirs []string) Risk {
+	order := []Risk{Private, InDataDir, Temporary, DataDisk, None}
+	worst := len(order) - 1
+	for _, dataDir := range dataDirs {
+		if dataDir != "" {
+			worst = min(worst, slices.Index(order, s.assess(dir, dataDir)))
+		}
+	}
+	return order[worst]
 }
 
 type system struct {

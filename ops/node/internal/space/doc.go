@@ -6,8 +6,12 @@
 // log and compacts its state (free.go). Nothing here deletes mail that can be read or undeleted, and
 // every step is safe to interrupt.
 //
-// Disk format: the file "reserve" in the data directory has no content. It holds space that is given
+// The bodies may have a disk of their own (disks.go). Every ten minutes, each node adds the growth of
+// each disk to a history (history.go), from which it forecasts when the disk is full (growth.go).
+//
+// Disk format: disk-history.json in the data directory has that history, and may be deleted.
+// The file "reserve" in the data directory has no content. It holds space that is given
 // up when the disk is completely full, so that the log and the state can go on (reserve.go).
 //
-// Goroutines: Run watches the disk with two. A request has one for each member, which end with it.
+// Goroutines: Run watches the disks with three. A request has one for each member, which end with it.
 package space

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
 )
@@ -48,6 +49,7 @@ func (s *Service) freeHere(ctx context.Context) (admin.NodeFreed, error) {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	out := admin.NodeFreed{FreeBeforeBytes: s.freeBytes()}
+	_, before, _ := s.Disks() // the replica logs an error
 	bodiesCtx, cancelBodies := context.WithTimeout(ctx, bodiesTimeout)
 	defer cancelBodies()
 	obstacles, bodiesErr := s.cfg.Replica.FreeSpace(bodiesCtx)
@@ -61,6 +63,9 @@ func (s *Service) freeHere(ctx context.Context) (admin.NodeFreed, error) {
 	}
 	s.awaitReadiness(ctx)
 	out.FreeBytes = s.freeBytes()
+	if _, after, _ := s.Disks(); after != nil {
+		out.BodyDisk = &admin.BodyDiskFreed{FreeBeforeBytes: before.FreeBytes, FreeBytes: after.FreeBytes}
+	}
 	out.ThresholdBytes, out.Low = s.cfg.Replica.DiskThreshold()
 	return out, nil
 }
@@ -69,14 +74,15 @@ func (s *Service) freeHere(ctx context.Context) (admin.NodeFreed, error) {
 // when the command returns.
 func (s *Service) awaitReadiness(ctx context.Context) {
 	for range 30 {
-		threshold, low := s.cfg.Replica.DiskThreshold()
-		if !low || s.freeBytes() < threshold || !task.Sleep(ctx, 100*time.Millisecond) {
+		data, bodies, _ := s.Disks()
+		d := health.Vitals{Disk: data, BodyDisk: bodies}.FullestDisk()
+		if !d.Full || d.FreeBytes < d.ReserveBytes || !task.Sleep(ctx, 100*time.Millisecond) {
 			return
 		}
 	}
 }
 
-// freeBytes returns 0 if the disk cannot be examined, which the replica logs.
+// freeBytes measures the data directory's disk. It returns 0 if the disk cannot be examined, which the replica logs.
 func (s *Service) freeBytes() int64 {
 	free, _, _ := s.cfg.DiskSpace(s.cfg.DataDir)
 	return int64(free)

@@ -10,10 +10,11 @@ import (
 	"syscall"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/store/durable"
 )
 
-// measure describes this node's disk.
+// measure describes this node's disks.
 func (s *Service) measure() (admin.NodeSpace, error) {
 	free, total, err := s.cfg.DiskSpace(s.cfg.DataDir)
 	if err != nil {
@@ -21,13 +22,13 @@ func (s *Service) measure() (admin.NodeSpace, error) {
 	}
 	n := admin.NodeSpace{Path: s.cfg.DataDir, TotalBytes: int64(total), FreeBytes: int64(free)}
 	n.ThresholdBytes, n.Low = s.cfg.Replica.DiskThreshold()
-	var ours, segments int64
+	var ours int64
 	err = walkFiles(s.cfg.DataDir, func(name string, bytes int64) {
 		ours += bytes
 		switch top, _, _ := strings.Cut(name, "/"); {
-		case strings.HasPrefix(name, "blobs/seg-"):
-			segments += bytes
-		case top == "state" || strings.HasPrefix(name, "blobs/index/"):
+		case top == "blobs": // measured below, wherever it is
+			ours -= bytes
+		case top == "state":
 			n.StateBytes += bytes
 		case top == "raft":
 			n.RaftLogBytes += bytes
@@ -44,12 +45,50 @@ func (s *Service) measure() (admin.NodeSpace, error) {
 	if err != nil {
 		return n, err
 	}
+	files, err := measureBodies(identity.Bodies(s.cfg.DataDir))
+	if err != nil {
+		return n, err
+	}
 	bodies := s.cfg.Bodies()
-	n.UncompactedBytes = min(bodies.GarbageBytes, segments)
-	n.BodiesBytes = segments - n.UncompactedBytes
+	n.UncompactedBytes = min(bodies.GarbageBytes, files.segments)
+	n.BodiesBytes = files.segments - n.UncompactedBytes
+	if s.cfg.BodyDisk == "" {
+		n.StateBytes += files.index
+		n.OtherFilesBytes += files.other
+		ours += files.segments + files.index + files.other
+	} else if n.BodyDisk, err = s.measureBodyDisk(files); err != nil {
+		return n, err
+	}
 	n.OutsideBytes = max(0, n.TotalBytes-n.FreeBytes-ours)
 	n.FreeableBytes = bodies.ReclaimableBytes + s.oldLogBytes()
 	return n, nil
+}
+
+// bodyFiles has the allocated bytes in the body directory.
+type bodyFiles struct{ segments, index, other int64 }
+
+func measureBodies(dir string) (f bodyFiles, err error) {
+	err = walkFiles(dir, func(name string, bytes int64) {
+		switch {
+		case strings.HasPrefix(name, "seg-"):
+			f.segments += bytes
+		case strings.HasPrefix(name, "index/"):
+			f.index += bytes
+		default:
+			f.other += bytes
+		}
+	})
+	if errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	return f, err
+}
+
+func (s *Service) measureBodyDisk(files bodyFiles) (*admin.BodyDiskSpace, error) {
+	free, total, err := s.cfg.DiskSpace(s.cfg.BodyDisk)
+	d := &admin.BodyDiskSpace{Path: s.cfg.BodyDisk, TotalBytes: int64(total), FreeBytes: int64(free), IndexBytes: files.index}
+	d.OtherBytes = max(0, d.TotalBytes-d.FreeBytes-files.segments-files.index)
+	return d, err
 }
 
 // walkFiles calls f with the relative name and the allocated bytes of each file below dir. It leaves

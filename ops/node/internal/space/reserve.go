@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -31,22 +32,22 @@ const (
 	truncateRetry = 10 * time.Minute
 )
 
-// Run keeps the reserve, and truncates the Raft log while the disk is low. The replica frees the
-// bodies by itself.
+// Run keeps the reserve and the history, and truncates the Raft log while its disk is low. The replica
+// frees the bodies by itself.
 func (s *Service) Run(ctx context.Context) error {
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
+	var jobs sync.WaitGroup
+	jobs.Go(func() { s.keepHistory(ctx) })
+	jobs.Go(func() {
 		var last truncation
 		for task.Tick(ctx, truncateInterval) {
 			s.truncateIfLow(ctx, &last, time.Now())
 		}
-	}()
+	})
 	r := s.reserve()
 	for task.Tick(ctx, reserveInterval) {
 		s.adjust(r)
 	}
-	<-done
+	jobs.Wait()
 	return nil
 }
 
@@ -57,7 +58,7 @@ type truncation struct {
 }
 
 func (s *Service) truncateIfLow(ctx context.Context, last *truncation, now time.Time) {
-	if _, low := s.cfg.Replica.DiskThreshold(); !low {
+	if data, _, _ := s.Disks(); !data.Full {
 		return
 	}
 	if now.Sub(last.at) < truncateRetry && s.oldLogBytes() <= last.leftBytes {

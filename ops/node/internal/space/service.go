@@ -21,6 +21,7 @@ import (
 // The calls between nodes.
 const (
 	methodMeasure  = "space/measure"
+	methodBodyDisk = "space/body-disk"
 	methodFree     = "space/free"
 	methodCaughtUp = "space/caught-up"
 )
@@ -49,8 +50,10 @@ type Replica interface {
 
 // Config has the parts that a Service uses. All fields without a default are required.
 type Config struct {
-	Self         cluster.ServerID
-	DataDir      string
+	Self    cluster.ServerID
+	DataDir string
+	// BodyDisk is the body directory if it is on another file system than DataDir; default: it is not.
+	BodyDisk     string
 	MinFreeBytes int64
 	// ReserveBytes bounds the reserve file; default 32 MiB. It must cover a flush of the state.
 	ReserveBytes int64
@@ -60,8 +63,10 @@ type Config struct {
 	Replica      Replica
 	Bodies       func() blob.Usage
 	CompactState func(context.Context) error
-	NameOf       func(cluster.ServerID) string
-	Logger       *slog.Logger
+	// CatchingUp reports whether the node is copying mail that the cluster already had.
+	CatchingUp func() bool
+	NameOf     func(cluster.ServerID) string
+	Logger     *slog.Logger
 }
 
 // Service answers the admin methods "space" and "space.free", and watches the disk.
@@ -69,12 +74,15 @@ type Service struct {
 	cfg        Config
 	reporting  chan struct{} // holds a token while the state is read for a report
 	truncating sync.Mutex
+	history    history
 }
 
 // New creates the service and registers its calls between nodes.
 func New(cfg Config) *Service {
 	s := &Service{cfg: cfg, reporting: make(chan struct{}, 1)}
 	s.cfg.Logger = cfg.Logger.With("pkg", "space")
+	s.loadHistory()
+	serve(cfg.Cluster, methodBodyDisk, s.bodyDisk)
 	serve(cfg.Cluster, methodMeasure, func(context.Context) (admin.NodeSpace, error) { return s.measure() })
 	serve(cfg.Cluster, methodFree, s.freeHere)
 	serve(cfg.Cluster, methodCaughtUp, func(ctx context.Context) (admin.Empty, error) {
@@ -105,6 +113,7 @@ func serve[T any](c Cluster, method string, f func(context.Context) (T, error)) 
 
 // answer is a member's result of a call, or why there is none.
 type answer[T any] struct {
+	id      cluster.ServerID
 	name    string
 	role    store.Role
 	result  T
@@ -129,7 +138,7 @@ func askAll[T any](ctx context.Context, s *Service, method string, timeout time.
 	var mainSite, replicas sync.WaitGroup
 	for i, m := range members {
 		a, calls := &answers[i], &mainSite
-		if a.name, a.role = s.cfg.NameOf(m.ID), s.roleOf(m.ID); a.role == store.RoleReplica && m.ID != s.cfg.Self {
+		if a.id, a.name, a.role = m.ID, s.cfg.NameOf(m.ID), s.roleOf(m.ID); a.role == store.RoleReplica && m.ID != s.cfg.Self {
 			calls = &replicas
 		}
 		calls.Go(func() {

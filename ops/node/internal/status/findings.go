@@ -15,7 +15,6 @@ import (
 	"github.com/quorumail/quorumail/ops/node/internal/diskcrypt"
 	"github.com/quorumail/quorumail/ops/node/internal/ready"
 	"github.com/quorumail/quorumail/store"
-	"github.com/quorumail/quorumail/store/durable"
 )
 
 // Examine returns this node's part of a health survey. It is called every few seconds, so it runs
@@ -30,6 +29,9 @@ func (r *Reporter) Examine(ctx context.Context, req admin.HealthRequest) health.
 	vitals, err := r.vitals()
 	if req.Thorough {
 		vitals.Disk.Encryption = string(diskcrypt.Of(r.Node.DataDir))
+		if b := vitals.BodyDisk; b != nil {
+			b.Encryption = string(diskcrypt.Of(b.Path))
+		}
 	}
 	e := health.Examination{Version: r.Version, Applied: r.Cluster.Status().Applied, Vitals: vitals, Findings: append(r.sharedFindings(), r.localFindings()...)}
 	if err != nil {
@@ -41,22 +43,15 @@ func (r *Reporter) Examine(ctx context.Context, req admin.HealthRequest) health.
 	return e
 }
 
-func (r *Reporter) disk() (health.Disk, error) {
-	free, total, err := durable.OS.Space(r.Node.DataDir)
-	threshold, low := r.Replica.DiskThreshold()
-	return health.Disk{Path: r.Node.DataDir, TotalBytes: int64(total), FreeBytes: int64(free), ReserveBytes: threshold, Full: low}, err
-}
-
 func (r *Reporter) vitals() (*health.Vitals, error) {
-	disk, diskErr := r.disk()
-	disk.DailyBytes = r.Weekly.DailyBytes(r.Roster.Now(), disk.FreeBytes)
+	disk, bodyDisk, diskErr := r.Disks()
 	missing, err := r.Replica.ToFetch(maxMissing)
-	v := &health.Vitals{Quorum: r.Ready.ServesReaders(), Sessions: r.Sessions(), MissingBodies: missing, Disk: disk}
+	v := &health.Vitals{Quorum: r.Ready.ServesReaders(), Sessions: r.Sessions(), MissingBodies: missing, Disk: disk, BodyDisk: bodyDisk}
 	if origin := r.Certificate.Origin(); r.Replica.Role() == store.RoleStore {
 		v.CertificateUntil, v.OwnCertificate, v.ACMECertificate = r.Certificate.Until(), origin == certificate.FromCluster, origin == certificate.FromACME
 	}
 	if diskErr == nil {
-		v.Witness, diskErr = r.witness(disk)
+		v.Witness, diskErr = r.witness(disk, bodyDisk)
 	}
 	v.Drained = errors.Is(r.Ready.Check(), ready.ErrDrained)
 	for id, with := range r.Cluster.Contacts() {

@@ -14,8 +14,8 @@ import (
 // maxMissing bounds the count of the bodies that a node has yet to fetch.
 const maxMissing = 10000
 
-// witness describes this node's disk if the node is a witness, and otherwise returns nil.
-func (r *Reporter) witness(disk health.Disk) (*health.Witness, error) {
+// witness describes the disk that takes the bodies if the node is a witness, and otherwise returns nil.
+func (r *Reporter) witness(disk health.Disk, bodyDisk *health.Disk) (*health.Witness, error) {
 	if r.Replica.Role() != store.RoleWitness {
 		return nil, nil
 	}
@@ -26,6 +26,9 @@ func (r *Reporter) witness(disk health.Disk) (*health.Witness, error) {
 	})
 	if err != nil {
 		return nil, err
+	}
+	if bodyDisk != nil && !disk.Full {
+		disk = *bodyDisk
 	}
 	w, held := health.NewWitness(disk, daily), r.Bodies()
 	w.HeldBodies, w.HeldBytes = int(held.Bodies), held.LiveBytes
@@ -83,8 +86,8 @@ func (r *Reporter) addRoles(out *admin.Status) (err error) {
 	if out.SingleCopy, err = r.SingleCopy(nodes); err != nil {
 		return err
 	}
-	if disk, err := r.disk(); err == nil { // Examine reports a disk that cannot be measured
-		out.Witness, err = r.witness(disk)
+	if disk, bodyDisk, err := r.Disks(); err == nil { // Examine reports a disk that cannot be measured
+		out.Witness, err = r.witness(disk, bodyDisk)
 		return err
 	}
 	return nil

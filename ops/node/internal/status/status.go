@@ -16,7 +16,6 @@ import (
 	"github.com/quorumail/quorumail/ops/frontend/gateway"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/ops/health/survey"
-	"github.com/quorumail/quorumail/ops/health/weekly"
 	"github.com/quorumail/quorumail/ops/mailflow"
 	"github.com/quorumail/quorumail/ops/membership"
 	"github.com/quorumail/quorumail/ops/node/internal/ready"
@@ -49,7 +48,7 @@ type Sources struct {
 	Certificate *certificate.Keeper
 	Mail        *mailflow.Flow
 	Surveyor    *survey.Surveyor
-	Weekly      *weekly.Reporter
+	Disks       func() (data health.Disk, bodies *health.Disk, err error)
 	Port        *transport.Port
 	Listeners   func() map[string]string // addresses by name
 	Sessions    func() int

@@ -1,15 +1,16 @@
 // A row for each node, and the map of who reaches whom.
-import { number, size } from '../../core/format';
-import type { HealthDisk, HealthNode } from '../api.gen';
+import { number } from '../../core/format';
+import type { HealthNode } from '../api.gen';
 import { Badge, Noted, Table, terms, type Tone } from '../kit';
 import { duration, roleName, roles, servesClients } from '../nodes/roles';
+import { Disks } from './Disks';
 import { t } from './words';
 
 function stateOf(node: HealthNode): { tone: Tone; text: string } {
   if (node.ready) return { tone: 'good', text: t.ready };
   if (!node.reached) return { tone: 'bad', text: t.down };
   if (node.vitals?.drained) return { tone: 'warning', text: t.drained };
-  return { tone: 'warning', text: node.vitals?.disk.full ? t.diskFull : t.notReady };
+  return { tone: 'warning', text: node.vitals?.disk.full || node.vitals?.body_disk?.full ? t.diskFull : t.notReady };
 }
 
 /** The server's estimate of a witness's disk ends at a year. */
@@ -31,19 +32,12 @@ export const Machines = ({ nodes }: { nodes: HealthNode[] }) => (
         [t.state, node => <Badge tone={stateOf(node).tone}>{stateOf(node).text}</Badge>],
         [t.lag, node => node.reached && number(node.lag)],
         [t.sessions, node => node.vitals && servesClients(node) && number(node.vitals.sessions)],
-        [t.disk, node => node.vitals && <Disk {...node.vitals.disk} />],
+        [t.disk, node => node.vitals && <Disks vitals={node.vitals} />],
         [t.version, node => node.version],
       ]} />
     </div>
     <ClusterMap nodes={nodes} />
   </section>
-);
-
-const Disk = ({ free_bytes, total_bytes, full }: HealthDisk) => (
-  <span class={`disk tone-${full ? 'bad' : 'good'}`}>
-    {t.free(size(free_bytes))}
-    <span><span style={{ width: `${100 - (100 * free_bytes) / total_bytes}%` }} /></span>
-  </span>
 );
 
 const reaches = (from: HealthNode, to: HealthNode) => from.reached && !from.vitals?.unreached?.includes(to.id);

@@ -34,6 +34,12 @@ export const t = words('admin.overview', {
   diskFull: 'Disk full',
   down: 'Unreachable',
   free: '{1} free',
+  bodiesFree: 'Message bodies: {1} free',
+  fullIn: 'Full in about {1}',
+  fullToday: 'Full in less than a day',
+  fullInYears: 'Full in more than 5 years',
+  notGrowing: 'Not growing',
+  noForecast: 'No forecast yet',
   map: 'Cluster map',
 
   queues: 'Mail queue',
