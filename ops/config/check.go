@@ -114,7 +114,8 @@ func checkFiles(path string) (*Config, *document, error) {
 	}
 	d.checkCertificate(c)
 	d.checkDir("data_dir", c.DataDir)
-	if c.BodyDir != "" {
+	// An existing node checks that directory itself, and knows that a missing one must not be created.
+	if _, err := os.Stat(filepath.Join(c.DataDir, "node.json")); c.BodyDir != "" && err != nil {
 		d.checkDir("body_dir", c.BodyDir)
 	}
 	if len(d.errs) > 0 {
