@@ -443,6 +443,19 @@ export type Backups = {
   schedule?: string;
 };
 
+export type BodyDiskFreed = {
+  free_before_bytes: number;
+  free_bytes: number;
+};
+
+export type BodyDiskSpace = {
+  free_bytes: number;
+  index_bytes: number;
+  other_bytes: number;
+  path: string;
+  total_bytes: number;
+};
+
 export type BodyList = {
   ids: string[] | null;
 };
@@ -545,6 +558,7 @@ export type DNSRequest = {
 };
 
 export type DataDirectory = {
+  bodies?: boolean;
   encryption: string;
   node: string;
   path: string;
@@ -1050,6 +1064,7 @@ export type NodeCertificate = {
 };
 
 export type NodeFreed = {
+  body_disk?: BodyDiskFreed;
   error?: string;
   free_before_bytes: number;
   free_bytes: number;
@@ -1079,6 +1094,7 @@ export type NodeRequest = {
 export type NodeSpace = {
   backup_scratch_bytes: number;
   bodies_bytes: number;
+  body_disk?: BodyDiskSpace;
   error?: string;
   free_bytes: number;
   freeable_bytes: number;
@@ -2115,9 +2131,12 @@ export type HealthDestination = {
 
 export type HealthDisk = {
   daily_bytes: number;
+  days_until_full?: number;
   encryption?: string;
+  forecast?: string;
   free_bytes: number;
   full: boolean;
+  history_days?: number;
   path?: string;
   reserve_bytes: number;
   total_bytes: number;
@@ -2235,6 +2254,7 @@ export type HealthVerdict = {
 
 export type HealthVitals = {
   acme_certificate?: boolean;
+  body_disk?: HealthDisk;
   certificate_until?: string;
   disk: HealthDisk;
   drained: boolean;
