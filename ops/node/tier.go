@@ -8,13 +8,14 @@ import (
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/ops/backup"
+	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/tier"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/durable"
 )
 
 func (n *node) openTierReader() {
-	n.tierReader = tier.NewReader(tuned(n.platform, tier.ReaderConfig{SpoolDir: filepath.Join(n.cfg.DataDir, "blobs"), FreeBytes: n.freeBytes,
+	n.tierReader = tier.NewReader(tuned(n.platform, tier.ReaderConfig{SpoolDir: identity.Bodies(n.cfg.DataDir), FreeBytes: n.bodyFreeBytes,
 		Unseal: func(name string, sealed []byte) ([]byte, error) { return n.keys.Sealer.Open(name, sealed) }}))
 }
 
@@ -34,7 +35,7 @@ func (n *node) openTier(c *cluster.Node) {
 }
 
 func (n *node) bodyDiskUse() (used, total int64, err error) {
-	free, size, err := durable.OS.Space(filepath.Join(n.cfg.DataDir, "blobs"))
+	free, size, err := durable.OS.Space(identity.Bodies(n.cfg.DataDir))
 	return int64(size-free) - n.blobs.Usage().ReclaimableBytes, int64(size), err
 }
 
