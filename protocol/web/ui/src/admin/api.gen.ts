@@ -169,6 +169,13 @@ export interface Methods {
   'state-hash': { request: EmptyInput; response: StateHash };
   'state-hash.all': { request: StateHashesRequest; response: StateHashes };
   'status': { request: EmptyInput; response: Status };
+  'tier.adopt': { request: EmptyInput; response: Tier };
+  'tier.off': { request: EmptyInput; response: Tier };
+  'tier.repair': { request: EmptyInput; response: TierRepair };
+  'tier.repair-from': { request: BackupPlaceInput; response: TierRepair };
+  'tier.set': { request: TierRequest; response: Tier };
+  'tier.status': { request: EmptyInput; response: Tier };
+  'tier.verify': { request: EmptyInput; response: TierRepair };
   'token.add': { request: TokenRequest; response: Token };
   'token.list': { request: EmptyInput; response: Token[] | null };
   'token.revoke': { request: RevokeRequest; response: Token };
@@ -417,6 +424,13 @@ export type BackupJob = {
   pruned: number;
   request?: RestoreRequestOutput;
   versioned?: boolean;
+};
+
+export type BackupPlaceInput = {
+  access_key?: string;
+  age_key?: string;
+  location?: string;
+  secret_key?: string;
 };
 
 export type BackupTargetRequest = {
@@ -934,6 +948,7 @@ export type MailSpace = {
   quarantine_bytes: number;
   queue_bytes: number;
   removed_accounts_bytes: number;
+  tiered_bytes: number;
   trash_and_junk_bytes: number;
   unreferenced_bytes: number;
   uploads_bytes: number;
@@ -1785,6 +1800,49 @@ export type SyncRequest = {
   force?: boolean;
   name?: string;
   set_aside?: string[];
+};
+
+export type Tier = {
+  age: string;
+  bytes: number;
+  damaged_messages: number;
+  damaged_objects: number;
+  findings: HealthFinding[] | null;
+  high_water: number;
+  location?: string;
+  messages: number;
+  nodes: TierNode[] | null;
+  object_bytes: number;
+  objects: number;
+  state: string;
+};
+
+export type TierNode = {
+  error?: string;
+  error_message?: I18nMessage;
+  name: string;
+  total_bytes: number;
+  used_bytes: number;
+  waiting?: string;
+  waiting_message?: I18nMessage;
+};
+
+export type TierRepair = {
+  backup_error?: string;
+  backup_error_message?: I18nMessage;
+  messages: string[] | null;
+  objects: number;
+  repaired: number;
+  unreadable: number;
+};
+
+export type TierRequest = {
+  access_key?: string;
+  adopt?: boolean;
+  endpoint?: string;
+  location?: string;
+  region?: string;
+  secret_key?: string;
 };
 
 export type Token = {

@@ -14,6 +14,7 @@ import { quarantineScreen, queueScreen } from './queue/Queue';
 import { settingsScreen } from './settings/Settings';
 import { t } from './shell/words';
 import { spamScreen } from './spam/Spam';
+import { tierScreen } from './tier/Tier';
 import { traceScreen } from './trace/Traces';
 import { undelete } from './undelete/Undelete';
 
@@ -22,7 +23,7 @@ export const sections: { title?: () => string; screens: AdminScreen[] }[] = [
   { screens: [overview(() => screens)] },
   { title: () => t.people, screens: [accountsScreen, aliasesScreen, groupsScreen, domainsScreen, lists, directories] },
   { title: () => t.mail, screens: [queueScreen, traceScreen, quarantineScreen, spamScreen, policiesScreen, undelete] },
-  { title: () => t.site, screens: [nodesScreen, backups, settingsScreen, administratorsScreen, auditScreen] },
+  { title: () => t.site, screens: [nodesScreen, backups, tierScreen, settingsScreen, administratorsScreen, auditScreen] },
 ];
 
 export const screens: AdminScreen[] = sections.flatMap(section => section.screens);

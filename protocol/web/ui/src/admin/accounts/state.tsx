@@ -1,6 +1,6 @@
 import { size } from '../../core/format';
 import type { Account } from '../api.gen';
-import { Badge, labelFor } from '../kit';
+import { Badge, labelFor, Usage } from '../kit';
 import { t } from './words';
 
 export function AccountState({ account }: { account: Account }) {
@@ -11,5 +11,5 @@ export function AccountState({ account }: { account: Account }) {
 
 export function Storage({ account: { used_bytes: used, limit_bytes: limit } }: { account: Account }) {
   if (!limit) return <>{size(used)}</>;
-  return <><meter aria-hidden="true" value={used / limit} low={0.8} high={0.95} optimum={0} />{size(used)} / {size(limit)}</>;
+  return <Usage used={used} limit={limit} />;
 }

@@ -51,7 +51,7 @@ function Page({ filter }: { filter: AuditQueryInput }) {
         <Table rows={entries} empty={terms.noMatch} columns={[
           [terms.time, e => <Noted note={e.node}>{when(e.time)}</Noted>],
           [t.who, e => <Noted note={[ways[e.via ?? ''], e.from].filter(Boolean).join(', ')}>{e.who}</Noted>],
-          [t.what, e => <Noted note={e.details ? <span title={e.text}>{describe(e.details)}</span> : e.text}>{deeds[e.method] ?? e.method} <b>{e.subject}</b></Noted>],
+          [t.what, e => <Noted note={e.details ? <span title={e.text}>{describe(e.details, e.method)}</span> : e.text}>{deeds[e.method] ?? e.method} <b>{e.subject}</b></Noted>],
           [t.outcome, e => <Badge tone={tones[e.outcome]}>{labelFor(outcomes, e.outcome)}</Badge>],
         ]} />
         {pager(next)}

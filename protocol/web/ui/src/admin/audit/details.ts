@@ -21,5 +21,7 @@ function valueOf(field: string, value: unknown): string {
   return labelFor(choicesOf(field) ?? {}, String(value ?? ''));
 }
 
-export const describe = (details: object) =>
-  Object.entries(details).map(([field, value]) => `${labelFor(fieldNames, field)}: ${valueOf(field, value) || t.empty}`).join(' · ');
+const fieldName = (method: string, field: string) => fieldNames[`${method}.${field}`] ?? labelFor(fieldNames, field);
+
+export const describe = (details: object, method = '') =>
+  Object.entries(details).map(([field, value]) => `${fieldName(method, field)}: ${valueOf(field, value) || t.empty}`).join(' · ');

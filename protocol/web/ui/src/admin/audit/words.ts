@@ -103,6 +103,12 @@ export const deeds: Record<string, string> = words('admin.audit.methods', {
   'backup.hold': 'Retain messages during backup',
   'backup.checkpoint': 'Read snapshot for backup',
   'backup.bodies': 'Read messages for backup',
+  'tier.set': 'Set object store',
+  'tier.adopt': 'Adopt object store',
+  'tier.off': 'Turn off tiering',
+  'tier.verify': 'Verify object store',
+  'tier.repair': 'Repair object store',
+  'tier.repair-from': 'Repair object store from another backup target',
   'undelete.restore': 'Restore deleted items',
   'undelete.purge': 'Permanently delete items',
   'space.free': 'Free disk space',
@@ -142,7 +148,7 @@ export const deeds: Record<string, string> = words('admin.audit.methods', {
   'merge': 'Merge mail from the old site',
 });
 
-/** The fields of requests that the log keeps. */
+/** The fields of requests that the log keeps. An entry METHOD.FIELD takes precedence for that method. */
 export const fieldNames: Record<string, string> = words('admin.audit.fields', {
   account: 'Account',
   accounts: 'Accounts',
@@ -152,6 +158,7 @@ export const fieldNames: Record<string, string> = words('admin.audit.fields', {
   address: 'Address',
   addresses: 'Addresses',
   adopt: 'Adopt address',
+  'tier.set.adopt': 'Adopt location',
   all: 'All',
   as: 'New address',
   as_of: 'Backup time',
@@ -203,6 +210,7 @@ export const fieldNames: Record<string, string> = words('admin.audit.fields', {
   read_only: 'Read only',
   reason: 'Reason',
   recipient: 'Recipient',
+  region: 'Region',
   remove: 'Remove',
   reset: 'Reset to default',
   restore: 'Test a restore',

@@ -1,12 +1,12 @@
 // The cluster's backups, and the jobs on them.
 import { locale, number, size } from '../../core/format';
 import { href } from '../../core/router';
-import type { Backup, BackupJob, Backups, HealthFinding } from '../api.gen';
+import type { Backup, BackupJob, Backups } from '../api.gen';
 import {
-  ActionButton, askForm, Badge, change, Checkbox, confirm, Copyable, Facts, Noted, Section, Select, Show, Table, terms, TextField, translate, useRead, verbatim, when,
-  type AdminScreen, type Method, type RequestOf,
+  ActionButton, askForm, Badge, change, Checkbox, Copyable, Facts, Noted, offer, Section, Select, Show, Table, terms, TextField, translate, useRead, verbatim, when,
+  type AdminScreen,
 } from '../kit';
-import { said } from '../overview/report';
+import { Problem } from '../overview/Problem';
 import { kinds, t } from './words';
 
 export const backups: AdminScreen = {
@@ -24,11 +24,6 @@ const NoTarget = () => (
     <Section title={t.toBucket}><Copyable text="quorumail backup target https://HOST/BUCKET/mail --access-key KEY --encrypt --age-key backup.key" /></Section>
   </>
 );
-
-/** Says what a method will do, and calls it if that is wanted. */
-async function offer<M extends Method>(question: Parameters<typeof confirm>[0], method: M, request?: RequestOf<M>) {
-  if (await confirm(question)) await change(method, request);
-}
 
 function Target({ location, encrypted, next, keep, paused, findings, backups, running, ended }: Backups) {
   const list = backups ?? [];
@@ -65,14 +60,6 @@ function Target({ location, encrypted, next, keep, paused, findings, backups, ru
     </>
   );
 }
-
-const Problem = ({ code, severity, problem, remedy }: HealthFinding) => (
-  <p class={severity === 'advice' ? 'notice' : 'notice warning'} role="status" data-code={code}>
-    <strong>{capital(said(problem))}.</strong> {capital(said(remedy)).split('`').map((part, i) => (i % 2 ? <code translate={false}>{part}</code> : part))}
-  </p>
-);
-
-const capital = (text: string) => text.replace(/^\p{L}+(?= )/u, word => word[0].toUpperCase() + word.slice(1));
 
 /** Tells apart the backups of one minute. */
 const secondOf = (b: Backup) => new Date(b.taken).toLocaleString(locale.value);

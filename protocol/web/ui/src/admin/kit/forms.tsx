@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { ask, confirm, Dialog, Form, TextField, toast } from '../../kit';
+import { change, type Method, type RequestOf } from './api';
 import { terms } from './words';
 
 /** For addresses and other names that neither a phone nor a browser may improve. */
@@ -44,6 +45,11 @@ function FormDialog<V extends object, R>({ title, action, wide, initial, fields,
       <Form action={action} onCancel={close} onSubmit={() => submit(values).then(close)}>{fields(field, values)}</Form>
     </Dialog>
   );
+}
+
+/** Says what a method will do, and calls it if the user confirms. */
+export async function offer<M extends Method>(question: Parameters<typeof confirm>[0], method: M, request?: RequestOf<M>) {
+  if (await confirm(question)) await change(method, request);
 }
 
 /** Asks, removes, and tells whether it did. */

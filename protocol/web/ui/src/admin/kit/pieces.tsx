@@ -2,7 +2,7 @@
 import '../../security/security.css';
 import type { ComponentChildren, ComponentProps } from 'preact';
 import { useState } from 'preact/hooks';
-import { longDate } from '../../core/format';
+import { longDate, size } from '../../core/format';
 import { Button, explain, fail, IconButton, Pending, toast, type Loaded } from '../../kit';
 import { terms } from './words';
 
@@ -21,6 +21,11 @@ export const Badge = ({ tone, children }: { tone?: Tone; children: ComponentChil
 /** Names and values. What has no value is left out. */
 export const Facts = ({ of }: { of: [name: string, value: ComponentChildren][] }) => (
   <dl class="facts">{of.map(([name, value]) => (value || value === 0) && <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
+);
+
+/** Used and available bytes, with a meter. */
+export const Usage = ({ used, limit }: { used: number; limit: number }) => (
+  <><meter aria-hidden="true" value={used / limit} low={0.8} high={0.95} optimum={0} />{size(used)} / {size(limit)}</>
 );
 
 export const Copyable = ({ text }: { text: string }) => (

@@ -23,6 +23,7 @@ const places: Record<string, (subject: string) => string[]> = {
   postmaster: () => ['aliases'],
   queue: () => ['queue'],
   spam: () => ['spam'],
+  tier: () => ['tier'],
   upgrade: () => ['nodes'],
 };
 

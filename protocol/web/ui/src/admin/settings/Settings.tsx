@@ -59,6 +59,13 @@ const Row = ({ setting: s }: { setting: Setting }) => (
   </li>
 );
 
+/** The rows of some settings, for the screen of the feature that they belong to. */
+export const SettingList = ({ names }: { names: string[] }) => (
+  <Show of={useRead('settings', {}, 10)}>
+    {settings => <ul class="items">{settings.map(standard).filter(s => names.includes(s.name)).map(s => <Row key={s.name} setting={s} />)}</ul>}
+  </Show>
+);
+
 function Groups({ settings }: { settings: Setting[] }) {
   if (!settings.length) return <p class="notice muted" role="status">{terms.noMatch}</p>;
   const present = settings.map(groupOf);

@@ -23,6 +23,7 @@ export const groups: Record<string, string> = words('admin.settings.groups', {
   account: 'Accounts',
   mailbox: 'Mailboxes',
   backup: 'Backups',
+  tier: 'Object store',
   drill: 'Failover drills',
   clients: 'Mail clients',
   spam: 'Spam filtering',
