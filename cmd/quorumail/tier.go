@@ -40,7 +40,7 @@ the newest backup. Exits with status 1 if some mail stays unreadable.`,
 	return c
 }
 
-const adoptWarning = "This cluster will delete the objects that it does not refer to, so the former cluster must never serve mail again"
+const adoptWarning = "This cluster will delete the objects that it does not refer to, so the former cluster must be gone for good, and its mail merged"
 
 func tierSetCommand() *cobra.Command {
 	c := withYes(withJSON(&cobra.Command{Use: "set LOCATION", Short: "Switch tiering on, or change its location or credentials", Args: cobra.ExactArgs(1),

@@ -83,7 +83,7 @@ func (s *Service) read(ctx context.Context, req request) (inventory, error) {
 		return out, fmt.Errorf("open the probes' mailbox: %w", err)
 	}
 	err = v.Entries(now.account, store.MailboxID(inbox.Id), 1, func(_ store.UID, e *storepb.Entry) bool {
-		stored, id, err := s.readBody(v, store.EmailID(e.Email))
+		stored, id, err := s.readBody(ctx, v, store.EmailID(e.Email))
 		if err != nil {
 			out.Unreadable++
 			return true
@@ -97,7 +97,7 @@ func (s *Service) read(ctx context.Context, req request) (inventory, error) {
 	return out, err
 }
 
-func (s *Service) readBody(v *state.View, email store.EmailID) (raw []byte, id store.BodyID, err error) {
+func (s *Service) readBody(ctx context.Context, v *state.View, email store.EmailID) (raw []byte, id store.BodyID, err error) {
 	e, err := v.Email(email)
 	if err != nil {
 		return nil, id, err
@@ -105,7 +105,7 @@ func (s *Service) readBody(v *state.View, email store.EmailID) (raw []byte, id s
 	if id, err = store.BodyIDFromBytes(e.BodyId); err != nil {
 		return nil, id, err
 	}
-	body, err := s.cfg.OpenBody(id)
+	body, err := s.cfg.OpenBody(ctx, id)
 	if err != nil {
 		return nil, id, err
 	}

@@ -113,7 +113,7 @@ func (r *rig) boot(name string) {
 		Send: func(ctx context.Context, address string, message []byte) error {
 			return r.receive(ctx, n.Service, address, message)
 		},
-		OpenBody: func(id store.BodyID) (io.ReadCloser, error) {
+		OpenBody: func(_ context.Context, id store.BodyID) (io.ReadCloser, error) {
 			body, err := r.onRead(name, locked(r, func() []byte { return bytes.Clone(r.bodies[id]) }))
 			return io.NopCloser(bytes.NewReader(body)), err
 		},

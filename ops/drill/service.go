@@ -40,7 +40,7 @@ type Config struct {
 	// Send delivers a message from and to address through this node's SMTP port, as function Send does.
 	Send func(ctx context.Context, address string, message []byte) error
 	// OpenBody reads this node's own copy of a body, and never another node's.
-	OpenBody func(store.BodyID) (io.ReadCloser, error)
+	OpenBody func(context.Context, store.BodyID) (io.ReadCloser, error)
 	// PrepareCrash returns a function that ends this process abruptly, and the name of its method.
 	// It returns an error if the node would not start again.
 	PrepareCrash func(context.Context) (method string, crash func(), err error)

@@ -34,10 +34,10 @@ func (n *node) openDrills() {
 }
 
 // openOwnCopy does not ask other nodes, because a drill checks what each node holds.
-func (n *node) openOwnCopy(id store.BodyID) (io.ReadCloser, error) {
+func (n *node) openOwnCopy(ctx context.Context, id store.BodyID) (io.ReadCloser, error) {
 	body, err := n.blobs.Open(id)
 	if err != nil && n.replica.IsTiered(id) { // tier.age is shorter than the drill
-		return n.replica.OpenBody(context.TODO(), id)
+		return n.replica.OpenBody(ctx, id)
 	}
 	return body, err
 }

@@ -45,6 +45,7 @@ type simBucket struct {
 	mu        sync.Mutex
 	objects   map[string][]byte // guarded by mu, as is the rest
 	destroyed map[string]bool   // by the simulator
+	failing   map[string]bool   // their downloads fail for ever
 	fault     bucketFault
 	trapAt    tierStep
 	trap      func(*simProcess) // nil: none
@@ -54,7 +55,8 @@ type simBucket struct {
 }
 
 func newSimBucket() *simBucket {
-	return &simBucket{objects: map[string][]byte{}, destroyed: map[string]bool{}, held: map[store.BodyID]bool{}, backup: map[store.BodyID][]byte{}}
+	return &simBucket{objects: map[string][]byte{}, destroyed: map[string]bool{}, failing: map[string]bool{},
+		held: map[store.BodyID]bool{}, backup: map[store.BodyID][]byte{}}
 }
 
 func (b *simBucket) locked(f func()) {
@@ -170,6 +172,9 @@ func (c bucketClient) GetRange(ctx context.Context, name string, offset, length 
 		raw := c.objects[name]
 		if int64(len(raw)) <= offset || c.fault == bucketBlank {
 			return store.ErrNotFound
+		}
+		if c.failing[name] {
+			return errBucket
 		}
 		part, end := bytes.Clone(raw[offset:min(offset+length, int64(len(raw)))]), error(io.EOF)
 		switch {

@@ -43,7 +43,7 @@ func (p *simProcess) tuneTier(config any) {
 	case *tier.ReaderConfig:
 		c.Connect = func(_, _, _ string) (objects.Bucket, error) { return bucketClient{p.s.bucket, p}, nil }
 	case *tier.Config:
-		c.PackBytes = 64 << 10
+		c.PackBytes, c.AdoptionGrace = 64<<10, time.Minute
 		c.OpenBackup = func(context.Context, string) (backup.Reader, error) { return p.s.bucket, nil }
 		c.Disk = func() (used, total int64, err error) {
 			free, err := p.on.disk.freeBytes()
@@ -117,13 +117,13 @@ func (s *sim) setTierTrap(step tierStep, spring func(*simProcess)) {
 
 func (s *sim) damageObject() {
 	if names := s.bucket.packNames(); len(names) > 0 {
-		s.damage(pick(s.rng, names...), s.rng.IntN(3))
+		s.damage(pick(s.rng, names...), s.rng.IntN(4))
 	}
 }
 
-// damage deletes an object, truncates it, or flips a bit in it.
+// damage deletes an object, truncates it, flips a bit in it, or makes its downloads fail.
 func (s *sim) damage(name string, how int) {
-	s.note(lineFault, "%s is %s", name, [...]string{"deleted", "truncated", "altered"}[how])
+	s.note(lineFault, "%s is %s", name, [...]string{"deleted", "truncated", "altered", "unreadable"}[how])
 	s.bucket.locked(func() {
 		raw := bytes.Clone(s.bucket.objects[name])
 		s.bucket.destroyed[name] = true
@@ -131,6 +131,8 @@ func (s *sim) damage(name string, how int) {
 		case how == 0 || len(raw) < 2:
 			delete(s.bucket.objects, name)
 			return
+		case how == 3:
+			s.bucket.failing[name] = true
 		case how == 1:
 			raw = raw[:len(raw)/2]
 		default:
@@ -245,6 +247,9 @@ func (p *simProcess) checkRecalled(op *storepb.RecallPack) {
 		n := p.s.nodeByID(store.ServerID(holder.Server))
 		p.s.ledger.locked(func() {
 			for _, b := range bodies {
+				if slices.ContainsFunc(op.Unreadable, func(id []byte) bool { return store.BodyID(id) == b.ID }) {
+					continue
+				}
 				if m := p.s.ledger.byBody[b.ID]; m != nil && m.wanted() && !n.wasWitness.Load() && durableCopies([]*simNode{n}, b.ID, false) == 0 {
 					p.violation("T6: %s is recalled, but is not durable on %s", m, n)
 				}

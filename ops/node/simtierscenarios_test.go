@@ -209,7 +209,7 @@ func TestT5NothingIsWrittenOnceAnotherClusterHasAdoptedTheBucket(t *testing.T) {
 		old := s.tierMail()[0]
 		s.bucket.locked(func() {
 			s.bucket.objects["tier.json"] = bytes.Replace(s.bucket.objects["tier.json"], []byte(`"cluster":""} `), []byte(`"cluster":"x"}`), 1)
-			s.bucket.objects["packs/0000000001-"+strings.Repeat("a", 26)] = []byte("the successor's")
+			s.bucket.objects["packs/0000000000-"+strings.Repeat("a", 26)] = []byte("the successor's")
 		})
 		before := s.bucket.packNames()
 		s.deliverSizes(largeMessage)
@@ -220,6 +220,19 @@ func TestT5NothingIsWrittenOnceAnotherClusterHasAdoptedTheBucket(t *testing.T) {
 			t.Errorf("the bucket changed from %v to %v", before, now)
 		}
 		onTier(s, func(p *simProcess) (admin.Tier, error) { return p.tier.Adopt(p.ctx, admin.Empty{}) })
+		if s.pass(45 * time.Second); !slices.Contains(s.bucket.packNames(), before[0]) {
+			t.Errorf("%s was deleted right after the adoption", before[0])
+		}
+	})
+}
+
+func TestT6ObjectThatAlwaysFailsIsRepaired(t *testing.T) {
+	withTier(t, "1", func(s *sim) {
+		m := s.tierMail()[0]
+		for _, name := range s.bucket.packNames() {
+			s.damage(name, 3)
+		}
+		s.await("the message is readable", time.Minute, func() error { return s.readThrough(s.servers()[0], m) })
 	})
 }
 

@@ -15,7 +15,11 @@ import (
 )
 
 func (n *node) openTierReader() {
-	n.tierReader = tier.NewReader(tuned(n.platform, tier.ReaderConfig{SpoolDir: identity.Bodies(n.cfg.DataDir), FreeBytes: n.bodyFreeBytes,
+	n.tierReader = tier.NewReader(tuned(n.platform, tier.ReaderConfig{SpoolDir: identity.Bodies(n.cfg.DataDir),
+		FreeBytes: func() (int64, error) { // half of the minimum is kept for the log and the state
+			free, err := n.bodyFreeBytes()
+			return free - n.cfg.Limits.MinFreeDiskBytes/2, err
+		},
 		Unseal: func(name string, sealed []byte) ([]byte, error) { return n.keys.Sealer.Open(name, sealed) }}))
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/ops/backup/objects"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -94,6 +95,7 @@ func (j *job) checkBucket(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("list the objects: %w", err)
 	}
+	j.expiring.Store(expiresObjects(ctx, j.bucket.plain))
 	var found inventory
 	if err := j.withLatest(ctx, func(v *state.View) (err error) { found, err = j.compare(v, listed); return err }); err != nil {
 		return err
@@ -106,7 +108,18 @@ func (j *job) checkBucket(ctx context.Context) error {
 			return err
 		}
 	}
+	// After a restore, the mail of a missing pack may be in an object that this cluster does not know.
+	if t, _, err := j.local(); err != nil || t.Totals.DamagedPacks > 0 {
+		return err
+	}
 	return j.deleteObjects(ctx, found.orphans)
+}
+
+// expiresObjects must follow a request for an object: its response may be all that the key can see.
+func expiresObjects(ctx context.Context, b objects.Bucket) bool {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	return objects.PolicyOf(ctx, b).ExpiresObjects
 }
 
 // compare needs a view that is newer than the listing. Apply refuses a pack from before the previous
@@ -132,7 +145,7 @@ func (j *job) compare(v *state.View, listed map[string]int64) (found inventory, 
 		return true
 	})
 	for _, name := range slices.Sorted(maps.Keys(listed)) {
-		if epoch, _ := epochOf(name); epoch+2 <= cluster.Epoch {
+		if epoch, _ := epochOf(name); epoch+2 <= cluster.Epoch && cluster.TicksMs >= t.Target.KeepOrphansUntilTick {
 			found.orphans = append(found.orphans, name)
 		}
 	}

@@ -27,6 +27,8 @@ import (
 
 const configureTimeout = time.Minute
 
+var errExpiring = i18n.Errorf(store.ErrInvalid, "tier.expiring", "a lifecycle rule of the bucket deletes objects at this location, which would destroy mail: remove the rule first")
+
 // current is the latest state of the tier and of the cluster.
 type current struct {
 	tier    *storepb.Tier
@@ -43,8 +45,7 @@ func (s *Service) current(ctx context.Context) (c current, err error) {
 	return c, err
 }
 
-func (s *Service) setTarget(ctx context.Context, generation uint64, target *storepb.TierTarget) error {
-	op := &storepb.SetTier{Generation: generation, Target: target}
+func (s *Service) setTarget(ctx context.Context, op *storepb.SetTier) error {
 	return s.propose(ctx, func(c *storepb.Command) { c.Op = &storepb.Command_SetTier{SetTier: op} })
 }
 
@@ -63,7 +64,7 @@ func (s *Service) Set(ctx context.Context, r admin.TierRequest) (admin.Tier, err
 	if err != nil {
 		return admin.Tier{}, err
 	}
-	target.Key, target.Owner = now.tier.Target.GetKey(), now.tier.Target.GetOwner()
+	target.Key, target.Owner, target.KeepOrphansUntilTick = now.tier.Target.GetKey(), now.tier.Target.GetOwner(), now.tier.Target.GetKeepOrphansUntilTick()
 	// A key and its objects belong together, so a location that starts afresh gets a new key.
 	if now.tier.Totals.LiveBodies == 0 && target.Location != now.tier.Target.GetLocation() {
 		target.Key, target.Owner = make([]byte, state.TierKeyBytes), now.cluster.ClusterId
@@ -107,23 +108,27 @@ func (s *Service) Adopt(ctx context.Context, _ admin.Empty) (admin.Tier, error) 
 // new location, and an adoption can be repeated.
 func (s *Service) use(ctx context.Context, now current, target *storepb.TierTarget, adopt bool) (admin.Tier, error) {
 	if adopt {
-		target.Owner = now.cluster.ClusterId
+		target.Owner, target.KeepOrphansUntilTick = now.cluster.ClusterId, now.cluster.TicksMs+uint64(s.cfg.AdoptionGrace.Milliseconds())
 	}
 	bucket, err := s.cfg.Reader.dial(target)
 	if err != nil {
 		return admin.Tier{}, err
 	}
+	op, owned := &storepb.SetTier{Generation: now.tier.Generation, Target: target}, target.Owner == now.cluster.ClusterId
 	relabel, err := checkLocation(ctx, bucket, target, now.tier.Totals.LiveBodies, adopt)
 	if err == nil && !adopt && now.tier.Totals.LiveBodies > 0 && target.Location != now.tier.Target.Location {
-		err = s.checkCopied(ctx, bucket)
+		op.LastPack, err = &now.tier.LastPack, s.checkCopied(ctx, bucket)
 	}
-	if err == nil && target.Owner == now.cluster.ClusterId {
+	if err == nil && owned {
 		err = tryAccess(ctx, bucket, now.cluster.Epoch)
 	}
-	if err == nil {
-		err = s.setTarget(ctx, now.tier.Generation, target)
+	if err == nil && expiresObjects(ctx, bucket) {
+		err = errExpiring
 	}
-	if err == nil && relabel && target.Owner == now.cluster.ClusterId {
+	if err == nil {
+		err = s.setTarget(ctx, op)
+	}
+	if err == nil && relabel && owned {
 		err = writeLabel(ctx, bucket, target)
 	}
 	if err != nil {
@@ -146,13 +151,7 @@ func checkLocation(ctx context.Context, b objects.Bucket, target *storepb.TierTa
 		return false, i18n.Errorf(store.ErrConflict, "tier.mail-elsewhere",
 			"%d messages are in the object store, but this location does not have them: copy all objects there first, or run \"quorumail tier off\" and wait for it to finish. If the objects are lost, add --adopt to repair them from a backup", tiered)
 	}
-	if err := checkUnused(ctx, b, tiered > 0); err != nil {
-		return false, err
-	}
-	if objects.PolicyOf(ctx, b).ExpiresObjects {
-		return false, i18n.Errorf(store.ErrInvalid, "tier.expiring", "a lifecycle rule of the bucket deletes objects at this location, which would destroy mail: remove the rule first")
-	}
-	return true, nil
+	return true, checkUnused(ctx, b, tiered > 0)
 }
 
 // checkCopied refuses a new location to which not all packs have been copied.
@@ -161,7 +160,7 @@ func (s *Service) checkCopied(ctx context.Context, b objects.Bucket) error {
 	if err != nil {
 		return err
 	}
-	lacking, err := s.packs(math.MaxInt, func(p *storepb.Pack) bool { return p.LiveBodies > 0 && !p.Damaged && sizes[p.Name] != p.SizeBytes })
+	lacking, err := s.packs(math.MaxInt, func(p *storepb.Pack) bool { return p.LiveBodies > 0 && !p.Salvaged && sizes[p.Name] != p.SizeBytes })
 	if err == nil && len(lacking) > 0 {
 		err = i18n.Errorf(store.ErrConflict, "tier.not-copied", "the new location lacks %d objects, such as %s: copy them there, and repeat the command", len(lacking), lacking[0].Name)
 	}
@@ -222,10 +221,10 @@ func (s *Service) Off(ctx context.Context, _ admin.Empty) (admin.Tier, error) {
 	case !target.Recalling:
 		target.Recalling = true
 		if err = s.checkRoom(ctx, now.tier.Totals.LiveBytes); err == nil {
-			err = s.setTarget(ctx, now.tier.Generation, target)
+			err = s.setTarget(ctx, &storepb.SetTier{Generation: now.tier.Generation, Target: target})
 		}
 	case now.tier.Totals.LiveBodies == 0:
-		err = s.setTarget(ctx, now.tier.Generation, nil)
+		err = s.setTarget(ctx, &storepb.SetTier{Generation: now.tier.Generation})
 	}
 	if err != nil {
 		return admin.Tier{}, err

@@ -20,7 +20,7 @@
 // # The bucket
 //
 //	tier.json           the label: a fingerprint of the key, and the cluster that may write here
-//	packs/EPOCH-RANDOM  a pack (see package pack), named after the upload epoch in which it was begun
+//	packs/EPOCH-RANDOM  a pack (see package pack), named after the upload epoch in which it was written
 //
 // The label is read before each upload and deletion, so a cluster stops writing once another has
 // adopted the bucket.

@@ -27,6 +27,8 @@ type job struct {
 	tier   *storepb.Tier
 	owned  bool // this cluster may write to the bucket, as far as the state knows
 	bucket *connection
+	// requested is set for an administrator's check, which does not wait for failures to pass.
+	requested bool
 }
 
 func readTier(v *state.View) (t *storepb.Tier, owned bool, err error) {
@@ -74,11 +76,11 @@ func (j *job) round(ctx context.Context) (more bool, err error) {
 	switch {
 	case j.tier.Target.Recalling:
 		more, failure = j.recall(ctx)
-	case j.owned:
+	case j.owned && !j.expiring.Load():
 		more, failure = j.move(ctx)
 		failure = errors.Join(failure, j.repack(ctx))
 	}
-	if j.owned && time.Since(j.lastCheck) >= checkEvery*j.interval() {
+	if j.owned && (j.expiring.Load() || time.Since(j.lastCheck) >= checkEvery*j.interval()) {
 		j.lastCheck = time.Now()
 		failure = errors.Join(failure, j.checkBucket(ctx))
 	}
@@ -126,12 +128,31 @@ func (j *job) liveBodies(p *storepb.Pack) ([]pack.Body, error) {
 
 // scan downloads bodies of a pack at the configured rate, and returns the damaged ones. f may be nil.
 func (j *job) scan(ctx context.Context, p *storepb.Pack, bodies []pack.Body, f func(store.BodyID, *io.SectionReader) error) ([]pack.Body, error) {
-	return pack.Scan(ctx, j.bucket, objectOf(j.tier.Target, p), bodies, j.cfg.Reader.cfg.SpoolDir, func(b pack.Body, container *io.SectionReader) error {
+	damaged, err := pack.Scan(ctx, j.bucket, objectOf(j.tier.Target, p), bodies, j.cfg.Reader.cfg.SpoolDir, func(b pack.Body, container *io.SectionReader) error {
 		if err := j.pacer.Wait(ctx, int(b.Length)); err != nil || f == nil {
 			return err
 		}
 		return f(b.ID, container)
 	})
+	// Only the scan's own download counts, and not the read-back of a pack that f has filled.
+	if failed, ok := err.(*pack.DownloadError); ok && j.failsPersistently(ctx, p) {
+		return failed.Unread, nil
+	}
+	if err == nil {
+		j.failing.Delete(p.Name)
+	}
+	return damaged, err
+}
+
+// failsPersistently reports whether a pack has been unreadable for a while, although the store works.
+// A distributed store that has lost a part of an object answers with errors, and not with "not found".
+func (j *job) failsPersistently(ctx context.Context, p *storepb.Pack) bool {
+	if err := checkLabel(ctx, j.bucket, j.tier.Target); err != nil && !errors.Is(err, errNotOwner) {
+		j.failing.Clear()
+		return false
+	}
+	since, _ := j.failing.LoadOrStore(p.Name, time.Now())
+	return j.requested || p.Damaged || time.Since(since.(time.Time)) >= retryEvery*j.interval()
 }
 
 // scanLive is scan for all live bodies.

@@ -45,6 +45,7 @@ func (s *Service) Verify(ctx context.Context, _ admin.Empty) (admin.TierRepair, 
 	if err != nil {
 		return admin.TierRepair{}, err
 	}
+	j.requested = true
 	packs, err := j.packs(math.MaxInt, func(p *storepb.Pack) bool { return p.LiveBodies > 0 })
 	if err != nil {
 		return admin.TierRepair{}, err
@@ -81,6 +82,7 @@ func (s *Service) RepairFrom(ctx context.Context, place admin.BackupPlace) (admi
 func (s *Service) checkAndRepair(ctx context.Context, open openBackup) (admin.TierRepair, error) {
 	j, err := s.begin(ctx)
 	if err == nil {
+		j.requested = true
 		err = j.checkBucket(ctx)
 	}
 	if err != nil {

@@ -45,7 +45,7 @@ func (j *job) plan(ctx context.Context, p policy) (due selection, ordered []stor
 	if err := j.mayWrite(ctx); err != nil { // first, so that an outage does not cost a walk in each round
 		return due, nil, err
 	}
-	ordered, err = due.inFolderOrder(v)
+	ordered, err = j.cursors.inFolderOrder(v, due)
 	return due, ordered, err
 }
 

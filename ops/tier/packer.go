@@ -32,7 +32,6 @@ var errBadCopy = errors.New("the copy of the body is unreadable")
 type packer struct {
 	*job
 	writer *pack.Writer // nil between two packs
-	epoch  uint64       // in which writer was begun
 }
 
 func packName(epoch uint64) string {
@@ -90,29 +89,22 @@ func verifyDigest(id store.BodyID, container *io.SectionReader) error {
 
 // add appends a verified container.
 func (p *packer) add(ctx context.Context, id store.BodyID, container *io.SectionReader) error {
-	if w := p.writer; w != nil && (len(w.Bodies()) == state.MaxPackBodies || w.Object().SizeBytes+pack.EncryptedBytes(container.Size()) >= p.cfg.PackBytes) {
+	if w := p.writer; w != nil && (len(w.Bodies()) == state.MaxPackBodies || w.SizeBytes()+pack.EncryptedBytes(container.Size()) >= p.cfg.PackBytes) {
 		if err := p.flush(ctx); err != nil {
 			return err
 		}
 	}
 	if p.writer == nil {
-		if err := p.beginPack(); err != nil {
-			return err
-		}
+		p.writer = pack.NewWriter(p.cfg.Reader.cfg.SpoolDir)
 	}
 	return p.writer.Add(id, container)
 }
 
-func (p *packer) beginPack() error {
-	v := p.cfg.Replica.View()
+func (j *job) epoch() (uint64, error) {
+	v := j.cfg.Replica.View()
 	defer v.Close()
 	cluster, err := v.Cluster()
-	if err != nil {
-		return err
-	}
-	p.epoch = cluster.Epoch
-	p.writer, err = pack.NewWriter(packName(p.epoch), p.tier.Target.Key, p.cfg.Reader.cfg.SpoolDir)
-	return err
+	return cluster.GetEpoch(), err
 }
 
 // flush uploads the pack, reads it back, and only then records it (T2). An object that is left behind
@@ -122,8 +114,16 @@ func (p *packer) flush(ctx context.Context) error {
 		return nil
 	}
 	defer p.close()
-	object, bodies := p.writer.Object(), p.writer.Bodies()
-	if err := p.upload(ctx, object); err != nil {
+	epoch, err := p.epoch() // only now, because collecting the bodies may take longer than an epoch lasts
+	if err != nil {
+		return err
+	}
+	object, content, err := p.writer.Finish(packName(epoch), p.tier.Target.Key)
+	if err != nil {
+		return fmt.Errorf("encrypt a pack: %w", err)
+	}
+	bodies := p.writer.Bodies()
+	if err := p.upload(ctx, object, content); err != nil {
 		return fmt.Errorf("upload a pack: %w", err)
 	}
 	damaged, err := pack.Scan(ctx, p.bucket, object, bodies, p.cfg.Reader.cfg.SpoolDir, func(pack.Body, *io.SectionReader) error { return nil })
@@ -133,7 +133,7 @@ func (p *packer) flush(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read %s back after its upload: %w", object.Name, err)
 	}
-	op := &storepb.AddPack{Generation: p.tier.Generation, Epoch: p.epoch, Name: object.Name}
+	op := &storepb.AddPack{Generation: p.tier.Generation, Epoch: epoch, Name: object.Name}
 	for _, b := range bodies {
 		op.Bodies = append(op.Bodies, &storepb.PackedBody{Id: b.ID[:], Length: b.Length})
 	}
@@ -145,11 +145,11 @@ func (p *packer) flush(ctx context.Context) error {
 	return nil
 }
 
-func (p *packer) upload(ctx context.Context, object pack.Object) error {
+func (p *packer) upload(ctx context.Context, object pack.Object, content *io.SectionReader) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout+time.Duration(object.SizeBytes/slowestUpload)*time.Second)
 	defer cancel()
 	if err := p.mayWrite(ctx); err != nil {
 		return err
 	}
-	return p.bucket.Put(ctx, object.Name, p.writer.Content())
+	return p.bucket.Put(ctx, object.Name, content)
 }

@@ -42,8 +42,8 @@ type response struct {
 	Waiting    string `json:"waiting,omitempty"`
 
 	// For opRecall.
-	DataIncarnation []byte `json:"data_incarnation,omitempty"`
-	Damaged         bool   `json:"damaged,omitempty"`
+	DataIncarnation []byte   `json:"data_incarnation,omitempty"`
+	Unreadable      [][]byte `json:"unreadable,omitempty"` // body ids
 }
 
 // Answer serves Method.

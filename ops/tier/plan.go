@@ -2,8 +2,6 @@ package tier
 
 import (
 	"errors"
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/quorumail/quorumail/store"
@@ -38,14 +36,14 @@ type policy struct {
 
 // selection is the mail of one round: the local bodies of a range of email ids.
 type selection struct {
-	bodies  map[store.EmailID]store.BodyID
-	through store.EmailID // the end of the range
-	full    bool          // more mail may be due
+	bodies         map[store.EmailID]store.BodyID
+	after, through store.EmailID // the range
+	full           bool          // more mail may be due
 }
 
 // selectDue takes emails in the order of their arrival, from the last one that was considered.
 func selectDue(v *state.View, after store.EmailID, p policy) (selection, error) {
-	s := selection{bodies: map[store.EmailID]store.BodyID{}, through: after}
+	s := selection{bodies: map[store.EmailID]store.BodyID{}, after: after, through: after}
 	var bytes int64
 	var seen int
 	var skewed []store.EmailID
@@ -100,38 +98,4 @@ func (p policy) isDue(age time.Duration, first bool, selectedBytes int64) bool {
 		return age >= p.age+min(p.age/10, maxSlack)
 	}
 	return age >= p.age
-}
-
-// inFolderOrder sorts the selected bodies by account, folder and UID, which is how clients download
-// them. Mail that is in no folder comes last. It empties the selection.
-func (s selection) inFolderOrder(v *state.View) (ordered []store.BodyID, err error) {
-	var accounts []store.AccountID
-	if err := v.Accounts(0, func(a *storepb.Account) bool { accounts = append(accounts, store.AccountID(a.Id)); return true }); err != nil {
-		return nil, err
-	}
-	for _, account := range accounts {
-		mailboxes, err := v.Mailboxes(account)
-		if err != nil {
-			return nil, err
-		}
-		for _, m := range mailboxes {
-			if m.Messages == 0 || len(s.bodies) == 0 {
-				continue
-			}
-			if err := v.ScanEntries(account, store.MailboxID(m.Id), func(_ store.UID, e *storepb.Entry) bool {
-				if id, ok := s.bodies[store.EmailID(e.Email)]; ok {
-					ordered = append(ordered, id)
-					delete(s.bodies, store.EmailID(e.Email))
-				}
-				return true
-			}); err != nil {
-				return nil, err
-			}
-		}
-	}
-	for _, email := range slices.Sorted(maps.Keys(s.bodies)) {
-		ordered = append(ordered, s.bodies[email])
-	}
-	clear(s.bodies)
-	return ordered, nil
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state/statetest"
 )
 
@@ -27,23 +28,26 @@ func TestPlan(t *testing.T) {
 		}
 		s.Send(q)
 	}
+	var cursors folderCursors
 	for name, c := range map[string]struct {
 		policy policy
 		want   string
+		after  store.EmailID
 	}{
-		"by account, with mail in no folder last": {policy{age: 30 * day}, "3 4 1 5 2"},
-		"a wrong clock does not hold mail back":   {policy{age: 35 * day}, "3 4 1 2"},
-		"the oldest mail waits for more":          {policy{age: 40 * day}, ""},
-		"only the excess moves early":             {policy{age: 90 * day, excessBytes: 1}, "1"},
-		"the newest mail stays on a full disk":    {policy{age: 90 * day, excessBytes: 1 << 40}, "3 4 6 7 1 5 2"},
+		"by account, with mail in no folder last": {policy{age: 30 * day}, "3 4 1 5 2", 0},
+		"a wrong clock does not hold mail back":   {policy{age: 35 * day}, "3 4 1 2", 0},
+		"a later round":                           {policy{age: time.Minute}, "6 7 5", 4},
+		"the oldest mail waits for more":          {policy{age: 40 * day}, "", 0},
+		"only the excess moves early":             {policy{age: 90 * day, excessBytes: 1}, "1", 0},
+		"the newest mail stays on a full disk":    {policy{age: 90 * day, excessBytes: 1 << 40}, "3 4 6 7 1 5 2", 0},
 	} {
 		c.policy.now = now
 		v := s.View()
-		due, err := selectDue(v, 0, c.policy)
+		due, err := selectDue(v, c.after, c.policy)
 		if err != nil {
 			t.Fatal(err)
 		}
-		ordered, err := due.inFolderOrder(v)
+		ordered, err := cursors.inFolderOrder(v, due)
 		var got []string
 		for _, id := range ordered {
 			email, _ := v.BodyEmail(id)

@@ -55,7 +55,7 @@ type Reader struct {
 	cfg      ReaderConfig
 	packs    *pack.Reader
 	metrics  *metrics
-	suspects chan uint64 // packs in which a read found damage
+	suspects chan uint64 // packs in which a read has failed
 
 	mu   sync.Mutex
 	conn *connection // to the target that was used last; guarded by mu
@@ -75,18 +75,18 @@ func (r *Reader) Close() { r.packs.Close() }
 // Open implements replica.Tier.
 func (r *Reader) Open(ctx context.Context, body *state.TieredBody) (replica.Container, error) {
 	c, err := r.open(ctx, body)
+	if err != nil && ctx.Err() == nil && !body.Object.Damaged {
+		select {
+		case r.suspects <- body.Pack:
+		default: // the next read or check finds it again
+		}
+	}
 	switch {
 	case err == nil:
 		r.metrics.reads.WithLabelValues("ok").Inc()
 		return c, nil
 	case errors.Is(err, ErrDamaged):
 		r.metrics.reads.WithLabelValues("damaged").Inc()
-		if !body.Object.Damaged {
-			select {
-			case r.suspects <- body.Pack:
-			default: // the next read or check finds it again
-			}
-		}
 		return nil, i18n.Errorf(errors.Join(store.ErrUnavailable, ErrDamaged), "tier.read-damaged",
 			"the message is temporarily unavailable: its object in the object store is missing or damaged")
 	}
@@ -114,6 +114,7 @@ func packBody(b state.PackedBody) pack.Body {
 // connection is a client for one location and its credentials.
 type connection struct {
 	objects.Bucket
+	plain   objects.Bucket // without the counters, for objects.PolicyOf
 	target  *storepb.TierTarget
 	guarded breaker // for the reads that clients wait for
 }
@@ -128,8 +129,8 @@ func (r *Reader) connect(target *storepb.TierTarget) (*connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	bucket = countedBucket{bucket, r.metrics}
-	r.conn = &connection{Bucket: bucket, target: target, guarded: breaker{source: bucket}}
+	counted := countedBucket{bucket, r.metrics}
+	r.conn = &connection{Bucket: counted, plain: bucket, target: target, guarded: breaker{source: counted}}
 	return r.conn, nil
 }
 

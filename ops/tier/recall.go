@@ -25,7 +25,7 @@ func (j *job) recall(ctx context.Context) (more bool, err error) {
 	}
 	packs, err := j.packs(maxRecalled, func(p *storepb.Pack) bool { return p.LiveBodies > 0 && !p.Damaged })
 	more = len(packs) > 0
-	if err == nil && !more && !j.owned { // no repair runs in another cluster's bucket, but the damage may have passed
+	if err == nil && !more { // a repair needs a bucket that this cluster can write to, and may never come
 		packs, err = j.packs(maxRecalled, func(p *storepb.Pack) bool { return p.LiveBodies > 0 })
 	}
 	for _, p := range packs {
@@ -39,16 +39,26 @@ func (j *job) recall(ctx context.Context) (more bool, err error) {
 // recallPack needs the replicas too: their recovery points count a tiered body as held.
 func (j *job) recallPack(ctx context.Context, p *storepb.Pack) error {
 	op := &storepb.RecallPack{Generation: j.tier.Generation, Pack: p.Number}
+	unreadable := map[string][]byte{}
 	for _, a := range j.askAll(ctx, request{Op: opRecall, Generation: j.tier.Generation, Pack: p.Number}, recallTimeout, store.RoleStore, store.RoleReplica) {
 		if a.err != nil {
 			return i18n.Errorf(nil, "tier.recall-waits", "%s cannot take the mail back from the object store: %s", a.name, a.err.Error())
 		}
-		if a.Damaged {
-			return j.markDamaged(ctx, p, false)
+		for _, id := range a.Unreadable {
+			unreadable[string(id)] = id
 		}
 		op.Holders = append(op.Holders, &storepb.Ack{Server: string(a.id), DataIncarnation: a.DataIncarnation})
 	}
-	return j.propose(ctx, func(c *storepb.Command) { c.Op = &storepb.Command_RecallPack{RecallPack: op} })
+	op.Unreadable = slices.Collect(maps.Values(unreadable))
+	if int64(len(unreadable)) < p.LiveBodies {
+		if err := j.propose(ctx, func(c *storepb.Command) { c.Op = &storepb.Command_RecallPack{RecallPack: op} }); err != nil {
+			return err
+		}
+	}
+	if len(unreadable) == 0 || p.Salvaged || p.Damaged && j.owned {
+		return nil
+	}
+	return j.markDamaged(ctx, p, !j.owned)
 }
 
 // takeBack stores the live bodies of a pack on this node, durably.
@@ -71,7 +81,11 @@ func (s *Service) takeBack(ctx context.Context, req request) (res response, err 
 		return res, err
 	}
 	incarnation, err := s.cfg.Replica.SyncBodies()
-	return response{DataIncarnation: incarnation[:], Damaged: len(damaged) > 0}, err
+	res.DataIncarnation = incarnation[:]
+	for _, b := range damaged {
+		res.Unreadable = append(res.Unreadable, b.ID[:])
+	}
+	return res, err
 }
 
 func (j *job) lackingBodies(number uint64) (p *storepb.Pack, lacking []pack.Body, err error) {
@@ -106,7 +120,7 @@ func (j *job) finishRecall(ctx context.Context) error {
 	} else if !errors.Is(err, errNoLabel) && !errors.Is(err, errNotOwner) && !errors.Is(err, errOtherTier) {
 		return err
 	}
-	if err := j.setTarget(ctx, j.tier.Generation, nil); err != nil {
+	if err := j.setTarget(ctx, &storepb.SetTier{Generation: j.tier.Generation}); err != nil {
 		return err
 	}
 	j.cfg.Logger.Info("all mail has returned from the object store; tiering is off")

@@ -18,8 +18,12 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// repairBodies bounds the bodies that are looked for in one pass over a backup.
-const repairBodies = 200_000
+const (
+	// repairBodies bounds the bodies that are looked for in one pass over a backup.
+	repairBodies = 200_000
+	// maxDoublings bounds the pause between fruitless repairs, to about ten hours.
+	maxDoublings = 6
+)
 
 type openBackup func(ctx context.Context, scratch string) (backup.Reader, error)
 
@@ -29,7 +33,8 @@ func (j *job) check(ctx context.Context, p *storepb.Pack) error {
 	if err != nil || len(damaged) == 0 {
 		return err
 	}
-	return j.markDamaged(ctx, p, false)
+	// A cluster that does not own the bucket repairs nothing, but its backups must go on.
+	return j.markDamaged(ctx, p, !j.owned && int64(len(damaged)) >= p.LiveBodies)
 }
 
 // markDamaged does nothing without the label: a bucket that seems empty for a while, or a wrong
@@ -46,20 +51,27 @@ func (j *job) markDamaged(ctx context.Context, p *storepb.Pack, salvaged bool) e
 	return store.IgnoreNotFound(err) // it was repacked and deleted meanwhile
 }
 
-// repairLoop checks the packs in which reads found damage, and repairs the damaged ones. The leader
+// repairLoop checks the packs in which reads have failed, and repairs the damaged ones. The leader
 // begins. Other nodes try later, because the backup may be a directory that only one of them has.
 func (s *Service) repairLoop(ctx context.Context) {
 	var tried time.Time // zero while nothing is damaged
+	var damaged int64   // bodies, at that time
+	var fruitless int   // attempts in a row; each reads all indexes of the backup
 	for task.Tick(ctx, time.Second) {
 		s.checkSuspects(ctx)
 		t, owned, err := s.local()
+		if err == nil && t.Totals.DamagedBodies != damaged {
+			damaged, fruitless = t.Totals.DamagedBodies, 0
+		}
 		switch {
-		case err != nil || t.Totals.DamagedPacks == 0 || !owned || s.cfg.Replica.Role() != store.RoleStore:
+		case err != nil || damaged == 0 || !owned || s.cfg.Replica.Role() != store.RoleStore:
 			tried = time.Time{}
 		case tried.IsZero() && !s.cfg.IsLeader():
 			tried = time.Now()
-		case time.Since(tried) >= retryEvery*s.interval():
-			if _, err := s.repair(ctx, s.cfg.OpenBackup, !s.cfg.IsLeader()); err != nil && ctx.Err() == nil {
+		case time.Since(tried) >= retryEvery*s.interval()<<min(fruitless/2, maxDoublings):
+			if _, err := s.repair(ctx, s.cfg.OpenBackup, !s.cfg.IsLeader()); err == nil {
+				fruitless++
+			} else if ctx.Err() == nil {
 				s.cfg.Logger.Warn("failed to repair objects in the object store; will retry", "err", err)
 			}
 			tried = time.Now()
@@ -77,7 +89,7 @@ func (s *Service) checkSuspects(ctx context.Context) {
 	}
 	j, err := s.begin(ctx)
 	var packs []*storepb.Pack
-	if err == nil {
+	if probe := s.probes.failure(1); err == nil && (probe == nil || errors.Is(probe, errNotOwner)) { // during an outage every read fails
 		packs, err = j.packs(len(suspects), func(p *storepb.Pack) bool { return suspects[p.Number] && !p.Damaged })
 	}
 	if err == nil {
@@ -124,7 +136,11 @@ func (j *job) repairPacks(ctx context.Context, packs []*storepb.Pack, open openB
 			return fmt.Errorf("read %s: %w", p.Name, err)
 		}
 		for _, b := range damaged {
-			unreadable = append(unreadable, b.ID)
+			if added, err := out.addIfHeld(ctx, b.ID); err != nil {
+				return err
+			} else if !added {
+				unreadable = append(unreadable, b.ID)
+			}
 		}
 		report.Objects++
 	}
@@ -140,6 +156,17 @@ func (j *job) repairPacks(ctx context.Context, packs []*storepb.Pack, open openB
 		}
 		return j.markDamaged(ctx, p, true)
 	})
+}
+
+// addIfHeld adds this node's copy, which it still has if it was down when the body moved.
+func (p *packer) addIfHeld(ctx context.Context, id store.BodyID) (added bool, err error) {
+	if held, err := p.cfg.Replica.Holds(id); err != nil || !held {
+		return false, err
+	}
+	if err = p.addLocal(ctx, id); errors.Is(err, errBadCopy) {
+		return false, nil
+	}
+	return true, err
 }
 
 // addFromBackup adds those of some bodies that a backup has. If the backup cannot be read, that goes

@@ -1,10 +1,12 @@
 package tier
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorumail/quorumail/internal/task"
@@ -43,8 +45,10 @@ type Config struct {
 	Scratch string
 	// PackBytes is the size of a full pack. Default 32 MiB.
 	PackBytes int64
-	Now       func() time.Time
-	Logger    *slog.Logger
+	// AdoptionGrace is how long unknown objects are kept after an adoption. Default 7 days.
+	AdoptionGrace time.Duration
+	Now           func() time.Time
+	Logger        *slog.Logger
 }
 
 // Service is one node's part in the tier.
@@ -55,15 +59,19 @@ type Service struct {
 
 	probes outcome // of the reads of the label
 	work   outcome // of the leader's work
-	// lastCheck is when this node, as the leader, last checked the bucket. Only that loop uses it.
-	lastCheck time.Time
+	// failing has, by name, since when the downloads of a pack have failed.
+	failing sync.Map
+	// expiring is set while the last check has found a lifecycle rule that deletes packs.
+	expiring atomic.Bool
+
+	// Only the leader's loop uses these.
+	lastCheck time.Time // of the bucket
+	cursors   folderCursors
 }
 
 // New returns a Service, which does nothing before Run.
 func New(cfg Config) *Service {
-	if cfg.PackBytes == 0 {
-		cfg.PackBytes = defaultPackBytes
-	}
+	cfg.PackBytes, cfg.AdoptionGrace = cmp.Or(cfg.PackBytes, defaultPackBytes), cmp.Or(cfg.AdoptionGrace, 7*24*time.Hour)
 	cfg.Logger = cfg.Logger.With("pkg", "tier")
 	return &Service{cfg: cfg, repairing: make(chan struct{}, 1), pacer: backup.NewPacer(func() int64 { return config.TierRate.From(cfg.Lookup) })}
 }
@@ -110,6 +118,8 @@ func (s *Service) local() (t *storepb.Tier, owned bool, err error) {
 func (s *Service) lead(ctx context.Context) (more bool) {
 	if !s.cfg.IsLeader() {
 		s.work.note(nil)
+		s.expiring.Store(false)
+		s.lastCheck = time.Time{}
 		return false
 	}
 	err := task.WhileLeader(ctx, s.cfg.IsLeader, func(ctx context.Context) error {

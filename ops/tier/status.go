@@ -69,12 +69,16 @@ func (s *Service) Findings() (found []health.Finding) {
 			i18n.New("tier.damaged", "the object store has missing or damaged objects (objects: %d, messages in them: %d)", n, t.Totals.DamagedBodies),
 			i18n.New("tier.damaged-remedy", "they are repaired automatically from the newest backup; if this lasts, run `quorumail tier repair`, with `--from` for another backup")))
 	}
+	if s.expiring.Load() {
+		found = append(found, health.NewFinding(health.Critical, "tier.expiring", "", i18n.FromError(errExpiring),
+			i18n.New("tier.expiring-remedy", "remove the rule, and then run `quorumail tier set` again and `quorumail tier repair`")))
+	}
 	probe := s.probes.failure(unreachableAfter)
 	switch {
 	case (!owned || errors.Is(probe, errNotOwner)) && !t.Target.Recalling:
 		found = append(found, health.NewFinding(health.Warning, "tier.not-adopted", "",
 			i18n.New("tier.not-adopted", "no more mail moves to the object store, because %s belongs to another cluster", t.Target.Location),
-			i18n.New("tier.not-adopted-remedy", "if that cluster no longer runs, run `quorumail tier adopt`; otherwise run `quorumail tier off`")))
+			i18n.New("tier.not-adopted-remedy", "if that cluster is gone and its mail has been merged, run `quorumail tier adopt`; otherwise run `quorumail tier off`")))
 	case probe == nil:
 		found = append(found, s.workFindings()...)
 	}

@@ -109,8 +109,9 @@ func (r *Replica) deleteTiered(ids []store.BodyID) error {
 		return err
 	}
 	for _, id := range ids {
-		_, err := v.LocalBodyEmail(id) // a body that was swept meanwhile can go as well
-		if errors.Is(err, store.ErrNotFound) {
+		// A body that was swept meanwhile can go as well. If its pack is damaged, this may be its last copy.
+		body, err := v.TieredBody(id)
+		if errors.Is(err, store.ErrNotFound) || body != nil && !body.Object.Damaged {
 			err = r.cfg.Blobs.Delete(id)
 		}
 		if err != nil {

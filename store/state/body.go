@@ -66,11 +66,6 @@ func (b *batch) checkBody(ref *storepb.BodyRef) (good map[string]bool, res *stor
 	if len(ref.Inline) > 0 {
 		return nil, nil, nil
 	}
-	return b.checkQuorum(cr, ref)
-}
-
-// checkQuorum rejects a body that too few voters have acknowledged (B1, B4).
-func (b *batch) checkQuorum(cr *storepb.ClusterRecord, ref *storepb.BodyRef) (good map[string]bool, res *storepb.Result, err error) {
 	if good, err = b.goodAcks(ref); err != nil {
 		return nil, nil, err
 	}

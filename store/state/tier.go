@@ -84,6 +84,9 @@ func (t *tierChange) set(op *storepb.SetTier) (*storepb.Result, error) {
 	if op.Generation != t.tier.Generation {
 		return refuse(store.ErrConflict, "the configuration of the tier has changed meanwhile"), nil
 	}
+	if op.LastPack != nil && *op.LastPack != t.tier.LastPack {
+		return refuse(store.ErrConflict, "more mail has moved to the former location meanwhile: copy the objects again, and repeat the command"), nil
+	}
 	if op.Target != nil && !validTarget(op.Target) {
 		return refuse(store.ErrInvalid, "invalid configuration of the tier"), nil
 	}

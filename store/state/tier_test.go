@@ -132,7 +132,7 @@ func TestPackIsRemovedOnlyWhenEmptyAndNotHeld(t *testing.T) {
 	r.expectPacks(3, 2, 0)
 }
 
-func TestRecallNeedsAQuorumAndTheKeyStaysUntilItEnds(t *testing.T) {
+func TestRecallNeedsEveryFullCopyAndTheKeyStaysUntilItEnds(t *testing.T) {
 	r := newTierRig(t)
 	r.expect(nil, packOf(1, r.bodies[0]))
 	acks := []*storepb.Ack{{Server: statetest.ServerA, DataIncarnation: []byte(statetest.ServerA)}, {Server: statetest.ServerB, DataIncarnation: []byte(statetest.ServerB)}}
@@ -142,6 +142,12 @@ func TestRecallNeedsAQuorumAndTheKeyStaysUntilItEnds(t *testing.T) {
 	r.expect(nil, &storepb.SetTier{Generation: 1, Target: tierTarget(1, true)})
 	r.expect(nil, packOf(2, r.bodies[1]))
 	r.expect(store.ErrUnavailable, &storepb.RecallPack{Generation: 2, Pack: 1, Holders: acks[:1]})
+	const witness, replica = "cccccccccccccccc", "dddddddddddddddd"
+	r.AddMember(witness, "w", store.RoleWitness)
+	r.AddMember(replica, "far", store.RoleReplica)
+	r.expect(store.ErrUnavailable, &storepb.RecallPack{Generation: 2, Pack: 1, Holders: acks})
+	acks = append(acks, &storepb.Ack{Server: replica, DataIncarnation: []byte(replica)})
+	r.expect(nil, &storepb.RecallPack{Generation: 2, Pack: 1, Holders: acks, Unreadable: [][]byte{r.bodies[0][:]}})
 	r.expectPacks(1, 0, 0)
 	r.expect(nil, &storepb.RecallPack{Generation: 2, Pack: 1, Holders: acks})
 	r.expectPacks(0, 0, 0)
@@ -154,4 +160,11 @@ func TestAnotherClusterAddsNoPacks(t *testing.T) {
 	target.Owner = "another"
 	r.expect(nil, &storepb.SetTier{Generation: 1, Target: target})
 	r.expect(store.ErrConflict, packOf(2, r.bodies...))
+}
+
+func TestLocationDoesNotChangeBehindANewPack(t *testing.T) {
+	r := newTierRig(t)
+	r.expect(nil, packOf(1, r.bodies[0]))
+	r.expect(store.ErrConflict, &storepb.SetTier{Generation: 1, Target: tierTarget(1, false), LastPack: new(uint64(0))})
+	r.expect(nil, &storepb.SetTier{Generation: 1, Target: tierTarget(1, false), LastPack: new(uint64(1))})
 }

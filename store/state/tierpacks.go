@@ -2,6 +2,7 @@ package state
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -148,30 +149,55 @@ func (t *tierChange) markPack(op *storepb.MarkPack) (*storepb.Result, error) {
 	})
 }
 
-// recallPack makes a pack's bodies local, under the same condition as for new mail (B1).
+// recallPack makes the readable bodies of a pack local.
 func (t *tierChange) recallPack(op *storepb.RecallPack) (*storepb.Result, error) {
 	if res := t.checkGeneration(op.Generation); res != nil {
 		return res, nil
 	}
-	if !t.tier.Target.Recalling || len(op.Holders) > maxTargetVoters*4 {
-		return refuse(store.ErrInvalid, "tiering is on, or the recall names too many nodes"), nil
+	invalid := func(a *storepb.Ack) bool { return !validServerID(a.Server) }
+	if !t.tier.Target.Recalling || len(op.Holders) > 4*maxTargetVoters || slices.ContainsFunc(op.Holders, invalid) {
+		return refuse(store.ErrInvalid, "tiering is on, or the recall names invalid nodes"), nil
 	}
-	for _, holder := range op.Holders {
-		if !validServerID(holder.Server) {
-			return refuse(store.ErrInvalid, "invalid server id"), nil
-		}
+	good, err := t.b.goodAcks(&storepb.BodyRef{Quorum: op.Holders})
+	if err != nil {
+		return nil, err
 	}
-	good, res, err := t.b.checkQuorum(t.cluster, &storepb.BodyRef{Quorum: op.Holders})
-	if res != nil || err != nil {
+	if res, err := t.checkHolders(good); res != nil || err != nil {
 		return res, err
+	}
+	unreadable := map[string]bool{}
+	for _, id := range op.Unreadable {
+		unreadable[string(id)] = true
 	}
 	bodies, err := packBodies(t.b, op.Pack)
 	for _, body := range bodies {
+		if unreadable[string(body.ID[:])] {
+			continue
+		}
 		if err := errors.Join(t.relocate(body, BodyPlace{Email: body.Email}), t.b.noteLacking(body.ID[:], good)); err != nil {
 			return nil, err
 		}
 	}
 	return nil, err
+}
+
+// checkHolders requires every store node that votes or is about to, and every replica. Nothing notes
+// what a replica lacks, and its recovery point has counted the tiered bodies as held.
+func (t *tierChange) checkHolders(good map[string]bool) (*storepb.Result, error) {
+	p, err := readPlacement(t.b, t.b.pos)
+	if err != nil {
+		return nil, err
+	}
+	needed := slices.Clone(p.stores)
+	for _, s := range t.b.pos.Servers {
+		if p.Role(store.ServerID(s.Id)) == store.RoleReplica {
+			needed = append(needed, s.Id)
+		}
+	}
+	if len(p.stores) == 0 || slices.ContainsFunc(needed, func(id string) bool { return !good[id] }) {
+		return refuse(store.ErrUnavailable, "not all store nodes and replicas have the recalled bodies"), nil
+	}
+	return nil, nil
 }
 
 // removePacks forgets empty packs (T5). A pack never gains a body, so an empty one stays empty.

@@ -375,7 +375,12 @@ func (v *View) Entries(a store.AccountID, m store.MailboxID, from store.UID, f f
 
 // ScanEntries is Entries for a reader that keeps what it needs itself: the mailbox displaces no other one from memory.
 func (v *View) ScanEntries(a store.AccountID, m store.MailboxID, f func(store.UID, *storepb.Entry) bool) error {
-	return eachEntry(v, uint64(a), uint64(m), everyEntry(1), f)
+	return v.ScanEntriesFrom(a, m, 1, f)
+}
+
+// ScanEntriesFrom is ScanEntries from a UID on.
+func (v *View) ScanEntriesFrom(a store.AccountID, m store.MailboxID, from store.UID, f func(store.UID, *storepb.Entry) bool) error {
+	return eachEntry(v, uint64(a), uint64(m), everyEntry(from), f)
 }
 
 // ChangeKind is what happened to a message.

@@ -10587,14 +10587,15 @@ func (x *LedgerEvent) GetToAccount() uint64 {
 // ---- the object-store tier (version 9; store/state/tier.go) ----
 // TierTarget says where packs are stored, and how they are encrypted.
 type TierTarget struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Location      string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
-	Credentials   []byte                 `protobuf:"bytes,2,opt,name=credentials,proto3" json:"credentials,omitempty"` // encrypted with the cluster's secrets key
-	Key           []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`                 // from which the keys of the packs are derived
-	Owner         string                 `protobuf:"bytes,4,opt,name=owner,proto3" json:"owner,omitempty"`             // the cluster identity that may write to the bucket
-	Recalling     bool                   `protobuf:"varint,5,opt,name=recalling,proto3" json:"recalling,omitempty"`    // tiering was switched off, and bodies return to the nodes
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state                protoimpl.MessageState `protogen:"open.v1"`
+	Location             string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	Credentials          []byte                 `protobuf:"bytes,2,opt,name=credentials,proto3" json:"credentials,omitempty"`                                                    // encrypted with the cluster's secrets key
+	Key                  []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`                                                                    // from which the keys of the packs are derived
+	Owner                string                 `protobuf:"bytes,4,opt,name=owner,proto3" json:"owner,omitempty"`                                                                // the cluster identity that may write to the bucket
+	Recalling            bool                   `protobuf:"varint,5,opt,name=recalling,proto3" json:"recalling,omitempty"`                                                       // tiering was switched off, and bodies return to the nodes
+	KeepOrphansUntilTick uint64                 `protobuf:"varint,6,opt,name=keep_orphans_until_tick,json=keepOrphansUntilTick,proto3" json:"keep_orphans_until_tick,omitempty"` // after an adoption: a merge may still need the former cluster's objects
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *TierTarget) Reset() {
@@ -10660,6 +10661,13 @@ func (x *TierTarget) GetRecalling() bool {
 		return x.Recalling
 	}
 	return false
+}
+
+func (x *TierTarget) GetKeepOrphansUntilTick() uint64 {
+	if x != nil {
+		return x.KeepOrphansUntilTick
+	}
+	return 0
 }
 
 // Tier is the replicated state of the tier.
@@ -10967,6 +10975,7 @@ type SetTier struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Generation    uint64                 `protobuf:"varint,1,opt,name=generation,proto3" json:"generation,omitempty"`
 	Target        *TierTarget            `protobuf:"bytes,2,opt,name=target,proto3" json:"target,omitempty"`
+	LastPack      *uint64                `protobuf:"varint,3,opt,name=last_pack,json=lastPack,proto3,oneof" json:"last_pack,omitempty"` // refused if a pack was added since: a new location would lack it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -11013,6 +11022,13 @@ func (x *SetTier) GetTarget() *TierTarget {
 		return x.Target
 	}
 	return nil
+}
+
+func (x *SetTier) GetLastPack() uint64 {
+	if x != nil && x.LastPack != nil {
+		return *x.LastPack
+	}
+	return 0
 }
 
 type AdvanceTier struct {
@@ -11248,12 +11264,13 @@ func (x *MarkPack) GetSalvaged() bool {
 	return false
 }
 
-// RecallPack makes the bodies of a pack local again. holders have fsynced all of them.
+// RecallPack makes the bodies of a pack local again, except for the unreadable ones. holders have fsynced them.
 type RecallPack struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Generation    uint64                 `protobuf:"varint,1,opt,name=generation,proto3" json:"generation,omitempty"`
 	Pack          uint64                 `protobuf:"varint,2,opt,name=pack,proto3" json:"pack,omitempty"`
 	Holders       []*Ack                 `protobuf:"bytes,3,rep,name=holders,proto3" json:"holders,omitempty"`
+	Unreadable    [][]byte               `protobuf:"bytes,4,rep,name=unreadable,proto3" json:"unreadable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -11305,6 +11322,13 @@ func (x *RecallPack) GetPack() uint64 {
 func (x *RecallPack) GetHolders() []*Ack {
 	if x != nil {
 		return x.Holders
+	}
+	return nil
+}
+
+func (x *RecallPack) GetUnreadable() [][]byte {
+	if x != nil {
+		return x.Unreadable
 	}
 	return nil
 }
@@ -12317,14 +12341,15 @@ const file_store_proto_rawDesc = "" +
 	"\x06source\x18\x10 \x01(\tR\x06source\x12\x16\n" +
 	"\x06emails\x18\x11 \x03(\x04R\x06emails\x12\x1d\n" +
 	"\n" +
-	"to_account\x18\x12 \x01(\x04R\ttoAccount\"\x90\x01\n" +
+	"to_account\x18\x12 \x01(\x04R\ttoAccount\"\xc7\x01\n" +
 	"\n" +
 	"TierTarget\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12 \n" +
 	"\vcredentials\x18\x02 \x01(\fR\vcredentials\x12\x10\n" +
 	"\x03key\x18\x03 \x01(\fR\x03key\x12\x14\n" +
 	"\x05owner\x18\x04 \x01(\tR\x05owner\x12\x1c\n" +
-	"\trecalling\x18\x05 \x01(\bR\trecalling\"\xd4\x01\n" +
+	"\trecalling\x18\x05 \x01(\bR\trecalling\x125\n" +
+	"\x17keep_orphans_until_tick\x18\x06 \x01(\x04R\x14keepOrphansUntilTick\"\xd4\x01\n" +
 	"\x04Tier\x123\n" +
 	"\x06target\x18\x01 \x01(\v2\x1b.quorumail.store.TierTargetR\x06target\x12\x1e\n" +
 	"\n" +
@@ -12357,12 +12382,15 @@ const file_store_proto_rawDesc = "" +
 	"\bsalvaged\x18\a \x01(\bR\bsalvaged\"$\n" +
 	"\n" +
 	"PackEmails\x12\x16\n" +
-	"\x06emails\x18\x01 \x03(\x04R\x06emails\"^\n" +
+	"\x06emails\x18\x01 \x03(\x04R\x06emails\"\x8e\x01\n" +
 	"\aSetTier\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x01 \x01(\x04R\n" +
 	"generation\x123\n" +
-	"\x06target\x18\x02 \x01(\v2\x1b.quorumail.store.TierTargetR\x06target\"T\n" +
+	"\x06target\x18\x02 \x01(\v2\x1b.quorumail.store.TierTargetR\x06target\x12 \n" +
+	"\tlast_pack\x18\x03 \x01(\x04H\x00R\blastPack\x88\x01\x01B\f\n" +
+	"\n" +
+	"_last_pack\"T\n" +
 	"\vAdvanceTier\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x01 \x01(\x04R\n" +
@@ -12382,14 +12410,17 @@ const file_store_proto_rawDesc = "" +
 	"\bMarkPack\x12\x12\n" +
 	"\x04pack\x18\x01 \x01(\x04R\x04pack\x12\x18\n" +
 	"\adamaged\x18\x02 \x01(\bR\adamaged\x12\x1a\n" +
-	"\bsalvaged\x18\x03 \x01(\bR\bsalvaged\"p\n" +
+	"\bsalvaged\x18\x03 \x01(\bR\bsalvaged\"\x90\x01\n" +
 	"\n" +
 	"RecallPack\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x01 \x01(\x04R\n" +
 	"generation\x12\x12\n" +
 	"\x04pack\x18\x02 \x01(\x04R\x04pack\x12.\n" +
-	"\aholders\x18\x03 \x03(\v2\x14.quorumail.store.AckR\aholders\"C\n" +
+	"\aholders\x18\x03 \x03(\v2\x14.quorumail.store.AckR\aholders\x12\x1e\n" +
+	"\n" +
+	"unreadable\x18\x04 \x03(\fR\n" +
+	"unreadable\"C\n" +
 	"\vRemovePacks\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x01 \x01(\x04R\n" +
@@ -12769,6 +12800,7 @@ func file_store_proto_init() {
 	file_store_proto_msgTypes[42].OneofWrappers = []any{}
 	file_store_proto_msgTypes[45].OneofWrappers = []any{}
 	file_store_proto_msgTypes[77].OneofWrappers = []any{}
+	file_store_proto_msgTypes[127].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -1,6 +1,7 @@
 package offline
 
 import (
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -124,7 +125,9 @@ func fill(cfg *config.Config, from Restorer, key *seal.Key, log *slog.Logger) (r
 	return r, err
 }
 
-// lostSecrets are the sealed secrets of a restored state, when there is no key. With one, it is an error if it is not theirs.
+// lostSecrets are the sealed secrets of a state that key, which may be nil, does not open. That is an
+// error unless the state names the key as its own: after a restore without the former key, the
+// cluster has a new one, and secrets that were never entered again.
 func lostSecrets(v *state.View, key *seal.Key) (lost []string, err error) {
 	secrets, err := adminapi.SealedDKIM(v)
 	if err != nil {
@@ -171,10 +174,17 @@ func lostSecrets(v *state.View, key *seal.Key) (lost []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, s := range append(secrets, apps...) {
+	return unopened(v, append(secrets, apps...), key)
+}
+
+func unopened(v *state.View, secrets []seal.Secret, key *seal.Key) (lost []string, err error) {
+	id, _ := v.Secret(seal.IDSecret) // a restored state has none
+	for _, s := range secrets {
 		if key == nil {
 			lost = append(lost, s.What)
-		} else if _, err := key.Open(s.Name, s.Sealed); err != nil {
+		} else if _, err := key.Open(s.Name, s.Sealed); err != nil && key.ID() == hex.EncodeToString(id) {
+			lost = append(lost, s.What)
+		} else if err != nil {
 			return nil, fmt.Errorf("%s: %w: give the correct file with --secrets-key, or omit that option", s.What, err)
 		}
 	}

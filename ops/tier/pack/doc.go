@@ -15,7 +15,7 @@
 //
 // # Data flow
 //
-//	Writer  containers ─► chunks ─► a temporary buffer, which the caller uploads
+//	Writer  containers ─► a temporary buffer ─► encrypted under the final name, for the caller to upload
 //	Scan    one ranged GET ─► each body in turn, or the fact that it is damaged
 //	Reader  a cached range, or one ranged GET that grows while reads are sequential ─► one whole body
 //

@@ -26,10 +26,7 @@ type fixture struct {
 
 func newFixture(t *testing.T, sizes ...int) *fixture {
 	t.Helper()
-	w, err := NewWriter("packs/1", bytes.Repeat([]byte{7}, 32), t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
+	w := NewWriter(t.TempDir())
 	defer w.Close()
 	f, noise := &fixture{}, rand.NewChaCha8([32]byte{})
 	for _, size := range sizes {
@@ -42,8 +39,11 @@ func newFixture(t *testing.T, sizes ...int) *fixture {
 		}
 		f.plain = append(f.plain, content)
 	}
-	f.object, f.bodies = w.Object(), w.Bodies()
-	if f.stored, err = io.ReadAll(w.Content()); err != nil {
+	object, content, err := w.Finish("packs/1", bytes.Repeat([]byte{7}, 32))
+	if f.object, f.bodies = object, w.Bodies(); err == nil {
+		f.stored, err = io.ReadAll(content)
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
 	return f
@@ -171,5 +171,17 @@ func TestDamageAffectsOnlyItsBodies(t *testing.T) {
 				t.Errorf("%s: reading body %d gives %v", name, i, err)
 			}
 		}
+	}
+}
+
+func TestConcurrentDownloadsDoNotFillTheDisk(t *testing.T) {
+	r := NewReader(t.TempDir(), func() (int64, error) { return spareDiskBytes + 5<<20, nil })
+	_, release, err := r.reserve(3 << 20)
+	if _, _, second := r.reserve(3 << 20); err != nil || !errors.Is(second, store.ErrNoSpace) {
+		t.Fatalf("the first reservation gives %v, and the second %v", err, second)
+	}
+	release()
+	if _, _, err := r.reserve(3 << 20); err != nil {
+		t.Errorf("after the first has ended: %v", err)
 	}
 }

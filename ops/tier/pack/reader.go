@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 
 	"github.com/quorumail/quorumail/internal/spool"
 	"github.com/quorumail/quorumail/store"
@@ -40,6 +41,7 @@ type Reader struct {
 	spoolDir  string
 	freeBytes func() (int64, error)
 	downloads chan struct{} // holds a token for each request in progress
+	arriving  atomic.Int64  // bytes of large bodies on their way to the disk
 	memory    spool.Budget
 	ranges    rangeCache
 	large     largeCache
@@ -102,10 +104,11 @@ func (r *Reader) openLarge(ctx context.Context, src Source, o Object, b Body) (*
 	if err != nil {
 		return nil, err
 	}
-	capacity, err := r.makeRoom(b.Length)
+	capacity, release, err := r.reserve(b.Length)
 	if err != nil {
 		return nil, err
 	}
+	defer release()
 	buffer := spool.New(r.spoolDir, &r.memory)
 	err = r.download(ctx, src, o, b.Offset, b.Length, func(in io.Reader) error { return decrypt(aead, b, in, buffer) })
 	if err != nil {
@@ -115,18 +118,20 @@ func (r *Reader) openLarge(ctx context.Context, src Source, o Object, b Body) (*
 	return r.large.add(b.ID, buffer, capacity), nil
 }
 
-// makeRoom returns how much the cache of large bodies may hold now.
-func (r *Reader) makeRoom(sizeBytes int64) (capacity int64, err error) {
+// reserve finds room for a download until release, and returns how much the cache may hold now.
+func (r *Reader) reserve(sizeBytes int64) (capacity int64, release func(), err error) {
 	free, err := r.freeBytes()
 	if err != nil {
-		return 0, fmt.Errorf("determine the free disk space: %w", err)
+		return 0, nil, fmt.Errorf("determine the free disk space: %w", err)
 	}
-	capacity = min(maxLargeBytes, free/10)
+	capacity = min(maxLargeBytes, max(0, free/10))
 	r.large.trim(capacity)
-	if free < sizeBytes+spareDiskBytes {
-		return 0, store.Errorf(store.ErrNoSpace, "this node has no room for a message of %d MiB", sizeBytes>>20)
+	release = func() { r.arriving.Add(-sizeBytes) }
+	if free < r.arriving.Add(sizeBytes)+spareDiskBytes {
+		release()
+		return 0, nil, store.Errorf(store.ErrNoSpace, "this node has no room for a message of %d MiB", sizeBytes>>20)
 	}
-	return capacity, nil
+	return capacity, release, nil
 }
 
 func (r *Reader) download(ctx context.Context, src Source, o Object, offset, length int64, read func(io.Reader) error) error {

@@ -10,6 +10,15 @@ import (
 	"github.com/quorumail/quorumail/internal/spool"
 )
 
+// DownloadError is a scan that the object store ended with a failure that may pass.
+type DownloadError struct {
+	Unread []Body // the damaged bodies so far, and all that were not reached
+	Err    error
+}
+
+func (e *DownloadError) Error() string { return e.Err.Error() }
+func (e *DownloadError) Unwrap() error { return e.Err }
+
 // Scan reads some bodies of a pack, which are sorted by offset, and bypasses any cache. It calls f
 // with the container of each intact body, and returns the damaged ones. An error means that the scan
 // is incomplete.
@@ -27,19 +36,20 @@ func Scan(ctx context.Context, src Source, o Object, bodies []Body, spoolDir str
 		return bodies, nil
 	}
 	if err != nil {
-		return nil, err
+		return nil, &DownloadError{bodies, err}
 	}
 	defer stream.Close()
 	s := &scanner{aead: aead, in: bufio.NewReaderSize(stream, chunkBytes), at: start, spoolDir: spoolDir}
 	for i, b := range bodies {
 		intact, err := s.read(b, f)
-		if err != nil {
-			return nil, err
-		}
-		if s.truncated {
+		switch {
+		case errors.Is(s.failure, ErrDamaged): // the object ends here
 			return append(damaged, bodies[i:]...), nil
-		}
-		if !intact {
+		case err != nil && s.failure != nil:
+			return nil, &DownloadError{append(damaged, bodies[i:]...), s.failure}
+		case err != nil:
+			return nil, err
+		case !intact:
 			damaged = append(damaged, b)
 		}
 	}
@@ -48,17 +58,17 @@ func Scan(ctx context.Context, src Source, o Object, bodies []Body, spoolDir str
 
 // scanner is a position in a pack that is being downloaded.
 type scanner struct {
-	aead      cipher.AEAD
-	in        io.Reader
-	at        int64
-	truncated bool // the object ends here
-	spoolDir  string
+	aead     cipher.AEAD
+	in       io.Reader
+	at       int64
+	failure  error // of the download
+	spoolDir string
 }
 
 func (s *scanner) Read(p []byte) (int, error) {
 	n, err := s.in.Read(p)
 	s.at += int64(n)
-	s.truncated = s.truncated || errors.Is(classify(err), ErrDamaged)
+	s.failure = classify(err)
 	return n, err
 }
 

@@ -118,9 +118,4 @@ func TestBodyDiskIsMeasuredSeparately(t *testing.T) {
 	if err != nil || *n.BodyDisk != want || n.BodiesBytes != 192<<10 || n.StateBytes != 128<<10 || n.OutsideBytes != 924<<20-128<<10 {
 		t.Errorf("got %+v, %+v, %v", n, n.BodyDisk, err)
 	}
-	s.n2 = os.ErrDeadlineExceeded
-	disks := s.BodyDisks(t.Context())
-	if (disks[0] != BodyDisk{ID: "n1", Name: "n1", TotalBytes: 8 << 30, FreeBytes: 4 << 30, ReclaimableBytes: 32 << 10}) || disks[1].Error == "" {
-		t.Errorf("got %+v", disks)
-	}
 }

@@ -21,7 +21,6 @@ import (
 // The calls between nodes.
 const (
 	methodMeasure  = "space/measure"
-	methodBodyDisk = "space/body-disk"
 	methodFree     = "space/free"
 	methodCaughtUp = "space/caught-up"
 )
@@ -82,7 +81,6 @@ func New(cfg Config) *Service {
 	s := &Service{cfg: cfg, reporting: make(chan struct{}, 1)}
 	s.cfg.Logger = cfg.Logger.With("pkg", "space")
 	s.loadHistory()
-	serve(cfg.Cluster, methodBodyDisk, s.bodyDisk)
 	serve(cfg.Cluster, methodMeasure, func(context.Context) (admin.NodeSpace, error) { return s.measure() })
 	serve(cfg.Cluster, methodFree, s.freeHere)
 	serve(cfg.Cluster, methodCaughtUp, func(ctx context.Context) (admin.Empty, error) {
@@ -113,7 +111,6 @@ func serve[T any](c Cluster, method string, f func(context.Context) (T, error)) 
 
 // answer is a member's result of a call, or why there is none.
 type answer[T any] struct {
-	id      cluster.ServerID
 	name    string
 	role    store.Role
 	result  T
@@ -138,7 +135,7 @@ func askAll[T any](ctx context.Context, s *Service, method string, timeout time.
 	var mainSite, replicas sync.WaitGroup
 	for i, m := range members {
 		a, calls := &answers[i], &mainSite
-		if a.id, a.name, a.role = m.ID, s.cfg.NameOf(m.ID), s.roleOf(m.ID); a.role == store.RoleReplica && m.ID != s.cfg.Self {
+		if a.name, a.role = s.cfg.NameOf(m.ID), s.roleOf(m.ID); a.role == store.RoleReplica && m.ID != s.cfg.Self {
 			calls = &replicas
 		}
 		calls.Go(func() {
