@@ -91,7 +91,7 @@ var fields = []field{
 		"1GiB", false, size(func(c *Config) *int64 { return &c.Limits.MinFreeDiskBytes }, 16<<20, 1<<50)},
 	{"limits.max_connections", "Maximum number of concurrent connections per listener on this node. The cluster setting smtp.max_connections can lower it for all nodes.", int64(10_000), false, number(func(c *Config) *int { return &c.Limits.MaxConnections }, 1, 1_000_000)},
 	{"limits.dns_answers", "Response rate limit of the DNS server: UDP responses per second to one network (/24 or /56), except loopback. It prevents reflection attacks. Above the limit, clients are told to use TCP. 0 means no limit.", int64(200), false, number(func(c *Config) *int { return &c.Limits.DNSAnswers }, 0, 1_000_000)},
-	{"limits.cache", "Size of the read cache for mailboxes and the queue: a size such as \"512MiB\", or a percentage of the machine's or container's memory (at least 64 MiB, at most 4 GiB). The cache fills as mail is read. A node also needs limits.request_memory and up to about 400 MiB more.",
+	{"limits.cache", "Size of the read cache for mailboxes and the queue: a size such as \"512MiB\", or a percentage of the machine's or container's memory (at least 64 MiB, at most 2 GiB). The cache fills as mail is read. A node also needs limits.request_memory and up to about 400 MiB more.",
 		"20%", false, memory(func(c *Config) *Memory { return &c.Limits.Cache })},
 	{"limits.request_memory", "Total memory for requests to IMAP, JMAP, ManageSieve, the image proxy and the admin API, such as \"1GiB\". One request may use half of it. Empty means a fifth of the machine's memory, at least 128 MiB and at most 256 MiB.",
 		"", false, requestMemory},

@@ -17,10 +17,10 @@ import (
 )
 
 // Bounds of what a share of the memory comes to, and of a size that is named. Under 64 MiB, what is read for each message does not stay; above
-// 4 GiB, the kernel's own cache makes as much of the same memory.
+// 2 GiB, the kernel's own cache makes as much of the same memory, and costs the garbage collector nothing.
 const (
 	leastMemory    = 64 << 20
-	mostMemory     = 4 << 30
+	mostMemory     = 2 << 30
 	mostNamedBytes = 1 << 40
 	mostPercent    = 60
 )

@@ -43,7 +43,7 @@ func TestMemoryHasAFloorAndACeiling(t *testing.T) {
 		{"20%", 0, 64 << 20}, // unknown
 		{"20%", 256 << 20, 64 << 20},
 		{"20%", 1000 << 20, 200 << 20},
-		{"20%", 1 << 40, 4 << 30},
+		{"20%", 1 << 40, 2 << 30},
 		{"8GiB", 1 << 30, 8 << 30}, // whoever names a size is taken at his word
 	} {
 		m, err := parseMemory(tc.in)

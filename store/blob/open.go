@@ -119,7 +119,7 @@ func (d *Disk) refuseNewerSegment(number uint64) error {
 
 func (d *Disk) openKV() (kv.Store, error) {
 	index, err := kv.OpenPebble(kv.PebbleConfig{Dir: d.path("index"), FS: d.config.FS, Cache: d.config.Cache,
-		MemTableBytes: d.config.IndexMemTableBytes, MaxOpenFiles: 128, OnFatal: d.indexFailed, Logger: d.config.Logger})
+		MemTableBytes: d.config.IndexMemTableBytes, MaxOpenFiles: kv.OpenFiles(128), OnFatal: d.indexFailed, Logger: d.config.Logger})
 	if err != nil {
 		return nil, err
 	}

@@ -38,7 +38,7 @@ type PebbleConfig struct {
 	MemTableBytes uint64
 	// Cache keeps blocks that were read, for this store and others; default: one of its own of 32 MiB.
 	Cache *Cache
-	// MaxOpenFiles bounds the open tables; default 256.
+	// MaxOpenFiles bounds the open tables; default OpenFiles(256).
 	MaxOpenFiles int
 	// ReadOnly refuses changes. The folder must hold a store.
 	ReadOnly bool
@@ -62,7 +62,7 @@ type PebbleConfig struct {
 func (c PebbleConfig) withDefaults() PebbleConfig {
 	c.FS = cmp.Or(c.FS, vfs.Default)
 	c.MemTableBytes = cmp.Or(c.MemTableBytes, defaultMemTableBytes)
-	c.MaxOpenFiles = cmp.Or(c.MaxOpenFiles, defaultMaxOpenFiles)
+	c.MaxOpenFiles = cmp.Or(c.MaxOpenFiles, OpenFiles(defaultMaxOpenFiles))
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	if c.formats == nil {
 		c.formats = formats
@@ -177,7 +177,7 @@ func (s *pebbleStore) Metrics() Metrics {
 	total := m.Total()
 	return Metrics{
 		DiskBytes: m.DiskSpaceUsage(), MemTableSize: m.MemTable.Size,
-		CacheBytes: m.BlockCache.Size + s.cache.reserved.Load(), CacheHits: m.BlockCache.Hits, CacheMisses: m.BlockCache.Misses,
+		CacheBytes: s.cache.Bytes(), CacheHits: m.BlockCache.Hits, CacheMisses: m.BlockCache.Misses,
 		Flushes: m.Flush.Count, Compactions: m.Compact.Count, CompactionDebt: m.Compact.EstimatedDebt, ReadAmp: m.ReadAmp(),
 		BytesWritten: total.TableBytesFlushed + total.TableBytesCompacted + m.WAL.BytesWritten,
 		WriteStalls:  s.stalls.Load(), OpenSnapshots: m.Snapshots.Count, TablesOnDisk: total.TablesCount,

@@ -57,6 +57,8 @@ type Config struct {
 	FS   vfs.FS // nil: the operating system's
 	// Cache keeps blocks that were read, for this store and others; nil: one of its own.
 	Cache *kv.Cache
+	// MemTableBytes is that of kv.PebbleConfig; default 4 MiB.
+	MemTableBytes uint64
 
 	// Notified says that the caller reports every change of the mail, with Index.Changed and
 	// Index.ChangedAll. Otherwise Run looks at all mailboxes after every Rest.
@@ -74,6 +76,7 @@ func (c *Config) fill() error {
 		return store.Errorf(store.ErrInvalid, "textindex: Dir and Mail are required")
 	}
 	c.FS = cmp.Or(c.FS, vfs.Default)
+	c.MemTableBytes = cmp.Or(c.MemTableBytes, 4<<20)
 	c.Rest = cmp.Or(c.Rest, 15*time.Second)
 	if c.Share <= 0 || c.Share > 1 {
 		c.Share = 0.25
@@ -166,7 +169,7 @@ func (x *Index) folder(generation uint64) string {
 
 // open opens the store of a generation, which takes the place of the one before.
 func (x *Index) open(generation uint64) error {
-	db, err := kv.OpenPebble(kv.PebbleConfig{Dir: x.folder(generation), NoLog: true, FS: x.cfg.FS, Cache: x.cfg.Cache, MemTableBytes: 4 << 20, MaxOpenFiles: 64, Logger: x.cfg.Logger, OnFatal: x.failed})
+	db, err := kv.OpenPebble(kv.PebbleConfig{Dir: x.folder(generation), NoLog: true, FS: x.cfg.FS, Cache: x.cfg.Cache, MemTableBytes: x.cfg.MemTableBytes, MaxOpenFiles: kv.OpenFiles(64), Logger: x.cfg.Logger, OnFatal: x.failed})
 	if err != nil {
 		return fmt.Errorf("open the search index: %w", err)
 	}
