@@ -25,7 +25,7 @@ unique        = $(if $1,$(firstword $1) $(call unique,$(filter-out $(firstword $
 # With QUORUMAIL_STRICT=1, as in .ci/run, an unexpected skip fails the run.
 RUNTESTS := bin/runtests $(if $(QUORUMAIL_STRICT),-strict)
 
-.PHONY: help build package package-arm64 package-test run runtests test test-long race race-build fuzz check rfc bench sim sim-bites jepsen jepsen-frontend jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page screenshots clean
+.PHONY: help build package package-arm64 package-test run runtests test test-long race race-build fuzz check rfc bench bench-scale sim sim-bites jepsen jepsen-frontend jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page screenshots clean
 
 help: ## list these targets
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 24
@@ -84,6 +84,14 @@ bench: ## run the benchmarks of the packages, each for BENCHTIME (1s); as root a
 	@.ci/tools go
 	@[ "$$(id -u)" != 0 ] || .ci/tools bench || echo "Without them, the benchmarks against them are skipped."
 	QUORUMAIL_SOAK=1 go test -p 1 -timeout 3h -run '^$$' -bench . -benchmem -benchtime $(BENCHTIME) ./...
+
+MESSAGES ?= 10000000
+STORES   ?= $(CURDIR)/bin/stores
+
+bench-scale: ## compare a store of MESSAGES (10 million) with a tenth of it; keeps both in STORES; PHASES selects what to measure
+	@.ci/tools go
+	QUORUMAIL_SOAK=1 QUORUMAIL_MESSAGES=$(MESSAGES) QUORUMAIL_STORES='$(STORES)' \
+		go test -timeout 0 -run '^$$' -bench '^BenchmarkScale$$/($(PHASES))' -benchtime 1x ./cmd/quorumail
 
 # docs/simulator.md explains these variables. With SEEDS and without TIME, all those seeds run.
 SIM_FLAGS = -test.timeout 0 -sim.shapes '$(SHAPES)' -sim.tier=$(if $(TIER),true,false) -sim.histories bin/sim-histories

@@ -258,21 +258,29 @@ func failedLogins(t *testing.T, c *devCluster) {
 // figure reads one of a node's metrics.
 func figure(t testing.TB, n dev.Node, name string) float64 {
 	t.Helper()
-	resp, err := http.Get("http://" + n.Metrics + "/metrics")
+	v, err := tryFigure(n.Metrics, name)
 	if err != nil {
 		t.Fatal(err)
+	}
+	return v
+}
+
+// tryFigure reads a metric from the metrics listener at address.
+func tryFigure(address, name string) (v float64, err error) {
+	resp, err := http.Get("http://" + address + "/metrics")
+	if err != nil {
+		return 0, err
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
 	if err != nil {
-		t.Fatal(err)
+		return 0, err
 	}
 	_, rest, _ := strings.Cut(string(body), "\n"+name+" ")
-	var v float64
 	if _, err := fmt.Sscan(rest, &v); err != nil {
-		t.Fatalf("no figure %s: %v", name, err)
+		return 0, fmt.Errorf("no figure %s: %w", name, err)
 	}
-	return v
+	return v, nil
 }
 
 func loginFrom(source string, n dev.Node, a dev.Account) error {

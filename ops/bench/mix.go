@@ -112,6 +112,8 @@ type composer struct {
 	domain       string
 	server       Server
 	from, author string
+	blankFiles   bool // attachments consist of zero bytes
+	shortText    bool // the text is little longer than a preview
 }
 
 func newComposer(seed uint64, n int) *composer {
@@ -151,25 +153,34 @@ func encodeWords(s string) string {
 func (c *composer) writeHeader(to string) {
 	sent := time.Date(2026, 11, 2, 8, 0, 0, 0, time.FixedZone("", 7*3600))
 	date := sent.Add(time.Duration(c.IntN(21*24*3600)) * time.Second).Format(time.RFC1123Z)
-	for hop := 1 + c.IntN(3); hop > 0; hop-- {
-		c.printf("Received: from relay%d.%s (relay%[1]d.%[2]s [10.%d.%d.%d])\r\n"+
-			"\t(using TLSv1.3 with cipher TLS_AES_256_GCM_SHA384 (256/256 bits))\r\n"+
-			"\tby relay%d.%[2]s (Postfix) with ESMTPS id %[7]X\r\n\tfor <%s>; %s\r\n",
-			hop, c.domain, c.IntN(256), c.IntN(256), 1+c.IntN(254), hop+1, c.randomBytes(6), to, date)
-	}
+	c.writeReceived(to, date)
 	subject := c.sentence(3 + c.IntN(7))
 	if c.percent(35) {
 		subject = "Re: " + subject
 		first, parent := c.messageID(), c.messageID()
 		c.printf("In-Reply-To: %s\r\nReferences: %s\r\n %[1]s\r\n", parent, first)
 	}
+	c.writeFields(to, subject, date, c.messageID)
+}
+
+func (c *composer) writeReceived(to, date string) {
+	for hop := 1 + c.IntN(3); hop > 0; hop-- {
+		c.printf("Received: from relay%d.%s (relay%[1]d.%[2]s [10.%d.%d.%d])\r\n"+
+			"\t(using TLSv1.3 with cipher TLS_AES_256_GCM_SHA384 (256/256 bits))\r\n"+
+			"\tby relay%d.%[2]s (Postfix) with ESMTPS id %[7]X\r\n\tfor <%s>; %s\r\n",
+			hop, c.domain, c.IntN(256), c.IntN(256), 1+c.IntN(254), hop+1, c.randomBytes(6), to, date)
+	}
+}
+
+// writeFields writes the header fields that the sender's client and provider add.
+func (c *composer) writeFields(to, subject, date string, messageID func() string) {
 	c.printf("From: %s <%s>\r\nTo: <%s>\r\n", encodeWords(c.author), c.from, to)
 	if c.percent(25) {
 		c.printf("Cc: %s <team%d@%s>\r\n", encodeWords(c.pick(c.lang.people)), c.IntN(9), c.domain)
 	}
-	c.printf("Subject: %s\r\nDate: %s\r\nMessage-ID: %s\r\n", encodeWords(subject), date, c.messageID())
+	c.printf("Subject: %s\r\nDate: %s\r\nMessage-ID: %s\r\n", encodeWords(subject), date, messageID())
 	c.printf("Content-Language: %s\r\n", c.lang.tag)
-	if c.percent(40) { // large providers add opaque state of their own
+	if c.percent(40) && !c.shortText { // large providers add opaque state of their own
 		state := base64.StdEncoding.EncodeToString(c.randomBytes(162))
 		c.printf("X-Message-State:\r\n %s\r\n %s\r\n %s\r\n", state[:72], state[72:144], state[144:])
 	}
@@ -180,9 +191,11 @@ func (c *composer) writeHeader(to string) {
 func (c *composer) writeBody(size int) {
 	switch {
 	case size < 2000 || size < 6000 && c.percent(30):
-		c.writeText("plain", c.plainText(c.paragraphs(max(size*10/c.lang.quotedTenths, 100))))
+		c.writeText("plain", c.plainText(c.paragraphs(max(c.plainSize(size)*10/c.lang.quotedTenths, 100))))
 	case size < 20e3 || size < 120e3 && c.percent(60):
+		end := c.out.Len() + size
 		c.writeAlternative(size)
+		c.padTo(end)
 	default:
 		c.writeWithAttachments(size)
 	}
@@ -202,12 +215,17 @@ func (c *composer) writeMultipart(subtype string, parts ...func()) {
 // writeAlternative writes the same text as plain text and as HTML. The longer a message is, the
 // more of it is markup, as in newsletters.
 func (c *composer) writeAlternative(size int) {
+	size = c.alternativeSize(size)
 	textBytes := min(size/4, 1500+size/10) * 10 / c.lang.quotedTenths
 	paragraphs := c.paragraphs(textBytes)
 	end := c.out.Len() + size
 	c.writeMultipart("alternative",
 		func() { c.writeText("plain", c.plainText(paragraphs)) },
 		func() {
+			if c.shortText {
+				c.writeText("html", "<p>"+c.lang.greeting+"</p>\n")
+				return
+			}
 			// Quoted-printable expands markup by about 7%, and the text by what the language needs.
 			left := end - c.out.Len() - 200 - textBytes*(c.lang.quotedTenths-10)/10
 			c.writeText("html", c.html(paragraphs, left*100/107))

@@ -13,6 +13,8 @@ import (
 // but random bytes take the place of compressed image data. About one in seven is compressible.
 func (c *composer) file(size int) (mediaType, extension string, data []byte) {
 	switch kind := c.IntN(100); {
+	case c.blankFiles:
+		return "application/pdf", "pdf", make([]byte, max(size, 0))
 	case kind < 40:
 		return "application/pdf", "pdf", c.pdf(size)
 	case kind < 65:
