@@ -54,6 +54,8 @@ func (t boundTransport) passRequests(done <-chan struct{}) {
 			if s, ok := rpc.Command.(*raft.InstallSnapshotRequest); ok && t.n.hasCommitted(s.LastLogIndex, s.LastLogTerm) && !broken.On(broken.SnapshotUnneeded) {
 				go t.skipCheckpoint(done, rpc, s) // ends with the connection at the latest
 				continue
+			} else if ok {
+				t.n.pull.interrupt() // the leader runs 0.2.0, or this node has asked it to push
 			}
 			select {
 			case t.requests <- rpc:
@@ -174,13 +176,13 @@ func (t boundTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, 
 	return t.NetworkTransport.RequestPreVote(id, bindAddress(id, to), req, res)
 }
 
-// InstallSnapshot sends the whole state, on a connection of its own.
+// InstallSnapshot has the member pull the state, or sends it on a connection of its own.
 func (t boundTransport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, req *raft.InstallSnapshotRequest, res *raft.InstallSnapshotResponse, data io.Reader) error {
 	t.n.announcements.sending(id)
 	var err error
 	own, isOwn := data.(*retained)
-	if isOwn && t.n.cfg.IsOffsite(ServerID(id)) {
-		err = t.awaitPull(id, req, res, own)
+	if isOwn {
+		err = t.sendSnapshot(id, to, req, res, own)
 	} else {
 		err = t.NetworkTransport.InstallSnapshot(id, bulkPrefix+bindAddress(id, to), req, res, data)
 	}

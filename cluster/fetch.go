@@ -15,7 +15,7 @@ import (
 	"github.com/quorumail/quorumail/store/durable"
 )
 
-// The streams on which a new node fetches the state. An older program knows only the first, and hangs up at the other.
+// The streams on which a new node fetches the state in one piece, if either node runs 0.2.0 or earlier. An even older program knows only the first, and hangs up at the other.
 const (
 	methodCheckpoint       = "checkpoint"
 	methodPackedCheckpoint = "checkpoint.zstd"
@@ -90,17 +90,17 @@ func (f fetcher) fetch(ctx context.Context, method string) error {
 		}
 	}
 	mark := installMark{Index: binary.BigEndian.Uint64(h[8:]), Term: binary.BigEndian.Uint64(h[16:]), LogEmpty: true}
-	return f.restore(mark, io.LimitReader(in, int64(binary.BigEndian.Uint64(h[:]))))
+	return f.restore(mark, func() error { return f.machine.Restore(io.LimitReader(in, int64(binary.BigEndian.Uint64(h[:])))) })
 }
 
-func (f fetcher) restore(mark installMark, r io.Reader) error {
+func (f fetcher) restore(mark installMark, replaceState func() error) error {
 	if err := f.disk.MkdirAll(f.raftDir, 0o700); err != nil {
 		return err
 	}
 	if err := newInstalls(f.disk, f.raftDir).markBegun(mark); err != nil {
 		return err
 	}
-	if err := f.machine.Restore(r); err != nil {
+	if err := replaceState(); err != nil {
 		return fmt.Errorf("install the snapshot: %w", err)
 	}
 	if got := f.machine.Position(); !mark.is(got) {

@@ -182,7 +182,7 @@ func (n *Node) install(index, term uint64, r io.Reader) error {
 	if err := n.installs.markBegun(installMark{Index: index, Term: term, LogEmpty: last == 0}); err != nil {
 		return err
 	}
-	restored := n.cfg.Machine.Restore(r)
+	restored := n.restore(index, r)
 	switch now := n.cfg.Machine.Position(); {
 	case now.Index == index && now.Term == term && restored == nil:
 	case now.Index == pos.Index && now.Term == pos.Term && restored != nil:

@@ -28,6 +28,7 @@ type greeting struct {
 	Term    uint64                       `json:"term"`
 	Clock   int64                        `json:"clock_ms"` // Unix time
 	Offsite offsiteGreeting              `json:"offsite,omitzero"`
+	Keep    uint64                       `json:"keep,omitempty"` // see keepForTransfers
 }
 
 // Contact is how a member was reached over the port of the cluster when it was last tried.
@@ -96,7 +97,7 @@ func (n *Node) NamedAddresses(id ServerID) []string {
 
 func (n *Node) greeting() greeting {
 	g := greeting{Servers: n.book.told(), Leader: n.heardLeader(), Term: n.raft.CurrentTerm(), Clock: time.Now().UnixMilli(),
-		Offsite: n.offsiteGreeting()}
+		Offsite: n.offsiteGreeting(), Keep: n.keepForTransfers()}
 	own := g.Servers[n.cfg.ID]
 	own.Said, own.Start = n.cfg.Advertise, n.cfg.Start
 	g.Servers[n.cfg.ID] = own
@@ -117,6 +118,7 @@ func (n *Node) hearGreeting(from ServerID, raw []byte) (g greeting, err error) {
 		return g, fmt.Errorf("decode a node's address: %w", err)
 	}
 	n.hearOffsiteGreeting(from, g.Offsite)
+	n.retention.asked(from, g.Keep)
 	for id, w := range g.Servers {
 		if id != n.cfg.ID && n.admitted(string(id)) != nil {
 			continue

@@ -63,7 +63,7 @@ type Config struct {
 	FS vfs.FS
 	// SegmentBytes is the size of the log's files. Default 64 MiB.
 	SegmentBytes int
-	// MinFreeBytes is the free disk space that the snapshots exported for replicas must leave.
+	// MinFreeBytes is the free disk space below which this node keeps no view of its state for a receiver that is away.
 	MinFreeBytes int64
 	// IsOffsite reports whether a member is an off-site replica; see offsite.go. Default: none is.
 	IsOffsite func(id ServerID) bool
@@ -93,7 +93,7 @@ type Node struct {
 	quiet     atomic.Bool // see transferTo
 	backlog   backlog
 	offsite   offsite
-	exports   exports
+	views     views
 	pull      snapshotPull
 
 	announcements  *announcements
@@ -121,7 +121,7 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 	setDefaults(&cfg)
 	n := &Node{cfg: cfg, applied: newWaiter(), admission: newAdmission(), callers: map[ServerID]*transport.Caller{}, leaderChange: make(chan struct{}), news: commitNewsBox{wake: make(chan struct{}, 1)}, meetings: meetings{now: make(chan struct{}, 1), starts: map[ServerID]uint64{}},
 		handlers: map[string]func(context.Context, ServerID, []byte) ([]byte, error){}, streams: map[string]func(context.Context, ServerID, net.Conn){}, follows: map[ServerID]followed{}}
-	n.offsite.bandwidth, n.offsite.contacts, n.pull.wake = newBandwidth(), map[ServerID]Contact{}, make(chan struct{}, 1)
+	n.offsite.bandwidth, n.offsite.contacts = newBandwidth(), map[ServerID]Contact{}
 	n.own.max, n.own.maxBytes = cfg.MaxPending, cfg.MaxPendingBytes
 	n.served.max, n.served.maxBytes = cfg.MaxPending, cfg.MaxPendingBytes
 	n.ctx, n.cancel = context.WithCancel(context.WithoutCancel(ctx))
@@ -133,6 +133,7 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 	}
 	n.book = openAddressBook(disk, cfg.DataDir, cfg.Logger)
 	n.installs = newInstalls(disk, dir)
+	n.prepareTransfers()
 	var err error
 	if n.log, err = raftlog.Open(ctx, raftlog.Config{Dir: dir, Kind: cfg.LogStore, OnFatal: n.fatal, Logger: cfg.Logger, FS: cfg.FS, SegmentBytes: cfg.SegmentBytes}); err != nil {
 		return nil, err
@@ -167,6 +168,9 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 	n.wg.Go(n.announceCommits)
 	n.wg.Go(n.dropRefused)
 	n.wg.Go(n.yieldAsWitness)
+	if machine, ok := cfg.Machine.(RangeMachine); ok {
+		n.wg.Go(func() { n.pullSnapshots(machine) })
+	}
 	go n.prepareHeartbeats()
 	go cfg.Port.Serve()
 	return n, nil
@@ -288,6 +292,7 @@ func (n *Node) Close() error {
 	}
 	n.cfg.Port.Wait() // whoever comes in asks the state, which is closed next
 	n.wg.Wait()
+	n.views.drop(func(*view) bool { return true })
 	_ = n.leaderWrites.await() // OnFatal has been told of a failure
 	return errors.Join(err, n.log.Close())
 }

@@ -14,7 +14,7 @@ import (
 
 // An off-site member is a non-voter behind a slow, unreliable link. No other member waits for it,
 // and everything that crosses the link has longer timeouts. It limits the rate at which it receives
-// (bandwidth.go), and pulls its snapshots itself (pull.go, export.go).
+// (bandwidth.go).
 
 const (
 	// offsiteTimeout replaces the short timeouts of the local network. The link's queue may hold
@@ -65,7 +65,6 @@ func (n *Node) refreshOffsite() {
 	}
 	n.offsite.ids.Store(&ids)
 	n.retention.keepOnlyFor(ids)
-	n.dropStaleExports()
 	if !n.isOffsite(n.cfg.ID) {
 		return
 	}
@@ -85,14 +84,11 @@ func (n *Node) refreshOffsite() {
 
 // startOffsite starts the goroutines that look after off-site members.
 func (n *Node) startOffsite() {
-	n.Handle(methodSnapshotNeeded, n.handleSnapshotNeeded)
-	n.HandleStream(methodPullSnapshot, n.serveExport)
-	n.loadExports()
-	n.loadPull()
 	n.refreshOffsite()
-	n.wg.Go(func() { task.Every(n.ctx, offsiteRefresh, func(context.Context) { n.refreshOffsite() }) })
+	n.wg.Go(func() {
+		task.Every(n.ctx, offsiteRefresh, func(context.Context) { n.refreshOffsite(); n.dropStaleViews() })
+	})
 	n.wg.Go(func() { task.Every(n.ctx, meetEvery, func(context.Context) { n.meetOffsite() }) })
-	n.wg.Go(n.pullSnapshots)
 }
 
 // meetOffsite meets the off-site members. They have a round of their own, so that their timeouts do
@@ -139,7 +135,7 @@ func (n *Node) offsiteGreeting() (g offsiteGreeting) {
 	ids := n.offsite.ids.Load()
 	switch {
 	case n.isOffsite(n.cfg.ID):
-		loading := n.pull.index.Load()
+		loading := n.pull.monitor.current().Index
 		g.Needs, g.Loading = max(loading, n.raft.LastIndex()), loading != 0
 	case ids != nil && len(*ids) > 0 && n.raft.State() == raft.Leader:
 		limit := n.cfg.OffsiteBandwidth()

@@ -1,107 +1,139 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
-	"math/rand/v2"
 	"net"
-	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
-	"golang.org/x/time/rate"
 
-	"github.com/quorumail/quorumail/cluster/transport"
 	"github.com/quorumail/quorumail/internal/task"
+	"github.com/quorumail/quorumail/store/broken"
 	"github.com/quorumail/quorumail/store/durable"
 )
 
 const (
-	// pullWarnAfter is how long a download may make no progress before that is logged.
-	pullWarnAfter = time.Minute
-	// maxPullRetry bounds the pause after failures. Each attempt may make a source scan its state.
-	maxPullRetry = 30 * time.Second
-	// joinPatience is how long the download of a joining member may make no progress.
-	joinPatience = 15 * time.Minute
+	// pullRecheck is how often a member checks whether it still needs its snapshot.
+	pullRecheck = time.Second
+	// pushAfter is how long a member tries to begin a pull before it asks the leader to push. The
+	// leader may be able to connect to a member that cannot connect to anyone.
+	pushAfter = 20 * time.Second
 )
 
-// snapshotPull is an off-site member's side of a snapshot transfer.
+// snapshotPull is a member's side of a snapshot transfer. The member goes on voting and answering
+// heartbeats, and its old state and log stay as they are until the new state is complete.
 type snapshotPull struct {
-	download *download     // pullSnapshots owns it
-	wake     chan struct{} // holds one: the leader has said that a snapshot is needed
-	first    atomic.Uint64 // where the leader's log began then
-	// index is the position of the snapshot, or a lower bound while that is not known. The other nodes
-	// keep their logs from there. It is 0 once this node has caught up.
-	index atomic.Uint64
+	monitor *transferMonitor
+	order   atomic.Pointer[pullOrder] // the latest one
+	wake    chan struct{}             // holds one: a leader has said that a snapshot is needed
+	// busy holds one while the incoming state is in use, or a pushed snapshot takes its place.
+	busy     chan struct{}
+	cancel   atomic.Pointer[context.CancelFunc] // of the latest pull
+	wantPush atomic.Bool
+	ready    atomic.Pointer[pulledState] // that Raft is about to install
 }
 
-func (n *Node) loadPull() {
-	n.pull.download = openDownload(n.cfg.FS, n.cfg.DataDir, func(ctx context.Context, source string) (net.Conn, error) {
-		ctx, cancel := context.WithTimeout(ctx, offsiteTimeout)
-		defer cancel()
-		return n.OpenStream(ctx, ServerID(source), methodPullSnapshot)
-	})
-	n.pull.download.began = func(e exportInfo) { n.pull.index.Store(e.Position.Index) }
-	n.pull.index.Store(n.pull.download.Export.Position.Index)
+type pullOrder struct {
+	snapshotNeeded
+	leader ServerID
 }
 
-// handleSnapshotNeeded is told where the leader's log begins, and answers with this node's position.
-func (n *Node) handleSnapshotNeeded(_ context.Context, _ ServerID, raw []byte) ([]byte, error) {
-	var first uint64
-	if err := json.Unmarshal(raw, &first); err != nil {
+// pulledState belongs to whoever takes it out of snapshotPull.ready.
+type pulledState struct {
+	IncomingState
+	at   Position
+	done chan struct{} // closed when Activate has returned
+}
+
+// prepareTransfers comes before anything that greets other nodes.
+func (n *Node) prepareTransfers() {
+	n.views.of = map[ServerID]*view{}
+	n.pull.wake, n.pull.busy = make(chan struct{}, 1), make(chan struct{}, 1)
+	n.pull.monitor = newTransferMonitor(durable.Disk{FS: n.cfg.FS}, n.cfg.DataDir, n.cfg.Logger)
+	n.Handle(methodSnapshotNeeded, n.handleSnapshotNeeded)
+	n.HandleStream(methodRanges, n.serveRanges)
+}
+
+func (n *Node) handleSnapshotNeeded(ctx context.Context, leader ServerID, raw []byte) ([]byte, error) {
+	order := &pullOrder{leader: leader}
+	if err := json.Unmarshal(raw, &order.snapshotNeeded); err != nil {
 		return nil, fmt.Errorf("read the request: %w", err)
 	}
-	at := n.cfg.Machine.Position()
-	if n.pull.first.Store(first); at.Index < first {
-		task.Wake(n.pull.wake)
+	if _, ok := n.cfg.Machine.(RangeMachine); !ok || n.pull.wantPush.Load() {
+		return json.Marshal(pullState{Push: true})
 	}
-	return json.Marshal(Position{Index: at.Index, Term: at.Term})
+	n.pull.order.Store(order)
+	if n.hasCommitted(order.Index, order.Term) && !broken.On(broken.SnapshotUnneeded) {
+		return json.Marshal(pullState{Index: order.Index, Term: order.Term}) // see skipCheckpoint
+	}
+	task.Wake(n.pull.wake)
+	ctx, cancel := context.WithTimeout(ctx, pullWait)
+	defer cancel()
+	_ = n.applied.wait(ctx, n.ctx.Done(), order.Oldest) // the leader asks again
+	at := n.cfg.Machine.Position()
+	return json.Marshal(pullState{Index: at.Index, Term: at.Term})
 }
 
 // pullSnapshots loads a snapshot whenever the leader asks for it, until the node is closed.
-func (n *Node) pullSnapshots() {
+func (n *Node) pullSnapshots(machine RangeMachine) {
 	for {
 		var recheck <-chan time.Time
-		if n.pull.index.Load() != 0 {
-			recheck = time.After(pullRetry)
+		if n.pull.monitor.current().Index != 0 {
+			recheck = time.After(pullRecheck)
 		}
 		select {
 		case <-n.ctx.Done():
 			return
 		case <-n.pull.wake:
-			n.pullSnapshot()
+			n.pull.ifIdle(func() { n.pullSnapshot(machine) })
 		case <-recheck:
-			n.endPullIfCaughtUp()
+			n.endPullIfCaughtUp(machine)
 		}
 	}
 }
 
-func (n *Node) endPullIfCaughtUp() {
-	ctx, cancel := context.WithTimeout(n.ctx, pullRetry)
-	defer cancel()
-	if n.cfg.Machine.Position().Index < n.pull.index.Load() || n.ReadBarrier(ctx) != nil {
-		return
-	}
-	n.pull.index.Store(0)
-	if err := n.pull.download.discard(); err != nil {
-		n.cfg.Logger.Warn("failed to delete a downloaded snapshot", "pkg", "cluster", "err", err)
+func (p *snapshotPull) ifIdle(f func()) {
+	select {
+	case p.busy <- struct{}{}:
+		defer func() { <-p.busy }()
+		f()
+	default:
 	}
 }
 
-// pullSnapshot returns when it has installed a snapshot, or when a new leader with a longer log sends
-// entries instead. Until the installation, the old state and log stay as they are.
-func (n *Node) pullSnapshot() {
-	d := n.pull.download
-	last := n.raft.LastIndex()
-	needed := func() bool { return n.cfg.Machine.Position().Index < n.pull.first.Load() && n.raft.LastIndex() == last }
+// interrupt ends the pull that is running, if any.
+func (p *snapshotPull) interrupt() {
+	if cancel := p.cancel.Load(); cancel != nil {
+		(*cancel)()
+	}
+}
+
+func (n *Node) endPullIfCaughtUp(machine RangeMachine) {
+	ctx, cancel := context.WithTimeout(n.ctx, n.timeoutFor(n.cfg.ID, pullRecheck))
+	defer cancel()
+	if n.cfg.Machine.Position().Index < n.pull.monitor.current().Index || n.ReadBarrier(ctx) != nil {
+		return
+	}
+	n.pull.ifIdle(func() {
+		if err := n.pull.monitor.discard(machine); err != nil {
+			n.cfg.Logger.Warn("failed to delete a partly received snapshot", "pkg", "cluster", "err", err)
+		}
+	})
+}
+
+// pullSnapshot returns when it has installed a snapshot, or when a new leader sends entries from a
+// longer log, or pushes a snapshot.
+func (n *Node) pullSnapshot(machine RangeMachine) {
+	p, last := &n.pull, n.raft.LastIndex()
+	needed := func() bool { return n.needsSnapshot() && n.raft.LastIndex() == last }
 	if !needed() {
 		return
 	}
@@ -109,125 +141,137 @@ func (n *Node) pullSnapshot() {
 	defer watching.Wait()
 	ctx, cancel := context.WithCancel(n.ctx)
 	defer cancel()
+	p.cancel.Store(&cancel)
 	watching.Go(func() {
-		for task.Sleep(ctx, pullRetry) && needed() {
+		for task.Sleep(ctx, pullRecheck) && needed() {
 		}
 		cancel()
 	})
-	n.pull.index.Store(cmp.Or(d.Export.Position.Index, n.pull.first.Load()))
-	n.cfg.Logger.Info("loading a snapshot, because this replica is too far behind to catch up from the log", "pkg", "cluster", "received_bytes", d.Received)
-	for retry := newPullRetry(d, n.cfg.Logger); needed(); {
-		err := d.resume(ctx, n.snapshotSources(), n.pull.first.Load())
-		if err == nil {
-			err = n.installDownload(d)
+	record := p.monitor.change(func(r *transferRecord) { r.Index = max(r.Index, p.order.Load().Oldest) })
+	n.cfg.Logger.Info("loading a snapshot, because this node is too far behind to catch up from the log", "pkg", "cluster", "done_bytes", record.Done)
+	t := newTransfer(machine, p.monitor, 2*n.timeoutFor(n.cfg.ID, sourcePause/2), n.openRanges)
+	defer func() { t.close(); p.monitor.end(); p.wantPush.Store(false) }()
+	for needed() {
+		order := p.order.Load()
+		err := t.attempt(ctx, n.snapshotSources(order.leader), order.Oldest, order.Wanted)
+		if err == nil && !t.reaches(p.order.Load().Oldest) {
+			continue // the log has moved past it, and another pass fetches only the differences
 		}
-		if err != nil && !retry.wait(ctx, err) {
+		if err == nil {
+			var used bool
+			if used, err = n.installPulled(ctx, t.receiver); used {
+				return
+			}
+		}
+		p.wantPush.Store(t.receiver != nil && t.receiver.HeldBytes == 0 && t.stalled() > pushAfter && !n.isOffsite(n.cfg.ID))
+		if !t.awaitRetry(ctx, err) {
 			return
 		}
 	}
 }
 
-// snapshotSources returns the voters in the order in which they are asked for a snapshot.
-func (n *Node) snapshotSources() []string {
-	var stores, witnesses []string
-	for _, s := range n.latest().Servers {
-		switch {
-		case !s.Voter:
-		case n.cfg.IsWitness(s.ID): // its disk is small
-			witnesses = append(witnesses, string(s.ID))
-		default:
-			stores = append(stores, string(s.ID))
-		}
-	}
-	rand.Shuffle(len(stores), func(i, j int) { stores[i], stores[j] = stores[j], stores[i] })
-	return append(stores, witnesses...)
+func (n *Node) needsSnapshot() bool {
+	order := n.pull.order.Load()
+	return n.cfg.Machine.Position().Index < order.Oldest && !n.hasCommitted(order.Index, order.Term)
 }
 
-// installDownload hands a complete download to Raft as if the leader had sent it. A snapshot holds
-// only committed entries, so it is valid in any term.
-func (n *Node) installDownload(d *download) error {
-	at := d.Export.Position
+func (n *Node) openRanges(ctx context.Context, source string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, n.timeoutFor(ServerID(source), meetTimeout))
+	defer cancel()
+	return n.OpenStream(ctx, ServerID(source), methodRanges)
+}
+
+// snapshotSources returns the nodes that are asked for a snapshot. The leader is first: it is known
+// to be running, and this node's old configuration may not have it.
+func (n *Node) snapshotSources(leader ServerID) []string {
+	sources := []string{string(leader)}
+	for _, s := range slices.DeleteFunc(n.otherVoters(), func(s Server) bool { return s.ID == leader }) {
+		sources = append(sources, string(s.ID))
+	}
+	return sources
+}
+
+// installPulled has Raft install a complete state as if the leader had sent it. A snapshot holds
+// only committed entries, so it is valid in any term. It reports whether the state is used up.
+func (n *Node) installPulled(ctx context.Context, r *rangeReceiver) (used bool, err error) {
+	at := r.Position
 	if n.hasCommitted(at.Index, at.Term) {
-		return d.discard()
+		r.Complete = false // only a newer view can tell the leader that
+		r.View = ""
+		return false, errNotNeeded
+	}
+	pulled := &pulledState{r.state, at, make(chan struct{})}
+	n.pull.ready.Store(pulled)
+	err = n.injectSnapshot(ctx, at)
+	if n.pull.ready.Swap(nil) != nil {
+		return false, fmt.Errorf("install the snapshot: %w", err)
+	}
+	<-pulled.done // Raft does not wait for it when it shuts down
+	if n.cfg.Machine.Position().Index >= at.Index {
+		err = n.pull.monitor.installed()
+	}
+	if err != nil && ctx.Err() == nil {
+		n.cfg.Logger.Warn("failed to finish the installation of a snapshot", "pkg", "cluster", "err", err)
+		task.Sleep(ctx, maxTransferRetry)
+	}
+	return true, err
+}
+
+// injectSnapshot gives Raft an InstallSnapshot request whose data is only a placeholder.
+func (n *Node) injectSnapshot(ctx context.Context, at Position) error {
+	const placeholder = "pulled"
+	// Raft would install it even as the leader of the request's term. A node that is a follower after
+	// the term was read can lead only in a later term, and then ignores the request.
+	term := n.raft.CurrentTerm()
+	if n.raft.State() != raft.Follower {
+		return errors.New("an election is under way")
 	}
 	address, leader := n.raft.LeaderWithID()
-	req := &raft.InstallSnapshotRequest{
-		RPCHeader:       raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader), Addr: n.trans.EncodePeer(leader, address)},
-		SnapshotVersion: raft.SnapshotVersionMax, Term: max(n.raft.CurrentTerm(), at.Term), LastLogIndex: at.Index, LastLogTerm: at.Term,
-		Configuration: raft.EncodeConfiguration(toRaft(at.Configuration)), ConfigurationIndex: at.Configuration.Index, Size: d.Export.StateBytes,
-	}
-	err := d.read(func(r io.Reader) error {
-		answer := make(chan raft.RPCResponse, 1)
-		select {
-		case n.trans.requests <- raft.RPC{Command: req, Reader: r, RespChan: answer}:
-		case <-n.ctx.Done():
-			return errStopping
-		}
-		res := <-answer // Raft always answers, and reads from r until then
-		if done, _ := res.Response.(*raft.InstallSnapshotResponse); res.Error == nil && (done == nil || !done.Success) {
-			return errors.New("the term has changed")
-		}
-		return res.Error
-	})
-	if err != nil {
-		return fmt.Errorf("install the snapshot: %w", err)
-	}
-	return d.discard()
-}
-
-// pullRetries paces the attempts of a download.
-type pullRetries struct {
-	d        *download
-	log      *slog.Logger
-	received int64
-	progress time.Time
-	warn     rate.Sometimes
-}
-
-func newPullRetry(d *download, log *slog.Logger) *pullRetries {
-	return &pullRetries{d: d, log: log, received: d.Received, progress: time.Now(), warn: rate.Sometimes{Interval: time.Hour}}
-}
-
-// wait pauses after a failed attempt, and reports whether ctx is still live.
-func (r *pullRetries) wait(ctx context.Context, err error) bool {
-	if r.d.Received != r.received {
-		r.received, r.progress = r.d.Received, time.Now()
-	}
-	stalled := time.Since(r.progress)
-	if stalled >= pullWarnAfter && !errors.Is(err, errExporting) && ctx.Err() == nil {
-		r.warn.Do(func() {
-			r.log.Warn("failed to load a snapshot; will retry", "pkg", "cluster", "received_bytes", r.d.Received, "total_bytes", r.d.Export.FileBytes, "err", err)
-		})
-	}
-	return task.Sleep(ctx, min(max(stalled/2, pullRetry/8), maxPullRetry))
-}
-
-// PullCheckpoint is FetchCheckpoint for a node that joins as an off-site member. The transfer obeys
-// the cluster's bandwidth limit, and resumes after a broken connection or a restart.
-func PullCheckpoint(ctx context.Context, p *transport.Port, addresses []string, dataDir string, machine Machine, fs vfs.FS, log *slog.Logger) error {
-	fs = cmp.Or(fs, vfs.Default)
-	d := openDownload(fs, dataDir, func(ctx context.Context, address string) (net.Conn, error) {
-		c, err := p.Dial(ctx, transport.ProtoBulk, "", address)
-		if err != nil {
-			return nil, err
-		}
-		return beginStream(c, methodPullSnapshot)
-	})
-	for retry := newPullRetry(d, log); ; {
-		err := d.resume(ctx, addresses, 0)
-		if err == nil {
-			break
-		}
-		if !retry.wait(ctx, err) || !errors.Is(err, errExporting) && time.Since(retry.progress) > joinPatience {
-			return err
-		}
-	}
-	f := fetcher{raftDir: filepath.Join(dataDir, raftFolder), machine: machine, disk: durable.Disk{FS: fs}}
-	at := d.Export.Position
-	if err := d.read(func(r io.Reader) error {
-		return f.restore(installMark{Index: at.Index, Term: at.Term, LogEmpty: true}, r)
-	}); err != nil {
+	req := &raft.InstallSnapshotRequest{SnapshotVersion: raft.SnapshotVersionMax, Term: max(term, at.Term),
+		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader), Addr: n.trans.EncodePeer(leader, address)}}
+	setSnapshot(req, at, int64(len(placeholder)))
+	answer := make(chan raft.RPCResponse, 1)
+	rpc := raft.RPC{Command: req, Reader: strings.NewReader(placeholder), RespChan: answer}
+	if err := n.leaderWrites.awaitBefore(rpc); err != nil {
 		return err
 	}
-	return d.discard()
+	select {
+	case n.trans.requests <- rpc:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	res := <-answer // Raft always answers
+	if done, _ := res.Response.(*raft.InstallSnapshotResponse); res.Error == nil && (done == nil || !done.Success) {
+		return errors.New("the term has changed")
+	}
+	return res.Error
+}
+
+// restore replaces the state with the one that was pulled, or else with the pushed snapshot r.
+func (n *Node) restore(index uint64, r io.Reader) error {
+	p := &n.pull
+	if pulled := p.ready.Load(); pulled != nil && pulled.at.Index == index && p.ready.CompareAndSwap(pulled, nil) {
+		defer close(pulled.done)
+		return pulled.Activate(pulled.at)
+	}
+	for {
+		p.interrupt()
+		select {
+		case p.busy <- struct{}{}:
+			defer func() { <-p.busy }()
+			return n.cfg.Machine.Restore(r)
+		case <-time.After(pullAskPause): // a pull may have begun just now
+		}
+	}
+}
+
+// keepForTransfers returns the index from which this node asks the others to keep their logs, or 0.
+// Any of them may be the leader when a snapshot has arrived. The source asks for as long as it has
+// the view, and the receiver until it has caught up.
+func (n *Node) keepForTransfers() uint64 {
+	keep := n.views.oldest(longTransfer)
+	if r := n.pull.monitor.current(); r.Long && !n.isOffsite(n.cfg.ID) {
+		keep = lowestIndex(keep, max(r.Index, n.raft.LastIndex()))
+	}
+	return keep
 }

@@ -19,7 +19,9 @@ type retention struct {
 	sending []*retained                  // guarded by mu
 	members map[raft.ServerID]catchingUp // who has installed a checkpoint, and is behind still; guarded by mu
 	offsite map[ServerID]offsiteNeed     // guarded by mu
-	freeing atomic.Int32                 // calls of TruncateLog, which keeps nothing for off-site members
+	// transfers are what other nodes have asked for; see keepForTransfers. Guarded by mu.
+	transfers map[ServerID]catchingUp
+	freeing   atomic.Int32 // calls of TruncateLog, which keeps nothing for offsite and transfers
 }
 
 // catchingUp is the newest entry of a member, which Raft reads for its term.
@@ -33,7 +35,6 @@ const retainSilent = 2 * time.Minute
 
 // retained is a checkpoint that is being sent.
 type retained struct {
-	io.ReadCloser
 	index uint64
 	by    *retention
 	meta  *raft.SnapshotMeta // that Raft was given
@@ -57,7 +58,24 @@ func (c *retained) end() {
 // Close is called by Raft once the receiver has answered.
 func (c *retained) Close() error {
 	c.end()
-	return c.ReadCloser.Close()
+	return nil
+}
+
+// Read is never called: sendSnapshot takes the state from the Machine.
+func (c *retained) Read([]byte) (int, error) { return 0, io.EOF }
+
+// asked records from which index another node asks that the log be kept; 0 withdraws that.
+func (r *retention) asked(id ServerID, index uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if index == 0 {
+		delete(r.transfers, id)
+		return
+	}
+	if r.transfers == nil {
+		r.transfers = map[ServerID]catchingUp{}
+	}
+	r.transfers[id] = catchingUp{index, time.Now()}
 }
 
 func (r *retention) installed(id raft.ServerID, index uint64) {
@@ -101,6 +119,13 @@ func (r *retention) removable(last, oldest uint64) uint64 {
 			keep(m.index)
 		}
 	}
+	for id, t := range r.transfers {
+		if time.Since(t.heard) > retainSilent {
+			delete(r.transfers, id)
+		} else if r.freeing.Load() == 0 {
+			keep(t.index)
+		}
+	}
 	return last
 }
 
@@ -113,6 +138,7 @@ func (n *Node) truncatable(last, end uint64) (uint64, error) {
 	}
 	fit := uint64(n.cfg.LogBytes / max(n.log.AverageBytes(), 1))
 	last = n.retention.removableOffsite(last, max(first, end-min(fit, end-1)), end, offsiteTrailing*n.cfg.TrailingEntries)
+	n.retention.asked(n.cfg.ID, n.views.oldest(0))
 	last = n.retention.removable(last, end-min(fit, end-1))
 	if broken.On(broken.TruncatePastState) {
 		return last, nil

@@ -32,6 +32,14 @@ func TestEntriesAreKeptOnlyWhileSomebodyNeedsThem(t *testing.T) {
 		r.installed("a", 300)
 		time.Sleep(retainSilent + time.Second) // the bubble's clock
 		expect("it has fallen silent", 1, 900)
+		r.asked("source", 400)
+		expect("another node is sending a snapshot", 1, 399)
+		expect("the log has grown too large for that", 401, 900)
+		r.asked("source", 0)
+		expect("that transfer has ended", 1, 900)
+		r.asked("source", 400)
+		time.Sleep(retainSilent + time.Second) // the bubble's clock
+		expect("that node has fallen silent", 1, 900)
 	})
 }
 
@@ -47,7 +55,7 @@ func TestR2LogIsKeptForAReplicaWithinBounds(t *testing.T) {
 		{"too far behind", offsiteGreeting{Needs: 700}, 0, last},
 		{"loading a snapshot", offsiteGreeting{Needs: 700, Loading: true}, 0, 699},
 		{"loading, and the log was truncated before it said so", offsiteGreeting{Needs: 50, Loading: true}, 0, oldest - 1},
-		{"loading, and silent for too long", offsiteGreeting{Needs: 700, Loading: true}, exportLifetime, last},
+		{"loading, and silent for too long", offsiteGreeting{Needs: 700, Loading: true}, offsiteLoadSilent, last},
 	} {
 		r := retention{offsite: map[ServerID]offsiteNeed{"far": {c.said, time.Now().Add(-c.silent)}}}
 		if got := r.removableOffsite(last, oldest, end, trailing); got != c.want {

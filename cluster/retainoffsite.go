@@ -9,6 +9,10 @@ import (
 // offsiteTrailing is how many times Config.TrailingEntries the log keeps for an off-site member.
 const offsiteTrailing = 4
 
+// offsiteLoadSilent is how long the log is kept for an off-site member that fell silent while it
+// was loading a snapshot.
+const offsiteLoadSilent = 48 * time.Hour
+
 // offsiteNeed is what an off-site member last said about itself. Every voter keeps its log for that
 // member, because any of them may become the leader.
 type offsiteNeed struct {
@@ -32,14 +36,6 @@ func (r *retention) keepOnlyFor(ids []ServerID) {
 	maps.DeleteFunc(r.offsite, func(id ServerID, _ offsiteNeed) bool { return !slices.Contains(ids, id) })
 }
 
-// hasReached reports whether an off-site member follows the log at or after index.
-func (r *retention) hasReached(id ServerID, index uint64) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	need := r.offsite[id]
-	return !need.Loading && need.Needs >= index
-}
-
 // removableOffsite lowers last, up to which a log that ends at end is to be truncated, to what no
 // off-site member needs (R2). Entries before oldest are not kept, nor more than trailing entries,
 // except for a member that is loading a snapshot: it would need the next one at once. What such a
@@ -53,7 +49,7 @@ func (r *retention) removableOffsite(last, oldest, end, trailing uint64) uint64 
 	}
 	for _, need := range r.offsite {
 		switch {
-		case need.Loading && time.Since(need.heard) < exportLifetime:
+		case need.Loading && time.Since(need.heard) < offsiteLoadSilent:
 			last = min(last, max(need.Needs, oldest)-1)
 		case need.Needs >= oldest && need.Needs+trailing >= end:
 			last = min(last, need.Needs-1)

@@ -100,7 +100,7 @@ func liveMeta(p Position) *raft.SnapshotMeta {
 		Configuration: toRaft(p.Configuration), ConfigurationIndex: p.Configuration.Index}
 }
 
-// Open streams the Machine's state as it is now, which may be later than List said, or a checkpoint that arrived.
+// Open returns a stand-in for the Machine's current state, which may be later than List said, or a snapshot that has arrived.
 func (s *snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if id == liveSnapshot {
 		return s.openLive()
@@ -119,16 +119,12 @@ func (s *snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	return meta, &received{File: f, meta: meta, remove: func() error { return s.fs.Remove(path) }}, nil
 }
 
+// openLive reads nothing: sendSnapshot decides how the state travels.
 func (s *snapshots) openLive() (*raft.SnapshotMeta, io.ReadCloser, error) {
-	kept := s.retention.begin(s.machine.Position().Index) // first, for taking a large one is slow
-	p, size, r, err := s.machine.Checkpoint()
-	if err != nil {
-		kept.end()
-		return nil, nil, fmt.Errorf("take a snapshot: %w", err)
-	}
-	m := liveMeta(p)
-	m.Size, kept.ReadCloser, kept.meta = size, r, m
-	return m, kept, nil
+	p := s.machine.Position()
+	kept := s.retention.begin(p.Index)
+	kept.meta = liveMeta(p)
+	return kept.meta, kept, nil
 }
 
 // received is a checkpoint that arrived. It goes once it was read.

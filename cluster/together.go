@@ -52,7 +52,7 @@ type admission struct {
 
 	mu      sync.Mutex
 	lifted  chan struct{}          // closed when the limit ends; nil without a limit; guarded by mu, as the following
-	commits []progress             // the commit index at the last looks, back to farBehind ago
+	commits []indexAt              // the commit index at the last looks, back to farBehind ago
 	usual   float64                // committed entries per second while nobody is waited for
 	looks   int                    // that usual comes from, up to usualLooks
 	members map[ServerID]*follower // that were seen since this node leads
@@ -61,7 +61,7 @@ type admission struct {
 // follower is how a member comes forward.
 type follower struct {
 	applied uint64
-	looks   []progress    // the last ones, up to speedLooks
+	looks   []indexAt     // the last ones, up to speedLooks
 	speed   float64       // entries per second, over these
 	waited  time.Duration // for it, since it last was close, or was given up
 	trial   time.Duration // what waited is when this trial ends
@@ -71,14 +71,14 @@ type follower struct {
 	keptUp  bool          // it was not far behind at the last look
 }
 
-// progress is how far a member, or the commit index, was.
-type progress struct {
+// indexAt is how far a member, or the commit index, was.
+type indexAt struct {
 	at      time.Time
 	applied uint64
 }
 
 // rateSince returns the entries per second since an earlier moment, or 0 if no time has passed.
-func (p progress) rateSince(earlier progress) float64 {
+func (p indexAt) rateSince(earlier indexAt) float64 {
 	elapsed := p.at.Sub(earlier.at)
 	if elapsed <= 0 {
 		return 0
@@ -137,7 +137,7 @@ func (a *admission) letAllIn() {
 func (a *admission) adjust(now time.Time, commit uint64, applied map[ServerID]uint64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	current := progress{now, commit}
+	current := indexAt{now, commit}
 	a.commits = append(a.commits[max(len(a.commits)-firstLooks, 0):], current)
 	oldest, previous := a.commits[0], a.commits[max(len(a.commits)-2, 0)]
 	pace := current.rateSince(previous)
@@ -179,8 +179,8 @@ func (m *follower) look(now time.Time, applied uint64) {
 	if len(m.looks) == speedLooks {
 		m.looks = m.looks[1:]
 	}
-	m.looks, m.applied = append(m.looks, progress{now, applied}), applied
-	m.speed = progress{now, applied}.rateSince(m.looks[0])
+	m.looks, m.applied = append(m.looks, indexAt{now, applied}), applied
+	m.speed = indexAt{now, applied}.rateSince(m.looks[0])
 }
 
 // wasAway tells whether a member that has answered before has been silent for long enough to be behind.

@@ -168,6 +168,7 @@ func (p *pipe) readArrived(b []byte) (n int, w waiting, err error) {
 			p.signal() // somebody may wait to write
 		}
 		p.queued -= n
+		p.net.received[link{"", p.to, p.proto}] += int64(n)
 		if p.queue[0].data = p.queue[0].data[n:]; len(p.queue[0].data) == 0 {
 			p.queue = p.queue[1:]
 		}

@@ -28,6 +28,8 @@ type Network struct {
 
 	busy map[link]time.Time // until when a link carries what was written; proto is ""
 
+	received map[link]int64 // bytes that were read; from is ""
+
 	// onWrite, if set, sees each write. It is called under mu.
 	onWrite func(link)
 
@@ -45,7 +47,14 @@ type line struct {
 
 // NewNetwork makes a network without faults.
 func NewNetwork(rng *rand.Rand) *Network {
-	return &Network{rng: rng, listeners: map[string]*listener{}, blocked: map[link]bool{}, changed: make(chan struct{}), pipes: map[*pipe]struct{}{}, down: map[string]bool{}, hosts: map[string]*Host{}, busy: map[link]time.Time{}, lines: map[string]line{}}
+	return &Network{rng: rng, listeners: map[string]*listener{}, blocked: map[link]bool{}, changed: make(chan struct{}), pipes: map[*pipe]struct{}{}, down: map[string]bool{}, hosts: map[string]*Host{}, busy: map[link]time.Time{}, lines: map[string]line{}, received: map[link]int64{}}
+}
+
+// Received returns how many bytes of a protocol a node has read so far.
+func (n *Network) Received(node, proto string) int64 {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.received[link{"", node, proto}]
 }
 
 // Block stops what goes from one node to another; proto "" is everything.

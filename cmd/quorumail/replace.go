@@ -3,6 +3,9 @@ package main
 import (
 	"fmt"
 	"slices"
+	"strings"
+	"time"
+	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -41,6 +44,7 @@ func runReplace(cmd *cobra.Command, args []string) error {
 	if err := printReplacement(cmd, last); err != nil || noWait || last.Step == admin.StepCancelled {
 		return err
 	}
+	said, saidAt := last.Waiting, time.Now()
 	return followNodes(cmd, func(list admin.Nodes) (done bool, err error) {
 		i := slices.IndexFunc(list.Replacements, func(r admin.Replacement) bool { return r.OldID == last.OldID })
 		if i < 0 {
@@ -50,7 +54,8 @@ func runReplace(cmd *cobra.Command, args []string) error {
 		if r.Step != last.Step {
 			err = printReplacement(cmd, r)
 		}
-		if r.Waiting != last.Waiting && r.Waiting != "" {
+		if r.Waiting != said && r.Waiting != "" && (time.Since(saidAt) >= waitingEvery || withoutFigures(r.Waiting) != withoutFigures(said)) {
+			said, saidAt = r.Waiting, time.Now()
 			fmt.Fprintf(cmd.ErrOrStderr(), "waiting: %s\n", r.Waiting)
 		}
 		if last = r; r.Step == admin.StepRemoving && r.OldID == list.Self {
@@ -59,6 +64,13 @@ func runReplace(cmd *cobra.Command, args []string) error {
 		}
 		return r.Step == admin.StepDone, err
 	})
+}
+
+// waitingEvery is how often a reason for waiting is printed of which only the figures change.
+const waitingEvery = 10 * time.Second
+
+func withoutFigures(text string) string {
+	return strings.Join(strings.FieldsFunc(text, unicode.IsDigit), "")
 }
 
 func printReplacement(cmd *cobra.Command, r admin.Replacement) error {

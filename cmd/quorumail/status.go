@@ -132,6 +132,7 @@ func (s statusScreen) print(cmd *cobra.Command) error {
 	}
 	say(cmd, "%s is %s; leader: %s; term %d; applied %d of %d committed entries; message bodies to fetch: %d; %s\nqueues: %s",
 		s.Name, s.State, cmp.Or(s.Leader, "none"), s.Term, s.Applied, max(s.Commit, s.Applied), s.Missing, readyText(s.Ready, s.NotReady), queueSummary(s.Queues))
+	s.printTransfers(cmd)
 	if h := s.Health; h != nil {
 		say(cmd, "last backup: %s; last verified: %s", backupAge(h.Backups.Last, h.At), backupAge(h.Backups.Verified, h.At))
 		printDrillStatus(cmd, h.Drills, h.At)
@@ -151,6 +152,22 @@ func (s statusScreen) print(cmd *cobra.Command) error {
 		rows = append(rows, frontEndRow(f))
 	}
 	return show(cmd, s, "NODE ID ADDRESS VOTER STATE VERSION LAG LOAD FREE SESSIONS ROLE HEALTH", rows)
+}
+
+// printTransfers has a line for each node that is loading a snapshot or its bodies. More urgent
+// findings often crowd out the ones that say so.
+func (s statusScreen) printTransfers(cmd *cobra.Command) {
+	if s.Transfer != nil {
+		say(cmd, "%s is %s", s.Name, s.Transfer)
+	}
+	if s.Health == nil {
+		return
+	}
+	for _, n := range s.Health.Nodes {
+		if n.ID != s.ID && n.Vitals != nil && n.Vitals.Transfer != nil {
+			say(cmd, "%s is %s", n.Name, n.Vitals.Transfer)
+		}
+	}
 }
 
 // printAdvice shows the most urgent problems or, without any, the next step.

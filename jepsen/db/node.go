@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -215,11 +216,14 @@ func (n *Node) Status(ctx context.Context) (client.Status, error) {
 
 // CheckpointArrived is how many bytes the node has of a checkpoint that is on its way.
 func (n *Node) CheckpointArrived() int64 {
-	info, err := os.Stat(filepath.Join(n.dataDir(), "raft", "incoming"))
-	if err != nil {
+	if pushed, err := os.Stat(filepath.Join(n.dataDir(), "raft", "incoming")); err == nil {
+		return pushed.Size()
+	}
+	var pulled struct{ Done int64 }
+	if raw, err := os.ReadFile(filepath.Join(n.dataDir(), "raft", "transfer.json")); err != nil || json.Unmarshal(raw, &pulled) != nil {
 		return 0
 	}
-	return info.Size()
+	return pulled.Done
 }
 
 // Start starts the process of a member. It does nothing when it runs. The process outlives ctx.

@@ -38,6 +38,8 @@ type Status struct {
 	Witness              *health.Witness `json:"witness,omitempty"`              // if this node is a witness
 	SingleCopy           int             `json:"single_copy_messages,omitempty"` // as in health.Facts
 
+	Transfer *health.Transfer `json:"transfer,omitempty"` // while this node loads a snapshot, or its bodies
+
 	FrontEnds []FrontEnd  `json:"frontends,omitempty"`
 	Stores    []StoreLink `json:"stores,omitempty"` // of a front end, whose State is "frontend" and which knows no members
 }

@@ -68,6 +68,8 @@ type Vitals struct {
 	ACMECertificate  bool      `json:"acme_certificate,omitempty"` // an ACME server issued it
 	Unreached        []string  `json:"unreached,omitempty"`        // ids of the members that do not answer it
 	Witness          *Witness  `json:"witness,omitempty"`          // nil for other roles
+
+	Transfer *Transfer `json:"transfer,omitempty"` // while the node loads a snapshot, or its bodies
 }
 
 // Disk is the file system of a node's data directory, or of its message bodies.

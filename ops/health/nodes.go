@@ -110,6 +110,9 @@ func (n Node) service(majority bool) []Finding {
 }
 
 func (n Node) missingBodies() []Finding {
+	if found := n.transferFindings(); found != nil {
+		return found
+	}
 	if n.Vitals == nil || n.Vitals.MissingBodies == 0 {
 		return nil
 	}

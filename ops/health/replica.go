@@ -34,7 +34,7 @@ func (f Facts) replicaFindings(n Node) []Finding {
 			i18n.New("health.replica-unreachable", "the off-site replica %s cannot be reached", n.Name),
 			i18n.New("health.replica-unreachable-remedy", "start the replica or fix the link, and it catches up automatically; if it is permanently lost, run `quorumail node remove %s`", n.ID)))
 	}
-	own := slices.Concat(n.diskFilling(), n.Findings)
+	own := slices.Concat(n.diskFilling(), n.transferFindings(), n.Findings)
 	if n.diskFull() {
 		own = append(own, NewFinding(Warning, "disk.full", n.Name,
 			i18n.New("health.replica-full", "the disk of the off-site replica %s is full", n.Name), makeRoom(n.Vitals.FullestDisk())))

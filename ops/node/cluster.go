@@ -8,6 +8,7 @@ import (
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/cluster/transport"
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/ops/membership"
 	"github.com/quorumail/quorumail/ops/membership/join"
 	"github.com/quorumail/quorumail/ops/membership/maintenance"
@@ -150,7 +151,8 @@ func (n *node) openMaintenance() {
 		Gossip: n.talker.Member, InviteAs: n.joins.InviteWithHash, Logger: n.log})
 	n.joins.Maintenance = n.maintenance
 	n.duty = &maintenance.Duty{Service: n.maintenance, Program: n.version, Ready: n.ready.Check, Quorum: n.ready.ServesReaders,
-		Role: n.role, Copying: n.copyingFirst}
+		Role: n.role, Copying: n.copyingFirst,
+		Transfer: func() *health.Transfer { return status.Transfer(n.cluster, n.replica) }}
 	n.cluster.Handle(maintenance.MethodReport, n.duty.Answer)
 	n.cluster.Handle(maintenance.MethodFitness, n.answerFitness)
 }

@@ -234,36 +234,6 @@ func TestR2SnapshotResumesAfterItsSourceRestarts(t *testing.T) {
 	})
 }
 
-func TestR2SmallDownloadDoesNotWaitLongForItsSource(t *testing.T) {
-	withTwoSites(t, simLimits{}, func(s twoSites) {
-		s.outrunLog(3_000_000)
-		installed := s.far.snapshots.Load()
-		s.net.SlowNode(s.far.name, linkDelay, mbit)
-		s.net.Heal()
-		var source *simNode
-		s.await("a node has exported a snapshot", time.Minute, func() error {
-			for _, n := range s.main {
-				n.disk.volume.EachDurable(n.dataDir()+"/exports", func(string, []byte) { source = n })
-			}
-			if source == nil {
-				return errors.New("none has")
-			}
-			return nil
-		})
-		s.pass(4 * time.Second)
-		if s.far.snapshots.Load() != installed {
-			t.Fatal("the download has already ended")
-		}
-		source.crash(killed)
-		s.await("the replica has loaded the snapshot of another node", 3*time.Minute, func() error {
-			if s.far.snapshots.Load() == installed {
-				return errors.New("it has not")
-			}
-			return nil
-		})
-	})
-}
-
 func TestR2LargeBodyResumes(t *testing.T) {
 	withTwoSites(t, simLimits{}, func(s twoSites) {
 		s.split("", s.far)

@@ -348,6 +348,7 @@ func (r *Replica) storeFetched(ctx context.Context, id store.BodyID, s *fetchedB
 		return err
 	}
 	r.cfg.Metrics.Fetched.Inc()
+	r.refill.stored(r.cfg.Logger)
 	return nil
 }
 
@@ -368,6 +369,8 @@ func (r *Replica) fetchAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	held := r.cfg.Blobs.Stats().Bodies
+	r.refill.set(held, held+left, r.cfg.Logger)
 	defer r.unfetched.Store(0)
 	var failed failures
 	for from, more := (store.BodyID{}), true; more; {
@@ -380,7 +383,6 @@ func (r *Replica) fetchAll(ctx context.Context) error {
 		if ids = slices.DeleteFunc(ids, func(id store.BodyID) bool { return noted[id] }); len(ids) == 0 {
 			continue
 		}
-		r.cfg.Logger.Info("fetching the message bodies of a snapshot", "count", len(ids), "bytes_per_second", int64(r.pace.limiter.Limit()))
 		r.prefetch(ctx, ids)
 		if err := r.bring(ctx, ids, false); failed.noteBatch(ctx, err) {
 			break
@@ -392,6 +394,7 @@ func (r *Replica) fetchAll(ctx context.Context) error {
 	if err := r.cfg.Blobs.Sync(); err != nil {
 		return err
 	}
+	r.refill.end()
 	r.upkeep.rebuilt.Store(roleIndex)
 	return r.cfg.Machine.ClearNeedsAllBodies(generation)
 }

@@ -165,6 +165,9 @@ func (f *follower) step(ctx context.Context) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	if f.r.cfg.Machine.NeedsAllBodies() { // counted in email ids, which include deleted mail
+		f.r.refill.set(int64(f.scanned)-int64(len(f.wanted)), int64(newest), f.r.cfg.Logger)
+	}
 	if err := f.commit(); err != nil { // first, because the batch may take long
 		return false, err
 	}
@@ -175,6 +178,7 @@ func (f *follower) step(ctx context.Context) (more bool, err error) {
 	}
 	f.reportDamaged()
 	if f.scanned >= newest && len(f.wanted) == 0 && f.r.cfg.Machine.NeedsAllBodies() {
+		f.r.refill.end()
 		return false, f.r.cfg.Machine.ClearNeedsAllBodies(generation)
 	}
 	untried := slices.ContainsFunc(f.wanted, func(w *wantedBody) bool { return w.err == nil })

@@ -29,6 +29,7 @@ type Replica struct {
 	fetched     spools       // bodies of other nodes that are read here
 	arriving    atomic.Int64 // bytes of other nodes' bodies on their way to this disk
 	unfetched   atomic.Int64 // bodies of a checkpoint that fetchAll has yet to bring; 0 while it does not run
+	refill      refill
 	receiving   *receiving
 	pools       pools
 	health      atomic.Pointer[healthReport]

@@ -124,14 +124,18 @@ func (m *Machine) stores() (names []string, err error) {
 	return names, nil
 }
 
-// removeOthers drops what a restore left that was cut off.
+// removeOthers drops what a restore left that was cut off. It keeps an Incoming.
 func (m *Machine) removeOthers(current string) error {
 	names, err := m.stores()
 	if err != nil {
 		return err
 	}
+	next, err := nameAfter(current)
+	if err != nil {
+		return err
+	}
 	for _, name := range names {
-		if name == current {
+		if name == current || name == next && m.isIncoming(name) {
 			continue
 		}
 		if err := m.cfg.FS.RemoveAll(m.path(name)); err != nil {
@@ -145,7 +149,12 @@ func (m *Machine) openStore(name string) (kv.Store, error) {
 	c := kv.PebbleConfig{Dir: m.path(name), FS: m.cfg.FS, Cache: m.cfg.Cache, MemTableBytes: m.cfg.MemTableBytes, NoSpareLogs: m.cfg.NoSpareLogs,
 		OnFlushBegin: m.syncBodies, Logger: m.cfg.Logger}
 	if m.cfg.OnFatal != nil {
-		c.OnFatal = func(err error) { m.cfg.OnFatal(explain(err)) }
+		c.OnFatal = func(err error) {
+			if kv.IsCorrupt(err) {
+				_ = m.unmarkIncoming(name) // or each start would meet the damage again
+			}
+			m.cfg.OnFatal(explain(err))
+		}
 	}
 	return kv.OpenPebble(c)
 }

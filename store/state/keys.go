@@ -73,6 +73,7 @@ import (
 //	L 'p'                                LogPosition
 //	L 'a'                                (every live body must be fetched)
 //	L 'c' index                          the keys that the batch up to that entry changed (changerecord.go)
+//	L 'n'                                how far an Incoming is; never in the store that is in use
 //	L 'i' index body                     (an inline body that may not be durable yet)
 //	L 's'                                index up to which inline bodies are durable whatever L 'i' says
 const (
@@ -138,6 +139,7 @@ const group = 0
 var (
 	keyPosition  = []byte("Lp")
 	keyNeedsAll  = []byte("La")
+	keyCursor    = []byte("Ln")
 	keySynced    = []byte("Ls")
 	prefixInline = []byte("Li")
 

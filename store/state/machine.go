@@ -95,6 +95,7 @@ type Machine struct {
 	posMu     sync.Mutex
 	pos       *storepb.LogPosition // never changed in place; guarded by posMu
 	needsAll  atomic.Bool          // keyNeedsAll is there
+	replacing atomic.Bool          // Restore or an Incoming uses the next store
 	synced    atomic.Uint64        // the inline bodies up to this index are durable
 	noted     uint64               // of synced, what keySynced says; of Apply
 	onApplied []func(Applied)

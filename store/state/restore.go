@@ -23,6 +23,10 @@ const restoreBatchBytes = 4 << 20
 // Restore replaces the state with a checkpoint, in a new folder that takes over in one step. Bodies do not come along: NeedsAllBodies
 // says so until they are fetched. An error leaves everything as it was, but for one of the disk.
 func (m *Machine) Restore(r io.Reader) error {
+	if !m.replacing.CompareAndSwap(false, true) {
+		return errReplacing
+	}
+	defer m.replacing.Store(false)
 	db, name, err := m.nextStore()
 	if err != nil {
 		return err
@@ -43,16 +47,41 @@ func (m *Machine) nextStore() (kv.Store, string, error) {
 	if m.cfg.Dir == "" {
 		return kv.NewMemory(), "", nil
 	}
-	var n uint64
-	if _, err := fmt.Sscanf(m.db.name, "kv-%d", &n); err != nil {
-		return nil, "", fmt.Errorf("read the name of the state %q: %w", m.db.name, err)
-	}
-	name := fmt.Sprintf("kv-%d", n+1)
-	if err := m.cfg.FS.RemoveAll(m.path(name)); err != nil {
-		return nil, "", fmt.Errorf("remove an incomplete state: %w", err)
+	name, err := m.clearNext()
+	if err != nil {
+		return nil, "", err
 	}
 	db, err := m.openStore(name)
 	return db, name, err
+}
+
+// clearNext deletes the store that would follow the one in use, and returns its name.
+func (m *Machine) clearNext() (string, error) {
+	name, err := m.nextName()
+	if err != nil {
+		return "", err
+	}
+	if err = m.unmarkIncoming(name); err == nil { // first, so that a half-deleted store is never continued
+		err = m.cfg.FS.RemoveAll(m.path(name))
+	}
+	if err != nil {
+		return "", fmt.Errorf("remove an incomplete state: %w", err)
+	}
+	return name, nil
+}
+
+func (m *Machine) nextName() (string, error) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return nameAfter(m.db.name)
+}
+
+func nameAfter(name string) (string, error) {
+	var n uint64
+	if _, err := fmt.Sscanf(name, "kv-%d", &n); err != nil {
+		return "", fmt.Errorf("read the name of the state %q: %w", name, err)
+	}
+	return fmt.Sprintf("kv-%d", n+1), nil
 }
 
 func (m *Machine) swap(db kv.Store, name string, pos *storepb.LogPosition) error {

@@ -130,21 +130,11 @@ func (j *Joiner) FetchState(ctx context.Context, port *transport.Port, dataDir s
 	if j.hasState {
 		return nil
 	}
-	if j.Identity.LastRole() == store.RoleReplica {
-		if err := cluster.PullCheckpoint(ctx, port, j.Invite.Addresses, dataDir, m, fs, slog.Default()); err != nil {
-			return fmt.Errorf("fetch the state of the cluster: %w", err)
-		}
-		return errors.Join(creds.Save(dataDir), j.Identity.Save(dataDir))
+	newcomer := cluster.Newcomer{Port: port, DataDir: dataDir, Machine: m, FS: fs, Logger: slog.Default(), Offsite: j.Identity.LastRole() == store.RoleReplica}
+	if err := newcomer.PullCheckpoint(ctx, j.Invite.Addresses); err != nil {
+		return fmt.Errorf("fetch the state of the cluster: %w", err)
 	}
-	var errs []error
-	for _, a := range j.Invite.Addresses {
-		err := cluster.FetchCheckpoint(ctx, port, a, dataDir, m, fs)
-		if err == nil {
-			return errors.Join(creds.Save(dataDir), j.Identity.Save(dataDir))
-		}
-		errs = append(errs, err)
-	}
-	return fmt.Errorf("fetch the state of the cluster: %w", errors.Join(errs...))
+	return errors.Join(creds.Save(dataDir), j.Identity.Save(dataDir))
 }
 
 // BecomeMember asks the cluster to add this node as a non-voter, and retries until it is answered.

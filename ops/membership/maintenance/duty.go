@@ -45,6 +45,8 @@ type Duty struct {
 	Quorum  func() bool  // whether it has a majority and is up to date
 	Role    store.Role   // with which this process started; default store
 	Copying func() bool  // whether this node is a replica that has not finished its first copy; optional
+	// Transfer returns how far this node is with a snapshot or its bodies, or nil. It is optional.
+	Transfer func() *health.Transfer
 
 	working bool      // Run's own
 	spared  time.Time // when the others last did without this node; Run's own
@@ -138,6 +140,9 @@ func (d *Duty) Answer(context.Context, cluster.ServerID, []byte) ([]byte, error)
 	r := d.report()
 	r.Program, r.MaxVersion, r.Quorum = d.Program, state.CommandVersion, d.Quorum()
 	r.RunsAs, r.Copying = d.Role, d.Copying != nil && d.Copying()
+	if d.Transfer != nil {
+		r.Transfer = d.Transfer()
+	}
 	if err := d.Ready(); err != nil && r.NotReady == "" {
 		r.NotReady = err.Error()
 	}

@@ -209,6 +209,8 @@ func (s *Service) progress(ctx context.Context, r replacement, all members) admi
 	switch old, _ := all.byID(r.OldID); {
 	case !successor.alive:
 		out.Waiting = i18n.Stored("node.successor-unreachable", "the new node is unreachable; if it is lost, run: quorumail node remove %s", successor.id)
+	case successor.Transfer != nil:
+		out.Waiting = successor.Transfer.String()
 	case successor.Copying:
 		out.Waiting = i18n.Stored("node.copying-mail", "the node is copying mail from the store nodes")
 	case !successor.complete():

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
@@ -42,7 +43,7 @@ func (in *Installation) Await(ctx context.Context, show func(Progress)) error {
 				return in.blameDisk(err)
 			}
 			if p = (Progress{Percent: 5, Step: "starting"}); identity.Joining(in.Config.DataDir) {
-				p.Step = "fetching accounts and folders"
+				p = fetchProgress(in.Config.DataDir)
 			}
 		}
 		if show(p); p.Percent == 100 {
@@ -50,6 +51,26 @@ func (in *Installation) Await(ctx context.Context, show func(Progress)) error {
 		}
 		pause(ctx)
 	}
+}
+
+// fetchProgress is for a joining node that does not answer yet, because it is loading its snapshot.
+func fetchProgress(dataDir string) Progress {
+	p := Progress{Percent: 5, Step: "fetching accounts and folders"}
+	if s, ok := cluster.ReadSnapshotProgress(dataDir); ok {
+		p = during(health.NewTransfer(health.PhaseSnapshot, s.Report, s.ShortBytes))
+	}
+	return p
+}
+
+func during(t *health.Transfer) Progress {
+	share := func(percent int64) int { return int(percent * t.Done / max(t.Total, t.Done, 1)) }
+	switch {
+	case t.Phase == health.PhaseBodies:
+		return Progress{30 + share(60), "copying mail", t.String()}
+	case t.Total == 0:
+		return Progress{5, "fetching accounts and folders", t.String()}
+	}
+	return Progress{5 + share(15), "fetching accounts and folders", t.String()}
 }
 
 // obstacle is why waiting would not help.
@@ -92,6 +113,8 @@ func (g *gauge) read(s admin.Status, address string) Progress {
 		return Progress{50, "connecting to the store nodes", s.NotReady}
 	case i < 0:
 		return Progress{20, "becoming a member", "the other nodes must be able to reach it at " + address}
+	case !s.Members[i].Voter && s.Transfer != nil:
+		return during(s.Transfer)
 	case !s.Members[i].Voter && s.Missing > 0:
 		return Progress{90 - 60*s.Missing/g.mostMissing, "copying mail", cmp.Or(s.NotReady, fmt.Sprintf("at least %d messages to go", s.Missing))}
 	case g.role == store.RoleReplica && s.Ready && s.RecoveryPointSeconds != nil:

@@ -23,14 +23,18 @@ func (m Machine) Apply(entries []cluster.Entry) error {
 	for i, e := range entries {
 		out[i] = state.Entry{Index: e.Index, Term: e.Term, Command: e.Command}
 		if c := e.Configuration; c != nil {
-			p := &storepb.LogPosition{ConfigurationIndex: c.Index}
-			for _, s := range c.Servers {
-				p.Servers = append(p.Servers, &storepb.ConfiguredServer{Id: string(s.ID), Address: s.Address, Voter: s.Voter})
-			}
-			out[i].Configuration = p
+			out[i].Configuration = logPosition(*c)
 		}
 	}
 	return m.Machine.Apply(out)
+}
+
+func logPosition(c cluster.Configuration) *storepb.LogPosition {
+	p := &storepb.LogPosition{ConfigurationIndex: c.Index}
+	for _, s := range c.Servers {
+		p.Servers = append(p.Servers, &storepb.ConfiguredServer{Id: string(s.ID), Address: s.Address, Voter: s.Voter})
+	}
+	return p
 }
 
 // Position implements cluster.Machine.

@@ -53,6 +53,7 @@ func (r *Reporter) vitals() (*health.Vitals, error) {
 	if diskErr == nil {
 		v.Witness, diskErr = r.witness(disk, bodyDisk)
 	}
+	v.Transfer = Transfer(r.Cluster, r.Replica)
 	v.Drained = errors.Is(r.Ready.Check(), ready.ErrDrained)
 	for id, with := range r.Cluster.Contacts() {
 		if with.Trouble != "" {

@@ -98,11 +98,23 @@ func (r *Reporter) Status(ctx context.Context, _ admin.Empty) (admin.Status, err
 	for _, removed := range r.Presence.Findings() {
 		out.Ready, out.NotReady = false, removed.Problem.EN
 	}
+	out.Transfer = Transfer(r.Cluster, r.Replica)
 	out.Members = r.Roster.List(ctx, names)
 	out.FrontEnds = r.Gateway.List()
 	out.Warnings = r.warnings(ctx, s.Leader)
 	err = r.addRoles(&out)
 	return out, err
+}
+
+// Transfer returns how far a node is with its snapshot or with the bodies of it, or nil.
+func Transfer(c *cluster.Node, r *replica.Replica) *health.Transfer {
+	if p, ok := c.SnapshotProgress(); ok {
+		return health.NewTransfer(health.PhaseSnapshot, p.Report, p.ShortBytes)
+	}
+	if p, ok := r.RefillProgress(); ok && p.Done < p.Total {
+		return health.NewTransfer(health.PhaseBodies, p, 0)
+	}
+	return nil
 }
 
 // warnings returns this node's warnings and the leader's, because only the leader knows of some problems.
