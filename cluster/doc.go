@@ -21,9 +21,11 @@
 // and they tell each other what they know, who leads, and what their clocks say. So a node that moved is found, and finds its leader,
 // while Raft's configuration has its old address.
 //
-// Off-site members (Config.IsOffsite) are non-voters behind a slow link. Nobody waits for them, they limit the rate at which they receive,
-// and they pull a snapshot from <data>/exports on a voter into their own <data>/download, which can be resumed (offsite.go, ADR 0140).
-// Three goroutines serve them: one reads who they are, one meets them, and one pulls. Another writes each export.
+// Snapshots: a new node, or a member that the log no longer reaches, pulls the state as key ranges from any voter, and continues with any other
+// (ranges.go, pull.go, ADR 0144). One goroutine pulls; on the source, one measures the state. With 0.2.0, a snapshot is one stream (fetch.go, snapshot.go).
+//
+// Off-site members (Config.IsOffsite) are non-voters behind a slow link. Nobody waits for them, and they limit the rate at which they receive
+// (offsite.go, ADR 0140). Two goroutines serve them: one reads who they are, and one meets them.
 //
 // Goroutines: Raft's own, the port's, one that follows leadership, one that meets the others, one that waits for members that are behind, one
 // that announces commits, one that prepares heartbeats, one that disconnects removed nodes,
@@ -32,7 +34,8 @@
 // On the leader, one more writes each batch of entries while the followers write it (leaderwrite.go).
 //
 // Disk: <data>/addresses.json is the book of addresses, which may be lost. <data>/raft holds the log, term and vote (see raftlog), a
-// checkpoint while it arrives from another node (incoming), and install.json while it replaces the state. The Machine keeps its own state,
+// pushed snapshot while it arrives (incoming), the progress of a pulled one (transfer.json), and install.json while either replaces the state.
+// The Machine keeps its own state,
 // which is Raft's snapshot.
 //
 // A node that does not run is a StoppedLog and a Machine; BeginLogAt lets its Machine go on in a cluster of its own (ADR 77).

@@ -123,8 +123,20 @@ type transferLab struct {
 	freeBytes  uint64
 }
 
+// loneLeader is a cluster of one node that has applied a command.
+func loneLeader(t *testing.T) (*lab, *member) {
+	t.Helper()
+	l := newLab(t, 1)
+	lead := l.leader()
+	if err := lead.Propose(inTime(t), []byte("a note")); err != nil {
+		t.Fatal(err)
+	}
+	l.until("it is applied", func() bool { return len(lead.machine.list()) == 1 })
+	return l, lead
+}
+
 func newTransferLab(t *testing.T) *transferLab {
-	running := newSteadyLab(t, 1).leader()
+	_, running := loneLeader(t)
 	l := &transferLab{from: newRangeNotes(running.machine), to: newRangeNotes(&notes{}), breakAfter: 1 << 40, freeBytes: 1 << 40}
 	l.source = &Node{cfg: running.cfg, log: running.log, ctx: t.Context(), views: views{of: map[ServerID]*view{}}}
 	l.source.cfg.Machine = l.from
@@ -226,7 +238,7 @@ func TestMalformedRecordsAreRefused(t *testing.T) {
 
 // A deposed leader must not count a member that is ahead of it as having its own entries.
 func TestLeaderContinuesOnlyFromAnEntryOfItsOwnLog(t *testing.T) {
-	_, lead, _ := bulkyLeader(t)
+	_, lead := loneLeader(t)
 	at := lead.machine.Position()
 	if !lead.logContinues(at.Index, at.Term) || lead.logContinues(at.Index, at.Term+1) || lead.logContinues(at.Index+1000, at.Term) {
 		t.Errorf("the log at %+v is misjudged", at)
@@ -234,7 +246,7 @@ func TestLeaderContinuesOnlyFromAnEntryOfItsOwnLog(t *testing.T) {
 }
 
 func TestNewNodeFetchesTheWholeStreamFromAnOlderVersion(t *testing.T) {
-	l, lead, _ := bulkyLeader(t)
+	l, lead := loneLeader(t)
 	lead.HandleStream(methodRanges, nil) // it hangs up, as at any stream that it does not know
 	m := &member{machine: &notes{}, id: "new", dir: t.TempDir(), addr: freeAddress(t)}
 	l.start(m) // for its port
@@ -247,7 +259,7 @@ func TestNewNodeFetchesTheWholeStreamFromAnOlderVersion(t *testing.T) {
 }
 
 func TestLeaderPushesToAnOlderVersion(t *testing.T) {
-	l, lead, _ := bulkyLeader(t)
+	l, lead := loneLeader(t)
 	lead.Close()
 	lead.before = func(n *Node) error { n.cfg.Machine = newRangeNotes(lead.machine); return nil }
 	l.start(lead)

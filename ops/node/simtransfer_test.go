@@ -111,10 +111,10 @@ func TestSnapshotTransferToAJoiningNodeResumes(t *testing.T) {
 	withTransfer(t, storeNodes(3), func(s twoSites) {
 		s.growState(transferBytes)
 		s.degraded = true
+		s.net.Slow(s.plan.delay, 0, mbit, 0)
 		s.operate("add a node", func() { s.join(store.RoleStore) })
 		s.pass(time.Microsecond)
 		joiner := s.allNodes()[3]
-		s.net.SlowNode(joiner.name, 10*time.Millisecond, mbit)
 		received := s.bulkMeter(joiner)
 		s.awaitBytes(received, transferBytes*35/100)
 		s.net.Reset(joiner.name)
@@ -147,7 +147,7 @@ func TestBodyRefillResumes(t *testing.T) {
 			s.expect(s.main[0], smallMessage, acknowledged)
 		}
 		s.truncateLogs(s.main...)
-		s.net.SlowNode(s.far.name, 10*time.Millisecond, mbit)
+		s.net.SlowNode(s.far.name, 10*time.Millisecond, mbit/8)
 		s.must(s.far.start())
 		refill := func() (r progress.Report) {
 			s.far.do(func(p *simProcess) { r, _ = p.replica.RefillProgress() })
