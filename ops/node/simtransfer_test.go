@@ -141,7 +141,7 @@ func TestSnapshotTransferToAJoiningNodeResumes(t *testing.T) {
 
 func TestBodyRefillResumes(t *testing.T) {
 	withTransfer(t, storeNodes(3), func(s twoSites) {
-		const messages = 1200 // more than two batches, each of which is synced
+		const messages = 700 // more than one batch of 512, which is synced
 		s.far.crash(killed)
 		for range messages {
 			s.expect(s.main[0], smallMessage, acknowledged)
@@ -153,9 +153,9 @@ func TestBodyRefillResumes(t *testing.T) {
 			s.far.do(func(p *simProcess) { r, _ = p.replica.RefillProgress() })
 			return r
 		}
-		s.passUntil(5*time.Minute, func() bool { return refill().Done > messages/2 })
+		s.passUntil(5*time.Minute, func() bool { return refill().Done > 550 })
 		before := refill()
-		if before.Done <= messages/2 || before.Total < messages || before.Left == 0 {
+		if before.Done <= 550 || before.Total < messages || before.Left == 0 {
 			t.Fatalf("the progress is %+v", before)
 		}
 		s.far.crash(0)
@@ -169,7 +169,7 @@ func TestBodyRefillResumes(t *testing.T) {
 		}
 		s.passUntil(5*time.Minute, func() bool { return refill().Total == 0 })
 		s.must(s.far.check(func(p *simProcess) error {
-			if all := p.blobs.Stats().LiveBytes; received() > all*3/4 {
+			if all := p.blobs.Stats().LiveBytes; received() > all/2 {
 				return fmt.Errorf("%d of %d bytes arrived after the restart", received(), all)
 			}
 			return p.holdsAllBodies()

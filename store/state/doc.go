@@ -6,7 +6,8 @@
 // the log is the truth, and Persist makes the state durable before the log is truncated. After a crash the state is at some earlier
 // position, not before the last Persist, and the entries behind it are applied again; UnsureInline names the inline bodies that the
 // crash took while references to them survived. Checkpoint streams the replicated keys in order, with a digest; Restore takes such a
-// stream into a store of its own, which takes over by one rename. BecomeNewCluster makes a restored state another cluster's beginning,
+// stream into a store of its own, which takes over by one rename. An Incoming is such a store that is filled key by key, and survives a restart.
+// BecomeNewCluster makes a restored state another cluster's beginning,
 // and GoOnAlone does so for a surviving node or a promoted replica (newcluster.go, gaps.go, promotion.go).
 //
 // What may decide over a command: the command, the replicated keys, and the position with its members. Never: this node's bodies, its

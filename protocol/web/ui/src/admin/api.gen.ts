@@ -1767,6 +1767,7 @@ export type Status = {
   state: string;
   stores?: StoreLink[];
   term: number;
+  transfer?: HealthTransfer;
   version: string;
   warnings?: string[];
   witness?: HealthWitness;
@@ -2301,6 +2302,14 @@ export type HealthText = {
   vi: string;
 };
 
+export type HealthTransfer = {
+  done: number;
+  phase: string;
+  seconds_left?: number;
+  short_bytes?: number;
+  total: number;
+};
+
 export type HealthVerdict = {
   majority: boolean;
   may_fail: number;
@@ -2320,6 +2329,7 @@ export type HealthVitals = {
   own_certificate: boolean;
   quorum: boolean;
   sessions: number;
+  transfer?: HealthTransfer;
   unreached?: string[];
   witness?: HealthWitness;
 };
