@@ -34,8 +34,8 @@ type snapshotPull struct {
 	monitor *transferMonitor
 	order   atomic.Pointer[pullOrder] // the latest one
 	wake    chan struct{}             // holds one: a leader has said that a snapshot is needed
-	// busy holds one while the incoming state is in use, or a pushed snapshot takes its place.
-	busy     chan struct{}
+	// busy is set while the incoming state is in use, or a pushed snapshot takes its place.
+	busy     atomic.Bool
 	cancel   atomic.Pointer[context.CancelFunc] // of the latest pull
 	wantPush atomic.Bool
 	ready    atomic.Pointer[pulledState] // that Raft is about to install
@@ -56,7 +56,7 @@ type pulledState struct {
 // prepareTransfers comes before anything that greets other nodes.
 func (n *Node) prepareTransfers() {
 	n.views.of = map[ServerID]*view{}
-	n.pull.wake, n.pull.busy = make(chan struct{}, 1), make(chan struct{}, 1)
+	n.pull.wake = make(chan struct{}, 1)
 	n.pull.monitor = newTransferMonitor(durable.Disk{FS: n.cfg.FS}, n.cfg.DataDir, n.cfg.Logger)
 	n.Handle(methodSnapshotNeeded, n.handleSnapshotNeeded)
 	n.HandleStream(methodRanges, n.serveRanges)
@@ -101,11 +101,9 @@ func (n *Node) pullSnapshots(machine RangeMachine) {
 }
 
 func (p *snapshotPull) ifIdle(f func()) {
-	select {
-	case p.busy <- struct{}{}:
-		defer func() { <-p.busy }()
+	if p.busy.CompareAndSwap(false, true) {
+		defer p.busy.Store(false)
 		f()
-	default:
 	}
 }
 
@@ -254,15 +252,12 @@ func (n *Node) restore(index uint64, r io.Reader) error {
 		defer close(pulled.done)
 		return pulled.Activate(pulled.at)
 	}
-	for {
-		p.interrupt()
-		select {
-		case p.busy <- struct{}{}:
-			defer func() { <-p.busy }()
-			return n.cfg.Machine.Restore(r)
-		case <-time.After(pullAskPause): // a pull may have begun just now
-		}
+	for !p.busy.CompareAndSwap(false, true) {
+		p.interrupt() // each time, because a pull may have begun just now
+		time.Sleep(pullAskPause)
 	}
+	defer p.busy.Store(false)
+	return n.cfg.Machine.Restore(r)
 }
 
 // keepForTransfers returns the index from which this node asks the others to keep their logs, or 0.
