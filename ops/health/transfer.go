@@ -66,7 +66,7 @@ func (n Node) transferFindings() []Finding {
 	remedy := i18n.New("health.transfer-remedy", "keep the other nodes running until it is done (`quorumail status --watch`); it resumes automatically after an interruption")
 	switch {
 	case t.ShortBytes > 0:
-		return []Finding{NewFinding(Warning, "snapshot.no-space", n.Name, problem, n.makeRoom())}
+		return []Finding{NewFinding(Warning, "snapshot.no-space", n.Name, problem, makeRoom(n.Vitals.Disk))}
 	case t.Phase == PhaseBodies:
 		return []Finding{NewFinding(Warning, "bodies.missing", n.Name, problem, remedy)}
 	}
