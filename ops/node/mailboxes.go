@@ -23,7 +23,7 @@ func (n *node) imapServer(tc *tls.Config) (serving.Server, error) {
 	return imapd.New(imapd.Config{Hostname: n.cfg.Hostname, TLS: tc, AllowPlainAuth: n.cfg.InsecureLoopbackAuth, WithholdSCRAM: n.withholdSCRAM,
 		Limits: imapd.Limits{Sessions: n.cfg.Limits.MaxConnections}, Counts: n.imapCounts, OfferChannelBinding: func() bool { return config.IMAPSCRAMPlus.From(n.directory.Lookup) },
 		Store: adapt.IMAP(n.replica), Texts: adapt.IMAPIndex(n.texts), Credentials: n.accessPaths.CredentialState, RequireDatedBookmarks: n.hasFormatGuards, AnnounceShare: n.mailflow.AnnounceShare, Memory: n.memory,
-		URLKeys: n.urlKeys(), SortKeys: n.sortKeys,
+		Self: store.ServerID(n.id.ID), URLKeys: n.urlKeys(), SortKeys: n.sortKeys,
 		Auth: n.directory.IMAPAuth(), OnCrowded: n.directory.Crowded("imap"), Metrics: n.meters.IMAP, Logger: n.log})
 }
 

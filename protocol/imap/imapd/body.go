@@ -2,10 +2,12 @@ package imapd
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
 	"github.com/quorumail/quorumail/protocol/imap"
+	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/bodywait"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -40,13 +42,61 @@ func openBody(ctx context.Context, st Store, e *storepb.Email, localOnly bool) (
 	return body, nil
 }
 
+// isLocal reports whether the state expects the body of an email on this node.
+func (s *session) isLocal(e *storepb.Email) bool {
+	id, err := store.BodyIDFromBytes(e.GetBodyId())
+	if err != nil {
+		return false
+	}
+	v := s.cfg.Store.View()
+	defer v.Close()
+	bodies, ok := v.(BodyLocator)
+	if !ok {
+		return true
+	}
+	if tiered, err := bodies.IsTiered(id); tiered || err != nil {
+		return false
+	}
+	missing, err := bodies.IsMissing(s.cfg.Self, id)
+	return !missing && err == nil
+}
+
+// isTemporary reports whether a message that failed with err will probably be readable later.
+// OpenBody answers store.ErrUnavailable for a lost body too, so the state has to tell them apart.
+func (s *session) isTemporary(e *storepb.Email, err error) bool {
+	if !errors.Is(err, store.ErrUnavailable) {
+		return false
+	}
+	id, err := store.BodyIDFromBytes(e.GetBodyId())
+	if err != nil {
+		return false
+	}
+	v := s.cfg.Store.View()
+	defer v.Close()
+	bodies, ok := v.(BodyLocator)
+	if !ok {
+		return true
+	}
+	lost, err := bodies.IsLost(id)
+	return !lost && !errors.Is(err, store.ErrNotFound)
+}
+
 // isMbsyncDownload reports whether a FETCH has the form in which mbsync downloads a message. After
 // any NO, mbsync drops the message from its state and never asks for it again, but it resumes after a
-// lost connection. It sends no ID, so only its numeric tags and its items can identify it.
+// lost connection. It sends no ID, so only its numeric tags and its arguments can identify it.
 func isMbsyncDownload(cmd *imap.Command) bool {
-	items := cmd.Args.(*imap.FetchArgs).Items
-	last := items[len(items)-1]
-	return cmd.UID && strings.Trim(cmd.Tag, "0123456789") == "" &&
-		last.Kind == imap.FetchSection && last.Section.Peek && len(last.Section.Path) == 0 && !last.Section.HasPartial &&
-		!slices.ContainsFunc(items[:len(items)-1], func(it imap.FetchItem) bool { return it.Kind != imap.FetchFlags && it.Kind != imap.FetchInternalDate })
+	args := cmd.Args.(*imap.FetchArgs)
+	last := len(args.Items) - 1
+	return cmd.UID && strings.Trim(cmd.Tag, "0123456789") == "" && isSingleNumber(args.Set) && peeksAtWholeMessage(args.Items[last]) &&
+		!slices.ContainsFunc(args.Items[:last], func(it imap.FetchItem) bool { return it.Kind != imap.FetchFlags && it.Kind != imap.FetchInternalDate })
+}
+
+func isSingleNumber(set imap.NumSet) bool {
+	return len(set.Ranges) == 1 && set.Ranges[0].First == set.Ranges[0].Last && set.Ranges[0].First != 0
+}
+
+// peeksAtWholeMessage reports whether an item is BODY.PEEK[].
+func peeksAtWholeMessage(it imap.FetchItem) bool {
+	sec := it.Section
+	return it.Kind == imap.FetchSection && sec.Peek && len(sec.Path) == 0 && sec.Spec == mime.SpecAll && !sec.HasPartial
 }

@@ -74,6 +74,16 @@ type View interface {
 	Close()
 }
 
+// BodyLocator is a View that knows where bodies are. With any other View, all bodies count as local.
+type BodyLocator interface {
+	// IsTiered reports whether a body is in the object store.
+	IsTiered(store.BodyID) (bool, error)
+	// IsMissing reports whether a body is noted as missing on a node.
+	IsMissing(store.ServerID, store.BodyID) (bool, error)
+	// IsLost reports whether waiting will not bring an unreadable body back.
+	IsLost(store.BodyID) (bool, error)
+}
+
 // Quota is what an account uses, and up to what it may; a limit of 0 is none.
 type Quota struct {
 	Bytes, MaxBytes       int64
@@ -232,7 +242,8 @@ func (l *Limits) fill() {
 
 // Config says how a Server behaves.
 type Config struct {
-	Hostname string // in the greeting; required
+	Hostname string         // in the greeting; required
+	Self     store.ServerID // this node, for BodyLocator.IsMissing
 
 	// TLS enables STARTTLS. Nil: none. For TLS from the first byte hand Serve a listener whose connections are *tls.Conn.
 	TLS *tls.Config

@@ -67,6 +67,9 @@ func (s *session) fetch(ctx context.Context, cmd *imap.Command) (answer, error) 
 	}
 	plan := planFetch(args, cmd.UID, s.enabled.condStore)
 	marker := s.newSeenMarker(plan)
+	if err := marker.markUpFront(ctx, plan, ranges); err != nil {
+		return answer{}, err
+	}
 	var failed fetchFailures
 	missing, err := s.showAll(ctx, ranges, plan, marker, failed.add)
 	failed.log(s, "failed to read messages for FETCH")
@@ -81,10 +84,10 @@ func (s *session) fetch(ctx context.Context, cmd *imap.Command) (answer, error) 
 		return answer{}, err
 	}
 	switch {
-	case errors.Is(failed.err, store.ErrUnavailable) && isMbsyncDownload(cmd):
+	case failed.err != nil && isMbsyncDownload(cmd) && s.isTemporary(failed.email, failed.err):
 		return answer{}, &byeError{imap.CodeUnavailable, "Message temporarily unavailable, try again later"}
 	case failed.err != nil: // only now: a client that was shown some mod-sequences believes that it knows of all changes up to them
-		return answer{}, failed.err
+		return answer{}, fetchFailed(failed.err)
 	case missing && !cmd.UID:
 		return answer{code: imap.CodeExpungeIssued, text: "Some messages no longer exist"}, nil
 	}
@@ -108,7 +111,7 @@ func (s *session) showAll(ctx context.Context, ranges []seqRange, plan *fetchPla
 		}
 		return s.show(it, plan, out, marker.marked(it.uid))
 	}
-	if !plan.wantsBodies() && marker == nil {
+	if !plan.wantsBodies() && !marker.awaitsBodies() {
 		return s.each(ranges, true, func(it *item) error { return show(it, openedBody{}) })
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -123,8 +126,9 @@ func (s *session) showAll(ctx context.Context, ranges []seqRange, plan *fetchPla
 type fetchFailures struct {
 	uids  store.UIDSet
 	count int
-	email store.EmailID // whose error err is
-	err   error         // of the first message, but a refusal takes precedence
+	id    store.EmailID  // whose error err is
+	email *storepb.Email // with that id
+	err   error          // of the first message, but a refusal takes precedence
 }
 
 func (f *fetchFailures) add(m *message, err error) {
@@ -133,13 +137,13 @@ func (f *fetchFailures) add(m *message, err error) {
 	_, refused := errors.AsType[*refusal](err)
 	_, refusedBefore := errors.AsType[*refusal](f.err)
 	if f.err == nil || refused && !refusedBefore {
-		f.email, f.err = m.id(), fetchFailed(err)
+		f.id, f.email, f.err = m.id(), m.email, err
 	}
 }
 
 func (f *fetchFailures) log(s *session, text string) {
 	if f.count > 0 {
-		s.log.Warn(text, "account", s.address(), "count", f.count, "email", f.email, "err", f.err)
+		s.log.Warn(text, "account", s.address(), "count", f.count, "email", f.id, "err", f.err)
 	}
 }
 

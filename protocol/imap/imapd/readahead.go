@@ -83,7 +83,7 @@ func (a *readAhead) turn(ctx context.Context) error {
 		a.next.read(ctx, a.s, len(a.last.items) > 0)
 	}
 	a.next, a.last = a.last, a.next
-	if err := a.marker.mark(ctx, a.next); err != nil {
+	if err := a.marker.markGroup(ctx, a.next); err != nil {
 		return err
 	}
 	return a.next.show(a.show)

@@ -121,12 +121,9 @@ func TestNewsWhereAMessageCannotBeRead(t *testing.T) {
 	c.expect("* 1 FETCH (UID 1 MODSEQ (6) FLAGS (\\Flagged...")
 	c.expect("* 2 FETCH (UID 2 MODSEQ (5) FLAGS (\\Flagged...")
 	c.expect("c NO [UNAVAILABLE] ...")
-	// The one that cannot be read does not become \Seen.
+	// \Seen is told of the one that was not shown, too.
 	c.send("d FETCH 2:3 (UID MODSEQ BODY[])")
 	c.expect("* 2 FETCH (UID 2 MODSEQ (7) BODY[] ...")
+	c.expect("* 3 FETCH (UID 3 MODSEQ (7) FLAGS (\\Seen...")
 	c.expect("d NO [UNAVAILABLE] ...")
-	// \Seen is told of one that was marked, and then not shown.
-	c.send("e FETCH 1 (UID MODSEQ BINARY[9])")
-	c.expect("* 1 FETCH (UID 1 MODSEQ (8) FLAGS (\\Flagged \\Seen...")
-	c.expect("e NO [UNKNOWN-CTE] ...")
 }

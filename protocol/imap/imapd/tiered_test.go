@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -14,21 +15,43 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/bodywait/bodytest"
 )
 
-// tieredStore keeps the bodies that contain "X-Age: old" in an object store.
+// tieredStore keeps the bodies that contain "X-Age: old" in an object store. Those with "X-Age: missing"
+// are only on another node, which is down together with that store. Those with "X-Age: lost" are nowhere.
 type tieredStore struct {
 	*fakeStore
 	remote bodytest.Remote
 	held   atomic.Int64 // bodies that are open
 }
 
-func (s *tieredStore) OpenBody(ctx context.Context, id store.BodyID) (BodyReader, error) {
+func (s *tieredStore) hasAge(id store.BodyID, age string) bool {
 	s.mu.Lock()
-	old := strings.Contains(string(s.bodies[id]), "X-Age: old")
-	s.mu.Unlock()
-	if old {
+	defer s.mu.Unlock()
+	return strings.Contains(string(s.bodies[id]), "X-Age: "+age)
+}
+
+func (s *tieredStore) View() View { return tieredView{s.fakeStore.View(), s} }
+
+type tieredView struct {
+	View
+	s *tieredStore
+}
+
+func (v tieredView) IsTiered(id store.BodyID) (bool, error) { return v.s.hasAge(id, "old"), nil }
+func (v tieredView) IsLost(id store.BodyID) (bool, error)   { return v.s.hasAge(id, "lost"), nil }
+
+func (v tieredView) IsMissing(node store.ServerID, id store.BodyID) (bool, error) {
+	return node == "n1" && v.s.hasAge(id, "missing") || v.s.hasAge(id, "lost"), nil
+}
+
+func (s *tieredStore) OpenBody(ctx context.Context, id store.BodyID) (BodyReader, error) {
+	if s.hasAge(id, "lost") {
+		return nil, store.Errorf(store.ErrUnavailable, "no other node has it")
+	}
+	if s.hasAge(id, "old") || s.hasAge(id, "missing") {
 		if err := s.remote.Fetch(ctx); err != nil {
 			return nil, err
 		}
@@ -72,7 +95,7 @@ func (l pipeListener) Accept() (net.Conn, error) {
 func withTieredInbox(t *testing.T, old int, texts TextIndex, test func(*client, *tieredStore)) {
 	synctest.Test(t, func(t *testing.T) {
 		st := &tieredStore{fakeStore: newFakeStore()}
-		srv, err := New(Config{Hostname: "mail.example.test", AllowPlainAuth: true, Store: st, Texts: texts,
+		srv, err := New(Config{Hostname: "mail.example.test", Self: "n1", AllowPlainAuth: true, Store: st, Texts: texts,
 			Auth: AuthFunc(func(_ context.Context, _ netip.Addr, user, _ string) (Identity, error) {
 				return Identity{Account: fakeAccount, Address: user}, nil
 			})})
@@ -176,10 +199,61 @@ func TestOutageIsATemporaryFailure(t *testing.T) {
 func TestOnlyMbsyncIsDisconnected(t *testing.T) {
 	withTieredInbox(t, 1, nil, func(c *client, st *tieredStore) {
 		st.remote.Down.Store(true)
-		c.send("7 UID fetch 1 (UID RFC822.SIZE BODY.PEEK[])") // Thunderbird
-		c.expect("7 NO [UNAVAILABLE] ...")
+		for _, args := range []string{
+			"1 (UID RFC822.SIZE BODY.PEEK[])", // Thunderbird
+			"1 (BODY.PEEK[HEADER])", "1 (BODY.PEEK[TEXT])", "1 (FLAGS RFC822.HEADER)", "1,7 (BODY.PEEK[])",
+		} {
+			c.send("7 UID fetch " + args)
+			c.expect("7 NO [UNAVAILABLE] ...")
+		}
 		c.send("8 UID FETCH 1 (INTERNALDATE BODY.PEEK[])")
 		c.expect("* BYE [UNAVAILABLE] ...")
+	})
+}
+
+func TestMbsyncIsNotDisconnectedForAPermanentFailure(t *testing.T) {
+	withTieredInbox(t, 0, nil, func(c *client, st *tieredStore) {
+		c.appendMessage("INBOX", agedMessage("lost", 1))
+		c.send("7 UID FETCH 2 (BODY.PEEK[])")
+		c.expect("7 NO [UNAVAILABLE] ...")
+		for _, err := range []error{store.ErrNotFound, blob.ErrCorrupt} {
+			st.openErr.Store(&err)
+			c.send("8 UID FETCH 1 (BODY.PEEK[])")
+			c.expect("8 NO [UNAVAILABLE] ...")
+		}
+	})
+}
+
+func TestLocalMessagesAreMarkedSeenInOneChange(t *testing.T) {
+	withTieredInbox(t, 1, nil, func(c *client, st *tieredStore) {
+		const local = 3 * aheadMessages
+		for i := range local - 1 {
+			c.appendMessage("INBOX", agedMessage("new", 2+i))
+		}
+		c.appendMessage("INBOX", agedMessage("missing", 1000))
+		st.remote.Down.Store(true)
+		said := strings.Join(c.unavailable("FETCH 1:* (MODSEQ RFC822)"), "\n")
+		first := regexp.MustCompile(`MODSEQ \(\d+\)`).FindString(said)
+		if first == "" || strings.Count(said, first) != local || strings.Count(said, `\Seen`) != local {
+			c.t.Errorf("%d of %d messages have %q, and %d are seen", strings.Count(said, first), local, first, strings.Count(said, `\Seen`))
+		}
+		if got, want := c.ok("a SEARCH UNSEEN")[0], fmt.Sprint("* SEARCH 1 ", local+2); got != want {
+			c.t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
+
+func TestFieldsFromTheSummaryAreMarkedSeenWithoutTheBody(t *testing.T) {
+	withTieredInbox(t, 2, nil, func(c *client, st *tieredStore) {
+		st.remote.Down.Store(true)
+		said := strings.Join(c.ok("a FETCH 1 BODY[HEADER.FIELDS (Subject)]"), "\n")
+		if !strings.Contains(said, `\Seen`) || st.remote.Requests.Load() > 0 {
+			c.t.Errorf("got %q after %d requests to the object store", said, st.remote.Requests.Load())
+		}
+		c.unavailable("FETCH 2 BODY[HEADER.FIELDS (X-Age)]")
+		if got := c.ok("b SEARCH SEEN")[0]; got != "* SEARCH 1" {
+			c.t.Error(got)
+		}
 	})
 }
 

@@ -46,6 +46,8 @@ func (w imapWatch) C() <-chan struct{} { return w.Watch.C }
 
 type imapView struct{ *state.View }
 
+var _ imapd.BodyLocator = imapView{}
+
 func (v imapView) Quota(id store.AccountID) (q imapd.Quota, err error) {
 	account, err := v.Account(id)
 	if err != nil {
