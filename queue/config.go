@@ -57,6 +57,8 @@ type Message struct {
 	LastWord func(ctx context.Context, recipients []*storepb.QueueEntry) (answer context.Context, err error)
 	// approach knows what other attempts met at the servers that this one finds; nil: nothing is known.
 	probe *hostProbe
+	// body is the id of the message's bytes.
+	body store.BodyID
 	// unavailable has the error of the last Open that failed with bodywait.ErrUnavailable. Copies
 	// of the Message share it.
 	unavailable *atomic.Pointer[error]
@@ -125,6 +127,7 @@ type Notice struct {
 	Recipients []*storepb.QueueEntry
 	RetryUntil time.Time // of a delayed message
 	Now        time.Time
+	BodyLost   bool // the notice cannot quote the message
 }
 
 // Config says what a Manager works with. Fields without a default are required.

@@ -23,7 +23,7 @@ func (m *Manager) judge(ctx, writing context.Context, items []*activeEntry) erro
 		return err
 	}
 	// The sender check, the filters and the recipients' blocked senders all need the body.
-	if err := msg.checkBody(ctx); err != nil {
+	if err := m.checkBody(ctx, msg); err != nil {
 		return m.deferUnavailable(writing, items, err)
 	}
 	if held, err := m.holdIfRevoked(ctx, msg, items); held || err != nil {

@@ -36,8 +36,10 @@ func (s Notices) Write(ctx context.Context, w io.Writer, n Notice) error {
 	}
 	e := n.Message.GetEnvelope()
 	r := dsn.Report{Kind: noticeKinds[n.Kind], ReportingMTA: s.Hostname, From: s.from(n), To: to, Languages: s.languages(n), EnvID: e.GetEnvid(), Ret: retOf(e),
-		Arrival: time.UnixMilli(n.Message.ReceivedUnixMs), MessageID: n.Message.MessageId, Subject: subject(n.Message.Summary), Now: n.Now, ID: n.ID,
-		Original: func() (io.ReadCloser, error) { return n.Message.Open(ctx) }}
+		Arrival: time.UnixMilli(n.Message.ReceivedUnixMs), MessageID: n.Message.MessageId, Subject: subject(n.Message.Summary), Now: n.Now, ID: n.ID}
+	if !n.BodyLost {
+		r.Original = func() (io.ReadCloser, error) { return n.Message.Open(ctx) }
+	}
 	if n.Postmaster {
 		r.Kind = dsn.DoubleBounce
 	}

@@ -82,7 +82,7 @@ func (m *Manager) Untold() bool {
 
 // tellLater puts off what cannot be told of recipients who are dealt with.
 func (m *Manager) tellLater(writing context.Context, entries []*storepb.QueueEntry, why error) error {
-	if passing(why) && !errors.Is(why, bodywait.ErrUnavailable) { // a body may be unavailable for days
+	if passing(why) && !errors.Is(why, bodywait.ErrUnavailable) { // the object store may be down for days
 		return nil
 	}
 	now := m.cfg.Now()
@@ -116,7 +116,7 @@ func (m *Manager) tellAt(writing context.Context, entries []*storepb.QueueEntry,
 // tell sends one notice, which ends the entries that it is about in the same step.
 func (m *Manager) tell(ctx context.Context, n Notice) error {
 	op := &storepb.AddMessage{QueueId: smtp.NewQueueID(n.Now), Origin: &storepb.Origin{Listener: "notice"}}
-	n.Domain = m.domainFor(n)
+	n.Domain, n.BodyLost = m.domainFor(n), m.isLost(n.Message.body)
 	if err := m.address(ctx, &n, op); err != nil {
 		return err
 	}
