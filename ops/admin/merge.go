@@ -53,4 +53,5 @@ const (
 	UnplacedAccountRemoved = "account-removed"
 	UnplacedNoBody         = "no-body"
 	UnplacedRefused        = "refused"
+	UnplacedUnavailable    = "unavailable"
 )

@@ -5,11 +5,14 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"io"
 	"slices"
 
+	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/bodywait"
 	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -95,17 +98,37 @@ func (m *merger) recentEmails(v *state.View, account store.AccountID) (ids []sto
 	return slices.Compact(ids), err
 }
 
-// hasText reports whether one of this cluster's emails has the text with that digest. One that
-// cannot be read does not count: a duplicate is better than a loss.
-func (m *merger) hasText(ctx context.Context, emails []*storepb.Email, digest []byte) bool {
-	return slices.ContainsFunc(emails, func(e *storepb.Email) bool {
-		body, err := m.store.OpenBody(ctx, store.BodyID(e.BodyId))
-		if err != nil {
-			return false
+// hasText reports whether one of this cluster's emails has the text with that digest. If that depends
+// on a body that is temporarily unavailable, the message is left to the next merge. A body that will
+// never be readable does not count: a duplicate is better than a loss.
+func (m *merger) hasText(ctx context.Context, emails []*storepb.Email, digest []byte) (bool, error) {
+	var undecided error
+	for _, e := range emails {
+		text, err := m.textDigest(ctx, e)
+		if err == nil && bytes.Equal(text, digest) {
+			return true, nil
 		}
-		defer body.Close()
-		text := newTextHash(e)
-		_, err = io.Copy(text, body)
-		return err == nil && bytes.Equal(text.Sum(nil), digest)
-	})
+		if errors.Is(err, store.ErrUnavailable) && !m.isLost(store.BodyID(e.BodyId)) {
+			undecided = unplacedError{admin.UnplacedUnavailable, "this site may already have the message, but its copy cannot be read now; merge again when the object store and all nodes are available"}
+		}
+	}
+	return false, undecided
+}
+
+func (m *merger) textDigest(ctx context.Context, e *storepb.Email) ([]byte, error) {
+	body, err := bodywait.Open(ctx, &m.bodyWait, m.store.OpenBody, store.BodyID(e.BodyId))
+	if err != nil {
+		return nil, err
+	}
+	defer body.Close()
+	text := newTextHash(e)
+	_, err = io.Copy(text, body)
+	return text.Sum(nil), err
+}
+
+func (m *merger) isLost(id store.BodyID) bool {
+	v := m.store.View()
+	defer v.Close()
+	lost, _ := v.IsLost(id) // in doubt, the next merge decides
+	return lost
 }

@@ -63,7 +63,11 @@ func (m *merger) addCopies(ctx context.Context, turn <-chan struct{}, it *Item, 
 		return err
 	}
 	defer f.upload.Abort()
-	if m.hasText(ctx, similar, f.textDigest) {
+	duplicate, err := m.hasText(ctx, similar, f.textDigest)
+	if err != nil {
+		return err
+	}
+	if duplicate {
 		// The record outlasts the other copy, which the user may delete before the next merge.
 		if _, err := record.Commit(ctx, m.store, markDone); err != nil && !errors.Is(err, store.ErrConflict) {
 			return err

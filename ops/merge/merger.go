@@ -17,6 +17,7 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/bodywait"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -36,7 +37,8 @@ const (
 type merger struct {
 	store     *replica.Replica
 	promotion Promotion
-	sources   []described // newest log first
+	sources   []described     // newest log first
+	bodyWait  bodywait.Budget // for this cluster's bodies
 
 	account  *accountMerge                    // of the messages that are being listed
 	oldQueue map[string][]*storepb.QueueEntry // by queue id

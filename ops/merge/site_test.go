@@ -30,6 +30,7 @@ type site struct {
 	machine *state.Machine
 	blobs   blob.Store
 	store   *replica.Replica
+	objects objectStore
 
 	mu   sync.Mutex
 	term uint64
@@ -71,7 +72,7 @@ func (s *site) configure() *site {
 
 func (s *site) start() *site {
 	var err error
-	s.store, err = replica.New(replica.Config{Self: s.id, DataIncarnation: [16]byte{1}, Machine: s.machine, Blobs: s.blobs, Log: s, Peers: s, Name: string(s.id),
+	s.store, err = replica.New(replica.Config{Self: s.id, DataIncarnation: [16]byte{1}, Machine: s.machine, Blobs: s.blobs, Log: s, Peers: s, Tier: &s.objects, Name: string(s.id),
 		FreeBytes: func() (int64, error) { return 1 << 40, nil }, SpoolDir: s.t.TempDir(), Logger: slog.New(slog.DiscardHandler)})
 	check(s.t, err)
 	var running sync.WaitGroup
