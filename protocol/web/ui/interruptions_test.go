@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -42,6 +43,8 @@ func TestActionsOutlastLostAnswersAndLogins(t *testing.T) {
 	p.holds("Ships", 0)
 }
 
+const bodyUnavailable = `{"methodResponses": [["error", {"type": "serverUnavailable", "cause": "bodyUnavailable"}, "0"]]}`
+
 func TestUnavailableBodyLeavesTheRestUsable(t *testing.T) {
 	onlyLong(t)
 	p := newPage(t, variant{language: "vi"})
@@ -52,7 +55,7 @@ func TestUnavailableBodyLeavesTheRestUsable(t *testing.T) {
 		body, _ := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		if outage.Load() && (bytes.Contains(body, []byte(`"preview"`)) || bytes.Contains(body, []byte("fetchHTMLBodyValues"))) {
-			io.WriteString(w, `{"methodResponses": [["error", {"type": "serverUnavailable", "cause": "bodyUnavailable"}, "0"]]}`)
+			io.WriteString(w, bodyUnavailable)
 			return
 		}
 		nodes.ServeHTTP(w, r)
@@ -64,6 +67,33 @@ func TestUnavailableBodyLeavesTheRestUsable(t *testing.T) {
 	outage.Store(false)
 	p.click(".message [role=alert] button", "Thử lại")
 	p.see(".message-content", "")
+}
+
+func TestMessageStaysUnreadUntilItsBodyIsShown(t *testing.T) {
+	onlyLong(t)
+	p := newPage(t, variant{language: "en"})
+	p.put("inbox", officeMail("Sarah Miller <sarah@harbour.test>", "Shipping schedule", "The container leaves on the 12th."))
+	var outage atomic.Bool
+	outage.Store(true)
+	p.intercept(func(w http.ResponseWriter, r *http.Request, nodes http.Handler) {
+		body, _ := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		if outage.Load() && bytes.Contains(body, []byte("fetchHTMLBodyValues")) {
+			io.WriteString(w, bodyUnavailable)
+			return
+		}
+		nodes.ServeHTTP(w, r)
+	})
+	p.open("")
+	p.click(".thread a", "Shipping")
+	p.see(".message [role=alert]", "temporarily unavailable")
+	// Changes are sent in order, so once the star is stored, an earlier $seen would be too.
+	p.click(".conversation-title .star", "")
+	eventually(t, "the star", func() bool { return strings.Contains(js(p.emails("inbox")), "$flagged") })
+	p.unreadIn("inbox", 1)
+	outage.Store(false)
+	p.click(".message [role=alert] button", "")
+	p.unreadIn("inbox", 0)
 }
 
 func TestNewVersionIsOffered(t *testing.T) {

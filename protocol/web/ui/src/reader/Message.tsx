@@ -1,5 +1,5 @@
 // One message of a conversation.
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { longDate, nameOf, shortDate } from '../core/format';
 import { loadEmail } from '../core/jmap';
 import { mailboxByRole } from '../core/mailboxes';
@@ -31,6 +31,8 @@ interface Props {
   last: boolean;
   open: boolean;
   toggle: () => void;
+  /** Called when the body is shown. */
+  onLoaded: () => void;
 }
 
 export function Message(props: Props) {
@@ -81,10 +83,11 @@ function rescueOne(view: View, email: EmailSummary) {
   move({ view: closes ? view : { ...view, mailboxId }, conversations: [{ threadId: email.threadId, emails: [email] }] }, 'inbox');
 }
 
-function Content({ view, summary, first, last, ownColours }: Props & { ownColours: boolean }) {
+function Content({ view, summary, first, last, ownColours, onLoaded }: Props & { ownColours: boolean }) {
   const [whole, setWhole] = useState(false);
   const loaded = useLoad(() => loadEmail(summary.id, whole ? 0 : maxBodyBytes), [whole]);
   const email = loaded.value;
+  useLayoutEffect(() => void (email && onLoaded()), [!email]);
   if (!email) return <Pending of={loaded} />;
   const { Invitation } = parts.value!;
   const recipients = [...(email.to ?? []), ...(email.cc ?? [])];

@@ -55,13 +55,25 @@ function Conversation({ list, threadId, emails }: { list: Listing; threadId: str
 
   // Each message is opened and marked once, when the user can see it: one that they mark as unread again stays so.
   const known = useRef(new Set<string>());
+  const markRead = (read: EmailSummary[]) => hasUnread(read) && mark({ view, conversations: [{ threadId, emails: read }] }, '$seen', true);
+  // A message that is opened is marked only when its body has loaded, so it stays unread if that fails.
+  const awaited = useRef(new Set<string>());
+  const [loaded, setLoaded] = useState<string[]>([]);
   useLayoutEffect(() => {
     const fresh = finished.filter(email => !known.current.has(email.id));
     if (!fresh.length || !watched.value) return;
     for (const email of fresh) known.current.add(email.id);
-    setOpen([...open, ...fresh.filter(email => !email.keywords.$seen || email === finished.at(-1)).slice(-maxOpenedAtOnce).map(email => email.id)]);
-    if (hasUnread(fresh)) mark({ view, conversations: [{ threadId, emails: fresh }] }, '$seen', true);
+    const opened = [...open, ...fresh.filter(email => !email.keywords.$seen || email === finished.at(-1)).slice(-maxOpenedAtOnce).map(email => email.id)];
+    setOpen(opened);
+    for (const email of fresh) if (!email.keywords.$seen && opened.includes(email.id)) awaited.current.add(email.id);
+    markRead(fresh.filter(email => !opened.includes(email.id)));
   }, [emails, watched.value]);
+  useLayoutEffect(() => {
+    if (!watched.value) return;
+    const shown = emails.filter(email => awaited.current.has(email.id) && loaded.includes(email.id));
+    for (const email of shown) awaited.current.delete(email.id);
+    markRead(shown);
+  }, [emails, loaded, watched.value]);
   useLayoutEffect(() => void (inReader.value = { threadId, emails, print: printAll }), [emails]);
 
   const neighbour = (by: number) => {
@@ -91,6 +103,7 @@ function Conversation({ list, threadId, emails }: { list: Listing; threadId: str
         </div>
         {emails.map((email, i) => (
           <Message key={email.id} view={view} summary={email} first={i === 0} last={email === finished.at(-1)} open={open.includes(email.id)}
+            onLoaded={() => setLoaded(ids => [...ids, email.id])}
             toggle={() => setOpen(open.includes(email.id) ? open.filter(id => id !== email.id) : [...open, email.id])} />
         ))}
       </section>
