@@ -44,29 +44,26 @@ func openBody(ctx context.Context, st Store, e *storepb.Email, localOnly bool) (
 
 // isLocal reports whether the state expects the body of an email on this node.
 func (s *session) isLocal(e *storepb.Email) bool {
-	id, err := store.BodyIDFromBytes(e.GetBodyId())
-	if err != nil {
-		return false
-	}
-	v := s.cfg.Store.View()
-	defer v.Close()
-	bodies, ok := v.(BodyLocator)
-	if !ok {
-		return true
-	}
-	if tiered, err := bodies.IsTiered(id); tiered || err != nil {
-		return false
-	}
-	missing, err := bodies.IsMissing(s.cfg.Self, id)
-	return !missing && err == nil
+	return s.bodySatisfies(e, func(bodies BodyLocator, id store.BodyID) bool {
+		if tiered, err := bodies.IsTiered(id); tiered || err != nil {
+			return false
+		}
+		missing, err := bodies.IsMissing(s.cfg.Self, id)
+		return !missing && err == nil
+	})
 }
 
 // isTemporary reports whether a message that failed with err will probably be readable later.
 // OpenBody answers store.ErrUnavailable for a lost body too, so the state has to tell them apart.
 func (s *session) isTemporary(e *storepb.Email, err error) bool {
-	if !errors.Is(err, store.ErrUnavailable) {
-		return false
-	}
+	return errors.Is(err, store.ErrUnavailable) && s.bodySatisfies(e, func(bodies BodyLocator, id store.BodyID) bool {
+		lost, err := bodies.IsLost(id)
+		return !lost && !errors.Is(err, store.ErrNotFound)
+	})
+}
+
+// bodySatisfies applies a test to the body of an email. It reports true if the View is no BodyLocator.
+func (s *session) bodySatisfies(e *storepb.Email, test func(BodyLocator, store.BodyID) bool) bool {
 	id, err := store.BodyIDFromBytes(e.GetBodyId())
 	if err != nil {
 		return false
@@ -74,11 +71,7 @@ func (s *session) isTemporary(e *storepb.Email, err error) bool {
 	v := s.cfg.Store.View()
 	defer v.Close()
 	bodies, ok := v.(BodyLocator)
-	if !ok {
-		return true
-	}
-	lost, err := bodies.IsLost(id)
-	return !lost && !errors.Is(err, store.ErrNotFound)
+	return !ok || test(bodies, id)
 }
 
 // isMbsyncDownload reports whether a FETCH has the form in which mbsync downloads a message. After
