@@ -31,6 +31,7 @@ type bucketSite struct {
 	written        map[string]bool
 	downloads      map[string]int // by object
 	sent, received int64          // bytes, by the bucket
+	packListings   int
 	writeOnce      bool
 	refuse         string // an object that cannot be read
 	corrupt        bool   // the first download of each object has a wrong byte
@@ -47,6 +48,9 @@ func newBucketSite(t *testing.T) *bucketSite {
 		if b.writeOnce && (r.Method == http.MethodDelete || r.Method == http.MethodPut && b.written[name]) || name == b.refuse {
 			w.WriteHeader(http.StatusForbidden)
 			return
+		}
+		if r.URL.Query().Get("prefix") == "mail/packs/" {
+			b.packListings++
 		}
 		answer := httptest.NewRecorder()
 		s3.ServeHTTP(answer, r)

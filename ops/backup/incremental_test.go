@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"os"
 	"path/filepath"
 	"slices"
@@ -32,7 +33,8 @@ type trackingSite struct {
 	now       time.Time
 	readBytes int64
 	opened    []store.BodyID
-	hidden    []byte // the prefix of keys that seem to be absent, as after a fault in tracking
+	asked     []store.BodyID // of LostAmong
+	hidden    []byte         // the prefix of keys that seem to be absent, as after a fault in tracking
 }
 
 // track gives a site more mail, and a repository that compares deltas with the live state weekly.
@@ -70,6 +72,11 @@ func (s *trackingSite) OpenBody(ctx context.Context, id store.BodyID) (io.ReadCl
 	r, size, err := s.site.OpenBody(ctx, id)
 	s.readBytes, s.opened = s.readBytes+size, append(s.opened, id)
 	return r, size, err
+}
+
+func (s *trackingSite) LostAmong(ctx context.Context, ids iter.Seq[store.BodyID]) ([]store.BodyID, error) {
+	s.asked = slices.Collect(ids)
+	return s.Lost(ctx)
 }
 
 func (s *trackingSite) StateView() (*state.View, error) {
@@ -161,6 +168,9 @@ func TestSecondBackupIsInProportionToTheChanges(t *testing.T) {
 	}
 	if !slices.Equal(s.opened, arrived) {
 		t.Error("the bodies were not read in order of arrival")
+	}
+	if !slices.Equal(s.asked, arrived) {
+		t.Errorf("the node was asked about the loss of %d bodies, want the %d new ones", len(s.asked), len(arrived))
 	}
 }
 
@@ -294,6 +304,20 @@ func TestWrongDeltaIsFoundByTheWeeklyComparison(t *testing.T) {
 	s.next(0, 0)
 }
 
+func TestWrongDeltaIsFoundWhenItsChainEnds(t *testing.T) {
+	for hidden, wantGood := range map[string]int{"no such key": 3, "R\x00\x00K": 2} {
+		s := newTrackingSite(t)
+		s.next(0, 100)
+		s.Do(&storepb.Command{Op: &storepb.Command_PutSecret{PutSecret: &storepb.PutSecret{Name: "new.key", Value: []byte("secret")}}})
+		s.hidden = []byte(hidden)
+		s.next(1, 0)
+		s.hidden, s.now = nil, s.now.Add(5*week)
+		s.deliver(1)
+		s.next(0, 1)
+		s.wantGood(wantGood)
+	}
+}
+
 func TestLostBodiesAreTriedAgain(t *testing.T) {
 	s := newTrackingSite(t)
 	lost := s.deliver(3)
@@ -343,13 +367,18 @@ func TestBackupsBelowFormat9SuitTheOlderBinary(t *testing.T) {
 	s.restores(s.next(1, 0), s.Mail())
 }
 
-// Version 0.2.0 keeps State and Packs when it prunes, and deletes only in their directories. When it
-// rewrites a record, it drops the fields that it does not know.
+// Version 0.2.0 does not know pack lists, but prunes nothing while it keeps a record without a state.
+// When it rewrites a record, it drops the fields that it does not know.
 func TestOlderBinaryCannotBreakAChainUnnoticed(t *testing.T) {
 	s := newTrackingSite(t)
 	base, second := s.next(0, 100), s.next(1, 0)
 	if second.State != base.State || filepath.Dir(second.Deltas[0].Name) != "deltas" || second.Version < store.FormatBackupDeltas {
 		t.Errorf("the older binary could prune or restore a part of %+v", second)
+	}
+	for _, snapshot := range []*repository.Snapshot{base, second} {
+		if !bytes.Contains(s.record(snapshot), []byte(`"state":""`)) {
+			t.Errorf("the older binary would prune the packs of %s", s.record(snapshot))
+		}
 	}
 	raw := must(json.Marshal(map[string]any{"id": second.ID, "taken": second.Taken, "version": second.Version, "state": second.State, "packs": second.Packs}))
 	sum := sha256.Sum256(raw)

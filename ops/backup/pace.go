@@ -27,20 +27,23 @@ func NewPacer(bytesPerSecond func() int64) *Pacer {
 	return NewAdaptivePacer(bytesPerSecond, func(context.Context, int) error { return nil })
 }
 
-// NewAdaptivePacer is NewPacer, but while the rate is negative, it leaves the waiting for n bytes to adaptive.
+// NewAdaptivePacer is NewPacer, but also calls adaptive, which may wait longer for n bytes.
 func NewAdaptivePacer(bytesPerSecond func() int64, adaptive func(ctx context.Context, n int) error) *Pacer {
 	return &Pacer{rate.NewLimiter(1, burstBytes), bytesPerSecond, adaptive}
 }
 
 // Wait returns when n more bytes are due.
 func (p *Pacer) Wait(ctx context.Context, n int) error {
-	for ; p != nil && n > 0; n -= burstBytes {
+	if p == nil || n <= 0 {
+		return ctx.Err()
+	}
+	if err := p.adaptive(ctx, n); err != nil {
+		return err
+	}
+	for ; n > 0; n -= burstBytes {
 		limit := p.bytesPerSecond()
-		if limit == 0 {
+		if limit <= 0 {
 			break
-		}
-		if limit < 0 {
-			return cmp.Or(p.adaptive(ctx, n), ctx.Err())
 		}
 		p.limiter.SetLimit(rate.Limit(limit))
 		if err := p.limiter.WaitN(ctx, min(n, burstBytes)); err != nil {

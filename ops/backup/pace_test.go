@@ -11,7 +11,7 @@ import (
 
 func TestPacerKeepsToTheRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		for perSecond, want := range map[int64]time.Duration{0: 0, 1 << 20: 4 * time.Second, -1: 2 * time.Second} {
+		for perSecond, want := range map[int64]time.Duration{0: 2 * time.Second, 1 << 20: 4 * time.Second, 8 << 20: 2 * time.Second} {
 			began := time.Now()
 			adaptive := func(_ context.Context, n int) error {
 				time.Sleep(time.Duration(n) * time.Second / (2 << 20)) // in the bubble: 2 MiB/s

@@ -32,6 +32,15 @@ type Reader interface {
 	EachBody(ctx context.Context, ids IDs, put PutBody) error
 }
 
+// ListReader is a Reader that does not need the ids of the wanted bodies in memory.
+type ListReader interface {
+	// EachListedBody is Reader.EachBody for the bodies of a list.
+	EachListedBody(ctx context.Context, list BodyList, put PutBody) error
+}
+
+// BodyList calls add for each of its bodies, in the order of their ids, and stops at add's first error.
+type BodyList func(add func(store.BodyID) error) error
+
 // PutBody takes a body's container.
 type PutBody func(id store.BodyID, encoded io.Reader, sizeBytes int64) error
 

@@ -1,10 +1,13 @@
 package backup_test
 
 import (
+	"context"
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/quorumail/quorumail/ops/backup"
+	"github.com/quorumail/quorumail/ops/backup/repository"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/state"
@@ -50,6 +53,30 @@ func TestRestoreCopiesTieredMailUnlessToldToKeepIt(t *testing.T) {
 			}
 			if err := errors.Join(m.Check(), m.Close(), bodies.Close()); err != nil {
 				t.Error(err)
+			}
+		}
+	}
+}
+
+// listOnly fails the test if it is given the ids of all wanted bodies in memory.
+type listOnly struct {
+	*repository.Snapshot
+}
+
+func (listOnly) EachBody(context.Context, backup.IDs, backup.PutBody) error {
+	return errors.New("the ids were collected in memory")
+}
+
+func TestSeedLeavesTieredMailOut(t *testing.T) {
+	s, dir := newSite(t), t.TempDir()
+	s.tierFirst(4)
+	must(backup.Take(t.Context(), s.OneNode, dir, backup.Quiet))
+	for kind, from := range map[string]backup.Reader{"scheduled": listOnly{s.take(6)}, "manual": must(backup.OpenFolder(dir, time.Time{}))} {
+		to := blob.NewMemory()
+		for range 2 { // the second run finds the bodies in place
+			report, err := backup.Seed{From: from, Scratch: t.TempDir(), To: to, Check: func(*state.View) error { return nil }}.Run(t.Context())
+			if err != nil || report != (backup.SeedReport{Messages: 2}) || to.Stats().Bodies != 2 {
+				t.Errorf("%s: %+v, and the replica has %d bodies (%v)", kind, report, to.Stats().Bodies, err)
 			}
 		}
 	}

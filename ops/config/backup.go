@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
-	"github.com/quorumail/quorumail/store"
 )
 
 // The settings of backups to the place that "quorumail backup target" names.
@@ -16,40 +15,15 @@ var (
 	BackupKeep        = intSetting("backup.keep", 14, 1, 500, "Number of most recent backups to keep.")
 	BackupKeepWeekly  = intSetting("backup.keep_weekly", 0, 0, 200, "Number of weeks for which the last backup of the week is also kept.")
 	BackupKeepMonthly = intSetting("backup.keep_monthly", 0, 0, 200, "Number of months for which the last backup of the month is also kept.")
-	BackupRate        = rateSetting("backup.rate", 8<<30,
-		"Maximum amount of data per second that a node reads for backups. \"auto\" runs at full speed and slows down when clients would wait. 0 means no limit.")
-	BackupVerifyAll = durationSetting("backup.verify_all", 7*day, 0, 30*day,
+	BackupRate        = sizeSetting("backup.rate", 0, 0, 8<<30, "Maximum amount of data per second that a node reads for backups. 0 means no limit.")
+	BackupAdaptive    = boolSetting("backup.adaptive", true, "Slow backups down, below backup.rate, when clients would otherwise wait. It has no effect on an off-site replica.")
+	BackupVerifyAll   = durationSetting("backup.verify_all", 7*day, 0, 30*day,
 		"How often a new backup is verified in full. In between, only newly added data is verified. 0 verifies every backup in full.")
 )
 
 func backupSettings() []Setting {
-	return []Setting{BackupSchedule.Setting, BackupKeep.Setting, BackupKeepWeekly.Setting, BackupKeepMonthly.Setting, BackupRate.Setting, BackupVerifyAll.Setting}
-}
-
-// AutoRate is the value of a rate that adapts to the load.
-const AutoRate = -1
-
-// rateSetting is a size per second, or "auto", which is the default.
-func rateSetting(name string, most int64, doc string) SettingOf[int64] {
-	const auto = "auto"
-	span, check := within(0, most, store.FormatSize)
-	parse := func(text string) (int64, error) {
-		if strings.EqualFold(text, auto) {
-			return AutoRate, nil
-		}
-		size, err := store.ParseSize(text)
-		if err != nil {
-			return 0, err
-		}
-		return size, check(size)
-	}
-	format := func(size int64) string {
-		if size == AutoRate {
-			return auto
-		}
-		return store.FormatSize(size)
-	}
-	return newSetting(name, "size", AutoRate, span, doc, parse, func(int64) error { return nil }, format)
+	return []Setting{BackupSchedule.Setting, BackupKeep.Setting, BackupKeepWeekly.Setting, BackupKeepMonthly.Setting, BackupRate.Setting,
+		BackupAdaptive.Setting, BackupVerifyAll.Setting}
 }
 
 // Schedule is times of the day or the week, or an interval.

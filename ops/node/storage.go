@@ -8,9 +8,7 @@ import (
 	"syscall"
 
 	"github.com/quorumail/quorumail/ops/admin"
-	"github.com/quorumail/quorumail/ops/backup"
 	"github.com/quorumail/quorumail/ops/backup/jobs"
-	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/moving/intake"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/internal/adapt"
@@ -112,7 +110,7 @@ func (n *node) openBackups() (err error) {
 			return err
 		}
 	}
-	pacer := backup.NewAdaptivePacer(func() int64 { return config.BackupRate.From(n.directory.Lookup) }, n.replica.NewPace())
+	pacer := jobs.NewPacer(n.directory.Lookup, n.replica.NewPace())
 	n.backupSource = jobs.NodeSource{Self: store.ServerID(n.id.ID), Machine: n.machine, Replica: n.replica, Members: n.roster.StoreNodes, Pacer: pacer}
 	n.backups = jobs.New(jobs.Config{ID: string(n.id.ID), Name: n.cfg.Name, DataDir: n.cfg.DataDir, BodyDir: identity.BodyDir(n.cfg.DataDir), Store: jobStore, Offsite: offsite, Source: n.backupSource,
 		Intake: intake.New(n.replica), Sealer: &n.keys.Sealer, Pacer: pacer, Lookup: n.directory.Lookup, Ready: n.ready.Check, Now: n.roster.Now, Logger: n.log,

@@ -335,6 +335,12 @@ func TestB8ReplicaNamesBodiesThatNeverArrivedOnlyWithoutTheMainSite(t *testing.T
 		if ids, err := c.far.UnavailableBodies(t.Context(), 10); err != nil || !slices.Equal(ids, []store.BodyID{id}) {
 			t.Errorf("without the main site: %v, %v", ids, err)
 		}
+		if ids, err := c.far.UnavailableAmong(t.Context(), slices.Values([]store.BodyID{{1}, id}), 10); err != nil || !slices.Equal(ids, []store.BodyID{id}) {
+			t.Errorf("among a deleted body and the absent one: %v, %v", ids, err)
+		}
+		if ids, err := c.far.UnavailableAmong(t.Context(), slices.Values([]store.BodyID{{1}}), 10); err != nil || len(ids) > 0 {
+			t.Errorf("among other bodies: %v, %v", ids, err)
+		}
 	})
 }
 

@@ -1,7 +1,10 @@
 package replica
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"iter"
 	"maps"
 	"slices"
 	"sync"
@@ -89,8 +92,44 @@ func (r *Replica) HoldBodies(id [16]byte, keep time.Duration, renew bool) error 
 // fetch now. While the main site is unreachable, they include those of the last messages after the
 // recovery point.
 func (r *Replica) UnavailableBodies(ctx context.Context, limit int) ([]store.BodyID, error) {
+	return r.unavailable(ctx, func(v *state.View) ([]store.BodyID, error) { return r.absent(v, limit) })
+}
+
+// UnavailableAmong is UnavailableBodies for the given bodies only. It does not walk the others.
+func (r *Replica) UnavailableAmong(ctx context.Context, ids iter.Seq[store.BodyID], limit int) ([]store.BodyID, error) {
+	return r.unavailable(ctx, func(v *state.View) (absent []store.BodyID, err error) {
+		for id := range ids {
+			lacks, err := r.lacksLocalBody(v, id)
+			if err = cmp.Or(err, ctx.Err()); err != nil {
+				return nil, err
+			}
+			if lacks {
+				absent = append(absent, id)
+			}
+			if len(absent) == limit {
+				break
+			}
+		}
+		return absent, nil
+	})
+}
+
+// lacksLocalBody reports whether a body is live, is not tiered, and is not in this node's store.
+func (r *Replica) lacksLocalBody(v *state.View, id store.BodyID) (bool, error) {
+	has, err := r.cfg.Blobs.Has(id)
+	if err != nil || has {
+		return false, err
+	}
+	if _, err = v.LocalBodyEmail(id); errors.Is(err, store.ErrNotFound) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// unavailable returns those of the absent bodies that the main site cannot supply now.
+func (r *Replica) unavailable(ctx context.Context, listAbsent func(*state.View) ([]store.BodyID, error)) ([]store.BodyID, error) {
 	v := r.View()
-	absent, err := r.absent(v, limit)
+	absent, err := listAbsent(v)
 	v.Close()
 	if err != nil || len(absent) == 0 || !r.reachesMainSite(ctx) {
 		return absent, err

@@ -73,7 +73,7 @@ func extract(commit, dir string) error {
 // Each must be among the changelog's incompatible changes.
 var corrections = map[string]string{
 	"setting auth.scram_iterations": "number, default 65536", // Cyrus SASL refuses more
-	"setting backup.rate":           "size, default auto",    // a fixed rate is too slow for a large site
+	"setting backup.rate":           "size, default 0B",      // a fixed rate is too slow for a large site
 }
 
 // compare lists the facts of the release that no longer hold.

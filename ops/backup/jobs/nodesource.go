@@ -4,11 +4,13 @@ import (
 	"context"
 	"encoding/hex"
 	"io"
+	"iter"
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/backup"
+	"github.com/quorumail/quorumail/ops/backup/repository"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
@@ -23,6 +25,8 @@ type NodeSource struct {
 	Members func() []cluster.Server // the store nodes; the state notes no missing bodies for other roles
 	Pacer   *backup.Pacer           // limits the read rate
 }
+
+var _ repository.SelectiveSource = NodeSource{}
 
 // Register adds the admin methods through which the command line reads a backup from this node.
 func (s NodeSource) Register(a *admin.Server) {
@@ -85,12 +89,29 @@ func (s NodeSource) Lost(ctx context.Context) ([]store.BodyID, error) {
 	return list.Parse()
 }
 
+// LostAmong implements repository.SelectiveSource. Only an off-site replica has to search for lost
+// bodies. For store nodes, the state lists them.
+func (s NodeSource) LostAmong(ctx context.Context, ids iter.Seq[store.BodyID]) ([]store.BodyID, error) {
+	list, err := s.listLost(ctx, func(ctx context.Context, limit int) ([]store.BodyID, error) {
+		return s.Replica.UnavailableAmong(ctx, ids, limit)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return list.Parse()
+}
+
+func (s NodeSource) lostBodies(ctx context.Context, _ admin.Empty) (admin.BodyList, error) {
+	return s.listLost(ctx, s.Replica.UnavailableBodies)
+}
+
 // maxLost bounds the number of lost message bodies that are reported to a backup.
 const maxLost = 1 << 20
 
-// lostBodies lists the message bodies that the state records as missing on every store node, and
-// that no witness has either, and the tiered ones that a repair has failed to read.
-func (s NodeSource) lostBodies(ctx context.Context, _ admin.Empty) (r admin.BodyList, err error) {
+// listLost lists the message bodies that the state records as missing on every store node, and
+// that no witness has either, and the tiered ones that a repair has failed to read. On an off-site
+// replica, searchReplica takes the place of the state's record.
+func (s NodeSource) listLost(ctx context.Context, searchReplica func(ctx context.Context, limit int) ([]store.BodyID, error)) (r admin.BodyList, err error) {
 	v := s.Replica.View()
 	defer v.Close()
 	unreadable, err := v.UnreadableTiered(maxLost)
@@ -101,7 +122,7 @@ func (s NodeSource) lostBodies(ctx context.Context, _ admin.Empty) (r admin.Body
 		r.Add(b.ID)
 	}
 	if s.Replica.Role() == store.RoleReplica {
-		ids, err := s.Replica.UnavailableBodies(ctx, maxLost)
+		ids, err := searchReplica(ctx, maxLost)
 		for _, id := range ids {
 			r.Add(id)
 		}

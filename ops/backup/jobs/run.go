@@ -135,7 +135,7 @@ func (x *run) work(ctx context.Context) error {
 		return x.restoreFromFolder(ctx)
 	}
 	repo, err := repository.Open(ctx, repository.Config{BackupPlace: at, Scratch: x.scratch(), Pacer: x.cfg.Pacer, Fence: x.fence,
-		CompareEvery: config.BackupVerifyAll.From(x.cfg.Lookup)})
+		CompareEvery: config.BackupVerifyAll.From(x.cfg.Lookup), Keep: x.retention().Last, OneJob: true})
 	if err != nil {
 		x.seen = &sighting{err: err}
 		return err

@@ -2,6 +2,8 @@ package jobs
 
 import (
 	"errors"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -59,5 +61,35 @@ func TestChangesAreTrackedOnlyWhileBackupsNeedThem(t *testing.T) {
 	_, err := s.a.SetTarget(t.Context(), admin.BackupTargetRequest{})
 	if s.ok(errors.Join(err, s.a.look(t.Context()))); tracksSince(nil) {
 		t.Error("changes are tracked without a target")
+	}
+}
+
+func TestKeptBackupsNeverShareOneBase(t *testing.T) {
+	s := newSite(t)
+	for _, service := range []*Service{s.a, s.b} {
+		service.cfg.Source = trackingSource{source{m: s.Machine}}
+		service.cfg.Lookup = func(name string) (string, bool) { return "3", name == "backup.keep" }
+	}
+	for _, fill := range []func(*storepb.Command){
+		func(c *storepb.Command) {
+			c.Op = &storepb.Command_RaiseVersion{RaiseVersion: &storepb.RaiseVersion{Version: store.FormatBackupDeltas}}
+		},
+		func(c *storepb.Command) { // a large base, so that the size of the deltas does not end the chain
+			c.Op = &storepb.Command_PutSecret{PutSecret: &storepb.PutSecret{Name: "large.key", Value: make([]byte, 30<<10)}}
+		},
+	} {
+		_, err := s.Propose(t.Context(), fill)
+		s.ok(err)
+	}
+	s.after(0, 0, 0)
+	for i := range 5 {
+		s.after(24*time.Hour, i+1, min(i+1, 3))
+		newest, err := s.a.OpenNewest(t.Context(), t.TempDir())
+		if s.ok(err); len(newest.Deltas) != i%2 {
+			t.Fatalf("backup %d has %d deltas", i+1, len(newest.Deltas))
+		}
+	}
+	if bases, err := os.ReadDir(filepath.Join(s.dir, "states")); err != nil || len(bases) != 2 {
+		t.Errorf("%d bases are kept (%v)", len(bases), err)
 	}
 }

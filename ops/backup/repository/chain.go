@@ -27,6 +27,9 @@ type Chain struct {
 	Deltas    []Delta    `json:"deltas,omitempty"` // oldest first
 	BaseTaken time.Time  `json:"base_taken,omitzero"`
 	Mark      state.Mark `json:"mark,omitzero"` // zero: the next backup is a base
+	// PackLists are the objects that list the backup's packs: those of the base, and then those that
+	// each delta has added.
+	PackLists []string `json:"pack_lists,omitempty"`
 	// LastEmail is the highest email id that had been assigned. The backup has the bodies of all
 	// emails up to it, except LostEmails.
 	LastEmail  store.EmailID   `json:"last_email,omitempty"`
@@ -64,7 +67,16 @@ func (s *Snapshot) hasRoomFor(next *state.Delta, now time.Time) bool {
 		deltaBytes, removed = deltaBytes+d.Bytes, removed+d.Removed
 	}
 	baseBytes := s.StateBytes - deltaBytes
-	return len(s.Deltas) < maxDeltas && now.Sub(s.BaseTaken) < maxBaseAge && deltaBytes <= baseBytes/2 && removed <= s.Messages/4
+	return len(s.Deltas) < s.repo.deltaLimit() && now.Sub(s.BaseTaken) < maxBaseAge && deltaBytes <= baseBytes/2 && removed <= s.Messages/4
+}
+
+// deltaLimit keeps a chain shorter than the series of backups that pruning keeps. One of these then
+// has another base, and survives damage to this one. If only one backup is kept, no limit can do that.
+func (r *Repository) deltaLimit() int {
+	if r.cfg.Keep <= 1 {
+		return maxDeltas
+	}
+	return min(maxDeltas, r.cfg.Keep-2)
 }
 
 // lacks reports whether a backup that continues s has to copy the body of an email.

@@ -33,7 +33,7 @@ func (r *Repository) inspected(ctx context.Context) ([]*Snapshot, error) {
 func (r *Repository) storedSizes(ctx context.Context) (map[string]int64, error) {
 	sizes := map[string]int64{}
 	for _, dir := range []string{packsDir, statesDir, deltasDir} {
-		there, err := r.objects.List(ctx, dir)
+		there, err := r.list(ctx, dir)
 		if err != nil {
 			return nil, err
 		}

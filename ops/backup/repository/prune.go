@@ -74,7 +74,7 @@ func (r *Repository) Prune(ctx context.Context, keep Retention) (pruned int, fre
 				return pruned, 0, denied
 			}
 		}
-		for _, name := range s.stateObjects() {
+		for _, name := range slices.Concat(s.stateObjects(), s.PackLists) {
 			needed[name] = true
 		}
 		for _, pack := range s.Packs {
@@ -106,8 +106,8 @@ func (r *Repository) stillOwned(ctx context.Context) error {
 
 // sweep takes indexes first: no backup builds on a pack without one, even if this writer stalls and removes the pack much later.
 func (r *Repository) sweep(ctx context.Context, needed map[string]bool) (freedBytes int64, err error) {
-	for _, dir := range []string{indexesDir, packsDir, statesDir, deltasDir, snapshotsDir} {
-		there, err := r.objects.List(ctx, dir)
+	for _, dir := range []string{indexesDir, packsDir, statesDir, deltasDir, listsDir, snapshotsDir} {
+		there, err := r.list(ctx, dir)
 		if err != nil {
 			return freedBytes, err
 		}
@@ -122,11 +122,4 @@ func (r *Repository) sweep(ctx context.Context, needed map[string]bool) (freedBy
 		}
 	}
 	return freedBytes, nil
-}
-
-func (r *Repository) remove(ctx context.Context, name string) error {
-	if err := r.cfg.Fence(ctx); err != nil {
-		return err
-	}
-	return r.objects.Delete(ctx, name)
 }

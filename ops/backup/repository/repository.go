@@ -30,9 +30,12 @@ const (
 	snapshotsDir = "snapshots/"
 	statesDir    = "states/"
 	deltasDir    = "deltas/" // older binaries do not know it, so they prune nothing there
+	listsDir     = "packlists/"
 	packsDir     = "packs/"
 	indexesDir   = "indexes/"
-	maxJSONBytes = 64 << 20
+	// maxJSONBytes bounds the label and the records, when written and when read. Only a record of a
+	// data format without pack lists grows with the mail, by about 100 bytes for each pack.
+	maxJSONBytes = 1 << 30
 )
 
 // Config says where a repository is and how it is worked on.
@@ -44,6 +47,11 @@ type Config struct {
 	PackBytes int64                       // at which a pack is ended; default 16 MiB
 	// CompareEvery is how often a backup with a delta is compared with the whole live state. 0: always.
 	CompareEvery time.Duration
+	// Keep is Retention.Last. Above 1, chains are so short that the kept backups have two bases.
+	Keep int
+	// OneJob promises that the Repository serves one job of the only writer, in one goroutine. It
+	// then reads each record once, and reuses listings until it writes.
+	OneJob bool
 }
 
 // Repository is an open one. It needs no closing.
@@ -54,6 +62,7 @@ type Repository struct {
 	label   label
 
 	labelRevision int
+	jobCache      *cache // with Config.OneJob
 }
 
 type label struct {
@@ -151,7 +160,7 @@ func (r *Repository) readLabel(ctx context.Context) error {
 func (r *Repository) checkEmpty(ctx context.Context) error {
 	there, err := r.objects.List(ctx, "")
 	for _, name := range slices.Sorted(maps.Keys(there)) {
-		ours := slices.Contains([]string{snapshotsDir, statesDir, deltasDir, packsDir, indexesDir}, strings.TrimSuffix(name, "/")+"/")
+		ours := slices.Contains([]string{snapshotsDir, statesDir, deltasDir, listsDir, packsDir, indexesDir}, strings.TrimSuffix(name, "/")+"/")
 		if !ours && !backup.OfFileSystem(name) && !strings.HasPrefix(name, labelName+objects.Unfinished) {
 			return backup.NotEmpty(r.cfg.Location, name)
 		}
@@ -164,10 +173,13 @@ func (r *Repository) putJSON(ctx context.Context, name string, v any) error {
 	if err != nil {
 		return err
 	}
+	if len(raw) > maxJSONBytes {
+		return store.Errorf(store.ErrTooLarge, "%s would have %d MiB, which is too large to be read again", name, len(raw)>>20)
+	}
 	if err := r.cfg.Fence(ctx); err != nil {
 		return err
 	}
-	return r.objects.Put(ctx, name, io.NewSectionReader(bytes.NewReader(raw), 0, int64(len(raw))))
+	return r.upload(ctx, name, io.NewSectionReader(bytes.NewReader(raw), 0, int64(len(raw))))
 }
 
 func (r *Repository) getJSON(ctx context.Context, name string, v any) error {

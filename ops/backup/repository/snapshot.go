@@ -40,8 +40,17 @@ type Snapshot struct {
 	// Sizes are the stored sizes of Packs, followed by those of State and Deltas. Older versions omit them.
 	Sizes []int64 `json:"sizes,omitempty"`
 
-	repo     *Repository
-	revision int
+	repo       *Repository
+	revision   int
+	brokenList string // one of PackLists that was found damaged when the record was loaded
+}
+
+// record is a Snapshot as it is stored. With PackLists, it omits Packs and their Sizes, and has its
+// State in Base. Version 0.2.0 would delete the packs that it does not see, but it refuses to prune
+// while it keeps a backup without a State.
+type record struct {
+	Snapshot
+	Base string `json:"base,omitempty"`
 }
 
 // envelope sums the bytes, not the fields, so that later programs can add some.
@@ -51,7 +60,11 @@ type envelope struct {
 }
 
 func (s *Snapshot) save(ctx context.Context) error {
-	raw, err := json.Marshal(s)
+	stored := record{Snapshot: *s}
+	if len(s.PackLists) > 0 {
+		stored.Base, stored.State, stored.Packs, stored.Sizes = s.State, "", nil, s.Sizes[len(s.Packs):]
+	}
+	raw, err := json.Marshal(stored)
 	if err != nil {
 		return err
 	}
@@ -59,7 +72,7 @@ func (s *Snapshot) save(ctx context.Context) error {
 	return s.repo.revise(ctx, snapshotsDir+s.ID, &s.revision, envelope{raw, sum[:]})
 }
 
-func (s *Snapshot) load(ctx context.Context) error {
+func (s *Snapshot) load(ctx context.Context, c *cache) error {
 	var e envelope
 	err := s.repo.reread(ctx, func() error {
 		name := revisionName(snapshotsDir+s.ID, s.revision)
@@ -75,25 +88,38 @@ func (s *Snapshot) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(e.Snapshot, s)
+	stored := record{Snapshot: *s}
+	if err := json.Unmarshal(e.Snapshot, &stored); err != nil {
+		return err
+	}
+	if *s = stored.Snapshot; len(s.PackLists) == 0 {
+		return nil
+	}
+	s.State = stored.Base
+	return s.resolvePacks(ctx, c)
 }
 
 // snapshots come newest first. One whose record is damaged has no State.
 func (r *Repository) snapshots(ctx context.Context) (all []*Snapshot, err error) {
 	there, err := r.objects.List(ctx, snapshotsDir)
-	revisions, names := latestRevisions(there), map[string]string{}
+	revisions, names, c := latestRevisions(there), map[string]string{}, r.cache()
 	for _, name := range slices.Backward(slices.Sorted(maps.Keys(revisions))) {
 		id := strings.TrimPrefix(name, snapshotsDir)
 		taken, err := TimeOf(id)
 		if err != nil {
 			continue
 		}
-		s := &Snapshot{Backup: admin.Backup{ID: id, Taken: taken}, repo: r, revision: revisions[name]}
-		if err := s.load(ctx); err != nil {
-			return nil, err
+		object := revisionName(name, revisions[name])
+		s, ok := c.records[object] // a copy, which the caller may change
+		if !ok {
+			s = Snapshot{Backup: admin.Backup{ID: id, Taken: taken}, repo: r, revision: revisions[name]}
+			if err := s.load(ctx, c); err != nil {
+				return nil, err
+			}
+			share(names, s.Packs)
+			c.records[object] = s
 		}
-		share(names, s.Packs)
-		all = append(all, s)
+		all = append(all, &s)
 	}
 	return all, err
 }
@@ -192,13 +218,20 @@ func (s *Snapshot) checkRecord() error {
 
 // EachBody implements backup.Reader. It tells of damaged packs when it has read the others.
 func (s *Snapshot) EachBody(ctx context.Context, ids backup.IDs, put backup.PutBody) error {
-	w, err := want(s.repo.cfg.Scratch, func(add state.EmailFunc) error {
+	return s.EachListedBody(ctx, func(add func(store.BodyID) error) error {
 		for _, id := range ids {
-			if err := add(0, id); err != nil {
+			if err := add(id); err != nil {
 				return err
 			}
 		}
 		return nil
+	}, put)
+}
+
+// EachListedBody implements backup.ListReader.
+func (s *Snapshot) EachListedBody(ctx context.Context, list backup.BodyList, put backup.PutBody) error {
+	w, err := want(s.repo.cfg.Scratch, func(add state.EmailFunc) error {
+		return list(func(id store.BodyID) error { return add(0, id) })
 	})
 	if err != nil {
 		return err

@@ -82,10 +82,10 @@ func (r *Repository) put(ctx context.Context, name string, d *draft) (whole stri
 	if strings.HasSuffix(name, "/") {
 		name += fmt.Sprintf("%x-%.8s", d.digest.Sum(nil), strings.ToLower(rand.Text()))
 	}
-	return name, sizeBytes, r.objects.Put(ctx, name, io.NewSectionReader(d.file, 0, sizeBytes))
+	return name, sizeBytes, r.upload(ctx, name, io.NewSectionReader(d.file, 0, sizeBytes))
 }
 
-var objectName = regexp.MustCompile(`^(states|deltas|packs|indexes)/[0-9a-f]{64}-[a-z2-7]{8}$`)
+var objectName = regexp.MustCompile(`^(states|deltas|packlists|packs|indexes)/[0-9a-f]{64}-[a-z2-7]{8}$`)
 
 // get reads a state or a pack. All of it is fetched first, which tells damage from a broken line, and lets no wrong byte out.
 func (r *Repository) get(ctx context.Context, name string) (io.ReadCloser, error) {
@@ -124,11 +124,16 @@ func (r *Repository) reread(ctx context.Context, read func() error) error {
 }
 
 func (r *Repository) fetch(ctx context.Context, name string, to *os.File) error {
-	if !objectName.MatchString(name) {
-		return damage{name}
-	}
 	if err := to.Truncate(0); err != nil {
 		return err
+	}
+	return r.download(ctx, name, io.NewOffsetWriter(to, 0))
+}
+
+// download copies an object as it is stored, and compares it with the digest in its name.
+func (r *Repository) download(ctx context.Context, name string, to io.Writer) error {
+	if !objectName.MatchString(name) {
+		return damage{name}
 	}
 	content, err := r.objects.Get(ctx, name)
 	if errors.Is(err, store.ErrNotFound) {
@@ -138,7 +143,7 @@ func (r *Repository) fetch(ctx context.Context, name string, to *os.File) error 
 		return err
 	}
 	defer content.Close()
-	return copyChecked(io.NewOffsetWriter(to, 0), r.cfg.Pacer.Reader(ctx, content), name)
+	return copyChecked(to, r.cfg.Pacer.Reader(ctx, content), name)
 }
 
 // copyChecked copies a state or a pack, and compares it with the digest in its name.

@@ -6,11 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"log/slog"
-	"maps"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorumail/quorumail/ops/admin"
@@ -24,6 +23,12 @@ type Source interface {
 	backup.StateSource
 	// OpenBody reads a container. When it fails with blob.ErrCorrupt, the next call reads another node's copy.
 	OpenBody(context.Context, store.BodyID) (io.ReadCloser, int64, error)
+}
+
+// SelectiveSource is a Source that need not search all its bodies to tell which of a few are lost.
+type SelectiveSource interface {
+	// LostAmong is Lost, but may leave out the bodies that are not among ids.
+	LostAmong(ctx context.Context, ids iter.Seq[store.BodyID]) ([]store.BodyID, error)
 }
 
 // readAttempts is how often a body is asked for.
@@ -42,6 +47,7 @@ func (r *Repository) Take(ctx context.Context, src Source, now time.Time, log *s
 	t := &taker{src: src, earlier: earlier, log: log, lost: map[store.BodyID]bool{}, broken: map[string]bool{},
 		Snapshot: &Snapshot{Backup: admin.Backup{ID: now.Format(idLayout), Taken: now}, repo: r}}
 	if err := backup.Holding(ctx, src, log, t.copy); err != nil {
+		t.discardMetadata(ctx)
 		return nil, err
 	}
 	return t.Snapshot, t.save(ctx)
@@ -57,6 +63,9 @@ type taker struct {
 	lost    map[store.BodyID]bool
 	wanted  *wanted        // with a delta, only the bodies that the previous backup lacks
 	next    *missingCursor // in wanted
+
+	metadata []string // the base or delta, and the pack list, that this backup has uploaded
+	dropped  []string // packs that have wanted bodies, but too few to be worth sharing
 
 	uncheckedBytes int // of paceSorting
 }
@@ -79,7 +88,17 @@ func (t *taker) copy(ctx context.Context) (err error) {
 	for _, name := range t.objects() {
 		t.Sizes = append(t.Sizes, t.stored[name])
 	}
-	return nil
+	return t.writePackList(ctx)
+}
+
+// discardMetadata deletes what a failed backup has uploaded, except the packs, which the next
+// attempt uses. Pruning would do it too, but runs only after a backup has succeeded.
+func (t *taker) discardMetadata(ctx context.Context) {
+	for _, name := range t.metadata {
+		if err := t.repo.remove(ctx, name); err != nil && ctx.Err() == nil {
+			t.log.Warn("failed to delete an object of a failed backup", "pkg", "repository", "object", name, "err", err)
+		}
+	}
 }
 
 // takeStock finds out which objects the target has, and which of them are damaged.
@@ -99,7 +118,7 @@ func (t *taker) isBroken(name string) bool { return t.broken[name] }
 
 // copyBodies copies in order of arrival, which is how nodes and the object-store tier keep bodies.
 func (t *taker) copyBodies(ctx context.Context) error {
-	lost, err := t.src.Lost(ctx)
+	lost, err := t.askLost(ctx)
 	if err != nil {
 		return err
 	}
@@ -122,6 +141,14 @@ func (t *taker) copyBodies(ctx context.Context) error {
 	return nil
 }
 
+// askLost returns the bodies that the source cannot supply. A delta wants few, and asks only for those.
+func (t *taker) askLost(ctx context.Context) ([]store.BodyID, error) {
+	if src, ok := t.src.(SelectiveSource); ok && len(t.Deltas) > 0 {
+		return src.LostAmong(ctx, t.wanted.eachMissing)
+	}
+	return t.src.Lost(ctx)
+}
+
 // noteLost records the bodies that the backup lacks, so that the next one tries them again.
 func (t *taker) noteLost() {
 	if t.Lost = t.wanted.left; t.Lost > maxLostEmails {
@@ -133,7 +160,7 @@ func (t *taker) noteLost() {
 }
 
 // write makes an object of what fill writes.
-func (t *taker) write(ctx context.Context, name string, fill func(io.Writer) error) (string, error) {
+func (t *taker) write(ctx context.Context, dirOrName string, fill func(io.Writer) error) (string, error) {
 	d, err := t.repo.newDraft()
 	if err != nil {
 		return "", err
@@ -142,58 +169,13 @@ func (t *taker) write(ctx context.Context, name string, fill func(io.Writer) err
 	if err := fill(d); err != nil {
 		return "", err
 	}
-	name, size, err := t.repo.put(ctx, name, d)
+	name, size, err := t.repo.put(ctx, dirOrName, d)
+	if name != "" && slices.Contains([]string{statesDir, deltasDir, listsDir}, dirOrName) {
+		t.metadata = append(t.metadata, name)
+	}
 	t.AddedBytes += size
 	t.stored[name] = size
 	return name, err
-}
-
-// sharePacks takes in the packs that are there and worth it, also those of a backup that was cut off.
-func (t *taker) sharePacks(ctx context.Context) error {
-	for _, pack := range t.candidatePacks() {
-		entries, err := t.repo.readIndex(ctx, pack)
-		if err != nil {
-			return err
-		}
-		if t.worthSharing(entries) {
-			t.Packs = append(t.Packs, pack)
-			t.wanted.tick(entries...)
-		}
-	}
-	return nil
-}
-
-// candidatePacks returns the packs that may have wanted bodies. A backup with a delta keeps the packs
-// of the previous one without reading their indexes, and looks only at those that no backup names.
-func (t *taker) candidatePacks() []string {
-	packs := maps.Clone(t.stored)
-	maps.DeleteFunc(packs, func(name string, _ int64) bool {
-		return !strings.HasPrefix(name, packsDir) || !objectName.MatchString(name) || t.broken[name]
-	})
-	if len(t.Deltas) > 0 {
-		for _, s := range t.earlier {
-			for _, pack := range s.Packs {
-				delete(packs, pack)
-			}
-		}
-	}
-	return slices.Sorted(maps.Keys(packs))
-}
-
-// worthSharing is false for a pack that is mostly deleted mail. The rest is copied anew, so that the pack goes with the last backup that names it.
-func (t *taker) worthSharing(entries []entry) bool {
-	var live, all int64
-	for _, e := range entries {
-		all += e.sizeBytes
-		if !t.wanted.lacks(e) {
-			continue
-		}
-		if t.lost[e.id] {
-			return true // it has the last copy
-		}
-		live += e.sizeBytes
-	}
-	return 2*live > all
 }
 
 // more moves on to the next body that has to be copied.
@@ -207,25 +189,29 @@ func (t *taker) more() bool {
 	return false
 }
 
+// writePack writes a pack of the next bodies, unless it turns out that none has to be copied.
 func (t *taker) writePack(ctx context.Context, spool *os.File) error {
+	buffer := make([]byte, 32<<10)
+	e, ok, err := t.spoolNext(ctx, spool, buffer)
+	if !ok {
+		return err
+	}
 	var index bytes.Buffer
-	pack, err := t.write(ctx, packsDir, func(w io.Writer) error {
-		buffer := make([]byte, 32<<10)
-		for size := int64(0); size < t.repo.cfg.PackBytes && t.more(); {
-			e, err := t.spoolBody(ctx, t.next.body, spool, buffer)
-			if err != nil {
-				return err
-			}
+	pack, err := t.write(ctx, packsDir, func(w io.Writer) (err error) {
+		for size := int64(0); ok; {
 			if _, err := io.MultiWriter(w, &index).Write(e.encode()); err != nil {
 				return err
 			}
 			if _, err := io.CopyBuffer(w, io.NewSectionReader(spool, 0, e.sizeBytes), buffer); err != nil {
 				return err
 			}
-			size += e.sizeBytes
 			t.wanted.tick(e)
+			if size += e.sizeBytes; size >= t.repo.cfg.PackBytes {
+				break
+			}
+			e, ok, err = t.spoolNext(ctx, spool, buffer)
 		}
-		return nil
+		return err
 	})
 	if err != nil {
 		return err
@@ -233,6 +219,23 @@ func (t *taker) writePack(ctx context.Context, spool *os.File) error {
 	t.Packs = append(t.Packs, pack)
 	_, err = t.write(ctx, indexOf(pack), func(w io.Writer) error { _, err := index.WriteTo(w); return err })
 	return err
+}
+
+// spoolNext reads the next body that has to be copied, and reports whether there was one. If the
+// source fails, as it does for tiered bodies while the object store is down, the backup falls back
+// on the packs that it meant to drop.
+func (t *taker) spoolNext(ctx context.Context, spool *os.File, buffer []byte) (e entry, ok bool, err error) {
+	for t.more() {
+		e, err = t.spoolBody(ctx, t.next.body, spool, buffer)
+		if err == nil || len(t.dropped) == 0 || ctx.Err() != nil {
+			return e, err == nil, err
+		}
+		t.log.Warn("failed to read a message for a backup; keeping the packs of mostly deleted mail", "pkg", "repository", "err", err)
+		if err := t.shareDropped(ctx); err != nil {
+			return e, false, err
+		}
+	}
+	return e, false, nil
 }
 
 // spoolBody keeps a body out of the pack until its end, where a corrupt copy shows.

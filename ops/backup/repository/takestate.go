@@ -40,12 +40,15 @@ func (t *taker) copyState(ctx context.Context) error {
 	if err := t.markPosition(v); err != nil {
 		return err
 	}
-	delta, err := t.chooseDelta(ctx, v)
+	delta, err := t.changesSinceNewest(ctx, v)
 	if err != nil {
 		return err
 	}
 	if delta == nil {
 		return t.copyBase(ctx, t.paced(ctx, v.WriteCheckpoint))
+	}
+	if !t.earlier[0].hasRoomFor(delta, t.Taken) {
+		return t.endChain(ctx, v, delta)
 	}
 	return t.copyDelta(ctx, v, delta)
 }
@@ -68,9 +71,9 @@ func (t *taker) markPosition(v *state.View) error {
 	return err
 }
 
-// chooseDelta returns the changes since the newest backup, or nil if a base must be written. It
-// does not go back to an older backup, so that a base follows any failed verification.
-func (t *taker) chooseDelta(ctx context.Context, v *state.View) (*state.Delta, error) {
+// changesSinceNewest returns the changes since the newest backup, or nil if it cannot be continued.
+// It does not go back to an older backup, so that a base follows any failed verification.
+func (t *taker) changesSinceNewest(ctx context.Context, v *state.View) (*state.Delta, error) {
 	if len(t.earlier) == 0 || t.Mark == (state.Mark{}) {
 		return nil, nil
 	}
@@ -82,9 +85,6 @@ func (t *taker) chooseDelta(ctx context.Context, v *state.View) (*state.Delta, e
 	if err != nil {
 		t.log.Info("copying the whole state for a backup", "pkg", "repository", "reason", err)
 		return nil, ctx.Err()
-	}
-	if !newest.hasRoomFor(delta, t.Taken) {
-		return nil, nil
 	}
 	return delta, nil
 }
@@ -107,11 +107,7 @@ func (t *taker) copyBase(ctx context.Context, checkpoint io.ReadCloser) (err err
 func (t *taker) copyDelta(ctx context.Context, v *state.View, delta *state.Delta) (err error) {
 	parent := t.earlier[0]
 	d := Delta{Taken: t.Taken, Removed: delta.Removed}
-	encoded := t.paced(ctx, func(w io.Writer) error {
-		return backup.WithKeyStore(t.repo.cfg.Scratch, func(scratch kv.Store) error {
-			return delta.Encode(w, state.DeltaOptions{Scratch: scratch, Emails: parent.LostEmails, Pace: func(n int) error { return t.paceSorting(ctx, n) }})
-		})
-	})
+	encoded := t.encode(ctx, delta)
 	defer encoded.Close()
 	d.Name, err = t.write(ctx, deltasDir, func(w io.Writer) (err error) {
 		t.wanted, err = parent.wantedAfter(io.TeeReader(encoded, io.MultiWriter(w, (*byteCount)(&d.Bytes))))
@@ -122,8 +118,17 @@ func (t *taker) copyDelta(ctx context.Context, v *state.View, delta *state.Delta
 	}
 	t.State, t.BaseTaken, t.Deltas = parent.State, parent.BaseTaken, append(slices.Clip(parent.Deltas), d)
 	t.StateBytes, t.Messages = parent.StateBytes+d.Bytes, parent.Messages+delta.Added-delta.Removed
-	t.Packs = slices.Clip(parent.Packs)
+	t.Packs, t.PackLists = slices.Clip(parent.Packs), slices.Clip(parent.PackLists)
 	return err
+}
+
+// encode streams the changes since the newest backup.
+func (t *taker) encode(ctx context.Context, delta *state.Delta) io.ReadCloser {
+	return t.paced(ctx, func(w io.Writer) error {
+		return backup.WithKeyStore(t.repo.cfg.Scratch, func(scratch kv.Store) error {
+			return delta.Encode(w, state.DeltaOptions{Scratch: scratch, Emails: t.earlier[0].LostEmails, Pace: func(n int) error { return t.paceSorting(ctx, n) }})
+		})
+	})
 }
 
 // paceSorting also watches the scratch directory, which the sorted keys fill.

@@ -31,7 +31,10 @@ func (s *Snapshot) Verify(ctx context.Context, now time.Time, trust time.Duratio
 	if i := slices.IndexFunc(all, (*Snapshot).Good); i >= 0 && now.Sub(all[i].ReadWhole).Abs() < trust && s.liveDigest() == nil {
 		trusted = all[i]
 	}
-	if err = s.rehearse(ctx, trusted); err == nil {
+	if err = s.checkPackLists(all); err == nil {
+		err = s.rehearse(ctx, trusted)
+	}
+	if err == nil {
 		s.Verified, s.ReadWhole, s.Damaged, s.Broken = now.UTC(), trusted.ReadWhole.UTC(), false, nil
 	}
 	if s.repo.cfg.Fence == nil {
@@ -45,6 +48,16 @@ func (s *Snapshot) Verify(ctx context.Context, now time.Time, trust time.Duratio
 		return err
 	}
 	return s.save(ctx)
+}
+
+// checkPackLists fails if the stored form of s, which is among loaded, has a damaged pack list.
+func (s *Snapshot) checkPackLists(loaded []*Snapshot) error {
+	for _, stored := range loaded {
+		if stored.ID == s.ID && stored.brokenList != "" {
+			return damage{stored.brokenList}
+		}
+	}
+	return nil
 }
 
 // liveDigest returns the digest of the node's checkpoint, if Take has read that for comparison.
@@ -182,8 +195,9 @@ func (s *Snapshot) rehearsePack(ctx context.Context, pack string, w *wanted) err
 // noteDamage marks every backup that needs one of the objects.
 func noteDamage(ctx context.Context, all []*Snapshot, broken damage) error {
 	for _, s := range all {
+		needed := append(s.objects(), s.PackLists...)
 		news := slices.DeleteFunc(slices.Clone(broken), func(name string) bool {
-			return slices.Contains(s.Broken, name) || !slices.Contains(s.stateObjects(), name) && !slices.Contains(s.Packs, name)
+			return slices.Contains(s.Broken, name) || !slices.Contains(needed, name)
 		})
 		if len(news) == 0 {
 			continue

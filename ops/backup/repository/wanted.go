@@ -105,6 +105,13 @@ func (w *wanted) tick(entries ...entry) {
 	}
 }
 
+// eachMissing is the bodies that have not been found, as an iter.Seq.
+func (w *wanted) eachMissing(yield func(store.BodyID) bool) {
+	for c := w.missing(); c.more() && yield(c.body); {
+		c.skip()
+	}
+}
+
 // missingCursor walks the bodies that have not been found, in the order of the list.
 type missingCursor struct {
 	w        *wanted

@@ -110,6 +110,8 @@ func TestChangesNameWhatTheyAffect(t *testing.T) {
 		{"2fa-redirect", 8, answers{"account.list": an, "sieve.list": `[{"name":"s"}]`}, unaffected},
 		{"active-directory", 8, answers{"directory.list": `[{"name":"hq","settings":{"preset":"ad"}},{"name":"lab","settings":{"preset":"openldap"}}]`}, "directory hq"},
 		{"scram-iterations", 8, answers{"account.list": an, "settings": `[{"name":"auth.scram_iterations","value":"4096","set":true}]`}, unaffected},
+		{"backup-rate", 8, nil, "setting backup.rate"},
+		{"backup-rate", 8, answers{"settings": `[{"name":"backup.rate","value":"20MiB","set":true}]`}, unaffected},
 		{"backup-target", 8, answers{"backup.list": `{"location":"/var/tmp/mail"}`}, "/var/tmp/mail"},
 		{"backup-target", 8, answers{"backup.list": `{"location":"s3://bucket/mail"}`}, unaffected},
 		{"prefer-ipv4", 8, nil, "2001:db8::1"},

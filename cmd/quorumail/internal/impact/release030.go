@@ -154,6 +154,11 @@ func operationChangesIn030() []change {
 		action:  "Move the backups to another disk or to S3 with `quorumail backup target`.",
 		affects: riskyBackupTarget,
 	}, {
+		code: "backup-rate", changelog: []string{"`backup.rate` defaults to 0"},
+		what:    "Backups are no longer limited to 16 MiB/s. They slow down when clients would wait, but may fill your internet link.",
+		action:  "To keep the limit, run `quorumail set backup.rate 16MiB`.",
+		affects: atDefault(config.BackupRate.Setting),
+	}, {
 		code: "busy-stop", changelog: []string{"A stop can take up to 90 seconds longer"},
 		what:    "A stop lets the commands of busy clients finish, which can take up to 90 seconds.",
 		action:  "Raise the stop timeout of your service manager or container to 150 seconds.",
