@@ -71,7 +71,10 @@ func (n *Node) handleSnapshotNeeded(ctx context.Context, leader ServerID, raw []
 		return json.Marshal(pullState{Push: true})
 	}
 	n.pull.order.Store(order)
-	if n.hasCommitted(order.Index, order.Term) && !broken.On(broken.SnapshotUnneeded) {
+	if n.hasCommitted(order.Index, order.Term) {
+		if broken.On(broken.SnapshotUnneeded) {
+			return nil, errNotNeeded
+		}
 		return json.Marshal(pullState{Index: order.Index, Term: order.Term}) // see skipCheckpoint
 	}
 	task.Wake(n.pull.wake)

@@ -175,6 +175,11 @@ func (s *sim) snapshotOverUnappliedMail(leader, n *simNode) {
 	for _, b := range behind {
 		b.startAfter(0)
 	}
+	// They cannot pull their snapshots either, so the leader pushes them after a while.
+	applied := leader.status().Applied
+	s.passUntil(30*time.Second, func() bool {
+		return !slices.ContainsFunc(behind, func(b *simNode) bool { return b.status().Applied < applied })
+	})
 	s.flood(leader, 5)()
 	s.truncateLogs(without(voters, n)...)
 	n.startAfter(0)
