@@ -251,3 +251,9 @@ func TestNewRefusesIncompleteConfig(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// known is store.ErrNotFound for a body that the state has no message for.
+func (r *Replica) known(id store.BodyID) error {
+	_, err := r.locate(id)
+	return err
+}
