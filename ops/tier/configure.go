@@ -179,6 +179,7 @@ func checkUnused(ctx context.Context, b objects.Bucket, mayHavePacks bool) error
 	} else if packs, err := b.List(ctx, packsDir); err != nil {
 		return err
 	} else {
+		maps.DeleteFunc(packs, isTestObject) // left by an earlier attempt that was interrupted
 		maps.Copy(top, packs)
 	}
 	if len(top) > 0 {
@@ -187,10 +188,18 @@ func checkUnused(ctx context.Context, b objects.Bucket, mayHavePacks bool) error
 	return nil
 }
 
+// testObjectBytes is less than any pack has.
+const testObjectBytes = 26
+
+func isTestObject(name string, sizeBytes int64) bool {
+	_, namedLikePack := epochOf(name)
+	return namedLikePack && sizeBytes == testObjectBytes
+}
+
 // tryAccess finds a missing permission now, and not months later when the first mail is due. Its object
 // is named like a pack, so that it is collected as an orphan after a crash.
 func tryAccess(ctx context.Context, b objects.Bucket, epoch uint64) error {
-	name, content := packName(epoch), []byte(rand.Text())
+	name, content := packName(epoch), []byte(rand.Text()[:testObjectBytes])
 	if err := putBytes(ctx, b, name, content); err != nil {
 		return fmt.Errorf("write a test object: %w", err)
 	}
