@@ -61,6 +61,10 @@ func (n *followUps) addRemains(r offline.Remains, survivor string) {
 	} else {
 		n.add("backups-paused", "Scheduled backups are paused. If the former cluster is permanently gone, take over its target; otherwise set a new one:", n.command(adoptArgs(r)))
 	}
+	if r.TierLocation != "" {
+		n.add("tier", fmt.Sprintf("No mail moves to the object store at %s. If the former cluster is permanently gone, and its mail has been merged, take the object store over:", r.TierLocation),
+			n.command("tier adopt"))
+	}
 	nodes := "This node has no redundancy."
 	if len(r.Nodes) > 1 {
 		others := slices.DeleteFunc(slices.Clone(r.Nodes), func(name string) bool { return name == survivor })

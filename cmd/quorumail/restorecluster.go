@@ -149,7 +149,7 @@ func (r *clusterRestore) startOver(ctx context.Context, extra ...string) []strin
 
 func (r *clusterRestore) addSteps(ctx context.Context, steps *followUps, result offline.Result) {
 	if len(result.LostSecrets) > 0 {
-		steps.add("secrets", fmt.Sprintf("These secrets were not restored because the former cluster's %s is missing: %s. Recreate them (quorumail dkim rotate, quorumail route set). If you have that file, restore again instead, before new mail arrives:",
+		steps.add("secrets", fmt.Sprintf("These secrets were not restored because the former cluster's %s is missing: %s. Recreate them (quorumail dkim rotate, quorumail route set, quorumail tier set). If you have that file, restore again instead, before new mail arrives:",
 			seal.File, strings.Join(result.LostSecrets, ", ")), r.startOver(ctx, "--secrets-key", "FILE")...)
 	}
 	steps.addRemains(result.Remains, "")

@@ -19,6 +19,7 @@ type Remains struct {
 	BackupEncrypted bool     `json:"paused_backup_encrypted"`
 	Nodes           []string `json:"former_nodes"`
 	FrontEnds       []string `json:"former_frontends"`
+	TierLocation    string   `json:"read_only_tier,omitempty"` // the former cluster's object store
 }
 
 // readNodes needs the state of the former cluster, because the new one has forgotten its members.
@@ -41,6 +42,13 @@ func (r *Remains) read(v *state.View) error {
 	r.Format = record.Version
 	if r.BackupTarget, r.BackupEncrypted, err = jobs.TargetIn(v); err != nil {
 		return err
+	}
+	tier, err := v.Tier()
+	if err != nil {
+		return err
+	}
+	if !tier.Target.GetRecalling() {
+		r.TierLocation = tier.Target.GetLocation()
 	}
 	fronts, err := gateway.RegisteredNames(v)
 	if err != nil {
