@@ -108,14 +108,14 @@ sim-bites: ## show that the simulator catches each broken build and each past sn
 	@bin/sim-broken -test.run '^TestSimulatorCatchesBrokenBuilds$$/$(BITE)' $(SIM_FLAGS) -sim.seeds $(or $(SEEDS),1-2000) -sim.bites -sim.repeat $(or $(REPEAT),5)
 
 # SHAPE chooses the cluster of the next three targets, and TIME how long they inject faults. The
-# clients of a replica's cluster pause, or they would write more than its link carries.
+# clients of a replica's cluster pause, or they would write more than its link carries. TIER=1 adds an object store.
 SHAPE         ?= three
 SHAPE_three    = --nodes 3
 SHAPE_witness  = --nodes 2 --witness
 SHAPE_replica  = --nodes 3 --replica --pause 100ms
-JEPSEN_RUN     = bin/jepsen run $(or $(SHAPE_$(SHAPE)),$(error SHAPE must be three, witness or replica)) --nemesis all --essential-first --processes 3
+JEPSEN_RUN     = bin/jepsen run $(or $(SHAPE_$(SHAPE)),$(error SHAPE must be three, witness or replica)) --nemesis all --essential-first --processes 3 $(if $(TIER),--tier)
 
-jepsen: jepsen-build ## inject the essential faults into a cluster, then random ones, for 5 minutes; SHAPE=three, witness or replica
+jepsen: jepsen-build ## inject the essential faults into a cluster, then random ones, for 5 minutes; SHAPE=three, witness or replica; TIER=1
 	$(JEPSEN_RUN) --checks --rules --time $(or $(TIME),5m)
 
 jepsen-frontend: jepsen-build ## the same with all clients behind a front end, which also gets faults
@@ -124,8 +124,8 @@ jepsen-frontend: jepsen-build ## the same with all clients behind a front end, w
 jepsen-long: jepsen-build ## the essential faults, then every fault, then pairs of faults, for TIME (1h), with clients that pause
 	$(JEPSEN_RUN) --pairs --time $(or $(TIME),1h) --hold 3s --pause 300ms
 
-jepsen-ci: jepsen-build ## 3 minutes of faults: three nodes with a fixed seed, then two nodes, a witness and a replica
-	bin/jepsen run --nemesis kill,partition,power,drain,dns,sites --time 65s --processes 3 --hold 3s --seed 1
+jepsen-ci: jepsen-build ## 3 minutes of faults: three nodes and an object store with a fixed seed, then two nodes, a witness and a replica
+	bin/jepsen run $$(.ci/tools has_seaweedfs && echo --tier) --nemesis kill,partition,power,drain,dns,sites,tier-quick --time 65s --processes 3 --hold 3s --seed 1
 	bin/jepsen run --nodes 2 --witness --replica --checks --rules --nemesis 'kill,partition,power,drain,dns,sites,scanner,replica,witness elected' --time 60s --processes 3 --hold 3s --pause 100ms
 
 jepsen-bites: ## show that the fault tests catch builds with a safety measure removed; 5 to 10 minutes

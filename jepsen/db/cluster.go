@@ -41,6 +41,7 @@ type Config struct {
 	Install         bool                                   // machines are set up by "init" and "join", which write the configuration: Node.Install takes the place of Setup
 	Witness         bool                                   // one of the lab's nodes is a witness
 	Replica         bool                                   // one of the lab's nodes is an off-site replica, behind a slow and lossy link
+	Tier            bool                                   // the cluster gets an object store, which a recovered node must adopt
 }
 
 func (c Config) withDefaults() Config {

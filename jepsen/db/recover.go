@@ -58,7 +58,7 @@ func (c *Cluster) LoseMajority(ctx context.Context, stays *Node) error {
 			return err
 		}
 	}
-	return nil
+	return c.adoptTier(ctx)
 }
 
 // recover makes a stopped node a cluster of one, and starts it.

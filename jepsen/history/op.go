@@ -130,6 +130,18 @@ const (
 	RecoveryPoint = "recovery point" // At is the time up to which the product says that the replica has all mail
 )
 
+// Kinds of Notes about reading mail.
+const (
+	Unreadable = "unreadable" // a node refused to send the body of a message that it had just listed
+	Tiered     = "tiered"     // Index is the number of messages in the object store at the end
+)
+
+// The beginnings of the names of faults in a run with an object store.
+const (
+	ObjectStore  = "object store "  // the store fails
+	LeaderKilled = "leader killed " // in a step of its work on the tier
+)
+
 // Run says how a history was made.
 type Run struct {
 	Seed     uint64        `json:"seed"`

@@ -19,8 +19,10 @@ type spoiling struct {
 
 // clockFaults give processes wall clocks of their own.
 func clockFaults() []Fault {
+	jumps := onClock("clock jumps", func(r *rand.Rand) spoiling { return jump(time.Duration(r.IntN(7200)-3600) * time.Second) })
+	jumps.StallsTier = true // mail moves in the order of its arrival, and the leader waits up to an hour for an arrival in the future
 	return []Fault{
-		onClock("clock jumps", func(r *rand.Rand) spoiling { return jump(time.Duration(r.IntN(7200)-3600) * time.Second) }),
+		jumps,
 		onClock("clock jumps by days", func(r *rand.Rand) spoiling { return jump(time.Duration(r.IntN(120)-60) * 24 * time.Hour) }),
 		onClock("clock strobes", func(r *rand.Rand) spoiling {
 			by := time.Duration(1+r.IntN(30)) * time.Second

@@ -9,14 +9,15 @@ import (
 // All is every fault that there is.
 func All() []Fault {
 	return slices.Concat(processFaults(), powerFaults(), networkFaults(), diskFaults(), rotFaults(), clockFaults(), resourceFaults(), memberFaults(), addressFaults(), upgradeFaults(), aimedFaults(), nameServerFaults(), siteFaults(),
-		scannerFaults(), maintenanceFaults(), witnessFaults(), replicaFaults())
+		scannerFaults(), maintenanceFaults(), witnessFaults(), replicaFaults(), tierFaults())
 }
 
 // sets are names for several faults.
 var sets = map[string][]string{
 	"none": {},
 	"essential": {"kill leader", "power loss of one", "isolate leader", "power loss of all", "pause leader", "wipe and replace", "disk full on one",
-		"witness elected", "witness's disk full", "store node down and then the other's disk lost", "replica's link is down"},
+		"witness elected", "witness's disk full", "store node down and then the other's disk lost", "replica's link is down",
+		"object store hangs", "leader killed during commit", "object store loses objects"},
 	"kill":      {"kill one", "kill leader", "kill two", "kill all", "kill again and again"},
 	"pause":     {"pause one", "pause leader"},
 	"power":     {"power loss of one", "power loss of the leader", "power loss of all", "power loss of a minority behind a partition"},
@@ -38,8 +39,18 @@ var sets = map[string][]string{
 	"upgrade": {"upgrade or downgrade one", "rolling downgrade and upgrade", "rolling upgrade"},
 	"witness": {"store node down and then the other's disk lost", "witness elected", "witness's disk full"},
 	"replica": {"replica's link is down", "replica's link is congested"},
-	"replace": {"wipe and replace", "replace a running node"},
-	"member":  {"wipe and replace", "replace a running node", "join and leave", "kill during join", "disks of a majority lost"},
+	"tier":    namesOf(tierFaults()),
+	// The faults of the tier that take no longer than others: the rest wait for a repack or a backup.
+	"tier-quick": {"object store hangs", "object store returns errors", "object store cuts bodies short", "leader killed after upload", "leader killed during commit"},
+	"replace":    {"wipe and replace", "replace a running node"},
+	"member":     {"wipe and replace", "replace a running node", "join and leave", "kill during join", "disks of a majority lost"},
+}
+
+func namesOf(faults []Fault) (out []string) {
+	for _, f := range faults {
+		out = append(out, f.Name)
+	}
+	return out
 }
 
 // Essential returns those of the faults that belong to the group "essential", in the group's order.
@@ -54,14 +65,11 @@ func Essential(faults []Fault) (out []Fault) {
 
 // Names lists the faults and the sets of faults.
 func Names() (faults, groups []string) {
-	for _, f := range All() {
-		faults = append(faults, f.Name)
-	}
 	for name := range sets {
 		groups = append(groups, name)
 	}
 	slices.Sort(groups)
-	return faults, append([]string{"all"}, groups...)
+	return namesOf(All()), append([]string{"all"}, groups...)
 }
 
 // Parse finds faults by a list such as "kill,halves,clock jumps"; "all" is all of them.
@@ -87,10 +95,7 @@ func Parse(list string) ([]Fault, error) {
 		members, isSet := sets[name]
 		switch {
 		case name == "all":
-			members = nil
-			for _, f := range All() {
-				members = append(members, f.Name)
-			}
+			members = namesOf(All())
 		case name == "":
 			continue
 		case !isSet:

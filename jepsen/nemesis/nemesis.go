@@ -30,6 +30,7 @@ type Target struct {
 	DNS     *lab.DNS         // whom the nodes ask; nil: nobody of ours
 	Sites   []*site.Site     // that mail is sent to, if any
 	Scanner *scanner.Scanner // that the nodes ask, if any
+	Tier    *Tier            // nil: there is no object store
 	// Send offers one message to a node and records it. It returns nil if the message was acknowledged.
 	Send func(ctx context.Context, n client.Node, sizeBytes int) error
 }
@@ -52,7 +53,9 @@ type Fault struct {
 	Ends    bool    // the nodes that it hits may end by themselves, with a reason; one that Damages may, too. After any other fault that is a broken promise
 	Planned bool    // it is an administrator's command to a cluster that is whole: if it fails, that is a broken promise
 	Needs   db.Role // a role that some member must have; "": none
-	Inject  func(ctx context.Context, t *Target) (Done, error)
+	// NeedsTier and StallsTier say that the fault is only for runs with an object store, or only for those without.
+	NeedsTier, StallsTier bool
+	Inject                func(ctx context.Context, t *Target) (Done, error)
 }
 
 // ErrNotHere is that a fault cannot be caused in this lab.

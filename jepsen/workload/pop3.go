@@ -173,6 +173,7 @@ func (w *pop3) delete(ctx context.Context, p *proc, c *client.POP3, read history
 	for _, i := range chosen {
 		raw, err := c.Retrieve(ctx, list[i].Number)
 		if err != nil {
+			p.noteUnreadable(read.Node, err)
 			return deleted, err
 		}
 		if id, err := client.Check(raw); err != nil || id != ids[i] {

@@ -93,8 +93,8 @@ const (
 	sampleWait = 5 * time.Second // for them
 )
 
-// sample reads a few of the messages in the session's view whole: a disk that gives wrong bytes is noticed only by who reads them. That they
-// cannot be read just now says nothing.
+// sample reads a few of the messages in the session's view whole: a disk that gives wrong bytes is noticed only by who reads them. A refusal
+// is noted, for the checker of the object-store tier.
 func (p *proc) sample(ctx context.Context, s *session, m mailboxOf) {
 	var own []history.Message
 	for _, i := range p.rng.Perm(len(s.view.Messages)) {
@@ -107,8 +107,15 @@ func (p *proc) sample(ctx context.Context, s *session, m mailboxOf) {
 	corrupt, err := s.Bodies(ctx, own)
 	if err != nil {
 		p.drop(s)
+		p.noteUnreadable(s.node.Name, err)
 	}
 	p.noteCorrupt(s.node.Name, m, corrupt)
+}
+
+func (p *proc) noteUnreadable(node string, err error) {
+	if client.IsRefusal(err) {
+		p.env.History.Note(history.Note{At: p.env.History.Now(), Node: node, Kind: history.Unreadable, Text: err.Error()})
+	}
 }
 
 func (p *proc) noteCorrupt(node string, m mailboxOf, list []client.Corruption) {

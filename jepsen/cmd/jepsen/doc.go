@@ -6,6 +6,7 @@
 // the queues are emptied. The folder of the run keeps history.jsonl, results.json, report.html and the nodes' logs. With --fill the cluster holds
 // much mail before the clients start. With --cluster they work on a cluster that runs already, and the faults are what its administrator does
 // and types meanwhile. With --replica the run ends with the loss of the main site and a promotion (siteloss.go).
+// With --tier, mail moves to SeaweedFS through a proxy that injects faults (tier.go).
 // replay repeats a run from its history; report judges a history again.
 //
 // Goroutines: one per client, one for the nemesis or for what is typed, all ended by the run's context.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/quorumail/quorumail/jepsen/db"
 	"github.com/quorumail/quorumail/jepsen/nemesis"
 	"github.com/quorumail/quorumail/jepsen/workload"
 )
@@ -25,6 +26,7 @@ type options struct {
 	nodes       int
 	witness     bool
 	replica     bool
+	tier        bool
 	processes   int
 	accounts    int
 	disk        string
@@ -60,6 +62,7 @@ func (o *options) flags(f *pflag.FlagSet) {
 	f.IntVar(&o.nodes, "nodes", 3, "store nodes, 1 to 5")
 	f.BoolVar(&o.witness, "witness", false, "add a witness; use it with --nodes 2")
 	f.BoolVar(&o.replica, "replica", false, "add an off-site replica behind a slow, lossy link; the run ends with the loss of the main site and a promotion")
+	f.BoolVar(&o.tier, "tier", false, "move mail to an object store (SeaweedFS) after "+db.TierAge+"; adds the faults of the group \"tier\"")
 	f.IntVar(&o.processes, "processes", 6, "clients of each workload")
 	f.IntVar(&o.accounts, "accounts", 60, "accounts")
 	f.StringVar(&o.disk, "disk", "auto", "disks of the nodes: faultfs, ext4, xfs, plain, or auto: faultfs where FUSE works, else plain")
@@ -92,6 +95,9 @@ func (o *options) parse() ([]workload.Workload, []nemesis.Fault, error) {
 		return nil, nil, err
 	}
 	if faults, err = o.fitShape(faults); err != nil {
+		return nil, nil, err
+	}
+	if faults, err = o.fitTier(faults); err != nil {
 		return nil, nil, err
 	}
 	var loads []workload.Workload
@@ -187,6 +193,9 @@ func (o *options) args() []string {
 	}
 	if o.replica {
 		out = append(out, "--replica")
+	}
+	if o.tier {
+		out = append(out, "--tier")
 	}
 	if o.essential {
 		out = append(out, "--essential-first")

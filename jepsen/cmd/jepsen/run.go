@@ -57,6 +57,7 @@ type running struct {
 	lab     *lab.Lab
 	cluster *db.Cluster
 	remote  remote
+	objects *nemesis.Tier // nil without --tier
 	env     *workload.Env
 	probe   *workload.Probe
 	print   io.Writer
@@ -127,13 +128,23 @@ func (r *running) open(ctx context.Context) (err error) {
 	if err := r.openRemote(ctx); err != nil {
 		return err
 	}
-	r.cluster, err = db.New(db.Config{Bin: r.bin, Founder: r.oldBin, Dir: r.work, Lab: r.lab, History: r.history, Logger: r.log, Env: r.options.env, LogStore: r.logStore, Volume: r.volume,
-		NameServer: r.remote.nameServer(), RemotePort: sitePort, HTTPS: slices.ContainsFunc(r.loads, speaksJMAP), Witness: r.witness, Replica: r.replica})
+	r.cluster, err = db.New(db.Config{Bin: r.bin, Founder: r.oldBin, Dir: r.work, Lab: r.lab, History: r.history, Logger: r.log, Env: r.nodeEnv(), LogStore: r.logStore, Volume: r.volume,
+		NameServer: r.remote.nameServer(), RemotePort: sitePort, HTTPS: slices.ContainsFunc(r.loads, speaksJMAP), Witness: r.witness, Replica: r.replica, Tier: r.tier})
 	if err != nil {
 		return err
 	}
 	setup, cancel := context.WithTimeout(ctx, 15*time.Minute) // for what hangs: a busy machine takes minutes
 	defer cancel()
+	storeStarted := make(chan error, 1)
+	go func() { storeStarted <- r.startObjectStore(setup) }() // meanwhile, because it mostly waits
+	if err := errors.Join(r.setUpCluster(ctx, setup), <-storeStarted); err != nil {
+		return err
+	}
+	return r.switchTierOn(setup)
+}
+
+// setUpCluster founds and fills the cluster within the context setup. The scanner lives as long as ctx.
+func (r *running) setUpCluster(ctx, setup context.Context) error {
 	if err := r.cluster.Setup(setup); err != nil {
 		return err
 	}
@@ -256,7 +267,7 @@ func (r *running) drive(ctx context.Context) error {
 	}
 	r.probe = workload.NewProbe(r.env)
 	t := &nemesis.Target{Cluster: r.cluster, Lab: r.lab, Rand: rand.New(rand.NewPCG(r.seed, 1)), History: r.history, Logger: r.log, OldBin: r.oldBin,
-		DNS: r.remote.dns, Sites: r.remote.sites, Scanner: r.remote.scanner, Send: r.probe.Send}
+		DNS: r.remote.dns, Sites: r.remote.sites, Scanner: r.remote.scanner, Tier: r.objects, Send: r.probe.Send}
 	schedule := nemesis.Schedule{Hold: r.hold, Quiet: r.quiet, Heal: r.heal, Most: r.most, Repeats: r.repeats, Pairs: r.pairs, Lead: r.lead}
 	if r.essential {
 		schedule.First = nemesis.Essential(r.faults)
@@ -313,7 +324,7 @@ func (r *running) final(ctx context.Context) error {
 			}
 		}
 	}
-	errs = append(errs, r.probe.Final(ctx), r.auditChecks(ctx), r.compare(ctx))
+	errs = append(errs, r.probe.Final(ctx), r.auditChecks(ctx), r.auditTier(ctx), r.compare(ctx))
 	for _, violation := range r.cluster.CheckRoles(ctx, possibleOrphans(r.history.History())) {
 		r.unhealed(violation)
 	}
@@ -367,7 +378,7 @@ func (r *running) close() error {
 	if r.cluster != nil {
 		errs = append(errs, r.cluster.CollectLogs(r.dir), r.cluster.Close())
 	}
-	errs = append(errs, r.remote.close())
+	errs = append(errs, r.remote.close(), r.closeObjectStore())
 	if r.lab != nil {
 		errs = append(errs, r.lab.Close())
 	}
