@@ -14,16 +14,22 @@ import (
 // startWitnessCluster starts two store nodes and a witness, and what further flags of "dev" add.
 func startWitnessCluster(t *testing.T, also string, flags ...string) *devCluster {
 	t.Helper()
+	return startShapedCluster(t, 2, also, append(flags, "--witness")...)
+}
+
+// startShapedCluster founds a cluster of store nodes, with further flags of "dev".
+func startShapedCluster(t *testing.T, nodes int, also string, flags ...string) *devCluster {
+	t.Helper()
 	clustertest.OnlyLong(t, "starts a cluster")
 	besideOthers(t)
 	bin, err := binary()
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &devCluster{t: t, also: also, flags: append(flags, "--witness")}
+	c := &devCluster{t: t, also: also, flags: flags}
 	for {
 		c.dir = t.TempDir()
-		if err = c.start(bin, 2, 0); err == nil {
+		if err = c.start(bin, nodes, 0); err == nil {
 			break
 		} else if !portTaken(err) {
 			t.Fatal(err)

@@ -75,7 +75,7 @@ var opsLayers = [][]string{
 }
 
 // suites are the packages that tests alone may import besides.
-var suites = []string{"ops/bench", "store/kv/kvtest", "store/blob/blobtest", "store/state/statetest", "cluster/clustertest", "store/kv", "store/blob", "store/durable", "store/durable/durabletest", "jepsen/disk/faultfs", "jepsen/clock",
+var suites = []string{"ops/bench", "store/kv/kvtest", "store/blob/blobtest", "store/state/statetest", "cluster/clustertest", "store/kv", "store/blob", "store/durable", "store/durable/durabletest", "jepsen/disk/faultfs", "jepsen/clock", "jepsen/seaweed",
 	"ops/directory/slapdtest", "queue/route/routetest", "ops/config", "ops/node"}
 
 // topFolders is the whole list.
