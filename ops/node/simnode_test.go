@@ -135,7 +135,8 @@ func (p *simProcess) tune(config any) {
 	p.tuneTier(config)
 	switch c := config.(type) {
 	case *replica.Config:
-		c.FreeBytes, c.Blobs, c.Log = p.on.disk.freeBytes, watchedBodies{p.blobs, p}, watchedLog{c.Log, p}
+		c.FreeBytes, c.BodyFreeBytes = p.on.disk.freeBytes, p.on.disk.freeBytes
+		c.Blobs, c.Log = watchedBodies{p.blobs, p}, watchedLog{c.Log, p}
 		p.on.mu.Lock()
 		defer p.on.mu.Unlock()
 		if p.alive() { // the replica is created after the state has been fetched

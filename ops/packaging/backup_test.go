@@ -3,7 +3,9 @@
 package packaging
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -77,7 +79,7 @@ func testBackupCare(t *testing.T, s *site) {
 	m.setBackupTarget()
 	s.define("DATE", time.Now().UTC().Add(patience).Format(time.DateOnly)) // also right around midnight
 
-	m.follow("backup.md#schedule-and-retention", "set backup.schedule", "set backup.keep", "set backup.keep_monthly")
+	m.follow("backup.md#schedule-and-retention", "set backup.schedule", "set backup.keep", "set backup.keep_monthly", "set backup.rate")
 	m.follow("backup.md#schedule-and-retention", "backup prune --dry-run", "backup prune")
 	m.follow("backup.md#verify-a-backup", "backup verify", "backup verify --as-of")
 
@@ -106,7 +108,7 @@ func testBackupCare(t *testing.T, s *site) {
 	checkRecovered(m)
 }
 
-// testRestoreFromS3 backs up to an encrypted bucket, and restores from it on a new machine.
+// testRestoreFromS3 backs up tiered mail to an encrypted bucket, and restores from it on a new machine.
 func testRestoreFromS3(t *testing.T, s *site) {
 	certificate := s.startS3()
 	old := s.machine("node1", "192.0.2.11")
@@ -114,6 +116,13 @@ func testRestoreFromS3(t *testing.T, s *site) {
 	s.setUp([]*machine{old})
 	s.define("KEY", "AKIDEXAMPLE")
 	old.follow("backup.md#s3-compatible-storage", "backup target")
+	old.run("sudo quorumail tier set s3://backups/tier --endpoint https://s3.example.net --access-key AKIDEXAMPLE --age 1s")
+	old.waitFor("mail to move to the object store", func() error {
+		if out := old.run("sudo quorumail tier status --json"); strings.Contains(out, `"messages": 0,`) {
+			return fmt.Errorf("tier status: %s", out)
+		}
+		return nil
+	})
 	old.run("sudo quorumail backup now")
 	secretsKey, ageKey := old.readFile(dataDir+"/secrets.key"), old.readFile("/safe/backup.key")
 	old.powerOff()
@@ -123,5 +132,6 @@ func testRestoreFromS3(t *testing.T, s *site) {
 	m.writeFile("/safe/backup.key", ageKey, 0o600)
 	m.run("sudo quorumail restore https://s3.example.net/backups/mail --secrets-key /safe/secrets.key" +
 		" --access-key AKIDEXAMPLE --age-key /safe/backup.key")
+	m.follow("tier.md#after-a-restore-recovery-or-promotion", "tier adopt")
 	checkRecovered(m)
 }
