@@ -118,7 +118,7 @@ func cancelMove(cmd *cobra.Command, move *bodymove.Move) error {
 
 func sayLeftover(cmd *cobra.Command, dir string) {
 	if dir != "" {
-		say(cmd, "Nothing was deleted in %s: it is empty, not mounted, or not this node's. The node no longer needs it.", dir)
+		say(cmd, "%s was not deleted: it is not mounted, or it has files that are not this node's. The node no longer needs it.", dir)
 	}
 }
 

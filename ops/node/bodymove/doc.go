@@ -21,7 +21,9 @@
 //
 // A copy that is incomplete or outdated has the file "moving" in place of the node's mark, with the
 // same content. No node starts on such a directory, and nothing is deleted from a directory that has
-// neither file. "move-bodies.lock" in the data directory keeps two moves apart.
+// neither file. An interrupted move can leave the mark in both directories: once the node has started
+// on one, it refuses the other (identity.StartFile). "move-bodies.lock" in the data directory keeps
+// two moves apart.
 //
 // Goroutines: none.
 package bodymove

@@ -49,7 +49,7 @@ type Result struct {
 	Done        bool   `json:"done"`         // false: stop the node and run the move again
 	CopiedBytes int64  `json:"copied_bytes"` // by this run
 	LeftBytes   int64  `json:"left_bytes"`   // to copy when the node is stopped
-	// Leftover is an old directory that was not deleted, because it was not mounted or not this node's.
+	// Leftover is an old directory that was not deleted, because it was not mounted or has other files.
 	Leftover string `json:"leftover,omitempty"`
 }
 
@@ -99,7 +99,7 @@ func (m *Move) Cancel() (found bool, leftover string, err error) {
 
 func (m *Move) current() string { return identity.Bodies(m.Node.DataDir) }
 func (m *Move) former() string  { return identity.FormerBodies(m.Node.DataDir) }
-func (m *Move) next() string    { return m.current() + ".new" }
+func (m *Move) next() string    { return identity.NextBodies(m.Node.DataDir) }
 
 func (m *Move) arrivedAt(to string) bool {
 	if to == m.current() {
@@ -218,6 +218,13 @@ func (m *Move) switchOver() error {
 	}
 	if err != nil {
 		return fmt.Errorf("test the copy: %w", err)
+	}
+	id, err := identity.Load(m.Node.DataDir, m.Version) // the node may have started since the move began
+	if err != nil {
+		return err
+	}
+	if err := m.change(func() error { return identity.RecordStart(m.next(), id.BodiesStart) }); err != nil {
+		return err
 	}
 	for _, rename := range [][2]string{
 		{filepath.Join(m.next(), claimFile), filepath.Join(m.next(), identity.MarkFile)},

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -61,8 +62,9 @@ func (n *testNode) start() (d *blob.Disk, stop func()) {
 	release, err := identity.Lock(n.cfg.DataDir)
 	must(t, err)
 	must(t, identity.PlaceBodies(n.cfg.DataDir, n.cfg.BodyDir))
-	_, err = identity.Load(n.cfg.DataDir, "test")
+	id, err := identity.Load(n.cfg.DataDir, "test")
 	must(t, err)
+	must(t, id.CountStart(n.cfg.DataDir))
 	d, err = blob.Open(blob.Config{Dir: identity.Bodies(n.cfg.DataDir), SegmentBytes: 64 << 10})
 	must(t, err)
 	for _, b := range n.bodies {
@@ -211,9 +213,58 @@ func TestNodeStartsAlthoughItsConfigurationWasNotUpdated(t *testing.T) {
 	n.runOnce(0)
 }
 
+// Each interruption leaves the node's mark in both directories. Then the one in use is lost.
+func TestB5NodeDoesNotStartOnAnOutdatedCopy(t *testing.T) {
+	for name, interrupt := range map[string]func(*testNode, *Move) (used, outdated string){
+		"before the switch": func(n *testNode, m *Move) (string, string) {
+			m.onStep = func() error {
+				if m.holds(m.next(), identity.MarkFile) {
+					return errors.New("died")
+				}
+				return nil
+			}
+			return n.path("a"), n.path("b")
+		},
+		"after the switch": func(n *testNode, m *Move) (string, string) {
+			m.Switched = func(string) error { return errors.New("died") }
+			return n.path("b"), n.path("a")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newNode(t)
+			n.finish(n.path("a"))
+			m, dir := n.move(), n.cfg.DataDir
+			used, outdated := interrupt(n, m)
+			_, err := m.Run(t.Context(), n.path("b"))
+			wantError(t, err, "died")
+			n.runOnce(1)
+
+			must(t, errors.Join(os.Rename(used, n.path("found")), os.Remove(identity.Bodies(dir))))
+			if err = identity.PlaceBodies(dir, outdated); err == nil {
+				_, err = identity.Load(dir, "test")
+				wantError(t, err, "outdated copy")
+				wantError(t, identity.CheckLinkedBodies(dir), "outdated copy")
+			}
+			n.cfg.BodyDir = n.path("found")
+			n.runOnce(0)
+		})
+	}
+}
+
+func TestOtherFilesAmongTheBodiesAreKept(t *testing.T) {
+	n := newNode(t)
+	must(t, os.WriteFile(filepath.Join(identity.Bodies(n.cfg.DataDir), "notes.txt"), nil, 0o600))
+	if r := n.finish(n.path("disk")); !slices.Equal(identity.Entries(r.Leftover), []string{"notes.txt"}) {
+		t.Errorf("%q has %q", r.Leftover, identity.Entries(r.Leftover))
+	}
+	n.runOnce(0)
+}
+
 func TestUnsuitableTargetsAreRefused(t *testing.T) {
 	n, neighbour := newNode(t), newNode(t)
+	must(t, errors.Join(os.MkdirAll(n.path("home/photos"), 0o700), os.WriteFile(n.path("home/moving.txt"), nil, 0o600)))
 	for to, text := range map[string]string{
+		n.path("home"):                         "contains other files",
 		n.root:                                 "contains other files",
 		n.path("data/bodies"):                  "choose a directory outside",
 		identity.Bodies(neighbour.cfg.DataDir): "another or a former node",

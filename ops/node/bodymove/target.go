@@ -6,7 +6,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
+	"slices"
+	"syscall"
+	"time"
 
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/store/durable"
@@ -16,6 +18,9 @@ const (
 	claimFile = "moving"
 	lockFile  = "LOCK"
 )
+
+// smallFiles are what a body directory has beside the store, its mark and its claim.
+var smallFiles = []string{lockFile, identity.StartFile, identity.StartFile + ".tmp", identity.MarkFile + ".tmp", claimFile + ".tmp"}
 
 // prepareTarget makes blobs.new lead to the target, and claims the target for this node.
 func (m *Move) prepareTarget(to string) error {
@@ -55,7 +60,7 @@ func (m *Move) checkTarget(dir string) error {
 		return nil
 	case present(m.next()):
 		return fmt.Errorf(`%s no longer holds the copy that this move began: mount its disk, or run "quorumail node move-bodies --cancel"`, dir)
-	case strings.HasPrefix(identity.FirstEntry(dir), claimFile+"."): // the move died while it wrote its claim
+	case slices.Equal(identity.Entries(dir), []string{claimFile + ".tmp"}): // the move died while it wrote its claim
 		return nil
 	}
 	return identity.CheckUnusedDir(m.Node.DataDir, dir)
@@ -95,7 +100,12 @@ func (m *Move) discard(name string) (leftover string, err error) {
 	if err != nil {
 		return "", err
 	}
-	return leftover, m.change(func() error { return durable.Remove(name) })
+	err = m.change(func() error { return durable.Remove(name) })
+	if errors.Is(err, syscall.ENOTEMPTY) { // the other files must not keep the move from ending
+		leftover = fmt.Sprintf("%s.leftover-%d", m.current(), time.Now().Unix())
+		err = m.change(func() error { return durable.Rename(name, leftover) })
+	}
+	return leftover, err
 }
 
 // deleteBodies takes the mark away first and the claim last, so that it can be repeated.
@@ -111,8 +121,7 @@ func (m *Move) deleteBodies(dir string) error {
 	}
 	for _, e := range entries {
 		name := e.Name()
-		temporary := strings.HasPrefix(name, claimFile+".") || strings.HasPrefix(name, identity.MarkFile+".")
-		if ofStore(name) || temporary || name == lockFile {
+		if ofStore(name) || slices.Contains(smallFiles, name) {
 			if err := m.change(func() error { return os.RemoveAll(filepath.Join(dir, name)) }); err != nil {
 				return err
 			}

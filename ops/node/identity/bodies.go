@@ -19,6 +19,9 @@ const bodiesName = "blobs"
 // symbolic link to a directory elsewhere (ADR 0145).
 func Bodies(dataDir string) string { return filepath.Join(dataDir, bodiesName) }
 
+// NextBodies returns the name of the copy that a move is making.
+func NextBodies(dataDir string) string { return Bodies(dataDir) + ".new" }
+
 // FormerBodies returns the name that Bodies gets at the end of a move, until the old copy is deleted.
 func FormerBodies(dataDir string) string { return Bodies(dataDir) + ".old" }
 
@@ -51,10 +54,14 @@ func SameDisk(a, b string) bool {
 	return syscall.Stat(a, &first) != nil || syscall.Stat(b, &second) != nil || first.Dev == second.Dev
 }
 
-// HasOwnBodies reports whether the bodies have the mark of the node's state.
-func HasOwnBodies(dataDir string) bool {
-	mark := markIn(Bodies(dataDir))
-	return mark != "" && mark == markIn(filepath.Join(dataDir, "state"))
+// HasOwnBodies reports whether the bodies have the mark of the node's state, and are not an outdated copy.
+func HasOwnBodies(dataDir string) bool { return holdsOwnBodies(dataDir, Bodies(dataDir)) }
+
+func holdsOwnBodies(dataDir, dir string) bool {
+	var id Node
+	_ = durable.ReadJSON(filepath.Join(dataDir, File), &id) // a node that has never started has no outdated copy
+	mark := markIn(dir)
+	return mark != "" && mark == markIn(filepath.Join(dataDir, "state")) && startIn(dir) >= id.BodiesStart
 }
 
 // SameDir reports whether two paths are equal or lead to the same directory.
@@ -78,9 +85,8 @@ func PlaceBodies(dataDir, bodyDir string) error {
 	if bodyDir == "" || SameDir(bodyDir, BodyDir(dataDir)) || present(FormerBodies(dataDir)) {
 		return nil
 	}
-	own := markIn(filepath.Join(dataDir, "state"))
 	replaceable := BodiesLinked(dataDir) || !present(Bodies(dataDir))
-	if replaceable && own != "" && markIn(bodyDir) == own && !HasOwnBodies(dataDir) {
+	if replaceable && holdsOwnBodies(dataDir, bodyDir) && !HasOwnBodies(dataDir) {
 		return linkBodies(dataDir, bodyDir) // the disk is mounted at another path now
 	}
 	return fmt.Errorf(`body_dir is %s, but this node keeps its message bodies in %s. To move them, run "quorumail node move-bodies %[1]s". To leave them there, correct body_dir`,
@@ -146,14 +152,22 @@ func CheckUnusedDir(dataDir, dir string) error {
 	return nil
 }
 
-// FirstEntry returns the name of a file in dir, or "" if dir is empty or cannot be read. It skips
-// what belongs to the file system, and what "quorumail restore" advises to set aside there.
-func FirstEntry(dir string) string {
+// Entries returns the names of the files in dir, or none if dir cannot be read. It skips what belongs
+// to the file system, and what "quorumail restore" advises to set aside there.
+func Entries(dir string) (names []string) {
 	entries, _ := os.ReadDir(dir) // the first write reports a directory that cannot be used
 	for _, e := range entries {
 		if name := e.Name(); !slices.Contains([]string{"lost+found", ".snapshot", ".zfs"}, name) && !strings.HasPrefix(name, ".quorumail") {
-			return name
+			names = append(names, name)
 		}
+	}
+	return names
+}
+
+// FirstEntry returns the first of Entries, or "".
+func FirstEntry(dir string) string {
+	if names := Entries(dir); len(names) > 0 {
+		return names[0]
 	}
 	return ""
 }
@@ -181,7 +195,7 @@ func CheckLinkedBodies(dataDir string) error {
 	}
 	mark := markIn(Bodies(dataDir))
 	if mark == id.DataIncarnation {
-		return nil
+		return id.checkBodiesCurrent(dataDir)
 	}
 	return id.wrongBodies(dataDir, mark)
 }

@@ -5,5 +5,6 @@
 // member. node.json is written last: with it the node exists. Each start is counted there before the node does anything else.
 //
 // The message bodies may be on another disk. "blobs" is then a symbolic link, and the mark behind it
-// shows whether the right disk is mounted (bodies.go).
+// shows whether the right disk is mounted (bodies.go). The file "last-start" beside the mark tells the
+// bodies in use from a copy that a move has left behind (outdated.go).
 package identity

@@ -23,6 +23,9 @@ type Node struct {
 	Founder         bool             `json:"founder"`          // made the cluster; it may have to do so again if it died early
 	Starts          uint64           `json:"starts"`           // counted before the node does anything else (storepb.Server.Boot)
 
+	// BodiesStart is the latest of the Starts that StartFile has recorded.
+	BodiesStart uint64 `json:"bodies_start,omitempty"`
+
 	Role string `json:"role,omitempty"` // see LastRole
 
 	FormerCA string `json:"former_ca,omitempty"` // the Pins of the cluster that this node was recovered from, with spaces between
@@ -86,12 +89,18 @@ func Load(dataDir, program string) (Node, error) {
 	if err := id.checkFormat(dataDir, program); err != nil {
 		return id, err
 	}
-	return id, id.checkMarks(dataDir)
+	if err := id.checkMarks(dataDir); err != nil {
+		return id, err
+	}
+	return id, id.checkBodiesCurrent(dataDir)
 }
 
 // CountStart makes this start durably later than those before it.
 func (id *Node) CountStart(dataDir string) error {
 	id.Starts++
+	if id.mayHaveCopies(dataDir) && RecordStart(Bodies(dataDir), id.Starts) == nil { // a full body disk must not stop the start
+		id.BodiesStart = id.Starts
+	}
 	return id.write(dataDir)
 }
 
