@@ -26,6 +26,8 @@ const (
 	// pushAfter is how long a member tries to begin a pull before it asks the leader to push. The
 	// leader may be able to connect to a member that cannot connect to anyone.
 	pushAfter = 20 * time.Second
+	// pushAgainAfter is the same for a member that has part of a snapshot, which a push makes useless.
+	pushAgainAfter = 10 * time.Minute
 )
 
 // snapshotPull is a member's side of a snapshot transfer. The member goes on voting and answering
@@ -164,11 +166,16 @@ func (n *Node) pullSnapshot(machine RangeMachine) {
 				return
 			}
 		}
-		p.wantPush.Store(t.receiver != nil && t.receiver.HeldBytes == 0 && t.stalled() > pushAfter && !n.isOffsite(n.cfg.ID))
+		p.wantPush.Store(t.needsPush() && !n.isOffsite(n.cfg.ID))
 		if !t.awaitRetry(ctx, err) {
 			return
 		}
 	}
+}
+
+// needsPush reports whether no source could be reached for long. A local failure would hit a push too.
+func (t *transfer) needsPush() bool {
+	return t.receiver != nil && (t.receiver.HeldBytes == 0 && t.stalled() > pushAfter || t.stalled() > pushAgainAfter)
 }
 
 func (n *Node) needsSnapshot() bool {
@@ -197,8 +204,7 @@ func (n *Node) snapshotSources(leader ServerID) []string {
 func (n *Node) installPulled(ctx context.Context, r *rangeReceiver) (used bool, err error) {
 	at := r.Position
 	if n.hasCommitted(at.Index, at.Term) {
-		r.Complete = false // only a newer view can tell the leader that
-		r.View = ""
+		r.needNewView() // only a newer view can tell the leader that
 		return false, errNotNeeded
 	}
 	pulled := &pulledState{r.state, at, make(chan struct{})}

@@ -64,7 +64,11 @@ func newRangeReceiver(state IncomingState, committed func() error) (*rangeReceiv
 		return nil, err
 	}
 	if raw != nil {
-		return r, json.Unmarshal(raw, &r.cursor)
+		err = json.Unmarshal(raw, &r.cursor)
+		if r.Complete { // it may be the state of another cluster, which only a source can tell
+			r.needNewView()
+		}
+		return r, err
 	}
 	// There are keys without a cursor if the process died during Activate.
 	return r, state.Scan(nil, nil, func(key, value []byte) error {
@@ -72,6 +76,9 @@ func newRangeReceiver(state IncomingState, committed func() error) (*rangeReceiv
 		return nil
 	})
 }
+
+// needNewView makes the next source compare all keys with its current state.
+func (r *rangeReceiver) needNewView() { r.Source, r.View, r.Complete = "", "", false }
 
 // receive continues with the view that a source has named, until the state is complete.
 func (r *rangeReceiver) receive(source string, view viewAnswer, in *bufio.Reader, out io.Writer) error {

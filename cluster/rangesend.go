@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"net"
 	"time"
 
@@ -105,11 +106,22 @@ func (s *rangeSender) answer(req rangeRequest) error {
 	return err
 }
 
+// errRangeGrew ends the hashing of a range that is longer than any of the receiver's. It may have
+// grown by gigabytes, and the receiver would time out meanwhile.
+var errRangeGrew = errors.New("the range has grown")
+
 func (s *rangeSender) answerRange(from []byte, r keyRange, h *rangeHash) error {
-	if err := s.view.Scan(from, r.end, func(key, value []byte) error { h.add(key, value); return nil }); err != nil {
+	err := s.view.Scan(from, r.end, func(key, value []byte) error {
+		if h.bytes >= rangeBytes {
+			return errRangeGrew
+		}
+		h.add(key, value)
+		return nil
+	})
+	if err != nil && !errors.Is(err, errRangeGrew) {
 		return err
 	}
-	if h.take() == r.sum {
+	if h.take() == r.sum && err == nil {
 		s.frame = append(s.frame, recordSame)
 		return s.endRecord()
 	}

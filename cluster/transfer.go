@@ -91,11 +91,14 @@ func (t *transfer) close() {
 	t.receiver = nil
 }
 
-// receiveFromAny prefers the previous source, with whose view nothing has to be compared. It
+// receiveFromAny continues a pass with its source, with whose view nothing has to be compared. It
 // returns as soon as a source has brought the transfer further.
 func (t *transfer) receiveFromAny(ctx context.Context, sources []string, minIndex uint64) error {
 	r := t.receiver
-	if i := slices.Index(sources, r.Source); i > 0 {
+	if i := slices.Index(sources, r.Source); i >= 0 && r.Complete && r.logStart > r.Position.Index+1 {
+		// Its log has outrun a whole pass, and may do so again: that of a witness is short.
+		sources = slices.Concat(sources[i+1:], sources[:i+1])
+	} else if i > 0 && !r.Complete {
 		sources = slices.Concat(sources[i:i+1], sources[:i], sources[i+1:])
 	}
 	failures := []error{errors.New("no node has supplied a snapshot")}

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -193,6 +194,65 @@ func TestTransferThatTheLogHasOutrunIsBroughtUpToDate(t *testing.T) {
 	}
 	if got := l.received.Load(); got > 100*pairBytes {
 		t.Errorf("the second pass took %d bytes", got)
+	}
+}
+
+// The node may have left its cluster since, by a promotion or with another token.
+func TestCompleteStateOfAnEarlierProcessIsComparedAgain(t *testing.T) {
+	l := newTransferLab(t)
+	l.from.state["cluster"] = "former"
+	if err := l.attempt(t.Context(), []string{"source"}, 0, 0); err != nil {
+		t.Fatal(err)
+	}
+	l.close()
+	l.source.wg.Wait()
+	l.from.state["cluster"] = "new"
+	if err := l.attempt(t.Context(), []string{"source"}, 0, 0); err != nil || l.to.pairs["cluster"] != "new" {
+		t.Errorf("the state is %v: %v", l.to.pairs, err)
+	}
+}
+
+func TestSourceWhoseLogOutrunsAPassIsNotAskedFirstAgain(t *testing.T) {
+	l := newTransferLab(t)
+	if err := l.attempt(t.Context(), []string{"witness", "store"}, 0, 0); err != nil {
+		t.Fatal(err)
+	}
+	l.source.wg.Wait()
+	l.receiver.logStart, l.from.notes = 1000, &notes{pos: Position{Index: 1000}}
+	if err := l.attempt(t.Context(), []string{"witness", "store"}, 999, 0); err != nil || l.receiver.Source != "store" {
+		t.Errorf("the second pass came from %q: %v", l.receiver.Source, err)
+	}
+}
+
+// countedView counts the pairs that are read.
+type countedView struct {
+	pairs
+	read int
+}
+
+func (v *countedView) Scan(from, to []byte, f func(key, value []byte) error) error {
+	return v.pairs.Scan(from, to, func(key, value []byte) error { v.read++; return f(key, value) })
+}
+
+func TestRangeThatHasGrownIsSentWithoutHashingAllOfIt(t *testing.T) {
+	const count = 1000
+	state := &countedView{pairs: pairs{}}
+	state.change(rand.New(rand.NewPCG(7, 8)), count, 0, 0)
+	near, far := net.Pipe()
+	defer near.Close()
+	go func() { _, _ = io.Copy(io.Discard, far) }()
+	s := &rangeSender{view: &view{StateView: state}, conn: near}
+	if err := s.answerRange(nil, keyRange{end: []byte("z")}, newRangeHash()); err != nil || state.read < count || state.read > count+20 {
+		t.Errorf("%d pairs were read to send %d: %v", state.read, count, err)
+	}
+}
+
+func TestMemberThatCannotReachASourceAsksForAPushInTheEnd(t *testing.T) {
+	pull := &transfer{receiver: &rangeReceiver{cursor: cursor{HeldBytes: 1}}}
+	for stalled, want := range map[time.Duration]bool{2 * pushAfter: false, 2 * pushAgainAfter: true} {
+		if pull.moved = time.Now().Add(-stalled); pull.needsPush() != want {
+			t.Errorf("after %v, needsPush is %v", stalled, !want)
+		}
 	}
 }
 

@@ -120,6 +120,26 @@ func TestR3PromotionContinuesAfterEachStep(t *testing.T) {
 	}
 }
 
+func TestPromotionDeletesAPartlyReceivedSnapshot(t *testing.T) {
+	cfg := stoppedReplica(t, store.RoleReplica)
+	cursor := func(next []byte) []byte {
+		s, err := openStopped(t.Context(), cfg, discard)
+		check(t, err)
+		in, err := s.machine.OpenIncoming()
+		check(t, err)
+		last, err := in.Cursor()
+		check(t, errors.Join(err, in.Commit(next), in.Close(), s.Close()))
+		return last
+	}
+	cursor([]byte("half"))
+	r, _, err := PlanPromotion(t.Context(), cfg, discard, "", false)
+	check(t, err)
+	check(t, errors.Join(r.Begin(cfg.DataDir), FinishPromotion(t.Context(), cfg, discard)))
+	if left := cursor(nil); left != nil {
+		t.Errorf("the snapshot is still there, at %q", left)
+	}
+}
+
 func checkPromoted(t *testing.T, cfg *config.Config) {
 	id, err := identity.Load(cfg.DataDir, "")
 	check(t, err)

@@ -336,6 +336,9 @@ func (r *Recovery) takeState(ctx context.Context, cfg *config.Config, log *slog.
 		return pos, err
 	}
 	if record.ClusterId != r.ClusterID {
+		if err := s.machine.DiscardIncoming(); err != nil { // part of a snapshot of the former cluster
+			return pos, err
+		}
 		if err := r.leaveCluster(cfg, s); err != nil {
 			return pos, err
 		}
