@@ -2371,6 +2371,7 @@ export type OfflinePromotionReport = {
   paused_backup_encrypted: boolean;
   paused_backup_target: string;
   promoted_at?: string;
+  read_only_tier?: string;
   recovery_point?: string;
   recovery_point_index: number;
   stage: string;
