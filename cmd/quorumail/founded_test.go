@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -18,6 +19,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store"
 )
 
 // founded is the folder of a cluster that was founded once and stopped. Founding takes many seconds of waiting for nodes that join one by one; a
@@ -66,7 +68,7 @@ func foundCluster(bin string, nodes int) (*founded, error) {
 		if err != nil {
 			return nil, err
 		}
-		if err := planPorts(dir, nodes, first); err != nil {
+		if err := planPorts(dir, first, nodes); err != nil {
 			return nil, err
 		}
 		c := &devCluster{dir: dir}
@@ -147,17 +149,25 @@ func sharedFolder(name string) (string, error) {
 }
 
 // planPorts writes the plan that dev finds in its folder. It gives ports of its own choice to listeners that are not named here.
-func planPorts(dir string, nodes, first int) error {
+// The flags are those of dev that add a node.
+func planPorts(dir string, first, stores int, flags ...string) error {
+	roles := slices.Repeat([]store.Role{store.RoleStore}, stores)
+	for _, role := range []store.Role{store.RoleWitness, store.RoleReplica} {
+		if slices.Contains(flags, "--"+role.String()) {
+			roles = append(roles, role)
+		}
+	}
 	type node struct {
 		Name  string         `json:"name"`
+		Role  store.Role     `json:"role,omitempty"`
 		Ports map[string]int `json:"ports"`
 	}
 	var plan struct {
 		Nodes []node `json:"nodes"`
 	}
-	for i := range nodes {
-		n := node{fmt.Sprint("n", i+1), map[string]int{}}
-		for _, listener := range []string{"cluster", "gossip", "smtp", "submission", "submissions", "lmtp", "imap", "imaps", "pop3", "pop3s", "managesieve", "ldap", "ldaps", "https", "dns", "dns_tls", "admin", "metrics"} {
+	for i, role := range roles {
+		n := node{fmt.Sprint("n", i+1), role, map[string]int{}}
+		for _, listener := range []string{"cluster", "gossip", "smtp", "submission", "submissions", "lmtp", "imap", "imaps", "pop3", "pop3s", "managesieve", "ldap", "ldaps", "https", "http", "dns", "dns_tls", "admin", "metrics"} {
 			n.Ports[listener] = first
 			first++
 		}

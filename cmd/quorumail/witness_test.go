@@ -28,7 +28,15 @@ func startShapedCluster(t *testing.T, nodes int, also string, flags ...string) *
 	}
 	c := &devCluster{t: t, also: also, flags: flags}
 	for {
+		ports, first, err := reservePorts()
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = ports.Close() })
 		c.dir = t.TempDir()
+		if err := planPorts(c.dir, first, nodes, flags...); err != nil {
+			t.Fatal(err)
+		}
 		if err = c.start(bin, nodes, 0); err == nil {
 			break
 		} else if !portTaken(err) {
