@@ -187,6 +187,10 @@ func sayOutcome(cmd *cobra.Command, j admin.BackupJob) {
 		say(cmd, "Backup of %s: messages restored: %d; already in the account: %d.", taken, j.Mail.Restored, j.Mail.Present)
 	case j.Kind != admin.JobPrune:
 		say(cmd, "The backup of %s is verified. Messages: %d.", taken, j.Backup.Messages)
+		if j.Backup.Lost > 0 {
+			say(cmd, `Warning: it lacks the content of %s, which the cluster could not read. "quorumail verify" and "quorumail tier repair" list unreadable mail.`,
+				plural(int(j.Backup.Lost), "message", "messages"))
+		}
 	}
 	switch {
 	case j.Kind != admin.JobPrune && j.Pruned == 0:

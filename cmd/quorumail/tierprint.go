@@ -12,7 +12,7 @@ import (
 
 var tierStates = map[string]string{
 	admin.TierOn:        "on",
-	admin.TierRecalling: "switched off; mail is returning to the nodes",
+	admin.TierRecalling: "ending; keep the object store until all mail is back on the nodes",
 	admin.TierReadOnly:  "read-only; the location belongs to a former cluster",
 }
 
@@ -41,6 +41,9 @@ func printTier(cmd *cobra.Command, t admin.Tier) error {
 	for _, f := range t.Findings {
 		say(cmd, "\nWarning: %s.\n  To fix: %s.", f.Problem.EN, f.Remedy.EN)
 	}
+	if t.State == admin.TierRecalling && t.DamagedObjects > 0 {
+		say(cmd, "\nTiering cannot end while mail is unreadable. Repair it, or delete and purge the messages that \"quorumail tier repair\" lists.")
+	}
 	return nil
 }
 
@@ -59,8 +62,14 @@ func repairTier(cmd *cobra.Command, method string, request any) error {
 	}
 	facts := [][]string{{"objects read", fmt.Sprint(r.Objects)}, {"messages repaired from the backup", fmt.Sprint(r.Repaired)},
 		{"messages unreadable", fmt.Sprint(r.Unreadable)}}
-	if err := showFields(cmd, r, facts); err != nil || r.Unreadable == 0 {
+	if err := showFields(cmd, r, facts); err != nil {
 		return err
+	}
+	if r.Repaired > 0 && method == "tier.repair-from" {
+		say(cmd, "The newest backup may lack the repaired mail. Take another: quorumail backup now")
+	}
+	if r.Unreadable == 0 {
+		return nil
 	}
 	for _, name := range r.Messages {
 		say(cmd, "  %s", name)

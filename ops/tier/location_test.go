@@ -30,3 +30,13 @@ func TestResolveLocation(t *testing.T) {
 		}
 	}
 }
+
+// A cluster cannot see that its prefix lies below the packs of another.
+func TestT5ObjectsOfANestedTierAreNotTakenForPacks(t *testing.T) {
+	const pack = packsDir + "0000000007-ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+	for name, want := range map[string]bool{pack: true, packsDir + pack: false, packsDir + labelName: false, pack + "/" + pack: false} {
+		if _, ours := epochOf(name); ours != want {
+			t.Errorf("%s: %v", name, ours)
+		}
+	}
+}

@@ -42,7 +42,7 @@ func packName(epoch uint64) string {
 func epochOf(name string) (uint64, bool) {
 	number, random, _ := strings.Cut(strings.TrimPrefix(name, packsDir), "-")
 	epoch, err := strconv.ParseUint(number, 10, 64)
-	return epoch, err == nil && len(number) >= 10 && len(random) >= 26
+	return epoch, err == nil && len(number) >= 10 && len(random) >= 26 && !strings.Contains(random, "/")
 }
 
 func (p *packer) close() {

@@ -120,7 +120,9 @@ func (b *bucket) explain(name string, err error) error {
 	case answer.StatusCode == http.StatusRequestedRangeNotSatisfiable:
 		return store.Errorf(store.ErrNotFound, "object %s is shorter than it should be", name)
 	case answer.Code == minio.NoSuchBucket:
-		return fmt.Errorf("%s has no bucket %q: create the bucket first", host, b.name)
+		return fmt.Errorf("%s has no bucket %q: create the bucket first, or check that this is the S3 port", host, b.name)
+	case errors.Is(err, http.ErrSchemeMismatch):
+		return fmt.Errorf("%s does not use TLS: write its URL with http://, or use the server's TLS port", host)
 	case isFull(answer):
 		return i18n.Errorf(store.ErrNoSpace, "backup.target-full", "the backup target %s is full", host+"/"+b.name)
 	case isLocked(answer):

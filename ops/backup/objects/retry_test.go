@@ -183,3 +183,15 @@ func TestGetRange(t *testing.T) {
 		}
 	}
 }
+
+func TestServerWithoutTLSIsNamed(t *testing.T) {
+	plain := serve(t, func(http.ResponseWriter, *http.Request) {})
+	s, err := Open("https://"+plain.client.EndpointURL().Host+"/backups/mail", "key", "secret")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.(*bucket).retries.firstDelay = time.Millisecond
+	if _, err := s.Get(t.Context(), "packs/a"); err == nil || !strings.Contains(err.Error(), "write its URL with http://") {
+		t.Errorf("got %v", err)
+	}
+}
