@@ -21,6 +21,7 @@ func (s *pebbleStore) compact(ctx context.Context) error {
 	if s.readOnly {
 		return ErrReadOnly
 	}
+	s.lingerer.release()
 	if err := s.Flush(); err != nil {
 		return err
 	}

@@ -35,5 +35,5 @@
 // # Goroutines
 //
 // Pebble starts its own for flushes and compactions, Filtered one for each table, which ends when it has read that; Close waits for them. OnFatal and OnFlushBegin run on these, the latter under
-// Pebble's lock: it must not use the store.
+// Pebble's lock: it must not use the store. A timer closes the snapshot that lingers (linger.go).
 package kv

@@ -82,6 +82,7 @@ type pebbleStore struct {
 	opening  *openErrors
 	formats  []versionFormat
 	stalls   atomic.Int64
+	lingerer lingerer
 	// returnMemory undoes reserveMemTables.
 	returnMemory func()
 }
@@ -131,9 +132,10 @@ func (s *pebbleStore) Has(key []byte) (bool, error)   { return pebbleHas(s.db, k
 func (s *pebbleStore) Iter(lower, upper []byte) (Iterator, error) {
 	return pebbleIter(s.db, lower, upper)
 }
-func (s *pebbleStore) Snapshot() Snapshot { return pebbleSnapshot{s.db.NewSnapshot()} }
+func (s *pebbleStore) Snapshot() Snapshot { return pebbleSnapshot{s.db.NewSnapshot(), &s.lingerer} }
 
 func (s *pebbleStore) Close() error {
+	s.lingerer.release()
 	s.returnMemory() // before the store closes: the cache may be freed with its last store
 	return s.db.Close()
 }
@@ -173,6 +175,7 @@ func (s *pebbleStore) Checkpoint(dir string) error {
 }
 
 func (s *pebbleStore) Metrics() Metrics {
+	s.lingerer.release() // or it would count as open
 	m := s.db.Metrics()
 	total := m.Total()
 	return Metrics{
@@ -185,14 +188,17 @@ func (s *pebbleStore) Metrics() Metrics {
 	}
 }
 
-type pebbleSnapshot struct{ s *pebble.Snapshot }
+type pebbleSnapshot struct {
+	s        *pebble.Snapshot
+	lingerer *lingerer
+}
 
 func (s pebbleSnapshot) Get(key []byte) ([]byte, error) { return pebbleGet(s.s, key) }
 func (s pebbleSnapshot) Has(key []byte) (bool, error)   { return pebbleHas(s.s, key) }
 func (s pebbleSnapshot) Iter(lower, upper []byte) (Iterator, error) {
 	return pebbleIter(s.s, lower, upper)
 }
-func (s pebbleSnapshot) Close() error { return s.s.Close() }
+func (s pebbleSnapshot) Close() error { return s.lingerer.close(s.s) }
 
 func pebbleGet(r pebble.Reader, key []byte) ([]byte, error) {
 	value, closer, err := r.Get(key)
