@@ -23,6 +23,7 @@ func TestSorting(t *testing.T) {
 
 func archiveAndUndo(p *page) {
 	p.click(".thread a", "Báo giá")
+	p.unreadIn("inbox", 1) // a message that is archived before its body has loaded stays unread
 	p.click(".action-bar button", p.say("Archive", "Lưu trữ"))
 	p.lists("Lịch nghỉ", "Hóa đơn", "Shipping")
 	p.holds("archive", 2)
