@@ -4,11 +4,15 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
+	"maps"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -16,6 +20,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorumail/quorumail/jepsen/seaweed"
+	"github.com/quorumail/quorumail/ops/backup/objects"
 	"github.com/quorumail/quorumail/ops/bench"
 )
 
@@ -164,7 +169,8 @@ func (s *tierContest) firstByte(b *testing.B) map[string]float64 {
 	const stride = 45 // several MB, so that no read looks sequential
 	sessions := []*wireClient{coldInbox(b, s.local), coldInbox(b, s.tiered)}
 	var ms [2][]float64
-	var gets []float64
+	var gets, bareMs []float64
+	bareGet := s.bareGetter(b)
 	for number := 1; number <= s.old; number += stride {
 		s.evictBodies(b)
 		before := s.tiered.packDownloads(0)
@@ -173,12 +179,41 @@ func (s *tierContest) firstByte(b *testing.B) map[string]float64 {
 			ms[side] = append(ms[side], took.Seconds()*1000)
 		}
 		gets = append(gets, s.tiered.packDownloads(0)-before)
+		bareMs = append(bareMs, bareGet().Seconds()*1000)
 	}
 	at := func(values []float64, percent int) float64 {
 		return slices.Sorted(slices.Values(values))[len(values)*percent/100]
 	}
 	return map[string]float64{"local-p50-ms": at(ms[0], 50), "tiered-p50-ms": at(ms[1], 50), "local-p90-ms": at(ms[0], 90), "tiered-p90-ms": at(ms[1], 90),
-		"ratio": at(ms[1], 50) / at(ms[0], 50), "GETs-p50": at(gets, 50), "GETs-p90": at(gets, 90)}
+		"ratio": at(ms[1], 50) / at(ms[0], 50), "GETs-p50": at(gets, 50), "GETs-p90": at(gets, 90), "bare-GET-p50-ms": at(bareMs, 50)}
+}
+
+// bareGetter returns a function that times a ranged GET of a typical message's size without Quorumail.
+// No read of a tiered message can be faster.
+func (s *tierContest) bareGetter(b *testing.B) func() time.Duration {
+	const length = 8 << 10
+	bucket, err := objects.OpenBucket(s.store.Endpoint+"/"+strings.TrimPrefix(tierLocation, "s3://"), seaweed.AccessKey, s.store.SecretKey)
+	if err != nil {
+		b.Fatal(err)
+	}
+	sizes, err := bucket.List(b.Context(), "packs/")
+	maps.DeleteFunc(sizes, func(_ string, size int64) bool { return size <= length })
+	if err != nil || len(sizes) == 0 {
+		b.Fatalf("no packs: %v", err)
+	}
+	names := slices.Collect(maps.Keys(sizes))
+	return func() time.Duration {
+		name, began := names[rand.IntN(len(names))], time.Now()
+		in, err := bucket.GetRange(b.Context(), name, rand.Int64N(sizes[name]-length), length)
+		if err == nil {
+			_, err = io.Copy(io.Discard, in)
+			err = errors.Join(err, in.Close())
+		}
+		if err != nil {
+			b.Fatal(err)
+		}
+		return time.Since(began)
+	}
 }
 
 // folder downloads all old mail with one command. Target: a ratio of at least 0.5.
