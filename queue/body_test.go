@@ -124,6 +124,23 @@ func TestUnavailableBodyIsDeferredPastItsExpiry(t *testing.T) {
 	}
 }
 
+func TestBounceFollowsABriefOutageWithinTheFirstRetryStep(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		an := w.account("an@here.test")
+		w.accept(mail{id: "q1", from: "an@here.test", text: oldText, queued: elsewhere("unknown@far.test")})
+		w.tier()
+		remote := w.startInOutage(func(*Config) {})
+		w.pass(bodytest.Timeout + 10*time.Second)
+		if len(w.inbox(an)) > 0 {
+			t.Fatalf("during the outage the sender got %q", w.inbox(an))
+		}
+		remote.Hanging.Store(false)
+		if w.pass(90 * time.Second); len(w.inbox(an)) != 1 {
+			t.Errorf("90 seconds after the outage %v waits", w.entries())
+		}
+	})
+}
+
 func TestUnavailableBodiesDoNotHoldUpOtherMail(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		for i := range 50 {

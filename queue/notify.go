@@ -68,8 +68,8 @@ func entriesOf(items []*activeEntry) (entries []*storepb.QueueEntry) {
 
 // noticeAgain is how long it takes until what could not be told is tried again, if there is no reason to hope that it passes in a second: half as
 // long as it has waited already. What nobody can be told of for days is a matter for people, who see it in the queue.
-func noticeAgain(waited time.Duration) time.Duration {
-	return min(max(waited/2, 5*time.Minute), 4*time.Hour)
+func noticeAgain(waited, shortest time.Duration) time.Duration {
+	return min(max(waited/2, shortest), 4*time.Hour)
 }
 
 // errNobody: there is no postmaster who could be told what a sender cannot.
@@ -82,7 +82,10 @@ func (m *Manager) Untold() bool {
 
 // tellLater puts off what cannot be told of recipients who are dealt with.
 func (m *Manager) tellLater(writing context.Context, entries []*storepb.QueueEntry, why error) error {
-	if passing(why) && !errors.Is(why, bodywait.ErrUnavailable) { // the object store may be down for days
+	shortest := 5 * time.Minute
+	if errors.Is(why, bodywait.ErrUnavailable) { // the object store may be down for seconds or for days
+		shortest = m.cfg.Policy().filled().Steps[0]
+	} else if passing(why) {
 		return nil
 	}
 	now := m.cfg.Now()
@@ -91,7 +94,7 @@ func (m *Manager) tellLater(writing context.Context, entries []*storepb.QueueEnt
 		m.cfg.Logger.Warn("failed to send a bounce: neither the sender nor a postmaster can receive it", "count", len(entries), "err", why)
 	}
 	return m.tellAt(writing, entries, func(e *storepb.QueueEntry) time.Time {
-		return now.Add(noticeAgain(now.Sub(time.UnixMilli(decidedAt(e)))))
+		return now.Add(noticeAgain(now.Sub(time.UnixMilli(decidedAt(e))), shortest))
 	})
 }
 
