@@ -46,6 +46,7 @@ type simBucket struct {
 	objects   map[string][]byte // guarded by mu, as is the rest
 	destroyed map[string]bool   // by the simulator
 	failing   map[string]bool   // their downloads fail for ever
+	stranded  map[string]bool   // hidden by bucketBlank when the last objects were to be deleted
 	fault     bucketFault
 	trapAt    tierStep
 	trap      func(*simProcess) // nil: none
@@ -55,7 +56,7 @@ type simBucket struct {
 }
 
 func newSimBucket() *simBucket {
-	return &simBucket{objects: map[string][]byte{}, destroyed: map[string]bool{}, failing: map[string]bool{},
+	return &simBucket{objects: map[string][]byte{}, destroyed: map[string]bool{}, failing: map[string]bool{}, stranded: map[string]bool{},
 		held: map[store.BodyID]bool{}, backup: map[store.BodyID][]byte{}}
 }
 
@@ -75,6 +76,14 @@ func (b *simBucket) everHeld(id store.BodyID) (held bool) {
 func (b *simBucket) packNames() (names []string) {
 	b.locked(func() { names = slices.Sorted(maps.Keys(b.objects)) })
 	return slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, "packs/") })
+}
+
+// uncollectable reports whether an object may outlast the tier: the store hid it while tiering was
+// switched off, or it is the test object of a "tier set" that never took effect.
+func (b *simBucket) uncollectable(name string) (is bool) {
+	const testObjectBytes = 26
+	b.locked(func() { is = b.stranded[name] || len(b.objects[name]) == testObjectBytes })
+	return is
 }
 
 // reach springs the trap if it is set for this step.
@@ -131,7 +140,13 @@ func (c bucketClient) request(ctx context.Context, method, name string, work fun
 		return context.Canceled
 	}
 	var fault bucketFault
+	t := c.p.tierState()
 	c.locked(func() {
+		if c.fault == bucketBlank && t.GetTarget().GetRecalling() && t.Totals.Packs == 0 {
+			for name := range c.objects {
+				c.stranded[name] = true
+			}
+		}
 		if fault = c.fault; fault != bucketHangs && fault != bucketFails {
 			err = work()
 		}

@@ -310,7 +310,11 @@ func (s *sim) awaitBucketCollected() {
 				return true
 			})
 			slices.Sort(used)
-			if there := s.bucket.packNames(); !slices.Equal(there, used) {
+			there := s.bucket.packNames()
+			if p.tierState().Target == nil {
+				there = slices.DeleteFunc(there, s.bucket.uncollectable)
+			}
+			if !slices.Equal(there, used) {
 				err = errors.Join(err, fmt.Errorf("T5: it has %v, but needs %v", there, used))
 			}
 			return err

@@ -113,11 +113,14 @@ func (j *job) lackingBodies(number uint64) (p *storepb.Pack, lacking []pack.Body
 
 // finishRecall empties the location, and removes the tier from the state.
 func (j *job) finishRecall(ctx context.Context) error {
-	if err := j.mayWrite(ctx); err == nil {
+	switch err := j.mayWrite(ctx); {
+	case err == nil:
 		if err := j.emptyLocation(ctx); err != nil {
 			return fmt.Errorf("delete the last objects: %w", err)
 		}
-	} else if !errors.Is(err, errNoLabel) && !errors.Is(err, errNotOwner) && !errors.Is(err, errOtherTier) {
+	case errors.Is(err, errNoLabel): // also after a leader died between emptying the location and removing the tier
+		j.cfg.Logger.Warn("the object store's location seems empty; if objects appear there later, delete them yourself", "location", j.tier.Target.Location)
+	case !errors.Is(err, errNotOwner) && !errors.Is(err, errOtherTier):
 		return err
 	}
 	if err := j.setTarget(ctx, &storepb.SetTier{Generation: j.tier.Generation}); err != nil {
