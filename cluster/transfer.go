@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"slices"
+	"syscall"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -146,11 +147,12 @@ func (t *transfer) requestView(out io.Writer, in *bufio.Reader, minIndex uint64)
 	if !t.receiver.Complete { // or its view has become too old
 		req.View = t.receiver.View
 	}
-	if err := json.NewEncoder(out).Encode(req); err != nil {
-		return view, err
+	if err = json.NewEncoder(out).Encode(req); err == nil {
+		err = readJSONLine(in, &view)
 	}
-	switch err := readJSONLine(in, &view); {
-	case errors.Is(err, io.EOF): // 0.2.0 hangs up
+	switch {
+	// 0.2.0 hangs up. That is a reset if the request had arrived but was not read.
+	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		return view, errNotSent
 	case err != nil:
 		return view, err
