@@ -110,10 +110,10 @@ func (p *simProcess) copiesNeeded(voters []*simNode) int {
 }
 
 // checkWitnessDrop requires the body in the body stores of two other voters. The log does not count
-// for an inline body, because it may be truncated.
+// for an inline body, because it may be truncated. The others may have tiered it before the witness learns of that.
 func (p *simProcess) checkWitnessDrop(m *simMessage) {
 	others := slices.DeleteFunc(voting(p.s.allNodes()), func(n *simNode) bool { return n == p.on })
-	if copies := durableCopies(others, m.body, false); copies < 2 {
+	if copies := durableCopies(others, m.body, false); copies < 2 && !p.s.bucket.everHeld(m.body) {
 		p.violation("W1: %s drops the body of %s, which is durable on %d other nodes", p.on, m, copies)
 	}
 }
