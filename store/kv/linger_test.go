@@ -22,7 +22,7 @@ func TestOneClosedSnapshotLingersBriefly(t *testing.T) {
 				t.Fatalf("%d snapshots are open: %v", db.Metrics().Snapshots.Count, err)
 			}
 		}
-		time.Sleep(2 * lingerFor)
+		time.Sleep(2 * lingerFor) // the bubble's clock
 		if open := db.Metrics().Snapshots.Count; open != 0 {
 			t.Errorf("%d snapshots stay open", open)
 		}
