@@ -85,13 +85,8 @@ func (p *simProcess) whole(since time.Time) error {
 			return fmt.Errorf("gossip does not report %s as alive", n)
 		}
 	}
-	// One barrier is enough. With a log of a few entries, a distant node passes each by way of a snapshot,
-	// and would always be asked just before it has fetched that snapshot's bodies.
-	if !p.upToDateFor.Equal(since) {
-		if err := p.replica.ReadBarrier(p.ctx); err != nil {
-			return err
-		}
-		p.upToDateFor = since
+	if err := p.replica.ReadBarrier(p.ctx); err != nil {
+		return err
 	}
 	if p.machine.NeedsAllBodies() {
 		return errors.New("it is fetching the bodies of a snapshot")

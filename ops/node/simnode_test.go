@@ -76,8 +76,6 @@ type simProcess struct {
 	opened  atomic.Bool
 	network *clustertest.Host
 	gossip  *simGossip
-
-	upToDateFor time.Time // the start of the last awaitWhole in which it passed a read barrier
 }
 
 func (p *simProcess) alive() bool { return p.ctx.Err() == nil }
