@@ -53,9 +53,11 @@ type testNode struct {
 	machine *state.Machine
 	blobs   *blob.Memory
 
-	down    atomic.Bool // no streams or calls to it
-	noLog   atomic.Bool // its proposals and barriers fail, definitely
-	hold    atomic.Bool // it applies nothing
+	down    atomic.Bool  // no streams or calls to it
+	noLog   atomic.Bool  // its proposals and barriers fail, definitely
+	hold    atomic.Bool  // it applies nothing
+	stuck   atomic.Bool  // its next barrier times out
+	probes  atomic.Int64 // barriers that it has begun
 	free    atomic.Int64
 	offset  atomic.Int64 // of its clock
 	rate    atomic.Int64 // of its clock, in percent
@@ -266,6 +268,10 @@ func (c *testCluster) setVoters(ids []store.ServerID, others ...store.ServerID) 
 }
 
 func (n *testNode) barrierOnLog(ctx context.Context) error {
+	if n.probes.Add(1); n.stuck.Swap(false) {
+		<-ctx.Done()
+		return ctx.Err()
+	}
 	if n.noLog.Load() {
 		return fmt.Errorf("no leader: %w", store.ErrUnavailable)
 	}

@@ -248,6 +248,24 @@ func TestTooLarge(t *testing.T) {
 }
 
 // TestReady: no quorum, a full disk and too much to catch up each are told, refuse what they must, and pass by themselves.
+func TestProbeFromAPastOutageDoesNotStopProposals(t *testing.T) {
+	c := newTestCluster(t, func(c *Config) { c.Intervals.ReadyLimit = 3 * time.Second })
+	n := c.nodes[0]
+	lost, _ := n.quorumLost()
+	n.stuck.Store(true)
+	c.wait("a probe is stuck", func() bool { return !n.stuck.Load() })
+	stuckProbe := n.probes.Load()
+	c.wait("two more probes", func() bool {
+		n.mustPropose(&storepb.Command{Op: &storepb.Command_PutSetting{PutSetting: &storepb.PutSetting{Name: "a", Value: "b"}}})
+		return n.probes.Load() >= stuckProbe+2
+	})
+	select {
+	case <-lost:
+		t.Error("the quorum was reported as lost while proposals succeeded")
+	default:
+	}
+}
+
 func TestReady(t *testing.T) {
 	var lag uint64
 	var mu sync.Mutex

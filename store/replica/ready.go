@@ -68,9 +68,21 @@ func (r *Replica) report(h *healthReport) *healthReport {
 	return old
 }
 
+// probeQuorum repeats a barrier that timed out although proposals succeeded towards its end. It began
+// during an outage that is over, and must not make the node refuse mail now.
+func (r *Replica) probeQuorum(ctx context.Context) error {
+	limit := r.cfg.Intervals.ReadyLimit
+	halfway := time.Now().Add(limit / 2)
+	err := r.barrier(ctx, limit)
+	if last := r.lastResult.Load(); err != nil && last != nil && last.After(halfway) {
+		return r.barrier(ctx, limit/2)
+	}
+	return err
+}
+
 func (r *Replica) checkHealth(ctx context.Context) *healthReport {
 	space := r.checkDisk()
-	if err := r.barrier(ctx, r.cfg.Intervals.ReadyLimit); err != nil {
+	if err := r.probeQuorum(ctx); err != nil {
 		err = fmt.Errorf("no quorum, or this node is far behind: %w", err)
 		return &healthReport{err: err, quorum: err}
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/quorumail/quorumail/internal/spool"
 	"github.com/quorumail/quorumail/internal/task"
@@ -33,6 +34,7 @@ type Replica struct {
 	receiving   *receiving
 	pools       pools
 	health      atomic.Pointer[healthReport]
+	lastResult  atomic.Pointer[time.Time] // when a proposal of this process was last applied
 	disk        diskGate
 	hurry       hurry
 	clock       clock
@@ -169,6 +171,7 @@ func (r *Replica) onApplied(a state.Applied) {
 	r.tellHooks(a) // before the results are announced: who has changed a password must find the old one refused at once
 	for _, res := range a.Results {
 		if res.Incarnation == r.incarnation {
+			r.lastResult.Store(new(time.Now()))
 			r.proposals.complete(res.Seq, res.Result)
 		}
 	}
