@@ -63,9 +63,9 @@ var sharedCluster = sync.OnceValues(func() (*cluster, error) {
 		return nil, err
 	}
 	atExit = append(atExit, func() { os.RemoveAll(dir) })
-	c := &cluster{dir: filepath.Join(dir, "dev"), bin: filepath.Join(dir, "quorumail")}
-	if out, err := exec.Command("go", "build", "-ldflags=-w", "-o", c.bin, "../../../cmd/quorumail").CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("build: %w\n%s", err, out)
+	c := &cluster{dir: filepath.Join(dir, "dev")}
+	if c.bin, err = serverBinary(dir); err != nil {
+		return nil, err
 	}
 	also := filepath.Join(dir, "also.toml")
 	if err := serveEmptyDNS(also); err != nil {
@@ -141,6 +141,7 @@ func (c *cluster) balance() {
 			panic(http.ErrAbortHandler)
 		},
 	}
+	nodes.ModifyResponse = replaceUIFile
 	front := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if between := c.between.Load(); between != nil {
 			(*between)(w, r, nodes)

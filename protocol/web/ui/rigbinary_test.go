@@ -1,0 +1,48 @@
+package ui_test
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+
+	"github.com/quorumail/quorumail/protocol/web/ui"
+)
+
+// givenBinary is a build that the tests run instead of building their own. The browser still gets
+// the web UI of this source tree, so a change to the UI alone needs no new build.
+var givenBinary = os.Getenv("QUORUMAIL_BINARY")
+
+// serverBinary returns the binary for the cluster, and builds it into dir if none is given.
+func serverBinary(dir string) (string, error) {
+	if givenBinary != "" {
+		return givenBinary, nil
+	}
+	bin := filepath.Join(dir, "quorumail")
+	if out, err := exec.Command("go", "build", "-ldflags=-w", "-o", bin, "../../../cmd/quorumail").CombinedOutput(); err != nil {
+		return "", fmt.Errorf("build: %w\n%s", err, out)
+	}
+	return bin, nil
+}
+
+// replaceUIFile replaces a file of the given binary's web UI with that of this source tree. It
+// keeps the node's security headers.
+func replaceUIFile(response *http.Response) error {
+	if givenBinary == "" || response.Request.Method != http.MethodGet {
+		return nil
+	}
+	file := httptest.NewRecorder()
+	ui.Handler().ServeHTTP(file, response.Request)
+	if file.Code == http.StatusNotFound {
+		return nil
+	}
+	response.Body.Close()
+	response.Header.Del("Content-Length")
+	response.Header.Del("Content-Encoding")
+	maps.Copy(response.Header, file.Header())
+	response.StatusCode, response.Body, response.ContentLength = file.Code, file.Result().Body, -1
+	return nil
+}
