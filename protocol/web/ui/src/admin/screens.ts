@@ -21,9 +21,44 @@ import { undelete } from './undelete/Undelete';
 /** The navigation. The first screen that an administrator may see is where they begin. */
 export const sections: { title?: () => string; screens: AdminScreen[] }[] = [
   { screens: [overview(() => screens)] },
-  { title: () => t.people, screens: [accountsScreen, aliasesScreen, groupsScreen, domainsScreen, lists, directories] },
-  { title: () => t.mail, screens: [queueScreen, traceScreen, quarantineScreen, spamScreen, policiesScreen, undelete] },
-  { title: () => t.site, screens: [nodesScreen, backups, tierScreen, settingsScreen, administratorsScreen, auditScreen] },
+  {
+    title: () => t.people,
+    screens: [
+      accountsScreen,
+      aliasesScreen,
+      groupsScreen,
+      domainsScreen,
+      lists,
+      directories,
+    ],
+  },
+  {
+    title: () => t.mail,
+    screens: [
+      queueScreen,
+      traceScreen,
+      quarantineScreen,
+      spamScreen,
+      policiesScreen,
+      undelete,
+    ],
+  },
+  {
+    title: () => t.servers,
+    screens: [
+      nodesScreen,
+      backups,
+      tierScreen,
+    ],
+  },
+  {
+    title: () => t.site,
+    screens: [
+      settingsScreen,
+      administratorsScreen,
+      auditScreen,
+    ],
+  },
 ];
 
 export const screens: AdminScreen[] = sections.flatMap(section => section.screens);

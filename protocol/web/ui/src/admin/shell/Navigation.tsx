@@ -1,25 +1,30 @@
 import { phone } from '../../core/preferences';
 import { logOut } from '../../login/Login';
-import { Brand, Drawer, Place } from '../../shell/frame';
+import { Brand, Drawer } from '../../shell/frame';
 import { LanguageButtons } from '../../shell/LanguageButtons';
 import { t as shell } from '../../shell/words';
 import { ask, Button, fail, Icon, IconButton, me, Menu } from '../kit';
 import { sections } from '../screens';
+import { Links, NavigationGroup } from './NavigationGroup';
 import { myScreens } from './places';
 import { showShortcuts } from './shortcuts';
 import { t } from './words';
 
-export const Sidebar = () => (
-  <nav class="sidebar" aria-label={shell.administration}>
-    {sections.map(({ title, screens }) => myScreens(screens).length > 0 && (
-      <div role="group" aria-label={title?.()}>
-        {title && <p class="nav-section" aria-hidden="true">{title()}</p>}
-        {myScreens(screens).map(screen => <Place key={screen.id} id={screen.id} icon={screen.icon} title={screen.title()} count={screen.count?.()} />)}
-      </div>
-    ))}
-    <a class="nav-link to-mail" href="/"><Icon name="back" />{t.toMail}</a>
-  </nav>
-);
+/** About as many links as a phone shows at once. With more, the groups start collapsed. */
+const linksOnPhone = 16;
+
+export function Sidebar() {
+  const compact = phone.value && myScreens().length > linksOnPhone;
+  return (
+    <nav class="sidebar" aria-label={shell.administration}>
+      {sections.map(({ title, screens }) => {
+        const mine = myScreens(screens);
+        return mine.length > 0 && (title ? <NavigationGroup title={title()} screens={mine} compact={compact} /> : <Links screens={mine} />);
+      })}
+      <a class="nav-link to-mail" href="/"><Icon name="back" />{t.toMail}</a>
+    </nav>
+  );
+}
 
 const openDrawer = () => ask(close => <Drawer label={t.menu} user={me.value?.name} close={() => close()}><Sidebar /></Drawer>);
 

@@ -14,4 +14,5 @@ export const t = words('admin.shell', {
   next: 'Next row',
   previous: 'Previous row',
   add: 'Add',
+  servers: 'Servers and storage',
 });
