@@ -39,6 +39,7 @@ var whileParsing = regexp.MustCompile(`^(Executing inline event handler|Setting 
 type variant struct {
 	language        string
 	phone, failover bool
+	latency         time.Duration
 }
 
 // page is a tab with cookies of its own, and a new account.
@@ -48,11 +49,12 @@ type page struct {
 	ctx context.Context // of the tab, as chromedp wants it
 }
 
-// eachVariant tries a feature in Vietnamese on a desk; the long form adds English on a phone, and in both kills the leader at page.midway.
+// eachVariant tries a feature in Vietnamese on a desk; the long form adds English on a phone with some latency,
+// and in both kills the leader at page.midway.
 func eachVariant(t *testing.T, test func(p *page)) {
 	t.Run("vi-desk", func(t *testing.T) { test(newPage(t, variant{language: "vi", failover: long})) })
 	if long {
-		t.Run("en-phone", func(t *testing.T) { test(newPage(t, variant{language: "en", phone: true, failover: true})) })
+		t.Run("en-phone", func(t *testing.T) { test(newPage(t, variant{language: "en", phone: true, failover: true, latency: smallLatency})) })
 	}
 }
 
@@ -92,6 +94,7 @@ func newPage(t *testing.T, v variant) *page {
 		}
 	})
 	p.emulate()
+	p.setLatency(v.latency)
 	if v.failover {
 		p.cluster.serveFromLeader(t)
 	}

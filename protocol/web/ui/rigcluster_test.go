@@ -46,6 +46,7 @@ type cluster struct {
 	client   *http.Client
 	serving  atomic.Int32 // the node to which the address leads
 	between  atomic.Pointer[interceptor]
+	latency  atomic.Int64 // a time.Duration; see page.setLatency
 	accounts int
 }
 
@@ -143,6 +144,7 @@ func (c *cluster) balance() {
 	}
 	nodes.ModifyResponse = replaceUIFile
 	front := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		c.delay(r)
 		if between := c.between.Load(); between != nil {
 			(*between)(w, r, nodes)
 			return

@@ -25,7 +25,12 @@ func archiveAndUndo(p *page) {
 	p.click(".thread a", "Báo giá")
 	p.unreadIn("inbox", 1) // a message that is archived before its body has loaded stays unread
 	p.click(".action-bar button", p.say("Archive", "Lưu trữ"))
+	p.see("h2:focus", "Lịch nghỉ") // the next conversation opens
+	p.unreadIn("inbox", 0)
+	p.gone(".thread.unread", "")
+	p.keys("U")
 	p.lists("Lịch nghỉ", "Hóa đơn", "Shipping")
+	p.unreadIn("inbox", 1)
 	p.holds("archive", 2)
 	p.holds("sent", 1)
 	p.keys("z")

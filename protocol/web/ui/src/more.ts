@@ -30,6 +30,7 @@ export const parts: Parts = {
   // Reading.
   Reader,
   Settings,
+  actions: [],
 
   // Writing.
   compose,

@@ -3,6 +3,7 @@ import { signal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import type { IconName } from '../kit/Icon';
 import type { Listing } from '../mail/listing';
+import type { Target } from '../mail/selection';
 import type { Address, Email } from './types';
 
 /** A screen with an address of its own. Its title is shown above it as h1, so its own headings begin with h2. */
@@ -20,9 +21,24 @@ export type Writing =
   | { mode: 'new'; to?: Address[]; mailto?: string }
   | { mode: 'reply' | 'replyAll' | 'forward' | 'draft'; email: Email };
 
+/** An entry of the action bar, the context menu and the shortcuts. See mail/conversationActions.ts. */
+export interface ConversationAction {
+  icon: IconName;
+  label: () => string;
+  /** Its shortcuts. Actions may share keys if they are never offered together. */
+  keys?: string[];
+  /** Whether it applies to the target. By default it always does. */
+  offered?: (target: Target) => boolean;
+  /** Whether it has its own button in the action bar. By default it is under "More actions". */
+  button?: (target: Target) => boolean;
+  run: (target: Target) => unknown;
+}
+
 export interface Parts {
   Reader: ComponentType<{ list: Listing; threadId: string }>;
   Settings: ComponentType;
+  /** Conversation actions that follow the built-in ones. */
+  actions: ConversationAction[];
 
   /** Opens the composer. */
   compose?: (writing: Writing) => void;

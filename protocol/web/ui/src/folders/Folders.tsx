@@ -63,7 +63,7 @@ function Folder({ folder, depth }: { folder: Mailbox; depth: number }) {
           <span class="grow clip" title={name}>{name}</span>
           {count > 0 && <span class="count">{number(count)}{role !== 'drafts' && <span class="sr-only"> {t.unread}</span>}</span>}
         </a>
-        <Menu label={t.options(name)} items={[
+        <Menu context label={t.options(name)} items={[
           folder.unreadEmails > 0 && { icon: 'read', label: t.allRead, run: () => mark(everythingIn(folder, { notKeyword: '$seen' }), '$seen', true) },
           { icon: 'plus', label: t.createInside, run: () => editFolder(undefined, id) },
           !role && { icon: 'edit', label: t.edit, run: () => editFolder(folder, folder.parentId) },

@@ -56,6 +56,20 @@ export const Checkbox = ({ label, hideLabel, hint, value, onValue, name }: Value
   </label>
 );
 
+export function RadioGroup<T extends string>({ label, value, onValue, options }: Pick<Valued<T>, 'label' | 'value' | 'onValue'> & { options: [value: T, text: string][] }) {
+  const name = useId();
+  return (
+    <fieldset>
+      <legend>{label}</legend>
+      {options.map(([option, text]) => (
+        <label key={option} class="checkbox">
+          <input type="radio" name={name} value={option} checked={option === value} onChange={() => onValue(option)} />{text}
+        </label>
+      ))}
+    </fieldset>
+  );
+}
+
 export const Section = ({ title, hint, children }: { title: string; hint?: string; children?: ComponentChildren }) => (
   <section class="section stack">
     <div><h2>{title}</h2>{hint && <p class="muted">{hint}</p>}</div>

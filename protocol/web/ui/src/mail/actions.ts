@@ -6,7 +6,8 @@ import { pickFolder } from '../folders/Picker';
 import { confirm } from '../kit/Dialog';
 import { fail } from '../kit/toast';
 import { expunge, inTurn, patchEmails, type Patch } from './changes';
-import { listing } from './listing';
+import { afterAction } from './layout';
+import { listing, type Listing } from './listing';
 import { allIds, type Member, type Row } from './rows';
 import type { Target } from './selection';
 import { isOwn, movedIn, openThreadId } from './view';
@@ -31,11 +32,34 @@ export function closeReader() {
   list.moveCursor(list.cursor.value.index);
 }
 
-function leave(target: Target, work: Promise<unknown>) {
+/** Returns the nearest row below (1) or above (-1) the open conversation that `skip` does not reject. */
+export function neighbour(list: Listing, by: number, skip?: (row: Row) => boolean): Row | undefined {
+  const open = list.indexOf(openThreadId.value);
+  // If the open conversation has left the list, the next one has taken its place under the cursor.
+  let index = open < 0 ? list.cursor.value.index + Math.min(by, 0) : open + by;
+  while (list.rowAt(index) && skip?.(list.rowAt(index)!)) index += by;
+  return list.rowAt(index);
+}
+
+/** Returns the conversation to open when the target is gone. At the end of the list, that is the one on the other side. */
+function successor(list: Listing, target: Target): Row | undefined {
+  if (afterAction.value === 'list' || target.allBut) return undefined;
+  const by = afterAction.value === 'previous' ? -1 : 1;
+  const leaves = (row: Row) => covers(target, row.threadId);
+  return neighbour(list, by, leaves) ?? neighbour(list, -by, leaves);
+}
+
+/** Takes the target off the screen while `work` moves it. */
+export function leave(target: Target, work: Promise<unknown>) {
   const list = listOf(target);
   if (!list) return;
   list.selection.clear();
-  if (!openThreadId.value || covers(target, openThreadId.value)) closeReader();
+  const open = openThreadId.value;
+  if (!open || covers(target, open)) {
+    const next = open && successor(list, target);
+    if (next) go(...list.view.path, next.threadId);
+    else closeReader();
+  }
   if (target.view.mailboxId && !target.allBut) list.edit(rows => rows.filter(row => !covers(target, row.threadId)), work);
 }
 
@@ -61,8 +85,6 @@ export async function moveByChoice(target: Target) {
   const to = await pickFolder(t.move, mailbox => mailbox.id !== target.view.mailboxId && mailbox.role !== 'drafts');
   if (to) move(target, to);
 }
-
-export const toggleJunk = (target: Target) => move(target, roleIn(target) === 'junk' ? 'inbox' : 'junk');
 
 export const remove = (target: Target) => (roleIn(target) === 'trash' ? destroy(target) : move(target, 'trash'));
 

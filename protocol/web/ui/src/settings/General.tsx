@@ -2,7 +2,8 @@ import { languageName, languages } from '../core/catalogues';
 import type { Screen } from '../core/parts';
 import { language, theme, type Theme } from '../core/preferences';
 import { words } from '../core/words';
-import { Section, Select } from '../kit';
+import { RadioGroup, Section, Select } from '../kit';
+import { afterAction, type AfterAction } from '../mail/layout';
 import { ShortcutsSwitch } from '../shortcuts/keys';
 
 const t = words('settings', {
@@ -14,6 +15,11 @@ const t = words('settings', {
   system: 'System default',
   light: 'Light',
   dark: 'Dark',
+  reading: 'Reading',
+  afterAction: 'After you archive, delete or move a conversation',
+  next: 'Open the next conversation',
+  previous: 'Open the previous conversation',
+  list: 'Go back to the list',
   keyboard: 'Keyboard',
   about: 'About',
   licenses: 'Open source licenses',
@@ -26,6 +32,10 @@ const General = () => (
         options={languages.map(code => [code, languageName(code)])} />
       <Select<Theme> name="theme" label={t.theme} value={theme.value} onValue={chosen => (theme.value = chosen)}
         options={[['system', t.system], ['light', t.light], ['dark', t.dark]]} />
+    </Section>
+    <Section title={t.reading}>
+      <RadioGroup<AfterAction> label={t.afterAction} value={afterAction.value} onValue={chosen => (afterAction.value = chosen)}
+        options={[['next', t.next], ['previous', t.previous], ['list', t.list]]} />
     </Section>
     <Section title={t.keyboard}>
       <ShortcutsSwitch />

@@ -10,7 +10,7 @@ export type Shortcut<Name = string> = [name: Name, keys: string[], run: () => un
 
 export function meantForSomethingElse(event: KeyboardEvent): boolean {
   const target = event.target as HTMLElement;
-  const typing = event.isComposing || event.keyCode === 229 || target.isContentEditable || target.matches('input:not([type=checkbox]), textarea, select');
+  const typing = event.isComposing || event.keyCode === 229 || target.isContentEditable || target.matches('input:not([type=checkbox]), textarea, select, option');
   const besideTheShell = target.ownerDocument === document && target !== document.body && !target.closest('.shell');
   return typing || besideTheShell || event.defaultPrevented || !!document.querySelector(':modal');
 }
@@ -38,7 +38,7 @@ export function listShortcuts(shortcuts: Shortcut[], labels: Record<string, stri
       <dl class="shortcuts">
         {shortcuts.map(([name, keys]) => (
           <div class="row">
-            <dt class="grow">{labels[name]}</dt>
+            <dt class="grow">{labels[name] ?? name}</dt>
             <dd>{keys.map((sequence, i) => [i > 0 && ` ${t.or} `, sequence.split(' ').map((key, j) => [j > 0 && ` ${t.after} `, <kbd>{key}</kbd>])])}</dd>
           </div>
         ))}

@@ -2,8 +2,9 @@
 import { compose, parts } from '../core/parts';
 import { go } from '../core/router';
 import { pickFolder } from '../folders/Picker';
-import { closeReader, mark, move, moveByChoice, remove, toggleJunk, toggleStar } from '../mail/actions';
+import { closeReader, neighbour } from '../mail/actions';
 import { undo } from '../mail/changes';
+import { actionsFor, allActions } from '../mail/conversationActions';
 import { listing, opened, type Listing } from '../mail/listing';
 import type { Target } from '../mail/selection';
 import { openRow, write } from '../mail/ThreadRow';
@@ -17,7 +18,7 @@ const cursorShows = () => !!document.activeElement?.closest('.thread');
 
 /** Keys act on what is ticked, else on the row with the focus, else on the open conversation: never on something that the user has not chosen. */
 const onTarget = (run: (target: Target) => unknown) => onList((list, cursor) => {
-  const one = cursorShows() ? list.rowAt(cursor) : opened.value;
+  const one = cursorShows() ? list.rowAt(cursor) : (opened.value ?? list.rowAt(list.indexOf(openThreadId.value)));
   if (list.selection.size) run(list.selection.target);
   else if (one) run({ view: list.view, conversations: [one] });
 });
@@ -29,13 +30,12 @@ const answer = (mode: 'reply' | 'replyAll' | 'forward') => () => {
 
 const step = (by: number) => onList((list, cursor) => {
   if (!openThreadId.value) return list.moveCursor(cursorShows() ? cursor + by : cursor);
-  // If the open conversation has left the list, the next has taken its place.
-  const row = list.rowAt(by > 0 && list.indexOf(openThreadId.value) < 0 ? cursor : cursor + by);
+  const row = neighbour(list, by);
   if (row) go(...list.view.path, row.threadId);
 });
 
 // Backspace is no shortcut, nor is any letter with a mark: Vietnamese keyboards send those by themselves.
-const shortcuts: Shortcut<keyof typeof t>[] = [
+const general: Shortcut<keyof typeof t>[] = [
   ['next', ['j'], step(1)],
   ['previous', ['k'], step(-1)],
   ['open', ['o'], onList((list, cursor) => list.rowAt(cursor) && openRow(list, list.rowAt(cursor)!))],
@@ -52,15 +52,18 @@ const shortcuts: Shortcut<keyof typeof t>[] = [
   ['reply', ['r'], answer('reply')],
   ['replyAll', ['a'], answer('replyAll')],
   ['forward', ['f'], answer('forward')],
-  ['archive', ['e'], onTarget(target => move(target, 'archive'))],
-  ['delete', ['#', 'Delete'], onTarget(remove)],
-  ['junk', ['!'], onTarget(toggleJunk)],
-  ['move', ['v'], onTarget(moveByChoice)],
-  ['star', ['s'], onTarget(toggleStar)],
-  ['read', ['Shift+I'], onTarget(target => mark(target, '$seen', true))],
-  ['unread', ['Shift+U'], onTarget(target => mark(target, '$seen', false))],
   ['undo', ['z'], () => parts.value?.undoSending() || undo()],
 ];
+
+/** Returns the shortcuts of the conversation actions, named by their labels. Actions that share keys become one shortcut. */
+function actionShortcuts(): Shortcut[] {
+  const actions = allActions().filter(action => action.keys);
+  return [...new Set(actions.map(action => action.keys![0]))].map(key => {
+    const group = actions.filter(action => action.keys![0] === key);
+    const run = onTarget(target => actionsFor(target).find(action => group.includes(action))?.run(target));
+    return [group.map(action => action.label()).join(' / '), group[0].keys!, run];
+  });
+}
 
 /** Listens at the page, and at each frame with a message. */
 export function onShortcut(event: KeyboardEvent) {
@@ -68,9 +71,9 @@ export function onShortcut(event: KeyboardEvent) {
     event.preventDefault();
     opened.value.print();
   }
-  runShortcut(event, shortcuts);
+  runShortcut(event, [...general, ...actionShortcuts()]);
 }
 
 export function showShortcuts() {
-  listShortcuts(shortcuts, t);
+  listShortcuts([...general, ...actionShortcuts()], t);
 }

@@ -21,12 +21,5 @@ export const t = words('shortcuts', {
   reply: 'Reply',
   replyAll: 'Reply all',
   forward: 'Forward',
-  archive: 'Archive',
-  delete: 'Delete',
-  junk: 'Report junk or not junk',
-  move: 'Move to a folder',
-  star: 'Add or remove star',
-  read: 'Mark as read',
-  unread: 'Mark as unread',
   undo: 'Undo',
 });

@@ -52,7 +52,8 @@ function Window({ draft }: { draft: Draft }) {
   function onKeyDown(event: KeyboardEvent) {
     // The shortcuts for reading mail must not act on what lies behind.
     event.stopPropagation();
-    if (composing(event) || event.defaultPrevented) return;
+    // In the open list of a select, Escape closes only that list.
+    if (composing(event) || event.defaultPrevented || event.target instanceof HTMLOptionElement) return;
     const command = event.ctrlKey || event.metaKey;
     if (command && event.key === 'Enter') send(draft);
     else if (command && event.key === 's') draft.autosave();
