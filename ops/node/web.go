@@ -11,6 +11,7 @@ import (
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/internal/colleagues"
 	"github.com/quorumail/quorumail/ops/node/internal/serving"
 	"github.com/quorumail/quorumail/protocol/jmap/blobs"
 	"github.com/quorumail/quorumail/protocol/jmap/contacts"
@@ -107,8 +108,10 @@ func (n *node) openJMAP() (err error) {
 	if err := n.openSubmissions(); err != nil {
 		return err
 	}
+	book := colleagues.NewBook(n.replica, n.seesSite)
 	modules := []jmapd.Module{
 		blobs.Module(),
+		book.Module(),
 		contacts.Module(),
 		invitations.Module(),
 		mail.Module(mail.Config{Store: n.replica, Texts: n.texts, Memory: n.memory, SortKeys: n.sortKeys}),

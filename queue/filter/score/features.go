@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/quorumail/quorumail/internal/lookalike"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/queue/filter/bayes"
 )
@@ -56,7 +57,7 @@ func (s *Sample) senderFeatures(add emit) {
 // alignmentFeatures tell whether the parts of the message name the same sender. An organisation
 // that sends under its own name links to its own domain; most spam does not.
 func (s *Sample) alignmentFeatures(add emit) {
-	domain := registered(s.from.Domain)
+	domain := lookalike.Registered(s.from.Domain)
 	brand, _, _ := strings.Cut(domain, ".")
 	isOwn := func(host string) bool { return host == domain || strings.HasSuffix(host, "."+domain) }
 	_, idHost, _ := strings.Cut(strings.ToLower(strings.Trim(s.header.Get("Message-ID"), "<> ")), "@")

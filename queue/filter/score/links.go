@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/net/publicsuffix"
+	"github.com/quorumail/quorumail/internal/lookalike"
 )
 
 // link is an address of the web in a message.
@@ -48,14 +48,6 @@ func hostOf(address string) (host string, hasUser bool) {
 	return strings.TrimSuffix(host, "."), user >= 0
 }
 
-// registered is the domain that somebody has registered: example.com.vn of www.example.com.vn.
-func registered(host string) string {
-	if domain, err := publicsuffix.EffectiveTLDPlusOne(host); err == nil {
-		return domain
-	}
-	return host
-}
-
 var shorteners = strings.Fields("bit.ly tinyurl.com cutt.ly is.gd rb.gy t.ly shorturl.at ow.ly rebrand.ly s.id")
 
 func (s *Sample) linkSigns(authenticated bool) (signs Signs) {
@@ -68,9 +60,9 @@ func (s *Sample) linkSigns(authenticated bool) (signs Signs) {
 		if l.hasUser || l.shownHost == "" {
 			return l.hasUser
 		}
-		shown := registered(l.shownHost)
-		own := authenticated && shown == registered(s.from.Domain) // a newsletter that has another firm count its clicks
-		return !own && shown != registered(l.host)
+		shown := lookalike.Registered(l.shownHost)
+		own := authenticated && shown == lookalike.Registered(s.from.Domain) // a newsletter that has another firm count its clicks
+		return !own && shown != lookalike.Registered(l.host)
 	}))
 	signs.add("LINK_SHORTENED", 1, some(func(l link) bool { return slices.Contains(shorteners, l.host) }))
 	return signs

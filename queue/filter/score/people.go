@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/net/idna"
 
+	"github.com/quorumail/quorumail/internal/lookalike"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -22,7 +23,7 @@ func NewPeople(domains, displayNames []string) *People {
 	p := &People{domains: map[string]bool{}, names: map[string]bool{}, registered: map[string]bool{}}
 	for _, d := range domains {
 		p.domains[asciiDomain(d)] = true
-		p.registered[registered(asciiDomain(d))] = true
+		p.registered[lookalike.Registered(asciiDomain(d))] = true
 		p.skeletons = append(p.skeletons, skeleton(d))
 	}
 	for _, name := range displayNames {
@@ -77,7 +78,7 @@ const minTypoBytes = 6
 func (p *People) isImitatedBy(domain string) bool {
 	theirs := skeleton(domain)
 	return slices.ContainsFunc(p.skeletons, func(ours string) bool {
-		return strings.HasSuffix("."+theirs, "."+ours) || strings.HasPrefix(theirs, ours+".") || strings.IndexByte(ours, '.') >= minTypoBytes && oneEditApart(ours, theirs)
+		return strings.HasSuffix("."+theirs, "."+ours) || strings.HasPrefix(theirs, ours+".") || strings.IndexByte(ours, '.') >= minTypoBytes && lookalike.OneEditApart(ours, theirs)
 	})
 }
 
@@ -90,15 +91,4 @@ func skeleton(domain string) string {
 		domain = shown
 	}
 	return confusables.Replace(strings.ReplaceAll(mime.FoldText(domain), "-", ""))
-}
-
-// oneEditApart tells whether at most one byte was added, left out or replaced, or two were swapped.
-func oneEditApart(a, b string) bool {
-	for a != "" && b != "" && a[0] == b[0] {
-		a, b = a[1:], b[1:]
-	}
-	for a != "" && b != "" && a[len(a)-1] == b[len(b)-1] {
-		a, b = a[:len(a)-1], b[:len(b)-1]
-	}
-	return len(a) <= 1 && len(b) <= 1 || len(a) == 2 && len(b) == 2 && a[0] == b[1] && a[1] == b[0]
 }

@@ -28,9 +28,12 @@ export function size(bytes: number): string {
   return `${number(bytes / 1024 ** power)} ${['B', 'KB', 'MB', 'GB', 'TB'][power]}`;
 }
 
-export const nameOf = (address?: Address) => address?.name?.trim() || address?.email || '';
+/** Removes the characters that reorder text, with which a sender could disguise a name and what follows it. */
+export const visible = (text: string) => text.replace(/\p{Bidi_Control}/gu, '');
 
-export const fullAddress = (address: Address) => (address.name ? `${address.name} <${address.email}>` : address.email);
+export const nameOf = (address?: Address) => visible(address?.name ?? '').trim() || visible(address?.email ?? '');
+
+export const fullAddress = (address: Address) => visible(address.name ? `${address.name} <${address.email}>` : address.email);
 
 /** Lower case without marks, so that "dang" finds "Đặng". */
 export const fold = (text: string) => text.toLowerCase().normalize('NFD').replace(/\p{M}/gu, '').replace(/[đðɖ]/g, 'd');

@@ -2,24 +2,28 @@
 // keyboard sets a mark by sending Backspace and the new letter, and that Backspace would take the completion instead of the letter.
 import type { ComponentChildren, TargetedInputEvent } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
-import { nameOf } from '../core/format';
+import { isContact } from '../contacts/known';
+import { nameOf, visible } from '../core/format';
 import type { Address } from '../core/types';
 import { announce, Avatar, Icon, IconButton } from '../kit';
 import { distinct, formatAddress, isAddress, parseAddresses } from './addresses';
+import { standingOf, type Colleague } from './colleagues';
 import { addressesIn, type AddressField } from './content';
 import type { Draft } from './draft';
 import { composing } from './keys';
-import { learnOlder, suggest } from './suggestions';
+import { t as labels, RecipientWarnings, warningAbout } from './RecipientWarnings';
+import { learnOlder, searchDirectory, suggest } from './suggestions';
 import { t } from './words';
 
 const searchPauseMs = 400;
+const directoryPauseMs = 80;
 
 /** What can be done to one field. Each reads the draft anew, as events can follow each other before the field is drawn again. */
 function editing(draft: Draft, field: AddressField) {
   const now = () => draft.content.peek();
   const put = (list: Address[], text: string) => draft.change({ [field]: distinct(list), typed: { ...now().typed, [field]: text } });
   const add = (addresses: Address[]) => {
-    put([...now()[field], ...addresses], '');
+    put([...now()[field], ...addresses.map(({ name, email }) => ({ name: name || null, email }))], '');
     announce(t.added(addresses.map(nameOf).join(', ')));
   };
   return {
@@ -46,6 +50,16 @@ export function Recipients({ draft, field, children }: { draft: Draft; field: Ad
   useEffect(() => {
     const timer = setTimeout(learnOlder, searchPauseMs, text.trim());
     return () => clearTimeout(timer);
+  }, [text]);
+  useEffect(() => {
+    if (!text.trim()) return undefined;
+    const search = new AbortController();
+    // One can write without suggestions, so a failure is not told.
+    const timer = setTimeout(() => searchDirectory(text, search.signal).catch(() => {}), directoryPauseMs);
+    return () => {
+      clearTimeout(timer);
+      search.abort();
+    };
   }, [text]);
   useEffect(() => void document.getElementById(`${id}-${active}`)?.scrollIntoView({ block: 'nearest' }), [active]);
 
@@ -83,7 +97,7 @@ export function Recipients({ draft, field, children }: { draft: Draft; field: Ad
     if (document.activeElement !== input.current) edit.finish();
   }
 
-  return (
+  return <>
     <div class="composer-field">
       <label for={id}>{t[field]}</label>
       <div class="recipients grow">
@@ -95,7 +109,13 @@ export function Recipients({ draft, field, children }: { draft: Draft; field: Ad
       {children}
       <Options id={id} options={options} active={active} onPick={address => edit.add([address])} />
     </div>
-  );
+    <RecipientWarnings addresses={chosen} />
+  </>;
+}
+
+function Badge({ address }: { address: Address | Colleague }) {
+  const label = 'kind' in address ? address.kind !== 'person' && labels[address.kind] : standingOf(address)?.external && labels.external;
+  return label ? <span class="badge">{label}</span> : null;
 }
 
 const Options = ({ id, options, active, onPick }: { id: string; options: Address[]; active: number; onPick: (address: Address) => void }) => (
@@ -103,7 +123,8 @@ const Options = ({ id, options, active, onPick }: { id: string; options: Address
     {options.map((address, i) => (
       <li key={address.email} id={`${id}-${i}`} class="row" role="option" aria-selected={i === active} onClick={() => onPick(address)}>
         <Avatar address={address} />
-        <div class="grow"><div class="clip">{nameOf(address)}</div>{address.name && <div class="clip muted">{address.email}</div>}</div>
+        <div class="grow">{address.name && <div class="clip">{nameOf(address)}</div>}<div class={address.name ? 'address muted' : 'address'}>{visible(address.email)}</div></div>
+        <Badge address={address} />
       </li>
     ))}
   </ul>
@@ -112,6 +133,10 @@ const Options = ({ id, options, active, onPick }: { id: string; options: Address
 /** A finished address. Backspace in the empty field comes here first, so that one too many removes nobody; any letter goes back to the field. */
 function Chip({ address, leave }: { address: Address; leave: (how?: 'remove' | 'reopen') => void }) {
   const valid = isAddress(address.email);
+  const suspect = valid && !!warningAbout(address);
+  // A sender chooses the name that a reply copies. So a long name may hide the address only if the directory or the contacts vouch for it.
+  const standing = standingOf(address);
+  const vouched = standing?.listed || (standing && !standing.nameOf && isContact(address));
   function onKeyDown(event: KeyboardEvent) {
     if (/^\S$|^Process$/.test(event.key)) return leave();
     if (!/^(Backspace|Delete)$/.test(event.key) || event.repeat) return;
@@ -119,10 +144,10 @@ function Chip({ address, leave }: { address: Address; leave: (how?: 'remove' | '
     leave('remove');
   }
   return (
-    <span class={valid ? 'recipient' : 'recipient invalid'} onKeyDown={onKeyDown}>
-      {!valid && <Icon name="junk" />}
-      <button type="button" class="clip" title={valid ? address.email : t.malformed(address.email)} onClick={() => leave('reopen')}>
-        {nameOf(address)}{address.name && <span class="muted"> {address.email}</span>}
+    <span class={!valid ? 'recipient invalid' : suspect ? 'recipient suspect' : 'recipient'} onKeyDown={onKeyDown}>
+      {(!valid || suspect) && <Icon name="junk" />}
+      <button type="button" class={vouched ? 'clip' : 'revealed'} title={valid ? address.email : t.malformed(address.email)} onClick={() => leave('reopen')}>
+        {address.name && <bdi class="clip">{nameOf(address)} </bdi>}<bdi dir="ltr" class={address.name ? 'address muted' : 'address'}>{visible(address.email)}</bdi>
       </button>
       <IconButton icon="close" tabIndex={-1} label={t.remove(nameOf(address))} onClick={() => leave('remove')} />
     </span>
