@@ -45,7 +45,11 @@ function connection(opened: () => void) {
     source.addEventListener('ping', alive);
     source.addEventListener('state', event => {
       alive();
-      const types = JSON.parse(event.data).changed[accountId()] ?? {};
+      const { [accountId()]: own, ...shared } = JSON.parse(event.data).changed;
+      // New mail in a shared account updates lists and counters, but is not a delivery to the user.
+      const types = Object.assign({}, ...Object.values(shared));
+      delete types.EmailDelivery;
+      Object.assign(types, own);
       for (const listener of listeners) if (listener.type in types) listener.changed();
     });
   });

@@ -2,6 +2,7 @@
 
 export interface Session {
   username: string;
+  state: string;
   capabilities: Record<string, Record<string, unknown>>;
   accounts: Record<string, { name: string; accountCapabilities: Record<string, Record<string, unknown>> }>;
   primaryAccounts: Record<string, string>;
@@ -19,7 +20,11 @@ export interface Mailbox {
   role: string | null;
   totalEmails: number;
   unreadEmails: number;
+  /** Only shared mailboxes have it. The user has all rights in their own. */
+  myRights?: Record<Right, boolean>;
 }
+
+export type Right = 'mayReadItems' | 'mayAddItems' | 'mayRemoveItems' | 'maySetSeen' | 'maySetKeywords' | 'mayCreateChild' | 'mayRename' | 'mayDelete';
 
 export interface Thread {
   id: string;

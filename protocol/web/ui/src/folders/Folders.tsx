@@ -1,7 +1,8 @@
 // The folders in the side bar.
 import './folders.css';
 import { number } from '../core/format';
-import { mailboxName, mailboxTree, roleOf } from '../core/mailboxes';
+import { ownerOf } from '../core/ids';
+import { mailboxName, may, ownerName, roleOf, shortName, wholeTree } from '../core/mailboxes';
 import { remembered } from '../core/preferences';
 import { href } from '../core/router';
 import type { Mailbox } from '../core/types';
@@ -19,7 +20,9 @@ import { t } from './words';
 
 const collapsed = remembered<string[]>('collapsed', []);
 
-const below = (parentId: string | null) => mailboxTree.value.filter(m => m.parentId === parentId);
+const below = (parentId: string | null, owner = ownerOf(parentId)) => wholeTree.value.filter(m => m.parentId === parentId && ownerOf(m.id) === owner);
+const isOpen = (id: string) => !collapsed.value.includes(id);
+const toggle = (id: string) => (collapsed.value = isOpen(id) ? [...collapsed.value, id] : collapsed.value.filter(other => other !== id));
 const items = (folders: Mailbox[], depth = 0) => folders.map(folder => <Folder key={folder.id} folder={folder} depth={depth} />);
 
 export function Folders() {
@@ -38,6 +41,24 @@ export function Folders() {
         <IconButton icon="plus" label={t.create} onClick={() => editFolder(undefined, null)} />
       </div>
       <ul>{items(below(null).filter(m => !roleOf(m)))}</ul>
+      {[...new Set(wholeTree.value.flatMap(m => ownerOf(m.id) ?? []))].map(owner => <Shared key={owner} owner={owner} />)}
+    </div>
+  );
+}
+
+/** The folders of a shared mailbox, or those that a colleague shares. */
+function Shared({ owner }: { owner: string }) {
+  const name = ownerName(owner);
+  const open = isOpen(owner);
+  const unread = wholeTree.value.filter(m => ownerOf(m.id) === owner && (m.role ?? 'inbox') === 'inbox').reduce((sum, m) => sum + m.unreadEmails, 0);
+  return (
+    <div role="group" aria-label={name} class="shared-folders">
+      <button type="button" class="nav-link folders-title" aria-expanded={open} onClick={() => toggle(owner)}>
+        <Icon name={open ? 'down' : 'right'} />
+        <span class="grow clip" title={name}>{name}</span>
+        {!open && unread > 0 && <span class="count">{number(unread)}<span class="sr-only"> {t.unread}</span></span>}
+      </button>
+      {open && <ul>{items(below(null, owner))}</ul>}
     </div>
   );
 }
@@ -50,25 +71,24 @@ function Folder({ folder, depth }: { folder: Mailbox; depth: number }) {
   const role = roleOf(folder);
   const name = mailboxName(folder);
   const children = below(id);
-  const open = !collapsed.value.includes(id);
+  const open = isOpen(id);
   const count = role === 'drafts' ? folder.totalEmails : role === 'trash' || role === 'sent' ? 0 : folder.unreadEmails;
-  const toggle = () => (collapsed.value = open ? [...collapsed.value, id] : collapsed.value.filter(other => other !== id));
   return (
     <li>
       <div class="folder" style={`--depth:${Math.min(depth, 5)}`} {...dropZone(folder)}>
-        {children.length > 0 && <IconButton class="folder-toggle" icon={open ? 'down' : 'right'} label={t.children(name)} aria-expanded={open} onClick={toggle} />}
-        <a class="nav-link" href={href('mail', role ?? id)} aria-current={view.value?.mailboxId === id && 'page'} draggable={!role}
+        {children.length > 0 && <IconButton class="folder-toggle" icon={open ? 'down' : 'right'} label={t.children(name)} aria-expanded={open} onClick={() => toggle(id)} />}
+        <a class="nav-link" href={href('mail', ownerOf(id) ? id : (role ?? id))} aria-current={view.value?.mailboxId === id && 'page'} draggable={!role && may(folder, 'mayRename')}
           onDragStart={event => startDrag(event, folder, name)}>
           <Icon name={role ?? 'folder'} />
-          <span class="grow clip" title={name}>{name}</span>
+          <span class="grow clip" title={name}>{shortName(folder)}</span>
           {count > 0 && <span class="count">{number(count)}{role !== 'drafts' && <span class="sr-only"> {t.unread}</span>}</span>}
         </a>
         <Menu context label={t.options(name)} items={[
-          folder.unreadEmails > 0 && { icon: 'read', label: t.allRead, run: () => mark(everythingIn(folder, { notKeyword: '$seen' }), '$seen', true) },
-          { icon: 'plus', label: t.createInside, run: () => editFolder(undefined, id) },
-          !role && { icon: 'edit', label: t.edit, run: () => editFolder(folder, folder.parentId) },
-          !role && { icon: 'trash', label: common.delete, danger: true, run: () => deleteFolder(folder) },
-          (role === 'trash' || role === 'junk') && folder.totalEmails > 0 && { icon: 'trash', label: t.empty, danger: true, run: () => destroy(everythingIn(folder)) },
+          folder.unreadEmails > 0 && may(folder, 'maySetSeen') && { icon: 'read', label: t.allRead, run: () => mark(everythingIn(folder, { notKeyword: '$seen' }), '$seen', true) },
+          may(folder, 'mayCreateChild') && { icon: 'plus', label: t.createInside, run: () => editFolder(undefined, id) },
+          !role && may(folder, 'mayRename') && { icon: 'edit', label: t.edit, run: () => editFolder(folder, folder.parentId) },
+          !role && may(folder, 'mayDelete') && { icon: 'trash', label: common.delete, danger: true, run: () => deleteFolder(folder) },
+          (role === 'trash' || role === 'junk') && folder.totalEmails > 0 && may(folder, 'mayRemoveItems') && { icon: 'trash', label: t.empty, danger: true, run: () => destroy(everythingIn(folder)) },
         ]} />
       </div>
       {open && children.length > 0 && <ul>{items(children, depth + 1)}</ul>}

@@ -1,7 +1,7 @@
 // Choosing a folder by typing a part of its name.
 import { useState } from 'preact/hooks';
 import { fold } from '../core/format';
-import { createMailbox, mailboxLabel, mailboxTree, roleOf } from '../core/mailboxes';
+import { createMailbox, mailboxLabel, roleOf, wholeTree } from '../core/mailboxes';
 import type { Mailbox } from '../core/types';
 import { ask, Dialog } from '../kit/Dialog';
 import { TextField } from '../kit/fields';
@@ -11,14 +11,14 @@ import { explain } from '../kit/toast';
 import { t } from './words';
 
 export const pickFolder = (title: string, offered: (mailbox: Mailbox) => boolean) =>
-  ask<Mailbox>(close => <Dialog title={title} onClose={close}><Picker folders={mailboxTree.value.filter(offered)} pick={close} /></Dialog>);
+  ask<Mailbox>(close => <Dialog title={title} onClose={close}><Picker folders={wholeTree.value.filter(offered)} pick={close} /></Dialog>);
 
 function Picker({ folders, pick }: { folders: Mailbox[]; pick: (mailbox: Mailbox) => void }) {
   const [text, setText] = useState('');
   const [error, setError] = useState('');
   const name = text.trim().normalize();
   const found = folders.filter(folder => fold(mailboxLabel(folder)).includes(fold(name)));
-  const isNew = name && !name.includes('/') && !mailboxTree.value.some(folder => fold(mailboxLabel(folder)) === fold(name));
+  const isNew = name && !name.includes('/') && !wholeTree.value.some(folder => fold(mailboxLabel(folder)) === fold(name));
   function pickFirst(event: Event) {
     event.preventDefault();
     if (name && found.length) pick(found[0]);

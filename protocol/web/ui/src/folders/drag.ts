@@ -1,9 +1,11 @@
 // Dragging conversations and folders onto folders. Each can also be done from a menu (WCAG 2.5.7).
+import { may } from '../core/mailboxes';
 import type { Mailbox } from '../core/types';
 import { fail } from '../kit/toast';
 import { move } from '../mail/actions';
 import type { Target } from '../mail/selection';
 import { mayHold, moveFolder } from './manage';
+import { mayMove } from './rights';
 
 const ours = 'application/x-quorumail';
 let dragged: Target | Mailbox | undefined;
@@ -23,9 +25,9 @@ export function startDrag({ dataTransfer }: DragEvent, what: Target | Mailbox, l
 function dropAction(event: DragEvent, onto?: Mailbox): (() => unknown) | undefined {
   const what = dragged;
   if (!what || !event.dataTransfer?.types.includes(ours)) return undefined;
-  if ('view' in what) return onto && onto.id !== what.view.mailboxId && onto.role !== 'drafts' ? () => move(what, onto) : undefined;
+  if ('view' in what) return onto && onto.id !== what.view.mailboxId && onto.role !== 'drafts' && mayMove(what, onto) ? () => move(what, onto) : undefined;
   const parentId = onto?.id ?? null;
-  return mayHold(onto, what) && parentId !== what.parentId ? () => moveFolder(what, parentId).catch(fail) : undefined;
+  return may(what, 'mayRename') && mayHold(onto, what) && parentId !== what.parentId ? () => moveFolder(what, parentId).catch(fail) : undefined;
 }
 
 /** The handlers of an element that stands for a folder, or for the top level. */

@@ -1,7 +1,8 @@
 // Making, renaming, moving and deleting folders.
 import { useState } from 'preact/hooks';
+import { ownerOf } from '../core/ids';
 import { set } from '../core/jmap';
-import { createMailbox, lineage, loadMailboxes, mailboxes, mailboxLabel, mailboxTree, needMailbox } from '../core/mailboxes';
+import { allMailboxes, createMailbox, lineage, loadMailboxes, mailboxLabel, may, wholeTree } from '../core/mailboxes';
 import { go } from '../core/router';
 import type { Mailbox } from '../core/types';
 import { common } from '../core/words';
@@ -12,14 +13,18 @@ import { movePatch } from '../mail/actions';
 import { inTurn, patchEmails, reportFinal } from '../mail/changes';
 import { allIds } from '../mail/rows';
 import { view } from '../mail/view';
+import { destination } from './rights';
 import { t } from './words';
 
-export const hasChildren = (folder: Mailbox) => mailboxes.value.some(m => m.parentId === folder.id);
-export const mayHold = (parent?: Mailbox, folder?: Mailbox) => !lineage(parent).some(m => m.id === folder?.id);
+export const hasChildren = (folder: Mailbox) => allMailboxes.value.some(m => m.parentId === folder.id);
+/** A folder stays in its account, and cannot be moved into itself. */
+export const mayHold = (parent?: Mailbox, folder?: Mailbox) =>
+  may(parent, 'mayCreateChild') && (!folder || ownerOf(parent?.id) === ownerOf(folder.id)) && !lineage(parent).some(m => m.id === folder?.id);
 
 async function save(folder: Mailbox | undefined, name: string, parentId: string | null) {
   if (!name || name.includes('/')) throw new Error(t.badName);
-  if (mailboxes.value.some(m => m.id !== folder?.id && m.parentId === parentId && m.name === name)) throw new Error(t.taken(name));
+  const siblings = allMailboxes.value.filter(m => m.parentId === parentId && ownerOf(m.id) === ownerOf(folder?.id ?? parentId));
+  if (siblings.some(m => m.id !== folder?.id && m.name === name)) throw new Error(t.taken(name));
   if (!folder) return createMailbox(name, parentId);
   await set('Mailbox', { update: { [folder.id]: { name, parentId } } });
   return loadMailboxes();
@@ -37,12 +42,12 @@ export const editFolder = (folder: Mailbox | undefined, parentId: string | null)
 function FolderForm({ folder, parentId, close }: { folder?: Mailbox; parentId: string | null; close: () => void }) {
   const [name, setName] = useState(folder?.name ?? '');
   const [parent, setParent] = useState(parentId ?? '');
-  const parents = mailboxTree.value.filter(m => mayHold(m, folder)).map((m): [string, string] => [m.id, mailboxLabel(m)]);
+  const parents = wholeTree.value.filter(m => m.id === parentId || mayHold(m, folder)).map((m): [string, string] => [m.id, mailboxLabel(m)]);
   return (
     <Dialog title={folder ? t.edit : t.create} onClose={close}>
       <Form onSubmit={() => save(folder, name.trim().normalize(), parent || null).then(close)} onCancel={close}>
         <TextField label={t.name} autocomplete="off" value={name} onValue={setName} />
-        <Select label={t.parent} value={parent} onValue={setParent} options={[['', t.top], ...parents]} />
+        <Select label={t.parent} value={parent} onValue={setParent} options={!parentId || mayHold(undefined, folder) ? [['', t.top], ...parents] : parents} />
       </Form>
     </Dialog>
   );
@@ -55,7 +60,7 @@ export async function deleteFolder(folder: Mailbox) {
   if (!(await confirm({ title: t.reallyDelete(folder.name), text, action: common.delete, danger: true }))) return;
   if (view.value?.mailboxId === folder.id) go('mail', 'inbox');
   inTurn(async () => {
-    const trash = await needMailbox('trash');
+    const trash = await destination('trash', folder.id);
     await patchEmails(await allIds({ inMailbox: folder.id }), email => movePatch(email, folder.id, trash));
     await set('Mailbox', { destroy: [folder.id] });
     reportFinal(t.deleted);

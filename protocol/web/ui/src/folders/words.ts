@@ -23,4 +23,5 @@ export const t = words('folders', {
     ['{1} message in this folder will be moved to Trash.', '{1} messages in this folder will be moved to Trash.'],
   deleted: 'Folder deleted',
   moved: 'Folder moved',
+  unshared: 'This folder is no longer shared with you.',
 });

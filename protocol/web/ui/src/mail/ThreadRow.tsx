@@ -1,5 +1,6 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { nameOf, shortDate } from '../core/format';
+import { ownerOf } from '../core/ids';
 import { loadEmail } from '../core/jmap';
 import { mailboxById, mailboxName } from '../core/mailboxes';
 import { compose } from '../core/parts';
@@ -7,6 +8,7 @@ import { go, href } from '../core/router';
 import type { EmailState } from '../core/types';
 import { common } from '../core/words';
 import { startDrag } from '../folders/drag';
+import { allows } from '../folders/rights';
 import { Avatar } from '../kit/Avatar';
 import { IconButton } from '../kit/Button';
 import { Icon } from '../kit/Icon';
@@ -22,7 +24,7 @@ import { t } from './words';
 export const write = (mode: 'reply' | 'replyAll' | 'forward' | 'draft', id: string) => loadEmail(id).then(email => compose({ mode, email }), fail);
 
 export function openRow({ view }: Listing, row: Row) {
-  if (mailboxById(view.mailboxId)?.role === 'drafts' && row.emails.filter(e => e.mailboxIds[view.mailboxId!]).length === 1) write('draft', row.hit.id);
+  if (mailboxById(view.mailboxId)?.role === 'drafts' && !ownerOf(view.mailboxId) && row.emails.filter(e => e.mailboxIds[view.mailboxId!]).length === 1) write('draft', row.hit.id);
   else go(...view.path, row.threadId);
 }
 
@@ -74,7 +76,7 @@ export function ThreadRow({ list, row, index, tabStop }: { list: Listing; row: R
         </span>
         <span class="clip muted thread-preview">{highlighted(snippet?.preview) ?? hit.preview}</span>
       </a>
-      <IconButton class="star" icon="star" label={t.star} tabIndex={tabIndex} aria-pressed={hasStar(emails)} onClick={() => toggleStar(alone)} />
+      <IconButton class="star" icon="star" label={t.star} tabIndex={tabIndex} aria-pressed={hasStar(emails)} disabled={!allows(alone, 'maySetKeywords')} onClick={() => toggleStar(alone)} />
     </li>
   );
 }
@@ -85,7 +87,7 @@ export function FolderBadge({ email }: { email: EmailState }) {
 
 function people({ hit, emails }: Row): string {
   if (isOwn(hit) && hit.to?.length) return `${t.to}: ${hit.to.map(nameOf).join(', ')}`;
-  return [...new Set(emails.map(email => (isOwn(email) ? t.me : nameOf(email.from?.[0]) || '—')))].join(', ');
+  return [...new Set(emails.map(email => (isOwn(email) && !ownerOf(email.id) ? t.me : nameOf(email.from?.[0]) || '—')))].join(', ');
 }
 
 // RFC 8621 §5: a snippet is HTML with mark elements. Only its text is taken over.

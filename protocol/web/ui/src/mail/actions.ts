@@ -1,8 +1,11 @@
 // What buttons, keys and dragging do to conversations.
-import { mailboxById, mailboxByRole, mailboxName, needMailbox, type Role } from '../core/mailboxes';
+import { byOwner } from '../core/ids';
+import { mailboxById, mailboxName, type Role } from '../core/mailboxes';
 import { go } from '../core/router';
 import type { EmailState, Mailbox } from '../core/types';
+import { accountsOf } from '../folders/across';
 import { pickFolder } from '../folders/Picker';
+import { allows, destination, folderFor, mayMove, permits, refuse } from '../folders/rights';
 import { confirm } from '../kit/Dialog';
 import { fail } from '../kit/toast';
 import { expunge, inTurn, patchEmails, type Patch } from './changes';
@@ -20,7 +23,7 @@ const covers = ({ conversations, allBut }: Target, threadId: string) => !!allBut
 async function idsOf({ view, conversations, allBut }: Target, choose = (emails: Member[]) => movedIn(view, emails)): Promise<string[]> {
   if (!allBut) return conversations.flatMap(c => choose(c.emails)).map(email => email.id);
   const spared = new Set(conversations.flatMap(c => c.emails).map(email => email.id));
-  return (await allIds(view.filter)).filter(id => !spared.has(id));
+  return (await allIds(view.filter, accountsOf(view))).filter(id => !spared.has(id));
 }
 
 /** The list on the screen, if the target is of that. */
@@ -69,26 +72,36 @@ export function movePatch(email: EmailState, fromId: string | undefined, to: Mai
   const from = fromId ? [fromId] : Object.keys(email.mailboxIds);
   const patch: Patch = { ...Object.fromEntries(from.map(id => [`mailboxIds/${id}`, null])), [`mailboxIds/${to.id}`]: true };
   if (to.role === 'junk') return { ...patch, 'keywords/$junk': true, 'keywords/$notjunk': null };
-  if (to.role !== 'trash' && from.some(id => id === mailboxByRole('junk')?.id)) return { ...patch, 'keywords/$junk': null, 'keywords/$notjunk': true };
+  if (to.role !== 'trash' && from.some(id => mailboxById(id)?.role === 'junk')) return { ...patch, 'keywords/$junk': null, 'keywords/$notjunk': true };
   return patch;
 }
 
 export function move(target: Target, where: Mailbox | Role) {
   if (typeof where === 'string' ? where === roleIn(target) : where.id === target.view.mailboxId) return;
+  if (!mayMove(target, where)) return refuse();
+  const fromId = target.view.mailboxId;
   leave(target, inTurn(async () => {
-    const to = typeof where === 'string' ? await needMailbox(where) : where;
-    await patchEmails(await idsOf(target), email => movePatch(email, target.view.mailboxId, to), n => t.moved(n, mailboxName(to)));
+    const ids = await idsOf(target);
+    // Search results can be of several accounts. Each has its own Archive, Junk and Trash.
+    const near = byOwner(ids, id => id).map(([id]) => id);
+    const folders = typeof where === 'string' ? await Promise.all(near.map(id => destination(where, id))) : [where];
+    const patchFor = (email: EmailState) => {
+      const to = typeof where === 'string' ? folderFor(where, email.id) : where;
+      return to && (fromId || permits(email, 'mayRemoveItems')) ? movePatch(email, fromId, to) : {};
+    };
+    await patchEmails(ids, patchFor, n => t.moved(n, [...new Set(folders.map(mailboxName))].join(', ')));
   }));
 }
 
 export async function moveByChoice(target: Target) {
-  const to = await pickFolder(t.move, mailbox => mailbox.id !== target.view.mailboxId && mailbox.role !== 'drafts');
+  const to = await pickFolder(t.move, mailbox => mailbox.id !== target.view.mailboxId && mailbox.role !== 'drafts' && mayMove(target, mailbox));
   if (to) move(target, to);
 }
 
 export const remove = (target: Target) => (roleIn(target) === 'trash' ? destroy(target) : move(target, 'trash'));
 
 export async function destroy(target: Target) {
+  if (!mayMove(target)) return refuse();
   const ids = await idsOf(target).catch(fail);
   if (!ids?.length || !(await confirm({ title: t.reallyDestroy(ids.length), text: t.noWayBack, action: t.destroy, danger: true }))) return;
   leave(target, inTurn(() => expunge(ids, target.view.mailboxId!)));
@@ -99,10 +112,12 @@ export const hasStar = (emails: EmailState[]) => emails.some(email => email.keyw
 
 /** One email makes its conversation starred or unread, so only the newest is made so; the opposite is done to all. */
 export function mark(target: Target, keyword: '$seen' | '$flagged', on: boolean) {
+  const right = keyword === '$seen' ? 'maySetSeen' : 'maySetKeywords';
+  if (!allows(target, right)) return;
   const newest = (emails: Member[]) => [movedIn(target.view, emails).at(-1) ?? emails.findLast(email => !isOwn(email)) ?? emails.at(-1)!];
   const choose = (keyword === '$flagged') === on ? newest : (emails: Member[]) => emails;
   const many = target.allBut || target.conversations.length > 1;
-  const work = inTurn(async () => patchEmails(await idsOf(target, choose), () => ({ [`keywords/${keyword}`]: on || null }), many ? t.marked : undefined));
+  const work = inTurn(async () => patchEmails(await idsOf(target, choose), email => (permits(email, right) ? { [`keywords/${keyword}`]: on || null } : {}), many ? t.marked : undefined));
 
   const list = listOf(target);
   if (list && keyword === '$seen' && !on && openThreadId.value && covers(target, openThreadId.value)) closeReader();

@@ -4,6 +4,7 @@ import { beforeReload } from '../core/build';
 import { call, JmapError, set } from '../core/jmap';
 import type { EmailState, SetResult } from '../core/types';
 import { common } from '../core/words';
+import { crosses, moveAcross } from '../folders/across';
 import { fail, toast } from '../kit/toast';
 import { chunkSize, getEmails } from './rows';
 import { t } from './words';
@@ -42,8 +43,10 @@ async function inChunks<T>(items: T[], work: (chunk: T[]) => Promise<unknown>): 
 
 /** Returns the ids of those that were changed, and the first refusal. */
 async function update(patches: [string, Patch][]) {
-  const result = patches.length ? await call<SetResult>('Email/set', { update: Object.fromEntries(patches) }) : undefined;
-  return { updated: Object.keys(result?.updated ?? {}), refusal: Object.values(result?.notUpdated ?? {}).find(problem => problem.type !== 'notFound') };
+  const local = patches.filter(([, patch]) => !crosses(patch));
+  const result = local.length ? await call<SetResult>('Email/set', { update: Object.fromEntries(local) }) : undefined;
+  const moved = await moveAcross(patches.filter(([, patch]) => crosses(patch)));
+  return { updated: Object.keys({ ...result?.updated, ...moved.updated }), refusal: Object.values({ ...result?.notUpdated, ...moved.notUpdated }).find(problem => problem.type !== 'notFound') };
 }
 
 function withoutWhatHolds(email: EmailState, patch: Patch): Patch {

@@ -1,6 +1,7 @@
 // Asks the server for rows of a list.
 import { batch, call, get, JmapError, limit, ref, type Call } from '../core/jmap';
 import type { EmailSummary, GetResult, QueryResult, Thread } from '../core/types';
+import { accountsOf, queryAcross } from '../folders/across';
 import type { Filter } from '../search/parse';
 import { shownIn, type View } from './view';
 
@@ -61,14 +62,28 @@ export async function getEmails<E extends { id: string }>(ids: string[], propert
 
 function fetchHits(view: View, position: number, count: number, properties: string[]) {
   const { filter } = view;
+  const query = { filter, sort: [{ property: 'receivedAt', isAscending: false }], collapseThreads: true, calculateTotal: true, position, limit: count };
+  const accounts = accountsOf(view);
+  if (accounts) return queryAcross(accounts, query).then(found => describeHits(found, filter, properties));
   const hitIds = ref(0, 'Email/query', '/ids');
   const calls: Call[] = [
-    ['Email/query', { filter, sort: [{ property: 'receivedAt', isAscending: false }], collapseThreads: true, calculateTotal: true, position, limit: count }],
+    ['Email/query', query],
     ['Email/get', { '#ids': hitIds, properties }],
     ['Thread/get', { '#ids': ref(1, 'Email/get', '/list/*/threadId') }],
   ];
   if (view.path[0] === 'search') calls.push(['SearchSnippet/get', { filter, '#emailIds': hitIds }]);
-  return batch<[QueryResult, GetResult<EmailSummary>, GetResult<Thread>, GetResult<Snippet>?]>(calls);
+  return batch<Hits>(calls);
+}
+
+type Hits = [Pick<QueryResult, 'ids' | 'total'>, GetResult<EmailSummary>, GetResult<Thread>, GetResult<Snippet>?];
+
+/** A reference cannot span accounts, so the hits of a search in several are loaded by their ids. */
+async function describeHits(found: Hits[0], filter: Filter, properties: string[]): Promise<Hits> {
+  const [hits, snippets] = await Promise.all([
+    call<GetResult<EmailSummary>>('Email/get', { ids: found.ids, properties }),
+    call<GetResult<Snippet>>('SearchSnippet/get', { emailIds: found.ids, filter }),
+  ]);
+  return [found, hits, await call<GetResult<Thread>>('Thread/get', { ids: hits.list.map(hit => hit.threadId) }), snippets];
 }
 
 export async function fetchRows(view: View, position: number, count: number): Promise<Slice> {
@@ -86,10 +101,17 @@ export async function fetchRows(view: View, position: number, count: number): Pr
 }
 
 /** The id of every email that a filter finds. They are asked for from the oldest on, so that new mail shifts nothing. */
-export async function allIds(filter: Filter): Promise<string[]> {
+export async function allIds(filter: Filter, accounts?: string[]): Promise<string[]> {
+  if (!accounts) return allIdsOf({ filter });
+  let ids: string[] = [];
+  for (const accountId of accounts) ids = ids.concat(await allIdsOf({ filter, accountId }));
+  return ids;
+}
+
+async function allIdsOf(query: object): Promise<string[]> {
   let ids: string[] = [];
   for (;;) {
-    const found = await call<QueryResult>('Email/query', { filter, sort: [{ property: 'receivedAt' }], position: ids.length, calculateTotal: true });
+    const found = await call<QueryResult>('Email/query', { ...query, sort: [{ property: 'receivedAt' }], position: ids.length, calculateTotal: true });
     ids = ids.concat(found.ids);
     if (!found.ids.length || ids.length >= found.total) return [...new Set(ids)];
   }

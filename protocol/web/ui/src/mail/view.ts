@@ -1,6 +1,6 @@
 // Which mail the address asks for.
 import { computed } from '@preact/signals';
-import { mailboxById, mailboxByRole, mailboxes, mailboxName } from '../core/mailboxes';
+import { allMailboxes, mailboxById, mailboxes, mailboxName } from '../core/mailboxes';
 import { route } from '../core/router';
 import type { EmailState } from '../core/types';
 import { all, parseSearch, type Filter } from '../search/parse';
@@ -23,7 +23,7 @@ export const openThreadId = computed(() => (showsMail.value ? route.value[2] : u
 
 function describe(kind: string, which: string): View {
   const path: View['path'] = [kind, which];
-  const bins = [mailboxByRole('junk'), mailboxByRole('trash')].flatMap(m => m?.id ?? []);
+  const bins = allMailboxes.value.filter(m => m.role === 'junk' || m.role === 'trash').map(m => m.id);
   try {
     const { filter, mailboxId, namesPlace } = kind === 'search' ? parseSearch(which) : which === 'starred' ? parseSearch('is:starred') : folder(which);
     const conditions = [filter];
@@ -36,7 +36,7 @@ function describe(kind: string, which: string): View {
 }
 
 function folder(idOrRole: string) {
-  const mailboxId = mailboxes.value.find(m => m.id === idOrRole || m.role === idOrRole)?.id;
+  const mailboxId = (mailboxById(idOrRole) ?? mailboxes.value.find(m => m.role === idOrRole))?.id;
   if (!mailboxId) throw new Error(t.noFolder);
   return { filter: { inMailbox: mailboxId } as Filter, mailboxId, namesPlace: true };
 }
@@ -53,8 +53,8 @@ export function titleOf({ path, mailboxId, problem }: View): string {
 
 const orAll = <E>(emails: E[], wanted: (email: E) => unknown) => (emails.some(wanted) ? emails.filter(wanted) : emails);
 
-/** Whether the user wrote it. The From field would not tell: anybody can put the user's address there. */
-export const isOwn = (email: EmailState) => [mailboxByRole('sent'), mailboxByRole('drafts')].some(m => m && email.mailboxIds[m.id]);
+/** Whether it was written in its account. The From field would not tell: anybody can put the user's address there. */
+export const isOwn = (email: EmailState) => Object.keys(email.mailboxIds).some(id => ['sent', 'drafts'].includes(mailboxById(id)?.role ?? ''));
 
 /** The emails of a thread that a view shows. */
 export const shownIn = <E extends EmailState>({ hidden }: View, thread: E[]) => orAll(thread, e => Object.keys(e.mailboxIds).some(id => !hidden.includes(id)));
