@@ -33,6 +33,12 @@ const (
 	// FormatGuards limits the storage outside the visible quota, binds waiting mail and rights to
 	// account ids, and records who placed a hold.
 	FormatGuards = 9
+	// FormatSnooze added the Snoozed folder, and records that change together with messages.
+	FormatSnooze = 9
+	// FormatLabels added the names and colours of labels, which a removed account keeps.
+	FormatLabels = 9
+	// FormatFailureStatus added the enhanced status code of a failed delivery to the trace.
+	FormatFailureStatus = 9
 	// FormatBase64Frames lets message bodies store their base64 attachments decoded.
 	FormatBase64Frames = 9
 	// FormatBackupDeltas lets a backup store only the changes of the state.

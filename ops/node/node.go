@@ -297,6 +297,7 @@ func (n *node) startJobs(ctx context.Context, parts *serving.Group) {
 		return n.mailflow.RunQueue(ctx)
 	})
 	parts.Start(ctx, "submissions", n.submissions.Run)
+	parts.Start(ctx, "snooze", n.runSnooze)
 	parts.Start(ctx, "spam filter", n.mailflow.RunSpamFilter)
 	parts.Start(ctx, "imported passwords", n.lists.Run)
 	parts.Start(ctx, "LDAP directories", n.sources.Run)

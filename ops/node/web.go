@@ -18,9 +18,11 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap/filters"
 	"github.com/quorumail/quorumail/protocol/jmap/invitations"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/protocol/jmap/labels"
 	"github.com/quorumail/quorumail/protocol/jmap/mail"
 	"github.com/quorumail/quorumail/protocol/jmap/push"
 	"github.com/quorumail/quorumail/protocol/jmap/quota"
+	"github.com/quorumail/quorumail/protocol/jmap/snooze"
 	"github.com/quorumail/quorumail/protocol/web"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/protocol/web/imageproxy"
@@ -114,7 +116,7 @@ func (n *node) openJMAP() (err error) {
 		book.Module(),
 		contacts.Module(),
 		invitations.Module(),
-		mail.Module(mail.Config{Store: n.replica, Texts: n.texts, Memory: n.memory, SortKeys: n.sortKeys}),
+		labels.Module(),
 		n.selfService().Module(),
 		filters.Scripts(n.scripts, n.accessPaths.MayForward),
 		filters.Vacation(n.scripts),
@@ -123,12 +125,17 @@ func (n *node) openJMAP() (err error) {
 		quota.Module(),
 		n.submissions.Module(),
 	}
+	modules = append(modules, mail.Modules(mail.Config{Store: n.replica, Texts: n.texts, Memory: n.memory, SortKeys: n.sortKeys})...)
 	n.pusher = n.newPusher()
 	modules = append(modules, n.pusher.Modules()...)
 	n.jmap, err = jmapd.New(jmapd.Config{Store: n.replica, Modules: modules, Metrics: n.meters.JMAP, Logger: n.log, Memory: n.memory,
 		Revoked:        n.accessPaths.Revoked,
 		MaxUploadBytes: func() int64 { return config.SMTPMaxMessageBytes.From(n.directory.Lookup) }})
 	return err
+}
+
+func (n *node) runSnooze(ctx context.Context) error {
+	return snooze.Waker{Store: n.replica, IsLeader: n.roster.IsLeader, Logger: n.log}.Run(ctx)
 }
 
 func (n *node) newPusher() *push.Pusher {

@@ -14,7 +14,7 @@ func (b *batch) changeMessages(op *storepb.ChangeMessages) (*storepb.Result, err
 		return res, err
 	}
 	c := &changeCheck{b: b, account: op.Account}
-	for _, check := range []func(*storepb.ChangeMessages) (*storepb.Result, error){c.flags, c.copies, c.expunges} {
+	for _, check := range []func(*storepb.ChangeMessages) (*storepb.Result, error){c.memos, c.flags, c.copies, c.expunges} {
 		if res, err := check(op); res != nil || err != nil {
 			return res, err
 		}
@@ -33,6 +33,9 @@ func (b *batch) changeMessages(op *storepb.ChangeMessages) (*storepb.Result, err
 		if res, err := b.expunge(&storepb.Expunge{Account: op.Account, Mailbox: part.Mailbox, Uids: part.Uids}); err != nil || res.Code != 0 {
 			return res, err
 		}
+	}
+	if len(op.Memos) > 0 {
+		return b.changeMemos(&storepb.ChangeMemos{Changes: op.Memos})
 	}
 	return &storepb.Result{}, nil
 }
@@ -60,6 +63,17 @@ func (c *changeCheck) present(mailbox uint64, packed []byte) ([]chosen, *storepb
 		res = refuse(store.ErrNotFound, "a message was moved or deleted meanwhile")
 	}
 	return list, res, err
+}
+
+func (c *changeCheck) memos(op *storepb.ChangeMessages) (*storepb.Result, error) {
+	if len(op.Memos) == 0 {
+		return nil, nil
+	}
+	cr, err := c.b.cluster()
+	if err != nil {
+		return nil, err
+	}
+	return c.b.checkMemos(cr, op.Memos)
 }
 
 func (c *changeCheck) flags(op *storepb.ChangeMessages) (*storepb.Result, error) {

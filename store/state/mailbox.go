@@ -139,7 +139,7 @@ var specialUses = []string{"", "\\All", "\\Archive", "\\Drafts", "\\Flagged", "\
 // was deleted gets its special use back with its name.
 func (b *batch) createMailbox(op *storepb.CreateMailbox) (*storepb.Result, error) {
 	name, ok := b.mailboxName(op.Name)
-	if !ok || !slices.Contains(specialUses, op.SpecialUse) {
+	if !ok || !b.allowsUse(op.SpecialUse) {
 		return refuse(store.ErrInvalid, "invalid mailbox name or special use"), nil
 	}
 	if found, err := has(b, key(tabAccount, op.Account)); err != nil || !found {

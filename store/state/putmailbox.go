@@ -1,8 +1,6 @@
 package state
 
 import (
-	"slices"
-
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -50,7 +48,7 @@ func (b *batch) checkPutMailbox(op *storepb.PutMailbox) (*storepb.Result, error)
 		return refuse(store.ErrNotFound, "there is no such mailbox"), nil
 	case mb.GetName() == inbox && (op.Name != nil || use != ""):
 		return refuse(store.ErrInvalid, "INBOX cannot be renamed or given another special use"), nil
-	case !slices.Contains(specialUses, use):
+	case !b.allowsUse(use):
 		return refuse(store.ErrInvalid, "there is no such special use"), nil
 	}
 	if use != "" && use != mb.GetSpecialUse() {

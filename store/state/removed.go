@@ -10,8 +10,9 @@ import (
 
 // lastingMemos are the kinds of memos that come back with a removed account, in the order of their keys. They stay where they are, for they may be more than
 // a command can move. All others end with the removal: sessions, tokens, roles, and whatever is added without a thought of this. The list is a part of the
-// format of commands.
-var lastingMemos = []string{"correspondent", "jmap-address-book", "jmap-contact-card", "jmap-contacts", "jmap-identity", "second-factor", RulesMemo, "sieve-text"}
+// format of commands. "jmap-label" and "jmap-snooze" are written only from format 9 on, so older nodes never see them.
+var lastingMemos = []string{"correspondent", "jmap-address-book", "jmap-contact-card", "jmap-contacts", "jmap-identity", "jmap-label", "jmap-snooze",
+	"second-factor", RulesMemo, "sieve-text"}
 
 // beginRemoval suspends an account for the rest of the command. A large one is suspended by the proposer, and emptied by several commands: so what is deleted
 // of a suspended account is a part of its removal.

@@ -1,12 +1,23 @@
 package state
 
 import (
+	"slices"
+
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // JunkUse marks the folder for unwanted mail (RFC 6154 §2).
 const JunkUse = "\\Junk"
+
+// SnoozedUse marks the folder for snoozed mail (draft-ietf-extra-email-snooze). SpecialUse does not
+// return it, because mail that a Sieve script files there would have no time to return.
+const SnoozedUse = "\\Snoozed"
+
+// allowsUse reports whether the command may give a mailbox this special use.
+func (b *batch) allowsUse(use string) bool {
+	return slices.Contains(specialUses, use) || use == SnoozedUse && b.cmd.Version >= store.FormatSnooze
+}
 
 // SpecialUse is a special use as it is kept, whatever its letter case; "" for one that no mailbox can have.
 func SpecialUse(name string) string {

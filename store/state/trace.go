@@ -79,7 +79,12 @@ func (q *queueChange) traceOutcome(e *storepb.QueueEntry, o *storepb.QueueOutcom
 	if o.Tls != "" {
 		text = fmt.Sprintf("%s (%s)", text, o.Tls)
 	}
-	return q.trace(m.QueueId, sub, &storepb.TraceEvent{Kind: outcomeKinds[store.AttemptResult(o.Result)], Address: e.Address, Peer: o.Peer, Code: o.Code, Text: text, Attempt: e.Attempts})
+	result := store.AttemptResult(o.Result)
+	event := &storepb.TraceEvent{Kind: outcomeKinds[result], Address: e.Address, Peer: o.Peer, Code: o.Code, Text: text, Attempt: e.Attempts}
+	if result == store.AttemptFailed && q.b.cmd.Version >= store.FormatFailureStatus {
+		event.Status = o.Status
+	}
+	return q.trace(m.QueueId, sub, event)
 }
 
 func (q *queueChange) traceRoute(e *storepb.QueueEntry, op *storepb.QueueRoute, res *storepb.Result) error {

@@ -23,6 +23,9 @@ func Needs(c *storepb.Command) uint32 {
 	if hasAddedVerifiers(c) || c.GetPutAccount().GetAccount().GetAddress() == DrillAddress {
 		return store.FormatGuards
 	}
+	if len(c.GetChangeMessages().GetMemos()) > 0 {
+		return store.FormatSnooze
+	}
 	if usesRoles(c) {
 		return store.FormatRoles
 	}

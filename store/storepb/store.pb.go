@@ -4769,6 +4769,7 @@ type ChangeMessages struct {
 	Expunged      []*Messages            `protobuf:"bytes,4,rep,name=expunged,proto3" json:"expunged,omitempty"`
 	Kept          []*Messages            `protobuf:"bytes,5,rep,name=kept,proto3" json:"kept,omitempty"` // the copies that are to be left of what is expunged
 	IfUnchanged   *Unchanged             `protobuf:"bytes,6,opt,name=if_unchanged,json=ifUnchanged,proto3" json:"if_unchanged,omitempty"`
+	Memos         []*MemoChange          `protobuf:"bytes,7,rep,name=memos,proto3" json:"memos,omitempty"` // version 9: made in the same step; the command is refused if one of them is
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4841,6 +4842,13 @@ func (x *ChangeMessages) GetKept() []*Messages {
 func (x *ChangeMessages) GetIfUnchanged() *Unchanged {
 	if x != nil {
 		return x.IfUnchanged
+	}
+	return nil
+}
+
+func (x *ChangeMessages) GetMemos() []*MemoChange {
+	if x != nil {
+		return x.Memos
 	}
 	return nil
 }
@@ -9936,6 +9944,7 @@ type TraceEvent struct {
 	Related       string                 `protobuf:"bytes,12,opt,name=related,proto3" json:"related,omitempty"` // queue id of a notice
 	Placed        []*PlacedMessage       `protobuf:"bytes,13,rep,name=placed,proto3" json:"placed,omitempty"`
 	Queued        []string               `protobuf:"bytes,14,rep,name=queued,proto3" json:"queued,omitempty"`
+	Status        string                 `protobuf:"bytes,20,opt,name=status,proto3" json:"status,omitempty"` // version 9: the enhanced status code (RFC 3463) of a failure
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10066,6 +10075,13 @@ func (x *TraceEvent) GetQueued() []string {
 		return x.Queued
 	}
 	return nil
+}
+
+func (x *TraceEvent) GetStatus() string {
+	if x != nil {
+		return x.Status
+	}
+	return ""
 }
 
 // AuditEvent is a change that an administrator made of how mail is judged and routed.
@@ -11824,14 +11840,15 @@ const file_store_proto_rawDesc = "" +
 	"\x04last\x18\x02 \x01(\x04H\x00R\x04last\x88\x01\x01\x12\x1b\n" +
 	"\x06emails\x18\x03 \x01(\x04H\x01R\x06emails\x88\x01\x01B\a\n" +
 	"\x05_lastB\t\n" +
-	"\a_emails\"\xb9\x02\n" +
+	"\a_emails\"\xec\x02\n" +
 	"\x0eChangeMessages\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x121\n" +
 	"\x05flags\x18\x02 \x03(\v2\x1b.quorumail.store.StoreFlagsR\x05flags\x125\n" +
 	"\x06copies\x18\x03 \x03(\v2\x1d.quorumail.store.CopyMessagesR\x06copies\x125\n" +
 	"\bexpunged\x18\x04 \x03(\v2\x19.quorumail.store.MessagesR\bexpunged\x12-\n" +
 	"\x04kept\x18\x05 \x03(\v2\x19.quorumail.store.MessagesR\x04kept\x12=\n" +
-	"\fif_unchanged\x18\x06 \x01(\v2\x1a.quorumail.store.UnchangedR\vifUnchanged\"8\n" +
+	"\fif_unchanged\x18\x06 \x01(\v2\x1a.quorumail.store.UnchangedR\vifUnchanged\x121\n" +
+	"\x05memos\x18\a \x03(\v2\x1b.quorumail.store.MemoChangeR\x05memos\"8\n" +
 	"\bMessages\x12\x18\n" +
 	"\amailbox\x18\x01 \x01(\x04R\amailbox\x12\x12\n" +
 	"\x04uids\x18\x02 \x01(\fR\x04uids\"\xbe\x02\n" +
@@ -12271,7 +12288,7 @@ const file_store_proto_rawDesc = "" +
 	"\n" +
 	"recipients\x18\x04 \x03(\tR\n" +
 	"recipients\x12\x16\n" +
-	"\x06missed\x18\x05 \x01(\bR\x06missed\"\x9e\x03\n" +
+	"\x06missed\x18\x05 \x01(\bR\x06missed\"\xb6\x03\n" +
 	"\n" +
 	"TraceEvent\x12\x17\n" +
 	"\aunix_ms\x18\x01 \x01(\x03R\x06unixMs\x12\x16\n" +
@@ -12288,7 +12305,8 @@ const file_store_proto_rawDesc = "" +
 	"\aattempt\x18\v \x01(\rR\aattempt\x12\x18\n" +
 	"\arelated\x18\f \x01(\tR\arelated\x126\n" +
 	"\x06placed\x18\r \x03(\v2\x1e.quorumail.store.PlacedMessageR\x06placed\x12\x16\n" +
-	"\x06queued\x18\x0e \x03(\tR\x06queued\"c\n" +
+	"\x06queued\x18\x0e \x03(\tR\x06queued\x12\x16\n" +
+	"\x06status\x18\x14 \x01(\tR\x06status\"c\n" +
 	"\n" +
 	"AuditEvent\x12\x17\n" +
 	"\aunix_ms\x18\x01 \x01(\x03R\x06unixMs\x12\x16\n" +
@@ -12682,46 +12700,47 @@ var file_store_proto_depIdxs = []int32{
 	44,  // 102: quorumail.store.ChangeMessages.expunged:type_name -> quorumail.store.Messages
 	44,  // 103: quorumail.store.ChangeMessages.kept:type_name -> quorumail.store.Messages
 	42,  // 104: quorumail.store.ChangeMessages.if_unchanged:type_name -> quorumail.store.Unchanged
-	42,  // 105: quorumail.store.PutMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
-	47,  // 106: quorumail.store.ThreadEmails.emails:type_name -> quorumail.store.ThreadKeys
-	52,  // 107: quorumail.store.UndeleteMessages.parts:type_name -> quorumail.store.DeletionPart
-	52,  // 108: quorumail.store.PurgeDeleted.parts:type_name -> quorumail.store.DeletionPart
-	88,  // 109: quorumail.store.LockMaildrop.dead:type_name -> quorumail.store.MaildropLock
-	57,  // 110: quorumail.store.SetMetadata.annotations:type_name -> quorumail.store.Annotation
-	82,  // 111: quorumail.store.PutDomain.domain:type_name -> quorumail.store.Domain
-	83,  // 112: quorumail.store.PutAccount.account:type_name -> quorumail.store.Account
-	86,  // 113: quorumail.store.PutAccount.credentials:type_name -> quorumail.store.Credential
-	86,  // 114: quorumail.store.PutCredential.credential:type_name -> quorumail.store.Credential
-	87,  // 115: quorumail.store.PutAlias.alias:type_name -> quorumail.store.Alias
-	104, // 116: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
-	104, // 117: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
-	84,  // 118: quorumail.store.Account.source:type_name -> quorumail.store.AccountSource
-	93,  // 119: quorumail.store.Deletion.messages:type_name -> quorumail.store.DeletedMessage
-	94,  // 120: quorumail.store.Deletion.end:type_name -> quorumail.store.DeletedMailbox
-	101, // 121: quorumail.store.DeletedMessage.entry:type_name -> quorumail.store.Entry
-	95,  // 122: quorumail.store.DeletedMailbox.rights:type_name -> quorumail.store.DeletedRights
-	97,  // 123: quorumail.store.Kept.shares:type_name -> quorumail.store.KeptShare
-	83,  // 124: quorumail.store.RemovedAccount.account:type_name -> quorumail.store.Account
-	86,  // 125: quorumail.store.RemovedAccount.credentials:type_name -> quorumail.store.Credential
-	99,  // 126: quorumail.store.RemovedAccount.member_of:type_name -> quorumail.store.RemovedTarget
-	104, // 127: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
-	108, // 128: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
-	117, // 129: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
-	111, // 130: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
-	11,  // 131: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
-	16,  // 132: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
-	2,   // 133: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
-	121, // 134: quorumail.store.LedgerRecord.events:type_name -> quorumail.store.LedgerEvent
-	122, // 135: quorumail.store.Tier.target:type_name -> quorumail.store.TierTarget
-	124, // 136: quorumail.store.Tier.totals:type_name -> quorumail.store.TierTotals
-	122, // 137: quorumail.store.SetTier.target:type_name -> quorumail.store.TierTarget
-	130, // 138: quorumail.store.AddPack.bodies:type_name -> quorumail.store.PackedBody
-	4,   // 139: quorumail.store.RecallPack.holders:type_name -> quorumail.store.Ack
-	140, // [140:140] is the sub-list for method output_type
-	140, // [140:140] is the sub-list for method input_type
-	140, // [140:140] is the sub-list for extension type_name
-	140, // [140:140] is the sub-list for extension extendee
-	0,   // [0:140] is the sub-list for field type_name
+	11,  // 105: quorumail.store.ChangeMessages.memos:type_name -> quorumail.store.MemoChange
+	42,  // 106: quorumail.store.PutMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
+	47,  // 107: quorumail.store.ThreadEmails.emails:type_name -> quorumail.store.ThreadKeys
+	52,  // 108: quorumail.store.UndeleteMessages.parts:type_name -> quorumail.store.DeletionPart
+	52,  // 109: quorumail.store.PurgeDeleted.parts:type_name -> quorumail.store.DeletionPart
+	88,  // 110: quorumail.store.LockMaildrop.dead:type_name -> quorumail.store.MaildropLock
+	57,  // 111: quorumail.store.SetMetadata.annotations:type_name -> quorumail.store.Annotation
+	82,  // 112: quorumail.store.PutDomain.domain:type_name -> quorumail.store.Domain
+	83,  // 113: quorumail.store.PutAccount.account:type_name -> quorumail.store.Account
+	86,  // 114: quorumail.store.PutAccount.credentials:type_name -> quorumail.store.Credential
+	86,  // 115: quorumail.store.PutCredential.credential:type_name -> quorumail.store.Credential
+	87,  // 116: quorumail.store.PutAlias.alias:type_name -> quorumail.store.Alias
+	104, // 117: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
+	104, // 118: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
+	84,  // 119: quorumail.store.Account.source:type_name -> quorumail.store.AccountSource
+	93,  // 120: quorumail.store.Deletion.messages:type_name -> quorumail.store.DeletedMessage
+	94,  // 121: quorumail.store.Deletion.end:type_name -> quorumail.store.DeletedMailbox
+	101, // 122: quorumail.store.DeletedMessage.entry:type_name -> quorumail.store.Entry
+	95,  // 123: quorumail.store.DeletedMailbox.rights:type_name -> quorumail.store.DeletedRights
+	97,  // 124: quorumail.store.Kept.shares:type_name -> quorumail.store.KeptShare
+	83,  // 125: quorumail.store.RemovedAccount.account:type_name -> quorumail.store.Account
+	86,  // 126: quorumail.store.RemovedAccount.credentials:type_name -> quorumail.store.Credential
+	99,  // 127: quorumail.store.RemovedAccount.member_of:type_name -> quorumail.store.RemovedTarget
+	104, // 128: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
+	108, // 129: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
+	117, // 130: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
+	111, // 131: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
+	11,  // 132: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
+	16,  // 133: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
+	2,   // 134: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
+	121, // 135: quorumail.store.LedgerRecord.events:type_name -> quorumail.store.LedgerEvent
+	122, // 136: quorumail.store.Tier.target:type_name -> quorumail.store.TierTarget
+	124, // 137: quorumail.store.Tier.totals:type_name -> quorumail.store.TierTotals
+	122, // 138: quorumail.store.SetTier.target:type_name -> quorumail.store.TierTarget
+	130, // 139: quorumail.store.AddPack.bodies:type_name -> quorumail.store.PackedBody
+	4,   // 140: quorumail.store.RecallPack.holders:type_name -> quorumail.store.Ack
+	141, // [141:141] is the sub-list for method output_type
+	141, // [141:141] is the sub-list for method input_type
+	141, // [141:141] is the sub-list for extension type_name
+	141, // [141:141] is the sub-list for extension extendee
+	0,   // [0:141] is the sub-list for field type_name
 }
 
 func init() { file_store_proto_init() }

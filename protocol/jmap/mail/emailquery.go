@@ -50,6 +50,9 @@ func (a *account) emailQueryChanges(ctx context.Context, args *emailQueryChanges
 	if err != nil {
 		return nil, err
 	}
+	if q.OnSnoozes {
+		return nil, jmap.Fail("cannotCalculateChanges", "changes are not available for this sort order: run the query again")
+	}
 	h, err := a.history(args.SinceQueryState)
 	if err != nil {
 		return nil, err

@@ -39,13 +39,29 @@ type service struct {
 	searcher mailquery.Searcher
 }
 
-// Module makes the methods.
-func Module(cfg Config) jmapd.Module {
+// Module returns the methods of RFC 8621.
+func Module(cfg Config) jmapd.Module { return newService(cfg).module() }
+
+// Modules returns Module and the vendor methods for snoozing and keywords, which share its indexes.
+func Modules(cfg Config) []jmapd.Module {
+	s := newService(cfg)
+	return []jmapd.Module{s.module(), {Capability: jmap.Own, States: snoozeStates, Methods: map[string]jmapd.Method{
+		"Snooze/add":   method(s, (*account).addSnoozes),
+		"Snooze/list":  jmapd.Handle(listSnoozes),
+		"Keyword/list": method(s, (*account).listKeywords),
+	}}}
+}
+
+func newService(cfg Config) *service {
 	if cfg.SortKeys == nil {
 		cfg.SortKeys = sortkey.New(cfg.Memory)
 	}
 	s := &service{indexes: mailindex.NewCache(cfg.Store.View, cmp.Or(cfg.IndexBytes, 64<<20)), searcher: mailquery.Searcher{Texts: cfg.Texts, SortKeys: cfg.SortKeys}}
 	cfg.Memory.SetCache(s.indexes)
+	return s
+}
+
+func (s *service) module() jmapd.Module {
 	return jmapd.Module{Capability: jmap.Mail, Shared: true, ForAccount: limits, States: states, Accounts: sharedAccounts, Shows: s.shows, Referrers: s.referrers(),
 		Methods: map[string]jmapd.Method{
 			"Mailbox/get":          method(s, (*account).getMailboxes),

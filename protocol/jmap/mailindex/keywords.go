@@ -1,6 +1,7 @@
 package mailindex
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -39,6 +40,21 @@ func (x *Index) Keywords(e Email) (keywords []string) {
 	}
 	slices.Sort(keywords)
 	return slices.Compact(keywords)
+}
+
+// KeywordsInUse returns the sorted keywords that any email has, without flags. It stops looking
+// when it has found limit keywords.
+func (x *Index) KeywordsInUse(limit int) []string {
+	seen, found := make([]bool, len(x.keywords.list)+1), map[string]bool{}
+	for i := 0; i < len(x.copies) && len(found) < limit; i++ {
+		if place := x.copies[i].keywords; !seen[place] {
+			seen[place] = true
+			for _, k := range x.keywords.at(place) {
+				found[k] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(found))
 }
 
 // HasKeyword makes a test for one.

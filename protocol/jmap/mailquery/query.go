@@ -39,6 +39,8 @@ type Account struct {
 type Query struct {
 	// OnKeywords and OnThreads say that the place of an email among the results depends on keywords, and on the other emails of its thread.
 	OnKeywords, OnThreads bool
+	// OnSnoozes says that the order depends on snooze records, which have no history.
+	OnSnoozes bool
 
 	searcher *Searcher
 	account  Account
@@ -86,12 +88,12 @@ func (s *Searcher) Compile(ctx context.Context, a Account, search *jmap.Search, 
 // Run lists the results. It may stop once it has enough of them.
 func (q *Query) Run(ctx context.Context, enough int) ([]store.EmailID, error) {
 	defer q.leaveMessage()
-	if len(q.order) > 1 || !q.order[0].byDate {
+	if len(q.order) > 1 || !q.order[0].byDate && !q.order[0].byReturn {
 		return q.runSorted(ctx, enough)
 	}
 	var ids []store.EmailID
 	shown := q.account.NewThreadSet()
-	for e := range q.account.ByDate(!q.order[0].descending) {
+	for e := range q.inDateOrder(q.order[0]) {
 		if len(ids) >= enough || q.err != nil {
 			break
 		}

@@ -29,6 +29,9 @@ type comparator struct {
 	// of returns the value if there is no field, or if the field has no number.
 	of                 func(mailindex.Email) int64
 	descending, byDate bool
+	// byReturn says that of is the date, or the time in returned if the email has one there.
+	byReturn bool
+	returned map[store.EmailID]int64
 }
 
 // compileOrder puts the newest first where the client has no wish.
@@ -51,6 +54,8 @@ func (q *Query) compileComparator(c jmap.Comparator) (comparator, error) {
 	switch c.Property {
 	case "receivedAt":
 		compiled.of, compiled.byDate = receivedAt, true
+	case byReturn:
+		return q.compileByReturn(compiled)
 	case "size":
 		compiled.of = func(e mailindex.Email) int64 { return int64(e[0].SizeBytes) }
 	case "sentAt": // without a date, the time of arrival counts, as in RFC 5256 §2.2

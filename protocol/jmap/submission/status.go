@@ -120,7 +120,11 @@ func (r route) inQueue(entries []*storepb.QueueEntry) (_ deliveryStatus, waits b
 	for _, e := range entries {
 		switch notice := store.Notice(e.Notice); {
 		case !r.is(e.Address), notice != store.NoticeNone && notice != store.NoticeDelayed:
-		case e.Code == 0 || e.Held || store.Queue(e.Queue) == store.QueueIn: // what checks and administrators say is not for the sender
+		case e.Held || store.Queue(e.Queue) == store.QueueIn: // what checks and administrators say is not for the sender
+			return waiting(), true
+		case e.Code == 0 && strings.HasPrefix(e.Status, "4."): // the attempt failed without a reply, such as to connect
+			return status(queued, 451, e.Status, e.Reason), true
+		case e.Code == 0:
 			return waiting(), true
 		default:
 			return status(queued, e.Code, e.Status, e.Reason), true
@@ -139,7 +143,9 @@ func (r route) outcome(events []*storepb.TraceEvent) deliveryStatus {
 		switch {
 		case !r.is(e.Address):
 		case e.Kind == "failed":
-			last = status(no, cmp.Or(e.Code, 554), "", e.Text)
+			last = status(no, cmp.Or(e.Code, 554), e.Status, e.Text)
+		case e.Kind == "discarded":
+			last = status(unknown, 250, "", "Relayed")
 		case e.Kind == "bounced" || e.Kind == "deleted":
 			last = status(no, 554, "5.7.0", "Removed from the queue")
 		case e.Kind == "delivered" && r.Mailbox == "": // RFC 8621 §7: that another server took it does not say that it arrived
