@@ -10,7 +10,7 @@ import (
 
 // contentPolicy holds for the page, and for the frames in which it shows mail: no script but ours runs, and nothing is fetched from elsewhere.
 const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src data: blob:; connect-src 'self'; " +
-	"form-action 'none'; base-uri 'none'; frame-ancestors 'none'"
+	"frame-src 'self'; form-action 'none'; base-uri 'none'; frame-ancestors 'none'"
 
 // guard is what every request passes. The part names it in metrics.
 func (s *Server) guard(part string, next http.HandlerFunc) http.HandlerFunc {

@@ -7,6 +7,9 @@
 // (ADR 0108). The admin UI at /admin/ is a separate page with one script, admin.js (ADR 0113).
 // Package web sets the security headers. Nothing is stored here.
 //
+// The PDF viewer is a third page, pdf.html, which runs only in a sandboxed frame (pdf.go). Its
+// sources are in pdf, and ".ci/page pdf" builds it.
+//
 // Translations: English labels are in the source, in calls of words (src/core/words.ts). The build
 // copies their translations from internal/i18n/locales/LANGUAGE/{webmail,adminui} into the script
 // that uses them, and adds the translations of server messages to admin.js. Run "make page" after

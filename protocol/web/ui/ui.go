@@ -40,6 +40,7 @@ func Handler() http.Handler {
 	mux.Handle("GET /admin.js", serveFile("text/javascript", built("admin.js")))
 	mux.Handle("GET /licenses.txt", serveFile("text/plain", built("licenses.txt")))
 	mux.Handle("GET /version", serveFile("text/plain", version))
+	handlePDFViewer(mux)
 	return mux
 }
 

@@ -7,6 +7,14 @@ import { Reader } from './reader/Reader';
 import { generalSettings } from './settings/General';
 import { Settings } from './settings/Settings';
 
+// Organizing.
+import { forwardAction } from './attachments/forward';
+import { labelAction } from './labels/apply';
+import { LabelChips } from './labels/Chips';
+import { LabelList } from './labels/LabelList';
+import { ScheduledMark, scheduledScreen } from './scheduled/Scheduled';
+import { snoozeActions, SnoozeMark } from './snooze/snooze';
+
 // Writing.
 import { contactsScreen } from './contacts/Contacts';
 import { writingSettings } from './identities/WritingSettings';
@@ -30,7 +38,9 @@ export const parts: Parts = {
   // Reading.
   Reader,
   Settings,
-  actions: [],
+  actions: [...snoozeActions, labelAction, forwardAction],
+  marks: [LabelChips, SnoozeMark, ScheduledMark],
+  LabelList,
 
   // Writing.
   compose,
@@ -55,6 +65,8 @@ export const parts: Parts = {
     securitySettings,
   ],
   screens: [
+    scheduledScreen,
+
     // Rules.
     quarantineScreen,
 

@@ -8,6 +8,7 @@ import { words } from './words';
 
 export const roleNames = words('folders.roles', {
   inbox: 'Inbox',
+  snoozed: 'Snoozed',
   drafts: 'Drafts',
   sent: 'Sent',
   archive: 'Archive',
@@ -16,7 +17,7 @@ export const roleNames = words('folders.roles', {
 });
 
 export type Role = keyof typeof roleNames;
-const roles: Role[] = ['inbox', 'drafts', 'sent', 'archive', 'junk', 'trash'];
+const roles: Role[] = ['inbox', 'snoozed', 'drafts', 'sent', 'archive', 'junk', 'trash'];
 
 /** The user's own. */
 export const mailboxes = signal<Mailbox[]>([]);

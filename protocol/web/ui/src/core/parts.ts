@@ -4,7 +4,8 @@ import type { ComponentType } from 'preact';
 import type { IconName } from '../kit/Icon';
 import type { Listing } from '../mail/listing';
 import type { Target } from '../mail/selection';
-import type { Address, Email } from './types';
+import type { Attachment } from '../write/content';
+import type { Address, Email, EmailState } from './types';
 
 /** A screen with an address of its own. Its title is shown above it as h1, so its own headings begin with h2. */
 export interface Screen {
@@ -18,7 +19,7 @@ export interface Screen {
 
 /** What to write. An email comes whole, as from `loadEmail`. */
 export type Writing =
-  | { mode: 'new'; to?: Address[]; mailto?: string }
+  | { mode: 'new'; to?: Address[]; mailto?: string; subject?: string; files?: Attachment[] }
   | { mode: 'reply' | 'replyAll' | 'forward' | 'draft'; email: Email };
 
 /** An entry of the action bar, the context menu and the shortcuts. See mail/conversationActions.ts. */
@@ -34,11 +35,21 @@ export interface ConversationAction {
   run: (target: Target) => unknown;
 }
 
+/** A badge of a conversation, such as a label. `short` is set in the list, where there is little room. */
+export interface MarkProps {
+  emails: EmailState[];
+  short?: boolean;
+}
+
 export interface Parts {
   Reader: ComponentType<{ list: Listing; threadId: string }>;
   Settings: ComponentType;
   /** Conversation actions that follow the built-in ones. */
   actions: ConversationAction[];
+  /** Shown beside the subject of a conversation, in the list and in the reader. */
+  marks: ComponentType<MarkProps>[];
+  /** Stands below the folders. */
+  LabelList: ComponentType;
 
   /** Opens the composer. */
   compose?: (writing: Writing) => void;

@@ -2,7 +2,7 @@
 import { may } from '../core/mailboxes';
 import type { Mailbox } from '../core/types';
 import { fail } from '../kit/toast';
-import { move } from '../mail/actions';
+import { move, takesMoves } from '../mail/actions';
 import type { Target } from '../mail/selection';
 import { mayHold, moveFolder } from './manage';
 import { mayMove } from './rights';
@@ -25,7 +25,7 @@ export function startDrag({ dataTransfer }: DragEvent, what: Target | Mailbox, l
 function dropAction(event: DragEvent, onto?: Mailbox): (() => unknown) | undefined {
   const what = dragged;
   if (!what || !event.dataTransfer?.types.includes(ours)) return undefined;
-  if ('view' in what) return onto && onto.id !== what.view.mailboxId && onto.role !== 'drafts' && mayMove(what, onto) ? () => move(what, onto) : undefined;
+  if ('view' in what) return onto && onto.id !== what.view.mailboxId && takesMoves(onto) && mayMove(what, onto) ? () => move(what, onto) : undefined;
   const parentId = onto?.id ?? null;
   return may(what, 'mayRename') && mayHold(onto, what) && parentId !== what.parentId ? () => moveFolder(what, parentId).catch(fail) : undefined;
 }

@@ -14,6 +14,7 @@ const causes = words('errors', {
   overQuota: 'Your storage is full. Delete items that you no longer need.',
   rateLimit: 'Too many requests. Try again later.',
   tooLarge: 'The size limit was exceeded.',
+  upgradeUnfinished: 'This feature is not available until your administrator finishes the server upgrade.',
   other: 'Something went wrong.',
 });
 

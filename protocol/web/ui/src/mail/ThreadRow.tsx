@@ -3,7 +3,7 @@ import { nameOf, shortDate } from '../core/format';
 import { ownerOf } from '../core/ids';
 import { loadEmail } from '../core/jmap';
 import { mailboxById, mailboxName } from '../core/mailboxes';
-import { compose } from '../core/parts';
+import { compose, parts, type MarkProps } from '../core/parts';
 import { go, href } from '../core/router';
 import type { EmailState } from '../core/types';
 import { common } from '../core/words';
@@ -72,6 +72,7 @@ export function ThreadRow({ list, row, index, tabStop }: { list: Listing; row: R
         </span>
         <span class="row">
           <span class="grow clip thread-subject">{highlighted(snippet?.subject) ?? subject}</span>
+          <Marks emails={emails} short />
           {!view.mailboxId && <FolderBadge email={hit} />}
         </span>
         <span class="clip muted thread-preview">{highlighted(snippet?.preview) ?? hit.preview}</span>
@@ -80,6 +81,8 @@ export function ThreadRow({ list, row, index, tabStop }: { list: Listing; row: R
     </li>
   );
 }
+
+export const Marks = (props: MarkProps) => <>{parts.value?.marks.map(Mark => <Mark key={Mark} {...props} />)}</>;
 
 export function FolderBadge({ email }: { email: EmailState }) {
   return <span class="badge clip folder-badge">{Object.keys(email.mailboxIds).flatMap(id => mailboxById(id) ?? []).map(mailboxName).join(', ')}</span>;

@@ -20,7 +20,7 @@ export const roleIn = ({ view }: Target) => mailboxById(view.mailboxId)?.role;
 
 const covers = ({ conversations, allBut }: Target, threadId: string) => !!allBut !== conversations.some(c => c.threadId === threadId);
 
-async function idsOf({ view, conversations, allBut }: Target, choose = (emails: Member[]) => movedIn(view, emails)): Promise<string[]> {
+export async function idsOf({ view, conversations, allBut }: Target, choose = (emails: Member[]) => movedIn(view, emails)): Promise<string[]> {
   if (!allBut) return conversations.flatMap(c => choose(c.emails)).map(email => email.id);
   const spared = new Set(conversations.flatMap(c => c.emails).map(email => email.id));
   return (await allIds(view.filter, accountsOf(view))).filter(id => !spared.has(id));
@@ -93,8 +93,11 @@ export function move(target: Target, where: Mailbox | Role) {
   }));
 }
 
+/** Mail gets into Drafts only by writing, and into Snoozed only with a time to return. */
+export const takesMoves = ({ role }: Mailbox) => role !== 'drafts' && role !== 'snoozed';
+
 export async function moveByChoice(target: Target) {
-  const to = await pickFolder(t.move, mailbox => mailbox.id !== target.view.mailboxId && mailbox.role !== 'drafts' && mayMove(target, mailbox));
+  const to = await pickFolder(t.move, mailbox => mailbox.id !== target.view.mailboxId && takesMoves(mailbox) && mayMove(target, mailbox));
   if (to) move(target, to);
 }
 

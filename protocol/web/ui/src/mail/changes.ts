@@ -52,7 +52,7 @@ async function update(patches: [string, Patch][]) {
 function withoutWhatHolds(email: EmailState, patch: Patch): Patch {
   return Object.fromEntries(Object.entries(patch).filter(([path, value]) => {
     const [property, key] = path.split('/') as ['keywords' | 'mailboxIds', string];
-    return !email[property][key] !== !value;
+    return (email[property][key.replaceAll('~1', '/').replaceAll('~0', '~')] === true) !== !!value;
   }));
 }
 
@@ -72,11 +72,14 @@ export async function patchEmails(ids: string[], patchFor: (email: EmailState) =
       if (refusal) throw new JmapError(refusal);
     });
   } finally {
-    if (report && back.length) {
-      last?.closeToast();
-      last = { patches: back, closeToast: toast(report(back.length), { action: { label: common.undo, run: undo } }) };
-    }
+    if (report && back.length) reportUndoable(report(back.length), back);
   }
+}
+
+/** Tells of an action that the patches take back. */
+export function reportUndoable(text: string, patches: [id: string, patch: Patch][]) {
+  last?.closeToast();
+  last = { patches, closeToast: toast(text, { action: { label: common.undo, run: undo } }) };
 }
 
 export const undo = (): Promise<unknown> => inTurn(async () => {

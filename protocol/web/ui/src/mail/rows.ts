@@ -1,5 +1,6 @@
 // Asks the server for rows of a list.
 import { batch, call, get, JmapError, limit, ref, type Call } from '../core/jmap';
+import { mailboxByRole } from '../core/mailboxes';
 import type { EmailSummary, GetResult, QueryResult, Thread } from '../core/types';
 import { accountsOf, queryAcross } from '../folders/across';
 import type { Filter } from '../search/parse';
@@ -65,6 +66,10 @@ function fetchHits(view: View, position: number, count: number, properties: stri
   const query = { filter, sort: [{ property: 'receivedAt', isAscending: false }], collapseThreads: true, calculateTotal: true, position, limit: count };
   const accounts = accountsOf(view);
   if (accounts) return queryAcross(accounts, query).then(found => describeHits(found, filter, properties));
+  // Mail that has returned from snooze sorts by the time of its return. An account with that folder is on nodes that can do this.
+  if (mailboxByRole('snoozed') && view.mailboxId === mailboxByRole('inbox')?.id) {
+    query.sort = query.sort.map(by => (by.property === 'receivedAt' ? { ...by, property: 'returnedAt' } : by));
+  }
   const hitIds = ref(0, 'Email/query', '/ids');
   const calls: Call[] = [
     ['Email/query', query],

@@ -1,4 +1,7 @@
-// The files of a message. Pictures and attached messages can be looked at; everything else is only ever downloaded.
+// The files of a message. Images, PDF files and attached messages have a preview; everything else is only ever downloaded.
+import { useState } from 'preact/hooks';
+import { DownloadAll } from '../attachments/DownloadAll';
+import { DownloadLink, hasPreview, isImage, Viewer, type NamedPart } from '../attachments/Viewer';
 import { size } from '../core/format';
 import { call, downloadURL, JmapError } from '../core/jmap';
 import type { BodyPart, Email } from '../core/types';
@@ -24,43 +27,48 @@ export function filesOf(email: Email): BodyPart[] {
 }
 
 export function Attachments({ email }: { email: Email }) {
-  const files = filesOf(email);
+  const files = filesOf(email).map(part => ({ ...part, name: fileName(part) }));
   if (!files.length) return null;
-  return <ul class="message-files" aria-label={t.attachments}>{files.map((part, i) => <File key={part.partId} part={part} early={i < thumbnails.most} />)}</ul>;
+  const previews = files.filter(hasPreview);
+  const opener = (file: NamedPart) =>
+    file.type === 'message/rfc822' ? () => showMessage(file)
+    : hasPreview(file) ? () => ask(close => <Viewer files={previews} first={previews.indexOf(file)} close={() => close()} />)
+    : undefined;
+  return (
+    <>
+      <ul class="message-files" aria-label={t.attachments}>
+        {files.map((file, i) => <File key={file.partId} file={file} early={i < thumbnails.most} open={opener(file)} />)}
+      </ul>
+      {files.length > 1 && <DownloadAll email={email} files={files} />}
+    </>
+  );
 }
 
-function File({ part, early }: { part: BodyPart; early: boolean }) {
-  const name = fileName(part);
-  const url = downloadURL(part.blobId, name, part.type);
-  const thumbnail = useLoad(async () => early && isPicture(part) && part.size <= thumbnails.maxBytes && partImage(part)).value;
-  const Preview = isPicture(part) ? Picture : part.type === 'message/rfc822' && AttachedMessage;
-  function preview(event: Event) {
-    if (!Preview) return;
+function File({ file, early, open }: { file: NamedPart; early: boolean; open?: () => unknown }) {
+  const { blobId, name, type } = file;
+  const thumbnail = useLoad(async () => early && isImage(file) && file.size <= thumbnails.maxBytes && partImage(file)).value;
+  const [broken, setBroken] = useState(false);
+  function onClick(event: Event) {
+    if (!open) return;
     event.preventDefault();
-    ask(close => (
-      <Dialog title={name} wide onClose={close}>
-        <Preview part={part} />
-        <a class="button" href={url} download={name}><Icon name="download" />{t.download}</a>
-      </Dialog>
-    ));
+    open();
   }
   return (
     <li>
-      <a class="row" href={url} download={name} title={name} onClick={preview}>
-        {thumbnail ? <img src={thumbnail} alt="" /> : <Icon name={isPicture(part) ? 'image' : Preview ? 'mail' : 'file'} />}
+      <a class="row" href={downloadURL(blobId, name, type)} download={name} title={name} onClick={onClick}>
+        {thumbnail && !broken ? <img src={thumbnail} alt="" onError={() => setBroken(true)} />
+          : <Icon name={isImage(file) ? 'image' : type === 'message/rfc822' ? 'mail' : 'file'} />}
         <span class="grow">
           <span class="clip">{name}</span>
-          <small class="muted">{[/\.(\w{1,8})$/.exec(name)?.[1].toUpperCase(), size(part.size)].filter(Boolean).join(' · ')}</small>
+          <small class="muted">{[/\.(\w{1,8})$/.exec(name)?.[1].toUpperCase(), size(file.size)].filter(Boolean).join(' · ')}</small>
         </span>
       </a>
     </li>
   );
 }
 
-function Picture({ part }: { part: BodyPart }) {
-  const image = useLoad(() => partImage(part));
-  return image.value ? <img class="message-picture" src={image.value} alt={fileName(part)} /> : <Pending of={image} />;
-}
+const showMessage = (file: NamedPart) =>
+  ask(close => <Dialog title={file.name} wide onClose={close}><AttachedMessage part={file} /><DownloadLink file={file} /></Dialog>);
 
 function AttachedMessage({ part: { blobId } }: { part: BodyPart }) {
   const loaded = useLoad(async () => {

@@ -1,5 +1,6 @@
 // One message of a conversation.
 import { useLayoutEffect, useState } from 'preact/hooks';
+import { forwardItem } from '../attachments/forward';
 import { longDate, nameOf, shortDate } from '../core/format';
 import { loadEmail } from '../core/jmap';
 import { mailboxByRole } from '../core/mailboxes';
@@ -7,12 +8,14 @@ import { parts } from '../core/parts';
 import { dark } from '../core/preferences';
 import { go } from '../core/router';
 import type { EmailSummary } from '../core/types';
+import { Delivery } from '../delivery/Delivery';
+import { identityOf } from '../identities/identities';
 import { JunkNotice } from '../junk/JunkNotice';
 import { Avatar, Button, fail, IconButton, Menu, Pending, useLoad } from '../kit';
 import { move, remove } from '../mail/actions';
 import { inReader } from '../mail/listing';
 import { FolderBadge, write } from '../mail/ThreadRow';
-import type { View } from '../mail/view';
+import { isOwn, type View } from '../mail/view';
 import { t as mailWords } from '../mail/words';
 import { Attachments } from './Attachments';
 import { Body } from './Body';
@@ -58,6 +61,7 @@ export function Message(props: Props) {
           : open && <IconButton class="message-reply" icon="reply" label={t.replyToThis} onClick={() => write('reply', summary.id)} />}
         {open && <Menu label={t.options} items={[
           ...(['reply', 'replyAll', 'forward'] as const).map(mode => !draft && { icon: mode, label: t[mode], run: () => write(mode, summary.id) }),
+          !draft && forwardItem(summary.id),
           sender && { icon: 'search', label: t.fromSender, run: () => go('search', `from:${sender.email}`) },
           dark.value && { icon: 'sun', label: ownColours ? t.darkColours : t.ownColours, run: () => setOwnColours(!ownColours) },
           { icon: 'print', label: t.printThis, run: () => print([summary.id]).catch(fail) },
@@ -99,6 +103,7 @@ function Content({ view, summary, first, last, ownColours, onLoaded }: Props & {
         <Header email={email} />
       </details>
       {summary.mailboxIds[mailboxByRole('junk')?.id ?? ''] && <JunkNotice email={summary} rescue={() => rescueOne(view, summary)} />}
+      {(isOwn(summary) || email.from?.some(identityOf)) && <Delivery email={summary} />}
       {Invitation && <Invitation email={{ ...email, ...summary }} />}
       <Body key={truncated} email={email} foldQuote={!first} ownColours={ownColours} />
       {truncated && <p class="notice">{t.truncated} <Button kind="quiet" onClick={() => setWhole(true)}>{t.showAll}</Button></p>}

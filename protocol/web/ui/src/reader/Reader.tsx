@@ -11,6 +11,7 @@ import { ActionBar } from '../mail/ActionBar';
 import { closeReader, hasStar, hasUnread, mark, toggleStar } from '../mail/actions';
 import { inReader, type Listing } from '../mail/listing';
 import { getEmails, summaryProperties } from '../mail/rows';
+import { Marks } from '../mail/ThreadRow';
 import { shownIn } from '../mail/view';
 import { t as mailWords } from '../mail/words';
 import { useArrival } from '../shell/ScreenView';
@@ -101,6 +102,7 @@ function Conversation({ list, threadId, emails }: { list: Listing; threadId: str
           <h2 ref={useArrival()} class="grow" tabIndex={-1}>{subject}</h2>
           <IconButton class="star" icon="star" label={mailWords.star} aria-pressed={hasStar(emails)} onClick={() => toggleStar(target)} />
         </div>
+        <div class="row wrap conversation-marks"><Marks emails={emails} /></div>
         {emails.map((email, i) => (
           <Message key={email.id} view={view} summary={email} first={i === 0} last={email === finished.at(-1)} open={open.includes(email.id)}
             onLoaded={() => setLoaded(ids => [...ids, email.id])}

@@ -18,6 +18,7 @@ export const Sidebar = () => (
   <nav class="sidebar" aria-label={t.folders}>
     {!phone.value && <ComposeButton />}
     <Folders />
+    {parts.value && <parts.value.LabelList />}
     {parts.value?.screens.map(screen => <Place key={screen.id} id={screen.id} icon={screen.icon} title={screen.title()} count={screen.count?.()} />)}
     <Place id="settings" icon="settings" title={common.settings} />
     <AdminLink />

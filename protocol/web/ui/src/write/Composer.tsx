@@ -11,7 +11,7 @@ import type { Draft } from './draft';
 import { filesIn } from './Editor';
 import { Header } from './Header';
 import { composing } from './keys';
-import { send } from './send';
+import { ScheduleButton, send } from './send';
 import { learnPeople } from './suggestions';
 import { t } from './words';
 
@@ -81,6 +81,7 @@ function Window({ draft }: { draft: Draft }) {
       {problemOf(draft) && <p class="notice error" role="alert">{problemOf(draft)}</p>}
       <div class="row composer-actions">
         <Button kind="primary" icon="sent" title="Ctrl+Enter" aria-disabled={!!busy} onClick={() => send(draft)}>{t.send}</Button>
+        <ScheduleButton draft={draft} />
         <FilePicker name="files" icon="attach" label={t.attach} onFiles={attach} />
         <span class="grow clip muted"><span role="status">{busy && t[busy]}</span>{!draft.unsaved.value && !busy && draft.emailId && t.saved}</span>
         {!busy && <Menu label={t.options} items={[{ label: draft.content.value.plain ? t.toHTML : t.toPlain, run: () => togglePlain(draft) }]} />}

@@ -20,12 +20,12 @@ export async function begin(writing: Writing): Promise<Content> {
   const identity = writing.mode === 'new' ? identityFor([]) : await answeringIdentity(writing.email);
   const content = { ...blank(identity), ...(writing.mode === 'new' ? fresh(writing, identity) : answer(writing.mode, writing.email, identity)) };
   content.bcc = distinct([...content.bcc, ...(identity.bcc ?? [])]);
-  return plainByDefault.value && writing.mode !== 'forward' ? { ...content, plain: true, body: htmlToText(content.body), files: [] } : content;
+  return plainByDefault.value && writing.mode !== 'forward' ? { ...content, plain: true, body: htmlToText(content.body), files: content.files.filter(file => !file.cid) } : content;
 }
 
-function fresh({ to, mailto = '' }: { to?: Address[]; mailto?: string }, identity: Identity): Partial<Content> {
+function fresh({ to, mailto = '', subject, files = [] }: Writing & { mode: 'new' }, identity: Identity): Partial<Content> {
   const link = parseMailto(mailto);
-  return { ...link, to: to ?? link.to, body: textToHTML(link.body) + signatureBlock(identity) };
+  return { ...link, to: to ?? link.to, subject: subject ?? link.subject, files, body: textToHTML(link.body) + signatureBlock(identity) };
 }
 
 /** The identity that wrote an email, or to which it came, be it by a list or as a blind copy. */
@@ -42,7 +42,7 @@ function answer(mode: Writing['mode'], email: Email, identity: Identity): Partia
   const files = filesOf(email, quote);
   const above = (quoted: string) => `${emptyLine}${signatureBlock(identity)}<div class="${ownClasses.quote}">${emptyLine}${quoted}</div>`;
   if (mode === 'forward') {
-    const subject = 'Fwd: ' + (email.subject ?? '').replace(/^(\s*fwd?\s*:)+\s*/i, '');
+    const subject = forwardedSubject(email.subject);
     return { subject, references: threading(email).references, body: above(forwardedHeader(email) + quote), files, mark: markOf(email, '$forwarded') };
   }
   const attribution = escapeHTML(t.wrote(longDate(email.sentAt ?? email.receivedAt), listed(email.from)));
@@ -55,6 +55,8 @@ function answer(mode: Writing['mode'], email: Email, identity: Identity): Partia
     mark: markOf(email, '$answered'),
   };
 }
+
+export const forwardedSubject = (subject: string | null) => 'Fwd: ' + (subject ?? '').replace(/^(\s*fwd?\s*:)+\s*/i, '');
 
 const markOf = (email: Email, keyword: '$answered' | '$forwarded') => (email.keywords[keyword] ? undefined : { id: email.id, keyword });
 
@@ -115,14 +117,32 @@ async function reopened(email: Email): Promise<Content> {
   };
 }
 
+const parentOf = (email: Email) => email.inReplyTo?.[0] ?? email.references?.at(-1);
+
 /** A draft that refers to an email without being in reply to it forwards it. */
-async function markOfDraft(draft: Email): Promise<Content['mark']> {
-  const parent = draft.inReplyTo?.[0] ?? draft.references?.at(-1);
-  if (!parent) return undefined;
-  const thread = await batch<[unknown, GetResult<Email>]>([
+const keywordFor = (draft: Email) => (draft.inReplyTo && !/^fwd?:/i.test(draft.subject ?? '') ? '$answered' : '$forwarded');
+
+/** The email that a draft answers or forwards, and the emails of the thread. */
+async function originalOf(draft: Email): Promise<{ original?: Email; thread: Email[] }> {
+  const parent = parentOf(draft);
+  if (!parent) return { thread: [] };
+  const results = await batch<[unknown, GetResult<Email>]>([
     ['Thread/get', { ids: [draft.threadId] }],
-    ['Email/get', { '#ids': ref(0, 'Thread/get', '/list/*/emailIds'), properties: ['messageId', 'keywords'] }],
+    ['Email/get', { '#ids': ref(0, 'Thread/get', '/list/*/emailIds'), properties: ['messageId', 'keywords', 'inReplyTo', 'references', 'subject'] }],
   ]).catch(() => undefined); // A conversation that is too long to get must not keep the draft shut.
-  const original = thread?.[1].list.find(email => email.messageId?.includes(parent));
-  return original && markOf(original, draft.inReplyTo && !/^fwd?:/i.test(draft.subject ?? '') ? '$answered' : '$forwarded');
+  const thread = results?.[1].list ?? [];
+  return { original: thread.find(email => email.messageId?.includes(parent)), thread };
+}
+
+async function markOfDraft(draft: Email): Promise<Content['mark']> {
+  const { original } = await originalOf(draft);
+  return original && markOf(original, keywordFor(draft));
+}
+
+/** The mark to clear when a scheduled message becomes a draft again, unless another message also answers or forwards the original. */
+export async function markToUndo(draft: Email): Promise<Content['mark']> {
+  const { original, thread } = await originalOf(draft);
+  const keyword = keywordFor(draft);
+  const alike = (email: Email) => !email.keywords.$draft && parentOf(email) === parentOf(draft) && keywordFor(email) === keyword;
+  return original && !thread.some(alike) ? { id: original.id, keyword } : undefined;
 }

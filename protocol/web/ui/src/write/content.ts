@@ -65,11 +65,11 @@ export function filesInUse({ files, body }: Content): Attachment[] {
 export const totalSize = (files: Attachment[]) => files.reduce((sum, file) => sum + file.size, 0);
 
 /** The header fields of the Email. Text is composed (NFC), since some Vietnamese keyboards type marks apart and some programs show them so. */
-export function emailHeader(content: Content) {
+export function emailHeader(content: Content, date = new Date()) {
   const { messageId, from, replyTo, subject, inReplyTo, references } = content;
   const lists = [...addressFields.map(field => [field, addressesIn(content, field)] as const), ...Object.entries({ replyTo, inReplyTo, references })];
   const filled = Object.fromEntries(lists.filter(([, list]) => list?.length));
-  return { ...filled, messageId: [messageId], from: [from], subject: subject.normalize(), sentAt: localNow() };
+  return { ...filled, messageId: [messageId], from: [from], subject: subject.normalize(), sentAt: localTime(date) };
 }
 
 export function emailBody({ plain, body }: Content, files: Attachment[]) {
@@ -82,7 +82,7 @@ export function emailBody({ plain, body }: Content, files: Attachment[]) {
 }
 
 /** RFC 5322 §3.3: the date tells the writer's own time. */
-function localNow(): string {
-  const offsetMs = -new Date().getTimezoneOffset() * 60_000;
-  return new Date(Date.now() + offsetMs).toISOString().slice(0, 19) + (offsetMs < 0 ? '-' : '+') + new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
+function localTime(date: Date): string {
+  const offsetMs = -date.getTimezoneOffset() * 60_000;
+  return new Date(+date + offsetMs).toISOString().slice(0, 19) + (offsetMs < 0 ? '-' : '+') + new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
 }

@@ -96,8 +96,8 @@ export class Draft {
     return result;
   }
 
-  /** Saves a version. Only for tasks whose turn it is. */
-  async write() {
+  /** Saves a version. Only for tasks whose turn it is. A version for a scheduled send is dated `sendAt`. */
+  async write(sendAt?: Date) {
     const versions = await findVersions(this.content.peek().messageId);
     // Another device has replaced our version. What was written there is kept, and this becomes a draft of its own.
     if (this.emailId && versions.length && !versions.includes(this.emailId)) {
@@ -105,21 +105,22 @@ export class Draft {
       toast(t.forked);
     }
     try {
-      await this.writeVersion();
+      await this.writeVersion(sendAt);
     } catch (error) {
       if (!(error instanceof JmapError && error.type === 'blobNotFound')) throw error;
       const gone = (error.problem as { notFound?: string[] }).notFound ?? [];
       this.files.recover(gone, await attachmentsOf(versions));
       await this.files.uploaded;
-      await this.writeVersion();
+      await this.writeVersion(sendAt);
     }
   }
 
-  private async writeVersion() {
+  private async writeVersion(sendAt?: Date) {
     this.deadline = Infinity;
     const [content, changes] = [this.content.peek(), this.changes];
     const files = filesInUse(content).filter(file => file.blobId);
-    const { id, former } = await createVersion(content.messageId, { ...emailHeader(content), ...emailBody(content, files) });
+    const receivedAt = sendAt?.toISOString().replace(/\.\d+/, '');
+    const { id, former } = await createVersion(content.messageId, { ...emailHeader(content, sendAt), ...emailBody(content, files), receivedAt });
     if (files.length) this.files.moveTo(files, await attachmentsOf([id]));
     const replaced = this.emailId === id ? undefined : this.emailId;
     this.emailId = id;

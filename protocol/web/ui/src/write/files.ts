@@ -9,9 +9,9 @@ import { imageTypes } from './clean';
 import { filesInUse, totalSize, type Attachment, type Content } from './content';
 import { t } from './words';
 
-const maxFiles = 200;
+export const maxFiles = 200;
 
-function maxBytes(): number {
+export function maxBytes(): number {
   const mail = session.peek()!.accounts[accountId()].accountCapabilities['urn:ietf:params:jmap:mail'];
   return Math.min(limit('maxSizeUpload'), mail.maxSizeAttachmentsPerEmail as number);
 }

@@ -1,17 +1,19 @@
 // What happens after Send: the last questions, the submission, and the seconds in which it can be undone.
 import { useEffect, useState } from 'preact/hooks';
-import { fold } from '../core/format';
-import { JmapError, set } from '../core/jmap';
+import { accountId, JmapError, session } from '../core/jmap';
 import { common } from '../core/words';
-import { confirm, fail, toast } from '../kit';
+import { confirm, fail, IconButton, toast } from '../kit';
+import { dayAndTime, pickTime } from '../kit/pickTime';
+import { scheduleIcon } from '../scheduled/Scheduled';
+import { cancelScheduled, refreshScheduled } from '../scheduled/store';
+import { t as scheduledWords } from '../scheduled/words';
 import { isAddress } from './addresses';
-import { ownClasses } from './clean';
-import { filesInUse, recipients, type Content } from './content';
+import { recipients, type Content } from './content';
 import { openDraft, putAway, whileBusy } from './desk';
 import type { Draft } from './draft';
 import { undoSeconds } from './preferences';
-import { cancel, fileIfSent, submit, type Submission } from './submit';
-import { htmlToText, inert } from './text';
+import { forgotFile } from './reminder';
+import { cancel, fileIfSent, markOriginal, submit, type Submission } from './submit';
 import { findVersions } from './versions';
 import { t } from './words';
 
@@ -19,33 +21,57 @@ import { t } from './words';
 const graceSeconds = 3;
 const dayMs = 86_400_000;
 
-export async function send(draft: Draft) {
-  if (draft.busy.value) return;
+export async function send(draft: Draft, sendAt?: Date) {
+  if (draft.busy.value || !hasRecipients(draft)) return;
+  const content = draft.content.value;
+  const doubt = forgotFile(content) ? t.forgotFile : !content.subject.trim() && t.forgotSubject;
+  if (doubt && !(await confirm({ title: t.sendQuestion, text: doubt, action: t.sendAnyway }))) return;
+  await whileBusy(draft, 'sending', () => draft.files.uploaded.then(() => draft.inTurn(() => saveAndSubmit(draft, sendAt))));
+}
+
+export const ScheduleButton = ({ draft }: { draft: Draft }) => (
+  <IconButton icon={scheduleIcon} label={scheduledWords.schedule} aria-disabled={!!draft.busy.value} onClick={() => scheduleSend(draft)} />
+);
+
+/** Asks for a time, and has the server send the draft then. */
+async function scheduleSend(draft: Draft) {
+  if (draft.busy.value || !hasRecipients(draft)) return;
+  const submission = session.peek()!.accounts[accountId()].accountCapabilities['urn:ietf:params:jmap:submission'];
+  const sendAt = await pickTime({ title: scheduledWords.schedule, action: scheduledWords.schedule, maxSeconds: submission.maxDelayedSend as number });
+  if (sendAt) await send(draft, sendAt);
+}
+
+/** Reports whether the recipients are valid. If not, the draft says why. */
+function hasRecipients(draft: Draft): boolean {
   const content = draft.content.value;
   const malformed = recipients(content).find(({ email }) => !isAddress(email));
   draft.problem.value = malformed ? t.malformed(malformed.email) : recipients(content).length ? '' : t.noRecipient;
-  if (draft.problem.value) return document.querySelector<HTMLElement>(malformed ? '.recipient.invalid ~ input' : '.composer [name=to]')?.focus();
-  const doubt = forgotFile(content) ? t.forgotFile : !content.subject.trim() && t.forgotSubject;
-  if (doubt && !(await confirm({ title: t.sendQuestion, text: doubt, action: t.sendAnyway }))) return;
-  await whileBusy(draft, 'sending', () => draft.files.uploaded.then(() => draft.inTurn(() => saveAndSubmit(draft))));
+  if (draft.problem.value) document.querySelector<HTMLElement>(malformed ? '.recipient.invalid ~ input' : '.composer [name=to]')?.focus();
+  return !draft.problem.value;
 }
 
-/** Whether the user's own words speak of an attachment that is not there. */
-function forgotFile(content: Content): boolean {
-  const body = inert(content.plain ? '' : content.body);
-  body.querySelectorAll('.' + ownClasses.quote).forEach(quote => quote.remove());
-  const own = (content.plain ? content.body : htmlToText(body.innerHTML)).split(/^-- $/m)[0].replace(/^>.*/gm, '');
-  return /\b(attached|attaching|dinh kem|gui kem)\b/.test(fold(own)) && !filesInUse(content).length;
+async function submitForLater(draft: Draft, sendAt: Date) {
+  // An upload or a question can take longer than the time that was left.
+  if (+sendAt <= Date.now()) throw new Error(scheduledWords.passed);
+  const content = draft.content.value;
+  const submission = await submit(draft.emailId!, content, sendAt);
+  putAway(draft);
+  const marked = markOriginal(content, true);
+  const run = () => marked.then(() => cancelScheduled(submission)).catch(fail);
+  toast(scheduledWords.scheduledFor(dayAndTime(submission.sendAt)), { action: { label: common.undo, run } });
+  refreshScheduled();
 }
 
-async function saveAndSubmit(draft: Draft) {
+async function saveAndSubmit(draft: Draft, sendAt?: Date) {
   if (await wasSent(draft)) {
     if (!(await confirm({ title: t.sendQuestion, text: t.sentBefore, action: t.sendAnyway }))) return;
     // Under the same id, the recipients' servers would drop it as a duplicate.
     await draft.renew();
   }
-  await draft.write();
+  await draft.write(sendAt);
   if (draft.missingFiles.length) throw new Error(t.fileMissing(draft.missingFiles[0].name));
+  // If scheduling fails, the next save replaces the version with the future date.
+  if (sendAt) return submitForLater(draft, sendAt).finally(() => draft.change({}));
   const [content, seconds, asked] = [draft.content.value, undoSeconds.value, Date.now()];
   const submission = await submit(draft.emailId!, content, seconds && seconds + graceSeconds);
   putAway(draft);
@@ -82,11 +108,6 @@ async function wasSent({ emailId, content, since }: Draft): Promise<boolean> {
   if (!emailId) return false;
   const after = new Date(since - dayMs).toISOString().replace(/\.\d+/, '');
   return !!(await fileIfSent([emailId])) || (await findVersions(content.value.messageId, 'sent', { after })).length > 0;
-}
-
-/** The original may have been deleted meanwhile, which is nothing to tell the user. */
-async function markOriginal({ mark }: Content, value: true | null) {
-  if (mark) await set('Email', { update: { [mark.id]: { [`keywords/${mark.keyword}`]: value } } }).catch(() => {});
 }
 
 async function undo(submission: Submission, content: Content) {

@@ -17,10 +17,11 @@ async function filing(role: 'sent' | 'drafts') {
   return { mailboxIds: { [(await needMailbox(role)).id]: true }, 'keywords/$draft': role === 'drafts' || null };
 }
 
-/** Sends a saved draft after `holdSeconds` (RFC 4865), and moves it to Sent. What it throws is in the user's words. */
-export async function submit(emailId: string, content: Content, holdSeconds: number): Promise<Submission> {
+/** Sends a saved draft after some seconds or at a time (RFC 4865), and moves it to Sent. What it throws is in the user's words. */
+export async function submit(emailId: string, content: Content, hold: number | Date): Promise<Submission> {
+  const parameters = hold instanceof Date ? { HOLDUNTIL: hold.toISOString() } : hold ? { HOLDFOR: String(hold) } : null;
   const envelope = {
-    mailFrom: { email: content.from.email, parameters: holdSeconds ? { HOLDFOR: String(holdSeconds) } : null },
+    mailFrom: { email: content.from.email, parameters },
     rcptTo: recipients(content).map(({ email }) => ({ email })),
   };
   const create = { send: { emailId, identityId: content.identityId, envelope } };
@@ -58,4 +59,9 @@ export async function fileIfSent(emailIds: string[]): Promise<Submission | undef
   // Sent it is, even if it has been deleted since and cannot be moved.
   if (submission) await set('Email', { update: { [submission.emailId]: await filing('sent') } }).catch(() => {});
   return submission;
+}
+
+/** The original may have been deleted meanwhile, which is nothing to tell the user. */
+export async function markOriginal({ mark }: Pick<Content, 'mark'>, value: true | null) {
+  if (mark) await set('Email', { update: { [mark.id]: { [`keywords/${mark.keyword}`]: value } } }).catch(() => {});
 }
