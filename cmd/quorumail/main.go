@@ -11,11 +11,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorumail/quorumail/internal/doctext"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/store"
 )
 
 func main() {
+	if len(os.Args) == 2 && os.Args[1] == doctext.WorkerArgument {
+		doctext.Main()
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	stdout, flushOut := protectTerminal(os.Stdout)

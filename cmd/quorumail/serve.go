@@ -3,11 +3,12 @@ package main
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/quorumail/quorumail/internal/doctext"
 	"github.com/quorumail/quorumail/ops/node"
 )
 
 func serveCommand() *cobra.Command {
-	o := node.Options{Version: programVersion()}
+	o := node.Options{Version: programVersion(), Extractor: doctext.Extractor{}}
 	c := &cobra.Command{Use: "serve", Short: "Run the mail server node", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 		cfg, err := loadConfig(cmd)
 		if err != nil {

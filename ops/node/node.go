@@ -71,6 +71,8 @@ type Options struct {
 	Join       string // on the first start, join a cluster with this token
 	ConfigFile string // the path of the configuration, for hints in error messages
 	Version    string // of the binary
+	// Extractor reads attached documents for search; nil: their text is not searched.
+	Extractor textindex.Extractor
 }
 
 // node holds the parts of a running store node, in the order in which they are created. A part
@@ -79,6 +81,7 @@ type Options struct {
 type node struct {
 	*host
 	configFile string
+	extractor  textindex.Extractor
 	memory     *membudget.Budget // for the requests of all protocols
 	sortKeys   *sortkey.Cache    // shared by IMAP and JMAP
 	blobs      *blob.Disk
@@ -176,7 +179,7 @@ func Serve(ctx context.Context, cfg *config.Config, o Options) (err error) {
 	}
 	h.id = id.Node
 	h.assumeRole()
-	n := &node{host: h, configFile: o.ConfigFile}
+	n := &node{host: h, configFile: o.ConfigFile, extractor: o.Extractor}
 	available := config.AvailableMemory()
 	n.memory = membudget.New(cfg.Limits.RequestBudget(available))
 	n.sortKeys = sortkey.New(n.memory)

@@ -78,7 +78,7 @@ func (n *node) openTexts(cache *kv.Cache) {
 	incarnation := n.id.Incarnation()
 	mail := adapt.IndexedMail{Replica: n.replica, Machine: n.machine, FreeBytes: n.freeBytes, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes}
 	x, err := textindex.Open(textindex.Config{Dir: dir, Mark: incarnation[:], Mail: mail, FS: n.platform.fs, Cache: cache,
-		Notified: true, Metrics: n.meters.Search, Logger: n.log})
+		Extractor: n.extractor, Notified: true, Metrics: n.meters.Search, Logger: n.log})
 	if err != nil {
 		n.log.Warn("failed to open the search index; searches will read every message", "pkg", "node", "err", err)
 		return

@@ -1,12 +1,13 @@
 package mime
 
-import "bytes"
+import "unicode/utf8"
 
 // Matcher looks for a pattern in a stream of UTF-8. Its memory is bounded by the pattern's length. It is an io.Writer whose Write never fails.
 type Matcher struct {
 	pattern *Pattern
 	pending pending
 	folded  []byte // the end of what was folded: a match may begin there
+	cut     bool   // folded does not begin where the text does
 	found   bool
 }
 
@@ -15,7 +16,7 @@ func NewMatcher(p *Pattern) *Matcher { return &Matcher{pattern: p, found: p.Empt
 
 // Reset forgets the text, so that the next one can begin.
 func (m *Matcher) Reset() {
-	m.pending.buf, m.folded, m.found = m.pending.buf[:0], m.folded[:0], m.pattern.Empty()
+	m.pending.buf, m.folded, m.cut, m.found = m.pending.buf[:0], m.folded[:0], false, m.pattern.Empty()
 }
 
 // Write looks at the next piece of the text.
@@ -32,18 +33,21 @@ func (m *Matcher) look(b []byte) {
 		return
 	}
 	m.folded = appendFolded(m.folded, b, m.pattern.accents())
-	m.found = m.pattern.inFolded(m.folded)
-	keep := min(len(m.folded), m.pattern.reach()-1)
+	m.found = m.pattern.inWindow(m.folded, window{cutBefore: m.cut, cutAfter: true})
+	keep := min(len(m.folded), m.pattern.reach()+utf8.UTFMax) // with the character before a match
+	m.cut = m.cut || keep < len(m.folded)
 	m.folded = m.folded[:copy(m.folded, m.folded[len(m.folded)-keep:])]
 }
 
 // Matched tells whether what was written so far contains the pattern.
 func (m *Matcher) Matched() bool {
-	if !m.found && len(m.pending.buf) > 0 {
-		before := bytes.Clone(m.folded)
-		m.look(m.pending.buf)
-		m.folded = append(m.folded[:0], before...) // more may follow
+	if m.found {
+		return true
 	}
+	// More may follow, so the pending text stays pending.
+	text := appendFolded(m.folded, m.pending.buf, m.pattern.accents())
+	m.folded = text[:len(m.folded)]
+	m.found = m.pattern.inWindow(text, window{cutBefore: m.cut})
 	return m.found
 }
 

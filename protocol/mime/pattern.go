@@ -14,12 +14,13 @@ import (
 //     "Hóa đơn". One that is typed with some matches those alone, on all its letters: "bán" finds neither "bạn" nor "ban", and "đen"
 //     neither "đến" nor "den".
 //   - Where Vietnamese put a tone mark in two ways, both are the same word: "hoá" finds "hóa".
-//   - It matches anywhere, also within a word.
+//   - It matches anywhere, also within a word, unless it has an Anchor.
 //
 // A Pattern does not change, and may be used by several goroutines.
 type Pattern struct {
 	plain  string  // all of it, by FoldText
 	pieces []piece // what it consists of; nil: no word has accents, and plain says it all
+	anchor Anchor
 }
 
 // piece is a word with accents, or what stands between such words.
@@ -72,14 +73,21 @@ func (p *Pattern) Empty() bool { return p.plain == "" && p.pieces == nil }
 
 // In tells whether a text has the pattern in it.
 func (p *Pattern) In(text string) bool {
-	if p.pieces == nil {
-		return strings.Contains(FoldText(text), p.plain)
+	text = fold(text, p.accents())
+	if p.pieces == nil && !strings.Contains(text, p.plain) {
+		return false
 	}
-	return p.inFolded([]byte(FoldCase(text)))
+	return p.inFolded([]byte(text))
 }
 
 // inFolded is In for a text that was folded: by FoldText where no word has accents, else by FoldCase.
-func (p *Pattern) inFolded(text []byte) bool {
+func (p *Pattern) inFolded(text []byte) bool { return p.inWindow(text, window{}) }
+
+// inWindow is inFolded for a piece of a text.
+func (p *Pattern) inWindow(text []byte, w window) bool {
+	if p.anchor != Anywhere {
+		return p.anchoredIn(text, w)
+	}
 	if p.pieces == nil {
 		return bytes.Contains(text, []byte(p.plain))
 	}
@@ -90,7 +98,7 @@ func (p *Pattern) inFolded(text []byte) bool {
 		return true
 	}
 	for i := range text {
-		if utf8.RuneStart(text[i]) && matchPieces(text[i:], p.pieces) {
+		if utf8.RuneStart(text[i]) && matchPieces(text[i:], p.pieces) >= 0 {
 			return true
 		}
 	}
@@ -116,22 +124,29 @@ func containsAny(text []byte, forms []string) bool {
 	return false
 }
 
-// matchPieces tells whether text begins with the pieces.
-func matchPieces(text []byte, pieces []piece) bool {
-	if len(pieces) == 0 {
-		return true
+// matchPieces returns how many bytes at the start of text match the pieces, or -1.
+func matchPieces(text []byte, pieces []piece) (length int) {
+	for _, x := range pieces {
+		n := x.match(text[length:])
+		if n < 0 {
+			return -1
+		}
+		length += n
 	}
-	x := pieces[0]
+	return length
+}
+
+// match is matchPieces for one piece. No form is a prefix of another, so at most one matches.
+func (x piece) match(text []byte) int {
 	if !x.accents {
-		n := matchPlain(text, x.forms[0])
-		return n >= 0 && matchPieces(text[n:], pieces[1:])
+		return matchPlain(text, x.forms[0])
 	}
 	for _, f := range x.forms {
-		if bytes.HasPrefix(text, []byte(f)) && matchPieces(text[len(f):], pieces[1:]) {
-			return true
+		if bytes.HasPrefix(text, []byte(f)) {
+			return len(f)
 		}
 	}
-	return false
+	return -1
 }
 
 // matchPlain is how much of text, which has its accents, begins with a plain text; -1: it does not.
@@ -179,7 +194,7 @@ func (p *Pattern) reach() int {
 // InFolded is In for a text that went through FoldCase.
 func (p *Pattern) InFolded(text string) bool {
 	if p.pieces == nil {
-		return strings.Contains(FoldText(text), p.plain)
+		return p.In(text)
 	}
 	return p.inFolded([]byte(text))
 }

@@ -1,7 +1,6 @@
 package mime
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -89,7 +88,7 @@ func (s *Searcher) part(p *Part, body io.ReaderAt) (bool, error) {
 	if cap(s.buf) < wholePart/4 {
 		s.buf = make([]byte, wholePart/4)
 	}
-	for !s.matcher.Matched() {
+	for !s.matcher.found {
 		n, err := decoded.Read(s.buf[:cap(s.buf)])
 		_, _ = s.matcher.Write(s.buf[:n]) // never fails
 		if err == io.EOF {
@@ -114,7 +113,7 @@ func isAsItStands(p *Part) bool {
 // inRaw is In for bytes that it may change to what folds to the same.
 func (p *Pattern) inRaw(b []byte) bool {
 	if lowerASCII(b) {
-		return p.pieces == nil && bytes.Contains(b, []byte(p.plain)) // ASCII has no accents
+		return p.pieces == nil && p.inFolded(b) // ASCII has no accents
 	}
 	return p.In(string(b))
 }

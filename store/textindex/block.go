@@ -12,18 +12,26 @@ import (
 type section byte
 
 const (
-	sectionMessages section = 'm' // which messages the block is about
-	sectionHeader   section = 'h' // words of what TEXT looks at and BODY does not
-	sectionBody     section = 'b' // words of what BODY looks at
-	sectionFields   section = '0' // and the next: the values of indexedFields, one section each
+	sectionMessages    section = 'm' // which messages the block is about
+	sectionHeader      section = 'h' // words of what TEXT looks at and BODY does not
+	sectionBody        section = 'b' // words of what BODY looks at
+	sectionAttachments section = 'a' // words of attached documents
+	sectionFields      section = '0' // and the next: the values of indexedFields and attachmentField, one section each
 )
 
 // indexedFields are the header fields in which clients search. Their texts are kept as they are.
-var indexedFields = []string{"subject", "from", "to", "cc", "bcc"}
+var indexedFields = [...]string{"subject", "from", "to", "cc", "bcc"}
+
+const (
+	// attachmentField has the texts of attached documents as its values. Extracting them again for
+	// each search for a phrase would take too long.
+	attachmentField = len(indexedFields)
+	numFields       = attachmentField + 1
+)
 
 var allSections = func() []section {
-	all := []section{sectionMessages, sectionHeader, sectionBody}
-	for i := range indexedFields {
+	all := []section{sectionMessages, sectionHeader, sectionBody, sectionAttachments}
+	for i := range numFields {
 		all = append(all, sectionFields+section(i))
 	}
 	return all
@@ -40,31 +48,45 @@ const (
 
 // block is what the index knows of up to maxMessages successive messages of a mailbox, while it is made.
 type block struct {
-	uids     []store.UID
-	bytes    []int64 // raw, of each message
-	open     places  // the messages that each search must read
-	deferred places  // those of them whose bodies were unavailable: see deferred.go
-	header   collected
-	body     collected
-	fields   [][]string // of each message, by indexedFields: its values with a number before them; nil: not known
+	uids        []store.UID
+	bytes       []int64 // raw, of each message
+	open        places  // the messages that each search must read
+	deferred    places  // those of them whose bodies were unavailable: see deferred.go
+	header      collected
+	body        collected
+	attachments collected
+	fields      [][]string // numFields for each message: its values; nil: not known
+	textBytes   int        // of the values of attachmentField
 }
 
 func (b *block) full() bool {
-	return len(b.uids) == maxMessages || b.header.bytes+b.body.bytes >= maxBlockBytes
+	return len(b.uids) == maxMessages || b.wordBytes() >= maxBlockBytes
+}
+
+func (b *block) wordBytes() int {
+	return b.header.bytes + b.body.bytes + b.attachments.bytes + b.textBytes
+}
+
+func (b *block) setValues(place, field int, values []string) {
+	if b.fields[place*numFields+field] = values; field == attachmentField {
+		b.textBytes += textBytes(values)
+	}
 }
 
 // reset empties the block, and keeps its memory.
 func (b *block) reset() {
+	clear(b.fields)
 	b.uids, b.bytes, b.open, b.fields = b.uids[:0], b.bytes[:0], places{}, b.fields[:0]
-	b.deferred = places{}
+	b.deferred, b.textBytes = places{}, 0
 	b.header.reset()
 	b.body.reset()
+	b.attachments.reset()
 }
 
 // addMessage appends a message without words, and returns its place.
 func (b *block) addMessage(uid store.UID, bytes int64) int {
 	b.uids, b.bytes = append(b.uids, uid), append(b.bytes, bytes)
-	b.fields = append(b.fields, make([][]string, len(indexedFields))...)
+	b.fields = append(b.fields, make([][]string, numFields)...)
 	return len(b.uids) - 1
 }
 
@@ -77,9 +99,11 @@ func (b *block) appendSection(raw []byte, sec section) []byte {
 		return b.header.encode(raw, b.open)
 	case sectionBody:
 		return b.body.encode(raw, b.open)
+	case sectionAttachments:
+		return b.attachments.encode(raw, places{})
 	}
 	for place := range b.uids {
-		raw = appendValues(raw, b.fields[place*len(indexedFields)+int(sec-sectionFields)])
+		raw = appendValues(raw, b.fields[place*numFields+int(sec-sectionFields)])
 	}
 	return raw
 }
@@ -92,7 +116,7 @@ func (b *block) appendMessages(raw []byte) []byte {
 		raw = binary.AppendUvarint(raw, uint64(max(b.bytes[i], 0)))
 		before = uid
 	}
-	raw = binary.AppendUvarint(b.open.append(raw), uint64(b.header.bytes+b.body.bytes))
+	raw = binary.AppendUvarint(b.open.append(raw), uint64(b.wordBytes()))
 	if b.deferred != (places{}) {
 		raw = b.deferred.append(raw)
 	}

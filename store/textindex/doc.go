@@ -23,11 +23,15 @@
 // are kept twice, without accents and, where they have some, with them, as package mime folds them; so is what mime.Pattern looks for. The values of the
 // fields in which clients search (indexedFields) are kept as they are.
 //
+// JMAP searches for the beginnings of words (mime.Anchor), which the same lists of words answer. It
+// also searches attached documents. Their text is extracted when a message is indexed, and is kept
+// beside its words (attachments.go).
+//
 // # Bounds
 //
 // While a block is made, it takes some 10 MiB of memory; a search holds one block at a time. The
-// backlog has one small entry for each mailbox that is behind. Of a part that is not text, only
-// the header and the first bytes are read.
+// backlog has one small entry for each mailbox that is behind. Of a part that is neither text
+// nor a document, only the header and the first bytes are read. Package doctext bounds documents.
 //
 // # Scheduling
 //

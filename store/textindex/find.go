@@ -18,6 +18,8 @@ type Query struct {
 	Pattern *mime.Pattern
 	Headers bool   // in the body and all headers (TEXT), else in the body alone (BODY)
 	Field   string // in that header field alone
+	// Attachments looks at the text of attached documents: alone, or with Headers in addition to TEXT.
+	Attachments bool
 }
 
 // Found is what the index knows of the messages of a mailbox. What is in neither list does not match.
@@ -86,7 +88,7 @@ type lookup struct {
 }
 
 func newLookup(q Query) *lookup {
-	l := &lookup{Query: q, field: slices.Index(indexedFields, strings.ToLower(q.Field))}
+	l := &lookup{Query: q, field: slices.Index(indexedFields[:], strings.ToLower(q.Field))}
 	p := q.Pattern
 	l.plain, l.exact = wordsOf(p.Plain())
 	accented, alone := p.Accented()
@@ -156,23 +158,8 @@ func (l *lookup) look(n int, read func(section) ([]byte, error)) (match, exact p
 	if l.field >= 0 {
 		return l.lookInField(n, read)
 	}
-	sections := []section{sectionBody}
-	if l.Headers || l.Field != "" {
-		sections = []section{sectionHeader, sectionBody} // a nested message's header is of the body, and no field is looked for there
-	}
-	if l.Field != "" {
-		sections = sections[:1]
-	}
-	for _, sec := range sections {
-		raw, err := read(sec)
-		if err != nil {
-			return match, exact, err
-		}
-		plain, rest, err := cutVocabulary(raw)
-		if err != nil {
-			return match, exact, err
-		}
-		accented, _, err := cutVocabulary(rest)
+	for _, sec := range l.wordSections() {
+		plain, accented, err := readVocabularies(read, sec)
 		if err != nil {
 			return match, exact, err
 		}
@@ -181,7 +168,38 @@ func (l *lookup) look(n int, read func(section) ([]byte, error)) (match, exact p
 	if l.exact {
 		exact = match
 	}
-	return match, exact, nil
+	if l.Attachments {
+		var attached places
+		attached, err = l.lookInAttachments(n, read)
+		match.union(attached)
+		exact.union(attached)
+	}
+	return match, exact, err
+}
+
+// wordSections returns the sections of the message's own words that the query looks at.
+func (l *lookup) wordSections() []section {
+	switch {
+	case l.Field != "": // a nested message's header is of the body, and no field is looked for there
+		return []section{sectionHeader}
+	case l.Headers:
+		return []section{sectionHeader, sectionBody}
+	case l.Attachments:
+		return nil
+	}
+	return []section{sectionBody}
+}
+
+// readVocabularies returns the words of a section without their accents, and those with accents.
+func readVocabularies(read func(section) ([]byte, error), sec section) (plain, accented vocabulary, err error) {
+	raw, err := read(sec)
+	if err == nil {
+		plain, raw, err = cutVocabulary(raw)
+	}
+	if err == nil {
+		accented, _, err = cutVocabulary(raw)
+	}
+	return plain, accented, err
 }
 
 // inWords finds the messages that have all words.
@@ -190,13 +208,17 @@ func (l *lookup) inWords(n int, plain, accented *vocabulary) places {
 	for i := range n {
 		all.add(i)
 	}
+	anchor := mime.Anywhere
+	if l.exact { // else the words are only parts of the pattern
+		anchor = l.Pattern.Anchor()
+	}
 	for _, w := range l.plain {
-		all.intersect(plain.find(w))
+		all.intersect(plain.find(w, anchor))
 	}
 	for _, forms := range l.words {
 		var one places
 		for _, w := range forms {
-			one.union(accented.find(w))
+			one.union(accented.find(w, anchor))
 		}
 		all.intersect(one)
 	}

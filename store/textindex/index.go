@@ -64,6 +64,9 @@ type Config struct {
 	// Index.ChangedAll. Otherwise Run looks at all mailboxes after every Rest.
 	Notified bool
 
+	// Extractor reads attached documents; nil: their text is not indexed.
+	Extractor Extractor
+
 	Rest    time.Duration    // before a retry after a failure, and see Notified; 15 s
 	Share   float64          // of one CPU, that an old backlog gets even on a busy node; 0.25. 1: indexing never yields
 	Now     func() time.Time // nil: time.Now
@@ -91,8 +94,9 @@ func (c *Config) fill() error {
 
 // Index knows which messages have which texts in them.
 type Index struct {
-	cfg   Config
-	codec codec
+	cfg         Config
+	codec       codec
+	attachments *attachments
 
 	mu         sync.RWMutex
 	db         kv.Store // nil: there is none now; guarded by mu
@@ -108,14 +112,14 @@ type Index struct {
 
 // format is that of the keys and values, and of the text that package mime extracts and folds. An
 // index of another format is rebuilt, and searches read the messages until it has caught up.
-const format = 2
+const format = 3
 
 // Open opens the index in a folder, or begins one there. Run fills it.
 func Open(cfg Config) (*Index, error) {
 	if err := cfg.fill(); err != nil {
 		return nil, err
 	}
-	x := &Index{cfg: cfg, damaged: make(chan error, 1), wake: make(chan struct{}, 1)}
+	x := &Index{cfg: cfg, attachments: newAttachments(cfg), damaged: make(chan error, 1), wake: make(chan struct{}, 1)}
 	x.outage.mail, x.outage.logger = cfg.Mail, cfg.Logger
 	x.changes.accounts, x.changes.all = map[store.AccountID]bool{}, true
 	x.backlog.jobs = map[store.AccountID]map[store.MailboxID]*job{}

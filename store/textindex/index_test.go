@@ -322,6 +322,13 @@ func TestFindAgreesWithScan(t *testing.T) {
 			}
 		}
 	}
+	for _, text := range []string{"hoa", "an", "đ", "hoá", "ang", "binh7", "7", "example.test", "test", "hoa don", "ao gia"} {
+		for _, anchor := range []mime.Anchor{mime.WordStart, mime.WholeWords} {
+			p := mime.NewAnchoredPattern(text, anchor)
+			checkFind(t, x, mail, 1, Query{Pattern: p}, text)
+			checkFind(t, x, mail, 1, Query{Pattern: p, Field: "to"}, text)
+		}
+	}
 	for _, field := range []string{"Cc", "subject", "references"} {
 		checkFind(t, x, mail, 1, Query{Pattern: mime.NewPattern(""), Field: field}, "")
 	}

@@ -78,12 +78,12 @@ func (w *worker) copyBlock(box []byte, list listed, keep func(store.UID) bool) e
 			b.deferred.add(to[i])
 		}
 	}
-	for sec, words := range map[section]*collected{sectionHeader: &b.header, sectionBody: &b.body} {
+	for sec, words := range map[section]*collected{sectionHeader: &b.header, sectionBody: &b.body, sectionAttachments: &b.attachments} {
 		if err := w.copyWords(blockKey(box, sec, first), words, kept, &to); err != nil {
 			return err
 		}
 	}
-	for f := range indexedFields {
+	for f := range numFields {
 		raw, err := w.section(w.db, blockKey(box, sectionFields+section(f), first), w.raw[:0])
 		if err != nil {
 			return err
@@ -94,7 +94,7 @@ func (w *worker) copyBlock(box []byte, list listed, keep func(store.UID) bool) e
 				return err
 			}
 			if raw = rest; kept.has(i) && known {
-				b.fields[to[i]*len(indexedFields)+f] = append([]string{}, values...)
+				b.setValues(to[i], f, append([]string{}, values...))
 			}
 		}
 	}

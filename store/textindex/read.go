@@ -14,10 +14,11 @@ import (
 
 // reader adds the words of messages to a block, one message at a time.
 type reader struct {
-	openBody bodywait.Opener[Body]
-	pace     *pace
-	splitter *splitter
-	buf      []byte
+	openBody    bodywait.Opener[Body]
+	attachments *attachments
+	pace        *pace
+	splitter    *splitter
+	buf         []byte
 
 	// Of the present message:
 	place int
@@ -29,8 +30,8 @@ type reader struct {
 // readBytes is how much text is read at once.
 const readBytes = 16 << 10
 
-func newReader(openBody bodywait.Opener[Body], p *pace) *reader {
-	r := &reader{openBody: openBody, pace: p, buf: make([]byte, readBytes)}
+func newReader(openBody bodywait.Opener[Body], a *attachments, p *pace) *reader {
+	r := &reader{openBody: openBody, attachments: a, pace: p, buf: make([]byte, readBytes)}
 	r.splitter = newSplitter(r.addWord, func() { r.open = true })
 	r.splitter.upcoming = func(words [][]byte) { r.words.prefetch(words) }
 	return r
@@ -80,18 +81,21 @@ func (r *reader) read(ctx context.Context, b *block, email *storepb.Email) error
 	}
 	for i, name := range indexedFields {
 		if values, known := sum.FieldValues(name); known {
-			b.fields[r.place*len(indexedFields)+i] = fieldValues(name, values)
+			b.setValues(r.place, i, fieldValues(name, values))
 		}
 	}
-	return r.texts(ctx, b, sum.Structure, body)
-}
-
-// texts takes the words of everything that a search looks at.
-func (r *reader) texts(ctx context.Context, b *block, st *mime.Structure, body Body) error {
-	st, content, err := mime.Unwrap(st, body, mime.UnwrapOptions{})
+	st, content, err := mime.Unwrap(sum.Structure, body, mime.UnwrapOptions{})
 	if err != nil {
 		return err
 	}
+	if err := r.readAttachments(ctx, b, bodyID, st, content); err != nil {
+		return err
+	}
+	return r.texts(ctx, b, st, content)
+}
+
+// texts takes the words of everything that a search looks at.
+func (r *reader) texts(ctx context.Context, b *block, st *mime.Structure, content io.ReaderAt) error {
 	for _, h := range st.SearchedHeaders() {
 		if r.words = &b.header; h.InBody {
 			r.words = &b.body

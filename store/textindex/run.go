@@ -74,7 +74,7 @@ func (x *Index) work(ctx context.Context) (next time.Time) {
 			return next
 		}
 		if w.reader == nil {
-			w.reader = newReader(x.outage.openBody, &x.pace)
+			w.reader = newReader(x.outage.openBody, x.attachments, &x.pace)
 		}
 		// Each mailbox gets one block per round, so that a large mailbox does not hold up the others.
 		x.pace.behindSince = jobs[0].since

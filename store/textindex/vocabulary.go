@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"math/bits"
+
+	"github.com/quorumail/quorumail/protocol/mime"
 )
 
 // maxMessages is how many messages one block has at most: their places fit a byte.
@@ -134,16 +136,16 @@ func cutPlaces(b []byte) (p places, rest []byte, err error) {
 }
 
 // find returns the messages with a text in one of their words; a zero byte at an end of the text is that of the word.
-func (v *vocabulary) find(text []byte) (found places) {
+func (v *vocabulary) find(text []byte, anchor mime.Anchor) (found places) {
 	for i, words := range v.own {
-		if bytes.Contains(words, text) {
+		if indexAnchored(words, 0, text, anchor) >= 0 {
 			found.add(i)
 		}
 	}
 	at, zeros := 0, 0 // zero bytes before at: they say which word it is
 	read, lists := 0, v.lists
 	for {
-		n := bytes.Index(v.shared[at:], text)
+		n := indexAnchored(v.shared, at, text, anchor)
 		if n < 0 {
 			return found
 		}
@@ -158,6 +160,20 @@ func (v *vocabulary) find(text []byte) (found places) {
 		}
 		found.union(p)
 		at += max(bytes.IndexByte(v.shared[at:], 0), 0)
+	}
+}
+
+// indexAnchored returns how far after from a list of words has a text that the anchor allows, or -1.
+// The pieces of a word of more than pieceLetters count as words.
+func indexAnchored(words []byte, from int, text []byte, anchor mime.Anchor) int {
+	for at := from; ; at++ {
+		n := bytes.Index(words[at:], text)
+		if n < 0 {
+			return -1
+		}
+		if at += n; anchor.Allows(words, at, at+len(text)) {
+			return at - from
+		}
 	}
 }
 

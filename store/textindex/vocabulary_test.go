@@ -145,7 +145,7 @@ func TestVocabulary(t *testing.T) {
 			if mime.FoldText(text) != text {
 				v, fold = &accented, func(s string) string { return s }
 			}
-			found := v.find([]byte(text))
+			found := v.find([]byte(text), mime.Anywhere)
 			for i, list := range texts {
 				want := false
 				for _, w := range list {
@@ -171,7 +171,7 @@ func FuzzVocabulary(f *testing.F) {
 		if err != nil || text == "" {
 			return
 		}
-		v.find([]byte(text))
+		v.find([]byte(text), mime.Anywhere)
 		v.each(func([]byte, places) {})
 		_, _ = readMessages(rest)
 		for range maxMessages {

@@ -36,6 +36,8 @@ var filters = map[string]string{
 	`"from": "binh"`: "E3", `"to": "duc@"`: "E2", `"cc": "Hà"`: "E2", `"bcc": "boss"`: "E3", `"subject": "don HOA"`: "E2 E1",
 	`"body": "bao gia"`: "E2 E1", `"body": "\"bao gia\""`: "E1", `"body": "'báo lại' cao"`: "E2", `"body": "bạn"`: "", `"body": "table"`: "",
 	`"text": "duc cao"`: "E2", `"text": "menu"`: "E3", `"text": "hidden"`: "", `"text": " "`: "E3 E2 E1",
+	`"subject": "unch"`: "", `"subject": "lun"`: "E3", `"subject": "\"lun\""`: "", `"from": "inh"`: "", `"text": "ao"`: "", `"header": ["Subject", "unch"]`: "E3",
+	`"attachmentName": "pdf"`: "E3", `"attachmentName": "lunch"`: "",
 	`"header": ["X-Tag"]`: "E3", `"header": ["Cc"]`: "E2", `"header": ["Message-ID", "1@x"]`: "E1", `"header": ["X-Tag", "other"]`: "",
 	`"operator": "OR", "conditions": [{"text": "pho"}, {"inMailbox": "M5"}]`:  "E3 E2",
 	`"operator": "NOT", "conditions": [{"text": "pho"}, {"inMailbox": "M5"}]`: "E1",
@@ -68,7 +70,7 @@ func (m indexedMail) OpenBody(ctx context.Context, id store.BodyID) (textindex.B
 
 // withTexts is the same user at a server whose index of texts knows the inbox up to a UID.
 func (u *user) withTexts(t testing.TB, upTo store.UID) *user {
-	texts, err := textindex.Open(textindex.Config{Dir: t.TempDir(), Mail: indexedMail{u.rig.Store}, Share: 1, Rest: 10 * time.Millisecond})
+	texts, err := textindex.Open(textindex.Config{Dir: t.TempDir(), Mail: indexedMail{u.rig.Store}, Share: 1, Rest: 10 * time.Millisecond, Extractor: &plainDocuments{}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ func (q *Query) onContent(ctx context.Context, name string, raw json.RawMessage)
 			return nil, jmap.InvalidArguments(`condition "header" must be a list of a field name and an optional text`)
 		}
 		return q.inField(ctx, strings.ToLower(words[0]), mime.NewPattern(strings.Join(words[1:], ""))), nil
-	case "text", "body", "from", "to", "cc", "bcc", "subject":
+	case "text", "body", "from", "to", "cc", "bcc", "subject", "attachmentName":
 		text, err := Value[string](name, raw)
 		var tests []test
 		for _, p := range terms(text) {
@@ -48,7 +48,9 @@ func (q *Query) onContent(ctx context.Context, name string, raw json.RawMessage)
 func (q *Query) onText(ctx context.Context, where string, p *mime.Pattern) test {
 	switch where {
 	case "body":
-		return q.inBody(ctx, p)
+		return some(q.inBody(ctx, p), q.inAttachments(ctx, p))
+	case "attachmentName":
+		return q.indexed(ctx, textindex.Query{Pattern: p, Headers: true}, q.inFileName(ctx, p), q.inFileName(ctx, p))
 	case "text":
 		return q.anywhere(ctx, p)
 	}
@@ -62,9 +64,12 @@ func (q *Query) anywhere(ctx context.Context, p *mime.Pattern) test {
 	for _, field := range []string{"subject", "from", "to", "cc", "bcc"} {
 		places = append(places, q.inField(ctx, field, p))
 	}
-	inFileName := q.onMessage(ctx, func(ctx context.Context, m *Message) (bool, error) { return m.hasFileName(ctx, p) })
-	somewhere := some(append(places, q.inBody(ctx, p), inFileName)...)
-	return q.indexed(ctx, textindex.Query{Pattern: p, Headers: true}, somewhere, somewhere)
+	somewhere := some(append(places, q.inBody(ctx, p), q.inAttachments(ctx, p), q.inFileName(ctx, p))...)
+	return q.indexed(ctx, textindex.Query{Pattern: p, Headers: true, Attachments: true}, somewhere, somewhere)
+}
+
+func (q *Query) inFileName(ctx context.Context, p *mime.Pattern) test {
+	return q.onMessage(ctx, func(ctx context.Context, m *Message) (bool, error) { return m.hasFileName(ctx, p) })
 }
 
 func (q *Query) inField(ctx context.Context, name string, p *mime.Pattern) test {
@@ -94,20 +99,28 @@ func (q *Query) onMessage(ctx context.Context, f func(context.Context, *Message)
 // about as long. A body that is not on this node is never fetched before the index was asked.
 const readWithoutIndex = 64
 
-// indexed lets the index of texts decide where it knows the message, and another test elsewhere.
-// A message that the index finds must also pass confirm.
+// indexed is askingIndex after the first few messages.
 func (q *Query) indexed(ctx context.Context, what textindex.Query, confirm, otherwise test) test {
-	tried, of := 0, map[store.MailboxID]*textindex.Found{}
+	if q.searcher.Texts == nil {
+		return otherwise
+	}
+	tried, asking := 0, q.askingIndex(ctx, what, confirm, otherwise)
 	return func(e mailindex.Email) bool {
-		if q.searcher.Texts == nil {
-			return otherwise(e)
-		}
 		if tried++; tried <= readWithoutIndex {
 			var matches bool
 			if q.withLocalBodies(func() { matches = otherwise(e) }) {
 				return matches
 			}
 		}
+		return asking(e)
+	}
+}
+
+// askingIndex lets the index of texts decide where it knows the message, and another test elsewhere.
+// A message that the index finds must also pass confirm.
+func (q *Query) askingIndex(ctx context.Context, what textindex.Query, confirm, otherwise test) test {
+	of := map[store.MailboxID]*textindex.Found{}
+	return func(e mailindex.Email) bool {
 		found, uid := of[e[0].Mailbox], e[0].UID
 		if found == nil {
 			found = &textindex.Found{}

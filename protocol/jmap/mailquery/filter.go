@@ -12,7 +12,7 @@ import (
 )
 
 // costs rank the conditions for which a message may have to be read.
-var costs = map[string]int{"from": 1, "to": 1, "cc": 1, "bcc": 1, "subject": 1, "hasAttachment": 2, "header": 3, "body": 4, "text": 4}
+var costs = map[string]int{"from": 1, "to": 1, "cc": 1, "bcc": 1, "subject": 1, "hasAttachment": 2, "attachmentName": 2, "header": 3, "body": 4, "text": 4}
 
 // cheapestFirst orders the conditions of each operator, and returns the cost of the dearest.
 func cheapestFirst(f *jmap.Filter) int {

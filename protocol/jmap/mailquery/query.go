@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"time"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/mailindex"
@@ -56,6 +57,9 @@ type Query struct {
 	messageID store.EmailID
 	err       error
 	localOnly bool // see withLocalBodies
+
+	extractionTime time.Duration // spent in attachmentTexts
+	provisional    bool          // the present verdict was reached without the text of a document
 }
 
 // maxFilterMemory is what the largest filter that jmap.ParseFilter accepts takes to parse.

@@ -84,11 +84,21 @@ func oneLine(text string) []rune {
 	return []rune(norm.NFC.String(strings.Join(strings.Fields(text), " ")))
 }
 
-// locate finds the first place of a pattern. A Pattern only says whether a text has it; to narrow the text down with that marks just what a search finds.
-func locate(text []rune, p *mime.Pattern) (start, end int, found bool) {
-	in := func(start, end int) bool { return p.In(string(text[start:end])) }
+// locate finds the first place of a pattern in text[first:]. A Pattern only says whether a text has it; to narrow the text down with that marks just
+// what a search finds.
+func locate(text []rune, first int, p *mime.Pattern) (start, end int, found bool) {
+	withinWord := func(i int) bool { return i > 0 && i < len(text) && !mime.IsWordBoundary(text[i-1], text[i]) }
+	in := func(start, end int) bool { // a cut within a word must not look like a boundary
+		for start < end && withinWord(start) {
+			start++
+		}
+		for start < end && p.Anchor() == mime.WholeWords && withinWord(end) {
+			end--
+		}
+		return p.In(string(text[start:end]))
+	}
 	step := 256 + 2*len(p.Plain())
-	for from := 0; from < len(text); from += step {
+	for from := first; from < len(text); from += step {
 		if to := min(from+2*step, len(text)); in(from, to) {
 			end = from + sort.Search(to-from, func(n int) bool { return in(from, from+n) })
 			return end - sort.Search(end-from, func(n int) bool { return in(end-n, end) }), end, true
@@ -101,7 +111,7 @@ func locate(text []rune, p *mime.Pattern) (start, end int, found bool) {
 func fromFirst(text []rune, patterns []*mime.Pattern) []rune {
 	first := len(text)
 	for _, p := range patterns {
-		if start, _, found := locate(text[:first], p); found {
+		if start, _, found := locate(text[:first], 0, p); found {
 			first = start
 		}
 	}
@@ -126,14 +136,14 @@ func mark(text []rune, patterns []*mime.Pattern, maxBytes int) string {
 	marked := make([]bool, len(text))
 	for _, p := range patterns {
 		for at := 0; at < len(text); {
-			start, end, found := locate(text[at:], p)
+			start, end, found := locate(text, at, p)
 			if !found {
 				break
 			}
 			for i := start; i < end; i++ {
-				marked[at+i] = true
+				marked[i] = true
 			}
-			at += max(end, 1)
+			at = max(end, at+1)
 		}
 	}
 	if !slices.Contains(marked, true) {

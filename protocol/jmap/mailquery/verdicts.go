@@ -56,9 +56,13 @@ func (q *Query) remembered(condition string, t test) test {
 			row = q.searcher.verdicts.get(k)
 		}
 		if row.known&bit == 0 {
-			if row.known |= bit; t(e) {
+			q.provisional = false
+			if t(e) {
 				row.met |= bit
+			} else if q.provisional {
+				return false
 			}
+			row.known |= bit
 			if q.err == nil {
 				q.searcher.verdicts.put(k, row)
 			}

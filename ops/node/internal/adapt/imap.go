@@ -79,6 +79,6 @@ func IMAPIndex(x *textindex.Index) imapd.TextIndex {
 type imapIndex struct{ *textindex.Index }
 
 func (t imapIndex) Find(ctx context.Context, a store.AccountID, m store.MailboxID, q imapd.TextQuery) (imapd.TextFound, error) {
-	found, err := t.Index.Find(ctx, a, m, textindex.Query(q))
+	found, err := t.Index.Find(ctx, a, m, textindex.Query{Pattern: q.Pattern, Headers: q.Headers, Field: q.Field})
 	return imapd.TextFound(found), err
 }
