@@ -115,6 +115,7 @@ func (n *node) openJMAP() (err error) {
 		blobs.Module(),
 		book.Module(),
 		contacts.Module(),
+		contacts.FileModule(),
 		invitations.Module(),
 		labels.Module(),
 		n.selfService().Module(),

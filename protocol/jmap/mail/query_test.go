@@ -37,7 +37,7 @@ var filters = map[string]string{
 	`"body": "bao gia"`: "E2 E1", `"body": "\"bao gia\""`: "E1", `"body": "'báo lại' cao"`: "E2", `"body": "bạn"`: "", `"body": "table"`: "",
 	`"text": "duc cao"`: "E2", `"text": "menu"`: "E3", `"text": "hidden"`: "", `"text": " "`: "E3 E2 E1",
 	`"subject": "unch"`: "", `"subject": "lun"`: "E3", `"subject": "\"lun\""`: "", `"from": "inh"`: "", `"text": "ao"`: "", `"header": ["Subject", "unch"]`: "E3",
-	`"attachmentName": "pdf"`: "E3", `"attachmentName": "lunch"`: "",
+	`"to": "\"duc@x.test\""`: "E2", `"cc": "\"a@x.test\""`: "", `"attachmentName": "pdf"`: "E3", `"attachmentName": "lunch"`: "",
 	`"header": ["X-Tag"]`: "E3", `"header": ["Cc"]`: "E2", `"header": ["Message-ID", "1@x"]`: "E1", `"header": ["X-Tag", "other"]`: "",
 	`"operator": "OR", "conditions": [{"text": "pho"}, {"inMailbox": "M5"}]`:  "E3 E2",
 	`"operator": "NOT", "conditions": [{"text": "pho"}, {"inMailbox": "M5"}]`: "E1",

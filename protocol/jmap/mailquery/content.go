@@ -3,6 +3,7 @@ package mailquery
 import (
 	"context"
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -54,7 +55,22 @@ func (q *Query) onText(ctx context.Context, where string, p *mime.Pattern) test 
 	case "text":
 		return q.anywhere(ctx, p)
 	}
+	if where != "subject" && p.Anchor() == mime.WholeWords && wholeAddress.MatchString(p.Plain()) {
+		return all(q.inField(ctx, where, p), q.hasAddress(ctx, where, p.Plain()))
+	}
 	return q.inField(ctx, where, p)
+}
+
+var wholeAddress = regexp.MustCompile(`^[^\s@<>]+@[^\s@<>]+\.[^\s@<>]+$`)
+
+// hasAddress tells an@example.org from tran.an@example.org, and from a display name.
+func (q *Query) hasAddress(ctx context.Context, field, folded string) test {
+	return q.onMessage(ctx, func(ctx context.Context, m *Message) (bool, error) {
+		values, err := m.fieldValues(ctx, field)
+		return slices.ContainsFunc(mime.ParseAddressList(strings.Join(values, ",")), func(a mime.Address) bool {
+			return mime.FoldText(a.Mailbox+"@"+a.Host) == folded
+		}), err
+	})
 }
 
 // anywhere looks at what people see of a message. IMAP's TEXT looks at all header fields, whose signatures have almost every short word in them; but

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-
-	"github.com/chromedp/chromedp/kb"
 )
 
 func TestReading(t *testing.T) {
@@ -74,12 +72,7 @@ func getNews(p *page) {
 }
 
 func searchMail(p *page) {
-	search := func(text string, rows ...string) {
-		p.t.Helper()
-		p.fill(p.say("Search mail", "Tìm kiếm thư"), text)
-		p.keys(kb.Enter)
-		p.lists(rows...)
-	}
+	search := p.searchFor
 	search("da nang", "<b>nhé</b>")
 	p.see("mark", "Nẵng")
 	p.inspect("search")

@@ -1,29 +1,19 @@
 // The address book's screen.
 import './contacts.css';
-import { computed } from '@preact/signals';
 import { useState } from 'preact/hooks';
-import { fold } from '../core/format';
 import { set } from '../core/jmap';
 import { compose, type Screen } from '../core/parts';
-import { language } from '../core/preferences';
 import { common } from '../core/words';
 import { ask, Avatar, Button, confirm, fail, Icon, IconButton, Pending, TextField, useLoad } from '../kit';
 import { CardDialog } from './CardDialog';
-import { addressesOf, cards, fullName, listNames, loadCards, newCard, valuesOf, type Card } from './cards';
+import { addressesOf, cards, loadCards, newCard, valuesOf, type Card } from './cards';
+import { GroupBar } from './GroupBar';
+import { groups } from './groups';
+import { findContacts, pageSize } from './listed';
+import { TransferMenu } from './TransferMenu';
 import { t } from './words';
 
 export const contactsScreen: Screen = { id: 'contacts', icon: 'person', title: () => t.contacts, View };
-
-const pageSize = 100;
-
-const sorted = computed(() => {
-  const { compare } = new Intl.Collator(language.value);
-  return cards.value.map(card => {
-    const texts = [fullName(card), ...listNames.flatMap(list => valuesOf(card, list))];
-    const digits = valuesOf(card, 'phones').map(number => number.replace(/\D/g, ''));
-    return { card, title: texts.find(Boolean) ?? t.nameless, searched: fold([...texts, ...digits].join(' ')) };
-  }).sort((a, b) => compare(a.title, b.title));
-});
 
 const edit = (card: Card) => ask(close => <CardDialog card={card} close={close} />);
 
@@ -31,15 +21,18 @@ function View() {
   const loaded = useLoad(loadCards, [], 'ContactCard');
   const [search, setSearch] = useState('');
   const [shown, setShown] = useState(pageSize);
+  const [groupId, setGroupId] = useState('');
   if (!loaded.value) return <Pending of={loaded} />;
-  const wanted = fold(search).split(/\s+/);
-  const found = sorted.value.filter(({ searched }) => wanted.every(word => searched.includes(word)));
+  const group = groups.value.find(({ id }) => id === groupId);
+  const found = findContacts(search).filter(({ card }) => !group || group.members?.[card.uid]);
   return (
     <>
       <div class="row">
         <div class="grow"><TextField type="search" hideLabel label={t.search} placeholder={t.search} autocomplete="off" value={search} onValue={setSearch} /></div>
         <Button kind="primary" icon="plus" onClick={() => edit(newCard())}>{t.add}</Button>
+        <TransferMenu group={group} />
       </div>
+      {cards.value.length > 0 && <GroupBar group={group} onChoose={setGroupId} />}
       {cards.value.length ? <p class="muted" role="status">{t.count(found.length)}</p> : <p class="empty"><Icon name="person" />{t.none}</p>}
       <ul class="items contacts">{found.slice(0, shown).map(({ card, title }) => <Row key={card.id} card={card} title={title} />)}</ul>
       {found.length > shown && <Button onClick={() => setShown(shown + pageSize)}>{t.more}</Button>}

@@ -12,6 +12,9 @@ export interface Card extends Partial<Record<List, Record<string, Record<string,
   /** Missing until the card is saved. */
   id?: string;
   uid: string;
+  kind?: string;
+  /** The uids of a group's members. */
+  members?: Record<string, boolean>;
   name?: { full?: string; components?: { kind: string; value: string }[] };
 }
 
@@ -34,7 +37,7 @@ export async function loadCards(): Promise<Card[]> {
   for (let more = true; more; ) {
     const [{ ids }, page] = await batch<[QueryResult, GetResult<Card>]>([
       ['ContactCard/query', { position: all.length, limit: limit('maxObjectsInGet') }],
-      ['ContactCard/get', { '#ids': ref(0, 'ContactCard/query', '/ids'), properties: ['uid', 'name', ...listNames] }],
+      ['ContactCard/get', { '#ids': ref(0, 'ContactCard/query', '/ids'), properties: ['uid', 'kind', 'members', 'name', ...listNames] }],
     ]);
     if (page.state !== state) return loadCards();
     all.push(...page.list);
@@ -44,12 +47,17 @@ export async function loadCards(): Promise<Card[]> {
   return (cards.value = all);
 }
 
+/** The value of addressBookIds for a new card. */
+export async function defaultBookIds() {
+  const book = (await get<{ id: string; isDefault: boolean }>('AddressBook')).find(({ isDefault }) => isDefault)!;
+  return { [book.id]: true };
+}
+
 /** Saves the properties that have changed, and leaves alone what other programs have put into the card. */
 export async function saveCard({ id, uid }: Card, changed: object) {
   if (id) await set('ContactCard', { update: { [id]: changed } });
   else {
-    const book = (await get<{ id: string; isDefault: boolean }>('AddressBook')).find(({ isDefault }) => isDefault)!;
-    await set('ContactCard', { create: { new: { ...changed, uid, addressBookIds: { [book.id]: true } } } }).catch(error => {
+    await set('ContactCard', { create: { new: { ...changed, uid, addressBookIds: await defaultBookIds() } } }).catch(error => {
       // The uid is new, so the card that has it is from an earlier try of this request.
       if (!(error instanceof JmapError && error.type === 'alreadyExists')) throw error;
     });

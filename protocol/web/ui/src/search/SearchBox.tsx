@@ -17,6 +17,8 @@ const choices = words('search.operators', {
   'to:': 'To',
   'subject:': 'Subject',
   'has:attachment': 'Has attachment',
+  'filename:': 'Attachment name',
+  'label:': 'Label',
   'is:unread': 'Unread',
   'newer_than:7d': 'Last 7 days',
   'older_than:1y': 'Older than a year',

@@ -1,12 +1,17 @@
 // What is typed into the search field, as a filter of RFC 8621 §4.4.1. Marks and letter case are the server's business.
 import { fold } from '../core/format';
-import { mailboxLabel, mailboxName, mailboxTree } from '../core/mailboxes';
+import { mailboxLabel, shortName, wholeTree } from '../core/mailboxes';
 import { words } from '../core/words';
+import { labels } from '../labels/labels';
+import { ownAddresses } from './me';
 
 export type Filter = Record<string, unknown>;
 
 const t = words('search.errors', {
   folder: 'There is no folder “{1}”.',
+  label: 'There is no label or folder “{1}”.',
+  operator: '“{1}:” is not a search operator. Try {2}. To search for the text itself, put it in quotes.',
+  noValue: 'Type what to look for after “{1}:”.',
   value: '“{1}” is not valid here. Try {2}.',
 });
 
@@ -42,14 +47,31 @@ function bytes(value: string): number {
   return Math.round(+count * 1024 ** ['', 'k', 'm', 'g'].indexOf(unit));
 }
 
+function folderNamed(name: string) {
+  const wanted = fold(name);
+  return wholeTree.value.find(m => fold(mailboxLabel(m)) === wanted)
+    ?? wholeTree.value.find(m => [m.role, fold(m.name), fold(shortName(m)), m.role === 'junk' && 'spam'].includes(wanted));
+}
+
 function place(value: string): Filter {
-  const wanted = fold(value);
-  const found = mailboxTree.value.find(m => fold(mailboxLabel(m)) === wanted)
-    ?? mailboxTree.value.find(m => [m.role, fold(m.name), fold(mailboxName(m)), m.role === 'junk' && 'spam'].includes(wanted));
+  const found = folderNamed(value);
   if (found) return { inMailbox: found.id };
   if (lookUp({ 'anywhere all tatca': true }, value)) return {};
   throw new Error(t.folder(value));
 }
+
+/** People who come from Gmail also call their folders labels, and write a space as "-". */
+function label(value: string): Filter {
+  const loosely = (name: string) => fold(name).replaceAll('-', ' ');
+  const found = labels.value.find(({ name }) => name === value) ?? labels.value.find(({ name, keyword }) => [name, keyword].map(loosely).includes(loosely(value)));
+  if (found) return { hasKeyword: found.keyword };
+  if (folderNamed(value)) return place(value);
+  throw new Error(t.label(value));
+}
+
+/** Matches a name or an address in any of the fields. In quotes, an address matches only itself. */
+const person = (...fields: string[]) => (value: string) =>
+  combined('OR', (/^(me|tôi)$/i.test(value) ? ownAddresses().map(address => `"${address}"`) : [value]).flatMap(text => fields.map(field => ({ [field]: text }))));
 
 const states: Record<string, Filter> = {
   'unread chuadoc': { notKeyword: '$seen' },
@@ -60,13 +82,17 @@ const states: Record<string, Filter> = {
   'attachment attachments tep dinhkem': { hasAttachment: true },
 };
 
-const operators: Record<string, (value: string) => Filter> = {
-  'from tu': from => ({ from }),
-  'to den': to => combined('OR', [{ to }, { cc: to }, { bcc: to }]),
-  cc: cc => ({ cc }),
-  bcc: bcc => ({ bcc }),
+type Operator = (value: string) => Filter;
+
+const operators: Record<string, Operator> = {
+  'from tu': person('from'),
+  'to den': person('to', 'cc', 'bcc'),
+  cc: person('cc'),
+  bcc: person('bcc'),
   'subject tieude': subject => ({ subject }),
   'body noidung': body => ({ body }),
+  'filename tentep': attachmentName => ({ attachmentName }),
+  'label nhan': value => label(unquoted(value)),
   'in trong': value => place(unquoted(value)),
   // Telex makes "í" of "is" and "há" of "has".
   'is has la co i ha': value => lookUp(states, unquoted(value)) ?? refuse(value, 'is:unread, is:read, is:starred, has:attachment'),
@@ -80,35 +106,45 @@ const operators: Record<string, (value: string) => Filter> = {
 
 const unquoted = (text: string) => text.replaceAll('"', '');
 const maxTokens = 60;
+const commonOperators = 'from: to: subject: filename: label: in: is: has: before: after:';
 
-/** Terms must all hold; OR binds closer, "-" negates, brackets group. Throws an Error in the user's words. */
+/** Terms must all hold; OR binds closer, "-" negates, brackets group, also after an operator. Throws an Error in the user's words. */
 export function parseSearch(text: string): { filter: Filter; namesPlace: boolean; mailboxId?: string } {
   const tidied = text.normalize().replace(/[“”]/g, '"').replace(/"[^"]*"|([\p{L}_]+):\s+/gu, (whole, name) => (name && lookUp(operators, name) ? `${name}:` : whole));
   const tokens = (tidied.match(/[()]|-(?=\S)|(?!-)(?:"[^"]*"?|[^\s()"])+/g) ?? []).slice(0, maxTokens);
   let namesPlace = false;
 
-  function term(negated = false): Filter {
+  function term(plain: Operator, negated = false): Filter {
     const token = tokens.shift() ?? '';
-    if (token === '(') return all(sequence());
-    if (token === '-') return { operator: 'NOT', conditions: [term(true)] };
-    const [, name = '', value] = /^([^":]+):(.+)$/.exec(token) ?? [];
+    if (token === '(') return all(sequence(plain, negated));
+    if (token === '-') return { operator: 'NOT', conditions: [term(plain, !negated)] };
+    // A colon in a time or a URL, or as in "Re: Hello", is part of the text.
+    const [, name = '', value] = /^([\p{L}_-]{2,}|[ií]):(?!\/\/)(.*)$/u.exec(token) ?? [];
     const operator = lookUp(operators, name);
-    namesPlace ||= !negated && operator === operators['in trong'];
-    return operator ? operator(value) : { text: token };
+    const grouped = !value && tokens[0] === '(';
+    if (!operator && value) throw new Error(t.operator(name, commonOperators));
+    if (!operator) return plain(token);
+    if (!value && !grouped) throw new Error(t.noValue(name));
+    const noting: Operator = text => {
+      const filter = operator(text);
+      namesPlace ||= !negated && (operator === operators['in trong'] || 'inMailbox' in filter);
+      return filter;
+    };
+    return grouped ? term(noting, negated) : noting(value);
   }
 
-  function sequence(): Filter[] {
+  function sequence(plain: Operator, negated = false): Filter[] {
     const terms: Filter[][] = [];
     while (tokens.length && tokens[0] !== ')') {
       const joint = terms.length && tokens.length > 1 && /^(OR|HOẶC|AND)$/.test(tokens[0]) ? tokens.shift() : 'AND';
       if (joint === 'AND') terms.push([]);
-      terms.at(-1)!.push(term());
+      terms.at(-1)!.push(term(plain, negated));
     }
     tokens.shift();
     return terms.map(alternatives => combined('OR', alternatives));
   }
 
   const conditions: Filter[] = [];
-  while (tokens.length) conditions.push(...sequence());
+  while (tokens.length) conditions.push(...sequence(text => ({ text })));
   return { filter: all(conditions), namesPlace, mailboxId: conditions.find(c => c.inMailbox)?.inMailbox as string | undefined };
 }

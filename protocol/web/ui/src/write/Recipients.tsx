@@ -2,6 +2,7 @@
 // keyboard sets a mark by sending Backspace and the new letter, and that Backspace would take the completion instead of the letter.
 import type { ComponentChildren, TargetedInputEvent } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
+import { suggestGroups, type GroupSuggestion } from '../contacts/groups';
 import { isContact } from '../contacts/known';
 import { nameOf, visible } from '../core/format';
 import type { Address } from '../core/types';
@@ -22,7 +23,8 @@ const directoryPauseMs = 80;
 function editing(draft: Draft, field: AddressField) {
   const now = () => draft.content.peek();
   const put = (list: Address[], text: string) => draft.change({ [field]: distinct(list), typed: { ...now().typed, [field]: text } });
-  const add = (addresses: Address[]) => {
+  const add = (picked: (Address | GroupSuggestion)[]) => {
+    const addresses = picked.flatMap(one => ('members' in one ? one.members : one));
     put([...now()[field], ...addresses.map(({ name, email }) => ({ name: name || null, email }))], '');
     announce(t.added(addresses.map(nameOf).join(', ')));
   };
@@ -42,7 +44,7 @@ export function Recipients({ draft, field, children }: { draft: Draft; field: Ad
   const [picked, setPicked] = useState<string>();
   const edit = editing(draft, field);
   const { [field]: chosen, typed: { [field]: text = '' } } = draft.content.value;
-  const options = open ? suggest(text, chosen) : [];
+  const options = open ? [...suggest(text, chosen), ...suggestGroups(text)] : [];
   // A whole address means itself, even where a longer one is known.
   const meant = picked ?? (/@.+\../.test(text) ? text.trim() : options[0]?.email);
   const active = options.findIndex(({ email }) => email === meant);
@@ -114,7 +116,7 @@ export function Recipients({ draft, field, children }: { draft: Draft; field: Ad
 }
 
 function Badge({ address }: { address: Address | Colleague }) {
-  const label = 'kind' in address ? address.kind !== 'person' && labels[address.kind] : standingOf(address)?.external && labels.external;
+  const label = 'members' in address ? labels.group : 'kind' in address ? address.kind !== 'person' && labels[address.kind] : standingOf(address)?.external && labels.external;
   return label ? <span class="badge">{label}</span> : null;
 }
 

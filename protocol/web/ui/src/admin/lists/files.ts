@@ -1,5 +1,6 @@
 // Files on their way to and from the API, which has bytes in Base64.
 import { language } from '../../core/preferences';
+import { saveFile } from '../../core/saveFile';
 import { t } from './words';
 
 const maxBytes = 16 << 20;
@@ -18,8 +19,4 @@ export const encoded = (file: File) => new Promise<string>((resolve, reject) => 
 
 export const decoded = (base64: string) => Uint8Array.from(atob(base64), byte => byte.charCodeAt(0));
 
-export function download(name: string, content: BlobPart) {
-  const href = URL.createObjectURL(new Blob([content], { type: 'text/csv' }));
-  Object.assign(document.createElement('a'), { href, download: name }).click();
-  setTimeout(() => URL.revokeObjectURL(href), 60_000);
-}
+export const download = (name: string, content: BlobPart) => saveFile(name, new Blob([content], { type: 'text/csv' }));

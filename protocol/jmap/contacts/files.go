@@ -1,0 +1,122 @@
+package contacts
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+
+	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/protocol/vcard"
+	"github.com/quorumail/quorumail/store"
+)
+
+// FileModule has the methods ContactFile/parse and ContactFile/export. Neither stores anything.
+func FileModule() jmapd.Module {
+	return jmapd.Module{Capability: jmap.Own, Methods: map[string]jmapd.Method{
+		"ContactFile/parse":  jmapd.Handle(parseFile),
+		"ContactFile/export": jmapd.Handle(exportFile),
+	}}
+}
+
+type parseArgs struct{ AccountID, BlobID string }
+
+type parsedContact struct {
+	Card   *vcard.Card `json:"card"`
+	Groups []string    `json:"groups,omitempty"`
+}
+
+type parseResult struct {
+	AccountID     string          `json:"accountId"`
+	List          []parsedContact `json:"list"`
+	OmittedPhotos int             `json:"omittedPhotos"`
+	Problem       *vcard.Problem  `json:"problem,omitempty"`
+}
+
+// parseMemory estimates what it takes to parse a file and to encode the result.
+func parseMemory(fileBytes int64) int64 { return 3*fileBytes + min(100*fileBytes, 48<<20) }
+
+func parseFile(ctx context.Context, c *jmapd.Call, args *parseArgs) (*parseResult, error) {
+	res := &parseResult{AccountID: args.AccountID, List: []parsedContact{}}
+	raw, err := c.ReadBlob(ctx, args.BlobID, vcard.MaxBytes)
+	if errors.Is(err, store.ErrTooLarge) {
+		res.Problem = &vcard.Problem{Code: "tooLarge"}
+		return res, nil
+	}
+	if errors.Is(err, store.ErrNotFound) {
+		return nil, jmap.InvalidArguments("blob %.80q not found", args.BlobID)
+	}
+	if err == nil {
+		err = c.Memory().Grow(parseMemory(int64(len(raw))))
+	}
+	if err != nil {
+		return nil, err
+	}
+	file, err := vcard.Read(raw)
+	if errors.As(err, &res.Problem) {
+		return res, nil
+	}
+	for _, card := range file.Cards {
+		res.List = append(res.List, parsedContact{Card: card, Groups: card.Groups})
+	}
+	res.OmittedPhotos = file.OmittedPhotos
+	return res, nil
+}
+
+type exportArgs struct {
+	AccountID, Format string
+	// Group, if set, is the id of the group whose members are exported.
+	Group string
+}
+
+func exportFile(ctx context.Context, c *jmapd.Call, args *exportArgs) (jmap.Object, error) {
+	var file []byte
+	appendCard := vcard.AppendVCard
+	if args.Format == "csv" {
+		file, appendCard = []byte(vcard.CSVHeader), vcard.AppendCSV
+	} else if args.Format != "vcard" {
+		return nil, jmap.InvalidArguments(`format must be "vcard" or "csv"`)
+	}
+	groupsOf, selected, err := memberships(ctx, c, args.Group)
+	if err != nil {
+		return nil, err
+	}
+	err = cardType().Each(ctx, c.View(), c.Account, func(stored jmap.Object) error {
+		card, before := toVCard(stored), len(file)
+		if card.Kind == "group" || args.Group != "" && !selected[card.UID] {
+			return nil
+		}
+		card.Groups = groupsOf[card.UID]
+		file = appendCard(file, card)
+		return c.Memory().Grow(4 * int64(len(file)-before)) // as bytes, as a string, and in JSON
+	})
+	return jmap.Object{"accountId": args.AccountID, "text": string(file)}, err
+}
+
+// memberships returns the names of the groups of each uid, and the members of one group.
+func memberships(ctx context.Context, c *jmapd.Call, groupID string) (groupsOf map[string][]string, members map[string]bool, err error) {
+	groupsOf = map[string][]string{}
+	err = cardType().Each(ctx, c.View(), c.Account, func(stored jmap.Object) error {
+		if stored["kind"] != "group" {
+			return nil
+		}
+		group := toVCard(stored)
+		name := group.FullName()
+		for uid := range group.Members {
+			groupsOf[uid] = append(groupsOf[uid], name)
+		}
+		if stored["id"] == groupID {
+			members = group.Members
+		}
+		return c.Memory().Grow(int64(len(group.Members)) * int64(150+len(name)))
+	})
+	return groupsOf, members, err
+}
+
+// toVCard leaves out the values that another client has stored with an unexpected type.
+func toVCard(stored jmap.Object) *vcard.Card {
+	card := &vcard.Card{}
+	raw, _ := json.Marshal(stored) // it came from JSON
+	_ = json.Unmarshal(raw, card)
+	return card
+}

@@ -1,0 +1,135 @@
+package vcard
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/google/uuid"
+
+	"github.com/quorumail/quorumail/protocol/textfile"
+)
+
+// Limits for one file.
+const (
+	MaxBytes      = 20 << 20
+	MaxCards      = 10_000
+	maxProperties = 150_000
+	// Photos must fit into a card, and leave room for the other cards of an account.
+	maxPhotoBytes  = 200 << 10
+	maxPhotosBytes = 6 << 20
+)
+
+// Problem says why a file cannot be read.
+type Problem struct {
+	// Code is "encoding", "format", "quote", "incomplete" or "tooLarge".
+	Code string `json:"code"`
+	Line int    `json:"line,omitempty"` // from 1
+}
+
+// Error implements error.
+func (p *Problem) Error() string {
+	return fmt.Sprintf("cannot read contacts: %s, line %d", p.Code, p.Line)
+}
+
+// File is the content of a vCard or CSV file.
+type File struct {
+	Cards         []*Card // without group cards
+	OmittedPhotos int
+
+	properties, photoBytes int
+}
+
+var beginsVCard = regexp.MustCompile(`(?i)(?:^|[\r\n])(?:\x{FEFF})?[ \t]*BEGIN: ?VCARD`)
+
+// Read reads a file in any common encoding. Its error is a *Problem.
+func Read(raw []byte) (*File, error) {
+	isVCard := func() bool { return beginsVCard.Match(raw[:min(len(raw), 4096)]) }
+	var err error
+	if !isVCard() { // a vCard in single bytes may name the charset of each line
+		if raw, err = decodeText(raw); err != nil {
+			return nil, err
+		}
+	}
+	f := &File{}
+	if isVCard() {
+		err = readVCards(raw, f.add)
+	} else {
+		err = readCSV(string(raw), f.add)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return f, f.dissolveGroups()
+}
+
+func decodeText(raw []byte) ([]byte, error) {
+	if bytes.HasPrefix(raw, []byte("PK\x03\x04")) {
+		return nil, &Problem{Code: "format"}
+	}
+	text, err := textfile.Decode(raw)
+	if err != nil {
+		return nil, &Problem{Code: "encoding"}
+	}
+	return text, nil
+}
+
+// add converts one record. A record without a UID gets one that follows from its content, so that
+// importing a file twice adds nothing.
+func (f *File) add(properties []property) error {
+	if f.properties += len(properties); f.properties > maxProperties || len(f.Cards) == MaxCards {
+		return &Problem{Code: "tooLarge"}
+	}
+	c := toCard(properties)
+	if c.FullName() == "" && len(c.Emails)+len(c.Phones)+len(c.Organizations)+len(c.Nicknames) == 0 {
+		return nil
+	}
+	if c.UID == "" {
+		content, _ := json.Marshal(c) // it has only strings and numbers
+		c.UID = uuid.NewHash(sha256.New(), uuid.Nil, content, 8).URN()
+	}
+	f.limitPhotos(c)
+	f.Cards = append(f.Cards, c)
+	return nil
+}
+
+func (f *File) limitPhotos(c *Card) {
+	size := 0
+	for _, photo := range c.Media {
+		size += len(photo.URI)
+	}
+	if size > maxPhotoBytes || f.photoBytes+size > maxPhotosBytes {
+		f.OmittedPhotos++
+		c.Media, size = nil, 0
+	}
+	f.photoBytes += size
+}
+
+// dissolveGroups replaces the group cards with entries in their members' Groups.
+func (f *File) dissolveGroups() error {
+	key := func(uid string) string { return strings.TrimPrefix(strings.ToLower(uid), "urn:uuid:") } // Apple has the prefix only in groups
+	byUID := map[string]*Card{}
+	for _, c := range f.Cards {
+		byUID[key(c.UID)] = c
+	}
+	for _, group := range slices.Clone(f.Cards) {
+		for _, uid := range slices.Sorted(maps.Keys(group.Members)) {
+			if address, ok := strings.CutPrefix(uid, "mailto:"); ok && address != "" && byUID[key(uid)] == nil {
+				if err := f.add([]property{{name: "EMAIL", value: address}, {name: "UID", value: uid}}); err != nil {
+					return err
+				}
+				byUID[key(uid)] = f.Cards[len(f.Cards)-1]
+			}
+			if member := byUID[key(uid)]; member != nil {
+				member.Groups = append(member.Groups, group.FullName())
+			}
+		}
+	}
+	f.Cards = slices.DeleteFunc(f.Cards, func(c *Card) bool { return c.Kind == "group" })
+	return nil
+}

@@ -1,0 +1,23 @@
+import { words } from '../core/words';
+
+export const files = words('contacts.files', {
+  transfer: 'Import and export',
+  import: 'Import contacts',
+  importHint:
+    'Choose a vCard (.vcf) or CSV file from Outlook, Google, Thunderbird, a phone or a spreadsheet. Contacts that you already have stay as they are.',
+  file: 'File',
+  importing: 'Importing… {1}%',
+  added: ['{1} contact added.', '{1} contacts added.'],
+  existing: ['{1} was already in your contacts.', '{1} were already in your contacts.'],
+  omittedPhotos: ['{1} photo was too large to keep.', '{1} photos were too large to keep.'],
+  failures: ['{1} contact could not be added:', '{1} contacts could not be added:'],
+  exportVCard: 'Export as vCard',
+  exportCSV: 'Export as CSV',
+  empty: 'The file contains no contacts.',
+  encoding: 'The character encoding of this file is not recognized. Save it as UTF-8 and try again.',
+  format:
+    'This is not a vCard file, or a CSV file with column headings such as Name and Email. Save an Excel workbook as CSV UTF-8 first.',
+  tooLarge: 'The file is too large. The limit is 20 MB and 10,000 contacts.',
+  quote: 'A quotation mark in line {1} is not closed. Nothing was imported.',
+  incomplete: 'The contact that begins in line {1} is incomplete. Nothing was imported.',
+});
