@@ -12,7 +12,7 @@ func (p *page) importContacts(content string) {
 	p.t.Helper()
 	path := filepath.Join(p.t.TempDir(), "contacts.txt")
 	must(p.t, os.WriteFile(path, []byte(content), 0o600))
-	p.wait("!rig.find('dialog [name=files]').disabled")
+	p.see("dialog .primary:enabled", "")
 	p.pickFiles([]string{path})
 }
 

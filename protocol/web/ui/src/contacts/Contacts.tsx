@@ -27,7 +27,7 @@ function View() {
   const found = findContacts(search).filter(({ card }) => !group || group.members?.[card.uid]);
   return (
     <>
-      <div class="row">
+      <div class="row contact-search">
         <div class="grow"><TextField type="search" hideLabel label={t.search} placeholder={t.search} autocomplete="off" value={search} onValue={setSearch} /></div>
         <Button kind="primary" icon="plus" onClick={() => edit(newCard())}>{t.add}</Button>
         <TransferMenu group={group} />

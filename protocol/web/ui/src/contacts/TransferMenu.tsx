@@ -1,5 +1,5 @@
 // Import and export of contacts.
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { call } from '../core/jmap';
 import { saveFile } from '../core/saveFile';
 import { common } from '../core/words';
@@ -34,6 +34,7 @@ export function TransferMenu({ group }: { group?: Card }) {
 
 function ImportDialog({ close }: { close: () => void }) {
   const [state, setState] = useState<{ progress?: number; outcome?: Outcome; error?: unknown }>({});
+  const picker = useRef<HTMLInputElement>(null);
   const busy = state.progress !== undefined;
 
   async function start(input: HTMLInputElement) {
@@ -52,11 +53,11 @@ function ImportDialog({ close }: { close: () => void }) {
     <Dialog title={files.import} onClose={close}>
       <p>{files.importHint}</p>
       <input
+        ref={picker}
         type="file"
         name="files"
-        aria-label={files.file}
         accept=".vcf,.vcard,.csv,.tsv,.txt"
-        disabled={busy}
+        hidden
         onChange={event => start(event.currentTarget)}
       />
       <div role="status">
@@ -70,6 +71,9 @@ function ImportDialog({ close }: { close: () => void }) {
       )}
       <div class="row end">
         <Button onClick={() => close()}>{common.close}</Button>
+        <Button kind="primary" disabled={busy} onClick={() => picker.current?.click()}>
+          {files.file}
+        </Button>
       </div>
     </Dialog>
   );

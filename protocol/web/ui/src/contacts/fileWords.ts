@@ -5,7 +5,7 @@ export const files = words('contacts.files', {
   import: 'Import contacts',
   importHint:
     'Choose a vCard (.vcf) or CSV file from Outlook, Google, Thunderbird, a phone or a spreadsheet. Contacts that you already have stay as they are.',
-  file: 'File',
+  file: 'Choose file',
   importing: 'Importing… {1}%',
   added: ['{1} contact added.', '{1} contacts added.'],
   existing: ['{1} was already in your contacts.', '{1} were already in your contacts.'],
