@@ -140,6 +140,11 @@ func (m *Manager) routeAll(ctx, writing context.Context, msg *Message, items []*
 	if len(items) == 0 {
 		return nil
 	}
+	if !v.Hold {
+		if err := m.fileSentCopy(ctx, msg); err != nil {
+			return err
+		}
+	}
 	var failed error
 	decisions := m.newDecider(ctx, msg)
 	for _, it := range items {

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/delegation"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -71,13 +72,29 @@ func (m *Manager) whyRevoked(ctx context.Context, msg *Message) (string, error) 
 		return "", fmt.Errorf("read the senders of %s: %w", msg.QueueId, err)
 	}
 	for _, a := range senders {
-		if ok, err := m.cfg.Scheduled.MaySendAs(ctx, account, a); err != nil {
+		ok, err := m.cfg.Scheduled.MaySendAs(ctx, account, a)
+		if err == nil && !ok {
+			ok, err = m.sendsOnBehalf(account, a, senders)
+		}
+		if err != nil {
 			return "", err
 		} else if !ok {
 			return i18n.Stored("delivery.sender-not-allowed", "the sender's account may no longer send as %s", clip(a.Canonical(), 400)), nil
 		}
 	}
 	return "", nil
+}
+
+// sendsOnBehalf reports whether an account may send on behalf of an address, and the message says so.
+func (m *Manager) sendsOnBehalf(id store.AccountID, a smtp.Address, senders []smtp.Address) (bool, error) {
+	v := m.cfg.Store.View()
+	defer v.Close()
+	grant, err := delegation.Find(v, id, a.Canonical())
+	if err != nil || grant.Mode != delegation.OnBehalf {
+		return false, err
+	}
+	account, err := v.Account(id)
+	return senders[len(senders)-1].Canonical() == account.GetAddress(), err // Sender is the last
 }
 
 func (m *Manager) whyInactive(id store.AccountID) (string, error) {

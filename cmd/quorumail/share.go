@@ -26,8 +26,8 @@ RIGHTS is a string of RFC 4314 letters, or one of:
   read    read messages
   write   also add, flag and delete messages
   all     also create, delete and share subfolders`,
-		Example: `  quorumail share name sales@example.org Sales   # its mail appears in Shared/Sales
-  quorumail share add sales@example.org team@example.org write
+		Example: `  quorumail share create sales@example.org Sales   # its mail appears in Shared/Sales
+  quorumail share member sales@example.org team@example.org write --send as
   quorumail share add an@example.org/Projects binh@example.org read
   quorumail share remove an@example.org/Projects binh@example.org
   quorumail share list`}
@@ -42,15 +42,18 @@ RIGHTS is a string of RFC 4314 letters, or one of:
 		if len(args) > 0 {
 			r.Mailbox = args[0]
 		}
-		return queryList(cmd, "share.list", r, "MAILBOX WHO RIGHTS DENIED SHARED-AS", func(s admin.Share) []string {
+		return queryList(cmd, "share.list", r, "MAILBOX WHO RIGHTS DENIED SHARED-AS SEND", func(s admin.Share) []string {
 			name := ""
 			if s.SharedName != "" {
 				name = "Shared/" + s.SharedName
 			}
-			return []string{s.Mailbox, s.Who, s.Rights, s.Denied, name}
+			return []string{s.Mailbox, s.Who, s.Rights, s.Denied, name, s.Send}
 		})
 	}})
-	c.AddCommand(add, list,
+	c.AddCommand(add, list, shareMemberCommand(),
+		&cobra.Command{Use: "create ADDRESS NAME", Short: "Create a shared mailbox", Args: cobra.ExactArgs(2), RunE: func(cmd *cobra.Command, args []string) error {
+			return change(cmd, "share.create", admin.ShareRequest{Mailbox: args[0], Name: args[1]}, "%s: created as Shared/%s", args[0], args[1])
+		}},
 		&cobra.Command{Use: "remove MAILBOX WHO", Short: "Revoke a grantee's rights on a folder", Args: cobra.ExactArgs(2), RunE: func(cmd *cobra.Command, args []string) error {
 			return change(cmd, "share.remove", admin.ShareRequest{Mailbox: args[0], Who: args[1]}, "%s: no longer shared with %s", args[0], args[1])
 		}},
@@ -67,5 +70,18 @@ the shared mailbox becomes a personal account again.`,
 				}
 				return change(cmd, "share.name", r, "%s: %s", args[0], done)
 			}})
+	return c
+}
+
+func shareMemberCommand() *cobra.Command {
+	c := &cobra.Command{Use: "member ADDRESS WHO RIGHTS", Short: "Set a member's access to a shared mailbox, and how they may send from it", Args: cobra.ExactArgs(3),
+		Long: `Give an account or a group access to all folders of a shared mailbox, or to the
+inbox of a personal account. This replaces the member's current rights and send
+permission. "quorumail share remove" ends both.`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			send, _ := cmd.Flags().GetString("send")
+			return change(cmd, "share.member", admin.ShareMemberRequest{Mailbox: args[0], Who: args[1], Rights: args[2], Send: send}, "%s: shared with %s", args[0], args[1])
+		}}
+	c.Flags().String("send", "", `let the member send from the address: "as" it, or "on-behalf" of it with the member named in Sender`)
 	return c
 }

@@ -183,6 +183,14 @@ type ShareRequest struct {
 	Name    string `json:"name,omitempty"` // below "Shared/"; "": a person's account
 }
 
+// ShareMemberRequest gives an account or a group access to a shared mailbox (method "share.member").
+type ShareMemberRequest struct {
+	Mailbox string `json:"mailbox"`        // the address of a shared mailbox, or of a person who gets a delegate
+	Who     string `json:"who"`            // the address of an account or a group
+	Rights  string `json:"rights"`         // read, write, all, or letters
+	Send    string `json:"send,omitempty"` // "as" or "on-behalf"; empty: the member cannot send from the mailbox
+}
+
 // Domain is a domain as it is listed.
 type Domain struct {
 	Name      string `json:"name"`
@@ -256,6 +264,7 @@ type Share struct {
 	Rights     string `json:"rights"`              // letters of RFC 4314
 	Denied     string `json:"denied,omitempty"`    // whatever else gives them
 	SiteWide   bool   `json:"site_wide,omitempty"` // Who is "anyone" in all domains, not only in the owner's
+	Send       string `json:"send,omitempty"`      // for INBOX: Who may send "as" the account, or "on-behalf" of it
 }
 
 // LogLevel is how much a node logs (method "log-level"; a request with "" only asks).

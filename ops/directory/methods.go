@@ -40,6 +40,9 @@ func describeMethods(s *admin.Server) {
 		{Name: "share.add", Summary: "Grant access to a mailbox", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "mailbox who rights deny"},
 		{Name: "share.remove", Summary: "Revoke access to a mailbox", Effect: admin.Changes, Who: admin.DomainAdmins, Logged: "mailbox who"},
 		{Name: "share.name", Summary: "Turn an account into a shared mailbox", Effect: admin.Changes, Who: admin.SiteAdmins, Subject: "mailbox", Logged: "name"},
+		{Name: "share.create", Summary: "Create a shared mailbox", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "mailbox", Logged: "name"},
+		{Name: "share.member", Summary: "Set a member's access to a shared mailbox, and how the member may send from it", Effect: admin.Changes, Who: admin.DomainAdmins,
+			Subject: "mailbox", Logged: "who rights send"},
 		{Name: "share.list", Summary: "List shared mailboxes and folders", Effect: admin.Reads, Who: admin.DomainAdmins},
 
 		{Name: "set", Summary: "Change a setting", Effect: admin.Changes, Who: admin.SiteAdmins, Logged: "name value reset force"},

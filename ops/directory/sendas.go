@@ -8,6 +8,7 @@ import (
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/delegation"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -61,6 +62,10 @@ func (d *Directory) maySendAs(read func(func(*state.View) error) error, id store
 				ok = true
 				return nil
 			}
+		}
+		grant, err := delegation.Find(v, id, whole)
+		if ok = grant.Mode == delegation.As; ok || err != nil {
+			return err
 		}
 		if _, err := v.Alias(own); err != nil {
 			if _, err = v.Alias(whole); err != nil {

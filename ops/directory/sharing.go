@@ -9,6 +9,7 @@ import (
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/delegation"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -73,6 +74,13 @@ func (d *Directory) Share(ctx context.Context, mailbox, who string, rights store
 
 // share is Share for any administrator. Without siteWide, "anyone" means the owner's domain.
 func (d *Directory) share(ctx context.Context, mailbox, who string, rights store.Rights, denied, siteWide bool) error {
+	if err := d.dropStaleGrant(ctx, mailbox, who); err != nil {
+		return err
+	}
+	return d.setRights(ctx, mailbox, who, rights, denied, siteWide)
+}
+
+func (d *Directory) setRights(ctx context.Context, mailbox, who string, rights store.Rights, denied, siteWide bool) error {
 	if who = strings.TrimSpace(who); !strings.EqualFold(who, state.Anyone) {
 		a, err := canonical(who)
 		if err != nil {
@@ -115,12 +123,20 @@ func (d *Directory) share(ctx context.Context, mailbox, who string, rights store
 // NameShared makes an account nobody's: its mailboxes are the office's, below "Shared/" and the name. Where there is none of that address, it is made,
 // without a password. "" makes it a person's again.
 func (d *Directory) NameShared(ctx context.Context, address, name string) error {
-	a, err := d.accountAddress(address)
-	if err != nil {
+	if _, err := d.accountAddress(address); err != nil {
 		return err
 	}
-	err = d.SetAccount(ctx, address, AccountChange{Shared: &name})
+	err := d.SetAccount(ctx, address, AccountChange{Shared: &name})
 	if !errors.Is(err, store.ErrNotFound) || name == "" {
+		return err
+	}
+	return d.createShared(ctx, address, name)
+}
+
+// createShared creates a shared mailbox under an address that is not in use.
+func (d *Directory) createShared(ctx context.Context, address, name string) error {
+	a, err := d.accountAddress(address)
+	if err != nil {
 		return err
 	}
 	if err := d.free(ctx, a.Canonical()); err != nil {
@@ -167,6 +183,14 @@ func sharesOf(v *state.View, a *storepb.Account) (list []admin.Share, err error)
 	if err != nil {
 		return nil, err
 	}
+	members, err := delegation.Members(v, id)
+	if err != nil {
+		return nil, err
+	}
+	modes := map[[2]string]delegation.Mode{}
+	for _, m := range members {
+		modes[[2]string{"INBOX", m.Who}] = m.Mode
+	}
 	acls := map[store.MailboxID][]state.ACLEntry{}
 	for _, e := range entries {
 		if !e.Removed {
@@ -176,7 +200,7 @@ func sharesOf(v *state.View, a *storepb.Account) (list []admin.Share, err error)
 	for _, mb := range boxes {
 		for _, e := range acls[store.MailboxID(mb.GetId())] {
 			list = append(list, admin.Share{Mailbox: a.GetAddress() + "/" + mb.GetName(), SharedName: a.GetShared(), Who: e.Who, Rights: e.Granted.String(),
-				Denied: e.Denied.String(), SiteWide: e.SiteWide})
+				Denied: e.Denied.String(), SiteWide: e.SiteWide, Send: string(modes[[2]string{mb.GetName(), e.Who}])})
 		}
 	}
 	if len(list) == 0 && a.GetShared() != "" { // nobody sees it yet, and somebody should
@@ -186,6 +210,7 @@ func sharesOf(v *state.View, a *storepb.Account) (list []admin.Share, err error)
 }
 
 func (d *Directory) registerShares(s *admin.Server) {
+	d.registerMembers(s)
 	admin.Handle(s, "share.add", func(ctx context.Context, r admin.ShareRequest) (admin.Empty, error) {
 		rights, err := parseRights(r.Rights)
 		if err != nil {

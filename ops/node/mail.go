@@ -57,9 +57,10 @@ func (n *node) smtpConfig(mode smtpd.Mode, tc *tls.Config) smtpd.Config {
 		OfferChannelBinding: func() bool { return config.SMTPSCRAMPlus.From(lookup) }, OnCrowded: n.directory.Crowded("smtp"),
 		URLs:        imapd.URLResolver{Store: adapt.IMAP(n.replica), Keys: n.urlKeys(), Memory: n.memory, Now: time.Now},
 		AccountRate: n.rates.PerAccount(), AddressRate: n.rates.PerAddress(),
-		Probes:  func(secret string) store.AccountID { return n.drills.ProbeAccount(secret) },
-		Traps:   n.mailflow.Traps(),
-		Metrics: n.meters.SMTP, Logger: n.log}
+		Probes:     func(secret string) store.AccountID { return n.drills.ProbeAccount(secret) },
+		Delegation: n.directory.Delegation,
+		Traps:      n.mailflow.Traps(),
+		Metrics:    n.meters.SMTP, Logger: n.log}
 }
 
 // listenerNames are the listeners' names in the configuration. JMAP has the limits of port 465.

@@ -126,7 +126,8 @@ func (n *node) openJMAP() (err error) {
 		quota.Module(),
 		n.submissions.Module(),
 	}
-	modules = append(modules, mail.Modules(mail.Config{Store: n.replica, Texts: n.texts, Memory: n.memory, SortKeys: n.sortKeys})...)
+	modules = append(modules, mail.Modules(mail.Config{Store: n.replica, Texts: n.texts, Memory: n.memory, SortKeys: n.sortKeys,
+		MayShare: n.accessPaths.MayShare, AnnounceShare: n.mailflow.AnnounceShare})...)
 	n.pusher = n.newPusher()
 	modules = append(modules, n.pusher.Modules()...)
 	n.jmap, err = jmapd.New(jmapd.Config{Store: n.replica, Modules: modules, Metrics: n.meters.JMAP, Logger: n.log, Memory: n.memory,

@@ -15,7 +15,7 @@ import (
 
 // Module has the methods Invitation/parse and Invitation/reply.
 func Module() jmapd.Module {
-	return jmapd.Module{Capability: jmap.Own, Methods: map[string]jmapd.Method{"Invitation/parse": jmapd.Handle(parse), "Invitation/reply": jmapd.Handle(reply)}}
+	return jmapd.Module{Capability: jmap.Own, Shared: true, Methods: map[string]jmapd.Method{"Invitation/parse": jmapd.Handle(parse), "Invitation/reply": jmapd.Handle(reply)}}
 }
 
 type parseArgs struct {

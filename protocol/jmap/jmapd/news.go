@@ -122,9 +122,23 @@ func (n *News) look(ctx context.Context) (_ *jmap.StateChange, err error) {
 			jmap.Put(&change.Changed, id, changed)
 		}
 	}
+	n.noteLostAccounts(change, now)
 	n.told, n.looked = now, time.Now()
 	change.PushState = n.PushState()
 	return change, nil
+}
+
+// noteLostAccounts repeats the state of the user's own mailboxes if an account is no longer shared.
+// RFC 8620 §7 has no event for that. The client's next response has the new state of the session.
+func (n *News) noteLostAccounts(change *jmap.StateChange, now map[string]map[string]string) {
+	own := AccountID(n.user.Account)
+	for id := range n.told {
+		if _, still := now[id]; !still && now[own]["Mailbox"] != "" {
+			states := change.Changed[own]
+			jmap.Put(&states, "Mailbox", now[own]["Mailbox"])
+			jmap.Put(&change.Changed, own, states)
+		}
+	}
 }
 
 // followAccounts lists the user's accounts, and watches them and the shares that concern the user. It

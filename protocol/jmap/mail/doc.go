@@ -6,6 +6,8 @@
 // anew. Package mailquery searches, and package email reads and writes the messages themselves.
 //
 // Mailboxes that another account shares (RFC 4314) are a further JMAP account, with the rights and the \Seen that IMAP shows.
+// Modules adds what webmail needs there: moving between accounts, who has answered an email, and
+// changing an ACL. The answers are stored as "email-answer" records of the mailbox's account.
 //
 // Goroutines: none.
 package mail

@@ -11,8 +11,10 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap/mailquery"
 	"github.com/quorumail/quorumail/protocol/membudget"
 	"github.com/quorumail/quorumail/protocol/sortkey"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
 	"github.com/quorumail/quorumail/store/textindex"
 )
 
@@ -26,6 +28,10 @@ type Config struct {
 	Memory *membudget.Budget
 	// SortKeys caches the keys for sorting by header fields; nil: the module has its own cache.
 	SortKeys *sortkey.Cache
+	// MayShare and AnnounceShare come before a user grants rights in a mailbox, and can refuse that.
+	// AnnounceShare is that of imapd.Config. If either is nil, users cannot grant rights.
+	MayShare      func(context.Context, *jmapd.Call) error
+	AnnounceShare func(ctx context.Context, actor store.AccountID, op *storepb.SetRights) error
 }
 
 // The limits that the session announces (RFC 8621 §1.3.1).
@@ -35,6 +41,7 @@ const (
 )
 
 type service struct {
+	cfg      Config
 	indexes  *mailindex.Cache
 	searcher mailquery.Searcher
 }
@@ -42,10 +49,10 @@ type service struct {
 // Module returns the methods of RFC 8621.
 func Module(cfg Config) jmapd.Module { return newService(cfg).module() }
 
-// Modules returns Module and the vendor methods for snoozing and keywords, which share its indexes.
+// Modules returns Module and the vendor methods for sharing, snoozing and keywords, which use its indexes.
 func Modules(cfg Config) []jmapd.Module {
 	s := newService(cfg)
-	return []jmapd.Module{s.module(), {Capability: jmap.Own, States: snoozeStates, Methods: map[string]jmapd.Method{
+	return []jmapd.Module{s.module(), s.sharing(), {Capability: jmap.Own, States: snoozeStates, Methods: map[string]jmapd.Method{
 		"Snooze/add":   method(s, (*account).addSnoozes),
 		"Snooze/list":  jmapd.Handle(listSnoozes),
 		"Keyword/list": method(s, (*account).listKeywords),
@@ -56,7 +63,7 @@ func newService(cfg Config) *service {
 	if cfg.SortKeys == nil {
 		cfg.SortKeys = sortkey.New(cfg.Memory)
 	}
-	s := &service{indexes: mailindex.NewCache(cfg.Store.View, cmp.Or(cfg.IndexBytes, 64<<20)), searcher: mailquery.Searcher{Texts: cfg.Texts, SortKeys: cfg.SortKeys}}
+	s := &service{cfg: cfg, indexes: mailindex.NewCache(cfg.Store.View, cmp.Or(cfg.IndexBytes, 64<<20)), searcher: mailquery.Searcher{Texts: cfg.Texts, SortKeys: cfg.SortKeys}}
 	cfg.Memory.SetCache(s.indexes)
 	return s
 }

@@ -1,6 +1,7 @@
 package submission
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap/records"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/delegation"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -110,7 +112,7 @@ func (t *identities) givenLately(ctx context.Context, c *jmapd.Call) ([]jmap.Obj
 	return t.given(ctx, c)
 }
 
-// given are the identities of the account's address, its aliases, and what it was allowed to send as.
+// given are the identities of the account's address, its aliases, and what it was allowed to send as or on behalf of.
 func (t *identities) given(_ context.Context, c *jmapd.Call) (list []jmap.Object, err error) {
 	v := c.Store.View()
 	defer v.Close()
@@ -122,11 +124,21 @@ func (t *identities) given(_ context.Context, c *jmapd.Call) (list []jmap.Object
 	if err != nil {
 		return nil, err
 	}
-	for _, address := range appendNew(addresses, account.MaySendAs) {
+	grants, err := delegation.List(v, c.Account)
+	if err != nil {
+		return nil, err
+	}
+	addresses, names := appendNew(addresses, account.MaySendAs), map[string]string{}
+	for _, g := range grants {
+		if m := g.Mailbox; !g.ByAddress {
+			addresses, names[m.Address] = appendNew(addresses, []string{m.Address}), cmp.Or(m.DisplayName, m.Shared, m.Address)
+		}
+	}
+	for _, address := range addresses {
 		if strings.HasPrefix(address, "@") {
 			address = "*" + address
 		}
-		list = append(list, jmap.Object{"id": "I" + jmap.Digest(address), "name": account.DisplayName, "email": address,
+		list = append(list, jmap.Object{"id": "I" + jmap.Digest(address), "name": cmp.Or(names[address], account.DisplayName), "email": address,
 			"textSignature": "", "htmlSignature": "", "mayDelete": false})
 	}
 	t.lately.Store(c.Account, givenAt{list, t.cfg.Now()})

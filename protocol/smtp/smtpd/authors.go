@@ -1,6 +1,7 @@
 package smtpd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/internal/plaintext"
 	mailmime "github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/store/delegation"
 )
 
 // author is one address of a From, Sender or Resent-From field.
@@ -21,7 +23,8 @@ type author struct {
 
 // checkAuthors makes sure that a message names nobody as its author whom its user may not speak for. What is resent keeps its first author (RFC 5322
 // §3.6.6): there it is the one who resends that counts.
-func (s *intake) checkAuthors(h *head) error {
+func (s *intake) checkAuthors(m *incoming) error {
+	h := m.head
 	field := "From"
 	if h.count("resent-from") > 0 {
 		field = "Resent-From" // the first one is the newest
@@ -34,13 +37,24 @@ func (s *intake) checkAuthors(h *head) error {
 	if err != nil {
 		return reply(550, 5, 6, 0, field+" is malformed: "+oneLine(err.Error()))
 	}
+	onBehalf := false
 	for _, a := range authors {
-		if err := s.owns(a.address, field); err != nil {
+		var grant delegation.Grant
+		if field == "From" {
+			grant, err = s.speaksFor(a.address, field)
+		} else {
+			err = s.owns(a.address, field)
+		}
+		if err != nil {
 			return err
 		}
+		onBehalf, m.copyOwner = onBehalf || grant.Mode == delegation.OnBehalf, cmp.Or(m.copyOwner, s.copyOwner(grant))
 	}
 	if !wellFormed(value, authors) && h.count(field) == 1 {
 		h.replace(field, writeAuthors(field, authors))
+	}
+	if onBehalf {
+		return s.nameDelegate(h)
 	}
 	if field == "From" {
 		s.checkSender(h)

@@ -15,6 +15,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/delegation"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -181,6 +182,10 @@ type Config struct {
 	Store    Store
 	Resolver Resolver
 	Auth     Auth // required for Submission and Submissions, unused otherwise
+
+	// Delegation returns a user's permission to send from another account's address. Auth.MaySendAs
+	// must allow what it grants as delegation.As. Nil: nobody sends on behalf of another account.
+	Delegation func(user store.AccountID, address smtp.Address) (delegation.Grant, error)
 
 	// NewSummarizer makes what computes a message's summary from its bytes.
 	NewSummarizer func() Summarizer

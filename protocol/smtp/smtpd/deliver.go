@@ -172,6 +172,9 @@ func (s *intake) place(m *incoming, up Body, summary []byte) (*placement, error)
 	if err := m.record(msg); err != nil {
 		return nil, err
 	}
+	if err := s.orderSentCopy(m, msg); err != nil {
+		return nil, err
+	}
 	if m.t.isProbe() {
 		hideProbe(msg)
 	}

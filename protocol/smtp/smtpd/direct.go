@@ -96,8 +96,9 @@ func (s *Server) Submit(ctx context.Context, r *Request) *Refusal {
 }
 
 // hold has a judged message sorted at its release, so that it meets the directory, the quotas and the recipients' rules as they are then.
+// A delegate's message takes the same way without a delay, because the queue files its sent copy.
 func (m *incoming) hold() {
-	if r := m.t.direct; r != nil && r.Hold > 0 {
+	if r := m.t.direct; r != nil && r.Hold > 0 || m.copyOwner != 0 {
 		m.passed, m.later = !m.later, true
 	}
 }
@@ -112,9 +113,9 @@ func (m *incoming) record(msg *storepb.AddMessage) (err error) {
 	if m.later {
 		receipt.Unrouted = len(msg.Queued)
 	}
-	if m.passed {
+	if m.passed && r.Hold > 0 {
 		for _, e := range msg.Queued {
-			e.Judged, e.Reason = true, i18n.Stored("verdict.scheduled", "scheduled by the sender for %s", m.now.Add(r.Hold).Format(time.RFC3339))
+			e.Reason = i18n.Stored("verdict.scheduled", "scheduled by the sender for %s", m.now.Add(r.Hold).Format(time.RFC3339))
 		}
 	}
 	for _, to := range m.t.recipients {

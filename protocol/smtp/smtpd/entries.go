@@ -152,7 +152,7 @@ func (m *incoming) unjudged(why string) []*storepb.QueueEntry {
 		if named := r.named(); !seen[named] {
 			seen[named] = true
 			list = append(list, &storepb.QueueEntry{Queue: uint32(store.QueueIn), Address: named, Orcpt: r.orcpt, Notify: r.notify, Held: m.held, Quarantined: m.quarantined,
-				Junk: m.junk, Status: status, Reason: why})
+				Junk: m.junk, Judged: m.passed, Status: status, Reason: why})
 		}
 	}
 	return list

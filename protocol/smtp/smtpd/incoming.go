@@ -42,6 +42,8 @@ type incoming struct {
 
 	junkFor map[store.AccountID]bool // exceptions to junk
 
+	copyOwner store.AccountID // whose Sent folder gets a copy, because a delegate sends; 0: nobody's
+
 	quarantined bool // it is held because it harms or deceives
 	unchecked   bool // it is held while a checker is away
 	passed      bool // it has passed the checks, and is in the queue "in" only until its release

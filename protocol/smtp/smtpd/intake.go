@@ -87,7 +87,8 @@ func (s *intake) sender(t *transaction, path smtp.Address) error {
 	}
 	t.from = path
 	if s.authed {
-		return s.owns(t.from, "MAIL FROM")
+		_, err := s.speaksFor(t.from, "MAIL FROM")
+		return err
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 // submit makes a user's message fit for the world (RFC 6409 §6): its authors must be the user, and Bcc does not leave.
 func (s *intake) submit(m *incoming) error {
 	h := m.head
-	if err := s.checkAuthors(h); err != nil {
+	if err := s.checkAuthors(m); err != nil {
 		return err
 	}
 	h.replace("bcc", "")

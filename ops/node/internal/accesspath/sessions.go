@@ -43,8 +43,17 @@ func (l *List) Revoked(account store.AccountID, credential string) bool {
 // MayForward requires a recently confirmed password before a webmail session saves a filter that
 // forwards mail, as for the forwarding setting. Package scripts guards changes from mail clients.
 func (l *List) MayForward(_ context.Context, c *jmapd.Call) error {
+	return l.requirePassword(c, "save filters that forward mail")
+}
+
+// MayShare requires the same before a webmail session shares a folder. SETACL needs a password too.
+func (l *List) MayShare(_ context.Context, c *jmapd.Call) error {
+	return l.requirePassword(c, "share a folder")
+}
+
+func (l *List) requirePassword(c *jmapd.Call, purpose string) error {
 	if c.User.Session == "" || l.Access.Confirmed(c.User.Account, c.User.Session) {
 		return nil
 	}
-	return jmap.Fail("passwordRequired", "enter your password again to save filters that forward mail")
+	return jmap.Fail("passwordRequired", "enter your password again to %s", purpose)
 }

@@ -1,0 +1,84 @@
+package mail
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
+)
+
+// answers says who has replied to an email in a shared folder, and when. The records belong to the
+// folder's account. There is at most one for each email and user.
+var answers = record.Table[answered]{Kind: "email-answer", TTL: 365 * 24 * time.Hour}
+
+type answered struct {
+	By store.AccountID `json:"by"`
+	At time.Time       `json:"at"`
+}
+
+func answerPrefix(id store.EmailID) string { return id.String() + " " }
+
+type answerGetArgs struct {
+	accountArgs
+	IDs []string `json:"ids"`
+}
+
+// getAnswers lists the replies to some emails.
+func (a *account) getAnswers(_ context.Context, args *answerGetArgs) (jmap.Object, error) {
+	if len(args.IDs) > jmap.MaxGet {
+		return nil, tooMany(jmap.MaxGet)
+	}
+	list, listed := []jmap.Object{}, map[store.EmailID]bool{}
+	for _, id := range args.IDs {
+		e := a.email(id)
+		if e == nil || listed[e.ID()] {
+			continue
+		}
+		listed[e.ID()] = true
+		rows, err := answers.List(a.view, a.Owner, answerPrefix(e.ID()))
+		if err != nil {
+			return nil, err
+		}
+		for _, row := range rows {
+			by, err := a.view.Account(row.Value.By)
+			if errors.Is(err, store.ErrNotFound) {
+				continue
+			} else if err != nil {
+				return nil, err
+			}
+			list = append(list, jmap.Object{"emailId": e.ID().String(), "name": by.DisplayName, "email": by.Address,
+				"isUser": row.Value.By == a.Reader, "answeredAt": jmap.UTCDate(row.Value.At)})
+		}
+	}
+	return jmap.Object{"accountId": args.AccountID, "list": list}, nil
+}
+
+type answerSetArgs struct {
+	accountArgs
+	EmailID  string `json:"emailId"`
+	Answered bool   `json:"answered"`
+}
+
+// setAnswer records that the user has replied to an email, or takes that back. It needs only the
+// right to read the email, as the reply does.
+func (a *account) setAnswer(ctx context.Context, args *answerSetArgs) (jmap.Object, error) {
+	e := a.email(args.EmailID)
+	if e == nil {
+		return nil, jmap.Fail("notFound", "email %.60q not found", args.EmailID)
+	}
+	result := jmap.Object{"accountId": args.AccountID}
+	if a.guest() == 0 { // nobody would see the record unless the folder is shared
+		if acl, err := a.view.MailboxRights(a.Owner, e[0].Mailbox); err != nil || len(acl) == 0 {
+			return result, err
+		}
+	}
+	key := answerPrefix(e.ID()) + jmap.FormatID('A', uint64(a.Reader))
+	change := answers.Delete(a.Owner, key)
+	if args.Answered {
+		change = answers.Put(a.Owner, key, answered{a.Reader, time.Now().Truncate(time.Second)})
+	}
+	return result, record.CommitWithin(ctx, proposeTimeout, a.call.Store, change)
+}

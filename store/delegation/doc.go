@@ -1,0 +1,16 @@
+// Package delegation records who may send mail from another account's address.
+//
+// # Data flow
+//
+//	administrator ─► Set ─► a record of the mailbox's account ─► Find ─► SMTP and JMAP submission
+//	submission ─► SentCopies, in the command that accepts the message ─► the queue files the copy
+//
+// A grant adds to an administrator's entry for the same account or group in the ACL of the
+// mailbox's INBOX, and holds only while that entry does. So everything that ends access to a
+// mailbox also ends sending from it (ADR 0146).
+//
+// Stored records: "send-grant", of the mailbox's account, keyed by "a" and an account id or by "g"
+// and a group's address; "sent-copy", of the sender's account, keyed by queue id.
+//
+// Goroutines: none.
+package delegation

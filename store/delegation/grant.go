@@ -1,0 +1,193 @@
+package delegation
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// Mode says how a delegate may send. The empty mode allows nothing.
+type Mode string
+
+// The modes. Their values are stored data.
+const (
+	// As lets the message name only the mailbox.
+	As Mode = "as"
+	// OnBehalf puts the mailbox in From and the delegate in Sender (RFC 5322 §3.6.2).
+	OnBehalf Mode = "on-behalf"
+)
+
+// Grant is one user's permission to send from a mailbox. The zero Grant allows nothing.
+type Grant struct {
+	Mailbox *storepb.Account
+	Mode    Mode
+	// ByAddress is set if the permission comes only from the user's list of send-as addresses.
+	ByAddress bool
+}
+
+var grants = record.Table[Mode]{Kind: "send-grant"}
+
+// SentCopies holds, for each accepted message whose copy is still to be filed, the account whose
+// Sent folder gets it. The record of a recalled message is left to expire.
+var SentCopies = record.Table[store.AccountID]{Kind: "sent-copy", TTL: 90 * 24 * time.Hour}
+
+// Set returns the change that gives an account or a group a mode in a mailbox.
+func Set(v *state.View, mailbox store.AccountID, who string, mode Mode) (record.Change, error) {
+	key, err := keyOf(v, who)
+	if mode == "" {
+		return grants.Delete(mailbox, key), err
+	}
+	return grants.Put(mailbox, key, mode), err
+}
+
+// keyOf binds an account's grant to its id, so that the next holder of its address gets nothing.
+func keyOf(v *state.View, who string) (string, error) {
+	a, err := v.AccountByAddress(who)
+	if err != nil {
+		return "g" + who, store.IgnoreNotFound(err)
+	}
+	return "a" + strconv.FormatUint(a.Id, 10), nil
+}
+
+// Member is an account or a group to which an administrator has given access to a mailbox's INBOX.
+type Member struct {
+	Who  string
+	Mode Mode
+}
+
+// Members lists the members of a mailbox.
+func Members(v *state.View, mailbox store.AccountID) (members []Member, _ error) {
+	inbox, err := v.MailboxByName(mailbox, "INBOX")
+	if err != nil {
+		return nil, store.IgnoreNotFound(err)
+	}
+	entries, err := v.SharesOf(mailbox)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range entries {
+		if e.Mailbox != store.MailboxID(inbox.Id) || e.Removed || e.Granted&^e.UserGranted == 0 {
+			continue
+		}
+		key, err := keyOf(v, e.Who)
+		if err != nil {
+			return nil, err
+		}
+		row, err := grants.Get(v, mailbox, key)
+		if err != nil {
+			return nil, err
+		}
+		members = append(members, Member{e.Who, row.Value})
+	}
+	return members, nil
+}
+
+// Stale returns the change that deletes a grant which outlived its member's access, or no change.
+// It must be committed before access is given again, or the grant would return with the access.
+func Stale(v *state.View, mailbox store.AccountID, who string) ([]record.Change, error) {
+	key, err := keyOf(v, who)
+	if err != nil {
+		return nil, err
+	}
+	row, err := grants.Get(v, mailbox, key)
+	if err != nil || !row.Exists() {
+		return nil, err
+	}
+	members, err := Members(v, mailbox)
+	if err != nil || slices.ContainsFunc(members, func(m Member) bool { return m.Who == who }) {
+		return nil, err
+	}
+	return []record.Change{grants.Delete(mailbox, key)}, nil
+}
+
+// Find returns a user's grant for the mailbox with a canonical address.
+func Find(v *state.View, user store.AccountID, address string) (Grant, error) {
+	mailbox, err := v.AccountByAddress(address)
+	if err != nil || store.AccountID(mailbox.Id) == user {
+		return Grant{}, store.IgnoreNotFound(err)
+	}
+	account, err := v.Account(user)
+	if err != nil {
+		return Grant{}, store.IgnoreNotFound(err)
+	}
+	mode, err := modeOf(v, account, store.AccountID(mailbox.Id))
+	switch {
+	case err != nil:
+		return Grant{}, err
+	case slices.Contains(account.MaySendAs, address):
+		return Grant{Mailbox: mailbox, Mode: As, ByAddress: mode == ""}, nil
+	case mode == "":
+		return Grant{}, nil
+	}
+	return Grant{Mailbox: mailbox, Mode: mode}, nil
+}
+
+// List returns a user's grants for the mailboxes that are shared with the user.
+func List(v *state.View, user store.AccountID) (list []Grant, _ error) {
+	accesses, err := v.GuestAccesses(user)
+	if err != nil {
+		return nil, err
+	}
+	for _, access := range accesses {
+		owner, err := v.Account(access.Owner)
+		if err != nil {
+			return nil, err
+		}
+		if g, err := Find(v, user, owner.Address); err != nil {
+			return nil, err
+		} else if g.Mode != "" {
+			list = append(list, g)
+		}
+	}
+	return list, nil
+}
+
+// modeOf returns the strongest mode that a user has in person or through a group.
+func modeOf(v *state.View, user *storepb.Account, mailbox store.AccountID) (mode Mode, _ error) {
+	id, hasGrants := store.AccountID(user.Id), false
+	err := grants.Each(v, mailbox, "", func(record.Row[Mode]) bool { hasGrants = true; return false })
+	if err != nil || !hasGrants {
+		return "", err
+	}
+	inbox, err := v.MailboxByName(mailbox, "INBOX")
+	if err != nil {
+		return "", store.IgnoreNotFound(err)
+	}
+	// A deny entry can take a group's access from one of its members.
+	if rights, err := v.Rights(id, mailbox, store.MailboxID(inbox.Id)); err != nil || !rights.Has(store.RightLookup) {
+		return "", err
+	}
+	members, err := Members(v, mailbox)
+	if err != nil {
+		return "", err
+	}
+	for _, m := range members {
+		if m.Mode == "" || mode == As {
+			continue
+		}
+		if ok, err := includes(v, m.Who, user); err != nil {
+			return "", err
+		} else if ok {
+			mode = m.Mode
+		}
+	}
+	return mode, nil
+}
+
+// includes reports whether an address is the user's, or that of a group with the user in it.
+func includes(v *state.View, who string, user *storepb.Account) (bool, error) {
+	if who == user.Address {
+		return true, nil
+	}
+	recipients, err := v.Resolve(who)
+	if errors.Is(err, store.ErrNotFound) || errors.Is(err, store.ErrTooLarge) {
+		return false, nil
+	}
+	return slices.ContainsFunc(recipients, func(r state.Recipient) bool { return r.Account == store.AccountID(user.Id) }), err
+}
