@@ -124,8 +124,6 @@ func snoozeStep(e mailindex.Email, inbox, folder store.MailboxID) step {
 	return step{action{verb: moveTo, mailbox: chosen.Mailbox, to: folder}, chosen.UID}
 }
 
-type accountArgs struct{ AccountID string }
-
 // listSnoozes implements Snooze/list. A pending time counts only while its email is in the Snoozed folder.
 func listSnoozes(_ context.Context, c *jmapd.Call, args *accountArgs) (jmap.Object, error) {
 	schedule, err := snooze.Read(c.View(), c.Account)

@@ -23,6 +23,10 @@ import { Composer } from './write/Composer';
 import { compose } from './write/desk';
 import { undoSending } from './write/send';
 
+// Sharing.
+import { AnsweredBadge } from './sharing/Answered';
+import { shareFolder } from './sharing/ShareDialog';
+
 // Rules.
 import { filterSettings } from './filters/Filters';
 import { senderSettings } from './junk/Senders';
@@ -39,7 +43,7 @@ export const parts: Parts = {
   Reader,
   Settings,
   actions: [...snoozeActions, labelAction, forwardAction],
-  marks: [LabelChips, SnoozeMark, ScheduledMark],
+  marks: [LabelChips, SnoozeMark, ScheduledMark, AnsweredBadge],
   LabelList,
 
   // Writing.
@@ -47,6 +51,9 @@ export const parts: Parts = {
   undoSending,
   Composer,
   Invitation,
+
+  // Sharing.
+  shareFolder,
 
   settings: [
     generalSettings,

@@ -146,7 +146,9 @@ export interface Methods {
   'set': { request: SettingRequest; response: Setting };
   'settings': { request: SettingRequest; response: Setting[] | null };
   'share.add': { request: ShareRequest; response: Empty };
+  'share.create': { request: ShareRequest; response: Empty };
   'share.list': { request: ShareRequest; response: Share[] | null };
+  'share.member': { request: ShareMemberRequest; response: Empty };
   'share.name': { request: ShareRequest; response: Empty };
   'share.remove': { request: ShareRequest; response: Empty };
   'sieve.activate': { request: SieveRequest; response: SieveScript };
@@ -1579,9 +1581,17 @@ export type Share = {
   denied?: string;
   mailbox: string;
   rights: string;
+  send?: string;
   shared_name?: string;
   site_wide?: boolean;
   who: string;
+};
+
+export type ShareMemberRequest = {
+  mailbox?: string;
+  rights?: string;
+  send?: string;
+  who?: string;
 };
 
 export type ShareRequest = {

@@ -12,6 +12,7 @@ import { overview } from './overview/Overview';
 import { policiesScreen } from './policies/Policies';
 import { quarantineScreen, queueScreen } from './queue/Queue';
 import { settingsScreen } from './settings/Settings';
+import { sharedScreen } from './shared/Shared';
 import { t } from './shell/words';
 import { spamScreen } from './spam/Spam';
 import { tierScreen } from './tier/Tier';
@@ -27,6 +28,7 @@ export const sections: { title?: () => string; screens: AdminScreen[] }[] = [
       accountsScreen,
       aliasesScreen,
       groupsScreen,
+      sharedScreen,
       domainsScreen,
       lists,
       directories,

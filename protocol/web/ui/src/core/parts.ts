@@ -5,7 +5,7 @@ import type { IconName } from '../kit/Icon';
 import type { Listing } from '../mail/listing';
 import type { Target } from '../mail/selection';
 import type { Attachment } from '../write/content';
-import type { Address, Email, EmailState } from './types';
+import type { Address, Email, EmailState, Mailbox } from './types';
 
 /** A screen with an address of its own. Its title is shown above it as h1, so its own headings begin with h2. */
 export interface Screen {
@@ -59,6 +59,7 @@ export interface Parts {
   Composer?: ComponentType;
   /** Stands above the body of every open message, and shows nothing if that is no invitation. */
   Invitation?: ComponentType<{ email: Email }>;
+  shareFolder: (folder: Mailbox) => unknown;
   /** At #/settings/<id>. */
   settings: Screen[];
   /** At #/<id>, with a link below the folders. */

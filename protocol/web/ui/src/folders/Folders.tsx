@@ -3,13 +3,14 @@ import './folders.css';
 import { number } from '../core/format';
 import { ownerOf } from '../core/ids';
 import { mailboxName, may, ownerName, roleOf, shortName, wholeTree } from '../core/mailboxes';
+import { withParts } from '../core/parts';
 import { remembered } from '../core/preferences';
 import { href } from '../core/router';
 import type { Mailbox } from '../core/types';
 import { common } from '../core/words';
 import { IconButton } from '../kit/Button';
 import { Icon } from '../kit/Icon';
-import { Menu } from '../kit/Menu';
+import { Menu, type MenuItem } from '../kit/Menu';
 import { destroy, mark } from '../mail/actions';
 import type { Target } from '../mail/selection';
 import { view } from '../mail/view';
@@ -66,12 +67,26 @@ function Shared({ owner }: { owner: string }) {
 const everythingIn = ({ id }: Mailbox, also = {}): Target =>
   ({ view: { path: ['mail', id], filter: { inMailbox: id, ...also }, mailboxId: id, hidden: [] }, conversations: [], allBut: true });
 
+function menuOf(folder: Mailbox): (MenuItem | false)[] {
+  const { id } = folder;
+  const role = roleOf(folder);
+  return [
+    folder.unreadEmails > 0 && may(folder, 'maySetSeen') && { icon: 'read', label: t.allRead, run: () => mark(everythingIn(folder, { notKeyword: '$seen' }), '$seen', true) },
+    may(folder, 'mayCreateChild') && { icon: 'plus', label: t.createInside, run: () => editFolder(undefined, id) },
+    !ownerOf(id) && { icon: 'person', label: t.share, run: () => withParts(parts => parts.shareFolder(folder)) },
+    !role && may(folder, 'mayRename') && { icon: 'edit', label: t.edit, run: () => editFolder(folder, folder.parentId) },
+    !role && may(folder, 'mayDelete') && { icon: 'trash', label: common.delete, danger: true, run: () => deleteFolder(folder) },
+    (role === 'trash' || role === 'junk') && folder.totalEmails > 0 && may(folder, 'mayRemoveItems') && { icon: 'trash', label: t.empty, danger: true, run: () => destroy(everythingIn(folder)) },
+  ];
+}
+
 function Folder({ folder, depth }: { folder: Mailbox; depth: number }) {
   const { id } = folder;
   const role = roleOf(folder);
   const name = mailboxName(folder);
   const children = below(id);
   const open = isOpen(id);
+  const menu = menuOf(folder);
   const count = role === 'drafts' ? folder.totalEmails : role === 'trash' || role === 'sent' ? 0 : folder.unreadEmails;
   return (
     <li>
@@ -83,13 +98,7 @@ function Folder({ folder, depth }: { folder: Mailbox; depth: number }) {
           <span class="grow clip" title={name}>{shortName(folder)}</span>
           {count > 0 && <span class="count">{number(count)}{role !== 'drafts' && <span class="sr-only"> {t.unread}</span>}</span>}
         </a>
-        <Menu context label={t.options(name)} items={[
-          folder.unreadEmails > 0 && may(folder, 'maySetSeen') && { icon: 'read', label: t.allRead, run: () => mark(everythingIn(folder, { notKeyword: '$seen' }), '$seen', true) },
-          may(folder, 'mayCreateChild') && { icon: 'plus', label: t.createInside, run: () => editFolder(undefined, id) },
-          !role && may(folder, 'mayRename') && { icon: 'edit', label: t.edit, run: () => editFolder(folder, folder.parentId) },
-          !role && may(folder, 'mayDelete') && { icon: 'trash', label: common.delete, danger: true, run: () => deleteFolder(folder) },
-          (role === 'trash' || role === 'junk') && folder.totalEmails > 0 && may(folder, 'mayRemoveItems') && { icon: 'trash', label: t.empty, danger: true, run: () => destroy(everythingIn(folder)) },
-        ]} />
+        {menu.some(Boolean) && <Menu context label={t.options(name)} items={menu} />}
       </div>
       {open && children.length > 0 && <ul>{items(children, depth + 1)}</ul>}
     </li>

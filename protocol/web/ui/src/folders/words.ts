@@ -6,6 +6,7 @@ export const t = words('folders', {
   createInside: 'New subfolder',
   createNamed: 'Create “{1}”',
   edit: 'Rename or move',
+  share: 'Share',
   name: 'Name',
   parent: 'Parent folder',
   top: '(top level)',

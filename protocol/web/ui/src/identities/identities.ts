@@ -1,6 +1,7 @@
 // The names and addresses under which the user writes (RFC 8621 §6). The server lists the account's own address first.
 import { computed, signal } from '@preact/signals';
-import { call } from '../core/jmap';
+import { ownerOf } from '../core/ids';
+import { call, get, sharedAccounts } from '../core/jmap';
 import { onChange } from '../core/push';
 import type { Address, GetResult } from '../core/types';
 import { sameAddress } from '../write/addresses';
@@ -21,8 +22,18 @@ const all = signal<Identity[]>([]);
 /** Without "*@domain", which is no address: it only lets the user add an identity for any address there. */
 export const identities = computed(() => all.value.filter(({ email }) => !email.startsWith('*@')));
 
+/** The shared accounts from whose address the user may send. */
+const delegations = signal<{ id: string; email: string; onBehalf: boolean }[]>([]);
+
+export const delegationOf = (address: Address) => delegations.value.find(delegation => sameAddress(delegation, address));
+
 export async function loadIdentities() {
-  const result = await call<GetResult<Identity>>('Identity/get');
+  const [result, delegated] = await Promise.all([
+    call<GetResult<Identity>>('Identity/get'),
+    // A node of an older version has no such method.
+    sharedAccounts().length ? get<(typeof delegations.value)[0]>('Delegation').catch(() => undefined) : [],
+  ]);
+  delegations.value = delegated ?? delegations.value;
   all.value = result.list;
   return result;
 }
@@ -32,8 +43,17 @@ export const needIdentities = async () => all.peek().length || loadIdentities();
 // If this fails, those that are known stay in use.
 onChange('Identity', () => loadIdentities().catch(() => {}));
 
+/** The identity of the shared mailbox that an email is in, if the user may send from it. */
+export function sharedIdentity(emailId: string): Identity | undefined {
+  const delegation = delegations.value.find(({ id }) => id === ownerOf(emailId));
+  return delegation && senderIdentity(delegation);
+}
+
+/** Like senderIdentity, for the user's own addresses only: mail from or to a shared mailbox is not the user's. */
+export const identityOf = (address: Address) => (delegationOf(address) ? undefined : senderIdentity(address));
+
 /** The identity that an address belongs to, also with a tag as in "an+shop@". Among several, the name decides. */
-export function identityOf(address: Address): Identity | undefined {
+export function senderIdentity(address: Address): Identity | undefined {
   const exact = identities.value.filter(identity => sameAddress(identity, address));
   const untagged = { email: address.email.replace(/\+.*@/, '@') };
   return exact.find(({ name }) => name === address.name) ?? exact[0] ?? identities.value.find(identity => sameAddress(identity, untagged));

@@ -85,7 +85,8 @@ export function ThreadRow({ list, row, index, tabStop }: { list: Listing; row: R
 export const Marks = (props: MarkProps) => <>{parts.value?.marks.map(Mark => <Mark key={Mark} {...props} />)}</>;
 
 export function FolderBadge({ email }: { email: EmailState }) {
-  return <span class="badge clip folder-badge">{Object.keys(email.mailboxIds).flatMap(id => mailboxById(id) ?? []).map(mailboxName).join(', ')}</span>;
+  const names = Object.keys(email.mailboxIds).flatMap(id => mailboxById(id) ?? []).map(mailboxName).join(', ');
+  return <span class="badge clip folder-badge" title={names}>{names}</span>;
 }
 
 function people({ hit, emails }: Row): string {

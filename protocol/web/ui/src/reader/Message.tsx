@@ -2,12 +2,14 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { forwardItem } from '../attachments/forward';
 import { longDate, nameOf, shortDate } from '../core/format';
+import { ownerOf } from '../core/ids';
 import { loadEmail } from '../core/jmap';
 import { mailboxByRole } from '../core/mailboxes';
 import { parts } from '../core/parts';
 import { dark } from '../core/preferences';
 import { go } from '../core/router';
 import type { EmailSummary } from '../core/types';
+import { permits } from '../folders/rights';
 import { Delivery } from '../delivery/Delivery';
 import { identityOf } from '../identities/identities';
 import { JunkNotice } from '../junk/JunkNotice';
@@ -17,6 +19,7 @@ import { inReader } from '../mail/listing';
 import { FolderBadge, write } from '../mail/ThreadRow';
 import { isOwn, type View } from '../mail/view';
 import { t as mailWords } from '../mail/words';
+import { AnsweredNotice } from '../sharing/Answered';
 import { Attachments } from './Attachments';
 import { Body } from './Body';
 import { Header } from './Header';
@@ -57,7 +60,7 @@ export function Message(props: Props) {
             <span class={open ? 'muted' : 'muted clip'}>{open ? sender?.email : summary.preview}</span>
           </span>
         </button>
-        {draft ? <IconButton icon="edit" label={t.editDraft} onClick={() => write('draft', summary.id)} />
+        {draft ? !ownerOf(summary.id) && <IconButton icon="edit" label={t.editDraft} onClick={() => write('draft', summary.id)} />
           : open && <IconButton class="message-reply" icon="reply" label={t.replyToThis} onClick={() => write('reply', summary.id)} />}
         {open && <Menu label={t.options} items={[
           ...(['reply', 'replyAll', 'forward'] as const).map(mode => !draft && { icon: mode, label: t[mode], run: () => write(mode, summary.id) }),
@@ -66,7 +69,7 @@ export function Message(props: Props) {
           dark.value && { icon: 'sun', label: ownColours ? t.darkColours : t.ownColours, run: () => setOwnColours(!ownColours) },
           { icon: 'print', label: t.printThis, run: () => print([summary.id]).catch(fail) },
           { icon: 'code', label: t.source, run: () => showSource(summary) },
-          { icon: 'trash', label: t.deleteThis, danger: true, run: () => removeOne(view, summary) },
+          permits(summary, 'mayRemoveItems') && { icon: 'trash', label: t.deleteThis, danger: true, run: () => removeOne(view, summary) },
         ]} />}
       </div>
       {open && <Content {...props} ownColours={ownColours} />}
@@ -104,6 +107,7 @@ function Content({ view, summary, first, last, ownColours, onLoaded }: Props & {
       </details>
       {summary.mailboxIds[mailboxByRole('junk')?.id ?? ''] && <JunkNotice email={summary} rescue={() => rescueOne(view, summary)} />}
       {(isOwn(summary) || email.from?.some(identityOf)) && <Delivery email={summary} />}
+      <AnsweredNotice email={summary} />
       {Invitation && <Invitation email={{ ...email, ...summary }} />}
       <Body key={truncated} email={email} foldQuote={!first} ownColours={ownColours} />
       {truncated && <p class="notice">{t.truncated} <Button kind="quiet" onClick={() => setWhole(true)}>{t.showAll}</Button></p>}

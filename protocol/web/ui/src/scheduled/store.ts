@@ -68,7 +68,7 @@ export async function cancelScheduled(submission: Submission) {
 
 async function reopen(emailId: string) {
   const [email] = await Promise.all([loadEmail(emailId), needIdentities()]);
-  await markOriginal({ mark: await markToUndo(email) }, null);
+  await markOriginal(await markToUndo(email), null);
   const draft = await openDraft(await begin({ mode: 'draft', email }), emailId);
   // The new version replaces the future date of the scheduled one.
   draft?.change({});

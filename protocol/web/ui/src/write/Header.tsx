@@ -1,8 +1,10 @@
 // From, To, Cc, Bcc and Subject.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { fullAddress } from '../core/format';
-import { identities } from '../identities/identities';
+import { delegationOf, identities } from '../identities/identities';
 import { Button } from '../kit';
+import { AnsweredWarning } from '../sharing/Answered';
+import { t as sharingWords } from '../sharing/words';
 import { addressesIn, type AddressField } from './content';
 import type { Draft } from './draft';
 import { Recipients } from './Recipients';
@@ -21,12 +23,15 @@ export function Header({ draft }: { draft: Draft }) {
   useLayoutEffect(() => header.current!.querySelector<HTMLElement>(`[name=${asked}]`)?.focus(), [asked]);
   return (
     <div ref={header}>
+      <AnsweredWarning content={content} />
       {identities.value.some(({ id }) => id !== content.identityId) && (
         <div class="composer-field">
           <label for="composer-from">{t.from}</label>
           <select id="composer-from" class="grow" value={content.identityId}
             onChange={event => draft.change(changeIdentity(draft.content.value, identities.value[event.currentTarget.selectedIndex]))}>
-            {identities.value.map(identity => <option key={identity.id} value={identity.id}>{fullAddress(identity)}</option>)}
+            {identities.value.map(identity => (
+              <option key={identity.id} value={identity.id}>{delegationOf(identity)?.onBehalf ? sharingWords.onBehalf(fullAddress(identity)) : fullAddress(identity)}</option>
+            ))}
           </select>
         </div>
       )}

@@ -1,10 +1,11 @@
 // What a message holds before the first key is pressed: new, as an answer, forwarded, or reopened.
 import { longDate } from '../core/format';
-import { batch, get, ref } from '../core/jmap';
+import { ownerOf, within } from '../core/ids';
+import { batch, get, ref, sharedAccounts } from '../core/jmap';
 import type { Writing } from '../core/parts';
 import type { Address, BodyPart, Email, GetResult } from '../core/types';
-import { identityFor, identityOf, type Identity } from '../identities/identities';
-import { distinct, formatAddress, parseMailto } from './addresses';
+import { delegationOf, identityFor, identityOf, loadIdentities, senderIdentity, sharedIdentity, type Identity } from '../identities/identities';
+import { distinct, formatAddress, parseMailto, sameAddress } from './addresses';
 import { clean, cleanQuote, ownClasses } from './clean';
 import { blank, cidOf, ownImages, type Attachment, type Content } from './content';
 import { plainByDefault } from './preferences';
@@ -30,6 +31,9 @@ function fresh({ to, mailto = '', subject, files = [] }: Writing & { mode: 'new'
 
 /** The identity that wrote an email, or to which it came, be it by a list or as a blind copy. */
 export async function answeringIdentity(email: Email): Promise<Identity> {
+  if (ownerOf(email.id)) await loadIdentities(); // a permission to send may be new, or gone
+  const shared = sharedIdentity(email.id);
+  if (shared) return shared;
   const named = [email.from, email.to, email.cc, email.bcc].flatMap(list => list ?? []);
   if (named.some(identityOf)) return identityFor(named);
   const property = 'header:Received:all';
@@ -53,6 +57,7 @@ function answer(mode: Writing['mode'], email: Email, identity: Identity): Partia
     body: above(`<div>${attribution}</div><blockquote type="cite">${quote}</blockquote>`),
     files: files.filter(file => file.cid),
     mark: markOf(email, '$answered'),
+    answers: email.id,
   };
 }
 
@@ -61,10 +66,12 @@ export const forwardedSubject = (subject: string | null) => 'Fwd: ' + (subject ?
 const markOf = (email: Email, keyword: '$answered' | '$forwarded') => (email.keywords[keyword] ? undefined : { id: email.id, keyword });
 
 function replyRecipients(email: Email, all: boolean) {
-  const others = (list: Address[] | null) => (list ?? []).filter(address => address.email && !identityOf(address));
+  const shared = sharedIdentity(email.id);
+  const isOurs = (address: Address) => identityOf(address) || (shared && sameAddress(shared, address));
+  const others = (list: Address[] | null) => (list ?? []).filter(address => address.email && !isOurs(address));
   const author = (email.replyTo?.length ? email.replyTo : email.from) ?? [];
   // An answer to one's own message goes to those whom that went to. A web form that writes from and to the user names the customer in Reply-To.
-  const to = distinct(email.from?.some(identityOf) && others(email.to).length ? others(email.to) : author);
+  const to = distinct(email.from?.some(isOurs) && others(email.to).length ? others(email.to) : author);
   return { to, cc: all ? distinct([...others(email.to), ...others(email.cc)], to) : [] };
 }
 
@@ -104,7 +111,7 @@ function filesOf(email: Email, cleanHTML: string): Attachment[] {
 export const nameFor = (type: string) => ({ 'message/rfc822': 'message.eml', 'text/calendar': 'invite.ics' })[type] ?? type.replace('/', '.');
 
 async function reopened(email: Email): Promise<Content> {
-  const content = blank(identityFor(email.from ?? []));
+  const content = blank(email.from?.map(senderIdentity).find(Boolean) ?? identityFor([]));
   const plain = !email.htmlBody.some(part => part.type === 'text/html');
   const holder = inert('');
   holder.append(clean(htmlOf(email)));
@@ -113,7 +120,7 @@ async function reopened(email: Email): Promise<Content> {
   const [to, cc, bcc] = [email.to, email.cc, email.bcc].map(list => (list ?? []).map(each => ({ ...each, email: each.email.replace(/^"(.*)"@?$/, '$1') })));
   return {
     ...content, to, cc, bcc, plain, body, messageId: email.messageId?.find(isId) ?? content.messageId, subject: email.subject ?? '', replyTo: email.replyTo,
-    inReplyTo: email.inReplyTo, references: email.references, files: filesOf(email, holder.innerHTML), mark: await markOfDraft(email),
+    inReplyTo: email.inReplyTo, references: email.references, files: filesOf(email, holder.innerHTML), ...(await originOfDraft(email)),
   };
 }
 
@@ -126,23 +133,32 @@ const keywordFor = (draft: Email) => (draft.inReplyTo && !/^fwd?:/i.test(draft.s
 async function originalOf(draft: Email): Promise<{ original?: Email; thread: Email[] }> {
   const parent = parentOf(draft);
   if (!parent) return { thread: [] };
-  const results = await batch<[unknown, GetResult<Email>]>([
-    ['Thread/get', { ids: [draft.threadId] }],
-    ['Email/get', { '#ids': ref(0, 'Thread/get', '/list/*/emailIds'), properties: ['messageId', 'keywords', 'inReplyTo', 'references', 'subject'] }],
-  ]).catch(() => undefined); // A conversation that is too long to get must not keep the draft shut.
-  const thread = results?.[1].list ?? [];
-  return { original: thread.find(email => email.messageId?.includes(parent)), thread };
+  // A thread has the same id in all accounts. The account that the draft is from comes first.
+  for (const owner of new Set([draft.from?.map(delegationOf)[0]?.id, undefined, ...sharedAccounts()])) {
+    const results = await batch<[unknown, GetResult<Email>]>([
+      ['Thread/get', { ids: [within(draft.threadId, owner)] }],
+      ['Email/get', { '#ids': ref(0, 'Thread/get', '/list/*/emailIds'), properties: ['messageId', 'keywords', 'inReplyTo', 'references', 'subject'] }],
+    ]).catch(() => undefined); // A conversation that is too long to get must not keep the draft shut.
+    const thread = results?.[1].list ?? [];
+    const original = thread.find(email => email.messageId?.includes(parent));
+    if (original) return { original, thread };
+  }
+  return { thread: [] };
 }
 
-async function markOfDraft(draft: Email): Promise<Content['mark']> {
+type Origin = Pick<Content, 'mark' | 'answers'>;
+
+async function originOfDraft(draft: Email): Promise<Origin> {
   const { original } = await originalOf(draft);
-  return original && markOf(original, keywordFor(draft));
+  const keyword = keywordFor(draft);
+  return original ? { mark: markOf(original, keyword), answers: keyword === '$answered' ? original.id : undefined } : {};
 }
 
-/** The mark to clear when a scheduled message becomes a draft again, unless another message also answers or forwards the original. */
-export async function markToUndo(draft: Email): Promise<Content['mark']> {
+/** What to clear when a scheduled message becomes a draft again. The keyword stays if another message also answers or forwards the original. */
+export async function markToUndo(draft: Email): Promise<Origin> {
   const { original, thread } = await originalOf(draft);
+  if (!original) return {};
   const keyword = keywordFor(draft);
   const alike = (email: Email) => !email.keywords.$draft && parentOf(email) === parentOf(draft) && keywordFor(email) === keyword;
-  return original && !thread.some(alike) ? { id: original.id, keyword } : undefined;
+  return { mark: thread.some(alike) ? undefined : { id: original.id, keyword }, answers: keyword === '$answered' ? original.id : undefined };
 }

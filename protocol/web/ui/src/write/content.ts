@@ -1,6 +1,6 @@
 // What is being written, as plain data, and how it becomes an Email (RFC 8621 §4.6).
 import type { Address } from '../core/types';
-import type { Identity } from '../identities/identities';
+import { delegationOf, identityFor, type Identity } from '../identities/identities';
 import { distinct, parseAddresses, percentDecode } from './addresses';
 import { outgoing } from './clean';
 import { htmlToText, inert } from './text';
@@ -25,6 +25,8 @@ export interface Content extends Record<AddressField, Address[]> {
   references?: string[] | null;
   /** The email that gets a keyword when this one is sent, unless it has that already. */
   mark?: { id: string; keyword: '$answered' | '$forwarded' };
+  /** The id of the email that this one replies to. */
+  answers?: string;
 }
 
 export interface Attachment {
@@ -67,7 +69,9 @@ export const totalSize = (files: Attachment[]) => files.reduce((sum, file) => su
 /** The header fields of the Email. Text is composed (NFC), since some Vietnamese keyboards type marks apart and some programs show them so. */
 export function emailHeader(content: Content, date = new Date()) {
   const { messageId, from, replyTo, subject, inReplyTo, references } = content;
-  const lists = [...addressFields.map(field => [field, addressesIn(content, field)] as const), ...Object.entries({ replyTo, inReplyTo, references })];
+  // The server would add Sender too, but without the name.
+  const sender = delegationOf(from)?.onBehalf ? [identityFor([])].map(({ name, email }) => ({ name: name || null, email })) : null;
+  const lists = [...addressFields.map(field => [field, addressesIn(content, field)] as const), ...Object.entries({ sender, replyTo, inReplyTo, references })];
   const filled = Object.fromEntries(lists.filter(([, list]) => list?.length));
   return { ...filled, messageId: [messageId], from: [from], subject: subject.normalize(), sentAt: localTime(date) };
 }

@@ -3,6 +3,7 @@ import { batch, JmapError, ref, set } from '../core/jmap';
 import { needMailbox } from '../core/mailboxes';
 import type { GetResult } from '../core/types';
 import { explain } from '../kit';
+import { recordAnswer } from '../sharing/answers';
 import { recipients, type Content } from './content';
 import { t } from './words';
 
@@ -62,6 +63,7 @@ export async function fileIfSent(emailIds: string[]): Promise<Submission | undef
 }
 
 /** The original may have been deleted meanwhile, which is nothing to tell the user. */
-export async function markOriginal({ mark }: Pick<Content, 'mark'>, value: true | null) {
+export async function markOriginal({ mark, answers }: Pick<Content, 'mark' | 'answers'>, value: true | null) {
+  if (answers) await recordAnswer(answers, !!value);
   if (mark) await set('Email', { update: { [mark.id]: { [`keywords/${mark.keyword}`]: value } } }).catch(() => {});
 }

@@ -1,0 +1,172 @@
+package ui_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// sharedWith returns the account as it works in the shared account of a name.
+func (a *account) sharedWith(name string) *account {
+	a.t.Helper()
+	var session struct {
+		Accounts map[string]struct{ Name string }
+	}
+	a.request("GET", "/jmap/session", nil, &session)
+	for id, shared := range session.Accounts {
+		if shared.Name == name {
+			guest := *a
+			guest.id = id
+			return &guest
+		}
+	}
+	a.t.Fatalf("%s is not shared with %s", name, a.address)
+	return nil
+}
+
+func TestSharedMailbox(t *testing.T) {
+	onlyLong(t)
+	eachVariant(t, func(p *page) {
+		customer, colleague := newAccount(p.t), newAccount(p.t)
+		address, name := "sales-"+p.address, "Kinh doanh "+p.id
+		p.cluster.run(p.t, "account", "set", colleague.address, "--name", "Lê Văn Bình")
+		p.cluster.run(p.t, "share", "create", address, name)
+		p.cluster.run(p.t, "share", "member", address, colleague.address, "write", "--send", "as")
+		sales := colleague.sharedWith(name)
+		order := sales.put("inbox", fmt.Sprintf("From: Khách <%s>\nTo: %s\nSubject: Đơn hàng mới\nMessage-ID: <order.%[2]s>\n"+
+			"Content-Type: multipart/mixed; boundary=m\n\n--m\n\nXin báo giá.\n--m\nContent-Disposition: attachment; filename=list.txt\n\nten chairs\n--m--\n",
+			customer.address, address))
+		p.put("inbox", "From: x@far.test\nSubject: Đơn hàng riêng\n\nx\n")
+		p.openToWrite("", 0)
+		inbox := name + "/" + p.say("Inbox", "Hộp thư đến")
+
+		p.step("read-only", func() {
+			p.cluster.run(p.t, "share", "member", address, p.address, "read")
+			p.showFolders()
+			p.see(".shared-folders a .count", "1")
+			p.inspect("folders")
+			p.click(".shared-folders a", p.say("Inbox", "Hộp thư đến"))
+			p.click(".thread a", "Đơn hàng mới")
+			p.wait("rig.mail('Xin báo giá')")
+			p.wait("fetch(rig.find('.message a[href*=download]').href).then(r => r.text()).then(text => text == 'ten chairs')")
+			p.see(".action-bar button", "")
+			p.gone(".action-bar button", p.say("Delete", "Xóa"))
+			p.sharedWith(name).hasKeyword(order, "$seen", true)
+			sales.hasKeyword(order, "$seen", false)
+		})
+
+		p.step("answer", func() {
+			p.cluster.run(p.t, "share", "member", address, p.address, "write", "--send", "on-behalf")
+			sales.call("EmailAnswer/set", object{"emailId": order, "answered": true})
+			sales.call("Email/set", object{"update": object{order: object{"keywords/$answered": true}}})
+			p.see(".answered-notice", "Lê Văn Bình")
+			p.click(".message-answers button", p.say("Reply all", "Trả lời tất cả"))
+			p.see(".answered-warning", "Lê Văn Bình")
+			p.wait("document.activeElement.matches('.editor-text')")
+			p.insert("Cảm ơn anh.")
+			p.inspect("reply")
+			p.midway()
+			p.sendMessage()
+			customer.newest("inbox", 1).Is("from", `[{"name":$1,"email":$2}]`, name, address).Is("sender/*/email", `[$1]`, p.address).Is("cc", `null`)
+			sales.newest("sent", 1).Is("subject", `"Re: Đơn hàng mới"`)
+			p.see(".answered-notice", p.say("You replied", "Bạn đã trả lời"))
+		})
+
+		p.step("forward", func() {
+			p.closeToasts()
+			p.click(".message button", p.say("Message options", "Tùy chọn"))
+			p.click("[role=menuitem]", p.say("Forward", "Chuyển tiếp"))
+			p.wait("document.activeElement.name == 'to'")
+			p.insert(colleague.address)
+			p.sendMessage()
+			if text := colleague.blobText(colleague.newest("inbox", 1).Text("attachments/0/blobId")); text != "ten chairs" {
+				p.t.Errorf("the forwarded attachment has %q", text)
+			}
+			sales.holds("sent", 2)
+		})
+
+		p.step("search-and-move", func() {
+			p.closeToasts()
+			p.goTo("search/don hang in:anywhere -from:" + address)
+			p.see(".thread", "Đơn hàng riêng")
+			p.see(".folder-badge", inbox)
+			p.see(".answered-badge", "")
+			p.inspect("search")
+			p.goTo("mail/" + sales.mailbox("inbox")["id"].(string) + "~" + sales.id)
+			p.see("h1", inbox)
+			p.click(".pane-head .tick", "")
+			p.click(".action-bar button", p.say("Move", "Chuyển đến"))
+			p.click(".folder-choices button", p.say("Archive", "Lưu trữ"))
+			p.holds("archive", 1)
+			sales.holds("inbox", 0)
+			p.click(".toast button", p.say("Undo", "Hoàn tác"))
+			sales.holds("inbox", 1)
+			p.holds("archive", 0)
+		})
+
+		p.step("revoked", func() {
+			p.cluster.run(p.t, "share", "remove", address, p.address)
+			p.see(".toast", p.say("no longer shared", "không còn được chia sẻ"))
+			p.see(".thread", "Đơn hàng riêng")
+			p.wait("!document.querySelector('.shared-folders')")
+		})
+
+		p.step("share-own-folder", func() {
+			p.closeToasts()
+			p.showFolders()
+			p.click(".folder button", p.say("Options for Archive", "Tùy chọn cho Lưu trữ"))
+			p.click("[role=menuitem]", p.say("Share", "Chia sẻ"))
+			who := p.say("Colleague or group", "Đồng nghiệp hoặc nhóm")
+			p.fill(who, "nobody@example.test")
+			p.click("dialog [type=submit]", "")
+			p.see("dialog [role=alert]", "nobody@example.test")
+			p.fill(who, strings.Split(colleague.address, "@")[0])
+			p.click(".share-suggestions button", colleague.address)
+			p.click("dialog [type=submit]", "")
+			p.see(".share-list", colleague.address)
+			p.inspect("share")
+			if rights := colleague.sharedWith(p.address).mailbox("archive")["myRights"].(object); rights["mayReadItems"] != true || rights["mayAddItems"] != false {
+				p.t.Errorf("the colleague has the rights %v", rights)
+			}
+			p.holds("inbox", 2) // with the notification
+			p.click(".share-list button", colleague.address)
+			p.see("dialog", p.say("Only you have access", "Chỉ bạn có quyền"))
+		})
+	})
+}
+
+func TestAdminSharedMailboxes(t *testing.T) {
+	eachAdminVariant(t, func(p *page) {
+		local, domain, _ := strings.Cut(p.address, "@")
+		address, team := "help-"+p.address, "team-"+p.address
+		p.cluster.run(p.t, "group", "add", team, p.address)
+		p.openAdmin("shared", domain)
+		p.press("Add shared mailbox", "Thêm hộp thư dùng chung")
+		p.fill(p.say("Address", "Địa chỉ"), address)
+		p.fill(p.say("Name", "Tên"), "Hỗ trợ "+local)
+		p.inspect("admin-shared-add")
+		p.submit()
+
+		p.press("Add member", "Thêm thành viên")
+		p.fill(p.say("Account or group", "Tài khoản hoặc nhóm"), team)
+		p.choose(p.say("Sending", "Quyền gửi"), "as")
+		p.inspect("admin-shared-member")
+		p.submit()
+		p.see("table", p.say("Send as", "Gửi dưới tên"))
+		p.inspect("admin-shared-members")
+		if list := p.get("Identity", nil); len(list) != 2 || list[1]["email"] != address {
+			p.t.Errorf("the member's identities are %v", list)
+		}
+
+		p.goTo("shared")
+		p.see("table", "Hỗ trợ "+local)
+		p.inspect("admin-shared")
+		p.click("a", address)
+		p.rowAction(team, "Remove", "Xóa")
+		p.submit()
+		p.see("main", p.say("No members yet", "Chưa có thành viên"))
+		if list := p.get("Identity", nil); len(list) != 1 {
+			p.t.Errorf("the former member's identities are %v", list)
+		}
+	})
+}

@@ -1,0 +1,28 @@
+import { words } from '../core/words';
+
+export const t = words('sharing', {
+  answered: 'Already answered',
+  answeredBy: '{1} replied on {2}',
+  answeredByYou: 'You replied on {1}',
+  answeredShort: '{1}, {2}',
+  you: 'You',
+  checkFirst: 'Check before you send another reply.',
+  onBehalf: 'On behalf of {1}',
+  title: 'Share “{1}”',
+  who: 'Colleague or group',
+  suggestions: 'Suggestions',
+  permission: 'Permission',
+  read: 'Can read',
+  write: 'Can read and change',
+  all: 'Full access',
+  denied: 'Access restricted',
+  hint: 'To change means to add, flag and delete messages. Existing subfolders are not shared.',
+  share: 'Share',
+  access: 'Who has access',
+  nobody: 'Only you have access.',
+  anyone: 'Everyone in your organization',
+  revoke: 'Stop sharing with {1}',
+  shared: 'Shared with {1}',
+  revoked: 'No longer shared with {1}',
+  unknown: '“{1}” is not the address of a colleague or a group.',
+});
