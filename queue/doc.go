@@ -6,7 +6,7 @@
 //	due in the store ─► scan ─► active queue: by sender, then by destination, bounded
 //	active queue ─► job ─┬ remote: Sender sends all but the end ─► attempt written ─► the end, its answer ─► outcome written: ended, due later, or waiting for a notice
 //	                     ├ local:  the recipient's rules, if any; placed as they say and ended in one command
-//	                     ├ in:     Judge, then routed: mailboxes and entries instead of it, in one command
+//	                     ├ in:     Judge, a delegate's sent copy, then routed: mailboxes and entries instead of it, in one command
 //	                     └ notice: written, addressed and taken as a message that ends the entries which it is about, in one command
 //
 // Every arrow that changes something is a command, durable on a majority before the next step. An attempt is written right before the end of its

@@ -26,7 +26,7 @@ RIGHTS is a string of RFC 4314 letters, or one of:
   read    read messages
   write   also add, flag and delete messages
   all     also create, delete and share subfolders`,
-		Example: `  quorumail share create sales@example.org Sales   # its mail appears in Shared/Sales
+		Example: `  quorumail share add-mailbox sales@example.org Sales   # its mail appears in Shared/Sales
   quorumail share member sales@example.org team@example.org write --send as
   quorumail share add an@example.org/Projects binh@example.org read
   quorumail share remove an@example.org/Projects binh@example.org
@@ -51,7 +51,7 @@ RIGHTS is a string of RFC 4314 letters, or one of:
 		})
 	}})
 	c.AddCommand(add, list, shareMemberCommand(),
-		&cobra.Command{Use: "create ADDRESS NAME", Short: "Create a shared mailbox", Args: cobra.ExactArgs(2), RunE: func(cmd *cobra.Command, args []string) error {
+		&cobra.Command{Use: "add-mailbox ADDRESS NAME", Short: "Create a shared mailbox", Args: cobra.ExactArgs(2), RunE: func(cmd *cobra.Command, args []string) error {
 			return change(cmd, "share.create", admin.ShareRequest{Mailbox: args[0], Name: args[1]}, "%s: created as Shared/%s", args[0], args[1])
 		}},
 		&cobra.Command{Use: "remove MAILBOX WHO", Short: "Revoke a grantee's rights on a folder", Args: cobra.ExactArgs(2), RunE: func(cmd *cobra.Command, args []string) error {

@@ -30,7 +30,7 @@ func TestSharedMailbox(t *testing.T) {
 		customer, colleague := newAccount(p.t), newAccount(p.t)
 		address, name := "sales-"+p.address, "Kinh doanh "+p.id
 		p.cluster.run(p.t, "account", "set", colleague.address, "--name", "Lê Văn Bình")
-		p.cluster.run(p.t, "share", "create", address, name)
+		p.cluster.run(p.t, "share", "add-mailbox", address, name)
 		p.cluster.run(p.t, "share", "member", address, colleague.address, "write", "--send", "as")
 		sales := colleague.sharedWith(name)
 		order := sales.put("inbox", fmt.Sprintf("From: Khách <%s>\nTo: %s\nSubject: Đơn hàng mới\nMessage-ID: <order.%[2]s>\n"+
@@ -94,6 +94,7 @@ func TestSharedMailbox(t *testing.T) {
 			p.inspect("search")
 			p.goTo("mail/" + sales.mailbox("inbox")["id"].(string) + "~" + sales.id)
 			p.see("h1", inbox)
+			p.see(".thread", "Đơn hàng mới")
 			p.click(".pane-head .tick", "")
 			p.click(".action-bar button", p.say("Move", "Chuyển đến"))
 			p.click(".folder-choices button", p.say("Archive", "Lưu trữ"))
@@ -119,6 +120,8 @@ func TestSharedMailbox(t *testing.T) {
 			who := p.say("Colleague or group", "Đồng nghiệp hoặc nhóm")
 			p.fill(who, "nobody@example.test")
 			p.click("dialog [type=submit]", "")
+			p.fill(p.say("Password", "Mật khẩu"), password)
+			p.submit()
 			p.see("dialog [role=alert]", "nobody@example.test")
 			p.fill(who, strings.Split(colleague.address, "@")[0])
 			p.click(".share-suggestions button", colleague.address)

@@ -12,8 +12,14 @@ export function accountsOf({ path, mailboxId }: View): string[] | undefined {
   return shared.length ? [accountId(), ...shared] : undefined;
 }
 
+interface Comparator {
+  property: string;
+  isAscending?: boolean;
+  keyword?: string;
+}
+
 interface Query {
-  sort: { property: string; isAscending?: boolean }[];
+  sort: Comparator[];
   position: number;
   limit: number;
 }
@@ -21,21 +27,23 @@ interface Query {
 type Sortable = Partial<EmailSummary> & { id: string };
 
 /** RFC 8621 §4.4.2: addresses sort by the name, or else the address, of the first one. */
-function sortKey(email: Sortable, property: string): string {
-  const value = email[property as keyof Sortable];
+function sortKey(email: Sortable | undefined, { property, keyword }: Comparator): string {
+  const value = keyword ? !!email?.keywords?.[keyword] : email?.[property as keyof Sortable];
   return Array.isArray(value) ? (value[0]?.name ?? value[0]?.email ?? '') : String(value ?? '');
 }
 
-// The sort keys of the last search. They never change, and scrolling asks for the same ones again.
-let known = { property: '', keys: new Map<string, string>() };
+// The emails of the last search. Scrolling asks for the same ones again, and only keywords change.
+let known = { properties: '', emails: new Map<string, Sortable>() };
 
-async function sortKeys(ids: string[], property: string) {
-  const before = known.property === property ? known.keys : new Map<string, string>();
-  const keys = new Map(ids.map(id => [id, before.get(id) ?? '']));
-  const missing = ids.filter(id => !before.has(id));
-  for (const email of await getEmails<Sortable>(missing, [property])) keys.set(email.id, sortKey(email, property));
-  known = { property, keys };
-  return keys;
+async function loadSortable(ids: string[], sort: Comparator[]) {
+  const properties = sort.map(({ property, keyword }) => (keyword ? 'keywords' : property));
+  const reusable = known.properties === String(properties) && !properties.includes('keywords');
+  const kept = ids.flatMap(id => (reusable && known.emails.get(id)) || []);
+  const emails = new Map(kept.map(email => [email.id, email]));
+  const missing = ids.filter(id => !emails.has(id));
+  for (const email of await getEmails<Sortable>(missing, properties)) emails.set(email.id, email);
+  known = { properties: String(properties), emails };
+  return emails;
 }
 
 /** Runs Email/query in several accounts, and returns one window of the merged results. */
@@ -54,16 +62,17 @@ export async function queryAcross(accounts: string[], query: Query) {
   }
   const total = results.reduce((sum, result) => sum + result.total, 0);
   const lists = results.map(result => result.ids).filter(ids => ids.length);
-  const ids = lists.length > 1 ? await merge(lists, query.sort[0], end) : lists.flat();
+  const ids = lists.length > 1 ? await merge(lists, query.sort, end) : lists.flat();
   return { ids: ids.slice(query.position, end), total };
 }
 
 /** Merges sorted lists. Each keeps its order, even where the server collates differently. */
-async function merge(lists: string[][], { property, isAscending = true }: Query['sort'][0], count: number) {
-  const keys = await sortKeys(lists.flat(), property);
+async function merge(lists: string[][], sort: Comparator[], count: number) {
+  const emails = await loadSortable(lists.flat(), sort);
   const { compare } = new Intl.Collator(undefined, { numeric: true });
-  const order = (a: string[], b: string[]) =>
-    compare(keys.get(a[0]) ?? '', keys.get(b[0]) ?? '') * (isAscending ? 1 : -1);
+  const by = (c: Comparator, a: string, b: string) =>
+    compare(sortKey(emails.get(a), c), sortKey(emails.get(b), c)) * (c.isAscending === false ? -1 : 1);
+  const order = ([a]: string[], [b]: string[]) => sort.reduce((result, c) => result || by(c, a, b), 0);
   const ids: string[] = [];
   for (let open = lists; open.length && ids.length < count; open = open.filter(list => list.length)) {
     ids.push(...open.reduce((first, list) => (order(list, first) < 0 ? list : first)).splice(0, 1));
