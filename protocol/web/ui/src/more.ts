@@ -3,6 +3,8 @@ import './main';
 import type { Parts } from './core/parts';
 
 // Reading, and the frame of the settings.
+import { ListTools } from './mail/ListTools';
+import { Splitter } from './mail/Splitter';
 import { Reader } from './reader/Reader';
 import { generalSettings } from './settings/General';
 import { Settings } from './settings/Settings';
@@ -31,6 +33,7 @@ import { shareFolder } from './sharing/ShareDialog';
 import { filterSettings } from './filters/Filters';
 import { senderSettings } from './junk/Senders';
 import { quarantineScreen } from './quarantine/Quarantine';
+import { VacationBanner } from './vacation/Banner';
 import { vacationSettings } from './vacation/Vacation';
 
 // The account.
@@ -41,6 +44,9 @@ import { securitySettings } from './security/Security';
 export const parts: Parts = {
   // Reading.
   Reader,
+  ListTools,
+  Splitter,
+  VacationBanner,
   Settings,
   actions: [...snoozeActions, labelAction, forwardAction],
   marks: [LabelChips, SnoozeMark, ScheduledMark, AnsweredBadge],

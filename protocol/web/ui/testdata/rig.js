@@ -31,9 +31,10 @@ globalThis.rig = {
   },
 
   // A busy browser handles keys and clicks before timers that are due. From here on such timers wait for runTimers().
-  holdTimers() {
+  // With `delay`, the timers of that many milliseconds wait instead.
+  holdTimers(delay = 0) {
     const setTimer = setTimeout, held = [];
-    globalThis.setTimeout = (run, ms, ...rest) => (ms ? setTimer(run, ms, ...rest) : held.push(() => run(...rest)) && 0);
+    globalThis.setTimeout = (run, ms, ...rest) => ((ms ?? 0) != delay ? setTimer(run, ms, ...rest) : held.push(() => run(...rest)) && 0);
     rig.runTimers = () => { globalThis.setTimeout = setTimer; held.forEach(run => run()); };
   },
 

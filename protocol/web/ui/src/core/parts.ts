@@ -1,10 +1,12 @@
 // The places in the shell that the second script fills.
-import { signal } from '@preact/signals';
+import { computed, signal, type ReadonlySignal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import type { IconName } from '../kit/Icon';
+import { holdKeys } from '../kit/typeAhead';
 import type { Listing } from '../mail/listing';
 import type { Target } from '../mail/selection';
 import type { Attachment } from '../write/content';
+import { mailboxes } from './mailboxes';
 import type { Address, Email, EmailState, Mailbox } from './types';
 
 /** A screen with an address of its own. Its title is shown above it as h1, so its own headings begin with h2. */
@@ -50,9 +52,15 @@ export interface Parts {
   marks: ComponentType<MarkProps>[];
   /** Stands below the folders. */
   LabelList: ComponentType;
+  /** The sort and view menus above the list, and the context menu and swipes of its rows. */
+  ListTools: ComponentType<{ list: Listing }>;
+  /** Resizes the reading pane. */
+  Splitter: ComponentType;
+  /** Stands at the top of every screen, and shows nothing unless the auto-reply is on. */
+  VacationBanner: ComponentType;
 
   /** Opens the composer. */
-  compose?: (writing: Writing) => void;
+  compose?: (writing: Writing, cancelled?: AbortSignal) => Promise<unknown>;
   /** Takes back the message that was just sent, and tells whether there was one. */
   undoSending: () => boolean;
   /** Stays mounted beside all screens once the user is known, also while they have to log in again. */
@@ -69,14 +77,23 @@ export interface Parts {
 /** Undefined until the second script has come. */
 export const parts = signal<Parts>();
 
-/** Does something with the parts as soon as they are there. */
-export function withParts(use: (parts: Parts) => void) {
-  if (parts.peek()) return use(parts.peek()!);
-  const stop = parts.subscribe(loaded => {
-    if (!loaded) return;
-    stop();
-    use(loaded);
+/** Waits until a signal has a value. */
+export const when = <T>(source: ReadonlySignal<T | undefined>) => new Promise<T>(resolve => {
+  const stop = source.subscribe(value => {
+    if (value === undefined) return;
+    resolve(value);
+    queueMicrotask(() => stop());
   });
-}
+});
 
-export const compose = (writing: Writing) => withParts(p => p.compose?.(writing));
+/** Does something with the parts as soon as they are there. */
+export const withParts = (use: (parts: Parts) => void) => when(parts).then(use);
+
+/** The composer needs Drafts, and Sent for its suggestions. */
+const foldersLoaded = computed(() => mailboxes.value.length > 0 || undefined);
+
+/** Opens the composer. Call it at once, with a promise if something has to load first: it keeps the keys that are typed meanwhile. */
+export const compose = (writing: Writing | Promise<Writing>) => holdKeys(async cancelled => {
+  const [loaded, wanted] = await Promise.all([when(parts), writing, when(foldersLoaded)]);
+  await loaded.compose?.(wanted, cancelled);
+});

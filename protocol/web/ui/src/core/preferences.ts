@@ -14,7 +14,7 @@ export function remembered<T>(name: string, initial: T): Signal<T> {
   return value;
 }
 
-function media(query: string) {
+export function media(query: string) {
   const list = matchMedia(query);
   const matches = signal(list.matches);
   list.addEventListener('change', () => (matches.value = list.matches));

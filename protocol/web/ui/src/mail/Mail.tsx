@@ -1,4 +1,4 @@
-// The list beside the open conversation; on a narrow screen, one of the two.
+// The list and the reading pane. Without a reading pane, the open conversation covers the list.
 import './mail.css';
 import { useEffect } from 'preact/hooks';
 import { mailboxByRole } from '../core/mailboxes';
@@ -12,6 +12,7 @@ import { announce } from '../kit/toast';
 import { useTitle } from '../shell/ScreenView';
 import { ComposeButton } from '../shell/Sidebar';
 import { ActionBar } from './ActionBar';
+import { listShare, panePosition } from './layout';
 import type { Listing } from './listing';
 import { ThreadList } from './ThreadList';
 import { openThreadId, titleOf } from './view';
@@ -19,20 +20,22 @@ import { t } from './words';
 
 export function Mail({ list }: { list: Listing }) {
   const threadId = openThreadId.value;
-  const Reader = parts.value?.Reader;
+  const { Reader, Splitter } = parts.value ?? {};
+  const pane = panePosition.value;
   const title = titleOf(list.view);
   const unread = mailboxByRole('inbox')?.unreadEmails;
   useTitle(unread ? `(${unread}) ${title}` : title);
   const loaded = !!list.slice.value;
   useEffect(() => void (loaded && announce(`${title}: ${t.conversations(list.total)}`)), [loaded]);
   return (
-    <div class={threadId ? 'mail reading' : 'mail'}>
+    <div class={`mail pane-${pane} ${threadId ? 'reading' : ''}`} style={pane === 'off' ? '' : `--list:${listShare[pane].value}%`}>
       <section class="list-pane" aria-label={title}>
         <ListHead list={list} />
         <ThreadList list={list}><NoRows list={list} /></ThreadList>
         {phone.value && <ComposeButton />}
       </section>
       <div class="reader-pane">
+        {pane !== 'off' && Splitter && <Splitter />}
         {!threadId ? list.total > 0 && <p class="empty"><Icon name="read" />{t.choose}</p>
           : Reader ? <Reader key={threadId} list={list} threadId={threadId} /> : <Pending />}
       </div>
@@ -40,7 +43,9 @@ export function Mail({ list }: { list: Listing }) {
   );
 }
 
-function ListHead({ list: { selection, total, view } }: { list: Listing }) {
+function ListHead({ list }: { list: Listing }) {
+  const { selection, total, view } = list;
+  const ListTools = parts.value?.ListTools;
   const [kind, which] = view.path;
   const { size } = selection;
   return (
@@ -51,6 +56,7 @@ function ListHead({ list: { selection, total, view } }: { list: Listing }) {
       </label>
       <h1 class={size ? 'sr-only' : 'clip'}>{titleOf(view)}</h1>
       <span class="grow selected-count" role="status">{size > 0 && t.selected(size)}</span>
+      {ListTools && <ListTools list={list} />}
       {size > 0 ? <ActionBar target={selection.target} />
         : kind === 'search' ? total > 0 && <span class="badge">{t.conversations(total)}</span>
         : <IconButton icon="filter" label={t.onlyUnread} aria-pressed={kind === 'unread'} onClick={() => go(kind === 'unread' ? 'mail' : 'unread', which)} />}

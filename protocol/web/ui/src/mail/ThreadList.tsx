@@ -2,12 +2,11 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { offerFocus } from '../shell/ScreenView';
+import { density, rowHeight as chosenRowHeight } from './layout';
 import type { Listing } from './listing';
 import { ThreadRow } from './ThreadRow';
 import { openThreadId } from './view';
 
-/** In pixels; it follows the size of text that the user has chosen. */
-const rowHeight = Math.round(5.25 * parseFloat(getComputedStyle(document.documentElement).fontSize));
 const spareRows = 6;
 /** Browsers cut off higher elements. In a longer list a pixel of the scroll bar stands for more than one of the rows. */
 const maxHeight = 8_000_000;
@@ -19,6 +18,7 @@ export function ThreadList({ list, children }: { list: Listing; children: Compon
   const measure = () => scroller.current && setPlace({ scrollTop: Math.max(0, scroller.current.scrollTop), screen: scroller.current.clientHeight });
 
   const { total } = list;
+  const rowHeight = chosenRowHeight.value;
   const height = Math.min(maxHeight, total * rowHeight);
   const scale = height < maxHeight ? 1 : (total * rowHeight - screen) / (height - screen);
   const top = scrollTop * scale;
@@ -69,7 +69,7 @@ export function ThreadList({ list, children }: { list: Listing; children: Compon
     return row ? <ThreadRow key={row.threadId} list={list} row={row} index={index} tabStop={index === tabStop} /> : <li key={index} class="thread absent" />;
   });
   return (
-    <div ref={scroller} class={list.selection.size ? 'threads selecting' : 'threads'} tabIndex={-1} onScroll={measure} onKeyDown={onKeyDown}>
+    <div ref={scroller} class={`threads ${density.value} ${list.selection.size ? 'selecting' : ''}`} tabIndex={-1} onScroll={measure} onKeyDown={onKeyDown}>
       {!total || list.error.value ? children : (
         <div class="threads-space" style={`height:${height}px`}>
           <ul style={`--row:${rowHeight}px;top:${first * rowHeight - top + scrollTop}px`}>{rows}</ul>

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { nameOf, shortDate } from '../core/format';
+import { nameOf, shortDate, size } from '../core/format';
 import { ownerOf } from '../core/ids';
 import { loadEmail } from '../core/jmap';
 import { mailboxById, mailboxName } from '../core/mailboxes';
@@ -16,12 +16,16 @@ import { fail } from '../kit/toast';
 import { offerFocus } from '../shell/ScreenView';
 import { hasStar, hasUnread, toggleStar } from './actions';
 import type { Listing } from './listing';
-import type { Row } from './rows';
+import type { Member, Row } from './rows';
 import { isOwn, openThreadId } from './view';
 import { t } from './words';
 
 /** Opens the composer on an email. */
-export const write = (mode: 'reply' | 'replyAll' | 'forward' | 'draft', id: string) => loadEmail(id).then(email => compose({ mode, email }), fail);
+export const write = (mode: 'reply' | 'replyAll' | 'forward' | 'draft', id: string | Promise<string>) =>
+  compose(Promise.resolve(id).then(loadEmail).then(email => ({ mode, email })));
+
+/** Returns the email of a conversation that a reply refers to. */
+export const lastFinished = (emails: Member[]) => emails.findLast(email => !email.keywords.$draft);
 
 export function openRow({ view }: Listing, row: Row) {
   if (mailboxById(view.mailboxId)?.role === 'drafts' && !ownerOf(view.mailboxId) && row.emails.filter(e => e.mailboxIds[view.mailboxId!]).length === 1) write('draft', row.hit.id);
@@ -68,6 +72,7 @@ export function ThreadRow({ list, row, index, tabStop }: { list: Listing; row: R
           {emails.some(email => email.keywords.$draft) && <span class="draft-mark">{t.draft}</span>}
           <span class="grow" />
           {emails.some(email => email.hasAttachment) && <span class="row muted" role="img" aria-label={t.attachment}><Icon name="attach" /></span>}
+          {hit.size !== undefined && <span class="badge">{size(hit.size)}</span>}
           <time dateTime={hit.receivedAt}>{shortDate(hit.receivedAt)}</time>
         </span>
         <span class="row">

@@ -1,5 +1,6 @@
 // A list of any length, of which the page holds only what is on the screen and a margin around that.
 import { computed, signal } from '@preact/signals';
+import { keepInPlace } from './order';
 import { fetchRows, type Conversation, type Row, type Slice } from './rows';
 import { Selection } from './selection';
 import { openThreadId, view, type View } from './view';
@@ -83,12 +84,19 @@ export class Listing {
       this.stale = false;
       try {
         const slice = await fetchRows(this.view, from, to - from);
+        if (this.view.order === 'unread') slice.rows = this.withOpenRowInPlace(slice);
         if (edits === this.editsBegun) this.replace(slice);
       } catch (error) {
         this.error.value = error;
       }
     }
     this.loading = false;
+  }
+
+  private withOpenRowInPlace({ position, rows, total }: Slice): Row[] {
+    const kept = keepInPlace(this.slice.value?.rows ?? [], rows, openThreadId.value);
+    // If the slice reaches the end of the list and lacks the conversation, it has left the list.
+    return position + kept.length > total ? rows : kept;
   }
 
   // The cursor stays with its conversation, or a key would hit a message that has just come.

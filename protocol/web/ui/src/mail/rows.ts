@@ -4,6 +4,7 @@ import { mailboxByRole } from '../core/mailboxes';
 import type { EmailSummary, GetResult, QueryResult, Thread } from '../core/types';
 import { accountsOf, queryAcross } from '../folders/across';
 import type { Filter } from '../search/parse';
+import { comparators } from './order';
 import { shownIn, type View } from './view';
 
 export type Member = Pick<EmailSummary, 'id' | 'threadId' | 'mailboxIds' | 'keywords' | 'from' | 'hasAttachment'>;
@@ -15,8 +16,8 @@ export interface Conversation {
 }
 
 export interface Row extends Conversation {
-  /** The newest email that the filter finds. */
-  hit: EmailSummary;
+  /** The first email that the filter finds, in the view's order. It has a size if the view is sorted by size. */
+  hit: EmailSummary & { size?: number };
   snippet?: Snippet;
 }
 
@@ -61,9 +62,15 @@ export async function getEmails<E extends { id: string }>(ids: string[], propert
   return ids.flatMap(id => found.get(id) ?? []);
 }
 
+/** Returns the emails of a thread, the oldest first. */
+export async function loadThread(id: string) {
+  const [thread] = await get<Thread>('Thread', { ids: [id] });
+  return getEmails<EmailSummary>(thread?.emailIds ?? [], summaryProperties);
+}
+
 function fetchHits(view: View, position: number, count: number, properties: string[]) {
   const { filter } = view;
-  const query = { filter, sort: [{ property: 'receivedAt', isAscending: false }], collapseThreads: true, calculateTotal: true, position, limit: count };
+  const query = { filter, sort: comparators(view.order), collapseThreads: true, calculateTotal: true, position, limit: count };
   const accounts = accountsOf(view);
   if (accounts) return queryAcross(accounts, query).then(found => describeHits(found, filter, properties));
   // Mail that has returned from snooze sorts by the time of its return. An account with that folder is on nodes that can do this.
@@ -92,7 +99,8 @@ async function describeHits(found: Hits[0], filter: Filter, properties: string[]
 }
 
 export async function fetchRows(view: View, position: number, count: number): Promise<Slice> {
-  const [query, hits, threads, snippets] = await despiteUnavailableBodies(summaryProperties, properties => fetchHits(view, position, count, properties));
+  const wanted = view.order === 'size' ? [...summaryProperties, 'size'] : summaryProperties;
+  const [query, hits, threads, snippets] = await despiteUnavailableBodies(wanted, properties => fetchHits(view, position, count, properties));
 
   // Not by a reference: long threads have more emails than one call may get.
   const others = await getEmails<Member>(threads.list.flatMap(thread => thread.emailIds).filter(id => !query.ids.includes(id)), memberProperties);

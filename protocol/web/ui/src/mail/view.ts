@@ -4,6 +4,7 @@ import { allMailboxes, mailboxById, mailboxes, mailboxName } from '../core/mailb
 import { route } from '../core/router';
 import type { EmailState } from '../core/types';
 import { all, parseSearch, type Filter } from '../search/parse';
+import { orders, type Order } from './order';
 import { t } from './words';
 
 export interface View {
@@ -14,6 +15,8 @@ export interface View {
   mailboxId?: string;
   /** Junk and Trash, unless they are looked at. */
   hidden: string[];
+  /** By default the newest come first. */
+  order?: Order;
   /** Why nothing can be listed. */
   problem?: string;
 }
@@ -41,9 +44,14 @@ function folder(idOrRole: string) {
   return { filter: { inMailbox: mailboxId } as Filter, mailboxId, namesPlace: true };
 }
 
+/** Returns the key of a view in `orders`. All searches share one order. */
+export const orderKey = ({ path, mailboxId }: View) => (path[0] === 'search' ? 'search' : (mailboxId ?? path[1]));
+
+const sorted = (view: View): View => ({ ...view, order: orders.value[orderKey(view)] });
+
 // By way of text, so that the view stays the same object while only counters or the open thread change.
 const described = computed(() =>
-  JSON.stringify(showsMail.value && mailboxes.value.length ? describe(route.value[0] || 'mail', route.value[1] || 'inbox') : null));
+  JSON.stringify(showsMail.value && mailboxes.value.length ? sorted(describe(route.value[0] || 'mail', route.value[1] || 'inbox')) : null));
 export const view = computed<View | null>(() => JSON.parse(described.value));
 
 export function titleOf({ path, mailboxId, problem }: View): string {

@@ -8,7 +8,8 @@ import { common } from '../core/words';
 import { Button, Icon } from '../kit';
 import { onShortcut } from '../shortcuts/shortcuts';
 import { darken } from './dark';
-import { documentOf, fitWidth } from './document';
+import { documentOf } from './document';
+import { fitWidth } from './fit';
 import { hasRemoteImages, showImages } from './images';
 import { t } from './words';
 
@@ -64,8 +65,13 @@ function install(frame: HTMLIFrameElement, root: HTMLElement) {
   inner.documentElement.replaceWith(root);
 
   let width = 0;
+  let fittedWidth = 0;
   function fit() {
-    if (width !== frame.clientWidth || (root.scrollWidth > width && !root.hasAttribute('data-reflow'))) fitWidth(root, (width = frame.clientWidth));
+    // The message can become wider later, when an image loads or a quote is unfolded.
+    if (width !== frame.clientWidth || root.scrollWidth > fittedWidth) {
+      fitWidth(root, (width = frame.clientWidth));
+      fittedWidth = root.scrollWidth;
+    }
     const scrollBar = root.scrollWidth > width ? 18 : 0;
     frame.style.height = `${Math.min(maxHeight, root.offsetHeight + 1 + scrollBar)}px`;
   }

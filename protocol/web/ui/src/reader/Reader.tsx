@@ -2,19 +2,19 @@
 import './reader.css';
 import { signal } from '@preact/signals';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { get } from '../core/jmap';
 import { go } from '../core/router';
-import type { EmailSummary, Thread } from '../core/types';
+import type { EmailSummary } from '../core/types';
 import { common } from '../core/words';
 import { fail, IconButton, Pending, useLoad } from '../kit';
 import { ActionBar } from '../mail/ActionBar';
 import { closeReader, hasStar, hasUnread, mark, toggleStar } from '../mail/actions';
 import { inReader, type Listing } from '../mail/listing';
-import { getEmails, summaryProperties } from '../mail/rows';
+import { loadThread } from '../mail/rows';
 import { Marks } from '../mail/ThreadRow';
 import { shownIn } from '../mail/view';
 import { t as mailWords } from '../mail/words';
 import { useArrival } from '../shell/ScreenView';
+import { InlineSlot } from '../write/inline';
 import { forgetImages } from './images';
 import { Message } from './Message';
 import { print } from './print';
@@ -26,21 +26,20 @@ const maxOpenedAtOnce = 20;
 const watched = signal(!document.hidden);
 document.addEventListener('visibilitychange', () => (watched.value = !document.hidden));
 
-async function loadThread(id: string) {
-  const [thread] = await get<Thread>('Thread', { ids: [id] });
-  return getEmails<EmailSummary>(thread?.emailIds ?? [], summaryProperties);
-}
-
 const BackButton = () => <IconButton icon="back" label={common.back} onClick={closeReader} />;
 
 export function Reader({ list, threadId }: { list: Listing; threadId: string }) {
   const thread = useLoad(() => loadThread(threadId), [], 'Email');
   useLayoutEffect(() => forgetImages, []);
-  if (thread.value?.length) return <Conversation list={list} threadId={threadId} emails={shownIn(list.view, thread.value)} />;
   return (
     <>
-      <div class="pane-head row"><BackButton /></div>
-      {thread.value ? <p class="empty">{t.gone}</p> : <Pending of={thread} />}
+      {thread.value?.length ? <Conversation list={list} threadId={threadId} emails={shownIn(list.view, thread.value)} /> : (
+        <>
+          <div class="pane-head row"><BackButton /></div>
+          {thread.value ? <p class="empty">{t.gone}</p> : <Pending of={thread} />}
+        </>
+      )}
+      <InlineSlot />
     </>
   );
 }
@@ -94,8 +93,8 @@ function Conversation({ list, threadId, emails }: { list: Listing; threadId: str
           { icon: 'down', label: t.expandAll, run: () => setOpen(emails.map(email => email.id)) },
         ]} />
         <span class="grow reader-step" />
-        <IconButton icon="up" label={t.newer} {...neighbour(-1)} />
-        <IconButton icon="down" label={t.older} {...neighbour(1)} />
+        <IconButton icon="up" label={t.previous} {...neighbour(-1)} />
+        <IconButton icon="down" label={t.next} {...neighbour(1)} />
       </div>
       <section ref={scroller} class="conversation" aria-label={subject}>
         <div class="row conversation-title">

@@ -1,5 +1,6 @@
 // Makes one harmless document of the parts that are a message's body.
 import type { BodyPart, Email } from '../core/types';
+import { fitStyles } from './fit';
 import { isPicture } from './images';
 import { sanitizeForFrame } from './sanitize';
 import { t } from './words';
@@ -14,9 +15,7 @@ const styles = `@layer page {
   img:not(table img) { max-width: 100%; }
   img[src][width]:not(table img) { height: auto; }
   img[data-src] { display: inline-block; background: #8882; }
-  [data-reflow] :is(table, td, div, img) { min-width: 0 !important; max-width: 100% !important; }
-  [data-reflow] [data-wide] { box-sizing: border-box; width: 100% !important; }
-  [data-reflow] img[src] { height: auto !important; }
+  ${fitStyles}
   pre, [data-plain] { white-space: pre-wrap; }
   blockquote { margin: .5em 0; padding-left: 12px; border-left: 2px solid #c5cecb; color: #54625f; }
   [data-quote] > summary { width: fit-content; margin: 8px 2px; padding: 2px 10px; border-radius: 6px; background: #8882; font-size: 13px; cursor: pointer; }
@@ -58,19 +57,6 @@ export function documentOf(email: Email, foldQuote = false): HTMLElement {
   for (const link of root.querySelectorAll<HTMLAnchorElement>('a[data-anchor]')) link.href = `about:srcdoc#${link.dataset.anchor}`;
   if (foldQuote) foldLastQuote(body);
   return root;
-}
-
-const minZoom = 0.5;
-
-/** A mail of a fixed width is wrapped anew. If that is not enough it is made smaller, as far as it stays legible; the rest scrolls sideways. */
-export function fitWidth(root: HTMLElement, width: number) {
-  const { style } = root.querySelector('body')!;
-  style.zoom = '';
-  root.removeAttribute('data-reflow');
-  if (root.scrollWidth <= width) return;
-  for (const wide of [...root.querySelectorAll<HTMLElement>('table, div')].filter(e => e.offsetWidth > width)) wide.dataset.wide = '';
-  root.setAttribute('data-reflow', '');
-  if (root.scrollWidth > width) style.zoom = String(Math.max(minZoom, (width - 1) / root.scrollWidth));
 }
 
 const links = /(\b(?:https?:\/\/|www\.)[^\s<>"]{1,2000}[^\s<>".,;:!?')\]]|\b[\w.+-]{1,64}@[\w-]{1,63}(?:\.[\w-]{1,63}){1,8})/i;

@@ -5,7 +5,8 @@ import type { Email } from '../core/types';
 import { common } from '../core/words';
 import { fileName, filesOf } from './Attachments';
 import { emptyDocument } from './Body';
-import { documentOf, fitWidth } from './document';
+import { documentOf } from './document';
+import { fitPaper } from './fit';
 import { Header } from './Header';
 import { showImages } from './images';
 import { t } from './words';
@@ -31,7 +32,7 @@ export async function print(ids: string[]) {
   const subject = (paper.document.title = messages[0].email.subject || common.noSubject);
   render(<><style>{styles}</style><h1>{subject}</h1>{messages.map(message => <Printed {...message} />)}</>, paper.document.body);
   await Promise.allSettled(messages.flatMap(({ root }) => [...root.querySelectorAll('img')]).map(image => image.decode()));
-  for (const { root } of messages) fitWidth(root, root.clientWidth);
+  for (const { root } of messages) fitPaper(root);
   paper.print();
 }
 

@@ -68,7 +68,8 @@ function cleanSheet(css: string): string {
 // Rules for a dark scheme go too: they would follow the system, not the user's choice on this page.
 function cleanRules(rules: CSSRuleList): string {
   return [...rules].map(rule => {
-    if (rule instanceof CSSStyleRule) return `${rule.selectorText}{${cleanStyle(rule.style)}}`;
+    // Many responsive templates tie their rules to an attribute "yahoo" of the body, which DOMPurify removes.
+    if (rule instanceof CSSStyleRule) return `${rule.selectorText.replace(/body\[yahoo(="\w*")?]/g, 'body')}{${cleanStyle(rule.style)}}`;
     if (rule instanceof CSSMediaRule && !/dark|height/.test(rule.conditionText)) return `@media ${rule.conditionText}{${cleanRules(rule.cssRules)}}`;
     return '';
   }).join('');

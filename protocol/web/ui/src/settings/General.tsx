@@ -1,9 +1,10 @@
 import { languageName, languages } from '../core/catalogues';
 import type { Screen } from '../core/parts';
-import { language, theme, type Theme } from '../core/preferences';
+import { language, phone, theme, type Theme } from '../core/preferences';
 import { words } from '../core/words';
 import { RadioGroup, Section, Select } from '../kit';
-import { afterAction, type AfterAction } from '../mail/layout';
+import { afterAction, density, readingPane, type AfterAction } from '../mail/layout';
+import { choices, densityNames, paneNames, t as layoutWords } from '../mail/layoutWords';
 import { ShortcutsSwitch } from '../shortcuts/keys';
 
 const t = words('settings', {
@@ -34,6 +35,10 @@ const General = () => (
         options={[['system', t.system], ['light', t.light], ['dark', t.dark]]} />
     </Section>
     <Section title={t.reading}>
+      <Select name="density" label={layoutWords.density} value={density.value} onValue={chosen => (density.value = chosen)} options={choices(densityNames)} />
+      {!phone.value && (
+        <Select name="readingPane" label={layoutWords.readingPane} value={readingPane.value} onValue={chosen => (readingPane.value = chosen)} options={choices(paneNames)} />
+      )}
       <RadioGroup<AfterAction> label={t.afterAction} value={afterAction.value} onValue={chosen => (afterAction.value = chosen)}
         options={[['next', t.next], ['previous', t.previous], ['list', t.list]]} />
     </Section>

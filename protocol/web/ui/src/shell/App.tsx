@@ -28,11 +28,11 @@ export const App = () => (
 );
 
 function Shell() {
-  const Composer = parts.value?.Composer;
+  const { Composer, VacationBanner } = parts.value ?? {};
   return (
     <>
       <div class="shell">
-        <Banners />
+        <Banners>{VacationBanner && <VacationBanner />}</Banners>
         <TopBar />
         {!phone.value && <Sidebar />}
         <main tabIndex={-1}><Content /></main>

@@ -5,9 +5,9 @@ export function useTitle(title: string) {
   useEffect(() => void (document.title = `${title} – Quorumail`), [title]);
 }
 
-/** Moves the focus, unless the user is typing: the rest of their word would be taken for shortcuts. */
+/** Moves the focus, unless the user is typing or has a menu open: the rest of their word would be taken for shortcuts, and the menu would close. */
 export function offerFocus(element: HTMLElement | null) {
-  if (!document.activeElement?.matches('input:not([type=checkbox]), textarea, [contenteditable]')) element?.focus({ preventScroll: true });
+  if (!document.activeElement?.matches('input:not([type=checkbox]), textarea, [contenteditable], option, .menu *, .composer, .composer *')) element?.focus({ preventScroll: true });
 }
 
 /** The ref for a heading that takes the focus when it appears, so that a screen reader says where the user has come to. */

@@ -13,10 +13,11 @@ import { t } from './words';
 
 export const Brand = () => <span class="brand row"><Icon name="mail" />Quorumail</span>;
 
-export const Banners = () => (
+export const Banners = ({ children }: { children?: ComponentChildren }) => (
   <div class="banners" role="status">
     {stalled.value > 0 && <p>{t.stalled}</p>}
     {outdated.value && <p>{t.outdated} <Button kind="quiet" onClick={() => reload().catch(fail)}>{t.reload}</Button></p>}
+    {children}
   </div>
 );
 

@@ -3,6 +3,7 @@ import './shortcuts.css';
 import { shortcutsOn } from '../core/preferences';
 import { ask, Dialog } from '../kit/Dialog';
 import { Checkbox } from '../kit/fields';
+import { collects } from '../kit/typeAhead';
 import { t } from './words';
 
 /** Only those that are named "next" and "previous" repeat while their key is held. */
@@ -19,7 +20,7 @@ const sequenceMs = 2000;
 let prefix = { key: '', until: 0 };
 
 export function runShortcut(event: KeyboardEvent, shortcuts: Shortcut[]) {
-  if (meantForSomethingElse(event) || event.key === 'Shift') return;
+  if (meantForSomethingElse(event) || collects(event) || event.key === 'Shift') return;
   if (!shortcutsOn.value || ((event.ctrlKey || event.metaKey || event.altKey) && !event.getModifierState('AltGraph'))) return;
 
   const key = !/^[a-z]$/i.test(event.key) ? event.key : event.shiftKey ? `Shift+${event.key.toUpperCase()}` : event.key.toLowerCase();

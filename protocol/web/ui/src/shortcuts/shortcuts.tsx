@@ -1,14 +1,17 @@
 // Keyboard shortcuts, with the keys that people know from other mail pages.
-import { compose, parts } from '../core/parts';
+import { session } from '../core/jmap';
+import { compose, parts, when } from '../core/parts';
 import { go } from '../core/router';
 import { pickFolder } from '../folders/Picker';
+import { holdKeys, takeKeys } from '../kit/typeAhead';
 import { closeReader, neighbour } from '../mail/actions';
 import { undo } from '../mail/changes';
 import { actionsFor, allActions } from '../mail/conversationActions';
 import { listing, opened, type Listing } from '../mail/listing';
+import { loadThread } from '../mail/rows';
 import type { Target } from '../mail/selection';
-import { openRow, write } from '../mail/ThreadRow';
-import { openThreadId } from '../mail/view';
+import { lastFinished, openRow, write } from '../mail/ThreadRow';
+import { openThreadId, shownIn, view } from '../mail/view';
 import { listShortcuts, meantForSomethingElse, runShortcut, type Shortcut } from './keys';
 import { t } from './words';
 
@@ -23,10 +26,42 @@ const onTarget = (run: (target: Target) => unknown) => onList((list, cursor) => 
   else if (one) run({ view: list.view, conversations: [one] });
 });
 
+/** Returns the email to answer in the open conversation, which the reader may not have loaded yet. */
+async function emailToAnswer(): Promise<string> {
+  const threadId = openThreadId.value;
+  if (!threadId) throw new Error(t.nothingToAnswer);
+  const held = opened.value ?? listing.value?.rowAt(listing.value.indexOf(threadId));
+  if (!held) await when(session);
+  const thread = held?.emails ?? (await loadThread(threadId));
+  const email = lastFinished(view.value ? shownIn(view.value, thread) : thread);
+  if (!email) throw new Error(t.nothingToAnswer);
+  return email.id;
+}
+
+// Even if there is nothing to answer, the user goes on to type the answer. `write` keeps those keys from running as shortcuts.
 const answer = (mode: 'reply' | 'replyAll' | 'forward') => () => {
-  const email = opened.value?.emails.findLast(e => !e.keywords.$draft);
-  if (email) write(mode, email.id);
+  const list = listing.value;
+  const row = cursorShows() && !openThreadId.value && list?.rowAt(list.cursor.value.index);
+  if (row) go(...list!.view.path, row.threadId);
+  write(mode, emailToAnswer());
 };
+
+// The field is missing while the page starts, and is hidden behind an open conversation on a phone.
+function focusSearch() {
+  const field = () => document.querySelector<HTMLInputElement>('.search-box input')!;
+  if (field()?.offsetParent) return field().focus();
+  holdKeys(async cancelled => {
+    await when(session);
+    if (listing.value && openThreadId.value) closeReader();
+    await new Promise(requestAnimationFrame);
+    if (cancelled.aborted) return;
+    takeKeys(typed => {
+      field().focus();
+      field().value += typed.split('\n')[0];
+      if (typed.includes('\n')) field().form!.requestSubmit();
+    });
+  });
+}
 
 const step = (by: number) => onList((list, cursor) => {
   if (!openThreadId.value) return list.moveCursor(cursorShows() ? cursor + by : cursor);
@@ -40,7 +75,7 @@ const general: Shortcut<keyof typeof t>[] = [
   ['previous', ['k'], step(-1)],
   ['open', ['o'], onList((list, cursor) => list.rowAt(cursor) && openRow(list, list.rowAt(cursor)!))],
   ['back', ['u', 'Escape'], onList(list => (list.selection.size ? list.selection.clear() : closeReader()))],
-  ['search', ['/'], () => document.querySelector<HTMLElement>('.search-box input')?.focus()],
+  ['search', ['/'], focusSearch],
   ['inbox', ['g i'], () => go('mail', 'inbox')],
   ['sent', ['g t'], () => go('mail', 'sent')],
   ['drafts', ['g d'], () => go('mail', 'drafts')],

@@ -21,5 +21,6 @@ export const t = words('shortcuts', {
   reply: 'Reply',
   replyAll: 'Reply all',
   forward: 'Forward',
+  nothingToAnswer: 'Open a message to reply to it or forward it.',
   undo: 'Undo',
 });

@@ -1,12 +1,12 @@
 // The notice of absence (RFC 8621 §8).
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { longDate } from '../core/format';
 import { get, set } from '../core/jmap';
 import type { Screen } from '../core/parts';
 import { common, words } from '../core/words';
 import { Checkbox, Form, Pending, TextArea, TextField, toast, useLoad } from '../kit';
 
-const t = words('vacation', {
+export const t = words('vacation', {
   vacation: 'Auto-reply',
   enabled: 'Send automatic replies (out of office)',
   hint: 'Each sender gets at most one reply every 7 days. Mailing lists and spam get no reply.',
@@ -21,6 +21,9 @@ const t = words('vacation', {
   backwards: 'The last day is before the first day.',
   over: 'The last day has passed, so no replies are sent.',
   answering: 'Auto-reply is on.',
+  turnOff: 'Turn off',
+  turnedOff: 'Auto-reply is off.',
+  settings: 'Auto-reply settings',
   waiting: 'Auto-reply starts on {1}.',
 });
 
@@ -54,14 +57,21 @@ const patchOf = ({ first, last, ...rest }: Typed): Partial<Notice> => ({
 
 const isOver = ({ toDate }: Notice) => !!toDate && Date.parse(toDate) <= Date.now();
 
+const isWaiting = ({ fromDate }: Notice) => !!fromDate && Date.parse(fromDate) > Date.now();
+export const isAnswering = (notice: Notice) => notice.isEnabled && !isOver(notice) && !isWaiting(notice);
+
+export const useVacation = () => useLoad(() => get<Notice>('VacationResponse'), [], 'VacationResponse');
+
 function standing(notice: Notice): string {
   if (isOver(notice)) return t.over;
-  return notice.fromDate && Date.parse(notice.fromDate) > Date.now() ? t.waiting(longDate(notice.fromDate)) : t.answering;
+  return isWaiting(notice) ? t.waiting(longDate(notice.fromDate!)) : t.answering;
 }
 
 function Vacation() {
-  const loaded = useLoad(() => get<Notice>('VacationResponse'), [], 'VacationResponse');
+  const loaded = useVacation();
   const [typed, setTyped] = useState<Typed>({});
+  // The switch follows the server, where the banner can turn it off.
+  useLayoutEffect(() => setTyped(({ isEnabled, ...rest }) => rest), [loaded.value?.[0].isEnabled]);
   if (!loaded.value) return <Pending of={loaded} />;
   const [stored] = loaded.value;
   const bound = <K extends keyof Typed, V extends Typed[K]>(name: K, saved: V) => (

@@ -1,18 +1,21 @@
-// The window in which one writes. It floats over the page, which can be used meanwhile; on a phone it takes the screen.
+// The composer: a window that floats over the page, or an inline reply below the open conversation. On a phone it takes the screen.
 import './composer.css';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { phone, remembered } from '../core/preferences';
 import { route } from '../core/router';
 import { Button, IconButton, Menu } from '../kit';
+import { focusOrigin, takeKeys } from '../kit/typeAhead';
 import { Attachments, FilePicker } from './Attachments';
 import { Body, togglePlain } from './Body';
-import { discard, drafts, front, saveAndClose, watchDrafts } from './desk';
+import { discard, drafts, focusRequests, front, inline, saveAndClose, watchDrafts } from './desk';
 import type { Draft } from './draft';
 import { filesIn } from './Editor';
 import { Header } from './Header';
+import { inlinePlace } from './inline';
 import { composing } from './keys';
 import { ScheduleButton, send } from './send';
 import { learnPeople } from './suggestions';
+import { enterTypedAhead } from './typedAhead';
 import { t } from './words';
 
 const large = remembered<boolean>('largeComposer', false);
@@ -24,8 +27,9 @@ export function Composer() {
   // On a phone Back would otherwise change nothing but what is hidden behind the window.
   useEffect(() => route.subscribe(() => void (phone.peek() && (front.value = undefined))), []);
   const minimized = drafts.value.filter(draft => draft !== front.value);
+  const place = inlinePlace.value;
   return (
-    <div class="desk">
+    <div class={place ? 'desk inline' : 'desk'} style={place && `right:${place.right}px;bottom:${place.bottom}px;width:${place.width}px;--height:${place.height}px`}>
       {minimized.length > 0 && (
         <section class="desk-tabs" aria-label={t.openDrafts}>
           {minimized.map(draft => (
@@ -36,18 +40,23 @@ export function Composer() {
           ))}
         </section>
       )}
-      {front.value && <Window key={front.value} draft={front.value} />}
+      {front.value && <Window key={front.value} draft={front.value} isInline={!!place} />}
     </div>
   );
 }
 
-function Window({ draft }: { draft: Draft }) {
+function Window({ draft, isInline }: { draft: Draft; isInline: boolean }) {
   const frame = useRef<HTMLElement>(null);
   const busy = draft.busy.value;
   const focusBody = useFocus(frame, draft);
   const attach = (files: File[]) => draft.busy.value || files.forEach(file => draft.files.add(file));
   const dragging = useFileDrop(attach);
   useEffect(() => void learnPeople(), []);
+
+  function popOut() {
+    inline.value = undefined;
+    focusBody();
+  }
 
   function onKeyDown(event: KeyboardEvent) {
     // The shortcuts for reading mail must not act on what lies behind.
@@ -63,9 +72,9 @@ function Window({ draft }: { draft: Draft }) {
   }
 
   return (
-    <section ref={frame} class={large.value ? 'composer large' : 'composer'} role="dialog" aria-label={t.writing} tabIndex={-1} onKeyDown={onKeyDown}
+    <section ref={frame} class={large.value ? 'composer large' : 'composer'} role={isInline ? undefined : 'dialog'} aria-label={t.writing} tabIndex={-1} onKeyDown={onKeyDown}
       onPaste={event => attach(filesIn(event))}>
-      <div class="row composer-title">
+      <div class="row composer-title" hidden={isInline}>
         <h2 class="grow clip">{titleOf(draft)}</h2>
         <IconButton icon={{ path: 'M6 17h12' }} label={t.minimize} onClick={() => (front.value = undefined)} />
         {!phone.value && (
@@ -86,6 +95,8 @@ function Window({ draft }: { draft: Draft }) {
         <span class="grow clip muted"><span role="status">{busy && t[busy]}</span>{!draft.unsaved.value && !busy && draft.emailId && t.saved}</span>
         {!busy && <Menu label={t.options} items={[{ label: draft.content.value.plain ? t.toHTML : t.toPlain, run: () => togglePlain(draft) }]} />}
         <IconButton icon="trash" label={t.discard} disabled={!!busy} onClick={() => discard(draft)} />
+        {isInline && <IconButton icon={{ path: 'M14 4h6v6m0-6-9 9M10 6H5v13h13v-5' }} label={t.popOut} onClick={popOut} />}
+        {isInline && <IconButton icon="close" label={t.saveAndClose} onClick={() => saveAndClose(draft)} />}
       </div>
       {dragging && <div class="composer-drop">{t.dropHere}</div>}
     </section>
@@ -94,8 +105,8 @@ function Window({ draft }: { draft: Draft }) {
 
 /** Puts the focus where writing goes on, keeps it in the window while that is busy, and gives it back at the end. Returns what focuses the text. */
 function useFocus(frame: { current: HTMLElement | null }, draft: Draft) {
-  const [opener] = useState(document.activeElement as HTMLElement | null);
-  const focus = (selector: string) => frame.current!.querySelector<HTMLElement>(selector)!.focus();
+  const [opener] = useState(focusOrigin() as HTMLElement | null);
+  const find = (selector: string) => frame.current!.querySelector<HTMLElement>(selector)!;
   const text = 'textarea, .editor-text';
   useLayoutEffect(() => {
     frame.current!.querySelector('textarea')?.setSelectionRange(0, 0);
@@ -104,10 +115,11 @@ function useFocus(frame: { current: HTMLElement | null }, draft: Draft) {
   }, []);
   useLayoutEffect(() => {
     const { to, subject } = draft.content.value;
+    const first = !to.length ? '[name=to]' : subject ? text : '[name=subject]';
     if (draft.busy.value) frame.current!.focus();
-    else focus(!to.length ? '[name=to]' : subject ? text : '[name=subject]');
-  }, [draft.busy.value]);
-  return () => focus(text);
+    else takeKeys(typed => frame.current && enterTypedAhead(frame.current, find(first), typed));
+  }, [draft.busy.value, focusRequests.value]);
+  return () => find(text).focus();
 }
 
 /** Takes files that are dropped anywhere on the page, which the browser would leave for them. Returns whether some are being dragged. */

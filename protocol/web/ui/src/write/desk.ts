@@ -3,8 +3,10 @@ import { signal } from '@preact/signals';
 import { beforeReload } from '../core/build';
 import { loadEmail } from '../core/jmap';
 import type { Writing } from '../core/parts';
+import { phone } from '../core/preferences';
 import { needIdentities } from '../identities/identities';
 import { confirm, explain, fail, toast } from '../kit';
+import { openThreadId } from '../mail/view';
 import { begin } from './begin';
 import type { Content } from './content';
 import { Draft } from './draft';
@@ -17,37 +19,70 @@ export const drafts = signal<Draft[]>([]);
 /** The draft whose window is shown. The others are minimized. */
 export const front = signal<Draft>();
 
+/** The draft that is shown below the open conversation while it is in front, and what it answers. */
+export const inline = signal<{ draft: Draft; writing: Exclude<Writing, { mode: 'new' }> }>();
+/** Changes whenever the draft in front should take the focus again. */
+export const focusRequests = signal(0);
+
+/** In a lower reading pane, an inline reply would leave no room for the message. */
+const minInlinePaneHeight = 520;
+
 let opening: Promise<unknown> = Promise.resolve();
 
-/** One after the other, so that a double click opens one window. */
-function openInTurn(open: () => Promise<unknown>) {
-  opening = opening.then(needIdentities).then(open).catch(fail);
+/** Drafts open one after the other, so that a double click opens one window. */
+export function compose(writing: Writing, cancelled?: AbortSignal) {
+  return (opening = opening.then(needIdentities).then(() => open(writing, cancelled)).catch(fail));
 }
 
-export const compose = (writing: Writing) => openInTurn(async () => {
+async function open(writing: Writing, cancelled?: AbortSignal) {
   const emailId = writing.mode === 'draft' ? writing.email.id : undefined;
   const content = await begin(writing);
-  const open = drafts.value.find(draft => draft.content.value.messageId === content.messageId || (emailId && draft.emailId === emailId));
-  if (open) front.value = open;
-  else if (emailId && (await fileIfSent([emailId]))) toast(t.sentBefore);
-  else await openDraft(content, emailId);
-});
-
-export async function openDraft(content: Content, emailId?: string) {
-  const claimed = await claim(content.messageId);
-  return claimed ? show(new Draft(content, claimed, emailId)) : void toast(t.openElsewhere);
+  if (cancelled?.aborted) return;
+  const existing = drafts.value.find(draft => draft.content.value.messageId === content.messageId || (emailId && draft.emailId === emailId)) ?? inlineFor(writing);
+  if (existing) {
+    front.value = existing;
+    focusRequests.value++;
+  } else if (emailId && (await fileIfSent([emailId]))) toast(t.sentBefore);
+  else await openDraft(content, emailId, writing);
 }
 
+/** Returns the inline draft if it is the answer that `writing` asks for. */
+function inlineFor(writing: Writing): Draft | undefined {
+  const shown = inline.value;
+  return writing.mode === shown?.writing.mode && writing.email.id === shown.writing.email.id ? shown.draft : undefined;
+}
+
+export async function openDraft(content: Content, emailId?: string, writing?: Writing) {
+  const claimed = await claim(content.messageId);
+  if (!claimed) return void toast(t.openElsewhere);
+  const draft = show(new Draft(content, claimed, emailId));
+  const room = document.querySelector('.reader-pane')?.clientHeight ?? 0;
+  if (writing && writing.mode !== 'new' && writing.email.threadId === openThreadId.value && !phone.value && room >= minInlinePaneHeight) inline.value = { draft, writing };
+  return draft;
+}
+
+const isBlank = (draft: Draft) => !draft.touched && !draft.emailId && !draft.busy.value;
+
 function show(draft: Draft) {
-  drafts.value.filter(other => !other.touched && !other.emailId && !other.busy.value).forEach(putAway);
+  drafts.value.filter(isBlank).forEach(putAway);
   drafts.value = [...drafts.value, draft];
   return (front.value = draft);
+}
+
+/** When the user leaves a conversation, its inline draft is minimized, or closed if nothing was written. */
+function leaveInline(threadId?: string) {
+  const shown = inline.peek();
+  if (!shown || shown.writing.email.threadId === threadId) return;
+  inline.value = undefined;
+  if (isBlank(shown.draft)) putAway(shown.draft);
+  else if (front.peek() === shown.draft) front.value = undefined;
 }
 
 export function putAway(draft: Draft) {
   draft.end();
   drafts.value = drafts.value.filter(other => other !== draft);
   if (front.value === draft) front.value = undefined;
+  if (inline.value?.draft === draft) inline.value = undefined;
 }
 
 /** Keeps the user's hands off a draft while something is done with it. If that fails, the draft is in front again and says why. */
@@ -105,6 +140,7 @@ export function watchDrafts() {
   // With these at hand, a message can be begun while no node answers.
   needIdentities().catch(() => {});
   journalEntries().forEach(restore);
+  openThreadId.subscribe(leaveInline);
   const saveAll = () => drafts.value.forEach(draft => draft.autosave());
   beforeReload(() => Promise.all(drafts.value.map(draft => draft.files.uploaded.then(draft.save))));
   // A phone may end a page that is not looked at, without another word.

@@ -4,6 +4,7 @@ import { accountId, JmapError, session } from '../core/jmap';
 import { common } from '../core/words';
 import { confirm, fail, IconButton, toast } from '../kit';
 import { dayAndTime, pickTime } from '../kit/pickTime';
+import { holdKeys } from '../kit/typeAhead';
 import { scheduleIcon } from '../scheduled/Scheduled';
 import { cancelScheduled, refreshScheduled } from '../scheduled/store';
 import { t as scheduledWords } from '../scheduled/words';
@@ -90,7 +91,7 @@ function offerUndo(end: number, run: () => unknown) {
   const take = () => {
     lastOffer = undefined;
     close();
-    run();
+    holdKeys(run);
   };
   const close = toast(<Countdown end={end} />, { seconds: (end - Date.now()) / 1000, action: { label: common.undo, run: take } });
   lastOffer = { end, take };

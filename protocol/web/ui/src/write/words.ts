@@ -4,6 +4,7 @@ export const t = words('write', {
   writing: 'Compose message',
   newMessage: 'New message',
   openDrafts: 'Open drafts',
+  popOut: 'Open in a window',
   minimize: 'Minimize',
   enlarge: 'Expand',
   options: 'Compose options',
