@@ -43,6 +43,8 @@ const (
 	FormatBase64Frames = 9
 	// FormatBackupDeltas lets a backup store only the changes of the state.
 	FormatBackupDeltas = 9
+	// FormatPasswordReset added passwords that must be changed at the next login, and recovery addresses.
+	FormatPasswordReset = 9
 	// FormatRoles added witnesses and off-site replicas.
 	FormatRoles = 9
 	// FormatTier added the object-store tier.

@@ -60,7 +60,7 @@ suspension is lifted.`,
 				return err
 			}
 			if r == (admin.AccountRequest{Address: args[0]}) {
-				return usageError{fmt.Errorf("nothing to change: give --name, --quota, --quota-messages, --may-send-as or --suspended")}
+				return usageError{fmt.Errorf("nothing to change: give --name, --quota, --quota-messages, --may-send-as, --must-change-password or --suspended")}
 			}
 			return change(cmd, "account.set", r, "%s: updated", args[0])
 		}}
@@ -74,6 +74,12 @@ func accountFlags(cmd *cobra.Command) {
 	cmd.Flags().String("quota-messages", "default", "maximum number of messages: a number, \"none\" or \"default\"")
 	cmd.Flags().StringSlice("may-send-as", nil, "additional sender addresses that the account may use: addresses, \"@domain\" for a whole domain, or \"none\"; replaces the current list")
 	cmd.Flags().Bool("suspended", false, "block logins and keep new mail in the \"local\" queue")
+	withMustChange(cmd)
+}
+
+func withMustChange(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().Bool("must-change-password", false, "require a new password at the next login to webmail; mail clients cannot use the password until then")
+	return cmd
 }
 
 func accountRequest(cmd *cobra.Command, address string) (r admin.AccountRequest, err error) {
@@ -81,6 +87,7 @@ func accountRequest(cmd *cobra.Command, address string) (r admin.AccountRequest,
 	flags := cmd.Flags()
 	r.NewName = ifChanged(cmd, "name", flags.GetString)
 	r.Suspended = ifChanged(cmd, "suspended", flags.GetBool)
+	r.MustChangePassword = ifChanged(cmd, "must-change-password", flags.GetBool)
 	r.MaySendAs = ifChanged(cmd, "may-send-as", flags.GetStringSlice)
 	if r.MaySendAs != nil && slices.Equal(*r.MaySendAs, []string{"none"}) {
 		r.MaySendAs = &[]string{}
@@ -122,20 +129,22 @@ func quotaFlag(cmd *cobra.Command, name string, parse func(string) (int64, error
 }
 
 func passwdCommand() *cobra.Command {
-	return withPassword(&cobra.Command{Use: "passwd ADDRESS", Short: "Change an account's password", Args: cobra.ExactArgs(1),
+	return withMustChange(withPassword(&cobra.Command{Use: "passwd ADDRESS", Short: "Change an account's password", Args: cobra.ExactArgs(1),
 		Long: `Change an account's password. The change takes effect immediately on all nodes.
 App passwords remain valid.
 
 The command prompts for the password twice, or reads it from the first line of
 standard input.`,
 		Example: `  quorumail account passwd an@example.org
+  quorumail account passwd an@example.org --must-change-password
   quorumail account passwd an@example.org --password-stdin < password-file`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			password, err := newPassword(cmd)
 			if err != nil {
 				return err
 			}
-			changed, err := call[admin.PasswordChanged](cmd, "account.passwd", admin.AccountRequest{Address: args[0], Password: password})
+			changed, err := call[admin.PasswordChanged](cmd, "account.passwd", admin.AccountRequest{Address: args[0], Password: password,
+				MustChangePassword: ifChanged(cmd, "must-change-password", cmd.Flags().GetBool)})
 			if err != nil {
 				return err
 			}
@@ -144,7 +153,7 @@ standard input.`,
 				say(cmd, "removed its access to %s", plain(share.Mailbox))
 			}
 			return nil
-		}})
+		}}))
 }
 
 func removeAccountCommand() *cobra.Command {
@@ -192,6 +201,9 @@ func accountFacts(a admin.Account) [][]string {
 		{"messages", usageOf(a.Messages, a.LimitMessages, decimal) + whose(a.QuotaMessages)}}
 	if len(a.MaySendAs) > 0 {
 		facts = append(facts, []string{"may send as", strings.Join(a.MaySendAs, ", ")})
+	}
+	if a.MustChangePassword {
+		facts = append(facts, []string{"password", "must be changed at the next login"})
 	}
 	if a.OnOldServer {
 		facts = append(facts, []string{"split delivery", "its mail goes to the old server until \"quorumail route moved\""})

@@ -163,6 +163,8 @@ type AccountRequest struct {
 	NewName       *string `json:"new_name,omitempty"`
 	// MaySendAs is all that the account may send as from now on, besides its own addresses: addresses, and "@domain" for all of a domain.
 	MaySendAs *[]string `json:"may_send_as,omitempty"`
+	// MustChangePassword makes the user choose a new password at the next login (add, set and passwd).
+	MustChangePassword *bool `json:"must_change_password,omitempty"`
 }
 
 // AliasRequest names an alias or a group and, for add and set, what it shall be (methods "alias.…", "group.…").
@@ -219,6 +221,8 @@ type Account struct {
 	DirectoryState string `json:"directory_state,omitempty"` // DirectoryDisabled or DirectoryGone
 
 	OnOldServer bool `json:"on_old_server,omitempty"` // pending: split delivery relays its mail
+
+	MustChangePassword bool `json:"must_change_password,omitempty"` // at the next login
 
 	// In the answer of "account.show" alone.
 

@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/quorumail/quorumail/internal/i18n"
 )
@@ -25,11 +27,24 @@ var (
 	WebPushServers = newSetting("web.push_servers", "addresses with ports", nil, noRange,
 		"Comma-separated push services on your private network that JMAP clients may use for push notifications, such as \"10.0.0.6:443\".",
 		parseServers, func([]netip.AddrPort) error { return nil }, formatServers)
+	WebPasswordRecovery = boolSetting("web.password_recovery", false,
+		"Let users reset a forgotten password with a link that is sent to their verified recovery address. Two-factor authentication still applies. Administrators and LDAP accounts cannot use it.")
+	WebHelpContact = textSetting("web.help_contact", "", checkHelpContact,
+		"Whom users should ask when they cannot log in, such as \"IT help desk, extension 123\". Anyone can read it on the login form. Empty means postmaster@ of the user's domain.")
 )
+
+const maxHelpContactLength = 300
+
+func checkHelpContact(s string) error {
+	if utf8.RuneCountInString(s) > maxHelpContactLength || strings.ContainsFunc(s, unicode.IsControl) {
+		return i18n.Errorf(nil, "config.help-contact", "the help contact must be one line of at most %d characters", maxHelpContactLength)
+	}
+	return nil
+}
 
 func webSettings() []Setting {
 	return []Setting{WebMaxConnectionsPerAddress.Setting, WebSessionIdle.Setting, WebRememberedSessionIdle.Setting,
-		WebAllowedOrigins.Setting, WebImageServers.Setting, WebPushServers.Setting}
+		WebAllowedOrigins.Setting, WebImageServers.Setting, WebPushServers.Setting, WebPasswordRecovery.Setting, WebHelpContact.Setting}
 }
 
 func parseServers(s string) (list []netip.AddrPort, err error) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/queue/addressee"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
@@ -27,6 +28,8 @@ type AccountChange struct {
 	Suspended     *bool   // refuse logins; its mail waits in the queue "local" until the account is suspended no more
 	MaySendAs     *[]string
 	Shared        *string // its name below "Shared/"; "": it is a person's
+
+	MustChangePassword *bool // at the next login
 }
 
 // AccountInfo is an account as it stands.
@@ -48,6 +51,8 @@ type AccountInfo struct {
 	Source *storepb.AccountSource // nil: it is local
 
 	OnOldServer bool // split delivery relays its mail
+
+	MustChangePassword bool // at the next login
 }
 
 // AppPassword is a password for one program.
@@ -112,6 +117,7 @@ func (d *Directory) CreateAccount(ctx context.Context, address, password string,
 	if err != nil {
 		return 0, err
 	}
+	cred.MustChange = c.MustChangePassword != nil && *c.MustChangePassword
 	res, err := d.propose(ctx, "create account "+a.Canonical(), func(cmd *storepb.Command) {
 		cmd.Op = &storepb.Command_PutAccount{PutAccount: &storepb.PutAccount{Account: record, Create: true, Credentials: []*storepb.Credential{cred}}}
 	})
@@ -154,6 +160,11 @@ func (d *Directory) setAccount(ctx context.Context, address string, c AccountCha
 	}
 	if err := c.apply(a); err != nil {
 		return err
+	}
+	if c.MustChangePassword != nil {
+		if err := d.setMustChange(ctx, a, *c.MustChangePassword); err != nil {
+			return err
+		}
 	}
 	_, err = d.propose(ctx, "set account "+a.GetAddress(), func(cmd *storepb.Command) {
 		cmd.Op = &storepb.Command_PutAccount{PutAccount: &storepb.PutAccount{Account: a}}
@@ -278,6 +289,7 @@ func accountInfo(v *state.View, a *storepb.Account) (AccountInfo, error) {
 	}
 	creds, err := v.Credentials(id)
 	for _, c := range creds {
+		info.MustChangePassword = info.MustChangePassword || access.MustChange(a, c)
 		if c.GetKind() == kindApp {
 			info.AppPasswords = append(info.AppPasswords, AppPassword{ID: c.GetId(), Label: c.GetLabel(), Created: time.UnixMilli(c.GetCreatedUnixMs())})
 		}

@@ -104,7 +104,7 @@ func (d *Directory) attemptAs(counted string, from Origin, name, password string
 		attempt.Succeeded()
 		d.cfg.Metrics.Logins.WithLabelValues("accepted").Inc()
 	case errors.Is(err, store.ErrDenied):
-		if errors.Is(err, needsAppPassword) {
+		if errors.Is(err, needsAppPassword) || errors.Is(err, mustChangePassword) {
 			attempt.Cancelled() // a phone that still has the right password must not lock its owner out
 		} else {
 			attempt.Failed()
@@ -177,6 +177,9 @@ func (d *Directory) check(ctx context.Context, address, password string, admit a
 func (l *login) admitProgram(used *storepb.Credential) (Identity, error) {
 	if l.secondFactor && used.GetKind() != kindApp {
 		return Identity{}, needsAppPassword
+	}
+	if access.MustChange(l.account, used) {
+		return Identity{}, mustChangePassword
 	}
 	return l.identity(used)
 }

@@ -77,6 +77,6 @@ func (d *Directory) replaceHash(ctx context.Context, a *storepb.Account, old *st
 	if err != nil {
 		return err
 	}
-	cred.Stamp, cred.CreatedUnixMs = old.GetStamp(), old.GetCreatedUnixMs()
+	cred.Stamp, cred.CreatedUnixMs, cred.MustChange = old.GetStamp(), old.GetCreatedUnixMs(), old.GetMustChange()
 	return d.putRehashed(ctx, a, cred)
 }

@@ -12,10 +12,10 @@ func describeMethods(s *admin.Server) {
 		{Name: "domain.list", Summary: "List the domains", Effect: admin.Reads, Who: admin.DomainAdmins},
 
 		{Name: "account.add", Summary: "Create an account", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address",
-			Logged: "name new_name quota_bytes quota_messages suspended may_send_as"},
+			Logged: "name new_name quota_bytes quota_messages suspended may_send_as must_change_password"},
 		{Name: "account.set", Summary: "Change an account", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address",
-			Logged: "new_name quota_bytes quota_messages suspended may_send_as"},
-		{Name: "account.passwd", Summary: "Set an account's password", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address"},
+			Logged: "new_name quota_bytes quota_messages suspended may_send_as must_change_password"},
+		{Name: "account.passwd", Summary: "Set an account's password", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address", Logged: "must_change_password"},
 		{Name: "account.remove", Summary: "Remove an account with its mail", Effect: admin.Changes, Who: admin.DomainAdmins, Subject: "address"},
 		{Name: "account.show", Summary: "Show an account", Effect: admin.Reads, Who: admin.DomainAdmins, Subject: "address"},
 		{Name: "account.list", Summary: "List the accounts", Effect: admin.Reads, Who: admin.DomainAdmins},

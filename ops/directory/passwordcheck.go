@@ -1,10 +1,6 @@
 package directory
 
-import (
-	"context"
-
-	"github.com/quorumail/quorumail/internal/i18n"
-)
+import "context"
 
 // CheckNewPassword reports why SetPassword would refuse a password for an account, or nil.
 func (d *Directory) CheckNewPassword(ctx context.Context, address, password string) error {
@@ -12,8 +8,7 @@ func (d *Directory) CheckNewPassword(ctx context.Context, address, password stri
 	if err != nil {
 		return err
 	}
-	if err := keptElsewhere(i18n.New("directory.password-of",
-		"the password of %s", a.GetAddress()), a.GetSource().GetDirectory()); err != nil {
+	if err := checkLocalPassword(a); err != nil {
 		return err
 	}
 	return d.newPassword(password)

@@ -28,25 +28,30 @@ func (d *Directory) newPassword(password string) error {
 // SetPassword changes an account's own password; its app passwords stay. store.ErrNotFound, store.ErrInvalid.
 func (d *Directory) SetPassword(ctx context.Context, address, password string) error {
 	a, err := d.find(ctx, address)
-	if err != nil {
-		return err
+	if err == nil {
+		_, err = d.setPassword(ctx, a, password, false)
 	}
-	if err := keptElsewhere(i18n.New("directory.password-of",
-		"the password of %s", a.GetAddress()), a.GetSource().GetDirectory()); err != nil {
-		return err
+	return err
+}
+
+// setPassword returns the credential that it has stored.
+func (d *Directory) setPassword(ctx context.Context, a *storepb.Account, password string, mustChange bool) (*storepb.Credential, error) {
+	if err := checkLocalPassword(a); err != nil {
+		return nil, err
 	}
 	if err := d.newPassword(password); err != nil {
-		return err
+		return nil, err
 	}
 	kept, err := d.kept(a.GetId(), passwordID)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	cred, err := d.secrets.credential(ctx, password, d.cfg.Now(), kept)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return d.putCredential(ctx, a, cred)
+	cred.MustChange = mustChange
+	return cred, d.putCredential(ctx, a, cred)
 }
 
 // putCredential checks the requester again. Hashing can take seconds, and an intruder who was shut

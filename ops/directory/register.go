@@ -55,6 +55,9 @@ func (d *Directory) registerAccounts(s *admin.Server) {
 		return done(d.SetAccount(ctx, r.Address, accountChange(r)))
 	})
 	admin.Handle(s, "account.passwd", func(ctx context.Context, r admin.AccountRequest) (admin.PasswordChanged, error) {
+		if r.MustChangePassword != nil && *r.MustChangePassword {
+			return admin.PasswordChanged{}, d.SetTemporaryPassword(ctx, r.Address, r.Password)
+		}
 		return admin.PasswordChanged{}, d.SetPassword(ctx, r.Address, r.Password)
 	})
 	admin.Handle(s, "account.remove", func(ctx context.Context, r admin.AccountRequest) (admin.Empty, error) {
@@ -144,13 +147,14 @@ func adminSetting(i SettingInfo) admin.Setting {
 }
 
 func accountChange(r admin.AccountRequest) AccountChange {
-	return AccountChange{Name: r.NewName, QuotaBytes: r.QuotaBytes, QuotaMessages: r.QuotaMessages, Suspended: r.Suspended, MaySendAs: r.MaySendAs}
+	return AccountChange{Name: r.NewName, QuotaBytes: r.QuotaBytes, QuotaMessages: r.QuotaMessages, Suspended: r.Suspended, MaySendAs: r.MaySendAs,
+		MustChangePassword: r.MustChangePassword}
 }
 
 func adminAccount(i AccountInfo) admin.Account {
 	return admin.Account{ID: uint64(i.ID), Address: i.Address, Name: i.Name, OnOldServer: i.OnOldServer, QuotaBytes: i.QuotaBytes, QuotaMessages: i.QuotaMessages,
 		LimitBytes: i.LimitBytes, LimitMessages: i.LimitMessages, UsedBytes: i.UsedBytes, Messages: i.UsedMessages, Suspended: i.Suspended,
-		Directory: i.Source.GetDirectory(), DirectoryState: i.Source.GetState(),
+		Directory: i.Source.GetDirectory(), DirectoryState: i.Source.GetState(), MustChangePassword: i.MustChangePassword,
 		MaySendAs: i.MaySendAs, SharedName: i.Shared, AppPasswords: each(i.AppPasswords, func(p AppPassword) admin.AppPassword { return admin.AppPassword(p) })}
 }
 

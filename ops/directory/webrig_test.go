@@ -41,7 +41,9 @@ type webSite struct {
 	mai     store.AccountID
 	client  *http.Client
 	elapsed atomic.Int64
-	told    [access.CodesGuessed + 1]atomic.Int32
+	told    [access.RecoveryAddressChanged + 1]atomic.Int32
+
+	recovery recoveryRig
 }
 
 type webNode struct {
@@ -76,6 +78,7 @@ func (s *webSite) start(key *seal.Key, tc *tls.Config) webNode {
 	sealer := &seal.Sealer{}
 	sealer.Use(key)
 	k := access.New(access.Config{Store: s.Store, Directory: d.WebAuth(), Sealer: sealer, Now: s.now, TicketKey: func() ([]byte, error) { return key.Content(), nil },
+		Passwords: d.LoginPasswords(), Recovery: s.recoveryConfig(),
 		IdleTime: func(remembered bool) time.Duration {
 			return map[bool]time.Duration{false: time.Hour, true: 200 * 24 * time.Hour}[remembered]
 		},

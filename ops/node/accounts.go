@@ -40,7 +40,7 @@ func (n *node) openDirectory() (err error) {
 		}})
 	// It uses the time of most nodes, because a wrong local clock would reject every one-time code.
 	n.access = access.New(access.Config{Store: n.replica, Directory: n.directory.WebAuth(), Sealer: &n.keys.Sealer, TicketKey: n.keys.TicketKey,
-		IdleTime: n.sessionIdleTime, Now: n.roster.Now,
+		IdleTime: n.sessionIdleTime, Now: n.roster.Now, Passwords: n.directory.LoginPasswords(), Recovery: n.passwordRecovery(),
 		Tell: func(ctx context.Context, l access.Login, e access.Event) { n.mailflow.NotifyAccessChange(ctx, l, e) }})
 	*n.accessPaths = accesspath.List{Store: n.replica, Directory: n.directory, Access: n.access, Scripts: n.scripts, Logger: n.log}
 	return nil

@@ -303,6 +303,7 @@ func (n *node) startJobs(ctx context.Context, parts *serving.Group) {
 	parts.Start(ctx, "snooze", n.runSnooze)
 	parts.Start(ctx, "spam filter", n.mailflow.RunSpamFilter)
 	parts.Start(ctx, "imported passwords", n.lists.Run)
+	parts.Start(ctx, "password reset links", n.access.SendResetLinks)
 	parts.Start(ctx, "LDAP directories", n.sources.Run)
 	parts.Start(ctx, "reports", n.mailflow.Reporter.Run)
 	parts.Start(ctx, "MTA-STS policies", n.mailflow.RunPolicyRefresh)

@@ -46,6 +46,7 @@ func (n *node) webConfig(tc *tls.Config) web.Config {
 		JMAP: n.serveJMAP, Admin: n.authority.Serve, Access: n.access, Images: images, Serves: n.ready.ServesReaders, WatchMemos: n.watchMemos,
 		MaxConnections: n.cfg.Limits.MaxConnections, PerAddress: func() int { return config.WebMaxConnectionsPerAddress.From(lookup) },
 		AllowedOrigins: func() []string { return config.WebAllowedOrigins.From(lookup) },
+		HelpContact:    func() string { return config.WebHelpContact.From(lookup) },
 		Memory:         n.memory, Metrics: n.meters.HTTPS, Logger: n.log}
 }
 

@@ -44,6 +44,8 @@ var problems = []struct {
 	{imageproxy.ErrBusy, problem{http.StatusTooManyRequests, "tooMany", ""}},
 	{imageproxy.ErrNoImage, problem{http.StatusUnprocessableEntity, "noImage", ""}}, // not 502, which says that the node is at fault
 	{access.ErrExpired, problem{http.StatusUnauthorized, "expired", ""}},
+	{access.ErrSamePassword, problem{http.StatusBadRequest, "samePassword", ""}},
+	{access.ErrRecoveryUnavailable, problem{http.StatusForbidden, "forbidden", "password recovery is turned off"}},
 	{access.ErrCodesBarred, problem{http.StatusTooManyRequests, "codesBarred", ""}},
 	{access.ErrUpgrading, problem{http.StatusConflict, "upgrading", "the cluster is being upgraded: try again after quorumail upgrade finish"}}, // not 503: no other node would do better
 	{store.ErrDenied, problem{http.StatusUnauthorized, "denied", "wrong credentials, or the session has ended"}},

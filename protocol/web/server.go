@@ -37,6 +37,9 @@ type Config struct {
 	// Basic or Bearer authentication. Nil: none.
 	AllowedOrigins func() []string
 
+	// HelpContact returns whom users should ask when they cannot log in. Nil or "": the default text.
+	HelpContact func() string
+
 	// Serves tells whether the node can answer for the cluster now.
 	Serves func() bool
 	// WatchMemos signals each change to the memos of an account, among them its sessions, until stop is called.
@@ -78,6 +81,10 @@ func (s *Server) routes() http.Handler {
 	mux.Handle("POST /auth/code", s.api("auth", s.loginStep(s.byCode)))
 	mux.Handle("POST /auth/passkey/begin", s.api("auth", s.beginPasskey))
 	mux.Handle("POST /auth/passkey/finish", s.api("auth", s.loginStep(s.byPasskey)))
+	mux.Handle("POST /auth/password", s.api("auth", s.loginStep(s.byNewPassword)))
+	mux.Handle("POST /auth/reset/request", s.api("auth", s.requestReset))
+	mux.Handle("POST /auth/reset/open", s.api("auth", s.loginStep(s.byResetLink)))
+	mux.Handle("POST /auth/help", s.api("auth", s.serveLoginHelp))
 	mux.Handle("POST /auth/logout", s.api("auth", s.logOut))
 	mux.Handle("POST /proxy/image", s.api("image", s.serveImage))
 	mux.Handle("/.well-known/jmap", s.api("jmap", s.serveJMAP))

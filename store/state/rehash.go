@@ -39,3 +39,10 @@ func hasAddedVerifiers(c *storepb.Command) bool {
 	return put.GetRehash() && put.GetCredential().GetStamp() == "" || several(put.GetCredential()) ||
 		slices.ContainsFunc(c.GetPutAccount().GetCredentials(), several)
 }
+
+// hasTemporaryPassword reports whether a command stores a password that must be changed at the next
+// login. Older nodes would accept it like any other.
+func hasTemporaryPassword(c *storepb.Command) bool {
+	return c.GetPutCredential().GetCredential().GetMustChange() ||
+		slices.ContainsFunc(c.GetPutAccount().GetCredentials(), (*storepb.Credential).GetMustChange)
+}

@@ -26,6 +26,9 @@ func Needs(c *storepb.Command) uint32 {
 	if len(c.GetChangeMessages().GetMemos()) > 0 {
 		return store.FormatSnooze
 	}
+	if hasTemporaryPassword(c) {
+		return store.FormatPasswordReset
+	}
 	if usesRoles(c) {
 		return store.FormatRoles
 	}

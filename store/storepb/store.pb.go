@@ -7347,7 +7347,8 @@ type Credential struct {
 	Scram         string                 `protobuf:"bytes,4,opt,name=scram,proto3" json:"scram,omitempty"`
 	Label         string                 `protobuf:"bytes,5,opt,name=label,proto3" json:"label,omitempty"`
 	CreatedUnixMs int64                  `protobuf:"varint,6,opt,name=created_unix_ms,json=createdUnixMs,proto3" json:"created_unix_ms,omitempty"`
-	Stamp         string                 `protobuf:"bytes,20,opt,name=stamp,proto3" json:"stamp,omitempty"`
+	Stamp         string                 `protobuf:"bytes,20,opt,name=stamp,proto3" json:"stamp,omitempty"`                              // kind: "password" or "app"; stamp (version 8): stands for an imported password, however it is hashed
+	MustChange    bool                   `protobuf:"varint,21,opt,name=must_change,json=mustChange,proto3" json:"must_change,omitempty"` // version 9: the user must replace this password at the next login
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7429,6 +7430,13 @@ func (x *Credential) GetStamp() string {
 		return x.Stamp
 	}
 	return ""
+}
+
+func (x *Credential) GetMustChange() bool {
+	if x != nil {
+		return x.MustChange
+	}
+	return false
 }
 
 type Alias struct {
@@ -12032,7 +12040,7 @@ const file_store_proto_rawDesc = "" +
 	"\x06denied\x18\x02 \x01(\rR\x06denied\x12\x1f\n" +
 	"\vdomain_only\x18\x03 \x01(\rR\n" +
 	"domainOnly\x12!\n" +
-	"\fuser_granted\x18\x04 \x01(\rR\vuserGranted\"\xb2\x01\n" +
+	"\fuser_granted\x18\x04 \x01(\rR\vuserGranted\"\xd3\x01\n" +
 	"\n" +
 	"Credential\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
@@ -12041,7 +12049,9 @@ const file_store_proto_rawDesc = "" +
 	"\x05scram\x18\x04 \x01(\tR\x05scram\x12\x14\n" +
 	"\x05label\x18\x05 \x01(\tR\x05label\x12&\n" +
 	"\x0fcreated_unix_ms\x18\x06 \x01(\x03R\rcreatedUnixMs\x12\x14\n" +
-	"\x05stamp\x18\x14 \x01(\tR\x05stamp\"\x8b\x01\n" +
+	"\x05stamp\x18\x14 \x01(\tR\x05stamp\x12\x1f\n" +
+	"\vmust_change\x18\x15 \x01(\bR\n" +
+	"mustChange\"\x8b\x01\n" +
 	"\x05Alias\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x18\n" +
 	"\atargets\x18\x02 \x03(\tR\atargets\x12\x14\n" +

@@ -4,5 +4,7 @@
 // of the account's types as they change, and never any content. Nothing of the sending is kept: a new leader begins with all states, so news may come
 // twice and are not lost. A subscription ends when it expires, with the login that made it, and when its service says that it is gone.
 //
+// A subscription to the one type InboxDelivery, as webmail creates, gets a message only for new unread mail in the inbox (ADR 0148).
+//
 // Goroutines: Run has one for each verified subscription while this node leads, and waits for them.
 package push

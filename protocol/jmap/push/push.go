@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/quorumail/quorumail/internal/lru"
 	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
@@ -44,7 +45,8 @@ type Pusher struct {
 	creations *ratelimit.Limiter[store.AccountID]
 
 	mu     sync.Mutex
-	signer *signer // nil until it is needed; guarded by mu
+	signer *signer                   // nil until it is needed; guarded by mu
+	tokens *lru.Cache[string, token] // by the service's origin; guarded by mu
 }
 
 // New makes a Pusher.
@@ -54,7 +56,8 @@ func New(cfg Config) *Pusher {
 	}
 	cfg.Pause = cmp.Or(cfg.Pause, 2*time.Second)
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler)).With("pkg", "push")
-	p := &Pusher{cfg: cfg, creations: ratelimit.New[store.AccountID](ratelimit.Config{Rate: rate.Every(time.Minute), Burst: 30})}
+	p := &Pusher{cfg: cfg, tokens: lru.New[string, token](maxTokens),
+		creations: ratelimit.New[store.AccountID](ratelimit.Config{Rate: rate.Every(time.Minute), Burst: 30})}
 	p.subscriptions = &records.Type{Table: table(), Check: p.check,
 		Properties: append([]string{"url", "keys"}, shownProperties...), Immutable: []string{"deviceClientId", "url", "keys"},
 		Hides: func(c *jmapd.Call, record jmap.Object) bool { return record["credential"] != c.User.Credential }}

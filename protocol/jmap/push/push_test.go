@@ -52,6 +52,7 @@ type site struct {
 	rig              *jmaptest.Rig
 	posts            chan *http.Request
 	status, days     atomic.Int32
+	retryAfter       atomic.Int32 // seconds
 	follows, revoked atomic.Bool
 }
 
@@ -75,7 +76,7 @@ func newSite(t *testing.T) *site {
 }
 
 func (s *site) RoundTrip(req *http.Request) (*http.Response, error) {
-	res := &http.Response{StatusCode: int(s.status.Load()), Body: http.NoBody}
+	res := &http.Response{StatusCode: int(s.status.Load()), Body: http.NoBody, Header: http.Header{"Retry-After": {fmt.Sprint(s.retryAfter.Load())}}}
 	req.Response = res
 	s.posts <- req
 	return res, nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -16,7 +17,7 @@ import (
 )
 
 const (
-	// maxRetryPause is the longest wait for a service that fails, or asks for fewer messages.
+	// maxRetryPause is the longest wait for a service that fails without a Retry-After.
 	maxRetryPause = 15 * time.Minute
 	// quietLooks is how many looks are left out while no memo changes; what ends meanwhile is sent nothing, and only removed later.
 	quietLooks = 30
@@ -65,11 +66,12 @@ func (s *senders) look(ctx context.Context, v *state.View) (failed error) {
 	err := v.Accounts(0, func(a *storepb.Account) bool {
 		user := jmapd.User{Account: store.AccountID(a.Id), Address: a.Address}
 		all, err := s.subscriptions.All(v, user.Account)
+		own := len(devices)
 		for _, record := range all {
 			sub, _ := readSubscription(record) // it was checked as it came
 			if d := (device{sub, user}); s.ended(d) {
 				err = errors.Join(err, s.remove(ctx, user.Account, d.ID))
-			} else if d.VerificationCode != "" {
+			} else if d.VerificationCode != "" && !slices.ContainsFunc(devices[own:], d.sameBrowser) {
 				devices = append(devices, d)
 			}
 		}
@@ -106,8 +108,13 @@ func (s *senders) serveOnly(ctx context.Context, devices []device) {
 
 // serve sends a device its news. After a failure it waits, longer each time, and begins again with all states.
 func (s *senders) serve(ctx context.Context, d device) {
+	follow := s.follow
+	if d.inboxOnly() {
+		told := s.firstCursor(d)
+		follow = func(ctx context.Context, d device) (bool, error) { return s.followInbox(ctx, d, &told) }
+	}
 	for wait := s.cfg.Pause; ctx.Err() == nil; wait = min(2*wait, maxRetryPause) {
-		sent, err := s.follow(ctx, d)
+		sent, err := follow(ctx, d)
 		if errors.Is(err, errGone) && s.remove(ctx, d.user.Account, d.ID) == nil {
 			return
 		}
@@ -115,7 +122,7 @@ func (s *senders) serve(ctx context.Context, d device) {
 			wait = s.cfg.Pause
 		}
 		s.cfg.Logger.Debug("failed to send push notification", "account", d.user.Address, "err", err)
-		task.Sleep(ctx, wait)
+		task.Sleep(ctx, max(wait, pauseAskedBy(err)))
 	}
 }
 

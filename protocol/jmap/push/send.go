@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"time"
 
@@ -39,6 +38,9 @@ func (p *Pusher) send(ctx context.Context, s subscription, message any) error {
 	if s.Keys != nil {
 		req.Header.Set("Content-Encoding", "aes128gcm")
 	}
+	if s.inboxOnly() && s.VerificationCode != "" {
+		req.Header.Set("Topic", "newInbox") // RFC 8030 §5.4: a device that was offline gets only the last message
+	}
 	res, err := p.cfg.Transport.RoundTrip(req)
 	if err != nil {
 		return err
@@ -48,7 +50,7 @@ func (p *Pusher) send(ctx context.Context, s subscription, message any) error {
 	case res.StatusCode == http.StatusNotFound || res.StatusCode == http.StatusGone:
 		return errGone
 	case res.StatusCode/100 != 2:
-		return fmt.Errorf("%s returned HTTP status %d", req.URL.Host, res.StatusCode)
+		return statusError{req.URL.Host, res.StatusCode, retryAfter(res.Header, p.cfg.Now())}
 	}
 	return nil
 }

@@ -39,13 +39,37 @@ func (p *Pusher) vapid() (*signer, error) {
 	return p.signer, err
 }
 
+// tokenReuse is how long a token is sent to a service. Reuse lets the service cache its check of
+// the signature (RFC 8292), and Apple asks for at most one new token an hour.
+const tokenReuse = time.Hour
+
+// maxTokens bounds the cache of tokens, because users choose the services.
+const maxTokens = 256
+
+// token is the Authorization header for one service.
+type token struct {
+	header string
+	signed time.Time
+}
+
 // authorization is the header's value (RFC 8292 §3).
 func (p *Pusher) authorization(service *url.URL) (string, error) {
 	s, err := p.vapid()
 	if err != nil {
 		return "", err
 	}
-	token, err := jwt.NewWithClaims(jwt.SigningMethodES256, jwt.MapClaims{"aud": "https://" + strings.TrimSuffix(service.Host, ":443"),
-		"exp": p.cfg.Now().Add(12 * time.Hour).Unix(), "sub": "mailto:" + p.cfg.Contact}).SignedString(s.key)
-	return "vapid t=" + token + ", k=" + s.public, err
+	audience, now := "https://"+strings.TrimSuffix(service.Host, ":443"), p.cfg.Now()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if t, ok := p.tokens.Get(audience); ok && now.Sub(t.signed).Abs() < tokenReuse {
+		return t.header, nil
+	}
+	signed, err := jwt.NewWithClaims(jwt.SigningMethodES256, jwt.MapClaims{"aud": audience,
+		"exp": now.Add(12 * time.Hour).Unix(), "sub": "mailto:" + p.cfg.Contact}).SignedString(s.key)
+	if err != nil {
+		return "", err
+	}
+	t := token{"vapid t=" + signed + ", k=" + s.public, now}
+	p.tokens.Add(audience, t)
+	return t.header, nil
 }

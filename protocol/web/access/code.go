@@ -95,7 +95,7 @@ func (k *Keeper) byRecoveryCode(ctx context.Context, c Client, t ticket, code st
 	return step, err
 }
 
-// finish makes a session, in one command with what spend notes of the factor that was used.
+// finish concludes a login, in one command with what spend notes of the factor that was used.
 func (k *Keeper) finish(ctx context.Context, c Client, t ticket, spend func(*factors) error) (step Step, err error) {
 	err = k.change(ctx, func(v *state.View) ([]record.Change, error) {
 		f, err := factorsOf(v, t)
@@ -107,7 +107,8 @@ func (k *Keeper) finish(ctx context.Context, c Client, t ticket, spend func(*fac
 			return nil, err
 		}
 		var opened []record.Change
-		if step, opened, err = k.openSession(v, t.Login, c); err != nil {
+		t.SecondFactor = true
+		if step, opened, err = k.conclude(v, t, c); err != nil {
 			return nil, err
 		}
 		forgiven, err := k.forgiveTries(v, t.Login, f.LastStep != lastStep)

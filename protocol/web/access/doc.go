@@ -5,6 +5,9 @@
 //	password ─► Directory ─┬─ no second factor ───────────────────────────────► session
 //	                       └─ ticket ─► code, recovery code or passkey ───────► session
 //	challenge (a ticket) ─► passkey that has verified its user ───────────────► session
+//	reset link ─► second factor, if there is one ─► ticket ─► new password ───► session
+//
+// A password that must be changed leads to the step "new password" too, and never directly to a session (ADR 0149).
 //
 // Every check passes the read barrier. Sessions, tokens and second factors are memos of their account, durable on a majority when a method returns.
 // Of cookies, tokens and recovery codes only hashes are kept; the secret of an authenticator app is sealed. A session bears the stamp of the password
@@ -16,5 +19,5 @@
 //
 // # Goroutines
 //
-// None.
+// The node runs SendResetLinks, which sends the links that RequestReset has queued in memory.
 package access

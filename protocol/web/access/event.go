@@ -19,6 +19,8 @@ const (
 	FactorRemoved
 	RecoveryCodeUsed
 	CodesGuessed
+	PasswordReset
+	RecoveryAddressChanged
 )
 
 var subjects = [...]i18n.Message{
@@ -28,6 +30,9 @@ var subjects = [...]i18n.Message{
 	FactorRemoved:    i18n.New("security-event.factor-removed", "A two-factor authentication method was removed"),
 	RecoveryCodeUsed: i18n.New("security-event.recovery-code-used", "A recovery code was used to log in"),
 	CodesGuessed:     i18n.New("security-event.codes-guessed", "Someone entered your password and many wrong verification codes"),
+
+	PasswordReset:          i18n.New("security-event.password-reset", "Your password was reset with a link that was sent to your recovery address"),
+	RecoveryAddressChanged: i18n.New("security-event.recovery-address", "A new recovery address was set for your account"),
 }
 
 // Letter returns the notification in a language such as "vi", or in English if there is no

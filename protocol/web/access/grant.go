@@ -104,7 +104,7 @@ func (k *Keeper) admit(v *state.View, kind grantKind, account store.AccountID, i
 	}
 	g := row.Value
 	g.revision = row.Revision
-	l, err := owner(v, account)
+	l, err := passwordHolder(v, account)
 	switch {
 	case err != nil:
 		return Login{}, grant{}, err
@@ -150,11 +150,16 @@ func (k *Keeper) Revoke(ctx context.Context, account store.AccountID, ids ...str
 
 // deleteIf does not decode the grants, so that a damaged one can be revoked too.
 func (kind grantKind) deleteIf(v *state.View, account store.AccountID, match func(id string) bool) (changes []record.Change, err error) {
+	var ids []string
 	err = v.EachMemo(account, string(kind), nil, func(id []byte, _ *storepb.Memo) bool {
 		if match(string(id)) {
-			changes = append(changes, kind.table().Delete(account, string(id)))
+			ids, changes = append(ids, string(id)), append(changes, kind.table().Delete(account, string(id)))
 		}
 		return true
 	})
-	return changes, err
+	if err != nil || kind != sessions {
+		return changes, err
+	}
+	notes, err := noteRevoked(v, account, ids)
+	return append(changes, notes...), err
 }

@@ -8,15 +8,20 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/ratelimit"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 )
 
 // Keeper checks logins and keeps what they need. It is safe for concurrent use.
-type Keeper struct{ cfg Config }
+type Keeper struct {
+	cfg           Config
+	resetLimiter  *ratelimit.Limiter[netip.Prefix]
+	resetRequests chan string // addresses, for SendResetLinks
+}
 
-// Config is what a Keeper stands on. All of it is required.
+// Config is what a Keeper stands on. All but the last two fields are required.
 type Config struct {
 	Store     Store
 	Directory Directory
@@ -27,6 +32,9 @@ type Config struct {
 	// Tell lets the owner of an account know what has happened to it. It deals with its failures itself.
 	Tell func(context.Context, Login, Event)
 	Now  func() time.Time
+
+	Passwords Passwords // nil: an account whose password must be changed cannot log in
+	Recovery  *Recovery // nil: there is no password recovery
 }
 
 // Store is the node's copy of the state; *replica.Replica is one.
@@ -59,7 +67,9 @@ var (
 const barrierTime = 5 * time.Second
 
 // New makes a Keeper.
-func New(cfg Config) *Keeper { return &Keeper{cfg} }
+func New(cfg Config) *Keeper {
+	return &Keeper{cfg: cfg, resetLimiter: newResetLimiter(), resetRequests: make(chan string, maxWaitingResets)}
+}
 
 // view is the state as the cluster has it now. The caller closes it.
 func (k *Keeper) view(ctx context.Context) (*state.View, error) {

@@ -37,11 +37,25 @@ type Step struct {
 	Cookie  string   `json:"-"`
 	Ticket  string   `json:"ticket,omitempty"`
 	Factors []string `json:"factors,omitempty"` // "passkey", "totp", "recovery"
+
+	// NewPassword is set if the Ticket is to be brought back with a new password instead.
+	NewPassword *PasswordRules `json:"newPassword,omitempty"`
+}
+
+// PasswordRules are the requirements for a new password.
+type PasswordRules struct {
+	MinLength int `json:"minLength"`
 }
 
 // Stamp stands for a password as it is stored now, and says nothing about it. It changes even if the same password is set again,
 // but not when an imported hash is replaced by ours.
 func Stamp(c *storepb.Credential) string { return hash(cmp.Or(c.GetStamp(), c.GetArgon2())) }
+
+// MustChange reports whether c is a password that the user must replace before it gives access. The
+// flag has no effect on an account that an LDAP directory has taken over.
+func MustChange(a *storepb.Account, c *storepb.Credential) bool {
+	return c.GetMustChange() && a.GetSource() == nil
+}
 
 // LogIn is the first step of a browser's login, and without a second factor the last.
 func (k *Keeper) LogIn(ctx context.Context, c Client, user, password string) (step Step, err error) {
@@ -54,16 +68,23 @@ func (k *Keeper) LogIn(ctx context.Context, c Client, user, password string) (st
 		if err != nil {
 			return nil, err
 		}
-		if f.on() {
-			step = Step{Address: l.Address, Factors: f.kinds()}
-			step.Ticket, err = k.issue(v, ticket{For: forSecondFactor, Login: l})
+		var changes []record.Change
+		if step, changes, err = k.afterFirstFactor(v, f, ticket{Login: l}, c); step.Cookie == "" {
 			return nil, err
 		}
-		var changes []record.Change
-		step, changes, err = k.openSession(v, l, c)
 		return append(changes, f.save()), err // conflicts if two-factor authentication is being enabled
 	})
 	return step, err
+}
+
+// afterFirstFactor returns the step that follows a correct password or reset link.
+func (k *Keeper) afterFirstFactor(v *state.View, f *factors, t ticket, c Client) (Step, []record.Change, error) {
+	if !f.on() {
+		return k.conclude(v, t, c)
+	}
+	t.For = forSecondFactor
+	text, err := k.issue(v, t)
+	return Step{Address: t.Login.Address, Ticket: text, Factors: f.kinds()}, nil, err
 }
 
 // ByPassword checks what a program sent by Basic authentication.
@@ -94,18 +115,18 @@ func (k *Keeper) Check(account store.AccountID, credential string) error {
 }
 
 func checkProgram(v *state.View, l Login) error {
-	own, err := owner(v, l.Account)
+	own, err := passwordHolder(v, l.Account)
 	if err != nil {
 		return err
 	}
-	if l.Stamp == own.Stamp {
+	if own.Stamp != "" && l.Stamp == own.Stamp {
 		if on, err := HasSecondFactor(v, l.Account); err != nil || !on {
 			return err
 		}
 		return denied("the account now requires two-factor authentication")
 	}
 	credentials, err := v.Credentials(l.Account)
-	if err == nil && !slices.ContainsFunc(credentials, func(c *storepb.Credential) bool { return Stamp(c) == l.Stamp }) {
+	if err == nil && !slices.ContainsFunc(credentials, func(c *storepb.Credential) bool { return Stamp(c) == l.Stamp && !c.GetMustChange() }) {
 		return denied("the password was changed or removed")
 	}
 	return err
@@ -113,24 +134,48 @@ func checkProgram(v *state.View, l Login) error {
 
 // owner is the login that the account's own password gives now; store.ErrDenied if nobody may log in to it.
 func owner(v *state.View, id store.AccountID) (Login, error) {
-	a, err := v.Account(id)
-	if errors.Is(err, store.ErrNotFound) || a.GetSuspended() {
-		return Login{}, denied("the account is suspended or was removed")
-	}
+	a, password, err := ownPassword(v, id)
 	if err != nil {
 		return Login{}, err
 	}
+	return Login{Account: id, Address: a.GetAddress(), Stamp: Stamp(password)}, nil
+}
+
+// ownPassword returns an account and its own password, or store.ErrDenied if nobody may log in to
+// it. It returns the account in that case too, if it exists.
+func ownPassword(v *state.View, id store.AccountID) (*storepb.Account, *storepb.Credential, error) {
+	a, err := v.Account(id)
+	if errors.Is(err, store.ErrNotFound) || a.GetSuspended() {
+		return a, nil, denied("the account is suspended or was removed")
+	}
+	if err != nil {
+		return nil, nil, err
+	}
 	if a.GetSource().GetState() != "" { // such as a shared mailbox, which is not suspended
-		return Login{}, denied("the account's LDAP directory allows no login")
+		return a, nil, denied("the account's LDAP directory allows no login")
 	}
 	credentials, err := v.Credentials(id)
 	if err != nil {
-		return Login{}, err
+		return a, nil, err
 	}
 	for _, c := range credentials {
 		if c.GetKind() == "password" {
-			return Login{Account: id, Address: a.GetAddress(), Stamp: Stamp(c)}, nil
+			return a, c, nil
 		}
 	}
-	return Login{}, denied("the account has no password")
+	return a, nil, denied("the account has no password")
+}
+
+// passwordHolder is like owner, but returns no Stamp while the password must be changed. No session
+// and no login with that password matches it then.
+func passwordHolder(v *state.View, id store.AccountID) (Login, error) {
+	a, password, err := ownPassword(v, id)
+	if err != nil {
+		return Login{}, err
+	}
+	l := Login{Account: id, Address: a.GetAddress()}
+	if !MustChange(a, password) {
+		l.Stamp = Stamp(password)
+	}
+	return l, nil
 }

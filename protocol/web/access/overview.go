@@ -61,7 +61,7 @@ func (kind grantKind) grants(v *state.View, account store.AccountID) ([]Grant, e
 }
 
 func (k *Keeper) liveSessions(v *state.View, account store.AccountID) ([]Grant, error) {
-	own, err := owner(v, account)
+	own, err := passwordHolder(v, account)
 	if err != nil && !errors.Is(err, store.ErrDenied) { // a suspended account has no stamp, and so no sessions
 		return nil, err
 	}

@@ -59,7 +59,7 @@ func (k *Keeper) EndSessions(ctx context.Context, account store.AccountID, excep
 func RemoveSessions(v *state.View, op *storepb.ChangeMemos, account store.AccountID, except string) error {
 	changes, err := otherSessions(v, account, except)
 	for _, c := range changes {
-		memo, _ := c.Memo() // a deletion has nothing to encode
+		memo, _ := c.Memo() // none of these changes can fail to encode
 		op.Changes = append(op.Changes, memo)
 	}
 	return err

@@ -21,6 +21,9 @@ type ticket struct {
 	Login    Login                 `json:",omitzero"`  // who has shown the password; nobody for a login by passkey alone
 	Secret   string                `json:",omitempty"` // of an authenticator app that is being set up
 	Ceremony *webauthn.SessionData `json:",omitempty"` // with the challenge for a passkey
+
+	ResetLink    string `json:",omitempty"` // the id of the reset link that was shown in place of the password
+	SecondFactor bool   `json:",omitempty"` // a second factor was shown too
 }
 
 type purpose string
@@ -29,6 +32,7 @@ const (
 	forSecondFactor purpose = "second factor"
 	forPasskey      purpose = "passkey"
 	forNewPasskey   purpose = "new passkey"
+	forNewPassword  purpose = "new password"
 	forNewTOTP      purpose = "new totp"
 )
 

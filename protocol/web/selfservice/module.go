@@ -44,6 +44,10 @@ func (s Service) Module() jmapd.Module {
 		"RecoveryCodes/renew":  handle(s.confirmed, s.renewRecoveryCodes),
 		"Forwarding/get":       handle(inSession, s.forwarding),
 		"Forwarding/set":       handle(s.confirmed, s.setForwarding),
+
+		"RecoveryAddress/begin":  handle(s.confirmed, s.beginRecoveryAddress),
+		"RecoveryAddress/verify": handle(inSession, s.verifyRecoveryAddress),
+		"RecoveryAddress/remove": handle(inSession, s.removeRecoveryAddress),
 	}}
 }
 
@@ -97,6 +101,12 @@ func methodError(err error) error {
 		return jmap.Fail("denied", "the password or code is wrong")
 	case errors.Is(err, scripts.ErrTooManyChanges):
 		return jmap.Fail("forwardingLimit", "%v", err)
+	case errors.Is(err, access.ErrRecoveryUnavailable):
+		return jmap.Fail("forbidden", "%v", err)
+	case errors.Is(err, access.ErrRecoveryAddress):
+		return jmap.Fail("invalidAddress", "%v", err)
+	case errors.Is(err, access.ErrTooManyVerifications):
+		return jmap.Fail("verificationLimit", "%v", err)
 	case errors.Is(err, access.ErrExpired):
 		return jmap.Fail("expired", "%v", err)
 	}

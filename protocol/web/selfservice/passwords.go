@@ -26,6 +26,8 @@ type overview struct {
 	MinPasswordLength int            `json:"minPasswordLength"`
 	PasswordElsewhere bool           `json:"passwordElsewhere,omitempty"`
 	AccessPaths       []AccessPath   `json:"accessPaths"`
+
+	Recovery access.RecoveryStatus `json:"recovery"`
 }
 
 func (s Service) overview(ctx context.Context, u jmapd.User, _ *inAccount) (o overview, err error) {
@@ -35,6 +37,9 @@ func (s Service) overview(ctx context.Context, u jmapd.User, _ *inAccount) (o ov
 	}
 	if err == nil {
 		o.PasswordElsewhere, err = s.Passwords.PasswordElsewhere(ctx, u.Address)
+	}
+	if err == nil {
+		o.Recovery, err = s.Access.RecoveryStatus(ctx, u.Account)
 	}
 	if o.AccessPaths = []AccessPath{}; err == nil && s.AccessPaths != nil {
 		o.AccessPaths, err = s.AccessPaths.ForOwner(ctx, u.Account)

@@ -64,6 +64,8 @@ func TestFirstHourOfASite(t *testing.T) {
 		p.press("Log out", "Đăng xuất")
 		p.address, p.password = "nv0@"+domain, passwords[0]
 		p.typeLogin(p.password)
+		p.password = password
+		p.chooseNewPassword(password)
 		p.see("h1", p.say("not an administrator", "không phải là quản trị viên"))
 		setUpPhone(p)
 	})
@@ -174,6 +176,7 @@ func lookAfterAccount(p *page, address, first string) {
 	p.keys("j\r") // the search is still there
 	p.see("h1", address)
 	p.press("Reset password", "Đặt lại mật khẩu")
+	p.press("Must change password at next login", "Phải đổi mật khẩu ở lần đăng nhập tiếp theo") // or IMAP would refuse it
 	p.submit()
 	second := p.secret()
 	if p.getsInByIMAP(address, first) || !p.getsInByIMAP(address, second) {

@@ -16,7 +16,8 @@ function bundle() {
   try {
     esbuild(dir, 'src/main.tsx', 'src/more.ts', '--splitting', '--chunk-names=page');
     esbuild(dir, 'admin=src/admin/main.tsx');
-    return { page: read(dir, 'page.js'), more: read(dir, 'more.js'), css: read(dir, 'more.css'), admin: read(dir, 'admin.js'), adminCSS: read(dir, 'admin.css') };
+    esbuild(dir, 'src/app/worker.ts');
+    return { worker: read(dir, 'worker.js'), page: read(dir, 'page.js'), more: read(dir, 'more.js'), css: read(dir, 'more.css'), admin: read(dir, 'admin.js'), adminCSS: read(dir, 'admin.css') };
   } finally {
     rmSync(dir, { recursive: true });
   }
@@ -43,7 +44,7 @@ function licenses() {
   return shipped.map(([path, p]) => `==== ${path.replace('node_modules/', '')} ${p.version} ====\n\n${read(path, 'LICENSE')}`).join('\n');
 }
 
-const { page, more, css, admin, adminCSS } = bundle();
+const { worker, page, more, css, admin, adminCSS } = bundle();
 const scripts = {
   page: `globalThis.LABELS=[${labelsOf(page)}];\n${page}`,
   more: `LABELS.push(${labelsOf(more)});\n${more}`,
@@ -56,7 +57,9 @@ const files = {
   // The styles travel in the script, so that they cannot come from a node of another version.
   'page.js': `${notice}const BUILD=${JSON.stringify({ version, css })};\n${scripts.page}`,
   'more.js': notice + scripts.more,
-  'admin.html': read('src/index.html').replace('/page.js', '/admin.js'),
+  'worker.js': notice + worker,
+  // Only webmail is an installable app.
+  'admin.html': read('src/index.html').replace('/page.js', '/admin.js').replace(/^<link rel="(manifest|apple-touch-icon)".*\n/gm, ''),
   'admin.js': `${notice}const BUILD=${JSON.stringify({ version, css: adminCSS })};\n${scripts.admin}`,
   'licenses.txt': licenses(),
   version,

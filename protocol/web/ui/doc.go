@@ -10,6 +10,9 @@
 // The PDF viewer is a third page, pdf.html, which runs only in a sandboxed frame (pdf.go). Its
 // sources are in pdf, and ".ci/page pdf" builds it.
 //
+// App: the manifest and the files in icons make webmail installable. worker.js is a service worker
+// that only shows notifications. It handles no requests and caches nothing (ADR 0148).
+//
 // Translations: English labels are in the source, in calls of words (src/core/words.ts). The build
 // copies their translations from internal/i18n/locales/LANGUAGE/{webmail,adminui} into the script
 // that uses them, and adds the translations of server messages to admin.js. Run "make page" after

@@ -35,6 +35,7 @@ func replaceUIFile(response *http.Response) error {
 		return nil
 	}
 	file := httptest.NewRecorder()
+	file.Header()["Content-Security-Policy"] = response.Header["Content-Security-Policy"] // which the UI extends
 	ui.Handler().ServeHTTP(file, response.Request)
 	if file.Code == http.StatusNotFound {
 		return nil

@@ -54,7 +54,9 @@ type page struct {
 func eachVariant(t *testing.T, test func(p *page)) {
 	t.Run("vi-desk", func(t *testing.T) { test(newPage(t, variant{language: "vi", failover: long})) })
 	if long {
-		t.Run("en-phone", func(t *testing.T) { test(newPage(t, variant{language: "en", phone: true, failover: true, latency: smallLatency})) })
+		t.Run("en-phone", func(t *testing.T) {
+			test(newPage(t, variant{language: "en", phone: true, failover: true, latency: smallLatency}))
+		})
 	}
 }
 

@@ -72,6 +72,9 @@ var sharedCluster = sync.OnceValues(func() (*cluster, error) {
 	if err := serveEmptyDNS(also); err != nil {
 		return nil, err
 	}
+	if err := trustMockServers(dir); err != nil {
+		return nil, err
+	}
 	c.balance()
 	return c, c.start(also)
 })
@@ -111,7 +114,7 @@ func publishInDNS(t *testing.T, text string) {
 func (c *cluster) start(also string) error {
 	var progress bytes.Buffer
 	dev := exec.Command(c.bin, "dev", "--json", "--dir", c.dir, "--also", also)
-	dev.Env = append(os.Environ(), "QUORUMAIL_LOCAL_SCANNERS=rspamd="+servePingingRspamd())
+	dev.Env = append(os.Environ(), "QUORUMAIL_LOCAL_SCANNERS=rspamd="+servePingingRspamd(), "SSL_CERT_FILE="+filepath.Join(filepath.Dir(also), trustedFile))
 	dev.SysProcAttr, dev.Stderr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}, &progress
 	out, err := dev.StdoutPipe()
 	if err != nil {

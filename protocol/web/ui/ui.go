@@ -33,7 +33,10 @@ func Version() string { return version }
 // Handler serves the page's files. It belongs at the root of a site.
 func Handler() http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("GET /{$}", serveFile("text/html", built("index.html")))
+	mux.Handle("GET /{$}", allowAppFiles(serveFile("text/html", built("index.html"))))
+	mux.Handle("GET /worker.js", allowAppFiles(serveFile("text/javascript", built("worker.js"))))
+	mux.HandleFunc("GET /manifest.webmanifest", serveManifest)
+	mux.HandleFunc("GET /icons/{name}", serveIcon)
 	mux.Handle("GET /page.js", serveFile("text/javascript", built("page.js")))
 	mux.Handle("GET /more.js", serveFile("text/javascript", built("more.js")))
 	mux.Handle("GET /admin/{$}", serveFile("text/html", built("admin.html"))) // ServeMux leads /admin here

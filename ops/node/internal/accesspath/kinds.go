@@ -53,6 +53,8 @@ func kinds() []kind {
 		{name: "passkey", find: findPasskeys, end: (*List).resetFactors},
 		{name: "authenticator_app", find: findAuthenticatorApp, end: (*List).resetFactors},
 		{name: "recovery_codes", find: findRecoveryCodes, end: (*List).resetFactors},
+		{name: "recovery_address", find: findRecoveryAddress, end: (*List).removeRecoveryAddress, endedBy: Removal},
+		{name: "reset_links", find: findResetLinks, end: (*List).revokeResetLinks, endedBy: Suspension | Removal, droppedMemos: access.ResetLinkMemos},
 		{name: "forwarding", find: findForwarding, end: (*List).endForwarding, endedBy: ownerRequest},
 		{name: "script", find: findScripts, end: (*List).disableScript, endedBy: ownerRequest},
 		{name: "scheduled_mail", find: findScheduledMail, end: (*List).cancelScheduledMail, endedBy: ownerRequest},

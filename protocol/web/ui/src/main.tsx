@@ -2,6 +2,7 @@
 import './kit/tokens.css';
 import './kit/base.css';
 import { render } from 'preact';
+import { showUnreadCount } from './app/badge';
 import { installStyles, loadParts } from './core/build';
 import { loadSession } from './core/jmap';
 import { listen } from './core/push';
@@ -15,3 +16,4 @@ render(<App />, document.getElementById('app')!);
 document.addEventListener('keydown', onShortcut);
 loadSession().then(followNews).then(listen, fail);
 loadParts();
+showUnreadCount();

@@ -37,9 +37,14 @@ import { VacationBanner } from './vacation/Banner';
 import { vacationSettings } from './vacation/Vacation';
 
 // The account.
+import './login/rareForms';
+import { appSettings } from './app/AppSettings';
+import { startNotifications } from './app/notifications';
 import { forwardingSettings } from './security/Forwarding';
 import { phoneSettings } from './security/Phone';
 import { securitySettings } from './security/Security';
+
+startNotifications();
 
 export const parts: Parts = {
   // Reading.
@@ -73,6 +78,7 @@ export const parts: Parts = {
     vacationSettings,
 
     // The account.
+    appSettings,
     forwardingSettings,
     phoneSettings,
     securitySettings,

@@ -261,6 +261,7 @@ export type Account = {
   limit_messages: number;
   may_send_as?: string[];
   messages: number;
+  must_change_password?: boolean;
   name: string;
   on_old_server?: boolean;
   quota_bytes: number;
@@ -288,6 +289,7 @@ export type AccountRequest = {
   id?: string;
   label?: string;
   may_send_as?: string[];
+  must_change_password?: boolean;
   name?: string;
   new_name?: string;
   password?: string;

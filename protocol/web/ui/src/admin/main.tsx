@@ -4,6 +4,7 @@ import '../kit/base.css';
 import '../shell/shell.css';
 import { render } from 'preact';
 import { installStyles } from '../core/build';
+import '../login/rareForms';
 import { App } from './shell/App';
 import { onShortcut } from './shell/shortcuts';
 

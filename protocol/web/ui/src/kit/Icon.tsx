@@ -9,6 +9,7 @@ const paths = {
   archive: 'M3 4h18v4H3zM5 8v10a2 2 0 0 0 2 2h10a2 2 0 0 0 2-2V8M10 12h4',
   attach: 'm19 12-7 7a4.9 4.9 0 0 1-7-7l7.5-7.5a3.2 3.2 0 0 1 4.5 4.5l-7.5 7.5a1.4 1.4 0 0 1-2-2L14 8',
   back: 'M20 12H4l6-6m-6 6 6 6',
+  bell: 'M4 17h16l-2-3v-4a6 6 0 0 0-12 0v4zm6 3.5h4',
   calendar: box + 'M3 10h18M8 3v4m8-4v4',
   check: 'm5 13 4 4L19 7',
   close: 'm6 6 12 12M6 18 18 6',

@@ -6,6 +6,9 @@ export const t = words('login', {
   password: 'Password',
   remember: 'Stay logged in on this device',
   passwordChanged: 'Your password has been changed. Log in with the new password.',
+  forgot: 'Forgot password?',
+  newPassword: 'Choose a new password',
+  badLink: 'This link has expired or has already been used. Ask for a new one.',
   secondStep: 'Two-factor authentication',
   code: 'Code from your authenticator app',
   recoveryCode: 'Recovery code',
@@ -24,6 +27,7 @@ export const refusals: Record<string, string | undefined> = words('login.errors'
   tooMany: 'Too many failed attempts. Try again in a few minutes.',
   codesBarred: 'Too many incorrect codes. Use a recovery code or a passkey, or contact your administrator.',
   expired: 'This step has expired. Please start again.',
+  samePassword: 'The new password must be different from the current one.',
   upgrading:
     'The server is being upgraded. This feature will be available after the administrator runs “quorumail upgrade finish”.',
 });

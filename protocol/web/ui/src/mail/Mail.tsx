@@ -1,7 +1,6 @@
 // The list and the reading pane. Without a reading pane, the open conversation covers the list.
 import './mail.css';
 import { useEffect } from 'preact/hooks';
-import { mailboxByRole } from '../core/mailboxes';
 import { parts } from '../core/parts';
 import { phone } from '../core/preferences';
 import { go, href } from '../core/router';
@@ -23,8 +22,7 @@ export function Mail({ list }: { list: Listing }) {
   const { Reader, Splitter } = parts.value ?? {};
   const pane = panePosition.value;
   const title = titleOf(list.view);
-  const unread = mailboxByRole('inbox')?.unreadEmails;
-  useTitle(unread ? `(${unread}) ${title}` : title);
+  useTitle(title);
   const loaded = !!list.slice.value;
   useEffect(() => void (loaded && announce(`${title}: ${t.conversations(list.total)}`)), [loaded]);
   return (

@@ -17,6 +17,8 @@ export function describeKind(kind: string): [title: string, effect: string] {
     scheduled_mail: [t.scheduledMail, t.scheduledMailEnds],
     push_subscription: [t.pushSubscription, t.stopsWorking],
     imap_urls: [t.imapLinks, t.stopsWorking],
+    recovery_address: [t.recoveryEmail, t.stopsWorking],
+    reset_links: [t.resetLinks, t.stopsWorking],
     admin_token: [t.adminToken, t.stopsWorking],
   };
   return known[kind] ?? [kind, t.stopsWorking];

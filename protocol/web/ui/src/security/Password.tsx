@@ -2,9 +2,10 @@ import { useState } from 'preact/hooks';
 import { saveEverything } from '../core/build';
 import { loginNeeded } from '../core/http';
 import { call, type JmapError } from '../core/jmap';
-import { ask, Button, Checkbox, Dialog, Form, Section, TextField } from '../kit';
+import { ask, Button, Dialog, Form, Section, TextField } from '../kit';
 import { passwordChanged } from '../login/Login';
 import { t as login } from '../login/words';
+import { useNewPassword } from './newPassword';
 import type { SectionProps } from './overview';
 import { selfService, Username } from './withPassword';
 import { t } from './words';
@@ -19,13 +20,9 @@ export const Password = ({ overview, act }: SectionProps) => (
 
 function ChangeDialog({ least, close }: { least: number; close: () => void }) {
   const [current, setCurrent] = useState('');
-  const [password, setPassword] = useState('');
-  const [again, setAgain] = useState('');
-  // A Vietnamese keyboard makes "â" of "aa" both times, unseen.
-  const [shown, setShown] = useState(false);
+  const { field, fields, chosen } = useNewPassword(least);
   async function change() {
-    if ([...password].length < least) throw new Error(t.atLeast(least));
-    if (password !== again) throw new Error(t.notTheSame);
+    const password = chosen();
     await selfService('Password/confirm', { password: current });
     await saveEverything();
     passwordChanged.value = true;
@@ -39,15 +36,12 @@ function ChangeDialog({ least, close }: { least: number; close: () => void }) {
     }
     close();
   }
-  const field = { type: shown ? 'text' : 'password', required: true, spellcheck: false, autocapitalize: 'none', autocomplete: 'new-password' } as const;
   return (
     <Dialog title={t.changePassword} onClose={close}>
       <Form onSubmit={change} onCancel={close}>
         <Username />
         <TextField {...field} label={t.currentPassword} name="current" autocomplete="current-password" value={current} onValue={setCurrent} />
-        <TextField {...field} label={t.newPassword} name="new" hint={t.atLeast(least)} value={password} onValue={setPassword} />
-        <TextField {...field} label={t.repeatPassword} name="again" value={again} onValue={setAgain} />
-        <Checkbox label={t.showPasswords} value={shown} onValue={setShown} />
+        {fields}
       </Form>
     </Dialog>
   );

@@ -8,6 +8,7 @@ import { loadOverview, usage, type SectionProps } from './overview';
 import { Password } from './Password';
 import { Item } from './pieces';
 import { Programs } from './Programs';
+import { Recovery } from './Recovery';
 import { selfService } from './withPassword';
 import { t } from './words';
 import './security.css';
@@ -40,6 +41,7 @@ function Security() {
     <>
       <Password {...props} />
       <Factors {...props} />
+      <Recovery {...props} />
       <Programs {...props} kind="appPasswords" />
       <Sessions {...props} />
       <Programs {...props} kind="tokens" />

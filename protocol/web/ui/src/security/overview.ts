@@ -29,6 +29,7 @@ export interface Overview {
   recoveryCodes: number;
   minPasswordLength: number;
   passwordElsewhere?: boolean;
+  recovery?: { address?: string; available: boolean }; // older nodes do not send it
   accessPaths?: AccessPath[]; // older nodes do not send it
 }
 

@@ -17,6 +17,8 @@ export const t = words('security', {
   showPasswords: 'Show passwords',
   atLeast: 'The new password must have at least {1} characters.',
   notTheSame: 'The new passwords do not match.',
+  recoveryEmail: 'Recovery email',
+  resetLinks: 'Password reset links',
 
   factorsOff: 'Off. Turn it on to protect your mail even if your password is stolen.',
   factorsOn: 'On. Mail clients need an app password.',

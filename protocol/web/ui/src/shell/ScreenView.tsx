@@ -1,7 +1,12 @@
+import { signal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import type { Screen } from '../core/parts';
 
-export function useTitle(title: string) {
+/** The number of unread messages, which every screen of webmail shows in the tab's title. */
+export const titleCount = signal(0);
+
+export function useTitle(name: string) {
+  const title = titleCount.value ? `(${titleCount.value}) ${name}` : name;
   useEffect(() => void (document.title = `${title} – Quorumail`), [title]);
 }
 

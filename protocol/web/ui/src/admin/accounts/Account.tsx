@@ -5,6 +5,7 @@ import { ActionButton, Facts, may, read, Show, terms, useFresh, useRead } from '
 import { Access, AppPasswords, RefusedLogins } from './Access';
 import { Away } from './Away';
 import { accountActions } from './forms';
+import { mustChangeWords } from './mustChange';
 import { AccountState, Storage } from './state';
 import { t } from './words';
 
@@ -28,6 +29,7 @@ function Summary({ account }: { account: Account }) {
       <Facts of={[
         [t.fullName, account.name],
         [terms.state, <AccountState account={account} />],
+        [t.password, account.must_change_password && mustChangeWords.label],
         [t.origin, account.directory && `LDAP: ${account.directory}`],
         [t.storage, <Storage account={account} />],
         [t.messages, number(account.messages) + (account.limit_messages ? ` / ${number(account.limit_messages)}` : '')],

@@ -7,6 +7,7 @@ import { AddressFields, chosenAddress, domainChoices } from '../domains/address'
 import {
   askForm, change, changed, changeQuietly, confirm, confirmByName, listOf, may, me, refresh, showOnce, terms, TextArea, TextField, toast, verbatim, type PartBinder, type MenuItem,
 } from '../kit';
+import { mustChange, mustChangeAction, MustChangeField } from './mustChange';
 import { showRemovedShares } from './removedShares';
 import { t } from './words';
 
@@ -44,18 +45,19 @@ export async function addAccount(domain?: string) {
   const added = await askForm({
     title: t.add,
     action: common.add,
-    initial: { local: '', domain: domains[0], name: '', password: '', quota: '' },
+    initial: { local: '', domain: domains[0], name: '', password: '', mustChange: undefined as boolean | undefined, quota: '' },
     fields: field => (
       <>
         <AddressFields field={field} domains={domains} />
         <TextField label={t.fullName} autocomplete="off" {...field('name')} />
         <PasswordField field={field} />
+        <MustChangeField field={field} />
         <TextField label={t.quota} hint={t.quotaHint} inputMode="decimal" {...field('quota')} />
       </>
     ),
     async submit({ name, password, quota, ...where }) {
       const address = chosenAddress(where);
-      await change('account.add', { address, name, password: password || made, quota_bytes: quotaOf(quota, gigabyte) || undefined });
+      await change('account.add', { address, name, password: password || made, must_change_password: mustChange({ password, ...where }), quota_bytes: quotaOf(quota, gigabyte) || undefined });
       return { address, password };
     },
   });
@@ -86,10 +88,10 @@ async function newPassword(address: string) {
   const made = makePassword();
   const typed = await askForm({
     title: `${t.newPassword}: ${address}`,
-    initial: { password: '' },
-    fields: field => <>{ifOwn(address) && <p class="notice warning">{t.yourself}</p>}<PasswordField field={field} /></>,
+    initial: { password: '', mustChange: undefined as boolean | undefined },
+    fields: field => <>{ifOwn(address) && <p class="notice warning">{t.yourself}</p>}<PasswordField field={field} /><MustChangeField field={field} /></>,
     // Not by `change`: after one's own password, reading again would put the login form over the only sight of it.
-    submit: ({ password }) => changeQuietly('account.passwd', { address, password: password || made }).then(showRemovedShares).then(() => password),
+    submit: v => changeQuietly('account.passwd', { address, password: v.password || made, must_change_password: mustChange(v) }).then(showRemovedShares).then(() => v.password),
   });
   if (typed !== undefined) await handOver(address, typed ? undefined : made);
   refresh();
@@ -112,6 +114,7 @@ async function remove({ address, messages, used_bytes }: Account) {
 export const accountActions = (account: Account): MenuItem[] => [
   { label: common.edit, run: () => editAccount(account) },
   !account.directory && { label: t.newPassword, run: () => newPassword(account.address) },
+  !account.directory && mustChangeAction(account),
   { label: account.suspended ? t.unsuspend : t.suspend, run: () => toggleSuspension(account) },
   may('account.resume') && { label: t.resume, run: () => resume(account.address) },
   { label: t.trace, run: () => go('trace', account.address) },

@@ -197,6 +197,7 @@ export const fieldNames: Record<string, string> = words('admin.audit.fields', {
   may_send_as: 'Send-as addresses',
   message_id: 'Message-ID',
   moved: 'Include moved messages',
+  must_change_password: 'Must change password',
   name: 'Name',
   names: 'Accounts or domains',
   new_name: 'Full name',

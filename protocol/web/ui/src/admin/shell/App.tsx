@@ -34,7 +34,7 @@ export function App() {
         {!phone.value && <Sidebar />}
         <main tabIndex={-1}>{me.value ? <Content /> : <Outside identity={identity} />}</main>
       </div>
-      {loginNeeded.value && <Gate />}
+      {loginNeeded.value && <Gate user={me.value?.name} />}
       <Dialogs />
       <Toasts />
     </>

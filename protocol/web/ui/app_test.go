@@ -1,0 +1,184 @@
+package ui_test
+
+import (
+	"context"
+	"fmt"
+	"image/png"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/cdproto/serviceworker"
+	"github.com/chromedp/chromedp"
+
+	"github.com/quorumail/quorumail/protocol/web/ui"
+)
+
+func TestIconsHaveTheirSizes(t *testing.T) {
+	for name, size := range map[string]int{"192": 192, "512": 512, "maskable": 512, "apple": 180, "badge": 96} {
+		if image, err := png.DecodeConfig(served("/icons/"+name+".png", nil).Body); err != nil || image.Width != size || image.Height != size {
+			t.Errorf("%s is %dx%d (%v), want %d", name, image.Width, image.Height, err, size)
+		}
+	}
+}
+
+func TestHostCannotWidenThePolicy(t *testing.T) {
+	for host, want := range map[string]string{
+		"mail.example.org:8443": "img-src https://mail.example.org:8443/icons/ data:; manifest-src 'self'",
+		"*":                     "img-src data:; manifest-src 'self'",
+		"a; script-src *":       "img-src data:; manifest-src 'self'",
+	} {
+		w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/", nil)
+		r.Host = host
+		w.Header().Set("Content-Security-Policy", "img-src data:")
+		if ui.Handler().ServeHTTP(w, r); w.Header().Get("Content-Security-Policy") != want {
+			t.Errorf("host %q: %s", host, w.Header().Get("Content-Security-Policy"))
+		}
+	}
+}
+
+// useMainProfile moves the page to a tab of the browser's main profile. Its own is like a private
+// window, in which Chromium neither installs apps nor shows notifications.
+func (p *page) useMainProfile() {
+	browser, err := sharedBrowser()
+	must(p.t, err)
+	private := p.ctx
+	ctx, closeTab := chromedp.NewContext(browser)
+	p.ctx = ctx
+	p.t.Cleanup(func() {
+		if p.t.Failed() {
+			p.screenshot("main-failed")
+		}
+		p.cdp("Storage.clearDataForOrigin", object{"origin": p.cluster.url, "storageTypes": "all"})
+		closeTab()
+		p.ctx = private
+	})
+	p.emulate()
+}
+
+// shown is JavaScript for the notifications that are displayed, as sorted lines of "title|body".
+const shown = `navigator.serviceWorker.getRegistration('/').then(r => r.getNotifications()).then(all => all.map(n => n.title + '|' + n.body).sort().join('\n'))`
+
+func (p *page) seeNotifications(lines ...string) {
+	p.t.Helper()
+	var got any
+	defer func() {
+		if p.t.Failed() {
+			p.t.Logf("the notifications are %q", got)
+		}
+	}()
+	eventually(p.t, fmt.Sprintf("the notifications %q", lines), func() bool {
+		got = p.eval(shown)
+		return got == strings.Join(lines, "\n")
+	})
+}
+
+func TestInstallableAppWithNotifications(t *testing.T) {
+	eachAdminVariant(t, func(p *page) {
+		p.useMainProfile()
+		service := newPushService(p.t, p.cluster)
+		p.cdp("Page.addScriptToEvaluateOnNewDocument", object{"source": service.script() + "; navigator.setAppBadge = async n => { globalThis.badge = n }"})
+		p.cdp("Browser.grantPermissions", object{"origin": p.cluster.url, "permissions": []string{"notifications"}})
+		registration := p.watchServiceWorker()
+		push := func(message string) {
+			p.cdp("ServiceWorker.deliverPushMessage", object{"origin": p.cluster.url, "registrationId": registration(), "data": message})
+		}
+		subscriptions := func(n int) {
+			p.wait(fmt.Sprintf(`fetch('/jmap/api', {method: 'POST', headers: {'Content-Type': 'application/json'}, body: %s}).then(r => r.json()).then(r => r.methodResponses[0][1].list.length === %d)`,
+				js(js(object{"using": p.using, "methodCalls": [][3]any{{"PushSubscription/get", object{}, "0"}}})), n))
+		}
+		old := p.put("inbox", "From: an@elsewhere.test\nSubject: Old\nDate: Mon, 1 Jan 2024 10:00:00 +0000\nReceived: by x; Mon, 1 Jan 2024 10:00:00 +0000\n\nold")
+
+		p.open("settings/notifications")
+		p.wait("document.title.startsWith('(1) ') && badge === 1")
+		if found := js(p.cdp("Page.getInstallabilityErrors", object{})["installabilityErrors"]); found != "[]" {
+			p.t.Errorf("the app is not installable: %s", found)
+		}
+		p.see("button", p.say("Turn on notifications", "Bật thông báo"))
+		p.inspect("off")
+		p.press("Turn on notifications", "Bật thông báo")
+		push(service.next(p.t))
+		p.see("[role=status]", p.say("Notifications are on", "Thông báo đang bật"))
+		p.inspect("on")
+
+		p.visit("/version") // webmail is closed
+		p.put("junk", "From: spam@elsewhere.test\nSubject: Junk\n\nx")
+		p.call("Email/set", object{"update": object{old: object{"keywords/$flagged": true}}})
+		p.put("inbox", "From: =?utf-8?q?=3Cimg_src=3Dx=3E=E2=80=AE_An?= <an@elsewhere.test>\nSubject: =?utf-8?q?=3Cb=3EB=C3=A1o=0D=0A_gi=C3=A1=E2=80=AE=3C/b=3E?=\n\nGiá tháng này")
+		message := service.next(p.t)
+		push(message)
+		const hostile = "<img src=x> An|<b>Báo giá</b>"
+		p.seeNotifications(hostile)
+		push(message) // as a new leader may repeat it
+		p.put("inbox", "From: binh@elsewhere.test\n\nx")
+		push(service.next(p.t))
+		p.seeNotifications(hostile, "binh@elsewhere.test|"+p.say("(no subject)", "(không có tiêu đề)"))
+		p.wait("caches.keys().then(names => !names.length)")
+
+		p.visit("/#/settings/notifications")
+		p.see("[role=status]", p.say("Notifications are on", "Thông báo đang bật"))
+		p.clickNotification("<img src=x> An")
+		p.see(".reader-pane", "Báo")
+		p.wait("document.title.startsWith('(2) ') && badge === 2")
+
+		p.cluster.run(p.t, "account", "session", "revoke", p.address, "--all")
+		p.see(".login", "")
+		p.logInAgain()
+		push(service.next(p.t)) // the verification of the new session's subscription
+		subscriptions(1)
+		p.goTo("settings/notifications")
+		p.see("[role=status]", p.say("Notifications are on", "Thông báo đang bật"))
+		p.leaveByMenu()
+		p.wait("navigator.serviceWorker.getRegistration().then(found => !found)")
+		p.wait("indexedDB.databases().then(all => !all.some(d => d.name === 'notifications'))")
+	})
+}
+
+// watchServiceWorker returns a function that waits for the id of the service worker's registration.
+func (p *page) watchServiceWorker() func() string {
+	ctx, stop := context.WithCancel(p.ctx)
+	p.t.Cleanup(stop)
+	ids := make(chan string, 100)
+	updates := chromedp.Events(ctx, serviceworker.WorkerRegistrationUpdated)
+	go func() {
+		for update, err := range updates {
+			if err != nil {
+				return
+			}
+			for _, r := range update.Registrations {
+				if !r.IsDeleted {
+					ids <- string(r.RegistrationID)
+				}
+			}
+		}
+	}()
+	p.cdp("ServiceWorker.enable", object{})
+	var id string
+	return func() string {
+		eventually(p.t, "a service worker", func() bool {
+			for len(ids) > 0 {
+				id = <-ids
+			}
+			return id != ""
+		})
+		return id
+	}
+}
+
+// clickNotification fires the event of a click in the service worker. DevTools cannot click one.
+func (p *page) clickNotification(title string) {
+	p.t.Helper()
+	targets, err := chromedp.Targets(p.ctx)
+	must(p.t, err)
+	for _, target := range targets {
+		if target.Type != "service_worker" {
+			continue
+		}
+		session := p.cdp("Target.attachToTarget", object{"targetId": target.TargetID})["sessionId"]
+		script := fmt.Sprintf("registration.getNotifications().then(all => dispatchEvent(new NotificationEvent('notificationclick', {notification: all.find(n => n.title === %s)})))", js(title))
+		p.cdp("Target.sendMessageToTarget", object{"sessionId": session, "message": js(object{"id": 1, "method": "Runtime.evaluate", "params": object{"expression": script}})})
+		return
+	}
+	p.t.Fatal("the service worker is not running")
+}

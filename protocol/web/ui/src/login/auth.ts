@@ -1,0 +1,46 @@
+// The requests under /auth/, and the state that the parts of the login form share.
+import { signal } from '@preact/signals';
+import type { ComponentType } from 'preact';
+import { postJSON } from '../core/http';
+import { JmapError } from '../core/jmap';
+
+/** How far a login has come. Without a ticket it is complete. */
+export interface Step {
+  address?: string;
+  ticket?: string;
+  factors?: string[];
+  newPassword?: { minLength: number };
+}
+
+/** The answer of /auth/help. */
+export interface Help {
+  /** Why the browser's session has ended. */
+  ended?: string;
+  recovery?: boolean;
+  helpContact?: string;
+}
+
+export async function auth<T = Step>(path: string, body: object): Promise<T> {
+  const response = await postJSON(`/auth/${path}`, body);
+  const said = await response.json();
+  if (!response.ok) throw new JmapError({ type: said.type, description: said.detail });
+  return said;
+}
+
+/** The secret of the password reset link that the user has opened. */
+export const resetLink = signal('');
+
+export interface ForgotProps {
+  address: string;
+  help: Help;
+}
+
+export interface NewPasswordProps {
+  step: Step;
+  /** Whether the user came by a reset link. Otherwise an administrator requires the change. */
+  reset: boolean;
+  submit: (password: string, invalid: string) => Promise<void>;
+}
+
+/** The forms that few logins need. They are not in the first script: rareForms.tsx supplies them. */
+export const rareForms = signal<{ Forgot: ComponentType<ForgotProps>; NewPassword: ComponentType<NewPasswordProps> }>();
