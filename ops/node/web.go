@@ -38,7 +38,7 @@ func (n *node) httpsServer(tc *tls.Config) (serving.Server, error) {
 
 func (n *node) webConfig(tc *tls.Config) web.Config {
 	lookup := n.directory.Lookup
-	images := imageproxy.New(n.publicDialer(func() []netip.AddrPort { return config.WebImageServers.From(lookup) }))
+	images := imageproxy.New(n.imageDialer())
 	page := n.renewal.Before(n.planner.Before(n.clientSetup().Before(ui.Handler())))
 	tc = tc.Clone()
 	tc.GetConfigForClient = n.renewal.Handshake // answers ACME challenges
@@ -63,6 +63,11 @@ func (n *node) watchMemos(account store.AccountID) (changed <-chan struct{}, sto
 // publicDialer connects to servers that users or external senders name.
 func (n *node) publicDialer(exceptions func() []netip.AddrPort) public.Dialer {
 	return public.Dialer{Lookup: n.lookupHost, Dial: new(net.Dialer).DialContext, Own: n.roster.Networks, Exceptions: exceptions}
+}
+
+// imageDialer connects to the web servers that messages name.
+func (n *node) imageDialer() public.Dialer {
+	return n.publicDialer(func() []netip.AddrPort { return config.WebImageServers.From(n.directory.Lookup) })
 }
 
 // listenHTTP serves even without a quorum, which nothing on this port needs.
@@ -119,6 +124,7 @@ func (n *node) openJMAP() (err error) {
 		contacts.FileModule(),
 		invitations.Module(),
 		labels.Module(),
+		n.mailCheck(book).Module(),
 		n.selfService().Module(),
 		filters.Scripts(n.scripts, n.accessPaths.MayForward),
 		filters.Vacation(n.scripts),
@@ -126,6 +132,7 @@ func (n *node) openJMAP() (err error) {
 		n.mailflow.Senders().Module(),
 		quota.Module(),
 		n.submissions.Module(),
+		n.submissions.MDNModule(),
 	}
 	modules = append(modules, mail.Modules(mail.Config{Store: n.replica, Texts: n.texts, Memory: n.memory, SortKeys: n.sortKeys,
 		MayShare: n.accessPaths.MayShare, AnnounceShare: n.mailflow.AnnounceShare})...)

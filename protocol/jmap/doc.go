@@ -17,6 +17,7 @@ const (
 	Sieve      = "urn:ietf:params:jmap:sieve"
 	VAPID      = "urn:ietf:params:jmap:webpush-vapid"
 	Contacts   = "urn:ietf:params:jmap:contacts"
+	MDN        = "urn:ietf:params:jmap:mdn"
 	// Own is what the mail page needs and no standard has (RFC 8620 §1.8).
 	Own = "https://github.com/quorumail/quorumail/jmap"
 )

@@ -53,6 +53,8 @@ type Letter struct {
 	Memo *storepb.MemoChange
 	// MoreMemos are changed with it in the same way.
 	MoreMemos []*storepb.MemoChange
+	// Attachment may be nil.
+	Attachment *Attachment
 }
 
 // Localized returns a Letter.Text that translates subject and body from the catalogue.
@@ -86,15 +88,19 @@ func (s *Sender) Send(ctx context.Context, l Letter) error {
 		}
 		op.Origin.Recipients = append(op.Origin.Recipients, to.Address)
 	}
-	_, err := s.Store.AddMessage(ctx, op, func(w io.Writer) error { return s.Write(w, l.Text, op.Origin.Recipients, op.QueueId) })
+	_, err := s.Store.AddMessage(ctx, op, func(w io.Writer) error { return s.write(w, l, op.Origin.Recipients, op.QueueId) })
 	return err
 }
 
 // Write writes a letter, for a caller that delivers it by itself.
 func (s *Sender) Write(w io.Writer, text func(dsn.Language) (subject, body string), to []string, queueID string) error {
+	return s.write(w, Letter{Text: text}, to, queueID)
+}
+
+func (s *Sender) write(w io.Writer, l Letter, to []string, queueID string) error {
 	var subjects, bodies []string
 	for _, language := range s.Languages() {
-		subject, body := text(language)
+		subject, body := l.Text(language)
 		subjects, bodies = append(subjects, subject), append(bodies, body)
 	}
 	_, err := fmt.Fprintf(w, "Return-Path: <>\r\nFrom: <%s>\r\nTo: <%s>\r\nSubject: %s\r\nDate: %s\r\nMessage-ID: <%s@%s>\r\nAuto-Submitted: auto-generated\r\n"+
@@ -102,7 +108,7 @@ func (s *Sender) Write(w io.Writer, text func(dsn.Language) (subject, body strin
 	if err != nil {
 		return err
 	}
-	return WriteText(w, strings.Join(bodies, "\n----------\n\n"))
+	return writeBody(w, strings.Join(bodies, "\n----------\n\n"), l.Attachment)
 }
 
 // sender returns the From address for a list of recipients. The first local one decides.

@@ -3,7 +3,6 @@ package colleagues
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -64,8 +63,7 @@ func (b *Book) organization(scope string) *Organization {
 	if scope == "" {
 		return NewOrganization(b.domains, b.domains, b.entries)
 	}
-	hidden := func(e Entry) bool { return smtp.DomainOf(e.Email) != scope }
-	return NewOrganization([]string{scope}, b.domains, slices.DeleteFunc(slices.Clone(b.entries), hidden))
+	return NewOrganization([]string{scope}, b.domains, b.entries)
 }
 
 func (b *Book) read() error {

@@ -29,6 +29,12 @@ func nameKey(words []string) string { return strings.Join(slices.Sorted(slices.V
 // SameName reports whether two display names look like the name of one person.
 func SameName(a, b string) bool { return nameKey(nameWords(a)) == nameKey(nameWords(b)) }
 
+// IsNamesake reports whether the site has an account with this address and name, in any domain. A
+// company with several domains often gives a person an account in each.
+func (o *Organization) IsNamesake(name, address string) bool {
+	return slices.ContainsFunc(o.site, func(e Entry) bool { return strings.EqualFold(e.Email, address) && SameName(e.Name, name) })
+}
+
 // NamedBy returns the entry whose name a display name shows: in any order of words, with a title or
 // a remark, or in look-alike letters. A display name that contains an address of the organization
 // names that address.

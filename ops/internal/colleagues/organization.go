@@ -33,6 +33,7 @@ type Organization struct {
 	domains   []string // in ASCII
 	hosted    []string // all domains of the site, in ASCII
 	entries   []listed // sorted by name
+	site      []Entry  // all entries of the site; shared with other organizations
 	byAddress map[string]Entry
 	byName    map[string]Entry // by nameKey; one of several namesakes
 }
@@ -42,10 +43,10 @@ type listed struct {
 	words string // of the name and the local part, each after a space
 }
 
-// NewOrganization returns the organization with the given domains and entries, on a site that hosts
-// the domains in hosted.
+// NewOrganization returns the organization with the given domains, on a site with the domains in
+// hosted and the given entries.
 func NewOrganization(domains, hosted []string, entries []Entry) *Organization {
-	o := &Organization{byAddress: map[string]Entry{}, byName: map[string]Entry{}}
+	o := &Organization{site: entries, byAddress: map[string]Entry{}, byName: map[string]Entry{}}
 	for _, domain := range domains {
 		o.domains = append(o.domains, DomainOf(domain))
 	}
@@ -53,6 +54,9 @@ func NewOrganization(domains, hosted []string, entries []Entry) *Organization {
 		o.hosted = append(o.hosted, DomainOf(domain))
 	}
 	for _, e := range entries {
+		if !slices.Contains(domains, smtp.DomainOf(e.Email)) {
+			continue
+		}
 		local := strings.TrimSuffix(e.Email, smtp.DomainOf(e.Email))
 		o.entries = append(o.entries, listed{e, searchWords(e.Name + " " + local)})
 		o.byAddress[e.Email] = e

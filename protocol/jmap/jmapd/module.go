@@ -25,6 +25,8 @@ type Module struct {
 
 	// Shows tells whether the user may read a stored message in Call.Account, and so download it and its parts.
 	Shows func(context.Context, *Call, store.EmailID) (bool, error)
+	// Keywords lists the keywords of an email in Call.Account.
+	Keywords func(context.Context, *Call, store.EmailID) ([]string, error)
 	// Blob gives the content of a blob whose id is no jmap.BlobID; store.ErrNotFound if it is not the module's.
 	Blob func(ctx context.Context, c *Call, id string) ([]byte, error)
 	// Referrers lists, by the name of a type, its records that refer to a blob (RFC 9404 §4.3).

@@ -24,6 +24,18 @@ func (s *service) shows(_ context.Context, c *jmapd.Call, id store.EmailID) (boo
 	return e != nil, err
 }
 
+func (s *service) keywords(_ context.Context, c *jmapd.Call, id store.EmailID) ([]string, error) {
+	a, err := s.open(c, c.Account)
+	if err != nil {
+		return nil, err
+	}
+	defer a.close()
+	if e := a.Email(id); e != nil {
+		return a.Keywords(e), nil
+	}
+	return nil, nil
+}
+
 type referrer = func(ctx context.Context, c *jmapd.Call, blobID string) ([]string, error)
 
 // referrers answer Blob/lookup (RFC 9404 §4.3).

@@ -70,6 +70,7 @@ func newService(cfg Config) *service {
 
 func (s *service) module() jmapd.Module {
 	return jmapd.Module{Capability: jmap.Mail, Shared: true, ForAccount: limits, States: states, Accounts: sharedAccounts, Shows: s.shows, Referrers: s.referrers(),
+		Keywords: s.keywords,
 		Methods: map[string]jmapd.Method{
 			"Mailbox/get":          method(s, (*account).getMailboxes),
 			"Mailbox/changes":      method(s, (*account).mailboxChanges),

@@ -66,17 +66,23 @@ func (f *Findings) note() string {
 	return note
 }
 
+// Parts of remarks that Outcome looks for in stored messages, so they must not change.
+const (
+	sealedRemark = "sealed by trusted forwarder "
+	policyRemark = " is "
+)
+
 // remark is what a person needs to know besides DMARC's result; "": nothing.
 func (f *Findings) remark() string {
 	switch {
 	case f.Forwarder != "":
-		return "sealed by trusted forwarder " + f.Forwarder
+		return sealedRemark + f.Forwarder
 	case f.DMARC.Value == "permerror":
 		return f.Unclear
 	case f.Impostor:
 		return "unauthenticated use of a local domain"
 	case f.DMARC.Value == "fail":
-		return "the policy of " + f.DMARC.Domain + " is " + string(f.DMARC.Policy)
+		return "the policy of " + f.DMARC.Domain + policyRemark + string(f.DMARC.Policy)
 	}
 	return ""
 }
@@ -139,4 +145,35 @@ func proves(value, domain string) bool {
 		}
 	}
 	return false
+}
+
+// Outcome is one method's part of an Authentication-Results field, in lower case.
+type Outcome struct {
+	Method, Value string            // such as "dkim" and "pass"
+	Properties    map[string]string // such as "header.d" and "reason"
+}
+
+// ParseResults returns the outcomes in the value of an Authentication-Results field, in their order.
+func ParseResults(value string) (outcomes []Outcome) {
+	for _, words := range clauses(value)[1:] {
+		if len(words) == 0 {
+			continue
+		}
+		o := Outcome{Properties: map[string]string{}}
+		o.Method, o.Value, _ = strings.Cut(words[0], "=")
+		for _, word := range words[1:] {
+			name, value, _ := strings.Cut(word, "=")
+			o.Properties[name] = value
+		}
+		outcomes = append(outcomes, o)
+	}
+	return outcomes
+}
+
+// Forwarded reports whether a DMARC outcome of this site says that a trusted forwarder vouched for the message.
+func (o Outcome) Forwarded() bool { return strings.HasPrefix(o.Properties["reason"], sealedRemark) }
+
+// Tolerated reports whether a DMARC outcome of this site says that the domain's policy is "none".
+func (o Outcome) Tolerated() bool {
+	return strings.HasSuffix(o.Properties["reason"], policyRemark+"none")
 }

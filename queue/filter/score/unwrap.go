@@ -3,6 +3,7 @@ package score
 import (
 	"bytes"
 	"net/url"
+	"slices"
 	"strings"
 )
 
@@ -135,3 +136,10 @@ func unescape(text string) string {
 	}
 	return text
 }
+
+// LinkHost returns the host that a link finally opens, behind the wrappers of mail gateways, or "" if
+// the text is not a web address. hasUser reports a link such as https://bank.example@evil.example.
+func LinkHost(address string) (host string, hasUser bool) { return destinationOf(address) }
+
+// IsMailboxProvider reports whether anybody can get an address in a domain.
+func IsMailboxProvider(domain string) bool { return slices.Contains(freemail, domain) }

@@ -3,6 +3,7 @@ package senders
 import (
 	"context"
 	"encoding/hex"
+	"slices"
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
@@ -23,9 +24,10 @@ type Service struct {
 // Module returns the JMAP methods of the type SenderDecision, which has no push.
 func (s Service) Module() jmapd.Module {
 	return jmapd.Module{Capability: jmap.Own, Methods: map[string]jmapd.Method{
-		"SenderDecision/list":   jmapd.Handle(s.list),
-		"SenderDecision/add":    jmapd.Handle(s.add),
-		"SenderDecision/remove": jmapd.Handle(s.remove),
+		"SenderDecision/list":    jmapd.Handle(s.list),
+		"SenderDecision/add":     jmapd.Handle(s.add),
+		"SenderDecision/remove":  jmapd.Handle(s.remove),
+		"SenderDecision/restore": jmapd.Handle(s.restore),
 	}}
 }
 
@@ -95,6 +97,36 @@ func (s Service) add(ctx context.Context, c *jmapd.Call, args *addArgs) (struct{
 	}
 	_, err := record.Transact(ctx, s.Store, func(v *state.View) ([]record.Change, error) {
 		return Report(v, c.User.Account, Sender{a, Verified}, false, args.Choice == Block)
+	})
+	return struct{}{}, err
+}
+
+type restoreArgs struct {
+	AccountID  string `json:"accountId"`
+	Address    string `json:"address"`
+	Verified   Choice `json:"verified"`
+	Unverified Choice `json:"unverified"`
+}
+
+// restore sets both choices about an external address, as list returned them, to undo a change.
+// With two empty choices it removes the decision.
+func (s Service) restore(ctx context.Context, c *jmapd.Call, args *restoreArgs) (struct{}, error) {
+	a, valid := parseAddress(args.Address)
+	choices := []Choice{"", Allow, Block}
+	switch {
+	case !valid || s.IsLocal(a):
+		return struct{}{}, jmap.Fail("invalidEmail", "%.100q is not an external email address", args.Address)
+	case !slices.Contains(choices, args.Verified) || !slices.Contains(choices, args.Unverified):
+		return struct{}{}, jmap.Fail("invalidArguments", `each choice must be "allow", "block" or ""`)
+	}
+	_, err := record.Transact(ctx, s.Store, func(v *state.View) ([]record.Change, error) {
+		key := KeyOf(a)
+		row, err := decisions.Get(v, c.User.Account, string(key[:]))
+		if err != nil {
+			return nil, err
+		}
+		row.Value = Decision{Address: a.Canonical(), Verified: args.Verified, Unverified: args.Unverified}
+		return save(v, c.User.Account, key, row)
 	})
 	return struct{}{}, err
 }
