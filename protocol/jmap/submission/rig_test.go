@@ -58,7 +58,7 @@ func (s *site) node() *jmaptest.Client {
 		NewSummarizer: func() smtpd.Summarizer { return summarizer{mime.NewSummarizer()} }, Limits: smtpd.Limits{Counts: smtpd.Counts{MessageBytes: 9000}}}))
 	s.service = New(Config{Store: s.Store, SMTP: server, MaySendAs: s.MaySendAs, Now: func() time.Time { return time.Now().Add(s.ahead) },
 		Logger: slog.New(slog.NewTextHandler(s.t.Output(), nil))})
-	return s.Serve(mail.Module(mail.Config{Store: s.Store}), s.service.Module()).Client("an@x.vn")
+	return s.Serve(mail.Module(mail.Config{Store: s.Store}), s.service.Module(), s.service.MDNModule()).Client("an@x.vn")
 }
 
 type summarizer struct{ *mime.Summarizer }

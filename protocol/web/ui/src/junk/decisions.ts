@@ -1,5 +1,7 @@
 // The user's decisions about senders: see package queue/filter/senders.
 import { call } from '../core/jmap';
+import { mailboxById } from '../core/mailboxes';
+import type { EmailState } from '../core/types';
 
 export type Choice = 'allow' | 'block';
 
@@ -15,3 +17,6 @@ export interface Decision {
 /** Lists the decisions, newest first: all of them, or the one about `address`. */
 export const listDecisions = async (address?: string) =>
   (await call<{ list: Decision[] }>('SenderDecision/list', { address })).list;
+
+export const isInJunk = (email: EmailState) =>
+  Object.keys(email.mailboxIds).some(id => mailboxById(id)?.role === 'junk');

@@ -72,7 +72,7 @@ export function movePatch(email: EmailState, fromId: string | undefined, to: Mai
   const from = fromId ? [fromId] : Object.keys(email.mailboxIds);
   const patch: Patch = { ...Object.fromEntries(from.map(id => [`mailboxIds/${id}`, null])), [`mailboxIds/${to.id}`]: true };
   if (to.role === 'junk') return { ...patch, 'keywords/$junk': true, 'keywords/$notjunk': null };
-  if (to.role !== 'trash' && from.some(id => mailboxById(id)?.role === 'junk')) return { ...patch, 'keywords/$junk': null, 'keywords/$notjunk': true };
+  if (to.role !== 'trash' && from.some(id => mailboxById(id)?.role === 'junk')) return { ...patch, 'keywords/$junk': null, 'keywords/$phishing': null, 'keywords/$notjunk': true };
   return patch;
 }
 

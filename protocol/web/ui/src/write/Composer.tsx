@@ -5,6 +5,7 @@ import { phone, remembered } from '../core/preferences';
 import { route } from '../core/router';
 import { Button, IconButton, Menu } from '../kit';
 import { focusOrigin, takeKeys } from '../kit/typeAhead';
+import { receiptMenuItem } from '../receipts/request';
 import { Attachments, FilePicker } from './Attachments';
 import { Body, togglePlain } from './Body';
 import { discard, drafts, focusRequests, front, inline, saveAndClose, watchDrafts } from './desk';
@@ -93,7 +94,7 @@ function Window({ draft, isInline }: { draft: Draft; isInline: boolean }) {
         <ScheduleButton draft={draft} />
         <FilePicker name="files" icon="attach" label={t.attach} onFiles={attach} />
         <span class="grow clip muted"><span role="status">{busy && t[busy]}</span>{!draft.unsaved.value && !busy && draft.emailId && t.saved}</span>
-        {!busy && <Menu label={t.options} items={[{ label: draft.content.value.plain ? t.toHTML : t.toPlain, run: () => togglePlain(draft) }]} />}
+        {!busy && <Menu label={t.options} items={[{ label: draft.content.value.plain ? t.toHTML : t.toPlain, run: () => togglePlain(draft) }, receiptMenuItem(draft)]} />}
         <IconButton icon="trash" label={t.discard} disabled={!!busy} onClick={() => discard(draft)} />
         {isInline && <IconButton icon={{ path: 'M14 4h6v6m0-6-9 9M10 6H5v13h13v-5' }} label={t.popOut} onClick={popOut} />}
         {isInline && <IconButton icon="close" label={t.saveAndClose} onClick={() => saveAndClose(draft)} />}

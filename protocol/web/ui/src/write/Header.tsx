@@ -3,6 +3,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { fullAddress } from '../core/format';
 import { delegationOf, identities } from '../identities/identities';
 import { Button } from '../kit';
+import { ReceiptRequested } from '../receipts/request';
 import { AnsweredWarning } from '../sharing/Answered';
 import { t as sharingWords } from '../sharing/words';
 import { addressesIn, type AddressField } from './content';
@@ -44,6 +45,7 @@ export function Header({ draft }: { draft: Draft }) {
         <input id="composer-subject" name="subject" class="grow" autocomplete="off" spellcheck maxLength={900} value={content.subject}
           onInput={event => draft.change({ subject: event.currentTarget.value })} />
       </div>
+      <ReceiptRequested draft={draft} />
     </div>
   );
 }

@@ -5,6 +5,7 @@ import { batch, get, ref, sharedAccounts } from '../core/jmap';
 import type { Writing } from '../core/parts';
 import type { Address, BodyPart, Email, GetResult } from '../core/types';
 import { delegationOf, identityFor, identityOf, loadIdentities, senderIdentity, sharedIdentity, type Identity } from '../identities/identities';
+import { requestsReceipt } from '../receipts/request';
 import { distinct, formatAddress, parseMailto, sameAddress } from './addresses';
 import { clean, cleanQuote, ownClasses } from './clean';
 import { blank, cidOf, ownImages, type Attachment, type Content } from './content';
@@ -121,6 +122,7 @@ async function reopened(email: Email): Promise<Content> {
   return {
     ...content, to, cc, bcc, plain, body, messageId: email.messageId?.find(isId) ?? content.messageId, subject: email.subject ?? '', replyTo: email.replyTo,
     inReplyTo: email.inReplyTo, references: email.references, files: filesOf(email, holder.innerHTML), ...(await originOfDraft(email)),
+    receipt: await requestsReceipt(email),
   };
 }
 

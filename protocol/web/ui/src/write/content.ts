@@ -21,6 +21,8 @@ export interface Content extends Record<AddressField, Address[]> {
   plain: boolean;
   body: string;
   files: Attachment[];
+  /** Whether a read receipt is requested. */
+  receipt?: boolean;
   inReplyTo?: string[] | null;
   references?: string[] | null;
   /** The email that gets a keyword when this one is sent, unless it has that already. */
@@ -40,6 +42,8 @@ export interface Attachment {
   /** Missing for as long as the server does not have the file. */
   blobId?: string;
 }
+
+export const receiptProperty = 'header:Disposition-Notification-To:asAddresses';
 
 export const newMessageId = (from: Address) => `${crypto.randomUUID()}@${/@([\w.-]+)$/.exec(from.email)?.[1] ?? location.hostname}`;
 
@@ -71,7 +75,8 @@ export function emailHeader(content: Content, date = new Date()) {
   const { messageId, from, replyTo, subject, inReplyTo, references } = content;
   // The server would add Sender too, but without the name.
   const sender = delegationOf(from)?.onBehalf ? [identityFor([])].map(({ name, email }) => ({ name: name || null, email })) : null;
-  const lists = [...addressFields.map(field => [field, addressesIn(content, field)] as const), ...Object.entries({ sender, replyTo, inReplyTo, references })];
+  const receiptTo = content.receipt ? [from] : null;
+  const lists = [...addressFields.map(field => [field, addressesIn(content, field)] as const), ...Object.entries({ sender, replyTo, inReplyTo, references, [receiptProperty]: receiptTo })];
   const filled = Object.fromEntries(lists.filter(([, list]) => list?.length));
   return { ...filled, messageId: [messageId], from: [from], subject: subject.normalize(), sentAt: localTime(date) };
 }
