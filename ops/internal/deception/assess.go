@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/ops/internal/colleagues"
 	"github.com/quorumail/quorumail/protocol/jmap/email"
 	"github.com/quorumail/quorumail/protocol/mime"
@@ -118,7 +117,12 @@ func Assess(m *Message, r Reader) Assessment {
 }
 
 func (x *assessor) warn(kind Kind, level Level, actual, claimed string) {
-	x.Warnings = append(x.Warnings, Warning{kind, level, plaintext.Truncate(actual, maxShownBytes), plaintext.Truncate(claimed, maxShownBytes)})
+	x.Warnings = append(x.Warnings, Warning{kind, level, tail(actual), tail(claimed)})
+}
+
+// tail bounds an address or a host. It keeps the end, which says whose it is.
+func tail(text string) string {
+	return strings.ToValidUTF8(text[max(0, len(text)-maxShownBytes):], "")
 }
 
 // mailboxes reads the last field of a name, because that is the one that JMAP returns (RFC 8621 §4.1.3).

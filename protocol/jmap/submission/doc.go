@@ -12,5 +12,8 @@
 //
 // Neither release nor delivery needs this package: the queue does both. Records follow it, before each read and from time to time for push.
 //
+// MDN/send (RFC 9007) passes the same Submit. Its command also writes a record of the answered email, so a
+// receipt is sent once even if the node dies before the implicit Email/set has set $mdnsent.
+//
 // Goroutines: Run is one, and starts none.
 package submission

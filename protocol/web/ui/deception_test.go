@@ -40,7 +40,7 @@ func TestDeceptionAndReceipts(t *testing.T) {
 	eachVariant(t, func(p *page) {
 		name := p.say("Vương Thị Xuyến Khuê Tú Uyên", "Quách Xuân Khuê Tú Uyên")
 		colleague := p.newColleague(name)
-		p.cluster.run(p.t, "admin", "add", colleague.address, "--domain", "example.test")
+		p.cluster.run(p.t, "role", "set", colleague.address, "--domain", "example.test")
 		p.t.Cleanup(func() { p.cluster.run(p.t, "account", "remove", colleague.address, "--yes") })
 		p.openToWrite("", 0)
 		p.step("forged Reply-To", func() { answerForgedReplyTo(p, name, colleague) })
@@ -79,6 +79,7 @@ func answerForgedReplyTo(p *page, name string, colleague *account) {
 	p.insert("khue uyen")
 	p.see("[role=option]:first-child", colleague.address)
 	p.see("[role=option]:last-child", outside)
+	p.see("[role=option]:last-child .badge", p.say("External", "Bên ngoài"))
 	p.gone("[role=option]:last-child", name)
 	p.inspect("suggestions")
 	p.keys("\r")

@@ -1,8 +1,8 @@
 // The tag beside a sender, and the banner above a suspicious message.
 import './deception.css';
-import { visible } from '../core/format';
 import type { EmailSummary } from '../core/types';
 import { Button, Icon } from '../kit';
+import { shortened } from '../write/addresses';
 import { banners, type Check, isOwnCopy, type Warning } from './check';
 import { t } from './words';
 
@@ -58,15 +58,9 @@ export function Explanation({ warning }: { warning: Warning }) {
   );
 }
 
-const maxQuoted = 64;
-
-/** An address or a host that a sender chose. A long one keeps its end, which says whose it is. */
-export function Quoted({ text }: { text: string }) {
-  const letters = [...visible(text)];
-  const shown = letters.length > maxQuoted ? [...letters.slice(0, 16), '…', ...letters.slice(16 - maxQuoted)] : letters;
-  return (
-    <bdi class="quoted" dir="ltr">
-      {shown.join('')}
-    </bdi>
-  );
-}
+/** An address or a host that a sender chose. */
+export const Quoted = ({ text }: { text: string }) => (
+  <bdi class="quoted" dir="ltr">
+    {shortened(text)}
+  </bdi>
+);

@@ -1,8 +1,8 @@
 // "Block sender" in the menu of a message.
-import { visible } from '../core/format';
 import { call, JmapError } from '../core/jmap';
 import { common } from '../core/words';
 import { fail, toast } from '../kit';
+import { shortened } from '../write/addresses';
 import { listDecisions } from './decisions';
 import { t } from './words';
 
@@ -13,5 +13,5 @@ export async function blockSender(address: string) {
   });
   const earlier = { address, verified: before?.verified ?? '', unverified: before?.unverified ?? '' };
   const undo = () => call('SenderDecision/restore', earlier).then(() => toast(t.blockUndone), fail);
-  toast(t.nowBlocked(visible(address)), { action: { label: common.undo, run: undo } });
+  toast(t.nowBlocked(shortened(address)), { action: { label: common.undo, run: undo } });
 }

@@ -1,7 +1,7 @@
 // One message of a conversation.
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { forwardItem } from '../attachments/forward';
-import { longDate, nameOf, shortDate, visible } from '../core/format';
+import { longDate, nameOf, shortDate } from '../core/format';
 import { ownerOf } from '../core/ids';
 import { loadEmail } from '../core/jmap';
 import { mailboxByRole } from '../core/mailboxes';
@@ -30,6 +30,7 @@ import { isOwn, type View } from '../mail/view';
 import { t as mailWords } from '../mail/words';
 import { ReceiptRequest, ReceivedReceipt, withoutReport } from '../receipts/Receipts';
 import { AnsweredNotice } from '../sharing/Answered';
+import { shortened } from '../write/addresses';
 import { Attachments } from './Attachments';
 import { Body } from './Body';
 import { Header } from './Header';
@@ -65,11 +66,12 @@ export function Message(props: Props) {
           <span class="grow message-sender">
             <span class="row">
               <b class="clip">{nameOf(sender)}</b>
-              {check && <SenderTag email={summary} check={check} />}
               {draft ? <span class="draft-mark">{mailWords.draft}</span> : !summary.mailboxIds[view.mailboxId ?? ''] && <FolderBadge email={summary} />}
               <time class="muted" dateTime={summary.receivedAt} title={longDate(summary.receivedAt)}>{shortDate(summary.receivedAt)}</time>
             </span>
-            <span class={open ? 'muted' : 'muted clip'}>{open ? visible(sender?.email ?? '') : summary.preview}</span>
+            <span class={open ? 'muted' : 'muted clip'}>
+              {open ? <><bdi dir="ltr">{shortened(sender?.email ?? '')}</bdi> {check && <SenderTag email={summary} check={check} />}</> : summary.preview}
+            </span>
           </span>
         </button>
         {draft ? !ownerOf(summary.id) && <IconButton icon="edit" label={t.editDraft} onClick={() => write('draft', summary.id)} />

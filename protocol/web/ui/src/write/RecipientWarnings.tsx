@@ -1,16 +1,16 @@
 // Tells the writer about recipients who may not be who they seem to be.
 import { useEffect } from 'preact/hooks';
 import { isContact } from '../contacts/known';
-import { visible } from '../core/format';
 import type { Address } from '../core/types';
 import { words } from '../core/words';
+import { shortened } from './addresses';
 import { checkAddresses, standingOf } from './colleagues';
 
 export const t = words('recipients', {
   external: 'External',
   group: 'Group',
   shared: 'Shared mailbox',
-  borrowedName: '{1} is not the address of your colleague with this name, who has {2}. Check it before you send.',
+  borrowedName: '{1} uses the name of your colleague {2}. Check the address before you send.',
   lookalike: '{1} is outside your organization, although it looks like {2}. Check it before you send.',
 });
 
@@ -20,8 +20,8 @@ const maxWarnings = 3;
 export function warningAbout(address: Address): string | undefined {
   const standing = standingOf(address);
   if (!standing || isContact(address)) return undefined;
-  if (standing.imitates) return t.lookalike(visible(address.email), standing.imitates);
-  return standing.nameOf && t.borrowedName(visible(address.email), visible(standing.nameOf));
+  if (standing.imitates) return t.lookalike(shortened(address.email), standing.imitates);
+  return standing.nameOf && t.borrowedName(shortened(address.email), shortened(standing.nameOf));
 }
 
 export function RecipientWarnings({ addresses }: { addresses: Address[] }) {

@@ -4,10 +4,10 @@ import type { ComponentChildren, TargetedInputEvent } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { suggestGroups, type GroupSuggestion } from '../contacts/groups';
 import { isContact } from '../contacts/known';
-import { nameOf, visible } from '../core/format';
+import { nameOf } from '../core/format';
 import type { Address } from '../core/types';
 import { announce, Avatar, Icon, IconButton } from '../kit';
-import { distinct, formatAddress, isAddress, parseAddresses } from './addresses';
+import { distinct, formatAddress, isAddress, parseAddresses, shortened } from './addresses';
 import { standingOf, type Colleague } from './colleagues';
 import { addressesIn, type AddressField } from './content';
 import type { Draft } from './draft';
@@ -125,7 +125,7 @@ const Options = ({ id, options, active, onPick }: { id: string; options: Address
     {options.map((address, i) => (
       <li key={address.email} id={`${id}-${i}`} class="row" role="option" aria-selected={i === active} onClick={() => onPick(address)}>
         <Avatar address={address} />
-        <div class="grow">{address.name && <div class="clip">{nameOf(address)}</div>}<div class={address.name ? 'address muted' : 'address'}>{visible(address.email)}</div></div>
+        <div class="grow">{address.name && <div class="clip">{nameOf(address)}</div>}<div class={address.name ? 'address muted' : 'address'}>{shortened(address.email)}</div></div>
         <Badge address={address} />
       </li>
     ))}
@@ -149,7 +149,7 @@ function Chip({ address, leave }: { address: Address; leave: (how?: 'remove' | '
     <span class={!valid ? 'recipient invalid' : suspect ? 'recipient suspect' : 'recipient'} onKeyDown={onKeyDown}>
       {(!valid || suspect) && <Icon name="junk" />}
       <button type="button" class={vouched ? 'clip' : 'revealed'} title={valid ? address.email : t.malformed(address.email)} onClick={() => leave('reopen')}>
-        {address.name && <bdi class="clip">{nameOf(address)} </bdi>}<bdi dir="ltr" class={address.name ? 'address muted' : 'address'}>{visible(address.email)}</bdi>
+        {address.name && <bdi class="clip">{nameOf(address)} </bdi>}<bdi dir="ltr" class={address.name ? 'address muted' : 'address'}>{shortened(address.email)}</bdi>
       </button>
       <IconButton icon="close" tabIndex={-1} label={t.remove(nameOf(address))} onClick={() => leave('remove')} />
     </span>

@@ -1,4 +1,5 @@
 // Addresses as people type and paste them, which is far from RFC 5322.
+import { visible } from '../core/format';
 import type { Address } from '../core/types';
 import { t } from './words';
 
@@ -8,6 +9,14 @@ export const isAddress = (email: string) => /^("[^"]+"|[^\s@<>()[\],;:"\\.]+(\.[
 export function checkedAddress(email: string): string {
   if (!isAddress(email)) throw new Error(t.malformed(email));
   return email;
+}
+
+const maxShown = 64;
+
+/** An address or a host for display. A long one keeps its end, which says whose it is. */
+export function shortened(address: string): string {
+  const letters = [...visible(address)];
+  return (letters.length > maxShown ? [...letters.slice(0, 16), '…', ...letters.slice(16 - maxShown)] : letters).join('');
 }
 
 export const sameAddress = (a: { email: string }, b: { email: string }) => a.email.toLowerCase() === b.email.toLowerCase();

@@ -7,10 +7,6 @@ export interface Colleague extends Address {
   kind: 'person' | 'group' | 'shared';
 }
 
-/** Finds accounts and groups by the beginnings of the words of their names and addresses, with or without diacritics. */
-export const findColleagues = async (text: string, abort?: AbortSignal) =>
-  (await call<{ list: Colleague[] }>('Colleague/query', { text }, abort)).list;
-
 /** How an address with its display name relates to the user's organization. */
 export interface Standing {
   external: boolean;
@@ -40,4 +36,12 @@ export async function checkAddresses(addresses: Address[]) {
     });
     standings.value = new Map([...standings.peek(), ...chunk.map(([key], i) => [key, list[i]] as const)]);
   }
+}
+
+/** Finds accounts and groups by the beginnings of the words of their names and addresses, with or without diacritics. */
+export async function findColleagues(text: string, abort?: AbortSignal) {
+  const { list } = await call<{ list: Colleague[] }>('Colleague/query', { text }, abort);
+  const listed = list.map(colleague => [keyOf(colleague), { external: false, listed: true }] as const);
+  standings.value = new Map<string, Standing>([...standings.peek(), ...listed]);
+  return list;
 }

@@ -75,7 +75,9 @@ async function readSent(count: number, ...conditions: object[]) {
     ['Email/query', { filter, sort: [{ property: 'receivedAt', isAscending: false }], limit: Math.min(count, limit('maxObjectsInGet')) }],
     ['Email/get', { '#ids': ref(0, 'Email/query', '/ids'), properties: ['to', 'cc', 'bcc', 'receivedAt'] }],
   ]);
-  await checkAddresses(list.flatMap(recipientsOf)).catch(() => {}); // unchecked addresses are suggested without names
+  const recipients = list.flatMap(recipientsOf);
+  // The second check is for those who lose their names. After a failure, all are suggested without names.
+  await checkAddresses(recipients).then(() => checkAddresses(recipients.map(address => fromSent(address).address))).catch(() => {});
   sent.value = new Map([...sent.peek(), ...list.map(email => [email.id, email] as const)]);
 }
 
