@@ -23,6 +23,8 @@ type Notices struct {
 	From func() smtp.Address
 	// Languages are those of the text, in their order, for readers here and elsewhere; nil: Vietnamese first, and English first elsewhere.
 	Languages func(elsewhere bool) []dsn.Language
+	// Zone returns the time zone of the times in the text; nil: the machine's.
+	Zone func() *time.Location
 }
 
 var noticeKinds = map[store.Notice]dsn.Kind{store.NoticeFailed: dsn.Failed, store.NoticeDelayed: dsn.Delayed, store.NoticeDelivered: dsn.Delivered,
@@ -34,9 +36,14 @@ func (s Notices) Write(ctx context.Context, w io.Writer, n Notice) error {
 	if err != nil {
 		return fmt.Errorf("parse the DSN recipient: %w", err)
 	}
+	zone := time.Local
+	if s.Zone != nil {
+		zone = s.Zone()
+		n.Now, n.RetryUntil = n.Now.In(zone), n.RetryUntil.In(zone)
+	}
 	e := n.Message.GetEnvelope()
 	r := dsn.Report{Kind: noticeKinds[n.Kind], ReportingMTA: s.Hostname, From: s.from(n), To: to, Languages: s.languages(n), EnvID: e.GetEnvid(), Ret: retOf(e),
-		Arrival: time.UnixMilli(n.Message.ReceivedUnixMs), MessageID: n.Message.MessageId, Subject: subject(n.Message.Summary), Now: n.Now, ID: n.ID}
+		Arrival: time.UnixMilli(n.Message.ReceivedUnixMs).In(zone), MessageID: n.Message.MessageId, Subject: subject(n.Message.Summary), Now: n.Now, ID: n.ID}
 	if !n.BodyLost {
 		r.Original = func() (io.ReadCloser, error) { return n.Message.Open(ctx) }
 	}

@@ -39,6 +39,10 @@ const (
 	FormatLabels = 9
 	// FormatFailureStatus added the enhanced status code of a failed delivery to the trace.
 	FormatFailureStatus = 9
+	// FormatHelpdesk added the helpdesk role. Older nodes would not protect the accounts that have it.
+	FormatHelpdesk = 9
+	// FormatDomains added alias domains and domain quotas.
+	FormatDomains = 9
 	// FormatBase64Frames lets message bodies store their base64 attachments decoded.
 	FormatBase64Frames = 9
 	// FormatBackupDeltas lets a backup store only the changes of the state.

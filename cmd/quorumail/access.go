@@ -52,6 +52,13 @@ func endSessions(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
+func unlockCommand() *cobra.Command {
+	return &cobra.Command{Use: "unlock ADDRESS", Short: "Clear an account's failed logins, so that the user can log in at once", Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return change(cmd, "account.unlock", admin.AccountRequest{Address: args[0]}, "%s: unlocked", args[0])
+		}}
+}
+
 func secondFactorCommand() *cobra.Command {
 	c := &cobra.Command{Use: "2fa", Short: "Show or reset two-factor authentication (2FA)",
 		Long: `Show or reset two-factor authentication (2FA): authenticator apps, passkeys and

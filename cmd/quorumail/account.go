@@ -16,7 +16,7 @@ import (
 func accountCommand() *cobra.Command {
 	c := &cobra.Command{Use: "account", Short: "Manage user accounts"}
 	c.AddCommand(addAccountCommand(), setAccountCommand(), passwdCommand(), resumeCommand(), removeAccountCommand(), listAccountsCommand(), showAccountCommand(), appPasswordCommand())
-	c.AddCommand(secureCommand(), sessionCommand(), secondFactorCommand(), importAccountsCommand(), exportAccountsCommand())
+	c.AddCommand(secureCommand(), sessionCommand(), secondFactorCommand(), importAccountsCommand(), exportAccountsCommand(), unlockCommand(), bulkCommand())
 	return c
 }
 
@@ -176,17 +176,33 @@ that time, "quorumail undelete" can restore it or delete it permanently.`,
 }
 
 func listAccountsCommand() *cobra.Command {
-	return withJSON(&cobra.Command{Use: "list", Short: "List accounts", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+	var order string
+	c := withJSON(&cobra.Command{Use: "list", Short: "List accounts", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+		if order != "address" && order != "last-login" {
+			return usageError{fmt.Errorf("--sort %s: use address or last-login", order)}
+		}
 		list, err := call[[]admin.Account](cmd, "account.list", admin.Empty{})
 		if err != nil {
 			return err
 		}
+		if order == "last-login" {
+			slices.SortStableFunc(list, func(a, b admin.Account) int { return b.LastLogin.Compare(a.LastLogin) })
+		}
 		var rows [][]string
 		for _, a := range list {
-			rows = append(rows, []string{a.Address, accountState(a), strconv.FormatInt(a.Messages, 10), humanSize(a.UsedBytes), limitOf(a.LimitBytes, humanSize), strconv.Itoa(len(a.AppPasswords)), a.Name})
+			rows = append(rows, []string{a.Address, accountState(a), strconv.FormatInt(a.Messages, 10), humanSize(a.UsedBytes), limitOf(a.LimitBytes, humanSize), strconv.Itoa(len(a.AppPasswords)), lastLoginDay(a), a.Name})
 		}
-		return show(cmd, list, "ADDRESS STATE MESSAGES USED QUOTA APP-PASSWORDS "+insertSources(list, rows)+"NAME", rows)
+		return show(cmd, list, "ADDRESS STATE MESSAGES USED QUOTA APP-PASSWORDS LAST-LOGIN "+insertSources(list, rows)+"NAME", rows)
 	}})
+	c.Flags().StringVar(&order, "sort", "address", "order of the list: address, or last-login for the most recent first")
+	return c
+}
+
+func lastLoginDay(a admin.Account) string {
+	if a.LastLogin.IsZero() {
+		return "-"
+	}
+	return day(a.LastLogin) + "/" + a.LastLoginProtocol
 }
 
 func showAccountCommand() *cobra.Command {
@@ -196,9 +212,16 @@ func showAccountCommand() *cobra.Command {
 }
 
 func accountFacts(a admin.Account) [][]string {
+	bytesFrom := whose(a.QuotaBytes)
+	if a.LimitedByDomain {
+		bytesFrom = " (set for the domain)"
+	}
 	facts := [][]string{{"address", a.Address}, {"name", a.Name}, {"state", accountState(a)}, {"source", accountSource(a)},
-		{"bytes", usageOf(a.UsedBytes, a.LimitBytes, humanSize) + whose(a.QuotaBytes)},
+		{"bytes", usageOf(a.UsedBytes, a.LimitBytes, humanSize) + bytesFrom},
 		{"messages", usageOf(a.Messages, a.LimitMessages, decimal) + whose(a.QuotaMessages)}}
+	if !a.LastLogin.IsZero() {
+		facts = append(facts, []string{"last login", a.LastLogin.Local().Format("2006-01-02 15:04") + " by " + a.LastLoginProtocol})
+	}
 	if len(a.MaySendAs) > 0 {
 		facts = append(facts, []string{"may send as", strings.Join(a.MaySendAs, ", ")})
 	}

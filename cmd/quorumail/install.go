@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -37,7 +38,8 @@ cluster. ADDRESS becomes the first account and the site administrator.
 The command prints the account's password, the DNS records to publish and the
 join tokens for the other nodes. It then offers DNS block lists, and an rspamd or
 clamd that it finds on this machine, as "quorumail spam setup" does. It enables
-only those that you choose at the prompt or with --spam-protection.` + installHelp,
+only those that you choose at the prompt or with --spam-protection. Last, it asks
+for the site's time zone, which defaults to that of this machine.` + installHelp,
 		Example: "  sudo quorumail init postmaster@example.org\n  sudo quorumail init postmaster@example.org --hostname mail1.example.org --yes",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a, err := smtp.ParseAddress(strings.TrimSpace(args[0]))
@@ -49,6 +51,10 @@ only those that you choose at the prompt or with --spam-protection.` + installHe
 			if err != nil {
 				return usageError{err}
 			}
+			zone, _ := cmd.Flags().GetString("time-zone")
+			if err := config.CheckTimeZone(zone); err != nil && zone != "" {
+				return usageError{fmt.Errorf("--time-zone: %w", err)}
+			}
 			if given, _ := cmd.Flags().GetBool("password-stdin"); given {
 				if r.password, err = readPassword(cmd); err != nil {
 					return err
@@ -58,8 +64,10 @@ only those that you choose at the prompt or with --spam-protection.` + installHe
 				return err
 			}
 			r.offerSpamProtection(cmd, protection)
+			r.setTimeZone(cmd, zone)
 			return nil
 		}})))
+	c.Flags().String("time-zone", "", "the site's time zone, such as Asia/Ho_Chi_Minh or +07:00 (default: that of this machine)")
 	c.Flags().String("spam-protection", "", "enable these comma-separated block lists and local scanners, or none: "+strings.Join(protectionNames(), ", "))
 	return c
 }
@@ -140,7 +148,9 @@ type installRun struct {
 	set               []string
 	wait              time.Duration
 	yes               bool
-	asked             bool // a question has been asked
+	asked             bool        // a question has been asked
+	unanswered        atomic.Bool // the last question got no answer, and its read may still be waiting
+	founded           bool        // this run created the site's first account
 }
 
 func (r *installRun) withFlags(c *cobra.Command) *cobra.Command {
@@ -179,7 +189,10 @@ func (r *installRun) readFlags(cmd *cobra.Command) error {
 		ask := askWithProposal(cmd)
 		r.Ask = func(question, proposal string) (string, error) {
 			r.asked = true
-			return ask(question, proposal)
+			r.unanswered.Store(true)
+			answer, err := ask(question, proposal)
+			r.unanswered.Store(err != nil)
+			return answer, err
 		}
 	}
 	switch _, err := netip.ParseAddr(r.Address); {
@@ -253,6 +266,7 @@ func (r *installRun) steps(cmd *cobra.Command, in *install.Installation, res *in
 		return err
 	}
 	res.Site, err = in.FoundSite(cmd.Context(), r.account, r.password, res.Voters)
+	r.founded = res.Site != nil && res.Site.Account.Created
 	return err
 }
 

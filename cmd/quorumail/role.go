@@ -10,11 +10,15 @@ import (
 )
 
 func roleCommand() *cobra.Command {
-	c := &cobra.Command{Use: "role", Short: "Manage site and domain administrators",
+	c := &cobra.Command{Use: "role", Short: "Manage site administrators, domain administrators and helpdesk staff",
 		Long: `Manage administrator roles. An account with a role can log in to the admin UI
-and manage the whole site or specific domains.`,
+and manage the whole site or specific domains.
+
+The helpdesk role can look up accounts, reset the passwords and 2FA of users
+without a role, end sessions, unlock logins, and view the trace and the queue.`,
 		Example: `  quorumail role set an@example.org --all
   quorumail role set binh@example.org --domain example.org --domain example.net
+  quorumail role set chi@example.org --helpdesk --all
   quorumail role remove binh@example.org`}
 	c.AddCommand(roleSetCommand(),
 		withJSON(&cobra.Command{Use: "list", Short: "List administrators", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
@@ -42,13 +46,14 @@ func roleSetCommand() *cobra.Command {
 		}})
 	c.Flags().BoolVar(&r.Site, "all", false, "make the account an administrator of all domains and the cluster")
 	c.Flags().StringSliceVar(&r.Domains, "domain", nil, "make the account an administrator of this domain; can be repeated")
+	c.Flags().BoolVar(&r.Helpdesk, "helpdesk", false, "grant only the helpdesk role, for --all or for each --domain")
 	return c
 }
 
 const roleHeader = "ADDRESS SCOPE"
 
 func roleRow(r admin.Role) []string {
-	return []string{r.Address, scopeText(admin.Scope{Site: r.Site, Domains: r.Domains})}
+	return []string{r.Address, scopeText(admin.Scope{Site: r.Site, Domains: r.Domains, Helpdesk: r.Helpdesk})}
 }
 
 func whoamiCommand() *cobra.Command {
@@ -67,6 +72,9 @@ func scopeText(s admin.Scope) string {
 		text = "all"
 	case text == "":
 		return "nothing"
+	}
+	if s.Helpdesk {
+		text += "; helpdesk"
 	}
 	if s.ReadOnly {
 		text += "; read-only"

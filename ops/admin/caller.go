@@ -17,6 +17,8 @@ type Scope struct {
 	Domains  []string `json:"domains,omitempty"` // or else these
 	ReadOnly bool     `json:"read_only,omitempty"`
 	Families []string `json:"families,omitempty"` // only these methods, and those below them; none: all
+	// Helpdesk allows only the methods with Method.Helpdesk. Site then means all domains.
+	Helpdesk bool `json:"helpdesk,omitempty"`
 }
 
 // Caller is who asks.
@@ -98,12 +100,17 @@ func (s Scope) Require(subject string) error {
 // Covers tells whether s allows all that a role does.
 func (s Scope) Covers(role Scope) bool {
 	foreign := func(domain string) bool { return !s.Manages(domain) }
+	if s.Helpdesk && !role.Helpdesk {
+		return false
+	}
 	return !s.ReadOnly && len(s.Families) == 0 && (s.Site || !role.Site && !slices.ContainsFunc(role.Domains, foreign))
 }
 
 // May refuses a method that is not for the caller, whatever the request is.
 func (c Caller) May(m Method) error {
 	switch {
+	case c.Helpdesk && (!m.Helpdesk || m.Who < DomainAdmins):
+		return i18n.Errorf(store.ErrDenied, "api.not-for-helpdesk", "%s is not allowed for the helpdesk role: ask an administrator", m.Name)
 	case c.Via == ViaLocal || m.Who == AnyAdmin:
 	case m.Who == Local:
 		return i18n.Errorf(store.ErrDenied, "api.local-only", "%s is only available locally on the node, because it accesses the node's files or secrets", m.Name)

@@ -47,7 +47,7 @@ type ListLine struct {
 	Password string   `json:"password,omitempty"` // where a new account's comes from
 	Targets  []string `json:"targets,omitempty"`
 	Changes  []string `json:"changes,omitempty"`              // the columns that change
-	Cause    string   `json:"cause,omitempty"`                // of a refusal: "line", "address", "domain", "duplicate", "taken", "password", "hash", "value", "target", "denied" or "skipped"
+	Cause    string   `json:"cause,omitempty"`                // of a refusal: "line", "address", "domain", "duplicate", "taken", "password", "hash", "value", "target", "quota", "denied" or "skipped"
 	Problem  string   `json:"problem,omitempty" admin:"text"` // the same in a sentence
 
 	Suspended bool `json:"suspended,omitempty"` // a new account is created suspended

@@ -15,6 +15,8 @@ type Method struct {
 	Summary string // one line
 	Effect  Effect
 	Who     Audience
+	// Helpdesk also opens a method for DomainAdmins or AnyAdmin to the helpdesk role.
+	Helpdesk bool
 	// Subject is the request's JSON field with the address or the domain that the method is about. The server refuses one that the caller does not
 	// manage. A method for DomainAdmins that has none must keep to Caller.Manages itself.
 	Subject string

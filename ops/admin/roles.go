@@ -7,6 +7,8 @@ type Role struct {
 	Address string   `json:"address"`
 	Site    bool     `json:"site"`
 	Domains []string `json:"domains,omitempty"`
+	// Helpdesk limits the role to user support in those domains.
+	Helpdesk bool `json:"helpdesk,omitempty"`
 }
 
 // TokenRequest makes a token.

@@ -6,9 +6,16 @@ type AccountSearch struct {
 	Domain    string `json:"domain,omitempty"`
 	Suspended bool   `json:"suspended,omitempty"` // only those that are
 	Largest   bool   `json:"largest,omitempty"`   // those with the most bytes first; else by address
+	Order     string `json:"order,omitempty"`     // OrderNewestLogin or OrderOldestLogin, in place of Largest
 	Offset    int    `json:"offset,omitempty"`
 	Limit     int    `json:"limit,omitempty"` // at most 1000, which 0 stands for
 }
+
+// Values of AccountSearch.Order. An account without a recorded login counts as the oldest.
+const (
+	OrderNewestLogin = "newest-login"
+	OrderOldestLogin = "oldest-login"
+)
 
 // AccountPage is the answer.
 type AccountPage struct {

@@ -142,9 +142,11 @@ type ErrorBody struct {
 // Refuse answers with an error and the status that stands for it.
 func Refuse(w http.ResponseWriter, err error) { refuse(w, statusOf(err), err) }
 
-func refuse(w http.ResponseWriter, status int, err error) {
+func refuse(w http.ResponseWriter, status int, err error) { reply(w, status, errorBody(err)) }
+
+func errorBody(err error) ErrorBody {
 	text := store.ErrorText(err)
-	reply(w, status, ErrorBody{text, new(i18n.FromError(remoteError{text, err}))})
+	return ErrorBody{text, new(i18n.FromError(remoteError{text, err}))}
 }
 
 func reply(w http.ResponseWriter, status int, body any) {

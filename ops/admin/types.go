@@ -148,6 +148,7 @@ type DomainRequest struct {
 	Name      string  `json:"name"`
 	CatchAll  *string `json:"catch_all,omitempty"` // address; "" for none; nil leaves it
 	Suspended *bool   `json:"suspended,omitempty"`
+	AliasOf   string  `json:"alias_of,omitempty"` // add: the domain whose addresses also work at this one
 }
 
 // AccountRequest names an account and, for add and set, what it shall be (methods "account.…"). Nil leaves a field as it is.
@@ -199,6 +200,11 @@ type Domain struct {
 	CatchAll  string `json:"catch_all"`
 	Suspended bool   `json:"suspended"`
 	Accounts  int    `json:"accounts"`
+	AliasOf   string `json:"alias_of,omitempty"` // the primary domain of an alias domain
+
+	Quota          DomainQuota `json:"quota,omitzero"`
+	UsedBytes      int64       `json:"used_bytes,omitempty"`
+	AllocatedBytes int64       `json:"allocated_bytes,omitempty"` // what counts against Quota.StorageBytes, if that is set
 }
 
 // Account is an account as it is listed.
@@ -223,6 +229,11 @@ type Account struct {
 	OnOldServer bool `json:"on_old_server,omitempty"` // pending: split delivery relays its mail
 
 	MustChangePassword bool `json:"must_change_password,omitempty"` // at the next login
+
+	LimitedByDomain bool `json:"limited_by_domain,omitempty"` // LimitBytes comes from the domain's default or maximum
+
+	LastLogin         time.Time `json:"last_login,omitzero"`           // up to an hour too early
+	LastLoginProtocol string    `json:"last_login_protocol,omitempty"` // web, imap, pop3, smtp, jmap, managesieve or ldap
 
 	// In the answer of "account.show" alone.
 

@@ -5,13 +5,13 @@ import "github.com/quorumail/quorumail/ops/admin"
 // describeMethods enters the methods of this package into the catalogue.
 func describeMethods(s *admin.Server) {
 	s.Describe([]admin.Method{
-		{Name: "queue.list", Summary: "List a page of queued or quarantined mail", Effect: admin.Reads, Who: admin.DomainAdmins},
-		{Name: "queue.count", Summary: "Count the queue entries that match a filter", Effect: admin.Reads, Who: admin.DomainAdmins},
-		{Name: "queue.summary", Summary: "Summarize the queue by domain and reason", Effect: admin.Reads, Who: admin.DomainAdmins},
-		{Name: "queue.show", Summary: "Show a queued message", Effect: admin.Reads, Who: admin.DomainAdmins},
+		{Name: "queue.list", Summary: "List a page of queued or quarantined mail", Effect: admin.Reads, Who: admin.DomainAdmins, Helpdesk: true},
+		{Name: "queue.count", Summary: "Count the queue entries that match a filter", Effect: admin.Reads, Who: admin.DomainAdmins, Helpdesk: true},
+		{Name: "queue.summary", Summary: "Summarize the queue by domain and reason", Effect: admin.Reads, Who: admin.DomainAdmins, Helpdesk: true},
+		{Name: "queue.show", Summary: "Show a queued message", Effect: admin.Reads, Who: admin.DomainAdmins, Helpdesk: true},
 		{Name: "queue.act", Summary: "Retry, hold, release, bounce or delete queued mail", Effect: admin.Changes, Who: admin.DomainAdmins,
 			Logged: "action filter reason"},
-		{Name: "trace", Summary: "Trace a message", Effect: admin.Reads, Who: admin.DomainAdmins},
+		{Name: "trace", Summary: "Trace a message", Effect: admin.Reads, Who: admin.DomainAdmins, Helpdesk: true},
 		{Name: "reports", Summary: "Summarize received DMARC and TLS reports", Effect: admin.Reads, Who: admin.DomainAdmins},
 		{Name: "reports.send", Summary: "Send pending DMARC and TLS reports now", Effect: admin.Changes, Who: admin.SiteAdmins},
 

@@ -38,7 +38,7 @@ type Authority struct{ cfg Config }
 // New guards a server whose other methods are registered, and adds its own.
 func New(c Config) *Authority {
 	a := &Authority{c}
-	c.Server.Describe(admin.Method{Name: "whoami", Summary: "Show the caller and the methods that they may use", Effect: admin.Reads, Who: admin.AnyAdmin})
+	c.Server.Describe(admin.Method{Name: "whoami", Summary: "Show the caller and the methods that they may use", Effect: admin.Reads, Who: admin.AnyAdmin, Helpdesk: true})
 	admin.Handle(c.Server, "whoami", c.Server.WhoAmI)
 	a.registerRoles(c.Server)
 	a.registerTokens(c.Server)

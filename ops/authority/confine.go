@@ -126,7 +126,7 @@ func (a *Authority) checkSendAs(ctx context.Context, v *state.View, r admin.Acco
 		case slices.Contains(old.GetMaySendAs(), sender):
 		case !managesSender(m.scope, sender):
 			return i18n.Errorf(store.ErrDenied, "authority.send-as", "only a site administrator can allow an account to send as %.300q", sender)
-		case slices.ContainsFunc(m.exempt, func(p addressPattern) bool { return p.matches(name) }):
+		case slices.ContainsFunc(m.exempt, func(p addressPattern) bool { return m.matches(p, name) }):
 			return i18n.Errorf(store.ErrDenied, "authority.send-as-exempt", "a policy rule exempts mail from %.300q, so only a site administrator can allow an account to send as that address", sender)
 		}
 	}

@@ -7,6 +7,9 @@
 // reachOf (trust.go) answers "whose mail or trust leads to this address?". protect.go refuses a change by which a domain administrator would gain
 // that, and narrow.go lets through the changes that only remove access.
 //
+// The helpdesk role may call only the methods that are marked admin.Method.Helpdesk, and cannot change
+// an account that has a role. A scope includes the alias domains of its domains (aliasdomains.go).
+//
 // A role is a memo of its account and ends with it. A token is a memo of the site, with the SHA-256 of its secret. Both are durable on a majority
 // when their method answers.
 //

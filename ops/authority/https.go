@@ -31,6 +31,9 @@ func (a *Authority) Serve(w http.ResponseWriter, r *http.Request, visitor web.Vi
 		identify = a.byToken
 	}
 	caller, err := identify(r, visitor)
+	if err == nil {
+		caller.Scope, err = a.withAliasDomains(caller.Scope)
+	}
 	if errors.Is(err, admin.ErrNoLogin) {
 		w.Header().Set("WWW-Authenticate", `Bearer realm="admin"`)
 	}

@@ -41,6 +41,7 @@ var gains = map[string]gain{
 	"account.secure":              gainsNothing,
 	"account.session.end":         gainsNothing,
 	"account.set":                 gainsNothing,
+	"account.unlock":              gainsNothing,
 	"share.remove":                gainsNothing,
 	"sieve.get":                   gainsNothing,
 	"sieve.remove":                gainsNothing,
@@ -80,8 +81,11 @@ func (a *Authority) protectAgainst(ctx context.Context, subject string, g gain) 
 	} else if errors.Is(err, store.ErrNotFound) {
 		account, err = nil, nil
 	}
-	if err != nil || caller.Site {
+	if err != nil || caller.Site && !caller.Helpdesk {
 		return err
+	}
+	if caller.Helpdesk && g == gainsLogin {
+		g = gainsAll // the helpdesk may not remove the shares that stand in the way
 	}
 	if account != nil && slices.Contains(endsForwarding, caller.Method) {
 		if err := a.keepProtectionOfRecipients(ctx, v, account); err != nil {
@@ -126,6 +130,8 @@ func protectRole(v *state.View, caller admin.Caller, account *storepb.Account) e
 	switch {
 	case err != nil || role == nil:
 		return err
+	case caller.Helpdesk:
+		return i18n.Errorf(store.ErrDenied, "authority.helpdesk-role-holder", "%s has an administrator or helpdesk role, so the helpdesk cannot change it: ask an administrator", account.Address)
 	case !caller.Covers(*role):
 		return i18n.Errorf(store.ErrDenied, "authority.higher-administrator", "%s is an administrator with more rights than you: ask a site administrator", account.Address)
 	}

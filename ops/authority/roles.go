@@ -20,10 +20,14 @@ const maxDomains = 200 // of a role or a token
 // roleTable has one record, with an empty key, for each account that is an administrator.
 var roleTable = record.Table[admin.Scope]{Kind: "admin-role"}
 
+// helpdeskTable is roleTable for the helpdesk role; an account is in at most one of the two. The
+// kinds differ because 0.2.0 ignores Scope.Helpdesk, and would read such a role as an administrator's.
+var helpdeskTable = record.Table[admin.Scope]{Kind: "helpdesk-role"}
+
 func (a *Authority) registerRoles(s *admin.Server) {
 	s.Describe([]admin.Method{
-		{Name: "role.list", Summary: "List the administrators", Effect: admin.Reads, Who: admin.SiteAdmins},
-		{Name: "role.set", Summary: "Make an account an administrator", Effect: admin.Changes, Who: admin.SiteAdmins, Subject: "address", Logged: "site domains", Needs: admin.JustLoggedIn},
+		{Name: "role.list", Summary: "List the administrators and the helpdesk staff", Effect: admin.Reads, Who: admin.SiteAdmins},
+		{Name: "role.set", Summary: "Give an account an administrator or helpdesk role", Effect: admin.Changes, Who: admin.SiteAdmins, Subject: "address", Logged: "site domains helpdesk", Needs: admin.JustLoggedIn},
 		{Name: "role.remove", Summary: "Remove an account's administrator role", Effect: admin.Changes, Who: admin.SiteAdmins, Subject: "address"},
 	}...)
 	admin.Handle(s, "role.list", a.listRoles)
@@ -31,23 +35,36 @@ func (a *Authority) registerRoles(s *admin.Server) {
 	admin.Handle(s, "role.remove", a.removeRole)
 }
 
-// RoleOf is nil for an account that administers nothing.
+// RoleOf returns an account's administrator or helpdesk role, or nil if it has none.
 func RoleOf(v *state.View, account store.AccountID) (*admin.Scope, error) {
-	row, err := roleTable.Get(v, account, "")
+	if role, err := administratorRole(v, account); err != nil || role != nil {
+		return role, err
+	}
+	return roleIn(helpdeskTable, v, account)
+}
+
+func administratorRole(v *state.View, account store.AccountID) (*admin.Scope, error) {
+	return roleIn(roleTable, v, account)
+}
+
+func roleIn(table record.Table[admin.Scope], v *state.View, account store.AccountID) (*admin.Scope, error) {
+	row, err := table.Get(v, account, "")
 	if err != nil || !row.Exists() {
 		return nil, err
 	}
 	return &row.Value, nil
 }
 
-// Roles lists the administrators.
-func Roles(v *state.View) ([]admin.Role, error) {
+// Roles lists the administrators, without the helpdesk staff.
+func Roles(v *state.View) ([]admin.Role, error) { return collectRoles(v, administratorRole) }
+
+func collectRoles(v *state.View, roleOf func(*state.View, store.AccountID) (*admin.Scope, error)) ([]admin.Role, error) {
 	roles := []admin.Role{}
 	var failed error
 	err := v.Accounts(0, func(account *storepb.Account) bool {
 		var role *admin.Scope
-		if role, failed = RoleOf(v, store.AccountID(account.Id)); role != nil {
-			roles = append(roles, admin.Role{Address: account.Address, Site: role.Site, Domains: role.Domains})
+		if role, failed = roleOf(v, store.AccountID(account.Id)); role != nil {
+			roles = append(roles, admin.Role{Address: account.Address, Site: role.Site, Domains: role.Domains, Helpdesk: role.Helpdesk})
 		}
 		return failed == nil
 	})
@@ -73,7 +90,7 @@ func (a *Authority) listRoles(ctx context.Context, _ admin.Empty) ([]admin.Role,
 		return nil, err
 	}
 	defer v.Close()
-	return Roles(v)
+	return collectRoles(v, RoleOf)
 }
 
 func (a *Authority) setRole(ctx context.Context, r admin.Role) (admin.Role, error) {
@@ -92,12 +109,25 @@ func (a *Authority) setRole(ctx context.Context, r admin.Role) (admin.Role, erro
 	if r.Domains, err = knownDomains(v, r.Domains); err != nil {
 		return r, err
 	}
-	role := admin.Scope{Site: r.Site, Domains: r.Domains}
+	if r.Helpdesk {
+		if err := requireHelpdeskFormat(v); err != nil {
+			return r, err
+		}
+	}
+	role := admin.Scope{Site: r.Site, Domains: r.Domains, Helpdesk: r.Helpdesk}
 	if !admin.CallerOf(ctx).Covers(role) {
 		return r, i18n.Errorf(store.ErrDenied, "authority.role-too-high", "you cannot grant a role with more rights than your own")
 	}
 	r.Address = account.Address
 	return r, a.changeRole(ctx, v, store.AccountID(account.Id), &role)
+}
+
+func requireHelpdeskFormat(v *state.View) error {
+	cluster, err := v.Cluster()
+	if err == nil && cluster.Version < store.FormatHelpdesk {
+		return i18n.Errorf(store.ErrUnavailable, "authority.helpdesk-needs-upgrade", "the helpdesk role can be granted only after the upgrade is finished: run quorumail upgrade finish first")
+	}
+	return err
 }
 
 func (a *Authority) removeRole(ctx context.Context, r admin.Role) (none admin.Empty, err error) {
@@ -123,9 +153,13 @@ func (a *Authority) removeRole(ctx context.Context, r admin.Role) (none admin.Em
 // changeRole sets an account's role, or removes it if role is nil. It revokes the tokens that the
 // old and the new role do not both cover, so that a token never regains rights that it has lost.
 func (a *Authority) changeRole(ctx context.Context, v *state.View, account store.AccountID, role *admin.Scope) error {
-	after, change := admin.Scope{}, roleTable.Delete(account, "")
-	if role != nil {
-		after, change = *role, roleTable.Put(account, "", *role)
+	after, asAdministrator, asHelpdesk := admin.Scope{}, roleTable.Delete(account, ""), helpdeskTable.Delete(account, "")
+	switch {
+	case role == nil:
+	case role.Helpdesk:
+		after, asHelpdesk = *role, helpdeskTable.Put(account, "", *role)
+	default:
+		after, asAdministrator = *role, roleTable.Put(account, "", *role)
 	}
 	before, err := RoleOf(v, account)
 	if err != nil {
@@ -137,7 +171,7 @@ func (a *Authority) changeRole(ctx context.Context, v *state.View, account store
 	if err != nil {
 		return err
 	}
-	changes := []record.Change{change}
+	changes := []record.Change{asAdministrator, asHelpdesk}
 	for _, t := range tokens {
 		changes = append(changes, t.removal())
 	}
@@ -166,8 +200,12 @@ func knownDomains(v *state.View, names []string) (domains []string, err error) {
 		if err != nil {
 			return nil, i18n.Errorf(store.ErrInvalid, "api.bad-domain", "%q is not a valid domain: %w", name, err)
 		}
-		if _, err := v.Domain(domain); err != nil {
+		d, err := v.Domain(domain)
+		if err != nil {
 			return nil, admin.DomainError(name, err)
+		}
+		if d.AliasOf != "" {
+			return nil, i18n.Errorf(store.ErrInvalid, "authority.alias-domain", "%s is an alias of %s and is administered with it: name that domain instead", domain, d.AliasOf)
 		}
 		domains = append(domains, domain)
 	}

@@ -80,7 +80,7 @@ func (m *trustMap) mayRead(v *state.View, account *storepb.Account) (bool, error
 		return false, err
 	}
 	role, err := RoleOf(v, store.AccountID(account.Id))
-	return role == nil || admin.Scope{Domains: m.scope.Domains}.Covers(*role), err
+	return role == nil || !m.scope.Helpdesk && admin.Scope{Domains: m.scope.Domains}.Covers(*role), err
 }
 
 // revoke removes the rights that shares grant, and returns those shares. Denied rights stay.

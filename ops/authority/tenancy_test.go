@@ -56,17 +56,25 @@ func TestEveryMethodAsEveryRole(t *testing.T) {
 	s.confirm(t, "boss")
 	for _, c := range cases { // these calls change other.test, so they come last
 		s.wantAllowed(t, "reader", c, c.reads && c.audience != "local")
+		s.wantAllowed(t, "site-help", c, c.audience == "help")
 		s.wantAllowed(t, "boss", c, c.audience != "local")
 		s.wantAllowed(t, "root", c, true)
 	}
 }
 
+func TestHelpdeskAndAliasDomains(t *testing.T) {
+	startTwoDomains(t).play(t, "testdata/helpdesk.script")
+}
+
 // callAsOutsiders sends a request as each caller that has no rights in other.test.
 func (s *site) callAsOutsiders(t *testing.T, c methodCase) {
 	want := map[string]int{"stranger": http.StatusUnauthorized, "user": http.StatusForbidden,
-		"own": c.tenantStatus, "own-token": c.tenantStatus, "own-reader": c.tenantStatus}
+		"own": c.tenantStatus, "own-token": c.tenantStatus, "own-reader": c.tenantStatus, "own-help": c.tenantStatus}
 	if !c.reads {
 		want["own-reader"] = http.StatusForbidden
+	}
+	if c.audience != "help" {
+		want["own-help"] = http.StatusForbidden
 	}
 	for who, status := range want {
 		got, answer := s.call(t, who, c.method, c.request)

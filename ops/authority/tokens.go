@@ -190,7 +190,10 @@ func (t token) fits(v *state.View) error {
 
 // scopeFor is never more than the maker's.
 func (a *Authority) scopeFor(v *state.View, maker admin.Caller, r admin.TokenRequest) (s admin.Scope, err error) {
-	s = admin.Scope{Site: maker.Site, Domains: maker.Domains, ReadOnly: r.ReadOnly, Families: slices.Compact(slices.Sorted(slices.Values(r.Families)))}
+	s = admin.Scope{Site: maker.Site, ReadOnly: r.ReadOnly, Families: slices.Compact(slices.Sorted(slices.Values(r.Families)))}
+	if s.Domains, err = withoutAliasDomains(v, maker.Domains); err != nil {
+		return s, err
+	}
 	for _, domain := range r.Domains {
 		if err := maker.Require(domain); err != nil {
 			return s, err

@@ -73,6 +73,9 @@ type trustMap struct {
 	postmasters []string            // the site's, unless the scope has all domains
 	namedBy     map[string][]string // the aliases and groups that have an address as a target
 	allDomains  bool                // the scope has every domain of the site
+
+	primaryOf    map[string]string   // by alias domain
+	aliasDomains map[string][]string // by primary domain
 }
 
 type trustedPattern struct {
@@ -81,9 +84,9 @@ type trustedPattern struct {
 }
 
 func (m *trustMap) of(address string) trust {
-	level := m.levels[address]
+	level := m.levels[m.inPrimaryDomain(address)]
 	for _, p := range m.patterns {
-		if p.trust > level && p.matches(address) {
+		if p.trust > level && m.matches(p.addressPattern, address) {
 			level = p.trust
 		}
 	}

@@ -39,7 +39,8 @@ type trustedAddress struct {
 
 func newTrustBuilder(ctx context.Context, v *state.View, scope admin.Scope) *trustBuilder {
 	return &trustBuilder{v: v, memory: membudget.From(ctx), domains: map[string]*storepb.Domain{}, aliases: map[string][]string{},
-		trustMap: &trustMap{scope: scope, levels: map[string]trust{}, namedBy: map[string][]string{}, allDomains: true}}
+		trustMap: &trustMap{scope: scope, levels: map[string]trust{}, namedBy: map[string][]string{}, allDomains: true,
+			primaryOf: map[string]string{}, aliasDomains: map[string][]string{}}}
 }
 
 func (a *Authority) buildTrustMap(ctx context.Context, v *state.View, scope admin.Scope) (*trustMap, error) {
@@ -102,6 +103,9 @@ func (b *trustBuilder) fromSettings() (err error) {
 func (b *trustBuilder) fromDomains() error {
 	domains, err := b.v.Domains()
 	for _, d := range domains {
+		if d.AliasOf != "" {
+			b.primaryOf[d.Name], b.aliasDomains[d.AliasOf] = d.AliasOf, append(b.aliasDomains[d.AliasOf], d.Name)
+		}
 		if b.domains[d.Name] = d; !b.scope.Manages(d.Name) {
 			b.allDomains = false
 			b.add(byDomain, d.CatchAll)
@@ -188,6 +192,7 @@ func (b *trustBuilder) follow() error {
 		if err != nil || b.domains[address.Domain] == nil {
 			continue
 		}
+		address.Domain = b.inPrimaryDomain(address.Domain)
 		for _, name := range b.lookupOrder(address) {
 			if b.levels[name] >= next.trust {
 				break

@@ -16,6 +16,12 @@ var SiteTimeZone = newSetting("site.time_zone", "time zone", time.UTC, noRange,
 // zoneName leaves out names that mean something else on each machine, such as "Local" and "localtime", and those like "EST" that know no summer time.
 var zoneName = regexp.MustCompile(`^(UTC|[A-Z]\w+(/[A-Z][\w+-]+)+)$`)
 
+// CheckTimeZone reports why a text is not a value for SiteTimeZone.
+func CheckTimeZone(s string) error {
+	_, err := parseZone(s)
+	return err
+}
+
 func parseZone(s string) (*time.Location, error) {
 	for _, layout := range []string{"-07:00", "-0700", "-07"} {
 		if t, err := time.Parse(layout, s); err == nil {

@@ -53,6 +53,9 @@ type AccountInfo struct {
 	OnOldServer bool // split delivery relays its mail
 
 	MustChangePassword bool // at the next login
+
+	LimitedByDomain bool // LimitBytes comes from the domain's default or maximum
+	LastLogin       Login
 }
 
 // AppPassword is a password for one program.
@@ -284,7 +287,15 @@ func accountInfo(v *state.View, a *storepb.Account) (AccountInfo, error) {
 	if info.LimitBytes, info.LimitMessages, err = v.Quota(a); err != nil {
 		return info, err
 	}
+	withoutDomain, _, err := v.Quota(&storepb.Account{QuotaBytes: a.GetQuotaBytes()})
+	if err != nil {
+		return info, err
+	}
+	info.LimitedByDomain = withoutDomain != info.LimitBytes
 	if info.OnOldServer, err = v.IsOnOldServer(a); err != nil {
+		return info, err
+	}
+	if info.LastLogin, err = lastLoginOf(v, id); err != nil {
 		return info, err
 	}
 	creds, err := v.Credentials(id)

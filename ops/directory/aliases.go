@@ -122,7 +122,9 @@ func (d *Directory) targets(ctx context.Context, address string, targets []strin
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, stored)
+		if !slices.Contains(list, stored) { // it may also be given at an alias domain
+			list = append(list, stored)
+		}
 	}
 	return list, d.noLoop(ctx, address, list)
 }

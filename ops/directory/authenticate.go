@@ -61,6 +61,7 @@ func (d *Directory) pastThrottle(ctx context.Context, from Origin, name string, 
 	if used := find(l); used != nil {
 		if id, err := admit(l, used); err == nil {
 			d.acceptProgram(from, counted)
+			d.NoteLogin(id.Account, from.Protocol)
 			return id, true, nil
 		}
 	}
@@ -75,7 +76,11 @@ func (d *Directory) acceptProgram(from Origin, name string) {
 
 // attempt checks a login, unless tries are too frequent, and counts how it went. The password is "" where only the client knows it.
 func (d *Directory) attempt(from Origin, name, password string, check func() (Identity, error)) (Identity, error) {
-	return d.attemptAs(d.countedAs(name), from, name, password, check)
+	id, err := d.attemptAs(d.countedAs(name), from, name, password, check)
+	if err == nil && from.Protocol != "web" { // there the password may be only the first step
+		d.NoteLogin(id.Account, from.Protocol)
+	}
+	return id, err
 }
 
 // countedAs is the main address of the account that a client names, or each alias would bring guesses of its own.
@@ -90,6 +95,7 @@ func (d *Directory) countedAs(name string) string {
 
 // attemptAs is attempt with the name under which the throttle counts.
 func (d *Directory) attemptAs(counted string, from Origin, name, password string, check func() (Identity, error)) (Identity, error) {
+	d.applyUnlock(counted, from, name)
 	attempt, wait := d.secrets.throttle.Try(from.Remote, counted, password)
 	if wait > 0 {
 		d.cfg.Metrics.Logins.WithLabelValues("slowed").Inc()

@@ -73,6 +73,7 @@ type Directory struct {
 	settings   readSettings
 	refused    refusedLogins
 	survey     scramSurvey
+	unsaved    unsavedLogins
 
 	// change orders read-then-write changes of this node. Two administrators at two nodes who change the same domain in the same moment
 	// can still overwrite each other's fields: the last one counts. An account's record knows its generation, so that it cannot happen
@@ -96,7 +97,7 @@ func New(cfg Config) (*Directory, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Directory{cfg: cfg, secrets: sec, ownSaltKey: newSaltKey()}
+	d := &Directory{cfg: cfg, secrets: sec, ownSaltKey: newSaltKey(), unsaved: unsavedLogins{times: map[loginKey]time.Time{}}}
 	cfg.Store.OnCredentials(sec.forget)
 	cfg.Store.OnSettings(func() { d.settings.changes.Add(1) })
 	cfg.Store.OnCredentials(d.survey.accountChanged)

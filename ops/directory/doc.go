@@ -40,9 +40,14 @@
 // Why a login was refused is said to administrators alone: in the error's text, for the log, and with the account, whose last refused logins each node remembers in
 // memory and asks the others for (refused.go).
 //
+// A successful login is noted in memory. RecordLogins writes it to the store, at most once an hour
+// for each account and protocol, so a crash loses only the last seconds (lastlogin.go).
+//
+// Alias domains and domain quotas are enforced where commands are applied (package state, ADR 0154).
+//
 // Addresses are compared in one form: lower case, NFC, the domain in Unicode (package smtp).
 //
 // # Goroutines
 //
-// None of its own.
+// None of its own. The node runs RecordLogins.
 package directory

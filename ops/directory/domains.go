@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/directory/brand"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
@@ -16,6 +18,7 @@ import (
 type DomainChange struct {
 	CatchAll  *string // the address, here or elsewhere, that gets mail for unknown recipients; "": none
 	Suspended *bool   // refuse its mail for now
+	AliasOf   string  // only at creation: the primary domain, whose addresses also work at this one
 }
 
 // DomainInfo is a domain as it stands.
@@ -24,6 +27,11 @@ type DomainInfo struct {
 	CatchAll  string
 	Suspended bool
 	Accounts  int
+	AliasOf   string
+
+	Quota          admin.DomainQuota
+	UsedBytes      int64 // 0 without a Quota
+	AllocatedBytes int64
 }
 
 // CreateDomain begins to take a domain's mail. store.ErrExists, store.ErrInvalid.
@@ -60,6 +68,9 @@ func (d *Directory) putDomain(ctx context.Context, name string, c DomainChange, 
 	if err != nil {
 		return err
 	}
+	if err := setAliasOf(record, c.AliasOf, create); err != nil {
+		return err
+	}
 	if c.Suspended != nil {
 		record.Suspended = *c.Suspended
 	}
@@ -72,6 +83,23 @@ func (d *Directory) putDomain(ctx context.Context, name string, c DomainChange, 
 		cmd.Op = &storepb.Command_PutDomain{PutDomain: &storepb.PutDomain{Domain: record, Create: create}}
 	})
 	return err
+}
+
+func setAliasOf(record *storepb.Domain, primary string, create bool) error {
+	if primary == "" {
+		return nil
+	}
+	primary, err := canonicalDomain(primary)
+	switch {
+	case err != nil:
+		return err
+	case primary == record.Name:
+		return i18n.Errorf(store.ErrInvalid, "directory.domain-self-alias", "domain %s cannot be an alias of itself", primary)
+	case !create && primary != record.AliasOf:
+		return i18n.Errorf(store.ErrInvalid, "directory.domain-alias-fixed", "a domain can become an alias only when it is added: remove %s and add it again", record.Name)
+	}
+	record.AliasOf = primary
+	return nil
 }
 
 // catchAll checks that mail to the address would arrive, here or elsewhere.
@@ -92,15 +120,19 @@ func (d *Directory) catchAll(ctx context.Context, address string) (string, error
 
 // delivers checks that an address is an account's, an alias or a group, or one of another system to which mail may go. It returns the address as it
 // is kept: another system's with its letter case, which may matter there (RFC 5321 §2.4).
+// An address at an alias domain is kept in its primary domain, so that it follows a rename or removal of its account.
 func (d *Directory) delivers(ctx context.Context, a smtp.Address) (string, error) {
-	err := d.read(ctx, func(v *state.View) error {
+	err := d.read(ctx, func(v *state.View) (err error) {
+		if a.Domain, err = v.PrimaryDomain(a.Domain); err != nil {
+			return err
+		}
 		if _, err := v.Domain(a.Domain); err != nil {
 			if errors.Is(err, store.ErrNotFound) {
 				err = errElsewhere
 			}
 			return err
 		}
-		_, err := v.AccountByAddress(d.base(a).Canonical())
+		_, err = v.AccountByAddress(d.base(a).Canonical())
 		if errors.Is(err, store.ErrNotFound) {
 			_, err = v.Alias(a.Canonical())
 		}
@@ -125,7 +157,7 @@ func (d *Directory) delivers(ctx context.Context, a smtp.Address) (string, error
 // errElsewhere: the domain is not of this site.
 var errElsewhere = errors.New("the domain is not local")
 
-// RemoveDomain ends the taking of a domain's mail. store.ErrConflict while it has accounts or aliases.
+// RemoveDomain ends the taking of a domain's mail. store.ErrConflict while it has accounts, aliases or alias domains.
 func (d *Directory) RemoveDomain(ctx context.Context, name string) error {
 	name, err := canonicalDomain(name)
 	if err != nil {
@@ -134,7 +166,13 @@ func (d *Directory) RemoveDomain(ctx context.Context, name string) error {
 	_, err = d.propose(ctx, "remove domain "+name, func(cmd *storepb.Command) {
 		cmd.Op = &storepb.Command_RemoveDomain{RemoveDomain: &storepb.RemoveDomain{Name: name}}
 	})
-	return err
+	if err != nil {
+		return err
+	}
+	if err := brand.Forget(ctx, d.cfg.Store, name); err != nil { // a new domain of that name ignores it anyway
+		d.cfg.Logger.Warn("failed to delete the logo of a removed domain", "domain", name, "err", err)
+	}
+	return nil
 }
 
 // Domains lists the domains by name.
@@ -145,17 +183,10 @@ func (d *Directory) Domains(ctx context.Context) ([]DomainInfo, error) {
 		if err != nil {
 			return err
 		}
-		counts := map[string]int{}
-		if err := eachAccount(v, func(a *storepb.Account) error {
-			counts[smtp.DomainOf(a.GetAddress())]++
-			return nil
-		}); err != nil {
-			return err
-		}
 		for _, r := range domains {
-			list = append(list, DomainInfo{Name: r.GetName(), CatchAll: r.GetCatchAll(), Suspended: r.GetSuspended(), Accounts: counts[r.GetName()]})
+			list = append(list, DomainInfo{Name: r.GetName(), CatchAll: r.GetCatchAll(), Suspended: r.GetSuspended(), AliasOf: r.GetAliasOf(), Quota: adminQuota(r.GetQuota())})
 		}
-		return nil
+		return addDomainUse(v, list)
 	})
 	return list, err
 }

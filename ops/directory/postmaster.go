@@ -39,6 +39,7 @@ func (d *Directory) PostmasterIn(v *state.View) (list []state.Recipient, err err
 	if s.domains, err = v.Domains(); err != nil {
 		return nil, err
 	}
+	s.domains = slices.DeleteFunc(s.domains, func(d *storepb.Domain) bool { return d.AliasOf != "" })
 	if len(s.domains) == 0 {
 		return nil, store.Errorf(store.ErrNotFound, "find the postmaster: %w", smtpd.ErrNoDomains)
 	}

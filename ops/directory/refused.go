@@ -167,6 +167,7 @@ func (d *Directory) refusedEverywhere(ctx context.Context, account store.Account
 		others, silent = d.cfg.RefusedElsewhere(ctx, account)
 		list = append(list, others...)
 	}
+	d.hideLiftedLocks(account, list)
 	slices.SortStableFunc(list, func(a, b admin.RefusedLogin) int { return b.Last.Compare(a.Last) })
 	return list[:min(len(list), maxRefused)], silent
 }

@@ -14,6 +14,7 @@ func (d *Directory) Register(s *admin.Server) {
 	d.registerDomains(s)
 	d.registerAccounts(s)
 	d.registerSearch(s)
+	registerBulk(s)
 	d.registerAliases(s, false)
 	d.registerAliases(s, true)
 	d.registerShares(s)
@@ -26,10 +27,13 @@ func done(err error) (admin.Empty, error) { return admin.Empty{}, err }
 
 func (d *Directory) registerDomains(s *admin.Server) {
 	admin.Handle(s, "domain.add", func(ctx context.Context, r admin.DomainRequest) (admin.Empty, error) {
-		return done(d.CreateDomain(ctx, r.Name, DomainChange{CatchAll: r.CatchAll, Suspended: r.Suspended}))
+		return done(d.CreateDomain(ctx, r.Name, domainChange(r)))
 	})
 	admin.Handle(s, "domain.set", func(ctx context.Context, r admin.DomainRequest) (admin.Empty, error) {
-		return done(d.SetDomain(ctx, r.Name, DomainChange{CatchAll: r.CatchAll, Suspended: r.Suspended}))
+		return done(d.SetDomain(ctx, r.Name, domainChange(r)))
+	})
+	admin.Handle(s, "domain.quota.set", func(ctx context.Context, r admin.DomainQuotaRequest) (admin.Empty, error) {
+		return done(d.SetDomainQuota(ctx, r))
 	})
 	admin.Handle(s, "domain.remove", func(ctx context.Context, r admin.DomainRequest) (admin.Empty, error) {
 		return done(d.RemoveDomain(ctx, r.Name))
@@ -59,6 +63,9 @@ func (d *Directory) registerAccounts(s *admin.Server) {
 			return admin.PasswordChanged{}, d.SetTemporaryPassword(ctx, r.Address, r.Password)
 		}
 		return admin.PasswordChanged{}, d.SetPassword(ctx, r.Address, r.Password)
+	})
+	admin.Handle(s, "account.unlock", func(ctx context.Context, r admin.AccountRequest) (admin.Empty, error) {
+		return done(d.Unlock(ctx, r.Address))
 	})
 	admin.Handle(s, "account.remove", func(ctx context.Context, r admin.AccountRequest) (admin.Empty, error) {
 		return done(d.RemoveAccount(ctx, r.Address))
@@ -146,6 +153,10 @@ func adminSetting(i SettingInfo) admin.Setting {
 	return admin.NewSetting(i.Setting, i.Value, i.Set)
 }
 
+func domainChange(r admin.DomainRequest) DomainChange {
+	return DomainChange{CatchAll: r.CatchAll, Suspended: r.Suspended, AliasOf: r.AliasOf}
+}
+
 func accountChange(r admin.AccountRequest) AccountChange {
 	return AccountChange{Name: r.NewName, QuotaBytes: r.QuotaBytes, QuotaMessages: r.QuotaMessages, Suspended: r.Suspended, MaySendAs: r.MaySendAs,
 		MustChangePassword: r.MustChangePassword}
@@ -155,6 +166,7 @@ func adminAccount(i AccountInfo) admin.Account {
 	return admin.Account{ID: uint64(i.ID), Address: i.Address, Name: i.Name, OnOldServer: i.OnOldServer, QuotaBytes: i.QuotaBytes, QuotaMessages: i.QuotaMessages,
 		LimitBytes: i.LimitBytes, LimitMessages: i.LimitMessages, UsedBytes: i.UsedBytes, Messages: i.UsedMessages, Suspended: i.Suspended,
 		Directory: i.Source.GetDirectory(), DirectoryState: i.Source.GetState(), MustChangePassword: i.MustChangePassword,
+		LimitedByDomain: i.LimitedByDomain, LastLogin: i.LastLogin.Time, LastLoginProtocol: i.LastLogin.Protocol,
 		MaySendAs: i.MaySendAs, SharedName: i.Shared, AppPasswords: each(i.AppPasswords, func(p AppPassword) admin.AppPassword { return admin.AppPassword(p) })}
 }
 

@@ -50,9 +50,12 @@ func notLocal(v *state.View) error {
 
 // exactly reports whether the address itself is an account's or an alias's.
 func exactly(v *state.View, address smtp.Address) bool {
-	_, err := v.AccountByAddress(address.Canonical())
+	name, err := v.PrimaryAddress(address.Canonical())
+	if err == nil {
+		_, err = v.AccountByAddress(name)
+	}
 	if errors.Is(err, store.ErrNotFound) {
-		_, err = v.Alias(address.Canonical())
+		_, err = v.Alias(name)
 	}
 	return err == nil
 }
@@ -60,13 +63,13 @@ func exactly(v *state.View, address smtp.Address) bool {
 func (d *Directory) resolve(read func(func(*state.View) error) error, address smtp.Address) ([]state.Recipient, error) {
 	var list []state.Recipient
 	err := read(func(v *state.View) error {
-		domain, err := v.Domain(address.Domain)
+		suspended, err := isSuspendedDomain(v, address.Domain)
 		switch {
 		case errors.Is(err, store.ErrNotFound):
 			return fmt.Errorf("resolve %s: %w", address, notLocal(v))
 		case err != nil:
 			return err
-		case domain.GetSuspended():
+		case suspended:
 			return store.Errorf(store.ErrUnavailable, "resolve %s: the domain is suspended", address)
 		}
 		if srs.Is(address) && !exactly(v, address) { // before a catch-all takes it
@@ -87,6 +90,15 @@ func (d *Directory) resolve(read func(func(*state.View) error) error, address sm
 		err = store.Errorf(store.ErrNotFound, "resolve %s: the address has no recipients", address)
 	}
 	return list, err
+}
+
+// isSuspendedDomain also counts the suspension of an alias domain's primary domain. store.ErrNotFound.
+func isSuspendedDomain(v *state.View, name string) (bool, error) {
+	domain, err := v.Domain(name)
+	if err == nil && !domain.Suspended && domain.AliasOf != "" {
+		domain, err = v.Domain(domain.AliasOf)
+	}
+	return domain.GetSuspended(), err
 }
 
 func isPostmaster(a smtp.Address) bool { return strings.EqualFold(a.Local, "postmaster") }

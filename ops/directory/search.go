@@ -20,7 +20,7 @@ const (
 )
 
 func (d *Directory) registerSearch(s *admin.Server) {
-	s.Describe(admin.Method{Name: "account.search", Summary: "Search accounts", Effect: admin.Reads, Who: admin.DomainAdmins})
+	s.Describe(admin.Method{Name: "account.search", Summary: "Search accounts", Effect: admin.Reads, Who: admin.DomainAdmins, Helpdesk: true})
 	admin.Handle(s, "account.search", d.SearchAccounts)
 }
 
@@ -29,6 +29,9 @@ func (d *Directory) SearchAccounts(ctx context.Context, r admin.AccountSearch) (
 	page := admin.AccountPage{Accounts: []admin.Account{}}
 	if r.Offset < 0 || r.Limit < 0 || r.Limit > maxAccountPage || len(r.Text) > maxSearchBytes {
 		return page, store.Errorf(store.ErrInvalid, "invalid search: the offset must not be negative, the limit must be 0 to %d, and the text must be at most %d bytes", maxAccountPage, maxSearchBytes)
+	}
+	if !slices.Contains([]string{"", admin.OrderNewestLogin, admin.OrderOldestLogin}, r.Order) {
+		return page, store.Errorf(store.ErrInvalid, "invalid search: the order must be %q or %q", admin.OrderNewestLogin, admin.OrderOldestLogin)
 	}
 	err := d.read(ctx, func(v *state.View) error {
 		found, err := matchingAccounts(v, r, admin.CallerOf(ctx).Scope)
@@ -52,23 +55,35 @@ func (d *Directory) SearchAccounts(ctx context.Context, r admin.AccountSearch) (
 // matchingAccounts come in the order that the search asks for.
 func matchingAccounts(v *state.View, r admin.AccountSearch, scope admin.Scope) (found []*storepb.Account, err error) {
 	words, domain := strings.Fields(mime.FoldText(r.Text)), admin.DomainOf(r.Domain)
-	usedBytes := map[uint64]int64{}
-	err = eachAccount(v, func(a *storepb.Account) error {
+	ranks := map[uint64]int64{}
+	err = eachAccount(v, func(a *storepb.Account) (err error) {
 		if r.Domain != "" && smtp.DomainOf(a.Address) != domain || r.Suspended && !a.Suspended || !hasWords(a, words) || !scope.Manages(a.Address) {
 			return nil
 		}
 		found = append(found, a)
-		if !r.Largest {
-			return nil
-		}
-		used, err := v.Usage(store.AccountID(a.Id))
-		usedBytes[a.Id] = used.GetBytes()
-		return store.IgnoreNotFound(err)
+		ranks[a.Id], err = rankOf(v, r, store.AccountID(a.Id))
+		return err
 	})
 	slices.SortFunc(found, func(a, b *storepb.Account) int {
-		return cmp.Or(cmp.Compare(usedBytes[b.Id], usedBytes[a.Id]), strings.Compare(a.Address, b.Address))
+		return cmp.Or(cmp.Compare(ranks[b.Id], ranks[a.Id]), strings.Compare(a.Address, b.Address))
 	})
 	return found, err
+}
+
+// rankOf returns the number by which a search sorts an account, the highest first.
+func rankOf(v *state.View, r admin.AccountSearch, account store.AccountID) (int64, error) {
+	switch {
+	case r.Order == admin.OrderNewestLogin:
+		last, err := lastLoginOf(v, account)
+		return last.Time.UnixMilli(), err
+	case r.Order == admin.OrderOldestLogin:
+		last, err := lastLoginOf(v, account)
+		return -last.Time.UnixMilli(), err
+	case r.Largest:
+		used, err := v.Usage(account)
+		return used.GetBytes(), store.IgnoreNotFound(err)
+	}
+	return 0, nil
 }
 
 func hasWords(a *storepb.Account, folded []string) bool {

@@ -40,7 +40,7 @@ func sendAsList(list []string) ([]string, error) {
 }
 
 // MaySendAs says whether an account may name an address as its sender: its own, one that leads to it by aliases or a group, those made
-// of these with plus-addressing, and those that an administrator has allowed. A catch-all gives nobody an address.
+// of these with plus-addressing, and those that an administrator has allowed; each also at an alias domain. A catch-all gives nobody an address.
 func (d *Directory) MaySendAs(ctx context.Context, id store.AccountID, address smtp.Address) (bool, error) {
 	ok, err := d.maySendAs(d.local, id, address)
 	if ok || err != nil {
@@ -56,29 +56,35 @@ func (d *Directory) maySendAs(read func(func(*state.View) error) error, id store
 		if err != nil {
 			return store.IgnoreNotFound(err)
 		}
-		whole, own := address.Canonical(), d.base(address).Canonical()
-		for _, allowed := range append(a.GetMaySendAs(), a.GetAddress()) {
-			if allowed == whole || allowed == own || allowed == "@"+address.Domain {
-				ok = true
-				return nil
-			}
-		}
-		grant, err := delegation.Find(v, id, whole)
-		if ok = grant.Mode == delegation.As; ok || err != nil {
+		if ok, err = d.hasSender(v, a, address); ok || err != nil {
 			return err
 		}
-		if _, err := v.Alias(own); err != nil {
-			if _, err = v.Alias(whole); err != nil {
-				return store.IgnoreNotFound(err)
-			}
+		primary := address
+		if primary.Domain, err = v.PrimaryDomain(address.Domain); err == nil && primary.Domain != address.Domain {
+			ok, err = d.hasSender(v, a, primary)
 		}
-		list, err := v.Resolve(whole)
-		for _, r := range list {
-			ok = ok || d.isAccount(r, a)
-		}
-		return store.IgnoreNotFound(err)
+		return err
 	})
 	return ok, err
+}
+
+func (d *Directory) hasSender(v *state.View, a *storepb.Account, address smtp.Address) (bool, error) {
+	whole, own := address.Canonical(), d.base(address).Canonical()
+	for _, allowed := range append(a.GetMaySendAs(), a.GetAddress()) {
+		if allowed == whole || allowed == own || allowed == "@"+address.Domain {
+			return true, nil
+		}
+	}
+	if grant, err := delegation.Find(v, store.AccountID(a.GetId()), whole); err != nil || grant.Mode == delegation.As {
+		return err == nil, err
+	}
+	if _, err := v.Alias(own); err != nil {
+		if _, err = v.Alias(whole); err != nil {
+			return false, store.IgnoreNotFound(err)
+		}
+	}
+	list, err := v.Resolve(whole)
+	return slices.ContainsFunc(list, func(r state.Recipient) bool { return d.isAccount(r, a) }), store.IgnoreNotFound(err)
 }
 
 // isAccount reports whether a recipient stands for an account. A remote one does only if split

@@ -59,11 +59,15 @@ func (d *Directory) checkSourced(ctx context.Context, l *login, password string,
 // address that is theirs alone, so that their devices keep working after a rename, or one of their
 // login names. An address takes precedence over another user's login name.
 func loginAccount(v *state.View, name string) (*storepb.Account, error) {
-	a, err := v.AccountByAddress(name)
+	address, err := v.PrimaryAddress(name) // clients that configure themselves use the address that was typed
+	if err != nil {
+		return nil, err
+	}
+	a, err := v.AccountByAddress(address)
 	if !errors.Is(err, store.ErrNotFound) {
 		return a, err
 	}
-	if alias, err := v.Alias(name); err == nil && alias.Source != "" && !alias.Group && len(alias.Targets) == 1 {
+	if alias, err := v.Alias(address); err == nil && alias.Source != "" && !alias.Group && len(alias.Targets) == 1 {
 		if a, err := v.AccountByAddress(alias.Targets[0]); !errors.Is(err, store.ErrNotFound) {
 			return a, err
 		}

@@ -12,7 +12,7 @@ import (
 
 // FilterFindings returns the problems with signing keys, routes, source addresses, scanners and the spam filter.
 func (f *Flow) FilterFindings() []health.Finding {
-	return slices.Concat(health.SecretsSealed.Of("", f.undecryptable()...), f.filters.scanners.findings(f.Node.Name), f.filters.spam.findings(),
+	return slices.Concat(health.SecretsSealed.Of("", f.undecryptable()...), f.filters.scanners.findings(f.Node.Name, f.readersZone()), f.filters.spam.findings(),
 		f.sourceFindings())
 }
 
@@ -44,7 +44,7 @@ func (f *Flow) StoppedAccountFindings() (out []health.Finding) {
 		out = health.Unreadable.Of(f.Node.Name, "list the stopped accounts: "+err.Error())
 	}
 	for _, s := range list {
-		out = append(out, health.AccountStopped(s.Address, s.Since, health.NewText(s.Message())))
+		out = append(out, health.AccountStopped(s.Address, s.Since.In(f.readersZone()), health.NewText(s.Message())))
 	}
 	return out
 }

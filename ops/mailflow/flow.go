@@ -127,7 +127,7 @@ func (f *Flow) Open(resolver *dns.Client) error {
 	f.refusals.Sender = &queue.Mail{Router: router, Client: f.client, Sign: f.sign, Return: f.Directory.ReturnAddress, Protect: f.protection(resolver).Protect}
 	f.Queue, err = queue.New(queue.Config{Self: f.ID, Store: queueStore{f.Replica}, Sender: &f.refusals,
 		Resolver: queueResolver{f.Directory}, Judge: &f.filters, SenderDecisions: f.senderDecisions, Cluster: f.Cluster,
-		Notices: queue.Notices{Hostname: f.Node.Hostname, From: f.postmaster, Languages: f.languages}, Policy: f.queuePolicy, Junk: f.Directory.Junk,
+		Notices: queue.Notices{Hostname: f.Node.Hostname, From: f.postmaster, Languages: f.languages, Zone: f.readersZone}, Policy: f.queuePolicy, Junk: f.Directory.Junk,
 		Scheduled: scheduledSenders{f}, Rules: f.Sorter, PerDestination: func() int { return config.QueuePerDestination.From(f.Directory.Lookup) }, Metrics: f.QueueMetrics, Logger: f.Logger})
 	if err != nil {
 		return err
@@ -180,7 +180,7 @@ func (f *Flow) Quarantine() *quarantine.Keeper {
 		return boxes, err
 	}
 	return quarantine.New(quarantine.Config{Store: queueStore{f.Replica}, Leads: f.Cluster.IsLeader, Resolve: resolve, Postmaster: f.Directory.Postmaster,
-		Letters: f.Letters(), RecipientsRelease: func() bool { return config.ChecksRelease.From(f.Directory.Lookup) == "recipient" }, Logger: f.Logger})
+		Letters: f.Letters(), Now: f.localNow, RecipientsRelease: func() bool { return config.ChecksRelease.From(f.Directory.Lookup) == "recipient" }, Logger: f.Logger})
 }
 
 func (f *Flow) queuePolicy() queue.Policy {

@@ -19,7 +19,7 @@ import (
 
 // Letters returns the sender of notifications to the site's own users.
 func (f *Flow) Letters() *letter.Sender {
-	return &letter.Sender{Store: queueStore{f.Replica}, From: f.postmaster, Local: f.local, Hostname: f.Node.Hostname, Now: time.Now,
+	return &letter.Sender{Store: queueStore{f.Replica}, From: f.postmaster, Local: f.local, Hostname: f.Node.Hostname, Now: f.localNow,
 		Languages: func() []dsn.Language { return f.languages(false) }}
 }
 

@@ -3,6 +3,7 @@ package mailflow
 import (
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/config"
@@ -103,10 +104,10 @@ func (s *scanners) endpoints(yield func(scanner, filter.Endpoint) bool) {
 }
 
 // findings reports the scanners that do not answer this node.
-func (s *scanners) findings(node string) (out []health.Finding) {
+func (s *scanners) findings(node string, zone *time.Location) (out []health.Finding) {
 	for g, e := range s.endpoints {
 		if since, err := e.Health.Trouble(); err != nil {
-			out = append(out, health.CheckerSilent(node, g.Name, e.Address, g.kind.setting.StandardName, since, health.NewText(g.fallback()), err))
+			out = append(out, health.CheckerSilent(node, g.Name, e.Address, g.kind.setting.StandardName, since.In(zone), health.NewText(g.fallback()), err))
 		}
 	}
 	return out

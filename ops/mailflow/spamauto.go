@@ -75,7 +75,10 @@ func (t *autoTrainer) Trapped(client netip.Addr, sender smtp.Address, message []
 
 // isInUse reports whether an account, an alias or a group has exactly this address.
 func isInUse(v *state.View, address string) (bool, error) {
-	_, err := v.AccountByAddress(address)
+	address, err := v.PrimaryAddress(address)
+	if err == nil {
+		_, err = v.AccountByAddress(address)
+	}
 	if errors.Is(err, store.ErrNotFound) {
 		_, err = v.Alias(address)
 	}

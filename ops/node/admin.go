@@ -8,6 +8,7 @@ import (
 	"github.com/quorumail/quorumail/ops/adminapi"
 	"github.com/quorumail/quorumail/ops/audit"
 	"github.com/quorumail/quorumail/ops/authority"
+	"github.com/quorumail/quorumail/ops/directory/brand"
 	"github.com/quorumail/quorumail/ops/directory/ruletrial"
 	"github.com/quorumail/quorumail/ops/moving/intake"
 	"github.com/quorumail/quorumail/ops/node/internal/process"
@@ -37,6 +38,7 @@ func (n *node) openAdmin() error {
 func (n *node) registerAdmin(s *admin.Server) {
 	n.sources.Register(s)
 	n.directory.Register(s)
+	brand.Register(s, n.replica)
 	n.lists.Register(s)
 	ruletrial.Register(s, n.directory)
 	n.directory.RegisterAccess(s, n.access)

@@ -302,6 +302,7 @@ func (n *node) startJobs(ctx context.Context, parts *serving.Group) {
 	parts.Start(ctx, "submissions", n.submissions.Run)
 	parts.Start(ctx, "snooze", n.runSnooze)
 	parts.Start(ctx, "spam filter", n.mailflow.RunSpamFilter)
+	parts.Start(ctx, "last logins", n.directory.RecordLogins)
 	parts.Start(ctx, "imported passwords", n.lists.Run)
 	parts.Start(ctx, "password reset links", n.access.SendResetLinks)
 	parts.Start(ctx, "LDAP directories", n.sources.Run)

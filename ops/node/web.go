@@ -11,6 +11,7 @@ import (
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/directory/brand"
 	"github.com/quorumail/quorumail/ops/internal/colleagues"
 	"github.com/quorumail/quorumail/ops/node/internal/serving"
 	"github.com/quorumail/quorumail/protocol/jmap/blobs"
@@ -39,7 +40,7 @@ func (n *node) httpsServer(tc *tls.Config) (serving.Server, error) {
 func (n *node) webConfig(tc *tls.Config) web.Config {
 	lookup := n.directory.Lookup
 	images := imageproxy.New(n.imageDialer())
-	page := n.renewal.Before(n.planner.Before(n.clientSetup().Before(ui.Handler())))
+	page := n.renewal.Before(n.planner.Before(n.clientSetup().Before(brand.Before(n.replica, ui.Handler()))))
 	tc = tc.Clone()
 	tc.GetConfigForClient = n.renewal.Handshake // answers ACME challenges
 	return web.Config{TLS: tc, StrictTransport: n.site.StrictTransport, Page: page, PageVersion: ui.Version(),
@@ -47,10 +48,16 @@ func (n *node) webConfig(tc *tls.Config) web.Config {
 		MaxConnections: n.cfg.Limits.MaxConnections, PerAddress: func() int { return config.WebMaxConnectionsPerAddress.From(lookup) },
 		AllowedOrigins: func() []string { return config.WebAllowedOrigins.From(lookup) },
 		HelpContact:    func() string { return config.WebHelpContact.From(lookup) },
+		LoggedIn:       n.directory.NoteWebLogin,
 		Memory:         n.memory, Metrics: n.meters.HTTPS, Logger: n.log}
 }
 
 func (n *node) serveJMAP(w http.ResponseWriter, r *http.Request, who access.Login, remote netip.Addr) {
+	protocol := "jmap"
+	if who.Session != "" {
+		protocol = "web"
+	}
+	n.directory.NoteLogin(who.Account, protocol) // a session or a token can be in use for months without a new login
 	n.jmap.Serve(w, r, jmapd.User{Account: who.Account, Address: who.Address, Remote: remote, Session: who.Session,
 		Credential: who.Credential()})
 }

@@ -72,6 +72,7 @@ type counter struct {
 	trying   uint64             // digest of the password of the latest attempt
 	wrong    [remembered]uint64 // digests of passwords that failed, newest first
 	refused  float64            // other passwords that came while the pair had to wait, as of at
+	unlocked uint64             // the last number given to Unlock
 	unsent   uint16             // tenths of failures here that the other nodes do not know; resetMark for a success
 }
 
@@ -138,6 +139,19 @@ func (t *Throttle) Try(remote netip.Addr, account, password string) (attempt *At
 	pair.inFlight++
 	pair.trying = a.password
 	return a, 0
+}
+
+// Unlock forgets the failures of an account from an address, once for each number, which identifies
+// an administrator's request. Call it before Try. The prefix's failures stay.
+func (t *Throttle) Unlock(remote netip.Addr, account string, number uint64) {
+	pair := keyOf('p', ratelimit.Network(remote), account)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	now := t.now()
+	if c := t.entry(pair, now); c.unlocked != number {
+		*c = counter{at: now, inFlight: c.inFlight, unlocked: number}
+		delete(t.dirty, pair)
+	}
 }
 
 // concurrentLimit returns how many attempts may be in progress when another one begins. The limit is

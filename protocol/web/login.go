@@ -44,6 +44,9 @@ func (s *Server) loginStep(take func(context.Context, loginRequest) (access.Step
 		}
 		if step.Cookie != "" {
 			s.cfg.Logger.Info("logged in", "account", step.Address, "remote", req.client.Remote)
+			if s.cfg.LoggedIn != nil {
+				s.cfg.LoggedIn(step.Address)
+			}
 			maxAge := 0
 			if req.Remember {
 				maxAge = int(access.MaxSessionAge.Seconds())

@@ -40,6 +40,9 @@ type Config struct {
 	// HelpContact returns whom users should ask when they cannot log in. Nil or "": the default text.
 	HelpContact func() string
 
+	// LoggedIn is told of each completed login of a browser. It must not block. Nil: nobody is.
+	LoggedIn func(address string)
+
 	// Serves tells whether the node can answer for the cluster now.
 	Serves func() bool
 	// WatchMemos signals each change to the memos of an account, among them its sessions, until stop is called.

@@ -35,8 +35,15 @@ func (b *batch) putDomain(op *storepb.PutDomain) (*storepb.Result, error) {
 	if !op.Create && !found {
 		return refuse(store.ErrNotFound, "%s", i18n.Stored("state.no-domain", "domain %s does not exist", d.Name)), nil
 	}
-	if found {
-		d.CreatedUnixMs = old.CreatedUnixMs
+	if op.Quota != nil {
+		return b.putDomainQuota(old, op.Quota)
+	}
+	// The quota stays, so that a concurrent change by a domain administrator cannot set it back.
+	if d.Quota = old.Quota; found {
+		d.CreatedUnixMs, d.AliasOf = old.CreatedUnixMs, old.AliasOf
+	}
+	if res, err := b.checkAliasDomain(d); res != nil || err != nil {
+		return res, err
 	}
 	return &storepb.Result{}, b.save(k, d)
 }
@@ -48,6 +55,9 @@ func (b *batch) removeDomain(op *storepb.RemoveDomain) (*storepb.Result, error) 
 	}
 	if found, err := has(b, key(tabDomain, op.Name)); err != nil || !found {
 		return refuse(store.ErrNotFound, "%s", i18n.Stored("state.no-domain", "domain %s does not exist", op.Name)), err
+	}
+	if res, err := b.checkNoAliasDomains(op.Name); res != nil || err != nil {
+		return res, err
 	}
 	used := ""
 	err := eachAddress(b, func(address string, _ []byte) bool {
@@ -70,8 +80,12 @@ func (b *batch) checkFree(address string) (*storepb.Result, error) {
 	if !validAddress(address) {
 		return refuse(store.ErrInvalid, "invalid address"), nil
 	}
-	if found, err := has(b, key(tabDomain, domainOf(address))); err != nil || !found {
+	d := &storepb.Domain{}
+	if found, err := load(b, key(tabDomain, domainOf(address)), d); err != nil || !found {
 		return refuse(store.ErrNotFound, "%s", i18n.Stored("state.domain-not-hosted", "domain %s is not hosted here; add it first", domainOf(address))), err
+	}
+	if d.AliasOf != "" {
+		return refuseInAliasDomain(d), nil
 	}
 	if found, err := has(b, key(tabAddress, address)); err != nil || found {
 		return refuse(store.ErrExists, "%s", i18n.Stored("state.address-taken", "the address %s is already in use", address)), err
@@ -111,8 +125,14 @@ func (b *batch) putAccount(op *storepb.PutAccount) (*storepb.Result, error) {
 		}
 		if !op.Rename {
 			a.Address = old.Address
-		} else if res, err := b.renameAccount(a, old.Address); res != nil || err != nil {
+		}
+		if res, err := b.checkDomainQuota(old, a); res != nil || err != nil {
 			return res, err
+		}
+		if op.Rename {
+			if res, err := b.renameAccount(a, old.Address); res != nil || err != nil {
+				return res, err
+			}
 		}
 		if a.Suspended && !old.Suspended {
 			b.applied.Revoked = append(b.applied.Revoked, store.AccountID(a.Id))
@@ -130,6 +150,9 @@ func (b *batch) putAccount(op *storepb.PutAccount) (*storepb.Result, error) {
 		return &storepb.Result{Id: a.Id}, b.save(key(tabAccount, a.Id), a)
 	}
 	if res, err := b.checkNewAccount(a); res != nil || err != nil {
+		return res, err
+	}
+	if res, err := b.checkDomainQuota(nil, a); res != nil || err != nil {
 		return res, err
 	}
 	if err := b.clearAddress(a.Address); err != nil {

@@ -41,6 +41,10 @@ func holderOf(r kv.Reader, address string) (h holder, err error) {
 		if found, err := load(r, key(tabDomain, domainOf(address)), d); err != nil || !found {
 			return h, err
 		}
+		if d.AliasOf != "" {
+			address = atDomain(address, d.AliasOf)
+			continue
+		}
 		account, alias, err := exactOrBase(r, lower15(address))
 		if err != nil || account != 0 {
 			return holder{account: account, byAlias: h.byAlias}, err

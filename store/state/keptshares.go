@@ -79,7 +79,11 @@ func (k *keeping) displaceAll(work int) error {
 	}
 	limit := k.limits.undeleteExtraBytes
 	if live {
-		limit = k.limits.undeleteLimit(a)
+		l, err := k.limits.of(k.b, a)
+		if err != nil {
+			return err
+		}
+		limit = l.undeleteLimit(a)
 	}
 	k.shareOf(k.account) // it may have only deletions from before format 9
 	for _, s := range k.Shares {

@@ -89,7 +89,7 @@ func (b *batch) ledgerBudget(account uint64) (uint64, error) {
 	if _, err := load(b, key(tabAccount, account), a); err != nil {
 		return 0, err
 	}
-	l, err := b.limits()
+	l, err := b.limitsOf(a)
 	if err != nil {
 		return 0, err
 	}

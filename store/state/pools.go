@@ -108,6 +108,9 @@ func readPool(r kv.Reader, l *limits, name string) (pool, error) {
 	if found, err := load(r, key(tabAccount, id), a); err != nil || !found {
 		return p, err
 	}
+	if l, err = l.of(r, a); err != nil {
+		return p, err
+	}
 	if p.limit = l.allowance(a); p.is(poolWaiting) || p.is(poolHeld) {
 		p.limit = l.backlogLimit(a)
 	}

@@ -84,6 +84,9 @@ func (b *batch) undeleteAccount(op *storepb.UndeleteAccount) (*storepb.Result, e
 	if res, err := b.checkShared(a); res != nil || err != nil {
 		return res, err
 	}
+	if res, err := b.checkDomainQuota(nil, &storepb.Account{Id: a.Id, Address: op.Address, QuotaBytes: a.QuotaBytes}); res != nil || err != nil {
+		return res, err
+	}
 	if err := b.reattach(r, op.Address); err != nil {
 		return nil, err
 	}

@@ -21,6 +21,8 @@ type limits struct {
 	undeleteExtraSet   bool // it is not the default
 
 	minAllowanceBytes, maxAllowanceBytes int64
+
+	ceilingBytes int64 // the largest quota in the account's domain; 0: no limit (see limits.within)
 }
 
 // readers read the settings that Apply itself uses. A value that they refuse is refused when it is put, so that no node ever has to
@@ -100,7 +102,7 @@ func (l *limits) quota(a *storepb.Account) (bytes, messages int64) {
 		}
 		return quota
 	}
-	return own(a.QuotaBytes, l.quotaBytes), own(a.QuotaMessages, l.quotaMessages)
+	return lowerLimit(own(a.QuotaBytes, l.quotaBytes), l.ceilingBytes), own(a.QuotaMessages, l.quotaMessages)
 }
 
 // over tells whether a usage is more than an account may hold.
@@ -121,9 +123,10 @@ func (b *batch) limits() (*limits, error) {
 	return b.lim, nil
 }
 
-// Quota is what an account may hold: its own quota, or the cluster's default for accounts without one. 0: no limit.
+// Quota is what an account may hold: its own quota, or else its domain's or the cluster's default, up to its
+// domain's maximum. 0: no limit.
 func (v *View) Quota(a *storepb.Account) (bytes, messages int64, err error) {
-	l, err := readLimits(v)
+	l, err := readLimitsOf(v, a)
 	if err != nil {
 		return 0, 0, err
 	}

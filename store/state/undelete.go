@@ -17,6 +17,9 @@ func (b *batch) undeleteMessages(op *storepb.UndeleteMessages) (*storepb.Result,
 	if !fits(mb, MaxNamed) {
 		return refuse(store.ErrTooLarge, "the mailbox %s has no more UIDs", mb.Name), nil
 	}
+	if res, err := b.checkRestoredMail(op); res != nil || err != nil {
+		return res, err
+	}
 	k, err := b.keepingOf(op.Account)
 	if err != nil {
 		return nil, err

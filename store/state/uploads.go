@@ -88,7 +88,7 @@ func uploadLimit(r kv.Reader, version uint32, account uint64) (bytes int64, err 
 	if found, err := load(r, key(tabAccount, account), a); err != nil || !found || version < store.FormatGuards {
 		return MaxUploadedBytes, err
 	}
-	l, err := readLimits(r)
+	l, err := readLimitsOf(r, a)
 	if err != nil {
 		return 0, err
 	}

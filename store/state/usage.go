@@ -58,7 +58,7 @@ func (b *batch) usageOf(a *storepb.Account) (*accountUsage, error) {
 		return nil, err
 	}
 	var err error
-	u.limits, err = b.limits()
+	u.limits, err = b.limitsOf(a)
 	return u, err
 }
 

@@ -194,7 +194,7 @@ const maxRecipients = 1000
 
 // Resolve lists who gets the mail of a canonical address: its account, its alias's or group's targets, the same without the detail
 // that a separator (the setting delivery.plus_separator) sets off, or the domain's catch-all. Each account stands there once; loops
-// are cut. With split delivery, an address that has not moved here yet is a remote recipient.
+// are cut. An address at an alias domain is resolved in the primary domain. With split delivery, an address that has not moved here yet is a remote recipient.
 func (v *View) Resolve(address string) ([]Recipient, error) {
 	separator, err := v.Setting(store.SettingPlusSeparator)
 	if errors.Is(err, store.ErrNotFound) {
@@ -237,6 +237,9 @@ func (r *resolver) resolve(address, detail string) error {
 	}
 	if err != nil {
 		return err
+	}
+	if d.AliasOf != "" {
+		return r.resolve(atDomain(address, d.AliasOf), detail)
 	}
 	address = lower15(address) // a target may have been written when the domain was another system's, where case can matter
 	if found, err := r.exact(address, detail); err != nil || found {

@@ -5723,7 +5723,8 @@ func (x *Annotation) GetRemove() bool {
 type PutDomain struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Domain        *Domain                `protobuf:"bytes,1,opt,name=domain,proto3" json:"domain,omitempty"`
-	Create        bool                   `protobuf:"varint,2,opt,name=create,proto3" json:"create,omitempty"`
+	Create        bool                   `protobuf:"varint,2,opt,name=create,proto3" json:"create,omitempty"` // its alias_of counts only with create, and its quota never
+	Quota         *DomainQuota           `protobuf:"bytes,3,opt,name=quota,proto3" json:"quota,omitempty"`    // version 9: replaces the quota of the existing domain, and changes nothing else
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5770,6 +5771,13 @@ func (x *PutDomain) GetCreate() bool {
 		return x.Create
 	}
 	return false
+}
+
+func (x *PutDomain) GetQuota() *DomainQuota {
+	if x != nil {
+		return x.Quota
+	}
+	return nil
 }
 
 type RemoveDomain struct {
@@ -7001,6 +7009,8 @@ type Domain struct {
 	CatchAll      string                 `protobuf:"bytes,2,opt,name=catch_all,json=catchAll,proto3" json:"catch_all,omitempty"`
 	CreatedUnixMs int64                  `protobuf:"varint,3,opt,name=created_unix_ms,json=createdUnixMs,proto3" json:"created_unix_ms,omitempty"`
 	Suspended     bool                   `protobuf:"varint,4,opt,name=suspended,proto3" json:"suspended,omitempty"`
+	AliasOf       string                 `protobuf:"bytes,5,opt,name=alias_of,json=aliasOf,proto3" json:"alias_of,omitempty"` // version 9: the primary domain, whose addresses also work here; the domain has none of its own
+	Quota         *DomainQuota           `protobuf:"bytes,6,opt,name=quota,proto3" json:"quota,omitempty"`                    // version 9
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7063,6 +7073,89 @@ func (x *Domain) GetSuspended() bool {
 	return false
 }
 
+func (x *Domain) GetAliasOf() string {
+	if x != nil {
+		return x.AliasOf
+	}
+	return ""
+}
+
+func (x *Domain) GetQuota() *DomainQuota {
+	if x != nil {
+		return x.Quota
+	}
+	return nil
+}
+
+// DomainQuota limits the accounts of a domain. 0: no limit, or for default_quota_bytes, no default of the domain.
+type DomainQuota struct {
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	MaxAccounts       int64                  `protobuf:"varint,1,opt,name=max_accounts,json=maxAccounts,proto3" json:"max_accounts,omitempty"`
+	StorageBytes      int64                  `protobuf:"varint,2,opt,name=storage_bytes,json=storageBytes,proto3" json:"storage_bytes,omitempty"`
+	DefaultQuotaBytes int64                  `protobuf:"varint,3,opt,name=default_quota_bytes,json=defaultQuotaBytes,proto3" json:"default_quota_bytes,omitempty"`
+	MaxQuotaBytes     int64                  `protobuf:"varint,4,opt,name=max_quota_bytes,json=maxQuotaBytes,proto3" json:"max_quota_bytes,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *DomainQuota) Reset() {
+	*x = DomainQuota{}
+	mi := &file_store_proto_msgTypes[83]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DomainQuota) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DomainQuota) ProtoMessage() {}
+
+func (x *DomainQuota) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[83]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DomainQuota.ProtoReflect.Descriptor instead.
+func (*DomainQuota) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{83}
+}
+
+func (x *DomainQuota) GetMaxAccounts() int64 {
+	if x != nil {
+		return x.MaxAccounts
+	}
+	return 0
+}
+
+func (x *DomainQuota) GetStorageBytes() int64 {
+	if x != nil {
+		return x.StorageBytes
+	}
+	return 0
+}
+
+func (x *DomainQuota) GetDefaultQuotaBytes() int64 {
+	if x != nil {
+		return x.DefaultQuotaBytes
+	}
+	return 0
+}
+
+func (x *DomainQuota) GetMaxQuotaBytes() int64 {
+	if x != nil {
+		return x.MaxQuotaBytes
+	}
+	return 0
+}
+
 type Account struct {
 	state                protoimpl.MessageState `protogen:"open.v1"`
 	Id                   uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -7082,7 +7175,7 @@ type Account struct {
 
 func (x *Account) Reset() {
 	*x = Account{}
-	mi := &file_store_proto_msgTypes[83]
+	mi := &file_store_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7094,7 +7187,7 @@ func (x *Account) String() string {
 func (*Account) ProtoMessage() {}
 
 func (x *Account) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[83]
+	mi := &file_store_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7107,7 +7200,7 @@ func (x *Account) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Account.ProtoReflect.Descriptor instead.
 func (*Account) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{83}
+	return file_store_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Account) GetId() uint64 {
@@ -7201,7 +7294,7 @@ type AccountSource struct {
 
 func (x *AccountSource) Reset() {
 	*x = AccountSource{}
-	mi := &file_store_proto_msgTypes[84]
+	mi := &file_store_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7213,7 +7306,7 @@ func (x *AccountSource) String() string {
 func (*AccountSource) ProtoMessage() {}
 
 func (x *AccountSource) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[84]
+	mi := &file_store_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7226,7 +7319,7 @@ func (x *AccountSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountSource.ProtoReflect.Descriptor instead.
 func (*AccountSource) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{84}
+	return file_store_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *AccountSource) GetDirectory() string {
@@ -7283,7 +7376,7 @@ type MailboxRights struct {
 
 func (x *MailboxRights) Reset() {
 	*x = MailboxRights{}
-	mi := &file_store_proto_msgTypes[85]
+	mi := &file_store_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7295,7 +7388,7 @@ func (x *MailboxRights) String() string {
 func (*MailboxRights) ProtoMessage() {}
 
 func (x *MailboxRights) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[85]
+	mi := &file_store_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7308,7 +7401,7 @@ func (x *MailboxRights) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MailboxRights.ProtoReflect.Descriptor instead.
 func (*MailboxRights) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{85}
+	return file_store_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *MailboxRights) GetGranted() uint32 {
@@ -7355,7 +7448,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_store_proto_msgTypes[86]
+	mi := &file_store_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7367,7 +7460,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[86]
+	mi := &file_store_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7380,7 +7473,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{86}
+	return file_store_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Credential) GetId() string {
@@ -7452,7 +7545,7 @@ type Alias struct {
 
 func (x *Alias) Reset() {
 	*x = Alias{}
-	mi := &file_store_proto_msgTypes[87]
+	mi := &file_store_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7464,7 +7557,7 @@ func (x *Alias) String() string {
 func (*Alias) ProtoMessage() {}
 
 func (x *Alias) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[87]
+	mi := &file_store_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7477,7 +7570,7 @@ func (x *Alias) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alias.ProtoReflect.Descriptor instead.
 func (*Alias) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{87}
+	return file_store_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Alias) GetAddress() string {
@@ -7526,7 +7619,7 @@ type MaildropLock struct {
 
 func (x *MaildropLock) Reset() {
 	*x = MaildropLock{}
-	mi := &file_store_proto_msgTypes[88]
+	mi := &file_store_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7538,7 +7631,7 @@ func (x *MaildropLock) String() string {
 func (*MaildropLock) ProtoMessage() {}
 
 func (x *MaildropLock) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[88]
+	mi := &file_store_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7551,7 +7644,7 @@ func (x *MaildropLock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaildropLock.ProtoReflect.Descriptor instead.
 func (*MaildropLock) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{88}
+	return file_store_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *MaildropLock) GetIncarnation() []byte {
@@ -7588,7 +7681,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_store_proto_msgTypes[89]
+	mi := &file_store_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7600,7 +7693,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[89]
+	mi := &file_store_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7613,7 +7706,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{89}
+	return file_store_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Usage) GetBytes() int64 {
@@ -7670,7 +7763,7 @@ type Mailbox struct {
 
 func (x *Mailbox) Reset() {
 	*x = Mailbox{}
-	mi := &file_store_proto_msgTypes[90]
+	mi := &file_store_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7682,7 +7775,7 @@ func (x *Mailbox) String() string {
 func (*Mailbox) ProtoMessage() {}
 
 func (x *Mailbox) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[90]
+	mi := &file_store_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7695,7 +7788,7 @@ func (x *Mailbox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mailbox.ProtoReflect.Descriptor instead.
 func (*Mailbox) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{90}
+	return file_store_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Mailbox) GetId() uint64 {
@@ -7818,7 +7911,7 @@ type Journal struct {
 
 func (x *Journal) Reset() {
 	*x = Journal{}
-	mi := &file_store_proto_msgTypes[91]
+	mi := &file_store_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7830,7 +7923,7 @@ func (x *Journal) String() string {
 func (*Journal) ProtoMessage() {}
 
 func (x *Journal) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[91]
+	mi := &file_store_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7843,7 +7936,7 @@ func (x *Journal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Journal.ProtoReflect.Descriptor instead.
 func (*Journal) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{91}
+	return file_store_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Journal) GetLast() uint64 {
@@ -7908,7 +8001,7 @@ type Deletion struct {
 
 func (x *Deletion) Reset() {
 	*x = Deletion{}
-	mi := &file_store_proto_msgTypes[92]
+	mi := &file_store_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7920,7 +8013,7 @@ func (x *Deletion) String() string {
 func (*Deletion) ProtoMessage() {}
 
 func (x *Deletion) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[92]
+	mi := &file_store_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7933,7 +8026,7 @@ func (x *Deletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deletion.ProtoReflect.Descriptor instead.
 func (*Deletion) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{92}
+	return file_store_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Deletion) GetNumber() uint64 {
@@ -8023,7 +8116,7 @@ type DeletedMessage struct {
 
 func (x *DeletedMessage) Reset() {
 	*x = DeletedMessage{}
-	mi := &file_store_proto_msgTypes[93]
+	mi := &file_store_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8035,7 +8128,7 @@ func (x *DeletedMessage) String() string {
 func (*DeletedMessage) ProtoMessage() {}
 
 func (x *DeletedMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[93]
+	mi := &file_store_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8048,7 +8141,7 @@ func (x *DeletedMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedMessage.ProtoReflect.Descriptor instead.
 func (*DeletedMessage) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{93}
+	return file_store_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *DeletedMessage) GetUid() uint32 {
@@ -8076,7 +8169,7 @@ type DeletedMailbox struct {
 
 func (x *DeletedMailbox) Reset() {
 	*x = DeletedMailbox{}
-	mi := &file_store_proto_msgTypes[94]
+	mi := &file_store_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8088,7 +8181,7 @@ func (x *DeletedMailbox) String() string {
 func (*DeletedMailbox) ProtoMessage() {}
 
 func (x *DeletedMailbox) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[94]
+	mi := &file_store_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8101,7 +8194,7 @@ func (x *DeletedMailbox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedMailbox.ProtoReflect.Descriptor instead.
 func (*DeletedMailbox) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{94}
+	return file_store_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *DeletedMailbox) GetSubscribed() bool {
@@ -8139,7 +8232,7 @@ type DeletedRights struct {
 
 func (x *DeletedRights) Reset() {
 	*x = DeletedRights{}
-	mi := &file_store_proto_msgTypes[95]
+	mi := &file_store_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8151,7 +8244,7 @@ func (x *DeletedRights) String() string {
 func (*DeletedRights) ProtoMessage() {}
 
 func (x *DeletedRights) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[95]
+	mi := &file_store_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8164,7 +8257,7 @@ func (x *DeletedRights) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedRights.ProtoReflect.Descriptor instead.
 func (*DeletedRights) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{95}
+	return file_store_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *DeletedRights) GetWho() string {
@@ -8231,7 +8324,7 @@ type Kept struct {
 
 func (x *Kept) Reset() {
 	*x = Kept{}
-	mi := &file_store_proto_msgTypes[96]
+	mi := &file_store_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8243,7 +8336,7 @@ func (x *Kept) String() string {
 func (*Kept) ProtoMessage() {}
 
 func (x *Kept) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[96]
+	mi := &file_store_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8256,7 +8349,7 @@ func (x *Kept) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Kept.ProtoReflect.Descriptor instead.
 func (*Kept) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{96}
+	return file_store_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Kept) GetLast() uint64 {
@@ -8355,7 +8448,7 @@ type KeptShare struct {
 
 func (x *KeptShare) Reset() {
 	*x = KeptShare{}
-	mi := &file_store_proto_msgTypes[97]
+	mi := &file_store_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8367,7 +8460,7 @@ func (x *KeptShare) String() string {
 func (*KeptShare) ProtoMessage() {}
 
 func (x *KeptShare) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[97]
+	mi := &file_store_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8380,7 +8473,7 @@ func (x *KeptShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptShare.ProtoReflect.Descriptor instead.
 func (*KeptShare) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{97}
+	return file_store_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *KeptShare) GetBy() uint64 {
@@ -8421,7 +8514,7 @@ type RemovedAccount struct {
 
 func (x *RemovedAccount) Reset() {
 	*x = RemovedAccount{}
-	mi := &file_store_proto_msgTypes[98]
+	mi := &file_store_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8433,7 +8526,7 @@ func (x *RemovedAccount) String() string {
 func (*RemovedAccount) ProtoMessage() {}
 
 func (x *RemovedAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[98]
+	mi := &file_store_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8446,7 +8539,7 @@ func (x *RemovedAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedAccount.ProtoReflect.Descriptor instead.
 func (*RemovedAccount) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{98}
+	return file_store_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *RemovedAccount) GetAccount() *Account {
@@ -8517,7 +8610,7 @@ type RemovedTarget struct {
 
 func (x *RemovedTarget) Reset() {
 	*x = RemovedTarget{}
-	mi := &file_store_proto_msgTypes[99]
+	mi := &file_store_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8529,7 +8622,7 @@ func (x *RemovedTarget) String() string {
 func (*RemovedTarget) ProtoMessage() {}
 
 func (x *RemovedTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[99]
+	mi := &file_store_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8542,7 +8635,7 @@ func (x *RemovedTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedTarget.ProtoReflect.Descriptor instead.
 func (*RemovedTarget) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{99}
+	return file_store_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *RemovedTarget) GetSource() string {
@@ -8577,7 +8670,7 @@ type ThreadLink struct {
 
 func (x *ThreadLink) Reset() {
 	*x = ThreadLink{}
-	mi := &file_store_proto_msgTypes[100]
+	mi := &file_store_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8589,7 +8682,7 @@ func (x *ThreadLink) String() string {
 func (*ThreadLink) ProtoMessage() {}
 
 func (x *ThreadLink) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[100]
+	mi := &file_store_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8602,7 +8695,7 @@ func (x *ThreadLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ThreadLink.ProtoReflect.Descriptor instead.
 func (*ThreadLink) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{100}
+	return file_store_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ThreadLink) GetThread() uint64 {
@@ -8635,7 +8728,7 @@ type Entry struct {
 
 func (x *Entry) Reset() {
 	*x = Entry{}
-	mi := &file_store_proto_msgTypes[101]
+	mi := &file_store_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8647,7 +8740,7 @@ func (x *Entry) String() string {
 func (*Entry) ProtoMessage() {}
 
 func (x *Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[101]
+	mi := &file_store_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8660,7 +8753,7 @@ func (x *Entry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Entry.ProtoReflect.Descriptor instead.
 func (*Entry) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{101}
+	return file_store_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *Entry) GetEmail() uint64 {
@@ -8736,7 +8829,7 @@ type Email struct {
 
 func (x *Email) Reset() {
 	*x = Email{}
-	mi := &file_store_proto_msgTypes[102]
+	mi := &file_store_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8748,7 +8841,7 @@ func (x *Email) String() string {
 func (*Email) ProtoMessage() {}
 
 func (x *Email) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[102]
+	mi := &file_store_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8761,7 +8854,7 @@ func (x *Email) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Email.ProtoReflect.Descriptor instead.
 func (*Email) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{102}
+	return file_store_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *Email) GetBodyId() []byte {
@@ -8839,7 +8932,7 @@ type EmailRefs struct {
 
 func (x *EmailRefs) Reset() {
 	*x = EmailRefs{}
-	mi := &file_store_proto_msgTypes[103]
+	mi := &file_store_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8851,7 +8944,7 @@ func (x *EmailRefs) String() string {
 func (*EmailRefs) ProtoMessage() {}
 
 func (x *EmailRefs) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[103]
+	mi := &file_store_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8864,7 +8957,7 @@ func (x *EmailRefs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EmailRefs.ProtoReflect.Descriptor instead.
 func (*EmailRefs) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{103}
+	return file_store_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *EmailRefs) GetRefs() uint32 {
@@ -8914,7 +9007,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_store_proto_msgTypes[104]
+	mi := &file_store_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8926,7 +9019,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[104]
+	mi := &file_store_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8939,7 +9032,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{104}
+	return file_store_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *Server) GetId() string {
@@ -9028,7 +9121,7 @@ type ServerList struct {
 
 func (x *ServerList) Reset() {
 	*x = ServerList{}
-	mi := &file_store_proto_msgTypes[105]
+	mi := &file_store_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9040,7 +9133,7 @@ func (x *ServerList) String() string {
 func (*ServerList) ProtoMessage() {}
 
 func (x *ServerList) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[105]
+	mi := &file_store_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9053,7 +9146,7 @@ func (x *ServerList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerList.ProtoReflect.Descriptor instead.
 func (*ServerList) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{105}
+	return file_store_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ServerList) GetServers() []*Server {
@@ -9075,7 +9168,7 @@ type Invite struct {
 
 func (x *Invite) Reset() {
 	*x = Invite{}
-	mi := &file_store_proto_msgTypes[106]
+	mi := &file_store_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9087,7 +9180,7 @@ func (x *Invite) String() string {
 func (*Invite) ProtoMessage() {}
 
 func (x *Invite) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[106]
+	mi := &file_store_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9100,7 +9193,7 @@ func (x *Invite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invite.ProtoReflect.Descriptor instead.
 func (*Invite) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{106}
+	return file_store_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Invite) GetSecretHash() []byte {
@@ -9143,7 +9236,7 @@ type LogPosition struct {
 
 func (x *LogPosition) Reset() {
 	*x = LogPosition{}
-	mi := &file_store_proto_msgTypes[107]
+	mi := &file_store_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9155,7 +9248,7 @@ func (x *LogPosition) String() string {
 func (*LogPosition) ProtoMessage() {}
 
 func (x *LogPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[107]
+	mi := &file_store_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9168,7 +9261,7 @@ func (x *LogPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPosition.ProtoReflect.Descriptor instead.
 func (*LogPosition) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{107}
+	return file_store_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *LogPosition) GetIndex() uint64 {
@@ -9210,7 +9303,7 @@ type ConfiguredServer struct {
 
 func (x *ConfiguredServer) Reset() {
 	*x = ConfiguredServer{}
-	mi := &file_store_proto_msgTypes[108]
+	mi := &file_store_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9222,7 +9315,7 @@ func (x *ConfiguredServer) String() string {
 func (*ConfiguredServer) ProtoMessage() {}
 
 func (x *ConfiguredServer) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[108]
+	mi := &file_store_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9235,7 +9328,7 @@ func (x *ConfiguredServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfiguredServer.ProtoReflect.Descriptor instead.
 func (*ConfiguredServer) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{108}
+	return file_store_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ConfiguredServer) GetId() string {
@@ -9289,7 +9382,7 @@ type ClusterRecord struct {
 
 func (x *ClusterRecord) Reset() {
 	*x = ClusterRecord{}
-	mi := &file_store_proto_msgTypes[109]
+	mi := &file_store_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9301,7 +9394,7 @@ func (x *ClusterRecord) String() string {
 func (*ClusterRecord) ProtoMessage() {}
 
 func (x *ClusterRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[109]
+	mi := &file_store_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9314,7 +9407,7 @@ func (x *ClusterRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterRecord.ProtoReflect.Descriptor instead.
 func (*ClusterRecord) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{109}
+	return file_store_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *ClusterRecord) GetVersion() uint32 {
@@ -9484,7 +9577,7 @@ type QueueRecall struct {
 
 func (x *QueueRecall) Reset() {
 	*x = QueueRecall{}
-	mi := &file_store_proto_msgTypes[110]
+	mi := &file_store_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9496,7 +9589,7 @@ func (x *QueueRecall) String() string {
 func (*QueueRecall) ProtoMessage() {}
 
 func (x *QueueRecall) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[110]
+	mi := &file_store_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9509,7 +9602,7 @@ func (x *QueueRecall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRecall.ProtoReflect.Descriptor instead.
 func (*QueueRecall) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{110}
+	return file_store_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *QueueRecall) GetQueueId() string {
@@ -9552,7 +9645,7 @@ type QueueCounts struct {
 
 func (x *QueueCounts) Reset() {
 	*x = QueueCounts{}
-	mi := &file_store_proto_msgTypes[111]
+	mi := &file_store_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9564,7 +9657,7 @@ func (x *QueueCounts) String() string {
 func (*QueueCounts) ProtoMessage() {}
 
 func (x *QueueCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[111]
+	mi := &file_store_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9577,7 +9670,7 @@ func (x *QueueCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueCounts.ProtoReflect.Descriptor instead.
 func (*QueueCounts) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{111}
+	return file_store_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *QueueCounts) GetIn() uint64 {
@@ -9630,7 +9723,7 @@ type Rule struct {
 
 func (x *Rule) Reset() {
 	*x = Rule{}
-	mi := &file_store_proto_msgTypes[112]
+	mi := &file_store_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9642,7 +9735,7 @@ func (x *Rule) String() string {
 func (*Rule) ProtoMessage() {}
 
 func (x *Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[112]
+	mi := &file_store_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9655,7 +9748,7 @@ func (x *Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rule.ProtoReflect.Descriptor instead.
 func (*Rule) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{112}
+	return file_store_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *Rule) GetId() string {
@@ -9767,7 +9860,7 @@ type DomainRoute struct {
 
 func (x *DomainRoute) Reset() {
 	*x = DomainRoute{}
-	mi := &file_store_proto_msgTypes[113]
+	mi := &file_store_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9779,7 +9872,7 @@ func (x *DomainRoute) String() string {
 func (*DomainRoute) ProtoMessage() {}
 
 func (x *DomainRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[113]
+	mi := &file_store_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9792,7 +9885,7 @@ func (x *DomainRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DomainRoute.ProtoReflect.Descriptor instead.
 func (*DomainRoute) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{113}
+	return file_store_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *DomainRoute) GetDomain() string {
@@ -9872,7 +9965,7 @@ type Resend struct {
 
 func (x *Resend) Reset() {
 	*x = Resend{}
-	mi := &file_store_proto_msgTypes[114]
+	mi := &file_store_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9884,7 +9977,7 @@ func (x *Resend) String() string {
 func (*Resend) ProtoMessage() {}
 
 func (x *Resend) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[114]
+	mi := &file_store_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9897,7 +9990,7 @@ func (x *Resend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resend.ProtoReflect.Descriptor instead.
 func (*Resend) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{114}
+	return file_store_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *Resend) GetQueueId() string {
@@ -9959,7 +10052,7 @@ type TraceEvent struct {
 
 func (x *TraceEvent) Reset() {
 	*x = TraceEvent{}
-	mi := &file_store_proto_msgTypes[115]
+	mi := &file_store_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9971,7 +10064,7 @@ func (x *TraceEvent) String() string {
 func (*TraceEvent) ProtoMessage() {}
 
 func (x *TraceEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[115]
+	mi := &file_store_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9984,7 +10077,7 @@ func (x *TraceEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TraceEvent.ProtoReflect.Descriptor instead.
 func (*TraceEvent) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{115}
+	return file_store_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *TraceEvent) GetUnixMs() int64 {
@@ -10105,7 +10198,7 @@ type AuditEvent struct {
 
 func (x *AuditEvent) Reset() {
 	*x = AuditEvent{}
-	mi := &file_store_proto_msgTypes[116]
+	mi := &file_store_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10117,7 +10210,7 @@ func (x *AuditEvent) String() string {
 func (*AuditEvent) ProtoMessage() {}
 
 func (x *AuditEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[116]
+	mi := &file_store_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10130,7 +10223,7 @@ func (x *AuditEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEvent.ProtoReflect.Descriptor instead.
 func (*AuditEvent) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{116}
+	return file_store_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *AuditEvent) GetUnixMs() int64 {
@@ -10171,7 +10264,7 @@ type SweepHold struct {
 
 func (x *SweepHold) Reset() {
 	*x = SweepHold{}
-	mi := &file_store_proto_msgTypes[117]
+	mi := &file_store_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10183,7 +10276,7 @@ func (x *SweepHold) String() string {
 func (*SweepHold) ProtoMessage() {}
 
 func (x *SweepHold) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[117]
+	mi := &file_store_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10196,7 +10289,7 @@ func (x *SweepHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SweepHold.ProtoReflect.Descriptor instead.
 func (*SweepHold) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{117}
+	return file_store_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *SweepHold) GetId() []byte {
@@ -10226,7 +10319,7 @@ type Incarnation struct {
 
 func (x *Incarnation) Reset() {
 	*x = Incarnation{}
-	mi := &file_store_proto_msgTypes[118]
+	mi := &file_store_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10238,7 +10331,7 @@ func (x *Incarnation) String() string {
 func (*Incarnation) ProtoMessage() {}
 
 func (x *Incarnation) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[118]
+	mi := &file_store_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10251,7 +10344,7 @@ func (x *Incarnation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Incarnation.ProtoReflect.Descriptor instead.
 func (*Incarnation) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{118}
+	return file_store_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Incarnation) GetLowest() uint64 {
@@ -10304,7 +10397,7 @@ type LedgerHead struct {
 
 func (x *LedgerHead) Reset() {
 	*x = LedgerHead{}
-	mi := &file_store_proto_msgTypes[119]
+	mi := &file_store_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10316,7 +10409,7 @@ func (x *LedgerHead) String() string {
 func (*LedgerHead) ProtoMessage() {}
 
 func (x *LedgerHead) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[119]
+	mi := &file_store_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10329,7 +10422,7 @@ func (x *LedgerHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedgerHead.ProtoReflect.Descriptor instead.
 func (*LedgerHead) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{119}
+	return file_store_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *LedgerHead) GetStartedUnixMs() int64 {
@@ -10379,7 +10472,7 @@ type LedgerRecord struct {
 
 func (x *LedgerRecord) Reset() {
 	*x = LedgerRecord{}
-	mi := &file_store_proto_msgTypes[120]
+	mi := &file_store_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10391,7 +10484,7 @@ func (x *LedgerRecord) String() string {
 func (*LedgerRecord) ProtoMessage() {}
 
 func (x *LedgerRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[120]
+	mi := &file_store_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10404,7 +10497,7 @@ func (x *LedgerRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedgerRecord.ProtoReflect.Descriptor instead.
 func (*LedgerRecord) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{120}
+	return file_store_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *LedgerRecord) GetUnixMs() int64 {
@@ -10454,7 +10547,7 @@ type LedgerEvent struct {
 
 func (x *LedgerEvent) Reset() {
 	*x = LedgerEvent{}
-	mi := &file_store_proto_msgTypes[121]
+	mi := &file_store_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10466,7 +10559,7 @@ func (x *LedgerEvent) String() string {
 func (*LedgerEvent) ProtoMessage() {}
 
 func (x *LedgerEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[121]
+	mi := &file_store_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10479,7 +10572,7 @@ func (x *LedgerEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedgerEvent.ProtoReflect.Descriptor instead.
 func (*LedgerEvent) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{121}
+	return file_store_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *LedgerEvent) GetKind() uint32 {
@@ -10624,7 +10717,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_store_proto_msgTypes[122]
+	mi := &file_store_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10636,7 +10729,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[122]
+	mi := &file_store_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10649,7 +10742,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{122}
+	return file_store_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *TierTarget) GetLocation() string {
@@ -10708,7 +10801,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_store_proto_msgTypes[123]
+	mi := &file_store_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10720,7 +10813,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[123]
+	mi := &file_store_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10733,7 +10826,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{123}
+	return file_store_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *Tier) GetTarget() *TierTarget {
@@ -10786,7 +10879,7 @@ type TierTotals struct {
 
 func (x *TierTotals) Reset() {
 	*x = TierTotals{}
-	mi := &file_store_proto_msgTypes[124]
+	mi := &file_store_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10798,7 +10891,7 @@ func (x *TierTotals) String() string {
 func (*TierTotals) ProtoMessage() {}
 
 func (x *TierTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[124]
+	mi := &file_store_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10811,7 +10904,7 @@ func (x *TierTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTotals.ProtoReflect.Descriptor instead.
 func (*TierTotals) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{124}
+	return file_store_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *TierTotals) GetPacks() int64 {
@@ -10872,7 +10965,7 @@ type Pack struct {
 
 func (x *Pack) Reset() {
 	*x = Pack{}
-	mi := &file_store_proto_msgTypes[125]
+	mi := &file_store_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10884,7 +10977,7 @@ func (x *Pack) String() string {
 func (*Pack) ProtoMessage() {}
 
 func (x *Pack) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[125]
+	mi := &file_store_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10897,7 +10990,7 @@ func (x *Pack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pack.ProtoReflect.Descriptor instead.
 func (*Pack) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{125}
+	return file_store_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *Pack) GetNumber() uint64 {
@@ -10959,7 +11052,7 @@ type PackEmails struct {
 
 func (x *PackEmails) Reset() {
 	*x = PackEmails{}
-	mi := &file_store_proto_msgTypes[126]
+	mi := &file_store_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10971,7 +11064,7 @@ func (x *PackEmails) String() string {
 func (*PackEmails) ProtoMessage() {}
 
 func (x *PackEmails) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[126]
+	mi := &file_store_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10984,7 +11077,7 @@ func (x *PackEmails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PackEmails.ProtoReflect.Descriptor instead.
 func (*PackEmails) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{126}
+	return file_store_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *PackEmails) GetEmails() []uint64 {
@@ -11006,7 +11099,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_store_proto_msgTypes[127]
+	mi := &file_store_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11018,7 +11111,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[127]
+	mi := &file_store_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11031,7 +11124,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{127}
+	return file_store_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *SetTier) GetGeneration() uint64 {
@@ -11065,7 +11158,7 @@ type AdvanceTier struct {
 
 func (x *AdvanceTier) Reset() {
 	*x = AdvanceTier{}
-	mi := &file_store_proto_msgTypes[128]
+	mi := &file_store_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11077,7 +11170,7 @@ func (x *AdvanceTier) String() string {
 func (*AdvanceTier) ProtoMessage() {}
 
 func (x *AdvanceTier) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[128]
+	mi := &file_store_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11090,7 +11183,7 @@ func (x *AdvanceTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceTier.ProtoReflect.Descriptor instead.
 func (*AdvanceTier) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{128}
+	return file_store_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *AdvanceTier) GetGeneration() uint64 {
@@ -11120,7 +11213,7 @@ type AddPack struct {
 
 func (x *AddPack) Reset() {
 	*x = AddPack{}
-	mi := &file_store_proto_msgTypes[129]
+	mi := &file_store_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11132,7 +11225,7 @@ func (x *AddPack) String() string {
 func (*AddPack) ProtoMessage() {}
 
 func (x *AddPack) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[129]
+	mi := &file_store_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11145,7 +11238,7 @@ func (x *AddPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddPack.ProtoReflect.Descriptor instead.
 func (*AddPack) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{129}
+	return file_store_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *AddPack) GetGeneration() uint64 {
@@ -11186,7 +11279,7 @@ type PackedBody struct {
 
 func (x *PackedBody) Reset() {
 	*x = PackedBody{}
-	mi := &file_store_proto_msgTypes[130]
+	mi := &file_store_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11198,7 +11291,7 @@ func (x *PackedBody) String() string {
 func (*PackedBody) ProtoMessage() {}
 
 func (x *PackedBody) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[130]
+	mi := &file_store_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11211,7 +11304,7 @@ func (x *PackedBody) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PackedBody.ProtoReflect.Descriptor instead.
 func (*PackedBody) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{130}
+	return file_store_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *PackedBody) GetId() []byte {
@@ -11239,7 +11332,7 @@ type MarkPack struct {
 
 func (x *MarkPack) Reset() {
 	*x = MarkPack{}
-	mi := &file_store_proto_msgTypes[131]
+	mi := &file_store_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11251,7 +11344,7 @@ func (x *MarkPack) String() string {
 func (*MarkPack) ProtoMessage() {}
 
 func (x *MarkPack) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[131]
+	mi := &file_store_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11264,7 +11357,7 @@ func (x *MarkPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkPack.ProtoReflect.Descriptor instead.
 func (*MarkPack) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{131}
+	return file_store_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *MarkPack) GetPack() uint64 {
@@ -11301,7 +11394,7 @@ type RecallPack struct {
 
 func (x *RecallPack) Reset() {
 	*x = RecallPack{}
-	mi := &file_store_proto_msgTypes[132]
+	mi := &file_store_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11313,7 +11406,7 @@ func (x *RecallPack) String() string {
 func (*RecallPack) ProtoMessage() {}
 
 func (x *RecallPack) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[132]
+	mi := &file_store_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11326,7 +11419,7 @@ func (x *RecallPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecallPack.ProtoReflect.Descriptor instead.
 func (*RecallPack) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{132}
+	return file_store_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *RecallPack) GetGeneration() uint64 {
@@ -11368,7 +11461,7 @@ type RemovePacks struct {
 
 func (x *RemovePacks) Reset() {
 	*x = RemovePacks{}
-	mi := &file_store_proto_msgTypes[133]
+	mi := &file_store_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11380,7 +11473,7 @@ func (x *RemovePacks) String() string {
 func (*RemovePacks) ProtoMessage() {}
 
 func (x *RemovePacks) ProtoReflect() protoreflect.Message {
-	mi := &file_store_proto_msgTypes[133]
+	mi := &file_store_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11393,7 +11486,7 @@ func (x *RemovePacks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovePacks.ProtoReflect.Descriptor instead.
 func (*RemovePacks) Descriptor() ([]byte, []int) {
-	return file_store_proto_rawDescGZIP(), []int{133}
+	return file_store_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *RemovePacks) GetGeneration() uint64 {
@@ -11925,10 +12018,11 @@ const file_store_proto_rawDesc = "" +
 	"Annotation\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\fR\x05value\x12\x16\n" +
-	"\x06remove\x18\x03 \x01(\bR\x06remove\"T\n" +
+	"\x06remove\x18\x03 \x01(\bR\x06remove\"\x88\x01\n" +
 	"\tPutDomain\x12/\n" +
 	"\x06domain\x18\x01 \x01(\v2\x17.quorumail.store.DomainR\x06domain\x12\x16\n" +
-	"\x06create\x18\x02 \x01(\bR\x06create\"\"\n" +
+	"\x06create\x18\x02 \x01(\bR\x06create\x122\n" +
+	"\x05quota\x18\x03 \x01(\v2\x1c.quorumail.store.DomainQuotaR\x05quota\"\"\n" +
 	"\fRemoveDomain\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\xaf\x01\n" +
 	"\n" +
@@ -12008,12 +12102,19 @@ const file_store_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\fR\x05value\x12\x16\n" +
 	"\x06create\x18\x03 \x01(\bR\x06create\"(\n" +
 	"\fRaiseVersion\x12\x18\n" +
-	"\aversion\x18\x01 \x01(\rR\aversion\"\x7f\n" +
+	"\aversion\x18\x01 \x01(\rR\aversion\"\xce\x01\n" +
 	"\x06Domain\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1b\n" +
 	"\tcatch_all\x18\x02 \x01(\tR\bcatchAll\x12&\n" +
 	"\x0fcreated_unix_ms\x18\x03 \x01(\x03R\rcreatedUnixMs\x12\x1c\n" +
-	"\tsuspended\x18\x04 \x01(\bR\tsuspended\"\x89\x03\n" +
+	"\tsuspended\x18\x04 \x01(\bR\tsuspended\x12\x19\n" +
+	"\balias_of\x18\x05 \x01(\tR\aaliasOf\x122\n" +
+	"\x05quota\x18\x06 \x01(\v2\x1c.quorumail.store.DomainQuotaR\x05quota\"\xad\x01\n" +
+	"\vDomainQuota\x12!\n" +
+	"\fmax_accounts\x18\x01 \x01(\x03R\vmaxAccounts\x12#\n" +
+	"\rstorage_bytes\x18\x02 \x01(\x03R\fstorageBytes\x12.\n" +
+	"\x13default_quota_bytes\x18\x03 \x01(\x03R\x11defaultQuotaBytes\x12&\n" +
+	"\x0fmax_quota_bytes\x18\x04 \x01(\x03R\rmaxQuotaBytes\"\x89\x03\n" +
 	"\aAccount\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12!\n" +
@@ -12467,7 +12568,7 @@ func file_store_proto_rawDescGZIP() []byte {
 	return file_store_proto_rawDescData
 }
 
-var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 134)
+var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 135)
 var file_store_proto_goTypes = []any{
 	(*Command)(nil),          // 0: quorumail.store.Command
 	(*Result)(nil),           // 1: quorumail.store.Result
@@ -12552,57 +12653,58 @@ var file_store_proto_goTypes = []any{
 	(*PutSecret)(nil),        // 80: quorumail.store.PutSecret
 	(*RaiseVersion)(nil),     // 81: quorumail.store.RaiseVersion
 	(*Domain)(nil),           // 82: quorumail.store.Domain
-	(*Account)(nil),          // 83: quorumail.store.Account
-	(*AccountSource)(nil),    // 84: quorumail.store.AccountSource
-	(*MailboxRights)(nil),    // 85: quorumail.store.MailboxRights
-	(*Credential)(nil),       // 86: quorumail.store.Credential
-	(*Alias)(nil),            // 87: quorumail.store.Alias
-	(*MaildropLock)(nil),     // 88: quorumail.store.MaildropLock
-	(*Usage)(nil),            // 89: quorumail.store.Usage
-	(*Mailbox)(nil),          // 90: quorumail.store.Mailbox
-	(*Journal)(nil),          // 91: quorumail.store.Journal
-	(*Deletion)(nil),         // 92: quorumail.store.Deletion
-	(*DeletedMessage)(nil),   // 93: quorumail.store.DeletedMessage
-	(*DeletedMailbox)(nil),   // 94: quorumail.store.DeletedMailbox
-	(*DeletedRights)(nil),    // 95: quorumail.store.DeletedRights
-	(*Kept)(nil),             // 96: quorumail.store.Kept
-	(*KeptShare)(nil),        // 97: quorumail.store.KeptShare
-	(*RemovedAccount)(nil),   // 98: quorumail.store.RemovedAccount
-	(*RemovedTarget)(nil),    // 99: quorumail.store.RemovedTarget
-	(*ThreadLink)(nil),       // 100: quorumail.store.ThreadLink
-	(*Entry)(nil),            // 101: quorumail.store.Entry
-	(*Email)(nil),            // 102: quorumail.store.Email
-	(*EmailRefs)(nil),        // 103: quorumail.store.EmailRefs
-	(*Server)(nil),           // 104: quorumail.store.Server
-	(*ServerList)(nil),       // 105: quorumail.store.ServerList
-	(*Invite)(nil),           // 106: quorumail.store.Invite
-	(*LogPosition)(nil),      // 107: quorumail.store.LogPosition
-	(*ConfiguredServer)(nil), // 108: quorumail.store.ConfiguredServer
-	(*ClusterRecord)(nil),    // 109: quorumail.store.ClusterRecord
-	(*QueueRecall)(nil),      // 110: quorumail.store.QueueRecall
-	(*QueueCounts)(nil),      // 111: quorumail.store.QueueCounts
-	(*Rule)(nil),             // 112: quorumail.store.Rule
-	(*DomainRoute)(nil),      // 113: quorumail.store.DomainRoute
-	(*Resend)(nil),           // 114: quorumail.store.Resend
-	(*TraceEvent)(nil),       // 115: quorumail.store.TraceEvent
-	(*AuditEvent)(nil),       // 116: quorumail.store.AuditEvent
-	(*SweepHold)(nil),        // 117: quorumail.store.SweepHold
-	(*Incarnation)(nil),      // 118: quorumail.store.Incarnation
-	(*LedgerHead)(nil),       // 119: quorumail.store.LedgerHead
-	(*LedgerRecord)(nil),     // 120: quorumail.store.LedgerRecord
-	(*LedgerEvent)(nil),      // 121: quorumail.store.LedgerEvent
-	(*TierTarget)(nil),       // 122: quorumail.store.TierTarget
-	(*Tier)(nil),             // 123: quorumail.store.Tier
-	(*TierTotals)(nil),       // 124: quorumail.store.TierTotals
-	(*Pack)(nil),             // 125: quorumail.store.Pack
-	(*PackEmails)(nil),       // 126: quorumail.store.PackEmails
-	(*SetTier)(nil),          // 127: quorumail.store.SetTier
-	(*AdvanceTier)(nil),      // 128: quorumail.store.AdvanceTier
-	(*AddPack)(nil),          // 129: quorumail.store.AddPack
-	(*PackedBody)(nil),       // 130: quorumail.store.PackedBody
-	(*MarkPack)(nil),         // 131: quorumail.store.MarkPack
-	(*RecallPack)(nil),       // 132: quorumail.store.RecallPack
-	(*RemovePacks)(nil),      // 133: quorumail.store.RemovePacks
+	(*DomainQuota)(nil),      // 83: quorumail.store.DomainQuota
+	(*Account)(nil),          // 84: quorumail.store.Account
+	(*AccountSource)(nil),    // 85: quorumail.store.AccountSource
+	(*MailboxRights)(nil),    // 86: quorumail.store.MailboxRights
+	(*Credential)(nil),       // 87: quorumail.store.Credential
+	(*Alias)(nil),            // 88: quorumail.store.Alias
+	(*MaildropLock)(nil),     // 89: quorumail.store.MaildropLock
+	(*Usage)(nil),            // 90: quorumail.store.Usage
+	(*Mailbox)(nil),          // 91: quorumail.store.Mailbox
+	(*Journal)(nil),          // 92: quorumail.store.Journal
+	(*Deletion)(nil),         // 93: quorumail.store.Deletion
+	(*DeletedMessage)(nil),   // 94: quorumail.store.DeletedMessage
+	(*DeletedMailbox)(nil),   // 95: quorumail.store.DeletedMailbox
+	(*DeletedRights)(nil),    // 96: quorumail.store.DeletedRights
+	(*Kept)(nil),             // 97: quorumail.store.Kept
+	(*KeptShare)(nil),        // 98: quorumail.store.KeptShare
+	(*RemovedAccount)(nil),   // 99: quorumail.store.RemovedAccount
+	(*RemovedTarget)(nil),    // 100: quorumail.store.RemovedTarget
+	(*ThreadLink)(nil),       // 101: quorumail.store.ThreadLink
+	(*Entry)(nil),            // 102: quorumail.store.Entry
+	(*Email)(nil),            // 103: quorumail.store.Email
+	(*EmailRefs)(nil),        // 104: quorumail.store.EmailRefs
+	(*Server)(nil),           // 105: quorumail.store.Server
+	(*ServerList)(nil),       // 106: quorumail.store.ServerList
+	(*Invite)(nil),           // 107: quorumail.store.Invite
+	(*LogPosition)(nil),      // 108: quorumail.store.LogPosition
+	(*ConfiguredServer)(nil), // 109: quorumail.store.ConfiguredServer
+	(*ClusterRecord)(nil),    // 110: quorumail.store.ClusterRecord
+	(*QueueRecall)(nil),      // 111: quorumail.store.QueueRecall
+	(*QueueCounts)(nil),      // 112: quorumail.store.QueueCounts
+	(*Rule)(nil),             // 113: quorumail.store.Rule
+	(*DomainRoute)(nil),      // 114: quorumail.store.DomainRoute
+	(*Resend)(nil),           // 115: quorumail.store.Resend
+	(*TraceEvent)(nil),       // 116: quorumail.store.TraceEvent
+	(*AuditEvent)(nil),       // 117: quorumail.store.AuditEvent
+	(*SweepHold)(nil),        // 118: quorumail.store.SweepHold
+	(*Incarnation)(nil),      // 119: quorumail.store.Incarnation
+	(*LedgerHead)(nil),       // 120: quorumail.store.LedgerHead
+	(*LedgerRecord)(nil),     // 121: quorumail.store.LedgerRecord
+	(*LedgerEvent)(nil),      // 122: quorumail.store.LedgerEvent
+	(*TierTarget)(nil),       // 123: quorumail.store.TierTarget
+	(*Tier)(nil),             // 124: quorumail.store.Tier
+	(*TierTotals)(nil),       // 125: quorumail.store.TierTotals
+	(*Pack)(nil),             // 126: quorumail.store.Pack
+	(*PackEmails)(nil),       // 127: quorumail.store.PackEmails
+	(*SetTier)(nil),          // 128: quorumail.store.SetTier
+	(*AdvanceTier)(nil),      // 129: quorumail.store.AdvanceTier
+	(*AddPack)(nil),          // 130: quorumail.store.AddPack
+	(*PackedBody)(nil),       // 131: quorumail.store.PackedBody
+	(*MarkPack)(nil),         // 132: quorumail.store.MarkPack
+	(*RecallPack)(nil),       // 133: quorumail.store.RecallPack
+	(*RemovePacks)(nil),      // 134: quorumail.store.RemovePacks
 }
 var file_store_proto_depIdxs = []int32{
 	9,   // 0: quorumail.store.Command.add_message:type_name -> quorumail.store.AddMessage
@@ -12657,19 +12759,19 @@ var file_store_proto_depIdxs = []int32{
 	43,  // 49: quorumail.store.Command.change_messages:type_name -> quorumail.store.ChangeMessages
 	45,  // 50: quorumail.store.Command.put_mailbox:type_name -> quorumail.store.PutMailbox
 	46,  // 51: quorumail.store.Command.thread_emails:type_name -> quorumail.store.ThreadEmails
-	110, // 52: quorumail.store.Command.queue_recall:type_name -> quorumail.store.QueueRecall
+	111, // 52: quorumail.store.Command.queue_recall:type_name -> quorumail.store.QueueRecall
 	48,  // 53: quorumail.store.Command.undelete_messages:type_name -> quorumail.store.UndeleteMessages
 	49,  // 54: quorumail.store.Command.undelete_mailbox:type_name -> quorumail.store.UndeleteMailbox
 	50,  // 55: quorumail.store.Command.undelete_account:type_name -> quorumail.store.UndeleteAccount
 	51,  // 56: quorumail.store.Command.purge_deleted:type_name -> quorumail.store.PurgeDeleted
 	73,  // 57: quorumail.store.Command.set_role:type_name -> quorumail.store.SetRole
 	74,  // 58: quorumail.store.Command.report_bodies:type_name -> quorumail.store.ReportBodies
-	127, // 59: quorumail.store.Command.set_tier:type_name -> quorumail.store.SetTier
-	128, // 60: quorumail.store.Command.advance_tier:type_name -> quorumail.store.AdvanceTier
-	129, // 61: quorumail.store.Command.add_pack:type_name -> quorumail.store.AddPack
-	131, // 62: quorumail.store.Command.mark_pack:type_name -> quorumail.store.MarkPack
-	132, // 63: quorumail.store.Command.recall_pack:type_name -> quorumail.store.RecallPack
-	133, // 64: quorumail.store.Command.remove_packs:type_name -> quorumail.store.RemovePacks
+	128, // 59: quorumail.store.Command.set_tier:type_name -> quorumail.store.SetTier
+	129, // 60: quorumail.store.Command.advance_tier:type_name -> quorumail.store.AdvanceTier
+	130, // 61: quorumail.store.Command.add_pack:type_name -> quorumail.store.AddPack
+	132, // 62: quorumail.store.Command.mark_pack:type_name -> quorumail.store.MarkPack
+	133, // 63: quorumail.store.Command.recall_pack:type_name -> quorumail.store.RecallPack
+	134, // 64: quorumail.store.Command.remove_packs:type_name -> quorumail.store.RemovePacks
 	2,   // 65: quorumail.store.Result.placed:type_name -> quorumail.store.PlacedMessage
 	4,   // 66: quorumail.store.BodyRef.quorum:type_name -> quorumail.store.Ack
 	6,   // 67: quorumail.store.Target.ruling:type_name -> quorumail.store.Ruling
@@ -12702,8 +12804,8 @@ var file_store_proto_depIdxs = []int32{
 	6,   // 94: quorumail.store.QueuePlace.ruling:type_name -> quorumail.store.Ruling
 	19,  // 95: quorumail.store.QueueAdmin.refs:type_name -> quorumail.store.QueueRef
 	19,  // 96: quorumail.store.QueueHandOver.refs:type_name -> quorumail.store.QueueRef
-	112, // 97: quorumail.store.PutRule.rule:type_name -> quorumail.store.Rule
-	113, // 98: quorumail.store.PutRoute.route:type_name -> quorumail.store.DomainRoute
+	113, // 97: quorumail.store.PutRule.rule:type_name -> quorumail.store.Rule
+	114, // 98: quorumail.store.PutRoute.route:type_name -> quorumail.store.DomainRoute
 	42,  // 99: quorumail.store.DeleteMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
 	34,  // 100: quorumail.store.ChangeMessages.flags:type_name -> quorumail.store.StoreFlags
 	36,  // 101: quorumail.store.ChangeMessages.copies:type_name -> quorumail.store.CopyMessages
@@ -12715,42 +12817,44 @@ var file_store_proto_depIdxs = []int32{
 	47,  // 107: quorumail.store.ThreadEmails.emails:type_name -> quorumail.store.ThreadKeys
 	52,  // 108: quorumail.store.UndeleteMessages.parts:type_name -> quorumail.store.DeletionPart
 	52,  // 109: quorumail.store.PurgeDeleted.parts:type_name -> quorumail.store.DeletionPart
-	88,  // 110: quorumail.store.LockMaildrop.dead:type_name -> quorumail.store.MaildropLock
+	89,  // 110: quorumail.store.LockMaildrop.dead:type_name -> quorumail.store.MaildropLock
 	57,  // 111: quorumail.store.SetMetadata.annotations:type_name -> quorumail.store.Annotation
 	82,  // 112: quorumail.store.PutDomain.domain:type_name -> quorumail.store.Domain
-	83,  // 113: quorumail.store.PutAccount.account:type_name -> quorumail.store.Account
-	86,  // 114: quorumail.store.PutAccount.credentials:type_name -> quorumail.store.Credential
-	86,  // 115: quorumail.store.PutCredential.credential:type_name -> quorumail.store.Credential
-	87,  // 116: quorumail.store.PutAlias.alias:type_name -> quorumail.store.Alias
-	104, // 117: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
-	104, // 118: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
-	84,  // 119: quorumail.store.Account.source:type_name -> quorumail.store.AccountSource
-	93,  // 120: quorumail.store.Deletion.messages:type_name -> quorumail.store.DeletedMessage
-	94,  // 121: quorumail.store.Deletion.end:type_name -> quorumail.store.DeletedMailbox
-	101, // 122: quorumail.store.DeletedMessage.entry:type_name -> quorumail.store.Entry
-	95,  // 123: quorumail.store.DeletedMailbox.rights:type_name -> quorumail.store.DeletedRights
-	97,  // 124: quorumail.store.Kept.shares:type_name -> quorumail.store.KeptShare
-	83,  // 125: quorumail.store.RemovedAccount.account:type_name -> quorumail.store.Account
-	86,  // 126: quorumail.store.RemovedAccount.credentials:type_name -> quorumail.store.Credential
-	99,  // 127: quorumail.store.RemovedAccount.member_of:type_name -> quorumail.store.RemovedTarget
-	104, // 128: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
-	108, // 129: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
-	117, // 130: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
-	111, // 131: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
-	11,  // 132: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
-	16,  // 133: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
-	2,   // 134: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
-	121, // 135: quorumail.store.LedgerRecord.events:type_name -> quorumail.store.LedgerEvent
-	122, // 136: quorumail.store.Tier.target:type_name -> quorumail.store.TierTarget
-	124, // 137: quorumail.store.Tier.totals:type_name -> quorumail.store.TierTotals
-	122, // 138: quorumail.store.SetTier.target:type_name -> quorumail.store.TierTarget
-	130, // 139: quorumail.store.AddPack.bodies:type_name -> quorumail.store.PackedBody
-	4,   // 140: quorumail.store.RecallPack.holders:type_name -> quorumail.store.Ack
-	141, // [141:141] is the sub-list for method output_type
-	141, // [141:141] is the sub-list for method input_type
-	141, // [141:141] is the sub-list for extension type_name
-	141, // [141:141] is the sub-list for extension extendee
-	0,   // [0:141] is the sub-list for field type_name
+	83,  // 113: quorumail.store.PutDomain.quota:type_name -> quorumail.store.DomainQuota
+	84,  // 114: quorumail.store.PutAccount.account:type_name -> quorumail.store.Account
+	87,  // 115: quorumail.store.PutAccount.credentials:type_name -> quorumail.store.Credential
+	87,  // 116: quorumail.store.PutCredential.credential:type_name -> quorumail.store.Credential
+	88,  // 117: quorumail.store.PutAlias.alias:type_name -> quorumail.store.Alias
+	105, // 118: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
+	105, // 119: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
+	83,  // 120: quorumail.store.Domain.quota:type_name -> quorumail.store.DomainQuota
+	85,  // 121: quorumail.store.Account.source:type_name -> quorumail.store.AccountSource
+	94,  // 122: quorumail.store.Deletion.messages:type_name -> quorumail.store.DeletedMessage
+	95,  // 123: quorumail.store.Deletion.end:type_name -> quorumail.store.DeletedMailbox
+	102, // 124: quorumail.store.DeletedMessage.entry:type_name -> quorumail.store.Entry
+	96,  // 125: quorumail.store.DeletedMailbox.rights:type_name -> quorumail.store.DeletedRights
+	98,  // 126: quorumail.store.Kept.shares:type_name -> quorumail.store.KeptShare
+	84,  // 127: quorumail.store.RemovedAccount.account:type_name -> quorumail.store.Account
+	87,  // 128: quorumail.store.RemovedAccount.credentials:type_name -> quorumail.store.Credential
+	100, // 129: quorumail.store.RemovedAccount.member_of:type_name -> quorumail.store.RemovedTarget
+	105, // 130: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
+	109, // 131: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
+	118, // 132: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
+	112, // 133: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
+	11,  // 134: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
+	16,  // 135: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
+	2,   // 136: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
+	122, // 137: quorumail.store.LedgerRecord.events:type_name -> quorumail.store.LedgerEvent
+	123, // 138: quorumail.store.Tier.target:type_name -> quorumail.store.TierTarget
+	125, // 139: quorumail.store.Tier.totals:type_name -> quorumail.store.TierTotals
+	123, // 140: quorumail.store.SetTier.target:type_name -> quorumail.store.TierTarget
+	131, // 141: quorumail.store.AddPack.bodies:type_name -> quorumail.store.PackedBody
+	4,   // 142: quorumail.store.RecallPack.holders:type_name -> quorumail.store.Ack
+	143, // [143:143] is the sub-list for method output_type
+	143, // [143:143] is the sub-list for method input_type
+	143, // [143:143] is the sub-list for extension type_name
+	143, // [143:143] is the sub-list for extension extendee
+	0,   // [0:143] is the sub-list for field type_name
 }
 
 func init() { file_store_proto_init() }
@@ -12829,14 +12933,14 @@ func file_store_proto_init() {
 	file_store_proto_msgTypes[42].OneofWrappers = []any{}
 	file_store_proto_msgTypes[45].OneofWrappers = []any{}
 	file_store_proto_msgTypes[77].OneofWrappers = []any{}
-	file_store_proto_msgTypes[127].OneofWrappers = []any{}
+	file_store_proto_msgTypes[128].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_store_proto_rawDesc), len(file_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   134,
+			NumMessages:   135,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -12,7 +12,7 @@ type object = map[string]any
 
 // Register has s answer "openapi" with its own description.
 func Register(s *admin.Server, version string) {
-	s.Describe(admin.Method{Name: "openapi", Summary: "Get the OpenAPI description of this API", Effect: admin.Reads, Who: admin.AnyAdmin})
+	s.Describe(admin.Method{Name: "openapi", Summary: "Get the OpenAPI description of this API", Effect: admin.Reads, Who: admin.AnyAdmin, Helpdesk: true})
 	admin.Handle(s, "openapi", func(context.Context, admin.Empty) (object, error) { return document(s.Catalogue(), version), nil })
 }
 
@@ -60,6 +60,9 @@ func operation(e admin.Endpoint, types *schemas) object {
 	op := object{"operationId": e.Name, "summary": e.Summary, "description": audiences[e.Who], "tags": []string{family},
 		"x-effect": e.Effect.String(), "x-audience": e.Who.String(), "requestBody": object{"content": request},
 		"responses": object{"200": object{"description": "Success.", "content": answer}, "default": object{"$ref": "#/components/responses/Refusal"}}}
+	if e.Helpdesk {
+		op["x-helpdesk"] = true
+	}
 	if e.Subject != "" {
 		op["x-subject"] = e.Subject
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/sasl/foreign"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -29,6 +30,7 @@ type accountPlan struct {
 	*plan
 	random   *randomPasswords
 	shared   sharedNames
+	budgets  state.DomainBudgets
 	upgraded bool // the cluster has store.FormatExternalAccounts
 	long     bool
 }
@@ -48,6 +50,9 @@ func (p *plan) accounts(ctx context.Context) error {
 		return err
 	}
 	if ap.shared, err = p.takenSharedNames(list.Entries); err != nil {
+		return err
+	}
+	if ap.budgets, err = p.view.DomainBudgets(); err != nil {
 		return err
 	}
 	for _, a := range list.Entries {
@@ -87,9 +92,16 @@ func (p accountPlan) decide(ctx context.Context, s *step, a listfile.Account) er
 	}
 	if s.Name = next.GetDisplayName(); old.GetId() == 0 {
 		s.Suspended = next.GetSuspended()
-		return p.create(s, a)
+		if err := p.create(s, a); err != nil {
+			return err
+		}
+		next.Address = s.Address
+		return p.budgets.Admit(nil, next)
 	}
-	return p.update(ctx, s, a, old, next)
+	if err := p.update(ctx, s, a, old, next); err != nil {
+		return err
+	}
+	return p.budgets.Admit(old, next)
 }
 
 // changeOf leaves as it is what the entry does not say.

@@ -160,7 +160,10 @@ func (p *plan) targets(ctx context.Context, written []string) (list []string, er
 
 func (p *plan) keptForm(ctx context.Context, a smtp.Address) (string, error) {
 	if _, err := p.view.Domain(a.Domain); !errors.Is(err, store.ErrNotFound) {
-		return a.Canonical(), err
+		if err != nil {
+			return "", err
+		}
+		return p.view.PrimaryAddress(a.Canonical())
 	}
 	if err := p.cfg.Directory.Elsewhere(ctx, a); err != nil && !errors.Is(err, store.ErrUnavailable) {
 		return "", because("target", i18n.Errorf(nil, "lists.target-blocked", "mail to %s is not allowed: %w", a, err))

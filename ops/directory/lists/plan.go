@@ -63,7 +63,7 @@ func (p *plan) defaultDomain() (string, error) {
 		return knownDomain(p.view, p.caller, p.request.Domain)
 	}
 	domains, err := p.view.Domains()
-	domains = slices.DeleteFunc(domains, func(d *storepb.Domain) bool { return !p.caller.Manages(d.GetName()) })
+	domains = slices.DeleteFunc(domains, func(d *storepb.Domain) bool { return !p.caller.Manages(d.GetName()) || d.GetAliasOf() != "" })
 	if len(domains) != 1 {
 		return "", err
 	}
@@ -134,6 +134,11 @@ func (p *plan) claim(s *step, written string) error {
 	s.Address = address
 	if _, err := knownDomain(p.view, p.caller, smtp.DomainOf(address)); err != nil {
 		return err
+	}
+	if primary, err := p.view.PrimaryDomain(smtp.DomainOf(address)); err != nil {
+		return err
+	} else if primary != smtp.DomainOf(address) {
+		return because("address", i18n.Errorf(nil, "lists.alias-domain", "%s is an alias domain: use the address at %s, which works at both", smtp.DomainOf(address), primary))
 	}
 	if first := p.byAddress[address]; first != nil {
 		return because("duplicate", i18n.Errorf(nil, "lists.duplicate", "duplicate of the address on line %d", first.Line))

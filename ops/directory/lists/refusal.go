@@ -18,7 +18,7 @@ func because(cause string, err error) error { return refusal{cause, err} }
 
 // causes are the store's errors that concern a single entry.
 var causes = []refusal{{"denied", store.ErrDenied}, {"domain", store.ErrNotFound}, {"taken", store.ErrExists}, {"value", store.ErrInvalid},
-	{"value", store.ErrTooLarge}}
+	{"value", store.ErrTooLarge}, {"quota", store.ErrOverQuota}}
 
 // settle refuses the step for an error of its own. Any other error is returned, and ends the import.
 func (s *step) settle(err error) error {

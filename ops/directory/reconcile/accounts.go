@@ -63,6 +63,9 @@ func (p *planner) updateAccounts() {
 
 func (p *planner) update(one *person) {
 	old, a := one.account, p.described(one, one.account)
+	if !p.withinDomainQuota(one.DN, old, a) {
+		a.QuotaBytes = old.QuotaBytes // the rest must still apply, above all a suspension
+	}
 	adopted := old.Source.GetEntry() != one.ID
 	var commands []*storepb.Command
 	// A new placeholder ends the sessions of the former password, and keeps those that a suspension has ended from coming back.
@@ -153,10 +156,22 @@ func (p *planner) createAccounts() {
 			continue
 		}
 		a := p.described(one, &storepb.Account{Address: one.address})
+		if !p.withinDomainQuota(one.DN, nil, a) {
+			continue
+		}
 		create := p.put(&storepb.PutAccount{Account: a, Create: true, Credentials: []*storepb.Credential{Placeholder(one.PasswordChanged)}})
 		p.step(admin.SyncCreate, a.Address, a.DisplayName, append(p.vacate(a.Address), create)...)
 		one.account = a
 	}
+}
+
+// withinDomainQuota counts the change of an account against its domain's quota, or reports why it does not fit.
+func (p *planner) withinDomainQuota(dn string, old, next *storepb.Account) bool {
+	err := p.budgets.Admit(old, next)
+	if err != nil {
+		p.Problems = append(p.Problems, admin.DirectoryProblem{DN: dn, Address: next.Address, Text: err.Error()})
+	}
+	return err == nil
 }
 
 // mayHaveAddress tells whether a person's main address can become their account's, and reports why not.

@@ -68,6 +68,7 @@ type planner struct {
 
 func plan(site Site, listing ldapclient.Listing, o Options, held string) *planner {
 	site.accounts, site.aliases = maps.Clone(site.accounts), maps.Clone(site.aliases)
+	site.budgets = site.budgets.Clone()
 	p := &planner{Plan: Plan{Held: held}, Site: site, Options: o, noMailbox: map[string]bool{}}
 	p.readPeople(slices.Concat(listing.People, listing.Contacts))
 	p.matchAccounts()

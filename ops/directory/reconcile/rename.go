@@ -49,7 +49,9 @@ func (p *planner) renameChain(moving map[string]*person, start string) {
 		chain[0].account = p.rename(chain[0].account, asideAddress(chain[0].account))
 	}
 	for _, one := range slices.Backward(chain) {
-		if p.mayHaveAddress(one) {
+		moved := proto.CloneOf(one.account)
+		moved.Address = one.address
+		if p.mayHaveAddress(one) && p.withinDomainQuota(one.DN, one.account, moved) {
 			one.account = p.rename(one.account, one.address)
 		}
 	}

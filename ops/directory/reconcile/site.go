@@ -15,8 +15,9 @@ type Site struct {
 	accounts        map[string]*storepb.Account // by address
 	aliases         map[string]*storepb.Alias   // by address
 	passwordChanged map[uint64]string           // by account, as its placeholder says
-	separator       string                      // of plus-addressing
-	sharedAllowed   bool                        // every node refuses logins to an account in the state admin.DirectoryShared
+	budgets         state.DomainBudgets
+	separator       string // of plus-addressing
+	sharedAllowed   bool   // every node refuses logins to an account in the state admin.DirectoryShared
 }
 
 // ReadSite copies it from a view.
@@ -28,7 +29,9 @@ func ReadSite(v *state.View) (Site, error) {
 	})
 	cluster, err := v.Cluster()
 	s.sharedAllowed = cluster.GetVersion() >= store.FormatGuards
-	err = errors.Join(err,
+	var budgetsErr error
+	s.budgets, budgetsErr = v.DomainBudgets()
+	err = errors.Join(err, budgetsErr,
 		v.Accounts(0, func(a *storepb.Account) bool { s.accounts[a.Address] = a; return true }),
 		v.Aliases("", func(a *storepb.Alias) bool { s.aliases[a.Address] = a; return true }))
 	for _, a := range s.accounts {

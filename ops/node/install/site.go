@@ -87,7 +87,7 @@ func (in *Installation) addAccount(ctx context.Context, address, password string
 // appoint makes the account the site's administrator, unless there is one.
 func (in *Installation) appoint(ctx context.Context, address string) error {
 	var roles []admin.Role
-	if err := in.admin.Call(ctx, "role.list", admin.Empty{}, &roles); err != nil || slices.ContainsFunc(roles, func(r admin.Role) bool { return r.Site }) {
+	if err := in.admin.Call(ctx, "role.list", admin.Empty{}, &roles); err != nil || slices.ContainsFunc(roles, func(r admin.Role) bool { return r.Site && !r.Helpdesk }) {
 		return err
 	}
 	return in.admin.Call(ctx, "role.set", admin.Role{Address: address, Site: true}, nil)

@@ -160,6 +160,23 @@ func withAliases(v *state.View, address string) ([]string, error) {
 	for i := 0; i < len(list); i++ {
 		list = appendNew(list, aliasesOf[list[i]])
 	}
+	if err != nil {
+		return nil, err
+	}
+	return withAliasDomains(v, list)
+}
+
+// withAliasDomains appends the same addresses at the alias domains of their domains.
+func withAliasDomains(v *state.View, addresses []string) ([]string, error) {
+	domains, err := v.Domains()
+	list := addresses
+	for _, d := range domains {
+		for _, address := range addresses {
+			if local, ok := strings.CutSuffix(address, "@"+d.AliasOf); ok {
+				list = appendNew(list, []string{local + "@" + d.Name})
+			}
+		}
+	}
 	return list, err
 }
 

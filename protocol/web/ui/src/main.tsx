@@ -3,8 +3,9 @@ import './kit/tokens.css';
 import './kit/base.css';
 import { render } from 'preact';
 import { showUnreadCount } from './app/badge';
+import { followBrand } from './core/brand';
 import { installStyles, loadParts } from './core/build';
-import { loadSession } from './core/jmap';
+import { loadSession, session } from './core/jmap';
 import { listen } from './core/push';
 import { fail } from './kit/toast';
 import { followNews } from './mail/news';
@@ -12,6 +13,7 @@ import { App } from './shell/App';
 import { onShortcut } from './shortcuts/shortcuts';
 
 installStyles();
+followBrand(() => session.value?.username);
 render(<App />, document.getElementById('app')!);
 document.addEventListener('keydown', onShortcut);
 loadSession().then(followNews).then(listen, fail);

@@ -5,6 +5,7 @@ export interface Methods {
   'account.add': { request: AccountRequest; response: Empty };
   'account.app-password.add': { request: AccountRequest; response: AppPassword };
   'account.app-password.remove': { request: AccountRequest; response: Empty };
+  'account.bulk': { request: BulkRequest; response: BulkResult[] | null };
   'account.export': { request: ListExportRequest; response: ListExport };
   'account.export-hashes': { request: ListExportRequest; response: ListExport };
   'account.import': { request: ListRequest; response: ListReport };
@@ -19,6 +20,7 @@ export interface Methods {
   'account.session.end': { request: AccountRequest; response: Access };
   'account.set': { request: AccountRequest; response: Empty };
   'account.show': { request: AccountRequest; response: Account };
+  'account.unlock': { request: AccountRequest; response: Empty };
   'alert.show': { request: EmptyInput; response: Alerts };
   'alert.test': { request: EmptyInput; response: Alerts };
   'alert.webhook': { request: WebhookRequest; response: Alerts };
@@ -88,7 +90,10 @@ export interface Methods {
   'dns.zone.transfer-key': { request: ZoneNameInput; response: TransferKey };
   'doctor': { request: EmptyInput; response: Diagnosis };
   'domain.add': { request: DomainRequest; response: Empty };
+  'domain.brand.set': { request: BrandRequest; response: Empty };
+  'domain.brand.show': { request: BrandRequest; response: Brand };
   'domain.list': { request: EmptyInput; response: Domain[] | null };
+  'domain.quota.set': { request: DomainQuotaRequest; response: Empty };
   'domain.remove': { request: DomainRequest; response: Empty };
   'domain.set': { request: DomainRequest; response: Empty };
   'domain.show': { request: DomainRequest; response: Domain };
@@ -257,8 +262,11 @@ export type Account = {
   directory?: string;
   directory_state?: string;
   id: number;
+  last_login?: string;
+  last_login_protocol?: string;
   limit_bytes: number;
   limit_messages: number;
+  limited_by_domain?: boolean;
   may_send_as?: string[];
   messages: number;
   must_change_password?: boolean;
@@ -303,6 +311,7 @@ export type AccountSearchInput = {
   largest?: boolean;
   limit?: number;
   offset?: number;
+  order?: string;
   suspended?: boolean;
   text?: string;
 };
@@ -480,6 +489,31 @@ export type BodyList = {
 
 export type BodyListInput = {
   ids?: string[];
+};
+
+export type Brand = {
+  logo?: string;
+  name?: string;
+};
+
+export type BrandRequest = {
+  domain?: string;
+  logo?: string;
+  name?: string;
+  remove_logo?: boolean;
+};
+
+export type BulkRequest = {
+  action?: string;
+  addresses?: string[];
+  quota_bytes?: number;
+};
+
+export type BulkResult = {
+  address: string;
+  error?: string;
+  message?: I18nMessage;
+  status: number;
 };
 
 export type Certificates = {
@@ -702,12 +736,32 @@ export type DirectoryTestRequest = {
 
 export type Domain = {
   accounts: number;
+  alias_of?: string;
+  allocated_bytes?: number;
   catch_all: string;
   name: string;
+  quota?: DomainQuota;
   suspended: boolean;
+  used_bytes?: number;
+};
+
+export type DomainQuota = {
+  default_quota_bytes?: number;
+  max_accounts?: number;
+  max_quota_bytes?: number;
+  storage_bytes?: number;
+};
+
+export type DomainQuotaRequest = {
+  default_quota_bytes?: number;
+  max_accounts?: number;
+  max_quota_bytes?: number;
+  name?: string;
+  storage_bytes?: number;
 };
 
 export type DomainRequest = {
+  alias_of?: string;
   catch_all?: string;
   name?: string;
   suspended?: boolean;
@@ -812,6 +866,7 @@ export type HoldRequest = {
 export type Identity = {
   domains?: string[];
   families?: string[];
+  helpdesk?: boolean;
   methods: string[] | null;
   name: string;
   read_only?: boolean;
@@ -1412,6 +1467,7 @@ export type RevokeRequest = {
 export type Role = {
   address: string;
   domains?: string[];
+  helpdesk?: boolean;
   site: boolean;
 };
 
@@ -1427,6 +1483,7 @@ export type RoleChange = {
 export type RoleInput = {
   address?: string;
   domains?: string[];
+  helpdesk?: boolean;
   site?: boolean;
 };
 
@@ -1863,6 +1920,7 @@ export type Token = {
   domains?: string[];
   expires?: string;
   families?: string[];
+  helpdesk?: boolean;
   id: string;
   maker: string;
   name: string;

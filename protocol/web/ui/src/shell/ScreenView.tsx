@@ -1,5 +1,6 @@
 import { signal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { siteName } from '../core/brand';
 import type { Screen } from '../core/parts';
 
 /** The number of unread messages, which every screen of webmail shows in the tab's title. */
@@ -7,7 +8,8 @@ export const titleCount = signal(0);
 
 export function useTitle(name: string) {
   const title = titleCount.value ? `(${titleCount.value}) ${name}` : name;
-  useEffect(() => void (document.title = `${title} – Quorumail`), [title]);
+  const whole = `${title} – ${siteName()}`;
+  useEffect(() => void (document.title = whole), [whole]);
 }
 
 /** Moves the focus, unless the user is typing or has a menu open: the rest of their word would be taken for shortcuts, and the menu would close. */

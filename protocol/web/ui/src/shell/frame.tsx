@@ -1,5 +1,6 @@
 // What the frames of the mail page and of the administrators' pages have in common.
 import type { ComponentChildren } from 'preact';
+import { brand } from '../core/brand';
 import { outdated, reload } from '../core/build';
 import { number } from '../core/format';
 import { stalled } from '../core/http';
@@ -9,9 +10,10 @@ import { Button, IconButton } from '../kit/Button';
 import { useModal } from '../kit/Dialog';
 import { Icon, type IconName } from '../kit/Icon';
 import { fail } from '../kit/toast';
+import { BrandMark } from './BrandMark';
 import { t } from './words';
 
-export const Brand = () => <span class="brand row"><Icon name="mail" />Quorumail</span>;
+export const Brand = () => (brand.value ? <BrandMark {...brand.value} /> : <span class="brand" />);
 
 export const Banners = ({ children }: { children?: ComponentChildren }) => (
   <div class="banners" role="status">
@@ -31,6 +33,7 @@ export function Drawer({ label, user, close, children }: { label: string; user?:
   const onClick = ({ target, currentTarget }: MouseEvent) => (target === currentTarget || (target as Element).closest('a')) && close();
   return (
     <dialog ref={useModal()} class="drawer" aria-label={label} onClose={close} onClick={onClick}>
+      {(brand.value?.name || brand.value?.logo) && <Brand />}
       <div class="row drawer-title">
         <b class="grow clip">{user}</b>
         <IconButton icon="close" label={common.close} onClick={close} />

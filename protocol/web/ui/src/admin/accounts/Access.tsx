@@ -2,7 +2,7 @@
 import { number } from '../../core/format';
 import { LabelDialog } from '../../security/pieces';
 import type { Account } from '../api.gen';
-import { ActionButton, ask, change, confirm, confirmRemoval, Facts, Noted, Section, Show, showOnce, Table, terms, translate, useRead, when, type Method } from '../kit';
+import { ActionButton, ask, change, confirm, confirmRemoval, Facts, may, Noted, Section, Show, showOnce, Table, terms, translate, useRead, when, type Method } from '../kit';
 import { SecureAccount } from './Secure';
 import { t } from './words';
 
@@ -33,7 +33,7 @@ export function Access({ address }: { address: string }) {
             columns={[[t.device, s => s.label], [t.from, s => s.from], [t.lastUsed, s => when(s.last_used ?? s.created)]]} />
           {!!sessions?.length && <ActionButton run={() => ifSure(t.endAll, 'account.session.end')}>{t.endAll}</ActionButton>}
         </Section>
-        <SecureAccount address={address} />
+        {may('account.secure') && <SecureAccount address={address} />}
       </>
     )}</Show>
   );
@@ -48,8 +48,8 @@ async function addAppPassword(address: string) {
 export const AppPasswords = ({ account: { address, app_passwords = [] } }: { account: Account }) => (
   <Section title={t.appPasswords}>
     <Table rows={app_passwords} empty={terms.none} columns={[[terms.name, p => p.label], [t.made, p => when(p.created)]]} actions={({ id, label }) => [
-      { label: terms.remove, danger: true, run: () => confirmRemoval(label, t.lockedOut, () => change('account.app-password.remove', { address, id })) },
+      may('account.app-password.remove') && { label: terms.remove, danger: true, run: () => confirmRemoval(label, t.lockedOut, () => change('account.app-password.remove', { address, id })) },
     ]} />
-    <ActionButton run={() => addAppPassword(address)}>{t.addAppPassword}</ActionButton>
+    {may('account.app-password.add') && <ActionButton run={() => addAppPassword(address)}>{t.addAppPassword}</ActionButton>}
   </Section>
 );

@@ -1,12 +1,12 @@
 import { number } from '../../core/format';
 import type { Account } from '../api.gen';
-import { editRole, scopeText } from '../administrators/Roles';
+import { editRole, roleText } from '../administrators/Roles';
 import { ActionButton, Facts, may, read, Show, terms, useFresh, useRead } from '../kit';
 import { Access, AppPasswords, RefusedLogins } from './Access';
 import { Away } from './Away';
 import { accountActions } from './forms';
 import { mustChangeWords } from './mustChange';
-import { AccountState, Storage } from './state';
+import { AccountState, LastLogin, Storage } from './state';
 import { t } from './words';
 
 export const AccountDetail = ({ id }: { id: string }) => (
@@ -16,7 +16,7 @@ export const AccountDetail = ({ id }: { id: string }) => (
       <RefusedLogins account={account} />
       <Access address={account.address} />
       <AppPasswords account={account} />
-      <Away account={account.address} />
+      {may('forward.list') && <Away account={account.address} />}
     </>
   )}</Show>
 );
@@ -30,11 +30,12 @@ function Summary({ account }: { account: Account }) {
         [t.fullName, account.name],
         [terms.state, <AccountState account={account} />],
         [t.password, account.must_change_password && mustChangeWords.label],
+        [t.lastLogin, <LastLogin account={account} />],
         [t.origin, account.directory && `LDAP: ${account.directory}`],
         [t.storage, <Storage account={account} />],
         [t.messages, number(account.messages) + (account.limit_messages ? ` / ${number(account.limit_messages)}` : '')],
         [t.sendAs, account.may_send_as?.join(', ')],
-        [t.role, role && scopeText(role)],
+        [t.role, role && roleText(role)],
       ]} />
       <div class="row wrap">
         {roles && <ActionButton run={() => editRole(role, account.address)}>{t.changeRole}</ActionButton>}

@@ -11,7 +11,7 @@ import { mustChange, mustChangeAction, MustChangeField } from './mustChange';
 import { showRemovedShares } from './removedShares';
 import { t } from './words';
 
-const gigabyte = 2 ** 30;
+export const gigabyte = 2 ** 30;
 
 /** 80 bits, without signs that look alike. It has no vowels, d or w, which a Vietnamese keyboard would turn into other letters. */
 function makePassword(): string {
@@ -21,9 +21,9 @@ function makePassword(): string {
 }
 
 // The API has 0 for the default and -1 for no limit; people leave the field empty, or write 0.
-const quotaText = (quota: number, unit: number) => (quota ? String(unit > 1 ? +(Math.max(0, quota) / unit).toPrecision(4) : Math.max(0, quota)) : '');
+export const quotaText = (quota: number, unit: number) => (quota ? String(unit > 1 ? +(Math.max(0, quota) / unit).toPrecision(4) : Math.max(0, quota)) : '');
 
-function quotaOf(text: string, unit: number): number {
+export function quotaOf(text: string, unit: number): number {
   if (!text.trim()) return 0;
   // In a count, a dot or a comma can only stand between thousands.
   const amount = Number(unit > 1 ? text.replace(',', '.').replace(/(?<=\d)\s*g(i?b)?\s*$/i, '') : text.replace(/[., ](?=\d{3})/g, ''));
@@ -112,12 +112,13 @@ async function remove({ address, messages, used_bytes }: Account) {
 }
 
 export const accountActions = (account: Account): MenuItem[] => [
-  { label: common.edit, run: () => editAccount(account) },
+  may('account.set') && { label: common.edit, run: () => editAccount(account) },
   !account.directory && { label: t.newPassword, run: () => newPassword(account.address) },
-  !account.directory && mustChangeAction(account),
-  { label: account.suspended ? t.unsuspend : t.suspend, run: () => toggleSuspension(account) },
+  may('account.set') && !account.directory && mustChangeAction(account),
+  { label: t.unlock, run: () => change('account.unlock', { address: account.address }).then(() => toast(t.unlocked)) },
+  may('account.set') && { label: account.suspended ? t.unsuspend : t.suspend, run: () => toggleSuspension(account) },
   may('account.resume') && { label: t.resume, run: () => resume(account.address) },
   { label: t.trace, run: () => go('trace', account.address) },
   may('undelete.list') && { label: t.undelete, run: () => go('undelete', account.address) },
-  { label: terms.remove, danger: true, run: () => remove(account) },
+  may('account.remove') && { label: terms.remove, danger: true, run: () => remove(account) },
 ].filter(item => !!item);

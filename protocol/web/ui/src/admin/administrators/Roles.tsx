@@ -9,12 +9,14 @@ type Scope = Pick<Role, 'site' | 'domains'>;
 
 export const scopeText = ({ site, domains }: Scope) => (site ? t.site : domains?.join(', '));
 
-export function ScopeFields({ field, choices }: { field: PartBinder<Required<Scope>>; choices: string[] }) {
+export const roleText = (role: Role) => (role.helpdesk ? `${t.helpdesk}: ${role.site ? t.allDomains : scopeText(role)}` : scopeText(role));
+
+export function ScopeFields({ field, choices, all = t.site }: { field: PartBinder<Required<Scope>>; choices: string[]; all?: string }) {
   const [site, domains] = [field('site'), field('domains')];
   const tick = (name: string, on: boolean) => domains.onValue(choices.filter(other => (other === name ? on : domains.value.includes(other))));
   return (
     <>
-      {ofAll() && <Select label={t.scope} value={site.value ? 'site' : 'some'} onValue={to => site.onValue(to === 'site')} options={[['some', t.some], ['site', t.site]]} />}
+      {ofAll() && <Select label={t.scope} value={site.value ? 'site' : 'some'} onValue={to => site.onValue(to === 'site')} options={[['some', t.some], ['site', all]]} />}
       {!site.value && (
         <fieldset>
           <legend>{terms.domain}</legend>
@@ -37,15 +39,16 @@ export async function editRole(role?: Role, address = role?.address ?? '') {
   const choices = await domainChoices();
   const saved = await askForm({
     title: address || t.add,
-    initial: { address, site: !!role?.site, domains: role?.domains ?? [] },
+    initial: { address, site: !!role?.site, domains: role?.domains ?? [], kind: role?.helpdesk ? 'helpdesk' : 'administrator' },
     fields: (field, values) => (
       <>
         {!address && <TextField label={t.account} required inputMode="email" {...verbatim} {...field('address')} />}
         {isOwn(values.address) && <p class="notice warning">{t.ownRole}</p>}
-        <ScopeFields field={field} choices={choices} />
+        <Select label={t.role} hint={values.kind === 'helpdesk' ? t.helpdeskHint : undefined} options={[['administrator', t.administrator], ['helpdesk', t.helpdesk]]} {...field('kind')} />
+        <ScopeFields field={field} choices={choices} all={values.kind === 'helpdesk' ? t.allDomains : t.site} />
       </>
     ),
-    submit: values => change('role.set', { ...values, domains: chosenDomains(values) }),
+    submit: ({ kind, ...values }) => change('role.set', { ...values, domains: chosenDomains(values), helpdesk: kind === 'helpdesk' || undefined }),
   });
   if (saved && isOwn(saved.address)) location.replace(location.pathname);
 }
@@ -59,8 +62,8 @@ async function takeRole({ address }: Role) {
 export const Roles = () => (
   <div class="section stack">
     <Show of={useRead('role.list')}>{roles => (
-      <Table rows={roles} id={r => r.address} empty={terms.none} search={r => `${r.address} ${scopeText(r)}`}
-        columns={[[t.account, r => <a href={href('accounts', r.address)}>{r.address}</a>], [t.scope, scopeText]]}
+      <Table rows={roles} id={r => r.address} empty={terms.none} search={r => `${r.address} ${roleText(r)}`}
+        columns={[[t.account, r => <a href={href('accounts', r.address)}>{r.address}</a>], [t.scope, roleText]]}
         actions={r => [{ label: common.edit, run: () => editRole(r) }, { label: t.takeRole, danger: true, run: () => takeRole(r) }]}>
         <AddButton run={editRole}>{t.add}</AddButton>
       </Table>

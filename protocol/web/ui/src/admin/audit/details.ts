@@ -15,7 +15,7 @@ function valueOf(field: string, value: unknown): string {
   if (value && typeof value === 'object') return `(${describe(value) || terms.none})`;
   if (typeof value === 'boolean') return value ? terms.yes : terms.no;
   if (typeof value === 'number' && value > 0) {
-    if (field === 'quota_bytes') return size(value);
+    if (field.endsWith('_bytes')) return size(value);
     if (field === 'valid_seconds') return (value / secondsOfDay).toLocaleString(locale.value);
   }
   return labelFor(choicesOf(field) ?? {}, String(value ?? ''));

@@ -1,24 +1,28 @@
-import { number } from '../../core/format';
 import { go, href } from '../../core/router';
 import { common } from '../../core/words';
-import { AddButton, askForm, change, Checkbox, fail, may, Show, Table, terms, TextField, useRead, verbatim, type AdminScreen } from '../kit';
+import type { Domain } from '../api.gen';
+import { AddButton, askForm, change, Checkbox, fail, may, Noted, Select, Show, Table, terms, TextField, useRead, verbatim, type AdminScreen } from '../kit';
 import { DomainDetail, DomainState } from './Domain';
+import { AccountCount, Allocation } from './Quota';
+import { t as quota } from './quotaWords';
 import { t } from './words';
 
-async function addDomain() {
+async function addDomain(existing: Domain[]) {
+  const primaries = existing.filter(d => !d.alias_of).map(({ name }): [string, string] => [name, t.aliasOf(name)]);
   const added = await askForm({
     title: t.add,
     action: common.add,
-    initial: { typed: '', sign: true },
+    initial: { typed: '', aliasOf: '', sign: true },
     fields: field => (
       <>
         <TextField label={terms.domain} hint={t.nameHint} required inputMode="url" {...verbatim} {...field('typed')} />
+        {primaries.length > 0 && <Select label={t.kind} hint={t.aliasHint} options={[['', t.ownAccounts], ...primaries]} {...field('aliasOf')} />}
         <Checkbox label={t.sign} hint={t.signHint} {...field('sign')} />
       </>
     ),
-    async submit({ typed, sign }) {
+    async submit({ typed, aliasOf, sign }) {
       const name = typed.trim().toLowerCase().replace(/^@|\.$/g, '');
-      await change('domain.add', { name });
+      await change('domain.add', { name, alias_of: aliasOf || undefined });
       // The domain is there now, so the form must close whatever becomes of the keys.
       if (sign) await change('dkim.create', { domain: name }).catch(fail);
       return name;
@@ -30,11 +34,12 @@ async function addDomain() {
 const Domains = () => (
   <Show of={useRead('domain.list')}>{domains => (
     <Table rows={domains} id={d => d.name} search={d => d.name} empty={t.domainFirst} columns={[
-      [terms.domain, d => <a href={href('domains', d.name)}>{d.name}</a>],
-      [t.accounts, d => number(d.accounts)],
+      [terms.domain, d => <Noted note={d.alias_of && t.aliasOf(d.alias_of)}><a href={href('domains', d.name)}>{d.name}</a></Noted>],
+      [t.accounts, d => (d.alias_of ? null : <AccountCount domain={d} />)],
+      domains.some(d => d.quota?.storage_bytes) && [quota.allocated, d => <Allocation domain={d} />],
       [terms.state, d => <DomainState domain={d} />],
     ]}>
-      {may('domain.add') && <AddButton run={addDomain}>{t.add}</AddButton>}
+      {may('domain.add') && <AddButton run={() => addDomain(domains)}>{t.add}</AddButton>}
     </Table>
   )}</Show>
 );

@@ -12,7 +12,7 @@ const lastDomain = remembered('admin-domain', '');
 
 /** The domains to choose from, the preferred or the last chosen first. */
 export async function domainChoices(preferred?: string): Promise<string[]> {
-  const names = (await read('domain.list')).map(domain => domain.name);
+  const names = (await read('domain.list')).filter(domain => !domain.alias_of).map(domain => domain.name);
   if (!names.length) throw new Error(t.domainFirst);
   const first = preferred || lastDomain.value;
   return names.sort((a, b) => Number(b === first) - Number(a === first));

@@ -7,9 +7,14 @@ import type { Identity, Methods } from '../api.gen';
 export const me = signal<Identity>();
 
 /** Whether the administrator is one of the whole site, not only of some domains. */
-export const ofAll = () => !!me.value?.site;
+export const ofAll = () => !!me.value?.site && !me.value.helpdesk;
 
 export const may = (method: keyof Methods) => !!me.value?.methods?.includes(method);
+
+const helpdeskScreens = ['accounts', 'queue', 'trace', 'quarantine'];
+
+/** Whether a screen is for the role of the user. */
+export const maySee = (screen: AdminScreen) => (me.value?.helpdesk ? helpdeskScreens.includes(screen.id) : screen.forDomains || ofAll());
 
 export interface AdminScreen extends Screen {
   /** Administrators of a domain get this screen too. */

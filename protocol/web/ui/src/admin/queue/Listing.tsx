@@ -1,6 +1,6 @@
 // Entries that a filter chooses, a page at a time, and actions on all of them.
 import type { QueueFilterInput, QueuePlace } from '../api.gen';
-import { Actions, Checkbox, ofAll, SearchField, Select, Show, terms, TextField, useCursor, useFields, useFresh, useSettled, verbatim, type Binder } from '../kit';
+import { Actions, Checkbox, may, ofAll, SearchField, Select, Show, terms, TextField, useCursor, useFields, useFresh, useSettled, verbatim, type Binder } from '../kit';
 import { actionsOn } from './actions';
 import { readPage } from './entries';
 import { EntryTable } from './EntryTable';
@@ -45,7 +45,7 @@ function Page({ filter, empty }: { filter: QueueFilterInput; empty: string }) {
   return (
     <Show of={useFresh(() => readPage(filter, from), { from }, 5)}>{({ entries, next }) => (
       <>
-        {entries.length > 0 && <div class="row end muted">{t.allMatching}<Actions of={t.allMatching} items={actionsOn(filter)} /></div>}
+        {entries.length > 0 && may('queue.act') && <div class="row end muted">{t.allMatching}<Actions of={t.allMatching} items={actionsOn(filter)} /></div>}
         <EntryTable entries={entries} empty={from ? terms.noMatch : empty} />
         {pager(next)}
       </>

@@ -1,6 +1,6 @@
 import { number } from '../../core/format';
 import type { QueueEntry, QueueFilterInput } from '../api.gen';
-import { askForm, changeQuietly, refresh, terms, TextField, toast, type MenuItem } from '../kit';
+import { askForm, changeQuietly, may, refresh, terms, TextField, toast, type MenuItem } from '../kit';
 import { count, pieces } from './entries';
 import { actionNames, consequences, t } from './words';
 
@@ -39,6 +39,7 @@ async function offer(action: Action, filter: QueueFilterInput) {
 }
 
 export function actionsOn(filter: QueueFilterInput, fitting: Action[] = ['retry', 'hold', 'release', 'bounce', 'delete']): MenuItem[] {
+  if (!may('queue.act')) return [];
   const actions: Action[] = filter.quarantined ? ['release', 'delete'] : fitting;
   return actions.map(action => ({ label: actionNames[action], danger: action === 'delete', run: () => offer(action, filter) }));
 }

@@ -1,9 +1,9 @@
 import { effect } from '@preact/signals';
 import { href, route } from '../../core/router';
-import { me, ofAll } from '../kit';
+import { maySee, me } from '../kit';
 import { screens } from '../screens';
 
-export const myScreens = (among = screens) => (me.value ? among.filter(screen => screen.forDomains || ofAll()) : []);
+export const myScreens = (among = screens) => (me.value ? among.filter(maySee) : []);
 
 // The bare address stands for the first screen, and leaves no step of its own for Back to get stuck at.
 effect(() => {
