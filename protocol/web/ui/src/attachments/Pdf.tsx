@@ -48,6 +48,12 @@ function Frame({ name, content, close }: { name: string; content: Blob; close: (
       post({ zoom: zooms[zoom + step] });
     },
   });
+  // A second load means that the frame has left the viewer, and may be showing anything.
+  const loads = useRef(0);
+  async function onLoad() {
+    if (++loads.current > 1) setState('failed');
+    else post({ bytes: await content.arrayBuffer() });
+  }
   function unlock() {
     setState('loading');
     post({ password });
@@ -62,13 +68,7 @@ function Frame({ name, content, close }: { name: string; content: Blob; close: (
   const locked = state === 'password' || state === 'wrongPassword';
   return (
     <div class="pdf-preview" data-state={state}>
-      <iframe
-        ref={frame}
-        src="/pdf.html"
-        sandbox="allow-scripts"
-        title={name}
-        onLoad={async () => post({ bytes: await content.arrayBuffer() })}
-      />
+      <iframe ref={frame} src="/pdf.html" sandbox="allow-scripts" title={name} onLoad={onLoad} />
       {state === 'loading' && <Pending />}
       {locked && (
         <Form action={t.open} onSubmit={unlock}>
