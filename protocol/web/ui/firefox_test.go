@@ -150,6 +150,12 @@ func TestFirefoxSmoke(t *testing.T) {
 	f.keys("giao in:sent" + webDriverEnter)
 	f.wait(element("mark", "Giao"))
 
+	a.put("inbox", messageWithFiles())
+	f.click(".sidebar a", "Inbox")
+	f.click(".thread a", "Hóa đơn")
+	f.click(".message-files a", "Hóa đơn.pdf")
+	f.wait(element(".pdf-preview[data-state=shown]", ""))
+
 	(&page{account: a}).giveRole()
 	f.visit(a.cluster.url + "/admin/#/accounts")
 	f.wait(element(".screen table", "@example.test"))
