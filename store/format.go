@@ -51,6 +51,10 @@ const (
 	FormatPasswordReset = 9
 	// FormatRoles added witnesses and off-site replicas.
 	FormatRoles = 9
+	// FormatMigrations added the migrations that the leader runs.
+	FormatMigrations = 9
+	// FormatUploadedCertificate added a TLS certificate that an administrator uploads for all nodes.
+	FormatUploadedCertificate = 9
 	// FormatTier added the object-store tier.
 	FormatTier = 9
 )

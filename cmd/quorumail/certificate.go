@@ -31,7 +31,7 @@ repeat a failed order, use "quorumail certificate retry".`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return orderCertificate(cmd, "certificate.retry", admin.Empty{})
 		}})
-	c.AddCommand(certificateOnCommand(), renew, retry, newCertificateKeyCommand(), certificateOffCommand())
+	c.AddCommand(certificateOnCommand(), renew, retry, newCertificateKeyCommand(), certificateOffCommand(), certificateUploadCommand(), certificateRemoveUploadCommand())
 	return c
 }
 
@@ -157,7 +157,8 @@ func showClientCertificate(cmd *cobra.Command, c admin.ClientCertificate) error 
 }
 
 func certificateFacts(c admin.ClientCertificate) [][]string {
-	origins := map[string]string{"files": "the configured certificate files (these take precedence over ACME)", "acme": "the ACME certificate", "cluster": "a certificate from the cluster's own CA"}
+	origins := map[string]string{"files": "the configured certificate files (these take precedence over ACME)", "uploaded": "the uploaded certificate (it takes precedence over ACME)",
+		"acme": "the ACME certificate", "cluster": "a certificate from the cluster's own CA"}
 	facts := [][]string{{"this node uses", origins[c.Origin]}, {"valid until", minute(c.Until)}}
 	if c.On {
 		facts = append(facts, []string{"ACME", c.Server.Directory}, []string{"account", c.Account})

@@ -39,7 +39,7 @@ type ACMEOffRequest struct {
 
 // ClientCertificate is the certificate that clients and other mail servers see (method "certificate.show", and the answer of its family).
 type ClientCertificate struct {
-	Origin string    `json:"origin"`         // at the node that answers: files, acme or cluster
+	Origin string    `json:"origin"`         // at the node that answers: files, uploaded, acme or cluster
 	Until  time.Time `json:"until,omitzero"` // there
 
 	On      bool              `json:"on"`

@@ -21,6 +21,18 @@ type BackupTargetRequest struct {
 	Unencrypted bool `json:"unencrypted,omitempty"` // go on without a key after an encrypted target
 }
 
+// BackupConfigureRequest sets the target from another machine (method "backup.configure"). AgeKey may
+// be the whole text of a key file.
+type BackupConfigureRequest struct {
+	BackupTargetRequest
+	DryRun bool `json:"dry_run,omitempty"` // only test the location
+}
+
+// BackupKey is a new key for encrypted backups (method "backup.generate-key").
+type BackupKey struct {
+	File string `json:"file"` // the text of a key file
+}
+
 // Backups is what the cluster knows of its backups (method "backup.list").
 type Backups struct {
 	Location  string      `json:"location"`
@@ -35,6 +47,8 @@ type Backups struct {
 
 	Paused   bool             `json:"paused,omitempty"` // no backup is scheduled until the target is adopted or changed
 	Findings []health.Finding `json:"findings,omitempty"`
+	// Directories are those within which "backup.configure" accepts a target on this node.
+	Directories []string `json:"directories,omitempty"`
 }
 
 // Backup is the whole site at one moment.

@@ -86,3 +86,13 @@ type ForwardRequest struct {
 	KeepCopy  bool     `json:"keep_copy"`
 	Who       string   `json:"who,omitempty" admin:"actor"`
 }
+
+// ForwardDestination is an address to which an account can send its mail on (method
+// "forward.destinations").
+type ForwardDestination struct {
+	Account  string `json:"account"`
+	To       string `json:"to"`               // "*" stands for a part that is known only when a script runs
+	External bool   `json:"external"`         // To is not in a domain of the site that the caller manages
+	Script   string `json:"script,omitempty"` // empty: the account's forwarding setting
+	Active   bool   `json:"active"`           // false for a script that runs only if another includes it
+}

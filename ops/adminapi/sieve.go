@@ -31,6 +31,8 @@ func (a *API) RegisterSieve(s *admin.Server, k *scripts.Keeper, sorter *rules.So
 	admin.Handle(s, "vacation.list", api.listVacations)
 	admin.Handle(s, "vacation.set", api.setVacation)
 	admin.Handle(s, "forward.list", api.listForwarding)
+	admin.Handle(s, "forward.destinations", api.listDestinations)
+	s.Describe(admin.Method{Name: "forward.destinations", Summary: "List the addresses to which accounts forward mail, also by their scripts", Effect: admin.Reads, Who: admin.DomainAdmins})
 	admin.Handle(s, "forward.set", api.setForwarding)
 }
 

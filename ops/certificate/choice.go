@@ -20,6 +20,7 @@ type Origin string
 // The origins. Each comes before those that follow it.
 const (
 	FromFiles   Origin = "files"
+	FromUpload  Origin = "uploaded"
 	FromACME    Origin = "acme"
 	FromCluster Origin = "cluster"
 )
@@ -57,9 +58,13 @@ func (k *Keeper) byACME() *tls.Certificate {
 	return k.cfg.ACME.Certificate()
 }
 
+func (k *Keeper) uploaded() bool { return k.cfg.Uploaded != nil && k.cfg.Uploaded() }
+
 // main is the certificate that most clients see, and what to do when it runs out; nil before there is one.
 func (k *Keeper) main() (leaf *x509.Certificate, advice string) {
-	if public := k.byACME(); public != nil {
+	if public := k.byACME(); public != nil && k.uploaded() {
+		return public.Leaf, `upload a renewed certificate in the admin UI, or with "quorumail certificate upload"`
+	} else if public != nil {
 		return public.Leaf, `run "quorumail certificate" to see why it was not renewed`
 	}
 	return k.leaf(), k.from.advice()
@@ -70,6 +75,8 @@ func (k *Keeper) Origin() Origin {
 	switch {
 	case k.cfg.Cert != "":
 		return FromFiles
+	case k.uploaded():
+		return FromUpload
 	case k.byACME() != nil:
 		return FromACME
 	}

@@ -1,4 +1,4 @@
-// Package certificate keeps the certificate that mail clients see: the one in the configuration's files, or else the cluster's by ACME (package renewal), or else
+// Package certificate keeps the certificate that mail clients see: the one in the configuration's files, or else an uploaded one (package uploaded), or else the cluster's by ACME (package renewal), or else
 // one that the cluster's own authority signs for this node.
 //
 // Data flow: [Keeper.Open] reads or makes the certificate, and [Keeper.Get] shows it at each handshake. Files that were changed are read again. A certificate of the

@@ -24,6 +24,8 @@ type Config struct {
 	Node      string // this node's name, for warnings
 	Cert, Key string // PEM files; both "": the cluster's authority signs one
 	ACME      ACME   // comes before the cluster's authority, and after files; nil: there is none
+	// Uploaded reports whether ACME answers with a certificate that an administrator uploaded. It may be nil.
+	Uploaded func() bool
 
 	DataDir   string                          // where that one lies, and ca.pem
 	Names     func() []string                 // for which it shall be: host names and IP addresses, the first in its subject
@@ -55,7 +57,7 @@ type Keeper struct {
 // New makes a Keeper that has nothing yet.
 func New(cfg Config) *Keeper {
 	if cfg.Cert != "" {
-		cfg.ACME = nil
+		cfg.ACME, cfg.Uploaded = nil, nil
 		return &Keeper{cfg: cfg, from: &files{cert: cfg.Cert, key: cfg.Key}}
 	}
 	return &Keeper{cfg: cfg, from: &own{cfg: cfg}}

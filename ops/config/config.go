@@ -22,6 +22,7 @@ type Config struct {
 	Hostname             string // in greetings and trace fields
 	DataDir              string // absolute
 	BodyDir              string // absolute, or "" to leave the message bodies where they are
+	BackupDirs           string // comma-separated; see BackupDirectories
 	Role                 string // RoleStore or RoleFrontEnd
 	InsecureLoopbackAuth bool   // plain ports accept logins from loopback
 

@@ -66,3 +66,8 @@ func PolicyUnmet(node, hostname string) Finding {
 		i18n.New("health.mta-sts-unmet", "mta_sts.mode is enforce, but %s has no publicly trusted certificate for %s, so senders that honor the policy cannot deliver to it", node, hostname),
 		i18n.New("health.mta-sts-unmet-remedy", "obtain a certificate (`quorumail certificate`), or run `quorumail set mta_sts.mode testing`"))
 }
+
+// RenewedByUpload is the remedy for an uploaded certificate that is about to expire.
+func RenewedByUpload() Text {
+	return NewText(i18n.New("health.certificate-upload-remedy", "upload a renewed certificate in the admin UI, or with `quorumail certificate upload FILE...`"))
+}

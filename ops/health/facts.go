@@ -64,10 +64,11 @@ type Vitals struct {
 	Sessions         int       `json:"sessions"`            // connections of clients, by all protocols
 	MissingBodies    int       `json:"missing_bodies"`
 	CertificateUntil time.Time `json:"certificate_until,omitzero"`
-	OwnCertificate   bool      `json:"own_certificate"`            // the cluster signed it, and clients do not trust it by themselves
-	ACMECertificate  bool      `json:"acme_certificate,omitempty"` // an ACME server issued it
-	Unreached        []string  `json:"unreached,omitempty"`        // ids of the members that do not answer it
-	Witness          *Witness  `json:"witness,omitempty"`          // nil for other roles
+	OwnCertificate   bool      `json:"own_certificate"`                // the cluster signed it, and clients do not trust it by themselves
+	ACMECertificate  bool      `json:"acme_certificate,omitempty"`     // an ACME server issued it
+	Uploaded         bool      `json:"uploaded_certificate,omitempty"` // an administrator uploaded it
+	Unreached        []string  `json:"unreached,omitempty"`            // ids of the members that do not answer it
+	Witness          *Witness  `json:"witness,omitempty"`              // nil for other roles
 
 	Transfer *Transfer `json:"transfer,omitempty"` // while the node loads a snapshot, or its bodies
 }

@@ -72,6 +72,8 @@ func (n *node) registerAdmin(s *admin.Server) {
 	n.talker.RegisterAdmin(s)
 	n.keys.Trust.Register(s)
 	n.renewal.Register(s)
+	n.uploaded.Register(s)
+	n.migrations.Register(s)
 	process.RegisterUsage(s, n.cluster, n.roster.MainSite)
 	process.RegisterLogLevel(s, n.level, n.log)
 }

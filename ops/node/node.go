@@ -13,6 +13,7 @@ import (
 	"github.com/quorumail/quorumail/ops/backup/jobs"
 	"github.com/quorumail/quorumail/ops/certificate"
 	"github.com/quorumail/quorumail/ops/certificate/renewal"
+	"github.com/quorumail/quorumail/ops/certificate/uploaded"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/ops/directory/ldapsource"
@@ -28,6 +29,7 @@ import (
 	"github.com/quorumail/quorumail/ops/membership/join"
 	"github.com/quorumail/quorumail/ops/membership/maintenance"
 	"github.com/quorumail/quorumail/ops/membership/succession"
+	"github.com/quorumail/quorumail/ops/moving/migration"
 	"github.com/quorumail/quorumail/ops/nameserver"
 	"github.com/quorumail/quorumail/ops/nameserver/dnsd"
 	"github.com/quorumail/quorumail/ops/nameserver/office"
@@ -103,6 +105,7 @@ type node struct {
 	access      *access.Keeper
 	accessPaths *accesspath.List
 	renewal     *renewal.Service
+	uploaded    *uploaded.Service
 	joinLimiter *join.Limiter
 	gateway     *gateway.Gateway
 	certificate *certificate.Keeper // that mail clients see
@@ -138,6 +141,7 @@ type node struct {
 	jmap         *jmapd.Server
 	backupSource jobs.NodeSource
 	backups      *jobs.Service
+	migrations   *migration.Service
 	drills       *drill.Service
 	surveyor     *survey.Surveyor
 	alerter      *alert.Alerter
@@ -244,6 +248,7 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	if err := n.openBackups(); err != nil {
 		return err
 	}
+	n.openMigrations()
 	n.openDrills()
 	n.openHealth()
 	n.startJobs(background, &parts)
@@ -293,6 +298,7 @@ func (n *node) startJobs(ctx context.Context, parts *serving.Group) {
 	}
 	parts.Start(ctx, "resolver", n.office.Run)
 	parts.Start(ctx, "zones", n.zones.Run)
+	parts.Start(ctx, "migrations", n.runMigrations)
 	parts.Start(ctx, "drills", n.runDrills)
 	parts.Start(ctx, "weekly report", n.weekly.Run)
 	parts.Start(ctx, "queue", func(ctx context.Context) error {

@@ -9,6 +9,7 @@ import (
 	"github.com/quorumail/quorumail/ops/adminapi"
 	"github.com/quorumail/quorumail/ops/certificate"
 	"github.com/quorumail/quorumail/ops/certificate/renewal"
+	"github.com/quorumail/quorumail/ops/certificate/uploaded"
 	"github.com/quorumail/quorumail/ops/dnsplan"
 	"github.com/quorumail/quorumail/ops/frontend/gateway"
 	"github.com/quorumail/quorumail/ops/membership/join"
@@ -24,6 +25,9 @@ func (n *node) openSite() {
 	n.renewal = renewal.New(renewal.Config{Store: n.replica, Sealer: n.keys.Early(), IsLeader: n.roster.IsLeader, Names: s.NamesToCertify,
 		Zone: s, Notice: s.KeyNotice, Version: n.version, Now: n.roster.Now, Metrics: n.meters.ACME, Logger: n.log,
 		Shown: func() (string, time.Time) { return string(n.certificate.Origin()), n.certificate.Until() }})
+	n.uploaded = uploaded.New(uploaded.Config{Store: n.replica, Sealer: n.keys.Early(), ACME: n.renewal, Names: s.NamesToCertify,
+		Trusted: s.PubliclyTrusted, Notice: s.KeyNotice, Now: n.roster.Now, Logger: n.log})
+	s.Shared = n.uploaded
 	n.joinLimiter = join.NewLimiter()
 	n.gateway = n.newGateway()
 	n.certificate = n.newCertificate()
@@ -51,16 +55,17 @@ func (n *node) newGateway() *gateway.Gateway {
 		MayTry:    n.joinLimiter.Allow,
 		Authority: func() (*transport.CA, []byte, error) { return n.keys.Trust.Authority() },
 		Names:     n.site.ClientNames,
-		Shared:    n.renewal.Certificate,
+		Shared:    n.uploaded.Certificate,
 		Challenge: n.renewal.ChallengeCertificate,
 		StateKey:  n.keys.SessionStateKey,
 		Now:       n.roster.Now})
 }
 
 // newCertificate returns the keeper of the certificate that mail clients see. It comes from the
-// configured files, from ACME, or from the cluster's CA.
+// configured files, from an upload, from ACME, or from the cluster's CA.
 func (n *node) newCertificate() *certificate.Keeper {
-	return certificate.New(certificate.Config{Node: n.cfg.Name, Cert: n.cfg.TLS.Cert, Key: n.cfg.TLS.Key, ACME: n.renewal, DataDir: n.cfg.DataDir, Authority: n.keys.Authority,
+	return certificate.New(certificate.Config{Node: n.cfg.Name, Cert: n.cfg.TLS.Cert, Key: n.cfg.TLS.Key, ACME: n.uploaded, Uploaded: n.uploaded.InUse,
+		DataDir: n.cfg.DataDir, Authority: n.keys.Authority,
 		Await: func(ctx context.Context) error {
 			_, err := n.keys.WaitAuthority(ctx)
 			return err

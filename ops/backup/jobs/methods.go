@@ -9,8 +9,9 @@ import (
 	"github.com/quorumail/quorumail/store"
 )
 
-// Register says which methods there are. Only a node's own machine may name a place: a backup holds the keys by which nodes trust each other.
+// Register says which methods there are. Only a node's own machine may name any place: a backup holds the keys by which nodes trust each other.
 func (s *Service) Register(server *admin.Server) {
+	s.registerConfigure(server)
 	admin.Handle(server, "backup.list", s.List)
 	admin.Handle(server, "backup.check", s.Check)
 	admin.Handle(server, "backup.target", s.SetTarget)
@@ -55,7 +56,7 @@ func (s *Service) List(ctx context.Context, _ admin.Empty) (admin.Backups, error
 	keep := s.retention()
 	out := admin.Backups{Location: r.Target.Location, Encrypted: r.Target.Encrypted, Schedule: config.BackupSchedule.From(s.cfg.Lookup).String(),
 		Next: r.next(s.cfg.Lookup), Keep: keep.Last, Failure: r.failure(), Backups: r.observed(keep), Ended: r.Ended,
-		Paused: r.paused(), Findings: s.findings(r, r.allRisks()...)}
+		Paused: r.paused(), Findings: s.findings(r, r.allRisks()...), Directories: s.cfg.Directories}
 	if r.Job != nil {
 		out.Running = &r.Job.BackupJob
 	}

@@ -51,6 +51,8 @@ type Config struct {
 	// Offsite is set on an off-site replica, whose Store is a LocalStore. It has its own target, and
 	// restores no mail. Verified is not called.
 	Offsite bool
+	// Directories are those within which a remote administrator may choose a target. It may be empty.
+	Directories []string
 }
 
 // Service is one node's part in the jobs.

@@ -56,8 +56,8 @@ func (s *Service) SetTarget(ctx context.Context, request admin.BackupTargetReque
 
 // prepare makes a place this cluster's repository, and lists it.
 func (s *Service) prepare(ctx context.Context, request admin.BackupTargetRequest) (seen sighting, err error) {
-	if risk := s.risk(request.Location); risk == placement.Private || risk == placement.InDataDir {
-		return seen, i18n.Errorf(store.ErrInvalid, "backup.target-refused", "%s: choose a directory on another disk, or S3 storage", riskProblem(risk, request.Location))
+	if err := s.refuseRisk(request.Location); err != nil {
+		return seen, err
 	}
 	r, err := s.update(ctx, func(r *record) error {
 		if r.Target.Encrypted && request.AgeKey == "" && !request.Unencrypted {
@@ -70,14 +70,27 @@ func (s *Service) prepare(ctx context.Context, request admin.BackupTargetRequest
 		return seen, err
 	}
 	repo, err := repository.Init(ctx, repository.Config{BackupPlace: request.BackupPlace, Fence: context.Cause}, r.owner(), request.Adopt)
-	if errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.EROFS) {
-		return seen, fmt.Errorf("%w: the node writes the backups, so create the directory outside /home and make the node's user its owner", err)
-	}
 	if err != nil {
-		return seen, err
+		return seen, explainAccess(err)
 	}
 	seen = s.survey(ctx, repo, request.Location, r.owner())
 	return seen, seen.err
+}
+
+// refuseRisk refuses a directory in which backups would not last.
+func (s *Service) refuseRisk(location string) error {
+	if risk := s.risk(location); risk == placement.Private || risk == placement.InDataDir {
+		return i18n.Errorf(store.ErrInvalid, "backup.target-refused", "%s: choose a directory on another disk, or S3 storage", riskProblem(risk, location))
+	}
+	return nil
+}
+
+// explainAccess adds advice to the error of a directory that the node cannot write to.
+func explainAccess(err error) error {
+	if errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.EROFS) {
+		return i18n.Errorf(nil, "backup.not-writable", "%w: the node writes the backups, so create the directory outside /home and make the node's user its owner", err)
+	}
+	return err
 }
 
 func (s *Service) sealPlace(p admin.BackupPlace) (place, error) {

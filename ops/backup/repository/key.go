@@ -21,11 +21,20 @@ func MakeKeyFile(path string) error {
 	if _, err := os.Lstat(path); !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	key, err := age.GenerateX25519Identity()
+	file, err := NewKeyFile()
 	if err != nil {
 		return err
 	}
-	return durable.WriteFile(path, fmt.Appendf(nil, "# The key of Quorumail's backups. Without it they cannot be read.\n%s\n", key), 0o600)
+	return durable.WriteFile(path, file, 0o600)
+}
+
+// NewKeyFile generates a key, and returns the content of its file.
+func NewKeyFile() ([]byte, error) {
+	key, err := age.GenerateX25519Identity()
+	if err != nil {
+		return nil, err
+	}
+	return fmt.Appendf(nil, "# The key of Quorumail's backups. Without it they cannot be read.\n%s\n", key), nil
 }
 
 // ReadKeyFile gives the key in a file, whatever editor saved it.
@@ -34,10 +43,19 @@ func ReadKeyFile(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text, _ := textfile.Decode(raw) // what is no text has no key in it, which is said below
-	key, err := parseKey(string(text))
+	key, err := KeyIn(raw)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", path, err)
+	}
+	return key, nil
+}
+
+// KeyIn returns the key in the content of a key file.
+func KeyIn(file []byte) (string, error) {
+	text, _ := textfile.Decode(file) // what is no text has no key in it, which is said below
+	key, err := parseKey(string(text))
+	if err != nil {
+		return "", err
 	}
 	return key.String(), nil
 }

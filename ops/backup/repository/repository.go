@@ -108,22 +108,28 @@ func Init(ctx context.Context, c Config, owner string, adopt bool) (*Repository,
 	if err != nil {
 		return nil, err
 	}
-	if err = r.readLabel(ctx); errors.Is(err, store.ErrNotFound) {
-		err = r.checkUnlabelled(ctx, adopt)
-	} else if err == nil && !adopt {
-		err = r.OwnedBy(owner)
-	}
-	if err != nil {
+	if err := r.checkClaim(ctx, owner, adopt); err != nil {
 		return nil, err
 	}
 	r.label = label{Format: format, Owner: owner, Key: keyDigest(r.key)}
 	return r, r.revise(ctx, labelName, &r.labelRevision, r.label) // also when it is the same, to see that writing works
 }
 
+// checkClaim reports why owner cannot write backups to the place.
+func (r *Repository) checkClaim(ctx context.Context, owner string, adopt bool) error {
+	err := r.readLabel(ctx)
+	if errors.Is(err, store.ErrNotFound) {
+		return r.checkUnlabelled(ctx, adopt)
+	} else if err == nil && !adopt {
+		return r.OwnedBy(owner)
+	}
+	return err
+}
+
 // OwnedBy refuses a repository that another cluster writes to.
 func (r *Repository) OwnedBy(owner string) error {
 	if r.label.Owner != owner {
-		return store.Errorf(store.ErrInvalid, `%s contains the backups of another cluster, or of this cluster's other site: choose another location or, if that cluster no longer exists, take them over with "quorumail backup target" and --adopt`,
+		return i18n.Errorf(store.ErrInvalid, "backup.other-cluster", `%s contains the backups of another cluster, or of this cluster's other site: choose another location or, if that cluster no longer exists, take them over with "quorumail backup target" and --adopt`,
 			r.cfg.Location)
 	}
 	return nil
@@ -150,11 +156,11 @@ func (r *Repository) readLabel(ctx context.Context) error {
 	case r.label.Key == keyDigest(r.key):
 		return nil
 	case r.key == nil:
-		return store.Errorf(store.ErrInvalid, "the backups at %s are encrypted: give their key with --age-key", at)
+		return i18n.Errorf(store.ErrInvalid, "backup.key-needed", "the backups at %s are encrypted: give their key with --age-key", at)
 	case r.label.Key == "":
-		return store.Errorf(store.ErrInvalid, "the backups at %s are not encrypted: omit the key, or choose a new location for encrypted backups", at)
+		return i18n.Errorf(store.ErrInvalid, "backup.not-encrypted", "the backups at %s are not encrypted: omit the key, or choose a new location for encrypted backups", at)
 	}
-	return store.Errorf(store.ErrInvalid, "the backups at %s are encrypted with a different key", at)
+	return i18n.Errorf(store.ErrInvalid, "backup.other-key", "the backups at %s are encrypted with a different key", at)
 }
 
 func (r *Repository) checkEmpty(ctx context.Context) error {

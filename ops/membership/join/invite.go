@@ -12,16 +12,28 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/cluster"
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/membership/maintenance"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// Register adds the admin method "invite".
+// Register adds the admin methods "invite" and "frontend.invite".
 func (s *Server) Register(a *admin.Server) {
 	admin.Handle(a, "invite", s.Invite)
 	a.Describe(admin.Method{Name: "invite", Summary: "Create a join token for a new node", Effect: admin.Repairs, Who: admin.Local, Logged: "valid_minutes frontend"})
+	admin.Handle(a, "frontend.invite", s.inviteFrontEnd)
+	a.Describe(admin.Method{Name: "frontend.invite", Summary: "Create a join token for a front end that is valid for an hour; not allowed with an API token",
+		Who: admin.SiteAdmins, Needs: admin.Confirmed})
+}
+
+// inviteFrontEnd has the guards of "node.invite": a front end sees passwords and gets the TLS key.
+func (s *Server) inviteFrontEnd(ctx context.Context, _ admin.Empty) (admin.InviteResponse, error) {
+	if admin.CallerOf(ctx).Via == admin.ViaToken {
+		return admin.InviteResponse{}, i18n.Errorf(store.ErrDenied, "node.frontend-needs-person", "an API token cannot add a front end, because a front end sees users' passwords: log in as an administrator")
+	}
+	return s.Invite(ctx, admin.InviteRequest{ValidMinutes: 60, FrontEnd: true})
 }
 
 // Invite creates a join token that admits one node.

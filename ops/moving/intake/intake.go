@@ -33,7 +33,7 @@ func New(r *replica.Replica) *Intake { return &Intake{replica: r} }
 func (i *Intake) Register(s *admin.Server) {
 	describeMethods(s)
 	admin.Handle(s, "import.folders", i.Folders)
-	admin.Handle(s, "import.known", i.known)
+	admin.Handle(s, "import.known", i.Known)
 	admin.Handle(s, "import.forget", i.forget)
 	admin.HandleUpload(s, "import.message", i.Message)
 	admin.Handle(s, "export.folders", i.exportFolders)
@@ -133,7 +133,8 @@ func (i *Intake) mailbox(ctx context.Context, account uint64, have []*storepb.Ma
 	return mb.GetId(), err
 }
 
-func (i *Intake) known(ctx context.Context, r admin.ImportKnownRequest) (out admin.ImportKnown, err error) {
+// Known reports which messages an account has imported before.
+func (i *Intake) Known(ctx context.Context, r admin.ImportKnownRequest) (out admin.ImportKnown, err error) {
 	if len(r.Keys) > admin.MaxKnownKeys {
 		return out, store.Errorf(store.ErrTooLarge, "too many keys: %d, the limit is %d", len(r.Keys), admin.MaxKnownKeys)
 	}

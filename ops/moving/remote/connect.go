@@ -241,6 +241,9 @@ func (c Config) mechanism(token string) sasl.Client {
 	return nil
 }
 
+// ErrLoginRejected means that the server does not accept the user name, password or token.
+var ErrLoginRejected = errors.New("the server rejected the login")
+
 // loginError explains a failed login. It discards a token that the server did not accept.
 func (c Config) loginError(err error, token string) error {
 	switch classify(err, "") {
@@ -256,7 +259,7 @@ func (c Config) loginError(err error, token string) error {
 			c.Application.discard(token)
 			err = fmt.Errorf("%w; %s", err, applicationAdvice)
 		}
-		return fmt.Errorf("the server rejected the login of %s: %w", who, err)
+		return fmt.Errorf("%w of %s: %w", ErrLoginRejected, who, err)
 	}
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/quorumail/quorumail/ops/backup"
 	"github.com/quorumail/quorumail/ops/backup/jobs"
 	"github.com/quorumail/quorumail/ops/certificate/renewal"
+	"github.com/quorumail/quorumail/ops/certificate/uploaded"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/directory"
 	"github.com/quorumail/quorumail/ops/directory/ldapsource"
@@ -170,6 +171,11 @@ func lostSecrets(v *state.View, key *seal.Key) (lost []string, err error) {
 		return nil, err
 	}
 	secrets = append(secrets, acme...)
+	upload, err := uploaded.Sealed(v)
+	if err != nil {
+		return nil, err
+	}
+	secrets = append(secrets, upload...)
 	apps, err := directory.SealedTOTP(v)
 	if err != nil {
 		return nil, err

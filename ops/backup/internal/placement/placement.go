@@ -77,6 +77,16 @@ func (s system) assess(dir, dataDir string) Risk {
 	return None
 }
 
+// Inside reports whether path is parent or lies below it, both as it is written and after symbolic
+// links are followed. It does not touch a path that is written outside parent.
+func Inside(parent, path string) bool {
+	if _, ok := below(parent, path); !ok || !filepath.IsAbs(path) {
+		return false
+	}
+	_, ok := below(resolve(parent), resolve(path))
+	return ok
+}
+
 // resolve follows the symbolic links in the part of path that exists.
 func resolve(path string) string {
 	if real, err := filepath.EvalSymlinks(path); err == nil {

@@ -51,8 +51,11 @@ func (s *Site) CertificateFindings() []health.Finding {
 	out := s.Renewal.Findings()
 	if warning := s.Certificate.Warning(); warning != "" {
 		ends := health.CertificateEnds(s.Node.Name, warning, s.Certificate.Until(), s.Roster.Now())
-		if s.Certificate.Origin() == certificate.FromACME {
+		switch s.Certificate.Origin() {
+		case certificate.FromACME:
 			ends.Remedy = health.RenewedByACME()
+		case certificate.FromUpload:
+			ends.Remedy = health.RenewedByUpload()
 		}
 		out = append(out, ends)
 	}
@@ -90,7 +93,7 @@ func (s *Site) PubliclyTrusted(host string) bool {
 // frontEndTrusted assumes that a front end's certificate files are valid, because it does not
 // report the names in them.
 func (s *Site) frontEndTrusted(f admin.FrontEnd, host string) bool {
-	shared := s.Renewal.Certificate()
+	shared := s.Shared.Certificate()
 	return f.Files || shared != nil && shared.Leaf.VerifyHostname(host) == nil
 }
 

@@ -29,6 +29,7 @@ type Site struct {
 	Roster      *roster.Roster
 	Lookup      config.Lookup
 	Renewal     *renewal.Service
+	Shared      certificate.ACME // the uploaded or ACME certificate, which front ends present too
 	Gateway     *gateway.Gateway
 	Certificate *certificate.Keeper
 	Planner     *dnsplan.Planner

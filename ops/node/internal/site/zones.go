@@ -92,7 +92,7 @@ func (s *Site) frontEndHosts() (hosts []nameserver.Host) {
 			h.Keys = [][]byte{f.Key}
 		}
 		if h.Keys != nil && !f.Files {
-			h.Keys = append(h.Keys, s.Renewal.PublicKeys()...)
+			h.Keys = append(h.Keys, s.Shared.PublicKeys()...)
 		}
 		hosts = append(hosts, h)
 	}

@@ -49,6 +49,7 @@ func (r *Reporter) vitals() (*health.Vitals, error) {
 	v := &health.Vitals{Quorum: r.Ready.ServesReaders(), Sessions: r.Sessions(), MissingBodies: missing, Disk: disk, BodyDisk: bodyDisk}
 	if origin := r.Certificate.Origin(); r.Replica.Role() == store.RoleStore {
 		v.CertificateUntil, v.OwnCertificate, v.ACMECertificate = r.Certificate.Until(), origin == certificate.FromCluster, origin == certificate.FromACME
+		v.Uploaded = origin == certificate.FromUpload
 	}
 	if diskErr == nil {
 		v.Witness, diskErr = r.witness(disk, bodyDisk)
