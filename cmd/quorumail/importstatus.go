@@ -32,7 +32,7 @@ func showMigrations(cmd *cobra.Command, all []admin.Migration) error {
 		if m.Failure != nil {
 			failure = m.Failure.Error
 		}
-		rows = append(rows, []string{m.Address, m.Server, m.State, fmt.Sprintf("%d/%d", m.Done, m.Total), fmt.Sprint(m.Failed), failure})
+		rows = append(rows, []string{m.Address, m.Request.Server, m.State, fmt.Sprintf("%d/%d", m.Done, m.Total), fmt.Sprint(m.Failed), failure})
 	}
 	return show(cmd, all, "ACCOUNT SERVER STATE MESSAGES FAILED ERROR", rows)
 }

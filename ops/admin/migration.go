@@ -61,13 +61,13 @@ const (
 
 // Migration is the state of one account's migration (method "migration.list").
 type Migration struct {
-	ID      string    `json:"id"`
-	Address string    `json:"address"` // empty if the account was removed
-	Server  string    `json:"server"`
-	User    string    `json:"user"`
-	State   string    `json:"state"`
-	Final   bool      `json:"final,omitempty"` // the current or last run is the final sync
-	Updated time.Time `json:"updated"`
+	ID      string `json:"id"`
+	Address string `json:"address"` // empty if the account was removed
+	// Request would start this migration again. It has no password.
+	Request MigrationRequest `json:"request"`
+	State   string           `json:"state"`
+	Final   bool             `json:"final,omitempty"` // the current or last run is the final sync
+	Updated time.Time        `json:"updated"`
 	MigrationProgress
 	Failure *MigrationFailure `json:"failure,omitempty"`
 }

@@ -59,6 +59,9 @@ func (j job) address(v *state.View) (string, error) {
 
 func (j job) describe(v *state.View) (admin.Migration, error) {
 	address, err := j.address(v)
-	return admin.Migration{ID: j.key(), Address: address, Server: j.Server.Address, User: j.User, State: j.State,
+	s := j.Server
+	request := admin.MigrationRequest{Server: s.Address, Security: string(s.Security), Fingerprint: s.Fingerprint, Address: address, User: j.User,
+		MasterUser: s.MasterUser, Tenant: s.Tenant, ClientID: s.ClientID, Exclude: j.Exclude, IgnoreQuota: j.IgnoreQuota}
+	return admin.Migration{ID: j.key(), Address: address, Request: request, State: j.State,
 		Final: j.Final, Updated: j.Updated, MigrationProgress: j.Progress, Failure: j.Failure}, err
 }

@@ -36,6 +36,8 @@ export interface Methods {
   'audit.list': { request: AuditQueryInput; response: AuditPage };
   'backup.cancel': { request: EmptyInput; response: Empty };
   'backup.check': { request: EmptyInput; response: Backups };
+  'backup.configure': { request: BackupConfigureRequest; response: Backups };
+  'backup.generate-key': { request: EmptyInput; response: BackupKey };
   'backup.hold': { request: HoldRequest; response: Empty };
   'backup.list': { request: EmptyInput; response: Backups };
   'backup.lost': { request: EmptyInput; response: BodyList };
@@ -46,13 +48,16 @@ export interface Methods {
   'backup.restore-from': { request: RestoreFromRequest; response: BackupJob };
   'backup.target': { request: BackupTargetRequest; response: Backups };
   'backup.verify': { request: BackupChoiceInput; response: BackupJob };
+  'certificate.coverage': { request: EmptyInput; response: CertificateCoverage };
   'certificate.new-key': { request: ACMEKeyRequest; response: ClientCertificate };
   'certificate.off': { request: ACMEOffRequest; response: ClientCertificate };
   'certificate.on': { request: ACMERequest; response: ClientCertificate };
+  'certificate.remove-upload': { request: EmptyInput; response: CertificateCoverage };
   'certificate.renew': { request: EmptyInput; response: ClientCertificate };
   'certificate.retry': { request: EmptyInput; response: ClientCertificate };
   'certificate.show': { request: EmptyInput; response: ClientCertificate };
   'certificate.terms': { request: ACMEServerInput; response: ACMETerms };
+  'certificate.upload': { request: CertificateUploadInput; response: CertificateCoverage };
   'check': { request: EmptyInput; response: Empty };
   'cluster.certificates': { request: EmptyInput; response: Certificates };
   'cluster.rotate-ca': { request: EmptyInput; response: Certificates };
@@ -101,8 +106,10 @@ export interface Methods {
   'drill.show': { request: DrillQueryInput; response: HealthDrills };
   'drill.start': { request: DrillRequest; response: HealthDrill };
   'export.folders': { request: AccountRequest; response: AccountFolders };
+  'forward.destinations': { request: EmptyInput; response: ForwardDestination[] | null };
   'forward.list': { request: RulesQueryInput; response: Forwarding[] | null };
   'forward.set': { request: ForwardRequest; response: Forwarding };
+  'frontend.invite': { request: EmptyInput; response: InviteResponse };
   'group.add': { request: AliasRequest; response: Alias };
   'group.list': { request: EmptyInput; response: Alias[] | null };
   'group.remove': { request: AliasRequest; response: Empty };
@@ -115,6 +122,13 @@ export interface Methods {
   'invite': { request: InviteRequest; response: InviteResponse };
   'log-level': { request: LogLevelInput; response: LogLevel };
   'merge': { request: MergeRequest; response: MergeReport };
+  'migration.list': { request: EmptyInput; response: Migration[] | null };
+  'migration.problems': { request: MigrationIDInput; response: MigrationProblem[] | null };
+  'migration.remove': { request: MigrationSelectionInput; response: Empty };
+  'migration.run': { request: MigrationRunRequest; response: Empty };
+  'migration.start': { request: MigrationRequest; response: Empty };
+  'migration.stop': { request: MigrationSelectionInput; response: Empty };
+  'migration.test': { request: MigrationRequest; response: MigrationTest };
   'node.address': { request: AddressRequest; response: NodeAddress };
   'node.drain': { request: NodeRequest; response: Drain };
   'node.invite': { request: NodeInviteRequest; response: InviteResponse };
@@ -420,6 +434,16 @@ export type BackupChoiceInput = {
   as_of?: string;
 };
 
+export type BackupConfigureRequest = {
+  access_key?: string;
+  adopt?: boolean;
+  age_key?: string;
+  dry_run?: boolean;
+  location?: string;
+  secret_key?: string;
+  unencrypted?: boolean;
+};
+
 export type BackupJob = {
   backup?: Backup;
   began: string;
@@ -437,6 +461,10 @@ export type BackupJob = {
   pruned: number;
   request?: RestoreRequestOutput;
   versioned?: boolean;
+};
+
+export type BackupKey = {
+  file: string;
 };
 
 export type BackupPlaceInput = {
@@ -457,6 +485,7 @@ export type BackupTargetRequest = {
 
 export type Backups = {
   backups: Backup[] | null;
+  directories?: string[];
   encrypted: boolean;
   ended?: BackupJob[];
   failure?: string;
@@ -516,6 +545,16 @@ export type BulkResult = {
   status: number;
 };
 
+export type CertificateCoverage = {
+  names: CoveredName[] | null;
+  uploaded?: UploadedCertificate;
+};
+
+export type CertificateUploadInput = {
+  files?: (string | null)[];
+  force?: boolean;
+};
+
 export type Certificates = {
   fingerprint: string;
   nodes: NodeCertificate[] | null;
@@ -549,6 +588,12 @@ export type ClientCertificate = {
   tlsa?: string[];
   until?: string;
   working: boolean;
+};
+
+export type CoveredName = {
+  covered: boolean;
+  name: string;
+  needed: boolean;
 };
 
 export type DKIMKeys = {
@@ -819,6 +864,14 @@ export type Finding = {
   topic: string;
 };
 
+export type ForwardDestination = {
+  account: string;
+  active: boolean;
+  external: boolean;
+  script?: string;
+  to: string;
+};
+
 export type ForwardRequest = {
   account?: string;
   addresses?: string[];
@@ -1058,6 +1111,72 @@ export type MergeReport = {
 
 export type MergeRequest = {
   directories?: string[];
+};
+
+export type Migration = {
+  address: string;
+  done: number;
+  failed: number;
+  failure?: MigrationFailure;
+  final?: boolean;
+  folder?: string;
+  id: string;
+  imported: number;
+  problems: number;
+  server: string;
+  state: string;
+  total: number;
+  updated: string;
+  user: string;
+  waiting?: string;
+};
+
+export type MigrationFailure = {
+  cause: string;
+  error: string;
+};
+
+export type MigrationIDInput = {
+  id?: string;
+};
+
+export type MigrationProblem = {
+  kind: string;
+  reason: string;
+  where: string;
+};
+
+export type MigrationRequest = {
+  address?: string;
+  client_id?: string;
+  exclude?: string[];
+  fingerprint?: string;
+  ignore_quota?: boolean;
+  list?: string;
+  master_user?: string;
+  password?: string;
+  security?: string;
+  server?: string;
+  tenant?: string;
+  user?: string;
+};
+
+export type MigrationRunRequest = {
+  accounts?: string[];
+  final?: boolean;
+};
+
+export type MigrationSelectionInput = {
+  accounts?: string[];
+};
+
+export type MigrationTest = {
+  accounts: number;
+  address: string;
+  failure?: MigrationFailure;
+  folders: number;
+  messages: number;
+  untrusted?: UntrustedCertificate;
 };
 
 export type MovedFolder = {
@@ -2036,6 +2155,13 @@ export type UnplacedMessage = {
   recipient: string;
 };
 
+export type UntrustedCertificate = {
+  expires: string;
+  fingerprint: string;
+  issuer: string;
+  subject: string;
+};
+
 export type Upgrade = {
   can_go_back: boolean;
   changes?: UpgradeChange[];
@@ -2066,6 +2192,13 @@ export type UpgradeNode = {
   program: string;
   role?: string;
   upgraded: boolean;
+};
+
+export type UploadedCertificate = {
+  from?: string;
+  issuer: string;
+  names: string[] | null;
+  until: string;
 };
 
 export type Vacation = {
@@ -2401,6 +2534,7 @@ export type HealthVitals = {
   sessions: number;
   transfer?: HealthTransfer;
   unreached?: string[];
+  uploaded_certificate?: boolean;
   witness?: HealthWitness;
 };
 

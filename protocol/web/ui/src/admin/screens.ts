@@ -3,14 +3,19 @@ import { administratorsScreen } from './administrators/Administrators';
 import { aliasesScreen, groupsScreen } from './aliases/Aliases';
 import { auditScreen } from './audit/Audit';
 import { backups } from './backups/Backups';
+import { certificatesScreen } from './certificates/Screen';
 import { directories } from './directories/Directories';
 import { domainsScreen } from './domains/Domains';
+import { forwardingScreen } from './forwarding/Forwarding';
+import { frontEndsScreen } from './frontends/FrontEnds';
 import type { AdminScreen } from './kit';
 import { lists } from './lists';
+import { migrationScreen } from './migration/Migrations';
 import { nodesScreen } from './nodes/Nodes';
 import { overview } from './overview/Overview';
 import { policiesScreen } from './policies/Policies';
 import { quarantineScreen, queueScreen } from './queue/Queue';
+import { reportsScreen } from './reports/Reports';
 import { settingsScreen } from './settings/Settings';
 import { sharedScreen } from './shared/Shared';
 import { t } from './shell/words';
@@ -18,6 +23,7 @@ import { spamScreen } from './spam/Spam';
 import { tierScreen } from './tier/Tier';
 import { traceScreen } from './trace/Traces';
 import { undelete } from './undelete/Undelete';
+import { zonesScreen } from './zones/Zones';
 
 /** The navigation. The first screen that an administrator may see is where they begin. */
 export const sections: { title?: () => string; screens: AdminScreen[] }[] = [
@@ -30,7 +36,9 @@ export const sections: { title?: () => string; screens: AdminScreen[] }[] = [
       groupsScreen,
       sharedScreen,
       domainsScreen,
+      forwardingScreen,
       lists,
+      migrationScreen,
       directories,
     ],
   },
@@ -42,6 +50,7 @@ export const sections: { title?: () => string; screens: AdminScreen[] }[] = [
       quarantineScreen,
       spamScreen,
       policiesScreen,
+      reportsScreen,
       undelete,
     ],
   },
@@ -49,6 +58,9 @@ export const sections: { title?: () => string; screens: AdminScreen[] }[] = [
     title: () => t.servers,
     screens: [
       nodesScreen,
+      frontEndsScreen,
+      certificatesScreen,
+      zonesScreen,
       backups,
       tierScreen,
     ],

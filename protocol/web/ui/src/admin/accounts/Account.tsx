@@ -1,6 +1,7 @@
 import { number } from '../../core/format';
 import type { Account } from '../api.gen';
 import { editRole, roleText } from '../administrators/Roles';
+import { Scripts } from '../forwarding/Scripts';
 import { ActionButton, Facts, may, read, Show, terms, useFresh, useRead } from '../kit';
 import { Access, AppPasswords, RefusedLogins } from './Access';
 import { Away } from './Away';
@@ -17,6 +18,7 @@ export const AccountDetail = ({ id }: { id: string }) => (
       <Access address={account.address} />
       <AppPasswords account={account} />
       {may('forward.list') && <Away account={account.address} />}
+      <Scripts account={account.address} />
     </>
   )}</Show>
 );

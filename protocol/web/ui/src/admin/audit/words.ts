@@ -152,6 +152,16 @@ export const deeds: Record<string, string> = words('admin.audit.methods', {
   'node.role': 'Change node role',
   'promote': 'Promote off-site replica',
   'merge': 'Merge mail from the old site',
+  'backup.configure': 'Change backup target',
+  'certificate.upload': 'Upload certificate',
+  'certificate.remove-upload': 'Remove uploaded certificate',
+  'frontend.invite': 'Create join token for a front end',
+  'migration.problems': 'View migration report',
+  'migration.test': 'Test migration',
+  'migration.start': 'Start migration',
+  'migration.run': 'Run migration again',
+  'migration.stop': 'Stop migration',
+  'migration.remove': 'Remove migration',
 });
 
 /** The fields of requests that the log keeps. An entry METHOD.FIELD takes precedence for that method. */
@@ -272,4 +282,10 @@ export const fieldNames: Record<string, string> = words('admin.audit.fields', {
   verified: 'Verified',
   wait: 'Wait',
   who: 'Shared with',
+  'backup.configure.adopt': 'Take over backups',
+  final: 'Final sync',
+  master_user: 'Master user',
+  security: 'Encryption',
+  server: 'Server',
+  tenant: 'Tenant',
 });

@@ -3,10 +3,12 @@ import { locale, number, size } from '../../core/format';
 import { href } from '../../core/router';
 import type { Backup, BackupJob, Backups } from '../api.gen';
 import {
-  ActionButton, askForm, Badge, change, Checkbox, Copyable, Facts, Noted, offer, Section, Select, Show, Table, terms, TextField, translate, useRead, verbatim, when,
+  ActionButton, askForm, Badge, change, Checkbox, Facts, Noted, offer, Section, Select, Show, Table, terms, TextField, translate, useRead, verbatim, when,
   type AdminScreen,
 } from '../kit';
 import { Problem } from '../overview/Problem';
+import { SettingList } from '../settings/SettingForm';
+import { askTarget, checkTarget, turnOff } from './TargetForm';
 import { kinds, t } from './words';
 
 export const backups: AdminScreen = {
@@ -14,18 +16,18 @@ export const backups: AdminScreen = {
   key: 'b',
   icon: 'archive',
   title: () => t.title,
-  View: () => <Show of={useRead('backup.list', {}, 2)}>{all => (all.location ? <Target {...all} /> : <NoTarget />)}</Show>,
+  View: () => <Show of={useRead('backup.list', {}, 2)}>{all => (all.location ? <Target {...all} /> : <NoTarget {...all} />)}</Show>,
 };
 
-const NoTarget = () => (
+const NoTarget = (all: Backups) => (
   <>
     <p class="notice warning">{t.noTarget}</p>
-    <Section title={t.toFolder}><Copyable text="quorumail backup target /backup/nightly" /></Section>
-    <Section title={t.toBucket}><Copyable text="quorumail backup target https://HOST/BUCKET/mail --access-key KEY --encrypt --age-key backup.key" /></Section>
+    <ActionButton kind="primary" run={() => askTarget(all)}>{t.setTarget}</ActionButton>
   </>
 );
 
-function Target({ location, encrypted, next, keep, paused, findings, backups, running, ended }: Backups) {
+function Target(all: Backups) {
+  const { location, encrypted, next, paused, findings, backups, running, ended } = all;
   const list = backups ?? [];
   const expired = list.filter(b => b.expired).map(b => when(b.taken));
   const backUp = () => offer({ title: t.now, text: t.nowDoes(location), action: t.begin }, 'backup.now');
@@ -35,13 +37,15 @@ function Target({ location, encrypted, next, keep, paused, findings, backups, ru
   return (
     <>
       {findings?.map(finding => <Problem {...finding} />)}
-      <Facts of={[[t.target, location], [t.encryption, encrypted ? 'age' : t.off], [t.next, paused ? t.paused : when(next) || t.off], [t.keep, number(keep ?? 0)]]} />
-      <p><a href={href('settings', 'backup')}>{t.settings}</a></p>
+      <Facts of={[[t.target, location], [t.encryption, encrypted ? 'age' : t.off], [t.next, paused ? t.paused : when(next) || t.off]]} />
       {running && <p class="notice" role="status">{t.running(kinds[running.kind] ?? running.kind, when(running.began))}</p>}
       <div class="row wrap">
         {running ? <ActionButton run={stop}>{t.stop}</ActionButton> : <ActionButton kind="primary" run={backUp}>{t.now}</ActionButton>}
         {!running && !!list.length && <ActionButton run={() => restore(list, list[0]!)}>{t.restore}</ActionButton>}
         {!running && !!expired.length && <ActionButton run={prune}>{t.prune}</ActionButton>}
+        {!running && <ActionButton run={() => askTarget(all)}>{t.changeTarget}</ActionButton>}
+        <ActionButton run={checkTarget}>{t.checkTarget}</ActionButton>
+        {!running && <ActionButton run={turnOff}>{t.turnOff}</ActionButton>}
       </div>
       {ended && (
         <Section title={t.jobs}>
@@ -56,6 +60,10 @@ function Target({ location, encrypted, next, keep, paused, findings, backups, ru
         <Table rows={list} id={secondOf} empty={t.empty}
           columns={[[t.time, b => when(b.taken)], [t.messages, b => number(b.messages)], [t.added, b => size(b.added_bytes)], [terms.state, b => <State {...b} />]]}
           actions={b => [{ label: t.restore, run: () => restore(list, b) }, { label: t.verify, run: () => verify(b) }]} />
+      </Section>
+      <Section title={t.settings}>
+        <SettingList names={['backup.schedule', 'backup.keep', 'backup.keep_weekly', 'backup.keep_monthly']} />
+        <p><a href={href('settings', 'backup')}>{t.moreSettings}</a></p>
       </Section>
     </>
   );

@@ -2,16 +2,10 @@ import { words } from '../../core/words';
 
 export const t = words('admin.backups', {
   title: 'Backups',
-  noTarget:
-    'Automatic backups are not set up. Set a backup target by running one of these commands on a node. Backups contain all mail and the cluster’s keys, so the target cannot be set from a browser.',
-  toFolder: 'Back up to a directory',
-  toBucket: 'Back up to S3, with encryption',
   target: 'Target',
   encryption: 'Encryption',
   off: 'Off',
   next: 'Next backup',
-  keep: 'Backups to keep',
-  settings: 'Change schedule and retention',
   paused: 'Paused',
   begin: 'Start',
   now: 'Back up now',
@@ -54,6 +48,15 @@ export const t = words('admin.backups', {
   missing: 'Missing',
   unreadable: 'Unreadable',
   expired: 'Expired',
+  noTarget: 'Automatic backups are not set up. Replication protects mail from the failure of a machine, but not from mistakes or the loss of all nodes.',
+  settings: 'Schedule and retention',
+  moreSettings: 'More backup settings',
+  setTarget: 'Set up backups',
+  changeTarget: 'Change target',
+  checkTarget: 'Check target',
+  checked: 'The backups at the target were checked.',
+  turnOff: 'Turn off backups',
+  turnOffDoes: 'No more backups are taken. The existing backups stay at the target, but the cluster forgets its keys for them.',
 });
 
 export const kinds: Record<string, string> = words('admin.backups.kinds', {
@@ -61,4 +64,29 @@ export const kinds: Record<string, string> = words('admin.backups.kinds', {
   verify: 'Verification',
   prune: 'Cleanup of expired backups',
   restore: 'Restore',
+});
+
+export const form = words('admin.backups.form', {
+  kind: 'Storage',
+  bucket: 'S3-compatible storage',
+  directory: 'Directory on the nodes',
+  url: 'Bucket URL',
+  urlHint: 'The server, an existing bucket and a prefix. Append ?region=NAME if the service needs it.',
+  path: 'Directory',
+  pathHint: 'A new or empty directory, ideally a network share that all nodes mount. It must be within: {1} (backup_dirs in node.toml).',
+  newKey: 'Encrypt with a new key',
+  ownKey: 'Encrypt with a key file that I have',
+  noKey: 'Do not encrypt',
+  noKeyWarning: 'Anyone who can read these backups can read all mail.',
+  keyWarning: 'If the cluster is lost, only your key file can decrypt the backups. It cannot be downloaded later.',
+  download: 'Download key file',
+  keySaved: 'I have stored the key file apart from the nodes and the backups',
+  saveKeyFirst: 'Download the key file first, and confirm that you have stored it.',
+  keyFile: 'Key file',
+  keyFileEmpty: 'Choose the key file. It has a line that begins with AGE-SECRET-KEY-1.',
+  adopt: 'Take over the backups that are already there',
+  adoptHint: 'Only if the cluster that wrote them no longer exists. They are then pruned like this cluster’s backups.',
+  secretsKey: 'Backups do not include the file secrets.key of the data directory. Copy it once from a node to a safe place.',
+  test: 'Test',
+  works: 'The test succeeded: backups can be written there.',
 });

@@ -5,8 +5,9 @@ import { askDirectory } from './api';
 import { t } from './words';
 
 type Settings = Record<string, string>;
+type Untrusted = Pick<DirectoryCertificate, 'url' | 'subject' | 'issuer' | 'expires' | 'fingerprint'>;
 
-const Certificates = ({ list }: { list: DirectoryCertificate[] }) => (
+const Certificates = ({ list }: { list: Untrusted[] }) => (
   <div class="stack">
     <p class="notice warning">{t.compare}</p>
     {list.map(c => (
@@ -30,12 +31,16 @@ export async function withPins(name: string, isNew: boolean, settings: Settings)
   const rejected = seen.certificates?.filter(c => c.rejected) ?? [];
   if (!rejected.length) return settings;
   const fingerprint = [...(seen.keep ?? []), ...rejected.map(c => c.fingerprint)].join(',');
-  return askForm({
+  return (await confirmCertificates(rejected)) && { ...settings, fingerprint };
+}
+
+/** Returns true if the administrator trusts the certificates, or undefined if they cancel. */
+export const confirmCertificates = (list: Untrusted[]) =>
+  askForm({
     title: t.untrusted,
     action: t.trust,
     wide: true,
     initial: {},
-    fields: () => <Certificates list={rejected} />,
-    submit: async () => ({ ...settings, fingerprint }),
+    fields: () => <Certificates list={list} />,
+    submit: async () => true as const,
   });
-}

@@ -8,6 +8,9 @@ import { terms } from './words';
 /** For addresses and other names that neither a phone nor a browser may improve. */
 export const verbatim = { autocapitalize: 'none', autocomplete: 'off', spellcheck: false } as const;
 
+/** For the password of another system. Browsers neither save nor fill in a one-time code. */
+export const secretInput = { type: 'password', autocomplete: 'one-time-code' } as const;
+
 /** Ties a field to one value of a form: `<TextField label=… {...field('name')} />`. */
 export type Binder<V> = <K extends keyof V & string>(name: K) => Bound<V[K]>;
 

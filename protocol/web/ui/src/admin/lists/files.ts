@@ -19,4 +19,4 @@ export const encoded = (file: File) => new Promise<string>((resolve, reject) => 
 
 export const decoded = (base64: string) => Uint8Array.from(atob(base64), byte => byte.charCodeAt(0));
 
-export const download = (name: string, content: BlobPart) => saveFile(name, new Blob([content], { type: 'text/csv' }));
+export const download = (name: string, content: BlobPart, type = 'text/csv') => saveFile(name, new Blob([content], { type }));

@@ -8,7 +8,7 @@ import { t } from './words';
 export function Alerts() {
   const ways = useRead('alert.show');
   return (
-    <Card title={t.alerts} link={href('settings', 'health')}>
+    <Card id="alerts" title={t.alerts} link={href('settings', 'health')}>
       <Show of={ways}>{({ mail_to, webhook }) => <Facts of={[[t.mailTo, mail_to?.join(', ') || terms.none], ['Webhook', webhook || terms.none]]} />}</Show>
       <div class="spread">
         <ActionButton run={setWebhook}>{t.setWebhook}</ActionButton>

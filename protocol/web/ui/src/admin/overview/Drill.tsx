@@ -11,7 +11,7 @@ const resultTones: Record<string, Tone> = { passed: 'good', failed: 'bad', refus
 export function Drill({ report }: { report: HealthReport }) {
   const { running, last, completed, next } = report.drills ?? {};
   return (
-    <Card title={t.drill}>
+    <Card id="drill" title={t.drill}>
       {running && <p role="status">{t.drillRunning(running.leader ?? '')}</p>}
       {last && <Result title={t.lastDrill} drill={last} />}
       {completed && completed.id !== last?.id && <Result title={t.completedDrill} drill={completed} />}

@@ -2,30 +2,10 @@
 import { href } from '../../core/router';
 import type { HealthFinding, HealthReport } from '../api.gen';
 import { Badge, Icon, labelFor, ofAll, type AdminScreen } from '../kit';
+import { labels } from '../settings/labels';
+import { placeOf } from './fixes';
 import { said, tones } from './report';
 import { t } from './words';
-
-/** Where a finding is mended, by its code or else its topic. */
-const places: Record<string, (subject: string) => string[]> = {
-  'setup.domain': () => ['domains'],
-  'setup.accounts': () => ['accounts'],
-  'setup.dkim': domain => ['domains', domain],
-  'setup.machines': () => ['nodes'],
-  'setup.alerts': () => ['settings', 'health'],
-  account: address => ['accounts', address],
-  backup: () => ['backups'],
-  checker: () => ['settings', 'filtering'],
-  destination: () => ['queue'],
-  directory: name => ['directories', name],
-  dns: domain => ['domains', domain],
-  'dns-list': () => ['spam'],
-  member: () => ['nodes'],
-  postmaster: () => ['aliases'],
-  queue: () => ['queue'],
-  spam: () => ['spam'],
-  tier: () => ['tier'],
-  upgrade: () => ['nodes'],
-};
 
 /** Problems are all shown. Of advice only the first is, and only when nothing is wrong. */
 export function Findings({ report, screens }: { report: HealthReport; screens: AdminScreen[] }) {
@@ -43,8 +23,6 @@ export function Findings({ report, screens }: { report: HealthReport; screens: A
 }
 
 function Item({ finding: { code, subject = '', severity, problem, remedy }, report, screens }: { finding: HealthFinding; report: HealthReport; screens: AdminScreen[] }) {
-  const place = (places[code] ?? places[code.split('.')[0]])?.(subject);
-  const screen = screens.find(screen => screen.id === place?.[0] && (screen.forDomains || ofAll()));
   // A name or an address keeps its small first letter.
   const sentence = (text: string) => text.replace(/^\p{L}+(?= )/u, word => (report.nodes?.some(node => node.name === word) ? word : word[0].toUpperCase() + word.slice(1)));
   return (
@@ -53,7 +31,15 @@ function Item({ finding: { code, subject = '', severity, problem, remedy }, repo
         <p><Badge tone={tones[severity]}>{labelFor(t, severity)}</Badge> <strong>{sentence(said(problem))}</strong></p>
         <p>{sentence(said(remedy)).split('`').map((part, i) => (i % 2 ? <code translate={false}>{part}</code> : part))}</p>
       </div>
-      {screen && <a class="button" href={href(...place)}>{screen.title()}<Icon name="right" /></a>}
+      <Fix place={placeOf(code, subject)} screens={screens} />
     </li>
   );
+}
+
+function Fix({ place, screens }: { place: string[]; screens: AdminScreen[] }) {
+  const [id, item] = place;
+  const screen = screens.find(screen => screen.id === id && (screen.forDomains || ofAll()));
+  if (!screen) return null;
+  const title = id === 'overview' ? labelFor(t, item) : (id === 'settings' && labels[item]) || screen.title();
+  return <a class="button" href={href(...place)}>{title}<Icon name="right" /></a>;
 }

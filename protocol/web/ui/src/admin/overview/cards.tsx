@@ -3,12 +3,13 @@ import type { ComponentChildren } from 'preact';
 import { locale, number } from '../../core/format';
 import { href } from '../../core/router';
 import type { HealthReport } from '../api.gen';
-import { Badge, Facts, labelFor, terms, when, type Tone } from '../kit';
+import { Badge, Facts, labelFor, terms, useLinkTarget, when, type Tone } from '../kit';
 import { servesClients } from '../nodes/roles';
 import { t } from './words';
 
-export const Card = ({ title, link, children }: { title: string; link?: string; children: ComponentChildren }) => (
-  <section class="site-card"><h2>{link ? <a href={link}>{title}</a> : title}</h2>{children}</section>
+/** With an `id`, #/overview/ID leads to the card. */
+export const Card = ({ id, title, link, children }: { id?: string; title: string; link?: string; children: ComponentChildren }) => (
+  <section ref={useLinkTarget<HTMLElement>(id)} class="site-card"><h2>{link ? <a href={link}>{title}</a> : title}</h2>{children}</section>
 );
 
 export const Queues = ({ report }: { report: HealthReport }) => (
@@ -27,7 +28,7 @@ export function Backups({ report }: { report: HealthReport }) {
 }
 
 export const Certificates = ({ report }: { report: HealthReport }) => (
-  <Card title={t.certificates}>
+  <Card title={t.certificates} link={href('certificates')}>
     <Facts of={(report.nodes ?? []).filter(servesClients).map(({ name, vitals }) => [name, vitals?.certificate_until
       ? <>{t.until(new Date(vitals.certificate_until).toLocaleDateString(locale.value, { dateStyle: 'medium' }))} {vitals.own_certificate && <Badge>{t.selfSigned}</Badge>}{vitals.acme_certificate && <Badge>ACME</Badge>}</>
       : t.unknown])} />

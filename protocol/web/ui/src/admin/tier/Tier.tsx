@@ -18,7 +18,7 @@ import {
   useRead,
 } from '../kit';
 import { Problem } from '../overview/Problem';
-import { SettingList } from '../settings/Settings';
+import { SettingList } from '../settings/SettingForm';
 import { adopt, finishRecall, needsAdoption, turnOff } from './actions';
 import { askLocation } from './locationForm';
 import { RepairResult, useRepair } from './repair';
