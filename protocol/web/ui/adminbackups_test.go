@@ -6,7 +6,7 @@ func TestAdminBacksUpAndRestores(t *testing.T) {
 	eachAdminVariant(t, func(p *page) {
 		p.deliver("x@example.net", "From: x@example.net\r\nSubject: kept\r\n\r\nhello\r\n")
 		p.openAdmin("backups")
-		p.see("code", "quorumail backup target")
+		p.see("main button", p.say("Set up backups", "Thiết lập sao lưu"))
 		p.inspect("admin-backups-none")
 		p.cluster.run(p.t, "backup", "target", p.t.TempDir())
 		defer p.cluster.run(p.t, "backup", "target", "none")

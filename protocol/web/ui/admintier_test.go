@@ -102,10 +102,10 @@ func setUpTier(p *page, s *objectStore) {
 // moveAllMail lowers tier.age, and waits until the page shows the result without a reload.
 func moveAllMail(p *page) {
 	p.see("dd", "0 (0 B)")
-	p.click(".setting button", "tier.age")
-	p.fill(p.say("Value", "Giá trị"), "1s")
-	p.submit()
-	p.see(".setting button", "1s")
+	p.fill(p.say("Move mail to the object store after", "Chuyển thư sang kho đối tượng sau"), "1")
+	p.chooseUnit("tier.age", "s")
+	p.saveSetting("tier.age")
+	p.hasSetting("tier.age", "1s")
 	p.gone("dd", "0 (0 B)")
 	p.closeToasts()
 	p.inspect("admin-tier")

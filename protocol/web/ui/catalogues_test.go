@@ -106,11 +106,25 @@ func TestScriptsHaveOnlyTheirOwnTranslations(t *testing.T) {
 	}
 }
 
-func TestEverySettingHasAHeading(t *testing.T) {
-	labels := englishLabels(t)
+func TestEverySettingHasALabel(t *testing.T) {
+	labels, settings := englishLabels(t), map[string]bool{}
 	for _, s := range config.Settings() {
-		if group, _, _ := strings.Cut(s.StandardName, "."); labels["admin.settings.groups."+group] == "" {
-			t.Errorf("src/admin/settings/words.ts has no heading for %s", s.StandardName)
+		settings[s.StandardName] = true
+		if labels["admin.settings.labels."+s.StandardName] == "" {
+			t.Errorf("src/admin/settings/labels.ts has no label for %s", s.StandardName)
+		}
+		if s.Type != "choice" {
+			continue
+		}
+		for choice := range strings.SplitSeq(s.RangeMessage().Text, ", ") {
+			if labels["admin.settings.choices."+s.StandardName+"."+choice] == "" {
+				t.Errorf("src/admin/settings/words.ts has no label for the choice %s of %s", choice, s.StandardName)
+			}
+		}
+	}
+	for code := range labels {
+		if name, ok := strings.CutPrefix(code, "admin.settings.labels."); ok && !settings[name] {
+			t.Errorf("src/admin/settings/labels.ts has a label for %s, which is not a setting", name)
 		}
 	}
 }

@@ -1123,11 +1123,10 @@ export type Migration = {
   id: string;
   imported: number;
   problems: number;
-  server: string;
+  request: MigrationRequestOutput;
   state: string;
   total: number;
   updated: string;
-  user: string;
   waiting?: string;
 };
 
@@ -1157,6 +1156,21 @@ export type MigrationRequest = {
   password?: string;
   security?: string;
   server?: string;
+  tenant?: string;
+  user?: string;
+};
+
+export type MigrationRequestOutput = {
+  address?: string;
+  client_id?: string;
+  exclude?: string[];
+  fingerprint?: string;
+  ignore_quota?: boolean;
+  list?: string;
+  master_user?: string;
+  password?: string;
+  security?: string;
+  server: string;
   tenant?: string;
   user?: string;
 };

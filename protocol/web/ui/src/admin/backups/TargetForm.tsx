@@ -1,6 +1,23 @@
 // The form for the backup target. Its secrets exist only while it is open.
 import type { Backups } from '../api.gen';
-import { ActionButton, askForm, type Binder, Checkbox, change, changeQuietly, FileField, offer, RadioGroup, read, refresh, secretInput, TestButton, TextField, toast, verbatim } from '../kit';
+import {
+  ActionButton,
+  askForm,
+  type Binder,
+  Checkbox,
+  change,
+  changeQuietly,
+  FileField,
+  offer,
+  RadioGroup,
+  read,
+  refresh,
+  secretInput,
+  TestButton,
+  TextField,
+  toast,
+  verbatim,
+} from '../kit';
 import { download } from '../lists/files';
 import { t as tier } from '../tier/words';
 import { form, t } from './words';
@@ -42,7 +59,8 @@ async function keyOf({ encryption, generated, keySaved, keyFiles }: Values): Pro
     return generated;
   }
   // Without the zero bytes, a file that an editor saved as UTF-16 reads like any other.
-  const [key] = (await keyFiles[0].slice(0, 65_536).text()).replaceAll('\0', '').match(/^\W*AGE-SECRET-KEY-1\w+/im) ?? [];
+  const [key] =
+    (await keyFiles[0].slice(0, 65_536).text()).replaceAll('\0', '').match(/^\W*AGE-SECRET-KEY-1\w+/im) ?? [];
   if (!key) throw new Error(form.keyFileEmpty);
   return key.replace(/^\W+/, '');
 }
@@ -59,18 +77,48 @@ export const askTarget = (current: Backups) =>
     initial: initial(current),
     fields: (field, values) => (
       <>
-        <RadioGroup label={form.kind} options={[['bucket', form.bucket], ['directory', form.directory]]} {...field('kind')} />
+        <RadioGroup
+          label={form.kind}
+          options={[
+            ['bucket', form.bucket],
+            ['directory', form.directory],
+          ]}
+          {...field('kind')}
+        />
         {values.kind === 'bucket' ? (
           <>
-            <TextField label={form.url} hint={form.urlHint} placeholder="https://s3.example.net/backups/mail" type="url" required {...verbatim} {...field('url')} />
-            <TextField label={tier.accessKey} hint={tier.accessKeyHint} required {...verbatim} {...field('access_key')} />
+            <TextField
+              label={form.url}
+              hint={form.urlHint}
+              placeholder="https://s3.example.net/backups/mail"
+              type="url"
+              required
+              {...verbatim}
+              {...field('url')}
+            />
+            <TextField
+              label={tier.accessKey}
+              hint={tier.accessKeyHint}
+              required
+              {...verbatim}
+              {...field('access_key')}
+            />
             <TextField label={tier.secretKey} required {...secretInput} {...field('secret_key')} />
           </>
         ) : (
-          <TextField label={form.path} hint={form.pathHint(current.directories?.join(', ') ?? '–')} pattern=".*\S.*" required {...verbatim} {...field('path')} />
+          <TextField
+            label={form.path}
+            hint={form.pathHint(current.directories?.join(', ') ?? '–')}
+            pattern=".*\S.*"
+            required
+            {...verbatim}
+            {...field('path')}
+          />
         )}
         <Encryption field={field} values={values} />
-        {(values.kind === 'bucket' || values.path === current.location) && <Checkbox label={form.adopt} hint={form.adoptHint} {...field('adopt')} />}
+        {(values.kind === 'bucket' || values.path === current.location) && (
+          <Checkbox label={form.adopt} hint={form.adoptHint} {...field('adopt')} />
+        )}
         <p class="muted">{form.secretsKey}</p>
         <TestButton label={form.test} values={values} run={() => test(values)} />
       </>
@@ -91,9 +139,21 @@ function Encryption({ field, values: { encryption, generated } }: { field: Binde
   }
   return (
     <>
-      <RadioGroup label={t.encryption} options={[['newKey', form.newKey], ['ownKey', form.ownKey], ['noKey', form.noKey]]} {...field('encryption')} />
+      <RadioGroup
+        label={t.encryption}
+        options={[
+          ['newKey', form.newKey],
+          ['ownKey', form.ownKey],
+          ['noKey', form.noKey],
+        ]}
+        {...field('encryption')}
+      />
       <p class="notice warning">{encryption === 'noKey' ? form.noKeyWarning : form.keyWarning}</p>
-      {encryption === 'newKey' && <ActionButton icon="download" run={downloadKey}>{form.download}</ActionButton>}
+      {encryption === 'newKey' && (
+        <ActionButton icon="download" run={downloadKey}>
+          {form.download}
+        </ActionButton>
+      )}
       {encryption === 'newKey' && generated && <Checkbox label={form.keySaved} {...field('keySaved')} />}
       {encryption === 'ownKey' && <FileField label={form.keyFile} required {...field('keyFiles')} />}
     </>
@@ -105,4 +165,7 @@ export async function checkTarget() {
   toast(t.checked);
 }
 
-export const turnOff = () => offer({ title: `${t.turnOff}?`, text: t.turnOffDoes, action: t.turnOff, danger: true }, 'backup.configure', { location: '' });
+export const turnOff = () =>
+  offer({ title: `${t.turnOff}?`, text: t.turnOffDoes, action: t.turnOff, danger: true }, 'backup.configure', {
+    location: '',
+  });

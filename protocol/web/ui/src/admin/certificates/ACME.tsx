@@ -1,6 +1,22 @@
 // Automatic certificates. No ACME server is contacted before the administrator continues from the form.
 import type { ACMERequest, ACMEServer, ClientCertificate } from '../api.gen';
-import { ActionButton, askForm, Badge, change, changeQuietly, Facts, offer, Select, secretInput, TextArea, TextField, terms, translate, verbatim, when } from '../kit';
+import {
+  ActionButton,
+  askForm,
+  Badge,
+  change,
+  changeQuietly,
+  Facts,
+  offer,
+  Select,
+  secretInput,
+  TextArea,
+  TextField,
+  terms,
+  translate,
+  verbatim,
+  when,
+} from '../kit';
 import { tls } from './words';
 
 const letsEncrypt = 'https://acme-v02.api.letsencrypt.org/directory';
@@ -13,20 +29,56 @@ export function ACME({ state }: { state: ClientCertificate }) {
     <>
       <Facts
         of={[
-          [terms.state, <Badge key="state" tone={on ? 'good' : undefined}>{on ? tls.on : tls.off}</Badge>],
+          [
+            terms.state,
+            <Badge key="state" tone={on ? 'good' : undefined}>
+              {on ? tls.on : tls.off}
+            </Badge>,
+          ],
           [tls.server, on && server?.directory],
           [tls.issuer, issued?.issuer],
           [tls.until, when(issued?.until)],
           [tls.renews, when(issued?.renews)],
         ]}
       />
-      {working && <p class="notice" role="status">{tls.ordering}</p>}
-      {error && <p class="notice error" role="status">{translate(error_message, error)}. {next_try && tls.nextTry(when(next_try))}</p>}
+      {working && (
+        <p class="notice" role="status">
+          {tls.ordering}
+        </p>
+      )}
+      {error && (
+        <p class="notice error" role="status">
+          {translate(error_message, error)}. {next_try && tls.nextTry(when(next_try))}
+        </p>
+      )}
       <div class="row wrap">
-        {on && failing && <ActionButton kind="primary" run={() => change('certificate.retry')}>{tls.retry}</ActionButton>}
-        {on && issued && <ActionButton run={() => offer({ title: `${tls.renew}?`, text: tls.renewDoes, action: tls.renew }, 'certificate.renew')}>{tls.renew}</ActionButton>}
-        <ActionButton kind={on ? undefined : 'primary'} run={() => setUp(on ? tls.change : tls.setUp, server)}>{on ? tls.change : tls.setUp}</ActionButton>
-        {on && <ActionButton run={() => offer({ title: `${tls.turnOff}?`, text: tls.turnOffDoes, action: tls.turnOff, danger: true }, 'certificate.off')}>{tls.turnOff}</ActionButton>}
+        {on && failing && (
+          <ActionButton kind="primary" run={() => change('certificate.retry')}>
+            {tls.retry}
+          </ActionButton>
+        )}
+        {on && issued && (
+          <ActionButton
+            run={() => offer({ title: `${tls.renew}?`, text: tls.renewDoes, action: tls.renew }, 'certificate.renew')}
+          >
+            {tls.renew}
+          </ActionButton>
+        )}
+        <ActionButton kind={on ? undefined : 'primary'} run={() => setUp(on ? tls.change : tls.setUp, server)}>
+          {on ? tls.change : tls.setUp}
+        </ActionButton>
+        {on && (
+          <ActionButton
+            run={() =>
+              offer(
+                { title: `${tls.turnOff}?`, text: tls.turnOffDoes, action: tls.turnOff, danger: true },
+                'certificate.off',
+              )
+            }
+          >
+            {tls.turnOff}
+          </ActionButton>
+        )}
       </div>
     </>
   );
@@ -38,10 +90,25 @@ function setUp(title: string, before?: ACMEServer) {
   return askForm({
     title,
     action: tls.proceed,
-    initial: { choice: known ? current : '', url: known ? '' : current, contact: before?.contact ?? '', roots: before?.roots ?? '', binding_id: '', binding_key: '' },
+    initial: {
+      choice: known ? current : '',
+      url: known ? '' : current,
+      contact: before?.contact ?? '',
+      roots: before?.roots ?? '',
+      binding_id: '',
+      binding_key: '',
+    },
     fields: (field, { choice, binding_id }) => (
       <>
-        <Select label={tls.server} options={[[letsEncrypt, 'Let’s Encrypt'], [staging, tls.staging], ['', tls.otherServer]]} {...field('choice')} />
+        <Select
+          label={tls.server}
+          options={[
+            [letsEncrypt, 'Let’s Encrypt'],
+            [staging, tls.staging],
+            ['', tls.otherServer],
+          ]}
+          {...field('choice')}
+        />
         {!choice && (
           <>
             <TextField label={tls.directory} type="url" required {...verbatim} {...field('url')} />
@@ -72,7 +139,11 @@ async function agree(server: ACMEServer, binding: Pick<ACMERequest, 'binding_id'
     fields: () => (
       <>
         <p>{tls.termsText(new URL(server.directory).host)}</p>
-        {/^https?:/.test(url) && <a href={url} target="_blank" rel="noopener noreferrer">{url}</a>}
+        {/^https?:/.test(url) && (
+          <a href={url} target="_blank" rel="noopener noreferrer">
+            {url}
+          </a>
+        )}
       </>
     ),
     submit: () => change('certificate.on', { ...server, ...binding, agree_to_terms: true }),

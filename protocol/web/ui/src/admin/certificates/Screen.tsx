@@ -9,7 +9,12 @@ import { NodeCertificates } from './Certificates';
 import { Upload } from './Upload';
 import { t, tls } from './words';
 
-export const certificatesScreen: AdminScreen = { id: 'certificates', icon: 'lock', title: () => tls.title, View: Certificates };
+export const certificatesScreen: AdminScreen = {
+  id: 'certificates',
+  icon: 'lock',
+  title: () => tls.title,
+  View: Certificates,
+};
 
 /** The sections show the other findings of this topic in their own way. */
 const findings = ['certificate.ending', 'certificate.mta-sts', 'certificate.revoke'];
@@ -32,7 +37,9 @@ function Certificates() {
       </Section>
       <Section title={tls.names} hint={tls.namesHint}>
         <Show of={coverage}>{({ names }) => <Names names={names} ordered={acme.value?.names ?? []} />}</Show>
-        <p><a href={href('settings', 'tls.client_names')}>{tls.changeNames}</a></p>
+        <p>
+          <a href={href('settings', 'tls.client_names')}>{tls.changeNames}</a>
+        </p>
       </Section>
       <NodeCertificates />
     </>
@@ -40,7 +47,12 @@ function Certificates() {
 }
 
 function source({ own_certificate, acme_certificate, uploaded_certificate }: HealthVitals) {
-  if (own_certificate) return <Noted note={tls.clientsWarn}><Badge tone="warning">{tls.cluster}</Badge></Noted>;
+  if (own_certificate)
+    return (
+      <Noted note={tls.clientsWarn}>
+        <Badge tone="warning">{tls.cluster}</Badge>
+      </Noted>
+    );
   return <Badge tone="good">{uploaded_certificate ? tls.uploaded : acme_certificate ? 'ACME' : tls.files}</Badge>;
 }
 

@@ -7,8 +7,20 @@ import { tls } from './words';
 
 export const Upload = ({ uploaded }: { uploaded?: UploadedCertificate | null }) => (
   <>
-    {uploaded && <Facts of={[[tls.names, uploaded.names?.join(', ')], [tls.issuer, uploaded.issuer], [tls.until, when(uploaded.until)]]} />}
-    {uploaded?.from && <p class="notice" role="status">{tls.pending(when(uploaded.from))}</p>}
+    {uploaded && (
+      <Facts
+        of={[
+          [tls.names, uploaded.names?.join(', ')],
+          [tls.issuer, uploaded.issuer],
+          [tls.until, when(uploaded.until)],
+        ]}
+      />
+    )}
+    {uploaded?.from && (
+      <p class="notice" role="status">
+        {tls.pending(when(uploaded.from))}
+      </p>
+    )}
     <div class="row wrap">
       <ActionButton run={upload}>{tls.upload}</ActionButton>
       {uploaded && <ActionButton run={remove}>{tls.remove}</ActionButton>}
@@ -25,7 +37,13 @@ function upload() {
     initial: { certificates: [] as File[], key: [] as File[], force: false },
     fields: field => (
       <>
-        <FileField label={tls.certificateFiles} hint={tls.certificateHint} multiple required {...field('certificates')} />
+        <FileField
+          label={tls.certificateFiles}
+          hint={tls.certificateHint}
+          multiple
+          required
+          {...field('certificates')}
+        />
         <FileField label={tls.keyFile} hint={tls.keyHint} {...field('key')} />
         {doubtful.value && <Checkbox label={tls.force} hint={tls.forceHint} {...field('force')} />}
       </>
@@ -40,4 +58,8 @@ function upload() {
   });
 }
 
-const remove = () => offer({ title: `${tls.remove}?`, text: tls.removeDoes, action: tls.remove, danger: true }, 'certificate.remove-upload');
+const remove = () =>
+  offer(
+    { title: `${tls.remove}?`, text: tls.removeDoes, action: tls.remove, danger: true },
+    'certificate.remove-upload',
+  );

@@ -6,7 +6,13 @@ import { type AdminScreen, Badge, Checkbox, change, confirm, may, Noted, read, S
 import { editScript } from './ScriptForm';
 import { t } from './words';
 
-export const forwardingScreen: AdminScreen = { id: 'forwarding', icon: 'forward', title: () => t.title, View: Forwarding, forDomains: true };
+export const forwardingScreen: AdminScreen = {
+  id: 'forwarding',
+  icon: 'forward',
+  title: () => t.title,
+  View: Forwarding,
+  forDomains: true,
+};
 
 function Forwarding() {
   const [onlyExternal, setOnlyExternal] = useState(true);
@@ -22,7 +28,14 @@ function Forwarding() {
             search={d => `${d.account} ${d.to}`}
             columns={[
               [t.account, d => <a href={href('accounts', d.account)}>{d.account}</a>],
-              [t.to, d => <Noted note={d.to.includes('*') && t.variable}>{d.to} {d.external && <Badge tone="warning">{t.external}</Badge>}</Noted>],
+              [
+                t.to,
+                d => (
+                  <Noted note={d.to.includes('*') && t.variable}>
+                    {d.to} {d.external && <Badge tone="warning">{t.external}</Badge>}
+                  </Noted>
+                ),
+              ],
               [t.by, d => <Noted note={!d.active && t.inactive}>{d.script ? t.script(d.script) : t.setting}</Noted>],
             ]}
             actions={({ script, ...d }) => [

@@ -12,10 +12,19 @@ interface Text {
 
 function put(account: string, name: string, text: string, activate = false) {
   const bytes = new TextEncoder().encode(text.replaceAll('\n', '\r\n'));
-  return change('sieve.put', { account, name, activate, text: btoa(Array.from(bytes, byte => String.fromCharCode(byte)).join('')) });
+  return change('sieve.put', {
+    account,
+    name,
+    activate,
+    text: btoa(Array.from(bytes, byte => String.fromCharCode(byte)).join('')),
+  });
 }
 
-const ScriptText = (text: Text) => <div class="script-text"><TextArea label={t.text} rows={14} required {...verbatim} {...text} /></div>;
+const ScriptText = (text: Text) => (
+  <div class="script-text">
+    <TextArea label={t.text} rows={14} required {...verbatim} {...text} />
+  </div>
+);
 
 export async function editScript(account: string, name: string) {
   const text = ((await read('sieve.get', { account, name })).text ?? '').replaceAll('\r\n', '\n');
@@ -45,12 +54,25 @@ export async function editScript(account: string, name: string) {
 function Filters({ value, onValue }: Text) {
   const forms = readScript(value);
   if (!forms) return null;
-  const turn = (filter: Filter, on: boolean) => onValue(writeScript({ ...forms, filters: forms.filters.map(other => (other === filter ? { ...filter, on } : other)) }));
+  const turn = (filter: Filter, on: boolean) =>
+    onValue(
+      writeScript({ ...forms, filters: forms.filters.map(other => (other === filter ? { ...filter, on } : other)) }),
+    );
   return (
     <div>
       {forms.filters.map(filter => {
-        const to = filter.actions.filter(({ verb }) => verb === 'forward' || verb === 'redirect').map(action => action.value);
-        return <Checkbox key={filter.id} label={String(filter.name)} hint={to.length ? `${t.to} ${to.join(', ')}` : undefined} value={filter.on} onValue={on => turn(filter, on)} />;
+        const to = filter.actions
+          .filter(({ verb }) => verb === 'forward' || verb === 'redirect')
+          .map(action => action.value);
+        return (
+          <Checkbox
+            key={filter.id}
+            label={String(filter.name)}
+            hint={to.length ? `${t.to} ${to.join(', ')}` : undefined}
+            value={filter.on}
+            onValue={on => turn(filter, on)}
+          />
+        );
       })}
     </div>
   );

@@ -4,7 +4,8 @@ import { ActionButton, Badge, change, confirmRemoval, may, Section, Show, Table,
 import { addScript, editScript } from './ScriptForm';
 import { t } from './words';
 
-export const Scripts = ({ account }: { account: string }) => (may('sieve.list') ? <ScriptTable account={account} /> : null);
+export const Scripts = ({ account }: { account: string }) =>
+  may('sieve.list') ? <ScriptTable account={account} /> : null;
 
 function ScriptTable({ account }: { account: string }) {
   const activate = (name: string) => change('sieve.activate', { account, name });
@@ -23,12 +24,27 @@ function ScriptTable({ account }: { account: string }) {
               empty={t.noScripts}
               columns={[
                 [terms.name, s => s.name],
-                [terms.state, s => <><Badge tone={s.active ? 'good' : undefined}>{s.active ? t.on : t.off}</Badge> {s.forwards && <Badge tone="warning">{t.forwards}</Badge>}</>],
+                [
+                  terms.state,
+                  s => (
+                    <>
+                      <Badge tone={s.active ? 'good' : undefined}>{s.active ? t.on : t.off}</Badge>{' '}
+                      {s.forwards && <Badge tone="warning">{t.forwards}</Badge>}
+                    </>
+                  ),
+                ],
               ]}
               actions={s => [
                 may('sieve.get') && { label: t.edit, run: () => editScript(account, s.name) },
-                may('sieve.activate') && { label: s.active ? t.turnOff : t.turnOn, run: () => activate(s.active ? '' : s.name) },
-                may('sieve.remove') && { label: terms.remove, danger: true, run: () => confirmRemoval(s.name, t.removeDoes, () => remove(s)) },
+                may('sieve.activate') && {
+                  label: s.active ? t.turnOff : t.turnOn,
+                  run: () => activate(s.active ? '' : s.name),
+                },
+                may('sieve.remove') && {
+                  label: terms.remove,
+                  danger: true,
+                  run: () => confirmRemoval(s.name, t.removeDoes, () => remove(s)),
+                },
               ]}
             />
             {may('sieve.put') && <ActionButton run={() => addScript(account, scripts)}>{t.add}</ActionButton>}

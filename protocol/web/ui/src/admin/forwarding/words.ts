@@ -2,7 +2,8 @@ import { words } from '../../core/words';
 
 export const t = words('admin.forwarding', {
   title: 'Forwarding',
-  intro: 'Where users’ forwarding settings and filters send their mail. Forwarding to an unknown external address can mean that an account is compromised. Aliases and groups are listed on their own screens.',
+  intro:
+    'Where users’ forwarding settings and filters send their mail. Forwarding to an unknown external address can mean that an account is compromised. Aliases and groups are listed on their own screens.',
   onlyExternal: 'Only external addresses',
   empty: 'No account forwards mail.',
   noExternal: 'No account forwards mail to an external address.',
@@ -17,7 +18,8 @@ export const t = words('admin.forwarding', {
   stop: 'Stop forwarding',
   stopDoes: 'Mail for {1} is no longer forwarded to {2}.',
   scripts: 'Filters',
-  scriptsHint: 'The account’s Sieve scripts, including the filters from webmail. One script is active at a time. Opening a script is recorded in the audit log.',
+  scriptsHint:
+    'The account’s Sieve scripts, including the filters from webmail. One script is active at a time. Opening a script is recorded in the audit log.',
   noScripts: 'The account has no filters.',
   add: 'Add script',
   edit: 'Edit script',

@@ -2,7 +2,21 @@
 import { number } from '../../core/format';
 import { common } from '../../core/words';
 import type { FrontEnd } from '../api.gen';
-import { AddButton, type AdminScreen, Badge, change, confirm, confirmByName, Noted, Section, Show, showOnce, Table, terms, useRead } from '../kit';
+import {
+  AddButton,
+  type AdminScreen,
+  Badge,
+  change,
+  confirm,
+  confirmByName,
+  Noted,
+  Section,
+  Show,
+  showOnce,
+  Table,
+  terms,
+  useRead,
+} from '../kit';
 import { t as nodes } from '../nodes/words';
 import { Problems } from '../overview/Problems';
 import { SettingList } from '../settings/SettingForm';
@@ -15,7 +29,12 @@ export const frontEndsScreen: AdminScreen = {
   View: FrontEnds,
 };
 
-const settings = ['frontends.admin_api', 'frontends.blocked_networks', 'frontends.connections_per_minute', 'frontends.max_connections_per_address'];
+const settings = [
+  'frontends.admin_api',
+  'frontends.blocked_networks',
+  'frontends.connections_per_minute',
+  'frontends.max_connections_per_address',
+];
 
 function FrontEnds() {
   return (
@@ -25,7 +44,9 @@ function FrontEnds() {
         <Problems report={useRead('health', {}, 5).value} about={({ code }) => code.startsWith('frontend.')} />
         <Show of={useRead('status', {}, 2)}>{({ frontends }) => <FrontEndTable all={frontends ?? []} />}</Show>
       </div>
-      <Section title={common.settings}><SettingList names={settings} /></Section>
+      <Section title={common.settings}>
+        <SettingList names={settings} />
+      </Section>
     </>
   );
 }
@@ -36,7 +57,14 @@ const FrontEndTable = ({ all }: { all: FrontEnd[] }) => (
     id={f => f.name}
     empty={t.empty}
     columns={[
-      [terms.name, f => <Noted note={f.hostname}><strong translate={false}>{f.name}</strong></Noted>],
+      [
+        terms.name,
+        f => (
+          <Noted note={f.hostname}>
+            <strong translate={false}>{f.name}</strong>
+          </Noted>
+        ),
+      ],
       [terms.state, f => <State {...f} />],
       [t.addresses, f => f.addresses?.join(', ') || f.loopback || t.unknown],
       [t.sessions, f => f.reached && number(f.sessions)],
@@ -59,4 +87,5 @@ async function invite() {
   await showOnce(t.add, nodes.runThere, `quorumail join ${token}`);
 }
 
-const remove = ({ id, name }: FrontEnd, last: boolean) => confirmByName(name, last ? `${t.removeDoes} ${t.last}` : t.removeDoes, () => change('node.remove', { id }));
+const remove = ({ id, name }: FrontEnd, last: boolean) =>
+  confirmByName(name, last ? `${t.removeDoes} ${t.last}` : t.removeDoes, () => change('node.remove', { id }));

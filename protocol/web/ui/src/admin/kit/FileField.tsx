@@ -22,7 +22,11 @@ export function FileField({ label, hint, name, multiple, required, onValue }: Pr
         aria-describedby={hint && `${id}-note`}
         onChange={event => onValue([...(event.currentTarget.files ?? [])])}
       />
-      {hint && <small id={`${id}-note`} class="muted">{hint}</small>}
+      {hint && (
+        <small id={`${id}-note`} class="muted">
+          {hint}
+        </small>
+      )}
     </div>
   );
 }

@@ -17,14 +17,27 @@ export function TestButton({ label, values, run }: Props) {
   function start({ currentTarget }: MouseEvent) {
     if (result?.busy || !(currentTarget as HTMLButtonElement).form?.reportValidity()) return;
     setResult({ values, busy: true });
-    run().then(text => setResult({ values, text }), error => setResult({ values, error: explain(error) }));
+    run().then(
+      text => setResult({ values, text }),
+      error => setResult({ values, error: explain(error) }),
+    );
   }
   const shown = result?.values === values ? result : undefined;
   return (
     <>
-      <Button aria-disabled={result?.busy} onClick={start}>{result?.busy ? common.loading : label}</Button>
-      {shown?.text && <p class="notice" role="status">{shown.text}</p>}
-      {shown?.error && <p class="notice error" role="alert">{shown.error}</p>}
+      <Button aria-disabled={result?.busy} onClick={start}>
+        {result?.busy ? common.loading : label}
+      </Button>
+      {shown?.text && (
+        <p class="notice" role="status">
+          {shown.text}
+        </p>
+      )}
+      {shown?.error && (
+        <p class="notice error" role="alert">
+          {shown.error}
+        </p>
+      )}
     </>
   );
 }

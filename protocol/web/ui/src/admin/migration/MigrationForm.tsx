@@ -1,7 +1,21 @@
 // The form that starts a migration, and tests it first.
 import type { MigrationFailure, MigrationRequest, MigrationTest } from '../api.gen';
 import { confirmCertificates } from '../directories/Certificates';
-import { askForm, type Binder, Checkbox, change, changeQuietly, FileField, RadioGroup, Select, secretInput, TestButton, TextArea, TextField, verbatim } from '../kit';
+import {
+  askForm,
+  type Binder,
+  Checkbox,
+  change,
+  changeQuietly,
+  FileField,
+  RadioGroup,
+  Select,
+  secretInput,
+  TestButton,
+  TextArea,
+  TextField,
+  verbatim,
+} from '../kit';
 import { encoded } from '../lists/files';
 import { causes, form, t } from './words';
 
@@ -105,18 +119,57 @@ interface Part {
 const Server = ({ field, values: { login } }: Part) => (
   <>
     <TextField label={form.server} hint={form.serverHint} required {...verbatim} {...field('server')} />
-    <Select label={form.security} options={[['', form.automatic], ['tls', 'TLS'], ['starttls', 'STARTTLS'], ['none', form.none]]} {...field('security')} />
-    <Select label={form.login} options={[['own', form.own], ['master', form.master], ['application', form.application]]} {...field('login')} />
+    <Select
+      label={form.security}
+      options={[
+        ['', form.automatic],
+        ['tls', 'TLS'],
+        ['starttls', 'STARTTLS'],
+        ['none', form.none],
+      ]}
+      {...field('security')}
+    />
+    <Select
+      label={form.login}
+      options={[
+        ['own', form.own],
+        ['master', form.master],
+        ['application', form.application],
+      ]}
+      {...field('login')}
+    />
     {login === 'master' && <TextField label={form.masterUser} required {...verbatim} {...field('master_user')} />}
-    {login === 'application' && <TextField label={form.tenant} placeholder="example.onmicrosoft.com" required {...verbatim} {...field('tenant')} />}
+    {login === 'application' && (
+      <TextField
+        label={form.tenant}
+        placeholder="example.onmicrosoft.com"
+        required
+        {...verbatim}
+        {...field('tenant')}
+      />
+    )}
     {login === 'application' && <TextField label={form.clientId} required {...verbatim} {...field('client_id')} />}
-    {login !== 'own' && <TextField label={login === 'master' ? form.password : form.clientSecret} required {...secretInput} {...field('password')} />}
+    {login !== 'own' && (
+      <TextField
+        label={login === 'master' ? form.password : form.clientSecret}
+        required
+        {...secretInput}
+        {...field('password')}
+      />
+    )}
   </>
 );
 
 const Accounts = ({ field, values: { scope, login } }: Part) => (
   <>
-    <RadioGroup label={form.scope} options={[['one', form.one], ['many', form.many]]} {...field('scope')} />
+    <RadioGroup
+      label={form.scope}
+      options={[
+        ['one', form.one],
+        ['many', form.many],
+      ]}
+      {...field('scope')}
+    />
     {scope === 'many' ? (
       <FileField label={form.list} hint={form.listHint} required {...field('files')} />
     ) : (

@@ -1,7 +1,26 @@
 // Migrations from IMAP servers. The cluster runs them; this screen starts and watches them.
 import { href } from '../../core/router';
 import type { Migration } from '../api.gen';
-import { ActionButton, AddButton, type AdminScreen, ask, Badge, change, confirm, confirmRemoval, Dialog, labelFor, Noted, read, Show, Table, type Tone, terms, useRead, when } from '../kit';
+import {
+  ActionButton,
+  AddButton,
+  type AdminScreen,
+  ask,
+  Badge,
+  change,
+  confirm,
+  confirmRemoval,
+  Dialog,
+  labelFor,
+  Noted,
+  read,
+  Show,
+  Table,
+  type Tone,
+  terms,
+  useRead,
+  when,
+} from '../kit';
 import { askMigration } from './MigrationForm';
 import { causes, kinds, states, t } from './words';
 
@@ -31,11 +50,16 @@ async function inBatches(list: Migration[], call: (accounts: string[]) => Promis
 
 const stop = (list: Migration[]) => inBatches(list, accounts => change('migration.stop', { accounts }));
 const remove = (list: Migration[]) => inBatches(list, accounts => change('migration.remove', { accounts }));
-const run = (list: Migration[], final = false) => inBatches(list, accounts => change('migration.run', { accounts, final }));
+const run = (list: Migration[], final = false) =>
+  inBatches(list, accounts => change('migration.run', { accounts, final }));
 
 /** An interrupted final sync stays a final sync. */
 async function retry(list: Migration[]) {
-  for (const final of [false, true]) await run(list.filter(m => !!m.final === final), final);
+  for (const final of [false, true])
+    await run(
+      list.filter(m => !!m.final === final),
+      final,
+    );
 }
 
 async function finalSync(list: Migration[]) {
@@ -44,15 +68,29 @@ async function finalSync(list: Migration[]) {
 
 function Migrations({ all }: { all: Migration[] }) {
   const forAll = (label: string, applies: (m: Migration) => boolean, action: (list: Migration[]) => Promise<unknown>) =>
-    all.length > 1 && all.some(applies) && <ActionButton key={label} run={() => action(all.filter(applies))}>{label}</ActionButton>;
+    all.length > 1 &&
+    all.some(applies) && (
+      <ActionButton key={label} run={() => action(all.filter(applies))}>
+        {label}
+      </ActionButton>
+    );
   return (
     <Table
       rows={all}
       id={m => m.address || m.id}
       empty={t.empty}
-      search={all.length > 10 ? m => `${m.address} ${m.request.user} ${m.request.server} ${states[m.state]}` : undefined}
+      search={
+        all.length > 10 ? m => `${m.address} ${m.request.user} ${m.request.server} ${states[m.state]}` : undefined
+      }
       columns={[
-        [t.account, m => <Noted note={m.request.server}>{m.address ? <a href={href('accounts', m.address)}>{m.address}</a> : nameOf(m)}</Noted>],
+        [
+          t.account,
+          m => (
+            <Noted note={m.request.server}>
+              {m.address ? <a href={href('accounts', m.address)}>{m.address}</a> : nameOf(m)}
+            </Noted>
+          ),
+        ],
         [terms.state, m => <State {...m} />],
         [t.progress, m => <Progress {...m} />],
       ]}
@@ -63,7 +101,11 @@ function Migrations({ all }: { all: Migration[] }) {
         canRun(m) && { label: t.final, run: () => finalSync([m]) },
         m.problems > 0 && { label: t.report, run: () => showReport(m) },
         !isActive(m) && { label: t.edit, run: () => askMigration(m.request) },
-        { label: terms.remove, danger: true, run: () => confirmRemoval(`${t.title}: ${nameOf(m)}`, t.removeDoes, () => remove([m])) },
+        {
+          label: terms.remove,
+          danger: true,
+          run: () => confirmRemoval(`${t.title}: ${nameOf(m)}`, t.removeDoes, () => remove([m])),
+        },
       ]}
     >
       <AddButton run={() => askMigration()}>{t.add}</AddButton>
@@ -85,7 +127,11 @@ function State(m: Migration) {
         <Badge tone={m.state === 'copied' && m.failed ? 'warning' : tones[m.state]}>{labelFor(states, m.state)}</Badge>
         {m.final && isActive(m) && ` ${t.final}`}
       </Noted>
-      {m.failure && <Noted note={m.failure.error}><p class="field-error">{causes[m.failure.cause] ?? causes.other}</p></Noted>}
+      {m.failure && (
+        <Noted note={m.failure.error}>
+          <p class="field-error">{causes[m.failure.cause] ?? causes.other}</p>
+        </Noted>
+      )}
     </>
   );
 }
@@ -96,8 +142,14 @@ function Progress(m: Migration) {
   return (
     <>
       {!ended && <progress aria-label={`${t.progress}: ${nameOf(m)}`} max={m.total} value={m.done} />}
-      <Noted note={ended && t.newInRun(m.imported)}><p>{t.messagesOf(m.done, m.total)}</p></Noted>
-      {m.failed > 0 && <ActionButton kind="danger" run={() => showReport(m)}>{t.failedItems(m.failed)}</ActionButton>}
+      <Noted note={ended && t.newInRun(m.imported)}>
+        <p>{t.messagesOf(m.done, m.total)}</p>
+      </Noted>
+      {m.failed > 0 && (
+        <ActionButton kind="danger" run={() => showReport(m)}>
+          {t.failedItems(m.failed)}
+        </ActionButton>
+      )}
     </>
   );
 }

@@ -2,7 +2,8 @@ import { words } from '../../core/words';
 
 export const t = words('admin.migration', {
   title: 'Migration',
-  intro: 'Copy mail from another IMAP server while it is still in use. After you have changed the MX records, run a final sync to fetch the rest. No message is copied twice, and you can close this page at any time.',
+  intro:
+    'Copy mail from another IMAP server while it is still in use. After you have changed the MX records, run a final sync to fetch the rest. No message is copied twice, and you can close this page at any time.',
   add: 'New migration',
   empty: 'No migrations yet.',
   account: 'Account',
@@ -19,9 +20,13 @@ export const t = words('admin.migration', {
   sync: 'Fetch new mail',
   final: 'Final sync',
   finalAll: 'Final sync for all',
-  finalDoes: ['Fetches the remaining mail of {1} account. If nothing fails, the stored password for the old server is deleted. Do this when new mail no longer arrives at the old server.', 'Fetches the remaining mail of {1} accounts. Where nothing fails, the stored password for the old server is deleted. Do this when new mail no longer arrives at the old server.'],
+  finalDoes: [
+    'Fetches the remaining mail of {1} account. If nothing fails, the stored password for the old server is deleted. Do this when new mail no longer arrives at the old server.',
+    'Fetches the remaining mail of {1} accounts. Where nothing fails, the stored password for the old server is deleted. Do this when new mail no longer arrives at the old server.',
+  ],
   edit: 'Change and restart',
-  removeDoes: 'The migration stops, and the stored password for the old server is deleted. The copied mail stays in the account.',
+  removeDoes:
+    'The migration stops, and the stored password for the old server is deleted. The copied mail stays in the account.',
   clear: 'Remove finished',
   report: 'Report',
   reportEmpty: 'The last run had no problems.',
@@ -59,7 +64,8 @@ export const causes: Record<string, string> = words('admin.migration.causes', {
 export const form = words('admin.migration.form', {
   start: 'Start migration',
   server: 'Old server',
-  serverHint: 'Host name, with a port if it is not the standard one. Gmail is imap.gmail.com and needs an app password. Microsoft 365 is outlook.office365.com.',
+  serverHint:
+    'Host name, with a port if it is not the standard one. Gmail is imap.gmail.com and needs an app password. Microsoft 365 is outlook.office365.com.',
   security: 'Encryption',
   automatic: 'TLS (STARTTLS on port 143)',
   none: 'None: passwords can be intercepted',
@@ -79,7 +85,8 @@ export const form = words('admin.migration.form', {
   userHint: 'Leave empty if it is the same address.',
   password: 'Password on the old server',
   list: 'CSV file',
-  listHint: 'With a header row and the columns address, user (if it differs) and password. The accounts must exist here.',
+  listHint:
+    'With a header row and the columns address, user (if it differs) and password. The accounts must exist here.',
   listTooLarge: 'The file is too large for a list of accounts.',
   more: 'More options',
   exclude: 'Folders to leave out',

@@ -8,5 +8,9 @@ interface Props {
 
 /** The findings of the Overview that concern one screen. */
 export const Problems = ({ report, about }: Props) => (
-  <>{report?.findings?.filter(about).map(finding => <Problem key={finding.code + finding.subject} {...finding} />)}</>
+  <>
+    {report?.findings?.filter(about).map(finding => (
+      <Problem key={finding.code + finding.subject} {...finding} />
+    ))}
+  </>
 );

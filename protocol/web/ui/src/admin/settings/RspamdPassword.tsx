@@ -21,7 +21,14 @@ export function RspamdPassword() {
       </div>
       <div class="stack">
         <Form onSubmit={save}>
-          <TextField label={t.rspamdPassword} hideLabel required {...secretInput} value={password} onValue={setPassword} />
+          <TextField
+            label={t.rspamdPassword}
+            hideLabel
+            required
+            {...secretInput}
+            value={password}
+            onValue={setPassword}
+          />
         </Form>
         <ActionButton run={() => confirmRemoval(t.rspamdPassword, '', () => store(''))}>{t.removeSecret}</ActionButton>
       </div>

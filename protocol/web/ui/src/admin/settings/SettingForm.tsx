@@ -3,7 +3,19 @@ import './settings.css';
 import { useEffect, useId, useState } from 'preact/hooks';
 import { href, route } from '../../core/router';
 import { common } from '../../core/words';
-import { type ApiError, Badge, Button, Checkbox, change, explain, Show, toast, translate, useLinkTarget, useRead } from '../kit';
+import {
+  type ApiError,
+  Badge,
+  Button,
+  Checkbox,
+  change,
+  explain,
+  Show,
+  toast,
+  translate,
+  useLinkTarget,
+  useRead,
+} from '../kit';
 import { Control, inWords } from './controls';
 import { type Entry, entriesOf, helpOf, labelOf } from './entries';
 import { t } from './words';
@@ -19,7 +31,9 @@ interface Draft {
 
 function limits(setting: Entry): string {
   const range = !['choice', 'languages'].includes(setting.type) && translate(setting.range_message, setting.range);
-  return [t.byDefault(inWords(setting, setting.default)), range && t.range(inWords(setting, range))].filter(Boolean).join(' ');
+  return [t.byDefault(inWords(setting, setting.default)), range && t.range(inWords(setting, range))]
+    .filter(Boolean)
+    .join(' ');
 }
 
 export function SettingForm({ setting }: { setting: Entry }) {
@@ -54,11 +68,21 @@ export function SettingForm({ setting }: { setting: Entry }) {
   }
 
   return (
-    <form ref={form} class={linked ? 'setting linked' : 'setting'} data-setting={setting.name} aria-busy={busy} onSubmit={save}>
+    <form
+      ref={form}
+      class={linked ? 'setting linked' : 'setting'}
+      data-setting={setting.name}
+      aria-busy={busy}
+      onSubmit={save}
+    >
       <div>
         <label for={id}>{labelOf(setting.name)}</label> {setting.set && <Badge tone="good">{t.changed}</Badge>}
-        <p id={`${id}-help`} class="muted">{helpOf(setting)}</p>
-        <a class="setting-key" href={href('settings', setting.name)} translate={false}>{setting.name}</a>
+        <p id={`${id}-help`} class="muted">
+          {helpOf(setting)}
+        </p>
+        <a class="setting-key" href={href('settings', setting.name)} translate={false}>
+          {setting.name}
+        </a>
       </div>
       <div class="field">
         <Control
@@ -68,15 +92,27 @@ export function SettingForm({ setting }: { setting: Entry }) {
           attributes={{ id, 'aria-invalid': !!draft?.error, 'aria-describedby': `${id}-note ${id}-help` }}
         />
         {draft?.error ? (
-          <small key="error" id={`${id}-note`} class="field-error" role="alert">{explain(draft.error)}</small>
+          <small key="error" id={`${id}-note`} class="field-error" role="alert">
+            {explain(draft.error)}
+          </small>
         ) : (
-          <small id={`${id}-note`} class="muted">{limits(setting)}</small>
+          <small id={`${id}-note`} class="muted">
+            {limits(setting)}
+          </small>
         )}
-        {draft && forcible && <Checkbox label={t.force} value={!!draft.force} onValue={force => setDraft({ ...draft, force })} />}
+        {draft && forcible && (
+          <Checkbox label={t.force} value={!!draft.force} onValue={force => setDraft({ ...draft, force })} />
+        )}
         <div class="row wrap">
-          {pending && <Button type="submit" kind="primary" aria-disabled={busy}>{common.save}</Button>}
+          {pending && (
+            <Button type="submit" kind="primary" aria-disabled={busy}>
+              {common.save}
+            </Button>
+          )}
           {pending && <Button onClick={() => show()}>{common.cancel}</Button>}
-          {!pending && setting.set && <Button onClick={() => show({ value: setting.default, reset: true })}>{t.reset}</Button>}
+          {!pending && setting.set && (
+            <Button onClick={() => show({ value: setting.default, reset: true })}>{t.reset}</Button>
+          )}
         </div>
       </div>
     </form>
@@ -86,6 +122,14 @@ export function SettingForm({ setting }: { setting: Entry }) {
 /** The forms of some settings, for the screen of the feature that they belong to. */
 export const SettingList = ({ names }: { names: string[] }) => (
   <Show of={useRead('settings', {}, 10)}>
-    {settings => <div>{entriesOf(settings).filter(s => names.includes(s.name)).map(s => <SettingForm key={s.name} setting={s} />)}</div>}
+    {settings => (
+      <div>
+        {entriesOf(settings)
+          .filter(s => names.includes(s.name))
+          .map(s => (
+            <SettingForm key={s.name} setting={s} />
+          ))}
+      </div>
+    )}
   </Show>
 );

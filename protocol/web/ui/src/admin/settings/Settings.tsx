@@ -21,7 +21,9 @@ function Settings({ settings }: { settings: Setting[] }) {
   const all = useMemo(() => entriesOf(settings), [settings]);
   const current = route.value;
   const linked = current[1] ?? '';
-  const group = Object.hasOwn(titles, linked) ? linked : all.find(s => s.name === linked || s.storedName === linked)?.group;
+  const group = Object.hasOwn(titles, linked)
+    ? linked
+    : all.find(s => s.name === linked || s.storedName === linked)?.group;
   const [{ query, onlyChanged }, field] = useFields({ query: group ? '' : linked, onlyChanged: false });
   useEffect(() => {
     field('query').onValue(group ? '' : linked);
@@ -29,21 +31,30 @@ function Settings({ settings }: { settings: Setting[] }) {
     if (!linked || linked === group) document.querySelector('.screen')?.scrollTo(0, 0);
   }, [current]);
   const searching = !!query.trim() || onlyChanged;
-  const shown = all.filter(s => (searching ? (s.set || !onlyChanged) && hasWords(searchText(s), query) : s.group === group));
+  const shown = all.filter(s =>
+    searching ? (s.set || !onlyChanged) && hasWords(searchText(s), query) : s.group === group,
+  );
   return (
     <>
       <div class="row wrap tools">
         <SearchField label={t.search} {...field('query')} />
         <Checkbox label={t.onlyChanged} {...field('onlyChanged')} />
       </div>
-      {group && <a class="button quiet" href={href('settings')}><Icon name="back" />{t.allGroups}</a>}
+      {group && (
+        <a class="button quiet" href={href('settings')}>
+          <Icon name="back" />
+          {t.allGroups}
+        </a>
+      )}
       {searching || group ? <Forms settings={shown} /> : <Index settings={all} />}
     </>
   );
 }
 
 const grouped = (settings: Entry[]) =>
-  Object.keys(titles).map(group => ({ group, members: settings.filter(s => s.group === group) })).filter(({ members }) => members.length);
+  Object.keys(titles)
+    .map(group => ({ group, members: settings.filter(s => s.group === group) }))
+    .filter(({ members }) => members.length);
 
 const Index = ({ settings }: { settings: Entry[] }) => (
   <>
@@ -53,8 +64,15 @@ const Index = ({ settings }: { settings: Entry[] }) => (
         const changed = members.filter(s => s.set).length;
         return (
           <a key={group} class="card setting-group" href={href('settings', group)}>
-            <span><b>{titles[group]}</b> {changed > 0 && <Badge tone="good">{t.changedCount(changed)}</Badge>}</span>
-            <span class="muted">{members.slice(0, 3).map(s => labelOf(s.name)).join(' · ')}</span>
+            <span>
+              <b>{titles[group]}</b> {changed > 0 && <Badge tone="good">{t.changedCount(changed)}</Badge>}
+            </span>
+            <span class="muted">
+              {members
+                .slice(0, 3)
+                .map(s => labelOf(s.name))
+                .join(' · ')}
+            </span>
           </a>
         );
       })}
@@ -63,11 +81,18 @@ const Index = ({ settings }: { settings: Entry[] }) => (
 );
 
 function Forms({ settings }: { settings: Entry[] }) {
-  if (!settings.length) return <p class="notice muted" role="status">{terms.noMatch}</p>;
+  if (!settings.length)
+    return (
+      <p class="notice muted" role="status">
+        {terms.noMatch}
+      </p>
+    );
   return grouped(settings).map(({ group, members }) => (
     <Section key={group} title={titles[group]}>
       <div>
-        {members.map(s => <SettingForm key={s.name} setting={s} />)}
+        {members.map(s => (
+          <SettingForm key={s.name} setting={s} />
+        ))}
         {members.some(s => s.name === 'spam.rspamd_controller' && s.value) && <RspamdPassword />}
       </div>
     </Section>

@@ -35,8 +35,11 @@ export const helpOf = (s: Entry) => translate(s.doc_message, s.doc);
 /** Reports whether a text has every word of a query, whatever the case and the diacritics. */
 export function hasWords(text: string, query: string): boolean {
   const folded = fold(text);
-  return fold(query).split(/\s+/).every(word => folded.includes(word));
+  return fold(query)
+    .split(/\s+/)
+    .every(word => folded.includes(word));
 }
 
 /** Includes the English description, because administrators often know the English term. */
-export const searchText = (s: Entry) => [labelOf(s.name), s.name, s.storedName, titles[s.group], helpOf(s), s.doc].join(' ');
+export const searchText = (s: Entry) =>
+  [labelOf(s.name), s.name, s.storedName, titles[s.group], helpOf(s), s.doc].join(' ');

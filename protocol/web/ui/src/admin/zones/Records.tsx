@@ -3,7 +3,30 @@ import './zones.css';
 import { useState } from 'preact/hooks';
 import { common } from '../../core/words';
 import type { ZoneChange, ZoneRecord } from '../api.gen';
-import { ActionButton, AddButton, askForm, Badge, Checkbox, change, changeQuietly, confirmRemoval, FileField, labelFor, Noted, read, Section, Select, Show, Table, TestButton, TextField, terms, toast, useRead, verbatim } from '../kit';
+import {
+  ActionButton,
+  AddButton,
+  askForm,
+  Badge,
+  Checkbox,
+  change,
+  changeQuietly,
+  confirmRemoval,
+  FileField,
+  labelFor,
+  Noted,
+  read,
+  Section,
+  Select,
+  Show,
+  Table,
+  TestButton,
+  TextField,
+  terms,
+  toast,
+  useRead,
+  verbatim,
+} from '../kit';
 import { download } from '../lists/files';
 import { absences, t } from './words';
 
@@ -24,25 +47,53 @@ const examples: Record<string, string> = {
 
 export function Records({ zone }: { zone: string }) {
   const [onlyManual, setOnlyManual] = useState(false);
-  const exportFile = async () => download(`${zone}.zone`, (await read('dns.zone.export', { zone })).text, 'application/octet-stream');
+  const exportFile = async () =>
+    download(`${zone}.zone`, (await read('dns.zone.export', { zone })).text, 'application/octet-stream');
   return (
     <Section title={t.records}>
       <Show of={useRead('dns.record.list', { zone })}>
         {records => (
           <Table
-            rows={records.filter(r => r.by_hand || !onlyManual).toSorted((a, b) => Number(b.by_hand) - Number(a.by_hand))}
+            rows={records
+              .filter(r => r.by_hand || !onlyManual)
+              .toSorted((a, b) => Number(b.by_hand) - Number(a.by_hand))}
             id={r => `${r.name} ${r.type} ${r.value}${r.by_hand ? '' : ` (${t.generated})`}`}
             empty={t.noRecords}
             search={r => `${r.name} ${r.type} ${r.value}`}
             columns={[
               [terms.name, r => r.name],
-              [t.type, r => <Noted note={`TTL\u00a0${r.ttl}`}><b>{r.type}</b></Noted>],
-              [t.value, r => <code class="record-value" translate={false}>{r.value}</code>],
-              [t.source, r => <Noted note={r.absent && labelFor(absences, r.absent)}><Badge tone={r.by_hand ? 'good' : undefined}>{r.by_hand ? t.manual : t.generated}</Badge></Noted>],
+              [
+                t.type,
+                r => (
+                  <Noted note={`TTL\u00a0${r.ttl}`}>
+                    <b>{r.type}</b>
+                  </Noted>
+                ),
+              ],
+              [
+                t.value,
+                r => (
+                  <code class="record-value" translate={false}>
+                    {r.value}
+                  </code>
+                ),
+              ],
+              [
+                t.source,
+                r => (
+                  <Noted note={r.absent && labelFor(absences, r.absent)}>
+                    <Badge tone={r.by_hand ? 'good' : undefined}>{r.by_hand ? t.manual : t.generated}</Badge>
+                  </Noted>
+                ),
+              ],
             ]}
             actions={r => [
               r.by_hand && { label: common.edit, run: () => askRecord(zone, r) },
-              r.by_hand && { label: terms.remove, danger: true, run: () => confirmRemoval(`${r.name} ${r.type}`, t.removeRecordDoes, () => remove(r)) },
+              r.by_hand && {
+                label: terms.remove,
+                danger: true,
+                run: () => confirmRemoval(`${r.name} ${r.type}`, t.removeRecordDoes, () => remove(r)),
+              },
             ]}
           >
             <Checkbox label={t.onlyManual} value={onlyManual} onValue={setOnlyManual} />
@@ -89,7 +140,13 @@ async function askRecord(zone: string, old?: ZoneRecord) {
     fields: (field, { type }) => (
       <>
         {!old && <TextField label={terms.name} hint={t.nameHint(zone)} required {...verbatim} {...field('name')} />}
-        {!old && <Select label={t.type} options={Object.keys(examples).map((type): [string, string] => [type, type])} {...field('type')} />}
+        {!old && (
+          <Select
+            label={t.type}
+            options={Object.keys(examples).map((type): [string, string] => [type, type])}
+            {...field('type')}
+          />
+        )}
         <TextField label={t.value} placeholder={examples[type]} required {...verbatim} {...field('value')} />
         <TextField label={t.ttl} type="number" min={1} max={2 ** 31 - 1} required {...field('ttl')} />
         {(type === 'MX' || type === 'TXT') && <p class="muted">{t.overrides}</p>}
@@ -112,7 +169,11 @@ async function textOf(file: File): Promise<string> {
 }
 
 async function askImport(zone: string) {
-  const request = async ({ files, replace }: { files: File[]; replace: boolean }) => ({ zone, replace, text: await textOf(files[0]) });
+  const request = async ({ files, replace }: { files: File[]; replace: boolean }) => ({
+    zone,
+    replace,
+    text: await textOf(files[0]),
+  });
   const outcome = await askForm({
     title: t.importFile,
     action: t.importAction,
@@ -121,7 +182,13 @@ async function askImport(zone: string) {
       <>
         <FileField label={t.file} hint={t.overrides} required {...field('files')} />
         <Checkbox label={t.replace} {...field('replace')} />
-        <TestButton label={t.preview} values={values} run={async () => describe(await changeQuietly('dns.zone.import', { ...(await request(values)), dry_run: true }))} />
+        <TestButton
+          label={t.preview}
+          values={values}
+          run={async () =>
+            describe(await changeQuietly('dns.zone.import', { ...(await request(values)), dry_run: true }))
+          }
+        />
       </>
     ),
     submit: async values => change('dns.zone.import', await request(values)),

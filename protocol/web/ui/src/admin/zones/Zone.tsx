@@ -1,8 +1,35 @@
 // One zone: its settings, what its registrar needs, its keys and its records.
 import { go } from '../../core/router';
 import type { Zone } from '../api.gen';
-import { purposes, t as domains } from '../domains/words';
-import { ActionButton, ask, askForm, Badge, Checkbox, Copyable, change, changed, confirmByName, Dialog, Facts, labelFor, listOf, Noted, offer, read, Section, Select, Show, Table, TextArea, TextField, terms, useRead, verbatim, when } from '../kit';
+import { t as domains, purposes } from '../domains/words';
+import {
+  ActionButton,
+  ask,
+  askForm,
+  Badge,
+  Checkbox,
+  Copyable,
+  change,
+  changed,
+  confirmByName,
+  Dialog,
+  Facts,
+  labelFor,
+  listOf,
+  Noted,
+  offer,
+  read,
+  Section,
+  Select,
+  Show,
+  Table,
+  TextArea,
+  TextField,
+  terms,
+  useRead,
+  verbatim,
+  when,
+} from '../kit';
 import { Problems } from '../overview/Problems';
 import { Records } from './Records';
 import { dnssec, t } from './words';
@@ -13,7 +40,10 @@ export function ZoneDetail({ id }: { id: string }) {
     <Show of={useRead('dns.zone.show', { zone: id })}>
       {zone => (
         <>
-          <Problems report={health} about={({ code, subject = '' }) => code.startsWith('zone.') && within(subject.split('/')[0], zone)} />
+          <Problems
+            report={health}
+            about={({ code, subject = '' }) => code.startsWith('zone.') && within(subject.split('/')[0], zone)}
+          />
           <Summary zone={zone} />
           <Registrar zone={zone} />
           <Records zone={zone.zone} />
@@ -28,7 +58,11 @@ const within = (name: string, { zone }: Zone) => `.${name}`.endsWith(`.${zone}`)
 
 export function Signing({ zone: { dnssec: state, parent_ds } }: { zone: Zone }) {
   const tone = parent_ds === 'foreign' ? 'bad' : state === 'on' ? 'good' : undefined;
-  return <Noted note={state === 'on' && parent_ds && labelFor(dnssec, parent_ds)}><Badge tone={tone}>{labelFor(dnssec, state)}</Badge></Noted>;
+  return (
+    <Noted note={state === 'on' && parent_ds && labelFor(dnssec, parent_ds)}>
+      <Badge tone={tone}>{labelFor(dnssec, state)}</Badge>
+    </Noted>
+  );
 }
 
 function Summary({ zone }: { zone: Zone }) {
@@ -42,14 +76,24 @@ function Summary({ zone }: { zone: Zone }) {
         of={[
           ['DNSSEC', <Signing key="dnssec" zone={zone} />],
           [t.nameServers, zone.name_servers?.join(', ') || terms.none],
-          [t.secondaries, secondaries.length > 0 && secondaries.map(s => <Noted key={s.address} note={s.trouble}><p>{s.address}</p></Noted>)],
+          [
+            t.secondaries,
+            secondaries.length > 0 &&
+              secondaries.map(s => (
+                <Noted key={s.address} note={s.trouble}>
+                  <p>{s.address}</p>
+                </Noted>
+              )),
+          ],
           [t.serial, zone.serial],
         ]}
       />
       <div class="row wrap">
         <ActionButton run={() => editZone(zone)}>{t.options}</ActionButton>
         {secondaries.length > 0 && <ActionButton run={() => showTransferKey(zone)}>{t.transferKey}</ActionButton>}
-        <ActionButton kind="danger" run={remove}>{t.remove}</ActionButton>
+        <ActionButton kind="danger" run={remove}>
+          {t.remove}
+        </ActionButton>
       </div>
     </div>
   );
@@ -63,14 +107,26 @@ function editZone(zone: Zone) {
     name_servers: zone.name_servers?.join('\n') ?? '',
     secondaries: zone.secondaries?.map(s => s.address).join('\n') ?? '',
   };
-  const request = (v: typeof initial) => ({ ...v, name_servers: listOf(v.name_servers), secondaries: listOf(v.secondaries) });
+  const request = (v: typeof initial) => ({
+    ...v,
+    name_servers: listOf(v.name_servers),
+    secondaries: listOf(v.secondaries),
+  });
   return askForm({
     title: t.options,
     initial,
     fields: field => (
       <>
         <Checkbox label={t.sign} hint={t.signHint} {...field('dnssec')} />
-        <Select label={t.dane} options={[['safe', t.daneSafe], ['always', t.daneAlways], ['off', t.daneOff]]} {...field('dane')} />
+        <Select
+          label={t.dane}
+          options={[
+            ['safe', t.daneSafe],
+            ['always', t.daneAlways],
+            ['off', t.daneOff],
+          ]}
+          {...field('dane')}
+        />
         <TextArea label={t.nameServers} hint={t.nameServersHint} rows={3} {...verbatim} {...field('name_servers')} />
         <TextArea label={t.secondaries} hint={t.secondariesHint} rows={2} {...verbatim} {...field('secondaries')} />
         <TextField label={t.contact} {...verbatim} {...field('contact')} />
@@ -93,15 +149,28 @@ async function showTransferKey({ zone }: Zone) {
 
 function Registrar({ zone }: { zone: Zone }) {
   const records = zone.parent ?? [];
-  const withoutGlue = zone.name_servers?.filter(name => within(name, zone) && !records.some(r => r.purpose === 'glue' && r.name === name));
+  const withoutGlue = zone.name_servers?.filter(
+    name => within(name, zone) && !records.some(r => r.purpose === 'glue' && r.name === name),
+  );
   return (
     <Section title={t.registrar} hint={domains.parentHint}>
-      {withoutGlue?.map(name => <p key={name} class="notice warning">{t.noGlue(name)}</p>)}
+      {withoutGlue?.map(name => (
+        <p key={name} class="notice warning">
+          {t.noGlue(name)}
+        </p>
+      ))}
       <Table
         rows={records}
         empty={terms.none}
         columns={[
-          [t.type, r => <Noted note={purposes[r.purpose]}><b>{r.type}</b></Noted>],
+          [
+            t.type,
+            r => (
+              <Noted note={purposes[r.purpose]}>
+                <b>{r.type}</b>
+              </Noted>
+            ),
+          ],
           [terms.name, r => r.name],
           [t.value, r => r.values?.map(value => <Copyable key={value} text={value} />)],
         ]}
@@ -123,7 +192,15 @@ const Keys = ({ zone }: { zone: Zone }) => (
         ['DNSKEY', key => key.role === 'ksk' && <Copyable text={key.dnskey} />],
       ]}
       actions={({ role, state }) => [
-        state === 'active' && zone.dnssec === 'on' && { label: t.roll, run: () => offer({ title: `${t.roll}?`, text: t.rollDoes, action: t.roll }, 'dns.zone.roll', { zone: zone.zone, role }) },
+        state === 'active' &&
+          zone.dnssec === 'on' && {
+            label: t.roll,
+            run: () =>
+              offer({ title: `${t.roll}?`, text: t.rollDoes, action: t.roll }, 'dns.zone.roll', {
+                zone: zone.zone,
+                role,
+              }),
+          },
       ]}
     />
   </Section>

@@ -1,9 +1,20 @@
 // The zones of the built-in name server.
 import { number } from '../../core/format';
 import { go, href } from '../../core/router';
-import { AddButton, type AdminScreen, askForm, Checkbox, change, Show, Table, TextField, useRead, verbatim } from '../kit';
-import { Signing, ZoneDetail } from './Zone';
+import {
+  AddButton,
+  type AdminScreen,
+  askForm,
+  Checkbox,
+  change,
+  Show,
+  Table,
+  TextField,
+  useRead,
+  verbatim,
+} from '../kit';
 import { t } from './words';
+import { Signing, ZoneDetail } from './Zone';
 
 export const zonesScreen: AdminScreen = {
   id: 'zones',

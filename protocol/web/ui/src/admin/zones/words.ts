@@ -2,7 +2,8 @@ import { words } from '../../core/words';
 
 export const t = words('admin.zones', {
   title: 'DNS zones',
-  intro: 'The nodes can be the name servers of your domain. Mail records then stay correct automatically, and clients are sent only to nodes that are ready. This is optional, and needs listeners.dns in each node.toml.',
+  intro:
+    'The nodes can be the name servers of your domain. Mail records then stay correct automatically, and clients are sent only to nodes that are ready. This is optional, and needs listeners.dns in each node.toml.',
   empty: 'The cluster serves no zone.',
   zone: 'Zone',
   zoneHint: 'A domain, a subdomain such as mail.example.org, or a network such as 192.0.2.0/24 for reverse DNS.',
@@ -23,13 +24,15 @@ export const t = words('admin.zones', {
   transferKey: 'Show transfer key',
   transferKeyText: 'Give this TSIG key to the operator of the secondary servers.',
   remove: 'Remove zone',
-  removeDoes: 'The zone’s records and DNSSEC keys are permanently deleted. While the registrar still points to the nodes, the domain does not resolve and gets no mail.',
+  removeDoes:
+    'The zone’s records and DNSSEC keys are permanently deleted. While the registrar still points to the nodes, the domain does not resolve and gets no mail.',
   noGlue: 'The name server {1} has no address. Add an A record for it.',
   registrar: 'Records for your registrar',
   key: 'Key',
   since: 'Since',
   roll: 'Replace key',
-  rollDoes: 'A new key is published, and replaces this key step by step over several days. For a KSK, you must give the new DS record to your registrar.',
+  rollDoes:
+    'A new key is published, and replaces this key step by step over several days. For a KSK, you must give the new DS record to your registrar.',
   records: 'Records',
   manualRecords: 'Manual records',
   onlyManual: 'Only manual records',
@@ -43,7 +46,8 @@ export const t = words('admin.zones', {
   source: 'Source',
   manual: 'Manual',
   generated: 'Automatic',
-  overrides: 'A manual record replaces the automatic records of the same name and type. A manual MX or SPF record can stop your mail.',
+  overrides:
+    'A manual record replaces the automatic records of the same name and type. A manual MX or SPF record can stop your mail.',
   removeRecordDoes: 'All nodes stop serving this record at once.',
   importFile: 'Import zone file',
   importAction: 'Import',

@@ -1,0 +1,132 @@
+package ui_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+)
+
+func TestAdminMigratesAndWatchesMail(t *testing.T) {
+	eachAdminVariant(t, func(p *page) {
+		p.openAdmin("migration")
+		p.step("migration", func() { migrate(p) })
+		p.step("forwarding", func() { endForwarding(p) })
+		p.step("reports", func() { readReports(p) })
+	})
+}
+
+// migrate uses another account of the cluster as the old server.
+func migrate(p *page) {
+	old, moved, locked := newAccount(p.t), newAccount(p.t), newAccount(p.t)
+	old.put("inbox", "From: x@example.net\nSubject: before\n\nold\n")
+	password := p.say("Password on the old server", "Mật khẩu trên máy chủ cũ")
+	p.press("New migration", "Di chuyển mới")
+	p.fill(p.say("Old server", "Máy chủ cũ"), p.cluster.node().IMAP)
+	p.choose(p.say("Encryption", "Mã hóa"), "starttls")
+	p.fill(p.say("Account on this server", "Tài khoản trên máy chủ này"), moved.address)
+	p.fill(p.say("User name on the old server", "Tên đăng nhập trên máy chủ cũ"), old.address)
+	p.fill(password, old.password)
+	p.press("Test connection", "Thử kết nối")
+	p.see("dialog dt", "SHA-256")
+	p.submit()
+	p.see("dialog [role=status]", p.say("messages: 1.", "số thư: 1."))
+	p.inspect("migration-form")
+
+	p.press("A list of accounts", "Danh sách tài khoản")
+	p.chooseFile("files", "address;password\nnobody@example.test;x\n")
+	p.refused("line 2 of the list", "dòng 2 của danh sách")
+	p.chooseFile("files", fmt.Sprintf("address;user;password\n%s;%s;%s\n%s;;wrong\n", moved.address, old.address, old.password, locked.address))
+	p.submit()
+	p.do(chromedp.Reload())
+	p.see("td", p.say("1 of 1 messages", "1 trong số 1 thư"))
+	p.see("td", p.say("The old server rejected the login", "Máy chủ cũ từ chối đăng nhập"))
+	p.inspect("migrations")
+	moved.holds("inbox", 1)
+
+	old.put("inbox", "From: x@example.net\nSubject: after\n\nnew\n")
+	p.rowAction(moved.address, "Final sync", "Đồng bộ lần cuối")
+	p.submit()
+	p.see("td .badge", p.say("Finished", "Hoàn tất"))
+	moved.holds("inbox", 2)
+	p.prints("finished 2/2", "import", "status")
+	p.press("Remove finished", "Xóa tác vụ đã hoàn tất")
+	p.gone("td", moved.address)
+	p.rowAction(locked.address, "Remove", "Xóa")
+	p.submit()
+	p.see("main", p.say("No migrations yet", "Chưa có tác vụ di chuyển nào"))
+}
+
+func endForwarding(p *page) {
+	user := newAccount(p.t)
+	p.cluster.run(p.t, "forward", "set", user.address, "home@outside.test", p.address)
+	p.goTo("accounts/" + user.address)
+	p.press("Add script", "Thêm tập lệnh")
+	p.fill(p.say("Name", "Tên"), "lọc")
+	script := p.say("Sieve script", "Tập lệnh Sieve")
+	p.fill(script, "redirect;")
+	p.click("dialog [type=submit]", "")
+	p.see("dialog .error", "")
+	p.fill(script, `redirect "spy@outside.test"; # chuyển`)
+	p.inspect("script")
+	p.submit()
+	p.see("td .badge", p.say("Forwards mail", "Có chuyển tiếp"))
+
+	p.goTo("forwarding")
+	p.search(user.address)
+	p.see("td", "spy@outside.test")
+	p.gone("td", p.address)
+	p.inspect("forwarding")
+	p.rowAction(user.address+" → home@outside.test", "Stop forwarding", "Ngừng chuyển tiếp")
+	p.submit()
+	p.gone("td", "home@outside.test")
+	p.prints(p.address, "forward", "show", user.address)
+	p.rowAction(user.address+" → spy@outside.test", "Edit script", "Sửa tập lệnh")
+	p.wait("document.querySelector('dialog textarea').value.includes('# chuyển')")
+	p.fill(script, "keep;")
+	p.submit()
+	p.gone("td", "spy@outside.test")
+
+	p.goTo("accounts/" + user.address)
+	p.rowAction("lọc", "Turn off", "Tắt")
+	p.see("td .badge", p.say("Off", "Đang tắt"))
+	p.rowAction("lọc", "Remove", "Xóa")
+	p.submit()
+	p.see("main", p.say("has no filters", "không có bộ lọc nào"))
+	p.cluster.run(p.t, "account", "remove", user.address, "--yes")
+}
+
+const dmarcReport = `<feedback><report_metadata><org_name>big.test</org_name><report_id>%s</report_id>
+<date_range><begin>%d</begin><end>%d</end></date_range></report_metadata><policy_published><domain>%s</domain><p>none</p></policy_published>
+<record><row><source_ip>192.0.2.25</source_ip><count>412</count>
+<policy_evaluated><disposition>none</disposition><dkim>pass</dkim><spf>pass</spf></policy_evaluated></row></record>
+<record><row><source_ip>203.0.113.66</source_ip><count>9</count>
+<policy_evaluated><disposition>quarantine</disposition><dkim>fail</dkim><spf>fail</spf></policy_evaluated></row></record></feedback>`
+
+const tlsReport = `{"organization-name": "big.test", "report-id": %q, "date-range": {"start-datetime": %q, "end-datetime": %q},
+"policies": [{"policy": {"policy-type": "sts", "policy-domain": %q}, "summary": {"total-successful-session-count": 50, "total-failure-session-count": 2},
+"failure-details": [{"result-type": "certificate-expired", "receiving-mx-hostname": "n1.example.test", "failed-session-count": 2}]}]}`
+
+func readReports(p *page) {
+	collector := newAccount(p.t)
+	p.cluster.run(p.t, "set", "reports.addresses", collector.address)
+	defer p.cluster.run(p.t, "set", "reports.addresses", "--reset")
+	domain, begin, end := fmt.Sprintf("news%d.example.test", p.cluster.accounts), time.Now().Add(-25*time.Hour), time.Now().Add(-time.Hour)
+	p.cluster.run(p.t, "domain", "add", domain)
+	defer p.cluster.run(p.t, "domain", "remove", domain, "--yes")
+	for kind, report := range map[string]string{
+		"text/xml":                fmt.Sprintf(dmarcReport, domain, begin.Unix(), end.Unix(), domain),
+		"application/tlsrpt+json": fmt.Sprintf(tlsReport, domain, begin.Format(time.RFC3339), end.Format(time.RFC3339), domain),
+	} {
+		collector.deliver("reports@big.test", strings.ReplaceAll("From: reports@big.test\nSubject: Report\nContent-Type: "+kind+"\n\n"+report+"\n", "\n", "\r\n"))
+	}
+	collector.holds("inbox", 2)
+	p.goTo("reports")
+	p.choose(p.say("Domain", "Tên miền"), domain)
+	p.see("main", p.say("412 of 421 messages passed", "412 trong số 421 thư đạt"))
+	p.see("tr:first-child", p.say("it is a forger", "kẻ giả mạo"))
+	p.see("td", p.say("The certificate had expired", "Chứng chỉ đã hết hạn"))
+	p.inspect("reports")
+}
