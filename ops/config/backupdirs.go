@@ -1,18 +1,21 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"strings"
 )
 
+const defaultBackupDirs = "/backup, /mnt/backup, /srv/backup, /var/backups/quorumail"
+
 // BackupDirectories returns the directories within which the admin UI may set the backup target.
-func (c *Config) BackupDirectories() []string { return pathList(c.BackupDirs) }
+func (l Limits) BackupDirectories() []string { return pathList(cmp.Or(l.BackupDirs, defaultBackupDirs)) }
 
 // pathList splits at commas only, because a path may contain spaces.
 func pathList(s string) (paths []string) {
 	for path := range strings.SplitSeq(s, ",") {
-		if path = strings.TrimSpace(path); path != "" {
+		if path = strings.TrimSpace(path); path != "" && path != "none" {
 			paths = append(paths, filepath.Clean(path))
 		}
 	}

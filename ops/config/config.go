@@ -22,7 +22,6 @@ type Config struct {
 	Hostname             string // in greetings and trace fields
 	DataDir              string // absolute
 	BodyDir              string // absolute, or "" to leave the message bodies where they are
-	BackupDirs           string // comma-separated; see BackupDirectories
 	Role                 string // RoleStore or RoleFrontEnd
 	InsecureLoopbackAuth bool   // plain ports accept logins from loopback
 
@@ -106,6 +105,7 @@ type Limits struct {
 	DNSAnswers         int    // a second over UDP to one network; 0: no limit
 	RequestMemoryBytes int64  // 0: automatic; see RequestBudget
 	Cache              Memory // for what was read of the state and the index of the bodies
+	BackupDirs         string // see BackupDirectories
 }
 
 // DNS says who is asked where mail goes.

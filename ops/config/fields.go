@@ -35,8 +35,6 @@ var fields = []field{
 		"/var/lib/quorumail", true, text(func(c *Config) *string { return &c.DataDir }, filePath)},
 	{"body_dir", "Directory for the message bodies, usually on a larger disk than data_dir. Empty means inside data_dir. For an existing node, do not edit this key: run \"quorumail node move-bodies DIR\".",
 		"", false, text(func(c *Config) *string { return &c.BodyDir }, off(filePath))},
-	{"backup_dirs", "Comma-separated directories within which an administrator may choose the backup target in the admin UI. Empty allows only S3 there. \"quorumail backup target\" accepts any directory.",
-		"/backup, /mnt/backup, /srv/backup, /var/backups/quorumail", false, text(func(c *Config) *string { return &c.BackupDirs }, absolutePaths)},
 	{"role", "store: the node stores mail and votes. frontend: the node stores no mail and proxies client sessions to the store nodes. A front end joins with a token from \"quorumail invite --frontend\". A witness or a replica keeps the value store, because the cluster records those roles.",
 		RoleStore, false, word(func(c *Config) *string { return &c.Role }, RoleStore, RoleFrontEnd)},
 	{"insecure_loopback_auth", "Allow logins without TLS from this machine (127.0.0.1, ::1). For testing.",
@@ -91,6 +89,8 @@ var fields = []field{
 
 	{"limits.min_free_disk", "Minimum free space on the disk of data_dir, and on that of body_dir. Below it, the node stops accepting mail but still serves existing mail.",
 		"1GiB", false, size(func(c *Config) *int64 { return &c.Limits.MinFreeDiskBytes }, 16<<20, 1<<50)},
+	{"limits.backup_dirs", "Comma-separated directories within which an administrator may choose the backup target in the admin UI, or \"none\". Empty means " + defaultBackupDirs + ". \"quorumail backup target\" accepts any directory.",
+		"", false, text(func(c *Config) *string { return &c.Limits.BackupDirs }, absolutePaths)},
 	{"limits.max_connections", "Maximum number of concurrent connections per listener on this node. The cluster setting smtp.max_connections can lower it for all nodes.", int64(10_000), false, number(func(c *Config) *int { return &c.Limits.MaxConnections }, 1, 1_000_000)},
 	{"limits.dns_answers", "Response rate limit of the DNS server: UDP responses per second to one network (/24 or /56), except loopback. It prevents reflection attacks. Above the limit, clients are told to use TCP. 0 means no limit.", int64(200), false, number(func(c *Config) *int { return &c.Limits.DNSAnswers }, 0, 1_000_000)},
 	{"limits.cache", "Size of the read cache for mailboxes and the queue: a size such as \"512MiB\", or a percentage of the machine's or container's memory (at least 64 MiB, at most 2 GiB). The cache fills as mail is read. A node also needs limits.request_memory and up to about 400 MiB more.",

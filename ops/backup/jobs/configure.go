@@ -27,7 +27,7 @@ func (s *Service) registerConfigure(server *admin.Server) {
 		return admin.BackupKey{File: string(file)}, err
 	})
 	server.Describe(
-		admin.Method{Name: "backup.configure", Summary: "Test or set a backup target in S3 or below backup_dirs; not allowed with an API token",
+		admin.Method{Name: "backup.configure", Summary: "Test or set a backup target in S3 or below limits.backup_dirs; not allowed with an API token",
 			Who: admin.SiteAdmins, Needs: admin.Confirmed, Logged: "adopt unencrypted dry_run", MaxRequestBytes: 16 << 10},
 		admin.Method{Name: "backup.generate-key", Summary: "Generate a key for encrypted backups, without storing it", Effect: admin.Reads, Who: admin.SiteAdmins},
 	)
@@ -82,7 +82,7 @@ func (s *Service) confine(request admin.BackupTargetRequest, current string) (p 
 	switch {
 	case p.Location == current:
 	case !slices.ContainsFunc(s.cfg.Directories, func(dir string) bool { return placement.Inside(dir, p.Location) }):
-		err = i18n.Errorf(store.ErrInvalid, "backup.directory-not-allowed", "the directory must be within those that backup_dirs in node.toml allows (%s)", strings.Join(s.cfg.Directories, ", "))
+		err = i18n.Errorf(store.ErrInvalid, "backup.directory-not-allowed", "the directory must be within those that limits.backup_dirs in node.toml allows (%s)", strings.Join(s.cfg.Directories, ", "))
 	case request.Adopt: // it would let the caller read and prune whichever backups the machine can reach
 		err = i18n.Errorf(store.ErrInvalid, "backup.adopt-needs-shell", "backups in another directory can only be taken over on the node, with quorumail backup target DIRECTORY --adopt")
 	}

@@ -73,7 +73,7 @@ export const form = words('admin.backups.form', {
   url: 'Bucket URL',
   urlHint: 'The server, an existing bucket and a prefix. Append ?region=NAME if the service needs it.',
   path: 'Directory',
-  pathHint: 'A new or empty directory, ideally a network share that all nodes mount. It must be within: {1} (backup_dirs in node.toml).',
+  pathHint: 'A new or empty directory, ideally a network share that all nodes mount. It must be within: {1} (limits.backup_dirs in node.toml).',
   newKey: 'Encrypt with a new key',
   ownKey: 'Encrypt with a key file that I have',
   noKey: 'Do not encrypt',
