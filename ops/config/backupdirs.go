@@ -10,7 +10,9 @@ import (
 const defaultBackupDirs = "/backup, /mnt/backup, /srv/backup, /var/backups/quorumail"
 
 // BackupDirectories returns the directories within which the admin UI may set the backup target.
-func (l Limits) BackupDirectories() []string { return pathList(cmp.Or(l.BackupDirs, defaultBackupDirs)) }
+func (l Limits) BackupDirectories() []string {
+	return pathList(cmp.Or(l.BackupDirs, defaultBackupDirs))
+}
 
 // pathList splits at commas only, because a path may contain spaces.
 func pathList(s string) (paths []string) {
