@@ -2,7 +2,10 @@ package ui_test
 
 import (
 	"fmt"
+	"io"
+	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -18,13 +21,51 @@ func TestAdminMigratesAndWatchesMail(t *testing.T) {
 	})
 }
 
+// stallingProxy leads to the IMAP port of a node that is not the leader, or leaves new clients waiting.
+type stallingProxy struct {
+	address string
+	stalls  atomic.Bool
+	stalled atomic.Int32
+}
+
+func startStallingProxy(p *page) *stallingProxy {
+	target := p.cluster.Nodes[(p.cluster.serveFromLeader(p.t)+1)%len(p.cluster.Nodes)].IMAP
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	must(p.t, err)
+	p.t.Cleanup(func() { listener.Close() })
+	proxy := &stallingProxy{address: listener.Addr().String()}
+	go func() {
+		for client, err := listener.Accept(); err == nil; client, err = listener.Accept() {
+			go proxy.serve(client, target)
+		}
+	}()
+	return proxy
+}
+
+func (s *stallingProxy) serve(client net.Conn, target string) {
+	defer client.Close()
+	if s.stalls.Load() {
+		s.stalled.Add(1)
+		io.Copy(io.Discard, client)
+		return
+	}
+	server, err := net.Dial("tcp", target)
+	if err != nil {
+		return
+	}
+	defer server.Close()
+	go io.Copy(client, server)
+	io.Copy(server, client)
+}
+
 // migrate uses another account of the cluster as the old server.
 func migrate(p *page) {
 	old, moved, locked := newAccount(p.t), newAccount(p.t), newAccount(p.t)
+	server := startStallingProxy(p)
 	old.put("inbox", "From: x@example.net\nSubject: before\n\nold\n")
 	password := p.say("Password on the old server", "Mật khẩu trên máy chủ cũ")
 	p.press("New migration", "Di chuyển mới")
-	p.fill(p.say("Old server", "Máy chủ cũ"), p.cluster.node().IMAP)
+	p.fill(p.say("Old server", "Máy chủ cũ"), server.address)
 	p.choose(p.say("Encryption", "Mã hóa"), "starttls")
 	p.fill(p.say("Account on this server", "Tài khoản trên máy chủ này"), moved.address)
 	p.fill(p.say("User name on the old server", "Tên đăng nhập trên máy chủ cũ"), old.address)
@@ -47,8 +88,22 @@ func migrate(p *page) {
 	moved.holds("inbox", 1)
 
 	old.put("inbox", "From: x@example.net\nSubject: after\n\nnew\n")
+	server.stalls.Store(true)
 	p.rowAction(moved.address, "Final sync", "Đồng bộ lần cuối")
 	p.submit()
+	p.see("td .badge", p.say("Copying", "Đang chép"))
+	p.rowAction(moved.address, "Stop", "Dừng")
+	p.see("td .badge", p.say("Stopped", "Đã dừng"))
+	server.stalls.Store(p.phone)
+	if p.phone { // the leader dies during the run
+		before := server.stalled.Load()
+		p.rowAction(moved.address, "Retry", "Thử lại")
+		eventually(p.t, "the run to connect", func() bool { return server.stalled.Load() > before })
+		server.stalls.Store(false)
+		p.cluster.killLeader(p.t)
+	} else {
+		p.rowAction(moved.address, "Retry", "Thử lại")
+	}
 	p.see("td .badge", p.say("Finished", "Hoàn tất"))
 	moved.holds("inbox", 2)
 	p.prints("finished 2/2", "import", "status")
@@ -75,9 +130,8 @@ func endForwarding(p *page) {
 	p.see("td .badge", p.say("Forwards mail", "Có chuyển tiếp"))
 
 	p.goTo("forwarding")
-	p.search(user.address)
 	p.see("td", "spy@outside.test")
-	p.gone("td", p.address)
+	p.gone("td + td", p.address)
 	p.inspect("forwarding")
 	p.rowAction(user.address+" → home@outside.test", "Stop forwarding", "Ngừng chuyển tiếp")
 	p.submit()
@@ -120,7 +174,7 @@ func readReports(p *page) {
 		"text/xml":                fmt.Sprintf(dmarcReport, domain, begin.Unix(), end.Unix(), domain),
 		"application/tlsrpt+json": fmt.Sprintf(tlsReport, domain, begin.Format(time.RFC3339), end.Format(time.RFC3339), domain),
 	} {
-		collector.deliver("reports@big.test", strings.ReplaceAll("From: reports@big.test\nSubject: Report\nContent-Type: "+kind+"\n\n"+report+"\n", "\n", "\r\n"))
+		collector.deliver("reports@big.test", strings.ReplaceAll("From: reports@big.test\nSubject: Report domain: "+domain+"\nContent-Type: "+kind+"\n\n"+report+"\n", "\n", "\r\n"))
 	}
 	collector.holds("inbox", 2)
 	p.goTo("reports")

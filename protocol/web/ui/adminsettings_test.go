@@ -16,6 +16,8 @@ func (p *page) saveSetting(name string) {
 	p.closeToasts()
 	p.click(inSetting(name, "[type=submit]"), "")
 	p.gone(inSetting(name, "[type=submit]"), "")
+	p.see(".toast", "")
+	p.closeToasts()
 }
 
 func (p *page) chooseUnit(name, unit string) {

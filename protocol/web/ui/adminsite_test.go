@@ -99,6 +99,7 @@ func uploadCertificate(p *page) {
 // readACMETerms goes as far as the terms of a local server. Package renewal tests the orders.
 func readACMETerms(p *page) {
 	acme := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
 		fmt.Fprintf(w, `{"newNonce": "%[1]s/n", "newAccount": "%[1]s/a", "newOrder": "%[1]s/o", "meta": {"termsOfService": "%[1]s/terms"}}`, "https://"+r.Host)
 	}))
 	defer acme.Close()
@@ -109,6 +110,7 @@ func readACMETerms(p *page) {
 	p.inspect("acme")
 	p.press("Continue", "Tiếp tục")
 	p.see("dialog a", acme.URL+"/terms")
+	p.inspect("acme-terms")
 	p.press("Cancel", "Hủy")
 	p.gone("dialog", "")
 }
@@ -142,7 +144,7 @@ func setBackupTarget(p *page) {
 	p.inspect("backup-target")
 	p.submit()
 	p.see("dd", s3.URL+"/backups/mail")
-	p.prints(`"encrypted": true`, "backup", "list", "--json")
+	p.prints(`"encrypted":true`, "backup", "list", "--json")
 	p.see(".setting", "backup.keep_monthly")
 	p.inspect("backups")
 	p.press("Turn off backups", "Tắt sao lưu")
@@ -172,6 +174,7 @@ func editZone(p *page) {
 		}
 	}()
 	p.see("td", "DS")
+	p.see(".record-value", "")
 	p.inspect("zone")
 
 	value := p.say("Value", "Giá trị")

@@ -26,7 +26,7 @@ import { undelete } from './undelete/Undelete';
 import { zonesScreen } from './zones/Zones';
 
 /** The navigation. The first screen that an administrator may see is where they begin. */
-export const sections: { title?: () => string; screens: AdminScreen[] }[] = [
+export const sections: { title?: () => string; collapsed?: boolean; screens: AdminScreen[] }[] = [
   { screens: [overview(() => screens)] },
   {
     title: () => t.people,
@@ -56,6 +56,7 @@ export const sections: { title?: () => string; screens: AdminScreen[] }[] = [
   },
   {
     title: () => t.servers,
+    collapsed: true, // rarely needed, and without it the other groups fit on a laptop
     screens: [
       nodesScreen,
       frontEndsScreen,

@@ -8,7 +8,7 @@ import { t } from './words';
 
 export const forwardingScreen: AdminScreen = {
   id: 'forwarding',
-  icon: 'forward',
+  icon: { path: 'M11 5H5v14h14v-6M14 4h6v6m0-6-9 9' },
   title: () => t.title,
   View: Forwarding,
   forDomains: true,

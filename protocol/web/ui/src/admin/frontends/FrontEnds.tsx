@@ -24,7 +24,7 @@ import { t } from './words';
 
 export const frontEndsScreen: AdminScreen = {
   id: 'frontends',
-  icon: { path: 'M9 3h6v5H9zM3 16h6v5H3zm12 0h6v5h-6zM12 8v4m-6 4v-4h12v4' },
+  icon: { path: 'M3 5h18v14H3zm0 4.7h18M3 14.3h18M9 5v4.7m6 0v4.6M9 14.3V19' },
   title: () => t.title,
   View: FrontEnds,
 };

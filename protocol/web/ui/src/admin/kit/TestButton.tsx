@@ -11,6 +11,9 @@ interface Props {
   run: () => Promise<ComponentChildren>;
 }
 
+/** In a long dialog, the result would appear below the visible part. */
+const reveal = (element: HTMLElement | null) => element?.scrollIntoView({ block: 'nearest' });
+
 /** Tries the values of the form around it without saving them. */
 export function TestButton({ label, values, run }: Props) {
   const [result, setResult] = useState<{ values: object; busy?: boolean; text?: ComponentChildren; error?: string }>();
@@ -29,12 +32,12 @@ export function TestButton({ label, values, run }: Props) {
         {result?.busy ? common.loading : label}
       </Button>
       {shown?.text && (
-        <p class="notice" role="status">
+        <p ref={reveal} class="notice" role="status">
           {shown.text}
         </p>
       )}
       {shown?.error && (
-        <p class="notice error" role="alert">
+        <p ref={reveal} class="notice error" role="alert">
           {shown.error}
         </p>
       )}

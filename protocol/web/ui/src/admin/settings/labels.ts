@@ -14,6 +14,8 @@ export const labels: Record<string, string> = words('admin.settings.labels', {
   'account.min_allowance_bytes': 'Minimum storage outside the quota',
   'account.max_allowance_bytes': 'Maximum storage outside the quota',
   'auth.min_password_length': 'Minimum password length',
+  'web.password_recovery': 'Let users reset a forgotten password',
+  'web.help_contact': 'Whom to ask for help with logging in',
   'web.session_idle': 'Log out of webmail after inactivity',
   'web.remembered_session_idle': 'Log out remembered sessions after inactivity',
   'auth.failures_before_delay': 'Failed logins before a delay',

@@ -17,9 +17,9 @@ export function Sidebar() {
   const compact = phone.value && myScreens().length > linksOnPhone;
   return (
     <nav class="sidebar" aria-label={shell.administration}>
-      {sections.map(({ title, screens }) => {
+      {sections.map(({ title, collapsed, screens }) => {
         const mine = myScreens(screens);
-        return mine.length > 0 && (title ? <NavigationGroup title={title()} screens={mine} compact={compact} /> : <Links screens={mine} />);
+        return mine.length > 0 && (title ? <NavigationGroup title={title()} screens={mine} compact={compact || !!collapsed} /> : <Links screens={mine} />);
       })}
       <a class="nav-link to-mail" href="/"><Icon name="back" />{t.toMail}</a>
     </nav>
