@@ -118,6 +118,7 @@ func endForwarding(p *page) {
 	user := newAccount(p.t)
 	p.cluster.run(p.t, "forward", "set", user.address, "home@outside.test", p.address)
 	p.goTo("accounts/" + user.address)
+	p.closeToasts()
 	p.press("Add script", "Thêm tập lệnh")
 	p.fill(p.say("Name", "Tên"), "lọc")
 	script := p.say("Sieve script", "Tập lệnh Sieve")
