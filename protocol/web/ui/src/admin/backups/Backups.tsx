@@ -37,7 +37,7 @@ function Target(all: Backups) {
   return (
     <>
       {findings?.map(finding => <Problem {...finding} />)}
-      <Facts of={[[t.target, location], [t.encryption, encrypted ? 'age' : t.off], [t.next, paused ? t.paused : when(next) || t.off]]} />
+      <Facts of={[[t.target, location], [t.encryption, encrypted ? t.on : t.off], [t.next, paused ? t.paused : when(next) || t.off]]} />
       {running && <p class="notice" role="status">{t.running(kinds[running.kind] ?? running.kind, when(running.began))}</p>}
       <div class="row wrap">
         {running ? <ActionButton run={stop}>{t.stop}</ActionButton> : <ActionButton kind="primary" run={backUp}>{t.now}</ActionButton>}

@@ -57,6 +57,7 @@ export const t = words('admin.backups', {
   checked: 'The backups at the target were checked.',
   turnOff: 'Turn off backups',
   turnOffDoes: 'No more backups are taken. The existing backups stay at the target, but the cluster forgets its keys for them.',
+  on: 'On (age)',
 });
 
 export const kinds: Record<string, string> = words('admin.backups.kinds', {
