@@ -53,6 +53,7 @@ export interface Email extends EmailSummary {
   size: number;
   cc: Address[] | null;
   bcc: Address[] | null;
+  sender: Address[] | null;
   replyTo: Address[] | null;
   sentAt: string | null;
   messageId: string[] | null;

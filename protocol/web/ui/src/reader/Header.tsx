@@ -6,7 +6,7 @@ import { t } from './words';
 export function Header({ email, children }: { email: Email; children?: ComponentChildren }) {
   const list = (addresses: Address[] | null) => addresses?.map(fullAddress).join(', ');
   const date = email.sentAt ?? email.receivedAt;
-  const fields = [[t.from, list(email.from)], [t.replyTo, list(email.replyTo)], [t.to, list(email.to)], ['Cc', list(email.cc)], ['Bcc', list(email.bcc)],
+  const fields = [[t.from, list(email.from)], [t.sentBy, list(email.sender)], [t.replyTo, list(email.replyTo)], [t.to, list(email.to)], ['Cc', list(email.cc)], ['Bcc', list(email.bcc)],
     [t.date, date && longDate(date)]];
   return <dl class="message-fields">{fields.map(([name, value]) => value && <><dt>{name}</dt><dd>{value}</dd></>)}{children}</dl>;
 }

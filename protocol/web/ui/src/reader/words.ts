@@ -21,6 +21,7 @@ export const t = words('reader', {
   gone: 'This conversation no longer exists.',
   from: 'From',
   to: 'To',
+  sentBy: 'Sent by',
   replyTo: 'Reply to',
   date: 'Date',
   details: 'Details',
