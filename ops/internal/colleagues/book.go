@@ -26,6 +26,7 @@ type Book struct {
 	mu      sync.Mutex
 	asOf    uint64 // the fields below include at least this many changes
 	domains []string
+	aliases map[string][]string // alias domains, by their primary domain
 	entries []Entry
 	scopes  map[string]*Organization // by domain; "" is the whole site
 }
@@ -63,7 +64,7 @@ func (b *Book) organization(scope string) *Organization {
 	if scope == "" {
 		return NewOrganization(b.domains, b.domains, b.entries)
 	}
-	return NewOrganization([]string{scope}, b.domains, b.entries)
+	return NewOrganization(append([]string{scope}, b.aliases[scope]...), b.domains, b.entries)
 }
 
 func (b *Book) read() error {
@@ -92,8 +93,12 @@ func (b *Book) read() error {
 		return err
 	}
 	b.asOf, b.domains, b.entries, b.scopes = changes, nil, entries, map[string]*Organization{}
+	b.aliases = map[string][]string{}
 	for _, d := range domains {
 		b.domains = append(b.domains, d.Name)
+		if d.AliasOf != "" {
+			b.aliases[d.AliasOf] = append(b.aliases[d.AliasOf], d.Name)
+		}
 	}
 	return nil
 }

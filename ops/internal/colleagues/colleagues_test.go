@@ -12,7 +12,7 @@ func addAccount(r *jmaptest.Rig, a *storepb.Account) {
 	r.Do(&storepb.Command{Op: &storepb.Command_PutAccount{PutAccount: &storepb.PutAccount{Account: a, Create: true}}})
 }
 
-// newSite hosts two domains. Only printer@songhong.vn sees both.
+// newSite hosts two domains and an alias domain. Only printer@songhong.vn sees both.
 func newSite(t *testing.T) *jmaptest.Rig {
 	r := jmaptest.New(t)
 	r.Account("mai@songhong.vn")
@@ -21,6 +21,8 @@ func newSite(t *testing.T) *jmaptest.Rig {
 	addAccount(r, &storepb.Account{Address: "nva@songhong.vn", DisplayName: "Nguyễn Văn An"})
 	addAccount(r, &storepb.Account{Address: "left@songhong.vn", DisplayName: "Lê An", Suspended: true})
 	addAccount(r, &storepb.Account{Address: "pta@songhong.com", DisplayName: "Phạm Thu An"})
+	alias := &storepb.Domain{Name: "songhong.net", AliasOf: "songhong.vn"}
+	r.Do(&storepb.Command{Op: &storepb.Command_PutDomain{PutDomain: &storepb.PutDomain{Domain: alias, Create: true}}})
 	group := &storepb.Alias{Address: "kt@songhong.vn", Description: "Phòng Kế toán", Group: true, Targets: []string{"mai@songhong.vn"}}
 	r.Do(&storepb.Command{Op: &storepb.Command_PutAlias{PutAlias: &storepb.PutAlias{Alias: group, Create: true}}})
 	return r.Serve(NewBook(r.Store, func(address string) bool { return address == "printer@songhong.vn" }).Module())
@@ -56,6 +58,7 @@ func TestCheckFindsBorrowedNames(t *testing.T) {
 	for _, test := range []struct{ name, email, want string }{
 		{"Nguyen Van An", "NVA@songhong.vn", `{"external":false,"listed":true}`},
 		{"Nguyễn Văn An", "alias@songhong.vn", `{"external":false,"listed":false}`},
+		{"Nguyễn Văn An", "nva@songhong.net", `{"external":false,"listed":false}`},
 		{"Nguyễn Văn An", "anh@songhong.vn", `{"external":false,"listed":false,"nameOf":"nva@songhong.vn"}`},
 		{"An, Nguyen Van", "x@evil.test", borrowed},
 		{"Giám đốc Nguyễn Văn An", "x@evil.test", borrowed},

@@ -72,15 +72,19 @@ func answerForgedReplyTo(p *page, name string, colleague *account) {
 
 	// Another mail client has answered, and copied the name.
 	p.put("sent", "From: "+p.address+"\nTo: "+named(name, outside)+"\nSubject: Paid\n\nDone\n")
+	const namesake = "namesake@partner.test"
+	p.call("ContactCard/set", object{"create": object{"c": object{"uid": "namesake", "name": object{"full": name}, "emails": object{"e": object{"address": namesake}},
+		"addressBookIds": object{p.get("AddressBook", nil)[0]["id"].(string): true}}}})
 	p.goTo("")
 	p.closeToasts()
 	p.click(".compose-button", "")
 	p.wait("document.activeElement.name == 'to'")
 	p.insert("khue uyen")
 	p.see("[role=option]:first-child", colleague.address)
-	p.see("[role=option]:last-child", outside)
+	p.see("[role=option]", outside)
+	p.see("[role=option]", namesake)
 	p.see("[role=option]:last-child .badge", p.say("External", "Bên ngoài"))
-	p.gone("[role=option]:last-child", name)
+	p.gone("[role=option]:not(:first-child)", name)
 	p.inspect("suggestions")
 	p.keys("\r")
 	p.see(".recipient", name)

@@ -13,7 +13,7 @@ import { addressesIn, type AddressField } from './content';
 import type { Draft } from './draft';
 import { composing } from './keys';
 import { t as labels, RecipientWarnings, warningAbout } from './RecipientWarnings';
-import { learnOlder, searchDirectory, suggest } from './suggestions';
+import { learnOlder, searchDirectory, suggest, type Outsider } from './suggestions';
 import { t } from './words';
 
 const searchPauseMs = 400;
@@ -115,7 +115,7 @@ export function Recipients({ draft, field, children }: { draft: Draft; field: Ad
   </>;
 }
 
-function Badge({ address }: { address: Address | Colleague }) {
+function Badge({ address }: { address: Address | Colleague | Outsider }) {
   const label = 'members' in address ? labels.group : 'kind' in address ? address.kind !== 'person' && labels[address.kind] : standingOf(address)?.external && labels.external;
   return label ? <span class="badge">{label}</span> : null;
 }

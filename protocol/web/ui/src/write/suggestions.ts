@@ -9,6 +9,8 @@ import type { Address, Email, GetResult } from '../core/types';
 import { distinct, isAddress, sameAddress } from './addresses';
 import { checkAddresses, findColleagues, standingOf, type Colleague } from './colleagues';
 
+export type Outsider = Address & { kind: 'external' };
+
 const maxSuggestions = 8;
 const firstEmails = 500;
 const moreEmails = 50;
@@ -26,6 +28,12 @@ function fromSent(address: Address) {
   const standing = standingOf(address);
   const suspect = !!(standing?.nameOf || standing?.imitates) && !isContact(address);
   return { address: standing && !suspect ? address : { email: address.email }, suspect };
+}
+
+/** A contact may share a colleague's name. It is still found by that name, but is not shown under it. */
+function withoutColleaguesName(address: Address): Address | Outsider {
+  const standing = standingOf(address);
+  return standing?.nameOf && standing.external ? { email: address.email, kind: 'external' } : address;
 }
 
 /** Everybody once, those first who were written to often and lately. The address book's name goes before that of the latest message. */
@@ -47,12 +55,12 @@ const people = computed(() => {
  * Those with a word that begins with each typed word, marks and order aside. It reads signals, so a component gets what is learned later.
  * Outside addresses that resemble a colleague come last, so that Enter does not choose them.
  */
-export function suggest(typed: string, chosen: Address[]): (Address | Colleague)[] {
+export function suggest(typed: string, chosen: Address[]): (Address | Colleague | Outsider)[] {
   const wanted = typed.split(/\s+/).map(wordsOf).filter(word => word !== ' ');
   if (!wanted.length) return [];
   const fits = (words: string) => wanted.every(word => words.includes(word));
   const known = people.value.filter(({ words }) => fits(words));
-  const last = known.filter(({ address, suspect }) => suspect || standingOf(address)?.nameOf).map(({ address }) => address);
+  const last = known.filter(({ address, suspect }) => suspect || standingOf(address)?.nameOf).map(({ address }) => withoutColleaguesName(address));
   const colleagues = directory.value.filter(({ name, email }) => fits(wordsOf(`${name} ${email}`)));
   const first = distinct(known.map(({ address }) => address), last).map(address => {
     const colleague = colleagues.find(other => sameAddress(other, address));
