@@ -27,6 +27,7 @@ func TestArrangingTheMailbox(t *testing.T) {
 		}
 		p.step("context menu", func() { useContextMenus(p) })
 		p.step("reading pane", func() { resizeReadingPane(p) })
+		p.step("select", func() { useSelectInTheDark(p) })
 		p.step("inline reply", func() { replyInline(p) })
 	})
 }
@@ -207,6 +208,17 @@ func resizeReadingPane(p *page) {
 	p.gone(".list-pane", "")
 	p.keys("u")
 	p.chooseLayout("Reading pane on the right", "ở bên phải")
+}
+
+func useSelectInTheDark(p *page) {
+	p.goTo("settings/general")
+	p.choose(p.say("Theme", "Giao diện"), "dark")
+	p.click("select[name=density]", "")
+	p.see("option", p.say("Compact", "Thu gọn"))
+	p.inspect("open")
+	p.click("option", p.say("Compact", "Thu gọn"))
+	p.goTo("mail/inbox")
+	p.see(".threads.compact", "")
 }
 
 func replyInline(p *page) {

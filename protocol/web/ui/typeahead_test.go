@@ -69,7 +69,7 @@ func forwardWithTabs(p *page) {
 	p.keys("fle@example.test\r\t\t\t?\tSee!")
 	p.see(".editor-text", "See!")
 	p.see(".recipient", "le@example.test")
-	p.wait(`rig.find('[name=subject]').value.includes('?')`)
+	p.wait(`rig.find('[name=subject]').value == 'Fwd: Question?'`)
 	p.keys(kb.Escape)
 	p.gone(".composer", "")
 }

@@ -3,8 +3,9 @@ import type { MarkProps, Screen } from '../core/parts';
 import { href } from '../core/router';
 import type { EmailSummary } from '../core/types';
 import { common } from '../core/words';
-import { Button, fail, Icon, Pending, useLoad } from '../kit';
+import { Button, Icon, Pending, useLoad } from '../kit';
 import { dayAndTime } from '../kit/pickTime';
+import { holdKeys } from '../kit/typeAhead';
 import { getEmails } from '../mail/rows';
 import { t as mailWords } from '../mail/words';
 import type { Submission } from '../write/submit';
@@ -70,7 +71,7 @@ function ScheduledList() {
 }
 
 const CancelButton = ({ submission }: { submission: Submission }) => (
-  <Button onClick={() => cancelScheduled(submission).catch(fail)}>{t.cancel}</Button>
+  <Button onClick={() => holdKeys(() => cancelScheduled(submission))}>{t.cancel}</Button>
 );
 
 const TimeBadge = ({ text }: { text: string }) => (

@@ -8,6 +8,7 @@ import type { EmailState, GetResult } from '../core/types';
 import { needIdentities } from '../identities/identities';
 import { fail, toast } from '../kit';
 import { dayAndTime } from '../kit/pickTime';
+import { holdKeys } from '../kit/typeAhead';
 import { chunkSize, getEmails } from '../mail/rows';
 import { begin, markToUndo } from '../write/begin';
 import { openDraft } from '../write/desk';
@@ -93,7 +94,7 @@ async function warnOfDeleted() {
   for (const submission of deleted) {
     if (warned.has(submission.id) || !scheduled.value.some(({ id }) => id === submission.id)) continue;
     warned.add(submission.id);
-    const action = { label: t.cancel, run: () => cancelScheduled(submission).catch(fail) };
+    const action = { label: t.cancel, run: () => holdKeys(() => cancelScheduled(submission)) };
     toast(t.stillScheduled(dayAndTime(submission.sendAt)), { action, seconds: 0 });
   }
 }

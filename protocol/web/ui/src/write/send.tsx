@@ -58,7 +58,7 @@ async function submitForLater(draft: Draft, sendAt: Date) {
   const submission = await submit(draft.emailId!, content, sendAt);
   putAway(draft);
   const marked = markOriginal(content, true);
-  const run = () => marked.then(() => cancelScheduled(submission)).catch(fail);
+  const run = () => holdKeys(() => marked.then(() => cancelScheduled(submission)));
   toast(scheduledWords.scheduledFor(dayAndTime(submission.sendAt)), { action: { label: common.undo, run } });
   refreshScheduled();
 }

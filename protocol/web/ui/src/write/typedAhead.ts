@@ -8,6 +8,7 @@ export function enterTypedAhead(composer: HTMLElement, first: HTMLElement, typed
   typed.split(/\t+/).forEach((text, i) => {
     const field = fields[Math.min(fields.indexOf(first) + i, fields.length - 1)];
     field.focus();
+    if (text && field instanceof HTMLInputElement) field.setSelectionRange(field.value.length, field.value.length);
     // Enter completes an address, and does nothing in the subject.
     const lineEnd = field.matches('.recipients input') ? ', ' : field.matches('input') ? '' : '\n';
     // Unlike setting the value, this tells the field's listeners, and can be undone.
