@@ -27,8 +27,8 @@ func TestArrangingTheMailbox(t *testing.T) {
 		}
 		p.step("context menu", func() { useContextMenus(p) })
 		p.step("reading pane", func() { resizeReadingPane(p) })
-		p.step("select", func() { useSelectInTheDark(p) })
 		p.step("inline reply", func() { replyInline(p) })
+		p.step("select", func() { useSelectInTheDark(p) })
 	})
 }
 

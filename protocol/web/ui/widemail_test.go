@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/chromedp/chromedp/kb"
 )
 
 const prose = `<p id="text">The quarterly figures are below. Please check the numbers of your department, and tell us by Friday if anything is wrong.</p>`
@@ -34,6 +36,9 @@ var wideBodies = []struct {
 const fitsUnscaled = `rig.find('.message iframe[style]') && rig.mail().documentElement.scrollWidth <= rig.find('.message iframe').clientWidth &&
 	[...rig.mail().querySelectorAll('*')].every(e => e.currentCSSZoom == 1)`
 
+const tableFitsPaper = `(box => box.scrollWidth <= box.clientWidth + 2 && box.firstChild.currentCSSZoom < 1)(
+	document.querySelector('.paper').contentDocument.querySelector('section div').shadowRoot.querySelector('[data-scroll]'))`
+
 func TestWideMailKeepsItsTextSize(t *testing.T) {
 	onlyLong(t)
 	eachVariant(t, func(p *page) {
@@ -44,6 +49,10 @@ func TestWideMailKeepsItsTextSize(t *testing.T) {
 			p.screenshot(body.name)
 			const scrolling = "[...rig.mail().querySelectorAll('[data-scroll]')].filter(box => box.scrollWidth > box.clientWidth && box.clientWidth > 200).length"
 			p.wait(fmt.Sprint(scrolling, " == ", body.scrolling))
+			if body.name == "table" {
+				p.keys("p", kb.ModifierCtrl)
+				p.wait(tableFitsPaper)
+			}
 			if body.name == "media query" {
 				p.wait("getComputedStyle(rig.mail().querySelector('.column')).display == 'block' && !rig.mail().querySelector('[data-fit]')")
 			}
