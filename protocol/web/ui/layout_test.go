@@ -238,6 +238,7 @@ func replyInline(p *page) {
 	p.gone(".composer", "")
 
 	// Leaving the conversation keeps the draft, and leaves the keys to the list.
+	p.wait("document.querySelectorAll('.message .draft-mark').length == 1 && rig.find('.message', 'Em đi nhé')") // the last version
 	p.press("Edit draft", "Sửa thư nháp")
 	p.see(".inline .editor-text", "Em đi nhé")
 	p.click(".thread a", "Hóa đơn")

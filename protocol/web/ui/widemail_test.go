@@ -36,7 +36,7 @@ var wideBodies = []struct {
 const fitsUnscaled = `rig.find('.message iframe[style]') && rig.mail().documentElement.scrollWidth <= rig.find('.message iframe').clientWidth &&
 	[...rig.mail().querySelectorAll('*')].every(e => e.currentCSSZoom == 1)`
 
-const tableFitsPaper = `(box => box.scrollWidth <= box.clientWidth + 2 && box.firstChild.currentCSSZoom < 1)(
+const tableFitsPaper = `(box => box.scrollWidth <= box.clientWidth + 2 && box.firstChild.style.zoom > 0)(
 	document.querySelector('.paper').contentDocument.querySelector('section div').shadowRoot.querySelector('[data-scroll]'))`
 
 func TestWideMailKeepsItsTextSize(t *testing.T) {

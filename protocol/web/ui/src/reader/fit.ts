@@ -48,11 +48,14 @@ export function fitWidth(root: HTMLElement, width: number) {
 /** Paper cannot scroll, so each table that would scroll is scaled down instead. */
 export function fitPaper(root: HTMLElement) {
   fitWidth(root, root.clientWidth);
-  const scales = all(root, '[data-scroll]').map(box => ({
-    table: box.firstElementChild as HTMLElement,
-    scale: box.clientWidth / box.scrollWidth,
-  }));
-  for (const { table, scale } of scales) table.style.zoom = String(scale);
+  // Borders and letters do not shrink exactly in proportion, so one round may not be enough.
+  for (let round = 0; round < 4; round++) {
+    const boxes = all(root, '[data-scroll]').map(box => ({ box, scale: box.clientWidth / box.scrollWidth }));
+    for (const { box, scale } of boxes.filter(({ scale }) => scale < 1)) {
+      const { style } = box.firstElementChild as HTMLElement;
+      style.zoom = String((Number(style.zoom) || 1) * scale * 0.98);
+    }
+  }
 }
 
 const all = <E extends HTMLElement>(root: HTMLElement, selector: string) => [...root.querySelectorAll<E>(selector)];
