@@ -72,8 +72,17 @@ func TestSharedMailbox(t *testing.T) {
 			p.see(".answered-notice", p.say("You replied", "Bạn đã trả lời"))
 		})
 
-		p.step("forward", func() {
+		p.step("reply-below-a-reply", func() {
 			p.closeToasts()
+			p.wait("document.querySelectorAll('.message').length == 2 && rig.mail('Cảm ơn anh')")
+			p.click(".message-answers button", p.say("Reply", "Trả lời"))
+			p.see(".answered-warning", "Lê Văn Bình")
+			p.see(".recipient", customer.address)
+			p.inComposer("Save and close", "Lưu và đóng")
+			p.gone(".composer", "")
+		})
+
+		p.step("forward", func() {
 			p.click(".message button", p.say("Message options", "Tùy chọn"))
 			p.click("[role=menuitem]", p.say("Forward", "Chuyển tiếp"))
 			p.wait("document.activeElement.name == 'to'")

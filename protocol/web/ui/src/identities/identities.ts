@@ -1,7 +1,7 @@
 // The names and addresses under which the user writes (RFC 8621 §6). The server lists the account's own address first.
 import { computed, signal } from '@preact/signals';
 import { ownerOf } from '../core/ids';
-import { call, get, sharedAccounts } from '../core/jmap';
+import { call, get, session, sharedAccounts } from '../core/jmap';
 import { onChange } from '../core/push';
 import type { Address, GetResult } from '../core/types';
 import { sameAddress } from '../write/addresses';
@@ -41,7 +41,10 @@ export async function loadIdentities() {
 export const needIdentities = async () => all.peek().length || loadIdentities();
 
 // If this fails, those that are known stay in use.
-onChange('Identity', () => loadIdentities().catch(() => {}));
+const refresh = () => loadIdentities().catch(() => {});
+onChange('Identity', refresh);
+// The server may take a minute to announce the identity of a mailbox that was just shared or withdrawn.
+computed(() => Object.keys(session.value?.accounts ?? {}).join()).subscribe(() => void (all.peek().length && refresh()));
 
 /** The identity of the shared mailbox that an email is in, if the user may send from it. */
 export function sharedIdentity(emailId: string): Identity | undefined {

@@ -2,9 +2,11 @@
 import './invitation.css';
 import { useEffect, useState } from 'preact/hooks';
 import { fullAddress, locale, nameOf } from '../core/format';
+import { ownerOf } from '../core/ids';
 import type { Email } from '../core/types';
 import { common } from '../core/words';
-import { identityOf, needIdentities } from '../identities/identities';
+import { permits } from '../folders/rights';
+import { identityOf, needIdentities, sharedIdentity } from '../identities/identities';
 import { Button, fail, toast, useLoad } from '../kit';
 import { answers, calendarOf, eventsOf, keywordOf, laterVersion, sendAnswer, type Answer, type CalendarEvent } from './event';
 import { period, repetition, toDate } from './when';
@@ -19,6 +21,9 @@ async function load(email: Email) {
   return event && { event, later: await laterVersion(email, event) };
 }
 
+/** An invitation in a shared folder is answered in its owner's name, and the answer is stored as a keyword. */
+const mayAnswer = (email: Email) => !ownerOf(email.id) || (!!sharedIdentity(email.id) && permits(email, 'maySetKeywords'));
+
 function Card({ email }: { email: Email }) {
   const { event, later } = useLoad(() => load(email), [], 'EmailDelivery').value ?? {};
   // What cannot be read is still there as an attachment.
@@ -32,7 +37,7 @@ function Card({ email }: { email: Email }) {
         <div><p class="invitation-kind">{kindOf(event, later)}</p><p class="invitation-title">{event.title || common.noSubject}</p></div>
         <Facts event={event} />
         {event.description && <details><summary>{t.details}</summary><p>{event.description}</p></details>}
-        {event.method === 'request' && !obsolete && event.organizer && !identityOf(event.organizer) && <Answers email={email} event={event} />}
+        {event.method === 'request' && !obsolete && event.organizer && !identityOf(event.organizer) && mayAnswer(email) && <Answers email={email} event={event} />}
       </div>
     </div>
   );

@@ -1,6 +1,7 @@
 // The event in a message, and the user's answer to it (iMIP, RFC 6047). The server reads and writes iCalendar: see protocol/jmap/invitations.
 import { nameOf } from '../core/format';
-import { batch, call, ref, set } from '../core/jmap';
+import { ownerOf } from '../core/ids';
+import { accountId, batch, call, ref, set } from '../core/jmap';
 import { mailboxByRole } from '../core/mailboxes';
 import type { Address, Email, GetResult } from '../core/types';
 import { identityOf } from '../identities/identities';
@@ -47,9 +48,9 @@ const maxLaterEmails = 50;
 export async function laterVersion(email: Email, event: CalendarEvent): Promise<CalendarEvent | undefined> {
   const from = email.from?.[0];
   if (!from || event.method !== 'request') return undefined;
-  const filter = { from: from.email, after: email.receivedAt, inMailboxOtherThan: [mailboxByRole('junk')?.id ?? []].flat() };
+  const filter = { from: from.email, after: email.receivedAt, inMailboxOtherThan: [mailboxByRole('junk', email.id)?.id ?? []].flat() };
   const [, { list }] = await batch<[unknown, GetResult<Email>]>([
-    ['Email/query', { filter, sort: [{ property: 'receivedAt', isAscending: false }], limit: maxLaterEmails }],
+    ['Email/query', { accountId: ownerOf(email.id) ?? accountId(), filter, sort: [{ property: 'receivedAt', isAscending: false }], limit: maxLaterEmails }],
     ['Email/get', { '#ids': ref(0, 'Email/query', '/ids'), properties: ['from', 'attachments'] }],
   ]);
   const events = await eventsOf(list.filter(other => calendarOf(other) && other.from?.some(address => sameAddress(address, from))));
@@ -64,7 +65,7 @@ export const keywordOf = (answer: Answer) => `invitation-${answer}`;
 
 export async function sendAnswer(email: Email, event: CalendarEvent, status: Answer) {
   // The organizer's calendar knows the user by the address that was invited.
-  const invited = event.attendees.find(identityOf);
+  const invited = ownerOf(email.id) ? undefined : event.attendees.find(identityOf);
   const identity = invited ? identityOf(invited)! : await answeringIdentity(email);
   const attendee = { name: identity.name, email: (invited ?? identity).email, status };
   const { calendar } = await call<{ calendar: string }>('Invitation/reply', { ...calendarOf(email), attendee });

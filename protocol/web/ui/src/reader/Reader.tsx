@@ -5,6 +5,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { go } from '../core/router';
 import type { EmailSummary } from '../core/types';
 import { common } from '../core/words';
+import { allows } from '../folders/rights';
 import { fail, IconButton, Pending, useLoad } from '../kit';
 import { ActionBar } from '../mail/ActionBar';
 import { closeReader, hasStar, hasUnread, mark, toggleStar } from '../mail/actions';
@@ -99,7 +100,7 @@ function Conversation({ list, threadId, emails }: { list: Listing; threadId: str
       <section ref={scroller} class="conversation" aria-label={subject}>
         <div class="row conversation-title">
           <h2 ref={useArrival()} class="grow" tabIndex={-1}>{subject}</h2>
-          <IconButton class="star" icon="star" label={mailWords.star} aria-pressed={hasStar(emails)} onClick={() => toggleStar(target)} />
+          <IconButton class="star" icon="star" label={mailWords.star} aria-pressed={hasStar(emails)} disabled={!allows(target, 'maySetKeywords')} onClick={() => toggleStar(target)} />
         </div>
         <div class="row wrap conversation-marks"><Marks emails={emails} /></div>
         {emails.map((email, i) => (

@@ -1,10 +1,11 @@
 // What a message holds before the first key is pressed: new, as an answer, forwarded, or reopened.
 import { longDate } from '../core/format';
-import { ownerOf, within } from '../core/ids';
+import { bare, ownerOf, within } from '../core/ids';
 import { batch, get, ref, sharedAccounts } from '../core/jmap';
 import type { Writing } from '../core/parts';
 import type { Address, BodyPart, Email, GetResult } from '../core/types';
 import { delegationOf, identityFor, identityOf, loadIdentities, senderIdentity, sharedIdentity, type Identity } from '../identities/identities';
+import { isOwn } from '../mail/view';
 import { requestsReceipt } from '../receipts/request';
 import { distinct, formatAddress, parseMailto, sameAddress } from './addresses';
 import { clean, cleanQuote, ownClasses } from './clean';
@@ -21,6 +22,10 @@ export async function begin(writing: Writing): Promise<Content> {
   if (writing.mode === 'draft') return reopened(writing.email);
   const identity = writing.mode === 'new' ? identityFor([]) : await answeringIdentity(writing.email);
   const content = { ...blank(identity), ...(writing.mode === 'new' ? fresh(writing, identity) : answer(writing.mode, writing.email, identity)) };
+  // In a shared mailbox, a conversation often ends with a colleague's reply. Replying to that answers the same message again.
+  if (content.answers && writing.mode !== 'new' && ownerOf(content.answers) && isOwn(writing.email) && keywordFor(writing.email) === '$answered') {
+    Object.assign(content, await originOfDraft(writing.email));
+  }
   content.bcc = distinct([...content.bcc, ...(identity.bcc ?? [])]);
   return plainByDefault.value && writing.mode !== 'forward' ? { ...content, plain: true, body: htmlToText(content.body), files: content.files.filter(file => !file.cid) } : content;
 }
@@ -136,9 +141,9 @@ async function originalOf(draft: Email): Promise<{ original?: Email; thread: Ema
   const parent = parentOf(draft);
   if (!parent) return { thread: [] };
   // A thread has the same id in all accounts. The account that the draft is from comes first.
-  for (const owner of new Set([draft.from?.map(delegationOf)[0]?.id, undefined, ...sharedAccounts()])) {
+  for (const owner of new Set([ownerOf(draft.id) ?? draft.from?.map(delegationOf)[0]?.id, undefined, ...sharedAccounts()])) {
     const results = await batch<[unknown, GetResult<Email>]>([
-      ['Thread/get', { ids: [within(draft.threadId, owner)] }],
+      ['Thread/get', { ids: [within(bare(draft.threadId), owner)] }],
       ['Email/get', { '#ids': ref(0, 'Thread/get', '/list/*/emailIds'), properties: ['messageId', 'keywords', 'inReplyTo', 'references', 'subject'] }],
     ]).catch(() => undefined); // A conversation that is too long to get must not keep the draft shut.
     const thread = results?.[1].list ?? [];

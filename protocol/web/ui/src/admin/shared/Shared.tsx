@@ -135,7 +135,8 @@ function Members({ id: mailbox }: { id: string }) {
               { label: terms.remove, danger: true, run: () => remove(m.who) },
             ]}
           >
-            <b class="grow">{found.name}</b>
+            <b>{found.name}</b>
+            <span class="grow" />
             <a class="button" href={href('accounts', mailbox)}>
               {t.account}
             </a>
