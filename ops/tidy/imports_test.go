@@ -15,8 +15,8 @@ import (
 //
 // An allowed folder includes its subfolders, unless it starts with "=". The entry with the longest
 // matching folder applies, and the packages under one entry may import each other. In addition,
-// every package outside jepsen may import internal, store/record is allowed wherever
-// store/state is, and store/bodywait wherever store is.
+// every package outside jepsen may import internal, store/record and store/delegation are
+// allowed wherever store/state is, and store/bodywait wherever store is.
 var importTable = []struct {
 	folder string
 	may    []string
@@ -34,6 +34,7 @@ var importTable = []struct {
 	{"store/blob", []string{"=store", "=store/storepb", "store/durable", "=store/broken"}},
 	{"store/state", []string{"=store", "=store/storepb", "=store/kv", "=store/blob", "=store/broken"}},
 	{"store/record", []string{"=store", "=store/storepb", "=store/state"}},
+	{"store/delegation", []string{"=store", "=store/storepb", "=store/state"}},
 	// The only upward import. The released API pins it: textindex.Query holds a mime.Pattern, and
 	// replica.ThreadKeys parses a mime.Summary. protocol/mime itself imports nothing of ours.
 	{"store/textindex", []string{"=store", "=store/storepb", "=store/kv", "=protocol/mime"}},
@@ -107,6 +108,8 @@ func mayImport(from, to string) bool {
 	case under(from, "ops") && under(to, "ops"):
 		return opsLayer(to) <= opsLayer(from)
 	case to == "store/record" && folder != "store/state":
+		to = "store/state"
+	case to == "store/delegation" && folder != "store/state" && folder != "store/record":
 		to = "store/state"
 	case under(to, "store/bodywait") && folder != "store/bodywait":
 		to = "store"

@@ -1,7 +1,11 @@
 package ui_test
 
 import (
+	"crypto/tls"
 	"fmt"
+	"io"
+	"net"
+	"net/smtp"
 	"strings"
 	"testing"
 )
@@ -22,6 +26,23 @@ func (a *account) sharedWith(name string) *account {
 	}
 	a.t.Fatalf("%s is not shared with %s", name, a.address)
 	return nil
+}
+
+func (a *account) submitBySMTP(from, to, message string) {
+	a.t.Helper()
+	address := a.cluster.node().Submission
+	host, _, _ := net.SplitHostPort(address)
+	c, err := smtp.Dial(address)
+	must(a.t, err)
+	defer c.Close()
+	must(a.t, c.StartTLS(&tls.Config{InsecureSkipVerify: true}))
+	must(a.t, c.Auth(smtp.PlainAuth("", a.address, a.password, host)))
+	must(a.t, c.Mail(from))
+	must(a.t, c.Rcpt(to))
+	w, err := c.Data()
+	must(a.t, err)
+	io.WriteString(w, message)
+	must(a.t, w.Close())
 }
 
 func TestSharedMailbox(t *testing.T) {
@@ -92,6 +113,14 @@ func TestSharedMailbox(t *testing.T) {
 				p.t.Errorf("the forwarded attachment has %q", text)
 			}
 			sales.holds("sent", 2)
+		})
+
+		p.step("smtp", func() {
+			message := "From: " + address + "\r\nMessage-ID: <smtp." + address + ">\r\nSubject: By SMTP\r\n\r\nx\r\n"
+			p.submitBySMTP(address, customer.address, message)
+			p.submitBySMTP(address, customer.address, message) // as a client does that has missed the reply
+			customer.newest("inbox", 2).Is("subject", `"By SMTP"`).Is("sender/*/email", `[$1]`, p.address)
+			sales.holds("sent", 3)
 		})
 
 		p.step("search-and-move", func() {

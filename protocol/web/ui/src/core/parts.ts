@@ -5,9 +5,8 @@ import type { IconName } from '../kit/Icon';
 import { holdKeys } from '../kit/typeAhead';
 import type { Listing } from '../mail/listing';
 import type { Target } from '../mail/selection';
-import type { Attachment } from '../write/content';
 import { mailboxes } from './mailboxes';
-import type { Address, Email, EmailState, Mailbox } from './types';
+import type { Address, Attachment, Email, EmailState, Mailbox } from './types';
 
 /** A screen with an address of its own. Its title is shown above it as h1, so its own headings begin with h2. */
 export interface Screen {

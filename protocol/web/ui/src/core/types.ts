@@ -76,6 +76,19 @@ export interface BodyPart {
   disposition: string | null;
 }
 
+/** A file of a message that is being written. */
+export interface Attachment {
+  key: string;
+  name: string;
+  type: string;
+  size: number;
+  charset?: string | null;
+  /** Only images in the text have one. */
+  cid?: string;
+  /** Missing for as long as the server does not have the file. */
+  blobId?: string;
+}
+
 export interface GetResult<T> {
   state: string;
   list: T[];

@@ -4,7 +4,7 @@ import { beforeReload } from '../core/build';
 import { call, JmapError, set } from '../core/jmap';
 import type { EmailState, SetResult } from '../core/types';
 import { common } from '../core/words';
-import { crosses, moveAcross } from '../folders/across';
+import { crosses, moveAcross } from '../folders/moveAcross';
 import { fail, toast } from '../kit/toast';
 import { chunkSize, getEmails } from './rows';
 import { t } from './words';

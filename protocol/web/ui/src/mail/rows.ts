@@ -72,7 +72,7 @@ function fetchHits(view: View, position: number, count: number, properties: stri
   const { filter } = view;
   const query = { filter, sort: comparators(view.order), collapseThreads: true, calculateTotal: true, position, limit: count };
   const accounts = accountsOf(view);
-  if (accounts) return queryAcross(accounts, query).then(found => describeHits(found, filter, properties));
+  if (accounts) return queryAcross(accounts, query, getEmails).then(found => describeHits(found, filter, properties));
   // Mail that has returned from snooze sorts by the time of its return. An account with that folder is on nodes that can do this.
   if (mailboxByRole('snoozed') && view.mailboxId === mailboxByRole('inbox')?.id) {
     query.sort = query.sort.map(by => (by.property === 'receivedAt' ? { ...by, property: 'returnedAt' } : by));

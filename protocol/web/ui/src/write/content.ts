@@ -1,5 +1,5 @@
 // What is being written, as plain data, and how it becomes an Email (RFC 8621 §4.6).
-import type { Address } from '../core/types';
+import type { Address, Attachment } from '../core/types';
 import { delegationOf, identityFor, type Identity } from '../identities/identities';
 import { distinct, parseAddresses, percentDecode } from './addresses';
 import { outgoing } from './clean';
@@ -31,17 +31,7 @@ export interface Content extends Record<AddressField, Address[]> {
   answers?: string;
 }
 
-export interface Attachment {
-  key: string;
-  name: string;
-  type: string;
-  size: number;
-  charset?: string | null;
-  /** Only images in the text have one. */
-  cid?: string;
-  /** Missing for as long as the server does not have the file. */
-  blobId?: string;
-}
+export type { Attachment };
 
 export const receiptProperty = 'header:Disposition-Notification-To:asAddresses';
 
