@@ -226,6 +226,9 @@ func (f *front) filters() {
 	for _, reason := range []string{"network", "rubbish", "long line", "early talker"} {
 		mustHave(f.t, figures, fmt.Sprintf(`quorumail_frontend_refused_total{listener="smtp",reason=%q}`, reason))
 	}
+	f.c.until("the trace lists the blocked client", func() bool {
+		return strings.Contains(f.c.command(0, "trace", "--list", "10.66.1.1"), "rejected: 554 5.7.1")
+	})
 }
 
 // isBelievedInNothing speaks to the store node with the front end's key, as a program would that had replaced it.

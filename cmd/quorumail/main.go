@@ -55,7 +55,7 @@ func rootCommand() *cobra.Command {
 	addGroup(root, "Setup", initCommand(), joinCommand(), inviteCommand(), serveCommand(), configCommand(), devCommand())
 	addGroup(root, "Users and domains", domainCommand(), accountCommand(), aliasCommand("alias"), aliasCommand("group"), shareCommand(),
 		directoryCommand(), forwardCommand(), vacationCommand(), sieveCommand(), importCommand(), exportCommand())
-	addGroup(root, "Mail flow", queueCommand(), traceCommand(), routeCommand(), quarantineCommand(), policyCommand(), spamCommand())
+	addGroup(root, "Mail flow", queueCommand(), traceCommand(), statisticsCommand(), routeCommand(), quarantineCommand(), policyCommand(), spamCommand())
 	addGroup(root, "DNS and TLS", dnsCommand(), dkimCommand(), reportsCommand(), certificateCommand())
 	addGroup(root, "Access control", roleCommand(), tokenCommand(), whoamiCommand(), auditCommand(), openAPICommand())
 	addGroup(root, "Monitoring", statusCommand(), doctorCommand(), drillCommand(), verifyCommand(), spaceCommand(), tierCommand(), alertCommand(), checkCommand(), adminCommand(), benchCommand())

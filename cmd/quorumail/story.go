@@ -13,27 +13,58 @@ import (
 )
 
 func traceCommand() *cobra.Command {
-	c := withJSON(&cobra.Command{Use: "trace QUEUE-ID|MESSAGE-ID|ADDRESS", Short: "Show the delivery history of a message", Args: cobra.ExactArgs(1),
+	c := withJSON(&cobra.Command{Use: "trace QUEUE-ID|MESSAGE-ID|ADDRESS", Short: "Show the delivery history of a message", Args: traceArgs,
 		Long: `Show the delivery history of a message across all nodes. Identify it by its
 Message-ID or by its queue ID, which the sender received in the 250 reply. An
 address selects the messages from and to that address, newest last.
 
+Mail that was rejected or deferred during SMTP is shown too, with the reply.
+
+--list prints one line per message instead. Its argument is optional, and can
+also be a domain, a client's IP address or a part of an address.
+
 Traces are kept for the number of days set in trace.keep_days.`,
 		Example: `  quorumail trace 4mz8qk2c1x
   quorumail trace '<20261130.1234@example.org>'
-  quorumail trace an@example.org --limit 3 --last 5`,
+  quorumail trace an@example.org --limit 3 --last 5
+  quorumail trace --list --outcome rejected --since 2h example.com`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			r := admin.TraceRequest{What: args[0]}
+			r := admin.TraceRequest{What: strings.Join(args, " ")}
 			r.Limit, _ = cmd.Flags().GetInt("limit")
 			r.Last, _ = cmd.Flags().GetInt("last")
 			if r.Limit < 1 || r.Limit > admin.MaxTraces || r.Last < 0 {
 				return usageError{fmt.Errorf("--limit must be between 1 and %d, and --last must not be negative", admin.MaxTraces)}
 			}
-			return query(cmd, "trace", r, printTraces)
+			if wantsTraceList(cmd) {
+				return listTraces(cmd, r.What, r.Limit)
+			}
+			traces, err := findTraces(cmd, r)
+			if err != nil {
+				return err
+			}
+			if wantsJSON(cmd) {
+				return printJSON(cmd.OutOrStdout(), traces)
+			}
+			return printTraces(cmd, traces)
 		}})
 	c.Flags().Int("limit", admin.DefaultTraces, "for an address: number of recent messages to show")
 	c.Flags().Int("last", 0, "number of recent events to show per message; 0 for all")
+	c.Flags().Bool("list", false, "list recent messages, one per line")
+	c.Flags().StringSlice("outcome", nil, "list only these outcomes: "+strings.Join(admin.TraceOutcomes(), ", "))
+	c.Flags().String("since", "", "list only mail of this recent time, such as 2h or 7d")
 	return c
+}
+
+func wantsTraceList(cmd *cobra.Command) bool {
+	list, _ := cmd.Flags().GetBool("list")
+	return list || cmd.Flags().Changed("outcome") || cmd.Flags().Changed("since")
+}
+
+func traceArgs(cmd *cobra.Command, args []string) error {
+	if wantsTraceList(cmd) {
+		return nil
+	}
+	return cobra.ExactArgs(1)(cmd, args)
 }
 
 // storyTime is how stories write a moment, in the time zone of whoever reads them.
@@ -75,6 +106,9 @@ func storyRows(t admin.Trace, zone *time.Location) [][]string {
 
 // storyLines is what there is to say of an event; at least one line.
 func storyLines(e admin.TraceEvent) []string {
+	if e.Stage != "" {
+		return rejectionLines(e)
+	}
 	var lines []string
 	add := func(format string, args ...any) {
 		lines = append(lines, strings.TrimSpace(fmt.Sprintf(format, args...)))

@@ -45,6 +45,10 @@ type TraceEvent struct {
 	Checks     string       `json:"checks,omitempty" admin:"text"`
 	Placed     []TracePlace `json:"placed,omitempty"`
 	Queued     []string     `json:"queued,omitempty"` // "remote: somebody@example.org"
+
+	// The CLI adds events of the kind "rejected", which have these fields of a TraceRow.
+	Stage  string `json:"stage,omitempty"`
+	Reason string `json:"reason,omitempty"`
 }
 
 // TracePlace is a mailbox that a message came into, or would not.

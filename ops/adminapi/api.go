@@ -10,9 +10,12 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/internal/peercall"
+	"github.com/quorumail/quorumail/ops/internal/rejections"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/queue/reports"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/blob"
 	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
 )
@@ -31,6 +34,11 @@ type Config struct {
 	Now      func() time.Time // default: time.Now
 	Reporter *reports.Reporter
 	Logger   *slog.Logger
+
+	// Rejections searches the SMTP rejections of all nodes; nil: there are none.
+	Rejections func(context.Context, rejections.Query) (rejections.Result, peercall.Missing)
+	// OpenBody reads a message. "quarantine.preview" needs it.
+	OpenBody func(context.Context, store.BodyID) (blob.Reader, error)
 }
 
 // Store is the node's copy of the state; *replica.Replica is one.
@@ -56,6 +64,8 @@ func (a *API) Register(s *admin.Server) {
 	admin.Handle(s, "queue.show", a.showQueue)
 	admin.Handle(s, "queue.act", a.actOnQueue)
 	admin.Handle(s, "trace", a.trace)
+	admin.Handle(s, "trace.search", a.searchTraces)
+	a.registerPreview(s)
 	admin.Handle(s, "reports", a.sumReports)
 	admin.HandleLong(s, "reports.send", a.sendReports)
 	a.registerDKIM(s)

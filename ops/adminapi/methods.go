@@ -12,6 +12,8 @@ func describeMethods(s *admin.Server) {
 		{Name: "queue.act", Summary: "Retry, hold, release, bounce or delete queued mail", Effect: admin.Changes, Who: admin.DomainAdmins,
 			Logged: "action filter reason"},
 		{Name: "trace", Summary: "Trace a message", Effect: admin.Reads, Who: admin.DomainAdmins, Helpdesk: true},
+		{Name: "trace.search", Summary: "List accepted mail and mail rejected during SMTP", Effect: admin.Reads, Who: admin.DomainAdmins, Helpdesk: true},
+		{Name: "quarantine.preview", Summary: "Read a quarantined message", Effect: admin.Discloses, Who: admin.DomainAdmins, Logged: "id"},
 		{Name: "reports", Summary: "Summarize received DMARC and TLS reports", Effect: admin.Reads, Who: admin.DomainAdmins},
 		{Name: "reports.send", Summary: "Send pending DMARC and TLS reports now", Effect: admin.Changes, Who: admin.SiteAdmins},
 

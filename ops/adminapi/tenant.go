@@ -126,7 +126,7 @@ func (f *traceFilter) keep(e *admin.TraceEvent) bool {
 		e.Recipients = slices.DeleteFunc(e.Recipients, hidden)
 	}
 	e.Placed = slices.DeleteFunc(e.Placed, func(p admin.TracePlace) bool { return !f.Manages(p.Account) })
-	e.Queued = slices.DeleteFunc(e.Queued, func(q string) bool { _, address, _ := strings.Cut(q, ": "); return hidden(address) })
+	e.Queued = slices.DeleteFunc(e.Queued, func(q string) bool { return hidden(queuedAddress(q)) })
 	if e.Address != "" && f.sees(e.Address) || e.Address == "" && f.whole {
 		return true
 	}

@@ -46,7 +46,7 @@ func (a *API) trace(ctx context.Context, r admin.TraceRequest) (out []admin.Trac
 		return err
 	})
 	if err == nil && len(out) == 0 {
-		err = i18n.Errorf(store.ErrNotFound, "queue-admin.no-trace", "no message matches the queue ID, Message-ID or address %q; mail rejected during SMTP has no trace, and traces expire (trace.keep_days)", r.What)
+		err = i18n.Errorf(store.ErrNotFound, "queue-admin.no-trace", "no message matches the queue ID, Message-ID or address %q; traces expire (trace.keep_days)", r.What)
 	}
 	out = out[max(0, len(out)-limit):]
 	return out, err

@@ -33,9 +33,10 @@ var gains = map[string]gain{
 	"account.passwd":              gainsLogin,
 	"account.second-factor.reset": gainsLogin,
 
-	"sieve.put":        gainsMail,
-	"undelete.purge":   gainsMail,
-	"undelete.restore": gainsMail,
+	"quarantine.preview": gainsMail,
+	"sieve.put":          gainsMail,
+	"undelete.purge":     gainsMail,
+	"undelete.restore":   gainsMail,
 
 	"account.app-password.remove": gainsNothing,
 	"account.secure":              gainsNothing,

@@ -22,6 +22,8 @@ import (
 //	confirm CALLER                             the caller gives the password again
 //	header CALLER NAME VALUE                   the caller sends this
 //	mail FROM TO…                              submitted, unless it is from far.test
+//	executable FROM TO…                        the same, with a program as its content
+//	rejected FROM TO…                          the same as mail, but DATA must fail
 //
 // `text` is in Base64, with | for a line end. The caller "own" administers own.test, and is told of other.test only where its line names that.
 func (s *site) play(t *testing.T, path string) {
@@ -37,6 +39,12 @@ func (s *site) play(t *testing.T, path string) {
 			s.callers[words[1]] = http.Header{words[2]: {encoded(strings.Join(words[3:], " "))}}
 		case words[0] == "mail":
 			s.send(words[1], words[2:])
+		case words[0] == "executable":
+			must(0, s.offer(words[1], words[2:], "Content-Type: application/octet-stream; name=run.exe\r\n"))
+		case words[0] == "rejected":
+			if s.offer(words[1], words[2:], "") == nil {
+				t.Errorf("%s:%d: the message was accepted", path, i+1)
+			}
 		default:
 			if err := s.playCall(t, line); err != nil {
 				t.Errorf("%s:%d: %v", path, i+1, err)
@@ -98,7 +106,10 @@ func (s *site) logIn(t *testing.T, who, address string) {
 	s.callers[who] = http.Header{"Cookie": {resp.Cookies()[0].Name + "=" + resp.Cookies()[0].Value}}
 }
 
-func (s *site) send(from string, to []string) {
+func (s *site) send(from string, to []string) { must(0, s.offer(from, to, "")) }
+
+// offer sends a message with further header fields, and returns the error at the end of DATA.
+func (s *site) offer(from string, to []string, fields string) error {
 	stranger, address := strings.HasSuffix(from, "@far.test"), s.cfg.Listeners.Submission
 	if stranger {
 		address = s.cfg.Listeners.SMTP
@@ -113,6 +124,6 @@ func (s *site) send(from string, to []string) {
 		must(0, c.Rcpt(recipient))
 	}
 	w := must(c.Data())
-	must(fmt.Fprintf(w, "From: %s\r\nSubject: hello\r\n\r\n%v\r\n", from, to))
-	must(0, w.Close())
+	must(fmt.Fprintf(w, "From: %s\r\nSubject: hello\r\n%s\r\n%v\r\n", from, fields, to))
+	return w.Close()
 }

@@ -46,6 +46,7 @@ type FrontEnd struct {
 	guest    *transport.Guest
 	certs    *certificates
 	throttle throttle
+	rejected unreported
 	policy   atomic.Pointer[gateway.Policy] // nil before the first news
 	sessions atomic.Int64
 	stopping atomic.Bool

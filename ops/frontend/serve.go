@@ -38,14 +38,15 @@ func (f *FrontEnd) Serve(ctx context.Context, name string, l net.Listener) error
 		return f.serveWeb(ctx, name, gate)
 	}
 	tlsFirst := slices.Contains([]string{"submissions", "imaps", "pop3s"}, name)
-	if !tlsFirst {
-		gate.Reject = func(c net.Conn, reason string) {
-			f.refused(name, c, reason)
-			if reason == refusedNetwork {
-				f.say(c, d.denied)
-			} else {
-				f.say(c, d.busy)
-			}
+	gate.Reject = func(c net.Conn, reason string) {
+		text := d.busy
+		if reason == refusedNetwork {
+			text = d.denied
+		}
+		f.refused(name, c, reason)
+		f.noteRejection(d, c, text)
+		if !tlsFirst {
+			f.say(c, text)
 		}
 	}
 	base, cut := context.WithCancel(context.WithoutCancel(ctx))
@@ -186,6 +187,7 @@ func (s *session) waitsForGreeting() bool {
 // refuse turns the client away, and is false.
 func (s *session) refuse(reason, text string) bool {
 	s.f.refused(s.open.Listener, s.raw, reason)
+	s.f.noteRejection(s.d, s.raw, text)
 	s.f.say(s.client, text)
 	return false
 }

@@ -129,7 +129,9 @@ var errUnknown = errors.New("the store node does not know this front end: if the
 
 func (f *FrontEnd) greetStore(ctx context.Context, u *uplink) {
 	var news gateway.News
-	hello, err := json.Marshal(f.hello())
+	h := f.hello()
+	h.Rejections = f.rejected.take()
+	hello, err := json.Marshal(h)
 	caller, began := f.callerOf(u), time.Now()
 	if err == nil {
 		overdue := time.AfterFunc(overdueAfter, func() { f.doubt(u) })
@@ -144,6 +146,9 @@ func (f *FrontEnd) greetStore(ctx context.Context, u *uplink) {
 		u.caller = transport.NewCaller(ctx, func(ctx context.Context) (net.Conn, error) { return f.dial(ctx, transport.ProtoFront, u.address) })
 		f.mu.Unlock()
 		caller.Close()
+	}
+	if err != nil {
+		f.rejected.add(h.Rejections...)
 	}
 	if err == nil && news.Standing != gateway.Unfit {
 		f.learn(news)

@@ -180,7 +180,8 @@ func (f *Flow) Quarantine() *quarantine.Keeper {
 		return boxes, err
 	}
 	return quarantine.New(quarantine.Config{Store: queueStore{f.Replica}, Leads: f.Cluster.IsLeader, Resolve: resolve, Postmaster: f.Directory.Postmaster,
-		Letters: f.Letters(), Now: f.localNow, RecipientsRelease: func() bool { return config.ChecksRelease.From(f.Directory.Lookup) == "recipient" }, Logger: f.Logger})
+		Letters: f.Letters(), Now: f.localNow, RecipientsRelease: func() bool { return config.ChecksRelease.From(f.Directory.Lookup) == "recipient" },
+		OpenBody: f.Replica.OpenBody, Logger: f.Logger})
 }
 
 func (f *Flow) queuePolicy() queue.Policy {

@@ -43,7 +43,8 @@ func (n *node) registerAdmin(s *admin.Server) {
 	ruletrial.Register(s, n.directory)
 	n.directory.RegisterAccess(s, n.access)
 	n.accessPaths.Register(s)
-	api := adminapi.New(adminapi.Config{Store: n.replica, Self: string(n.id.ID), Secrets: &n.keys.Sealer, Reporter: n.mailflow.Reporter, Logger: n.log})
+	api := adminapi.New(adminapi.Config{Store: n.replica, Self: string(n.id.ID), Secrets: &n.keys.Sealer, Reporter: n.mailflow.Reporter, Logger: n.log,
+		Rejections: n.gatherRejections, OpenBody: n.replica.OpenBody})
 	api.Register(s)
 	api.RegisterSpam(s, n.mailflow.SpamSite, n.directory.Lookup)
 	api.RegisterSieve(s, n.scripts, n.mailflow.Sorter)
@@ -60,6 +61,7 @@ func (n *node) registerAdmin(s *admin.Server) {
 	n.surveyor.Register(s)
 	n.alerter.Register(s)
 	n.weekly.Register(s)
+	n.statistics.Register(s)
 	n.mailflow.Register(s)
 	n.mailflow.SpamSetup.Register(s)
 	n.joins.Register(s)

@@ -9,6 +9,8 @@ import (
 	"github.com/quorumail/quorumail/cluster/transport"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/health"
+	"github.com/quorumail/quorumail/ops/internal/peercall"
+	"github.com/quorumail/quorumail/ops/internal/rejections"
 	"github.com/quorumail/quorumail/ops/membership"
 	"github.com/quorumail/quorumail/ops/membership/join"
 	"github.com/quorumail/quorumail/ops/membership/maintenance"
@@ -98,6 +100,7 @@ func (n *node) openReplica(log replica.Log, peers replica.Peers) (err error) {
 	if err := n.openDirectory(); err != nil {
 		return err
 	}
+	n.openRejections()
 	n.openSite()
 	return n.newMailflow()
 }
@@ -119,6 +122,8 @@ func (n *node) attachCluster(c *cluster.Node, creds identity.Credentials) {
 	n.stateCheck = statecheck.New(n.machine, c)
 	n.openVerify(c)
 	n.openTier(c)
+	n.openStatistics()
+	c.Handle(rejections.Method, peercall.Handler(n.rejections.Search))
 	process.ServeUsage(c)
 }
 

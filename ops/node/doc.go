@@ -49,6 +49,8 @@
 //	blobs/            message bodies (package blob), including those being received. With body_dir
 //	                  it is a symbolic link. blobs.new and blobs.old belong to a move (package bodymove)
 //	disk-history.json the growth of the disks, for the forecast (package space)
+//	rejections.jsonl  mail that this node rejected during SMTP (package rejections)
+//	statistics.json   the history behind the charts of the admin UI (package statistics)
 //	search/           the search index (package textindex). It may be removed while the node is
 //	                  stopped, and is then rebuilt
 //

@@ -59,8 +59,8 @@ func (n *node) smtpConfig(mode smtpd.Mode, tc *tls.Config) smtpd.Config {
 		AccountRate: n.rates.PerAccount(), AddressRate: n.rates.PerAddress(),
 		Probes:     func(secret string) store.AccountID { return n.drills.ProbeAccount(secret) },
 		Delegation: n.directory.Delegation,
-		Traps:      n.mailflow.Traps(),
-		Metrics:    n.meters.SMTP, Logger: n.log}
+		Traps:      n.mailflow.Traps(), OnRejection: n.rejections.Record,
+		Metrics: n.meters.SMTP, Logger: n.log}
 }
 
 // listenerNames are the listeners' names in the configuration. JMAP has the limits of port 465.

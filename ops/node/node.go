@@ -24,6 +24,8 @@ import (
 	"github.com/quorumail/quorumail/ops/health/alert"
 	"github.com/quorumail/quorumail/ops/health/survey"
 	"github.com/quorumail/quorumail/ops/health/weekly"
+	"github.com/quorumail/quorumail/ops/internal/rejections"
+	"github.com/quorumail/quorumail/ops/internal/statistics"
 	"github.com/quorumail/quorumail/ops/mailflow"
 	"github.com/quorumail/quorumail/ops/membership"
 	"github.com/quorumail/quorumail/ops/membership/join"
@@ -112,6 +114,7 @@ type node struct {
 	planner     *dnsplan.Planner
 	rates       *rates.Counters
 	mailflow    *mailflow.Flow
+	rejections  *rejections.Log
 
 	// Created by attachCluster.
 	cluster     *cluster.Node
@@ -126,6 +129,7 @@ type node struct {
 	stateCheck  *statecheck.Checker
 	verifier    *verify.Service
 	tier        *tier.Service
+	statistics  *statistics.History
 	mailChanges adapt.MailChanges
 
 	// Created after the cluster is open.
@@ -301,6 +305,8 @@ func (n *node) startJobs(ctx context.Context, parts *serving.Group) {
 	parts.Start(ctx, "migrations", n.runMigrations)
 	parts.Start(ctx, "drills", n.runDrills)
 	parts.Start(ctx, "weekly report", n.weekly.Run)
+	parts.Start(ctx, "statistics", n.runStatistics)
+	parts.Start(ctx, "SMTP rejections", n.rejections.Run)
 	parts.Start(ctx, "queue", func(ctx context.Context) error {
 		n.secretsKey.Await(ctx)
 		return n.mailflow.RunQueue(ctx)

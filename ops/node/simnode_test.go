@@ -16,6 +16,7 @@ import (
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/internal/statistics"
 	"github.com/quorumail/quorumail/ops/mailflow"
 	"github.com/quorumail/quorumail/ops/membership"
 	"github.com/quorumail/quorumail/ops/membership/join"
@@ -142,6 +143,8 @@ func (p *simProcess) tune(config any) {
 		if p.alive() { // the replica is created after the state has been fetched
 			p.on.joiner = nil
 		}
+	case *statistics.Config:
+		c.Interval = 1000 * time.Hour // calls between nodes would change what a seed does
 	case *membership.TalkConfig:
 		p.gossip = newSimGossip(p)
 		c.Listen, c.Transport = p.on.gossipAddress().String(), p.gossip

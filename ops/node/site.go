@@ -58,7 +58,9 @@ func (n *node) newGateway() *gateway.Gateway {
 		Shared:    n.uploaded.Certificate,
 		Challenge: n.renewal.ChallengeCertificate,
 		StateKey:  n.keys.SessionStateKey,
-		Now:       n.roster.Now})
+		Now:       n.roster.Now,
+
+		OnRejection: func(frontEnd string, r gateway.Rejection) { n.rejections.RecordAt(frontEnd, r.Client, r.Reply) }})
 }
 
 // newCertificate returns the keeper of the certificate that mail clients see. It comes from the

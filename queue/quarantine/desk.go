@@ -28,6 +28,7 @@ type Kept struct {
 	Outgoing                           bool // the user sent it
 	Asked                              bool // the user has asked the postmaster for it
 	MayRelease, MayDelete              bool
+	MayPreview                         bool // the user could get the content anyway, by releasing it or as its author
 
 	user *storepb.Account
 	own  []*storepb.QueueRef // the entries about which the user alone decides
@@ -88,6 +89,7 @@ func (k *Keeper) grant(m *Kept, e *storepb.QueueEntry, s stake) {
 	m.own = append(m.own, &storepb.QueueRef{Message: e.Message, Number: e.Number})
 	m.MayDelete, m.Outgoing = true, s == senderStake
 	m.MayRelease = s == soleStake && k.cfg.RecipientsRelease() && !mayHaveVirus(e.Reason)
+	m.MayPreview = k.cfg.OpenBody != nil && (m.MayRelease || m.Outgoing)
 }
 
 // wholeReasonBytes is the length up to which no reason was cut. A sender could push the word of a virus out of a longer one, by a file's name.

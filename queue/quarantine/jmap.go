@@ -13,10 +13,11 @@ import (
 // Module shows users their quarantine as the JMAP type QuarantinedEmail. It has no state for push, which would cost a walk through the queues for each
 // message that an account gets.
 func (k *Keeper) Module() jmapd.Module {
-	return jmapd.Module{Capability: jmap.Own, Methods: map[string]jmapd.Method{"QuarantinedEmail/get": jmapd.Handle(k.get), "QuarantinedEmail/set": jmapd.Handle(k.set)}}
+	return jmapd.Module{Capability: jmap.Own, Methods: map[string]jmapd.Method{"QuarantinedEmail/get": jmapd.Handle(k.get), "QuarantinedEmail/set": jmapd.Handle(k.set),
+		"QuarantinedEmail/preview": jmapd.Handle(k.preview)}}
 }
 
-var properties = []string{"queueId", "from", "to", "subject", "reason", "receivedAt", "expiresAt", "isOutgoing", "isRequested", "mayRelease", "mayDelete"}
+var properties = []string{"queueId", "from", "to", "subject", "reason", "receivedAt", "expiresAt", "isOutgoing", "isRequested", "mayRelease", "mayDelete", "mayPreview"}
 
 func (m *Kept) id() string { return jmap.FormatID('Q', m.Message) }
 
@@ -24,7 +25,7 @@ func objects(list []*Kept) (all []jmap.Object) {
 	for _, m := range list {
 		all = append(all, jmap.Object{"id": m.id(), "queueId": m.QueueID, "from": m.From, "to": m.To, "subject": m.Subject, "reason": m.Reason,
 			"receivedAt": jmap.UTCDate(m.Since), "expiresAt": jmap.UTCDate(m.Until), "isOutgoing": m.Outgoing, "isRequested": m.Asked,
-			"mayRelease": m.MayRelease, "mayDelete": m.MayDelete})
+			"mayRelease": m.MayRelease, "mayDelete": m.MayDelete, "mayPreview": m.MayPreview})
 	}
 	return all
 }
@@ -42,6 +43,26 @@ func (k *Keeper) get(_ context.Context, c *jmapd.Call, a *jmap.GetArgs) (getResu
 	all := objects(list)
 	res, err := a.Answer(jmap.Digest(all), all, properties)
 	return getResult{res, total}, err
+}
+
+type previewArgs struct {
+	AccountID string `json:"accountId"`
+	ID        string `json:"id"`
+}
+
+func (k *Keeper) preview(ctx context.Context, c *jmapd.Call, a *previewArgs) (*Preview, error) {
+	list, _, err := k.KeptOf(c.View(), c.Account)
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(list, func(m *Kept) bool { return m.id() == a.ID })
+	switch {
+	case i < 0:
+		return nil, &jmap.MethodError{Type: "notFound"}
+	case !list[i].MayPreview:
+		return nil, &jmap.MethodError{Type: "forbidden", Description: "only an administrator can read this message"}
+	}
+	return ReadPreview(ctx, c.View(), k.cfg.OpenBody, list[i].Message, c.Memory())
 }
 
 func (k *Keeper) set(ctx context.Context, c *jmapd.Call, a *jmap.SetArgs) (*jmap.SetResult, error) {

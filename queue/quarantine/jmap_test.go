@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/jmap/jmaptest"
+	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/queue/letter/lettertest"
 	"github.com/quorumail/quorumail/store"
@@ -29,7 +30,7 @@ func newOffice(t *testing.T, recipientsRelease bool) *office {
 	letters := lettertest.New(t).Sender()
 	letters.Store = o
 	postmaster := []state.Recipient{{Account: o.Account("binh@example.org"), Address: "binh@example.org"}}
-	o.an = o.Serve(New(Config{Store: o.Store, Letters: letters, RecipientsRelease: func() bool { return recipientsRelease },
+	o.an = o.Serve(New(Config{Store: o.Store, Letters: letters, OpenBody: o.Store.OpenBody, RecipientsRelease: func() bool { return recipientsRelease },
 		Postmaster: func(context.Context) ([]state.Recipient, error) { return postmaster, nil }}).Module()).Client("an@example.org")
 	o.Do(&storepb.Command{Op: &storepb.Command_PutAlias{PutAlias: &storepb.PutAlias{Create: true,
 		Alias: &storepb.Alias{Address: "all@example.org", Group: true, Targets: []string{"an@example.org", "binh@example.org"}}}}})
@@ -45,7 +46,11 @@ func (o *office) AddMessage(ctx context.Context, msg *storepb.AddMessage, write 
 	if err := write(io.MultiWriter(up, &text)); err != nil {
 		return nil, err
 	}
-	msg.Summary = []byte("x")
+	summary, err := mime.Summarize(strings.NewReader(text.String()))
+	if err != nil {
+		return nil, err
+	}
+	msg.Summary = summary.Marshal()
 	res, err := o.Store.AddMessage(ctx, up, msg)
 	if err == nil && len(msg.Targets) > 0 {
 		o.letters <- text.String()
@@ -82,6 +87,22 @@ func TestUsersDecideOnlyAboutTheirOwn(t *testing.T) {
 	o.an.Call("QuarantinedEmail/set", `{"update": {"Q3": {"mayRelease": true}}}`).Is("notUpdated/Q3/type", `"invalidProperties"`)
 	o.an.Call("QuarantinedEmail/get", `{}`).Is("list/*/id", `["Q3"]`)
 	o.Client("binh@example.org").Call("QuarantinedEmail/get", `{}`).Is("list/*/id", `["Q5", "Q3", "Q2", "Q1"]`)
+}
+
+func TestUsersPreviewOnlyWhatTheyCouldReadAnyway(t *testing.T) {
+	for _, recipientsRelease := range []bool{true, false} {
+		o := newOffice(t, recipientsRelease)
+		o.keep(0, "forged", "an@example.org")
+		o.keep(0, "clamd: virus Evil", "an@example.org")
+		o.keep(0, "forged", "all@example.org")
+		o.keep(o.Account("an@example.org"), "spam", "y@far.test")
+		o.keep(0, "forged", "binh@example.org")
+		o.an.Call("QuarantinedEmail/get", `{}`).Is("list/*/mayPreview", `[true, false, false, $1]`, recipientsRelease)
+		o.an.Call("QuarantinedEmail/preview", `{"id": "Q4"}`).Is("header", `[{"name": "Subject", "value": "x"}]`)
+		o.an.Fails("forbidden", "QuarantinedEmail/preview", `{"id": "Q2"}`)
+		o.an.Fails("forbidden", "QuarantinedEmail/preview", `{"id": "Q3"}`)
+		o.an.Fails("notFound", "QuarantinedEmail/preview", `{"id": "Q5"}`)
+	}
 }
 
 func TestAReasonThatWasCutMayHideAVirus(t *testing.T) {

@@ -24,7 +24,7 @@ type Store interface {
 	View() *state.View
 }
 
-// Config says how a Keeper works. All fields but the last five are required.
+// Config says how a Keeper works. All fields but the last six are required.
 type Config struct {
 	Store Store
 	// Leads tells whether this node leads: only that one works.
@@ -37,6 +37,9 @@ type Config struct {
 
 	// RecipientsRelease tells whether users may release what was kept from them; nil: no.
 	RecipientsRelease func() bool
+
+	// OpenBody reads a message for a preview; nil: users get no previews.
+	OpenBody BodyOpener
 
 	Keep   time.Duration    // how long a message is kept; 0: 30 days
 	Hour   int              // of the day, from which the lists are sent; 0: 7

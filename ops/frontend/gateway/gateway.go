@@ -46,6 +46,8 @@ type Config struct {
 	Shared func() *tls.Certificate
 	// Challenge is the certificate that answers TLS-ALPN-01 for a name now.
 	Challenge func(ctx context.Context, name string) (*tls.Certificate, error)
+	// OnRejection is called for each SMTP client that a front end reports as rejected. It may be nil.
+	OnRejection func(frontEnd string, r Rejection)
 	// StateKey signs the states of sessions. It is the same at all nodes.
 	StateKey func() ([]byte, error)
 	Now      func() time.Time

@@ -30,12 +30,19 @@ func (g *Gateway) hello(key string, raw []byte) (News, error) {
 		g.mu.Unlock()
 		return News{Unknown: true}, nil
 	}
+	rejections := h.Rejections
+	h.Rejections = nil
 	f.hello, f.heard = h, time.Now()
 	if h.Ready {
 		f.served = f.heard
 	}
 	r := f.registration
 	g.mu.Unlock()
+	if report := g.cfg.OnRejection; report != nil {
+		for _, rejection := range rejections[:min(len(rejections), MaxRejections)] {
+			report(r.Name, rejection)
+		}
+	}
 	return g.news(r)
 }
 

@@ -41,6 +41,17 @@ type Hello struct {
 	Unreached []string  `json:"unreached,omitempty"` // ids of store nodes
 	FileUntil time.Time `json:"file_until,omitzero"` // when the certificate of its own files runs out
 	admin.Face
+
+	Rejections []Rejection `json:"rejections,omitempty"` // that no store node has been told of yet
+}
+
+// MaxRejections bounds Hello.Rejections.
+const MaxRejections = 50
+
+// Rejection is an SMTP client that a front end rejected without involving a store node.
+type Rejection struct {
+	Client netip.Addr `json:"client"`
+	Reply  string     `json:"reply"`
 }
 
 // News is what a store node tells a front end.

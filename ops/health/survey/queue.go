@@ -2,6 +2,7 @@ package survey
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -50,6 +51,23 @@ func readQueue(v *state.View, counts *storepb.QueueCounts, now time.Time) (healt
 	})
 	q.Destinations = q.Destinations[:min(len(to), maxDestinations)]
 	return q, err
+}
+
+// LongestWait returns how long the oldest queued message has waited, without mail that is held or
+// scheduled. It reports false if so much mail is held that the answer would take too long.
+func LongestWait(v *state.View, now time.Time) (wait time.Duration, known bool, err error) {
+	left := maxEntries
+	var failed error
+	err = v.QueueEntries(0, 0, func(e *storepb.QueueEntry) bool {
+		if left--; e.Held {
+			return left > 0
+		}
+		var m *storepb.QueueMessage
+		m, failed = v.QueueMessage(e.Message)
+		wait = max(wait, now.Sub(time.UnixMilli(max(e.SinceUnixMs, m.GetReleaseUnixMs()))))
+		return failed == nil && m.ReleaseUnixMs != 0 && left > 0 // only behind scheduled mail can a longer wait follow
+	})
+	return wait, left > 0, errors.Join(err, failed)
 }
 
 // delayed leaves out what waits on purpose: what is held, and what its sender has scheduled.

@@ -162,6 +162,7 @@ func (s *intake) checked(m *incoming) *CheckedMessage {
 func (s *intake) obey(m *incoming, v Verdict) error {
 	s.srv.cfg.Metrics.Judged.WithLabelValues(s.srv.cfg.Mode.String(), v.Action.word()).Inc()
 	m.checks, m.junkFor = v.said(), v.JunkFor
+	m.t.checks = m.checks
 	if m.checks != "" {
 		s.log.Info("message filtered", "msg", m.t.queueID, "verdict", v.withReasons(v.Action.word()))
 	}

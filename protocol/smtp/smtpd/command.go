@@ -55,7 +55,9 @@ func (w *wire) readCommand(s *side) error {
 	if w.idle() {
 		w.activity.MarkIdle()
 	}
+	w.attempt = attempt{}
 	if goodbye := w.over(); goodbye != "" {
+		w.beginGoodbye()
 		w.say(goodbye)
 		return io.EOF
 	}
@@ -65,6 +67,7 @@ func (w *wire) readCommand(s *side) error {
 	w.between()
 	line, err := w.nextLine()
 	if err != nil {
+		w.beginGoodbye()
 		return w.lineError(err)
 	}
 	if w.awaitsResponse() {
@@ -85,6 +88,9 @@ func (w *wire) readCommand(s *side) error {
 func (w *wire) command(s *side, line []byte, verb, arg string) error {
 	if verb != "RCPT" { // of those there may be many, and others count them
 		w.commands++
+	}
+	if stage := stageOfVerb[verb]; stage != "" {
+		w.beginAttempt(stage, arg)
 	}
 	switch verb {
 	case "EHLO", "HELO", "LHLO":

@@ -199,6 +199,9 @@ type Config struct {
 	// Traps enables spam traps on MX; nil: there are none.
 	Traps Traps
 
+	// OnRejection is called for each reply that rejects or defers mail. It must not block. It may be nil.
+	OnRejection func(Rejection)
+
 	// Checks judge each message; nil: none are made.
 	Checks Checks
 	// Rules are the recipients' own; nil: they run from the queue.

@@ -60,7 +60,6 @@ func (s *intake) note(t *transaction, p *placement, err error) {
 	switch {
 	case t == nil:
 	case err != nil:
-		// A rejected message has no trace, so only this line can be searched for its addresses.
 		var to []string
 		for _, r := range t.recipients[:min(len(t.recipients), maxLoggedRecipients)] {
 			to = append(to, r.address.String())
@@ -87,16 +86,16 @@ func (s *session) receive(t *transaction) (*placement, error) {
 	}
 	body.finish(s.counts.MessageBytes)
 	if c, ok := body.(*chunks); ok && !c.last && err != nil && !errors.Is(err, errBody) && s.srv.cfg.Mode == LMTP {
-		s.refuseChunk(replyTo(err))
+		s.refuseChunk(err)
 	}
 	return placed, err
 }
 
 // refuseChunk answers a chunk that is not the last, by which the message is refused already: it has one reply, where the library would give one for
 // each recipient (RFC 2033 §4.2 has those for the end of a message).
-func (s *session) refuseChunk(a *gosmtp.SMTPError) {
+func (s *session) refuseChunk(err error) {
 	s.w.mute(true)
-	s.w.say(fmt.Sprintf("%d %d.%d.%d %s", a.Code, a.EnhancedCode[0], a.EnhancedCode[1], a.EnhancedCode[2], a.Message))
+	s.w.say(replyLine(err))
 }
 
 // accept stores the message that body holds for every recipient, in one command.

@@ -64,12 +64,13 @@ func Reply(err error) *gosmtp.SMTPError { return replyTo(err) }
 func (s *Server) Counts() Counts { return s.cfg.counts() }
 
 // Submit takes a message through the steps of an SMTP submission, for all of its recipients or for none. Nil: it is durable.
-func (s *Server) Submit(ctx context.Context, r *Request) *Refusal {
+func (s *Server) Submit(ctx context.Context, r *Request) (refusal *Refusal) {
 	t := newTransaction(smtp.NewQueueID(s.cfg.Now()), &r.Options)
 	t.direct, t.utf8 = r, true // whether it needs SMTPUTF8 is found out from the message
 	log := s.cfg.Logger.With("pkg", "smtpd", "mode", s.cfg.Mode.String())
 	in := &intake{srv: s, peer: &peer{base: ctx, log: log, remote: r.Remote, tls: r.TLS, counts: s.cfg.counts()},
 		helo: literal(r.Remote), who: r.User, authed: true}
+	defer func() { in.reportRefusal(r, refusal) }()
 	if err := in.sender(t, r.From); err != nil {
 		return &Refusal{Sender: err}
 	}

@@ -20,6 +20,8 @@
 // A client that did not hear the 250 sends the message again. The command carries a digest of what it sent, by which the store recognises that and
 // answers with the queue id of the first time.
 //
+// Every reply that rejects or defers mail is reported to Config.OnRejection, for the message trace (rejection.go).
+//
 // Server.Submit takes a message that came by JMAP through the same steps, which are those of an intake, without wire and library.
 //
 // A login holds until it is revoked: when the account's password changes, or the account is suspended or removed, EndSessions says 421 before

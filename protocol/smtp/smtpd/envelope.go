@@ -31,6 +31,8 @@ type transaction struct {
 	direct *Request        // what came without SMTP; else nil
 	probe  store.AccountID // that receives it, if it is a drill's probe; else 0
 	traps  int             // recipients that are spam traps; they are not in recipients
+
+	messageID, checks string // as in incoming, for a Rejection
 }
 
 func newTransaction(queueID string, opts *gosmtp.MailOptions) *transaction {

@@ -80,7 +80,7 @@ func (s *intake) open(t *transaction, body io.Reader, r *bufio.Reader) (*incomin
 		return nil, err
 	}
 	m.clientID = firstOf(m.head.values("message-id"))
-	m.messageID = m.clientID
+	m.messageID, t.messageID = m.clientID, m.clientID
 	if cfg.Mode.submits() {
 		if err := s.submit(m); err != nil {
 			return nil, err

@@ -129,8 +129,11 @@ func (s *Server) forget(w *wire) {
 func (s *Server) refuse(w *wire, reason string) {
 	s.cfg.Metrics.Refused.WithLabelValues(s.cfg.Mode.String(), reason).Inc()
 	w.log.Info("connection refused", "remote", w.remote, "reason", reason)
+	busy := "421 4.7.0 " + s.cfg.Hostname + " Too many connections, try again later"
 	if !s.implicitTLS(w.conn) || w.carried.TLS() != nil {
-		w.say("421 4.7.0 " + s.cfg.Hostname + " Too many connections, try again later")
+		w.say(busy)
+	} else {
+		w.observe(busy)
 	}
 	_ = w.close()
 }

@@ -57,6 +57,7 @@ type wire struct {
 	path    smtp.Address // of the last MAIL or RCPT, as the client wrote it
 	binary  bool         // the last MAIL said BODY=BINARYMIME
 	endBody bool         // the library is owed the end of a body that it did not see
+	attempt attempt      // the command that is being answered
 	current *side
 	linger  bool // this side ends the connection
 
@@ -91,7 +92,7 @@ type wire struct {
 
 func newWire(srv *Server, base context.Context, conn net.Conn) *wire {
 	w := &wire{peer: peer{base: base, counts: srv.cfg.counts()}, srv: srv, conn: conn, carried: carry.Of(conn), since: time.Now(), id: smtp.NewQueueID(time.Now())}
-	w.remote = addrOf(conn.RemoteAddr())
+	w.remote, w.attempt.stage = addrOf(conn.RemoteAddr()), StageConnect
 	w.log = srv.cfg.Logger.With("pkg", "smtpd", "conn", w.id, "mode", srv.cfg.Mode.String())
 	w.br = bufio.NewReaderSize(netReader{w}, 32<<10)
 	w.bw = bufio.NewWriterSize(netWriter{w}, 4<<10)
@@ -187,6 +188,7 @@ const sayNoMore = "452 4.5.3 "
 
 // count keeps the number of refusals. The caller holds wmu.
 func (w *wire) count(line string) {
+	w.observe(line)
 	if len(line) > 3 && (line[0] == '4' || line[0] == '5') && line[3] == ' ' && !strings.HasPrefix(line, sayNoMore) {
 		w.errors++
 	}

@@ -84,10 +84,16 @@ func releaseHeldMail(p *page) {
 	p.goTo("trace")
 	p.fill("Message-ID", p.address)
 	p.keys("\r")
+	p.click("tr", p.say("Delivered", "Đã giao"))
 	p.see(".story", p.say("Received from hoa@elsewhere.test", "Đã nhận thư từ hoa@elsewhere.test"))
 	p.see(".story", p.say("Delivered to the Inbox of ", "Đã giao vào Hộp thư đến của ")+p.address)
+	p.press("Close", "Đóng")
+	p.choose(p.say("Outcome", "Kết quả"), "deleted")
+	p.wait("document.querySelectorAll('tbody tr').length === 1")
+	p.click("tbody tr", "")
 	p.see(".story", p.say("Deleted before delivery to", "Thư đã bị xóa trước khi giao cho"))
 	p.inspect("trace")
+	p.press("Close", "Đóng")
 }
 
 func addAndRemoveRoute(p *page) {

@@ -147,6 +147,7 @@ export interface Methods {
   'policy.try': { request: RuleTrialInput; response: RuleVerdict };
   'profile': { request: ProfileRequest; response: Profile };
   'promote': { request: OfflinePromotionRequest; response: OfflinePromotionReport };
+  'quarantine.preview': { request: QueueShowRequest; response: QuarantinePreview | null };
   'queue.act': { request: QueueActRequest; response: QueueActed };
   'queue.count': { request: QueueCountRequest; response: QueueCount };
   'queue.list': { request: QueueListRequest; response: QueueList };
@@ -189,6 +190,7 @@ export interface Methods {
   'spent': { request: EmptyInput; response: BenchSpent };
   'state-hash': { request: EmptyInput; response: StateHash };
   'state-hash.all': { request: StateHashesRequest; response: StateHashes };
+  'statistics': { request: StatisticsRequest; response: Statistics };
   'status': { request: EmptyInput; response: Status };
   'tier.adopt': { request: EmptyInput; response: Tier };
   'tier.off': { request: EmptyInput; response: Tier };
@@ -201,6 +203,7 @@ export interface Methods {
   'token.list': { request: EmptyInput; response: Token[] | null };
   'token.revoke': { request: RevokeRequest; response: Token };
   'trace': { request: TraceRequest; response: Trace[] | null };
+  'trace.search': { request: TraceSearchRequest; response: TracePage };
   'undelete.list': { request: EmptyInput; response: KeptAccounts };
   'undelete.purge': { request: UndeleteRequest; response: UndeletePlan };
   'undelete.purge.preview': { request: UndeleteRequest; response: UndeletePlan };
@@ -1064,6 +1067,16 @@ export type MailSpace = {
   trash_and_junk_bytes: number;
   unreferenced_bytes: number;
   uploads_bytes: number;
+};
+
+export type MailVolume = {
+  blocked: number;
+  bounced: number;
+  junk: number;
+  quarantined: number;
+  received: number;
+  rejected: number;
+  sent: number;
 };
 
 export type Member = {
@@ -1946,6 +1959,26 @@ export type StateHashesRequest = {
   wait_ms?: number;
 };
 
+export type Statistics = {
+  outdated?: string[];
+  points: StatisticsPoint[] | null;
+  unreachable?: string[];
+};
+
+export type StatisticsPoint = {
+  delivery_seconds?: number;
+  disk_percent?: Record<string, number>;
+  mail?: MailVolume;
+  queue_age_seconds?: number;
+  time: string;
+  write_seconds?: number;
+};
+
+export type StatisticsRequest = {
+  range?: string;
+  time_zone?: string;
+};
+
 export type Status = {
   applied: number;
   certificate_until?: string;
@@ -2078,6 +2111,18 @@ export type Trace = {
   queue_id: string;
 };
 
+export type TraceCursor = {
+  day?: number;
+  queue_id?: string;
+  rejection?: string;
+};
+
+export type TraceCursorInput = {
+  day?: number;
+  queue_id?: string;
+  rejection?: string;
+};
+
 export type TraceEvent = {
   account?: string;
   address?: string;
@@ -2095,13 +2140,32 @@ export type TraceEvent = {
   peer?: string;
   placed?: TracePlace[];
   queued?: string[];
+  reason?: string;
   recipients?: string[];
   related?: string;
   sender?: string;
+  stage?: string;
   text?: string;
   text_message?: I18nMessage;
   time: string;
   tls?: string;
+};
+
+export type TraceFilterInput = {
+  exact?: boolean;
+  outcomes?: string[];
+  recipient?: string;
+  sender?: string;
+  since?: string;
+  text?: string;
+  until?: string;
+};
+
+export type TracePage = {
+  next?: TraceCursor;
+  outdated?: string[];
+  rows: TraceRow[] | null;
+  unreachable?: string[];
 };
 
 export type TracePlace = {
@@ -2116,6 +2180,32 @@ export type TraceRequest = {
   last?: number;
   limit?: number;
   what?: string;
+};
+
+export type TraceRow = {
+  account?: string;
+  checks?: string;
+  checks_message?: I18nMessage;
+  client?: string;
+  helo?: string;
+  id: string;
+  message_id?: string;
+  node: string;
+  omitted?: number;
+  outcomes: string[] | null;
+  queue_id?: string;
+  reason?: string;
+  recipients?: string[];
+  reply?: string;
+  sender?: string;
+  stage?: string;
+  time: string;
+};
+
+export type TraceSearchRequest = {
+  filter?: TraceFilterInput;
+  from?: TraceCursorInput;
+  limit?: number;
 };
 
 export type TransferKey = {
@@ -2598,6 +2688,29 @@ export type OfflinePromotionReport = {
 export type OfflinePromotionRequest = {
   confirm?: boolean;
   force?: boolean;
+};
+
+export type QuarantinePreview = {
+  attachments: QuarantinePreviewFile[] | null;
+  body: QuarantinePreviewText[] | null;
+  header: QuarantinePreviewField[] | null;
+  truncated: boolean;
+};
+
+export type QuarantinePreviewField = {
+  name: string;
+  value: string;
+};
+
+export type QuarantinePreviewFile = {
+  name: string;
+  size: number;
+  type: string;
+};
+
+export type QuarantinePreviewText = {
+  type: string;
+  value: string;
 };
 
 export type ReportsSource = {

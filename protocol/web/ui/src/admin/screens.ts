@@ -20,6 +20,7 @@ import { settingsScreen } from './settings/Settings';
 import { sharedScreen } from './shared/Shared';
 import { t } from './shell/words';
 import { spamScreen } from './spam/Spam';
+import { statisticsScreen } from './statistics/Statistics';
 import { tierScreen } from './tier/Tier';
 import { traceScreen } from './trace/Traces';
 import { undelete } from './undelete/Undelete';
@@ -27,7 +28,7 @@ import { zonesScreen } from './zones/Zones';
 
 /** The navigation. The first screen that an administrator may see is where they begin. */
 export const sections: { title?: () => string; collapsed?: boolean; screens: AdminScreen[] }[] = [
-  { screens: [overview(() => screens)] },
+  { screens: [overview(() => screens), statisticsScreen] },
   {
     title: () => t.people,
     screens: [

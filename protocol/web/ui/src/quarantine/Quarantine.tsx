@@ -1,4 +1,4 @@
-// Mail that checks have kept back. Nothing of its body reaches the browser.
+// Mail that checks have kept back. The server decides which messages the user may preview.
 import './quarantine.css';
 import { longDate, shortDate } from '../core/format';
 import { call, JmapError, set } from '../core/jmap';
@@ -6,6 +6,8 @@ import type { Screen } from '../core/parts';
 import { common, words } from '../core/words';
 import { Button, confirm, fail, Icon, Pending, toast, useLoad } from '../kit';
 import { useKeptFocus } from '../kit/keptFocus';
+import { showPreview } from './Preview';
+import { t as preview } from './previewWords';
 
 const t = words('quarantine', {
   quarantine: 'Quarantine',
@@ -36,7 +38,7 @@ const t = words('quarantine', {
 export const quarantineScreen: Screen = { id: 'quarantine', icon: 'shield', title: () => t.quarantine, View: Quarantine };
 
 type Kept = Record<'id' | 'queueId' | 'from' | 'to' | 'subject' | 'reason' | 'receivedAt' | 'expiresAt', string> &
-  Record<'isOutgoing' | 'isRequested' | 'mayRelease' | 'mayDelete', boolean>;
+  Record<'isOutgoing' | 'isRequested' | 'mayRelease' | 'mayDelete' | 'mayPreview', boolean>;
 
 function Quarantine() {
   const loaded = useLoad(() => call<{ list: Kept[]; total: number }>('QuarantinedEmail/get'));
@@ -78,6 +80,7 @@ function Card({ kept, reload }: { kept: Kept; reload: () => void }) {
       <h2>{title} {kept.isOutgoing && <span class="badge">{t.outgoing}</span>}</h2>
       <dl>{facts.map(([name, value]) => <div key={name}><dt class="muted">{name}</dt><dd>{value}</dd></div>)}</dl>
       <div class="row wrap">
+        {kept.mayPreview && <Button icon="read" onClick={() => showPreview(() => call('QuarantinedEmail/preview', { id: kept.id }))}>{preview.open}</Button>}
         {kept.mayRelease && <Button icon="inbox" onClick={release}>{t.release}</Button>}
         {!kept.mayRelease && (kept.isRequested ? <p class="notice">{t.asked}</p> : <Button icon="person" onClick={request}>{t.ask}</Button>)}
         {kept.mayDelete && <Button icon="trash" onClick={remove}>{common.delete}</Button>}

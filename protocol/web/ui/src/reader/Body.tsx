@@ -11,14 +11,11 @@ import { darken } from './dark';
 import { documentOf } from './document';
 import { fitWidth } from './fit';
 import { hasRemoteImages, showImages } from './images';
+import { emptyDocument } from './sanitize';
 import { t } from './words';
 
 /** Never allow-scripts: together with allow-same-origin it would hand the account to the mail. */
 const sandbox = 'allow-same-origin allow-popups allow-popups-to-escape-sandbox';
-
-/** The frame inherits the page's policy, and adds a stricter one, which stays when the mail takes the place of this document's elements. */
-export const emptyDocument = '<!doctype html><meta http-equiv="x-dns-prefetch-control" content="off">'
-  + `<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; img-src data: blob:">`;
 
 const maxHeight = 200_000;
 

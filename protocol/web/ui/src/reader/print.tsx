@@ -4,7 +4,7 @@ import { loadEmail } from '../core/jmap';
 import type { Email } from '../core/types';
 import { common } from '../core/words';
 import { fileName, filesOf } from './Attachments';
-import { emptyDocument } from './Body';
+import { emptyDocument } from './sanitize';
 import { documentOf } from './document';
 import { fitPaper } from './fit';
 import { Header } from './Header';

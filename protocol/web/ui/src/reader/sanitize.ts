@@ -11,6 +11,10 @@ const fetchable = /^(https?:\/\/|cid:)/i;
 // A backslash can spell any of the others where the browser has not parsed the value yet, as in a variable.
 const loadsSomething = /url\(|image(-set)?\(|src\(|\\/i;
 
+/** The frame inherits the page's policy, and adds a stricter one, which stays when the mail takes the place of this document's elements. */
+export const emptyDocument = '<!doctype html><meta http-equiv="x-dns-prefetch-control" content="off">'
+  + `<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; img-src data: blob:">`;
+
 /** For the frame in which mail is read: an html element with head and body, and the mail's style sheets. */
 export function sanitizeForFrame(html: string): HTMLElement {
   const root = DOMPurify.sanitize(html, {

@@ -78,6 +78,7 @@ export const deeds: Record<string, string> = words('admin.audit.methods', {
   'alert.webhook': 'Set alert webhook',
   'backup.record': 'Record backup',
   'dkim.remove': 'Remove DKIM keys',
+  'quarantine.preview': 'Preview quarantined message',
   'queue.act': 'Manage queued messages',
   'policy.add': 'Add rule',
   'policy.set': 'Edit rule',

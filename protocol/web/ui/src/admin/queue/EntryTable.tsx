@@ -2,7 +2,7 @@ import { href, route } from '../../core/router';
 import { common } from '../../core/words';
 import type { QueueEntry } from '../api.gen';
 import { Badge, labelFor, Noted, read, Table, terms, translate, useLoad, when } from '../kit';
-import { entryActions } from './actions';
+import { entryActions, previewAction } from './actions';
 import { states, t } from './words';
 
 function holder({ held_by: who }: QueueEntry) {
@@ -27,7 +27,7 @@ function Subject({ id }: { id: string }) {
 
 /** What is in quarantine is judged by its subject; other people's subjects are not shown without need. */
 export const EntryTable = ({ entries, empty }: { entries: QueueEntry[]; empty: string }) => (
-  <Table rows={entries} id={e => `${e.recipient} (${e.message}.${e.number})`} empty={empty} actions={entryActions} columns={[
+  <Table rows={entries} id={e => `${e.recipient} (${e.message}.${e.number})`} empty={empty} actions={e => [previewAction(e), ...entryActions(e)]} columns={[
     [t.message, e => <Noted note={when(e.since)}><a href={href(route.value[0], e.queue_id)}>{e.quarantined ? <Subject id={e.queue_id} /> : e.queue_id}</a></Noted>],
     [t.sender, e => e.sender || t.noSender],
     [t.recipient, e => e.recipient],

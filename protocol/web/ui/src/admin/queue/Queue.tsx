@@ -1,7 +1,9 @@
 // The queue, and the quarantine, which is a part of it.
 import { number, size } from '../../core/format';
-import { Facts, Section, Show, Table, terms, translate, useRead, when, type AdminScreen } from '../kit';
+import { Button, Facts, Section, Show, Table, terms, translate, useRead, when, type AdminScreen } from '../kit';
 import { Story } from '../trace/Story';
+import type { QueueEntry } from '../api.gen';
+import { previewAction } from './actions';
 import { EntryTable } from './EntryTable';
 import { Listing } from './Listing';
 import { t } from './words';
@@ -23,6 +25,11 @@ function Queue() {
   );
 }
 
+function PreviewButton({ entries }: { entries: QueueEntry[] }) {
+  const action = entries.map(previewAction).find(Boolean);
+  return action ? <Button icon="read" onClick={action.run}>{action.label}</Button> : null;
+}
+
 const Message = ({ id }: { id: string }) => (
   <Show of={useRead('queue.show', { id }, 5)}>{({ messages, trace }) => (
     <>
@@ -30,6 +37,7 @@ const Message = ({ id }: { id: string }) => (
       {messages?.map(m => (
         <div class="section stack">
           <Facts of={[[t.subject, m.subject], [t.from, m.from], [t.account, m.account], [t.size, size(m.bytes)]]} />
+          <PreviewButton entries={m.entries ?? []} />
           <EntryTable entries={m.entries ?? []} empty={t.left} />
         </div>
       ))}

@@ -1,6 +1,8 @@
 import { number } from '../../core/format';
+import { showPreview } from '../../quarantine/Preview';
+import { t as preview } from '../../quarantine/previewWords';
 import type { QueueEntry, QueueFilterInput } from '../api.gen';
-import { askForm, changeQuietly, may, refresh, terms, TextField, toast, type MenuItem } from '../kit';
+import { askForm, changeQuietly, may, read, refresh, terms, TextField, toast, type MenuItem } from '../kit';
 import { count, pieces } from './entries';
 import { actionNames, consequences, t } from './words';
 
@@ -43,6 +45,10 @@ export function actionsOn(filter: QueueFilterInput, fitting: Action[] = ['retry'
   const actions: Action[] = filter.quarantined ? ['release', 'delete'] : fitting;
   return actions.map(action => ({ label: actionNames[action], danger: action === 'delete', run: () => offer(action, filter) }));
 }
+
+/** Reading a message is audited, so it takes a click. */
+export const previewAction = (e: QueueEntry) =>
+  !!e.quarantined && may('quarantine.preview') && { label: preview.open, run: () => showPreview(() => read('quarantine.preview', { id: e.queue_id })) };
 
 export const entryActions = (e: QueueEntry) =>
   actionsOn({ ids: [e.queue_id], recipient: e.recipient, quarantined: e.quarantined }, e.held ? ['release', 'bounce', 'delete'] : ['retry', 'hold', 'bounce', 'delete']);

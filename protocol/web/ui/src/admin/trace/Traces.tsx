@@ -1,48 +1,89 @@
+// The message trace: accepted mail and mail that was rejected during SMTP, in one table.
 import { useEffect, useState } from 'preact/hooks';
-import { go, href, route } from '../../core/router';
-import { Button, orNone, refresh, SearchField, Show, terms, useRead, type AdminScreen } from '../kit';
-import { t as queue } from '../queue/words';
-import { Story } from './Story';
-import { t } from './words';
+import { go, route } from '../../core/router';
+import {
+  type AdminScreen,
+  type Binder,
+  Button,
+  refresh,
+  SearchField,
+  Select,
+  TextField,
+  terms,
+  useFields,
+  useSettled,
+  verbatim,
+} from '../kit';
+import { TraceTable } from './TraceTable';
+import { outcomes, t } from './tableWords';
+import { t as story } from './words';
 
-const maxTraces = 1000;
+const blank = { outcome: '', hours: '', sender: '', recipient: '', since: '', until: '' };
+
+const moment = (local: string) =>
+  local && !Number.isNaN(Date.parse(local)) ? new Date(local).toISOString() : undefined;
 
 function Traces() {
-  const what = route.value[1] ?? '';
-  const [typed, setTyped] = useState(what);
-  useEffect(() => setTyped(what), [what]);
+  const text = route.value[1] ?? '';
+  const [typed, setTyped] = useState(text);
+  const [values, field] = useFields(blank);
+  const { outcome, hours, sender, recipient, since, until } = useSettled(values);
+  useEffect(() => setTyped(text), [text]);
   function search(event: Event) {
     event.preventDefault();
     go('trace', typed.trim());
     refresh();
   }
+  const range = hours === 'custom' ? { since: moment(since), until: moment(until) } : {};
+  const filter = { text, sender, recipient, outcomes: outcome ? outcome.split(' ') : [], ...range };
   return (
     <>
-      <form class="row tools" role="search" onSubmit={search}>
-        <SearchField label={t.what} value={typed} onValue={setTyped} />
-        <Button type="submit" kind="primary">{terms.search}</Button>
+      <form class="row tools" onSubmit={search}>
+        <SearchField label={t.search} value={typed} onValue={setTyped} />
+        <Button type="submit" kind="primary">
+          {terms.search}
+        </Button>
       </form>
-      {what ? <Found key={what} what={what} /> : <p class="muted">{t.hint}</p>}
+      <Filters field={field} custom={values.hours === 'custom'} />
+      <TraceTable key={JSON.stringify([filter, hours])} filter={filter} lastHours={Number(hours)} />
     </>
   );
 }
 
-function Found({ what }: { what: string }) {
-  const [limit, setLimit] = useState(20);
-  return (
-    <Show of={orNone(useRead('trace', { what, limit }))}>{traces => (
+const Filters = ({ field, custom }: { field: Binder<typeof blank>; custom: boolean }) => (
+  <div class="trace-filters">
+    <TextField label={t.sender} {...verbatim} {...field('sender')} />
+    <TextField label={t.recipient} {...verbatim} {...field('recipient')} />
+    <Select
+      label={t.outcome}
+      options={[['', terms.all], ['rejected deferred', t.notAccepted], ...Object.entries(outcomes)]}
+      {...field('outcome')}
+    />
+    <Select
+      label={terms.time}
+      options={[
+        ['', t.anyTime],
+        ['1', t.lastHour],
+        ['24', t.lastDay],
+        ['168', t.lastWeek],
+        ['custom', t.custom],
+      ]}
+      {...field('hours')}
+    />
+    {custom && (
       <>
-        {!traces.length && <p class="notice" role="status">{t.unknown}</p>}
-        {traces.toReversed().map(trace => (
-          <section key={trace.queue_id} class="card stack">
-            <h2>{queue.message} <a href={href('queue', trace.queue_id)}>{trace.queue_id}</a></h2>
-            <Story trace={trace} />
-          </section>
-        ))}
-        {traces.length >= limit && limit < maxTraces && <Button onClick={() => setLimit(Math.min(maxTraces, limit * 3))}>{t.older}</Button>}
+        <TextField label={t.since} type="datetime-local" {...field('since')} />
+        <TextField label={t.until} type="datetime-local" {...field('until')} />
       </>
-    )}</Show>
-  );
-}
+    )}
+  </div>
+);
 
-export const traceScreen: AdminScreen = { id: 'trace', key: 't', icon: 'search', title: () => t.trace, View: Traces, forDomains: true };
+export const traceScreen: AdminScreen = {
+  id: 'trace',
+  key: 't',
+  icon: 'search',
+  title: () => story.trace,
+  View: Traces,
+  forDomains: true,
+};

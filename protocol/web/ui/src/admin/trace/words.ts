@@ -2,10 +2,6 @@ import { words } from '../../core/words';
 
 export const t = words('admin.trace', {
   trace: 'Message trace',
-  what: 'Email address, queue ID or Message-ID',
-  hint: 'Enter an email address to find the messages that it sent and received.',
-  unknown: 'No messages found. Messages rejected during SMTP are not traced, and old traces expire.',
-  older: 'Show older messages',
   earlier: 'Earlier events not shown:',
   system: 'the mail system',
   somebody: 'the recipients',
