@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/serviceworker"
 	"github.com/chromedp/chromedp"
@@ -84,10 +85,6 @@ func TestInstallableAppWithNotifications(t *testing.T) {
 		push := func(message string) {
 			p.cdp("ServiceWorker.deliverPushMessage", object{"origin": p.cluster.url, "registrationId": registration(), "data": message})
 		}
-		subscriptions := func(n int) {
-			p.wait(fmt.Sprintf(`fetch('/jmap/api', {method: 'POST', headers: {'Content-Type': 'application/json'}, body: %s}).then(r => r.json()).then(r => r.methodResponses[0][1].list.length === %d)`,
-				js(js(object{"using": p.using, "methodCalls": [][3]any{{"PushSubscription/get", object{}, "0"}}})), n))
-		}
 		old := p.put("inbox", "From: an@elsewhere.test\nSubject: Old\nDate: Mon, 1 Jan 2024 10:00:00 +0000\nReceived: by x; Mon, 1 Jan 2024 10:00:00 +0000\n\nold")
 
 		p.open("settings/notifications")
@@ -103,6 +100,8 @@ func TestInstallableAppWithNotifications(t *testing.T) {
 		p.inspect("on")
 
 		p.visit("/version") // webmail is closed
+		id := p.subscription()["id"].(string)
+		p.callInSession("PushSubscription/set", object{"update": object{id: object{"expires": inDays(2)}}})
 		p.put("junk", "From: spam@elsewhere.test\nSubject: Junk\n\nx")
 		p.call("Email/set", object{"update": object{old: object{"keywords/$flagged": true}}})
 		p.put("inbox", "From: =?utf-8?q?=3Cimg_src=3Dx=3E=E2=80=AE_An?= <an@elsewhere.test>\nSubject: =?utf-8?q?=3Cb=3EB=C3=A1o=0D=0A_gi=C3=A1=E2=80=AE=3C/b=3E?=\n\nGiá tháng này")
@@ -110,6 +109,7 @@ func TestInstallableAppWithNotifications(t *testing.T) {
 		push(message)
 		const hostile = "<img src=x> An|<b>Báo giá</b>"
 		p.seeNotifications(hostile)
+		eventually(p.t, "the renewal", func() bool { return p.subscription()["expires"].(string) > inDays(29) })
 		push(message) // as a new leader may repeat it
 		p.put("inbox", "From: binh@elsewhere.test\n\nx")
 		push(service.next(p.t))
@@ -126,7 +126,6 @@ func TestInstallableAppWithNotifications(t *testing.T) {
 		p.see(".login", "")
 		p.logInAgain()
 		push(service.next(p.t)) // the verification of the new session's subscription
-		subscriptions(1)
 		p.goTo("settings/notifications")
 		p.see("[role=status]", p.say("Notifications are on", "Thông báo đang bật"))
 		p.leaveByMenu()
@@ -134,6 +133,21 @@ func TestInstallableAppWithNotifications(t *testing.T) {
 		p.wait("indexedDB.databases().then(all => !all.some(d => d.name === 'notifications'))")
 	})
 }
+
+// callInSession calls a JMAP method with the page's cookie. Other logins cannot see its subscriptions.
+func (p *page) callInSession(method string, args object) object {
+	p.t.Helper()
+	request := js(object{"using": p.using, "methodCalls": [][3]any{{method, args, "0"}}})
+	return p.eval(`fetch('/jmap/api', {method: 'POST', headers: {'Content-Type': 'application/json'}, body: ` + js(request) +
+		`}).then(r => r.json()).then(r => r.methodResponses[0][1])`).(object)
+}
+
+func (p *page) subscription() object {
+	p.t.Helper()
+	return p.callInSession("PushSubscription/get", object{})["list"].([]any)[0].(object)
+}
+
+func inDays(days int) string { return time.Now().AddDate(0, 0, days).UTC().Format(time.RFC3339) }
 
 // watchServiceWorker returns a function that waits for the id of the service worker's registration.
 func (p *page) watchServiceWorker() func() string {

@@ -136,5 +136,6 @@ func TestForgotPassword(t *testing.T) {
 
 		p.eval("location.hash = " + js(link[1:]))
 		p.see(".login .error", p.say("already been used", "đã được dùng"))
+		p.prints("recovery address", "account", "secure", p.address)
 	})
 }

@@ -20,18 +20,21 @@ export type Outcome = 'on' | 'waiting' | 'revoked';
 /** The push service did not accept the server's first message. */
 export class Unreachable extends Error {}
 
+/** Extends the subscriptions of this session that are due, and returns all of them. */
+export async function renew(call: Call) {
+  const { list } = await call<{ list: Subscription[] }>('PushSubscription/get');
+  for (const { id } of list.filter(s => Date.parse(s.expires) - Date.now() < renewalMs)) {
+    await call('PushSubscription/set', { update: { [id]: { expires: null } } });
+  }
+  return list;
+}
+
 /** Creates or renews the subscription. It can be repeated at any time. */
 export async function keepSubscribed(call: Call, manager: PushManager, device: Device): Promise<Outcome> {
   const { endpoint, keys } = (await browserSubscription(manager, device.serverKey)).toJSON();
   const clientId = await clientIdOf(endpoint ?? '');
-  const { list } = await call<{ list: Subscription[] }>('PushSubscription/get');
-  const current = list.find(s => s.deviceClientId === clientId && s.verificationCode);
-  if (current) {
-    if (Date.parse(current.expires) - Date.now() < renewalMs) {
-      await call('PushSubscription/set', { update: { [current.id]: { expires: null } } });
-    }
-    return 'on';
-  }
+  const list = await renew(call);
+  if (list.some(s => s.deviceClientId === clientId && s.verificationCode)) return 'on';
   // A subscription ends with its session. One that is gone while the session lasts was removed under Security.
   const { thisSession: session } = await call<{ thisSession: string }>('Security/get');
   if (!list.length && device.registered?.clientId === clientId && device.registered.session === session) {

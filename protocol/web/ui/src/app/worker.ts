@@ -2,7 +2,7 @@
 // serve a page of an old version (ADR 0148).
 import { type Device, loadDevice, updateDevice } from './device';
 import { type Arrival, checkInbox } from './inbox';
-import { type Call, keepSubscribed } from './subscription';
+import { type Call, keepSubscribed, renew } from './subscription';
 
 // The project is checked with the types of a page, which lack those of a service worker.
 interface WorkerEvent {
@@ -123,11 +123,10 @@ async function onPush(message?: PushMessage) {
     await show(device.labels.newMail, { body: error instanceof LoggedOut ? device.labels.logIn : '', tag: 'status' });
     return error instanceof LoggedOut && unsubscribe();
   }
-  return renew();
+  return renew(caller(device)); // the page may stay closed for longer than a subscription lasts
 }
 
-/** The page may stay closed for longer than a subscription lasts. */
-async function renew() {
+async function resubscribe() {
   const device = await loadDevice();
   if (device) await keepSubscribed(caller(device), self.registration.pushManager, device);
 }
@@ -155,7 +154,7 @@ function inTurn(event: WorkerEvent, work: () => Promise<unknown>) {
 
 self.addEventListener('install', event => event.waitUntil(self.skipWaiting()));
 self.addEventListener('push', event => inTurn(event, () => onPush(event.data?.json())));
-self.addEventListener('pushsubscriptionchange', event => inTurn(event, renew));
+self.addEventListener('pushsubscriptionchange', event => event.waitUntil(resubscribe().catch(console.warn)));
 self.addEventListener('notificationclick', event =>
   event.waitUntil(openMessage(event.notification).catch(console.warn)),
 );
