@@ -3,6 +3,7 @@ package directory
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
@@ -124,6 +125,9 @@ func (d *Directory) local(f func(*state.View) error) error {
 // propose makes a change; what names it in errors.
 func (d *Directory) propose(ctx context.Context, what string, fill func(*storepb.Command)) (*storepb.Result, error) {
 	res, err := d.cfg.Store.Propose(ctx, fill)
+	if errors.Is(err, store.ErrOverQuota) {
+		return nil, err // it names the domain and its limit, and can be translated as a whole
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", what, err)
 	}

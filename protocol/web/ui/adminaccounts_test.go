@@ -59,7 +59,7 @@ func changeSeveralAccounts(p *page, domain string) {
 	p.see(".bulk-bar", p.say("3 selected", "Đã chọn 3"))
 	p.inspect("selection")
 
-	p.press("Set quota", "Đặt hạn mức")
+	p.rowAction(p.say("3 selected", "Đã chọn 3"), "Set quota", "Đặt hạn mức")
 	p.fill(p.say("Quota", "Hạn mức"), "4")
 	p.submit()
 	p.see("dialog", p.say("Done for 2 of 3", "cho 2 trên 3"))
@@ -67,8 +67,7 @@ func changeSeveralAccounts(p *page, domain string) {
 	p.inspect("results")
 	p.submit()
 
-	p.see(".bulk-bar", p.say("1 selected", "Đã chọn 1")) // c, which failed
-	p.click(".bulk-bar .danger", "")
+	p.rowAction(p.say("1 selected", "Đã chọn 1"), "Remove", "Xóa") // c, which failed
 	p.fill(p.say("To confirm", "Để xác nhận"), "1")
 	p.inspect("removal")
 	p.submit()
@@ -131,7 +130,8 @@ func brandOwnDomain(p *page) {
 	p.goTo("accounts")
 	p.see(".gate .brand", name)
 	p.inspect("login-logo")
-	p.typeLogin(p.password)
+	p.fill(p.say("Password", "Mật khẩu"), p.password)
+	p.keys("\r")
 	p.gone(".gate", "")
 }
 
@@ -164,6 +164,7 @@ func workAsHelpdesk(p *page, domain string) {
 	p.gone("button", p.say("Suspend", "Tạm ngưng"))
 	p.inspect("helpdesk")
 	p.press("Reset password", "Đặt lại mật khẩu")
+	p.press("Must change password at next login", "Phải đổi mật khẩu ở lần đăng nhập tiếp theo") // or IMAP would refuse it
 	p.submit()
 	if !p.getsInByIMAP("a@"+domain, p.secret()) {
 		p.t.Error("the new password does not work")

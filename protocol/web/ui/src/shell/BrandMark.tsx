@@ -7,7 +7,7 @@ export const BrandMark = ({ name, logo }: Brand) => (
   <span class="brand row">
     {logo ? <img src={`data:image/png;base64,${logo}`} alt="" /> : <Icon name="mail" />}
     {(name || !logo) && (
-      <span class="clip" title={name}>
+      <span class={name ? 'brand-name' : undefined} title={name}>
         {name || 'Quorumail'}
       </span>
     )}

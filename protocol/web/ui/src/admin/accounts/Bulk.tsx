@@ -2,7 +2,7 @@
 import './bulk.css';
 import { useEffect, useState } from 'preact/hooks';
 import type { Account } from '../api.gen';
-import { ActionButton, Checkbox } from '../kit';
+import { Actions, Checkbox, terms } from '../kit';
 import { bulkActions } from './bulkActions';
 import { report } from './bulkReport';
 import { t } from './bulkWords';
@@ -36,25 +36,26 @@ export function BulkBar({ selection, shown }: { selection: Selection; shown: Acc
   const { addresses } = selection;
   const page = shown.map(account => account.address);
   if (!page.length) return null;
+  const items = bulkActions(addresses).map(({ run, ...item }) => ({
+    ...item,
+    run: () => run().then(results => report(results, selection)),
+  }));
+  const all = page.every(address => addresses.includes(address));
   return (
-    <div class="row wrap bulk-bar">
+    <div class="row bulk-bar">
       <Checkbox
         label={t.selectPage}
-        value={page.every(address => addresses.includes(address))}
+        hideLabel={addresses.length > 0}
+        value={all}
         onValue={on => selection.set(page, on)}
       />
+      <b role="status">{addresses.length > 0 && t.selected(addresses.length)}</b>
       {addresses.length > 0 && (
         <>
-          <b role="status">{t.selected(addresses.length)}</b>
-          {bulkActions(addresses).map(({ label, danger, run }) => (
-            <ActionButton
-              key={label}
-              kind={danger ? 'danger' : undefined}
-              run={() => run().then(results => report(results, selection))}
-            >
-              {label}
-            </ActionButton>
-          ))}
+          <span class="muted" aria-hidden="true">
+            · {terms.actions}
+          </span>
+          <Actions of={t.selected(addresses.length)} items={items} />
         </>
       )}
     </div>

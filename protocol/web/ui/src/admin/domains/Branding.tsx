@@ -16,7 +16,7 @@ const edit = (domain: string, { name = '', logo }: Brand) =>
       <>
         <TextField label={t.name} maxLength={60} autocomplete="off" {...field('name')} />
         <label class="field">
-          {t.logo}
+          <b>{t.logo}</b>
           <input
             class="input"
             name="logo"

@@ -52,9 +52,9 @@ export const DomainDetail = ({ id }: { id: string }) => (
         </div>
       </div>
       {!domain.alias_of && <Quota domain={domain} />}
-      <Branding domain={domain.name} />
       <Records domain={domain.name} />
       <Keys domain={domain.name} />
+      <Branding domain={domain.name} />
     </>
   )}</Show>
 );
