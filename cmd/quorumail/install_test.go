@@ -42,6 +42,7 @@ func (s *installStory) invite(t *testing.T, flags ...string) string {
 }
 
 func (s *installStory) found(t *testing.T) {
+	t.Setenv("TZ", "Asia/Ho_Chi_Minh")
 	s.a.cutOff(t, func() bool { return s.a.holds("node.json") }, s.readme["init"]...)
 	s.founded = as[installed](t, s.a.says(t, 0, "Two more nodes must join", append(s.readme["init"], "--json")...))
 	if f := s.founded; f.Site == nil || len(f.Invites) != 2 || f.PID != s.a.pid() || f.CanLose != 0 {
@@ -53,7 +54,10 @@ func (s *installStory) found(t *testing.T) {
 	}
 	login(t, s.a.ip+":1143", dev.Account{Address: account.Address, Password: account.Password})
 	s.a.says(t, 0, `"site":true`, "role", "list", "--json")
+	s.a.says(t, 0, `"value":"Asia/Ho_Chi_Minh"`, "set", "site.time_zone", "--json")
+	s.a.says(t, 0, "time zone is +01:00", append(s.readme["init"], "--time-zone", "+01:00")...)
 	s.a.says(t, 0, "no effective spam protection", s.readme["init"]...)
+	s.a.says(t, 0, `"value":"+01:00"`, "set", "site.time_zone", "--json")
 	s.a.says(t, 0, "warning: PSBL was not enabled", append(s.readme["init"], "--spam-protection", "psbl,uribl")...)
 	if offer := as[spamOffer](t, s.a.says(t, 0, "", "spam", "setup", "--json")); offer.Problem != nil {
 		t.Errorf("with URIBL enabled: %s", offer.Problem.EN)
@@ -246,6 +250,7 @@ func TestInstallNamesMistakesInItsFlags(t *testing.T) {
 	}{
 		"--set=smtp":              {exitUsage, "KEY=VALUE"},
 		"--spam-protection=zen":   {exitUsage, "choose from spamhaus-zen"},
+		"--time-zone=Hanoi":       {exitUsage, "not a valid time zone"},
 		"--start=later":           {exitUsage, "use auto"},
 		"--address=mail":          {exitUsage, "an IP address"},
 		"--set=listeners.smpt=":   {exitFailed, "unknown key"},
