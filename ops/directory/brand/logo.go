@@ -4,9 +4,10 @@ import (
 	"bytes"
 	"image"
 	"image/color"
-	_ "image/gif" // registers the decoder
-	_ "image/jpeg"
+	"image/gif"
+	"image/jpeg"
 	"image/png"
+	"io"
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
@@ -25,16 +26,38 @@ const (
 
 var errNotAnImage = i18n.Errorf(store.ErrInvalid, "brand.not-an-image", "the logo must be a valid PNG, JPEG or GIF image; convert other formats, such as SVG, to PNG")
 
+type decoder struct {
+	size   func(io.Reader) (image.Config, error)
+	pixels func(io.Reader) (image.Image, error)
+}
+
+// decoderFor goes by the content. image.Decode would also accept any format that another package registers.
+func decoderFor(upload []byte) (_ decoder, ok bool) {
+	switch {
+	case bytes.HasPrefix(upload, []byte("\x89PNG")):
+		return decoder{png.DecodeConfig, png.Decode}, true
+	case bytes.HasPrefix(upload, []byte("GIF8")):
+		return decoder{gif.DecodeConfig, gif.Decode}, true
+	case bytes.HasPrefix(upload, []byte("\xff\xd8")):
+		return decoder{jpeg.DecodeConfig, jpeg.Decode}, bytes.Count(upload, []byte("\xff\xda")) <= maxScans
+	}
+	return decoder{}, false
+}
+
 // convertLogo returns a new PNG with the pixels of an uploaded image.
 func convertLogo(upload []byte) ([]byte, error) {
-	size, format, err := image.DecodeConfig(bytes.NewReader(upload))
+	decode, ok := decoderFor(upload)
+	if !ok {
+		return nil, errNotAnImage
+	}
+	size, err := decode.size(bytes.NewReader(upload))
 	switch {
 	case len(upload) > admin.MaxLogoBytes || int64(size.Width)*int64(size.Height) > maxPixels:
 		return nil, i18n.Errorf(store.ErrTooLarge, "brand.logo-too-large", "the logo is too large: the limits are %d KiB and %d megapixels", admin.MaxLogoBytes>>10, maxPixels>>20)
-	case err != nil, format == "jpeg" && bytes.Count(upload, []byte{0xff, 0xda}) > maxScans:
+	case err != nil:
 		return nil, errNotAnImage
 	}
-	picture, _, err := image.Decode(bytes.NewReader(upload))
+	picture, err := decode.pixels(bytes.NewReader(upload))
 	if err != nil || picture.Bounds().Empty() {
 		return nil, errNotAnImage
 	}
