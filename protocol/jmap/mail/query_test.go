@@ -85,6 +85,12 @@ func (u *user) withTexts(t testing.TB, upTo store.UID) *user {
 	return &user{Client: u.rig.Serve(mail.Module(mail.Config{Store: u.rig.Store, Texts: texts})).Client(an), rig: u.rig}
 }
 
+func TestDefaultOrderIgnoresDiacritics(t *testing.T) {
+	u := newUser(t)
+	em, duc, an := u.put(1, "From: Em <x@x.test>||"), u.put(1, "From: Đức <x@x.test>||"), u.put(1, "From: Ân <x@x.test>||")
+	u.Call("Email/query", `{"sort": [{"property": "from"}]}`).Is("ids", `[$1, $2, $3]`, an, duc, em)
+}
+
 func TestIndexOfTextsFindsTheSame(t *testing.T) {
 	u := searched(t)
 	for i := range 300 {

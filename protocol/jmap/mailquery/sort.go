@@ -61,7 +61,7 @@ func (q *Query) compileComparator(c jmap.Comparator) (comparator, error) {
 	case "sentAt": // without a date, the time of arrival counts, as in RFC 5256 §2.2
 		compiled.of, compiled.field = receivedAt, q.needField(sortkey.Field{Name: "jmap sentAt", Header: "date", Number: sentAt})
 	case "from", "to", "subject":
-		name := "jmap " + c.Property + " " + cmp.Or(c.Collation, "i;unicode-casemap")
+		name := "jmap " + c.Property + " " + c.Collation
 		compiled.field = q.needField(sortkey.Field{Name: name, Header: c.Property, Text: func(value string) string {
 			return Collate(c.Collation, sortedText(c.Property, value))
 		}})
@@ -111,8 +111,12 @@ func sortedText(field, value string) string {
 	return first.Email
 }
 
-// Collate gives the bytes by which one of jmap.Collations orders a text.
+// Collate gives the bytes by which one of jmap.Collations orders a text. Without a collation,
+// diacritics are ignored, so that "Đức" is among the Ds and not after Z.
 func Collate(collation, text string) string {
+	if collation == "" {
+		text = mime.FoldText(text)
+	}
 	if collation == "" || collation == "i;unicode-casemap" {
 		text = mime.CaseMap(text)
 	}

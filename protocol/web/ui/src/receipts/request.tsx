@@ -1,8 +1,5 @@
 // Asking for a read receipt (RFC 8098 §2.1) while writing.
-import { get } from '../core/jmap';
-import type { Address, Email } from '../core/types';
 import { IconButton, type MenuItem } from '../kit';
-import { receiptProperty } from '../write/content';
 import type { Draft } from '../write/draft';
 import { t } from './words';
 
@@ -19,9 +16,4 @@ export function ReceiptRequested({ draft }: { draft: Draft }) {
       <IconButton icon="close" label={t.cancelRequest} onClick={() => draft.change({ receipt: false })} />
     </div>
   );
-}
-
-export async function requestsReceipt({ id }: Email) {
-  const [saved] = await get<Record<string, Address[] | null>>('Email', { ids: [id], properties: [receiptProperty] });
-  return !!saved?.[receiptProperty]?.length;
 }

@@ -6,7 +6,7 @@ import type { Writing } from '../core/parts';
 import type { Address, BodyPart, Email, GetResult } from '../core/types';
 import { delegationOf, identityFor, identityOf, loadIdentities, senderIdentity, sharedIdentity, type Identity } from '../identities/identities';
 import { isOwn } from '../mail/view';
-import { requestsReceipt } from '../receipts/request';
+import { requestsReceipt } from '../receipts/saved';
 import { distinct, formatAddress, parseMailto, sameAddress } from './addresses';
 import { clean, cleanQuote, ownClasses } from './clean';
 import { blank, cidOf, ownImages, type Attachment, type Content } from './content';

@@ -1,27 +1,11 @@
 // Selecting accounts in the list.
 import './bulk.css';
-import { useEffect, useState } from 'preact/hooks';
 import type { Account } from '../api.gen';
 import { Actions, Checkbox, terms } from '../kit';
 import { bulkActions } from './bulkActions';
 import { report } from './bulkReport';
 import { t } from './bulkWords';
-
-export interface Selection {
-  addresses: string[];
-  set(addresses: string[], selected: boolean): void;
-}
-
-/** The selection lasts from page to page. A change of the filter clears it, so that no action hits an account that the user has lost sight of. */
-export function useSelection(filter: unknown[]): Selection {
-  const [addresses, setAddresses] = useState<string[]>([]);
-  useEffect(() => setAddresses([]), filter);
-  return {
-    addresses,
-    set: (changed, selected) =>
-      setAddresses(last => [...last.filter(address => !changed.includes(address)), ...(selected ? changed : [])]),
-  };
-}
+import type { Selection } from './selection';
 
 export const SelectBox = ({ selection, address }: { selection: Selection; address: string }) => (
   <Checkbox

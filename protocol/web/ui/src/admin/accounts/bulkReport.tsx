@@ -1,8 +1,8 @@
 // The result of a bulk action for each account.
 import type { BulkResult } from '../api.gen';
 import { ApiError, ask, Badge, Button, Dialog, refresh, Table, terms } from '../kit';
-import type { Selection } from './Bulk';
 import { t } from './bulkWords';
+import type { Selection } from './selection';
 
 const succeeded = (result: BulkResult) => result.status === 200;
 
