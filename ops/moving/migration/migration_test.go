@@ -210,3 +210,16 @@ func TestBadRequestsStartNothing(t *testing.T) {
 		t.Errorf("during an upgrade: %v", err)
 	}
 }
+
+// The addresses are only classified: nothing is dialed.
+func TestLoginsAreLimited(t *testing.T) {
+	c := server{Address: "old.invalid:993", Security: remote.TLS}.login("an", password)
+	if c.MaxMessageBytes != maxMessageBytes {
+		t.Errorf("the size limit is %d", c.MaxMessageBytes)
+	}
+	for address, allowed := range map[string]bool{"192.0.2.1:993": true, "10.0.0.1:993": true, "169.254.7.7:993": false, "[fe80::7%eth0]:993": false} {
+		if err := c.Control("tcp", address, nil); (err == nil) != allowed {
+			t.Errorf("%s: %v", address, err)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"syscall"
 	"time"
 
 	"github.com/emersion/go-sasl"
@@ -46,6 +47,10 @@ type Config struct {
 	MaxWait time.Duration
 	// DryRun makes Items report sizes and the problems that Contents would find.
 	DryRun bool
+	// MaxMessageBytes skips larger messages before they reach a temporary file. 0 means no limit.
+	MaxMessageBytes int64
+	// Control can refuse an address of the IMAP or POP3 server, as in net.Dialer. It may be nil.
+	Control func(network, address string, c syscall.RawConn) error
 	// Log receives a line whenever the import has to wait. It may be nil.
 	Log io.Writer
 
@@ -82,9 +87,21 @@ type endpoint struct {
 	security Security
 	tls      *tls.Config
 	timeout  time.Duration // for the TCP handshake
+	control  func(network, address string, c syscall.RawConn) error
 }
 
-func (c Config) endpoint() endpoint { return endpoint{c.Address, c.Security, c.TLS, dialTimeout} }
+func (c Config) endpoint() endpoint {
+	return endpoint{c.Address, c.Security, c.TLS, dialTimeout, c.Control}
+}
+
+// newClient reads the greeting of an IMAP server.
+func (c Config) newClient(conn net.Conn) (*imapclient.Client, error) {
+	client, err := imapclient.New(conn)
+	if err == nil {
+		client.MaxBytes = c.MaxMessageBytes
+	}
+	return client, err
+}
 
 // tlsStarter is an IMAP or POP3 client.
 type tlsStarter interface {
@@ -102,7 +119,7 @@ func dial[C tlsStarter](ctx context.Context, e endpoint, newClient func(net.Conn
 	if err != nil {
 		return client, nil, fatalError{err}
 	}
-	tcp, err := (&net.Dialer{Timeout: e.timeout}).DialContext(ctx, "tcp", e.address)
+	tcp, err := (&net.Dialer{Timeout: e.timeout, Control: e.control}).DialContext(ctx, "tcp", e.address)
 	if err != nil {
 		return client, nil, unreachableError{err}
 	}
@@ -152,7 +169,7 @@ func explainTLS(err error) error {
 
 // CheckConnection connects to the IMAP server and sets up TLS, but does not log in.
 func CheckConnection(ctx context.Context, cfg Config) error {
-	newClient := imapclient.New
+	newClient := cfg.newClient
 	if cfg.Security != STARTTLS { // the greeting is not needed
 		newClient = func(net.Conn) (*imapclient.Client, error) { return nil, nil }
 	}
@@ -181,7 +198,7 @@ func (c Config) connect(ctx context.Context, again func(error) bool) (*connectio
 	if err != nil {
 		return nil, err
 	}
-	client, socket, err := dial(ctx, c.endpoint(), imapclient.New)
+	client, socket, err := dial(ctx, c.endpoint(), c.newClient)
 	if err != nil {
 		return nil, err
 	}

@@ -55,6 +55,9 @@ func classify(err error, folder string) failure {
 	if _, ok := errors.AsType[fatalError](err); ok || errors.Is(err, imapclient.ErrTempFile) {
 		return fatal
 	}
+	if errors.Is(err, imapclient.ErrTooLarge) {
+		return refused
+	}
 	if e, ok := errors.AsType[busyError](err); ok {
 		if e.retryAfter > 0 {
 			return throttled

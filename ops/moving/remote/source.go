@@ -164,6 +164,10 @@ func describe(it *moving.Item, m imapclient.Message) {
 }
 
 func markUnreadable(ctx context.Context, r *reader, it *moving.Item, cause error) {
+	if errors.Is(cause, imapclient.ErrTooLarge) {
+		it.Problem = cause.Error() + "; copy it with quorumail import imap"
+		return
+	}
 	if classify(cause, r.name) == refused && r.deleted(ctx, it.At.(uint32)) {
 		it.Problem, it.Note = "the message was deleted on the server during the import", true
 		return

@@ -34,6 +34,9 @@ type Client struct {
 	Greeting string
 	// PreAuth is set if the server needs no login.
 	PreAuth bool
+	// MaxBytes limits the literals of one response, unless it is 0. A larger response is not read: it
+	// fails the command with ErrTooLarge, and makes the connection unusable.
+	MaxBytes int64
 
 	conn     net.Conn
 	in       *bufio.Reader
@@ -47,7 +50,7 @@ type Client struct {
 // New reads the greeting from conn.
 func New(conn net.Conn) (*Client, error) {
 	c := &Client{conn: conn, in: bufio.NewReaderSize(conn, 64<<10)}
-	r, err := readResponse(c.in)
+	r, err := readResponse(c.in, memoryBytes)
 	if err != nil {
 		return nil, fmt.Errorf("read the greeting: %w", err)
 	}
@@ -188,7 +191,7 @@ func (c *Client) sendPart(x *exchange) error {
 
 // receive handles one response, and reports whether it completed the command.
 func (c *Client) receive(x *exchange) (done bool, err error) {
-	r, err := readResponse(c.in)
+	r, err := readResponse(c.in, c.MaxBytes)
 	if err != nil {
 		return false, err
 	}

@@ -25,6 +25,9 @@ var ErrSyntax = errors.New("cannot parse the server's response")
 // ErrTempFile is wrapped by the errors of the local temporary file.
 var ErrTempFile = errors.New("write a large message to a temporary file")
 
+// ErrTooLarge is wrapped by the error for a response that exceeds Client.MaxBytes.
+var ErrTooLarge = errors.New("the message is too large")
+
 func syntaxError(text string) error { return fmt.Errorf("%w %.120q", ErrSyntax, text) }
 
 // response is one response of the server.
@@ -72,8 +75,9 @@ func parseNumber(s string) (uint32, bool) {
 	return uint32(n), err == nil
 }
 
-// readResponse reads the next response, which the caller must close.
-func readResponse(in *bufio.Reader) (*response, error) {
+// readResponse reads the next response, which the caller must close. maxBytes limits all its
+// literals together, unless it is 0.
+func readResponse(in *bufio.Reader, maxBytes int64) (*response, error) {
 	line, err := readLine(in, maxLineBytes)
 	if err != nil {
 		return nil, err
@@ -94,7 +98,7 @@ func readResponse(in *bufio.Reader) (*response, error) {
 	if r.kind = strings.ToUpper(r.kind); r.isStatus() || r.tag != "*" {
 		return r, nil // free text, which may end in something that looks like a literal
 	}
-	if err := r.readLiterals(in); err != nil {
+	if err := r.readLiterals(in, maxBytes); err != nil {
 		r.close()
 		return nil, err
 	}
@@ -102,13 +106,16 @@ func readResponse(in *bufio.Reader) (*response, error) {
 }
 
 // readLiterals reads the literals that the text announces, and the lines that follow them.
-func (r *response) readLiterals(in *bufio.Reader) error {
-	for {
+func (r *response) readLiterals(in *bufio.Reader, maxBytes int64) error {
+	for total := int64(0); ; {
 		before, size, ok := cutLiteralSize(r.text)
 		if !ok {
 			return nil
 		}
-		if size > maxLiteralBytes || len(r.literals) == maxLiterals {
+		if maxBytes > 0 && size > maxBytes-total {
+			return fmt.Errorf("%w: the limit is %d MiB", ErrTooLarge, maxBytes>>20)
+		}
+		if total += size; size > maxLiteralBytes || len(r.literals) == maxLiterals {
 			return syntaxError(r.text)
 		}
 		if err := r.readLiteral(in, size); err != nil {
