@@ -15,5 +15,5 @@
 // the last run. All expire 90 days after their last change.
 //
 // Goroutines: on the leader, Run has one for each running job, and one more that saves its progress.
-// It waits for them.
+// Another deletes the jobs of removed accounts (sweep.go). Run waits for them all.
 package migration

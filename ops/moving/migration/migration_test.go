@@ -20,6 +20,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap/jmaptest"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 const address, password = "an@example.test", "old password"
@@ -65,6 +66,7 @@ type rig struct {
 	t       *testing.T
 	old     *oldServer
 	account store.AccountID
+	cluster *jmaptest.Rig
 }
 
 func must(t *testing.T, err error) {
@@ -79,7 +81,7 @@ func newRig(t *testing.T, format uint32) *rig {
 	key, err := seal.ParseKey(seal.RandomKey())
 	must(t, err)
 	sealer.Use(key)
-	r := &rig{t: t, old: &oldServer{messages: 3, hanging: make(chan struct{})}, account: cluster.Account(address),
+	r := &rig{t: t, old: &oldServer{messages: 3, hanging: make(chan struct{})}, account: cluster.Account(address), cluster: cluster,
 		Service: New(Config{Store: cluster.Store, Intake: intake.New(cluster.Store), Sealer: sealer, Now: time.Now, Logger: slog.New(slog.DiscardHandler)})}
 	r.open = func(_ context.Context, c remote.Config) (moving.Source, error) {
 		if c.Password != password {
@@ -173,6 +175,20 @@ func TestStopEndsTheRunAndRetryContinues(t *testing.T) {
 	r.ok(r.runAgain(ctx, admin.MigrationRunRequest{MigrationSelection: selection}))
 	must(t, r.drain(ctx))
 	r.want(admin.MigrationCopied, 2)
+}
+
+func TestRemovingTheAccountEndsTheRunAndDeletesThePassword(t *testing.T) {
+	r, ctx := newRig(t, store.FormatMigrations), t.Context()
+	r.ok(r.start(ctx, request(password)))
+	wait := r.leadUntilHang(ctx)
+	must(t, r.sweep(ctx))
+	r.want(admin.MigrationRunning, 0)
+	r.cluster.Do(&storepb.Command{Op: &storepb.Command_RemoveAccount{RemoveAccount: &storepb.RemoveAccount{Account: uint64(r.account)}}})
+	must(t, r.sweep(ctx))
+	if r.stored().Password != nil {
+		t.Fatal("the password is still stored")
+	}
+	wait()
 }
 
 func TestWrongPasswordFailsWithItsCause(t *testing.T) {

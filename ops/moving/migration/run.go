@@ -29,6 +29,13 @@ var errSuperseded = errors.New("the run is no longer wanted")
 
 // Run runs the queued migrations whenever this node is the leader, until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
+	var sweeper sync.WaitGroup
+	defer sweeper.Wait()
+	sweeper.Go(func() {
+		task.OnLeader(ctx, sweepEvery, s.cfg.IsLeader, s.sweep, func(err error) {
+			s.cfg.Logger.Warn("failed to delete the migrations of removed accounts", "err", err)
+		})
+	})
 	task.OnLeader(ctx, lookEvery, s.cfg.IsLeader, s.drain, func(err error) {
 		s.cfg.Logger.Warn("failed to read the queue of migrations", "err", err)
 	})
