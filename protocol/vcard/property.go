@@ -37,6 +37,7 @@ var (
 const (
 	maxCardProperties = MaxCards
 	maxParameterBytes = 2 << 10
+	maxParameters     = 16 // of a property, and values of one TYPE
 )
 
 // readVCards calls add with the properties of each card.
@@ -103,13 +104,13 @@ func cutProperty(text string) (p property, rest string) {
 // parseParameters also takes the bare values of vCard 2.1, as in TEL;WORK;VOICE.
 func parseParameters(text string) map[string][]string {
 	params := map[string][]string{}
-	for _, m := range parameter.FindAllStringSubmatch(text, -1) {
+	for _, m := range parameter.FindAllStringSubmatch(text, maxParameters) {
 		name, value := strings.ToLower(m[1]), strings.ToValidUTF8(strings.ReplaceAll(m[2], `"`, ""), "")
 		switch upper := strings.ToUpper(value); {
 		case name == "" && (upper == "QUOTED-PRINTABLE" || upper == "BASE64"):
 			params["encoding"] = []string{value}
 		case name == "" || name == "type":
-			params["type"] = append(params["type"], strings.Split(value, ",")...)
+			params["type"] = append(params["type"], strings.SplitN(value, ",", maxParameters)...)
 		default:
 			params[name] = append(params[name], value)
 		}

@@ -20,6 +20,9 @@ const (
 	MaxBytes      = 20 << 20
 	MaxCards      = 10_000
 	maxProperties = 150_000
+	// The text of the cards may exceed three times the file's size, which a charset can explain, by
+	// this much. Headings and the names of groups are repeated for each card.
+	maxRepeatedBytes = 8 << 20
 	// Photos must fit into a card, and leave room for the other cards of an account.
 	maxPhotoBytes  = 200 << 10
 	maxPhotosBytes = 6 << 20
@@ -42,7 +45,7 @@ type File struct {
 	Cards         []*Card // without group cards
 	OmittedPhotos int
 
-	properties, photoBytes int
+	properties, photoBytes, textBytesLeft int
 }
 
 var beginsVCard = regexp.MustCompile(`(?i)(?:^|[\r\n])(?:\x{FEFF})?[ \t]*BEGIN: ?VCARD`)
@@ -56,7 +59,7 @@ func Read(raw []byte) (*File, error) {
 			return nil, err
 		}
 	}
-	f := &File{}
+	f := &File{textBytesLeft: 3*len(raw) + maxRepeatedBytes}
 	if isVCard() {
 		err = readVCards(raw, f.add)
 	} else {
@@ -82,7 +85,11 @@ func decodeText(raw []byte) ([]byte, error) {
 // add converts one record. A record without a UID gets one that follows from its content, so that
 // importing a file twice adds nothing.
 func (f *File) add(properties []property) error {
-	if f.properties += len(properties); f.properties > maxProperties || len(f.Cards) == MaxCards {
+	for _, p := range properties {
+		f.properties += p.weight()
+		f.textBytesLeft -= len(p.value)
+	}
+	if f.properties > maxProperties || f.textBytesLeft < 0 || len(f.Cards) == MaxCards {
 		return &Problem{Code: "tooLarge"}
 	}
 	c := toCard(properties)
@@ -96,6 +103,22 @@ func (f *File) add(properties []property) error {
 	f.limitPhotos(c)
 	f.Cards = append(f.Cards, c)
 	return nil
+}
+
+// weight returns how many properties p counts as. Each department or category takes as much memory
+// as a property, and so do a few parameters.
+func (p property) weight() int {
+	n := 0
+	if p.name == "ORG" || p.name == "CATEGORIES" {
+		for range strings.FieldsFuncSeq(p.value, func(r rune) bool { return r == ';' || r == ',' }) {
+			n++
+		}
+	}
+	values := 0
+	for _, list := range p.params {
+		values += len(list)
+	}
+	return max(n, 1) + values/4
 }
 
 func (f *File) limitPhotos(c *Card) {
@@ -127,6 +150,10 @@ func (f *File) dissolveGroups() error {
 			}
 			if member := byUID[key(uid)]; member != nil {
 				member.Groups = append(member.Groups, group.FullName())
+				f.textBytesLeft -= len(group.FullName())
+			}
+			if f.textBytesLeft < 0 {
+				return &Problem{Code: "tooLarge"}
 			}
 		}
 	}

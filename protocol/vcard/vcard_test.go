@@ -78,6 +78,25 @@ func TestProblems(t *testing.T) {
 	}
 }
 
+func TestSmallFileCannotBecomeHuge(t *testing.T) {
+	long := strings.Repeat("x", 50_000)
+	var people, members string
+	for i := range 500 {
+		people += fmt.Sprintf("BEGIN:VCARD\nUID:%d\nFN:a\nEND:VCARD\n", i)
+		members += fmt.Sprintf("MEMBER:%d\n", i)
+	}
+	for name, file := range map[string]string{
+		"a long heading":    "Name," + long + "\n" + strings.Repeat("a,b\n", 500),
+		"a long group name": people + "BEGIN:VCARD\nKIND:group\nFN:" + long + "\n" + members + "END:VCARD\n",
+		"many departments":  "BEGIN:VCARD\n" + strings.Repeat("ORG:"+strings.Repeat("a;", 100)+"\n", 2000) + "END:VCARD\n",
+	} {
+		_, err := Read([]byte(file))
+		if got, ok := errors.AsType[*Problem](err); !ok || got.Code != "tooLarge" {
+			t.Errorf("%s: %v, want tooLarge", name, err)
+		}
+	}
+}
+
 var fullCard = "BEGIN:VCARD\nVERSION:3.0\nUID:u1\nFN:=Lê Hà\\, MBA\nN:Lê;Hà;;;MBA\nNICKNAME:Bé\nitem1.EMAIL;TYPE=WORK,pref:ha@x.test\nitem1.X-ABLabel:Kho\n" +
 	"TEL;TYPE=CELL:+84 90 1\nADR;TYPE=HOME:;;1 Lê Lợi\\; Q1;Huế;;;VN\nORG:Sao Mai;Kế toán\nTITLE:Trưởng phòng\nURL:https://x.test/\nBDAY:--02-29\n" +
 	"NOTE:" + strings.Repeat("đồng ý ", 30) + "\\nhết\nPHOTO;ENCODING=b:R0lGODlhAQABAAAAACw=\nitem2.X-ZALO;TYPE=a,b;X=\"1:2\":a\\,b\nitem2.X-ABLabel:Zalo\nCATEGORIES:A\\,B,C\nEND:VCARD\n"
