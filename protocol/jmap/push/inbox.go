@@ -2,13 +2,14 @@ package push
 
 import (
 	"context"
+	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/quorumail/quorumail/internal/task"
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/protocol/jmap/snooze"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
@@ -41,6 +42,7 @@ type inboxCursor struct {
 	since    time.Time // mail that was stored earlier is not new
 	delivery uint64    // the journal's last delivery to any mailbox
 	nextUID  uint32    // of the inbox
+	returned int64     // the Unix time of the last return from snooze
 }
 
 // firstCursor leaves out the mail from before the subscription's last renewal, which the device has
@@ -53,8 +55,9 @@ func (p *Pusher) firstCursor(d device) inboxCursor {
 	return inboxCursor{since: since}
 }
 
-// followInbox sends a push message whenever unread mail is delivered to the user's own inbox. The
-// cursor advances only after a success, so the caller can call it again after an error.
+// followInbox sends a push message whenever unread mail is delivered to the user's own inbox, or
+// returns to it from snooze. The cursor advances only after a success, so the caller can call it
+// again after an error.
 func (p *Pusher) followInbox(ctx context.Context, d device, told *inboxCursor) (sent bool, err error) {
 	watch := p.cfg.Store.Watch(d.user.Account, store.AnyMailbox)
 	defer watch.Close()
@@ -68,7 +71,7 @@ func (p *Pusher) followInbox(ctx context.Context, d device, told *inboxCursor) (
 			if p.ended(d) {
 				return sent, errGone
 			}
-			states := map[string]string{inboxDelivery: strconv.FormatUint(next.delivery, 10)}
+			states := map[string]string{inboxDelivery: fmt.Sprintf("%d-%d", next.delivery, next.nextUID)}
 			change := jmap.StateChange{Type: "StateChange", Changed: map[string]map[string]string{jmapd.AccountID(d.user.Account): states}}
 			if err := p.send(ctx, d.subscription, change); err != nil {
 				return sent, err
@@ -95,14 +98,23 @@ func (c inboxCursor) advance(v *state.View, account store.AccountID, now time.Ti
 	if err != nil {
 		return c, false, err
 	}
-	next = inboxCursor{since: c.since, delivery: journal.Delivery, nextUID: inbox.UidNext}
-	if next.delivery == c.delivery { // whatever the inbox has gained was moved there
+	next = inboxCursor{since: c.since, delivery: journal.Delivery, nextUID: inbox.UidNext, returned: c.returned}
+	if next.nextUID == c.nextUID {
 		return next, false, nil
 	}
+	schedule, err := snooze.Read(v, account)
+	if err != nil {
+		return c, false, err
+	}
+	for _, at := range schedule.Returned {
+		next.returned = max(next.returned, at)
+	}
+	anyDelivered := next.delivery != c.delivery // else whatever the inbox has gained was moved there
 	first := max(c.nextUID, inbox.UidNext-min(inbox.UidNext-1, maxChecked))
 	err = v.Entries(account, store.MailboxID(inbox.Id), store.UID(first), func(_ store.UID, e *storepb.Entry) bool {
-		arrived = store.Flags(e.Flags)&(store.FlagSeen|store.FlagDraft|store.FlagDeleted) == 0 &&
-			!time.UnixMilli(e.SaveDateUnixMs).Before(c.since) && now.Sub(time.Unix(e.InternalDateUnix, 0)) < maxNewAge
+		delivered := anyDelivered && !time.UnixMilli(e.SaveDateUnixMs).Before(c.since) && now.Sub(time.Unix(e.InternalDateUnix, 0)) < maxNewAge
+		returned := schedule.Returned[store.EmailID(e.Email)] > max(c.returned, c.since.Unix())
+		arrived = store.Flags(e.Flags)&(store.FlagSeen|store.FlagDraft|store.FlagDeleted) == 0 && (delivered || returned)
 		return !arrived
 	})
 	return next, arrived, err

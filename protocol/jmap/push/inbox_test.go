@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumail/quorumail/protocol/jmap/jmaptest"
+	"github.com/quorumail/quorumail/protocol/jmap/mail"
+	"github.com/quorumail/quorumail/protocol/jmap/snooze"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -41,6 +44,31 @@ func TestOnlyUnreadInboxMailIsNew(t *testing.T) {
 	expect("migrated mail", false)
 	told = inboxCursor{since: time.Now().Add(time.Minute)}
 	expect("older mail at a new leader", false)
+}
+
+func TestReturnFromSnoozeIsNew(t *testing.T) {
+	rig := jmaptest.New(t)
+	client, told := rig.Serve(mail.Modules(mail.Config{Store: rig.Store})...).Client(user), inboxCursor{}
+	expect := func(what string, want bool) {
+		t.Helper()
+		v := rig.Store.View()
+		defer v.Close()
+		next, arrived, err := told.advance(v, rig.Account(user), time.Now())
+		if told = next; arrived != want || err != nil {
+			t.Errorf("%s: new is %v (%v), want %v", what, arrived, err, want)
+		}
+	}
+	rig.Place(&storepb.Target{Account: uint64(rig.Account(user)), InternalDateUnix: 1_000_000_000}, "Subject: x\r\n\r\n")
+	id := client.Call("Email/query", `{}`).Text("ids/0")
+	client.Call("Snooze/add", `{"emailIds": [$1], "until": "2020-01-01T00:00:00Z"}`, id)
+	expect("snoozing", false)
+	if err := (snooze.Waker{Store: rig.Store}).ReturnDue(t.Context(), time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	expect("the return", true)
+	expect("nothing", false)
+	told = inboxCursor{since: time.Now().Add(time.Minute)}
+	expect("an earlier return at a new leader", false)
 }
 
 func TestInboxMailIsSentAgainAfterAFailure(t *testing.T) {

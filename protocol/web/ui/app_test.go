@@ -122,6 +122,13 @@ func TestInstallableAppWithNotifications(t *testing.T) {
 		p.see(".reader-pane", "Báo")
 		p.wait("document.title.startsWith('(2) ') && badge === 2")
 
+		p.visit("/version")
+		p.call("Snooze/add", object{"emailIds": []string{old}, "until": "2024-01-02T00:00:00Z"})
+		push(service.next(p.t))
+		p.wait(shown + ".then(lines => lines.includes('an@elsewhere.test|Old'))")
+		p.visit("/#/settings/notifications")
+		p.see("[role=status]", p.say("Notifications are on", "Thông báo đang bật"))
+
 		p.cluster.run(p.t, "account", "session", "revoke", p.address, "--all")
 		p.see(".login", "")
 		p.logInAgain()

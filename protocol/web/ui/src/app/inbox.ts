@@ -11,6 +11,11 @@ export interface Arrival {
   subject: string | null;
 }
 
+interface Returns {
+  /** Dates by email id. */
+  returned: Record<string, string>;
+}
+
 const checked = 30;
 
 export async function checkInbox(call: Call, before?: Known) {
@@ -19,9 +24,14 @@ export async function checkInbox(call: Call, before?: Known) {
   });
   const inbox = folders.list.find(folder => folder.role === 'inbox');
   if (!inbox) throw new Error('the account has no inbox');
+  // Mail that returns from snooze arrives again. An account with that folder is on nodes that can snooze.
+  const snoozes = folders.list.some(folder => folder.role === 'snoozed');
+  const { returned } = snoozes ? await call<Returns>('Snooze/list', {}) : ({ returned: {} } as Returns);
+  const arrivedAt = (email: Arrival) => returned[email.id] ?? email.receivedAt;
+  const arrivalOf = (id: string) => (returned[id] ? `${id} ${returned[id]}` : id);
   const { ids } = await call<{ ids: string[] }>('Email/query', {
     filter: { inMailbox: inbox.id },
-    sort: [{ property: 'receivedAt', isAscending: false }],
+    sort: [{ property: snoozes ? 'returnedAt' : 'receivedAt', isAscending: false }],
     limit: checked,
   });
   const { list } = await call<{ list: Arrival[] }>('Email/get', {
@@ -33,7 +43,9 @@ export async function checkInbox(call: Call, before?: Known) {
   return {
     unreadCount: inbox.unreadEmails,
     unread,
-    arrived: unread.filter(email => before && !before.ids.includes(email.id) && email.receivedAt >= before.floor),
-    known: { ids, floor: list.length === checked ? oldestFirst[0].receivedAt : '' },
+    arrived: unread.filter(
+      email => before && !before.ids.includes(arrivalOf(email.id)) && arrivedAt(email) >= before.floor,
+    ),
+    known: { ids: ids.map(arrivalOf), floor: list.length === checked ? arrivedAt(oldestFirst[0]) : '' },
   };
 }
