@@ -31,6 +31,8 @@ type Arrival struct {
 	SPF   Result   `json:"spf,omitzero"`
 	DKIM  []Result `json:"dkim,omitempty"`
 	DMARC Result   `json:"dmarc,omitzero"`
+	// OtherID is the queue id of a Received field that was ignored only because of that id.
+	OtherID string `json:"-"`
 
 	client               netip.Addr
 	forwarded, tolerated bool        // as in origin.Outcome
@@ -57,8 +59,10 @@ func ReadArrival(h mime.Header, queueID string) Arrival {
 		return Arrival{Route: Generated}
 	}
 	match := ownReceived.FindStringSubmatch(strings.TrimSpace(h[at].Value()))
-	if match == nil || match[4] != queueID {
+	if match == nil {
 		return Arrival{Route: Stored}
+	} else if match[4] != queueID {
+		return Arrival{Route: Stored, OtherID: match[4]}
 	}
 	a := Arrival{Route: Received, TLS: match[3], sent: h[at+1:]}
 	a.client, _ = netip.ParseAddr(match[1]) // "local" is no address

@@ -83,7 +83,10 @@ func (s *site) AddMessage(ctx context.Context, msg *storepb.AddMessage, write fu
 
 // receive stores one message with the queue id "q1" for some users, and returns its email id.
 func (s *site) receive(message string, users ...string) string {
-	msg := &storepb.AddMessage{QueueId: "q1"}
+	return s.receiveAs(&storepb.AddMessage{QueueId: "q1"}, message, users...)
+}
+
+func (s *site) receiveAs(msg *storepb.AddMessage, message string, users ...string) string {
 	for _, user := range users {
 		msg.Targets = append(msg.Targets, &storepb.Target{Account: uint64(s.Account(user))})
 	}
@@ -114,6 +117,18 @@ func newsletter(results, fields, url string) string {
 		"Received: from a ([203.0.113.7])\r\n\tby mx.x.vn with ESMTP\r\n\tid q1;\r\n" + fields +
 		"From: news@shop.test\r\nList-Unsubscribe: <mailto:leave@shop.test>, <javascript:alert(1)>,\r\n <" + url + ">\r\n" +
 		"List-Unsubscribe-Post: List-Unsubscribe=One-Click\r\n\r\nSale\r\n"
+}
+
+func TestMessageRepeatedForAnotherRecipientIsChecked(t *testing.T) {
+	s := newSite(t)
+	forged := strings.Replace(newsletter("dkim=none", "", s.list.URL), "dmarc=none", "dmarc=fail", 1)
+	key := make([]byte, store.ResendKeyBytes)
+	s.receiveAs(&storepb.AddMessage{QueueId: "q0", ResendKey: key}, strings.Replace(forged, "id q1", "id q0", 1), "an@x.vn")
+	repeated := s.receiveAs(&storepb.AddMessage{QueueId: "q1", ResendKey: key}, forged, "ha@x.vn")
+	s.Client("ha@x.vn").Call("MessageCheck/get", byID, repeated).Is("arrival/route", `"received"`).Is("warnings/0/kind", `"failed"`)
+
+	unrelated := s.receiveAs(&storepb.AddMessage{QueueId: "q2"}, forged, "ha@x.vn")
+	s.Client("ha@x.vn").Call("MessageCheck/get", byID, unrelated).Is("arrival/route", `"stored"`)
 }
 
 func TestOneClickNeedsASignature(t *testing.T) {
