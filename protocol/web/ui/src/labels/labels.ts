@@ -14,3 +14,6 @@ export interface Label {
 
 /** Sorted by name. No two labels have the same name. */
 export const labels = signal<Label[]>([]);
+
+/** False until the first attempt to load the labels has ended. */
+export const labelsLoaded = signal(false);

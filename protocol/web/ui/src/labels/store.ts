@@ -8,18 +8,24 @@ import { patchEmails } from '../mail/changes';
 import { listing } from '../mail/listing';
 import { allIds } from '../mail/rows';
 import { colors, impliedLabel, isLabel, keywordFor, keywordPath } from './keywords';
-import { type Label, labels } from './labels';
+import { type Label, labels, labelsLoaded } from './labels';
 import { t } from './words';
 
 const stored = signal({ records: [] as Label[], inUse: [] as string[] });
 
 async function load() {
-  const [records, { list }] = await Promise.all([get<Label>('Label'), call<{ list: string[] }>('Keyword/list')]);
-  return { records, inUse: list.filter(isLabel) };
+  try {
+    const [records, { list }] = await Promise.all([get<Label>('Label'), call<{ list: string[] }>('Keyword/list')]);
+    return { records, inUse: list.filter(isLabel) };
+  } catch (error) {
+    labelsLoaded.value = true; // a search for a label need not wait any longer
+    throw error;
+  }
 }
 
 const refresh = follow('Label', load, value => {
   stored.value = value;
+  labelsLoaded.value = true;
 });
 
 const sameName = (a: string, b: string) => a.toLowerCase() === b.toLowerCase();

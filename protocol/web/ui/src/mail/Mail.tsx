@@ -63,8 +63,8 @@ function ListHead({ list }: { list: Listing }) {
 }
 
 function NoRows({ list }: { list: Listing }) {
-  const { path: [kind, which], problem, hidden, mailboxId } = list.view;
-  if (problem) return <p class="empty" role="alert"><Icon name="junk" />{problem}</p>;
+  const { path: [kind, which], problem, waiting, hidden, mailboxId } = list.view;
+  if (problem && !waiting) return <p class="empty" role="alert"><Icon name="junk" />{problem}</p>;
   if (!list.slice.value || list.error.value) return <Pending of={{ error: list.error.value, reload: list.refresh }} />;
   if (kind !== 'search') return <p class="empty"><Icon name="inbox" />{t.noMail}</p>;
   return (

@@ -3,7 +3,7 @@ import { computed } from '@preact/signals';
 import { allMailboxes, mailboxById, mailboxes, mailboxName } from '../core/mailboxes';
 import { route } from '../core/router';
 import type { EmailState } from '../core/types';
-import { all, parseSearch, type Filter } from '../search/parse';
+import { all, NotLoaded, parseSearch, type Filter } from '../search/parse';
 import { orders, type Order } from './order';
 import { t } from './words';
 
@@ -19,6 +19,8 @@ export interface View {
   order?: Order;
   /** Why nothing can be listed. */
   problem?: string;
+  /** The problem ends by itself. */
+  waiting?: boolean;
 }
 
 export const showsMail = computed(() => ['mail', 'unread', 'search'].includes(route.value[0] || 'mail'));
@@ -34,7 +36,7 @@ function describe(kind: string, which: string): View {
     if (kind === 'unread') conditions.push({ notKeyword: '$seen' });
     return { path, filter: all(conditions), mailboxId, hidden: namesPlace && !mailboxId ? [] : bins.filter(id => id !== mailboxId) };
   } catch (error) {
-    return { path, filter: {}, hidden: bins, problem: (error as Error).message };
+    return { path, filter: {}, hidden: bins, problem: (error as Error).message, waiting: error instanceof NotLoaded };
   }
 }
 

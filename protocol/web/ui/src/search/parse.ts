@@ -1,8 +1,8 @@
 // What is typed into the search field, as a filter of RFC 8621 §4.4.1. Marks and letter case are the server's business.
 import { fold } from '../core/format';
 import { mailboxLabel, shortName, wholeTree } from '../core/mailboxes';
-import { words } from '../core/words';
-import { labels } from '../labels/labels';
+import { common, words } from '../core/words';
+import { labels, labelsLoaded } from '../labels/labels';
 import { ownAddresses } from './me';
 
 export type Filter = Record<string, unknown>;
@@ -60,8 +60,12 @@ function place(value: string): Filter {
   throw new Error(t.folder(value));
 }
 
+/** The search cannot be parsed yet. It reads a signal, so it is parsed again when it can. */
+export class NotLoaded extends Error {}
+
 /** People who come from Gmail also call their folders labels, and write a space as "-". */
 function label(value: string): Filter {
+  if (!labelsLoaded.value) throw new NotLoaded(common.loading);
   const loosely = (name: string) => fold(name).replaceAll('-', ' ');
   const found = labels.value.find(({ name }) => name === value) ?? labels.value.find(({ name, keyword }) => [name, keyword].map(loosely).includes(loosely(value)));
   if (found) return { hasKeyword: found.keyword };
