@@ -202,12 +202,23 @@ func tryScheduledSend(p *page, friend *account) {
 	p.click(".scheduled-list a", "Lịch họp")
 	p.see(".message .notice", p.say("Send scheduled for", "Đã lên lịch gửi vào"))
 	p.inspect("scheduled-message")
-	p.click(".action-bar button", p.say("Delete", "Xóa"))
+	inTrash := object{"mailboxIds": object{p.mailbox("trash")["id"].(string): true}}
+	p.call("Email/set", object{"update": object{p.newest("sent", 2).Text("id"): inTrash}}) // as a mail client would
 	p.click(".toast button", p.say("Cancel send", "Hủy gửi"))
 	p.see(".composer", "Hẹn anh.")
 	p.seeDraftSaved()
 	p.holds("drafts", 1)
 	p.holds("trash", 0)
+
+	schedule()
+	p.pickCustomTime(2)
+	p.gone(".composer", "")
+	p.open("scheduled")
+	p.click(".scheduled-list a", "Lịch họp")
+	p.see(".message .notice", p.say("Send scheduled for", "Đã lên lịch gửi vào"))
+	p.click(".action-bar button", p.say("Delete", "Xóa"))
+	p.holds("trash", 1)
+	p.holds("drafts", 0)
 	if pending := p.call("EmailSubmission/query", object{"filter": object{"undoStatus": "pending"}})["ids"].([]any); len(pending) > 0 {
 		p.t.Errorf("still scheduled: %v", pending)
 	}

@@ -15,6 +15,7 @@ import { labelAction } from './labels/apply';
 import { LabelChips } from './labels/Chips';
 import { LabelList } from './labels/LabelList';
 import { ScheduledMark, scheduledScreen } from './scheduled/Scheduled';
+import { unschedule } from './scheduled/store';
 import { snoozeActions, SnoozeMark } from './snooze/snooze';
 
 // Writing.
@@ -60,6 +61,7 @@ export const parts: Parts = {
   // Writing.
   compose,
   undoSending,
+  unschedule,
   Composer,
   Invitation,
 

@@ -62,6 +62,8 @@ export interface Parts {
   compose?: (writing: Writing, cancelled?: AbortSignal) => Promise<unknown>;
   /** Takes back the message that was just sent, and tells whether there was one. */
   undoSending: () => boolean;
+  /** Cancels the scheduled messages among these emails, which moves them to Drafts. Returns their ids. */
+  unschedule: (emailIds: string[]) => Promise<string[]>;
   /** Stays mounted beside all screens once the user is known, also while they have to log in again. */
   Composer?: ComponentType;
   /** Stands above the body of every open message, and shows nothing if that is no invitation. */

@@ -1,6 +1,7 @@
 // What buttons, keys and dragging do to conversations.
 import { byOwner } from '../core/ids';
 import { mailboxById, mailboxName, type Role } from '../core/mailboxes';
+import { parts } from '../core/parts';
 import { go } from '../core/router';
 import type { EmailState, Mailbox } from '../core/types';
 import { accountsOf } from '../folders/across';
@@ -85,9 +86,10 @@ export function move(target: Target, where: Mailbox | Role) {
     // Search results can be of several accounts. Each has its own Archive, Junk and Trash.
     const near = byOwner(ids, id => id).map(([id]) => id);
     const folders = typeof where === 'string' ? await Promise.all(near.map(id => destination(where, id))) : [where];
+    const canceled = folders.some(({ role }) => role === 'trash') ? await parts.value?.unschedule(ids) : [];
     const patchFor = (email: EmailState) => {
       const to = typeof where === 'string' ? folderFor(where, email.id) : where;
-      return to && (fromId || permits(email, 'mayRemoveItems')) ? movePatch(email, fromId, to) : {};
+      return to && (fromId || permits(email, 'mayRemoveItems')) ? movePatch(email, canceled?.includes(email.id) ? undefined : fromId, to) : {};
     };
     await patchEmails(ids, patchFor, n => t.moved(n, [...new Set(folders.map(mailboxName))].join(', ')));
   }));

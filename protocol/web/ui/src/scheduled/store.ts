@@ -53,8 +53,7 @@ export const refreshScheduled = follow('EmailSubmission', load, list => {
   scheduled.value = list;
 });
 
-/** Cancels a scheduled message, and opens it as a draft. */
-export async function cancelScheduled(submission: Submission) {
+async function cancelInTime(submission: Submission) {
   try {
     await cancel(submission);
   } catch (error) {
@@ -62,6 +61,22 @@ export async function cancelScheduled(submission: Submission) {
   } finally {
     refreshScheduled();
   }
+}
+
+/** Cancels the scheduled messages among emails that the user deletes. Returns their ids. */
+export async function unschedule(emailIds: string[]): Promise<string[]> {
+  const deleted = scheduled.value.filter(({ emailId }) => emailIds.includes(emailId));
+  for (const submission of deleted) {
+    await cancelInTime(submission);
+    await markOriginal(await markToUndo(await loadEmail(submission.emailId)), null);
+  }
+  if (deleted.length) toast(t.canceledDeleted);
+  return deleted.map(({ emailId }) => emailId);
+}
+
+/** Cancels a scheduled message, and opens it as a draft. */
+export async function cancelScheduled(submission: Submission) {
+  await cancelInTime(submission);
   const exists = (await getEmails([submission.emailId], ['id'])).length > 0;
   toast(exists ? t.canceled : t.canceledDeleted);
   if (exists) await reopen(submission.emailId);
@@ -76,7 +91,7 @@ async function reopen(emailId: string) {
   await draft?.autosave();
 }
 
-// Deleting the copy in Sent does not cancel the submission, which the user may not expect.
+// Deleting the copy in Sent with a mail client does not cancel the submission, which the user may not expect.
 const warned = new Set<string>();
 
 async function warnOfDeleted() {
