@@ -80,3 +80,45 @@ func TestMembersThatAreRefused(t *testing.T) {
 		}
 	}
 }
+
+// grantOf returns a user's grant for an address.
+func grantOf(t *testing.T, d *Directory, user, address string) delegation.Grant {
+	t.Helper()
+	account, err := d.find(t.Context(), user)
+	must(t, err)
+	a, err := canonical(address)
+	must(t, err)
+	grant, err := d.Delegation(store.AccountID(account.Id), a)
+	must(t, err)
+	return grant
+}
+
+// Without the grant, mail from that address would leave no copy in the mailbox's Sent folder.
+func TestPermissionToSendCoversAliasDomains(t *testing.T) {
+	const sales, bob = "sales@example.test", "bob@example.test"
+	d := withAliasDomain(t)
+	raiseFormat(t, d, store.FormatGuards)
+	ctx := admin.WithCaller(t.Context(), admin.Caller{Scope: admin.Scope{Site: true}})
+	must(t, d.createShared(ctx, sales, "Sales"))
+	must(t, d.setMember(ctx, admin.ShareMemberRequest{Mailbox: sales, Who: bob, Rights: "read", Send: "as"}))
+	if g := grantOf(t, d, bob, "sales@alias.test"); g.Mode != delegation.As || g.Mailbox.GetAddress() != sales {
+		t.Errorf("got %+v", g)
+	}
+}
+
+func TestGettingAGroupsMailGivesNoPermissionToSend(t *testing.T) {
+	const sales, team, alice, bob = "sales@example.test", "team@example.test", "alice@example.test", "bob@example.test"
+	d, _ := testDirectory(t, nil)
+	raiseFormat(t, d, store.FormatGuards)
+	ctx := admin.WithCaller(t.Context(), admin.Caller{Scope: admin.Scope{Site: true}})
+	must(t, d.createShared(ctx, sales, "Sales"))
+	must(t, d.CreateAlias(ctx, team, AliasSpec{Group: true, Targets: []string{alice, "bob+team@example.test"}}))
+	must(t, d.setMember(ctx, admin.ShareMemberRequest{Mailbox: sales, Who: team, Rights: "write", Send: "as"}))
+	must(t, d.setMember(ctx, admin.ShareMemberRequest{Mailbox: sales, Who: bob, Rights: "read"}))
+	if g := grantOf(t, d, alice, sales); g.Mode != delegation.As {
+		t.Errorf("a member of the group has the mode %q", g.Mode)
+	}
+	if g := grantOf(t, d, bob, sales); g.Mode != "" {
+		t.Errorf("a recipient whom the ACL does not count as a member has the mode %q", g.Mode)
+	}
+}

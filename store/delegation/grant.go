@@ -1,7 +1,6 @@
 package delegation
 
 import (
-	"errors"
 	"slices"
 	"strconv"
 	"time"
@@ -106,8 +105,12 @@ func Stale(v *state.View, mailbox store.AccountID, who string) ([]record.Change,
 	return []record.Change{grants.Delete(mailbox, key)}, nil
 }
 
-// Find returns a user's grant for the mailbox with a canonical address.
+// Find returns a user's grant for the mailbox with a canonical address, which may be at an alias domain.
 func Find(v *state.View, user store.AccountID, address string) (Grant, error) {
+	address, err := v.PrimaryAddress(address)
+	if err != nil {
+		return Grant{}, err
+	}
 	mailbox, err := v.AccountByAddress(address)
 	if err != nil || store.AccountID(mailbox.Id) == user {
 		return Grant{}, store.IgnoreNotFound(err)
@@ -167,27 +170,14 @@ func modeOf(v *state.View, user *storepb.Account, mailbox store.AccountID) (mode
 	if err != nil {
 		return "", err
 	}
+	groups, err := v.GroupsOf(user.Address) // as the ACL counts them, not as mail is routed
+	if err != nil {
+		return "", err
+	}
 	for _, m := range members {
-		if m.Mode == "" || mode == As {
-			continue
-		}
-		if ok, err := includes(v, m.Who, user); err != nil {
-			return "", err
-		} else if ok {
+		if m.Mode != "" && mode != As && (m.Who == user.Address || slices.Contains(groups, m.Who)) {
 			mode = m.Mode
 		}
 	}
 	return mode, nil
-}
-
-// includes reports whether an address is the user's, or that of a group with the user in it.
-func includes(v *state.View, who string, user *storepb.Account) (bool, error) {
-	if who == user.Address {
-		return true, nil
-	}
-	recipients, err := v.Resolve(who)
-	if errors.Is(err, store.ErrNotFound) || errors.Is(err, store.ErrTooLarge) {
-		return false, nil
-	}
-	return slices.ContainsFunc(recipients, func(r state.Recipient) bool { return r.Account == store.AccountID(user.Id) }), err
 }

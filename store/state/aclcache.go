@@ -112,8 +112,8 @@ func (v *View) cachedAccess(owner store.AccountID, s standing) (*GuestAccess, er
 	})
 }
 
-// groupsOf lists the groups and aliases that lead to an address, directly or through others.
-func (v *View) groupsOf(address string) ([]string, error) {
+// GroupsOf lists the groups and aliases that lead to an address, directly or through others.
+func (v *View) GroupsOf(address string) ([]string, error) {
 	sources, err := v.of.acls.sources.get(v, aliasesOwner, struct{}{}, v.aliasSources)
 	if err != nil {
 		return nil, err

@@ -102,7 +102,7 @@ func (v *View) guest(id store.AccountID) (guest, error) {
 	if err != nil {
 		return guest{}, err
 	}
-	groups, err := v.groupsOf(a.Address)
+	groups, err := v.GroupsOf(a.Address)
 	g := guest{domain: domainOf(a.Address), named: []grantee{{whoAccount, a.Address}}}
 	for _, group := range groups {
 		g.named = append(g.named, grantee{whoGroup, group})
