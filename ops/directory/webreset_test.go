@@ -163,7 +163,8 @@ func TestRecoveryAddressMustBeVerified(t *testing.T) {
 	v := s.loggedIn()
 	v.try("RecoveryAddress/begin", "address", personal).Is("type", `"passwordRequired"`)
 	v.confirmed()
-	for _, address := range []string{"", "mai", "MAI@example.test", "nobody@example.test", "a@[127.0.0.1]", "a@b.test\r\nBcc: c@d.test"} {
+	must(t, s.nodes[0].createShared(t.Context(), "sales@example.test", "Sales"))
+	for _, address := range []string{"", "mai", "MAI@example.test", "sales@example.test", "nobody@example.test", "a@[127.0.0.1]", "a@b.test\r\nBcc: c@d.test"} {
 		v.try("RecoveryAddress/begin", "address", address).Is("type", `"invalidAddress"`)
 	}
 	v.call("RecoveryAddress/begin", "address", personal)
@@ -266,4 +267,11 @@ func TestResetRequestsAreLimited(t *testing.T) {
 	must(t, s.nodes[1].keeper.VerifyRecoveryAddress(t.Context(), binh, s.mailed(`(\d{8})`)))
 	s.requestReset("binh@example.test").Is("", `{}`)
 	s.mailed(`password of (binh@example.test)`)
+}
+
+func TestResetLinkForAnAddressAtAnAliasDomain(t *testing.T) {
+	s := newRecoverableSite(t).webSite
+	must(t, s.nodes[0].CreateDomain(t.Context(), "alias.test", DomainChange{AliasOf: "example.test"}))
+	s.requestReset("mai@alias.test").Is("", `{}`)
+	s.mailed(`password of (mai@example.test)`)
 }

@@ -44,7 +44,7 @@ var (
 	// ErrRecoveryUnavailable means that the site or the account cannot use a recovery address.
 	ErrRecoveryUnavailable = errors.New("password recovery is not available for this account")
 	// ErrRecoveryAddress means that an address cannot be a recovery address.
-	ErrRecoveryAddress = errors.New("the recovery address must be a valid address of one mailbox other than this account")
+	ErrRecoveryAddress = errors.New("the recovery address must be a valid address of one personal mailbox other than this account")
 	// ErrTooManyVerifications means that the day's verification codes are used up.
 	ErrTooManyVerifications = errors.New("too many verification codes were sent: try again tomorrow")
 )
@@ -130,7 +130,7 @@ func (k *Keeper) recoverable(v *state.View, account store.AccountID) (Login, err
 }
 
 // recoveryRecipient returns who gets the mail for a recovery address of an account. A local
-// address must lead to exactly one other account, so that a group never gets a reset link.
+// address must lead to exactly one other personal account, so that a team never gets a reset link.
 func recoveryRecipient(v *state.View, account store.AccountID, text string) (state.Recipient, error) {
 	a, err := smtp.ParseAddress(strings.TrimSpace(text))
 	if err != nil || !strings.Contains(a.Domain, ".") || strings.HasPrefix(a.Domain, "[") {
@@ -146,7 +146,11 @@ func recoveryRecipient(v *state.View, account store.AccountID, text string) (sta
 	if len(list) != 1 || list[0].Remote || list[0].Account == account {
 		return state.Recipient{}, ErrRecoveryAddress
 	}
-	return state.Recipient{Account: list[0].Account, Address: a.Canonical()}, nil
+	holder, err := v.Account(list[0].Account)
+	if holder.GetShared() != "" {
+		return state.Recipient{}, ErrRecoveryAddress
+	}
+	return state.Recipient{Account: list[0].Account, Address: a.Canonical()}, err
 }
 
 // BeginRecoveryAddress sends a verification code to an address. The account's current recovery

@@ -92,7 +92,11 @@ func (k *Keeper) sendResetLink(ctx context.Context, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, resetSendTime)
 	defer cancel()
 	err := k.sendWith(ctx, func(v *state.View) (*recoveryMail, error) {
-		a, err := v.AccountByAddress(address)
+		primary, err := v.PrimaryAddress(address) // users also log in at alias domains
+		if err != nil {
+			return nil, err
+		}
+		a, err := v.AccountByAddress(primary)
 		if err != nil {
 			return nil, store.IgnoreNotFound(err)
 		}

@@ -21,7 +21,7 @@ const t = words('recovery', {
   code: 'Verification code',
   saved: 'Recovery email verified',
   removal: 'You will need an administrator to reset a forgotten password.',
-  invalidAddress: 'Enter a valid address that is neither a group nor an address of this account.',
+  invalidAddress: 'Enter a valid address that is not a group, a shared mailbox or an address of this account.',
   verificationLimit: 'Too many codes were sent today. Try again tomorrow.',
 });
 
