@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -36,9 +37,12 @@ func (d *Directory) setMustChange(ctx context.Context, a *storepb.Account, on bo
 		return nil
 	}
 	if on {
-		if err := checkLocalPassword(a); err != nil {
-			return err
-		}
+		err = checkLocalPassword(a)
+	} else if access.MustChange(a, own) {
+		err = d.endBrowserSessions(ctx, a) // only the flag keeps them out, so they would return
+	}
+	if err != nil {
+		return err
 	}
 	if own == nil {
 		return i18n.Errorf(store.ErrInvalid, "directory.no-password", "%s has no password: set one first", a.GetAddress())

@@ -78,6 +78,10 @@ func (d *Directory) endAccess(ctx context.Context, a *storepb.Account, removing 
 	if d.cfg.EndAccess != nil {
 		return d.cfg.EndAccess(ctx, a, removing)
 	}
+	return d.endBrowserSessions(ctx, a)
+}
+
+func (d *Directory) endBrowserSessions(ctx context.Context, a *storepb.Account) error {
 	op := &storepb.ChangeMemos{}
 	err := d.local(func(v *state.View) error { return access.RemoveSessions(v, op, store.AccountID(a.GetId()), "") })
 	if err != nil || len(op.Changes) == 0 {

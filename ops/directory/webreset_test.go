@@ -275,3 +275,13 @@ func TestResetLinkForAnAddressAtAnAliasDomain(t *testing.T) {
 	s.requestReset("mai@alias.test").Is("", `{}`)
 	s.mailed(`password of (mai@example.test)`)
 }
+
+func TestEndedSessionStaysEndedWhenThePasswordChangeIsWaived(t *testing.T) {
+	s := newWebSite(t)
+	v := s.loggedIn()
+	for _, required := range []bool{true, false} {
+		must(t, s.nodes[0].SetAccount(t.Context(), mai, AccountChange{MustChangePassword: &required}))
+		v.gets(http.StatusUnauthorized)
+	}
+	s.loggedIn().gets(http.StatusOK)
+}
