@@ -1,18 +1,25 @@
 package mail
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // answers says who has replied to an email in a shared folder, and when. The records belong to the
 // folder's account. There is at most one for each email and user.
 var answers = record.Table[answered]{Kind: "email-answer", TTL: 365 * 24 * time.Hour}
+
+// maxAnswers bounds the records of one account. No quota counts them, and they outlast their emails.
+const maxAnswers = 10_000
 
 type answered struct {
 	By store.AccountID `json:"by"`
@@ -76,9 +83,37 @@ func (a *account) setAnswer(ctx context.Context, args *answerSetArgs) (jmap.Obje
 		}
 	}
 	key := answerPrefix(e.ID()) + jmap.FormatID('A', uint64(a.Reader))
-	change := answers.Delete(a.Owner, key)
-	if args.Answered {
-		change = answers.Put(a.Owner, key, answered{a.Reader, time.Now().Truncate(time.Second)})
+	if !args.Answered {
+		return result, record.CommitWithin(ctx, proposeTimeout, a.call.Store, answers.Delete(a.Owner, key))
 	}
-	return result, record.CommitWithin(ctx, proposeTimeout, a.call.Store, change)
+	changes, err := a.roomForAnswer(key)
+	if err != nil {
+		return nil, err
+	}
+	changes = append(changes, answers.Put(a.Owner, key, answered{a.Reader, time.Now().Truncate(time.Second)}))
+	return result, record.CommitWithin(ctx, proposeTimeout, a.call.Store, changes...)
+}
+
+// roomForAnswer returns the changes that delete the oldest records, if one with this key would
+// exceed maxAnswers.
+func (a *account) roomForAnswer(key string) (changes []record.Change, err error) {
+	type stored struct {
+		key      string
+		revision uint64
+	}
+	var others []stored
+	err = a.view.EachMemo(a.Owner, answers.Kind, nil, func(k []byte, m *storepb.Memo) bool { // which decodes no value
+		if string(k) != key {
+			others = append(others, stored{string(k), m.Revision})
+		}
+		return true
+	})
+	if err != nil || len(others) < maxAnswers {
+		return nil, err
+	}
+	slices.SortFunc(others, func(x, y stored) int { return cmp.Compare(x.revision, y.revision) })
+	for _, old := range others[:min(len(others)-maxAnswers+1, state.MaxMemoChanges-1)] {
+		changes = append(changes, answers.Delete(a.Owner, old.key))
+	}
+	return changes, nil
 }

@@ -2,6 +2,7 @@ package mail_test
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap/jmaptest"
 	"github.com/quorumail/quorumail/protocol/jmap/mail"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -61,6 +63,31 @@ func TestAnswersNameTheirAuthor(t *testing.T) {
 	u.Call("EmailAnswer/get", `{"ids": ["E1"]}`).Is("list/*/email", `["binh@example.test"]`).Is("list/0/isUser", `false`)
 	guest.Call("EmailAnswer/set", `{"emailId": "E1", "answered": false}`)
 	u.Call("EmailAnswer/get", `{"ids": ["E1"]}`).Is("list", `[]`)
+}
+
+func TestOldestAnswersMakeRoomForNewOnes(t *testing.T) {
+	const limit, part = 10_000, 2500
+	u := extended(t, mail.Config{})
+	guest := u.share(1, readOnly)
+	stored := record.Strings("email-answer", 0)
+	for first := 0; first < limit; first += part {
+		var changes []record.Change
+		for i := range part {
+			changes = append(changes, stored.Put(1, fmt.Sprint("gone ", first/part, " ", i), "{}"))
+		}
+		if _, err := record.Commit(t.Context(), u.rig.Store, changes...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	guest.Call("EmailAnswer/set", `{"emailId": "E1", "answered": true}`)
+	u.Call("EmailAnswer/get", `{"ids": ["E1"]}`).Is("list/*/email", `["binh@example.test"]`)
+	v := u.rig.Store.View()
+	defer v.Close()
+	for prefix, want := range map[string]int{"": limit, "gone 0 ": part - 1} {
+		if rows, err := stored.List(v, 1, prefix); err != nil || len(rows) != want {
+			t.Errorf("%d records begin with %q, %v; want %d", len(rows), prefix, err, want)
+		}
+	}
 }
 
 func TestSharingPassesItsGuards(t *testing.T) {
