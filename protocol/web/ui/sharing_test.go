@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/smtp"
+	"net/url"
 	"strings"
 	"testing"
 )
@@ -141,6 +142,24 @@ func TestSharedMailbox(t *testing.T) {
 			p.click(".toast button", p.say("Undo", "Hoàn tác"))
 			sales.holds("inbox", 1)
 			p.holds("archive", 0)
+		})
+
+		p.step("outside-sender", func() {
+			sales.put("inbox", "From: lan@far.test\nSubject: Xin báo giá bàn ghế\nContent-Type: text/plain; charset=utf-8\n\nx\n")
+			p.closeToasts()
+			p.goTo("search/" + url.PathEscape(`in:"`+name+`/Inbox" subject:ghe`))
+			p.click(".thread a", "Xin báo giá bàn ghế")
+			p.see(".message", p.say("External", "Bên ngoài"))
+			p.click(".message button", p.say("Message options", "Tùy chọn"))
+			p.see("[role=menuitem]", p.say("Report phishing", "Báo cáo lừa đảo"))
+			p.gone("[role=menuitem]", p.say("Block sender", "Chặn người gửi"))
+			p.click("[role=menuitem]", p.say("Forward as attachment", "Chuyển tiếp dưới dạng tệp đính kèm"))
+			p.wait("document.activeElement.name == 'to'")
+			p.insert(customer.address)
+			p.sendMessage()
+			customer.newest("inbox", 3).Is("from/*/email", `[$1]`, address)
+			p.goTo("mail/" + sales.mailbox("inbox")["id"].(string) + "~" + sales.id)
+			p.see(".thread", "Đơn hàng mới")
 		})
 
 		p.step("revoked", func() {

@@ -30,6 +30,7 @@ async function withAttached(ids: string[]): Promise<Writing> {
   return {
     mode: 'new',
     files,
+    forwards: ids,
     subject: forwardedSubject(oneThread ? emails[0].subject : t.forwardedMessages(emails.length)),
   };
 }

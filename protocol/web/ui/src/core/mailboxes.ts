@@ -37,7 +37,7 @@ export const mailboxById = (id?: string | null) => allMailboxes.value.find(m => 
 /** The name in the user's language. */
 export const shortName = (mailbox: Mailbox) => (roleOf(mailbox) ? roleNames[roleOf(mailbox)!] : mailbox.name);
 
-const ownerPrefix = ({ id }: Mailbox) => (ownerOf(id) ? `${ownerName(ownerOf(id)!)}/` : '');
+export const ownerPrefix = ({ id }: Mailbox) => (ownerOf(id) ? `${ownerName(ownerOf(id)!)}/` : '');
 
 /** The short name, after that of the owner if the mailbox is shared: "Sales/Inbox". */
 export const mailboxName = (mailbox: Mailbox) => ownerPrefix(mailbox) + shortName(mailbox);

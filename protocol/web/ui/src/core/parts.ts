@@ -20,7 +20,7 @@ export interface Screen {
 
 /** What to write. An email comes whole, as from `loadEmail`. */
 export type Writing =
-  | { mode: 'new'; to?: Address[]; mailto?: string; subject?: string; files?: Attachment[] }
+  | { mode: 'new'; to?: Address[]; mailto?: string; subject?: string; files?: Attachment[]; forwards?: string[] }
   | { mode: 'reply' | 'replyAll' | 'forward' | 'draft'; email: Email };
 
 /** An entry of the action bar, the context menu and the shortcuts. See mail/conversationActions.ts. */

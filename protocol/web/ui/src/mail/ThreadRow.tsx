@@ -105,8 +105,8 @@ function highlighted(html?: string | null) {
   const template = document.createElement('template');
   template.innerHTML = html;
   return [...template.content.childNodes].map((node, i, nodes) => {
-    // A row is short, and must have room for the match.
-    const text = i === 0 && nodes.length > 1 ? node.textContent!.replace(/^.{8,}?\s(?=.{0,22}$)/s, '…') : node.textContent;
+    // A row is short, so long text before the first match is cut.
+    const text = i === 0 && nodes.length > 1 ? node.textContent!.replace(/^(?=.{30}).{8,}?\s(?=.{0,22}$)/s, '…') : node.textContent;
     return node.nodeName === 'MARK' ? <mark>{node.textContent}</mark> : text;
   });
 }

@@ -83,7 +83,8 @@ export function Message(props: Props) {
           dark.value && { icon: 'sun', label: ownColours ? t.darkColours : t.ownColours, run: () => setOwnColours(!ownColours) },
           { icon: 'print', label: t.printThis, run: () => print([summary.id]).catch(fail) },
           { icon: 'code', label: t.source, run: () => showSource(summary) },
-          !isOwn(summary) && !!check?.external && sender && { icon: 'junk', label: junkWords.block, run: () => blockSender(sender.email).catch(fail) },
+          // Blocking applies to the user's own account, so it would not stop mail to a shared one.
+          !isOwn(summary) && !ownerOf(summary.id) && !!check?.external && sender && { icon: 'junk', label: junkWords.block, run: () => blockSender(sender.email).catch(fail) },
           !isOwn(summary) && { icon: 'shield', label: deceptionWords.report, run: () => reportOne(view, summary) },
           permits(summary, 'mayRemoveItems') && { icon: 'trash', label: t.deleteThis, danger: true, run: () => removeOne(view, summary) },
         ]} />}

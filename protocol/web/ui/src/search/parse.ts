@@ -1,6 +1,6 @@
 // What is typed into the search field, as a filter of RFC 8621 §4.4.1. Marks and letter case are the server's business.
 import { fold } from '../core/format';
-import { mailboxLabel, shortName, wholeTree } from '../core/mailboxes';
+import { lineage, mailboxLabel, ownerPrefix, shortName, wholeTree } from '../core/mailboxes';
 import { common, words } from '../core/words';
 import { labels, labelsLoaded } from '../labels/labels';
 import { ownAddresses } from './me';
@@ -50,6 +50,7 @@ function bytes(value: string): number {
 function folderNamed(name: string) {
   const wanted = fold(name);
   return wholeTree.value.find(m => fold(mailboxLabel(m)) === wanted)
+    ?? wholeTree.value.find(m => fold(ownerPrefix(m) + lineage(m).map(({ name }) => name).join('/')) === wanted) // the untranslated path
     ?? wholeTree.value.find(m => [m.role, fold(m.name), fold(shortName(m)), m.role === 'junk' && 'spam'].includes(wanted));
 }
 

@@ -20,7 +20,7 @@ const maxReferences = 20;
 
 export async function begin(writing: Writing): Promise<Content> {
   if (writing.mode === 'draft') return reopened(writing.email);
-  const identity = writing.mode === 'new' ? identityFor([]) : await answeringIdentity(writing.email);
+  const identity = writing.mode === 'new' ? freshIdentity(writing.forwards) : await answeringIdentity(writing.email);
   const content = { ...blank(identity), ...(writing.mode === 'new' ? fresh(writing, identity) : answer(writing.mode, writing.email, identity)) };
   // In a shared mailbox, a conversation often ends with a colleague's reply. Replying to that answers the same message again.
   if (content.answers && writing.mode !== 'new' && ownerOf(content.answers) && isOwn(writing.email) && keywordFor(writing.email) === '$answered') {
@@ -28,6 +28,12 @@ export async function begin(writing: Writing): Promise<Content> {
   }
   content.bcc = distinct([...content.bcc, ...(identity.bcc ?? [])]);
   return plainByDefault.value && writing.mode !== 'forward' ? { ...content, plain: true, body: htmlToText(content.body), files: content.files.filter(file => !file.cid) } : content;
+}
+
+/** Emails that are all in one shared mailbox are forwarded from its address. */
+function freshIdentity(forwards: string[] = []): Identity {
+  const oneOwner = new Set(forwards.map(id => ownerOf(id))).size === 1;
+  return (oneOwner && sharedIdentity(forwards[0])) || identityFor([]);
 }
 
 function fresh({ to, mailto = '', subject, files = [] }: Writing & { mode: 'new' }, identity: Identity): Partial<Content> {
