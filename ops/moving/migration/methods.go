@@ -125,12 +125,19 @@ func (s *Service) enqueue(row record.Row[job]) []record.Change {
 
 // runAgain leaves alone the migrations that are active, so that a repeated request is harmless.
 func (s *Service) runAgain(ctx context.Context, r admin.MigrationRunRequest) (admin.Empty, error) {
-	return s.changeEach(ctx, r.MigrationSelection, func(row record.Row[job]) ([]record.Change, error) {
+	return s.changeEach(ctx, r.MigrationSelection, func(v *state.View, row record.Row[job]) ([]record.Change, error) {
 		switch {
 		case row.Value.active():
 			return nil, nil
 		case row.Value.Password == nil:
 			return nil, i18n.Errorf(store.ErrInvalid, "migration.finished", "the migration of %s is finished and its password is deleted: start a new migration", row.Value.User)
+		}
+		address, err := row.Value.address(v)
+		if err == nil && address != "" { // the account may have gained rights since the start
+			err = s.protect(ctx, address)
+		}
+		if err != nil {
+			return nil, err
 		}
 		row.Value.Final = r.Final
 		return s.enqueue(row), nil
@@ -138,7 +145,7 @@ func (s *Service) runAgain(ctx context.Context, r admin.MigrationRunRequest) (ad
 }
 
 func (s *Service) stop(ctx context.Context, r admin.MigrationSelection) (admin.Empty, error) {
-	return s.changeEach(ctx, r, func(row record.Row[job]) ([]record.Change, error) {
+	return s.changeEach(ctx, r, func(_ *state.View, row record.Row[job]) ([]record.Change, error) {
 		j := &row.Value
 		if !j.active() {
 			return nil, nil
@@ -149,7 +156,7 @@ func (s *Service) stop(ctx context.Context, r admin.MigrationSelection) (admin.E
 }
 
 func (s *Service) remove(ctx context.Context, r admin.MigrationSelection) (admin.Empty, error) {
-	return s.changeEach(ctx, r, func(row record.Row[job]) ([]record.Change, error) { return deletion(row.Key), nil })
+	return s.changeEach(ctx, r, func(_ *state.View, row record.Row[job]) ([]record.Change, error) { return deletion(row.Key), nil })
 }
 
 func deletion(key string) []record.Change {
@@ -157,7 +164,7 @@ func deletion(key string) []record.Change {
 }
 
 // changeEach changes all selected migrations in one command.
-func (s *Service) changeEach(ctx context.Context, r admin.MigrationSelection, change func(record.Row[job]) ([]record.Change, error)) (none admin.Empty, err error) {
+func (s *Service) changeEach(ctx context.Context, r admin.MigrationSelection, change func(*state.View, record.Row[job]) ([]record.Change, error)) (none admin.Empty, err error) {
 	if len(r.Accounts) == 0 || len(r.Accounts) > maxPerRequest {
 		return none, store.Errorf(store.ErrInvalid, "name between 1 and %d accounts", maxPerRequest)
 	}
@@ -171,7 +178,7 @@ func (s *Service) changeEach(ctx context.Context, r admin.MigrationSelection, ch
 			if seen[row.Key] {
 				continue
 			}
-			more, err := change(row)
+			more, err := change(v, row)
 			if err != nil {
 				return nil, err
 			}

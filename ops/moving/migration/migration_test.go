@@ -191,6 +191,25 @@ func TestRemovingTheAccountEndsTheRunAndDeletesThePassword(t *testing.T) {
 	wait()
 }
 
+func TestProtectedAccountIsNotMigratedAgain(t *testing.T) {
+	r, ctx := newRig(t, store.FormatMigrations), t.Context()
+	r.ok(r.start(ctx, request(password)))
+	must(t, r.drain(ctx))
+	r.protect = func(_ context.Context, account string) error {
+		if account == address {
+			return store.ErrDenied
+		}
+		return nil
+	}
+	for _, name := range []string{address, keyOf(r.account)} {
+		again := admin.MigrationRunRequest{MigrationSelection: admin.MigrationSelection{Accounts: []string{name}}}
+		if _, err := r.runAgain(ctx, again); !errors.Is(err, store.ErrDenied) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	r.want(admin.MigrationCopied, 3)
+}
+
 func TestWrongPasswordFailsWithItsCause(t *testing.T) {
 	r := newRig(t, store.FormatMigrations)
 	r.ok(r.start(t.Context(), request("wrong")))

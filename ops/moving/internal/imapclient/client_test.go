@@ -50,6 +50,25 @@ func TestListNames(t *testing.T) {
 	}
 }
 
+func TestListIsLimitedInBytes(t *testing.T) {
+	long := strings.Repeat("x", 60_000)
+	literal := fmt.Sprintf("{%d}\r\n%s", len(long), long)
+	for name, entry := range map[string]string{
+		"names":      `() "/" ` + long,
+		"literals":   `() "/" ` + literal,
+		"attributes": "(" + literal + `) "/" a`,
+	} {
+		c, _ := play(t, strings.Repeat("* LIST "+entry+"\r\n", maxListBytes/len(long)+1)+"T1 OK\r\n")
+		if _, _, err := c.List(""); err == nil || !strings.Contains(err.Error(), "folder list is larger") {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	c, _ := play(t, strings.Repeat(`* LIST (\HasNoChildren) "/" "Projects/2026/A customer with a long name"`+"\r\n", maxMailboxes)+"T1 OK\r\n")
+	if list, _, err := c.List(""); err != nil || len(list) != maxMailboxes {
+		t.Errorf("%d ordinary folders: %v", len(list), err)
+	}
+}
+
 func TestFetchOfALargeMessageWithOddKeywords(t *testing.T) {
 	body, calls := strings.Repeat("x", memoryBytes+1), 0
 	c, _ := play(t, fmt.Sprintf("* 1 FETCH (FLAGS (a]b [c %%d \"e f\" (g) \"h é) BODY[] {%d}\r\n%s UID 5)\r\nT1 OK\r\n", len(body), body))

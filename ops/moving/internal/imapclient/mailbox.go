@@ -12,6 +12,7 @@ import (
 // Limits of an account.
 const (
 	maxMailboxes = 100_000
+	maxListBytes = 32 << 20   // of memory for all mailboxes together
 	maxMessages  = 20_000_000 // in one mailbox
 )
 
@@ -22,6 +23,7 @@ func (c *Client) List(options string) (list []*imap.ListData, unparsed []error, 
 	if options != "" {
 		command += " RETURN (" + options + ")"
 	}
+	total := 0
 	err = c.run(command, func(r *response) error {
 		if r.kind != "LIST" {
 			return nil
@@ -30,6 +32,9 @@ func (c *Client) List(options string) (list []*imap.ListData, unparsed []error, 
 			return fmt.Errorf("the server lists more than %d folders", maxMailboxes)
 		}
 		if x, ok := parseList(r); ok {
+			if total += listBytes(r, x); total > maxListBytes {
+				return fmt.Errorf("the server's folder list is larger than %d MiB", maxListBytes>>20)
+			}
 			list = append(list, x)
 		} else {
 			unparsed = append(unparsed, syntaxError("* LIST "+r.text))
@@ -37,6 +42,17 @@ func (c *Client) List(options string) (list []*imap.ListData, unparsed []error, 
 		return nil
 	})
 	return list, unparsed, err
+}
+
+// listBytes estimates the memory that a mailbox keeps. Its strings are either parts of the
+// response's text or copies of literals.
+func listBytes(r *response, x *imap.ListData) int {
+	const stringHeaderBytes = 16
+	n := len(r.text) + len(x.Mailbox)
+	for _, a := range x.Attrs {
+		n += stringHeaderBytes + len(a)
+	}
+	return n
 }
 
 func parseList(r *response) (*imap.ListData, bool) {
