@@ -245,3 +245,13 @@ func TestAliasToAnotherSystemSaysSo(t *testing.T) {
 		t.Errorf("set: %q", out)
 	}
 }
+
+func TestPolicyTestMatchesAliasDomains(t *testing.T) {
+	c := newAdminLine(t)
+	c.good("", "domain", "add", "primary.test")
+	c.good("", "domain", "add", "alias.test", "--alias-of", "primary.test")
+	c.good("", "policy", "add", "--action", "block", "--sender", "an@primary.test")
+	if got := as[admin.RuleVerdict](t, c.good(bonusMail, "policy", "test", "-", "--from", "an@alias.test", "--json")); got.Verdict != "reject" {
+		t.Errorf("verdict %+v", got)
+	}
+}

@@ -50,11 +50,31 @@ func runPolicyTest(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return fmt.Errorf("this version cannot evaluate one of the rules; use the version that the nodes run: %w", err)
 	}
-	e, err := set.Explain(cmd.Context(), m)
+	aliases, err := listAliasDomains(cmd)
+	if err != nil {
+		return err
+	}
+	e, err := set.WithAliasDomains(aliases).Explain(cmd.Context(), m)
 	if err != nil {
 		return fmt.Errorf("evaluate the rules: %w", err)
 	}
 	return showExplanation(cmd, e)
+}
+
+// listAliasDomains only warns if it is denied, because a token may be limited to the policy methods.
+func listAliasDomains(cmd *cobra.Command) (filter.AliasDomains, error) {
+	domains, err := call[[]admin.Domain](cmd, "domain.list", admin.Empty{})
+	if errors.Is(err, store.ErrDenied) {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: this test ignores alias domains, because you may not list the domains")
+		return nil, nil
+	}
+	aliases := filter.AliasDomains{}
+	for _, d := range domains {
+		if d.AliasOf != "" {
+			aliases[d.Name] = d.AliasOf
+		}
+	}
+	return aliases, err
 }
 
 // compileShown compiles rules as they are listed, which is in their order.

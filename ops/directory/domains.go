@@ -175,6 +175,15 @@ func (d *Directory) RemoveDomain(ctx context.Context, name string) error {
 	return nil
 }
 
+// AliasDomains maps each alias domain to its primary domain.
+func (d *Directory) AliasDomains(ctx context.Context) (aliases map[string]string, err error) {
+	err = d.read(ctx, func(v *state.View) (err error) {
+		aliases, err = v.AliasDomains()
+		return err
+	})
+	return aliases, err
+}
+
 // Domains lists the domains by name.
 func (d *Directory) Domains(ctx context.Context) ([]DomainInfo, error) {
 	var list []DomainInfo

@@ -63,7 +63,7 @@ func exactly(v *state.View, address smtp.Address) bool {
 func (d *Directory) resolve(read func(func(*state.View) error) error, address smtp.Address) ([]state.Recipient, error) {
 	var list []state.Recipient
 	err := read(func(v *state.View) error {
-		suspended, err := isSuspendedDomain(v, address.Domain)
+		suspended, err := v.IsDomainSuspended(address.Domain)
 		switch {
 		case errors.Is(err, store.ErrNotFound):
 			return fmt.Errorf("resolve %s: %w", address, notLocal(v))
@@ -90,15 +90,6 @@ func (d *Directory) resolve(read func(func(*state.View) error) error, address sm
 		err = store.Errorf(store.ErrNotFound, "resolve %s: the address has no recipients", address)
 	}
 	return list, err
-}
-
-// isSuspendedDomain also counts the suspension of an alias domain's primary domain. store.ErrNotFound.
-func isSuspendedDomain(v *state.View, name string) (bool, error) {
-	domain, err := v.Domain(name)
-	if err == nil && !domain.Suspended && domain.AliasOf != "" {
-		domain, err = v.Domain(domain.AliasOf)
-	}
-	return domain.GetSuspended(), err
 }
 
 func isPostmaster(a smtp.Address) bool { return strings.EqualFold(a.Local, "postmaster") }

@@ -67,7 +67,11 @@ func (c *filters) loadRules(v *state.View) error {
 	if err != nil {
 		return err
 	}
-	c.rules.Store(set)
+	aliases, err := v.AliasDomains()
+	if err != nil {
+		return err
+	}
+	c.rules.Store(set.WithAliasDomains(aliases))
 	return bad
 }
 

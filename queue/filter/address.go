@@ -20,16 +20,29 @@ type envelope struct {
 type canonical struct {
 	address             smtp.Address
 	text, local, domain string
+	primary             *canonical // the address for which it stands, if its domain is an alias domain
 }
 
 func canonicalOf(a smtp.Address) canonical {
 	return canonical{address: a, text: a.Canonical(), local: smtp.FoldLocal(a.Local), domain: a.Domain}
 }
 
-func envelopeOf(m *Message) *envelope {
-	e := &envelope{Message: m, client: m.Client.Unmap().WithZone(""), from: canonicalOf(m.From)}
+// AliasDomains maps each alias domain of the site to its primary domain.
+type AliasDomains map[string]string
+
+func (d AliasDomains) canonicalOf(a smtp.Address) canonical {
+	c := canonicalOf(a)
+	if primary := d[a.Domain]; primary != "" {
+		a.Domain = primary
+		c.primary = new(canonicalOf(a))
+	}
+	return c
+}
+
+func envelopeOf(m *Message, aliases AliasDomains) *envelope {
+	e := &envelope{Message: m, client: m.Client.Unmap().WithZone(""), from: aliases.canonicalOf(m.From)}
 	for _, to := range m.Recipients {
-		e.recipients = append(e.recipients, canonicalOf(to))
+		e.recipients = append(e.recipients, aliases.canonicalOf(to))
 	}
 	return e
 }
@@ -97,6 +110,8 @@ func (p addressPattern) matches(a canonical) bool {
 	switch {
 	case a.address.IsNull() || p.null:
 		return a.address.IsNull() && p.null
+	case a.primary != nil && p.matches(*a.primary):
+		return true
 	case p.exact != "":
 		return p.exact == a.text
 	}

@@ -38,6 +38,8 @@
 //	<>                 the null sender
 //	*                  any address but the null sender
 //
+// An address at an alias domain is compared both as it is written and at its primary domain (RuleSet.WithAliasDomains).
+//
 // Keywords (subject, header, body, attachment) are looked for in decoded text: encoded-words, transfer encodings, character sets and HTML
 // undone, case folded as in searches (mime.FoldCase), characters that nobody sees left out, and any white space equal to one
 // blank. So "Tiền thưởng" is found in "TIỀN THƯỞNG" and across a line break. Of HTML it is what a reader sees: neither the addresses behind links

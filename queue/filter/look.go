@@ -50,7 +50,7 @@ func (l *look) wants(i int) bool {
 }
 
 func (l *look) envelope() {
-	e := envelopeOf(l.m)
+	e := envelopeOf(l.m, l.set.aliases)
 	for i, c := range l.set.conditions {
 		if c.match == nil || !l.wants(i) {
 			continue
@@ -178,7 +178,7 @@ func (l *look) from(value string) {
 		if err != nil || a.Kind != 0 {
 			continue
 		}
-		address := canonicalOf(smtp.Address{Local: a.Mailbox, Domain: domain})
+		address := l.set.aliases.canonicalOf(smtp.Address{Local: a.Mailbox, Domain: domain})
 		for i, c := range l.set.conditions {
 			if c.Field == FieldFrom && l.wants(i) && c.from.matches(address) {
 				l.hit(i, "header From", printable("<"+address.address.String()+">"))

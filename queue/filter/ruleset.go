@@ -15,6 +15,16 @@ type RuleSet struct {
 	// dict has the keywords of all conditions; owner says whose each is.
 	dict  *dictionary
 	owner []int
+
+	aliases AliasDomains
+}
+
+// WithAliasDomains returns a copy of the set in which a pattern also matches an address at an alias
+// domain if it matches the same address at the primary domain.
+func (s *RuleSet) WithAliasDomains(aliases AliasDomains) *RuleSet {
+	with := *s
+	with.aliases = aliases
+	return &with
 }
 
 // placed is a condition of the rule at a place in the set.
@@ -117,7 +127,7 @@ func (s *RuleSet) Envelope() *RuleSet {
 			about = append(about, c)
 		}
 	}
-	return newRuleSet(about, nil)
+	return newRuleSet(about, nil).WithAliasDomains(s.aliases)
 }
 
 // Check judges the message by the rules. The content is not read when no rule needs it, nor when the envelope alone decides: a rule about it

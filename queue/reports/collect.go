@@ -108,7 +108,7 @@ func (r *Reporter) recipients(ctx context.Context, v *state.View) (out []state.R
 		a, _ := smtp.ParseAddress(address) // it was checked when it was set
 		found, err := r.cfg.Resolve(ctx, a)
 		if errors.Is(err, store.ErrUnavailable) {
-			if d, _ := v.Domain(a.Domain); !d.GetSuspended() || len(named) > 0 { // A suspended domain gets no reports, which is no fault.
+			if suspended, _ := v.IsDomainSuspended(a.Domain); !suspended || len(named) > 0 { // A suspended domain gets no reports, which is no fault.
 				failed = errors.Join(failed, err)
 			}
 			continue

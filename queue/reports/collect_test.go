@@ -17,6 +17,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // aggregate is in the form of RFC 7489, and about the day before that of a site.
@@ -156,4 +157,17 @@ func TestOneDomainDoesNotStopCollecting(t *testing.T) {
 	if all, err := Sum(v, "", time.Time{}); err != nil || len(all) != 1 {
 		t.Errorf("collected %v, %v", all, err)
 	}
+}
+
+func TestAliasOfASuspendedDomainIsNoFailure(t *testing.T) {
+	s := newSite(t)
+	for _, put := range []*storepb.PutDomain{
+		{Domain: &storepb.Domain{Name: "alias.test", AliasOf: "example.org"}, Create: true},
+		{Domain: &storepb.Domain{Name: "example.org", Suspended: true}},
+	} {
+		s.Do(&storepb.Command{Op: &storepb.Command_PutDomain{PutDomain: put}})
+	}
+	r := s.node()
+	r.cfg.Resolve = func(context.Context, smtp.Address) ([]state.Recipient, error) { return nil, store.ErrUnavailable }
+	s.must(r.Collect(t.Context()))
 }

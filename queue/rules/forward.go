@@ -116,12 +116,6 @@ func (r *run) writtenHere() bool {
 	})
 }
 
-// isSuspended reports whether a domain, or the one of which it is an alias, is suspended.
-func (r *run) isSuspended(domain string) bool {
-	d, err := r.view.Domain(domain)
-	return err == nil && (d.Suspended || d.AliasOf != "" && r.isSuspended(d.AliasOf))
-}
-
 // entriesFor has a message of the account's rules wait for all who are behind an address. Those here get it from the queue "local", through their own rules.
 func (r *run) entriesFor(ctx context.Context, address string, answer bool) ([]*storepb.QueueEntry, error) {
 	to, err := smtp.ParseAddress(address)
@@ -133,7 +127,7 @@ func (r *run) entriesFor(ctx context.Context, address string, answer bool) ([]*s
 	case errors.Is(err, store.ErrNotFound), errors.Is(err, store.ErrTooLarge):
 		return nil, newFault(i18n.New("userfilter.unknown-address", "the local address %s does not exist or has too many recipients", to))
 	case err != nil:
-		if r.isSuspended(to.Domain) {
+		if suspended, _ := r.view.IsDomainSuspended(to.Domain); suspended {
 			return nil, withheld(i18n.Stored("userfilter.domain-suspended", "the recipient's domain is suspended"))
 		}
 		return nil, err

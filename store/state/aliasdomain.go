@@ -28,6 +28,28 @@ func (v *View) PrimaryAddress(address string) (string, error) {
 	return atDomain(address, primary), err
 }
 
+// AliasDomains maps each alias domain to its primary domain.
+func (v *View) AliasDomains() (map[string]string, error) {
+	domains, err := v.Domains()
+	aliases := map[string]string{}
+	for _, d := range domains {
+		if d.AliasOf != "" {
+			aliases[d.Name] = d.AliasOf
+		}
+	}
+	return aliases, err
+}
+
+// IsDomainSuspended reports whether a domain, or its primary domain, is suspended. It returns
+// store.ErrNotFound if the domain is not hosted here.
+func (v *View) IsDomainSuspended(name string) (bool, error) {
+	d, err := v.Domain(name)
+	if err == nil && !d.Suspended && d.AliasOf != "" {
+		d, err = v.Domain(d.AliasOf)
+	}
+	return d.GetSuspended(), err
+}
+
 func atDomain(address, domain string) string {
 	return address[:strings.LastIndexByte(address, '@')+1] + domain
 }

@@ -45,6 +45,9 @@ func (b *batch) putDomain(op *storepb.PutDomain) (*storepb.Result, error) {
 	if res, err := b.checkAliasDomain(d); res != nil || err != nil {
 		return res, err
 	}
+	if d.AliasOf != "" {
+		b.applied.Rules = true
+	}
 	return &storepb.Result{}, b.save(k, d)
 }
 
@@ -72,6 +75,7 @@ func (b *batch) removeDomain(op *storepb.RemoveDomain) (*storepb.Result, error) 
 	if used != "" {
 		return refuse(store.ErrConflict, "%s", i18n.Stored("state.domain-not-empty", "domain %s is not empty; remove %s and its other addresses first", op.Name, used)), nil
 	}
+	b.applied.Rules = true // it may be an alias domain
 	return &storepb.Result{}, errors.Join(b.forgetSource("@"+op.Name), b.Delete(key(tabDomain, op.Name)))
 }
 

@@ -61,7 +61,7 @@ type Applied struct {
 	Purged      bool                  // mail that was kept for undelete was deleted permanently
 	Missing     bool                  // some server may lack bodies that it did not lack before
 	Queued      []*storepb.QueueEntry // that this server owns since, or that became due at another time; not to be changed
-	Rules       bool                  // rules or routes changed
+	Rules       bool                  // rules, routes, or the alias domains that rules match changed
 	Restored    bool                  // a checkpoint replaced everything; the other fields but Index say nothing
 }
 

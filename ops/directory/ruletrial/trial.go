@@ -30,11 +30,15 @@ func Register(s *admin.Server, d *directory.Directory) {
 				rules = append(rules, directory.FilterRule(record))
 			}
 		}
-		return try(ctx, rules, r)
+		aliases, err := d.AliasDomains(ctx)
+		if err != nil {
+			return admin.RuleVerdict{}, err
+		}
+		return try(ctx, rules, aliases, r)
 	})
 }
 
-func try(ctx context.Context, rules []filter.Rule, r admin.RuleTrial) (none admin.RuleVerdict, err error) {
+func try(ctx context.Context, rules []filter.Rule, aliases filter.AliasDomains, r admin.RuleTrial) (none admin.RuleVerdict, err error) {
 	m, err := Envelope(r)
 	if err != nil {
 		return none, err
@@ -50,7 +54,7 @@ func try(ctx context.Context, rules []filter.Rule, r admin.RuleTrial) (none admi
 	if err != nil {
 		return none, fmt.Errorf("compile the rules: %w", err)
 	}
-	e, err := set.Explain(ctx, m)
+	e, err := set.WithAliasDomains(aliases).Explain(ctx, m)
 	return Verdict(e), err
 }
 

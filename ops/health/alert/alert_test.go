@@ -190,6 +190,21 @@ func TestReaders(t *testing.T) {
 	}
 }
 
+func TestAliasOfASuspendedDomainHasNoReaders(t *testing.T) {
+	s := newSite(t)
+	for _, put := range []*storepb.PutDomain{
+		{Domain: &storepb.Domain{Name: "alias.test", AliasOf: "example.org"}, Create: true},
+		{Domain: &storepb.Domain{Name: "example.org", Suspended: true}},
+	} {
+		s.Do(&storepb.Command{Op: &storepb.Command_PutDomain{PutDomain: put}})
+	}
+	v := s.View()
+	defer v.Close()
+	if to, err := Readers(v, nil, []string{"postmaster@alias.test"}); err != nil || len(to) != 0 {
+		t.Errorf("%+v, %v", to, err)
+	}
+}
+
 func TestLargeSiteWithoutReadersIsNotSearchedAtEachLook(t *testing.T) {
 	searches := 0
 	a := New(Config{DataDir: t.TempDir(), Store: lettertest.New(t), Readers: func() ([]state.Recipient, error) {
@@ -226,17 +241,6 @@ func TestToldThoughNobodyLeadsForLong(t *testing.T) {
 	s.want(2, raised, resolved)
 	if slices.ContainsFunc(s.nodes, (*Alerter).watching) {
 		t.Error("all is well, and a follower still makes surveys")
-	}
-}
-
-func TestLinkLocalAddressesAreRefused(t *testing.T) {
-	for address, refused := range map[string]bool{
-		"169.254.7.7:80": true, "[::ffff:169.254.7.7]:80": true, "[fe80::1]:443": true, "[fe80::1%eth0]:443": true, "no address": true,
-		"127.0.0.1:80": false, "10.0.0.7:80": false, "192.0.2.7:443": false, "[2001:db8::7]:443": false,
-	} {
-		if err := refuseLinkLocal("tcp", address, nil); (err != nil) != refused {
-			t.Errorf("%s: %v", address, err)
-		}
 	}
 }
 

@@ -37,11 +37,11 @@ func Readers(v *state.View, roles []admin.Role, addresses []string) (to []state.
 }
 
 func resolve(v *state.View, address string) ([]state.Recipient, error) {
-	d, err := v.Domain(address[strings.LastIndexByte(address, '@')+1:])
+	suspended, err := v.IsDomainSuspended(address[strings.LastIndexByte(address, '@')+1:])
 	if errors.Is(err, store.ErrNotFound) {
 		return []state.Recipient{{Address: address, Remote: true}}, nil
 	}
-	if err != nil || d.Suspended {
+	if err != nil || suspended {
 		return nil, err
 	}
 	return v.Resolve(address)
