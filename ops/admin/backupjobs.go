@@ -12,6 +12,8 @@ type BackupPlace struct {
 	AccessKey string `json:"access_key,omitempty"`
 	SecretKey string `json:"secret_key,omitempty"`
 	AgeKey    string `json:"age_key,omitempty"` // AGE-SECRET-KEY-1…; empty: not encrypted
+	// NoLinkLocal refuses connections to link-local addresses. "backup.configure" sets it; no request can.
+	NoLinkLocal bool `json:"-"`
 }
 
 // BackupTargetRequest says where the cluster's backups go (method "backup.target"). An empty location ends them.

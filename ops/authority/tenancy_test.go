@@ -66,6 +66,10 @@ func TestHelpdeskAndAliasDomains(t *testing.T) {
 	startTwoDomains(t).play(t, "testdata/helpdesk.script")
 }
 
+func TestBackupLocationIsAuditedWithoutSecrets(t *testing.T) {
+	startTwoDomains(t).play(t, "testdata/backupaudit.script")
+}
+
 // callAsOutsiders sends a request as each caller that has no rights in other.test.
 func (s *site) callAsOutsiders(t *testing.T, c methodCase) {
 	want := map[string]int{"stranger": http.StatusUnauthorized, "user": http.StatusForbidden,

@@ -28,7 +28,7 @@ func (s *Service) registerConfigure(server *admin.Server) {
 	})
 	server.Describe(
 		admin.Method{Name: "backup.configure", Summary: "Test or set a backup target in S3 or below limits.backup_dirs; not allowed with an API token",
-			Who: admin.SiteAdmins, Needs: admin.Confirmed, Logged: "adopt unencrypted dry_run", MaxRequestBytes: 16 << 10},
+			Who: admin.SiteAdmins, Needs: admin.Confirmed, Logged: "location adopt unencrypted dry_run", MaxRequestBytes: 16 << 10},
 		admin.Method{Name: "backup.generate-key", Summary: "Generate a key for encrypted backups, without storing it", Effect: admin.Reads, Who: admin.SiteAdmins},
 	)
 }
@@ -75,6 +75,7 @@ func (s *Service) confine(request admin.BackupTargetRequest, current string) (p 
 	}
 	if objects.IsURL(p.Location) {
 		p.AccessKey, p.SecretKey = strings.TrimSpace(request.AccessKey), strings.TrimSpace(request.SecretKey)
+		p.NoLinkLocal = true
 		_, err := objects.Open(p.Location, p.AccessKey, p.SecretKey) // refuses credentials in the URL, which is logged
 		return p, err
 	}

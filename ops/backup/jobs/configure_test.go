@@ -78,3 +78,24 @@ func TestRemoteTargetIsTestedAndThenSet(t *testing.T) {
 		t.Errorf("testing with another key: %v", err)
 	}
 }
+
+// Nothing is dialed: the place is only checked, sealed and opened again.
+func TestRemoteS3TargetKeepsRefusingLinkLocalAddresses(t *testing.T) {
+	s := newSite(t)
+	key, err := seal.ParseKey(seal.RandomKey())
+	s.ok(err)
+	s.a.cfg.Sealer = &seal.Sealer{}
+	s.a.cfg.Sealer.Use(key)
+	local := admin.BackupPlace{Location: "https://s3.invalid/backups", AccessKey: "key", SecretKey: "secret"}
+	remote, err := s.a.confine(admin.BackupTargetRequest{BackupPlace: local}, "")
+	if err != nil || !remote.NoLinkLocal {
+		t.Fatalf("%+v, %v", remote, err)
+	}
+	for _, want := range []admin.BackupPlace{local, remote} {
+		at, err := s.a.sealPlace(want)
+		s.ok(err)
+		if got, err := s.a.unseal(at); err != nil || got != want {
+			t.Errorf("got %+v, %v; want %+v", got, err, want)
+		}
+	}
+}

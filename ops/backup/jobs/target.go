@@ -93,12 +93,18 @@ func explainAccess(err error) error {
 	return err
 }
 
+// sealedPlace is the content of place.Sealed. It adds the field that the API's type leaves out.
+type sealedPlace struct {
+	admin.BackupPlace
+	Guarded bool `json:"no_link_local,omitempty"`
+}
+
 func (s *Service) sealPlace(p admin.BackupPlace) (place, error) {
 	at := place{Location: p.Location, Encrypted: p.AgeKey != ""}
 	if _, err := objects.Open(p.Location, p.AccessKey, p.SecretKey); err != nil || p.SecretKey == "" && p.AgeKey == "" {
 		return at, err
 	}
-	raw, err := json.Marshal(p)
+	raw, err := json.Marshal(sealedPlace{p, p.NoLinkLocal})
 	if err == nil {
 		at.Sealed, err = s.cfg.Sealer.Seal(sealName, raw)
 	}
@@ -114,6 +120,8 @@ func (s *Service) unseal(at place) (admin.BackupPlace, error) {
 	if err != nil {
 		return p, fmt.Errorf(`decrypt the credentials for %s (set them again with "quorumail backup target"): %w`, at.Location, err)
 	}
-	err = json.Unmarshal(raw, &p)
-	return p, err
+	sealed := sealedPlace{BackupPlace: p}
+	err = json.Unmarshal(raw, &sealed)
+	sealed.NoLinkLocal = sealed.Guarded
+	return sealed.BackupPlace, err
 }

@@ -36,7 +36,7 @@ type bucket struct {
 }
 
 // openBucket uses the given credentials alone: nothing is looked up in the environment or asked of a cloud's metadata service.
-func openBucket(location, accessKey, secretKey string) (Bucket, error) {
+func openBucket(location, accessKey, secretKey string, control Control) (Bucket, error) {
 	u, err := url.Parse(location)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil || strings.Trim(u.Path, "/") == "" {
 		return nil, store.Errorf(store.ErrInvalid, "invalid S3 location: use https://HOST/BUCKET/FOLDER, without credentials in the URL")
@@ -45,7 +45,7 @@ func openBucket(location, accessKey, secretKey string) (Bucket, error) {
 		return nil, store.Errorf(store.ErrInvalid, "an S3 location requires --access-key and its secret key")
 	}
 	b := &bucket{retries: defaultRetries}
-	b.seen.next = &http.Transport{Proxy: http.ProxyFromEnvironment, DialContext: dial, IdleConnTimeout: stallTimeout / 4, DisableCompression: true,
+	b.seen.next = &http.Transport{Proxy: http.ProxyFromEnvironment, DialContext: control.dial, IdleConnTimeout: stallTimeout / 4, DisableCompression: true,
 		MaxIdleConnsPerHost: idleConnections}
 	b.name, b.prefix, _ = strings.Cut(strings.Trim(u.Path, "/")+"/", "/")
 	b.client, err = minio.New(u.Host, &minio.Options{
@@ -145,8 +145,8 @@ func isLocked(answer minio.ErrorResponse) bool {
 		strings.Contains(answer.Code, "Retention") || strings.Contains(answer.Message, "WORM")
 }
 
-func dial(ctx context.Context, network, address string) (net.Conn, error) {
-	c, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, network, address)
+func (control Control) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	c, err := (&net.Dialer{Timeout: dialTimeout, Control: control}).DialContext(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}

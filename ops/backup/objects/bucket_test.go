@@ -2,10 +2,13 @@ package objects
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"net/http/httptest"
 	"os"
+	"syscall"
 	"testing"
 
 	"github.com/johannesboyne/gofakes3"
@@ -42,5 +45,18 @@ func TestBucketTakesLargeObjectsAndLongLists(t *testing.T) {
 	defer content.Close()
 	if got, err := io.ReadAll(content); err != nil || !bytes.Equal(got, large) {
 		t.Errorf("an object of several parts came back changed: %v", err)
+	}
+}
+
+func TestControlCanRefuseTheServer(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the server was reached") }))
+	defer server.Close()
+	refusal := errors.New("not this address")
+	s, err := OpenWithControl(server.URL+"/backups", "key", "secret", func(string, string, syscall.RawConn) error { return refusal })
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.List(t.Context(), ""); !errors.Is(err, refusal) {
+		t.Errorf("got %v", err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"github.com/quorumail/quorumail/store"
 )
@@ -37,7 +38,7 @@ type Bucket interface {
 
 // OpenBucket is Open for a URL.
 func OpenBucket(location, accessKey, secretKey string) (Bucket, error) {
-	return openBucket(location, accessKey, secretKey)
+	return openBucket(location, accessKey, secretKey, nil)
 }
 
 // IsURL tells a store's location from a folder's.
@@ -45,8 +46,16 @@ func IsURL(location string) bool { return strings.Contains(location, "://") }
 
 // Open takes a folder, or a URL with its credentials. It touches neither yet. store.ErrInvalid.
 func Open(location, accessKey, secretKey string) (Store, error) {
+	return OpenWithControl(location, accessKey, secretKey, nil)
+}
+
+// Control can refuse an address of an S3 server, as in net.Dialer. It may be nil.
+type Control func(network, address string, c syscall.RawConn) error
+
+// OpenWithControl is Open with a check of every connection.
+func OpenWithControl(location, accessKey, secretKey string, control Control) (Store, error) {
 	if IsURL(location) {
-		return openBucket(location, accessKey, secretKey)
+		return openBucket(location, accessKey, secretKey, control)
 	}
 	if !filepath.IsAbs(location) {
 		return nil, store.Errorf(store.ErrInvalid, "%q is neither an absolute path nor a URL", location)

@@ -18,6 +18,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/linklocal"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/backup"
 	"github.com/quorumail/quorumail/ops/backup/objects"
@@ -89,7 +90,11 @@ func connect(c Config) (r *Repository, err error) {
 			return nil, err
 		}
 	}
-	r.objects, err = objects.Open(c.Location, c.AccessKey, c.SecretKey)
+	var control objects.Control
+	if c.NoLinkLocal {
+		control = linklocal.Refuse
+	}
+	r.objects, err = objects.OpenWithControl(c.Location, c.AccessKey, c.SecretKey, control)
 	return r, err
 }
 

@@ -8,13 +8,12 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"net/netip"
 	"net/url"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/linklocal"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/store"
@@ -161,7 +160,7 @@ func postJSON(ctx context.Context, to *url.URL, p payload) error {
 	}
 	req.Header.Set("Content-Type", "application/json")
 	client := http.Client{Timeout: postTime, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		Transport: &http.Transport{DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10, DialContext: (&net.Dialer{Control: refuseLinkLocal}).DialContext}}
+		Transport: &http.Transport{DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10, DialContext: (&net.Dialer{Control: linklocal.Refuse}).DialContext}}
 	res, err := client.Do(req)
 	if err != nil {
 		return errors.Unwrap(err) // the url.Error around it quotes the URL
@@ -171,13 +170,4 @@ func postJSON(ctx context.Context, to *url.URL, p payload) error {
 		return fmt.Errorf("HTTP status %d %s", res.StatusCode, http.StatusText(res.StatusCode))
 	}
 	return nil
-}
-
-// refuseLinkLocal keeps posts from where hosters serve a machine's credentials. The site's own networks are allowed: its monitoring is there.
-func refuseLinkLocal(_, address string, _ syscall.RawConn) error {
-	to, err := netip.ParseAddrPort(address)
-	if err == nil && to.Addr().IsLinkLocalUnicast() {
-		return errors.New("link-local addresses are not allowed for webhooks")
-	}
-	return err
 }

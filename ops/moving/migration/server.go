@@ -4,12 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"net"
-	"net/netip"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/linklocal"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/internal/tlspin"
 	"github.com/quorumail/quorumail/ops/admin"
@@ -80,23 +79,13 @@ func standardPorts(security remote.Security) (imap, pop3 string) {
 // current message there. Exchange Online allows no larger messages.
 const maxMessageBytes = 150 << 20
 
-// refuseLinkLocal keeps a node away from the addresses at which hosting providers serve a machine's
-// credentials. Private networks are allowed, because the old server is often in one.
-func refuseLinkLocal(_, address string, _ syscall.RawConn) error {
-	to, err := netip.ParseAddrPort(address)
-	if err == nil && to.Addr().IsLinkLocalUnicast() {
-		return errors.New("link-local addresses are not allowed for migrations")
-	}
-	return err
-}
-
 // login returns the configuration that opens one account.
 func (s server) login(user, password string) remote.Config {
 	var trust tlspin.Trust
 	trust.Pins, _ = tlspin.ParseList(s.Fingerprint) // parseServer has checked it
 	host, port, _ := net.SplitHostPort(s.Address)   // and has joined this
 	c := remote.Config{Address: s.Address, Security: s.Security, TLS: trust.Config(host), User: user, Master: s.MasterUser, Password: password,
-		MaxMessageBytes: maxMessageBytes, Control: refuseLinkLocal}
+		MaxMessageBytes: maxMessageBytes, Control: linklocal.Refuse}
 	if s.ClientID != "" {
 		c.Password = ""
 		c.Application = &remote.Application{TokenURL: remote.MicrosoftTokenURL(s.Tenant), ClientID: s.ClientID,

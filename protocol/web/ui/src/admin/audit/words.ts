@@ -284,6 +284,7 @@ export const fieldNames: Record<string, string> = words('admin.audit.fields', {
   wait: 'Wait',
   who: 'Shared with',
   'backup.configure.adopt': 'Take over backups',
+  location: 'Location',
   final: 'Final sync',
   master_user: 'Master user',
   security: 'Encryption',
