@@ -89,8 +89,7 @@ func findHeadings(text string) (best *csv.Reader, columns []column) {
 }
 
 var (
-	// Google separates several values in a cell by ":::", and people by commas or semicolons.
-	listSeparator  = regexp.MustCompile(`\s*(?::::|[;,\n])\s*`)
+	// Google separates several values in a cell by ":::".
 	phoneSeparator = regexp.MustCompile(`\s*(?::::|\n)\s*`)
 	groupSeparator = regexp.MustCompile(`\s*(?::::|;)\s*`)
 )
@@ -161,7 +160,7 @@ func (g *cells) properties() (list []property) {
 	case "CATEGORIES":
 		values[0] = joinFields(",", groupSeparator.Split(g.fields[0], maxFields)...)
 	case "EMAIL":
-		values = listSeparator.Split(g.fields[0], maxFields)
+		values = emailAddresses(g.fields[0])
 	case "TEL", "URL":
 		values = phoneSeparator.Split(g.fields[0], maxFields)
 	case "BDAY":
@@ -171,6 +170,16 @@ func (g *cells) properties() (list []property) {
 		list = append(list, property{name: g.name, params: params, value: value})
 	}
 	return list
+}
+
+var emailAddress = regexp.MustCompile(`[^\s<>,;:"]+@[^\s<>,;:"]+`)
+
+// emailAddresses finds the addresses in a list, which may have names too. Other text stays as it is.
+func emailAddresses(cell string) []string {
+	if found := emailAddress.FindAllString(cell, maxFields); found != nil {
+		return found
+	}
+	return []string{escaper.Replace(cell)}
 }
 
 // joinDate joins Thunderbird's three columns. Other programs have the whole date in the first.

@@ -43,7 +43,7 @@ func TestFilesOfOtherPrograms(t *testing.T) {
 		"Excel, UTF-16": wide,
 		"Outlook": "\"Title\",\"First Name\",\"Middle Name\",\"Last Name\",\"Job Title\",\"E-mail Address\",\"E-mail Type\",\"Mobile Phone\",\"Birthday\",\"Categories\"\r\n" +
 			",Hà,Thị,Lê,,ha@x.test,SMTP,0901,0/0/00,Khách hàng\r\n",
-		"spreadsheet": "DANH SÁCH;;\n\nSTT;Họ và tên;Địa chỉ email;ĐT di động;Nhóm\n1; Lê Thị Hà ;ha@x.test;0901;Khách hàng\n;;;;\n",
+		"spreadsheet": "DANH SÁCH;;\n\nSTT;Họ và tên;Địa chỉ email;ĐT di động;Nhóm\n1; Lê Thị Hà ;Lê, Hà <ha@x.test>;0901;Khách hàng\n;;;;\n",
 	} {
 		if got := summary(t, file); got != want {
 			t.Errorf("%s: %s", name, got)

@@ -4,9 +4,10 @@ import (
 	"context"
 	"fmt"
 	"image/png"
+	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
-	"strings"
 	"testing"
 	"time"
 
@@ -58,21 +59,42 @@ func (p *page) useMainProfile() {
 	p.emulate()
 }
 
-// shown is JavaScript for the notifications that are displayed, as sorted lines of "title|body".
-const shown = `navigator.serviceWorker.getRegistration('/').then(r => r.getNotifications()).then(all => all.map(n => n.title + '|' + n.body).sort().join('\n'))`
+// reportingWorker makes the service worker report each notification that the browser has accepted.
+// A test cannot poll getNotifications: Chromium then forgets one that it is about to display.
+const reportingWorker = `{
+	const show = registration.showNotification.bind(registration);
+	registration.showNotification = async (title, options) => {
+		await show(title, options);
+		if (options.tag !== 'status') await fetch('/shown', {method: 'POST', body: title + '|' + options.body});
+	};
+}`
 
-func (p *page) seeNotifications(lines ...string) {
-	p.t.Helper()
-	var got any
-	defer func() {
-		if p.t.Failed() {
-			p.t.Logf("the notifications are %q", got)
+// watchNotifications returns a function that waits for the next notification of mail, as "title|body".
+func (p *page) watchNotifications() (expect func(string)) {
+	shown := make(chan string, 100)
+	p.intercept(func(w http.ResponseWriter, r *http.Request, nodes http.Handler) {
+		switch r.URL.Path {
+		case "/shown":
+			line, _ := io.ReadAll(r.Body)
+			shown <- string(line)
+		case "/worker.js":
+			script := httptest.NewRecorder()
+			r.Header = http.Header{} // neither compressed nor conditional
+			nodes.ServeHTTP(script, r)
+			maps.Copy(w.Header(), script.Header())
+			w.Header().Del("Content-Length")
+			io.WriteString(w, reportingWorker+script.Body.String())
+		default:
+			nodes.ServeHTTP(w, r)
 		}
-	}()
-	eventually(p.t, fmt.Sprintf("the notifications %q", lines), func() bool {
-		got = p.eval(shown)
-		return got == strings.Join(lines, "\n")
 	})
+	return func(want string) {
+		p.t.Helper()
+		eventually(p.t, "the notification "+want, func() bool { return len(shown) > 0 })
+		if got := <-shown; got != want {
+			p.t.Fatalf("the notification is %q, want %q", got, want)
+		}
+	}
 }
 
 func TestInstallableAppWithNotifications(t *testing.T) {
@@ -81,7 +103,7 @@ func TestInstallableAppWithNotifications(t *testing.T) {
 		service := newPushService(p.t, p.cluster)
 		p.cdp("Page.addScriptToEvaluateOnNewDocument", object{"source": service.script() + "; navigator.setAppBadge = async n => { globalThis.badge = n }"})
 		p.cdp("Browser.grantPermissions", object{"origin": p.cluster.url, "permissions": []string{"notifications"}})
-		registration := p.watchServiceWorker()
+		registration, seeNotification := p.watchServiceWorker(), p.watchNotifications()
 		push := func(message string) {
 			p.cdp("ServiceWorker.deliverPushMessage", object{"origin": p.cluster.url, "registrationId": registration(), "data": message})
 		}
@@ -107,13 +129,12 @@ func TestInstallableAppWithNotifications(t *testing.T) {
 		p.put("inbox", "From: =?utf-8?q?=3Cimg_src=3Dx=3E=E2=80=AE_An?= <an@elsewhere.test>\nSubject: =?utf-8?q?=3Cb=3EB=C3=A1o=0D=0A_gi=C3=A1=E2=80=AE=3C/b=3E?=\n\nGiá tháng này")
 		message := service.next(p.t)
 		push(message)
-		const hostile = "<img src=x> An|<b>Báo giá</b>"
-		p.seeNotifications(hostile)
+		seeNotification("<img src=x> An|<b>Báo giá</b>")
 		eventually(p.t, "the renewal", func() bool { return p.subscription()["expires"].(string) > inDays(29) })
 		push(message) // as a new leader may repeat it
 		p.put("inbox", "From: binh@elsewhere.test\n\nx")
 		push(service.next(p.t))
-		p.seeNotifications(hostile, "binh@elsewhere.test|"+p.say("(no subject)", "(không có tiêu đề)"))
+		seeNotification("binh@elsewhere.test|" + p.say("(no subject)", "(không có tiêu đề)"))
 		p.wait("caches.keys().then(names => !names.length)")
 
 		p.visit("/#/settings/notifications")
@@ -125,7 +146,7 @@ func TestInstallableAppWithNotifications(t *testing.T) {
 		p.visit("/version")
 		p.call("Snooze/add", object{"emailIds": []string{old}, "until": "2024-01-02T00:00:00Z"})
 		push(service.next(p.t))
-		p.wait(shown + ".then(lines => lines.includes('an@elsewhere.test|Old'))")
+		seeNotification("an@elsewhere.test|Old")
 		p.visit("/#/settings/notifications")
 		p.see("[role=status]", p.say("Notifications are on", "Thông báo đang bật"))
 
