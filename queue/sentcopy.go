@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/delegation"
+	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -17,7 +18,11 @@ import (
 func (m *Manager) fileSentCopy(ctx context.Context, msg *Message) error {
 	op, err := m.sentCopyOf(msg)
 	if op != nil {
-		_, err = m.cfg.Store.AddMessage(ctx, op, func(w io.Writer) error { return writeAsSubmitted(ctx, w, msg) })
+		var res *storepb.Result
+		res, err = m.cfg.Store.AddMessage(ctx, op, func(w io.Writer) error { return writeAsSubmitted(ctx, w, msg) })
+		if placed := res.GetPlaced(); err == nil && len(placed) > 0 {
+			err = state.CodeError(placed[0].Code) // a full mailbox fails only its target
+		}
 	}
 	switch {
 	case err == nil, errors.Is(err, store.ErrConflict): // another attempt has filed it
