@@ -62,16 +62,30 @@ func traceIDs(v *state.View, what string, limit int) ([]string, error) {
 	if err != nil {
 		return ids, nil // a Message-ID need not be an address
 	}
-	more, err := v.TracesAbout(a.Canonical(), limit)
+	addresses, err := withAliasDomains(v, a.Canonical())
 	if err != nil {
-		return nil, fmt.Errorf("search the traces: %w", err)
+		return nil, err
 	}
-	for _, id := range more {
-		if !slices.Contains(ids, id) {
-			ids = append(ids, id)
+	for _, address := range addresses {
+		more, err := v.TracesAbout(address, limit)
+		if err != nil {
+			return nil, fmt.Errorf("search the traces: %w", err)
 		}
+		ids = append(ids, slices.DeleteFunc(more, func(id string) bool { return slices.Contains(ids, id) })...)
 	}
 	return ids, nil
+}
+
+// withAliasDomains returns a canonical address, and the same at each alias domain of its domain.
+func withAliasDomains(v *state.View, address string) ([]string, error) {
+	aliases, err := v.AliasDomains()
+	addresses := []string{address}
+	for alias, primary := range aliases {
+		if local, ok := strings.CutSuffix(address, "@"+primary); ok {
+			addresses = append(addresses, local+"@"+alias)
+		}
+	}
+	return addresses, err
 }
 
 // tracesOf are the stories of messages, the newest last.

@@ -88,3 +88,17 @@ func TestOutcomesFollowEachRecipient(t *testing.T) {
 		}
 	}
 }
+
+func TestTraceOfAnAddressIncludesItsAliasDomains(t *testing.T) {
+	s := statetest.New(t)
+	for _, d := range []*storepb.Domain{{Name: "main.test"}, {Name: "alias.test", AliasOf: "main.test"}} {
+		s.Do(&storepb.Command{Op: &storepb.Command_PutDomain{PutDomain: &storepb.PutDomain{Domain: d, Create: true}}})
+	}
+	for id, from := range map[string]string{"q1": "mai@main.test", "q2": "mai@alias.test", "q3": "an@alias.test"} {
+		s.Send(statetest.Queued{ID: id, From: from, To: statetest.RemoteEntries("x@far.test"), Origin: &storepb.Origin{}})
+	}
+	ctx := admin.WithCaller(t.Context(), admin.Caller{Scope: admin.Scope{Site: true}})
+	if traces, err := New(Config{Store: s}).trace(ctx, admin.TraceRequest{What: "mai@main.test"}); err != nil || len(traces) != 2 {
+		t.Errorf("%d traces, %v; want 2", len(traces), err)
+	}
+}

@@ -15,7 +15,7 @@ func (f *Set) Totals() statistics.Totals {
 	judged := func(verdict string) int64 {
 		return metrics.Sum(f.SMTP.Judged, "mx", verdict) + metrics.Sum(f.SMTP.Judged, "lmtp", verdict)
 	}
-	mail := admin.MailVolume{Received: c.In, Rejected: c.Refused, Bounced: c.Returned,
+	mail := admin.MailVolume{Received: c.In, Rejected: c.Refused, Bounced: metrics.Sum(f.Queue.Attempts, "failed"),
 		Junk: judged("filed as junk"), Quarantined: judged("quarantined"), Blocked: judged("refused")}
 	for _, mode := range []string{"submission", "submissions", "jmap"} {
 		mail.Sent += metrics.Sum(f.SMTP.Messages, mode, "accepted")

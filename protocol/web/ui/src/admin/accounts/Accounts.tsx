@@ -32,7 +32,7 @@ function Accounts() {
             [t.fullName, a => a.name || null],
             [t.storage, a => <Storage account={a} />],
             [t.lastLogin, a => <LastLogin account={a} />],
-            [terms.state, a => <><AccountState account={a} /> {a.must_change_password && <Badge>{t.mustChange}</Badge>} {a.directory && <Badge>LDAP: {a.directory}</Badge>}</>],
+            [terms.state, a => <><AccountState account={a} /> {a.must_change_password && <Badge>{t.mustChange}</Badge>} {a.shared_name && <Badge>{t.sharedMailbox}</Badge>} {a.directory && <Badge>LDAP: {a.directory}</Badge>}</>],
           ]} />
           {total > 0 && <Pager first={offset} count={total} onFirst={offset => seek({ offset })} />}
         </>

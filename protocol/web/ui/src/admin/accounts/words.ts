@@ -13,6 +13,7 @@ export const t = words('admin.accounts', {
   oldestLogin: 'Longest without login first',
   lastLogin: 'Last login',
   mustChange: 'Must change password',
+  sharedMailbox: 'Shared mailbox',
   noLogin: 'None recorded',
   webmail: 'Webmail',
   unlock: 'Unlock login',
