@@ -25,6 +25,9 @@ unique        = $(if $1,$(firstword $1) $(call unique,$(filter-out $(firstword $
 # With QUORUMAIL_STRICT=1, as in .ci/run, an unexpected skip fails the run.
 RUNTESTS := bin/runtests $(if $(QUORUMAIL_STRICT),-strict)
 
+# These packages start first, so that none of them runs alone at the end.
+SLOWEST := ./cmd/... ./jepsen/... ./protocol/web/ui
+
 .PHONY: help build package package-arm64 package-test run runtests test test-long race race-build fuzz check rfc bench bench-scale sim sim-bites jepsen jepsen-frontend jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page screenshots clean
 
 help: ## list these targets
@@ -57,7 +60,7 @@ runtests:
 # duration. "make check" runs vet.
 test: runtests ## run the quick tests of the whole product; as root on Debian, installs the few clients that they need
 	@.ci/tools $(if $(QUORUMAIL_LONG),packages,clients)
-	@$(RUNTESTS) $(if $(QUORUMAIL_LONG),,-quick) ./... -- -p $(PACKAGES) -parallel 4 -vet=off -ldflags=-w -timeout 40m
+	@$(RUNTESTS) $(if $(QUORUMAIL_LONG),,-quick) $(SLOWEST) ./... -- -p $(PACKAGES) -parallel 4 -vet=off -ldflags=-w -timeout 40m
 
 test-long: ## run every test, as CI does; as root on Debian, installs the mail, DNS and LDAP servers that they need
 	@QUORUMAIL_LONG=1 $(MAKE) --no-print-directory test PACKAGES=$(CORES)
