@@ -194,7 +194,7 @@ func lookAfterAccount(p *page, address, first string) {
 	if !p.getsInByIMAP(address, p.secret()) {
 		p.t.Error("the app password does not work")
 	}
-	p.see("td", "Outlook") // its row moves the buttons below it
+	p.see("td", "Outlook")                                        // its row moves the buttons below it
 	p.click(".screen button", p.say("Forwarding", "Chuyển tiếp")) // the navigation has a link of that name
 	p.fill(p.say("Forward to", "Chuyển tiếp đến"), p.address)
 	p.submit()
