@@ -88,7 +88,7 @@ func changeOrder(p *page) {
 		p.see(".thread[aria-posinset='1']", first)
 	}
 	sortBy("Oldest", "Cũ nhất", "Order 0.")
-	sortBy("Sender", "Người gửi", "Lê Thu Hà")
+	sortBy("Sender", "Người gửi", "Đặng Quốc Hùng") // Đ sorts with D
 	sortBy("Largest", "Lớn nhất", "KB")
 	sortBy("Subject", "Tiêu đề", "Báo giá")
 	p.see(".thread[aria-posinset='2']", "Hóa đơn")

@@ -42,6 +42,7 @@ func TestMain(m *testing.M) {
 type cluster struct {
 	Nodes    []clusterNode
 	dir, bin string
+	env      []string // of the nodes, also of those that "dev restart" starts
 	url      string
 	client   *http.Client
 	serving  atomic.Int32 // the node to which the address leads
@@ -75,6 +76,7 @@ var sharedCluster = sync.OnceValues(func() (*cluster, error) {
 	if err := trustMockServers(dir); err != nil {
 		return nil, err
 	}
+	c.env = append(os.Environ(), "QUORUMAIL_LOCAL_SCANNERS=rspamd="+servePingingRspamd(), "SSL_CERT_FILE="+filepath.Join(dir, trustedFile))
 	c.balance()
 	return c, c.start(also)
 })
@@ -114,7 +116,7 @@ func publishInDNS(t *testing.T, text string) {
 func (c *cluster) start(also string) error {
 	var progress bytes.Buffer
 	dev := exec.Command(c.bin, "dev", "--json", "--dir", c.dir, "--also", also)
-	dev.Env = append(os.Environ(), "QUORUMAIL_LOCAL_SCANNERS=rspamd="+servePingingRspamd(), "SSL_CERT_FILE="+filepath.Join(filepath.Dir(also), trustedFile))
+	dev.Env = c.env
 	dev.SysProcAttr, dev.Stderr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}, &progress
 	out, err := dev.StdoutPipe()
 	if err != nil {
@@ -169,7 +171,7 @@ func (c *cluster) run(t testing.TB, args ...string) []byte {
 	t.Helper()
 	var complaint bytes.Buffer
 	cmd := exec.Command(c.bin, append(args, "--config", filepath.Join(c.dir, c.node().Name, "node.toml"))...)
-	cmd.Stdin, cmd.Stderr = strings.NewReader(password+"\n"), &complaint
+	cmd.Env, cmd.Stdin, cmd.Stderr = c.env, strings.NewReader(password+"\n"), &complaint
 	out, err := cmd.Output()
 	if err != nil && (args[0] != "status" || len(out) == 0) { // status ends with a failure while a node is down
 		t.Fatalf("quorumail %v: %v\n%s%s", args, err, out, &complaint)
