@@ -142,7 +142,7 @@ func (n *node) openJMAP() (err error) {
 		n.submissions.MDNModule(),
 	}
 	modules = append(modules, mail.Modules(mail.Config{Store: n.replica, Texts: n.texts, Memory: n.memory, SortKeys: n.sortKeys,
-		MayShare: n.accessPaths.MayShare, AnnounceShare: n.mailflow.AnnounceShare})...)
+		Sharing: &mail.ShareGuards{Allow: n.accessPaths.MayShare, Announce: n.mailflow.AnnounceShare}})...)
 	n.pusher = n.newPusher()
 	modules = append(modules, n.pusher.Modules()...)
 	n.jmap, err = jmapd.New(jmapd.Config{Store: n.replica, Modules: modules, Metrics: n.meters.JMAP, Logger: n.log, Memory: n.memory,

@@ -253,7 +253,7 @@ func TestLoginsAreLimited(t *testing.T) {
 		t.Errorf("the size limit is %d", c.MaxMessageBytes)
 	}
 	for address, allowed := range map[string]bool{"192.0.2.1:993": true, "10.0.0.1:993": true, "169.254.7.7:993": false, "[fe80::7%eth0]:993": false} {
-		if err := c.Control("tcp", address, nil); (err == nil) != allowed {
+		if err := c.Dialer.Control("tcp", address, nil); (err == nil) != allowed {
 			t.Errorf("%s: %v", address, err)
 		}
 	}

@@ -85,7 +85,7 @@ func (s server) login(user, password string) remote.Config {
 	trust.Pins, _ = tlspin.ParseList(s.Fingerprint) // parseServer has checked it
 	host, port, _ := net.SplitHostPort(s.Address)   // and has joined this
 	c := remote.Config{Address: s.Address, Security: s.Security, TLS: trust.Config(host), User: user, Master: s.MasterUser, Password: password,
-		MaxMessageBytes: maxMessageBytes, Control: linklocal.Refuse}
+		MaxMessageBytes: maxMessageBytes, Dialer: &net.Dialer{Control: linklocal.Refuse}}
 	if s.ClientID != "" {
 		c.Password = ""
 		c.Application = &remote.Application{TokenURL: remote.MicrosoftTokenURL(s.Tenant), ClientID: s.ClientID,

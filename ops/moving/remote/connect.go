@@ -1,13 +1,13 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"net"
-	"syscall"
 	"time"
 
 	"github.com/emersion/go-sasl"
@@ -49,8 +49,8 @@ type Config struct {
 	DryRun bool
 	// MaxMessageBytes skips larger messages before they reach a temporary file. 0 means no limit.
 	MaxMessageBytes int64
-	// Control can refuse an address of the IMAP or POP3 server, as in net.Dialer. It may be nil.
-	Control func(network, address string, c syscall.RawConn) error
+	// Dialer connects to the IMAP or POP3 server. Its Timeout is ignored. It may be nil.
+	Dialer *net.Dialer
 	// Log receives a line whenever the import has to wait. It may be nil.
 	Log io.Writer
 
@@ -87,11 +87,11 @@ type endpoint struct {
 	security Security
 	tls      *tls.Config
 	timeout  time.Duration // for the TCP handshake
-	control  func(network, address string, c syscall.RawConn) error
+	dialer   *net.Dialer   // may be nil
 }
 
 func (c Config) endpoint() endpoint {
-	return endpoint{c.Address, c.Security, c.TLS, dialTimeout, c.Control}
+	return endpoint{c.Address, c.Security, c.TLS, dialTimeout, c.Dialer}
 }
 
 // newClient reads the greeting of an IMAP server.
@@ -119,7 +119,9 @@ func dial[C tlsStarter](ctx context.Context, e endpoint, newClient func(net.Conn
 	if err != nil {
 		return client, nil, fatalError{err}
 	}
-	tcp, err := (&net.Dialer{Timeout: e.timeout, Control: e.control}).DialContext(ctx, "tcp", e.address)
+	dialer := *cmp.Or(e.dialer, &net.Dialer{})
+	dialer.Timeout = e.timeout
+	tcp, err := dialer.DialContext(ctx, "tcp", e.address)
 	if err != nil {
 		return client, nil, unreachableError{err}
 	}

@@ -2,6 +2,7 @@ package remote
 
 import (
 	"errors"
+	"net"
 	"strings"
 	"syscall"
 	"testing"
@@ -23,10 +24,10 @@ func TestLargeMessagesAreSkipped(t *testing.T) {
 	}
 }
 
-func TestControlCanRefuseTheServer(t *testing.T) {
+func TestDialerCanRefuseTheServer(t *testing.T) {
 	m, refusal := threeFolders(), errors.New("not this address")
 	cfg := m.start(t)
-	cfg.Control = func(string, string, syscall.RawConn) error { return refusal }
+	cfg.Dialer = &net.Dialer{Control: func(string, string, syscall.RawConn) error { return refusal }}
 	if err := CheckConnection(t.Context(), cfg); !errors.Is(err, refusal) {
 		t.Errorf("CheckConnection: %v", err)
 	}

@@ -109,7 +109,7 @@ func (s *Source) readMaildrop(ctx context.Context, inbox *reader) error {
 		return err
 	}
 	port := s.cfg.POP3
-	e := endpoint{port.Address, port.Security, port.TLS, optionalDialTimeout, s.cfg.Control}
+	e := endpoint{port.Address, port.Security, port.TLS, optionalDialTimeout, s.cfg.Dialer}
 	if port.Required {
 		e.timeout = dialTimeout
 	}

@@ -93,8 +93,8 @@ func TestOldestAnswersMakeRoomForNewOnes(t *testing.T) {
 func TestSharingPassesItsGuards(t *testing.T) {
 	const grant = `{"mailboxId": "M1", "who": $1, "rights": $2}`
 	refusal, announced := error(jmap.Fail("passwordRequired", "")), 0
-	u := extended(t, mail.Config{MayShare: func(context.Context, *jmapd.Call) error { return refusal },
-		AnnounceShare: func(context.Context, store.AccountID, *storepb.SetRights) error { announced++; return nil }})
+	u := extended(t, mail.Config{Sharing: &mail.ShareGuards{Allow: func(context.Context, *jmapd.Call) error { return refusal },
+		Announce: func(context.Context, store.AccountID, *storepb.SetRights) error { announced++; return nil }}})
 	u.rig.Account("binh@example.test")
 	u.Fails("passwordRequired", "MailboxShare/set", grant, "binh@example.test", "lrs")
 	refusal = nil

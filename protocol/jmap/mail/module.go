@@ -28,10 +28,15 @@ type Config struct {
 	Memory *membudget.Budget
 	// SortKeys caches the keys for sorting by header fields; nil: the module has its own cache.
 	SortKeys *sortkey.Cache
-	// MayShare and AnnounceShare come before a user grants rights in a mailbox, and can refuse that.
-	// AnnounceShare is that of imapd.Config. If either is nil, users cannot grant rights.
-	MayShare      func(context.Context, *jmapd.Call) error
-	AnnounceShare func(ctx context.Context, actor store.AccountID, op *storepb.SetRights) error
+	// Sharing lets users grant rights in their mailboxes; nil: they cannot.
+	Sharing *ShareGuards
+}
+
+// ShareGuards run before a user grants rights in a mailbox, and can refuse that. Both are required.
+type ShareGuards struct {
+	Allow func(context.Context, *jmapd.Call) error
+	// Announce notifies the owner, like imapd.Config.AnnounceShare.
+	Announce func(ctx context.Context, actor store.AccountID, op *storepb.SetRights) error
 }
 
 // The limits that the session announces (RFC 8621 §1.3.1).
@@ -41,7 +46,7 @@ const (
 )
 
 type service struct {
-	cfg      Config
+	guards   *ShareGuards
 	indexes  *mailindex.Cache
 	searcher mailquery.Searcher
 }
@@ -63,7 +68,7 @@ func newService(cfg Config) *service {
 	if cfg.SortKeys == nil {
 		cfg.SortKeys = sortkey.New(cfg.Memory)
 	}
-	s := &service{cfg: cfg, indexes: mailindex.NewCache(cfg.Store.View, cmp.Or(cfg.IndexBytes, 64<<20)), searcher: mailquery.Searcher{Texts: cfg.Texts, SortKeys: cfg.SortKeys}}
+	s := &service{guards: cfg.Sharing, indexes: mailindex.NewCache(cfg.Store.View, cmp.Or(cfg.IndexBytes, 64<<20)), searcher: mailquery.Searcher{Texts: cfg.Texts, SortKeys: cfg.SortKeys}}
 	cfg.Memory.SetCache(s.indexes)
 	return s
 }

@@ -69,19 +69,19 @@ func (a *account) setShare(ctx context.Context, args *shareSetArgs) (jmap.Object
 
 // guardShare comes before every grant. Revoking needs no guard.
 func (a *account) guardShare(ctx context.Context, op *storepb.SetRights) error {
-	cfg := &a.service.cfg
+	guards := a.service.guards
 	if op.Rights == 0 {
 		return nil
 	}
-	if cfg.MayShare == nil || cfg.AnnounceShare == nil {
+	if guards == nil {
 		return jmap.Fail("forbidden", "sharing is not enabled")
 	}
-	if err := cfg.MayShare(ctx, a.call); err != nil {
+	if err := guards.Allow(ctx, a.call); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
-	if err := cfg.AnnounceShare(ctx, a.Reader, op); err != nil {
+	if err := guards.Announce(ctx, a.Reader, op); err != nil {
 		return asMethodError(fmt.Errorf("notify the owner of a share: %w", err))
 	}
 	return nil
