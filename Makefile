@@ -26,7 +26,7 @@ unique        = $(if $1,$(firstword $1) $(call unique,$(filter-out $(firstword $
 RUNTESTS := bin/runtests $(if $(QUORUMAIL_STRICT),-strict)
 
 # These packages start first, so that none of them runs alone at the end.
-SLOWEST := ./cmd/... ./jepsen/... ./protocol/web/ui
+SLOWEST := ./protocol/web/ui ./cmd/... ./jepsen/...
 
 .PHONY: help build package package-arm64 package-test run runtests test test-long race race-build fuzz check rfc bench bench-scale sim sim-bites jepsen jepsen-frontend jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page screenshots clean
 
