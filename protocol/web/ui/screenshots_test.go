@@ -88,19 +88,19 @@ func fillExampleInbox(a *account) {
 	for _, name := range []string{"Customers", "Invoices", "Projects"} {
 		a.call("Mailbox/set", object{"create": object{"m": object{"name": name, "isSubscribed": true}}})
 	}
-	const sarah, me = "Sarah Miller <sarah@example.com>", "Anna Nguyen <anna.nguyen@example.org>"
+	const sarah, me = "Sarah Miller <sarah@harbor.example>", "Anna Nguyen <anna.nguyen@example.org>"
 	quote := strings.Replace(quoteParts, "QUOTE", strings.Repeat("a line of the quote\n", 4000), 1)
 	messages := []struct{ mailbox, from, subject, body, keywords, header string }{
 		{"inbox", "Farid Haddad <farid.haddad@example.org>", "Network maintenance on Saturday", "The office Wi-Fi will be down from 8 to 10.", "$seen", ""},
 		{"inbox", "Elena Rossi <elena.rossi@example.org>", "Notes from the planning meeting", "Here are the decisions and who follows up on each.", "$seen", ""},
-		{"inbox", "Northwind Travel <booking@example.net>", "Your trip to Da Nang", "Your flight and hotel are confirmed.", "$seen $flagged", ""},
+		{"inbox", "Northwind Travel <booking@northwind.example>", "Your trip to Da Nang", "Your flight and hotel are confirmed.", "$seen $flagged", ""},
 		{"inbox", "David Kim <david.kim@example.org>", "Website draft", "The new home page is ready for your review.", "$seen", ""},
-		{"inbox", sarah, "Office chairs", "Thank you for your inquiry. Our list price is $180 per chair.", "$seen", "Message-ID: <1@example.com>\n"},
-		{"sent", me, "Re: Office chairs", "Could you offer a discount if we order 40?", "$seen", "Message-ID: <2@example.org>\nReferences: <1@example.com>\n"},
+		{"inbox", sarah, "Office chairs", "Thank you for your inquiry. Our list price is $180 per chair.", "$seen", "Message-ID: <1@harbor.example>\n"},
+		{"sent", me, "Re: Office chairs", "Could you offer a discount if we order 40?", "$seen", "Message-ID: <2@example.org>\nReferences: <1@harbor.example>\n"},
 		{"inbox", "Grace Okafor <grace.okafor@example.org>", "Expense reports due Friday", "Please submit your receipts by the end of the week.", "$seen $flagged", ""},
 		{"inbox", "Ben Carter <ben.carter@example.org>", "Welcome lunch for Chloe", "Does Thursday at noon work for everyone?", "", ""},
 		{"inbox", "Linh Tran <linh.tran@example.org>", "Budget for next quarter", "I have updated the forecast with the latest figures.", "", ""},
-		{"inbox", sarah, "Re: Office chairs", quote, "", "References: <1@example.com> <2@example.org>\nContent-Type: multipart/mixed; boundary=m\n"},
+		{"inbox", sarah, "Re: Office chairs", quote, "", "References: <1@harbor.example> <2@example.org>\nContent-Type: multipart/mixed; boundary=m\n"},
 	}
 	for i, m := range messages {
 		age := len(messages) - i
