@@ -220,7 +220,7 @@ func accountFacts(a admin.Account) [][]string {
 		{"bytes", usageOf(a.UsedBytes, a.LimitBytes, humanSize) + bytesFrom},
 		{"messages", usageOf(a.Messages, a.LimitMessages, decimal) + whose(a.QuotaMessages)}}
 	if !a.LastLogin.IsZero() {
-		facts = append(facts, []string{"last login", a.LastLogin.Local().Format("2006-01-02 15:04") + " by " + a.LastLoginProtocol})
+		facts = append(facts, []string{"activity", "last login " + a.LastLogin.Local().Format("2006-01-02 15:04") + " by " + a.LastLoginProtocol})
 	}
 	if len(a.MaySendAs) > 0 {
 		facts = append(facts, []string{"may send as", strings.Join(a.MaySendAs, ", ")})
