@@ -1,7 +1,6 @@
 // The address book's screen.
 import './contacts.css';
 import { useState } from 'preact/hooks';
-import { set } from '../core/jmap';
 import { compose, type Screen } from '../core/parts';
 import { common } from '../core/words';
 import { ask, Avatar, Button, confirm, fail, Icon, IconButton, Pending, TextField, useLoad } from '../kit';
@@ -11,6 +10,7 @@ import { GroupBar } from './GroupBar';
 import { groups } from './groups';
 import { findContacts, pageSize } from './listed';
 import { TransferMenu } from './TransferMenu';
+import { removeCard } from './removeCard';
 import { t } from './words';
 
 export const contactsScreen: Screen = { id: 'contacts', icon: 'person', title: () => t.contacts, View };
@@ -45,9 +45,7 @@ function Row({ card, title }: { card: Card; title: string }) {
   const details = [address?.email, valuesOf(card, 'phones')[0], valuesOf(card, 'organizations')[0]].filter(detail => detail && detail !== title);
   async function remove() {
     if (!(await confirm({ title: `${t.delete(title)}?`, action: common.delete, danger: true }))) return;
-    await set('ContactCard', { destroy: [card.id] });
-    await loadCards();
-    document.querySelector<HTMLElement>('main h1')?.focus();
+    await removeCard(card);
   }
   return (
     <li>

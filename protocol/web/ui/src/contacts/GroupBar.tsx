@@ -1,11 +1,11 @@
 // Chooses the group whose members are listed, and acts on it.
-import { set } from '../core/jmap';
 import { compose } from '../core/parts';
 import { common } from '../core/words';
 import { ask, Button, confirm, fail, IconButton, Select } from '../kit';
-import { type Card, cards, fullName, loadCards, newCard } from './cards';
+import { type Card, cards, fullName, newCard } from './cards';
 import { GroupDialog } from './GroupDialog';
 import { groups, recipientsOf } from './groups';
+import { removeCard } from './removeCard';
 import { t } from './words';
 
 export function GroupBar({ group, onChoose }: { group?: Card; onChoose: (id: string) => void }) {
@@ -24,9 +24,7 @@ export function GroupBar({ group, onChoose }: { group?: Card; onChoose: (id: str
       }))
     )
       return;
-    await set('ContactCard', { destroy: [card.id] });
-    await loadCards();
-    document.querySelector<HTMLElement>('main h1')?.focus();
+    await removeCard(card);
   }
 
   const options = groups.value.map((card): [string, string] => [card.id ?? '', fullName(card)]);
