@@ -25,8 +25,9 @@ unique        = $(if $1,$(firstword $1) $(call unique,$(filter-out $(firstword $
 # With QUORUMAIL_STRICT=1, as in .ci/run, an unexpected skip fails the run.
 RUNTESTS := bin/runtests $(if $(QUORUMAIL_STRICT),-strict)
 
-# These packages start first, so that none of them runs alone at the end.
-SLOWEST := ./protocol/web/ui ./cmd/... ./jepsen/...
+# These packages start first, so that none of them runs alone at the end. The browser tests wait for the others: beside cmd/quorumail they take
+# twice as long.
+SLOWEST := ./cmd/... ./jepsen/... ./protocol/web/ui
 
 .PHONY: help build package package-arm64 package-test run runtests test test-long race race-build fuzz check rfc bench bench-scale sim sim-bites jepsen jepsen-frontend jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page screenshots clean
 
