@@ -19,7 +19,8 @@ RACE_BUDGET  ?= 0
 RACE_ALL      = $(shell go list ./... | cut -d/ -f4- | grep -Ev '^(cmd|jepsen|protocol/web/ui)')
 RACE_CHANGED  = $(if $(RACE_BASE),$(shell git diff --name-only $(RACE_BASE) -- '*.go'))
 RACE_FILES    = $(or $(RACE_CHANGED),$(shell git log --format= --name-only -- '*.go' 2>/dev/null),$(addsuffix /,$(RACE_ALL)))
-RACE          = $(addprefix ./,$(shell printf '%s\n' $(RACE_ALL) | grep -E '$(RACE_CORE)') $(call unique,$(filter $(RACE_ALL),$(patsubst %/,%,$(dir $(RACE_FILES))))))
+RACE_ALWAYS   = $(shell printf '%s\n' $(RACE_ALL) | grep -E '$(RACE_CORE)')
+RACE          = $(addprefix ./,$(RACE_ALWAYS) $(call unique,$(filter $(RACE_ALL),$(patsubst %/,%,$(dir $(RACE_FILES))))))
 unique        = $(if $1,$(firstword $1) $(call unique,$(filter-out $(firstword $1),$1)))
 
 # With QUORUMAIL_STRICT=1, as in .ci/run, an unexpected skip fails the run.
@@ -66,8 +67,9 @@ test: runtests ## run the quick tests of the whole product; as root on Debian, i
 test-long: ## run every test, as CI does; as root on Debian, installs the mail, DNS and LDAP servers that they need
 	@QUORUMAIL_LONG=1 $(MAKE) --no-print-directory test PACKAGES=$(CORES)
 
+# Only the core is compiled in advance, because RACE_BUDGET may leave out the other packages.
 race-build:
-	@CGO_ENABLED=1 go list -race -test -export $(RACE) >/dev/null
+	@CGO_ENABLED=1 go list -race -test -export $(addprefix ./,$(RACE_ALWAYS)) >/dev/null
 
 race: runtests ## run the race detector on the concurrent core and on the changed packages
 	@.ci/tools cc packages
