@@ -10,4 +10,6 @@
 //
 // What is checked: see Cluster.Check. The machine of the stories is a toy; the simulator (docs/simulator.md) runs whole
 // nodes on the same Network, each with a Volume as its disk.
+//
+// Tests in other packages that run the real binary build it with BuildServer.
 package clustertest

@@ -2,11 +2,13 @@ package life
 
 import (
 	"bytes"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
+
+	"github.com/quorumail/quorumail/cluster/clustertest"
 )
 
 // What today's program and its successor call themselves. Both are of one length.
@@ -14,25 +16,17 @@ const thisVersion, nextVersion = "life-test-1", "life-test-2"
 
 const repository = "../.."
 
-func build(t *testing.T, sources, version string) string {
-	t.Helper()
-	bin := filepath.Join(t.TempDir(), "quorumail")
-	runIn(t, sources, "go", "build", "-buildvcs=false", "-ldflags=-w -X main.version="+version, "-o", bin, "./cmd/quorumail")
-	return bin
+// buildFlags are the flags of "go build" for a binary that reports the given version.
+func buildFlags(version string) []string {
+	return []string{"-buildvcs=false", "-ldflags=-w -X main.version=" + version}
 }
 
-// buildToday lists the folders of the sources first. "go test" notes that, and would otherwise show its cached result for a program that has changed.
+// buildToday builds the working tree.
 func buildToday(t *testing.T) string {
 	t.Helper()
-	for _, top := range []string{"cluster", "cmd", "ops", "protocol", "queue", "store"} {
-		must(t, filepath.WalkDir(filepath.Join(repository, top), func(path string, _ fs.DirEntry, err error) error {
-			if filepath.Base(path) == "node_modules" {
-				return fs.SkipDir
-			}
-			return err
-		}))
-	}
-	return build(t, repository, thisVersion)
+	bin := filepath.Join(t.TempDir(), "quorumail")
+	must(t, clustertest.BuildServer(t.Context(), bin, buildFlags(thisVersion)...))
+	return bin
 }
 
 // successorOf is today's program under the next version's name. To link it once more would take seconds.
@@ -53,7 +47,9 @@ func buildCommit(t *testing.T, commit string) string {
 	dir := t.TempDir()
 	runIn(t, repository, "git", "archive", "--output", filepath.Join(dir, "sources.tar"), commit)
 	runIn(t, dir, "tar", "xf", "sources.tar")
-	return build(t, dir, commit)
+	bin := filepath.Join(t.TempDir(), "quorumail")
+	runIn(t, dir, "go", slices.Concat([]string{"build", "-o", bin}, buildFlags(commit), []string{"./cmd/quorumail"})...)
+	return bin
 }
 
 func runIn(t *testing.T, dir, program string, args ...string) {

@@ -77,10 +77,8 @@ func startCluster() (*cluster, func(), error) {
 		return nil, nil, err
 	}
 	bin := filepath.Join(dir, "quorumail")
-	build := exec.Command("go", "build", "-ldflags=-w", "-o", bin, "../../cmd/quorumail")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		return nil, nil, fmt.Errorf("build: %w\n%s", err, out)
+	if err := clustertest.BuildServer(context.Background(), bin); err != nil {
+		return nil, nil, err
 	}
 	l, err := lab.New(lab.Config{Nodes: 1, Namespaces: lab.Never}) // the nodes of dev are where the test is
 	if err != nil {

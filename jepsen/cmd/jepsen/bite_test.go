@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/jepsen/checker"
 )
 
@@ -85,9 +86,8 @@ func TestBrokenBuildsAreCaught(t *testing.T) {
 func buildProgram(t *testing.T, flags ...string) string {
 	t.Helper()
 	bin := filepath.Join(t.TempDir(), "quorumail")
-	args := append(append([]string{"build", "-ldflags=-w", "-o", bin}, flags...), "github.com/quorumail/quorumail/cmd/quorumail")
-	if out, err := exec.CommandContext(t.Context(), "go", args...).CombinedOutput(); err != nil {
-		t.Fatalf("build the program: %v\n%s", err, out)
+	if err := clustertest.BuildServer(t.Context(), bin, flags...); err != nil {
+		t.Fatal(err)
 	}
 	return bin
 }

@@ -1,14 +1,14 @@
 package ui_test
 
 import (
-	"fmt"
+	"context"
 	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 
+	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/protocol/web/ui"
 )
 
@@ -22,10 +22,7 @@ func serverBinary(dir string) (string, error) {
 		return givenBinary, nil
 	}
 	bin := filepath.Join(dir, "quorumail")
-	if out, err := exec.Command("go", "build", "-ldflags=-w", "-o", bin, "../../../cmd/quorumail").CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build: %w\n%s", err, out)
-	}
-	return bin, nil
+	return bin, clustertest.BuildServer(context.Background(), bin)
 }
 
 // replaceUIFile replaces a file of the given binary's web UI with that of this source tree. It
