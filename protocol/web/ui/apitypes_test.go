@@ -2,7 +2,6 @@ package ui_test
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -11,15 +10,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
-)
 
-var update = flag.Bool("update", false, "regenerate "+apiTypesFile)
+	"github.com/quorumail/quorumail/cluster/clustertest"
+)
 
 const apiTypesFile = "src/admin/api.gen.ts"
 
 func TestAPITypesAreCurrent(t *testing.T) {
 	want := describeAPI(t).typeScript(t)
-	if *update {
+	if *clustertest.Update {
 		must(t, os.WriteFile(apiTypesFile, []byte(want), 0o644))
 	}
 	got, err := os.ReadFile(apiTypesFile)
