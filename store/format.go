@@ -57,4 +57,6 @@ const (
 	FormatUploadedCertificate = 9
 	// FormatTier added the object-store tier.
 	FormatTier = 9
+	// FormatCalendars added calendars and CardDAV, whose records count against the quota.
+	FormatCalendars = 9
 )

@@ -15,7 +15,7 @@ import (
 //
 // An allowed folder includes its subfolders, unless it starts with "=". The entry with the longest
 // matching folder applies, and the packages under one entry may import each other. In addition,
-// every package outside jepsen may import internal, store/record and store/delegation are
+// every package outside jepsen may import internal, store/record, store/delegation and store/calstore are
 // allowed wherever store/state is, and store/bodywait wherever store is.
 var importTable = []struct {
 	folder string
@@ -35,6 +35,7 @@ var importTable = []struct {
 	{"store/state", []string{"=store", "=store/storepb", "=store/kv", "=store/blob", "=store/broken"}},
 	{"store/record", []string{"=store", "=store/storepb", "=store/state"}},
 	{"store/delegation", []string{"=store", "=store/storepb", "=store/state"}},
+	{"store/calstore", []string{"=store", "=store/storepb", "=store/state"}},
 	// The only upward import. The released API pins it: textindex.Query holds a mime.Pattern, and
 	// replica.ThreadKeys parses a mime.Summary. protocol/mime itself imports nothing of ours.
 	{"store/textindex", []string{"=store", "=store/storepb", "=store/kv", "=protocol/mime"}},
@@ -52,6 +53,8 @@ var importTable = []struct {
 	{"protocol/ldap/ldapd", session},
 	{"protocol/jmap", append([]string{"store/textindex"}, session...)},
 	{"protocol/web", session},
+	{"protocol/calendar/calservice", session},
+	{"protocol/dav/davd", session},
 
 	{"queue", append([]string{"store/durable"}, session...)},
 	{"ops", []string{"cluster", "store", "protocol", "queue"}},
@@ -109,7 +112,7 @@ func mayImport(from, to string) bool {
 		return opsLayer(to) <= opsLayer(from)
 	case to == "store/record" && folder != "store/state":
 		to = "store/state"
-	case to == "store/delegation" && folder != "store/state" && folder != "store/record":
+	case (to == "store/delegation" || to == "store/calstore") && folder != "store/state" && folder != "store/record":
 		to = "store/state"
 	case under(to, "store/bodywait") && folder != "store/bodywait":
 		to = "store"

@@ -5,7 +5,7 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// The quota that users see counts only the size of the mail in their mailboxes. Everything else that
+// The quota that users see counts only their mail, calendars and vCards. Everything else that
 // is stored for an account has a limit that follows from that quota, and this file derives all of
 // them. The counters start at zero with format 9, so the upgrade takes no account over a limit.
 // DESIGN.md has the reasons, docs/quotas.md the resulting bound.

@@ -93,6 +93,13 @@ func (c *checker) mailboxes() error {
 		if _, err := load(c.v, key(tabUsage, of), u); err != nil {
 			return err
 		}
+		charged, err := chargedMemoBytes(c.v, of)
+		if err != nil {
+			return err
+		}
+		if used.Bytes += charged; u.RecordBytes != charged {
+			c.broken("account %d is charged %d bytes for its records, but they take %d", of, u.RecordBytes, charged)
+		}
 		if u.Bytes != used.Bytes || u.Messages != used.Messages {
 			c.broken("account %d is counted as %d bytes in %d messages, but has %d in %d", of, u.Bytes, u.Messages, used.Bytes, used.Messages)
 		}

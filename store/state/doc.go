@@ -13,7 +13,7 @@
 // What may decide over a command: the command, the replicated keys, and the position with its members. Never: this node's bodies, its
 // clock, where a batch is cut. What is refused is refused on every node alike; an error of Apply stops the node.
 //
-// Files: a command family each (message, flags, expunge, notes, copy, changemessages, mailbox, putmailbox, maildrop, rights, sharedname, seen, metadata, directory, settings, body, server, clusterops, sweep, queue*, resend with missed, routed, trace, rules, imported, memo); bounds.go
+// Files: a command family each (message, flags, expunge, notes, copy, changemessages, mailbox, putmailbox, maildrop, rights, sharedname, seen, metadata, directory, settings, body, server, clusterops, sweep, queue*, resend with missed, routed, trace, rules, imported, memo with memocharge and memopack); bounds.go
 // has every bound on what a command may carry; unicode.go has what may be done with text; results.go, inline.go, current.go, checkpoint.go and restore.go are the machine's parts;
 // journal.go (with events.go) notes what each command did to an account; thread.go says which emails are one conversation;
 // kept.go and removed.go keep what was deleted, undelete.go brings it back, release.go lets go of it;

@@ -15,7 +15,7 @@ import (
 // nothing of their meaning, so a new kind needs no new version of commands. A memo has a value and counts, which nodes can add to without knowing of
 // each other; a change can depend on the memo's being as it was read. One that has expired is not there, whenever its key is dropped.
 //
-// Whoever has a kind bounds how many there can be of it: no quota counts them.
+// Whoever has a kind bounds how many there can be of it: no quota counts them, except for the kinds in memocharge.go.
 
 func memoKey(account uint64, kind string, k []byte) []byte {
 	return key(tabMemo, account, kind, []byte{0}, k)
@@ -39,10 +39,14 @@ func (b *batch) changeMemos(op *storepb.ChangeMemos) (*storepb.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if res, err := b.checkMemos(cr, op.Changes); res != nil || err != nil {
+	changes, most, res := unpackMemos(op)
+	if res != nil {
+		return res, nil
+	}
+	if res, err := b.checkMemosUpTo(most, cr, changes); res != nil || err != nil {
 		return res, err
 	}
-	if err := b.writeMemos(cr, op.Changes); err != nil {
+	if err := b.writeMemos(cr, changes); err != nil {
 		return nil, err
 	}
 	if op.Revoke != 0 {
@@ -53,8 +57,12 @@ func (b *batch) changeMemos(op *storepb.ChangeMemos) (*storepb.Result, error) {
 
 // checkMemos refuses changes of which one cannot be made.
 func (b *batch) checkMemos(cr *storepb.ClusterRecord, changes []*storepb.MemoChange) (*storepb.Result, error) {
-	if len(changes) > MaxMemoChanges {
-		return refuse(store.ErrTooLarge, "cannot change %d records at once; the limit is %d", len(changes), MaxMemoChanges), nil
+	return b.checkMemosUpTo(MaxMemoChanges, cr, changes)
+}
+
+func (b *batch) checkMemosUpTo(most int, cr *storepb.ClusterRecord, changes []*storepb.MemoChange) (*storepb.Result, error) {
+	if len(changes) > most {
+		return refuse(store.ErrTooLarge, "cannot change %d records at once; the limit is %d", len(changes), most), nil
 	}
 	seen := map[string]bool{}
 	for _, c := range changes {
@@ -84,7 +92,10 @@ func validMemoChange(c *storepb.MemoChange) bool {
 			return false
 		}
 	}
-	return validMemoKind(c.Kind) && len(c.Key) <= MaxMemoKeyBytes && len(c.Value) <= MaxMemoBytes && len(c.Add) <= maxMemoCounts && c.KeepMs <= maxMemoAmount
+	if isCharged(c.Kind) && (c.Account == 0 || c.KeepMs != 0) {
+		return false
+	}
+	return validMemoKind(c.Kind) && len(c.Key) <= MaxMemoKeyBytes && len(c.Value) <= maxValueBytes(c.Kind) && len(c.Add) <= maxMemoCounts && c.KeepMs <= maxMemoAmount
 }
 
 func validMemoKind(kind string) bool {
@@ -105,9 +116,15 @@ func (b *batch) writeMemos(cr *storepb.ClusterRecord, changes []*storepb.MemoCha
 }
 
 func (b *batch) writeMemo(cr *storepb.ClusterRecord, c *storepb.MemoChange) error {
+	if c.OnlyCheck {
+		return nil
+	}
 	k := memoKey(c.Account, c.Kind, c.Key)
 	if c.Account != 0 {
 		b.touch(c.Account, uint64(store.Memos))
+	}
+	if err := b.chargeMemo(cr, k, c); err != nil {
+		return err
 	}
 	if c.Remove {
 		return b.Delete(k)
@@ -157,7 +174,7 @@ func (b *batch) expiredMemos(cr *storepb.ClusterRecord) (gone [][]byte, next []b
 	}
 	defer it.Close()
 	m, n, size := &storepb.Memo{}, 0, 0
-	for ok := it.First(); ok; ok = it.Next() {
+	for ok := it.First(); ok; ok = nextExpiring(it) {
 		if n >= memosPerTick || size >= memoBytesPerTick {
 			return gone, bytes.Clone(it.Key()[len(table):]), nil
 		}

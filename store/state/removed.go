@@ -10,8 +10,8 @@ import (
 
 // lastingMemos are the kinds of memos that come back with a removed account, in the order of their keys. They stay where they are, for they may be more than
 // a command can move. All others end with the removal: sessions, tokens, roles, and whatever is added without a thought of this. The list is a part of the
-// format of commands. "jmap-label" and "jmap-snooze" are written only from format 9 on, so older nodes never see them.
-var lastingMemos = []string{"correspondent", "jmap-address-book", "jmap-contact-card", "jmap-contacts", "jmap-identity", "jmap-label", "jmap-snooze",
+// format of commands. The first three, "jmap-label" and "jmap-snooze" are written only from format 9 on, so older nodes never see them.
+var lastingMemos = []string{CalendarMemo, CalendarTrashMemo, VCardMemo, "correspondent", "jmap-address-book", "jmap-contact-card", "jmap-contacts", "jmap-identity", "jmap-label", "jmap-snooze",
 	"second-factor", RulesMemo, "sieve-text"}
 
 // beginRemoval suspends an account for the rest of the command. A large one is suspended by the proposer, and emptied by several commands: so what is deleted
@@ -37,7 +37,11 @@ func (b *batch) keepAccount(a *storepb.Account) error {
 	if _, err := load(b, key(tabJournal, a.Id), j); err != nil {
 		return err
 	}
-	r.LastEvent = j.Last
+	u := &storepb.Usage{}
+	if _, err := load(b, key(tabUsage, a.Id), u); err != nil {
+		return err
+	}
+	r.LastEvent, r.RecordBytes = j.Last, u.RecordBytes
 	if err := each(b, key(tabCredential, a.Id), func(_, raw []byte) (bool, error) {
 		c := &storepb.Credential{}
 		r.Credentials = append(r.Credentials, c)
@@ -105,6 +109,7 @@ func (b *batch) undeleteAccount(op *storepb.UndeleteAccount) (*storepb.Result, e
 		b.save(key(tabAccount, a.Id), a),
 		b.Set(key(tabAddress, a.Address), binary.BigEndian.AppendUint64([]byte{'a'}, a.Id)),
 		b.nameShared(a, ""),
+		b.chargeRecords(a.Id, r.RecordBytes),
 		b.makeStandard(a.Id, standardMailbox{name: inbox}),
 		b.Delete(key(tabRemoved, a.Id)))
 }

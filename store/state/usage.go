@@ -7,8 +7,8 @@ import (
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
-// An account's Usage counts the mail in its mailboxes, which the quota shows, and two amounts that
-// it does not show: overhead and excess. These count only what was stored since format 9.
+// An account's Usage counts its mail and its charged records, which the quota shows, and two amounts
+// that it does not show: overhead and excess. These count only what was stored since format 9.
 // Releasing something older takes them down to zero at most.
 //
 // Invariant: neither is negative, and the overhead is at most what is really stored.

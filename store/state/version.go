@@ -35,6 +35,9 @@ func Needs(c *storepb.Command) uint32 {
 	if usesTier(c) {
 		return store.FormatTier
 	}
+	if usesCalendars(c) {
+		return store.FormatCalendars
+	}
 	if op := c.GetPutDomain(); op.GetQuota() != nil || op.GetDomain().GetQuota() != nil || op.GetDomain().GetAliasOf() != "" {
 		return store.FormatDomains
 	}

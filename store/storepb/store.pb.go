@@ -2144,6 +2144,7 @@ type ChangeMemos struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Changes       []*MemoChange          `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"`
 	Revoke        uint64                 `protobuf:"varint,60,opt,name=revoke,proto3" json:"revoke,omitempty"` // version 7: an account whose open sessions end, because these memos change who may log in to it
+	Packed        []byte                 `protobuf:"bytes,2,opt,name=packed,proto3" json:"packed,omitempty"`   // version 9, instead of changes: a zstd frame of a ChangeMemos that has them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2192,6 +2193,13 @@ func (x *ChangeMemos) GetRevoke() uint64 {
 	return 0
 }
 
+func (x *ChangeMemos) GetPacked() []byte {
+	if x != nil {
+		return x.Packed
+	}
+	return nil
+}
+
 type MemoChange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Account       uint64                 `protobuf:"varint,1,opt,name=account,proto3" json:"account,omitempty"` // with which the memo ends; 0: it is the site's
@@ -2202,6 +2210,7 @@ type MemoChange struct {
 	Add           []int64                `protobuf:"zigzag64,6,rep,packed,name=add,proto3" json:"add,omitempty"`                              // to the memo's counts, none of which falls below 0
 	KeepMs        uint64                 `protobuf:"varint,7,opt,name=keep_ms,json=keepMs,proto3" json:"keep_ms,omitempty"`                   // from now on, in replicated time; 0: for ever
 	IfRevision    *uint64                `protobuf:"varint,8,opt,name=if_revision,json=ifRevision,proto3,oneof" json:"if_revision,omitempty"` // refused unless the memo has this revision; 0: unless there is none
+	OnlyCheck     bool                   `protobuf:"varint,9,opt,name=only_check,json=onlyCheck,proto3" json:"only_check,omitempty"`          // version 9: if_revision is checked, and nothing is written
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2290,6 +2299,13 @@ func (x *MemoChange) GetIfRevision() uint64 {
 		return *x.IfRevision
 	}
 	return 0
+}
+
+func (x *MemoChange) GetOnlyCheck() bool {
+	if x != nil {
+		return x.OnlyCheck
+	}
+	return false
 }
 
 // Memo is something small that a part of the program above the state has all nodes remember.
@@ -7675,6 +7691,7 @@ type Usage struct {
 	// version 9: storage that the quota does not show. Only what was stored since that version counts.
 	OverheadBytes int64 `protobuf:"varint,3,opt,name=overhead_bytes,json=overheadBytes,proto3" json:"overhead_bytes,omitempty"` // keywords, and what small messages lack of the minimum weight
 	ExcessBytes   int64 `protobuf:"varint,4,opt,name=excess_bytes,json=excessBytes,proto3" json:"excess_bytes,omitempty"`       // mail that was delivered although the quota was exceeded
+	RecordBytes   int64 `protobuf:"varint,5,opt,name=record_bytes,json=recordBytes,proto3" json:"record_bytes,omitempty"`       // version 9: the part of bytes that calendars and vCards take
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7733,6 +7750,13 @@ func (x *Usage) GetOverheadBytes() int64 {
 func (x *Usage) GetExcessBytes() int64 {
 	if x != nil {
 		return x.ExcessBytes
+	}
+	return 0
+}
+
+func (x *Usage) GetRecordBytes() int64 {
+	if x != nil {
+		return x.RecordBytes
 	}
 	return 0
 }
@@ -8504,10 +8528,11 @@ type RemovedAccount struct {
 	LastEvent   uint64                 `protobuf:"varint,3,opt,name=last_event,json=lastEvent,proto3" json:"last_event,omitempty"`
 	UnixMs      int64                  `protobuf:"varint,4,opt,name=unix_ms,json=unixMs,proto3" json:"unix_ms,omitempty"`
 	// version 9
-	Detached      bool             `protobuf:"varint,5,opt,name=detached,proto3" json:"detached,omitempty"`                // the references below were taken away
-	MemberOf      []*RemovedTarget `protobuf:"bytes,6,rep,name=member_of,json=memberOf,proto3" json:"member_of,omitempty"` // the groups, aliases and catch-alls that led to it
-	Senders       []uint64         `protobuf:"varint,7,rep,packed,name=senders,proto3" json:"senders,omitempty"`           // the accounts that could send as it
-	Settings      []string         `protobuf:"bytes,8,rep,name=settings,proto3" json:"settings,omitempty"`                 // the settings that named it
+	Detached      bool             `protobuf:"varint,5,opt,name=detached,proto3" json:"detached,omitempty"`                          // the references below were taken away
+	MemberOf      []*RemovedTarget `protobuf:"bytes,6,rep,name=member_of,json=memberOf,proto3" json:"member_of,omitempty"`           // the groups, aliases and catch-alls that led to it
+	Senders       []uint64         `protobuf:"varint,7,rep,packed,name=senders,proto3" json:"senders,omitempty"`                     // the accounts that could send as it
+	Settings      []string         `protobuf:"bytes,8,rep,name=settings,proto3" json:"settings,omitempty"`                           // the settings that named it
+	RecordBytes   int64            `protobuf:"varint,9,opt,name=record_bytes,json=recordBytes,proto3" json:"record_bytes,omitempty"` // as in Usage
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8596,6 +8621,13 @@ func (x *RemovedAccount) GetSettings() []string {
 		return x.Settings
 	}
 	return nil
+}
+
+func (x *RemovedAccount) GetRecordBytes() int64 {
+	if x != nil {
+		return x.RecordBytes
+	}
+	return 0
 }
 
 // RemovedTarget is a reference to a removed account. source is a group or an alias, or "@" and a domain for its catch-all; detail is the "+detail" of the target.
@@ -11695,10 +11727,11 @@ const file_store_proto_rawDesc = "" +
 	"\vuploaded_by\x18\r \x01(\x04R\n" +
 	"uploadedBy\x12\x17\n" +
 	"\ahold_ms\x182 \x01(\x04R\x06holdMs\x12\x1b\n" +
-	"\tpop3_uidl\x18\x0e \x01(\tR\bpop3Uidl\"\\\n" +
+	"\tpop3_uidl\x18\x0e \x01(\tR\bpop3Uidl\"t\n" +
 	"\vChangeMemos\x125\n" +
 	"\achanges\x18\x01 \x03(\v2\x1b.quorumail.store.MemoChangeR\achanges\x12\x16\n" +
-	"\x06revoke\x18< \x01(\x04R\x06revoke\"\xdb\x01\n" +
+	"\x06revoke\x18< \x01(\x04R\x06revoke\x12\x16\n" +
+	"\x06packed\x18\x02 \x01(\fR\x06packed\"\xfa\x01\n" +
 	"\n" +
 	"MemoChange\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x12\n" +
@@ -11709,7 +11742,9 @@ const file_store_proto_rawDesc = "" +
 	"\x03add\x18\x06 \x03(\x12R\x03add\x12\x17\n" +
 	"\akeep_ms\x18\a \x01(\x04R\x06keepMs\x12$\n" +
 	"\vif_revision\x18\b \x01(\x04H\x00R\n" +
-	"ifRevision\x88\x01\x01B\x0e\n" +
+	"ifRevision\x88\x01\x01\x12\x1d\n" +
+	"\n" +
+	"only_check\x18\t \x01(\bR\tonlyCheckB\x0e\n" +
 	"\f_if_revision\"o\n" +
 	"\x04Memo\x12\x14\n" +
 	"\x05value\x18\x01 \x01(\fR\x05value\x12\x16\n" +
@@ -12162,12 +12197,13 @@ const file_store_proto_rawDesc = "" +
 	"\fMaildropLock\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\fR\vincarnation\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x16\n" +
-	"\x06server\x18\x03 \x01(\tR\x06server\"\x83\x01\n" +
+	"\x06server\x18\x03 \x01(\tR\x06server\"\xa6\x01\n" +
 	"\x05Usage\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x1a\n" +
 	"\bmessages\x18\x02 \x01(\x03R\bmessages\x12%\n" +
 	"\x0eoverhead_bytes\x18\x03 \x01(\x03R\roverheadBytes\x12!\n" +
-	"\fexcess_bytes\x18\x04 \x01(\x03R\vexcessBytes\"\xd5\x03\n" +
+	"\fexcess_bytes\x18\x04 \x01(\x03R\vexcessBytes\x12!\n" +
+	"\frecord_bytes\x18\x05 \x01(\x03R\vrecordBytes\"\xd5\x03\n" +
 	"\aMailbox\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -12248,7 +12284,7 @@ const file_store_proto_rawDesc = "" +
 	"\tKeptShare\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\x04R\x02by\x12\x16\n" +
 	"\x06weight\x18\x02 \x01(\x03R\x06weight\x12\x14\n" +
-	"\x05first\x18\x03 \x01(\x04R\x05first\"\xca\x02\n" +
+	"\x05first\x18\x03 \x01(\x04R\x05first\"\xed\x02\n" +
 	"\x0eRemovedAccount\x122\n" +
 	"\aaccount\x18\x01 \x01(\v2\x18.quorumail.store.AccountR\aaccount\x12=\n" +
 	"\vcredentials\x18\x02 \x03(\v2\x1b.quorumail.store.CredentialR\vcredentials\x12\x1d\n" +
@@ -12258,7 +12294,8 @@ const file_store_proto_rawDesc = "" +
 	"\bdetached\x18\x05 \x01(\bR\bdetached\x12;\n" +
 	"\tmember_of\x18\x06 \x03(\v2\x1e.quorumail.store.RemovedTargetR\bmemberOf\x12\x18\n" +
 	"\asenders\x18\a \x03(\x04R\asenders\x12\x1a\n" +
-	"\bsettings\x18\b \x03(\tR\bsettings\"S\n" +
+	"\bsettings\x18\b \x03(\tR\bsettings\x12!\n" +
+	"\frecord_bytes\x18\t \x01(\x03R\vrecordBytes\"S\n" +
 	"\rRemovedTarget\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12\x16\n" +
 	"\x06detail\x18\x02 \x01(\tR\x06detail\x12\x12\n" +
