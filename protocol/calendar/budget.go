@@ -1,0 +1,25 @@
+package calendar
+
+// ObjectSteps is the budget for the work on one object: some tens of milliseconds.
+const ObjectSteps = 300_000
+
+// Budget bounds the work of expansion. A step is the test of one day or the creation of one
+// instance. A Budget is not safe for concurrent use.
+type Budget struct{ left int64 }
+
+// NewBudget returns a budget of so many steps.
+func NewBudget(steps int64) *Budget { return &Budget{left: steps} }
+
+// Spend takes steps from the budget, and reports whether it had them.
+func (b *Budget) Spend(steps int) bool {
+	b.left -= int64(steps)
+	return b.left >= 0
+}
+
+// Err returns ErrTooComplex once the budget is used up.
+func (b *Budget) Err() error {
+	if b.left < 0 {
+		return ErrTooComplex
+	}
+	return nil
+}

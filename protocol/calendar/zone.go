@@ -1,0 +1,114 @@
+package calendar
+
+import (
+	"path"
+	"strings"
+	"sync"
+	"time"
+	_ "time/tzdata" // A machine need not have the zones.
+
+	ics "github.com/arran4/golang-ical"
+)
+
+// zone returns the offset from UTC, in seconds, at an instant in Unix time.
+type zone func(instant int64) int64
+
+func zoneOf(l *time.Location) zone {
+	return func(instant int64) int64 {
+		_, offset := time.Unix(instant, 0).In(l).Zone()
+		return int64(offset)
+	}
+}
+
+// instant returns when the zone's clocks show wall. RFC 5545 §3.3.5: a time that occurs twice means
+// the first, and a time that is skipped takes the offset from before the gap.
+func (z zone) instant(wall int64) int64 {
+	before, after := z(wall-daySeconds), z(wall+daySeconds)
+	if before != after && z(wall-before) != before && z(wall-after) == after {
+		return wall - after
+	}
+	return wall - before
+}
+
+func (z zone) wall(instant int64) int64 { return instant + z(instant) }
+
+// locations caches the zones of the IANA database by name, because loading one reads a file.
+var locations sync.Map
+
+// ianaLocation returns the zone with a name from the IANA database, or nil.
+func ianaLocation(name string) *time.Location {
+	if l, ok := locations.Load(name); ok {
+		return l.(*time.Location)
+	}
+	// "Local" and "localtime" would differ between nodes, and unclean paths would fill the cache.
+	if name == "" || name[0] < 'A' || name[0] > 'Z' || name == "Local" || strings.Contains(name, " ") || path.Clean(name) != name {
+		return nil
+	}
+	l, err := time.LoadLocation(name)
+	if err != nil {
+		return nil
+	}
+	locations.Store(name, l)
+	return l
+}
+
+// windowsLocations caches the zones by their names in Windows.
+var windowsLocations sync.Map
+
+// Location returns the IANA zone that a TZID names, or nil. It also knows the names of Windows, and
+// IANA names behind a vendor's prefix, such as "/mozilla.org/20070129_1/Europe/Berlin".
+func Location(tzid string) *time.Location {
+	if l := ianaLocation(tzid); l != nil {
+		return l
+	}
+	if l, ok := windowsLocations.Load(tzid); ok {
+		return l.(*time.Location)
+	}
+	if l := ics.WindowsTimezoneToIANA(tzid); l != nil {
+		windowsLocations.Store(tzid, l)
+		return l
+	}
+	parts := strings.Split(tzid, "/")
+	for n := min(3, len(parts)-1); n > 0; n-- {
+		if l := ianaLocation(strings.Join(parts[len(parts)-n:], "/")); l != nil {
+			return l
+		}
+	}
+	return nil
+}
+
+// zones resolves the TZIDs of one calendar.
+type zones struct {
+	root   *Component
+	known  map[string]zone // nil for a TZID that is unknown
+	budget *Budget         // of the expansion that is running
+}
+
+// find returns the zone of a TZID, or nil. An IANA name comes first, because clients shorten its
+// rules. The calendar's own VTIMEZONE comes before a Windows name: Outlook translates those names
+// and makes up others, but always sends the rules.
+func (zs *zones) find(tzid string) zone {
+	z, ok := zs.known[tzid]
+	if ok {
+		return z
+	}
+	zs.budget.Spend(100 + len(zs.root.Children)) // a failed lookup tries several files
+	if l := ianaLocation(tzid); l != nil {
+		z = zoneOf(l)
+	} else if custom := zs.defined(tzid); custom != nil {
+		z = custom.offset
+	} else if l := Location(tzid); l != nil {
+		z = zoneOf(l)
+	}
+	zs.known[tzid] = z
+	return z
+}
+
+func (zs *zones) defined(tzid string) *customZone {
+	for _, c := range zs.root.Children {
+		if c.Name == "VTIMEZONE" && c.Text("TZID") == tzid {
+			return newCustomZone(c, zs)
+		}
+	}
+	return nil
+}
