@@ -80,8 +80,9 @@ func Location(tzid string) *time.Location {
 // zones resolves the TZIDs of one calendar.
 type zones struct {
 	root   *Component
-	known  map[string]zone // nil for a TZID that is unknown
-	budget *Budget         // of the expansion that is running
+	known  map[string]zone       // nil for a TZID that is unknown
+	byID   map[string]*Component // the VTIMEZONE components; nil until one is needed
+	budget *Budget               // of the expansion that is running
 }
 
 // find returns the zone of a TZID, or nil. An IANA name comes first, because clients shorten its
@@ -92,7 +93,7 @@ func (zs *zones) find(tzid string) zone {
 	if ok {
 		return z
 	}
-	zs.budget.Spend(100 + len(zs.root.Children)) // a failed lookup tries several files
+	zs.budget.Spend(100) // a failed lookup tries several files
 	if l := ianaLocation(tzid); l != nil {
 		z = zoneOf(l)
 	} else if custom := zs.defined(tzid); custom != nil {
@@ -104,11 +105,22 @@ func (zs *zones) find(tzid string) zone {
 	return z
 }
 
+// defined returns the zone that the calendar defines for a TZID, or nil.
 func (zs *zones) defined(tzid string) *customZone {
-	for _, c := range zs.root.Children {
-		if c.Name == "VTIMEZONE" && c.Text("TZID") == tzid {
-			return newCustomZone(c, zs)
-		}
+	if zs.byID == nil {
+		zs.byID = definedZones(zs.root)
+	}
+	if c := zs.byID[tzid]; c != nil {
+		return newCustomZone(c, zs)
 	}
 	return nil
+}
+
+// definedZones returns the VTIMEZONE components of a calendar by their TZID.
+func definedZones(root *Component) map[string]*Component {
+	byID := map[string]*Component{}
+	for _, c := range root.Components("VTIMEZONE") {
+		byID[c.Text("TZID")] = c
+	}
+	return byID
 }
