@@ -1,0 +1,85 @@
+package calstore
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// Message is a scheduling message that waits to be submitted as mail (RFC 6047).
+type Message struct {
+	// Account submits it from its own address, unless it may send as From. It differs from the
+	// calendar's owner if somebody else made the change.
+	Account store.AccountID `json:"account"`
+	From    string          `json:"from"` // the organizer or attendee that it speaks for
+	To      []string        `json:"to"`
+	Purpose Purpose         `json:"purpose"`
+	// Applied says that the recipients' calendars have the change already, so the mail only tells them.
+	Applied bool `json:"applied,omitempty"`
+	// Automatic says that no person wrote it, as with the answer of a room.
+	Automatic bool `json:"automatic,omitempty"`
+	// Conflicts has the starts of some instances for which a room was taken.
+	Conflicts []time.Time `json:"conflicts,omitempty"`
+	Created   time.Time   `json:"created"`
+	Data      []byte      `json:"-"` // an iTIP message
+}
+
+// Purpose says what a Message is about.
+type Purpose string
+
+// The purposes.
+const (
+	Invitation   Purpose = "invitation"
+	Update       Purpose = "update"
+	Cancellation Purpose = "cancellation"
+	Reply        Purpose = "reply"
+	// Approval asks the managers of the room From to answer in its calendar. Its Data is not for
+	// their own calendars.
+	Approval Purpose = "approval"
+)
+
+// Outbox has the waiting messages, as records of the site. A key begins with the account's id.
+// Messages of one account must be sent in the order of their revisions, and each must be deleted by
+// the command that submits it.
+var Outbox = record.Table[Message]{Kind: state.CalendarOutboxMemo,
+	Encode: func(m Message) ([]byte, error) { return encodeWithText(m, m.Data) },
+	Decode: func(raw []byte) (m Message, err error) {
+		m.Data, err = decodeWithText(raw, &m)
+		return m, err
+	}}
+
+// The bounds of the messages of one account that wait.
+const (
+	maxOutboxMessages = 2000
+	maxOutboxBytes    = 32 << 20
+)
+
+func outboxPrefix(a store.AccountID) memoID {
+	return memoID{record.Site, Outbox.Kind, fmt.Sprintf("%016x", uint64(a))}
+}
+
+// Send adds a message to the outbox.
+func (tx *Tx) Send(m Message) error {
+	raw, err := Outbox.Encode(m)
+	if err != nil {
+		return err
+	}
+	id := outboxPrefix(m.Account)
+	id.key += fmt.Sprintf("%06x%s", len(tx.writes), NewID()) // within one command, the order is that of the calls
+	return tx.set(id, raw)
+}
+
+// IsOutboxFull reports whether too many messages of an account wait, apart from those of tx.
+func (tx *Tx) IsOutboxFull(a store.AccountID) (full bool, err error) {
+	prefix, messages, size := outboxPrefix(a), 0, 0
+	err = tx.view.EachMemo(prefix.account, prefix.kind, []byte(prefix.key), func(_ []byte, m *storepb.Memo) bool {
+		messages, size = messages+1, size+len(m.Value)
+		full = messages >= maxOutboxMessages || size >= maxOutboxBytes
+		return !full
+	})
+	return full, err
+}

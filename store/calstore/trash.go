@@ -1,0 +1,114 @@
+package calstore
+
+import (
+	"encoding/binary"
+	"fmt"
+	"time"
+
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/record"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// TrashItem is a deleted event, task or contact. It is kept for as long as deleted mail is.
+type TrashItem struct {
+	Kind           string    `json:"kind"`           // TrashCalendar or TrashContact
+	Collection     string    `json:"collection"`     // the id of its calendar or address book
+	CollectionName string    `json:"collectionName"` // for the case that the collection is deleted too
+	Name           string    `json:"name"`           // its name in the collection
+	Title          string    `json:"title"`
+	DeletedAt      time.Time `json:"deletedAt"`
+	Data           []byte    `json:"-"`
+}
+
+// The kinds of items in the trash.
+const (
+	TrashCalendar = "calendar"
+	TrashContact  = "contact"
+)
+
+// TrashPrefix begins the keys of the items in Trash, which sort by the time of deletion.
+const TrashPrefix = "i"
+
+// Trash has the deleted items of an account. The keys that begin with "w" count the bytes of one
+// retention period.
+var Trash = record.Table[TrashItem]{Kind: state.CalendarTrashMemo,
+	Encode: func(item TrashItem) ([]byte, error) { return encodeWithText(item, item.Data) },
+	Decode: func(raw []byte) (item TrashItem, err error) {
+		item.Data, err = decodeWithText(raw, &item)
+		return item, err
+	}}
+
+// maxTrashBytes bounds what an account adds to its trash within one retention period, if its quota
+// is not lower. What it deletes beyond that is not kept.
+const maxTrashBytes = 256 << 20
+
+// Discard returns the changes that put items into an account's trash. There are none if undelete is
+// off, or if the cluster's format has no trash yet. A command can have the changes of only one call.
+func Discard(v *state.View, a store.AccountID, items ...TrashItem) ([]*storepb.MemoChange, error) {
+	counter, room, err := trashCounter(v, a)
+	if counter == nil {
+		return nil, err
+	}
+	var changes []*storepb.MemoChange
+	for _, item := range items {
+		key := fmt.Sprintf("%s%011x%s", TrashPrefix, item.DeletedAt.UnixMilli(), NewID())
+		c, err := Trash.Put(a, key, item).Memo()
+		if err != nil {
+			return nil, err
+		}
+		if size := state.MemoCharge(c.Key, c.Value); counter.Add[0]+size <= room && len(c.Value) <= state.MaxLargeMemoBytes {
+			c.KeepMs, counter.Add[0] = counter.KeepMs, counter.Add[0]+size
+			changes = append(changes, c)
+		}
+	}
+	if changes == nil {
+		return nil, nil
+	}
+	return append(changes, counter), nil
+}
+
+// trashCounter returns the change that adds to the bytes of the current retention period, and how
+// many may still be added.
+func trashCounter(v *state.View, a store.AccountID) (counter *storepb.MemoChange, roomBytes int64, err error) {
+	cluster, err := v.Cluster()
+	if err != nil || cluster.Version < store.FormatCalendars {
+		return nil, 0, err
+	}
+	keepMs, err := v.UndeleteWindowMs()
+	if err != nil || keepMs == 0 {
+		return nil, 0, err
+	}
+	account, err := v.Account(a)
+	if err != nil {
+		return nil, 0, err
+	}
+	if roomBytes, _, err = v.Quota(account); err != nil {
+		return nil, 0, err
+	} else if roomBytes <= 0 || roomBytes > maxTrashBytes {
+		roomBytes = maxTrashBytes
+	}
+	counter = &storepb.MemoChange{Account: uint64(a), Kind: Trash.Kind, Key: binary.BigEndian.AppendUint64([]byte("w"), cluster.TicksMs/keepMs), Add: []int64{0}, KeepMs: keepMs}
+	used, err := v.Memo(a, counter.Kind, counter.Key)
+	if err != nil {
+		return nil, 0, err
+	}
+	for _, n := range used.GetCounts() {
+		roomBytes -= int64(n)
+	}
+	return counter, roomBytes, nil
+}
+
+// Discard puts an item into an account's trash.
+func (tx *Tx) Discard(a store.AccountID, item TrashItem) error {
+	changes, err := Discard(tx.view, a, item)
+	for _, c := range changes {
+		w := write{value: c.Value, keepMs: c.KeepMs}
+		copy(w.add[:], c.Add)
+		if err := tx.apply(memoID{a, c.Kind, string(c.Key)}, w); err != nil {
+			return err
+		}
+	}
+	return err
+}
