@@ -136,27 +136,47 @@ func photoProperty(uri string) property {
 	return property{name: "PHOTO", params: map[string][]string{"value": {"uri"}}, value: uri}
 }
 
-// fromJCard reads a property with a single text value, as it was decoded from JSON.
+// fromJCard reads a property in jCard form (RFC 7095 §3.3), as it was decoded from JSON.
 func fromJCard(jCard []any) (p property, ok bool) {
-	if len(jCard) != 4 {
+	if len(jCard) < 4 {
 		return p, false
 	}
-	name, _ := jCard[0].(string)
-	params, _ := jCard[1].(map[string]any)
-	if p.value, ok = jCard[3].(string); jCard[2] != "unknown" {
-		p.value = escaper.Replace(p.value)
+	name, valueType := asText(jCard[0]), asText(jCard[2])
+	p = newProperty(strings.ToUpper(name), jCard[1], jCardValue(jCard[3:], ",;,"))
+	if text, isText := jCard[3].(string); isText && valueType == "unknown" {
+		p.value = text
+	} else if isText && valueType == "uri" {
+		p.value = uriEscaper.Replace(text)
 	}
-	p.name, p.params = strings.ToUpper(name), map[string][]string{}
-	p.group, _ = params["group"].(string)
-	for param := range params {
-		values, isList := params[param].([]any)
+	return p, validName.MatchString(name) && !slices.Contains([]string{"BEGIN", "END", "VERSION"}, p.name)
+}
+
+// jCardValue encodes a value. separators has the separator for each level of nested lists.
+func jCardValue(value any, separators string) string {
+	list, isList := value.([]any)
+	if !isList || separators == "" {
+		return escaper.Replace(fmt.Sprint(value))
+	}
+	parts := make([]string, len(list))
+	for i, item := range list {
+		parts[i] = jCardValue(item, separators[1:])
+	}
+	return strings.Join(parts, separators[:1])
+}
+
+// newProperty returns a property with parameters in jCard form, which include the group.
+func newProperty(name string, params any, value string) property {
+	p := property{name: name, group: asText(asObject(params)["group"]), params: map[string][]string{}, value: value}
+	for _, param := range sortedKeys(asObject(params)) {
+		values, isList := asObject(params)[param].([]any)
 		if !isList {
-			values = []any{params[param]}
+			values = []any{asObject(params)[param]}
 		}
 		for _, value := range values {
-			p.params[param] = append(p.params[param], fmt.Sprint(value))
+			key := strings.ToLower(param)
+			p.params[key] = append(p.params[key], fmt.Sprint(value))
 		}
 	}
 	delete(p.params, "group")
-	return p, ok && validName.MatchString(name) && !slices.Contains([]string{"BEGIN", "END", "VERSION"}, p.name)
+	return p
 }

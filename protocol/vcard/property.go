@@ -146,15 +146,10 @@ const maxFields = 100
 
 // fields splits the value at the separators that are not escaped.
 func (p property) fields(separator byte) (fields []string) {
-	start := 0
-	for i := 0; i < len(p.value) && len(fields) < maxFields; i++ {
-		if p.value[i] == '\\' {
-			i++
-		} else if p.value[i] == separator {
-			fields, start = append(fields, property{value: p.value[start:i]}.text()), i+1
-		}
+	for _, part := range splitValue(p.value, separator) {
+		fields = append(fields, property{value: part}.text())
 	}
-	return append(fields, property{value: p.value[start:]}.text())
+	return fields
 }
 
 func joinFields(separator string, fields ...string) string {
