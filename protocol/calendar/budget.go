@@ -16,6 +16,8 @@ func (b *Budget) Spend(steps int) bool {
 	return b.left >= 0
 }
 
+func (b *Budget) exhaust() { b.left = min(b.left, -1) }
+
 // Err returns ErrTooComplex once the budget is used up.
 func (b *Budget) Err() error {
 	if b.left < 0 {

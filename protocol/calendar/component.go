@@ -142,6 +142,9 @@ func (p *Property) Text() string {
 	if p == nil {
 		return ""
 	}
+	if !strings.Contains(p.Value, `\`) {
+		return p.Value
+	}
 	return ics.FromText(p.Value)
 }
 

@@ -11,9 +11,11 @@ import (
 
 // customZone is a zone that a VTIMEZONE defines (RFC 5545 §3.6.5).
 type customZone struct {
-	zones       *zones
-	observances []observance
-	years       map[int][]transition // sorted; the first one is before the year, if there is any such
+	budget  *Budget
+	initial int64                // the offset before all transitions
+	listed  []transition         // from DTSTART and RDATE, sorted
+	ruled   []observance         // those with a rule
+	years   map[int][]transition // from the rules, sorted; they begin before the year if there are any such
 }
 
 // observance is a STANDARD or DAYLIGHT component. Its times are wall times before the change.
@@ -26,17 +28,28 @@ type observance struct {
 
 type transition struct{ instant, from, to int64 }
 
+func byInstant(a, b transition) int { return cmp.Compare(a.instant, b.instant) }
+
 // newCustomZone returns nil if c has no usable observance.
-func newCustomZone(c *Component, zs *zones) *customZone {
-	z := &customZone{zones: zs, years: map[int][]transition{}}
+func newCustomZone(c *Component, budget *Budget) *customZone {
+	z := &customZone{budget: budget, years: map[int][]transition{}}
 	for _, child := range c.Children {
-		if o, ok := readObservance(child); ok {
-			z.observances = append(z.observances, o)
+		o, ok := readObservance(child)
+		if !ok {
+			continue
+		}
+		for _, wall := range o.dates {
+			z.listed = append(z.listed, o.transition(wall))
+		}
+		if o.rule != nil {
+			z.ruled = append(z.ruled, o)
 		}
 	}
-	if len(z.observances) == 0 {
+	if !budget.Spend(len(z.listed)) || len(z.listed) == 0 {
 		return nil
 	}
+	slices.SortStableFunc(z.listed, byInstant)
+	z.initial = z.listed[0].from
 	return z
 }
 
@@ -68,53 +81,46 @@ func parseOffset(value string) (seconds int64, ok bool) {
 	}
 	n, err := strconv.ParseInt(value, 10, 64)
 	seconds = n/10000*3600 + n/100%100*60 + n%100
-	return seconds, err == nil && len(value) == len("+070000") && max(seconds, -seconds) < daySeconds
+	return seconds, err == nil && len(value) == len("+070000") && max(seconds, -seconds) <= zoneSlack
 }
 
 func (z *customZone) offset(instant int64) int64 {
-	list := z.transitions(fromUnix(instant).Year())
-	next, _ := slices.BinarySearchFunc(list, instant+1, func(t transition, at int64) int { return cmp.Compare(t.instant, at) })
-	if next == 0 {
-		return slices.MinFunc(z.observances, func(a, b observance) int { return cmp.Compare(a.start, b.start) }).from
+	latest := transition{instant: math.MinInt64, to: z.initial}
+	for _, list := range [][]transition{z.listed, z.byRule(fromUnix(instant).Year())} {
+		next, _ := slices.BinarySearchFunc(list, transition{instant: instant + 1}, byInstant)
+		if next > 0 && list[next-1].instant >= latest.instant {
+			latest = list[next-1]
+		}
 	}
-	return list[next-1].to
+	return latest.to
 }
 
-// transitions returns those that can matter in a year.
-func (z *customZone) transitions(year int) []transition {
+// byRule returns the transitions of the rules that can matter in a year.
+func (z *customZone) byRule(year int) []transition {
 	list, ok := z.years[year]
-	if ok {
+	if ok || z.budget.Err() != nil {
 		return list
 	}
 	end := time.Date(year+1, 1, 2, 0, 0, 0, 0, time.UTC).Unix()
-	for _, o := range z.observances {
-		for _, wall := range o.onsets(end, z.zones.budget) {
-			list = append(list, transition{wall - o.from, o.from, o.to})
-		}
+	for _, o := range z.ruled {
+		list = o.appendOnsets(list, end, z.budget)
 	}
-	slices.SortStableFunc(list, func(a, b transition) int { return cmp.Compare(a.instant, b.instant) })
-	if z.zones.budget.Err() == nil { // otherwise the list is incomplete
-		z.years[year] = list
-	}
+	slices.SortStableFunc(list, byInstant)
+	z.years[year] = list
 	return list
 }
 
-// onsets returns the listed onsets, and those of the rule in its last two years before end.
-func (o observance) onsets(end int64, budget *Budget) []int64 {
-	if !budget.Spend(len(o.dates)) {
-		return nil
-	}
-	list := slices.Clip(o.dates)
-	if o.rule == nil {
-		return list
-	}
+func (o observance) transition(wall int64) transition { return transition{wall - o.from, o.from, o.to} }
+
+// appendOnsets appends the transitions of the rule in its last two years before end.
+func (o observance) appendOnsets(list []transition, end int64, budget *Budget) []transition {
 	end = min(end, o.rule.lastWall(func(int64) int64 { return o.from }))
 	from := end - 2*367*daySeconds
 	if o.rule.Count > 0 {
 		from = math.MinInt64
 	}
 	o.rule.walk(o.start, from, end, budget, func(wall int64) bool {
-		list = append(list, wall)
+		list = append(list, o.transition(wall))
 		return true
 	})
 	return list

@@ -27,10 +27,10 @@ const firstWall = -62167219200
 func (r Range) seconds() (from, to int64) {
 	from, to = firstWall-2*daySeconds, lastWall+2*daySeconds
 	if !r.Start.IsZero() {
-		from = r.Start.Unix()
+		from = min(max(r.Start.Unix(), from), to)
 	}
 	if !r.End.IsZero() {
-		to = r.End.Unix()
+		to = min(r.End.Unix(), to)
 	}
 	return from, to
 }
@@ -53,7 +53,7 @@ func (o *Object) Each(r Range, opts Options, yield func(Instance) bool) error {
 	offer := func(in Instance) bool { return !in.Overlaps(r) || yield(in) }
 	for key, override := range s.overrides {
 		if !s.excluded[key] && !offer(s.overridden(override)) {
-			return s.budget.Err()
+			return s.err()
 		}
 	}
 	switch from, to := r.seconds(); {
@@ -67,7 +67,7 @@ func (o *Object) Each(r Range, opts Options, yield func(Instance) bool) error {
 			return isOverridden || offer(s.generated(date, key))
 		})
 	}
-	return s.budget.Err()
+	return s.err()
 }
 
 // Instances returns the instances that overlap r, sorted by their start.

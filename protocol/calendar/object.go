@@ -37,7 +37,7 @@ func ParseObject(raw []byte) (*Object, error) {
 // NewObject checks that a VCALENDAR has components of one type and one UID. It does not look at their
 // times: Validate does.
 func NewObject(root *Component) (*Object, error) {
-	o := &Object{Root: root, zones: zones{root: root, known: map[string]zone{}}}
+	o := &Object{Root: root, zones: newZones(root)}
 	for _, c := range root.Children {
 		switch uid := strings.TrimSpace(c.Text("UID")); {
 		case !isItem(c):
@@ -64,7 +64,7 @@ func (o *Object) Clone() *Object { return o.WithItems(o.Items()...) }
 func (o *Object) WithItems(items ...*Component) *Object {
 	others := slices.DeleteFunc(slices.Clone(o.Root.Children), isItem)
 	root := (&Component{Name: o.Root.Name, Props: o.Root.Props, Children: append(others, items...)}).Clone()
-	return &Object{Root: root, UID: o.UID, Type: o.Type, zones: zones{root: root, known: map[string]zone{}}}
+	return &Object{Root: root, UID: o.UID, Type: o.Type, zones: newZones(root)}
 }
 
 // Encode returns the object as iCalendar text.
@@ -105,6 +105,9 @@ func (o *Object) Instant(t Time, floating *time.Location) time.Time {
 	return fromUnix(o.clock(Options{Floating: floating}).instant(t))
 }
 
+// KnowsZone reports whether a TZID is a well-known name, or the object defines it.
+func (o *Object) KnowsZone(tzid string) bool { return tzid != "" && o.zones.find(tzid) != nil }
+
 // In returns an instant as a time in the same zone, and of the same kind, as like.
 func (o *Object) In(instant time.Time, like Time, floating *time.Location) Time {
 	return o.clock(Options{Floating: floating}).timeLike(instant.Unix(), like)
@@ -122,16 +125,12 @@ type Options struct {
 type clock struct {
 	zones    *zones
 	floating zone
-	budget   *Budget
 }
 
 func (o *Object) clock(opts Options) clock {
-	c := clock{zones: &o.zones, floating: utc, budget: opts.Budget}
+	c := clock{zones: &o.zones, floating: utc}
 	if opts.Floating != nil {
 		c.floating = zoneOf(opts.Floating)
-	}
-	if c.budget == nil {
-		c.budget = NewBudget(ObjectSteps)
 	}
 	return c
 }
@@ -145,7 +144,6 @@ func (c clock) zoneOf(t Time) zone {
 	case UTC:
 		return utc
 	}
-	c.zones.budget = c.budget
 	if z := c.zones.find(t.Zone); z != nil {
 		return z
 	}

@@ -1,6 +1,9 @@
 package calendar
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // Key identifies an instance of a series, however its RECURRENCE-ID is written. Keys of different
 // versions of an object can be compared.
@@ -50,6 +53,7 @@ func (x *Index) Instance(id Time) (in Instance, found bool) {
 	if o, ok := s.overrides[wanted]; ok || s.master.start.IsZero() {
 		return s.overridden(o), ok && !s.excluded[wanted]
 	}
+	s.resolveCounts()
 	wall := s.wallOf(id)
 	const gap = 2 * 3600 // a time that the clocks skip has the key of a later one
 	s.eachDate(wall-gap, wall, func(date extraDate, key int64) bool {
@@ -80,11 +84,12 @@ func (x *Index) Override(id Time) *Component {
 // Detach returns an item that describes only one instance. The instance must have been expanded
 // with UTC as the zone of floating times.
 func (o *Object) Detach(in Instance) *Component {
-	item := in.Item.Clone()
 	if in.ID.IsZero() {
-		return item
+		return in.Item.Clone()
 	}
-	item.Remove("RRULE", "RDATE", "EXDATE", "EXRULE")
+	item := &Component{Name: in.Item.Name, Props: slices.Clone(in.Item.Props), Children: in.Item.Children}
+	item.Remove("RRULE", "RDATE", "EXDATE", "EXRULE") // before the deep copy, because they can be many
+	item = item.Clone()
 	item.SetTime("RECURRENCE-ID", in.ID)
 	if item.Name != Task || item.Prop("DTSTART") != nil {
 		item.SetTime("DTSTART", in.Local)
@@ -95,7 +100,11 @@ func (o *Object) Detach(in Instance) *Component {
 			like = written
 		}
 		item.Remove("DURATION")
-		item.SetTime(end, o.In(in.End, like, nil))
+		t := o.In(in.End, like, nil)
+		if t.Zone != "" && !o.Instant(t, nil).Equal(in.End) { // the wall time occurs twice, and means the first
+			t = InUTC(in.End)
+		}
+		item.SetTime(end, t)
 	}
 	return item
 }

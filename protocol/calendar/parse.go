@@ -7,8 +7,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	ics "github.com/arran4/golang-ical"
-
 	"github.com/quorumail/quorumail/protocol/textfile"
 )
 
@@ -44,34 +42,60 @@ func ParseAll(raw []byte) ([]*Component, error) {
 		return nil, fmt.Errorf("%w: %w", ErrSyntax, err)
 	}
 	t := tree{open: []*Component{{}}}
-	for stream := ics.NewCalendarStream(bytes.NewReader(raw)); ; {
-		line, number, _ := stream.ReadLine() // reading from memory can only fail at the end
-		if line == nil {
-			return t.finish()
-		}
-		if err := t.add(withoutControls(string(*line))); err != nil {
+	for rest, number := string(raw), 1; rest != ""; {
+		line, after := unfold(rest)
+		if err := t.add(withoutControls(line)); err != nil {
 			return nil, fmt.Errorf("%w: line %d: %w", ErrSyntax, number, err)
 		}
+		number, rest = number+strings.Count(rest[:len(rest)-len(after)], "\n"), after
+	}
+	return t.finish()
+}
+
+// unfold returns the first content line of a text, and the text behind it (RFC 5545 §3.1).
+func unfold(text string) (line, rest string) {
+	var joined strings.Builder
+	for {
+		line, rest, _ = strings.Cut(text, "\n")
+		line = strings.TrimRight(line, "\r")
+		continues := rest != "" && (rest[0] == ' ' || rest[0] == '\t')
+		if !continues && joined.Len() == 0 {
+			return line, rest
+		}
+		if joined.WriteString(line); !continues {
+			return joined.String(), rest
+		}
+		text = rest[1:]
 	}
 }
 
-// IsClean reports whether raw can be served as it is: it is UTF-8 that XML can carry, and begins
-// without a byte order mark. Other text must be parsed and encoded again.
+// IsClean reports whether raw can be served as it is: it is UTF-8 that XML can carry, begins without
+// a byte order mark, and its lines end in CRLF or LF. Other text must be parsed and encoded again.
 func IsClean(raw []byte) bool {
 	return utf8.Valid(raw) && !bytes.HasPrefix(raw, []byte("\ufeff")) && bytes.IndexByte(raw, '\n') >= 0 &&
+		bytes.Count(raw, []byte("\r")) == bytes.Count(raw, []byte("\r\n")) &&
 		!bytes.ContainsFunc(raw, func(r rune) bool { return isControl(r) && r != '\r' && r != '\n' })
 }
 
+// asUTF8 leaves UTF-8 with LF or CRLF as it is, because a lone CR in it is a stray character in a
+// value, and no line ending.
 func asUTF8(raw []byte) ([]byte, error) {
-	if bytes.IndexByte(raw, 0) < 0 && bytes.IndexByte(raw, '\n') >= 0 && (utf8.Valid(raw) || isFoldedUTF8(raw)) {
-		return bytes.TrimPrefix(raw, []byte("\ufeff")), nil
+	first, _, _ := bytes.Cut(raw, []byte("\n"))
+	endsInCR := bytes.IndexByte(bytes.TrimRight(first, "\r"), '\r') >= 0
+	if bytes.IndexByte(raw, 0) < 0 && !endsInCR && (utf8.Valid(raw) || isFoldedUTF8(string(raw))) {
+		return raw, nil
 	}
 	return textfile.Decode(raw)
 }
 
-// isFoldedUTF8 reports whether raw is UTF-8 that was folded in the middle of a character (RFC 5545 §3.1).
-func isFoldedUTF8(raw []byte) bool {
-	return utf8.ValidString(strings.NewReplacer("\r\n ", "", "\r\n\t", "", "\n ", "", "\n\t", "").Replace(string(raw)))
+// isFoldedUTF8 reports whether text is UTF-8 that was folded in the middle of a character (RFC 5545 §3.1).
+func isFoldedUTF8(text string) bool {
+	for line := ""; text != ""; {
+		if line, text = unfold(text); !utf8.ValidString(line) {
+			return false
+		}
+	}
+	return true
 }
 
 func isControl(r rune) bool { return r < ' ' && r != '\t' || r == 0xfffe || r == 0xffff }
@@ -94,6 +118,7 @@ func (t *tree) add(line string) error {
 	p := parseLine(line)
 	switch {
 	case line == "":
+	case p == nil && len(t.open) == 1 && len(top.Children) > 0: // such as the footer of a mailing list
 	case len(t.open) == 1 && (p == nil || p.Name != "BEGIN" || componentName(p) != "VCALENDAR"):
 		return fmt.Errorf("expected BEGIN:VCALENDAR, found %.40q", line)
 	case p == nil: // such as the rest of a description that its writer did not fold
@@ -171,7 +196,11 @@ func parseParam(s string) (param Param, rest string) {
 		if end = strings.IndexAny(rest, ",;:"); end < 0 {
 			return Param{}, ""
 		}
-		param.Values, rest = append(param.Values, caretDecoder.Replace(quoted+rest[:end])), rest[end:]
+		value := quoted + rest[:end]
+		if strings.Contains(value, "^") {
+			value = caretDecoder.Replace(value)
+		}
+		param.Values, rest = append(param.Values, value), rest[end:]
 	}
 	return param, rest
 }

@@ -84,11 +84,12 @@ func (r *Rule) normalize() error {
 		*part.values = slices.Compact(*part.values)
 	}
 	var days []Weekday
+	seen := map[Weekday]bool{}
 	for _, d := range r.ByDay {
 		if d.Nth < -53 || d.Nth > 53 {
 			return fmt.Errorf("the week %d in BYDAY is out of range", d.Nth)
-		} else if !slices.Contains(days, d) {
-			days = append(days, d)
+		} else if !seen[d] {
+			seen[d], days = true, append(days, d)
 		}
 	}
 	if r.ByDay = days; r.Interval > maxInterval {
@@ -126,7 +127,8 @@ func (r *Rule) String() string {
 	return p.String() + ";UNTIL=" + r.Until.String()
 }
 
-// lastWall returns the last wall time that UNTIL allows in a zone.
+// lastWall returns the last wall time that UNTIL allows in a zone. Just after a change of the
+// offset, UNTIL does not allow all earlier wall times.
 func (r *Rule) lastWall(z zone) int64 {
 	switch wall := r.Until.Wall.Unix(); {
 	case r.Until.IsZero():
@@ -134,7 +136,7 @@ func (r *Rule) lastWall(z zone) int64 {
 	case r.Until.Date:
 		return wall + daySeconds - 1
 	case r.Until.Zone == UTC:
-		return min(z.wall(wall), lastWall)
+		return min(wall+max(z(wall), z(wall-3*3600)), lastWall)
 	default:
 		return wall
 	}

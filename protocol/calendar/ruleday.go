@@ -22,17 +22,15 @@ func (w *walker) matchesDay(t time.Time) bool {
 }
 
 func (w *walker) matchesWeekday(t time.Time) bool {
-	weekday := t.Weekday()
-	return slices.ContainsFunc(w.ByDay, func(d Weekday) bool {
-		if d.Day != weekday || d.Nth == 0 || !w.monthly {
-			return d.Day == weekday
-		}
-		day, days := t.Day(), daysInMonth(t.Year(), t.Month())
-		if w.Freq == "YEARLY" && len(w.ByMonth) == 0 {
-			day, days = t.YearDay(), daysInYear(t.Year())
-		}
-		return d.Nth == (day-1)/7+1 || d.Nth == -(days-day)/7-1
-	})
+	ordinals := w.ordinals[t.Weekday()]
+	if len(ordinals) == 0 || !w.monthly || has(ordinals, 0) {
+		return len(ordinals) > 0
+	}
+	day, days := t.Day(), daysInMonth(t.Year(), t.Month())
+	if w.Freq == "YEARLY" && len(w.ByMonth) == 0 {
+		day, days = t.YearDay(), daysInYear(t.Year())
+	}
+	return has(ordinals, (day-1)/7+1) || has(ordinals, -(days-day)/7-1)
 }
 
 // matchesWeek numbers weeks as ISO 8601 does: a week belongs to the year of its fourth day.

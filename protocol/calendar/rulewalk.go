@@ -9,13 +9,14 @@ import (
 // on. Its times are each of its matching days, or the period itself if it is shorter than a day, plus
 // each of the offsets.
 type walker struct {
-	Rule            // with the parts that follow from the start
-	start   int64   // DTSTART
-	first   int64   // the start of period 0: in months for YEARLY and MONTHLY, otherwise in seconds
-	unit    int64   // the length of a period, in the same unit
-	monthly bool    // they count months
-	offsets []int64 // sorted
-	budget  *Budget
+	Rule              // with the parts that follow from the start
+	start    int64    // DTSTART
+	first    int64    // the start of period 0: in months for YEARLY and MONTHLY, otherwise in seconds
+	unit     int64    // the length of a period, in the same unit
+	monthly  bool     // they count months
+	offsets  []int64  // sorted
+	ordinals [7][]int // the Nth values of BYDAY for each weekday, sorted
+	budget   *Budget
 }
 
 var periodSeconds = map[string]int64{"WEEKLY": 7 * daySeconds, "DAILY": daySeconds, "HOURLY": 3600, "MINUTELY": 60, "SECONDLY": 1}
@@ -26,6 +27,9 @@ var periodSeconds = map[string]int64{"WEEKLY": 7 * daySeconds, "DAILY": daySecon
 // RFC 5545 §3.3.10: the start counts as the first occurrence, even if the rule does not match it.
 // walk never yields it.
 func (r *Rule) walk(start, from, to int64, budget *Budget, yield func(wall int64) bool) {
+	if !budget.Spend(1 + len(r.ByDay)) {
+		return
+	}
 	w, left := newWalker(r, start, budget), r.Count-1
 	period, to := int64(0), min(to, lastWall)
 	if r.Count == 0 && from > start { // without COUNT, the earlier periods do not matter
@@ -62,6 +66,12 @@ func newWalker(r *Rule, start int64, budget *Budget) *walker {
 		w.first = floorDiv(start, w.unit) * w.unit
 	}
 	w.fillInDays(t)
+	for _, d := range w.ByDay {
+		w.ordinals[d.Day] = append(w.ordinals[d.Day], d.Nth)
+	}
+	for _, list := range w.ordinals {
+		slices.Sort(list)
+	}
 	w.offsets = []int64{0}
 	w.expandOffsets(r.ByHour, t.Hour(), 3600)
 	w.expandOffsets(r.ByMinute, t.Minute(), 60)

@@ -3,6 +3,7 @@ package calendar
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -12,13 +13,22 @@ import (
 // RECURRENCE-ID.
 type series struct {
 	clock
+	budget    *Budget
+	zoneWork  int64  // what was left of the zones' own budget when err last looked
 	master    timing // its item is nil if there is none
-	rules     []*Rule
-	dates     []extraDate
+	rules     []seriesRule
+	dates     []extraDate    // sorted by wall
 	excluded  map[int64]bool // by key
 	skipDays  map[int64]bool // by the wall time of midnight: dates in the EXDATE of a timed series
 	overrides map[int64]override
 	ranges    []override // those with RANGE=THISANDFUTURE, sorted by key
+}
+
+// seriesRule is a rule with its end in the master's zone.
+type seriesRule struct {
+	*Rule
+	last    int64 // no wall time is later
+	lastKey int64 // no key is greater
 }
 
 // extraDate is the master's DTSTART, or a value of RDATE.
@@ -35,7 +45,10 @@ type override struct {
 }
 
 func (o *Object) series(opts Options) (s *series, err error) {
-	s = &series{clock: o.clock(opts)}
+	s = &series{clock: o.clock(opts), budget: opts.Budget, zoneWork: o.zones.work.left}
+	if s.budget == nil {
+		s.budget = NewBudget(ObjectSteps)
+	}
 	if master := o.Master(); master != nil {
 		if err := s.readMaster(master); err != nil {
 			return nil, err
@@ -48,8 +61,19 @@ func (o *Object) series(opts Options) (s *series, err error) {
 			}
 		}
 	}
-	slices.SortFunc(s.ranges, func(a, b override) int { return cmp.Compare(a.key, b.key) })
-	return s, s.budget.Err()
+	slices.SortStableFunc(s.dates, byWall)
+	slices.SortStableFunc(s.ranges, func(a, b override) int { return cmp.Compare(a.key, b.key) })
+	return s, s.err()
+}
+
+func byWall(a, b extraDate) int { return cmp.Compare(a.wall, b.wall) }
+
+// err charges the work on time zones to the budget, and returns ErrTooComplex if a result may be
+// incomplete.
+func (s *series) err() error {
+	s.budget.Spend(int(s.zoneWork - s.zones.work.left))
+	s.zoneWork = s.zones.work.left
+	return cmp.Or(s.budget.Err(), s.zones.work.Err())
 }
 
 func (s *series) readMaster(item *Component) (err error) {
@@ -82,28 +106,48 @@ func (s *series) readRule(p *Property) error {
 	if s.master.start.Date { // RFC 5545 §3.3.10: these parts must be ignored
 		rule.ByHour, rule.ByMinute, rule.BySecond = nil, nil, nil
 	}
-	s.rules = append(s.rules, rule)
+	z := zone(utc) // the instances of dates and floating times must not depend on who looks at them
+	r := seriesRule{Rule: rule, lastKey: math.MaxInt64}
+	if s.master.start.Zone != "" {
+		if z = s.zoneOf(s.master.start); rule.Until.Zone == UTC {
+			r.lastKey = rule.Until.Wall.Unix()
+		}
+	}
+	r.last = rule.lastWall(z)
+	s.rules = append(s.rules, r)
 	s.budget.Spend(len(p.Value))
 	return nil
 }
 
 func (s *series) readDates(p *Property) error {
+	tzid := p.Param("TZID")
 	for value := range strings.SplitSeq(p.Value, ",") {
 		value, end, isPeriod := strings.Cut(value, "/")
-		t, err := ParseTime(value, p.Param("TZID"))
+		if strings.TrimSpace(value) == "" {
+			continue
+		}
+		t, err := ParseTime(value, tzid)
 		if err != nil {
 			return fmt.Errorf("RDATE: %w", err)
 		}
 		date := extraDate{wall: s.wallOf(t)}
-		if d, err := ParseDuration(end); isPeriod && err == nil {
-			date.seconds = int64(d.Days)*daySeconds + int64(d.Exact/time.Second)
-		} else if until, err := ParseTime(end, t.Zone); isPeriod && err == nil {
-			date.seconds = s.instant(until) - s.instant(t)
+		if isPeriod {
+			date.seconds = s.periodLength(t, end)
 		}
-		s.dates = append(s.dates, date)
-		s.budget.Spend(1)
+		if s.budget.Spend(1); !t.IsZero() {
+			s.dates = append(s.dates, date)
+		}
 	}
 	return nil
+}
+
+// periodLength returns the seconds from start to the end of a PERIOD, or 0 if the end is malformed.
+func (s *series) periodLength(start Time, end string) int64 {
+	if until, err := ParseTime(end, start.Zone); err == nil {
+		return s.instant(until) - s.instant(start)
+	}
+	d, _ := ParseDuration(end)
+	return int64(d.Days)*daySeconds + int64(d.Exact/time.Second)
 }
 
 func (s *series) readExcluded(p *Property) error {
@@ -127,6 +171,8 @@ func (s *series) readOverride(item *Component) (err error) {
 	var o override
 	if o.id, err = id.Time(); err != nil {
 		return err
+	} else if o.id.IsZero() {
+		return fmt.Errorf("%w: the RECURRENCE-ID %.40q names no instance", ErrObject, id.Value)
 	}
 	if o.timing, err = s.readTiming(item); err != nil {
 		return err
@@ -136,7 +182,9 @@ func (s *series) readOverride(item *Component) (err error) {
 	}
 	s.overrides[o.key] = o // of two for one instance, the last one counts
 	if strings.EqualFold(id.Param("RANGE"), "THISANDFUTURE") && !s.master.start.IsZero() {
-		o.shift = s.wallOf(o.start) - s.wallOf(o.id)
+		if o.shift = s.wallOf(o.start) - s.wallOf(o.id); o.start.Date != s.master.start.Date {
+			o.shift = o.start.Wall.Unix() - s.wallOf(o.id)
+		}
 		s.ranges = append(s.ranges, o)
 	}
 	return nil
@@ -164,62 +212,4 @@ func (s *series) keyOf(t Time) int64 {
 	}
 	wall := s.wallOf(t)
 	return s.zoneOf(s.master.start).instant(wall)
-}
-
-// eachDate calls yield once for each date of the recurrence set whose wall time is from "from" to
-// "to", whether or not it has an override. It reports whether yield always returned true.
-func (s *series) eachDate(from, to int64, yield func(date extraDate, key int64) bool) bool {
-	z, going := s.zoneOf(s.master.start), true
-	seen := map[int64]bool{}
-	emit := func(date extraDate) bool {
-		key := z.instant(date.wall)
-		if !seen[key] && !s.excluded[key] && !s.skipDays[startOfDay(date.wall)] {
-			seen[key], going = true, yield(date, key)
-		}
-		return going
-	}
-	for _, date := range s.dates {
-		if date.wall+max(0, date.seconds) >= from && date.wall <= to && !emit(date) {
-			return false
-		}
-	}
-	for _, rule := range s.rules {
-		rule.walk(s.master.start.Wall.Unix(), from, min(to, rule.lastWall(z)), s.budget, func(wall int64) bool { return emit(extraDate{wall: wall}) })
-		if !going {
-			break
-		}
-	}
-	return going
-}
-
-// generated returns the instance of a date that has no override of its own.
-func (s *series) generated(date extraDate, key int64) Instance {
-	t, wall := s.master, date.wall
-	if after, _ := slices.BinarySearchFunc(s.ranges, key, func(o override, key int64) int { return cmp.Compare(o.key, key) }); after > 0 {
-		o := s.ranges[after-1]
-		t.item, t.days, t.seconds, wall = o.item, o.days, o.seconds, wall+o.shift
-	} else if date.seconds > 0 {
-		t.days, t.seconds = 0, date.seconds
-	}
-	in := s.instance(t, wall)
-	if len(s.rules)+len(s.overrides) > 0 || len(s.dates) > 1 {
-		in.ID = s.master.start
-		in.ID.Wall = fromUnix(date.wall)
-	}
-	return in
-}
-
-func (s *series) overridden(o override) Instance {
-	in := s.instance(o.timing, o.start.Wall.Unix())
-	in.ID = o.id
-	return in
-}
-
-// reach returns how far before and after its date a generated instance can lie, in seconds.
-func (s *series) reach() (before, after int64) {
-	after = s.master.length()
-	for _, o := range s.ranges {
-		before, after = max(before, -o.shift), max(after, o.shift+o.length())
-	}
-	return before, after
 }

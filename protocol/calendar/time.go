@@ -50,8 +50,11 @@ func ParseTime(value, tzid string) (Time, error) {
 	} else if isUTC {
 		t.Zone = UTC
 	}
+	if !t.Date && strings.HasSuffix(text, "5960") { // RFC 5545 §3.3.12: a leap second counts as the one before
+		text = text[:len(text)-2] + "59"
+	}
 	var err error
-	if t.Wall, err = time.Parse(layout, text); err != nil || len(text) != len(layout) {
+	if t.Wall, err = time.Parse(layout, text); err != nil || len(text) != len(layout) || t.Wall.Year() == 0 {
 		return Time{}, fmt.Errorf("%w: %.40q is not a valid date or time", ErrSyntax, value)
 	}
 	return t, nil
@@ -71,11 +74,12 @@ func (p *Property) Time() (Time, error) {
 
 // Times returns the values of an EXDATE or RDATE. Of a period it returns the start.
 func (p *Property) Times() (list []Time, err error) {
+	tzid := p.Param("TZID")
 	for value := range strings.SplitSeq(p.Value, ",") {
 		if value, _, _ = strings.Cut(value, "/"); strings.TrimSpace(value) == "" {
 			continue
 		}
-		t, err := ParseTime(value, p.Param("TZID"))
+		t, err := ParseTime(value, tzid)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", p.Name, err)
 		}

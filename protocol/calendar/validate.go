@@ -8,8 +8,8 @@ import (
 // MaxInstancesPerYear is how often a rule may occur within a year. An hourly rule stays below it.
 const MaxInstancesPerYear = 10_000
 
-// zoneSlack is the most by which the zone of floating times can move an instance.
-const zoneSlack = 15 * 3600
+// zoneSlack is the greatest offset from UTC, and so the most by which a zone can move an instance.
+const zoneSlack = 16 * 3600
 
 // Validate checks the object's times, and returns a range that holds all its instances in any zone
 // of floating times. A series without an end has a range without an End, and a task without a date
@@ -34,40 +34,38 @@ func (o *Object) Validate() (Range, error) {
 	for _, date := range s.dates {
 		span.add(s.generated(date, s.zoneOf(s.master.start).instant(date.wall)))
 	}
+	before, after := s.reach()
 	for _, rule := range s.rules {
 		last, err := s.lastDate(rule)
 		if err != nil {
 			return Range{}, err
 		}
-		before, after := s.reach()
 		span.from = min(span.from, s.master.start.Wall.Unix()-before-zoneSlack)
 		span.to = max(span.to, last+after+zoneSlack)
 	}
-	return span.asRange(), s.budget.Err()
+	return span.asRange(), s.err()
 }
 
-// lastDate returns a wall time that no date of a rule exceeds.
-func (s *series) lastDate(rule *Rule) (last int64, err error) {
-	start, until := s.master.start.Wall.Unix(), rule.lastWall(s.zoneOf(s.master.start))
-	first, inFirstYear := int64(0), 0
+// lastDate returns a wall time that no date of a rule exceeds. It counts the dates in two years, because
+// the start may leave only the last seconds of a crowded day in the first.
+func (s *series) lastDate(rule seriesRule) (last int64, err error) {
+	start := s.master.start.Wall.Unix()
+	yearEnd, years, inYear := start, 0, 0
 	last = start
-	rule.walk(start, start, until, s.budget, func(wall int64) bool {
-		if last = wall; inFirstYear == 0 {
-			first = wall
+	rule.walk(start, start, rule.last, s.budget, func(wall int64) bool {
+		if last = wall; wall >= yearEnd {
+			yearEnd, years, inYear = wall+366*daySeconds, years+1, 0
 		}
-		if wall-first < 366*daySeconds {
-			inFirstYear++
-			return inFirstYear <= MaxInstancesPerYear
-		}
-		return rule.Count > 0 // only COUNT needs a walk to the end
+		inYear++
+		return inYear <= MaxInstancesPerYear && (years <= 2 || rule.Count > 0) // only COUNT needs a walk to the end
 	})
-	if inFirstYear > MaxInstancesPerYear || s.budget.Err() != nil || inFirstYear == 0 && rule.Until.IsZero() && rule.Count != 1 {
-		return 0, fmt.Errorf("RRULE %.80q: %w", rule, ErrTooComplex)
+	if inYear > MaxInstancesPerYear || s.budget.Err() != nil || years == 0 && rule.Until.IsZero() && rule.Count != 1 {
+		return 0, fmt.Errorf("RRULE %.80q: %w", rule.Rule, ErrTooComplex)
 	}
 	if rule.Count > 0 {
 		return last, nil
 	}
-	return until, nil
+	return rule.last, nil
 }
 
 // extent is a range in Unix time that grows.

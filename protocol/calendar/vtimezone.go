@@ -33,7 +33,7 @@ func (o *Object) AddZones() {
 		}
 	}
 	var added []*Component
-	for _, name := range names {
+	for _, name := range names[:min(len(names), maxZones)] {
 		if l := ianaLocation(name); l != nil {
 			added = append(added, newTimeZone(l, earliest[name]-daySeconds))
 		}

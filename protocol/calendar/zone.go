@@ -77,29 +77,45 @@ func Location(tzid string) *time.Location {
 	return nil
 }
 
+// maxZones bounds the TZIDs of one object. Looking for an unknown one tries several files.
+const maxZones = 256
+
 // zones resolves the TZIDs of one calendar.
 type zones struct {
-	root   *Component
-	known  map[string]zone       // nil for a TZID that is unknown
-	byID   map[string]*Component // the VTIMEZONE components; nil until one is needed
-	budget *Budget               // of the expansion that is running
+	root  *Component
+	known map[string]zone       // nil for a TZID that is unknown
+	names map[string]string     // the results of ZoneName
+	byID  map[string]*Component // the VTIMEZONE components; nil until one is needed
+	// work is for the object's lifetime, because methods such as Instant take no budget. Results are
+	// cached, so only an absurd zone uses it up. Offsets are wrong from then on, and expansion fails.
+	work Budget
 }
 
-// find returns the zone of a TZID, or nil. An IANA name comes first, because clients shorten its
-// rules. The calendar's own VTIMEZONE comes before a Windows name: Outlook translates those names
-// and makes up others, but always sends the rules.
-func (zs *zones) find(tzid string) zone {
-	z, ok := zs.known[tzid]
-	if ok {
+func newZones(root *Component) zones {
+	return zones{root: root, known: map[string]zone{}, work: Budget{left: ObjectSteps}}
+}
+
+// find returns the zone of a TZID, or nil. An IANA name of a place comes first, because clients
+// shorten its rules. The calendar's own VTIMEZONE comes before other names: Outlook translates those
+// of Windows and makes up others, and a client's "EST" may have summer time, which IANA's has not.
+func (zs *zones) find(tzid string) (z zone) {
+	if z, ok := zs.known[tzid]; ok {
 		return z
 	}
-	zs.budget.Spend(100) // a failed lookup tries several files
-	if l := ianaLocation(tzid); l != nil {
+	if len(zs.known) >= maxZones {
+		zs.work.exhaust()
+	}
+	if !zs.work.Spend(10) {
+		return nil
+	}
+	if l := ianaLocation(tzid); l != nil && strings.Contains(tzid, "/") {
 		z = zoneOf(l)
 	} else if custom := zs.defined(tzid); custom != nil {
 		z = custom.offset
 	} else if l := Location(tzid); l != nil {
 		z = zoneOf(l)
+	} else {
+		zs.work.Spend(500)
 	}
 	zs.known[tzid] = z
 	return z
@@ -111,7 +127,7 @@ func (zs *zones) defined(tzid string) *customZone {
 		zs.byID = definedZones(zs.root)
 	}
 	if c := zs.byID[tzid]; c != nil {
-		return newCustomZone(c, zs)
+		return newCustomZone(c, &zs.work)
 	}
 	return nil
 }

@@ -1,7 +1,9 @@
 package calendar
 
 import (
+	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 )
@@ -25,23 +27,34 @@ var commonZones = strings.Fields(`
 const recentYear = 2025
 
 // ZoneName returns the IANA name for a TZID, or "" if there is none. For a TZID that Location does
-// not know, it looks for a zone that has the offsets of the object's VTIMEZONE in the year of the
-// object's start, or else in a recent year.
+// not know, or an abbreviation such as "EST", it looks for a zone that has the offsets of the object's
+// VTIMEZONE in the year of the object's start, or else in a recent year.
 func (o *Object) ZoneName(tzid string) string {
-	if l := Location(tzid); l != nil {
-		return l.String()
+	name, ok := o.zones.names[tzid]
+	if ok || len(o.zones.names) >= maxZones {
+		return name
 	}
-	o.zones.budget = NewBudget(ObjectSteps)
+	if l := Location(tzid); l != nil {
+		name = l.String()
+	}
+	if tzid != UTC && (name == "" || !strings.ContainsAny(tzid, "/ ")) {
+		name = cmp.Or(o.zoneByOffsets(tzid), name)
+	}
+	if o.zones.names == nil {
+		o.zones.names = map[string]string{}
+	}
+	o.zones.names[tzid] = name
+	return name
+}
+
+func (o *Object) zoneByOffsets(tzid string) string {
 	custom := o.zones.defined(tzid)
 	if custom == nil {
 		return ""
 	}
-	start := o.Main().Time("DTSTART")
-	if start.IsZero() {
-		start = o.Main().Time("DUE")
-	}
+	start := cmp.Or(o.Main().Time("DTSTART"), o.Main().Time("DUE"))
 	for _, year := range []int{max(start.Wall.Year(), 1970), recentYear} {
-		if names := custom.equivalents(year); len(names) > 0 && o.zones.budget.Err() == nil {
+		if names := custom.equivalents(year, tzid); len(names) > 0 && o.zones.work.Err() == nil {
 			return names[max(0, slices.IndexFunc(names, func(name string) bool { return namesCity(tzid, name) }))]
 		}
 	}
@@ -49,25 +62,25 @@ func (o *Object) ZoneName(tzid string) string {
 }
 
 func namesCity(tzid, name string) bool {
-	_, city, _ := strings.Cut(name, "/")
-	return strings.Contains(tzid, strings.ReplaceAll(city, "_", " "))
+	return strings.Contains(tzid, strings.ReplaceAll(path.Base(name), "_", " "))
 }
 
-// equivalents returns the IANA zones that have the same offsets as z in a year.
-func (z *customZone) equivalents(year int) (names []string) {
+// equivalents returns the IANA zones that have the same offsets as z in a year. It tries the
+// name first before the common ones.
+func (z *customZone) equivalents(year int, first string) (names []string) {
 	var samples []transition // only instant and to are set
 	sample := func(at int64) { samples = append(samples, transition{instant: at, to: z.offset(at)}) }
 	for month := range int64(12) {
 		sample(startOfMonth(int64(year)*12 + month))
 	}
-	for _, t := range z.transitions(year) {
+	for _, t := range slices.Concat(z.listed, z.byRule(year)) {
 		if fromUnix(t.instant).Year() == year && len(samples) < 32 {
 			sample(t.instant - 1)
 			sample(t.instant)
 		}
 	}
 	fixed := fmt.Sprintf("Etc/GMT%+d", -samples[0].to/3600) // these names have the opposite sign
-	for _, name := range append(slices.Clip(commonZones), fixed) {
+	for _, name := range slices.Concat([]string{first}, commonZones, []string{fixed}) {
 		l := ianaLocation(name)
 		if l != nil && !slices.ContainsFunc(samples, func(t transition) bool { return zoneOf(l)(t.instant) != t.to }) {
 			names = append(names, name)

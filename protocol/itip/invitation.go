@@ -8,8 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	ics "github.com/arran4/golang-ical"
-
+	"github.com/quorumail/quorumail/protocol/calendar"
 	"github.com/quorumail/quorumail/protocol/textfile"
 )
 
@@ -53,114 +52,99 @@ type Recurrence struct {
 
 // Parse reads the event of an iCalendar text. Of a series with exceptions it reads the series.
 func Parse(raw []byte) (*Invitation, error) {
-	calendar, err := readCalendar(raw)
+	root, err := readCalendar(raw)
 	if err != nil {
 		return nil, err
 	}
-	event := mainEvent(calendar)
+	event := mainEvent(root)
 	if event == nil {
 		return nil, errors.New("the calendar has no event")
 	}
-	inv := &Invitation{Method: method(calendar), UID: value(event, "UID"), Title: value(event, "SUMMARY"), Location: value(event, "LOCATION"),
-		Description: value(event, "DESCRIPTION"), Organizer: person(event.GetProperty("ORGANIZER")), Repeats: recurrence(event), Attendees: []Person{}}
+	inv := &Invitation{Method: method(root), UID: value(event, "UID"), Title: value(event, "SUMMARY"), Location: value(event, "LOCATION"),
+		Description: value(event, "DESCRIPTION"), Organizer: person(event.Prop("ORGANIZER")), Repeats: recurrence(event), Attendees: []Person{}}
 	inv.Sequence, _ = strconv.Atoi(value(event, "SEQUENCE")) // RFC 5545 §3.8.7.4: 0 unless told.
 	inv.Cancelled = inv.Method == "cancel" || strings.EqualFold(value(event, "STATUS"), "CANCELLED")
-	for _, property := range event.GetProperties("ATTENDEE") {
+	for _, property := range event.All("ATTENDEE") {
 		if p := person(property); p != nil {
 			inv.Attendees = append(inv.Attendees, *p)
 		}
 	}
-	if err := inv.readTimes(calendar, event); err != nil {
+	if err := inv.readTimes(root, event); err != nil {
 		return nil, err
 	}
 	return inv, nil
 }
 
-func readCalendar(raw []byte) (*ics.Calendar, error) {
+func readCalendar(raw []byte) (*calendar.Component, error) {
 	if len(raw) > MaxBytes {
 		return nil, fmt.Errorf("the calendar exceeds %d bytes", MaxBytes)
 	}
-	// What does not decode may still be UTF-8 that was folded in the middle of a letter (RFC 5545 §3.1).
+	root, err := calendar.Parse(raw)
+	if err == nil {
+		return root, nil
+	}
+	if root, again := calendar.Parse(repair(raw)); again == nil {
+		return root, nil
+	}
+	return nil, fmt.Errorf("read the calendar: %w", err)
+}
+
+// repair makes an invitation readable that has text before its first line, lacks its last line, or
+// has bytes in an unknown encoding. Showing it is more useful than an error.
+func repair(raw []byte) []byte {
 	if text, err := textfile.Decode(raw); err == nil {
 		raw = text
 	}
-	calendar, err := ics.ParseCalendarWithOptions(strings.NewReader(strings.TrimSpace(string(raw))),
-		ics.WithPropertyParser(ics.FallbackParser(ics.LooseParser, ics.SkipPropertyParser)), ics.WithUnknownPropertyHandler(ics.AcceptUnknownPropertyHandler))
-	if err != nil {
-		return nil, fmt.Errorf("read the calendar: %w", err)
+	_, text, _ := strings.Cut(strings.ToValidUTF8(string(raw), "\uFFFD"), "BEGIN:VCALENDAR")
+	if !strings.Contains(text, "\nEND:VCALENDAR") {
+		text += "\nEND:VCALENDAR"
 	}
-	return calendar, nil
+	return []byte("BEGIN:VCALENDAR" + strings.ReplaceAll(text, "\x00", ""))
 }
 
-func mainEvent(calendar *ics.Calendar) (first *ics.ComponentBase) {
-	for _, event := range calendar.Events() {
-		if event.GetProperty("RECURRENCE-ID") == nil {
-			return &event.ComponentBase
+func mainEvent(root *calendar.Component) (first *calendar.Component) {
+	for _, event := range root.Components(calendar.Event) {
+		if event.Prop("RECURRENCE-ID") == nil {
+			return event
 		}
-		first = cmp.Or(first, &event.ComponentBase)
+		first = cmp.Or(first, event)
 	}
 	return first
 }
 
-func method(calendar *ics.Calendar) string {
-	for _, p := range calendar.CalendarProperties {
-		if p.IANAToken == "METHOD" {
-			return strings.ToLower(printable(p.Value))
-		}
+func method(root *calendar.Component) string {
+	if root.Prop("METHOD") == nil {
+		return "publish"
 	}
-	return "publish"
+	return strings.ToLower(value(root, "METHOD"))
 }
 
-func person(p *ics.IANAProperty) *Person {
-	if p == nil {
-		return nil
-	}
-	scheme, address, _ := strings.Cut(p.Value, ":")
-	if !strings.EqualFold(scheme, "mailto") {
-		address = parameter(p, "EMAIL") // RFC 7986 §6.2
-	}
-	parsed, err := mail.ParseAddress(address)
+func person(p *calendar.Property) *Person {
+	parsed, err := mail.ParseAddress(p.Email())
 	if err != nil {
 		return nil
 	}
 	return &Person{Name: parameter(p, "CN"), Email: parsed.Address, Status: Status(strings.ToLower(parameter(p, "PARTSTAT")))}
 }
 
-func recurrence(event *ics.ComponentBase) *Recurrence {
-	rule, err := ics.ParseRecurrenceRule(value(event, "RRULE"))
+func recurrence(event *calendar.Component) *Recurrence {
+	// A rule in another calendar scale cannot be expanded, but its frequency can be shown.
+	rule, err := calendar.ParseRule(strings.ReplaceAll(value(event, "RRULE"), "RSCALE=", "X-RSCALE="))
 	if err != nil {
 		return nil
 	}
-	r := &Recurrence{Frequency: strings.ToLower(string(rule.Freq)), Interval: rule.Interval, Count: rule.Count, Until: Time{At: rule.Until}}
-	if rule.UntilDateOnly {
+	r := &Recurrence{Frequency: strings.ToLower(rule.Freq), Interval: rule.Interval, Count: rule.Count, Until: Time{At: rule.Until.Wall}}
+	if rule.Until.Date {
 		r.Until.Kind = Date
 	}
-	if rule.Freq == ics.FrequencyWeekly {
+	if rule.Freq == "WEEKLY" {
 		for _, day := range rule.ByDay[:min(len(rule.ByDay), 7)] {
-			r.Weekdays = append(r.Weekdays, int(weekday(day.Day)))
+			r.Weekdays = append(r.Weekdays, int(day.Day))
 		}
 	}
 	return r
 }
 
-func value(c *ics.ComponentBase, name ics.ComponentProperty) string {
-	if p := c.GetProperty(name); p != nil {
-		return printable(p.Value)
-	}
-	return ""
-}
+func value(c *calendar.Component, name string) string { return strings.TrimSpace(c.Text(name)) }
 
-// parameter takes a comma for a part of the value: names come with commas that nobody quoted.
-func parameter(p *ics.IANAProperty, name string) string {
-	return printable(strings.Join(p.ICalParameters[name], ","))
-}
-
-// printable leaves out control characters, with which a text could begin a line of its own in the reply.
-func printable(s string) string {
-	return strings.TrimSpace(strings.Map(func(r rune) rune {
-		if r < ' ' && r != '\n' && r != '\t' {
-			return -1
-		}
-		return r
-	}, s))
-}
+func parameter(p *calendar.Property, name string) string { return strings.TrimSpace(p.Param(name)) }

@@ -100,6 +100,8 @@ func TestSeriesIsReadHoweverItWasSaved(t *testing.T) {
 		"LF":                 text,
 		"CRLF and a mark":    "\uFEFF" + strings.ReplaceAll(text, "\n", "\r\n"),
 		"folded in a letter": strings.Replace(text, "ý", "\xc3\r\n \xbd", 1),
+		"text before it":     "See you there\n" + text,
+		"no last line":       strings.TrimSuffix(text, "END:VCALENDAR\n"),
 		"a stray line":       strings.Replace(text, "SEQUENCE", "see you there\nSEQUENCE", 1),
 	} {
 		if diff := cmp.Diff(want, parse(t, text), cmp.AllowUnexported(Invitation{})); diff != "" {

@@ -4,10 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"net/mail"
+	"strconv"
 	"strings"
 	"time"
 
-	ics "github.com/arran4/golang-ical"
+	"github.com/quorumail/quorumail/protocol/calendar"
 )
 
 // Status says whether somebody takes part (RFC 5545 §3.2.12), in lower case.
@@ -31,41 +32,26 @@ func (inv *Invitation) Reply(attendee Person, now time.Time) (string, error) {
 	if parsed, err := mail.ParseAddress(attendee.Email); err != nil || parsed.Address != attendee.Email {
 		return "", fmt.Errorf("%.80q is not a valid address", attendee.Email)
 	}
-	calendar := ics.NewCalendar()
-	calendar.SetProductId("-//Quorumail//Mail page//EN")
-	calendar.SetMethod(ics.MethodReply)
-	event := calendar.AddEvent("")
-	event.SetProperty("UID", inv.UID)
-	event.SetDtStampTime(now)
-	event.SetSequence(inv.Sequence)
-	event.SetProperty("SUMMARY", inv.Title)
+	event := &calendar.Component{Name: calendar.Event}
+	event.SetText("UID", inv.UID)
+	event.SetTime("DTSTAMP", calendar.InUTC(now))
+	event.Set("SEQUENCE", strconv.Itoa(inv.Sequence))
+	event.Set("SUMMARY", calendar.EscapeText(inv.Title))
 	addPerson(event, "ORGANIZER", *inv.Organizer)
-	addPerson(event, "ATTENDEE", attendee, ics.ParticipationStatus(strings.ToUpper(string(attendee.Status))))
-	addTime(event, "DTSTART", inv.Start)
-	addTime(event, "DTEND", inv.End)
-	if inv.andFuture {
-		addTime(event, "RECURRENCE-ID", inv.Occurrence, &ics.KeyValues{Key: "RANGE", Value: []string{"THISANDFUTURE"}})
-	} else {
-		addTime(event, "RECURRENCE-ID", inv.Occurrence)
+	addPerson(event, "ATTENDEE", attendee).SetParam("PARTSTAT", strings.ToUpper(string(attendee.Status)))
+	setTime(event, "DTSTART", inv.Start)
+	setTime(event, "DTEND", inv.End)
+	setTime(event, "RECURRENCE-ID", inv.Occurrence)
+	if id := event.Prop("RECURRENCE-ID"); id != nil && inv.andFuture {
+		id.SetParam("RANGE", "THISANDFUTURE")
 	}
-	return calendar.Serialize(ics.WithNewLineWindows), nil
+	root := calendar.NewCalendar(event)
+	root.Set("METHOD", "REPLY")
+	return string(root.Encode()), nil
 }
 
-func addPerson(event *ics.VEvent, property ics.ComponentProperty, p Person, parameters ...ics.PropertyParameter) {
-	// The library puts a backslash before these signs, where RFC 5545 §3.2 wants quotes. A name can do without them.
+func addPerson(event *calendar.Component, property string, p Person) *calendar.Property {
+	// These characters need quotes or escapes that not all clients understand. A name can do without them.
 	words := strings.FieldsFunc(p.Name, func(r rune) bool { return r <= ' ' || strings.ContainsRune(`,";:\'`, r) })
-	if len(words) > 0 {
-		parameters = append(parameters, ics.WithCN(strings.Join(words, " ")))
-	}
-	event.AddProperty(property, "mailto:"+p.Email, parameters...)
-}
-
-func addTime(event *ics.VEvent, property ics.ComponentProperty, t Time, parameters ...ics.PropertyParameter) {
-	if t.IsZero() {
-		return
-	}
-	if t.Kind == Date {
-		parameters = append(parameters, ics.WithValue("DATE"))
-	}
-	event.AddProperty(property, t.At.Format(layouts[t.Kind].calendar), parameters...)
+	return event.Add(property, "mailto:"+p.Email).SetParam("CN", strings.Join(words, " "))
 }

@@ -2,13 +2,10 @@ package itip
 
 import (
 	"errors"
-	"fmt"
-	"regexp"
-	"strconv"
 	"strings"
 	"time"
 
-	ics "github.com/arran4/golang-ical"
+	"github.com/quorumail/quorumail/protocol/calendar"
 )
 
 // Time is a time of an event. Unless it is a Moment, At only holds the figures of the date and the clock.
@@ -27,84 +24,75 @@ const (
 	Date                     // a whole day
 )
 
-// layouts says how each kind is written.
-var layouts = [...]struct{ calendar, json string }{
-	Moment:   {"20060102T150405Z", time.RFC3339},
-	Floating: {"20060102T150405", "2006-01-02T15:04:05"},
-	Date:     {"20060102", time.DateOnly},
-}
+// layouts says how each kind is written in JSON.
+var layouts = [...]string{Moment: time.RFC3339, Floating: "2006-01-02T15:04:05", Date: time.DateOnly}
 
 // IsZero says whether no time was told.
 func (t Time) IsZero() bool { return t.At.IsZero() }
 
 // String is the time as in RFC 3339, without the parts that its kind lacks.
-func (t Time) String() string { return t.At.Format(layouts[t.Kind].json) }
+func (t Time) String() string { return t.At.Format(layouts[t.Kind]) }
 
 // MarshalText gives what String does.
 func (t Time) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
 
-func (inv *Invitation) readTimes(calendar *ics.Calendar, event *ics.ComponentBase) error {
-	var errs [3]error
-	start, occurrence := event.GetProperty("DTSTART"), event.GetProperty("RECURRENCE-ID")
-	inv.Start, errs[0] = readTime(calendar, start, 0)
-	inv.End, errs[1] = readTime(calendar, event.GetProperty("DTEND"), 0)
-	inv.Occurrence, errs[2] = readTime(calendar, occurrence, 0)
-	inv.andFuture = occurrence != nil && strings.EqualFold(parameter(occurrence, "RANGE"), "THISANDFUTURE")
-	if days, rest, ok := parseDuration(value(event, "DURATION")); ok && inv.End.IsZero() && !inv.Start.IsZero() {
-		inv.End, errs[1] = readTime(calendar, start, days)
-		inv.End.At = inv.End.At.Add(rest)
+func (inv *Invitation) readTimes(root, event *calendar.Component) error {
+	zones, zonesErr := zonesOf(root)
+	start, startErr := event.Prop("DTSTART").Time()
+	end, endErr := event.Prop("DTEND").Time()
+	occurrence, occurrenceErr := event.Prop("RECURRENCE-ID").Time()
+	if err := errors.Join(zonesErr, startErr, endErr, occurrenceErr); err != nil {
+		return err
 	}
 	// Outlook writes a whole day as from midnight to midnight in the organizer's zone.
-	if value(event, "X-MICROSOFT-CDO-ALLDAYEVENT") == "TRUE" {
-		from, _ := parseTime(strings.TrimSuffix(value(event, "DTSTART"), "T000000"))
-		to, _ := parseTime(strings.TrimSuffix(value(event, "DTEND"), "T000000"))
-		if from.Kind == Date && to.Kind == Date {
-			inv.Start, inv.End = from, to
-		}
+	if value(event, "X-MICROSOFT-CDO-ALLDAYEVENT") == "TRUE" && isLocalMidnight(start) && isLocalMidnight(end) {
+		start, end = calendar.Time{Wall: start.Wall, Date: true}, calendar.Time{Wall: end.Wall, Date: true}
+	}
+	inv.Start, inv.End, inv.Occurrence = place(zones, start), place(zones, end), place(zones, occurrence)
+	inv.andFuture = strings.EqualFold(parameter(event.Prop("RECURRENCE-ID"), "RANGE"), "THISANDFUTURE")
+	if d, err := calendar.ParseDuration(event.Value("DURATION")); err == nil && end.IsZero() && !start.IsZero() {
+		start.Wall = start.Wall.AddDate(0, 0, d.Days) // RFC 5545 §3.3.6: a day is not always 24 hours long
+		inv.End = place(zones, start)
+		inv.End.At = inv.End.At.Add(d.Exact)
 	}
 	if inv.End.At.Before(inv.Start.At) {
 		inv.End = Time{}
 	}
-	return errors.Join(errs[:]...)
+	return nil
 }
 
-// readTime adds the days before it asks the zone, as a day is not always 24 hours long (RFC 5545 §3.3.6).
-func readTime(calendar *ics.Calendar, p *ics.IANAProperty, addDays int) (Time, error) {
-	if p == nil {
-		return Time{}, nil
-	}
-	t, ok := parseTime(p.Value)
-	if !ok {
-		return t, fmt.Errorf("%s %.40q is not a valid date or time", p.IANAToken, p.Value)
-	}
-	t.At = t.At.AddDate(0, 0, addDays)
-	if t.Kind == Floating {
-		if at, known := inZone(calendar, parameter(p, "TZID"), t.At); known {
-			return Time{At: at}, nil
-		}
-	}
-	return t, nil
+// zonesOf returns an object that has only the time zones of a calendar. The calendar itself need not
+// be a valid object: an attachment can have several events, or one without a UID.
+func zonesOf(root *calendar.Component) (*calendar.Object, error) {
+	event := &calendar.Component{Name: calendar.Event}
+	event.Set("UID", "zones")
+	return calendar.NewObject(calendar.NewCalendar(append(root.Components("VTIMEZONE"), event)...))
 }
 
-func parseTime(s string) (Time, bool) {
-	for kind, layout := range layouts {
-		if at, err := time.Parse(layout.calendar, strings.TrimSpace(s)); err == nil {
-			return Time{at, TimeKind(kind)}, true
-		}
-	}
-	return Time{}, false
+func isLocalMidnight(t calendar.Time) bool {
+	return !t.IsZero() && t.Zone != calendar.UTC && t.Wall.Equal(t.Wall.Truncate(24*time.Hour))
 }
 
-var durationSyntax = regexp.MustCompile(`^\+?P(?:(\d{1,3})W)?(?:(\d{1,4})D)?(?:T((?:\d{1,6}[HMS]){1,3}))?$`)
-
-func parseDuration(s string) (days int, rest time.Duration, ok bool) {
-	m := durationSyntax.FindStringSubmatch(s)
-	if m == nil {
-		return 0, 0, false
+// place returns a Moment if the zone of t is known.
+func place(zones *calendar.Object, t calendar.Time) Time {
+	switch {
+	case t.IsZero():
+		return Time{}
+	case t.Date:
+		return Time{t.Wall, Date}
+	case zones.KnowsZone(t.Zone):
+		return Time{zones.Instant(t, nil), Moment}
 	}
-	// A part that is left out does not parse, and counts as 0.
-	weeks, _ := strconv.Atoi(m[1])
-	days, _ = strconv.Atoi(m[2])
-	rest, _ = time.ParseDuration(strings.ToLower(m[3]))
-	return 7*weeks + days, rest, true
+	return Time{t.Wall, Floating}
+}
+
+// setTime writes t as a property, unless it is zero.
+func setTime(event *calendar.Component, name string, t Time) {
+	switch {
+	case t.IsZero():
+	case t.Kind == Moment:
+		event.SetTime(name, calendar.InUTC(t.At))
+	default:
+		event.SetTime(name, calendar.Time{Wall: t.At, Date: t.Kind == Date})
+	}
 }
