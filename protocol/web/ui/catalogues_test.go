@@ -97,9 +97,10 @@ func TestLabelsAreTranslated(t *testing.T) {
 
 func TestScriptsHaveOnlyTheirOwnTranslations(t *testing.T) {
 	page, more, admin := served("/page.js", nil).Body.String(), served("/more.js", nil).Body.String(), served("/admin.js", nil).Body.String()
+	calendar := served("/calendar.js", nil).Body.String()
 	for code := range englishLabels(t) {
 		key := `"` + code + `":`
-		inWebmail := strings.Contains(page, key) || strings.Contains(more, key)
+		inWebmail := strings.Contains(page, key) || strings.Contains(more, key) || strings.Contains(calendar, key)
 		if forAdmin := strings.HasPrefix(code, "admin."); inWebmail == forAdmin || forAdmin && !strings.Contains(admin, key) {
 			t.Errorf("the translation of %s is missing from dist or in the wrong script; run: make page", code)
 		}

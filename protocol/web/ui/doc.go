@@ -5,7 +5,8 @@
 // contains everything that the first screen needs. page.js then requests more.js of its own
 // version. A node with another version rejects that request, so a page never mixes two versions
 // (ADR 0108). The admin UI at /admin/ is a separate page with one script, admin.js (ADR 0113).
-// Package web sets the security headers. Nothing is stored here.
+// The calendar is a third script, calendar.js, which is requested in the same way when the user
+// opens it. Package web sets the security headers. Nothing is stored here.
 //
 // The PDF viewer is a third page, pdf.html, which runs only in a sandboxed frame (pdf.go). Its
 // sources are in pdf, and ".ci/page pdf" builds it.

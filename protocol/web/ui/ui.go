@@ -39,6 +39,7 @@ func Handler() http.Handler {
 	mux.HandleFunc("GET /icons/{name}", serveIcon)
 	mux.Handle("GET /page.js", serveFile("text/javascript", built("page.js")))
 	mux.Handle("GET /more.js", serveFile("text/javascript", built("more.js")))
+	mux.Handle("GET /calendar.js", serveFile("text/javascript", built("calendar.js")))
 	mux.Handle("GET /admin/{$}", serveFile("text/html", built("admin.html"))) // ServeMux leads /admin here
 	mux.Handle("GET /admin.js", serveFile("text/javascript", built("admin.js")))
 	mux.Handle("GET /licenses.txt", serveFile("text/plain", built("licenses.txt")))

@@ -26,6 +26,10 @@ import { Composer } from './write/Composer';
 import { compose } from './write/desk';
 import { undoSending } from './write/send';
 
+// The calendar, whose screen is a third script.
+import { calendarScreen } from './calendar/loader';
+import { startReminders } from './calendar/reminders';
+
 // Sharing.
 import { AnsweredBadge } from './sharing/Answered';
 import { shareFolder } from './sharing/ShareDialog';
@@ -46,6 +50,7 @@ import { phoneSettings } from './security/Phone';
 import { securitySettings } from './security/Security';
 
 startNotifications();
+startReminders();
 
 export const parts: Parts = {
   // Reading.
@@ -93,5 +98,7 @@ export const parts: Parts = {
 
     // Writing.
     contactsScreen,
+
+    calendarScreen,
   ],
 };

@@ -7,6 +7,8 @@ export interface Device {
   serverKey: string;
   /** In the user's language. The service worker has no catalogue. */
   labels: { newMail: string; logIn: string; noSubject: string; enabled: string };
+  /** For the times in reminders. */
+  locale?: string;
   /** The JMAP subscription that was created last, and the login session that owns it. */
   registered?: { clientId: string; session: string };
   /** The newest messages of the inbox at the last check. */

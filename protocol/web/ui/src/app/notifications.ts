@@ -1,5 +1,6 @@
 // Turns notifications on and off in this browser, and keeps their subscription alive while the page is open.
 import { effect, signal } from '@preact/signals';
+import { locale } from '../core/format';
 import { loginNeeded } from '../core/http';
 import { accountId, call, session } from '../core/jmap';
 import { language } from '../core/preferences';
@@ -23,6 +24,7 @@ const checkEveryMs = 12 * 3600_000;
 const currentFields = () => ({
   serverKey: session.peek()?.capabilities['urn:ietf:params:jmap:webpush-vapid'].applicationServerKey as string,
   labels: { newMail: t.newMail, logIn: t.logInToRead, noSubject: common.noSubject, enabled: t.enabled },
+  locale: locale.value,
 });
 
 /** Runs work that changes the subscription in one tab at a time. */
@@ -94,6 +96,7 @@ const resumeQuietly = () => void (session.peek() && exclusively(resume).catch(co
 
 function onWorkerMessage({ data }: MessageEvent<WorkerMessage>) {
   if (data.verified) status.value = 'on';
+  if (data.day) go('calendar', 'day', data.day);
   if (data.open !== undefined) go('mail', 'inbox', ...(data.open ? [data.open] : []));
 }
 

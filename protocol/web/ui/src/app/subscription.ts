@@ -9,7 +9,10 @@ interface Subscription {
   deviceClientId: string;
   verificationCode: string | null;
   expires: string;
+  types: string[] | null;
 }
+
+const types = ['InboxDelivery', 'CalendarAlert'];
 
 /** A subscription lasts 30 days. It is renewed when fewer than these remain. */
 const renewalMs = 23 * 24 * 3600_000;
@@ -23,8 +26,10 @@ export class Unreachable extends Error {}
 /** Extends the subscriptions of this session that are due, and returns all of them. */
 export async function renew(call: Call) {
   const { list } = await call<{ list: Subscription[] }>('PushSubscription/get');
-  for (const { id } of list.filter(s => Date.parse(s.expires) - Date.now() < renewalMs)) {
-    await call('PushSubscription/set', { update: { [id]: { expires: null } } });
+  // A subscription that an earlier version created lacks the reminders.
+  const due = (s: Subscription) => Date.parse(s.expires) - Date.now() < renewalMs || s.types?.length === 1;
+  for (const { id } of list.filter(due)) {
+    await call('PushSubscription/set', { update: { [id]: { expires: null, types } } });
   }
   return list;
 }
@@ -43,7 +48,7 @@ export async function keepSubscribed(call: Call, manager: PushManager, device: D
   await updateDevice({ registered: undefined });
   const { created } = await call<{ created?: { new?: object } }>('PushSubscription/set', {
     destroy: list.map(s => s.id),
-    create: { new: { deviceClientId: clientId, url: endpoint, keys, types: ['InboxDelivery'] } },
+    create: { new: { deviceClientId: clientId, url: endpoint, keys, types } },
   });
   if (!created?.new) throw new Unreachable();
   await updateDevice({ registered: { clientId, session } });

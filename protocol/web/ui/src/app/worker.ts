@@ -26,6 +26,9 @@ interface PushMessage {
   '@type': string;
   pushSubscriptionId?: string;
   verificationCode?: string;
+  uid?: string;
+  'quorumail:title'?: string;
+  'quorumail:utcStart'?: string;
 }
 
 /** What the service worker tells open pages. */
@@ -33,6 +36,8 @@ export interface WorkerMessage {
   verified?: boolean;
   /** The id of a thread in the inbox, or "" for the inbox itself. */
   open?: string;
+  /** A day to show in the calendar, such as "2027-02-06". */
+  day?: string;
 }
 
 const maxShown = 5;
@@ -80,10 +85,21 @@ function showMail({ id, threadId, from, subject }: Arrival, { labels }: Device) 
   return show(sender, { body: plain(subject, 150) || labels.noSubject, tag: id, data: { threadId } });
 }
 
+/** An open page shows the same reminder with the same tag (calendar/reminders.ts), so the user sees only one. */
+function showReminder(alert: PushMessage, { labels, locale }: Device) {
+  const utcStart = alert['quorumail:utcStart'] ?? '';
+  const start = new Date(utcStart);
+  return show(plain(alert['quorumail:title'], 100) || labels.noSubject, {
+    body: start.toLocaleString(locale, { dateStyle: 'medium', timeStyle: 'short' }),
+    tag: `${alert.uid}/${utcStart}`,
+    data: { day: new Date(+start - start.getTimezoneOffset() * 60_000).toISOString().slice(0, 10) },
+  });
+}
+
 async function announceMail(device: Device) {
   const { arrived, unread, unreadCount, known } = await checkInbox(caller(device), device.known);
   for (const shown of await self.registration.getNotifications()) {
-    if (!unread.some(email => email.id === shown.tag)) shown.close();
+    if (!shown.data?.day && !unread.some(email => email.id === shown.tag)) shown.close();
   }
   for (const email of arrived.slice(-maxShown)) await showMail(email, device);
   if (!arrived.length) await satisfySafari(device);
@@ -116,10 +132,11 @@ async function onPush(message?: PushMessage) {
   const device = await loadDevice();
   if (!device) return unsubscribe();
   if (message?.['@type'] === 'PushVerification') return verify(device, message);
+  if (message?.['@type'] === 'CalendarAlert') return showReminder(message, device);
   try {
     await announceMail(device);
   } catch (error) {
-    // The server sends a push message only for new mail, so that much is known.
+    // The server sends any other push message only for new mail, so that much is known.
     await show(device.labels.newMail, { body: error instanceof LoggedOut ? device.labels.logIn : '', tag: 'status' });
     return error instanceof LoggedOut && unsubscribe();
   }
@@ -136,12 +153,14 @@ async function webmailPages() {
   return pages.filter(page => new URL(page.url).pathname === '/');
 }
 
-async function openMessage(notification: Notification) {
+async function openNotification(notification: Notification) {
   notification.close();
   const threadId: string = notification.data?.threadId ?? '';
+  const day: string | undefined = notification.data?.day;
   const [page] = await webmailPages();
+  if (!page && day) return self.clients.openWindow(`/#/calendar/day/${day}`);
   if (!page) return self.clients.openWindow(threadId ? `/#/mail/inbox/${encodeURIComponent(threadId)}` : '/');
-  page.postMessage({ open: threadId }); // loading a new address could lose what the user is writing
+  page.postMessage(day ? { day } : { open: threadId }); // loading a new address could lose what the user is writing
   return page.focus();
 }
 
@@ -156,5 +175,5 @@ self.addEventListener('install', event => event.waitUntil(self.skipWaiting()));
 self.addEventListener('push', event => inTurn(event, () => onPush(event.data?.json())));
 self.addEventListener('pushsubscriptionchange', event => event.waitUntil(resubscribe().catch(console.warn)));
 self.addEventListener('notificationclick', event =>
-  event.waitUntil(openMessage(event.notification).catch(console.warn)),
+  event.waitUntil(openNotification(event.notification).catch(console.warn)),
 );

@@ -33,12 +33,13 @@ export function installStyles() {
   document.head.appendChild(document.createElement('style')).textContent = BUILD.css;
 }
 
+/** Imports a script of this page's version. Browsers remember an import that failed, so each attempt has an address of its own. */
+export const importScript = (name: string, attempt: number) => import(`${location.origin}/${name}.js?v=${BUILD.version}&attempt=${attempt}`);
+
 export async function loadParts() {
   for (let attempt = 0; !parts.value; attempt++) {
-    // Browsers remember an import that failed, so each attempt has an address of its own.
-    const url = `/more.js?v=${BUILD.version}&attempt=${attempt}`;
     try {
-      parts.value = (await import(url)).parts;
+      parts.value = (await importScript('more', attempt)).parts;
     } catch (error) {
       console.warn(error);
       await checkVersion();

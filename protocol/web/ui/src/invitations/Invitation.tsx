@@ -8,7 +8,9 @@ import { common } from '../core/words';
 import { permits } from '../folders/rights';
 import { identityOf, needIdentities, sharedIdentity } from '../identities/identities';
 import { Button, fail, toast, useLoad } from '../kit';
+import { CalendarActions, Conflicts } from './CalendarNotes';
 import { answers, calendarOf, eventsOf, keywordOf, laterVersion, sendAnswer, type Answer, type CalendarEvent } from './event';
+import { lookUp, usesCalendar, type InCalendar } from './inCalendar';
 import { period, repetition, toDate } from './when';
 import { says, t } from './words';
 
@@ -26,9 +28,12 @@ const mayAnswer = (email: Email) => !ownerOf(email.id) || (!!sharedIdentity(emai
 
 function Card({ email }: { email: Email }) {
   const { event, later } = useLoad(() => load(email), [], 'EmailDelivery').value ?? {};
+  // The card also works without the calendar, so a failure is not reported.
+  const { value: calendar, reload } = useLoad(async () => (event && usesCalendar(email) ? lookUp(event) : undefined), [event], 'CalendarEvent');
   // What cannot be read is still there as an attachment.
   if (!event) return null;
   const obsolete = event.cancelled || !!later;
+  const asks = event.method === 'request' && !obsolete && event.organizer && !identityOf(event.organizer) && mayAnswer(email);
   const day = event.start && toDate(event.start);
   return (
     <div class={obsolete ? 'card invitation obsolete' : 'card invitation'} role="group" aria-label={t.event}>
@@ -37,7 +42,9 @@ function Card({ email }: { email: Email }) {
         <div><p class="invitation-kind">{kindOf(event, later)}</p><p class="invitation-title">{event.title || common.noSubject}</p></div>
         <Facts event={event} />
         {event.description && <details><summary>{t.details}</summary><p>{event.description}</p></details>}
-        {event.method === 'request' && !obsolete && event.organizer && !identityOf(event.organizer) && mayAnswer(email) && <Answers email={email} event={event} />}
+        {asks && <Answers email={email} event={event} calendar={calendar} />}
+        {asks && calendar && event.start && <Conflicts calendar={calendar} />}
+        {calendar && <CalendarActions {...{ email, event, calendar }} outdated={!!later} onChanged={reload} />}
       </div>
     </div>
   );
@@ -63,15 +70,16 @@ function Facts({ event: { start, end, occurrence, repeats, location, organizer, 
   return <dl>{facts.map(([name, fact]) => fact && <><dt class="muted">{name}</dt><dd>{fact}</dd></>)}</dl>;
 }
 
-function Answers({ email, event }: { email: Email; event: CalendarEvent }) {
-  const stored = answers.find(answer => email.keywords[keywordOf(answer)]);
+function Answers({ email, event, calendar }: { email: Email; event: CalendarEvent; calendar?: InCalendar }) {
+  // The user may have answered in the calendar, or on another device.
+  const stored = answers.find(answer => (calendar?.answer && !calendar.behind ? answer === calendar.answer : email.keywords[keywordOf(answer)]));
   const [given, setGiven] = useState(stored);
   const [busy, setBusy] = useState(false);
   useEffect(() => setGiven(stored), [stored]);
   async function give(answer: Answer) {
     if (busy || answer === given) return;
     setBusy(true);
-    await sendAnswer(email, event, answer).finally(() => setBusy(false));
+    await sendAnswer(email, event, answer, usesCalendar(email)).finally(() => setBusy(false));
     setGiven(answer);
     toast(t.answered(nameOf(event.organizer!)));
   }

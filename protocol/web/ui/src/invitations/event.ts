@@ -1,7 +1,7 @@
 // The event in a message, and the user's answer to it (iMIP, RFC 6047). The server reads and writes iCalendar: see protocol/jmap/invitations.
 import { nameOf } from '../core/format';
 import { ownerOf } from '../core/ids';
-import { accountId, batch, call, ref, set } from '../core/jmap';
+import { accountId, batch, call, JmapError, ref, set } from '../core/jmap';
 import { mailboxByRole } from '../core/mailboxes';
 import type { Address, Email, GetResult } from '../core/types';
 import { identityOf } from '../identities/identities';
@@ -63,7 +63,24 @@ export async function laterVersion(email: Email, event: CalendarEvent): Promise<
 /** The answer is a keyword of the invitation, so that every device shows it. */
 export const keywordOf = (answer: Answer) => `invitation-${answer}`;
 
-export async function sendAnswer(email: Email, event: CalendarEvent, status: Answer) {
+/** Puts the answer into the user's calendar, and the server tells the organizer. Reports false if the cluster has no calendars yet. */
+async function answerInCalendar(email: Email, status: Answer): Promise<boolean> {
+  try {
+    await call('Invitation/answer', { ...calendarOf(email), status });
+    return true;
+  } catch (error) {
+    if (error instanceof JmapError && ['upgradeUnfinished', 'unknownMethod'].includes(error.type)) return false;
+    throw error;
+  }
+}
+
+export async function sendAnswer(email: Email, event: CalendarEvent, status: Answer, inCalendar: boolean) {
+  if (!inCalendar || !(await answerInCalendar(email, status))) await answerByMail(email, event, status);
+  const keywords = Object.fromEntries(answers.map(answer => [`keywords/${keywordOf(answer)}`, answer === status || null]));
+  await set('Email', { update: { [email.id]: { ...keywords, 'keywords/$answered': true } } });
+}
+
+async function answerByMail(email: Email, event: CalendarEvent, status: Answer) {
   // The organizer's calendar knows the user by the address that was invited.
   const invited = ownerOf(email.id) ? undefined : event.attendees.find(identityOf);
   const identity = invited ? identityOf(invited)! : await answeringIdentity(email);
@@ -82,6 +99,4 @@ export async function sendAnswer(email: Email, event: CalendarEvent, status: Ans
     await destroyVersions([], id);
     throw error;
   });
-  const keywords = Object.fromEntries(answers.map(answer => [`keywords/${keywordOf(answer)}`, answer === status || null]));
-  await set('Email', { update: { [email.id]: { ...keywords, 'keywords/$answered': true } } });
 }

@@ -23,6 +23,12 @@ export const t = words('invitations', {
   tentative: 'Maybe',
   declined: 'Decline',
   answered: 'Your response was sent to {1}.',
+  conflicts: 'Conflicts with {1}',
+  noConflict: 'No conflicts in your calendar at this time.',
+  showInCalendar: 'Show in calendar',
+  addToCalendar: 'Add to calendar',
+  updateCalendar: 'Update calendar',
+  calendarUpdated: 'Your calendar was updated.',
 });
 
 export const frequencies = words('invitations.frequencies', {

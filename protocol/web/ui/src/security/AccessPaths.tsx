@@ -11,6 +11,8 @@ import { t } from './words';
 export function describeKind(kind: string): [title: string, effect: string] {
   const known: Record<string, [string, string]> = {
     share: [t.sharedFolder, t.shareEnds],
+    calendar_share: [t.sharedCalendar, t.calendarShareEnds],
+    calendar_link: [t.calendarLink, t.stopsWorking],
     forwarding: [t.forwardTitle, t.forwardingEnds],
     script: [t.sendingFilters, t.filtersEnd],
     identity: [t.identityCopies, t.identityCopiesEnd],

@@ -1,5 +1,6 @@
 // A field of addresses: a combobox after the pattern of WAI-ARIA. Suggestions stand in a list and never in the field itself, because a Vietnamese
 // keyboard sets a mark by sending Backspace and the new letter, and that Backspace would take the completion instead of the letter.
+import type { ReadonlySignal } from '@preact/signals';
 import type { ComponentChildren, TargetedInputEvent } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { suggestGroups, type GroupSuggestion } from '../contacts/groups';
@@ -9,8 +10,7 @@ import type { Address } from '../core/types';
 import { announce, Avatar, Icon, IconButton } from '../kit';
 import { distinct, formatAddress, isAddress, parseAddresses, shortened } from './addresses';
 import { standingOf, type Colleague } from './colleagues';
-import { addressesIn, type AddressField } from './content';
-import type { Draft } from './draft';
+import { addressesIn, type Addressed, type AddressField } from './content';
 import { composing } from './keys';
 import { t as labels, RecipientWarnings, warningAbout } from './RecipientWarnings';
 import { learnOlder, searchDirectory, suggest, type Outsider } from './suggestions';
@@ -18,6 +18,12 @@ import { t } from './words';
 
 const searchPauseMs = 400;
 const directoryPauseMs = 80;
+
+/** What holds the addresses: the draft of a message, or the guests of an event. */
+interface Draft {
+  content: ReadonlySignal<Addressed>;
+  change(change: Partial<Addressed>): void;
+}
 
 /** What can be done to one field. Each reads the draft anew, as events can follow each other before the field is drawn again. */
 function editing(draft: Draft, field: AddressField) {
@@ -37,7 +43,7 @@ function editing(draft: Draft, field: AddressField) {
   };
 }
 
-export function Recipients({ draft, field, children }: { draft: Draft; field: AddressField; children?: ComponentChildren }) {
+export function Recipients({ draft, field, label = t[field], children }: { draft: Draft; field: AddressField; label?: string; children?: ComponentChildren }) {
   const id = useId();
   const input = useRef<HTMLInputElement>(null);
   const [open, setOpen] = useState(false);
@@ -101,7 +107,7 @@ export function Recipients({ draft, field, children }: { draft: Draft; field: Ad
 
   return <>
     <div class="composer-field">
-      <label for={id}>{t[field]}</label>
+      <label for={id}>{label}</label>
       <div class="recipients grow">
         {chosen.map(address => <Chip key={address.email} address={address} leave={how => { if (how) edit[how](address); input.current!.focus(); }} />)}
         <input key="input" ref={input} id={id} name={field} value={text} type="text" role="combobox" aria-autocomplete="list" aria-expanded={options.length > 0}

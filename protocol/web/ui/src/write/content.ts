@@ -43,7 +43,10 @@ export function blank(identity: Identity): Content {
   return { ...sender(identity), messageId: newMessageId(identity), to: [], cc: [], bcc: [], typed: {}, subject: '', plain: false, body: '', files: [] };
 }
 
-export const addressesIn = (content: Content, field: AddressField) => distinct([...content[field], ...parseAddresses(content.typed[field] ?? '')]);
+/** The part of the content that the address fields edit. */
+export type Addressed = Pick<Content, AddressField | 'typed'>;
+
+export const addressesIn = (content: Addressed, field: AddressField) => distinct([...content[field], ...parseAddresses(content.typed[field] ?? '')]);
 
 export const recipients = (content: Content) => distinct(addressFields.flatMap(field => addressesIn(content, field)));
 
