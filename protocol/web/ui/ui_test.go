@@ -25,6 +25,14 @@ func TestFirstPageIsSmall(t *testing.T) {
 	}
 }
 
+func TestCalendarIsNotInTheFirstScripts(t *testing.T) {
+	for path, want := range map[string]bool{"/page.js": false, "/more.js": false, "/calendar.js": true} {
+		if got := strings.Contains(served(path, nil).Body.String(), "cal-toolbar"); got != want {
+			t.Errorf("%s has the calendar screen: %t, want %t", path, got, want)
+		}
+	}
+}
+
 func TestVersionsAreNotMixed(t *testing.T) {
 	first := served("/page.js", nil)
 	if !strings.Contains(first.Body.String(), ui.Version()) || first.Header().Get("Cache-Control") != "no-cache" {
