@@ -3,6 +3,7 @@
 // # Data flow
 //
 //	domains, accounts, groups ─► Book ─ For(user) ─► Organization ─┬─► Colleague/query: suggestions
+//	                                                               ├─► Directory: a CardDAV address book
 //	                                                               └─► Colleague/check: who imitates whom
 //
 // The rule is that of the LDAP address book: users see their own domain unless a setting shows them

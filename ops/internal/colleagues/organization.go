@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 
 	"github.com/quorumail/quorumail/internal/lookalike"
+	"github.com/quorumail/quorumail/protocol/jmap/contacts"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
@@ -35,7 +37,8 @@ type Organization struct {
 	entries   []listed // sorted by name
 	site      []Entry  // all entries of the site; shared with other organizations
 	byAddress map[string]Entry
-	byName    map[string]Entry // by nameKey; one of several namesakes
+	byName    map[string]Entry           // by nameKey; one of several namesakes
+	directory func() *contacts.Directory // built on first use
 }
 
 type listed struct {
@@ -47,6 +50,7 @@ type listed struct {
 // hosted and the given entries.
 func NewOrganization(domains, hosted []string, entries []Entry) *Organization {
 	o := &Organization{site: entries, byAddress: map[string]Entry{}, byName: map[string]Entry{}}
+	o.directory = sync.OnceValue(o.newDirectory)
 	for _, domain := range domains {
 		o.domains = append(o.domains, DomainOf(domain))
 	}

@@ -16,9 +16,11 @@ const (
 	maxBookNameBytes = 255 // RFC 9610 §2
 )
 
+var bookTable = records.Table{Kind: "jmap-address-book", Max: 100, MaxBytes: 8 << 10}
+
 func bookType() *records.Type {
 	return &records.Type{
-		Table:      records.Table{Kind: "jmap-address-book", Max: 100, MaxBytes: 8 << 10},
+		Table:      bookTable,
 		Properties: []string{"name", "description", "sortOrder", "isDefault", "isSubscribed", "shareWith", "myRights"},
 		ServerSet:  []string{"isDefault", "myRights"},
 		Given:      func(context.Context, *jmapd.Call) ([]jmap.Object, error) { return []jmap.Object{firstBook()}, nil },

@@ -16,9 +16,11 @@ import (
 	"github.com/quorumail/quorumail/store/state"
 )
 
+var cardTable = records.Table{Kind: "jmap-contact-card", Max: 10_000, MaxBytes: state.MaxMemoBytes}
+
 // cardType lists no properties: RFC 9553 §1.7.4 wants those kept that are not known.
 func cardType() *records.Type {
-	return &records.Type{Table: records.Table{Kind: "jmap-contact-card", Max: 10_000, MaxBytes: state.MaxMemoBytes}, Condition: condition, SortKeys: sortKeys()}
+	return &records.Type{Table: cardTable, Condition: condition, SortKeys: sortKeys()}
 }
 
 func booksOf(card jmap.Object) jmap.Object { return object(card["addressBookIds"]) }
@@ -27,18 +29,34 @@ func booksOf(card jmap.Object) jmap.Object { return object(card["addressBookIds"
 type cardSetter struct {
 	call *jmapd.Call
 
-	view  *state.View
-	tx    *records.Tx
+	*edit
 	byUID map[string]string // the card that asked for each uid last; nil until one is looked for
 }
 
-func setCards(ctx context.Context, c *jmapd.Call, args *jmap.SetArgs) (*jmap.SetResult, error) {
+// setCardsOnce does as much of a /set as fits into one command, and refuses the rest with errFull.
+func setCardsOnce(ctx context.Context, c *jmapd.Call, args *jmap.SetArgs) (*jmap.SetResult, error) {
 	cards, s := cardType(), &cardSetter{call: c}
-	cards.Start = func(v *state.View, tx *records.Tx) error {
-		s.view, s.tx, s.byUID = v, tx, nil
-		return excludeOthers(v, tx, c.Account)
+	cards.Start = func(v *state.View, tx *records.Tx) (err error) {
+		s.byUID = nil
+		s.edit, err = newEdit(v, c.Account, tx)
+		return err
+	}
+	cards.Expand = func(_ *jmapd.Call, _ *state.View, card jmap.Object, _ []string) error {
+		if s.full {
+			return errFull
+		}
+		return s.expand(card, nil)
 	}
 	cards.Check = s.check
+	cards.Save = func(id string, old, card jmap.Object) error { return s.save(id, old, card, nil) }
+	cards.Destroy = func(id string) error { return s.destroy(id) }
+	cards.Finish = func(*jmap.SetResult) error {
+		changes, err := s.sideChanges()
+		if s.cards.Along(changes...); s.hasSides {
+			s.cards.Pack()
+		}
+		return err
+	}
 	return cards.Set(ctx, c, args)
 }
 
@@ -48,6 +66,9 @@ func (s *cardSetter) check(ctx context.Context, c *jmapd.Call, old, card jmap.Ob
 		setDefaults(card, jmap.Object{"@type": "Card", "version": "1.0", "uid": newUID(), "created": now, "updated": now})
 	}
 	if err := jmap.JoinInvalid(checkShape(card), s.checkBooks(card), embedMedia(ctx, c, card)); err != nil {
+		return err
+	}
+	if err := s.keepNameParts(old, card); err != nil {
 		return err
 	}
 	if card["updated"] == old["updated"] && !reflect.DeepEqual(old, card) {
@@ -101,7 +122,7 @@ func (s *cardSetter) claimUID(ctx context.Context, card jmap.Object) error {
 	}
 	uid := text(card["uid"])
 	// The card that asked for it may have been refused after all, or have taken another since.
-	other, err := s.tx.Read(s.byUID[uid])
+	other, err := s.cards.Read(s.byUID[uid])
 	if other["uid"] == uid {
 		return &jmap.SetError{Type: "alreadyExists", Description: "another card has this uid", ExistingID: s.byUID[uid]}
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
+	"slices"
 
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
@@ -69,6 +71,10 @@ type exportArgs struct {
 	Group string
 }
 
+// maxExportBytes is the size of a file beyond which the large photos of CardDAV clients are left out.
+// The file is one string in memory.
+const maxExportBytes = 16 << 20
+
 func exportFile(ctx context.Context, c *jmapd.Call, args *exportArgs) (jmap.Object, error) {
 	var file []byte
 	appendCard := vcard.AppendVCard
@@ -81,16 +87,32 @@ func exportFile(ctx context.Context, c *jmapd.Call, args *exportArgs) (jmap.Obje
 	if err != nil {
 		return nil, err
 	}
-	err = cardType().Each(ctx, c.View(), c.Account, func(stored jmap.Object) error {
-		card, before := toVCard(stored), len(file)
-		if card.Kind == "group" || args.Group != "" && !selected[card.UID] {
+	s, omittedPhotos := &sides{view: c.View(), account: c.Account}, 0
+	err = cardType().Each(ctx, s.view, c.Account, func(stored jmap.Object) error {
+		if stored["kind"] == "group" || args.Group != "" && !selected[text(stored["uid"])] {
 			return nil
 		}
-		card.Groups = groupsOf[card.UID]
+		if args.Format == "vcard" {
+			hadMedia := stored["media"] != nil
+			if err := s.expand(stored, nil); err != nil {
+				return err
+			}
+			if !hadMedia && stored["media"] != nil && len(file) > maxExportBytes {
+				delete(stored, "media")
+				omittedPhotos++
+			}
+		}
+		card, before := toVCard(stored), len(file)
+		card.Groups = slices.Clone(groupsOf[card.UID])
+		for _, keyword := range slices.Sorted(maps.Keys(object(stored["keywords"]))) { // Android's groups
+			if !slices.Contains(groupsOf[card.UID], keyword) {
+				card.Groups = append(card.Groups, keyword)
+			}
+		}
 		file = appendCard(file, card)
 		return c.Memory().Grow(4 * int64(len(file)-before)) // as bytes, as a string, and in JSON
 	})
-	return jmap.Object{"accountId": args.AccountID, "text": string(file)}, err
+	return jmap.Object{"accountId": args.AccountID, "text": string(file), "omittedPhotos": omittedPhotos}, err
 }
 
 // memberships returns the names of the groups of each uid, and the members of one group.

@@ -16,6 +16,9 @@ import (
 // Module has the types AddressBook and ContactCard.
 func Module() jmapd.Module {
 	books, cards := bookType(), cardType()
+	cards.Expand = func(c *jmapd.Call, v *state.View, card jmap.Object, properties []string) error {
+		return (&sides{view: v, account: c.Account}).expand(card, properties)
+	}
 	return jmapd.Module{
 		Capability: jmap.Contacts,
 		Methods: map[string]jmapd.Method{
@@ -43,11 +46,16 @@ func Module() jmapd.Module {
 // excludeOthers goes with every change of books or cards, and has it refused if another came since the view. Without it one node could put a card
 // into a book while another destroys that book as empty.
 func excludeOthers(v *state.View, tx *records.Tx, account store.AccountID) error {
-	change := &storepb.MemoChange{Account: uint64(account), Kind: "jmap-contacts", Key: []byte("turn"), Value: []byte{1}}
-	memo, err := v.Memo(account, change.Kind, change.Key)
-	change.IfRevision = new(memo.GetRevision())
+	change, err := takeTurn(v, account)
 	tx.Along(change)
 	return err
+}
+
+func takeTurn(v *state.View, account store.AccountID) (*storepb.MemoChange, error) {
+	change := &storepb.MemoChange{Account: uint64(account), Kind: indexKind, Key: []byte("turn"), Value: []byte{1}}
+	memo, err := v.Memo(account, change.Kind, change.Key)
+	change.IfRevision = new(memo.GetRevision())
+	return change, err
 }
 
 type copyArgs struct {

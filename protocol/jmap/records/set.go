@@ -117,6 +117,9 @@ func (s *setter) update(ctx context.Context, id string, patch jmap.Patch) error 
 		patchBytes += membudget.MeasureJSON(raw).DecodedBytes()
 	}
 	old, err := s.existing(id, patchBytes)
+	if err == nil {
+		err = s.expand(old, nil)
+	}
 	if err != nil {
 		return err
 	}
@@ -144,8 +147,15 @@ func (s *setter) destroy(ctx context.Context, id string) error {
 			return err
 		}
 	}
+	remove := s.Destroy
+	if remove == nil {
+		remove = s.tx.Delete
+	}
+	if err := remove(id); err != nil {
+		return err
+	}
 	s.res.Destroyed = append(s.res.Destroyed, id)
-	return s.tx.Delete(id)
+	return nil
 }
 
 // reserve makes room for working on a record that takes so many bytes once it is decoded.
@@ -196,6 +206,9 @@ func (s *setter) save(ctx context.Context, id string, old, wanted jmap.Object) (
 	delete(record, "id")
 	if err := s.keep(added, record); err != nil {
 		return nil, err
+	}
+	if s.Save != nil {
+		return added, s.Save(id, old, record)
 	}
 	return added, s.tx.Put(id, record)
 }

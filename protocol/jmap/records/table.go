@@ -68,6 +68,36 @@ func (t *Table) Each(ctx context.Context, v *state.View, a store.AccountID, f fu
 	return cmp.Or(err, walked)
 }
 
+// Encoded is a record that has not been decoded.
+type Encoded struct {
+	ID       string
+	Revision uint64 // of the command that wrote it last
+	JSON     []byte // without "id"
+}
+
+func encoded(id string, m *storepb.Memo) *Encoded {
+	_, n := binary.Uvarint(m.Value)
+	return &Encoded{ID: id, Revision: m.Revision, JSON: m.Value[max(n, 0):]}
+}
+
+// ReadEncoded is Read without the cost of decoding.
+func (t *Table) ReadEncoded(v *state.View, a store.AccountID, id string) (*Encoded, error) {
+	m, err := v.Memo(a, t.Kind, []byte(keyRecord+id))
+	if m == nil {
+		return nil, err
+	}
+	return encoded(id, m), nil
+}
+
+// EachEncoded is Each without the cost of decoding.
+func (t *Table) EachEncoded(v *state.View, a store.AccountID, f func(*Encoded) error) (err error) {
+	walked := v.EachMemo(a, t.Kind, []byte(keyRecord), func(key []byte, m *storepb.Memo) bool {
+		err = f(encoded(string(key[1:]), m))
+		return err == nil
+	})
+	return cmp.Or(err, walked)
+}
+
 // measure estimates the memory of a memo's record once it is decoded.
 func measure(value []byte) int64 {
 	_, n := binary.Uvarint(value)

@@ -33,6 +33,7 @@ type Tx struct {
 	records, bytes int64             // more than that
 	changed        map[string][]byte // values by id; nil: destroyed
 	along          []*storepb.MemoChange
+	packs          bool
 }
 
 // Begin starts from what a view shows, which must stay open.
@@ -118,11 +119,18 @@ func (tx *Tx) Commit(ctx context.Context, r *replica.Replica) (uint64, error) {
 	if memos == nil {
 		return tx.revision, err
 	}
-	res, err := r.Propose(ctx, func(c *storepb.Command) {
-		c.Op = &storepb.Command_ChangeMemos{ChangeMemos: &storepb.ChangeMemos{Changes: memos}}
-	})
+	op := &storepb.ChangeMemos{Changes: memos}
+	if tx.packs {
+		if op, err = state.PackMemos(memos); err != nil {
+			return 0, err
+		}
+	}
+	res, err := r.Propose(ctx, func(c *storepb.Command) { c.Op = &storepb.Command_ChangeMemos{ChangeMemos: op} })
 	return res.GetId(), err
 }
+
+// Pack lets Commit compress a large command, which needs store.FormatCalendars.
+func (tx *Tx) Pack() { tx.packs = true }
 
 // Along has changes of other memos go into the command, if a record changes.
 func (tx *Tx) Along(changes ...*storepb.MemoChange) { tx.along = append(tx.along, changes...) }

@@ -32,6 +32,13 @@ type Type struct {
 	Start  func(*state.View, *Tx) error
 	Finish func(*jmap.SetResult) error
 
+	// Expand, Save and Destroy are for types that keep a part of a record outside the table. Expand
+	// adds that part to a record that is about to be shown or updated; it may leave out what is not
+	// among the properties (nil: all). Save and Destroy take the place of Tx.Put and Tx.Delete.
+	Expand  func(c *jmapd.Call, v *state.View, record jmap.Object, properties []string) error
+	Save    func(id string, old, record jmap.Object) error
+	Destroy func(id string) error
+
 	// Condition makes the test of a filter's condition, as jmap.CompileFilter wants it.
 	Condition func(name string, value json.RawMessage) (func(jmap.Object) bool, error)
 	// SortKeys give the text by which records are ordered, for each property that they can be sorted by.
@@ -104,6 +111,13 @@ func (s *snapshot) one(scratch *membudget.Scratch, id string) (jmap.Object, erro
 	return record, nil
 }
 
+func (s *snapshot) expand(record jmap.Object, properties []string) error {
+	if s.Expand == nil {
+		return nil
+	}
+	return s.Expand(s.call, s.view, record, properties)
+}
+
 func (s *snapshot) hidden(record jmap.Object) bool { return s.Hides != nil && s.Hides(s.call, record) }
 
 // State is that of the type in the call's account.
@@ -153,7 +167,12 @@ func (t *Type) get(ctx context.Context, c *jmapd.Call, args *jmap.GetArgs, item 
 		return nil, err
 	}
 	res.NotFound = nil
-	add := func(record jmap.Object) error { return t.addTo(res, c.Memory(), args.Properties, record, item) }
+	add := func(record jmap.Object) error {
+		if err := s.expand(record, args.Properties); err != nil {
+			return err
+		}
+		return t.addTo(res, c.Memory(), args.Properties, record, item)
+	}
 	if args.IDs == nil {
 		return res, s.each(ctx, add)
 	}
