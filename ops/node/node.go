@@ -53,6 +53,7 @@ import (
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/ops/tier"
 	"github.com/quorumail/quorumail/ops/verify"
+	"github.com/quorumail/quorumail/protocol/jmap/contacts"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/jmap/push"
 	"github.com/quorumail/quorumail/protocol/jmap/submission"
@@ -143,6 +144,7 @@ type node struct {
 	submissions  *submission.Service
 	pusher       *push.Pusher
 	jmap         *jmapd.Server
+	addressBooks *contacts.Books // set by openJMAP
 	backupSource jobs.NodeSource
 	backups      *jobs.Service
 	migrations   *migration.Service

@@ -124,6 +124,8 @@ func (n *node) openJMAP() (err error) {
 		return err
 	}
 	book := colleagues.NewBook(n.replica, n.seesSite)
+	n.addressBooks = contacts.NewBooks(contacts.Config{Store: n.replica, Directory: book.Directory,
+		Language: func() string { return string(config.NoticeLanguages.From(n.directory.Lookup)[0]) }})
 	modules := []jmapd.Module{
 		blobs.Module(),
 		book.Module(),
