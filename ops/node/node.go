@@ -53,6 +53,7 @@ import (
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/ops/tier"
 	"github.com/quorumail/quorumail/ops/verify"
+	"github.com/quorumail/quorumail/protocol/calendar/calservice"
 	"github.com/quorumail/quorumail/protocol/jmap/contacts"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/jmap/push"
@@ -143,6 +144,7 @@ type node struct {
 	dnsServer    *dnsd.Server
 	submissions  *submission.Service
 	pusher       *push.Pusher
+	calendars    *calservice.Service
 	jmap         *jmapd.Server
 	addressBooks *contacts.Books // set by openJMAP
 	backupSource jobs.NodeSource
@@ -248,6 +250,7 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	if err := n.mailflow.Open(n.resolver); err != nil {
 		return err
 	}
+	n.openCalendars()
 	if err := n.openJMAP(); err != nil {
 		return err
 	}

@@ -1,0 +1,30 @@
+// Package calservice is the one way to read and change calendars. CalDAV, JMAP, incoming mail and the
+// admin API all use it, so they have the same rights, limits and scheduling.
+//
+// # Data flow
+//
+//	Service.Open ─► Home: the calendars that one user sees, with private events masked
+//
+//	Service.Update ─► Tx.Put, Tx.Delete, Tx.Receive ─┬─► the object itself
+//	                                                 ├─► the copies of local attendees, and their inboxes
+//	                                                 ├─► the answers of rooms, and their calendars
+//	                                                 └─► the outbox, for mail
+//	                                                     all in one Raft command
+//
+// The command is refused if a record that the transaction read has changed, and Update then starts
+// again. A room's answer depends on all of the room's calendars, so of two requests for the same
+// time only one is accepted, whichever nodes they reach. Nothing is durable before Update returns,
+// and after store.ErrUnknownOutcome everything is or nothing is.
+//
+// # Scheduling
+//
+// Scheduling is implicit (RFC 6638): the difference between the stored and the new object decides
+// what is sent. organizer.go and attendee.go compute that; request.go and reply.go apply a message to
+// a calendar, whether it comes from a local user or by mail (receive.go); room.go answers for rooms.
+//
+// A participant is local if the address belongs to one account that the sender sees in the directory.
+// Everybody else gets only mail, which passes the spam filter of a recipient on this site. Local
+// people get mail too, because not every mail client has a calendar.
+//
+// Goroutines: none.
+package calservice

@@ -1,0 +1,156 @@
+package calservice
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/quorumail/quorumail/protocol/calendar"
+	"github.com/quorumail/quorumail/store/calstore"
+)
+
+// ImportItem is one object to import.
+type ImportItem struct {
+	Name string // the name that it should get; if that is empty or taken, it gets a new one
+	Data []byte
+}
+
+// ReadFile divides an .ics file in any common encoding into its objects.
+func ReadFile(raw []byte) (items []ImportItem, err error) {
+	calendars, err := calendar.ParseAll(raw)
+	for _, root := range calendar.Split(calendars...) {
+		items = append(items, ImportItem{Data: root.Encode()})
+	}
+	return items, err
+}
+
+// ImportResult counts what an import did.
+type ImportResult struct {
+	Created, Updated, Unchanged int
+	Failed                      []ImportFailure
+}
+
+// ImportFailure is an object that was refused.
+type ImportFailure struct {
+	Title string // its summary, or else its UID or name
+	Err   error
+}
+
+// Import adds objects to a calendar, in as many commands as that takes. Nobody is invited or told.
+// An object whose UID the calendar has already is replaced only if replace is set and the stored one
+// is not newer, so an import can be repeated. Refused objects are listed, and do not end it.
+func (s *Service) Import(ctx context.Context, u User, ref calstore.Ref, items []ImportItem, replace bool) (total ImportResult, err error) {
+	for first := true; len(items) > 0 || first; first = false {
+		var batch ImportResult
+		var done int
+		err := s.Update(ctx, u, func(tx *Tx) (err error) {
+			batch = ImportResult{}
+			done, err = tx.importSome(ref, items, replace, &batch)
+			return err
+		})
+		if err != nil {
+			return total, err
+		}
+		items = items[done:]
+		total = ImportResult{total.Created + batch.Created, total.Updated + batch.Updated, total.Unchanged + batch.Unchanged, append(total.Failed, batch.Failed...)}
+	}
+	return total, nil
+}
+
+// maxImportBatch bounds the objects of one transaction, each of which adds conditions to its command
+// even if it is unchanged.
+const maxImportBatch = 200
+
+func (tx *Tx) importSome(ref calstore.Ref, items []ImportItem, replace bool, res *ImportResult) (done int, err error) {
+	c, err := tx.Calendar(ref)
+	if err != nil {
+		return 0, err
+	} else if c.Level < calstore.ReadWrite {
+		return 0, errReadOnly()
+	}
+	for ; done < min(len(items), maxImportBatch) && !tx.IsFull(); done++ {
+		if err := tx.importOne(c, items[done], replace, res); IsRefusal(err) {
+			res.Failed = append(res.Failed, ImportFailure{titleOf(items[done]), err})
+		} else if err != nil {
+			return done, err
+		}
+	}
+	return done, nil
+}
+
+func titleOf(item ImportItem) string {
+	o, err := calendar.ParseObject(item.Data)
+	if err != nil {
+		return item.Name
+	} else if title := o.Main().Text("SUMMARY"); title != "" {
+		return title
+	}
+	return o.UID
+}
+
+func (tx *Tx) importOne(c *Calendar, item ImportItem, replace bool, res *ImportResult) error {
+	o, err := parse(item.Data)
+	if err != nil {
+		return err
+	}
+	old, err := tx.importTarget(c, item.Name, o)
+	if err != nil {
+		return err
+	}
+	if old.entry != nil && (!replace || old.Calendar != c.Ref || isOlder(o.Main(), old.object.Main()) || bytes.Equal(old.object.Encode(), o.Encode())) {
+		res.Unchanged++
+		return nil
+	}
+	if _, err = tx.Put(c, old.Name, item.Data, Options{Silent: true}); err == nil && old.entry == nil {
+		res.Created++
+	} else if err == nil {
+		res.Updated++
+	}
+	return err
+}
+
+// importTarget returns the object with the UID of o in the calendar, or the same meeting in any
+// calendar of the account, or else a free name.
+func (tx *Tx) importTarget(c *Calendar, name string, o *calendar.Object) (stored, error) {
+	others, err := tx.db.FindUID(c.Owner, o.UID)
+	if err != nil {
+		return stored{}, err
+	}
+	if i := slices.IndexFunc(others, func(at calstore.Location) bool { return at.Calendar == c.Ref }); i >= 0 {
+		return tx.storedAt(others[i])
+	}
+	if owner := tx.party(c.OwnerAccount.Address); tx.roleOf(owner, o) != bystander {
+		if held, err := tx.copyOf(owner, o.UID); err != nil || held.entry != nil && held.entry.Flags&calstore.Meeting != 0 {
+			return held, err
+		}
+	}
+	if isValidName(name) {
+		if taken, err := tx.db.Entry(c.location(name)); taken == nil {
+			return stored{Location: c.location(name)}, err
+		}
+	}
+	return stored{Location: c.location(strings.ToLower(calstore.NewID()) + ".ics")}, nil
+}
+
+// Export writes a calendar, as the user sees it, as one .ics file.
+func (h *Home) Export(c *Calendar, w io.Writer) error {
+	var file calendar.Joiner
+	b := file.Begin(nil, c.Name)
+	err := h.Entries(c, func(e *Entry) (bool, error) {
+		o, err := h.Object(c, e)
+		if err != nil {
+			return false, err
+		}
+		if b = file.Append(b, o.Root); len(b) >= 32<<10 {
+			_, err = w.Write(b)
+			b = b[:0]
+		}
+		return true, err
+	})
+	if err == nil {
+		_, err = w.Write(file.End(b))
+	}
+	return err
+}

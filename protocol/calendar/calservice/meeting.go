@@ -1,0 +1,279 @@
+package calservice
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/protocol/calendar"
+)
+
+// The values of PARTSTAT (RFC 5545 §3.2.12).
+const (
+	needsAction = "NEEDS-ACTION"
+	accepted    = "ACCEPTED"
+	declined    = "DECLINED"
+)
+
+// The values of SCHEDULE-STATUS (RFC 6638 §3.2.9).
+const (
+	statusSent      = "1.1"
+	statusDelivered = "1.2"
+	statusAnswered  = "2.0"
+	statusUnknown   = "3.7"
+	statusFailed    = "5.1"
+	statusRejected  = "5.3"
+)
+
+// answerStampParam has the DTSTAMP of an attendee's last reply by mail, so that an earlier reply
+// which arrives later is ignored (RFC 5546 §2.1.5).
+const answerStampParam = "X-REPLY-DTSTAMP"
+
+// role is what the owner of a calendar is in an object.
+type role int
+
+const (
+	bystander role = iota
+	organizer
+	attendee
+)
+
+func (h *Home) roleOf(owner *Party, o *calendar.Object) role {
+	if o == nil || o.Type == calendar.Journal || organizerOf(o) == nil {
+		return bystander
+	}
+	attendees := h.attendeesOf(o)
+	switch {
+	case h.Organizer(o) == owner && len(attendees) > 0:
+		return organizer
+	case slices.Contains(attendees, owner):
+		return attendee
+	}
+	return bystander
+}
+
+// attendeesOf returns each attendee of any item once, in the order of the text.
+func (h *Home) attendeesOf(o *calendar.Object) (list []*Party) {
+	seen := map[*Party]bool{}
+	for _, item := range o.Items() {
+		for _, p := range item.All("ATTENDEE") {
+			if who := h.partyOf(p); !seen[who] {
+				seen[who], list = true, append(list, who)
+			}
+		}
+	}
+	return list
+}
+
+// schedule does what follows from replacing old by o in a calendar of owner. Either may be nil. It
+// returns the object to store, which is o with any changes.
+func (tx *Tx) schedule(owner *Party, old, o *calendar.Object, opts Options) (*calendar.Object, error) {
+	if err := tx.adopt(owner, old, o); err != nil {
+		return nil, err
+	}
+	before, after := tx.roleOf(owner, old), tx.roleOf(owner, o)
+	if o != nil && before == attendee && after != attendee && tx.isManaged(owner, old) {
+		return nil, errAttendeeChange()
+	}
+	var err error
+	switch {
+	case before == organizer || after == organizer:
+		err = tx.organize(owner, only(old, before == organizer), only(o, after == organizer), opts)
+	case after == attendee:
+		o, err = tx.attend(owner, only(old, before == attendee), o, opts)
+	case before == attendee && o == nil:
+		err = tx.withdraw(owner, old, opts)
+	}
+	if err == nil && o != nil && owner.Resource != nil {
+		err = tx.checkRoomIsFree(owner, old, o)
+	}
+	return o, err
+}
+
+func only(o *calendar.Object, condition bool) *calendar.Object {
+	if condition {
+		return o
+	}
+	return nil
+}
+
+// adopt checks the organizer of an object. If a user creates a meeting in the calendar of somebody
+// else, its owner becomes the organizer, because answers go to the organizer's calendars.
+func (tx *Tx) adopt(owner *Party, old, o *calendar.Object) error {
+	if o == nil || organizerOf(o) == nil {
+		return nil
+	}
+	first, self := tx.Organizer(o), tx.party(tx.Account.Address)
+	elsewhere, err := tx.FindUID(o.UID) // then it is a copy of the user's own meeting
+	adopts := first == self && self != owner && len(elsewhere) == 0 && tx.roleOf(owner, old) != attendee
+	for _, item := range o.Items() {
+		p := item.Prop("ORGANIZER")
+		if p != nil && tx.partyOf(p) != first {
+			return i18n.Errorf(ErrOrganizers, "calendar.several-organizers", "all instances of a meeting must have the same organizer")
+		}
+		if p != nil && adopts && item.Prop("ATTENDEE") != nil {
+			item.Set("ORGANIZER", "mailto:"+owner.Address).SetParam("CN", owner.Account.DisplayName).SetParam("SENT-BY", "mailto:"+self.Address)
+		}
+	}
+	return err
+}
+
+// meeting is an object with an index of its instances.
+type meeting struct {
+	*calendar.Object
+	*calendar.Index
+}
+
+// indexed returns nil for nil.
+func indexed(o *calendar.Object) (*meeting, error) {
+	if o == nil {
+		return nil, nil
+	}
+	x, err := o.Index()
+	return &meeting{o, x}, err
+}
+
+func idOfItem(item *calendar.Component) calendar.Time { return item.Time("RECURRENCE-ID") }
+
+// governing returns the item of m that has the properties of the instance which another version's
+// item describes. It returns nil if m is nil or has no such instance.
+func (m *meeting) governing(item *calendar.Component) *calendar.Component {
+	if m == nil {
+		return nil
+	}
+	if in, found := m.Instance(idOfItem(item)); found {
+		return in.Item
+	}
+	return nil
+}
+
+// isRescheduled reports whether an item of m has times that old did not have (RFC 6638 §3.2.8).
+// Dropping instances does not reschedule a series.
+func (m *meeting) isRescheduled(item *calendar.Component, old *meeting) bool {
+	if old == nil {
+		return true
+	}
+	id := idOfItem(item)
+	now, _ := m.Instance(id)
+	was, found := old.Instance(id)
+	if m.isExcluded(id) {
+		return false
+	} else if !found || !now.Start.Equal(was.Start) || !now.End.Equal(was.End) {
+		return true
+	} else if !id.IsZero() {
+		return false
+	}
+	return !isSubset(m.keys(item, "RDATE"), m.keys(was.Item, "RDATE")) || !isSubset(m.keys(was.Item, "EXDATE"), m.keys(item, "EXDATE")) ||
+		m.extendsRule(item, old, was.Item) || item.Prop("RRULE") != nil && zoneName(now.Local) != zoneName(was.Local)
+}
+
+func (m *meeting) isExcluded(id calendar.Time) bool {
+	_, found := m.Instance(id)
+	return !found
+}
+
+// zoneName stands for the rules of a zone: two zones can agree at the start of a series and differ
+// later, and clients have different names for one zone.
+func zoneName(t calendar.Time) [2]int {
+	l := calendar.Location(t.Zone)
+	if l == nil {
+		return [2]int{}
+	}
+	_, first := t.Wall.AddDate(0, 4, 0).In(l).Zone()
+	_, second := t.Wall.AddDate(0, 8, 0).In(l).Zone()
+	return [2]int{first, second}
+}
+
+func (m *meeting) extendsRule(item *calendar.Component, old *meeting, was *calendar.Component) bool {
+	now, before := ruleOf(item), ruleOf(was)
+	if now == nil || before == nil {
+		return now != nil
+	}
+	if now.String() == before.String() {
+		return false
+	}
+	now.Count, now.Until, before.Count, before.Until = 0, calendar.Time{}, 0, calendar.Time{}
+	span, _ := m.WithItems(item).Validate() // both are valid
+	oldSpan, _ := old.WithItems(was).Validate()
+	return now.String() != before.String() || earlier(span.End, oldSpan.End) != span.End
+}
+
+func ruleOf(item *calendar.Component) *calendar.Rule {
+	rule, _ := calendar.ParseRule(item.Value("RRULE")) // nil without one
+	return rule
+}
+
+// keys returns the values of an item's EXDATE or RDATE properties.
+func (m *meeting) keys(item *calendar.Component, name string) map[calendar.Key]calendar.Time {
+	set := map[calendar.Key]calendar.Time{}
+	if item != nil {
+		for _, p := range item.All(name) {
+			times, _ := p.Times() // the object is valid
+			for _, t := range times {
+				set[m.Key(t)] = t
+			}
+		}
+	}
+	return set
+}
+
+// newlyExcluded returns an item for each instance of old that the master of m has a new EXDATE for.
+func (m *meeting) newlyExcluded(old *meeting) (items []*calendar.Component) {
+	if old == nil {
+		return nil
+	}
+	excluded, before := m.keys(m.Master(), "EXDATE"), m.keys(old.Master(), "EXDATE")
+	for _, key := range sortedKeys(excluded) {
+		if _, known := before[key]; !known {
+			if in, found := old.Instance(excluded[key]); found {
+				items = append(items, old.Detach(in))
+			}
+		}
+	}
+	return items
+}
+
+func isSubset[K comparable, V any](a, b map[K]V) bool {
+	for key := range a {
+		if _, ok := b[key]; !ok {
+			return false
+		}
+	}
+	return true
+}
+
+func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
+
+func answerOf(attendee *calendar.Property) string {
+	return cmp.Or(strings.ToUpper(attendee.Param("PARTSTAT")), needsAction)
+}
+
+// copyAnswer leaves an attendee as it is written if nothing changes.
+func copyAnswer(to, from *calendar.Property) {
+	if answerOf(to) != answerOf(from) {
+		to.SetParam("PARTSTAT", answerOf(from))
+	}
+}
+
+func sequenceOf(item *calendar.Component) int {
+	n, _ := strconv.Atoi(strings.TrimSpace(item.Value("SEQUENCE"))) // RFC 5545 §3.8.7.4: the default is 0
+	return n
+}
+
+func isCancelled(item *calendar.Component) bool {
+	return item != nil && item.Keyword("STATUS") == "CANCELLED"
+}
+
+func isAllCancelled(o *calendar.Object) bool {
+	return !slices.ContainsFunc(o.Items(), func(item *calendar.Component) bool { return !isCancelled(item) })
+}
+
+// isServerScheduled reports whether the server sends the messages for an ORGANIZER or ATTENDEE
+// (RFC 6638 §7.1).
+func isServerScheduled(p *calendar.Property) bool {
+	agent := p.Param("SCHEDULE-AGENT")
+	return agent == "" || strings.EqualFold(agent, "SERVER")
+}

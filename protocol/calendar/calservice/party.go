@@ -1,0 +1,184 @@
+package calservice
+
+import (
+	"errors"
+	"net/url"
+	"strings"
+
+	"github.com/quorumail/quorumail/protocol/calendar"
+	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/calstore"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// Party is who stands behind the address of an organizer or attendee. Within one Home, all addresses
+// of an account have the same Party, so pointers can be compared.
+type Party struct {
+	// Address is canonical: for an account, its primary address. It is empty if the address is not
+	// one that mail can reach.
+	Address  string
+	Account  *storepb.Account   // nil unless the address belongs to exactly one account
+	Resource *calstore.Resource // set for a room or piece of equipment
+	Members  []state.Recipient  // set for a group
+	Unknown  bool               // the domain is this site's, and nobody has the address
+
+	err error // of the lookup
+}
+
+// Party looks up an address. It does not ask whether the user sees it: Sees does.
+func (h *Home) Party(address string) (*Party, error) {
+	p := h.party(address)
+	return p, p.err
+}
+
+// partyOf returns the party of an ORGANIZER or ATTENDEE. lookupErr reports a failure.
+func (h *Home) partyOf(p *calendar.Property) *Party {
+	address := p.Email()
+	if decoded, err := url.PathUnescape(address); err == nil { // RFC 6068 §2
+		address = decoded
+	}
+	if address == "" && p != nil {
+		address = p.Value
+	}
+	return h.party(address)
+}
+
+func (h *Home) party(address string) *Party {
+	if p := h.parties[address]; p != nil {
+		return p
+	}
+	p := &Party{}
+	if parsed, err := smtp.ParseAddress(address); err == nil && parsed.Domain != "" {
+		p.Address = strings.ToLower(parsed.Canonical())
+		p.err = h.lookUp(p)
+	}
+	if same := h.parties[p.Address]; same != nil && p.Address != "" {
+		p = same
+	} else if p.Address != "" {
+		h.parties[p.Address] = p
+	}
+	h.parties[address] = p
+	return p
+}
+
+// lookupErr returns the failure of any lookup so far.
+func (h *Home) lookupErr() error {
+	for _, p := range h.parties {
+		if p.err != nil {
+			return p.err
+		}
+	}
+	return nil
+}
+
+// lookUp does not take a catch-all for the owner of an address.
+func (h *Home) lookUp(p *Party) error {
+	v := h.db.View()
+	if _, err := v.Domain(smtp.DomainOf(p.Address)); err != nil {
+		return store.IgnoreNotFound(err)
+	}
+	primary, err := v.PrimaryAddress(p.Address)
+	if err != nil {
+		return err
+	}
+	account, err := v.AccountByAddress(primary)
+	if errors.Is(err, store.ErrNotFound) {
+		account, err = h.lookUpAlias(p, primary)
+	}
+	if account == nil || err != nil {
+		return err
+	}
+	p.Address, p.Account = account.Address, account
+	p.Resource, err = h.db.Resource(idOf(account))
+	return err
+}
+
+func (h *Home) lookUpAlias(p *Party, address string) (*storepb.Account, error) {
+	v := h.db.View()
+	recipients, err := v.Resolve(address)
+	if p.Unknown = errors.Is(err, store.ErrNotFound); err != nil {
+		return nil, store.IgnoreNotFound(err)
+	}
+	switch alias, err := v.Alias(address); {
+	case err != nil:
+		return nil, store.IgnoreNotFound(err)
+	case alias.Group || len(recipients) > 1:
+		p.Address, p.Members = address, recipients
+	case !recipients[0].Remote:
+		return v.Account(recipients[0].Account)
+	}
+	return nil, nil
+}
+
+// Sees reports whether the user sees an address of this site in the directory.
+func (h *Home) Sees(address string) bool { return h.sees(h.Account.Address, address) }
+
+func (h *Home) sees(viewer, address string) bool {
+	return smtp.DomainOf(viewer) == smtp.DomainOf(address) || h.cfg.SeesSite(viewer)
+}
+
+// isLocal reports whether a change by one party is written directly to the calendar of another.
+func (h *Home) isLocal(from, to *Party) bool {
+	if from.Account == nil || to.Account == nil || to.Account.Suspended || !h.sees(from.Address, to.Address) && !h.sees(to.Address, from.Address) {
+		return false
+	}
+	v := h.db.View()
+	suspended, suspendedErr := v.IsDomainSuspended(smtp.DomainOf(to.Address))
+	elsewhere, elsewhereErr := v.IsOnOldServer(to.Account)
+	to.err = errors.Join(to.err, suspendedErr, elsewhereErr)
+	return !suspended && !elsewhere
+}
+
+// Addresses returns the addresses by which the user can be an organizer or attendee, the primary one
+// first (RFC 6638 §2.4.1).
+func (h *Home) Addresses() ([]string, error) {
+	v, self := h.db.View(), h.party(h.Account.Address)
+	aliases, aliasesErr := v.GroupsOf(self.Address)
+	domains, domainsErr := v.AliasDomains()
+	list := []string{self.Address}
+	for _, alias := range aliases {
+		if h.party(alias) == self {
+			list = append(list, alias)
+		}
+	}
+	for _, address := range list {
+		for _, domain := range sortedKeys(domains) {
+			if local, ok := strings.CutSuffix(address, "@"+domains[domain]); ok {
+				list = append(list, local+"@"+domain)
+			}
+		}
+	}
+	return list, errors.Join(aliasesErr, domainsErr, h.lookupErr())
+}
+
+// Attendee returns the ATTENDEE of an item that stands for a party, or nil. The item may be nil.
+func (h *Home) Attendee(item *calendar.Component, who *Party) *calendar.Property {
+	if item == nil {
+		return nil
+	}
+	for _, p := range item.Props {
+		if p.Name == "ATTENDEE" && h.partyOf(p) == who {
+			return p
+		}
+	}
+	return nil
+}
+
+// Organizer returns the organizer of an object, or nil.
+func (h *Home) Organizer(o *calendar.Object) *Party {
+	if p := organizerOf(o); p != nil {
+		return h.partyOf(p)
+	}
+	return nil
+}
+
+func organizerOf(o *calendar.Object) *calendar.Property {
+	for _, item := range o.Items() {
+		if p := item.Prop("ORGANIZER"); p != nil {
+			return p
+		}
+	}
+	return nil
+}

@@ -1,0 +1,133 @@
+package calservice
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/quorumail/quorumail/protocol/calendar"
+	"github.com/quorumail/quorumail/store/state"
+)
+
+// maxSharedAnswers is the most attendees for which an answer is copied to all local ones. The work
+// for all answers to a meeting grows with the cube of their number.
+const maxSharedAnswers = 30
+
+// applyReply enters a REPLY into the organizer's copy (RFC 6638 §4.2), and reports whether there is one.
+func (tx *Tx) applyReply(d delivery) (found bool, err error) {
+	held, err := tx.copyOf(d.to, d.message.UID)
+	if err != nil || tx.roleOf(d.to, held.object) != organizer {
+		return false, err
+	}
+	m, err := indexed(held.object)
+	if err != nil {
+		return true, err
+	}
+	answers, err := indexed(d.message)
+	if err != nil {
+		return true, err
+	}
+	if err := tx.enterAnswers(d, m, answers); err != nil {
+		return true, err
+	}
+	return true, cmp.Or(tx.update(d.to, held, m.Object, true), tx.fileInInbox(d), tx.shareAnswers(d, m))
+}
+
+// enterAnswers fails unless at least one answer counts.
+func (tx *Tx) enterAnswers(d delivery, m, answers *meeting) error {
+	failure := errWrongSender(d.from.Address)
+	// Overrides come first, so that a new one does not inherit the master's new answer.
+	for _, item := range slices.SortedStableFunc(slices.Values(answers.Items()), func(a, b *calendar.Component) int {
+		return cmp.Compare(answers.Key(idOfItem(b)), answers.Key(idOfItem(a)))
+	}) {
+		answer, was := tx.Attendee(item, d.from), m.governing(item)
+		if answer == nil || was == nil || tx.Attendee(was, d.from) == nil && tx.invitingGroup(was, d.from) == nil {
+			continue
+		}
+		if !d.isLocal && tx.isOutdatedAnswer(d.from, item, answers, m) {
+			if failure != nil {
+				failure = errOutdated()
+			}
+			continue
+		}
+		for _, target := range tx.answeredItems(d, m, answers, item) {
+			tx.enterAnswer(d, target, item)
+		}
+		failure = nil
+	}
+	return failure
+}
+
+// invitingGroup returns an invited group of this site that somebody is a member of, or nil.
+func (h *Home) invitingGroup(item *calendar.Component, who *Party) *Party {
+	for _, p := range item.All("ATTENDEE") {
+		if slices.ContainsFunc(h.partyOf(p).Members, func(r state.Recipient) bool { return h.party(r.Address) == who }) {
+			return h.partyOf(p)
+		}
+	}
+	return nil
+}
+
+// isOutdatedAnswer reports whether an answer is about other times than the meeting has now, or is
+// older than the last one. SEQUENCE alone does not tell: clients raise it for changes that nobody is
+// told of.
+func (h *Home) isOutdatedAnswer(who *Party, item *calendar.Component, answers, m *meeting) bool {
+	given, _ := answers.Instance(idOfItem(item))
+	current, _ := m.Instance(idOfItem(item))
+	if sequenceOf(item) < sequenceOf(current.Item) && (item.Prop("DTSTART") == nil || !given.Start.Equal(current.Start) || !given.End.Equal(current.End)) {
+		return true
+	}
+	last, _ := calendar.ParseTime(h.Attendee(current.Item, who).Param(answerStampParam), "") // zero without one
+	stamp := item.Time("DTSTAMP")
+	return !stamp.IsZero() && stamp.Wall.Before(last.Wall)
+}
+
+// answeredItems returns the items of m that an answer is for. Mail clients answer for a series by its
+// master alone, so that also counts for the overrides which have the master's answer.
+func (tx *Tx) answeredItems(d delivery, m, answers *meeting, answer *calendar.Component) []*calendar.Component {
+	target := m.Override(idOfItem(answer))
+	list := []*calendar.Component{target}
+	if d.isLocal || target != m.Master() {
+		return list
+	}
+	for _, item := range m.Items() {
+		p := tx.Attendee(item, d.from)
+		if item != target && p != nil && answers.Item(idOfItem(item)) == nil && answerOf(p) == answerOf(tx.Attendee(target, d.from)) {
+			list = append(list, item)
+		}
+	}
+	return list
+}
+
+func (tx *Tx) enterAnswer(d delivery, target, answer *calendar.Component) {
+	p := tx.Attendee(target, d.from)
+	if p == nil { // a member of a group that was invited by mail; the client schedules nothing for it either
+		p = target.Add("ATTENDEE", "mailto:"+d.from.Address).SetParam("CN", d.from.Account.GetDisplayName()).SetParam("SCHEDULE-AGENT", "NONE")
+	}
+	copyAnswer(p, tx.Attendee(answer, d.from))
+	p.SetParam("RSVP").SetParam("SCHEDULE-STATUS", statusAnswered)
+	if stamp := answer.Time("DTSTAMP"); !d.isLocal && !stamp.IsZero() {
+		// A clock that is ahead must not block the attendee's later answers.
+		p.SetParam(answerStampParam, calendar.InUTC(earlier(stamp.Wall, tx.now)).String())
+	}
+}
+
+// shareAnswers shows an answer in the copies of the other local attendees.
+func (tx *Tx) shareAnswers(d delivery, m *meeting) error {
+	attendees := tx.attendeesOf(m.Object)
+	for _, who := range attendees {
+		if len(attendees) > maxSharedAnswers || who == d.from || who == d.to || who.Resource != nil || !tx.isLocal(d.to, who) {
+			continue
+		}
+		held, theirs, err := tx.copyFor(delivery{from: d.to, to: who, message: m.Object})
+		if theirs != nil && err == nil {
+			for _, item := range theirs.Items() {
+				tx.copyAnswers(item, m.governing(item), who)
+			}
+			err = tx.update(who, held, theirs.Object, true)
+		}
+		if err != nil && !IsRefusal(err) {
+			return err
+		}
+	}
+	return nil
+}
