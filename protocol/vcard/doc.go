@@ -9,4 +9,13 @@
 //
 // Programs record groups in several ways. Read turns all of them into Card.Groups, and the writers
 // use categories, which every program either imports or ignores.
+//
+// CardDAV needs conversions that lose nothing, which Document has:
+//
+//	vCard ─ Parse ─► Document ─ JSContact ─► JSON object ─ FromJSContact ─► Document ─ Encode ─► vCard
+//
+// The conversion to JSContact works on vCard 4.0 (versions.go), by the table in mapping.go. Other
+// properties and parameters are kept in vCardProps and vCardParams. FromJSContact converts its own
+// result back, and adds a JSPROP property for each value that did not return (jsprop.go). Filter is
+// the filter of a CardDAV query.
 package vcard

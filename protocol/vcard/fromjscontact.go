@@ -38,7 +38,7 @@ func writeCard(card object, allIDs bool) []property {
 	w.add("PRODID", escaper.Replace(asText(card["prodId"])))
 	w.add("UID", uriEscaper.Replace(asText(card["uid"])))
 	w.add("KIND", escaper.Replace(asText(card["kind"])))
-	w.addName(asObject(card["name"]), card["kind"] == "group")
+	w.addName(card)
 	for i, m := range mappings {
 		if i == 0 || mappings[i-1].list != m.list {
 			w.addEntries(m.list, asObject(card[m.list]))
@@ -75,7 +75,8 @@ func (w *cardWriter) add(name, value string) {
 	}
 }
 
-func (w *cardWriter) addName(name object, isGroup bool) {
+func (w *cardWriter) addName(card object) {
+	name := asObject(card["name"])
 	c := &Card{Name: *withComponents(name)}
 	w.properties = append(w.properties, newProperty("FN", name[fullParams], escaper.Replace(c.FullName())))
 	fields := make([]string, len(allNameKinds))
@@ -89,8 +90,8 @@ func (w *cardWriter) addName(name object, isGroup bool) {
 		fields[i] = joinFields(",", values...)
 	}
 	switch {
-	case cmp.Or(fields...) != "":
-	case isGroup: // Apple's clients take the name of a group from the first field
+	case cmp.Or(fields...) != "" || hasOrganization(card, c.Name.Full): // a company has no personal name
+	case card["kind"] == "group": // Apple's clients take the name of a group from the first field
 		fields[0] = escaper.Replace(c.Name.Full)
 	default: // phones show N rather than FN
 		fields[1] = escaper.Replace(c.Name.Full)
@@ -99,6 +100,15 @@ func (w *cardWriter) addName(name object, isGroup bool) {
 		fields = fields[:len(nameKinds)]
 	}
 	w.properties = append(w.properties, newProperty("N", name["vCardParams"], strings.Join(fields, ";")))
+}
+
+func hasOrganization(card object, name string) bool {
+	for _, organization := range asObject(card["organizations"]) {
+		if asText(asObject(organization)["name"]) == name {
+			return true
+		}
+	}
+	return false
 }
 
 func (w *cardWriter) addEntries(list string, entries object) {

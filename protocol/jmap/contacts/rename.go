@@ -1,6 +1,7 @@
 package contacts
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -15,7 +16,7 @@ const maxNameWords = 30
 // the card is from a CardDAV client. Phones show and sort by the parts of a name.
 func (s *cardSetter) keepNameParts(old, card jmap.Object) error {
 	before, name := object(old["name"]), object(card["name"])
-	if len(name) != 1 || name["full"] == nil || before["components"] == nil || name["full"] == before["full"] {
+	if card["kind"] == "group" || len(name) != 1 || name["full"] == nil || before["components"] == nil || name["full"] == before["full"] {
 		return nil
 	}
 	e, err := s.entry(text(card["id"]))
@@ -32,36 +33,47 @@ func (s *cardSetter) keepNameParts(old, card jmap.Object) error {
 	return nil
 }
 
+// fieldOrder is the order of the fields of N. Components in another order would need a JSPROP.
+var fieldOrder = []string{"surname", "given", "given2", "title", "credential", "surname2", "generation"}
+
 // fitComponents keeps the components that are still in the full name, and those that never were. The
-// new words replace the first component that is gone, or else become a middle name. It returns nil
-// if the names are too different for that.
+// new words replace a component that is gone. If none is, they extend the first or the last one, or
+// become a middle name. It returns nil if the names are too different for that.
 func fitComponents(components []any, oldFull, newFull string) (fitted []any) {
 	oldWords, words := nameWords(oldFull), nameWords(newFull)
 	if max(len(oldWords), len(words), len(components)) > maxNameWords {
 		return nil
 	}
-	newKind, kept := "", 0
-	for _, c := range components {
-		part := nameWords(text(object(c)["value"]))
+	goneKind, keptAt := "", map[int]jmap.Object{}
+	for _, item := range components {
+		c := maps.Clone(object(item))
+		part := nameWords(text(c["value"]))
 		if at := indexOfWords(words, part); at >= 0 {
 			clear(words[at : at+len(part)])
-			fitted, kept = append(fitted, c), kept+1
+			fitted, keptAt[at] = append(fitted, c), c
 		} else if oldFull != "" && indexOfWords(oldWords, part) < 0 {
 			fitted = append(fitted, c)
-		} else if kind := text(object(c)["kind"]); newKind == "" || kind == "given" {
-			newKind = kind
+		} else if goneKind == "" || c["kind"] == "given" {
+			goneKind = text(c["kind"])
 		}
 	}
-	added := strings.TrimSpace(strings.Join(words, " "))
+	added, places := strings.TrimSpace(strings.Join(words, " ")), slices.Sorted(maps.Keys(keptAt))
 	switch {
-	case kept == 0 || strings.Contains(added, "  "): // two spaces: a kept part is between new words
+	case len(places) == 0 || strings.Contains(added, "  "): // two spaces: a kept part is between new words
 		return nil
 	case added == "":
-		return fitted
-	case newKind == "":
-		newKind = "given2"
+	case goneKind == "" && words[0] != "":
+		first := keptAt[places[0]]
+		first["value"] = added + " " + text(first["value"])
+	case goneKind == "" && words[len(words)-1] != "":
+		last := keptAt[places[len(places)-1]]
+		last["value"] = text(last["value"]) + " " + added
+	default:
+		fitted = append(fitted, jmap.Object{"kind": cmp.Or(goneKind, "given2"), "value": added})
 	}
-	return append(fitted, jmap.Object{"kind": newKind, "value": added})
+	rank := func(c any) int { return slices.Index(fieldOrder, text(object(c)["kind"])) }
+	slices.SortStableFunc(fitted, func(a, b any) int { return rank(a) - rank(b) })
+	return fitted
 }
 
 func nameWords(name string) []string { return strings.Fields(strings.ReplaceAll(name, ",", " ")) }

@@ -19,6 +19,9 @@ var detachable = []string{"cryptoKeys", "media", "vCardProps"}
 // detachAboveBytes keeps photos from filling the table of records, which is small.
 const detachAboveBytes = 1 << 10
 
+// maxStoredBytes bounds a record with its content, so that they fit into a command and a trash item.
+const maxStoredBytes = MaxCardBytes + 16<<10
+
 // origin says how a card was written, if that was not by JMAP.
 type origin struct {
 	names        map[string]string // wanted in the books that the card enters
@@ -54,11 +57,11 @@ func (e *edit) save(id string, old, card jmap.Object, from *origin) error {
 		content = next.detach(record, content)
 	}
 	changed, sizeBytes := !bytes.Equal(content, oldContent), len(encode(record))
+	if sizeBytes+len(content) > maxStoredBytes {
+		return errCardTooLarge()
+	}
 	if changed {
 		sizeBytes += len(content)
-	}
-	if len(content) > MaxCardBytes {
-		return errCardTooLarge()
 	}
 	if err := e.checkQuota(len(content) - len(oldContent)); err != nil {
 		return err
