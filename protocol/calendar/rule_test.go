@@ -114,6 +114,23 @@ func TestExamplesOfTheRFC(t *testing.T) {
 	}
 }
 
+// Package time is the reference for the week numbers that python3-dateutil gets wrong.
+func TestWeekNumbersAtTheTurnOfTheYear(t *testing.T) {
+	for _, number := range []int{1, 52, 53, -1, -52, -53} {
+		var want []Instance
+		for day := time.Date(2000, 1, 1, 9, 0, 0, 0, time.UTC); day.Year() < 2030; day = day.AddDate(0, 0, 1) {
+			year, week := day.ISOWeek()
+			if _, weeks := time.Date(year, 12, 28, 0, 0, 0, 0, time.UTC).ISOWeek(); week == number || week-weeks-1 == number {
+				want = append(want, Instance{Local: Time{Wall: day}})
+			}
+		}
+		o := object(t, event("DTSTART:19990601T090000", fmt.Sprint("RRULE:FREQ=YEARLY;BYDAY=MO,TU,WE,TH,FR,SA,SU;BYWEEKNO=", number)))
+		if got := summarize(instances(t, o, between(t, "20000101", "20300101"), nil)); got != summarize(want) {
+			t.Errorf("week %d:\n got %s\nwant %s", number, got, summarize(want))
+		}
+	}
+}
+
 func TestRulesAreNormalized(t *testing.T) {
 	for value, want := range map[string]string{
 		"freq=weekly;byday=MO, TU,MO;wkst=SU;":     "FREQ=WEEKLY;BYDAY=MO,TU;WKST=SU",

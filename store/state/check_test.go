@@ -76,6 +76,13 @@ func TestCheckFindsEveryKindOfDamage(t *testing.T) {
 		}, "cluster record"},
 		"foreign key":   {func(p planter) { p.set([]byte("Z"), nil) }, "no table"},
 		"unknown table": {func(p planter) { p.set(key('!'), nil) }, "no table"},
+		"calendar without a charge": {func(p planter) {
+			p.put(memoKey(account, CalendarMemo, nil), &storepb.Memo{Revision: 1})
+			change(p, key(tabCluster), &storepb.ClusterRecord{}, func(r *storepb.ClusterRecord) { r.MemoRevision++ })
+		}, "bytes for its records"},
+		"charge without a calendar": {func(p planter) {
+			change(p, key(tabUsage, account), &storepb.Usage{}, func(u *storepb.Usage) { u.RecordBytes++ })
+		}, "bytes for its records"},
 		"override without a message": {func(p planter) {
 			var row overrideRow
 			row.put(3, &override{modseq: 1})
