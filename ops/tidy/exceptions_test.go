@@ -4,6 +4,7 @@ package tidy
 // the finding's; "" is any.
 var exceptions = []struct{ rule, path, text, reason string }{
 	{"init", "ops/config/zone.go", "side effects", "Go has no other way to embed the time zones, and every node must know that of the site"},
+	{"init", "protocol/calendar/zone.go", "side effects", "Go has no other way to embed the time zones, and events can be in any of them"},
 	{"imports", "store/blob/", "store/kv", "the index of bodies is a local Pebble store, and kv is what opens one"},
 	{"imports", "store/state/", "store/durable", "a restored checkpoint is put in place by a CURRENT file, which must be durable"},
 	{"durable", "jepsen/", "", "a file system renames when it is told to, and the tool keeps nothing that must outlast a loss of power"},
