@@ -54,6 +54,7 @@ import (
 	"github.com/quorumail/quorumail/ops/tier"
 	"github.com/quorumail/quorumail/ops/verify"
 	"github.com/quorumail/quorumail/protocol/calendar/calservice"
+	"github.com/quorumail/quorumail/protocol/dav/davd"
 	"github.com/quorumail/quorumail/protocol/jmap/contacts"
 	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 	"github.com/quorumail/quorumail/protocol/jmap/push"
@@ -147,6 +148,7 @@ type node struct {
 	calendars    *calservice.Service
 	jmap         *jmapd.Server
 	addressBooks *contacts.Books // set by openJMAP
+	dav          *davd.Server    // set by openJMAP
 	backupSource jobs.NodeSource
 	backups      *jobs.Service
 	migrations   *migration.Service

@@ -32,7 +32,7 @@ import (
 	"github.com/quorumail/quorumail/store"
 )
 
-// httpsServer returns the server for the webmail, the admin UI and JMAP.
+// httpsServer returns the server for the webmail, the admin UI, JMAP and DAV.
 func (n *node) httpsServer(tc *tls.Config) (serving.Server, error) {
 	return web.New(n.webConfig(tc)), nil
 }
@@ -45,6 +45,7 @@ func (n *node) webConfig(tc *tls.Config) web.Config {
 	tc.GetConfigForClient = n.renewal.Handshake // answers ACME challenges
 	return web.Config{TLS: tc, StrictTransport: n.site.StrictTransport, Page: page, PageVersion: ui.Version(),
 		JMAP: n.serveJMAP, Admin: n.authority.Serve, Access: n.access, Images: images, Serves: n.ready.ServesReaders, WatchMemos: n.watchMemos,
+		DAV: n.serveDAV, DAVLinks: n.serveDAVLink,
 		MaxConnections: n.cfg.Limits.MaxConnections, PerAddress: func() int { return config.WebMaxConnectionsPerAddress.From(lookup) },
 		AllowedOrigins: func() []string { return config.WebAllowedOrigins.From(lookup) },
 		HelpContact:    func() string { return config.WebHelpContact.From(lookup) },
@@ -126,6 +127,7 @@ func (n *node) openJMAP() (err error) {
 	book := colleagues.NewBook(n.replica, n.seesSite)
 	n.addressBooks = contacts.NewBooks(contacts.Config{Store: n.replica, Directory: book.Directory,
 		Language: func() string { return string(config.NoticeLanguages.From(n.directory.Lookup)[0]) }})
+	n.openDAV(book)
 	modules := []jmapd.Module{
 		blobs.Module(),
 		book.Module(),

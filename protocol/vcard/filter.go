@@ -73,20 +73,21 @@ func (f PropFilter) matches(d *Document) bool {
 func (f PropFilter) matchesProperty(p property) bool {
 	var results []bool
 	for _, t := range f.Texts {
-		results = append(results, t.matchesAny(p.text()))
+		results = append(results, t.MatchesAny(p.text()))
 	}
 	for _, param := range f.Params {
 		values, defined := p.params[strings.ToLower(param.Name)]
 		if param.IsNotDefined {
 			results = append(results, !defined)
 		} else {
-			results = append(results, defined && (param.Text == nil || param.Text.matchesAny(values...)))
+			results = append(results, defined && (param.Text == nil || param.Text.MatchesAny(values...)))
 		}
 	}
 	return combine(f.AllOf, results)
 }
 
-func (t TextMatch) matchesAny(values ...string) bool {
+// MatchesAny reports whether one of the values matches, or with Negate whether none does.
+func (t TextMatch) MatchesAny(values ...string) bool {
 	test := strings.Contains
 	switch t.MatchType {
 	case "equals":

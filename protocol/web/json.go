@@ -68,6 +68,11 @@ func problemOf(err error) problem {
 }
 
 func (s *Server) fail(w http.ResponseWriter, r *http.Request, err error) {
+	s.failWith(w, r, err, challenge)
+}
+
+// failWith is fail with a function that names the ways to log in.
+func (s *Server) failWith(w http.ResponseWriter, r *http.Request, err error, challenge http.HandlerFunc) {
 	p := problemOf(err)
 	switch {
 	case p.Status == http.StatusInternalServerError:

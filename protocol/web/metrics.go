@@ -6,7 +6,7 @@ import (
 	"github.com/quorumail/quorumail/internal/metric"
 )
 
-// Metrics are the figures of a Server. The parts are page, auth, jmap, stream and image.
+// Metrics are the figures of a Server. The parts are page, auth, jmap, dav, stream and image.
 type Metrics struct {
 	prometheus.Collector
 	Connections prometheus.Gauge         // open now

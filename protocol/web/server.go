@@ -33,6 +33,10 @@ type Config struct {
 	Images      *imageproxy.Proxy
 	Memory      *membudget.Budget // that fetched images draw on; nil: no bound
 
+	// DAV serves CalDAV and CardDAV, and DAVLinks their secret URLs, which need no login. Both may be nil.
+	DAV      func(w http.ResponseWriter, r *http.Request, who access.Login)
+	DAVLinks http.HandlerFunc
+
 	// AllowedOrigins returns the origins, as browsers write them, whose pages may use JMAP with
 	// Basic or Bearer authentication. Nil: none.
 	AllowedOrigins func() []string
@@ -95,6 +99,7 @@ func (s *Server) routes() http.Handler {
 	mux.Handle("/jmap/", s.api("jmap", s.serveJMAP))
 	mux.Handle("/jmap/events", s.api("stream", s.serveStream))
 	mux.Handle("/jmap/ws", s.api("stream", s.serveStream))
+	s.routeDAV(mux)
 	return s.limitStrangers(withDeadlines(s.withCORS(mux)))
 }
 

@@ -124,7 +124,9 @@ func (q *request) deadProperties(r *resource) (stored map[string]string, prefix 
 // reserved are live properties of WebDAV that no resource here has.
 var reserved = []dav.Name{d.Name("creationdate"), d.Name("getlastmodified"), d.Name("lockdiscovery"), d.Name("supportedlock"), d.Name("acl"), calendarData, addressData}
 
-func isLive(name dav.Name) bool { return propertyByName[name] != nil || slices.Contains(reserved, name) }
+func isLive(name dav.Name) bool {
+	return propertyByName[name] != nil || slices.Contains(reserved, name)
+}
 
 func setDead(stored *map[string]string, prefix string, u dav.Update) error {
 	if isLive(u.Name) {
