@@ -176,6 +176,7 @@ func Settings() []Setting {
 	all = append(all, tlsSettings()...)
 	all = append(all, ClientsHostname.Setting, ClientsPorts.Setting)
 	all = append(all, AddressBookAllDomains.Setting, AddressBookSiteReaders.Setting)
+	all = append(all, CalendarAddInvitations.Setting)
 	all = append(all, ResolverNetworks.Setting, ResolverRate.Setting, ResolverLog.Setting)
 	all = append(all, spamSettings()...)
 	all = append(all, sendersSettings()...)

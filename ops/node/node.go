@@ -319,6 +319,7 @@ func (n *node) startJobs(ctx context.Context, parts *serving.Group) {
 		return n.mailflow.RunQueue(ctx)
 	})
 	parts.Start(ctx, "submissions", n.submissions.Run)
+	parts.Start(ctx, "calendar mail", n.runCalendarMail)
 	parts.Start(ctx, "snooze", n.runSnooze)
 	parts.Start(ctx, "spam filter", n.mailflow.RunSpamFilter)
 	parts.Start(ctx, "last logins", n.directory.RecordLogins)

@@ -9,6 +9,8 @@ import (
 	"github.com/quorumail/quorumail/ops/internal/colleagues"
 	"github.com/quorumail/quorumail/protocol/jmap/email"
 	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/store/state"
+	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // Message is the beginning of a stored message.
@@ -25,6 +27,36 @@ func Parse(raw []byte, queueID string) *Message {
 	structure, _, _ := mime.ScanStructure(bytes.NewReader(raw)) // only reading can fail
 	h := mime.ParseHeader(raw[:structure.Root.BodyStart])
 	return &Message{Header: h, Arrival: ReadArrival(h, queueID), raw: raw, root: structure.Root}
+}
+
+// FollowResend handles a message that its sender repeated for further recipients. The store has the
+// queue id of the first attempt, the header has that of the later one, and the trace connects them.
+func (m *Message) FollowResend(v *state.View, queueID string) error {
+	later := m.Arrival.OtherID
+	if later == "" {
+		return nil
+	}
+	return v.TraceOf(later, func(e *storepb.TraceEvent) bool {
+		connects := e.Kind == "resent" && e.Related == queueID
+		if connects {
+			m.Arrival = ReadArrival(m.Header, later)
+		}
+		return !connects
+	})
+}
+
+// Author returns the address in From, and reports whether the message is known to come from its domain.
+func (m *Message) Author() (address string, verified bool) {
+	from, verified := m.author()
+	return from.address, verified
+}
+
+func (m *Message) author() (from mailbox, verified bool) {
+	authors := m.mailboxes("From")
+	if len(authors) > 0 {
+		from = authors[0]
+	}
+	return from, m.Arrival.proves(from.domain) && len(m.Header.Values("From")) == 1 && len(authors) == 1
 }
 
 // Reader is the user for whom a message is assessed.
@@ -101,11 +133,7 @@ type assessor struct {
 // Assess returns the warnings about a message, those about its sender first.
 func Assess(m *Message, r Reader) Assessment {
 	x := &assessor{Message: m, Reader: r, Assessment: Assessment{Warnings: []Warning{}}}
-	authors := x.mailboxes("From")
-	if len(authors) > 0 {
-		x.from = authors[0]
-	}
-	x.Verified = m.Arrival.proves(x.from.domain) && len(m.Header.Values("From")) == 1 && len(authors) == 1
+	x.from, x.Verified = m.author()
 	x.External = !r.Organization.Owns(x.from.domain) && (m.Arrival.Route != Generated || r.Organization.Hosts(x.from.domain))
 	x.familiar = r.Knows(x.from.address) && (x.Verified || !m.Arrival.failed())
 	x.bulk = isBulk(m.Header)
@@ -126,23 +154,23 @@ func tail(text string) string {
 }
 
 // mailboxes reads the last field of a name, because that is the one that JMAP returns (RFC 8621 §4.1.3).
-func (x *assessor) mailboxes(field string) (list []mailbox) {
-	values := x.Header.Values(field)
+func (m *Message) mailboxes(field string) (list []mailbox) {
+	values := m.Header.Values(field)
 	if len(values) == 0 {
 		return nil
 	}
 	for _, a := range email.Addresses(values[len(values)-1]) {
-		m := mailbox{address: a.Email}
+		box := mailbox{address: a.Email}
 		if a.Name != nil {
-			m.name = *a.Name
+			box.name = *a.Name
 		}
 		if strings.Contains(a.Email, "@") && len(a.Email) <= 4*maxShownBytes {
-			m.domain = colleagues.DomainOf(a.Email)
-			m.address = a.Email[:strings.LastIndexByte(a.Email, '@')+1] + m.domain
-		} else if m.name == "" { // "From: Nguyen Van An" is displayed like a name
-			m.name = a.Email
+			box.domain = colleagues.DomainOf(a.Email)
+			box.address = a.Email[:strings.LastIndexByte(a.Email, '@')+1] + box.domain
+		} else if box.name == "" { // "From: Nguyen Van An" is displayed like a name
+			box.name = a.Email
 		}
-		list = append(list, m)
+		list = append(list, box)
 	}
 	return list
 }

@@ -23,7 +23,6 @@ import (
 	"github.com/quorumail/quorumail/queue/letter"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/state"
-	"github.com/quorumail/quorumail/store/storepb"
 )
 
 // Config is what a Service works with. All fields are required.
@@ -121,23 +120,7 @@ func read(ctx context.Context, c *jmapd.Call, emailID string, reserve func(int64
 		return nil, err
 	}
 	m := &message{deception.Parse(raw, stored.QueueId), store.EmailID(id), stored.QueueId, raw}
-	return m, m.followResend(c.View())
-}
-
-// followResend handles a message that its sender repeated for further recipients. The store has the
-// queue id of the first attempt, the header has that of the later one, and the trace connects them.
-func (m *message) followResend(v *state.View) error {
-	later := m.Arrival.OtherID
-	if later == "" {
-		return nil
-	}
-	return v.TraceOf(later, func(e *storepb.TraceEvent) bool {
-		connects := e.Kind == "resent" && e.Related == m.queueID
-		if connects {
-			m.Arrival = deception.ReadArrival(m.Header, later)
-		}
-		return !connects
-	})
+	return m, m.FollowResend(c.View(), stored.QueueId)
 }
 
 type checkResult struct {

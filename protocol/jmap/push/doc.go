@@ -6,5 +6,8 @@
 //
 // A subscription to the one type InboxDelivery, as webmail creates, gets a message only for new unread mail in the inbox (ADR 0148).
 //
-// Goroutines: Run has one for each verified subscription while this node leads, and waits for them.
+// A subscription that names the type CalendarAlert also gets the reminders that are passed to Pusher.Alert. They have the event's title only if
+// they are encrypted.
+//
+// Goroutines: Run has one for each verified subscription, and another if it gets reminders, while this node leads, and waits for them.
 package push

@@ -29,7 +29,10 @@ const (
 	maxChecked = 100
 )
 
-func (s subscription) inboxOnly() bool { return slices.Equal(s.Types, []string{inboxDelivery}) }
+// inboxOnly reports whether InboxDelivery is the only state that a device follows.
+func (s subscription) inboxOnly() bool {
+	return slices.Equal(slices.DeleteFunc(slices.Clone(s.Types), func(t string) bool { return t == calendarAlert }), []string{inboxDelivery})
+}
 
 // sameBrowser reports whether two subscriptions would notify one browser twice. That happens when
 // it has logged in again while its old session is still valid.

@@ -47,6 +47,8 @@ type Pusher struct {
 	mu     sync.Mutex
 	signer *signer                   // nil until it is needed; guarded by mu
 	tokens *lru.Cache[string, token] // by the service's origin; guarded by mu
+	// alerts has a channel for each device that gets reminders; guarded by mu.
+	alerts map[store.AccountID][]chan Alert
 }
 
 // New makes a Pusher.
@@ -56,7 +58,7 @@ func New(cfg Config) *Pusher {
 	}
 	cfg.Pause = cmp.Or(cfg.Pause, 2*time.Second)
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler)).With("pkg", "push")
-	p := &Pusher{cfg: cfg, tokens: lru.New[string, token](maxTokens),
+	p := &Pusher{cfg: cfg, tokens: lru.New[string, token](maxTokens), alerts: map[store.AccountID][]chan Alert{},
 		creations: ratelimit.New[store.AccountID](ratelimit.Config{Rate: rate.Every(time.Minute), Burst: 30})}
 	p.subscriptions = &records.Type{Table: table(), Check: p.check,
 		Properties: append([]string{"url", "keys"}, shownProperties...), Immutable: []string{"deviceClientId", "url", "keys"},

@@ -50,6 +50,7 @@ type site struct {
 	*jmaptest.Client
 	t                *testing.T
 	rig              *jmaptest.Rig
+	pusher           *Pusher
 	posts            chan *http.Request
 	status, days     atomic.Int32
 	retryAfter       atomic.Int32 // seconds
@@ -68,6 +69,7 @@ func newSite(t *testing.T) *site {
 		usage, err := c.View().Usage(c.Account)
 		return map[string]string{"Email": fmt.Sprint(usage.GetMessages()), "Mailbox": fmt.Sprint(usage.GetBytes())}, err
 	}}
+	s.pusher = p
 	s.Client = s.rig.Serve(append(p.Modules(), counts)...).Client(user)
 	var running sync.WaitGroup
 	running.Go(func() { _ = p.Run(t.Context(), s.rig.Server) })

@@ -98,6 +98,9 @@ func (s *senders) serveOnly(ctx context.Context, devices []device) {
 			ctx, stop := context.WithCancel(ctx)
 			s.stops[digest] = stop
 			s.wg.Go(func() { s.serve(ctx, d) })
+			if slices.Contains(d.Types, calendarAlert) {
+				s.wg.Go(func() { s.serveAlerts(ctx, d) })
+			}
 		}
 		delete(before, digest)
 	}

@@ -38,7 +38,10 @@ func (p *Pusher) send(ctx context.Context, s subscription, message any) error {
 	if s.Keys != nil {
 		req.Header.Set("Content-Encoding", "aes128gcm")
 	}
-	if s.inboxOnly() && s.VerificationCode != "" {
+	if _, isAlert := message.(alertMessage); isAlert {
+		req.Header.Set("Ttl", "3600")     // a reminder is of no use much later
+		req.Header.Set("Urgency", "high") // RFC 8030 §5.3
+	} else if s.inboxOnly() && s.VerificationCode != "" {
 		req.Header.Set("Topic", "newInbox") // RFC 8030 §5.4: a device that was offline gets only the last message
 	}
 	res, err := p.cfg.Transport.RoundTrip(req)

@@ -6,6 +6,7 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/certificate/renewal"
 	"github.com/quorumail/quorumail/ops/directory"
+	"github.com/quorumail/quorumail/ops/internal/imip"
 	"github.com/quorumail/quorumail/ops/metrics"
 	"github.com/quorumail/quorumail/ops/nameserver/dnsd"
 	"github.com/quorumail/quorumail/protocol/imap/imapd"
@@ -43,6 +44,7 @@ type Set struct {
 	Search    *textindex.Metrics
 	Filter    *filter.Metrics
 	ACME      *renewal.Metrics
+	IMIP      *imip.Metrics
 }
 
 // New returns a Set in which all metrics are zero.
@@ -50,13 +52,14 @@ func New() *Set {
 	return &Set{Replica: replica.NewMetrics(), Directory: directory.NewMetrics(), SMTP: smtpd.NewMetrics(), IMAP: imapd.NewMetrics(),
 		JMAP: jmapd.NewMetrics(), POP3: pop3d.NewMetrics(), LDAP: ldapd.NewMetrics(), DNSServer: dnsd.NewMetrics(),
 		Sieve: managesieved.NewMetrics(), HTTPS: web.NewMetrics(), Queue: queue.NewMetrics(), Rules: rules.NewMetrics(),
-		Resolver: dns.NewMetrics(), Remote: remote.NewMetrics(), Search: textindex.NewMetrics(), Filter: filter.NewMetrics(), ACME: renewal.NewMetrics()}
+		Resolver: dns.NewMetrics(), Remote: remote.NewMetrics(), Search: textindex.NewMetrics(), Filter: filter.NewMetrics(), ACME: renewal.NewMetrics(),
+		IMIP: imip.NewMetrics()}
 }
 
 // Collectors returns all metrics of the set.
 func (f *Set) Collectors() []prometheus.Collector {
 	return []prometheus.Collector{f.Replica, f.Directory, f.SMTP, f.IMAP, f.JMAP, f.POP3, f.LDAP, f.DNSServer, f.Sieve, f.HTTPS,
-		f.Queue, f.Rules, f.Resolver, f.Remote, f.Search, f.Filter, f.ACME}
+		f.Queue, f.Rules, f.Resolver, f.Remote, f.Search, f.Filter, f.ACME, f.IMIP}
 }
 
 // MailCounts returns the totals for the weekly report.

@@ -11,6 +11,7 @@ export const labels: Record<string, string> = words('admin.settings.labels', {
   'mailbox.undelete_window': 'Keep deleted mail for',
   'mailbox.undelete_extra_bytes': 'Extra storage for deleted mail',
   'mailbox.max_per_account': 'Folders per account',
+  'calendar.add_invitations': 'Add invitations by mail to calendars',
   'account.min_allowance_bytes': 'Minimum storage outside the quota',
   'account.max_allowance_bytes': 'Maximum storage outside the quota',
   'auth.min_password_length': 'Minimum password length',
