@@ -176,15 +176,31 @@ func awaitBackupJob(ctx context.Context, c *admin.Client, id string) (admin.Back
 	}
 }
 
+// sayRestoredItems reports on the calendars and contacts of a restored account, if the backup has any.
+func sayRestoredItems(cmd *cobra.Command, j admin.BackupJob) {
+	names := []string{"Events and tasks", "Contacts"}
+	for i, n := range []admin.RestoredItems{j.Mail.Events, j.Mail.Contacts} {
+		switch {
+		case n == admin.RestoredItems{}:
+		case j.Request.DryRun:
+			say(cmd, "%s that would be restored: %d; already in the account: %d.", names[i], n.Missing, n.Present)
+		default:
+			say(cmd, "%s restored: %d; already in the account: %d.", names[i], n.Restored, n.Present)
+		}
+	}
+}
+
 func sayOutcome(cmd *cobra.Command, j admin.BackupJob) {
 	taken := backupTime(j.Backup.Taken)
 	switch {
-	case j.Error != "" && (j.Mail == nil || j.Mail.Restored == 0):
+	case j.Error != "" && (j.Mail == nil || j.Mail.Restored+j.Mail.Events.Restored+j.Mail.Contacts.Restored == 0):
 		return
 	case j.Mail != nil && j.Request.DryRun:
 		say(cmd, "Backup of %s: messages that would be restored: %d; already in the account: %d.", taken, j.Mail.Missing, j.Mail.Present)
+		sayRestoredItems(cmd, j)
 	case j.Mail != nil:
 		say(cmd, "Backup of %s: messages restored: %d; already in the account: %d.", taken, j.Mail.Restored, j.Mail.Present)
+		sayRestoredItems(cmd, j)
 	case j.Kind != admin.JobPrune:
 		say(cmd, "The backup of %s is verified. Messages: %d.", taken, j.Backup.Messages)
 		if j.Backup.Lost > 0 {

@@ -17,7 +17,7 @@ import (
 )
 
 func importCommand() *cobra.Command {
-	c := &cobra.Command{Use: "import", Short: "Migrate mail from an IMAP server, or from Maildir, mbox or EML files",
+	c := &cobra.Command{Use: "import", Short: "Migrate mail from IMAP or files, and calendars and contacts from DAV",
 		Long: `Import mail with its folders, flags and dates. The source is not modified, and
 the password of the destination account is not needed.
 
@@ -28,7 +28,7 @@ arrive here.
 
 Everything that is skipped or doubtful is listed at the end, and the command
 then exits with status 1. --dry-run shows the same report in advance.`}
-	c.AddCommand(importIMAPCommand(), importStatusCommand(), importStopCommand(),
+	c.AddCommand(importIMAPCommand(), importDAVCommand(), importStatusCommand(), importStopCommand(),
 		importFilesCommand("maildir", "Import Maildirs from Dovecot, Courier or Thunderbird", `  quorumail import maildir /srv/vmail/an an@example.org
   quorumail import maildir --list accounts.csv   # columns: address, path`),
 		importFilesCommand("mbox", "Import mbox files, a Thunderbird profile, Google Takeout or Apple Mail exports", `  quorumail import mbox /var/mail/an an@example.org

@@ -128,10 +128,15 @@ func confirmSource(cmd *cobra.Command, c remote.Config, host string, trust tlspi
 	if !ok {
 		return trust, nil
 	}
+	return offerPin(cmd, c.Address, trust, rejected)
+}
+
+// offerPin asks whether to trust a rejected certificate, unless another one is pinned.
+func offerPin(cmd *cobra.Command, address string, trust tlspin.Trust, rejected *tlspin.RejectedError) (tlspin.Trust, error) {
 	if errors.Is(rejected, tlspin.ErrNotPinned) {
-		return trust, fmt.Errorf("%s: %w; no password was sent", c.Address, rejected)
+		return trust, fmt.Errorf("%s: %w; no password was sent", address, rejected)
 	}
-	if err := confirmCertificate(cmd, c.Address, rejected); err != nil {
+	if err := confirmCertificate(cmd, address, rejected); err != nil {
 		return trust, fmt.Errorf("%w (to trust a private CA, give its file with --ca)", err)
 	}
 	trust.Pins = []tlspin.Fingerprint{rejected.Certificate.Fingerprint}

@@ -54,7 +54,7 @@ func rootCommand() *cobra.Command {
 	root.PersistentFlags().StringP("config", "c", config.DefaultPath, "configuration file of this node")
 	addGroup(root, "Setup", initCommand(), joinCommand(), inviteCommand(), serveCommand(), configCommand(), devCommand())
 	addGroup(root, "Users and domains", domainCommand(), accountCommand(), aliasCommand("alias"), aliasCommand("group"), shareCommand(),
-		directoryCommand(), forwardCommand(), vacationCommand(), sieveCommand(), importCommand(), exportCommand())
+		roomCommand(), calendarCommand(), contactsCommand(), directoryCommand(), forwardCommand(), vacationCommand(), sieveCommand(), importCommand(), exportCommand())
 	addGroup(root, "Mail flow", queueCommand(), traceCommand(), statisticsCommand(), routeCommand(), quarantineCommand(), policyCommand(), spamCommand())
 	addGroup(root, "DNS and TLS", dnsCommand(), dkimCommand(), reportsCommand(), certificateCommand())
 	addGroup(root, "Access control", roleCommand(), tokenCommand(), whoamiCommand(), auditCommand(), openAPICommand())

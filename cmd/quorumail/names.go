@@ -18,6 +18,7 @@ var commandAliases = map[string][]string{
 	"account session revoke": {"end"},
 	"admin resource-usage":   {"spent"},
 	"certificate":            {"cert"},
+	"contacts":               {"contact"},
 	"directory":              {"ldap"},
 	"dns zone rollover":      {"roll"},
 	"dns zone transfer-key":  {"tsig-key"},

@@ -28,9 +28,10 @@ overwrites a node. If it is interrupted, run it again.
 DKIM keys and relay host passwords are encrypted in the backup. To restore them,
 pass the former cluster's secrets.key file with --secrets-key.
 
-With --account, restore the messages that are missing from that account into the
-running cluster, from the cluster's own backups or from LOCATION. Existing mail
-is not changed, and running the command again creates no duplicates.`,
+With --account, restore the messages, events and contacts that are missing from
+that account into the running cluster, from the cluster's own backups or from
+LOCATION. Existing items are not changed, no invitations are sent, and running
+the command again creates no duplicates. --folder and --into restore only mail.`,
 		Example: "  sudo quorumail restore /backup/nightly --secrets-key /safe/secrets.key\n" +
 			"  quorumail restore --account an@example.org --folder Projects --as-of 2026-03-01",
 		RunE: func(cmd *cobra.Command, args []string) error { return runRestore(cmd, &setup, args) }}

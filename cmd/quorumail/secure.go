@@ -15,8 +15,9 @@ func secureCommand() *cobra.Command {
 	c := withJSON(&cobra.Command{Use: "secure ADDRESS", Short: "Revoke all access to a compromised account", Args: cobra.ExactArgs(1), RunE: secureAccount,
 		Long: `Revoke all access to an account immediately, on all nodes, and print what was
 revoked: the password, app passwords, sessions, tokens, 2FA, push subscriptions,
-shares, forwarding, scripts that redirect or notify, automatic Bcc and Reply-To
-addresses, and scheduled mail. No mail is deleted. It is safe to run again.
+shared folders and calendars, calendar links, forwarding, scripts that redirect
+or notify, automatic Bcc and Reply-To addresses, and scheduled mail. No mail is
+deleted. It is safe to run again.
 
 The user cannot log in until you set a new password. An LDAP account is
 suspended instead: reset its password in the directory, then lift the

@@ -14,9 +14,11 @@ import (
 
 func undeleteCommand() *cobra.Command {
 	var r admin.UndeleteRequest
-	c := withYes(withJSON(&cobra.Command{Use: "undelete [ADDRESS]", Short: "Restore recently deleted messages, folders and accounts", Args: cobra.MaximumNArgs(1),
-		Long: `Restore recently deleted messages, folders and accounts. Deleted items are
-retained for the period set in mailbox.undelete_window.
+	c := withYes(withJSON(&cobra.Command{Use: "undelete [ADDRESS]", Short: "Restore recently deleted mail, events, contacts and accounts", Args: cobra.MaximumNArgs(1),
+		Long: `Restore recently deleted messages, folders, events, tasks, contacts and
+accounts. Deleted items are retained for the period set in
+mailbox.undelete_window. A restored meeting that is not over is sent to its
+attendees again.
 
 Without ADDRESS, list the accounts that have deleted items. With ADDRESS, show
 what would be restored and ask for confirmation.
@@ -25,6 +27,7 @@ You can interrupt the command and run it again. Nothing is restored twice.`,
 		Example: `  quorumail undelete
   quorumail undelete an@example.org --dry-run
   quorumail undelete an@example.org --folder INBOX --since 2h
+  quorumail undelete an@example.org --only calendars --since 1d
   quorumail undelete an@example.org --as an.old@example.org
   quorumail undelete an@example.org --purge --message-id '<1234@example.net>'`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -39,6 +42,7 @@ You can interrupt the command and run it again. Nothing is restored twice.`,
 	f := c.Flags()
 	f.StringVar(&r.Address, "account", "", "the account; same as ADDRESS")
 	f.StringVar(&r.Folder, "folder", "", "only this folder and its subfolders")
+	f.StringVar(&r.Only, "only", "", `only "mail", "calendars" or "contacts"`)
 	f.String("since", "", "only items deleted at or after this time: "+deletionTimes)
 	f.String("until", "", "only items deleted before this time; a date includes the whole day")
 	f.StringVar(&r.MessageID, "message-id", "", "only the message with this Message-ID")
@@ -53,7 +57,7 @@ You can interrupt the command and run it again. Nothing is restored twice.`,
 // completeUndelete adds to a request what no flag fills in by itself.
 func completeUndelete(cmd *cobra.Command, args []string, r *admin.UndeleteRequest) (err error) {
 	// An empty variable in a script must not widen a purge to everything.
-	for _, flag := range []string{"account", "folder", "message-id", "as"} {
+	for _, flag := range []string{"account", "folder", "message-id", "as", "only"} {
 		if text := givenText(cmd, flag); text != nil && *text == "" {
 			return usageError{fmt.Errorf("--%s is empty", flag)}
 		}
@@ -109,9 +113,9 @@ func listKept(cmd *cobra.Command) error {
 		if a.Removed {
 			state = "removed"
 		}
-		rows = append(rows, []string{a.Address, fmt.Sprint(a.ID), state, fmt.Sprint(a.Messages), humanSize(a.Bytes), a.Last.Local().Format(time.DateTime)})
+		rows = append(rows, []string{a.Address, fmt.Sprint(a.ID), state, fmt.Sprint(a.Messages), humanSize(a.Bytes), a.Last.Local().Format(time.DateTime), strconv.Itoa(a.Items)})
 	}
-	return show(cmd, kept, "ACCOUNT ID STATE MESSAGES SIZE LAST-DELETED", rows)
+	return show(cmd, kept, "ACCOUNT ID STATE MESSAGES SIZE LAST-DELETED EVENTS-AND-CONTACTS", rows)
 }
 
 func runUndelete(cmd *cobra.Command, r admin.UndeleteRequest) error {
@@ -137,7 +141,7 @@ func runUndelete(cmd *cobra.Command, r admin.UndeleteRequest) error {
 		if err := confirm(cmd, does+" "+undeleteSum(p)); err != nil {
 			return err
 		}
-		r.ID, r.UpTo = p.ID, p.UpTo
+		r.ID, r.UpTo, r.ItemsUpTo = p.ID, p.UpTo, p.ItemsUpTo
 		if p, err = call[admin.UndeletePlan](cmd, method, r); err != nil {
 			return err
 		}
@@ -146,7 +150,7 @@ func runUndelete(cmd *cobra.Command, r admin.UndeleteRequest) error {
 			say(cmd, "The nodes free the disk space within a minute, unless a backup is running. To check, run: quorumail space")
 		}
 	}
-	return showFields(cmd, p, nil)
+	return errors.Join(showFields(cmd, p, nil), sayRefused(cmd, p.Refused))
 }
 
 // printDeletions shows a plan to people.
@@ -164,6 +168,14 @@ func printDeletions(cmd *cobra.Command, p admin.UndeletePlan) error {
 			return err
 		}
 	}
+	if len(p.Items) > 0 && !wantsJSON(cmd) {
+		rows := rowsOf(p.Items, func(d admin.DeletedItems) []string {
+			return []string{d.First.Local().Format(time.DateTime), strconv.Itoa(d.Count), d.Kind, plain(d.Collection)}
+		})
+		if err := show(cmd, nil, "DELETED ITEMS KIND FROM", append(rows, nil)); err != nil {
+			return err
+		}
+	}
 	note := func(applies bool, format string, args ...any) {
 		if applies {
 			say(cmd, format, args...)
@@ -171,6 +183,7 @@ func printDeletions(cmd *cobra.Command, p admin.UndeletePlan) error {
 	}
 	note(p.Unlisted > 0, "Older rows that are included but not shown: %d.", p.Unlisted)
 	note(p.Skipped > 0, "Skipped because they were moved, replaced or already restored: %s (see --moved).", plural(p.Skipped, "message", "messages"))
+	note(p.SkippedItems > 0, "Events and contacts that are skipped because the account has them again: %d.", p.SkippedItems)
 	note(p.Namesake != 0, "A removed account previously had this address. To restore it, select it with --id %d and give it another address with --as.", p.Namesake)
 	note(p.Taken, "The address %s is now in use by another account or alias.", p.Address)
 	note(p.Suspended, "The account is restored as suspended. To activate it, run: quorumail account set %s --suspended=false", p.Address)
@@ -185,6 +198,12 @@ func undeleteSum(p admin.UndeletePlan) string {
 	}
 	if p.Folders > 0 {
 		parts = append(parts, plural(p.Folders, "folder", "folders"))
+	}
+	if p.Events > 0 {
+		parts = append(parts, plural(p.Events, "event or task", "events and tasks"))
+	}
+	if p.Contacts > 0 {
+		parts = append(parts, plural(p.Contacts, "contact", "contacts"))
 	}
 	return strings.Join(append(parts, plural(p.Messages, "message", "messages")), ", ") + " (" + humanSize(p.Bytes) + ")"
 }

@@ -95,6 +95,16 @@ type Restored struct {
 	Present  int `json:"present"` // the account still has them
 	Missing  int `json:"missing"`
 	Restored int `json:"restored"` // of the missing ones
+
+	Events   RestoredItems `json:"events,omitzero"` // and tasks
+	Contacts RestoredItems `json:"contacts,omitzero"`
+}
+
+// RestoredItems counts the events or contacts of a backup, as Restored counts its messages.
+type RestoredItems struct {
+	Present  int `json:"present"`
+	Missing  int `json:"missing"`
+	Restored int `json:"restored"`
 }
 
 // The kinds of BackupJob.

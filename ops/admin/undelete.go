@@ -16,6 +16,7 @@ type KeptAccount struct {
 	Messages int64     `json:"messages"`
 	Bytes    int64     `json:"bytes"`
 	Last     time.Time `json:"last"`
+	Items    int       `json:"items,omitempty"` // events, tasks and contacts
 }
 
 // UndeleteRequest chooses from what is kept of one account, for "undelete.restore", "undelete.purge" and their previews.
@@ -29,7 +30,17 @@ type UndeleteRequest struct {
 	MessageID string    `json:"message_id,omitempty"`
 	Moved     bool      `json:"moved,omitempty"` // also what seems to have been moved or replaced
 	UpTo      uint64    `json:"up_to,omitempty"` // from a preview: leaves out what was deleted after it
+	// Only is OnlyMail, OnlyCalendars or OnlyContacts; "": everything. Folder and MessageID imply OnlyMail.
+	Only      string `json:"only,omitempty"`
+	ItemsUpTo uint64 `json:"items_up_to,omitempty"` // as UpTo, for events, tasks and contacts
 }
+
+// The values of UndeleteRequest.Only.
+const (
+	OnlyMail      = "mail"
+	OnlyCalendars = "calendars"
+	OnlyContacts  = "contacts"
+)
 
 // UndeletePlan is what a request would do, or has done.
 type UndeletePlan struct {
@@ -48,10 +59,28 @@ type UndeletePlan struct {
 	Skipped   int        `json:"skipped"`   // messages that were moved or replaced, or are there again
 	Deletions []Deletion `json:"deletions"` // the newest first
 	Unlisted  int        `json:"unlisted"`  // older ones, which the sums include
+
+	Events       int            `json:"events,omitempty"` // and tasks
+	Contacts     int            `json:"contacts,omitempty"`
+	SkippedItems int            `json:"skipped_items,omitempty"` // events and contacts that the account has again, and their older versions
+	ItemsUpTo    uint64         `json:"items_up_to,omitempty"`
+	Items        []DeletedItems `json:"items,omitempty"`   // the newest first
+	Refused      []RefusedItem  `json:"refused,omitempty"` // they can still be restored later
+}
+
+// DeletedItems is what was deleted of one calendar or address book without a pause.
+type DeletedItems struct {
+	Kind       string    `json:"kind"`       // OnlyCalendars or OnlyContacts
+	Collection string    `json:"collection"` // its name
+	First      time.Time `json:"first"`
+	Last       time.Time `json:"last"`
+	Count      int       `json:"count"`
 }
 
 // Empty tells whether there is nothing to do.
-func (p UndeletePlan) Empty() bool { return !p.Account && p.Folders+p.Messages == 0 }
+func (p UndeletePlan) Empty() bool {
+	return !p.Account && p.Folders+p.Messages+p.Events+p.Contacts == 0
+}
 
 // Deletion is what was deleted of one folder without a pause.
 type Deletion struct {

@@ -43,6 +43,7 @@ var gains = map[string]gain{
 	"account.session.end":         gainsNothing,
 	"account.set":                 gainsNothing,
 	"account.unlock":              gainsNothing,
+	"calendar.unshare":            gainsNothing,
 	"share.remove":                gainsNothing,
 	"sieve.get":                   gainsNothing,
 	"sieve.remove":                gainsNothing,

@@ -108,6 +108,9 @@ func (a *Authority) revokeOutsideShares(ctx context.Context, address string) ([]
 	if err != nil {
 		return nil, err
 	}
+	if err := a.revokeOutsideCalendars(ctx, address); err != nil {
+		return nil, err
+	}
 	return a.revoke(ctx, r.shares)
 }
 

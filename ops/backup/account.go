@@ -24,6 +24,12 @@ type Intake interface {
 	Message(context.Context, admin.MovedMessage, io.Reader) (admin.ImportedMessage, error)
 }
 
+// Collections restores the calendars and contacts that an account has in the state of a backup, and
+// lacks in the running cluster. It counts what it has done even if it fails.
+type Collections interface {
+	Restore(ctx context.Context, backup *state.View, address string, dryRun bool) (events, contacts admin.RestoredItems, err error)
+}
+
 // AccountRestore brings back the messages that an account had in a backup and has no longer. It goes by their digests and remembers nothing, so
 // it can be run again after any failure. Two must not run at once.
 type AccountRestore struct {
@@ -33,6 +39,8 @@ type AccountRestore struct {
 	Intake  Intake
 	Scratch string
 	Pacer   *Pacer
+	// Collections may be nil. It is not used if the request names a folder.
+	Collections Collections
 }
 
 // messagePace is what a restored message counts as for the Pacer: it is a command in the log, like a client's.
@@ -45,10 +53,26 @@ func (a AccountRestore) Run(ctx context.Context) (out admin.Restored, err error)
 		return out, i18n.Errorf(store.ErrInvalid, "directory.invalid-address", "cannot use %q: %w", a.Address, err)
 	}
 	a.Address = address.Canonical()
-	then, now, err := a.read(ctx)
+	var then, now holdings
+	var events, contacts admin.RestoredItems
+	var collectionsErr error // it must not keep the mail from being restored
+	err = WithState(ctx, a.From, a.Scratch, func(m *state.Machine) (err error) {
+		v := m.View()
+		defer v.Close()
+		if then, now, err = a.read(ctx, v); err == nil && a.Collections != nil && a.Folder == "" && a.Into == "" {
+			events, contacts, collectionsErr = a.Collections.Restore(ctx, v, a.Address, a.DryRun)
+		}
+		return err
+	})
 	if err != nil {
 		return out, err
 	}
+	out, err = a.restoreMail(ctx, then, now)
+	out.Events, out.Contacts = events, contacts
+	return out, errors.Join(err, collectionsErr)
+}
+
+func (a AccountRestore) restoreMail(ctx context.Context, then, now holdings) (out admin.Restored, err error) {
 	folders := then.within(a.Folder)
 	if len(folders) == 0 {
 		return out, i18n.Errorf(store.ErrNotFound, "backup.no-folder", "in that backup, %s has no folder %q", a.Address, a.Folder)
@@ -69,15 +93,10 @@ func (a AccountRestore) Run(ctx context.Context) (out admin.Restored, err error)
 	return out, err
 }
 
-func (a AccountRestore) read(ctx context.Context) (then, now holdings, err error) {
-	err = WithState(ctx, a.From, a.Scratch, func(m *state.Machine) (err error) {
-		v := m.View()
-		defer v.Close()
-		if then, err = readHoldings(v, a.Address); errors.Is(err, store.ErrNotFound) {
-			return i18n.Errorf(store.ErrNotFound, "backup.no-account", "that backup does not contain account %s", a.Address)
-		}
-		return err
-	})
+func (a AccountRestore) read(ctx context.Context, backup *state.View) (then, now holdings, err error) {
+	if then, err = readHoldings(backup, a.Address); errors.Is(err, store.ErrNotFound) {
+		err = i18n.Errorf(store.ErrNotFound, "backup.no-account", "that backup does not contain account %s", a.Address)
+	}
 	if err != nil {
 		return then, now, err
 	}

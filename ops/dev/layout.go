@@ -70,6 +70,8 @@ type layout struct {
 	Formed   bool      `json:"formed"`   // the cluster is whole; from now on nodes only start
 	Greeted  bool      `json:"greeted"`  // the first messages are delivered
 	PagePort int       `json:"page_port"`
+
+	HasCalendars bool `json:"has_calendars"` // the sample rooms and events exist
 }
 
 // placed is a node's fixed ports.

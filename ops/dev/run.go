@@ -89,6 +89,9 @@ func (l *layout) run(ctx context.Context, o Options) error {
 	if err := l.deliverFirstMail(ctx); err != nil {
 		return err
 	}
+	if err := l.addSampleCalendars(ctx); err != nil {
+		return err
+	}
 	d, err := l.describe(ctx, o.Bin)
 	if err != nil {
 		return err

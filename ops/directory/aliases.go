@@ -8,6 +8,7 @@ import (
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/calstore"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -37,6 +38,9 @@ func (d *Directory) CreateAlias(ctx context.Context, address string, spec AliasS
 		return err
 	}
 	if err := d.free(ctx, a.Canonical()); err != nil {
+		return err
+	}
+	if err := calstore.RevokeAll(ctx, d.cfg.Store, calstore.Grantee{Group: a.Canonical()}); err != nil {
 		return err
 	}
 	return d.putAlias(ctx, &storepb.Alias{Address: a.Canonical(), Group: spec.Group}, spec, true)

@@ -10,6 +10,7 @@ import (
 	"github.com/quorumail/quorumail/ops/directory/brand"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/calstore"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -65,6 +66,9 @@ func (d *Directory) putDomain(ctx context.Context, name string, c DomainChange, 
 		record = old
 		return nil
 	})
+	if err == nil && create {
+		err = calstore.RevokeAll(ctx, d.cfg.Store, calstore.Grantee{Domain: name})
+	}
 	if err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package directory
 
 import (
 	"context"
+	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
@@ -109,10 +110,10 @@ func (d *Directory) changeGrants(ctx context.Context, plan func(*state.View) ([]
 
 func (d *Directory) registerMembers(s *admin.Server) {
 	admin.Handle(s, "share.create", func(ctx context.Context, r admin.ShareRequest) (admin.Empty, error) {
-		if r.Name == "" {
+		if strings.TrimSpace(r.Name) == "" {
 			return admin.Empty{}, i18n.Errorf(store.ErrInvalid, "directory.shared-name", "a shared mailbox needs a name")
 		}
-		return done(d.createShared(ctx, r.Mailbox, r.Name))
+		return done(d.CreateShared(ctx, r.Mailbox, AccountChange{Shared: &r.Name}))
 	})
 	admin.Handle(s, "share.member", func(ctx context.Context, r admin.ShareMemberRequest) (admin.Empty, error) {
 		return done(d.setMember(ctx, r))

@@ -130,11 +130,12 @@ func (d *Directory) NameShared(ctx context.Context, address, name string) error 
 	if !errors.Is(err, store.ErrNotFound) || name == "" {
 		return err
 	}
-	return d.createShared(ctx, address, name)
+	return d.CreateShared(ctx, address, AccountChange{Shared: &name})
 }
 
-// createShared creates a shared mailbox under an address that is not in use.
-func (d *Directory) createShared(ctx context.Context, address, name string) error {
+// CreateShared creates an account without a password, under an address that is not in use. c.Shared
+// must be set.
+func (d *Directory) CreateShared(ctx context.Context, address string, c AccountChange) error {
 	a, err := d.accountAddress(address)
 	if err != nil {
 		return err
@@ -142,7 +143,10 @@ func (d *Directory) createShared(ctx context.Context, address, name string) erro
 	if err := d.free(ctx, a.Canonical()); err != nil {
 		return err
 	}
-	record := &storepb.Account{Address: a.Canonical(), Shared: name, CreatedUnixMs: d.cfg.Now().UnixMilli()}
+	record := &storepb.Account{Address: a.Canonical(), CreatedUnixMs: d.cfg.Now().UnixMilli()}
+	if err := c.apply(record); err != nil {
+		return err
+	}
 	_, err = d.propose(ctx, "create account "+a.Canonical(), func(cmd *storepb.Command) {
 		cmd.Op = &storepb.Command_PutAccount{PutAccount: &storepb.PutAccount{Account: record, Create: true}}
 	})
@@ -203,7 +207,9 @@ func sharesOf(v *state.View, a *storepb.Account) (list []admin.Share, err error)
 				Denied: e.Denied.String(), SiteWide: e.SiteWide, Send: string(modes[[2]string{mb.GetName(), e.Who}])})
 		}
 	}
-	if len(list) == 0 && a.GetShared() != "" { // nobody sees it yet, and somebody should
+	// Nobody sees it yet, and somebody should, unless it is a room or a group calendar. Those have their
+	// address as their name.
+	if len(list) == 0 && a.GetShared() != "" && a.GetShared() != a.GetAddress() {
 		list = []admin.Share{{Mailbox: a.GetAddress(), SharedName: a.GetShared()}}
 	}
 	return list, nil

@@ -26,7 +26,7 @@ func (n *node) openDirectory() (err error) {
 	}
 	n.accessPaths = &accesspath.List{} // filled in below
 	n.directory, err = directory.New(directory.Config{Node: n.cfg.Name, Store: n.replica, Administrators: authority.Administrators,
-		EndAccess: n.accessPaths.OnAccountChange, Sources: n.sources, SaltKey: n.keys.SaltKey, Seal: n.keys.Sealer.Seal,
+		EndAccess: n.onAccountChange, Sources: n.sources, SaltKey: n.keys.SaltKey, Seal: n.keys.Sealer.Seal,
 		RefusedElsewhere: n.roster.RefusedLogins, Metrics: n.meters.Directory, Logger: n.log,
 		Elsewhere: func(ctx context.Context, a smtp.Address) error { return n.mailflow.CheckRoute(ctx, a) },
 		Try:       func(ctx context.Context, name, value string) error { return n.mailflow.TrySetting(ctx, name, value) }})

@@ -310,6 +310,7 @@ func (n *node) startJobs(ctx context.Context, parts *serving.Group) {
 	parts.Start(ctx, "resolver", n.office.Run)
 	parts.Start(ctx, "zones", n.zones.Run)
 	parts.Start(ctx, "migrations", n.runMigrations)
+	parts.Start(ctx, "calendar cleanup", n.runCalendarCleanUp)
 	parts.Start(ctx, "drills", n.runDrills)
 	parts.Start(ctx, "weekly report", n.weekly.Run)
 	parts.Start(ctx, "statistics", n.runStatistics)

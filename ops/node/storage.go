@@ -114,6 +114,7 @@ func (n *node) openBackups() (err error) {
 	n.backupSource = jobs.NodeSource{Self: store.ServerID(n.id.ID), Machine: n.machine, Replica: n.replica, Members: n.roster.StoreNodes, Pacer: pacer}
 	n.backups = jobs.New(jobs.Config{ID: string(n.id.ID), Name: n.cfg.Name, DataDir: n.cfg.DataDir, BodyDir: identity.BodyDir(n.cfg.DataDir), Store: jobStore, Offsite: offsite, Source: n.backupSource,
 		Directories: n.cfg.Limits.BackupDirectories(),
+		Collections: n.calendarAdmin(),
 		Intake:      intake.New(n.replica), Sealer: &n.keys.Sealer, Pacer: pacer, Lookup: n.directory.Lookup, Ready: n.ready.Check, Now: n.roster.Now, Logger: n.log,
 		Verified: func(ctx context.Context, location string, b admin.Backup) error {
 			return n.surveyor.RecordVerifiedBackup(ctx, location, b)

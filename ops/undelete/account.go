@@ -21,10 +21,13 @@ func (s *Service) list(ctx context.Context, _ admin.Empty) (admin.KeptAccounts, 
 	out := admin.KeptAccounts{Accounts: []admin.KeptAccount{}}
 	err := s.read(ctx, func(v *state.View) (failed error) {
 		add := func(a *storepb.Account, removed bool) bool {
+			if !admin.CallerOf(ctx).Manages(a.Address) {
+				return true
+			}
 			k, err := v.Kept(store.AccountID(a.Id))
-			if failed = cmp.Or(failed, err); k.Weight > 0 && admin.CallerOf(ctx).Manages(a.Address) {
-				out.Accounts = append(out.Accounts, admin.KeptAccount{ID: a.Id, Address: a.Address, Removed: removed, Messages: k.Messages, Bytes: k.Bytes,
-					Last: time.UnixMilli(k.LastUnixMs)})
+			line := admin.KeptAccount{ID: a.Id, Address: a.Address, Removed: removed, Messages: k.GetMessages(), Bytes: k.GetBytes(), Last: time.UnixMilli(k.GetLastUnixMs())}
+			if failed = cmp.Or(failed, err, countItems(v, &line)); k.GetWeight() > 0 || line.Items > 0 {
+				out.Accounts = append(out.Accounts, line)
 			}
 			return failed == nil
 		}
@@ -71,6 +74,9 @@ func normalize(r *admin.UndeleteRequest, do action) (err error) {
 		if r.MessageID = bareID(r.MessageID); r.MessageID == "" {
 			return store.Errorf(store.ErrInvalid, "the Message-ID is empty")
 		}
+	}
+	if !slices.Contains([]string{"", admin.OnlyMail, admin.OnlyCalendars, admin.OnlyContacts}, r.Only) {
+		return store.Errorf(store.ErrInvalid, `cannot select %.40q: use "mail", "calendars" or "contacts"`, r.Only)
 	}
 	if !r.Until.IsZero() && !r.Since.Before(r.Until) {
 		return i18n.Errorf(store.ErrInvalid, "undelete.time-range", "the end of the time range must be after its start")

@@ -5,5 +5,8 @@
 // Otherwise the plan is proposed in steps (execute.go): the account, each folder, its messages. Each step is durable by itself and takes what it brings
 // back out of what is kept, so the same request goes on after any interruption, at any node.
 //
+// Deleted events, tasks and contacts are in calstore.Trash. They follow the mail (items.go), and go
+// through the services that clients use, so a meeting that is not over is sent again (events.go).
+//
 // There are no goroutines. A plan has all deletions of its account in memory; a node makes one at a time.
 package undelete

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/calstore"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -27,6 +28,11 @@ func (s *Service) execute(ctx context.Context, p *plan) error {
 			return fmt.Errorf("restore account %s: %w", p.Address, err)
 		}
 	}
+	if !p.purge {
+		if err := calstore.RevokeUnlisted(ctx, s.store, store.AccountID(p.ID)); err != nil {
+			return fmt.Errorf("revoke the outdated calendar shares of %s: %w", p.Address, err)
+		}
+	}
 	planned := p.Messages
 	p.Messages = 0
 	for _, f := range p.folders.chosen() {
@@ -34,8 +40,13 @@ func (s *Service) execute(ctx context.Context, p *plan) error {
 			return fmt.Errorf("stopped at folder %q after %d of %d messages; repeat the request to continue: %w", f.name, p.Messages, planned, err)
 		}
 	}
-	p.Done = true
-	return nil
+	finish := s.restoreItems
+	if p.purge {
+		finish = s.purgeItems
+	}
+	err := finish(ctx, p)
+	p.Done = err == nil
+	return err
 }
 
 func (s *Service) executeFolder(ctx context.Context, p *plan, f *folder) error {

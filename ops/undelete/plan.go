@@ -24,6 +24,9 @@ type plan struct {
 	request admin.UndeleteRequest
 	purge   bool
 
+	withItems bool
+	items     []item
+
 	kept     *storepb.Kept
 	folders  folders
 	messages *messages
@@ -61,6 +64,11 @@ func (p *plan) make(v *state.View) error {
 	if err := p.choose(deletions); err != nil {
 		return err
 	}
+	if p.withItems {
+		if err := p.chooseItems(v, a, removed); err != nil {
+			return err
+		}
+	}
 	if p.purge {
 		p.Account = removed && p.whole == len(deletions)
 		return nil
@@ -77,7 +85,7 @@ func (p *plan) choose(deletions []*storepb.Deletion) error {
 	p.Deletions, p.lastLine = []admin.Deletion{}, map[*folder]int{}
 	for _, d := range deletions {
 		switch f := p.folders.byID[d.Mailbox]; {
-		case !asked[f] || !p.inTime(d):
+		case !asked[f] || !p.inTime(d) || p.request.Only != "" && p.request.Only != admin.OnlyMail:
 		case d.End != nil:
 			p.addEnd(f, d)
 		default:

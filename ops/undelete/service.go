@@ -5,6 +5,8 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/protocol/calendar/calservice"
+	"github.com/quorumail/quorumail/protocol/jmap/contacts"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
 	"github.com/quorumail/quorumail/store/state"
@@ -19,6 +21,9 @@ type Store interface {
 type Service struct {
 	store    Store
 	planning chan struct{} // holds a token while a plan is made
+
+	calendars *calservice.Service // nil: only mail is handled
+	books     *contacts.Books
 }
 
 // New makes the service.
@@ -37,15 +42,15 @@ func (s *Service) Register(server *admin.Server) {
 		action
 	}{
 		{"undelete.restore.preview", "Preview what undelete.restore would restore", admin.Reads, action{preview: true}},
-		{"undelete.restore", "Restore deleted messages, folders or an account", admin.Changes, action{}},
+		{"undelete.restore", "Restore deleted mail, events, contacts or an account", admin.Changes, action{}},
 		{"undelete.purge.preview", "Preview what undelete.purge would delete permanently", admin.Reads, action{purge: true, preview: true}},
-		{"undelete.purge", "Permanently delete recoverable messages, folders or an account", admin.Changes, action{purge: true}},
+		{"undelete.purge", "Permanently delete recoverable mail, events, contacts or an account", admin.Changes, action{purge: true}},
 	} {
 		admin.HandleLong(server, m.name, func(ctx context.Context, r admin.UndeleteRequest) (admin.UndeletePlan, error) {
 			return s.run(ctx, m.action, r)
 		})
 		server.Describe(admin.Method{Name: m.name, Summary: m.summary, Effect: m.effect, Who: admin.DomainAdmins, Subject: "address",
-			Logged: "id as folder since until message_id moved"})
+			Logged: "id as folder since until message_id moved only"})
 	}
 }
 
@@ -75,7 +80,7 @@ func (s *Service) makePlan(ctx context.Context, do action, r admin.UndeleteReque
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	p := &plan{request: r, purge: do.purge}
+	p := &plan{request: r, purge: do.purge, withItems: s.calendars != nil}
 	return p, s.read(ctx, p.make)
 }
 

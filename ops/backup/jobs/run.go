@@ -238,7 +238,7 @@ func (x *run) restoreFromFolder(ctx context.Context) error {
 
 func (x *run) restore(ctx context.Context, from backup.Reader) error {
 	mail, err := backup.AccountRestore{RestoreRequest: x.job.Request, From: from, Live: x.latestView, Intake: fencedIntake{x.cfg.Intake, x.fence},
-		Scratch: x.scratch(), Pacer: x.cfg.Pacer}.Run(ctx)
+		Scratch: x.scratch(), Pacer: x.cfg.Pacer, Collections: x.cfg.Collections}.Run(ctx)
 	x.job.Mail = &mail
 	return err
 }

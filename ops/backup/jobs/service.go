@@ -53,6 +53,8 @@ type Config struct {
 	Offsite bool
 	// Directories are those within which a remote administrator may choose a target. It may be empty.
 	Directories []string
+	// Collections restores calendars and contacts. It may be nil.
+	Collections backup.Collections
 }
 
 // Service is one node's part in the jobs.

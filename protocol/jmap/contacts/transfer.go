@@ -9,6 +9,7 @@ import (
 	"io"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -79,7 +80,7 @@ func (b *Books) transfer(ctx context.Context, a store.AccountID, n int, f func(c
 }
 
 // Import stores the cards of a vCard or CSV file in a book. A card replaces the one that has its UID,
-// so importing a file twice adds nothing.
+// unless that is newer, so importing a file twice adds nothing.
 func (b *Books) Import(ctx context.Context, a store.AccountID, book string, file []byte) (Outcome, error) {
 	cards, err := vcard.Split(file)
 	if problem, ok := errors.AsType[*vcard.Problem](err); ok && problem.Code == "tooLarge" {
@@ -87,6 +88,11 @@ func (b *Books) Import(ctx context.Context, a store.AccountID, book string, file
 	} else if err != nil {
 		return Outcome{}, i18n.Errorf(store.ErrInvalid, "contacts.invalid-file", "the file is neither a vCard file nor a CSV file of contacts")
 	}
+	return b.ImportCards(ctx, a, book, cards)
+}
+
+// ImportCards is Import for vCards that are already split.
+func (b *Books) ImportCards(ctx context.Context, a store.AccountID, book string, cards [][]byte) (Outcome, error) {
 	var last *change
 	var target jmap.Object
 	return b.transfer(ctx, a, len(cards), func(c *change, i int) (s step, err error) {
@@ -112,11 +118,18 @@ func (c *change) importCard(book string, data []byte) (s step, err error) {
 	}
 	if booksOf(old)[book] != nil {
 		stored, _, err := c.vCard(old, "")
-		if s.effect = updated; err != nil || bytes.Equal(bytes.TrimSpace(stored), bytes.TrimSpace(u.vCard)) {
+		if s.effect = updated; err != nil || isOlder(u.card, old) || bytes.Equal(bytes.TrimSpace(stored), bytes.TrimSpace(u.vCard)) {
 			return step{effect: unchanged}, err
 		}
 	}
 	return s, c.store(u, old, book, "")
+}
+
+// isOlder reports whether a card has a REV that lies before the last change of another.
+func isOlder(card, other jmap.Object) bool {
+	revised, err := time.Parse(time.RFC3339, text(card["updated"]))
+	changed, otherErr := time.Parse(time.RFC3339, text(other["updated"]))
+	return err == nil && otherErr == nil && revised.Before(changed)
 }
 
 // Export writes all cards of a book as one vCard file. The version is as for Card.

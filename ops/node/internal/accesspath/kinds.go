@@ -8,6 +8,7 @@ import (
 	"github.com/quorumail/quorumail/ops/node/internal/urlkeys"
 	"github.com/quorumail/quorumail/protocol/jmap/push"
 	"github.com/quorumail/quorumail/protocol/web/access"
+	"github.com/quorumail/quorumail/store/calstore"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -59,6 +60,8 @@ func kinds() []kind {
 		{name: "script", find: findScripts, end: (*List).disableScript, endedBy: ownerRequest},
 		{name: "scheduled_mail", find: findScheduledMail, end: (*List).cancelScheduledMail, endedBy: ownerRequest},
 		{name: "share", find: findShares, end: (*List).endShare, parallel: true, endedBy: ownerRequest},
+		{name: "calendar_share", find: findCalendarShares, end: (*List).endCalendarShare, endedBy: ownerRequest},
+		{name: "calendar_link", find: findCalendarLinks, end: (*List).endCalendarLink, parallel: true, endedBy: Suspension | Removal | ownerRequest, droppedMemos: calstore.Links.Kind},
 		{name: "identity", find: findIdentities, end: (*List).clearIdentity, endedBy: ownerRequest},
 		{name: "push_subscription", find: findPushSubscriptions, end: (*List).unsubscribe, endedBy: Suspension | Removal | ownerRequest, droppedMemos: push.MemoKind},
 		{name: "imap_urls", find: findIMAPURLs, end: (*List).revokeIMAPURLs, endedBy: Suspension | Removal | ownerRequest, droppedMemos: urlkeys.MemoKind},

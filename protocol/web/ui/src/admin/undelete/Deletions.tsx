@@ -39,7 +39,7 @@ export function Deletions({ id }: { id: string }) {
       <Checkbox label={t.moved} {...field('moved')} />
       <Show of={preview}>{plan => (
         <>
-          <Table rows={plan.deletions} empty={t.nothingChosen} columns={[
+          <Table rows={plan.deletions} empty={sum(plan) || t.nothingChosen} columns={[
             [t.folder, d => <>{folderName(d.folder)} {d.whole && !plan.account && <Badge tone="warning">{t.folderDeleted}</Badge>}</>],
             [t.deleted, d => when(d.first)],
             [t.messages, d => number(d.messages)],

@@ -5,7 +5,10 @@ import { t } from './words';
 
 /** What a plan is about, in words; "" for nothing. */
 export const sum = (plan: UndeletePlan) =>
-  [plan.account && t.theAccount, plan.folders && t.someFolders(plan.folders), plan.messages && t.someMessages(plan.messages)].filter(Boolean).join(', ');
+  [
+    plan.account && t.theAccount, plan.folders && t.someFolders(plan.folders), plan.messages && t.someMessages(plan.messages),
+    plan.events && t.someEvents(plan.events), plan.contacts && t.someContacts(plan.contacts),
+  ].filter(Boolean).join(', ');
 
 export async function restore(choice: UndeleteRequest): Promise<UndeletePlan | undefined> {
   const plan = await read('undelete.restore.preview', choice);
@@ -18,13 +21,15 @@ export async function restore(choice: UndeleteRequest): Promise<UndeletePlan | u
       <>
         <p>{plan.account ? t.accountHint : t.restoreHint}</p>
         {plan.account && <TextField label={terms.address} hint={plan.taken ? t.taken : undefined} required inputMode="email" {...verbatim} {...field('as')} />}
+        {!!plan.events && <p>{t.meetingsHint}</p>}
         {plan.suspended && <p class="notice">{t.suspended}</p>}
         {plan.over_quota && <p class="notice">{t.overQuota}</p>}
       </>
     ),
-    submit: ({ as }) => change('undelete.restore', { ...choice, as, id: plan.id, up_to: plan.up_to }),
+    submit: ({ as }) => change('undelete.restore', { ...choice, as, id: plan.id, up_to: plan.up_to, items_up_to: plan.items_up_to }),
   });
-  if (done) toast(sum(done) ? t.restored(sum(done)) : terms.done);
+  if (done?.refused?.length) toast(`${done.refused[0].title}: ${done.refused[0].reason}`);
+  else if (done) toast(sum(done) ? t.restored(sum(done)) : terms.done);
   return done;
 }
 
@@ -32,7 +37,7 @@ export async function purge(choice: UndeleteRequest): Promise<UndeletePlan | und
   const plan = await read('undelete.purge.preview', choice);
   if (!sum(plan)) return void toast(t.nothingToPurge);
   if (!(await confirm({ title: plan.address, text: t.purgeHint(sum(plan)), action: t.purge, danger: true }))) return;
-  const done = await change('undelete.purge', { ...choice, id: plan.id, up_to: plan.up_to });
+  const done = await change('undelete.purge', { ...choice, id: plan.id, up_to: plan.up_to, items_up_to: plan.items_up_to });
   toast(t.purged(sum(plan)));
   return done;
 }

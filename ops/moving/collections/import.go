@@ -1,0 +1,109 @@
+package collections
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/protocol/calendar/calservice"
+	"github.com/quorumail/quorumail/protocol/vcard"
+)
+
+// MaxFileBytes bounds a file, which is parsed in memory.
+const MaxFileBytes = 256 << 20
+
+// maxPartObjects bounds the objects of one request, so that each one takes only seconds.
+const maxPartObjects = 500
+
+// Node is the admin API of a running node. *admin.Client implements it.
+type Node interface {
+	Call(ctx context.Context, method string, req, res any) error
+}
+
+// ImportCalendarFile imports an .ics file in any common encoding. r names the calendar. After an
+// error, the result counts the parts that were imported before.
+func ImportCalendarFile(ctx context.Context, node Node, r admin.CalendarImportRequest, file []byte) (admin.ImportedItems, error) {
+	items, err := calservice.ReadFile(file)
+	if err != nil {
+		return admin.ImportedItems{}, err
+	}
+	objects := make([]admin.CalendarObject, len(items))
+	for i, item := range items {
+		objects[i] = admin.CalendarObject(item)
+	}
+	return importObjects(ctx, node, r, objects)
+}
+
+// ImportContactFile is ImportCalendarFile for a file of vCards, or a CSV file of contacts.
+func ImportContactFile(ctx context.Context, node Node, r admin.ContactImportRequest, file []byte) (admin.ImportedItems, error) {
+	cards, err := vcard.Split(file)
+	if problem, ok := errors.AsType[*vcard.Problem](err); ok && problem.Code == "tooLarge" {
+		return admin.ImportedItems{}, fmt.Errorf("the file is too large: split it into files of at most %d contacts", vcard.MaxCards)
+	} else if err != nil {
+		return admin.ImportedItems{}, fmt.Errorf("the file is neither a vCard file nor a CSV file of contacts: %w", err)
+	}
+	objects := make([]admin.CalendarObject, len(cards))
+	for i, card := range cards {
+		objects[i].Data = card
+	}
+	return importCards(ctx, node, r, objects)
+}
+
+func importObjects(ctx context.Context, node Node, r admin.CalendarImportRequest, objects []admin.CalendarObject) (admin.ImportedItems, error) {
+	return inParts(objects, func(part []admin.CalendarObject) (res admin.ImportedItems, err error) {
+		r.Objects = part
+		err = node.Call(ctx, "calendar.import", r, &res)
+		return res, err
+	})
+}
+
+func importCards(ctx context.Context, node Node, r admin.ContactImportRequest, cards []admin.CalendarObject) (admin.ImportedItems, error) {
+	return inParts(cards, func(part []admin.CalendarObject) (res admin.ImportedItems, err error) {
+		r.Cards = nil
+		for _, card := range part {
+			r.Cards = append(r.Cards, card.Data)
+		}
+		err = node.Call(ctx, "contact.import", r, &res)
+		return res, err
+	})
+}
+
+// inParts calls send with parts that fit into a request. It does so at least once, so that an empty
+// collection is created too.
+func inParts(objects []admin.CalendarObject, send func([]admin.CalendarObject) (admin.ImportedItems, error)) (total admin.ImportedItems, err error) {
+	var part []admin.CalendarObject
+	size := 0
+	flush := func() error {
+		res, err := send(part)
+		total.Add(res)
+		part, size = nil, 0
+		return err
+	}
+	for _, o := range objects {
+		if len(o.Data) > admin.MaxImportBytes {
+			total.Refused = append(total.Refused, admin.RefusedItem{Title: titleOf(o), Reason: "it is larger than 1 MiB"})
+			continue
+		}
+		if size+len(o.Data) > admin.MaxImportBytes || len(part) == maxPartObjects {
+			if err := flush(); err != nil {
+				return total, err
+			}
+		}
+		part, size = append(part, o), size+len(o.Data)
+	}
+	err = flush()
+	return total, err
+}
+
+// titleOf returns the summary or name in an object that is too large to be sent.
+func titleOf(o admin.CalendarObject) string {
+	for line := range strings.Lines(string(o.Data)) {
+		name, value, _ := strings.Cut(line, ":")
+		if name, _, _ = strings.Cut(strings.ToUpper(name), ";"); name == "SUMMARY" || name == "FN" {
+			return strings.TrimSpace(value)
+		}
+	}
+	return o.Name
+}

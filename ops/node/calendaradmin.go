@@ -1,0 +1,30 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"github.com/quorumail/quorumail/internal/task"
+	"github.com/quorumail/quorumail/ops/internal/calendaradmin"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// calendarAdmin returns the service behind the admin methods for rooms, calendars and contacts.
+func (n *node) calendarAdmin() *calendaradmin.Service {
+	return &calendaradmin.Service{Store: n.replica, Directory: n.directory, Calendars: n.calendars, Books: n.addressBooks, Now: time.Now}
+}
+
+// onAccountChange implements directory.Config.EndAccess.
+func (n *node) onAccountChange(ctx context.Context, a *storepb.Account, removing bool) error {
+	if err := n.accessPaths.OnAccountChange(ctx, a, removing); err != nil || !removing {
+		return err
+	}
+	return n.calendarAdmin().NoteBookings(ctx, a)
+}
+
+func (n *node) runCalendarCleanUp(ctx context.Context) error {
+	task.OnLeader(ctx, calendaradmin.CleanUpInterval, n.roster.IsLeader, n.calendarAdmin().CleanUp, func(err error) {
+		n.log.Warn("failed to clean up the calendar shares and bookings of removed accounts", "pkg", "node", "err", err)
+	})
+	return nil
+}
