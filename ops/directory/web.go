@@ -31,7 +31,7 @@ func (a webAuth) OwnPassword(ctx context.Context, remote netip.Addr, user, passw
 
 // ProgramPassword implements access.Directory.
 func (a webAuth) ProgramPassword(ctx context.Context, remote netip.Addr, user, password string) (access.Login, error) {
-	return a.logIn(ctx, Origin{remote, "jmap"}, user, password, (*login).admitProgram)
+	return a.logIn(ctx, Origin{remote, access.Protocol(ctx)}, user, password, (*login).admitProgram)
 }
 
 // logIn takes the stamp from the very credential that was checked, which may be replaced a moment later.

@@ -91,6 +91,7 @@ func (s *webSite) start(key *seal.Key, tc *tls.Config) webNode {
 		JMAP: func(w http.ResponseWriter, r *http.Request, who access.Login, remote netip.Addr) {
 			api.Serve(w, r, jmapd.User{Account: who.Account, Address: who.Address, Remote: remote, Session: who.Session})
 		},
+		DAV: func(w http.ResponseWriter, _ *http.Request, _ access.Login) { w.WriteHeader(http.StatusMultiStatus) }, DAVLinks: http.NotFound,
 		WatchMemos: func(a store.AccountID) (<-chan struct{}, func()) {
 			w := s.Store.Watch(a, store.Memos)
 			return w.C, w.Close

@@ -26,7 +26,7 @@ func (n *node) openDAV(book *colleagues.Book) {
 }
 
 func (n *node) serveDAV(w http.ResponseWriter, r *http.Request, who access.Login) {
-	n.directory.NoteLogin(who.Account, "dav") // a token can be in use for months without a new login
+	n.directory.NoteLogin(who.Account, access.Protocol(r.Context())) // a token can be in use for months without a new login
 	n.dav.Serve(w, r, who.Account)
 }
 

@@ -122,9 +122,13 @@ func (m *matcher) hasInstance(items []*calendar.Component, within span, test fun
 	if m.err == nil && m.opts.Budget != nil && !m.opts.Budget.Spend(10*len(m.object.Root.Children)) { // Each reads every override
 		m.err = calendar.ErrTooComplex
 	}
+	wanted := map[*calendar.Component]bool{}
+	for _, item := range items {
+		wanted[item] = true
+	}
 	if m.err == nil {
 		m.err = m.object.Each(within.asRange(), m.opts, func(in calendar.Instance) bool {
-			found = slices.Contains(items, in.Item) && test(in)
+			found = wanted[in.Item] && test(in)
 			return !found
 		})
 	}

@@ -4,9 +4,11 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"github.com/quorumail/quorumail/protocol/web/access"
 )
 
-// davPart names CalDAV and CardDAV in metrics.
+// davPart names CalDAV and CardDAV in metrics and in the record of logins.
 const davPart = "dav"
 
 // routeDAV adds the routes of CalDAV and CardDAV. They are not checked for cross-origin requests,
@@ -33,7 +35,7 @@ func (s *Server) routeDAV(mux *http.ServeMux) {
 }
 
 func (s *Server) serveDAV(w http.ResponseWriter, r *http.Request) {
-	r = r.Clone(r.Context())
+	r = r.Clone(access.WithProtocol(r.Context(), davPart))
 	r.Header.Del("Cookie")
 	who, err := s.authenticate(r)
 	if err != nil {

@@ -87,7 +87,15 @@ func (q *request) send(contentType string, data []byte) error {
 }
 
 func (q *request) exportCalendar(c *calservice.Calendar) error {
-	if ok, err := q.beginExport(calendarType, c.Name+".ics", calservice.MaxObjectBytes); !ok {
+	largest := 0
+	err := q.home.Entries(c, func(e *calservice.Entry) (bool, error) {
+		largest = max(largest, e.SizeBytes)
+		return true, nil
+	})
+	if err != nil {
+		return err
+	}
+	if ok, err := q.beginExport(calendarType, c.Name+".ics", largest); !ok {
 		return err
 	}
 	return q.home.Export(c, q.w)

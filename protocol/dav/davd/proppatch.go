@@ -111,6 +111,8 @@ func (q *request) deadProperties(r *resource) (stored map[string]string, prefix 
 	switch {
 	case r.is(calendarKinds):
 		return r.calendar.Extra, "", nil
+	case r.is(bookKind):
+		return r.book.Extra, "", nil
 	case r.is(homeKinds):
 		inbox, err := q.inbox()
 		if err != nil {
@@ -138,13 +140,12 @@ func setDead(stored *map[string]string, prefix string, u dav.Update) error {
 
 func storeDead(stored *map[string]string, prefix string, u dav.Update) {
 	key := prefix + u.Name.String()
-	if delete(*stored, key); u.Value == nil {
-		return
-	}
 	if *stored == nil {
 		*stored = map[string]string{}
 	}
-	(*stored)[key] = string(u.Value.XML())
+	if delete(*stored, key); u.Value != nil {
+		(*stored)[key] = string(u.Value.XML())
+	}
 }
 
 func (q *request) setOnCalendar(c *calstore.Calendar, u dav.Update, isOwner bool) (err error) {
@@ -189,7 +190,10 @@ func setOnBook(p *contacts.BookProperties, u dav.Update) error {
 	case bookDescription:
 		p.Description = &value
 	default:
-		return errProtected
+		if err := setDead(&p.Extra, "", u); err != nil || u.Value != nil {
+			return err
+		}
+		p.Extra[u.Name.String()] = "" // removes it
 	}
 	return nil
 }

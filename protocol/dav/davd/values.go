@@ -126,7 +126,7 @@ func collectionTag(q *request, r *resource) (dav.XML, error) {
 	sum := sha256.New()
 	err := q.eachMember(r, func(member *resource) (err error) {
 		if member.book != nil {
-			_, err = fmt.Fprintln(sum, member.collection, member.book.SyncToken, member.book.Title, member.book.Description)
+			_, err = fmt.Fprintln(sum, member.collection, member.book.SyncToken, member.book.Title, member.book.Description, member.book.Extra)
 		} else if member.calendar != nil {
 			_, err = fmt.Fprintln(sum, member.collection, q.currentToken(member), member.calendar.Preferences)
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"unicode"
@@ -18,6 +19,9 @@ import (
 
 // davName is the property of a book's record that has the name a CardDAV client chose. JMAP hides it.
 const davName = "davName"
+
+// davExtra is the property that has Book.Extra. JMAP hides it too.
+const davExtra = "davExtra"
 
 func bookName(book jmap.Object) string {
 	if book["id"] == firstBookID {
@@ -62,6 +66,8 @@ func checkName(name string) error {
 // BookProperties are the properties of a book that clients set. A nil field is left as it is.
 type BookProperties struct {
 	Title, Description *string
+	// Extra has changes of Book.Extra. An empty value removes its key.
+	Extra map[string]string
 }
 
 // CreateBook creates a book, whose title is its name by default. The error may be store.ErrExists.
@@ -101,6 +107,16 @@ func (c *change) putBook(ctx context.Context, book jmap.Object, p BookProperties
 		if book["description"] = *p.Description; *p.Description == "" {
 			delete(book, "description")
 		}
+	}
+	extra := jmap.Object{}
+	maps.Copy(extra, object(book[davExtra]))
+	for key, value := range p.Extra {
+		if extra[key] = value; value == "" {
+			delete(extra, key)
+		}
+	}
+	if book[davExtra] = extra; len(extra) == 0 {
+		delete(book, davExtra)
 	}
 	if err := checkBook(ctx, nil, nil, book); err != nil {
 		return err

@@ -33,6 +33,8 @@ type Book struct {
 	ReadOnly           bool
 	// SyncToken changes with the book's cards, so it is also a CTag. It has letters, digits and hyphens.
 	SyncToken string
+	// Extra has the properties that a WebDAV client stored and the server does not know.
+	Extra map[string]string
 
 	id        string
 	prefix    string // of its tokens
@@ -120,6 +122,10 @@ func (h *Home) Book(name string) (*Book, error) {
 
 func (h *Home) ownBook(book jmap.Object) *Book {
 	b := &Book{Name: bookName(book), Title: text(book["name"]), Description: text(book["description"]), id: text(book["id"]), revision: h.revision}
+	b.Extra = map[string]string{}
+	for key, value := range object(book[davExtra]) {
+		b.Extra[key] = text(value)
+	}
 	// Deletions leave no tombstones before the format has side memos, so tokens end with the upgrade.
 	b.prefix = jmap.Digest(h.epoch, h.account, b.id, h.hasSides)
 	b.SyncToken = b.token(position{revision: b.revision})
