@@ -93,6 +93,9 @@ func TestRecordsAreJudgedByMeaning(t *testing.T) {
 		{record: "autoconfig.o.test. CNAME", values: "old.test.", want: "wrong elsewhere"},
 		{record: srv, values: "5 5 993 a.o.test.|5 5 993 b.o.test.", want: "ok"},
 		{record: srv, values: "0 1 143 mail.o.test.", want: "wrong elsewhere"},
+		{record: "_caldavs._tcp.o.test. SRV", want: "missing absent"},
+		{record: "_caldavs._tcp.o.test. TXT", values: `"txtvers=1"|"path=/dav"`, want: "ok"},
+		{record: "_carddavs._tcp.o.test. TXT", values: `"path=/SOGo/dav/"`, want: "wrong elsewhere"},
 		{record: ptr, values: "mail.o.test.", want: "partly elsewhere"},
 		{record: ptr, values: "old.test.", want: "wrong elsewhere", site: behindRouter},
 	} {

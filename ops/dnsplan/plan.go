@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/protocol/autoconfig"
 	"github.com/quorumail/quorumail/protocol/dkim"
 	"github.com/quorumail/quorumail/protocol/dmarc"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -136,9 +137,14 @@ func (s Site) forClients() (out []admin.DNSRecord) {
 		service, listener string
 		priority          int
 	}{{"imaps", "imaps", 0}, {"imap", "imap", 10}, {"submissions", "submissions", 0}, {"submission", "submission", 10}, {"pop3s", "pop3s", 20},
-		{"sieve", "managesieve", 0}, {"jmap", "https", 0}, {"autodiscover", "https", 0}} {
+		{"sieve", "managesieve", 0}, {"jmap", "https", 0}, {"autodiscover", "https", 0}, {"caldavs", "https", 0}, {"carddavs", "https", 0}} {
 		if port := s.Ports[v.listener]; port != 0 {
 			out = append(out, record("srv", admin.DNSOptional, "_"+v.service+"._tcp."+domain, "SRV", fmt.Sprintf("%d 1 %d %s.", v.priority, port, target)))
+		}
+	}
+	if s.Ports["https"] != 0 {
+		for _, service := range []string{"_caldavs", "_carddavs"} { // RFC 6764 §4
+			out = append(out, record("srv", admin.DNSOptional, service+"._tcp."+domain, "TXT", "path="+autoconfig.DAVPath))
 		}
 	}
 	return out

@@ -18,6 +18,9 @@ func (c *checker) text(ctx context.Context, r *admin.DNSRecord) judgement {
 	if err != nil {
 		return failed(err)
 	}
+	if r.Purpose == "srv" {
+		return servicePath(r, all)
+	}
 	r.Found = slices.DeleteFunc(all, func(t string) bool { return r.Purpose != "dkim" && version(t) != version(r.Values[0]) })
 	policy := r.Purpose == "dmarc" && !strings.Contains(r.Name, consentLabels)
 	switch {
@@ -35,6 +38,20 @@ func (c *checker) text(ctx context.Context, r *admin.DNSRecord) judgement {
 		return sameKey(tags(r.Values[0]), tags(r.Found[0]))
 	case r.Purpose == "tlsrpt" && tags(r.Found[0])["rua"] == "":
 		return wrong("no-reports", "the record has no report address (rua)")
+	}
+	return right()
+}
+
+// servicePath judges the TXT record beside the SRV record of CalDAV or CardDAV (RFC 6764 §4).
+func servicePath(r *admin.DNSRecord, texts []string) judgement {
+	r.Found = slices.DeleteFunc(texts, func(t string) bool { return !strings.HasPrefix(strings.ToLower(t), "path=") })
+	switch {
+	case len(r.Found) == 0:
+		return missing()
+	case len(r.Found) > 1:
+		return wrong("several", "there must be only one such record")
+	case !strings.EqualFold(strings.TrimSuffix(r.Found[0], "/")+"/", r.Values[0]):
+		return wrong("elsewhere", "the record has the path of another server")
 	}
 	return right()
 }

@@ -256,7 +256,8 @@ func (g *generator) planned(r admin.DNSRecord) {
 // service names each host with its own port.
 func (g *generator) service(rr dns.SRV) {
 	label, _, _ := strings.Cut(rr.Hdr.Name, ".")
-	listener := cmp.Or(map[string]string{"_sieve": "managesieve", "_jmap": "https", "_autodiscover": "https"}[label], strings.TrimPrefix(label, "_"))
+	listener := cmp.Or(map[string]string{"_sieve": "managesieve", "_jmap": "https", "_autodiscover": "https",
+		"_caldavs": "https", "_carddavs": "https"}[label], strings.TrimPrefix(label, "_"))
 	rr.Hdr.Ttl = g.zone.ClientTTL
 	for _, h := range g.clientHosts() {
 		if rr.Port, rr.Target = h.Ports[listener], absolute(h.Hostname); rr.Port != 0 {

@@ -5,7 +5,9 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/google/uuid"
@@ -22,7 +24,7 @@ type Payload struct {
 type profile struct {
 	Payload
 	PayloadOrganization string
-	PayloadContent      []mailPayload
+	PayloadContent      []any
 }
 
 type mailPayload struct {
@@ -39,6 +41,33 @@ type mailPayload struct {
 	IncomingPassword, OutgoingPassword                     string `plist:",omitempty"`
 }
 
+type calendarPayload struct {
+	Payload
+	CalDAVAccountDescription, CalDAVHostName string
+	CalDAVPort                               uint64
+	CalDAVUseSSL                             bool
+	CalDAVUsername, CalDAVPassword           string `plist:",omitempty"`
+}
+
+type contactsPayload struct {
+	Payload
+	CardDAVAccountDescription, CardDAVHostName string
+	CardDAVPort                                uint64
+	CardDAVUseSSL                              bool
+	CardDAVUsername, CardDAVPassword           string `plist:",omitempty"`
+}
+
+// davPayloads names no principal, because the device finds it through /.well-known (RFC 6764 §5).
+func (d Description) davPayloads(name string, u User) ([]any, error) {
+	web, err := url.Parse(d.Web)
+	if err != nil || d.Web == "" {
+		return nil, err
+	}
+	port, err := strconv.ParseUint(cmp.Or(web.Port(), "443"), 10, 16)
+	return []any{calendarPayload{newPayload("com.apple.caldav.account", name), name, d.Host, port, true, u.Address, u.Password},
+		contactsPayload{newPayload("com.apple.carddav.account", name), name, d.Host, port, true, u.Address, u.Password}}, err
+}
+
 // Apple is a configuration profile (.mobileconfig). A device calls it verified if it trusts the signer's certificate.
 func (d Description) Apple(u User, signer *tls.Certificate) ([]byte, error) {
 	best, err := d.Best()
@@ -53,7 +82,11 @@ func (d Description) Apple(u User, signer *tls.Certificate) ([]byte, error) {
 		OutgoingMailServerHostName: d.Host, OutgoingMailServerPortNumber: best.Outgoing.Port, OutgoingMailServerUseSSL: true,
 		OutgoingMailServerAuthentication: "EmailAuthPassword", OutgoingMailServerUsername: u.Address, OutgoingPassword: u.Password,
 		OutgoingPasswordSameAsIncomingPassword: true}
-	text, err := plist.MarshalIndent(profile{newPayload("Configuration", name), d.Host, []mailPayload{mail}}, plist.XMLFormat, "\t")
+	dav, err := d.davPayloads(name, u)
+	if err != nil {
+		return nil, fmt.Errorf("write the profile: %w", err)
+	}
+	text, err := plist.MarshalIndent(profile{newPayload("Configuration", name), d.Host, append([]any{mail}, dav...)}, plist.XMLFormat, "\t")
 	if err != nil {
 		return nil, fmt.Errorf("write the profile: %w", err)
 	}

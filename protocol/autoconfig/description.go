@@ -14,6 +14,9 @@ type Description struct {
 	Web              string   // "https://host", with a port unless it is 443; "": there is no mail page
 }
 
+// DAVPath is the context path of CalDAV and CardDAV below Description.Web (RFC 6764 §4).
+const DAVPath = "/dav/"
+
 // Server is one port.
 type Server struct {
 	Port     uint16

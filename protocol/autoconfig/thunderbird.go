@@ -11,6 +11,15 @@ import (
 type clientConfig struct {
 	Version  string        `xml:"version,attr"`
 	Provider emailProvider `xml:"emailProvider"`
+	Contacts *davServer    `xml:"addressBook"`
+	Calendar *davServer    `xml:"calendar"`
+}
+
+type davServer struct {
+	Type           string `xml:"type,attr"`
+	Username       string `xml:"username"`
+	Authentication string `xml:"authentication"`
+	URL            string `xml:"serverURL"`
 }
 
 type emailProvider struct {
@@ -42,9 +51,12 @@ func (d Description) Thunderbird(domain string) ([]byte, error) {
 		}
 		return out
 	}
+	dav := func(kind string) *davServer {
+		return either(d.Web != "", &davServer{kind, "%EMAILADDRESS%", "http-basic", d.Web + DAVPath}, nil)
+	}
 	name := cmp.Or(domain, d.Host)
 	return document(clientConfig{"1.1", emailProvider{ID: name, Domain: cmp.Or(domain, "%EMAILDOMAIN%"), Name: name, ShortName: name,
-		Incoming: append(servers("imap", d.IMAP), servers("pop3", d.POP3)...), Outgoing: servers("smtp", d.SMTP)}})
+		Incoming: append(servers("imap", d.IMAP), servers("pop3", d.POP3)...), Outgoing: servers("smtp", d.SMTP)}, dav("carddav"), dav("caldav")})
 }
 
 // ThunderbirdMobile is the text of the QR code from which Thunderbird for Android imports an account ("Export for Mobile", version 1).

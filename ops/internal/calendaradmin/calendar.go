@@ -190,7 +190,7 @@ func (s *Service) addHolidays(ctx context.Context, r admin.HolidaysRequest) (non
 		}
 		return tx.ChangeCalendar(c, func(stored *calstore.Calendar) error {
 			if c.Revision == 0 {
-				stored.Color, stored.Transparent, stored.Shares = holidayColor, true, []calstore.Share{everybody}
+				stored.Name, stored.Color, stored.Transparent, stored.Shares = a.DisplayName, holidayColor, true, []calstore.Share{everybody}
 			}
 			return nil
 		})

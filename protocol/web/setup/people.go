@@ -68,6 +68,7 @@ func rows(d autoconfig.Description, u autoconfig.User, l lang) (out []row) {
 	add(i18n.Literal("POP3"), ports(d.POP3, l))
 	if d.Web != "" {
 		add(i18n.Literal("JMAP"), d.Web+"/.well-known/jmap")
+		add(i18n.Literal("CalDAV, CardDAV"), d.Web+autoconfig.DAVPath)
 	}
 	return out
 }

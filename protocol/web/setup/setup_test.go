@@ -38,6 +38,7 @@ func TestThunderbird(t *testing.T) {
 	} {
 		answer := s.ask("GET", url, "", 200)
 		s.has(answer, "<domain>"+domain+"<", `</displayShortName> <incomingServer type="imap">`, `<outgoingServer type="smtp">`)
+		s.has(answer, `<addressBook type="carddav">`, `<calendar type="caldav">`, "<serverURL>"+origin+"/dav/<")
 		s.has(s.valid("thunderbird.xsd", answer), strings.Join([]string{"993 SSL", "143 STARTTLS", "995 SSL", "465 SSL", "587 STARTTLS"}, login))
 	}
 	s.ask("GET", origin+"/mail/config-v1.1.xml?emailaddress=an@elsewhere.test", "", 404)
@@ -99,7 +100,10 @@ func TestPublicCodeLeadsToASignedProfile(t *testing.T) {
 	for way, port := range map[string]string{`"IncomingMailServer`: "993", `"OutgoingMailServer`: "465"} {
 		s.has(profile, way+`HostName": "mail.example.org"`, way+`PortNumber": `+port, way+`UseSSL": true`, way+`Authentication": "EmailAuthPassword"`, way+`Username": "an@example.org"`)
 	}
-	if strings.Contains(profile, "EmailAccountName") || strings.Contains(profile, `"IncomingPassword"`) {
+	for _, dav := range []string{`"CalDAV`, `"CardDAV`} {
+		s.has(profile, dav+`HostName": "mail.example.org"`, dav+`Port": 443`, dav+`UseSSL": true`, dav+`Username": "an@example.org"`)
+	}
+	if strings.Contains(profile, "EmailAccountName") || strings.Contains(profile, "DAVPassword") || strings.Contains(profile, `"IncomingPassword"`) {
 		t.Errorf("a stranger learns of the account: %s", profile)
 	}
 }
@@ -121,7 +125,8 @@ func TestLinkCarriesThePasswordForAWhile(t *testing.T) {
 	link := s.scan(p.LinkCode)
 	s.has(s.ask("GET", link, "", 200), "se-cr-et")
 	s.has(s.install(strings.Replace(link, pagePath, profilePath, 1), s.certify("-newkey", "ec", "-pkeyopt", "group:P-256")),
-		`"IncomingPassword": "se-cr-et"`, `"OutgoingPassword": "se-cr-et"`, `"EmailAccountName": "V\u0103n <An>"`)
+		`"IncomingPassword": "se-cr-et"`, `"OutgoingPassword": "se-cr-et"`, `"CalDAVPassword": "se-cr-et"`, `"CardDAVPassword": "se-cr-et"`,
+		`"EmailAccountName": "V\u0103n <An>"`)
 	s.has(s.scan(p.ThunderbirdCode), `[1,[1,1],[0,"mail.example.org",993,3,1,"an@example.org","an@example.org","se-cr-et"],`+
 		`[[[0,"mail.example.org",465,3,1,"an@example.org","se-cr-et"],["an@example.org","V\u0103n \u003cAn\u003e"]]]]`)
 
