@@ -48,6 +48,13 @@ export interface Methods {
   'backup.restore-from': { request: RestoreFromRequest; response: BackupJob };
   'backup.target': { request: BackupTargetRequest; response: Backups };
   'backup.verify': { request: BackupChoiceInput; response: BackupJob };
+  'calendar.create': { request: CalendarCreateRequest; response: Empty };
+  'calendar.delete': { request: CalendarRequest; response: Empty };
+  'calendar.holidays': { request: HolidaysRequest; response: ImportedItems };
+  'calendar.import': { request: CalendarImportRequest; response: ImportedItems };
+  'calendar.list': { request: CalendarRequest; response: Calendar[] | null };
+  'calendar.share': { request: CalendarShareRequest; response: Empty };
+  'calendar.unshare': { request: CalendarShareRequest; response: Empty };
   'certificate.coverage': { request: EmptyInput; response: CertificateCoverage };
   'certificate.new-key': { request: ACMEKeyRequest; response: ClientCertificate };
   'certificate.off': { request: ACMEOffRequest; response: ClientCertificate };
@@ -63,6 +70,8 @@ export interface Methods {
   'cluster.rotate-ca': { request: EmptyInput; response: Certificates };
   'cluster.rotate-keys': { request: EmptyInput; response: Empty };
   'cluster.supersede': { request: EmptyInput; response: Empty };
+  'contact.books': { request: AddressBookRequest; response: AddressBook[] | null };
+  'contact.import': { request: ContactImportRequest; response: ImportedItems };
   'directory.add': { request: DirectoryRequest; response: SyncReport };
   'directory.certificates': { request: DirectoryCertificatesRequest; response: DirectoryCertificates };
   'directory.list': { request: EmptyInput; response: Directory[] | null };
@@ -158,6 +167,10 @@ export interface Methods {
   'role.list': { request: EmptyInput; response: Role[] | null };
   'role.remove': { request: RoleInput; response: Empty };
   'role.set': { request: RoleInput; response: Role };
+  'room.add': { request: RoomRequest; response: Empty };
+  'room.list': { request: EmptyInput; response: Room[] | null };
+  'room.remove': { request: RoomRequest; response: Empty };
+  'room.set': { request: RoomRequest; response: Empty };
   'route.list': { request: EmptyInput; response: Route[] | null };
   'route.moved': { request: MovedRequest; response: MovedResult };
   'route.pending': { request: EmptyInput; response: string[] | null };
@@ -339,6 +352,22 @@ export type AccountSpace = {
   mailboxes_bytes: number;
   removed: boolean;
   trash_and_junk_bytes: number;
+};
+
+export type AddressBook = {
+  contacts: number;
+  id: string;
+  name: string;
+};
+
+export type AddressBookPropertiesInput = {
+  description?: string;
+  name?: string;
+};
+
+export type AddressBookRequest = {
+  address?: string;
+  book?: string;
 };
 
 export type AddressRequest = {
@@ -548,6 +577,68 @@ export type BulkResult = {
   status: number;
 };
 
+export type Calendar = {
+  address: string;
+  color?: string;
+  has_link: boolean;
+  id: string;
+  name: string;
+  objects: number;
+  shares: CalendarShare[] | null;
+};
+
+export type CalendarCreateRequest = {
+  address?: string;
+  color?: string;
+  name?: string;
+  shares?: CalendarShareInput[];
+};
+
+export type CalendarImportRequest = {
+  address?: string;
+  calendar?: string;
+  create?: CalendarPropertiesInput;
+  objects?: CalendarObjectInput[];
+  replace?: boolean;
+};
+
+export type CalendarObjectInput = {
+  data?: string;
+  name?: string;
+};
+
+export type CalendarPropertiesInput = {
+  color?: string;
+  description?: string;
+  name?: string;
+  order?: number;
+  time_zone?: string;
+  transparent?: boolean;
+  types?: string[];
+};
+
+export type CalendarRequest = {
+  address?: string;
+  calendar?: string;
+};
+
+export type CalendarShare = {
+  access: string;
+  who: string;
+};
+
+export type CalendarShareInput = {
+  access?: string;
+  who?: string;
+};
+
+export type CalendarShareRequest = {
+  access?: string;
+  address?: string;
+  calendar?: string;
+  who?: string;
+};
+
 export type CertificateCoverage = {
   names: CoveredName[] | null;
   uploaded?: UploadedCertificate;
@@ -591,6 +682,13 @@ export type ClientCertificate = {
   tlsa?: string[];
   until?: string;
   working: boolean;
+};
+
+export type ContactImportRequest = {
+  address?: string;
+  book?: string;
+  cards?: (string | null)[];
+  create?: AddressBookPropertiesInput;
 };
 
 export type CoveredName = {
@@ -662,6 +760,14 @@ export type DataDirectory = {
   encryption: string;
   node: string;
   path: string;
+};
+
+export type DeletedItems = {
+  collection: string;
+  count: number;
+  first: string;
+  kind: string;
+  last: string;
 };
 
 export type Deletion = {
@@ -919,6 +1025,11 @@ export type HoldRequest = {
   renew?: boolean;
 };
 
+export type HolidaysRequest = {
+  address?: string;
+  language?: string;
+};
+
 export type Identity = {
   domains?: string[];
   families?: string[];
@@ -942,6 +1053,13 @@ export type ImportKnown = {
 export type ImportKnownRequest = {
   account?: number;
   keys?: (string | null)[];
+};
+
+export type ImportedItems = {
+  created: number;
+  refused?: RefusedItem[];
+  unchanged: number;
+  updated: number;
 };
 
 export type ImportedMessage = {
@@ -971,6 +1089,7 @@ export type KeptAccount = {
   address: string;
   bytes: number;
   id: number;
+  items?: number;
   last: string;
   messages: number;
   removed: boolean;
@@ -1506,6 +1625,11 @@ export type QueueSummaryRequest = {
   from?: QueuePlaceInput;
 };
 
+export type RefusedItem = {
+  reason: string;
+  title: string;
+};
+
 export type RefusedLogin = {
   first: string;
   from: string;
@@ -1586,6 +1710,14 @@ export type RestoreRequestOutput = {
 };
 
 export type Restored = {
+  contacts?: RestoredItems;
+  events?: RestoredItems;
+  missing: number;
+  present: number;
+  restored: number;
+};
+
+export type RestoredItems = {
   missing: number;
   present: number;
   restored: number;
@@ -1636,6 +1768,29 @@ export type RoleInput = {
 export type RoleRequest = {
   id?: string;
   role?: string;
+};
+
+export type Room = {
+  address: string;
+  allow_external: boolean;
+  bookings: number;
+  capacity: number;
+  equipment: boolean;
+  location: string;
+  managers: string[] | null;
+  name: string;
+  needs_approval: boolean;
+};
+
+export type RoomRequest = {
+  address?: string;
+  allow_external?: boolean;
+  capacity?: number;
+  equipment?: boolean;
+  location?: string;
+  managers?: string[];
+  name?: string;
+  needs_approval?: boolean;
 };
 
 export type Route = {
@@ -2225,14 +2380,20 @@ export type UndeletePlan = {
   account: boolean;
   address: string;
   bytes: number;
+  contacts?: number;
   deletions: Deletion[] | null;
   done: boolean;
+  events?: number;
   folders: number;
   id: number;
+  items?: DeletedItems[];
+  items_up_to?: number;
   messages: number;
   namesake?: number;
   over_quota: boolean;
+  refused?: RefusedItem[];
   skipped: number;
+  skipped_items?: number;
   suspended: boolean;
   taken: boolean;
   unlisted: number;
@@ -2244,8 +2405,10 @@ export type UndeleteRequest = {
   as?: string;
   folder?: string;
   id?: number;
+  items_up_to?: number;
   message_id?: string;
   moved?: boolean;
+  only?: string;
   since?: string;
   until?: string;
   up_to?: number;
