@@ -15,7 +15,7 @@ func TestPermissionToSendEndsWithAccess(t *testing.T) {
 	d, _ := testDirectory(t, nil)
 	raiseFormat(t, d, store.FormatGuards)
 	ctx := admin.WithCaller(t.Context(), admin.Caller{Scope: admin.Scope{Domains: []string{"example.test"}}})
-	must(t, d.createShared(ctx, sales, "Sales"))
+	must(t, d.CreateShared(ctx, sales, AccountChange{Shared: new("Sales")}))
 	must(t, d.CreateAlias(ctx, team, AliasSpec{Group: true, Targets: []string{bob}}))
 	set := func(who string, mode delegation.Mode) {
 		t.Helper()
@@ -60,8 +60,8 @@ func TestPermissionToSendEndsWithAccess(t *testing.T) {
 func TestMembersThatAreRefused(t *testing.T) {
 	d, _ := testDirectory(t, nil)
 	ctx := admin.WithCaller(t.Context(), admin.Caller{Scope: admin.Scope{Domains: []string{"example.test"}}})
-	must(t, d.createShared(ctx, "sales@example.test", "Sales"))
-	if err := d.createShared(ctx, "bob@example.test", "Bob"); !errors.Is(err, store.ErrExists) {
+	must(t, d.CreateShared(ctx, "sales@example.test", AccountChange{Shared: new("Sales")}))
+	if err := d.CreateShared(ctx, "bob@example.test", AccountChange{Shared: new("Bob")}); !errors.Is(err, store.ErrExists) {
 		t.Errorf("taking over a personal account: %v", err)
 	}
 	for name, tt := range map[string]struct {
@@ -99,7 +99,7 @@ func TestPermissionToSendCoversAliasDomains(t *testing.T) {
 	d := withAliasDomain(t)
 	raiseFormat(t, d, store.FormatGuards)
 	ctx := admin.WithCaller(t.Context(), admin.Caller{Scope: admin.Scope{Site: true}})
-	must(t, d.createShared(ctx, sales, "Sales"))
+	must(t, d.CreateShared(ctx, sales, AccountChange{Shared: new("Sales")}))
 	must(t, d.setMember(ctx, admin.ShareMemberRequest{Mailbox: sales, Who: bob, Rights: "read", Send: "as"}))
 	if g := grantOf(t, d, bob, "sales@alias.test"); g.Mode != delegation.As || g.Mailbox.GetAddress() != sales {
 		t.Errorf("got %+v", g)
@@ -111,7 +111,7 @@ func TestGettingAGroupsMailGivesNoPermissionToSend(t *testing.T) {
 	d, _ := testDirectory(t, nil)
 	raiseFormat(t, d, store.FormatGuards)
 	ctx := admin.WithCaller(t.Context(), admin.Caller{Scope: admin.Scope{Site: true}})
-	must(t, d.createShared(ctx, sales, "Sales"))
+	must(t, d.CreateShared(ctx, sales, AccountChange{Shared: new("Sales")}))
 	must(t, d.CreateAlias(ctx, team, AliasSpec{Group: true, Targets: []string{alice, "bob+team@example.test"}}))
 	must(t, d.setMember(ctx, admin.ShareMemberRequest{Mailbox: sales, Who: team, Rights: "write", Send: "as"}))
 	must(t, d.setMember(ctx, admin.ShareMemberRequest{Mailbox: sales, Who: bob, Rights: "read"}))

@@ -163,7 +163,7 @@ func TestRecoveryAddressMustBeVerified(t *testing.T) {
 	v := s.loggedIn()
 	v.try("RecoveryAddress/begin", "address", personal).Is("type", `"passwordRequired"`)
 	v.confirmed()
-	must(t, s.nodes[0].createShared(t.Context(), "sales@example.test", "Sales"))
+	must(t, s.nodes[0].CreateShared(t.Context(), "sales@example.test", AccountChange{Shared: new("Sales")}))
 	for _, address := range []string{"", "mai", "MAI@example.test", "sales@example.test", "nobody@example.test", "a@[127.0.0.1]", "a@b.test\r\nBcc: c@d.test"} {
 		v.try("RecoveryAddress/begin", "address", address).Is("type", `"invalidAddress"`)
 	}
