@@ -10,6 +10,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/http/cookiejar"
@@ -134,6 +135,7 @@ func (f *front) carriesTheOtherProtocols() {
 		}
 		res.Body.Close()
 		f.carriesTransfers(browser, session)
+		f.servesDAV(browser, site)
 	}
 	_, settings := get(http.DefaultClient, "http://"+f.at("http")+"/mail/config-v1.1.xml?emailaddress="+a.Address)
 	mustHave(f.t, settings, "<clientConfig")
@@ -168,6 +170,26 @@ func (f *front) carriesTransfers(browser *http.Client, session string) {
 	}
 	f.logIn(0).imap("APPEND INBOX {14+}\r\nSubject: s\r\n\r\n")
 	(&dialogue{t: f.t, r: bufio.NewReader(events.Body)}).say("", "event: state")
+}
+
+// servesDAV finds the principal from the well-known URL, and stores and lists an event.
+func (f *front) servesDAV(client *http.Client, site string) {
+	a := f.c.Accounts[0]
+	send := func(method, path, body string) string {
+		req, _ := http.NewRequestWithContext(f.t.Context(), method, site+path, strings.NewReader(body))
+		req.SetBasicAuth(a.Address, a.Password)
+		res, err := client.Do(req)
+		if err != nil {
+			f.t.Fatal(err)
+		}
+		defer res.Body.Close()
+		answer, _ := io.ReadAll(res.Body)
+		return res.Status + string(answer)
+	}
+	calendar := "/dav/calendars/" + a.Address + "/default/"
+	mustHave(f.t, send("PROPFIND", "/.well-known/caldav", `<propfind xmlns="DAV:"><prop><current-user-principal/></prop></propfind>`), "207", "/dav/principals/"+a.Address)
+	send("PUT", calendar+"a%20b.ics", "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nBEGIN:VEVENT\r\nUID:a\r\nDTSTART:20270104T090000Z\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n")
+	mustHave(f.t, send("PROPFIND", calendar, ""), "207", calendar+"a%20b.ics")
 }
 
 // browser is logged in at the mail page.

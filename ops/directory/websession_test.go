@@ -130,6 +130,7 @@ func TestProgramsGetMailButNoSelfService(t *testing.T) {
 		made := owner.call(typ+"/add", "label", "điện thoại")
 		program := with(made.Text("secret"))
 		program.gets(200)
+		program.getsFromDAV("/dav/", 207, "")
 		for method := range (selfservice.Service{}).Module().Methods {
 			program.try(method).Is("type", `"forbidden"`)
 		}
