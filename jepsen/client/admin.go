@@ -241,6 +241,11 @@ func (a *Admin) AddAccount(ctx context.Context, address, password string) error 
 	return err
 }
 
+// AddRoom creates a room that accepts bookings automatically. The manager sees its calendar.
+func (a *Admin) AddRoom(ctx context.Context, address, manager string) error {
+	return existing(a.Call(ctx, "room.add", Object{"address": address, "name": address, "managers": []string{manager}}, nil))
+}
+
 // SetPassword changes an account's password.
 func (a *Admin) SetPassword(ctx context.Context, address, password string) error {
 	return a.Call(ctx, "account.passwd", map[string]string{"address": address, "password": password}, nil)

@@ -1,27 +1,20 @@
 package client
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net"
 	"net/http"
-	"net/http/httptrace"
 	"strings"
-	"sync/atomic"
 
 	"github.com/quorumail/quorumail/jepsen/history"
 )
 
 // JMAP is a user's client (RFC 8620). Each request may go to another node. It is for one goroutine.
 type JMAP struct {
-	options        Options
-	user, password string
-	account        string                     // "" until a session was read
-	transports     map[string]*http.Transport // by address
+	https   *httpsClient
+	account string // "" until a session was read
 }
 
 // Object is a JSON object.
@@ -58,16 +51,11 @@ const mailCapability = "urn:ietf:params:jmap:mail"
 
 // NewJMAP makes a client, which connects when it is used.
 func NewJMAP(o Options, user, password string) *JMAP {
-	return &JMAP{options: o.filled(), user: user, password: password, transports: map[string]*http.Transport{}}
+	return &JMAP{https: newHTTPSClient(o, user, password)}
 }
 
 // Close ends its connections.
-func (c *JMAP) Close() {
-	for _, t := range c.transports {
-		t.CloseIdleConnections()
-	}
-	clear(c.transports)
-}
+func (c *JMAP) Close() { c.https.close() }
 
 // Call calls one method in the user's account.
 func (c *JMAP) Call(ctx context.Context, n Node, method string, args Object, result any) error {
@@ -102,44 +90,12 @@ func (c *JMAP) findAccount(ctx context.Context, n Node) error {
 }
 
 func (c *JMAP) exchange(ctx context.Context, n Node, method, path, mediaType string, body []byte, answer any) error {
-	if n.HTTPS == "" || n.TLS == nil {
-		return failed(errNoService)
-	}
-	var connected atomic.Bool
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
-	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
-	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, method, "https://"+n.HTTPS+path, bytes.NewReader(body))
-	if err != nil {
-		return failed(err)
-	}
-	req.SetBasicAuth(c.user, c.password)
-	req.Header.Set("Content-Type", mediaType)
-	res, err := c.transport(n).RoundTrip(req)
-	if err != nil {
-		c.Close() // the node may have another certificate by now
-		return judge(err, connected.Load())
-	}
-	defer res.Body.Close()
-	raw, err := io.ReadAll(res.Body)
+	res, err := c.https.send(ctx, n, method, path, http.Header{"Content-Type": {mediaType}}, body)
 	switch {
-	case res.StatusCode/100 != 2:
-		err = &JMAPError{Status: res.StatusCode, Type: fmt.Sprint("HTTP ", res.StatusCode), Description: strings.TrimSpace(string(raw))}
-	case err == nil:
-		err = json.Unmarshal(raw, answer)
+	case err != nil:
+		return err
+	case res.status/100 != 2:
+		return judge(&JMAPError{Status: res.status, Type: fmt.Sprint("HTTP ", res.status), Description: strings.TrimSpace(string(res.body))}, true)
 	}
-	return judge(err, true)
-}
-
-func (c *JMAP) transport(n Node) *http.Transport {
-	if c.transports[n.HTTPS] == nil {
-		c.transports[n.HTTPS] = &http.Transport{DialTLSContext: func(ctx context.Context, _, address string) (net.Conn, error) {
-			secured, err := connect(ctx, c.options, address, n.TLS)
-			if err != nil {
-				return nil, err
-			}
-			return secured.Conn, nil
-		}}
-	}
-	return c.transports[n.HTTPS]
+	return judge(json.Unmarshal(res.body, answer), true)
 }

@@ -18,7 +18,7 @@ type Node struct {
 	Submissions string      // TLS from the start, login
 	IMAPS       string      // TLS from the start
 	POP3S       string      // TLS from the start
-	HTTPS       string      // JMAP
+	HTTPS       string      // JMAP and CalDAV
 	TLS         *tls.Config // verifies the node's certificate; nil when it is not known yet
 
 	Admin     string // "unix:/path" or "host:port" of the administrator's listener

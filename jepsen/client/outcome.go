@@ -54,7 +54,8 @@ func IsRefusal(err error) bool {
 	var admin *AdminError
 	var pop *POP3Error
 	var jmap *JMAPError
-	return errors.As(err, &jmap) || errors.As(err, &mail) || errors.As(err, &mailbox) || errors.As(err, &admin) || errors.As(err, &pop)
+	var dav *DAVError
+	return errors.As(err, &dav) || errors.As(err, &jmap) || errors.As(err, &mail) || errors.As(err, &mailbox) || errors.As(err, &admin) || errors.As(err, &pop)
 }
 
 // failed makes an error of what cannot have happened.
@@ -84,7 +85,10 @@ func answered(err error) history.Outcome {
 	var admin *AdminError
 	var pop *POP3Error
 	var jmap *JMAPError
+	var dav *DAVError
 	switch {
+	case errors.As(err, &dav):
+		return adminOutcome(dav.Status)
 	case errors.As(err, &jmap):
 		return jmapOutcome(jmap)
 	case errors.As(err, &mail):

@@ -72,6 +72,8 @@ type Op struct {
 
 	Held   bool              `json:"held,omitempty"`   // of Deliver and Accept: its sender has it wait for a moment
 	Values map[string]string `json:"values,omitempty"` // of Set and Get, by email and property
+
+	Calendar *Calendar `json:"calendar,omitempty"` // of the operations in calendar.go
 }
 
 // Mailbox is what a client saw of a mailbox in one read.

@@ -62,7 +62,7 @@ type Env struct {
 // All makes one of each workload.
 func All() []Workload {
 	return []Workload{NewDeliver(), NewFlags(), NewAppendExpunge(), NewMove(), NewSession(), NewAccounts(), NewQueueRemote(), NewResend(), NewStorm(), NewPOP3(),
-		NewWatch(), NewJMAP()}
+		NewWatch(), NewJMAP(), NewCalendar()}
 }
 
 // ByName makes a workload; nil: there is none of that name.

@@ -113,7 +113,7 @@ func (o *options) parse() ([]workload.Workload, []nemesis.Fault, error) {
 		loads = append(loads, w)
 	}
 	if o.oldBin != "" {
-		loads, err = o.withoutJMAP(loads, "does not go with --old-bin: a cluster offers JMAP only once it is upgraded for good")
+		loads, err = o.withoutHTTPS(loads, "does not go with --old-bin: a cluster offers JMAP and CalDAV only once it is upgraded for good")
 	}
 	if o.nodes < 1 || o.nodes > 5 {
 		err = errors.Join(err, fmt.Errorf("--nodes is %d: choose 1 to 5", o.nodes))
@@ -174,12 +174,17 @@ func (o *options) expandMaintenance() {
 
 func speaksJMAP(w workload.Workload) bool { return w.Name() == "jmap" }
 
-// withoutJMAP leaves that workload out of "all", and says why it cannot run if it was asked for by name.
-func (o *options) withoutJMAP(loads []workload.Workload, why string) ([]workload.Workload, error) {
-	if strings.Contains(o.workloads, "jmap") {
-		return nil, errors.New("the workload jmap " + why)
+func needsHTTPS(w workload.Workload) bool { return speaksJMAP(w) || w.Name() == "calendar" }
+
+// withoutHTTPS leaves the workloads that need HTTPS out of "all". If one was asked for by name, it
+// says why that cannot run.
+func (o *options) withoutHTTPS(loads []workload.Workload, why string) ([]workload.Workload, error) {
+	for _, w := range loads {
+		if needsHTTPS(w) && strings.Contains(o.workloads, w.Name()) {
+			return nil, fmt.Errorf("the workload %s %s", w.Name(), why)
+		}
 	}
-	return slices.DeleteFunc(loads, speaksJMAP), nil
+	return slices.DeleteFunc(loads, needsHTTPS), nil
 }
 
 // args are what "jepsen run" has to be told to repeat the run.

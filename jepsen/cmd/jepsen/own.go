@@ -100,12 +100,12 @@ func (r *own) check() (err error) {
 		return (makesAccounts(w) || needsSites(w)) && r.workloads == "all"
 	})
 	if slices.ContainsFunc(r.nodes, func(n client.Node) bool { return n.HTTPS == "" }) {
-		if r.loads, err = r.withoutJMAP(r.loads, "needs https at each node in the file of --cluster"); err != nil {
+		if r.loads, err = r.withoutHTTPS(r.loads, "needs https at each node in the file of --cluster"); err != nil {
 			return err
 		}
 	}
 	if slices.ContainsFunc(r.loads, makesAccounts) {
-		return errors.New("the workloads accounts, storm and pop3 make accounts, and the first changes settings, which stay: they are not for a cluster of your own")
+		return errors.New("the workloads accounts, storm, pop3 and calendar make accounts, and the first changes settings, which stay: they are not for a cluster of your own")
 	}
 	if slices.ContainsFunc(r.loads, needsSites) {
 		return errors.New("the workload queue-remote is about mail to the harness's own sites: it is not for a cluster of your own")
@@ -312,5 +312,5 @@ func (r *own) compare(ctx context.Context) {
 
 // makesAccounts tells whether a workload works with accounts that it makes itself.
 func makesAccounts(w workload.Workload) bool {
-	return w.Name() == "accounts" || w.Name() == "storm" || w.Name() == "pop3"
+	return w.Name() == "accounts" || w.Name() == "storm" || w.Name() == "pop3" || w.Name() == "calendar"
 }

@@ -129,7 +129,7 @@ func (r *running) open(ctx context.Context) (err error) {
 		return err
 	}
 	r.cluster, err = db.New(db.Config{Bin: r.bin, Founder: r.oldBin, Dir: r.work, Lab: r.lab, History: r.history, Logger: r.log, Env: r.nodeEnv(), LogStore: r.logStore, Volume: r.volume,
-		NameServer: r.remote.nameServer(), RemotePort: sitePort, HTTPS: slices.ContainsFunc(r.loads, speaksJMAP), Witness: r.witness, Replica: r.replica, Tier: r.tier})
+		NameServer: r.remote.nameServer(), RemotePort: sitePort, HTTPS: slices.ContainsFunc(r.loads, needsHTTPS), Witness: r.witness, Replica: r.replica, Tier: r.tier})
 	if err != nil {
 		return err
 	}
