@@ -23,7 +23,7 @@ func inTurn[R any](b *testing.B, rounds int, rate func(R) float64, theirs, ours 
 	for i := range rounds {
 		r, err := theirs(i)
 		if err != nil {
-			b.Fatalf("Postfix and Dovecot: %v", err)
+			b.Fatalf("the other server: %v", err)
 		}
 		all.theirs = append(all.theirs, r)
 		if r, err = ours(i); err != nil {
