@@ -45,7 +45,7 @@ func TestCalendarAndContactClients(t *testing.T) {
 	leader := c.leader()
 	next, third := (leader+1)%3, (leader+2)%3
 	name := startSharedName(t, c.Nodes[leader].HTTPS)
-	colleague, room := c.Accounts[len(c.Accounts)-1], "lotus@example.test"
+	colleague, room := c.Accounts[len(c.Accounts)-1], "boardroom@example.test"
 	if err := c.admin(leader, "room.add", admin.RoomRequest{Address: room, Name: &room}, nil); err != nil {
 		t.Fatal(err)
 	}

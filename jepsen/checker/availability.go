@@ -80,7 +80,7 @@ func Quantiles(gaps []Gap) []Spread {
 }
 
 func isWrite(k history.Kind) bool {
-	return slices.Contains([]history.Kind{history.Deliver, history.Append, history.Store, history.Expunge, history.Move, history.Accept, history.Set}, k)
+	return slices.Contains([]history.Kind{history.Deliver, history.Append, history.Store, history.Expunge, history.Move, history.Accept, history.Set, history.Book}, k)
 }
 
 // writes are the times of successful writes, sorted, with the first invocation of any write before and the last return of any after them:
