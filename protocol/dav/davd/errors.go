@@ -28,7 +28,7 @@ var refusals = []struct {
 	status    int
 	condition dav.Name
 }{
-	{class: store.ErrUnknownOutcome, status: http.StatusServiceUnavailable},
+	{class: store.ErrUnknownOutcome, status: http.StatusGatewayTimeout}, // 503 promises that nothing was changed
 	{class: store.ErrUnavailable, status: http.StatusServiceUnavailable},
 	{class: store.ErrNoSpace, status: http.StatusServiceUnavailable},
 	{class: context.Canceled, status: http.StatusServiceUnavailable},
@@ -103,7 +103,7 @@ func (q *request) finish(err error) {
 		return
 	case http.StatusMethodNotAllowed:
 		h.Set("Allow", allowedMethods)
-	case http.StatusServiceUnavailable:
+	case http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 		h.Set("Retry-After", "1")
 		h.Set("Connection", "close") // a client that kept the connection would never try another node
 	}

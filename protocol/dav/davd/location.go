@@ -31,6 +31,9 @@ type location struct {
 	outside string
 	// isTooDeep says that the path goes on after name.
 	isTooDeep bool
+	// escapesAt says that the client wrote "@" as "%40". Responses then do the same, because cadaver
+	// compares paths without decoding them.
+	escapesAt bool
 }
 
 func locate(href string) (location, error) {
@@ -47,7 +50,8 @@ func locate(href string) (location, error) {
 	}
 	var s [5]string
 	copy(s[:], segments)
-	return location{area: s[1], owner: s[2], collection: s[3], name: s[4], isTooDeep: len(segments) > len(s)}, nil
+	return location{area: s[1], owner: s[2], collection: s[3], name: s[4], isTooDeep: len(segments) > len(s),
+		escapesAt: strings.Contains(href, "%40") && !strings.Contains(href, "@")}, nil
 }
 
 // href returns the path, which for a collection ends with a slash.
@@ -61,7 +65,11 @@ func (l location) href() string {
 			path = append(append(path, url.PathEscape(segment)...), '/')
 		}
 	}
-	return string(append(path, url.PathEscape(l.name)...))
+	href := string(append(path, url.PathEscape(l.name)...))
+	if l.escapesAt {
+		return strings.ReplaceAll(href, "@", "%40")
+	}
+	return href
 }
 
 // member returns the location of an object in the same collection, or with "" that of the collection.

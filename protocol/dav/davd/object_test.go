@@ -37,6 +37,14 @@ func TestPutGetDelete(t *testing.T) {
 	c.put(path, event("a", 3), "If-Match: "+second).is(412)
 }
 
+func TestResponsesEscapeLikeTheRequest(t *testing.T) {
+	c := newSite(t).as(an)
+	c.put(ansCalendar+"a@b.ics", event("a", 1)).is(201)
+	escaped := strings.Replace(ansCalendar, "@", "%40", 1)
+	c.propfind(escaped, 1, "<getetag/>").is(207, "<D:href>"+escaped+"</D:href>", escaped+"a%40b.ics", "!@")
+	c.propfind(ansCalendar, 1, "<getetag/>").is(207, ansCalendar+"a@b.ics", "!%40")
+}
+
 func TestPutRefuses(t *testing.T) {
 	s := newSite(t)
 	c, path := s.as(an), ansCalendar+"b.ics"
