@@ -78,12 +78,12 @@ func TestInvitationsByMail(t *testing.T) {
 	c.receiveInvitations(t, sign)
 
 	user := c.Accounts[0]
-	c.command(c.node, "room", "add", "hall@example.test")
+	c.command(c.node, "room", "add", "hall@example.test", "Hall")
 	booking := meetingMail(user.Address, "hall@example.test", "Booking", meetingText("REQUEST", "booking", user.Address, ":mailto:hall@example.test"))
 	if err := submit(c.Nodes[c.node], user, []string{"hall@example.test"}, booking); err != nil {
 		t.Fatal(err)
 	}
-	c.until("the room has accepted", func() bool { return c.inFolder(t, c.node, 0, "INBOX", "hall@example.test has accepted") == 1 })
+	c.until("the room has accepted", func() bool { return c.inFolder(t, c.node, 0, "INBOX", " has accepted your invitation") == 1 })
 
 	// The queue may repeat a message when its node dies, but only a second submission has another Message-ID.
 	c.awaitEmptyQueues(t)
@@ -141,7 +141,7 @@ func (c *mailCalendar) receiveInvitations(t *testing.T, sign func(string) string
 			t.Fatal(err)
 		}
 	}
-	c.command(c.node, "set", "filtering.dmarc_action", "off")
+	c.command(c.node, "set", "filtering.dmarc_action", "mark")
 	invite := func(subject, uid string) {
 		send(subject, organizer, meetingText("REQUEST", uid, organizer, ":mailto:"+user))
 	}

@@ -185,6 +185,8 @@ func (s *Service) apply(ctx context.Context, d *delivery, m *invitation, done re
 	switch {
 	case err != nil:
 		return false, err
+	case m.method == "REQUEST" && !incoming.AddNew && errors.Is(refusal, store.ErrNotFound):
+		s.note(d, m, "refused", "calendar.add_invitations excludes new invitations from this sender")
 	case refusal != nil:
 		s.note(d, m, "refused", refusal.Error())
 	default:
