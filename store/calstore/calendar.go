@@ -87,6 +87,7 @@ func (g Grantee) prefix() string {
 	return fmt.Sprintf("%d\x00%s\x00%s\x00", g.Account, g.Group, g.Domain)
 }
 
+// String returns the owner's id and the calendar's id, with a slash between them. Stored keys have it.
 func (r Ref) String() string { return fmt.Sprintf("%d/%s", r.Owner, r.ID) }
 
 // Calendar returns a calendar, or nil.

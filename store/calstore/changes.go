@@ -50,7 +50,8 @@ func (tx *Tx) pruneTombstones(ref Ref) error {
 	}
 	list, err := tx.tombstones(ref)
 	slices.SortFunc(list, func(a, b *Entry) int { return cmp.Compare(a.Revision-1, b.Revision-1) }) // those of tx have 0, and come last
-	pruned := list[:min(prunedTombstones, len(list))]
+	pruned := list[:max(0, len(list)-(maxTombstones-prunedTombstones))]
+	pruned = slices.DeleteFunc(pruned, func(t *Entry) bool { return t.Revision == 0 }) // they would reset the oldest known revision
 	for _, t := range pruned {
 		err = errors.Join(err, tx.remove(tombstoneKey(ref, t.Name, t.ID)), tx.set(ref.key("f"), binary.AppendUvarint(nil, t.Revision)))
 	}

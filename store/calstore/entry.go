@@ -33,10 +33,12 @@ type Flags uint8
 
 // The flags. Their values are stored.
 const (
-	Private   Flags = 1 << iota // an item is private or confidential
-	Meeting                     // it has an organizer and attendees, and the owner is one of them
-	Recurring                   // it is a series, or a part of one
-	HasAlarm                    // an item has a VALARM
+	Private    Flags = 1 << iota // an item is private or confidential
+	Meeting                      // it has an organizer and attendees, and the owner is one of them
+	Recurring                    // it is a series, or a part of one
+	HasAlarm                     // an item has a VALARM
+	Unaccepted                   // it is an invitation of which the owner has accepted nothing, not even tentatively
+	Delivered                    // it is an invitation that came from its organizer, and not from a client
 )
 
 // MayOverlap reports whether an instance can lie in the time from start until end. A zero time

@@ -75,11 +75,17 @@ func (tx *Tx) Send(m Message) error {
 
 // IsOutboxFull reports whether too many messages of an account wait, apart from those of tx.
 func (tx *Tx) IsOutboxFull(a store.AccountID) (full bool, err error) {
+	if full, known := tx.outboxFull[a]; known {
+		return full, nil
+	}
 	prefix, messages, size := outboxPrefix(a), 0, 0
 	err = tx.view.EachMemo(prefix.account, prefix.kind, []byte(prefix.key), func(_ []byte, m *storepb.Memo) bool {
 		messages, size = messages+1, size+len(m.Value)
 		full = messages >= maxOutboxMessages || size >= maxOutboxBytes
 		return !full
 	})
+	if err == nil && tx.outboxFull != nil {
+		tx.outboxFull[a] = full
+	}
 	return full, err
 }

@@ -32,7 +32,7 @@ const (
 const TrashPrefix = "i"
 
 // Trash has the deleted items of an account. The keys that begin with "w" count the bytes of one
-// retention period.
+// retention period, and those with "s" are NoteCancellation's.
 var Trash = record.Table[TrashItem]{Kind: state.CalendarTrashMemo,
 	Encode: func(item TrashItem) ([]byte, error) { return encodeWithText(item, item.Data) },
 	Decode: func(raw []byte) (item TrashItem, err error) {
@@ -111,4 +111,23 @@ func (tx *Tx) Discard(a store.AccountID, item TrashItem) error {
 		}
 	}
 	return err
+}
+
+// cancellationKeep is for how long the SEQUENCE of a deleted meeting is remembered.
+const cancellationKeep = 30 * 24 * time.Hour
+
+func cancellationKey(a store.AccountID, uid string) memoID {
+	return memoID{a, Trash.Kind, "s" + uidKey(a, uid).key}
+}
+
+// NoteCancellation remembers the SEQUENCE with which an organizer cancelled a meeting by deleting it.
+func (tx *Tx) NoteCancellation(a store.AccountID, uid string, sequence int) error {
+	return tx.apply(cancellationKey(a, uid), write{value: binary.AppendVarint(nil, int64(sequence)), keepMs: uint64(cancellationKeep.Milliseconds())})
+}
+
+// Cancellation returns what NoteCancellation remembers for a meeting.
+func (tx *Tx) Cancellation(a store.AccountID, uid string) (sequence int, found bool, err error) {
+	m, err := tx.peek(cancellationKey(a, uid))
+	n, _ := binary.Varint(m.GetValue())
+	return int(n), m != nil, err
 }

@@ -3,12 +3,10 @@ package calstore
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -26,6 +24,17 @@ type Tx struct {
 	writes  map[memoID]write
 	growth  map[store.AccountID]int64 // of the quota's usage
 	along   []record.Change
+
+	sizeBytes  int                      // of the values in writes
+	undo       []replaced               // for Atomically, the oldest first
+	outboxFull map[store.AccountID]bool // the answers of IsOutboxFull
+}
+
+// replaced is what a write changed in a Tx.
+type replaced struct {
+	id     memoID
+	write  *write // nil if the memo was not written before
+	growth int64
 }
 
 type memoID struct {
@@ -50,6 +59,7 @@ func Read(v *state.View) (*Tx, error) {
 func Begin(v *state.View) (*Tx, error) {
 	tx, err := Read(v)
 	tx.reads, tx.writes, tx.growth = map[memoID]uint64{}, map[memoID]write{}, map[store.AccountID]int64{}
+	tx.outboxFull = map[store.AccountID]bool{}
 	return tx, err
 }
 
@@ -131,6 +141,11 @@ func (tx *Tx) each(prefix memoID, f func(rest string, m *storepb.Memo) (bool, er
 
 // apply adds a write. Its counters add to those of an earlier write.
 func (tx *Tx) apply(id memoID, w write) error {
+	before := replaced{id: id, growth: tx.growth[id.account]}
+	if earlier, ok := tx.writes[id]; ok {
+		before.write = &earlier
+	}
+	tx.undo = append(tx.undo, before)
 	if id.kind == state.CalendarMemo {
 		old, err := tx.peek(id)
 		if err != nil {
@@ -146,6 +161,7 @@ func (tx *Tx) apply(id memoID, w write) error {
 	for i, n := range tx.writes[id].add {
 		w.add[i] += n
 	}
+	tx.sizeBytes += len(w.value) - len(tx.writes[id].value)
 	tx.writes[id] = w
 	return nil
 }
@@ -164,82 +180,44 @@ func (tx *Tx) Along(changes ...record.Change) { tx.along = append(tx.along, chan
 
 // Atomically calls f, and takes back its writes if it fails.
 func (tx *Tx) Atomically(f func() error) error {
-	writes, growth, along := maps.Clone(tx.writes), maps.Clone(tx.growth), len(tx.along)
+	writes, along, sizeBytes := len(tx.undo), len(tx.along), tx.sizeBytes
 	err := f()
-	if err != nil {
-		tx.writes, tx.growth, tx.along = writes, growth, tx.along[:along]
+	if err == nil {
+		return nil
 	}
+	for _, r := range slices.Backward(tx.undo[writes:]) {
+		tx.growth[r.id.account] = r.growth
+		if r.write == nil {
+			delete(tx.writes, r.id)
+		} else {
+			tx.writes[r.id] = *r.write
+		}
+	}
+	tx.undo, tx.along, tx.sizeBytes = tx.undo[:writes], tx.along[:along], sizeBytes
 	return err
 }
+
+// SizeBytes returns the size of the values that are written so far.
+func (tx *Tx) SizeBytes() int { return tx.sizeBytes }
 
 // IsFull reports whether a batch of independent changes should go on in another transaction.
 func (tx *Tx) IsFull() bool {
 	const batchWrites, batchBytes = 1000, 200 << 10
-	size := 0
-	for _, w := range tx.writes {
-		size += len(w.value)
-	}
-	return len(tx.writes) >= batchWrites || size >= batchBytes
+	return len(tx.writes) >= batchWrites || tx.sizeBytes >= batchBytes
 }
 
 // Growth returns by how many bytes the writes so far raise the usage of an account.
 func (tx *Tx) Growth(a store.AccountID) int64 { return tx.growth[a] }
 
-// Excess returns by how many bytes an account exceeds its quota with the writes so far, or 0.
-func (tx *Tx) Excess(a *storepb.Account) (int64, error) {
+// Excess returns by how many bytes an account exceeds a percentage of its quota with the writes so
+// far, or 0.
+func (tx *Tx) Excess(a *storepb.Account, percent int64) (int64, error) {
 	quota, _, err := tx.view.Quota(a)
 	if err != nil || quota <= 0 {
 		return 0, err
 	}
 	used, err := tx.view.Usage(store.AccountID(a.Id))
-	return max(0, used.GetBytes()+tx.growth[store.AccountID(a.Id)]-quota), err
-}
-
-// Commit makes the writes durable, and returns the revision that they have. Without writes it
-// returns 0. After store.ErrConflict nothing was written, and the caller starts again.
-func (tx *Tx) Commit(ctx context.Context, p record.Proposer) (revision uint64, err error) {
-	if len(tx.writes)+len(tx.along) == 0 {
-		return 0, nil
-	}
-	changes, err := tx.changes()
-	if err != nil {
-		return 0, err
-	}
-	op, err := state.PackMemos(changes)
-	if err != nil {
-		return 0, err
-	}
-	res, err := p.Propose(ctx, func(c *storepb.Command) { c.Op = &storepb.Command_ChangeMemos{ChangeMemos: op} })
-	return res.GetId(), err
-}
-
-func (tx *Tx) changes() (changes []*storepb.MemoChange, err error) {
-	for id, w := range tx.writes {
-		c := &storepb.MemoChange{Account: uint64(id.account), Kind: id.kind, Key: []byte(id.key), Value: w.value, Remove: w.remove, KeepMs: w.keepMs}
-		if w.add != [2]int64{} {
-			c.Add = w.add[:]
-		}
-		if revision, ok := tx.reads[id]; ok {
-			c.IfRevision = &revision
-		}
-		changes = append(changes, c)
-	}
-	for id, revision := range tx.reads {
-		if _, written := tx.writes[id]; !written {
-			changes = append(changes, &storepb.MemoChange{Account: uint64(id.account), Kind: id.kind, Key: []byte(id.key), IfRevision: &revision, OnlyCheck: true})
-		}
-	}
-	slices.SortFunc(changes, func(a, b *storepb.MemoChange) int {
-		return cmp.Or(cmp.Compare(a.Account, b.Account), cmp.Compare(a.Kind, b.Kind), bytes.Compare(a.Key, b.Key))
-	})
-	for _, c := range tx.along {
-		m, err := c.Memo()
-		if err != nil {
-			return nil, err
-		}
-		changes = append(changes, m)
-	}
-	return changes, nil
+	return max(0, used.GetBytes()+tx.growth[store.AccountID(a.Id)]-(quota-quota/100*(100-percent))), err
 }
 
 // encodeWithText returns a value as one line of JSON, followed by a text that JSON would inflate.

@@ -2,10 +2,12 @@ package calservice
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/calendar"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/calstore"
 )
 
@@ -23,23 +25,20 @@ func (tx *Tx) isManaged(who *Party, o *calendar.Object) bool {
 
 // attend handles an attendee's change of their copy (RFC 6638 §3.2.2), and returns the object to store.
 func (tx *Tx) attend(who *Party, before, o *calendar.Object, opts Options) (*calendar.Object, error) {
-	old, err := indexed(before)
+	isForced := organizerOf(o).Param("SCHEDULE-FORCE-SEND") != ""
+	e, err := tx.newAttendeeEdit(who, before, o, opts)
 	if err != nil {
 		return nil, err
 	}
-	now, err := indexed(o)
+	now, err := e.reconcile()
 	if err != nil {
 		return nil, err
 	}
-	if old != nil {
-		if now, err = tx.reconcile(who, old, now, opts); err != nil {
+	answers := now.Items()
+	if !isForced {
+		if answers, err = tx.changedAnswers(who, e.old, now); err != nil {
 			return nil, err
 		}
-	}
-	answers := tx.changedAnswers(who, old, now)
-	organizer := organizerOf(now.Object)
-	if organizer.Param("SCHEDULE-FORCE-SEND") != "" {
-		answers = now.Items()
 	}
 	status, err := tx.reply(who, now.Object, answers, opts)
 	for _, item := range now.Items() {
@@ -48,38 +47,6 @@ func (tx *Tx) attend(who *Party, before, o *calendar.Object, opts Options) (*cal
 		}
 	}
 	return now.Object, err
-}
-
-// reconcile checks an attendee's new version against the stored one. A client may answer from mail
-// that is older than the stored version; then only the answer and the personal properties count.
-func (tx *Tx) reconcile(who *Party, old, now *meeting, opts Options) (*meeting, error) {
-	isStale, isMoved := false, tx.Organizer(now.Object) != tx.Organizer(old.Object)
-	for _, item := range now.Items() {
-		was := old.governing(item)
-		isStale = isStale || was != nil && sequenceOf(item) < sequenceOf(was)
-		isMoved = isMoved || now.isRescheduled(item, old) || isCancelled(was) && !isCancelled(item)
-		if opts.KeepAnswers {
-			tx.copyAnswers(item, was, who)
-		}
-	}
-	isPartial := now.Master() == nil && old.Master() != nil
-	if !isStale && isMoved && tx.isManaged(who, old.Object) {
-		return nil, errAttendeeChange()
-	}
-	if !isStale && (!isPartial || isMoved) {
-		return now, nil
-	}
-	merged, err := indexed(old.Clone())
-	if err != nil {
-		return nil, err
-	}
-	for _, item := range now.Items() {
-		if target := merged.Override(idOfItem(item)); target != nil && tx.Attendee(target, who) != nil {
-			copyAnswer(tx.Attendee(target, who), tx.Attendee(item, who))
-			copyPersonal(target, item)
-		}
-	}
-	return merged, nil
 }
 
 // copyAnswers copies the answers of all attendees but one.
@@ -94,7 +61,7 @@ func (h *Home) copyAnswers(to, from *calendar.Component, except *Party) {
 
 // changedAnswers returns an item for each part of a meeting for which an attendee's answer changed.
 // Deleting an instance declines it.
-func (tx *Tx) changedAnswers(who *Party, old, now *meeting) (items []*calendar.Component) {
+func (tx *Tx) changedAnswers(who *Party, old, now *meeting) (items []*calendar.Component, err error) {
 	answerIn := func(item *calendar.Component) string { return answerOf(tx.Attendee(item, who)) }
 	for _, item := range now.Items() {
 		// A new override can keep the old answer while the master's changes.
@@ -104,19 +71,30 @@ func (tx *Tx) changedAnswers(who *Party, old, now *meeting) (items []*calendar.C
 		}
 	}
 	if old == nil {
-		return items
+		return items, nil
 	}
-	gone := now.newlyExcluded(old)
+	var reverted []calendar.Instance // their overrides are gone, and with them their own answers
 	for _, item := range old.Items() {
-		if id := idOfItem(item); now.Item(id) != nil {
-			continue
-		} else if now.Master() == nil {
-			gone = append(gone, item)
-		} else if in, found := now.Instance(id); found && answerIn(item) != answerIn(in.Item) && !isCancelled(item) {
-			items = append(items, now.Detach(in))
+		if in, found := now.Instance(idOfItem(item)); found && now.Item(idOfItem(item)) == nil && answerIn(item) != answerIn(in.Item) && !isCancelled(item) {
+			reverted = append(reverted, in)
 		}
 	}
-	return append(items, tx.declining(who, gone)...)
+	changed, changedErr := now.detach(reverted)
+	gone, err := old.detach(deletedInstances(old, now))
+	return slices.Concat(items, changed, tx.declining(who, gone)), cmp.Or(changedErr, err)
+}
+
+// deletedInstances returns the instances of old that an attendee's client has deleted in now.
+func deletedInstances(old, now *meeting) (list []calendar.Instance) {
+	if now.Master() != nil {
+		return now.newlyExcluded(old)
+	}
+	for _, item := range old.Items() {
+		if in, found := old.Instance(idOfItem(item)); found && now.Item(idOfItem(item)) == nil {
+			list = append(list, in)
+		}
+	}
+	return list
 }
 
 // declining returns copies of the items that an attendee has not declined yet, declined.
@@ -146,42 +124,44 @@ func (tx *Tx) reply(who *Party, o *calendar.Object, items []*calendar.Component,
 		return statusUnknown, nil
 	}
 	d := delivery{from: who, to: to, message: tx.replyMessage(who, o, items), isLocal: true, notifies: sendsMail}
-	applied := false
-	if status = statusSent; tx.isLocal(who, to) {
-		err = tx.db.Atomically(func() (err error) {
-			applied, err = tx.applyReply(d)
-			return err
-		})
-		if err != nil && !IsRefusal(err) {
-			return "", err
-		} else if applied = applied && err == nil; applied {
-			status = statusDelivered
-		}
+	applied, err := tx.deliverReply(d)
+	if err != nil || !sendsMail {
+		return "", err
 	}
-	if !sendsMail {
-		return "", nil
+	if status = statusSent; applied {
+		status = statusDelivered
 	}
-	m := calstore.Message{From: who.Address, Purpose: calstore.Reply}
-	if who.Resource != nil {
-		m.Account = idOf(who.Account)
-	}
-	return status, tx.send(m, d.message, []string{to.Address}, applied)
+	submitter, err := tx.submitterOfReply(who, o.UID)
+	m := calstore.Message{Account: submitter, From: who.Address, Purpose: calstore.Reply}
+	return status, cmp.Or(err, tx.send(m, d.message, []string{to.Address}, applied))
 }
 
-// replyProps are the properties of a REPLY, besides the one attendee (RFC 5546 §3.2.3).
-var replyProps = []string{"UID", "RECURRENCE-ID", "SEQUENCE", "ORGANIZER", "SUMMARY", "DTSTART", "DTEND", "DURATION", "DUE"}
-
-func (h *Home) replyMessage(who *Party, o *calendar.Object, items []*calendar.Component) *calendar.Object {
-	message := o.WithItems(items...)
-	for _, item := range message.Items() {
-		own := h.Attendee(item, who)
-		if own != nil {
-			own.SetParam("RSVP").SetParam("PARTSTAT", answerOf(own))
-		}
-		item.Props = slices.DeleteFunc(item.Props, func(p *calendar.Property) bool { return p != own && !slices.Contains(replyProps, p.Name) })
-		item.Children = nil
+// deliverReply enters a reply into the organizer's copy, if that is here and takes it.
+func (tx *Tx) deliverReply(d delivery) (applied bool, err error) {
+	isRoom := d.from.Resource != nil
+	if !tx.isLocal(d.to, d.from) || !isRoom && (tx.isSuspended(d.to) || tx.isOnOldServer(d.to)) {
+		return false, nil
 	}
-	stripPersonal(message, organizerOf(o))
-	addEnds(message)
-	return h.asMessage(message, "REPLY")
+	err = tx.db.Atomically(func() (err error) {
+		applied, err = tx.applyReply(d)
+		return err
+	})
+	// A room must not give up times unless the organizer's copy shows that.
+	if IsRefusal(err) && (!isRoom || errors.Is(err, store.ErrDenied)) {
+		return false, nil
+	}
+	return applied, err
+}
+
+// submitterOfReply returns the account that sends an attendee's reply. A room sends only the answers
+// to requests that it received. Otherwise a manager could send any text to anybody in its name.
+func (tx *Tx) submitterOfReply(who *Party, uid string) (store.AccountID, error) {
+	if who.Resource == nil {
+		return idOf(tx.Account), nil
+	}
+	held, err := tx.copyOf(who, uid)
+	if held.entry == nil || held.entry.Flags&calstore.Delivered == 0 {
+		return idOf(tx.Account), err
+	}
+	return idOf(who.Account), err
 }

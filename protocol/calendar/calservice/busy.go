@@ -2,6 +2,7 @@ package calservice
 
 import (
 	"cmp"
+	"errors"
 	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
@@ -13,14 +14,17 @@ import (
 // forever is the open end of a range.
 var forever time.Time
 
-// maxPeriods bounds the busy periods of one answer, before they are merged.
-const maxPeriods = 100_000
+// The bounds of the busy periods of one answer, before they are merged.
+const (
+	maxPeriods        = 100_000
+	maxInvitedPeriods = 10_000 // those of unaccepted invitations in one calendar
+)
 
 // Busy returns when the account with an address is busy in a closed range, apart from the meeting
 // with the UID ignored. The error is store.ErrNotFound if the user does not see such an account.
 func (h *Home) Busy(address string, r calendar.Range, ignored string) (periods []calendar.Period, err error) {
 	who, err := h.Party(address)
-	if err != nil || who.Account == nil || !h.Sees(who.Address) || !h.isLocal(h.party(h.Account.Address), who) {
+	if err != nil || who.Account == nil || !h.isLocal(h.party(h.Account.Address), who) || h.isSuspended(who) {
 		return nil, cmp.Or(err, i18n.Errorf(store.ErrNotFound, "calendar.no-availability", "the availability of %.320s is not known", address))
 	}
 	calendars, err := h.db.Calendars(idOf(who.Account))
@@ -38,41 +42,62 @@ func (h *Home) CalendarBusy(c *Calendar, r calendar.Range) ([]calendar.Period, e
 	return calendar.MergePeriods(periods), err
 }
 
+// appendBusy leaves out the unaccepted invitations that are too much work. Others sent them, and must
+// not be able to make a user's availability unknown.
 func (h *Home) appendBusy(periods []calendar.Period, c *calstore.Calendar, r calendar.Range, ignored string) ([]calendar.Period, error) {
-	err := h.eachEvent(c.Ref, r, ignored, func(_ *Entry, o *calendar.Object) error {
-		types := map[*calendar.Component]calendar.BusyType{}
-		for _, item := range o.Items() {
-			types[item] = h.busyType(item, c.Owner)
+	var invited []calendar.Period
+	err := h.eachEvent(c.Ref, r, ignored, func(e *Entry) (err error) {
+		if e.Flags&calstore.Unaccepted == 0 {
+			periods, err = h.appendPeriods(periods, c, e, r, h.budget)
+		} else if invited, err = h.appendPeriods(invited, c, e, r, h.invitationBudget); errors.Is(err, calendar.ErrTooComplex) {
+			return nil
 		}
-		return o.Each(r, h.options(c), func(in calendar.Instance) bool {
-			p := calendar.Period{Start: later(in.Start, r.Start), End: earlier(in.End, r.End), Type: types[in.Item]}
-			if p.Type != "" && p.End.After(p.Start) {
-				periods = append(periods, p)
-			}
-			return len(periods) <= maxPeriods
-		})
+		return err
+	})
+	if err != nil {
+		return nil, explain(err)
+	}
+	return append(periods, invited[:min(len(invited), maxInvitedPeriods)]...), h.lookupErr()
+}
+
+func (h *Home) appendPeriods(periods []calendar.Period, c *calstore.Calendar, e *Entry, r calendar.Range, budget *calendar.Budget) ([]calendar.Period, error) {
+	o, err := h.loadWithin(budget, c.Ref, e)
+	if err != nil {
+		return periods, err
+	}
+	types := map[*calendar.Component]calendar.BusyType{}
+	for _, item := range o.Items() {
+		types[item] = h.busyType(item, c.Owner)
+	}
+	err = o.Each(r, calendar.Options{Floating: h.options(c).Floating, Budget: budget}, func(in calendar.Instance) bool {
+		p := calendar.Period{Start: later(in.Start, r.Start), End: earlier(in.End, r.End), Type: types[in.Item]}
+		if p.Type != "" && p.End.After(p.Start) {
+			periods = append(periods, p)
+		}
+		return len(periods) <= maxPeriods
 	})
 	if len(periods) > maxPeriods {
-		return nil, calendar.ErrTooComplex
+		err = calendar.ErrTooComplex
 	}
-	return periods, cmp.Or(err, h.lookupErr())
+	return periods, err
 }
 
 // eachEvent calls f for the events of a calendar that may overlap r, apart from the one with a UID.
-func (h *Home) eachEvent(ref calstore.Ref, r calendar.Range, ignored string, f func(*Entry, *calendar.Object) error) error {
+func (h *Home) eachEvent(ref calstore.Ref, r calendar.Range, ignored string, f func(*Entry) error) error {
 	return h.db.Entries(ref, func(e *Entry) (bool, error) {
 		if e.Type != calendar.Event || e.UID == ignored || !e.MayOverlap(r.Start, r.End) {
 			return true, nil
 		}
-		if !h.budget.Spend(e.SizeBytes / 32) { // parsing is work, too
-			return false, calendar.ErrTooComplex
-		}
-		o, err := h.load(calstore.Location{Calendar: ref, Name: e.Name})
-		if err != nil {
-			return false, err
-		}
-		return true, f(e, o)
+		return true, f(e)
 	})
+}
+
+// loadWithin is load with a budget, because parsing is work, too.
+func (h *Home) loadWithin(budget *calendar.Budget, ref calstore.Ref, e *Entry) (*calendar.Object, error) {
+	if !budget.Spend(e.SizeBytes / 32) {
+		return nil, calendar.ErrTooComplex
+	}
+	return h.load(calstore.Location{Calendar: ref, Name: e.Name})
 }
 
 // busyType returns how an item makes the owner of its calendar busy, or "" if it does not.

@@ -19,12 +19,18 @@
 // # Scheduling
 //
 // Scheduling is implicit (RFC 6638): the difference between the stored and the new object decides
-// what is sent. organizer.go and attendee.go compute that; request.go and reply.go apply a message to
-// a calendar, whether it comes from a local user or by mail (receive.go); room.go answers for rooms.
+// what is sent. organizer.go and attendee.go compute that; request.go, cancel.go and reply.go apply a
+// message to a calendar, whether it comes from a local user or by mail (receive.go); room.go answers
+// for rooms. Versions of a series are compared by their instances, not by their text (reschedule.go).
 //
-// A participant is local if the address belongs to one account that the sender sees in the directory.
+// An attendee is local if the address belongs to one account that the organizer sees in the directory.
 // Everybody else gets only mail, which passes the spam filter of a recipient on this site. Local
-// people get mail too, because not every mail client has a calendar.
+// people get mail too, because not every mail client has a calendar. They get only mail if their
+// copies do not fit into the command.
+//
+// An organizer's copy shows a local room as accepted only for times that the room holds. So the server
+// schedules such a room even for SCHEDULE-AGENT=CLIENT and for silent changes, mail cannot change its
+// answer, and a manager can change only the answers in its copy (reconcile.go).
 //
 // Goroutines: none.
 package calservice

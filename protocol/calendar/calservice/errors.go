@@ -3,6 +3,7 @@ package calservice
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/calendar"
@@ -43,4 +44,20 @@ func errTooLarge() error {
 
 func errBadName(name string) error {
 	return i18n.Errorf(store.ErrInvalid, "calendar.bad-name", "%.80q is not a valid name for a calendar or an event", name)
+}
+
+func errChangeTooLarge() error {
+	return i18n.Errorf(store.ErrTooLarge, "calendar.change-too-large", "the event is too large for this many attendees; remove attachments, or invite a group")
+}
+
+// explain gives an error of package calendar a sentence that can be translated. Its class and its
+// detail stay. Other errors, and those that have such a sentence, are returned as they are.
+func explain(err error) error {
+	switch {
+	case !isAny(err, calendar.ErrSyntax, calendar.ErrObject, calendar.ErrTooComplex) || strings.HasPrefix(i18n.FromError(err).Code, "calendar."):
+		return err
+	case errors.Is(err, calendar.ErrTooComplex):
+		return i18n.Errorf(nil, "calendar.too-complex", "the dates of an event or task cannot be calculated: %w", err)
+	}
+	return i18n.Errorf(nil, "calendar.unreadable", "the event or task cannot be read: %w", err)
 }

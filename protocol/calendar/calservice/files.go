@@ -23,7 +23,7 @@ func ReadFile(raw []byte) (items []ImportItem, err error) {
 	for _, root := range calendar.Split(calendars...) {
 		items = append(items, ImportItem{Data: root.Encode()})
 	}
-	return items, err
+	return items, explain(err)
 }
 
 // ImportResult counts what an import did.

@@ -26,6 +26,9 @@ type Home struct {
 	now     time.Time
 	budget  *calendar.Budget
 	parties map[string]*Party // by address as it is written
+
+	invitationBudget *calendar.Budget           // for the free/busy times of unaccepted invitations
+	seriesChanges    map[[2]string]seriesChange // by the fingerprints of two versions
 }
 
 // Calendar is a calendar as one user sees it. For a calendar of somebody else, Preferences are the
@@ -41,7 +44,8 @@ type Calendar struct {
 func (s *Service) newHome(db *calstore.Tx, u User) (*Home, error) {
 	account, err := db.View().Account(u.Account)
 	return &Home{Account: account, cfg: &s.cfg, db: db, isAdmin: u.Admin, now: s.cfg.Now(),
-		budget: calendar.NewBudget(requestSteps), parties: map[string]*Party{}}, err
+		budget: calendar.NewBudget(requestSteps), parties: map[string]*Party{},
+		invitationBudget: calendar.NewBudget(requestSteps / 2), seriesChanges: map[[2]string]seriesChange{}}, err
 }
 
 func idOf(a *storepb.Account) store.AccountID { return store.AccountID(a.GetId()) }

@@ -71,11 +71,14 @@ func (h *Home) attendeesOf(o *calendar.Object) (list []*Party) {
 // schedule does what follows from replacing old by o in a calendar of owner. Either may be nil. It
 // returns the object to store, which is o with any changes.
 func (tx *Tx) schedule(owner *Party, old, o *calendar.Object, opts Options) (*calendar.Object, error) {
+	if o != nil && organizerOf(o) != nil {
+		o.RemoveDuplicates() // clients would disagree about which of two overrides counts
+	}
 	if err := tx.adopt(owner, old, o); err != nil {
 		return nil, err
 	}
 	before, after := tx.roleOf(owner, old), tx.roleOf(owner, o)
-	if o != nil && before == attendee && after != attendee && tx.isManaged(owner, old) {
+	if o != nil && before == attendee && (after != attendee || tx.Organizer(o) != tx.Organizer(old)) && tx.isManaged(owner, old) {
 		return nil, errAttendeeChange()
 	}
 	var err error
@@ -119,130 +122,6 @@ func (tx *Tx) adopt(owner *Party, old, o *calendar.Object) error {
 		}
 	}
 	return err
-}
-
-// meeting is an object with an index of its instances.
-type meeting struct {
-	*calendar.Object
-	*calendar.Index
-}
-
-// indexed returns nil for nil.
-func indexed(o *calendar.Object) (*meeting, error) {
-	if o == nil {
-		return nil, nil
-	}
-	x, err := o.Index()
-	return &meeting{o, x}, err
-}
-
-func idOfItem(item *calendar.Component) calendar.Time { return item.Time("RECURRENCE-ID") }
-
-// governing returns the item of m that has the properties of the instance which another version's
-// item describes. It returns nil if m is nil or has no such instance.
-func (m *meeting) governing(item *calendar.Component) *calendar.Component {
-	if m == nil {
-		return nil
-	}
-	if in, found := m.Instance(idOfItem(item)); found {
-		return in.Item
-	}
-	return nil
-}
-
-// isRescheduled reports whether an item of m has times that old did not have (RFC 6638 §3.2.8).
-// Dropping instances does not reschedule a series.
-func (m *meeting) isRescheduled(item *calendar.Component, old *meeting) bool {
-	if old == nil {
-		return true
-	}
-	id := idOfItem(item)
-	now, _ := m.Instance(id)
-	was, found := old.Instance(id)
-	if m.isExcluded(id) {
-		return false
-	} else if !found || !now.Start.Equal(was.Start) || !now.End.Equal(was.End) {
-		return true
-	} else if !id.IsZero() {
-		return false
-	}
-	return !isSubset(m.keys(item, "RDATE"), m.keys(was.Item, "RDATE")) || !isSubset(m.keys(was.Item, "EXDATE"), m.keys(item, "EXDATE")) ||
-		m.extendsRule(item, old, was.Item) || item.Prop("RRULE") != nil && zoneName(now.Local) != zoneName(was.Local)
-}
-
-func (m *meeting) isExcluded(id calendar.Time) bool {
-	_, found := m.Instance(id)
-	return !found
-}
-
-// zoneName stands for the rules of a zone: two zones can agree at the start of a series and differ
-// later, and clients have different names for one zone.
-func zoneName(t calendar.Time) [2]int {
-	l := calendar.Location(t.Zone)
-	if l == nil {
-		return [2]int{}
-	}
-	_, first := t.Wall.AddDate(0, 4, 0).In(l).Zone()
-	_, second := t.Wall.AddDate(0, 8, 0).In(l).Zone()
-	return [2]int{first, second}
-}
-
-func (m *meeting) extendsRule(item *calendar.Component, old *meeting, was *calendar.Component) bool {
-	now, before := ruleOf(item), ruleOf(was)
-	if now == nil || before == nil {
-		return now != nil
-	}
-	if now.String() == before.String() {
-		return false
-	}
-	now.Count, now.Until, before.Count, before.Until = 0, calendar.Time{}, 0, calendar.Time{}
-	span, _ := m.WithItems(item).Validate() // both are valid
-	oldSpan, _ := old.WithItems(was).Validate()
-	return now.String() != before.String() || earlier(span.End, oldSpan.End) != span.End
-}
-
-func ruleOf(item *calendar.Component) *calendar.Rule {
-	rule, _ := calendar.ParseRule(item.Value("RRULE")) // nil without one
-	return rule
-}
-
-// keys returns the values of an item's EXDATE or RDATE properties.
-func (m *meeting) keys(item *calendar.Component, name string) map[calendar.Key]calendar.Time {
-	set := map[calendar.Key]calendar.Time{}
-	if item != nil {
-		for _, p := range item.All(name) {
-			times, _ := p.Times() // the object is valid
-			for _, t := range times {
-				set[m.Key(t)] = t
-			}
-		}
-	}
-	return set
-}
-
-// newlyExcluded returns an item for each instance of old that the master of m has a new EXDATE for.
-func (m *meeting) newlyExcluded(old *meeting) (items []*calendar.Component) {
-	if old == nil {
-		return nil
-	}
-	excluded, before := m.keys(m.Master(), "EXDATE"), m.keys(old.Master(), "EXDATE")
-	for _, key := range sortedKeys(excluded) {
-		if _, known := before[key]; !known {
-			if in, found := old.Instance(excluded[key]); found {
-				items = append(items, old.Detach(in))
-			}
-		}
-	}
-	return items
-}
-
-func isSubset[K comparable, V any](a, b map[K]V) bool {
-	for key := range a {
-		if _, ok := b[key]; !ok {
-			return false
-		}
-	}
-	return true
 }
 
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }

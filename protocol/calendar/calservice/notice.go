@@ -1,9 +1,8 @@
 package calservice
 
 import (
-	"fmt"
+	"crypto/sha256"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/quorumail/quorumail/protocol/calendar"
@@ -24,27 +23,14 @@ type notice struct {
 	local, remote []string // who gets mail
 }
 
-// audienceKey says to which items of both versions an attendee is invited.
-func (g *organizing) audienceKey(who *Party) string {
-	var key []byte
-	for _, m := range []*meeting{g.old, g.now} {
-		if m != nil {
-			for _, item := range m.Items() {
-				key = strconv.AppendBool(key, g.isInvited(item, who))
-			}
-		}
-	}
-	return string(key)
-}
-
 func (h *Home) isInvited(item *calendar.Component, who *Party) bool {
 	p := h.Attendee(item, who)
 	return p != nil && isServerScheduled(p)
 }
 
 func (g *organizing) noticeFor(who *Party) (*notice, error) {
-	key := g.audienceKey(who)
-	if n := g.notices[key]; n != nil && who.Resource == nil { // each room changes the answers in the meeting
+	key := string(g.audiences[who].key)
+	if n := g.notices[key]; n != nil { // rooms come first, and their notices are not kept
 		return n, nil
 	}
 	before, err := indexed(g.viewOf(g.old, who))
@@ -56,72 +42,86 @@ func (g *organizing) noticeFor(who *Party) (*notice, error) {
 		return nil, err
 	}
 	n := g.compare(before, after)
-	g.notices[key], g.order = n, append(g.order, n)
+	if g.order = append(g.order, n); who.Resource == nil { // each room changes the answers in the meeting
+		g.notices[key] = n
+	}
 	return n, nil
 }
 
 func (g *organizing) compare(before, after *meeting) *notice {
 	wasOn := before != nil && !isAllCancelled(before.Object)
 	switch {
+	case before == nil && after == nil: // an earlier ATTENDEE for the same person leaves it to the client
+		return &notice{}
 	case after == nil:
-		return &notice{purpose: calstore.Cancellation, message: g.cancellation(before.Object, before.Items(), 1), isChanged: wasOn, isNotable: wasOn}
+		return &notice{purpose: calstore.Cancellation, message: g.cancellationOfAll(before, 1), isChanged: wasOn, isNotable: wasOn}
 	case isAllCancelled(after.Object):
-		return &notice{purpose: calstore.Cancellation, message: g.cancellation(after.Object, after.Items(), 0), isChanged: wasOn, isNotable: wasOn}
+		return &notice{purpose: calstore.Cancellation, message: g.cancellationOfAll(after, 0), isChanged: wasOn, isNotable: wasOn}
 	case !wasOn:
 		return &notice{purpose: calstore.Invitation, message: g.asMessage(after.Object, "REQUEST"), isChanged: true, isNotable: true}
 	}
-	n := &notice{purpose: calstore.Update, isChanged: digest(before, isShared) != digest(after, isShared), isNotable: g.differs(before, after)}
-	if dropped := after.newlyExcluded(before); len(dropped) > 0 {
-		if !n.isNotable {
-			n.dropped = g.cancellation(before.Object, dropped, 1)
+	n := &notice{purpose: calstore.Update, message: g.asMessage(after.Object, "REQUEST"), isNotable: g.differs(before, after),
+		isChanged: before.digest(before.Items(), isShared) != after.digest(after.Items(), isShared)}
+	if excluded := after.newlyExcluded(before); len(excluded) > 0 && !n.isNotable {
+		if items, err := before.detach(excluded); err == nil { // otherwise they are too many, and the update is sent
+			n.dropped = g.cancellation(before.Object, items, 1)
 		}
 		n.isNotable = true
 	}
-	n.message = g.asMessage(after.Object, "REQUEST")
 	return n
 }
 
 // notableProps are the properties, besides the times, of whose change attendees are told.
 var notableProps = []string{"SUMMARY", "LOCATION", "DESCRIPTION", "URL", "ATTACH", "CONFERENCE"}
 
-// differs reports whether an instance that after still has, or a rule, is notably different.
-func (g *organizing) differs(before, after *meeting) bool {
-	for _, item := range slices.Concat(after.Items(), before.Items()) {
-		id := idOfItem(item)
-		was, existed := before.Instance(id)
-		now, exists := after.Instance(id)
-		if _, excluded := after.keys(after.Master(), "EXDATE")[after.Key(id)]; !exists && (excluded || !existed) {
-			continue
-		}
-		if existed != exists || !was.Start.Equal(now.Start) || !was.End.Equal(now.End) || isCancelled(was.Item) != isCancelled(now.Item) ||
-			slices.ContainsFunc(notableProps, func(name string) bool { return was.Item.Text(name) != now.Item.Text(name) }) {
-			return true
-		}
-	}
-	master, was := after.Master(), before.Master()
-	return master != nil && (after.isRescheduled(master, before) || fmt.Sprint(ruleOf(master)) != fmt.Sprint(ruleOf(was)) ||
-		!isSubset(after.keys(was, "RDATE"), after.keys(master, "RDATE")))
-}
-
-// isShared reports whether a change of a property must reach the attendees' copies.
-func isShared(p *calendar.Property) bool {
-	return !isPersonal(p) && !slices.Contains([]string{"DTSTAMP", "LAST-MODIFIED", "CREATED"}, p.Name)
-}
-
-// digest returns some properties of all items, in a form that does not depend on their order.
-func digest(m *meeting, wanted func(*calendar.Property) bool) string {
+// notableText returns an item's notableProps in a form that ignores how clients wrap and trim text.
+func notableText(item *calendar.Component) string {
 	var lines []string
-	for _, item := range m.Items() {
-		key := m.Key(idOfItem(item))
-		for _, p := range item.Props {
-			if wanted(p) {
-				params := slices.SortedFunc(slices.Values(p.Params), func(a, b calendar.Param) int { return strings.Compare(a.Name, b.Name) })
-				lines = append(lines, fmt.Sprint(key, &calendar.Property{Name: p.Name, Params: params, Value: p.Value}))
+	for _, p := range item.Props {
+		if slices.Contains(notableProps, p.Name) {
+			if text := strings.Join(strings.Fields(p.Text()), " "); text != "" {
+				lines = append(lines, p.Name+":"+text)
 			}
 		}
 	}
 	slices.Sort(lines)
 	return strings.Join(lines, "\n")
+}
+
+// sameContent returns a function that reports whether two items agree in their notableProps and in
+// being cancelled. It reads each item once, because a master is compared with many overrides.
+func sameContent() func(a, b *calendar.Component) bool {
+	sums := map[*calendar.Component][sha256.Size]byte{}
+	return func(a, b *calendar.Component) bool {
+		for _, item := range []*calendar.Component{a, b} {
+			if _, known := sums[item]; !known {
+				sums[item] = sha256.Sum256([]byte(notableText(item)))
+			}
+		}
+		return sums[a] == sums[b] && isCancelled(a) == isCancelled(b)
+	}
+}
+
+// differs reports whether an instance that after still has, or a rule, is notably different.
+func (g *organizing) differs(before, after *meeting) bool {
+	isSame := sameContent()
+	for _, item := range slices.Concat(after.Items(), before.Items()) {
+		id := idOfItem(item)
+		was, existed := before.Instance(id)
+		now, exists := after.Instance(id)
+		if !exists && (after.excludes(id) || !existed) {
+			continue
+		}
+		if existed != exists || !was.Start.Equal(now.Start) || !was.End.Equal(now.End) || !isSame(was.Item, now.Item) {
+			return true
+		}
+	}
+	return g.isShortened(after, before) || slices.ContainsFunc(after.generators(), func(item *calendar.Component) bool { return g.isRescheduled(item, after, before) })
+}
+
+// isShared reports whether a change of a property must reach the attendees' copies.
+func isShared(p *calendar.Property) bool {
+	return !isPersonal(p) && !slices.Contains([]string{"DTSTAMP", "LAST-MODIFIED", "CREATED"}, p.Name)
 }
 
 // viewOf returns the part of a meeting to which somebody is invited, or nil (RFC 6638 §3.2.6).
@@ -148,62 +148,4 @@ func (h *Home) viewOf(m *meeting, who *Party) *calendar.Object {
 	}
 	stripPersonal(view, organizerOf(m.Object))
 	return view
-}
-
-// isPersonal reports whether each participant has their own value of a property (RFC 6638 §3.2.2.1).
-func isPersonal(p *calendar.Property) bool {
-	return slices.Contains([]string{"TRANSP", "CATEGORIES", "COLOR", "PERCENT-COMPLETE", "COMPLETED"}, p.Name) ||
-		strings.HasPrefix(p.Name, "X-MOZ-") || strings.HasPrefix(p.Name, "X-APPLE-TRAVEL") || p.Name == "X-APPLE-DEFAULT-ALARM"
-}
-
-// stripPersonal removes what must not pass from one participant to another: alarms, personal
-// properties and the parameters of scheduling (RFC 6638 §7). Each item gets the organizer.
-func stripPersonal(o *calendar.Object, organizer *calendar.Property) {
-	for _, item := range o.Items() {
-		item.RemoveComponents(func(c *calendar.Component) bool { return c.Name == "VALARM" })
-		item.Props = slices.DeleteFunc(item.Props, func(p *calendar.Property) bool { return isPersonal(p) && p.Name != "TRANSP" })
-		if item.Prop("ORGANIZER") == nil {
-			item.Props = append(item.Props, organizer.Clone())
-		}
-		for _, p := range item.Props {
-			p.SetParam("SCHEDULE-AGENT").SetParam("SCHEDULE-STATUS").SetParam("SCHEDULE-FORCE-SEND").SetParam(answerStampParam)
-		}
-	}
-}
-
-// asMessage returns a copy of an object as an iTIP message (RFC 5546).
-func (h *Home) asMessage(o *calendar.Object, method string) *calendar.Object {
-	message := o.Clone()
-	message.Root.Props = calendar.NewCalendar().Props
-	message.Root.Set("METHOD", method)
-	for _, item := range message.Items() {
-		item.SetTime("DTSTAMP", calendar.InUTC(h.now))
-	}
-	return message
-}
-
-// cancellation returns a CANCEL of items, with their SEQUENCE raised by so much.
-func (h *Home) cancellation(o *calendar.Object, items []*calendar.Component, raise int) *calendar.Object {
-	message := h.asMessage(o.WithItems(items...), "CANCEL")
-	for _, item := range message.Items() {
-		item.Set("STATUS", "CANCELLED")
-		item.Set("SEQUENCE", strconv.Itoa(sequenceOf(item)+raise))
-	}
-	addEnds(message)
-	return message
-}
-
-// addEnds gives each event a DTEND, because Google ignores a REPLY or CANCEL without one.
-func addEnds(o *calendar.Object) {
-	x, err := o.Index()
-	for _, item := range o.Items() {
-		if err != nil || o.Type != calendar.Event || item.Prop("DTEND") != nil {
-			continue
-		}
-		if in, found := x.Instance(idOfItem(item)); found {
-			item.Remove("DURATION")
-			item.SetTime("DTSTART", in.Local)
-			item.SetTime("DTEND", o.In(in.End, in.Local, nil))
-		}
-	}
 }

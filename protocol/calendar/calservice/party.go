@@ -1,6 +1,7 @@
 package calservice
 
 import (
+	"cmp"
 	"errors"
 	"net/url"
 	"strings"
@@ -119,16 +120,29 @@ func (h *Home) sees(viewer, address string) bool {
 	return smtp.DomainOf(viewer) == smtp.DomainOf(address) || h.cfg.SeesSite(viewer)
 }
 
-// isLocal reports whether a change by one party is written directly to the calendar of another.
-func (h *Home) isLocal(from, to *Party) bool {
-	if from.Account == nil || to.Account == nil || to.Account.Suspended || !h.sees(from.Address, to.Address) && !h.sees(to.Address, from.Address) {
-		return false
-	}
-	v := h.db.View()
-	suspended, suspendedErr := v.IsDomainSuspended(smtp.DomainOf(to.Address))
-	elsewhere, elsewhereErr := v.IsOnOldServer(to.Account)
-	to.err = errors.Join(to.err, suspendedErr, elsewhereErr)
-	return !suspended && !elsewhere
+// isLocal reports whether an organizer's changes are written directly to an attendee's calendar. A
+// suspended room accepts no new times, but its bookings still follow their meetings.
+func (h *Home) isLocal(organizer, attendee *Party) bool {
+	return organizer.Account != nil && attendee.Account != nil && h.sees(organizer.Address, attendee.Address) &&
+		!h.isOnOldServer(attendee) && (attendee.Resource != nil || !h.isSuspended(attendee))
+}
+
+// isLocalRoom is isLocal for an attendee that must be a room.
+func (h *Home) isLocalRoom(organizer, attendee *Party) bool {
+	return attendee.Resource != nil && h.isLocal(organizer, attendee)
+}
+
+// isSuspended reports whether the account of a party, or its domain, is suspended.
+func (h *Home) isSuspended(who *Party) bool {
+	suspended, err := h.db.View().IsDomainSuspended(smtp.DomainOf(who.Address))
+	who.err = cmp.Or(who.err, err)
+	return suspended || who.Account.Suspended
+}
+
+func (h *Home) isOnOldServer(who *Party) bool {
+	elsewhere, err := h.db.View().IsOnOldServer(who.Account)
+	who.err = cmp.Or(who.err, err)
+	return elsewhere
 }
 
 // Addresses returns the addresses by which the user can be an organizer or attendee, the primary one
@@ -181,4 +195,14 @@ func organizerOf(o *calendar.Object) *calendar.Property {
 		}
 	}
 	return nil
+}
+
+func (h *Home) attendeesByParty(item *calendar.Component) map[*Party]*calendar.Property {
+	found := map[*Party]*calendar.Property{}
+	if item != nil {
+		for _, p := range item.All("ATTENDEE") {
+			found[h.partyOf(p)] = cmp.Or(found[h.partyOf(p)], p)
+		}
+	}
+	return found
 }

@@ -35,13 +35,13 @@ type Incoming struct {
 func (tx *Tx) Receive(in Incoming) (uid string, err error) {
 	message, err := parseMessage(in.Data)
 	if err != nil {
-		return "", err
+		return "", explain(err)
 	}
-	if organizerOf(message) == nil || message.Type == calendar.Journal {
+	if message.RemoveDuplicates(); organizerOf(message) == nil || message.Type == calendar.Journal {
 		return message.UID, i18n.Errorf(calendar.ErrObject, "calendar.no-organizer", "the message has no organizer")
 	}
 	d := delivery{from: tx.Organizer(message), to: tx.party(tx.Account.Address), message: message, addsNew: in.AddNew || in.Confirmed, notifies: !in.Confirmed}
-	return message.UID, tx.withinQuota(tx.Account, func() error {
+	return message.UID, explain(tx.withinQuota(tx.Account, func() error {
 		switch method := message.Root.Keyword("METHOD"); method {
 		case "REQUEST", "CANCEL":
 			return tx.receiveFromOrganizer(d, in, method)
@@ -50,7 +50,7 @@ func (tx *Tx) Receive(in Incoming) (uid string, err error) {
 		default:
 			return i18n.Errorf(calendar.ErrObject, "calendar.unsupported-method", "messages with the method %.20q are not applied", method)
 		}
-	})
+	}))
 }
 
 // parseMessage is parse for a message. A REPLY or CANCEL needs no DTSTART.
@@ -58,7 +58,7 @@ func parseMessage(data []byte) (*calendar.Object, error) {
 	if len(data) <= MaxObjectBytes {
 		if o, err := calendar.ParseObject(data); err == nil && o.Root.Keyword("METHOD") != "REQUEST" && len(o.UID) <= maxUIDBytes {
 			_, err = o.Index()
-			return o, err
+			return o, cmp.Or(err, checkShape(o))
 		}
 	}
 	return parse(data)
@@ -76,17 +76,36 @@ func (tx *Tx) receiveFromOrganizer(d delivery, in Incoming, method string) error
 		return errWrongSender(in.Sender)
 	}
 	stripPersonal(d.message, organizerOf(d.message))
-	// The copy of a local organizer is the truth. Mail about it is late, or it is forged.
-	if current, err := tx.managedView(d.to, d.message); err != nil {
+	switch current, err := tx.managedView(d.to, d.message); {
+	case err != nil:
 		return err
-	} else if current != nil && (method == "CANCEL" || isAllCancelled(current)) {
-		return errOutdated()
-	} else if current != nil {
-		d.message = tx.asMessage(current, method)
-	}
-	if method == "CANCEL" {
+	case current != nil:
+		return tx.receiveManaged(d, current, method)
+	case method == "CANCEL":
 		return tx.applyCancel(d)
 	}
+	_, err := tx.applyRequest(d)
+	return err
+}
+
+// receiveManaged applies the current view of a local organizer's copy instead of a message, which may
+// be late or forged. The attendee's copy can lag behind if it could not be written with the change.
+func (tx *Tx) receiveManaged(d delivery, current *calendar.Object, method string) error {
+	isOff, isRoom := isAllCancelled(current), d.to.Resource != nil
+	if cancelsAll := method == "CANCEL" && d.message.Master() != nil; isOff && method != "CANCEL" || !isOff && cancelsAll || isRoom && method == "CANCEL" {
+		return errOutdated()
+	}
+	if isRoom { // it has answered already, but the client that sent the mail expects a reply
+		return tx.sendRoomReply(d, current, slices.DeleteFunc(current.Items(), func(item *calendar.Component) bool {
+			return isCancelled(item) || answerOf(tx.Attendee(item, d.to)) == needsAction
+		}), nil, true)
+	}
+	d.isLocal, d.addsNew = true, d.addsNew && method == "REQUEST"
+	if isOff {
+		d.message = tx.asMessage(current, "CANCEL")
+		return tx.applyCancel(d)
+	}
+	d.message = tx.asMessage(current, "REQUEST")
 	_, err := tx.applyRequest(d)
 	return err
 }
@@ -121,15 +140,9 @@ func isOlder(item, stored *calendar.Component) bool {
 // completeRequest returns the meeting that results from a REQUEST by mail, which may name only some
 // of its items.
 func (tx *Tx) completeRequest(d delivery, old *meeting, o *calendar.Object) (*calendar.Object, error) {
-	if old == nil {
-		if !d.addsNew && d.to.Resource == nil {
-			return nil, errNoObject()
-		}
-		return o, nil
-	}
 	o.Root.RemoveComponents(func(item *calendar.Component) bool {
 		stored := old.Item(idOfItem(item))
-		if stored == nil && old.Master() != nil && isCancelled(old.Master()) {
+		if stored == nil && isCancelled(old.Master()) {
 			stored = old.Master()
 		}
 		return item.Name == o.Type && stored != nil && isOlder(item, stored)
@@ -141,15 +154,40 @@ func (tx *Tx) completeRequest(d delivery, old *meeting, o *calendar.Object) (*ca
 	if err != nil {
 		return nil, err
 	}
-	master := o.Master()
-	keepsOthers := master == nil || old.Master() == nil || !now.isRescheduled(master, old)
-	for _, c := range old.Root.Children {
-		isZone := c.Name == "VTIMEZONE" && !slices.ContainsFunc(o.Root.Components(c.Name), func(z *calendar.Component) bool { return z.Value("TZID") == c.Value("TZID") })
-		if isZone || c.Name == o.Type && keepsOthers && now.Item(idOfItem(c)) == nil && (master == nil || !now.isExcluded(idOfItem(c))) {
-			o.Root.Children = append(o.Root.Children, c.Clone())
+	// The organizer does not exclude an instance that the attendee deleted. It must not count as new.
+	if d.to.Resource == nil {
+		deleted := slices.DeleteFunc(old.newlyExcluded(now), func(in calendar.Instance) bool { return in.ID.IsZero() || now.Item(in.ID) != nil })
+		if err := tx.declineInstances(now, d.to, deleted); err != nil {
+			return nil, err
 		}
 	}
-	return calendar.NewObject(o.Root)
+	for _, c := range tx.unmentioned(old, now) {
+		o.Root.Children = append(o.Root.Children, c.Clone())
+	}
+	if o, err = calendar.NewObject(o.Root); err != nil {
+		return nil, err
+	}
+	o.RemoveDuplicates()
+	return o, nil
+}
+
+// unmentioned returns the time zones and items of a stored meeting that a REQUEST leaves as they are.
+func (h *Home) unmentioned(old, now *meeting) (kept []*calendar.Component) {
+	defined := map[string]bool{}
+	for _, zone := range now.Root.Components("VTIMEZONE") {
+		defined[zone.Value("TZID")] = true
+	}
+	kept = slices.DeleteFunc(old.Root.Components("VTIMEZONE"), func(zone *calendar.Component) bool { return defined[zone.Value("TZID")] })
+	master := now.Master()
+	if master != nil && old.Master() != nil && h.isRescheduled(master, now, old) {
+		return kept
+	}
+	for _, item := range old.Items() {
+		if _, exists := now.Instance(idOfItem(item)); now.Item(idOfItem(item)) == nil && (master == nil || exists) {
+			kept = append(kept, item)
+		}
+	}
+	return kept
 }
 
 func (tx *Tx) receiveReply(d delivery, in Incoming) error {
@@ -160,8 +198,11 @@ func (tx *Tx) receiveReply(d delivery, in Incoming) error {
 	if d.from = tx.party(in.Sender); in.Confirmed {
 		d.from = attendees[0]
 	}
-	if !slices.Contains(attendees, d.from) || d.from.Address == "" || d.from.Resource != nil && tx.isLocal(d.to, d.from) && in.Confirmed {
+	if !slices.Contains(attendees, d.from) || d.from.Address == "" {
 		return errWrongSender(in.Sender)
+	}
+	if tx.isLocalRoom(d.to, d.from) { // its answers are entered directly, so this one is late or forged
+		return errOutdated()
 	}
 	found, err := tx.applyReply(d)
 	if !found {

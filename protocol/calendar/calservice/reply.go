@@ -29,18 +29,26 @@ func (tx *Tx) applyReply(d delivery) (found bool, err error) {
 	if err := tx.enterAnswers(d, m, answers); err != nil {
 		return true, err
 	}
-	return true, cmp.Or(tx.update(d.to, held, m.Object, true), tx.fileInInbox(d), tx.shareAnswers(d, m))
+	// KeepAnswers cannot save an answer in an override that the organizer's client has not read.
+	isMinor := m.addedBytes == 0
+	return true, cmp.Or(tx.update(d.to, held, m.Object, isMinor), tx.fileInInbox(d), tx.shareAnswers(d, m))
 }
 
 // enterAnswers fails unless at least one answer counts.
 func (tx *Tx) enterAnswers(d delivery, m, answers *meeting) error {
-	failure := errWrongSender(d.from.Address)
+	failure, mayAnswer := errWrongSender(d.from.Address), map[*calendar.Component]bool{}
 	// Overrides come first, so that a new one does not inherit the master's new answer.
 	for _, item := range slices.SortedStableFunc(slices.Values(answers.Items()), func(a, b *calendar.Component) int {
 		return cmp.Compare(answers.Key(idOfItem(b)), answers.Key(idOfItem(a)))
 	}) {
 		answer, was := tx.Attendee(item, d.from), m.governing(item)
-		if answer == nil || was == nil || tx.Attendee(was, d.from) == nil && tx.invitingGroup(was, d.from) == nil {
+		if answer == nil || was == nil {
+			continue
+		}
+		if _, known := mayAnswer[was]; !known {
+			mayAnswer[was] = tx.mayAnswer(d.from, was)
+		}
+		if !mayAnswer[was] {
 			continue
 		}
 		if !d.isLocal && tx.isOutdatedAnswer(d.from, item, answers, m) {
@@ -49,7 +57,11 @@ func (tx *Tx) enterAnswers(d delivery, m, answers *meeting) error {
 			}
 			continue
 		}
-		for _, target := range tx.answeredItems(d, m, answers, item) {
+		named, err := m.override(idOfItem(item))
+		if err != nil {
+			return err
+		}
+		for _, target := range tx.answeredItems(d, m, answers, named) {
 			tx.enterAnswer(d, target, item)
 		}
 		failure = nil
@@ -57,14 +69,13 @@ func (tx *Tx) enterAnswers(d delivery, m, answers *meeting) error {
 	return failure
 }
 
-// invitingGroup returns an invited group of this site that somebody is a member of, or nil.
-func (h *Home) invitingGroup(item *calendar.Component, who *Party) *Party {
-	for _, p := range item.All("ATTENDEE") {
-		if slices.ContainsFunc(h.partyOf(p).Members, func(r state.Recipient) bool { return h.party(r.Address) == who }) {
-			return h.partyOf(p)
-		}
-	}
-	return nil
+// mayAnswer reports whether somebody is invited to an item, directly or as a member of a group of
+// this site. A room must be listed itself, because only then does its booking follow the meeting.
+func (h *Home) mayAnswer(who *Party, item *calendar.Component) bool {
+	isMember := func(r state.Recipient) bool { return h.party(r.Address) == who }
+	return h.Attendee(item, who) != nil || who.Resource == nil && slices.ContainsFunc(item.All("ATTENDEE"), func(p *calendar.Property) bool {
+		return slices.ContainsFunc(h.partyOf(p).Members, isMember)
+	})
 }
 
 // isOutdatedAnswer reports whether an answer is about other times than the meeting has now, or is
@@ -72,7 +83,10 @@ func (h *Home) invitingGroup(item *calendar.Component, who *Party) *Party {
 // told of.
 func (h *Home) isOutdatedAnswer(who *Party, item *calendar.Component, answers, m *meeting) bool {
 	given, _ := answers.Instance(idOfItem(item))
-	current, _ := m.Instance(idOfItem(item))
+	current, found := m.Instance(idOfItem(item))
+	if !found {
+		current.Item = m.governing(item)
+	}
 	if sequenceOf(item) < sequenceOf(current.Item) && (item.Prop("DTSTART") == nil || !given.Start.Equal(current.Start) || !given.End.Equal(current.End)) {
 		return true
 	}
@@ -81,10 +95,9 @@ func (h *Home) isOutdatedAnswer(who *Party, item *calendar.Component, answers, m
 	return !stamp.IsZero() && stamp.Wall.Before(last.Wall)
 }
 
-// answeredItems returns the items of m that an answer is for. Mail clients answer for a series by its
+// answeredItems returns the items of m that an answer for target is for. Mail clients answer for a series by its
 // master alone, so that also counts for the overrides which have the master's answer.
-func (tx *Tx) answeredItems(d delivery, m, answers *meeting, answer *calendar.Component) []*calendar.Component {
-	target := m.Override(idOfItem(answer))
+func (tx *Tx) answeredItems(d delivery, m, answers *meeting, target *calendar.Component) []*calendar.Component {
 	list := []*calendar.Component{target}
 	if d.isLocal || target != m.Master() {
 		return list
@@ -115,7 +128,7 @@ func (tx *Tx) enterAnswer(d delivery, target, answer *calendar.Component) {
 func (tx *Tx) shareAnswers(d delivery, m *meeting) error {
 	attendees := tx.attendeesOf(m.Object)
 	for _, who := range attendees {
-		if len(attendees) > maxSharedAnswers || who == d.from || who == d.to || who.Resource != nil || !tx.isLocal(d.to, who) {
+		if len(attendees) > maxSharedAnswers || !tx.fitsMoreCopies() || who == d.from || who == d.to || who.Resource != nil || !tx.isLocal(d.to, who) {
 			continue
 		}
 		held, theirs, err := tx.copyFor(delivery{from: d.to, to: who, message: m.Object})

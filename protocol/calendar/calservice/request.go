@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
@@ -48,6 +47,7 @@ func (tx *Tx) copyFor(d delivery) (held stored, old *meeting, err error) {
 	if tx.Organizer(held.object) != d.from || held.object.Type != d.message.Type {
 		return held, nil, i18n.Errorf(store.ErrDenied, "calendar.other-organizer", "the calendar has this event from a different organizer")
 	}
+	tx.loadedBytes += held.entry.SizeBytes
 	old, err = indexed(held.object)
 	return held, old, err
 }
@@ -58,9 +58,12 @@ func (tx *Tx) applyRequest(d delivery) (answer *meeting, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if old == nil && !d.addsNew && d.to.Resource == nil {
+		return nil, errNoObject()
+	}
 	o := d.message.Clone()
 	o.Root.Remove("METHOD")
-	if !d.isLocal {
+	if !d.isLocal && old != nil {
 		if o, err = tx.completeRequest(d, old, o); err != nil {
 			return nil, err
 		}
@@ -70,7 +73,10 @@ func (tx *Tx) applyRequest(d delivery) (answer *meeting, err error) {
 		return nil, err
 	}
 	for _, item := range now.Items() {
-		tx.keepPersonal(d, item, now, old)
+		tx.keepAnswer(d, item, now, old)
+	}
+	if err := keepPersonal(now, old); err != nil {
+		return nil, err
 	}
 	if d.to.Resource != nil {
 		return now, tx.book(d, held, old, now)
@@ -81,33 +87,51 @@ func (tx *Tx) applyRequest(d delivery) (answer *meeting, err error) {
 	return nil, cmp.Or(tx.update(d.to, held, o, !d.notifies), tx.fileInInbox(d))
 }
 
-// keepPersonal gives an item of a new version the attendee's answer, alarms and own properties.
-func (tx *Tx) keepPersonal(d delivery, item *calendar.Component, now, old *meeting) {
+// keepAnswer gives an item of a new version the attendee's answer, unless the question has changed.
+func (tx *Tx) keepAnswer(d delivery, item *calendar.Component, now, old *meeting) {
 	own, was := tx.Attendee(item, d.to), old.governing(item)
 	if own == nil { // invited through a group or a mailing list
 		own = item.Add("ATTENDEE", "mailto:"+d.to.Address).SetParam("CN", d.to.Account.DisplayName).SetParam("RSVP", "TRUE")
 	}
 	switch {
-	case was != nil && !now.isRescheduled(item, old) && isCancelled(was) == isCancelled(item):
+	case was != nil && !tx.isRescheduled(item, now, old) && isCancelled(was) == isCancelled(item):
 		if !d.isLocal || answerOf(own) == needsAction {
 			copyAnswer(own, tx.Attendee(was, d.to))
 		}
+	case old != nil && old.excludes(idOfItem(item)) && answerOf(own) == declined: // the attendee deleted the instance
 	case !d.isLocal: // an organizer cannot accept for an attendee
 		copyAnswer(own, nil)
 	}
-	if was == nil && old != nil {
-		was = old.Master()
-	}
-	if was != nil && was != item {
-		copyPersonal(item, was)
-	}
 }
 
-func copyPersonal(to, from *calendar.Component) {
-	from = from.Clone()
-	to.Props = append(slices.DeleteFunc(to.Props, isPersonal), slices.DeleteFunc(from.Props, func(p *calendar.Property) bool { return !isPersonal(p) })...)
+// keepPersonal gives the items of a new version the attendee's alarms and own properties.
+func keepPersonal(now, old *meeting) error {
+	if old == nil {
+		return nil
+	}
+	for _, item := range now.Items() {
+		if was := cmp.Or(old.governing(item), old.Master()); was != nil {
+			personal := personalOf(was)
+			if err := now.charge(personal); err != nil {
+				return err
+			}
+			copyPersonal(item, personal)
+		}
+	}
+	return nil
+}
+
+// personalOf returns a component with copies of an item's alarms and personal properties.
+func personalOf(item *calendar.Component) *calendar.Component {
+	props := slices.DeleteFunc(slices.Clone(item.Props), func(p *calendar.Property) bool { return !isPersonal(p) })
+	return (&calendar.Component{Props: props, Children: item.Components("VALARM")}).Clone()
+}
+
+// copyPersonal replaces an item's alarms and personal properties by what personalOf returned.
+func copyPersonal(to, personal *calendar.Component) {
+	to.Props = append(slices.DeleteFunc(to.Props, isPersonal), personal.Props...)
 	to.RemoveComponents(func(c *calendar.Component) bool { return c.Name == "VALARM" })
-	to.Children = append(to.Children, from.Components("VALARM")...)
+	to.Children = append(to.Children, personal.Children...)
 }
 
 func (h *Home) isDeclined(o *calendar.Object, who *Party) bool {
@@ -116,65 +140,18 @@ func (h *Home) isDeclined(o *calendar.Object, who *Party) bool {
 	})
 }
 
-// applyCancel applies a CANCEL. People keep the meeting as cancelled, and a room drops it.
-func (tx *Tx) applyCancel(d delivery) error {
-	held, old, err := tx.copyFor(d)
-	if err != nil || old == nil && d.isLocal {
-		return err
-	} else if old == nil {
-		return errNoObject()
-	}
-	applied := false
-	for _, item := range d.message.Items() {
-		applied = cancelItem(old, item, d.isLocal) || applied
-	}
-	switch {
-	case !applied:
-		return errOutdated()
-	case d.to.Resource != nil && isAllCancelled(old.Object):
-		return tx.db.Delete(held.Calendar, held.entry)
-	}
-	return cmp.Or(tx.update(d.to, held, old.Object, false), tx.fileInInbox(d))
-}
-
-// cancelItem cancels what one item of a CANCEL names, and reports whether that is anything.
-func cancelItem(m *meeting, cancel *calendar.Component, everything bool) bool {
-	id, targets := cancel.Prop("RECURRENCE-ID"), m.Items()
-	if !everything && isOlder(cancel, cmp.Or(m.governing(cancel), m.Main())) {
-		return false
-	}
-	if id != nil && !everything {
-		first := m.Override(idOfItem(cancel))
-		andFuture := strings.EqualFold(id.Param("RANGE"), "THISANDFUTURE")
-		if first != nil && andFuture && first.Prop("RECURRENCE-ID") != nil {
-			first.Prop("RECURRENCE-ID").SetParam("RANGE", "THISANDFUTURE")
-		}
-		targets = slices.DeleteFunc(m.Items(), func(item *calendar.Component) bool {
-			return item != first && (!andFuture || m.Key(idOfItem(item)) < m.Key(idOfItem(cancel)))
-		})
-	}
-	for _, item := range targets {
-		item.Set("STATUS", "CANCELLED")
-		item.Set("SEQUENCE", strconv.Itoa(max(sequenceOf(item), sequenceOf(cancel))))
-		if stamp := cancel.Value("DTSTAMP"); stamp != "" {
-			item.Set("DTSTAMP", stamp)
-		}
-	}
-	return len(targets) > 0
-}
-
 // update stores a participant's copy, unless it is unchanged. A minor change keeps the schedule tag.
 func (tx *Tx) update(who *Party, held stored, o *calendar.Object, isMinor bool) error {
-	text, scheduled := o.Encode(), uint64(0)
+	text, kept := o.Encode(), Entry{Flags: calstore.Delivered}
 	if held.entry != nil {
 		if before, err := tx.db.Data(held.Location); err != nil || bytes.Equal(before, text) {
 			return err
 		}
 		if isMinor {
-			scheduled = held.entry.Scheduled
+			kept.Scheduled = held.entry.Scheduled
 		}
 	}
-	_, err := tx.write(who, held, held.Location, o, text, scheduled)
+	_, err := tx.write(who, held, held.Location, o, text, kept)
 	return err
 }
 
@@ -186,10 +163,10 @@ const (
 
 // fileInInbox puts a message into its recipient's scheduling inbox (RFC 6638 §4.3).
 func (tx *Tx) fileInInbox(d delivery) error {
-	inbox, text := calstore.Ref{Owner: idOf(d.to.Account), ID: calstore.InboxID}, d.message.Encode()
-	if !d.notifies || d.to.Resource != nil || len(text) > maxInboxedBytes {
+	if !d.notifies || d.to.Resource != nil || sizeOf(d.message.Root) > maxInboxedBytes {
 		return nil
 	}
+	inbox, text := calstore.Ref{Owner: idOf(d.to.Account), ID: calstore.InboxID}, d.message.Encode()
 	e := Entry{ID: calstore.NewID(), UID: d.message.UID, Type: d.message.Type}
 	e.Name = strings.ToLower(e.ID) + ".ics"
 	return cmp.Or(tx.trimInbox(inbox), tx.db.Put(inbox, e, text))

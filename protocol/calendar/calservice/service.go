@@ -106,19 +106,33 @@ func (s *Service) Read(ctx context.Context, u User, f func(*Home) error) error {
 type Tx struct {
 	*Home
 	written []*Written
+
+	mailOnly    bool // the copies of other people are not written
+	loadedBytes int  // of the attendees' copies that were read
 }
 
 // Update calls f, and commits its changes as one command unless it fails. If a concurrent change
 // interferes, f runs again, so it must have no other effects.
 func (s *Service) Update(ctx context.Context, u User, f func(*Tx) error) error {
-	err := record.Retry(ctx, func() error { return s.attempt(ctx, u, f) })
+	err := record.Retry(ctx, func() error {
+		err := s.attempt(ctx, u, &Tx{}, f)
+		if errors.Is(err, errCommandTooLarge) {
+			return s.attempt(ctx, u, &Tx{mailOnly: true}, f)
+		}
+		return err
+	})
+	if errors.Is(err, errCommandTooLarge) {
+		return errChangeTooLarge()
+	}
 	if errors.Is(err, store.ErrConflict) {
 		return i18n.Errorf(store.ErrUnavailable, "calendar.contended", "the calendar is being changed by too many others; try again")
 	}
 	return err
 }
 
-func (s *Service) attempt(ctx context.Context, u User, f func(*Tx) error) error {
+var errCommandTooLarge = errors.New("the changes do not fit into one command")
+
+func (s *Service) attempt(ctx context.Context, u User, tx *Tx, f func(*Tx) error) error {
 	v, err := record.Latest(ctx, s.cfg.Store)
 	if err != nil {
 		return err
@@ -128,7 +142,6 @@ func (s *Service) attempt(ctx context.Context, u User, f func(*Tx) error) error 
 	if err != nil {
 		return err
 	}
-	tx := &Tx{}
 	if tx.Home, err = s.newHome(db, u); err != nil {
 		return err
 	}
@@ -137,7 +150,7 @@ func (s *Service) attempt(ctx context.Context, u User, f func(*Tx) error) error 
 	}
 	revision, err := db.Commit(ctx, s.cfg.Store)
 	if errors.Is(err, store.ErrTooLarge) {
-		return i18n.Errorf(store.ErrTooLarge, "calendar.change-too-large", "the event is too large for this many attendees; remove attachments, or invite a group")
+		return errCommandTooLarge
 	}
 	if errors.Is(err, store.ErrNotFound) { // an attendee's account was removed meanwhile
 		return store.ErrConflict
@@ -151,8 +164,18 @@ func (s *Service) attempt(ctx context.Context, u User, f func(*Tx) error) error 
 // Along adds changes of other records to the transaction's command.
 func (tx *Tx) Along(changes ...record.Change) { tx.db.Along(changes...) }
 
-// IsFull reports whether a batch of independent changes should go on in another transaction.
-func (tx *Tx) IsFull() bool { return tx.db.IsFull() }
+// IsFull reports whether a batch of independent changes should go on in another transaction. That is
+// also so when a part of the budget is spent, because a room declines what it cannot compare.
+func (tx *Tx) IsFull() bool {
+	probe := *tx.budget
+	return tx.db.IsFull() || !probe.Spend(requestSteps*3/4)
+}
+
+// fitsMoreCopies reports whether another attendee's copy is written by this transaction. If not, the
+// attendee gets only mail, so that no meeting becomes too large to change or cancel.
+func (tx *Tx) fitsMoreCopies() bool {
+	return !tx.mailOnly && tx.db.SizeBytes() < state.MaxUnpackedBytes*3/4 && tx.loadedBytes < state.MaxUnpackedBytes
+}
 
 // IsRefusal reports whether an error is about the change that was asked for, so that repeating it is
 // of no use, and a batch can go on with its next change.

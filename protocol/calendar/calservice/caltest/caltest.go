@@ -17,14 +17,16 @@ import (
 type Rig struct {
 	*jmaptest.Rig
 	Service *calservice.Service
+	// SeesSite may be replaced, so that some accounts see all domains.
+	SeesSite func(address string) bool
 
 	t testing.TB
 }
 
 // New starts a rig.
 func New(t testing.TB) *Rig {
-	r := &Rig{Rig: jmaptest.New(t), t: t}
-	r.Service = calservice.New(calservice.Config{Store: r.Store, SeesSite: func(string) bool { return false }, Now: time.Now,
+	r := &Rig{Rig: jmaptest.New(t), t: t, SeesSite: func(string) bool { return false }}
+	r.Service = calservice.New(calservice.Config{Store: r.Store, SeesSite: func(address string) bool { return r.SeesSite(address) }, Now: time.Now,
 		Zone: func() *time.Location { return time.FixedZone("+07", 7*3600) }, Language: func() string { return "en" }})
 	return r
 }

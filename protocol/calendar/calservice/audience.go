@@ -1,0 +1,104 @@
+package calservice
+
+import (
+	"cmp"
+	"encoding/binary"
+	"slices"
+)
+
+// recipients returns everybody whom the server schedules in either version. An attendee whom the
+// client takes over is left to the client, and an expanded group is reached through its members.
+func (g *organizing) recipients() (list []*Party) {
+	skipped := map[*Party]bool{g.owner: true}
+	for _, m := range []*meeting{g.now, g.old} {
+		if m == nil {
+			continue
+		}
+		for _, item := range m.Items() {
+			for _, p := range item.All("ATTENDEE") {
+				who := g.partyOf(p)
+				if !skipped[who] && isServerScheduled(p) {
+					list = append(list, who)
+				}
+				skipped[who] = true
+				if group := g.groupOf(p); group != nil {
+					g.statuses[group] = statusDelivered
+				}
+			}
+		}
+	}
+	return slices.DeleteFunc(list, func(who *Party) bool { return g.statuses[who] != "" })
+}
+
+// The bounds of the work for one change of a meeting.
+const (
+	// maxRecipients is more than two versions of a meeting can have, unless one was imported.
+	maxRecipients = 5 * MaxAttendees
+	// maxViewBytes bounds the different views of a meeting that its attendees get, all together.
+	maxViewBytes = 32 << 20
+)
+
+// audience says to which items of both versions an attendee is invited. Attendees with the same key
+// get the same message.
+type audience struct {
+	key       []byte
+	sizeBytes [2]int // of those items, in each version
+}
+
+func (g *organizing) findAudiences() {
+	g.audiences = map[*Party]*audience{}
+	number := uint64(0)
+	for version, m := range []*meeting{g.old, g.now} {
+		if m == nil {
+			continue
+		}
+		for _, item := range m.Items() {
+			size := sizeOf(item)
+			for who, p := range g.attendeesByParty(item) {
+				a := cmp.Or(g.audiences[who], &audience{})
+				if g.audiences[who] = a; isServerScheduled(p) {
+					a.key, a.sizeBytes[version] = binary.AppendUvarint(a.key, number), a.sizeBytes[version]+size
+				}
+			}
+			number++
+		}
+	}
+}
+
+// affordable returns the recipients who are brought up to date. Rooms come first, so that the people's
+// copies have their answers. A meeting can always be deleted, if necessary without telling anybody.
+func (g *organizing) affordable(recipients []*Party) ([]*Party, error) {
+	g.findAudiences()
+	var rooms, people []*Party
+	for _, who := range recipients {
+		if who.Resource != nil {
+			rooms = append(rooms, who)
+		} else if !g.opts.Silent && (len(recipients) <= maxRecipients || g.audiences[who].sizeBytes[1] > 0) {
+			people = append(people, who)
+		}
+	}
+	switch all := slices.Concat(rooms, people); {
+	case g.viewBytes(all) <= maxViewBytes:
+		return all, nil
+	case g.now == nil:
+		return rooms, nil
+	}
+	return nil, errChangeTooLarge()
+}
+
+// viewBytes returns the size of the views that noticeFor computes for some recipients.
+func (g *organizing) viewBytes(recipients []*Party) (total int) {
+	seen, common := map[string]bool{}, 0
+	for _, m := range []*meeting{g.old, g.now} {
+		if m != nil {
+			common = max(common, sizeOf(m.WithItems().Root))
+		}
+	}
+	for _, who := range recipients {
+		if a := g.audiences[who]; who.Resource != nil || !seen[string(a.key)] {
+			seen[string(a.key)] = who.Resource == nil
+			total += common + max(a.sizeBytes[0], a.sizeBytes[1])
+		}
+	}
+	return total
+}

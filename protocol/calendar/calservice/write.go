@@ -1,0 +1,100 @@
+package calservice
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/protocol/calendar"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/calstore"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// write stores an object at a location, in the place of old. Its entry gets the Scheduled of kept,
+// and the flag Delivered if kept or old has it and the owner is an attendee.
+func (tx *Tx) write(owner *Party, old stored, at calstore.Location, o *calendar.Object, text []byte, kept Entry) (Entry, error) {
+	span, err := o.Validate()
+	if len(text) > MaxObjectBytes {
+		err = errTooLarge()
+	}
+	if err := cmp.Or(err, checkShape(o)); err != nil {
+		return Entry{}, err
+	}
+	e := Entry{Name: at.Name, ID: calstore.NewID(), UID: o.UID, Type: o.Type, Start: span.Start, End: span.End, Scheduled: kept.Scheduled}
+	if old.entry == nil {
+		err = tx.checkCount(at.Calendar.Owner)
+	} else {
+		e.ID, e.Created, kept.Flags = old.entry.ID, old.entry.Created, kept.Flags|old.entry.Flags
+		if old.Location != at {
+			err = tx.db.Delete(old.Calendar, old.entry)
+		}
+	}
+	e.Flags = tx.flagsOf(owner, o, kept.Flags&calstore.Delivered)
+	return e, cmp.Or(err, tx.db.Put(at.Calendar, e, text))
+}
+
+func (tx *Tx) checkCount(a store.AccountID) error {
+	if n, err := tx.db.AccountCount(a); err != nil || n < MaxObjects {
+		return err
+	}
+	return i18n.Errorf(store.ErrOverQuota, "calendar.too-many-objects", "an account can have at most %d events and tasks", MaxObjects)
+}
+
+// flagsOf returns the flags of an object. If it is an invitation, they include ofInvitation.
+func (tx *Tx) flagsOf(owner *Party, o *calendar.Object, ofInvitation calstore.Flags) (flags calstore.Flags) {
+	switch tx.roleOf(owner, o) {
+	case organizer:
+		flags = calstore.Meeting
+	case attendee:
+		flags = calstore.Meeting | ofInvitation
+		if !slices.ContainsFunc(o.Items(), func(item *calendar.Component) bool { return tx.holdsTime(owner, item) }) {
+			flags |= calstore.Unaccepted
+		}
+	}
+	if o.IsRecurring() {
+		flags |= calstore.Recurring
+	}
+	for _, item := range o.Items() {
+		if isPrivate(item) {
+			flags |= calstore.Private
+		}
+		if len(item.Components("VALARM")) > 0 {
+			flags |= calstore.HasAlarm
+		}
+	}
+	return flags
+}
+
+// isPrivate takes an unknown class for private (RFC 5545 §3.8.1.3).
+func isPrivate(item *calendar.Component) bool {
+	class := item.Keyword("CLASS")
+	return class != "" && class != "PUBLIC"
+}
+
+// quotaSlackBytes lets a full account answer an invitation, or make a change of similar size.
+const quotaSlackBytes = 256
+
+// withinQuota calls f. It takes back the writes if f fails, or adds to an account beyond its quota.
+func (tx *Tx) withinQuota(a *storepb.Account, f func() error) error {
+	return tx.withinShareOfQuota(a, 100, f)
+}
+
+// withinShareOfQuota is withinQuota with a lower limit for all but small additions.
+func (tx *Tx) withinShareOfQuota(a *storepb.Account, percent int64, f func() error) error {
+	return tx.db.Atomically(func() error {
+		before := tx.db.Growth(idOf(a))
+		err := cmp.Or(f(), tx.lookupErr())
+		added, tolerated := tx.db.Growth(idOf(a))-before, int64(0)
+		if err != nil || added <= 0 {
+			return err
+		} else if added <= quotaSlackBytes {
+			percent, tolerated = 100, 100*quotaSlackBytes
+		}
+		excess, err := tx.db.Excess(a, percent)
+		if excess > tolerated {
+			return i18n.Errorf(store.ErrOverQuota, "calendar.over-quota", "the account %s is over its quota", a.Address)
+		}
+		return err
+	})
+}
