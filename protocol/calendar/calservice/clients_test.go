@@ -2,6 +2,7 @@ package calservice_test
 
 import (
 	"bytes"
+	"errors"
 	"strings"
 	"testing"
 
@@ -107,7 +108,10 @@ func TestOrganizerMovesAMeetingByPutAndDelete(t *testing.T) {
 	r.edit(binh, "m", answering(binh, "ACCEPTED"))
 	r.TakeMail()
 	work := r.createCalendar(an, "work")
-	_, err := r.putAs(an, work, "m.ics", r.copyOf(an, "m").Encode(), calservice.Options{})
+	_, err := r.putAs(an, work, "m.ics", meeting("m", an, "20400109T0900", binh, room), calservice.Options{})
+	_, isConflict := errors.AsType[*calservice.UIDConflict](err)
+	r.equal("another version conflicts", isConflict, true)
+	_, err = r.putAs(an, work, "m.ics", r.copyOf(an, "m").Encode(), calservice.Options{})
 	r.must(err)
 	r.equal("objects, answer, mail", []any{r.names(an, r.Default(an)), r.names(an, work), r.answers(an, "m", binh), r.mail()}, "[[] [m.ics] ACCEPTED []]")
 }

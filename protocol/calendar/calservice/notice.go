@@ -103,7 +103,7 @@ func sameContent() func(a, b *calendar.Component) bool {
 }
 
 // differs reports whether an instance that after still has, or a rule, is notably different.
-func (g *organizing) differs(before, after *meeting) bool {
+func (h *Home) differs(before, after *meeting) bool {
 	isSame := sameContent()
 	for _, item := range slices.Concat(after.Items(), before.Items()) {
 		id := idOfItem(item)
@@ -116,7 +116,7 @@ func (g *organizing) differs(before, after *meeting) bool {
 			return true
 		}
 	}
-	return g.isShortened(after, before) || slices.ContainsFunc(after.generators(), func(item *calendar.Component) bool { return g.isRescheduled(item, after, before) })
+	return h.isShortened(after, before) || slices.ContainsFunc(after.generators(), func(item *calendar.Component) bool { return h.isRescheduled(item, after, before) })
 }
 
 // isShared reports whether a change of a property must reach the attendees' copies.

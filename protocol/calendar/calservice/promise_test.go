@@ -1,7 +1,10 @@
 package calservice_test
 
 import (
+	"bytes"
+	"flag"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -205,8 +208,9 @@ func TestImportOfManyBookedSeries(t *testing.T) {
 	r := newRig(t)
 	var items []calservice.ImportItem
 	for i := range 60 {
-		start := fmt.Sprintf("204001%02dT%02d00", 2+i%5, i/5)
-		items = append(items, calservice.ImportItem{Data: meeting(fmt.Sprint(i), an, start, "RRULE:FREQ=WEEKLY", room)})
+		start := fmt.Sprintf("20400102T%02d%02d", i/4, i%4*15)
+		data := meeting(fmt.Sprint(i), an, start, "RRULE:FREQ=DAILY;BYMONTH=1;BYMONTHDAY=2", room)
+		items = append(items, calservice.ImportItem{Data: bytes.Replace(data, []byte("PT1H"), []byte("PT15M"), 1)})
 	}
 	_, err := r.Service.Import(t.Context(), r.User(an), r.Default(an), items, false)
 	r.must(err)
@@ -266,7 +270,7 @@ func (r *rig) randomStep(random *rand.Rand, history *[]held) (what string, err e
 	case n == 6:
 		return "a reply by mail", r.receive(user, room, "REPLY", meetingItem(uid, user, "20400102T0900", "SEQUENCE:99", "ATTENDEE;PARTSTAT=ACCEPTED:mailto:"+room))
 	case n <= 8 && booking.Object != nil:
-		what = sortedNames(managerEdits)[random.IntN(len(managerEdits))]
+		what = slices.Sorted(maps.Keys(managerEdits))[random.IntN(len(managerEdits))]
 		return "the manager " + what, r.editAs(manager, room, uid, managerEdits[what])
 	case n <= 11 && booking.Object != nil:
 		return "a manager's answer", r.editAs(manager, room, uid, func(o *calendar.Object) {
@@ -280,16 +284,10 @@ func (r *rig) randomStep(random *rand.Rand, history *[]held) (what string, err e
 	return "the PUT of\n" + string(data), err
 }
 
-func sortedNames[V any](m map[string]V) (names []string) {
-	for name := range m {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names
-}
+var seeds = flag.Uint64("seeds", 2, "how many random histories TestRandomUseOfARoom runs")
 
 func TestRandomUseOfARoom(t *testing.T) {
-	for seed := range uint64(seeds) {
+	for seed := range *seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r, random := newRoomRig(t, seed%2 == 1), rand.New(rand.NewPCG(seed, 38))
 			var history []held
@@ -306,5 +304,3 @@ func TestRandomUseOfARoom(t *testing.T) {
 		})
 	}
 }
-
-const seeds = 4

@@ -58,7 +58,7 @@ func (tx *Tx) storedAt(at calstore.Location) (s stored, err error) {
 // data as it is, unless scheduling changes the object or data is not clean UTF-8.
 //
 // An attendee who puts a meeting under a new name moves the copy that the server had delivered. So
-// does an organizer who puts a meeting into another calendar, because clients delete the old one next.
+// does an organizer who puts an unchanged meeting into another calendar, as some clients do to move it.
 func (tx *Tx) Put(c *Calendar, name string, data []byte, opts Options) (w *Written, err error) {
 	o, err := parseFor(c, name, data)
 	if err != nil {
@@ -130,7 +130,8 @@ func (tx *Tx) predecessor(c *Calendar, name string, o *calendar.Object, opts Opt
 	case old.entry != nil && old.entry.UID != o.UID:
 		return old, &UIDConflict{old.Location}
 	}
-	role := tx.roleOf(tx.party(c.OwnerAccount.Address), o)
+	owner := tx.party(c.OwnerAccount.Address)
+	role := tx.roleOf(owner, o)
 	others, err := tx.db.FindUID(c.Owner, o.UID)
 	if err != nil {
 		return old, err
@@ -141,14 +142,27 @@ func (tx *Tx) predecessor(c *Calendar, name string, o *calendar.Object, opts Opt
 			return old, err
 		}
 		areMeetings := role != bystander && other.entry.Flags&calstore.Meeting != 0
-		moves := role == attendee || at.Calendar != c.Ref && !opts.Silent
-		if areMeetings && moves && old.entry == nil && tx.Organizer(other.object) == tx.Organizer(o) && tx.mayChange(other) {
+		if areMeetings && old.entry == nil && tx.Organizer(other.object) == tx.Organizer(o) && tx.mayChange(other) &&
+			(role == attendee || at.Calendar != c.Ref && !opts.Silent && tx.isSameMeeting(other.object, o)) {
 			old = other
-		} else if areMeetings || at.Calendar == c.Ref || tx.party(c.OwnerAccount.Address).Resource != nil {
+		} else if areMeetings || at.Calendar == c.Ref || owner.Resource != nil {
 			return old, &UIDConflict{at}
 		}
 	}
 	return old, nil
+}
+
+// isSameMeeting reports whether two versions have the same attendees, times and notable properties.
+func (h *Home) isSameMeeting(a, b *calendar.Object) bool {
+	old, oldErr := indexed(a)
+	now, err := indexed(b)
+	if oldErr != nil || err != nil {
+		return false
+	}
+	before, after := h.attendeesOf(a), h.attendeesOf(b)
+	isNew := func(who *Party) bool { return !slices.Contains(before, who) }
+	return len(before) == len(after) && len(after) <= MaxAttendees && !slices.ContainsFunc(after, isNew) &&
+		!h.differs(old, now) && len(now.newlyExcluded(old)) == 0
 }
 
 func (tx *Tx) mayChange(s stored) bool {
