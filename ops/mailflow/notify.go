@@ -76,6 +76,11 @@ func (f *Flow) AnnounceShare(ctx context.Context, actor store.AccountID, op *sto
 	return f.Letters().AnnounceShare(ctx, f.Replica.View, actor, op)
 }
 
+// AnnounceCalendarShare notifies an account before one of its calendars is shared.
+func (f *Flow) AnnounceCalendarShare(ctx context.Context, owner store.AccountID, calendar, grantee string) error {
+	return f.Letters().AnnounceCalendarShare(ctx, f.Replica.View, owner, calendar, grantee)
+}
+
 // scheduledSenders implements queue.ScheduledSenders.
 type scheduledSenders struct{ *Flow }
 

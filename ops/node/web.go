@@ -15,6 +15,7 @@ import (
 	"github.com/quorumail/quorumail/ops/internal/colleagues"
 	"github.com/quorumail/quorumail/ops/node/internal/serving"
 	"github.com/quorumail/quorumail/protocol/jmap/blobs"
+	"github.com/quorumail/quorumail/protocol/jmap/calendars"
 	"github.com/quorumail/quorumail/protocol/jmap/contacts"
 	"github.com/quorumail/quorumail/protocol/jmap/filters"
 	"github.com/quorumail/quorumail/protocol/jmap/invitations"
@@ -147,6 +148,8 @@ func (n *node) openJMAP() (err error) {
 	}
 	modules = append(modules, mail.Modules(mail.Config{Store: n.replica, Texts: n.texts, Memory: n.memory, SortKeys: n.sortKeys,
 		Sharing: &mail.ShareGuards{Allow: n.accessPaths.MayShare, Announce: n.mailflow.AnnounceShare}})...)
+	modules = append(modules, calendars.Modules(calendars.Config{Service: n.calendars, Directory: book.Principals(), Now: time.Now,
+		MayShare: n.accessPaths.MayShareCalendar, Announce: n.mailflow.AnnounceCalendarShare})...)
 	n.pusher = n.newPusher()
 	modules = append(modules, n.pusher.Modules()...)
 	n.jmap, err = jmapd.New(jmapd.Config{Store: n.replica, Modules: modules, Metrics: n.meters.JMAP, Logger: n.log, Memory: n.memory,

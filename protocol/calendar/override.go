@@ -21,8 +21,11 @@ type Index struct {
 }
 
 // Index returns an index of the object as it is now.
-func (o *Object) Index() (*Index, error) {
-	s, err := o.series(Options{})
+func (o *Object) Index() (*Index, error) { return o.IndexWithin(nil) }
+
+// IndexWithin is Index with a budget of the caller, who can thus tell when it is used up.
+func (o *Object) IndexWithin(budget *Budget) (*Index, error) {
+	s, err := o.series(Options{Budget: budget})
 	return &Index{o, s}, err
 }
 

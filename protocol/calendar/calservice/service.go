@@ -164,6 +164,9 @@ func (s *Service) attempt(ctx context.Context, u User, tx *Tx, f func(*Tx) error
 // Along adds changes of other records to the transaction's command.
 func (tx *Tx) Along(changes ...record.Change) { tx.db.Along(changes...) }
 
+// Atomically calls f, and takes back all its changes if it fails.
+func (tx *Tx) Atomically(f func() error) error { return tx.db.Atomically(f) }
+
 // IsFull reports whether a batch of independent changes should go on in another transaction. That is
 // also so when a part of the budget is spent, because a room declines what it cannot compare.
 func (tx *Tx) IsFull() bool {

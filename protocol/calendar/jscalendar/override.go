@@ -31,7 +31,7 @@ func (s *Series) readOverrides(base Object) Object {
 		overrides[key] = Object{}
 	}
 	for key, item := range x.items {
-		if s.budget.Spend(len(base)+len(object(base["participants"]))); s.budget.Err() == nil {
+		if s.budget.Spend(len(base) + len(object(base["participants"]))); s.budget.Err() == nil {
 			overrides[key] = diff(inherited(base, key), without(s.readItem(item), bookkeeping...))
 		}
 	}

@@ -51,6 +51,11 @@ func (l *List) MayShare(_ context.Context, c *jmapd.Call) error {
 	return l.requirePassword(c, "share a folder")
 }
 
+// MayShareCalendar requires the same before a webmail session shares a calendar or creates a link.
+func (l *List) MayShareCalendar(_ context.Context, c *jmapd.Call) error {
+	return l.requirePassword(c, "share a calendar")
+}
+
 func (l *List) requirePassword(c *jmapd.Call, purpose string) error {
 	if c.User.Session == "" || l.Access.Confirmed(c.User.Account, c.User.Session) {
 		return nil

@@ -1,0 +1,99 @@
+package calendars
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/quorumail/quorumail/protocol/calendar"
+	"github.com/quorumail/quorumail/protocol/calendar/calservice"
+	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
+	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/store/calstore"
+)
+
+type answerArgs struct {
+	AccountID string `json:"accountId"`
+	BlobID    string `json:"blobId"`
+	Charset   string `json:"charset"` // that of the part, if it has one
+	Status    string `json:"status"`  // "": only apply the message
+}
+
+// answer applies a scheduling message on the user's word, and answers it, in one command. The reply
+// follows from the change of the stored answer, so repeating the call sends no second one.
+func (s *service) answer(ctx context.Context, c *jmapd.Call, args *answerArgs) (jmap.Object, error) {
+	if !slices.Contains([]string{"", "accepted", "tentative", "declined"}, args.Status) {
+		return nil, jmap.InvalidArguments("status must be accepted, tentative, declined or null")
+	}
+	raw, err := c.ReadBlob(ctx, args.BlobID, calservice.MaxObjectBytes)
+	if err != nil {
+		return nil, asMethodError(err)
+	}
+	// UTF-8 is left alone, because its letters may be whole only when the lines are unfolded.
+	if !slices.Contains([]string{"", "us-ascii", "utf-8"}, strings.ToLower(args.Charset)) {
+		raw = []byte(mime.DecodeCharset(args.Charset, raw))
+	}
+	message, err := calendar.ParseObject(raw)
+	if err != nil {
+		return nil, asMethodError(err)
+	} else if args.Status != "" && message.Root.Keyword("METHOD") != "REQUEST" {
+		return nil, jmap.InvalidArguments("only an invitation can be answered")
+	}
+	res := jmap.Object{"accountId": args.AccountID}
+	err = s.update(ctx, c, func(x *session) error {
+		if _, err := x.tx.Receive(calservice.Incoming{Data: raw, Confirmed: true}); err != nil {
+			return err
+		}
+		in, e, err := x.meeting(message.UID)
+		if res["eventId"] = nil; e == nil {
+			return err
+		}
+		if res["eventId"] = (eventID{owner: in.Owner, object: e.ID}).String(); args.Status == "" {
+			return nil
+		}
+		return x.reply(in, e, message, strings.ToUpper(args.Status))
+	})
+	return res, asMethodError(err)
+}
+
+// meeting returns the user's copy of a meeting. It returns nil if the user has declined and deleted it.
+func (x *session) meeting(uid string) (*calservice.Calendar, *calservice.Entry, error) {
+	locations, err := x.home.FindUID(uid)
+	for _, at := range locations {
+		if c, e, err := x.home.At(at); err != nil || e.Flags&calstore.Meeting != 0 {
+			return c, e, err
+		}
+	}
+	return nil, nil, err
+}
+
+// reply sets the user's answer for the instances that a message is about.
+func (x *session) reply(c *calservice.Calendar, e *calservice.Entry, message *calendar.Object, status string) error {
+	o, err := x.home.Object(c, e)
+	if err != nil {
+		return err
+	}
+	self, err := x.home.Party(x.home.Account.Address)
+	if err != nil {
+		return err
+	}
+	items := o.Items()
+	if message.Master() == nil {
+		index, err := o.Index()
+		if err != nil {
+			return err
+		}
+		items = nil
+		for _, item := range message.Items() {
+			items = append(items, index.Override(item.Time("RECURRENCE-ID")))
+		}
+	}
+	for _, item := range items {
+		if p := x.home.Attendee(item, self); p != nil {
+			p.SetParam("PARTSTAT", status).SetParam("RSVP")
+		}
+	}
+	_, err = x.tx.Put(c, e.Name, o.Encode(), calservice.Options{})
+	return err
+}

@@ -1,0 +1,39 @@
+package letter
+
+import (
+	"context"
+	"strconv"
+
+	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/store"
+	"github.com/quorumail/quorumail/store/state"
+)
+
+// AnnounceCalendarShare notifies an account before it shares the calendar with a name. An empty
+// grantee stands for a secret link, and an empty name for the link that looks up free and busy times.
+// If it fails, the calendar must not be shared, as with AnnounceShare.
+func (s *Sender) AnnounceCalendarShare(ctx context.Context, view func() *state.View, owner store.AccountID, name, grantee string) error {
+	v := view()
+	account, err := v.Account(owner)
+	v.Close()
+	if err != nil {
+		return err
+	}
+	what, who := i18n.New("letter.calendar-share-calendar", "the calendar %.200q", name), i18n.Literal(strconv.Quote(grantee))
+	if name == "" {
+		what = i18n.New("letter.calendar-share-free-busy", "the free and busy times of everybody in its directory")
+	}
+	if grantee == "" {
+		who = i18n.New("letter.calendar-share-link", "everybody who has a new secret link")
+	}
+	text := Localized(i18n.New("letter.calendar-share-subject", "A calendar was shared"),
+		i18n.New("letter.calendar-share-body", "The account %q has just shared %s with:\n\n    %s\n\n"+
+			"Other calendars may have been shared too. The calendar in webmail shows with whom each one is shared.\n\n"+
+			"If you did not ask for this, stop the sharing, change your password, remove your app passwords, and tell your administrator. "+
+			"A new password alone does not end the sharing.\n", account.Address, what, who))
+	t := topic{kind: "calendar-shares-announced", account: account.Id, subject: strconv.Quote(grantee)}
+	if grantee == "" { // each link is a secret of its own
+		t.subject += strconv.Quote(name)
+	}
+	return s.sendLimited(ctx, view, t, Letter{To: []state.Recipient{{Account: owner, Address: account.Address}}, Text: text})
+}
