@@ -2,11 +2,11 @@ package calendars
 
 import (
 	"cmp"
-	"net/url"
 	"slices"
 
 	"github.com/quorumail/quorumail/protocol/calendar"
 	"github.com/quorumail/quorumail/protocol/calendar/calservice"
+	"github.com/quorumail/quorumail/protocol/dav/davd"
 	"github.com/quorumail/quorumail/protocol/jmap"
 	"github.com/quorumail/quorumail/store/calstore"
 )
@@ -41,7 +41,7 @@ func (x *session) describeCalendar(c *calservice.Calendar, linked []string) (jma
 	record := jmap.Object{"id": calendarID(c.Ref), "name": c.Name, "description": orNull(c.Description), "color": orNull(cssColor(c.Color)),
 		"sortOrder": float64(max(c.Order, 0)), "isSubscribed": !c.Unsubscribed, "isVisible": !c.Hidden, "isDefault": isOwn && c.ID == calstore.DefaultID,
 		"includeInAvailability": "none", "timeZone": orNull(c.TimeZone), "myRights": myRights(c),
-		vendor + "davPath": x.davPath(c), vendor + "hasLink": isOwn && slices.Contains(linked, c.ID)}
+		vendor + "davPath": davd.CalendarPath(x.call.User.Account, x.home.Account.Address, c.Ref), vendor + "hasLink": isOwn && slices.Contains(linked, c.ID)}
 	if isOwn && !c.Transparent {
 		record["includeInAvailability"] = "all"
 	}
@@ -74,11 +74,6 @@ func cssColor(color string) string {
 		return color[:len("#rrggbb")]
 	}
 	return color
-}
-
-// davPath returns where CalDAV clients of the user find a calendar.
-func (x *session) davPath(c *calservice.Calendar) string {
-	return "/dav/calendars/" + url.PathEscape(x.home.Account.Address) + "/" + url.PathEscape(c.ID) + "/"
 }
 
 func rightsOf(level calstore.Level) jmap.Object {

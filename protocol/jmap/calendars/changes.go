@@ -24,7 +24,7 @@ type change struct {
 // history is what happened in the user's calendars after a state.
 type history struct {
 	*overview
-	since   state
+	since   position
 	now     string
 	isNew   map[calstore.Ref]bool // the calendars that the state does not cover
 	changes map[string]change     // of events, by id
@@ -124,7 +124,7 @@ func (h *history) answer(args *jmap.ChangesArgs, list []change) *jmap.ChangesRes
 	res := &jmap.ChangesResult{AccountID: args.AccountID, OldState: args.SinceState, NewState: h.now, HasMoreChanges: len(list) > args.Max()}
 	if res.HasMoreChanges {
 		list = list[:args.Max()]
-		res.NewState = state{h.since.scope, h.since.revision, list[len(list)-1].cursor}.String()
+		res.NewState = position{h.since.scope, h.since.revision, list[len(list)-1].cursor}.String()
 	}
 	for _, c := range list {
 		switch {

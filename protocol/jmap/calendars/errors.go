@@ -13,6 +13,18 @@ import (
 
 var errNoCalendar = store.Errorf(store.ErrNotFound, "the calendar does not exist")
 
+// checkFormat names the cause of a write that would fail until an administrator acts. jmapd would
+// report it as a passing outage, which clients retry.
+func checkFormat(c *jmapd.Call) error {
+	v := c.Store.View()
+	defer v.Close()
+	cluster, err := v.Cluster()
+	if err == nil && cluster.Version < store.FormatCalendars {
+		return jmap.Fail("forbidden", "calendars cannot be changed until an administrator has finished the upgrade of the cluster")
+	}
+	return err
+}
+
 // refusals has the SetErrors for the errors that have no class of package store.
 var refusals = []struct {
 	err            error

@@ -40,6 +40,9 @@ func (s *service) importFile(ctx context.Context, c *jmapd.Call, args *importArg
 	if !ok || ref.ID == calstore.InboxID {
 		return nil, asMethodError(errNoCalendar)
 	}
+	if err := checkFormat(c); err != nil {
+		return nil, err
+	}
 	items, err := readFile(ctx, c, args.BlobID)
 	if err != nil {
 		return nil, asMethodError(err)

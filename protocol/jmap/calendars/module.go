@@ -124,6 +124,9 @@ func reading[A, R any](s *service, f func(*session, *A) (R, error)) jmapd.Method
 
 // update runs f in a transaction. f may run again, so it must have no other effects.
 func (s *service) update(ctx context.Context, c *jmapd.Call, f func(*session) error) error {
+	if err := checkFormat(c); err != nil {
+		return err
+	}
 	held := c.Memory().Held()
 	return s.Service.Update(ctx, userOf(c), func(tx *calservice.Tx) error {
 		c.Memory().Settle(held)

@@ -14,9 +14,9 @@ import (
 	"github.com/quorumail/quorumail/store/calstore"
 )
 
-// state is what a client knows. Revisions are cluster-wide, so one number covers all calendars, as
+// position is a state: what a client knows. Revisions are cluster-wide, so one number covers all calendars, as
 // long as the user sees the same ones in the same way.
-type state struct {
+type position struct {
 	scope    string // a digest of the epoch, and of the calendars with their levels
 	revision uint64
 	// After hasMoreChanges, the client also knows the changes up to this one.
@@ -29,14 +29,14 @@ type cursor struct {
 	id       string
 }
 
-func (s state) String() string {
+func (s position) String() string {
 	if s.after.id == "" {
 		return fmt.Sprintf("%s.%x", s.scope, s.revision)
 	}
 	return fmt.Sprintf("%s.%x.%x.%s", s.scope, s.revision, s.after.revision, s.after.id)
 }
 
-func parseState(text string) (s state, ok bool) {
+func parseState(text string) (s position, ok bool) {
 	parts := append(strings.SplitN(text, ".", 4), "", "", "")
 	s.scope, s.after.id = parts[0], parts[3]
 	s.revision, _ = strconv.ParseUint(parts[1], 16, 64) // what is no number is written differently below
@@ -60,8 +60,8 @@ func (x *session) overview() (*overview, error) {
 }
 
 // stateOf returns the state of the type Calendar or CalendarEvent, as if there were only some calendars.
-func (v *overview) stateOf(typeName string, calendars []*calservice.Calendar) state {
-	s, scope := state{revision: v.ownRevision}, []string{v.home.Epoch()}
+func (v *overview) stateOf(typeName string, calendars []*calservice.Calendar) position {
+	s, scope := position{revision: v.ownRevision}, []string{v.home.Epoch()}
 	for _, c := range calendars {
 		s.revision = max(s.revision, c.Revision)
 		scope = append(scope, c.Ref.String(), strconv.Itoa(int(c.Level)))
