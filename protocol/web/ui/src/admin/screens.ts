@@ -16,6 +16,7 @@ import { overview } from './overview/Overview';
 import { policiesScreen } from './policies/Policies';
 import { quarantineScreen, queueScreen } from './queue/Queue';
 import { reportsScreen } from './reports/Reports';
+import { roomsScreen } from './rooms/Rooms';
 import { settingsScreen } from './settings/Settings';
 import { sharedScreen } from './shared/Shared';
 import { t } from './shell/words';
@@ -36,6 +37,7 @@ export const sections: { title?: () => string; collapsed?: boolean; screens: Adm
       aliasesScreen,
       groupsScreen,
       sharedScreen,
+      roomsScreen,
       domainsScreen,
       forwardingScreen,
       lists,

@@ -1,0 +1,186 @@
+package ui_test
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp/kb"
+)
+
+// The tests use the week of Tết 2030, which begins a day earlier in Vietnam than in China.
+const tetWeek = "calendar/week/2030-01-29"
+
+func (p *page) openCalendar(place string) {
+	p.t.Helper()
+	p.cdp("Emulation.setTimezoneOverride", object{"timezoneId": "Asia/Ho_Chi_Minh"})
+	p.open(place)
+	p.see(".cal-view[aria-busy=false]", "")
+}
+
+// showCalendars opens the list of calendars where it is not beside the view.
+func (p *page) showCalendars() {
+	p.closeToasts()
+	if p.phone {
+		p.click(".cal-toolbar > .icon-button", "Calendars")
+	}
+}
+
+// atHour returns where an hour is in a day of the week view, counted from Monday.
+func (p *page) atHour(day int, hour float64) object {
+	return p.eval(fmt.Sprintf(`(box => ({x: box.x + box.width / 2, y: box.y + box.height * %v / 24}))
+		(document.querySelectorAll('.cal-column')[%d].getBoundingClientRect())`, hour, day)).(object)
+}
+
+// dragInCalendar drags with the mouse, or on a phone after a long press.
+func (p *page) dragInCalendar(from, to object) {
+	p.t.Helper()
+	if p.phone {
+		p.cdp("Input.dispatchTouchEvent", object{"type": "touchStart", "touchPoints": []object{from}})
+		p.see(".cal-preview", "")
+		p.cdp("Input.dispatchTouchEvent", object{"type": "touchMove", "touchPoints": []object{to}})
+		p.cdp("Input.dispatchTouchEvent", object{"type": "touchEnd", "touchPoints": []object{}})
+		return
+	}
+	for i, kind := range []string{"mousePressed", "mouseMoved", "mouseReleased"} {
+		at := []object{from, to, to}[i]
+		p.cdp("Input.dispatchMouseEvent", object{"type": kind, "x": at["x"], "y": at["y"], "button": "left", "clickCount": 1})
+	}
+}
+
+// hasEvents waits until the occurrences from January 2030 to February 2031 are these, as "01-29T09:00 PT1H Title".
+func (a *account) hasEvents(want ...string) {
+	a.t.Helper()
+	var got []string
+	defer func() {
+		if !slices.Equal(got, want) {
+			a.t.Logf("the events are %q", got)
+		}
+	}()
+	eventually(a.t, strings.Join(want, ", "), func() bool {
+		filter := object{"after": "2030-01-01T00:00:00", "before": "2031-03-01T00:00:00"}
+		found := a.call("CalendarEvent/query", object{"filter": filter, "expandRecurrences": true})
+		got = nil
+		for _, e := range a.get("CalendarEvent", object{"ids": found["ids"]}) {
+			got = append(got, fmt.Sprint(e["start"].(string)[2:16], " ", e["duration"], " ", e["title"]))
+		}
+		slices.Sort(got)
+		return slices.Equal(got, want)
+	})
+}
+
+func (a *account) addEvent(title string, start time.Time, more object) {
+	a.t.Helper()
+	event := object{"calendarIds": object{a.get("Calendar", nil)[0]["id"].(string): true}, "title": title,
+		"start": start.UTC().Format("2006-01-02T15:04:05"), "timeZone": "Etc/UTC", "duration": "PT1H"}
+	maps.Copy(event, more)
+	a.call("CalendarEvent/set", object{"create": object{"e": event}})
+}
+
+func TestCalendar(t *testing.T) {
+	eachVariant(t, func(p *page) {
+		title, repeats := p.say("Title", "Tiêu đề"), p.say("Repeats", "Lặp lại")
+		apply := func(english, vietnamese string) {
+			p.press(english, vietnamese)
+			p.submit()
+		}
+		p.openCalendar(tetWeek)
+		p.see(".cal-date", p.say("2 February 2030, Lunar day 1, month 1", "2 tháng 2, 2030, Ngày 1 tháng 1 âm lịch"))
+		p.dragInCalendar(p.atHour(1, 9.1), p.atHour(1, 10.4))
+		p.fill(title, "Giao ban")
+		p.choose(repeats, "daily")
+		p.choose(p.say("Stops repeating", "Ngừng lặp lại"), "count")
+		p.fill(p.say("Occurrences", "Số lần"), "4")
+		p.inspect("editor")
+		p.submit()
+		p.click(".cal-event", p.say("30 January", "30 tháng 1"))
+		p.press("Delete", "Xóa")
+		p.submit()
+		p.hasEvents("30-01-29T09:00 PT1H30M Giao ban", "30-01-31T09:00 PT1H30M Giao ban", "30-02-01T09:00 PT1H30M Giao ban")
+		p.gone(".cal-event, dialog", p.say("30 January", "30 tháng 1"))
+		p.closeToasts()
+		p.midway()
+
+		// The deleted occurrence stays deleted when the series moves.
+		p.dragInCalendar(p.atHour(3, 9.5), p.atHour(3, 10.5))
+		apply("All events", "Tất cả sự kiện")
+		p.see(".cal-event", "10:00 – 11:30")
+		p.dragInCalendar(p.atHour(3, 11.45), p.atHour(3, 12))
+		apply("This and following events", "Sự kiện này và các sự kiện tiếp theo")
+		series := []string{"30-01-29T10:00 PT1H30M Giao ban", "30-01-31T10:00 PT2H Giao ban", "30-02-01T10:00 PT2H Giao ban"}
+		p.hasEvents(series...)
+		p.see(".cal-event", "10:00 – 12:00")
+		p.inspect("week")
+
+		p.press("Month", "Tháng")
+		p.click(fmt.Sprintf(`[data-day="%d"]`, time.Date(2030, 2, 2, 0, 0, 0, 0, time.UTC).UnixMilli()), "")
+		p.fill(title, "Chúc Tết")
+		p.choose(repeats, "lunar")
+		p.submit()
+		p.hasEvents(append(series, "30-02-02T00:00 P1D Chúc Tết", "31-01-23T00:00 P1D Chúc Tết")...)
+		p.see(".cal-event", "Chúc Tết")
+		p.inspect("month")
+		p.press("Agenda", "Lịch biểu")
+		p.see(".cal-agenda", "Chúc Tết")
+		p.inspect("agenda")
+	})
+}
+
+func TestCalendarMeeting(t *testing.T) {
+	onlyLong(t)
+	eachVariant(t, func(p *page) {
+		guest := newAccount(p.t)
+		guest.addEvent("Khám răng", time.Date(2030, 1, 29, 1, 0, 0, 0, time.UTC), object{"duration": "PT2H"})
+		room := "Sen " + p.id
+		p.cluster.run(p.t, "room", "add", "room-"+p.address, "--name", room, "--capacity", "12", "--manager", guest.address, "--needs-approval")
+		p.openCalendar(tetWeek)
+		p.press("New event", "Tạo sự kiện")
+		p.fill(p.say("Title", "Tiêu đề"), "Họp quý")
+		p.fill(p.say("Guests", "Khách mời"), guest.address+",")
+		p.press("Choose a room", "Chọn phòng")
+		p.see(".cal-room-list li:has(.cal-free)", room)
+		p.press(room, room)
+		p.inspect("rooms")
+		p.submit()
+		p.press("Find a time", "Tìm thời gian")
+		p.see(".cal-grid .cal-busy", "")
+		p.inspect("find-time")
+		p.click("dialog fieldset .button", "29/01 · 10:00")
+		p.submit()
+		p.inspect("meeting")
+		p.midway()
+		p.submit()
+		p.see(".toast", p.say("waiting for approval", "chờ phê duyệt"))
+
+		p.showCalendars()
+		p.click(".cal-list-row [aria-haspopup]", "")
+		p.press("Share", "Chia sẻ")
+		p.fill(p.say("Add a person or group", "Thêm người hoặc nhóm"), guest.address)
+		p.click(".cal-search button", guest.address)
+		p.inspect("share")
+		p.submit()
+
+		host := p.account
+		p.account = guest
+		p.openCalendar(tetWeek)
+		for _, answer := range [][3]string{{room, "Approve", "Chấp thuận"}, {"Họp quý", "Maybe", "Có thể"}} {
+			p.showCalendars()
+			p.click(".cal-requests .cal-event", answer[0])
+			p.see(".cal-answers", "")
+			p.inspect("answer")
+			p.press(answer[1], answer[2])
+			p.gone(".cal-requests .cal-event", answer[0])
+			p.keys(kb.Escape)
+		}
+		textMatches(p.t, js(host.get("CalendarEvent", object{"ids": host.call("CalendarEvent/query", nil)["ids"]})),
+			`"name":"`+room+`","participationStatus":"accepted"`, `"participationStatus":"tentative"`, `"start":"2030-01-29T10:00:00"`)
+		p.inspect("shared")
+
+		p.goTo("")
+		guest.addEvent("Gọi khách", time.Now().Add(9*time.Minute), object{"alerts": object{"a": object{"trigger": object{"@type": "OffsetTrigger", "offset": "-PT10M"}}}})
+		p.see(".toast", "Gọi khách")
+	})
+}
