@@ -135,7 +135,7 @@ func TestCalendarMeeting(t *testing.T) {
 		guest := newAccount(p.t)
 		guest.addEvent("Khám răng", time.Date(2030, 1, 29, 1, 0, 0, 0, time.UTC), object{"duration": "PT2H"})
 		room := "Sen " + p.id
-		p.cluster.run(p.t, "room", "add", "room-"+p.address, "--name", room, "--capacity", "12", "--manager", guest.address, "--needs-approval")
+		p.cluster.run(p.t, "room", "add", "room-"+p.address, room, "--capacity", "12", "--managers", guest.address, "--approval")
 		p.openCalendar(tetWeek)
 		p.press("New event", "Tạo sự kiện")
 		p.fill(p.say("Title", "Tiêu đề"), "Họp quý")

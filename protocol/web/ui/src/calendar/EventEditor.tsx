@@ -10,6 +10,7 @@ import { Recipients } from '../write/Recipients';
 import { learnPeople } from '../write/suggestions';
 import { AlertFields } from './AlertFields';
 import { askScope, createEvent, reportRooms, type Scope, updateEvent } from './changes';
+import { isOwn } from './events';
 import { FindTime } from './FindTime';
 import { type Editing, type Fields, fieldsOf, newFields, patchOf } from './fields';
 import { RepeatFields } from './RepeatFields';
@@ -113,11 +114,7 @@ function EventEditor({ initial, event, close }: { initial: Fields; event?: Calen
             <CalendarField {...editing} event={event} />
             <div class="row wrap">
               <BusyField {...editing} />
-              <Checkbox
-                label={general.private}
-                value={fields.privacy !== 'public'}
-                onValue={on => change({ privacy: on ? 'private' : 'public' })}
-              />
+              <PrivacyField {...editing} />
             </div>
           </div>
         </div>
@@ -146,6 +143,13 @@ const BusyField = ({ fields, change }: Editing) => (
     onValue={on => change({ freeBusyStatus: on ? 'busy' : 'free' })}
   />
 );
+
+/** A private event in the calendar of somebody else would be hidden from the user. */
+function PrivacyField({ fields: { calendarId, privacy }, change }: Editing) {
+  const own = writable.value.some(calendar => calendar.id === calendarId && isOwn(calendar));
+  if (!own && privacy === 'public') return null;
+  return <Checkbox label={general.private} value={privacy !== 'public'} onValue={on => change({ privacy: on ? 'private' : 'public' })} />;
+}
 
 /** An existing event can move only between the calendars of one owner. */
 function CalendarField({ fields, change, event }: Editing & { event?: CalendarEvent }) {

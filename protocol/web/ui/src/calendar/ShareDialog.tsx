@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { visible } from '../core/format';
 import { get, set } from '../core/jmap';
 import { Avatar, ask, Dialog, Form, IconButton, Pending, Select, TextField, toast, useLoad } from '../kit';
+import { withPassword } from '../security/withPassword';
 import { findPrincipals } from './availability';
 import { ownAddresses, refresh } from './store';
 import type { Calendar, Principal, Rights } from './types';
@@ -55,7 +56,7 @@ function Shares({ id, initial, close }: { id: string; initial: Share[]; close: (
   const [shares, setShares] = useState(initial);
   async function save() {
     const shareWith = Object.fromEntries(shares.map(({ principal, level }) => [principal.id, rightsOf(level)]));
-    await set('Calendar', { update: { [id]: { shareWith: shares.length ? shareWith : null } } }).finally(refresh);
+    await withPassword(() => set('Calendar', { update: { [id]: { shareWith } } })).finally(refresh);
     close();
     toast(t.saved);
   }

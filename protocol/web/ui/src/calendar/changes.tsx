@@ -1,11 +1,11 @@
 // Writes events. A change to an occurrence applies to that one, to the following ones, or to the whole series.
 import { useState } from 'preact/hooks';
-import { get, JmapError, set } from '../core/jmap';
+import { get, set } from '../core/jmap';
 import { common } from '../core/words';
 import type { Answer } from '../invitations/event';
 import { ask, confirm, Dialog, Form, RadioGroup, toast } from '../kit';
 import { attendeesOf, isRoom, namesOf, type Occurrence, queryEvents } from './events';
-import { daysKey, followsStart, movedRule, nthWeekdayIn, patternOf } from './rule';
+import { followsStart, movedRule, nthWeekdayIn, patternOf } from './rule';
 import { inviteeOf, isInvitation, refresh, shownTitle } from './store';
 import {
   day,
@@ -83,37 +83,20 @@ function movedStart(seriesStart: Wall, from: Wall, to: Wall, rule?: Rule | null)
   return (nth && days ? nthWeekdayIn(seriesStart, nth) : startOfDay(seriesStart) + days) + timeOfDay(to);
 }
 
-/**
- * Turns a change of one occurrence into a change of its series. Exceptions are stored under their
- * original start, so they move with the series. They are dropped if the series gets other days.
- */
-async function seriesPatch(event: CalendarEvent, patch: Patch): Promise<Patch> {
-  if (!patch.start && patch.recurrenceRule === undefined) return patch;
-  const properties = ['start', 'recurrenceRule', 'recurrenceOverrides'];
-  const [series] = await get<CalendarEvent>('CalendarEvent', { ids: [event.baseEventId], properties });
-  if (!series) throw new JmapError({ type: 'notFound' });
-  const former = series.recurrenceRule ?? null;
-  const rule = patch.recurrenceRule === undefined ? former : patch.recurrenceRule;
-  const [from, to, first] = [event.start, patch.start ?? event.start, series.start].map(parseWall);
-  const start = patch.start ? movedStart(first, from, to, rule) : first;
-  const whole = { ...patch, start: localDateTime(start) };
-  const exceptions = Object.entries(series.recurrenceOverrides ?? {});
-  if (!exceptions.length) return whole;
-  const evenlySpaced = /^(none|daily|weekly)$/.test(patternOf(former)) && followsStart(former);
-  const sameDays = daysKey(rule) === daysKey(movedRule(former, from, to));
-  if (!sameDays || (startOfDay(start) !== startOfDay(first) && !evenlySpaced))
-    return { ...whole, recurrenceOverrides: null };
-  const moved = exceptions.map(([id, override]) => [localDateTime(parseWall(id) + start - first), override]);
-  return start === first ? whole : { ...whole, recurrenceOverrides: Object.fromEntries(moved) };
+/** Turns a change of one occurrence into a change of its series. The server moves the exceptions along. */
+function seriesPatch(event: CalendarEvent, patch: Patch): Patch {
+  const series = event['quorumail:series'];
+  if (!series || !patch.start) return patch;
+  const [first, from, to] = [series.start, event.start, patch.start].map(parseWall);
+  const rule = patch.recurrenceRule === undefined ? series.recurrenceRule : patch.recurrenceRule;
+  return { ...patch, start: localDateTime(movedStart(first, from, to, rule)) };
 }
 
 /** Returns the id of the event or series that has the change. */
 export async function updateEvent(event: CalendarEvent, patch: Patch, scope: Scope): Promise<string> {
   if (scope === 'all') {
     const id = event.baseEventId ?? event.id;
-    await write({
-      update: { [id]: event.recurrenceId && event.baseEventId ? await seriesPatch(event, patch) : patch },
-    });
+    await write({ update: { [id]: seriesPatch(event, patch) } });
     return id;
   }
   const change = scope === 'one' ? { ...patch, recurrenceRule: undefined } : patch;

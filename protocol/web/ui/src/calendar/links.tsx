@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { call, session } from '../core/jmap';
 import { ask, Button, confirm, Dialog, Form, fail, RadioGroup, Section, toast } from '../kit';
 import { Secret, showOnce } from '../security/pieces';
+import { withPassword } from '../security/withPassword';
 import { refresh } from './store';
 import type { Calendar } from './types';
 import { sharing, links as t } from './words';
@@ -11,7 +12,8 @@ type Level = 'read' | 'freeBusy';
 
 /** A calendarId of null stands for the free/busy URL. */
 async function createLink(calendarId: string | null, level: Level): Promise<string> {
-  const { path } = await call<{ path: string }>('CalendarLink/create', { calendarId, level }).finally(refresh);
+  const { path } = await withPassword(() => call<{ path: string }>('CalendarLink/create', { calendarId, level }));
+  refresh();
   return location.origin + path;
 }
 

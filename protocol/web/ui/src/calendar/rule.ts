@@ -58,7 +58,7 @@ export function movedRule(rule: Rule | null, from: Wall, to: Wall): Rule | null 
 }
 
 /** Returns a text that is equal for rules with the same days, wherever they end. */
-export const daysKey = (rule?: Rule | null) =>
+const daysKey = (rule?: Rule | null) =>
   JSON.stringify([patternOf(rule), rule?.interval ?? 1, rule?.byDay?.map(one => [one.day, one.nthOfPeriod]).sort()]);
 
 export const sameRule = (a?: Rule | null, b?: Rule | null) =>

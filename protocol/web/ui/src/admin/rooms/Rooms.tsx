@@ -3,10 +3,32 @@ import { number } from '../../core/format';
 import { common } from '../../core/words';
 import type { Room } from '../api.gen';
 import { AddressFields, chosenAddress, domainChoices } from '../domains/address';
-import { AddButton, type AdminScreen, askForm, Checkbox, change, confirmByName, listOf, Noted, type PartBinder, Show, Table, TextField, terms, useRead, verbatim } from '../kit';
+import {
+  AddButton,
+  type AdminScreen,
+  askForm,
+  Checkbox,
+  change,
+  confirmByName,
+  listOf,
+  Noted,
+  type PartBinder,
+  Show,
+  Table,
+  TextField,
+  terms,
+  useRead,
+  verbatim,
+} from '../kit';
 import { t } from './words';
 
-export const roomsScreen: AdminScreen = { id: 'rooms', icon: 'calendar', title: () => t.title, View: Rooms, forDomains: true };
+export const roomsScreen: AdminScreen = {
+  id: 'rooms',
+  icon: 'calendar',
+  title: () => t.title,
+  View: Rooms,
+  forDomains: true,
+};
 
 const valuesOf = (room?: Room) => ({
   name: room?.name ?? '',
@@ -20,7 +42,10 @@ const valuesOf = (room?: Room) => ({
 
 type Values = ReturnType<typeof valuesOf>;
 
-const requestOf = (address: string, { name, location, capacity, managers, equipment, needs_approval, allow_external }: Values) => ({
+const requestOf = (
+  address: string,
+  { name, location, capacity, managers, equipment, needs_approval, allow_external }: Values,
+) => ({
   ...{ address, location, equipment, needs_approval, allow_external },
   name: name.trim().normalize(),
   capacity: Number(capacity),
@@ -78,7 +103,12 @@ function Rooms() {
             [terms.address, room => room.address],
             [terms.name, room => <Noted note={room.location}>{room.name}</Noted>],
             [t.capacity, room => (room.equipment ? t.equipment : room.capacity ? number(room.capacity) : '')],
-            [t.booking, room => <Noted note={room.managers?.join(', ')}>{room.needs_approval ? t.needsApproval : t.automatic}</Noted>],
+            [
+              t.booking,
+              room => (
+                <Noted note={room.managers?.join(', ')}>{room.needs_approval ? t.needsApproval : t.automatic}</Noted>
+              ),
+            ],
             [t.bookings, room => number(room.bookings)],
           ]}
           actions={room => [
