@@ -148,7 +148,13 @@ const BusyField = ({ fields, change }: Editing) => (
 function PrivacyField({ fields: { calendarId, privacy }, change }: Editing) {
   const own = writable.value.some(calendar => calendar.id === calendarId && isOwn(calendar));
   if (!own && privacy === 'public') return null;
-  return <Checkbox label={general.private} value={privacy !== 'public'} onValue={on => change({ privacy: on ? 'private' : 'public' })} />;
+  return (
+    <Checkbox
+      label={general.private}
+      value={privacy !== 'public'}
+      onValue={on => change({ privacy: on ? 'private' : 'public' })}
+    />
+  );
 }
 
 /** An existing event can move only between the calendars of one owner. */
