@@ -80,7 +80,7 @@ func purgeAndFree(cmd *cobra.Command, until time.Time, dry bool) error {
 			return err
 		}
 		for i, p := range plans {
-			r := admin.UndeleteRequest{Address: p.Address, ID: p.ID, UpTo: p.UpTo, Until: until}
+			r := admin.UndeleteRequest{Address: p.Address, ID: p.ID, UpTo: p.UpTo, ItemsUpTo: p.ItemsUpTo, Until: until}
 			if plans[i], err = call[admin.UndeletePlan](cmd, "undelete.purge", r); err != nil {
 				return fmt.Errorf("purge %s, after %d of %d accounts: %w", p.Address, i, len(plans), err)
 			}

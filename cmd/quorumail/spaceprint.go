@@ -169,6 +169,7 @@ func purgeSum(plans []admin.UndeletePlan) string {
 	removed := 0
 	for _, p := range plans {
 		sum.Folders, sum.Messages, sum.Bytes = sum.Folders+p.Folders, sum.Messages+p.Messages, sum.Bytes+p.Bytes
+		sum.Events, sum.Contacts = sum.Events+p.Events, sum.Contacts+p.Contacts
 		if p.Account {
 			removed++
 		}
