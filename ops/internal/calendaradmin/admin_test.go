@@ -1,6 +1,7 @@
 package calendaradmin
 
 import (
+	"bytes"
 	"io"
 	"reflect"
 	"strings"
@@ -95,6 +96,12 @@ func TestImportInvitesNobodyAndKeepsNewerVersions(t *testing.T) {
 		if got := must(s.importCards(s.ctx, r)); !reflect.DeepEqual(got, step.want) {
 			t.Errorf("contact import %d: %+v, want %+v", i, got, step.want)
 		}
+	}
+	r.Cards = [][]byte{bytes.ReplaceAll(card("mac", "NOTE:x"), []byte("\n"), nil)}
+	must(s.importCards(s.ctx, r))
+	var file bytes.Buffer
+	if s.ok(s.exportBook(s.ctx, admin.AddressBookRequest{Address: an, Book: "OLD"}, &file)); !strings.Contains(file.String(), "UID:mac\r\n") {
+		t.Errorf("a card whose lines end in CR is exported as %q", file.String())
 	}
 }
 

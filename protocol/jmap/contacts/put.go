@@ -1,6 +1,7 @@
 package contacts
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -62,7 +63,7 @@ func newUpload(data []byte, defaultUID string) (*upload, error) {
 		return nil, errInvalidCard()
 	}
 	u := &upload{origin: origin{version: supportedVersion(d.Version()), vCard: data}}
-	u.altered = d.Version() != u.version || !vcard.IsPlainText(data)
+	u.altered = d.Version() != u.version || !vcard.IsPlainText(data) || !bytes.Contains(data, []byte("\n")) // lines that end in CR
 	if d.UID() == "" && defaultUID != "" {
 		d.SetUID(defaultUID)
 		u.altered = true
