@@ -27,7 +27,7 @@ func BenchmarkAgainstRadicale(b *testing.B) {
 	}
 	c := startCluster(b, 3, 1)
 	follower := c.Nodes[(c.leader()+1)%3]
-	ours := &calendarSide{davUser: newDAVUser(b, c.CA, follower.HTTPS, c.Accounts[0])}
+	ours := &calendarSide{davUser: newDAVUser(b, c.CA, follower.HTTPS, c.Accounts[len(c.Accounts)-1])}
 	ours.path = ours.firstCollection(b, "calendars")
 	ours.fill(b, events)
 	theirs := startRadicale(b, c, events)

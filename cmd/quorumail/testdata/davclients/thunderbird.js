@@ -39,6 +39,14 @@ async function setUp() {
   }
 }
 
+// The server adds the room's answer to the meeting, so Thunderbird must read it back.
+async function bookRoom(calendar) {
+  const room = `mailto:${Services.env.get("DAV_ROOM")}`;
+  const lines = `UID:meeting\r\nORGANIZER:mailto:${user}\r\nATTENDEE;CUTYPE=ROOM;RSVP=TRUE:${room}`;
+  await calendar.addItem(new CalEvent(Services.env.get("DAV_EVENT").replace("UID:own", lines)));
+  await until("the room has accepted", async () => (await calendar.getItem("meeting"))?.getAttendeeById(room).participationStatus == "ACCEPTED");
+}
+
 async function useCalendar() {
   const calendar = cal.manager.getCalendars().find(c => c.type == "caldav");
   const events = () => calendar.getItemsAsArray(Ci.calICalendar.ITEM_FILTER_ALL_ITEMS, 0, null, null);
@@ -46,6 +54,7 @@ async function useCalendar() {
   if (phase == "before") {
     await until("the calendar is synchronized", () => has("seeded-1"));
     await calendar.addItem(new CalEvent(Services.env.get("DAV_EVENT")));
+    await bookRoom(calendar);
   } else {
     await calendar.refresh();
     await until("the changes have arrived", async () => (await has("seeded-2")) && !(await has("doomed")));
@@ -53,6 +62,7 @@ async function useCalendar() {
     const changed = old.clone();
     changed.title = old.title.replace("own-1", "own-2");
     await calendar.modifyItem(changed, old);
+    await calendar.deleteItem(await calendar.getItem("meeting"));
   }
   if (calendar.readOnly || calendar.getProperty("disabled") || !calendar.wrappedJSObject.mUncachedCalendar.wrappedJSObject.hasAutoScheduling) {
     throw new Error("the calendar is read-only, disabled or without scheduling");
