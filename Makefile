@@ -86,7 +86,7 @@ check: ## check formatting, linters, types, vulnerabilities, conventions, genera
 rfc: ## list the RFC sections that the code and the tests cite
 	@.ci/rfc
 
-bench: ## run the benchmarks of the packages, each for BENCHTIME (1s); as root also those against Postfix and Dovecot
+bench: ## run the benchmarks of the packages, each for BENCHTIME (1s); as root also those against Postfix, Dovecot and Radicale
 	@.ci/tools go
 	@[ "$$(id -u)" != 0 ] || .ci/tools bench || echo "Without them, the benchmarks against them are skipped."
 	QUORUMAIL_SOAK=1 go test -p 1 -timeout 3h -run '^$$' -bench . -benchmem -benchtime $(BENCHTIME) ./...
