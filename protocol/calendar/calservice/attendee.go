@@ -40,6 +40,7 @@ func (tx *Tx) attend(who *Party, before, o *calendar.Object, opts Options) (*cal
 			return nil, err
 		}
 	}
+	opts.Silent = opts.Silent || e.old == nil && !isForced && tx.isLongOver(o)
 	status, err := tx.reply(who, now.Object, answers, opts)
 	for _, item := range now.Items() {
 		if p := item.Prop("ORGANIZER"); p != nil && status != "" {

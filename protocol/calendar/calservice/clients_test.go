@@ -192,3 +192,23 @@ func TestDelegateCannotReadADeletedInvitation(t *testing.T) {
 	r.must(err)
 	r.equal("revealed", strings.Contains(string(r.copyOf(binh, "m").Encode()), "secret"), false)
 }
+
+func TestAttendeesCopyStaysPrivate(t *testing.T) {
+	r := newRig(t)
+	r.put(an, "m.ics", meeting("m", an, "20400102T0900", binh))
+	r.edit(binh, "m", func(o *calendar.Object) { o.Main().Set("CLASS", "PRIVATE") })
+	r.edit(an, "m", func(o *calendar.Object) { o.Main().SetText("SUMMARY", "New") })
+	r.equal("class", r.copyOf(binh, "m").Main().Value("CLASS"), "PRIVATE")
+}
+
+// A client that imports a file, or synchronizes with a new server, uploads years of meetings.
+func TestUploadOfOldMeetingsSendsNoMail(t *testing.T) {
+	r := newRig(t)
+	r.put(an, "m.ics", meeting("m", an, "20200102T0900", binh, guest))
+	r.put(an, "g.ics", meeting("g", guest, "20200102T0900", "ATTENDEE;PARTSTAT=ACCEPTED:mailto:"+an))
+	r.equal("mail", r.mail(), "[]")
+	r.edit(an, "m", moving("20400102T090000Z", "20400102T100000Z"))
+	r.equal("mail after a move to the future", r.mail(), []string{"update to " + binh, "update to " + guest})
+	r.put(an, "s.ics", meeting("s", an, "20200102T0900", guest, "RRULE:FREQ=WEEKLY"))
+	r.equal("mail for a series that goes on", r.mail(), []string{"invitation to " + guest})
+}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/calendar"
@@ -155,4 +156,17 @@ func isAllCancelled(o *calendar.Object) bool {
 func isServerScheduled(p *calendar.Property) bool {
 	agent := p.Param("SCHEDULE-AGENT")
 	return agent == "" || strings.EqualFold(agent, "SERVER")
+}
+
+// mailGrace is for how long after the end of a meeting its changes still cause mail.
+const mailGrace = 30 * 24 * time.Hour
+
+// isLongOver reports whether an object ended more than mailGrace ago, or is nil. A client that imports
+// a file uploads years of meetings, and their attendees must not be invited again.
+func (h *Home) isLongOver(o *calendar.Object) bool {
+	if o == nil {
+		return true
+	}
+	span, err := o.Validate()
+	return err == nil && o.Type == calendar.Event && !span.End.IsZero() && span.End.Before(h.now.Add(-mailGrace))
 }

@@ -16,6 +16,7 @@ type organizing struct {
 	owner    *Party
 	old, now *meeting // nil before the meeting is created, and after it is deleted
 	opts     Options
+	isOver   bool // both versions ended so long ago that people get no mail
 
 	moved     map[*calendar.Component]bool // the items of now that are rescheduled
 	forced    map[*Party]bool              // by SCHEDULE-FORCE-SEND
@@ -26,7 +27,8 @@ type organizing struct {
 }
 
 func (tx *Tx) organize(owner *Party, old, o *calendar.Object, opts Options) (err error) {
-	g := &organizing{Tx: tx, owner: owner, opts: opts, moved: map[*calendar.Component]bool{}, forced: map[*Party]bool{},
+	g := &organizing{Tx: tx, owner: owner, opts: opts, isOver: tx.isLongOver(old) && tx.isLongOver(o),
+		moved: map[*calendar.Component]bool{}, forced: map[*Party]bool{},
 		statuses: map[*Party]string{}, notices: map[string]*notice{}}
 	if g.old, err = indexed(old); err != nil {
 		return err
@@ -82,10 +84,14 @@ func (g *organizing) inform(who *Party) error {
 		return g.informRoom(who, n, notable)
 	case g.isLocal(g.owner, who) && g.fitsMoreCopies():
 		return g.informColleague(who, n, notable)
-	case notable && !g.opts.Silent:
+	case g.getsMail(who, n):
 		g.statuses[who], n.remote = statusSent, append(n.remote, who.Address)
 	}
 	return nil
+}
+
+func (g *organizing) getsMail(who *Party, n *notice) bool {
+	return !g.opts.Silent && (g.forced[who] || n.isNotable && !g.isOver)
 }
 
 // silentQuotaPercent is up to where a change that sends no mail may fill a colleague's quota. The
@@ -93,14 +99,14 @@ func (g *organizing) inform(who *Party) error {
 const silentQuotaPercent = 90
 
 func (g *organizing) informColleague(who *Party, n *notice, notable bool) error {
-	percent := int64(silentQuotaPercent)
-	if notable {
+	percent, getsMail := int64(silentQuotaPercent), g.getsMail(who, n)
+	if getsMail {
 		percent = 100
 	}
 	err := g.withinShareOfQuota(who.Account, percent, func() error { return g.deliver(who, n, notable) })
-	if notable && err == nil {
+	if getsMail && err == nil {
 		n.local = append(n.local, who.Address)
-	} else if notable && !errors.Is(err, store.ErrDenied) { // the mail must not claim that the calendar has the change
+	} else if getsMail && !errors.Is(err, store.ErrDenied) { // the mail must not claim that the calendar has the change
 		n.remote = append(n.remote, who.Address)
 	}
 	return g.noteDelivery(who, notable, err)

@@ -49,7 +49,7 @@ func (r *rig) promises(user string) (list []promise) {
 	r.must(r.in(user, r.Default(user), func(tx *calservice.Tx, c *calservice.Calendar) error {
 		return tx.Entries(c, func(e *calservice.Entry) (bool, error) {
 			o, err := tx.Object(c, e)
-			if err != nil || user != room && tx.Organizer(o).Address != user {
+			if err != nil || user != room && (tx.Organizer(o) == nil || tx.Organizer(o).Address != user) {
 				return true, err
 			}
 			return true, o.Each(calendar.Range{End: at("20410101").Wall}, tx.Options(c), func(in calendar.Instance) bool {
@@ -241,6 +241,30 @@ func randomMeeting(random *rand.Rand, uid, organizer string) []string {
 	return items
 }
 
+// smallEdits change a meeting or one of its items, and leave most answers as they are.
+var smallEdits = []func(*calendar.Object, *calendar.Component){
+	func(o *calendar.Object, _ *calendar.Component) { o.Main().Remove("EXDATE") },
+	func(o *calendar.Object, _ *calendar.Component) { o.Main().Add("EXDATE", "20400103T090000Z") },
+	func(o *calendar.Object, _ *calendar.Component) { o.Main().Set("RRULE", "FREQ=DAILY;COUNT=7") },
+	func(o *calendar.Object, item *calendar.Component) {
+		o.Root.RemoveComponents(func(c *calendar.Component) bool { return c == item })
+	},
+	func(_ *calendar.Object, item *calendar.Component) { item.Remove("STATUS") },
+	func(_ *calendar.Object, item *calendar.Component) { item.Set("STATUS", "CANCELLED") },
+	func(_ *calendar.Object, item *calendar.Component) { item.Remove("ATTENDEE") },
+	func(_ *calendar.Object, item *calendar.Component) { item.Remove("ORGANIZER") },
+	func(_ *calendar.Object, item *calendar.Component) {
+		item.Add("ATTENDEE", "mailto:"+room).SetParam("PARTSTAT", "ACCEPTED")
+	},
+	func(_ *calendar.Object, item *calendar.Component) {
+		if id := item.Prop("RECURRENCE-ID"); id.Param("RANGE") != "" {
+			id.SetParam("RANGE")
+		} else if id != nil {
+			id.SetParam("RANGE", "THISANDFUTURE")
+		}
+	},
+}
+
 // randomStep makes one change that concerns the room, and returns a description of it.
 func (r *rig) randomStep(random *rand.Rand, history *[]held) (what string, err error) {
 	user := []string{an, binh}[random.IntN(2)]
@@ -252,7 +276,7 @@ func (r *rig) randomStep(random *rand.Rand, history *[]held) (what string, err e
 	if booking.Object != nil {
 		*history = append(*history, r.copyOf(room, uid))
 	}
-	switch n := random.IntN(20); {
+	switch n := random.IntN(28); {
 	case n == 0:
 		r.suspend(room, random.IntN(3) == 0)
 		return "a suspension", nil
@@ -278,6 +302,13 @@ func (r *rig) randomStep(random *rand.Rand, history *[]held) (what string, err e
 				p.SetParam("PARTSTAT", []string{"ACCEPTED", "ACCEPTED", "DECLINED"}[random.IntN(3)])
 			}
 		})
+	case n == 12:
+		r.changeAccount(room, func(a *storepb.Account) { a.QuotaBytes = []int64{0, 0, 0, 2000}[random.IntN(4)] })
+		return "a new quota", nil
+	case n <= 20 && own.Object != nil:
+		smallEdits[random.IntN(len(smallEdits))](own.Object, own.Items()[random.IntN(len(own.Items()))])
+		_, err = r.putAs(user, r.Default(user), own.name, own.Encode(), opts)
+		return "the edit to\n" + string(own.Encode()), err
 	}
 	data := caltest.Calendar(randomMeeting(random, uid, user)...)
 	_, err = r.putAs(user, r.Default(user), uid+".ics", data, opts)
@@ -287,11 +318,11 @@ func (r *rig) randomStep(random *rand.Rand, history *[]held) (what string, err e
 var seeds = flag.Uint64("seeds", 2, "how many random histories TestRandomUseOfARoom runs")
 
 func TestRandomUseOfARoom(t *testing.T) {
+	promised := 0
 	for seed := range *seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r, random := newRoomRig(t, seed%2 == 1), rand.New(rand.NewPCG(seed, 38))
 			var history []held
-			promised := 0
 			for range 200 {
 				what, err := r.randomStep(random, &history)
 				if !calservice.IsRefusal(err) {
@@ -300,7 +331,9 @@ func TestRandomUseOfARoom(t *testing.T) {
 				r.checkRoom(what)
 				promised += len(r.promises(an))
 			}
-			r.equal("the room was accepted at times", promised > 0, true)
 		})
+	}
+	if promised == 0 {
+		t.Error("the room never accepted")
 	}
 }

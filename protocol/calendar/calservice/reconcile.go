@@ -131,7 +131,9 @@ func (e *attendeeEdit) mergeItem(merged *meeting, target, item *calendar.Compone
 	}
 	copyAnswer(own, given)
 	copyPersonal(target, personalOf(item))
-	if e.who.Resource != nil && !isCancelled(target) && (isCancelled(item) || !isBookable(merged, target)) {
+	if e.who.Resource == nil {
+		keepPrivate(target, item)
+	} else if !isCancelled(target) && (isCancelled(item) || !isBookable(merged, target)) {
 		own.SetParam("PARTSTAT", declined)
 	}
 }

@@ -116,9 +116,17 @@ func keepPersonal(now, old *meeting) error {
 				return err
 			}
 			copyPersonal(item, personal)
+			keepPrivate(item, was)
 		}
 	}
 	return nil
+}
+
+// keepPrivate keeps an item that the attendee has made private from those who share their calendar.
+func keepPrivate(to, from *calendar.Component) {
+	if isPrivate(from) && !isPrivate(to) {
+		to.Set("CLASS", from.Value("CLASS"))
+	}
 }
 
 // personalOf returns a component with copies of an item's alarms and personal properties.

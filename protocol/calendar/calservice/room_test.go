@@ -147,3 +147,9 @@ func TestRoomBookedByMail(t *testing.T) {
 	r.must(r.receive(room, guest, "REQUEST", meetingItem("g", guest, "20400102T0900", room)))
 	r.equal("an external booking", r.answers(room, "g", room), "ACCEPTED")
 }
+
+func TestManagerIsNotToldAPrivateTitle(t *testing.T) {
+	r := newRoomRig(t, true)
+	r.book(an, "a", "20400102T0900", "CLASS:PRIVATE")
+	r.equal("the title is in the mail", strings.Contains(string(r.TakeMail()[0].Data), "Họp"), false)
+}
