@@ -3,6 +3,7 @@ package jscalendar
 import (
 	"errors"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/calendar"
@@ -52,7 +53,7 @@ func (s *Series) UpdateInstance(id time.Time, want Object) error {
 	if want, err = Normalize(want); err != nil || equal(old, want) {
 		return err
 	}
-	for _, name := range append(seriesNames, "uid") {
+	for _, name := range slices.Concat(seriesNames, []string{"uid"}) {
 		if differ(old, want, name) {
 			return invalid(name, "cannot be changed for one instance")
 		}

@@ -162,7 +162,7 @@ func (s *Series) writeOverride(item *calendar.Component, want Object) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range append(bookkeeping, "uid") {
+	for _, name := range slices.Concat(bookkeeping, []string{"uid"}) {
 		put(want, name, s.readItem(item)[name])
 	}
 	if err := s.writeItem(item, want); err != nil {

@@ -2,6 +2,7 @@ package jscalendar
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -155,7 +156,7 @@ func (s *Series) UpdateFollowing(id time.Time, old, want Object) error {
 	}
 	in, err := s.find(id)
 	isOverridden := err == nil && in.Item != s.Object.Main()
-	if err != nil && err != ErrNoInstance { // a tail of one instance no longer recurs
+	if err != nil && !errors.Is(err, ErrNoInstance) { // a tail of one instance no longer recurs
 		return err
 	}
 	patch := diff(without(old, "recurrenceRule"), without(want, "recurrenceRule"))
@@ -171,10 +172,15 @@ func (s *Series) UpdateFollowing(id time.Time, old, want Object) error {
 		}
 		changed["start"] = FormatLocal(wallOfKey(event["start"]).Add(start.Sub(from)))
 	}
-	if err := s.Update(changed); err != nil || !isOverridden || !slices.Contains(s.Object.Items(), in.Item) {
+	switch err := s.Update(changed); {
+	case err != nil || !isOverridden:
 		return err
+	case slices.Contains(s.Object.Items(), in.Item):
+		return s.writeOverride(in.Item, patched(s.readItem(in.Item), patch))
+	case !s.Object.IsRecurring(): // the instance is all that is left
+		return s.writeOverride(s.Object.Main(), want)
 	}
-	return s.writeOverride(in.Item, patched(s.readItem(in.Item), patch))
+	return nil
 }
 
 // remainingRule returns the wanted rule of a tail. A count that the client has left as it was is that

@@ -49,7 +49,7 @@ func (s *service) answer(ctx context.Context, c *jmapd.Call, args *answerArgs) (
 		if res["eventId"] = nil; e == nil {
 			return err
 		}
-		if res["eventId"] = (eventID{owner: in.Owner, object: e.ID}).String(); args.Status == "" {
+		if res["eventId"] = EventID(in.Owner, e); args.Status == "" {
 			return nil
 		}
 		return x.reply(in, e, message, strings.ToUpper(args.Status))

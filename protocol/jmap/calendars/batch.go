@@ -98,7 +98,7 @@ func (b *batch) run(ctx context.Context) error {
 				return b.failed(err)
 			}
 			continue
-		case refusal != nil && len(outcomes) > 1: // the command as a whole was refused: find out for which step
+		case refusal != nil && min(most, len(steps)) > 1: // the command as a whole was refused: find out for which step
 			most = 1
 			continue
 		case refusal != nil && len(outcomes) == 1:

@@ -78,7 +78,7 @@ func (h *history) add(c *calservice.Calendar, list []calstore.Change) {
 		if e.Type != "" && e.Type != calendar.Event {
 			continue
 		}
-		id := eventID{owner: c.Owner, object: e.ID}.String()
+		id := EventID(c.Owner, e.Entry)
 		earlier, isListed := h.changes[id]
 		h.changes[id] = change{cursor{max(e.Revision, earlier.revision), id}, e.Created > h.since.revision, e.Deleted && (!isListed || earlier.isGone)}
 	}

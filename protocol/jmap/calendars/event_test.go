@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorumail/quorumail/protocol/calendar/calservice/caltest"
 	"github.com/quorumail/quorumail/protocol/jmap"
+	"github.com/quorumail/quorumail/protocol/jmap/jmapd"
 )
 
 func TestCreateUpdateDestroy(t *testing.T) {
@@ -152,5 +154,20 @@ func TestChanges(t *testing.T) {
 	u.Call("Calendar/set", `{"destroy": [$1], "onDestroyRemoveEvents": true}`, work)
 	for _, state := range []string{rest.Text("newState"), "x", "x.1.2", u.state("CalendarEvent") + "0"} {
 		u.Fails("cannotCalculateChanges", "CalendarEvent/changes", `{"sinceState": $1}`, state)
+	}
+}
+
+func TestPush(t *testing.T) {
+	r := newRig(t)
+	u := r.user(an)
+	news, err := r.Server.Follow(t.Context(), jmapd.User{Account: r.Account(an), Address: an}, []string{"CalendarEvent"}, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer news.Close()
+	u.create(monday)
+	change, err := news.Next(t.Context(), time.Minute)
+	if err != nil || change.Changed[u.AccountID]["CalendarEvent"] != u.state("CalendarEvent") {
+		t.Errorf("got %v, %v", change, err)
 	}
 }

@@ -76,7 +76,7 @@ func (x *session) allEventIDs(calendars []*calservice.Calendar) (ids []string, e
 	for _, c := range calendars {
 		err := x.home.Entries(c, func(e *calservice.Entry) (bool, error) {
 			if e.Type == calendar.Event {
-				ids = append(ids, eventID{owner: c.Owner, object: e.ID}.String())
+				ids = append(ids, EventID(c.Owner, e))
 			}
 			if len(ids) > jmap.MaxGet {
 				return false, jmap.Fail("requestTooLarge", "there are more than %d events: request them by id", jmap.MaxGet)

@@ -58,16 +58,12 @@ func newUID() string {
 }
 
 func (a *eventSetArgs) create(x *session, record jmap.Object) (jmap.Object, error) {
-	if record["uid"] == nil {
-		record = jscalendar.Clone(record)
-		record["uid"] = newUID()
-		changed, err := a.create(x, record)
-		jmap.Put(&changed, "uid", record["uid"])
-		return changed, err
-	}
 	want, target, err := x.prepare(nil, nil, record)
 	if err != nil {
 		return nil, err
+	}
+	if want["uid"] == nil {
+		want["uid"] = newUID()
 	}
 	uid, _ := want["uid"].(string)
 	e := &edit{session: x, in: target, name: newName(), options: a.options()}
@@ -99,7 +95,7 @@ func (x *session) alreadyExists(at calstore.Location) error {
 	refusal := jmap.Refuse("alreadyExists", "an event with this uid exists already")
 	c, e, err := x.home.At(at)
 	if err == nil && !c.Masks(e) {
-		refusal.ExistingID = eventID{owner: c.Owner, object: e.ID}.String()
+		refusal.ExistingID = EventID(c.Owner, e)
 	}
 	return cmp.Or[error](store.IgnoreNotFound(err), refusal)
 }
@@ -238,42 +234,4 @@ func (a *eventSetArgs) destroy(x *session, id string) error {
 		return e.save()
 	}
 	return x.tx.Delete(e.in, e.name, e.options)
-}
-
-func (e *edit) split() (head, tail *jscalendar.Series, err error) {
-	head, tail, err = e.series.Split(e.id.instance, newUID())
-	if head != nil && !e.isOrigin(e.in, e.series.Object) {
-		err = jmap.Refuse("forbidden", "only the organizer can split a series")
-	}
-	return head, tail, err
-}
-
-// changeFollowing ends the series before an instance, and begins a changed one there.
-func (e *edit) changeFollowing(old, want jmap.Object, target *calservice.Calendar) (jmap.Object, error) {
-	head, tail, err := e.split()
-	if err != nil {
-		return nil, err
-	}
-	if differences(old, want) == nil && target.Ref == e.in.Ref {
-		return jmap.Object{"baseEventId": e.id.base().String()}, nil
-	}
-	if head != nil && !e.options.Silent {
-		tail.ResetAnswers()
-	}
-	if err := tail.UpdateFollowing(e.id.instance, old, want); err != nil {
-		return nil, err
-	}
-	if head == nil {
-		err = e.moveTo(target)
-	} else if target.Owner != e.in.Owner && e.home.Organizer(tail.Object) != nil {
-		err = jmap.Refuse("forbidden", "a meeting cannot be moved to the calendar of somebody else")
-	} else { // the old series ends first, so that its rooms are free for the new one
-		e.series = head
-		err = e.save()
-		e.in, e.name, e.before = target, newName(), nil
-	}
-	if e.series = tail; err == nil {
-		err = e.save()
-	}
-	return jmap.Object{"baseEventId": e.id.base().String()}, err
 }

@@ -49,6 +49,11 @@ func (id eventID) String() string {
 	return text
 }
 
+// EventID returns the id of the CalendarEvent that is stored in the calendars of an owner.
+func EventID(owner store.AccountID, e *calstore.Entry) string {
+	return eventID{owner: owner, object: e.ID}.String()
+}
+
 func (id eventID) isInstance() bool { return !id.instance.IsZero() }
 
 func (id eventID) base() eventID { return eventID{owner: id.owner, object: id.object} }

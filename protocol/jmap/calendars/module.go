@@ -130,7 +130,9 @@ func (s *service) update(ctx context.Context, c *jmapd.Call, f func(*session) er
 	held := c.Memory().Held()
 	return s.Service.Update(ctx, userOf(c), func(tx *calservice.Tx) error {
 		c.Memory().Settle(held)
-		return f(&session{service: s, call: c, home: tx.Home, tx: tx, scratch: new(c.Memory().Scratch())})
+		scratch := c.Memory().Scratch()
+		defer scratch.Release()
+		return f(&session{service: s, call: c, home: tx.Home, tx: tx, scratch: &scratch})
 	})
 }
 

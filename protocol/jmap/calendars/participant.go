@@ -27,7 +27,8 @@ func (x *session) organize(c *calservice.Calendar, old, want jmap.Object) {
 	if participants == nil && old["participants"] != nil && x.isAddressOf(jmap.Object{"calendarAddress": want[name]}, c.Owner) {
 		delete(want, name)
 	}
-	if participants == nil || want[name] != nil || old["participants"] != nil && old[name] == nil && reflect.DeepEqual(old["participants"], participants) {
+	isAsStored := old[name] == nil && reflect.DeepEqual(old["participants"], participants) // then another change must not invite them
+	if participants == nil || want[name] != nil || isAsStored {
 		return
 	}
 	for _, id := range slices.Sorted(maps.Keys(participants)) {
