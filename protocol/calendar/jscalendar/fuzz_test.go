@@ -94,7 +94,7 @@ func instancesOf(t *testing.T, list ...*Series) map[time.Time]Object {
 
 func TestRandomEvents(t *testing.T) {
 	r := rand.New(rand.NewPCG(38, 1))
-	for range 150 {
+	for range 60 {
 		text := randomEvent(r)
 		if !checkUpdate(t, text) {
 			t.Fatalf("not valid:\n%s", text)

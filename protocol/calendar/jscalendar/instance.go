@@ -73,7 +73,7 @@ func (s *Series) isolate(id time.Time) (*calendar.Component, error) {
 	}
 	item := s.index.Item(in.ID)
 	if item == nil {
-		return s.addOverride(s.Object.Detach(in)), nil
+		return s.addOverride(in), nil
 	}
 	if isRange(item) {
 		err = s.continueRange(item, FormatLocal(id.Add(time.Second)))
@@ -100,7 +100,7 @@ func (s *Series) continueRange(item *calendar.Component, from string) error {
 			continue
 		}
 		if err == nil && in.Item == item {
-			s.addOverride(s.Object.Detach(in)).Prop("RECURRENCE-ID").SetParam("RANGE", "THISANDFUTURE")
+			s.addOverride(in).Prop("RECURRENCE-ID").SetParam("RANGE", "THISANDFUTURE")
 		}
 		return err
 	}

@@ -136,7 +136,7 @@ func (w *rewrite) writeItems(old, want Object) error {
 		if item == nil && w.Object.Master() == nil {
 			return invalid("recurrenceOverrides", "cannot add to single instances of a series")
 		} else if item == nil {
-			item = w.addOverride(w.Object.Detach(calendar.Instance{Item: main, ID: id, Local: id, End: w.span(id, w.durationOf(main), nil).End}))
+			item = w.addOverride(calendar.Instance{Item: main, ID: id, Local: id, End: w.span(id, w.durationOf(main), nil).End})
 		} else if w.isRekeyed || w.origins[key] != key {
 			item.Prop("RECURRENCE-ID").SetTime(id)
 			w.touch(item, true)
@@ -150,7 +150,16 @@ func (w *rewrite) writeItems(old, want Object) error {
 	return nil
 }
 
-func (s *Series) addOverride(item *calendar.Component) *calendar.Component {
+// addOverride adds an item that describes one instance as it is.
+func (s *Series) addOverride(in calendar.Instance) *calendar.Component {
+	item := s.Object.Detach(in)
+	// A DTEND cannot express nominal days, and an event without a length has none (RFC 5545 §3.8.2.2).
+	if in.Item.Prop("DTEND") == nil && s.span(in.Local, s.durationOf(in.Item), nil).End.Equal(in.End) {
+		item.Remove("DTEND")
+		if p := in.Item.Prop("DURATION"); p != nil {
+			item.Props = append(item.Props, p.Clone())
+		}
+	}
 	lunar.ClearYearly(item)
 	s.Object.Root.Children = append(s.Object.Root.Children, item)
 	s.touch(item, false)
