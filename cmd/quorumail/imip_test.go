@@ -78,9 +78,9 @@ func TestInvitationsByMail(t *testing.T) {
 	c.receiveInvitations(t, sign)
 
 	user := c.Accounts[0]
-	c.command(c.node, "room", "add", "hall@example.test", "Hall")
-	booking := meetingMail(user.Address, "hall@example.test", "Booking", meetingText("REQUEST", "booking", user.Address, ":mailto:hall@example.test"))
-	if err := submit(c.Nodes[c.node], user, []string{"hall@example.test"}, booking); err != nil {
+	c.command(c.node, "room", "add", "orchid@example.test", "Orchid")
+	booking := meetingMail(user.Address, "orchid@example.test", "Booking", meetingText("REQUEST", "booking", user.Address, ":mailto:orchid@example.test"))
+	if err := submit(c.Nodes[c.node], user, []string{"orchid@example.test"}, booking); err != nil {
 		t.Fatal(err)
 	}
 	c.until("the room has accepted", func() bool { return c.inFolder(t, c.node, 0, "INBOX", " has accepted your invitation") == 1 })

@@ -1,12 +1,15 @@
 package imip
 
 import (
-	"strconv"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/calendar"
 	"github.com/quorumail/quorumail/protocol/calendar/calservice"
+	"github.com/quorumail/quorumail/protocol/calendar/jscalendar"
+	"github.com/quorumail/quorumail/protocol/jmap/calendars"
 	"github.com/quorumail/quorumail/protocol/jmap/push"
 )
 
@@ -31,11 +34,13 @@ func alarmsOf(home *calservice.Home, user *calservice.Party, item *calendar.Comp
 	if item.Keyword("STATUS") == "CANCELLED" || strings.EqualFold(home.Attendee(item, user).Param("PARTSTAT"), "DECLINED") {
 		return nil
 	}
-	for i, c := range item.Components("VALARM") {
+	all := jscalendar.Alarms(item)
+	for _, id := range slices.Sorted(maps.Keys(all)) {
+		c := all[id]
 		if action := c.Keyword("ACTION"); action != "DISPLAY" && action != "AUDIO" || len(list) == maxAlarms {
 			continue
 		}
-		a := alarm{id: strconv.Itoa(i + 1), acknowledged: c.Time("ACKNOWLEDGED").Wall,
+		a := alarm{id: id, acknowledged: c.Time("ACKNOWLEDGED").Wall,
 			isFromEnd: strings.EqualFold(c.Prop("TRIGGER").Param("RELATED"), "END")}
 		var err error
 		if a.offset, err = calendar.ParseDuration(c.Value("TRIGGER")); err != nil {
@@ -93,6 +98,7 @@ func (p *plan) addEvent(home *calservice.Home, c *calservice.Calendar, e *calser
 	}
 	options := home.Options(c)
 	instances, err := o.Instances(calendar.Range{Start: p.from.Add(-maxLag), End: p.until.Add(lead)}, options)
+	series := jscalendar.Open(o, options.Budget)
 	type absolute struct {
 		item *calendar.Component
 		id   string
@@ -104,17 +110,17 @@ func (p *plan) addEvent(home *calservice.Home, c *calservice.Calendar, e *calser
 			isOver := !a.at.IsZero() && !in.ID.IsZero() && in.End.Before(at)
 			if at.After(p.from) && !at.After(p.until) && at.After(a.acknowledged) && !isPlanned[key] && !isOver {
 				isPlanned[key] = !a.at.IsZero()
-				p.add(reminder{at, alertFor(c, e, in, a)})
+				p.add(reminder{at, alertFor(calendars.EventID(c.Owner, e), series, in, a)})
 			}
 		}
 	}
 	return err
 }
 
-func alertFor(c *calservice.Calendar, e *calservice.Entry, in calendar.Instance, a alarm) push.Alert {
-	alert := push.Alert{EventID: e.ID, UID: e.UID, AlertID: a.id, Title: oneLine(in.Item.Text("SUMMARY")), Start: in.Start}
+func alertFor(eventID string, series *jscalendar.Series, in calendar.Instance, a alarm) push.Alert {
+	alert := push.Alert{EventID: eventID, UID: series.Object.UID, AlertID: a.id, Title: oneLine(in.Item.Text("SUMMARY")), Start: in.Start}
 	if !in.ID.IsZero() {
-		alert.RecurrenceID = in.ID.Wall.Format("2006-01-02T15:04:05")
+		alert.RecurrenceID = jscalendar.FormatLocal(series.RecurrenceID(in.ID))
 	}
 	return alert
 }
