@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/calstore"
@@ -18,8 +19,8 @@ func isOutside(v *state.View, scope admin.Scope, id store.AccountID) (bool, erro
 	return err == nil && !scope.Manages(a.Address), store.IgnoreNotFound(err)
 }
 
-// outsideCalendarShares lists the shares of calendars outside a scope, with or without those that an
-// administrator granted.
+// outsideCalendarShares lists the shares that show the events of calendars outside a scope: those
+// that an administrator granted, or the others.
 func outsideCalendarShares(v *state.View, scope admin.Scope, byAdmin bool) (list []calstore.Grant, err error) {
 	db, err := calstore.Read(v)
 	if err != nil {
@@ -33,7 +34,9 @@ func outsideCalendarShares(v *state.View, scope admin.Scope, byAdmin bool) (list
 			continue
 		}
 		c, failure := db.Calendar(g.Calendar)
-		if c != nil && slices.ContainsFunc(c.Shares, func(s calstore.Share) bool { return s.Grantee == g.Grantee && s.ByAdmin == byAdmin }) {
+		if c != nil && slices.ContainsFunc(c.Shares, func(s calstore.Share) bool {
+			return s.Grantee == g.Grantee && s.ByAdmin == byAdmin && s.Level >= calstore.ReadOnly
+		}) {
 			list = append(list, g)
 		}
 		err = errors.Join(err, failure)
@@ -66,6 +69,24 @@ func (b *trustBuilder) fromCalendars() error {
 		err = errors.Join(err, store.IgnoreNotFound(failure))
 	}
 	return errors.Join(grantsErr, err)
+}
+
+// protectCalendars refuses a change that would give the caller a calendar which a user outside the
+// scope has shared with an address or its groups. A new login ends the account's own shares instead.
+func (a *Authority) protectCalendars(ctx context.Context, v *state.View, address string, g gain) error {
+	m, err := a.trustMapOf(ctx, v)
+	if err != nil || m.allDomains || g > gainsLogin {
+		return err
+	}
+	account, accountErr := v.AccountByAddress(address)
+	grants, err := outsideCalendarShares(v, m.scope, false)
+	groups := append(m.groupsOf(address), address)
+	if slices.ContainsFunc(grants, func(s calstore.Grant) bool {
+		return slices.Contains(groups, s.Grantee.Group) || g == gainsAll && accountErr == nil && s.Grantee.Account == store.AccountID(account.Id)
+	}) {
+		return i18n.Errorf(store.ErrDenied, "authority.foreign-calendar", "%s has access to a calendar in a domain that you do not administer: ask a site administrator", address)
+	}
+	return errors.Join(err, store.IgnoreNotFound(accountErr))
 }
 
 // revokeOutsideCalendars ends the shares that users outside the caller's scope have with an account.

@@ -124,7 +124,7 @@ func (a *Authority) protectReach(ctx context.Context, v *state.View, address str
 		return i18n.Errorf(store.ErrDenied, "authority.foreign-share", "%s has access to a mailbox that you may not read, through a share with %s: remove that share first (quorumail share list), or ask a site administrator",
 			address, shares[i].Who)
 	}
-	return nil
+	return a.protectCalendars(ctx, v, address, g)
 }
 
 func protectRole(v *state.View, caller admin.Caller, account *storepb.Account) error {
