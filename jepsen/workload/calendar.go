@@ -71,7 +71,17 @@ func (w *calendarLoad) Setup(ctx context.Context, env *Env) error {
 	if err := admin.AddRoom(ctx, room, a.Address); err != nil {
 		return err
 	}
-	return w.discover(ctx, p.clientOf(a), n, calendarOf{owner: room, reader: a})
+	if err := w.discover(ctx, p.clientOf(a), n, calendarOf{owner: room, reader: a}); err != nil {
+		return err
+	}
+	// A first login at a node hashes the password. Beside the other workloads' first logins, that
+	// can take a good part of a short run.
+	for _, n := range env.Nodes() {
+		for _, c := range w.calendars {
+			_ = p.query(ctx, n, c, 0) // recorded
+		}
+	}
+	return nil
 }
 
 // discover adds the calendar of the reader's home that is not known yet.

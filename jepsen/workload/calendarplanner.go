@@ -25,6 +25,8 @@ type planner struct {
 	w       *calendarLoad
 	clients map[Account]*client.CalDAV
 	copies  map[calendarOf]*calendarCopy
+
+	hasBooked bool
 }
 
 // calendarCopy is what a client remembers between two synchronizations.
@@ -63,7 +65,7 @@ func (p *planner) step(ctx context.Context) error {
 		return err
 	}
 	write := p.edit
-	if p.rng.IntN(3) == 0 {
+	if !p.hasBooked || p.rng.IntN(3) == 0 { // even a short run begins with a race for the room
 		write = p.book
 	}
 	err = write(ctx, n)
@@ -95,6 +97,7 @@ func (p *planner) book(ctx context.Context, n client.Node) error {
 	op.ID, op.Dest, op.Value = e.UID, attendee.owner, room.owner
 	err := look(p.recordOutcome(op, dav.Put(ctx, n, path, "", formatEvent(e, p.rng.IntN(60), "ORGANIZER:mailto:"+organizer.owner,
 		"ATTENDEE;RSVP=TRUE:mailto:"+attendee.owner, "ATTENDEE;CUTYPE=ROOM;RSVP=TRUE:mailto:"+room.owner))))
+	p.hasBooked = p.hasBooked || err == nil
 	if err != nil || p.rng.IntN(4) > 0 {
 		return err
 	}
