@@ -51,7 +51,7 @@ func (p *page) dragInCalendar(from, to object) {
 	}
 }
 
-// hasEvents waits until the occurrences from January 2030 to February 2031 are these, as "01-29T09:00 PT1H Title".
+// hasEvents waits until the occurrences in the year from that week are these, as "30-01-29T09:00 PT1H Title".
 func (a *account) hasEvents(want ...string) {
 	a.t.Helper()
 	var got []string
@@ -61,7 +61,7 @@ func (a *account) hasEvents(want ...string) {
 		}
 	}()
 	eventually(a.t, strings.Join(want, ", "), func() bool {
-		filter := object{"after": "2030-01-01T00:00:00", "before": "2031-03-01T00:00:00"}
+		filter := object{"after": "2030-01-28T00:00:00", "before": "2031-01-27T00:00:00"}
 		found := a.call("CalendarEvent/query", object{"filter": filter, "expandRecurrences": true})
 		got = nil
 		for _, e := range a.get("CalendarEvent", object{"ids": found["ids"]}) {
@@ -148,7 +148,7 @@ func TestCalendarMeeting(t *testing.T) {
 		p.press("Find a time", "Tìm thời gian")
 		p.see(".cal-grid .cal-busy", "")
 		p.inspect("find-time")
-		p.click("dialog fieldset .button", "29/01 · 10:00")
+		p.click("dialog fieldset .button", "10:00")
 		p.submit()
 		p.inspect("meeting")
 		p.midway()
@@ -161,7 +161,15 @@ func TestCalendarMeeting(t *testing.T) {
 		p.fill(p.say("Add a person or group", "Thêm người hoặc nhóm"), guest.address)
 		p.click(".cal-search button", guest.address)
 		p.inspect("share")
+		p.press("Save", "Lưu")
+		p.confirmPassword()
+		p.see(".toast", p.say("Sharing saved", "Đã lưu"))
+		p.closeToasts()
+		p.click(".cal-list-row [aria-haspopup]", "")
+		p.press("Secret link", "Liên kết bí mật")
 		p.submit()
+		p.see(".security-secret", "/dav/feed/")
+		p.wait("fetch(document.querySelector('.security-secret').innerText).then(r => r.text()).then(text => text.includes('Họp quý'))")
 
 		host := p.account
 		p.account = guest
@@ -177,10 +185,34 @@ func TestCalendarMeeting(t *testing.T) {
 		}
 		textMatches(p.t, js(host.get("CalendarEvent", object{"ids": host.call("CalendarEvent/query", nil)["ids"]})),
 			`"name":"`+room+`","participationStatus":"accepted"`, `"participationStatus":"tentative"`, `"start":"2030-01-29T10:00:00"`)
+		p.showCalendars()
+		p.click(".cal-list [aria-haspopup]", "")
+		p.press("Add Vietnamese holidays", "Thêm ngày lễ Việt Nam")
+		p.see(".cal-event.bar", "")
+		p.keys(kb.Escape)
+		p.closeToasts()
+		p.cdp("Emulation.setEmulatedMedia", object{"features": []object{{"name": "prefers-color-scheme", "value": "dark"}}})
+		p.see("html.dark", "")
 		p.inspect("shared")
 
 		p.goTo("")
 		guest.addEvent("Gọi khách", time.Now().Add(9*time.Minute), object{"alerts": object{"a": object{"trigger": object{"@type": "OffsetTrigger", "offset": "-PT10M"}}}})
 		p.see(".toast", "Gọi khách")
+	})
+}
+
+func TestAdminRooms(t *testing.T) {
+	eachAdminVariant(t, func(p *page) {
+		address := "car-" + p.address
+		p.cluster.run(p.t, "room", "add", address, "Xe", "--equipment")
+		p.openAdmin("rooms", "example.test")
+		p.rowAction(address, "Edit", "Sửa")
+		p.fill(p.say("Managers", "Người quản lý"), p.address)
+		p.press("Needs approval", "Cần phê duyệt")
+		p.inspect("room")
+		p.submit()
+		p.see("tr", p.say("Needs approval", "Cần phê duyệt"))
+		p.inspect("rooms")
+		textMatches(p.t, string(p.cluster.run(p.t, "room", "list")), address+`.* Xe .*`+p.address)
 	})
 }

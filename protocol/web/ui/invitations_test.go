@@ -3,6 +3,7 @@ package ui_test
 import (
 	"fmt"
 	"testing"
+	"time"
 )
 
 func invitationMail(from, subject, method, organizer, guest, lines string) string {
@@ -40,11 +41,12 @@ func TestInvitations(t *testing.T) {
 		}
 		first := invite(hung, "First", "REQUEST", "DTSTART;TZID=Pacific Standard Time:20270705T190000\nDURATION:PT90M\nRRULE:FREQ=WEEKLY;COUNT=4")
 		invite("guest@x.test", "Forged", "CANCEL", "SEQUENCE:9")
+		p.addEvent("Khám răng", time.Date(2027, 7, 6, 3, 0, 0, 0, time.UTC), nil)
 		p.cdp("Emulation.setTimezoneOverride", object{"timezoneId": "Asia/Ho_Chi_Minh"})
 		p.loseEachFirstAnswer()
 		p.open("")
 		read("First")
-		for _, text := range []string{"9:00", "10:30", p.say("6 July", "6 tháng 7"), p.say("Every week", "Hằng tuần"), "Phòng 2, tầng 5"} {
+		for _, text := range []string{"9:00", "10:30", p.say("6 July", "6 tháng 7"), p.say("Every week", "Hằng tuần"), "Phòng 2, tầng 5", "Khám răng (10:00"} {
 			p.see(".invitation", text)
 		}
 		p.midway()
@@ -52,7 +54,7 @@ func TestInvitations(t *testing.T) {
 			p.click(".invitation [aria-disabled=false]", p.say(answer[0], answer[1]))
 			got := host.newest("inbox", i+1)
 			textMatches(p.t, host.blobText(got.Text("blobId")), `text/calendar;[^:]*method="?REPLY`)
-			textMatches(p.t, host.blobText(got.Text("attachments/0/blobId")), "METHOD:REPLY\r\n", "UID:quarter", answer[2], "DTSTART:20270706T020000Z")
+			textMatches(p.t, host.blobText(got.Text("attachments/0/blobId")), "METHOD:REPLY\r\n", "UID:quarter", answer[2], "DTSTART;TZID=Pacific Standard Time:20270705T190000")
 			p.see(".invitation [aria-pressed=true][aria-disabled=false]", p.say(answer[0], answer[1]))
 			p.closeToasts()
 		}

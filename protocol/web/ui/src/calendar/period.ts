@@ -50,5 +50,7 @@ export const monthName = (date: Wall) => show(date, { month: 'long', year: 'nume
 
 export function periodName(view: View, date: Wall): string {
   const { from, to } = spanOf(view, date);
-  return view === 'month' ? monthName(date) : showRange(from, to - day, { dateStyle: phone.value ? 'medium' : 'long' });
+  return view === 'month'
+    ? monthName(date)
+    : showRange(from, to - day, { dateStyle: phone.value || view !== 'day' ? 'medium' : 'long' });
 }

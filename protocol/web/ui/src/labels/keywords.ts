@@ -17,9 +17,9 @@ const standard = [
   ['later', 'purple'],
 ] as const;
 
-/** Keywords that mail clients set for their own bookkeeping. */
+/** Keywords that mail clients and webmail set for their own bookkeeping. */
 const technical =
-  /^(\$(?!label)|(no[nt]?)?junk(recorded)?$|forwarded$|redirected$|old$|receipt-handled$|kmail|encrypted$|signed$)/;
+  /^(\$(?!label)|(no[nt]?)?junk(recorded)?$|forwarded$|redirected$|old$|receipt-handled$|invitation-(accepted|tentative|declined)$|kmail|encrypted$|signed$)/;
 
 export const isLabel = (keyword: string) => !technical.test(keyword);
 
