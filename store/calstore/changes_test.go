@@ -5,19 +5,20 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/quorumail/quorumail/protocol/jmap/jmaptest"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/calstore"
+	"github.com/quorumail/quorumail/store/state/statetest"
 )
 
-func commit(t *testing.T, r *jmaptest.Rig, f func(*calstore.Tx) error) uint64 {
+func commit(t *testing.T, r *statetest.Alone, f func(*calstore.Tx) error) uint64 {
 	t.Helper()
-	v := r.Store.View()
+	v := r.View()
 	defer v.Close()
 	tx, err := calstore.Begin(v)
 	if err := errors.Join(err, f(tx)); err != nil {
 		t.Fatal(err)
 	}
-	revision, err := tx.Commit(t.Context(), r.Store)
+	revision, err := tx.Commit(t.Context(), r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,8 +34,8 @@ func churn(tx *calstore.Tx, ref calstore.Ref, name string) error {
 func TestDeletionsAreReportedOrTheTokenIsRefused(t *testing.T) {
 	for name, distinct := range map[string]int{"many objects": 6000, "one object again and again": 1} {
 		t.Run(name, func(t *testing.T) {
-			r := jmaptest.New(t)
-			ref := calstore.Ref{Owner: r.Account("an@example.org"), ID: calstore.DefaultID}
+			r := statetest.New(t)
+			ref := calstore.Ref{Owner: store.AccountID(r.AddAccount("an@example.org")), ID: calstore.DefaultID}
 			first := commit(t, r, func(tx *calstore.Tx) error { return churn(tx, ref, "first") })
 			var last uint64
 			for batch := range 12 {
@@ -60,8 +61,8 @@ func TestDeletionsAreReportedOrTheTokenIsRefused(t *testing.T) {
 }
 
 func TestAtomicallyTakesBackOnlyItsOwnWrites(t *testing.T) {
-	r := jmaptest.New(t)
-	ref := calstore.Ref{Owner: r.Account("an@example.org"), ID: calstore.DefaultID}
+	r := statetest.New(t)
+	ref := calstore.Ref{Owner: store.AccountID(r.AddAccount("an@example.org")), ID: calstore.DefaultID}
 	commit(t, r, func(tx *calstore.Tx) error {
 		put := func(name, text string) error {
 			return tx.Put(ref, calstore.Entry{Name: name, ID: name, UID: name}, []byte(text))

@@ -34,7 +34,7 @@ func TestInvitationIsAnIMIPMessage(t *testing.T) {
 	s.put(an, "m", meeting(an, guest, binh)...)
 	sent := s.expectFlush("guest, " + binh)
 	expectIn(t, decoded(sent[0].text), "Subject: Invitation / Lời mời: Họp tuần\n[multipart/alternative ]\n\n[text/plain ]", "[text/calendar REQUEST]",
-		"When: 2030-07-01 09:00 – 10:00 (Europe/Berlin)", "Thời gian: 01/07/2030 09:00", "Where: Tầng 3", "Attendees: "+guest+", "+binh,
+		"When: 2090-07-01 09:00 – 10:00 (Europe/Berlin)", "Thời gian: 01/07/2090 09:00", "Where: Tầng 3", "Attendees: "+guest+", "+binh,
 		"METHOD:REQUEST", "BEGIN:VTIMEZONE")
 	if strings.Contains(sent[0].text, appliedField) || strings.Contains(sent[0].text, "Auto-Submitted") {
 		t.Errorf("wrong header:\n%s", sent[0].text)
@@ -50,12 +50,12 @@ func TestInvitationIsAnIMIPMessage(t *testing.T) {
 
 func TestTextOfAnEventCannotAddHeaderFields(t *testing.T) {
 	s := newSite(t)
-	s.put(an, "m", `SUMMARY:a\nBcc: x@far.test`, "DTSTART;VALUE=DATE:20300701", "DTEND;VALUE=DATE:20300703", "ORGANIZER:mailto:"+an, "ATTENDEE:mailto:"+guest)
+	s.put(an, "m", `SUMMARY:a\nBcc: x@far.test`, "DTSTART;VALUE=DATE:20900701", "DTEND;VALUE=DATE:20900703", "ORGANIZER:mailto:"+an, "ATTENDEE:mailto:"+guest)
 	text := s.expectFlush("guest")[0].text
 	if strings.Contains(text, "\nBcc:") {
 		t.Error(text)
 	}
-	expectIn(t, decoded(text), "When: 2030-07-01 – 2030-07-02, all day")
+	expectIn(t, decoded(text), "When: 2090-07-01 – 2090-07-02, all day")
 }
 
 func TestLongListsAreDividedInOrderAndOnce(t *testing.T) {
@@ -162,12 +162,12 @@ func TestRoomsAnswerAndAskTheirManagers(t *testing.T) {
 	s.put(an, "second", meeting(an, room)...)
 	declined := s.expectFlush(an)[0].text
 	expectIn(t, declined, "From: <"+room+">", "Auto-Submitted: auto-replied")
-	expectIn(t, decoded(declined), "Subject: Declined", "already booked", "    2030-07-01 09:00 (Europe/Berlin)", "[text/calendar REPLY]")
+	expectIn(t, decoded(declined), "Subject: Declined", "already booked", "    2090-07-01 09:00 (Europe/Berlin)", "[text/calendar REPLY]")
 
 	s.AddRoom("hall@x.vn", calstore.Resource{NeedsApproval: true, Managers: []store.AccountID{s.Account(binh)}})
 	s.put(an, "third", meeting(an, "hall@x.vn")...)
 	request := decoded(s.expectFlush(binh)[0].text)
-	expectIn(t, request, "Subject: Booking request", "Organizer: "+an, "When: 2030-07-01 09:00")
+	expectIn(t, request, "Subject: Booking request", "Organizer: "+an, "When: 2090-07-01 09:00")
 	if slices.ContainsFunc([]string{"text/calendar", "BEGIN:"}, func(s string) bool { return strings.Contains(request, s) }) {
 		t.Errorf("the manager's client would add this to their own calendar:\n%s", request)
 	}

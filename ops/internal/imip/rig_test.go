@@ -185,7 +185,7 @@ func (s *site) put(user, uid string, lines ...string) {
 
 // meeting returns the lines of a meeting.
 func meeting(organizer string, attendees ...string) []string {
-	lines := []string{"DTSTAMP:20300101T000000Z", "DTSTART;TZID=Europe/Berlin:20300701T090000", "DTEND;TZID=Europe/Berlin:20300701T100000",
+	lines := []string{"DTSTAMP:20300101T000000Z", "DTSTART;TZID=Europe/Berlin:20900701T090000", "DTEND;TZID=Europe/Berlin:20900701T100000",
 		"SUMMARY:Họp tuần", "LOCATION:Tầng 3", "ORGANIZER:mailto:" + organizer}
 	for _, a := range attendees {
 		lines = append(lines, "ATTENDEE;RSVP=TRUE:mailto:"+a)

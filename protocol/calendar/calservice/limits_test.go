@@ -205,3 +205,15 @@ func FuzzScheduling(f *testing.F) {
 		}
 	})
 }
+
+// Each instance that a reply names is searched for several times, within one budget.
+func TestReplyThatUsesUpTheBudget(t *testing.T) {
+	r := newRig(t)
+	items := dailyWithOverrides(600, func(int) []string { return []string{"ATTENDEE;PARTSTAT=DECLINED:mailto:" + guest} })[1:]
+	for count := 99_000; count < 99_004; count++ {
+		r.put(an, "m.ics", meeting("m", an, day(0), fmt.Sprint("RRULE:FREQ=DAILY;COUNT=", count), guest))
+		if err := r.receive(an, guest, "REPLY", items...); !calservice.IsRefusal(err) {
+			r.must(err)
+		}
+	}
+}

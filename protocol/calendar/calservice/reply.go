@@ -36,21 +36,8 @@ func (tx *Tx) applyReply(d delivery) (found bool, err error) {
 
 // enterAnswers fails unless at least one answer counts.
 func (tx *Tx) enterAnswers(d delivery, m, answers *meeting) error {
-	failure, mayAnswer := errWrongSender(d.from.Address), map[*calendar.Component]bool{}
-	// Overrides come first, so that a new one does not inherit the master's new answer.
-	for _, item := range slices.SortedStableFunc(slices.Values(answers.Items()), func(a, b *calendar.Component) int {
-		return cmp.Compare(answers.Key(idOfItem(b)), answers.Key(idOfItem(a)))
-	}) {
-		answer, was := tx.Attendee(item, d.from), m.governing(item)
-		if answer == nil || was == nil {
-			continue
-		}
-		if _, known := mayAnswer[was]; !known {
-			mayAnswer[was] = tx.mayAnswer(d.from, was)
-		}
-		if !mayAnswer[was] {
-			continue
-		}
+	failure := errWrongSender(d.from.Address)
+	for _, item := range tx.invitedAnswers(d.from, m, answers) {
 		if !d.isLocal && tx.isOutdatedAnswer(d.from, item, answers, m) {
 			if failure != nil {
 				failure = errOutdated()
@@ -58,8 +45,8 @@ func (tx *Tx) enterAnswers(d delivery, m, answers *meeting) error {
 			continue
 		}
 		named, err := m.override(idOfItem(item))
-		if err != nil {
-			return err
+		if named == nil || err != nil { // the instance exists, so the budget of the index is used up
+			return cmp.Or(err, calendar.ErrTooComplex)
 		}
 		for _, target := range tx.answeredItems(d, m, answers, named) {
 			tx.enterAnswer(d, target, item)
@@ -67,6 +54,25 @@ func (tx *Tx) enterAnswers(d delivery, m, answers *meeting) error {
 		failure = nil
 	}
 	return failure
+}
+
+// invitedAnswers returns the items of a REPLY that answer for instances to which somebody is invited.
+// Overrides come first, so that a new one does not inherit the master's new answer.
+func (h *Home) invitedAnswers(who *Party, m, answers *meeting) (items []*calendar.Component) {
+	invited := map[*calendar.Component]bool{nil: false}
+	for _, item := range answers.Items() {
+		was := m.governing(item)
+		if _, known := invited[was]; !known {
+			invited[was] = h.mayAnswer(who, was)
+		}
+		if invited[was] && h.Attendee(item, who) != nil {
+			items = append(items, item)
+		}
+	}
+	slices.SortStableFunc(items, func(a, b *calendar.Component) int {
+		return cmp.Compare(answers.Key(idOfItem(b)), answers.Key(idOfItem(a)))
+	})
+	return items
 }
 
 // mayAnswer reports whether somebody is invited to an item, directly or as a member of a group of
@@ -85,7 +91,7 @@ func (h *Home) isOutdatedAnswer(who *Party, item *calendar.Component, answers, m
 	given, _ := answers.Instance(idOfItem(item))
 	current, found := m.Instance(idOfItem(item))
 	if !found {
-		current.Item = m.governing(item)
+		return true
 	}
 	if sequenceOf(item) < sequenceOf(current.Item) && (item.Prop("DTSTART") == nil || !given.Start.Equal(current.Start) || !given.End.Equal(current.End)) {
 		return true
