@@ -233,7 +233,7 @@ type Account struct {
 	LimitedByDomain bool `json:"limited_by_domain,omitempty"` // LimitBytes comes from the domain's default or maximum
 
 	LastLogin         time.Time `json:"last_login,omitzero"`           // up to an hour too early
-	LastLoginProtocol string    `json:"last_login_protocol,omitempty"` // web, imap, pop3, smtp, jmap, managesieve or ldap
+	LastLoginProtocol string    `json:"last_login_protocol,omitempty"` // web, imap, pop3, smtp, jmap, dav, managesieve or ldap
 
 	// In the answer of "account.show" alone.
 
