@@ -126,7 +126,40 @@ func TestCalendar(t *testing.T) {
 		p.press("Agenda", "Lịch biểu")
 		p.see(".cal-agenda", "Chúc Tết")
 		p.inspect("agenda")
+		if long {
+			crowdADay(p)
+		}
 	})
+}
+
+// crowdADay imports more events than a cell of the month view shows, and edits one of them.
+func crowdADay(p *page) {
+	file := "BEGIN:VCALENDAR\n"
+	for i := range 6 {
+		file += fmt.Sprintf("BEGIN:VEVENT\nUID:%d\nSUMMARY:Ca %[1]d\nDTSTART:20300115T0%[1]d0000Z\nDURATION:PT90M\nEND:VEVENT\n", i)
+	}
+	p.eval(`HTMLInputElement.prototype.click = function () {
+		delete HTMLInputElement.prototype.click;
+		Object.defineProperty(this, 'files', {value: [new File([` + js(file+"END:VCALENDAR\n") + `], 'a.ics')]}).onchange();
+	}`)
+	p.press("Month", "Tháng")
+	p.showCalendars()
+	p.click(".cal-list-row [aria-haspopup]", "")
+	p.press("Import from", "Nhập từ")
+	p.see(".toast", p.say("6 new", "6 mới"))
+	p.keys(kb.Escape)
+	p.closeToasts()
+	p.see(".cal-more", "")
+	p.inspect("crowded-month")
+	p.click(".cal-more", "")
+	p.click(".cal-event.block", "Ca 3")
+	p.press("Edit", "Sửa")
+	p.fill(p.say("Title", "Tiêu đề"), "Nghỉ")
+	p.press("All day", "Cả ngày")
+	p.submit()
+	p.see(".cal-event.bar", "Nghỉ")
+	p.closeToasts()
+	p.inspect("crowded-day")
 }
 
 func TestCalendarMeeting(t *testing.T) {
@@ -193,6 +226,7 @@ func TestCalendarMeeting(t *testing.T) {
 		p.closeToasts()
 		p.cdp("Emulation.setEmulatedMedia", object{"features": []object{{"name": "prefers-color-scheme", "value": "dark"}}})
 		p.see("html.dark", "")
+		p.press("Day", "Ngày")
 		p.inspect("shared")
 
 		p.goTo("")

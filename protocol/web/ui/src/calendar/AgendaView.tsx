@@ -1,11 +1,11 @@
 // The agenda: the days that have events, as a list.
 import { Icon } from '../kit';
+import { DateButton } from './DateButton';
 import { EventButton, placeOf } from './EventButton';
 import type { Occurrence } from './events';
-import { dayLabel, LunarDay } from './LunarDay';
-import { goTo } from './period';
+import { LunarDay } from './LunarDay';
 import { shownTitle } from './store';
-import { clock, clockRange, day, dayOfMonth, daysOf, overlaps, type Span, show, today, type Wall } from './time';
+import { clock, clockRange, day, dayOfMonth, daysOf, overlaps, type Span, show, type Wall } from './time';
 import { t } from './words';
 
 function timeOn(date: Wall, occurrence: Occurrence): string {
@@ -29,19 +29,13 @@ export function AgendaView({ span, occurrences }: { span: Span; occurrences: Occ
     <ul class="items cal-agenda">
       {days.map(({ date, list }) => (
         <li key={date}>
-          <button
-            type="button"
-            class="cal-date"
-            aria-label={dayLabel(date)}
-            aria-current={date === today() && 'date'}
-            onClick={() => goTo('day', date)}
-          >
+          <DateButton date={date}>
             <span class="cal-number">{dayOfMonth(date)}</span>
             <span class="muted">
               {show(date, { weekday: 'short' })}, {show(date, { month: 'short' })}
             </span>
             <LunarDay date={date} withMonth />
-          </button>
+          </DateButton>
           <div class="grow">
             {list.map(occurrence => (
               <EventButton key={occurrence.event.id} occurrence={occurrence} shape="entry">

@@ -30,7 +30,7 @@ interface Props {
 export function EventButton({ occurrence, shape, style, resizable, children }: Props) {
   const { event } = occurrence;
   const [state, stateText] = stateOf(event);
-  const label = [shownTitle(event), whenText(occurrence), stateText].filter(Boolean).join(', ');
+  const facts = [whenText(occurrence), stateText].filter(Boolean).join(', ');
   const movable = shape !== 'entry' && mayMove(event);
   function onPointerDown(down: PointerEvent) {
     down.stopPropagation();
@@ -42,12 +42,12 @@ export function EventButton({ occurrence, shape, style, resizable, children }: P
       type="button"
       class={`cal-event ${shape} ${state} ${preview.value?.id === event.id ? 'dragged' : ''}`}
       style={{ ...style, '--color': colorOf(calendarOf(event)) }}
-      aria-label={label}
-      title={label}
+      title={`${shownTitle(event)}\n${facts}`}
       onPointerDown={onPointerDown}
       onClick={() => showEvent(event)}
     >
       {children}
+      <span class="sr-only">{facts}</span>
       {movable && resizable && <span class="cal-handle" />}
     </button>
   );

@@ -1,13 +1,13 @@
 // The day view and the week view.
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { locale } from '../core/format';
+import { DateButton } from './DateButton';
 import { DayRow } from './DayRow';
 import { dragToCreate, preview, stopScrolling } from './drag';
 import { EventButton, placeOf } from './EventButton';
 import type { Occurrence } from './events';
-import { dayLabel, LunarDay } from './LunarDay';
+import { LunarDay } from './LunarDay';
 import { blocksOf, isLong, partIn } from './layout';
-import { goTo } from './period';
 import { shownTitle } from './store';
 import {
   clock,
@@ -43,18 +43,11 @@ export function HoursView({ span, occurrences }: { span: Span; occurrences: Occu
       <div class="cal-head">
         <div class="cal-head-days">
           {dates.map(date => (
-            <button
-              key={date}
-              type="button"
-              class="cal-date"
-              aria-label={dayLabel(date)}
-              aria-current={date === today() && 'date'}
-              onClick={() => goTo('day', date)}
-            >
+            <DateButton key={date} date={date}>
               <span class="muted">{show(date, { weekday: 'short' })}</span>
               <span class="cal-number">{dayOfMonth(date)}</span>
               <LunarDay date={date} withMonth={date === span.from} />
-            </button>
+            </DateButton>
           ))}
         </div>
         <DayRow

@@ -1,11 +1,11 @@
 // The month view.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { DateButton } from './DateButton';
 import { DayRow } from './DayRow';
 import { stopScrolling } from './drag';
 import type { Occurrence } from './events';
-import { dayLabel, LunarDay } from './LunarDay';
-import { goTo } from './period';
-import { day, dayOfMonth, daysOf, type Span, show, startOfMonth, today, type Wall } from './time';
+import { LunarDay } from './LunarDay';
+import { day, dayOfMonth, daysOf, type Span, show, startOfMonth, type Wall } from './time';
 
 /** The heights of a day's number and of a lane in rem, as in views.css. */
 const [headingRem, laneRem] = [1.875, 1.5625];
@@ -23,17 +23,10 @@ export function MonthView({ span, date, occurrences }: { span: Span; date: Wall;
   const weeks = dates.filter((_, i) => i % 7 === 0);
   const maxLanes = Math.max(2, Math.floor((heightRem / weeks.length - headingRem) / laneRem));
   const heading = (one: Wall) => (
-    <button
-      type="button"
-      class={startOfMonth(one) === startOfMonth(date) ? 'cal-date' : 'cal-date outside'}
-      aria-label={dayLabel(one)}
-      aria-current={one === today() && 'date'}
-      onPointerDown={down => down.stopPropagation()}
-      onClick={() => goTo('day', one)}
-    >
+    <DateButton date={one} outside={startOfMonth(one) !== startOfMonth(date)}>
       <span class="cal-number">{dayOfMonth(one)}</span>
       <LunarDay date={one} withMonth={one === span.from} />
-    </button>
+    </DateButton>
   );
   return (
     <>

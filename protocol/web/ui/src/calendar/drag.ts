@@ -45,11 +45,16 @@ export function stopScrolling(event: TouchEvent) {
 
 /** The click that ends a drag must not open the event, nor hit the dialog that has just appeared. */
 function swallowClick() {
+  const over = new AbortController();
+  const options = { capture: true, once: true, signal: over.signal };
   const swallow = (event: Event) => {
     event.preventDefault();
     event.stopPropagation();
   };
-  addEventListener('click', swallow, { capture: true, signal: AbortSignal.timeout(50) });
+  addEventListener('click', swallow, options);
+  // Not every drag ends in a click.
+  for (const type of ['pointerdown', 'keydown']) addEventListener(type, () => over.abort(), options);
+  setTimeout(() => over.abort(), holdMs);
 }
 
 function track(down: PointerEvent, { timed, id, spanFor, drop, tap }: Gesture) {

@@ -83,13 +83,17 @@ export const palette = {
   gray: '#6f7d85',
 };
 
-/** A calendar without a color gets one that depends only on its id. */
-export function colorOf(calendar?: Calendar): string {
-  if (calendar?.color && /^#?\w+$/.test(calendar.color) && CSS.supports('color', calendar.color)) return calendar.color;
-  if (!calendar || (calendar.isDefault && isOwn(calendar))) return palette.teal;
-  const others = Object.values(palette).slice(1);
-  return others[[...calendar.id].reduce((sum, letter) => sum + letter.charCodeAt(0), 0) % others.length];
-}
+const ownColor = ({ color }: Calendar) => color && /^#?\w+$/.test(color) && CSS.supports('color', color) && color;
+
+/** The calendars without a color take those of the palette in turn, the user's own first. */
+const defaultColors = computed(() => {
+  const plain = listed.value.filter(one => !ownColor(one)).sort((a, b) => +isOwn(b) - +isOwn(a));
+  const unused = Object.values(palette).filter(color => !listed.value.some(one => one.color === color));
+  return new Map(plain.map(({ id }, i) => [id, unused[i % unused.length]]));
+});
+
+export const colorOf = (calendar?: Calendar): string =>
+  (calendar && (ownColor(calendar) || defaultColors.value.get(calendar.id))) || palette.gray;
 
 export const calendarOf = (event: CalendarEvent) => calendars.value.find(({ id }) => event.calendarIds[id]);
 
