@@ -135,6 +135,10 @@ func TestInstallableAppWithNotifications(t *testing.T) {
 		p.put("inbox", "From: binh@elsewhere.test\n\nx")
 		push(service.next(p.t))
 		seeNotification("binh@elsewhere.test|" + p.say("(no subject)", "(không có tiêu đề)"))
+		textMatches(p.t, js(p.subscription()["types"]), "CalendarAlert")
+		const start = "2030-01-29T02:00:00Z"
+		push(js(object{"@type": "CalendarAlert", "uid": "u", "quorumail:title": "Giao\nban", "quorumail:utcStart": start}))
+		seeNotification(p.eval(`'Giao ban|' + new Date('` + start + `').toLocaleString(navigator.language, {dateStyle: 'medium', timeStyle: 'short'})`).(string))
 		p.wait("caches.keys().then(names => !names.length)")
 
 		p.visit("/#/settings/notifications")

@@ -132,7 +132,7 @@ func TestCalendar(t *testing.T) {
 	})
 }
 
-// crowdADay imports more events than a cell of the month view shows, and edits one of them.
+// crowdADay imports into a new calendar more events than a cell of the month view shows, and edits one of them.
 func crowdADay(p *page) {
 	file := "BEGIN:VCALENDAR\n"
 	for i := range 6 {
@@ -144,7 +144,17 @@ func crowdADay(p *page) {
 	}`)
 	p.press("Month", "Tháng")
 	p.showCalendars()
-	p.click(".cal-list-row [aria-haspopup]", "")
+	p.loseEachFirstAnswer()
+	p.click(".cal-list [aria-haspopup]", "")
+	p.press("New calendar", "Tạo lịch mới")
+	p.fill(p.say("Name", "Tên"), "Trực")
+	p.inspect("new-calendar")
+	p.submit()
+	if all := p.get("Calendar", nil); len(all) != 2 {
+		p.t.Errorf("the calendars are %v", all)
+	}
+	p.wait("document.querySelectorAll('.cal-list-row').length === 2")
+	p.click(".cal-list-row [aria-haspopup]", "Trực")
 	p.press("Import from", "Nhập từ")
 	p.see(".toast", p.say("6 new", "6 mới"))
 	p.keys(kb.Escape)

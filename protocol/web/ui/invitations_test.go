@@ -51,10 +51,20 @@ func TestInvitations(t *testing.T) {
 		}
 		p.midway()
 		for i, answer := range [][3]string{{"Decline", "Từ chối", "DECLINED"}, {"Maybe", "Có thể", "TENTATIVE"}, {"Accept", "Tham dự", "ACCEPTED"}} {
+			// The first answer meets a node without calendars, so webmail sends the reply itself.
+			start := "DTSTART;TZID=Pacific Standard Time:20270705T190000"
+			if i == 0 {
+				start = "DTSTART:20270706T020000Z"
+				p.eval(`{ const send = fetch; fetch = (url, init) => {
+					if (!init?.body?.includes?.('Invitation/answer')) return send(url, init);
+					globalThis.fetch = send;
+					return send(url, {...init, body: init.body.replace('Invitation/answer', 'Invitation/unknown')});
+				} }`)
+			}
 			p.click(".invitation [aria-disabled=false]", p.say(answer[0], answer[1]))
 			got := host.newest("inbox", i+1)
 			textMatches(p.t, host.blobText(got.Text("blobId")), `text/calendar;[^:]*method="?REPLY`)
-			textMatches(p.t, host.blobText(got.Text("attachments/0/blobId")), "METHOD:REPLY\r\n", "UID:quarter", answer[2], "DTSTART;TZID=Pacific Standard Time:20270705T190000")
+			textMatches(p.t, host.blobText(got.Text("attachments/0/blobId")), "METHOD:REPLY\r\n", "UID:quarter", answer[2], start)
 			p.see(".invitation [aria-pressed=true][aria-disabled=false]", p.say(answer[0], answer[1]))
 			p.closeToasts()
 		}

@@ -1,7 +1,7 @@
 // Creates, edits and deletes calendars, and chooses among those that others share.
 import { useState } from 'preact/hooks';
 import { fold } from '../core/format';
-import { set } from '../core/jmap';
+import { call, get, set } from '../core/jmap';
 import { common } from '../core/words';
 import { ask, Checkbox, confirm, Dialog, Form, fail, TextField } from '../kit';
 import { isOwn } from './events';
@@ -16,6 +16,16 @@ function unusedColor() {
   return Object.values(palette).find(color => !used.includes(color)) ?? palette.blue;
 }
 
+/** If the request was repeated after its answer was lost, it has left an empty duplicate. */
+async function createCalendar(calendar: Partial<Calendar>) {
+  const before = calendars.value.map(({ id }) => id);
+  const { created } = await set('Calendar', { create: { calendar } });
+  const isDuplicate = (other: Calendar) =>
+    isOwn(other) && other.name === calendar.name && !before.includes(other.id) && other.id !== created?.calendar.id;
+  const destroy = (await get<Calendar>('Calendar')).filter(isDuplicate).map(({ id }) => id);
+  if (destroy.length) await call('Calendar/set', { destroy });
+}
+
 function CalendarDialog({ calendar, close }: { calendar?: Calendar; close: () => void }) {
   const [name, setName] = useState(calendar?.name ?? '');
   const [color, setColor] = useState(calendar ? colorOf(calendar) : unusedColor());
@@ -25,7 +35,7 @@ function CalendarDialog({ calendar, close }: { calendar?: Calendar; close: () =>
     const change: Partial<Calendar> = { name: name.trim(), color };
     if (own) change.includeInAvailability = counts ? 'all' : 'none';
     if (calendar) await updateCalendar(calendar.id, change);
-    else await set('Calendar', { create: { calendar: { ...change, isSubscribed: true } } }).finally(refresh);
+    else await createCalendar(change).finally(refresh);
     close();
   }
   return (
