@@ -255,7 +255,7 @@ func TestAdminRooms(t *testing.T) {
 		p.press("Needs approval", "Cần phê duyệt")
 		p.inspect("room")
 		p.submit()
-		p.see("tr", p.say("Needs approval", "Cần phê duyệt"))
+		p.wait(element("tr", address) + ".innerText.includes(" + js(p.say("Needs approval", "Cần phê duyệt")) + ")")
 		p.inspect("rooms")
 		textMatches(p.t, string(p.cluster.run(p.t, "room", "list")), address+`.* Xe .*`+p.address)
 	})
