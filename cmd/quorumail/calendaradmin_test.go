@@ -59,7 +59,7 @@ func TestCalendarAdministration(t *testing.T) {
 	run(0, "UID:kickoff", "calendar export binh@example.test")
 	run(0, "deleted", "calendar delete USER Work --yes")
 	run(0, "permanently deleted 1 event or task", "undelete USER --purge --yes")
-	run(0, "Events and tasks restored: 1; already in the account: 2", "restore DIR/backup --account USER")
+	run(0, "Events and tasks restored: 1; already in the account: 0", "restore DIR/backup --account USER")
 	run(0, "Khởi động", "calendar export USER --calendar Work")
 
 	run(0, "shared", "calendar share USER example.test read --calendar Work")

@@ -18,8 +18,9 @@ func devCommand() *cobra.Command {
 on loopback only.
 
 The first run creates a domain and two accounts with random passwords, and
-adds a few messages, rooms and events. Later runs reuse that data. The nodes
-stop when this command exits, even if it is killed.`,
+delivers a few messages. Without --json, it also adds two rooms and a few
+events. Later runs reuse that data. The nodes stop when this command exits, even
+if it is killed.`,
 		Example: `  quorumail dev
   quorumail dev --nodes 3 --dir /tmp/try --accounts 8 --json
   quorumail dev --nodes 2 --witness --replica

@@ -89,8 +89,10 @@ func (l *layout) run(ctx context.Context, o Options) error {
 	if err := l.deliverFirstMail(ctx); err != nil {
 		return err
 	}
-	if err := l.addSampleCalendars(ctx); err != nil {
-		return err
+	if !o.JSON { // scripts count on the accounts and the usage that earlier releases gave them
+		if err := l.addSampleCalendars(ctx); err != nil {
+			return err
+		}
 	}
 	d, err := l.describe(ctx, o.Bin)
 	if err != nil {
