@@ -171,4 +171,13 @@ func TestRoomsAnswerAndAskTheirManagers(t *testing.T) {
 	if slices.ContainsFunc([]string{"text/calendar", "BEGIN:"}, func(s string) bool { return strings.Contains(request, s) }) {
 		t.Errorf("the manager's client would add this to their own calendar:\n%s", request)
 	}
+
+	s.put(an, "series", append(meeting(an, "hall@x.vn"), "RRULE:FREQ=WEEKLY;COUNT=5")...)
+	expectIn(t, decoded(s.expectFlush(binh)[0].text), "When (recurring, first occurrence): 2090-07-01 09:00")
+}
+
+func TestEventWithoutAnEndShowsOneTime(t *testing.T) {
+	s := newSite(t)
+	s.put(an, "m", "DTSTART;TZID=Europe/Berlin:20900701T090000", "ORGANIZER:mailto:"+an, "ATTENDEE:mailto:"+guest)
+	expectIn(t, decoded(s.expectFlush("guest")[0].text), "When: 2090-07-01 09:00 (Europe/Berlin)")
 }

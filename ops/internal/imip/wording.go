@@ -117,7 +117,9 @@ func (m *outgoing) period(in calendar.Instance) i18n.Message {
 	start, zone := m.localTime(in.Start, in.Local)
 	end, _ := m.localTime(in.End, in.Local)
 	until := i18n.Literal(end.Format("15:04"))
-	if end.Format(time.DateOnly) != start.Format(time.DateOnly) {
+	if end.Equal(start) {
+		until = i18n.Message{}
+	} else if end.Format(time.DateOnly) != start.Format(time.DateOnly) {
 		until = dateAndTime(end)
 	}
 	return i18n.Join(" ", i18n.Join(" – ", dateAndTime(start), until), i18n.Literal(zone))

@@ -106,8 +106,7 @@ func (tx *Tx) announceBooking(d delivery, o *calendar.Object, answered []*calend
 	}
 	if slices.ContainsFunc(o.Items(), says(needsAction)) && (d.notifies || !d.isLocal) {
 		m := calstore.Message{Account: idOf(room.Account), From: room.Address, Purpose: calstore.Approval, Automatic: true}
-		booking := tx.asBooking(room, o)
-		if err := tx.send(m, tx.replyMessage(room, booking, booking.Items()), tx.managersOf(room), true); err != nil {
+		if err := tx.send(m, tx.approvalRequest(room, o), tx.managersOf(room), true); err != nil {
 			return err
 		}
 	}
@@ -119,6 +118,17 @@ func (tx *Tx) announceBooking(d delivery, o *calendar.Object, answered []*calend
 		starts = append(starts, conflicts[item]...)
 	}
 	return tx.sendRoomReply(d, o, answered, starts[:min(len(starts), maxConflicts)], d.isLocal)
+}
+
+// approvalRequest returns what the mail to a room's managers is written from. It keeps the
+// recurrence, which a reply lacks, because a manager approves the whole series.
+func (tx *Tx) approvalRequest(room *Party, o *calendar.Object) *calendar.Object {
+	booking := tx.asBooking(room, o)
+	request := tx.replyMessage(room, booking, booking.Items())
+	if master := request.Master(); master != nil {
+		master.Props = slices.Concat(master.Props, booking.Master().All("RRULE"), booking.Master().All("RDATE"))
+	}
+	return request
 }
 
 // sendRoomReply sends a room's answers for some items to the organizer who sent d.
