@@ -51,6 +51,18 @@ func TestFileIsSentInParts(t *testing.T) {
 
 const sampleEvent = "BEGIN:VCALENDAR\r\nBEGIN:VEVENT\r\nUID:1\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n"
 
+func TestUnreadableContactFileIsExplained(t *testing.T) {
+	for file, want := range map[string]string{
+		"Name,Email\nAn,a@x\n\"Hà,h@x\nB,\n": "row in line 3",
+		"BEGIN:VCALENDAR\nEND:VCALENDAR\n":   "neither a vCard file nor a CSV file",
+	} {
+		_, err := ImportContactFile(t.Context(), &recorder{}, admin.ContactImportRequest{}, []byte(file))
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", file, err, want)
+		}
+	}
+}
+
 func response(href, found string) string {
 	return "<response><href>" + href + "</href><propstat><prop>" + found + "</prop></propstat>" +
 		"<propstat><prop><getctag/></prop><status>HTTP/1.1 404 Not Found</status></propstat></response>"

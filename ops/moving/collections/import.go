@@ -39,16 +39,29 @@ func ImportCalendarFile(ctx context.Context, node Node, r admin.CalendarImportRe
 // ImportContactFile is ImportCalendarFile for a file of vCards, or a CSV file of contacts.
 func ImportContactFile(ctx context.Context, node Node, r admin.ContactImportRequest, file []byte) (admin.ImportedItems, error) {
 	cards, err := vcard.Split(file)
-	if problem, ok := errors.AsType[*vcard.Problem](err); ok && problem.Code == "tooLarge" {
-		return admin.ImportedItems{}, fmt.Errorf("the file is too large: split it into files of at most %d contacts", vcard.MaxCards)
+	if problem, ok := errors.AsType[*vcard.Problem](err); ok {
+		return admin.ImportedItems{}, explainProblem(problem)
 	} else if err != nil {
-		return admin.ImportedItems{}, fmt.Errorf("the file is neither a vCard file nor a CSV file of contacts: %w", err)
+		return admin.ImportedItems{}, err
 	}
 	objects := make([]admin.CalendarObject, len(cards))
 	for i, card := range cards {
 		objects[i].Data = card
 	}
 	return importCards(ctx, node, r, objects)
+}
+
+// explainProblem says what is wrong with a file of contacts.
+func explainProblem(p *vcard.Problem) error {
+	switch p.Code {
+	case "tooLarge":
+		return fmt.Errorf("the file is too large: split it into files of at most %d contacts", vcard.MaxCards)
+	case "quote":
+		return fmt.Errorf("the CSV row in line %d has a misplaced or missing quotation mark", p.Line)
+	case "encoding":
+		return errors.New("the encoding of the file is not known: save it as UTF-8")
+	}
+	return errors.New("the file is neither a vCard file nor a CSV file of contacts")
 }
 
 func importObjects(ctx context.Context, node Node, r admin.CalendarImportRequest, objects []admin.CalendarObject) (admin.ImportedItems, error) {

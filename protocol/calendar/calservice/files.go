@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/calendar"
 	"github.com/quorumail/quorumail/store/calstore"
 )
@@ -19,11 +20,21 @@ type ImportItem struct {
 
 // ReadFile divides an .ics file in any common encoding into its objects.
 func ReadFile(raw []byte) (items []ImportItem, err error) {
+	if bytes.HasPrefix(raw, []byte("PK\x03\x04")) { // Google Calendar exports a ZIP archive
+		return nil, i18n.Errorf(calendar.ErrSyntax, "calendar.file-is-zip", "the file is a ZIP archive: unpack it, and import each .ics file in it")
+	}
 	calendars, err := calendar.ParseAll(raw)
+	if err != nil {
+		return nil, i18n.Errorf(nil, "calendar.file-unreadable", "the file cannot be read as an .ics file: %w", err)
+	}
+	// Other files of that version are close enough to iCalendar. This text would be stored encoded.
+	if calendars[0].Keyword("VERSION") == "1.0" && bytes.Contains(raw, []byte("QUOTED-PRINTABLE")) {
+		return nil, i18n.Errorf(calendar.ErrSyntax, "calendar.file-is-vcalendar", "the file has the old format vCalendar 1.0 (.vcs): export it as iCalendar (.ics)")
+	}
 	for _, root := range calendar.Split(calendars...) {
 		items = append(items, ImportItem{Data: root.Encode()})
 	}
-	return items, explain(err)
+	return items, nil
 }
 
 // ImportResult counts what an import did.

@@ -63,8 +63,12 @@ func TestErrorsAreTranslated(t *testing.T) {
 		r.fails(err, class)
 		r.equal(err.Error(), strings.Contains(i18n.FromError(err).In("vi"), "sự kiện"), true)
 	}
-	_, err := calservice.ReadFile([]byte("hello"))
-	r.equal(err.Error(), strings.Contains(i18n.FromError(err).In("vi"), "sự kiện"), true)
+	const old = "BEGIN:VCALENDAR\nVERSION:1.0\nBEGIN:VEVENT\nSUMMARY;ENCODING=QUOTED-PRINTABLE:Caf=C3=A9\nEND:VEVENT\nEND:VCALENDAR\n"
+	for file, want := range map[string]string{"hello": "không thể đọc tệp", "PK\x03\x04\x14\x00": "tệp nén ZIP", old: "định dạng cũ vCalendar"} {
+		_, err := calservice.ReadFile([]byte(file))
+		r.fails(err, calendar.ErrSyntax)
+		r.equal(err.Error(), strings.Contains(i18n.FromError(err).In("vi"), want), true)
+	}
 }
 
 func TestSmallMessageAboutManyInstancesOfALargeMeeting(t *testing.T) {
