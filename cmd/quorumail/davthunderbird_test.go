@@ -61,7 +61,11 @@ func startThunderbird(t *testing.T, d *davDesk) func(*testing.T, string) string 
 	m.call(t, "Marionette:SetContext", map[string]any{"value": "chrome"})
 	script := string(collect(t, davScripts+"thunderbird.js")[0])
 	return func(t *testing.T, phase string) string {
-		return m.call(t, "WebDriver:ExecuteScript", map[string]any{"script": script, "args": []string{phase}})
+		titles := m.call(t, "WebDriver:ExecuteScript", map[string]any{"script": script, "args": []string{phase}})
+		if titles == "" { // Marionette abandons a script when a dialog opens
+			t.Fatalf("Thunderbird asks: %s\n%s", m.call(t, "WebDriver:GetAlertText", map[string]any{}), d.read(t, "log"))
+		}
+		return titles
 	}
 }
 
@@ -105,7 +109,7 @@ func (m *marionette) receive(t *testing.T, into any) {
 	}
 }
 
-// call returns the result of a command as text.
+// call returns the result of a command, if that is a string.
 func (m *marionette) call(t *testing.T, command string, parameters map[string]any) string {
 	t.Helper()
 	packet, err := json.Marshal([]any{0, 1, command, parameters})
@@ -119,5 +123,7 @@ func (m *marionette) call(t *testing.T, command string, parameters map[string]an
 	if m.receive(t, &response); response[2] != nil {
 		t.Fatalf("%s: %v\n%s", command, response[2], m.desk.read(t, "log"))
 	}
-	return fmt.Sprint(response[3])
+	result, _ := response[3].(map[string]any)
+	text, _ := result["value"].(string)
+	return text
 }

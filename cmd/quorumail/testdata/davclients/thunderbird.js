@@ -29,6 +29,8 @@ async function setUp() {
 
   const found = await cal.provider.detection.detect(user, password, url, true, [], {});
   const [calendar] = [...found].find(([provider]) => provider.type == "caldav")[1];
+  // Discovery saves the password in the background. Without it, the calendar would open a dialog.
+  await until("the password is saved", async () => (await Services.logins.searchLoginsAsync({ origin: url })).length > 0);
   calendar.setProperty("cache.enabled", true);
   cal.manager.registerCalendar(calendar);
 
