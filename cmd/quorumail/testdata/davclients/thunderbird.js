@@ -27,6 +27,7 @@ async function setUp() {
   const ca = await IOUtils.readUTF8(Services.env.get("REQUESTS_CA_BUNDLE"));
   Cc["@mozilla.org/security/x509certdb;1"].getService(Ci.nsIX509CertDB).addCertFromBase64(ca.replace(/-----.*-----|\s/g, ""), "C,,");
 
+  Services.prefs.setBoolPref("signon.rememberSignons", true); // the default, which Marionette has turned off
   const found = await cal.provider.detection.detect(user, password, url, true, [], {});
   const [calendar] = [...found].find(([provider]) => provider.type == "caldav")[1];
   // Discovery saves the password in the background. Without it, the calendar would open a dialog.
