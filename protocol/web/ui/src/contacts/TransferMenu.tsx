@@ -3,7 +3,7 @@ import { useRef, useState } from 'preact/hooks';
 import { call } from '../core/jmap';
 import { saveFile } from '../core/saveFile';
 import { common } from '../core/words';
-import { ask, Button, Dialog, explain, fail, Menu } from '../kit';
+import { ask, Button, Dialog, explain, fail, Menu, toast } from '../kit';
 import { type Card, fullName } from './cards';
 import { files } from './fileWords';
 import { importFile, type Outcome } from './importFile';
@@ -11,14 +11,20 @@ import { importFile, type Outcome } from './importFile';
 const formats = { vcard: { extension: 'vcf', type: 'text/vcard' }, csv: { extension: 'csv', type: 'text/csv' } };
 const maxShownFailures = 10;
 
+interface Exported {
+  text: string;
+  omittedPhotos?: number;
+}
+
 /** The export covers the group, if one is given, or else all contacts. */
 export function TransferMenu({ group }: { group?: Card }) {
   async function exportAs(format: keyof typeof formats) {
-    const { text } = await call<{ text: string }>('ContactFile/export', { format, group: group?.id });
+    const { text, omittedPhotos } = await call<Exported>('ContactFile/export', { format, group: group?.id });
     saveFile(
       `${group ? fullName(group) : 'contacts'}.${formats[format].extension}`,
       new Blob([text], { type: formats[format].type }),
     );
+    if (omittedPhotos) toast(files.unexportedPhotos(omittedPhotos));
   }
   return (
     <Menu

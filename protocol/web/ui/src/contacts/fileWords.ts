@@ -10,6 +10,7 @@ export const files = words('contacts.files', {
   added: ['{1} contact added.', '{1} contacts added.'],
   existing: ['{1} was already in your contacts.', '{1} were already in your contacts.'],
   omittedPhotos: ['{1} photo was too large to keep.', '{1} photos were too large to keep.'],
+  unexportedPhotos: ['{1} photo did not fit into the file.', '{1} photos did not fit into the file.'],
   failures: ['{1} contact could not be added:', '{1} contacts could not be added:'],
   exportVCard: 'Export as vCard',
   exportCSV: 'Export as CSV',
