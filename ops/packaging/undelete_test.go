@@ -3,12 +3,14 @@
 package packaging
 
 import (
+	"bufio"
 	"errors"
+	"net/http"
 	"strings"
 	"testing"
 )
 
-// testUndelete restores and purges deleted mail and a removed account.
+// testUndelete restores and purges deleted mail, an event and a removed account.
 func testUndelete(t *testing.T, s *site) {
 	m := s.cluster(1)[0]
 	subject := m.deliver()
@@ -35,10 +37,16 @@ func testUndelete(t *testing.T, s *site) {
 	m.try("sudo quorumail undelete " + user) // there is nothing to restore
 	m.checkInbox()
 
+	m.askForEvent(http.MethodPut, event, http.StatusCreated)
+	m.askForEvent(http.MethodDelete, "", http.StatusNoContent)
+	m.follow("undelete.md#restore-events-tasks-and-contacts", "undelete ... --only")
+	m.askForEvent(http.MethodGet, "", http.StatusOK)
+
 	s.define("ADDRESS", user)
 	m.run("sudo quorumail account remove " + user)
 	m.follow("undelete.md#restore-an-account", "undelete ADDRESS")
 	m.checkInbox()
+	m.askForEvent(http.MethodGet, "", http.StatusOK)
 	m.follow("undelete.md#restore-an-account", "account secure")
 
 	// The address has a new owner by the time the old account is needed.
@@ -48,6 +56,26 @@ func testUndelete(t *testing.T, s *site) {
 	m.checkFolder("an.old@example.org", "INBOX", s.inbox...)
 	s.inbox = nil
 	checkRecovered(m)
+}
+
+const event = "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:-//Test//EN\r\nBEGIN:VEVENT\r\nUID:lunch\r\n" +
+	"DTSTAMP:20260101T000000Z\r\nDTSTART:20260302T050000Z\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n"
+
+// askForEvent sends a CalDAV request for one event of the user, and checks the status.
+func (m *machine) askForEvent(method, body string, wantStatus int) {
+	m.t.Helper()
+	request, err := http.NewRequest(method, "https://"+m.name+".example.org/dav/calendars/"+user+"/default/lunch.ics", strings.NewReader(body))
+	must(m.t, err)
+	request.SetBasicAuth(user, password)
+	conn, err := m.connectTLS("443")
+	must(m.t, err)
+	defer conn.Close()
+	must(m.t, request.Write(conn))
+	response, err := http.ReadResponse(bufio.NewReader(conn), request)
+	must(m.t, err)
+	if response.StatusCode != wantStatus {
+		m.t.Fatalf("%s of the event: got %s, want %d", method, response.Status, wantStatus)
+	}
 }
 
 // testFullDisk fills the disks of all nodes with deleted mail, and frees the space.
