@@ -45,9 +45,18 @@ func MemoCharge(key, value []byte) int64 { return int64(len(key) + len(value) + 
 
 // usesCalendars reports whether c changes memos in a way that older formats cannot express.
 func usesCalendars(c *storepb.Command) bool {
-	isNew := func(m *storepb.MemoChange) bool { return m.OnlyCheck || isLarge(m.Kind) }
-	op := c.GetChangeMemos()
-	return len(op.GetPacked()) > 0 || slices.ContainsFunc(op.GetChanges(), isNew) || slices.ContainsFunc(c.GetAddMessage().GetMemos(), isNew)
+	isNew := func(m *storepb.MemoChange) bool { return m.GetOnlyCheck() || isLarge(m.GetKind()) }
+	in := func(memos []*storepb.MemoChange) bool { return slices.ContainsFunc(memos, isNew) }
+	inRuling := func(r *storepb.Ruling) bool {
+		return in(r.GetMemos()) || slices.ContainsFunc(r.GetCopies(), func(c *storepb.RuledCopy) bool { return isNew(c.Once) })
+	}
+	inTargets := func(targets []*storepb.Target) bool {
+		return slices.ContainsFunc(targets, func(t *storepb.Target) bool { return inRuling(t.Ruling) })
+	}
+	inMessage := func(op *storepb.AddMessage) bool { return in(op.GetMemos()) || inTargets(op.GetTargets()) }
+	return len(c.GetChangeMemos().GetPacked()) > 0 || in(c.GetChangeMemos().GetChanges()) || in(c.GetQueueRecall().GetMemos()) ||
+		inMessage(c.GetAddMessage()) || slices.ContainsFunc(c.GetAppendMessages().GetMessages(), inMessage) ||
+		inTargets(c.GetQueueRoute().GetTargets()) || inRuling(c.GetQueuePlace().GetRuling())
 }
 
 // chargeMemo adds to the account's usage what the change c of the memo at k will add.
