@@ -298,6 +298,13 @@ func (n node) Propose(_ context.Context, fill func(*storepb.Command)) error {
 	return nil
 }
 
+// locked changes what MissingAt reads. The scan of a node that leaves can outlast the step that began it.
+func (w *world) locked(change func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	change()
+}
+
 func (n node) MissingAt(_ context.Context, id store.ServerID) (int64, []store.BodyID, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -45,7 +45,7 @@ func (w *world) remove(at, id cluster.ServerID) (Progress, error) {
 func TestMemberThatIsWholeGetsItsVote(t *testing.T) {
 	w := newWorld(t, "a")
 	w.add("b", false)
-	w.lagging["b"], w.missing["b"] = true, 3
+	w.locked(func() { w.lagging["b"], w.missing["b"] = true, 3 })
 	if err := w.letLeaderWork(); err == nil || !strings.Contains(err.Error(), "it is behind") {
 		t.Errorf("a member that is behind: %v", err)
 	}
@@ -58,7 +58,7 @@ func TestMemberThatIsWholeGetsItsVote(t *testing.T) {
 		t.Errorf("status would say %v %v", waits, err)
 	}
 	w.want("a")
-	w.missing["b"] = 0
+	w.locked(func() { w.missing["b"] = 0 })
 	w.manager("a").quick()
 	if err := w.letLeaderWork(); err != nil {
 		t.Error(err)
@@ -71,7 +71,7 @@ func TestMemberThatIsWholeGetsItsVote(t *testing.T) {
 
 func TestB4RemovalWaitsUntilTheRestIsWhole(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
-	w.missing["b"] = 5
+	w.locked(func() { w.missing["b"] = 5 })
 	p, err := w.remove("b", "c")
 	if err != nil || p.Done || !strings.Contains(p.Waiting, "name-b (b) is missing 5 messages") {
 		t.Errorf("a removal that would leave bodies on one of two: %+v %v", p, err)
@@ -80,11 +80,11 @@ func TestB4RemovalWaitsUntilTheRestIsWhole(t *testing.T) {
 	if len(w.steps) > 0 {
 		t.Errorf("something was done: %q", w.steps)
 	}
-	w.missing["b"] = -1
+	w.locked(func() { w.missing["b"] = -1 })
 	if p, err = w.remove("b", "c"); err != nil || p.Done || !strings.Contains(p.Waiting, "is unreachable") {
 		t.Errorf("a removal while one of the rest does not answer: %+v %v", p, err)
 	}
-	w.missing["b"] = 0
+	w.locked(func() { w.missing["b"] = 0 })
 	w.manager("a").quick()
 	if p, err = w.remove("b", "c"); err != nil || !p.Done {
 		t.Errorf("a removal that may be: %+v %v", p, err)
@@ -99,22 +99,24 @@ func TestB4RemovalWaitsUntilTheRestIsWhole(t *testing.T) {
 func TestBodiesThatAreNowhereDoNotCount(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	x, y := store.BodyID{1}, store.BodyID{2}
-	w.named["a"], w.named["b"], w.named["c"] = []store.BodyID{x}, []store.BodyID{x, y}, []store.BodyID{x}
+	w.locked(func() {
+		w.named["a"], w.named["b"], w.named["c"] = []store.BodyID{x}, []store.BodyID{x, y}, []store.BodyID{x}
+	})
 	if p, err := w.remove("a", "c"); err != nil || p.Done || !strings.Contains(p.Waiting, "name-b (b) is missing 1 messages") {
 		t.Errorf("a and c hold y, b does not: %+v %v", p, err)
 	}
-	w.named["b"], w.named["c"] = []store.BodyID{x}, nil
+	w.locked(func() { w.named["b"], w.named["c"] = []store.BodyID{x}, nil })
 	w.manager("a").quick()
 	if p, err := w.remove("a", "c"); err != nil || p.Done || !strings.Contains(p.Waiting, "name-a (a) is missing 1 messages") {
 		t.Errorf("the only holder of x is to go: %+v %v", p, err)
 	}
-	w.missing["c"] = -1
+	w.locked(func() { w.missing["c"] = -1 })
 	w.manager("a").quick()
 	if p, err := w.remove("a", "c"); err != nil || p.Done {
 		t.Errorf("who is to go may hold x, and does not answer: %+v %v", p, err)
 	}
 	w.want("a", "b", "c")
-	w.missing["c"], w.named["c"] = 0, []store.BodyID{x}
+	w.locked(func() { w.missing["c"], w.named["c"] = 0, []store.BodyID{x} })
 	w.manager("a").quick()
 	if p, err := w.remove("a", "c"); err != nil || !p.Done {
 		t.Errorf("nobody holds x: %+v %v", p, err)
@@ -125,7 +127,7 @@ func TestBodiesThatAreNowhereDoNotCount(t *testing.T) {
 // One of four that lacks bodies does not matter: the other three are a majority, and whole.
 func TestB4RemovalNeedsAMajorityOfTheRest(t *testing.T) {
 	w := newWorld(t, "a", "b", "c", "d", "e")
-	w.missing["d"], w.missing["e"] = 9, -1
+	w.locked(func() { w.missing["d"], w.missing["e"] = 9, -1 })
 	if p, err := w.remove("a", "e"); err != nil || !p.Done {
 		t.Errorf("%+v %v", p, err)
 	}
@@ -145,7 +147,7 @@ func TestB4ScanAfterTheCommandDecides(t *testing.T) {
 	if !slices.Equal(w.steps, []string{"begin"}) {
 		t.Fatalf("steps %q", w.steps)
 	}
-	w.missing["b"] = 1 // a body came between the first look and the command
+	w.locked(func() { w.missing["b"] = 1 }) // a body came between the first look and the command
 	if err := m.leaderStep(context.Background()); err == nil || !strings.Contains(err.Error(), "is missing 1 messages") {
 		t.Errorf("the change went on: %v", err)
 	}
@@ -214,7 +216,7 @@ func TestB4RemovalIsTakenBackWhenItsLeaderIsLost(t *testing.T) {
 	}
 	w.lead("b")
 	w.manager("b").cfg.GiveUp = time.Hour // nobody has to wait for what cannot succeed
-	w.missing["a"] = -1
+	w.locked(func() { w.missing["a"] = -1 })
 	if err := w.letLeaderWork(); err != nil {
 		t.Error(err)
 	}
@@ -254,7 +256,7 @@ func TestB4MarkedRemovalIsFinished(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.lead("b")
-	w.servers["c"].Removed, w.missing["b"] = true, 1
+	w.locked(func() { w.servers["c"].Removed, w.missing["b"] = true, 1 })
 	w.manager("b").cfg.GiveUp = time.Nanosecond
 	for range 5 {
 		_ = w.letLeaderWork()
@@ -263,7 +265,7 @@ func TestB4MarkedRemovalIsFinished(t *testing.T) {
 	if len(w.record.TargetVoters) == 0 {
 		t.Fatal("it was given up")
 	}
-	w.missing["b"] = 0
+	w.locked(func() { w.missing["b"] = 0 })
 	w.manager("b").quick()
 	if err := w.letLeaderWork(); err != nil {
 		t.Fatal(err)
@@ -299,7 +301,7 @@ func TestWhatCannotBeRemoved(t *testing.T) {
 func TestMemberWithoutAVoteIsRemovedAtOnce(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
 	w.add("d", false)
-	w.lagging["d"], w.missing["b"] = true, 7
+	w.locked(func() { w.lagging["d"], w.missing["b"] = true, 7 })
 	if p, err := w.remove("a", "d"); err != nil || !p.Done {
 		t.Errorf("%+v %v", p, err)
 	}
@@ -318,7 +320,7 @@ func TestMemberWithoutAVoteIsRemovedAtOnce(t *testing.T) {
 // Nobody is removed without an administrator's word, however long it is gone.
 func TestNobodyIsRemovedByItself(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
-	w.missing["c"] = -1
+	w.locked(func() { w.missing["c"] = -1 })
 	w.lagging["c"] = true
 	if err := w.letLeaderWork(); err != nil {
 		t.Fatal(err)
@@ -328,7 +330,7 @@ func TestNobodyIsRemovedByItself(t *testing.T) {
 
 func TestWishThatNobodyRepeatsIsForgotten(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
-	w.missing["b"] = 1
+	w.locked(func() { w.missing["b"] = 1 })
 	if _, err := w.manager("a").Remove(context.Background(), "c"); err != nil {
 		t.Fatal(err)
 	}
@@ -336,7 +338,7 @@ func TestWishThatNobodyRepeatsIsForgotten(t *testing.T) {
 	m.mu.Lock()
 	m.asked["c"] = time.Now().Add(-2 * askedFor)
 	m.mu.Unlock()
-	w.missing["b"] = 0
+	w.locked(func() { w.missing["b"] = 0 })
 	if err := w.letLeaderWork(); err != nil {
 		t.Fatal(err)
 	}

@@ -25,16 +25,16 @@ func TestAReplicaNeverVotes(t *testing.T) {
 func TestB4AWitnessIsNoFullCopy(t *testing.T) {
 	w := newWorld(t, "a", "b", "c", "w")
 	w.setRole("w", store.RoleWitness)
-	w.missing["b"] = 5
+	w.locked(func() { w.missing["b"] = 5 })
 	if p, err := w.remove("a", "c"); err != nil || p.Done || !strings.Contains(p.Waiting, "name-b (b) is missing 5 messages") {
 		t.Errorf("a removal that would leave bodies on one store node: %+v %v", p, err)
 	}
-	w.missing["b"] = 0
+	w.locked(func() { w.missing["b"] = 0 })
 	w.manager("a").quick()
 	if p, err := w.remove("a", "c"); err != nil || !p.Done {
 		t.Errorf("with two whole store nodes: %+v %v", p, err)
 	}
-	w.missing["b"] = -1
+	w.locked(func() { w.missing["b"] = -1 })
 	if p, err := w.remove("a", "b"); err != nil || !p.Done {
 		t.Errorf("the removal of a dead store node: %+v %v", p, err)
 	}
@@ -49,7 +49,7 @@ func TestAnUnreachableReplicaDoesNotDelayAMembershipChange(t *testing.T) {
 	w.add("r", false)
 	w.setRole("r", store.RoleReplica)
 	lost := []store.BodyID{{1}}
-	w.named["a"], w.named["b"], w.named["c"], w.missing["r"] = lost, lost, lost, -1
+	w.locked(func() { w.named["a"], w.named["b"], w.named["c"], w.missing["r"] = lost, lost, lost, -1 })
 	if p, err := w.remove("a", "c"); err != nil || !p.Done {
 		t.Errorf("%+v %v", p, err)
 	}
@@ -60,7 +60,7 @@ func TestB4AFullWitnessCanBeReplacedWhileAStoreNodeIsDown(t *testing.T) {
 	w.add("x", false)
 	w.setRole("w", store.RoleWitness)
 	w.setRole("x", store.RoleWitness)
-	w.missing["b"] = -1
+	w.locked(func() { w.missing["b"] = -1 })
 	if err := w.letLeaderWork(); err != nil {
 		t.Error(err)
 	}
@@ -74,16 +74,16 @@ func TestB4AFullWitnessCanBeReplacedWhileAStoreNodeIsDown(t *testing.T) {
 func TestB4OnlyForceGivesUpABodyThatALostNodeMayHold(t *testing.T) {
 	w := newWorld(t, "a", "b", "w")
 	w.setRole("w", store.RoleWitness)
-	w.named["a"], w.missing["b"] = []store.BodyID{{1}}, -1
+	w.locked(func() { w.named["a"], w.missing["b"] = []store.BodyID{{1}}, -1 })
 	if p, err := w.remove("a", "b"); err != nil || p.Done || !strings.Contains(p.Waiting, "add --force") {
 		t.Errorf("without force: %+v %v", p, err)
 	}
-	w.missing["b"] = 0
+	w.locked(func() { w.missing["b"] = 0 })
 	w.manager("a").force("b")
 	if p, err := w.remove("a", "b"); err != nil || p.Done {
 		t.Errorf("with force, while the node answers and has the body: %+v %v", p, err)
 	}
-	w.missing["b"] = -1
+	w.locked(func() { w.missing["b"] = -1 })
 	if p, err := w.remove("a", "b"); err != nil || !p.Done {
 		t.Errorf("with force: %+v %v", p, err)
 	}
