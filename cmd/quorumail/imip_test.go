@@ -166,9 +166,9 @@ func (c *mailCalendar) receiveInvitations(t *testing.T, sign func(string) string
 	hasAll(t, c.events(), "STATUS:CANCELLED")
 
 	c.command(c.node, "set", "calendar.add_invitations", "known")
-	invite("real", "stranger")
+	invite("real", "unknown")
 	send("real", "guest1@bank.test", meetingText("REPLY", "own1", user, ";PARTSTAT=TENTATIVE:mailto:guest1@bank.test"))
-	if c.awaitEvents("PARTSTAT=TENTATIVE"); strings.Contains(c.events(), "UID:stranger") {
+	if c.awaitEvents("PARTSTAT=TENTATIVE"); strings.Contains(c.events(), "UID:unknown") {
 		t.Error("the invitation of an unknown sender was added")
 	}
 }

@@ -1,4 +1,4 @@
-// Package web is the HTTPS server of a node: the way in to the mail page, JMAP, CalDAV and CardDAV.
+// Package web is the HTTPS server of a node. It serves the webmail, JMAP, CalDAV and CardDAV.
 //
 // # Data flow
 //

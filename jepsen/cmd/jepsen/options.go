@@ -113,7 +113,7 @@ func (o *options) parse() ([]workload.Workload, []nemesis.Fault, error) {
 		loads = append(loads, w)
 	}
 	if o.oldBin != "" {
-		loads, err = o.withoutHTTPS(loads, "does not go with --old-bin: a cluster offers JMAP and CalDAV only once it is upgraded for good")
+		loads, err = o.withoutHTTPS(loads, "does not go with --old-bin: a cluster offers JMAP and CalDAV only after the upgrade is finished")
 	}
 	if o.nodes < 1 || o.nodes > 5 {
 		err = errors.Join(err, fmt.Errorf("--nodes is %d: choose 1 to 5", o.nodes))
