@@ -52,16 +52,17 @@ func rootCommand() *cobra.Command {
 		Version:       versionText(),
 	}
 	root.PersistentFlags().StringP("config", "c", config.DefaultPath, "configuration file of this node")
-	addGroup(root, "Setup", initCommand(), joinCommand(), inviteCommand(), serveCommand(), configCommand(), devCommand())
+	addGroup(root, "Setup", initCommand(), joinCommand(), inviteCommand(), serveCommand(), containerCommand(), configCommand(), devCommand())
 	addGroup(root, "Users and domains", domainCommand(), accountCommand(), aliasCommand("alias"), aliasCommand("group"), shareCommand(),
 		mailingListCommand(), roomCommand(), calendarCommand(), contactsCommand(), directoryCommand(), forwardCommand(), vacationCommand(), sieveCommand(), importCommand(), exportCommand(),
 		fetchCommand(), scimCommand())
-	addGroup(root, "Mail flow", queueCommand(), traceCommand(), statisticsCommand(), routeCommand(), quarantineCommand(), policyCommand(), signatureCommand(), spamCommand())
+	addGroup(root, "Mail flow", queueCommand(), traceCommand(), statisticsCommand(), routeCommand(), quarantineCommand(), policyCommand(), signatureCommand(), spamCommand(),
+		webhookCommand())
 	addGroup(root, "Records", retentionCommand(), legalHoldCommand())
 	addGroup(root, "DNS and TLS", dnsCommand(), dkimCommand(), reportsCommand(), certificateCommand())
 	addGroup(root, "Access control", roleCommand(), oidcCommand(), tokenCommand(), whoamiCommand(), restrictionCommand(), approvalCommand(), auditCommand(), archiveCommand(), openAPICommand())
 	addGroup(root, "Monitoring", statusCommand(), doctorCommand(), drillCommand(), verifyCommand(), spaceCommand(), tierCommand(), alertCommand(), checkCommand(), adminCommand(), benchCommand())
-	addGroup(root, "Cluster", setCommand(), nodeCommand(), clusterCommand(), drainCommand(), undrainCommand(), upgradeCommand())
+	addGroup(root, "Cluster", setCommand(), applyCommand(), exportConfigCommand(), nodeCommand(), clusterCommand(), drainCommand(), undrainCommand(), upgradeCommand())
 	addGroup(root, "Backup and recovery", backupCommand(), restoreCommand(), undeleteCommand(), recallCommand(), recoverCommand(), promoteCommand(), mergeCommand())
 	root.AddCommand(manualCommand())
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", ".FlagUsagesWrapped 100"))

@@ -277,6 +277,7 @@ func (n *node) run(ctx context.Context, j *join.Joiner) (err error) {
 	n.openDrills()
 	n.openHealth()
 	n.startJobs(background, &parts)
+	parts.Start(background, "sendmail pickup", n.runPickup)
 	parts.Start(background, "node certificates", n.keys.Trust.Run)
 	parts.Start(background, "secrets key", n.secretsKey.Run)
 	if err := n.openAdmin(); err != nil {

@@ -85,7 +85,7 @@ var suites = []string{"ops/bench", "store/kv/kvtest", "store/blob/blobtest", "st
 	"ops/directory/slapdtest", "queue/route/routetest", "ops/config", "ops/node"}
 
 // topFolders is the whole list.
-var topFolders = []string{"cmd", "cluster", "store", "protocol", "queue", "ops", "internal", "jepsen", "docs"}
+var topFolders = []string{"cmd", "cluster", "store", "protocol", "queue", "ops", "internal", "jepsen", "docs", "deploy"}
 
 func checkImports(f *goFile) []finding {
 	if f.dir == "." {
