@@ -78,6 +78,7 @@ func devFlags(serve *cobra.Command) {
 // prepare checks what the configuration names on this machine before anything is opened, and makes the context that ends the node.
 func prepare(cmd *cobra.Command) (context.Context, error) {
 	path, _ := cmd.Flags().GetString("config")
+	useNodeLog(path)
 	if err := config.CheckFiles(path); err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/logging"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/web"
 	"github.com/quorumail/quorumail/protocol/web/access"
@@ -101,6 +102,12 @@ func (a *Authority) roleNow(who access.Login) (admin.Scope, error) {
 }
 
 func (a *Authority) byToken(r *http.Request, visitor web.Visitor) (none admin.Caller, err error) {
+	defer func() {
+		// Some clients send credentials only after a 401, so a request without any is not a failure.
+		if errors.Is(err, admin.ErrNoLogin) && r.Header.Get("Authorization") != "" {
+			logging.AuthFailure(a.cfg.Logger.With("pkg", "authority"), visitor.Remote, "admin", err)
+		}
+	}()
 	scheme, secret, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	if secret = strings.TrimSpace(secret); !strings.EqualFold(scheme, "Bearer") || !strings.HasPrefix(secret, tokenPrefix) {
 		return none, store.Errorf(admin.ErrNoLogin, "not logged in: the admin API does not accept mail passwords or mail tokens; send a token from \"quorumail token add\"")

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorumail/quorumail/internal/logging"
 	"github.com/quorumail/quorumail/ops/directory/internal/loginname"
 	"github.com/quorumail/quorumail/protocol/sasl"
 	"github.com/quorumail/quorumail/protocol/web/access"
@@ -117,13 +118,14 @@ func (d *Directory) attemptAs(counted string, from Origin, name, password string
 		attempt.Succeeded()
 		d.cfg.Metrics.Logins.WithLabelValues("accepted").Inc()
 	case errors.Is(err, store.ErrDenied):
+		err = d.refuse(from, name, err)
 		if errors.Is(err, needsAppPassword) || errors.Is(err, needsSingleSignOn) || errors.Is(err, mustChangePassword) || errors.Is(err, sasl.ErrRestricted) {
 			attempt.Cancelled() // a phone that still has the right password must not lock its owner out
 		} else {
 			attempt.Failed()
+			logging.AuthFailure(d.secrets.log, from.Remote, from.Protocol, err)
 		}
 		d.cfg.Metrics.Logins.WithLabelValues("denied").Inc()
-		err = d.refuse(from, name, err)
 	case errors.Is(err, ErrUnconfirmed):
 		attempt.Failed()
 		d.cfg.Metrics.Logins.WithLabelValues("unavailable").Inc()

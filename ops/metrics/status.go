@@ -32,6 +32,7 @@ func Status(get func() (admin.Status, error)) prometheus.Collector {
 	}
 	return &status{get: get, roles: newRoleMetrics(desc), info: desc("info", "Always 1. The labels give the node name and version.", "version", "node"), gauges: []statusGauge{
 		{desc("ready", "1 if this node is ready to serve clients."), func(s admin.Status) float64 { return truth(s.Ready) }},
+		{desc("drained", "1 if this node serves no clients because an administrator has drained it."), func(s admin.Status) float64 { return truth(s.Drained) }},
 		{desc("raft_leader", "1 if this node is the Raft leader."), func(s admin.Status) float64 { return truth(s.State == "leader") }},
 		{desc("raft_leader_known", "1 if this node knows the current Raft leader."), func(s admin.Status) float64 { return truth(s.Leader != "") }},
 		{desc("raft_term", "Current Raft term."), func(s admin.Status) float64 { return float64(s.Term) }},

@@ -40,7 +40,9 @@ func (n *node) openStatistics() {
 
 func (n *node) runStatistics(ctx context.Context) error {
 	return n.statistics.Run(ctx, func() statistics.Reading {
-		return statistics.Reading{Totals: n.meters.Totals(), QueueAge: n.queueAge(), DiskUsed: n.diskUsed()}
+		age := n.queueAge()
+		n.meters.SetQueueAge(age)
+		return statistics.Reading{Totals: n.meters.Totals(), QueueAge: age, DiskUsed: n.diskUsed()}
 	})
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorumail/quorumail/cluster"
 	"github.com/quorumail/quorumail/cluster/transport"
+	"github.com/quorumail/quorumail/internal/logging"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/health/alert"
 	"github.com/quorumail/quorumail/ops/node/identity"
@@ -75,7 +76,7 @@ func NewLogger(cfg *config.Config, level *slog.LevelVar) *slog.Logger {
 		level.Set(slog.LevelInfo) // the configuration was checked
 	}
 	if cfg.Log.Format == "json" {
-		return slog.New(slog.NewJSONHandler(os.Stderr, &slog.HandlerOptions{Level: level}))
+		return slog.New(logging.NewJSONHandler(os.Stderr, level))
 	}
 	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: level}))
 }

@@ -37,6 +37,7 @@ func (s *Server) authenticate(r *http.Request) (who access.Login, err error) {
 		s.logUnavailable(r, err)
 	} else if scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Bearer") {
 		who, err = s.cfg.Access.ByToken(r.Context(), addressOf(r.RemoteAddr), strings.TrimSpace(token))
+		s.logAuthFailure(addressOf(r.RemoteAddr), access.Protocol(r.Context()), err)
 	} else {
 		who, err = s.session(r)
 	}

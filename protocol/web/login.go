@@ -71,7 +71,9 @@ func (s *Server) byCode(ctx context.Context, req loginRequest) (access.Step, err
 }
 
 func (s *Server) byPasskey(ctx context.Context, req loginRequest) (access.Step, error) {
-	return s.cfg.Access.LogInByPasskey(ctx, req.client, req.Ticket, req.Credential)
+	step, err := s.cfg.Access.LogInByPasskey(ctx, req.client, req.Ticket, req.Credential)
+	s.logAuthFailure(req.client.Remote, "web", err)
+	return step, err
 }
 
 func (s *Server) beginPasskey(w http.ResponseWriter, r *http.Request) error {

@@ -47,21 +47,36 @@ type Set struct {
 	Filter    *filter.Metrics
 	ACME      *renewal.Metrics
 	IMIP      *imip.Metrics
+
+	queueAge prometheus.Gauge
 }
 
 // New returns a Set in which all metrics are zero.
 func New() *Set {
-	return &Set{Archive: archiveadmin.NewMetrics(), Replica: replica.NewMetrics(), Directory: directory.NewMetrics(), SMTP: smtpd.NewMetrics(), IMAP: imapd.NewMetrics(),
+	f := &Set{Archive: archiveadmin.NewMetrics(), Replica: replica.NewMetrics(), Directory: directory.NewMetrics(), SMTP: smtpd.NewMetrics(), IMAP: imapd.NewMetrics(),
 		JMAP: jmapd.NewMetrics(), POP3: pop3d.NewMetrics(), LDAP: ldapd.NewMetrics(), DNSServer: dnsd.NewMetrics(),
 		Sieve: managesieved.NewMetrics(), HTTPS: web.NewMetrics(), Queue: queue.NewMetrics(), Rules: rules.NewMetrics(),
 		Resolver: dns.NewMetrics(), Remote: remote.NewMetrics(), Search: textindex.NewMetrics(), Filter: filter.NewMetrics(), ACME: renewal.NewMetrics(),
 		IMIP: imip.NewMetrics()}
+	f.queueAge = prometheus.NewGauge(prometheus.GaugeOpts{Name: "quorumail_queue_oldest_seconds",
+		Help: "Longest wait of a queued message, without held and scheduled mail (cluster-wide); 0 if unknown."})
+	f.exportZeros()
+	return f
+}
+
+// SetQueueAge records the longest wait in the queue. Nil means that this node does not know it.
+func (f *Set) SetQueueAge(seconds *float64) {
+	if seconds == nil {
+		f.queueAge.Set(0)
+		return
+	}
+	f.queueAge.Set(*seconds)
 }
 
 // Collectors returns all metrics of the set.
 func (f *Set) Collectors() []prometheus.Collector {
 	return []prometheus.Collector{f.Archive, f.Replica, f.Directory, f.SMTP, f.IMAP, f.JMAP, f.POP3, f.LDAP, f.DNSServer, f.Sieve, f.HTTPS,
-		f.Queue, f.Rules, f.Resolver, f.Remote, f.Search, f.Filter, f.ACME, f.IMIP}
+		f.Queue, f.Rules, f.Resolver, f.Remote, f.Search, f.Filter, f.ACME, f.IMIP, f.queueAge}
 }
 
 // MailCounts returns the totals for the weekly report.
