@@ -7,7 +7,10 @@ PACKAGES  ?= $(shell expr $(CORES) + 3)
 # The program is built without cgo and without this folder's path, and so are its tests: else everything would be compiled twice.
 export CGO_ENABLED = 0
 export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS 2>/dev/null)) -trimpath
-VERSION   := $(or $(shell git describe --always --dirty 2>/dev/null),devel)
+VERSION   := $(or $(shell git describe --always --dirty --abbrev=8 2>/dev/null),devel)
+# Without debug information the binary is a quarter smaller. Stack traces and profiles do not need it.
+LDFLAGS_GO = -s -w -X main.version=$(VERSION)
+ARCHS     ?= amd64 arm64
 
 # The concurrent core, which the race detector always tests in full.
 RACE_CORE := ^(cluster|internal|store/(blob|kv|record|replica)|queue$$|protocol/(connection|membudget|sharedcount)|ops/membership)
@@ -30,26 +33,36 @@ RUNTESTS := bin/runtests $(if $(QUORUMAIL_STRICT),-strict)
 # twice as long.
 SLOWEST := ./cmd/... ./jepsen/... ./protocol/web/ui
 
-.PHONY: help build package package-arm64 package-test run runtests test test-long race race-build fuzz check rfc bench bench-scale sim sim-bites jepsen jepsen-frontend jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page screenshots clean
+.PHONY: help build package package-arm64 package-test release release-test run runtests test test-long race race-build fuzz check rfc bench bench-scale sim sim-bites jepsen jepsen-frontend jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page screenshots clean
 
 help: ## list these targets
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 24
 
 build: ## build bin/quorumail, without cgo
+	@[ -e bin/quorumail ] || echo 'Building Quorumail. The first build downloads and compiles everything, which takes several minutes.'
 	@.ci/tools go
-	go build -ldflags '-X main.version=$(VERSION)' -o bin/quorumail ./cmd/quorumail
+	go build -ldflags '$(LDFLAGS_GO)' -o bin/quorumail ./cmd/quorumail
 
 package: build ## build the Debian package into bin/
 	@rm -f bin/quorumail_*.deb
 	ops/packaging/build bin/quorumail bin
 
 package-arm64: build ## build bin/quorumail-arm64 and its Debian package, for example for a witness
-	GOARCH=arm64 go build -ldflags '-X main.version=$(VERSION)' -o bin/quorumail-arm64 ./cmd/quorumail
+	GOARCH=arm64 go build -ldflags '$(LDFLAGS_GO)' -o bin/quorumail-arm64 ./cmd/quorumail
 	ops/packaging/build bin/quorumail bin bin/quorumail-arm64
 
 package-test: package ## as root: test the package and the manual's recovery recipes on Debian machines with systemd
 	@.ci/tools debian
 	ops/packaging/try bin/quorumail_*.deb $(if $(SCENARIO),-test.v -test.run 'TestPackage/$(SCENARIO)')
+
+release: ## build the packages, tarballs, images, SBOMs, licences and checksums for ARCHS (amd64 arm64) into bin/release
+	@echo 'Building the release files. The first build takes several minutes for each architecture.'
+	@.ci/tools go
+	@ops/packaging/release '$(LDFLAGS_GO)' $(ARCHS)
+
+release-test: release ## check that the release files are reproducible, and deliver a message with each binary under qemu-user
+	@.ci/tools release
+	ops/packaging/try-release $(ARCHS)
 
 run: build ## run a three-node cluster on this machine, with sample accounts and mail; Ctrl-C stops it and keeps its data
 	@exec ./bin/quorumail dev --nodes 3 --dir .quorumail-dev

@@ -202,5 +202,21 @@ func checkModule(path string) []finding {
 	if m.Module == nil || m.Module.Mod.Path != module {
 		found = append(found, finding{rule: "tree", path: "go.mod", text: "the module is not " + module})
 	}
+	return append(found, checkRequireBlocks(m)...)
+}
+
+// checkRequireBlocks wants one block of direct and one of indirect requirements. Once they are mixed,
+// "go get" adds further blocks, and "go mod tidy" keeps them.
+func checkRequireBlocks(m *modfile.File) (found []finding) {
+	for i := 1; i < len(m.Require); i++ {
+		previous, r := m.Require[i-1], m.Require[i]
+		adjacent := r.Syntax.Start.Line-len(r.Syntax.Before) == previous.Syntax.Start.Line+1
+		sameBlock := adjacent && previous.Indirect == r.Indirect
+		firstIndirect := !adjacent && !previous.Indirect && r.Indirect
+		if !sameBlock && !firstIndirect {
+			found = append(found, finding{rule: "tree", path: "go.mod", line: r.Syntax.Start.Line,
+				text: "keep the direct requirements in the first block, and the indirect ones in the second"})
+		}
+	}
 	return found
 }
