@@ -26,15 +26,19 @@ func listSessions(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
+	return showSessions(cmd, a.Sessions)
+}
+
+func showSessions(cmd *cobra.Command, sessions []admin.Session) error {
 	var rows [][]string
-	for _, s := range a.Sessions {
+	for _, s := range sessions {
 		used := "never"
 		if !s.LastUsed.IsZero() {
 			used = s.LastUsed.Local().Format("2006-01-02 15:04")
 		}
 		rows = append(rows, []string{s.ID, s.Kind, day(s.Created), used, cmp.Or(s.From, "-"), s.Label})
 	}
-	return show(cmd, a.Sessions, "ID KIND CREATED LAST-USED FROM LABEL", rows)
+	return show(cmd, sessions, "ID KIND CREATED LAST-USED FROM LABEL", rows)
 }
 
 func endSessions(cmd *cobra.Command, args []string) error {

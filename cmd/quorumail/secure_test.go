@@ -180,6 +180,7 @@ func ownerEndsAccessOnTheSecurityPage(_ *testing.T, x *takeover) {
 func restoreEndsSessionsAndAdminTokens(t *testing.T, x *takeover) {
 	cli, backup, data := x.at(t, 0), filepath.Join(t.TempDir(), "backup"), filepath.Join(x.dir, x.node.Name, "data")
 	ofNode := bearer(x.must("token.add", fields{"name": "of-the-node"}).Text("secret"))
+	sendOnly := bearer(x.must("account.token.add", fields{"address": x.victim.Address, "label": "shop"}).Text("secret"))
 	cli.good("", "backup", backup)
 	x.kill(0)
 	if err := os.Rename(data, data+".old"); err != nil {
@@ -194,6 +195,9 @@ func restoreEndsSessionsAndAdminTokens(t *testing.T, x *takeover) {
 	await(t, "the restored node", func() bool { return answers(x.node.HTTPS) && x.readyz(0) })
 	x.web.CloseIdleConnections()
 	x.expectLogins("app_password password token")
+	if res, _ := x.post("/api/v1/send", sendOnly, nil); res.StatusCode != http.StatusUnauthorized {
+		t.Errorf("a send-only token of the backup gets %s", res.Status)
+	}
 	if status, _ := x.callAs(ofNode, "whoami", nil); status != http.StatusUnauthorized {
 		t.Errorf("an admin token of the backup gets %d", status)
 	}

@@ -12,6 +12,7 @@ import (
 
 // RegisterAccess serves the methods about sessions, tokens and second factors. Each answers with what the account had before.
 func (d *Directory) RegisterAccess(s *admin.Server, k *access.Keeper) {
+	d.registerTokens(s, k)
 	admin.Handle(s, "account.access", func(ctx context.Context, r admin.AccountRequest) (admin.Access, error) {
 		_, had, err := d.accessTo(ctx, k, r.Address)
 		return had, err
@@ -57,6 +58,10 @@ func (d *Directory) accessTo(ctx context.Context, k *access.Keeper, address stri
 
 func adminSessions(kind string, list []access.Grant) []admin.Session {
 	return each(list, func(g access.Grant) admin.Session {
-		return admin.Session{ID: g.ID, Kind: kind, Label: g.Label, Created: g.Created, LastUsed: g.LastUsed, From: string(g.From.AppendTo(nil))}
+		s := admin.Session{ID: g.ID, Kind: kind, Label: g.Label, Created: g.Created, LastUsed: g.LastUsed, From: string(g.From.AppendTo(nil))}
+		if g.SendOnly {
+			s.Kind = "send_token"
+		}
+		return s
 	})
 }

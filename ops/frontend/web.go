@@ -2,6 +2,7 @@ package frontend
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -16,6 +17,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/protocol/carry"
+	"github.com/quorumail/quorumail/protocol/web"
 )
 
 const (
@@ -107,7 +109,9 @@ func (f *FrontEnd) webHandler(name string) http.HandlerFunc {
 			Rewrite: func(p *httputil.ProxyRequest) {
 				p.Out.URL.Scheme, p.Out.URL.Host, p.Out.URL.RawQuery = "http", "store", p.In.URL.RawQuery
 				// With these a request would be sent again when nobody knows what became of it.
-				p.Out.Header.Del("Idempotency-Key")
+				if p.In.URL.Path != web.SendPath { // which needs the key, and is safe to repeat
+					p.Out.Header.Del("Idempotency-Key")
+				}
 				p.Out.Header.Del("X-Idempotency-Key")
 			}}
 		if r.URL.Path == eventsPath {
@@ -164,15 +168,26 @@ func (f *FrontEnd) webFailed(w http.ResponseWriter, r *http.Request, err error) 
 	f.allowOrigin(w.Header(), r)
 	if errors.Is(err, errTooOften) {
 		w.Header().Set("Retry-After", "60")
-		http.Error(w, "Too many connections from your address within a minute. The request was not processed.", http.StatusTooManyRequests)
+		webError(w, r, "tooMany", "Too many connections from your address within a minute. The request was not processed.", http.StatusTooManyRequests)
 		return
 	}
 	w.Header().Set("Retry-After", "1")
 	if errors.Is(err, errNoStore) {
-		http.Error(w, "The mail server is temporarily unavailable. The request was not processed.", http.StatusServiceUnavailable)
+		webError(w, r, "unavailable", "The mail server is temporarily unavailable. The request was not processed.", http.StatusServiceUnavailable)
 		return
 	}
-	http.Error(w, "The connection to the mail server was lost. The request may have been processed.", http.StatusBadGateway)
+	webError(w, r, "unknownOutcome", "The connection to the mail server was lost. The request may have been processed.", http.StatusBadGateway)
+}
+
+// webError answers in plain text, except to clients of the send API, whose errors are all JSON.
+func webError(w http.ResponseWriter, r *http.Request, code, detail string, status int) {
+	if r.URL.Path != web.SendPath {
+		http.Error(w, detail, status)
+		return
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(status)
+	_ = json.NewEncoder(w).Encode(map[string]any{"status": status, "type": code, "detail": detail}) // the client may be gone
 }
 
 // allowOrigin adds the CORS headers that a store node would send. Without them, a JMAP client in a

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"time"
 
@@ -29,6 +30,14 @@ func TestAnEventStreamMayBeSilentForAnyTime(t *testing.T) {
 	_ = http.NewResponseController(w).Flush()
 	if r.unbounded || !r.deadline.IsZero() {
 		t.Errorf("it wrote without a deadline: %v; the stream is reset at %v", r.unbounded, r.deadline)
+	}
+}
+
+func TestFrontEndErrorsOfTheSendAPIAreJSON(t *testing.T) {
+	f, w := &FrontEnd{log: slog.New(slog.DiscardHandler)}, httptest.NewRecorder()
+	f.webFailed(w, httptest.NewRequest(http.MethodPost, "/api/v1/send", nil), errNoStore)
+	if w.Code != 503 || w.Header().Get("Retry-After") == "" || !strings.Contains(w.Body.String(), `"type":"unavailable"`) {
+		t.Errorf("got %d %v %s", w.Code, w.Header(), w.Body)
 	}
 }
 

@@ -36,10 +36,18 @@ import (
 
 // httpsServer returns the server for the webmail, the admin UI, JMAP and DAV.
 func (n *node) httpsServer(tc *tls.Config) (serving.Server, error) {
-	return web.New(n.webConfig(tc)), nil
+	cfg, err := n.webConfig(tc)
+	if err != nil {
+		return nil, err
+	}
+	return web.New(cfg), nil
 }
 
-func (n *node) webConfig(tc *tls.Config) web.Config {
+func (n *node) webConfig(tc *tls.Config) (web.Config, error) {
+	send, err := n.sendHandler()
+	if err != nil {
+		return web.Config{}, err
+	}
 	lookup := n.directory.Lookup
 	images := imageproxy.New(n.imageDialer())
 	page := n.renewal.Before(n.planner.Before(n.clientSetup().Before(brand.Before(n.replica, ui.Handler()))))
@@ -47,12 +55,12 @@ func (n *node) webConfig(tc *tls.Config) web.Config {
 	tc.GetConfigForClient = n.renewal.Handshake // answers ACME challenges
 	return web.Config{TLS: tc, StrictTransport: n.site.StrictTransport, Page: n.mailflow.Lists.Before(page), PageVersion: ui.Version(),
 		JMAP: n.serveJMAP, Admin: n.serveAdmin, Access: n.access, Images: images, Serves: n.ready.ServesReaders, WatchMemos: n.watchMemos,
-		DAV: n.serveDAV, DAVLinks: n.serveDAVLink, OIDC: n.sso.Logins,
+		DAV: n.serveDAV, DAVLinks: n.serveDAVLink, OIDC: n.sso.Logins, Send: send,
 		MaxConnections: n.cfg.Limits.MaxConnections, PerAddress: func() int { return config.WebMaxConnectionsPerAddress.From(lookup) },
 		AllowedOrigins: func() []string { return config.WebAllowedOrigins.From(lookup) },
 		HelpContact:    func() string { return config.WebHelpContact.From(lookup) },
 		LoggedIn:       n.directory.NoteWebLogin,
-		Memory:         n.memory, Metrics: n.meters.HTTPS, Logger: n.log}
+		Memory:         n.memory, Metrics: n.meters.HTTPS, Logger: n.log}, nil
 }
 
 func (n *node) serveJMAP(w http.ResponseWriter, r *http.Request, who access.Login, remote netip.Addr) {
@@ -104,7 +112,10 @@ type webServer struct {
 func (s webServer) Serve(ctx context.Context, l net.Listener) error { return s.serve(ctx, l) }
 
 func (n *node) tunneledHTTPS(tc *tls.Config) (serving.Server, error) {
-	cfg := n.webConfig(tc)
+	cfg, err := n.webConfig(tc)
+	if err != nil {
+		return nil, err
+	}
 	cfg.Admin = func(w http.ResponseWriter, r *http.Request, v web.Visitor) {
 		if !config.FrontEndsAdmin.From(n.directory.Lookup) {
 			admin.Refuse(w, i18n.Errorf(store.ErrDenied, "node.admin-through-frontend", "the admin UI and API are not available through front ends: use the address of a store node, or set frontends.admin_api"))

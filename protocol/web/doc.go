@@ -5,6 +5,7 @@
 //	connection (counted) ─► TLS, HTTP/2 or 1.1 ─► guard: headers, time, origin ─┬─ /auth/…       ─► package access ─► cookie
 //	                                                                            ├─ /jmap/…       ─► cookie, Basic or Bearer ─► Config.JMAP
 //	                                                                            ├─ /dav/…        ─► Basic or Bearer ─► Config.DAV
+//	                                                                            ├─ /api/v1/send  ─► Basic or Bearer ─► Config.Send
 //	                                                                            ├─ /proxy/image  ─► cookie ─► package imageproxy
 //	                                                                            └─ anything else ─► Config.Page
 //

@@ -38,6 +38,9 @@ type Config struct {
 	DAV      func(w http.ResponseWriter, r *http.Request, who access.Login)
 	DAVLinks http.HandlerFunc
 
+	// Send serves the send API at SendPath. It may be nil.
+	Send func(w http.ResponseWriter, r *http.Request, who access.Login, remote netip.Addr)
+
 	// AllowedOrigins returns the origins, as browsers write them, whose pages may use JMAP with
 	// Basic or Bearer authentication. Nil: none.
 	AllowedOrigins func() []string
@@ -107,6 +110,7 @@ func (s *Server) routes() http.Handler {
 	mux.Handle("/jmap/ws", s.api("stream", s.serveStream))
 	s.routeSingleSignOn(mux)
 	s.routeDAV(mux)
+	s.routeSend(mux)
 	return s.limitStrangers(withDeadlines(s.withCORS(mux)))
 }
 

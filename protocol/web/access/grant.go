@@ -26,6 +26,8 @@ type Grant struct {
 	Created  time.Time  `json:"created"`
 	LastUsed time.Time  `json:"lastUsed,omitzero"` // to within noteUseEvery
 	From     netip.Addr `json:"from,omitzero"`     // where it was used then
+
+	SendOnly bool `json:"sendOnly,omitempty"` // a token that only the send API accepts
 }
 
 // grant is a Grant as its memo holds it. What it adds is for sessions.
@@ -46,6 +48,8 @@ type grantKind string
 const (
 	sessions grantKind = "web-session"
 	tokens   grantKind = "web-token"
+	// sendTokens have their own kind, because an older binary would ignore a flag and grant full access.
+	sendTokens grantKind = "web-send-token"
 )
 
 func (kind grantKind) table() record.Table[grant] { return record.Table[grant]{Kind: string(kind)} }
@@ -115,8 +119,8 @@ func (k *Keeper) admit(v *state.View, kind grantKind, account store.AccountID, i
 	switch {
 	case err != nil:
 		return Login{}, grant{}, err
-	case kind == tokens:
-		l.Token, l.Stamp = id, ""
+	case kind != sessions:
+		l.Token, l.Stamp, l.SendOnly = id, "", kind == sendTokens
 	case k.ended(g, l):
 		return Login{}, grant{}, denied("the session has ended")
 	default:
@@ -154,7 +158,8 @@ func (k *Keeper) Revoke(ctx context.Context, account store.AccountID, ids ...str
 	return k.change(ctx, func(v *state.View) ([]record.Change, error) {
 		ofSessions, err := sessions.deleteIf(v, account, named)
 		ofTokens, errTokens := tokens.deleteIf(v, account, named)
-		return append(ofSessions, ofTokens...), errors.Join(err, errTokens)
+		ofSendTokens, errSendTokens := sendTokens.deleteIf(v, account, named)
+		return slices.Concat(ofSessions, ofTokens, ofSendTokens), errors.Join(err, errTokens, errSendTokens)
 	})
 }
 

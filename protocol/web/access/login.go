@@ -23,6 +23,7 @@ type Login struct {
 	Token   string // the id of a token, or ""
 
 	SingleSignOn bool `json:",omitempty"` // the session began at an identity provider
+	SendOnly     bool `json:",omitempty"` // Token is a send-only token
 }
 
 // Client is where a login comes from.
@@ -105,6 +106,8 @@ func (l Login) Credential() string {
 	switch {
 	case l.Session != "":
 		return string(sessions) + ":" + l.Session
+	case l.SendOnly:
+		return string(sendTokens) + ":" + l.Token
 	case l.Token != "":
 		return string(tokens) + ":" + l.Token
 	}

@@ -50,7 +50,7 @@ func Stored(v *state.View, account store.AccountID) (Overview, error) {
 		o.Passkeys = append(o.Passkeys, p.Passkey)
 	}
 	if o.Sessions, err = sessions.grants(v, account); err == nil {
-		o.Tokens, err = tokens.grants(v, account)
+		o.Tokens, err = allTokens(v, account)
 	}
 	return o, err
 }

@@ -51,6 +51,7 @@ func kinds() []kind {
 		{name: "app_password", find: findAppPasswords, end: (*List).removeCredential, parallel: true},
 		{name: "session", find: findSessions, end: (*List).revokeGrant, parallel: true, endedBy: Suspension | Removal, droppedMemos: access.SessionMemos},
 		{name: "token", find: findTokens, end: (*List).revokeGrant, parallel: true},
+		{name: "token", find: findSendTokens, end: (*List).revokeGrant, parallel: true, droppedMemos: access.SendTokenMemos},
 		{name: "admin_token", find: findAdminTokens, end: (*List).revokeAdminToken, parallel: true, endedBy: Removal | ownerRequest, droppedMemos: authority.TokenMemos},
 		{name: "passkey", find: findPasskeys, end: (*List).resetFactors},
 		{name: "authenticator_app", find: findAuthenticatorApp, end: (*List).resetFactors},

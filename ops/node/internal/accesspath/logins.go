@@ -3,6 +3,7 @@ package accesspath
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/authority"
@@ -61,7 +62,12 @@ func findSessions(v *state.View, a *storepb.Account) ([]path, error) {
 
 func findTokens(v *state.View, a *storepb.Account) ([]path, error) {
 	o, err := access.Stored(v, idOf(a))
-	return each(o.Tokens, grantPath), err
+	return each(slices.DeleteFunc(o.Tokens, func(g access.Grant) bool { return g.SendOnly }), grantPath), err
+}
+
+func findSendTokens(v *state.View, a *storepb.Account) ([]path, error) {
+	o, err := access.Stored(v, idOf(a))
+	return each(slices.DeleteFunc(o.Tokens, func(g access.Grant) bool { return !g.SendOnly }), grantPath), err
 }
 
 func grantPath(g access.Grant) path {
