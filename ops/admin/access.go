@@ -15,7 +15,7 @@ type Access struct {
 // Session is a login at the mail page, or a bearer token.
 type Session struct {
 	ID       string    `json:"id"`
-	Kind     string    `json:"kind"` // "browser" or "token"
+	Kind     string    `json:"kind"` // "browser", "token" or "send_token"
 	Label    string    `json:"label"`
 	Created  time.Time `json:"created"`
 	LastUsed time.Time `json:"last_used,omitzero"`

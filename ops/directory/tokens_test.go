@@ -9,10 +9,12 @@ import (
 	"github.com/quorumail/quorumail/store"
 )
 
-func TestSendOnlyTokensWaitForTheUpgrade(t *testing.T) {
-	r := jmaptest.NewAt(t, "", store.FormatGuards-1)
-	_, _, err := access.New(access.Config{Store: r.Store}).AddSendToken(t.Context(), r.Account("shop@x.vn"), "shop")
-	if !errors.Is(err, access.ErrUpgrading) {
-		t.Errorf("got %v, want %v", err, access.ErrUpgrading)
+func TestSendOnlyTokenNeedsTheUpgradeAndAPassword(t *testing.T) {
+	for format, want := range map[uint32]error{store.FormatGuards - 1: access.ErrUpgrading, store.FormatGuards: store.ErrInvalid} {
+		r := jmaptest.NewAt(t, "", format)
+		_, _, err := access.New(access.Config{Store: r.Store}).AddSendToken(t.Context(), r.Account("shop@x.vn"), "shop")
+		if !errors.Is(err, want) {
+			t.Errorf("format %d: got %v, want %v", format, err, want)
+		}
 	}
 }

@@ -2,6 +2,7 @@ package access
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 
 	"github.com/quorumail/quorumail/store"
@@ -27,13 +28,16 @@ func (k *Keeper) AddSendToken(ctx context.Context, account store.AccountID, labe
 	if err != nil {
 		return "", "", err
 	}
+	defer v.Close()
 	cluster, err := v.Cluster()
-	v.Close()
 	if err != nil {
 		return "", "", err
 	}
 	if cluster.GetVersion() < store.FormatGuards {
 		return "", "", ErrUpgrading
+	}
+	if _, err := passwordHolder(v, account); errors.Is(err, store.ErrDenied) {
+		return "", "", store.Errorf(store.ErrInvalid, "the token would not work: %v", err)
 	}
 	return k.addToken(ctx, sendTokens, account, label, newSecret(account)+sendTokenSuffix)
 }

@@ -46,6 +46,7 @@ export const deeds: Record<string, string> = words('admin.audit.methods', {
   'account.secure': 'Secure account',
   'account.second-factor.reset': 'Reset 2FA',
   'account.session.end': 'End sessions',
+  'account.token.add': 'Create API token',
   'forward.set': 'Set forwarding',
   'vacation.set': 'Set auto-reply',
   'alias.add': 'Add alias',
