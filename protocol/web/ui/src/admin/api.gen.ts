@@ -26,6 +26,7 @@ export interface Methods {
   'account.session.end': { request: AccountRequest; response: Access };
   'account.set': { request: AccountRequest; response: Empty };
   'account.show': { request: AccountRequest; response: Account };
+  'account.token.add': { request: AccountTokenRequest; response: AccountToken };
   'account.unlock': { request: AccountRequest; response: Empty };
   'alert.show': { request: EmptyInput; response: Alerts };
   'alert.test': { request: EmptyInput; response: Alerts };
@@ -441,6 +442,17 @@ export type AccountSpace = {
   mailboxes_bytes: number;
   removed: boolean;
   trash_and_junk_bytes: number;
+};
+
+export type AccountToken = {
+  id: string;
+  secret: string;
+};
+
+export type AccountTokenRequest = {
+  address?: string;
+  full_access?: boolean;
+  label?: string;
 };
 
 export type AddressBook = {
