@@ -14,6 +14,7 @@ import (
 const (
 	exitFailed   = 1  // it was refused or went wrong
 	exitUsage    = 2  // the command line cannot be understood
+	exitDrift    = 4  // "apply --check" found differences
 	exitTryAgain = 75 // the cluster cannot be reached or has no majority, or the outcome is unknown (EX_TEMPFAIL of sysexits.h)
 )
 
@@ -29,6 +30,8 @@ func exitCode(err error) int {
 		return 0
 	case errors.As(err, &usage):
 		return exitUsage
+	case errors.Is(err, errDrift):
+		return exitDrift
 	case errors.Is(err, store.ErrUnavailable), errors.Is(err, store.ErrUnknownOutcome):
 		return exitTryAgain
 	}
