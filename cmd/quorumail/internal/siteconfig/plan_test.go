@@ -235,6 +235,16 @@ func TestSavedPasswordsAreKept(t *testing.T) {
 	}
 }
 
+func TestDomainAdministratorsGetLongEnoughPasswords(t *testing.T) {
+	site := exampleSite()
+	site["whoami"] = `{"domains": ["a.test"], "methods": ["settings"]}`
+	site["settings"] = `[{"name": "auth.min_password_length", "value": "30", "default": "10"}]`
+	plan := mustPlan(t, site, "accounts: [x@a.test]", Options{})
+	if saved, err := plan.GeneratePasswords(nil); err != nil || len(plan.needPasswords[0].Password) < 30 {
+		t.Errorf("%q, %v", saved, err)
+	}
+}
+
 // outcomes answers each call with its next error.
 type outcomes []error
 

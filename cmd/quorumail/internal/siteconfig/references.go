@@ -104,6 +104,8 @@ func (p *planner) checkTargets(o *object) {
 			p.Notes = append(p.Notes, fmt.Sprintf("removing %s also removes it from %s", gone, o))
 		case gone != nil:
 			p.reject(o, target, "it delivers to %s, which --prune would remove", gone)
+		case !p.site.may("route.list") && old != nil && slices.Contains(old.targets(), target):
+			// It may be valid through split delivery, which this caller cannot see.
 		case changed && p.mustExist(target):
 			p.reject(o, target, "%s is not an account, alias or group in the file or on the site", target)
 		}

@@ -34,7 +34,15 @@ func hideSecret(name, value string) string {
 }
 
 func (r *reader) readSettings(ctx context.Context) {
-	for _, s := range fetch[[]admin.Setting](ctx, r, "settings") {
+	var request admin.SettingRequest
+	if !r.caller.Site { // the only relevant setting that a domain administrator may read
+		request.Name = config.AuthMinPasswordLength.Name
+	}
+	var list []admin.Setting
+	if r.err == nil {
+		r.err = r.api.Call(ctx, "settings", request, &list)
+	}
+	for _, s := range list {
 		if known, err := config.FindSetting(s.Name); err == nil { // an older node sends only the stored spelling
 			known.Default = s.Default
 			s = admin.NewSetting(known, s.Value, s.Set)

@@ -39,18 +39,18 @@ func Read(ctx context.Context, api API, f *File) (*Site, error) {
 	if needs(sharedMailboxes) {
 		r.readMembers(ctx)
 	}
+	// Settings and split delivery decide which addresses and passwords are valid.
+	if needs(settings) && r.caller.Site || addresses && r.may("settings") {
+		r.readSettings(ctx)
+	}
 	if !r.caller.Site {
 		return r.Site, r.err
 	}
 	if needs(rules) {
 		r.readRules(ctx)
 	}
-	// Split delivery and the recipient delimiter decide which addresses are valid.
 	if needs(routes) || addresses && r.may("route.list") {
 		r.readRoutes(ctx)
-	}
-	if needs(settings) || addresses && r.may("settings") {
-		r.readSettings(ctx)
 	}
 	return r.Site, r.err
 }

@@ -59,7 +59,7 @@ func syntaxError(err error) Problems {
 	if _, err := fmt.Sscanf(text, "line %d:", &p.Line); err == nil {
 		_, text, _ = strings.Cut(text, ": ")
 	}
-	p.Message = "invalid YAML: " + text + ` (indent with spaces, and quote values that start with * or @ or contain ": ")`
+	p.Message = "invalid YAML: " + text + ` (use plain spaces, not tabs or no-break spaces, and quote values that start with * or @ or contain ": ")`
 	return Problems{p}
 }
 
