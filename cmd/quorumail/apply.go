@@ -31,7 +31,7 @@ New accounts get random passwords, which are saved to a file first. The password
 of an existing account is never changed.`,
 		Example: `  quorumail apply site.yaml --dry-run
   quorumail apply site.yaml
-  quorumail apply site.yaml --prune --yes --passwords /root/new-passwords.csv
+  quorumail apply site.yaml --prune --yes --passwords ~/new-passwords.csv
   quorumail apply site.yaml --check`,
 		Args: cobra.ExactArgs(1), RunE: a.run})
 	f := a.cmd.Flags()
