@@ -62,4 +62,6 @@ const (
 	// FormatCompliance added the archive, legal holds, retention, mailing lists, restrictions,
 	// signatures, recall and single sign-on.
 	FormatCompliance = 9
+	// FormatWebhooks added webhooks for mail events.
+	FormatWebhooks = 9
 )

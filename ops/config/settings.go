@@ -177,6 +177,7 @@ func Settings() []Setting {
 	all = append(all, ClusterDrainNotice.Setting, ClusterFinishUpgradeAfter.Setting, SiteTimeZone.Setting, SitePostmaster.Setting, DeliveryIPVersion.Setting)
 	all = append(all, webSettings()...)
 	all = append(all, fetchSettings()...)
+	all = append(all, WebhookPrivateServers.Setting)
 	all = append(all, frontEndSettings()...)
 	all = append(all, tlsSettings()...)
 	all = append(all, ClientsHostname.Setting, ClientsPorts.Setting)

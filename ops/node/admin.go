@@ -91,6 +91,7 @@ func (n *node) registerAdmin(s *admin.Server) {
 	n.uploaded.Register(s)
 	n.migrations.Register(s)
 	n.fetching.Register(s)
+	n.webhooks().Register(s)
 	n.openSCIM(s)
 	process.RegisterUsage(s, n.cluster, n.roster.MainSite)
 	process.RegisterLogLevel(s, n.level, n.log)

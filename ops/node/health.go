@@ -77,6 +77,7 @@ func (n *node) findings() []health.Finding {
 		n.sources.Findings(name),
 		n.lists.Findings(),
 		n.sso.Findings(),
+		n.webhooks().Findings(),
 		n.zones.Findings(),
 		n.office.Findings(name),
 		n.status.FrontEndFindings(),
@@ -112,6 +113,6 @@ func (n *node) listenMetrics(ctx context.Context) (func(context.Context) error, 
 		metrics.Status(func() (admin.Status, error) { return n.status.Status(ctx, admin.Empty{}) }))
 	collectors = append(collectors, metrics.Snapshots(n.cluster.SnapshotsTaken))
 	collectors = append(collectors, n.drills.Collectors()...)
-	collectors = append(collectors, n.tier.Collector())
+	collectors = append(collectors, n.tier.Collector(), n.webhooks().Collector())
 	return n.serveMetrics(metrics.Config{Ready: n.ready.Probe, Status: statuspage.Handler(n.surveyor.Recent), Logger: n.log, Collectors: collectors})
 }

@@ -328,6 +328,7 @@ func (n *node) startJobs(ctx context.Context, parts *serving.Group) {
 	parts.Start(ctx, "zones", n.zones.Run)
 	parts.Start(ctx, "migrations", n.runMigrations)
 	parts.Start(ctx, "fetching", n.runFetching)
+	parts.Start(ctx, "webhooks", n.runWebhooks)
 	parts.Start(ctx, "calendar cleanup", n.runCalendarCleanUp)
 	parts.Start(ctx, "single sign-on", n.runSingleSignOn)
 	parts.Start(ctx, "archive", n.runArchiveJobs)

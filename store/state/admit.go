@@ -173,6 +173,7 @@ func (ad *admission) fail(e *storepb.QueueEntry) (keep bool, err error) {
 	keep = !e.Quarantined && !e.Junk && ad.m.EnvelopeFrom != "" && (asked == 0 || asked&store.NotifyFailure != 0)
 	e.Held, e.Quarantined, e.Notice, e.LastUnixMs = false, false, uint32(store.NoticeFailed), ad.q.b.cmd.TimeUnixMs
 	e.Code, e.Status, e.Reason = 552, "5.2.2", why
+	ad.q.reportFailed(ad.m, e)
 	return keep, ad.q.traceBehind(ad.m.QueueId, &storepb.TraceEvent{Kind: "failed", Address: e.Address, Code: e.Code, Text: why})
 }
 

@@ -30,7 +30,7 @@ func (m *Machine) Check() error {
 		{"deletions", c.deletions}, {"removed accounts", c.removed}, {"the archive", c.archive}, {"legal holds", c.legalHolds},
 		{"recalled mail", c.recalled}, {"histories", c.history}, {"emails", c.emails}, {"tombstones", c.tombstones}, {"bodies", c.bodies},
 		{"journals", c.journals}, {"threads", c.threads}, {"missing bodies", c.missing}, {"local keys", c.local}, {"the ledger", c.ledger},
-		{"the tier", c.tier},
+		{"the tier", c.tier}, {"webhooks", c.webhooks},
 	} {
 		if err := step.do(); err != nil {
 			return fmt.Errorf("check %s: %w", step.what, err)

@@ -23,6 +23,7 @@
 // rights.go changes ACLs, aclview.go (with aclcache.go) evaluates them, aclremoved.go keeps those of removed accounts and mailboxes;
 // role.go changes the nodes' roles, and placement.go says which bodies a witness must hold;
 // tier.go and tierpacks.go move bodies to the object store and back, and tierview.go says where a body is;
+// webhook.go stores webhooks, webhookevents.go creates their events, and webhookbacklog.go keeps those until they are sent;
 // references.go follows what names an account by its address;
 // view.go reads; listing.go (with listingblock.go, outline.go) keeps in memory what mailboxes hold that are read often, and decode.go decodes records fast;
 // preload.go loads large mailboxes in advance; overrides.go stores the flags of a large STORE, and entrywalk.go reads entries with them;

@@ -76,6 +76,9 @@ import (
 //	R group '!' 'i' 'a' account          count of the holds that name it; with 'd', the same for a domain
 //	R group '~' 'h' day account class    HistoryBudget (history.go); behind it 'r' number: HistoryRecord, 'm' item: (it was recorded)
 //	R group '~' 'r' recall account place container number   RecalledCopy (recalled.go)
+//	R group '&' 'c'                      Webhooks
+//	R group '&' 'e' webhook revision due number attempts   WebhookEvent (webhookbacklog.go)
+//	R group '&' 's' webhook              WebhookStatus
 //	L 'p'                                LogPosition
 //	L 'a'                                (every live body must be fetched)
 //	L 'c' index                          the keys that the batch up to that entry changed (changerecord.go)
@@ -140,6 +143,7 @@ const (
 	tabIncident    = '~'
 	tabArchive     = '@'
 	tabHold        = '!'
+	tabWebhook     = '&'
 )
 
 // group is the one group that there is.

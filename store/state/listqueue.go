@@ -73,7 +73,7 @@ func (q *queueChange) serveMembers(e *storepb.QueueEntry, to *storepb.QueueRoute
 	res := &storepb.Result{}
 	q.b.ledger.parent = m.Id
 	for _, t := range to.Targets {
-		p, err := q.placeQueued(m, t)
+		p, err := q.deliverQueued(m, e, t)
 		if err != nil {
 			return nil, err
 		}

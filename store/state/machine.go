@@ -195,6 +195,8 @@ type batch struct {
 	spent   keptWork                // by the command
 	ledger  ledgerWriter            // of the command
 	tracked *trackedBatch           // nil unless changes are tracked
+
+	mailEvents []*storepb.WebhookEvent // of the command
 }
 
 // commitBytes is how much a batch collects before it is committed, between two entries. One entry may add MaxWrittenBytes and what belongs to them.
@@ -338,6 +340,9 @@ func (b *batch) once(c *storepb.Command, size int) (*storepb.Result, error) {
 	if err := b.writeLedger(res); err != nil {
 		return nil, err
 	}
+	if err := b.writeMailEvents(res); err != nil {
+		return nil, err
+	}
 	return b.keepResult(c, res)
 }
 
@@ -452,6 +457,12 @@ func (b *batch) queueOperation(c *storepb.Command) (*storepb.Result, error) {
 		return b.forgetImports(op.ForgetImports)
 	case *storepb.Command_ChangeMemos:
 		return b.changeMemos(op.ChangeMemos)
+	case *storepb.Command_PutWebhook:
+		return b.putWebhook(op.PutWebhook.GetHook())
+	case *storepb.Command_RemoveWebhook:
+		return b.removeWebhook(op.RemoveWebhook.Id)
+	case *storepb.Command_WebhookOutcomes:
+		return b.webhookOutcomes(op.WebhookOutcomes)
 	}
 	return b.clusterOperation(c)
 }

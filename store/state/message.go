@@ -206,6 +206,9 @@ func (q *queueChange) deliver(op *storepb.AddMessage, t *storepb.Target, m *stor
 	}
 	if e == nil {
 		p, refs, err := q.obey(t, m)
+		if err == nil {
+			err = q.reportPlaced(m, t.Recipient, p)
+		}
 		if err != nil || t.EnforceQuota || p.Code != codeOf(store.ErrOverQuota) {
 			return p, refs, err
 		}

@@ -22,7 +22,7 @@ func (m *Machine) BecomeNewCluster(clusterID string, dropSecrets ...string) erro
 		if err := b.holdRemote(heldAfterRestore); err != nil {
 			return err
 		}
-		return errors.Join(b.leaveGaps(gaps{}), b.Delete(keySynced))
+		return errors.Join(b.leaveGaps(gaps{}), b.pauseWebhooks(), b.Delete(keySynced))
 	})
 	if err != nil {
 		return err
@@ -80,7 +80,7 @@ func (m *Machine) GoOnAlone(s Survivor) error {
 		if s.Promotion != nil {
 			return errors.Join(b.promote(s.Promotion), b.Delete(keyNeedsAll))
 		}
-		return errors.Join(b.leaveGaps(gaps{}), b.noteAbsent(s.Server.Id), b.Delete(keyNeedsAll))
+		return errors.Join(b.leaveGaps(gaps{}), b.pauseWebhooks(), b.noteAbsent(s.Server.Id), b.Delete(keyNeedsAll))
 	})
 	if err == nil {
 		m.needsAll.Store(false)

@@ -241,5 +241,8 @@ func (q *queueChange) keepMissed(m *storepb.QueueMessage, e *storepb.QueueEntry)
 		return err
 	}
 	m.KeepIfMissed, q.changed[m.Id] = false, true
+	if err := q.reportReceived(m, "", p); err != nil {
+		return err
+	}
 	return q.traceBehind(m.QueueId, &storepb.TraceEvent{Kind: "kept", Text: "it could not be forwarded", Placed: []*storepb.PlacedMessage{p}})
 }

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -104,6 +106,11 @@ func (q *queueChange) admin(e *storepb.QueueEntry, m *storepb.QueueMessage, op *
 		if err := errors.Join(q.noteMissed(e), q.keepUndelivered(e)); err != nil {
 			return err
 		}
+	}
+	if store.QueueAction(op.Action) == store.ActionBounce && !WaitsForNotice(e) {
+		failed := proto.CloneOf(e)
+		act.do(q.b, op, failed)
+		q.reportFailed(m, failed)
 	}
 	switch store.QueueAction(op.Action) {
 	case store.ActionDelete:

@@ -92,6 +92,9 @@ func (q *queueChange) outcome(o *storepb.QueueOutcome, sub int) (uint32, error) 
 		if err := q.traceOutcome(e, o, sub); err != nil {
 			return 0, err
 		}
+		if err := q.reportOutcome(e, o); err != nil {
+			return 0, err
+		}
 	}
 	if err := q.noteOutcome(e, store.AttemptResult(o.Result)); err != nil {
 		return 0, err

@@ -2,6 +2,7 @@ package state
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"slices"
 
@@ -67,7 +68,7 @@ func (q *queueChange) route(e *storepb.QueueEntry, op *storepb.QueueRoute, res *
 	}
 	var entries []*storepb.QueueEntry
 	for _, t := range op.Targets {
-		p, err := q.placeQueued(m, t)
+		p, err := q.deliverQueued(m, e, t)
 		if err != nil {
 			return err
 		}
@@ -107,6 +108,15 @@ func (q *queueChange) delivered(m *storepb.QueueMessage, e *storepb.QueueEntry) 
 		e.Notice, e.DueUnixMs, e.LastUnixMs = uint32(store.NoticeDelivered), q.b.cmd.TimeUnixMs, q.b.cmd.TimeUnixMs
 		e.Status, e.Code, e.Reason, e.Peer = "2.1.5", 250, "", ""
 	})
+}
+
+// deliverQueued is placeQueued for a recipient behind an entry, and reports the delivery to webhooks.
+func (q *queueChange) deliverQueued(m *storepb.QueueMessage, e *storepb.QueueEntry, t *storepb.Target) (*storepb.PlacedMessage, error) {
+	p, err := q.placeQueued(m, t)
+	if err != nil {
+		return nil, err
+	}
+	return p, q.reportPlaced(m, cmp.Or(e.Original, e.Address), p)
 }
 
 // placeQueued puts a queued message into a mailbox.
@@ -161,7 +171,7 @@ func (q *queueChange) placeOne(ref *storepb.QueueRef, op *storepb.QueuePlace, su
 	}
 	t := &storepb.Target{Account: e.Account, Mailbox: e.Mailbox, InternalDateUnix: q.b.cmd.TimeUnixMs / 1000, EnforceQuota: op.EnforceQuota && !e.BeyondQuota,
 		Ruling: op.Ruling}
-	p, err := q.placeQueued(m, t)
+	p, err := q.deliverQueued(m, e, t)
 	if err != nil || p.Code != 0 {
 		return p.GetCode(), err
 	}

@@ -190,7 +190,7 @@ var tables = string([]byte{tabCluster, tabServer, tabInvite, tabSecret, tabSetti
 	tabSubscribed, tabEntry, tabChange, tabEmail, tabRefs, tabTombstone, tabBody, tabMissing, tabIncarnation, tabResult,
 	tabQueued, tabQueueEntry, tabQueueID, tabDue, tabAttempting, tabResend, tabTrace, tabTraceTerm, tabAudit, tabRule, tabRoute, tabMaildrop,
 	tabRights, tabGrant, tabSharedName, tabSeen, tabReader, tabMetadata, tabImported, tabMemo, tabJournal, tabEvents, tabThreadLink, tabDeletion, tabKept, tabRemoved,
-	tabKeptBody, tabPool, tabPoolMessage, tabLedger, tabOverride, tabIncident, tabTier, tabArchive, tabHold})
+	tabKeptBody, tabPool, tabPoolMessage, tabLedger, tabOverride, tabIncident, tabTier, tabArchive, tabHold, tabWebhook})
 
 func isReplicated(k []byte) bool {
 	prefix := key(0)

@@ -41,6 +41,9 @@ func Needs(c *storepb.Command) uint32 {
 	if usesCompliance(c) || usesRecall(c) {
 		return store.FormatCompliance
 	}
+	if usesWebhooks(c) {
+		return store.FormatWebhooks
+	}
 	if usesCalendars(c) {
 		return store.FormatCalendars
 	}

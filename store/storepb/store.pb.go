@@ -106,6 +106,9 @@ type Command struct {
 	//	*Command_EraseArchive
 	//	*Command_RecallMessages
 	//	*Command_EndRecall
+	//	*Command_PutWebhook
+	//	*Command_RemoveWebhook
+	//	*Command_WebhookOutcomes
 	Op            isCommand_Op `protobuf_oneof:"op"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -852,6 +855,33 @@ func (x *Command) GetEndRecall() *EndRecall {
 	return nil
 }
 
+func (x *Command) GetPutWebhook() *PutWebhook {
+	if x != nil {
+		if x, ok := x.Op.(*Command_PutWebhook); ok {
+			return x.PutWebhook
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetRemoveWebhook() *RemoveWebhook {
+	if x != nil {
+		if x, ok := x.Op.(*Command_RemoveWebhook); ok {
+			return x.RemoveWebhook
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetWebhookOutcomes() *WebhookOutcomes {
+	if x != nil {
+		if x, ok := x.Op.(*Command_WebhookOutcomes); ok {
+			return x.WebhookOutcomes
+		}
+	}
+	return nil
+}
+
 type isCommand_Op interface {
 	isCommand_Op()
 }
@@ -1150,6 +1180,18 @@ type Command_EndRecall struct {
 	EndRecall *EndRecall `protobuf:"bytes,137,opt,name=end_recall,json=endRecall,proto3,oneof"`
 }
 
+type Command_PutWebhook struct {
+	PutWebhook *PutWebhook `protobuf:"bytes,140,opt,name=put_webhook,json=putWebhook,proto3,oneof"`
+}
+
+type Command_RemoveWebhook struct {
+	RemoveWebhook *RemoveWebhook `protobuf:"bytes,141,opt,name=remove_webhook,json=removeWebhook,proto3,oneof"`
+}
+
+type Command_WebhookOutcomes struct {
+	WebhookOutcomes *WebhookOutcomes `protobuf:"bytes,142,opt,name=webhook_outcomes,json=webhookOutcomes,proto3,oneof"`
+}
+
 func (*Command_AddMessage) isCommand_Op() {}
 
 func (*Command_StoreFlags) isCommand_Op() {}
@@ -1293,6 +1335,12 @@ func (*Command_EraseArchive) isCommand_Op() {}
 func (*Command_RecallMessages) isCommand_Op() {}
 
 func (*Command_EndRecall) isCommand_Op() {}
+
+func (*Command_PutWebhook) isCommand_Op() {}
+
+func (*Command_RemoveWebhook) isCommand_Op() {}
+
+func (*Command_WebhookOutcomes) isCommand_Op() {}
 
 // Result is what Apply answers to the proposer; kept until lowest passes the command.
 type Result struct {
@@ -9689,6 +9737,7 @@ type ClusterRecord struct {
 	MemoCursor      []byte                 `protobuf:"bytes,23,opt,name=memo_cursor,json=memoCursor,proto3" json:"memo_cursor,omitempty"`        // version 6: the last revision given out; where the look for expired memos goes on
 	SettledBelow    uint64                 `protobuf:"varint,80,opt,name=settled_below,json=settledBelow,proto3" json:"settled_below,omitempty"` // version 9: the witness need not hold the bodies of emails below this id, unless a store node lacks them
 	LegalHolds      uint32                 `protobuf:"varint,81,opt,name=legal_holds,json=legalHolds,proto3" json:"legal_holds,omitempty"`       // version 9: how many there are
+	Webhooks        uint32                 `protobuf:"varint,82,opt,name=webhooks,proto3" json:"webhooks,omitempty"`                             // version 9: how many there are
 	KeptCursor      uint64                 `protobuf:"varint,70,opt,name=kept_cursor,json=keptCursor,proto3" json:"kept_cursor,omitempty"`       // version 8: the account at which the look for expired deletions goes on
 	ToThread        uint64                 `protobuf:"varint,40,opt,name=to_thread,json=toThread,proto3" json:"to_thread,omitempty"`
 	Threaded        uint64                 `protobuf:"varint,41,opt,name=threaded,proto3" json:"threaded,omitempty"` // version 7: ThreadEmails is for emails up to the one, and was done for those up to the other
@@ -9862,6 +9911,13 @@ func (x *ClusterRecord) GetSettledBelow() uint64 {
 func (x *ClusterRecord) GetLegalHolds() uint32 {
 	if x != nil {
 		return x.LegalHolds
+	}
+	return 0
+}
+
+func (x *ClusterRecord) GetWebhooks() uint32 {
+	if x != nil {
+		return x.Webhooks
 	}
 	return 0
 }
@@ -13078,11 +13134,835 @@ func (x *ReleaseLegalHold) GetRevision() uint64 {
 	return 0
 }
 
+// Webhooks (version 9) is the one record that lists all webhooks.
+type Webhooks struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Hooks         []*Webhook             `protobuf:"bytes,1,rep,name=hooks,proto3" json:"hooks,omitempty"`
+	LastRevision  uint64                 `protobuf:"varint,2,opt,name=last_revision,json=lastRevision,proto3" json:"last_revision,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Webhooks) Reset() {
+	*x = Webhooks{}
+	mi := &file_store_proto_msgTypes[153]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Webhooks) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Webhooks) ProtoMessage() {}
+
+func (x *Webhooks) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[153]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
+func (*Webhooks) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{153}
+}
+
+func (x *Webhooks) GetHooks() []*Webhook {
+	if x != nil {
+		return x.Hooks
+	}
+	return nil
+}
+
+func (x *Webhooks) GetLastRevision() uint64 {
+	if x != nil {
+		return x.LastRevision
+	}
+	return 0
+}
+
+type Webhook struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Id         uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`             // set by Apply; 0 in a PutWebhook creates the webhook
+	Revision   uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"` // set by Apply; a change must carry the revision that it replaces
+	Name       string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	Types      []string               `protobuf:"bytes,4,rep,name=types,proto3" json:"types,omitempty"`     // of events
+	Domains    []string               `protobuf:"bytes,5,rep,name=domains,proto3" json:"domains,omitempty"` // no domains and no accounts: the whole site
+	Accounts   []uint64               `protobuf:"varint,6,rep,packed,name=accounts,proto3" json:"accounts,omitempty"`
+	MaxBacklog uint64                 `protobuf:"varint,7,opt,name=max_backlog,json=maxBacklog,proto3" json:"max_backlog,omitempty"` // events
+	Paused     string                 `protobuf:"bytes,8,opt,name=paused,proto3" json:"paused,omitempty"`                            // why nothing is sent, a state.Paused constant; "": it is active
+	// Apply does not interpret the following fields.
+	Endpoint             string `protobuf:"bytes,9,opt,name=endpoint,proto3" json:"endpoint,omitempty"` // the URL's scheme and host
+	SealedUrl            []byte `protobuf:"bytes,10,opt,name=sealed_url,json=sealedUrl,proto3" json:"sealed_url,omitempty"`
+	SealedSecret         []byte `protobuf:"bytes,11,opt,name=sealed_secret,json=sealedSecret,proto3" json:"sealed_secret,omitempty"`
+	SealedOldSecret      []byte `protobuf:"bytes,12,opt,name=sealed_old_secret,json=sealedOldSecret,proto3" json:"sealed_old_secret,omitempty"`
+	OldSecretUntilUnixMs int64  `protobuf:"varint,13,opt,name=old_secret_until_unix_ms,json=oldSecretUntilUnixMs,proto3" json:"old_secret_until_unix_ms,omitempty"`
+	Fingerprints         string `protobuf:"bytes,14,opt,name=fingerprints,proto3" json:"fingerprints,omitempty"` // of pinned TLS certificates
+	ChangedBy            string `protobuf:"bytes,15,opt,name=changed_by,json=changedBy,proto3" json:"changed_by,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
+}
+
+func (x *Webhook) Reset() {
+	*x = Webhook{}
+	mi := &file_store_proto_msgTypes[154]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Webhook) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Webhook) ProtoMessage() {}
+
+func (x *Webhook) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[154]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
+func (*Webhook) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{154}
+}
+
+func (x *Webhook) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *Webhook) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *Webhook) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Webhook) GetTypes() []string {
+	if x != nil {
+		return x.Types
+	}
+	return nil
+}
+
+func (x *Webhook) GetDomains() []string {
+	if x != nil {
+		return x.Domains
+	}
+	return nil
+}
+
+func (x *Webhook) GetAccounts() []uint64 {
+	if x != nil {
+		return x.Accounts
+	}
+	return nil
+}
+
+func (x *Webhook) GetMaxBacklog() uint64 {
+	if x != nil {
+		return x.MaxBacklog
+	}
+	return 0
+}
+
+func (x *Webhook) GetPaused() string {
+	if x != nil {
+		return x.Paused
+	}
+	return ""
+}
+
+func (x *Webhook) GetEndpoint() string {
+	if x != nil {
+		return x.Endpoint
+	}
+	return ""
+}
+
+func (x *Webhook) GetSealedUrl() []byte {
+	if x != nil {
+		return x.SealedUrl
+	}
+	return nil
+}
+
+func (x *Webhook) GetSealedSecret() []byte {
+	if x != nil {
+		return x.SealedSecret
+	}
+	return nil
+}
+
+func (x *Webhook) GetSealedOldSecret() []byte {
+	if x != nil {
+		return x.SealedOldSecret
+	}
+	return nil
+}
+
+func (x *Webhook) GetOldSecretUntilUnixMs() int64 {
+	if x != nil {
+		return x.OldSecretUntilUnixMs
+	}
+	return 0
+}
+
+func (x *Webhook) GetFingerprints() string {
+	if x != nil {
+		return x.Fingerprints
+	}
+	return ""
+}
+
+func (x *Webhook) GetChangedBy() string {
+	if x != nil {
+		return x.ChangedBy
+	}
+	return ""
+}
+
+type WebhookStatus struct {
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	LastNumber         uint64                 `protobuf:"varint,1,opt,name=last_number,json=lastNumber,proto3" json:"last_number,omitempty"` // counts the events that entered the backlog
+	Backlog            uint64                 `protobuf:"varint,2,opt,name=backlog,proto3" json:"backlog,omitempty"`
+	BacklogBytes       uint64                 `protobuf:"varint,3,opt,name=backlog_bytes,json=backlogBytes,proto3" json:"backlog_bytes,omitempty"`
+	Sent               uint64                 `protobuf:"varint,4,opt,name=sent,proto3" json:"sent,omitempty"`
+	Failures           uint64                 `protobuf:"varint,5,opt,name=failures,proto3" json:"failures,omitempty"`     // failed requests
+	Overflowed         uint64                 `protobuf:"varint,6,opt,name=overflowed,proto3" json:"overflowed,omitempty"` // events dropped because the backlog was full
+	Expired            uint64                 `protobuf:"varint,7,opt,name=expired,proto3" json:"expired,omitempty"`       // events dropped after their last attempt
+	LastSentUnixMs     int64                  `protobuf:"varint,8,opt,name=last_sent_unix_ms,json=lastSentUnixMs,proto3" json:"last_sent_unix_ms,omitempty"`
+	LastDroppedUnixMs  int64                  `protobuf:"varint,9,opt,name=last_dropped_unix_ms,json=lastDroppedUnixMs,proto3" json:"last_dropped_unix_ms,omitempty"`
+	LastErrorUnixMs    int64                  `protobuf:"varint,10,opt,name=last_error_unix_ms,json=lastErrorUnixMs,proto3" json:"last_error_unix_ms,omitempty"`
+	LastError          string                 `protobuf:"bytes,11,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
+	FailingSinceUnixMs int64                  `protobuf:"varint,12,opt,name=failing_since_unix_ms,json=failingSinceUnixMs,proto3" json:"failing_since_unix_ms,omitempty"` // the first failure since the last success; 0: none
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
+}
+
+func (x *WebhookStatus) Reset() {
+	*x = WebhookStatus{}
+	mi := &file_store_proto_msgTypes[155]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WebhookStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WebhookStatus) ProtoMessage() {}
+
+func (x *WebhookStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[155]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WebhookStatus.ProtoReflect.Descriptor instead.
+func (*WebhookStatus) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{155}
+}
+
+func (x *WebhookStatus) GetLastNumber() uint64 {
+	if x != nil {
+		return x.LastNumber
+	}
+	return 0
+}
+
+func (x *WebhookStatus) GetBacklog() uint64 {
+	if x != nil {
+		return x.Backlog
+	}
+	return 0
+}
+
+func (x *WebhookStatus) GetBacklogBytes() uint64 {
+	if x != nil {
+		return x.BacklogBytes
+	}
+	return 0
+}
+
+func (x *WebhookStatus) GetSent() uint64 {
+	if x != nil {
+		return x.Sent
+	}
+	return 0
+}
+
+func (x *WebhookStatus) GetFailures() uint64 {
+	if x != nil {
+		return x.Failures
+	}
+	return 0
+}
+
+func (x *WebhookStatus) GetOverflowed() uint64 {
+	if x != nil {
+		return x.Overflowed
+	}
+	return 0
+}
+
+func (x *WebhookStatus) GetExpired() uint64 {
+	if x != nil {
+		return x.Expired
+	}
+	return 0
+}
+
+func (x *WebhookStatus) GetLastSentUnixMs() int64 {
+	if x != nil {
+		return x.LastSentUnixMs
+	}
+	return 0
+}
+
+func (x *WebhookStatus) GetLastDroppedUnixMs() int64 {
+	if x != nil {
+		return x.LastDroppedUnixMs
+	}
+	return 0
+}
+
+func (x *WebhookStatus) GetLastErrorUnixMs() int64 {
+	if x != nil {
+		return x.LastErrorUnixMs
+	}
+	return 0
+}
+
+func (x *WebhookStatus) GetLastError() string {
+	if x != nil {
+		return x.LastError
+	}
+	return ""
+}
+
+func (x *WebhookStatus) GetFailingSinceUnixMs() int64 {
+	if x != nil {
+		return x.FailingSinceUnixMs
+	}
+	return 0
+}
+
+type WebhookEvent struct {
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Id                []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Type              string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
+	UnixMs            int64                  `protobuf:"varint,3,opt,name=unix_ms,json=unixMs,proto3" json:"unix_ms,omitempty"`
+	QueueId           string                 `protobuf:"bytes,4,opt,name=queue_id,json=queueId,proto3" json:"queue_id,omitempty"`
+	MessageId         string                 `protobuf:"bytes,5,opt,name=message_id,json=messageId,proto3" json:"message_id,omitempty"`
+	RawBytes          int64                  `protobuf:"varint,6,opt,name=raw_bytes,json=rawBytes,proto3" json:"raw_bytes,omitempty"`
+	Sender            string                 `protobuf:"bytes,7,opt,name=sender,proto3" json:"sender,omitempty"`
+	SenderAccount     uint64                 `protobuf:"varint,8,opt,name=sender_account,json=senderAccount,proto3" json:"sender_account,omitempty"`
+	Recipient         string                 `protobuf:"bytes,9,opt,name=recipient,proto3" json:"recipient,omitempty"`
+	RecipientAccount  uint64                 `protobuf:"varint,10,opt,name=recipient_account,json=recipientAccount,proto3" json:"recipient_account,omitempty"`
+	OriginalRecipient string                 `protobuf:"bytes,11,opt,name=original_recipient,json=originalRecipient,proto3" json:"original_recipient,omitempty"`
+	Account           string                 `protobuf:"bytes,12,opt,name=account,proto3" json:"account,omitempty"` // the address of the account that received, or else submitted, the message
+	Code              uint32                 `protobuf:"varint,13,opt,name=code,proto3" json:"code,omitempty"`
+	Status            string                 `protobuf:"bytes,14,opt,name=status,proto3" json:"status,omitempty"`
+	Reply             string                 `protobuf:"bytes,15,opt,name=reply,proto3" json:"reply,omitempty"`
+	Peer              string                 `protobuf:"bytes,16,opt,name=peer,proto3" json:"peer,omitempty"`
+	Mailbox           string                 `protobuf:"bytes,17,opt,name=mailbox,proto3" json:"mailbox,omitempty"`
+	Uid               uint32                 `protobuf:"varint,18,opt,name=uid,proto3" json:"uid,omitempty"`
+	UidValidity       uint32                 `protobuf:"varint,19,opt,name=uid_validity,json=uidValidity,proto3" json:"uid_validity,omitempty"` // only for received mail
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *WebhookEvent) Reset() {
+	*x = WebhookEvent{}
+	mi := &file_store_proto_msgTypes[156]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WebhookEvent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WebhookEvent) ProtoMessage() {}
+
+func (x *WebhookEvent) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[156]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WebhookEvent.ProtoReflect.Descriptor instead.
+func (*WebhookEvent) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{156}
+}
+
+func (x *WebhookEvent) GetId() []byte {
+	if x != nil {
+		return x.Id
+	}
+	return nil
+}
+
+func (x *WebhookEvent) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *WebhookEvent) GetUnixMs() int64 {
+	if x != nil {
+		return x.UnixMs
+	}
+	return 0
+}
+
+func (x *WebhookEvent) GetQueueId() string {
+	if x != nil {
+		return x.QueueId
+	}
+	return ""
+}
+
+func (x *WebhookEvent) GetMessageId() string {
+	if x != nil {
+		return x.MessageId
+	}
+	return ""
+}
+
+func (x *WebhookEvent) GetRawBytes() int64 {
+	if x != nil {
+		return x.RawBytes
+	}
+	return 0
+}
+
+func (x *WebhookEvent) GetSender() string {
+	if x != nil {
+		return x.Sender
+	}
+	return ""
+}
+
+func (x *WebhookEvent) GetSenderAccount() uint64 {
+	if x != nil {
+		return x.SenderAccount
+	}
+	return 0
+}
+
+func (x *WebhookEvent) GetRecipient() string {
+	if x != nil {
+		return x.Recipient
+	}
+	return ""
+}
+
+func (x *WebhookEvent) GetRecipientAccount() uint64 {
+	if x != nil {
+		return x.RecipientAccount
+	}
+	return 0
+}
+
+func (x *WebhookEvent) GetOriginalRecipient() string {
+	if x != nil {
+		return x.OriginalRecipient
+	}
+	return ""
+}
+
+func (x *WebhookEvent) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *WebhookEvent) GetCode() uint32 {
+	if x != nil {
+		return x.Code
+	}
+	return 0
+}
+
+func (x *WebhookEvent) GetStatus() string {
+	if x != nil {
+		return x.Status
+	}
+	return ""
+}
+
+func (x *WebhookEvent) GetReply() string {
+	if x != nil {
+		return x.Reply
+	}
+	return ""
+}
+
+func (x *WebhookEvent) GetPeer() string {
+	if x != nil {
+		return x.Peer
+	}
+	return ""
+}
+
+func (x *WebhookEvent) GetMailbox() string {
+	if x != nil {
+		return x.Mailbox
+	}
+	return ""
+}
+
+func (x *WebhookEvent) GetUid() uint32 {
+	if x != nil {
+		return x.Uid
+	}
+	return 0
+}
+
+func (x *WebhookEvent) GetUidValidity() uint32 {
+	if x != nil {
+		return x.UidValidity
+	}
+	return 0
+}
+
+// WebhookPosition is an event's key in a backlog. Before the first attempt it has only a number.
+type WebhookPosition struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Revision      uint64                 `protobuf:"varint,1,opt,name=revision,proto3" json:"revision,omitempty"` // of the webhook at the last attempt
+	DueUnixMs     int64                  `protobuf:"varint,2,opt,name=due_unix_ms,json=dueUnixMs,proto3" json:"due_unix_ms,omitempty"`
+	Number        uint64                 `protobuf:"varint,3,opt,name=number,proto3" json:"number,omitempty"`
+	Attempts      uint32                 `protobuf:"varint,4,opt,name=attempts,proto3" json:"attempts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WebhookPosition) Reset() {
+	*x = WebhookPosition{}
+	mi := &file_store_proto_msgTypes[157]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WebhookPosition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WebhookPosition) ProtoMessage() {}
+
+func (x *WebhookPosition) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[157]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WebhookPosition.ProtoReflect.Descriptor instead.
+func (*WebhookPosition) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{157}
+}
+
+func (x *WebhookPosition) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *WebhookPosition) GetDueUnixMs() int64 {
+	if x != nil {
+		return x.DueUnixMs
+	}
+	return 0
+}
+
+func (x *WebhookPosition) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *WebhookPosition) GetAttempts() uint32 {
+	if x != nil {
+		return x.Attempts
+	}
+	return 0
+}
+
+type PutWebhook struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Hook          *Webhook               `protobuf:"bytes,1,opt,name=hook,proto3" json:"hook,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PutWebhook) Reset() {
+	*x = PutWebhook{}
+	mi := &file_store_proto_msgTypes[158]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PutWebhook) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PutWebhook) ProtoMessage() {}
+
+func (x *PutWebhook) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[158]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PutWebhook.ProtoReflect.Descriptor instead.
+func (*PutWebhook) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{158}
+}
+
+func (x *PutWebhook) GetHook() *Webhook {
+	if x != nil {
+		return x.Hook
+	}
+	return nil
+}
+
+type RemoveWebhook struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemoveWebhook) Reset() {
+	*x = RemoveWebhook{}
+	mi := &file_store_proto_msgTypes[159]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemoveWebhook) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemoveWebhook) ProtoMessage() {}
+
+func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[159]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemoveWebhook.ProtoReflect.Descriptor instead.
+func (*RemoveWebhook) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{159}
+}
+
+func (x *RemoveWebhook) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+// WebhookOutcomes records what became of events. It ignores positions that no longer exist.
+type WebhookOutcomes struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Revision      uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"` // of the webhook when the attempts were made
+	Outcomes      []*WebhookOutcome      `protobuf:"bytes,3,rep,name=outcomes,proto3" json:"outcomes,omitempty"`
+	Error         string                 `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"` // of one of the failed attempts
+	Gone          bool                   `protobuf:"varint,5,opt,name=gone,proto3" json:"gone,omitempty"`  // the endpoint wants no more events
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WebhookOutcomes) Reset() {
+	*x = WebhookOutcomes{}
+	mi := &file_store_proto_msgTypes[160]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WebhookOutcomes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WebhookOutcomes) ProtoMessage() {}
+
+func (x *WebhookOutcomes) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[160]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WebhookOutcomes.ProtoReflect.Descriptor instead.
+func (*WebhookOutcomes) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{160}
+}
+
+func (x *WebhookOutcomes) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *WebhookOutcomes) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *WebhookOutcomes) GetOutcomes() []*WebhookOutcome {
+	if x != nil {
+		return x.Outcomes
+	}
+	return nil
+}
+
+func (x *WebhookOutcomes) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+func (x *WebhookOutcomes) GetGone() bool {
+	if x != nil {
+		return x.Gone
+	}
+	return false
+}
+
+type WebhookOutcome struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Position      *WebhookPosition       `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
+	Result        uint32                 `protobuf:"varint,2,opt,name=result,proto3" json:"result,omitempty"`                          // a state.WebhookResult
+	DueUnixMs     int64                  `protobuf:"varint,3,opt,name=due_unix_ms,json=dueUnixMs,proto3" json:"due_unix_ms,omitempty"` // of a retry
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WebhookOutcome) Reset() {
+	*x = WebhookOutcome{}
+	mi := &file_store_proto_msgTypes[161]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WebhookOutcome) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WebhookOutcome) ProtoMessage() {}
+
+func (x *WebhookOutcome) ProtoReflect() protoreflect.Message {
+	mi := &file_store_proto_msgTypes[161]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WebhookOutcome.ProtoReflect.Descriptor instead.
+func (*WebhookOutcome) Descriptor() ([]byte, []int) {
+	return file_store_proto_rawDescGZIP(), []int{161}
+}
+
+func (x *WebhookOutcome) GetPosition() *WebhookPosition {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
+func (x *WebhookOutcome) GetResult() uint32 {
+	if x != nil {
+		return x.Result
+	}
+	return 0
+}
+
+func (x *WebhookOutcome) GetDueUnixMs() int64 {
+	if x != nil {
+		return x.DueUnixMs
+	}
+	return 0
+}
+
 var File_store_proto protoreflect.FileDescriptor
 
 const file_store_proto_rawDesc = "" +
 	"\n" +
-	"\vstore.proto\x12\x0fquorumail.store\"\xcc'\n" +
+	"\vstore.proto\x12\x0fquorumail.store\"\xa7)\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\rR\x05group\x12 \n" +
@@ -13180,7 +14060,11 @@ const file_store_proto_rawDesc = "" +
 	"\rerase_archive\x18\x82\x01 \x01(\v2\x1d.quorumail.store.EraseArchiveH\x00R\feraseArchive\x12K\n" +
 	"\x0frecall_messages\x18\x88\x01 \x01(\v2\x1f.quorumail.store.RecallMessagesH\x00R\x0erecallMessages\x12<\n" +
 	"\n" +
-	"end_recall\x18\x89\x01 \x01(\v2\x1a.quorumail.store.EndRecallH\x00R\tendRecallB\x04\n" +
+	"end_recall\x18\x89\x01 \x01(\v2\x1a.quorumail.store.EndRecallH\x00R\tendRecall\x12?\n" +
+	"\vput_webhook\x18\x8c\x01 \x01(\v2\x1b.quorumail.store.PutWebhookH\x00R\n" +
+	"putWebhook\x12H\n" +
+	"\x0eremove_webhook\x18\x8d\x01 \x01(\v2\x1e.quorumail.store.RemoveWebhookH\x00R\rremoveWebhook\x12N\n" +
+	"\x10webhook_outcomes\x18\x8e\x01 \x01(\v2 .quorumail.store.WebhookOutcomesH\x00R\x0fwebhookOutcomesB\x04\n" +
 	"\x02opJ\x04\b:\x10;R\x12retire_incarnation\"\xa0\x02\n" +
 	"\x06Result\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x16\n" +
@@ -13929,7 +14813,7 @@ const file_store_proto_rawDesc = "" +
 	"\x10ConfiguredServer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
-	"\x05voter\x18\x03 \x01(\bR\x05voter\"\x9a\x06\n" +
+	"\x05voter\x18\x03 \x01(\bR\x05voter\"\xb6\x06\n" +
 	"\rClusterRecord\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x19\n" +
@@ -13957,7 +14841,8 @@ const file_store_proto_rawDesc = "" +
 	"memoCursor\x12#\n" +
 	"\rsettled_below\x18P \x01(\x04R\fsettledBelow\x12\x1f\n" +
 	"\vlegal_holds\x18Q \x01(\rR\n" +
-	"legalHolds\x12\x1f\n" +
+	"legalHolds\x12\x1a\n" +
+	"\bwebhooks\x18R \x01(\rR\bwebhooks\x12\x1f\n" +
 	"\vkept_cursor\x18F \x01(\x04R\n" +
 	"keptCursor\x12\x1b\n" +
 	"\tto_thread\x18( \x01(\x04R\btoThread\x12\x1a\n" +
@@ -14270,7 +15155,90 @@ const file_store_proto_rawDesc = "" +
 	"\x06create\x18\x02 \x01(\bR\x06create\"B\n" +
 	"\x10ReleaseLegalHold\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
-	"\brevision\x18\x02 \x01(\x04R\brevisionB.Z,github.com/quorumail/quorumail/store/storepbb\x06proto3"
+	"\brevision\x18\x02 \x01(\x04R\brevision\"_\n" +
+	"\bWebhooks\x12.\n" +
+	"\x05hooks\x18\x01 \x03(\v2\x18.quorumail.store.WebhookR\x05hooks\x12#\n" +
+	"\rlast_revision\x18\x02 \x01(\x04R\flastRevision\"\xd5\x03\n" +
+	"\aWebhook\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
+	"\x05types\x18\x04 \x03(\tR\x05types\x12\x18\n" +
+	"\adomains\x18\x05 \x03(\tR\adomains\x12\x1a\n" +
+	"\baccounts\x18\x06 \x03(\x04R\baccounts\x12\x1f\n" +
+	"\vmax_backlog\x18\a \x01(\x04R\n" +
+	"maxBacklog\x12\x16\n" +
+	"\x06paused\x18\b \x01(\tR\x06paused\x12\x1a\n" +
+	"\bendpoint\x18\t \x01(\tR\bendpoint\x12\x1d\n" +
+	"\n" +
+	"sealed_url\x18\n" +
+	" \x01(\fR\tsealedUrl\x12#\n" +
+	"\rsealed_secret\x18\v \x01(\fR\fsealedSecret\x12*\n" +
+	"\x11sealed_old_secret\x18\f \x01(\fR\x0fsealedOldSecret\x126\n" +
+	"\x18old_secret_until_unix_ms\x18\r \x01(\x03R\x14oldSecretUntilUnixMs\x12\"\n" +
+	"\ffingerprints\x18\x0e \x01(\tR\ffingerprints\x12\x1d\n" +
+	"\n" +
+	"changed_by\x18\x0f \x01(\tR\tchangedBy\"\xb4\x03\n" +
+	"\rWebhookStatus\x12\x1f\n" +
+	"\vlast_number\x18\x01 \x01(\x04R\n" +
+	"lastNumber\x12\x18\n" +
+	"\abacklog\x18\x02 \x01(\x04R\abacklog\x12#\n" +
+	"\rbacklog_bytes\x18\x03 \x01(\x04R\fbacklogBytes\x12\x12\n" +
+	"\x04sent\x18\x04 \x01(\x04R\x04sent\x12\x1a\n" +
+	"\bfailures\x18\x05 \x01(\x04R\bfailures\x12\x1e\n" +
+	"\n" +
+	"overflowed\x18\x06 \x01(\x04R\n" +
+	"overflowed\x12\x18\n" +
+	"\aexpired\x18\a \x01(\x04R\aexpired\x12)\n" +
+	"\x11last_sent_unix_ms\x18\b \x01(\x03R\x0elastSentUnixMs\x12/\n" +
+	"\x14last_dropped_unix_ms\x18\t \x01(\x03R\x11lastDroppedUnixMs\x12+\n" +
+	"\x12last_error_unix_ms\x18\n" +
+	" \x01(\x03R\x0flastErrorUnixMs\x12\x1d\n" +
+	"\n" +
+	"last_error\x18\v \x01(\tR\tlastError\x121\n" +
+	"\x15failing_since_unix_ms\x18\f \x01(\x03R\x12failingSinceUnixMs\"\x9a\x04\n" +
+	"\fWebhookEvent\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\fR\x02id\x12\x12\n" +
+	"\x04type\x18\x02 \x01(\tR\x04type\x12\x17\n" +
+	"\aunix_ms\x18\x03 \x01(\x03R\x06unixMs\x12\x19\n" +
+	"\bqueue_id\x18\x04 \x01(\tR\aqueueId\x12\x1d\n" +
+	"\n" +
+	"message_id\x18\x05 \x01(\tR\tmessageId\x12\x1b\n" +
+	"\traw_bytes\x18\x06 \x01(\x03R\brawBytes\x12\x16\n" +
+	"\x06sender\x18\a \x01(\tR\x06sender\x12%\n" +
+	"\x0esender_account\x18\b \x01(\x04R\rsenderAccount\x12\x1c\n" +
+	"\trecipient\x18\t \x01(\tR\trecipient\x12+\n" +
+	"\x11recipient_account\x18\n" +
+	" \x01(\x04R\x10recipientAccount\x12-\n" +
+	"\x12original_recipient\x18\v \x01(\tR\x11originalRecipient\x12\x18\n" +
+	"\aaccount\x18\f \x01(\tR\aaccount\x12\x12\n" +
+	"\x04code\x18\r \x01(\rR\x04code\x12\x16\n" +
+	"\x06status\x18\x0e \x01(\tR\x06status\x12\x14\n" +
+	"\x05reply\x18\x0f \x01(\tR\x05reply\x12\x12\n" +
+	"\x04peer\x18\x10 \x01(\tR\x04peer\x12\x18\n" +
+	"\amailbox\x18\x11 \x01(\tR\amailbox\x12\x10\n" +
+	"\x03uid\x18\x12 \x01(\rR\x03uid\x12!\n" +
+	"\fuid_validity\x18\x13 \x01(\rR\vuidValidity\"\x81\x01\n" +
+	"\x0fWebhookPosition\x12\x1a\n" +
+	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x1e\n" +
+	"\vdue_unix_ms\x18\x02 \x01(\x03R\tdueUnixMs\x12\x16\n" +
+	"\x06number\x18\x03 \x01(\x04R\x06number\x12\x1a\n" +
+	"\battempts\x18\x04 \x01(\rR\battempts\":\n" +
+	"\n" +
+	"PutWebhook\x12,\n" +
+	"\x04hook\x18\x01 \x01(\v2\x18.quorumail.store.WebhookR\x04hook\"\x1f\n" +
+	"\rRemoveWebhook\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\"\xa4\x01\n" +
+	"\x0fWebhookOutcomes\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\x12;\n" +
+	"\boutcomes\x18\x03 \x03(\v2\x1f.quorumail.store.WebhookOutcomeR\boutcomes\x12\x14\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error\x12\x12\n" +
+	"\x04gone\x18\x05 \x01(\bR\x04gone\"\x86\x01\n" +
+	"\x0eWebhookOutcome\x12<\n" +
+	"\bposition\x18\x01 \x01(\v2 .quorumail.store.WebhookPositionR\bposition\x12\x16\n" +
+	"\x06result\x18\x02 \x01(\rR\x06result\x12\x1e\n" +
+	"\vdue_unix_ms\x18\x03 \x01(\x03R\tdueUnixMsB.Z,github.com/quorumail/quorumail/store/storepbb\x06proto3"
 
 var (
 	file_store_proto_rawDescOnce sync.Once
@@ -14284,7 +15252,7 @@ func file_store_proto_rawDescGZIP() []byte {
 	return file_store_proto_rawDescData
 }
 
-var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 153)
+var file_store_proto_msgTypes = make([]protoimpl.MessageInfo, 162)
 var file_store_proto_goTypes = []any{
 	(*Command)(nil),          // 0: quorumail.store.Command
 	(*Result)(nil),           // 1: quorumail.store.Result
@@ -14439,6 +15407,15 @@ var file_store_proto_goTypes = []any{
 	(*LegalHold)(nil),        // 150: quorumail.store.LegalHold
 	(*PutLegalHold)(nil),     // 151: quorumail.store.PutLegalHold
 	(*ReleaseLegalHold)(nil), // 152: quorumail.store.ReleaseLegalHold
+	(*Webhooks)(nil),         // 153: quorumail.store.Webhooks
+	(*Webhook)(nil),          // 154: quorumail.store.Webhook
+	(*WebhookStatus)(nil),    // 155: quorumail.store.WebhookStatus
+	(*WebhookEvent)(nil),     // 156: quorumail.store.WebhookEvent
+	(*WebhookPosition)(nil),  // 157: quorumail.store.WebhookPosition
+	(*PutWebhook)(nil),       // 158: quorumail.store.PutWebhook
+	(*RemoveWebhook)(nil),    // 159: quorumail.store.RemoveWebhook
+	(*WebhookOutcomes)(nil),  // 160: quorumail.store.WebhookOutcomes
+	(*WebhookOutcome)(nil),   // 161: quorumail.store.WebhookOutcome
 }
 var file_store_proto_depIdxs = []int32{
 	9,   // 0: quorumail.store.Command.add_message:type_name -> quorumail.store.AddMessage
@@ -14513,104 +15490,111 @@ var file_store_proto_depIdxs = []int32{
 	149, // 69: quorumail.store.Command.erase_archive:type_name -> quorumail.store.EraseArchive
 	125, // 70: quorumail.store.Command.recall_messages:type_name -> quorumail.store.RecallMessages
 	126, // 71: quorumail.store.Command.end_recall:type_name -> quorumail.store.EndRecall
-	2,   // 72: quorumail.store.Result.placed:type_name -> quorumail.store.PlacedMessage
-	4,   // 73: quorumail.store.BodyRef.quorum:type_name -> quorumail.store.Ack
-	6,   // 74: quorumail.store.Target.ruling:type_name -> quorumail.store.Ruling
-	11,  // 75: quorumail.store.Ruling.memos:type_name -> quorumail.store.MemoChange
-	7,   // 76: quorumail.store.Ruling.copies:type_name -> quorumail.store.RuledCopy
-	3,   // 77: quorumail.store.RuledCopy.body:type_name -> quorumail.store.BodyRef
-	8,   // 78: quorumail.store.RuledCopy.filings:type_name -> quorumail.store.Filing
-	17,  // 79: quorumail.store.RuledCopy.entries:type_name -> quorumail.store.QueueEntry
-	11,  // 80: quorumail.store.RuledCopy.once:type_name -> quorumail.store.MemoChange
-	3,   // 81: quorumail.store.AddMessage.body:type_name -> quorumail.store.BodyRef
-	5,   // 82: quorumail.store.AddMessage.targets:type_name -> quorumail.store.Target
-	17,  // 83: quorumail.store.AddMessage.queued:type_name -> quorumail.store.QueueEntry
-	15,  // 84: quorumail.store.AddMessage.envelope:type_name -> quorumail.store.Envelope
-	16,  // 85: quorumail.store.AddMessage.origin:type_name -> quorumail.store.Origin
-	20,  // 86: quorumail.store.AddMessage.ends:type_name -> quorumail.store.QueueEnd
-	11,  // 87: quorumail.store.AddMessage.memos:type_name -> quorumail.store.MemoChange
-	44,  // 88: quorumail.store.AddMessage.if_unchanged:type_name -> quorumail.store.Unchanged
-	11,  // 89: quorumail.store.ChangeMemos.changes:type_name -> quorumail.store.MemoChange
-	9,   // 90: quorumail.store.AppendMessages.messages:type_name -> quorumail.store.AddMessage
-	14,  // 91: quorumail.store.AppendMessages.replaced:type_name -> quorumail.store.Replaced
-	15,  // 92: quorumail.store.QueueMessage.envelope:type_name -> quorumail.store.Envelope
-	19,  // 93: quorumail.store.QueueEnd.ref:type_name -> quorumail.store.QueueRef
-	19,  // 94: quorumail.store.QueueAttempt.refs:type_name -> quorumail.store.QueueRef
-	23,  // 95: quorumail.store.QueueOutcomes.outcomes:type_name -> quorumail.store.QueueOutcome
-	19,  // 96: quorumail.store.QueueOutcome.ref:type_name -> quorumail.store.QueueRef
-	19,  // 97: quorumail.store.QueueRoute.ref:type_name -> quorumail.store.QueueRef
-	5,   // 98: quorumail.store.QueueRoute.targets:type_name -> quorumail.store.Target
-	17,  // 99: quorumail.store.QueueRoute.entries:type_name -> quorumail.store.QueueEntry
-	19,  // 100: quorumail.store.QueueFanOut.ref:type_name -> quorumail.store.QueueRef
-	5,   // 101: quorumail.store.QueueFanOut.targets:type_name -> quorumail.store.Target
-	17,  // 102: quorumail.store.QueueFanOut.entries:type_name -> quorumail.store.QueueEntry
-	19,  // 103: quorumail.store.QueuePlace.refs:type_name -> quorumail.store.QueueRef
-	6,   // 104: quorumail.store.QueuePlace.ruling:type_name -> quorumail.store.Ruling
-	19,  // 105: quorumail.store.QueueAdmin.refs:type_name -> quorumail.store.QueueRef
-	19,  // 106: quorumail.store.QueueHandOver.refs:type_name -> quorumail.store.QueueRef
-	115, // 107: quorumail.store.PutRule.rule:type_name -> quorumail.store.Rule
-	116, // 108: quorumail.store.PutRoute.route:type_name -> quorumail.store.DomainRoute
-	44,  // 109: quorumail.store.DeleteMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
-	36,  // 110: quorumail.store.ChangeMessages.flags:type_name -> quorumail.store.StoreFlags
-	38,  // 111: quorumail.store.ChangeMessages.copies:type_name -> quorumail.store.CopyMessages
-	46,  // 112: quorumail.store.ChangeMessages.expunged:type_name -> quorumail.store.Messages
-	46,  // 113: quorumail.store.ChangeMessages.kept:type_name -> quorumail.store.Messages
-	44,  // 114: quorumail.store.ChangeMessages.if_unchanged:type_name -> quorumail.store.Unchanged
-	11,  // 115: quorumail.store.ChangeMessages.memos:type_name -> quorumail.store.MemoChange
-	44,  // 116: quorumail.store.PutMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
-	49,  // 117: quorumail.store.ThreadEmails.emails:type_name -> quorumail.store.ThreadKeys
-	54,  // 118: quorumail.store.UndeleteMessages.parts:type_name -> quorumail.store.DeletionPart
-	54,  // 119: quorumail.store.PurgeDeleted.parts:type_name -> quorumail.store.DeletionPart
-	91,  // 120: quorumail.store.LockMaildrop.dead:type_name -> quorumail.store.MaildropLock
-	59,  // 121: quorumail.store.SetMetadata.annotations:type_name -> quorumail.store.Annotation
-	84,  // 122: quorumail.store.PutDomain.domain:type_name -> quorumail.store.Domain
-	85,  // 123: quorumail.store.PutDomain.quota:type_name -> quorumail.store.DomainQuota
-	86,  // 124: quorumail.store.PutAccount.account:type_name -> quorumail.store.Account
-	89,  // 125: quorumail.store.PutAccount.credentials:type_name -> quorumail.store.Credential
-	89,  // 126: quorumail.store.PutCredential.credential:type_name -> quorumail.store.Credential
-	90,  // 127: quorumail.store.PutAlias.alias:type_name -> quorumail.store.Alias
-	107, // 128: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
-	107, // 129: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
-	85,  // 130: quorumail.store.Domain.quota:type_name -> quorumail.store.DomainQuota
-	87,  // 131: quorumail.store.Account.source:type_name -> quorumail.store.AccountSource
-	96,  // 132: quorumail.store.Deletion.messages:type_name -> quorumail.store.DeletedMessage
-	97,  // 133: quorumail.store.Deletion.end:type_name -> quorumail.store.DeletedMailbox
-	104, // 134: quorumail.store.DeletedMessage.entry:type_name -> quorumail.store.Entry
-	98,  // 135: quorumail.store.DeletedMailbox.rights:type_name -> quorumail.store.DeletedRights
-	100, // 136: quorumail.store.Kept.shares:type_name -> quorumail.store.KeptShare
-	86,  // 137: quorumail.store.RemovedAccount.account:type_name -> quorumail.store.Account
-	89,  // 138: quorumail.store.RemovedAccount.credentials:type_name -> quorumail.store.Credential
-	102, // 139: quorumail.store.RemovedAccount.member_of:type_name -> quorumail.store.RemovedTarget
-	107, // 140: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
-	111, // 141: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
-	120, // 142: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
-	114, // 143: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
-	11,  // 144: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
-	16,  // 145: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
-	2,   // 146: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
-	124, // 147: quorumail.store.LedgerRecord.events:type_name -> quorumail.store.LedgerEvent
-	127, // 148: quorumail.store.RecallMessages.copies:type_name -> quorumail.store.RecallRef
-	127, // 149: quorumail.store.EndRecall.copies:type_name -> quorumail.store.RecallRef
-	127, // 150: quorumail.store.RecalledCopy.ref:type_name -> quorumail.store.RecallRef
-	104, // 151: quorumail.store.RecalledCopy.entry:type_name -> quorumail.store.Entry
-	17,  // 152: quorumail.store.RecalledCopy.queued:type_name -> quorumail.store.QueueEntry
-	131, // 153: quorumail.store.HistoryRecord.departure:type_name -> quorumail.store.Departure
-	132, // 154: quorumail.store.HistoryRecord.folder:type_name -> quorumail.store.EarlierFolder
-	133, // 155: quorumail.store.HistoryRecord.memo:type_name -> quorumail.store.EarlierMemo
-	98,  // 156: quorumail.store.EarlierFolder.rights:type_name -> quorumail.store.DeletedRights
-	12,  // 157: quorumail.store.EarlierMemo.memo:type_name -> quorumail.store.Memo
-	134, // 158: quorumail.store.Tier.target:type_name -> quorumail.store.TierTarget
-	136, // 159: quorumail.store.Tier.totals:type_name -> quorumail.store.TierTotals
-	134, // 160: quorumail.store.SetTier.target:type_name -> quorumail.store.TierTarget
-	142, // 161: quorumail.store.AddPack.bodies:type_name -> quorumail.store.PackedBody
-	4,   // 162: quorumail.store.RecallPack.holders:type_name -> quorumail.store.Ack
-	148, // 163: quorumail.store.ArchiveEntry.content:type_name -> quorumail.store.ArchiveContent
-	150, // 164: quorumail.store.PutLegalHold.hold:type_name -> quorumail.store.LegalHold
-	165, // [165:165] is the sub-list for method output_type
-	165, // [165:165] is the sub-list for method input_type
-	165, // [165:165] is the sub-list for extension type_name
-	165, // [165:165] is the sub-list for extension extendee
-	0,   // [0:165] is the sub-list for field type_name
+	158, // 72: quorumail.store.Command.put_webhook:type_name -> quorumail.store.PutWebhook
+	159, // 73: quorumail.store.Command.remove_webhook:type_name -> quorumail.store.RemoveWebhook
+	160, // 74: quorumail.store.Command.webhook_outcomes:type_name -> quorumail.store.WebhookOutcomes
+	2,   // 75: quorumail.store.Result.placed:type_name -> quorumail.store.PlacedMessage
+	4,   // 76: quorumail.store.BodyRef.quorum:type_name -> quorumail.store.Ack
+	6,   // 77: quorumail.store.Target.ruling:type_name -> quorumail.store.Ruling
+	11,  // 78: quorumail.store.Ruling.memos:type_name -> quorumail.store.MemoChange
+	7,   // 79: quorumail.store.Ruling.copies:type_name -> quorumail.store.RuledCopy
+	3,   // 80: quorumail.store.RuledCopy.body:type_name -> quorumail.store.BodyRef
+	8,   // 81: quorumail.store.RuledCopy.filings:type_name -> quorumail.store.Filing
+	17,  // 82: quorumail.store.RuledCopy.entries:type_name -> quorumail.store.QueueEntry
+	11,  // 83: quorumail.store.RuledCopy.once:type_name -> quorumail.store.MemoChange
+	3,   // 84: quorumail.store.AddMessage.body:type_name -> quorumail.store.BodyRef
+	5,   // 85: quorumail.store.AddMessage.targets:type_name -> quorumail.store.Target
+	17,  // 86: quorumail.store.AddMessage.queued:type_name -> quorumail.store.QueueEntry
+	15,  // 87: quorumail.store.AddMessage.envelope:type_name -> quorumail.store.Envelope
+	16,  // 88: quorumail.store.AddMessage.origin:type_name -> quorumail.store.Origin
+	20,  // 89: quorumail.store.AddMessage.ends:type_name -> quorumail.store.QueueEnd
+	11,  // 90: quorumail.store.AddMessage.memos:type_name -> quorumail.store.MemoChange
+	44,  // 91: quorumail.store.AddMessage.if_unchanged:type_name -> quorumail.store.Unchanged
+	11,  // 92: quorumail.store.ChangeMemos.changes:type_name -> quorumail.store.MemoChange
+	9,   // 93: quorumail.store.AppendMessages.messages:type_name -> quorumail.store.AddMessage
+	14,  // 94: quorumail.store.AppendMessages.replaced:type_name -> quorumail.store.Replaced
+	15,  // 95: quorumail.store.QueueMessage.envelope:type_name -> quorumail.store.Envelope
+	19,  // 96: quorumail.store.QueueEnd.ref:type_name -> quorumail.store.QueueRef
+	19,  // 97: quorumail.store.QueueAttempt.refs:type_name -> quorumail.store.QueueRef
+	23,  // 98: quorumail.store.QueueOutcomes.outcomes:type_name -> quorumail.store.QueueOutcome
+	19,  // 99: quorumail.store.QueueOutcome.ref:type_name -> quorumail.store.QueueRef
+	19,  // 100: quorumail.store.QueueRoute.ref:type_name -> quorumail.store.QueueRef
+	5,   // 101: quorumail.store.QueueRoute.targets:type_name -> quorumail.store.Target
+	17,  // 102: quorumail.store.QueueRoute.entries:type_name -> quorumail.store.QueueEntry
+	19,  // 103: quorumail.store.QueueFanOut.ref:type_name -> quorumail.store.QueueRef
+	5,   // 104: quorumail.store.QueueFanOut.targets:type_name -> quorumail.store.Target
+	17,  // 105: quorumail.store.QueueFanOut.entries:type_name -> quorumail.store.QueueEntry
+	19,  // 106: quorumail.store.QueuePlace.refs:type_name -> quorumail.store.QueueRef
+	6,   // 107: quorumail.store.QueuePlace.ruling:type_name -> quorumail.store.Ruling
+	19,  // 108: quorumail.store.QueueAdmin.refs:type_name -> quorumail.store.QueueRef
+	19,  // 109: quorumail.store.QueueHandOver.refs:type_name -> quorumail.store.QueueRef
+	115, // 110: quorumail.store.PutRule.rule:type_name -> quorumail.store.Rule
+	116, // 111: quorumail.store.PutRoute.route:type_name -> quorumail.store.DomainRoute
+	44,  // 112: quorumail.store.DeleteMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
+	36,  // 113: quorumail.store.ChangeMessages.flags:type_name -> quorumail.store.StoreFlags
+	38,  // 114: quorumail.store.ChangeMessages.copies:type_name -> quorumail.store.CopyMessages
+	46,  // 115: quorumail.store.ChangeMessages.expunged:type_name -> quorumail.store.Messages
+	46,  // 116: quorumail.store.ChangeMessages.kept:type_name -> quorumail.store.Messages
+	44,  // 117: quorumail.store.ChangeMessages.if_unchanged:type_name -> quorumail.store.Unchanged
+	11,  // 118: quorumail.store.ChangeMessages.memos:type_name -> quorumail.store.MemoChange
+	44,  // 119: quorumail.store.PutMailbox.if_unchanged:type_name -> quorumail.store.Unchanged
+	49,  // 120: quorumail.store.ThreadEmails.emails:type_name -> quorumail.store.ThreadKeys
+	54,  // 121: quorumail.store.UndeleteMessages.parts:type_name -> quorumail.store.DeletionPart
+	54,  // 122: quorumail.store.PurgeDeleted.parts:type_name -> quorumail.store.DeletionPart
+	91,  // 123: quorumail.store.LockMaildrop.dead:type_name -> quorumail.store.MaildropLock
+	59,  // 124: quorumail.store.SetMetadata.annotations:type_name -> quorumail.store.Annotation
+	84,  // 125: quorumail.store.PutDomain.domain:type_name -> quorumail.store.Domain
+	85,  // 126: quorumail.store.PutDomain.quota:type_name -> quorumail.store.DomainQuota
+	86,  // 127: quorumail.store.PutAccount.account:type_name -> quorumail.store.Account
+	89,  // 128: quorumail.store.PutAccount.credentials:type_name -> quorumail.store.Credential
+	89,  // 129: quorumail.store.PutCredential.credential:type_name -> quorumail.store.Credential
+	90,  // 130: quorumail.store.PutAlias.alias:type_name -> quorumail.store.Alias
+	107, // 131: quorumail.store.RegisterServer.server:type_name -> quorumail.store.Server
+	107, // 132: quorumail.store.ConsumeInvite.record:type_name -> quorumail.store.Server
+	85,  // 133: quorumail.store.Domain.quota:type_name -> quorumail.store.DomainQuota
+	87,  // 134: quorumail.store.Account.source:type_name -> quorumail.store.AccountSource
+	96,  // 135: quorumail.store.Deletion.messages:type_name -> quorumail.store.DeletedMessage
+	97,  // 136: quorumail.store.Deletion.end:type_name -> quorumail.store.DeletedMailbox
+	104, // 137: quorumail.store.DeletedMessage.entry:type_name -> quorumail.store.Entry
+	98,  // 138: quorumail.store.DeletedMailbox.rights:type_name -> quorumail.store.DeletedRights
+	100, // 139: quorumail.store.Kept.shares:type_name -> quorumail.store.KeptShare
+	86,  // 140: quorumail.store.RemovedAccount.account:type_name -> quorumail.store.Account
+	89,  // 141: quorumail.store.RemovedAccount.credentials:type_name -> quorumail.store.Credential
+	102, // 142: quorumail.store.RemovedAccount.member_of:type_name -> quorumail.store.RemovedTarget
+	107, // 143: quorumail.store.ServerList.servers:type_name -> quorumail.store.Server
+	111, // 144: quorumail.store.LogPosition.servers:type_name -> quorumail.store.ConfiguredServer
+	120, // 145: quorumail.store.ClusterRecord.holds:type_name -> quorumail.store.SweepHold
+	114, // 146: quorumail.store.ClusterRecord.queue:type_name -> quorumail.store.QueueCounts
+	11,  // 147: quorumail.store.QueueRecall.memos:type_name -> quorumail.store.MemoChange
+	16,  // 148: quorumail.store.TraceEvent.origin:type_name -> quorumail.store.Origin
+	2,   // 149: quorumail.store.TraceEvent.placed:type_name -> quorumail.store.PlacedMessage
+	124, // 150: quorumail.store.LedgerRecord.events:type_name -> quorumail.store.LedgerEvent
+	127, // 151: quorumail.store.RecallMessages.copies:type_name -> quorumail.store.RecallRef
+	127, // 152: quorumail.store.EndRecall.copies:type_name -> quorumail.store.RecallRef
+	127, // 153: quorumail.store.RecalledCopy.ref:type_name -> quorumail.store.RecallRef
+	104, // 154: quorumail.store.RecalledCopy.entry:type_name -> quorumail.store.Entry
+	17,  // 155: quorumail.store.RecalledCopy.queued:type_name -> quorumail.store.QueueEntry
+	131, // 156: quorumail.store.HistoryRecord.departure:type_name -> quorumail.store.Departure
+	132, // 157: quorumail.store.HistoryRecord.folder:type_name -> quorumail.store.EarlierFolder
+	133, // 158: quorumail.store.HistoryRecord.memo:type_name -> quorumail.store.EarlierMemo
+	98,  // 159: quorumail.store.EarlierFolder.rights:type_name -> quorumail.store.DeletedRights
+	12,  // 160: quorumail.store.EarlierMemo.memo:type_name -> quorumail.store.Memo
+	134, // 161: quorumail.store.Tier.target:type_name -> quorumail.store.TierTarget
+	136, // 162: quorumail.store.Tier.totals:type_name -> quorumail.store.TierTotals
+	134, // 163: quorumail.store.SetTier.target:type_name -> quorumail.store.TierTarget
+	142, // 164: quorumail.store.AddPack.bodies:type_name -> quorumail.store.PackedBody
+	4,   // 165: quorumail.store.RecallPack.holders:type_name -> quorumail.store.Ack
+	148, // 166: quorumail.store.ArchiveEntry.content:type_name -> quorumail.store.ArchiveContent
+	150, // 167: quorumail.store.PutLegalHold.hold:type_name -> quorumail.store.LegalHold
+	154, // 168: quorumail.store.Webhooks.hooks:type_name -> quorumail.store.Webhook
+	154, // 169: quorumail.store.PutWebhook.hook:type_name -> quorumail.store.Webhook
+	161, // 170: quorumail.store.WebhookOutcomes.outcomes:type_name -> quorumail.store.WebhookOutcome
+	157, // 171: quorumail.store.WebhookOutcome.position:type_name -> quorumail.store.WebhookPosition
+	172, // [172:172] is the sub-list for method output_type
+	172, // [172:172] is the sub-list for method input_type
+	172, // [172:172] is the sub-list for extension type_name
+	172, // [172:172] is the sub-list for extension extendee
+	0,   // [0:172] is the sub-list for field type_name
 }
 
 func init() { file_store_proto_init() }
@@ -14691,6 +15675,9 @@ func file_store_proto_init() {
 		(*Command_EraseArchive)(nil),
 		(*Command_RecallMessages)(nil),
 		(*Command_EndRecall)(nil),
+		(*Command_PutWebhook)(nil),
+		(*Command_RemoveWebhook)(nil),
+		(*Command_WebhookOutcomes)(nil),
 	}
 	file_store_proto_msgTypes[11].OneofWrappers = []any{}
 	file_store_proto_msgTypes[44].OneofWrappers = []any{}
@@ -14703,7 +15690,7 @@ func file_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_store_proto_rawDesc), len(file_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   153,
+			NumMessages:   162,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -6,6 +6,7 @@
 //	  ─► queue entries from and to the person are deleted, or held if a legal hold keeps them (queue.go)
 //	  ─► the account is removed, and its deletions are purged, which ends all its records (account.go)
 //	  ─► the queue once more, for mail that arrived meanwhile
+//	  ─► unsent webhook events about the person's mail are deleted (webhooks.go)
 //	  ─► the account's recalled copies are discarded (recalled.go)
 //	  ─► archive entries from and to the person are erased (archive.go)
 //	  ─► the report (report.go)

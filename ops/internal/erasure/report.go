@@ -29,6 +29,7 @@ const (
 	kindQueued      = "queued"
 	kindQuarantined = "quarantined"
 	kindArchive     = "archive"
+	kindWebhook     = "webhook-events"
 )
 
 func item(kind string, description i18n.Message) admin.ErasureItem {
@@ -50,6 +51,7 @@ func itemsOf(counts map[string]int) []admin.ErasureItem {
 		item(kindQueued, i18n.New("erasure.queued", "Queue entries from or to the person")),
 		item(kindQuarantined, i18n.New("erasure.quarantined", "Quarantined messages from or to the person")),
 		item(kindArchive, i18n.New("erasure.archive", "Archive entries from or to the person")),
+		item(kindWebhook, i18n.New("webhook.erased-events", "Unsent webhook events about mail from or to the person")),
 	}
 	for i := range items {
 		items[i].Count = counts[items[i].Kind]
@@ -94,6 +96,10 @@ func (e *erasure) remainders(v *state.View, account *storepb.Account) ([]admin.E
 	if tier.GetTarget() != nil {
 		list = append(list, item("object-store", i18n.New("erasure.remains-tier", "Encrypted messages in the object store, until their packs are rewritten")))
 	}
+	hooks, hooksErr := v.Webhooks()
+	if len(hooks) > 0 {
+		list = append(list, item("applications", i18n.New("webhook.remains-applications", "Events that webhooks have sent to applications, until you delete them there")))
+	}
 	if len(e.person.Aliases) > 0 {
 		list = append(list, item("aliases", i18n.New("erasure.remains-aliases", "The aliases %s, until you remove them", strings.Join(e.person.Aliases, ", "))))
 	}
@@ -107,7 +113,7 @@ func (e *erasure) remainders(v *state.View, account *storepb.Account) ([]admin.E
 	if len(groups) > 0 {
 		list = append(list, item("memberships", i18n.New("erasure.remains-memberships", "Membership of the groups, mailing lists or aliases %s, until you remove the person from them", strings.Join(groups, ", "))))
 	}
-	return list, errors.Join(settingsErr, err, groupsErr)
+	return list, errors.Join(settingsErr, err, hooksErr, groupsErr)
 }
 
 // memberships lists the groups, mailing lists and aliases that lead to an address of the person that

@@ -55,7 +55,8 @@ func (s *Service) erase(ctx context.Context, r admin.ErasureRequest, preview boo
 		return admin.ErasureReport{}, err
 	}
 	// The queue comes first, because it bounces the mail of a removed account.
-	steps := []func(context.Context) error{e.remember, e.eraseQueued, e.eraseAccount, e.eraseQueuedMeanwhile, e.eraseRecalled, e.eraseArchived, e.finish}
+	steps := []func(context.Context) error{e.remember, e.eraseQueued, e.eraseAccount, e.eraseQueuedMeanwhile,
+		e.eraseWebhookEvents, e.eraseRecalled, e.eraseArchived, e.finish}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return admin.ErasureReport{}, fmt.Errorf("the erasure of %s is incomplete; repeat it to continue: %w", e.person.Address, err)

@@ -19,6 +19,7 @@ import (
 	"github.com/quorumail/quorumail/ops/directory/ldapsource"
 	"github.com/quorumail/quorumail/ops/frontend/gateway"
 	"github.com/quorumail/quorumail/ops/internal/oidcadmin"
+	"github.com/quorumail/quorumail/ops/internal/webhook"
 	"github.com/quorumail/quorumail/ops/nameserver"
 	"github.com/quorumail/quorumail/ops/node/identity"
 	"github.com/quorumail/quorumail/ops/node/internal/accesspath"
@@ -147,46 +148,17 @@ func lostSecrets(v *state.View, key *seal.Key) (lost []string, err error) {
 	if sealed, err := v.Secret(adminapi.RspamdSecret); err == nil {
 		secrets = append(secrets, seal.Secret{What: "the password of the rspamd controller", Name: adminapi.RspamdSecret, Sealed: sealed})
 	}
-	directories, err := ldapsource.Sealed(v)
-	if err != nil {
-		return nil, err
+	for _, list := range []func(*state.View) ([]seal.Secret, error){
+		ldapsource.Sealed, jobs.Sealed, tier.Sealed, nameserver.Sealed, renewal.Sealed, uploaded.Sealed,
+		oidcadmin.Sealed, webhook.Sealed, directory.SealedTOTP,
+	} {
+		more, err := list(v)
+		if err != nil {
+			return nil, err
+		}
+		secrets = append(secrets, more...)
 	}
-	secrets = append(secrets, directories...)
-	target, err := jobs.Sealed(v)
-	if err != nil {
-		return nil, err
-	}
-	secrets = append(secrets, target...)
-	bucket, err := tier.Sealed(v)
-	if err != nil {
-		return nil, err
-	}
-	secrets = append(secrets, bucket...)
-	zones, err := nameserver.Sealed(v)
-	if err != nil {
-		return nil, err
-	}
-	secrets = append(secrets, zones...)
-	acme, err := renewal.Sealed(v)
-	if err != nil {
-		return nil, err
-	}
-	secrets = append(secrets, acme...)
-	upload, err := uploaded.Sealed(v)
-	if err != nil {
-		return nil, err
-	}
-	secrets = append(secrets, upload...)
-	providers, err := oidcadmin.Sealed(v)
-	if err != nil {
-		return nil, err
-	}
-	secrets = append(secrets, providers...)
-	apps, err := directory.SealedTOTP(v)
-	if err != nil {
-		return nil, err
-	}
-	return unopened(v, append(secrets, apps...), key)
+	return unopened(v, secrets, key)
 }
 
 func unopened(v *state.View, secrets []seal.Secret, key *seal.Key) (lost []string, err error) {

@@ -13,7 +13,7 @@ const members: Record<string, string[]> = {
     'smtp.rate_per_account',
     'smtp.trusted_networks',
   ],
-  delivery: ['delivery', 'queue', 'fetch'],
+  delivery: ['delivery', 'queue', 'fetch', 'webhook'],
   spam: ['spam', 'filtering.dmarc_action', 'filtering.trusted_arc_sealers', 'filtering.spamd', 'filtering.rspamd'],
   filtering: ['filtering'],
   tls: ['tls', 'mta_sts', 'reports'],

@@ -40,6 +40,7 @@ export const labels: Record<string, string> = words('admin.settings.labels', {
   'fetch.interval': 'Fetch interval',
   'fetch.private_servers': 'Internal servers to fetch from',
   'fetch.self_service': 'Users may add external accounts',
+  'webhook.private_servers': 'Internal servers for webhooks',
   'web.push_servers': 'Internal push services',
   'web.allowed_origins': 'Allowed web apps (CORS)',
   'web.max_connections_per_address': 'HTTPS connections per IP address',
