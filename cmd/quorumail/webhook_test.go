@@ -89,7 +89,7 @@ func TestWebhookEventsSurviveALeaderKill(t *testing.T) {
 	}
 	c.command(other, "set", "webhook.private_servers", server.Listener.Addr().String())
 	c.command(other, "webhook", "add", "stuck", server.URL+"/stuck")
-	secret := as[admin.MailWebhook](t, c.command(other, "webhook", "add", "app", url, "--json")).Secret
+	secret := as[admin.MailWebhook](t, c.command(other, "webhook", "add", "app", url, "--json")+"\n").Secret
 	app.configure(secret, false)
 
 	to := []string{binh, "ok@elsewhere.test", "busy.x@elsewhere.test", "refuse.x@elsewhere.test"}

@@ -293,6 +293,13 @@ export interface Methods {
   'vacation.list': { request: RulesQueryInput; response: Vacation[] | null };
   'vacation.set': { request: VacationRequest; response: Vacation };
   'verify.dismiss': { request: EmptyInput; response: VerifyDismissed };
+  'webhook.add': { request: MailWebhookRequest; response: MailWebhook };
+  'webhook.list': { request: EmptyInput; response: MailWebhook[] | null };
+  'webhook.remove': { request: MailWebhookNameInput; response: Empty };
+  'webhook.rotate': { request: MailWebhookRotationInput; response: MailWebhook };
+  'webhook.set': { request: MailWebhookRequest; response: MailWebhook };
+  'webhook.show': { request: MailWebhookNameInput; response: MailWebhook };
+  'webhook.test': { request: MailWebhookNameInput; response: MailWebhookTest };
   'whoami': { request: EmptyInput; response: Identity };
 }
 
@@ -1535,6 +1542,54 @@ export type MailVolume = {
   received: number;
   rejected: number;
   sent: number;
+};
+
+export type MailWebhook = {
+  accounts?: string[];
+  backlog: number;
+  changed_by: string;
+  domains?: string[];
+  dropped: number;
+  endpoint: string;
+  events: string[] | null;
+  failing_since?: string;
+  fingerprint?: string;
+  last_dropped?: string;
+  last_error?: string;
+  last_error_at?: string;
+  last_sent?: string;
+  max_backlog: number;
+  name: string;
+  paused?: string;
+  secret?: string;
+  sent: number;
+};
+
+export type MailWebhookNameInput = {
+  name?: string;
+};
+
+export type MailWebhookRequest = {
+  accounts?: string[];
+  domains?: string[];
+  events?: string[];
+  fingerprint?: string;
+  max_backlog?: number;
+  name?: string;
+  paused?: boolean;
+  url?: string;
+};
+
+export type MailWebhookRotationInput = {
+  name?: string;
+  overlap?: string;
+  secret?: string;
+};
+
+export type MailWebhookTest = {
+  error?: string;
+  event_id: string;
+  status: number;
 };
 
 export type MailingList = {
