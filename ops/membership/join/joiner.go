@@ -91,8 +91,8 @@ func (j *Joiner) requestCertificate(ctx context.Context, dataDir string) (identi
 	return identity.Credentials{Cert: res.Cert, Key: j.Key, CA: res.CA, Secrets: res.Secrets}, nil
 }
 
-// errRejected marks a rejection that retrying will not change.
-var errRejected = errors.New("the cluster rejected this node")
+// ErrRejected marks a rejection that retrying will not change.
+var ErrRejected = errors.New("the cluster rejected this node")
 
 // send tries each address in the token until one answers.
 func (j *Joiner) send(ctx context.Context) (response, error) {
@@ -103,6 +103,9 @@ func (j *Joiner) send(ctx context.Context) (response, error) {
 	}
 	var errs []error
 	for _, a := range j.Invite.Addresses {
+		if j.Request.Ready && a == j.Request.Address && len(j.Invite.Addresses) > 1 {
+			continue // the replaced node had this address, so this node would ask itself
+		}
 		try, cancel := context.WithTimeout(ctx, 30*time.Second)
 		answer, err := cluster.Join(try, a, j.pin, raw)
 		cancel()
@@ -114,7 +117,7 @@ func (j *Joiner) send(ctx context.Context) (response, error) {
 		case err != nil:
 			errs = append(errs, fmt.Errorf("%s: %w", a, err))
 		case res.Final:
-			return res, fmt.Errorf("%w: %s", errRejected, res.Error)
+			return res, fmt.Errorf("%w: %s", ErrRejected, res.Error)
 		case res.Error != "":
 			errs = append(errs, fmt.Errorf("%s: %s", a, res.Error))
 		default:
@@ -145,7 +148,7 @@ func (j *Joiner) BecomeMember(ctx context.Context, dataDir string, log *slog.Log
 		if err == nil {
 			return durable.Remove(filepath.Join(dataDir, identity.JoiningFile))
 		}
-		if errors.Is(err, errRejected) || ctx.Err() != nil {
+		if errors.Is(err, ErrRejected) || ctx.Err() != nil {
 			return fmt.Errorf("become a member: %w", err)
 		}
 		log.Warn("failed to become a member of the cluster; retrying", "pkg", "node", "err", err)
@@ -173,9 +176,9 @@ func Look(ctx context.Context, cfg *config.Config, token string) (Outlook, error
 	j.Request.Look, j.Request.DataIncarnation = true, ""
 	res, err := j.send(ctx)
 	switch {
-	case errors.Is(err, errRejected) && res.Now.IsZero():
+	case errors.Is(err, ErrRejected) && res.Now.IsZero():
 		return Outlook{Older: true}, nil
-	case errors.Is(err, errRejected):
+	case errors.Is(err, ErrRejected):
 		return Outlook{Refusal: res.Error}, nil
 	}
 	return Outlook{Ahead: time.Until(res.Now), Down: res.Down}, err

@@ -1,0 +1,6 @@
+apiVersion: v2
+name: quorumail
+description: Highly available mail server with Raft replication
+type: application
+version: 0.1.0
+keywords: [mail, smtp, imap, jmap]
