@@ -109,6 +109,9 @@ the node is still needed when --wait expires.`}
 func containerSecretsKeyCommand() *cobra.Command {
 	return &cobra.Command{Use: "secrets-key", Short: "Print the file secrets.key, which a restore needs", Args: cobra.NoArgs,
 		RunE: inContainer(func(cmd *cobra.Command, c *container.Container) error {
+			if _, isTerminal := cmd.OutOrStdout().(*safeTerminal); isTerminal {
+				return usageError{errors.New("the key is binary: run this command without a terminal, and redirect its output to a file")}
+			}
 			key, err := os.ReadFile(filepath.Join(c.Config.DataDir, seal.File))
 			if err == nil {
 				_, err = cmd.OutOrStdout().Write(key)
