@@ -270,6 +270,13 @@ func logBounds(cfg Config, averageBytes int64) (persist, trailing uint64) {
 
 // Bootstrap makes this node the only voter of a new cluster.
 func (n *Node) Bootstrap() error {
+	// Raft saves term 1 before the first entry, and refuses to bootstrap again after a crash between
+	// the two. The term can be reset, because the first election is in term 2.
+	if n.raft.LastIndex() == 0 && n.raft.CurrentTerm() == 1 {
+		if err := n.log.SetUint64([]byte("CurrentTerm"), 0); err != nil {
+			return fmt.Errorf("reset an interrupted bootstrap: %w", err)
+		}
+	}
 	err := n.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(n.cfg.ID), Address: raft.ServerAddress(n.cfg.Advertise)}}}).Error()
 	if err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
 		return fmt.Errorf("bootstrap the cluster: %w", err)
