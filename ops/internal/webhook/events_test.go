@@ -170,3 +170,16 @@ func TestRestoreAndRecoveryPauseAndKeepTheBacklog(t *testing.T) {
 		})
 	}
 }
+
+// An older node would stop at these commands.
+func TestCommandsWaitForTheUpgrade(t *testing.T) {
+	for _, c := range []*storepb.Command{
+		{Op: &storepb.Command_PutWebhook{PutWebhook: &storepb.PutWebhook{}}},
+		{Op: &storepb.Command_RemoveWebhook{RemoveWebhook: &storepb.RemoveWebhook{}}},
+		{Op: &storepb.Command_WebhookOutcomes{WebhookOutcomes: &storepb.WebhookOutcomes{}}},
+	} {
+		if got := state.Needs(c); got != store.FormatWebhooks {
+			t.Errorf("%T needs format %d", c.Op, got)
+		}
+	}
+}
