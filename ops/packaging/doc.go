@@ -16,6 +16,9 @@
 // The test process itself runs in new PID, mount and network namespaces, so the kernel removes all
 // processes, mounts and links when it ends. Only cgroups outlive it, and "try" removes those.
 //
+// The scenarios of deploy/ansible use a second root, which also has Ansible, an SSH server and exim4.
+// One of their machines is the control machine. Two of them run only with QUORUMAIL_LONG=1.
+//
 // # Recipes
 //
 // A scenario names a section of the manual and the beginning of each command in it:

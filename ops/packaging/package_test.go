@@ -20,6 +20,9 @@ func TestPackage(t *testing.T) {
 		name string
 		run  func(*testing.T, *site)
 	}{
+		{"AnsibleFailures", testAnsibleFailures},
+		{"AnsibleSmallClusters", testAnsibleSmallClusters},
+		{"Ansible", testAnsible},
 		{"Rollback", testRollback},
 		{"DrillAndVerify", testDrillAndVerify},
 		{"FormerMembers", testFormerMembers},
