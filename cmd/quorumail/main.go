@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/quorumail/quorumail/internal/doctext"
 	"github.com/quorumail/quorumail/ops/config"
+	"github.com/quorumail/quorumail/ops/sendmail"
 	"github.com/quorumail/quorumail/store"
 )
 
@@ -25,6 +27,7 @@ func main() {
 	stdout, flushOut := protectTerminal(os.Stdout)
 	stderr, flushErr := protectTerminal(os.Stderr)
 	root := rootCommand()
+	root.SetArgs(commandArgs(os.Args))
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	err := root.ExecuteContext(ctx)
@@ -33,7 +36,7 @@ func main() {
 	if err != nil {
 		fmt.Fprintln(stderr, "quorumail:", store.ErrorText(err))
 		stop()
-		os.Exit(exitCode(err))
+		os.Exit(cmp.Or(sendmail.ExitStatus(err), exitCode(err)))
 	}
 }
 
@@ -57,7 +60,7 @@ func rootCommand() *cobra.Command {
 		mailingListCommand(), roomCommand(), calendarCommand(), contactsCommand(), directoryCommand(), forwardCommand(), vacationCommand(), sieveCommand(), importCommand(), exportCommand(),
 		fetchCommand(), scimCommand())
 	addGroup(root, "Mail flow", queueCommand(), traceCommand(), statisticsCommand(), routeCommand(), quarantineCommand(), policyCommand(), signatureCommand(), spamCommand(),
-		webhookCommand())
+		webhookCommand(), sendmailCommand(), mailqCommand(), newaliasesCommand())
 	addGroup(root, "Records", retentionCommand(), legalHoldCommand())
 	addGroup(root, "DNS and TLS", dnsCommand(), dkimCommand(), reportsCommand(), certificateCommand())
 	addGroup(root, "Access control", roleCommand(), oidcCommand(), tokenCommand(), whoamiCommand(), restrictionCommand(), approvalCommand(), auditCommand(), archiveCommand(), openAPICommand())

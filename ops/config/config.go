@@ -22,6 +22,7 @@ type Config struct {
 	Hostname             string // in greetings and trace fields
 	DataDir              string // absolute
 	BodyDir              string // absolute, or "" to leave the message bodies where they are
+	SpoolDir             string // of the sendmail command: absolute, or "" for the default
 	Role                 string // RoleStore or RoleFrontEnd
 	InsecureLoopbackAuth bool   // plain ports accept logins from loopback
 
@@ -190,7 +191,7 @@ func (c *Config) makeAbsolute(path string) error {
 	if err != nil {
 		return fmt.Errorf("find the directory of %s: %w", path, err)
 	}
-	for _, p := range []*string{&c.DataDir, &c.BodyDir, &c.TLS.Cert, &c.TLS.Key} {
+	for _, p := range []*string{&c.DataDir, &c.BodyDir, &c.SpoolDir, &c.TLS.Cert, &c.TLS.Key} {
 		if *p != "" && !filepath.IsAbs(*p) {
 			*p = filepath.Join(dir, *p)
 		}

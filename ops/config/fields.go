@@ -35,6 +35,8 @@ var fields = []field{
 		"/var/lib/quorumail", true, text(func(c *Config) *string { return &c.DataDir }, filePath)},
 	{"body_dir", "Directory for the message bodies, usually on a larger disk than data_dir. Empty means inside data_dir. For an existing node, do not edit this key: run \"quorumail node move-bodies DIR\".",
 		"", false, text(func(c *Config) *string { return &c.BodyDir }, off(filePath))},
+	{"spool_dir", "Directory in which the sendmail command leaves the mail of local users for this node. Empty means /var/spool/quorumail for an installed node. Any other node then uses its data directory, which only root and the node's user can write to.",
+		"", false, text(func(c *Config) *string { return &c.SpoolDir }, off(filePath))},
 	{"role", "store: the node stores mail and votes. frontend: the node stores no mail and proxies client sessions to the store nodes. A front end joins with a token from \"quorumail invite --frontend\". A witness or a replica keeps the value store, because the cluster records those roles.",
 		RoleStore, false, word(func(c *Config) *string { return &c.Role }, RoleStore, RoleFrontEnd)},
 	{"insecure_loopback_auth", "Allow logins without TLS from this machine (127.0.0.1, ::1). For testing.",

@@ -42,6 +42,7 @@ func (h *host) serveFrontEnd(ctx context.Context, start join.Start) error {
 		return err
 	}
 	parts.Start(background, "store nodes", f.Run)
+	parts.Start(background, "sendmail pickup", h.frontEndPickup(f, start.ConfigFile).Run)
 	if err := h.startFrontEndServices(background, &parts, f); err != nil {
 		return err
 	}

@@ -69,9 +69,9 @@ func (n *node) smtpConfig(mode smtpd.Mode, tc *tls.Config) smtpd.Config {
 		Metrics: n.meters.SMTP, Logger: n.log}
 }
 
-// listenerNames are the listeners' names in the configuration. JMAP has the limits of port 465.
+// listenerNames are the listeners' names in the configuration. JMAP and sendmail have the limits of port 465.
 var listenerNames = map[smtpd.Mode]string{smtpd.MX: "smtp", smtpd.Submission: "submission", smtpd.Submissions: "submissions", smtpd.LMTP: "lmtp",
-	smtpd.JMAP: "submissions"}
+	smtpd.JMAP: "submissions", smtpd.Sendmail: "submissions"}
 
 // smtpCounts returns a listener's limits from the settings. Most is the node's connection limit.
 func smtpCounts(listener string, most int, lookup config.Lookup) smtpd.Counts {

@@ -35,6 +35,7 @@ type Arrival struct {
 	OtherID string `json:"-"`
 
 	client               netip.Addr
+	sendmail             bool        // from a program on one of the nodes
 	forwarded, tolerated bool        // as in origin.Outcome
 	sent                 mime.Header // the fields below this site's
 }
@@ -66,6 +67,7 @@ func ReadArrival(h mime.Header, queueID string) Arrival {
 	}
 	a := Arrival{Route: Received, TLS: match[3], sent: h[at+1:]}
 	a.client, _ = netip.ParseAddr(match[1]) // "local" is no address
+	a.sendmail = match[2] == "local" && !a.client.IsValid()
 	// RFC 3848: an A at the end stands for a login.
 	if protocol := match[2]; protocol == "HTTP" || strings.HasSuffix(protocol, "A") {
 		a.Route = Submitted

@@ -15,7 +15,7 @@ func (x *assessor) checkAuthentication() {
 	trusted := slices.ContainsFunc(x.TrustedNetworks, func(p netip.Prefix) bool { return p.Contains(a.client.Unmap()) })
 	switch {
 	case x.Verified || a.Route == Stored: // or all migrated mail would have a warning
-	case !x.External && trusted && a.Route == Received:
+	case !x.External && (trusted || a.sendmail) && a.Route == Received:
 	case !x.External && a.checked():
 		x.warn(UnprovenInternal, Danger, x.from.address, "")
 	case !x.External:

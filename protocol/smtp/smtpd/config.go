@@ -34,6 +34,8 @@ const (
 	LMTP
 	// JMAP takes mail from users who have logged in elsewhere (RFC 8621 §7). It has no listener: see Server.Submit.
 	JMAP
+	// Sendmail takes mail from programs on the site's machines. It has no listener: see Request.Local.
+	Sendmail
 )
 
 // String is the mode's name in logs and metrics.
@@ -49,6 +51,8 @@ func (m Mode) String() string {
 		return "lmtp"
 	case JMAP:
 		return "jmap"
+	case Sendmail:
+		return "sendmail"
 	}
 	return fmt.Sprintf("mode %d", int(m))
 }
@@ -270,7 +274,7 @@ type Summarizer interface {
 
 func (c *Config) validate() error {
 	switch {
-	case c.Mode < MX || c.Mode > JMAP:
+	case c.Mode < MX || c.Mode > Sendmail:
 		return store.Errorf(store.ErrInvalid, "smtpd: unknown mode %d", c.Mode)
 	case c.Hostname == "":
 		return store.Errorf(store.ErrInvalid, "smtpd: no host name")

@@ -18,6 +18,7 @@ import (
 // Request is a user's message that comes whole, by another protocol.
 type Request struct {
 	User    Identity
+	Local   *LocalUser // replaces User in mode Sendmail
 	Remote  netip.Addr
 	TLS     *tls.ConnectionState
 	From    smtp.Address
@@ -29,6 +30,14 @@ type Request struct {
 	// Record is asked right before the message is proposed. Its memos are written in the same command, and they alone keep a repeated request from
 	// sending twice: the store's memory of messages that are sent again is not used.
 	Record func(Receipt) ([]*storepb.MemoChange, error)
+}
+
+// LocalUser is a user of the operating system, who has no account.
+type LocalUser struct {
+	// Name stands where a client's EHLO name would. Config.AccountRate counts by it.
+	Name string
+	// Trusted grants the rights of Config.TrustedNetworks. Otherwise the user is an external sender.
+	Trusted bool
 }
 
 // Recipient is what RCPT would say.
@@ -70,6 +79,9 @@ func (s *Server) Submit(ctx context.Context, r *Request) (refusal *Refusal) {
 	log := s.cfg.Logger.With("pkg", "smtpd", "mode", s.cfg.Mode.String())
 	in := &intake{srv: s, peer: &peer{base: ctx, log: log, remote: r.Remote, tls: r.TLS, counts: s.cfg.counts()},
 		helo: literal(r.Remote), who: r.User, authed: true}
+	if u := r.Local; u != nil {
+		in.helo, in.authed, in.trusted = u.Name, false, u.Trusted
+	}
 	defer func() { in.reportRefusal(r, refusal) }()
 	if err := in.sender(t, r.From); err != nil {
 		return &Refusal{Sender: err}

@@ -24,7 +24,7 @@
 //
 // Every reply that rejects or defers mail is reported to Config.OnRejection, for the message trace (rejection.go).
 //
-// Server.Submit takes a message that came by JMAP through the same steps, which are those of an intake, without wire and library.
+// Server.Submit takes a message that came by JMAP or sendmail through the same steps, which are those of an intake, without wire and library.
 //
 // A login holds until it is revoked: when the account's password changes, or the account is suspended or removed, EndSessions says 421 before
 // the next command. A login that was being checked meanwhile is checked again. Before it, connections are bounded by the address that they come from, and then by account and

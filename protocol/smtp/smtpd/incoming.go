@@ -96,7 +96,7 @@ func (s *intake) open(t *transaction, body io.Reader, r *bufio.Reader) (*incomin
 // repairs is whether line ends of this client that are not CRLF are made so. Strangers get no repairs: a message whose lines we read otherwise
 // than the next server does is how mail is smuggled.
 func (s *intake) repairs(t *transaction) bool {
-	return !s.stranger() && !t.binary // there, what is left of lone CRs is in a part that should have none
+	return (!s.stranger() || s.isLocal()) && !t.binary // there, what is left of lone CRs is in a part that should have none
 }
 
 func firstOf(values []string) string {

@@ -94,20 +94,28 @@ func (s *intake) sender(t *transaction, path smtp.Address) error {
 }
 
 // stranger is whether nobody vouches for this client.
-func (s *intake) stranger() bool { return s.srv.cfg.Mode == MX && !s.trusted }
+func (s *intake) stranger() bool { return (s.srv.cfg.Mode == MX || s.isLocal()) && !s.trusted }
+
+// isLocal reports whether the client is a LocalUser.
+func (s *intake) isLocal() bool { return s.srv.cfg.Mode == Sendmail }
 
 // client is what a stranger's messages are counted by.
 func (s *intake) client() string { return ratelimit.Network(s.remote).String() }
 
 // account is what a user's recipients are counted by.
-func (s *intake) account() string { return strconv.FormatUint(uint64(s.who.Account), 10) }
+func (s *intake) account() string {
+	if s.isLocal() {
+		return "local " + s.helo
+	}
+	return strconv.FormatUint(uint64(s.who.Account), 10)
+}
 
 // charge counts the message, or refuses it: its sender has sent too much lately.
 func (s *intake) charge(t *transaction) error {
 	cfg := &s.srv.cfg
 	switch {
 	case t.isProbe():
-	case s.authed && cfg.AccountRate != nil && !cfg.AccountRate.Take(s.account(), len(t.recipients)):
+	case (s.authed || s.isLocal()) && cfg.AccountRate != nil && !cfg.AccountRate.Take(s.account(), len(t.recipients)):
 		return errRate
 	case s.stranger() && cfg.AddressRate != nil && !cfg.AddressRate.Take(s.client(), 1):
 		return errRate

@@ -147,3 +147,7 @@ func (l *lineEnds) completeLastLine() {
 	}
 	l.out = out
 }
+
+// RepairLineEnds returns a message with the repairs that submission makes: lines end with CRLF, and
+// NUL bytes are dropped.
+func RepairLineEnds(message io.Reader) io.Reader { return newLineEnds(message, true) }

@@ -44,7 +44,7 @@ func (s *intake) recipient(name string, path smtp.Address, opts *gosmtp.RcptOpti
 	if len(t.recipients)+t.traps >= s.counts.Recipients {
 		return errNoMore
 	}
-	if rate := s.srv.cfg.AccountRate; rate != nil && s.authed && !rate.Room(s.account(), len(t.recipients)+1) {
+	if rate := s.srv.cfg.AccountRate; rate != nil && (s.authed || s.isLocal()) && !rate.Room(s.account(), len(t.recipients)+1) {
 		return errRate
 	}
 	if err := s.ready(); err != nil {

@@ -38,6 +38,7 @@ func (s *intake) trace(m *incoming) trace {
 	t := m.t
 	tr := trace{Helo: s.helo, Remote: s.remote, Hostname: s.srv.cfg.Hostname, Node: s.srv.cfg.Node, TLS: s.tls, HTTP: s.srv.cfg.Mode == JMAP,
 		LMTP: s.srv.cfg.Mode == LMTP, Plain: s.plainHelo, Authed: s.authed, UTF8: t.utf8, QueueID: t.queueID, From: t.from.Wire(m.utf8), Date: m.now}
+	tr.Local = s.isLocal()
 	if len(t.recipients) == 1 {
 		tr.For = t.recipients[0].address.Wire(m.utf8)
 	}

@@ -17,6 +17,7 @@ type trace struct {
 	TLS      *tls.ConnectionState
 	LMTP     bool
 	HTTP     bool
+	Local    bool // by the sendmail command
 	Plain    bool // HELO, not EHLO
 	Authed   bool
 	UTF8     bool
@@ -53,6 +54,8 @@ func (t trace) received() string {
 func (t trace) protocol() string {
 	name := "ESMTP"
 	switch {
+	case t.Local:
+		return "local"
 	case t.HTTP:
 		return "HTTP"
 	case t.LMTP && t.UTF8:

@@ -1,0 +1,7 @@
+//go:build !linux
+
+package maildrop
+
+import "errors"
+
+func peerUID(uintptr) (int, error) { return 0, errors.ErrUnsupported }

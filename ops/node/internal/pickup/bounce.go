@@ -1,0 +1,116 @@
+package pickup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	gosmtp "github.com/emersion/go-smtp"
+
+	"github.com/quorumail/quorumail/ops/internal/maildrop"
+	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/smtp"
+	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
+	"github.com/quorumail/quorumail/queue/dsn"
+	"github.com/quorumail/quorumail/queue/letter"
+	"github.com/quorumail/quorumail/store/record"
+	"github.com/quorumail/quorumail/store/storepb"
+)
+
+// bounce reports refused recipients and marks them done, in one command. The caller of sendmail
+// chooses the sender, so the bounce passes the same limits and filters as the message. If it cannot
+// go to the sender, the postmaster gets it.
+func (d *delivery) bounce(ctx context.Context, failed []int) error {
+	if notify := d.request.Notify; len(notify) > 0 && !slices.Contains(notify, gosmtp.DSNNotifyFailure) {
+		return record.CommitWithin(ctx, time.Minute, d.Store, d.markDone(failed)) // RFC 3461 §4.1
+	}
+	report := d.report(failed)
+	var candidates [][]smtp.Address
+	if sender := d.sender(true); !sender.IsNull() && !d.request.frontEnd {
+		candidates = append(candidates, []smtp.Address{sender})
+	}
+	v := d.Store.View()
+	root, err := d.resolveUser(v, smtp.Address{Local: "root"})
+	v.Close()
+	if err != nil {
+		return err
+	}
+	for _, to := range append(candidates, root.addresses) {
+		if err := d.submitBounce(ctx, report, to, failed); err == nil || smtpd.Reply(err).Temporary() && !d.hasExpired() {
+			return err
+		}
+	}
+	// A notification bypasses filters and quotas, so it carries only the message's header.
+	report.To, report.Ret = d.Letters.From(), dsn.RetHeaders
+	letters := *d.Letters
+	letters.Store = reportStore{letters.Store, report}
+	return letters.SendWith(ctx, letter.Letter{To: d.postmaster}, d.markDone(failed))
+}
+
+func (d *delivery) submitBounce(ctx context.Context, report dsn.Report, to []smtp.Address, failed []int) error {
+	var content bytes.Buffer
+	report.To = to[0]
+	if err := dsn.Build(&content, report); err != nil {
+		return err
+	}
+	r := d.newRequest(failed, true)
+	r.Content = &content
+	for _, a := range to {
+		r.To = append(r.To, smtpd.Recipient{Address: a})
+	}
+	refusal := d.SMTP.Submit(ctx, r)
+	if refusal == nil {
+		return nil
+	}
+	return errors.Join(append(slices.Collect(maps.Values(refusal.Recipients)), refusal.Sender, refusal.Content)...)
+}
+
+func (d *delivery) report(failed []int) dsn.Report {
+	now := d.Letters.Now()
+	r := dsn.Report{Kind: dsn.Failed, ReportingMTA: d.Letters.Hostname, From: d.Letters.From(), Languages: d.Letters.Languages(),
+		EnvID: d.request.EnvID, Ret: dsn.RetFull, Arrival: d.request.Time, Now: now, ID: smtp.NewQueueID(now)}
+	if d.contentRefused || d.request.Return == gosmtp.DSNReturnHeaders {
+		r.Ret = dsn.RetHeaders
+	}
+	if message, err := d.message(true); err == nil { // otherwise the header is too large to return
+		h, _, _ := maildrop.ReadHeader(message) // it only adds details
+		for _, f := range h {
+			if value := strings.Join(strings.Fields(f.Value), " "); f.Is("subject") {
+				r.Subject = mime.DecodeHeader(value)
+			} else if f.Is("message-id") {
+				r.MessageID = value
+			}
+		}
+		r.Original = func() (io.ReadCloser, error) {
+			message, err := d.message(true)
+			return io.NopCloser(smtpd.RepairLineEnds(message)), err
+		}
+	}
+	for _, i := range failed {
+		reply := smtpd.Reply(d.refused[i])
+		status := fmt.Sprintf("%d.%d.%d", reply.EnhancedCode[0], reply.EnhancedCode[1], reply.EnhancedCode[2])
+		to := dsn.Recipient{Final: d.recipients[i].addresses[0], Status: status, LastAttempt: now,
+			Diagnostic: fmt.Sprintf("%d %s %s", reply.Code, status, reply.Message)}
+		if reply.Temporary() {
+			to.Status = "5.4.7" // RFC 3463 §3.5: delivery time expired
+		}
+		r.Recipients = append(r.Recipients, to)
+	}
+	return r
+}
+
+// reportStore stores a report in place of a letter's text.
+type reportStore struct {
+	next   letter.Store
+	report dsn.Report
+}
+
+func (s reportStore) AddMessage(ctx context.Context, msg *storepb.AddMessage, _ func(io.Writer) error) (*storepb.Result, error) {
+	return s.next.AddMessage(ctx, msg, func(w io.Writer) error { return dsn.Build(w, s.report) })
+}

@@ -1,0 +1,83 @@
+package pickup
+
+import (
+	"fmt"
+	"io"
+	"net/mail"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorumail/quorumail/internal/plaintext"
+	"github.com/quorumail/quorumail/ops/internal/maildrop"
+	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/smtp"
+)
+
+const maxNameBytes = 200
+
+// message returns the content as a mail client would have submitted it (RFC 6409 §8).
+func (d *delivery) message(trusted bool) (io.Reader, error) {
+	h, body, err := maildrop.ReadHeader(io.NewSectionReader(d.content, 0, d.content.Size()))
+	if err != nil {
+		return nil, err
+	}
+	r, author := d.request, d.sender(trusted)
+	drop := []string{"bcc", "resent-bcc", "return-path", "content-length"}
+	if trusted && r.frontEnd {
+		drop, r.FullName = append(drop, "from", "sender"), fmt.Sprintf("Front end %s: %s", r.Hostname, r.Login)
+	}
+	h = slices.DeleteFunc(h, func(f maildrop.Field) bool {
+		return f.Is(drop...) || f.Is("from", "date", "message-id") && strings.TrimSpace(f.Value) == ""
+	})
+	for i, f := range h {
+		if f.Is("from", "sender", "reply-to", "to", "cc", "resent-from", "resent-sender", "resent-to", "resent-cc") {
+			h[i].Value = d.completeField(f, trusted)
+		}
+	}
+	if author.IsNull() {
+		author = d.complete(smtp.Address{Local: "MAILER-DAEMON"}, trusted)
+	}
+	for _, f := range []maildrop.Field{
+		{Name: "From", Value: " " + formatMailbox(r.FullName, author)},
+		{Name: "Date", Value: " " + r.Time.Format(time.RFC1123Z)},
+		{Name: "Message-ID", Value: " <" + r.key() + "@" + r.Hostname + ">"},
+	} {
+		if !h.Has(strings.ToLower(f.Name)) {
+			h = append(h, f)
+		}
+	}
+	return h.Join(body), nil
+}
+
+// completeField adds the domain to the user names in an address field. A field without user names
+// stays as it is, byte for byte.
+func (d *delivery) completeField(f maildrop.Field, trusted bool) string {
+	var b strings.Builder
+	changed, separator := false, " "
+	for _, item := range f.Addresses() {
+		switch a := (smtp.Address{Local: item.Mailbox, Domain: item.Host}); item.Kind {
+		case mime.GroupStart:
+			b.WriteString(separator + smtp.Quote(item.Mailbox) + ":")
+			separator = " "
+			continue
+		case mime.GroupEnd:
+			b.WriteString(";")
+		default:
+			changed = changed || d.isUserName(a)
+			b.WriteString(separator + formatMailbox(item.Name, d.complete(a, trusted)))
+		}
+		separator = ",\r\n "
+	}
+	if !changed {
+		return f.Value
+	}
+	return b.String()
+}
+
+func formatMailbox(name string, a smtp.Address) string {
+	if name = plaintext.ReplaceControls(plaintext.Truncate(mime.DecodeHeader(name), maxNameBytes), ' '); name == "" {
+		return a.Wire(false)
+	}
+	return (&mail.Address{Name: name, Address: a.Local + "@" + smtp.DomainOf(a.Wire(false))}).String()
+}

@@ -1,0 +1,63 @@
+package sendmail
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/quorumail/quorumail/ops/internal/maildrop"
+	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/smtp"
+)
+
+// recipientFields returns the fields that -t reads. A resent message goes only to the recipients of
+// its newest block of Resent fields, which is the first (RFC 5322 §3.6.6).
+func recipientFields(h maildrop.Header) (fields []maildrop.Field) {
+	names := []string{"resent-to", "resent-cc", "resent-bcc"}
+	if h.Has(names...) || h.Has("resent-from", "resent-date") {
+		h = newestResentBlock(h)
+	} else {
+		names = []string{"to", "cc", "bcc"}
+	}
+	for _, f := range h {
+		if f.Is(names...) {
+			fields = append(fields, f)
+		}
+	}
+	return fields
+}
+
+func newestResentBlock(h maildrop.Header) (block maildrop.Header) {
+	for _, f := range h {
+		name := strings.ToLower(f.Name)
+		if f.Is("resent-from", "resent-date") && block.Has(name) || f.Is("received") && len(block) > 0 {
+			break
+		}
+		if strings.HasPrefix(name, "resent-") {
+			block = append(block, f)
+		}
+	}
+	return block
+}
+
+// addressesIn returns the distinct addresses in address lists, without names, comments and groups.
+func addressesIn(lists ...maildrop.Field) (addresses []string, err error) {
+	seen := map[string]bool{}
+	for _, f := range lists {
+		list := f.Addresses()
+		if len(list) >= mime.MaxAddresses { // the parser drops the rest
+			return nil, fmt.Errorf("too many recipients: one field may list at most %d", mime.MaxAddresses-1)
+		}
+		for _, a := range list {
+			// Otherwise a mistyped address would pass for a user name, and go to the postmaster.
+			if a.Kind == mime.Mailbox && a.Host == "" && a.Mailbox != "" &&
+				(smtp.Quote(a.Mailbox) != a.Mailbox || strings.HasSuffix(strings.TrimRight(f.Value, "> "), a.Mailbox+"@")) {
+				return nil, fmt.Errorf("invalid address in %.100q", strings.TrimSpace(f.Value))
+			}
+			text := smtp.Address{Local: a.Mailbox, Domain: a.Host}.String()
+			if a.Kind == mime.Mailbox && text != "" && !seen[text] {
+				seen[text], addresses = true, append(addresses, text)
+			}
+		}
+	}
+	return addresses, nil
+}
