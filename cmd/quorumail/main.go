@@ -15,7 +15,6 @@ import (
 	"github.com/quorumail/quorumail/internal/doctext"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/sendmail"
-	"github.com/quorumail/quorumail/store"
 )
 
 func main() {
@@ -34,7 +33,7 @@ func main() {
 	flushOut()
 	flushErr()
 	if err != nil {
-		fmt.Fprintln(stderr, "quorumail:", store.ErrorText(err))
+		printFinalError(stderr, err)
 		stop()
 		os.Exit(cmp.Or(sendmail.ExitStatus(err), exitCode(err)))
 	}

@@ -92,6 +92,8 @@ func (d *document) inForce(c *Config, f field) any {
 	switch f.key {
 	case "data_dir":
 		return c.DataDir
+	case "spool_dir":
+		return c.SpoolDir
 	case "body_dir":
 		return c.BodyDir
 	case "cluster.advertise":

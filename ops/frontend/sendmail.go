@@ -4,12 +4,13 @@ import (
 	"context"
 	"net"
 
+	"github.com/quorumail/quorumail/ops/frontend/gateway"
 	"github.com/quorumail/quorumail/protocol/carry"
 )
 
 // Sendmail calls use with a connection on which a store node takes this machine's own mail.
 func (f *FrontEnd) Sendmail(ctx context.Context, use func(net.Conn) error) error {
-	l, err := f.open(ctx, carry.Open{Listener: "sendmail"}, 0)
+	l, err := f.open(ctx, carry.Open{Listener: gateway.Sendmail}, 0)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/frontend"
+	"github.com/quorumail/quorumail/ops/frontend/gateway"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/ops/internal/maildrop"
 	"github.com/quorumail/quorumail/ops/node/internal/pickup"
@@ -40,7 +41,7 @@ func (n *node) runPickup(ctx context.Context) error {
 	n.cluster.HandleStream(pickup.Method, func(ctx context.Context, _ cluster.ServerID, c net.Conn) { receiver.Serve(ctx, c, false) })
 	var frontEnds sync.WaitGroup
 	defer frontEnds.Wait()
-	frontEnds.Go(func() { receiver.ServeFrontEnds(ctx, n.gateway.Listen(pickup.Method)) })
+	frontEnds.Go(func() { receiver.ServeFrontEnds(ctx, n.gateway.Listen(gateway.Sendmail)) })
 	p.Send = func(ctx context.Context, r pickup.Request, content *io.SectionReader) (pickup.Reply, error) {
 		reply, err := receiver.Receive(ctx, r, content)
 		if err != nil { // drained, or low on disk space

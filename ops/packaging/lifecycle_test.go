@@ -29,6 +29,7 @@ func testLifecycle(t *testing.T, s *site) {
 	m.boot()
 	wantText(t, m.follow("../README.md#install", "init"), "runs as the service")
 	checkRecovered(m)
+	checkSendmail(m)
 
 	m.run(`dpkg-deb --raw-extract bin/quorumail_*.deb next && sed -i 's/^Version: .*/&+next/' next/DEBIAN/control`)
 	m.run("dpkg-deb -Znone --root-owner-group --build next next.deb && rm -r next")
@@ -52,6 +53,25 @@ func testLifecycle(t *testing.T, s *site) {
 	m.run("! systemctl is-enabled quorumail") // the purge has disabled it
 	m.run("sudo systemctl enable --now quorumail")
 	checkServing(m)
+}
+
+// checkSendmail sends as an ordinary user while the node is stopped, and then from a sandboxed service.
+func checkSendmail(m *machine) {
+	spooled, sandboxed := newMessage(), newMessage()
+	m.writeFile("/srv/spooled.eml", []byte(spooled.String()), 0o644)
+	m.writeFile("/srv/sandboxed.eml", []byte(sandboxed.String()), 0o644)
+	m.run("sudo systemctl stop quorumail")
+	m.run("/usr/sbin/sendmail -t -i </srv/spooled.eml")
+	wantText(m.t, m.run("mailq"), "in 1 Request.")
+	m.run("sudo systemctl start quorumail")
+	m.run("sudo systemd-run --wait --uid=nobody --property=ProtectSystem=strict --property=NoNewPrivileges=yes " +
+		"sh -c '/usr/sbin/sendmail -t -i </srv/sandboxed.eml'")
+	m.waitFor("the spool to be emptied", func() error {
+		_, err := m.try("mailq | grep 'Mail queue is empty'")
+		return err
+	})
+	m.site.inbox = append(m.site.inbox, spooled.subject, sandboxed.subject)
+	m.checkInbox()
 }
 
 // testService checks the unit and the man page, and what depends on running under the unit.

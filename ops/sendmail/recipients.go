@@ -48,9 +48,7 @@ func addressesIn(lists ...maildrop.Field) (addresses []string, err error) {
 			return nil, fmt.Errorf("too many recipients: one field may list at most %d", mime.MaxAddresses-1)
 		}
 		for _, a := range list {
-			// Otherwise a mistyped address would pass for a user name, and go to the postmaster.
-			if a.Kind == mime.Mailbox && a.Host == "" && a.Mailbox != "" &&
-				(smtp.Quote(a.Mailbox) != a.Mailbox || strings.HasSuffix(strings.TrimRight(f.Value, "> "), a.Mailbox+"@")) {
+			if a.Kind == mime.Mailbox && isMistyped(a, f.Value) {
 				return nil, fmt.Errorf("invalid address in %.100q", strings.TrimSpace(f.Value))
 			}
 			text := smtp.Address{Local: a.Mailbox, Domain: a.Host}.String()
@@ -60,4 +58,15 @@ func addressesIn(lists ...maildrop.Field) (addresses []string, err error) {
 		}
 	}
 	return addresses, nil
+}
+
+// isMistyped reports whether the lenient header parser has made an address out of something else.
+func isMistyped(a mime.Address, list string) bool {
+	switch {
+	case a.Mailbox == "":
+		return a.Host != ""
+	case a.Host == "": // it would pass for a user name, and go to the postmaster
+		return smtp.Quote(a.Mailbox) != a.Mailbox || strings.HasSuffix(strings.TrimRight(list, "> "), a.Mailbox+"@")
+	}
+	return strings.ContainsAny(a.Mailbox, "@ ") && !strings.Contains(list, smtp.Quote(a.Mailbox))
 }

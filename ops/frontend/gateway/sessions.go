@@ -21,6 +21,9 @@ import (
 var Listeners = map[string]string{"smtp": "smtp", "submission": "submission", "submissions": "submissions", "imap": "imap", "imaps": "imap",
 	"pop3": "pop3", "pop3s": "pop3", "managesieve": "managesieve", "https": "https", "http": "http"}
 
+// Sendmail is the server that takes the mail of a front end's own programs. It has no listener.
+const Sendmail = "sendmail"
+
 // openTime is how long a front end may take to say whose session a connection carries.
 const openTime = 5 * time.Second
 
@@ -83,6 +86,9 @@ func (g *Gateway) readOpen(line transport.Conn) (open carry.Open, ok bool) {
 func (g *Gateway) accept(line transport.Conn, open carry.Open) (*carry.Conn, *feed, error) {
 	g.mu.Lock()
 	to, f := g.feeds[Listeners[open.Listener]], g.fronts[line.From]
+	if open.Listener == Sendmail {
+		to = g.feeds[Sendmail]
+	}
 	crowded := f == nil || len(f.conns) > maxConns
 	g.mu.Unlock()
 	if to == nil || crowded || g.cfg.Fitness() == Unfit {

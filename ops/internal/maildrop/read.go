@@ -120,8 +120,12 @@ func (s Spool) read(f *os.File, name string) (*Message, error) {
 	case statOf(info).Nlink > 1: // the other link could bring it back later, in its owner's name
 		return nil, errors.New("the file has a second hard link")
 	}
+	dir, err := os.Stat(s.Path(""))
+	if err != nil {
+		return nil, err
+	}
 	// The node's own files came through the socket, where the kernel named the user.
-	if owner := int(statOf(info).Uid); owner != os.Geteuid() {
+	if owner := int(statOf(info).Uid); owner != int(statOf(dir).Uid) {
 		m.UID = owner
 	}
 	m.Content = io.NewSectionReader(f, int64(n), info.Size()-int64(n))

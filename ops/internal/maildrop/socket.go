@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/quorumail/quorumail/internal/task"
+	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
@@ -108,12 +109,12 @@ func (s Spool) Serve(ctx context.Context, l *net.UnixListener, queue func(each f
 			task.Sleep(ctx, time.Second) // out of file descriptors, or closed
 			continue
 		}
-		uid, err := callerOf(c)
+		uid, known := admin.PeerUID(c)
 		if perUser[uid] == nil {
 			perUser[uid] = make(chan struct{}, maxUserConnections)
 		}
 		slots := perUser[uid]
-		if err != nil || len(slots) == cap(slots) || c.SetDeadline(time.Now().Add(socketTimeout)) != nil {
+		if !known || len(slots) == cap(slots) || c.SetDeadline(time.Now().Add(socketTimeout)) != nil {
 			_ = c.Close() // the caller fails with a temporary error
 			continue
 		}
@@ -129,15 +130,6 @@ func (s Spool) Serve(ctx context.Context, l *net.UnixListener, queue func(each f
 			_ = json.NewEncoder(c).Encode(last) // a caller without a reply fails
 		})
 	}
-}
-
-func callerOf(c *net.UnixConn) (uid int, err error) {
-	raw, err := c.SyscallConn()
-	if err != nil {
-		return 0, err
-	}
-	failed := raw.Control(func(fd uintptr) { uid, err = peerUID(fd) })
-	return uid, cmp.Or(failed, err)
 }
 
 func (s Spool) answer(c net.Conn, uid int, queue func(func(Queued)) error) error {

@@ -16,7 +16,7 @@ import (
 	"github.com/quorumail/quorumail/ops/internal/maildrop"
 )
 
-// Method names the stream between nodes, and the tunnel from front ends.
+// Method names the stream between members.
 const Method = "sendmail"
 
 const (
