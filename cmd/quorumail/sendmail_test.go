@@ -66,6 +66,15 @@ func TestSendmail(t *testing.T) {
 		r.expect(t, 1, 1, "cron output", "Status: 5.1.1", "partly sent")
 	})
 
+	t.Run("a policy rule bounces", func(t *testing.T) {
+		c.command(0, "policy", "add", "--action", "block", "--subject", "forbidden", "--direction", "out")
+		r.send(t, node, "Subject: forbidden\n\nblocked text\n", "-f", an, "root")
+		r.settle(t, node)
+		r.expect(t, 0, 1, "Status: 5.7.1")
+		r.expect(t, 0, 0, "blocked text")
+		r.expect(t, 1, 0, "forbidden")
+	})
+
 	t.Run("exactly once from a stopped witness", func(t *testing.T) {
 		c.takeDown(2, syscall.SIGKILL)
 		for range 2 {

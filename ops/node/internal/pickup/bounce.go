@@ -19,7 +19,9 @@ import (
 	"github.com/quorumail/quorumail/protocol/smtp/smtpd"
 	"github.com/quorumail/quorumail/queue/dsn"
 	"github.com/quorumail/quorumail/queue/letter"
+	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
+	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -30,27 +32,34 @@ func (d *delivery) bounce(ctx context.Context, failed []int) error {
 	if notify := d.request.Notify; len(notify) > 0 && !slices.Contains(notify, gosmtp.DSNNotifyFailure) {
 		return record.CommitWithin(ctx, time.Minute, d.Store, d.markDone(failed)) // RFC 3461 §4.1
 	}
-	report := d.report(failed)
-	var candidates [][]smtp.Address
-	if sender := d.sender(true); !sender.IsNull() && !d.request.frontEnd {
-		candidates = append(candidates, []smtp.Address{sender})
-	}
+	report, sender := d.report(failed), d.sender(true)
 	v := d.Store.View()
 	root, err := d.resolveUser(v, smtp.Address{Local: "root"})
+	account, noAccount := v.AccountByAddress(sender.Canonical())
 	v.Close()
 	if err != nil {
 		return err
 	}
-	for _, to := range append(candidates, root.addresses) {
+	candidates, lastResort := [][]smtp.Address{root.addresses}, d.postmaster
+	switch {
+	case sender.IsNull() || d.request.frontEnd:
+	case noAccount != nil:
+		candidates = [][]smtp.Address{{sender}, root.addresses}
+	default:
+		candidates, report.To = [][]smtp.Address{{sender}}, sender
+		lastResort = []state.Recipient{{Account: store.AccountID(account.Id), Address: account.Address}}
+	}
+	for _, to := range candidates {
 		if err := d.submitBounce(ctx, report, to, failed); err == nil || smtpd.Reply(err).Temporary() && !d.hasExpired() {
 			return err
 		}
 	}
-	// A notification bypasses filters and quotas, so it carries only the message's header.
-	report.To, report.Ret = d.Letters.From(), dsn.RetHeaders
+	// The rule that rejected the message may reject its bounce too. A notification bypasses the
+	// filters, so it carries only the header.
+	report.Ret = dsn.RetHeaders
 	letters := *d.Letters
 	letters.Store = reportStore{letters.Store, report}
-	return letters.SendWith(ctx, letter.Letter{To: d.postmaster}, d.markDone(failed))
+	return letters.SendWith(ctx, letter.Letter{To: lastResort}, d.markDone(failed))
 }
 
 func (d *delivery) submitBounce(ctx context.Context, report dsn.Report, to []smtp.Address, failed []int) error {
@@ -74,7 +83,7 @@ func (d *delivery) submitBounce(ctx context.Context, report dsn.Report, to []smt
 func (d *delivery) report(failed []int) dsn.Report {
 	now := d.Letters.Now()
 	r := dsn.Report{Kind: dsn.Failed, ReportingMTA: d.Letters.Hostname, From: d.Letters.From(), Languages: d.Letters.Languages(),
-		EnvID: d.request.EnvID, Ret: dsn.RetFull, Arrival: d.request.Time, Now: now, ID: smtp.NewQueueID(now)}
+		To: d.Letters.From(), EnvID: d.request.EnvID, Ret: dsn.RetFull, Arrival: d.request.Time, Now: now, ID: smtp.NewQueueID(now)}
 	if d.contentRefused || d.request.Return == gosmtp.DSNReturnHeaders {
 		r.Ret = dsn.RetHeaders
 	}
