@@ -39,7 +39,7 @@
 - name: Check that a cluster may be created
   ansible.builtin.fail:
     msg: No cluster was created. {{ quorumail_obstacle }}
-  when: quorumail_action == 'create' and quorumail_obstacle | length > 0
+  when: quorumail_action == 'create' and quorumail_obstacle is truthy
   vars:
     quorumail_possible_nodes: >-
       {{ quorumail_peers | difference(quorumail_empty_peers) + ([] if quorumail_node.empty else [inventory_hostname]) }}
@@ -48,8 +48,7 @@
       No node with a quorum was found, but these hosts are unreachable or have the data or configuration of a node:
       {{ quorumail_possible_nodes | join(', ') }}. Bring the nodes back, or see recovery.md in the manual.
       {%- elif not quorumail_node.creating and not quorumail_create_cluster | bool -%}
-      No host is a node. For a new site, run the playbook with -e quorumail_create_cluster=true.
-      If the hosts have lost their data, restore a backup instead.
+      No host is a node. For a new site, add -e quorumail_create_cluster=true. After a data loss, restore a backup.
       {%- elif quorumail_peers | difference(ansible_play_hosts_all) -%}
       The play must include every host of the group "{{ quorumail_group }}". Run it without --limit.
       {%- elif quorumail_role != 'store' -%}
