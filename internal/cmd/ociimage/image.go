@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/filetree"
 )
 
 // image holds everything that the archive depends on.
@@ -36,7 +38,7 @@ func (im image) archive() ([]byte, error) {
 	if !validTag.MatchString(tag) {
 		return nil, fmt.Errorf("the version %q cannot be an image tag", im.version)
 	}
-	root, err := tarOf(im.rootFS(), im.created)
+	root, err := filetree.Tar(im.rootFS(), "", im.created)
 	if err != nil {
 		return nil, err
 	}
@@ -53,15 +55,15 @@ func (im image) archive() ([]byte, error) {
 	}
 	index := object{"schemaVersion": 2, "mediaType": mediaPrefix + "index.v1+json", "manifests": []blob{manifest}}
 	docker := []object{{"Config": config.path(), "Layers": []string{layer.path()}, "RepoTags": []string{"quorumail:" + tag}}}
-	entries := []entry{
-		file("/oci-layout", 0o644, encode(object{"imageLayoutVersion": "1.0.0"})),
-		file("/index.json", 0o644, encode(index)),
-		file("/manifest.json", 0o644, encode(docker)),
+	entries := []filetree.Entry{
+		filetree.File("/oci-layout", 0o644, encode(object{"imageLayoutVersion": "1.0.0"})),
+		filetree.File("/index.json", 0o644, encode(index)),
+		filetree.File("/manifest.json", 0o644, encode(docker)),
 	}
 	for _, b := range []blob{manifest, config, layer} {
-		entries = append(entries, file("/"+b.path(), 0o644, b.content))
+		entries = append(entries, filetree.File("/"+b.path(), 0o644, b.content))
 	}
-	return tarOf(entries, im.created)
+	return filetree.Tar(entries, "", im.created)
 }
 
 // config returns the image configuration, given the digest of the uncompressed layer.
