@@ -91,6 +91,9 @@ Invalid command line.
 3
 The node stopped itself because it could not continue safely.
 .TP
+4
+\fBapply \-\-check\fR found differences.
+.TP
 75
 Temporary failure: the node is unreachable, there is no quorum, or the outcome is unknown. Try again later.
 .SH FILES

@@ -10,7 +10,7 @@
 // A first start and a start after the loss of the volume look the same from inside a container. So
 // no environment creates a cluster on more than one volume. The permission is either a command that
 // runs once, or QUORUMAIL_INIT with the random ID of one empty volume. In both cases every peer must
-// also confirm that it is empty, and only the first peer may proceed (ADR 0157).
+// also confirm that it is empty, and only the first peer may proceed (ADR 0159).
 //
 // # The control port
 //

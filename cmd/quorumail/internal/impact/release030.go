@@ -164,6 +164,11 @@ func operationChangesIn030() []change {
 		action:  "Raise the stop timeout of your service manager or container to 150 seconds.",
 		affects: withoutPackagedUnit,
 	}, {
+		code: "replaces-mta", changelog: []string{"The package replaces Postfix"},
+		what:    "The package removes any other mail transport agent. Every local user can then send mail through Quorumail with `sendmail`.",
+		action:  "Empty the other server's queue first. To keep that server, install the tarball instead of the package.",
+		affects: otherMTA("/usr/sbin/sendmail"),
+	}, {
 		code: "import-commands", changelog: []string{"exit with status 1 if anything was skipped", "`import imap` leaves out Exchange's"},
 		what:    "`import` and `account import` exit with status 1 if anything was skipped. `import imap` leaves out Exchange's non-mail folders and also logs in by POP3.",
 		action:  "If a migration is in progress, review its scripts.",
@@ -188,6 +193,20 @@ func withoutPackagedUnit(*reader) []string {
 		return nil
 	}
 	return []string{"nodes that do not run under the packaged systemd unit"}
+}
+
+// otherMTA names this machine's sendmail command if it belongs to another mail server.
+func otherMTA(sendmail string) predicate {
+	return func(r *reader) []string {
+		if r.Node == nil {
+			return []string{"nodes that have another mail server installed"}
+		}
+		program, err := filepath.EvalSymlinks(sendmail)
+		if err != nil || filepath.Base(program) == "quorumail" {
+			return nil
+		}
+		return []string{program}
+	}
 }
 
 // riskyBackupTarget names a target directory that is temporary or may be on the data disk.
