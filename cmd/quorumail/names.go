@@ -42,9 +42,8 @@ var verbSynonyms = [][]string{
 
 // commandSuggestions lists words that are not commands, but for which the error suggests one.
 var commandSuggestions = map[string][]string{
-	"alias":  {"newaliases"},
 	"import": {"migrate"},
-	"queue":  {"mailq", "postqueue", "postsuper"},
+	"queue":  {"postqueue", "postsuper"},
 	"set":    {"postconf"},
 }
 

@@ -132,9 +132,9 @@ func TestAliasTablesNameExistingCommands(t *testing.T) {
 }
 
 func TestPostfixCommandsGetASuggestion(t *testing.T) {
-	_, err := execute("mailq")
+	_, err := execute("postqueue")
 	if exitCode(err) != exitUsage || !strings.Contains(err.Error(), `did you mean "queue"?`) {
-		t.Errorf("mailq: %v", err)
+		t.Errorf("postqueue: %v", err)
 	}
 }
 

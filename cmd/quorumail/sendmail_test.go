@@ -57,11 +57,12 @@ func TestSendmail(t *testing.T) {
 
 	t.Run("user names and bounces", func(t *testing.T) {
 		r.send(t, node, "From: root (Cron Daemon)\nTo: root\nBcc: "+name+"\n\ncron output", "-ti")
-		r.send(t, node, "partly sent\n", "-f", "www-data", "-F", "Web", an, "missing@"+domain)
+		r.send(t, node, "partly sent, chào\n", "-f", "www-data", "-F", "Web", an, "missing@"+domain)
 		r.settle(t, node)
 		r.expect(t, 0, 1, `From: "Cron Daemon" <root@`+domain+">", "partly sent", `From: "Web" <www-data@`)
 		r.expect(t, 0, 2, "with local", fmt.Sprintf("Received: from uid%d.", os.Geteuid()))
 		r.expect(t, 0, r.inFolder(t, 0, 0, "INBOX", ""), "\r\nDate: ", "\r\nMessage-ID: ")
+		r.expect(t, 0, 1, "charset=utf-8\r\nContent-Transfer-Encoding: 8bit\r\n\r\npartly sent")
 		r.expect(t, 0, 0, "Bcc")
 		r.expect(t, 1, 1, "cron output", "Status: 5.1.1", "partly sent")
 	})

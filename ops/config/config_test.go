@@ -87,7 +87,7 @@ func TestParseExplainsMistakes(t *testing.T) {
 		{"host name", strings.Replace(minimal, "mail1.example.test", "mail1..test", 1), `node.toml:2: hostname: "mail1..test" is not a valid host name: use a form such as "mail1.example.org"`},
 		{"empty path", strings.Replace(minimal, `"data"`, `""`, 1), `node.toml:3: data_dir: a path is required`},
 		{"two at once", "name = \"-\"\n" + minimal[len("name = \"node1\"\n"):] + "x = 1\n", "node.toml:1: name: \"-\" is not a valid node name: use up to 63 letters, digits and hyphens, such as \"node1\"\n" +
-			"node.toml:4: x: unknown key; valid keys here are name, hostname, data_dir, body_dir, role, insecure_loopback_auth"},
+			"node.toml:4: x: unknown key; valid keys here are name, hostname, data_dir, body_dir, spool_dir, role, insecure_loopback_auth"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			c, _, err := parse("node.toml", []byte(tc.in))

@@ -1,12 +1,14 @@
 package pickup
 
 import (
+	"bufio"
 	"fmt"
 	"io"
 	"net/mail"
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/ops/internal/maildrop"
@@ -14,7 +16,10 @@ import (
 	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
-const maxNameBytes = 200
+const (
+	maxNameBytes = 200
+	sniffBytes   = 64 << 10
+)
 
 // message returns the content as a mail client would have submitted it (RFC 6409 §8).
 func (d *delivery) message(trusted bool) (io.Reader, error) {
@@ -47,7 +52,21 @@ func (d *delivery) message(trusted bool) (io.Reader, error) {
 			h = append(h, f)
 		}
 	}
-	return h.Join(body), nil
+	text := bufio.NewReaderSize(body, sniffBytes)
+	if !h.Has("mime-version", "content-type", "content-transfer-encoding", "dkim-signature") && startsAsUTF8(text) {
+		h = append(h, maildrop.Header{{Name: "MIME-Version", Value: " 1.0"},
+			{Name: "Content-Type", Value: " text/plain; charset=utf-8"}, {Name: "Content-Transfer-Encoding", Value: " 8bit"}}...)
+	}
+	return h.Join(text), nil
+}
+
+// startsAsUTF8 reports whether a body needs the charset label that scripts usually omit.
+func startsAsUTF8(body *bufio.Reader) bool {
+	start, _ := body.Peek(sniffBytes) // a read error recurs when the message is read
+	for len(start) > sniffBytes-utf8.UTFMax && !utf8.Valid(start) {
+		start = start[:len(start)-1] // the last character may be cut
+	}
+	return plaintext.HasEightBit(start) && utf8.Valid(start)
 }
 
 // completeField adds the domain to the user names in an address field. A field without user names
