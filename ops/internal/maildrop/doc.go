@@ -3,7 +3,7 @@
 // Disk format, below the spool directory:
 //
 //	maildrop/ID          a message: its Envelope as one line of JSON, then its content
-//	maildrop/ID.tmp      a message that is being written; the writer holds a lock on it
+//	maildrop/RANDOM.tmp  a message that is being written; the writer holds a lock on it
 //	maildrop/ID.invalid  a file that is not a message, kept for the administrator
 //	size-limit           smtp.max_message_bytes, as the node last saw it
 //	socket               for callers that cannot write here or cannot use the admin API

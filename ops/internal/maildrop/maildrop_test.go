@@ -64,7 +64,7 @@ func TestTheOwnerIsTheSender(t *testing.T) {
 
 func TestSweepSparesMessagesAndSlowWriters(t *testing.T) {
 	s, _ := spoolWithMessage(t)
-	slow, err := s.createTemp("slow")
+	slow, err := s.createTemp(os.Geteuid())
 	must(t, err, os.WriteFile(s.Path("dead.tmp"), nil, 0o600))
 	defer slow.Close()
 	if removed := s.Sweep(time.Now().Add(1000 * time.Hour)); len(removed) != 1 || removed[0].Name != "dead.tmp" {
@@ -77,6 +77,14 @@ func TestFullSpoolRefuses(t *testing.T) {
 	must(t, os.Truncate(s.Path(name), maxUserBytes))
 	if err := s.Add(Envelope{To: []string{"root"}}, strings.NewReader("")); !errors.Is(err, ErrFull) {
 		t.Error(err)
+	}
+	must(t, s.checkRoom(4321)) // another caller of the socket
+	f, err := s.createTemp(4321)
+	must(t, err)
+	e := Envelope{ID: "0000000000000000", UID: 4321, To: []string{"root"}}
+	must(t, s.commit(f, e, strings.NewReader("")), os.Truncate(s.Path(e.ID), maxUserBytes))
+	if err := s.checkRoom(4321); !errors.Is(err, ErrFull) {
+		t.Error("through the socket:", err)
 	}
 }
 

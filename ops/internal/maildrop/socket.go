@@ -148,7 +148,7 @@ func (s Spool) answer(c net.Conn, uid int, queue func(func(Queued)) error) error
 	if err := e.Check(); err != nil {
 		return err
 	}
-	f, err := s.createTemp(e.ID)
+	f, err := s.createTemp(uid)
 	if err != nil {
 		return err
 	}

@@ -2,12 +2,14 @@ package maildrop
 
 import (
 	"cmp"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"syscall"
 	"time"
 
@@ -21,6 +23,8 @@ import (
 const (
 	maxUserFiles = 10_000
 	maxUserBytes = 1 << 30
+	// maxSocketFiles is one caller's share of the node's maxUserFiles.
+	maxSocketFiles = 1000
 )
 
 // Errors of Add.
@@ -36,7 +40,7 @@ func (s Spool) Add(e Envelope, content io.Reader) error {
 	if err := e.Check(); err != nil {
 		return err
 	}
-	f, err := s.createTemp(e.ID)
+	f, err := s.createTemp(e.UID)
 	if err == nil {
 		return s.commit(f, e, content)
 	}
@@ -46,32 +50,54 @@ func (s Spool) Add(e Envelope, content io.Reader) error {
 	return err
 }
 
-func (s Spool) checkRoom() error {
+// checkRoom returns ErrFull if this process may not store another message for a sender.
+func (s Spool) checkRoom(sender int) error {
 	entries, err := s.scan()
-	files, size, uid := 0, int64(0), os.Geteuid()
-	for _, e := range entries {
-		if e.UID == uid {
-			files, size = files+1, size+e.Bytes
-		}
+	self, limit := os.Geteuid(), maxUserFiles
+	entries = slices.DeleteFunc(entries, func(e Entry) bool { return e.UID != self })
+	if sender != self {
+		limit = maxSocketFiles
 	}
-	if files >= maxUserFiles || size >= maxUserBytes {
+	// The node owns the files of all callers of the socket, so only the envelopes tell them apart.
+	if sender != self && isFull(entries, limit) && len(entries) < maxUserFiles {
+		entries = slices.DeleteFunc(entries, func(e Entry) bool { return !s.isFrom(e.Name, sender) })
+	}
+	if isFull(entries, limit) {
 		return ErrFull
 	}
 	return err
 }
 
+func isFull(entries []Entry, maxFiles int) bool {
+	var size int64
+	for _, e := range entries {
+		size += e.Bytes
+	}
+	return len(entries) >= maxFiles || size >= maxUserBytes
+}
+
+func (s Spool) isFrom(name string, uid int) bool {
+	m, err := s.Open(name)
+	if err != nil {
+		return false
+	}
+	defer m.Close()
+	return m.UID == uid
+}
+
 // createTemp creates and locks a file that the node will be able to read.
-func (s Spool) createTemp(id string) (*os.File, error) {
+func (s Spool) createTemp(sender int) (*os.File, error) {
 	// The node's user could replace the directory with a link, to make root write elsewhere.
 	dir, err := os.OpenFile(s.Path(""), os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
 	if err != nil {
 		return nil, err
 	}
 	defer dir.Close()
-	if err := s.checkRoom(); err != nil {
+	if err := s.checkRoom(sender); err != nil {
 		return nil, err
 	}
-	name := id + tempSuffix
+	// A name that revealed the ID would let another user occupy it first.
+	name := rand.Text() + tempSuffix
 	fd, err := unix.Openat(int(dir.Fd()), name, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL|unix.O_CLOEXEC, 0o600)
 	if err != nil {
 		return nil, &fs.PathError{Op: "create", Path: s.Path(name), Err: err}
