@@ -15,6 +15,10 @@ import (
 // recipePages are the pages in which every section is a recovery recipe.
 var recipePages = []string{"backup.md", "former-members.md", "keys.md", "recovery.md", "undelete.md"}
 
+// containerPages are not about the package. Their commands need Docker or Kubernetes, so
+// containertest performs the restore and the replacement of a volume with runc instead.
+var containerPages = []string{"containers.md", "kubernetes.md"}
+
 // recipeHeading matches the sections of other pages that are recovery recipes.
 var recipeHeading = regexp.MustCompile(`[#-](recover|restor|roll-back|rollback|downgrad|replace-a|remove-a-(node|front)|` +
 	`drain|stop-or-restart|rotate|compromised|stolen|lost|disk-is-full|free-disk-space|reset-2fa|after-a-loss|` +
@@ -66,6 +70,9 @@ func recipes(t *testing.T) (found []section) {
 	must(t, err)
 	for _, path := range paths {
 		page := filepath.Base(path)
+		if slices.Contains(containerPages, page) {
+			continue
+		}
 		sections, err := readPage(page)
 		must(t, err)
 		for _, s := range sections {
