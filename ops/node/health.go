@@ -66,6 +66,7 @@ func (n *node) findings() []health.Finding {
 		n.alerter.Findings(),
 		n.verifier.Findings(),
 		n.tier.Findings(),
+		n.pickupFindings(),
 	)
 	if n.role != store.RoleStore {
 		return found

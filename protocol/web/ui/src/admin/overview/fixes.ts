@@ -85,6 +85,7 @@ const places: Record<string, string[]> = {
   'resolver.loop': ['settings', 'resolver.networks'],
   'secrets.key': [],
   'secrets.unopened': ['domains'],
+  'sendmail.stuck': [],
   'setup.accounts': ['accounts'],
   'setup.alerts': ['settings', 'health.mail_to'],
   'setup.certificate': ['certificates'],
