@@ -196,7 +196,7 @@ type batch struct {
 	ledger  ledgerWriter            // of the command
 	tracked *trackedBatch           // nil unless changes are tracked
 
-	mailEvents []*storepb.WebhookEvent // of the command
+	mailEvents []mailEvent // of the command
 }
 
 // commitBytes is how much a batch collects before it is committed, between two entries. One entry may add MaxWrittenBytes and what belongs to them.

@@ -50,28 +50,52 @@ func readWebhookStatus(r kv.Reader, id uint64) (*storepb.WebhookStatus, error) {
 	return s, err
 }
 
-// addToBacklog adds the events that match a webhook. A full backlog drops and counts them.
-func (b *batch) addToBacklog(h *storepb.Webhook, events []encodedEvent) error {
-	if !slices.ContainsFunc(events, func(e encodedEvent) bool { return e.matches(h) }) {
-		return nil
-	}
-	s, err := readWebhookStatus(b, h.Id)
-	if err != nil {
-		return err
-	}
-	for _, e := range events {
-		switch size := uint64(len(e.raw)); {
-		case !e.matches(h):
-		case s.Backlog >= h.MaxBacklog || s.BacklogBytes+size > maxWebhookBacklogBytes:
-			s.Overflowed, s.LastDroppedUnixMs = s.Overflowed+1, b.cmd.TimeUnixMs
-		default:
-			s.LastNumber, s.Backlog, s.BacklogBytes = s.LastNumber+1, s.Backlog+1, s.BacklogBytes+size
-			if err := b.Set(backlogKey(h.Id, &storepb.WebhookPosition{Number: s.LastNumber}), e.raw); err != nil {
-				return err
+// addToBacklogs writes at most MaxWrittenBytes of a command's events. Recipients times webhooks could
+// otherwise exhaust the memory of every node at the same log entry. The webhooks get equal shares.
+// Those with the fewest events go first, and leave what they do not need to the others.
+func (b *batch) addToBacklogs(hooks []*storepb.Webhook, events []encodedEvent) error {
+	matching := map[uint64][][]byte{}
+	for _, h := range hooks {
+		for _, e := range events {
+			if e.matches(h) {
+				matching[h.Id] = append(matching[h.Id], e.raw)
 			}
 		}
 	}
-	return b.save(webhookStatusKey(h.Id), s)
+	slices.SortStableFunc(hooks, func(x, y *storepb.Webhook) int { return len(matching[x.Id]) - len(matching[y.Id]) })
+	leftBytes := uint64(MaxWrittenBytes)
+	for i, h := range hooks {
+		written, err := b.addToBacklog(h, matching[h.Id], leftBytes/uint64(len(hooks)-i))
+		if err != nil {
+			return err
+		}
+		leftBytes -= written
+	}
+	return nil
+}
+
+// addToBacklog adds up to maxBytes of events, as far as the backlog has room. It drops and counts the rest.
+func (b *batch) addToBacklog(h *storepb.Webhook, events [][]byte, maxBytes uint64) (written uint64, _ error) {
+	if len(events) == 0 {
+		return 0, nil
+	}
+	s, err := readWebhookStatus(b, h.Id)
+	if err != nil {
+		return 0, err
+	}
+	for _, raw := range events {
+		size := uint64(len(raw))
+		if written+size > maxBytes || s.Backlog >= h.MaxBacklog || s.BacklogBytes+size > maxWebhookBacklogBytes {
+			s.Overflowed, s.LastDroppedUnixMs = s.Overflowed+1, b.cmd.TimeUnixMs
+			continue
+		}
+		written += size
+		s.LastNumber, s.Backlog, s.BacklogBytes = s.LastNumber+1, s.Backlog+1, s.BacklogBytes+size
+		if err := b.Set(backlogKey(h.Id, &storepb.WebhookPosition{Number: s.LastNumber}), raw); err != nil {
+			return 0, err
+		}
+	}
+	return written, b.save(webhookStatusKey(h.Id), s)
 }
 
 func validWebhookOutcomes(op *storepb.WebhookOutcomes) bool {

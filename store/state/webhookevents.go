@@ -27,6 +27,24 @@ var outcomeEvents = map[store.AttemptResult]string{
 	store.AttemptFailed:    MailBounced,
 }
 
+// mailEvent is an event that its command has not written yet.
+type mailEvent struct {
+	*storepb.WebhookEvent
+	via []uint64 // the accounts that forwarded the message
+}
+
+// owner returns the account and the address that the webhooks' filters compare. Like its DSNs, the
+// events of a forwarded copy go to the forwarder: the sender must not learn the forwarding address.
+func (e mailEvent) owner() (account uint64, address string) {
+	switch {
+	case e.Type == MailReceived:
+		return e.RecipientAccount, e.OriginalRecipient
+	case len(e.via) > 0:
+		return e.via[len(e.via)-1], ""
+	}
+	return e.SenderAccount, e.Sender
+}
+
 // report adds an event about a message to those of the command.
 func (q *queueChange) report(m *storepb.QueueMessage, e *storepb.WebhookEvent) {
 	if domainOf(e.Recipient) == domainOf(DrillAddress) {
@@ -37,7 +55,7 @@ func (q *queueChange) report(m *storepb.QueueMessage, e *storepb.WebhookEvent) {
 	}
 	e.QueueId, e.MessageId, e.RawBytes = m.QueueId, m.MessageId, m.RawBytes
 	e.Sender, e.SenderAccount, e.UnixMs = m.EnvelopeFrom, m.Account, q.b.cmd.TimeUnixMs
-	q.b.mailEvents = append(q.b.mailEvents, e)
+	q.b.mailEvents = append(q.b.mailEvents, mailEvent{e, m.Via})
 }
 
 func outcomeEvent(e *storepb.QueueEntry, o *storepb.QueueOutcome) *storepb.WebhookEvent {
@@ -130,13 +148,9 @@ func (e encodedEvent) matches(h *storepb.Webhook) bool {
 		slices.ContainsFunc(e.domains, func(d string) bool { return slices.Contains(h.Domains, d) })
 }
 
-// encodeEvent completes the command's nth event. Received mail belongs to its recipient, and the
-// other events belong to the sender.
-func (b *batch) encodeEvent(e *storepb.WebhookEvent, n int) (encodedEvent, error) {
-	account, address := e.SenderAccount, e.Sender
-	if e.Type == MailReceived {
-		account, address = e.RecipientAccount, e.OriginalRecipient
-	}
+// encodeEvent completes the command's nth event.
+func (b *batch) encodeEvent(e mailEvent, n int) (encodedEvent, error) {
+	account, address := e.owner()
 	domain, err := b.hostedDomain(address)
 	if err != nil {
 		return encodedEvent{}, err
@@ -147,7 +161,7 @@ func (b *batch) encodeEvent(e *storepb.WebhookEvent, n int) (encodedEvent, error
 	// The incarnation is random for each process, so a restored cluster never repeats an id.
 	sum := sha256.Sum256(fmt.Appendf(nil, "%x %d %d", b.cmd.Incarnation, b.cmd.Seq, n))
 	e.Id = sum[:16]
-	raw, err := marshal.Marshal(e)
+	raw, err := marshal.Marshal(e.WebhookEvent)
 	return encodedEvent{raw, e.Type, account, []string{domainOf(e.Account), domain.Name, domain.AliasOf}}, err
 }
 
@@ -167,10 +181,5 @@ func (b *batch) writeMailEvents(res *storepb.Result) error {
 			return err
 		}
 	}
-	for _, h := range all.Hooks {
-		if err := b.addToBacklog(h, encoded); err != nil {
-			return err
-		}
-	}
-	return nil
+	return b.addToBacklogs(all.Hooks, encoded)
 }

@@ -1,6 +1,9 @@
 package webhook
 
 import (
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/quorumail/quorumail/ops/admin"
@@ -181,5 +184,58 @@ func TestCommandsWaitForTheUpgrade(t *testing.T) {
 		if got := state.Needs(c); got != store.FormatWebhooks {
 			t.Errorf("%T needs format %d", c.Op, got)
 		}
+	}
+}
+
+// An external sender chooses the Message-ID, which every event of every webhook repeats.
+func TestEventsOfOneCommandAreBounded(t *testing.T) {
+	r := newRig(t)
+	for i := range state.MaxWebhooks - 1 {
+		must(r.add(t.Context(), admin.MailWebhookRequest{Name: fmt.Sprint("site", i), URL: &r.app.URL}))
+	}
+	r.subscribe(admin.MailWebhookRequest{Accounts: &[]string{"an@a.test"}})
+	to := append(slices.Repeat([]uint64{r.binh}, 1999), r.an)
+	res := r.state.Send(statetest.Queued{ID: "q1", From: "an@a.test", Accounts: to,
+		Origin: &storepb.Origin{Listener: "mx", MessageId: strings.Repeat("x", 1000)}})
+	if len(res.Placed) != len(to) || slices.ContainsFunc(res.Placed, func(p *storepb.PlacedMessage) bool { return p.Uid == 0 }) {
+		t.Error("the message did not reach every recipient")
+	}
+	var written uint64
+	err := r.eachStatus(func(h *storepb.Webhook, s *storepb.WebhookStatus) {
+		written += s.BacklogBytes
+		if h.Name != "app" && (s.Backlog < 3000 || s.Backlog+s.Overflowed != 4000) {
+			t.Errorf("%s has %d of 4000 events, and counts %d as dropped", h.Name, s.Backlog, s.Overflowed)
+		}
+	})
+	if err != nil || written > state.MaxWrittenBytes {
+		t.Errorf("the command wrote %d bytes of events: %v", written, err)
+	}
+	if s := r.status(); s.Backlog != 1 || s.Dropped != 0 {
+		t.Errorf("the other webhooks displaced the only event of this one: %+v", s)
+	}
+}
+
+// The sender's application must neither learn the forwarding address nor see its delivered mail bounce.
+func TestForwardedCopyBelongsToTheForwarder(t *testing.T) {
+	ofSender, ofForwarder := []string{deliveredToBinh}, []string{"bounced private@far.test 5.1.1", receivedByBinh}
+	for name, tt := range map[string]struct {
+		filter admin.MailWebhookRequest
+		want   []string
+	}{
+		"sender":             {admin.MailWebhookRequest{Accounts: &[]string{"an@a.test"}}, ofSender},
+		"sender's domain":    {admin.MailWebhookRequest{Domains: &[]string{"a.test"}}, ofSender},
+		"forwarder":          {admin.MailWebhookRequest{Accounts: &[]string{"binh@b.test"}}, ofForwarder},
+		"forwarder's domain": {admin.MailWebhookRequest{Domains: &[]string{"b.test"}}, ofForwarder},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			r.subscribe(tt.filter)
+			r.submit(nil, &storepb.QueueEntry{Queue: uint32(store.QueueLocal), Address: "binh@b.test", Account: r.binh})
+			forward := &storepb.Ruling{Kind: uint32(store.RulingMade),
+				Copies: []*storepb.RuledCopy{{Filings: []*storepb.Filing{{}}, Entries: statetest.RemoteEntries("private@far.test")}}}
+			r.state.Do(&storepb.Command{Op: &storepb.Command_QueuePlace{QueuePlace: &storepb.QueuePlace{Refs: firstEntry(), Ruling: forward}}})
+			r.state.Attempt(2, 1, &storepb.QueueOutcome{Result: uint32(store.AttemptFailed), Status: "5.1.1"})
+			r.wantEvents(tt.want...)
+		})
 	}
 }
