@@ -2,17 +2,14 @@ package node
 
 import (
 	"context"
-	"net"
 	"net/netip"
 
-	"github.com/quorumail/quorumail/internal/linklocal"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/internal/webhook"
 )
 
 func (n *node) webhooks() *webhook.Service {
 	dialer := n.publicDialer(func() []netip.AddrPort { return config.WebhookPrivateServers.From(n.directory.Lookup) })
-	dialer.Dial = (&net.Dialer{Control: linklocal.Refuse}).DialContext // even if the setting lists one
 	return &webhook.Service{Store: n.replica, Sealer: &n.keys.Sealer, Dialer: dialer,
 		IsLeader: n.roster.IsLeader, Now: n.roster.Now, Logger: n.log}
 }

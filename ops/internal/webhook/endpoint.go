@@ -58,7 +58,7 @@ func (s *Service) openEndpoint(h *storepb.Webhook) (*endpoint, error) {
 		Timeout:       requestTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Transport: &http.Transport{
-			DialContext:            s.Dialer.DialContext,
+			DialContext:            s.guard().DialContext,
 			TLSClientConfig:        tlspin.Trust{Pins: pins}.Config(e.url.Hostname()),
 			TLSHandshakeTimeout:    requestTimeout,
 			IdleConnTimeout:        requestTimeout,

@@ -1,9 +1,13 @@
 package webhook
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -88,6 +92,28 @@ func TestGuardAppliesToEachConnection(t *testing.T) {
 	r.receive("n", 1)
 	r.wantRequests(0, 0)
 	r.wantLastError("webhook.private_servers")
+}
+
+// The dialer and the resolver are fakes, so this opens no connection even if the guard is broken.
+func TestLinkLocalAddressesAreRefusedEvenIfListed(t *testing.T) {
+	for _, text := range []string{"169.254.7.7", "::ffff:169.254.7.7", "fe80::7", "fe80::7%test0"} {
+		t.Run(text, func(t *testing.T) {
+			r, address := subscribed(t), netip.MustParseAddr(text)
+			r.Dialer.Dial = func(_ context.Context, _, to string) (net.Conn, error) {
+				t.Errorf("the guard allowed %s", to)
+				return nil, errors.ErrUnsupported
+			}
+			r.Dialer.Lookup = func(context.Context, string, string) ([]netip.Addr, error) { return []netip.Addr{address}, nil }
+			r.allow(netip.AddrPortFrom(address.Unmap(), r.allowed[0].Port()), netip.AddrPortFrom(address.Unmap(), 80))
+			r.receive("m", 1)
+			r.wantRequests(0, 0)
+			r.wantLastError("link-local")
+			_, err := r.add(t.Context(), admin.MailWebhookRequest{Name: "new", URL: ptr("http://app.test/")})
+			if !strings.Contains(fmt.Sprint(err), "link-local") {
+				t.Errorf("add returned %v", err)
+			}
+		})
+	}
 }
 
 func TestCertificateIsVerifiedOrPinned(t *testing.T) {

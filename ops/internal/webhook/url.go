@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/netip"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -41,10 +43,21 @@ func parseURL(text string) (*url.URL, error) {
 func portOf(u *url.URL) string   { return cmp.Or(u.Port(), defaultPorts[u.Scheme]) }
 func hostPort(u *url.URL) string { return net.JoinHostPort(u.Hostname(), portOf(u)) }
 
+// guard returns the dialer without its link-local exceptions, because hosting providers serve a
+// machine's credentials at such addresses.
+func (s *Service) guard() public.Dialer {
+	d := s.Dialer
+	d.Exceptions = func() []netip.AddrPort {
+		linkLocal := func(server netip.AddrPort) bool { return server.Addr().IsLinkLocalUnicast() }
+		return slices.DeleteFunc(slices.Clone(s.Dialer.Exceptions()), linkLocal)
+	}
+	return d
+}
+
 // checkAddress tells the administrator at once if the guard would refuse a URL. It connects to
 // nothing. A name that does not resolve yet passes, since every connection is checked again.
 func (s *Service) checkAddress(ctx context.Context, u *url.URL) error {
-	dry := s.Dialer
+	dry := s.guard()
 	dry.Dial = func(context.Context, string, string) (net.Conn, error) { return nil, errors.ErrUnsupported }
 	if _, err := dry.DialContext(ctx, "tcp", hostPort(u)); errors.Is(err, public.ErrForbidden) {
 		return forbidden(u)
@@ -54,5 +67,5 @@ func (s *Service) checkAddress(ctx context.Context, u *url.URL) error {
 
 func forbidden(u *url.URL) error {
 	return store.Errorf(store.ErrInvalid, "%s is not an external, public address with port 80 or 443; "+
-		"to allow it, add its IP address and port to the setting webhook.private_servers", hostPort(u))
+		"to allow it, add its IP address and port to the setting webhook.private_servers (link-local addresses are always refused)", hostPort(u))
 }
