@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"os"
 	"os/exec"
@@ -55,6 +56,17 @@ func TestPrometheusAlertsWithEveryRole(t *testing.T) {
 	// The cluster has no backup, and its disk is that of the machine that runs the test.
 	p.await(`ALERTS{alertname="QuorumailBackupOld"}`)
 	p.await(`absent(ALERTS{alertname!~"Quorumail(BackupOld|DiskLow|WitnessDiskSmall)"})`)
+
+	app := httptest.NewServer(http.NotFoundHandler())
+	defer app.Close()
+	c.command(0, "set", "webhook.private_servers", app.Listener.Addr().String())
+	c.command(0, "webhook", "add", "app", app.URL, "--max-backlog", "1")
+	p.await("quorumail_webhook_dropped_total == 0")
+	an := c.Accounts[0]
+	if err := submit(c.Nodes[0], an, []string{an.Address}, "From: "+an.Address+"\n\nTwo events.\n"); err != nil {
+		t.Fatal(err)
+	}
+	p.await(`count(ALERTS{alertname=~"QuorumailWebhook(Stuck|EventsDropped)"}) == 2`)
 
 	c.command(0, "set", "--force", "filtering.clamd", filepath.Join(c.dir, "no.sock"))
 	p.await(`ALERTS{alertname="QuorumailScannerDown"}`)

@@ -289,6 +289,32 @@ groups:
           summary: Mail is piling up in the queue of {{ $labels.job }}
           description: At least 50 recipients are queued, the oldest for over 30 minutes. Run "quorumail queue summary".
 
+      - alert: QuorumailWebhookStuck
+        expr: |
+          max by (job, cluster, webhook) (
+            quorumail_webhook_backlog_events > 0
+            unless on (job, cluster, instance) quorumail_role{role="replica"}
+          )
+          unless on (job, cluster, webhook) increase(quorumail_webhook_requests_total{result="ok"}[5m]) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The webhook {{ $labels.webhook }} is not delivering its events
+          description: It is paused, or its endpoint fails. Run "quorumail webhook show {{ $labels.webhook }}".
+
+      - alert: QuorumailWebhookEventsDropped
+        expr: |
+          max by (job, cluster, webhook) (
+            increase(quorumail_webhook_dropped_total[1h]) > 0
+            unless on (job, cluster, instance) quorumail_role{role="replica"}
+          )
+        labels:
+          severity: warning
+        annotations:
+          summary: The webhook {{ $labels.webhook }} has dropped events
+          description: The application will never get them. Run "quorumail webhook show {{ $labels.webhook }}".
+
       - alert: QuorumailScannerDown
         expr: quorumail_check_up == 0
         for: 5m

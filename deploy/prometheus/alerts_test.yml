@@ -336,6 +336,60 @@ tests:
               summary: Mail is piling up in the queue of quorumail
               description: At least 50 recipients are queued, the oldest for over 30 minutes. Run "quorumail queue summary".
 
+  - name: QuorumailWebhookStuck
+    interval: 1m
+    input_series:
+      - series: 'quorumail_webhook_backlog_events{job="quorumail", instance="n1", webhook="shop"}'
+        values: 0x1 3x16
+      - series: 'quorumail_webhook_backlog_events{job="quorumail", instance="n2", webhook="shop"}'
+        values: 0x1 3x16
+      - series: 'quorumail_webhook_requests_total{job="quorumail", instance="n1", webhook="shop", result="ok"}'
+        values: 7x17 8
+      - series: 'quorumail_webhook_requests_total{job="quorumail", instance="n1", webhook="shop", result="failed"}'
+        values: 0+1x18
+      - series: 'quorumail_webhook_backlog_events{job="quorumail", instance="n1", webhook="busy"}'
+        values: 50x18
+      - series: 'quorumail_webhook_requests_total{job="quorumail", instance="n1", webhook="busy", result="ok"}'
+        values: 0+9x18
+      - series: 'quorumail_webhook_backlog_events{job="quorumail", instance="n1", webhook="idle"}'
+        values: 0x18
+      - series: 'quorumail_webhook_backlog_events{job="quorumail", instance="r1", webhook="idle"}'
+        values: 2x18
+      - series: 'quorumail_role{job="quorumail", instance="r1", role="replica"}'
+        values: 1x18
+    alert_rule_test:
+      - {alertname: QuorumailWebhookStuck, eval_time: 16m, exp_alerts: []}
+      - alertname: QuorumailWebhookStuck
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorumail, webhook: shop}
+            exp_annotations:
+              summary: The webhook shop is not delivering its events
+              description: It is paused, or its endpoint fails. Run "quorumail webhook show shop".
+      - {alertname: QuorumailWebhookStuck, eval_time: 18m, exp_alerts: []}
+
+  - name: QuorumailWebhookEventsDropped
+    interval: 1m
+    input_series:
+      - series: 'quorumail_webhook_dropped_total{job="quorumail", instance="n1", webhook="shop", reason="overflow"}'
+        values: 4x1 5x61
+      - series: 'quorumail_webhook_dropped_total{job="quorumail", instance="n2", webhook="shop", reason="overflow"}'
+        values: 4x1 5x61
+      - series: 'quorumail_webhook_dropped_total{job="quorumail", instance="r1", webhook="shop", reason="overflow"}'
+        values: 4x60 5x2
+      - series: 'quorumail_role{job="quorumail", instance="r1", role="replica"}'
+        values: 1x63
+    alert_rule_test:
+      - {alertname: QuorumailWebhookEventsDropped, eval_time: 1m, exp_alerts: []}
+      - alertname: QuorumailWebhookEventsDropped
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: quorumail, webhook: shop}
+            exp_annotations:
+              summary: The webhook shop has dropped events
+              description: The application will never get them. Run "quorumail webhook show shop".
+      - {alertname: QuorumailWebhookEventsDropped, eval_time: 63m, exp_alerts: []}
+
   - name: QuorumailScannerDown
     interval: 1m
     input_series:
