@@ -58,6 +58,8 @@ func printSecured(cmd *cobra.Command, s admin.Secured) error {
 		say(cmd, "  quorumail account set %s --suspended=false", s.Address)
 	}
 	say(cmd, "To see and reverse what the intruder changed:\n  quorumail account rollback %s --since TIME", s.Address)
+	say(cmd, "If this is an administrator, webhooks and other accounts' tokens that it created still work. To find them:\n"+
+		"  quorumail webhook list\n  quorumail audit --since TIME --limit 0")
 	return nil
 }
 

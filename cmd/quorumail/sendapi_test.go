@@ -4,11 +4,14 @@ import (
 	"crypto/tls"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -39,6 +42,7 @@ func TestSendAPI(t *testing.T) {
 
 	t.Run("manual", s.runsTheManual)
 	s.appliesPoliciesBehindAFrontEnd()
+	s.reportsItsIDsToAWebhook()
 	s.sendsOnceAcrossALeaderKill()
 	s.endsAccess()
 }
@@ -137,6 +141,34 @@ func (s *sendSite) appliesPoliciesBehindAFrontEnd() {
 	}
 }
 
+func (s *sendSite) reportsItsIDsToAWebhook() {
+	app := &webhookApp{t: s.t, accepted: map[string]webhookEvent{}}
+	server := httptest.NewServer(app)
+	defer server.Close()
+	await(s.t, "an empty queue", s.queueIsEmpty) // no event may arrive before the application has the secret
+	s.cli("set", "webhook.private_servers", server.Listener.Addr().String())
+	app.configure(as[admin.MailWebhook](s.t, s.cli("webhook", "add", "app", server.URL, "--json")).Secret, true)
+	for event, to := range map[string]string{
+		"mail.received": s.shop.Address, "mail.delivered": "ok@far.test", "mail.deferred": "busy.x@far.test", "mail.bounced": "refuse.x@far.test",
+	} {
+		res := jmaptest.Parse(s.t, []byte(s.sendUntilAnswered(0, event, to)))
+		await(s.t, event, func() bool {
+			_, accepted := app.seen()
+			return slices.ContainsFunc(slices.Collect(maps.Values(accepted)), func(e webhookEvent) bool {
+				return e.Type == event && e.Data.QueueID == res.Text("queue_id") && e.Data.MessageID == res.Text("message_id")
+			})
+		})
+		if event == "mail.deferred" {
+			s.cli("queue", "delete", res.Text("queue_id"), "--yes")
+		}
+	}
+	s.cli("webhook", "remove", "app", "--yes")
+}
+
+func (s *sendSite) queueIsEmpty() bool {
+	return as[admin.QueueCount](s.t, s.must("queue.count", nil).String()+"\n").Entries == 0
+}
+
 func (s *sendSite) sendsOnceAcrossALeaderKill() {
 	const workers, rounds = 4, 6
 	customer, leader := s.account("customer@example.test", nil), s.leader()
@@ -160,7 +192,7 @@ func (s *sendSite) sendsOnceAcrossALeaderKill() {
 	s.restart(leader)
 	await(s.t, "the former leader", func() bool { return s.readyz(leader) && s.readyz(0) })
 	var inbox string
-	await(s.t, "an empty queue", func() bool { return as[admin.QueueCount](s.t, s.must("queue.count", nil).String()+"\n").Entries == 0 })
+	await(s.t, "an empty queue", s.queueIsEmpty)
 	for _, m := range fetchAll(s.t, login(s.t, s.Nodes[(leader+1)%3].IMAP, customer)) {
 		inbox += string(m)
 	}
@@ -193,7 +225,7 @@ func (s *sendSite) endsAccess() {
 	s.expect(401, token, "suspended")
 	s.cli("account", "set", s.shop.Address, "--suspended=false")
 	s.expect(200, token, "resumed")
-	s.cli("account", "secure", s.shop.Address)
+	mustHave(s.t, s.cli("account", "secure", s.shop.Address), "web shop", "quorumail webhook list", "quorumail audit")
 	s.must("account.passwd", fields{"address": s.shop.Address, "password": guardPassword})
 	s.expect(401, token, "secured")
 }
