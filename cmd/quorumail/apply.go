@@ -151,7 +151,7 @@ func (a *applier) execute(plan *siteconfig.Plan) error {
 			return fmt.Errorf("nothing was changed because the passwords cannot be saved in %s (choose a file with --passwords): %w", path, err)
 		}
 		a.report.PasswordsFile = path
-		defer say(a.cmd, "The generated passwords are in %s. Give them to the users, then delete the file.", path)
+		defer a.sayPasswordsFile()
 	}
 	err := plan.Run(a.cmd.Context(), a.api, func(c *siteconfig.Change) {
 		a.report.Applied++
@@ -168,6 +168,14 @@ func (a *applier) execute(plan *siteconfig.Plan) error {
 	}
 	return fmt.Errorf("stopped after %d of %d changes; fix the cause and run the command again to finish:\n%w",
 		a.report.Applied, len(plan.Changes), err)
+}
+
+func (a *applier) sayPasswordsFile() {
+	advice := "Give them to the users, then delete the file."
+	if a.report.Applied < len(a.report.Changes) { // without the file, the remaining accounts would get other passwords
+		advice = "Some accounts may not exist yet, so keep the file for the next run."
+	}
+	say(a.cmd, "The generated passwords are in %s. %s", a.report.PasswordsFile, advice)
 }
 
 func saveGeneratedPasswords(plan *siteconfig.Plan, path string) error {

@@ -13,13 +13,13 @@ import (
 func TestApplyAndExportConfig(t *testing.T) {
 	c := startClusterWith(t, 1, 0, elsewhere(t, newSink(t), "elsewhere.test"))
 	q, dir := backupLine{t, c.Bin, c.configOf(0)}, t.TempDir()
-	apply := func(status int, want, content string, flags ...string) {
+	apply := func(status int, want, content string, flags ...string) string {
 		t.Helper()
 		path := filepath.Join(dir, "site.yaml")
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		q.ends(status, want, append([]string{"apply", path}, flags...)...)
+		return q.ends(status, want, append([]string{"apply", path}, flags...)...)
 	}
 	read := func(path string) string {
 		t.Helper()
@@ -55,7 +55,8 @@ func TestApplyAndExportConfig(t *testing.T) {
 
 	// Only the node can tell that the scanner is missing, so this run fails midway.
 	missingScanner := "settings:\n  filtering.clamd: " + filepath.Join(dir, "clamd") + "\n"
-	apply(exitFailed, "stopped after", strings.Replace(sample, "settings:\n", missingScanner, 1), "--yes")
+	out := apply(exitFailed, "stopped after", strings.Replace(sample, "settings:\n", missingScanner, 1), "--yes")
+	mustHave(t, out, "keep the file for the next run")
 	apply(0, "All changes were applied", sample, "--yes")
 	apply(0, "No changes", sample)
 	password := regexp.MustCompile(`an@example.org,(\w+)`).FindStringSubmatch(read(filepath.Join(dir, "site-passwords.csv")))[1]

@@ -245,6 +245,14 @@ func TestDomainAdministratorsGetLongEnoughPasswords(t *testing.T) {
 	}
 }
 
+// An older node does not list the methods that it lacks, even for root.
+func TestMissingMethodMayMeanAnOlderNode(t *testing.T) {
+	err := mustPlan(t, exampleSite(), "shared_mailboxes: [{address: new@a.test, shared_name: New}]", Options{}).CheckPermissions()
+	if text := fmt.Sprint(err); !strings.Contains(text, "share.create") || !strings.Contains(text, "newer version") {
+		t.Errorf("got %v", err)
+	}
+}
+
 // outcomes answers each call with its next error.
 type outcomes []error
 

@@ -57,7 +57,8 @@ const (
 func (p *Plan) CheckPermissions() error {
 	for _, s := range p.steps {
 		if !p.site.may(s.method) {
-			return fmt.Errorf("cannot %s: the API method %s is not available to %s", s.change, s.method, p.site.caller.Name)
+			return fmt.Errorf("cannot %s: the API method %s is not available to %s; it needs more rights, or a node with a newer version",
+				s.change, s.method, p.site.caller.Name)
 		}
 	}
 	return nil
