@@ -3,6 +3,7 @@ package container
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -28,6 +29,7 @@ type Container struct {
 	configText string
 	peers      []string // addresses of control ports, which may include this container's
 	self       int      // this container's index in peers, or -1
+	instance   string   // random; tells this process from another with the same environment
 	log        *slog.Logger
 }
 
@@ -40,7 +42,7 @@ func New(environ []string, o node.Options) (c *Container, err error) {
 	if o.ConfigFile, err = filepath.Abs(o.ConfigFile); err != nil {
 		return nil, err
 	}
-	c = &Container{env: readEnvironment(environ), options: o}
+	c = &Container{env: readEnvironment(environ), options: o, instance: rand.Text()}
 	if c.peers, err = c.env.peers(); err != nil {
 		return nil, err
 	}

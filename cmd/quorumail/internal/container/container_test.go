@@ -31,16 +31,24 @@ func TestInitVariablePermitsOneVolumeOnce(t *testing.T) {
 	}
 }
 
+func closedPort() string {
+	server := httptest.NewServer(nil)
+	defer server.Close()
+	return server.Listener.Addr().String()
+}
+
 func TestCreationNeedsEveryPeerToBeEmpty(t *testing.T) {
 	peer := newContainer(t)
 	server := httptest.NewServer(peer.controlHandler())
 	defer server.Close()
-	c := newContainer(t, "QUORUMAIL_PEERS=mail1,"+server.Listener.Addr().String())
+	c := newContainer(t, "QUORUMAIL_CLUSTER_ADVERTISE=127.0.0.1", "QUORUMAIL_PEERS="+closedPort()+","+server.Listener.Addr().String())
 	must(t, c.awaitEmptyPeers(t.Context()))
 
 	must(t, os.Mkdir(peer.Config.DataDir, 0o700))
 	must(t, os.WriteFile(filepath.Join(peer.Config.DataDir, identity.JoiningFile), nil, 0o600))
 	wantError(t, c.awaitEmptyPeers(t.Context()), "not creating a second cluster")
+	copied := newContainer(t, "QUORUMAIL_CLUSTER_ADVERTISE=127.0.0.1", "QUORUMAIL_PEERS="+server.Listener.Addr().String())
+	wantError(t, copied.awaitEmptyPeers(t.Context()), "not creating a second cluster") // it takes the peer's entry for its own
 
 	server.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
@@ -103,14 +111,20 @@ func TestTokenExchange(t *testing.T) {
 
 func TestOnlyAStoppedNamesakeIsReplaced(t *testing.T) {
 	members := []admin.Member{{ID: "1", Name: "up", Address: "up:7400", Alive: true}, {ID: "2", Name: "down", Address: "down:7400"}}
-	for _, tc := range []struct{ name, address, id, err string }{
+	requester := newContainer(t)
+	own, other := httptest.NewServer(requester.controlHandler()), httptest.NewServer(newContainer(t).controlHandler())
+	defer own.Close()
+	defer other.Close()
+	for _, tc := range []struct{ name, address, control, id, err string }{
 		{name: "new", address: "new:7400"},
-		{name: "down", address: "down:7400", id: "2"},
+		{name: "down", address: "down:7400", control: own.Listener.Addr().String(), id: "2"},
+		{name: "down", address: "down:7400", control: other.Listener.Addr().String(), err: "another container"},
+		{name: "down", address: "down:7400", control: closedPort(), err: "cannot reach"},
 		{name: "up", address: "up:7400", err: "still running"},
 		{name: "down", address: "new:7400", err: "node replace down"},
 		{name: "new", address: "down:7400", err: "node replace down"},
 	} {
-		id, err := predecessor(members, tokenRequest{Name: tc.name, Address: tc.address})
+		id, err := predecessor(t.Context(), members, tokenRequest{Name: tc.name, Address: tc.address, Control: tc.control, Instance: requester.instance})
 		if wantError(t, err, tc.err); id != tc.id {
 			t.Errorf("%+v: replaces %q", tc, id)
 		}

@@ -19,9 +19,10 @@
 //	GET /healthz   the process is running
 //	GET /readyz    the node is a ready member and has caught up since it started
 //	GET /volume    "empty" or "used"
+//	GET /instance  a random ID of the process, which shows who has a member's address
 //	POST /token    a single-use join token; request and response are encrypted with the join secret
 //
-// The last two are a wire format between versions.
+// The last three are a wire format between versions.
 //
 // # The volume
 //

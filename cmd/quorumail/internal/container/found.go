@@ -136,18 +136,19 @@ func (c *Container) found(ctx context.Context) error {
 }
 
 // awaitEmptyPeers returns nil once all peers report an empty volume. A peer that does not answer may
-// hold the cluster.
+// hold the cluster. The node's own entry is asked too, because it leads to another container if the
+// environment was copied. It need not answer: a temporary container has no control port.
 func (c *Container) awaitEmptyPeers(ctx context.Context) error {
 	var silent []string
 	for report := c.reporter("waiting for all peers to confirm that their volumes are empty"); ; {
 		silent = silent[:0]
 		var errs []error
-		for _, peer := range c.others() {
+		for i, peer := range c.peers {
 			state, err := request(ctx, peer, "/volume", nil)
 			if string(state) == volumeUsed {
 				return fmt.Errorf("not creating a second cluster: %s already belongs to one", hostOf(peer))
 			}
-			if string(state) != volumeEmpty {
+			if string(state) != volumeEmpty && i != c.self {
 				silent, errs = append(silent, hostOf(peer)), append(errs, err)
 			}
 		}

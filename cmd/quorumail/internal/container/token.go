@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"strings"
 	"sync"
 	"time"
@@ -51,13 +52,16 @@ type tokenRequest struct {
 	Name    string    `json:"name"`
 	Address string    `json:"address"`
 	Time    time.Time `json:"time"`
+	// Control is the control port that belongs to Name, and Instance is what it should answer.
+	Control  string `json:"control"`
+	Instance string `json:"instance"`
 }
 
 // requestToken asks each peer in turn for a join token.
 func (c *Container) requestToken(ctx context.Context, key cipher.AEAD) (string, error) {
 	var errs []error
 	for _, peer := range c.others() {
-		plain, err := json.Marshal(tokenRequest{c.Config.Name, c.Config.Cluster.Advertise, time.Now()})
+		plain, err := json.Marshal(tokenRequest{c.Config.Name, c.Config.Cluster.Advertise, time.Now(), c.ownControl(), c.instance})
 		if err != nil {
 			return "", err
 		}
@@ -72,6 +76,16 @@ func (c *Container) requestToken(ctx context.Context, key cipher.AEAD) (string, 
 		errs = append(errs, fmt.Errorf("%s: %w", peer, err))
 	}
 	return "", errors.Join(errs...)
+}
+
+// ownControl returns where the peers reach the control port of the node that the environment describes.
+func (c *Container) ownControl() string {
+	if c.self >= 0 {
+		return c.peers[c.self]
+	}
+	listen, _ := c.env.controlAddress() // the port is already open
+	_, port, _ := net.SplitHostPort(listen)
+	return net.JoinHostPort(hostOf(c.Config.Cluster.Advertise), port)
 }
 
 // tokenServer answers token requests.
@@ -128,7 +142,7 @@ func (c *Container) issueToken(ctx context.Context, r tokenRequest) (string, err
 	if !s.Ready {
 		return "", fmt.Errorf("the peer is not ready: %s", s.NotReady)
 	}
-	old, err := predecessor(s.Members, r)
+	old, err := predecessor(ctx, s.Members, r)
 	if err != nil {
 		return "", err
 	}
@@ -149,7 +163,7 @@ func (c *Container) issueToken(ctx context.Context, r tokenRequest) (string, err
 }
 
 // predecessor returns the ID of the member whose volume the requester has lost, or "" for a new node.
-func predecessor(members []admin.Member, r tokenRequest) (string, error) {
+func predecessor(ctx context.Context, members []admin.Member, r tokenRequest) (string, error) {
 	for _, m := range members {
 		sameName, sameAddress := strings.EqualFold(m.Name, r.Name), m.Address == r.Address
 		switch {
@@ -157,10 +171,26 @@ func predecessor(members []admin.Member, r tokenRequest) (string, error) {
 		case m.Alive:
 			return "", fmt.Errorf("the member %s is still running at %s", m.Name, m.Address)
 		case sameName && sameAddress:
+			if err := checkInstance(ctx, r); err != nil {
+				return "", fmt.Errorf("not replacing %s: %w", m.Name, err)
+			}
 			return m.ID, nil
 		default:
 			return "", fmt.Errorf(`the name or address belongs to %[1]s at %s: choose another, or join with the token from "quorumail node replace %[1]s"`, m.Name, m.Address)
 		}
 	}
 	return "", nil
+}
+
+// checkInstance verifies that the member's address leads to the requester. A container with a copy
+// of the member's environment would otherwise evict the member during its next restart.
+func checkInstance(ctx context.Context, r tokenRequest) error {
+	instance, err := request(ctx, r.Control, "/instance", nil)
+	if err != nil {
+		return fmt.Errorf("the peer cannot reach this container at %s: %w", r.Control, err)
+	}
+	if string(instance) != r.Instance {
+		return fmt.Errorf("%s is another container: each node needs its own name", r.Control)
+	}
+	return nil
 }
