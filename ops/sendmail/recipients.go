@@ -48,7 +48,7 @@ func addressesIn(lists ...maildrop.Field) (addresses []string, err error) {
 			return nil, fmt.Errorf("too many recipients: one field may list at most %d", mime.MaxAddresses-1)
 		}
 		for _, a := range list {
-			if a.Kind == mime.Mailbox && isMistyped(a, f.Value) {
+			if a.Kind == mime.Mailbox && isMistyped(a, f) {
 				return nil, fmt.Errorf("invalid address in %.100q", strings.TrimSpace(f.Value))
 			}
 			text := smtp.Address{Local: a.Mailbox, Domain: a.Host}.String()
@@ -61,10 +61,11 @@ func addressesIn(lists ...maildrop.Field) (addresses []string, err error) {
 }
 
 // isMistyped reports whether the lenient header parser has made an address out of something else.
-func isMistyped(a mime.Address, list string) bool {
+func isMistyped(a mime.Address, f maildrop.Field) bool {
+	list, isArgument := f.Value, f.Name == ""
 	switch {
-	case a.Mailbox == "":
-		return a.Host != ""
+	case a.Mailbox == "": // in a header, mere words are a placeholder or half of a display name
+		return a.Host != "" || isArgument && !strings.Contains(list, "<")
 	case a.Host == "": // it would pass for a user name, and go to the postmaster
 		return smtp.Quote(a.Mailbox) != a.Mailbox || strings.HasSuffix(strings.TrimRight(list, "> "), a.Mailbox+"@")
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/protocol/mime"
+	"github.com/quorumail/quorumail/protocol/smtp"
 )
 
 // maxHeaderBytes is the limit of SMTP submission.
@@ -31,7 +32,14 @@ func (f Field) Is(names ...string) bool { return slices.Contains(names, strings.
 
 // Addresses parses an address field.
 func (f Field) Addresses() []mime.Address {
-	return mime.ParseAddressList(strings.TrimSpace(strings.ReplaceAll(f.Value, "\r\n", "")))
+	list := mime.ParseAddressList(strings.TrimSpace(strings.ReplaceAll(f.Value, "\r\n", "")))
+	for i, a := range list {
+		// The parser takes a user name such as john.doe for a display name without an address.
+		if a.Mailbox == "" && a.Host == "" && strings.Contains(a.Name, ".") && smtp.Quote(a.Name) == a.Name {
+			list[i] = mime.Address{Mailbox: a.Name}
+		}
+	}
+	return list
 }
 
 // Header is the header of a message.
