@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"time"
@@ -25,7 +26,10 @@ A container with an empty volume joins a cluster with QUORUMAIL_JOIN_TOKEN, or
 with QUORUMAIL_PEERS and QUORUMAIL_JOIN_SECRET. It never creates a cluster on
 its own, because its volume may have been lost. To create one, run
 "quorumail container init" once.`,
-		RunE: inContainer(func(cmd *cobra.Command, c *container.Container) error { return c.Run(cmd.Context()) })}
+		RunE: inContainer(func(cmd *cobra.Command, c *container.Container) error {
+			slog.SetDefault(node.NewLogger(c.Config, new(slog.LevelVar))) // for an error before the node starts
+			return c.Run(cmd.Context())
+		})}
 	c.AddCommand(containerInitCommand(), containerHealthCommand(), containerPreStopCommand(), containerSecretsKeyCommand())
 	return c
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/quorumail/quorumail/cmd/quorumail/internal/container"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/node/install"
@@ -236,6 +237,9 @@ func askWithProposal(cmd *cobra.Command) askFunc {
 
 func (r *installRun) run(cmd *cobra.Command) error {
 	if err := r.readFlags(cmd); err != nil {
+		return usageError{err}
+	}
+	if err := container.RefuseSetup(r.ConfigFile); err != nil {
 		return usageError{err}
 	}
 	in, err := install.Plan(cmd.Context(), r.Options)

@@ -3,6 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/quorumail/quorumail/cmd/quorumail/internal/container"
 	"github.com/quorumail/quorumail/internal/doctext"
 	"github.com/quorumail/quorumail/ops/node"
 )
@@ -15,6 +16,9 @@ func serveCommand() *cobra.Command {
 			return err
 		}
 		o.ConfigFile, _ = cmd.Flags().GetString("config")
+		if err := container.RefuseSetup(o.ConfigFile); err != nil && o.Init {
+			return usageError{err}
+		}
 		ctx, err := prepare(cmd)
 		if err != nil {
 			return err

@@ -71,6 +71,16 @@ func (c *Container) writeConfig() error {
 	return config.CheckFiles(path)
 }
 
+// RefuseSetup returns an error if the entry point generated the configuration file. A command that
+// sets up a machine would not ask the peers, and would run the node outside the entry point.
+func RefuseSetup(configFile string) error {
+	text, _ := os.ReadFile(configFile) // the command reports an unreadable file
+	if !strings.HasPrefix(string(text), configHeader) {
+		return nil
+	}
+	return fmt.Errorf(`this node belongs to a container: create a cluster with "quorumail container init ADDRESS", or join one with %s`, varJoinToken)
+}
+
 // prepareTempDir moves temporary files to the volume if the root file system is read-only.
 func (c *Container) prepareTempDir() error {
 	if unix.Access(os.TempDir(), unix.W_OK) == nil {

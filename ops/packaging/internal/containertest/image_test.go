@@ -35,11 +35,13 @@ func TestImage(t *testing.T) {
 func testOneNode(t *testing.T, e *engine) {
 	c := e.start(t, "mail", append(baseEnv, "QUORUMAIL_INIT=true"))
 	c.awaitLog("the volume is empty")
+	c.expect("init --offline --yes "+account, 2, "quorumail container init")
+	c.expect("serve --init", 2, "quorumail container init")
 	c.expect("container health", 1, "the volume is empty")
 	c.stop()
 
 	t.Log("The volume's ID permits the creation, which continues after a kill.")
-	env := append(baseEnv, "QUORUMAIL_INIT="+regexp.MustCompile(`vol-\w+`).FindString(c.log()))
+	env := append(baseEnv, "QUORUMAIL_LOG_FORMAT=json", "QUORUMAIL_INIT="+regexp.MustCompile(`vol-\w+`).FindString(c.log()))
 	c = e.start(t, "mail", env)
 	c.awaitLog("node started")
 	c.kill()
@@ -52,6 +54,7 @@ func testOneNode(t *testing.T, e *engine) {
 	twin := e.start(t, "mail", env)
 	twin.awaitExit(1)
 	twin.awaitLog("already running on this volume")
+	twin.checkJSONLog()
 
 	t.Log("The same environment creates no cluster on another volume. A restore ends the wait.")
 	c.expect("backup /var/backups/quorumail/one", 0, "")
@@ -64,6 +67,11 @@ func testOneNode(t *testing.T, e *engine) {
 	c.expect("restore /var/backups/quorumail/one --secrets-key /run/secrets/key", 0, "restored 1 message")
 	c.awaitHealthy()
 	mail.check(c)
+
+	c.checkApply()
+	c.checkSendmailAndSearch()
+	c.stop()
+	c.checkJSONLog()
 }
 
 func testJoinToken(t *testing.T, e *engine) {
