@@ -114,6 +114,16 @@ func TestSendmail(t *testing.T) {
 		r.expect(t, 0, 1, "front report")
 	})
 
+	t.Run("status reports a damaged file", func(t *testing.T) {
+		if err := os.WriteFile(filepath.Join(c.dataDir(0), "sendmail", "maildrop", "0000000000000000"), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		await(t, "the warning", func() bool {
+			out, _ := exec.Command(c.Bin, "-c", node, "status", "--json").Output() // the exit status reflects the health
+			return strings.Contains(string(out), `"sendmail.stuck"`)
+		})
+	})
+
 	t.Run("a rate limit defers single recipients", func(t *testing.T) {
 		c.command(0, "set", "smtp.rate_per_account", "1")
 		r.send(t, node, "limited\n", an, "root")
