@@ -11,9 +11,17 @@ const defaultCacheBytes = 32 << 20
 
 // Cache keeps blocks of tables in memory for all the stores that were given it, whichever of them needs the room.
 type Cache struct {
-	blocks   *pebble.Cache
+	blocks   blockCache
 	capacity int64
 	reserved atomic.Int64
+}
+
+// blockCache is always a *pebble.Cache. If Cache named that type, each of the more than 100 packages
+// that can reach a Cache through their types would compile Pebble's generic hash maps again.
+type blockCache interface {
+	Size() int64
+	Reserve(bytes int) (release func())
+	Unref()
 }
 
 // Pebble counts only the bytes of its blocks. On Go's heap they take a sixth more, for their entries

@@ -92,7 +92,7 @@ func IsCorrupt(err error) bool { return pebble.IsCorruptionError(err) }
 
 func (s *pebbleStore) options(c PebbleConfig) *pebble.Options {
 	o := &pebble.Options{
-		FS: &sealingFS{FS: s.fs, dir: c.Dir, fail: s.fs.Fail}, Cache: c.Cache.blocks, MemTableSize: c.MemTableBytes, MemTableStopWritesThreshold: mostMemTables, MaxOpenFiles: c.MaxOpenFiles, ReadOnly: c.ReadOnly, DisableWAL: c.NoLog,
+		FS: &sealingFS{FS: s.fs, dir: c.Dir, fail: s.fs.Fail}, Cache: c.Cache.blocks.(*pebble.Cache), MemTableSize: c.MemTableBytes, MemTableStopWritesThreshold: mostMemTables, MaxOpenFiles: c.MaxOpenFiles, ReadOnly: c.ReadOnly, DisableWAL: c.NoLog,
 		WALBytesPerSync:    walWritebackBytes,
 		FormatMajorVersion: s.formats[0].format,
 		Logger:             pebbleLogger{logger: c.Logger, dir: c.Dir, fail: s.fs.Fail},

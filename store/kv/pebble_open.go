@@ -51,7 +51,7 @@ func OpenPebble(config PebbleConfig) (Store, error) {
 	if reported != nil {
 		return nil, errors.Join(fmt.Errorf("open key-value store %s: %w", c.Dir, reported), db.Close())
 	}
-	s.returnMemory = reserveMemTables(c.Cache.blocks, c.MemTableBytes)
+	s.returnMemory = reserveMemTables(c.Cache.blocks.(*pebble.Cache), c.MemTableBytes)
 	return s, nil
 }
 
