@@ -4,11 +4,12 @@ FUZZTIME  ?= 5s
 BENCHTIME ?= 1s
 CORES     := $(shell nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
 PACKAGES  ?= $(shell expr $(CORES) + 3)
-# The program is built without cgo and without this folder's path, and so are its tests: else everything would be compiled twice.
+# The program is built without cgo, debug information and this folder's path, and so are its tests: else everything would be compiled twice.
 export CGO_ENABLED = 0
-export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS 2>/dev/null)) -trimpath
+BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false
+export GOFLAGS := $(filter-out $(BUILD_FLAGS),$(shell go env GOFLAGS 2>/dev/null)) $(BUILD_FLAGS)
 VERSION   := $(or $(shell git describe --always --dirty --abbrev=8 2>/dev/null),devel)
-# Without debug information the binary is a quarter smaller. Stack traces and profiles do not need it.
+# Stack traces and profiles need neither the symbol table nor debug information.
 LDFLAGS_GO = -s -w -X main.version=$(VERSION)
 ARCHS     ?= amd64 arm64
 
