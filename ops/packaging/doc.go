@@ -1,6 +1,7 @@
 // Package packaging builds and tests the Debian package. Its only Go code is tests.
 //
-// The script "build" packs the binary, the systemd unit and the maintainer scripts.
+// The script "build" packs the binary, the systemd unit and the maintainer scripts. The script
+// "release" builds all release files, and "try-release" tests them. The packers are in internal/cmd.
 //
 // # The package test
 //
