@@ -8,7 +8,7 @@ name: quorumail
 
 services:
   mail:
-    image: ${QUORUMAIL_IMAGE:-quorumail:latest}
+    image: ${QUORUMAIL_IMAGE:-localhost/quorumail:latest}
     pull_policy: never # "make release" builds the image
     restart: unless-stopped
     environment:

@@ -9,7 +9,7 @@
 name: quorumail-cluster
 
 x-node: &node
-  image: ${QUORUMAIL_IMAGE:-quorumail:latest}
+  image: ${QUORUMAIL_IMAGE:-localhost/quorumail:latest}
   pull_policy: never # "make release" builds the image
   restart: unless-stopped
   secrets: [join]

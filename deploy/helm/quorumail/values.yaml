@@ -2,7 +2,7 @@
 
 # No image is published. Build one with "make release" and copy it to your own registry.
 image:
-  repository: quorumail
+  repository: localhost/quorumail
   tag: latest
   pullPolicy: IfNotPresent
 imagePullSecrets: []

@@ -9,5 +9,5 @@
 // version give the same bytes on every host.
 //
 // The archive is an OCI image layout with one layer. It also has the manifest.json that
-// "docker load" reads. The image is named quorumail:V.
+// "docker load" reads. The image is named localhost/quorumail:V.
 package main

@@ -13,6 +13,9 @@ import (
 	"github.com/quorumail/quorumail/internal/filetree"
 )
 
+// repository has a host, because engines would look for a bare name in a public registry.
+const repository = "localhost/quorumail"
+
 // image holds everything that the archive depends on.
 type image struct {
 	binary, licenses []byte
@@ -50,11 +53,11 @@ func (im image) archive() ([]byte, error) {
 	manifest.Platform = im.platform
 	manifest.Annotations = object{
 		"org.opencontainers.image.ref.name": tag,
-		// containerd and Podman take the name from here. It is how Docker expands "quorumail".
-		"io.containerd.image.name": "docker.io/library/quorumail:" + tag,
+		// containerd and Podman take the name from here.
+		"io.containerd.image.name": repository + ":" + tag,
 	}
 	index := object{"schemaVersion": 2, "mediaType": mediaPrefix + "index.v1+json", "manifests": []blob{manifest}}
-	docker := []object{{"Config": config.path(), "Layers": []string{layer.path()}, "RepoTags": []string{"quorumail:" + tag}}}
+	docker := []object{{"Config": config.path(), "Layers": []string{layer.path()}, "RepoTags": []string{repository + ":" + tag}}}
 	entries := []filetree.Entry{
 		filetree.File("/oci-layout", 0o644, encode(object{"imageLayoutVersion": "1.0.0"})),
 		filetree.File("/index.json", 0o644, encode(index)),

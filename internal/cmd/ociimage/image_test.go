@@ -19,7 +19,7 @@ func TestArchiveIsReproducible(t *testing.T) {
 	if second, _ := im.archive(); !bytes.Equal(first, second) {
 		t.Error("two archives of the same inputs differ")
 	}
-	for _, want := range []string{`"RepoTags":["quorumail:1.0.0-rc1_5"]`, `"architecture":"arm64"`, `"User":"65532:65532"`, `"created":"1970-01-02T00:00:00Z"`} {
+	for _, want := range []string{`"RepoTags":["localhost/quorumail:1.0.0-rc1_5"]`, `"architecture":"arm64"`, `"User":"65532:65532"`, `"created":"1970-01-02T00:00:00Z"`} {
 		if !bytes.Contains(first, []byte(want)) {
 			t.Errorf("the archive lacks %s", want)
 		}

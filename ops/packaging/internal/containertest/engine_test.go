@@ -103,7 +103,7 @@ func (e *engine) loadImage(t *testing.T) {
 		must(t, clustertest.BuildServer(t.Context(), binary))
 	}
 	run(t, "go", "run", "-C", "../../../..", "./internal/cmd/ociimage", "-binary", binary, "-version", "test", "-licenses", "LICENSE", "-out", archive)
-	must(t, json.Unmarshal(run(t, "skopeo", "inspect", "--config", "--raw", "docker-archive:"+archive+":quorumail:test"), &e.image))
+	must(t, json.Unmarshal(run(t, "skopeo", "inspect", "--config", "--raw", "docker-archive:"+archive+":localhost/quorumail:test"), &e.image))
 	run(t, "skopeo", "copy", "oci-archive:"+archive, "oci:"+e.dir+"/layout:test")
 	run(t, "umoci", "unpack", "--image", e.dir+"/layout:test", e.dir+"/bundle")
 }
