@@ -52,7 +52,8 @@ func testCompromisedAccount(t *testing.T, s *site) {
 		"account rollback an@example.org --since 2d"); !strings.Contains(out, remoteDomain) {
 		t.Errorf("the rollback does not list the mail that was sent:\n%s", out)
 	}
-	m.follow("authentication.md#compromised-accounts", "account passwd", "account set", "audit", "account resume")
+	m.follow("authentication.md#compromised-accounts", "account passwd", "account set", "account resume")
+	wantText(t, m.follow("authentication.md#compromised-administrators", "audit"), "account.secure")
 	if out := m.run("sudo quorumail queue list"); strings.Contains(out, remoteDomain) {
 		t.Errorf("the held mail was not deleted:\n%s", out)
 	}
