@@ -17,7 +17,7 @@ func MailWebhookFailing(name string, since time.Time, lastError string) Finding 
 func MailWebhookDropped(name string) Finding {
 	return NewFinding(Warning, "mail-webhook.dropped", name,
 		i18n.New("webhook.dropped", "the webhook %s dropped events in the last 24 hours, because its backlog was full or their retries ran out", name),
-		i18n.New("webhook.dropped-remedy", "`quorumail webhook show %s` shows their number; `quorumail trace` shows what became of a message", name))
+		i18n.New("webhook.dropped-remedy", "`quorumail webhook show %s` shows their number; `quorumail trace ADDRESS` shows what became of the mail", name))
 }
 
 // MailWebhookRestored reports a webhook that a restore or a recovery has paused.
