@@ -149,7 +149,7 @@ func (n *node) openMembership() {
 }
 
 func (n *node) openMaintenance() {
-	n.joins = &join.Server{Node: n.cfg, Version: n.version, Replica: n.replica, Cluster: n.cluster, Authority: n.keys.Trust.Authority,
+	n.joins = &join.Server{ID: n.id.ID, Node: n.cfg, Version: n.version, Replica: n.replica, Cluster: n.cluster, Authority: n.keys.Trust.Authority,
 		WaitAuthority: n.keys.WaitAuthority, SecretsKey: n.keys.Sealer.FileContent, InviteFrontEnd: n.gateway.Invite,
 		VotersDown: n.roster.VotersDown, Limiter: n.joinLimiter, Now: n.roster.Now, Logger: n.log}
 	n.maintenance = maintenance.New(maintenance.Config{Self: string(n.id.ID), Store: n.replica, Cluster: n.cluster, Membership: n.manager,

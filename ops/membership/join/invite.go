@@ -104,8 +104,20 @@ func invitedRole(r admin.InviteRequest) (store.Role, error) {
 // the others may be behind a slow link. Only store nodes admit front ends.
 func (s *Server) contacts(frontEnd bool) []cluster.Server {
 	role := func(m cluster.Server) store.Role { return s.Replica.RoleOf(store.ServerID(m.ID)) }
-	members := slices.DeleteFunc(slices.Clone(s.Cluster.Configuration().Servers), func(m cluster.Server) bool { return frontEnd && role(m) != store.RoleStore })
+	members := slices.DeleteFunc(s.withOwnAddress(s.Cluster.Configuration().Servers), func(m cluster.Server) bool { return frontEnd && role(m) != store.RoleStore })
 	slices.SortStableFunc(members, func(a, b cluster.Server) int { return cmp.Compare(role(a), role(b)) })
+	return members
+}
+
+// withOwnAddress returns a copy of members in which this node has its configured address. After a
+// restart at a new address, the Raft configuration briefly still has the old one.
+func (s *Server) withOwnAddress(members []cluster.Server) []cluster.Server {
+	members = slices.Clone(members)
+	for i := range members {
+		if members[i].ID == s.ID {
+			members[i].Address = s.Node.Cluster.Advertise
+		}
+	}
 	return members
 }
 

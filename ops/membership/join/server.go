@@ -26,6 +26,7 @@ import (
 
 // Server is the cluster's side of the protocol. All exported fields are required.
 type Server struct {
+	ID          cluster.ServerID // of this node
 	Node        *config.Config
 	Version     string // of this binary
 	Replica     *replica.Replica
