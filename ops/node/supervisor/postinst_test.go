@@ -24,7 +24,8 @@ func postinst(t *testing.T, status []byte) string {
 		t.Fatal(err)
 	}
 	const programs = `getent() { :; }; systemctl() { :; }; quorumail() { printf %s "$STATUS"; return 1; }` + "\n"
-	within := strings.NewReplacer("/etc/quorumail", ".", "/var/lib/quorumail", ".", "/run/systemd/system", ".", "deb-systemd-invoke", "echo invoked")
+	within := strings.NewReplacer("/etc/quorumail", ".", "/var/lib/quorumail", ".", "/var/spool/quorumail/maildrop", ".",
+		"/run/systemd/system", ".", "deb-systemd-invoke", "echo invoked")
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", programs+within.Replace(string(script)), "postinst", "configure")
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "STATUS="+string(status))
 	out, err := cmd.CombinedOutput()
