@@ -95,10 +95,10 @@ func (p *Pusher) sendAlert(ctx context.Context, d device, alert Alert) (err erro
 		message["quorumail:title"], message["quorumail:utcStart"] = alert.Title, jmap.UTCDate(alert.Start)
 	}
 	for attempt := range alertAttempts {
-		if p.ended(d) {
-			return errGone
+		if err = p.checkActive(d); err == nil {
+			err = p.send(ctx, d.subscription, message)
 		}
-		if err = p.send(ctx, d.subscription, message); err == nil || errors.Is(err, errGone) {
+		if err == nil || errors.Is(err, errGone) {
 			break
 		}
 		p.cfg.Logger.Debug("failed to send reminder", "account", d.user.Address, "err", err)

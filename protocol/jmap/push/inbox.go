@@ -71,8 +71,8 @@ func (p *Pusher) followInbox(ctx context.Context, d device, told *inboxCursor) (
 			return sent, err
 		}
 		if arrived {
-			if p.ended(d) {
-				return sent, errGone
+			if err := p.checkActive(d); err != nil {
+				return sent, err
 			}
 			states := map[string]string{inboxDelivery: fmt.Sprintf("%d-%d", next.delivery, next.nextUID)}
 			change := jmap.StateChange{Type: "StateChange", Changed: map[string]map[string]string{jmapd.AccountID(d.user.Account): states}}

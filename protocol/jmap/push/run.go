@@ -34,7 +34,7 @@ type senders struct {
 	*Pusher
 	server *jmapd.Server
 	wg     sync.WaitGroup
-	stops  map[string]context.CancelFunc // by the digest of what is sent, and where
+	stops  map[string]context.CancelFunc // by senderKey
 }
 
 // Run sends news while this node leads, until ctx ends.
@@ -89,20 +89,42 @@ func (p *Pusher) ended(d device) bool {
 	return p.cfg.Now().After(expires) || err == nil && key.public != d.ServerKey || p.cfg.Revoked(d.user.Account, d.Credential)
 }
 
+// checkActive returns errGone if a device's subscription has ended. It reads the stored subscription,
+// whose expiry may have changed since the sender started.
+func (p *Pusher) checkActive(d device) error {
+	v := p.cfg.Store.View()
+	defer v.Close()
+	record, err := p.subscriptions.Read(v, d.user.Account, d.ID)
+	if record == nil {
+		return cmp.Or(err, errGone)
+	}
+	if d.subscription, err = readSubscription(record); err == nil && p.ended(d) {
+		return errGone
+	}
+	return err
+}
+
+// senderKey identifies what is sent, and where. It omits the expiry, because a sender that restarted
+// at each renewal would forget which messages it has sent and which are still waiting.
+func (s subscription) senderKey() string {
+	s.Expires = ""
+	return jmap.Digest(s)
+}
+
 func (s *senders) serveOnly(ctx context.Context, devices []device) {
 	before := s.stops
 	s.stops = map[string]context.CancelFunc{}
 	for _, d := range devices {
-		digest := jmap.Digest(d.subscription)
-		if s.stops[digest] = before[digest]; before[digest] == nil {
+		key := d.senderKey()
+		if s.stops[key] = before[key]; before[key] == nil {
 			ctx, stop := context.WithCancel(ctx)
-			s.stops[digest] = stop
+			s.stops[key] = stop
 			s.wg.Go(func() { s.serve(ctx, d) })
 			if slices.Contains(d.Types, calendarAlert) {
 				s.wg.Go(func() { s.serveAlerts(ctx, d) })
 			}
 		}
-		delete(before, digest)
+		delete(before, key)
 	}
 	for _, stop := range before {
 		stop()
@@ -140,8 +162,8 @@ func (s *senders) follow(ctx context.Context, d device) (sent bool, err error) {
 		if change == nil {
 			return sent, err
 		}
-		if s.ended(d) {
-			return sent, errGone
+		if err := s.checkActive(d); err != nil {
+			return sent, err
 		}
 		for account, states := range change.Changed { // each by itself, for services take 4 KiB
 			if err := s.send(ctx, d.subscription, jmap.StateChange{Type: change.Type, Changed: map[string]map[string]string{account: states}}); err != nil {
