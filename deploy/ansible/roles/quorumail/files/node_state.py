@@ -1,5 +1,7 @@
 """Prints the state of this host's Quorumail node as one line of JSON. Changes nothing."""
 
+from __future__ import annotations
+
 import argparse
 import json
 import os
@@ -8,6 +10,7 @@ import socket
 import subprocess
 import sys
 import time
+from typing import Any, Callable
 
 BINARY = "/usr/bin/quorumail"
 CONFIG = "/etc/quorumail/node.toml"
@@ -16,11 +19,11 @@ UPGRADE_MARKER = "/etc/quorumail/.ansible-upgrade"
 OTHER_MAIL_SERVERS = ["exim4", "exim", "postfix", "sendmail", "opensmtpd"]
 
 
-def run(*argv):
+def run(*argv: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(argv, capture_output=True, encoding="utf-8", errors="replace", check=False)
 
 
-def read(path):
+def read(path: str) -> str:
     try:
         with open(path, encoding="utf-8-sig", errors="replace") as file:
             return file.read()
@@ -28,37 +31,37 @@ def read(path):
         return ""
 
 
-def config_value(key):
+def config_value(key: str) -> str:
     match = re.search(rf"""^\s*{key}\s*=\s*(["'])(.*?)\1""", read(CONFIG), re.MULTILINE)
     return match.group(2) if match else ""
 
 
-def unit(name):
+def unit(name: str) -> dict[str, str]:
     lines = run("systemctl", "show", "--property=ActiveState,MainPID,UnitFileState", name).stdout
     return dict(line.split("=", 1) for line in lines.splitlines())
 
 
-def in_use(service):
+def in_use(service: dict[str, str]) -> bool:
     return service["ActiveState"] == "active" or service.get("UnitFileState") == "enabled"
 
 
-def node_status():
+def node_status() -> dict[str, Any]:
     """Returns the output of "quorumail status", or {} if the node does not respond."""
     try:
-        return json.loads(run(BINARY, "status", "--json").stdout)
+        return dict(json.loads(run(BINARY, "status", "--json").stdout))
     except (FileNotFoundError, ValueError):
         return {}
 
 
-def verdict(status):
-    return status.get("health", {}).get("verdict", {})
+def verdict(status: dict[str, Any]) -> dict[str, Any]:
+    return dict(status.get("health", {}).get("verdict", {}))
 
 
-def voters(status):
+def voters(status: dict[str, Any]) -> list[dict[str, Any]]:
     return [member for member in status.get("members") or [] if member["voter"]]
 
 
-def package_state(path):
+def package_state(path: str) -> dict[str, bool]:
     """Compares the package file with the installed package."""
     if not os.path.exists(path):
         return {"installed": False, "downgrade": False}
@@ -78,13 +81,13 @@ def package_state(path):
     }
 
 
-def is_older(path, version, other):
+def is_older(path: str, version: str, other: str) -> bool:
     if path.endswith(".deb"):
         return run("dpkg", "--compare-versions", version, "lt", other).returncode == 0
     return run("rpm", "--eval", f"%{{lua:print(rpm.vercmp('{version}', '{other}'))}}").stdout.strip() == "-1"
 
 
-def is_stale(pid):
+def is_stale(pid: str) -> bool:
     """Reports whether the process runs another binary than the installed one."""
     try:
         return not os.path.samefile(f"/proc/{pid}/exe", BINARY)
@@ -92,7 +95,7 @@ def is_stale(pid):
         return False
 
 
-def disk_state(data_dir):
+def disk_state(data_dir: str) -> dict[str, Any]:
     data_dir = os.path.join(os.path.dirname(CONFIG), config_value("data_dir") or data_dir or "/var/lib/quorumail")
     identity = json.loads(read(os.path.join(data_dir, "node.json")) or "{}")
     has_data = bool(identity) or os.path.exists(os.path.join(data_dir, "joining.json"))
@@ -108,7 +111,7 @@ def disk_state(data_dir):
     }
 
 
-def service_state(status):
+def service_state(status: dict[str, Any]) -> dict[str, Any]:
     service = unit("quorumail")
     return {
         "running": service["ActiveState"] == "active" or "id" in status,
@@ -122,28 +125,28 @@ def service_state(status):
     }
 
 
-def is_ready(status):
-    return status.get("ready") or status.get("drained")
+def is_ready(status: dict[str, Any]) -> bool:
+    return bool(status.get("ready") or status.get("drained"))
 
 
-def can_stop(status):
+def can_stop(status: dict[str, Any]) -> bool:
     """Reports whether the cluster is healthy enough to restart this node."""
     if not voters(status):
         return unit("quorumail")["ActiveState"] != "active"  # it is down already
     if len(voters(status)) >= 3 and is_ready(status):
-        return verdict(status).get("may_fail", 0) >= 1
+        return int(verdict(status).get("may_fail", 0)) >= 1
     # One or two nodes never tolerate a failure, and a node that is not ready already counts as failed.
     others = [node for node in status.get("health", {}).get("nodes", []) if node["id"] != status["id"]]
     return all(node["ready"] for node in others if node["voter"])
 
 
-CONDITIONS = {
+CONDITIONS: dict[str, tuple[Callable[[dict[str, Any]], bool], str]] = {
     "ready": (is_ready, "This node is not ready"),
     "can-stop": (can_stop, "The cluster cannot tolerate a restart of this node"),
 }
 
 
-def wait_for(condition, timeout):
+def wait_for(condition: str, timeout: int) -> dict[str, Any]:
     holds, failure = CONDITIONS[condition]
     deadline = time.monotonic() + timeout
     while True:
@@ -156,7 +159,7 @@ def wait_for(condition, timeout):
         time.sleep(1)
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--data-dir", default="", help="the data directory, unless node.toml names one")
     parser.add_argument("--package", default="", help="the package file that should be installed")
