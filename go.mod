@@ -79,6 +79,7 @@ require (
 	golang.org/x/tools v0.52.0
 	google.golang.org/protobuf v1.36.12
 	howett.net/plist v1.0.1
+	maragu.dev/gomponents v1.4.0
 )
 
 require (

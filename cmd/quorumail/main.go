@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -67,7 +66,7 @@ func rootCommand() *cobra.Command {
 	addGroup(root, "Cluster", setCommand(), applyCommand(), exportConfigCommand(), nodeCommand(), clusterCommand(), drainCommand(), undrainCommand(), upgradeCommand())
 	addGroup(root, "Backup and recovery", backupCommand(), restoreCommand(), undeleteCommand(), recallCommand(), recoverCommand(), promoteCommand(), mergeCommand())
 	root.AddCommand(manualCommand())
-	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", ".FlagUsagesWrapped 100"))
+	wrapFlagHelp(root)
 	addAliases(root)
 	remoteFlags(root)
 	checkUsage(root)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/quorumail/quorumail/store"
 )
@@ -36,6 +37,25 @@ func exitCode(err error) int {
 		return exitTryAgain
 	}
 	return exitFailed
+}
+
+// wrapFlagHelp makes --help wrap the descriptions of flags at 100 columns. A usage template could do
+// that too, but text/template would keep the linker from removing unused methods.
+func wrapFlagHelp(root *cobra.Command) {
+	printUsage := root.UsageFunc()
+	root.SetUsageFunc(func(cmd *cobra.Command) error {
+		var usage strings.Builder
+		out := cmd.OutOrStderr()
+		cmd.SetOut(&usage)
+		err := printUsage(cmd)
+		cmd.SetOut(out)
+		text := usage.String()
+		for _, flags := range []*pflag.FlagSet{cmd.LocalFlags(), cmd.InheritedFlags()} {
+			text = strings.Replace(text, strings.TrimSpace(flags.FlagUsages()), strings.TrimSpace(flags.FlagUsagesWrapped(100)), 1)
+		}
+		cmd.Print(text)
+		return err
+	})
 }
 
 // checkUsage makes every mistake in a command line a usageError that says how it would be right.

@@ -22,7 +22,7 @@ import (
 var update = flag.Bool("update", false, "add the current formats of Stored calls to stored/")
 
 // computedTopics use ByCode. Their owners test them.
-var computedTopics = []string{"setting", "setup-page", "sieve-term"}
+var computedTopics = []string{"setting", "sieve-term"}
 
 var validCode = regexp.MustCompile(`^[a-z0-9-]+(\.[a-z0-9-]+)+$`)
 

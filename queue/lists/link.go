@@ -2,10 +2,12 @@ package lists
 
 import (
 	"context"
-	"html/template"
 	"net/http"
 	"strings"
 	"time"
+
+	g "maragu.dev/gomponents"
+	h "maragu.dev/gomponents/html"
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/store"
@@ -16,13 +18,6 @@ const (
 	unsubscribePath = "/unsubscribe/"
 	unsubscribeTime = 20 * time.Second
 )
-
-var page = template.Must(template.New("").Parse(`<!doctype html>
-<html lang="{{.Language}}"><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
-<meta name="color-scheme" content="light dark"><meta name="robots" content="noindex"><title>{{.Title}}</title>
-<main><h1>{{.Title}}</h1><p>{{.Text}}</p>
-{{if .Ask}}<form method="post"><button name="List-Unsubscribe" value="One-Click">{{.Title}}</button></form>{{end}}</main></html>
-`))
 
 // Before serves the unsubscribe links, and passes all other requests to next. A link needs no login
 // and works on every node.
@@ -35,13 +30,29 @@ func (s *Service) Before(next http.Handler) http.Handler {
 		}
 		list, token, _ := strings.Cut(rest, "/")
 		status, text := s.followLink(r, list, token)
-		language := languageOf(r)
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		w.Header().Set("Content-Security-Policy", "default-src 'none'; form-action 'self'; frame-ancestors 'none'")
 		w.WriteHeader(status)
-		_ = page.Execute(w, map[string]any{"Language": language, "Title": i18n.New("mailing-list.page-title", "Unsubscribe").In(language),
-			"Text": text.In(language), "Ask": status == http.StatusOK && r.Method != http.MethodPost}) // the client may have gone
+		ask := status == http.StatusOK && r.Method != http.MethodPost
+		_ = unsubscribePage(languageOf(r), text, ask).Render(w) // the client may have gone
 	})
+}
+
+// unsubscribePage shows text and, if ask is set, the button that confirms the request.
+func unsubscribePage(language string, text i18n.Message, ask bool) g.Node {
+	title := g.Text(i18n.New("mailing-list.page-title", "Unsubscribe").In(language))
+	return h.Doctype(h.HTML(h.Lang(language),
+		h.Meta(h.Charset("utf-8")),
+		h.Meta(h.Name("viewport"), h.Content("width=device-width, initial-scale=1")),
+		h.Meta(h.Name("color-scheme"), h.Content("light dark")),
+		h.Meta(h.Name("robots"), h.Content("noindex")),
+		h.TitleEl(title),
+		h.Main(
+			h.H1(title),
+			h.P(g.Text(text.In(language))),
+			g.If(ask, h.Form(h.Method("post"), h.Button(h.Name("List-Unsubscribe"), h.Value("One-Click"), title))),
+		),
+	))
 }
 
 // followLink unsubscribes only for a POST, because scanners fetch the links in mail (RFC 8058 §1).

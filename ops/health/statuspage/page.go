@@ -1,11 +1,8 @@
 package statuspage
 
 import (
-	"cmp"
 	"context"
-	"embed"
 	"encoding/json"
-	"html/template"
 	"net"
 	"net/http"
 	"net/netip"
@@ -19,12 +16,8 @@ import (
 	"github.com/quorumail/quorumail/ops/health"
 )
 
-//go:embed page.html
-var source embed.FS
-
 // Handler answers with 200 while there is a majority, and else with 503 and the same content.
 func Handler(report func(context.Context) health.Report) http.Handler {
-	page := template.Must(template.New("page.html").Funcs(template.FuncMap{"size": health.Size, "split": strings.Split, "odd": func(i int) bool { return i%2 == 1 }}).ParseFS(source, "page.html"))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
 		h.Set("Cache-Control", "no-store")
@@ -49,7 +42,7 @@ func Handler(report func(context.Context) health.Report) http.Handler {
 		}
 		h.Set("Content-Type", "text/html; charset=utf-8")
 		w.WriteHeader(status)
-		_ = page.Execute(w, v)
+		_ = v.document().Render(w)
 	})
 }
 
@@ -83,58 +76,4 @@ func languageOf(r *http.Request) string {
 	}
 	_, i := language.MatchStrings(language.NewMatcher(tags), r.URL.Query().Get("lang"), r.Header.Get("Accept-Language"))
 	return i18n.Languages()[i]
-}
-
-// view is what the template sees.
-type view struct {
-	health.Report
-	Language string
-}
-
-// Label returns one of labels in the reader's language.
-func (v view) Label(name string) string { return labels["status-page."+name].In(v.Language) }
-
-// Role returns a node's role in the reader's language, with the recovery point of a replica.
-func (v view) Role(n health.Node) string {
-	role := labels["status-page.role-"+cmp.Or(n.Role, "store")]
-	if age, ok := n.RecoveryPoint(); ok {
-		role = i18n.New("status-page.recovery-point", "%s (recovery point: %s)", role, health.ShortAge(age))
-	}
-	return role.In(v.Language)
-}
-
-// Languages returns the name of each language in that language, by its tag.
-func (view) Languages() map[string]string {
-	names := map[string]string{}
-	for _, tag := range i18n.Languages() {
-		names[tag] = view{Language: tag}.Label("language")
-	}
-	return names
-}
-
-var labels = byCode(
-	i18n.New("status-page.language", "English"),
-	i18n.New("status-page.remedy", "What to do:"),
-	i18n.New("status-page.node", "Node"),
-	i18n.New("status-page.role", "Role"),
-	i18n.New("status-page.role-store", "Store node"),
-	i18n.New("status-page.role-witness", "Witness"),
-	i18n.New("status-page.role-replica", "Off-site replica"),
-	i18n.New("status-page.state", "State"),
-	i18n.New("status-page.lag", "Lag"),
-	i18n.New("status-page.version", "Version"),
-	i18n.New("status-page.free-disk", "Free disk space"),
-	i18n.New("status-page.leader", "leader"),
-	i18n.New("status-page.ready", "Ready"),
-	i18n.New("status-page.not-ready", "Not ready"),
-	i18n.New("status-page.unreachable", "Unreachable"),
-	i18n.New("status-page.more", "This page only shows the nodes. To see all findings, run:"),
-)
-
-func byCode(messages ...i18n.Message) map[string]i18n.Message {
-	all := map[string]i18n.Message{}
-	for _, m := range messages {
-		all[m.Code] = m
-	}
-	return all
 }

@@ -23,7 +23,7 @@ func TestWhoSeesWhat(t *testing.T) {
 		"IPv6":           {func(r *http.Request) { r.Host, r.RemoteAddr = "[::1]", "[::1]:9" }, 503, "</html>"},
 		"Vietnamese":     {func(r *http.Request) { r.Header.Set("Accept-Language", "vi-VN,en;q=0.5") }, 503, "Mất quorum"},
 		"chosen":         {func(r *http.Request) { r.URL.RawQuery = "lang=vi" }, 503, "Mất quorum"},
-		"labels":         {func(r *http.Request) { r.URL.RawQuery = "lang=vi" }, 503, "<th>Nút<th>Trạng thái<th>Độ trễ<th>Phiên bản<th>Đĩa trống"},
+		"labels":         {func(r *http.Request) { r.URL.RawQuery = "lang=vi" }, 503, "<th>Nút</th><th>Trạng thái</th><th>Độ trễ</th><th>Phiên bản</th><th>Đĩa trống"},
 		"JSON":           {func(r *http.Request) { r.URL.Path += ".json" }, 503, `"majority":false`},
 		"from elsewhere": {func(r *http.Request) { r.RemoteAddr = "192.0.2.1:9" }, 403, "own machine"},
 		"another name":   {func(r *http.Request) { r.Host = "localhost.example.test:7402" }, 403, "own machine"},

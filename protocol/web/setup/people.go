@@ -3,13 +3,10 @@ package setup
 import (
 	"bytes"
 	"cmp"
-	"embed"
 	"fmt"
-	"html/template"
 	"net/http"
 	"net/url"
 	"strings"
-	"sync"
 	"text/tabwriter"
 
 	"golang.org/x/text/language"
@@ -18,25 +15,12 @@ import (
 	"github.com/quorumail/quorumail/protocol/autoconfig"
 )
 
-//go:embed page.html
-var files embed.FS
-
-var pageTemplate = sync.OnceValue(func() *template.Template { return template.Must(template.ParseFS(files, "page.html")) })
-
 const pagePolicy = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
 // lang is one of i18n.Languages.
 type lang string
 
 func (l lang) say(m i18n.Message) string { return m.In(string(l)) }
-
-// Tag returns the language tag, for page.html.
-func (l lang) Tag() string { return string(l) }
-
-// Say translates a text of page.html.
-func (l lang) Say(name, english string) string {
-	return l.say(i18n.ByCode("setup-page."+name, english))
-}
 
 func languageOf(r *http.Request) lang {
 	wishes := cmp.Or(r.URL.Query().Get("lang"), r.Header.Get("Accept-Language"))
@@ -101,21 +85,6 @@ func (s *Service) text(w http.ResponseWriter, r *http.Request) error {
 	return send(w, http.StatusOK, "text/plain; charset=utf-8", body.Bytes())
 }
 
-// view is what page.html shows.
-type view struct {
-	lang
-	User           autoconfig.User
-	Typed, Trouble string
-	Rows           []row
-	Android        bool // has no use for Apple's profile
-	Profile, Text  string
-	Translations   []translation
-	Code           template.URL // leads to Profile
-}
-
-// translation links to the page in another language.
-type translation struct{ Tag, Name, URL string }
-
 func (s *Service) page(w http.ResponseWriter, r *http.Request) (err error) {
 	v := view{lang: languageOf(r), Typed: parameter(r, "address"), Android: strings.Contains(r.UserAgent(), "Android")}
 	status, who := http.StatusOK, url.Values{}
@@ -131,23 +100,21 @@ func (s *Service) page(w http.ResponseWriter, r *http.Request) (err error) {
 		who.Set("lang", language)
 		return path + "?" + who.Encode()
 	}
-	v.Profile, v.Text = link(profilePath, v.Tag()), link(textPath, v.Tag())
+	v.Profile, v.Text = link(profilePath, string(v.lang)), link(textPath, string(v.lang))
 	for _, other := range i18n.Languages() {
-		if other != v.Tag() {
+		if other != string(v.lang) {
 			name := i18n.New("client-setup.language-name", "English").In(other)
 			v.Translations = append(v.Translations, translation{other, name, link(pagePath, other)})
 		}
 	}
 	v.Rows = rows(s.Describe(), v.User, v.lang)
 	if !who.Has("key") && isHost(r.Host) { // who has a key is at the device already
-		code, err := qrCode("https://" + r.Host + v.Profile)
-		if err != nil {
+		if v.Code, err = qrCode("https://" + r.Host + v.Profile); err != nil {
 			return err
 		}
-		v.Code = template.URL(code)
 	}
 	var body bytes.Buffer
-	if err := pageTemplate().Execute(&body, v); err != nil {
+	if err := v.document().Render(&body); err != nil {
 		return err
 	}
 	w.Header().Set("Content-Security-Policy", pagePolicy)
