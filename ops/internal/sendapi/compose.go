@@ -156,9 +156,44 @@ func (c *composer) setHeader(name, text string) {
 		c.set(field, property+":asDate", date)
 	case plaintext.IsASCII(text) && len(name+": "+text) <= maxFieldBytes:
 		c.set(field, property, " "+text)
+	case lower == "list-id" && !plaintext.IsASCII(text):
+		c.set(field, property, c.listID(field, text))
+	case slices.Contains(addressHeaders, lower):
+		c.set(field, property+":asAddresses", c.addressList(field, text))
+	case slices.Contains(urlHeaders, lower) && !plaintext.IsASCII(text):
+		c.fail(field, "must be ASCII; percent-encode other characters in a URL")
 	default:
 		c.set(field, property+":asText", text) // which folds and encodes it
 	}
+}
+
+// Encoding these fields as a whole would hide their addresses and URLs from mail clients (RFC 2047 §5).
+var (
+	addressHeaders = []string{"disposition-notification-to", "return-receipt-to", "errors-to", "mail-followup-to", "mail-reply-to"}
+	urlHeaders     = []string{"list-help", "list-unsubscribe", "list-subscribe", "list-post", "list-owner", "list-archive"}
+)
+
+// listID returns the raw value of a List-Id (RFC 2919 §3) whose name is not ASCII.
+func (c *composer) listID(field, text string) string {
+	i := strings.LastIndexByte(text, '<')
+	id, closed := strings.CutSuffix(text[i+1:], ">")
+	if i < 0 || !closed || id == "" || !plaintext.IsASCII(id) {
+		c.fail(field, "must be a name and an ASCII identifier, such as News <news.example.org>")
+		return ""
+	}
+	name := mime.BEncoding.Encode("UTF-8", strings.Trim(text[:i], `" `))
+	return " " + strings.ReplaceAll(name, " ", "\r\n ") + " <" + id + ">"
+}
+
+func (c *composer) addressList(field, text string) (list []email.Address) {
+	parsed, err := mail.ParseAddressList(text)
+	if err != nil {
+		c.fail(field, "must be email addresses, separated by commas")
+	}
+	for _, a := range parsed {
+		list = append(list, emailAddress(a))
+	}
+	return list
 }
 
 func (c *composer) setAttachments(v value) {

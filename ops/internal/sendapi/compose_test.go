@@ -34,6 +34,25 @@ func TestJSONBecomesAMessage(t *testing.T) {
 	}
 }
 
+func TestOnlyTheNamesInStructuredHeadersAreEncoded(t *testing.T) {
+	r := newRig(t)
+	r.expect(200, r.post("k", `{"to": "a@y.org", "text": "x", "headers": {"List-ID": "\"Tin, mới\" <news.x.vn>",
+		"Disposition-Notification-To": "Cửa hàng <shop@x.vn>, b@x.vn"}}`))
+	m := r.lastMessage("a@y.org")
+	for name, want := range map[string]string{"List-Id": "=?UTF-8?b?VGluLCBt4bubaQ==?= <news.x.vn>",
+		"Disposition-Notification-To": "=?UTF-8?B?Q+G7rWEgaMOgbmc=?= <shop@x.vn>, <b@x.vn>"} {
+		if got := m.Header.Get(name); got != want {
+			t.Errorf("%s is %q, want %q", name, got, want)
+		}
+	}
+	for name, value := range map[string]string{"List-Id": "Bản tin", "Errors-To": "Cửa hàng", "List-Unsubscribe": "<https://x.vn/hủy>"} {
+		res := r.expect(400, r.post("other", fmt.Sprintf(`{"to": "a@y.org", "text": "x", "headers": {%q: %q}}`, name, value)))
+		if detail := res.Text("detail"); !strings.HasPrefix(detail, "headers."+name+": must be") {
+			t.Errorf("%s: the error is %q", name, detail)
+		}
+	}
+}
+
 func TestRawMessageMayHaveAnyLineEnding(t *testing.T) {
 	r := newRig(t)
 	for i, end := range []string{"\r\n", "\n", "\r"} {

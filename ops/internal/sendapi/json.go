@@ -120,11 +120,16 @@ func (p *parser) address(field string, v value) (a email.Address) {
 			p.fail(field, "%.254q is not one valid email address; use a list for several addresses, and an object with name and email for a name with punctuation", text)
 			return a
 		}
-		at := strings.LastIndexByte(parsed.Address, '@')
-		a = email.Address{Name: &parsed.Name, Email: smtp.Quote(parsed.Address[:at]) + parsed.Address[at:]}
+		a = emailAddress(parsed)
 	}
 	if p.err == nil {
 		_, p.err = parseAddress(field, a.Email)
 	}
 	return a
+}
+
+// emailAddress restores the quotes that package mail removes from a local part.
+func emailAddress(a *mail.Address) email.Address {
+	at := strings.LastIndexByte(a.Address, '@')
+	return email.Address{Name: &a.Name, Email: smtp.Quote(a.Address[:at]) + a.Address[at:]}
 }
