@@ -109,8 +109,7 @@ func (s *Service) problemOf(err error) problem {
 	return refuse(http.StatusInternalServerError, "serverFail", "", "internal server error; see the server log").retryIn(time.Minute)
 }
 
-func (s *Service) writeError(w http.ResponseWriter, err error) {
-	p := s.problemOf(err)
+func writeProblem(w http.ResponseWriter, p problem) {
 	if p.retryAfter > 0 {
 		w.Header().Set("Retry-After", strconv.Itoa(int(p.retryAfter.Seconds())))
 	}

@@ -50,6 +50,8 @@ const (
 	maxRequests = 100
 	// maxJSONBytes applies even if messages may be larger, because JSON is decoded in memory.
 	maxJSONBytes = 64 << 20
+	// maxDiscardedBytes bounds what is read of a request that was already rejected.
+	maxDiscardedBytes = 256 << 20
 )
 
 // New returns a Service.
@@ -79,7 +81,7 @@ type request struct {
 func (s *Service) Serve(w http.ResponseWriter, r *http.Request, user smtpd.Identity, remote netip.Addr) {
 	release, ok := s.running.Acquire(user.Account, s.cfg.Now())
 	if !ok {
-		s.writeError(w, errTooManyRequests)
+		writeProblem(w, errTooManyRequests)
 		return
 	}
 	defer release()
@@ -87,13 +89,25 @@ func (s *Service) Serve(w http.ResponseWriter, r *http.Request, user smtpd.Ident
 	defer lease.Release()
 	res, err := (&request{Service: s, user: user}).handle(r, remote)
 	if err != nil {
-		s.writeError(w, err)
+		p := s.problemOf(err)
+		if p.retryAfter == 0 {
+			discardBody(r)
+		}
+		writeProblem(w, p)
 		return
 	}
 	if res.replayed {
 		w.Header().Set("Idempotent-Replayed", "true")
 	}
 	writeJSON(w, http.StatusOK, jsonType, res)
+}
+
+// discardBody reads the rest of a rejected request. Many clients, such as Python's, read the response
+// only after their upload. They would see a lost connection instead of the error, and keep retrying.
+func discardBody(r *http.Request) {
+	if r.Header.Get("Expect") == "" && r.ContentLength <= maxDiscardedBytes { // reading would send "100 Continue"
+		_, _ = io.CopyN(io.Discard, r.Body, maxDiscardedBytes) // the response is the same if this fails
+	}
 }
 
 func (x *request) handle(r *http.Request, remote netip.Addr) (*response, error) {
