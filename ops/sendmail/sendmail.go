@@ -138,7 +138,7 @@ func (c Command) send(s maildrop.Spool, o options) error {
 	}
 	var lists []maildrop.Field
 	for _, arg := range o.recipients {
-		lists = append(lists, maildrop.Field{Value: arg})
+		lists = append(lists, argumentList(arg))
 	}
 	if o.extract {
 		lists = append(lists, recipientFields(header)...)

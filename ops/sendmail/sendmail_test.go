@@ -91,6 +91,26 @@ func TestSend(t *testing.T) {
 	}
 }
 
+// fail2ban passes its whole list of recipients as one argument.
+func TestSpacesInAnArgument(t *testing.T) {
+	for arg, want := range map[string]string{
+		"root binh":                  "root,binh",
+		"root a@x.test":              "root,a@x.test",
+		"a@x.test\tan.le, b@x.test ": "a@x.test,an.le,b@x.test",
+		"Le Van An <a@x.test>":       "a@x.test",
+		"a@x.test (Le Van An)":       "a@x.test",
+		`"a b"@x.test`:               `"a b"@x.test`,
+		"My team: a@x.test;":         "a@x.test",
+		"a @ x.test":                 "a@x.test",
+	} {
+		s, run := stoppedNode(t)
+		_, status := run("", arg)
+		if got := spooled(t, s); status != 0 || got != ">"+want+"|\n" {
+			t.Errorf("%q: got status %d and %q, want the recipients %s", arg, status, got, want)
+		}
+	}
+}
+
 func TestSMTPOnStandardInput(t *testing.T) {
 	const begin = "EHLO x\r\nMAIL FROM:<a@x.test> BODY=8BITMIME\r\nRCPT TO:<root>\r\nDATA\r\n"
 	for _, c := range []struct{ name, in, replies, want string }{
