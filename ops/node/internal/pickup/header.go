@@ -2,6 +2,7 @@ package pickup
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"io"
 	"net/mail"
@@ -28,12 +29,20 @@ func (d *delivery) message(trusted bool) (io.Reader, error) {
 		return nil, err
 	}
 	r, author := d.request, d.sender(trusted)
+	h = slices.DeleteFunc(h, func(f maildrop.Field) bool {
+		if !f.Is("from") {
+			return false
+		}
+		name, ok := nameOnly(f)
+		r.FullName = cmp.Or(name, r.FullName)
+		return ok
+	})
 	drop := []string{"bcc", "resent-bcc", "return-path", "content-length"}
 	if trusted && r.frontEnd {
 		drop, r.FullName = append(drop, "from", "sender"), fmt.Sprintf("Front end %s: %s", r.Hostname, r.Login)
 	}
 	h = slices.DeleteFunc(h, func(f maildrop.Field) bool {
-		return f.Is(drop...) || f.Is("from", "date", "message-id") && strings.TrimSpace(f.Value) == ""
+		return f.Is(drop...) || f.Is("date", "message-id") && strings.TrimSpace(f.Value) == ""
 	})
 	for i, f := range h {
 		if f.Is("from", "sender", "reply-to", "to", "cc", "resent-from", "resent-sender", "resent-to", "resent-cc") {
@@ -60,6 +69,23 @@ func (d *delivery) message(trusted bool) (io.Reader, error) {
 	return h.Join(text), nil
 }
 
+// nameOnly returns the text of a field that has no address, such as "From: Backup Script".
+func nameOnly(f maildrop.Field) (name string, ok bool) {
+	var names []string
+	for _, item := range f.Addresses() {
+		if !isName(item) {
+			return "", false
+		}
+		names = append(names, item.Name)
+	}
+	return strings.Join(names, ", "), true
+}
+
+// isName reports whether an element of an address list has words but no address.
+func isName(item mime.Address) bool {
+	return item.Kind == mime.Mailbox && item.Mailbox == "" && item.Host == ""
+}
+
 // startsAsUTF8 reports whether a body needs the charset label that scripts usually omit.
 func startsAsUTF8(body *bufio.Reader) bool {
 	start, _ := body.Peek(sniffBytes) // a read error recurs when the message is read
@@ -75,12 +101,14 @@ func (d *delivery) completeField(f maildrop.Field, trusted bool) string {
 	var b strings.Builder
 	changed, separator := false, " "
 	for _, item := range f.Addresses() {
-		switch a := (smtp.Address{Local: item.Mailbox, Domain: item.Host}); item.Kind {
-		case mime.GroupStart:
+		switch a := (smtp.Address{Local: item.Mailbox, Domain: item.Host}); {
+		case isName(item): // the first half of a display name with an unquoted comma
+			b.WriteString(separator + smtp.Quote(item.Name))
+		case item.Kind == mime.GroupStart:
 			b.WriteString(separator + smtp.Quote(item.Mailbox) + ":")
 			separator = " "
 			continue
-		case mime.GroupEnd:
+		case item.Kind == mime.GroupEnd:
 			b.WriteString(";")
 		default:
 			changed = changed || d.isUserName(a)
