@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -133,5 +134,19 @@ func TestSendmail(t *testing.T) {
 		r.settle(t, node)
 		r.expect(t, 0, 1, "limited")
 		r.expect(t, 1, 1, "limited")
+	})
+
+	t.Run("a message that no store node takes blocks no other", func(t *testing.T) {
+		c.command(0, "drain")
+		// JSON escaping makes the request longer than a store node reads.
+		const id = "0000000000000001"
+		envelope := fmt.Sprintf(`{"id":%q,"to":["root"],"full_name":%q}`+"\n", id, strings.Repeat("<", 350_500))
+		dir := filepath.Join(c.dataDir(0), "sendmail", "maildrop")
+		temp := filepath.Join(dir, "long.tmp")
+		if err := errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(temp, []byte(envelope), 0o600), os.Rename(temp, filepath.Join(dir, id))); err != nil {
+			t.Fatal(err)
+		}
+		r.send(t, node, "next in line\n", an)
+		await(t, "the next message", func() bool { return c.inFolder(t, 1, 0, "INBOX", "next in line") == 1 })
 	})
 }

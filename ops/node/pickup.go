@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -45,8 +46,8 @@ func (n *node) runPickup(ctx context.Context) error {
 	p.Send = func(ctx context.Context, r pickup.Request, content *io.SectionReader) (pickup.Reply, error) {
 		reply, err := receiver.Receive(ctx, r, content)
 		if err != nil { // drained, or low on disk space
-			if reply, err := n.sendToStoreNode(ctx, r, content); err == nil {
-				return reply, nil
+			if reply, err := n.sendToStoreNode(ctx, r, content); err == nil || errors.Is(err, pickup.ErrTransfer) {
+				return reply, err
 			}
 		}
 		return reply, err
@@ -74,9 +75,11 @@ func (h *host) frontEndPickup(f *frontend.FrontEnd, configFile string) *pickup.P
 	return p
 }
 
-// sendToStoreNode tries the other store nodes in turn.
+// sendToStoreNode tries the other store nodes in turn. If all fail, pickup.ErrTransfer takes
+// precedence over the errors of nodes that are down.
 func (n *node) sendToStoreNode(ctx context.Context, r pickup.Request, content *io.SectionReader) (reply pickup.Reply, err error) {
 	err = errors.New("no store node is known")
+	var transferErr error
 	for _, server := range n.roster.StoreNodes() {
 		if server.ID == n.id.ID {
 			continue
@@ -88,10 +91,13 @@ func (n *node) sendToStoreNode(ctx context.Context, r pickup.Request, content *i
 		reply, err = pickup.Call(ctx, c, r, content)
 		_ = c.Close() // the reply has been read
 		if err == nil {
-			break
+			return reply, nil
+		}
+		if errors.Is(err, pickup.ErrTransfer) {
+			transferErr = err
 		}
 	}
-	return reply, err
+	return reply, cmp.Or(transferErr, err)
 }
 
 func (n *node) listQueued(each func(maildrop.Queued)) error {

@@ -30,7 +30,8 @@ const (
 type Pickup struct {
 	Spools   func() []maildrop.Spool
 	Hostname string
-	// Send passes a request to a Receiver. An error means that no store node takes mail now.
+	// Send passes a request to a Receiver. An error other than ErrTransfer means that no store node
+	// takes mail now.
 	Send      func(context.Context, Request, *io.SectionReader) (Reply, error)
 	SizeLimit func() int64
 	Queue     func(each func(maildrop.Queued)) error // for mailq
@@ -137,7 +138,7 @@ func (p *Pickup) attempt(ctx context.Context, s maildrop.Spool, e maildrop.Entry
 	request := p.requestFor(m)
 	reply, err := p.send(ctx, request, m.Content)
 	switch {
-	case errors.Is(err, errTransfer): // it may be this file's fault, so the others go first
+	case errors.Is(err, ErrTransfer): // it may be this file's fault, so the others go first
 		p.postpone(path, err)
 	case err != nil:
 		return err

@@ -26,8 +26,9 @@ const (
 	greetingTimeout = 10 * time.Second
 )
 
-// errTransfer means that the store node was ready, but did not get the message.
-var errTransfer = errors.New("transfer the message")
+// ErrTransfer means that a store node was ready, but the request failed. The cause may be the message
+// itself, so the error must not keep other messages waiting.
+var ErrTransfer = errors.New("transfer the message")
 
 // Request is a message, or a list of records to release. On a connection, the Receiver greets with a
 // Reply, reads a Request and Bytes of content, and ends with a Reply. Each is one line of JSON.
@@ -63,10 +64,14 @@ func Call(ctx context.Context, c net.Conn, r Request, content *io.SectionReader)
 	if err == nil {
 		_, err = io.CopyN(c, io.NewSectionReader(content, 0, r.Bytes), r.transferBytes())
 	}
-	if err != nil {
-		return Reply{}, fmt.Errorf("%w: %w", errTransfer, err)
+	var reply Reply
+	if err == nil {
+		reply, err = readReply(in)
 	}
-	return readReply(in)
+	if err != nil {
+		return Reply{}, fmt.Errorf("%w: %w", ErrTransfer, err)
+	}
+	return reply, nil
 }
 
 // transferBytes cuts off a file that can only bounce.
