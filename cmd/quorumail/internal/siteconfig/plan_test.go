@@ -190,6 +190,18 @@ func TestDiffHidesSecrets(t *testing.T) {
 	}
 }
 
+func TestSyntaxErrorsNameTheirLine(t *testing.T) {
+	const start = "domains: [\n  a.test,\n]\naccounts:\n  - an@a.test\n  - address: boss@a.test\n"
+	for _, mistake := range []string{"  name: Boss", "   name: Boss", "\tname: Boss", "      name: Boss", "    name: *Boss",
+		"    name: a: b", `    name: "Boss`, "- x@a.test", "    name: a\x01"} {
+		for _, end := range []string{"", "\n  - y@a.test\n  - z@a.test\n"} {
+			if err := Parse([]byte(start + mistake + end)).Err(); !strings.HasPrefix(fmt.Sprint(err), "line 7: invalid YAML") {
+				t.Errorf("%q: got %v, want line 7", mistake+end, err)
+			}
+		}
+	}
+}
+
 func TestRemovalLimit(t *testing.T) {
 	plan := mustPlan(t, exampleSite(), "accounts: []", Options{Prune: true})
 	if plan.CheckRemovals(nil) == nil || plan.CheckRemovals(new(uint(2))) == nil || plan.CheckRemovals(new(uint(3))) != nil {

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
+	"sort"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -43,7 +45,7 @@ func decode(raw []byte) (*yaml.Node, error) {
 		case errors.Is(err, io.EOF):
 			return root, expandAliases(root, 0, new(2*MaxBytes))
 		case err != nil:
-			return nil, syntaxError(err)
+			return nil, syntaxError(text, err)
 		case isNull(document.Content[0]):
 		case root != nil:
 			return nil, Problems{{document.Line, `a second YAML document starts here: remove the "---"`}}
@@ -53,14 +55,25 @@ func decode(raw []byte) (*yaml.Node, error) {
 	}
 }
 
-func syntaxError(err error) Problems {
-	var p Problem
-	text := strings.TrimPrefix(err.Error(), "yaml: ")
-	if _, err := fmt.Sscanf(text, "line %d:", &p.Line); err == nil {
-		_, text, _ = strings.Cut(text, ": ")
+var linePrefix = regexp.MustCompile(`^yaml: (line \d+: )?`)
+
+// syntaxError locates a parser error. The parser itself names the start of the enclosing section, or
+// no line at all, so this searches for the first line at which the same error occurs.
+func syntaxError(text []byte, err error) Problems {
+	lines := slices.Collect(bytes.Lines(text))
+	line := sort.Search(len(lines), func(n int) bool {
+		return firstError(bytes.Join(lines[:n], nil)).Error() == err.Error()
+	})
+	return Problems{{line, "invalid YAML: " + linePrefix.ReplaceAllString(err.Error(), "") +
+		` (check the indentation, use spaces rather than tabs or no-break spaces, and quote values that start with * or @ or contain ": ")`}}
+}
+
+// firstError returns the first syntax error in text, or else io.EOF.
+func firstError(text []byte) (err error) {
+	for decoder := yaml.NewDecoder(bytes.NewReader(text)); err == nil; {
+		err = decoder.Decode(new(yaml.Node))
 	}
-	p.Message = "invalid YAML: " + text + ` (use plain spaces, not tabs or no-break spaces, and quote values that start with * or @ or contain ": ")`
-	return Problems{p}
+	return err
 }
 
 // expandAliases replaces aliases by their anchors' nodes, and bounds the size of the result.
