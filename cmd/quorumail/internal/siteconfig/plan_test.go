@@ -202,6 +202,23 @@ func TestSyntaxErrorsNameTheirLine(t *testing.T) {
 	}
 }
 
+func TestErrorsHideSecrets(t *testing.T) {
+	for _, zone := range []string{"s3cret.zen.dq.spamhaus.net", "s3cret0123456789abcdef.bl.test", "_s3cret.df.uribl.com"} {
+		_, invalid := planOf(t, exampleSite(), "settings: {spam.block_lists: "+zone+"=x}", Options{})
+		plan := mustPlan(t, exampleSite(), "settings: {spam.block_lists: '"+zone+", other.test'}", Options{})
+		refusal := store.Errorf(store.ErrUnknownOutcome, "the DNS list %s failed: look up 1.0.0.127.%[1]s", zone)
+		refused := plan.Run(t.Context(), &outcomes{refusal}, func(*Change) {})
+		for _, text := range []string{plan.Diff(), fmt.Sprint(invalid), fmt.Sprint(refused)} {
+			if strings.Contains(text, "s3cret") || !strings.Contains(text, "(secret)") {
+				t.Errorf("%s is not hidden: %s", zone, text)
+			}
+		}
+		if !errors.Is(refused, store.ErrUnknownOutcome) {
+			t.Errorf("the error has lost its class: %v", refused)
+		}
+	}
+}
+
 func TestRemovalLimit(t *testing.T) {
 	plan := mustPlan(t, exampleSite(), "accounts: []", Options{Prune: true})
 	if plan.CheckRemovals(nil) == nil || plan.CheckRemovals(new(uint(2))) == nil || plan.CheckRemovals(new(uint(3))) != nil {

@@ -133,6 +133,9 @@ func (c *Change) record(err error) error {
 	if c.Status = Failed; errors.Is(err, store.ErrUnknownOutcome) {
 		c.Status = Unknown
 	}
+	if c.Kind == settings.noun {
+		err = settingError{c.Name, err}
+	}
 	if c.Line == 0 {
 		return fmt.Errorf("%s: %w", c, err)
 	}

@@ -15,14 +15,16 @@ import (
 
 // No setting is a secret by design, but some values contain one.
 var (
-	urlWithSecret = regexp.MustCompile(`(?i)://[^/\s]*@|[?&#][\w-]*(token|key|secret|pass|pwd|auth|sig)[\w-]*=`)
-	// Commercial DNS lists, such as Spamhaus DQS and Abusix, have the customer's key in the zone name.
-	zoneWithSecret = regexp.MustCompile(`(?i)[a-z0-9-]{20,}\.|\.dq\.spamhaus\.net|\.abusix\.zone`)
+	urlWithSecret = regexp.MustCompile(`(?i)://[^/\s]*@|[?&#][\w-]*(token|key|secret|pass|pwd|auth|sig)[\w-]*=[^\s"]*`)
+	// Commercial DNS lists (Spamhaus DQS, Abusix, URIBL) have the customer's key in the zone name.
+	zoneWithSecret = regexp.MustCompile(`(?i)[\w.-]*([a-z0-9-]{20,}\.|\.dq\.spamhaus\.net|\.abusix\.zone|\.df\.uribl\.com)[\w.-]*`)
 )
 
 func containsSecret(name, value string) bool {
-	return urlWithSecret.MatchString(value) || strings.HasSuffix(name, "_lists") && zoneWithSecret.MatchString(value)
+	return urlWithSecret.MatchString(value) || isDNSList(name) && zoneWithSecret.MatchString(value)
 }
+
+func isDNSList(name string) bool { return strings.HasSuffix(name, "_lists") }
 
 func (o *object) isSecret() bool { return o.kind == settings && containsSecret(o.key, o.text("value")) }
 
@@ -31,6 +33,22 @@ func hideSecret(name, value string) string {
 		return "(secret)"
 	}
 	return value
+}
+
+// A settingError hides the secrets in an error, which often quotes the setting's value.
+type settingError struct {
+	name string
+	err  error
+}
+
+func (e settingError) Unwrap() error { return e.err }
+
+func (e settingError) Error() string {
+	text := urlWithSecret.ReplaceAllString(e.err.Error(), "(secret)")
+	if isDNSList(e.name) {
+		text = zoneWithSecret.ReplaceAllString(text, "(secret)")
+	}
+	return text
 }
 
 func (r *reader) readSettings(ctx context.Context) {
@@ -80,7 +98,7 @@ func (f *File) parseSetting(name string, p pair) error {
 	}
 	value, err := s.Normalize(norm.NFC.String(strings.Join(parts, ", ")))
 	if err != nil {
-		return err
+		return settingError{s.StandardName, err}
 	}
 	o := &object{kind: settings, key: s.StandardName, line: p.line, values: map[string][]string{}}
 	f.addOnce(o.with("value", s.StandardValue(value)))
