@@ -86,10 +86,14 @@ func NewPlan(f *File, site *Site, options Options) (*Plan, error) {
 
 // selectWanted returns the file's objects that can be applied, and adds them to p.final.
 func (p *planner) selectWanted() (wanted []*object) {
+	for _, k := range kinds { // an empty section counts too, because it cannot be compared
+		if k.siteOnly && p.file.has(k) && !p.site.caller.Site {
+			p.problems.add(0, "section %s requires a site administrator", k.section)
+		}
+	}
 	for _, o := range p.file.of(kinds...) {
 		switch old := p.site.find(o.kind, o.key); {
 		case o.kind.siteOnly && !p.site.caller.Site:
-			p.problems.add(0, "section %s requires a site administrator", o.kind.section)
 		case !p.site.caller.Manages(o.key):
 			p.reject(o, "", "you do not administer this domain")
 		case old != nil && old.owner != "":

@@ -219,6 +219,16 @@ func TestErrorsHideSecrets(t *testing.T) {
 	}
 }
 
+func TestSiteSectionsNeedASiteAdministrator(t *testing.T) {
+	site := exampleSite()
+	site["whoami"] = `{"domains": ["a.test"]}`
+	for _, file := range []string{"rules: []", "routes: []", "settings: {}", "settings: {smtp.max_errors: 5}"} {
+		if _, err := planOf(t, site, file, Options{}); !strings.Contains(fmt.Sprint(err), "requires a site administrator") {
+			t.Errorf("%q: got %v", file, err)
+		}
+	}
+}
+
 func TestRemovalLimit(t *testing.T) {
 	plan := mustPlan(t, exampleSite(), "accounts: []", Options{Prune: true})
 	if plan.CheckRemovals(nil) == nil || plan.CheckRemovals(new(uint(2))) == nil || plan.CheckRemovals(new(uint(3))) != nil {
