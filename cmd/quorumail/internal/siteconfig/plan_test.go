@@ -229,6 +229,15 @@ func TestSiteSectionsNeedASiteAdministrator(t *testing.T) {
 	}
 }
 
+func TestTargetInARemovedDomain(t *testing.T) {
+	site := exampleSite()
+	site["domain.list"] = `[{"name": "a.test"}, {"name": "full.test"}, {"name": "moved.test"}]`
+	_, err := planOf(t, site, "domains: [{name: a.test, catch_all: x@moved.test}, full.test]", Options{Prune: true})
+	if !strings.Contains(fmt.Sprint(err), "apply that removal first") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestRemovalLimit(t *testing.T) {
 	plan := mustPlan(t, exampleSite(), "accounts: []", Options{Prune: true})
 	if plan.CheckRemovals(nil) == nil || plan.CheckRemovals(new(uint(2))) == nil || plan.CheckRemovals(new(uint(3))) != nil {

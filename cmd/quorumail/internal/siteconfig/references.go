@@ -104,6 +104,8 @@ func (p *planner) checkTargets(o *object) {
 			p.Notes = append(p.Notes, fmt.Sprintf("removing %s also removes it from %s", gone, o))
 		case gone != nil:
 			p.reject(o, target, "it delivers to %s, which --prune would remove", gone)
+		case changed && p.isRemoved(domains, smtp.DomainOf(target)): // it is still local when o is saved
+			p.reject(o, target, "%s becomes an external address only after its domain is removed: apply that removal first", target)
 		case !p.site.may("route.list") && old != nil && slices.Contains(old.targets(), target):
 			// It may be valid through split delivery, which this caller cannot see.
 		case changed && p.mustExist(target):
