@@ -126,6 +126,8 @@ func TestInvalidFiles(t *testing.T) {
 		{"groups: [{address: team@a.test, members: info@a.test}]", "mail loop"},
 		{"groups: [{address: team@a.test, members: []}]", "0 recipients"},
 		{"{accounts: [], settings: {site.postmaster: an@a.test}}", "which --prune would remove"},
+		{"shared_mailboxes: [{address: hr@a.test, shared_name: HR, members: {boss@a.test: reed}}]", `"reed" is not valid`},
+		{"shared_mailboxes: [{address: hr@a.test, shared_name: HR, members: {boss@a.test: edit}}]", `"edit" is not valid`},
 		{"rules: [{id: a, action: block}]", "needs a condition"},
 		{"rules: [{id: a, action: block, subject: x, sender: []}]", "sender cannot be empty"},
 		{"routes: [{domain: '*', kind: smarthost, hosts: new.test, user: u}]", "add password_file"},

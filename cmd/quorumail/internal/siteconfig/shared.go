@@ -32,8 +32,17 @@ func normalizeMember(member string) (string, error) {
 	if len(words) != 1 && (len(words) != 2 || words[1] != "send-as" && words[1] != "send-on-behalf") {
 		return "", fmt.Errorf(`%q is not valid: use read, write or all, optionally followed by ", send-as" or ", send-on-behalf"`, access)
 	}
-	words[0], err = directory.NormalizeRights(words[0])
-	return who + ": " + strings.Join(words, ", "), err
+	rights, err := directory.NormalizeRights(words[0])
+	if err != nil {
+		return "", err
+	}
+	// "reed" and "edit" consist of valid letters, which include the right to delete mail. Letters in
+	// another order than the standard one count only if they include the basic rights l and r.
+	if rights != words[0] && !(strings.Contains(words[0], "l") && strings.Contains(words[0], "r")) {
+		return "", fmt.Errorf(`%q is not valid: use read, write, all, or RFC 4314 letters in the order "lrswipkxtea"`, words[0])
+	}
+	words[0] = rights
+	return who + ": " + strings.Join(words, ", "), nil
 }
 
 func (r *reader) readMembers(ctx context.Context) {
