@@ -240,6 +240,15 @@ func TestTargetInARemovedDomain(t *testing.T) {
 	}
 }
 
+func TestListsOfPatternsAreExplained(t *testing.T) {
+	for _, list := range []string{"sender: [a.test, b.test]", "attachment: [.exe, .js]", "subject: [lottery, casino]"} {
+		diff := mustPlan(t, exampleSite(), "rules: [{id: a, action: block, "+list+"}]", Options{}).Diff()
+		if !strings.Contains(diff, "write one rule each") {
+			t.Errorf("no note in:\n%s", diff)
+		}
+	}
+}
+
 func TestRemovalLimit(t *testing.T) {
 	plan := mustPlan(t, exampleSite(), "accounts: []", Options{Prune: true})
 	if plan.CheckRemovals(nil) == nil || plan.CheckRemovals(new(uint(2))) == nil || plan.CheckRemovals(new(uint(3))) != nil {

@@ -84,10 +84,10 @@ func (p *planner) checkRule(o *object, rule filter.Rule) {
 	} else if err := rule.Check(); err != nil {
 		p.reject(o, "", "%v", err)
 	}
-	// A list looks like a blocklist, but a message has only one sender and one client.
-	for _, name := range []string{filter.FieldClient, filter.FieldSender, filter.FieldFrom} {
-		if len(o.list(name)) > 1 {
-			p.Notes = append(p.Notes, fmt.Sprintf("%s matches only if all its %s patterns match; for alternatives, write one rule each", o, name))
+	// A list such as [.exe, .js] looks like a list of alternatives.
+	for _, f := range rules.fields {
+		if len(o.list(f.name)) > 1 {
+			p.Notes = append(p.Notes, fmt.Sprintf("%s matches only if all its %s patterns match; for alternatives, write one rule each", o, f.name))
 		}
 	}
 }
