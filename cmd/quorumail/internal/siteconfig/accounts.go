@@ -21,7 +21,7 @@ func (r *reader) readAccounts(ctx context.Context) {
 		}
 		o.with("name", a.Name).with("may_send_as", a.MaySendAs...).with("suspended", strconv.FormatBool(a.Suspended)).
 			with("quota", bytesUnit.format(a.QuotaBytes)).with("quota_messages", countUnit.format(a.QuotaMessages))
-		o.owner, o.usedBytes = accountOwner(a), a.UsedBytes
+		o.owner, o.usedBytes, o.onOldServer = accountOwner(a), a.UsedBytes, a.OnOldServer
 	}
 }
 

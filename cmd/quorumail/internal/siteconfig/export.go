@@ -43,8 +43,11 @@ func (s *Site) MarshalJSON() ([]byte, error) {
 
 // Omissions describes what the exported sections leave out.
 func (s *Site) Omissions() (notes []string) {
-	owned := map[string]int{}
+	owned, pending := map[string]int{}, 0
 	for _, o := range s.of(kinds...) {
+		if o.onOldServer {
+			pending++
+		}
 		switch {
 		case o.owner != "":
 			owned[o.owner]++
@@ -60,6 +63,9 @@ func (s *Site) Omissions() (notes []string) {
 	}
 	for _, owner := range slices.Sorted(maps.Keys(owned)) {
 		notes = append(notes, fmt.Sprintf("addresses managed by %s (%d)", owner, owned[owner]))
+	}
+	if pending > 0 {
+		notes = append(notes, fmt.Sprintf(`which accounts still get their mail on the old server (%d); see "quorumail route pending"`, pending))
 	}
 	return notes
 }

@@ -23,6 +23,7 @@ type object struct {
 	owner         string   // what manages it instead of the file, such as "SCIM"
 	keep          string   // why it is never removed
 	usedBytes     int64    // of an account
+	onOldServer   bool     // of an account: split delivery relays its mail
 	position      uint32   // of a rule
 	legacy        bool     // of a rule
 	folderMembers []string // of a shared mailbox: grantees whose rights the file cannot express

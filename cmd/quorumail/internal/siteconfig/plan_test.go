@@ -249,6 +249,15 @@ func TestListsOfPatternsAreExplained(t *testing.T) {
 	}
 }
 
+func TestExportMentionsPendingAccounts(t *testing.T) {
+	api := exampleSite()
+	api["account.list"] = `[{"address": "an@a.test", "on_old_server": true}]`
+	site, err := Read(t.Context(), api, nil)
+	if notes := strings.Join(site.Omissions(), "\n"); err != nil || !strings.Contains(notes, "route pending") {
+		t.Errorf("got %q, %v", notes, err)
+	}
+}
+
 func TestRemovalLimit(t *testing.T) {
 	plan := mustPlan(t, exampleSite(), "accounts: []", Options{Prune: true})
 	if plan.CheckRemovals(nil) == nil || plan.CheckRemovals(new(uint(2))) == nil || plan.CheckRemovals(new(uint(3))) != nil {
