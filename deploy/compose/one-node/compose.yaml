@@ -3,7 +3,7 @@
 #   docker compose up -d
 #   docker compose exec mail quorumail container init postmaster@example.org    # only once
 #
-# Set QUORUMAIL_IMAGE and MAIL_HOSTNAME in a file named .env beside this one.
+# Set QUORUMAIL_IMAGE, MAIL_HOSTNAME and MAIL_IP in a file named .env beside this one.
 name: quorumail
 
 services:
@@ -14,7 +14,17 @@ services:
     environment:
       QUORUMAIL_NAME: mail
       QUORUMAIL_HOSTNAME: ${MAIL_HOSTNAME:-mail.example.org}
-    ports: ["25:25", "143:143", "443:443", "465:465", "587:587", "993:993", "995:995", "4190:4190"]
+    # Keep the address. Without it, Docker also accepts IPv6 clients and gives them a private address,
+    # whose mail skips sender authentication and most of the spam filter.
+    ports:
+      - ${MAIL_IP:-127.0.0.1}:25:25
+      - ${MAIL_IP:-127.0.0.1}:143:143
+      - ${MAIL_IP:-127.0.0.1}:443:443
+      - ${MAIL_IP:-127.0.0.1}:465:465
+      - ${MAIL_IP:-127.0.0.1}:587:587
+      - ${MAIL_IP:-127.0.0.1}:993:993
+      - ${MAIL_IP:-127.0.0.1}:995:995
+      - ${MAIL_IP:-127.0.0.1}:4190:4190
     volumes:
       - data:/var/lib/quorumail
       - backups:/var/backups/quorumail

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -69,6 +70,13 @@ func TestComposeFiles(t *testing.T) {
 		for name, service := range project.Services {
 			wantFields(t, service, map[string]string{"read_only": "true", "cap_drop": "[ALL]", "volumes.target": "/var/lib/quorumail"})
 			volumes[at(service, "volumes.source")] = true
+			// Without an address, Docker also proxies IPv6 clients, which then appear to be on a private
+			// network. With 0.0.0.0, Podman 4.3 forwards nothing.
+			for _, port := range at(service, "ports").([]any) {
+				if ip, _ := netip.ParseAddr(fmt.Sprint(at(port, "host_ip"))); !ip.Is4() || ip.IsUnspecified() {
+					t.Errorf("%s: port %v is not published on one IPv4 address", name, at(port, "target"))
+				}
+			}
 			var env []string
 			for key, value := range at(service, "environment").(map[string]any) {
 				env = append(env, key+"="+strings.Replace(value.(string), "/run/secrets/join", fileWith(t, testSecret), 1))
