@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorumail/quorumail/internal/runas"
+	"github.com/quorumail/quorumail/internal/unit"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/health"
 	"github.com/quorumail/quorumail/ops/node/offline"
@@ -70,7 +71,11 @@ func (n *followUps) addRemains(r offline.Remains, survivor string) {
 		others := slices.DeleteFunc(slices.Clone(r.Nodes), func(name string) bool { return name == survivor })
 		nodes += fmt.Sprintf(" The former nodes (%s) cannot rejoin with their old data.", strings.Join(others, ", "))
 	}
-	n.add("nodes", nodes+" For each new node, create a join token here, and run \"sudo quorumail join TOKEN\" on that machine:", n.command("invite"))
+	join := ` For each new node, create a join token here, and run "sudo quorumail join TOKEN" on that machine:`
+	if unit.InContainer(n.configFile) {
+		join = " Start the other containers with empty volumes. If they have no join secret, create a token for each, and set it as QUORUMAIL_JOIN_TOKEN:"
+	}
+	n.add("nodes", nodes+join, n.command("invite"))
 	if len(r.FrontEnds) > 0 {
 		n.add("frontends", fmt.Sprintf("The front ends (%s) accept no mail until they join again with empty data directories. Create a join token for each:", strings.Join(r.FrontEnds, ", ")),
 			n.command("invite --frontend"))
@@ -90,6 +95,10 @@ func adoptArgs(r offline.Remains) string {
 
 // addStart adds the step that starts the node. Root must not run it in another user's directory.
 func (n *followUps) addStart(command string, owner runas.User) {
+	if unit.InContainer(n.configFile) {
+		n.add("start", "Start the container if it is stopped. It starts the node, which the other steps need.")
+		return
+	}
 	if os.Geteuid() == 0 && !owner.IsRoot() && !strings.HasPrefix(command, "sudo ") {
 		command = fmt.Sprintf("sudo -u %s %s", owner, command)
 	}

@@ -8,6 +8,7 @@
 package unit
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
@@ -30,6 +31,16 @@ type Advice struct {
 
 // For returns the advice for the node with the given configuration file. "" is the default file.
 func For(config string) Advice { return adviceIn("/", config) }
+
+// ContainerHeader starts the configuration file that the image's entry point generates.
+const ContainerHeader = "# Generated from the container's environment at each start. Changes are overwritten.\n\n"
+
+// InContainer reports whether the image's entry point runs the node with the given configuration
+// file. The commands of [For] do not apply to such a node.
+func InContainer(config string) bool {
+	text, _ := os.ReadFile(cmp.Or(config, configFile)) // the command reports an unreadable file
+	return strings.HasPrefix(string(text), ContainerHeader)
+}
 
 // adviceIn is For on the file system below root.
 func adviceIn(root, config string) Advice {

@@ -86,6 +86,8 @@ func (c *Client) token() (string, error) {
 	}
 	raw, err := os.ReadFile(filepath.Join(c.dataDir, TokenFile))
 	switch {
+	case errors.Is(err, os.ErrNotExist) && unit.InContainer(c.ConfigFile):
+		return "", store.Errorf(store.ErrUnavailable, `the node has never run: the container is waiting to create or join a cluster, and "quorumail container health" says why`)
 	case errors.Is(err, os.ErrNotExist):
 		return "", store.Errorf(store.ErrUnavailable, "the node has never run: %s does not exist (start it with: %s)", filepath.Join(c.dataDir, TokenFile), unit.For(c.ConfigFile).Start)
 	case errors.Is(err, os.ErrPermission):

@@ -64,7 +64,11 @@ func testOneNode(t *testing.T, e *engine) {
 	c = e.start(t, "mail", env)
 	c.awaitLog("the volume is empty")
 	c.expect("container health", 1, "the volume is empty")
-	c.expect("restore /var/backups/quorumail/one --secrets-key /run/secrets/key", 0, "restored 1 message")
+	c.expect("status", 75, "the container is waiting")
+	steps := c.expect("restore /var/backups/quorumail/one --secrets-key /run/secrets/key", 0, "restored 1 message")
+	if strings.Contains(steps, "quorumail serve") || strings.Contains(steps, "sudo ") {
+		t.Errorf("restore advises commands that do not work in a container:\n%s", steps)
+	}
 	c.awaitHealthy()
 	mail.check(c)
 
