@@ -9,7 +9,7 @@ import (
 )
 
 // release is the release number of this source tree. Between releases it ends in "-dev".
-const release = "0.3.0-dev"
+const release = "0.4.0-dev"
 
 // version identifies the build, normally by its commit. The Makefile sets it with
 // -ldflags "-X main.version=...".

@@ -20,7 +20,7 @@ import (
 
 // CommandVersion is the format of commands that this program writes, and the newest that it knows. A command's own version decides how it is
 // applied: one of an older version has the effect that it had in the programs of its time, for those may apply it beside this one.
-const CommandVersion = 9
+const CommandVersion = 10
 
 // firstVersion is what a cluster understands whose version was never raised. It is not this program's: another program would differ.
 const firstVersion = 1
