@@ -87,7 +87,7 @@ race-build:
 
 race: runtests ## run the race detector on the concurrent core and on the changed packages
 	@.ci/tools cc packages
-	@CGO_ENABLED=1 $(RUNTESTS) -quick -full '$(RACE_CORE)' -budget $(RACE_BUDGET) $(RACE) -- -race -p $(shell expr $(CORES) + 1) -vet=off -ldflags=-w -timeout 30m
+	@CGO_ENABLED=1 $(RUNTESTS) -quick -full '$(RACE_CORE)' $(RACE) -- -race -p $(shell expr $(CORES) + 1) -vet=off -ldflags=-w -timeout 30m
 
 fuzz: ## run each fuzz target for FUZZTIME (5s)
 	@.ci/tools go

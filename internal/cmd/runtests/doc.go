@@ -1,15 +1,16 @@
-// Runtests runs "go test" for the Makefile, and ends with the number of skipped tests and the
-// reasons.
+// Runtests runs "go test" for the Makefile. It ends with the most expensive tests, and with the
+// number of skipped tests and the reasons.
 //
 // Usage:
 //
-//	runtests [-quick] [-full regexp] [-strict] [-budget duration] PATTERN... [-- go test flags]
+//	runtests [-quick] [-full regexp] [-strict] [-costs file] PATTERN... [-- go test flags]
 //
 // With -quick it leaves out the tests that .ci/long-tests lists, except in the packages that match
 // -full. With -strict it fails if a test is skipped for a reason that .ci/expected-skips does not
-// allow. With -budget it tests the packages that match -full, and then the others in the given
-// order while time remains. It must run in the root of the repository.
+// allow. It must run in the root of the repository.
 //
-// The -skip flag of "go test" applies to all packages alike. To select tests per package, runtests
-// passes itself as the -exec wrapper and adds the flag there.
+// Runtests passes itself to "go test" as the -exec wrapper. The wrapper selects the tests of each
+// package, because the -skip flag applies to all packages alike. It also measures the test binary
+// with its child processes, and appends the CPU and wall time of each top-level test to the file
+// of -costs. A package whose result comes from Go's cache is not run, and so not measured.
 package main

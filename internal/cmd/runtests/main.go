@@ -1,17 +1,15 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
-	"time"
 )
 
 const (
@@ -22,8 +20,7 @@ const (
 
 type options struct {
 	quick, strict bool
-	full          string
-	budget        time.Duration
+	full, costs   string
 }
 
 func main() {
@@ -31,19 +28,21 @@ func main() {
 	flag.BoolVar(&o.quick, "quick", false, "leave out the tests in "+longTestsFile)
 	flag.StringVar(&o.full, "full", "^$", "with -quick: run all tests of the packages that match this `regexp`")
 	flag.BoolVar(&o.strict, "strict", false, "fail on a skip that "+expectedFile+" does not allow")
-	flag.DurationVar(&o.budget, "budget", 0, "start no further packages after this time, except those that match -full")
+	flag.StringVar(&o.costs, "costs", "bin/test-costs.tsv", "record the CPU and wall time of each test in this `file`")
 	wrap := flag.String("wrap", "", "internal: run a test binary with the -test.skip that this JSON gives for its directory")
 	flag.Parse()
+	var status int
 	var err error
 	if *wrap != "" {
-		err = runBinary(*wrap, flag.Args())
+		status, err = runBinary(*wrap, flag.Args())
 	} else {
 		err = run(o, flag.Args())
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "FAIL:", err)
-		os.Exit(1)
+		status = 1
 	}
+	os.Exit(status)
 }
 
 func run(o options, args []string) error {
@@ -65,19 +64,34 @@ func run(o options, args []string) error {
 		return err
 	}
 	r := newReport(os.Stdout)
+	var skip map[string]string
 	if o.quick {
-		var skip map[string]string
 		packages, skip = long.apply(packages, exempt, r)
-		if flags, err = withWrapper(flags, skip); err != nil {
-			return err
-		}
 	}
-	testErr := withinBudget(r, o.budget, packages, exempt, func(batch []string) error { return goTest(r, slices.Concat(flags, batch)) })
+	if flags, err = withWrapper(flags, skip); err != nil {
+		return err
+	}
+	if err := startCosts(o.costs); err != nil {
+		return err
+	}
+	if len(packages) > 0 {
+		err = goTest(r, slices.Concat(flags, packages))
+	}
+	err = errors.Join(err, printCosts(r.out, o.costs, 15))
 	r.summarize()
 	if o.strict {
-		return errors.Join(testErr, r.checkSkips(expectedFile))
+		return errors.Join(err, r.checkSkips(expectedFile))
 	}
-	return testErr
+	return err
+}
+
+// startCosts creates an empty file for the wrappers' measurements, and tells them its path.
+func startCosts(file string) error {
+	path, err := filepath.Abs(file)
+	if err != nil {
+		return err
+	}
+	return errors.Join(os.WriteFile(path, nil, 0o644), os.Setenv(costsVariable, path))
 }
 
 // listPackages returns the packages that have tests, as "./dir".
@@ -105,36 +119,4 @@ func goTest(r *report, args []string) error {
 		return fmt.Errorf("go test: %w", err)
 	}
 	return nil
-}
-
-// withWrapper adds the -exec flag. The selection is part of it, and so of the test cache's key.
-func withWrapper(flags []string, skip map[string]string) ([]string, error) {
-	self, err := os.Executable()
-	if err != nil {
-		return nil, err
-	}
-	selection, err := json.Marshal(skip)
-	return append(flags, "-exec", fmt.Sprintf("'%s' -wrap '%s'", self, selection)), err
-}
-
-// runBinary replaces this process by a test binary. "go test" starts it in the package's directory.
-func runBinary(selection string, command []string) error {
-	var skip map[string]string
-	if err := json.Unmarshal([]byte(selection), &skip); err != nil {
-		return err
-	}
-	here, err := os.Getwd()
-	if err != nil {
-		return err
-	}
-	best := ""
-	for dir := range skip {
-		if strings.HasSuffix(here, "/"+dir) && len(dir) > len(best) {
-			best = dir
-		}
-	}
-	if skip[best] != "" {
-		command = append(command, "-test.skip="+skip[best])
-	}
-	return syscall.Exec(command[0], command, os.Environ())
 }

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 )
 
 func write(t *testing.T, name, text string) string {
@@ -55,24 +53,6 @@ func TestReportShowsFailuresAndSkips(t *testing.T) {
 		if err := r.checkSkips(write(t, "expected", list)); (err == nil) != allowed {
 			t.Errorf("with the list %q: %v", list, err)
 		}
-	}
-}
-
-func TestBudgetNeverCutsTheRequiredPackages(t *testing.T) {
-	packages := append(slices.Repeat([]string{"./other"}, batchSize+2), "./core")
-	for budget, want := range map[time.Duration]int{-time.Minute: 1, 90 * time.Second: 1 + batchSize, 0: len(packages)} {
-		synctest.Test(t, func(t *testing.T) {
-			r := newReport(nil)
-			var tested []string
-			_ = withinBudget(r, budget, packages, regexp.MustCompile("^core"), func(batch []string) error {
-				tested = append(tested, batch...)
-				time.Sleep(time.Minute) // on the fake clock
-				return nil
-			})
-			if skipped := r.skipped["the time budget was used up"]; len(tested) != want || !slices.Contains(tested, "./core") || len(skipped) != len(packages)-want {
-				t.Errorf("budget %v: tested %v, skipped %v", budget, tested, skipped)
-			}
-		})
 	}
 }
 
