@@ -3,6 +3,7 @@ package clustertest
 import (
 	"context"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -14,7 +15,11 @@ import (
 // serverSources are the files and directories, below the module's root, that the server is built from.
 var serverSources = []string{"go.mod", "cluster", "cmd", "internal", "ops", "protocol", "queue", "store"}
 
-// BuildServer compiles cmd/quorumail into the file bin, with further flags for "go build".
+// ServerBuild is what a binary from BuildServer prints after the "+" of its version.
+const ServerBuild = "test-build-1"
+
+// BuildServer puts a build of cmd/quorumail into the file bin, with further flags for "go build".
+// All tests of a working tree share one build for each set of flags, which is kept in bin/test.
 //
 // Call it from a test, not from TestMain. It makes the server's sources part of that test's key in
 // the test cache. Otherwise "go test" would report a cached result for a server that has changed.
@@ -27,14 +32,29 @@ func BuildServer(ctx context.Context, bin string, flags ...string) error {
 	if err := listSources(root); err != nil {
 		return fmt.Errorf("list the server's sources: %w", err)
 	}
-	args := slices.Concat([]string{"build", "-ldflags=-w", "-o", bin}, flags, []string{"./cmd/quorumail"})
-	build := exec.CommandContext(ctx, "go", args...)
+	if bin, err = filepath.Abs(bin); err != nil {
+		return err
+	}
+	shared := fmt.Sprintf("bin/test/quorumail-%08x", crc32.ChecksumIEEE([]byte(strings.Join(flags, " "))))
+	build := exec.CommandContext(ctx, "sh", slices.Concat([]string{"-ec", buildAndCopy, "sh", shared, bin,
+		"-buildvcs=false", "-ldflags=-w -X main.version=" + ServerBuild}, flags)...)
 	build.Dir, build.Env = root, append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("build the server: %w\n%s", err, out)
 	}
 	return nil
 }
+
+// buildAndCopy builds $1 under a lock and copies it to $2. "go build" does not link a binary again
+// that is up to date. This runs in a shell, because the files that the test process itself opens
+// become part of its key in the test cache. A file that the test process writes could also be
+// "busy" when it is executed, if another test forks meanwhile.
+const buildAndCopy = `shared=$1 copy=$2; shift 2
+mkdir -p bin/test
+exec 9>"$shared.lock"
+flock 9
+go build -o "$shared" "$@" ./cmd/quorumail
+cp "$shared" "$copy"`
 
 // listSources reads the source directories. "go test" records the size and modification time of
 // the files that the test process lists, but does not see what a child process reads.
