@@ -3,11 +3,12 @@
 //
 // Usage:
 //
-//	runtests [-quick] [-full regexp] [-strict] [-costs file] PATTERN... [-- go test flags]
+//	runtests [-quick] [-full regexp] [-since commit] [-strict] [-costs file] PATTERN... [-- go test flags]
 //
 // With -quick it leaves out the tests that .ci/long-tests lists, except in the packages that match
-// -full. With -strict it fails if a test is skipped for a reason that .ci/expected-skips does not
-// allow. It must run in the root of the repository.
+// -full. With -since it tests only the packages that the changes since that commit can affect, and
+// includes the long tests of the changed packages. With -strict it fails if a test is skipped for a
+// reason that .ci/expected-skips does not allow. It must run in the root of the repository.
 //
 // Runtests passes itself to "go test" as the -exec wrapper. The wrapper selects the tests of each
 // package, because the -skip flag applies to all packages alike. It also measures the test binary

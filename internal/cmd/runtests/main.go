@@ -21,12 +21,14 @@ const (
 type options struct {
 	quick, strict bool
 	full, costs   string
+	since         string
 }
 
 func main() {
 	var o options
 	flag.BoolVar(&o.quick, "quick", false, "leave out the tests in "+longTestsFile)
 	flag.StringVar(&o.full, "full", "^$", "with -quick: run all tests of the packages that match this `regexp`")
+	flag.StringVar(&o.since, "since", "", "test only the packages that the changes since this `commit` can affect")
 	flag.BoolVar(&o.strict, "strict", false, "fail on a skip that "+expectedFile+" does not allow")
 	flag.StringVar(&o.costs, "costs", "bin/test-costs.tsv", "record the CPU and wall time of each test in this `file`")
 	wrap := flag.String("wrap", "", "internal: run a test binary with the -test.skip that this JSON gives for its directory")
@@ -58,6 +60,11 @@ func run(o options, args []string) error {
 	long, err := readLongTests(longTestsFile)
 	if err != nil {
 		return err
+	}
+	if o.since != "" {
+		if packages, err = selectAffected(o.since, packages, long); err != nil {
+			return err
+		}
 	}
 	exempt, err := regexp.Compile(o.full)
 	if err != nil {
@@ -96,13 +103,8 @@ func startCosts(file string) error {
 
 // listPackages returns the packages that have tests, as "./dir".
 func listPackages(patterns []string) ([]string, error) {
-	cmd := exec.Command("go", append([]string{"list", "-f", "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}"}, patterns...)...)
-	cmd.Stderr = os.Stderr
-	out, err := cmd.Output()
-	if err != nil {
-		return nil, fmt.Errorf("go list: %w", err)
-	}
-	return strings.Fields(strings.ReplaceAll(string(out), module, "./")), nil
+	out, err := output("go", append([]string{"list", "-f", "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}"}, patterns...)...)
+	return strings.Fields(strings.ReplaceAll(string(out), module, "./")), err
 }
 
 func goTest(r *report, args []string) error {
