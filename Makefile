@@ -13,19 +13,18 @@ VERSION   := $(or $(shell git describe --always --dirty --abbrev=8 2>/dev/null),
 LDFLAGS_GO = -s -w -X main.version=$(VERSION)
 ARCHS     ?= amd64 arm64
 
-# The concurrent core, which the race detector always tests in full.
+# The newest commit that has been pushed. "make precommit" checks what differs from it.
+BASE ?= $(shell git merge-base HEAD '@{upstream}' 2>/dev/null || git merge-base HEAD origin/main 2>/dev/null || echo HEAD)
+
+# The race detector runs all tests of the concurrent core, and the quick tests of other packages.
 RACE_CORE := ^(cluster|internal|store/(blob|kv|record|replica)|queue$$|protocol/(connection|membudget|sharedcount)|ops/membership)
-# Beyond the core it runs the quick tests of the packages that differ from RACE_BASE. If none differ, as in a fresh clone, it takes all packages, the most
-# recently changed first, for as long as RACE_BUDGET allows (0: no limit). cmd/quorumail, the browser tests and jepsen are left out: they test separate
-# processes, which the race detector cannot see into.
-RACE_BASE    ?= $(shell git merge-base HEAD origin/main 2>/dev/null)
-RACE_BUDGET  ?= 0
-RACE_ALL      = $(shell go list ./... | cut -d/ -f4- | grep -Ev '^(cmd|jepsen|protocol/web/ui)')
-RACE_CHANGED  = $(if $(RACE_BASE),$(shell git diff --name-only $(RACE_BASE) -- '*.go'))
-RACE_FILES    = $(or $(RACE_CHANGED),$(shell git log --format= --name-only -- '*.go' 2>/dev/null),$(addsuffix /,$(RACE_ALL)))
-RACE_ALWAYS   = $(shell printf '%s\n' $(RACE_ALL) | grep -E '$(RACE_CORE)')
-RACE          = $(addprefix ./,$(RACE_ALWAYS) $(call unique,$(filter $(RACE_ALL),$(patsubst %/,%,$(dir $(RACE_FILES))))))
-unique        = $(if $1,$(firstword $1) $(call unique,$(filter-out $(firstword $1),$1)))
+# "make race-recent" takes the core, and the packages with a Go file that is uncommitted or was changed by one of the last RACE_COMMITS commits that
+# changed Go files. It leaves out the two packages whose tests drive the binary, because the race detector cannot see into another process.
+RACE_COMMITS ?= 30
+RACE_FILES    = $(shell git diff --name-only HEAD -- '*.go'; git log -$(RACE_COMMITS) --format= --name-only -- '*.go')
+ALL_PACKAGES  = $(shell go list ./... | cut -d/ -f4-)
+RACE_CHANGED  = $(filter-out cmd/quorumail protocol/web/ui,$(filter $(ALL_PACKAGES),$(patsubst %/,%,$(dir $(RACE_FILES)))))
+RACE_RECENT   = $(addprefix ./,$(sort $(RACE_CHANGED) $(shell printf '%s\n' $(ALL_PACKAGES) | grep -E '$(RACE_CORE)')))
 
 # With QUORUMAIL_STRICT=1, as in .ci/run, an unexpected skip fails the run.
 RUNTESTS := bin/runtests $(if $(QUORUMAIL_STRICT),-strict)
@@ -34,7 +33,7 @@ RUNTESTS := bin/runtests $(if $(QUORUMAIL_STRICT),-strict)
 # twice as long.
 SLOWEST := ./cmd/... ./jepsen/... ./protocol/web/ui
 
-.PHONY: help build package package-arm64 package-test release release-test run runtests test test-long race race-build fuzz check rfc bench bench-scale sim sim-bites jepsen jepsen-frontend jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page screenshots clean
+.PHONY: help build package package-arm64 package-test release release-test run runtests test test-long precommit race race-recent race-build fuzz check rfc bench bench-scale sim sim-bites jepsen jepsen-frontend jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page screenshots clean
 
 help: ## list these targets
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 24
@@ -72,22 +71,33 @@ runtests:
 	@.ci/tools go
 	@go build -buildvcs=false -o bin/runtests ./internal/cmd/runtests
 
-# Cluster tests mostly wait, so more packages run at once than there are CPUs. -w links faster. The timeout only catches hangs: no test is judged by its
-# duration. "make check" runs vet.
+# -s links faster. The timeout only catches hangs: no test is judged by its duration. "make check" runs vet.
+TEST_FLAGS := -parallel 4 -vet=off -ldflags=-s -timeout 40m
+
+# Cluster tests mostly wait, so more packages run at once than there are CPUs.
 test: runtests ## run the quick tests of the whole product; as root on Debian, installs the few clients that they need
 	@.ci/tools $(if $(QUORUMAIL_LONG),packages,clients)
-	@$(RUNTESTS) $(if $(QUORUMAIL_LONG),,-quick) $(SLOWEST) ./... -- -p $(PACKAGES) -parallel 4 -vet=off -ldflags=-w -timeout 40m
+	@$(RUNTESTS) $(if $(QUORUMAIL_LONG),,-quick) $(SLOWEST) ./... -- -p $(PACKAGES) $(TEST_FLAGS)
 
 test-long: ## run every test, as CI does; as root on Debian, installs the mail, DNS and LDAP servers that they need
 	@QUORUMAIL_LONG=1 $(MAKE) --no-print-directory test PACKAGES=$(CORES)
 
-# Only the core is compiled in advance, because RACE_BUDGET may leave out the other packages.
-race-build:
-	@CGO_ENABLED=1 go list -race -test -export $(addprefix ./,$(RACE_ALWAYS)) >/dev/null
+precommit: runtests ## run the static checks and the tests that the uncommitted and unpushed changes can affect
+	@.ci/check $(BASE)
+	@.ci/tools clients
+	@$(RUNTESTS) -quick -since $(BASE) $(SLOWEST) ./... -- -p $(PACKAGES) $(TEST_FLAGS)
 
-race: runtests ## run the race detector on the concurrent core and on the changed packages
+race: RACE = ./...
+race: ## run the race detector on all packages
+race-recent: RACE = $(RACE_RECENT)
+race-recent: ## run the race detector on the concurrent core and on the packages of the most recent commits, as CI does
+# On the real disk, so that the core also meets the timing of a slow fsync.
+race race-recent: runtests
 	@.ci/tools cc packages
-	@CGO_ENABLED=1 $(RUNTESTS) -quick -full '$(RACE_CORE)' $(RACE) -- -race -p $(shell expr $(CORES) + 1) -vet=off -ldflags=-w -timeout 30m
+	@CGO_ENABLED=1 $(RUNTESTS) -quick -full '$(RACE_CORE)' -tmpfs=false -costs bin/race-costs.tsv $(RACE) -- -race -p $(shell expr $(CORES) + 1) $(TEST_FLAGS)
+
+race-build:
+	@CGO_ENABLED=1 go list -race -test -export $(RACE_RECENT) >/dev/null
 
 fuzz: ## run each fuzz target for FUZZTIME (5s)
 	@.ci/tools go

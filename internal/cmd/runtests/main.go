@@ -19,9 +19,8 @@ const (
 )
 
 type options struct {
-	quick, strict bool
-	full, costs   string
-	since         string
+	quick, strict, tmpfs bool
+	full, costs, since   string
 }
 
 func main() {
@@ -30,13 +29,14 @@ func main() {
 	flag.StringVar(&o.full, "full", "^$", "with -quick: run all tests of the packages that match this `regexp`")
 	flag.StringVar(&o.since, "since", "", "test only the packages that the changes since this `commit` can affect")
 	flag.BoolVar(&o.strict, "strict", false, "fail on a skip that "+expectedFile+" does not allow")
+	flag.BoolVar(&o.tmpfs, "tmpfs", true, "keep the temporary files of most packages in "+tmpfsDir+", if it has room")
 	flag.StringVar(&o.costs, "costs", "bin/test-costs.tsv", "record the CPU and wall time of each test in this `file`")
 	wrap := flag.String("wrap", "", "internal: run a test binary with the -test.skip that this JSON gives for its directory")
 	flag.Parse()
 	var status int
 	var err error
 	if *wrap != "" {
-		status, err = runBinary(*wrap, flag.Args())
+		status, err = runBinary(*wrap, o.tmpfs, flag.Args())
 	} else {
 		err = run(o, flag.Args())
 	}
@@ -75,7 +75,7 @@ func run(o options, args []string) error {
 	if o.quick {
 		packages, skip = long.apply(packages, exempt, r)
 	}
-	if flags, err = withWrapper(flags, skip); err != nil {
+	if flags, err = withWrapper(flags, skip, o.tmpfs); err != nil {
 		return err
 	}
 	if err := startCosts(o.costs); err != nil {
@@ -110,6 +110,7 @@ func listPackages(patterns []string) ([]string, error) {
 func goTest(r *report, args []string) error {
 	cmd := exec.Command("go", append([]string{"test", "-json"}, args...)...)
 	cmd.Stderr = os.Stderr
+	cmd.Env = append([]string{toolchainGC}, os.Environ()...) // the caller's own GOGC wins
 	events, err := cmd.StdoutPipe()
 	if err != nil {
 		return err

@@ -13,9 +13,9 @@ import (
 
 // A process is one reading of a test binary or of one of its descendants.
 type process struct {
-	pid  int
-	cpu  time.Duration // includes the children that it has waited for
-	test string        // the test whose temporary directory its command line names, if any
+	pid     int
+	cpu     time.Duration // includes the children that it has waited for
+	tempDir string        // the temporary directory of a test, if its or an ancestor's command line names one
 }
 
 // A meter divides the time of a test binary and its descendants between the top-level tests. A
@@ -50,7 +50,7 @@ func (m *meter) advance(now time.Time, tree []process) {
 	for _, p := range tree {
 		used := p.cpu - m.cpu[p.pid]
 		cpu[p.pid] = p.cpu
-		if c := m.tests[p.test]; c != nil {
+		if c := m.ownerOf(p.tempDir); c != nil {
 			c.CPU += used
 			m.total += used
 		} else {
@@ -71,6 +71,18 @@ func (m *meter) advance(now time.Time, tree []process) {
 	m.cpu, m.last = cpu, now
 }
 
+// ownerOf returns the running test that a temporary directory belongs to, or nil. The name of the
+// directory begins with that of the test, and goes on with those of its subtests.
+func (m *meter) ownerOf(tempDir string) *cost {
+	owner := ""
+	for test := range m.running {
+		if strings.HasPrefix(tempDir, test) && len(test) > len(owner) {
+			owner = test
+		}
+	}
+	return m.tests[owner]
+}
+
 // costs returns the cost of the package, followed by those of its tests. exitCPU is what the
 // kernel reported for the binary, which lacks the time of orphans.
 func (m *meter) costs(now time.Time, exitCPU time.Duration) []cost {
@@ -84,14 +96,13 @@ func (m *meter) costs(now time.Time, exitCPU time.Duration) []cost {
 // clockTick is the unit of times in /proc, which is the same on all architectures.
 const clockTick = 10 * time.Millisecond
 
-// tempDir matches the path of a directory from testing.T.TempDir, which appends digits to the
-// test's name.
-var tempDir = regexp.MustCompile(`/(Test\w*?)\d{6,}/\d{3}`)
+// tempDirPath matches the path of a directory from testing.T.TempDir.
+var tempDirPath = regexp.MustCompile(`/(Test[^/]*)/\d{3}`)
 
 // processTree reads a process and its descendants from /proc. Without /proc it returns nothing.
 func processTree(pid int) []process { return appendTree(nil, pid, "") }
 
-func appendTree(tree []process, pid int, test string) []process {
+func appendTree(tree []process, pid int, tempDir string) []process {
 	dir := fmt.Sprintf("/proc/%d/", pid)
 	stat, _ := os.ReadFile(dir + "stat")
 	// proc_pid_stat(5): utime, stime, cutime and cstime are fields 14 to 17. Field 2 ends in ")".
@@ -99,14 +110,14 @@ func appendTree(tree []process, pid int, test string) []process {
 	if len(fields) < 15 {
 		return tree // it has exited
 	}
-	p := process{pid: pid, test: test}
+	p := process{pid: pid, tempDir: tempDir}
 	for _, field := range fields[11:15] {
 		ticks, _ := strconv.Atoi(field)
 		p.cpu += time.Duration(ticks) * clockTick
 	}
 	cmdline, _ := os.ReadFile(dir + "cmdline")
-	if m := tempDir.FindSubmatch(cmdline); m != nil {
-		p.test = string(m[1])
+	if m := tempDirPath.FindSubmatch(cmdline); m != nil {
+		p.tempDir = string(m[1])
 	}
 	tree = append(tree, p)
 	lists, _ := filepath.Glob(dir + "task/*/children")
@@ -114,7 +125,7 @@ func appendTree(tree []process, pid int, test string) []process {
 		children, _ := os.ReadFile(list)
 		for child := range strings.FieldsSeq(string(children)) {
 			pid, _ := strconv.Atoi(child)
-			tree = appendTree(tree, pid, p.test)
+			tree = appendTree(tree, pid, p.tempDir)
 		}
 	}
 	return tree

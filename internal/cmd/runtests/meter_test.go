@@ -16,7 +16,7 @@ func TestMeterDividesTimeBetweenTests(t *testing.T) {
 	m.setRunning("TestAlone", false)
 	m.setRunning("TestNode", true)
 	m.setRunning("TestBeside", true)
-	m.advance(start.Add(3*s), []process{{pid: 1, cpu: 3 * s}, {pid: 2, cpu: 5 * s, test: "TestNode"}})
+	m.advance(start.Add(3*s), []process{{pid: 1, cpu: 3 * s}, {pid: 2, cpu: 5 * s, tempDir: "TestNodesubtest123"}})
 	// The binary has waited for the node, whose time must not count again.
 	m.advance(start.Add(4*s), []process{{pid: 1, cpu: 8 * s}})
 	want := map[string][2]time.Duration{"": {8 * s, 4 * s}, "TestAlone": {1 * s, 1 * s}, "TestNode": {6 * s, 3 * s}, "TestBeside": {1 * s, 3 * s}}

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -19,19 +20,23 @@ import (
 // because the wrapper's flags are part of the key of Go's test result cache.
 const costsVariable = "RUNTESTS_COSTS"
 
+// toolchainGC saves a quarter of the linker's CPU time. The wrapper removes it from the environment,
+// so that tests measure the default garbage collector.
+const toolchainGC = "GOGC=400"
+
 // withWrapper adds the -exec flag. The selection is part of it, and so of the test cache's key.
-func withWrapper(flags []string, skip map[string]string) ([]string, error) {
+func withWrapper(flags []string, skip map[string]string, tmpfs bool) ([]string, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, err
 	}
 	selection, err := json.Marshal(skip)
-	return append(flags, "-exec", fmt.Sprintf("'%s' -wrap '%s'", self, selection)), err
+	return append(flags, "-exec", fmt.Sprintf("'%s' -tmpfs=%t -wrap '%s'", self, tmpfs, selection)), err
 }
 
 // runBinary runs and measures a test binary, and returns its exit status. "go test" starts the
 // wrapper in the package's directory.
-func runBinary(selection string, command []string) (status int, err error) {
+func runBinary(selection string, tmpfs bool, command []string) (status int, err error) {
 	var skip map[string]string
 	if err := json.Unmarshal([]byte(selection), &skip); err != nil {
 		return 0, err
@@ -43,7 +48,15 @@ func runBinary(selection string, command []string) (status int, err error) {
 	if skip[dir] != "" {
 		command = append(command, "-test.skip="+skip[dir])
 	}
-	costs, status, err := measure(exec.Command(command[0], command[1:]...), dir, os.Stdout)
+	cmd := exec.Command(command[0], command[1:]...)
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return v == toolchainGC })
+	if tmpfs {
+		if tmp := tmpfsTempDir(dir); tmp != "" {
+			defer os.RemoveAll(tmp)
+			cmd.Env = append(cmd.Env, "TMPDIR="+tmp)
+		}
+	}
+	costs, status, err := measure(cmd, dir, os.Stdout)
 	if err != nil {
 		return 0, err
 	}
