@@ -24,11 +24,10 @@ const ServerBuild = "test-build-1"
 // Call it from a test, not from TestMain. It makes the server's sources part of that test's key in
 // the test cache. Otherwise "go test" would report a cached result for a server that has changed.
 func BuildServer(ctx context.Context, bin string, flags ...string) error {
-	goMod, err := exec.CommandContext(ctx, "go", "env", "GOMOD").Output()
+	root, err := moduleRoot(ctx)
 	if err != nil {
-		return fmt.Errorf("find go.mod: %w", err)
+		return err
 	}
-	root := filepath.Dir(strings.TrimSpace(string(goMod)))
 	if err := listSources(root); err != nil {
 		return fmt.Errorf("list the server's sources: %w", err)
 	}
@@ -43,6 +42,14 @@ func BuildServer(ctx context.Context, bin string, flags ...string) error {
 		return fmt.Errorf("build the server: %w\n%s", err, out)
 	}
 	return nil
+}
+
+func moduleRoot(ctx context.Context) (string, error) {
+	goMod, err := exec.CommandContext(ctx, "go", "env", "GOMOD").Output()
+	if err != nil {
+		return "", fmt.Errorf("find go.mod: %w", err)
+	}
+	return filepath.Dir(strings.TrimSpace(string(goMod))), nil
 }
 
 // buildAndCopy builds $1 under a lock and copies it to $2. "go build" does not link a binary again
