@@ -19,12 +19,17 @@ func TestNewFieldsNeedTheNewVersion(t *testing.T) {
 	}
 }
 
-func testFieldsAfter(t *testing.T, version uint32) {
+// fieldsOfVersion returns the fields that store.proto had in a closed format, as "Message.field".
+func fieldsOfVersion(t *testing.T, version uint32) map[string]bool {
 	raw, err := os.ReadFile(fmt.Sprintf("testdata/version%d-fields.txt", version))
 	if err != nil {
 		t.Fatal(err)
 	}
-	old, c, tried := setOf(strings.Fields(string(raw))), &storepb.Command{}, 0
+	return setOf(strings.Fields(string(raw)))
+}
+
+func testFieldsAfter(t *testing.T, version uint32) {
+	old, c, tried := fieldsOfVersion(t, version), &storepb.Command{}, 0
 	setEachField(c.ProtoReflect(), func(f protoreflect.FieldDescriptor) {
 		if old[string(f.Parent().Name()+"."+f.Name())] {
 			return
