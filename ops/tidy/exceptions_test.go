@@ -8,6 +8,7 @@ var exceptions = []struct{ rule, path, text, reason string }{
 	{"imports", "store/blob/", "store/kv", "the index of bodies is a local Pebble store, and kv is what opens one"},
 	{"imports", "store/state/", "store/durable", "a restored checkpoint is put in place by a CURRENT file, which must be durable"},
 	{"durable", "jepsen/", "", "a file system renames when it is told to, and the tool keeps nothing that must outlast a loss of power"},
+	{"durable", "internal/cmd/compat/release.go", "", "it completes an entry of a development cache, which can be deleted at any time"},
 	{"context", "store/state/", "", "Apply cannot be cancelled: half a batch is no state"},
 	{"context", "ops/moving/folders/tree.go", "", "Open is an exported function without a context; OpenContext takes one"},
 	{"context", "ops/node/lastalert.go", "", "a fatal error is reported by a callback without a context, and the last alert must outlive the node's"},
