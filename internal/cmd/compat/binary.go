@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"embed"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,15 +12,14 @@ import (
 	"syscall"
 )
 
-//go:embed testdata/*.go
-var probes embed.FS
-
-// inspect builds the tree at root in scratch and returns its facts. Names that only work as
-// aliases cannot be listed, so the binary is also asked for each fact of the release.
-func inspect(root, scratch string, released facts) (facts, error) {
-	if err := os.Mkdir(scratch, 0o700); err != nil {
+// inspect builds the tree at root and returns its facts. Names that only work as aliases cannot be
+// listed, so the binary is also asked for each fact of the release.
+func inspect(root string, released facts) (facts, error) {
+	scratch, err := os.MkdirTemp("", "compat")
+	if err != nil {
 		return nil, err
 	}
+	defer os.RemoveAll(scratch)
 	bin, err := build(root, scratch)
 	if err != nil {
 		return nil, err
@@ -57,8 +55,8 @@ func build(root, scratch string) (bin string, err error) {
 		return "", errors.Join(err, fmt.Errorf("%s no longer calls %s): adapt internal/cmd/compat", server, register))
 	}
 	files := map[string][]byte{server: bytes.ReplaceAll(source, []byte(register), []byte("probeRegister(registry, "))}
-	files["ops/metrics/probe.go"], _ = probes.ReadFile("testdata/metrics.go")
-	files["cmd/quorumail/probe.go"], _ = probes.ReadFile("testdata/commands.go")
+	files["ops/metrics/probe.go"], _ = sources.ReadFile("testdata/metrics.go")
+	files["cmd/quorumail/probe.go"], _ = sources.ReadFile("testdata/commands.go")
 	replace := map[string]string{}
 	for name, content := range files {
 		replace[name] = filepath.Join(scratch, fmt.Sprintf("overlay%d.go", len(replace)))
@@ -71,7 +69,7 @@ func build(root, scratch string) (bin string, err error) {
 	if err := os.WriteFile(overlayFile, overlay, 0o600); err != nil {
 		return "", err
 	}
-	_, err = output(root, nil, "go", "build", "-buildvcs=false", "-ldflags=-w", "-overlay", overlayFile, "-o", bin, "./cmd/quorumail")
+	_, err = output(root, nil, "go", "build", "-buildvcs=false", "-ldflags=-s -w", "-overlay", overlayFile, "-o", bin, "./cmd/quorumail")
 	return bin, err
 }
 

@@ -2,8 +2,10 @@ package main
 
 import (
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 )
 
@@ -18,16 +20,39 @@ var testSupport = regexp.MustCompile(`^(\./|package ` + module + `/)(jepsen/|[\w
 // newestFormat is the one constant whose value is meant to change: it names the newest data format.
 const newestFormat = "./store/state.CommandVersion: value changed"
 
-func compareGoAPI(released, scratch string) ([]string, error) {
+// runAPIDiff runs apidiff in dir. It keeps the program, because "go run" would ask the module proxy
+// every time.
+func runAPIDiff(dir string, args ...string) ([]byte, error) {
+	tool, err := cached(path.Base(apidiff)+"-"+runtime.Version()+"-"+runtime.GOARCH, func(dir string) error {
+		_, err := output(".", nil, "env", "GOBIN="+dir, "go", "install", "-ldflags=-s -w", apidiff)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	// It keeps nearly all that it allocates, so frequent garbage collection only costs time.
+	return output(dir, nil, "env", append([]string{"GOGC=400", filepath.Join(tool, "apidiff")}, args...)...)
+}
+
+// exportGoAPI writes the API of a copy of the sources to a file. apidiff compiles every package, so
+// the programs and the exempt jepsen are first deleted from the copy.
+func exportGoAPI(root, file string) error {
+	for _, dir := range []string{"cmd", "internal/cmd", "jepsen"} {
+		if err := os.RemoveAll(filepath.Join(root, dir)); err != nil {
+			return err
+		}
+	}
+	_, err := runAPIDiff(root, "-m", "-w", file, module)
+	return err
+}
+
+// compareGoAPI compares the working tree with the file from exportGoAPI.
+func compareGoAPI(export string) ([]string, error) {
 	exemptions, err := os.ReadFile(exemptionsFile)
 	if err != nil {
 		return nil, err
 	}
-	exported := filepath.Join(scratch, "api")
-	if _, err := output(released, nil, "go", "run", apidiff, "-m", "-w", exported, module); err != nil {
-		return nil, err
-	}
-	changes, err := output(".", nil, "go", "run", apidiff, "-m", "-incompatible", exported, module)
+	changes, err := runAPIDiff(".", "-m", "-incompatible", export, module)
 	return unexempted(string(changes), string(exemptions)), err
 }
 

@@ -2,11 +2,11 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -32,49 +32,29 @@ func main() {
 }
 
 func compareWith(commit string) (problems []string, err error) {
-	scratch, err := os.MkdirTemp("", "compat")
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(scratch)
-	released := filepath.Join(scratch, "release")
-	if err := extract(commit, released); err != nil {
-		return nil, err
-	}
-	before, err := inspect(released, filepath.Join(scratch, "old"), nil)
+	released, err := loadRelease(commit)
 	if err != nil {
 		return nil, fmt.Errorf("inspect %s: %w", commit, err)
 	}
-	after, err := inspect(".", filepath.Join(scratch, "new"), before)
+	current, err := inspect(".", released.Facts)
 	if err != nil {
 		return nil, fmt.Errorf("inspect the working tree: %w", err)
 	}
-	manual, err := os.ReadFile("docs/metrics.md")
-	if err != nil {
+	packages, listErr := publicPackages(".")
+	metricsManual, metricsErr := os.ReadFile("docs/metrics.md")
+	librariesManual, librariesErr := os.ReadFile(librariesFile)
+	if err := errors.Join(listErr, metricsErr, librariesErr); err != nil {
 		return nil, err
 	}
-	fmt.Printf("compared %d facts with %s\n", len(before), commit)
-	api, err := compareGoAPI(released, scratch)
-	return slices.Concat(compare(before, after), undocumentedMetrics(after, string(manual)), api), err
-}
-
-func extract(commit, dir string) error {
-	if err := os.Mkdir(dir, 0o700); err != nil {
-		return err
-	}
-	archive, err := output(".", nil, "git", "archive", commit)
-	if err == nil {
-		_, err = output(dir, archive, "tar", "x")
-	}
-	return err
+	fmt.Printf("compared %d facts and %d packages with %s\n", len(released.Facts), len(released.Packages), commit)
+	api, err := compareGoAPI(released.export)
+	return slices.Concat(compare(released.Facts, current), undocumentedMetrics(current, string(metricsManual)),
+		undocumentedPackages(released.Packages, packages, string(librariesManual)), api), err
 }
 
 // corrections are the facts whose released value was a fault, with the one value that replaces it.
 // Each must be among the changelog's incompatible changes.
-var corrections = map[string]string{
-	"setting auth.scram_iterations": "number, default 65536", // Cyrus SASL refuses more
-	"setting backup.rate":           "size, default 0B",      // a fixed rate is too slow for a large site
-}
+var corrections = map[string]string{}
 
 // compare lists the facts of the release that no longer hold.
 func compare(before, after facts) (problems []string) {

@@ -33,7 +33,10 @@ func metricFacts(root, registered string) (facts, error) {
 	if len(found) == 0 {
 		return nil, errors.New("the node registered no metrics")
 	}
-	return found, filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
+	return found, filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && (entry.Name() == "node_modules" || entry.Name() == ".git") && entry.IsDir() {
+			return fs.SkipDir
+		}
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return err
 		}
