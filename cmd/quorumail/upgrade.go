@@ -75,6 +75,8 @@ func printUpgrade(cmd *cobra.Command, u admin.Upgrade) error {
 		return nil
 	case u.ClusterVersion == 0:
 		say(cmd, "The node that answered is too old to report the cluster format.")
+	case len(u.WaitingFeatures) == 0:
+		say(cmd, "The cluster has format %d. Finishing the upgrade raises it to %d.", u.ClusterVersion, u.ProgramVersion)
 	default:
 		say(cmd, "The cluster has format %d. Finishing the upgrade raises it to %d and enables:", u.ClusterVersion, u.ProgramVersion)
 	}
