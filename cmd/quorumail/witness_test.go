@@ -21,11 +21,17 @@ func startWitnessCluster(t *testing.T, also string, flags ...string) *devCluster
 func startShapedCluster(t *testing.T, nodes int, also string, flags ...string) *devCluster {
 	t.Helper()
 	clustertest.OnlyLong(t, "starts a cluster")
-	besideOthers(t)
 	bin, err := binary()
 	if err != nil {
 		t.Fatal(err)
 	}
+	return startShapedClusterOf(t, bin, nodes, also, flags...)
+}
+
+// startShapedClusterOf is startShapedCluster for the given binary.
+func startShapedClusterOf(t *testing.T, bin string, nodes int, also string, flags ...string) *devCluster {
+	t.Helper()
+	besideOthers(t)
 	c := &devCluster{t: t, also: also, flags: flags}
 	for {
 		ports, first, err := reservePorts()
