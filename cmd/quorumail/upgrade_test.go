@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/emersion/go-imap/v2"
+	"github.com/emersion/go-imap/v2/imapclient"
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/quorumail/quorumail/ops/admin"
@@ -47,8 +48,9 @@ type seenBefore struct {
 	Bytes  int         `json:"bytes"`
 }
 
-// The commits of the released formats. The archive of format 8 holds the same mail, after that release
+// The commits whose data is in testdata. The archive of format 8 holds the same mail, after that release
 // had upgraded it, and a deleted folder "Gone" with one message that was shared with anyone.
+// TestDataOfFormat9 runs its release instead.
 const (
 	releaseOfFormat2 = "e061ced"
 	releaseOfFormat8 = "fdd7e8a0"
@@ -112,7 +114,16 @@ func startOnRelease(t *testing.T, commit string) (first, *rigNode) {
 		t.Fatal(err)
 	}
 	w := unpackRelease(t, commit)
-	n := &rigNode{rig: &rig{t: t, bin: bin, logStore: "wal"}, name: "n1", ip: loopback(t), dir: w.dir}
+	n := newUpgradedNode(t, bin, w.dir)
+	n.start()
+	t.Cleanup(n.kill)
+	n.ready()
+	return w, n
+}
+
+// newUpgradedNode configures a node for the data of a release, which is or will be in dir/data.
+func newUpgradedNode(t *testing.T, bin, dir string) *rigNode {
+	n := &rigNode{rig: &rig{t: t, bin: bin, logStore: "wal"}, name: "n1", ip: loopback(t), dir: dir}
 	n.admin = admin.NewClient(n.ip+":7402", n.data())
 	n.writeConfig()
 	text, err := os.ReadFile(n.config())
@@ -122,14 +133,12 @@ func startOnRelease(t *testing.T, commit string) (first, *rigNode) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.start()
-	t.Cleanup(n.kill)
-	n.ready()
-	return w, n
+	return n
 }
 
 // The folder opens, all that was in it is there, and as long as the cluster's version was not raised it stays one that the program before opens.
 func TestDataFolderOfTheFirstFormat(t *testing.T) {
+	besideOthers(t)
 	w, n := startOnRelease(t, releaseOfFormat2)
 	if err := n.call("check", admin.Empty{}, nil); err != nil {
 		t.Error(err)
@@ -140,6 +149,7 @@ func TestDataFolderOfTheFirstFormat(t *testing.T) {
 }
 
 func TestDataDirectoryOfFormat8(t *testing.T) {
+	besideOthers(t)
 	w, n := startOnRelease(t, releaseOfFormat8)
 	node := commandLine{t, n.config()}
 	w.check(t, n.imap())
@@ -159,26 +169,30 @@ func (w first) check(t *testing.T, address string) {
 	t.Helper()
 	c := login(t, address, w.Account)
 	for name, want := range w.Mailboxes {
-		if _, err := c.Select(name, &imap.SelectOptions{ReadOnly: true}).Wait(); err != nil {
-			t.Errorf("%s: %v", name, err)
-			continue
-		}
-		msgs, err := c.Fetch(imap.UIDSet{{Start: 1, Stop: 0}}, &imap.FetchOptions{UID: true, Flags: true, BodySection: []*imap.FetchItemBodySection{{Peek: true}}}).Collect()
-		if err != nil {
-			t.Errorf("%s: %v", name, err)
-		}
-		got := []seenBefore{}
-		for _, m := range msgs {
-			flags := slices.DeleteFunc(m.Flags, func(f imap.Flag) bool { return f == "\\Recent" })
-			slices.Sort(flags)
-			body := m.BodySection[0].Bytes
-			sum := sha256.Sum256(body)
-			got = append(got, seenBefore{m.UID, append([]imap.Flag{}, flags...), hex.EncodeToString(sum[:]), len(body)})
-		}
-		if !reflect.DeepEqual(got, want) {
+		if got := describeFolder(t, c, name); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s has %+v, want %+v", name, got, want)
 		}
 	}
+}
+
+func describeFolder(t *testing.T, c *imapclient.Client, name string) []seenBefore {
+	t.Helper()
+	if _, err := c.Select(name, &imap.SelectOptions{ReadOnly: true}).Wait(); err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	msgs, err := c.Fetch(imap.UIDSet{{Start: 1, Stop: 0}}, &imap.FetchOptions{UID: true, Flags: true, BodySection: []*imap.FetchItemBodySection{{Peek: true}}}).Collect()
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	seen := []seenBefore{}
+	for _, m := range msgs {
+		flags := slices.DeleteFunc(m.Flags, func(f imap.Flag) bool { return f == "\\Recent" })
+		slices.Sort(flags)
+		body := m.BodySection[0].Bytes
+		sum := sha256.Sum256(body)
+		seen = append(seen, seenBefore{m.UID, append([]imap.Flag{}, flags...), hex.EncodeToString(sum[:]), len(body)})
+	}
+	return seen
 }
 
 // checkFormats looks for what the program before would not open.
