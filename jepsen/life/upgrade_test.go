@@ -8,25 +8,39 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/jepsen/db"
 )
 
-// firstRelease is the oldest commit whose clusters are taken over. It has format 2.
-const firstRelease = "e061ced"
+func TestUpgradeFromLatestRelease(t *testing.T) {
+	clustertest.OnlyLong(t, "builds the latest release")
+	upgradeFrom(t, clustertest.OldRelease(t, ""))
+}
 
-// QUORUMAIL_UPGRADE_FROM names another commit of an older format.
+// TestUpgradeFromHistory starts from the first release, which has format 2. QUORUMAIL_UPGRADE_FROM
+// names another release or commit of an older format.
 func TestUpgradeFromHistory(t *testing.T) {
 	from := os.Getenv("QUORUMAIL_UPGRADE_FROM")
-	if from == "" && !long() {
-		t.Skip("builds an old program; set QUORUMAIL_LONG=1")
+	if from == "" {
+		clustertest.OnlyLong(t, "builds the first release")
 	}
-	from = cmp.Or(from, firstRelease)
-	old := buildCommit(t, from)
+	upgradeFrom(t, clustertest.OldRelease(t, cmp.Or(from, "0.1.0")))
+}
+
+// upgradeFrom upgrades a cluster of the binary old under load, rolls one node back, and finishes.
+func upgradeFrom(t *testing.T, old string) {
+	t.Parallel()
 	r := newRig(t, db.Config{Founder: old, Bin: buildToday(t)})
 	n1, n2, n3 := r.Nodes()[0], r.Nodes()[1], r.Nodes()[2]
-	r.step(from+" founds a cluster", func(ctx context.Context) {
+	var from string // the old version
+	r.step("the old version founds a cluster", func(ctx context.Context) {
 		must(t, r.Setup(ctx))
 		r.await(ctx, func() error { return n1.Admin().AddDomain(ctx, domain) })
+		status, err := n1.Status(ctx)
+		must(t, err)
+		if from = status.Version; from == "" || strings.HasSuffix(from, thisVersion) {
+			t.Fatalf("the old binary has the version %q", from)
+		}
 	})
 	r.step("2,000 messages", r.fill)
 	r.step("people begin to work", r.startWork)
