@@ -31,7 +31,7 @@ func TestAnsibleLint(t *testing.T) {
 
 // testAnsible creates a cluster of the previous release with the role, and upgrades it.
 func testAnsible(t *testing.T, s *site) {
-	c := s.newController()
+	c := s.newController(latestRelease())
 	node1, node3 := c.hosts[0], c.hosts[2]
 	c.checkSecrets(c.play(3, createCluster, previousPackage, "-vvv"))
 	node1.run("sudo quorumail account add " + user)
@@ -56,7 +56,7 @@ func testAnsible(t *testing.T, s *site) {
 // testAnsibleFailures runs the role while nodes are down, fail to start or have lost their data.
 func testAnsibleFailures(t *testing.T, s *site) {
 	skipUnlessLong(t)
-	c := s.newController()
+	c := s.newController(release020())
 	node1, node2, node3 := c.hosts[0], c.hosts[1], c.hosts[2]
 	c.play(3, createCluster, "--check")
 	node1.run("test ! -e /usr/bin/quorumail && systemctl is-active exim4")
@@ -99,7 +99,7 @@ func testAnsibleFailures(t *testing.T, s *site) {
 // testAnsibleSmallClusters upgrades a single node, and then two nodes with a witness.
 func testAnsibleSmallClusters(t *testing.T, s *site) {
 	skipUnlessLong(t)
-	c := s.newController()
+	c := s.newController(release020())
 	node1, node2 := c.hosts[0], c.hosts[1]
 	c.writeInventory("node2.example.org:", "", "node3.example.org:", "")
 	c.playFails("No host is a node", previousPackage)

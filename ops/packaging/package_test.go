@@ -24,6 +24,7 @@ func TestPackage(t *testing.T) {
 		{"AnsibleSmallClusters", testAnsibleSmallClusters},
 		{"Ansible", testAnsible},
 		{"Rollback", testRollback},
+		{"RollbackTo020", testRollbackTo020},
 		{"DrillAndVerify", testDrillAndVerify},
 		{"FormerMembers", testFormerMembers},
 		{"Maintenance", testMaintenance},

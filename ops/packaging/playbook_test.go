@@ -24,11 +24,11 @@ type controller struct {
 }
 
 // newController boots a control machine and three hosts, on which exim4 holds port 25. The inventory
-// is the example, with the current package.
-func (s *site) newController() *controller {
+// is the example, with the current package. The argument previousPackage selects oldPackage.
+func (s *site) newController(oldPackage string) *controller {
 	root := os.Getenv("QUORUMAIL_LAB_ANSIBLE_ROOT")
 	c := &controller{machine: s.newMachine("control", "192.0.2.10", root)}
-	c.upload(os.Getenv("QUORUMAIL_PREVIOUS_PACKAGE"), "/srv/previous.deb")
+	c.upload(oldPackage, "/srv/previous.deb")
 	c.upload(os.Getenv("QUORUMAIL_PACKAGE"), "/srv/current.deb")
 	must(s.t, os.CopyFS(c.root+playbookDir, os.DirFS("../../deploy/ansible")))
 	c.writeFile("/etc/ssh/ssh_config.d/site.conf", []byte("StrictHostKeyChecking accept-new\n"), 0o644)
