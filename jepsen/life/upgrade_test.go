@@ -29,7 +29,6 @@ func TestUpgradeFromHistory(t *testing.T) {
 
 // upgradeFrom upgrades a cluster of the binary old under load, rolls one node back, and finishes.
 func upgradeFrom(t *testing.T, old string) {
-	t.Parallel()
 	r := newRig(t, db.Config{Founder: old, Bin: buildToday(t)})
 	n1, n2, n3 := r.Nodes()[0], r.Nodes()[1], r.Nodes()[2]
 	var from string // the old version
