@@ -30,7 +30,7 @@ func Supported() error {
 
 // AddNamespace makes a network namespace with its loopback device up, and tells its path. Its name must be new.
 func AddNamespace(name string) (path string, err error) {
-	if err := os.MkdirAll(namespaces, 0o755); err != nil {
+	if err := mountNamespaces(); err != nil {
 		return "", fmt.Errorf("make the folder of namespaces: %w", err)
 	}
 	path = filepath.Join(namespaces, name)
@@ -52,6 +52,30 @@ func AddNamespace(name string) (path string, err error) {
 		return "", errors.Join(fmt.Errorf("namespace %s: %w", name, err), os.Remove(path))
 	}
 	return path, nil
+}
+
+// mountNamespaces makes the directory a shared mount point, under the same lock as "ip netns add".
+// Otherwise that command would mount over it later, and our namespaces could not be removed.
+func mountNamespaces() error {
+	if err := os.MkdirAll(namespaces, 0o755); err != nil {
+		return err
+	}
+	dir, err := os.Open(namespaces)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	if err := unix.Flock(int(dir.Fd()), unix.LOCK_EX); err != nil {
+		return err
+	}
+	share := func() error { return unix.Mount("", namespaces, "", unix.MS_SHARED|unix.MS_REC, "") }
+	if err := share(); !errors.Is(err, unix.EINVAL) { // EINVAL: it is not a mount point yet
+		return err
+	}
+	if err := unix.Mount(namespaces, namespaces, "", unix.MS_BIND|unix.MS_REC, ""); err != nil {
+		return err
+	}
+	return share()
 }
 
 // RemoveNamespace forgets a namespace. The kernel frees it when the last process in it ends.
