@@ -10,9 +10,10 @@ import (
 )
 
 func TestDomainLimitsAliasesLogoAndHelpdesk(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
-		domain := fmt.Sprintf("gioihan%d.test", p.cluster.accounts)
-		p.cluster.run(p.t, "domain", "add", domain)
+	onlyLong(t)
+	scenario(t, onPhone, func(p *page) {
+		domain := p.addDomain("gioihan")
+		p.useOwnDomain("brand")
 		p.openAdmin("domains/" + domain)
 		p.step("limits", func() { limitDomain(p, domain) })
 		p.step("bulk", func() { changeSeveralAccounts(p, domain) })
@@ -48,15 +49,20 @@ func changeSeveralAccounts(p *page, domain string) {
 		p.t.Fatal("cannot log in by IMAP")
 	}
 	eventually(p.t, "the last login", func() bool {
-		return strings.Contains(string(p.cluster.run(p.t, "account", "show", "b@"+domain)), "by imap")
+		return strings.Contains(string(p.run("account", "show", "b@"+domain)), "by imap")
 	})
 	p.goTo("accounts")
 	p.choose(p.say("Domain", "Tên miền"), domain)
 	p.choose(p.say("Show", "Hiển thị"), "newest-login")
 	p.see("tbody tr:first-child", "b@"+domain)
 	p.see("tbody tr:first-child", "IMAP")
+	const tableOffset = "rig.find('table').getBoundingClientRect().y - rig.find('.screen h1').getBoundingClientRect().y"
+	before := p.eval(tableOffset)
 	p.press("Select all on this page", "Chọn tất cả trên trang này")
 	p.see(".bulk-bar", p.say("3 selected", "Đã chọn 3"))
+	if after := p.eval(tableOffset); after != before {
+		p.t.Errorf("selecting has moved the list from %v to %v", before, after)
+	}
 	p.inspect("selection")
 
 	p.rowAction(p.say("3 selected", "Đã chọn 3"), "Set quota", "Đặt hạn mức")
@@ -93,7 +99,6 @@ func addAliasDomain(p *page, domain string) {
 func brandOwnDomain(p *page) {
 	const name = "Công ty <b>Sen</b>"
 	_, domain, _ := strings.Cut(p.address, "@")
-	defer p.cluster.run(p.t, "domain", "brand", domain, "--name", "", "--logo", "")
 	chooseLogo := func(blob string) {
 		p.eval(fmt.Sprintf(`(async input => { const d = new DataTransfer(); d.items.add(new File([await %s], 'logo.png', {type: 'image/png'}));
 			input.files = d.files; return input.dispatchEvent(new Event('change')) })(document.querySelector('input[name=logo]'))`, blob))
@@ -136,7 +141,7 @@ func brandOwnDomain(p *page) {
 }
 
 func (p *page) brandAtHost(host string) string {
-	r, err := http.NewRequest(http.MethodGet, "https://"+p.cluster.node().HTTPS+"/brand", nil)
+	r, err := http.NewRequest(http.MethodGet, "https://"+p.node().HTTPS+"/brand", nil)
 	must(p.t, err)
 	r.Host = host
 	resp, err := (&http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}).RoundTrip(r)

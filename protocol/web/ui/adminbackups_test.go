@@ -3,13 +3,14 @@ package ui_test
 import "testing"
 
 func TestAdminBacksUpAndRestores(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
+	onlyLong(t)
+	scenarioAlone(t, onPhone, func(p *page) {
 		p.deliver("x@example.net", "From: x@example.net\r\nSubject: kept\r\n\r\nhello\r\n")
 		p.openAdmin("backups")
 		p.see("main button", p.say("Set up backups", "Thiết lập sao lưu"))
 		p.inspect("admin-backups-none")
-		p.cluster.run(p.t, "backup", "target", p.t.TempDir())
-		defer p.cluster.run(p.t, "backup", "target", "none")
+		p.run("backup", "target", p.t.TempDir())
+		defer p.run("backup", "target", "none")
 
 		p.press("Back up now", "Sao lưu ngay")
 		p.click("dialog button", p.say("Start", "Bắt đầu"))

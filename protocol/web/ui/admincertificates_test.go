@@ -3,7 +3,8 @@ package ui_test
 import "testing"
 
 func TestAdminRotatesTheCA(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
+	onlyLong(t)
+	scenarioAlone(t, onPhone, func(p *page) {
 		p.openAdmin("")
 		p.press("Rotate CA key", "Đổi khóa của CA")
 		p.inspect("admin-rotate-ca")

@@ -7,35 +7,24 @@ import (
 )
 
 func TestAdminAddsTestsAndSyncsADirectory(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
-		domain := p.say("en", "vi") + ".office.test"
+	onlyLong(t)
+	scenario(t, onPhone, func(p *page) {
+		domain := p.addDomain("office")
 		server := slapdtest.Start(p.t, slapdtest.User("an", "mail: an@"+domain, "displayName: Lê Văn An"), slapdtest.User("binh", "mail: binh@"+domain))
-		p.cluster.run(p.t, "domain", "add", domain)
-		p.cluster.run(p.t, "account", "add", "binh@"+domain, "--password-stdin")
+		p.run("account", "add", "binh@"+domain, "--password-stdin")
 		p.openAdmin("directories")
-		p.press("Add directory", "Thêm dịch vụ thư mục")
-		p.choose(p.say("Server type", "Loại máy chủ"), "openldap")
-		p.fill(p.say("Mail domains", "Tên miền thư"), domain)
-		p.fill(p.say("Server URLs", "URL máy chủ LDAP"), server.URL)
-		p.fill(p.say("Base DN", "Base DN"), slapdtest.BaseDN)
-		p.fill(p.say("Bind DN (service account)", "Bind DN (tài khoản dịch vụ)"), slapdtest.ServiceDN)
-		p.fill(p.say("Bind password", "Mật khẩu bind"), slapdtest.Password)
-		pins := p.say("en", "vi") == "vi" // one variant pins the certificate, the other gives the CA
-		if !pins {
-			p.fill("CA certificate (PEM)", server.CA)
-		}
+		testDirectoryWithCA(p, server, domain)
+		fillDirectoryForm(p, server, domain)
 		p.inspect("directory-form")
 		p.click("summary", "")
 		p.fill(p.say("Server timeout", "Thời gian chờ máy chủ"), "1m")
 		p.fill(p.say("Sync interval", "Chu kỳ đồng bộ"), "1h")
 		p.press("Test connection", "Thử kết nối")
-		if pins {
-			p.see("dialog dd", server.URL)
-			p.press("Trust and pin", "Tin cậy và ghim")
-		}
+		p.see("dialog dd", server.URL)
+		p.press("Trust and pin", "Tin cậy và ghim")
 		p.see("dialog td", "an@"+domain)
 		p.submit()
-		defer p.cluster.run(p.t, "directory", "remove", domain, "--yes")
+		defer p.run("directory", "remove", domain, "--yes")
 
 		p.fill(p.say("Email address, username or full name", "Địa chỉ, tên đăng nhập hoặc họ tên"), "an")
 		p.press("Look up", "Tra cứu")
@@ -53,4 +42,23 @@ func TestAdminAddsTestsAndSyncsADirectory(t *testing.T) {
 		p.see("p", p.say("managed by your organization", "mật khẩu chung của cơ quan"))
 		p.gone("button", p.say("Change password", "Đổi mật khẩu"))
 	})
+}
+
+func fillDirectoryForm(p *page, server *slapdtest.Server, domain string) {
+	p.press("Add directory", "Thêm dịch vụ thư mục")
+	p.choose(p.say("Server type", "Loại máy chủ"), "openldap")
+	p.fill(p.say("Mail domains", "Tên miền thư"), domain)
+	p.fill(p.say("Server URLs", "URL máy chủ LDAP"), server.URL)
+	p.fill(p.say("Base DN", "Base DN"), slapdtest.BaseDN)
+	p.fill(p.say("Bind DN (service account)", "Bind DN (tài khoản dịch vụ)"), slapdtest.ServiceDN)
+	p.fill(p.say("Bind password", "Mật khẩu bind"), slapdtest.Password)
+}
+
+// testDirectoryWithCA connects without a pin, and saves nothing.
+func testDirectoryWithCA(p *page, server *slapdtest.Server, domain string) {
+	fillDirectoryForm(p, server, domain)
+	p.fill("(PEM)", server.CA)
+	p.press("Test connection", "Thử kết nối")
+	p.see("dialog td", "an@"+domain)
+	p.closeDialogs()
 }

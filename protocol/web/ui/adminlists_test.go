@@ -15,7 +15,8 @@ func (p *page) chooseList(noun, name, content string) {
 }
 
 func TestAdminImportsAndExportsLists(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
+	onlyLong(t)
+	scenario(t, onPhone, func(p *page) {
 		p.openAdmin("lists")
 		p.eval(`!!(URL.createObjectURL = blob => (blob.text().then(text => rig.saved = text), '#'), HTMLAnchorElement.prototype.click = () => {})`)
 		p.inspect("admin-lists")

@@ -8,8 +8,9 @@ import (
 )
 
 func TestAdministratorsDay(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
-		rule := fmt.Sprint("invoices", p.cluster.accounts)
+	onlyLong(t)
+	scenarioAlone(t, onPhone, func(p *page) {
+		rule := fmt.Sprint("invoices", p.serial)
 		p.openAdmin("policies")
 		addAndTryRule(p, rule)
 		p.step("queue", func() { releaseHeldMail(p) })
@@ -109,7 +110,7 @@ func addAndRemoveRoute(p *page) {
 }
 
 func quarantineBySettings(p *page) {
-	defer p.cluster.run(p.t, "set", "checks.attachments", "--reset")
+	p.resetLater("checks.attachments")
 	p.goTo("settings/filtering.")
 	p.fill(p.say("Blocked attachment types", "Loại tệp đính kèm bị chặn"), "executables")
 	p.saveSetting("filtering.blocked_extensions")
@@ -160,7 +161,7 @@ func giveRoleAndToken(p *page) {
 
 func (p *page) tokenGets(token, method string, status int) {
 	p.t.Helper()
-	r, err := http.NewRequest("POST", p.cluster.url+"/admin/v1/"+method, strings.NewReader("{}"))
+	r, err := http.NewRequest("POST", p.proxy.url+"/admin/v1/"+method, strings.NewReader("{}"))
 	must(p.t, err)
 	r.Header = http.Header{"Authorization": {"Bearer " + token}, "Content-Type": {"application/json"}}
 	response, err := p.cluster.client.Do(r)

@@ -13,7 +13,8 @@ import (
 )
 
 func TestAdminMigratesAndWatchesMail(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
+	onlyLong(t)
+	scenario(t, onPhone, func(p *page) {
 		p.openAdmin("migration")
 		p.step("migration", func() { migrate(p) })
 		p.step("forwarding", func() { endForwarding(p) })
@@ -21,7 +22,7 @@ func TestAdminMigratesAndWatchesMail(t *testing.T) {
 	})
 }
 
-// stallingProxy leads to the IMAP port of a node that is not the leader, or leaves new clients waiting.
+// stallingProxy leads to the IMAP port of the page's node, or leaves new clients waiting.
 type stallingProxy struct {
 	address string
 	stalls  atomic.Bool
@@ -29,14 +30,13 @@ type stallingProxy struct {
 }
 
 func startStallingProxy(p *page) *stallingProxy {
-	target := p.cluster.Nodes[(p.cluster.serveFromLeader(p.t)+1)%len(p.cluster.Nodes)].IMAP
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(p.t, err)
 	p.t.Cleanup(func() { listener.Close() })
 	proxy := &stallingProxy{address: listener.Addr().String()}
 	go func() {
 		for client, err := listener.Accept(); err == nil; client, err = listener.Accept() {
-			go proxy.serve(client, target)
+			go proxy.serve(client, p.proxy.route.node().IMAP)
 		}
 	}()
 	return proxy
@@ -94,16 +94,12 @@ func migrate(p *page) {
 	p.see("td .badge", p.say("Copying", "Đang chép"))
 	p.rowAction(moved.address, "Stop", "Dừng")
 	p.see("td .badge", p.say("Stopped", "Đã dừng"))
-	server.stalls.Store(p.phone)
-	if p.phone { // the leader dies during the run
+	p.midwayAfter(func() {
 		before := server.stalled.Load()
 		p.rowAction(moved.address, "Retry", "Thử lại")
 		eventually(p.t, "the run to connect", func() bool { return server.stalled.Load() > before })
 		server.stalls.Store(false)
-		p.cluster.killLeader(p.t)
-	} else {
-		p.rowAction(moved.address, "Retry", "Thử lại")
-	}
+	})
 	p.see("td .badge", p.say("Finished", "Hoàn tất"))
 	moved.holds("inbox", 2)
 	p.prints("finished 2/2", "import", "status")
@@ -116,7 +112,7 @@ func migrate(p *page) {
 
 func endForwarding(p *page) {
 	user := newAccount(p.t)
-	p.cluster.run(p.t, "forward", "set", user.address, "home@outside.test", p.address)
+	p.run("forward", "set", user.address, "home@outside.test", p.address)
 	p.goTo("accounts/" + user.address)
 	p.closeToasts()
 	p.press("Add script", "Thêm tập lệnh")
@@ -150,7 +146,7 @@ func endForwarding(p *page) {
 	p.rowAction("lọc", "Remove", "Xóa")
 	p.submit()
 	p.see("main", p.say("has no filters", "không có bộ lọc nào"))
-	p.cluster.run(p.t, "account", "remove", user.address, "--yes")
+	p.run("account", "remove", user.address, "--yes")
 }
 
 const dmarcReport = `<feedback><report_metadata><org_name>big.test</org_name><report_id>%s</report_id>
@@ -166,11 +162,10 @@ const tlsReport = `{"organization-name": "big.test", "report-id": %q, "date-rang
 
 func readReports(p *page) {
 	collector := newAccount(p.t)
-	p.cluster.run(p.t, "set", "reports.addresses", collector.address)
-	defer p.cluster.run(p.t, "set", "reports.addresses", "--reset")
-	domain, begin, end := fmt.Sprintf("news%d.example.test", p.cluster.accounts), time.Now().Add(-25*time.Hour), time.Now().Add(-time.Hour)
-	p.cluster.run(p.t, "domain", "add", domain)
-	defer p.cluster.run(p.t, "domain", "remove", domain, "--yes")
+	collector.set("reports.addresses", collector.address)
+	domain, begin, end := fmt.Sprintf("news%d.example.test", p.serial), time.Now().Add(-25*time.Hour), time.Now().Add(-time.Hour)
+	p.run("domain", "add", domain)
+	defer p.run("domain", "remove", domain, "--yes")
 	for kind, report := range map[string]string{
 		"text/xml":                fmt.Sprintf(dmarcReport, domain, begin.Unix(), end.Unix(), domain),
 		"application/tlsrpt+json": fmt.Sprintf(tlsReport, domain, begin.Format(time.RFC3339), end.Format(time.RFC3339), domain),

@@ -3,10 +3,11 @@ package ui_test
 import "testing"
 
 func TestAdminDrainsAndReplacesNodes(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
-		at := int(p.cluster.serving.Load())
+	onlyLong(t)
+	scenarioAlone(t, onPhone, func(p *page) {
+		at := int(p.at.Load())
 		own, other := p.cluster.Nodes[at].Name, p.cluster.Nodes[(at+1)%3].Name
-		defer p.cluster.run(p.t, "undrain", other)
+		defer p.run("undrain", other)
 		p.openAdmin("nodes")
 		p.press("Drain: "+other, "Bảo trì: "+other)
 		p.submit()

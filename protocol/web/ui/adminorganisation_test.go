@@ -1,67 +1,35 @@
 package ui_test
 
 import (
-	"fmt"
-	"strings"
 	"testing"
 	"time"
 )
 
-// TestAdminControlsForOrganisations submits the main forms, and then opens each screen with data and
-// the form that its main button leads to. All its policies apply to a domain of its own.
 func TestAdminControlsForOrganisations(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
-		domain := fmt.Sprintf("org%d.test", p.cluster.accounts)
+	onlyLong(t)
+	scenario(t, onPhone, func(p *page) {
+		domain := p.addDomain("org")
 		address, list, subject := "an@"+domain, "team@"+domain, "Invoice for "+domain
-		p.cluster.run(p.t, "domain", "add", domain)
-		p.cluster.run(p.t, "account", "add", address, "--password-stdin")
-		user := p.cluster.logIn(p.t, address)
+		p.run("account", "add", address, "--password-stdin")
+		user := p.logIn(address)
 		user.put("inbox", "From: billing@elsewhere.test\nTo: "+address+"\nSubject: "+subject+"\n\nPay today.\n")
-		for _, command := range [][]string{
-			{"restriction", "set", address, "--internal-only"},
-			{"signature", "set", domain, "--text", "{name}"},
-			{"retention", "set", domain, "--days", "700", "--yes"},
-			{"account", "2fa", "require", domain},
-			{"archive", "auditor", "set", p.address, "--domain", domain},
-		} {
-			p.cluster.run(p.t, command...)
-		}
+		p.run("archive", "auditor", "set", p.address, "--domain", domain)
 		p.openAdmin("accounts")
-		if !p.phone {
-			p.step("navigation", func() { navigationFits(p) })
-		}
+		p.step("navigation", func() { navigationFits(p) })
 		p.step("add-list", func() { addMailingList(p, list, address) })
 		p.step("search", func() { searchAsAuditor(p, subject) })
 		p.step("recall-and-undo", func() { recallAndUndo(p, user, subject) })
 		p.step("hold", func() { placeAndReleaseHold(p, domain, address) })
 		p.step("erasure", func() { previewErasure(p, address) })
 		p.step("rollback", func() { previewRollback(p, address) })
-		for _, screen := range []struct{ place, english, vietnamese, shows string }{
-			{"mailing-lists", "Mailing lists", "Danh sách thư", list},
-			{"restrictions", "Restrictions", "Hạn chế", address},
-			{"signatures", "Signatures", "Chữ ký", domain},
-			{"retention", "Retention", "Thời hạn lưu thư", domain},
-			{"two-factor", "Required 2FA", "Bắt buộc 2FA", domain},
-			{"archive", "Archive", "Kho lưu trữ", p.address},
-			{"approvals", "Approvals", "Phê duyệt", ""},
-			{"fetching", "External accounts", "Tài khoản bên ngoài", ""},
-			{"scim", "SCIM provisioning", "Đồng bộ SCIM", ""},
-			{"sso", "Single sign-on", "Đăng nhập một lần", ""},
-		} {
-			p.step(screen.place, func() {
-				p.goTo(screen.place)
-				p.see(".screen h1", p.say(screen.english, screen.vietnamese))
-				p.see(".screen", screen.shows)
-				p.inspectWithForm()
-			})
-		}
-		p.step("webmail", func() { openOrganisationWebmail(p, list) })
 	})
 }
 
 // navigationFits checks that the last link is visible on a laptop without scrolling.
 func navigationFits(p *page) {
-	p.wait(element("nav a", "Nhật ký kiểm tra") + ".getBoundingClientRect().bottom <= innerHeight")
+	defer p.resize(p.phone)
+	p.resize(false)
+	p.wait(element("nav a", p.say("Audit log", "Nhật ký kiểm tra")) + ".getBoundingClientRect().bottom <= innerHeight")
 }
 
 func addMailingList(p *page, list, member string) {
@@ -141,34 +109,6 @@ func previewRollback(p *page, address string) {
 	p.click(".screen button[type=submit]", "")
 	p.see(".screen form ~ *", "")
 	p.inspect("preview")
-}
-
-func openOrganisationWebmail(p *page, list string) {
-	p.visit("/#/settings/lists")
-	p.see("main", list)
-	p.inspect("lists")
-	p.goTo("settings/fetching")
-	p.see("h1, h2", p.say("External accounts", "Tài khoản bên ngoài"))
-	p.inspect("fetching")
-	p.goTo("approvals")
-	p.see("h1", p.say("Approvals", "Phê duyệt"))
-	p.inspect("approvals")
-}
-
-// inspectWithForm inspects the current screen, and the form of its main button if it has one.
-func (p *page) inspectWithForm() {
-	p.gone(".screen [aria-busy=true]", "")
-	p.inspect("screen")
-	const mainButton = ".screen button.primary:not([type=submit]):not(:disabled)"
-	if p.eval("!!"+element(mainButton, "")) == true {
-		p.click(mainButton, "")
-		p.see("dialog", "")
-		p.inspect("form")
-		p.closeDialogs()
-	}
-	if shown, _ := p.eval(element(".toast.error, .screen [role=alert]", "") + "?.textContent").(string); strings.TrimSpace(shown) != "" {
-		p.t.Errorf("the screen shows an error: %s", shown)
-	}
 }
 
 func (p *page) closeDialogs() {

@@ -2,7 +2,6 @@ package ui_test
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net"
@@ -12,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"sync"
 	"syscall"
@@ -24,9 +22,8 @@ import (
 
 // watchers are two administrators who keep the first screen open.
 type watchers struct {
-	*cluster
-	t     *testing.T
-	pages []*page
+	*account // of the first
+	pages    []*page
 
 	mu     sync.Mutex
 	posted []string // to the webhook
@@ -34,12 +31,13 @@ type watchers struct {
 
 func TestFirstScreenSaysWhatIsWrong(t *testing.T) {
 	onlyLong(t)
-	desk, phone := newPage(t, variant{language: "vi"}), newPage(t, variant{language: "en", phone: true})
-	w := &watchers{cluster: desk.cluster, t: t, pages: []*page{desk, phone}}
+	desk, phone := newPage(t, onDesk), newPage(t, inEnglishOnPhone)
+	desk.cluster.restartKilled(t)
+	w := &watchers{account: desk.account, pages: []*page{desk, phone}}
 	w.set("health.ignore", "disk.filling, destination, account, postmaster") // this machine's, and what other tests leave
 	dir := t.TempDir()
-	w.run(t, "backup", dir)
-	w.run(t, "backup", "verify", dir)
+	w.run("backup", dir)
+	w.run("backup", "verify", dir)
 	for _, p := range w.pages {
 		p.openAdmin("")
 		p.see(".site-card", dir)
@@ -51,16 +49,11 @@ func TestFirstScreenSaysWhatIsWrong(t *testing.T) {
 	w.queueGrows()
 	w.machinesFail()
 
-	w.run(t, "role", "set", phone.address, "--domain", "example.test")
+	w.run("role", "set", phone.address, "--domain", "example.test")
 	phone.do(chromedp.Reload())
 	phone.see(".site-card", "MX: missing")
 	phone.gone(".machines", "")
 	phone.wait(`fetch('/admin/v1/health', {method: 'POST', headers: {'Content-Type': 'application/json'}, body: '{}'}).then(r => r.json()).then(r => !r.nodes.length && !r.backups)`)
-}
-
-func (w *watchers) set(name, value string) {
-	w.run(w.t, "set", name, value)
-	w.t.Cleanup(func() { w.run(w.t, "set", name, "--reset") })
 }
 
 func (w *watchers) see(name, selector, english, vietnamese string) {
@@ -89,7 +82,7 @@ func (w *watchers) connectWebhook(p *page) {
 		defer w.mu.Unlock()
 		w.posted = append(w.posted, string(body))
 	}))
-	w.t.Cleanup(func() { receiver.Close(); w.run(w.t, "alert", "webhook", "--remove") })
+	w.t.Cleanup(func() { receiver.Close(); w.run("alert", "webhook", "--remove") })
 	p.press("Set webhook", "Đặt webhook")
 	p.fill("URL", receiver.URL)
 	p.submit()
@@ -119,7 +112,7 @@ func (w *watchers) queueGrows() {
 			c.Close()
 		}
 	}()
-	w.run(t, "route", "set", "busy.test", "--smarthost", busy.Addr().String())
+	w.run("route", "set", "busy.test", "--smarthost", busy.Addr().String())
 	c, err := smtp.Dial(w.node().Submission)
 	must(t, err)
 	defer c.Close()
@@ -136,14 +129,18 @@ func (w *watchers) queueGrows() {
 	w.advised("quorumail queue summary")
 	w.hears(`"raised","code":"queue.growing"`)
 	eventually(t, "a letter", func() bool { return strings.Contains(fmt.Sprint(p.emails("inbox")), "hàng đợi đang tăng") })
-	w.run(t, "queue", "delete", "--domain", "busy.test", "--yes")
+	w.run("queue", "delete", "--domain", "busy.test", "--yes")
 }
 
 func (w *watchers) machinesFail() {
-	t, at := w.t, w.serveFromLeader(w.t)
-	leader, survivor, third := &w.Nodes[at], &w.Nodes[(at+1)%3], &w.Nodes[(at+2)%3]
+	t, at := w.t, w.cluster.leader(w.t)
+	leader, survivor := w.cluster.Nodes[at], w.cluster.Nodes[(at+1)%3]
+	for _, p := range w.pages {
+		p.serveFrom(at)
+	}
+	t.Cleanup(func() { w.cluster.restartKilled(t) })
 	w.statusEnds(survivor, 0, "can tolerate 1 node failure")
-	revive := w.kill(leader)
+	w.cluster.kill(t, at)
 	w.see("dead", ".site-verdict", leader.Name+" is down. Another node failure would stop the service", leader.Name+" đã ngừng hoạt động")
 	w.advised("systemctl start quorumail")
 	w.pages[0].wait("document.querySelectorAll('.cluster-map .broken').length === 2")
@@ -155,43 +152,27 @@ func (w *watchers) machinesFail() {
 	w.advised("df -h")
 	stop()
 
-	reviveThird := w.kill(third)
+	w.cluster.kill(t, (at+2)%3)
 	w.see("no-majority", ".site-verdict", "lost quorum", "mất quorum")
 	w.advised("quorumail status")
 	w.statusEnds(survivor, 75, "No quorum")
 	w.hears(`"raised","code":"cluster.no-majority"`)
-	admin := regexp.MustCompile(`admin = "(.*)"`).FindSubmatch(w.configuration(survivor))
 	phone := w.pages[1]
 	for query, want := range map[string]string{"": "No quorum", "?lang=vi": "Mất quorum"} {
-		phone.do(chromedp.Navigate(fmt.Sprintf("http://%s/status%s", admin[1], query)))
+		phone.do(chromedp.Navigate(fmt.Sprintf("http://%s/status%s", survivor.AdminAddress, query)))
 		phone.see("h1", want)
 	}
 	phone.screenshot("without-login")
 
-	revive()
-	reviveThird()
+	w.cluster.restartKilled(t)
 	w.pages[0].see(".site-verdict", "Đã có dự phòng, nhưng thiết lập chưa hoàn tất")
 	w.hears(`"resolved","code":"cluster.no-majority"`)
-	w.serveFromLeader(t)
+	w.cluster.leader(t)
 	phone.visit("/admin/")
 }
 
-// kill returns what starts the node again, which happens at the test's end otherwise.
-func (w *watchers) kill(n *clusterNode) (revive func()) {
-	must(w.t, syscall.Kill(n.PID, syscall.SIGKILL))
-	dead := true
-	revive = func() {
-		if dead {
-			dead = false
-			must(w.t, json.Unmarshal(w.run(w.t, "dev", "restart", n.Name, "--dir", w.dir), n))
-		}
-	}
-	w.t.Cleanup(revive)
-	return revive
-}
-
 func (w *watchers) configuration(n *clusterNode) []byte {
-	text, err := os.ReadFile(filepath.Join(w.dir, n.Name, "node.toml"))
+	text, err := os.ReadFile(filepath.Join(w.cluster.dir, n.Name, "node.toml"))
 	must(w.t, err)
 	return text
 }
@@ -200,7 +181,7 @@ func (w *watchers) configuration(n *clusterNode) []byte {
 func (w *watchers) serveWithFullDisk(n *clusterNode) (stop func()) {
 	path := filepath.Join(w.t.TempDir(), "node.toml")
 	must(w.t, os.WriteFile(path, bytes.Replace(w.configuration(n), []byte("256MiB"), []byte("900000GiB"), 1), 0o600))
-	node := exec.Command(w.bin, "serve", "--config", path)
+	node := exec.Command(w.cluster.bin, "serve", "--config", path)
 	node.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	must(w.t, node.Start())
 	stop = sync.OnceFunc(func() { node.Process.Kill(); node.Wait() })
@@ -211,7 +192,7 @@ func (w *watchers) serveWithFullDisk(n *clusterNode) (stop func()) {
 func (w *watchers) statusEnds(n *clusterNode, code int, text string) {
 	w.t.Helper()
 	eventually(w.t, fmt.Sprintf("status to say %q and end with %d", text, code), func() bool {
-		status := exec.Command(w.bin, "status", "--config", filepath.Join(w.dir, n.Name, "node.toml"))
+		status := exec.Command(w.cluster.bin, "status", "--config", filepath.Join(w.cluster.dir, n.Name, "node.toml"))
 		out, _ := status.Output()
 		return status.ProcessState.ExitCode() == code && bytes.Contains(out, []byte(text))
 	})

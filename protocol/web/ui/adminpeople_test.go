@@ -30,21 +30,22 @@ func (p *page) refused(english, vietnamese string) {
 // prints sees that the command line has what the page has done.
 func (p *page) prints(want string, args ...string) {
 	p.t.Helper()
-	if got := strings.Join(strings.Fields(string(p.cluster.run(p.t, args...))), " "); !strings.Contains(got, want) {
+	if got := strings.Join(strings.Fields(string(p.run(args...))), " "); !strings.Contains(got, want) {
 		p.t.Errorf("%v does not print %q: %s", args, want, got)
 	}
 }
 
 func (p *page) getsInByIMAP(address, password string) bool {
-	c, err := imapclient.DialInsecure(p.cluster.node().IMAP, nil)
+	c, err := imapclient.DialInsecure(p.node().IMAP, nil)
 	must(p.t, err)
 	defer c.Close()
 	return c.Login(address, password).Wait() == nil
 }
 
 func TestFirstHourOfASite(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
-		domain := fmt.Sprintf("congty%d.test", p.cluster.accounts)
+	onlyLong(t)
+	scenario(t, onPhone, func(p *page) {
+		domain := fmt.Sprintf("congty%d.test", p.serial)
 		p.giveRole()
 		p.visit("/admin")
 		p.typeLogin(p.password)
@@ -88,12 +89,12 @@ func publishRecords(p *page, domain string) {
 }
 
 func TestRecordsOfOurOwnZoneAreNotOfferedForPasting(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
-		domain := fmt.Sprintf("vung%d.test", p.cluster.accounts)
-		p.cluster.run(p.t, "domain", "add", domain)
-		p.cluster.run(p.t, "dns", "zone", "add", domain)
-		defer p.cluster.run(p.t, "dns", "zone", "remove", domain, "--yes")
-		p.cluster.run(p.t, "dns", "record", "add", domain, "MX", "10", "filter.example.test")
+	onlyLong(t)
+	scenario(t, onPhone, func(p *page) {
+		domain := p.addDomain("vung")
+		p.run("dns", "zone", "add", domain)
+		defer p.run("dns", "zone", "remove", domain, "--yes")
+		p.run("dns", "record", "add", domain, "MX", "10", "filter.example.test")
 		p.openAdmin("domains/" + domain)
 		p.see(".records .badge.bad", "") // the verdicts move what is below them
 		p.see(".records tr:not(:has(button))", "v=DMARC1")
@@ -162,7 +163,7 @@ func addAliasAndGroup(p *page, domain string) {
 	p.fill(p.say("Members", "Thành viên"), "nv1@"+domain+"; nv2@"+domain)
 	p.submit()
 	p.rowAction("ketoan@"+domain, "Edit", "Sửa")
-	p.cluster.run(p.t, "group", "set", "ketoan@"+domain, "--add", "nv4@"+domain) // by somebody else, meanwhile
+	p.run("group", "set", "ketoan@"+domain, "--add", "nv4@"+domain) // by somebody else, meanwhile
 	p.fill(p.say("Members", "Thành viên"), "nv2@"+domain+"\nnv5@"+domain)
 	p.submit()
 	p.see("td", fmt.Sprintf("nv2@%s, nv4@%[1]s, nv5@%[1]s", domain))
@@ -235,16 +236,16 @@ func setUpPhone(p *page) {
 }
 
 func TestAdministratorOfADomain(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
-		domain := fmt.Sprintf("chinhanh%d.test", p.cluster.accounts)
-		p.cluster.run(p.t, "domain", "add", domain)
+	onlyLong(t)
+	scenario(t, onPhone, func(p *page) {
+		domain := p.addDomain("chinhanh")
 		p.giveRole(domain)
 		p.open("")
 		p.showFolders()
 		p.press("Administration", "Quản trị")
 		p.see(".admin .screen h1", "")
 		if p.phone {
-			p.click("header button", "Menu")
+			p.click("header button", p.say("Menu", "Trình đơn"))
 		}
 		p.see("nav [role=group]", p.say("Audit log", "Nhật ký kiểm tra"))
 		p.gone("nav a", p.say("Backups", "Sao lưu"))
@@ -275,7 +276,7 @@ func TestAdministratorOfADomain(t *testing.T) {
 
 func TestAdminChangeIsNeverDoubled(t *testing.T) {
 	onlyLong(t)
-	p := newPage(t, variant{language: "en", failover: true})
+	p := parallelPage(t, inEnglish)
 	p.openAdmin("accounts/" + p.address)
 	p.midway()
 	var calls atomic.Int32

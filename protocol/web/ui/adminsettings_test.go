@@ -1,7 +1,6 @@
 package ui_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 )
@@ -29,7 +28,7 @@ func (p *page) chooseUnit(name, unit string) {
 func (p *page) hasSetting(name, want string) {
 	p.t.Helper()
 	var printed any
-	must(p.t, json.Unmarshal(p.cluster.run(p.t, "set", name, "--json"), &printed))
+	p.administer("settings", object{"name": name}, &printed)
 	if got := js(printed); !strings.Contains(got, `"standard_value":`+js(want)) {
 		p.t.Errorf("%s is not %q: %s", name, want, got)
 	}
@@ -37,7 +36,7 @@ func (p *page) hasSetting(name, want string) {
 
 func editSettings(p *page) {
 	for _, name := range []string{"queue.max_age", "delivery.arc", "queue.retry_intervals", "smtp.max_message_bytes", "backup.schedule"} {
-		defer p.cluster.run(p.t, "set", name, "--reset")
+		p.resetLater(name)
 	}
 	p.goTo("settings")
 	p.see(".setting-group", p.say("Delivery and mail queue", "Giao thư và hàng đợi"))

@@ -19,7 +19,8 @@ import (
 )
 
 func TestAdminRunsTheSiteWithoutAShell(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
+	onlyLong(t)
+	scenarioAlone(t, onPhone, func(p *page) {
 		p.openAdmin("")
 		p.step("advice", func() { followAdvice(p) })
 		p.step("settings", func() { editSettings(p) })
@@ -46,12 +47,13 @@ func followAdvice(p *page) {
 	p.click(`[data-code="setup.certificate"] a`, "")
 	p.see("h1", p.say("Certificates", "Chứng chỉ"))
 	if p.phone {
-		p.click("header button", "Menu")
-		p.gone("nav a", "Migration")
+		migration := p.say("Migration", "Di chuyển thư")
+		p.click("header button", p.say("Menu", "Trình đơn"))
+		p.gone("nav a", migration)
 		p.inspect("navigation-groups")
-		p.click("nav button", "Import and sync")
-		p.click("nav a", "Migration")
-		p.see("h1", "Migration")
+		p.click("nav button", p.say("Import and sync", "Nhập và đồng bộ"))
+		p.click("nav a", migration)
+		p.see("h1", migration)
 	}
 }
 
@@ -68,7 +70,7 @@ func selfSigned(t *testing.T, name string) (certificate, key string) {
 
 func uploadCertificate(p *page) {
 	const name = "own.example.test"
-	defer p.cluster.run(p.t, "certificate", "remove-upload", "--yes")
+	defer p.run("certificate", "remove-upload", "--yes")
 	certificate, key := selfSigned(p.t, name)
 	p.goTo("certificates")
 	p.see("td", p.say("Cluster CA", "CA của cụm"))
@@ -120,7 +122,7 @@ func setBackupTarget(p *page) {
 	must(p.t, backend.CreateBucket("backups"))
 	s3 := httptest.NewServer(gofakes3.New(backend).Server())
 	defer s3.Close()
-	defer p.cluster.run(p.t, "backup", "target", "none")
+	defer p.run("backup", "target", "none")
 	p.goTo("backups")
 	p.press("Set up backups", "Thiết lập sao lưu")
 	p.press("Directory on the nodes", "Thư mục trên các nút")
@@ -163,14 +165,14 @@ func inviteFrontEnd(p *page) {
 }
 
 func editZone(p *page) {
-	zone := fmt.Sprintf("vung%d.test", p.cluster.accounts)
+	zone := fmt.Sprintf("vung%d.test", p.serial)
 	p.goTo("zones")
 	p.press("Add zone", "Thêm vùng")
 	p.fill(p.say("Zone", "Vùng"), zone)
 	p.submit()
 	defer func() {
 		if p.t.Failed() {
-			p.cluster.run(p.t, "dns", "zone", "remove", zone, "--yes")
+			p.run("dns", "zone", "remove", zone, "--yes")
 		}
 	}()
 	p.see("td", "DS")

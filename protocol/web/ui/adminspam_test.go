@@ -1,7 +1,6 @@
 package ui_test
 
 import (
-	"bytes"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -16,15 +15,15 @@ func servePingingRspamd() string {
 
 // protectFromSpam is a step of TestAdministratorsDay.
 func protectFromSpam(p *page) {
-	defer p.cluster.run(p.t, "set", "spam.block_lists", "--reset")
-	defer p.cluster.run(p.t, "set", "filtering.rspamd", "--reset")
+	p.resetLater("spam.block_lists")
+	p.resetLater("filtering.rspamd")
 	publishInDNS(p.t, "2.0.0.127.psbl.surriel.com. A 127.0.0.2\n1.0.0.127.zen.spamhaus.org. A 127.255.255.254\n")
-	p.cluster.run(p.t, "set", "spam.block_lists", "own.test*5", "--force")
+	p.run("set", "spam.block_lists", "own.test*5", "--force")
 	missed := p.put("inbox", "From: seller@offers.test\nSubject: Offer\n\nBuy cheap watches today.\n")
 	p.call("Email/set", object{"update": object{missed: object{"mailboxIds": object{p.mailbox("junk")["id"].(string): true}}}})
-	defer p.cluster.run(p.t, "spam", "forget", p.address, "--yes")
+	defer p.run("spam", "forget", p.address, "--yes")
 	eventually(p.t, "the move to be learned", func() bool { // sooner than the screen would refresh
-		return bytes.Contains(p.cluster.run(p.t, "spam", "status", "--json"), []byte(`"waiting":0`))
+		return p.spamStatus().Waiting == 0
 	})
 	p.goTo("spam")
 	p.see(".corrections tbody th", p.say("This week", "Tuần này"))

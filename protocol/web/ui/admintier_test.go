@@ -33,23 +33,23 @@ func startObjectStore(p *page) *objectStore {
 		s3.ServeHTTP(w, r)
 	}))
 	s.url = server.URL
-	p.cluster.run(t, "set", "tier.high_water", "100") // the test machine's disk may be nearly full
+	p.resetLater("tier.age")
+	p.set("tier.high_water", "100") // the test machine's disk may be nearly full
 	t.Cleanup(func() {
 		defer server.Close()
 		s.packsLost.Store(false)
 		eventually(t, "tiering to be off", func() bool {
 			var tier struct{ State string }
-			must(t, json.Unmarshal(p.cluster.run(t, "tier", "off", "--json"), &tier))
+			must(t, json.Unmarshal(p.run("tier", "off", "--json"), &tier))
 			return tier.State == "off"
 		})
-		p.cluster.run(t, "set", "tier.age", "--reset")
-		p.cluster.run(t, "set", "tier.high_water", "--reset")
 	})
 	return s
 }
 
 func TestAdminManagesTheObjectStore(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
+	onlyLong(t)
+	scenarioAlone(t, onPhone, func(p *page) {
 		s := startObjectStore(p)
 		p.put("inbox", "From: x@example.net\nSubject: old mail\n\nfor "+p.address+"\n")
 		p.openAdmin("tier")

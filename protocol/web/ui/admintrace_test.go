@@ -14,30 +14,29 @@ import (
 )
 
 func TestTracePreviewAndStatistics(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
-		p.cluster.serveFromLeader(p.t)
+	onlyLong(t)
+	scenarioAlone(t, onPhone, func(p *page) {
 		p.openAdmin("trace")
 		p.step("trace", func() { findRejectedMail(p) })
 		p.step("preview", func() { previewHostileMail(p) })
 		p.step("statistics", func() { readCharts(p) })
-		if !p.phone {
-			p.step("failover", func() { loseTheRejectingNode(p) })
-			p.step("restart", func() {
-				p.visit("/version")
-				p.visit("/admin/#/trace/gone." + p.address)
-				eventually(p.t, "the rejection of the restarted node", func() bool {
-					p.press("Search", "Tìm")
-					return p.eval("!!"+element("td", "550 5.1.1")) == true
-				})
+		p.step("failover", func() { loseTheRejectingNode(p) })
+		p.step("restart", func() {
+			p.cluster.restartKilled(p.t)
+			p.visit("/version")
+			p.visit("/admin/#/trace/gone." + p.address)
+			eventually(p.t, "the rejection of the restarted node", func() bool {
+				p.press("Search", "Tìm")
+				return p.eval("!!"+element("td", "550 5.1.1")) == true
 			})
-		}
+		})
 	})
 }
 
 // offerRecipients has the serving node reject each recipient.
 func (a *account) offerRecipients(from string, recipients ...string) {
 	a.t.Helper()
-	c, err := smtp.Dial(a.cluster.node().SMTP)
+	c, err := smtp.Dial(a.node().SMTP)
 	must(a.t, err)
 	defer c.Close()
 	must(a.t, c.Hello("<b>mail</b>.elsewhere.test"))
@@ -51,7 +50,7 @@ func (a *account) offerRecipients(from string, recipients ...string) {
 
 func findRejectedMail(p *page) {
 	rows := func(n int) { p.t.Helper(); p.wait(fmt.Sprint("document.querySelectorAll('tbody tr').length === ", n)) }
-	sender := fmt.Sprintf("ketoan@doitac%d.test", p.cluster.accounts)
+	sender := fmt.Sprintf("ketoan@doitac%d.test", p.serial)
 	for i := range 24 {
 		p.offerRecipients(sender, fmt.Sprint("old", i, ".", p.address))
 	}
@@ -96,8 +95,7 @@ const previewLeftovers = `[...document.querySelector('dialog iframe').contentDoc
 // A script that ran, and a request that the browser had to block, would both show on the console, which fails the test.
 func previewHostileMail(p *page) {
 	for _, setting := range [][2]string{{"checks.attachments", "programs"}, {"checks.virus", "quarantine"}, {"checks.release", "recipient"}} {
-		p.cluster.run(p.t, "set", setting[0], setting[1])
-		defer p.cluster.run(p.t, "set", setting[0], "--reset")
+		p.set(setting[0], setting[1])
 	}
 	var connections atomic.Int32
 	tracker := httptest.NewUnstartedServer(http.NotFoundHandler())
@@ -137,7 +135,7 @@ func previewHostileMail(p *page) {
 	if n := connections.Load(); n != 0 {
 		p.t.Errorf("the tracker heard from the preview %d times", n)
 	}
-	p.cluster.run(p.t, "quarantine", "delete", "--recipient", p.address, "--yes")
+	p.run("quarantine", "delete", "--recipient", p.address, "--yes")
 }
 
 func readCharts(p *page) {
@@ -160,8 +158,8 @@ func readCharts(p *page) {
 }
 
 func loseTheRejectingNode(p *page) {
-	name := p.cluster.Nodes[p.cluster.serveFromLeader(p.t)].Name
-	p.cluster.killLeader(p.t)
+	name := p.node().Name
+	p.cluster.kill(p.t, int(p.at.Load()))
 	p.goTo("trace")
 	p.see(".notice.warning", name)
 	p.inspect("incomplete")

@@ -1,19 +1,17 @@
 package ui_test
 
-import (
-	"strings"
-	"testing"
-)
+import "testing"
 
 func TestAdminUndelete(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
+	onlyLong(t)
+	scenario(t, onPhone, func(p *page) {
+		domain := p.useOwnDomain("undelete") // the administrators of example.test get mail from other tests
 		id := p.put("inbox", "Subject: Hợp đồng\r\n\r\nx\r\n")
 		p.call("Email/set", object{"destroy": []string{id}})
 		former := "former." + p.address
-		p.cluster.run(p.t, "account", "add", former)
-		p.cluster.run(p.t, "account", "remove", former, "--yes")
-		p.cluster.run(p.t, "alias", "add", former, p.address)
-		_, domain, _ := strings.Cut(p.address, "@")
+		p.run("account", "add", former)
+		p.run("account", "remove", former, "--yes")
+		p.run("alias", "add", former, p.address)
 		p.openAdmin("undelete", domain)
 		p.see("a", former)
 		p.inspect("admin-undelete")
@@ -23,7 +21,7 @@ func TestAdminUndelete(t *testing.T) {
 		p.fill(p.say("Address", "Địa chỉ"), "back."+p.address)
 		p.inspect("admin-undelete-account")
 		p.submit()
-		p.cluster.run(p.t, "account", "show", "back."+p.address)
+		p.run("account", "show", "back."+p.address)
 		p.see("input[type=search]", "")
 
 		p.goTo("undelete/" + p.address)

@@ -14,9 +14,9 @@ import (
 
 func TestAnswering(t *testing.T) {
 	onlyLong(t)
-	eachVariant(t, func(p *page) {
+	scenario(t, onDesk, func(p *page) {
 		friend, colleague, alias := newAccount(p.t), newAccount(p.t), "sales-"+p.address
-		p.cluster.run(p.t, "alias", "add", alias, p.address)
+		p.run("alias", "add", alias, p.address)
 		original := p.put("inbox", fmt.Sprintf("From: %s\nReply-To: %s\nTo: %s, %s\nSubject: RE: Re: Hợp đồng\nMessage-ID: <2@x.test>\nReferences: <1@x.test>\n"+
 			"Content-Type: multipart/mixed; boundary=m\n\n"+contractParts, hung, friend.address, alias, colleague.address, base64.StdEncoding.EncodeToString(banner())))
 		p.openToWrite("settings/writing", 0)
@@ -80,7 +80,7 @@ func forwardAsBlindCopy(p *page, friend *account) {
 
 func TestMailtoLinkAndNewIdentity(t *testing.T) {
 	onlyLong(t)
-	p := newPage(t, variant{language: "en"})
+	p := parallelPage(t, inEnglish)
 	p.put("inbox", officeMail(hung, "Order", `<a href="mailto:`+p.address+`?Subject=1+1%20%C4%91&body=a%0D%0A%3Cb%3E&from=x@x.test">write</a>`))
 	p.loseEachFirstAnswer()
 	p.openToWrite("settings/writing", 0)
@@ -118,7 +118,7 @@ const inEditor = `[...document.querySelectorAll('.editor-text *')].filter(e =>
 // A script that ran would show on the console, which fails the test.
 func TestHostileMailStaysInTheEditor(t *testing.T) {
 	onlyLong(t)
-	p := newPage(t, variant{language: "en"})
+	p := parallelPage(t, inEnglish)
 	var heard atomic.Int32
 	listener := httptest.NewUnstartedServer(http.NotFoundHandler())
 	listener.Config.ConnState = func(net.Conn, http.ConnState) { heard.Add(1) }

@@ -63,9 +63,7 @@ type apiSchema struct {
 
 // describeAPI asks a running node for its OpenAPI description.
 func describeAPI(t *testing.T) (api apiDescription) {
-	c, err := sharedCluster()
-	must(t, err)
-	must(t, json.Unmarshal(c.run(t, "openapi"), &api))
+	must(t, json.Unmarshal(newAccount(t).run("openapi"), &api))
 	if len(api.Paths) == 0 {
 		t.Fatal("the API describes no method")
 	}

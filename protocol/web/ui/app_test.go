@@ -52,7 +52,7 @@ func (p *page) useMainProfile() {
 		if p.t.Failed() {
 			p.screenshot("main-failed")
 		}
-		p.cdp("Storage.clearDataForOrigin", object{"origin": p.cluster.url, "storageTypes": "all"})
+		p.cdp("Storage.clearDataForOrigin", object{"origin": p.proxy.url, "storageTypes": "all"})
 		closeTab()
 		p.ctx = private
 	})
@@ -98,14 +98,15 @@ func (p *page) watchNotifications() (expect func(string)) {
 }
 
 func TestInstallableAppWithNotifications(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
+	onlyLong(t)
+	scenario(t, onPhone, func(p *page) {
 		p.useMainProfile()
-		service := newPushService(p.t, p.cluster)
+		service := newPushService(p.account)
 		p.cdp("Page.addScriptToEvaluateOnNewDocument", object{"source": service.script() + "; navigator.setAppBadge = async n => { globalThis.badge = n }"})
-		p.cdp("Browser.grantPermissions", object{"origin": p.cluster.url, "permissions": []string{"notifications"}})
+		p.cdp("Browser.grantPermissions", object{"origin": p.proxy.url, "permissions": []string{"notifications"}})
 		registration, seeNotification := p.watchServiceWorker(), p.watchNotifications()
 		push := func(message string) {
-			p.cdp("ServiceWorker.deliverPushMessage", object{"origin": p.cluster.url, "registrationId": registration(), "data": message})
+			p.cdp("ServiceWorker.deliverPushMessage", object{"origin": p.proxy.url, "registrationId": registration(), "data": message})
 		}
 		old := p.put("inbox", "From: an@elsewhere.test\nSubject: Old\nDate: Mon, 1 Jan 2024 10:00:00 +0000\nReceived: by x; Mon, 1 Jan 2024 10:00:00 +0000\n\nold")
 
@@ -154,7 +155,7 @@ func TestInstallableAppWithNotifications(t *testing.T) {
 		p.visit("/#/settings/notifications")
 		p.see("[role=status]", p.say("Notifications are on", "Thông báo đang bật"))
 
-		p.cluster.run(p.t, "account", "session", "revoke", p.address, "--all")
+		p.run("account", "session", "revoke", p.address, "--all")
 		p.see(".login", "")
 		p.logInAgain()
 		push(service.next(p.t)) // the verification of the new session's subscription

@@ -25,7 +25,7 @@ func (p *page) openCalendar(place string) {
 func (p *page) showCalendars() {
 	p.closeToasts()
 	if p.phone {
-		p.click(".cal-toolbar > .icon-button", "Calendars")
+		p.click(".cal-toolbar > .icon-button", p.say("Calendars", "Danh sách lịch"))
 	}
 }
 
@@ -81,7 +81,7 @@ func (a *account) addEvent(title string, start time.Time, more object) {
 }
 
 func TestCalendar(t *testing.T) {
-	eachVariant(t, func(p *page) {
+	scenario(t, onDesk, func(p *page) {
 		title, repeats := p.say("Title", "Tiêu đề"), p.say("Repeats", "Lặp lại")
 		apply := func(english, vietnamese string) {
 			p.press(english, vietnamese)
@@ -126,9 +126,6 @@ func TestCalendar(t *testing.T) {
 		p.press("Agenda", "Lịch biểu")
 		p.see(".cal-agenda", "Chúc Tết")
 		p.inspect("agenda")
-		if long {
-			crowdADay(p)
-		}
 	})
 }
 
@@ -174,11 +171,11 @@ func crowdADay(p *page) {
 
 func TestCalendarMeeting(t *testing.T) {
 	onlyLong(t)
-	eachVariant(t, func(p *page) {
+	scenario(t, onPhone, func(p *page) {
 		guest := newAccount(p.t)
 		guest.addEvent("Khám răng", time.Date(2030, 1, 29, 1, 0, 0, 0, time.UTC), object{"duration": "PT2H"})
 		room := "Sen " + p.id
-		p.cluster.run(p.t, "room", "add", "room-"+p.address, room, "--capacity", "12", "--managers", guest.address, "--approval")
+		p.run("room", "add", "room-"+p.address, room, "--capacity", "12", "--managers", guest.address, "--approval")
 		p.openCalendar(tetWeek)
 		p.press("New event", "Tạo sự kiện")
 		p.fill(p.say("Title", "Tiêu đề"), "Họp quý")
@@ -246,9 +243,10 @@ func TestCalendarMeeting(t *testing.T) {
 }
 
 func TestAdminRooms(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
+	onlyLong(t)
+	scenario(t, onPhone, func(p *page) {
 		address := "car-" + p.address
-		p.cluster.run(p.t, "room", "add", address, "Xe", "--equipment")
+		p.run("room", "add", address, "Xe", "--equipment")
 		p.openAdmin("rooms", "example.test")
 		p.rowAction(address, "Edit", "Sửa")
 		p.fill(p.say("Managers", "Người quản lý"), p.address)
@@ -257,6 +255,6 @@ func TestAdminRooms(t *testing.T) {
 		p.submit()
 		p.wait(element("tr", address) + ".innerText.includes(" + js(p.say("Needs approval", "Cần phê duyệt")) + ")")
 		p.inspect("rooms")
-		textMatches(p.t, string(p.cluster.run(p.t, "room", "list")), address+`.* Xe .*`+p.address)
+		textMatches(p.t, string(p.run("room", "list")), address+`.* Xe .*`+p.address)
 	})
 }

@@ -33,7 +33,7 @@ func (p *page) exportContacts(english, vietnamese string) string {
 
 func TestContactGroupsImportAndExport(t *testing.T) {
 	onlyLong(t)
-	eachVariant(t, func(p *page) {
+	scenario(t, onPhone, func(p *page) {
 		p.loseEachFirstAnswer()
 		p.open("contacts")
 		p.transferContacts("Import contacts", "Nhập danh bạ")

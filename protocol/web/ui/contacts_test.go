@@ -8,7 +8,7 @@ import (
 
 func TestAddressBook(t *testing.T) {
 	onlyLong(t)
-	eachVariant(t, func(p *page) {
+	scenario(t, onPhone, func(p *page) {
 		p.call("ContactCard/set", object{"create": object{"k": object{"uid": "ha", "addressBookIds": object{p.get("AddressBook", nil)[0]["id"].(string): true},
 			"name":   object{"components": []object{{"kind": "surname", "value": "Lê"}, {"kind": "given", "value": "Hà"}}},
 			"emails": object{"1": object{"address": "ha@congty.test", "label": "kept"}}}}})

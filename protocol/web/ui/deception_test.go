@@ -7,14 +7,6 @@ import (
 	"testing"
 )
 
-// newColleague adds an account with a name that no other test uses.
-func (p *page) newColleague(name string) *account {
-	p.cluster.accounts++
-	address := fmt.Sprintf("nv%d@example.test", p.cluster.accounts)
-	p.cluster.run(p.t, "account", "add", address, "--name", name, "--password-stdin")
-	return p.cluster.logIn(p.t, address)
-}
-
 func named(name, address string) string {
 	return mime.BEncoding.Encode("utf-8", name) + " <" + address + ">"
 }
@@ -37,11 +29,11 @@ func (p *page) inMessageMenu(english, vietnamese string) {
 
 func TestDeceptionAndReceipts(t *testing.T) {
 	onlyLong(t)
-	eachVariant(t, func(p *page) {
+	scenario(t, onPhone, func(p *page) {
 		name := p.say("Vương Thị Xuyến Khuê Tú Uyên", "Quách Xuân Khuê Tú Uyên")
-		colleague := p.newColleague(name)
-		p.cluster.run(p.t, "role", "set", colleague.address, "--domain", "example.test")
-		p.t.Cleanup(func() { p.cluster.run(p.t, "account", "remove", colleague.address, "--yes") })
+		colleague := newNamedAccount(p.t, name, "nv%d@example.test")
+		colleague.giveRole("example.test")
+		p.t.Cleanup(func() { p.run("account", "remove", colleague.address, "--yes") })
 		p.openToWrite("", 0)
 		p.step("forged Reply-To", func() { answerForgedReplyTo(p, name, colleague) })
 		p.step("phishing", func() { reportPhishing(p, name, colleague) })

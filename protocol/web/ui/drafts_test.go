@@ -32,7 +32,7 @@ func (p *page) loseEachFirstAnswer() {
 func (p *page) crashAndReturn() {
 	p.eval("fetch = () => new Promise(() => {}); Event.prototype.preventDefault = () => {}; 0")
 	p.visit("/version")
-	p.cluster.between.Store(nil)
+	p.proxy.between.Store(nil)
 	p.visit("/")
 }
 
@@ -50,22 +50,19 @@ func (p *page) stall(text string, meanwhile interceptor) {
 
 func TestUndoSend(t *testing.T) {
 	onlyLong(t)
-	eachVariant(t, func(p *page) {
+	scenario(t, onDesk, func(p *page) {
 		friend := newAccount(p.t)
 		p.loseEachFirstAnswer()
 		p.openToWrite("", 600)
 		p.beginMessage(friend.address, "Giá")
 		p.insert("5 triệu")
 		p.pickFiles(p.fileNamed("a.txt"))
+		p.nearMidway()
 		p.sendMessage()
 		p.holds("sent", 1)
 		p.inspect("undo")
 		p.midway()
-		if p.phone {
-			p.press("Undo", "Hoàn tác")
-		} else {
-			p.keys("z")
-		}
+		p.keys("z")
 		p.see(".editor-text", "5 triệu")
 		p.holds("sent", 0)
 		p.closeToasts()
@@ -93,7 +90,7 @@ func TestUndoSend(t *testing.T) {
 
 func TestWhatIsWrittenIsNeverLost(t *testing.T) {
 	onlyLong(t)
-	p, friend := newPage(t, variant{language: "en"}), newAccount(t)
+	p, friend := parallelPage(t, inEnglish), newAccount(t)
 	p.openToWrite("", 0)
 	p.stall("Email/set", func(http.ResponseWriter, *http.Request, http.Handler) {})
 	p.beginMessage(friend.address, "Plan")
@@ -132,7 +129,7 @@ func TestWhatIsWrittenIsNeverLost(t *testing.T) {
 
 func TestDraftThatWasSentElsewhereIsNotSentUnasked(t *testing.T) {
 	onlyLong(t)
-	p := newPage(t, variant{language: "en"})
+	p := parallelPage(t, inEnglish)
 	message := "To: " + p.address + "\nSubject: Twice\nMessage-ID: <1@x.test>\n\nplain\n"
 	p.put("drafts", "Subject: Other\nMessage-ID: <11@x.test>\n\nx\n", "$draft")
 	p.put("drafts", message, "$draft")
@@ -153,7 +150,7 @@ func TestDraftThatWasSentElsewhereIsNotSentUnasked(t *testing.T) {
 
 func TestDraftChangedOnTwoDevicesKeepsBothTexts(t *testing.T) {
 	onlyLong(t)
-	p := newPage(t, variant{language: "en"})
+	p := parallelPage(t, inEnglish)
 	version := func(subject string) string {
 		return p.put("drafts", officeMail(p.address, subject, fmt.Sprintf(contractParts, "AAAA"), "Message-ID: <1@x.test>",
 			"Content-Type: multipart/mixed; boundary=m"), "$draft")

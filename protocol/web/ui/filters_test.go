@@ -26,7 +26,7 @@ func (a *account) activateScript(name, text string) {
 }
 
 func (a *account) scriptText(name string) string {
-	return strings.ReplaceAll(string(a.cluster.run(a.t, "sieve", "get", a.address, name)), "\r\n", "\n")
+	return strings.ReplaceAll(string(a.run("sieve", "get", a.address, name)), "\r\n", "\n")
 }
 
 // beginFilter fills in a filter that moves mail by its subject into a new folder of the filter's name.
@@ -46,7 +46,7 @@ func (p *page) saveRule() {
 }
 
 func TestFiltersSortMail(t *testing.T) {
-	eachVariant(t, func(p *page) {
+	scenario(t, onPhone, func(p *page) {
 		p.open("settings/filters")
 		p.beginFilter("Hóa đơn", "hóa đơn")
 		p.press("Add action", "Thêm hành động")
@@ -79,7 +79,7 @@ func TestFiltersSortMail(t *testing.T) {
 
 func TestFiltersLeaveAHandWrittenScriptAlone(t *testing.T) {
 	onlyLong(t)
-	p := newPage(t, variant{language: "vi", phone: true})
+	p := parallelPage(t, onPhone)
 	const mine = "require \"fileinto\";\nfileinto \"Trash\";\n"
 	p.activateScript("filters", mine)
 	p.open("settings/filters")
@@ -128,7 +128,7 @@ func TestFiltersLeaveAHandWrittenScriptAlone(t *testing.T) {
 
 func TestAFilterThatForwardsWantsThePassword(t *testing.T) {
 	onlyLong(t)
-	p := newPage(t, variant{language: "en"})
+	p := parallelPage(t, inEnglish)
 	colleague := newAccount(t)
 	p.open("settings/filters")
 	p.beginFilter("Orders", "order")
@@ -153,7 +153,7 @@ func TestAFilterThatForwardsWantsThePassword(t *testing.T) {
 // The file has each kind of condition and action as the page has written them. Were it no longer read, users' filters would turn into text.
 func TestSavedFiltersStayReadable(t *testing.T) {
 	onlyLong(t)
-	p := newPage(t, variant{language: "en"})
+	p := parallelPage(t, inEnglish)
 	saved, err := os.ReadFile("testdata/filters.sieve")
 	must(t, err)
 	p.activateScript("filters", strings.ReplaceAll(string(saved), "\n", "\r\n"))
@@ -176,7 +176,7 @@ func TestSavedFiltersStayReadable(t *testing.T) {
 	} {
 		file := t.TempDir() + "/m.eml"
 		must(t, os.WriteFile(file, []byte(c.message+"\n\n"), 0o600))
-		if got := p.cluster.run(t, "sieve", "test", p.address, file, "--from", "x@far.test", cmp.Or(c.flag, "--spam=false")); !bytes.Contains(got, []byte(c.want)) {
+		if got := p.run("sieve", "test", p.address, file, "--from", "x@far.test", cmp.Or(c.flag, "--spam=false")); !bytes.Contains(got, []byte(c.want)) {
 			t.Errorf("%.40q %s: %s", c.message, c.flag, got)
 		}
 	}

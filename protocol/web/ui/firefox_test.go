@@ -133,9 +133,11 @@ func (f *firefox) visit(url string) {
 
 func TestFirefoxSmoke(t *testing.T) {
 	onlyLong(t)
-	f, a := startFirefox(t), newAccount(t)
+	parallel(t)
+	a := newAccount(t)
+	url, f := startProxy(a).url, startFirefox(t)
 	a.put("inbox", fmt.Sprintf("From: %s\nSubject: Delivery\nContent-Type: text/html; charset=utf-8\n\n<p>Giao hàng<script>top.hacked = 1</script>\n", a.address))
-	f.visit(a.cluster.url + "/")
+	f.visit(url + "/")
 	f.wait("document.activeElement.name === 'address'")
 	f.keys(a.address + webDriverTab + password + webDriverEnter)
 	f.click(".thread a", "Delivery")
@@ -156,7 +158,7 @@ func TestFirefoxSmoke(t *testing.T) {
 	f.click(".message-files a", "Hóa đơn.pdf")
 	f.wait(element(".pdf-preview[data-state=shown]", ""))
 
-	(&page{account: a}).giveRole()
-	f.visit(a.cluster.url + "/admin/#/accounts")
+	a.giveRole()
+	f.visit(url + "/admin/#/accounts")
 	f.wait(element(".screen table", "@example.test"))
 }

@@ -41,13 +41,13 @@ const leftovers = `[...document.querySelectorAll('.message iframe')].flatMap(fra
 
 // A script that ran, and a request that the browser had to block, would both show on the console, which fails the test.
 func TestHostileMailReachesNobody(t *testing.T) {
-	p := newPage(t, variant{language: "en"})
+	p := parallelPage(t, inEnglish)
 	var connections atomic.Int32
 	tracker := httptest.NewUnstartedServer(http.NotFoundHandler())
 	tracker.Config.ConnState = func(net.Conn, http.ConnState) { connections.Add(1) }
 	tracker.Start()
 	defer tracker.Close()
-	p.cluster.run(t, "set", "web.image_servers", tracker.Listener.Addr().String()) // the proxy would get through, if it were asked
+	p.allowImagesFrom(tracker) // the proxy would get through, if it were asked
 
 	bodies := append(hostileBodies(t, tracker.URL), `<a href="`+tracker.URL+`">an honest link</a>`)
 	markup := "<img src=" + tracker.URL + " onerror=console.log(1)>"

@@ -14,7 +14,7 @@ import (
 
 func TestActionsOutlastLostAnswersAndLogins(t *testing.T) {
 	onlyLong(t)
-	p := newPage(t, variant{language: "en"})
+	p := parallelPage(t, inEnglish)
 	p.fillOffice()
 	var changes atomic.Int32
 	p.intercept(func(w http.ResponseWriter, r *http.Request, nodes http.Handler) {
@@ -47,7 +47,7 @@ const bodyUnavailable = `{"methodResponses": [["error", {"type": "serverUnavaila
 
 func TestUnavailableBodyLeavesTheRestUsable(t *testing.T) {
 	onlyLong(t)
-	p := newPage(t, variant{language: "vi"})
+	p := parallelPage(t, onDesk)
 	p.fillOffice()
 	var outage atomic.Bool
 	outage.Store(true)
@@ -71,7 +71,7 @@ func TestUnavailableBodyLeavesTheRestUsable(t *testing.T) {
 
 func TestMessageStaysUnreadUntilItsBodyIsShown(t *testing.T) {
 	onlyLong(t)
-	p := newPage(t, variant{language: "en"})
+	p := parallelPage(t, inEnglish)
 	p.put("inbox", officeMail("Sarah Miller <sarah@harbour.test>", "Shipping schedule", "The container leaves on the 12th."))
 	var outage atomic.Bool
 	outage.Store(true)
@@ -98,7 +98,7 @@ func TestMessageStaysUnreadUntilItsBodyIsShown(t *testing.T) {
 
 func TestNewVersionIsOffered(t *testing.T) {
 	onlyLong(t)
-	p := newPage(t, variant{language: "en"})
+	p := parallelPage(t, inEnglish)
 	var refused, upgraded atomic.Bool
 	p.intercept(func(w http.ResponseWriter, r *http.Request, nodes http.Handler) {
 		switch {

@@ -29,7 +29,7 @@ END:VCALENDAR
 
 func TestInvitations(t *testing.T) {
 	onlyLong(t)
-	eachVariant(t, func(p *page) {
+	scenario(t, onPhone, func(p *page) {
 		host := newAccount(p.t)
 		invite := func(from, subject, method, lines string) string {
 			return p.put("inbox", invitationMail(from, subject, method, host.address, p.address, lines))

@@ -18,7 +18,7 @@ func (a *account) importNumbered(count int) {
 	}
 	dir := a.t.TempDir()
 	must(a.t, os.WriteFile(filepath.Join(dir, "Inbox"), mbox, 0o600))
-	a.cluster.run(a.t, "import", "mbox", dir, a.address)
+	a.run("import", "mbox", dir, a.address)
 }
 
 // scrollFrames scrolls by 40 pixels a frame, and gives the median and the 95th percentile of the frames' times.
@@ -36,10 +36,10 @@ const scrollFrames = `(async () => {
 func TestLargeFolder(t *testing.T) {
 	onlyLong(t)
 	count := 2_000
-	if os.Getenv("QUORUMAIL_SOAK") != "" {
+	if soak {
 		count = 50_000
 	}
-	p := newPage(t, variant{language: "en", failover: true})
+	p := parallelPage(t, inEnglish)
 	p.importNumbered(count)
 	p.open("")
 	p.see(".thread", fmt.Sprintf("Order %d.", count-1))
@@ -54,9 +54,10 @@ func TestLargeFolder(t *testing.T) {
 	p.see(fmt.Sprintf(".thread[aria-posinset='%d'] a:focus", count+1), "Order 0.")
 	p.wait(fmt.Sprint("document.activeElement.getBoundingClientRect().y == ", place))
 
-	p.keys("*axe") // all, but for this one, into the archive
-	p.see(".toast", "")
-	p.midway()
+	p.midwayAfter(func() {
+		p.keys("*axe") // all, but for this one, into the archive
+		p.see(".toast", "")
+	})
 	p.holds("archive", count)
 	p.lists("Order 0.")
 	p.keys("z")

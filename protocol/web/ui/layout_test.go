@@ -11,25 +11,25 @@ import (
 
 func TestArrangingTheMailbox(t *testing.T) {
 	onlyLong(t)
-	eachVariant(t, func(p *page) {
-		p.importNumbered(30)
-		p.call("Email/set", object{"update": markedRead(p.emails("inbox"))})
-		p.fillOffice()
-		p.call("VacationResponse/set", object{"update": object{"singleton": object{"isEnabled": true, "textBody": "Away"}}})
-		p.open("")
+	p := parallelPage(t, onDesk)
+	fillLongInbox(p)
+	p.open("")
 
-		p.step("auto-reply", func() { turnOffAutoReply(p) })
-		p.step("density", func() { changeDensity(p) })
-		p.step("order", func() { changeOrder(p) })
-		if p.phone {
-			p.step("swipe", func() { swipeRows(p) })
-			return
-		}
-		p.step("context menu", func() { useContextMenus(p) })
-		p.step("reading pane", func() { resizeReadingPane(p) })
-		p.step("inline reply", func() { replyInline(p) })
-		p.step("select", func() { useSelectInTheDark(p) })
-	})
+	p.step("auto-reply", func() { turnOffAutoReply(p) })
+	p.step("density", func() { changeDensity(p) })
+	p.step("order", func() { changeOrder(p) })
+	p.step("context menu", func() { useContextMenus(p) })
+	p.step("reading pane", func() { resizeReadingPane(p) })
+	p.step("inline reply", func() { replyInline(p) })
+	p.step("select", func() { useSelectInTheDark(p) })
+}
+
+// fillLongInbox also turns on the auto-reply.
+func fillLongInbox(p *page) {
+	p.importNumbered(30)
+	p.call("Email/set", object{"update": markedRead(p.emails("inbox"))})
+	p.fillOffice()
+	p.call("VacationResponse/set", object{"update": object{"singleton": object{"isEnabled": true, "textBody": "Away"}}})
 }
 
 func markedRead(emails []object) object {

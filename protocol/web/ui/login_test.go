@@ -64,7 +64,7 @@ func (p *page) loseFirstAnswerTo(method string) {
 }
 
 func TestLoginAndPasskey(t *testing.T) {
-	eachVariant(t, func(p *page) {
+	scenario(t, onPhone, func(p *page) {
 		p.cdp("WebAuthn.enable", object{})
 		p.cdp("WebAuthn.addVirtualAuthenticator", object{"options": object{"protocol": "ctap2", "transport": "internal",
 			"hasResidentKey": true, "hasUserVerification": true, "isUserVerified": true}})
@@ -73,6 +73,8 @@ func TestLoginAndPasskey(t *testing.T) {
 		p.see("[role=alert]", p.say("Incorrect", "không đúng"))
 		p.inspect("login")
 		p.keys("\b\r")
+		p.see("main", "")
+		p.nearMidway()
 		p.press("Add passkey", "Thêm khóa truy cập")
 		p.givePasswordAgain()
 		p.fill(p.say("Name", "Tên"), "Máy của Mai")
@@ -96,7 +98,7 @@ func TestLoginAndPasskey(t *testing.T) {
 
 func TestAuthenticatorApp(t *testing.T) {
 	onlyLong(t)
-	eachVariant(t, func(p *page) {
+	scenario(t, onPhone, func(p *page) {
 		p.open("settings/security")
 		p.press("Add authenticator app", "Thêm ứng dụng xác thực")
 		p.givePasswordAgain()
@@ -111,6 +113,7 @@ func TestAuthenticatorApp(t *testing.T) {
 		}
 		typeCode(0)
 		recovery := p.takeSecret("recovery")
+		p.nearMidway()
 		p.leaveByMenu()
 		p.typeLogin(password)
 		p.see("input[name=code]", "")
@@ -124,17 +127,13 @@ func TestAuthenticatorApp(t *testing.T) {
 		p.fill(p.say("Recovery code", "Mã khôi phục"), recovery[3])
 		p.keys("\r")
 		p.seeMailPage()
-		if shown := p.cluster.run(p.t, "account", "second-factor", "show", p.address); !bytes.HasSuffix(shown, []byte(" 9\n")) {
+		if shown := p.run("account", "second-factor", "show", p.address); !bytes.HasSuffix(shown, []byte(" 9\n")) {
 			p.t.Errorf("the administrator sees:\n%s", shown)
 		}
-		if p.phone {
-			p.cluster.run(p.t, "account", "second-factor", "reset", p.address, "--yes")
-		} else {
-			administrator := newPage(p.t, variant{language: p.language})
-			administrator.openAdmin("accounts/" + p.address)
-			administrator.press("Reset 2FA", "Đặt lại xác thực hai yếu tố")
-			administrator.submit()
-		}
+		administrator := newPage(p.t, p.variant)
+		administrator.openAdmin("accounts/" + p.address)
+		administrator.press("Reset 2FA", "Đặt lại xác thực hai yếu tố")
+		administrator.submit()
 		p.see(".login", "")
 		p.holds("inbox", 3) // letters: the factor was added, a recovery code used, the factor removed
 	})
@@ -142,12 +141,13 @@ func TestAuthenticatorApp(t *testing.T) {
 
 func TestSelfService(t *testing.T) {
 	onlyLong(t)
-	eachVariant(t, func(p *page) {
+	scenario(t, onPhone, func(p *page) {
 		p.open("") // a session that is left behind
 		p.open("settings/forwarding")
 		p.press("Enable forwarding", "Bật chuyển tiếp")
 		p.fill(p.say("Forward to", "Chuyển tiếp đến"), "binh@example.test")
 		p.inspect("forwarding")
+		p.nearMidway() // the confirmed password must still count afterwards
 		p.keys("\r")
 		p.givePasswordAgain()
 		p.holds("inbox", 1) // the letter about it
@@ -165,17 +165,21 @@ func TestSelfService(t *testing.T) {
 		p.wait("document.querySelectorAll('.security-item').length === 3 && document.activeElement.tagName === 'H2'")
 		p.inspect("sessions")
 
-		if p.phone {
-			p.loseFirstAnswerTo("Password/set")
-		}
-		p.press("Change password", "Đổi mật khẩu")
-		p.wait("document.activeElement.name === 'current'")
-		p.inspect("password")
-		p.keys(password + "\tmật khẩu mới tinh\tmật khẩu mới tinh\r")
-		p.see(".login", p.say("Your password has been changed", "Đã đổi mật khẩu"))
-		p.wait("document.activeElement.name === 'password'")
-		p.keys("mật khẩu mới tinh\r")
-		p.gone("dialog:modal", "")
-		p.holds("inbox", 3) // read with the app password
+		p.changePassword(password, "mật khẩu mới tinh")
+		p.loseFirstAnswerTo("Password/set")
+		p.changePassword("mật khẩu mới tinh", "mật khẩu mới nữa")
+		p.holds("inbox", 4) // read with the app password
 	})
+}
+
+// changePassword also logs in again.
+func (p *page) changePassword(current, next string) {
+	p.press("Change password", "Đổi mật khẩu")
+	p.wait("document.activeElement.name === 'current'")
+	p.inspect("password")
+	p.keys(current + "\t" + next + "\t" + next + "\r")
+	p.see(".login", p.say("Your password has been changed", "Đã đổi mật khẩu"))
+	p.wait("document.activeElement.name === 'password'")
+	p.keys(next + "\r")
+	p.gone("dialog:modal", "")
 }

@@ -32,18 +32,19 @@ func (p *page) logInAgain() {
 }
 
 func TestEndedSessionSaysWhyAndKeepsTheWork(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
+	onlyLong(t)
+	scenario(t, onPhone, func(p *page) {
 		p.open("")
 		p.keys("c")
 		p.fill(p.say("Subject", "Tiêu đề"), "Báo giá")
-		p.cluster.run(p.t, "account", "session", "revoke", p.address, "--all")
+		p.run("account", "session", "revoke", p.address, "--all")
 		p.keepTyping("from another device", "từ thiết bị khác")
 		p.inspect("logged-out")
 		p.logInAgain()
 		p.gone(".gate", "")
 		p.wait("document.activeElement.value === 'Báo giá'")
 
-		p.cluster.run(p.t, "account", "passwd", p.address, "--password-stdin", "--must-change-password")
+		p.run("account", "passwd", p.address, "--password-stdin", "--must-change-password")
 		p.keepTyping("password was changed", "mật khẩu đã được đổi")
 		p.logInAgain()
 		p.chooseNewPassword(password)
@@ -66,10 +67,10 @@ func TestEndedSessionSaysWhyAndKeepsTheWork(t *testing.T) {
 		p.logInAgain()
 		p.chooseNewPassword("mật khẩu tự chọn")
 		p.gone(".gate", "")
-		p.cluster.run(p.t, "account", "set", p.address, "--suspended")
+		p.run("account", "set", p.address, "--suspended")
 		p.goTo("domains")
 		p.keepTyping("has been suspended", "đã bị tạm ngưng")
-		p.cluster.run(p.t, "role", "remove", p.address)
+		p.run("role", "remove", p.address)
 	})
 }
 
@@ -88,7 +89,7 @@ func (a *account) newestMatch(n int, pattern string) string {
 
 func TestForgotPassword(t *testing.T) {
 	onlyLong(t)
-	eachVariant(t, func(p *page) {
+	scenario(t, onPhone, func(p *page) {
 		p.visit("/")
 		p.fill(p.say("Email address", "Địa chỉ email"), p.address)
 		p.press("Forgot password?", "Quên mật khẩu?")
@@ -96,10 +97,8 @@ func TestForgotPassword(t *testing.T) {
 		p.gone(".login input", "")
 		p.inspect("whom-to-ask")
 
-		for name, value := range map[string][2]string{"web.password_recovery": {"yes", "no"}, "web.help_contact": {"IT <b>máy lẻ</b> 123", ""}} {
-			p.cluster.run(p.t, "set", name, value[0])
-			p.t.Cleanup(func() { p.cluster.run(p.t, "set", name, value[1]) })
-		}
+		p.set("web.password_recovery", "yes")
+		p.set("web.help_contact", "IT <b>máy lẻ</b> 123")
 		personal := newAccount(p.t)
 		p.open("settings/security")
 		p.press("Add recovery email", "Thêm email khôi phục")
@@ -118,6 +117,7 @@ func TestForgotPassword(t *testing.T) {
 		p.press("Forgot password?", "Quên mật khẩu?")
 		p.see(".login p", "IT <b>máy lẻ</b> 123")
 		p.inspect("forgot")
+		p.nearMidway()
 		p.keys(p.address + "\r")
 		p.see("[role=status]", p.address)
 		link := personal.newestMatch(2, `/#/reset/\w+`)
@@ -126,9 +126,7 @@ func TestForgotPassword(t *testing.T) {
 		p.see("input[name=new]", "")
 		p.wait("!location.hash")
 		p.inspect("new-password")
-		if !p.phone {
-			p.midway()
-		}
+		p.midway()
 		p.password = "mật khẩu mới tinh"
 		p.chooseNewPassword(p.password)
 		p.seeMailPage()

@@ -25,7 +25,7 @@ func (p *page) pickCustomTime(days int) time.Time {
 
 func TestSnoozeAndLabels(t *testing.T) {
 	onlyLong(t)
-	eachVariant(t, func(p *page) {
+	scenario(t, onPhone, func(p *page) {
 		contract := p.put("inbox", "From: hung@x.test\nSubject: Hợp đồng\nReceived: by x; Mon, 5 Jan 2026 08:00:00 +0000\n\nKý giúp em.", "$seen")
 		tagged := p.put("inbox", "From: lan@x.test\nSubject: Báo giá\n\nXem giúp em.", "$label1", "d=e1=bb=b1=20=c3=a1n", "a/b", "nonjunk", "$mdnsent")
 		p.open("")
@@ -118,8 +118,9 @@ func trySnooze(p *page, contract string) {
 	p.conversationAction("Unsnooze", "Hủy tạm ẩn")
 	p.holds("inbox", 2)
 
-	p.call("Snooze/add", object{"emailIds": []string{contract}, "until": time.Now().Add(2 * time.Second)})
-	p.midway()
+	p.midwayAfter(func() {
+		p.call("Snooze/add", object{"emailIds": []string{contract}, "until": time.Now().Add(2 * time.Second)})
+	})
 	p.goTo("mail/inbox")
 	p.see(".thread.unread[aria-posinset='1']", p.say("Back from snooze", "Hết tạm ẩn"))
 	p.holds("snoozed", 0)

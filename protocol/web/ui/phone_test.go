@@ -31,20 +31,21 @@ func (p *page) scanScreen() string {
 
 func TestSetUpMyPhone(t *testing.T) {
 	onlyLong(t)
-	eachVariant(t, func(p *page) {
+	scenario(t, onPhone, func(p *page) {
 		p.open("settings/phone")
 		p.fill(p.say("Device name", "Tên thiết bị"), "iPhone của Mai")
 		p.inspect("settings")
+		p.nearMidway()
 		p.press("Show QR code", "Hiện mã QR")
 		p.givePasswordAgain()
 		p.see(".security-secret", "")
-		link := strings.TrimPrefix(p.scanScreen(), p.cluster.url) + p.say("&lang=en", "&lang=vi")
+		link := strings.TrimPrefix(p.scanScreen(), p.proxy.url) + p.say("&lang=en", "&lang=vi")
 		p.inspect("code")
 		p.choose(p.say("Scan with", "Quét bằng"), "thunderbirdCode")
 		eventually(p.t, "Thunderbird's code", func() bool { return strings.Contains(p.scanScreen(), p.address) })
 		answers := func(status int) func() bool {
 			return func() bool {
-				res, err := p.cluster.client.Get(p.cluster.url + link)
+				res, err := p.cluster.client.Get(p.proxy.url + link)
 				return err == nil && res.Body.Close() == nil && res.StatusCode == status
 			}
 		}
@@ -54,7 +55,7 @@ func TestSetUpMyPhone(t *testing.T) {
 		p.visit(link)
 		p.see("a", p.say("Download the profile", "Tải hồ sơ"))
 		p.inspect("scanned")
-		phone, err := imapclient.DialInsecure(p.cluster.node().IMAP, nil)
+		phone, err := imapclient.DialInsecure(p.node().IMAP, nil)
 		must(p.t, err)
 		defer phone.Close()
 		must(p.t, phone.Login(p.address, p.eval("document.querySelector('code').innerText").(string)).Wait())

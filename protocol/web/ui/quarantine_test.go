@@ -3,11 +3,10 @@ package ui_test
 import "testing"
 
 func TestQuarantine(t *testing.T) {
-	eachVariant(t, func(p *page) {
-		for _, setting := range [][3]string{{"checks.attachments", "programs", ""}, {"checks.virus", "quarantine", "reject"}, {"checks.release", "administrator", "administrator"}} {
-			p.cluster.run(p.t, "set", setting[0], setting[1])
-			defer p.cluster.run(p.t, "set", setting[0], setting[2])
-		}
+	scenario(t, onPhone, func(p *page) {
+		p.useOwnDomain("quarantine") // a request for release goes to the domain's administrators
+		p.set("checks.attachments", "programs")
+		p.set("checks.virus", "quarantine")
 		for _, subject := range []string{"Phần mềm kế toán", "<b>Trúng thưởng</b>"} {
 			p.hoaWrites(subject + "\nContent-Type: application/octet-stream; name=run.exe")
 		}
@@ -18,7 +17,7 @@ func TestQuarantine(t *testing.T) {
 		p.see(".quarantined .notice", "")
 		p.inspect("list")
 
-		p.cluster.run(p.t, "set", "checks.release", "recipient")
+		p.set("checks.release", "recipient")
 		p.midway()
 		for _, action := range []string{p.say("Delete", "Xóa"), p.say("Release message", "Nhận thư này")} {
 			p.click(".quarantined button", action)

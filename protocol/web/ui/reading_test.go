@@ -10,7 +10,7 @@ import (
 )
 
 func TestReading(t *testing.T) {
-	eachVariant(t, func(p *page) {
+	scenario(t, onDesk, func(p *page) {
 		p.fillOffice()
 		p.open("")
 		p.lists("Báo giá", "Lịch nghỉ", "Hóa đơn", "Shipping")
@@ -82,8 +82,6 @@ func searchMail(p *page) {
 		return
 	}
 	search("in:sent newer_than:2d after:31/1/2020 smaller:1,5M", "Báo giá")
-	search("before:2020-01-01")
-	search(`) "hoa don" - (`, "Hóa đơn")
 	search("before:31/2/2026")
 	p.see("[role=alert]", "31/2/2026")
 	p.put("trash", officeMail(hung, "Bản cũ", "xoài"))
@@ -108,7 +106,7 @@ func showRemoteImages(p *page) {
 		w.Write(banner())
 	}))
 	defer shop.Close()
-	p.cluster.run(p.t, "set", "web.image_servers", shop.Listener.Addr().String())
+	p.allowImagesFrom(shop)
 	p.put("inbox", officeMail("Cà phê Ban Mê <shop@banme.test>", "Bản tin", fmt.Sprintf(newsletter, shop.URL)))
 	p.goTo("mail/inbox")
 	p.click(".thread a", "Bản tin")

@@ -20,32 +20,43 @@ import (
 // password is every account's at first.
 const password = "mật khẩu đủ dài 2024"
 
-var long = os.Getenv("QUORUMAIL_LONG") != "" || os.Getenv("QUORUMAIL_SOAK") != ""
+var (
+	soak = os.Getenv("QUORUMAIL_SOAK") != ""
+	long = soak || os.Getenv("QUORUMAIL_LONG") != ""
+)
 
 type object = map[string]any
 
 // account prepares and checks over JMAP what a test does in the browser.
 type account struct {
-	t                     *testing.T
-	cluster               *cluster
+	t *testing.T
+	*route
+	serial                int // for names that no other test uses
 	address, password, id string
 	using                 []string
 }
 
 func newAccount(t *testing.T) *account {
 	t.Helper()
-	c, err := sharedCluster()
-	must(t, err)
-	c.accounts++
-	address := fmt.Sprintf("mai%d@example.test", c.accounts)
-	c.run(t, "account", "add", address, "--name", "Trần Thị Mai", "--quota", "1GiB", "--password-stdin")
-	return c.logIn(t, address)
+	return newNamedAccount(t, "Trần Thị Mai", "mai%d@example.test")
 }
 
-// logIn opens a JMAP session for an existing account.
-func (c *cluster) logIn(t *testing.T, address string) *account {
+// newNamedAccount creates an account at the leader. The address is a format for its serial number.
+func newNamedAccount(t *testing.T, name, address string) *account {
 	t.Helper()
-	a := &account{t: t, cluster: c, address: address, password: password}
+	c, err := sharedCluster()
+	must(t, err)
+	a := &account{t: t, route: &route{cluster: c}, serial: int(c.serial.Add(1))}
+	a.at.Store(int32(c.leader(t)))
+	address = fmt.Sprintf(address, a.serial)
+	a.administer("account.add", object{"address": address, "name": name, "quota_bytes": 1 << 30, "password": password}, nil)
+	return a.logIn(address)
+}
+
+// logIn opens a JMAP session for an existing account, at the same node.
+func (a *account) logIn(address string) *account {
+	a.t.Helper()
+	a = &account{t: a.t, route: a.route, serial: a.serial, address: address, password: password}
 	var session struct{ Accounts, Capabilities object }
 	a.request("GET", "/jmap/session", nil, &session)
 	a.id, a.using = slices.Sorted(maps.Keys(session.Accounts))[0], slices.Sorted(maps.Keys(session.Capabilities))
@@ -55,7 +66,7 @@ func (c *cluster) logIn(t *testing.T, address string) *account {
 func (a *account) request(method, path string, body []byte, answer any) {
 	a.t.Helper()
 	eventually(a.t, "an answer to "+path, func() bool {
-		r, err := http.NewRequest(method, "https://"+a.cluster.node().HTTPS+path, bytes.NewReader(body))
+		r, err := http.NewRequest(method, "https://"+a.node().HTTPS+path, bytes.NewReader(body))
 		must(a.t, err)
 		r.SetBasicAuth(a.address, a.password)
 		r.Header.Set("Content-Type", "application/json")
@@ -140,7 +151,7 @@ func (a *account) put(mailbox, message string, keywords ...string) string {
 func (a *account) deliver(from, message string) {
 	a.t.Helper()
 	a.mailbox("inbox") // waits for a leader
-	c, err := smtp.Dial(a.cluster.node().SMTP)
+	c, err := smtp.Dial(a.node().SMTP)
 	must(a.t, err)
 	defer c.Close()
 	must(a.t, c.Hello("mail.elsewhere.test"))

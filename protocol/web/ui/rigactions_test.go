@@ -37,12 +37,18 @@ func (p *page) eval(script string) any {
 }
 
 // wait waits until an expression is true, also across a reload.
-func (p *page) wait(expression string) {
+func (p *page) wait(expression string) { p.t.Helper(); p.waitAndGet(expression, "true") }
+
+// waitAndGet is wait, and returns the value that another expression has at that moment.
+func (p *page) waitAndGet(expression, result string) (value any) {
 	p.t.Helper()
+	script := fmt.Sprintf("rig.until(() => (%s), () => %s)", expression, result)
 	eventually(p.t, expression, func() bool {
-		holds, err := chromedp.Run(p.ctx, chromedp.Evaluate[bool]("Promise.resolve("+expression+").then(Boolean)", chromedp.EvalAwaitPromise))
-		return err == nil && holds
+		var err error
+		value, err = chromedp.Run(p.ctx, chromedp.Evaluate[any](script, chromedp.EvalAwaitPromise))
+		return err == nil && value != false
 	})
+	return value
 }
 
 func element(selector, text string) string { return fmt.Sprintf("rig.find(%q, %q)", selector, text) }
@@ -53,17 +59,15 @@ func (p *page) gone(selector, text string) { p.t.Helper(); p.wait("!" + element(
 // point waits until an element can be hit, and says where.
 func (p *page) point(selector, text string) (x, y float64) {
 	p.t.Helper()
-	p.wait("rig.aim(" + element(selector, text) + ")")
-	at := p.eval("rig.aimed").([]any)
+	at := p.waitAndGet("rig.aim("+element(selector, text)+")", "rig.aimed").([]any)
 	return at[0].(float64), at[1].(float64)
 }
 
 func (p *page) click(selector, text string, options ...chromedp.MouseOption) {
 	p.t.Helper()
 	eventually(p.t, "a click that hits "+element(selector, text), func() bool {
-		x, y := p.point(selector, text)
-		p.eval("rig.guard()")
-		p.do(chromedp.MouseClickXY(x, y, options...))
+		at := p.waitAndGet("rig.aim("+element(selector, text)+")", "rig.guard()").([]any)
+		p.do(chromedp.MouseClickXY(at[0].(float64), at[1].(float64), options...))
 		missed, err := chromedp.Run(p.ctx, chromedp.Evaluate[bool]("rig.missed()"))
 		return err != nil || !missed // an error: the click has loaded another page
 	})
@@ -110,8 +114,14 @@ func (p *page) screenshot(name string) {
 	must(p.t, os.WriteFile(filepath.Join(dir, strings.ReplaceAll(p.t.Name(), "/", "-")+"-"+name+".png"), picture, 0o644))
 }
 
-// inspect takes a screenshot and sees that nothing sticks out sideways; in the long form axe-core checks for WCAG 2.2 AA.
-func (p *page) inspect(name string) {
+// inspect takes a screenshot and checks that nothing sticks out sideways. In the long form axe-core
+// checks for WCAG 2.2 AA.
+func (p *page) inspect(name string) { p.t.Helper(); p.inspectBy(name, "rig.allRules") }
+
+// inspectLayout is inspect with only the rules that depend on the size of the screen.
+func (p *page) inspectLayout(name string) { p.t.Helper(); p.inspectBy(name, "rig.layoutRules") }
+
+func (p *page) inspectBy(name, rules string) {
 	p.t.Helper()
 	p.screenshot(name)
 	if p.eval("document.documentElement.scrollWidth > document.documentElement.clientWidth") == true {
@@ -128,7 +138,7 @@ func (p *page) inspect(name string) {
 		}
 		p.eval(string(axe) + ";0")
 	}
-	if found := p.eval("rig.violations()"); found != "" {
+	if found := p.eval("rig.violations(" + rules + ")"); found != "" {
 		p.t.Errorf("%s is not accessible:\n%s", name, found)
 	}
 }

@@ -1,27 +1,83 @@
 package ui_test
 
-import "testing"
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http/httptest"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
 
-// eachAdminVariant tries the administrators' pages, in the long form only, in Vietnamese on a desk and in English on a phone.
-func eachAdminVariant(t *testing.T, test func(p *page)) {
-	onlyLong(t)
-	t.Run("vi-desk", func(t *testing.T) { test(newPage(t, variant{language: "vi"})) })
-	t.Run("en-phone", func(t *testing.T) { test(newPage(t, variant{language: "en", phone: true})) })
+	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store"
+)
+
+// administer calls a method of the admin API, which costs far less than run. It waits out an election.
+func (a *account) administer(method string, request, answer any) {
+	a.t.Helper()
+	eventually(a.t, "an answer to "+method, func() bool {
+		err := a.node().admin.Call(context.Background(), method, request, answer) // also during cleanup
+		if err != nil && !errors.Is(err, store.ErrUnavailable) {
+			a.t.Fatalf("%s: %v", method, err)
+		}
+		return err == nil
+	})
 }
 
-// giveRole makes the page's account an administrator, of some domains or else of all. No alert or report comes into the inbox that a test counts.
-func (p *page) giveRole(domains ...string) {
-	p.t.Helper()
-	p.cluster.run(p.t, "set", "health.alert_after", "1d")
-	p.cluster.run(p.t, "set", "health.weekly_report", "no")
-	args := []string{"role", "set", p.address}
-	if len(domains) == 0 {
-		args = append(args, "--all")
-	}
-	for _, domain := range domains {
-		args = append(args, "--domain", domain)
-	}
-	p.cluster.run(p.t, args...)
+// run runs a command of the CLI at the account's node, and returns what it prints.
+func (a *account) run(args ...string) []byte {
+	a.t.Helper()
+	c := a.cluster
+	cmd := exec.Command(c.bin, append(args, "--config", filepath.Join(c.dir, a.node().Name, "node.toml"))...)
+	cmd.Env, cmd.Stdin = c.env, strings.NewReader(password+"\n")
+	return output(a.t, cmd)
+}
+
+// set changes a setting of the whole site until the test or the step ends.
+func (a *account) set(name, value string) {
+	a.t.Helper()
+	a.administer("set", admin.SettingRequest{Name: name, Value: value}, nil)
+	a.resetLater(name)
+}
+
+// resetLater restores a setting when the test or the step ends.
+func (a *account) resetLater(name string) {
+	a.t.Cleanup(func() {
+		usual, changed := clusterSettings[name]
+		a.administer("set", admin.SettingRequest{Name: name, Value: usual, Reset: !changed}, nil)
+	})
+}
+
+// imageServers is the value of web.image_servers, to which several parallel tests add.
+var imageServers struct {
+	sync.Mutex
+	addresses []string
+}
+
+// allowImagesFrom lets the image proxy reach a test's server.
+func (a *account) allowImagesFrom(server *httptest.Server) {
+	a.t.Helper()
+	imageServers.Lock()
+	defer imageServers.Unlock()
+	imageServers.addresses = append(imageServers.addresses, server.Listener.Addr().String())
+	a.administer("set", admin.SettingRequest{Name: "web.image_servers", Value: strings.Join(imageServers.addresses, ",")}, nil)
+}
+
+// addDomain adds a domain that no other test uses, and returns its name.
+func (a *account) addDomain(prefix string) string {
+	a.t.Helper()
+	name := fmt.Sprint(prefix, a.serial, ".test")
+	a.administer("domain.add", object{"name": name}, nil)
+	return name
+}
+
+// giveRole makes the account an administrator, of some domains or else of all.
+func (a *account) giveRole(domains ...string) {
+	a.t.Helper()
+	a.administer("role.set", object{"address": a.address, "domains": domains, "site": len(domains) == 0}, nil)
 }
 
 // openAdmin gives that role, and loads a place such as "accounts".

@@ -24,7 +24,9 @@ var sharedBrowser = sync.OnceValues(func() (context.Context, error) {
 		chromedp.Flag("blink-settings", "primaryHoverType=2,availableHoverTypes=2"), // as with a mouse
 		// Each window would start a process for an address bar that nobody sees, which costs more than a test.
 		chromedp.Flag("disable-features", "Translate,InitialWebUI,PreloadTopChromeWebUI,WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,"+
-			"WebUIReloadButton,SpareRendererForSitePerProcess"),
+			"WebUIReloadButton,SpareRendererForSitePerProcess,BackForwardCache"),
+		// A page lives too briefly for optimized code to pay off.
+		chromedp.Flag("js-flags", "--max-opt=1"), chromedp.Flag("in-process-gpu", true),
 		chromedp.Flag("no-proxy-server", true), chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1"))
 	allocator, endAllocator := chromedp.NewExecAllocator(context.Background(), options...)
 	browser, endBrowser := chromedp.NewContext(allocator)
@@ -37,27 +39,62 @@ var whileParsing = regexp.MustCompile(`^(Executing inline event handler|Setting 
 
 // variant is one way in which a feature is tried.
 type variant struct {
-	language        string
-	phone, failover bool
-	latency         time.Duration
+	language string
+	phone    bool
 }
 
-// page is a tab with cookies of its own, and a new account.
+// A scenario uses the phone unless it is about the desktop layout: Vietnamese labels on the small
+// screen are the hardest case for the layout and for axe-core. The tours show the other variants.
+var (
+	onDesk           = variant{language: "vi"}
+	onPhone          = variant{language: "vi", phone: true}
+	inEnglish        = variant{language: "en"}
+	inEnglishOnPhone = variant{language: "en", phone: true}
+)
+
+// smallLatency is added in the long form. It is enough to let keys and clicks overtake responses,
+// which they rarely do on loopback.
+const smallLatency = 30 * time.Millisecond
+
+// page is a tab with cookies and an address of its own, and a new account.
 type page struct {
 	*account
 	variant
-	ctx context.Context // of the tab, as chromedp wants it
+	ctx      context.Context // of the tab, as chromedp wants it
+	proxy    *proxy
+	gathered bool // see nearMidway
 }
 
-// eachVariant tries a feature in Vietnamese on a desk; the long form adds English on a phone with some latency,
-// and in both kills the leader at page.midway.
-func eachVariant(t *testing.T, test func(p *page)) {
-	t.Run("vi-desk", func(t *testing.T) { test(newPage(t, variant{language: "vi", failover: long})) })
-	if long {
-		t.Run("en-phone", func(t *testing.T) {
-			test(newPage(t, variant{language: "en", phone: true, failover: true, latency: smallLatency}))
-		})
+// scenario runs a test in parallel with the others. It must keep to its own accounts and domains,
+// and to settings that no other parallel test depends on. One node may be down.
+func scenario(t *testing.T, v variant, test func(p *page)) {
+	parallel(t)
+	inVariants(t, v, test)
+}
+
+// scenarioAlone runs a test that needs all nodes or changes the whole site. Go runs such tests one
+// after the other, before the parallel ones.
+func scenarioAlone(t *testing.T, v variant, test func(p *page)) {
+	inVariants(t, v, func(p *page) {
+		p.cluster.restartKilled(p.t)
+		test(p)
+	})
+}
+
+// inVariants runs a test once. With QUORUMAIL_SOAK it uses both languages and both layouts instead.
+func inVariants(t *testing.T, v variant, test func(p *page)) {
+	if !soak {
+		test(newPage(t, v))
+		return
 	}
+	t.Run("vi-desk", func(t *testing.T) { test(newPage(t, onDesk)) })
+	t.Run("en-phone", func(t *testing.T) { test(newPage(t, inEnglishOnPhone)) })
+}
+
+// parallelPage is scenario for a test that is written for one variant.
+func parallelPage(t *testing.T, v variant) *page {
+	parallel(t)
+	return newPage(t, v)
 }
 
 // onlyLong skips a test in the short form.
@@ -75,6 +112,7 @@ func newPage(t *testing.T, v variant) *page {
 	browser, err := sharedBrowser()
 	must(t, err)
 	p := &page{account: newAccount(t), variant: v}
+	p.proxy = startProxy(p.account)
 	ctx, closeTab := chromedp.NewContext(browser, chromedp.WithNewBrowserContext())
 	p.ctx = ctx
 	console := chromedp.Console(ctx)
@@ -96,20 +134,41 @@ func newPage(t *testing.T, v variant) *page {
 		}
 	})
 	p.emulate()
-	p.setLatency(v.latency)
-	if v.failover {
-		p.cluster.serveFromLeader(t)
+	p.setLatency(0)
+	if long {
+		p.setLatency(smallLatency)
 	}
 	return p
 }
 
-func (p *page) emulate() {
-	screen := object{"width": 1360, "height": 820, "deviceScaleFactor": 1, "mobile": p.phone}
-	if p.phone {
+// useAccount makes the page act for another account, which the next open logs in.
+func (p *page) useAccount(a *account) {
+	a.route, p.account = p.route, a
+}
+
+// useOwnDomain gives the page a new account in a new domain, which it returns.
+func (p *page) useOwnDomain(prefix string) string {
+	domain := p.addDomain(prefix)
+	p.useAccount(newNamedAccount(p.t, "Trần Thị Mai", "mai%d@"+domain))
+	return domain
+}
+
+// resize changes between a phone's screen and a desktop's.
+func (p *page) resize(phone bool) {
+	p.phone = phone
+	screen := object{"width": 1360, "height": 820, "deviceScaleFactor": 1, "mobile": phone}
+	if phone {
 		screen["width"], screen["height"] = 375, 740
-		p.cdp("Emulation.setTouchEmulationEnabled", object{"enabled": true})
 	}
+	p.cdp("Emulation.setTouchEmulationEnabled", object{"enabled": phone})
 	p.cdp("Emulation.setDeviceMetricsOverride", screen)
+}
+
+func (p *page) emulate() {
+	for _, domain := range []string{"Network", "CSS", "DOM"} { // chromedp turns on these events, which no test reads
+		p.cdp(domain+".disable", object{})
+	}
+	p.resize(p.phone)
 	p.cdp("Emulation.setFocusEmulationEnabled", object{"enabled": true})
 	p.cdp("Emulation.setUserAgentOverride", object{"userAgent": p.eval("navigator.userAgent"), "acceptLanguage": p.say("en-GB", "vi-VN")})
 	p.cdp("Page.addScriptToEvaluateOnNewDocument", object{"source": rigScript})
@@ -126,7 +185,7 @@ func (p *page) say(english, vietnamese string) string {
 // visit loads a path such as "/#/settings" without logging in.
 func (p *page) visit(path string) {
 	p.t.Helper()
-	p.do(chromedp.Navigate(p.cluster.url + path))
+	p.do(chromedp.Navigate(p.proxy.url + path))
 }
 
 // open logs in past the form, and loads the page at a place such as "settings/general"; "" is the inbox.
@@ -143,18 +202,4 @@ func (p *page) takeCookie() {
 	p.visit("/version")
 	p.wait(fmt.Sprintf("fetch('/auth/login', {method: 'POST', headers: {'Content-Type': 'application/json'}, body: %s}).then(r => r.ok)",
 		js(js(object{"address": p.address, "password": p.password}))))
-}
-
-// midway is where the leader, which serves the page, is killed, if the variant wants that.
-func (p *page) midway() {
-	if p.failover {
-		p.failover = false
-		p.cluster.killLeader(p.t)
-	}
-}
-
-// intercept puts a handler between the browser and the nodes, until the test ends.
-func (p *page) intercept(between interceptor) {
-	p.cluster.between.Store(&between)
-	p.t.Cleanup(func() { p.cluster.between.Store(nil) })
 }

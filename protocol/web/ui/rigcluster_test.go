@@ -6,12 +6,8 @@ import (
 	"crypto/tls"
 	"encoding/json"
 	"fmt"
-	"io"
-	"log"
 	"net"
 	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -25,39 +21,50 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/queue/route/routetest"
 )
 
-// atExit ends what all tests share. The tests run one after the other.
+// atExit ends what all tests share.
 var atExit []func()
 
 func TestMain(m *testing.M) {
+	if err := schedule.raiseLimit(); err != nil {
+		panic(err)
+	}
 	m.Run()
 	for _, end := range slices.Backward(atExit) {
 		end()
 	}
 }
 
-// cluster is three nodes of the real program behind one address.
+// cluster is three nodes of the real program, which all tests share.
 type cluster struct {
-	Nodes    []clusterNode
+	Nodes    []*clusterNode
 	dir, bin string
 	env      []string // of the nodes, also of those that "dev restart" starts
-	url      string
 	client   *http.Client
-	serving  atomic.Int32 // the node to which the address leads
-	between  atomic.Pointer[interceptor]
-	latency  atomic.Int64 // a time.Duration; see page.setLatency
-	accounts int
+	serial   atomic.Int32 // of the last account
 }
 
 type clusterNode struct {
-	Name, HTTPS, SMTP, LMTP, IMAP, Submission string
-	PID                                       int
+	Name, HTTPS, SMTP, IMAP, Submission string
+	AdminAddress                        string `json:"admin"`
+	PID                                 int
+
+	admin  *admin.Client
+	killed atomic.Bool
 }
 
-// interceptor stands between the browser and the nodes.
-type interceptor func(w http.ResponseWriter, r *http.Request, nodes http.Handler)
+// clusterSettings keep background work out of the tests' counts, and make passwords cheap.
+var clusterSettings = map[string]string{
+	"health.alert_after":    "1d", // alerts and reports would arrive in an administrator's inbox
+	"health.weekly_report":  "no",
+	"spam.auto_learn":       "no", // it would add starred mail to an account's training data at any time
+	"auth.argon2_memory":    "8MiB",
+	"auth.argon2_passes":    "1",
+	"auth.scram_iterations": "4096",
+}
 
 var sharedCluster = sync.OnceValues(func() (*cluster, error) {
 	dir, err := os.MkdirTemp("", fmt.Sprint("quorumail-test-", os.Getpid(), "-"))
@@ -77,8 +84,11 @@ var sharedCluster = sync.OnceValues(func() (*cluster, error) {
 		return nil, err
 	}
 	c.env = append(os.Environ(), "QUORUMAIL_LOCAL_SCANNERS=rspamd="+servePingingRspamd(), "SSL_CERT_FILE="+filepath.Join(dir, trustedFile))
-	c.balance()
-	return c, c.start(also)
+	c.client = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: true}}
+	if err := c.start(also); err != nil {
+		return nil, err
+	}
+	return c, c.configure()
 })
 
 // serveEmptyDNS keeps the nodes on this machine: it starts a name server that knows no name, and writes the configuration for it.
@@ -134,73 +144,41 @@ func (c *cluster) start(also string) error {
 	return nil
 }
 
-// balance opens the one address. It repeats nothing: a request to a dead node breaks off, and only the next goes to another.
-func (c *cluster) balance() {
-	nodes := &httputil.ReverseProxy{
-		Rewrite:   func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "https", c.node().HTTPS },
-		Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: true},
-		ErrorLog:  log.New(io.Discard, "", 0),
-		ErrorHandler: func(_ http.ResponseWriter, r *http.Request, _ error) {
-			if at := c.serving.Load(); r.Context().Err() == nil && r.URL.Host == c.Nodes[at].HTTPS {
-				c.serving.CompareAndSwap(at, (at+1)%int32(len(c.Nodes)))
-			}
-			panic(http.ErrAbortHandler)
-		},
+func (c *cluster) configure() error {
+	for _, n := range c.Nodes {
+		n.admin = admin.NewClient(n.AdminAddress, filepath.Join(c.dir, n.Name, "data"))
 	}
-	nodes.ModifyResponse = replaceUIFile
-	front := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		c.delay(r)
-		if between := c.between.Load(); between != nil {
-			(*between)(w, r, nodes)
-			return
+	for name, value := range clusterSettings {
+		if err := c.Nodes[0].admin.Call(context.Background(), "set", admin.SettingRequest{Name: name, Value: value}, nil); err != nil {
+			return fmt.Errorf("set %s: %w", name, err)
 		}
-		nodes.ServeHTTP(w, r)
-	}))
-	front.EnableHTTP2, front.Config.ErrorLog = true, nodes.ErrorLog
-	front.StartTLS()
-	atExit = append(atExit, front.Close)
-	// Passkeys need a name.
-	c.url, c.client = strings.Replace(front.URL, "127.0.0.1", "localhost", 1), &http.Client{Transport: nodes.Transport}
+	}
+	return nil
 }
 
-// node is the node that serves the page now.
-func (c *cluster) node() *clusterNode { return &c.Nodes[c.serving.Load()] }
+// route is the node that an account and its page use. They use the same one, because a setting
+// takes a moment to reach the other nodes.
+type route struct {
+	cluster *cluster
+	at      atomic.Int32
+}
 
-// run runs a command of the program against the cluster, and returns what it prints.
-func (c *cluster) run(t testing.TB, args ...string) []byte {
+// node returns that node, and moves on to the next one if it has been killed.
+func (r *route) node() *clusterNode {
+	was := r.at.Load()
+	at := r.cluster.liveFrom(int(was))
+	r.at.CompareAndSwap(was, int32(at))
+	return r.cluster.Nodes[at]
+}
+
+// output runs a command, which must succeed, and returns what it prints.
+func output(t testing.TB, cmd *exec.Cmd) []byte {
 	t.Helper()
 	var complaint bytes.Buffer
-	cmd := exec.Command(c.bin, append(args, "--config", filepath.Join(c.dir, c.node().Name, "node.toml"))...)
-	cmd.Env, cmd.Stdin, cmd.Stderr = c.env, strings.NewReader(password+"\n"), &complaint
+	cmd.Stderr = &complaint
 	out, err := cmd.Output()
-	if err != nil && (args[0] != "status" || len(out) == 0) { // status ends with a failure while a node is down
-		t.Fatalf("quorumail %v: %v\n%s%s", args, err, out, &complaint)
+	if err != nil {
+		t.Fatalf("%v: %v\n%s%s", cmd.Args, err, out, &complaint)
 	}
 	return out
-}
-
-// serveFromLeader leads the address to the leader, and returns which node that is.
-func (c *cluster) serveFromLeader(t testing.TB) (at int) {
-	eventually(t, "a leader", func() bool {
-		var status struct{ Leader string }
-		must(t, json.Unmarshal(c.run(t, "status", "--json"), &status))
-		at = slices.IndexFunc(c.Nodes, func(n clusterNode) bool { return n.Name == status.Leader })
-		return at >= 0
-	})
-	c.serving.Store(int32(at))
-	return at
-}
-
-// killLeader kills the node that leads and serves the page, until the test ends.
-func (c *cluster) killLeader(t testing.TB) {
-	at := c.serveFromLeader(t)
-	leader := &c.Nodes[at]
-	must(t, syscall.Kill(leader.PID, syscall.SIGKILL))
-	eventually(t, "the address leads elsewhere", func() bool {
-		if response, err := c.client.Get(c.url + "/version"); err == nil {
-			response.Body.Close()
-		}
-		return c.node() != leader
-	})
-	t.Cleanup(func() { must(t, json.Unmarshal(c.run(t, "dev", "restart", leader.Name, "--dir", c.dir), leader)) })
 }

@@ -53,7 +53,8 @@ type pushService struct {
 	posts  chan []byte
 }
 
-func newPushService(t *testing.T, c *cluster) *pushService {
+func newPushService(a *account) *pushService {
+	t := a.t
 	key, err := ecdh.P256().GenerateKey(rand.Reader)
 	must(t, err)
 	s := &pushService{key: key, secret: []byte(rand.Text()[:16]), posts: make(chan []byte, 100)}
@@ -66,8 +67,7 @@ func newPushService(t *testing.T, c *cluster) *pushService {
 	server.StartTLS()
 	t.Cleanup(server.Close)
 	s.url = server.URL
-	c.run(t, "set", "web.push_servers", strings.TrimPrefix(s.url, "https://"))
-	t.Cleanup(func() { c.run(t, "set", "web.push_servers", "") })
+	a.set("web.push_servers", strings.TrimPrefix(s.url, "https://"))
 	return s
 }
 

@@ -20,7 +20,7 @@ var manualImages = flag.String("images", "", "write the screenshots for the manu
 // run it alone then, because it also removes the domain that the other tests use.
 func TestScreenshots(t *testing.T) {
 	onlyLong(t)
-	desk, phone := newPage(t, variant{language: "en"}), newPage(t, variant{language: "en", phone: true})
+	desk, phone := parallelPage(t, inEnglish), newPage(t, inEnglishOnPhone)
 	user := exampleOffice(desk)
 	desk.account, phone.account = user, user
 	fillExampleInbox(user)
@@ -58,16 +58,16 @@ func TestScreenshots(t *testing.T) {
 
 // exampleOffice creates the accounts of example.org and returns the first.
 func exampleOffice(p *page) *account {
-	p.cluster.run(p.t, "domain", "add", "example.org")
+	p.run("domain", "add", "example.org")
 	addressOf := func(name string) string { return strings.ToLower(strings.ReplaceAll(name, " ", ".")) + "@example.org" }
 	names := []string{"Anna Nguyen", "Ben Carter", "Chloe Martin", "David Kim", "Elena Rossi", "Farid Haddad",
 		"Grace Okafor", "Linh Tran", "Tom Becker"}
 	for i, name := range names {
-		p.cluster.run(p.t, "account", "add", addressOf(name), "--name", name,
-			"--quota", fmt.Sprint([]int{10, 5, 5}[i%3], "GiB"), "--password-stdin")
+		p.administer("account.add", object{"address": addressOf(name), "name": name,
+			"quota_bytes": []int64{10, 5, 5}[i%3] << 30, "password": password}, nil)
 	}
-	p.cluster.run(p.t, "account", "set", addressOf("Tom Becker"), "--suspended")
-	return p.cluster.logIn(p.t, addressOf(names[0]))
+	p.run("account", "set", addressOf("Tom Becker"), "--suspended")
+	return p.logIn(addressOf(names[0]))
 }
 
 const quoteParts = `--m
@@ -117,16 +117,16 @@ func fillExampleInbox(a *account) {
 // makeHealthy leaves only example.org, makes a backup, and ignores findings that need a real network.
 func makeHealthy(p *page) {
 	for _, name := range []string{"an", "binh", "mai1", "mai2"} {
-		p.cluster.run(p.t, "account", "remove", name+"@example.test", "--yes")
+		p.run("account", "remove", name+"@example.test", "--yes")
 	}
-	p.cluster.run(p.t, "domain", "remove", "example.test", "--yes")
-	p.cluster.run(p.t, "dkim", "create", "example.org")
-	p.cluster.run(p.t, "set", "health.ignore", "disk.filling, dns, postmaster, setup")
+	p.run("domain", "remove", "example.test", "--yes")
+	p.run("dkim", "create", "example.org")
+	p.run("set", "health.ignore", "disk.filling, dns, postmaster, setup")
 	dir, err := os.MkdirTemp("", "backup") // shorter than the name of t.TempDir, which would be shown
 	must(p.t, err)
 	p.t.Cleanup(func() { os.RemoveAll(dir) })
-	p.cluster.run(p.t, "backup", dir)
-	p.cluster.run(p.t, "backup", "verify", dir)
+	p.run("backup", dir)
+	p.run("backup", "verify", dir)
 }
 
 // saveImage writes a screenshot for the manual, if -images asks for it.

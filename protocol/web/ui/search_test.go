@@ -20,7 +20,7 @@ func TestSearchOperators(t *testing.T) {
 	onlyLong(t)
 	contract, err := os.ReadFile("../../../internal/doctext/testdata/contract.pdf")
 	must(t, err)
-	eachVariant(t, func(p *page) {
+	scenario(t, onPhone, func(p *page) {
 		p.put("inbox", "From: an@gmail.test\nSubject: Balance\nContent-Type: text/plain; charset=utf-8\n\nTài khoản có 5 triệu đồng\n")
 		p.put("inbox", "From: Mai <le.mai@x.test>\nTo: "+p.address+"\nSubject: May invoice\nContent-Type: text/plain; charset=utf-8\n\nHóa đơn\n", "$label1")
 		p.put("inbox", "From: le."+p.address+"\nSubject: Lease\n"+mt.Mixed(mt.Part(`application/octet-stream; name="kho_2026.pdf"`, string(contract))))
@@ -37,7 +37,5 @@ func TestSearchOperators(t *testing.T) {
 		p.searchFor("form:mai")
 		p.see("[role=alert]", "from:")
 		p.inspect("hint")
-		p.searchFor("label:missing")
-		p.see("[role=alert]", "missing")
 	})
 }

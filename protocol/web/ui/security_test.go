@@ -7,12 +7,12 @@ import (
 
 // shareAndForward gives a colleague the account's inbox and a copy of its new mail.
 func (a *account) shareAndForward(colleague string) {
-	a.cluster.run(a.t, "share", "add", a.address+"/INBOX", colleague, "read")
-	a.cluster.run(a.t, "forward", "set", a.address, colleague, "--keep-copy")
+	a.run("share", "add", a.address+"/INBOX", colleague, "read")
+	a.run("forward", "set", a.address, colleague, "--keep-copy")
 }
 
 func TestAccessIsEndedByOwnerAndAdministrator(t *testing.T) {
-	eachVariant(t, func(p *page) {
+	scenario(t, onPhone, func(p *page) {
 		other := newAccount(p.t)
 		p.shareAndForward(other.address)
 		other.shareAndForward(p.address)
@@ -39,7 +39,7 @@ func TestAccessIsEndedByOwnerAndAdministrator(t *testing.T) {
 
 func TestDailyLimitOnForwardingIsExplained(t *testing.T) {
 	onlyLong(t)
-	eachVariant(t, func(p *page) {
+	scenario(t, onPhone, func(p *page) {
 		for i := range 50 {
 			var blob object
 			p.request("POST", "/jmap/upload/"+p.id, fmt.Appendf(nil, `redirect "a%d@elsewhere.test";`, i), &blob)

@@ -19,7 +19,7 @@ import (
 
 func TestScheduledSendAndAttachments(t *testing.T) {
 	onlyLong(t)
-	eachVariant(t, func(p *page) {
+	scenario(t, onPhone, func(p *page) {
 		friend := newAccount(p.t)
 		p.put("inbox", messageWithFiles())
 		p.put("inbox", "From: lan@x.test\nSubject: Báo giá: 1/2\nContent-Type: text/plain; charset=utf-8\n\nDòng có khoảng trắng cuối  \n.\nFrom here\n")
@@ -151,10 +151,14 @@ func tryForwardAsAttachment(p *page, friend *account) {
 	}
 	p.goTo("mail/inbox")
 	p.click(".pane-head .tick", "")
-	p.conversationAction("Forward as attachment", "Chuyển tiếp dưới dạng tệp đính kèm")
+	p.beforeAnyAnswer(func() {
+		p.conversationAction("Forward as attachment", "Chuyển tiếp dưới dạng tệp đính kèm")
+		p.keys("an@nowhere.test\r")
+	})
 	p.see(".composer-files", "Báo giá_ 1_2.eml")
+	p.see(".recipient", "an@nowhere.test")
 	p.wait("document.activeElement.name == 'to'")
-	p.insert(friend.address + ", an@nowhere.test,")
+	p.insert(friend.address + ",")
 	p.inspect("forward-attached")
 	p.sendMessage()
 	var got []string
@@ -204,8 +208,13 @@ func tryScheduledSend(p *page, friend *account) {
 	p.inspect("scheduled-message")
 	inTrash := object{"mailboxIds": object{p.mailbox("trash")["id"].(string): true}}
 	p.call("Email/set", object{"update": object{p.newest("sent", 2).Text("id"): inTrash}}) // as a mail client would
-	p.click(".toast button", p.say("Cancel send", "Hủy gửi"))
-	p.see(".composer", "Hẹn anh.")
+	cancel := p.say("Cancel send", "Hủy gửi")
+	p.see(".toast button", cancel)
+	p.beforeAnyAnswer(func() {
+		p.click(".toast button", cancel)
+		p.keys("Mai:")
+	})
+	p.see(".composer", "Mai:Hẹn anh.")
 	p.seeDraftSaved()
 	p.holds("drafts", 1)
 	p.holds("trash", 0)

@@ -31,7 +31,7 @@ func (a *account) sharedWith(name string) *account {
 
 func (a *account) submitBySMTP(from, to, message string) {
 	a.t.Helper()
-	address := a.cluster.node().Submission
+	address := a.node().Submission
 	host, _, _ := net.SplitHostPort(address)
 	c, err := smtp.Dial(address)
 	must(a.t, err)
@@ -48,12 +48,12 @@ func (a *account) submitBySMTP(from, to, message string) {
 
 func TestSharedMailbox(t *testing.T) {
 	onlyLong(t)
-	eachVariant(t, func(p *page) {
+	scenario(t, onPhone, func(p *page) {
 		customer, colleague := newAccount(p.t), newAccount(p.t)
 		address, name := "sales-"+p.address, "Kinh doanh "+p.id
-		p.cluster.run(p.t, "account", "set", colleague.address, "--name", "Lê Văn Bình")
-		p.cluster.run(p.t, "share", "add-mailbox", address, name)
-		p.cluster.run(p.t, "share", "member", address, colleague.address, "write", "--send", "as")
+		p.run("account", "set", colleague.address, "--name", "Lê Văn Bình")
+		p.run("share", "add-mailbox", address, name)
+		p.run("share", "member", address, colleague.address, "write", "--send", "as")
 		sales := colleague.sharedWith(name)
 		order := sales.put("inbox", fmt.Sprintf("From: Khách <%s>\nTo: %s\nSubject: Đơn hàng mới\nMessage-ID: <order.%[2]s>\n"+
 			"Content-Type: multipart/mixed; boundary=m\n\n--m\n\nXin báo giá.\n--m\nContent-Disposition: attachment; filename=list.txt\n\nten chairs\n--m--\n",
@@ -63,7 +63,7 @@ func TestSharedMailbox(t *testing.T) {
 		inbox := name + "/" + p.say("Inbox", "Hộp thư đến")
 
 		p.step("read-only", func() {
-			p.cluster.run(p.t, "share", "member", address, p.address, "read")
+			p.run("share", "member", address, p.address, "read")
 			p.showFolders()
 			p.see(".shared-folders a .count", "1")
 			p.inspect("folders")
@@ -78,7 +78,7 @@ func TestSharedMailbox(t *testing.T) {
 		})
 
 		p.step("answer", func() {
-			p.cluster.run(p.t, "share", "member", address, p.address, "write", "--send", "on-behalf")
+			p.run("share", "member", address, p.address, "write", "--send", "on-behalf")
 			sales.call("EmailAnswer/set", object{"emailId": order, "answered": true})
 			sales.call("Email/set", object{"update": object{order: object{"keywords/$answered": true}}})
 			p.see(".answered-notice", "Lê Văn Bình")
@@ -163,7 +163,7 @@ func TestSharedMailbox(t *testing.T) {
 		})
 
 		p.step("revoked", func() {
-			p.cluster.run(p.t, "share", "remove", address, p.address)
+			p.run("share", "remove", address, p.address)
 			p.see(".toast", p.say("no longer shared", "không còn được chia sẻ"))
 			p.see(".thread", "Đơn hàng riêng")
 			p.wait("!document.querySelector('.shared-folders')")
@@ -196,10 +196,11 @@ func TestSharedMailbox(t *testing.T) {
 }
 
 func TestAdminSharedMailboxes(t *testing.T) {
-	eachAdminVariant(t, func(p *page) {
+	onlyLong(t)
+	scenario(t, onPhone, func(p *page) {
 		local, domain, _ := strings.Cut(p.address, "@")
 		address, team := "help-"+p.address, "team-"+p.address
-		p.cluster.run(p.t, "group", "add", team, p.address)
+		p.run("group", "add", team, p.address)
 		p.openAdmin("shared", domain)
 		p.press("Add shared mailbox", "Thêm hộp thư dùng chung")
 		p.fill(p.say("Address", "Địa chỉ"), address)

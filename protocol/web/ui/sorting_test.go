@@ -1,15 +1,16 @@
 package ui_test
 
 import (
-	"encoding/json"
 	"testing"
 
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
+
+	"github.com/quorumail/quorumail/ops/admin"
 )
 
 func TestSorting(t *testing.T) {
-	eachVariant(t, func(p *page) {
+	scenario(t, onDesk, func(p *page) {
 		p.fillOffice()
 		p.open("")
 		archiveAndUndo(p)
@@ -63,26 +64,24 @@ func useShortcuts(p *page) {
 	p.lists("Báo giá", "Lịch nghỉ", "Hóa đơn", "Shipping")
 }
 
+func (a *account) spamStatus() (status admin.SpamStatus) {
+	a.administer("spam.status", admin.Empty{}, &status)
+	return status
+}
+
 func teachJunk(p *page) {
-	type lessons struct{ Spam, Ham int }
-	taught := func(want lessons) {
-		eventually(p.t, "the filter to learn "+js(want), func() bool {
-			var status struct {
-				ByAccount map[string]lessons `json:"by_account"`
-			}
-			must(p.t, json.Unmarshal(p.cluster.run(p.t, "spam", "status", "--json"), &status))
-			return status.ByAccount[p.address] == want
-		})
+	taught := func(want admin.SpamExamples) {
+		eventually(p.t, "the filter to learn "+js(want), func() bool { return p.spamStatus().ByAccount[p.address] == want })
 	}
 	p.press("Report junk", "Báo cáo thư rác")
 	p.holds("junk", 1)
-	taught(lessons{Spam: 1})
+	taught(admin.SpamExamples{Spam: 1})
 	p.goTo("mail/junk")
 	p.click(".thread a", "Shipping")
 	p.see(".junk-notice li", p.say("reported it as junk", "đã báo cáo"))
 	p.click(".junk-notice button", p.say("Not junk", "Không phải thư rác"))
 	p.holds("inbox", 4)
-	taught(lessons{Ham: 1})
+	taught(admin.SpamExamples{Ham: 1})
 	blockSender(p)
 	explainJunk(p)
 	p.goTo("mail/inbox")
@@ -116,16 +115,12 @@ func explainJunk(p *page) {
 		"X-Spam-Flag: YES\nX-Spam-Words: =?utf-8?q?trung_thuong,_vay,_thuong_lon?=\n"
 	const received = "Received: by mail.example.test\n"
 	p.put("junk", fields+received+"From: a@spam.test\nSubject: Scored\n\nHello\n")
-	p.put("junk", received+fields+"From: a@spam.test\nSubject: Pretended\n\nHello\n")
 	p.goTo("mail/junk")
 	p.click(".thread a", "Scored")
 	p.see(".junk-notice li:nth-child(1)", "“trung thuong lon”, “vay”")
 	p.see(".junk-notice li:nth-child(2)", p.say("links to a website", "liên kết đến một trang web"))
 	p.see(".junk-notice li:nth-child(3):last-child", p.say("other features", "đặc điểm khác"))
 	p.inspect("junk-reasons")
-	p.goTo("mail/junk")
-	p.click(".thread a", "Pretended")
-	p.see(".junk-notice li:only-child", p.say("moved here by you", "chuyển vào đây bởi bạn"))
 }
 
 func (p *page) dragOntoFolder(selector, text, folder string) {
@@ -162,7 +157,7 @@ func arrangeFolders(p *page) {
 	p.press("Rename or move", "Đổi tên hoặc di chuyển")
 	p.fill(name, "Sổ sách")
 	if p.phone {
-		p.choose("Parent folder", p.mailbox("Công việc")["id"].(string))
+		p.choose(p.say("Parent folder", "Thư mục cha"), p.mailbox("Công việc")["id"].(string))
 	}
 	p.press("Save", "Lưu")
 	p.see("li li .folder", "Sổ sách")

@@ -56,10 +56,10 @@ func TestSingleSignOn(t *testing.T) {
 		t.Skip(`needs npm's oidc-provider, which ".ci/tools packages" installs`)
 	}
 	const domain, address = "sso.test", "moi@sso.test"
-	p := newPage(t, variant{language: "en"})
-	c := p.cluster
-	idp := startIdentityProvider(t, c.url+"/auth/oidc/callback/staff")
-	c.run(t, "domain", "add", domain)
+	p, user := newPage(t, inEnglish), newPage(t, inEnglish) // alone, because it changes the login form
+	p.cluster.restartKilled(t)
+	idp := startIdentityProvider(t, user.proxy.url+"/auth/oidc/callback/staff")
+	p.run("domain", "add", domain)
 
 	p.openAdmin("sso")
 	p.press("Add identity provider", "")
@@ -70,7 +70,7 @@ func TestSingleSignOn(t *testing.T) {
 	}
 	p.inspect("sso-provider")
 	p.submit()
-	t.Cleanup(func() { c.run(t, "oidc", "remove", "staff", "--yes") })
+	t.Cleanup(func() { p.run("oidc", "remove", "staff", "--yes") })
 	p.press("Map a group to a role", "")
 	p.click("dialog input[name=group]", "")
 	p.insert("mail-admins")
@@ -79,12 +79,12 @@ func TestSingleSignOn(t *testing.T) {
 
 	// Each login begins at the first node and finishes at the second.
 	var finished atomic.Int32
-	p = newPage(t, variant{language: "en"})
+	p = user
 	p.intercept(func(w http.ResponseWriter, r *http.Request, nodes http.Handler) {
 		if r.URL.Path == "/auth/oidc/begin" {
-			c.serving.Store(0)
+			p.at.Store(0)
 		} else if strings.HasPrefix(r.URL.Path, "/auth/oidc/callback/") {
-			c.serving.Store(1)
+			p.at.Store(1)
 			finished.Add(1)
 		}
 		nodes.ServeHTTP(w, r)
@@ -97,7 +97,7 @@ func TestSingleSignOn(t *testing.T) {
 	p.see(".login .error", "no mail account")
 	p.inspect("sso-login")
 
-	c.run(t, "oidc", "set", "staff", "--create-accounts")
+	p.run("oidc", "set", "staff", "--create-accounts")
 	p.visit("/admin/#/sso")
 	p.press("Log in with Staff", "") // the provider remembers the user
 	p.see("tr", "Has a role from a group")
@@ -108,7 +108,7 @@ func TestSingleSignOn(t *testing.T) {
 	// The page stays while its session is renewed, and while the user confirms that they are present.
 	idp.automatic.Store(new(address))
 	p.eval("window.kept = true")
-	c.run(t, "account", "session", "revoke", address, "--all")
+	p.run("account", "session", "revoke", address, "--all")
 	p.press("Log in with Staff", "")
 	p.gone(".gate", "")
 	p.goTo("settings/security")
@@ -117,7 +117,7 @@ func TestSingleSignOn(t *testing.T) {
 	p.insert("Phone")
 	p.keys("\r")
 	p.press("Confirm with Staff", "")
-	eventually(t, "the app password exists", func() bool { return strings.Contains(string(c.run(t, "account", "show", address, "--json")), "Phone") })
+	eventually(t, "the app password exists", func() bool { return strings.Contains(string(p.run("account", "show", address, "--json")), "Phone") })
 	p.wait("window.kept")
 	if n := finished.Load(); n != 4 {
 		t.Errorf("%d logins finished at another node, want 4", n)

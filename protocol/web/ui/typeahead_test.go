@@ -16,27 +16,35 @@ import (
 const typingPause = "1500"
 
 func TestKeysTypedWhileOpeningAreNotShortcuts(t *testing.T) {
-	eachVariant(t, func(p *page) {
-		p.put("inbox", officeMail("ha@congty.test", "Unrelated", "Leave this alone."), "$seen")
-		question := p.put("inbox", officeMail(hung, "Question", "Shall we order?"), "$seen")
-		p.setLatency(400 * time.Millisecond)
-
+	typeAhead(parallelPage(t, onDesk), func(p *page) {
 		replyBeforeAnythingHasLoaded(p)
-		if p.phone {
-			p.keys("/he!")
-			p.wait("document.activeElement.matches('.search-box input') && document.activeElement.value.endsWith('he!')")
-			p.click(".thread a", "Question")
-			composeAcrossTheOpening(p)
-		} else {
-			forwardWithTabs(p)
-			typeOnAfterOpeningFails(p)
-		}
-
-		// Changes are sent in order, so once the star is stored, those of stray shortcuts would be too.
-		p.click(".conversation-title .star", "")
-		p.hasKeyword(question, "$flagged", true)
-		p.holds("inbox", 2)
+		forwardWithTabs(p)
+		typeOnAfterOpeningFails(p)
 	})
+}
+
+func TestKeysTypedWhileOpeningOnAPhone(t *testing.T) {
+	onlyLong(t)
+	typeAhead(parallelPage(t, inEnglishOnPhone), func(p *page) {
+		replyBeforeAnythingHasLoaded(p)
+		p.keys("/he!")
+		p.wait("document.activeElement.matches('.search-box input') && document.activeElement.value.endsWith('he!')")
+		p.click(".thread a", "Question")
+		composeAcrossTheOpening(p)
+	})
+}
+
+// typeAhead types on a slow network, and checks that no key has run as a shortcut.
+func typeAhead(p *page, typing func(*page)) {
+	p.put("inbox", officeMail("ha@congty.test", "Unrelated", "Leave this alone."), "$seen")
+	question := p.put("inbox", officeMail(hung, "Question", "Shall we order?"), "$seen")
+	p.setLatency(400 * time.Millisecond)
+	typing(p)
+
+	// Changes are sent in order, so once the star is stored, those of stray shortcuts would be too.
+	p.click(".conversation-title .star", "")
+	p.hasKeyword(question, "$flagged", true)
+	p.holds("inbox", 2)
 }
 
 func replyBeforeAnythingHasLoaded(p *page) {
@@ -66,7 +74,7 @@ func replyBeforeAnythingHasLoaded(p *page) {
 }
 
 func forwardWithTabs(p *page) {
-	p.keys("fle@example.test\r\t\t\t?\tSee!")
+	p.beforeAnyAnswer(func() { p.keys("fle@example.test\r\t\t\t?\tSee!") }) // in an open composer, Tab would select the subject
 	p.see(".editor-text", "See!")
 	p.see(".recipient", "le@example.test")
 	p.wait(`rig.find('[name=subject]').value == 'Fwd: Question?'`)
@@ -119,4 +127,15 @@ func (p *page) onLoadingBodies(handle interceptor) {
 		}
 		nodes.ServeHTTP(w, r)
 	})
+}
+
+// beforeAnyAnswer holds back the page's requests while the user acts.
+func (p *page) beforeAnyAnswer(act func()) {
+	done := make(chan struct{})
+	defer close(done)
+	p.intercept(func(w http.ResponseWriter, r *http.Request, nodes http.Handler) {
+		<-done
+		nodes.ServeHTTP(w, r)
+	})
+	act()
 }

@@ -6,7 +6,7 @@ import (
 )
 
 func TestVacationNoticeAnswers(t *testing.T) {
-	eachVariant(t, func(p *page) {
+	scenario(t, onPhone, func(p *page) {
 		colleague := newAccount(p.t)
 		p.cdp("Emulation.setTimezoneOverride", object{"timezoneId": "Asia/Ho_Chi_Minh"})
 		p.open("settings/vacation")

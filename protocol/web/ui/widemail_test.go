@@ -41,26 +41,29 @@ const tableFitsPaper = `(box => box.scrollWidth <= box.clientWidth + 2 && box.fi
 
 func TestWideMailKeepsItsTextSize(t *testing.T) {
 	onlyLong(t)
-	eachVariant(t, func(p *page) {
-		p.open("")
-		for _, body := range wideBodies {
-			p.showMessage(officeMail(hung, body.name, body.html))
-			p.wait(fitsUnscaled)
-			p.screenshot(body.name)
-			const scrolling = "[...rig.mail().querySelectorAll('[data-scroll]')].filter(box => box.scrollWidth > box.clientWidth && box.clientWidth > 200).length"
-			p.wait(fmt.Sprint(scrolling, " == ", body.scrolling))
-			if body.name == "table" {
-				p.keys("p", kb.ModifierCtrl)
-				p.wait(tableFitsPaper)
-			}
-			if body.name == "media query" {
-				p.wait("getComputedStyle(rig.mail().querySelector('.column')).display == 'block' && !rig.mail().querySelector('[data-fit]')")
-			}
+	p := parallelPage(t, onDesk)
+	p.open("")
+	showWideMail(p)
+	p.resize(true)
+	showWideMail(p)
+	showRealMail(p)
+}
+
+func showWideMail(p *page) {
+	for _, body := range wideBodies {
+		p.showMessage(officeMail(hung, body.name, body.html))
+		p.wait(fitsUnscaled)
+		p.screenshot(body.name)
+		const scrolling = "[...rig.mail().querySelectorAll('[data-scroll]')].filter(box => box.scrollWidth > box.clientWidth && box.clientWidth > 200).length"
+		p.wait(fmt.Sprint(scrolling, " == ", body.scrolling))
+		if body.name == "table" {
+			p.keys("p", kb.ModifierCtrl)
+			p.wait(tableFitsPaper)
 		}
-		if p.phone {
-			showRealMail(p)
+		if body.name == "media query" {
+			p.wait("getComputedStyle(rig.mail().querySelector('.column')).display == 'block' && !rig.mail().querySelector('[data-fit]')")
 		}
-	})
+	}
 }
 
 // showMessage imports a message and opens it.

@@ -11,7 +11,7 @@ import (
 )
 
 func TestWriting(t *testing.T) {
-	eachVariant(t, func(p *page) {
+	scenario(t, onDesk, func(p *page) {
 		friend := newAccount(p.t)
 		p.put("sent", "To: Trần Văn Đức <"+friend.address+">, Dung <dung@elsewhere.test>\nSubject: by another program\n\nx\n")
 		p.openToWrite("", 0)
@@ -76,7 +76,7 @@ func formatText(p *page) {
 }
 
 func TestFormatSurvivesKeysThatOvertakeTimers(t *testing.T) {
-	p := newPage(t, variant{language: "en"})
+	p := parallelPage(t, inEnglish)
 	p.openToWrite("", 0)
 	p.beginMessage("", "Formats")
 	bold := func() { p.keys("b", kb.ModifierCtrl) }
@@ -138,7 +138,7 @@ func attachInAllWays(p *page) {
 
 func TestMistakesInWritingAreNamed(t *testing.T) {
 	onlyLong(t)
-	p := newPage(t, variant{language: "en"})
+	p := parallelPage(t, inEnglish)
 	p.openToWrite("", 0)
 	p.beginMessage("", "List")
 	p.inComposer("Send", "")

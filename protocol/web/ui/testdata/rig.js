@@ -1,5 +1,24 @@
 // The browser's half of rigactions_test.go.
 globalThis.rig = {
+  sleep: (setTimer => ms => new Promise(done => setTimer(done, ms)))(setTimeout), // not affected by holdTimers
+
+  // Gives the result once the condition holds, or false after a few seconds. Polling in the page costs far less than through DevTools.
+  async until(condition, result) {
+    for (let pause = 10; pause < 400; pause *= 1.25) {
+      try {
+        if (await condition()) return result();
+      } catch {
+        // What the condition refers to does not exist yet.
+      }
+      await rig.sleep(pause);
+    }
+    return false;
+  },
+
+  // The timers that close toasts (src/kit/toast.tsx). A slow test must not lose a toast, and a fast one must not wait for it to go.
+  // So they run only when a toast is in the way.
+  toastTimers: [],
+
   names: e => [e.getAttribute('aria-label'), e.innerText, ...[...(e.labels ?? [])].map(label => label.innerText)].map(name => name?.trim() ?? ''),
 
   // The visible element that fits best: one in the uppermost menu or dialog first, and one with exactly that text before one that contains it.
@@ -16,7 +35,9 @@ globalThis.rig = {
     const box = e.getClientRects()[0];
     rig.aimed = [box.x + box.width / 2, box.y + box.height / 2];
     rig.target = e;
-    return !e.disabled && e.contains(document.elementFromPoint(...rig.aimed));
+    const hit = document.elementFromPoint(...rig.aimed);
+    if (hit?.closest('.toasts') && !e.closest('.toasts')) rig.toastTimers.splice(0).forEach(run => run());
+    return !e.disabled && e.contains(hit);
   },
 
   // A live page may move the target away before the click comes. That click does nothing, and missed() tells of it.
@@ -28,6 +49,7 @@ globalThis.rig = {
       if (missed) { event.preventDefault(); event.stopImmediatePropagation(); }
     }, { capture: true, once: true, signal: over.signal });
     rig.missed = () => { over.abort(); return missed; };
+    return rig.aimed;
   },
 
   // A busy browser handles keys and clicks before timers that are due. From here on such timers wait for runTimers().
@@ -41,8 +63,16 @@ globalThis.rig = {
   // The document of the open message that has a text.
   mail: (text = '') => [...document.querySelectorAll('.message iframe')].map(f => f.contentDocument).find(d => d.body?.textContent.includes(text)),
 
-  async violations() {
-    const { violations } = await axe.run({ iframes: false, resultTypes: ['violations'], runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'] });
+  allRules: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'],
+  layoutRules: ['target-size', 'scrollable-region-focusable'],
+
+  async violations(runOnly) {
+    const { violations } = await axe.run({ iframes: false, resultTypes: ['violations'], runOnly });
     return violations.map(v => `${v.id}, ${v.nodes.length} times: ${v.nodes[0].html}\n${v.nodes[0].failureSummary}`).join('\n');
   },
 };
+
+{
+  const setTimer = setTimeout, toastMs = 8000;
+  globalThis.setTimeout = (run, ms, ...rest) => (ms === toastMs && String(run).includes('.toasts') ? rig.toastTimers.push(run) && 0 : setTimer(run, ms, ...rest));
+}
