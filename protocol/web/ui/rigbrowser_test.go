@@ -185,6 +185,11 @@ func (p *page) say(english, vietnamese string) string {
 // visit loads a path such as "/#/settings" without logging in.
 func (p *page) visit(path string) {
 	p.t.Helper()
+	// While a change is on its way, leaving would open a dialog that blocks the tab.
+	eventually(p.t, "the page to allow leaving", func() bool {
+		allowed, err := chromedp.Run(p.ctx, chromedp.Evaluate[bool]("dispatchEvent(new Event('beforeunload', {cancelable: true}))"))
+		return err == nil && allowed
+	})
 	p.do(chromedp.Navigate(p.proxy.url + path))
 }
 
