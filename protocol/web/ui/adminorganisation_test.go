@@ -15,7 +15,6 @@ func TestAdminControlsForOrganisations(t *testing.T) {
 		user.put("inbox", "From: billing@elsewhere.test\nTo: "+address+"\nSubject: "+subject+"\n\nPay today.\n")
 		p.run("archive", "auditor", "set", p.address, "--domain", domain)
 		p.openAdmin("accounts")
-		p.step("navigation", func() { navigationFits(p) })
 		p.step("add-list", func() { addMailingList(p, list, address) })
 		p.step("search", func() { searchAsAuditor(p, subject) })
 		p.step("recall-and-undo", func() { recallAndUndo(p, user, subject) })
@@ -25,11 +24,12 @@ func TestAdminControlsForOrganisations(t *testing.T) {
 	})
 }
 
-// navigationFits checks that the last link is visible on a laptop without scrolling.
-func navigationFits(p *page) {
-	defer p.resize(p.phone)
-	p.resize(false)
-	p.wait(element("nav a", p.say("Audit log", "Nhật ký kiểm tra")) + ".getBoundingClientRect().bottom <= innerHeight")
+// The links are compact only with a mouse, so the page must never have emulated a touch screen.
+func TestAdminNavigationFitsALaptop(t *testing.T) {
+	onlyLong(t)
+	p := parallelPage(t, onDesk)
+	p.openAdmin("accounts")
+	p.wait(element("nav a", "Nhật ký kiểm tra") + ".getBoundingClientRect().bottom <= innerHeight")
 }
 
 func addMailingList(p *page, list, member string) {
