@@ -22,7 +22,7 @@ func TestAdminMigratesAndWatchesMail(t *testing.T) {
 	})
 }
 
-// stallingProxy leads to the IMAP port of the page's node, or leaves new clients waiting.
+// stallingProxy leads to the IMAP port of a node that is not the leader, or leaves new clients waiting.
 type stallingProxy struct {
 	address string
 	stalls  atomic.Bool
@@ -30,13 +30,15 @@ type stallingProxy struct {
 }
 
 func startStallingProxy(p *page) *stallingProxy {
+	p.nearMidway() // the migration pins this node's certificate, so no earlier kill may hit it
+	target := p.cluster.Nodes[(p.cluster.leader(p.t)+1)%len(p.cluster.Nodes)].IMAP
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(p.t, err)
 	p.t.Cleanup(func() { listener.Close() })
 	proxy := &stallingProxy{address: listener.Addr().String()}
 	go func() {
 		for client, err := listener.Accept(); err == nil; client, err = listener.Accept() {
-			go proxy.serve(client, p.proxy.route.node().IMAP)
+			go proxy.serve(client, target)
 		}
 	}()
 	return proxy
