@@ -2,5 +2,5 @@
 
 package main
 
-// buildTags are those of this test, for the program that it builds.
-const buildTags = "broken"
+// buildFlags give the server the build tags of this test.
+var buildFlags = []string{"-tags=broken"}

@@ -23,6 +23,7 @@ import (
 	"github.com/emersion/go-imap/v2"
 	"github.com/emersion/go-imap/v2/imapclient"
 
+	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/dev"
 	"github.com/quorumail/quorumail/ops/spamsetup"
@@ -39,12 +40,7 @@ var binary = sync.OnceValues(func() (string, error) {
 	if given := os.Getenv("QUORUMAIL_BINARY"); given != "" {
 		return bin, os.Symlink(given, bin)
 	}
-	cmd := exec.Command("go", "build", "-ldflags=-w -X main.version="+linkedVersion, "-tags", buildTags, "-o", bin, ".")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build: %w\n%s", err, out)
-	}
-	return bin, nil
+	return bin, clustertest.BuildServer(context.Background(), bin, buildFlags...)
 })
 
 func TestMain(m *testing.M) {
@@ -52,8 +48,10 @@ func TestMain(m *testing.M) {
 	// Nodes must not find the scanners that happen to run on this machine.
 	_ = os.Setenv(spamsetup.ScannersVariable, "")
 	code := m.Run()
-	if bin, err := binary(); err == nil {
-		_ = os.RemoveAll(filepath.Dir(bin))
+	// Calling binary here would build the server after tests that did not need it.
+	dirs, _ := filepath.Glob(filepath.Join(os.TempDir(), fmt.Sprint(scratchName, os.Getpid(), "-*")))
+	for _, dir := range dirs {
+		_ = os.RemoveAll(dir)
 	}
 	os.Exit(code)
 }
