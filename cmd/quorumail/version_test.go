@@ -5,6 +5,8 @@ import (
 	"runtime/debug"
 	"strings"
 	"testing"
+
+	"github.com/quorumail/quorumail/cluster/clustertest"
 )
 
 func TestVersionIsThatOfTheBuild(t *testing.T) {
@@ -31,7 +33,7 @@ func TestVersionIsThatOfTheBuild(t *testing.T) {
 }
 
 // linkedVersion is the version of the program that the tests build.
-const linkedVersion = "v9.8.7"
+const linkedVersion = clustertest.ServerBuild
 
 // The Makefile gives the version to main.version.
 func TestVersionFromTheLinker(t *testing.T) {
