@@ -301,6 +301,7 @@ func TestLinesToPasteWork(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Parallel()
 	g := startGuide(t, bin)
 	send, read, kill := g.line("curl -sS smtp:"), g.line("curl -sS 'imap:"), g.line("kill -9 ")
 	for _, when := range []string{"before", "after the leader was killed"} {

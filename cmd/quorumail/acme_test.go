@@ -160,6 +160,7 @@ func TestClusterGetsAndRenewsItsCertificate(t *testing.T) {
 	clustertest.OnlyLong(t, "starts a cluster")
 	needTool(t, "curl")
 	needTool(t, "openssl")
+	t.Parallel()
 	r := newACMERig(t)
 	leader, others := r.roles()
 	c := commandLine{t, others[0].config()}

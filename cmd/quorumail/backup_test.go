@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -50,7 +49,7 @@ func startBucket(t *testing.T) *testBucket {
 	return b
 }
 
-// backupLine runs the real program, with an S3 secret on its standard input.
+// backupLine runs commands with an S3 secret on its standard input.
 type backupLine struct {
 	t           *testing.T
 	bin, config string
@@ -59,14 +58,12 @@ type backupLine struct {
 // ends demands an exit code, and a text in the output.
 func (l backupLine) ends(code int, text string, args ...string) string {
 	l.t.Helper()
-	cmd := exec.Command(l.bin, append(args, "--config", l.config)...)
-	cmd.Stdin = strings.NewReader("the secret\n")
-	out, err := cmd.CombinedOutput()
-	l.t.Logf("quorumail %s\n%s", strings.Join(args, " "), out)
-	if cmd.ProcessState.ExitCode() != code || !strings.Contains(string(out), text) {
-		l.t.Errorf("%v; want exit code %d and %q", err, code, text)
+	r := runCLI(l.t.Context(), l.bin, l.config, "the secret\n", args...)
+	l.t.Logf("quorumail %s\n%s", strings.Join(args, " "), r.output)
+	if r.exit != code || !strings.Contains(r.output, text) {
+		l.t.Errorf("exit status %d; want %d and %q", r.exit, code, text)
 	}
-	return string(out)
+	return r.output
 }
 
 func (l backupLine) job(args ...string) admin.BackupJob {

@@ -93,6 +93,7 @@ func TestCertificateFilesAreServedAndReadAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Parallel()
 	dir, ip := t.TempDir(), loopback(t)
 	first := issue(t, dir, 1)
 	l := &lone{t: t, bin: bin, config: filepath.Join(dir, "node.toml"), dir: filepath.Join(dir, "data")}

@@ -20,8 +20,8 @@ func needTool(t testing.TB, name string) {
 	}
 }
 
-func TestRealClients(t *testing.T) {
-	c := startCluster(t, 3, 0)
+func realClientsSendAndRead(t *testing.T, c *devCluster) {
+	clustertest.OnlyLong(t, "runs several other programs")
 	an, binh := c.Accounts[0], c.Accounts[1]
 	t.Run("curl sends at one node and reads at another", func(t *testing.T) {
 		needTool(t, "curl")
@@ -74,6 +74,7 @@ c.logout()
 
 func testMbsync(t *testing.T, c *devCluster) {
 	needTool(t, "mbsync")
+	letters(t, c.Nodes[0], c.Accounts[0], 0, 1)
 	dir := t.TempDir()
 	rc := mbsyncAccount(c.CA, c.Nodes[1].IMAP, c.Accounts[0]) + fmt.Sprintf(`MaildirStore near
 Path %s/mail/
@@ -140,10 +141,9 @@ func TestNodesAgreeOnTheState(t *testing.T) {
 	byIndex := map[uint64]string{}
 	agreed := 0
 	for range 10 {
-		for _, n := range c.Nodes {
+		for i, n := range c.Nodes {
 			var h hash
-			config := filepath.Join(c.dir, n.Name, "node.toml")
-			if err := json.Unmarshal([]byte(runTool(t, nil, c.Bin, "admin", "state-hash", "--json", "--config", config)), &h); err != nil {
+			if err := json.Unmarshal([]byte(c.command(i, "admin", "state-hash", "--json")), &h); err != nil {
 				t.Fatal(err)
 			}
 			if other, ok := byIndex[h.Index]; ok {
@@ -153,7 +153,7 @@ func TestNodesAgreeOnTheState(t *testing.T) {
 				}
 			}
 			byIndex[h.Index] = h.Hash
-			runTool(t, nil, c.Bin, "check", "--config", config)
+			c.command(i, "check")
 		}
 	}
 	if agreed == 0 {
@@ -171,32 +171,26 @@ func TestNodesAgreeOnTheState(t *testing.T) {
 	cmd.bad(exitTryAgain, "did not answer for the same index within 2s", "", "admin", "state-hash", "--all", "--wait", "2s")
 }
 
-func TestAccountsAreAdministeredAtAnyNode(t *testing.T) {
-	c := startCluster(t, 3, 0)
-	at := func(i int) string { return filepath.Join(c.dir, c.Nodes[i].Name, "node.toml") }
-	runTool(t, strings.NewReader("secret-one\n"), c.Bin, "account", "add", "chi@example.test", "--name", "Lê Thị Chi", "--config", at(0))
-	runTool(t, nil, c.Bin, "alias", "add", "chi.le@example.test", "chi@example.test", "--config", at(1))
-	if err := deliver(c.Nodes[2].SMTP, "x@example.net", "chi.le@example.test", []byte("Subject: by alias\r\n\r\nhello\r\n")); err != nil {
-		t.Fatal(err)
+func accountsAreAdministeredAtAnyNode(t *testing.T, c *devCluster) {
+	chi, alias := devAccount("chi@"+c.domain, "secret-two"), "chi.le@"+c.domain
+	// This command runs as a process, so that one test covers reading a password from a pipe.
+	runTool(t, strings.NewReader("secret-one\n"), c.Bin, "account", "add", chi.Address, "--name", "Lê Thị Chi", "--config", c.configOf(0))
+	c.command(1, "alias", "add", alias, chi.Address)
+	for _, to := range []string{alias, "chi+tag@" + c.domain} {
+		if err := deliver(c.Nodes[2].SMTP, "x@example.net", to, simpleMessage("to "+to)); err != nil {
+			t.Fatal(err)
+		}
 	}
-	if err := deliver(c.Nodes[2].SMTP, "x@example.net", "chi+tag@example.test", []byte("Subject: with detail\r\n\r\nhello\r\n")); err != nil {
-		t.Fatal(err)
-	}
-	runTool(t, strings.NewReader("secret-two\n"), c.Bin, "account", "passwd", "chi@example.test", "--config", at(2))
-	user := c.Accounts[0]
-	user.Address, user.Password = "chi@example.test", "secret-two"
-	if got := len(fetchAll(t, login(t, c.Nodes[1].IMAP, user))); got != 2 {
+	c.at(t, 2).good(chi.Password+"\n", "account", "passwd", chi.Address)
+	if got := len(fetchAll(t, login(t, c.Nodes[1].IMAP, chi))); got != 2 {
 		t.Errorf("the new account has %d messages, want 2", got)
 	}
-	if out := runTool(t, nil, c.Bin, "account", "list", "--config", at(1)); !strings.Contains(out, "Lê Thị Chi") {
-		t.Errorf("the listing lacks the new account:\n%s", out)
+	mustHave(t, c.command(1, "account", "list"), "Lê Thị Chi")
+	for _, to := range []string{"nobody@" + c.domain, "someone@elsewhere.test"} {
+		if err := deliver(c.Nodes[0].SMTP, "x@example.net", to, simpleMessage("x")); err == nil {
+			t.Errorf("mail from an external sender to %s was accepted", to)
+		}
 	}
-	if err := deliver(c.Nodes[0].SMTP, "x@example.net", "nobody@example.test", []byte("Subject: x\r\n\r\nx\r\n")); err == nil {
-		t.Error("mail for an unknown recipient was taken")
-	}
-	if err := deliver(c.Nodes[0].SMTP, "x@example.net", "someone@elsewhere.test", []byte("Subject: x\r\n\r\nx\r\n")); err == nil {
-		t.Error("mail for a remote recipient was taken from a stranger")
-	}
-	runTool(t, nil, c.Bin, "account", "set", "chi@example.test", "--suspended", "--config", at(0))
-	runTool(t, nil, c.Bin, "account", "remove", "chi@example.test", "--yes", "--config", at(0))
+	c.command(0, "account", "set", chi.Address, "--suspended")
+	c.command(0, "account", "remove", chi.Address, "--yes")
 }

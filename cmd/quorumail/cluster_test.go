@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -63,17 +64,29 @@ type devCluster struct {
 	dir string
 	cmd *exec.Cmd
 
+	domain string // of Accounts, in a view from inDomain
+
 	also  string   // further configuration of each node
 	flags []string // further flags of "dev"
+	env   []string // further environment of each node
 }
+
+func (c *devCluster) environ() []string { return append(os.Environ(), c.env...) }
 
 func startCluster(t testing.TB, nodes, accounts int) *devCluster {
 	t.Helper()
 	return startClusterWith(t, nodes, accounts, "")
 }
 
-// startClusterWith is startCluster with further configuration. The test runs beside others from then on.
-func startClusterWith(t testing.TB, nodes, accounts int, also string) *devCluster {
+// startClusterWith is startCluster with further configuration and environment variables.
+// The test runs in parallel from then on.
+func startClusterWith(t testing.TB, nodes, accounts int, also string, env ...string) *devCluster {
+	t.Helper()
+	return startClusterOf(t, needBinary(t), nodes, accounts, also, env...)
+}
+
+// needBinary returns the server, or skips the test with -short.
+func needBinary(t testing.TB) string {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("starts real processes; run without -short")
@@ -82,40 +95,73 @@ func startClusterWith(t testing.TB, nodes, accounts int, also string) *devCluste
 	if err != nil {
 		t.Fatal(err)
 	}
-	return startClusterOf(t, bin, nodes, accounts, also)
+	return bin
 }
 
 // startClusterOf is startClusterWith for the given binary.
-func startClusterOf(t testing.TB, bin string, nodes, accounts int, also string) *devCluster {
+func startClusterOf(t testing.TB, bin string, nodes, accounts int, also string, env ...string) *devCluster {
 	t.Helper()
 	besideOthers(t)
-	c := &devCluster{t: t, also: also}
-	for {
+	c := &devCluster{t: t, also: also, env: env}
+	f, err := c.startCopy(bin, nodes, accounts, t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(f.giveBack) // after the nodes have stopped
+	t.Cleanup(c.discard)
+	return c
+}
+
+// startCopy starts a copy of a founded cluster in the empty directory dir.
+func (c *devCluster) startCopy(bin string, nodes, accounts int, dir string) (*founded, error) {
+	for c.dir = dir; ; {
 		f, err := takeFounded(bin, nodes)
 		if err != nil {
-			t.Fatal(err)
+			return nil, err
 		}
-		c.dir = t.TempDir()
-		if err := copyFolder(f.dir, c.dir); err != nil {
-			t.Fatal(err)
+		if err := copyFolder(f.dir, dir); err != nil {
+			return nil, err
 		}
-		err = c.start(bin, nodes, accounts)
-		if err == nil {
-			t.Cleanup(f.giveBack) // after the nodes have stopped
-			break
+		if err := c.start(bin, nodes, accounts); err == nil || !portTaken(err) {
+			return f, err
 		}
-		if !portTaken(err) {
-			t.Fatal(err)
+		if err := os.RemoveAll(dir); err != nil { // the next cluster has other ports
+			return nil, err
 		}
-		t.Log(err) // and another one is founded
 	}
-	t.Cleanup(c.stopAndShowLogs)
-	return c
+}
+
+// discard ends a cluster whose data is not needed any more. It kills the nodes, because "dev" would
+// stop them one after the other, and each would wait for a quorum or for its clients.
+func (c *devCluster) discard() {
+	if c.cmd.ProcessState == nil {
+		for i := range c.Nodes {
+			if pid := c.runningPID(i); pid != 0 && syscall.Kill(pid, syscall.SIGKILL) == nil {
+				awaitHalt(pid, "ZX")
+			}
+		}
+	}
+	c.stopAndShowLogs()
+}
+
+// runningPID returns the process of a node that "dev" has started, or 0 if it has ended. It checks
+// the command line, because the id of an ended process may have been reused.
+func (c *devCluster) runningPID(i int) int {
+	raw, _ := os.ReadFile(filepath.Join(c.dir, c.Nodes[i].Name, "pid"))
+	pid, _ := strconv.Atoi(string(raw))
+	if cmdline, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid)); !bytes.Contains(cmdline, []byte(c.configOf(i))) {
+		return 0
+	}
+	return pid
 }
 
 // stopAndShowLogs shows the logs only if the test has failed.
 func (c *devCluster) stopAndShowLogs() {
 	c.stop()
+	c.showLogs()
+}
+
+func (c *devCluster) showLogs() {
 	if !c.t.Failed() {
 		return
 	}
@@ -139,7 +185,7 @@ func (c *devCluster) start(bin string, nodes, accounts int) error {
 		return err
 	}
 	c.cmd = endWithTests(exec.Command(bin, "dev", "--nodes", fmt.Sprint(nodes), "--accounts", fmt.Sprint(accounts), "--dir", c.dir, "--also", also, "--json"))
-	c.cmd.Args = append(c.cmd.Args, c.flags...)
+	c.cmd.Args, c.cmd.Env = append(c.cmd.Args, c.flags...), c.environ()
 	var errs bytes.Buffer
 	c.cmd.Stderr = &errs
 	out, err := c.cmd.StdoutPipe()
@@ -190,15 +236,16 @@ func (c *devCluster) pid(i int) int {
 
 func (c *devCluster) restart(i int) {
 	c.t.Helper()
-	deadline := givesUp(c.t)
-	for {
-		out, err := exec.Command(c.Bin, "dev", "restart", c.Nodes[i].Name, "--dir", c.dir).CombinedOutput()
+	for p := newPoller(c.t); ; {
+		cmd := exec.Command(c.Bin, "dev", "restart", c.Nodes[i].Name, "--dir", c.dir)
+		cmd.Env = c.environ()
+		out, err := cmd.CombinedOutput()
 		if err == nil {
 			return
 		}
 		// The killed process may not have been collected yet, or not have let go of its files.
 		ending := strings.Contains(string(out), "is already running") || strings.Contains(string(out), "resource temporarily unavailable")
-		if !ending || time.Now().After(deadline) {
+		if !ending || !p.pause() {
 			c.t.Fatalf("restart %s: %v\n%s", c.Nodes[i].Name, err, out)
 		}
 	}

@@ -22,13 +22,8 @@ type commandLine struct {
 }
 
 func (c commandLine) run(stdin string, args ...string) (stdout, stderr string, err error) {
-	root := rootCommand()
 	var out, errs bytes.Buffer
-	root.SetOut(&out)
-	root.SetErr(&errs)
-	root.SetIn(strings.NewReader(stdin))
-	root.SetArgs(append(args, "--config", c.config))
-	err = root.ExecuteContext(c.t.Context())
+	err = runInProcess(c.t.Context(), strings.NewReader(stdin), &out, &errs, append(args, "--config", c.config))
 	return out.String(), errs.String(), err
 }
 

@@ -52,9 +52,8 @@ func crlf(raw []byte) []byte {
 	return []byte(s)
 }
 
-func TestCorpusComesBackByteForByteAtOtherNodes(t *testing.T) {
-	c := startCluster(t, 3, 1)
-	user := c.Accounts[2]
+func corpusComesBackByIMAP(t *testing.T, c *devCluster) {
+	user := c.Accounts[1]
 	var names []string
 	var sent [][]byte
 	for name, msg := range carriable(t) {
@@ -130,12 +129,11 @@ func appendCorpus(t *testing.T, c *devCluster) {
 	}
 }
 
-// TestManyMessagesComeBackAtOtherNodes fills one mailbox: 300 to 20,000 messages.
-func TestManyMessagesComeBackAtOtherNodes(t *testing.T) {
+// manyMessagesComeBack fills one mailbox: 300 to 20,000 messages.
+func manyMessagesComeBack(t *testing.T, c *devCluster) {
 	clustertest.OnlyLong(t, "sends many messages")
 	n := clustertest.Sized(100, 1500, 20000)
-	c := startCluster(t, 3, 1)
-	user := c.Accounts[2]
+	user := c.Accounts[0]
 	seed := clustertest.Seed(t)
 	sent := make([][]byte, n)
 	for i := range sent {

@@ -110,6 +110,7 @@ func (h *hurt) ended(what string) string {
 }
 
 func TestFailingDiskEndsTheNode(t *testing.T) {
+	t.Parallel()
 	for _, tc := range clustertest.Few(2, []struct {
 		name string
 		rule faultfs.Rule
@@ -307,6 +308,7 @@ func TestRottenBodiesAreRepairedFromPeers(t *testing.T) {
 // TestRottenLogOrStateIsNeverServed flips bits: the node either refuses, and says what to do, or what was hit does not matter, and it is
 // what the others are.
 func TestRottenLogOrStateIsNeverServed(t *testing.T) {
+	t.Parallel()
 	for _, tc := range clustertest.Few(2, []struct{ store, pattern string }{
 		{"wal", "raft/wal/*.wal"}, {"wal", "state/*/*.sst"}, {"bolt", "raft/bolt/log.db"}, {"wal", "raft/stable"}, {"wal", "raft/end"}, {"wal", "state/*/MANIFEST-*"}, {"wal", "state/*/*.log"},
 	}) {
@@ -341,8 +343,7 @@ func TestRottenLogOrStateIsNeverServed(t *testing.T) {
 // servedOrEnded waits until the victim serves and all of its state was read, or has ended.
 func (h *hurt) servedOrEnded() (served bool, text string) {
 	h.t.Helper()
-	deadline := givesUp(h.t)
-	for {
+	for p := newPoller(h.t); ; {
 		var st admin.Status
 		if err := h.victim.call("status", admin.Empty{}, &st); err == nil && st.Ready && h.victim.call("check", admin.Empty{}, nil) == nil {
 			return true, ""
@@ -350,9 +351,9 @@ func (h *hurt) servedOrEnded() (served bool, text string) {
 		select {
 		case <-h.victim.exited:
 			return false, h.victim.tail()
-		case <-time.After(20 * time.Millisecond):
+		default:
 		}
-		if time.Now().After(deadline) {
+		if !p.pause() {
 			h.t.Fatalf("the node neither serves nor ends; the end of its log:\n%s", h.victim.tail())
 		}
 	}

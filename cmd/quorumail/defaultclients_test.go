@@ -25,6 +25,11 @@ func TestClientsWithDefaultSettings(t *testing.T) {
 		t.Skip("needs libsasl2-modules, without which mbsync and Postfix do not try SCRAM")
 	}
 	s := newGuardSite(t)
+	s.command(0, "set", "auth.scram_iterations", "--reset") // some clients refuse a high count
+	await(t, "the default iteration count", func() bool {
+		s.must("account.passwd", fields{"address": s.Accounts[0].Address, "password": guardPassword})
+		return scramIterations(t, s.node.IMAP, s.Accounts[0].Address) != foundedSettings["auth.scram_iterations"]
+	})
 	t.Run("new account", func(t *testing.T) {
 		offersSCRAM(t, s.node, true)
 		user := s.account("new@example.test", nil)
@@ -116,6 +121,7 @@ set from = %[3]q hostname = "pc.example.test" ssl_ca_certificates_file = %[6]q
 func TestMbsyncLogsInToAnAccountOfFormat8(t *testing.T) {
 	clustertest.OnlyLong(t, "starts a node and runs another program")
 	needTool(t, "mbsync")
+	besideOthers(t)
 	w, n := startOnRelease(t, releaseOfFormat8)
 	account := strings.Replace(mbsyncAccount(serverCertificate(t, n.ip+":8443"), n.imap(), w.Account), "localhost", n.ip, 1)
 	rc := rcFile(t, account+fmt.Sprintf("MaildirStore near\nPath %s/\nInbox %[1]s/INBOX\nSubFolders Verbatim\n\nChannel q\nFar :far:\nNear :near:\nPatterns *\n", t.TempDir()))

@@ -17,17 +17,6 @@ import (
 	"time"
 )
 
-// await polls a condition: there is no event to wait for in other processes.
-func await(t testing.TB, what string, good func() bool) {
-	t.Helper()
-	for deadline := givesUp(t); !good(); {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain: %s", what)
-		}
-		time.Sleep(20 * time.Millisecond) // between two looks
-	}
-}
-
 func answers(address string) bool {
 	c, err := net.DialTimeout("tcp", address, time.Second)
 	if err != nil {

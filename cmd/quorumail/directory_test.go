@@ -25,6 +25,7 @@ func officeUser(i int) dev.Account {
 }
 
 func TestAccountsFromADirectory(t *testing.T) {
+	t.Parallel()
 	server := slapdtest.Start(t, officeUsers(4)...)
 	c := startCluster(t, 3, 0)
 	leader := c.leader()

@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"net"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -22,12 +21,11 @@ func TestSiteIsFoundByDNSAndPrograms(t *testing.T) {
 	c := startClusterWith(t, 3, 0, fmt.Sprintf("[dns]\nservers = %q\npublic_addresses = \"192.0.2.1\"\n", routetest.Serve(t, zone)))
 	quorumail := func(exit int, args ...string) string {
 		t.Helper()
-		cmd := exec.Command(c.Bin, append(args, "--config", c.Config)...)
-		out, _ := cmd.CombinedOutput()
-		if cmd.ProcessState.ExitCode() != exit {
-			t.Fatalf("%v: %v, want %d\n%s", args, cmd.ProcessState, exit, out)
+		r := c.cli(0, args...)
+		if r.exit != exit {
+			t.Fatalf("%v: exit status %d, want %d\n%s", args, r.exit, exit, r.output)
 		}
-		return string(out)
+		return r.output
 	}
 	quorumail(0, "dkim", "create", "example.test")
 	quorumail(0, "set", "clients.ports", "imaps=993")

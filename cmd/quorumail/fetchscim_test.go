@@ -23,8 +23,7 @@ func (h *hoarder) addFetchSource() {
 
 func TestFetchingAndSCIM(t *testing.T) {
 	roots := filepath.Join(t.TempDir(), "roots.pem")
-	t.Setenv("SSL_CERT_FILE", roots) // the node reads it at its first fetch
-	s := newGuardSite(t)
+	s := newGuardSite(t, "SSL_CERT_FILE="+roots) // the node reads the file at its first fetch
 	ca, err := os.ReadFile(s.CA)
 	if err != nil {
 		t.Fatal(err)

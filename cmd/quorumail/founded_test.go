@@ -9,7 +9,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -73,7 +72,7 @@ func foundCluster(bin string, nodes int) (*founded, error) {
 		}
 		c := &devCluster{dir: dir}
 		if err := c.start(bin, nodes, 0); err == nil {
-			err := c.setFoundedSettings(bin)
+			err := c.setFoundedSettings()
 			if c.stop(); err != nil {
 				return nil, err
 			}
@@ -87,26 +86,35 @@ func foundCluster(bin string, nodes int) (*founded, error) {
 
 // foundedSettings are those in which a founded cluster differs from a site's.
 var foundedSettings = map[string]string{
-	"health.alert_after": "1d",   // on a slow machine a finding lasts long enough for a letter to the first account, whose mail tests count
-	"auth.argon2_memory": "8MiB", // at their usual costs, hashes take a fifth of these tests' processor time
-	"auth.argon2_passes": "1",
+	"health.alert_after":    "1d",   // on a slow machine a finding lasts long enough for a letter to the first account, whose mail tests count
+	"auth.argon2_memory":    "8MiB", // at their usual costs, hashes take a fifth of these tests' processor time
+	"auth.argon2_passes":    "1",
+	"auth.scram_iterations": "4096",
 }
 
-// setFoundedSettings sets them, and then the passwords that dev has given once more, at the new costs.
-func (c *devCluster) setFoundedSettings(bin string) error {
-	for name, value := range foundedSettings {
-		if out, err := exec.Command(bin, "set", name, value, "--config", c.configOf(0)).CombinedOutput(); err != nil {
-			return fmt.Errorf("%w: %s", err, out)
-		}
-	}
-	time.Sleep(time.Second) // the directory reads its settings anew twice a second; a hash of the old costs would only be slower
+// setFoundedSettings sets them, and sets the passwords of "dev" again at the new costs.
+func (c *devCluster) setFoundedSettings() error {
 	node := c.adminOf(0)
 	defer node.Close()
+	if err := setFoundedSettings(node); err != nil {
+		return err
+	}
 	for _, a := range c.Accounts {
 		if err := node.Call(context.Background(), "account.passwd", admin.AccountRequest{Address: a.Address, Password: a.Password}, nil); err != nil {
 			return fmt.Errorf("the password of %s: %w", a.Address, err)
 		}
 	}
+	return nil
+}
+
+func setFoundedSettings(node *admin.Client) error {
+	for name, value := range foundedSettings {
+		if err := node.Call(context.Background(), "set", admin.SettingRequest{Name: name, Value: value}, nil); err != nil {
+			return fmt.Errorf("set %s: %w", name, err)
+		}
+	}
+	// The directory reads its settings twice a second. A hash at the old costs would only be slower.
+	time.Sleep(600 * time.Millisecond)
 	return nil
 }
 

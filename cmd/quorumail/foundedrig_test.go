@@ -75,6 +75,9 @@ func foundRig(t *testing.T, bin string, kind rigKind) *foundedRig {
 		n.writeConfig()
 		r.join(n)
 	}
+	if err := setFoundedSettings(r.nodes[0].admin); err != nil {
+		t.Fatal(err)
+	}
 	r.makeAccounts(kind.accounts)
 	for _, n := range r.nodes {
 		n.waitFor("have all accounts", func(admin.Status) bool {

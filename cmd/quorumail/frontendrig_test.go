@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -73,8 +72,7 @@ func (f *front) join() *front {
 func (f *front) at(listener string) string { return fmt.Sprintf("%s:%d", f.ip, frontPorts[listener]) }
 
 func (f *front) status() (s admin.Status) {
-	out, _ := exec.Command(f.bin, "status", "--json", "--config", f.config).Output() // it prints the status also where it ends with a failure
-	_ = json.Unmarshal(out, &s)
+	_ = json.Unmarshal([]byte(f.cli("status", "--json").stdout), &s) // also printed if the command fails
 	return s
 }
 

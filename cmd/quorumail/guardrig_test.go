@@ -30,10 +30,10 @@ type guardSite struct {
 // fields is a JSON object.
 type fields = map[string]any
 
-func newGuardSite(t *testing.T) *guardSite {
+func newGuardSite(t *testing.T, env ...string) *guardSite {
 	t.Helper()
 	far := newSink(t)
-	c := startClusterWith(t, 1, 0, elsewhere(t, far, "far.test"))
+	c := startClusterWith(t, 1, 0, elsewhere(t, far, "far.test"), env...)
 	web := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 	t.Cleanup(web.CloseIdleConnections)
 	return &guardSite{devCluster: c, t: t, far: far, node: c.Nodes[0], web: web}

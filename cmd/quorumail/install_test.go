@@ -31,6 +31,7 @@ type installStory struct {
 
 func TestInstall(t *testing.T) {
 	clustertest.OnlyLong(t, "starts four nodes")
+	t.Parallel()
 	dns := routetest.Serve(t, routetest.New("test.multi.uribl.com. A 127.0.0.14"))
 	s := &installStory{a: newBareMachine(t, "a", dns), b: newBareMachine(t, "b", dns), c: newBareMachine(t, "c", dns), d: newBareMachine(t, "d", dns), readme: readmeCommands(t)}
 	_ = t.Run("init", s.found) && t.Run("refusals", s.refusals) && t.Run("clock", s.wrongClock) && t.Run("expired", s.expired) && t.Run("old program", s.oldProgram) &&
@@ -42,7 +43,8 @@ func (s *installStory) invite(t *testing.T, flags ...string) string {
 }
 
 func (s *installStory) found(t *testing.T) {
-	t.Setenv("TZ", "Asia/Ho_Chi_Minh")
+	s.a.env = []string{"TZ=Asia/Ho_Chi_Minh"}
+	defer func() { s.a.env = nil }()
 	s.a.cutOff(t, func() bool { return s.a.holds("node.json") }, s.readme["init"]...)
 	s.founded = as[installed](t, s.a.says(t, 0, "Two more nodes must join", append(s.readme["init"], "--json")...))
 	if f := s.founded; f.Site == nil || len(f.Invites) != 2 || f.PID != s.a.pid() || f.CanLose != 0 {

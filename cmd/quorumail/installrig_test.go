@@ -18,7 +18,7 @@ import (
 // bareMachine is a folder and a loopback address, on which "init" or "join" is run.
 type bareMachine struct {
 	bin, ip, config, data string
-	flags                 []string
+	flags, env            []string
 }
 
 // newBareMachine asks no name server but the test's.
@@ -49,7 +49,9 @@ func (m *bareMachine) command(args ...string) *exec.Cmd {
 	if args[0] == "init" || args[0] == "join" {
 		args = slices.Concat(args[:1], m.flags, args[1:])
 	}
-	return endWithTests(exec.Command(m.bin, slices.Concat(args, []string{"--config", m.config})...))
+	cmd := endWithTests(exec.Command(m.bin, slices.Concat(args, []string{"--config", m.config})...))
+	cmd.Env = append(os.Environ(), m.env...)
+	return cmd
 }
 
 // says demands an exit code and some words, and returns the standard output.
@@ -109,7 +111,7 @@ func (m *bareMachine) cutOff(t *testing.T, reached func() bool, args ...string) 
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
-	await(t, "the step", func() bool { return reached() || len(ended) > 0 })
+	awaitPromptly(t, "the step", func() bool { return reached() || len(ended) > 0 })
 	_ = cmd.Process.Kill()
 	err := <-ended
 	m.kill(t)

@@ -129,15 +129,6 @@ func (l *lone) ends(text string, args ...string) {
 	l.out.Reset()
 }
 
-func (c *devCluster) command(i int, args ...string) string {
-	c.t.Helper()
-	out, err := exec.CommandContext(c.t.Context(), c.Bin, append(args, "--config", c.configOf(i))...).CombinedOutput()
-	if err != nil {
-		c.t.Fatalf("%s: %v\n%s", strings.Join(args, " "), err, out)
-	}
-	return strings.TrimSpace(string(out))
-}
-
 // member is how node i sees the member of that name.
 func (c *devCluster) member(i int, name string) (voter, alive, ready, found bool) {
 	st, _ := c.statusOf(i)
@@ -190,7 +181,7 @@ func TestInvites(t *testing.T) {
 	t.Run("killed while it joins", func(t *testing.T) {
 		// At whatever moment it dies, it goes on with the same invite, which is good for it only.
 		n.start("--join", token)
-		c.until("it has asked", func() bool {
+		awaitPromptly(t, "it has asked", func() bool {
 			_, err := os.Stat(filepath.Join(n.dir, "joining.json"))
 			return err == nil
 		})
@@ -350,9 +341,7 @@ func TestB5LostDiskIsReplaced(t *testing.T) {
 		return err == nil
 	})
 	equalMessages(t, fetchAll(t, login(t, c.Nodes[lost].IMAP, an)), want)
-	if out, err := exec.Command(c.Bin, "check", "--config", c.configOf(lost)).CombinedOutput(); err != nil {
-		t.Errorf("check: %v\n%s", err, out)
-	}
+	c.command(lost, "check")
 }
 
 func tryLogin(address string, a dev.Account) (*imapclient.Client, error) {

@@ -62,7 +62,7 @@ func TestListsOnThreeNodes(t *testing.T) {
 	if err := killed.Start(); err != nil {
 		t.Fatal(err)
 	}
-	c.until("the first account", func() bool { return exists("random0@example.test") })
+	awaitPromptly(t, "the first account", func() bool { return exists("random0@example.test") })
 	c.kill(0)
 	_ = killed.Process.Kill()
 	_ = killed.Wait()

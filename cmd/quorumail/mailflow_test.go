@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"net/smtp"
-	"os/exec"
 	"strings"
 	"testing"
 
@@ -68,10 +67,8 @@ func countOf(messages []string, what string) (n int) {
 	return n
 }
 
-// TestMailLeavesAndComesBack follows messages out to another site: delivered, refused with a notice to the sender, and passed on by an alias.
-func TestMailLeavesAndComesBack(t *testing.T) {
-	s := newSink(t)
-	c := startClusterWith(t, 3, 2, elsewhere(t, s, "elsewhere.test"))
+// mailLeavesAndComesBack follows messages out to another site: delivered, refused with a notice to the sender, and passed on by an alias.
+func mailLeavesAndComesBack(t *testing.T, c *devCluster, s *sink) {
 	an := c.Accounts[0]
 	message := func(id string) string {
 		return fmt.Sprintf("From: %s\nTo: them\nSubject: Chào bạn %s\nMessage-ID: <%s@example.test>\n\nHello.\n", an.Address, id, id)
@@ -115,7 +112,7 @@ func TestAnotherNodeDeliversForADeadOne(t *testing.T) {
 	c.kill(0)
 	s.setBusy("slow.test", false)
 	await(t, "the others to be told to try at once", func() bool {
-		return exec.Command(c.Bin, "queue", "flush", "--yes", "--config", c.configOf(1)).Run() == nil
+		return c.cli(1, "queue", "flush", "--yes").exit == 0
 	})
 	await(t, "the messages of the dead node", func() bool { return len(s.all()) >= messages })
 	for i := range messages {

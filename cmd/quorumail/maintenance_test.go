@@ -5,7 +5,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"strings"
 	"sync"
 	"syscall"
@@ -111,11 +110,9 @@ func TestReplaceAWipedAndARunningNode(t *testing.T) {
 
 func TestUpgradeWaitsToBeFinished(t *testing.T) {
 	clustertest.OnlyLong(t, "starts a node")
+	besideOthers(t)
 	w, n := startOnRelease(t, releaseOfFormat2)
-	run := func(args ...string) string {
-		out, _ := exec.Command(n.rig.bin, append(args, "--config", n.config())...).CombinedOutput() // what it says is judged
-		return string(out)
-	}
+	run := func(args ...string) string { return runCLI(t.Context(), n.rig.bin, n.config(), "", args...).output }
 	await(t, "the node has registered", func() bool { return strings.Contains(run("upgrade", "check", "--json"), admin.UpgradeReady) })
 	mentions(t, run("upgrade", "check"), "has format 2", "JMAP", "can be downgraded")
 	mentions(t, run("status"), "quorumail upgrade finish")

@@ -2,8 +2,8 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -72,11 +72,11 @@ func TestAllNodesMoveAtOnce(t *testing.T) {
 		n.start()
 	}
 	ask := func(i int, args ...string) string {
-		out, err := exec.CommandContext(t.Context(), c.Bin, append(args, "--config", nodes[i].config)...).Output()
-		if err != nil && (args[0] != "status" || len(out) == 0) {
-			return err.Error()
+		r := nodes[i].cli(args...)
+		if r.exit != 0 && (args[0] != "status" || r.stdout == "") {
+			return fmt.Sprint("exit status ", r.exit)
 		}
-		return string(out)
+		return r.stdout
 	}
 	c.until("the first node answers administrators", func() bool { return strings.Contains(ask(0, "status"), "not ready") })
 	for i := 1; i < 3; i++ {

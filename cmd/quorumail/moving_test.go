@@ -231,6 +231,7 @@ func fillOldServer(t *testing.T, c *imapclient.Client) {
 
 // TestMovingFromAnIMAPServer moves accounts from a real Dovecot to a cluster, out into files, and back to a Dovecot that reads these.
 func TestMovingFromAnIMAPServer(t *testing.T) {
+	t.Parallel()
 	old := startOldServer(t)
 	source := old.login("an")
 	fillOldServer(t, source)
@@ -342,7 +343,11 @@ func TestImportOutlastsKills(t *testing.T) {
 		}
 	}
 	came := func() int64 {
-		return as[admin.Account](t, commandLine{t, filepath.Join(c.dir, c.Nodes[1].Name, "node.toml")}.good("", "account", "show", an.Address, "--json")).Messages
+		var a admin.Account
+		if err := c.admin(1, "account.show", admin.AccountRequest{Address: an.Address}, &a); err != nil {
+			t.Fatal(err)
+		}
+		return a.Messages
 	}
 	start := func() *exec.Cmd {
 		cmd := endWithTests(exec.Command(c.Bin, "import", "maildir", dir, an.Address, "--config", filepath.Join(c.dir, c.Nodes[0].Name, "node.toml")))
@@ -353,12 +358,12 @@ func TestImportOutlastsKills(t *testing.T) {
 	}
 	for part := int64(1); part <= 3; part++ {
 		cmd := start()
-		await(t, "a part of the mail", func() bool { return came() >= part*messages/8 })
+		awaitPromptly(t, "a part of the mail", func() bool { return came() >= part*messages/8 })
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	}
 	cmd := start()
-	await(t, "half of the mail", func() bool { return came() >= messages/2 })
+	awaitPromptly(t, "half of the mail", func() bool { return came() >= messages/2 })
 	c.kill(0)
 	c.restart(0)
 	if err := cmd.Wait(); err != nil {

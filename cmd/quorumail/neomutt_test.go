@@ -33,11 +33,10 @@ push '%[7]s'
 }
 
 // neomutt reads, flags, moves and deletes at one node, and sends at another, while another client changes the account and mail comes in.
-func TestNeomutt(t *testing.T) {
+func neomuttWorksBesideOtherClients(t *testing.T, c *devCluster) {
 	clustertest.OnlyLong(t, "runs another program many times")
 	needTool(t, "neomutt")
-	c := startCluster(t, 3, 2)
-	an, binh := c.Accounts[2], c.Accounts[3]
+	an, binh := c.Accounts[0], c.Accounts[1]
 	letters(t, c.Nodes[0], an, 0, 10)
 
 	marked := func(subject, functions string) string {

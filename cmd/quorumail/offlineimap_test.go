@@ -88,11 +88,10 @@ func (m *nearMail) shown() shownMailboxes {
 }
 
 // offlineimap goes from node to node, while another client changes the account and mail comes in. What either side did is on both in the end.
-func TestOfflineIMAP(t *testing.T) {
+func offlineIMAPWorksBesideOtherClients(t *testing.T, c *devCluster) {
 	clustertest.OnlyLong(t, "runs another program many times")
 	needTool(t, "offlineimap")
-	c := startCluster(t, 3, 1)
-	a := c.Accounts[2]
+	a := c.Accounts[0]
 	near := &nearMail{t: t, dir: t.TempDir()}
 	letters(t, c.Nodes[0], a, 0, 10)
 	near.sync(c, c.Nodes[1], a)()

@@ -147,6 +147,7 @@ func TestMailGoesOnceWithoutGossip(t *testing.T) {
 
 // A node is stopped, as for an upgrade, while another system still looks at what it was sent.
 func TestPlannedStopSendsOnce(t *testing.T) {
+	t.Parallel()
 	for _, leads := range clustertest.Few(1, []bool{true, false}) {
 		t.Run(fmt.Sprint("leads ", leads), func(t *testing.T) {
 			s := newSink(t)

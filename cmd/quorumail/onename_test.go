@@ -9,7 +9,6 @@ import (
 	"math/rand/v2"
 	"net/smtp"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -63,12 +62,11 @@ func newNamedSite(t *testing.T, nodes int) namedSite {
 
 func (s namedSite) quorumail(n *rigNode, exit int, args ...string) string {
 	s.t.Helper()
-	cmd := exec.Command(s.bin, append(args, "--config", n.config())...)
-	out, _ := cmd.CombinedOutput()
-	if cmd.ProcessState.ExitCode() != exit {
-		s.t.Fatalf("%v: %v, want %d\n%s", args, cmd.ProcessState, exit, out)
+	r := runCLI(s.t.Context(), s.bin, n.config(), "", args...)
+	if r.exit != exit {
+		s.t.Fatalf("%v: exit status %d, want %d\n%s", args, r.exit, exit, r.output)
 	}
-	return string(out)
+	return r.output
 }
 
 // lookUp is the last fields of the answer of a server, in their order, without signatures.
@@ -126,6 +124,7 @@ func (s namedSite) countMail(ip string) (uint32, error) {
 
 func TestClientsKnowOnlyOneName(t *testing.T) {
 	clustertest.OnlyLong(t, "starts a cluster")
+	t.Parallel()
 	s := newNamedSite(t, 3)
 	s.awaitAnswers(s.nodes, s.nodes)
 
@@ -223,6 +222,7 @@ func (s namedSite) serial(n *rigNode) uint32 {
 func TestZoneFromItsFileToARestore(t *testing.T) {
 	clustertest.OnlyLong(t, "starts nodes")
 	needTool(t, "kdig")
+	t.Parallel()
 	s := newNamedSite(t, 1)
 	n := s.nodes[0]
 	at := n.ip + ":5300"

@@ -15,7 +15,6 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	msgauth "github.com/emersion/go-msgauth/dkim"
 
@@ -194,10 +193,7 @@ func TestMailWhileClamdIsAway(t *testing.T) {
 	clustertest.OnlyLong(t, "waits for a scanner that is away")
 	s, p := newCheckedSite(t, 1, ""), newClamd(t)
 	s.good("", "set", "checks.clamd", p.address(), "--force")
-	warns := func() bool {
-		time.Sleep(100 * time.Millisecond) // between two looks: a status is not cheap
-		return strings.Contains(s.good("", "status"), "clamd has not responded")
-	}
+	warns := func() bool { return strings.Contains(s.good("", "status"), "clamd has not responded") }
 	await(t, "its death is not noticed without mail", warns)
 	s.set("checks.absence", "let-through")
 	through := s.send(0, "good", harmless)

@@ -19,3 +19,35 @@ func givesUp(t testing.TB) time.Time {
 
 // longWait is closed when a test gives up.
 func longWait(t testing.TB) <-chan time.Time { return time.After(time.Until(givesUp(t))) }
+
+// poller paces a loop that waits for another process. Its pauses grow with the time waited, so a
+// long wait costs little CPU time.
+type poller struct{ began, deadline time.Time }
+
+func newPoller(t testing.TB) poller { return poller{time.Now(), givesUp(t)} }
+
+// pause waits until the next attempt is due. It reports false when the test should give up.
+func (p poller) pause() bool {
+	time.Sleep(min(max(time.Since(p.began)/8, 20*time.Millisecond), 500*time.Millisecond))
+	return time.Now().Before(p.deadline)
+}
+
+// await polls a condition: there is no event to wait for in other processes.
+func await(t testing.TB, what string, good func() bool) {
+	t.Helper()
+	for p := newPoller(t); !good(); {
+		if !p.pause() {
+			t.Fatalf("timed out waiting for: %s", what)
+		}
+	}
+}
+
+// awaitPromptly is await without growing pauses, for a state that soon passes.
+func awaitPromptly(t testing.TB, what string, good func() bool) {
+	t.Helper()
+	for deadline := givesUp(t); !good(); time.Sleep(20 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("timed out waiting for: %s", what)
+		}
+	}
+}

@@ -194,15 +194,14 @@ c.quit()
 }
 
 // Real programs fetch mail at one node while more comes in at another, and go on at a third: each message comes once, and as it was sent.
-func TestPOP3Programs(t *testing.T) {
+func pop3ClientsFetchEachMessageOnce(t *testing.T, c *devCluster) {
 	clustertest.OnlyLong(t, "runs several other programs")
-	c := startCluster(t, 3, len(popTools))
 	for i, tool := range popTools {
 		t.Run(tool.name, func(t *testing.T) {
 			if tool.name != "poplib" {
 				needTool(t, tool.name)
 			}
-			a, dir := c.Accounts[2+i], t.TempDir()
+			a, dir := c.Accounts[i], t.TempDir()
 			for _, sub := range []string{"cur", "new", "tmp"} {
 				if err := os.Mkdir(filepath.Join(dir, sub), 0o700); err != nil {
 					t.Fatal(err)
@@ -227,10 +226,9 @@ func TestPOP3Programs(t *testing.T) {
 }
 
 // Every message of the corpus comes by POP3 as it came by SMTP, and as it came by IMAP but for the ends of its lines.
-func TestCorpusByPOP3(t *testing.T) {
+func corpusComesBackByPOP3(t *testing.T, c *devCluster) {
 	messages := carriable(t)
-	c := startCluster(t, 3, 2)
-	bySMTP, byIMAP := c.Accounts[2], c.Accounts[3]
+	bySMTP, byIMAP := c.Accounts[0], c.Accounts[1]
 	for name, raw := range messages {
 		if err := deliver(c.Nodes[0].SMTP, "sender@example.net", bySMTP.Address, raw); err != nil {
 			t.Fatalf("deliver %s: %v", name, err)

@@ -18,6 +18,7 @@ import (
 // TestPowerLossOfOneNode cuts the power of nodes that stand alone: what was acknowledged is there, once, and nothing is half. 16 to 700
 // crashes.
 func TestPowerLossOfOneNode(t *testing.T) {
+	t.Parallel()
 	crashes, machines := clustertest.Sized(8, 76, 700), clustertest.Sized(2, 4, 4)
 	seed := clustertest.Seed(t)
 	for i := range machines {

@@ -24,6 +24,7 @@ const prometheusDir = "../../deploy/prometheus/"
 func TestAlertRulesPassPromtool(t *testing.T) {
 	clustertest.OnlyLong(t, "runs promtool")
 	promtool := monitoringTool(t, "promtool", "prometheus")
+	t.Parallel()
 	files, _ := filepath.Glob(prometheusDir + "*_test.yml")
 	for _, args := range [][]string{{"check", "config", prometheusDir + "prometheus.yml"}, append([]string{"test", "rules"}, files...)} {
 		if out, err := exec.Command(promtool, args...).CombinedOutput(); err != nil {

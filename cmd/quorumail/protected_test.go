@@ -16,7 +16,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -32,9 +31,10 @@ type authority struct {
 	t    *testing.T
 	cert *x509.Certificate // nil: each certificate is its own authority
 	key  *ecdsa.PrivateKey
+
+	variable string // makes a node trust the authority, if it is in the node's environment
 }
 
-// newAuthority makes one that the nodes started after it trust, by the variable that an operator would use.
 func newAuthority(t *testing.T) *authority {
 	t.Helper()
 	made := (&authority{t: t}).issue(func(c *x509.Certificate) {
@@ -44,8 +44,7 @@ func newAuthority(t *testing.T) *authority {
 	if err := os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: made.Leaf.Raw}), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("SSL_CERT_FILE", path)
-	return &authority{t: t, cert: made.Leaf, key: made.PrivateKey.(*ecdsa.PrivateKey)}
+	return &authority{t: t, variable: "SSL_CERT_FILE=" + path, cert: made.Leaf, key: made.PrivateKey.(*ecdsa.PrivateKey)}
 }
 
 func (a *authority) issue(change func(*x509.Certificate)) tls.Certificate {
@@ -253,14 +252,14 @@ func TestDANEDecidesWhereMailGoes(t *testing.T) {
 	i.zone.Insecure("loose.test") // nobody vouches for its MX records
 	i.tlsa("pkix.test", 1, 1, good.Leaf.RawSubjectPublicKeyInfo)
 	i.zone.Fail(fmt.Sprintf("_%d._tcp.mx.hidden.test", sinkPort), routetest.ServFail)
-	c := startClusterWith(t, 1, 0, i.configuration())
+	c := startClusterWith(t, 1, 0, i.configuration(), i.ca.variable)
 	for _, p := range cases {
 		p.check(t, c)
 	}
 	// What was wrong is put right: the message that waited goes out.
 	flushed := func(p protected) func() bool { // again and again: an attempt may be under way
 		return func() bool {
-			_ = exec.Command(c.Bin, "queue", "flush", "--yes", "--config", c.configOf(0)).Run() // fails when nothing is left to try
+			c.cli(0, "queue", "flush", "--yes") // fails when nothing is left to try
 			return len(p.sink.all()) == 1
 		}
 	}
@@ -270,7 +269,7 @@ func TestDANEDecidesWhereMailGoes(t *testing.T) {
 		t.Errorf("%d messages went to a server that is not the right one", n)
 	}
 	// An administrator may decide otherwise.
-	runTool(t, nil, c.Bin, "set", "delivery.dane", "false", "--config", c.configOf(0))
+	c.command(0, "set", "delivery.dane", "false")
 	await(t, "the message that nobody protects any more", flushed(cases[3]))
 }
 
@@ -296,7 +295,7 @@ func TestMTASTSDecidesWhereMailGoes(t *testing.T) {
 	i.policy("stripped.test", "enforce", "mx.stripped.test")
 	i.policy("trying.test", "testing", "mx.elsewhere.test")
 	i.policy("none.test", "none")
-	c := startClusterWith(t, 1, 0, i.configuration())
+	c := startClusterWith(t, 1, 0, i.configuration(), i.ca.variable)
 	for _, p := range cases {
 		p.check(t, c)
 	}

@@ -27,8 +27,8 @@ func (n *rigNode) jmap(a admin.AccountRequest) *jmaptest.Client {
 	return jmaptest.Connect(n.rig.t, client, "https://"+n.ip+":8443", a.Address, a.Password)
 }
 
-// startPushService is one whose certificate the nodes trust that start afterwards.
-func startPushService(t *testing.T) (service *httptest.Server, next func() jmaptest.Value) {
+// startPushService also returns the environment variable that makes a node trust its certificate.
+func startPushService(t *testing.T) (service *httptest.Server, trust string, next func() jmaptest.Value) {
 	posts := make(chan []byte, 100)
 	service = httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		if raw, err := io.ReadAll(r.Body); err == nil {
@@ -40,14 +40,14 @@ func startPushService(t *testing.T) (service *httptest.Server, next func() jmapt
 	if err := os.WriteFile(roots, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: service.Certificate().Raw}), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("SSL_CERT_FILE", roots)
-	return service, func() jmaptest.Value { return jmaptest.Parse(t, <-posts) }
+	return service, "SSL_CERT_FILE=" + roots, func() jmaptest.Value { return jmaptest.Parse(t, <-posts) }
 }
 
 func TestUploadsAndPushOutliveTheLeader(t *testing.T) {
-	clustertest.OnlyLong(t, "can run beside no other test")
-	service, nextPush := startPushService(t)
-	r := newRig(t, 1, "wal", 3, 1)
+	clustertest.OnlyLong(t, "starts a cluster")
+	t.Parallel()
+	service, trust, nextPush := startPushService(t)
+	r := newRig(t, 1, "wal", 3, 1, trust)
 	var leads int
 	r.nodes[0].waitFor("know the leader", func(s admin.Status) bool {
 		leads = slices.IndexFunc(r.nodes, func(n *rigNode) bool { return n.name == s.Leader })

@@ -42,16 +42,6 @@ func (c *devCluster) loneNode(i int) *lone {
 	return n
 }
 
-// fails runs a command that must end with an error, and returns what it said.
-func (c *devCluster) fails(i int, args ...string) string {
-	c.t.Helper()
-	out, err := exec.CommandContext(c.t.Context(), c.Bin, append(args, "--config", c.configOf(i))...).CombinedOutput()
-	if err == nil {
-		c.t.Errorf("%s is done:\n%s", strings.Join(args, " "), out)
-	}
-	return string(out)
-}
-
 // recover makes the node a cluster of its own. The command is killed again and again on its way, later each time.
 func (l *lone) recover() {
 	l.t.Helper()

@@ -113,7 +113,9 @@ func TestReplicaIsSeededThrottledAndBackedUp(t *testing.T) {
 	s.link.down.Store(true)
 	s.replica.kill(t) // the state loses what was not flushed, and no leader tells the commit index
 	s.replica.says(t, exitTryAgain, "", "join", token, "--wait", "1s")
-	await(t, "the replica's start", func() bool { return s.replica.command("backup", "list").Run() == nil })
+	await(t, "the replica's start", func() bool {
+		return runCLI(t.Context(), s.replica.bin, s.replica.config, "", "backup", "list").exit == 0
+	})
 	target := s.backUpReplica(t, seeded+later+2)
 	s.replica.says(t, 0, "backup target "+target+" --adopt", "promote", "--yes")
 }

@@ -41,7 +41,7 @@ func TestRestoreSetsUpABareMachine(t *testing.T) {
 		t.Errorf("restore printed %+v", got)
 	}
 	login(t, m.ip+":1143", old.Account)
-	output := func(args ...string) string { out, _ := m.command(args...).CombinedOutput(); return string(out) }
+	output := func(args ...string) string { return runCLI(t.Context(), m.bin, m.config, "", args...).output }
 	if out := output("upgrade", "check", "--json"); !strings.Contains(out, `"cluster_version":2`) {
 		t.Errorf("the format was raised: %s", out)
 	}

@@ -55,6 +55,7 @@ type rig struct {
 	logStore string
 	nodes    []*rigNode
 	accounts []admin.AccountRequest
+	env      []string // further environment of each node
 }
 
 // rigNode is one node of a rig.
@@ -77,7 +78,7 @@ func (n *rigNode) config() string { return filepath.Join(n.dir, "node.toml") }
 func (n *rigNode) log() string    { return filepath.Join(n.dir, "log") }
 
 // newRig starts a cluster and makes accounts u0@example.test and so on.
-func newRig(t *testing.T, seed uint64, logStore string, nodes, accounts int) *rig {
+func newRig(t *testing.T, seed uint64, logStore string, nodes, accounts int, env ...string) *rig {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("starts real processes; run without -short")
@@ -92,7 +93,7 @@ func newRig(t *testing.T, seed uint64, logStore string, nodes, accounts int) *ri
 	f := takeFoundedRig(t, bin, rigKind{logStore, nodes, accounts})
 	t.Cleanup(f.giveBack) // after its processes have ended
 	dir := t.TempDir()
-	r := &rig{t: t, bin: bin, logStore: logStore, accounts: f.accounts}
+	r := &rig{t: t, bin: bin, logStore: logStore, accounts: f.accounts, env: env}
 	t.Cleanup(r.close)
 	for i, ip := range f.ips {
 		n := r.node(dir, i, ip)
@@ -171,7 +172,7 @@ func (n *rigNode) start(extra ...string) {
 	}
 	defer log.Close()
 	n.cmd = endWithTests(exec.Command(n.rig.bin, append([]string{"serve", "--config", n.config()}, extra...)...))
-	n.cmd.Stdout, n.cmd.Stderr = log, log
+	n.cmd.Stdout, n.cmd.Stderr, n.cmd.Env = log, log, append(os.Environ(), n.rig.env...)
 	if err := n.cmd.Start(); err != nil {
 		n.rig.t.Fatal(err)
 	}
@@ -220,8 +221,7 @@ func (n *rigNode) call(method string, req, res any) error {
 // waitFor polls the node's status until good says yes.
 func (n *rigNode) waitFor(what string, good func(admin.Status) bool) {
 	n.rig.t.Helper()
-	deadline := givesUp(n.rig.t)
-	for {
+	for p := newPoller(n.rig.t); ; {
 		var st admin.Status
 		err := n.call("status", admin.Empty{}, &st)
 		if err == nil && good(st) {
@@ -230,9 +230,9 @@ func (n *rigNode) waitFor(what string, good func(admin.Status) bool) {
 		select {
 		case <-n.exited:
 			n.rig.t.Fatalf("%s ended while the test waited for it to %s; the end of its log:\n%s", n.name, what, n.tail())
-		case <-time.After(10 * time.Millisecond):
+		default:
 		}
-		if time.Now().After(deadline) {
+		if !p.pause() {
 			n.rig.t.Fatalf("%s did not %s (%v, %+v); the end of its log:\n%s", n.name, what, err, st, n.tail())
 		}
 	}

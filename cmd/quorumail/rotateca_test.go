@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"strings"
 	"sync"
 	"testing"
@@ -35,7 +34,7 @@ func TestCARotatesWhileMailFlows(t *testing.T) {
 	for range 2 {
 		n4.kill()
 		n4.start("--join", token)
-		c.until("n4 serves", func() bool { return n4.statusCommand().Run() == nil })
+		c.until("n4 serves", func() bool { return n4.cli("status").exit == 0 })
 	}
 	c.until("n4 votes", func() bool { voter, _, _, _ := c.member(0, "n4"); return voter })
 	c.command(0, "node", "remove", "n4")
@@ -121,15 +120,12 @@ func (c *devCluster) clientsAccept(ca []byte) {
 	}
 }
 
-func (l *lone) statusCommand() *exec.Cmd { return exec.Command(l.bin, "status", "--config", l.config) }
-
 // saysRemoved waits for a node's status to say so, ends the node, and reads its log.
 func (c *devCluster) saysRemoved(l *lone) {
 	c.t.Helper()
 	c.until("the node says that it was removed", func() bool {
-		status := l.statusCommand()
-		out, _ := status.Output() // the exit code is compared below
-		return status.ProcessState.ExitCode() == 1 && bytes.HasPrefix(out, []byte("This node was removed")) && bytes.Contains(out, []byte("empty "+l.dir))
+		r := l.cli("status")
+		return r.exit == 1 && strings.HasPrefix(r.stdout, "This node was removed") && strings.Contains(r.stdout, "empty "+l.dir)
 	})
 	l.kill()
 	if strings.Count(l.out.String(), "this node was removed") != 1 {

@@ -8,6 +8,7 @@ import (
 )
 
 func TestTakeoverOfAnLDAPAccount(t *testing.T) {
+	t.Parallel()
 	server := slapdtest.Start(t, slapdtest.User("an", "sAMAccountName: an", "pwdLastSet: 133000000000000000"))
 	s, address, settings := newGuardSite(t), "an@"+slapdtest.Domain, server.Settings()
 	settings["preset"] = "ad"

@@ -210,7 +210,7 @@ func TestTLSIsReportedInSpiteOfItsFailure(t *testing.T) {
 		delete(cases, "pinned.test")
 	}
 	i.tlsa("pinned.test", 3, 1, []byte("another key"))
-	c, sinks := startClusterWith(t, 1, 0, i.configuration()), map[string]*sink{}
+	c, sinks := startClusterWith(t, 1, 0, i.configuration(), i.ca.variable), map[string]*sink{}
 	c.command(0, "dkim", "create", "example.test")
 	c.command(0, "set", "reports.send", "tls")
 	for domain, tt := range cases {

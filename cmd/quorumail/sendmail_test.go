@@ -120,8 +120,7 @@ func TestSendmail(t *testing.T) {
 			t.Fatal(err)
 		}
 		await(t, "the warning", func() bool {
-			out, _ := exec.Command(c.Bin, "-c", node, "status", "--json").Output() // the exit status reflects the health
-			return strings.Contains(string(out), `"sendmail.stuck"`)
+			return strings.Contains(c.cli(0, "status", "--json").stdout, `"sendmail.stuck"`)
 		})
 	})
 

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -24,11 +23,7 @@ func TestSharedMailboxAcrossNodes(t *testing.T) {
 	sales := "sales@" + domain
 	share := func(node int, args ...string) string {
 		t.Helper()
-		out, err := exec.Command(c.Bin, append([]string{"share", "--config", filepath.Join(c.dir, c.Nodes[node].Name, "node.toml")}, args...)...).CombinedOutput()
-		if err != nil {
-			t.Fatalf("share %v: %v\n%s", args, err, out)
-		}
-		return string(out)
+		return c.command(node, append([]string{"share"}, args...)...)
 	}
 	share(0, "name", sales, "Kinh doanh")
 	share(1, "add", sales, an.Address, "all")

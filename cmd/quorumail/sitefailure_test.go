@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -157,14 +156,9 @@ func (s *siteFailure) jmap(node int) *jmaptest.Client {
 
 func (s *siteFailure) commandJSON(node int, result any, args ...string) {
 	s.t.Helper()
-	cmd := exec.CommandContext(s.t.Context(), s.Bin, append(args, "--json", "--config", s.configOf(node))...)
-	cmd.Stderr = s.t.Output()
-	out, err := cmd.Output()
-	if err == nil {
-		err = json.Unmarshal(out, result)
-	}
-	if err != nil {
-		s.t.Fatalf("%s: %v\n%s", args[0], err, out)
+	r := s.cli(node, append(args, "--json")...)
+	if err := json.Unmarshal([]byte(r.stdout), result); err != nil || r.exit != 0 {
+		s.t.Fatalf("%s: exit status %d, %v\n%s", args[0], r.exit, err, r.output)
 	}
 }
 

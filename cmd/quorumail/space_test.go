@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -34,12 +32,11 @@ func newSpaceSite(t *testing.T) spaceSite {
 
 func (s spaceSite) run(line string, status int, want string) []byte {
 	s.t.Helper()
-	cmd := exec.Command(s.Bin, append(strings.Fields(line), "--config", filepath.Join(s.dir, s.node.Name, "node.toml"))...)
-	out, err := cmd.CombinedOutput()
-	if cmd.ProcessState.ExitCode() != status || !strings.Contains(string(out), want) {
-		s.t.Fatalf("%s: %v, want status %d and %q:\n%s", line, err, status, want, out)
+	r := s.cli(0, strings.Fields(line)...)
+	if r.exit != status || !strings.Contains(r.output, want) {
+		s.t.Fatalf("%s: exit status %d, want %d and %q:\n%s", line, r.exit, status, want, r.output)
 	}
-	return out
+	return []byte(r.output)
 }
 
 func (s spaceSite) report() (report admin.Space) {

@@ -29,13 +29,7 @@ func (c *devCluster) configOf(i int) string {
 // until polls a condition.
 func (c *devCluster) until(what string, good func() bool) {
 	c.t.Helper()
-	deadline := givesUp(c.t)
-	for !good() {
-		if time.Now().After(deadline) {
-			c.t.Fatalf("waited too long until %s", what)
-		}
-		time.Sleep(50 * time.Millisecond) // polls a condition
-	}
+	await(c.t, what, good)
 }
 
 // A leader whose process was paused wakes up and still believes that it leads. A question that reaches it in that moment must not be
@@ -80,4 +74,5 @@ func TestPausedLeaderShowsNothingStale(t *testing.T) {
 		}
 		_ = session.Close()
 	}
+	stoppedLeaderShowsNothingOld(t, c)
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/json"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,7 +14,7 @@ import (
 // screenOf returns what "status --json" prints on node i, whatever its exit status.
 func (c *devCluster) screenOf(i int) (s statusScreen) {
 	c.t.Helper()
-	out, _ := exec.CommandContext(c.t.Context(), c.Bin, "status", "--json", "--config", c.configOf(i)).Output()
+	out := []byte(c.cli(i, "status", "--json").stdout)
 	if err := json.Unmarshal(out, &s); err != nil {
 		c.t.Fatalf("status on %s: %v\n%s", c.Nodes[i].Name, err, out)
 	}

@@ -3,9 +3,7 @@ package main
 import (
 	"context"
 	"io/fs"
-	"os/exec"
 	"path/filepath"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -46,10 +44,9 @@ func startSeaweed(t testing.TB, dir string) (ready func() *seaweed.Store) {
 
 // setTier runs "quorumail tier set" on the first node.
 func (c *devCluster) setTier(s *seaweed.Store, location, secret string) (output string, exit int) {
-	cmd := exec.CommandContext(c.t.Context(), c.Bin, "tier", "set", location, "--endpoint", s.Endpoint, "--access-key", seaweed.AccessKey, "--age", "1s", "--config", c.configOf(0))
-	cmd.Stdin = strings.NewReader(secret + "\n")
-	out, _ := cmd.CombinedOutput() // the exit status is returned
-	return string(out), cmd.ProcessState.ExitCode()
+	r := runCLI(c.t.Context(), c.Bin, c.configOf(0), secret+"\n",
+		"tier", "set", location, "--endpoint", s.Endpoint, "--access-key", seaweed.AccessKey, "--age", "1s")
+	return r.output, r.exit
 }
 
 // untilTier waits until the tier's status at a node is good, and returns it.

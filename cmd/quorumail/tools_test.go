@@ -100,16 +100,15 @@ func onlyTrace(text []byte) bool {
 	return len(text) > 0
 }
 
-// TestCorpusThroughRealTools sends every message with each tool at node 1, and reads it with each tool at nodes 2 and 3.
-func TestCorpusThroughRealTools(t *testing.T) {
+// corpusComesBackByRealClients sends every message with each tool at node 1, and reads it with each tool at nodes 2 and 3.
+func corpusComesBackByRealClients(t *testing.T, c *devCluster) {
 	messages := carriable(t)
 	for i, name := range slices.Sorted(maps.Keys(messages)) {
 		if i%clustertest.Sized(3, 1, 1) != 0 { // curl is a process for each message
 			delete(messages, name)
 		}
 	}
-	c := startCluster(t, 3, 8)
-	box := 2
+	box := 0
 	take := func() dev.Account { box++; return c.Accounts[box-1] }
 	dir := spill(t, messages)
 	t.Run("SMTP by curl", func(t *testing.T) {

@@ -78,6 +78,7 @@ func simpleMessage(subject string) []byte {
 // TestWithoutAQuorumEveryListenerSaysSo takes two of three nodes away: once they are dead, once they stand still, as behind a network that
 // swallows everything.
 func TestWithoutAQuorumEveryListenerSaysSo(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		name      string
 		take      syscall.Signal
@@ -98,13 +99,18 @@ func (c *devCluster) takeDown(i int, sig syscall.Signal) {
 	c.t.Helper()
 	pid := c.pid(i)
 	c.signal(i, sig)
+	awaitHalt(pid, "TZX")
+}
+
+// awaitHalt waits until each thread of a process is gone, or in one of these states of proc(5).
+func awaitHalt(pid int, states string) {
 	for {
 		tasks, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid))
 		running := false
 		for _, task := range tasks {
 			raw, err := os.ReadFile(task)
 			_, state, _ := strings.Cut(string(raw), ") ")
-			running = running || err == nil && !strings.HasPrefix(state, "T") && !strings.HasPrefix(state, "Z") && !strings.HasPrefix(state, "X")
+			running = running || err == nil && !strings.ContainsAny(state[:min(1, len(state))], states)
 		}
 		if !running {
 			return
@@ -174,8 +180,8 @@ func testWithoutQuorum(t *testing.T, c *devCluster, take, giveAgain func(int)) {
 	c.check()
 }
 
-func TestStoppedLeaderIsReplacedAndShowsNothingOld(t *testing.T) {
-	c := startCluster(t, 3, 0)
+// stoppedLeaderShowsNothingOld asks the former leader just after it has been resumed.
+func stoppedLeaderShowsNothingOld(t *testing.T, c *devCluster) {
 	user := c.Accounts[0]
 	leader := c.leader()
 	session := login(t, c.Nodes[leader].IMAP, user)

@@ -2,8 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -57,12 +55,11 @@ func TestUndeleteAcrossNodes(t *testing.T) {
 	}
 	run := func(line string, succeeds bool, want string) string {
 		t.Helper()
-		args := append(strings.Fields(strings.ReplaceAll(line, "USER", user.Address)), "--config", filepath.Join(c.dir, c.Nodes[2].Name, "node.toml"))
-		out, err := exec.Command(c.Bin, args...).CombinedOutput()
-		if t.Logf("%s\n%s", line, out); (err == nil) != succeeds || !strings.Contains(string(out), want) {
-			t.Fatalf("%v, want %q", err, want)
+		r := c.cli(2, strings.Fields(strings.ReplaceAll(line, "USER", user.Address))...)
+		if t.Logf("%s\n%s", line, r.output); (r.exit == 0) != succeeds || !strings.Contains(r.output, want) {
+			t.Fatalf("exit status %d, want %q", r.exit, want)
 		}
-		return string(out)
+		return r.output
 	}
 	client(emptyInbox)
 	run("undelete USER --purge --yes", true, "permanently deleted")

@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/json"
-	"os/exec"
 	"strings"
 	"testing"
 
@@ -17,14 +16,11 @@ type verifyResult struct {
 
 func verifyAll(t *testing.T, bin, config string) (res verifyResult, exit int) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), bin, "verify", "--since", "7d", "--all", "--json", "--config", config)
-	var stderr strings.Builder
-	cmd.Stderr = &stderr
-	out, _ := cmd.Output() // the exit status is returned
-	if err := json.Unmarshal(out, &res); err != nil {
-		t.Fatalf("%v\n%s\n%s", err, out, &stderr)
+	r := runCLI(t.Context(), bin, config, "", "verify", "--since", "7d", "--all", "--json")
+	if err := json.Unmarshal([]byte(r.stdout), &res); err != nil {
+		t.Fatalf("%v\n%s", err, r.output)
 	}
-	return res, cmd.ProcessState.ExitCode()
+	return res, r.exit
 }
 
 func TestVerifyAccountsForMailAndNamesANodeThatIsDown(t *testing.T) {

@@ -49,7 +49,10 @@ func startShapedClusterOf(t *testing.T, bin string, nodes int, also string, flag
 			t.Fatal(err)
 		}
 	}
-	t.Cleanup(c.stopAndShowLogs)
+	t.Cleanup(c.discard)
+	if err := c.setFoundedSettings(); err != nil {
+		t.Fatal(err)
+	}
 	return c
 }
 
