@@ -4,9 +4,8 @@
 // Data flow: a request ─► the caller's rights ─► the audit log ─► the group (package directory), or
 // the list's settings and subscriptions (package lists).
 //
-// Creating a list takes several commands: the group, the archive's shared account and folder, the
-// settings, the other members. An interrupted request leaves a group with one member or a list with
-// too few, and the administrator can finish it.
+// Creating a list takes several commands: the group, the settings, the other members, and the
+// archive's shared account and folder. If a request is interrupted, repeating it completes the list.
 //
 // Goroutines: none.
 package listadmin

@@ -24,8 +24,11 @@ func (s *Service) add(ctx context.Context, r admin.MailingListRequest) (none adm
 	if l.Address, err = canonical(r.Address); err != nil {
 		return none, err
 	}
-	var hasGroup bool
+	var hasGroup, resumes bool
 	err = s.read(ctx, func(v *state.View) (err error) {
+		if resumes, err = isUnfinished(v, l.Address, r); err != nil || resumes {
+			return err
+		}
 		hasGroup, err = checkNew(v, l.Address)
 		if err = cmp.Or(err, edit(ctx, v, &l, r)); err != nil || !l.Archive {
 			return err
@@ -35,6 +38,12 @@ func (s *Service) add(ctx context.Context, r admin.MailingListRequest) (none adm
 	if err != nil {
 		return none, err
 	}
+	if resumes {
+		if err := s.finish(ctx, l.Address, r); err != nil {
+			return none, err
+		}
+		return s.summary(ctx, l.Address)
+	}
 	if !hasGroup {
 		// Anybody can write to a plain group, so it gets its other members when it is a list.
 		first := directory.AliasSpec{Group: true, Targets: r.Members[:min(1, len(r.Members))]}
@@ -42,24 +51,10 @@ func (s *Service) add(ctx context.Context, r admin.MailingListRequest) (none adm
 			return none, err
 		}
 	}
-	if err := s.create(ctx, l, r.Members); err != nil {
+	if err := s.create(ctx, l, r); err != nil {
 		return none, s.undoAdd(ctx, l.Address, hasGroup, err)
 	}
 	return s.summary(ctx, l.Address)
-}
-
-// create makes a list of a group. The archive comes last, because undoAdd does not remove accounts.
-func (s *Service) create(ctx context.Context, l lists.List, members []string) error {
-	archive := l.Archive
-	l.Archive = false
-	err := s.save(ctx, l)
-	if err == nil && len(members) > 0 {
-		err = s.Directory.ChangeListMembers(ctx, l.Address, members, nil)
-	}
-	if err == nil && archive {
-		_, err = s.set(ctx, admin.MailingListRequest{Address: l.Address, Archive: &archive})
-	}
-	return err
 }
 
 // undoAdd takes back a refused request, so that it can be corrected and sent again. It returns cause.
