@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorumail/quorumail/protocol/calendar/calservice"
+	"github.com/quorumail/quorumail/protocol/jmap/calendars"
 )
 
 func valarm(action string, lines ...string) string {
@@ -42,5 +45,25 @@ func TestRemindersAreSentOnceWhenDue(t *testing.T) {
 		"31 07:00 daily 2030-04-01T09:00:00", "31 08:00 end"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
+	}
+}
+
+// A client finds the event and the alert of a reminder by these ids.
+func TestRemindersHaveTheIDsOfJMAP(t *testing.T) {
+	s := newSite(t)
+	s.put(an, "named", "DTSTART:20300331T090000Z", valarm("DISPLAY", "JSID:wake-up", "TRIGGER:-PT15M"))
+	r := &reminders{Service: s.svc}
+	for _, minute := range []int{40, 46} {
+		s.ahead = time.Until(time.Date(2030, 3, 31, 8, minute, 0, 0, time.UTC))
+		must(0, r.round(t.Context()))
+	}
+	var eventID string
+	must(0, s.Service.Update(t.Context(), s.User(an), func(tx *calservice.Tx) error {
+		entry, err := tx.Entry(must(tx.Calendar(s.Default(an))), "named.ics")
+		eventID = calendars.EventID(s.Account(an), entry)
+		return err
+	}))
+	if len(s.alerts) != 1 || s.alerts[0].EventID != eventID || s.alerts[0].AlertID != "wake-up" {
+		t.Errorf("got %+v, want the alert wake-up of the event %s", s.alerts, eventID)
 	}
 }
