@@ -26,6 +26,14 @@ type poller struct{ began, deadline time.Time }
 
 func newPoller(t testing.TB) poller { return poller{time.Now(), givesUp(t)} }
 
+// within gives up after d at the latest.
+func (p poller) within(d time.Duration) poller {
+	if end := p.began.Add(d); end.Before(p.deadline) {
+		p.deadline = end
+	}
+	return p
+}
+
 // pause waits until the next attempt is due. It reports false when the test should give up.
 func (p poller) pause() bool {
 	time.Sleep(min(max(time.Since(p.began)/8, 20*time.Millisecond), 500*time.Millisecond))
