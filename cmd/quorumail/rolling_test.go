@@ -71,6 +71,7 @@ func TestRollingRestartIsHardlyNoticed(t *testing.T) {
 type rollingLoad struct {
 	c     *devCluster
 	stop  chan struct{}
+	pause time.Duration // of each client between its writes
 	acks  atomic.Int64
 	again atomic.Int64 // tries at another node
 
@@ -122,7 +123,7 @@ func (l *rollingLoad) write(w int, r *rand.Rand) {
 		select {
 		case <-l.stop:
 			return
-		default:
+		case <-time.After(l.pause):
 		}
 		msg := generated(r, i)
 		var errs []error
