@@ -149,12 +149,12 @@ func TestFailingDiskEndsTheNode(t *testing.T) {
 				t.Fatal(err)
 			}
 			// Log, state and bodies are all written to, until the fault has shown.
-			for deadline := givesUp(t); ; {
+			for p := newPoller(t); ; {
 				h.write(survivor, 10)
 				select {
 				case <-h.victim.exited:
 				default:
-					if time.Now().Before(deadline) {
+					if p.pause() {
 						continue
 					}
 				}

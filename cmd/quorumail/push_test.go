@@ -9,22 +9,20 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"github.com/quorumail/quorumail/cluster/clustertest"
-	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/ops/dev"
 	"github.com/quorumail/quorumail/protocol/jmap/jmaptest"
 )
 
-func (n *rigNode) jmap(a admin.AccountRequest) *jmaptest.Client {
-	n.rig.t.Helper()
+// jmapAt waits until node i serves HTTPS, and connects as a.
+func (c *devCluster) jmapAt(i int, a dev.Account) *jmaptest.Client {
+	c.t.Helper()
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: true}}
-	n.waitFor("serve HTTPS", func(admin.Status) bool {
-		res, err := client.Get("https://" + n.ip + ":8443/")
-		return err == nil && res.Body.Close() == nil && res.StatusCode == http.StatusOK
-	})
-	return jmaptest.Connect(n.rig.t, client, "https://"+n.ip+":8443", a.Address, a.Password)
+	site := "https://" + c.Nodes[i].HTTPS
+	c.until("HTTPS is served", func() bool { status, _ := get(client, site); return status == http.StatusOK })
+	return jmaptest.Connect(c.t, client, site, a.Address, a.Password)
 }
 
 // startPushService also returns the environment variable that makes a node trust its certificate.
@@ -45,21 +43,14 @@ func startPushService(t *testing.T) (service *httptest.Server, trust string, nex
 
 func TestUploadsAndPushOutliveTheLeader(t *testing.T) {
 	clustertest.OnlyLong(t, "starts a cluster")
-	t.Parallel()
 	service, trust, nextPush := startPushService(t)
-	r := newRig(t, 1, "wal", 3, 1, trust)
-	var leads int
-	r.nodes[0].waitFor("know the leader", func(s admin.Status) bool {
-		leads = slices.IndexFunc(r.nodes, func(n *rigNode) bool { return n.name == s.Leader })
-		return leads >= 0
-	})
-	leader, other := r.nodes[leads], r.nodes[(leads+1)%3]
-	c := leader.jmap(r.accounts[0])
+	site := startClusterWith(t, 3, 0, "", trust)
+	leader := site.leader()
+	other := (leader + 1) % 3
+	c := site.jmapAt(leader, site.Accounts[0])
 	const subscribe = `{"create": {"s": {"deviceClientId": "phone", "url": $1, "types": ["Email"]}}}`
 	c.Call("PushSubscription/set", subscribe, service.URL).Is("notCreated/s/properties", `["url"]`)
-	if err := leader.call("set", admin.SettingRequest{Name: "web.push_servers", Value: service.Listener.Addr().String()}, nil); err != nil {
-		t.Fatal(err)
-	}
+	site.command(leader, "set", "web.push_servers", service.Listener.Addr().String())
 	id := c.Call("PushSubscription/set", subscribe, service.URL).Text("created/s/id")
 	c.Call("PushSubscription/set", `{"update": {$1: {"verificationCode": $2}}}`, id, nextPush().Text("verificationCode"))
 	message := "Subject: too large for the log\r\n\r\n"
@@ -68,9 +59,12 @@ func TestUploadsAndPushOutliveTheLeader(t *testing.T) {
 	}
 	blob, session := c.Upload("message/rfc822", message), c.Session.Text("state")
 
-	leader.kill()
-	other.waitFor("have a new leader", func(s admin.Status) bool { return s.Ready && s.Leader != "" && s.Leader != leader.name })
-	c = other.jmap(r.accounts[0])
+	site.kill(leader)
+	site.until("a new leader", func() bool {
+		s, ok := site.statusOf(other)
+		return ok && s.Ready && s.Leader != "" && s.Leader != site.Nodes[leader].Name
+	})
+	c = site.jmapAt(other, site.Accounts[0])
 	c.Session.Is("state", "$1", session)
 	inbox := c.Call("Mailbox/query", `{"filter": {"role": "inbox"}}`).Text("ids/0")
 	res := c.Call("Email/import", `{"emails": {"m": {"blobId": $1, "mailboxIds": {$2: true}}}}`, blob, inbox)

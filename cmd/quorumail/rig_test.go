@@ -55,7 +55,6 @@ type rig struct {
 	logStore string
 	nodes    []*rigNode
 	accounts []admin.AccountRequest
-	env      []string // further environment of each node
 }
 
 // rigNode is one node of a rig.
@@ -78,7 +77,7 @@ func (n *rigNode) config() string { return filepath.Join(n.dir, "node.toml") }
 func (n *rigNode) log() string    { return filepath.Join(n.dir, "log") }
 
 // newRig starts a cluster and makes accounts u0@example.test and so on.
-func newRig(t *testing.T, seed uint64, logStore string, nodes, accounts int, env ...string) *rig {
+func newRig(t *testing.T, seed uint64, logStore string, nodes, accounts int) *rig {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("starts real processes; run without -short")
@@ -93,7 +92,7 @@ func newRig(t *testing.T, seed uint64, logStore string, nodes, accounts int, env
 	f := takeFoundedRig(t, bin, rigKind{logStore, nodes, accounts})
 	t.Cleanup(f.giveBack) // after its processes have ended
 	dir := t.TempDir()
-	r := &rig{t: t, bin: bin, logStore: logStore, accounts: f.accounts, env: env}
+	r := &rig{t: t, bin: bin, logStore: logStore, accounts: f.accounts}
 	t.Cleanup(r.close)
 	for i, ip := range f.ips {
 		n := r.node(dir, i, ip)
@@ -172,7 +171,7 @@ func (n *rigNode) start(extra ...string) {
 	}
 	defer log.Close()
 	n.cmd = endWithTests(exec.Command(n.rig.bin, append([]string{"serve", "--config", n.config()}, extra...)...))
-	n.cmd.Stdout, n.cmd.Stderr, n.cmd.Env = log, log, append(os.Environ(), n.rig.env...)
+	n.cmd.Stdout, n.cmd.Stderr = log, log
 	if err := n.cmd.Start(); err != nil {
 		n.rig.t.Fatal(err)
 	}

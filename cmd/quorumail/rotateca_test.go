@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/emersion/go-imap/v2"
 
@@ -74,7 +75,7 @@ func (c *devCluster) rotateAcrossAKill() {
 
 // whileMailFlows demands that what clients write before, during and after something is there.
 func (c *devCluster) whileMailFlows(do func()) {
-	load := &rollingLoad{c: c, stop: make(chan struct{})}
+	load := &rollingLoad{c: c, stop: make(chan struct{}), pause: 50 * time.Millisecond}
 	flows := func() {
 		before := load.acks.Load()
 		c.until("mail flows", func() bool { return load.acks.Load() > before+10 })

@@ -14,6 +14,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/quorumail/quorumail/cluster/clustertest"
 	"github.com/quorumail/quorumail/ops/dev"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/blob"
@@ -169,7 +170,7 @@ func (h *hoarder) deleteByPOP3() {
 func (h *hoarder) rewriteHistory() {
 	folder := strings.Repeat(h.subject(), 40)
 	h.withIMAP(func(*wireClient) {}, "CREATE "+folder, "SELECT Archive", "MOVE 1:* "+folder, "SELECT "+folder, "MOVE 1:* Archive", "UNSELECT", "DELETE "+folder)
-	for range 5 {
+	for range clustertest.Sized(5, 2, 5) { // over all rounds, more than the bound
 		h.putScript("/*" + h.subject() + textOf(200_000) + "*/")
 	}
 }
