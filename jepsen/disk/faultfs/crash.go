@@ -70,13 +70,21 @@ func (d *Disk) Crash(keep Keep) (Loss, error) {
 }
 
 // unmount tries for a while: what a killed program had open is closed a moment after it is gone, which may be many seconds on a busy machine.
+//
+// MNT_FORCE also ends the FUSE connection. Without it, a mount namespace that any process has created
+// since Mount would keep its copy of the mount, and with it the server, alive.
 func (d *Disk) unmount() error {
-	for deadline := time.Now().Add(5 * time.Minute); ; time.Sleep(10 * time.Millisecond) {
-		err := d.server.Unmount()
-		if err == nil || time.Now().After(deadline) {
+	for deadline := time.Now().Add(5 * time.Minute); !d.unmounted.Load(); time.Sleep(10 * time.Millisecond) {
+		err := unix.Unmount(d.cfg.Mount, unix.MNT_FORCE)
+		if err == nil {
+			d.unmounted.Store(true)
+			break
+		}
+		if time.Now().After(deadline) {
 			return err
 		}
 	}
+	return nil
 }
 
 // entry is a change of either kind in the journal.

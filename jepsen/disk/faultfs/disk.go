@@ -30,12 +30,13 @@ type Config struct {
 
 // Disk is a mounted file system.
 type Disk struct {
-	cfg    Config
-	served atomic.Bool // until then nothing can be opened: see Lookup
-	server *fuse.Server
-	root   *node
-	grave  *folder
-	dark   chan struct{} // closed when the power is lost
+	cfg       Config
+	served    atomic.Bool // until then nothing can be opened: see Lookup
+	unmounted atomic.Bool
+	server    *fuse.Server
+	root      *node
+	grave     *folder
+	dark      chan struct{} // closed when the power is lost
 
 	mu      sync.Mutex
 	off     bool               // power is lost: nothing works; guarded by mu
