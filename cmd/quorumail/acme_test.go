@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -135,7 +136,15 @@ func (r *acmeRig) shows(serial string, nodes ...*rigNode) (leaf *x509.Certificat
 			return leaf != nil && leaf.SerialNumber.Text(16) == serial
 		})
 		host := n.name + ".example.test"
-		runTool(r.t, nil, "openssl", "s_client", "-starttls", "smtp", "-connect", n.smtp(), "-servername", host, "-verify_hostname", host, "-verify_return_error", "-CAfile", r.issuer())
+		await(r.t, n.name+" offers STARTTLS", func() bool {
+			out, err := exec.Command("openssl", "s_client", "-starttls", "smtp", "-connect", n.smtp(), "-servername", host,
+				"-verify_hostname", host, "-verify_return_error", "-CAfile", r.issuer()).CombinedOutput()
+			// A node without a leader greets with 421, although IMAPS shows the certificate.
+			if err != nil && !bytes.Contains(out, []byte("Didn't find STARTTLS")) {
+				r.t.Fatalf("openssl at %s: %v\n%s", n.name, err, out)
+			}
+			return err == nil
+		})
 	}
 	return leaf
 }
