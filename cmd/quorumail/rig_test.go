@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/quorumail/quorumail/jepsen/disk/faultfs"
 	"github.com/quorumail/quorumail/ops/admin"
+	"github.com/quorumail/quorumail/store"
 )
 
 // loopback takes an address of 127.0.0.0/8 for a test alone, as long as it runs.
@@ -278,16 +280,28 @@ func (r *rig) allVote(s admin.Status) bool {
 
 func (r *rig) makeAccounts(accounts int) {
 	r.t.Helper()
-	if err := r.nodes[0].call("domain.add", admin.DomainRequest{Name: "example.test"}, nil); err != nil {
-		r.t.Fatal(err)
-	}
+	r.create("domain.add", admin.DomainRequest{Name: "example.test"})
 	for i := range accounts {
 		a := admin.AccountRequest{Address: fmt.Sprintf("u%d@example.test", i), Password: "password of the rig"}
-		if err := r.nodes[0].call("account.add", a, nil); err != nil {
-			r.t.Fatal(err)
-		}
+		r.create("account.add", a)
 		r.accounts = append(r.accounts, a)
 	}
+}
+
+// create adds an object that a test needs. It retries, because nodes that get little CPU time can
+// be without a leader for longer than a call waits.
+func (r *rig) create(method string, request any) {
+	r.t.Helper()
+	await(r.t, method, func() bool {
+		err := r.nodes[0].call(method, request, nil)
+		if errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrUnknownOutcome) {
+			return false
+		}
+		if err != nil && !errors.Is(err, store.ErrExists) {
+			r.t.Fatal(err)
+		}
+		return true
+	})
 }
 
 // check demands that every invariant holds on every node, and that nodes at the same index have the same state.
