@@ -75,9 +75,7 @@ func foundRig(t *testing.T, bin string, kind rigKind) *foundedRig {
 		n.writeConfig()
 		r.join(n)
 	}
-	if err := setFoundedSettings(r.nodes[0].admin); err != nil {
-		t.Fatal(err)
-	}
+	recovers(t, "changing the settings", func() error { return setFoundedSettings(r.nodes[0].admin) })
 	r.makeAccounts(kind.accounts)
 	for _, n := range r.nodes {
 		n.waitFor("have all accounts", func(admin.Status) bool {
