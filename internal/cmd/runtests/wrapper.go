@@ -147,9 +147,8 @@ func testChanges(output io.Reader, out io.Writer) <-chan change {
 // parseChange reads a line such as "=== RUN   TestName". Under "go test -json", the testing
 // package starts its own lines with the byte 0x16.
 func parseChange(line string) (change, bool) {
-	line, marked := strings.CutPrefix(line, "\x16")
-	fields := strings.Fields(line)
-	if !marked || len(fields) < 3 || strings.Contains(fields[2], "/") {
+	fields := strings.Fields(strings.TrimPrefix(line, "\x16"))
+	if len(fields) < 3 || fields[0] != "===" && fields[0] != "---" || strings.Contains(fields[2], "/") {
 		return change{}, false
 	}
 	switch fields[1] {
