@@ -36,7 +36,7 @@ func (p poller) within(d time.Duration) poller {
 
 // pause waits until the next attempt is due. It reports false when the test should give up.
 func (p poller) pause() bool {
-	time.Sleep(min(max(time.Since(p.began)/8, 20*time.Millisecond), 500*time.Millisecond))
+	time.Sleep(min(max(time.Since(p.began)/8, 20*time.Millisecond), 500*time.Millisecond)) // a long wait polls less often
 	return time.Now().Before(p.deadline)
 }
 
@@ -53,7 +53,7 @@ func await(t testing.TB, what string, good func() bool) {
 // awaitPromptly is await without growing pauses, for a state that soon passes.
 func awaitPromptly(t testing.TB, what string, good func() bool) {
 	t.Helper()
-	for deadline := givesUp(t); !good(); time.Sleep(20 * time.Millisecond) {
+	for deadline := givesUp(t); !good(); time.Sleep(20 * time.Millisecond) { // polls another process
 		if time.Now().After(deadline) {
 			t.Fatalf("timed out waiting for: %s", what)
 		}

@@ -159,7 +159,7 @@ func (w *watchers) machinesFail() {
 	w.hears(`"raised","code":"cluster.no-majority"`)
 	phone := w.pages[1]
 	for query, want := range map[string]string{"": "No quorum", "?lang=vi": "Mất quorum"} {
-		phone.do(chromedp.Navigate(fmt.Sprintf("http://%s/status%s", survivor.AdminAddress, query)))
+		phone.do(chromedp.Navigate(fmt.Sprintf("http://%s/status%s", survivor.Admin, query)))
 		phone.see("h1", want)
 	}
 	phone.screenshot("without-login")

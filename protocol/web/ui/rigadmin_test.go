@@ -1,26 +1,59 @@
 package ui_test
 
 import (
-	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"net/http"
 	"net/http/httptest"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
-
-	"github.com/quorumail/quorumail/ops/admin"
-	"github.com/quorumail/quorumail/store"
 )
+
+// errUnavailable is the admin API's status 503: nothing was changed, and the call can be repeated.
+var errUnavailable = errors.New("unavailable")
+
+// call calls a method of the admin API at a node. The package ops/admin has a client, but it is in a
+// higher layer.
+func (c *cluster) call(n *clusterNode, method string, request, answer any) error {
+	token, err := os.ReadFile(filepath.Join(c.dir, n.Name, "data", "admin.token"))
+	if err != nil {
+		return err
+	}
+	r, err := http.NewRequest("POST", "http://"+n.Admin+"/v1/"+method, strings.NewReader(js(request)))
+	if err != nil {
+		return err
+	}
+	r.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
+	r.Close = true // a kept connection would break when its node is killed
+	response, err := c.client.Do(r)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	switch {
+	case response.StatusCode == http.StatusServiceUnavailable:
+		return fmt.Errorf("%w: %s", errUnavailable, body)
+	case response.StatusCode != http.StatusOK:
+		return fmt.Errorf("%s: %s", response.Status, body)
+	case err != nil || answer == nil:
+		return err
+	}
+	return json.Unmarshal(body, answer)
+}
 
 // administer calls a method of the admin API, which costs far less than run. It waits out an election.
 func (a *account) administer(method string, request, answer any) {
 	a.t.Helper()
 	eventually(a.t, "an answer to "+method, func() bool {
-		err := a.node().admin.Call(context.Background(), method, request, answer) // also during cleanup
-		if err != nil && !errors.Is(err, store.ErrUnavailable) {
+		err := a.cluster.call(a.node(), method, request, answer)
+		if err != nil && !errors.Is(err, errUnavailable) {
 			a.t.Fatalf("%s: %v", method, err)
 		}
 		return err == nil
@@ -39,7 +72,7 @@ func (a *account) run(args ...string) []byte {
 // set changes a setting of the whole site until the test or the step ends.
 func (a *account) set(name, value string) {
 	a.t.Helper()
-	a.administer("set", admin.SettingRequest{Name: name, Value: value}, nil)
+	a.administer("set", object{"name": name, "value": value}, nil)
 	a.resetLater(name)
 }
 
@@ -47,7 +80,7 @@ func (a *account) set(name, value string) {
 func (a *account) resetLater(name string) {
 	a.t.Cleanup(func() {
 		usual, changed := clusterSettings[name]
-		a.administer("set", admin.SettingRequest{Name: name, Value: usual, Reset: !changed}, nil)
+		a.administer("set", object{"name": name, "value": usual, "reset": !changed}, nil)
 	})
 }
 
@@ -63,7 +96,7 @@ func (a *account) allowImagesFrom(server *httptest.Server) {
 	imageServers.Lock()
 	defer imageServers.Unlock()
 	imageServers.addresses = append(imageServers.addresses, server.Listener.Addr().String())
-	a.administer("set", admin.SettingRequest{Name: "web.image_servers", Value: strings.Join(imageServers.addresses, ",")}, nil)
+	a.administer("set", object{"name": "web.image_servers", "value": strings.Join(imageServers.addresses, ",")}, nil)
 }
 
 // addDomain adds a domain that no other test uses, and returns its name.

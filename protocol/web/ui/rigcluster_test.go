@@ -21,7 +21,6 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/queue/route/routetest"
 )
 
@@ -48,11 +47,9 @@ type cluster struct {
 }
 
 type clusterNode struct {
-	Name, HTTPS, SMTP, IMAP, Submission string
-	AdminAddress                        string `json:"admin"`
-	PID                                 int
+	Name, HTTPS, SMTP, IMAP, Submission, Admin string
+	PID                                        int
 
-	admin  *admin.Client
 	killed atomic.Bool
 }
 
@@ -145,11 +142,8 @@ func (c *cluster) start(also string) error {
 }
 
 func (c *cluster) configure() error {
-	for _, n := range c.Nodes {
-		n.admin = admin.NewClient(n.AdminAddress, filepath.Join(c.dir, n.Name, "data"))
-	}
 	for name, value := range clusterSettings {
-		if err := c.Nodes[0].admin.Call(context.Background(), "set", admin.SettingRequest{Name: name, Value: value}, nil); err != nil {
+		if err := c.call(c.Nodes[0], "set", object{"name": name, "value": value}, nil); err != nil {
 			return fmt.Errorf("set %s: %w", name, err)
 		}
 	}

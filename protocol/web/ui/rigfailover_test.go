@@ -6,8 +6,6 @@ import (
 	"slices"
 	"syscall"
 	"testing"
-
-	"github.com/quorumail/quorumail/ops/admin"
 )
 
 // midway is where the long form kills the leader, which serves the page. The test waits here until
@@ -44,8 +42,8 @@ func (p *page) nearMidway() {
 func (c *cluster) leader(t testing.TB) (at int) {
 	t.Helper()
 	eventually(t, "a leader", func() bool {
-		var status admin.Status
-		err := c.Nodes[c.liveFrom(0)].admin.Call(t.Context(), "status", admin.Empty{}, &status)
+		var status struct{ Leader string }
+		err := c.call(c.Nodes[c.liveFrom(0)], "status", object{}, &status)
 		at = slices.IndexFunc(c.Nodes, func(n *clusterNode) bool { return n.Name == status.Leader })
 		return err == nil && at >= 0 && !c.Nodes[at].killed.Load()
 	})

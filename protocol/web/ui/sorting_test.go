@@ -5,8 +5,6 @@ import (
 
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
-
-	"github.com/quorumail/quorumail/ops/admin"
 )
 
 func TestSorting(t *testing.T) {
@@ -64,24 +62,31 @@ func useShortcuts(p *page) {
 	p.lists("Báo giá", "Lịch nghỉ", "Hóa đơn", "Shipping")
 }
 
-func (a *account) spamStatus() (status admin.SpamStatus) {
-	a.administer("spam.status", admin.Empty{}, &status)
+type spamExamples struct{ Spam, Ham int }
+
+type spamStatus struct {
+	Waiting   int
+	ByAccount map[string]spamExamples `json:"by_account"`
+}
+
+func (a *account) spamStatus() (status spamStatus) {
+	a.administer("spam.status", object{}, &status)
 	return status
 }
 
 func teachJunk(p *page) {
-	taught := func(want admin.SpamExamples) {
+	taught := func(want spamExamples) {
 		eventually(p.t, "the filter to learn "+js(want), func() bool { return p.spamStatus().ByAccount[p.address] == want })
 	}
 	p.press("Report junk", "Báo cáo thư rác")
 	p.holds("junk", 1)
-	taught(admin.SpamExamples{Spam: 1})
+	taught(spamExamples{Spam: 1})
 	p.goTo("mail/junk")
 	p.click(".thread a", "Shipping")
 	p.see(".junk-notice li", p.say("reported it as junk", "đã báo cáo"))
 	p.click(".junk-notice button", p.say("Not junk", "Không phải thư rác"))
 	p.holds("inbox", 4)
-	taught(admin.SpamExamples{Ham: 1})
+	taught(spamExamples{Ham: 1})
 	blockSender(p)
 	explainJunk(p)
 	p.goTo("mail/inbox")
