@@ -18,10 +18,10 @@ BASE ?= $(shell git merge-base HEAD '@{upstream}' 2>/dev/null || git merge-base 
 
 # The race detector runs all tests of the concurrent core, and the quick tests of other packages.
 RACE_CORE := ^(cluster|internal|store/(blob|kv|record|replica)|queue$$|protocol/(connection|membudget|sharedcount)|ops/membership)
-# "make race-recent" takes the core, and the packages with a Go file that is uncommitted or was changed by one of the last RACE_COMMITS commits that
+# "make race-recent" takes the core, and the packages with a Go file that differs from BASE or was changed by one of the last RACE_COMMITS commits that
 # changed Go files. It leaves out the two packages whose tests drive the binary, because the race detector cannot see into another process.
 RACE_COMMITS ?= 30
-RACE_FILES    = $(shell git diff --name-only HEAD -- '*.go'; git log -$(RACE_COMMITS) --format= --name-only -- '*.go')
+RACE_FILES    = $(shell git diff --name-only $(BASE) -- '*.go'; git ls-files -o --exclude-standard '*.go'; git log -$(RACE_COMMITS) --format= --name-only -- '*.go')
 ALL_PACKAGES  = $(shell go list ./... | cut -d/ -f4-)
 RACE_CHANGED  = $(filter-out cmd/quorumail protocol/web/ui,$(filter $(ALL_PACKAGES),$(patsubst %/,%,$(dir $(RACE_FILES)))))
 RACE_RECENT   = $(addprefix ./,$(sort $(RACE_CHANGED) $(shell printf '%s\n' $(ALL_PACKAGES) | grep -E '$(RACE_CORE)')))
@@ -82,6 +82,7 @@ test-long: ## run every test, as CI does; as root on Debian, installs the mail, 
 	@$(MAKE) --no-print-directory test QUORUMAIL_LONG=1
 
 precommit: runtests ## run the static checks and the tests that the uncommitted and unpushed changes can affect
+	@[ '$(BASE)' != HEAD ] || echo 'No upstream branch: only uncommitted changes are checked. BASE=COMMIT includes the commits since then.'
 	@.ci/check $(BASE)
 	@.ci/tools clients
 	@$(RUNTESTS) -quick -since $(BASE) $(SLOWEST) ./... -- -p $(PACKAGES) $(TEST_FLAGS)

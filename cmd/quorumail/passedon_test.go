@@ -11,7 +11,7 @@ import (
 // Mail that a stranger writes to an alias goes on to another site as from ours, and what comes back from there finds him, through any node.
 func TestStrangersMailIsPassedOnAndItsBounceFindsHim(t *testing.T) {
 	s := newSink(t)
-	c := startClusterWith(t, 2, 0, elsewhere(t, s, "elsewhere.test", "stranger.test"))
+	c := startClusterWith(t, 3, 1, elsewhere(t, s, "elsewhere.test", "stranger.test"))
 	c.at(t, 0).good("", "alias", "add", "out@example.test", "ok@elsewhere.test")
 	message := func(id string) []byte {
 		return []byte("From: author@stranger.test\r\nMessage-ID: <" + id + "@stranger.test>\r\n\r\nHello.\r\n")
@@ -38,7 +38,7 @@ func TestStrangersMailIsPassedOnAndItsBounceFindsHim(t *testing.T) {
 	if got := from("author@stranger.test", "m2"); got != "" {
 		t.Errorf("the bounce goes on as from %s", got)
 	}
-	if err := deliver(c.Nodes[1].SMTP, "", strings.Replace(back, "Author", "victim", 1), message("m3")); err == nil || !strings.Contains(err.Error(), "Invalid SRS return address") {
+	if err := deliver(c.Nodes[2].SMTP, "", strings.Replace(back, "Author", "victim", 1), message("m3")); err == nil || !strings.Contains(err.Error(), "Invalid SRS return address") {
 		t.Errorf("a forged one is answered %v", err)
 	}
 	c.at(t, 0).good("", "set", "delivery.srs", "no")
@@ -54,19 +54,19 @@ func TestStrangersMailIsPassedOnAndItsBounceFindsHim(t *testing.T) {
 func TestSenderGetsOneNotice(t *testing.T) {
 	s := newSink(t)
 	domains := []string{"one.test", "two.test", "three.test", "four.test", "five.test"}
-	c := startClusterWith(t, 1, 0, elsewhere(t, s, domains...))
+	c := startClusterWith(t, 3, 1, elsewhere(t, s, domains...))
 	c.at(t, 0).good("", "set", "notice.languages", "en, vi")
 	an := c.Accounts[0]
 	var to []string
 	for _, d := range domains {
 		to = append(to, "refuse.me@"+d)
 	}
-	if err := submit(c.Nodes[0], an, to, fmt.Sprintf("From: %s\nMessage-ID: <m1@example.test>\n\nHello.\n", an.Address)); err != nil {
+	if err := submit(c.Nodes[1], an, to, fmt.Sprintf("From: %s\nMessage-ID: <m1@example.test>\n\nHello.\n", an.Address)); err != nil {
 		t.Fatal(err)
 	}
 	var box []string
 	await(t, "word of all of them", func() bool {
-		box = inbox(t, c.Nodes[0], an)
+		box = inbox(t, c.Nodes[2], an)
 		told := 0
 		for _, m := range box {
 			told += strings.Count(m, "Final-Recipient: ")
@@ -79,9 +79,9 @@ func TestSenderGetsOneNotice(t *testing.T) {
 	if err := submit(c.Nodes[0], an, []string{"busy.me@one.test"}, fmt.Sprintf("From: %s\nMessage-ID: <m2@example.test>\n\nHello.\n", an.Address)); err != nil {
 		t.Fatal(err)
 	}
-	c.at(t, 0).good("", "queue", "bounce", "--recipient", "busy.me@one.test", "--yes", "--reason", "Đơn vị đã đổi tên")
+	c.at(t, 2).good("", "queue", "bounce", "--recipient", "busy.me@one.test", "--yes", "--reason", "Đơn vị đã đổi tên")
 	await(t, "the administrator's words", func() bool {
-		text := strings.ReplaceAll(strings.Join(inbox(t, c.Nodes[0], an), ""), "\r\n ", " ")
+		text := strings.ReplaceAll(strings.Join(inbox(t, c.Nodes[1], an), ""), "\r\n ", " ")
 		return strings.Contains(text, "returned by the administrator: Don vi da doi ten (=?utf-8?")
 	})
 }

@@ -13,9 +13,9 @@ import (
 
 // A process is one reading of a test binary or of one of its descendants.
 type process struct {
-	pid     int
-	cpu     time.Duration // includes the children that it has waited for
-	tempDir string        // the temporary directory of a test, if its or an ancestor's command line names one
+	pid, parent int           // parent is 0 for the test binary
+	cpu         time.Duration // includes the children that it has waited for
+	tempDir     string        // the temporary directory of a test, if its or an ancestor's command line names one
 }
 
 // A meter divides the time of a test binary and its descendants between the top-level tests. A
@@ -24,8 +24,8 @@ type process struct {
 type meter struct {
 	dir         string
 	start, last time.Time
-	cpu         map[int]time.Duration // by pid, at the last reading
-	total       time.Duration         // charged so far
+	readings    map[int]process // the last ones, by pid
+	total       time.Duration   // charged so far
 	running     map[string]bool
 	tests       map[string]*cost
 }
@@ -46,29 +46,45 @@ func (m *meter) setRunning(test string, running bool) {
 // advance charges the time since the last reading.
 func (m *meter) advance(now time.Time, tree []process) {
 	var shared time.Duration
-	cpu := map[int]time.Duration{}
-	for _, p := range tree {
-		used := p.cpu - m.cpu[p.pid]
-		cpu[p.pid] = p.cpu
+	for _, p := range m.increments(tree) {
+		used := max(p.cpu, 0) // the time of an orphan reaches no parent
+		m.total += used
 		if c := m.ownerOf(p.tempDir); c != nil {
 			c.CPU += used
-			m.total += used
 		} else {
 			shared += used
 		}
 	}
-	for pid, charged := range m.cpu {
-		if _, alive := cpu[pid]; !alive {
-			shared -= charged // its parent's reading includes it now
-		}
-	}
-	shared = max(shared, 0) // the time of an orphan reaches no parent
-	m.total += shared
 	for test := range m.running {
 		m.tests[test].CPU += shared / time.Duration(len(m.running))
 		m.tests[test].Wall += now.Sub(m.last)
 	}
-	m.cpu, m.last = cpu, now
+	m.last = now
+}
+
+// increments returns the processes with the CPU time that each has used since the last reading.
+func (m *meter) increments(tree []process) map[int]*process {
+	used, readings := map[int]*process{}, map[int]process{}
+	for _, p := range tree {
+		readings[p.pid] = p
+		p.cpu -= m.readings[p.pid].cpu
+		used[p.pid] = &p
+	}
+	for _, ended := range m.readings {
+		if used[ended.pid] != nil {
+			continue
+		}
+		// Its time has been charged, and is now part of the reading of its nearest living ancestor.
+		heir := ended.parent
+		for heir != 0 && used[heir] == nil {
+			heir = m.readings[heir].parent
+		}
+		if heir != 0 {
+			used[heir].cpu -= ended.cpu
+		}
+	}
+	m.readings = readings
+	return used
 }
 
 // ownerOf returns the running test that a temporary directory belongs to, or nil. The name of the
@@ -100,9 +116,9 @@ const clockTick = 10 * time.Millisecond
 var tempDirPath = regexp.MustCompile(`/(Test[^/]*)/\d{3}`)
 
 // processTree reads a process and its descendants from /proc. Without /proc it returns nothing.
-func processTree(pid int) []process { return appendTree(nil, pid, "") }
+func processTree(pid int) []process { return appendTree(nil, pid, process{}) }
 
-func appendTree(tree []process, pid int, tempDir string) []process {
+func appendTree(tree []process, pid int, parent process) []process {
 	dir := fmt.Sprintf("/proc/%d/", pid)
 	stat, _ := os.ReadFile(dir + "stat")
 	// proc_pid_stat(5): utime, stime, cutime and cstime are fields 14 to 17. Field 2 ends in ")".
@@ -110,7 +126,7 @@ func appendTree(tree []process, pid int, tempDir string) []process {
 	if len(fields) < 15 {
 		return tree // it has exited
 	}
-	p := process{pid: pid, tempDir: tempDir}
+	p := process{pid: pid, parent: parent.pid, tempDir: parent.tempDir}
 	for _, field := range fields[11:15] {
 		ticks, _ := strconv.Atoi(field)
 		p.cpu += time.Duration(ticks) * clockTick
@@ -125,7 +141,7 @@ func appendTree(tree []process, pid int, tempDir string) []process {
 		children, _ := os.ReadFile(list)
 		for child := range strings.FieldsSeq(string(children)) {
 			pid, _ := strconv.Atoi(child)
-			tree = appendTree(tree, pid, p.tempDir)
+			tree = appendTree(tree, pid, p)
 		}
 	}
 	return tree

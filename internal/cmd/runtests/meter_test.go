@@ -16,8 +16,10 @@ func TestMeterDividesTimeBetweenTests(t *testing.T) {
 	m.setRunning("TestAlone", false)
 	m.setRunning("TestNode", true)
 	m.setRunning("TestBeside", true)
-	m.advance(start.Add(3*s), []process{{pid: 1, cpu: 3 * s}, {pid: 2, cpu: 5 * s, tempDir: "TestNodesubtest123"}})
-	// The binary has waited for the node, whose time must not count again.
+	const dir = "TestNodesubtest123"
+	m.advance(start.Add(2*s), []process{{pid: 1, cpu: 2 * s}, {2, 1, 1 * s, dir}, {3, 2, 4 * s, dir}})
+	// Each parent then waits for its child, whose time must not count again.
+	m.advance(start.Add(3*s), []process{{pid: 1, cpu: 3 * s}, {2, 1, 5 * s, dir}})
 	m.advance(start.Add(4*s), []process{{pid: 1, cpu: 8 * s}})
 	want := map[string][2]time.Duration{"": {8 * s, 4 * s}, "TestAlone": {1 * s, 1 * s}, "TestNode": {6 * s, 3 * s}, "TestBeside": {1 * s, 3 * s}}
 	for _, c := range m.costs(start.Add(4*s), 8*s) {

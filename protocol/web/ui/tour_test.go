@@ -57,11 +57,12 @@ func (p *page) tour(places []string, shows map[string]string) {
 			delete(shows, place)
 			p.gone(".screen [aria-busy=true]", "")
 			p.inspectLayout("desk")
+			p.inspectMainForm(p.inspectLayout)
 
 			p.resize(true)
 			p.gone(".shell > .sidebar, .screen [aria-busy=true]", "")
 			p.inspect("phone")
-			p.inspectMainForm()
+			p.inspectMainForm(p.inspect)
 			if shown, _ := p.eval(element(".toast.error, .screen [role=alert]", "") + "?.textContent").(string); strings.TrimSpace(shown) != "" {
 				p.t.Errorf("the screen shows an error: %s", shown)
 			}
@@ -71,12 +72,12 @@ func (p *page) tour(places []string, shows map[string]string) {
 }
 
 // inspectMainForm inspects the dialog of the screen's main button, if it has one.
-func (p *page) inspectMainForm() {
+func (p *page) inspectMainForm(inspect func(name string)) {
 	const mainButton = ".admin .screen button.primary:not([type=submit]):not(:disabled)"
 	if p.eval("!!"+element(mainButton, "")) == true {
 		p.click(mainButton, "")
 		p.see("dialog", "")
-		p.inspect("form")
+		inspect("form")
 		p.closeDialogs()
 	}
 }
