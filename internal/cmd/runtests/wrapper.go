@@ -94,7 +94,7 @@ func measure(cmd *exec.Cmd, dir string, out io.Writer) (costs []cost, status int
 	}()
 	m := newMeter(dir, time.Now())
 	sample := func() { m.advance(time.Now(), processTree(cmd.Process.Pid)) }
-	tick := time.NewTicker(time.Second)
+	tick := time.NewTicker(3 * time.Second) // a reading of many nodes costs about 20 ms
 	defer tick.Stop()
 	for changes := testChanges(output, out); ; {
 		select {

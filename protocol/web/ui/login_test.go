@@ -165,10 +165,11 @@ func TestSelfService(t *testing.T) {
 		p.wait("document.querySelectorAll('.security-item').length === 3 && document.activeElement.tagName === 'H2'")
 		p.inspect("sessions")
 
-		p.changePassword(password, "mật khẩu mới tinh")
 		p.loseFirstAnswerTo("Password/set")
+		p.changePassword(password, "mật khẩu mới tinh")
+		p.holds("inbox", 3) // read with the app password
+		// This answer arrives. Whether it is notified too depends on the time: the limit is one a minute.
 		p.changePassword("mật khẩu mới tinh", "mật khẩu mới nữa")
-		p.holds("inbox", 4) // read with the app password
 	})
 }
 
