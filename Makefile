@@ -3,7 +3,7 @@
 FUZZTIME  ?= 5s
 BENCHTIME ?= 1s
 CORES     := $(shell nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
-PACKAGES  ?= $(shell expr $(CORES) + $(if $(QUORUMAIL_LONG),1,3))
+PACKAGES  ?= $(if $(QUORUMAIL_LONG),$(CORES),$(shell expr $(CORES) + 3))
 # The program is built without cgo, debug information and this folder's path, and so are its tests: else everything would be compiled twice.
 export CGO_ENABLED = 0
 BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false
@@ -29,8 +29,9 @@ RACE_RECENT   = $(addprefix ./,$(sort $(RACE_CHANGED) $(shell printf '%s\n' $(AL
 # With QUORUMAIL_STRICT=1, as in .ci/run, an unexpected skip fails the run.
 RUNTESTS := bin/runtests $(if $(QUORUMAIL_STRICT),-strict)
 
-# These packages start first, so that none of them runs alone at the end.
-SLOWEST := ./cmd/... ./protocol/web/ui ./jepsen/...
+# These packages start first, so that none of them runs alone at the end. The browser tests wait for the others: beside cmd/quorumail they take
+# twice as long.
+SLOWEST := ./cmd/... ./jepsen/... ./protocol/web/ui
 
 .PHONY: help build package package-arm64 package-test release release-test run runtests test test-long precommit race race-recent race-build fuzz check rfc bench bench-scale sim sim-bites jepsen jepsen-frontend jepsen-long jepsen-ci jepsen-bites jepsen-regress jepsen-build soak proto page screenshots clean
 
@@ -73,7 +74,7 @@ runtests:
 # -s links faster. The timeout only catches hangs: no test is judged by its duration. "make check" runs vet.
 TEST_FLAGS := -parallel 4 -vet=off -ldflags=-s -timeout 40m
 
-# Cluster tests mostly wait, so more packages run at once than there are CPUs.
+# The quick tests mostly wait, so more packages run at once than there are CPUs. The long tests keep the CPUs busy.
 test: runtests ## run the quick tests of the whole product; as root on Debian, installs the few clients that they need
 	@.ci/tools $(if $(QUORUMAIL_LONG),packages,clients)
 	@$(RUNTESTS) $(if $(QUORUMAIL_LONG),,-quick) $(SLOWEST) ./... -- -p $(PACKAGES) $(TEST_FLAGS)
