@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
-	"maps"
-	"slices"
 	"strings"
 	"sync"
 )
@@ -20,9 +18,8 @@ var files embed.FS
 // catalogues returns the translations by language and code.
 var catalogues = sync.OnceValue(func() map[string]map[string]string {
 	all := map[string]map[string]string{}
-	languages, _ := files.ReadDir("locales") // embedded, so it exists
-	for _, language := range languages {
-		all[language.Name()] = load[string]("locales/" + language.Name())
+	for _, language := range Languages()[1:] {
+		all[language] = load[string]("locales/" + language)
 	}
 	return all
 })
@@ -40,9 +37,15 @@ func load[V any](dir string) map[string]V {
 	return merged
 }
 
-// Languages returns English and then the languages that have a catalogue.
+// Languages returns English and then the languages that have a catalogue. It loads none of them,
+// because every start of the program calls it.
 func Languages() []string {
-	return append([]string{English}, slices.Sorted(maps.Keys(catalogues()))...)
+	all := []string{English}
+	folders, _ := files.ReadDir("locales") // embedded, so it exists
+	for _, folder := range folders {
+		all = append(all, folder.Name())
+	}
+	return all
 }
 
 // Match returns the supported language for a tag such as "vi-VN". If there is none, it returns

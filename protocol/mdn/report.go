@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/internal/plaintext"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
@@ -84,12 +85,12 @@ func parseReport(h mime.Header) (*Report, error) {
 // maxValueBytes keeps a field within the line length of RFC 5322 §2.1.1.
 const maxValueBytes = 900
 
-var extensionName = regexp.MustCompile(`^[A-Za-z0-9-]{1,60}$`)
+var extensionName = lazy.Regexp(`^[A-Za-z0-9-]{1,60}$`)
 
 // ValidExtension reports whether a name can be that of an extension field.
 func ValidExtension(name string) bool {
 	standard := func(t textField) bool { return strings.EqualFold(t.name, name) }
-	return extensionName.MatchString(name) && !slices.ContainsFunc(new(Report).textFields(), standard) &&
+	return extensionName().MatchString(name) && !slices.ContainsFunc(new(Report).textFields(), standard) &&
 		!strings.EqualFold(name, "Disposition") && !strings.EqualFold(name, "Error")
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/migadu/go-sieve/parser"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // parse reads the grammar of RFC 5228 §8. ruleNames are the comments "# rule:[name]" by their lines.
@@ -78,7 +79,7 @@ var (
 		i18n.New("sieve.unclosed-comment", `this comment has no closing "*/"`),
 		i18n.New("sieve.unclosed-text", `this text block does not end with a line containing only "."`),
 	}
-	ruleComment = regexp.MustCompile(`^#\s*rule:\[(.{1,200})\]`)
+	ruleComment = lazy.Regexp(`^#\s*rule:\[(.{1,200})\]`)
 )
 
 // prepare makes up for two things in the library's lexer: its errors have no line, and it misreads a "text:" that is empty or begins with a dot. Such
@@ -103,7 +104,7 @@ func prepare(source string) (prepared string, ruleNames map[int]string, fault *E
 			text := found[strings.IndexByte(found, '\n') : len(found)-len(".\n")]
 			found = Quote(strings.ReplaceAll(text, "\n..", "\n.")[1:]) + "\n\n" // RFC 5228 §2.4.2
 		case found[0] == '#':
-			if name := ruleComment.FindStringSubmatch(found); name != nil {
+			if name := ruleComment().FindStringSubmatch(found); name != nil {
 				ruleNames[line] = oneLine(name[1])
 			}
 		case strings.EqualFold(found, "text:"):

@@ -44,7 +44,7 @@ func (c constants) collect(nodes []*node) {
 // values includes the empty string, because a variable can be read before it is set.
 func (c constants) values(name string) []string {
 	name = strings.ToLower(name)
-	if !identifier.MatchString(name) || len(c[name]) >= maxExpansions { // such as a match variable
+	if !identifier().MatchString(name) || len(c[name]) >= maxExpansions { // such as a match variable
 		return []string{"*"}
 	}
 	return append([]string{""}, c[name]...)

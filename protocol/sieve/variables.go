@@ -9,16 +9,17 @@ import (
 	"unicode/utf8"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // RFC 5229 §3
 var (
-	identifier = regexp.MustCompile(`^[A-Za-z_]\w{0,127}$`)
+	identifier = lazy.Regexp(`^[A-Za-z_]\w{0,127}$`)
 	reference  = regexp.MustCompile(`\$\{(?:\d+|[A-Za-z_]\w*(?:\.\w+)*)\}`)
 )
 
 func validIdentifier(name string) error {
-	if !identifier.MatchString(name) {
+	if !identifier().MatchString(name) {
 		return i18n.Errorf(nil, "sieve.invalid-variable", "%.100q is not a valid variable name", name)
 	}
 	return nil

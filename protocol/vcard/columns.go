@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/mime"
 )
 
@@ -24,7 +25,7 @@ const labelField = -1
 // The patterns match a heading without case, diacritics, spaces and punctuation. Their first group
 // is the place. The first match counts.
 var headings = []struct {
-	pattern *regexp.Regexp
+	pattern func() *regexp.Regexp
 	name    string
 	field   int
 }{
@@ -59,7 +60,7 @@ var headings = []struct {
 	{heading(`categories|labels|groups?|groupmembership|nhom`), "CATEGORIES", 0},
 }
 
-func heading(pattern string) *regexp.Regexp { return regexp.MustCompile(`^(?:` + pattern + `)$`) }
+func heading(pattern string) func() *regexp.Regexp { return lazy.Regexp(`^(?:` + pattern + `)$`) }
 
 var (
 	punctuation = regexp.MustCompile(`[^a-z0-9]`)
@@ -82,7 +83,7 @@ func columnsOf(row []string) (columns []column, identifying int) {
 			c.field = 2
 		case key == "title" && hasJobTitle: // Outlook's "Mr."
 			c.name, c.field = "N", 3
-		case c.name == "" && repeated.MatchString(key):
+		case c.name == "" && repeated().MatchString(key):
 			c.ignored = true
 		}
 		if c.name == "FN" || c.name == "N" || c.name == "EMAIL" || c.name == "TEL" {
@@ -96,7 +97,7 @@ func columnsOf(row []string) (columns []column, identifying int) {
 func columnOf(text string) column {
 	key := squeeze(text)
 	for _, h := range headings {
-		if m := h.pattern.FindStringSubmatch(key); m != nil {
+		if m := h.pattern().FindStringSubmatch(key); m != nil {
 			return column{heading: text, name: h.name, field: h.field, place: strings.TrimPrefix(strings.Join(m[1:], ""), "address")}
 		}
 	}

@@ -126,7 +126,7 @@ func (w *cardWriter) addEntries(list string, entries object) {
 			continue
 		}
 		written++
-		if withIDs = withIDs || id != "k"+strconv.Itoa(written); withIDs && validID.MatchString(id) {
+		if withIDs = withIDs || id != "k"+strconv.Itoa(written); withIDs && validID().MatchString(id) {
 			p.params["prop-id"] = []string{id}
 		}
 		if !m.plain {

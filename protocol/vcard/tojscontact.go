@@ -1,11 +1,12 @@
 package vcard
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // fullParams is the member of a name that has the parameters of FN. Those of N are in vCardParams.
@@ -16,7 +17,7 @@ const basicTime = "20060102T150405Z"
 var (
 	// allNameKinds includes the fields that RFC 9554 §2.2 adds to N.
 	allNameKinds = append(slices.Clone(nameKinds), "surname2", "generation")
-	validID      = regexp.MustCompile(`^[\w-]{1,255}$`) // RFC 9553 §1.4.1
+	validID      = lazy.Regexp(`^[\w-]{1,255}$`) // RFC 9553 §1.4.1
 )
 
 // JSContact converts the card as RFC 9555 describes. Properties without a JSContact form go into
@@ -186,7 +187,7 @@ func (r *cardReader) takeEntry(p property) bool {
 func (r *cardReader) takeID(p property, list string) string {
 	id, entries := strings.Join(p.params["prop-id"], ""), member(r.card, list)
 	delete(p.params, "prop-id")
-	for !validID.MatchString(id) || entries[id] != nil {
+	for !validID().MatchString(id) || entries[id] != nil {
 		r.lastID[list]++
 		id = "k" + strconv.Itoa(r.lastID[list])
 	}

@@ -6,9 +6,9 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/web/access"
 	"github.com/quorumail/quorumail/protocol/web/oidc"
 	"github.com/quorumail/quorumail/store"
@@ -19,7 +19,7 @@ const flowCookie = "__Host-oidc"
 
 // returnPlace matches the only places to which a login returns: webmail, the admin UI, and the
 // page that closes a pop-up window.
-var returnPlace = regexp.MustCompile(`^(/|/admin/|/auth/oidc/done)(#/[!-~]{0,1000})?$`)
+var returnPlace = lazy.Regexp(`^(/|/admin/|/auth/oidc/done)(#/[!-~]{0,1000})?$`)
 
 // The pop-up window reports the outcome to the page that opened it. It uses a BroadcastChannel,
 // because a provider's Cross-Origin-Opener-Policy can remove window.opener.
@@ -53,7 +53,7 @@ func (s *Server) beginSingleSignOn(w http.ResponseWriter, r *http.Request) error
 		return err
 	}
 	begin := oidc.Request{Provider: req.Provider, Host: r.Host, Return: "/", Remember: req.Remember}
-	if returnPlace.MatchString(req.Return) {
+	if returnPlace().MatchString(req.Return) {
 		begin.Return = req.Return
 	}
 	if req.Confirm {

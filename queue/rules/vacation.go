@@ -3,12 +3,11 @@ package rules
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/sieve"
 	"github.com/quorumail/quorumail/protocol/smtp"
@@ -84,7 +83,7 @@ func (r *run) addressesIn(fields ...string) (list []smtp.Address) {
 }
 
 // messageID matches ids that are safe to repeat: a stranger wrote them. It takes milliseconds to compile, which no command should wait for.
-var messageID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`<[!-;=?-~]{1,900}>`) })
+var messageID = lazy.Regexp(`<[!-;=?-~]{1,900}>`)
 
 const maxReferences = 20
 

@@ -3,12 +3,12 @@ package ldapsource
 import (
 	"context"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/protocol/smtp"
 	"github.com/quorumail/quorumail/store"
@@ -21,7 +21,7 @@ const (
 // maxNameLength is not a part of the pattern, which would take milliseconds to compile at every start of the program.
 const maxNameLength = 63
 
-var directoryName = regexp.MustCompile(`^[\pL\pN][\pL\pN\pM._-]*$`)
+var directoryName = lazy.Regexp(`^[\pL\pN][\pL\pN\pM._-]*$`)
 
 // Add tries a new directory, keeps it, and syncs it.
 func (s *Service) Add(ctx context.Context, r admin.DirectoryRequest) (admin.SyncReport, error) {
@@ -42,7 +42,7 @@ func newRecord(name string) record {
 }
 
 func (s *Service) checkNew(ctx context.Context, name string) error {
-	if utf8.RuneCountInString(name) > maxNameLength || !directoryName.MatchString(name) {
+	if utf8.RuneCountInString(name) > maxNameLength || !directoryName().MatchString(name) {
 		return i18n.Errorf(store.ErrInvalid, "ldap.invalid-name",
 			"%q is not a valid directory name: use up to 63 letters, digits, dots and hyphens", name)
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/x509"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/internal/tlspin"
 	"github.com/quorumail/quorumail/ops/config"
 	"github.com/quorumail/quorumail/ops/directory/ldapclient"
@@ -111,10 +111,10 @@ func parseList[T any](p *parser, name string, least, most int, one func(string) 
 	return list
 }
 
-var attributeName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]{0,99}$`)
+var attributeName = lazy.Regexp(`^[A-Za-z][A-Za-z0-9_-]{0,99}$`)
 
 func parseAttribute(text string) (string, error) {
-	if !attributeName.MatchString(text) {
+	if !attributeName().MatchString(text) {
 		return "", i18n.Errorf(nil, "ldap.invalid-attribute", "%q is not a valid attribute name", text)
 	}
 	return text, nil

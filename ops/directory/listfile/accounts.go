@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/textfile"
 	"github.com/quorumail/quorumail/store"
 )
@@ -129,7 +130,7 @@ var (
 	lostLetter = regexp.MustCompile(`\?\pL|\pL\?|\x{FFFD}|á[º»]|Ã[\x{A1}-\x{BF}]`)
 	// legacyLetter matches what TCVN3 and VISCII look like in a western code page: a symbol, or a
 	// capital with a diacritic, inside a word.
-	legacyLetter = regexp.MustCompile(`\pL[¡-¬®¯µ¶¸¹»-¾×÷]\pL|\pL[¶¸¹»-¾µ]( |$)|[a-z][Ç-Þ][a-z]{0,2}( |$)`)
+	legacyLetter = lazy.Regexp(`\pL[¡-¬®¯µ¶¸¹»-¾×÷]\pL|\pL[¶¸¹»-¾µ]( |$)|[a-z][Ç-Þ][a-z]{0,2}( |$)`)
 )
 
 // checkName refuses a name that an encoding has damaged.
@@ -138,7 +139,7 @@ func checkName(name string, trusted bool) error {
 	case lostLetter.MatchString(name):
 		return i18n.Errorf(nil, "lists.lost-letters",
 			"characters in the name were lost because the file was saved in the wrong encoding: save the original as CSV UTF-8")
-	case !trusted && (legacyLetter.MatchString(name) || textfile.LooksLegacy(name)):
+	case !trusted && (legacyLetter().MatchString(name) || textfile.LooksLegacy(name)):
 		return i18n.Errorf(nil, "lists.legacy-letters",
 			"the name seems to be in an old Vietnamese encoding: specify the encoding (--encoding tcvn3, vni, viscii or windows-1258, or utf-8 if the name is correct)")
 	}
@@ -146,7 +147,7 @@ func checkName(name string, trusted bool) error {
 }
 
 // notALogin matches the label of a row of totals, and a line of punctuation.
-var notALogin = regexp.MustCompile(`(?i)^((grand |sub)?totals?:?|tổng( cộng| số)?:?|cộng:?|[^\pL\d]+)$`)
+var notALogin = lazy.Regexp(`(?i)^((grand |sub)?totals?:?|tổng( cộng| số)?:?|cộng:?|[^\pL\d]+)$`)
 
 // refuseStrayWords keeps a "Total" below a list from becoming an account.
 func refuseStrayWords(accounts []Account) {
@@ -155,7 +156,7 @@ func refuseStrayWords(accounts []Account) {
 		switch a := &accounts[i]; {
 		case wholeAddresses && !hasAt(a.Address):
 			a.fail(i18n.Errorf(nil, "lists.no-at-sign", `the address has no "@", unlike those on other lines`))
-		case notALogin.MatchString(a.Address):
+		case notALogin().MatchString(a.Address):
 			a.fail(errNoAddress)
 		}
 	}

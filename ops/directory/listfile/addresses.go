@@ -7,12 +7,13 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 var (
 	// Microsoft's tools join proxy addresses with spaces, "+", "," or ";". The X400 and X500
 	// addresses among them contain all of these, so the SMTP addresses are picked out instead.
-	smtpProxy = regexp.MustCompile(`(?i)\b(smtp):([^\s@,;"]+@[\pL\d.-]*[\pL\d])`)
+	smtpProxy = lazy.Regexp(`(?i)\b(smtp):([^\s@,;"]+@[\pL\d.-]*[\pL\d])`)
 	anyProxy  = regexp.MustCompile(`(?i)\b(smtp|x[45]00|sip|spo|eum):`)
 	// routingAddress matches the addresses that only exist inside Microsoft 365 and Google Workspace.
 	routingAddress = regexp.MustCompile(`(?i)\.(onmicrosoft\.com|test-google-a\.com)$`)
@@ -23,7 +24,7 @@ var (
 // readAddresses returns the address of a row's account, and sets the account's aliases.
 func (t *accountTable) readAddresses(a *Account, r row) string {
 	address := bareAddress(t.cell(r, colAddress))
-	if m := smtpProxy.FindStringSubmatch(address); m != nil && m[0] == address {
+	if m := smtpProxy().FindStringSubmatch(address); m != nil && m[0] == address {
 		address = m[2]
 	}
 	primary, others := t.otherAddresses(a, r)
@@ -70,7 +71,7 @@ func (t *accountTable) otherAddresses(a *Account, r row) (primary string, all []
 			}
 			continue
 		}
-		for _, m := range smtpProxy.FindAllStringSubmatch(cell, -1) {
+		for _, m := range smtpProxy().FindAllStringSubmatch(cell, -1) {
 			if all = append(all, m[2]); m[1] == "SMTP" {
 				primary, primaries[strings.ToLower(m[2])] = cmp.Or(primary, m[2]), true
 			}

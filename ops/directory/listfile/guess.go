@@ -5,12 +5,13 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/sasl/foreign"
 	"github.com/quorumail/quorumail/store"
 )
 
 var (
-	nameForm   = regexp.MustCompile(`^\p{Lu}[\pL\pM'’-]*([,.]?\pZ+[\pL\pM'’."()-]+)+$|^\p{Lu}\p{Ll}{1,8}$`)
+	nameForm   = lazy.Regexp(`^\p{Lu}[\pL\pM'’-]*([,.]?\pZ+[\pL\pM'’."()-]+)+$|^\p{Lu}\p{Ll}{1,8}$`)
 	domainForm = regexp.MustCompile(`(?i)^([a-z0-9-]+\.)+[a-z]{2,}$`)
 	serialForm = regexp.MustCompile(`^\d{1,5}$`)
 	numberForm = regexp.MustCompile(`^[\d +./:-]+$`) // of a telephone, or a date
@@ -78,9 +79,9 @@ func looksLike(cell string) string {
 		return looksUnclear
 	case sizeForm.MatchString(word(cell)) || oneOf(word(cell), "none default unlimited"):
 		return colQuota
-	case foreign.LooksOpaque(cell) || isPlaceholder(cell) && !nameForm.MatchString(cell):
+	case foreign.LooksOpaque(cell) || isPlaceholder(cell) && !nameForm().MatchString(cell):
 		return colPassword
-	case nameForm.MatchString(cell):
+	case nameForm().MatchString(cell):
 		return colName
 	case foreign.LooksHashed(cell) || !strings.Contains(cell, " ") && strings.ContainsAny(cell, "0123456789!#$%&*+-=?@_"):
 		return colPassword

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorumail/quorumail/internal/i18n"
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/protocol/mime"
 	"github.com/quorumail/quorumail/protocol/sasl/foreign"
 )
@@ -27,7 +28,7 @@ var (
 	maskForm = regexp.MustCompile(`(?i)^[*•●○◦∙·⋅■□▪▫◆★∗＊⁎✱█x×#?!._\x{2010}-\x{2015}\x{FFFD} -]+$|^\*(LK|NP|LOCKED)\*$|^\\N$|` +
 		`^(~+|\++|=+|@+|\$+|%[a-z_]+%|\$\{\w+\})$|` +
 		`^[<(\[{*«]+[\pL /_-]+[>)\]}*»]+$`)
-	wordsForm = regexp.MustCompile(`^[$_]*\pL[\pL /._-]*$`)
+	wordsForm = lazy.Regexp(`^[$_]*\pL[\pL /._-]*$`)
 	// partMask matches a password of which only some characters are shown.
 	partMask = regexp.MustCompile(`\*{4}|[•●]{2}`)
 	computed = regexp.MustCompile(`^(\d[.,]\d+E\+\d+|#(NAME\?|VALUE!|REF!|N/A|DIV/0!|NUM!|NULL!|SPILL!|#+))$`)
@@ -39,7 +40,7 @@ var (
 
 // isPlaceholder reports whether a cell stands for a password that the file does not reveal.
 func isPlaceholder(cell string) bool {
-	return maskForm.MatchString(cell) || dotNetType.MatchString(cell) || wordsForm.MatchString(cell) && isPlaceholderPhrase(cell)
+	return maskForm.MatchString(cell) || dotNetType.MatchString(cell) || wordsForm().MatchString(cell) && isPlaceholderPhrase(cell)
 }
 
 func isPlaceholderPhrase(cell string) bool {

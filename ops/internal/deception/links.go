@@ -12,6 +12,7 @@ import (
 	"golang.org/x/net/html"
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/internal/lookalike"
 	"github.com/quorumail/quorumail/ops/internal/colleagues"
 	"github.com/quorumail/quorumail/protocol/mime"
@@ -131,7 +132,7 @@ func (x *assessor) compare(href, text string) (l link, differs bool) {
 // bareHost matches link text such as "bank.example/login". Many file extensions are top-level
 // domains too, such as .zip and .md, so only commonSuffix makes it a host.
 var (
-	bareHost     = regexp.MustCompile(`^([\pL\pN-]+(?:\.[\pL\pN-]+)+)(?:[/?#:]|\.?$)`)
+	bareHost     = lazy.Regexp(`^([\pL\pN-]+(?:\.[\pL\pN-]+)+)(?:[/?#:]|\.?$)`)
 	commonSuffix = regexp.MustCompile(`\.(com|net|org|edu|gov|info|biz|io|co|me|vn|us|uk|eu|de|fr|jp|kr|cn|sg|au|ca)$`)
 )
 
@@ -146,7 +147,7 @@ func (x *assessor) shownHost(text string) string {
 	if host, _ := score.LinkHost(text); host != "" {
 		return colleagues.DomainOf(host)
 	}
-	if match := bareHost.FindStringSubmatch(text); match != nil {
+	if match := bareHost().FindStringSubmatch(text); match != nil {
 		if host := colleagues.DomainOf(match[1]); commonSuffix.MatchString(host) || x.Organization.Owns(host) {
 			return host
 		}

@@ -3,13 +3,13 @@ package scim
 import (
 	"encoding/json"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	filter "github.com/scim2/filter-parser/v2"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // maxFilterBytes bounds the work for each resource, and the depth of the parser's recursion.
@@ -17,12 +17,10 @@ const maxFilterBytes = 1000
 
 // entraFilter matches `emails[type eq "work"].value eq "x"`, which Entra ID sends although the
 // grammar allows a sub-attribute after brackets only in paths.
-var entraFilter = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(\w+\[[^\]]+)\]\.(\w+ \w\w "(?:[^"\\]|\\.)*")$`)
-})
+var entraFilter = lazy.Regexp(`^(\w+\[[^\]]+)\]\.(\w+ \w\w "(?:[^"\\]|\\.)*")$`)
 
 // escape matches a Unicode escape, or an escaped backslash, which does not begin one.
-var escape = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\\(u[0-9a-fA-F]{4}|\\)`) })
+var escape = lazy.Regexp(`\\(u[0-9a-fA-F]{4}|\\)`)
 
 // upperEscapes writes the digits of Unicode escapes in upper case. The parser accepts no others.
 func upperEscapes(raw string) string {

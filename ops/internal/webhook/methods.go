@@ -3,9 +3,9 @@ package webhook
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"strings"
 
+	"github.com/quorumail/quorumail/internal/lazy"
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/ops/seal"
 	"github.com/quorumail/quorumail/store"
@@ -40,12 +40,12 @@ func (s *Service) Register(server *admin.Server) {
 	admin.Handle(server, "webhook.remove", s.remove)
 }
 
-var validName = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,63}$`)
+var validName = lazy.Regexp(`^[a-z0-9][a-z0-9._-]{0,63}$`)
 
 // parseName does not quote a bad name, which may be a URL in the wrong place.
 func parseName(text string) (string, error) {
 	name := strings.ToLower(strings.TrimSpace(text))
-	if !validName.MatchString(name) {
+	if !validName().MatchString(name) {
 		return "", store.Errorf(store.ErrInvalid, `a webhook's name has 1 to 64 letters, digits, ".", "_" or "-", and starts with a letter or digit`)
 	}
 	return name, nil

@@ -224,7 +224,7 @@ func mboxDate(m marks, header []byte, separator string) time.Time {
 	if t := arrival(header); !t.IsZero() {
 		return t
 	}
-	if t, err := mime.ParseDate(separatorDate.FindString(separator)); err == nil && plausible(t) {
+	if t, err := mime.ParseDate(separatorDate().FindString(separator)); err == nil && plausible(t) {
 		return t
 	}
 	return time.Now()

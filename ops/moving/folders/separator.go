@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // candidate is a line that begins with "From", and what follows it. In many mbox files such lines
@@ -59,15 +61,15 @@ const (
 
 var (
 	// datedSeparator matches a sender and a date. UUCP appends "remote from HOST".
-	datedSeparator = regexp.MustCompile(`^From ` + senderPattern + `\s*\b` + datePattern + `(\s+remote from \S+)?\s*$`)
+	datedSeparator = lazy.Regexp(`^From ` + senderPattern + `\s*\b` + datePattern + `(\s+remote from \S+)?\s*$`)
 	// bareSeparator matches separators without a date, or with a date in another language.
 	bareSeparator = regexp.MustCompile(`^From(\s*|\s+(-(\s.*)?|(\S+@\S+|MAILER.DAEMON|<>)(\s.*\d:\d\d.*)?)\s*)$`)
-	separatorDate = regexp.MustCompile(`\b` + datePattern)
+	separatorDate = lazy.Regexp(`\b` + datePattern)
 	// patchSeparator is what git format-patch writes. Patches are often sent in message bodies.
 	patchSeparator = regexp.MustCompile(`^From [0-9a-f]{40,64} Mon Sep 17 00:00:00 2001`)
 )
 
-func (c candidate) dated() bool { return datedSeparator.MatchString(c.line) }
+func (c candidate) dated() bool { return datedSeparator().MatchString(c.line) }
 
 // transported reports whether the header has fields that nobody types into a message body.
 func (c candidate) transported() bool {

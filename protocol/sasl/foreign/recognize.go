@@ -3,8 +3,9 @@ package foreign
 import (
 	"encoding/base64"
 	"encoding/hex"
-	"regexp"
 	"strings"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 // digestSchemes names the unsalted schemes by the size of their digests in bytes.
@@ -24,7 +25,7 @@ func DigestScheme(text string) string {
 }
 
 // opaqueForm matches the notations of hashes and encrypted passwords that Parse does not read.
-var opaqueForm = regexp.MustCompile(`^(?:` + strings.Join([]string{
+var opaqueForm = lazy.Regexp(`^(?:` + strings.Join([]string{
 	`\$[\w-]{1,24}[$,]\S{20,}`,                            // modular crypt format, as in $S$ and $NT$
 	`\{[\w.:-]{1,40}\}\S{16,}`,                            // a scheme in braces
 	`[A-Za-z][\w-]{1,15}:[[:xdigit:]:$]{16,}`,             // Kerio Connect: D3S:, DES:, SHA:
@@ -39,7 +40,7 @@ var opaqueForm = regexp.MustCompile(`^(?:` + strings.Join([]string{
 
 // LooksOpaque reports whether text looks like a hash or an encrypted password in a notation that
 // Parse does not read. Such a text must not become a password either.
-func LooksOpaque(text string) bool { return opaqueForm.MatchString(text) }
+func LooksOpaque(text string) bool { return opaqueForm().MatchString(text) }
 
 // Unwrap returns the hash in a Base64 value of LDIF, or else text itself.
 func Unwrap(text string) string {

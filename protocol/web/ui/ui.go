@@ -49,7 +49,7 @@ func Handler() http.Handler {
 }
 
 func serveFile(mediaType, text string) http.HandlerFunc {
-	tag := fmt.Sprintf(`W/"%.8x"`, sha256.Sum256([]byte(text)))
+	tag := sync.OnceValue(func() string { return fmt.Sprintf(`W/"%.8x"`, sha256.Sum256([]byte(text))) })
 	compressed := sync.OnceValue(func() []byte { return compress(text) })
 	return func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
@@ -64,7 +64,7 @@ func serveFile(mediaType, text string) http.HandlerFunc {
 			return
 		}
 		h.Set("Content-Type", mediaType+"; charset=utf-8")
-		h.Set("ETag", tag)
+		h.Set("ETag", tag())
 		h.Add("Vary", "Accept-Encoding")
 		var content io.ReadSeeker = strings.NewReader(text)
 		if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {

@@ -7,6 +7,8 @@ import (
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/quorumail/quorumail/internal/lazy"
 )
 
 const (
@@ -61,9 +63,9 @@ var (
 	// In other languages an attribution still has a time or an address, and ends in a colon.
 	foreignAttribution = regexp.MustCompile(`(\d[:.]\d\d|\S@\S).*:$`)
 
-	historyTitle = regexp.MustCompile(`(?i)^[> ]*(-{2,} ?(original message|forwarded message|(thư|tin nhắn|thông điệp|email) [^-]{0,20}(gốc|ban đầu|chuyển tiếp)) ?-{2,}` +
+	historyTitle = lazy.Regexp(`(?i)^[> ]*(-{2,} ?(original message|forwarded message|(thư|tin nhắn|thông điệp|email) [^-]{0,20}(gốc|ban đầu|chuyển tiếp)) ?-{2,}` +
 		`|begin forwarded message:|(bắt đầu )?thư (đã |được )*chuyển tiếp:)$`)
-	foreignTitle = regexp.MustCompile(`^-{4,} ?\pL[^-]*-{4,}$`)
+	foreignTitle = lazy.Regexp(`^-{4,} ?\pL[^-]*-{4,}$`)
 	anyField     = regexp.MustCompile(`^\*?\pL[\pL -]{0,20}:`)
 	fromField    = regexp.MustCompile(`(?i)^\*?(from|từ|người gửi) ?:`)
 	otherField   = regexp.MustCompile(`(?i)^\*?(sent|date|to|cc|subject|đã gửi|gửi|ngày|ngày gửi|đến|tới|người nhận|chủ đề|tiêu đề) ?:`)
@@ -81,7 +83,7 @@ func (d *document) position(response bool) (at int, aboveQuote bool) {
 			return at, true
 		case n > 0 && (n == len(rest) || !rest[n].quoted): // the client does not mark what it quotes
 			return at, true
-		case n > 0, first.quoted && (response || aboveQuote || first.matches(attributionEnd) || first.matches(historyTitle)):
+		case n > 0, first.quoted && (response || aboveQuote || first.matches(attributionEnd) || first.matches(historyTitle())):
 			response, aboveQuote = true, true
 		default:
 			at, aboveQuote = first.after, false
@@ -134,9 +136,9 @@ func isHistory(lines []line, response bool) bool {
 		return true
 	case first.quoted:
 		return false
-	case first.matches(historyTitle):
+	case first.matches(historyTitle()):
 		return true
-	case first.matches(foreignTitle):
+	case first.matches(foreignTitle()):
 		return response && len(lines) > 2 && lines[1].matches(anyField) && lines[2].matches(anyField)
 	case !response || !first.matches(fromField): // in a new message, such fields are a memo or an itinerary
 		return false
