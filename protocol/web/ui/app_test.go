@@ -40,9 +40,10 @@ func TestHostCannotWidenThePolicy(t *testing.T) {
 	}
 }
 
-// useMainProfile moves the page to a tab of the browser's main profile. Its own is like a private
-// window, in which Chromium neither installs apps nor shows notifications.
+// useMainProfile moves the page to a tab of the full browser's main profile. In a private window,
+// Chromium neither installs apps nor shows notifications.
 func (p *page) useMainProfile() {
+	needProgram(p.t, "chromium")
 	browser, err := sharedBrowser()
 	must(p.t, err)
 	private := p.ctx

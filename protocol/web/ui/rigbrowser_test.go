@@ -17,8 +17,15 @@ import (
 //go:embed testdata/rig.js
 var rigScript string
 
-var sharedBrowser = sync.OnceValues(func() (context.Context, error) {
-	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath("chromium"), chromedp.DisableGPU, chromedp.IgnoreCertErrors,
+// Most tests use Chromium's engine alone, because the full program builds a window for each tab.
+// Only the full program installs apps and shows notifications.
+var (
+	sharedEngine  = sync.OnceValues(func() (context.Context, error) { return startBrowser("chromium-headless-shell") })
+	sharedBrowser = sync.OnceValues(func() (context.Context, error) { return startBrowser("chromium") })
+)
+
+func startBrowser(program string) (context.Context, error) {
+	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(program), chromedp.DisableGPU, chromedp.IgnoreCertErrors,
 		chromedp.StartTimeout(10*time.Minute), // for what hangs: from a busy disk Chromium takes long to start
 		chromedp.Flag("no-sandbox", os.Geteuid() == 0), chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true),
 		chromedp.Flag("blink-settings", "primaryHoverType=2,availableHoverTypes=2"), // as with a mouse
@@ -32,7 +39,14 @@ var sharedBrowser = sync.OnceValues(func() (context.Context, error) {
 	browser, endBrowser := chromedp.NewContext(allocator)
 	atExit = append(atExit, endAllocator, endBrowser)
 	return browser, chromedp.Do(browser)
-})
+}
+
+// needProgram skips a test if a browser is missing.
+func needProgram(t *testing.T, program string) {
+	if _, err := exec.LookPath(program); err != nil || testing.Short() {
+		t.Skipf("needs %s on PATH, and no -short", program)
+	}
+}
 
 // whileParsing is what Chromium says of <base> and <body onload> even in the inert document in which DOMPurify removes them.
 var whileParsing = regexp.MustCompile(`^(Executing inline event handler|Setting the document's base URI)`)
@@ -106,10 +120,8 @@ func onlyLong(t *testing.T) {
 
 // newPage opens an empty tab. An error on its console fails the test.
 func newPage(t *testing.T, v variant) *page {
-	if _, err := exec.LookPath("chromium"); err != nil || testing.Short() {
-		t.Skip("needs chromium on PATH, and no -short")
-	}
-	browser, err := sharedBrowser()
+	needProgram(t, "chromium-headless-shell")
+	browser, err := sharedEngine()
 	must(t, err)
 	p := &page{account: newAccount(t), variant: v}
 	p.proxy = startProxy(p.account)

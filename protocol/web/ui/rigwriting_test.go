@@ -3,7 +3,10 @@ package ui_test
 import (
 	"fmt"
 	"regexp"
+	"sync"
 	"testing"
+
+	"github.com/chromedp/chromedp"
 
 	"github.com/quorumail/quorumail/protocol/jmap/jmaptest"
 )
@@ -34,9 +37,16 @@ func (p *page) composeByIME(steps ...string) {
 	p.insert(steps[len(steps)-1])
 }
 
+// clipboard keeps parallel tests from pasting each other's content: all tabs share one.
+var clipboard sync.Mutex
+
 // paste pastes where the focus is, by way of the browser's clipboard. The content is JavaScript for a part of a Blob.
 func (p *page) paste(mediaType, content string) {
 	p.t.Helper()
+	clipboard.Lock()
+	defer clipboard.Unlock()
+	p.cdp("Browser.grantPermissions", object{"browserContextId": chromedp.FromContext(p.ctx).BrowserContextID,
+		"permissions": []string{"clipboardReadWrite", "clipboardSanitizedWrite"}})
 	script := fmt.Sprintf("navigator.clipboard.write([new ClipboardItem({%[1]q: new Blob([%[2]s], {type: %[1]q})})])", mediaType, content)
 	if failure := p.cdp("Runtime.evaluate", object{"expression": script, "awaitPromise": true, "userGesture": true})["exceptionDetails"]; failure != nil {
 		p.t.Fatal(failure)
