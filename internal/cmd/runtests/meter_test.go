@@ -63,3 +63,24 @@ func TestMostExpensiveTestsArePrinted(t *testing.T) {
 		t.Errorf("printed:\n%s", got)
 	}
 }
+
+func TestParentOfWaitingSubtestsDoesNotRun(t *testing.T) {
+	active := activity{}
+	for _, step := range []struct {
+		line    string
+		running bool
+	}{
+		{"=== RUN   TestA", true},
+		{"=== RUN   TestA/serial", true},
+		{"--- PASS: TestA/serial (0.00s)", true},
+		{"=== RUN   TestA/parallel", true},
+		{"=== PAUSE TestA/parallel", false},
+		{"=== CONT  TestA/parallel", true},
+		{"--- PASS: TestA/parallel (0.00s)", false},
+	} {
+		c, _ := parseChange(step.line)
+		if test, running := active.apply(c); test != "TestA" || running != step.running {
+			t.Errorf("after %q: %s runs: %t", step.line, test, running)
+		}
+	}
+}

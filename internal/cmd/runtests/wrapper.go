@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -92,7 +93,7 @@ func measure(cmd *exec.Cmd, dir string, out io.Writer) (costs []cost, status int
 		err = cmd.Wait()
 		input.Close()
 	}()
-	m := newMeter(dir, time.Now())
+	m, active := newMeter(dir, time.Now()), activity{}
 	sample := func() { m.advance(time.Now(), processTree(cmd.Process.Pid)) }
 	tick := time.NewTicker(3 * time.Second) // a reading of many nodes costs about 20 ms
 	defer tick.Stop()
@@ -106,8 +107,10 @@ func measure(cmd *exec.Cmd, dir string, out io.Writer) (costs []cost, status int
 			if !ok {
 				return finish(m, cmd.ProcessState, err)
 			}
-			sample()
-			m.setRunning(c.test, c.running)
+			if test, running := active.apply(c); running != m.running[test] {
+				sample()
+				m.setRunning(test, running)
+			}
 		}
 	}
 }
@@ -119,10 +122,30 @@ func finish(m *meter, state *os.ProcessState, waitErr error) ([]cost, int, error
 	return m.costs(time.Now(), state.UserTime()+state.SystemTime()), state.ExitCode(), nil
 }
 
-// A change says that a top-level test has started, paused, continued or ended.
+// A change says that a test or subtest has started, paused, continued or ended.
 type change struct {
 	test    string
 	running bool
+	paused  bool
+}
+
+// activity holds the running tests and subtests of each top-level test.
+type activity map[string]map[string]bool
+
+// apply reports whether any part of the change's top-level test still runs. The parent of a paused
+// subtest only waits for it, and must not be charged for the tests that run meanwhile.
+func (a activity) apply(c change) (test string, running bool) {
+	test, _, _ = strings.Cut(c.test, "/")
+	if a[test] == nil {
+		a[test] = map[string]bool{}
+	}
+	if delete(a[test], c.test); c.running {
+		a[test][c.test] = true
+	}
+	if c.paused {
+		maps.DeleteFunc(a[test], func(name string, _ bool) bool { return strings.HasPrefix(c.test, name+"/") })
+	}
+	return test, len(a[test]) > 0
 }
 
 // testChanges copies the output of a test binary to out, and closes the channel at its end.
@@ -148,14 +171,16 @@ func testChanges(output io.Reader, out io.Writer) <-chan change {
 // package starts its own lines with the byte 0x16.
 func parseChange(line string) (change, bool) {
 	fields := strings.Fields(strings.TrimPrefix(line, "\x16"))
-	if len(fields) < 3 || fields[0] != "===" && fields[0] != "---" || strings.Contains(fields[2], "/") {
+	if len(fields) < 3 || fields[0] != "===" && fields[0] != "---" {
 		return change{}, false
 	}
 	switch fields[1] {
 	case "RUN", "CONT":
-		return change{fields[2], true}, true
-	case "PAUSE", "PASS:", "FAIL:", "SKIP:":
-		return change{fields[2], false}, true
+		return change{test: fields[2], running: true}, true
+	case "PAUSE":
+		return change{test: fields[2], paused: true}, true
+	case "PASS:", "FAIL:", "SKIP:":
+		return change{test: fields[2]}, true
 	}
 	return change{}, false
 }
