@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+	"time"
 
 	"golang.org/x/text/unicode/norm"
 )
@@ -51,7 +52,8 @@ func extract(t *testing.T, documents ...[]byte) []string {
 	for _, d := range documents {
 		readers = append(readers, bytes.NewReader(d))
 	}
-	texts, err := Extractor{}.Extract(t.Context(), readers)
+	// A worker has a low priority, so a busy machine may end it before the limit that a test is about.
+	texts, err := Extractor{wallTime: time.Hour}.Extract(t.Context(), readers)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -163,6 +165,10 @@ func TestFailuresThatAreNotTheDocumentsAreErrors(t *testing.T) {
 	cancel()
 	if _, err := (Extractor{}).Extract(ctx, []io.Reader{strings.NewReader("")}); !errors.Is(err, context.Canceled) {
 		t.Errorf("cancelled: %v", err)
+	}
+	endless := bytes.NewReader(pdfWith(strings.Repeat("/X Do ", 20), "", "/X Do"))
+	if _, err := (Extractor{wallTime: 100 * time.Millisecond}).Extract(t.Context(), []io.Reader{endless}); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("a worker that gets too little CPU time: %v", err)
 	}
 }
 

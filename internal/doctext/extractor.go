@@ -1,6 +1,7 @@
 package doctext
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,7 +51,9 @@ func IsDocument(subtype, name string) bool {
 
 // Extractor starts the running binary as a worker. That binary must call Main if it is started
 // with WorkerArgument.
-type Extractor struct{}
+type Extractor struct {
+	wallTime time.Duration // replaces maxWallTime in tests
+}
 
 // Extract returns the text of each document, with single spaces between words, until a limit is
 // reached. A document that is damaged or too demanding yields some or none of its text, and no
@@ -59,7 +62,7 @@ func (e Extractor) Extract(ctx context.Context, documents []io.Reader) ([]string
 	var texts []string
 	bytesLeft, cpuLeft := MaxTextBytes, maxTotalCPUTime
 	for _, document := range documents[:min(len(documents), MaxDocuments)] {
-		text, cpu, err := runWorker(ctx, document, bytesLeft)
+		text, cpu, err := e.runWorker(ctx, document, bytesLeft)
 		if err != nil {
 			return nil, fmt.Errorf("extract the text of a document: %w", err)
 		}
@@ -72,8 +75,8 @@ func (e Extractor) Extract(ctx context.Context, documents []io.Reader) ([]string
 }
 
 // runWorker returns up to maxBytes of a document's text, and the CPU time that the worker used.
-func runWorker(ctx context.Context, document io.Reader, maxBytes int) (string, time.Duration, error) {
-	ctx, cancel := context.WithTimeout(ctx, maxWallTime)
+func (e Extractor) runWorker(ctx context.Context, document io.Reader, maxBytes int) (string, time.Duration, error) {
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(e.wallTime, maxWallTime))
 	defer cancel()
 	binary, err := runningBinary()
 	if err != nil {
