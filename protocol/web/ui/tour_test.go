@@ -63,7 +63,8 @@ func (p *page) tour(places []string, shows map[string]string) {
 			p.gone(".shell > .sidebar, .screen [aria-busy=true]", "")
 			p.inspect("phone")
 			p.inspectMainForm(p.inspect)
-			if shown, _ := p.eval(element(".toast.error, .screen [role=alert]", "") + "?.textContent").(string); strings.TrimSpace(shown) != "" {
+			// The overview's summary is no error of the screen: another test may have killed a node.
+			if shown, _ := p.eval(element(".toast.error, .screen [role=alert]:not(.site-verdict strong)", "") + "?.textContent").(string); strings.TrimSpace(shown) != "" {
 				p.t.Errorf("the screen shows an error: %s", shown)
 			}
 		})
