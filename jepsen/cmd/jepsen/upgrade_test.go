@@ -23,7 +23,7 @@ func TestShortRunOfUpgrades(t *testing.T) {
 	if err := os.Link(bin, old); err != nil {
 		t.Fatal(err)
 	}
-	o := defaults(t, "--bin="+bin, "--old-bin="+old, "--out="+dir, "--workload=deliver,upgrade", "--repeats=1", "--hold=500ms", "--pause=100ms", "--processes=2", "--accounts=4")
+	o := defaults(t, "--bin="+bin, "--old-bin="+old, "--out="+dir, "--workload=deliver,upgrade", "--repeats=1", "--hold=500ms", "--processes=2", "--accounts=4")
 	if _, err := perform(t.Context(), io.Discard, o); err != nil {
 		t.Fatal(err)
 	}
