@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -68,7 +69,7 @@ func start(t *testing.T) *child {
 	exe, err := os.Executable()
 	must(t, err)
 	c := &child{t: t, cmd: exec.Command(exe)}
-	c.cmd.Env = append(os.Environ(), childEnv+"=1")
+	c.cmd.Env, c.cmd.Stderr = append(os.Environ(), childEnv+"=1"), os.Stderr
 	in, err := c.cmd.StdinPipe()
 	must(t, err)
 	out, err := c.cmd.StdoutPipe()
@@ -236,6 +237,22 @@ func TestPatchingManyPrograms(t *testing.T) {
 		c.expect(time.Hour)
 		must(t, c.cmd.Process.Kill())
 		_ = c.cmd.Wait() // killed
+	}
+}
+
+func TestThreadInASignalHandlerIsRecognised(t *testing.T) {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	thread := fmt.Sprintf("/proc/self/task/%d", unix.Gettid())
+	var all, before unix.Sigset_t
+	for i := range all.Val {
+		all.Val[i] = ^all.Val[i]
+	}
+	must(t, unix.PthreadSigmask(unix.SIG_SETMASK, &all, &before)) // as the kernel does for Go's handlers
+	inside := inSignalHandler(thread)
+	must(t, unix.PthreadSigmask(unix.SIG_SETMASK, &before, nil))
+	if outside := inSignalHandler(thread); !inside || outside {
+		t.Errorf("with all signals blocked: %v; afterwards: %v", inside, outside)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/quorumail/quorumail/jepsen/freeze"
@@ -67,8 +68,8 @@ func (c *Clock) patch(pid int, v vdso, code []byte) (err error) {
 	}
 }
 
-// within tells whether a thread of a program that stands is at an address of a range. The rest of the old function stays, so that a signal
-// handler may return into it; only the bytes of the jump itself are overwritten.
+// within reports whether a thread of a stopped program may resume at an address in a range. The jump
+// replaces several instructions, and a thread that resumes between them crashes.
 func within(pid int, from, to int64) bool {
 	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/syscall", pid))
 	if err != nil {
@@ -84,11 +85,21 @@ func within(pid int, from, to int64) bool {
 			return true
 		}
 		pc, err := strconv.ParseInt(strings.TrimPrefix(fields[len(fields)-1], "0x"), 16, 64)
-		if err == nil && pc >= from && pc < to {
+		if err == nil && pc >= from && pc < to || inSignalHandler(filepath.Dir(path)) {
 			return true
 		}
 	}
 	return false
+}
+
+// inSignalHandler reports whether a thread of a Go program may be handling a signal, which hides the
+// address that it will return to. Go blocks SIGSEGV only then, and while it starts a thread.
+func inSignalHandler(thread string) bool {
+	status, _ := os.ReadFile(filepath.Join(thread, "status")) // an ended thread blocks nothing
+	_, rest, _ := strings.Cut(string(status), "\nSigBlk:")
+	var blocked uint64
+	_, _ = fmt.Sscanf(rest, "%x", &blocked)
+	return blocked&(1<<(syscall.SIGSEGV-1)) != 0
 }
 
 // find reads the vDSO out of a program's memory.
