@@ -40,7 +40,7 @@ func TestReportShowsFailuresAndSkips(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.summarize()
-	for _, want := range []string{"got 1, want 2", "panic: test timed out", "1 tests passed, 1 failed, 1 skipped.", "1  FUSE is missing (a TestPower)"} {
+	for _, want := range []string{"FAILED a TestWrong\n    a_test.go:4: got 1, want 2\n", "panic: test timed out", "1 tests passed, 1 failed, 1 skipped.", "1  FUSE is missing (a TestPower)"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the output lacks %q:\n%s", want, &out)
 		}

@@ -20,6 +20,7 @@ type report struct {
 	out            io.Writer
 	pending        map[string]map[string][]string // output by package and test, until the test ends
 	passed, failed int
+	failures       []string
 	skipped        map[string][]string // "dir Test" by reason
 }
 
@@ -65,6 +66,7 @@ func (r *report) endTest(e event, output []string) {
 		r.passed++
 	case "fail":
 		r.failed++
+		r.failures = append(r.failures, digest(strings.TrimPrefix(e.Package, module)+" "+e.Test, output))
 		fmt.Fprint(r.out, strings.Join(output, ""))
 	case "skip":
 		r.skip(strings.TrimPrefix(e.Package, module)+" "+e.Test, skipReason(output))
@@ -95,6 +97,18 @@ func skipReason(output []string) string {
 	return "no reason given"
 }
 
+// digest is a failed test's name with the first line of its first few messages. The summary repeats
+// it, because the full output is far up in a long log.
+func digest(test string, output []string) string {
+	lines := []string{"FAILED " + test}
+	for _, line := range output {
+		if logLine.MatchString(line) && len(lines) <= 4 {
+			lines = append(lines, fmt.Sprintf("    %.200s", strings.TrimSpace(line)))
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
 func (r *report) skip(test, reason string) { r.skipped[reason] = append(r.skipped[reason], test) }
 
 func (r *report) summarize() {
@@ -110,6 +124,9 @@ func (r *report) summarize() {
 			more = ", ..."
 		}
 		fmt.Fprintf(r.out, "%5d  %s (%s%s)\n", len(tests), reason, tests[0], more)
+	}
+	for _, failure := range r.failures {
+		fmt.Fprintln(r.out, failure)
 	}
 }
 
