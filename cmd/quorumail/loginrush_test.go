@@ -4,8 +4,10 @@ import (
 	"bufio"
 	"encoding/base64"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -56,16 +58,15 @@ func TestSimultaneousLoginsOnEveryProtocol(t *testing.T) {
 	if err := logins["IMAP"](); err != nil {
 		t.Fatal(err)
 	}
-	rounds := min(int(12*time.Second/time.Since(began))/len(logins)+1, 12)
+	protocols := slices.Collect(maps.Keys(logins))
 	var all sync.WaitGroup
-	for range rounds {
-		for protocol, login := range logins {
-			all.Go(func() {
-				if err := login(); err != nil {
-					t.Errorf("%s: %v", protocol, err)
-				}
-			})
-		}
+	for i := range min(max(int(12*time.Second/time.Since(began)), len(protocols)), 12*len(protocols)) {
+		protocol := protocols[i%len(protocols)]
+		all.Go(func() {
+			if err := logins[protocol](); err != nil {
+				t.Errorf("%s: %v", protocol, err)
+			}
+		})
 	}
 	all.Wait()
 }

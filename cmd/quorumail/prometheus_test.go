@@ -62,7 +62,8 @@ func TestPrometheusAlertsWithEveryRole(t *testing.T) {
 	defer app.Close()
 	c.command(0, "set", "webhook.private_servers", app.Listener.Addr().String())
 	c.command(0, "webhook", "add", "app", app.URL, "--max-backlog", "1")
-	p.await("quorumail_webhook_dropped_total == 0")
+	// The alert needs an increase on a node other than the replica, so each must be scraped before the drop.
+	p.await(fmt.Sprint(`count(quorumail_webhook_dropped_total{reason="overflow"} == 0) == `, len(c.Nodes)))
 	an := c.Accounts[0]
 	if err := submit(c.Nodes[0], an, []string{an.Address}, "From: "+an.Address+"\n\nTwo events.\n"); err != nil {
 		t.Fatal(err)
