@@ -185,12 +185,26 @@ func (n *Node) waitOwnEntry(ctx context.Context, term uint64) error {
 		go n.commitOwnEntry(e) // ends with Raft's word, as in apply
 	}
 	b.mu.Unlock()
-	select {
-	case <-e.done:
-		return e.err
-	case <-ctx.Done():
-		return fmt.Errorf("commit an entry of term %d: %w", term, ctx.Err())
+	for {
+		select {
+		case <-e.done:
+			return e.err
+		case <-ctx.Done():
+			return fmt.Errorf("commit an entry of term %d: %w", term, ctx.Err())
+		case <-time.After(retryAfter):
+			// Raft answers only when the entry is applied. A new leader with a backlog must not look
+			// to its followers as if it had no quorum.
+			if n.committedIn(term) {
+				return nil
+			}
+		}
 	}
+}
+
+// committedIn reports whether the last committed entry is of term.
+func (n *Node) committedIn(term uint64) bool {
+	var e raft.Log
+	return n.logs.GetLog(n.raft.CommitIndex(), &e) == nil && e.Term == term
 }
 
 func (n *Node) commitOwnEntry(e *ownEntry) {
@@ -293,7 +307,23 @@ func (w *waiter) wait(ctx context.Context, stop <-chan struct{}, index uint64) e
 		case <-stop:
 			return fmt.Errorf("%w: %w", ErrUnavailable, errStopping)
 		case <-ctx.Done():
-			return fmt.Errorf("%w: %w", ErrBehind, ctx.Err())
+			return behindError{fmt.Errorf("%w: %w", ErrBehind, ctx.Err()), w, index}
 		}
 	}
+}
+
+// behindError is ErrBehind with the index that was waited for.
+type behindError struct {
+	error
+	applied *waiter
+	index   uint64
+}
+
+func (e behindError) Unwrap() error { return e.error }
+
+// Applied reports whether the index has been applied since.
+func (e behindError) Applied() bool {
+	e.applied.mu.Lock()
+	defer e.applied.mu.Unlock()
+	return e.applied.index >= e.index
 }

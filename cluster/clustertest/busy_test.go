@@ -1,11 +1,15 @@
 package clustertest
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/quorumail/quorumail/cluster"
 )
 
 // A follower whose machine is busy for long takes in its log all the same. With the third node away the cluster needs it for each commit.
@@ -32,6 +36,44 @@ func TestBusyMachineDoesNotHoldUpTheLog(t *testing.T) {
 		}
 		if got := c.Do("check"); got != "ok" {
 			t.Error(got)
+		}
+	})
+}
+
+// A new leader confirms its term before it has applied its backlog. Readers must be able to tell
+// that from a lost quorum.
+func TestBusyLeaderConfirmsTheQuorum(t *testing.T) {
+	Bubble(t, func(t *testing.T) {
+		c := New(t, rand.New(rand.NewPCG(1, 1)), Options{})
+		defer c.Close()
+		for _, do := range []string{"start 3", "lead n1"} {
+			if got := c.Do(do); got != "ok" {
+				t.Fatal(do, got)
+			}
+		}
+		n2, m2 := c.running(c.member("n2"))
+		n3, m3 := c.running(c.member("n3"))
+		free2, free3 := m2.occupy(), m3.occupy()
+		proposeMany(t, c, "n1", 100)
+		c.Kill("n1")
+		var backlogs []interface{ Applied() bool }
+		for _, n := range []*cluster.Node{n2, n3} {
+			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+			err := n.ReadBarrier(ctx)
+			cancel()
+			var backlog interface{ Applied() bool }
+			if !errors.Is(err, cluster.ErrBehind) || !errors.As(err, &backlog) || backlog.Applied() {
+				t.Errorf("got %v, want that the node is behind", err)
+				continue
+			}
+			backlogs = append(backlogs, backlog)
+		}
+		free2()
+		free3()
+		for i, backlog := range backlogs {
+			if _, err := c.Barrier(fmt.Sprint("n", i+2), time.Minute); err != nil || !backlog.Applied() {
+				t.Errorf("after the backlog: %v, applied: %v", err, backlog.Applied())
+			}
 		}
 	})
 }
