@@ -85,6 +85,7 @@ func (n *node) openReplica(log replica.Log, peers replica.Peers) (err error) {
 	n.openReceipts()
 	n.replica, err = replica.New(tuned(n.platform, replica.Config{Self: store.ServerID(n.id.ID), DataIncarnation: n.id.Incarnation(), Boot: n.id.Starts,
 		Name: n.cfg.Name, Address: n.cfg.Cluster.Advertise, Machine: n.machine, Blobs: n.blobs, Log: log, Peers: peers, Tier: n.tierReader,
+		Leader:  func() store.ServerID { return n.roster.Leader() },
 		DataDir: n.cfg.DataDir, FS: n.platform.fs,
 		SpoolDir: identity.Bodies(n.cfg.DataDir), FreeBytes: n.leastFreeBytes, BodyFreeBytes: n.bodyFreeBytes, MinFreeBytes: n.cfg.Limits.MinFreeDiskBytes,
 		OnAccepted: n.receipts.Record, Lag: func() uint64 { return n.roster.Lag() }, Metrics: n.meters.Replica, Logger: n.log,

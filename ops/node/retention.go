@@ -8,6 +8,7 @@ import (
 	"github.com/quorumail/quorumail/ops/internal/erasure"
 	"github.com/quorumail/quorumail/ops/internal/legalhold"
 	"github.com/quorumail/quorumail/ops/retention"
+	"github.com/quorumail/quorumail/store/replica"
 )
 
 // auditJob records what a job does in the audit log, which opens after the methods are registered.
@@ -37,7 +38,7 @@ func (n *node) runRetention(ctx context.Context) error {
 		if err := holds.AddNewMembers(ctx); err != nil && ctx.Err() == nil {
 			n.log.Warn("failed to add new group members to a legal hold", "pkg", "node", "err", err)
 		}
-		return rules.Step(ctx)
+		return rules.Step(replica.Background(ctx))
 	}, func(err error) {
 		n.log.Warn("failed to apply the retention rules", "pkg", "node", "err", err)
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/quorumail/quorumail/ops/admin"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
+	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/state"
 	"github.com/quorumail/quorumail/store/storepb"
 )
@@ -181,19 +182,31 @@ func arrivalChanges(v *state.View, id store.AccountID, folders []*folder) (chang
 	return changes, err
 }
 
+var errRuleChanged = errors.New("the retention rule has changed")
+
 // expunge deletes messages, unless the folder's rule has changed since they were chosen.
 func (st *step) expunge(ctx context.Context, f *folder, uids []store.UID) error {
-	v := st.Store.View()
-	current, _, err := currentRule(v, f.account, store.MailboxID(f.Id))
-	if v.Close(); err != nil || current == nil || current.key() != f.rule.key() || current.revision != f.rule.revision {
-		return store.IgnoreNotFound(err)
+	sameRule := func() error {
+		v := st.Store.View()
+		defer v.Close()
+		current, _, err := currentRule(v, f.account, store.MailboxID(f.Id))
+		if store.IgnoreNotFound(err) == nil && (current == nil || current.key() != f.rule.key() || current.revision != f.rule.revision) {
+			return errRuleChanged
+		}
+		return err
 	}
 	var set store.UIDSet
 	for _, uid := range uids {
 		set.Add(uid)
 	}
 	op := &storepb.Expunge{Account: uint64(f.account), Mailbox: f.Id, Uids: store.PackUIDs(set)}
-	if _, err := st.Store.Propose(ctx, func(c *storepb.Command) { c.Op = &storepb.Command_Expunge{Expunge: op} }); err != nil {
+	err := sameRule()
+	if err == nil {
+		_, err = st.Store.Propose(replica.WithRecheck(ctx, sameRule), func(c *storepb.Command) { c.Op = &storepb.Command_Expunge{Expunge: op} })
+	}
+	if errors.Is(err, errRuleChanged) {
+		return nil
+	} else if err != nil {
 		return err
 	}
 	st.deleted += len(uids)

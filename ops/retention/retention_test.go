@@ -1,6 +1,7 @@
 package retention
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/quorumail/quorumail/protocol/jmap/jmaptest"
 	"github.com/quorumail/quorumail/store"
 	"github.com/quorumail/quorumail/store/record"
+	"github.com/quorumail/quorumail/store/replica"
 	"github.com/quorumail/quorumail/store/storepb"
 )
 
@@ -178,6 +180,37 @@ func TestRestoredClusterIsPaused(t *testing.T) {
 	must(s.resume(s.ctx, admin.Empty{}))
 	s.step()
 	s.wantMessages(an, "Trash", 0)
+}
+
+// queueingStore calls meanwhile as if each command had to wait for admission.
+type queueingStore struct {
+	record.Store
+	meanwhile func()
+}
+
+func (s queueingStore) Propose(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error) {
+	c := &storepb.Command{}
+	if fill(c); c.GetExpunge() != nil {
+		s.meanwhile()
+	}
+	if err := replica.Recheck(ctx); err != nil {
+		return nil, err
+	}
+	return s.Store.Propose(ctx, fill)
+}
+
+func TestRuleThatChangesWhileADeletionWaitsSavesTheMail(t *testing.T) {
+	s := newSite(t)
+	s.deliver(an, "Trash", 0)
+	s.wait(2)
+	s.rule("site", `\Trash`, 1)
+	changed := false
+	s.Store = queueingStore{s.Store, func() { s.rule("site", `\Trash`, 100); changed = true }}
+	s.step()
+	s.wantMessages(an, "Trash", 1)
+	if !changed {
+		t.Error("no deletion was proposed")
+	}
 }
 
 func TestPassContinuesInTheNextStep(t *testing.T) {

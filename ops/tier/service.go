@@ -122,7 +122,7 @@ func (s *Service) lead(ctx context.Context) (more bool) {
 		s.lastCheck = time.Time{}
 		return false
 	}
-	err := task.WhileLeader(ctx, s.cfg.IsLeader, func(ctx context.Context) error {
+	err := task.WhileLeader(replica.Background(ctx), s.cfg.IsLeader, func(ctx context.Context) error {
 		j, err := s.begin(ctx)
 		if err == nil {
 			more, err = j.round(ctx)

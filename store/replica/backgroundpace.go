@@ -14,13 +14,18 @@ import (
 const firstBackgroundPace = rate.Limit(64 << 20)
 
 // NewPace returns a function that waits until n more bytes of background work on this node are due.
-// The rate rises while read barriers are as fast as at rest, and falls when they take longer. An
-// off-site replica has no clients, so work there never waits.
+// The rate rises while read barriers are as fast as at rest, and falls when they take longer. The
+// work also pauses while the node is Yielding. An off-site replica has no clients, so work there
+// never waits.
 func (r *Replica) NewPace() func(ctx context.Context, n int) error {
 	if r.Role() == store.RoleReplica {
 		return func(ctx context.Context, _ int) error { return ctx.Err() }
 	}
-	return newBackgroundPacer(newPacer(r.pace.barrier, r.pace.longest), &r.wg).wait
+	pacer := newBackgroundPacer(newPacer(r.pace.barrier, r.pace.longest), &r.wg)
+	return func(ctx context.Context, n int) error {
+		r.yield(ctx)
+		return pacer.wait(ctx, n)
+	}
 }
 
 // backgroundPacer paces work that has a single goroutine. It measures in another one, because the

@@ -149,7 +149,7 @@ func (c *testCluster) newNode(i int, id store.ServerID, change ...func(*Config))
 		c.t.Fatal(err)
 	}
 	cfg := Config{Self: id, DataIncarnation: [16]byte{byte(i + 1)}, Name: string(id), Machine: n.machine, Blobs: n.blobs, Log: testLog{n}, Peers: n,
-		SpoolDir: c.t.TempDir(), FreeBytes: func() (int64, error) { return n.free.Load(), nil }, Intervals: quick(), Now: n.now}
+		SpoolDir: c.t.TempDir(), FreeBytes: func() (int64, error) { return n.free.Load(), nil }, Intervals: quick(), Now: n.now, Leader: c.leaderID}
 	for _, f := range change {
 		f(&cfg)
 	}
@@ -281,11 +281,24 @@ func (n *testNode) barrierOnLog(ctx context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	target := uint64(len(c.entries))
-	for n.machine.Position().GetIndex() < target && ctx.Err() == nil {
+	behind := testBehind{n, target}
+	for !behind.Applied() {
+		if ctx.Err() != nil {
+			return behind
+		}
 		c.grown.Wait()
 	}
-	return ctx.Err()
+	return nil
 }
+
+// testBehind implements Behind.
+type testBehind struct {
+	n     *testNode
+	index uint64
+}
+
+func (testBehind) Error() string   { return "behind" }
+func (b testBehind) Applied() bool { return b.n.machine.Position().GetIndex() >= b.index }
 
 // ---- Peers ----
 
@@ -361,6 +374,12 @@ func (n *testNode) Handle(method string, h func(context.Context, store.ServerID,
 
 func (n *testNode) HandleStream(method string, h func(context.Context, store.ServerID, net.Conn) error) {
 	n.streams[method] = h
+}
+
+func (c *testCluster) leaderID() store.ServerID {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.nodes[c.leader].id
 }
 
 func (n *testNode) IsLeader() bool {

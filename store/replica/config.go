@@ -22,7 +22,15 @@ type Log interface {
 	// It returns soon after ctx ends.
 	Propose(ctx context.Context, cmd []byte) error
 	// ReadBarrier returns nil when this node has applied everything that was committed anywhere before the call.
+	// If a quorum has answered and only Apply is missing, the error wraps a Behind.
 	ReadBarrier(ctx context.Context) error
+}
+
+// Behind is the error of a read barrier that a quorum confirmed, but that timed out waiting for Apply.
+type Behind interface {
+	error
+	// Applied reports whether this node has since applied the entries that the barrier waited for.
+	Applied() bool
 }
 
 // Peers are the other nodes.
@@ -63,7 +71,7 @@ type Limits struct {
 
 // Intervals are how often the background work runs, and how long things may take.
 type Intervals struct {
-	Propose     time.Duration // deadline of Propose and Finish when ctx has none; default 10 s
+	Propose     time.Duration // longest wait for an admitted command, and the deadline of Propose and Finish when ctx has none; default 1 min
 	Barrier     time.Duration // longest ReadBarrier; default 4 s
 	Straggler   time.Duration // how long Finish waits for more acknowledgements than a majority; default 5 ms
 	Abandon     time.Duration // how long after a majority an unfinished copy may still take; default 1 s
@@ -71,7 +79,7 @@ type Intervals struct {
 	Stream      time.Duration // longest time without progress while a body is read from a peer; default 10 s
 	StreamIdle  time.Duration // unused body streams are closed after it; default 30 s
 	Ready       time.Duration // between two looks at the node's readiness; default 1 s
-	ReadyLimit  time.Duration // a barrier that takes longer means: not ready; default 3 s
+	ReadyLimit  time.Duration // how long the readiness probe waits for the quorum; default 3 s
 	Fetch       time.Duration // between two looks for missing bodies, also the first wait after a failed fetch; default 1 s
 	Tick        time.Duration // the leader: between two ticks; default 10 s
 	Epoch       time.Duration // the leader: between two upload epochs; default 10 min
@@ -101,6 +109,9 @@ type Config struct {
 	Blobs   blob.Store
 	Log     Log
 	Peers   Peers
+	// Leader returns the current leader, or "" if none is known. The leader admits bulk commands.
+	// If Leader is nil, this node admits its own.
+	Leader func() store.ServerID
 	// Tier reads the bodies that are in the object store. If it is nil, they are unavailable.
 	Tier Tier
 
@@ -175,7 +186,7 @@ func (l *Limits) setDefaults() {
 }
 
 func (i *Intervals) setDefaults() {
-	i.Propose = cmp.Or(i.Propose, 10*time.Second)
+	i.Propose = cmp.Or(i.Propose, time.Minute)   // for a busy cluster; losing the quorum ends the wait at once
 	i.Barrier = cmp.Or(i.Barrier, 4*time.Second) // a refusal must come within 5 s
 	i.Straggler = cmp.Or(i.Straggler, 5*time.Millisecond)
 	i.Abandon = cmp.Or(i.Abandon, time.Second)

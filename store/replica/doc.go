@@ -11,7 +11,8 @@
 //	          acknowledged; Finish returns when a majority of the voters has acknowledged (B1)
 //	split     STORE, EXPUNGE, MOVE of many messages ─► several commands of at most PartMessages each, since an applied one holds up all
 //	          others; a mailbox or account of very many is emptied so before it is removed
-//	bulk      such commands of one account ─► one at a time per node, with a delay while they are slow
+//	admit     a command of a high estimated cost ─► waits for its turn in the leader's fair queue ─► Propose (ADR 0160)
+//	yield     background work pauses while this node's clients wait
 //	OpenBody  this node's store ─► or else a holder's, checked by digest before a byte is given out (B3, B9)
 //	          ─► or, if it is tiered, the object store's, through Config.Tier (T3, T4)
 //	free      `add_pack` applied ─► read barrier ─► the state is synced ─► local copies deleted, unless tiering was switched off (T2)
@@ -36,7 +37,7 @@
 // Run starts and awaits the background loops: readiness, registration, repair, the leader's clock, collection, scrub, compaction, reclaim. Propose
 // has one goroutine while a command is under way, which ends soon after the call; Finish one for each member, which end at its failure or
 // at most Intervals.Abandon after its success. Handlers of streams run in the goroutines of Peers. Close awaits those of Propose and
-// Finish.
+// Finish. A bulk command has one while it waits for admission, and one that holds its lease.
 //
 // # Wire
 //
@@ -46,5 +47,6 @@
 //	replica/get:  id[40] ─► status:8 length:64 container trailer:8 (after a snapshot, requests are pipelined)
 //	replica/pull: id[40] offset:64 ─► as replica/get, from the offset on
 //
-// and the calls replica/recovery-point (server id ─► JSON), replica/clock (ticks:64 ─► known:8 elapsedMs:64) and replica/missing (─► count:64 id[40]*, the first of so many).
+// and the calls replica/admit, replica/renew and replica/release (incarnation[16] number:64 account:64 cost:64 charge:64 ─► nothing),
+// replica/recovery-point (server id ─► JSON), replica/clock (ticks:64 ─► known:8 elapsedMs:64) and replica/missing (─► count:64 id[40]*, the first of so many).
 package replica

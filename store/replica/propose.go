@@ -115,6 +115,7 @@ func (p *proposals) complete(seq uint64, res *storepb.Result) {
 
 // Propose carries out a command that fill completes by setting its operation; group, id, time and server are set here. It returns when
 // the command is applied on this node, so that the next View shows it. Without a deadline ctx gets Intervals.Propose.
+// A bulk command may wait for admission until shortly before the deadline.
 //
 // Errors: store.ErrUnavailable, nothing happened; store.ErrUnknownOutcome, it may have happened or may still; store.ErrTooLarge, over
 // MaxCommandBytes; or that of the command's result (state.ResultError), which is returned beside it and must not be changed.
@@ -150,10 +151,18 @@ func (r *Replica) propose(ctx context.Context, fill func(*storepb.Command)) (res
 func (r *Replica) proposeNow(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error) {
 	ctx, cancel := r.withDeadline(ctx)
 	defer cancel()
+	if !isBackground(ctx) {
+		defer r.pressure.observe(time.Now())
+	}
 	c := &storepb.Command{}
 	fill(c)
-	done := r.bulk.admit(ctx, c) // it may wait, so it comes before the checks
+	done, err := r.awaitAdmission(ctx, c) // it may wait, so it comes before the checks
+	if err != nil {
+		return nil, fmt.Errorf("propose: %w", err)
+	}
 	defer done()
+	ctx, cancel = context.WithTimeout(ctx, r.cfg.Intervals.Propose) // a longer deadline is for admission
+	defer cancel()
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("propose: %w: %w", store.ErrUnavailable, err)
 	}
@@ -242,6 +251,7 @@ func (r *Replica) appendUntilCommitted(ctx context.Context, raw []byte) error {
 	for wait := 5 * time.Millisecond; ; wait = min(2*wait, 250*time.Millisecond) {
 		err := r.cfg.Log.Propose(ctx, raw)
 		if err == nil {
+			r.lastCommit.Store(new(time.Now()))
 			return nil
 		}
 		if neverAppended(err) && !maybeAppended {
@@ -259,12 +269,14 @@ func neverAppended(err error) bool {
 	return errors.Is(err, store.ErrUnavailable) && !errors.Is(err, store.ErrUnknownOutcome)
 }
 
-// awaitResult waits until the command is applied on this node (B2), or the log says that it was not appended, or ctx ends. When this node loses the
-// majority, awaitResult cancels ctx itself: the client shall hear soon that the outcome is unknown, instead of waiting for an answer that may never come.
+// awaitResult waits until the command is applied on this node (B2), or the log says that it was not
+// appended, or ctx ends. If the quorum is lost, awaitResult cancels ctx itself, so that the client does
+// not wait for an answer that may never come. For a committed command it first lets Apply finish the
+// entries that this node has.
 func (r *Replica) awaitResult(ctx context.Context, cancel func(), w *waiter, appended <-chan error, lost <-chan struct{}) (*storepb.Result, error) {
 	poll := time.NewTicker(resultPoll)
 	defer poll.Stop()
-	committed := false
+	committed, cutOff := false, false
 	for {
 		select {
 		case <-w.done:
@@ -279,15 +291,23 @@ func (r *Replica) awaitResult(ctx context.Context, cancel func(), w *waiter, app
 				return res, nil
 			}
 		case <-lost:
-			cancel()
-			lost = nil // it stays closed, and would be chosen again and again
+			cutOff, lost = true, nil // it stays closed, and would be chosen again and again
 		case <-ctx.Done():
 			if committed {
 				return r.giveUp(w, fmt.Errorf("committed, but this node is behind: %w: %w", store.ErrUnknownOutcome, ctx.Err()))
 			}
 			return r.giveUp(w, lateAnswer(appended, ctx.Err()))
 		}
+		if cutOff && !(committed && r.applying()) {
+			cancel()
+		}
 	}
+}
+
+// applying reports whether Apply has made progress recently.
+func (r *Replica) applying() bool {
+	last := r.lastApplied.Load()
+	return last != nil && time.Since(*last) < r.cfg.Intervals.ReadyLimit
 }
 
 // lateAnswer gives the log a moment more after the deadline: it may know that nothing was appended, which is worth more to a client than "unknown".

@@ -247,7 +247,6 @@ func TestTooLarge(t *testing.T) {
 	}
 }
 
-// TestReady: no quorum, a full disk and too much to catch up each are told, refuse what they must, and pass by themselves.
 func TestProbeFromAPastOutageDoesNotStopProposals(t *testing.T) {
 	c := newTestCluster(t, func(c *Config) { c.Intervals.ReadyLimit = 3 * time.Second })
 	n := c.nodes[0]
@@ -266,6 +265,7 @@ func TestProbeFromAPastOutageDoesNotStopProposals(t *testing.T) {
 	}
 }
 
+// TestReady: no quorum, a full disk and too much to catch up each are told, refuse what they must, and pass by themselves.
 func TestReady(t *testing.T) {
 	var lag uint64
 	var mu sync.Mutex

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,25 +11,39 @@ import (
 	"github.com/quorumail/quorumail/store"
 )
 
-// healthReport is what the last look at the node found.
+// behindProbes is for how many times Intervals.ReadyLimit a ready node may take to apply an entry
+// that is committed. All nodes fall behind together under load, and must not all stop serving.
+const behindProbes = 3
+
+// healthReport is the result of the last readiness probe.
 type healthReport struct {
 	err    error         // Ready's answer
 	early  bool          // the node has not registered yet, which takes a moment
-	quorum error         // why nothing can be proposed or confirmed now; nil: it can, as far as known
-	lost   chan struct{} // closed when the quorum is lost, so that what is under way does not hang
+	quorum error         // there is no quorum
+	behind error         // there is a quorum, but Apply is too far behind to take new requests
+	lost   chan struct{} // closed when the quorum is lost, so that proposals in progress do not hang
+	// backlog is the oldest probe whose entries were not applied yet. It is nil if Apply keeps up.
+	backlog *backlog
+}
+
+// backlog is a probe that reached the quorum and timed out waiting for Apply.
+type backlog struct {
+	barrier Behind
+	began   time.Time
 }
 
 // Ready is nil when this node can serve. Otherwise its error wraps store.ErrUnavailable (no quorum, or too far behind) or
 // store.ErrNoSpace (it takes no new mail, but serves readers), and says why. It costs nothing: Run looks every Intervals.Ready.
 func (r *Replica) Ready() error { return r.health.Load().err }
 
-// quorumLost says why a request would only hang, so that it can be refused at once. If it would not, lost is closed when that changes.
+// quorumLost returns the reason why a new request would only hang, so that it can be refused at
+// once. If there is none, lost is closed when the quorum is lost.
 func (r *Replica) quorumLost() (lost <-chan struct{}, err error) {
 	h := r.health.Load()
-	return h.lost, h.quorum
+	return h.lost, cmp.Or(h.quorum, h.behind)
 }
 
-// watchHealth keeps the answer of Ready fresh. It asks again soon while there is no quorum, or the node has just started.
+// watchHealth keeps the answer of Ready fresh. It probes again soon while the node is not serving.
 func (r *Replica) watchHealth(ctx context.Context) error {
 	for ctx.Err() == nil {
 		h := r.checkHealth(ctx)
@@ -46,7 +61,7 @@ func (r *Replica) watchHealth(ctx context.Context) error {
 			}
 		}
 		wait := r.cfg.Intervals.Ready
-		if h.quorum != nil || h.early {
+		if h.quorum != nil || h.backlog != nil || h.early {
 			wait = min(wait, 50*time.Millisecond)
 		}
 		task.Tick(ctx, wait)
@@ -68,23 +83,33 @@ func (r *Replica) report(h *healthReport) *healthReport {
 	return old
 }
 
-// probeQuorum repeats a barrier that timed out although proposals succeeded towards its end. It began
-// during an outage that is over, and must not make the node refuse mail now.
+// probeQuorum repeats a barrier that did not reach the quorum although proposals were committed
+// towards its end. It began during an outage that is over, and must not make the node refuse mail.
 func (r *Replica) probeQuorum(ctx context.Context) error {
-	limit := r.cfg.Intervals.ReadyLimit
-	halfway := time.Now().Add(limit / 2)
+	limit, start := r.cfg.Intervals.ReadyLimit, time.Now()
+	defer r.pressure.observe(start)
 	err := r.barrier(ctx, limit)
-	if last := r.lastResult.Load(); err != nil && last != nil && last.After(halfway) {
+	if _, behind := errors.AsType[Behind](err); err == nil || behind {
+		return err
+	}
+	if last := r.lastCommit.Load(); last != nil && last.After(start.Add(limit/2)) {
 		return r.barrier(ctx, limit/2)
 	}
 	return err
 }
 
 func (r *Replica) checkHealth(ctx context.Context) *healthReport {
-	space := r.checkDisk()
-	if err := r.probeQuorum(ctx); err != nil {
-		err = fmt.Errorf("no quorum, or this node is far behind: %w", err)
-		return &healthReport{err: err, quorum: err}
+	h := &healthReport{err: r.checkDisk()}
+	began := time.Now()
+	err := r.probeQuorum(ctx)
+	if barrier, behind := errors.AsType[Behind](err); behind {
+		h.backlog, h.behind = r.judgeBacklog(&backlog{barrier, began})
+	} else if err != nil {
+		h.quorum = fmt.Errorf("no quorum: %w", err)
+	}
+	if err := cmp.Or(h.quorum, h.behind); err != nil {
+		h.err = err
+		return h
 	}
 	select {
 	case <-r.registered:
@@ -93,8 +118,21 @@ func (r *Replica) checkHealth(ctx context.Context) *healthReport {
 	}
 	if r.cfg.Lag != nil {
 		if lag := r.cfg.Lag(); lag > r.cfg.MaxLag {
-			return &healthReport{err: store.Errorf(store.ErrUnavailable, "%d entries behind, limit %d", lag, r.cfg.MaxLag)}
+			h.err = store.Errorf(store.ErrUnavailable, "%d entries behind, limit %d", lag, r.cfg.MaxLag)
 		}
 	}
-	return &healthReport{err: space}
+	return h
+}
+
+// judgeBacklog returns the oldest probe that Apply has not reached, and an error if the node should
+// not serve. A node that was not serving must catch up before it begins.
+func (r *Replica) judgeBacklog(latest *backlog) (oldest *backlog, err error) {
+	old := r.health.Load()
+	if oldest = old.backlog; oldest == nil || oldest.barrier.Applied() {
+		oldest = latest
+	}
+	if errors.Is(old.err, store.ErrUnavailable) || time.Since(oldest.began) >= behindProbes*r.cfg.Intervals.ReadyLimit {
+		return oldest, store.Errorf(store.ErrUnavailable, "this node is still applying the log: %w", latest.barrier)
+	}
+	return oldest, nil
 }

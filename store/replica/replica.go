@@ -21,7 +21,8 @@ type Replica struct {
 	incarnation [16]byte // of this process's proposals
 
 	proposals   proposals
-	bulk        bulkLimiter
+	admission   admission
+	pressure    pressure
 	watches     watches
 	uploads     uploads
 	spooled     spools // raw bodies that stream in
@@ -34,7 +35,8 @@ type Replica struct {
 	receiving   *receiving
 	pools       pools
 	health      atomic.Pointer[healthReport]
-	lastResult  atomic.Pointer[time.Time] // when a proposal of this process was last applied
+	lastCommit  atomic.Pointer[time.Time] // when a proposal of this process was last known to be committed
+	lastApplied atomic.Pointer[time.Time] // when Apply last finished a batch
 	disk        diskGate
 	hurry       hurry
 	clock       clock
@@ -80,6 +82,7 @@ func New(cfg Config) (*Replica, error) {
 		return nil, fmt.Errorf("choose the incarnation: %w", err)
 	}
 	r.proposals = proposals{max: cfg.Limits.Proposals, maxBytes: cfg.Limits.ProposalBytes, waiting: map[uint64]*waiter{}}
+	r.admission.leases = newLeases()
 	r.watches.of = map[state.MailboxRef]map[*Watch]struct{}{}
 	r.uploads = uploads{max: cfg.Limits.Uploads, maxBytes: cfg.Limits.UploadBytes}
 	r.receiving = newReceiving(cfg.Limits.ReceiveBytes)
@@ -94,6 +97,9 @@ func New(cfg Config) (*Replica, error) {
 	r.preloader = state.NewPreloader(cfg.Machine)
 	cfg.Peers.HandleStream(methodPut, r.servePut)
 	cfg.Peers.HandleStream(methodGet, r.serveGet)
+	cfg.Peers.Handle(methodAdmit, r.answerAdmit)
+	cfg.Peers.Handle(methodRenew, onTicket(r.admission.leases.renew))
+	cfg.Peers.Handle(methodRelease, onTicket(r.admission.leases.release))
 	cfg.Peers.Handle(methodClock, r.answerClock)
 	cfg.Peers.Handle(methodMissing, r.answerMissing)
 	r.points.load(&r.cfg)
@@ -161,6 +167,8 @@ func (r *Replica) OnQueued(f func(entries []*storepb.QueueEntry, all bool)) {
 
 // onApplied runs after each batch, in the goroutine that applies commands. It must not block, so it only wakes others.
 func (r *Replica) onApplied(a state.Applied) {
+	now := time.Now()
+	r.lastApplied.Store(&now)
 	if a.Cluster || a.Restored {
 		r.clusterChanged()
 	}
@@ -171,7 +179,7 @@ func (r *Replica) onApplied(a state.Applied) {
 	r.tellHooks(a) // before the results are announced: who has changed a password must find the old one refused at once
 	for _, res := range a.Results {
 		if res.Incarnation == r.incarnation {
-			r.lastResult.Store(new(time.Now()))
+			r.lastCommit.Store(&now)
 			r.proposals.complete(res.Seq, res.Result)
 		}
 	}

@@ -40,9 +40,9 @@ func (r *Replica) Run(ctx context.Context) error {
 	}{
 		{"failed to advance the cluster clock", i.Tick, r.tickWhereLeading},
 		{"failed to advance the upload epoch", i.Epoch, r.leading(r.advanceEpoch)},
-		{"failed to collect deleted messages", i.Sweep, r.leading(r.sweep)},
+		{"failed to collect deleted messages", i.Sweep, r.leading(inBackground(r.sweep))},
 		{"failed to create standard folders", i.Tick, r.leading(r.furnish)},
-		{"failed to assign threads to older mail", i.Tick / 10, r.leading(r.threadOlderMail)},
+		{"failed to assign threads to older mail", i.Tick / 10, r.leading(inBackground(r.threadOlderMail))},
 	} {
 		loop(func(ctx context.Context) error { return r.every(ctx, l.every, l.every, l.what, l.do) })
 	}

@@ -184,7 +184,7 @@ func (i *Intake) Message(ctx context.Context, r admin.MovedMessage, in io.Reader
 	if err != nil {
 		return out, err
 	}
-	res, err := i.replica.AddMessage(ctx, body, &storepb.AddMessage{
+	res, err := i.replica.AddMessage(replica.Background(ctx), body, &storepb.AddMessage{
 		Summary: summarizer.Summary().Marshal(), ImportKey: r.Key, Pop3Uidl: uidl,
 		Targets: []*storepb.Target{{Account: r.Account, Mailbox: r.Mailbox, Flags: r.Flags, Keywords: r.Keywords,
 			InternalDateUnix: r.DateUnix, InternalDateZone: r.ZoneMinutes, EnforceQuota: !r.OverQuota}},

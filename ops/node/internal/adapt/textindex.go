@@ -47,14 +47,17 @@ func (m IndexedMail) OpenBody(ctx context.Context, id store.BodyID) (textindex.B
 	return m.Replica.OpenBody(ctx, id)
 }
 
-// Ready implements textindex.Mail. Indexing pauses while the disk is nearly full, and while the node
-// has to fetch all message bodies.
+// Ready implements textindex.Mail. Indexing pauses while the disk is nearly full, while the node
+// has to fetch all message bodies, and while clients are waiting.
 func (m IndexedMail) Ready() error {
 	if free, err := m.FreeBytes(); err == nil && free < 2*m.MinFreeBytes {
 		return store.Errorf(store.ErrNoSpace, "the remaining disk space is reserved for mail")
 	}
 	if m.Machine.NeedsAllBodies() {
 		return store.Errorf(store.ErrUnavailable, "message bodies are being fetched")
+	}
+	if m.Replica.Yielding() {
+		return store.Errorf(store.ErrUnavailable, "the node is busy with clients")
 	}
 	return m.Replica.Ready()
 }

@@ -52,6 +52,9 @@ func (r *Roster) Attach(c *cluster.Node, manager *membership.Manager, talker *me
 // IsLeader reports whether this node is the leader.
 func (r *Roster) IsLeader() bool { return r.cluster.IsLeader() }
 
+// Leader returns the current leader, or "" if none is known.
+func (r *Roster) Leader() store.ServerID { return store.ServerID(r.cluster.Leader()) }
+
 // IsWitness reports whether a member is a witness.
 func (r *Roster) IsWitness(id cluster.ServerID) bool {
 	return r.Replica.RoleOf(store.ServerID(id)) == store.RoleWitness
