@@ -88,6 +88,7 @@ func (s *session) handOver(ctx context.Context, in *arriving) (res *storepb.Resu
 	if err != nil {
 		return nil, unknown("append", err)
 	}
+	s.writes.applied = true
 	if len(res.GetPlaced()) != len(in.messages) {
 		return nil, fmt.Errorf("append: the result has %d of %d messages", len(res.GetPlaced()), len(in.messages))
 	}

@@ -134,10 +134,14 @@ func (s *session) execute(ctx context.Context, cmd *imap.Command) {
 		if asksCondStore(cmd) && s.enableCondStore() {
 			s.tellKnown()
 		}
+		s.writes = commandWrites{}
 		ans, err = row.run(s, ctx, cmd)
 		if err == nil && s.sel != nil {
 			if !s.notify.mutes(row) {
 				err = s.update(row.updates, mayExpunge(cmd))
+			}
+			if err != nil && s.writes.applied { // NO would deny the change
+				err = s.newsFailed(err)
 			}
 			if ans.highest && s.enabled.condStore { // the client knows all by now
 				ans.code = imap.CodeHighestModSeq(uint64(s.sel.complete()))
@@ -199,6 +203,10 @@ func (s *session) conclude(cmd *imap.Command, known bool, ans answer, err error)
 	case errors.As(err, &wrong):
 		result = "bad"
 		s.bad(cmd.Tag, imap.CodeClientBug, wrong.text)
+	case errors.Is(err, store.ErrUnknownOutcome):
+		result = "bye"
+		s.log.Info("closed the connection, because the outcome of a command is unknown", "command", name, "account", s.address(), "err", err)
+		s.bye(imap.CodeUnavailable, outcomeUnknown)
 	case errors.As(err, &end):
 		result = "bye"
 		s.bye(end.code, end.text)

@@ -198,11 +198,12 @@ type Limits struct {
 	NotAuthenticated   time.Duration // from the greeting to the login; 60 s. Over it: BYE.
 	IdleNews           time.Duration // between signs of life in IDLE, so that middleboxes keep the connection and dead clients are noticed; 2 min
 	SearchNews         time.Duration // between signs of life while a SEARCH, SORT or THREAD takes long; 10 s
+	ChangeNews         time.Duration // between signs of life while a change waits for the store; 10 s
 	Literal            time.Duration // between bytes of a command or message that the client has begun; 3 min. Over it the connection is closed.
 	Handshake          time.Duration // for TLS; 30 s. Over it the connection is closed.
 	Barrier            time.Duration // for ReadBarrier; 4 s. Over it: NO [UNAVAILABLE].
 	Login              time.Duration // for Auth to check a password; Barrier if that is set, else sasl.LoginTimeout. Over it the same.
-	Propose            time.Duration // for a change; 4 s. Over it: NO [UNAVAILABLE], and it may have happened.
+	Propose            time.Duration // for a change, with its wait for admission; 10 min. Over it: NO [UNAVAILABLE], or BYE if it may have happened.
 	Accept             time.Duration // for the end of an APPEND, and a second more for each 100,000 bytes; 30 s. Over it the same.
 	Drain              time.Duration // for commands in progress once Serve is cancelled; 10 s. Over it: BYE, and over it once more the connection is closed.
 }
@@ -231,11 +232,12 @@ func (l *Limits) fill() {
 	l.NotAuthenticated = cmp.Or(l.NotAuthenticated, time.Minute)
 	l.IdleNews = cmp.Or(l.IdleNews, 2*time.Minute)
 	l.SearchNews = cmp.Or(l.SearchNews, 10*time.Second)
+	l.ChangeNews = cmp.Or(l.ChangeNews, 10*time.Second)
 	l.Literal = cmp.Or(l.Literal, 3*time.Minute)
 	l.Handshake = cmp.Or(l.Handshake, 30*time.Second)
 	l.Login = cmp.Or(l.Login, l.Barrier, sasl.LoginTimeout)
 	l.Barrier = cmp.Or(l.Barrier, 4*time.Second)
-	l.Propose = cmp.Or(l.Propose, 4*time.Second)
+	l.Propose = cmp.Or(l.Propose, 10*time.Minute)
 	l.Accept = cmp.Or(l.Accept, 30*time.Second)
 	l.Drain = cmp.Or(l.Drain, 10*time.Second)
 }

@@ -20,7 +20,10 @@
 //
 // A client that has not logged in can hold little memory and a connection not for long; such connections are bounded by address, the others by account and address. At a node that is cut off from the others every
 // command that needs them is answered NO [UNAVAILABLE] at once, one that is under way when that happens within a few seconds; what needs
-// this node alone (FETCH, SEARCH, flags already known) goes on.
+// this node alone (FETCH, SEARCH, flags already known) goes on. A change whose outcome is unknown ends the session with BYE.
+//
+// A bulk change may wait for minutes until the store admits it. A timer writes to the client meanwhile
+// (keepalive.go), and the user's rights are checked again afterwards (recheck.go).
 //
 // NOTIFY tells a client what happens in any mailbox that it may read, while it waits for the next command, too: notify.go has what was asked for, news.go when
 // it is told. Changes are found by comparing the mailboxes with how they were told last: hearing.go, annotations.go. Another goroutine reads the next command

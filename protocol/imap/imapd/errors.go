@@ -43,14 +43,16 @@ type byeError struct {
 
 func (b *byeError) Error() string { return b.text }
 
+// outcomeUnknown is the BYE for store.ErrUnknownOutcome. NO would promise that nothing was done
+// (RFC 9051 §6.4.7), and a client that repeats a COPY or APPEND would have the mail twice.
+const outcomeUnknown = "Outcome unknown: the command may have succeeded, check before retrying"
+
 // storeReplies is the table from the store's errors to answers. The first that fits counts: an error may wrap several.
 // The fault tests (jepsen/client) match on the texts "nothing was done" and "Done for the first".
 var storeReplies = []struct {
 	err   error
 	reply refusal
 }{
-	// Never success, never a permanent failure: it may have happened.
-	{store.ErrUnknownOutcome, refusal{imap.CodeUnavailable, "Outcome unknown: the command may have succeeded, check before retrying"}},
 	{membudget.ErrBusy, refusal{imap.CodeUnavailable, "Server is low on memory, try again later"}},
 	{membudget.ErrTooLarge, refusal{imap.CodeLimit, "Command needs too much memory"}},
 	{store.ErrOverQuota, refusal{imap.CodeOverQuota, "Quota exceeded"}},

@@ -1,6 +1,7 @@
 package imapd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -17,9 +18,10 @@ import (
 // boundedStore is a fakeStore that refuses what the replicated state refuses, and from some command on fails.
 type boundedStore struct {
 	*fakeStore
-	left  atomic.Int64 // commands until it fails; below zero: never
-	count atomic.Int64 // commands
-	most  atomic.Int64 // messages that one command named
+	left    atomic.Int64 // commands until it fails; below zero: never
+	count   atomic.Int64 // commands
+	failure error        // store.ErrUnavailable if nil
+	most    atomic.Int64 // messages that one command named
 }
 
 func (b *boundedStore) Propose(ctx context.Context, fill func(*storepb.Command)) (*storepb.Result, error) {
@@ -40,7 +42,7 @@ func (b *boundedStore) Propose(ctx context.Context, fill func(*storepb.Command))
 	}
 	b.most.Store(max(b.most.Load(), int64(set.Len())))
 	if b.left.Add(-1) == -1 {
-		return nil, store.ErrUnknownOutcome
+		return nil, cmp.Or(b.failure, store.ErrUnavailable)
 	}
 	b.count.Add(1)
 	return b.fakeStore.Propose(ctx, func(to *storepb.Command) { fill(to) })
@@ -150,7 +152,7 @@ func TestPartOfManyFails(t *testing.T) {
 		last := lines[len(lines)-1]
 		said := strings.Contains(last, fmt.Sprintf("NO [UNAVAILABLE] Done for the first %d messages only", after*int64(part)))
 		if after == 0 {
-			said = strings.Contains(last, "NO [UNAVAILABLE] Outcome unknown")
+			said = strings.Contains(last, "NO [UNAVAILABLE] Service temporarily unavailable, nothing was done")
 		}
 		if !said {
 			t.Errorf("%s: %q", line, last)
@@ -174,6 +176,22 @@ func TestPartOfManyFails(t *testing.T) {
 	_, b, c = crowded(t, part+3)
 	if lines := fails(`STORE 1:* +FLAGS (\Deleted)`, 1); holding(lines, `\Deleted`) != part {
 		t.Errorf("STORE told of %d messages", holding(lines, `\Deleted`))
+	}
+}
+
+func TestUnknownOutcomeOfALaterPartClosesTheConnection(t *testing.T) {
+	_, b, c := crowded(t, replica.PartMessages+3)
+	b.failure = store.ErrUnknownOutcome
+	b.left.Store(1)
+	c.send("x MOVE 1:* Trash")
+	last := ""
+	for line, err := c.line(); err == nil; line, err = c.line() {
+		if last = line; strings.HasPrefix(line, "x ") {
+			break
+		}
+	}
+	if !strings.HasPrefix(last, "* BYE [UNAVAILABLE] Outcome unknown") {
+		t.Errorf("the last line is %q", last)
 	}
 }
 

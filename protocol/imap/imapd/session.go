@@ -54,6 +54,7 @@ type session struct {
 	failed     int  // logins
 	errors     int  // BAD answers in a row
 	over       bool
+	writes     commandWrites // of the command in progress
 
 	credentials string // those of the login, for a bookmark
 	idleTag     string // of the IDLE that the client is in

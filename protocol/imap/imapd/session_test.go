@@ -135,9 +135,6 @@ func TestErrorsOfTheStoreBecomeAnswers(t *testing.T) {
 		want string
 	}{
 		{store.ErrUnavailable, "n NO [UNAVAILABLE] ...nothing was done..."},
-		{store.ErrUnknownOutcome, "n NO [UNAVAILABLE] ...may have succeeded..."},
-		{fmt.Errorf("%w: %w", store.ErrUnknownOutcome, store.ErrUnavailable), "n NO [UNAVAILABLE] ...may have succeeded..."},
-		{context.DeadlineExceeded, "n NO [UNAVAILABLE] ...may have succeeded..."},
 		{store.ErrOverQuota, "n NO [OVERQUOTA] ..."},
 		{store.ErrNoSpace, "n NO [UNAVAILABLE] ..."},
 		{store.ErrTooLarge, "n NO [LIMIT] ..."},
@@ -153,6 +150,39 @@ func TestErrorsOfTheStoreBecomeAnswers(t *testing.T) {
 		c.expect(tc.want)
 		c.send("n APPEND INBOX {3+}\r\nabc")
 		c.expect(tc.want)
+	}
+}
+
+// RFC 9051 §6.4.7: a COPY that fails has left the destination as it was.
+func TestUnknownOutcomeClosesTheConnection(t *testing.T) {
+	ts := startServer(t, nil)
+	ts.login().appendMessage("INBOX", "Subject: x\r\n\r\ny\r\n")
+	for _, cause := range []error{store.ErrUnknownOutcome, errors.Join(store.ErrUnknownOutcome, store.ErrUnavailable), context.DeadlineExceeded} {
+		for _, command := range []string{"CREATE something", "APPEND INBOX {3+}\r\nabc", "COPY 1 Trash", "MOVE 1 Trash", `STORE 1 +FLAGS (\Seen)`, "DELETE Trash"} {
+			ts.store.proposeErr.Store(nil)
+			c := ts.login()
+			c.ok("s SELECT INBOX")
+			ts.store.proposeErr.Store(&cause)
+			c.send("n " + command)
+			c.expect("* BYE [UNAVAILABLE] Outcome unknown...")
+			c.expect("EOF")
+		}
+	}
+}
+
+func TestClientHearsFromAChangeThatWaits(t *testing.T) {
+	ts := startServer(t, func(c *Config) { c.Limits.ChangeNews = time.Millisecond })
+	c := ts.login()
+	admitted := make(chan struct{})
+	ts.store.mu.Lock()
+	ts.store.overtake = func() { <-admitted }
+	ts.store.mu.Unlock()
+	c.send("a CREATE something")
+	c.expect("* OK Server is busy...")
+	c.expect("* OK Server is busy...")
+	close(admitted)
+	if lines := c.until("a"); !like("a OK ...", lines[len(lines)-1]) {
+		t.Errorf("got %q", lines)
 	}
 }
 

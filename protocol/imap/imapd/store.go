@@ -76,10 +76,15 @@ func (s *session) propose(ctx context.Context, what string, fill func(*storepb.C
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.Limits.Propose)
 	defer cancel()
-	res, err := s.cfg.Store.Propose(ctx, fill)
+	defer s.keepAlive(cancel)()
+	res, err := s.cfg.Store.Propose(replica.WithRecheck(ctx, s.recheck), func(c *storepb.Command) {
+		fill(c)
+		s.noteRights(c)
+	})
 	if err != nil {
 		return res, unknown(what, err)
 	}
+	s.writes.applied = true
 	return res, nil
 }
 

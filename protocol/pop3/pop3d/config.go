@@ -91,7 +91,7 @@ type Limits struct {
 	Write            time.Duration // for a piece of a reply to leave; 1 min. Over it the same.
 	Handshake        time.Duration // for TLS; 30 s. Over it the same.
 	Barrier          time.Duration // for Auth.SCRAMParameters; 4 s. Over it the login is refused.
-	Propose          time.Duration // for a change; 4 s. Over it: -ERR [SYS/TEMP], and it may have happened.
+	Propose          time.Duration // for a change in a busy cluster; 1 min. Over it: -ERR [SYS/TEMP], or no reply to a QUIT that may have deleted.
 	Busy             time.Duration // that a login waits for a session that is about to end; 1 s. Over it: -ERR [IN-USE].
 	Locks            time.Duration // between two looks for locks of sessions that have ended; 5 s
 	Drain            time.Duration // for commands in progress once Serve is cancelled; 10 s. Over it once more the connection is closed.
@@ -110,7 +110,7 @@ func (l *Limits) fill() {
 	l.Write = cmp.Or(l.Write, time.Minute)
 	l.Handshake = cmp.Or(l.Handshake, 30*time.Second)
 	l.Barrier = cmp.Or(l.Barrier, 4*time.Second)
-	l.Propose = cmp.Or(l.Propose, 4*time.Second)
+	l.Propose = cmp.Or(l.Propose, time.Minute)
 	l.Busy = cmp.Or(l.Busy, time.Second)
 	l.Locks = cmp.Or(l.Locks, 5*time.Second)
 	l.Drain = cmp.Or(l.Drain, 10*time.Second)

@@ -2,6 +2,7 @@ package pop3d
 
 import (
 	"context"
+	"errors"
 
 	"github.com/quorumail/quorumail/internal/i18n"
 	"github.com/quorumail/quorumail/protocol/pop3"
@@ -41,7 +42,11 @@ func (s *session) quit(ctx context.Context, _ pop3.Command) error {
 	switch d := s.drop; {
 	case d == nil:
 	case d.deleted > 0:
-		if err := s.update(ctx, d); err != nil {
+		if err := s.update(ctx, d); errors.Is(err, store.ErrUnknownOutcome) {
+			// -ERR would say that messages are left (RFC 1939 §6).
+			s.log.Info("closed the connection, because the outcome of QUIT is unknown", "account", s.srv.locks.address(d.account), "err", err)
+			return errEnded
+		} else if err != nil {
 			return err
 		}
 		s.ok(i18n.New("pop3.deleted", "%d messages deleted", d.deleted))

@@ -37,7 +37,7 @@ var storeReplies = []struct {
 	reply refusal
 }{
 	{errInUse, refusal{code: pop3.CodeInUse, text: i18n.New("pop3.locked", "Mailbox is locked by another session, try again later")}},
-	// Never success, never a permanent failure: it may have happened.
+	// For the lock that a login takes, which is safe to repeat. QUIT closes the connection instead.
 	{store.ErrUnknownOutcome, refusal{code: pop3.CodeSysTemp, text: i18n.New("pop3.unknown-outcome", "Outcome unknown: the command may have succeeded, check before retrying")}},
 	{store.ErrUnavailable, refusal{code: pop3.CodeSysTemp, text: i18n.New("pop3.unavailable", "Service temporarily unavailable, nothing was done")}},
 	{store.ErrConflict, refusal{code: pop3.CodeInUse, text: i18n.New("pop3.lock-lost", "Another session has taken the mailbox over, nothing was done")}},

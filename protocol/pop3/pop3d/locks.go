@@ -105,8 +105,11 @@ func (l *locks) await(ctx context.Context, account store.AccountID, patience tim
 	}
 }
 
+// lockTime is short, because locking and unlocking are safe to repeat.
+const lockTime = 4 * time.Second
+
 func (l *locks) propose(ctx context.Context, fill func(*storepb.Command)) error {
-	ctx, cancel := context.WithTimeout(ctx, l.cfg.Limits.Propose)
+	ctx, cancel := context.WithTimeout(ctx, min(l.cfg.Limits.Propose, lockTime))
 	defer cancel()
 	_, err := l.cfg.Store.Propose(ctx, fill)
 	return err

@@ -121,11 +121,11 @@ func TestMaildropBecomesFreeAfterFaults(t *testing.T) {
 			unsure := here.login()
 			unsure.do("DELE 1", "+OK...")
 			unsure.do("DELE 3", "+OK...")
-			unsure.do("QUIT", "-ERR [SYS/TEMP]...")
-			want := "+OK 3 42"
+			reply, want := "-ERR [SYS/TEMP]...", "+OK 3 42"
 			if kind == unspoken {
-				want = "+OK 1 14"
+				reply, want = "EOF", "+OK 1 14"
 			}
+			unsure.do("QUIT", reply)
 			there.login().do("STAT", want)
 		})
 	}
