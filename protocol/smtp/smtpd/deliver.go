@@ -182,6 +182,11 @@ func (s *intake) place(m *incoming, up Body, summary []byte) (*placement, error)
 	if m.t.isProbe() {
 		hideProbe(msg)
 	}
+	leave, err := s.srv.throttle.enterStore(s.base, s.srv.cfg.Limits.Accept) // the store's own time begins afterwards
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
 	ctx, cancel := context.WithTimeout(s.base, s.srv.cfg.Limits.Accept+time.Duration(m.size/acceptPace)*time.Second)
 	defer cancel()
 	res, err := s.srv.cfg.Store.AddMessage(ctx, up, msg)

@@ -23,6 +23,7 @@ type Server struct {
 	cfg      Config
 	cut      atomic.Int64
 	activity drain.Group
+	throttle *throttle
 
 	mu     sync.Mutex
 	wires  map[*wire]struct{}
@@ -39,7 +40,7 @@ func New(cfg Config) (*Server, error) {
 		return nil, err
 	}
 	cfg.fill()
-	return &Server{cfg: cfg, wires: map[*wire]struct{}{}, places: sasl.NewPlaces[store.AccountID]()}, nil
+	return &Server{cfg: cfg, throttle: newThrottle(), wires: map[*wire]struct{}{}, places: sasl.NewPlaces[store.AccountID]()}, nil
 }
 
 // Serve accepts connections on l until ctx ends; then it closes l, lets open transactions end (Limits.Drain), tells clients 421 between
@@ -113,6 +114,7 @@ func (s *Server) admit(w *wire) string {
 // forget is the end of an admitted connection.
 func (s *Server) forget(w *wire) {
 	s.logins.Forget(w)
+	w.endTurn()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if _, ok := s.wires[w]; !ok {
@@ -161,19 +163,28 @@ func (s *Server) greet(w *wire) {
 	}
 	// A full disk is answered at MAIL: what the client asks besides can be answered.
 	if err := s.cfg.Store.Ready(); err != nil && !errors.Is(err, store.ErrNoSpace) {
-		s.cfg.Metrics.Refused.WithLabelValues(s.cfg.Mode.String(), "not ready").Inc()
 		w.log.Info("connection refused", "remote", w.remote, "reason", "not ready", "err", err)
-		w.say("421 4.3.2 " + s.cfg.Hostname + " Temporarily not accepting mail, try again later")
-		_ = w.close()
+		s.turnAway(w, "not ready", s.cfg.Hostname+" Temporarily not accepting mail, try again later")
 		return
 	}
 	if s.early(w) {
+		return
+	}
+	if !w.nextTurn() {
+		s.turnAway(w, "overloaded", s.overloaded())
 		return
 	}
 	if !to.put(side) {
 		w.say(s.shuttingDown())
 		_ = w.close()
 	}
+}
+
+// turnAway answers 421 instead of the greeting, and closes the connection.
+func (s *Server) turnAway(w *wire, reason, text string) {
+	s.cfg.Metrics.Refused.WithLabelValues(s.cfg.Mode.String(), reason).Inc()
+	w.say("421 4.3.2 " + text)
+	_ = w.close()
 }
 
 // feedSecure hands a connection over after STARTTLS; false: the server ends.
@@ -194,6 +205,7 @@ func (s *Server) shuttingDown() string {
 func (s *Server) endAll(greeters *sync.WaitGroup) {
 	deadline := time.NewTimer(s.cfg.Limits.Drain)
 	defer deadline.Stop()
+	s.throttle.stopping.Store(true)
 	s.plain.stop() // s.secure stays: a connection may be on its way there
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()

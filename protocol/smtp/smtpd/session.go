@@ -35,6 +35,10 @@ func (s *session) Logout() error { s.mail = nil; return nil }
 
 // Mail implements go-smtp's Session: MAIL. The sender is what the wire read, not what the library made of it.
 func (s *session) Mail(_ string, opts *gosmtp.MailOptions) error {
+	if s.w.mailed && !s.w.nextTurn() {
+		return s.refuse(reply(421, 4, 3, 2, s.srv.overloaded()))
+	}
+	s.w.mailed = true
 	s.counts = s.srv.cfg.counts()
 	t := newTransaction(smtp.NewQueueID(s.srv.cfg.Now()), opts)
 	t.binary = s.w.binary

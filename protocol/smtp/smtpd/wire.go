@@ -14,6 +14,7 @@ import (
 	"runtime/debug"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorumail/quorumail/internal/drain"
@@ -63,10 +64,12 @@ type wire struct {
 
 	place      *sasl.Place[store.AccountID]
 	activity   *drain.Activity
-	session    *session // of the library's server that serves it now
-	commands   int      // but for RCPT, since the last message that was taken
-	unknown    int      // commands that were not recognised
-	binaryMail bool     // the message under way is of BODY=BINARYMIME; set by the session
+	session    *session    // of the library's server that serves it now
+	commands   int         // but for RCPT, since the last message that was taken
+	unknown    int         // commands that were not recognised
+	hasTurn    atomic.Bool // see throttle
+	mailed     bool        // the turn that it got before the greeting is used up
+	binaryMail bool        // the message under way is of BODY=BINARYMIME; set by the session
 
 	wmu       sync.Mutex
 	bw        *bufio.Writer
