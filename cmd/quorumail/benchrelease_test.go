@@ -18,16 +18,22 @@ const baselineRelease = releaseOfFormat8
 // use instead.
 func startBaselineCluster(t testing.TB, nodes, accounts int, also string) *devCluster {
 	t.Helper()
+	return startReleaseCluster(t, baselineRelease, nodes, accounts, also)
+}
+
+// startReleaseCluster is startBaselineCluster for any release.
+func startReleaseCluster(t testing.TB, release string, nodes, accounts int, also string) *devCluster {
+	t.Helper()
 	baseline := os.Getenv("QUORUMAIL_BASELINE")
 	if baseline == "" {
-		baseline = clustertest.OldRelease(t, baselineRelease)
+		baseline = clustertest.OldRelease(t, release)
 	}
 	current, err := binary()
 	if err != nil {
 		t.Fatal(err)
 	}
 	// Founded clusters are kept next to their binary, which must therefore be in the scratch directory.
-	link := filepath.Join(filepath.Dir(current), baselineRelease, "quorumail")
+	link := filepath.Join(filepath.Dir(current), release, "quorumail")
 	if err := os.MkdirAll(filepath.Dir(link), 0o700); err != nil {
 		t.Fatal(err)
 	}

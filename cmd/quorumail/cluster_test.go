@@ -334,7 +334,7 @@ func transmit(c *smtp.Client, from, to string, msg []byte) error {
 	return err
 }
 
-func login(t *testing.T, address string, a dev.Account) *imapclient.Client {
+func login(t testing.TB, address string, a dev.Account) *imapclient.Client {
 	t.Helper()
 	c, err := imapclient.DialInsecure(address, nil)
 	if err != nil {
